@@ -16,7 +16,7 @@ import (
 )
 
 // write updates the Secret in the name of a field manager.
-func (s *shop) write(manager string, change func(*corev1.Secret)) {
+func (s *fixture) write(manager string, change func(*corev1.Secret)) {
 	s.t.Helper()
 	secret := get(s, "db", &corev1.Secret{})
 	change(secret)
@@ -42,7 +42,7 @@ func TestTheConsumersOfASettledSourceAreNotListed(t *testing.T) {
 		"recorded under another key":      {func(r *observation.Record) { r.KeyID = "another" }, false},
 		"recorded in an earlier encoding": {func(r *observation.Record) { r.Encoding-- }, false},
 	} {
-		s := newShop(t, 0, "web")
+		s := newFixture(t, 0, "web")
 		s.must(s.observe(db))
 		record := *s.Ledger.Get(db)
 		tc.change(&record)
@@ -56,7 +56,7 @@ func TestTheConsumersOfASettledSourceAreNotListed(t *testing.T) {
 
 // A chart that holds the policy and the Secret is reinstalled. Without the record, the same content would restart all consumers.
 func TestTheRecordOfADeletedSourceOutlivesThePolicy(t *testing.T) {
-	s := newShop(t, 0, "web")
+	s := newFixture(t, 0, "web")
 	s.change()
 	for _, deleted := range []client.Object{get(s, "db", &corev1.Secret{}), get(s, "all", &v1alpha1.KickPolicy{}), s.deployment("web")} {
 		s.must(s.client.Delete(t.Context(), deleted), s.observe(db))
@@ -68,23 +68,23 @@ func TestTheRecordOfADeletedSourceOutlivesThePolicy(t *testing.T) {
 
 // KICK may not read the Secrets of one namespace. If each retry read all of them, the changes of other namespaces would wait.
 func TestAnUnreadableSourceCostsOneRead(t *testing.T) {
-	s := newShop(t, 0, "web")
+	s := newFixture(t, 0, "web")
 	web := s.deployment("web")
 	web.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "v", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "other"}}}}
 	web.Spec.Template.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "v"}}
 	s.must(s.client.Update(t.Context(), web), s.client.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "other"}}))
-	s.refuse = each(toRead, errForbidden)
+	s.failBefore = failEach(toRead, errForbidden)
 	if err := s.observe(db); !apierrors.IsForbidden(err) || s.calls[toRead] != 1 {
 		t.Errorf("%d reads, error %v", s.calls[toRead], err)
 	}
-	s.refuse = nothing
+	s.failBefore = noError
 	if s.must(s.observe(db)); s.Ledger.Get(secretKey("other")) == nil {
 		t.Error("the other source did not get its first record in the same pass")
 	}
 }
 
 // formerLeaderWrites has another replica change the record of the Secret. This replica notices at its next write of the ledger.
-func (s *shop) formerLeaderWrites(change func(*observation.Record)) {
+func (s *fixture) formerLeaderWrites(change func(*observation.Record)) {
 	s.t.Helper()
 	former := ledger.NewStore(s.client, s.client, "kick-system")
 	s.must(former.Load(s.t.Context()))
@@ -98,13 +98,13 @@ func (s *shop) formerLeaderWrites(change func(*observation.Record)) {
 
 // No consumer is restarted while the version on record is not the present one.
 func TestTheVersionOfASourceIsNotedBesideAFormerLeader(t *testing.T) {
-	s := newShop(t, 0, "web")
+	s := newFixture(t, 0, "web")
 	s.must(s.observe(db))
-	s.lead(0) // The change is still pending in the ledger.
+	s.becomeLeader(0) // The change is still pending in the ledger.
 	s.must(s.observe(secretKey("other")))
 	s.write("elector", heartbeat)
 	again := queueOf(s, s.Changes)
-	s.refuse = func(call, _ string) error {
+	s.failBefore = func(call, _ string) error {
 		if call == toRead {
 			s.formerLeaderWrites(func(r *observation.Record) { r.Pending = false })
 		}
@@ -118,7 +118,7 @@ func TestTheVersionOfASourceIsNotedBesideAFormerLeader(t *testing.T) {
 
 // The former leader marks a change as delivered and dies before the restart.
 func TestTheConsumersOfAChangeThatAFormerLeaderRecordedAreQueued(t *testing.T) {
-	s := newShop(t, 0, "web")
+	s := newFixture(t, 0, "web")
 	s.change()
 	woken := queueOf(s, s.Restarts)
 	s.formerLeaderWrites(func(r *observation.Record) { r.ResourceVersion, r.ChangedAt = "2000", r.ChangedAt.Add(time.Minute) })
@@ -132,7 +132,7 @@ func TestAFloodOfMetadataCostsAboutAReadASecond(t *testing.T) {
 	// Helm owns the content, so managedFields cannot tell its heartbeats from a change.
 	for manager, patience := range map[string]time.Duration{"elector": every, "helm": time.Second + every} {
 		synctest.Test(t, func(t *testing.T) {
-			s := newShop(t, 0, "web")
+			s := newFixture(t, 0, "web")
 			pass := func(d time.Duration) { // The fake client dates managedFields by the virtual clock of the test.
 				s.clock.SetTime(<-time.After(d))
 			}
@@ -165,14 +165,14 @@ func TestAFloodOfMetadataCostsAboutAReadASecond(t *testing.T) {
 }
 
 func TestAChangeIsPendingOnlyWhileAConsumerLacksItsRequest(t *testing.T) {
-	s := newShop(t, 0, "web")
+	s := newFixture(t, 0, "web")
 	stored := func() bool {
-		s.lead(0)
+		s.becomeLeader(0)
 		s.must(s.Ledger.Load(t.Context()))
 		return s.Ledger.Get(db).Pending
 	}
 	rewrite := func(value string) {
-		s.pass(time.Minute)
+		s.advance(time.Minute)
 		s.write("person", content(value))
 		s.must(s.observe(db))
 	}

@@ -18,15 +18,15 @@ const progressPeriod = 10 * time.Second
 
 // progress counts the background checks of sources and workloads since this replica came to lead.
 func (c *Controllers) progress() (done, waiting int) {
-	sourcesDone, sourcesWaiting := c.Changes.Waker.Progress()
-	done, waiting = c.Restarts.Waker.Progress()
+	sourcesDone, sourcesWaiting := c.Changes.Enqueuer.BackgroundProgress()
+	done, waiting = c.Restarts.Enqueuer.BackgroundProgress()
 	return done + sourcesDone, waiting + sourcesWaiting
 }
 
 // reportProgress writes to the log and to the Lease that doctor reads: at each tick while background checks wait, and once at their end.
 // It counts from the last tick at which none waited, so that the checks for a new policy do not begin at 99%.
 func (c *Controllers) reportProgress(ctx context.Context, ticks <-chan time.Time) error {
-	log, scopes := ctrl.LoggerFrom(ctx), c.restarts.Gatherer.Scopes
+	log, resolver := ctrl.LoggerFrom(ctx), c.restarts.Gatherer.Resolver
 	for busy, earlier := false, 0; ; {
 		select {
 		case <-ctx.Done():
@@ -43,7 +43,7 @@ func (c *Controllers) reportProgress(ctx context.Context, ticks <-chan time.Time
 		}
 		busy = waiting > 0
 		log.Info("checking sources and workloads in the background", "done", done, "total", done+waiting)
-		lease := coordinationv1.Lease(v1alpha1.ProgressLease, scopes.Reserved).
+		lease := coordinationv1.Lease(v1alpha1.ProgressLease, resolver.OwnNamespace).
 			WithAnnotations(map[string]string{v1alpha1.ProgressAnnotation: fmt.Sprintf("%d of %d", done, done+waiting)}).
 			WithSpec(coordinationv1.LeaseSpec().WithRenewTime(metav1.NewMicroTime(c.restarts.Clock.Now())))
 		if err := c.restarts.Client.Apply(ctx, lease, client.FieldOwner(v1alpha1.FieldManager), client.ForceOwnership); err != nil {

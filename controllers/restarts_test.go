@@ -14,12 +14,12 @@ import (
 )
 
 func TestARestartListsPodsOnceBeforeAndOnceAfter(t *testing.T) {
-	s := newShop(t, 0, "web")
+	s := newFixture(t, 0, "web")
 	s.change()
-	s.pass(time.Minute)
+	s.advance(time.Minute)
 	s.decide("web")
 	s.rollOut("web")
-	s.pass(10 * time.Second)
+	s.advance(10 * time.Second)
 	s.decide("web")
 	s.decide("web")
 	if diff := cmp.Diff(map[string]int{toListPods: 2, toRecord: 3, toStamp: 1}, s.calls); diff != "" {
@@ -28,8 +28,8 @@ func TestARestartListsPodsOnceBeforeAndOnceAfter(t *testing.T) {
 }
 
 // Thousands of requests may wait for days, and each is looked at every minute because the clock may have been set.
-func TestARequestThatWaitsIsLookedAtWithoutListingItsPodsAgain(t *testing.T) {
-	s := newShop(t, 0, "web")
+func TestAWaitingRequestIsReconciledWithoutListingItsPodsAgain(t *testing.T) {
+	s := newFixture(t, 0, "web")
 	all := get(s, "all", &v1alpha1.KickPolicy{})
 	suspend := func(suspended bool) {
 		t.Helper()
@@ -46,26 +46,26 @@ func TestARequestThatWaitsIsLookedAtWithoutListingItsPodsAgain(t *testing.T) {
 	suspend(true)
 	s.change()
 	for range 60 {
-		s.pass(time.Minute)
+		s.advance(time.Minute)
 		expect("nothing has happened", v1alpha1.ReasonPolicySuspended, 1)
 	}
 	s.change()
-	s.pass(time.Minute)
+	s.advance(time.Minute)
 	expect("the source has changed once more", v1alpha1.ReasonPolicySuspended, 2)
 	moved := s.deployment("web")
 	moved.Status.UnavailableReplicas = 1
 	s.must(s.client.Status().Update(t.Context(), moved))
 	expect("the workload has moved", v1alpha1.ReasonPolicySuspended, 3)
-	s.pass(time.Hour)
+	s.advance(time.Hour)
 	suspend(false)
 	expect("nothing blocks it any more", v1alpha1.ReasonRollingOut, 4)
 }
 
 // A Secret is hardly ever read at its present version while somebody keeps a heartbeat in it.
 func TestARestartWaitsForOneReadOfASourceThatIsWrittenAllTheTime(t *testing.T) {
-	s := newShop(t, 0, "web")
+	s := newFixture(t, 0, "web")
 	s.change()
-	s.pass(time.Minute)
+	s.advance(time.Minute)
 	s.write("elector", heartbeat)
 	for range 2 {
 		if reason := s.decide("web"); len(s.stamped("web")) > 0 {
@@ -73,7 +73,7 @@ func TestARestartWaitsForOneReadOfASourceThatIsWrittenAllTheTime(t *testing.T) {
 		}
 	}
 	s.change()
-	s.pass(6 * time.Second) // The quiet period.
+	s.advance(6 * time.Second) // The quiet period.
 	s.write("elector", heartbeat)
 	if reason := s.decide("web"); len(s.stamped("web")) == 0 {
 		t.Errorf("it waits on (%s)", reason)
@@ -82,10 +82,10 @@ func TestARestartWaitsForOneReadOfASourceThatIsWrittenAllTheTime(t *testing.T) {
 
 // A change waits for its window, and somebody runs kubectl delete --cascade=orphan and makes the workload anew. The new one takes over
 // the Pods, which still run on the old content.
-func TestAChangeIsNotLostWhenAWorkloadIsMadeAnewAroundItsPods(t *testing.T) {
-	s := newShop(t, 0, "web")
+func TestAChangeIsNotLostWhenARecreatedWorkloadAdoptsItsPods(t *testing.T) {
+	s := newFixture(t, 0, "web")
 	s.change()
-	s.pass(time.Minute)
+	s.advance(time.Minute)
 
 	d := s.deployment("web")
 	s.must(s.client.Delete(t.Context(), d))
@@ -106,15 +106,15 @@ func TestAChangeIsNotLostWhenAWorkloadIsMadeAnewAroundItsPods(t *testing.T) {
 
 // A Secret was deleted before KICK came, and a restart waits for it. Somebody makes it anew, without the key that new Pods need. The
 // consumer gets a pass at once, and the Secret is read for the first time at the same time.
-func TestARestartWaitsForTheFirstLookAtASource(t *testing.T) {
-	s := newShop(t, 0, "web")
+func TestARestartWaitsForTheFirstReadOfASource(t *testing.T) {
+	s := newFixture(t, 0, "web")
 	d := s.deployment("web")
 	d.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "PASSWORD", ValueFrom: &corev1.EnvVarSource{
 		SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: "login"}, Key: "password"},
 	}}}
 	s.must(s.client.Update(t.Context(), d))
 	s.change()
-	s.pass(time.Minute)
+	s.advance(time.Minute)
 	if reason := s.decide("web"); reason != v1alpha1.ReasonMissingSource {
 		t.Fatalf("the restart waits for %s", reason)
 	}
@@ -129,7 +129,7 @@ func TestARestartWaitsForTheFirstLookAtASource(t *testing.T) {
 }
 
 func TestAWorkloadThatIsOrphaningItsPodsIsNotCalledFresh(t *testing.T) {
-	s := newShop(t, 0, "web")
+	s := newFixture(t, 0, "web")
 	all, web, pod := get(s, "all", &v1alpha1.KickPolicy{}), s.deployment("web"), get(s, "web-1-x", &corev1.Pod{})
 	all.Spec.Suspend, web.Finalizers, pod.OwnerReferences = true, []string{metav1.FinalizerOrphanDependents}, nil
 	s.must(s.client.Update(t.Context(), all))

@@ -81,8 +81,8 @@ type Options struct {
 	OverrideUnchecked bool
 	// GitOps says where the objects of Argo CD and Flux are.
 	GitOps owner.Options
-	// Notifying is what notifications may do.
-	Notifying notifications.Options
+	// Notifications is what notifications may do.
+	Notifications notifications.Options
 	// Traces exports a trace for each request that ends; nil exports none.
 	Traces *report.Traces
 	// Clock tells the time of the API server.
@@ -98,17 +98,17 @@ type Cluster struct {
 		facts.Owners
 		policies.Tools
 	}
-	Budgets  facts.Budgets
-	Mounts   facts.Mounts
-	Rollouts workload.Rollouts
-	// Departures wakes a workload when an old Pod is gone.
-	Departures restarts.Departures
+	Budgets      facts.Budgets
+	Mounts       facts.Mounts
+	ArgoRollouts workload.ArgoRolloutStore
+	// PodWatcher wakes a workload when an old Pod is gone.
+	PodWatcher restarts.PodWatcher
 	Recorder   events.EventRecorder
 	Registry   prometheus.Registerer
 	// Clock is the local clock. It measures pauses and dates nothing.
 	Clock clock.Clock
-	// Decided, if set, is shown every decision about a request. The random histories judge each one.
-	Decided func(restarts.Decision)
+	// OnDecision, if set, is shown every decision about a request. The random histories judge each one.
+	OnDecision func(restarts.Decision)
 }
 
 // Controllers are the controllers of one replica, connected to each other and not yet running.
@@ -138,29 +138,31 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	if err != nil {
 		return fmt.Errorf("set up the client for terminating Pods: %w", err)
 	}
-	departures := departure.NewWatcher(metadataClient, clock.RealClock{})
+	podWatcher := departure.NewWatcher(metadataClient, clock.RealClock{})
 	mounts := csi.NewCache(optionalKinds, options.WatchNamespaces, options.Clock.Now)
 	argoRollouts := rollouts.NewCache(optionalKinds, options.WatchNamespaces)
-	brief, err := apiserver.BriefUpdates(mgr.GetClient(), mgr.GetConfig(), mgr.GetHTTPClient())
+	writer, err := apiserver.WithMetadataOnlyUpdates(mgr.GetClient(), mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return err
 	}
 	c := New(Cluster{
-		Client: brief, Live: mgr.GetAPIReader(), Owners: owners, Budgets: budgets, Departures: departures,
+		Client: writer, Live: mgr.GetAPIReader(), Owners: owners, Budgets: budgets, PodWatcher: podWatcher,
 		Recorder: mgr.GetEventRecorder("kick"), Registry: metrics.Registry, Clock: clock.RealClock{},
-		Mounts: mounts, Rollouts: argoRollouts,
+		Mounts: mounts, ArgoRollouts: argoRollouts,
 	}, options)
-	mounts.Wanted = func(ctx context.Context) (bool, error) { return c.policies.Ask(ctx, "", feature.SecretsStoreCSI) }
-	mounts.Changed = c.wakeMounting
-	mounts.Turned = c.policies.Show(feature.SecretsStoreCSI, mounts.Availability)
-	c.connectRollouts(argoRollouts)
-	budgets.Changed = c.restarts.WakeUnder
-	owners.Wanted = c.policies.WantedProviders
-	owners.Changed = c.restarts.WakeOwned
-	owners.ChangedUnlisted = c.restarts.WakeWaitingForOwners
-	owners.Turned = func(ctx context.Context) {
-		c.restarts.WakeWaitingForOwners(ctx)
-		c.policies.WakeGitOpsPolicies(ctx)
+	mounts.Wanted = func(ctx context.Context) (bool, error) {
+		return c.policies.IntegrationRequested(ctx, "", feature.SecretsStoreCSI)
+	}
+	mounts.OnChange = c.enqueueClassConsumers
+	mounts.OnAvailabilityChange = c.policies.AddIntegration(feature.SecretsStoreCSI, mounts.Availability)
+	c.connectArgoRollouts(argoRollouts)
+	budgets.OnChange = c.restarts.EnqueueForBudget
+	owners.WantedProviders = c.policies.RequestedProviders
+	owners.OnChange = c.restarts.EnqueueOwned
+	owners.OnChangeWithoutInventory = c.restarts.EnqueueWaitingForOwners
+	owners.OnAvailabilityChange = func(ctx context.Context) {
+		c.restarts.EnqueueWaitingForOwners(ctx)
+		c.policies.EnqueueGitOpsPolicies(ctx)
 	}
 	progress := manager.RunnableFunc(func(ctx context.Context) error { return c.reportProgress(ctx, time.Tick(progressPeriod)) })
 	return errors.Join(mgr.Add(optionalKinds), mgr.Add(owners), mgr.Add(c.Flusher), mgr.Add(progress),
@@ -172,40 +174,40 @@ func New(cluster Cluster, options Options) *Controllers {
 	counters := report.NewMetrics(cluster.Registry)
 	now, recorder := options.Clock.Now, &report.Events{Recorder: cluster.Recorder}
 	store := ledger.NewStore(cluster.Live, cluster.Client, options.Namespace)
-	scopes := &facts.Scopes{
-		Cache: cluster.Client, Records: store, Budgets: cluster.Budgets, Reserved: options.Namespace, Watched: options.WatchNamespaces,
+	resolver := &facts.Resolver{
+		Cache: cluster.Client, Records: store, Budgets: cluster.Budgets, OwnNamespace: options.Namespace, WatchedNamespaces: options.WatchNamespaces,
 		Sources: &source.Reader{Cache: options.Sources, Live: cluster.Live}, WithoutSecrets: options.WithoutSecrets,
 		Workloads: &workload.Client{
 			Cache: options.Workloads, Live: cluster.Live, Writer: cluster.Client, Namespaced: options.WatchNamespaces != nil,
-			SigningKey: func() []byte { return store.Key().Secret }, Rollouts: cluster.Rollouts,
+			SigningKey: func() []byte { return store.Key().Secret }, ArgoRollouts: cluster.ArgoRollouts,
 		},
 	}
-	if scopes.WithoutSecrets {
-		scopes.Sources.SecretsOnlyIn = options.Namespace
+	if resolver.WithoutSecrets {
+		resolver.Sources.SecretsOnlyIn = options.Namespace
 	}
 	c := &Controllers{Ledger: store, Flusher: ledger.NewFlusher(store, cluster.Clock)}
 	c.restarts = restarts.New(restarts.Config{
 		Client: cluster.Client, Ledger: store, Clock: options.Clock, MaxConcurrent: options.MaxConcurrentRestarts, Workers: options.Workers,
 		Gatherer: &facts.Gatherer{
-			Scopes: scopes, Owners: cluster.Owners, Mounts: cluster.Mounts, Now: now, Local: cluster.Clock, Since: now(),
-			Releases: &source.ReleaseRecords{Sources: scopes.Sources}, ComparesCopies: true,
+			Resolver: resolver, Owners: cluster.Owners, Mounts: cluster.Mounts, Now: now, LocalClock: cluster.Clock, StartedAt: now(),
+			Releases: &source.ReleaseRecords{Sources: resolver.Sources}, ComparesCopies: true,
 		},
 		Settings: request.Settings{
 			TTL: options.RequestTTL, HistoryTTL: options.HistoryTTL, OverrideUnchecked: options.OverrideUnchecked,
 		},
-		Events: recorder, Metrics: counters, Traces: options.Traces, Decided: cluster.Decided, Departures: cluster.Departures,
+		Events: recorder, Metrics: counters, Traces: options.Traces, OnDecision: cluster.OnDecision, PodWatcher: cluster.PodWatcher,
 	})
 	observer := changes.New(changes.Config{
-		Scopes: scopes, Ledger: store, Flusher: c.Flusher, Restarts: c.restarts, Metrics: counters,
-		Now: options.Clock.AfterAnswers, Local: cluster.Clock, Workers: options.Workers,
+		Resolver: resolver, Ledger: store, Flusher: c.Flusher, Restarts: c.restarts, Metrics: counters,
+		Now: options.Clock.AfterLastResponse, Local: cluster.Clock, Workers: options.Workers,
 	})
-	c.restarts.HurrySources = observer.Hurry
-	c.policies = &policies.Controller{Client: cluster.Client, Scopes: scopes, Tools: cluster.Owners, Events: recorder, Now: now}
+	c.restarts.PrioritizeSources = observer.Prioritize
+	c.policies = &policies.Controller{Client: cluster.Client, Resolver: resolver, Tools: cluster.Owners, Events: recorder, Now: now}
 	notifier := notifications.New(notifications.Config{
-		Client: cluster.Client, Sources: scopes.Sources, Permitted: options.Notifying, Metrics: counters, Events: recorder, Now: now,
+		Client: cluster.Client, Sources: resolver.Sources, Options: options.Notifications, Metrics: counters, Events: recorder, Now: now,
 	})
 	c.Changes, c.Restarts, c.Policies, c.Notifications = observer.Loop(), c.restarts.Loop(), c.policies.Loop(), notifier.Loop()
-	store.Written, store.WriteFailed, store.Undecided = counters.LedgerWrites.Inc, counters.LedgerErrors.Inc, observer.Overtaken
-	report.RegisterCensus(cluster.Registry, func() (report.Census, error) { return c.census(scopes, now()) })
+	store.OnWrite, store.OnWriteError, store.OnConflict = counters.LedgerWrites.Inc, counters.LedgerErrors.Inc, observer.OnLedgerConflict
+	report.RegisterStateCounts(cluster.Registry, func() (report.StateCounts, error) { return c.collectStateMetrics(resolver, now()) })
 	return c
 }

@@ -15,28 +15,28 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 )
 
-// happening is an event of a watch. A created object has no before, a deleted one no after.
-type happening struct {
+// watchEvent is an event of a watch. A created object has no before, a deleted one no after.
+type watchEvent struct {
 	before, after client.Object
 	initial       bool
 }
 
-func updated[T client.Object](object T, change func(T)) happening {
+func updated[T client.Object](object T, change func(T)) watchEvent {
 	after := object.DeepCopyObject().(T)
 	after.SetResourceVersion("1000")
 	change(after)
-	return happening{before: object, after: after}
+	return watchEvent{before: object, after: after}
 }
 
 // queued counts the keys that an event puts into the queue of a controller.
-func queued[K comparable](s *shop, loop queue.Loop[K], h happening) int {
+func queued[K comparable](s *fixture, loop queue.Loop[K], h watchEvent) int {
 	q := queueOf(s, loop)
 	handle(s, loop, h, q)
 	return q.Len()
 }
 
 // handle shows an event to the watches of a controller.
-func handle[K comparable](s *shop, loop queue.Loop[K], h happening, q queue.Queue[K]) {
+func handle[K comparable](s *fixture, loop queue.Loop[K], h watchEvent, q queue.Queue[K]) {
 	object := cmp.Or(h.after, h.before)
 	for _, watch := range loop.Watches {
 		metadata, isSource := watch.Object.(*metav1.PartialObjectMetadata)
@@ -53,36 +53,36 @@ func handle[K comparable](s *shop, loop queue.Loop[K], h happening, q queue.Queu
 }
 
 func TestEachEventQueuesTheKeysThatItConcerns(t *testing.T) {
-	s := newShop(t, 0, "web")
+	s := newFixture(t, 0, "web")
 	s.must(s.client.Create(t.Context(), &v1alpha1.KickNotification{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "ops"}}))
 	secret := func(namespace, name string) client.Object {
 		return &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
 	}
-	touched := func(object client.Object) happening { return updated(object, func(client.Object) {}) }
+	touched := func(object client.Object) watchEvent { return updated(object, func(client.Object) {}) }
 	// An object that is recreated while the watch is down arrives as an update.
-	recreated := func(object client.Object) happening {
+	recreated := func(object client.Object) watchEvent {
 		return updated(object, func(o client.Object) { o.SetUID("another") })
 	}
 	owned := get(s, "deployment-web", &v1alpha1.KickRequest{})
 	owned.OwnerReferences = []metav1.OwnerReference{{Name: "web"}}
-	enters := func(phase v1alpha1.Phase) happening {
+	enters := func(phase v1alpha1.Phase) watchEvent {
 		return updated(owned, func(r *v1alpha1.KickRequest) { r.Status.Phase = phase })
 	}
-	edited := func(change func(*appsv1.Deployment)) happening {
+	edited := func(change func(*appsv1.Deployment)) watchEvent {
 		return updated(s.deployment("web"), func(d *appsv1.Deployment) { d.Generation++; change(d) })
 	}
 	type keys struct{ sources, workloads, policies, notifications int }
 	for name, tc := range map[string]struct {
-		happening
+		watchEvent
 		want keys
 	}{
-		"a consumed source is there at the start":   {happening{after: secret("shop", "db"), initial: true}, keys{}},
-		"a consumed source is created":              {happening{after: secret("shop", "db")}, keys{sources: 1, workloads: 1, policies: 1}},
+		"a consumed source is there at the start":   {watchEvent{after: secret("shop", "db"), initial: true}, keys{}},
+		"a consumed source is created":              {watchEvent{after: secret("shop", "db")}, keys{sources: 1, workloads: 1, policies: 1}},
 		"a consumed source is written":              {touched(secret("shop", "db")), keys{sources: 1}},
 		"its namesake elsewhere is written":         {touched(secret("bank", "db")), keys{}},
 		"an unconsumed source is written":           {touched(secret("shop", "other")), keys{}},
-		"an unconsumed source is deleted":           {happening{before: secret("shop", "other")}, keys{sources: 1, policies: 1}},
-		"the fingerprint key is there at the start": {happening{after: secret("kick-system", ledger.KeySecret), initial: true}, keys{sources: 1}},
+		"an unconsumed source is deleted":           {watchEvent{before: secret("shop", "other")}, keys{sources: 1, policies: 1}},
+		"the fingerprint key is there at the start": {watchEvent{after: secret("kick-system", ledger.KeySecret), initial: true}, keys{sources: 1}},
 		"the fingerprint key is written":            {touched(secret("kick-system", ledger.KeySecret)), keys{sources: 1}},
 		"a workload is written":                     {touched(s.deployment("web")), keys{workloads: 1}},
 		"a workload is stamped": {edited(func(d *appsv1.Deployment) {
@@ -98,17 +98,17 @@ func TestEachEventQueuesTheKeysThatItConcerns(t *testing.T) {
 		"a policy is recreated":         {recreated(get(s, "all", &v1alpha1.KickPolicy{})), keys{sources: 1, workloads: 1, policies: 1}},
 		"a request is recreated":        {recreated(owned), keys{workloads: 1}},
 		"a request is orphaned":         {updated(owned, func(r *v1alpha1.KickRequest) { r.OwnerReferences = nil }), keys{workloads: 1}},
-		"a request is deleted":          {happening{before: owned}, keys{workloads: 1, notifications: 1}},
+		"a request is deleted":          {watchEvent{before: owned}, keys{workloads: 1, notifications: 1}},
 		"a request waits for the gate":  {enters(v1alpha1.PhaseWaitingForGate), keys{notifications: 1}},
 		"a request waits for its owner": {enters(v1alpha1.PhaseWaitingForOwner), keys{workloads: 1, notifications: 1}},
 		"a request waits for a sync":    {enters(v1alpha1.PhaseWaitingForApplicationSync), keys{workloads: 1, notifications: 1}},
 	} {
-		got := keys{queued(s, s.Changes, tc.happening), queued(s, s.Restarts, tc.happening), queued(s, s.Policies, tc.happening), queued(s, s.Notifications, tc.happening)}
+		got := keys{queued(s, s.Changes, tc.watchEvent), queued(s, s.Restarts, tc.watchEvent), queued(s, s.Policies, tc.watchEvent), queued(s, s.Notifications, tc.watchEvent)}
 		if got != tc.want {
 			t.Errorf("%s: queued %+v, want %+v", name, got, tc.want)
 		}
 	}
-	s.refuse = each(toListWorkloads, errForbidden)
+	s.failBefore = failEach(toListWorkloads, errForbidden)
 	if queued(s, s.Changes, touched(secret("shop", "other"))) != 1 {
 		t.Error("a source is ignored although its consumers are unknown")
 	}

@@ -16,9 +16,9 @@ import (
 )
 
 func BenchmarkJudge(b *testing.B) {
-	facts := foreign(func(*write) {})
+	facts := directRestart(func(*workloadUpdate) {})
 	for b.Loop() {
-		judge(facts)
+		checkUpdate(facts)
 	}
 }
 
@@ -26,12 +26,12 @@ func BenchmarkJudge(b *testing.B) {
 func BenchmarkTheGuard(b *testing.B) {
 	cached := interceptor.Funcs{List: func(_ context.Context, _ client.WithWatch, list client.ObjectList, _ ...client.ListOption) error {
 		if policies, ok := list.(*v1alpha1.KickPolicyList); ok {
-			policies.Items = []v1alpha1.KickPolicy{*managing()}
+			policies.Items = []v1alpha1.KickPolicy{*managingPolicy()}
 		}
 		return nil
 	}}
 	now := noon.Format(time.RFC3339)
-	g, request := newGuard(b, cached), update(b, withContainers(stamped(nil)), withContainers(stamped(&now)))
+	g, request := newGuard(b, cached), update(b, withContainers(deploymentWithStamp(nil)), withContainers(deploymentWithStamp(&now)))
 	for b.Loop() {
 		g.Handle(b.Context(), request)
 	}
@@ -51,19 +51,19 @@ func withContainers(deployment *appsv1.Deployment) *appsv1.Deployment {
 
 // The faults and the advice about a policy with a week of windows, beside ten workloads.
 func BenchmarkJudgeAPolicy(b *testing.B) {
-	judged := scheduled(
+	checked := policyWithWindows(
 		open("0 2 * * 1-5", "2h", "Europe/Berlin"), open("0 0 * * 0", "24h", "Europe/Berlin"),
 		window(v1alpha1.WindowDeny, "0 0 24 12 *", "72h", "Europe/Berlin"),
 	)
-	around := surroundings{now: noon}
+	state := clusterState{now: noon}
 	for range 10 {
-		around.workloads = append(around.workloads, app("web"))
+		state.workloads = append(state.workloads, app("web"))
 	}
 	for b.Loop() {
-		parsed, faults := policy.Parse(judged)
-		if len(faults) > 0 {
-			b.Fatal(faults)
+		parsed, errs := policy.Parse(checked)
+		if len(errs) > 0 {
+			b.Fatal(errs)
 		}
-		advise(judged, parsed, around)
+		collectWarnings(checked, parsed, state)
 	}
 }

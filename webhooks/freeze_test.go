@@ -18,14 +18,14 @@ func freezeUntil(year string, scheduleOnly bool) (*v1alpha1.ClusterKickPolicy, p
 	return freeze, parsed
 }
 
-func TestNoPolicyOfTheNamespaceLetsAStampPastAFreeze(t *testing.T) {
+func TestNoKickPolicyLetsADirectRestartBypassAFreeze(t *testing.T) {
 	for _, guard := range []v1alpha1.GuardMode{v1alpha1.GuardOff, v1alpha1.GuardWarn, v1alpha1.GuardRedirect, v1alpha1.GuardEnforce} {
 		for _, spec := range []v1alpha1.KickPolicySpec{{}, {DryRun: true}, {Suspend: true}, {DryRun: true, Suspend: true}} {
 			spec.Guard = guard
 			own := parse(t, &v1alpha1.KickPolicy{Spec: spec})
 			passes := func(policies ...policy.Policy) bool { // as when the redirector has failed
-				guards := policy.Guards(policies, deploymentWith(nil), deploymentWith(nil), noon)
-				return answer(judge(write{updated: new("now"), momentary: true, guards: guards}), admission.Request{}).Allowed
+				guards := policy.GuardPolicies(policies, deploymentWith(nil), deploymentWith(nil), noon)
+				return toResponse(checkUpdate(workloadUpdate{updated: new("now"), stampIsNow: true, guards: guards}), admission.Request{}).Allowed
 			}
 			_, plain := freezeUntil("2999", true)
 			_, full := freezeUntil("2999", false)
@@ -39,14 +39,14 @@ func TestNoPolicyOfTheNamespaceLetsAStampPastAFreeze(t *testing.T) {
 	}
 }
 
-func TestBothWritersLearnWhatAFreezeRestrains(t *testing.T) {
+func TestBothPoliciesAreWarnedOfWhatAFreezeRestricts(t *testing.T) {
 	own := &v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{
 		Guard: v1alpha1.GuardWarn, Restart: v1alpha1.Restart{DisruptionBudgets: v1alpha1.BudgetsIgnore, Helm: v1alpha1.HelmIgnore},
 		Adoption: v1alpha1.AdoptionTrust,
 	}}
 	for _, plain := range []bool{false, true} {
 		freeze, parsed := freezeUntil("2999", plain)
-		told := strings.Join(SpecAdvice(freeze.Terms(), parsed, noon), "\n") + strings.Join(overridesOfWeb(parse(t, own), parsed), "\n")
+		alreadyWarned := strings.Join(SpecWarnings(freeze.Terms(), parsed, noon), "\n") + strings.Join(overridesOfWeb(parse(t, own), parsed), "\n")
 		for text, want := range map[string]bool{
 			"applies only to workloads that another policy selects":                           true,
 			"guard: Enforce, disruptionBudgets: Respect at all times":                         !plain,
@@ -55,8 +55,8 @@ func TestBothWritersLearnWhatAFreezeRestrains(t *testing.T) {
 			"helm: Ignore has no effect on workloads that ClusterKickPolicy ice":              !plain,
 			"adoption: Trust has no effect":                                                   false,
 		} {
-			if strings.Contains(told, text) != want {
-				t.Errorf("scheduleOnly %v: want %q to be told: %v\n%s", plain, text, want, told)
+			if strings.Contains(alreadyWarned, text) != want {
+				t.Errorf("scheduleOnly %v: want %q to be told: %v\n%s", plain, text, want, alreadyWarned)
 			}
 		}
 	}

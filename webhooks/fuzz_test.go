@@ -18,24 +18,24 @@ import (
 func FuzzKickPolicyValidator(f *testing.F) {
 	f.Add([]byte(`{"spec": {"discovery": {"workloadSelector": {"matchLabels": {"app": "web"}}}}}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		var judged v1alpha1.KickPolicy
-		if json.Unmarshal(text, &judged) != nil || len(judged.Spec.Schedule.Windows) > 32 {
+		var checked v1alpha1.KickPolicy
+		if json.Unmarshal(text, &checked) != nil || len(checked.Spec.Schedule.Windows) > 32 {
 			return // the API server's own business
 		}
-		faults := ValidateKickPolicy(&judged)
-		for _, fault := range faults {
-			if fault.Field == "" || fault.Error() == "" {
-				t.Errorf("a fault without a place or a sentence: %#v", fault)
+		errs := ValidateKickPolicy(&checked)
+		for _, fieldErr := range errs {
+			if fieldErr.Field == "" || fieldErr.Error() == "" {
+				t.Errorf("a fault without a place or a sentence: %#v", fieldErr)
 			}
 		}
-		if added := addedFaults(faults, ValidateKickPolicy(judged.DeepCopy())); len(added) > 0 {
+		if added := addedErrors(errs, ValidateKickPolicy(checked.DeepCopy())); len(added) > 0 {
 			t.Errorf("an update that changes nothing brings %v", added)
 		}
-		parsed, _ := policy.Parse(&judged)
-		if admitted := len(faults) == 0; admitted && (!parsed.SelectorsValid || parsed.Schedule.Invalid()) {
+		parsed, _ := policy.Parse(&checked)
+		if admitted := len(errs) == 0; admitted && (!parsed.SelectorsValid || parsed.Schedule.Invalid()) {
 			t.Errorf("admitted, and not understood: %+v", parsed)
 		}
-		for _, line := range advise(&judged, parsed, surroundings{now: noon, workloads: []neighbour{app("web")}}) {
+		for _, line := range collectWarnings(&checked, parsed, clusterState{now: noon, workloads: []nearbyWorkload{app("web")}}) {
 			if line == "" || strings.Contains(line, "\n") {
 				t.Errorf("advice %q", line)
 			}
@@ -48,7 +48,7 @@ func FuzzGuardJudge(f *testing.F) {
 	f.Add("", "", "", uint8(0), uint8(0))
 	f.Add("1", "2", "0,1", uint8(0b11), uint8(0b1000))
 	f.Fuzz(func(t *testing.T, old, updated, history string, present, guards uint8) {
-		w := write{past: past{history: strings.Split(history, ",")}, historyRead: present&4 != 0, own: present&8 != 0, exempt: present&16 != 0}
+		w := workloadUpdate{stampHistory: stampHistory{revisionStamps: strings.Split(history, ",")}, historyRead: present&4 != 0, byKICK: present&8 != 0, exempt: present&16 != 0}
 		if present&1 != 0 {
 			w.old = &old
 		}
@@ -56,28 +56,28 @@ func FuzzGuardJudge(f *testing.F) {
 			w.updated = &updated
 		}
 		w.guards = guardsFrom(guards)
-		got := judge(w)
+		got := checkUpdate(w)
 
 		set := w.updated != nil && (w.old == nil || *w.old != *w.updated)
 		enforced := slices.ContainsFunc(w.guards, func(g policy.Policy) bool {
 			return g.Guard != v1alpha1.GuardWarn && g.Guard != v1alpha1.GuardOff && !g.DryRun
 		})
-		known := w.historyRead && slices.Contains(w.history, updated)
+		known := w.historyRead && slices.Contains(w.revisionStamps, updated)
 		switch {
-		case !set || w.own || w.exempt || len(w.guards) == 0:
-			if got.effect != allow {
+		case !set || w.byKICK || w.exempt || len(w.guards) == 0:
+			if got.action != allow {
 				t.Errorf("%+v: %+v, must be allowed", w, got)
 			}
-		case got.effect == deny:
+		case got.action == deny:
 			if !enforced || known || !w.historyRead || got.policy.Name == "" {
 				t.Errorf("%+v: %+v, must not be denied", w, got)
 			}
-		case got.effect == readHistory:
+		case got.action == readHistory:
 			if w.historyRead {
 				t.Errorf("%+v: asks for the history again", w)
 			}
 		}
-		if again := judge(w); !reflect.DeepEqual(again, got) {
+		if again := checkUpdate(w); !reflect.DeepEqual(again, got) {
 			t.Errorf("judged %+v, then %+v", got, again)
 		}
 	})
@@ -102,7 +102,7 @@ func FuzzGuardHandler(f *testing.F) {
 	for _, text := range malformed {
 		f.Add([]byte(text), []byte(text), "alice")
 	}
-	g := newGuard(f, interceptor.Funcs{}, managing())
+	g := newGuard(f, interceptor.Funcs{}, managingPolicy())
 	f.Fuzz(func(t *testing.T, old, updated []byte, user string) {
 		request := restart(t)
 		request.OldObject, request.Object = runtime.RawExtension{Raw: old}, runtime.RawExtension{Raw: updated}

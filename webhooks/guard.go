@@ -33,10 +33,10 @@ const (
 type guard struct {
 	// decoder decodes a whole workload, which is needed only to read its revisions.
 	decoder admission.Decoder
-	// scopes reads policies from the cache, and revisions from the API server.
-	scopes *facts.Scopes
+	// resolver reads policies from the cache, and revisions from the API server.
+	resolver *facts.Resolver
 	// ledger has the key of the signatures.
-	ledger ledger.Follower
+	ledger ledger.LiveReader
 	clock  Clock
 	// account is the user name of KICK's own service account.
 	account string
@@ -49,19 +49,19 @@ type Exemptions struct {
 	Users, Groups []string
 }
 
-func (e Exemptions) cover(user authenticationv1.UserInfo) bool {
+func (e Exemptions) includes(user authenticationv1.UserInfo) bool {
 	return slices.Contains(e.Users, user.Username) ||
 		slices.ContainsFunc(user.Groups, func(group string) bool { return slices.Contains(e.Groups, group) })
 }
 
 // Handle implements admission.Handler.
 func (g *guard) Handle(ctx context.Context, request admission.Request) admission.Response {
-	return g.review(ctx, request, func(decision verdict, _ *edit) admission.Response {
-		response := answer(decision, request)
+	return g.review(ctx, request, func(decision guardResult, _ *stampChange) admission.Response {
+		response := toResponse(decision, request)
 		if response.Allowed {
 			return response
 		}
-		if advice := g.freezeAdvice(ctx, request); advice != "" {
+		if advice := g.freezeHint(ctx, request); advice != "" {
 			response.Result.Message += "\n" + advice
 		}
 		return response
@@ -69,7 +69,7 @@ func (g *guard) Handle(ctx context.Context, request admission.Request) admission
 }
 
 // review judges a write and passes the verdict to respond. The edit may be nil for a write that is allowed.
-func (g *guard) review(ctx context.Context, request admission.Request, respond func(verdict, *edit) admission.Response) admission.Response {
+func (g *guard) review(ctx context.Context, request admission.Request, respond func(guardResult, *stampChange) admission.Response) admission.Response {
 	if request.Operation != admissionv1.Update || request.SubResource != "" {
 		return admission.Allowed("")
 	}
@@ -77,90 +77,90 @@ func (g *guard) review(ctx context.Context, request admission.Request, respond f
 	if !workload.Known(v1alpha1.WorkloadKind(kind)) {
 		return admission.Errored(http.StatusBadRequest, fmt.Errorf("kind %q is not a kind of workload that KICK supports", kind))
 	}
-	old, err := decodeRestartable(request.OldObject, kind)
+	old, err := decodePartialWorkload(request.OldObject, kind)
 	if err != nil {
 		return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the old object: %w", err))
 	}
-	updated, err := decodeRestartable(request.Object, kind)
+	updated, err := decodePartialWorkload(request.Object, kind)
 	if err != nil {
 		return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the object: %w", err))
 	}
-	judged, err := g.gather(ctx, request, old, updated)
+	checked, err := g.collectFacts(ctx, request, old, updated)
 	if err != nil {
 		return admission.Errored(http.StatusInternalServerError, err)
 	}
-	decision := judge(judged)
-	if decision.effect == allow {
+	decision := checkUpdate(checked)
+	if decision.action == allow {
 		return respond(decision, nil)
 	}
-	change, err := decodeEdit(request, judged.place, *judged.updated)
+	change, err := decodeStampChange(request, checked.field, *checked.updated)
 	if err != nil {
 		return admission.Errored(http.StatusBadRequest, err)
 	}
-	judged.rolls, judged.declared = change.rolls(), change.declared()
-	if decision.effect == readHistory {
-		if judged.past, err = g.recall(ctx, request, change); err != nil {
+	checked.templateChanged, checked.fromManifest = change.templateChanged(), change.fromManifest()
+	if decision.action == readHistory {
+		if checked.stampHistory, err = g.readStampHistory(ctx, request, change); err != nil {
 			return admission.Errored(http.StatusInternalServerError, err)
 		}
-		judged.historyRead = true
+		checked.historyRead = true
 	}
-	if judge(judged).effect != allow && judged.place.InTemplate() {
-		judged.runner = g.runnerOf(ctx, request)
+	if checkUpdate(checked).action != allow && checked.field.InTemplate() {
+		checked.templateUser = g.templateUserOf(ctx, request)
 	}
-	return respond(judge(judged), change)
+	return respond(checkUpdate(checked), change)
 }
 
-// gather collects the facts that need no API request.
-func (g *guard) gather(ctx context.Context, request admission.Request, old, updated restartable) (write, error) {
-	in := placeOf(old, updated)
-	judged := write{
-		place: in, old: old.stamp(in), updated: updated.stamp(in),
-		own:    g.account != "" && request.UserInfo.Username == g.account,
-		exempt: g.exempt.cover(request.UserInfo),
+// collectFacts collects the facts that need no API request.
+func (g *guard) collectFacts(ctx context.Context, request admission.Request, old, updated partialWorkload) (workloadUpdate, error) {
+	in := changedStampField(old, updated)
+	checked := workloadUpdate{
+		field: in, old: old.stamp(in), updated: updated.stamp(in),
+		byKICK: g.account != "" && request.UserInfo.Username == g.account,
+		exempt: g.exempt.includes(request.UserInfo),
 
-		promoted:  promotes(old, updated),
-		momentary: momentary(updated.stamp(in), g.clock.Now()),
+		flaggerPromotion: isFlaggerPromotion(old, updated),
+		stampIsNow:       isCurrentSecond(updated.stamp(in), g.clock.Now()),
 	}
 	if !in.InTemplate() { // No revision has it.
-		judged.timing, judged.historyRead = timingOf(old, updated, g.clock.Now()), true
+		checked.restartAtTiming, checked.historyRead = restartAtTimingOf(old, updated, g.clock.Now()), true
 	}
-	policies, err := g.scopes.Policies(ctx, request.Namespace)
-	if err == nil && old.ofFlagger() { // A primary opts out by the annotations of its target, which the write lacks.
+	policies, err := g.resolver.Policies(ctx, request.Namespace)
+	if err == nil && old.isFlaggerPrimary() { // A primary opts out by the annotations of its target, which the write lacks.
 		var primary *workload.Workload
-		if primary, err = g.scopes.Workloads.Cached(ctx, writtenTo(request)); primary != nil {
-			joined := primary.Described()
-			policies = slices.DeleteFunc(policies, func(p policy.Policy) bool { return p.Covers(joined) && !p.SelectsWorkload(joined) })
+		if primary, err = g.resolver.Workloads.GetCached(ctx, workloadKey(request)); primary != nil {
+			joined := primary.ForPolicy()
+			policies = slices.DeleteFunc(policies, func(p policy.Policy) bool { return p.MatchesKindAndLabels(joined) && !p.SelectsWorkload(joined) })
 		}
 	}
-	judged.guards = policy.Guards(policies, old.described(), updated.described(), g.clock.Now())
-	return judged, err
+	checked.guards = policy.GuardPolicies(policies, old.policyWorkload(), updated.policyWorkload(), g.clock.Now())
+	return checked, err
 }
 
-// answer turns a verdict into an admission response.
-func answer(decision verdict, request admission.Request) admission.Response {
-	if decision.effect == redirect && decision.policy.StandsInForFreeze {
-		decision.effect = deny
+// toResponse turns a verdict into an admission response.
+func toResponse(decision guardResult, request admission.Request) admission.Response {
+	if decision.action == redirect && decision.policy.DenyUnlessRedirected {
+		decision.action = deny
 	}
 	response := admission.Allowed("")
-	objected, target := objection(decision), writtenTo(request)
-	if decision.runner.Name != "" {
-		objected = fmt.Sprintf("%s uses this Pod template, so this restart would start a new release of %[1]s; %s",
-			decision.runner.ID(), objected)
-		target = decision.runner
+	message, target := denialMessage(decision), workloadKey(request)
+	if decision.templateUser.Name != "" {
+		message = fmt.Sprintf("%s uses this Pod template, so this restart would start a new release of %[1]s; %s",
+			decision.templateUser.ID(), message)
+		target = decision.templateUser
 	}
 	switch {
 	case decision.rule == ruleTemplateOnly:
-		response = response.WithWarnings(objected)
-	case decision.effect == deny:
-		response = admission.Denied(objected + "\n  " + command("restart", target))
-	case decision.effect == warn, decision.effect == redirect: // A stamp to redirect gets here only if the redirector has failed.
-		response = response.WithWarnings(objected + " " + command("restart", target))
+		response = response.WithWarnings(message)
+	case decision.action == deny:
+		response = admission.Denied(message + "\n  " + pluginCommand("restart", target))
+	case decision.action == warn, decision.action == redirect: // A stamp to redirect gets here only if the redirector has failed.
+		response = response.WithWarnings(message + " " + pluginCommand("restart", target))
 	}
-	return audited(response, decision)
+	return withAuditAnnotations(response, decision)
 }
 
-// audited adds the rule and the policy of a verdict for the audit log.
-func audited(response admission.Response, decision verdict) admission.Response {
+// withAuditAnnotations adds the rule and the policy of a verdict for the audit log.
+func withAuditAnnotations(response admission.Response, decision guardResult) admission.Response {
 	response.AuditAnnotations = map[string]string{auditRule: string(decision.rule)}
 	if decision.policy.Name != "" {
 		response.AuditAnnotations[auditPolicy] = decision.policy.Name

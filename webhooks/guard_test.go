@@ -47,17 +47,17 @@ func newGuard(t testing.TB, funcs interceptor.Funcs, objects ...client.Object) *
 	c := interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build(), funcs)
 	return &guard{
 		decoder: admission.NewDecoder(scheme), clock: testingclock.NewFakePassiveClock(noon),
-		scopes:  &facts.Scopes{Cache: c, Workloads: &workload.Client{Live: c}, Reserved: "kick-system"},
-		ledger:  ledger.Follower{Live: c, Namespace: "kick-system"},
-		account: "system:serviceaccount:kick-system:kick",
-		exempt:  Exemptions{Users: []string{"root"}, Groups: []string{"on-call"}},
+		resolver: &facts.Resolver{Cache: c, Workloads: &workload.Client{Live: c}, OwnNamespace: "kick-system"},
+		ledger:   ledger.LiveReader{Live: c, Namespace: "kick-system"},
+		account:  "system:serviceaccount:kick-system:kick",
+		exempt:   Exemptions{Users: []string{"root"}, Groups: []string{"on-call"}},
 	}
 }
 
 var selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
 
-// stamped is a Deployment shop/web, with a stamp if one is given.
-func stamped(stamp *string) *appsv1.Deployment {
+// deploymentWithStamp is a Deployment shop/web, with a stamp if one is given.
+func deploymentWithStamp(stamp *string) *appsv1.Deployment {
 	return &appsv1.Deployment{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "apps/v1", Kind: "Deployment"},
 		ObjectMeta: workloadMeta(),
@@ -93,9 +93,9 @@ func daemonSetWith(stamp *string) *appsv1.DaemonSet {
 	}
 }
 
-// managing is the policy of shop that manages web.
-func managing() *v1alpha1.KickPolicy {
-	policy := selecting("nightly", *selector)
+// managingPolicy is the policy of shop that manages web.
+func managingPolicy() *v1alpha1.KickPolicy {
+	policy := policySelecting("nightly", *selector)
 	policy.Namespace = "shop"
 	return policy
 }
@@ -122,11 +122,11 @@ func update(t testing.TB, old, updated client.Object) admission.Request {
 
 func restart(t testing.TB) admission.Request {
 	t.Helper()
-	return update(t, stamped(nil), stamped(new("now")))
+	return update(t, deploymentWithStamp(nil), deploymentWithStamp(new("now")))
 }
 
-func TestTheGuardAnswersForeignRestarts(t *testing.T) {
-	g := newGuard(t, interceptor.Funcs{}, managing())
+func TestTheGuardRespondsToDirectRestarts(t *testing.T) {
+	g := newGuard(t, interceptor.Funcs{}, managingPolicy())
 	for name, tc := range map[string]struct {
 		edit    func(*admission.Request)
 		allowed bool
@@ -141,12 +141,12 @@ func TestTheGuardAnswersForeignRestarts(t *testing.T) {
 		"a user called like that group": {func(r *admission.Request) { r.UserInfo.Username = "on-call" }, false, ruleForeignRestart},
 		"in another namespace":          {func(r *admission.Request) { r.Namespace = "other" }, true, ruleNotGuarded},
 		"the label goes in the same write": {func(r *admission.Request) {
-			bare := stamped(new("now"))
+			bare := deploymentWithStamp(new("now"))
 			bare.Labels = nil
 			r.Object = encode(t, bare)
 		}, false, ruleForeignRestart},
 		"the label comes in the same write": {func(r *admission.Request) {
-			bare := stamped(nil)
+			bare := deploymentWithStamp(nil)
 			bare.Labels = nil
 			r.OldObject = encode(t, bare)
 		}, false, ruleForeignRestart},
@@ -169,7 +169,7 @@ func TestTheGuardAnswersForeignRestarts(t *testing.T) {
 }
 
 func TestTheGuardLeavesKICKsOwnNamespaceAlone(t *testing.T) {
-	policy := managing()
+	policy := managingPolicy()
 	policy.Namespace = "kick-system"
 	request := restart(t)
 	request.Namespace = "kick-system"
@@ -179,7 +179,7 @@ func TestTheGuardLeavesKICKsOwnNamespaceAlone(t *testing.T) {
 }
 
 func TestTheGuardWarnsInOneLine(t *testing.T) {
-	policy := managing()
+	policy := managingPolicy()
 	policy.Spec.Guard = v1alpha1.GuardWarn
 	response := newGuard(t, interceptor.Funcs{}, policy).Handle(t.Context(), restart(t))
 	if !response.Allowed || len(response.Warnings) != 1 || strings.Contains(response.Warnings[0], "\n") {
@@ -208,13 +208,13 @@ func patchOf(stamp string) string {
 }
 
 func TestAWorkloadMayGoBackToItsOwnRevisionsOnly(t *testing.T) {
-	g := newGuard(t, interceptor.Funcs{}, managing(),
+	g := newGuard(t, interceptor.Funcs{}, managingPolicy(),
 		replicaSet("web-1", "u-1", "mine"), replicaSet("web-2", "u-2", "another's"),
 		controllerRevision("web-a", "u-1", patchOf("mine")), controllerRevision("web-b", "u-2", patchOf("another's")),
 		controllerRevision("web-c", "u-1", `{"spec": {"template": 7}}`), controllerRevision("web-d", "u-1", `{"metadata": null}`),
 	)
 	builders := map[string]func(*string) client.Object{
-		"Deployment":  func(stamp *string) client.Object { return stamped(stamp) },
+		"Deployment":  func(stamp *string) client.Object { return deploymentWithStamp(stamp) },
 		"StatefulSet": func(stamp *string) client.Object { return statefulSetWith(stamp) },
 		"DaemonSet":   func(stamp *string) client.Object { return daemonSetWith(stamp) },
 	}
@@ -231,7 +231,7 @@ func TestAWorkloadMayGoBackToItsOwnRevisionsOnly(t *testing.T) {
 }
 
 // Nothing is asked of the API server where the verdict does not depend on it.
-func TestHistoryIsReadOnlyWhenTheVerdictDependsOnIt(t *testing.T) {
+func TestHistoryIsReadOnlyWhenTheResultDependsOnIt(t *testing.T) {
 	for name, tc := range map[string]struct {
 		edit func(*admission.Request)
 		want int
@@ -249,7 +249,7 @@ func TestHistoryIsReadOnlyWhenTheVerdictDependsOnIt(t *testing.T) {
 					reads++
 				}
 				return c.List(ctx, list, o...)
-			}}, managing())
+			}}, managingPolicy())
 			request := restart(t)
 			tc.edit(&request)
 			if g.Handle(t.Context(), request); reads != tc.want {
@@ -260,7 +260,7 @@ func TestHistoryIsReadOnlyWhenTheVerdictDependsOnIt(t *testing.T) {
 }
 
 // A write that the guard cannot judge gets an error, not a verdict.
-func TestTheGuardRefusesWhatItCannotJudge(t *testing.T) {
+func TestTheGuardReturnsAnErrorForWhatItCannotCheck(t *testing.T) {
 	broken := errors.New("no API server")
 	for name, fails := range map[string]func(client.ObjectList) bool{
 		"policies cannot be read":  func(list client.ObjectList) bool { _, is := list.(*v1alpha1.KickPolicyList); return is },
@@ -272,7 +272,7 @@ func TestTheGuardRefusesWhatItCannotJudge(t *testing.T) {
 					return broken
 				}
 				return c.List(ctx, list, o...)
-			}}, managing())
+			}}, managingPolicy())
 			response := g.Handle(t.Context(), restart(t))
 			if response.Allowed || response.Result.Code != http.StatusInternalServerError || !strings.Contains(response.Result.Message, broken.Error()) {
 				t.Errorf("allowed %v, %v", response.Allowed, response.Result)
@@ -294,7 +294,7 @@ var malformed = map[string]string{
 }
 
 func TestMalformedObjectsAreABadRequestAndNoPanic(t *testing.T) {
-	g := newGuard(t, interceptor.Funcs{}, managing())
+	g := newGuard(t, interceptor.Funcs{}, managingPolicy())
 	for name, text := range malformed {
 		for _, old := range []bool{false, true} {
 			t.Run(name, func(t *testing.T) {
@@ -343,13 +343,13 @@ func TestTheGuardReadsNoHistoryForARestartThatIsMadeNow(t *testing.T) {
 			}
 			return c.List(ctx, list, options...)
 		},
-	}, managing())
+	}, managingPolicy())
 	for _, tc := range []struct {
 		at   time.Time
 		want int
 	}{{noon, 0}, {noon.Add(-time.Hour), 1}} {
 		lists = 0
-		response := g.Handle(t.Context(), update(t, stamped(nil), stamped(new(tc.at.Format(time.RFC3339)))))
+		response := g.Handle(t.Context(), update(t, deploymentWithStamp(nil), deploymentWithStamp(new(tc.at.Format(time.RFC3339)))))
 		if response.Allowed || lists != tc.want {
 			t.Errorf("a restart at %s at noon is allowed: %v, with %d lists of ReplicaSets, want %d", tc.at, response.Allowed, lists, tc.want)
 		}

@@ -25,16 +25,16 @@ const kickPolicyPath = "/validate-kick-dev-v1alpha1-kickpolicy"
 
 // policyValidator refuses invalid policies of one kind and warns of questionable ones.
 type policyValidator[P v1alpha1.Policy] struct {
-	scopes *facts.Scopes
-	clock  Clock
+	resolver *facts.Resolver
+	clock    Clock
 	// reviews asks the API server about permissions.
 	reviews client.Writer
 }
 
 // policyHandler validates policies of both kinds.
-func policyHandler(scheme *runtime.Scheme, scopes *facts.Scopes, clock Clock, reviews client.Writer) admission.HandlerFunc {
-	own := admission.WithValidator(scheme, &policyValidator[*v1alpha1.KickPolicy]{scopes, clock, reviews})
-	cluster := admission.WithValidator(scheme, &policyValidator[*v1alpha1.ClusterKickPolicy]{scopes, clock, reviews})
+func policyHandler(scheme *runtime.Scheme, resolver *facts.Resolver, clock Clock, reviews client.Writer) admission.HandlerFunc {
+	own := admission.WithValidator(scheme, &policyValidator[*v1alpha1.KickPolicy]{resolver, clock, reviews})
+	cluster := admission.WithValidator(scheme, &policyValidator[*v1alpha1.ClusterKickPolicy]{resolver, clock, reviews})
 	return func(ctx context.Context, request admission.Request) admission.Response {
 		if request.Kind.Kind == v1alpha1.KindClusterPolicy {
 			return cluster.Handle(ctx, request)
@@ -45,15 +45,15 @@ func policyHandler(scheme *runtime.Scheme, scopes *facts.Scopes, clock Clock, re
 
 // ValidateCreate implements admission.Validator.
 func (v *policyValidator[P]) ValidateCreate(ctx context.Context, created P) (admission.Warnings, error) {
-	if faults := append(ValidateKickPolicy(created), v.surplus(ctx, created)...); len(faults) > 0 {
-		return nil, invalid(created.PolicyKind(), created.GetName(), faults)
+	if errs := append(ValidateKickPolicy(created), v.validatePolicyCount(ctx, created)...); len(errs) > 0 {
+		return nil, invalidError(created.PolicyKind(), created.GetName(), errs)
 	}
-	return Advice(ctx, v.scopes, v.clock, created, readableByWriter(ctx, v.reviews)), nil
+	return PolicyWarnings(ctx, v.resolver, v.clock, created, requesterCanRead(ctx, v.reviews)), nil
 }
 
-// surplus refuses a policy for which there is no room. The guard asks each policy of a namespace, so their number bounds its time.
-func (v *policyValidator[P]) surplus(ctx context.Context, created P) field.ErrorList {
-	stored, _ := v.scopes.Stored(ctx, created.GetNamespace()) // A failed read never refuses a policy.
+// validatePolicyCount refuses a policy for which there is no room. The guard asks each policy of a namespace, so their number bounds its time.
+func (v *policyValidator[P]) validatePolicyCount(ctx context.Context, created P) field.ErrorList {
+	stored, _ := v.resolver.ListPolicies(ctx, created.GetNamespace()) // A failed read never refuses a policy.
 	count := 0
 	for _, other := range stored {
 		if other.GetNamespace() == created.GetNamespace() && other.GetName() != created.GetName() {
@@ -75,13 +75,13 @@ func (v *policyValidator[P]) surplus(ctx context.Context, created P) field.Error
 // ValidateUpdate implements admission.Validator. It refuses only new faults, so that a fault stored while the webhook was
 // down does not block labels, finalizers or corrections.
 func (v *policyValidator[P]) ValidateUpdate(ctx context.Context, old, updated P) (admission.Warnings, error) {
-	if faults := ValidateKickPolicy(updated); len(faults) > 0 {
-		return nil, invalid(updated.PolicyKind(), updated.GetName(), addedFaults(ValidateKickPolicy(old), faults))
+	if errs := ValidateKickPolicy(updated); len(errs) > 0 {
+		return nil, invalidError(updated.PolicyKind(), updated.GetName(), addedErrors(ValidateKickPolicy(old), errs))
 	}
 	before, _ := policy.Parse(old)
-	told := atWildcard(old.Terms(), before) // {} is often meant, so one warning is enough.
-	warnings := Advice(ctx, v.scopes, v.clock, updated, readableByWriter(ctx, v.reviews))
-	return slices.DeleteFunc(warnings, func(warning string) bool { return warning == told }), nil
+	alreadyWarned := warnEmptySelector(old.Terms(), before) // {} is often meant, so one warning is enough.
+	warnings := PolicyWarnings(ctx, v.resolver, v.clock, updated, requesterCanRead(ctx, v.reviews))
+	return slices.DeleteFunc(warnings, func(warning string) bool { return warning == alreadyWarned }), nil
 }
 
 // ValidateDelete implements admission.Validator. It allows every deletion.
@@ -91,40 +91,40 @@ func (*policyValidator[P]) ValidateDelete(context.Context, P) (admission.Warning
 
 // ValidateKickPolicy returns every fault of a policy, with the path of its field.
 func ValidateKickPolicy(created v1alpha1.Policy) field.ErrorList {
-	_, faults := policy.Parse(created)
-	return faults
+	_, errs := policy.Parse(created)
+	return errs
 }
 
-// addedFaults returns the faults that an update adds. A fault that only moved within its list is not new.
-func addedFaults(before, after field.ErrorList) field.ErrorList {
+// addedErrors returns the faults that an update adds. A fault that only moved within its list is not new.
+func addedErrors(before, after field.ErrorList) field.ErrorList {
 	known := map[string]int{}
-	for _, fault := range before {
-		known[withoutIndexes(fault)]++
+	for _, fieldErr := range before {
+		known[withoutIndexes(fieldErr)]++
 	}
 	var added field.ErrorList
-	for _, fault := range after {
-		text := withoutIndexes(fault)
+	for _, fieldErr := range after {
+		text := withoutIndexes(fieldErr)
 		if known[text]--; known[text] < 0 {
-			added = append(added, fault)
+			added = append(added, fieldErr)
 		}
 	}
 	return added
 }
 
-// index matches a list index in a field path.
-var index = regexp.MustCompile(`\[\d+\]`)
+// listIndexPattern matches a list index in a field path.
+var listIndexPattern = regexp.MustCompile(`\[\d+\]`)
 
 // withoutIndexes formats a fault without list indexes, which shift when items are added or removed.
-func withoutIndexes(fault *field.Error) string {
-	unplaced := *fault
-	unplaced.Field = index.ReplaceAllString(fault.Field, "[]")
-	return unplaced.Error()
+func withoutIndexes(fieldErr *field.Error) string {
+	normalized := *fieldErr
+	normalized.Field = listIndexPattern.ReplaceAllString(fieldErr.Field, "[]")
+	return normalized.Error()
 }
 
-// invalid is the error that names all faults of an object, nil if there are none.
-func invalid(kind, name string, faults field.ErrorList) error {
-	if len(faults) == 0 {
+// invalidError is the error that names all faults of an object, nil if there are none.
+func invalidError(kind, name string, errs field.ErrorList) error {
+	if len(errs) == 0 {
 		return nil
 	}
-	return apierrors.NewInvalid(schema.GroupKind{Group: v1alpha1.GroupVersion.Group, Kind: kind}, name, policy.Brief(faults))
+	return apierrors.NewInvalid(schema.GroupKind{Group: v1alpha1.GroupVersion.Group, Kind: kind}, name, policy.TruncateErrors(errs))
 }

@@ -59,29 +59,29 @@ var malformedSelectors = map[string]struct {
 	"a listed value that is too long": {expression("app", "NotIn", strings.Repeat("a", 64)), ".matchExpressions[0].values[0]", "63"},
 }
 
-// matchPlace checks that faults are found in one place only, and that the first of them says what is wanted.
-func matchPlace(t *testing.T, faults field.ErrorList, want wanted) {
+// expectErrorsAt checks that faults are found in one place only, and that the first of them says what is wanted.
+func expectErrorsAt(t *testing.T, errs field.ErrorList, want wantedError) {
 	t.Helper()
-	if len(faults) == 0 {
+	if len(errs) == 0 {
 		t.Fatal("no fault is found")
 	}
-	matchFaults(t, faults[:1], []wanted{want})
-	for _, fault := range faults {
-		if fault.Field != want.path {
-			t.Errorf("another fault: %v", fault)
+	expectErrors(t, errs[:1], []wantedError{want})
+	for _, fieldErr := range errs {
+		if fieldErr.Field != want.path {
+			t.Errorf("another fault: %v", fieldErr)
 		}
 	}
 }
 
-func TestMalformedSelectorsAreRefusedWithTheirPlace(t *testing.T) {
+func TestMalformedSelectorsAreDeniedWithTheirFieldPath(t *testing.T) {
 	for name, tc := range malformedSelectors {
 		t.Run(name+", of workloads", func(t *testing.T) {
-			matchPlace(t, ValidateKickPolicy(policyOf(tc.selector)), wanted{"spec.discovery.workloadSelector" + tc.path, tc.text})
+			expectErrorsAt(t, ValidateKickPolicy(policyOf(tc.selector)), wantedError{"spec.discovery.workloadSelector" + tc.path, tc.text})
 		})
 		t.Run(name+", of dependencies", func(t *testing.T) {
 			policy := policyOf(matching("app", "web"))
 			policy.Spec.Discovery.DependencySelector = &tc.selector
-			matchPlace(t, ValidateKickPolicy(policy), wanted{"spec.discovery.dependencySelector" + tc.path, tc.text})
+			expectErrorsAt(t, ValidateKickPolicy(policy), wantedError{"spec.discovery.dependencySelector" + tc.path, tc.text})
 		})
 	}
 }
@@ -94,7 +94,7 @@ func open(cron, duration, zone string) v1alpha1.Window {
 	return window(v1alpha1.WindowAllow, cron, duration, zone)
 }
 
-func scheduled(windows ...v1alpha1.Window) *v1alpha1.KickPolicy {
+func policyWithWindows(windows ...v1alpha1.Window) *v1alpha1.KickPolicy {
 	policy := policyOf(matching("app", "web"))
 	policy.Spec.Schedule.Windows = windows
 	return policy
@@ -140,21 +140,21 @@ var malformedWindows = map[string]struct {
 	"no kind":                             {window("", "0 2 * * *", "1h", ""), "kind", `"Allow", "Deny"`},
 }
 
-func TestMalformedWindowsAreRefusedWithTheirPlace(t *testing.T) {
+func TestMalformedWindowsAreDeniedWithTheirFieldPath(t *testing.T) {
 	good := open("0 2 * * *", "1h", "")
 	for name, tc := range malformedWindows {
 		t.Run(name, func(t *testing.T) {
-			matchFaults(t, ValidateKickPolicy(scheduled(good, tc.window, good)), []wanted{{"spec.schedule.windows[1]." + tc.field, tc.text}})
+			expectErrors(t, ValidateKickPolicy(policyWithWindows(good, tc.window, good)), []wantedError{{"spec.schedule.windows[1]." + tc.field, tc.text}})
 		})
 	}
 }
 
-func TestAllFaultsAreReportedAtOnce(t *testing.T) {
-	policy := scheduled(window("Maybe", "TZ=UTC", "3", "Local"), open("0 2 * * *", "1h", ""), open("0 0 30 2 *", "1h", ""))
+func TestAllErrorsAreReportedAtOnce(t *testing.T) {
+	policy := policyWithWindows(window("Maybe", "TZ=UTC", "3", "Local"), open("0 2 * * *", "1h", ""), open("0 0 30 2 *", "1h", ""))
 	policy.Spec.Discovery.WorkloadSelector = matching("a b", "c d")
 	dependencies := expression("app", "In")
 	policy.Spec.Discovery.DependencySelector = &dependencies
-	matchFaults(t, ValidateKickPolicy(policy), []wanted{
+	expectErrors(t, ValidateKickPolicy(policy), []wantedError{
 		{"spec.discovery.workloadSelector.matchLabels", "name part"},
 		{"spec.discovery.workloadSelector.matchLabels", "c d"},
 		{"spec.discovery.dependencySelector.matchExpressions[0].values", "must be specified"},
@@ -178,27 +178,27 @@ func TestWellFormedPoliciesPass(t *testing.T) {
 		"NotIn with two values":      policyOf(expression("app", "NotIn", "a", "b")),
 		"Exists":                     policyOf(expression("app", "Exists")),
 		"DoesNotExist":               policyOf(expression("app", "DoesNotExist")),
-		"no windows":                 scheduled(),
-		"days as names":              scheduled(open("0 2 * * mon-fri", "2h", "")),
-		"a range to Saturday":        scheduled(open("30 10 * * 1-6", "2h", "")),
-		"Sunday as 0":                scheduled(open("0 0 * * 0", "1h", "")),
-		"minute 59, hour 23":         scheduled(open("59 23 * * *", "1h", "")),
-		"the 29th of February":       scheduled(open("0 0 29 2 *", "1h", "")),
-		"a step of 1":                scheduled(open("*/1 2 * * *", "1h", "")),
-		"more than a day":            scheduled(window(v1alpha1.WindowDeny, "0 0 24 12 *", "72h", "")),
-		"half an hour":               scheduled(open("0 2 * * *", "0.5h", "")),
-		"a zone":                     scheduled(open("0 2 * * *", "1h", "Europe/Berlin")),
-		"the zone UTC":               scheduled(open("0 2 * * *", "1h", "UTC")),
-		"spaces between the fields":  scheduled(open("  0   2 * * *  ", "1h", "")),
-		"a zone of fixed offset":     scheduled(open("0 2 * * *", "1h", "Etc/GMT-2")),
-		"Allow and Deny in one list": scheduled(open("0 2 * * *", "4h", ""), window(v1alpha1.WindowDeny, "0 3 * * *", "1h", "")),
+		"no windows":                 policyWithWindows(),
+		"days as names":              policyWithWindows(open("0 2 * * mon-fri", "2h", "")),
+		"a range to Saturday":        policyWithWindows(open("30 10 * * 1-6", "2h", "")),
+		"Sunday as 0":                policyWithWindows(open("0 0 * * 0", "1h", "")),
+		"minute 59, hour 23":         policyWithWindows(open("59 23 * * *", "1h", "")),
+		"the 29th of February":       policyWithWindows(open("0 0 29 2 *", "1h", "")),
+		"a step of 1":                policyWithWindows(open("*/1 2 * * *", "1h", "")),
+		"more than a day":            policyWithWindows(window(v1alpha1.WindowDeny, "0 0 24 12 *", "72h", "")),
+		"half an hour":               policyWithWindows(open("0 2 * * *", "0.5h", "")),
+		"a zone":                     policyWithWindows(open("0 2 * * *", "1h", "Europe/Berlin")),
+		"the zone UTC":               policyWithWindows(open("0 2 * * *", "1h", "UTC")),
+		"spaces between the fields":  policyWithWindows(open("  0   2 * * *  ", "1h", "")),
+		"a zone of fixed offset":     policyWithWindows(open("0 2 * * *", "1h", "Etc/GMT-2")),
+		"Allow and Deny in one list": policyWithWindows(open("0 2 * * *", "4h", ""), window(v1alpha1.WindowDeny, "0 3 * * *", "1h", "")),
 	} {
-		t.Run(name, func(t *testing.T) { matchFaults(t, ValidateKickPolicy(policy), nil) })
+		t.Run(name, func(t *testing.T) { expectErrors(t, ValidateKickPolicy(policy), nil) })
 	}
 }
 
 // An invalid policy may be stored while the webhook is away. It can then be mended or labelled, and not made worse.
-func TestAnUpdateIsRefusedOnlyForFaultsItBrings(t *testing.T) {
+func TestAnUpdateIsDeniedOnlyForNewErrors(t *testing.T) {
 	good := policyOf(matching("app", "web"))
 	bad := policyOf(matching("app", "a b"))
 	worse := policyOf(metav1.LabelSelector{MatchLabels: map[string]string{"app": "a b", "tier": "c d"}})
@@ -215,15 +215,15 @@ func TestAnUpdateIsRefusedOnlyForFaultsItBrings(t *testing.T) {
 		"a bad one made worse":                {bad, worse, 1},
 		"a worse one made less bad":           {worse, bad, 0},
 		"a good one left as it was":           {good, good, 0},
-		"a bad window moved down":             {scheduled(broken), scheduled(fine, broken), 0},
-		"a bad window moved up":               {scheduled(fine, broken), scheduled(broken), 0},
-		"a bad window removed before another": {scheduled(other, broken), scheduled(broken), 0},
-		"a bad window doubled":                {scheduled(broken), scheduled(broken, broken), 1},
-		"a bad window made bad otherwise":     {scheduled(broken), scheduled(other), 1},
-		"a second fault in a bad window":      {scheduled(broken), scheduled(open("0 2 * * 8", "3", "")), 1},
+		"a bad window moved down":             {policyWithWindows(broken), policyWithWindows(fine, broken), 0},
+		"a bad window moved up":               {policyWithWindows(fine, broken), policyWithWindows(broken), 0},
+		"a bad window removed before another": {policyWithWindows(other, broken), policyWithWindows(broken), 0},
+		"a bad window doubled":                {policyWithWindows(broken), policyWithWindows(broken, broken), 1},
+		"a bad window made bad otherwise":     {policyWithWindows(broken), policyWithWindows(other), 1},
+		"a second fault in a bad window":      {policyWithWindows(broken), policyWithWindows(open("0 2 * * 8", "3", "")), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := addedFaults(ValidateKickPolicy(tc.old), ValidateKickPolicy(tc.updated)); len(got) != tc.faults {
+			if got := addedErrors(ValidateKickPolicy(tc.old), ValidateKickPolicy(tc.updated)); len(got) != tc.faults {
 				t.Errorf("faults %v, want %d", got, tc.faults)
 			}
 		})

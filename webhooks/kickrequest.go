@@ -46,21 +46,21 @@ type kickRequestValidator struct {
 // ValidateCreate implements admission.Validator.
 func (v *kickRequestValidator) ValidateCreate(ctx context.Context, created *v1alpha1.KickRequest) (admission.Warnings, error) {
 	w := v.writeOf(ctx, &v1alpha1.KickRequest{}, created)
-	return nil, w.result(slices.Concat(validateName(created), w.metadataFaults(ctx), w.proceedFaults(ctx), w.restartFaults(ctx)))
+	return nil, w.result(slices.Concat(validateName(created), w.validateMetadata(ctx), w.validateProceed(ctx), w.validateRestart(ctx)))
 }
 
 // ValidateUpdate implements admission.Validator. It checks only the fields that the update changes.
 func (v *kickRequestValidator) ValidateUpdate(ctx context.Context, old, updated *v1alpha1.KickRequest) (admission.Warnings, error) {
 	w := v.writeOf(ctx, old, updated)
-	faults := append(w.metadataFaults(ctx), w.proceedFaults(ctx)...)
+	errs := append(w.validateMetadata(ctx), w.validateProceed(ctx)...)
 	if updated.Spec.TargetRef != old.Spec.TargetRef {
-		faults = append(faults, field.Forbidden(targetPath,
+		errs = append(errs, field.Forbidden(targetPath,
 			"is immutable, because each workload has its own KickRequest; to restart another workload, use kubectl kick restart"))
 	}
 	if updated.Spec.Manual != nil && !equality.Semantic.DeepEqual(old.Spec.Manual, updated.Spec.Manual) {
-		faults = append(faults, w.restartFaults(ctx)...)
+		errs = append(errs, w.validateRestart(ctx)...)
 	}
-	return nil, w.result(faults)
+	return nil, w.result(errs)
 }
 
 // ValidateDelete implements admission.Validator. It allows every deletion.
@@ -73,8 +73,8 @@ type requestWrite struct {
 	*kickRequestValidator
 	old, updated *v1alpha1.KickRequest
 	writer       authenticationv1.UserInfo
-	// own is true if KICK is the writer.
-	own, dryRun bool
+	// byKICK is true if KICK is the writer.
+	byKICK, dryRun bool
 	// err is the first failure to read a fact. It takes the place of the faults.
 	err error
 }
@@ -83,36 +83,36 @@ func (v *kickRequestValidator) writeOf(ctx context.Context, old, updated *v1alph
 	request, err := admission.RequestFromContext(ctx)
 	return &requestWrite{
 		kickRequestValidator: v, old: old, updated: updated, writer: request.UserInfo, err: err,
-		own: v.account != "" && request.UserInfo.Username == v.account, dryRun: ptr.Deref(request.DryRun, false),
+		byKICK: v.account != "" && request.UserInfo.Username == v.account, dryRun: ptr.Deref(request.DryRun, false),
 	}
 }
 
-func (w *requestWrite) result(faults field.ErrorList) error {
+func (w *requestWrite) result(errs field.ErrorList) error {
 	if w.err != nil {
 		return apierrors.NewInternalError(w.err) // Any other error would count as a verdict.
 	}
-	return invalid("KickRequest", w.updated.Name, faults)
+	return invalidError("KickRequest", w.updated.Name, errs)
 }
 
-// restartFaults checks the target and the manual restart.
-func (w *requestWrite) restartFaults(ctx context.Context) field.ErrorList {
-	faults, asked := w.targetFaults(ctx), w.updated.Spec.Manual
-	if len(faults) > 0 && w.updated.Labels[restoredLabel] != "" {
+// validateRestart checks the target and the manual restart.
+func (w *requestWrite) validateRestart(ctx context.Context) field.ErrorList {
+	errs, asked := w.validateTarget(ctx), w.updated.Spec.Manual
+	if len(errs) > 0 && w.updated.Labels[restoredLabel] != "" {
 		return nil // KICK discards a request of an earlier workload unread.
 	}
-	if asked == nil || w.own {
-		return faults
+	if asked == nil || w.byKICK {
+		return errs
 	}
 	manual := manualInput{
-		old: w.old.Spec.Manual, asked: *asked, writer: w.writer.Username, now: w.clock.Now(),
-		mayOverride: asked.Override && w.may(ctx, verbOverride),
+		old: w.old.Spec.Manual, requested: *asked, writer: w.writer.Username, now: w.clock.Now(),
+		mayOverride: asked.Override && w.allowedOnRequest(ctx, verbOverride),
 	}
-	return slices.Concat(faults, validateManual(manual),
-		w.clusterOverrideFaults(ctx, manualPath, asked.Override, asked.ClusterOverride), w.overrideSuspendFaults(ctx, asked))
+	return slices.Concat(errs, validateManual(manual),
+		w.validateClusterOverride(ctx, manualPath, asked.Override, asked.ClusterOverride), w.validateOverrideSuspend(ctx, asked))
 }
 
-// targetFaults compares the target with the workload of that name.
-func (w *requestWrite) targetFaults(ctx context.Context) field.ErrorList {
+// validateTarget compares the target with the workload of that name.
+func (w *requestWrite) validateTarget(ctx context.Context) field.ErrorList {
 	target := w.updated.Spec.TargetRef
 	if !workload.Known(target.Kind) {
 		return field.ErrorList{field.NotSupported(targetPath.Child("kind"), target.Kind, workload.Kinds())}
@@ -120,7 +120,7 @@ func (w *requestWrite) targetFaults(ctx context.Context) field.ErrorList {
 	if version := target.Kind.GroupVersion().String(); target.APIVersion != version {
 		return field.ErrorList{field.NotSupported(targetPath.Child("apiVersion"), target.APIVersion, []string{version})}
 	}
-	found, err := w.workloads.Read(ctx, workload.Key{Namespace: w.updated.Namespace, Kind: target.Kind, Name: target.Name})
+	found, err := w.workloads.GetLive(ctx, workload.Key{Namespace: w.updated.Namespace, Kind: target.Kind, Name: target.Name})
 	if w.err = cmp.Or(w.err, err); found == nil {
 		return validateTargetUID(target, "")
 	}

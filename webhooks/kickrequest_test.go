@@ -26,7 +26,7 @@ import (
 func requestHandler(t testing.TB, may func(authorizationv1.SubjectAccessReviewSpec) bool, get error) admission.Handler {
 	t.Helper()
 	scheme := testScheme(t)
-	c := interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme).WithObjects(stamped(nil)).Build(), interceptor.Funcs{
+	c := interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme).WithObjects(deploymentWithStamp(nil)).Build(), interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, o ...client.GetOption) error {
 			if get != nil {
 				return get
@@ -48,9 +48,9 @@ func requestHandler(t testing.TB, may func(authorizationv1.SubjectAccessReviewSp
 	}).Handler
 }
 
-func nobody(authorizationv1.SubjectAccessReviewSpec) bool { return false }
+func denyAll(authorizationv1.SubjectAccessReviewSpec) bool { return false }
 
-func asked(edit func(*v1alpha1.KickRequest)) *v1alpha1.KickRequest {
+func manualRequest(edit func(*v1alpha1.KickRequest)) *v1alpha1.KickRequest {
 	r := &v1alpha1.KickRequest{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequest"},
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web"},
@@ -64,8 +64,8 @@ func asked(edit func(*v1alpha1.KickRequest)) *v1alpha1.KickRequest {
 	return r
 }
 
-// written is the write of a request by alice; old is nil for a creation.
-func written(t testing.TB, old, updated *v1alpha1.KickRequest) admission.Request {
+// kickRequestWrite is the write of a request by alice; old is nil for a creation.
+func kickRequestWrite(t testing.TB, old, updated *v1alpha1.KickRequest) admission.Request {
 	t.Helper()
 	r := admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
 		Operation: admissionv1.Create, Namespace: "shop", Name: "deployment-web",
@@ -79,7 +79,7 @@ func written(t testing.TB, old, updated *v1alpha1.KickRequest) admission.Request
 	return r
 }
 
-func TestRequestsFitTheirWorkloadAndClaimNothingFalse(t *testing.T) {
+func TestKickRequestValidation(t *testing.T) {
 	override := func(r *v1alpha1.KickRequest) { r.Spec.Manual.Override = true }
 	long := func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedAt = micro(noon.AddDate(-1, 0, 0)) }
 	kick := func(r *admission.Request) { r.UserInfo.Username = "system:serviceaccount:kick-system:kick" }
@@ -88,36 +88,36 @@ func TestRequestsFitTheirWorkloadAndClaimNothingFalse(t *testing.T) {
 		edit         func(*admission.Request)
 		want         []string // fields of the faults
 	}{
-		"a wish":                          {nil, asked(nil), nil, nil},
-		"a request without a wish":        {nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), nil, nil},
-		"of another name":                 {nil, asked(func(r *v1alpha1.KickRequest) { r.Name = "web" }), nil, []string{"metadata.name"}},
-		"of a workload that is gone":      {nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.Name, r.Name = "db", "deployment-db" }), nil, []string{"spec.targetRef.name"}},
-		"of an earlier workload":          {nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), nil, []string{"spec.targetRef.uid"}},
-		"of a kind that is no workload":   {nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.Kind, r.Name = "Job", "job-web" }), nil, []string{"spec.targetRef.kind"}},
-		"of a kind in another API":        {nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.APIVersion = "argoproj.io/v1alpha1" }), nil, []string{"spec.targetRef.apiVersion"}},
-		"in another's name":               {nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), nil, []string{"spec.manual.requestedBy"}},
-		"of last year":                    {nil, asked(long), nil, []string{"spec.manual.requestedAt"}},
-		"with an override":                {nil, asked(override), nil, []string{"spec.manual.override"}},
-		"with several faults":             {nil, asked(func(r *v1alpha1.KickRequest) { r.Name = "x"; r.Spec.TargetRef.UID = "u-0"; long(r); override(r) }), nil, []string{"metadata.name", "spec.targetRef.uid", "spec.manual.requestedAt", "spec.manual.override"}},
-		"in another's name, by KICK":      {nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), kick, nil},
-		"of an earlier workload, by KICK": {nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), kick, []string{"spec.targetRef.uid"}},
-		"labelled, with a wish of another": {asked(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob"; override(r) }), asked(func(r *v1alpha1.KickRequest) {
+		"a wish":                          {nil, manualRequest(nil), nil, nil},
+		"a request without a wish":        {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), nil, nil},
+		"of another name":                 {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Name = "web" }), nil, []string{"metadata.name"}},
+		"of a workload that is gone":      {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.Name, r.Name = "db", "deployment-db" }), nil, []string{"spec.targetRef.name"}},
+		"of an earlier workload":          {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), nil, []string{"spec.targetRef.uid"}},
+		"of a kind that is no workload":   {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.Kind, r.Name = "Job", "job-web" }), nil, []string{"spec.targetRef.kind"}},
+		"of a kind in another API":        {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.APIVersion = "argoproj.io/v1alpha1" }), nil, []string{"spec.targetRef.apiVersion"}},
+		"in another's name":               {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), nil, []string{"spec.manual.requestedBy"}},
+		"of last year":                    {nil, manualRequest(long), nil, []string{"spec.manual.requestedAt"}},
+		"with an override":                {nil, manualRequest(override), nil, []string{"spec.manual.override"}},
+		"with several faults":             {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Name = "x"; r.Spec.TargetRef.UID = "u-0"; long(r); override(r) }), nil, []string{"metadata.name", "spec.targetRef.uid", "spec.manual.requestedAt", "spec.manual.override"}},
+		"in another's name, by KICK":      {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), kick, nil},
+		"of an earlier workload, by KICK": {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), kick, []string{"spec.targetRef.uid"}},
+		"labelled, with a wish of another": {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob"; override(r) }), manualRequest(func(r *v1alpha1.KickRequest) {
 			r.Labels = map[string]string{"a": "b"}
 			r.Spec.Manual.RequestedBy = "bob"
 			override(r)
 		}), nil, nil},
-		"labelled, of a workload that is gone":      {asked(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), asked(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0"; r.Finalizers = []string{"example.com/x"} }), nil, nil},
-		"the wish withdrawn":                        {asked(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), asked(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), nil, nil},
-		"a wish added":                              {asked(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), asked(nil), nil, nil},
-		"a wish added for an earlier workload":      {asked(func(r *v1alpha1.KickRequest) { r.Spec.Manual, r.Spec.TargetRef.UID = nil, "u-0" }), asked(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), nil, []string{"spec.targetRef.uid"}},
-		"the reason of another's wish changed":      {asked(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), asked(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob"; r.Spec.Manual.Reason = "x" }), nil, []string{"spec.manual.requestedBy"}},
-		"an override switched on":                   {asked(nil), asked(override), nil, []string{"spec.manual.override"}},
-		"back in time":                              {asked(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedAt = micro(noon.Add(1e9)) }), asked(nil), nil, []string{"spec.manual.requestedAt"}},
-		"another target":                            {asked(nil), asked(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-9" }), nil, []string{"spec.targetRef"}},
-		"another target and another's wish at once": {asked(nil), asked(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-9"; r.Spec.Manual.RequestedBy = "bob" }), nil, []string{"spec.targetRef", "spec.targetRef.uid", "spec.manual.requestedBy"}},
+		"labelled, of a workload that is gone":      {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0"; r.Finalizers = []string{"example.com/x"} }), nil, nil},
+		"the wish withdrawn":                        {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), nil, nil},
+		"a wish added":                              {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), manualRequest(nil), nil, nil},
+		"a wish added for an earlier workload":      {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual, r.Spec.TargetRef.UID = nil, "u-0" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), nil, []string{"spec.targetRef.uid"}},
+		"the reason of another's wish changed":      {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob"; r.Spec.Manual.Reason = "x" }), nil, []string{"spec.manual.requestedBy"}},
+		"an override switched on":                   {manualRequest(nil), manualRequest(override), nil, []string{"spec.manual.override"}},
+		"back in time":                              {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedAt = micro(noon.Add(1e9)) }), manualRequest(nil), nil, []string{"spec.manual.requestedAt"}},
+		"another target":                            {manualRequest(nil), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-9" }), nil, []string{"spec.targetRef"}},
+		"another target and another's wish at once": {manualRequest(nil), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-9"; r.Spec.Manual.RequestedBy = "bob" }), nil, []string{"spec.targetRef", "spec.targetRef.uid", "spec.manual.requestedBy"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			request := written(t, tc.old, tc.updated)
+			request := kickRequestWrite(t, tc.old, tc.updated)
 			if tc.edit != nil {
 				tc.edit(&request)
 			}
@@ -141,7 +141,7 @@ func TestRequestsFitTheirWorkloadAndClaimNothingFalse(t *testing.T) {
 // The access review holds everything that an authorizer may use.
 func TestAnOverrideIsReviewedWithTheWholeIdentity(t *testing.T) {
 	var got authorizationv1.SubjectAccessReviewSpec
-	request := written(t, nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.Manual.Override = true }))
+	request := kickRequestWrite(t, nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.Override = true }))
 	request.UserInfo = authenticationv1.UserInfo{
 		Username: "alice", UID: "7", Groups: []string{"on-call"}, Extra: map[string]authenticationv1.ExtraValue{"scope": {"a", "b"}},
 	}
@@ -162,19 +162,19 @@ func TestAnOverrideIsReviewedWithTheWholeIdentity(t *testing.T) {
 
 func TestNoAccessReviewWithoutAnOverride(t *testing.T) {
 	requestHandler(t, func(authorizationv1.SubjectAccessReviewSpec) bool { t.Error("asked"); return true }, nil).
-		Handle(t.Context(), written(t, nil, asked(nil)))
+		Handle(t.Context(), kickRequestWrite(t, nil, manualRequest(nil)))
 }
 
-func TestARequestThatCannotBeJudgedIsRefused(t *testing.T) {
-	response := requestHandler(t, nobody, errors.New("no API server")).Handle(t.Context(), written(t, nil, asked(nil)))
-	if response.Allowed || isRefusal(response.Result.Code) {
+func TestARequestThatCannotBeCheckedIsDenied(t *testing.T) {
+	response := requestHandler(t, denyAll, errors.New("no API server")).Handle(t.Context(), kickRequestWrite(t, nil, manualRequest(nil)))
+	if response.Allowed || isDenial(response.Result.Code) {
 		t.Errorf("allowed %v, %v", response.Allowed, response.Result)
 	}
 	for name, text := range malformed {
 		t.Run(name, func(t *testing.T) {
-			request := written(t, nil, asked(nil))
+			request := kickRequestWrite(t, nil, manualRequest(nil))
 			request.Object = runtime.RawExtension{Raw: []byte(text)}
-			response := requestHandler(t, nobody, nil).Handle(t.Context(), request)
+			response := requestHandler(t, denyAll, nil).Handle(t.Context(), request)
 			if response.Allowed || response.Result.Code != http.StatusBadRequest {
 				t.Errorf("allowed %v, %v", response.Allowed, response.Result)
 			}

@@ -17,18 +17,18 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 )
 
-// hoard is a guard whose cache holds so many policies, each with so many values in its selector.
-func hoard(t *testing.T, policies, values int) *guard {
+// guardWithManyPolicies is a guard whose cache holds so many policies, each with so many values in its selector.
+func guardWithManyPolicies(t *testing.T, policies, values int) *guard {
 	t.Helper()
 	term := metav1.LabelSelectorRequirement{Key: "app", Operator: metav1.LabelSelectorOpNotIn}
 	for i := range values {
 		term.Values = append(term.Values, fmt.Sprint("v", i))
 	}
-	arrive := facts.ParseOnArrival(func(object any) (any, error) { return object, nil })
+	arrive := facts.WithPolicyParsing(func(object any) (any, error) { return object, nil })
 	var cached []*v1alpha1.KickPolicy
 	var items []v1alpha1.KickPolicy
 	for i := range policies {
-		p := selecting(fmt.Sprint("p", i), metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{term}})
+		p := policySelecting(fmt.Sprint("p", i), metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{term}})
 		p.Namespace, p.UID = "shop", types.UID(fmt.Sprint(policies, "-", values, "-", i))
 		p.Spec.Schedule.Windows = []v1alpha1.Window{open("0 2 * * *", "1h", "Europe/Berlin")}
 		if _, err := arrive(p); err != nil {
@@ -46,7 +46,7 @@ func hoard(t *testing.T, policies, values int) *guard {
 }
 
 func TestTheGuardParsesNothingThatANamespaceStores(t *testing.T) {
-	request := update(t, stamped(nil), stamped(new(noon.Format(time.RFC3339))))
+	request := update(t, deploymentWithStamp(nil), deploymentWithStamp(new(noon.Format(time.RFC3339))))
 	allocations := func(g *guard) float64 {
 		return testing.AllocsPerRun(3, func() {
 			if response := g.Handle(t.Context(), request); response.Allowed {
@@ -54,8 +54,8 @@ func TestTheGuardParsesNothingThatANamespaceStores(t *testing.T) {
 			}
 		})
 	}
-	least := allocations(hoard(t, 1, 1))
-	for name, g := range map[string]*guard{"oversized policies": hoard(t, 4, 100000), "very many policies": hoard(t, 5000, 1)} {
+	least := allocations(guardWithManyPolicies(t, 1, 1))
+	for name, g := range map[string]*guard{"oversized policies": guardWithManyPolicies(t, 4, 100000), "very many policies": guardWithManyPolicies(t, 5000, 1)} {
 		if got := allocations(g); got > least+100 { // Slices that grow need a few.
 			t.Errorf("%s: %v allocations, and %v for one small policy", name, got, least)
 		}
@@ -64,13 +64,13 @@ func TestTheGuardParsesNothingThatANamespaceStores(t *testing.T) {
 
 func TestAFullNamespaceTakesNoFurtherPolicy(t *testing.T) {
 	for stored, want := range map[int]string{v1alpha1.MaxPolicies - 1: "<nil>", v1alpha1.MaxPolicies: "has 1000 policies, and the limit is 1000"} {
-		g := hoard(t, stored, 1)
-		g.scopes.Workloads.Live = g.scopes.Cache
-		validator := &policyValidator[*v1alpha1.KickPolicy]{scopes: g.scopes, clock: g.clock}
-		if _, err := validator.ValidateCreate(t.Context(), managing()); !strings.Contains(fmt.Sprint(err), want) {
+		g := guardWithManyPolicies(t, stored, 1)
+		g.resolver.Workloads.Live = g.resolver.Cache
+		validator := &policyValidator[*v1alpha1.KickPolicy]{resolver: g.resolver, clock: g.clock}
+		if _, err := validator.ValidateCreate(t.Context(), managingPolicy()); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("beside %d policies: %v, want %s", stored, err, want)
 		}
-		if _, err := validator.ValidateUpdate(t.Context(), managing(), managing()); err != nil {
+		if _, err := validator.ValidateUpdate(t.Context(), managingPolicy(), managingPolicy()); err != nil {
 			t.Errorf("an update beside %d policies: %v", stored, err)
 		}
 	}

@@ -23,8 +23,8 @@ var (
 // manualInput is the input of validateManual.
 type manualInput struct {
 	// old is the manual restart that is replaced, nil if there is none.
-	old   *v1alpha1.ManualRestart
-	asked v1alpha1.ManualRestart
+	old       *v1alpha1.ManualRestart
+	requested v1alpha1.ManualRestart
 	// writer is the name of the writing user. mayOverride is true if that user may set override.
 	writer      string
 	mayOverride bool
@@ -33,38 +33,38 @@ type manualInput struct {
 
 // validateManual checks that the writer uses their own name and the current time, and overrides only with permission.
 func validateManual(w manualInput) field.ErrorList {
-	var faults field.ErrorList
-	if w.asked.RequestedBy != w.writer {
-		faults = append(faults, field.Invalid(manualPath.Child("requestedBy"), w.asked.RequestedBy,
+	var errs field.ErrorList
+	if w.requested.RequestedBy != w.writer {
+		errs = append(errs, field.Invalid(manualPath.Child("requestedBy"), w.requested.RequestedBy,
 			fmt.Sprintf("must be your own user name: write %q", w.writer)))
 	}
-	at, atPath := w.asked.RequestedAt, manualPath.Child("requestedAt")
-	shown := at.UTC().Format(metav1.RFC3339Micro)
+	at, atPath := w.requested.RequestedAt, manualPath.Child("requestedAt")
+	formatted := at.UTC().Format(metav1.RFC3339Micro)
 	switch {
 	case at.Sub(w.now).Abs() > requestedAtTolerance:
-		faults = append(faults, field.Invalid(atPath, shown, fmt.Sprintf("must be within 5 minutes of the current time, which is %s",
+		errs = append(errs, field.Invalid(atPath, formatted, fmt.Sprintf("must be within 5 minutes of the current time, which is %s",
 			w.now.UTC().Format(metav1.RFC3339Micro))))
 	case w.old != nil && at.Before(&w.old.RequestedAt):
-		faults = append(faults, field.Invalid(atPath, shown, fmt.Sprintf("must not be earlier than the previous manual restart, which "+
+		errs = append(errs, field.Invalid(atPath, formatted, fmt.Sprintf("must not be earlier than the previous manual restart, which "+
 			"was requested at %s; write the current time",
 			w.old.RequestedAt.UTC().Format(metav1.RFC3339Micro))))
 	}
-	if w.asked.Override && !w.mayOverride {
-		faults = append(faults, field.Forbidden(manualPath.Child("override"), fmt.Sprintf(
+	if w.requested.Override && !w.mayOverride {
+		errs = append(errs, field.Forbidden(manualPath.Child("override"), fmt.Sprintf(
 			"user %q has no permission to %s kickrequests.%s in this namespace; ask for the role kick-override, or leave out override "+
 				"and let the restart wait for windows and GitOps",
 			w.writer, verbOverride, v1alpha1.GroupVersion.Group)))
 	}
-	return faults
+	return errs
 }
 
 // validateName checks that a request has the name derived from its target.
-func validateName(judged *v1alpha1.KickRequest) field.ErrorList {
-	want := request.Name(judged.Spec.TargetRef.Kind, judged.Spec.TargetRef.Name)
-	if judged.Name == want {
+func validateName(checked *v1alpha1.KickRequest) field.ErrorList {
+	want := request.Name(checked.Spec.TargetRef.Kind, checked.Spec.TargetRef.Name)
+	if checked.Name == want {
 		return nil
 	}
-	return field.ErrorList{field.Invalid(field.NewPath("metadata", "name"), judged.Name,
+	return field.ErrorList{field.Invalid(field.NewPath("metadata", "name"), checked.Name,
 		fmt.Sprintf("must be %q, because the name of a KickRequest is derived from spec.targetRef", want))}
 }
 

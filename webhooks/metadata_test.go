@@ -26,19 +26,19 @@ func TestTheRestartRoleWritesNoMetadataThatHasAnEffect(t *testing.T) {
 		"a label":                      {metav1.ObjectMeta{Labels: one("app.kubernetes.io/instance")}, false, "labels"},
 		"the label against backups":    {metav1.ObjectMeta{Labels: one("velero.io/exclude-from-backup")}, false, ""},
 		"a message that counts sent":   {metav1.ObjectMeta{Annotations: one(v1alpha1.NotificationRecordPrefix + "chat")}, false, "annotations"},
-		"a redirect that counts taken": {metav1.ObjectMeta{Annotations: one(wish.Annotation)}, false, "annotations"},
+		"a redirect that counts taken": {metav1.ObjectMeta{Annotations: one(wish.RedirectKey)}, false, "annotations"},
 		"the note of kubectl apply":    {metav1.ObjectMeta{Annotations: one(corev1.LastAppliedConfigAnnotation)}, false, ""},
 		"the question of wait":         {metav1.ObjectMeta{Annotations: one(registration.SourcesAnnotation)}, true, ""},
 		"that question, stored":        {metav1.ObjectMeta{Annotations: one(registration.SourcesAnnotation)}, false, "annotations"},
 	} {
-		marked := asked(func(r *v1alpha1.KickRequest) {
+		marked := manualRequest(func(r *v1alpha1.KickRequest) {
 			tc.metadata.Namespace, tc.metadata.Name = r.Namespace, r.Name
 			r.ObjectMeta = tc.metadata
 		})
-		for _, old := range []*v1alpha1.KickRequest{nil, asked(nil)} {
-			request := written(t, old, marked)
+		for _, old := range []*v1alpha1.KickRequest{nil, manualRequest(nil)} {
+			request := kickRequestWrite(t, old, marked)
 			request.DryRun = &tc.dryRun
-			got := requestHandler(t, nobody, nil).Handle(t.Context(), request)
+			got := requestHandler(t, denyAll, nil).Handle(t.Context(), request)
 			if got.Allowed != (tc.refused == "") || !strings.Contains(got.Result.Message, tc.refused) {
 				t.Errorf("%s, %s: allowed %v: %s", name, request.Operation, got.Allowed, got.Result.Message)
 			}

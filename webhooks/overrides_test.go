@@ -15,15 +15,15 @@ import (
 )
 
 func overridesOfWeb(own, other policy.Policy) []string {
-	web := stamped(nil)
+	web := deploymentWithStamp(nil)
 	web.Annotations = map[string]string{"reloader.stakater.com/auto": "true"}
 	w, _ := workload.Of(web)
-	return overrides(own, []policy.Policy{other}, []*workload.Workload{w}, noon)
+	return warnOverriddenSettings(own, []policy.Policy{other}, []*workload.Workload{w}, noon)
 }
 
-func TestBothWritersLearnThatADefaultOverridesAChoice(t *testing.T) {
+func TestBothPoliciesAreWarnedThatADefaultOverridesASetting(t *testing.T) {
 	type spec = v1alpha1.ClusterKickPolicySpec
-	team := parse(t, managing())
+	team := parse(t, managingPolicy())
 	for setting, edit := range map[string]func(*spec){
 		"guard: Redirect":                    func(s *spec) { s.Guard = v1alpha1.GuardRedirect },
 		"guard: Warn":                        func(s *spec) { s.Guard = v1alpha1.GuardWarn },
@@ -58,10 +58,10 @@ func TestBothWritersLearnThatADefaultOverridesAChoice(t *testing.T) {
 
 func TestTheEmptySelectorGetsOneWarning(t *testing.T) {
 	g := newGuard(t, interceptor.Funcs{})
-	validator := &policyValidator[*v1alpha1.KickPolicy]{scopes: g.scopes, clock: g.clock}
-	all := managing()
+	validator := &policyValidator[*v1alpha1.KickPolicy]{resolver: g.resolver, clock: g.clock}
+	all := managingPolicy()
 	all.Spec.Discovery.WorkloadSelector = metav1.LabelSelector{}
-	for old, want := range map[*v1alpha1.KickPolicy]bool{managing(): true, all: false} {
+	for old, want := range map[*v1alpha1.KickPolicy]bool{managingPolicy(): true, all: false} {
 		got, err := validator.ValidateUpdate(t.Context(), old, all)
 		if err != nil || slices.ContainsFunc(got, func(text string) bool { return strings.Contains(text, "{} selects every") }) != want {
 			t.Errorf("after %v: %q, %v", old.Spec.Discovery.WorkloadSelector, got, err)
@@ -81,14 +81,14 @@ func TestAClusterPolicyWithoutAPurposeGetsAWarning(t *testing.T) {
 	} {
 		object := &v1alpha1.ClusterKickPolicy{Spec: tc.spec}
 		parsed, _ := policy.Parse(object)
-		if got := strings.Join(SpecAdvice(object.Terms(), parsed, noon), "\n"); strings.Contains(got, "add discovery") != tc.want {
+		if got := strings.Join(SpecWarnings(object.Terms(), parsed, noon), "\n"); strings.Contains(got, "add discovery") != tc.want {
 			t.Errorf("%s: %q", name, got)
 		}
 	}
 }
 
 func TestPoliciesForDifferentKindsOfSourcesKeepTheirOwnDiscovery(t *testing.T) {
-	secrets, configMaps := managing(), managing()
+	secrets, configMaps := managingPolicy(), managingPolicy()
 	secrets.Name, secrets.Spec.Discovery.SourceKinds = "secrets", []v1alpha1.SourceKind{v1alpha1.Secret}
 	configMaps.Spec.Discovery.SourceKinds = []v1alpha1.SourceKind{v1alpha1.ConfigMap}
 	configMaps.Spec.Discovery.Granularity = v1alpha1.GranularityKey

@@ -30,11 +30,11 @@ type redirector struct {
 
 // Handle implements admission.Handler.
 func (r *redirector) Handle(ctx context.Context, written admission.Request) admission.Response {
-	return r.guard.review(ctx, written, func(decision verdict, change *edit) admission.Response {
-		if decision.effect == keep {
-			return audited(keepStamp(written, change), decision)
+	return r.guard.review(ctx, written, func(decision guardResult, change *stampChange) admission.Response {
+		if decision.action == keepOwnStamp {
+			return withAuditAnnotations(keepStamp(written, change), decision)
 		}
-		if decision.effect != redirect {
+		if decision.action != redirect {
 			return admission.Allowed("")
 		}
 		response, err := r.redirect(ctx, written, change)
@@ -43,43 +43,43 @@ func (r *redirector) Handle(ctx context.Context, written admission.Request) admi
 		}
 		if len(response.Warnings) == 0 { // A repeated value has been told that nothing restarts.
 			response = response.WithWarnings(fmt.Sprintf("KICK restarts this %s. Follow it with: %s",
-				r.when(ctx, written, decision), command("wait", writtenTo(written))))
-			if advice := r.guard.freezeAdvice(ctx, written); advice != "" {
+				r.describeRestartTime(ctx, written, decision), pluginCommand("wait", workloadKey(written))))
+			if advice := r.guard.freezeHint(ctx, written); advice != "" {
 				response = response.WithWarnings(advice)
 			}
 		}
-		return audited(response, decision)
+		return withAuditAnnotations(response, decision)
 	})
 }
 
 // keepStamp takes a displaced value out of a write. The record stays for the next deploy, also if the write replaces the annotations.
-func keepStamp(written admission.Request, change *edit) admission.Response {
+func keepStamp(written admission.Request, change *stampChange) admission.Response {
 	changed, err := change.withoutStamp()
 	if err != nil {
 		return admission.Errored(http.StatusInternalServerError, err)
 	}
-	annotate(changed, displaced.Annotation, change.old.GetAnnotations()[displaced.Annotation])
-	return patched(written, changed)
+	annotate(changed, displaced.OverwrittenKey, change.old.GetAnnotations()[displaced.OverwrittenKey])
+	return patchResponse(written, changed)
 }
 
-func (r *redirector) redirect(ctx context.Context, written admission.Request, change *edit) (admission.Response, error) {
+func (r *redirector) redirect(ctx context.Context, written admission.Request, change *stampChange) (admission.Response, error) {
 	present, uid := &v1alpha1.KickRequest{}, change.old.GetUID()
 	name := client.ObjectKey{Namespace: written.Namespace, Name: request.Name(v1alpha1.WorkloadKind(written.Kind.Kind), written.Name)}
-	if err := client.IgnoreNotFound(r.guard.scopes.Workloads.Live.Get(ctx, name, present)); err != nil {
+	if err := client.IgnoreNotFound(r.guard.resolver.Workloads.Live.Get(ctx, name, present)); err != nil {
 		return admission.Response{}, fmt.Errorf("get request %s: %w", name, err)
 	}
 	var warnings []string
-	carried := change.old.GetAnnotations()[wish.Annotation]
-	switch asked := wish.New(written.UserInfo.Username, change.stamp, r.guard.clock.Now()); {
-	case present.Spec.TargetRef.UID == uid && asked.Repeats(present):
-		warnings = append(warnings, "this value of "+string(change.place)+" has already requested a restart, so KICK does not restart "+
+	annotation := change.old.GetAnnotations()[wish.RedirectKey]
+	switch asked := wish.NewRedirect(written.UserInfo.Username, change.stamp, r.guard.clock.Now()); {
+	case present.Spec.TargetRef.UID == uid && asked.RepeatsLast(present):
+		warnings = append(warnings, "this value of "+string(change.field)+" has already requested a restart, so KICK does not restart "+
 			"the workload again")
 	case !ptr.Deref(written.DryRun, false): // A tool that compares by a dry run would take a wish for drift.
 		key, err := r.guard.ledger.Key(ctx)
 		if err != nil {
 			return admission.Response{}, err
 		}
-		if carried, err = asked.Sign(key.Secret, uid); err != nil {
+		if annotation, err = asked.Sign(key.Secret, uid); err != nil {
 			return admission.Response{}, fmt.Errorf("sign the restart: %w", err)
 		}
 	}
@@ -87,23 +87,23 @@ func (r *redirector) redirect(ctx context.Context, written admission.Request, ch
 	if err != nil {
 		return admission.Response{}, err
 	}
-	if carried != "" {
-		annotate(changed, wish.Annotation, carried)
+	if annotation != "" {
+		annotate(changed, wish.RedirectKey, annotation)
 	}
-	return patched(written, changed).WithWarnings(warnings...), nil
+	return patchResponse(written, changed).WithWarnings(warnings...), nil
 }
 
-// mostSearched is the number of policies up to which the warning names a time. A redirector that answers late lets the restart pass.
-const mostSearched = 8
+// maxPoliciesToEvaluate is the number of policies up to which the warning names a time. A redirector that answers late lets the restart pass.
+const maxPoliciesToEvaluate = 8
 
-// when says when a redirected restart can run. kubectl prints "restarted" next, even if that is ten days away.
-func (r *redirector) when(ctx context.Context, written admission.Request, decision verdict) string {
+// describeRestartTime says when a redirected restart can run. kubectl prints "restarted" next, even if that is ten days away.
+func (r *redirector) describeRestartTime(ctx context.Context, written admission.Request, decision guardResult) string {
 	// The guard has just read both without an error.
-	policies, _ := r.guard.scopes.Policies(ctx, written.Namespace)
-	updated, _ := decodeRestartable(written.Object, written.Kind.Kind)
-	scope := policy.ScopeOf(policies, updated.described())
+	policies, _ := r.guard.resolver.Policies(ctx, written.Namespace)
+	updated, _ := decodePartialWorkload(written.Object, written.Kind.Kind)
+	scope := policy.EffectiveFor(policies, updated.policyWorkload())
 	var block *gate.Block
-	if len(scope.Policies) <= mostSearched {
+	if len(scope.Policies) <= maxPoliciesToEvaluate {
 		block = gate.Evaluate(gate.Input{Scope: scope, Now: r.guard.clock.Now()})
 	}
 	switch {
@@ -112,6 +112,6 @@ func (r *redirector) when(ctx context.Context, written admission.Request, decisi
 	case len(scope.Policies) > 1:
 		return "when all its policies allow it"
 	default:
-		return "when " + named(decision.policy) + " allows it"
+		return "when " + policyDisplayName(decision.policy) + " allows it"
 	}
 }

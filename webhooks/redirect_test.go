@@ -23,30 +23,30 @@ import (
 )
 
 func TestRedirectTakesOnlyPlainRestarts(t *testing.T) {
-	redirecting := with(enforcing("web"), mode(v1alpha1.GuardRedirect))
-	beside := func(other v1alpha1.GuardMode) func(*write) {
-		return func(w *write) { w.guards = append(w.guards, with(enforcing("all"), mode(other))) }
+	redirecting := with(enforcingPolicy("web"), mode(v1alpha1.GuardRedirect))
+	beside := func(other v1alpha1.GuardMode) func(*workloadUpdate) {
+		return func(w *workloadUpdate) { w.guards = append(w.guards, with(enforcingPolicy("all"), mode(other))) }
 	}
 	for name, tc := range map[string]struct {
-		edit   func(*write)
-		effect effect
+		edit   func(*workloadUpdate)
+		effect action
 		rule   rule
 	}{
-		"a restart":                   {func(*write) {}, redirect, ruleForeignRestart},
-		"a rollback":                  {func(w *write) { w.updated = new("0") }, allow, ruleKnownRevision},
-		"an exempt user":              {func(w *write) { w.exempt = true }, allow, ruleExempt},
-		"a new image":                 {func(w *write) { w.rolls = true }, allow, ruleNewTemplate},
-		"a manifest":                  {func(w *write) { w.declared = true }, deny, ruleDeclared},
-		"a manifest with a new image": {func(w *write) { w.declared, w.rolls = true, true }, allow, ruleNewTemplate},
-		"a suspended policy":          {func(w *write) { suspended(&w.guards[0]) }, redirect, ruleForeignRestart},
-		"a dry policy":                {func(w *write) { dry(&w.guards[0]) }, warn, ruleForeignRestart},
+		"a restart":                   {func(*workloadUpdate) {}, redirect, ruleForeignRestart},
+		"a rollback":                  {func(w *workloadUpdate) { w.updated = new("0") }, allow, ruleKnownRevision},
+		"an exempt user":              {func(w *workloadUpdate) { w.exempt = true }, allow, ruleExempt},
+		"a new image":                 {func(w *workloadUpdate) { w.templateChanged = true }, allow, ruleNewTemplate},
+		"a manifest":                  {func(w *workloadUpdate) { w.fromManifest = true }, deny, ruleDeclared},
+		"a manifest with a new image": {func(w *workloadUpdate) { w.fromManifest, w.templateChanged = true, true }, allow, ruleNewTemplate},
+		"a suspended policy":          {func(w *workloadUpdate) { suspended(&w.guards[0]) }, redirect, ruleForeignRestart},
+		"a dry policy":                {func(w *workloadUpdate) { dry(&w.guards[0]) }, warn, ruleForeignRestart},
 		"beside Enforce":              {beside(v1alpha1.GuardEnforce), deny, ruleForeignRestart},
 		"beside Warn":                 {beside(v1alpha1.GuardWarn), redirect, ruleForeignRestart},
 		"beside Off":                  {beside(v1alpha1.GuardOff), redirect, ruleForeignRestart},
 	} {
-		w := foreign(func(w *write) { w.guards = []policy.Policy{redirecting} })
+		w := directRestart(func(w *workloadUpdate) { w.guards = []policy.Policy{redirecting} })
 		tc.edit(&w)
-		if got := judge(w); got.effect != tc.effect || got.rule != tc.rule {
+		if got := checkUpdate(w); got.action != tc.effect || got.rule != tc.rule {
 			t.Errorf("%s: %+v, want effect %d by %s", name, got, tc.effect, tc.rule)
 		}
 	}
@@ -54,7 +54,7 @@ func TestRedirectTakesOnlyPlainRestarts(t *testing.T) {
 
 func newRedirector(t *testing.T, objects ...client.Object) *redirector {
 	t.Helper()
-	policy := managing()
+	policy := managingPolicy()
 	policy.Spec.Guard = v1alpha1.GuardRedirect
 	g := newGuard(t, interceptor.Funcs{}, append(objects, policy)...)
 	return &redirector{guard: g}
@@ -67,7 +67,7 @@ func TestARedirectedWriteKeepsItsOtherChangesAndPassesASecondCall(t *testing.T) 
 	}
 	key := make([]byte, fingerprint.KeySize)
 	r := newRedirector(t, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: ledger.KeySecret}, Data: map[string][]byte{"key": key}})
-	old, updated, want := stamped(new("KICK's")), stamped(new("now")), stamped(new("KICK's"))
+	old, updated, want := deploymentWithStamp(new("KICK's")), deploymentWithStamp(new("now")), deploymentWithStamp(new("KICK's"))
 	updated.Spec.Replicas, want.Spec.Replicas = new(int32(3)), new(int32(3))
 	old.ManagedFields = []metav1.ManagedFieldsEntry{owner("kick", stamp), owner("helm", `"f:replicas":{}`)}
 	updated.ManagedFields = []metav1.ManagedFieldsEntry{owner("kubectl", `"f:replicas":{},`+stamp)}
@@ -85,33 +85,33 @@ func TestARedirectedWriteKeepsItsOtherChangesAndPassesASecondCall(t *testing.T) 
 	if err := json.Unmarshal(request.Object.Raw, got); err != nil {
 		t.Fatal(err)
 	}
-	if asked := wish.In(got.Annotations); asked.By != "alice" || !asked.Genuine(key, old.UID) {
+	if asked := wish.RedirectFrom(got.Annotations); asked.By != "alice" || !asked.Verify(key, old.UID) {
 		t.Errorf("the wish is %+v", asked)
 	}
 	got.Annotations = nil
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("stored (-want +got):\n%s", diff)
 	}
-	if again := r.Handle(t.Context(), request); verdictOf(again) != report.AdmissionAllowed || len(again.Patches) > 0 {
+	if again := r.Handle(t.Context(), request); admissionResultOf(again) != report.AdmissionAllowed || len(again.Patches) > 0 {
 		t.Errorf("a second call answers %+v", again)
 	}
 }
 
 func TestARestartThatCannotBeSignedPassesWithAWarning(t *testing.T) {
 	r := newRedirector(t)
-	first, second := verdictOf(r.Handle(t.Context(), restart(t))), verdictOf(r.guard.Handle(t.Context(), restart(t)))
+	first, second := admissionResultOf(r.Handle(t.Context(), restart(t))), admissionResultOf(r.guard.Handle(t.Context(), restart(t)))
 	if first != report.AdmissionFailed || second != report.AdmissionWarned {
 		t.Errorf("the redirector has %s, and the guard has %s", first, second)
 	}
 }
 
 func TestARepeatedValueIsNotPromisedARestart(t *testing.T) {
-	taken, err := wish.New("alice", "now", noon).Sign(nil, "u-1")
+	taken, err := wish.NewRedirect("alice", "now", noon).Sign(nil, "u-1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := newRedirector(t, &v1alpha1.KickRequest{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", Annotations: map[string]string{wish.Annotation: taken}},
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", Annotations: map[string]string{wish.RedirectKey: taken}},
 		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{UID: "u-1"}},
 	})
 	want := []string{"this value of " + v1alpha1.RestartedAtAnnotation + " has already requested a restart, so KICK does not restart the workload again"}
@@ -126,7 +126,7 @@ func TestAnUnchangedManifestKeepsTheStampOfKICK(t *testing.T) {
 	key := make([]byte, fingerprint.KeySize)
 	r := newRedirector(t, replicaSet("web-1", "u-1", "git"),
 		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: ledger.KeySecret}, Data: map[string][]byte{"key": key}})
-	record, err := displaced.Record{}.With("git").Sign(key, "shop/Deployment/web", own)
+	record, err := displaced.Overwritten{}.With("git").Sign(key, "shop/Deployment/web", own)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,8 +144,8 @@ func TestAnUnchangedManifestKeepsTheStampOfKICK(t *testing.T) {
 		"kubectl rollout undo":               {"kubectl", "Update", true, false},
 		"Argo CD, which would see drift":     {"argocd-controller", "Apply", true, false},
 	} {
-		old, updated := stamped(new(own)), stamped(new("git"))
-		old.Annotations = map[string]string{displaced.Annotation: record}
+		old, updated := deploymentWithStamp(new(own)), deploymentWithStamp(new("git"))
+		old.Annotations = map[string]string{displaced.OverwrittenKey: record}
 		old.Spec.Replicas, updated.Spec.Replicas = new(int32(1)), new(int32(1))
 		if tc.complete {
 			old.Status = appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1, ReadyReplicas: 1, AvailableReplicas: 1}
@@ -153,7 +153,7 @@ func TestAnUnchangedManifestKeepsTheStampOfKICK(t *testing.T) {
 		updated.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: tc.manager, Operation: tc.operation, FieldsV1: metav1.NewFieldsV1(fields)}}
 		response := r.Handle(t.Context(), update(t, old, updated))
 		patches := string(encode(t, response.Patches).Raw)
-		if kept := strings.Contains(patches, `"value":"`+own); kept != tc.keeps || strings.Contains(patches, displaced.Annotation) != tc.keeps {
+		if kept := strings.Contains(patches, `"value":"`+own); kept != tc.keeps || strings.Contains(patches, displaced.OverwrittenKey) != tc.keeps {
 			t.Errorf("%s: %v, %s", name, response.Result, patches)
 		}
 	}

@@ -12,10 +12,10 @@ import (
 func TestARestoredRequestPassesUncheckedOnlyIfItsWorkloadIsAnEarlierOne(t *testing.T) {
 	velero := requestHandler(t, func(authorizationv1.SubjectAccessReviewSpec) bool { return true }, nil)
 	for uid, want := range map[types.UID]bool{"u-0": true, target.UID: false} {
-		restored := asked(func(r *v1alpha1.KickRequest) {
+		restored := manualRequest(func(r *v1alpha1.KickRequest) {
 			r.Labels, r.Spec.TargetRef.UID, r.Spec.Manual.RequestedBy = map[string]string{restoredLabel: "monday"}, uid, "bob"
 		})
-		if got := velero.Handle(t.Context(), written(t, nil, restored)); got.Allowed != want {
+		if got := velero.Handle(t.Context(), kickRequestWrite(t, nil, restored)); got.Allowed != want {
 			t.Errorf("for the workload %s it is allowed: %v, %v", uid, got.Allowed, got.Result)
 		}
 	}

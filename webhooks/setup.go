@@ -35,8 +35,8 @@ type Options struct {
 	Exempt Exemptions
 	// Clock tells the time of the API server.
 	Clock Clock
-	// Sight returns an error while KICK cannot see the cluster. The guard refuses nothing during that time.
-	Sight func() error
+	// CheckWatches returns an error while KICK cannot see the cluster. The guard refuses nothing during that time.
+	CheckWatches func() error
 }
 
 // Clock tells the time.
@@ -55,60 +55,60 @@ func (o Options) account() string {
 // SetupWithManager adds the webhooks to the manager's webhook server.
 func SetupWithManager(mgr ctrl.Manager, options Options) {
 	counts := report.NewAdmission(metrics.Registry)
-	workloads := &workload.Client{Cache: options.Workloads, Live: &sparingReader{Reader: mgr.GetAPIReader(), clock: clock.RealClock{}}}
-	scopes := &facts.Scopes{Cache: mgr.GetCache(), Workloads: workloads, Reserved: options.Namespace, Watched: options.WatchNamespaces}
-	scopes.WithoutSecrets = options.WithoutSecrets
-	stored := ledger.Follower{Live: mgr.GetAPIReader(), Namespace: options.Namespace}
+	workloads := &workload.Client{Cache: options.Workloads, Live: &noMatchCachingReader{Reader: mgr.GetAPIReader(), clock: clock.RealClock{}}}
+	resolver := &facts.Resolver{Cache: mgr.GetCache(), Workloads: workloads, OwnNamespace: options.Namespace, WatchedNamespaces: options.WatchNamespaces}
+	resolver.WithoutSecrets = options.WithoutSecrets
+	stored := ledger.LiveReader{Live: mgr.GetAPIReader(), Namespace: options.Namespace}
 	restarts := &guard{
-		decoder: admission.NewDecoder(mgr.GetScheme()), scopes: scopes, ledger: stored, clock: options.Clock,
+		decoder: admission.NewDecoder(mgr.GetScheme()), resolver: resolver, ledger: stored, clock: options.Clock,
 		account: options.account(), exempt: options.Exempt,
 	}
-	refused := newRefusals(mgr.GetEventRecorder("kick"), options.Clock)
+	refused := newDenialRecorder(mgr.GetEventRecorder("kick"), options.Clock)
 	for _, hook := range []struct {
 		name, path string
 		handler    admission.Handler
 	}{
-		{registration.KickPolicy, kickPolicyPath, policyHandler(mgr.GetScheme(), scopes, options.Clock, mgr.GetClient())},
+		{registration.KickPolicy, kickPolicyPath, policyHandler(mgr.GetScheme(), resolver, options.Clock, mgr.GetClient())},
 		{registration.KickRequest, kickRequestPath, admission.WithValidator(mgr.GetScheme(), &kickRequestValidator{
 			workloads: workloads, reviews: mgr.GetClient(), clock: options.Clock, account: options.account(),
 		})},
-		{registration.Guard, guardPath, verdictsOnly{sight: options.Sight, next: restarts, refused: refused.record}},
-		{registration.Redirect, redirectPath, verdictsOnly{sight: options.Sight, next: &redirector{guard: restarts}}},
-		{registration.Sources, sourcesPath, &sourcesTeller{scopes: scopes, ledger: stored}},
+		{registration.Guard, guardPath, failurePolicyHandler{checkWatches: options.CheckWatches, next: restarts, onDenied: refused.record}},
+		{registration.Redirect, redirectPath, failurePolicyHandler{checkWatches: options.CheckWatches, next: &redirector{guard: restarts}}},
+		{registration.Sources, sourcesPath, &sourceStateHandler{resolver: resolver, ledger: stored}},
 	} {
-		var served http.Handler = &admission.Webhook{Handler: counted(hook.name, hook.handler, counts)}
-		if _, failsOpen := hook.handler.(verdictsOnly); failsOpen {
-			served = answerable(served)
+		var served http.Handler = &admission.Webhook{Handler: withMetrics(hook.name, hook.handler, counts)}
+		if _, failsOpen := hook.handler.(failurePolicyHandler); failsOpen {
+			served = withResponseWriter(served)
 		}
 		mgr.GetWebhookServer().Register(hook.path, served)
 	}
 }
 
-// counted counts the answers of a webhook.
-func counted(webhook string, next admission.Handler, counts *report.Admission) admission.HandlerFunc {
-	counts.Serve(webhook)
+// withMetrics counts the answers of a webhook.
+func withMetrics(webhook string, next admission.Handler, counts *report.Admission) admission.HandlerFunc {
+	counts.InitWebhook(webhook)
 	return func(ctx context.Context, request admission.Request) admission.Response {
 		begin := time.Now()
 		response := next.Handle(ctx, request)
-		counts.Answered(webhook, verdictOf(response), time.Since(begin))
+		counts.RecordResponse(webhook, admissionResultOf(response), time.Since(begin))
 		return response
 	}
 }
 
-func verdictOf(response admission.Response) report.AdmissionVerdict {
+func admissionResultOf(response admission.Response) report.AdmissionResult {
 	switch {
 	case response.Allowed && len(response.Warnings) > 0:
 		return report.AdmissionWarned
 	case response.Allowed:
 		return report.AdmissionAllowed
-	case response.Result != nil && isRefusal(response.Result.Code):
+	case response.Result != nil && isDenial(response.Result.Code):
 		return report.AdmissionDenied
 	default:
 		return report.AdmissionFailed
 	}
 }
 
-// isRefusal reports whether the code means that a webhook judged the object and refused it.
-func isRefusal(code int32) bool {
+// isDenial reports whether the code means that a webhook judged the object and refused it.
+func isDenial(code int32) bool {
 	return code == http.StatusForbidden || code == http.StatusUnprocessableEntity
 }

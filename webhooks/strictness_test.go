@@ -13,13 +13,13 @@ import (
 	"github.com/kick-dev/kick/webhooks/registration"
 )
 
-// everyWrite combines the changes of both annotations with the facts that the modes treat differently.
-func everyWrite(t *testing.T) (writes []write) {
+// allUpdates combines the changes of both annotations with the facts that the modes treat differently.
+func allUpdates(t *testing.T) (writes []workloadUpdate) {
 	t.Helper()
-	decoded := func(annotations map[string]string) restartable {
-		w := stamped(nil)
+	decoded := func(annotations map[string]string) partialWorkload {
+		w := deploymentWithStamp(nil)
 		w.Spec.Template.Annotations = annotations
-		seen, err := decodeRestartable(encode(t, w), "Deployment")
+		seen, err := decodePartialWorkload(encode(t, w), "Deployment")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -29,15 +29,15 @@ func everyWrite(t *testing.T) (writes []write) {
 	old := decoded(map[string]string{own: "1", rancher: "1"})
 	for _, annotations := range []map[string]string{{own: "2", rancher: "1"}, {own: "1", rancher: "2"}, {own: "2", rancher: "2"}, {rancher: "2"}} {
 		updated := decoded(annotations)
-		in := placeOf(old, updated)
+		in := changedStampField(old, updated)
 		for bits := range 1 << 4 {
 			bit := func(n int) bool { return bits>>n&1 == 1 }
-			w := write{place: in, old: old.stamp(in), updated: updated.stamp(in), historyRead: true, rolls: bit(0), declared: bit(1)}
+			w := workloadUpdate{field: in, old: old.stamp(in), updated: updated.stamp(in), historyRead: true, templateChanged: bit(0), fromManifest: bit(1)}
 			if bit(2) {
-				w.history = []string{"2"}
+				w.revisionStamps = []string{"2"}
 			}
 			if bit(3) {
-				w.displacedBy, w.reapplies = "1", true
+				w.overwrittenBy, w.reappliesManifest = "1", true
 			}
 			writes = append(writes, w)
 		}
@@ -47,17 +47,17 @@ func everyWrite(t *testing.T) (writes []write) {
 
 func TestAStricterSetOfPoliciesNeverLetsMoreThrough(t *testing.T) {
 	modes := []v1alpha1.GuardMode{v1alpha1.GuardOff, v1alpha1.GuardWarn, v1alpha1.GuardRedirect, v1alpha1.GuardEnforce}
-	team, writes := parse(t, policyOf(*selector)), everyWrite(t)
+	team, writes := parse(t, policyOf(*selector)), allUpdates(t)
 	_, plain := freezeUntil("2999", true)
 	_, full := freezeUntil("2999", false)
 	_, over := freezeUntil("2000", false)
 	// passing says for each write whether its stamp is stored: as usual, and when the redirector has failed.
 	passing := func(policies []policy.Policy, after policy.Workload) (passes []bool) {
-		guards := policy.Guards(policies, deploymentWith(selector.MatchLabels), after, noon)
+		guards := policy.GuardPolicies(policies, deploymentWith(selector.MatchLabels), after, noon)
 		for _, w := range writes {
 			w.guards = guards
-			decision := judge(w)
-			passes = append(passes, decision.effect == allow || decision.effect == warn, answer(decision, admission.Request{}).Allowed)
+			decision := checkUpdate(w)
+			passes = append(passes, decision.action == allow || decision.action == warn, toResponse(decision, admission.Request{}).Allowed)
 		}
 		return passes
 	}
@@ -90,8 +90,8 @@ func TestAStricterSetOfPoliciesNeverLetsMoreThrough(t *testing.T) {
 }
 
 func TestEnforceRefusesRanchersRedeployAndAllowsItsEdits(t *testing.T) {
-	for rolls, want := range map[bool]effect{false: deny, true: allow} {
-		if got := judge(foreign(func(w *write) { w.place, w.rolls = registration.RancherAnnotation, rolls })); got.effect != want {
+	for rolls, want := range map[bool]action{false: deny, true: allow} {
+		if got := checkUpdate(directRestart(func(w *workloadUpdate) { w.field, w.templateChanged = registration.RancherAnnotation, rolls })); got.action != want {
 			t.Errorf("with a new template %t: %+v", rolls, got)
 		}
 	}
@@ -99,10 +99,10 @@ func TestEnforceRefusesRanchersRedeployAndAllowsItsEdits(t *testing.T) {
 
 func TestAManifestWithRanchersAnnotationIsNotSentToRedirect(t *testing.T) {
 	for _, guard := range []v1alpha1.GuardMode{v1alpha1.GuardEnforce, v1alpha1.GuardRedirect} {
-		decision := judge(foreign(func(w *write) {
-			w.place, w.declared, w.guards = registration.RancherAnnotation, true, []policy.Policy{with(parse(t, managing()), mode(guard))}
+		decision := checkUpdate(directRestart(func(w *workloadUpdate) {
+			w.field, w.fromManifest, w.guards = registration.RancherAnnotation, true, []policy.Policy{with(parse(t, managingPolicy()), mode(guard))}
 		}))
-		if got := objection(decision); !strings.Contains(got, "cattle.io/timestamp. Remove that annotation from the manifest") {
+		if got := denialMessage(decision); !strings.Contains(got, "cattle.io/timestamp. Remove that annotation from the manifest") {
 			t.Errorf("%s: %s", guard, got)
 		}
 	}

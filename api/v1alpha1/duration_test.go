@@ -23,9 +23,9 @@ func TestDurationsAreReadAsPeopleTypeThem(t *testing.T) {
 			t.Errorf("%q is %s, want %s: %v", text, got, want, err)
 		}
 	}
-	for _, doubtful := range []string{"", "90", "1h30", "1M", "1 month", "1y", "-1h", "1,5h", "2:30", "1h\n"} {
-		if got, err := ParseDuration(doubtful); err == nil {
-			t.Errorf("%q is read as %s", doubtful, got)
+	for _, invalid := range []string{"", "90", "1h30", "1M", "1 month", "1y", "-1h", "1,5h", "2:30", "1h\n"} {
+		if got, err := ParseDuration(invalid); err == nil {
+			t.Errorf("%q is read as %s", invalid, got)
 		}
 	}
 }

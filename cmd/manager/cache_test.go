@@ -21,7 +21,7 @@ func TestTheCacheIsSlim(t *testing.T) {
 			ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "kubectl", FieldsV1: &metav1.FieldsV1{}}},
 		}
 	}
-	arriving := func(watched client.Object, name string) client.Object {
+	newObject := func(watched client.Object, name string) client.Object {
 		switch watched.(type) {
 		case *metav1.PartialObjectMetadata:
 			return &metav1.PartialObjectMetadata{ObjectMeta: metadata(name)}
@@ -52,7 +52,7 @@ func TestTheCacheIsSlim(t *testing.T) {
 		}
 		var slim []client.Object
 		for _, name := range []string{"a", "b"} {
-			object, err := by.Transform(arriving(watched, name))
+			object, err := by.Transform(newObject(watched, name))
 			if err != nil {
 				t.Fatal(err)
 			}

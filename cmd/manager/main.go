@@ -42,7 +42,7 @@ func run(o options) error {
 		fmt.Println(version)
 		return nil
 	}
-	process.SaveMemory(o.pprofAddress != "" && o.pprofAddress != "0")
+	process.TuneGC(o.pprofAddress != "" && o.pprofAddress != "0")
 	ctrl.SetLogger(zap.New(zap.UseFlagOptions(&o.logging)))
 	ctx := ctrl.SetupSignalHandler()
 	probes, err := readiness.ServeProbes(o.probeAddress)
@@ -58,10 +58,10 @@ func run(o options) error {
 	if err != nil {
 		return err
 	}
-	if err := apiserver.Await(ctx, ctrl.Log, r.discover); err != nil || ctx.Err() != nil {
+	if err := apiserver.WaitFor(ctx, ctrl.Log, r.discover); err != nil || ctx.Err() != nil {
 		return err
 	}
-	if err := r.assemble(); err != nil {
+	if err := r.setUpManager(); err != nil {
 		return err
 	}
 	probes.SetChecks(r.ready)
@@ -69,7 +69,7 @@ func run(o options) error {
 	ctrl.Log.Info("starting", "version", version, "namespace", o.namespace, "watches", watched,
 		"leaderElection", o.leaderElect, "webhook", o.webhook, "metrics", o.metricsAddress)
 	err = r.mgr.Start(ctx)
-	if process.LostLead(err) && ctx.Err() == nil {
+	if process.IsLeaderElectionLost(err) && ctx.Err() == nil {
 		ctrl.Log.Info("lost the leader election; restarting the manager")
 		err = process.Reexec()
 	}

@@ -72,13 +72,13 @@ func parseOptions(arguments []string) (options, error) {
 	if flags.NArg() > 0 {
 		return o, fmt.Errorf("unexpected argument %q: all settings are flags", flags.Arg(0))
 	}
-	o.followRequestTTL(flags)
+	o.defaultHistoryTTL(flags)
 	o.gitOps.Namespaces = o.watchNamespaces
 	return o, o.validate()
 }
 
-// followRequestTTL lets a --request-ttl without --history-ttl apply to all requests.
-func (o *options) followRequestTTL(flags *flag.FlagSet) {
+// defaultHistoryTTL lets a --request-ttl without --history-ttl apply to all requests.
+func (o *options) defaultHistoryTTL(flags *flag.FlagSet) {
 	given := map[string]bool{}
 	flags.Visit(func(f *flag.Flag) { given[f.Name] = true })
 	if given["request-ttl"] && !given["history-ttl"] {
@@ -159,7 +159,7 @@ func (o *options) bindGuard(flags *flag.FlagSet) {
 // setList returns a flag parser that replaces the list.
 func setList(list *[]string) func(string) error {
 	return func(text string) error {
-		*list = words.Split(text)
+		*list = words.SplitList(text)
 		return nil
 	}
 }
@@ -167,7 +167,7 @@ func setList(list *[]string) func(string) error {
 // extendList returns a flag parser that appends to the list.
 func extendList(list *[]string) func(string) error {
 	return func(text string) error {
-		*list = append(*list, words.Split(text)...)
+		*list = append(*list, words.SplitList(text)...)
 		return nil
 	}
 }
@@ -177,40 +177,40 @@ func (o options) validate() error {
 	if o.showVersion {
 		return nil
 	}
-	var faults []error
-	refuse := func(invalid bool, format string, values ...any) {
+	var errs []error
+	failIf := func(invalid bool, format string, values ...any) {
 		if invalid {
-			faults = append(faults, fmt.Errorf(format, values...))
+			errs = append(errs, fmt.Errorf(format, values...))
 		}
 	}
-	selfSigned, located := o.webhookCertSecret != "", o.webhookService != "" && o.webhookConfiguration != ""
-	refuse(selfSigned && !located,
+	selfSigned, hasWebhookNames := o.webhookCertSecret != "", o.webhookService != "" && o.webhookConfiguration != ""
+	failIf(selfSigned && !hasWebhookNames,
 		"--webhook-cert-secret needs --webhook-service and --webhook-configuration: name the webhooks' Service and their "+
 			"ValidatingWebhookConfiguration")
-	refuse(o.namespace == "", "--namespace is empty and POD_NAMESPACE is not set: set one of them to KICK's namespace")
-	refuse(o.requestTTL <= 0, "--request-ttl=%s must be positive, for example 24h", o.requestTTL)
-	refuse(o.historyTTL < 0, "--history-ttl=%s must not be negative; 720h is 30 days", o.historyTTL)
-	refuse(o.workers <= 0, "--workers=%d must be at least 1", o.workers)
-	refuse(o.maxConcurrent < 0, "--max-concurrent-restarts=%d must not be negative; 0 sets no limit", o.maxConcurrent)
-	refuse(o.kubeAPIQPS <= 0 || o.kubeAPIBurst <= 0,
+	failIf(o.namespace == "", "--namespace is empty and POD_NAMESPACE is not set: set one of them to KICK's namespace")
+	failIf(o.requestTTL <= 0, "--request-ttl=%s must be positive, for example 24h", o.requestTTL)
+	failIf(o.historyTTL < 0, "--history-ttl=%s must not be negative; 720h is 30 days", o.historyTTL)
+	failIf(o.workers <= 0, "--workers=%d must be at least 1", o.workers)
+	failIf(o.maxConcurrent < 0, "--max-concurrent-restarts=%d must not be negative; 0 sets no limit", o.maxConcurrent)
+	failIf(o.kubeAPIQPS <= 0 || o.kubeAPIBurst <= 0,
 		"--kube-api-qps=%g and --kube-api-burst=%d must be positive", o.kubeAPIQPS, o.kubeAPIBurst)
-	refuse(o.webhookPort < 1 || o.webhookPort > 65535, "--webhook-port=%d is not a port; write a number from 1 to 65535", o.webhookPort)
-	refuse(o.replicas > 1 && !o.leaderElect,
+	failIf(o.webhookPort < 1 || o.webhookPort > 65535, "--webhook-port=%d is not a port; write a number from 1 to 65535", o.webhookPort)
+	failIf(o.replicas > 1 && !o.leaderElect,
 		"--replicas=%d needs --leader-elect: two managers without leader election would restart workloads twice", o.replicas)
 	for i, name := range o.watchNamespaces {
-		for _, fault := range validation.ValidateNamespaceName(name, false) {
-			faults = append(faults, fmt.Errorf("--watch-namespaces: %q is not a valid namespace name: %s", name, fault))
+		for _, problem := range validation.ValidateNamespaceName(name, false) {
+			errs = append(errs, fmt.Errorf("--watch-namespaces: %q is not a valid namespace name: %s", name, problem))
 		}
-		refuse(slices.Contains(o.watchNamespaces[:i], name), "--watch-namespaces names %q twice; list each namespace once", name)
-		refuse(name == o.namespace, "--watch-namespaces names %q, KICK's own namespace, which KICK never manages; remove it from the list",
+		failIf(slices.Contains(o.watchNamespaces[:i], name), "--watch-namespaces names %q twice; list each namespace once", name)
+		failIf(name == o.namespace, "--watch-namespaces names %q, KICK's own namespace, which KICK never manages; remove it from the list",
 			name)
 	}
 	if len(o.watchNamespaces) > 0 {
-		refuse(o.metricsAuth && o.metricsAddress != noMetrics,
+		failIf(o.metricsAuth && o.metricsAddress != noMetrics,
 			"--metrics-auth needs cluster-wide permissions, which --watch-namespaces avoids: "+
 				"set --metrics-auth=false, or --metrics-bind-address=0 for no metrics")
-		refuse(o.webhookConfiguration != "" && !selfSigned,
+		failIf(o.webhookConfiguration != "" && !selfSigned,
 			"--webhook-configuration needs cluster-wide permissions: leave it out with --watch-namespaces")
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }

@@ -101,7 +101,7 @@ func TestTheChartHasTheDefaultsOfTheFlags(t *testing.T) {
 	}
 }
 
-func TestListsOfExemptWriters(t *testing.T) {
+func TestExemptUsersAndGroupsFlags(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "kick-system")
 	t.Setenv("SERVICE_ACCOUNT_NAME", "kick")
 	o, err := parseOptions([]string{

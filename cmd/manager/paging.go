@@ -14,12 +14,12 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-// paging makes informers list in pages, and transform each page before they read the next. Where the API server cannot stream a list,
+// withPagination makes informers list in pages, and transform each page before they read the next. Where the API server cannot stream a list,
 // client-go would decode all objects first. Each informer needs a transform that returns a runtime.Object and accepts its own result.
-func paging(next workload.NewInformer) workload.NewInformer {
-	return func(whole cache.ListerWatcher, example runtime.Object, resync time.Duration, indexes cache.Indexers) cache.SharedIndexInformer {
-		i := &pagedInformer{whole: cache.ToListerWatcherWithContext(whole)}
-		paged := &cache.ListWatch{ListWithContextFunc: i.list, WatchFuncWithContext: i.whole.WatchWithContext}
+func withPagination(next workload.NewInformer) workload.NewInformer {
+	return func(delegate cache.ListerWatcher, example runtime.Object, resync time.Duration, indexes cache.Indexers) cache.SharedIndexInformer {
+		i := &pagedInformer{delegate: cache.ToListerWatcherWithContext(delegate)}
+		paged := &cache.ListWatch{ListWithContextFunc: i.list, WatchFuncWithContext: i.delegate.WatchWithContext}
 		i.SharedIndexInformer = next(paged, example, resync, indexes)
 		return i
 	}
@@ -27,7 +27,7 @@ func paging(next workload.NewInformer) workload.NewInformer {
 
 type pagedInformer struct {
 	cache.SharedIndexInformer
-	whole     cache.ListerWatcherWithContext
+	delegate  cache.ListerWatcherWithContext
 	transform cache.TransformFunc
 }
 
@@ -45,7 +45,7 @@ func (i *pagedInformer) list(ctx context.Context, _ metav1.ListOptions) (runtime
 
 // page transforms copies of the items, because a pointer to one item would keep the whole page in memory.
 func (i *pagedInformer) page(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
-	list, err := i.whole.ListWithContext(ctx, options)
+	list, err := i.delegate.ListWithContext(ctx, options)
 	if err != nil {
 		return nil, err
 	}

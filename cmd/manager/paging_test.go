@@ -14,16 +14,16 @@ import (
 	"k8s.io/client-go/tools/cache"
 )
 
-// unstreamed is an API server that cannot stream a list. Only the goroutines of one reflector use it, one at a time.
-type unstreamed struct {
+// nonStreamingServer is an API server that cannot stream a list. Only the goroutines of one reflector use it, one at a time.
+type nonStreamingServer struct {
 	objects int
 	// expires is the continue token that has expired.
 	expires string
-	// whole counts the objects that were served and not yet transformed, and mostWhole is its peak.
-	whole, mostWhole int
+	// untransformed counts the objects that were served and not yet transformed, and maxUntransformed is its peak.
+	untransformed, maxUntransformed int
 }
 
-func (s *unstreamed) list(_ context.Context, options metav1.ListOptions) (runtime.Object, error) {
+func (s *nonStreamingServer) list(_ context.Context, options metav1.ListOptions) (runtime.Object, error) {
 	if options.Continue != "" && options.Continue == s.expires {
 		return nil, apierrors.NewResourceExpired("the token is too old")
 	}
@@ -36,29 +36,29 @@ func (s *unstreamed) list(_ context.Context, options metav1.ListOptions) (runtim
 	for i := from; i < until; i++ {
 		list.Items = append(list.Items, corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: strconv.Itoa(i)}})
 	}
-	s.whole += len(list.Items)
-	s.mostWhole = max(s.mostWhole, s.whole)
+	s.untransformed += len(list.Items)
+	s.maxUntransformed = max(s.maxUntransformed, s.untransformed)
 	return list, nil
 }
 
-func (s *unstreamed) transform(object any) (any, error) {
-	if whole, is := object.(*corev1.ConfigMap); is {
-		s.whole--
-		return &metav1.PartialObjectMetadata{ObjectMeta: whole.ObjectMeta}, nil
+func (s *nonStreamingServer) transform(object any) (any, error) {
+	if delegate, is := object.(*corev1.ConfigMap); is {
+		s.untransformed--
+		return &metav1.PartialObjectMetadata{ObjectMeta: delegate.ObjectMeta}, nil
 	}
 	return object, nil
 }
 
-func TestAnInformerHoldsOnePageOfWholeObjectsAtATime(t *testing.T) {
+func TestAnInformerKeepsOnlyOneUntransformedPage(t *testing.T) {
 	for name, tc := range map[string]struct {
-		server unstreamed
+		server nonStreamingServer
 		// lostWatches is how many watches find their version expired.
 		lostWatches, wantWhole int
 	}{
-		"a first list":                  {unstreamed{objects: 1200}, 0, 500},
-		"a list after a lost watch":     {unstreamed{objects: 1200}, 1, 500},
-		"an empty list":                 {unstreamed{}, 0, 0},
-		"a list that expires meanwhile": {unstreamed{objects: 1200, expires: "1000"}, 0, 1200},
+		"a first list":                  {nonStreamingServer{objects: 1200}, 0, 500},
+		"a list after a lost watch":     {nonStreamingServer{objects: 1200}, 1, 500},
+		"an empty list":                 {nonStreamingServer{}, 0, 0},
+		"a list that expires meanwhile": {nonStreamingServer{objects: 1200, expires: "1000"}, 0, 1200},
 	} {
 		t.Run(name, func(t *testing.T) {
 			watchedFrom := make(chan string, 1)
@@ -73,7 +73,7 @@ func TestAnInformerHoldsOnePageOfWholeObjectsAtATime(t *testing.T) {
 				return watch.NewFake(), nil
 			}
 			server := &cache.ListWatch{ListWithContextFunc: tc.server.list, WatchFuncWithContext: follow}
-			informer := paging(cache.NewSharedIndexInformer)(server, &corev1.ConfigMap{}, 0, nil)
+			informer := withPagination(cache.NewSharedIndexInformer)(server, &corev1.ConfigMap{}, 0, nil)
 			if err := informer.SetTransform(tc.server.transform); err != nil {
 				t.Fatal(err)
 			}
@@ -85,8 +85,8 @@ func TestAnInformerHoldsOnePageOfWholeObjectsAtATime(t *testing.T) {
 			if got := len(informer.GetStore().List()); got != tc.server.objects {
 				t.Errorf("the cache has %d objects, want %d", got, tc.server.objects)
 			}
-			if tc.server.mostWhole != tc.wantWhole {
-				t.Errorf("%d whole objects at a time, want %d", tc.server.mostWhole, tc.wantWhole)
+			if tc.server.maxUntransformed != tc.wantWhole {
+				t.Errorf("%d whole objects at a time, want %d", tc.server.maxUntransformed, tc.wantWhole)
 			}
 		})
 	}

@@ -100,13 +100,13 @@ func (p *child) probe(path string) int {
 	return response.StatusCode
 }
 
-func (p *child) says(text string) bool { return strings.Contains(p.output.String(), text) }
+func (p *child) hasLogged(text string) bool { return strings.Contains(p.output.String(), text) }
 
 func TestAReplicaWithoutAnAPIServerIsAliveAndNotReady(t *testing.T) {
 	server, config := apiServer(t, http.NotFound)
 	server.Close()
 	p := startProcess(t, config)
-	eventually(t, "the reason is logged", func() bool { return p.says("waiting for the API server") && p.says("connection refused") })
+	eventually(t, "the reason is logged", func() bool { return p.hasLogged("waiting for the API server") && p.hasLogged("connection refused") })
 	for path, want := range map[string]int{
 		"/healthz": http.StatusOK, "/healthz/ping": http.StatusOK, "/readyz": http.StatusServiceUnavailable,
 	} {
@@ -122,18 +122,18 @@ func TestAReplicaWithoutAnAPIServerIsAliveAndNotReady(t *testing.T) {
 	}
 }
 
-func TestAReplicaThatIsRefusedEndsAndSaysWhy(t *testing.T) {
+func TestARejectedReplicaExitsWithTheReason(t *testing.T) {
 	_, config := apiServer(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) })
 	p := startProcess(t, config)
-	if err := p.command.Wait(); err == nil || !p.says("manager: ask the API server for its kinds") || !p.says("provide credentials") {
+	if err := p.command.Wait(); err == nil || !p.hasLogged("manager: ask the API server for its kinds") || !p.hasLogged("provide credentials") {
 		t.Errorf("it ends with %v", err)
 	}
 }
 
 // apiServer starts a fake API server and returns it with a client config.
-func apiServer(t *testing.T, answer http.HandlerFunc) (*httptest.Server, *rest.Config) {
+func apiServer(t *testing.T, response http.HandlerFunc) (*httptest.Server, *rest.Config) {
 	t.Helper()
-	server := httptest.NewTLSServer(answer)
+	server := httptest.NewTLSServer(response)
 	t.Cleanup(server.Close)
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
 	return server, &rest.Config{Host: server.URL, TLSClientConfig: rest.TLSClientConfig{CAData: authority}}
@@ -150,10 +150,10 @@ func freePort(t *testing.T) int {
 }
 
 // eventually waits until the condition holds. The timeout only ends a failing test.
-func eventually(t *testing.T, what string, holds func() bool) {
+func eventually(t *testing.T, what string, condition func() bool) {
 	t.Helper()
 	err := wait.PollUntilContextTimeout(t.Context(), 10*time.Millisecond, time.Minute, true,
-		func(context.Context) (bool, error) { return holds(), nil })
+		func(context.Context) (bool, error) { return condition(), nil })
 	if err != nil {
 		t.Fatalf("timed out waiting until %s", what)
 	}

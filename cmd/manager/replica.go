@@ -37,16 +37,16 @@ type replica struct {
 	sources   *source.Cache
 	workloads workload.Cache
 	clock     *servertime.Clock
-	watches   *watching.Watches
+	watches   *watching.Tracker
 	traces    *report.Traces
-	// server requests non-resource paths such as /readyz. kinds maps the kinds that the API server serves.
-	server rest.Interface
-	kinds  meta.RESTMapper
+	// restClient requests non-resource paths such as /readyz. kinds maps the kinds that the API server serves.
+	restClient rest.Interface
+	restMapper meta.RESTMapper
 	// mgr and ready are set once the API server has answered.
 	mgr   ctrl.Manager
 	ready readiness.Checks
-	// keeper is nil unless the manager makes its own certificate.
-	keeper *certificate.Keeper
+	// certificates is nil unless the manager makes its own certificate.
+	certificates *certificate.Rotator
 }
 
 // newReplica sets up the clients. It sends no request.
@@ -63,41 +63,41 @@ func newReplica(o options, traces *report.Traces) (*replica, error) {
 	config.UserAgent = "kick/" + version
 	config.Wrap(r.clock.Wrap)
 	config.Wrap(r.watches.Wrap)
-	connections, err := rest.HTTPClientFor(config)
+	httpClient, err := rest.HTTPClientFor(config)
 	if err != nil {
 		return nil, fmt.Errorf("set up the connection to the API server: %w", err)
 	}
-	if r.kinds, err = apiutil.NewDynamicRESTMapper(config, connections); err != nil {
+	if r.restMapper, err = apiutil.NewDynamicRESTMapper(config, httpClient); err != nil {
 		return nil, fmt.Errorf("set up the discovery of kinds: %w", err)
 	}
-	answers, err := discovery.NewDiscoveryClientForConfigAndClient(config, connections)
+	discoveryClient, err := discovery.NewDiscoveryClientForConfigAndClient(config, httpClient)
 	if err != nil {
 		return nil, fmt.Errorf("set up the clock: %w", err)
 	}
-	r.server = answers.RESTClient()
+	r.restClient = discoveryClient.RESTClient()
 	// Every authenticated user may read the version, and the response has a Date header.
-	r.clock.AskWith(func(ctx context.Context) error { return r.server.Get().AbsPath("/version").Do(ctx).Error() })
+	r.clock.SetProbe(func(ctx context.Context) error { return r.restClient.Get().AbsPath("/version").Do(ctx).Error() })
 	return r, nil
 }
 
 // discover checks that the API server is ready, and discovers the kinds that the manager needs.
 func (r *replica) discover(ctx context.Context) error {
-	if err := apiserver.Unavailable(ctx, r.server); err != nil {
+	if err := apiserver.Unavailable(ctx, r.restClient); err != nil {
 		return err
 	}
 	for object := range cacheOptions(r.options, r.sources).ByObject {
-		if _, err := apiutil.IsObjectNamespaced(object, newScheme(), r.kinds); err != nil {
+		if _, err := apiutil.IsObjectNamespaced(object, newScheme(), r.restMapper); err != nil {
 			return fmt.Errorf("ask the API server for its kinds: %w", err)
 		}
 	}
 	return nil
 }
 
-// assemble creates the manager and adds the controllers and the webhooks.
-func (r *replica) assemble() error {
+// setUpManager creates the manager and adds the controllers and the webhooks.
+func (r *replica) setUpManager() error {
 	settings := managerOptions(r.options, r.sources)
-	settings.MapperProvider = func(*rest.Config, *http.Client) (meta.RESTMapper, error) { return r.kinds, nil }
-	settings.Cache.NewInformer = paging(r.workloads.Serving(settings.Cache.NewInformer))
+	settings.MapperProvider = func(*rest.Config, *http.Client) (meta.RESTMapper, error) { return r.restMapper, nil }
+	settings.Cache.NewInformer = withPagination(r.workloads.WrapNewInformer(settings.Cache.NewInformer))
 	err := r.serveSelfSigned(&settings)
 	if err != nil {
 		return fmt.Errorf("set up the certificate: %w", err)
@@ -137,7 +137,7 @@ func (r *replica) addControllers() error {
 		MaxConcurrentRestarts: o.maxConcurrent,
 		OverrideUnchecked:     !o.webhook,
 		GitOps:                o.gitOps,
-		Notifying:             o.notifications,
+		Notifications:         o.notifications,
 		Traces:                r.traces,
 		Clock:                 r.clock,
 	})
@@ -154,19 +154,19 @@ func (r *replica) addWebhooks() error {
 		ServiceAccount:  o.serviceAccount,
 		Exempt:          o.exempt,
 		Clock:           r.clock,
-		Sight:           func() error { return r.watches.Check(nil) },
+		CheckWatches:    func() error { return r.watches.Check(nil) },
 	})
 	expiry := certificate.ExpiryIn(o.webhookCertDir)
-	if r.keeper != nil {
-		expiry = r.keeper.Expiry
-		if err := r.mgr.Add(r.keeper); err != nil {
+	if r.certificates != nil {
+		expiry = r.certificates.Expiry
+		if err := r.mgr.Add(r.certificates); err != nil {
 			return fmt.Errorf("set up the renewal of the webhook certificate: %w", err)
 		}
 	}
 	report.RegisterCertificate(metrics.Registry, expiry)
-	r.ready.Add("webhook", readiness.Serving{Port: o.webhookPort, CertDir: o.webhookCertDir, Clock: clock.RealClock{}}.Check)
+	r.ready.Add("webhook", readiness.WebhookServing{Port: o.webhookPort, CertDir: o.webhookCertDir, Clock: clock.RealClock{}}.Check)
 	if o.webhookConfiguration != "" {
-		trust := &readiness.Trust{Live: r.mgr.GetAPIReader(), Configuration: o.webhookConfiguration, Port: o.webhookPort}
+		trust := &readiness.WebhookTrust{Live: r.mgr.GetAPIReader(), Configuration: o.webhookConfiguration, Port: o.webhookPort}
 		r.ready.Add("trust", trust.Check)
 	}
 	return nil
@@ -189,20 +189,20 @@ func (r *replica) serveSelfSigned(settings *ctrl.Options) error {
 	if o.webhookCertSecret == "" {
 		return nil
 	}
-	live, err := client.New(r.config, client.Options{Scheme: settings.Scheme, Mapper: r.kinds})
+	live, err := client.New(r.config, client.Options{Scheme: settings.Scheme, Mapper: r.restMapper})
 	if err != nil {
 		return err
 	}
-	r.keeper = &certificate.Keeper{
-		Client:       live,
-		Secret:       client.ObjectKey{Namespace: o.namespace, Name: o.webhookCertSecret},
-		Registration: o.webhookConfiguration,
-		Host:         o.webhookService + "." + o.namespace + ".svc",
-		Now:          r.clock.Now,
-		Log:          ctrl.Log.WithName("certificate"),
+	r.certificates = &certificate.Rotator{
+		Client:            live,
+		Secret:            client.ObjectKey{Namespace: o.namespace, Name: o.webhookCertSecret},
+		WebhookConfigName: o.webhookConfiguration,
+		Host:              o.webhookService + "." + o.namespace + ".svc",
+		Now:               r.clock.Now,
+		Log:               ctrl.Log.WithName("certificate"),
 	}
 	settings.WebhookServer = webhook.NewServer(webhook.Options{
-		Port: o.webhookPort, TLSOpts: []func(*tls.Config){func(config *tls.Config) { config.GetCertificate = r.keeper.Serve }},
+		Port: o.webhookPort, TLSOpts: []func(*tls.Config){func(config *tls.Config) { config.GetCertificate = r.certificates.GetCertificate }},
 	})
 	return nil
 }

@@ -24,11 +24,11 @@ const (
 	baselineNamespaces = 64
 )
 
-// takeBaselines makes the first record of a source, and of all others in its namespace that lack one. New sources arrive together,
+// recordBaselines makes the first record of a source, and of all others in its namespace that lack one. New sources arrive together,
 // with a policy or a release. One by one, each would cost a ledger write and a judgement of its consumers.
-func (c *Controller) takeBaselines(ctx context.Context, key source.Key) (err error) {
-	c.baselining.LockKey(key.Namespace)
-	defer func() { err = errors.Join(err, c.baselining.UnlockKey(key.Namespace)) }()
+func (c *Controller) recordBaselines(ctx context.Context, key source.Key) (err error) {
+	c.baselineLock.LockKey(key.Namespace)
+	defer func() { err = errors.Join(err, c.baselineLock.UnlockKey(key.Namespace)) }()
 	if c.Ledger.Get(key) != nil {
 		return nil // Another worker has included it.
 	}
@@ -36,7 +36,7 @@ func (c *Controller) takeBaselines(ctx context.Context, key source.Key) (err err
 	if first == nil {
 		return err // The other sources would probably fail for the same reason.
 	}
-	others, err := c.unrecordedBeside(ctx, key)
+	others, err := c.otherUnrecordedSources(ctx, key)
 	if err != nil {
 		return err
 	}
@@ -54,27 +54,27 @@ func (c *Controller) takeBaselines(ctx context.Context, key source.Key) (err err
 		return err
 	}
 	ctrl.LoggerFrom(ctx).Info("observed sources for the first time", "sources", len(records))
-	c.WakeWith(queue.Background, 0, others...) // Each is delivered in its own turn.
+	c.EnqueueWith(queue.Background, 0, others...) // Each is delivered in its own turn.
 	return nil
 }
 
-// unrecordedBeside lists the other sources of a namespace that a policy covers and that have no record.
-func (c *Controller) unrecordedBeside(ctx context.Context, first source.Key) ([]source.Key, error) {
-	policies, err := c.Scopes.Policies(ctx, first.Namespace)
+// otherUnrecordedSources lists the other sources of a namespace that a policy covers and that have no record.
+func (c *Controller) otherUnrecordedSources(ctx context.Context, first source.Key) ([]source.Key, error) {
+	policies, err := c.Resolver.Policies(ctx, first.Namespace)
 	if err != nil {
 		return nil, err
 	}
-	workloads, err := c.Scopes.Workloads.InNamespace(ctx, first.Namespace)
+	workloads, err := c.Resolver.Workloads.InNamespace(ctx, first.Namespace)
 	if err != nil {
 		return nil, err
 	}
 	var keys []source.Key
 	for _, w := range workloads {
-		scope := policy.ScopeOf(policies, w.Described())
+		scope := policy.EffectiveFor(policies, w.ForPolicy())
 		if !scope.Managed() || len(keys) >= maxBaselines {
 			continue
 		}
-		references, err := c.Scopes.References(ctx, w, scope)
+		references, err := c.Resolver.References(ctx, w, scope)
 		if err != nil {
 			return nil, err
 		}
@@ -83,11 +83,11 @@ func (c *Controller) unrecordedBeside(ctx context.Context, first source.Key) ([]
 			if key == first || c.Ledger.Get(key) != nil || slices.Contains(keys, key) {
 				continue
 			}
-			metadata, err := c.Scopes.Sources.Metadata(ctx, key)
+			metadata, err := c.Resolver.Sources.Metadata(ctx, key)
 			if err != nil {
 				return nil, err
 			}
-			if metadata != nil && scope.AdmitsSource(source.Described(reference, metadata)) {
+			if metadata != nil && scope.IncludesSource(source.ForPolicy(reference, metadata)) {
 				keys = append(keys, key)
 			}
 		}

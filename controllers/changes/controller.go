@@ -30,15 +30,15 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// fanOut is how many requests one change creates at the same time.
-const fanOut = 16
+// maxParallelRequests is how many requests one change creates at the same time.
+const maxParallelRequests = 16
 
-// recent is how long after a write somebody probably still waits for its restarts.
-const recent = 2 * time.Minute
+// recentChangeAge is how long after a write somebody probably still waits for its restarts.
+const recentChangeAge = 2 * time.Minute
 
 // Config is what the controller works with.
 type Config struct {
-	Scopes   *facts.Scopes
+	Resolver *facts.Resolver
 	Ledger   *ledger.Store
 	Flusher  *ledger.Flusher
 	Restarts *restarts.Controller
@@ -52,39 +52,39 @@ type Config struct {
 // Controller observes sources and delivers their changes.
 type Controller struct {
 	Config
-	queue.Waker[source.Key]
+	queue.Enqueuer[source.Key]
 
-	restless *restless
-	// baselining lets one worker at a time make the first records of a namespace.
-	baselining keymutex.KeyMutex
-	started    sync.Once
+	throttle *readThrottle
+	// baselineLock lets one worker at a time make the first records of a namespace.
+	baselineLock keymutex.KeyMutex
+	started      sync.Once
 }
 
 // New returns a controller that remembers nothing yet.
 func New(config Config) *Controller {
-	return &Controller{Config: config, restless: newRestless(config.Local), baselining: keymutex.NewHashed(baselineNamespaces)}
+	return &Controller{Config: config, throttle: newReadThrottle(config.Local), baselineLock: keymutex.NewHashed(baselineNamespaces)}
 }
 
 func (c *Controller) reconcile(ctx context.Context, key source.Key) (ctrl.Result, error) {
 	if err := c.Ledger.Load(ctx); err != nil {
 		return ctrl.Result{}, err
 	}
-	c.started.Do(func() { c.wakeRecorded(ctx) })
-	metadata, err := c.Scopes.Sources.Metadata(ctx, key)
+	c.started.Do(func() { c.enqueueRecorded(ctx) })
+	metadata, err := c.Resolver.Sources.Metadata(ctx, key)
 	switch {
 	case err != nil:
 		return ctrl.Result{}, err
-	case c.Scopes.Sources.Hidden(key):
+	case c.Resolver.Sources.Forbidden(key):
 		return ctrl.Result{}, nil // Its record stays, and shows a change once KICK follows Secrets again.
 	case key == c.keySecret():
-		return ctrl.Result{}, c.keepKey(ctx, metadata)
+		return ctrl.Result{}, c.reconcileKey(ctx, metadata)
 	case metadata == nil:
-		return ctrl.Result{}, c.forgetUnlessConsumed(ctx, key)
+		return ctrl.Result{}, c.deleteRecordIfUnused(ctx, key)
 	}
-	if again, settled := c.settled(key, metadata); settled {
-		return ctrl.Result{RequeueAfter: again}, nil
+	if requeueAfter, skip := c.canSkipRead(key, metadata); skip {
+		return ctrl.Result{RequeueAfter: requeueAfter}, nil
 	}
-	consumers, err := c.Scopes.Consumers(ctx, key, metadata)
+	consumers, err := c.Resolver.Consumers(ctx, key, metadata)
 	if err != nil || len(consumers) == 0 {
 		return ctrl.Result{}, err // A source without managed consumers is never read.
 	}
@@ -95,29 +95,29 @@ func (c *Controller) reconcile(ctx context.Context, key source.Key) (ctrl.Result
 	return ctrl.Result{}, c.deliver(ctx, key, metadata, record, consumers)
 }
 
-// wakeRecorded queues every source on record, since it may have been deleted while no replica led. Sources that were written meanwhile
+// enqueueRecorded queues every source on record, since it may have been deleted while no replica led. Sources that were written meanwhile
 // go first, and so do the changes that the last leader may have left unfinished.
-func (c *Controller) wakeRecorded(ctx context.Context) {
-	for _, key := range c.Scopes.Inside(c.Ledger.Keys()) {
+func (c *Controller) enqueueRecorded(ctx context.Context) {
+	for _, key := range c.Resolver.FilterWatched(c.Ledger.Keys()) {
 		record, priority := c.Ledger.Get(key), queue.Background
-		metadata, _ := c.Scopes.Sources.Metadata(ctx, key) // The reconcile of the source reports an error.
+		metadata, _ := c.Resolver.Sources.Metadata(ctx, key) // The reconcile of the source reports an error.
 		switch {
 		case record == nil, metadata == nil:
 		case record.ResourceVersion != metadata.ResourceVersion:
 			priority = queue.Normal
 		case record.Pending:
 			priority = c.priorityOf(record)
-		case c.priorityOf(record) == queue.Normal && c.Now().Sub(record.ChangedAt) < recent:
-			c.Restarts.WakeUnaware(ctx, key, record.ChangedAt)
+		case c.priorityOf(record) == queue.Normal && c.Now().Sub(record.ChangedAt) < recentChangeAge:
+			c.Restarts.EnqueueOutdatedConsumers(ctx, key, record.ChangedAt)
 		}
-		c.WakeWith(priority, 0, key)
+		c.EnqueueWith(priority, 0, key)
 	}
 }
 
 // priorityOf tells a change from the first read of old content. A source may also be rotated just before its first read.
 func (c *Controller) priorityOf(record *observation.Record) int {
-	old := record.ChangedAt.Before(c.Restarts.Gatherer.Since.Truncate(time.Second)) || c.Now().Sub(record.ChangedAt) > recent
-	if old && record.ChangedAt.Equal(record.FirstSight) {
+	old := record.ChangedAt.Before(c.Restarts.Gatherer.StartedAt.Truncate(time.Second)) || c.Now().Sub(record.ChangedAt) > recentChangeAge
+	if old && record.ChangedAt.Equal(record.FirstReadAt) {
 		return queue.Background
 	}
 	return queue.Normal
@@ -125,52 +125,52 @@ func (c *Controller) priorityOf(record *observation.Record) int {
 
 // keySecret is the Secret that holds the key of the fingerprints.
 func (c *Controller) keySecret() source.Key {
-	return source.Key{Namespace: c.Scopes.Reserved, Source: deps.Source{Kind: v1alpha1.Secret, Name: ledger.KeySecret}}
+	return source.Key{Namespace: c.Resolver.OwnNamespace, Source: deps.Source{Kind: v1alpha1.Secret, Name: ledger.KeySecret}}
 }
 
-// keepKey restores or adopts the key of the fingerprints. Under a new key every source is read again at once, because old
+// reconcileKey restores or adopts the key of the fingerprints. Under a new key every source is read again at once, because old
 // fingerprints can no longer reveal a change.
-func (c *Controller) keepKey(ctx context.Context, metadata *metav1.PartialObjectMetadata) error {
+func (c *Controller) reconcileKey(ctx context.Context, metadata *metav1.PartialObjectMetadata) error {
 	version := ""
 	if metadata != nil {
 		version = metadata.ResourceVersion
 	}
-	switch fate, err := c.Ledger.KeepKey(ctx, version); {
+	switch result, err := c.Ledger.ReconcileKey(ctx, version); {
 	case err != nil:
 		return err
-	case fate == ledger.KeyRestored:
+	case result == ledger.KeyRestored:
 		ctrl.LoggerFrom(ctx).Info("the Secret with the fingerprint key was deleted; KICK has restored it")
-	case fate == ledger.KeyReplaced:
+	case result == ledger.KeyReplaced:
 		ctrl.LoggerFrom(ctx).Info("the fingerprint key was replaced; KICK fingerprints every Secret and ConfigMap again, without restarts")
-		c.wakeRecorded(ctx)
+		c.enqueueRecorded(ctx)
 	}
 	return nil
 }
 
-// forgetUnlessConsumed keeps the record of a deleted source while any workload refers to it. The source may return, and so may a
+// deleteRecordIfUnused keeps the record of a deleted source while any workload refers to it. The source may return, and so may a
 // deleted policy.
-func (c *Controller) forgetUnlessConsumed(ctx context.Context, key source.Key) error {
-	consumed, err := c.Scopes.Workloads.Consumed(ctx, key.Namespace, key.Source)
+func (c *Controller) deleteRecordIfUnused(ctx context.Context, key source.Key) error {
+	consumed, err := c.Resolver.Workloads.HasConsumers(ctx, key.Namespace, key.Source)
 	if err != nil || consumed {
 		return err
 	}
 	// A pattern keeps no record, because it may match a new name with every release.
-	if spelled, err := c.Scopes.Workloads.Spelled(ctx, key.Namespace, key.Source); err != nil || spelled {
+	if literal, err := c.Resolver.Workloads.NamedInAnnotation(ctx, key.Namespace, key.Source); err != nil || literal {
 		return err
 	}
-	listers, err := c.Scopes.Listers(ctx, key) // Only the policies know renamed annotations.
+	listers, err := c.Resolver.AnnotationConsumers(ctx, key) // Only the policies know renamed annotations.
 	if err != nil || slices.ContainsFunc(listers, func(lister facts.Consumer) bool {
-		spelled, _ := lister.Scope.Listed()
-		return slices.Contains(spelled, key.Source)
+		literal, _ := lister.Policy.NamedSources()
+		return slices.Contains(literal, key.Source)
 	}) {
 		return err
 	}
-	return c.Ledger.Forget(ctx, key)
+	return c.Ledger.Delete(ctx, key)
 }
 
-// settled reports whether a source has nothing to deliver and needs no read now; again is the pause before a postponed read. Each
+// canSkipRead reports whether a source has nothing to deliver and needs no read now; again is the pause before a postponed read. Each
 // consumer queues its sources at the start, so this check must not list the consumers.
-func (c *Controller) settled(key source.Key, metadata *metav1.PartialObjectMetadata) (again time.Duration, settled bool) {
+func (c *Controller) canSkipRead(key source.Key, metadata *metav1.PartialObjectMetadata) (requeueAfter time.Duration, skip bool) {
 	record := c.Ledger.Get(key)
 	if !c.canCompare(record) || record.Pending {
 		return 0, false
@@ -178,13 +178,13 @@ func (c *Controller) settled(key source.Key, metadata *metav1.PartialObjectMetad
 	if record.ResourceVersion == metadata.ResourceVersion {
 		return 0, true
 	}
-	again = c.restless.pause(key, metadata, record)
-	return again, again > 0
+	requeueAfter = c.throttle.delay(key, metadata, record)
+	return requeueAfter, requeueAfter > 0
 }
 
 // canCompare reports whether a record exists, is complete, and was made with the present key and encoding.
 func (c *Controller) canCompare(record *observation.Record) bool {
-	return record != nil && record.KeyID == c.Ledger.Key().ID && record.Encoding == fingerprint.Encoding && !record.CertificateUnread()
+	return record != nil && record.KeyID == c.Ledger.Key().ID && record.Encoding == fingerprint.Encoding && !record.CertificateNotRecorded()
 }
 
 // observe brings the record of a source up to date. It returns nil if the source is gone.
@@ -192,7 +192,7 @@ func (c *Controller) observe(
 	ctx context.Context, key source.Key, metadata *metav1.PartialObjectMetadata, consumers []facts.Consumer,
 ) (*observation.Record, error) {
 	if c.Ledger.Get(key) == nil {
-		if err := c.takeBaselines(ctx, key); err != nil {
+		if err := c.recordBaselines(ctx, key); err != nil {
 			return nil, err
 		}
 	}
@@ -204,18 +204,18 @@ func (c *Controller) observe(
 	if next == nil {
 		return nil, err
 	}
-	c.restless.note(key, result)
+	c.throttle.record(key, result)
 	contentIsNew := result != observation.NoChange && result != observation.MetaOnly
-	if contentIsNew || record.CertificateUnread() {
+	if contentIsNew || record.CertificateNotRecorded() {
 		ctrl.LoggerFrom(ctx).Info("observed a source", "result", result, "changedAt", next.ChangedAt)
 		return next, c.store(ctx, key, record, next, consumers)
 	}
-	c.Ledger.Note(key, *record, *next)
+	c.Ledger.UpdateInMemory(key, *record, *next)
 	if !next.LastWrite.Equal(record.LastWrite) {
 		c.Flusher.Schedule() // Only the stored record tells the plugin that this write has kept the content.
 	}
-	if c.Now().Sub(next.ChangedAt) < 2*calm {
-		c.Restarts.WakeConsumers(ctx, key) // A restart for the recent change may be waiting for this read.
+	if c.Now().Sub(next.ChangedAt) < 2*minReadInterval {
+		c.Restarts.EnqueueConsumers(ctx, key) // A restart for the recent change may be waiting for this read.
 	}
 	return next, nil
 }
@@ -223,15 +223,15 @@ func (c *Controller) observe(
 // store puts a change on record. The pending mark only says that consumers may lack their requests, and clearing it costs a second
 // write. Consumers that have requests need no mark, because every new leader compares each request with the ledger.
 func (c *Controller) store(ctx context.Context, key source.Key, before, next *observation.Record, consumers []facts.Consumer) error {
-	if !next.Pending || !c.Restarts.Requested(ctx, consumers) {
+	if !next.Pending || !c.Restarts.AllHaveRequests(ctx, consumers) {
 		return c.Ledger.Put(ctx, key, before, *next)
 	}
 	next.Pending = false
 	if err := c.Ledger.Put(ctx, key, before, *next); err != nil {
 		return err
 	}
-	c.Restarts.Wake(c.Restarts.ReserveForDegraded(consumers)...)
-	c.Restarts.WakeConsumers(ctx, key)
+	c.Restarts.Enqueue(c.Restarts.ReserveForDegraded(consumers)...)
+	c.Restarts.EnqueueConsumers(ctx, key)
 	return nil
 }
 
@@ -244,21 +244,21 @@ func (c *Controller) read(
 		recorded = record.ResourceVersion
 	}
 	c.Metrics.SourceReads.Inc()
-	sight, found, err := c.Scopes.Sources.Sight(ctx, key, c.Ledger.Key(), recorded)
+	state, found, err := c.Resolver.Sources.ReadState(ctx, key, c.Ledger.Key(), recorded)
 	if err != nil || !found {
 		return nil, result, err
 	}
 	if record == nil {
-		policies, err := c.Scopes.Policies(ctx, key.Namespace)
+		policies, err := c.Resolver.Policies(ctx, key.Namespace)
 		if err != nil {
 			return nil, result, err
 		}
-		sight.Managed = slices.ContainsFunc(policies, func(p policy.Policy) bool {
-			return !p.OnlyRestrains && !p.CreatedAt.After(sight.CreatedAt)
+		state.PolicyExisted = slices.ContainsFunc(policies, func(p policy.Policy) bool {
+			return !p.RestrictOnly && !p.CreatedAt.After(state.CreatedAt)
 		})
 	}
-	observed, result := observation.Observe(record, sight, c.Now())
-	c.Metrics.Observed(result)
+	observed, result := observation.Observe(record, state, c.Now())
+	c.Metrics.RecordObservation(result)
 	return &observed, result, nil
 }
 
@@ -267,23 +267,23 @@ func (c *Controller) deliver(
 	ctx context.Context, key source.Key, metadata *metav1.PartialObjectMetadata, record *observation.Record, consumers []facts.Consumer,
 ) error {
 	errs := make([]error, len(consumers))
-	defer c.Restarts.Wake(c.Restarts.ReserveForDegraded(consumers)...)
-	workqueue.ParallelizeUntil(ctx, min(fanOut, c.Workers), len(consumers), func(i int) {
+	defer c.Restarts.Enqueue(c.Restarts.ReserveForDegraded(consumers)...)
+	workqueue.ParallelizeUntil(ctx, min(maxParallelRequests, c.Workers), len(consumers), func(i int) {
 		target := consumers[i].Workload
 		reference := target.Reference(key.Source)
-		if changedAt, _ := facts.ChangeFor(consumers[i].Scope, reference, metadata, record); changedAt.Equal(record.ChangedAt) {
+		if changedAt, _ := facts.ChangeFor(consumers[i].Policy, reference, metadata, record); changedAt.Equal(record.ChangedAt) {
 			errs[i] = c.Restarts.Ensure(ctx, target, c.priorityOf(record))
 		} else {
-			c.Restarts.Wake(target.Key) // It reads other keys. An earlier change of those may still be undelivered.
+			c.Restarts.Enqueue(target.Key) // It reads other keys. An earlier change of those may still be undelivered.
 		}
 	})
-	failures := slices.DeleteFunc(slices.Clone(errs), queue.LostRace) // A lost race must not hide a failure from the log.
+	failures := slices.DeleteFunc(slices.Clone(errs), queue.IsWriteConflict) // A lost race must not hide a failure from the log.
 	if err := cmp.Or(errors.Join(failures...), errors.Join(errs...), ctx.Err()); err != nil {
 		return fmt.Errorf("deliver the change of %s: %w", key, err)
 	}
 	delivered := *record
 	delivered.Pending = false
-	c.Ledger.Note(key, *record, delivered)
+	c.Ledger.UpdateInMemory(key, *record, delivered)
 	c.Flusher.Schedule()
 	return nil
 }

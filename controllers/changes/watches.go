@@ -20,14 +20,14 @@ type rule = queue.Rule[source.Key]
 // Loop describes the controller and its watches.
 func (c *Controller) Loop() queue.Loop[source.Key] {
 	watches := slices.Concat(
-		rule{Keys: c.consumedBy, Matters: workload.Redescribed}.On(workload.Objects()...),
-		queue.ForPolicies(c.consumedInReachOf).On(c.Scopes.PolicyObjects()...),
+		rule{Keys: c.sourcesForWorkload, UpdateFilter: workload.PolicyInputChanged}.On(workload.Objects()...),
+		queue.ForPolicies(c.sourcesForPolicy).On(c.Resolver.PolicyObjects()...),
 	)
 	for _, kind := range source.Kinds() {
 		watches = append(watches, c.watchSources(kind))
 	}
 	return queue.Loop[source.Key]{
-		Name: "source", Workers: c.Workers, Reconciler: queue.RetryRaces(c.reconcile), Watches: watches, Waker: &c.Waker,
+		Name: "source", Workers: c.Workers, Reconciler: queue.RetryConflicts(c.reconcile), Watches: watches, Enqueuer: &c.Enqueuer,
 		LogValues: func(key source.Key) []any { return []any{"source", key.String()} },
 	}
 }
@@ -37,16 +37,16 @@ func (c *Controller) Loop() queue.Loop[source.Key] {
 func (c *Controller) watchSources(kind v1alpha1.SourceKind) queue.Watch[source.Key] {
 	ifConsumed := func(ctx context.Context, object client.Object) ([]source.Key, error) {
 		key := source.KeyOf(kind, object)
-		consumed, err := c.Scopes.Workloads.Consumed(ctx, key.Namespace, key.Source)
+		consumed, err := c.Resolver.Workloads.HasConsumers(ctx, key.Namespace, key.Source)
 		if err == nil && !consumed && key != c.keySecret() {
 			var listers []facts.Consumer
-			if listers, err = c.Scopes.Listers(ctx, key); err == nil && len(listers) == 0 {
+			if listers, err = c.Resolver.AnnotationConsumers(ctx, key); err == nil && len(listers) == 0 {
 				return nil, nil
 			}
 		}
 		return []source.Key{key}, err
 	}
-	handle := rule{Keys: ifConsumed, Matters: queue.Written}.Handler()
+	handle := rule{Keys: ifConsumed, UpdateFilter: queue.ResourceVersionChanged}.Handler()
 	created := handle.CreateFunc
 	handle.CreateFunc = func(ctx context.Context, e event.TypedCreateEvent[client.Object], q queue.Queue[source.Key]) {
 		if !e.IsInInitialList || source.KeyOf(kind, e.Object) == c.keySecret() {
@@ -59,33 +59,33 @@ func (c *Controller) watchSources(kind v1alpha1.SourceKind) queue.Watch[source.K
 	return queue.Watch[source.Key]{Object: source.Metadata(kind), Handler: handle}
 }
 
-func (c *Controller) consumedBy(ctx context.Context, object client.Object) ([]source.Key, error) {
-	shown, _ := workload.Of(object)
-	w, err := c.Scopes.Workloads.Joined(ctx, shown)
+func (c *Controller) sourcesForWorkload(ctx context.Context, object client.Object) ([]source.Key, error) {
+	cached, _ := workload.Of(object)
+	w, err := c.Resolver.Workloads.WithFlaggerTarget(ctx, cached)
 	if err != nil {
 		return nil, err
 	}
-	primary, err := c.Scopes.Workloads.Primary(ctx, w.Key)
+	primary, err := c.Resolver.Workloads.FlaggerPrimary(ctx, w.Key)
 	if primary == nil {
-		keys, failure := c.sourcesOf(ctx, w)
-		return keys, errors.Join(err, failure)
+		keys, lookupErr := c.sourcesOf(ctx, w)
+		return keys, errors.Join(err, lookupErr)
 	}
 	return c.sourcesOf(ctx, w, primary)
 }
 
-func (c *Controller) consumedInReachOf(ctx context.Context, object client.Object) ([]source.Key, error) {
-	workloads, err := c.Scopes.Workloads.InNamespace(ctx, facts.Reach(object))
-	keys, failure := c.sourcesOf(ctx, workloads...)
-	return keys, errors.Join(err, failure)
+func (c *Controller) sourcesForPolicy(ctx context.Context, object client.Object) ([]source.Key, error) {
+	workloads, err := c.Resolver.Workloads.InNamespace(ctx, facts.AffectedNamespace(object))
+	keys, lookupErr := c.sourcesOf(ctx, workloads...)
+	return keys, errors.Join(err, lookupErr)
 }
 
 func (c *Controller) sourcesOf(ctx context.Context, workloads ...*workload.Workload) (keys []source.Key, err error) {
 	for _, w := range workloads {
-		scope, failure := c.Scopes.Of(ctx, w) // Without its policies, the workload still has the sources of its template.
-		err = errors.Join(err, failure)
-		references, failure := c.Scopes.References(ctx, w, scope)
-		if failure != nil {
-			return keys, failure
+		scope, lookupErr := c.Resolver.EffectivePolicy(ctx, w) // Without its policies, the workload still has the sources of its template.
+		err = errors.Join(err, lookupErr)
+		references, lookupErr := c.Resolver.References(ctx, w, scope)
+		if lookupErr != nil {
+			return keys, lookupErr
 		}
 		for _, reference := range references {
 			keys = append(keys, source.Key{Namespace: w.Key.Namespace, Source: reference.Source})
@@ -94,11 +94,11 @@ func (c *Controller) sourcesOf(ctx context.Context, workloads ...*workload.Workl
 	return keys, err
 }
 
-// Overtaken queues sources that another replica has recorded, and their consumers. That replica may have died after it marked a
+// OnLedgerConflict queues sources that another replica has recorded, and their consumers. That replica may have died after it marked a
 // change as delivered and before it restarted anything.
-func (c *Controller) Overtaken(keys ...source.Key) {
-	c.Wake(keys...)
+func (c *Controller) OnLedgerConflict(keys ...source.Key) {
+	c.Enqueue(keys...)
 	for _, key := range keys {
-		c.Restarts.WakeConsumers(context.Background(), key)
+		c.Restarts.EnqueueConsumers(context.Background(), key)
 	}
 }

@@ -43,12 +43,12 @@ const shutdownGrace = 2 * time.Second
 
 // Config is what the controller works with.
 type Config struct {
-	Client    client.Client
-	Sources   *source.Reader
-	Permitted Options
-	Metrics   *report.Metrics
-	Events    *report.Events
-	Now       func() time.Time
+	Client  client.Client
+	Sources *source.Reader
+	Options Options
+	Metrics *report.Metrics
+	Events  *report.Events
+	Now     func() time.Time
 }
 
 // Controller sends at most one message in each pass, since receivers limit their rate. Unsent messages are kept on the requests.
@@ -62,8 +62,8 @@ type Controller struct {
 // New returns a controller that remembers nothing yet.
 func New(config Config) *Controller {
 	return &Controller{
-		Config: config, sender: outbound.New(config.Permitted.UserAgent),
-		states: &states{byName: map[types.NamespacedName]*state{}}, receivers: &receivers{known: lru.New(maxReceivers)},
+		Config: config, sender: outbound.New(config.Options.UserAgent),
+		states: &states{byName: map[types.NamespacedName]*state{}}, receivers: &receivers{byEndpoint: lru.New(maxReceivers)},
 	}
 }
 
@@ -72,43 +72,43 @@ func (r *Controller) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if ctx.Err() != nil {
 		return ctrl.Result{}, nil
 	}
-	ctx, end := outliving(ctx, shutdownGrace)
+	ctx, end := withShutdownGrace(ctx, shutdownGrace)
 	defer end()
-	present := &v1alpha1.KickNotification{}
-	if err := r.Client.Get(ctx, name, present); err != nil {
-		r.Metrics.NotificationsPending.Sub(float64(r.states.of(name).left))
+	current := &v1alpha1.KickNotification{}
+	if err := r.Client.Get(ctx, name, current); err != nil {
+		r.Metrics.NotificationsPending.Sub(float64(r.states.of(name).pendingCount))
 		r.states.forget(name)
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
-	d := &delivery{Controller: r, notification: present, state: r.states.of(name)}
-	if err := d.gather(ctx); err != nil {
+	d := &delivery{Controller: r, notification: current, state: r.states.of(name)}
+	if err := d.collectUnsent(ctx); err != nil {
 		return ctrl.Result{}, err
 	}
 	endpoint, err := d.endpoint(ctx)
 	if err != nil {
-		return ctrl.Result{}, errors.Join(err, d.keep(ctx)) // The stored status still holds.
+		return ctrl.Result{}, errors.Join(err, d.storePending(ctx)) // The stored status still holds.
 	}
-	verdict, err := d.deliver(ctx, endpoint)
-	r.Metrics.NotificationsPending.Add(float64(len(d.unsent) - d.state.left))
-	d.state.left = len(d.unsent)
-	if err := errors.Join(err, r.save(ctx, present, verdict, d.lastTrial())); err != nil {
+	newStatus, err := d.deliver(ctx, endpoint)
+	r.Metrics.NotificationsPending.Add(float64(len(d.unsent) - d.state.pendingCount))
+	d.state.pendingCount = len(d.unsent)
+	if err := errors.Join(err, r.updateStatus(ctx, current, newStatus, d.lastTest())); err != nil {
 		return ctrl.Result{}, err
 	}
-	return ctrl.Result{RequeueAfter: d.recheck()}, nil
+	return ctrl.Result{RequeueAfter: d.requeueAfter()}, nil
 }
 
-// outliving returns a context that ends a moment after ctx.
-func outliving(ctx context.Context, moment time.Duration) (context.Context, context.CancelFunc) {
-	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(ctx, func() { time.AfterFunc(moment, cancel) })
-	return longer, func() {
+// withShutdownGrace returns a context that ends a moment after ctx.
+func withShutdownGrace(ctx context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
+	extended, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(grace, cancel) })
+	return extended, func() {
 		stop()
 		cancel()
 	}
 }
 
-// verdict is the content of a notification's conditions.
-type verdict struct {
+// statusResult is the content of a notification's conditions.
+type statusResult struct {
 	reason, message string
 	// stalled is true if a person has to act. failing is true while the receiver takes no messages.
 	stalled, failing bool
@@ -116,13 +116,13 @@ type verdict struct {
 	pause *v1alpha1.NotificationPause
 }
 
-// inForce is the verdict for a working notification.
-var inForce = verdict{reason: v1alpha1.ReasonSucceeded, message: "KICK is ready to send messages to the receiver"}
+// readyResult is the verdict for a working notification.
+var readyResult = statusResult{reason: v1alpha1.ReasonSucceeded, message: "KICK is ready to send messages to the receiver"}
 
-// save stores a changed status, and then emits an event if the reason changed.
-func (r *Controller) save(ctx context.Context, present *v1alpha1.KickNotification, v verdict, trial *v1alpha1.NotificationTest) error {
-	changed := present.DeepCopy()
-	changed.Status.ObservedGeneration, changed.Status.Pause, changed.Status.LastTest = present.Generation, v.pause, trial
+// updateStatus stores a changed status, and then emits an event if the reason changed.
+func (r *Controller) updateStatus(ctx context.Context, current *v1alpha1.KickNotification, v statusResult, lastTest *v1alpha1.NotificationTest) error {
+	changed := current.DeepCopy()
+	changed.Status.ObservedGeneration, changed.Status.Pause, changed.Status.LastTest = current.Generation, v.pause, lastTest
 	is := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}
 	for _, c := range []struct {
 		kind   string
@@ -134,20 +134,20 @@ func (r *Controller) save(ctx context.Context, present *v1alpha1.KickNotificatio
 	} {
 		meta.SetStatusCondition(&changed.Status.Conditions, metav1.Condition{
 			Type: c.kind, Status: is[c.status], Reason: v.reason, Message: v.message,
-			ObservedGeneration: present.Generation, LastTransitionTime: metav1.NewTime(r.Now().Truncate(time.Second)),
+			ObservedGeneration: current.Generation, LastTransitionTime: metav1.NewTime(r.Now().Truncate(time.Second)),
 		})
 	}
-	if equality.Semantic.DeepEqual(changed.Status, present.Status) {
+	if equality.Semantic.DeepEqual(changed.Status, current.Status) {
 		return nil
 	}
-	patch := client.MergeFromWithOptions(present, client.MergeFromWithOptimisticLock{})
+	patch := client.MergeFromWithOptions(current, client.MergeFromWithOptimisticLock{})
 	if err := r.Client.Status().Patch(ctx, changed, patch, client.FieldOwner(v1alpha1.FieldManager)); err != nil {
-		return fmt.Errorf("store the status of notification %s: %w", client.ObjectKeyFromObject(present), err)
+		return fmt.Errorf("store the status of notification %s: %w", client.ObjectKeyFromObject(current), err)
 	}
-	before := meta.FindStatusCondition(present.Status.Conditions, v1alpha1.ConditionReady)
+	before := meta.FindStatusCondition(current.Status.Conditions, v1alpha1.ConditionReady)
 	if before == nil || before.Reason != v.reason {
 		ctrl.LoggerFrom(ctx).Info("notification status changed", "reason", v.reason, "message", v.message)
-		r.Events.NotificationMoved(changed, v.reason, v.message, v.stalled)
+		r.Events.NotificationStatusChanged(changed, v.reason, v.message, v.stalled)
 	}
 	return nil
 }

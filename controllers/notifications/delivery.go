@@ -31,8 +31,8 @@ type delivery struct {
 	dueAt time.Time
 }
 
-// gather collects the unsent events from the status of the requests, their records, and the ends that the watch reported.
-func (d *delivery) gather(ctx context.Context) error {
+// collectUnsent collects the unsent events from the status of the requests, their records, and the ends that the watch reported.
+func (d *delivery) collectUnsent(ctx context.Context) error {
 	d.now = d.Now()
 	var list v1alpha1.KickRequestList
 	if err := d.Client.List(ctx, &list, client.InNamespace(d.notification.Namespace)); err != nil {
@@ -51,8 +51,8 @@ func (d *delivery) gather(ctx context.Context) error {
 			events = append(events, event)
 		}
 	}
-	d.unsent = notify.InOrder(events)
-	d.state.refusals.Retain(d.unsent)
+	d.unsent = notify.SortUnique(events)
+	d.state.rejections.Retain(d.unsent)
 	return nil
 }
 
@@ -60,21 +60,21 @@ func (d *delivery) gather(ctx context.Context) error {
 func (d *delivery) unsentOf(request *v1alpha1.KickRequest) []notify.Event {
 	record := d.state.record(request, d.notification.Name)
 	events := slices.Clone(record.Pending)
-	fresh := d.state.seenOf(request.UID)
-	if end := notify.End(request); end != nil {
-		fresh = append(fresh, *end)
+	completions := d.state.completionsOf(request.UID)
+	if end := notify.CompletionEvent(request); end != nil {
+		completions = append(completions, *end)
 	}
-	for _, end := range fresh {
-		if d.asked(end.Type) && !end.Time.Time.Before(d.notification.CreationTimestamp.Time) && record.Unsent(end) {
+	for _, end := range completions {
+		if d.subscribed(end.Type) && !end.Time.Time.Before(d.notification.CreationTimestamp.Time) && record.Unsent(end) {
 			events = append(events, end)
 			continue
 		}
-		d.state.forgetEnd(end.ID) // Otherwise it would look unsent after the next event of its type.
+		d.state.removeCompletion(end.ID) // Otherwise it would look unsent after the next event of its type.
 	}
-	if !d.asked(v1alpha1.NotifyWaitingTooLong) {
+	if !d.subscribed(v1alpha1.NotifyWaitingTooLong) {
 		return events
 	}
-	waiting, dueAt := notify.Waiting(request, d.threshold(), d.now)
+	waiting, dueAt := notify.WaitingEvent(request, d.threshold(), d.now)
 	if waiting != nil && record.Unsent(*waiting) {
 		events = append(events, *waiting)
 	}
@@ -82,7 +82,7 @@ func (d *delivery) unsentOf(request *v1alpha1.KickRequest) []notify.Event {
 	return events
 }
 
-func (d *delivery) asked(kind v1alpha1.NotificationEvent) bool {
+func (d *delivery) subscribed(kind v1alpha1.NotificationEvent) bool {
 	return slices.Contains(d.notification.Spec.Events, kind)
 }
 
@@ -97,29 +97,29 @@ func (d *delivery) threshold() time.Duration {
 }
 
 // deliver sends the next message, if the receiver is free, and keeps the others.
-func (d *delivery) deliver(ctx context.Context, endpoint notify.Endpoint) (verdict, error) {
-	if err := d.flush(ctx); err != nil {
-		return d.verdict(), err
+func (d *delivery) deliver(ctx context.Context, endpoint notify.Endpoint) (statusResult, error) {
+	if err := d.retryWrites(ctx); err != nil {
+		return d.result(), err
 	}
-	if err := d.discard(ctx); err != nil {
-		return d.verdict(), err
+	if err := d.dropObsolete(ctx); err != nil {
+		return d.result(), err
 	}
 	var err error
-	if d.trialOpen() {
-		err = d.try(ctx, endpoint)
-	} else if endpoint.URL != nil && d.due() && d.state.receiver.take(d.now, notify.Receiver.Free) {
+	if d.testPending() {
+		err = d.sendTest(ctx, endpoint)
+	} else if endpoint.URL != nil && d.due() && d.state.receiver.reserve(d.now, notify.Receiver.NextSendAt) {
 		err = d.send(ctx, endpoint)
 	}
-	return d.verdict(), errors.Join(err, d.keep(ctx))
+	return d.result(), errors.Join(err, d.storePending(ctx))
 }
 
-// discard gives up the events that are too old or no longer subscribed to.
-func (d *delivery) discard(ctx context.Context) error {
+// dropObsolete gives up the events that are too old or no longer subscribed to.
+func (d *delivery) dropObsolete(ctx context.Context) error {
 	for _, event := range slices.Clone(d.unsent) {
-		if d.asked(event.Type) && (!event.Expired(d.now) || d.stillWaiting(event)) {
+		if d.subscribed(event.Type) && (!event.Expired(d.now) || d.stillWaiting(event)) {
 			continue
 		}
-		if err := d.giveUp(ctx, event, "the message is too old, or the KickNotification no longer subscribes to this event"); err != nil {
+		if err := d.drop(ctx, event, "the message is too old, or the KickNotification no longer subscribes to this event"); err != nil {
 			return err
 		}
 	}
@@ -128,7 +128,7 @@ func (d *delivery) discard(ctx context.Context) error {
 
 // stillWaiting reports whether the wait of an event still goes on. Such an event does not expire.
 func (d *delivery) stillWaiting(event notify.Event) bool {
-	waiting, _ := notify.Waiting(d.owners[event.ID], 0, d.now) // Zero, because the threshold may have been edited.
+	waiting, _ := notify.WaitingEvent(d.owners[event.ID], 0, d.now) // Zero, because the threshold may have been edited.
 	return waiting != nil && waiting.ID == event.ID
 }
 
@@ -141,16 +141,16 @@ func (d *delivery) due() bool {
 // nextAt returns when the next message may be sent. It returns false if there is no message or no usable receiver.
 func (d *delivery) nextAt() (time.Time, bool) {
 	receiver := d.state.receiver.current()
-	if len(d.unsent) == 0 || d.state.fault != nil || receiver.Gone {
+	if len(d.unsent) == 0 || d.state.configError != nil || receiver.Gone {
 		return time.Time{}, false
 	}
-	_, at := d.state.refusals.Next(d.unsent)
-	return instant.Latest(at, receiver.Free()), true
+	_, at := d.state.rejections.Next(d.unsent)
+	return instant.Latest(at, receiver.NextSendAt()), true
 }
 
 // send makes one attempt to deliver the next message.
 func (d *delivery) send(ctx context.Context, endpoint notify.Endpoint) error {
-	next, _ := d.state.refusals.Next(d.unsent)
+	next, _ := d.state.rejections.Next(d.unsent)
 	event, format := d.unsent[next], d.notification.Spec.Format
 	outcome, err := d.attempt(ctx, endpoint, event)
 	if err != nil {
@@ -158,26 +158,26 @@ func (d *delivery) send(ctx context.Context, endpoint notify.Endpoint) error {
 	}
 	log := d.log(ctx, event)
 	if outcome.Delivered() {
-		d.Metrics.Notified(format, report.MessageDelivered)
+		d.Metrics.RecordNotification(format, report.MessageDelivered)
 		log.Info("sent a message")
-		d.state.refusals.Taken()
-		err := d.settle(ctx, event)
-		d.state.failure = d.state.refusals.Failure(d.unsent)
+		d.state.rejections.ResetBackoff()
+		err := d.finish(ctx, event)
+		d.state.failure = d.state.rejections.Failure(d.unsent)
 		return err
 	}
 	d.state.failure = outcome.Failure
-	if (outcome.Answer == notify.Refused || outcome.Answer == notify.Faulty) && d.state.refusals.Add(event.ID, outcome, d.Now()) {
-		return d.giveUp(ctx, event, outcome.Failure)
+	if (outcome.Class == notify.Rejected || outcome.Class == notify.InvalidMessage) && d.state.rejections.Add(event.ID, outcome, d.Now()) {
+		return d.drop(ctx, event, outcome.Failure)
 	}
-	d.Metrics.Notified(format, report.MessageFailed)
+	d.Metrics.RecordNotification(format, report.MessageFailed)
 	log.Info("could not send a message; will retry", "reason", outcome.Failure)
 	return nil
 }
 
 // attempt posts an event and notes the receiver's answer.
 func (d *delivery) attempt(ctx context.Context, endpoint notify.Endpoint, event notify.Event) (notify.Outcome, error) {
-	event.Cluster = d.Permitted.Cluster
-	message, err := notify.Compose(event, d.notification.Spec.Format)
+	event.Cluster = d.Options.Cluster
+	message, err := notify.Encode(event, d.notification.Spec.Format)
 	if err != nil {
 		return notify.Outcome{}, err
 	}
@@ -185,19 +185,19 @@ func (d *delivery) attempt(ctx context.Context, endpoint notify.Endpoint, event 
 	if ctx.Err() != nil && !outcome.Delivered() {
 		return outcome, ctx.Err() // KICK is shutting down. The next leader sends the message.
 	}
-	d.state.receiver.answered(outcome, d.Now())
+	d.state.receiver.recordOutcome(outcome, d.Now())
 	return outcome, nil
 }
 
-// recheck returns the time until the next pass, zero for none. A threshold also causes a pass during a back-off, because the
+// requeueAfter returns the time until the next pass, zero for none. A threshold also causes a pass during a back-off, because the
 // request may have ended by the next attempt and its event has to be stored before then.
-func (d *delivery) recheck() time.Duration {
+func (d *delivery) requeueAfter() time.Duration {
 	next := d.dueAt
 	if at, found := d.nextAt(); found && (next.IsZero() || at.Before(next)) {
 		next = at // This lies in the past if another notification took the turn.
 	}
-	if d.trialOpen() {
-		next = instant.Earliest(next, d.state.receiver.current().FreeForTrial())
+	if d.testPending() {
+		next = instant.Earliest(next, d.state.receiver.current().NextTestSendAt())
 	}
 	if next.IsZero() {
 		return 0
@@ -205,8 +205,8 @@ func (d *delivery) recheck() time.Duration {
 	return max(next.Sub(d.Now()), time.Millisecond)
 }
 
-func (d *delivery) giveUp(ctx context.Context, event notify.Event, reason string) error {
-	d.Metrics.Notified(d.notification.Spec.Format, report.MessageDropped)
+func (d *delivery) drop(ctx context.Context, event notify.Event, reason string) error {
+	d.Metrics.RecordNotification(d.notification.Spec.Format, report.MessageDropped)
 	d.log(ctx, event).Info("dropped a message", "reason", reason)
-	return d.settle(ctx, event)
+	return d.finish(ctx, event)
 }

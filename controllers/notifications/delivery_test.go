@@ -22,8 +22,8 @@ import (
 )
 
 func TestAMessageNamesTheCluster(t *testing.T) {
-	s := newStory(t, ended("a", time.Minute))
-	s.reconciler.Permitted.Cluster = "prod-eu"
+	s := newFixture(t, succeededRequest("a", time.Minute))
+	s.reconciler.Options.Cluster = "prod-eu"
 	s.finish()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -32,9 +32,9 @@ func TestAMessageNamesTheCluster(t *testing.T) {
 	}
 }
 
-func TestEndsAreSentInOrderAndOnce(t *testing.T) {
-	s := newStory(t, ended("c", 3*time.Minute), ended("a", time.Minute), ended("b", 2*time.Minute), ended("before", -time.Second))
-	s.mustPass()
+func TestCompletionsAreSentInOrderAndOnce(t *testing.T) {
+	s := newFixture(t, succeededRequest("c", 3*time.Minute), succeededRequest("a", time.Minute), succeededRequest("b", 2*time.Minute), succeededRequest("before", -time.Second))
+	s.mustReconcile()
 	s.restart()
 	s.finish()
 	s.restart()
@@ -42,13 +42,13 @@ func TestEndsAreSentInOrderAndOnce(t *testing.T) {
 	s.expectSent("a", "b", "c")
 }
 
-func TestAFailureIsTriedAgainAfterAPauseAndHoldsTheOrder(t *testing.T) {
-	s := newStory(t, ended("a", time.Minute), ended("b", 2*time.Minute))
-	s.answer(http.StatusInternalServerError)
+func TestAFailureIsRetriedWithBackoffAndKeepsTheOrder(t *testing.T) {
+	s := newFixture(t, succeededRequest("a", time.Minute), succeededRequest("b", 2*time.Minute))
+	s.respondWith(http.StatusInternalServerError)
 	began := s.now
-	s.mustPass()
-	s.mustPass()
-	s.mustPass()
+	s.mustReconcile()
+	s.mustReconcile()
+	s.mustReconcile()
 	s.expectSent("a", "a", "a")
 	if waited := s.now.Sub(began); waited != 7*time.Second {
 		t.Errorf("it waited %s, want 1 s, 2 s, 4 s", waited)
@@ -57,9 +57,9 @@ func TestAFailureIsTriedAgainAfterAPauseAndHoldsTheOrder(t *testing.T) {
 		t.Errorf("%+v", ready)
 	}
 	s.now = s.now.Add(-time.Second) // Woken by something else before the pause is over.
-	s.mustPass()
+	s.mustReconcile()
 	s.expectSent("a", "a", "a")
-	s.answer(http.StatusOK)
+	s.respondWith(http.StatusOK)
 	s.finish()
 	s.expectSent("a", "a", "a", "a", "b")
 	if ready := s.ready(); ready.Status != metav1.ConditionTrue {
@@ -67,12 +67,12 @@ func TestAFailureIsTriedAgainAfterAPauseAndHoldsTheOrder(t *testing.T) {
 	}
 }
 
-func TestUnsentMessagesOutliveTheStatusAndTheManager(t *testing.T) {
-	s := newStory(t, ended("a", time.Minute), ended("b", 2*time.Minute))
-	s.answer(http.StatusBadGateway)
-	s.mustPass()
+func TestUnsentMessagesSurviveAStatusChangeAndAManagerRestart(t *testing.T) {
+	s := newFixture(t, succeededRequest("a", time.Minute), succeededRequest("b", 2*time.Minute))
+	s.respondWith(http.StatusBadGateway)
+	s.mustReconcile()
 	for _, name := range []string{"a", "b"} {
-		request := ended(name, 0)
+		request := succeededRequest(name, 0)
 		if err := s.client.Get(t.Context(), client.ObjectKeyFromObject(request), request); err != nil {
 			t.Fatal(err)
 		}
@@ -81,55 +81,55 @@ func TestUnsentMessagesOutliveTheStatusAndTheManager(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.answer(http.StatusOK)
+	s.respondWith(http.StatusOK)
 	s.restart()
 	s.finish()
 	s.expectSent("a", "a", "b")
 }
 
-func TestAnEndIsSentEvenIfTheRequestHasReopened(t *testing.T) {
-	request := ended("a", time.Minute)
-	end := *notify.End(request)
+func TestACompletionIsSentEvenIfTheRequestHasReopened(t *testing.T) {
+	request := succeededRequest("a", time.Minute)
+	end := *notify.CompletionEvent(request)
 	request.Status = v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}
-	s := newStory(t, request)
-	s.reconciler.states.of(notificationName).rememberEnd(request.UID, end)
-	s.mustPass()
-	s.mustPass()
+	s := newFixture(t, request)
+	s.reconciler.states.of(notificationName).addCompletion(request.UID, end)
+	s.mustReconcile()
+	s.mustReconcile()
 	s.expectSent("a")
 }
 
 // When many requests end together, the watch may report an end after its message was sent.
 func TestALateWatchEventDoesNotRepeatAMessage(t *testing.T) {
-	request := ended("a", time.Minute)
-	s := newStory(t, request)
-	s.mustPass()
-	s.reconciler.states.of(notificationName).rememberEnd(request.UID, *notify.End(request))
-	s.mustPass()
+	request := succeededRequest("a", time.Minute)
+	s := newFixture(t, request)
+	s.mustReconcile()
+	s.reconciler.states.of(notificationName).addCompletion(request.UID, *notify.CompletionEvent(request))
+	s.mustReconcile()
 	if err := s.client.Get(t.Context(), client.ObjectKeyFromObject(request), request); err != nil {
 		t.Fatal(err)
 	}
-	request.Status.CompletedAt = new(metav1.NewMicroTime(storyBegins.Add(2 * time.Minute)))
+	request.Status.CompletedAt = new(metav1.NewMicroTime(startTime.Add(2 * time.Minute)))
 	if err := s.client.Status().Update(t.Context(), request); err != nil {
 		t.Fatal(err)
 	}
-	s.mustPass()
-	s.mustPass()
+	s.mustReconcile()
+	s.mustReconcile()
 	s.expectSent("a", "a")
 }
 
 // A request keeps four messages. A workload may restart more often than that while the receiver is down.
-func TestMessagesBeyondTheLimitOfARequestAreGivenUp(t *testing.T) {
-	request := ended("a", 6*time.Minute)
-	s := newStory(t, request)
+func TestMessagesOverTheLimitOfARequestAreDropped(t *testing.T) {
+	request := succeededRequest("a", 6*time.Minute)
+	s := newFixture(t, request)
 	registry := prometheus.NewRegistry()
 	registered := report.NewMetrics(registry)
 	s.reconciler.Metrics = registered
 	for minute := range 5 {
-		s.reconciler.states.of(notificationName).rememberEnd(request.UID, *notify.End(ended("a", time.Duration(minute+1)*time.Minute)))
+		s.reconciler.states.of(notificationName).addCompletion(request.UID, *notify.CompletionEvent(succeededRequest("a", time.Duration(minute+1)*time.Minute)))
 	}
-	s.answer(http.StatusBadGateway)
-	s.mustPass()
-	s.answer(http.StatusOK)
+	s.respondWith(http.StatusBadGateway)
+	s.mustReconcile()
+	s.respondWith(http.StatusOK)
 	s.finish()
 	s.expectSent("a", "a", "a", "a", "a")
 	got := counters.ByOutcome(t, registry, "kick_notifications_total")
@@ -138,21 +138,21 @@ func TestMessagesBeyondTheLimitOfARequestAreGivenUp(t *testing.T) {
 	}
 }
 
-func TestExpiredMessagesAreGivenUp(t *testing.T) {
-	s := newStory(t, ended("a", time.Minute), ended("b", 20*time.Hour))
-	s.now = storyBegins.Add(notify.MaxAge + time.Hour)
-	s.mustPass()
+func TestExpiredMessagesAreDropped(t *testing.T) {
+	s := newFixture(t, succeededRequest("a", time.Minute), succeededRequest("b", 20*time.Hour))
+	s.now = startTime.Add(notify.MaxAge + time.Hour)
+	s.mustReconcile()
 	s.expectSent("b")
 }
 
 // A user may create a notification because restarts have been waiting for days.
 func TestAnOngoingWaitDoesNotExpire(t *testing.T) {
-	waits := ended("a", 0)
+	waits := succeededRequest("a", 0)
 	waits.Status = v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Conditions: []metav1.Condition{{
 		Type: v1alpha1.ConditionRestarted, Status: metav1.ConditionUnknown, Reason: v1alpha1.ReasonOutsideSchedule,
-		LastTransitionTime: metav1.NewTime(storyBegins.Add(-3 * 24 * time.Hour)),
+		LastTransitionTime: metav1.NewTime(startTime.Add(-3 * 24 * time.Hour)),
 	}}}
-	s := newStory(t, waits)
+	s := newFixture(t, waits)
 	notification := &v1alpha1.KickNotification{}
 	if err := s.client.Get(t.Context(), notificationName, notification); err != nil {
 		t.Fatal(err)
@@ -161,8 +161,8 @@ func TestAnOngoingWaitDoesNotExpire(t *testing.T) {
 	if err := s.client.Update(t.Context(), notification); err != nil {
 		t.Fatal(err)
 	}
-	s.mustPass()
-	s.mustPass()
+	s.mustReconcile()
+	s.mustReconcile()
 	s.expectSent("a")
 }
 
@@ -178,16 +178,16 @@ func TestAnotherThresholdRepeatsNoMessage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var requests []*v1alpha1.KickRequest
 			for i, name := range []string{"a", "b"} {
-				waits := ended(name, 0)
+				waits := succeededRequest(name, 0)
 				waits.Status = v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Conditions: []metav1.Condition{{
 					Type: v1alpha1.ConditionRestarted, Status: metav1.ConditionUnknown, Reason: v1alpha1.ReasonOutsideSchedule,
-					LastTransitionTime: metav1.NewTime(storyBegins.Add(time.Duration(i) * time.Minute)),
+					LastTransitionTime: metav1.NewTime(startTime.Add(time.Duration(i) * time.Minute)),
 				}}}
 				requests = append(requests, waits)
 			}
-			s := newStory(t, requests...)
-			s.now = storyBegins.Add(2 * time.Hour)
-			s.answer(c.answer)
+			s := newFixture(t, requests...)
+			s.now = startTime.Add(2 * time.Hour)
+			s.respondWith(c.answer)
 			for _, threshold := range []time.Duration{time.Hour, 30 * time.Minute, 90 * time.Minute} {
 				notification := &v1alpha1.KickNotification{}
 				if err := s.client.Get(t.Context(), notificationName, notification); err != nil {
@@ -199,8 +199,8 @@ func TestAnotherThresholdRepeatsNoMessage(t *testing.T) {
 				if err := s.client.Update(t.Context(), notification); err != nil {
 					t.Fatal(err)
 				}
-				s.mustPass()
-				s.answer(http.StatusOK)
+				s.mustReconcile()
+				s.respondWith(http.StatusOK)
 			}
 			s.expectSent(c.want...)
 		})
@@ -209,12 +209,12 @@ func TestAnotherThresholdRepeatsNoMessage(t *testing.T) {
 
 // While a receiver that fails is given a pause, a request waits too long, and ends before the next attempt.
 func TestAWaitThatBecomesTooLongDuringAPauseIsReported(t *testing.T) {
-	waits := ended("b", 0)
+	waits := succeededRequest("b", 0)
 	waits.Status = v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Conditions: []metav1.Condition{{
 		Type: v1alpha1.ConditionRestarted, Status: metav1.ConditionUnknown, Reason: v1alpha1.ReasonOutsideSchedule,
-		LastTransitionTime: metav1.NewTime(storyBegins.Add(9 * time.Minute)),
+		LastTransitionTime: metav1.NewTime(startTime.Add(9 * time.Minute)),
 	}}}
-	s := newStory(t, ended("a", time.Minute), waits)
+	s := newFixture(t, succeededRequest("a", time.Minute), waits)
 	notification := &v1alpha1.KickNotification{}
 	if err := s.client.Get(t.Context(), notificationName, notification); err != nil {
 		t.Fatal(err)
@@ -223,10 +223,10 @@ func TestAWaitThatBecomesTooLongDuringAPauseIsReported(t *testing.T) {
 	if err := s.client.Update(t.Context(), notification); err != nil {
 		t.Fatal(err)
 	}
-	s.answer(http.StatusBadGateway)
-	end := storyBegins.Add(71 * time.Minute)
+	s.respondWith(http.StatusBadGateway)
+	end := startTime.Add(71 * time.Minute)
 	for s.now.Before(end) {
-		s.mustPass()
+		s.mustReconcile()
 	}
 	failed := s.attempts()
 	if err := s.client.Get(t.Context(), client.ObjectKeyFromObject(waits), waits); err != nil {
@@ -236,7 +236,7 @@ func TestAWaitThatBecomesTooLongDuringAPauseIsReported(t *testing.T) {
 	if err := s.client.Status().Update(t.Context(), waits); err != nil {
 		t.Fatal(err)
 	}
-	s.answer(http.StatusOK)
+	s.respondWith(http.StatusOK)
 	s.now = end.Add(10 * time.Minute)
 	s.finish()
 	if told := s.attempts()[len(failed):]; len(told) != 2 || !strings.HasPrefix(told[1], "b-WaitingTooLong-") {
@@ -245,47 +245,47 @@ func TestAWaitThatBecomesTooLongDuringAPauseIsReported(t *testing.T) {
 }
 
 // A message may repeat what another webhook said about the stamp, in whatever characters.
-func TestNoCharacterKeepsAMessageFromBeingKept(t *testing.T) {
-	request := ended("a", time.Minute)
+func TestAMessageIsStoredWithAnyCharacters(t *testing.T) {
+	request := succeededRequest("a", time.Minute)
 	request.Status.Phase = v1alpha1.PhaseFailed
 	request.Status.Conditions = []metav1.Condition{{
 		Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonRolloutFailed, Message: "no rollouts today \U0001FAE9\x7f",
 	}}
-	s := newStory(t, request, ended("b", 2*time.Minute))
-	s.answer(http.StatusBadGateway)
-	if err := s.pass(); err != nil {
+	s := newFixture(t, request, succeededRequest("b", 2*time.Minute))
+	s.respondWith(http.StatusBadGateway)
+	if err := s.reconcile(); err != nil {
 		t.Error(err)
 	}
-	s.answer(http.StatusOK)
+	s.respondWith(http.StatusOK)
 	s.finish()
 	s.expectSent("a", "a", "b")
 }
 
 func TestAFailedWriteOfTheRecordRepeatsNoMessage(t *testing.T) {
-	s := newStory(t, ended("a", time.Minute))
-	s.refuse = errors.New("the API server is away")
+	s := newFixture(t, succeededRequest("a", time.Minute))
+	s.patchErr = errors.New("the API server is away")
 	for range 3 {
-		if err := s.pass(); err == nil {
+		if err := s.reconcile(); err == nil {
 			t.Error("no error")
 		}
 	}
 	s.expectSent("a")
-	s.refuse = nil
-	s.mustPass()
+	s.patchErr = nil
+	s.mustReconcile()
 	s.restart()
-	s.mustPass()
+	s.mustReconcile()
 	s.expectSent("a")
 }
 
 func TestAChangedSecretIsTriedAtOnce(t *testing.T) {
-	s := newStory(t, ended("a", time.Minute))
-	s.answer(http.StatusUnauthorized)
+	s := newFixture(t, succeededRequest("a", time.Minute))
+	s.respondWith(http.StatusUnauthorized)
 	for range 8 {
-		s.mustPass()
+		s.mustReconcile()
 	}
 	count := len(s.attempts())
 	s.now = s.now.Add(-time.Minute)
-	s.mustPass()
+	s.mustReconcile()
 	if len(s.attempts()) != count {
 		t.Fatal("it did not wait")
 	}
@@ -297,15 +297,15 @@ func TestAChangedSecretIsTriedAtOnce(t *testing.T) {
 	if err := s.client.Update(t.Context(), secret); err != nil {
 		t.Fatal(err)
 	}
-	s.answer(http.StatusOK)
-	s.mustPass()
+	s.respondWith(http.StatusOK)
+	s.mustReconcile()
 	if len(s.attempts()) != count+1 {
 		t.Error("it waited on")
 	}
 }
 
 func TestASecretThatIsPermittedByNameNeedsNoLabel(t *testing.T) {
-	s := newStory(t, ended("a", time.Minute))
+	s := newFixture(t, succeededRequest("a", time.Minute))
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "hook"}}
 	if err := s.client.Get(t.Context(), client.ObjectKeyFromObject(secret), secret); err != nil {
 		t.Fatal(err)
@@ -314,19 +314,19 @@ func TestASecretThatIsPermittedByNameNeedsNoLabel(t *testing.T) {
 	if err := s.client.Update(t.Context(), secret); err != nil {
 		t.Fatal(err)
 	}
-	s.mustPass()
+	s.mustReconcile()
 	s.expectSent()
 	if ready := s.ready(); ready.Reason != v1alpha1.ReasonSecretNotPermitted {
 		t.Errorf("%+v", ready)
 	}
-	s.reconciler.Permitted.Secrets = map[types.NamespacedName]bool{{Namespace: "shop", Name: "hook"}: true}
-	s.mustPass()
+	s.reconciler.Options.Secrets = map[types.NamespacedName]bool{{Namespace: "shop", Name: "hook"}: true}
+	s.mustReconcile()
 	s.expectSent("a")
 }
 
 // The fault of a Secret clears once it is fixed, even if the first read after that fails.
-func TestAMendedSecretIsReadAgainAfterAFailedRead(t *testing.T) {
-	s := newStory(t)
+func TestAFixedSecretIsReadAgainAfterAFailedRead(t *testing.T) {
+	s := newFixture(t)
 	secret := &corev1.Secret{}
 	if err := s.client.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: "hook"}, secret); err != nil {
 		t.Fatal(err)
@@ -340,7 +340,7 @@ func TestAMendedSecretIsReadAgainAfterAFailedRead(t *testing.T) {
 		}
 	}
 	write([]byte("nonsense"))
-	s.mustPass()
+	s.mustReconcile()
 	if ready := s.ready(); ready.Reason != v1alpha1.ReasonSecretInvalid {
 		t.Fatalf("%+v", ready)
 	}
@@ -354,11 +354,11 @@ func TestAMendedSecretIsReadAgainAfterAFailedRead(t *testing.T) {
 		}
 		return c.Get(ctx, key, object, options...)
 	}})
-	if err := s.pass(); err == nil {
+	if err := s.reconcile(); err == nil {
 		t.Fatal("the Secret was not read")
 	}
 	away = false
-	s.mustPass()
+	s.mustReconcile()
 	if ready := s.ready(); ready.Status != metav1.ConditionTrue {
 		t.Errorf("%+v", ready)
 	}

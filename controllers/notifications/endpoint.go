@@ -31,38 +31,38 @@ func (d *delivery) endpoint(ctx context.Context) (notify.Endpoint, error) {
 	if err != nil {
 		return notify.Endpoint{}, err
 	}
-	if fault := d.checkSecret(name, metadata, d.Sources.Hidden(key)); fault != nil {
-		d.state.fault, d.state.readAt = fault, secretAt{}
+	if configErr := d.checkSecret(name, metadata, d.Sources.Forbidden(key)); configErr != nil {
+		d.state.configError, d.state.lastRead = configErr, secretRead{}
 		return notify.Endpoint{}, nil
 	}
-	present := secretAt{generation: d.notification.Generation, version: metadata.ResourceVersion}
-	if present == d.state.readAt && !d.due() && !d.trialOpen() {
+	current := secretRead{generation: d.notification.Generation, version: metadata.ResourceVersion}
+	if current == d.state.lastRead && !d.due() && !d.testPending() {
 		return notify.Endpoint{}, nil
 	}
 	secret := &corev1.Secret{}
 	if err := d.Client.Get(ctx, name, secret); err != nil {
 		return notify.Endpoint{}, fmt.Errorf("read the Secret of notification %s: %w", client.ObjectKeyFromObject(d.notification), err)
 	}
-	endpoint, err := notify.Parse(secret.Data)
-	d.state.readAt, d.state.fault = present, d.checkEndpoint(name, endpoint, err)
-	if d.state.fault != nil {
+	endpoint, err := notify.ParseEndpoint(secret.Data)
+	d.state.lastRead, d.state.configError = current, d.checkEndpoint(name, endpoint, err)
+	if d.state.configError != nil {
 		return notify.Endpoint{}, nil
 	}
-	d.setAddress(address{present.generation, endpoint.Digest()}, present.version)
+	d.setAddress(address{current.generation, endpoint.Digest()}, current.version)
 	return endpoint, nil
 }
 
 // checkSecret returns a verdict if the Secret is missing or notifications may not use it.
-func (d *delivery) checkSecret(name types.NamespacedName, metadata *metav1.PartialObjectMetadata, hidden bool) *verdict {
+func (d *delivery) checkSecret(name types.NamespacedName, metadata *metav1.PartialObjectMetadata, forbidden bool) *statusResult {
 	switch {
-	case hidden:
-		return unusable(v1alpha1.ReasonSecretNotPermitted, "KICK has no permission to read the Secret %s, so it sends nothing; "+
+	case forbidden:
+		return stalledResult(v1alpha1.ReasonSecretNotPermitted, "KICK has no permission to read the Secret %s, so it sends nothing; "+
 			"set the chart value followSecrets to true, or use KICK's events and alerts instead", name.Name)
 	case metadata == nil:
-		return unusable(v1alpha1.ReasonSecretMissing, "the Secret %s does not exist; create it with the label %s: \"true\"",
+		return stalledResult(v1alpha1.ReasonSecretMissing, "the Secret %s does not exist; create it with the label %s: \"true\"",
 			name.Name, v1alpha1.NotificationSecretLabel)
-	case metadata.Labels[v1alpha1.NotificationSecretLabel] != "true" && !d.Permitted.Secrets[name]:
-		return unusable(v1alpha1.ReasonSecretNotPermitted, "the Secret %s has no label %s: \"true\", which notifications need; add it",
+	case metadata.Labels[v1alpha1.NotificationSecretLabel] != "true" && !d.Options.Secrets[name]:
+		return stalledResult(v1alpha1.ReasonSecretNotPermitted, "the Secret %s has no label %s: \"true\", which notifications need; add it",
 			name.Name, v1alpha1.NotificationSecretLabel)
 	default:
 		return nil
@@ -70,12 +70,12 @@ func (d *delivery) checkSecret(name types.NamespacedName, metadata *metav1.Parti
 }
 
 // checkEndpoint returns a verdict if the endpoint did not parse or its host is not permitted.
-func (d *delivery) checkEndpoint(name types.NamespacedName, endpoint notify.Endpoint, err error) *verdict {
+func (d *delivery) checkEndpoint(name types.NamespacedName, endpoint notify.Endpoint, err error) *statusResult {
 	switch {
 	case err != nil:
-		return unusable(v1alpha1.ReasonSecretInvalid, "the Secret %s cannot be used: %w", name.Name, err)
-	case !d.Permitted.Hosts.Permit(endpoint.URL):
-		return unusable(v1alpha1.ReasonHostNotPermitted,
+		return stalledResult(v1alpha1.ReasonSecretInvalid, "the Secret %s cannot be used: %w", name.Name, err)
+	case !d.Options.Hosts.Allows(endpoint.URL):
+		return stalledResult(v1alpha1.ReasonHostNotPermitted,
 			"KICK is not allowed to send messages to the host of the URL in the Secret %s; ask your administrator to add the host to the "+
 				"chart value notifications.allowedHosts (--notification-hosts)", name.Name)
 	default:
@@ -83,8 +83,8 @@ func (d *delivery) checkEndpoint(name types.NamespacedName, endpoint notify.Endp
 	}
 }
 
-func unusable(reason, format string, arguments ...any) *verdict {
-	return &verdict{reason: reason, message: fmt.Errorf(format, arguments...).Error(), stalled: true}
+func stalledResult(reason, format string, arguments ...any) *statusResult {
+	return &statusResult{reason: reason, message: fmt.Errorf(format, arguments...).Error(), stalled: true}
 }
 
 // setAddress switches to the address in a version of the Secret. A new leader also restores the receiver's pause from the status.
@@ -93,45 +93,45 @@ func (d *delivery) setAddress(to address, secretVersion string) {
 	if to == before {
 		return // The URL and the headers are unchanged.
 	}
-	d.state.address, d.state.namedBy = to, secretVersion
+	d.state.address, d.state.secretVersion = to, secretVersion
 	d.state.receiver = d.receivers.of(to.endpoint)
-	d.state.refusals, d.state.failure = notify.Refusals{}, ""
+	d.state.rejections, d.state.failure = notify.Rejections{}, ""
 	status := d.notification.Status
 	changed := before != address{} || status.ObservedGeneration != d.notification.Generation
 	if before == (address{}) && status.Pause != nil && status.Pause.SecretVersion == secretVersion {
-		d.state.receiver.resume(status.Pause)
+		d.state.receiver.restorePause(status.Pause)
 	}
 	if changed {
-		d.state.receiver.tryAgain(d.now)
+		d.state.receiver.resetBackoff(d.now)
 	}
 }
 
-// verdict sums up the latest delivery attempts.
-func (d *delivery) verdict() verdict {
+// result sums up the latest delivery attempts.
+func (d *delivery) result() statusResult {
 	receiver, failure := d.state.receiver.current(), d.state.failure
 	if len(d.unsent) > 0 && receiver.Failure != "" {
 		failure = receiver.Failure // Another notification may have met this failure, but these messages wait too.
 	}
 	switch {
-	case d.state.fault != nil:
-		return *d.state.fault
+	case d.state.configError != nil:
+		return *d.state.configError
 	case receiver.Gone:
-		return verdict{
-			reason: v1alpha1.ReasonReceiverGone, stalled: true, pause: &v1alpha1.NotificationPause{SecretVersion: d.state.namedBy},
+		return statusResult{
+			reason: v1alpha1.ReasonReceiverGone, stalled: true, pause: &v1alpha1.NotificationPause{SecretVersion: d.state.secretVersion},
 			message: fmt.Sprintf("%s, which means that it no longer exists; KICK sends nothing until you change this KickNotification, "+
 				"or the URL or headers in the Secret %s",
 				receiver.Failure, d.notification.Spec.SecretRef.Name),
 		}
 	case failure == "":
-		return inForce
+		return readyResult
 	}
 	then := "; KICK keeps the messages and retries"
 	if len(d.unsent) == 0 {
 		then = "; KICK dropped the message"
 	}
-	v := verdict{reason: v1alpha1.ReasonDeliveryFailing, message: failure + then, failing: true}
-	if d.now.Before(receiver.Until) {
-		v.pause = &v1alpha1.NotificationPause{Until: &metav1.Time{Time: receiver.Until}, SecretVersion: d.state.namedBy}
+	v := statusResult{reason: v1alpha1.ReasonDeliveryFailing, message: failure + then, failing: true}
+	if d.now.Before(receiver.PausedUntil) {
+		v.pause = &v1alpha1.NotificationPause{Until: &metav1.Time{Time: receiver.PausedUntil}, SecretVersion: d.state.secretVersion}
 	}
 	return v
 }

@@ -14,46 +14,46 @@ import (
 // receiver is shared by all notifications with the same URL and headers, because its rate limit applies to them all.
 type receiver struct {
 	mu    sync.Mutex
-	known notify.Receiver
+	state notify.Receiver
 }
 
 func (r *receiver) current() notify.Receiver {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.known
+	return r.state
 }
 
-// take reserves the receiver for one message. It returns false if the message has to wait.
-func (r *receiver) take(now time.Time, free func(notify.Receiver) time.Time) bool {
+// reserve reserves the receiver for one message. It returns false if the message has to wait.
+func (r *receiver) reserve(now time.Time, nextSendAt func(notify.Receiver) time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.known.Gone || now.Before(free(r.known)) {
+	if r.state.Gone || now.Before(nextSendAt(r.state)) {
 		return false
 	}
-	r.known = r.known.Busy(now)
+	r.state = r.state.Sending(now)
 	return true
 }
 
-func (r *receiver) answered(outcome notify.Outcome, now time.Time) {
+func (r *receiver) recordOutcome(outcome notify.Outcome, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.known = r.known.After(outcome, now)
+	r.state = r.state.AfterAttempt(outcome, now)
 }
 
-// resume restores a pause that an earlier leader stored.
-func (r *receiver) resume(pause *v1alpha1.NotificationPause) {
+// restorePause restores a pause that an earlier leader stored.
+func (r *receiver) restorePause(pause *v1alpha1.NotificationPause) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.known == (notify.Receiver{}) {
-		r.known = notify.Paused(pause)
+	if r.state == (notify.Receiver{}) {
+		r.state = notify.PausedReceiver(pause)
 	}
 }
 
-// tryAgain drops the back-off after a change of the configuration.
-func (r *receiver) tryAgain(now time.Time) {
+// resetBackoff drops the back-off after a change of the configuration.
+func (r *receiver) resetBackoff(now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.known = r.known.Afresh(now)
+	r.state = r.state.ResetBackoff(now)
 }
 
 // maxReceivers bounds the cache of recently used receivers.
@@ -61,17 +61,17 @@ const maxReceivers = 1000
 
 // receivers finds a receiver by the digest of its endpoint.
 type receivers struct {
-	mu    sync.Mutex
-	known *lru.Cache
+	mu         sync.Mutex
+	byEndpoint *lru.Cache
 }
 
 func (r *receivers) of(endpoint [sha256.Size]byte) *receiver {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if known, found := r.known.Get(endpoint); found {
+	if known, found := r.byEndpoint.Get(endpoint); found {
 		return known.(*receiver)
 	}
-	made := &receiver{}
-	r.known.Add(endpoint, made)
-	return made
+	created := &receiver{}
+	r.byEndpoint.Add(endpoint, created)
+	return created
 }

@@ -19,7 +19,7 @@ import (
 )
 
 // edit changes an object of the story.
-func edit[object client.Object](s *story, o object, name string, change func(object)) {
+func edit[object client.Object](s *fixture, o object, name string, change func(object)) {
 	s.t.Helper()
 	if err := s.client.Get(s.t.Context(), types.NamespacedName{Namespace: "shop", Name: name}, o); err != nil {
 		s.t.Fatal(err)
@@ -31,13 +31,13 @@ func edit[object client.Object](s *story, o object, name string, change func(obj
 }
 
 // pause returns the stored pause of the notification.
-func (s *story) pause() *v1alpha1.NotificationPause {
+func (s *fixture) pause() *v1alpha1.NotificationPause {
 	s.t.Helper()
-	present := &v1alpha1.KickNotification{}
-	if err := s.client.Get(s.t.Context(), notificationName, present); err != nil {
+	current := &v1alpha1.KickNotification{}
+	if err := s.client.Get(s.t.Context(), notificationName, current); err != nil {
 		s.t.Fatal(err)
 	}
-	return present.Status.Pause
+	return current.Status.Pause
 }
 
 func TestABurstIsSentAtOneMessageASecond(t *testing.T) {
@@ -45,11 +45,11 @@ func TestABurstIsSentAtOneMessageASecond(t *testing.T) {
 	var want []string
 	for i := range 80 {
 		name := fmt.Sprintf("w%02d", i)
-		requests, want = append(requests, ended(name, time.Duration(i)*time.Millisecond)), append(want, name)
+		requests, want = append(requests, succeededRequest(name, time.Duration(i)*time.Millisecond)), append(want, name)
 	}
-	s := newStory(t, requests...)
+	s := newFixture(t, requests...)
 	for range 10 {
-		s.mustPass()
+		s.mustReconcile()
 	}
 	s.restart()
 	s.now = s.now.Add(time.Second)
@@ -65,12 +65,12 @@ func TestABurstIsSentAtOneMessageASecond(t *testing.T) {
 	}
 }
 
-func TestAPauseThatTheReceiverAsksForHolds(t *testing.T) {
-	for name, meanwhile := range map[string]func(*story){
-		"for the next message": func(*story) {},
-		"for another notification": func(s *story) {
+func TestRetryAfterIsRespected(t *testing.T) {
+	for name, meanwhile := range map[string]func(*fixture){
+		"for the next message": func(*fixture) {},
+		"for another notification": func(s *fixture) {
 			other := &v1alpha1.KickNotification{
-				ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "audit", CreationTimestamp: metav1.NewTime(storyBegins)},
+				ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "audit", CreationTimestamp: metav1.NewTime(startTime)},
 				Spec: v1alpha1.KickNotificationSpec{
 					Events: []v1alpha1.NotificationEvent{v1alpha1.NotifySucceeded}, SecretRef: v1alpha1.NotificationSecret{Name: "hook"},
 				},
@@ -82,26 +82,26 @@ func TestAPauseThatTheReceiverAsksForHolds(t *testing.T) {
 				s.t.Fatal(err)
 			}
 		},
-		"for the next manager": (*story).restart,
-		"after the notification is changed": func(s *story) {
+		"for the next manager": (*fixture).restart,
+		"after the notification is changed": func(s *fixture) {
 			edit(s, &v1alpha1.KickNotification{}, "ops", func(n *v1alpha1.KickNotification) { n.Generation++ })
 		},
-		"after the Secret is annotated": func(s *story) {
+		"after the Secret is annotated": func(s *fixture) {
 			edit(s, &corev1.Secret{}, "hook", func(secret *corev1.Secret) { secret.Annotations = map[string]string{"seen": "1"} })
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStory(t, ended("a", time.Minute), ended("b", 2*time.Minute))
-			s.ask(http.StatusTooManyRequests, "30")
+			s := newFixture(t, succeededRequest("a", time.Minute), succeededRequest("b", 2*time.Minute))
+			s.respondWithRetryAfter(http.StatusTooManyRequests, "30")
 			asked := s.now
-			s.mustPass()
+			s.mustReconcile()
 			if ready := s.ready(); ready.Reason != v1alpha1.ReasonDeliveryFailing || !strings.Contains(ready.Message, "retry after 30s") {
 				t.Errorf("%+v", ready)
 			}
-			s.answer(http.StatusOK)
+			s.respondWith(http.StatusOK)
 			s.now = asked.Add(29 * time.Second)
 			meanwhile(s)
-			s.mustPass()
+			s.mustReconcile()
 			s.expectSent("a")
 			s.finish()
 			s.expectSent("a", "a", "b")
@@ -115,15 +115,15 @@ func TestAPauseThatTheReceiverAsksForHolds(t *testing.T) {
 	}
 }
 
-func TestAReceiverThatAsksForAWeekIsNamed(t *testing.T) {
-	s := newStory(t, ended("a", time.Minute))
-	s.ask(http.StatusServiceUnavailable, "604800")
+func TestARetryAfterOfAWeekIsReported(t *testing.T) {
+	s := newFixture(t, succeededRequest("a", time.Minute))
+	s.respondWithRetryAfter(http.StatusServiceUnavailable, "604800")
 	began := s.now
-	s.mustPass()
+	s.mustReconcile()
 	if ready := s.ready(); !strings.Contains(ready.Message, "asked KICK to retry after 7d, but KICK waits at most 60m") {
 		t.Errorf("%+v", ready)
 	}
-	s.answer(http.StatusOK)
+	s.respondWith(http.StatusOK)
 	s.finish()
 	s.expectSent("a", "a")
 	if waited := s.at[1].Sub(began); waited != time.Hour {
@@ -132,14 +132,14 @@ func TestAReceiverThatAsksForAWeekIsNamed(t *testing.T) {
 }
 
 func TestNothingIsSentToAReceiverThatIsGone(t *testing.T) {
-	for name, mend := range map[string]func(*story){
-		"until the notification is changed": func(s *story) {
+	for name, fix := range map[string]func(*fixture){
+		"until the notification is changed": func(s *fixture) {
 			edit(s, &v1alpha1.KickNotification{}, "ops", func(n *v1alpha1.KickNotification) { n.Generation++ })
 		},
-		"until the Secret is changed": func(s *story) {
+		"until the Secret is changed": func(s *fixture) {
 			edit(s, &corev1.Secret{}, "hook", func(secret *corev1.Secret) { secret.Data["headers"] = []byte("X-Channel: new") })
 		},
-		"until the notification is made anew": func(s *story) {
+		"until the notification is made anew": func(s *fixture) {
 			n := &v1alpha1.KickNotification{}
 			if err := s.client.Get(s.t.Context(), notificationName, n); err != nil {
 				s.t.Fatal(err)
@@ -147,7 +147,7 @@ func TestNothingIsSentToAReceiverThatIsGone(t *testing.T) {
 			if err := s.client.Delete(s.t.Context(), n); err != nil {
 				s.t.Fatal(err)
 			}
-			s.mustPass()
+			s.mustReconcile()
 			n.ResourceVersion, n.Status = "", v1alpha1.KickNotificationStatus{}
 			if err := s.client.Create(s.t.Context(), n); err != nil {
 				s.t.Fatal(err)
@@ -156,15 +156,15 @@ func TestNothingIsSentToAReceiverThatIsGone(t *testing.T) {
 	} {
 		for _, restarted := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, restarted %t", name, restarted), func(t *testing.T) {
-				s := newStory(t, ended("a", time.Minute))
-				s.answer(http.StatusGone)
+				s := newFixture(t, succeededRequest("a", time.Minute))
+				s.respondWith(http.StatusGone)
 				s.finish()
 				said := s.ready()
 				if said.Reason != v1alpha1.ReasonReceiverGone || !strings.Contains(said.Message, "status 410") {
 					t.Errorf("%+v", said)
 				}
-				s.answer(http.StatusOK)
-				if err := s.client.Create(t.Context(), ended("b", 2*time.Minute)); err != nil {
+				s.respondWith(http.StatusOK)
+				if err := s.client.Create(t.Context(), succeededRequest("b", 2*time.Minute)); err != nil {
 					t.Fatal(err)
 				}
 				if restarted {
@@ -178,7 +178,7 @@ func TestNothingIsSentToAReceiverThatIsGone(t *testing.T) {
 				if still := s.ready(); still != said {
 					t.Errorf("%+v, before: %+v", still, said)
 				}
-				mend(s)
+				fix(s)
 				s.finish()
 				s.expectSent("a", "a", "b")
 				if ready := s.ready(); ready.Status != metav1.ConditionTrue || s.pause() != nil {
@@ -189,9 +189,9 @@ func TestNothingIsSentToAReceiverThatIsGone(t *testing.T) {
 	}
 }
 
-func TestAPauseOnRecordOutlivesAFailedRead(t *testing.T) {
-	s := newStory(t, ended("a", time.Minute))
-	s.answer(http.StatusGone)
+func TestAStoredPauseSurvivesAFailedRead(t *testing.T) {
+	s := newFixture(t, succeededRequest("a", time.Minute))
+	s.respondWith(http.StatusGone)
 	s.finish()
 	s.restart()
 	reader := s.reconciler.Client
@@ -203,7 +203,7 @@ func TestAPauseOnRecordOutlivesAFailedRead(t *testing.T) {
 		}
 		return c.Get(ctx, key, object, options...)
 	}})
-	if err := s.pass(); err == nil {
+	if err := s.reconcile(); err == nil {
 		t.Fatal("the Secret was read")
 	}
 	s.reconciler.Client = reader
@@ -212,12 +212,12 @@ func TestAPauseOnRecordOutlivesAFailedRead(t *testing.T) {
 }
 
 // A firewall may refuse a word in a message, and a chat service a user that it mentions.
-func TestAMessageThatIsRefusedDoesNotHoldUpTheOthers(t *testing.T) {
-	s := newStory(t, ended("a", time.Minute), ended("b", 2*time.Minute), ended("c", 3*time.Minute))
-	s.refused = "a"
+func TestARejectedMessageDoesNotBlockTheOthers(t *testing.T) {
+	s := newFixture(t, succeededRequest("a", time.Minute), succeededRequest("b", 2*time.Minute), succeededRequest("c", 3*time.Minute))
+	s.rejectedRequest = "a"
 	began := s.now
 	for len(s.attempts()) < 5 {
-		s.mustPass()
+		s.mustReconcile()
 	}
 	s.expectSent("a", "b", "c", "a", "a")
 	if waited := s.at[2].Sub(began); waited > 3*time.Second {
@@ -226,7 +226,7 @@ func TestAMessageThatIsRefusedDoesNotHoldUpTheOthers(t *testing.T) {
 	if ready := s.ready(); ready.Reason != v1alpha1.ReasonDeliveryFailing || !strings.Contains(ready.Message, "403") {
 		t.Errorf("%+v", ready)
 	}
-	s.refused = ""
+	s.rejectedRequest = ""
 	s.finish()
 	s.expectSent("a", "b", "c", "a", "a", "a")
 	if ready := s.ready(); ready.Status != metav1.ConditionTrue {
@@ -234,20 +234,20 @@ func TestAMessageThatIsRefusedDoesNotHoldUpTheOthers(t *testing.T) {
 	}
 }
 
-func TestAReceiverThatRefusesEverythingIsAskedLessAndLess(t *testing.T) {
+func TestAReceiverThatRejectsEverythingIsRetriedWithBackoff(t *testing.T) {
 	var requests []*v1alpha1.KickRequest
 	for i := range 20 {
-		requests = append(requests, ended(fmt.Sprintf("w%02d", i), time.Duration(i)*time.Millisecond))
+		requests = append(requests, succeededRequest(fmt.Sprintf("w%02d", i), time.Duration(i)*time.Millisecond))
 	}
-	s := newStory(t, requests...)
-	s.answer(http.StatusNotFound)
+	s := newFixture(t, requests...)
+	s.respondWith(http.StatusNotFound)
 	for end := s.now.Add(5 * time.Hour); s.now.Before(end); {
-		s.mustPass()
+		s.mustReconcile()
 	}
 	if tried := len(s.attempts()); tried > 8+5*12+1 {
 		t.Errorf("%d attempts in five hours", tried)
 	}
-	s.answer(http.StatusOK)
+	s.respondWith(http.StatusOK)
 	tried := len(s.attempts())
 	s.finish()
 	if told := len(s.attempts()) - tried; told != 20 {
@@ -255,9 +255,9 @@ func TestAReceiverThatRefusesEverythingIsAskedLessAndLess(t *testing.T) {
 	}
 }
 
-func TestAMessageThatStaysFaultyIsGivenUp(t *testing.T) {
-	s := newStory(t, ended("a", time.Minute))
-	s.answer(http.StatusUnprocessableEntity)
+func TestAMessageThatStaysInvalidIsDropped(t *testing.T) {
+	s := newFixture(t, succeededRequest("a", time.Minute))
+	s.respondWith(http.StatusUnprocessableEntity)
 	s.finish()
 	s.expectSent("a", "a", "a", "a", "a")
 	if ready := s.ready(); !strings.HasSuffix(ready.Message, "KICK dropped the message") {
@@ -266,14 +266,14 @@ func TestAMessageThatStaysFaultyIsGivenUp(t *testing.T) {
 }
 
 // The manager shuts down while the response is in flight. The next leader must not repeat the message.
-func TestAMessageThatIsUnderWayAtTheEndOfAManagerIsNotRepeated(t *testing.T) {
-	s := newStory(t, ended("a", time.Minute))
+func TestAMessageInFlightAtShutdownIsNotRepeated(t *testing.T) {
+	s := newFixture(t, succeededRequest("a", time.Minute))
 	ctx, end := context.WithCancel(t.Context())
-	s.arrived = end
+	s.onReceive = end
 	if _, err := s.reconciler.Reconcile(ctx, notificationName); err != nil {
 		t.Fatal(err)
 	}
-	s.arrived = nil
+	s.onReceive = nil
 	s.restart()
 	s.finish()
 	s.expectSent("a")

@@ -18,39 +18,39 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// settle records that an event was delivered or given up.
-func (d *delivery) settle(ctx context.Context, event notify.Event) error {
+// finish records that an event was delivered or given up.
+func (d *delivery) finish(ctx context.Context, event notify.Event) error {
 	d.unsent = slices.DeleteFunc(d.unsent, func(left notify.Event) bool { return left.ID == event.ID })
-	d.state.forgetEnd(event.ID)
+	d.state.removeCompletion(event.ID)
 	request := d.owners[event.ID]
-	return d.write(ctx, request, d.state.record(request, d.notification.Name).Settle(event))
+	return d.writeRecord(ctx, request, d.state.record(request, d.notification.Name).Finish(event))
 }
 
-// keep stores the unsent events on their requests, so that they survive a restart of the manager and a reopening of the request.
-func (d *delivery) keep(ctx context.Context) error {
+// storePending stores the unsent events on their requests, so that they survive a restart of the manager and a reopening of the request.
+func (d *delivery) storePending(ctx context.Context) error {
 	for _, event := range d.unsent {
 		request := d.owners[event.ID]
 		before := d.state.record(request, d.notification.Name)
-		record, news := before.Defer(event)
-		if !news {
+		record, changed := before.AddPending(event)
+		if !changed {
 			continue
 		}
 		if len(record.Pending) == len(before.Pending) {
-			d.Metrics.Notified(d.notification.Spec.Format, report.MessageDropped)
+			d.Metrics.RecordNotification(d.notification.Spec.Format, report.MessageDropped)
 			ctrl.LoggerFrom(ctx).Info("dropped a message", "request", request.Name, "workload", event.Workload.Name,
 				"reason", "the KickRequest has too many undelivered messages, and KICK keeps the newer ones")
 		}
-		if err := d.write(ctx, request, record); err != nil {
+		if err := d.writeRecord(ctx, request, record); err != nil {
 			return err
 		}
-		d.state.forgetEnd(event.ID)
+		d.state.removeCompletion(event.ID)
 	}
 	return nil
 }
 
-// write stores a record. Memory holds the record meanwhile, so that a failed write does not repeat a message.
-func (d *delivery) write(ctx context.Context, request *v1alpha1.KickRequest, record notify.Record) error {
-	d.state.records[request.UID] = remembered{Record: record}
+// writeRecord stores a record. Memory holds the record meanwhile, so that a failed write does not repeat a message.
+func (d *delivery) writeRecord(ctx context.Context, request *v1alpha1.KickRequest, record notify.Record) error {
+	d.state.records[request.UID] = cachedRecord{Record: record}
 	text, err := record.Text()
 	if err != nil {
 		return err
@@ -64,20 +64,20 @@ func (d *delivery) write(ctx context.Context, request *v1alpha1.KickRequest, rec
 	}
 	target := &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: request.Namespace, Name: request.Name}}
 	err = d.Client.Patch(ctx, target, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(v1alpha1.FieldManager))
-	if err != nil && !queue.LostRace(err) { // A deleted request needs no record.
+	if err != nil && !queue.IsWriteConflict(err) { // A deleted request needs no record.
 		return fmt.Errorf("record the deliveries on request %s: %w", client.ObjectKeyFromObject(request), err)
 	}
-	d.state.records[request.UID] = remembered{Record: record, written: true}
+	d.state.records[request.UID] = cachedRecord{Record: record, written: true}
 	return nil
 }
 
-// flush retries the failed writes of records.
-func (d *delivery) flush(ctx context.Context) error {
+// retryWrites retries the failed writes of records.
+func (d *delivery) retryWrites(ctx context.Context) error {
 	for uid, known := range d.state.records {
 		if known.written {
 			continue
 		}
-		if err := d.write(ctx, d.requests[uid], known.Record); err != nil {
+		if err := d.writeRecord(ctx, d.requests[uid], known.Record); err != nil {
 			return err
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/notify"
 )
 
-// maxSeen bounds the remembered ends of requests. A dropped end is still sent if the status of its request shows it.
-const maxSeen = 256
+// maxCompletions bounds the remembered ends of requests. A dropped end is still sent if the status of its request shows it.
+const maxCompletions = 256
 
 // states holds the in-memory state of each notification. Everything durable is stored on the requests.
 type states struct {
@@ -25,7 +25,7 @@ func (s *states) of(name types.NamespacedName) *state {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byName[name] == nil {
-		s.byName[name] = &state{records: map[types.UID]remembered{}, receiver: &receiver{}}
+		s.byName[name] = &state{records: map[types.UID]cachedRecord{}, receiver: &receiver{}}
 	}
 	return s.byName[name]
 }
@@ -39,61 +39,61 @@ func (s *states) forget(name types.NamespacedName) {
 
 // state is the memory of one notification. Only its worker uses it, except for seen, which the watch appends to.
 type state struct {
-	// left is the number of unsent events that the metric includes.
-	left int
+	// pendingCount is the number of unsent events that the metric includes.
+	pendingCount int
 
 	// The last read of the Secret, its fault if any, the resulting address, and the version of the Secret that named this address.
-	readAt   secretAt
-	fault    *verdict
-	address  address
-	namedBy  string
-	receiver *receiver
+	lastRead      secretRead
+	configError   *statusResult
+	address       address
+	secretVersion string
+	receiver      *receiver
 
 	// failure describes the last attempt, empty if it succeeded.
-	failure  string
-	refusals notify.Refusals
+	failure    string
+	rejections notify.Rejections
 
-	// trial is the result of the latest test message.
-	trial *v1alpha1.NotificationTest
+	// lastTest is the result of the latest test message.
+	lastTest *v1alpha1.NotificationTest
 
-	records map[types.UID]remembered
+	records map[types.UID]cachedRecord
 
-	mu   sync.Mutex
-	seen []seenEnd
+	mu          sync.Mutex
+	completions []completion
 }
 
-// secretAt identifies a read by the generation of the notification and the version of the Secret.
-type secretAt struct {
+// secretRead identifies a read by the generation of the notification and the version of the Secret.
+type secretRead struct {
 	generation int64
 	version    string
 }
 
-// remembered is a record that the cache may not show yet.
-type remembered struct {
+// cachedRecord is a record that the cache may not show yet.
+type cachedRecord struct {
 	notify.Record
 	written bool
 }
 
-// seenEnd is an end that a request reported.
-type seenEnd struct {
+// completion is an end that a request reported.
+type completion struct {
 	request types.UID
 	event   notify.Event
 }
 
-// rememberEnd remembers an end, in case the request reopens before the message is sent.
-func (s *state) rememberEnd(request types.UID, event notify.Event) {
+// addCompletion remembers an end, in case the request reopens before the message is sent.
+func (s *state) addCompletion(request types.UID, event notify.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.seen = append(s.seen, seenEnd{request: request, event: event})
-	s.seen = s.seen[max(0, len(s.seen)-maxSeen):]
+	s.completions = append(s.completions, completion{request: request, event: event})
+	s.completions = s.completions[max(0, len(s.completions)-maxCompletions):]
 }
 
-// seenOf lists the remembered ends of a request.
-func (s *state) seenOf(request types.UID) []notify.Event {
+// completionsOf lists the remembered ends of a request.
+func (s *state) completionsOf(request types.UID) []notify.Event {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var events []notify.Event
-	for _, end := range s.seen {
+	for _, end := range s.completions {
 		if end.request == request {
 			events = append(events, end.event)
 		}
@@ -101,11 +101,11 @@ func (s *state) seenOf(request types.UID) []notify.Event {
 	return events
 }
 
-// forgetEnd drops an end that was sent or stored.
-func (s *state) forgetEnd(id string) {
+// removeCompletion drops an end that was sent or stored.
+func (s *state) removeCompletion(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.seen = slices.DeleteFunc(s.seen, func(end seenEnd) bool { return end.event.ID == id })
+	s.completions = slices.DeleteFunc(s.completions, func(end completion) bool { return end.event.ID == id })
 }
 
 // record returns the latest delivery record of a request.
@@ -118,7 +118,7 @@ func (s *state) record(request *v1alpha1.KickRequest, notification string) notif
 
 // prune drops the records that the cache shows by now, and everything about deleted requests.
 func (s *state) prune(requests map[types.UID]*v1alpha1.KickRequest, notification string) {
-	maps.DeleteFunc(s.records, func(uid types.UID, known remembered) bool {
+	maps.DeleteFunc(s.records, func(uid types.UID, known cachedRecord) bool {
 		request := requests[uid]
 		if request == nil {
 			return true
@@ -128,5 +128,5 @@ func (s *state) prune(requests map[types.UID]*v1alpha1.KickRequest, notification
 	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.seen = slices.DeleteFunc(s.seen, func(end seenEnd) bool { return requests[end.request] == nil })
+	s.completions = slices.DeleteFunc(s.completions, func(end completion) bool { return requests[end.request] == nil })
 }

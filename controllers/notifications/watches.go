@@ -26,19 +26,19 @@ type rule = queue.Rule[types.NamespacedName]
 // Loop describes the controller and its watches.
 func (r *Controller) Loop() queue.Loop[types.NamespacedName] {
 	// A Secret that is written all the time costs one read a second.
-	collected := func(_, _ client.Object) priorityqueue.AddOpts { return priorityqueue.AddOpts{After: time.Second} }
+	debounce := func(_, _ client.Object) priorityqueue.AddOpts { return priorityqueue.AddOpts{After: time.Second} }
 	return queue.Loop[types.NamespacedName]{
-		Name: "kicknotification", Workers: notificationWorkers, Reconciler: queue.RetryRaces(r.Reconcile),
+		Name: "kicknotification", Workers: notificationWorkers, Reconciler: queue.RetryConflicts(r.Reconcile),
 		LogValues: func(name types.NamespacedName) []any { return []any{"notification", name.String()} },
 		Watches: slices.Concat(
-			rule{Keys: itself, Matters: respecifiedOrTried}.On(&v1alpha1.KickNotification{}),
-			rule{Keys: r.usersOfSecret, Matters: queue.Written, SkipInitial: true, Updates: collected}.On(source.Metadata(v1alpha1.Secret)),
+			rule{Keys: ownKey, UpdateFilter: specOrTestIDChanged}.On(&v1alpha1.KickNotification{}),
+			rule{Keys: r.usersOfSecret, UpdateFilter: queue.ResourceVersionChanged, SkipInitial: true, UpdateOptions: debounce}.On(source.Metadata(v1alpha1.Secret)),
 			[]queue.Watch[types.NamespacedName]{{Object: &v1alpha1.KickRequest{}, Handler: r.notificationsOfRequest()}},
 		),
 	}
 }
 
-func itself(_ context.Context, object client.Object) ([]types.NamespacedName, error) {
+func ownKey(_ context.Context, object client.Object) ([]types.NamespacedName, error) {
 	return []types.NamespacedName{client.ObjectKeyFromObject(object)}, nil
 }
 
@@ -59,7 +59,7 @@ func (r *Controller) notificationsOfRequest() handler.TypedEventHandler[client.O
 		for _, n := range r.notificationsIn(ctx, request.GetNamespace()) {
 			name := client.ObjectKeyFromObject(&n)
 			if ended != nil {
-				r.states.of(name).rememberEnd(request.GetUID(), *ended)
+				r.states.of(name).addCompletion(request.GetUID(), *ended)
 			}
 			q.Add(name)
 		}
@@ -71,11 +71,11 @@ func (r *Controller) notificationsOfRequest() handler.TypedEventHandler[client.O
 		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[client.Object], q queue.Queue[types.NamespacedName]) {
 			before, _ := e.ObjectOld.(*v1alpha1.KickRequest)
 			after, _ := e.ObjectNew.(*v1alpha1.KickRequest)
-			if before == nil || after == nil || !movedOn(before, after) {
+			if before == nil || after == nil || !mayCauseEvent(before, after) {
 				return
 			}
-			end := notify.End(after)
-			if former := notify.End(before); end != nil && former != nil && former.ID == end.ID {
+			end := notify.CompletionEvent(after)
+			if previous := notify.CompletionEvent(before); end != nil && previous != nil && previous.ID == end.ID {
 				end = nil
 			}
 			add(ctx, after, end, q)
@@ -86,8 +86,8 @@ func (r *Controller) notificationsOfRequest() handler.TypedEventHandler[client.O
 	}
 }
 
-// movedOn reports whether an update of a request may cause a new event.
-func movedOn(before, after *v1alpha1.KickRequest) bool {
+// mayCauseEvent reports whether an update of a request may cause a new event.
+func mayCauseEvent(before, after *v1alpha1.KickRequest) bool {
 	return before.Status.Phase != after.Status.Phase || !before.Status.OpenSince().Equal(after.Status.OpenSince()) ||
 		!before.Status.CompletedAt.Equal(after.Status.CompletedAt) ||
 		!before.Status.CertificateWarnedAt().Equal(after.Status.CertificateWarnedAt())

@@ -13,9 +13,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/words"
 )
 
-func newCondition(kind string, holds bool, reason, message string) metav1.Condition {
+func newCondition(kind string, isTrue bool, reason, message string) metav1.Condition {
 	condition := metav1.Condition{Type: kind, Status: metav1.ConditionFalse, Reason: reason, Message: message}
-	if holds {
+	if isTrue {
 		condition.Status = metav1.ConditionTrue
 	}
 	return condition
@@ -29,9 +29,9 @@ func matchReason(status *v1alpha1.KickPolicyStatus) string {
 	return ""
 }
 
-// showMiss puts a selector that misses into the reason of Ready, where kubectl get shows it. The policy stays Ready, because a
+// reportSelectorMismatch puts a selector that misses into the reason of Ready, where kubectl get shows it. The policy stays Ready, because a
 // tool may wait for that before it applies the workloads.
-func showMiss(status *v1alpha1.KickPolicyStatus) {
+func reportSelectorMismatch(status *v1alpha1.KickPolicyStatus) {
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
 	if ready.Reason == v1alpha1.ReasonSucceeded && matchReason(status) == v1alpha1.ReasonNothingSelected {
 		ready.Reason = v1alpha1.ReasonNothingSelected
@@ -39,8 +39,8 @@ func showMiss(status *v1alpha1.KickPolicyStatus) {
 	}
 }
 
-// maxShared is how many other policies a message names.
-const maxShared = 8
+// maxListedPolicies is how many other policies a message names.
+const maxListedPolicies = 8
 
 // scopeExclusive names the other policies that share workloads with this policy. An overlap is not a fault.
 func scopeExclusive(shared map[string]int) metav1.Condition {
@@ -50,19 +50,19 @@ func scopeExclusive(shared map[string]int) metav1.Condition {
 	}
 	var others []string
 	for _, name := range slices.Sorted(maps.Keys(shared)) {
-		others = append(others, fmt.Sprintf("%s (%s)", name, words.Count(shared[name], "workload", "workloads")))
+		others = append(others, fmt.Sprintf("%s (%s)", name, words.Plural(shared[name], "workload", "workloads")))
 	}
-	if len(others) > maxShared {
-		others = append(others[:maxShared], words.Count(len(shared)-maxShared, "more policy", "more policies"))
+	if len(others) > maxListedPolicies {
+		others = append(others[:maxListedPolicies], words.Plural(len(shared)-maxListedPolicies, "more policy", "more policies"))
 	}
 	return newCondition(v1alpha1.ConditionScopeExclusive, false, v1alpha1.ReasonSharedWorkloads,
 		"other policies also select workloads of this policy, so a restart waits until all of them allow it: "+strings.Join(others, ", "))
 }
 
 // scheduleCurrent points out the windows with dates that are over.
-func scheduleCurrent(over []string) metav1.Condition {
-	if len(over) > 0 {
-		return newCondition(v1alpha1.ConditionScheduleCurrent, false, v1alpha1.ReasonWindowOver, strings.Join(over, ". "))
+func scheduleCurrent(expired []string) metav1.Condition {
+	if len(expired) > 0 {
+		return newCondition(v1alpha1.ConditionScheduleCurrent, false, v1alpha1.ReasonWindowOver, strings.Join(expired, ". "))
 	}
 	return newCondition(v1alpha1.ConditionScheduleCurrent, true, v1alpha1.ReasonNoWindowOver,
 		"no window with fixed dates has ended yet")

@@ -17,9 +17,9 @@ type Tools interface {
 	Presence(context.Context, v1alpha1.GitOpsProvider) gitops.Presence
 }
 
-// WantedProviders returns the GitOps tools that any policy names.
-func (r *Controller) WantedProviders(ctx context.Context) ([]v1alpha1.GitOpsProvider, error) {
-	stored, err := r.Scopes.Stored(ctx, metav1.NamespaceAll)
+// RequestedProviders returns the GitOps tools that any policy names.
+func (r *Controller) RequestedProviders(ctx context.Context) ([]v1alpha1.GitOpsProvider, error) {
+	stored, err := r.Resolver.ListPolicies(ctx, metav1.NamespaceAll)
 	providers := sets.New[v1alpha1.GitOpsProvider]()
 	for _, p := range stored {
 		if r.namesProvider(p) {
@@ -29,15 +29,15 @@ func (r *Controller) WantedProviders(ctx context.Context) ([]v1alpha1.GitOpsProv
 	return sets.List(providers), err
 }
 
-// WakeGitOpsPolicies queues every policy that names a GitOps tool.
-func (r *Controller) WakeGitOpsPolicies(ctx context.Context) { r.wakeIf(ctx, r.namesProvider) }
+// EnqueueGitOpsPolicies queues every policy that names a GitOps tool.
+func (r *Controller) EnqueueGitOpsPolicies(ctx context.Context) { r.enqueueIf(ctx, r.namesProvider) }
 
 func (r *Controller) namesProvider(p v1alpha1.Policy) bool {
-	return facts.Parsed(p).Provider != v1alpha1.ProviderNone && p.GetNamespace() != r.Scopes.Reserved
+	return facts.Parsed(p).Provider != v1alpha1.ProviderNone && p.GetNamespace() != r.Resolver.OwnNamespace
 }
 
-// lacksProvider reports whether a policy names a tool that is not installed. None of its restarts can run then.
-func (r *Controller) lacksProvider(ctx context.Context, p policy.Policy) bool {
+// providerMissing reports whether a policy names a tool that is not installed. None of its restarts can run then.
+func (r *Controller) providerMissing(ctx context.Context, p policy.Policy) bool {
 	named := p.Provider == v1alpha1.ProviderArgoCD || p.Provider == v1alpha1.ProviderFlux
 	return named && r.Tools.Presence(ctx, p.Provider) == gitops.Absent
 }

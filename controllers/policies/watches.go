@@ -21,27 +21,27 @@ type rule = queue.Rule[types.NamespacedName]
 // Loop describes the controller and its watches.
 func (r *Controller) Loop() queue.Loop[types.NamespacedName] {
 	return queue.Loop[types.NamespacedName]{
-		Name: "kickpolicy", Reconciler: queue.RetryRaces(r.reconcile), Waker: &r.Waker,
+		Name: "kickpolicy", Reconciler: queue.RetryConflicts(r.reconcile), Enqueuer: &r.Enqueuer,
 		LogValues: func(name types.NamespacedName) []any { return []any{"policy", name.String()} },
 		Watches: slices.Concat(
-			rule{Keys: r.withSiblings, Matters: queue.Respecified}.On(r.Scopes.PolicyObjects()...),
-			rule{Keys: r.inReachOf, Matters: queue.Redescribed, SkipInitial: true}.On(source.Objects()...),
-			rule{Keys: r.inReachOf, Matters: workload.Redescribed, SkipInitial: true}.On(workload.Objects()...),
+			rule{Keys: r.selfAndAffectedPolicies, UpdateFilter: queue.SpecOrLabelsChanged}.On(r.Resolver.PolicyObjects()...),
+			rule{Keys: r.affectedPolicies, UpdateFilter: queue.SpecOrMetadataChanged, SkipInitial: true}.On(source.Objects()...),
+			rule{Keys: r.affectedPolicies, UpdateFilter: workload.PolicyInputChanged, SkipInitial: true}.On(workload.Objects()...),
 		),
 	}
 }
 
-// withSiblings names the policies whose status may depend on a policy or a namespace.
-func (r *Controller) withSiblings(ctx context.Context, object client.Object) ([]types.NamespacedName, error) {
-	names, err := r.inReachOf(ctx, object)
+// selfAndAffectedPolicies names the policies whose status may depend on a policy or a namespace.
+func (r *Controller) selfAndAffectedPolicies(ctx context.Context, object client.Object) ([]types.NamespacedName, error) {
+	names, err := r.affectedPolicies(ctx, object)
 	if _, is := object.(v1alpha1.Policy); is { // A deleted policy is no longer listed.
 		names = append(names, client.ObjectKeyFromObject(object))
 	}
 	return names, err
 }
 
-func (r *Controller) inReachOf(ctx context.Context, object client.Object) ([]types.NamespacedName, error) {
-	stored, err := r.Scopes.Stored(ctx, facts.Reach(object))
+func (r *Controller) affectedPolicies(ctx context.Context, object client.Object) ([]types.NamespacedName, error) {
+	stored, err := r.Resolver.ListPolicies(ctx, facts.AffectedNamespace(object))
 	names := make([]types.NamespacedName, len(stored))
 	for i, p := range stored {
 		names[i] = client.ObjectKeyFromObject(p)
@@ -49,15 +49,15 @@ func (r *Controller) inReachOf(ctx context.Context, object client.Object) ([]typ
 	return names, err
 }
 
-// wakeIf queues the policies that a change outside of them concerns.
-func (r *Controller) wakeIf(ctx context.Context, concerned func(v1alpha1.Policy) bool) {
-	stored, err := r.Scopes.Stored(ctx, metav1.NamespaceAll)
+// enqueueIf queues the policies that a change outside of them concerns.
+func (r *Controller) enqueueIf(ctx context.Context, affected func(v1alpha1.Policy) bool) {
+	stored, err := r.Resolver.ListPolicies(ctx, metav1.NamespaceAll)
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "find the policies that depend on an integration")
 	}
 	for _, p := range stored {
-		if concerned(p) {
-			r.Wake(client.ObjectKeyFromObject(p))
+		if affected(p) {
+			r.Enqueue(client.ObjectKeyFromObject(p))
 		}
 	}
 }

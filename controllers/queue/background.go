@@ -18,16 +18,16 @@ const (
 	Background = 2 * Low
 )
 
-// patience is how many other keys may go ahead before one background key gets the normal priority.
-const patience = 32
+// maxBackgroundSkips is how many other keys may go ahead before one background key gets the normal priority.
+const maxBackgroundSkips = 32
 
 // Prioritized is a priority queue that counts its background keys and does not let them starve.
 type Prioritized[K comparable] struct {
 	priorityqueue.PriorityQueue[K]
 
-	mu              sync.Mutex
-	waiting         sets.Set[K]
-	done, overtaken int
+	mu            sync.Mutex
+	waiting       sets.Set[K]
+	done, skipped int
 }
 
 // AddWithOpts implements priorityqueue.PriorityQueue.
@@ -54,17 +54,17 @@ func (q *Prioritized[K]) GetWithPriority() (key K, priority int, shutdown bool) 
 		if q.waiting.Delete(key).Len() == 0 {
 			q.waiting = nil // A map keeps the size that it once had.
 		}
-	} else if q.overtaken++; q.overtaken%patience == 0 {
-		for starving := range q.waiting {
-			q.Add(starving)
+	} else if q.skipped++; q.skipped%maxBackgroundSkips == 0 {
+		for oldKey := range q.waiting {
+			q.Add(oldKey)
 			break
 		}
 	}
 	return key, max(priority, Low), shutdown
 }
 
-// Hurry gives the normal priority to those keys that wait in the background.
-func (w *Waker[K]) Hurry(keys ...K) {
+// Prioritize gives the normal priority to those keys that wait in the background.
+func (w *Enqueuer[K]) Prioritize(keys ...K) {
 	if q, ok := w.queue.Load().(*Prioritized[K]); ok {
 		q.mu.Lock()
 		defer q.mu.Unlock()
@@ -76,8 +76,8 @@ func (w *Waker[K]) Hurry(keys ...K) {
 	}
 }
 
-// Progress counts the background keys that workers have taken, and those that still wait.
-func (w *Waker[K]) Progress() (done, waiting int) {
+// BackgroundProgress counts the background keys that workers have taken, and those that still wait.
+func (w *Enqueuer[K]) BackgroundProgress() (done, waiting int) {
 	if q, ok := w.queue.Load().(*Prioritized[K]); ok {
 		q.mu.Lock()
 		defer q.mu.Unlock()

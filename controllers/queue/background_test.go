@@ -7,14 +7,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
 )
 
-func prioritized(t *testing.T) (*Prioritized[string], *Waker[string]) {
+func prioritized(t *testing.T) (*Prioritized[string], *Enqueuer[string]) {
 	t.Helper()
-	q, waker := &Prioritized[string]{PriorityQueue: priorityqueue.New[string]("")}, &Waker[string]{}
+	q, enqueuer := &Prioritized[string]{PriorityQueue: priorityqueue.New[string]("")}, &Enqueuer[string]{}
 	t.Cleanup(q.ShutDown)
-	if err := waker.Start(t.Context(), q); err != nil {
+	if err := enqueuer.Start(t.Context(), q); err != nil {
 		t.Fatal(err)
 	}
-	return q, waker
+	return q, enqueuer
 }
 
 func take(q *Prioritized[string]) string {
@@ -24,12 +24,12 @@ func take(q *Prioritized[string]) string {
 	return key
 }
 
-func TestBackgroundKeysGoLastUnlessHurried(t *testing.T) {
-	q, waker := prioritized(t)
-	waker.WakeWith(Background, 0, "check", "awaited", "changed")
-	waker.WakeWith(Low, 0, "step")
-	waker.Wake("changed")
-	waker.Hurry("awaited", "step", "not queued")
+func TestBackgroundKeysGoLastUnlessPrioritized(t *testing.T) {
+	q, enqueuer := prioritized(t)
+	enqueuer.EnqueueWith(Background, 0, "check", "awaited", "changed")
+	enqueuer.EnqueueWith(Low, 0, "step")
+	enqueuer.Enqueue("changed")
+	enqueuer.Prioritize("awaited", "step", "not queued")
 	var order []string
 	for q.Len() > 0 {
 		order = append(order, take(q))
@@ -40,22 +40,22 @@ func TestBackgroundKeysGoLastUnlessHurried(t *testing.T) {
 }
 
 func TestAStreamOfChangesDoesNotStarveTheBackground(t *testing.T) {
-	q, waker := prioritized(t)
-	waker.WakeWith(Background, 0, "a", "b", "c")
+	q, enqueuer := prioritized(t)
+	enqueuer.EnqueueWith(Background, 0, "a", "b", "c")
 	for round := 1; round <= 3; round++ {
-		for range patience + 1 {
-			waker.Wake("change")
+		for range maxBackgroundSkips + 1 {
+			enqueuer.Enqueue("change")
 			take(q)
 		}
-		if done, waiting := waker.Progress(); done != round || waiting != 3-round {
+		if done, waiting := enqueuer.BackgroundProgress(); done != round || waiting != 3-round {
 			t.Fatalf("after round %d, %d are done and %d wait", round, done, waiting)
 		}
 	}
 }
 
 func TestTheTimerOfABackgroundKeyLeavesTheBackground(t *testing.T) {
-	q, waker := prioritized(t)
-	waker.WakeWith(Background, 0, "stale")
+	q, enqueuer := prioritized(t)
+	enqueuer.EnqueueWith(Background, 0, "stale")
 	if _, inherited, _ := q.GetWithPriority(); inherited != Low {
 		t.Errorf("its timer would have priority %d", inherited)
 	}

@@ -19,8 +19,8 @@ type Feed struct {
 	listeners []func(ctx context.Context, object client.Object, deleted bool)
 }
 
-// Tell passes on an object that has appeared, changed or gone.
-func (f *Feed) Tell(ctx context.Context, object client.Object, deleted bool) {
+// Publish passes on an object that has appeared, changed or gone.
+func (f *Feed) Publish(ctx context.Context, object client.Object, deleted bool) {
 	f.mu.Lock()
 	listeners := f.listeners
 	f.mu.Unlock()
@@ -29,15 +29,15 @@ func (f *Feed) Tell(ctx context.Context, object client.Object, deleted bool) {
 	}
 }
 
-// Join has a controller treat the objects of a feed as it treats those of a kind that it watches. Every change counts as a creation,
+// Subscribe has a controller treat the objects of a feed as it treats those of a kind that it watches. Every change counts as a creation,
 // because it may lie in another object.
-func (l *Loop[K]) Join(feed *Feed, like client.Object) {
+func (l *Loop[K]) Subscribe(feed *Feed, kind client.Object) {
 	for _, watch := range l.Watches {
-		if reflect.TypeOf(watch.Object) != reflect.TypeOf(like) {
+		if reflect.TypeOf(watch.Object) != reflect.TypeOf(kind) {
 			continue
 		}
 		l.feeds = append(l.feeds, ctrlsource.TypedFunc[K](func(ctx context.Context, q Queue[K]) error {
-			feed.listen(ctx, func(ctx context.Context, object client.Object, deleted bool) {
+			feed.subscribe(ctx, func(ctx context.Context, object client.Object, deleted bool) {
 				if deleted {
 					watch.Handler.Delete(ctx, event.DeleteEvent{Object: object}, q)
 				} else {
@@ -49,7 +49,7 @@ func (l *Loop[K]) Join(feed *Feed, like client.Object) {
 	}
 }
 
-func (f *Feed) listen(ctx context.Context, listener func(context.Context, client.Object, bool)) {
+func (f *Feed) subscribe(ctx context.Context, listener func(context.Context, client.Object, bool)) {
 	f.mu.Lock()
 	f.listeners = append(f.listeners, listener)
 	f.mu.Unlock()

@@ -29,8 +29,8 @@ type Loop[K comparable] struct {
 	LogValues  func(K) []any
 	Reconciler reconcile.TypedReconciler[K]
 	Watches    []Watch[K]
-	// Waker is nil for a controller that only its watches wake.
-	Waker *Waker[K]
+	// Enqueuer is nil for a controller that only its watches wake.
+	Enqueuer *Enqueuer[K]
 
 	feeds []ctrlsource.TypedSource[K]
 }
@@ -40,7 +40,7 @@ func (l Loop[K]) AddTo(mgr ctrl.Manager) error {
 	log := mgr.GetLogger().WithValues("controller", l.Name)
 	b := builder.TypedControllerManagedBy[K](mgr).Named(l.Name).WithOptions(controller.TypedOptions[K]{
 		MaxConcurrentReconciles: l.Workers,
-		RateLimiter:             Retries[K](),
+		RateLimiter:             RateLimiter[K](),
 		NewQueue: func(name string, retries workqueue.TypedRateLimiter[K]) Queue[K] {
 			return &Prioritized[K]{PriorityQueue: priorityqueue.New(name, func(o *priorityqueue.Opts[K]) { o.RateLimiter = retries })}
 		},
@@ -51,8 +51,8 @@ func (l Loop[K]) AddTo(mgr ctrl.Manager) error {
 			return log.WithValues(l.LogValues(*key)...)
 		},
 	})
-	if l.Waker != nil {
-		b = b.WatchesRawSource(ctrlsource.TypedFunc[K](l.Waker.Start))
+	if l.Enqueuer != nil {
+		b = b.WatchesRawSource(ctrlsource.TypedFunc[K](l.Enqueuer.Start))
 	}
 	for _, watch := range l.Watches {
 		b = b.WatchesRawSource(ctrlsource.TypedKind(mgr.GetCache(), watch.Object, watch.Handler))
@@ -66,20 +66,20 @@ func (l Loop[K]) AddTo(mgr ctrl.Manager) error {
 	return nil
 }
 
-// Waker queues keys without an event of a watch.
-type Waker[K comparable] struct{ queue atomic.Value }
+// Enqueuer queues keys without an event of a watch.
+type Enqueuer[K comparable] struct{ queue atomic.Value }
 
 // Start connects the waker to the queue of its controller.
-func (w *Waker[K]) Start(_ context.Context, queue Queue[K]) error {
+func (w *Enqueuer[K]) Start(_ context.Context, queue Queue[K]) error {
 	w.queue.Store(queue)
 	return nil
 }
 
-// Wake queues the keys. It does nothing before Start, since a controller begins by looking at every key.
-func (w *Waker[K]) Wake(keys ...K) { w.WakeWith(Normal, 0, keys...) }
+// Enqueue queues the keys. It does nothing before Start, since a controller begins by looking at every key.
+func (w *Enqueuer[K]) Enqueue(keys ...K) { w.EnqueueWith(Normal, 0, keys...) }
 
-// WakeWith is Wake with a priority and a delay.
-func (w *Waker[K]) WakeWith(priority int, delay time.Duration, keys ...K) {
+// EnqueueWith is Wake with a priority and a delay.
+func (w *Enqueuer[K]) EnqueueWith(priority int, delay time.Duration, keys ...K) {
 	if queue, started := w.queue.Load().(Queue[K]); started {
 		add(queue, priorityqueue.AddOpts{Priority: &priority, After: delay}, keys)
 	}

@@ -17,35 +17,35 @@ import (
 const (
 	// A failed key is tried again after a pause that doubles. The pause stays short because a source keeps failing as long as one of
 	// its consumers does, and the other consumers share its retries.
-	firstRetry, longestRetry = 5 * time.Millisecond, time.Minute
+	baseRetryDelay, maxRetryDelay = 5 * time.Millisecond, time.Minute
 	// The pause after a lost race doubles too. Repeated losses mean that a watch lags behind a busy API server.
-	firstRace, longestRace = 100 * time.Millisecond, 5 * time.Second
+	baseConflictDelay, maxConflictDelay = 100 * time.Millisecond, 5 * time.Second
 )
 
-// Retries backs off each key by itself. A shared rate would keep thousands of keys waiting for minutes after an outage.
-func Retries[K comparable]() workqueue.TypedRateLimiter[K] {
-	return workqueue.NewTypedItemExponentialFailureRateLimiter[K](firstRetry, longestRetry)
+// RateLimiter backs off each key by itself. A shared rate would keep thousands of keys waiting for minutes after an outage.
+func RateLimiter[K comparable]() workqueue.TypedRateLimiter[K] {
+	return workqueue.NewTypedItemExponentialFailureRateLimiter[K](baseRetryDelay, maxRetryDelay)
 }
 
-// RetryRaces repeats a pass that lost a race, without counting or logging it as a failure.
-func RetryRaces[K comparable](pass reconcile.TypedFunc[K]) reconcile.TypedFunc[K] {
-	pauses := workqueue.NewTypedItemExponentialFailureRateLimiter[K](firstRace, longestRace)
+// RetryConflicts repeats a pass that lost a race, without counting or logging it as a failure.
+func RetryConflicts[K comparable](reconciler reconcile.TypedFunc[K]) reconcile.TypedFunc[K] {
+	limiter := workqueue.NewTypedItemExponentialFailureRateLimiter[K](baseConflictDelay, maxConflictDelay)
 	return func(ctx context.Context, key K) (ctrl.Result, error) {
-		result, err := pass(ctx, key)
-		if !LostRace(err) {
-			pauses.Forget(key)
+		result, err := reconciler(ctx, key)
+		if !IsWriteConflict(err) {
+			limiter.Forget(key)
 			return result, err
 		}
-		pause := pauses.When(key)
-		ctrl.LoggerFrom(ctx).V(1).Info("retrying the reconcile", "after", pause.String(), "because", err.Error())
-		return ctrl.Result{RequeueAfter: pause}, nil
+		delay := limiter.When(key)
+		ctrl.LoggerFrom(ctx).V(1).Info("retrying the reconcile", "after", delay.String(), "because", err.Error())
+		return ctrl.Result{RequeueAfter: delay}, nil
 	}
 }
 
-// LostRace reports whether an error only says that another writer was quicker.
-func LostRace(err error) bool {
+// IsWriteConflict reports whether an error only says that another writer was quicker.
+func IsWriteConflict(err error) bool {
 	cause, _ := apierrors.StatusCause(err, metav1.CauseTypeFieldValueInvalid)
 	recreated := apierrors.IsInvalid(err) && cause.Field == "metadata.uid"
 	return recreated || apierrors.IsConflict(err) || apierrors.IsNotFound(err) || apierrors.IsAlreadyExists(err) ||
-		errors.Is(err, workload.ErrMoved)
+		errors.Is(err, workload.ErrWorkloadChanged)
 }

@@ -17,9 +17,9 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-func TestLostRacesAreRunLessAndLessOften(t *testing.T) {
+func TestConflictsAreRetriedWithBackoff(t *testing.T) {
 	outcomes := map[string]error{}
-	controller := RetryRaces(reconcile.TypedFunc[string](func(_ context.Context, name string) (ctrl.Result, error) {
+	controller := RetryConflicts(reconcile.TypedFunc[string](func(_ context.Context, name string) (ctrl.Result, error) {
 		return ctrl.Result{}, outcomes[name]
 	}))
 	run := func(name string) time.Duration {
@@ -31,7 +31,7 @@ func TestLostRacesAreRunLessAndLessOften(t *testing.T) {
 		return result.RequeueAfter
 	}
 
-	outcomes["web"] = fmt.Errorf("stamp: %w", workload.ErrMoved)
+	outcomes["web"] = fmt.Errorf("stamp: %w", workload.ErrWorkloadChanged)
 	var total time.Duration
 	for range 10 {
 		total += run("web")
@@ -46,8 +46,8 @@ func TestLostRacesAreRunLessAndLessOften(t *testing.T) {
 	if again := run("web"); again != 0 {
 		t.Errorf("decided again after %s, though nothing was lost", again)
 	}
-	outcomes["web"] = workload.ErrMoved
-	if again := run("web"); again != firstRace {
+	outcomes["web"] = workload.ErrWorkloadChanged
+	if again := run("web"); again != baseConflictDelay {
 		t.Errorf("the first race after a success is run again after %s", again)
 	}
 
@@ -58,8 +58,8 @@ func TestLostRacesAreRunLessAndLessOften(t *testing.T) {
 	}
 }
 
-func TestWhatFailsForLongIsTriedOnceAMinute(t *testing.T) {
-	limiter := Retries[source.Key]()
+func TestRetryDelayIsCappedAtAMinute(t *testing.T) {
+	limiter := RateLimiter[source.Key]()
 	last := limiter.When(source.Key{Namespace: "shop"})
 	if last > 10*time.Millisecond {
 		t.Errorf("the first pause is %s", last)
@@ -81,11 +81,11 @@ func TestWhatFailsForLongIsTriedOnceAMinute(t *testing.T) {
 	}
 }
 
-func TestARequestThatHasASuccessorIsALostRace(t *testing.T) {
+func TestARecreatedRequestIsAWriteConflict(t *testing.T) {
 	kind := schema.GroupKind{Group: "kick.dev", Kind: "KickRequest"}
 	for path, want := range map[string]bool{"metadata.uid": true, "metadata.annotations": false} {
 		fault := field.Invalid(field.NewPath(path), "x", "field is immutable")
-		if got := LostRace(fmt.Errorf("record: %w", apierrors.NewInvalid(kind, "web", field.ErrorList{fault}))); got != want {
+		if got := IsWriteConflict(fmt.Errorf("record: %w", apierrors.NewInvalid(kind, "web", field.ErrorList{fault}))); got != want {
 			t.Errorf("a fault in %s counts as a lost race: %t", path, got)
 		}
 	}

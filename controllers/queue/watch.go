@@ -23,19 +23,19 @@ type Watch[K comparable] struct {
 type Rule[K comparable] struct {
 	// Keys returns the keys that an object concerns. Keys that come with an error are queued too.
 	Keys func(context.Context, client.Object) ([]K, error)
-	// Matters selects the updates.
-	Matters func(before, after client.Object) bool
+	// UpdateFilter selects the updates.
+	UpdateFilter func(before, after client.Object) bool
 	// SkipInitial ignores the objects of the first list, for keys that another watch queues at the start. A cluster is full of such
 	// objects, and a queue keeps the size that it once had.
 	SkipInitial bool
-	// Creations, if set, gives the keys of a new object their priority. By default the first list goes to the background.
-	Creations func(object client.Object, initial bool) int
-	// Updates, if set, gives the keys of an update their priority and delay.
-	Updates func(before, after client.Object) priorityqueue.AddOpts
-	// Deletions is the priority of the keys of a deleted object.
-	Deletions int
-	// Seen, if set, is shown the object of every event before any key is queued.
-	Seen func(object client.Object, deleted bool)
+	// CreatePriority, if set, gives the keys of a new object their priority. By default the first list goes to the background.
+	CreatePriority func(object client.Object, initial bool) int
+	// UpdateOptions, if set, gives the keys of an update their priority and delay.
+	UpdateOptions func(before, after client.Object) priorityqueue.AddOpts
+	// DeletePriority is the priority of the keys of a deleted object.
+	DeletePriority int
+	// OnEvent, if set, is shown the object of every event before any key is queued.
+	OnEvent func(object client.Object, deleted bool)
 }
 
 // On applies the rule to the kinds of the objects.
@@ -49,15 +49,15 @@ func (r Rule[K]) On(objects ...client.Object) []Watch[K] {
 
 // Handler returns the event handler that follows the rule.
 func (r Rule[K]) Handler() handler.TypedFuncs[client.Object, K] {
-	if r.Seen == nil {
-		r.Seen = func(client.Object, bool) {}
+	if r.OnEvent == nil {
+		r.OnEvent = func(client.Object, bool) {}
 	}
 	return handler.TypedFuncs[client.Object, K]{
 		CreateFunc: func(ctx context.Context, e event.TypedCreateEvent[client.Object], q Queue[K]) {
-			r.Seen(e.Object, false)
+			r.OnEvent(e.Object, false)
 			priority := Normal
-			if r.Creations != nil {
-				priority = r.Creations(e.Object, e.IsInInitialList)
+			if r.CreatePriority != nil {
+				priority = r.CreatePriority(e.Object, e.IsInInitialList)
 			} else if e.IsInInitialList {
 				priority = Background
 			}
@@ -66,20 +66,20 @@ func (r Rule[K]) Handler() handler.TypedFuncs[client.Object, K] {
 			}
 		},
 		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[client.Object], q Queue[K]) {
-			r.Seen(e.ObjectNew, false)
-			if !r.Matters(e.ObjectOld, e.ObjectNew) {
+			r.OnEvent(e.ObjectNew, false)
+			if !r.UpdateFilter(e.ObjectOld, e.ObjectNew) {
 				return
 			}
 			var options priorityqueue.AddOpts
-			if r.Updates != nil {
-				options = r.Updates(e.ObjectOld, e.ObjectNew)
+			if r.UpdateOptions != nil {
+				options = r.UpdateOptions(e.ObjectOld, e.ObjectNew)
 			}
 			r.add(ctx, e.ObjectOld, q, options)
 			r.add(ctx, e.ObjectNew, q, options)
 		},
 		DeleteFunc: func(ctx context.Context, e event.TypedDeleteEvent[client.Object], q Queue[K]) {
-			r.Seen(e.Object, true)
-			r.add(ctx, e.Object, q, priorityqueue.AddOpts{Priority: &r.Deletions})
+			r.OnEvent(e.Object, true)
+			r.add(ctx, e.Object, q, priorityqueue.AddOpts{Priority: &r.DeletePriority})
 		},
 	}
 }
@@ -106,26 +106,26 @@ func add[K comparable](q Queue[K], options priorityqueue.AddOpts, keys []K) {
 // ForPolicies is the rule for policies and namespaces. One of them may concern thousands of keys, which must not delay a change.
 func ForPolicies[K comparable](keys func(context.Context, client.Object) ([]K, error)) Rule[K] {
 	return Rule[K]{
-		Keys: keys, Matters: Respecified, Creations: func(client.Object, bool) int { return Background }, Deletions: Low,
-		Updates: func(_, _ client.Object) priorityqueue.AddOpts { return priorityqueue.AddOpts{Priority: new(Low)} },
+		Keys: keys, UpdateFilter: SpecOrLabelsChanged, CreatePriority: func(client.Object, bool) int { return Background }, DeletePriority: Low,
+		UpdateOptions: func(_, _ client.Object) priorityqueue.AddOpts { return priorityqueue.AddOpts{Priority: new(Low)} },
 	}
 }
 
-// Written reports whether an update is more than a resync.
-func Written(before, after client.Object) bool {
+// ResourceVersionChanged reports whether an update is more than a resync.
+func ResourceVersionChanged(before, after client.Object) bool {
 	return before.GetResourceVersion() != after.GetResourceVersion()
 }
 
-// Respecified reports whether the spec or the labels changed. The UID counts too: an object that was recreated while the watch was
+// SpecOrLabelsChanged reports whether the spec or the labels changed. The UID counts too: an object that was recreated while the watch was
 // down arrives as an update, possibly with the same generation.
-func Respecified(before, after client.Object) bool {
+func SpecOrLabelsChanged(before, after client.Object) bool {
 	return before.GetUID() != after.GetUID() || before.GetGeneration() != after.GetGeneration() ||
 		!maps.Equal(before.GetLabels(), after.GetLabels())
 }
 
-// Redescribed is Respecified for sources, which policies also tell by their annotations and owners.
-func Redescribed(before, after client.Object) bool {
+// SpecOrMetadataChanged is Respecified for sources, which policies also tell by their annotations and owners.
+func SpecOrMetadataChanged(before, after client.Object) bool {
 	same := func(a, b metav1.OwnerReference) bool { return a.UID == b.UID }
-	return Respecified(before, after) || !maps.Equal(before.GetAnnotations(), after.GetAnnotations()) ||
+	return SpecOrLabelsChanged(before, after) || !maps.Equal(before.GetAnnotations(), after.GetAnnotations()) ||
 		!slices.EqualFunc(before.GetOwnerReferences(), after.GetOwnerReferences(), same)
 }

@@ -29,28 +29,28 @@ const concurrentCreations = 64
 func (c *Controller) Ensure(ctx context.Context, target *workload.Workload, priority int) (err error) {
 	c.creating.LockKey(target.Key.String())
 	defer func() { err = errors.Join(err, c.creating.UnlockKey(target.Key.String())) }()
-	present, err := c.requestOf(ctx, target)
+	kickRequest, err := c.requestOf(ctx, target)
 	if err != nil {
 		return err
 	}
-	if present != nil {
-		c.WakeWith(priority, 0, target.Key)
+	if kickRequest != nil {
+		c.EnqueueWith(priority, 0, target.Key)
 		return nil
 	}
-	c.memory.update(target.Key, func(r *remembered) { r.createdWith = int16(priority) })
+	c.state.update(target.Key, func(r *workloadState) { r.createPriority = int16(priority) })
 	created := newRequest(target)
 	if err := c.Client.Create(ctx, created); err != nil {
 		return fmt.Errorf("create the request of workload %s: %w", target.Key, err)
 	}
-	c.wrote(ctx, created)
+	c.rememberWrite(ctx, created)
 	return nil
 }
 
-// Requested reports whether each of the consumers is known to have its request.
-func (c *Controller) Requested(ctx context.Context, consumers []facts.Consumer) bool {
+// AllHaveRequests reports whether each of the consumers is known to have its request.
+func (c *Controller) AllHaveRequests(ctx context.Context, consumers []facts.Consumer) bool {
 	return !slices.ContainsFunc(consumers, func(consumer facts.Consumer) bool {
-		present, _ := c.latest(ctx, consumer.Workload.Key)
-		return present == nil || present.Spec.TargetRef.UID != consumer.Workload.UID()
+		kickRequest, _ := c.latestRequest(ctx, consumer.Workload.Key)
+		return kickRequest == nil || kickRequest.Spec.TargetRef.UID != consumer.Workload.UID()
 	})
 }
 
@@ -93,50 +93,50 @@ func keyOf(object *v1alpha1.KickRequest) workload.Key {
 
 // requestOf returns the request of a workload, nil for none. It removes the request of an earlier workload of the same name.
 func (c *Controller) requestOf(ctx context.Context, target *workload.Workload) (*v1alpha1.KickRequest, error) {
-	present, err := c.latest(ctx, target.Key)
-	if present != nil && present.Spec.TargetRef.UID != target.UID() {
-		return nil, c.discard(ctx, present)
+	kickRequest, err := c.latestRequest(ctx, target.Key)
+	if kickRequest != nil && kickRequest.Spec.TargetRef.UID != target.UID() {
+		return nil, c.discard(ctx, kickRequest)
 	}
-	return present, err
+	return kickRequest, err
 }
 
-// latest returns the newer of the cached request and KICK's last write, nil for none. The result must not be modified.
-func (c *Controller) latest(ctx context.Context, key workload.Key) (*v1alpha1.KickRequest, error) {
-	written, cached := c.memory.recall(key).written, &v1alpha1.KickRequest{}
+// latestRequest returns the newer of the cached request and KICK's last write, nil for none. The result must not be modified.
+func (c *Controller) latestRequest(ctx context.Context, key workload.Key) (*v1alpha1.KickRequest, error) {
+	written, cached := c.state.get(key).written, &v1alpha1.KickRequest{}
 	switch err := c.Client.Get(ctx, nameOf(key), cached); {
 	case client.IgnoreNotFound(err) != nil:
 		return nil, fmt.Errorf("get the request of workload %s: %w", key, err)
 	case apierrors.IsNotFound(err) || written != nil && newer(written, cached):
 		return written, nil
 	default:
-		c.sawRequest(cached, false) // The watch may have been quicker than the answer to the write.
+		c.observeRequest(cached, false) // The watch may have been quicker than the answer to the write.
 		return cached, nil
 	}
 }
 
-// wrote remembers a request until the cache shows it. No decision then rests on a status that KICK itself has replaced.
-func (c *Controller) wrote(ctx context.Context, object *v1alpha1.KickRequest) {
-	c.memory.update(keyOf(object), func(r *remembered) {
+// rememberWrite remembers a request until the cache shows it. No decision then rests on a status that KICK itself has replaced.
+func (c *Controller) rememberWrite(ctx context.Context, object *v1alpha1.KickRequest) {
+	c.state.update(keyOf(object), func(r *workloadState) {
 		if r.written == nil || !newer(r.written, object) {
 			r.written = object
 		}
 	})
-	_, _ = c.latest(ctx, keyOf(object)) // This drops the copy if the watch was quicker. No later event would.
+	_, _ = c.latestRequest(ctx, keyOf(object)) // This drops the copy if the watch was quicker. No later event would.
 }
 
-// sawRequest drops KICK's last write once the cache has caught up or the request is deleted.
-func (c *Controller) sawRequest(object client.Object, deleted bool) {
+// observeRequest drops KICK's last write once the cache has caught up or the request is deleted.
+func (c *Controller) observeRequest(object client.Object, deleted bool) {
 	seen := object.(*v1alpha1.KickRequest)
-	c.memory.update(keyOf(seen), func(r *remembered) {
+	c.state.update(keyOf(seen), func(r *workloadState) {
 		if r.written != nil && (deleted && r.written.UID == seen.UID || !deleted && !newer(r.written, seen)) {
 			r.written = nil
 		}
 	})
 }
 
-// distrust drops KICK's last write of a request, which may be gone or overwritten.
-func (c *Controller) distrust(object *v1alpha1.KickRequest) {
-	c.memory.update(keyOf(object), func(r *remembered) { r.written = nil })
+// forgetWrite drops KICK's last write of a request, which may be gone or overwritten.
+func (c *Controller) forgetWrite(object *v1alpha1.KickRequest) {
+	c.state.update(keyOf(object), func(r *workloadState) { r.written = nil })
 }
 
 // newer reports whether a is known to be written after b.
@@ -153,36 +153,36 @@ func (c *Controller) saveStatus(
 	changed := &v1alpha1.KickRequest{ObjectMeta: *old.ObjectMeta.DeepCopy(), Spec: *old.Spec.DeepCopy(), Status: *status.DeepCopy()}
 	// An update is cheaper for the API server than a patch, which it applies to the text of the whole object.
 	err := c.Client.Status().Update(ctx, changed, client.FieldOwner(v1alpha1.FieldManager))
-	if unanswered(err) {
-		if stored := c.storedAnyway(ctx, old, status); stored != nil {
+	if isOutcomeUnknown(err) {
+		if stored := c.readBackStatus(ctx, old, status); stored != nil {
 			changed, err = stored, nil
 		}
 	}
 	if err != nil {
-		c.distrust(old)
+		c.forgetWrite(old)
 		return nil, fmt.Errorf("store the status of request %s: %w", client.ObjectKeyFromObject(old), err)
 	}
-	c.wrote(ctx, changed)
+	c.rememberWrite(ctx, changed)
 	return changed, nil
 }
 
-// unanswered reports whether an error leaves open if the API server stored the write.
-func unanswered(err error) bool {
+// isOutcomeUnknown reports whether an error leaves open if the API server stored the write.
+func isOutcomeUnknown(err error) bool {
 	return err != nil && (apierrors.ReasonForError(err) == metav1.StatusReasonUnknown || apierrors.IsTimeout(err) ||
 		apierrors.IsServerTimeout(err) || apierrors.IsInternalError(err))
 }
 
-// storedAnyway returns the request if only the answer to a status write was lost, and nil otherwise. The next pass would find the
+// readBackStatus returns the request if only the answer to a status write was lost, and nil otherwise. The next pass would find the
 // status on record and never announce it.
-func (c *Controller) storedAnyway(ctx context.Context, old *v1alpha1.KickRequest, status v1alpha1.KickRequestStatus) *v1alpha1.KickRequest {
+func (c *Controller) readBackStatus(ctx context.Context, old *v1alpha1.KickRequest, status v1alpha1.KickRequestStatus) *v1alpha1.KickRequest {
 	live := &v1alpha1.KickRequest{}
 	err := c.workloads.Live.Get(ctx, client.ObjectKeyFromObject(old), live)
 	if err != nil || live.UID != old.UID || live.ResourceVersion == old.ResourceVersion {
 		return nil
 	}
-	want, wrong := json.Marshal(status) // JSON rounds the times as the API server does.
-	got, unreadable := json.Marshal(live.Status)
-	if wrong != nil || unreadable != nil || !bytes.Equal(want, got) {
+	want, wantErr := json.Marshal(status) // JSON rounds the times as the API server does.
+	got, gotErr := json.Marshal(live.Status)
+	if wantErr != nil || gotErr != nil || !bytes.Equal(want, got) {
 		return nil
 	}
 	return live
@@ -190,28 +190,28 @@ func (c *Controller) storedAnyway(ctx context.Context, old *v1alpha1.KickRequest
 
 // removeOrphan removes the request of a deleted workload, unless the garbage collector will.
 func (c *Controller) removeOrphan(ctx context.Context, key workload.Key) error {
-	present, err := c.latest(ctx, key)
-	if err != nil || present == nil || len(present.OwnerReferences) > 0 {
+	kickRequest, err := c.latestRequest(ctx, key)
+	if err != nil || kickRequest == nil || len(kickRequest.OwnerReferences) > 0 {
 		return err
 	}
-	return c.discard(ctx, present)
+	return c.discard(ctx, kickRequest)
 }
 
 // discard removes a request once the API server confirms that its workload is gone. The cache may only be behind.
 func (c *Controller) discard(ctx context.Context, old *v1alpha1.KickRequest) error {
-	live, err := c.workloads.Read(ctx, keyOf(old))
+	live, err := c.workloads.GetLive(ctx, keyOf(old))
 	if err != nil {
 		return err
 	}
 	if live != nil && live.UID() == old.Spec.TargetRef.UID {
-		return fmt.Errorf("discard request %s: %w", client.ObjectKeyFromObject(old), workload.ErrMoved)
+		return fmt.Errorf("discard request %s: %w", client.ObjectKeyFromObject(old), workload.ErrWorkloadChanged)
 	}
 	return c.remove(ctx, old)
 }
 
 // remove deletes exactly the given version of a request.
 func (c *Controller) remove(ctx context.Context, old *v1alpha1.KickRequest) error {
-	c.distrust(old)
+	c.forgetWrite(old)
 	err := c.Client.Delete(ctx, old, client.Preconditions{UID: &old.UID, ResourceVersion: &old.ResourceVersion})
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("delete request %s: %w", client.ObjectKeyFromObject(old), err)

@@ -40,13 +40,13 @@ func TestAWrittenRequestIsRememberedUntilTheCacheShowsIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			answerFirst := showing("6")
-			answerFirst.wrote(t.Context(), at("7"))
-			answerFirst.sawRequest(at(tc.shown), false)
+			answerFirst.rememberWrite(t.Context(), at("7"))
+			answerFirst.observeRequest(at(tc.shown), false)
 			watchFirst := showing(tc.shown)
-			watchFirst.sawRequest(at(tc.shown), false)
-			watchFirst.wrote(t.Context(), at("7"))
+			watchFirst.observeRequest(at(tc.shown), false)
+			watchFirst.rememberWrite(t.Context(), at("7"))
 			for first, c := range map[string]*Controller{"answer": answerFirst, "watch": watchFirst} {
-				if got := c.memory.recall(keyOf(at("7"))).written != nil; got != tc.want {
+				if got := c.state.get(keyOf(at("7"))).written != nil; got != tc.want {
 					t.Errorf("the %s comes first: remembered: %t, want %t", first, got, tc.want)
 				}
 			}
@@ -83,7 +83,7 @@ func TestOnlyTheRequestOfAWorkloadThatIsGoneIsDiscarded(t *testing.T) {
 				t.Fatal(err)
 			}
 			err := (&Controller{Config: Config{Client: server}, workloads: &workload.Client{Live: server}}).discard(t.Context(), request)
-			if queue.LostRace(err) != tc.kept || !tc.kept && err != nil {
+			if queue.IsWriteConflict(err) != tc.kept || !tc.kept && err != nil {
 				t.Errorf("discarded with: %v", err)
 			}
 			err = server.Get(t.Context(), client.ObjectKeyFromObject(request), request)

@@ -11,33 +11,33 @@ import (
 )
 
 // warn emits the events about dangers that do not change the state of a request.
-func (p *pass) warn(old, written *v1alpha1.KickRequest, step request.Step) {
+func (p *reconciliation) warn(old, written *v1alpha1.KickRequest, step request.Step) {
 	target, known := p.gathering.Workload.Object(), &p.gathering.Facts
 	if at := written.Status.CertificateWarnedAt(); at != nil && !at.Equal(old.Status.CertificateWarnedAt()) {
-		p.Events.CertificateEndsFirst(target, written)
+		p.Events.CertificateExpiresFirst(target, written)
 	}
 	if current := written.Status.CurrentRollout; step.Stamp != "" && stored.Flapping(current) {
 		p.Events.SourceFlapping(target, written, current.StreakWriters)
 	}
-	if step.Caveat != "" {
-		p.Events.ImmutableRecreated(target, written, step.Caveat)
+	if step.ImmutableWarning != "" {
+		p.Events.ImmutableRecreated(target, written, step.ImmutableWarning)
 	}
-	if step.Stamp != "" && known.Budgets.Forbidden && known.Scope.RespectsBudgets() {
-		p.Events.BudgetsUnseen(target, written)
+	if step.Stamp != "" && known.Budgets.Forbidden && known.Policy.RespectsBudgets() {
+		p.Events.BudgetsForbidden(target, written)
 	}
 }
 
-// warnOfAnnotations tells the writer of a managed workload which annotations have no effect. It says the same thing only once.
-func (p *pass) warnOfAnnotations(warned uint32) {
-	target, scope := p.gathering.Workload, p.gathering.Facts.Scope
-	if !scope.Managed() {
+// warnAboutAnnotations tells the writer of a managed workload which annotations have no effect. It says the same thing only once.
+func (p *reconciliation) warnAboutAnnotations(warned uint32) {
+	target, effective := p.gathering.Workload, p.gathering.Facts.Policy
+	if !effective.Managed() {
 		return
 	}
-	said := strings.Join(policy.Misread(scope.Policies, target.Described()), ". ")
-	if sum := crc32.ChecksumIEEE([]byte(said)); sum != warned {
-		p.memory.update(target.Key, func(r *remembered) { r.warned = sum })
-		if said != "" {
-			p.Events.AnnotationIgnored(target.Object(), said)
+	message := strings.Join(policy.AnnotationWarnings(effective.Policies, target.ForPolicy()), ". ")
+	if sum := crc32.ChecksumIEEE([]byte(message)); sum != warned {
+		p.state.update(target.Key, func(r *workloadState) { r.warningChecksum = sum })
+		if message != "" {
+			p.Events.AnnotationIgnored(target.Object(), message)
 		}
 	}
 }

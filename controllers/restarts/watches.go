@@ -29,76 +29,76 @@ type rule = queue.Rule[workload.Key]
 func (c *Controller) Loop() queue.Loop[workload.Key] {
 	watches := slices.Concat(
 		c.workloadRule().On(workload.Objects()...),
-		rule{Keys: c.awaitingReleaseOf, Matters: appliedByHelm, SkipInitial: true}.On(workload.Objects()...),
-		rule{Keys: targetOf, Matters: requestMatters, Seen: c.sawRequest, Creations: c.priorityOf}.On(&v1alpha1.KickRequest{}),
-		queue.ForPolicies(c.inReachOf).On(c.Gatherer.Scopes.PolicyObjects()...),
+		rule{Keys: c.waitingForReleaseOf, UpdateFilter: appliedByHelm, SkipInitial: true}.On(workload.Objects()...),
+		rule{Keys: targetOf, UpdateFilter: requestUpdateRelevant, OnEvent: c.observeRequest, CreatePriority: c.priorityOf}.On(&v1alpha1.KickRequest{}),
+		queue.ForPolicies(c.keysForPolicy).On(c.Gatherer.Resolver.PolicyObjects()...),
 	)
 	for _, kind := range source.Kinds() {
 		consumers := func(ctx context.Context, object client.Object) ([]workload.Key, error) {
-			keys, err := c.concerned(ctx, source.KeyOf(kind, object))
-			waiting, failure := c.awaiting(ctx, helm.Recorded(object.GetNamespace(), object.GetLabels()))
-			return append(keys, waiting...), errors.Join(err, failure)
+			keys, err := c.consumersOf(ctx, source.KeyOf(kind, object))
+			waiting, listErr := c.waitingForRelease(ctx, helm.ReleaseOfRecord(object.GetNamespace(), object.GetLabels()))
+			return append(keys, waiting...), errors.Join(err, listErr)
 		}
-		watches = append(watches, rule{Keys: consumers, Matters: sourceMatters, SkipInitial: true}.On(source.Metadata(kind))...)
+		watches = append(watches, rule{Keys: consumers, UpdateFilter: sourceUpdateRelevant, SkipInitial: true}.On(source.Metadata(kind))...)
 	}
 	return queue.Loop[workload.Key]{
-		Name: "kickrequest", Workers: c.Workers, Reconciler: queue.RetryRaces(c.reconcile), Watches: watches, Waker: &c.Waker,
+		Name: "kickrequest", Workers: c.Workers, Reconciler: queue.RetryConflicts(c.reconcile), Watches: watches, Enqueuer: &c.Enqueuer,
 		LogValues: func(key workload.Key) []any { return []any{"workload", key.String(), "request", nameOf(key).String()} },
 	}
 }
 
-// sourceMatters selects what policies tell sources by, and every write to a record of Helm.
-func sourceMatters(before, after client.Object) bool {
-	if helm.Recorded(after.GetNamespace(), after.GetLabels()) != (helm.ID{}) {
-		return queue.Written(before, after)
+// sourceUpdateRelevant selects what policies tell sources by, and every write to a record of Helm.
+func sourceUpdateRelevant(before, after client.Object) bool {
+	if helm.ReleaseOfRecord(after.GetNamespace(), after.GetLabels()) != (helm.ID{}) {
+		return queue.ResourceVersionChanged(before, after)
 	}
-	return queue.Redescribed(before, after)
+	return queue.SpecOrMetadataChanged(before, after)
 }
 
-// stepBatch is how long the steps of a rollout are collected. Each decision lists the Pods, and a rollout has several steps for each Pod.
-const stepBatch = 10 * time.Second
+// progressBatchDelay is how long the steps of a rollout are collected. Each decision lists the Pods, and a rollout has several steps for each Pod.
+const progressBatchDelay = 10 * time.Second
 
 // workloadRule queues a workload when it changes. Most updates concern a rollout, which can wait for the restarts that are due.
 func (c *Controller) workloadRule() rule {
-	pace := func(before, after client.Object) priorityqueue.AddOpts {
+	updateOptions := func(before, after client.Object) priorityqueue.AddOpts {
 		switch {
 		case c.redirecting(after):
 			return priorityqueue.AddOpts{}
-		case c.isStep(before, after):
-			return priorityqueue.AddOpts{Priority: new(queue.Low), After: stepBatch}
+		case c.isProgressUpdate(before, after):
+			return priorityqueue.AddOpts{Priority: new(queue.Low), After: progressBatchDelay}
 		default:
 			return priorityqueue.AddOpts{Priority: new(queue.Low)}
 		}
 	}
 	priority := func(object client.Object, initial bool) int {
-		if initial && object.GetAnnotations()[wish.Annotation] == "" {
+		if initial && object.GetAnnotations()[wish.RedirectKey] == "" {
 			return queue.Background
 		}
 		return queue.Normal
 	}
-	return rule{Keys: c.itself, Matters: queue.Written, Seen: c.sawWorkload, Creations: priority, Updates: pace}
+	return rule{Keys: c.keysForWorkload, UpdateFilter: queue.ResourceVersionChanged, OnEvent: c.observeWorkload, CreatePriority: priority, UpdateOptions: updateOptions}
 }
 
 // redirecting reports whether a manual restart is moving from a workload to its request. Each step is an update of the workload.
 func (c *Controller) redirecting(object client.Object) bool {
 	w, _ := workload.Of(object)
-	present, _ := c.latest(context.Background(), w.Key)
-	asked := present != nil && justAsked(present)
-	return asked || object.GetAnnotations()[wish.Annotation] != ""
+	kickRequest, _ := c.latestRequest(context.Background(), w.Key)
+	requested := kickRequest != nil && manualJustRequested(kickRequest)
+	return requested || object.GetAnnotations()[wish.RedirectKey] != ""
 }
 
-func justAsked(present *v1alpha1.KickRequest) bool {
-	return present.Spec.Manual != nil && present.Status.ObservedGeneration < present.Generation
+func manualJustRequested(kickRequest *v1alpha1.KickRequest) bool {
+	return kickRequest.Spec.Manual != nil && kickRequest.Status.ObservedGeneration < kickRequest.Generation
 }
 
 // priorityOf ranks a request that the watch shows for the first time. Thousands may be waiting for a window when the leader changes.
 func (c *Controller) priorityOf(object client.Object, initial bool) int {
 	seen := object.(*v1alpha1.KickRequest)
 	switch phase := seen.Status.Phase; {
-	case justAsked(seen), stored.Restarting(&seen.Status), stored.StageOf(&seen.Status) == stored.Collecting:
+	case manualJustRequested(seen), stored.Restarting(&seen.Status), stored.StageOf(&seen.Status) == stored.InQuietPeriod:
 		return queue.Normal
 	case !initial:
-		return int(c.memory.recall(keyOf(seen)).createdWith)
+		return int(c.state.get(keyOf(seen)).createPriority)
 	case phase == "", phase.Terminal():
 		return queue.Background
 	default:
@@ -106,39 +106,39 @@ func (c *Controller) priorityOf(object client.Object, initial bool) int {
 	}
 }
 
-// isStep reports whether an update only takes a rollout further without completing it. KICK's own stamp is the first such step.
+// isProgressUpdate reports whether an update only takes a rollout further without completing it. KICK's own stamp is the first such step.
 // The controller's first answer to somebody else's change is no step: an autoscaler could otherwise keep KICK from ever seeing that answer.
-func (c *Controller) isStep(before, after client.Object) bool {
+func (c *Controller) isProgressUpdate(before, after client.Object) bool {
 	old, _ := workload.Of(before)
 	current, _ := workload.Of(after)
 	switch {
-	case current.Rollout().Complete, workload.Redescribed(before, after):
+	case current.RolloutState().Complete, workload.PolicyInputChanged(before, after):
 		return false
-	case old.Stamp() != current.Stamp(), old.Unseen():
-		present, _ := c.latest(context.Background(), current.Key)
-		if present == nil || !stored.Restarting(&present.Status) {
+	case old.Stamp() != current.Stamp(), old.GenerationNotObserved():
+		kickRequest, _ := c.latestRequest(context.Background(), current.Key)
+		if kickRequest == nil || !stored.Restarting(&kickRequest.Status) {
 			return false
 		}
-		return present.Status.CurrentRollout != nil && present.Status.CurrentRollout.Stamp == current.Stamp()
+		return kickRequest.Status.CurrentRollout != nil && kickRequest.Status.CurrentRollout.Stamp == current.Stamp()
 	default:
-		return old.Generation() == current.Generation() && !old.Rollout().Complete
+		return old.Generation() == current.Generation() && !old.RolloutState().Complete
 	}
 }
 
-// itself includes the workload whose template this one runs, which KICK must not restart meanwhile, and its own Flagger primary.
-func (c *Controller) itself(ctx context.Context, object client.Object) ([]workload.Key, error) {
+// keysForWorkload includes the workload whose template this one runs, which KICK must not restart meanwhile, and its own Flagger primary.
+func (c *Controller) keysForWorkload(ctx context.Context, object client.Object) ([]workload.Key, error) {
 	w, _ := workload.Of(object)
-	if lender, has := w.Lender(); has {
-		return []workload.Key{w.Key, lender}, nil
+	if referenced, has := w.ReferencedWorkload(); has {
+		return []workload.Key{w.Key, referenced}, nil
 	}
-	return c.andPrimaries(ctx, w.Key)
+	return c.withFlaggerPrimaries(ctx, w.Key)
 }
 
-// andPrimaries adds the Flagger primaries of some workloads, because a primary has the declarations and the owner of its target.
-func (c *Controller) andPrimaries(ctx context.Context, targets ...workload.Key) ([]workload.Key, error) {
+// withFlaggerPrimaries adds the Flagger primaries of some workloads, because a primary has the declarations and the owner of its target.
+func (c *Controller) withFlaggerPrimaries(ctx context.Context, targets ...workload.Key) ([]workload.Key, error) {
 	keys := slices.Clone(targets)
 	for _, target := range targets {
-		primary, err := c.workloads.Primary(ctx, target)
+		primary, err := c.workloads.FlaggerPrimary(ctx, target)
 		if err != nil {
 			return keys, err
 		}
@@ -149,9 +149,9 @@ func (c *Controller) andPrimaries(ctx context.Context, targets ...workload.Key) 
 	return keys, nil
 }
 
-// WakeOwned queues the workloads that an object of Argo CD or Flux lists. At a start all objects appear, and may list every workload.
-func (c *Controller) WakeOwned(ctx context.Context, listed []workload.Key, appeared bool) {
-	keys, err := c.andPrimaries(ctx, listed...)
+// EnqueueOwned queues the workloads that an object of Argo CD or Flux lists. At a start all objects appear, and may list every workload.
+func (c *Controller) EnqueueOwned(ctx context.Context, listed []workload.Key, appeared bool) {
+	keys, err := c.withFlaggerPrimaries(ctx, listed...)
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "cannot find the Flagger primaries of an owner's workloads")
 	}
@@ -159,15 +159,15 @@ func (c *Controller) WakeOwned(ctx context.Context, listed []workload.Key, appea
 	if appeared {
 		priority = queue.Background
 	}
-	c.WakeWith(priority, 0, keys...)
+	c.EnqueueWith(priority, 0, keys...)
 }
 
 func targetOf(_ context.Context, object client.Object) ([]workload.Key, error) {
 	return []workload.Key{keyOf(object.(*v1alpha1.KickRequest))}, nil
 }
 
-func (c *Controller) inReachOf(ctx context.Context, object client.Object) ([]workload.Key, error) {
-	return keysOf(c.workloads.InNamespace(ctx, facts.Reach(object)))
+func (c *Controller) keysForPolicy(ctx context.Context, object client.Object) ([]workload.Key, error) {
+	return keysOf(c.workloads.InNamespace(ctx, facts.AffectedNamespace(object)))
 }
 
 func keysOf(workloads []*workload.Workload, err error) ([]workload.Key, error) {
@@ -178,16 +178,16 @@ func keysOf(workloads []*workload.Workload, err error) ([]workload.Key, error) {
 	return keys, err
 }
 
-func (c *Controller) sawWorkload(object client.Object, _ bool) {
+func (c *Controller) observeWorkload(object client.Object, _ bool) {
 	w, _ := workload.Of(object)
-	c.memory.update(w.Key, func(r *remembered) { r.sighting = r.sighting.Next(w, c.Gatherer.Local.Now()) })
+	c.state.update(w.Key, func(r *workloadState) { r.watchState = r.watchState.Next(w, c.Gatherer.LocalClock.Now()) })
 }
 
-// requestMatters ignores KICK's own status writes, with one exception. The news of an owner or a release misses a request until the
+// requestUpdateRelevant ignores KICK's own status writes, with one exception. The news of an owner or a release misses a request until the
 // cache shows it waiting, so the start of such a wait counts.
-func requestMatters(before, after client.Object) bool {
+func requestUpdateRelevant(before, after client.Object) bool {
 	orphaned := len(before.GetOwnerReferences()) != len(after.GetOwnerReferences())
-	return queue.Respecified(before, after) || orphaned || !awaitsOwner(before) && awaitsOwner(after) ||
+	return queue.SpecOrLabelsChanged(before, after) || orphaned || !awaitsOwner(before) && awaitsOwner(after) ||
 		!awaitsHelm(before) && awaitsHelm(after)
 }
 
@@ -203,12 +203,12 @@ func appliedByHelm(before, after client.Object) bool {
 	return current.AppliedByHelm().After(old.AppliedByHelm())
 }
 
-func (c *Controller) awaitingReleaseOf(ctx context.Context, object client.Object) ([]workload.Key, error) {
-	return c.awaiting(ctx, helm.Owning(object))
+func (c *Controller) waitingForReleaseOf(ctx context.Context, object client.Object) ([]workload.Key, error) {
+	return c.waitingForRelease(ctx, helm.ReleaseOf(object))
 }
 
-// awaiting lists the workloads that wait for a Helm release. They may be in any namespace.
-func (c *Controller) awaiting(ctx context.Context, release helm.ID) (keys []workload.Key, err error) {
+// waitingForRelease lists the workloads that wait for a Helm release. They may be in any namespace.
+func (c *Controller) waitingForRelease(ctx context.Context, release helm.ID) (keys []workload.Key, err error) {
 	if release == (helm.ID{}) {
 		return nil, nil
 	}
@@ -220,11 +220,11 @@ func (c *Controller) awaiting(ctx context.Context, release helm.ID) (keys []work
 		if !awaitsHelm(&list.Items[i]) {
 			continue
 		}
-		w, err := c.workloads.Cached(ctx, keyOf(&list.Items[i]))
+		w, err := c.workloads.GetCached(ctx, keyOf(&list.Items[i]))
 		if err != nil {
 			return keys, err
 		}
-		if w != nil && slices.Contains(helm.Storages(w.Object()), release) {
+		if w != nil && slices.Contains(helm.StorageLocations(w.Object()), release) {
 			keys = append(keys, w.Key)
 		}
 	}
@@ -236,57 +236,57 @@ func awaitsOwner(object client.Object) bool {
 	return phase == v1alpha1.PhaseWaitingForOwner || phase == v1alpha1.PhaseWaitingForApplicationSync
 }
 
-// WakeWaitingForOwners queues every workload that waits for Argo CD or Flux.
-func (c *Controller) WakeWaitingForOwners(ctx context.Context) {
+// EnqueueWaitingForOwners queues every workload that waits for Argo CD or Flux.
+func (c *Controller) EnqueueWaitingForOwners(ctx context.Context) {
 	var list v1alpha1.KickRequestList
 	if err := c.Client.List(ctx, &list); err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "cannot list the KickRequests that wait for Argo CD or Flux")
 	}
 	for i := range list.Items {
 		if awaitsOwner(&list.Items[i]) {
-			c.Wake(keyOf(&list.Items[i]))
+			c.Enqueue(keyOf(&list.Items[i]))
 		}
 	}
 }
 
-// concerned lists the workloads that consume a source, and those whose honoured annotations name it.
-func (c *Controller) concerned(ctx context.Context, key source.Key) ([]workload.Key, error) {
+// consumersOf lists the workloads that consume a source, and those whose honoured annotations name it.
+func (c *Controller) consumersOf(ctx context.Context, key source.Key) ([]workload.Key, error) {
 	consumers, err := c.workloads.Consumers(ctx, key.Namespace, key.Source)
-	listers, failure := c.Gatherer.Scopes.Listers(ctx, key)
-	for _, lister := range listers {
-		consumers = append(consumers, lister.Workload)
+	annotated, listErr := c.Gatherer.Resolver.AnnotationConsumers(ctx, key)
+	for _, consumer := range annotated {
+		consumers = append(consumers, consumer.Workload)
 	}
-	return keysOf(consumers, errors.Join(err, failure))
+	return keysOf(consumers, errors.Join(err, listErr))
 }
 
-// WakeConsumers queues every workload that consumes a source.
-func (c *Controller) WakeConsumers(ctx context.Context, key source.Key) {
-	keys, err := c.concerned(ctx, key)
+// EnqueueConsumers queues every workload that consumes a source.
+func (c *Controller) EnqueueConsumers(ctx context.Context, key source.Key) {
+	keys, err := c.consumersOf(ctx, key)
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "cannot find the workloads that use a Secret or ConfigMap", "source", key.String())
 	}
-	c.Wake(keys...)
+	c.Enqueue(keys...)
 }
 
-// WakeUnaware queues the consumers of a source whose request does not show its change yet. Thousands of others may wait for a window.
-func (c *Controller) WakeUnaware(ctx context.Context, key source.Key, changedAt time.Time) {
-	keys, _ := c.concerned(ctx, key) // Each consumer has its background check too.
-	c.Wake(slices.DeleteFunc(keys, func(consumer workload.Key) bool {
-		present, _ := c.latest(ctx, consumer)
-		shown := present != nil && present.Status.LatestObservedDependencyChange != nil
-		return shown && !present.Status.LatestObservedDependencyChange.Time.Before(changedAt)
+// EnqueueOutdatedConsumers queues the consumers of a source whose request does not show its change yet. Thousands of others may wait for a window.
+func (c *Controller) EnqueueOutdatedConsumers(ctx context.Context, key source.Key, changedAt time.Time) {
+	keys, _ := c.consumersOf(ctx, key) // Each consumer has its background check too.
+	c.Enqueue(slices.DeleteFunc(keys, func(consumer workload.Key) bool {
+		kickRequest, _ := c.latestRequest(ctx, consumer)
+		shown := kickRequest != nil && kickRequest.Status.LatestObservedDependencyChange != nil
+		return shown && !kickRequest.Status.LatestObservedDependencyChange.Time.Before(changedAt)
 	})...)
 }
 
-// WakeUnder queues every workload whose Pods a budget selects.
-func (c *Controller) WakeUnder(namespace string, budget disruption.Budget) {
+// EnqueueForBudget queues every workload whose Pods a budget selects.
+func (c *Controller) EnqueueForBudget(namespace string, budget disruption.Budget) {
 	workloads, err := c.workloads.InNamespace(context.Background(), namespace)
 	if err != nil {
 		ctrl.Log.Error(err, "cannot find the workloads under a PodDisruptionBudget", "namespace", namespace, "budget", budget.Name)
 	}
 	for _, w := range workloads {
 		if budget.Selector.Matches(w.PodLabels()) {
-			c.Wake(w.Key)
+			c.Enqueue(w.Key)
 		}
 	}
 }
@@ -295,10 +295,10 @@ func (c *Controller) WakeUnder(namespace string, budget disruption.Budget) {
 // would take the slots meanwhile. The caller has to wake the returned workloads.
 func (c *Controller) ReserveForDegraded(consumers []facts.Consumer) (reserved []workload.Key) {
 	for _, consumer := range consumers {
-		if key := consumer.Workload.Key; consumer.Workload.Rollout().Degraded() {
-			claim := gate.ClaimOf(key.Namespace, consumer.Scope, nil, false)
+		if key := consumer.Workload.Key; consumer.Workload.RolloutState().Degraded() {
+			claim := gate.NewConcurrencyClaim(key.Namespace, consumer.Policy, nil, false)
 			claim.Urgent = true
-			c.slots.reserve(key, claim)
+			c.limiter.reserve(key, claim)
 			reserved = append(reserved, key)
 		}
 	}

@@ -14,16 +14,16 @@ import (
 // crd keeps the CRD when the release is uninstalled: deleting it would delete every policy, request and
 // ledger, and a later install would have to guess what changed meanwhile.
 func crd(o object) (string, []document, error) {
-	file := fmt.Sprintf("crd.%s.yaml", dig[string](o, "spec", "names", "plural"))
+	file := fmt.Sprintf("crd.%s.yaml", nested[string](o, "spec", "names", "plural"))
 	annotations := map[string]string{"helm.sh/resource-policy": "keep"}
-	for key, value := range dig[object](o, "metadata", "annotations") {
+	for key, value := range nested[object](o, "metadata", "annotations") {
 		annotations[key] = fmt.Sprint(value)
 	}
 	body, err := marshal(object{"spec": o["spec"]})
 	return file, []document{{
-		apiVersion:  dig[string](o, "apiVersion"),
-		kind:        dig[string](o, "kind"),
-		name:        dig[string](o, "metadata", "name"),
+		apiVersion:  nested[string](o, "apiVersion"),
+		kind:        nested[string](o, "kind"),
+		name:        nested[string](o, "metadata", "name"),
 		annotations: annotations,
 		when:        ".Values.crds.enabled",
 		body:        body,
@@ -35,17 +35,17 @@ func crd(o object) (string, []document, error) {
 func webhook(o object) (string, []document, error) {
 	var body strings.Builder
 	body.WriteString("webhooks:\n")
-	for _, item := range dig[[]any](o, "webhooks") {
+	for _, item := range nested[[]any](o, "webhooks") {
 		hook, ok := item.(object)
 		if !ok {
 			return "", nil, fmt.Errorf("webhook is a %T, want an object", item)
 		}
-		path := dig[string](hook, "clientConfig", "service", "path")
+		path := nested[string](hook, "clientConfig", "service", "path")
 		if path == "" {
 			return "", nil, fmt.Errorf("webhook %v: no clientConfig.service.path", hook["name"])
 		}
 		delete(hook, "clientConfig")
-		rest, err := conditioned(dig[string](o, "kind"), hook)
+		rest, err := renderWebhook(nested[string](o, "kind"), hook)
 		if err != nil {
 			return "", nil, err
 		}
@@ -59,8 +59,8 @@ func webhook(o object) (string, []document, error) {
 ` + indent(rest))
 	}
 	return "webhook.yaml", []document{{
-		apiVersion: dig[string](o, "apiVersion"),
-		kind:       dig[string](o, "kind"),
+		apiVersion: nested[string](o, "apiVersion"),
+		kind:       nested[string](o, "kind"),
 		name:       `{{ include "kick.fullname" . | quote }}`,
 		metadata:   `  {{- include "kick.webhookAnnotations" . | nindent 2 }}` + "\n",
 		when:       ".Values.webhook.enabled",
@@ -70,42 +70,42 @@ func webhook(o object) (string, []document, error) {
 
 // These placeholders stand for values of the release. They are replaced after the rest is escaped.
 const (
-	someNamespace = "NAMESPACE"
-	someAccount   = "ACCOUNT"
-	// someExcluded is a line of its own, which stands for any number of them.
-	someExcluded = "EXCLUDED"
+	namespacePlaceholder = "NAMESPACE"
+	accountPlaceholder   = "ACCOUNT"
+	// excludedPlaceholder is a line of its own, which stands for any number of them.
+	excludedPlaceholder = "EXCLUDED"
 )
 
-// conditioned writes a webhook with the settings that markers cannot express: match conditions, namespaces, and the
+// renderWebhook writes a webhook with the settings that markers cannot express: match conditions, namespaces, and the
 // guard's failure policy.
-func conditioned(kind string, hook object) (string, error) {
-	name := dig[string](hook, "name")
-	if conditions := registration.MatchConditions(name, someAccount); conditions != nil {
+func renderWebhook(kind string, hook object) (string, error) {
+	name := nested[string](hook, "name")
+	if conditions := registration.MatchConditions(name, accountPlaceholder); conditions != nil {
 		hook["matchConditions"] = conditions
 	}
 	if name == registration.Guard {
 		delete(hook, "failurePolicy")
 	}
-	text, err := withRolloutRule(name, hook)
+	text, err := withArgoRolloutRule(name, hook)
 	if err != nil {
 		return "", err
 	}
-	where, err := namespaces(kind, name, registration.NamespaceSelector(name, someNamespace, someExcluded))
+	where, err := namespaces(kind, name, registration.NamespaceSelector(name, namespacePlaceholder, excludedPlaceholder))
 	text += where
 	if name == registration.Guard {
 		text += "failurePolicy: {{ .Values.webhook.guard.failurePolicy }}\n"
 	}
 	return strings.NewReplacer(
-		someAccount, `system:serviceaccount:{{ include "kick.namespace" . }}:{{ include "kick.serviceAccountName" . }}`,
-		someNamespace, `{{ include "kick.namespace" . | quote }}`,
-		"    - "+someExcluded+"\n", "    {{- range .Values.webhook.guard.excludedNamespaces }}\n    - {{ . | quote }}\n    {{- end }}\n",
+		accountPlaceholder, `system:serviceaccount:{{ include "kick.namespace" . }}:{{ include "kick.serviceAccountName" . }}`,
+		namespacePlaceholder, `{{ include "kick.namespace" . | quote }}`,
+		"    - "+excludedPlaceholder+"\n", "    {{- range .Values.webhook.guard.excludedNamespaces }}\n    - {{ . | quote }}\n    {{- end }}\n",
 	).Replace(text), err
 }
 
-// withRolloutRule writes a webhook. If it judges workloads, a value adds the rule for Argo Rollouts.
-func withRolloutRule(name string, hook object) (string, error) {
+// withArgoRolloutRule writes a webhook. If it judges workloads, a value adds the rule for Argo Rollouts.
+func withArgoRolloutRule(name string, hook object) (string, error) {
 	text, err := marshal(hook)
-	rule := registration.RolloutRule(name)
+	rule := registration.ArgoRolloutRule(name)
 	if err != nil || rule == nil {
 		return text, err
 	}

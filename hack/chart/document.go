@@ -118,8 +118,8 @@ func indent(block string) string {
 	return "  " + strings.ReplaceAll(strings.TrimSuffix(block, "\n"), "\n", "\n  ") + "\n"
 }
 
-// dig returns the value at a path of keys, or the zero value when it is absent or of another type.
-func dig[T any](o object, path ...string) T {
+// nested returns the value at a path of keys, or the zero value when it is absent or of another type.
+func nested[T any](o object, path ...string) T {
 	var value any = o
 	for _, key := range path {
 		parent, _ := value.(object)

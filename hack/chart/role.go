@@ -44,21 +44,21 @@ const (
 // the release's; a ClusterRole of the markers becomes one, or with watchNamespaces a Role in each of them.
 func role(o object) (string, []document, error) {
 	const file = "rbac.yaml"
-	kind, name := dig[string](o, "kind"), dig[string](o, "metadata", "name")
+	kind, name := nested[string](o, "kind"), nested[string](o, "metadata", "name")
 	if name != roleName {
 		return "", nil, fmt.Errorf("%s %q: want every role to be called %q", kind, name, roleName)
 	}
 	if kind == "ClusterRole" {
-		documents, err := workingRole(o)
+		documents, err := managerRoles(o)
 		return file, documents, err
 	}
-	if namespace := dig[string](o, "metadata", "namespace"); namespace != ownNamespace {
+	if namespace := nested[string](o, "metadata", "namespace"); namespace != ownNamespace {
 		return "", nil, fmt.Errorf("a Role in namespace %q: the chart only grants rights in all namespaces or in KICK's own, %q",
 			namespace, ownNamespace)
 	}
 	rules, err := ruleText(rulesOf(o))
 	own := document{
-		apiVersion: dig[string](o, "apiVersion"),
+		apiVersion: nested[string](o, "apiVersion"),
 		kind:       kind,
 		name:       `{{ include "kick.roleName" . }}`,
 		namespace:  `{{ include "kick.namespace" . | quote }}`,
@@ -67,8 +67,8 @@ func role(o object) (string, []document, error) {
 	return file, []document{own, bindingOf(own)}, err
 }
 
-// workingRole is the rights in the namespaces that KICK works in.
-func workingRole(o object) ([]document, error) {
+// managerRoles is the rights in the namespaces that KICK works in.
+func managerRoles(o object) ([]document, error) {
 	across, namespaced := splitRules(rulesOf(o), clusterScoped)
 	owners, inside := splitRules(namespaced, gitOps)
 	secrets, inside := splitRules(inside, map[string]bool{"secrets": true})
@@ -93,7 +93,7 @@ func workingRole(o object) ([]document, error) {
 		return nil, err
 	}
 	cluster := document{
-		apiVersion: dig[string](o, "apiVersion"),
+		apiVersion: nested[string](o, "apiVersion"),
 		kind:       "ClusterRole",
 		name:       `{{ include "kick.roleName" . }}`,
 		when:       "not .Values.watchNamespaces",
@@ -131,7 +131,7 @@ subjects:
 func splitRules(rules []object, resources map[string]bool) (about, rest []object) {
 	for _, rule := range rules {
 		var listed, others []any
-		for _, resource := range dig[[]any](rule, "resources") {
+		for _, resource := range nested[[]any](rule, "resources") {
 			if name, _ := resource.(string); resources[name] {
 				listed = append(listed, resource)
 			} else {
@@ -162,8 +162,8 @@ func featureRules() (string, error) {
 }
 
 // ifEnabled opens the part of a template that belongs to a feature. An upgrade with --reuse-values may lack the whole group.
-func ifEnabled(f *feature.Feature) string {
-	return "{{- if (.Values." + f.Switch + ").enabled }}\n"
+func ifEnabled(f *feature.Integration) string {
+	return "{{- if (.Values." + f.ChartKey + ").enabled }}\n"
 }
 
 func withResources(rule object, resources []any) object {
@@ -176,7 +176,7 @@ func withResources(rule object, resources []any) object {
 func ruleText(rules []object) (string, error) {
 	var text strings.Builder
 	for _, rule := range rules {
-		for _, name := range dig[[]any](rule, "resourceNames") {
+		for _, name := range nested[[]any](rule, "resourceNames") {
 			if name != releaseName {
 				return "", fmt.Errorf("a rule with resourceName %q: the chart only knows %q, the release's", name, releaseName)
 			}
@@ -194,7 +194,7 @@ func ruleText(rules []object) (string, error) {
 // rulesOf are the rules of a role.
 func rulesOf(role object) []object {
 	var rules []object
-	for _, item := range dig[[]any](role, "rules") {
+	for _, item := range nested[[]any](role, "rules") {
 		if rule, ok := item.(object); ok {
 			rules = append(rules, rule)
 		}

@@ -30,7 +30,7 @@ const (
 // value is a value of the chart, or a group of them, as the schema describes it.
 type value struct {
 	key, description, kind string
-	fallback               *yaml.Node // nil for a group
+	defaultValue           *yaml.Node // nil for a group
 	group                  []value
 }
 
@@ -60,7 +60,7 @@ func writeValues(chart string) error {
 	if err != nil {
 		return err
 	}
-	after, err := between(string(before), table)
+	after, err := replaceTable(string(before), table)
 	if err != nil {
 		return fmt.Errorf("README.md: %w", err)
 	}
@@ -90,11 +90,11 @@ func valuesOf(schema *yaml.Node, path string) ([]value, error) {
 		if path == "" && key == "global" {
 			continue // Helm's own.
 		}
-		v := value{key: key, description: text(described, "description"), kind: kindOf(described), fallback: member(described, "default")}
+		v := value{key: key, description: text(described, "description"), kind: kindOf(described), defaultValue: member(described, "default")}
 		if v.description == "" {
 			return nil, fmt.Errorf("%s%s has no description", path, key)
 		}
-		if v.fallback == nil {
+		if v.defaultValue == nil {
 			group, err := valuesOf(described, path+key+".")
 			if err != nil {
 				return nil, err
@@ -154,8 +154,8 @@ func valuesFile(values []value) (string, error) {
 // yaml is the value with its description above it.
 func (v value) yaml() (string, error) {
 	comment := wrap(v.description, commentWidth)
-	if v.fallback != nil {
-		set, err := encode(map[string]*yaml.Node{v.key: plain(v.fallback)})
+	if v.defaultValue != nil {
+		set, err := encode(map[string]*yaml.Node{v.key: withoutStyle(v.defaultValue)})
 		return comment + set, err
 	}
 	var b strings.Builder
@@ -180,13 +180,13 @@ func encode(what any) (string, error) {
 	return b.String(), encoder.Close()
 }
 
-// plain is a node without the quotes and braces of JSON.
-func plain(node *yaml.Node) *yaml.Node {
+// withoutStyle is a node without the quotes and braces of JSON.
+func withoutStyle(node *yaml.Node) *yaml.Node {
 	bare := *node
 	bare.Style = 0
 	bare.Content = nil
 	for _, inner := range node.Content {
-		bare.Content = append(bare.Content, plain(inner))
+		bare.Content = append(bare.Content, withoutStyle(inner))
 	}
 	return &bare
 }
@@ -224,10 +224,10 @@ func (v value) rows(b *strings.Builder, path string) error {
 			return err
 		}
 	}
-	if v.fallback == nil {
+	if v.defaultValue == nil {
 		return nil
 	}
-	flow := *plain(v.fallback)
+	flow := *withoutStyle(v.defaultValue)
 	flow.Style = yaml.FlowStyle
 	fallback, err := encode(&flow)
 	if err != nil {
@@ -241,8 +241,8 @@ func (v value) rows(b *strings.Builder, path string) error {
 	return nil
 }
 
-// between puts a new table between the two marks of a text.
-func between(before, table string) (string, error) {
+// replaceTable puts a new table between the two marks of a text.
+func replaceTable(before, table string) (string, error) {
 	head, rest, begins := strings.Cut(before, tableBegin)
 	_, tail, ends := strings.Cut(rest, tableEnd)
 	if !begins || !ends {

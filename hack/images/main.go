@@ -29,7 +29,7 @@ func generate(folder string) error {
 		return err
 	}
 	for name, write := range map[string]func(io.Writer) error{
-		"way.svg": way().WriteSVG, "calendar.svg": sampleCalendar().WriteSVG, "timeline.svg": sampleTimeline().WriteSVG,
+		"way.svg": flowDiagram().WriteSVG, "calendar.svg": sampleCalendar().WriteSVG, "timeline.svg": sampleTimeline().WriteSVG,
 	} {
 		image := bytes.NewBufferString(generated)
 		if err := write(image); err != nil {

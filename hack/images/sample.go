@@ -52,10 +52,10 @@ func sampleTimeline() timeline.Timeline {
 	}
 	web := request("Deployment", "web", follower(night(23)))
 	afterTheFreeze := sampleCalendar().Openings[1].From
-	awaitOpening(&web.Status, change("ConfigMap", "settings", december(23, 8, 0)), afterTheFreeze)
+	waitForWindow(&web.Status, change("ConfigMap", "settings", december(23, 8, 0)), afterTheFreeze)
 
 	requests := []v1alpha1.KickRequest{canary, web, request("StatefulSet", "orders", follower(night(29)))}
-	return timeline.Of(requests, nil, timeline.Reach(requests, now), now)
+	return timeline.Of(requests, nil, timeline.EarliestStart(requests, now), now)
 }
 
 func change(kind v1alpha1.SourceKind, name string, at time.Time) []v1alpha1.SourceChange {
@@ -76,8 +76,8 @@ func request(kind v1alpha1.WorkloadKind, name string, history ...v1alpha1.Restar
 	return r
 }
 
-// awaitOpening opens a request again, for changes that a closed window holds.
-func awaitOpening(status *v1alpha1.KickRequestStatus, causes []v1alpha1.SourceChange, opens time.Time) {
+// waitForWindow opens a request again, for changes that a closed window holds.
+func waitForWindow(status *v1alpha1.KickRequestStatus, causes []v1alpha1.SourceChange, opens time.Time) {
 	status.Phase, status.Causes = v1alpha1.PhaseWaitingForGate, causes
 	status.Gate = &v1alpha1.Gate{Reason: v1alpha1.ReasonOutsideSchedule, RequeueAt: opens.Format(time.RFC3339)}
 	status.Conditions = stored.Conditions(status.Phase, status.Gate.Reason)

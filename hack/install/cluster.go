@@ -19,19 +19,19 @@ import (
 type cluster struct {
 	context string
 	// name is that of the cluster in the kubeconfig. It stays when a user renames the context.
-	name   string
-	access *rest.Config
+	name       string
+	restConfig *rest.Config
 }
 
-// presentCluster needs a context. It never falls back to localhost or to the cluster of the Pod that it runs in.
-func presentCluster() (cluster, error) {
+// currentCluster needs a context. It never falls back to localhost or to the cluster of the Pod that it runs in.
+func currentCluster() (cluster, error) {
 	files := clientcmd.NewDefaultClientConfigLoadingRules()
 	config, err := files.Load()
 	if err != nil {
 		return cluster{}, fmt.Errorf("read the kubeconfig: %w", err)
 	}
-	present := config.Contexts[config.CurrentContext]
-	if present == nil {
+	current := config.Contexts[config.CurrentContext]
+	if current == nil {
 		return cluster{}, errors.New("the kubeconfig has no current context: set KUBECONFIG, or run `kubectl config use-context NAME`. " +
 			"`make demo` needs no cluster")
 	}
@@ -42,12 +42,12 @@ func presentCluster() (cluster, error) {
 		return cluster{}, fmt.Errorf("context %s of the kubeconfig: %w", config.CurrentContext, err)
 	}
 	access.Timeout = time.Minute
-	return cluster{context: config.CurrentContext, name: present.Cluster, access: access}, nil
+	return cluster{context: config.CurrentContext, name: current.Cluster, restConfig: access}, nil
 }
 
 // nodes returns none to a user who may not list them.
 func (c cluster) nodes(ctx context.Context) ([]corev1.Node, error) {
-	client, err := typedcorev1.NewForConfig(c.access)
+	client, err := typedcorev1.NewForConfig(c.restConfig)
 	if err != nil {
 		return nil, fmt.Errorf("context %s of the kubeconfig: %w", c.context, err)
 	}

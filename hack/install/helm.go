@@ -20,9 +20,9 @@ func checkHelmFlags(flags []string) error {
 }
 
 // upgradeArguments keep the values of earlier runs. The image comes last, so that no earlier or passed value keeps old code running.
-func (in installer) upgradeArguments(context, chart string, way route, tag string) []string {
-	image := "image.repository=" + way.repository + ",image.tag=" + tag + ",image.digest="
-	if way.loader != nil {
+func (in installer) upgradeArguments(context, chart string, plan delivery, tag string) []string {
+	image := "image.repository=" + plan.repository + ",image.tag=" + tag + ",image.digest="
+	if plan.loader != nil {
 		image += ",image.pullPolicy=IfNotPresent" // No registry has a loaded image.
 	}
 	return slices.Concat([]string{

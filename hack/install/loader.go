@@ -19,27 +19,27 @@ type loader struct {
 	program string
 	// arguments lack only the path of an archive.
 	arguments, env []string
-	// listers are commands that each print the images of a node, or of the cluster.
-	listers [][]string
+	// listCommands are commands that each print the images of a node, or of the cluster.
+	listCommands [][]string
 }
 
 // loaderOf wants the kubeconfig and a node to agree. Anybody can choose the name of a context, and Docker Desktop has nodes of kind.
 func loaderOf(target cluster, nodes []corev1.Node) *loader {
-	for _, called := range []string{target.context, target.name} {
-		kind, isKind := strings.CutPrefix(called, "kind-")
-		k3d, isK3d := strings.CutPrefix(called, "k3d-")
+	for _, candidate := range []string{target.context, target.name} {
+		kind, isKind := strings.CutPrefix(candidate, "kind-")
+		k3d, isK3d := strings.CutPrefix(candidate, "k3d-")
 		for _, node := range nodes {
 			switch id := node.Spec.ProviderID; {
 			case isKind && strings.HasPrefix(id, "kind://") && strings.Contains(id, "/"+kind+"/"):
 				return kindLoader(kind, id, nodes)
-			case isK3d && strings.HasPrefix(node.Name, called+"-"):
+			case isK3d && strings.HasPrefix(node.Name, candidate+"-"):
 				return &loader{
-					program: "k3d", arguments: []string{"image", "import", "--cluster", k3d}, listers: listersIn("docker", nodes),
+					program: "k3d", arguments: []string{"image", "import", "--cluster", k3d}, listCommands: listCommandsFor("docker", nodes),
 				}
-			case called != "" && node.Labels["minikube.k8s.io/name"] == called:
+			case candidate != "" && node.Labels["minikube.k8s.io/name"] == candidate:
 				return &loader{
-					program: "minikube", arguments: []string{"image", "load", "--profile", called},
-					listers: [][]string{{"minikube", "image", "ls", "--profile", called}},
+					program: "minikube", arguments: []string{"image", "load", "--profile", candidate},
+					listCommands: [][]string{{"minikube", "image", "ls", "--profile", candidate}},
 				}
 			}
 		}
@@ -52,24 +52,24 @@ func kindLoader(cluster, providerID string, nodes []corev1.Node) *loader {
 	kind := &loader{program: "kind", arguments: []string{"load", "image-archive", "--name", cluster}}
 	for _, engine := range []string{"docker", "podman"} {
 		if strings.HasPrefix(providerID, "kind://"+engine+"/") {
-			kind.env, kind.listers = []string{"KIND_EXPERIMENTAL_PROVIDER=" + engine}, listersIn(engine, nodes)
+			kind.env, kind.listCommands = []string{"KIND_EXPERIMENTAL_PROVIDER=" + engine}, listCommandsFor(engine, nodes)
 		}
 	}
 	return kind
 }
 
-// listersIn asks containerd in the container of each node.
-func listersIn(engine string, nodes []corev1.Node) (listers [][]string) {
+// listCommandsFor asks containerd in the container of each node.
+func listCommandsFor(engine string, nodes []corev1.Node) (commands [][]string) {
 	for _, node := range nodes {
-		listers = append(listers, []string{engine, "exec", node.Name, "ctr", "--namespace=k8s.io", "images", "list", "--quiet"})
+		commands = append(commands, []string{engine, "exec", node.Name, "ctr", "--namespace=k8s.io", "images", "list", "--quiet"})
 	}
-	return listers
+	return commands
 }
 
 // load writes an archive of its own, because a loader takes the image's name from the archive.
 func (in installer) load(ctx context.Context, tool *loader, tag name.Tag, image v1.Image) error {
-	in.say("\nLoading %s", tag)
-	archive := filepath.Join(built, "loaded.tar")
+	in.printf("\nLoading %s", tag)
+	archive := filepath.Join(buildDir, "loaded.tar")
 	if err := tarball.WriteToFile(archive, tag, image); err != nil {
 		return fmt.Errorf("write %s: %w", archive, err)
 	}
@@ -79,19 +79,19 @@ func (in installer) load(ctx context.Context, tool *loader, tag name.Tag, image 
 		err = in.checkLoaded(ctx, tool, tag)
 	}
 	if err != nil {
-		return fmt.Errorf("%w\nTo install without %s, %s", err, tool.program, setImage)
+		return fmt.Errorf("%w\nTo install without %s, %s", err, tool.program, setImageHint)
 	}
 	return nil
 }
 
 // checkLoaded looks for the image, because k3d and minikube exit with 0 after a failed load.
 func (in installer) checkLoaded(ctx context.Context, tool *loader, tag name.Tag) error {
-	for _, lister := range tool.listers {
-		listed, err := exec.CommandContext(ctx, lister[0], lister[1:]...).Output()
-		images, command := strings.Fields(string(listed)), strings.Join(lister, " ")
+	for _, listCommand := range tool.listCommands {
+		listed, err := exec.CommandContext(ctx, listCommand[0], listCommand[1:]...).Output()
+		images, command := strings.Fields(string(listed)), strings.Join(listCommand, " ")
 		switch {
 		case err != nil || len(images) == 0: // A running node has some image.
-			in.say("Warning: cannot check that the image was loaded, because `%s` lists no images.", command)
+			in.printf("Warning: cannot check that the image was loaded, because `%s` lists no images.", command)
 		case !slices.Contains(images, tag.String()):
 			return fmt.Errorf("%s has not loaded the image: `%s` does not list %s. The output of %[1]s above may say why",
 				tool.program, command, tag)

@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-func TestALoadCountsOnlyIfTheImageHasArrived(t *testing.T) {
+func TestALoadFailsIfTheNodeLacksTheImage(t *testing.T) {
 	for title, local := range map[string]struct {
 		context, lister string
 		nodes           []corev1.Node

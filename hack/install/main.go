@@ -17,7 +17,7 @@ import (
 )
 
 func main() {
-	in := installer{out: os.Stdout, pause: 5 * time.Second}
+	in := installer{out: os.Stdout, retryDelay: 5 * time.Second}
 	flag.StringVar(&in.version, "version", "dev", "version to build into the binaries")
 	flag.StringVar(&in.image, "image", "", "registry/repository to push to; kind, k3d and minikube need none")
 	flag.StringVar(&in.namespace, "namespace", "kick-system", "namespace of the release")
@@ -41,8 +41,8 @@ const (
 	releaseName = "kick"
 	helm        = "bin/helm"
 	plugin      = "bin/kubectl-kick"
-	// built holds the images and the packaged chart.
-	built = "bin/install"
+	// buildDir holds the images and the packaged chart.
+	buildDir = "bin/install"
 )
 
 // installer holds what the user has asked for.
@@ -50,8 +50,8 @@ type installer struct {
 	version, image, namespace string
 	helmFlags                 []string
 	out                       io.Writer
-	// pause parts two runs of the doctor.
-	pause time.Duration
+	// retryDelay parts two runs of the doctor.
+	retryDelay time.Duration
 	// env is added to the environment of the programs that run.
 	env []string
 }
@@ -61,7 +61,7 @@ func (in installer) install(ctx context.Context) error {
 	if err := checkHelmFlags(in.helmFlags); err != nil {
 		return err
 	}
-	target, err := in.announce()
+	target, err := in.printTarget()
 	if err != nil {
 		return err
 	}
@@ -69,56 +69,56 @@ func (in installer) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	way, err := chooseRoute(target, nodes, in.image)
+	plan, err := chooseDelivery(target, nodes, in.image)
 	if err != nil {
 		return err
 	}
-	in.say("Image:     %s", way)
-	if len(way.unsupported) > 0 {
-		in.say("Warning: KICK does not run on %s. Set the chart's nodeSelector to avoid them.", strings.Join(way.unsupported, ", "))
+	in.printf("Image:     %s", plan)
+	if len(plan.unsupported) > 0 {
+		in.printf("Warning: KICK does not run on %s. Set the chart's nodeSelector to avoid them.", strings.Join(plan.unsupported, ", "))
 	}
-	if err := way.checkLoader(); err != nil {
+	if err := plan.checkLoader(); err != nil {
 		return err
 	}
-	chart, err := in.build(ctx, way)
+	chart, err := in.build(ctx, plan)
 	if err != nil {
 		return err
 	}
-	tag, err := in.deliver(ctx, way)
+	tag, err := in.deliverImages(ctx, plan)
 	if err != nil {
 		return err
 	}
-	in.say("\nInstalling the chart, and waiting for its Pods")
-	if err := in.run(ctx, helm, in.upgradeArguments(target.context, chart, way, tag)...); err != nil {
+	in.printf("\nInstalling the chart, and waiting for its Pods")
+	if err := in.run(ctx, helm, in.upgradeArguments(target.context, chart, plan, tag)...); err != nil {
 		return fmt.Errorf("%w\nIf the Pods did not become ready, `kubectl describe pods -n %s` says why. %s",
-			err, in.namespace, way.pullAdvice())
+			err, in.namespace, plan.pullHint())
 	}
-	return in.examine(ctx, target)
+	return in.runDoctor(ctx, target)
 }
 
-// announce finds the cluster and names it.
-func (in installer) announce() (cluster, error) {
-	target, err := presentCluster()
+// printTarget finds the cluster and names it.
+func (in installer) printTarget() (cluster, error) {
+	target, err := currentCluster()
 	if err == nil {
-		in.say("Context:   %s\nServer:    %s\nNamespace: %s", target.context, target.access.Host, in.namespace)
+		in.printf("Context:   %s\nServer:    %s\nNamespace: %s", target.context, target.restConfig.Host, in.namespace)
 	}
 	return target, err
 }
 
 // build returns the path of the packaged chart.
-func (in installer) build(ctx context.Context, way route) (string, error) {
-	in.say("\nBuilding KICK and Helm, which takes a few minutes the first time")
+func (in installer) build(ctx context.Context, plan delivery) (string, error) {
+	in.printf("\nBuilding KICK and Helm, which takes a few minutes the first time")
 	if err := in.run(ctx, "make", "build", helm, "VERSION="+in.version); err != nil {
 		return "", err
 	}
-	err := in.run(ctx, "go", "run", "./hack/release", "-trial", "-version", in.version, "-platforms", way.platforms(), "-helm", helm,
-		"-image", way.repository, "-out", built)
+	err := in.run(ctx, "go", "run", "./hack/release", "-trial", "-version", in.version, "-platforms", plan.platforms(), "-helm", helm,
+		"-image", plan.repository, "-out", buildDir)
 	if err != nil {
 		return "", err
 	}
-	charts, _ := filepath.Glob(filepath.Join(built, "kick-*.tgz")) // The pattern is valid.
+	charts, _ := filepath.Glob(filepath.Join(buildDir, "kick-*.tgz")) // The pattern is valid.
 	if len(charts) != 1 {
-		return "", fmt.Errorf("the build produced %d charts in %s instead of one", len(charts), built)
+		return "", fmt.Errorf("the build produced %d charts in %s instead of one", len(charts), buildDir)
 	}
 	return charts[0], nil
 }
@@ -126,17 +126,17 @@ func (in installer) build(ctx context.Context, way route) (string, error) {
 // doctorRuns gives the cluster time. Right after an update, the Service of the webhooks can still lead to a Pod that has ended.
 const doctorRuns = 3
 
-// examine runs the doctor. The advice on the PATH comes also after a problem, whose remedy may need the plugin.
-func (in installer) examine(ctx context.Context, target cluster) error {
-	in.say("\nkubectl kick doctor")
+// runDoctor runs the doctor. The advice on the PATH comes also after a problem, whose remedy may need the plugin.
+func (in installer) runDoctor(ctx context.Context, target cluster) error {
+	in.printf("\nkubectl kick doctor")
 	doctor := []string{"doctor", "--context", target.context, "--kick-namespace", in.namespace}
 	found := in.run(ctx, plugin, doctor...)
 	for run := 1; found != nil && run < doctorRuns && ctx.Err() == nil; run++ {
-		in.say("\nKICK may still be starting, so kubectl kick doctor runs again in %s", in.pause)
-		time.Sleep(in.pause)
+		in.printf("\nKICK may still be starting, so kubectl kick doctor runs again in %s", in.retryDelay)
+		time.Sleep(in.retryDelay)
 		found = in.run(ctx, plugin, doctor...)
 	}
-	in.say("\nTo use `kubectl kick`, put the plugin on your PATH:\n  export PATH=\"$PWD/bin:$PATH\"")
+	in.printf("\nTo use `kubectl kick`, put the plugin on your PATH:\n  export PATH=\"$PWD/bin:$PATH\"")
 	if found != nil {
 		return fmt.Errorf("KICK is installed, but kubectl kick doctor found a problem: %w", found)
 	}
@@ -144,7 +144,7 @@ func (in installer) examine(ctx context.Context, target cluster) error {
 }
 
 func (in installer) uninstall(ctx context.Context) error {
-	target, err := in.announce()
+	target, err := in.printTarget()
 	if err != nil {
 		return err
 	}
@@ -156,18 +156,18 @@ func (in installer) uninstall(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	in.say(whatStays, in.namespace)
+	in.printf(uninstallNotice, in.namespace)
 	return nil
 }
 
-const whatStays = `
+const uninstallNotice = `
 Namespace %[1]s has no release of KICK now. What an installation leaves behind stays, so that the next one continues from there:
 the CRDs with all policies, requests, notifications and ledgers, and the fingerprint key, the certificates and the Lease.
 To remove these too, unless another release of KICK uses the CRDs:
   kubectl delete crd {clusterkickpolicies,kickpolicies,kickrequests,kickledgers,kicknotifications}.kick.dev
   kubectl delete namespace %[1]s   # with everything else in it`
 
-func (in installer) say(format string, arguments ...any) {
+func (in installer) printf(format string, arguments ...any) {
 	_, _ = fmt.Fprintf(in.out, format+"\n", arguments...)
 }
 

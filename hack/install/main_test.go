@@ -56,7 +56,7 @@ func newCheckout(t *testing.T, context string, nodes ...corev1.Node) *checkout {
 	c.write("kubeconfig", fmt.Sprintf(`{"current-context": %[1]q, "contexts": [{"name": %[1]q, "context": {"cluster": "c"}}],
 		"clusters": [{"name": "c", "cluster": {"server": %q}}]}`, context, server.URL))
 	c.write("calls", "")
-	c.write(built+"/kick-1.tgz", "")
+	c.write(buildDir+"/kick-1.tgz", "")
 	for _, program := range []string{"make", "go", "helm", "kubectl-kick", "kind", "k3d", "minikube"} {
 		c.write("bin/"+program, "#!/bin/sh\necho \""+program+" $*$HELM_KUBEAPISERVER\" >>calls\n")
 	}
@@ -79,10 +79,10 @@ func (c *checkout) write(path, content string) {
 // changeCode leaves new images under the same version.
 func (c *checkout) changeCode() {
 	c.images = map[string]v1.Image{}
-	for _, architecture := range supported {
+	for _, architecture := range supportedArchitectures {
 		image, err := random.Image(64, 1)
 		c.must(err)
-		c.must(tarball.WriteToFile(built+"/kick-image_v1-dirty_linux_"+architecture+".tar", name.MustParseReference("kick.invalid/b:1"), image))
+		c.must(tarball.WriteToFile(buildDir+"/kick-image_v1-dirty_linux_"+architecture+".tar", name.MustParseReference("kick.invalid/b:1"), image))
 		c.images[architecture] = image
 	}
 }
@@ -186,7 +186,7 @@ func TestThePushUsesDockersCredentials(t *testing.T) {
 	}
 	pushed, err := name.NewTag(c.image + ":" + tag)
 	c.must(err)
-	for _, architecture := range supported {
+	for _, architecture := range supportedArchitectures {
 		image, err := remote.Image(pushed, remote.WithAuth(&authn.Basic{Username: "you", Password: "open"}),
 			remote.WithPlatform(v1.Platform{OS: "linux", Architecture: architecture}))
 		c.must(err)
@@ -220,7 +220,7 @@ func TestAFailedStepFailsTheInstallation(t *testing.T) {
 func TestAnOIDCTokenIsRefreshedAndSaved(t *testing.T) {
 	cluster := oidc.Start(t, `{"items": [{"metadata": {"name": "a"}}]}`)
 	t.Setenv("KUBECONFIG", cluster.Kubeconfig)
-	target, err := presentCluster()
+	target, err := currentCluster()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,7 +230,7 @@ func TestAnOIDCTokenIsRefreshedAndSaved(t *testing.T) {
 	cluster.WantSavedToken(t)
 }
 
-func TestAProblemThatPassesFailsNothing(t *testing.T) {
+func TestATransientDoctorFailureIsRetried(t *testing.T) {
 	c := newCheckout(t, "kind-dev", kindNode)
 	c.write(plugin, "#!/bin/sh\n[ -e looked ] && exit 0\n: >looked\nexit 1\n")
 	c.must(c.install(t.Context()))

@@ -54,15 +54,15 @@ func write(out io.Writer) error {
 
 // metrics registers everything that KICK registers and returns it by name.
 func metrics() ([]metric, error) {
-	registry := &catalogue{}
+	registry := &recordingRegistry{}
 	report.NewMetrics(registry)
 	report.NewAdmission(registry)
-	census := func() (report.Census, error) {
-		namespaces := map[string]report.Backlog{"": {Requests: map[v1alpha1.Phase]int{"": 0}}}
-		return report.Census{Blocked: map[string]int{"": 0}, Policies: map[string]int{"": 0}, Namespaces: namespaces}, nil
+	counts := func() (report.StateCounts, error) {
+		namespaces := map[string]report.NamespaceCounts{"": {Requests: map[v1alpha1.Phase]int{"": 0}}}
+		return report.StateCounts{Blocked: map[string]int{"": 0}, Policies: map[string]int{"": 0}, Namespaces: namespaces}, nil
 	}
 	expiry := func() (time.Time, error) { return time.Unix(0, 0), nil }
-	report.RegisterCensus(registry, census)
+	report.RegisterStateCounts(registry, counts)
 	report.RegisterBuild(registry, "")
 	report.RegisterLeader(registry, nil)
 	report.RegisterCertificate(registry, expiry)

@@ -78,14 +78,14 @@ func page(entries []entry) string {
 		fmt.Fprintf(&text, "\n%s%s|\n", titles, strings.Repeat("|---", strings.Count(titles, "|")-1))
 		for _, e := range entries {
 			if e.place == s.place {
-				text.WriteString(s.row("`"+e.reason+"`", capital(e.meaning), stalled(s.phase, e.reason), e.ends, e.advice))
+				text.WriteString(s.row("`"+e.reason+"`", capitalize(e.meaning), stalled(s.phase, e.reason), e.ends, e.advice))
 			}
 		}
 	}
 	return text.String()
 }
 
-var inCell = strings.NewReplacer("\n", " ", "|", `\|`)
+var cellEscaper = strings.NewReplacer("\n", " ", "|", `\|`)
 
 // row leaves out the columns that the place does not have.
 func (s section) row(reason, meaning, stalled, ends, advice string) string {
@@ -98,7 +98,7 @@ func (s section) row(reason, meaning, stalled, ends, advice string) string {
 	}
 	cells = append(cells, advice)
 	for i, cell := range cells {
-		cells[i] = inCell.Replace(cell)
+		cells[i] = cellEscaper.Replace(cell)
 	}
 	return "| " + strings.Join(cells, " | ") + " |\n"
 }
@@ -111,7 +111,7 @@ func stalled(phase v1alpha1.Phase, reason string) string {
 	return "no"
 }
 
-func capital(text string) string {
+func capitalize(text string) string {
 	first, size := utf8.DecodeRuneInString(text)
 	return string(unicode.ToUpper(first)) + text[size:]
 }

@@ -26,7 +26,7 @@ func read(folder string) ([]entry, error) {
 		return nil, err
 	}
 	var entries []entry
-	var faults []error
+	var errs []error
 	positions := token.NewFileSet()
 	for _, path := range paths {
 		if strings.HasSuffix(path, "_test.go") {
@@ -39,15 +39,15 @@ func read(folder string) ([]entry, error) {
 		for _, c := range constants(file) {
 			found, err := c.entries()
 			if err != nil {
-				faults = append(faults, fmt.Errorf("%s: %s %w", positions.Position(c.name.Pos()), c.name, err))
+				errs = append(errs, fmt.Errorf("%s: %s %w", positions.Position(c.name.Pos()), c.name, err))
 			}
 			entries = append(entries, found...)
 		}
 	}
-	if len(entries)+len(faults) == 0 {
+	if len(entries)+len(errs) == 0 {
 		return nil, fmt.Errorf("%s declares no constant Reason…", folder)
 	}
-	return entries, errors.Join(faults...)
+	return entries, errors.Join(errs...)
 }
 
 type constant struct {

@@ -25,7 +25,7 @@ func (r *release) buildBinaries(ctx context.Context) error {
 			"-ldflags", "-s -w -X main.version="+r.version, "-o", r.path(b.file()), "./"+filepath.Join(r.commands, b.command))
 		build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+b.os, "GOARCH="+b.arch)
 		if err := r.compile(build); err != nil {
-			return about(b.file(), err)
+			return wrapError(b.file(), err)
 		}
 	}
 	return nil
@@ -54,8 +54,8 @@ func (r *release) compile(build *exec.Cmd) error {
 	return errors.Join(lines.Err(), build.Wait())
 }
 
-// describeBinaries writes the bills of materials from the build information in each binary.
-func (r *release) describeBinaries(ctx context.Context) error {
+// writeSBOMs writes the bills of materials from the build information in each binary.
+func (r *release) writeSBOMs(ctx context.Context) error {
 	for _, b := range r.binaries {
 		_, err := command(ctx, nil, r.cyclonedx, "bin", "-json", "-noserial", "-notimestamp", "-version", r.version,
 			"-output", r.path(b.sbom()), r.path(b.file()))
@@ -126,21 +126,21 @@ func (r *release) helmCommand(ctx context.Context, arguments ...string) (string,
 	return command(ctx, environment, r.helm, arguments...)
 }
 
-// built lists the release's binaries of one command.
-func (r *release) built(command string) []binary {
+// binariesFor lists the release's binaries of one command.
+func (r *release) binariesFor(command string) []binary {
 	return slices.DeleteFunc(slices.Clone(r.binaries), func(b binary) bool { return b.command != command })
 }
 
-// published are the files that have a checksum.
-func (r *release) published() []string {
+// checksummedFiles are the files that have a checksum.
+func (r *release) checksummedFiles() []string {
 	files := []string{r.chartArchive, r.manifest, alertsFile, krewManifest}
 	for _, b := range r.binaries {
 		files = append(files, b.file(), b.sbom())
 	}
-	for _, b := range r.built(pluginCommand) {
+	for _, b := range r.binariesFor(pluginCommand) {
 		files = append(files, r.pluginArchive(b))
 	}
-	for _, b := range r.built(managerCommand) {
+	for _, b := range r.binariesFor(managerCommand) {
 		files = append(files, r.imageArchive(b), r.indexArchive())
 	}
 	slices.Sort(files)
@@ -150,8 +150,8 @@ func (r *release) published() []string {
 // writeChecksums writes the file for `sha256sum --check`.
 func (r *release) writeChecksums(context.Context) error {
 	var list strings.Builder
-	for _, file := range r.published() {
-		sum, err := sumOf(r.path(file))
+	for _, file := range r.checksummedFiles() {
+		sum, err := sha256Of(r.path(file))
 		if err != nil {
 			return err
 		}
@@ -160,7 +160,7 @@ func (r *release) writeChecksums(context.Context) error {
 	return os.WriteFile(r.path(r.checksum), []byte(list.String()), readable)
 }
 
-func sumOf(path string) (string, error) {
+func sha256Of(path string) (string, error) {
 	content, err := os.ReadFile(path)
 	if err != nil {
 		return "", fmt.Errorf("sum: %w", err)

@@ -17,8 +17,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// about puts a subject before an error, if there is one.
-func about(subject string, err error) error {
+// wrapError puts a subject before an error, if there is one.
+func wrapError(subject string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -35,7 +35,7 @@ func checkFiles(r *release) error {
 	for _, entry := range entries {
 		found = append(found, entry.Name())
 	}
-	want := append(r.published(), r.checksum)
+	want := append(r.checksummedFiles(), r.checksum)
 	slices.Sort(want)
 	if !slices.Equal(found, want) {
 		return fmt.Errorf("%s contains %v, want %v", r.out, found, want)
@@ -49,23 +49,23 @@ func checkSums(r *release) error {
 	if err != nil {
 		return err
 	}
-	var faults []error
-	var summed []string
+	var errs []error
+	var listedFiles []string
 	for line := range strings.Lines(string(list)) {
 		want, file, found := strings.Cut(strings.TrimSuffix(line, "\n"), "  ")
 		if !found {
 			return fmt.Errorf("%s: line %q is not a checksum", r.checksum, line)
 		}
-		summed = append(summed, file)
-		if got, err := sumOf(r.path(file)); err != nil || got != want {
-			faults = append(faults, err, fmt.Errorf("%s: the checksum of %s is %s, not %s", r.checksum, file, got, want))
+		listedFiles = append(listedFiles, file)
+		if got, err := sha256Of(r.path(file)); err != nil || got != want {
+			errs = append(errs, err, fmt.Errorf("%s: the checksum of %s is %s, not %s", r.checksum, file, got, want))
 		}
 	}
-	slices.Sort(summed)
-	if want := r.published(); !slices.Equal(summed, want) {
-		faults = append(faults, fmt.Errorf("%s lists %v, want %v", r.checksum, summed, want))
+	slices.Sort(listedFiles)
+	if want := r.checksummedFiles(); !slices.Equal(listedFiles, want) {
+		errs = append(errs, fmt.Errorf("%s lists %v, want %v", r.checksum, listedFiles, want))
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 // checkBinary demands a static binary for its platform, of the right version.
@@ -119,12 +119,12 @@ func checkStart(ctx context.Context, r *release, b binary, program []byte) error
 	if err := os.WriteFile(path, program, executable); err != nil {
 		return err
 	}
-	said, err := command(ctx, nil, path, "--version")
+	output, err := command(ctx, nil, path, "--version")
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(strings.Fields(said), r.version) {
-		return fmt.Errorf("%s --version says %q, want %s", b.file(), strings.TrimSpace(said), r.version)
+	if !slices.Contains(strings.Fields(output), r.version) {
+		return fmt.Errorf("%s --version says %q, want %s", b.file(), strings.TrimSpace(output), r.version)
 	}
 	return nil
 }
@@ -150,7 +150,7 @@ func checkStatic(b binary, path string) error {
 
 // checkSBOM compares a bill of materials with the modules that the binary was linked from.
 func checkSBOM(r *release, b binary) error {
-	var bill struct {
+	var sbom struct {
 		BOMFormat, SpecVersion string
 		Metadata               struct {
 			Component struct{ Name, Version string }
@@ -161,30 +161,30 @@ func checkSBOM(r *release, b binary) error {
 	if err != nil {
 		return err
 	}
-	if err := json.Unmarshal(text, &bill); err != nil {
+	if err := json.Unmarshal(text, &sbom); err != nil {
 		return fmt.Errorf("%s: %w", b.sbom(), err)
 	}
-	if bill.BOMFormat != "CycloneDX" || bill.SpecVersion == "" {
+	if sbom.BOMFormat != "CycloneDX" || sbom.SpecVersion == "" {
 		return fmt.Errorf("%s is not a CycloneDX bill of materials", b.sbom())
 	}
-	if got := bill.Metadata.Component.Version; got != r.version {
+	if got := sbom.Metadata.Component.Version; got != r.version {
 		return fmt.Errorf("%s describes version %q, want %q", b.sbom(), got, r.version)
 	}
 	info, err := buildinfo.ReadFile(r.path(b.file()))
 	if err != nil {
 		return err
 	}
-	billed := map[string]string{}
-	for _, component := range bill.Components {
-		billed[component.Name] = component.Version
+	sbomVersions := map[string]string{}
+	for _, component := range sbom.Components {
+		sbomVersions[component.Name] = component.Version
 	}
 	for _, module := range info.Deps {
 		if module.Replace != nil {
 			module = module.Replace
 		}
-		if billed[module.Path] != module.Version {
+		if sbomVersions[module.Path] != module.Version {
 			return fmt.Errorf("%s lists version %q of module %s, but the binary has version %s",
-				b.sbom(), billed[module.Path], module.Path, module.Version)
+				b.sbom(), sbomVersions[module.Path], module.Path, module.Version)
 		}
 	}
 	return nil

@@ -19,8 +19,8 @@ import (
 	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
-// authoritiesFile is the first place in which Go looks for public CAs on Linux. Receivers of messages and traces need them.
-const authoritiesFile = "etc/ssl/certs/ca-certificates.crt"
+// caBundleFile is the first place in which Go looks for public CAs on Linux. Receivers of messages and traces need them.
+const caBundleFile = "etc/ssl/certs/ca-certificates.crt"
 
 // imageArchive is for `docker load`, whose format holds one architecture for a tag.
 func (r *release) imageArchive(b binary) string {
@@ -40,15 +40,15 @@ func (r *release) imageConfig() v1.Config {
 		Labels: map[string]string{
 			"org.opencontainers.image.title":       "kick",
 			"org.opencontainers.image.description": "Restarts workloads exactly once when a consumed Secret or ConfigMap changes",
-			sourceLabel:                            r.named.home(),
+			sourceLabel:                            r.addresses.home(),
 			"org.opencontainers.image.licenses":    "Apache-2.0",
 			"org.opencontainers.image.version":     r.version,
 		},
 	}
 }
 
-// authorities returns Mozilla's CAs from a pinned module. The CAs of the building machine could include private ones.
-func authorities() []byte {
+// caBundle returns Mozilla's CAs from a pinned module. The CAs of the building machine could include private ones.
+func caBundle() []byte {
 	var all []byte
 	for root := range bundle.Roots() {
 		if root.Constraint == nil { // PEM cannot say that a CA is distrusted from some date on.
@@ -60,7 +60,7 @@ func authorities() []byte {
 
 func (r *release) assembleImages(context.Context) error {
 	var images []mutate.IndexAddendum
-	for _, b := range r.built(managerCommand) {
+	for _, b := range r.binariesFor(managerCommand) {
 		image, err := r.imageOf(b)
 		if err != nil {
 			return fmt.Errorf("assemble the image for %s: %w", b.platform, err)
@@ -84,7 +84,7 @@ func (r *release) imageOf(b binary) (v1.Image, error) {
 	}
 	files, err := pack(
 		entry{"etc/", executable, nil}, entry{"etc/ssl/", executable, nil}, entry{"etc/ssl/certs/", executable, nil},
-		entry{authoritiesFile, readable, authorities()}, entry{managerCommand, executable, program})
+		entry{caBundleFile, readable, caBundle()}, entry{managerCommand, executable, program})
 	if err != nil {
 		return nil, err
 	}

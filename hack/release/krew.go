@@ -17,8 +17,8 @@ const krewManifest = "kick.yaml"
 //go:embed kick.krew.yaml
 var krewTemplate string
 
-// completer is a script, because krew unpacks no links.
-var completer = entry{"kubectl_complete-kick", executable, []byte("#!/bin/sh\nexec kubectl-kick __complete \"$@\"\n")}
+// completionScript is a script, because krew unpacks no links.
+var completionScript = entry{"kubectl_complete-kick", executable, []byte("#!/bin/sh\nexec kubectl-kick __complete \"$@\"\n")}
 
 // krewPlatform tells krew which archive to install on a platform.
 type krewPlatform struct {
@@ -39,14 +39,14 @@ func (r *release) packPlugins(context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, b := range r.built(pluginCommand) {
+	for _, b := range r.binariesFor(pluginCommand) {
 		program, err := os.ReadFile(r.path(b.file()))
 		if err != nil {
 			return err
 		}
 		entries := []entry{{b.command + b.extension(), executable, program}, {"LICENSE", readable, license}}
 		if b.os != "windows" {
-			entries = append(entries, completer)
+			entries = append(entries, completionScript)
 		}
 		if err := packFile(r.path(r.pluginArchive(b)), entries...); err != nil {
 			return err
@@ -57,8 +57,8 @@ func (r *release) packPlugins(context.Context) error {
 
 func (r *release) writeKrewManifest(context.Context) error {
 	var archives []map[string]string
-	for _, b := range r.built(pluginCommand) {
-		sum, err := sumOf(r.path(r.pluginArchive(b)))
+	for _, b := range r.binariesFor(pluginCommand) {
+		sum, err := sha256Of(r.path(r.pluginArchive(b)))
 		if err != nil {
 			return err
 		}
@@ -67,7 +67,7 @@ func (r *release) writeKrewManifest(context.Context) error {
 		})
 	}
 	var manifest bytes.Buffer
-	values := map[string]any{"version": r.krewVersion(), "tag": r.version, "home": r.named.home(), "archives": archives}
+	values := map[string]any{"version": r.krewVersion(), "tag": r.version, "home": r.addresses.home(), "archives": archives}
 	if err := template.Must(template.New(krewManifest).Parse(krewTemplate)).Execute(&manifest, values); err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func checkKrew(r *release, b binary) error {
 	}
 	listed := manifest.Spec.Platforms[i]
 	_, file, _ := strings.Cut(listed.URI, "/download/"+r.version+"/")
-	sum, err := sumOf(r.path(file))
+	sum, err := sha256Of(r.path(file))
 	if err != nil {
 		return fmt.Errorf("%s is not a file of this release: %w", listed.URI, err)
 	}

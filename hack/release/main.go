@@ -22,7 +22,7 @@ import (
 )
 
 func main() {
-	r := release{began: time.Now()}
+	r := release{startedAt: time.Now()}
 	flag.StringVar(&r.version, "version", "", "version of the release, such as v1.2.0")
 	flag.StringVar(&r.platforms, "platforms", "", "platforms to build for, such as linux/amd64,darwin/arm64; all by default")
 	flag.StringVar(&r.helm, "helm", "helm", "the helm command")
@@ -30,10 +30,10 @@ func main() {
 	flag.StringVar(&r.chart, "chart", "charts/kick", "folder of the chart")
 	flag.StringVar(&r.commands, "commands", "cmd", "folder with one subfolder for each command")
 	flag.StringVar(&r.out, "out", "dist", "output folder, which is emptied first")
-	flag.BoolVar(&r.trial, "trial", false, "build only the binaries, the images and the chart, which suffice to install KICK")
-	flag.StringVar(&r.named.repository, "repository", "", "OWNER/NAME on GitHub, from which the links and the name of the image follow")
-	flag.StringVar(&r.named.image, "image", "", "the image without a tag; by default it follows from -repository, or else from the chart")
-	flag.StringVar(&r.named.charts, "charts", "", "where -publish puts the chart; IMAGE/charts by default")
+	flag.BoolVar(&r.installOnly, "trial", false, "build only the binaries, the images and the chart, which suffice to install KICK")
+	flag.StringVar(&r.addresses.repository, "repository", "", "OWNER/NAME on GitHub, from which the links and the name of the image follow")
+	flag.StringVar(&r.addresses.image, "image", "", "the image without a tag; by default it follows from -repository, or else from the chart")
+	flag.StringVar(&r.addresses.charts, "charts", "", "where -publish puts the chart; IMAGE/charts by default")
 	publish := flag.Bool("publish", false, "build nothing, and push the release in -out to the address that -repository or -image names")
 	flag.Parse()
 	do := r.run
@@ -51,10 +51,10 @@ func main() {
 
 // release is one set of things to publish.
 type release struct {
-	began                            time.Time
-	trial                            bool
+	startedAt                        time.Time
+	installOnly                      bool
 	version, platforms               string
-	named                            addresses
+	addresses                        addresses
 	image                            name.Tag
 	imageInSources                   string // the repository in the chart's values.yaml
 	helm, cyclonedx                  string
@@ -65,9 +65,9 @@ type release struct {
 
 // step is a part of the work. A trial takes only the steps that an installation needs.
 type step struct {
-	name    string
-	do      func(context.Context) error
-	inTrial bool
+	name             string
+	do               func(context.Context) error
+	neededForInstall bool
 }
 
 // run builds everything and checks it.
@@ -84,7 +84,7 @@ func (r *release) run(ctx context.Context) error {
 	for _, step := range []step{
 		{"compare the version with the chart", r.checkTag, false},
 		{"build the binaries", r.buildBinaries, true},
-		{"write the SBOMs", r.describeBinaries, false},
+		{"write the SBOMs", r.writeSBOMs, false},
 		{"assemble the images", r.assembleImages, true},
 		{"pack the plugin", r.packPlugins, false},
 		{"write the krew manifest", r.writeKrewManifest, false},
@@ -94,12 +94,12 @@ func (r *release) run(ctx context.Context) error {
 		{"write the checksums", r.writeChecksums, false},
 		{"check the release", r.check, false},
 	} {
-		if r.trial && !step.inTrial {
+		if r.installOnly && !step.neededForInstall {
 			continue
 		}
 		r.progress("%s", step.name)
 		if err := step.do(ctx); err != nil {
-			return about(step.name, err)
+			return wrapError(step.name, err)
 		}
 	}
 	r.progress("%s contains release %s, whose chart runs %s", r.out, r.version, r.image)
@@ -124,7 +124,7 @@ func (r *release) plan() error {
 		return err
 	}
 	r.binaries = slices.DeleteFunc(r.binaries, func(b binary) bool { return !slices.Contains(chosen, b.platform) })
-	if err := r.named.complete(); err != nil {
+	if err := r.addresses.complete(); err != nil {
 		return err
 	}
 	if err := r.nameImage(); err != nil {
@@ -174,22 +174,22 @@ func (r *release) checkTag(ctx context.Context) error {
 
 // check reads the release back and reports all faults at once.
 func (r *release) check(ctx context.Context) error {
-	faults := []error{checkFiles(r), checkSums(r), checkChart(r), checkManifest(r)}
+	errs := []error{checkFiles(r), checkSums(r), checkChart(r), checkManifest(r)}
 	for _, b := range r.binaries {
-		faults = append(faults, checkBinary(ctx, r, b), checkSBOM(r, b))
+		errs = append(errs, checkBinary(ctx, r, b), checkSBOM(r, b))
 	}
-	for _, b := range r.built(managerCommand) {
-		faults = append(faults, about(r.imageArchive(b), checkImage(ctx, r, b)))
+	for _, b := range r.binariesFor(managerCommand) {
+		errs = append(errs, wrapError(r.imageArchive(b), checkImage(ctx, r, b)))
 	}
-	for _, b := range r.built(pluginCommand) {
-		faults = append(faults, about(krewManifest, checkKrew(r, b)))
+	for _, b := range r.binariesFor(pluginCommand) {
+		errs = append(errs, wrapError(krewManifest, checkKrew(r, b)))
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 // progress prints a line with the time since the release began.
 func (r *release) progress(format string, arguments ...any) {
-	fmt.Printf("%4ds %s\n", int(time.Since(r.began).Seconds()), fmt.Sprintf(format, arguments...))
+	fmt.Printf("%4ds %s\n", int(time.Since(r.startedAt).Seconds()), fmt.Sprintf(format, arguments...))
 }
 
 func readYAML(path string, into any) error {
@@ -197,5 +197,5 @@ func readYAML(path string, into any) error {
 	if err != nil {
 		return err
 	}
-	return about(path, yaml.Unmarshal(text, into))
+	return wrapError(path, yaml.Unmarshal(text, into))
 }

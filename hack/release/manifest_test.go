@@ -12,7 +12,7 @@ func TestTheManifestAndTheAlertsOfTheRealChart(t *testing.T) {
 	t.Chdir("../..")
 	r := &release{
 		version: "v1.2.3", platforms: here.String(), commands: "cmd", chart: "charts/kick", out: t.TempDir(),
-		helm: filepath.Join("bin", "helm"), named: addresses{repository: "team/fork"},
+		helm: filepath.Join("bin", "helm"), addresses: addresses{repository: "team/fork"},
 	}
 	if _, err := os.Stat(r.helm); err != nil {
 		t.Skip("run make bin/helm first")

@@ -25,7 +25,7 @@ func (p platform) extension() string {
 // The manager runs on Linux. The plugin runs on users' own machines.
 var (
 	clusterPlatforms = []platform{{"linux", "amd64"}, {"linux", "arm64"}}
-	peoplePlatforms  = append([]platform{
+	pluginPlatforms  = append([]platform{
 		{"darwin", "amd64"}, {"darwin", "arm64"}, {"windows", "amd64"}, {"windows", "arm64"},
 	}, clusterPlatforms...)
 )
@@ -35,13 +35,13 @@ func parsePlatforms(list string) ([]platform, error) {
 	var chosen []platform
 	for word := range strings.FieldsSeq(strings.ReplaceAll(list, ",", " ")) {
 		system, arch, _ := strings.Cut(word, "/")
-		if !slices.Contains(peoplePlatforms, platform{system, arch}) {
-			return nil, fmt.Errorf("-platforms: KICK is not released for %q; choose from %v", word, peoplePlatforms)
+		if !slices.Contains(pluginPlatforms, platform{system, arch}) {
+			return nil, fmt.Errorf("-platforms: KICK is not released for %q; choose from %v", word, pluginPlatforms)
 		}
 		chosen = append(chosen, platform{system, arch})
 	}
 	if len(chosen) == 0 {
-		return peoplePlatforms, nil
+		return pluginPlatforms, nil
 	}
 	return chosen, nil
 }
@@ -72,7 +72,7 @@ func (b binary) sbom() string { return b.file() + ".cdx.json" }
 func binariesOf(command string) []binary {
 	platforms := clusterPlatforms
 	if strings.HasPrefix(command, kubectlPlugin) {
-		platforms = peoplePlatforms
+		platforms = pluginPlatforms
 	}
 	var all []binary
 	for _, p := range platforms {

@@ -47,7 +47,7 @@ func (r *release) publish(ctx context.Context) error {
 	if err := r.plan(); err != nil {
 		return err
 	}
-	if r.named.image == "" {
+	if r.addresses.image == "" {
 		return errors.New("name where to push: REPOSITORY=OWNER/NAME for GitHub's registry, or IMAGE=REGISTRY/PATH")
 	}
 	if err := os.RemoveAll(r.path(digestsFile)); err != nil {
@@ -78,14 +78,14 @@ func (r *release) publish(ctx context.Context) error {
 func (r *release) push(ctx context.Context, uploads ...upload) error {
 	options := []remote.Option{remote.WithContext(ctx), remote.WithAuthFromKeychain(authn.DefaultKeychain)}
 	for _, u := range uploads {
-		if err := u.checkFree(options); err != nil {
+		if err := u.checkTagUnused(options); err != nil {
 			return err
 		}
 	}
 	var digests strings.Builder
 	for _, u := range uploads {
 		err := u.send(options)
-		if answered(err, http.StatusUnauthorized, http.StatusForbidden) {
+		if hasStatus(err, http.StatusUnauthorized, http.StatusForbidden) {
 			return fmt.Errorf("no permission to push %s: run `docker login %s` as a user with push permission, or set DOCKER_CONFIG: %w",
 				u.tag, u.tag.RegistryStr(), err)
 		}
@@ -105,7 +105,7 @@ func (r *release) checkUnchanged(files ...string) error {
 		return err
 	}
 	for _, file := range files {
-		sum, err := sumOf(r.path(file))
+		sum, err := sha256Of(r.path(file))
 		if err != nil {
 			return err
 		}
@@ -132,7 +132,7 @@ func tagIn(address, version string) (name.Tag, error) {
 
 // imageUpload unpacks the image into a folder, from which the push reads.
 func (r *release) imageUpload(folder string) (u upload, err error) {
-	if u.tag, err = tagIn(r.named.image, r.version); err != nil {
+	if u.tag, err = tagIn(r.addresses.image, r.version); err != nil {
 		return u, err
 	}
 	files, err := unpackFile(r.path(r.indexArchive()))
@@ -167,7 +167,7 @@ func (r *release) imageUpload(folder string) (u upload, err error) {
 
 // chartUpload has the form that `helm push` writes. Helm's own push would add the time, and with it a new digest on each run.
 func (r *release) chartUpload() (u upload, err error) {
-	if u.tag, err = tagIn(r.named.charts+"/"+releaseName, chartVersion(r.version)); err != nil {
+	if u.tag, err = tagIn(r.addresses.charts+"/"+releaseName, chartVersion(r.version)); err != nil {
 		return u, err
 	}
 	files, err := unpackFile(r.path(r.chartArchive))
@@ -178,11 +178,11 @@ func (r *release) chartUpload() (u upload, err error) {
 	var chart struct{ Home string }
 	defaults, metadata := files[releaseName+"/values.yaml"].content, files[releaseName+"/Chart.yaml"].content
 	if err := errors.Join(yaml.Unmarshal(defaults, &values), yaml.Unmarshal(metadata, &chart)); err != nil {
-		return u, about(r.chartArchive, err)
+		return u, wrapError(r.chartArchive, err)
 	}
-	if values.Image.Repository != r.named.image {
+	if values.Image.Repository != r.addresses.image {
 		return u, fmt.Errorf("%s runs the image %s, not %s: run `make release` with the same REPOSITORY and IMAGE",
-			r.path(r.chartArchive), values.Image.Repository, r.named.image)
+			r.path(r.chartArchive), values.Image.Repository, r.addresses.image)
 	}
 	config, err := yaml.YAMLToJSON(metadata)
 	if err != nil {
@@ -212,17 +212,17 @@ type ociManifest []byte
 func (m ociManifest) RawManifest() ([]byte, error)      { return m, nil }
 func (ociManifest) MediaType() (types.MediaType, error) { return types.OCIManifestSchema1, nil }
 
-// checkFree refuses to give a published version other content, because nodes keep the image that they have pulled.
-func (u upload) checkFree(options []remote.Option) error {
-	present, err := remote.Get(u.tag, options...)
+// checkTagUnused refuses to give a published version other content, because nodes keep the image that they have pulled.
+func (u upload) checkTagUnused(options []remote.Option) error {
+	existing, err := remote.Get(u.tag, options...)
 	switch {
-	case answered(err, http.StatusNotFound, http.StatusUnauthorized, http.StatusForbidden):
+	case hasStatus(err, http.StatusNotFound, http.StatusUnauthorized, http.StatusForbidden):
 		return nil // Some registries deny access to a repository that does not exist yet. The push reports a real denial.
 	case err != nil:
 		return fmt.Errorf("look for %s: %w", u.tag, err)
-	case present.Digest != u.digest:
+	case existing.Digest != u.digest:
 		return fmt.Errorf("%s is already published with other content (%s): release another VERSION, or delete the published one",
-			u.tag, present.Digest)
+			u.tag, existing.Digest)
 	}
 	return nil
 }
@@ -236,8 +236,8 @@ func (u upload) send(options []remote.Option) error {
 	return remote.Push(u.tag, u.manifest, options...)
 }
 
-// answered reports whether an error is a registry's answer with one of these statuses.
-func answered(err error, statuses ...int) bool {
+// hasStatus reports whether an error is a registry's answer with one of these statuses.
+func hasStatus(err error, statuses ...int) bool {
 	answer, ok := errors.AsType[*transport.Error](err)
 	return ok && slices.Contains(statuses, answer.StatusCode)
 }

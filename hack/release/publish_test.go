@@ -66,7 +66,7 @@ func logIn(t *testing.T, host, secret string) {
 func forked(t *testing.T, image string) *release {
 	t.Helper()
 	r := sample(t, here.String())
-	r.binaries, r.chart, r.named = nil, filepath.Join(checkout, "charts", "kick"), addresses{repository: "Some-One/Fork", image: image}
+	r.binaries, r.chart, r.addresses = nil, filepath.Join(checkout, "charts", "kick"), addresses{repository: "Some-One/Fork", image: image}
 	if err := r.plan(); err != nil {
 		t.Fatal(err)
 	}
@@ -88,14 +88,14 @@ func forked(t *testing.T, image string) *release {
 // publishAs starts afresh, as `make publish` does.
 func publishAs(t *testing.T, r *release, named addresses) error {
 	t.Helper()
-	return (&release{version: r.version, commands: r.commands, chart: r.chart, out: r.out, named: named}).publish(t.Context())
+	return (&release{version: r.version, commands: r.commands, chart: r.chart, out: r.out, addresses: named}).publish(t.Context())
 }
 
 func published(t *testing.T) (*release, *loopback) {
 	t.Helper()
 	l := newRegistry(t)
 	r := forked(t, l.host+"/team/kick")
-	if err := publishAs(t, r, addresses{image: r.named.image}); err != nil {
+	if err := publishAs(t, r, addresses{image: r.addresses.image}); err != nil {
 		t.Fatal(err)
 	}
 	return r, l
@@ -112,8 +112,8 @@ func wantError(t *testing.T, err error, part string) {
 
 func TestAllNamesOfAForkFollowFromItsRepository(t *testing.T) {
 	r := forked(t, "")
-	if r.image.String() != "ghcr.io/some-one/fork:v1.2.3" || r.named.charts != "ghcr.io/some-one/fork/charts" {
-		t.Errorf("the image is %s, and the chart is in %s", r.image, r.named.charts)
+	if r.image.String() != "ghcr.io/some-one/fork:v1.2.3" || r.addresses.charts != "ghcr.io/some-one/fork/charts" {
+		t.Errorf("the image is %s, and the chart is in %s", r.image, r.addresses.charts)
 	}
 	index := indexOf(t, r)
 	labels := must(must(index.Image(must(index.IndexManifest()).Manifests[0].Digest)).ConfigFile()).Config.Labels
@@ -168,7 +168,7 @@ func TestThePushedReleaseReadsBackAndMayBePushedAgain(t *testing.T) {
 	if got := read(r.path(digestsFile)); got != want {
 		t.Errorf("the digests are\n%swant\n%s", got, want)
 	}
-	if err := publishAs(t, r, r.named); err != nil || read(r.path(digestsFile)) != want {
+	if err := publishAs(t, r, r.addresses); err != nil || read(r.path(digestsFile)) != want {
 		t.Errorf("the second push gave other digests: %v", err)
 	}
 
@@ -185,7 +185,7 @@ func TestThePushedReleaseReadsBackAndMayBePushedAgain(t *testing.T) {
 	})
 }
 
-func TestAPushThatCannotBeRightWritesNothing(t *testing.T) {
+func TestAnInvalidPushWritesNothing(t *testing.T) {
 	r, l := published(t)
 	before := l.writes.Load()
 	refused := func(named addresses, want string) {
@@ -202,20 +202,20 @@ func TestAPushThatCannotBeRightWritesNothing(t *testing.T) {
 	refused(addresses{}, "name where to push")
 
 	logIn(t, "other.invalid", password)
-	refused(r.named, "run `docker login "+l.host+"`")
+	refused(r.addresses, "run `docker login "+l.host+"`")
 	logIn(t, l.host, "wrong")
-	refused(r.named, "run `docker login "+l.host+"`")
+	refused(r.addresses, "run `docker login "+l.host+"`")
 	logIn(t, l.host, password)
 
-	other := entry{"kick/values.yaml", readable, []byte("image:\n  repository: " + r.named.image)}
+	other := entry{"kick/values.yaml", readable, []byte("image:\n  repository: " + r.addresses.image)}
 	if err := packFile(r.path(r.chartArchive), other); err != nil {
 		t.Fatal(err)
 	}
-	refused(r.named, "does not match SHA256SUMS")
+	refused(r.addresses, "does not match SHA256SUMS")
 	sum(t, r)
-	refused(r.named, "charts/kick:1.2.3 is already published with other content")
+	refused(r.addresses, "charts/kick:1.2.3 is already published with other content")
 	r.version = "v1.2.4"
-	refused(r.named, "with the same VERSION")
+	refused(r.addresses, "with the same VERSION")
 }
 
 // Docker Hub answers a nested path with 401, which looks like a missing login.
@@ -224,7 +224,7 @@ func TestOnDockerHubTheChartNeedsAPathOfItsOwn(t *testing.T) {
 		r := forked(t, hub+"/you/kick")
 		_, err := r.chartUpload()
 		wantError(t, err, "CHARTS=docker.io/you")
-		r.named.charts = hub + "/you"
+		r.addresses.charts = hub + "/you"
 		if chart, err := r.chartUpload(); err != nil || chart.tag.RepositoryStr() != "you/kick" {
 			t.Errorf("with the advice, the chart goes to %s: %v", chart.tag, err)
 		}
@@ -239,8 +239,8 @@ func TestTheChartDoesNotReplaceTheImage(t *testing.T) {
 	write(t, r.path(r.indexArchive()), read(withV))
 	var sums string
 	for _, file := range []string{r.indexArchive(), r.chartArchive} {
-		sums += must(sumOf(r.path(file))) + "  " + file + "\n"
+		sums += must(sha256Of(r.path(file))) + "  " + file + "\n"
 	}
 	write(t, r.path(r.checksum), sums)
-	wantError(t, publishAs(t, r, addresses{image: r.named.image, charts: l.host + "/you"}), "the chart would replace the image")
+	wantError(t, publishAs(t, r, addresses{image: r.addresses.image, charts: l.host + "/you"}), "the chart would replace the image")
 }

@@ -68,7 +68,7 @@ func TestAFolderThatIsNoReleaseIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestCommandsForPeopleAreBuiltForTheirMachines(t *testing.T) {
+func TestThePluginIsBuiltForAllClientPlatforms(t *testing.T) {
 	systems := func(command string) string {
 		var all []string
 		for _, b := range binariesOf(command) {
@@ -129,7 +129,7 @@ func sample(t *testing.T, platforms string) *release {
 		}
 	}
 	for _, b := range r.binaries {
-		bill, err := json.Marshal(map[string]any{
+		sbom, err := json.Marshal(map[string]any{
 			"bomFormat": "CycloneDX", "specVersion": "1.6",
 			"metadata":   map[string]any{"component": map[string]any{"name": "example.test/sample", "version": sampleVersion}},
 			"components": []any{map[string]any{"name": "./part", "version": "(devel)"}},
@@ -137,7 +137,7 @@ func sample(t *testing.T, platforms string) *release {
 		if err != nil {
 			t.Fatal(err)
 		}
-		write(t, r.path(b.sbom()), string(bill))
+		write(t, r.path(b.sbom()), string(sbom))
 	}
 	write(t, r.path(r.manifest), "kind: Namespace\n---\nkind: CustomResourceDefinition\n---\n"+
 		"kind: Deployment\nspec: {template: {spec: {containers: [{image: 'registry/kick:v1.2.3'}]}}}\n")

@@ -24,7 +24,7 @@ func fake(t *testing.T, program, then string) {
 	t.Setenv("PATH", folder+string(os.PathListSeparator)+os.Getenv("PATH"))
 }
 
-func TestOnlyTheCommandLineNamesWhereThingsGo(t *testing.T) {
+func TestOnlyTheCommandLineSetsTheDestinations(t *testing.T) {
 	for _, program := range []string{"go", "gh", "cosign"} {
 		fake(t, program, "")
 	}

@@ -15,9 +15,9 @@ import (
 //
 // Source: https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#syntax-and-character-set
 const (
-	longestValue    = 63
-	longestKey      = 253 + len("/") + 63
-	longestOperator = 32 // The webhook names the operators, which helps more than a length does.
+	maxValueLength    = 63
+	maxKeyLength      = 253 + len("/") + 63
+	maxOperatorLength = 32 // The webhook names the operators, which helps more than a length does.
 )
 
 func main() {
@@ -63,17 +63,17 @@ func limitAll(node any) {
 }
 
 func limit(selector map[string]any) {
-	below(selector, "matchLabels")["maxProperties"] = v1alpha1.MaxSelectorTerms
-	below(selector, "matchLabels", "additionalProperties")["maxLength"] = longestValue
-	below(selector, "matchExpressions")["maxItems"] = v1alpha1.MaxSelectorTerms
-	expression := below(selector, "matchExpressions", "items", "properties")
-	below(expression, "key")["maxLength"] = longestKey
-	below(expression, "operator")["maxLength"] = longestOperator
-	below(expression, "values")["maxItems"] = v1alpha1.MaxSelectorValues
-	below(expression, "values", "items")["maxLength"] = longestValue
+	nestedMap(selector, "matchLabels")["maxProperties"] = v1alpha1.MaxSelectorTerms
+	nestedMap(selector, "matchLabels", "additionalProperties")["maxLength"] = maxValueLength
+	nestedMap(selector, "matchExpressions")["maxItems"] = v1alpha1.MaxSelectorTerms
+	expression := nestedMap(selector, "matchExpressions", "items", "properties")
+	nestedMap(expression, "key")["maxLength"] = maxKeyLength
+	nestedMap(expression, "operator")["maxLength"] = maxOperatorLength
+	nestedMap(expression, "values")["maxItems"] = v1alpha1.MaxSelectorValues
+	nestedMap(expression, "values", "items")["maxLength"] = maxValueLength
 }
 
-func below(node map[string]any, path ...string) map[string]any {
+func nestedMap(node map[string]any, path ...string) map[string]any {
 	for _, name := range path {
 		node = node[name].(map[string]any)
 	}

@@ -24,10 +24,10 @@ const maxDays = 366
 
 func newCalendar(p *plugin) *cobra.Command {
 	var (
-		files policyFiles
-		days  int
-		zone  string
-		as    string
+		files  policyFiles
+		days   int
+		zone   string
+		format string
 	)
 	cmd := &cobra.Command{
 		Use:   "calendar (KICKPOLICY | -f FILE [KICKPOLICY])",
@@ -49,23 +49,23 @@ func newCalendar(p *plugin) *cobra.Command {
 					return fmt.Errorf("--time-zone: %q %w", zone, err)
 				}
 			}
-			of, now, err := policyToDraw(cmd.Context(), p, &files, strings.Join(arguments, ""))
+			of, now, err := calendarPolicy(cmd.Context(), p, &files, strings.Join(arguments, ""))
 			if err != nil {
 				return err
 			}
-			made := calendar.Of(of, now, days, in)
-			return write(p.Out, as, made, made.WriteText)
+			result := calendar.Of(of, now, days, in)
+			return write(p.Out, format, result, result.WriteText)
 		},
 	}
 	files.addFlags(cmd)
 	cmd.Flags().IntVar(&days, "days", 14, "Number of days to show, starting today")
 	cmd.Flags().StringVar(&zone, "time-zone", "", "Time zone to show, such as Europe/Berlin (default: that of the windows, or UTC)")
-	formatFlag(cmd, &as, formatText, formatSVG, formatHTML)
+	formatFlag(cmd, &format, formatText, formatSVG, formatHTML)
 	return cmd
 }
 
-// policyToDraw reads a policy and the time from the cluster. With files it needs no cluster, and no name if they hold one policy.
-func policyToDraw(ctx context.Context, p *plugin, files *policyFiles, name string) (v1alpha1.Policy, time.Time, error) {
+// calendarPolicy reads a policy and the time from the cluster. With files it needs no cluster, and no name if they hold one policy.
+func calendarPolicy(ctx context.Context, p *plugin, files *policyFiles, name string) (v1alpha1.Policy, time.Time, error) {
 	if len(files.names) > 0 {
 		policies, err := files.read(ctx, p.In)
 		if err != nil {
@@ -81,18 +81,18 @@ func policyToDraw(ctx context.Context, p *plugin, files *policyFiles, name strin
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	of, err := storedPolicy(ctx, cluster, name)
+	of, err := getPolicy(ctx, cluster, name)
 	return of, cluster.Now(), err
 }
 
-// storedPolicy reads a policy by KIND/NAME or by its name. Of two policies with that name it takes the one in the namespace.
-func storedPolicy(ctx context.Context, cluster *connection.Cluster, typed string) (v1alpha1.Policy, error) {
+// getPolicy reads a policy by KIND/NAME or by its name. Of two policies with that name it takes the one in the namespace.
+func getPolicy(ctx context.Context, cluster *connection.Cluster, typed string) (v1alpha1.Policy, error) {
 	kind, name := path.Split(strings.ToLower(typed))
 	own, clusterWide := &v1alpha1.KickPolicy{}, &v1alpha1.ClusterKickPolicy{}
 	clusterErr := cluster.Client.Get(ctx, types.NamespacedName{Name: name}, clusterWide)
 	if apierrors.IsForbidden(clusterErr) {
 		installed, _ := cluster.Manager(ctx)
-		clusterErr = fmt.Errorf("%w; %s", clusterErr, installed.PolicyReaderRemedy())
+		clusterErr = fmt.Errorf("%w; %s", clusterErr, installed.PolicyReaderHint())
 	}
 	if kind == "ckp/" || strings.HasPrefix(kind, "clusterkickpolic") {
 		return clusterWide, clusterErr

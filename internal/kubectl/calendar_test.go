@@ -17,7 +17,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
-func TestATenantWhoMisspellsAPolicyLearnsThatTheNamespaceHasNone(t *testing.T) {
+func TestCalendarReportsMisspeltPolicyToTenant(t *testing.T) {
 	cluster := interceptor.NewClient(fake.NewClientBuilder().WithScheme(connection.Scheme()).Build(), interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
 			if key.Namespace == "" {
@@ -26,7 +26,7 @@ func TestATenantWhoMisspellsAPolicyLearnsThatTheNamespaceHasNone(t *testing.T) {
 			return c.Get(ctx, key, object, options...)
 		},
 	})
-	_, err := storedPolicy(t.Context(), sessionOn(cluster, time.Unix(0, 0), io.Discard, io.Discard).Cluster, "nihgts")
+	_, err := getPolicy(t.Context(), newTestSession(cluster, time.Unix(0, 0), io.Discard, io.Discard).Cluster, "nihgts")
 	if !apierrors.IsForbidden(err) || !strings.HasPrefix(err.Error(), "there is no KickPolicy nihgts in namespace shop") {
 		t.Errorf("got %v", err)
 	}

@@ -27,31 +27,31 @@ const completionHelp = `kubectl completes "kubectl kick" if it finds kubectl_com
 
 The commands below print scripts that complete "kubectl-kick", for calls without kubectl.`
 
-// prompt is a command line at the moment of a Tab.
-type prompt struct {
+// completionInput is a command line at the moment of a Tab.
+type completionInput struct {
 	*plugin
-	// before holds the finished arguments, and word the beginning of the next.
-	before  []string
-	word    string
-	several bool
-	// scanned are the kinds besides workloads that the command takes.
-	scanned []string
+	// args holds the finished arguments, and word the beginning of the next.
+	args         []string
+	toComplete   string
+	multipleArgs bool
+	// scanKinds are the kinds besides workloads that the command takes.
+	scanKinds []string
 }
 
-// choices lists the words that may come next. It lists none after an error, because a shell has no place to show one.
-type choices func(context.Context, prompt) []string
+// completer lists the words that may come next. It lists none after an error, because a shell has no place to show one.
+type completer func(context.Context, completionInput) []string
 
 // addCompletion completes the arguments and flags of all commands.
 func addCompletion(p *plugin, root *cobra.Command) {
 	root.CompletionOptions.SetDefaultShellCompDirective(cobra.ShellCompDirectiveNoFileComp)
-	for flag, list := range map[string]choices{
-		"namespace":      namespaceChoices,
-		"kick-namespace": namespaceChoices,
-		"context":        kubeconfigChoices(func(c clientcmdapi.Config) map[string]*clientcmdapi.Context { return c.Contexts }),
-		"cluster":        kubeconfigChoices(func(c clientcmdapi.Config) map[string]*clientcmdapi.Cluster { return c.Clusters }),
-		"user":           kubeconfigChoices(func(c clientcmdapi.Config) map[string]*clientcmdapi.AuthInfo { return c.AuthInfos }),
+	for flag, list := range map[string]completer{
+		"namespace":      completeNamespaces,
+		"kick-namespace": completeNamespaces,
+		"context":        completeFromKubeconfig(func(c clientcmdapi.Config) map[string]*clientcmdapi.Context { return c.Contexts }),
+		"cluster":        completeFromKubeconfig(func(c clientcmdapi.Config) map[string]*clientcmdapi.Cluster { return c.Clusters }),
+		"user":           completeFromKubeconfig(func(c clientcmdapi.Config) map[string]*clientcmdapi.AuthInfo { return c.AuthInfos }),
 	} {
-		utilruntime.Must(root.RegisterFlagCompletionFunc(flag, completing(p, list)))
+		utilruntime.Must(root.RegisterFlagCompletionFunc(flag, completionFunc(p, list)))
 	}
 	files := cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault)
 	for _, flag := range []string{"kubeconfig", "cache-dir", "certificate-authority", "client-certificate", "client-key"} {
@@ -59,11 +59,11 @@ func addCompletion(p *plugin, root *cobra.Command) {
 	}
 	root.InitDefaultCompletionCmd()
 	for _, cmd := range root.Commands() {
-		if takes, found := operandOf(cmd); found {
-			cmd.ValidArgsFunction = completing(p, takes.choices)
+		if argType, found := argumentTypeOf(cmd); found {
+			cmd.ValidArgsFunction = completionFunc(p, argType.complete)
 		}
 		if cmd.Flag("namespaces") != nil {
-			utilruntime.Must(cmd.RegisterFlagCompletionFunc("namespaces", completing(p, namespaceChoices)))
+			utilruntime.Must(cmd.RegisterFlagCompletionFunc("namespaces", completionFunc(p, completeNamespaces)))
 		}
 		if cmd.Flag("filename") != nil {
 			utilruntime.Must(cmd.MarkFlagFilename("filename", "yaml", "yml", "json"))
@@ -74,14 +74,14 @@ func addCompletion(p *plugin, root *cobra.Command) {
 	}
 }
 
-func completing(p *plugin, list choices) cobra.CompletionFunc {
+func completionFunc(p *plugin, list completer) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, before []string, word string) ([]string, cobra.ShellCompDirective) {
 		if !cmd.Flags().Changed("request-timeout") {
 			*p.flags.Timeout = completionTimeout
 		}
 		notTaken := func(kind string) bool { return !strings.Contains(cmd.Use, kind) }
-		scanned := slices.DeleteFunc([]string{"configmap/", "pod/", "secret/"}, notTaken)
-		words := list(cmd.Context(), prompt{plugin: p, before: before, word: word, several: takesSeveral(cmd), scanned: scanned})
+		scanKinds := slices.DeleteFunc([]string{"configmap/", "pod/", "secret/"}, notTaken)
+		words := list(cmd.Context(), completionInput{plugin: p, args: before, toComplete: word, multipleArgs: takesMultipleArgs(cmd), scanKinds: scanKinds})
 		words = slices.DeleteFunc(words, func(choice string) bool { return !strings.HasPrefix(choice, word) })
 		if len(words) > 0 && strings.HasSuffix(words[0], "/") {
 			return words, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace // The name follows the kind.
@@ -90,8 +90,8 @@ func completing(p *plugin, list choices) cobra.CompletionFunc {
 	}
 }
 
-// names lists the objects of a kind, each after the prefix.
-func (p prompt) names(ctx context.Context, kind schema.GroupVersionKind, prefix string) []string {
+// listNames lists the objects of a kind, each after the prefix.
+func (p completionInput) listNames(ctx context.Context, kind schema.GroupVersionKind, prefix string) []string {
 	cluster, err := connection.Open(p.flags, p.version)
 	if err != nil {
 		return nil
@@ -108,66 +108,66 @@ func (p prompt) names(ctx context.Context, kind schema.GroupVersionKind, prefix 
 	return names
 }
 
-// workloadChoices completes KIND/NAME and KIND NAME.
-func workloadChoices(ctx context.Context, p prompt) []string {
-	kindFirst := len(p.before) > 0 && !strings.Contains(p.before[0], "/")
-	if onlyKind := kindFirst && len(p.before) == 1; len(p.before) > 0 && !onlyKind {
-		p.scanned = nil // A source or Pod is the only argument.
+// completeWorkloads completes KIND/NAME and KIND NAME.
+func completeWorkloads(ctx context.Context, p completionInput) []string {
+	kindFirst := len(p.args) > 0 && !strings.Contains(p.args[0], "/")
+	if onlyKind := kindFirst && len(p.args) == 1; len(p.args) > 0 && !onlyKind {
+		p.scanKinds = nil // A source or Pod is the only argument.
 	}
 	switch {
-	case len(p.scanned) == 0 && asksForScan(p.before):
+	case len(p.scanKinds) == 0 && namesSourceOrPod(p.args):
 		return nil
-	case kindFirst && (p.several || len(p.before) == 1):
-		return p.workloadNames(ctx, p.before[0], "")
-	case len(p.before) > 0 && !p.several:
+	case kindFirst && (p.multipleArgs || len(p.args) == 1):
+		return p.workloadNames(ctx, p.args[0], "")
+	case len(p.args) > 0 && !p.multipleArgs:
 		return nil
 	}
-	if kind, _, found := strings.Cut(p.word, "/"); found {
+	if kind, _, found := strings.Cut(p.toComplete, "/"); found {
 		return p.workloadNames(ctx, kind, kind+"/")
 	}
-	kinds := p.scanned
+	kinds := p.scanKinds
 	for _, kind := range workload.Kinds() {
-		kinds = append(kinds, shown(workload.Key{Kind: kind}))
+		kinds = append(kinds, kindAndName(workload.Key{Kind: kind}))
 	}
 	return kinds
 }
 
 // workloadNames lists the workloads of a kind that the command line does not name yet.
-func (p prompt) workloadNames(ctx context.Context, typed, prefix string) []string {
-	if kind := scannedKind(typed); slices.Contains(p.scanned, strings.ToLower(kind)+"/") {
-		return p.names(ctx, corev1.SchemeGroupVersion.WithKind(kind), prefix)
+func (p completionInput) workloadNames(ctx context.Context, typed, prefix string) []string {
+	if kind := scanKind(typed); slices.Contains(p.scanKinds, strings.ToLower(kind)+"/") {
+		return p.listNames(ctx, corev1.SchemeGroupVersion.WithKind(kind), prefix)
 	}
 	bare, _, _ := strings.Cut(typed, ".")
-	kind, known := workload.KindNamed(bare)
+	kind, known := workload.ParseKind(bare)
 	if !known {
 		return nil
 	}
-	names := p.names(ctx, kind.GroupVersion().WithKind(string(kind)), prefix)
-	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(p.before, name) })
+	names := p.listNames(ctx, kind.GroupVersion().WithKind(string(kind)), prefix)
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(p.args, name) })
 }
 
-var notificationChoices = oneOfKind("KickNotification")
+var completeNotifications = completeSingleName("KickNotification")
 
-func policyChoices(ctx context.Context, p prompt) []string {
-	return append(oneOfKind(v1alpha1.KindPolicy)(ctx, p), oneOfKind(v1alpha1.KindClusterPolicy)(ctx, p)...)
+func completePolicies(ctx context.Context, p completionInput) []string {
+	return append(completeSingleName(v1alpha1.KindPolicy)(ctx, p), completeSingleName(v1alpha1.KindClusterPolicy)(ctx, p)...)
 }
 
-// oneOfKind completes a single name of one of KICK's kinds.
-func oneOfKind(kind string) choices {
-	return func(ctx context.Context, p prompt) []string {
-		if len(p.before) > 0 {
+// completeSingleName completes a single name of one of KICK's kinds.
+func completeSingleName(kind string) completer {
+	return func(ctx context.Context, p completionInput) []string {
+		if len(p.args) > 0 {
 			return nil
 		}
-		return p.names(ctx, v1alpha1.GroupVersion.WithKind(kind), "")
+		return p.listNames(ctx, v1alpha1.GroupVersion.WithKind(kind), "")
 	}
 }
 
-func namespaceChoices(ctx context.Context, p prompt) []string {
-	return p.names(ctx, corev1.SchemeGroupVersion.WithKind("Namespace"), "")
+func completeNamespaces(ctx context.Context, p completionInput) []string {
+	return p.listNames(ctx, corev1.SchemeGroupVersion.WithKind("Namespace"), "")
 }
 
-func kubeconfigChoices[T any](section func(clientcmdapi.Config) map[string]T) choices {
-	return func(_ context.Context, p prompt) []string {
+func completeFromKubeconfig[T any](section func(clientcmdapi.Config) map[string]T) completer {
+	return func(_ context.Context, p completionInput) []string {
 		config, err := p.flags.ToRawKubeConfigLoader().RawConfig()
 		if err != nil {
 			return nil

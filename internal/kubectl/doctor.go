@@ -12,7 +12,7 @@ import (
 )
 
 func newDoctor(p *plugin) *cobra.Command {
-	var as string
+	var format string
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check the KICK installation for problems",
@@ -27,14 +27,14 @@ func newDoctor(p *plugin) *cobra.Command {
 			}
 			in := doctor.Input{Client: s.Client, Discovery: kinds, Namespace: s.KickNamespace, Version: p.version, Now: s.Now}
 			in.Impersonate = s.Impersonate
-			findings := doctor.Examine(ctx, in)
-			err = write(p.Out, as, findings, func(out io.Writer) error { return doctor.WriteText(out, findings) })
+			findings := doctor.Run(ctx, in)
+			err = write(p.Out, format, findings, func(out io.Writer) error { return doctor.WriteText(out, findings) })
 			if err == nil && doctor.HasProblem(findings) {
-				return errFindings
+				return errSilentExit
 			}
 			return err
 		}),
 	}
-	formatFlag(cmd, &as, formatText, formatJSON, formatYAML)
+	formatFlag(cmd, &format, formatText, formatJSON, formatYAML)
 	return cmd
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func TestDurationFlagsTakeDaysAndAllThatGoTakes(t *testing.T) {
+func TestDurationFlagAcceptsDaysAndGoSyntax(t *testing.T) {
 	var got time.Duration
 	cmd := &cobra.Command{}
 	durationFlag(cmd, &got, "timeout", time.Minute, "")

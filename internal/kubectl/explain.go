@@ -11,7 +11,7 @@ import (
 )
 
 func newExplain(p *plugin) *cobra.Command {
-	var as string
+	var format string
 	var namespaces namespaceFlags
 	cmd := &cobra.Command{
 		Use:   "explain (KIND/NAME | secret/NAME | configmap/NAME | pod/NAME)",
@@ -37,20 +37,20 @@ func newExplain(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return write(p.Out, as, report, report.WriteText)
+			return write(p.Out, format, report, report.WriteText)
 		}),
 	}
 	ofWorkload := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, arguments []string) error {
-		if asksForScan(arguments) {
-			return explainScanned(cmd.Context(), p, arguments, namespaces, as)
+		if namesSourceOrPod(arguments) {
+			return explainSourceOrPod(cmd.Context(), p, arguments, namespaces, format)
 		}
-		if namespaces.given() {
+		if namespaces.isSet() {
 			return errors.New("a workload is explained in one namespace: use -n NAMESPACE, or name a Secret or ConfigMap")
 		}
 		return ofWorkload(cmd, arguments)
 	}
 	namespaces.addTo(cmd, "With a Secret, ConfigMap or Pod, check all namespaces")
-	formatFlag(cmd, &as, formatText, formatJSON, formatYAML)
+	formatFlag(cmd, &format, formatText, formatJSON, formatYAML)
 	return cmd
 }

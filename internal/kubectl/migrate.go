@@ -25,7 +25,7 @@ import (
 )
 
 func newMigrate(p *plugin) *cobra.Command {
-	var everywhere, honor bool
+	var allNamespaces, honor bool
 	cmd := &cobra.Command{
 		Use:   "migrate",
 		Short: "Print the policies that replace annotations of Reloader and Wave",
@@ -38,35 +38,35 @@ func newMigrate(p *plugin) *cobra.Command {
 		Args:    cobra.NoArgs,
 	}
 	cmd.RunE = p.withSession(func(ctx context.Context, s *session, _ []string) error {
-		cluster, err := migrationReader{s, everywhere || honor && !cmd.Flags().Changed("namespace")}.readCluster(ctx)
+		cluster, err := migrationReader{s, allNamespaces || honor && !cmd.Flags().Changed("namespace")}.readCluster(ctx)
 		if apierrors.IsForbidden(err) && !cmd.Flags().Changed("namespace") {
 			return fmt.Errorf("%w; to migrate one namespace, add -n NAMESPACE", err)
 		} else if err != nil {
 			return err
 		}
 		if honor {
-			return migrate.Honoring(cluster).WriteYAML(p.Out)
+			return migrate.ByAnnotations(cluster).WriteYAML(p.Out)
 		}
-		return migrate.Of(cluster).WriteYAML(p.Out)
+		return migrate.ByLabels(cluster).WriteYAML(p.Out)
 	})
 	cmd.Flags().BoolVar(&honor, "honor", false, "Print one policy that follows the existing annotations")
-	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "Migrate all namespaces")
+	cmd.Flags().BoolVarP(&allNamespaces, "all-namespaces", "A", false, "Migrate all namespaces")
 	return cmd
 }
 
 // migrationReader reads the input of a migration. It reports forbidden reads and continues.
 type migrationReader struct {
 	*session
-	everywhere bool
+	allNamespaces bool
 }
 
 func (m migrationReader) readCluster(ctx context.Context) (migrate.Cluster, error) {
 	cluster := migrate.Cluster{
-		Only: string(m.In(m.everywhere)), Reserved: m.KickNamespace,
+		OnlyNamespace: string(m.In(m.allNamespaces)), KickNamespace: m.KickNamespace,
 		Namespaces: map[string]labels.Set{}, Sources: map[string]map[deps.Source]migrate.Source{},
 	}
 	for _, read := range []func(context.Context, *migrate.Cluster) error{
-		m.managedWorkloads, m.unmanagedWorkloads, m.annotatedSources, m.reloaders, m.namespaceLabels, m.policies,
+		m.readBuiltInWorkloads, m.readOtherWorkloads, m.readSourceMetadata, m.readReloaders, m.readNamespaceLabels, m.readPolicies,
 	} {
 		if err := read(ctx, &cluster); err != nil {
 			return cluster, err
@@ -75,17 +75,17 @@ func (m migrationReader) readCluster(ctx context.Context) (migrate.Cluster, erro
 	return cluster, nil
 }
 
-// policies lists the existing policies, whose names are taken.
-func (m migrationReader) policies(ctx context.Context, into *migrate.Cluster) error {
+// readPolicies lists the existing policies, whose names are taken.
+func (m migrationReader) readPolicies(ctx context.Context, into *migrate.Cluster) error {
 	installed, _ := m.Manager(ctx) // KICK may not be installed yet.
-	into.Watches, into.Whole = installed.Watches, m.everywhere && installed.Watches(metav1.NamespaceAll)
+	into.Watches, into.ClusterWide = installed.Watches, m.allNamespaces && installed.Watches(metav1.NamespaceAll)
 	into.WithoutSecrets = installed.WithoutSecrets()
 	if installed != nil {
 		into.Release = installed.Deployment.Annotations["meta.helm.sh/release-name"]
 	}
-	if into.Whole {
+	if into.ClusterWide {
 		var existing v1alpha1.ClusterKickPolicyList
-		if err := m.listIfAllowed(ctx, "ClusterKickPolicies ("+installed.PolicyReaderRemedy()+")", &existing); err != nil {
+		if err := m.listIfAllowed(ctx, "ClusterKickPolicies ("+installed.PolicyReaderHint()+")", &existing); err != nil {
 			return err
 		}
 		for i := range existing.Items {
@@ -102,19 +102,19 @@ func (m migrationReader) policies(ctx context.Context, into *migrate.Cluster) er
 
 // listIfAllowed lists objects. A forbidden list causes a remark, and an unknown kind gives an empty list.
 func (m migrationReader) listIfAllowed(ctx context.Context, what string, list client.ObjectList) error {
-	err := m.Client.List(ctx, list, m.In(m.everywhere))
+	err := m.Client.List(ctx, list, m.In(m.allNamespaces))
 	switch {
 	case apierrors.IsForbidden(err):
-		m.remark("Not seen: %s, which you may not list.", what)
+		m.printErrLine("Not seen: %s, which you may not list.", what)
 	case err != nil && !meta.IsNoMatchError(err):
 		return fmt.Errorf("list %s: %w", what, err)
 	}
 	return nil
 }
 
-// managedWorkloads lists the workloads of the kinds that a policy selects by default.
-func (m migrationReader) managedWorkloads(ctx context.Context, into *migrate.Cluster) error {
-	list, err := m.Workloads().InNamespace(ctx, string(m.In(m.everywhere)))
+// readBuiltInWorkloads lists the workloads of the kinds that a policy selects by default.
+func (m migrationReader) readBuiltInWorkloads(ctx context.Context, into *migrate.Cluster) error {
+	list, err := m.Workloads().InNamespace(ctx, string(m.In(m.allNamespaces)))
 	for _, w := range list {
 		if workload.BuiltIn(w.Key.Kind) { // Rollouts count whether KICK is set up for them or not.
 			into.Workloads = append(into.Workloads, migrate.WorkloadOf(w))
@@ -123,8 +123,8 @@ func (m migrationReader) managedWorkloads(ctx context.Context, into *migrate.Clu
 	return err
 }
 
-// annotatedSources lists the metadata of Secrets and ConfigMaps, without their content.
-func (m migrationReader) annotatedSources(ctx context.Context, into *migrate.Cluster) error {
+// readSourceMetadata lists the metadata of Secrets and ConfigMaps, without their content.
+func (m migrationReader) readSourceMetadata(ctx context.Context, into *migrate.Cluster) error {
 	for _, kind := range source.Kinds() {
 		list := &metav1.PartialObjectMetadataList{}
 		list.SetGroupVersionKind(schema.GroupVersionKind{Version: "v1", Kind: string(kind) + "List"})
@@ -143,13 +143,13 @@ func (m migrationReader) annotatedSources(ctx context.Context, into *migrate.Clu
 	return nil
 }
 
-// namespaceLabels reads the labels of the namespaces if a Reloader selects by them. It uses Get for a single namespace, since its
+// readNamespaceLabels reads the labels of the namespaces if a Reloader selects by them. It uses Get for a single namespace, since its
 // users often may not list.
-func (m migrationReader) namespaceLabels(ctx context.Context, into *migrate.Cluster) error {
+func (m migrationReader) readNamespaceLabels(ctx context.Context, into *migrate.Cluster) error {
 	if !slices.ContainsFunc(into.Reloaders, func(r migrate.Reloader) bool { return r.SelectsNamespaces() }) {
 		return nil
 	}
-	if !m.everywhere {
+	if !m.allNamespaces {
 		var own corev1.Namespace
 		if err := m.Client.Get(ctx, client.ObjectKey{Name: m.Namespace}, &own); err != nil {
 			return fmt.Errorf("get the labels of the namespace: %w", err)
@@ -165,8 +165,8 @@ func (m migrationReader) namespaceLabels(ctx context.Context, into *migrate.Clus
 	return err
 }
 
-// unmanaged are the kinds of workloads that Reloader restarts and no policy selects by default, with the place of their templates.
-var unmanaged = []struct {
+// otherWorkloadKinds are the kinds of workloads that Reloader restarts and no policy selects by default, with the place of their templates.
+var otherWorkloadKinds = []struct {
 	schema.GroupVersionKind
 	template []string
 }{
@@ -176,16 +176,16 @@ var unmanaged = []struct {
 	{schema.GroupVersionKind{Group: "apps.openshift.io", Version: "v1", Kind: "DeploymentConfig"}, []string{"spec", "template"}},
 }
 
-// unmanagedWorkloads lists the workloads of those kinds.
-func (m migrationReader) unmanagedWorkloads(ctx context.Context, into *migrate.Cluster) error {
-	for _, kind := range unmanaged {
+// readOtherWorkloads lists the workloads of those kinds.
+func (m migrationReader) readOtherWorkloads(ctx context.Context, into *migrate.Cluster) error {
+	for _, kind := range otherWorkloadKinds {
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
 		if err := m.listIfAllowed(ctx, kind.Kind+"s", list); err != nil {
 			return err
 		}
 		for i := range list.Items {
-			found, err := unmanagedWorkload(&list.Items[i], kind.template)
+			found, err := workloadFromUnstructured(&list.Items[i], kind.template)
 			if err != nil {
 				return err
 			}
@@ -195,7 +195,7 @@ func (m migrationReader) unmanagedWorkloads(ctx context.Context, into *migrate.C
 	return nil
 }
 
-func unmanagedWorkload(object *unstructured.Unstructured, path []string) (migrate.Workload, error) {
+func workloadFromUnstructured(object *unstructured.Unstructured, path []string) (migrate.Workload, error) {
 	found := migrate.Workload{
 		Namespace: object.GetNamespace(), Kind: object.GetKind(), Name: object.GetName(), Annotations: object.GetAnnotations(),
 	}
@@ -204,14 +204,14 @@ func unmanagedWorkload(object *unstructured.Unstructured, path []string) (migrat
 		found.Kind, found.Name = owner.Kind, owner.Name
 	}
 	if kind, _, _ := unstructured.NestedString(object.Object, "spec", "workloadRef", "kind"); kind == string(v1alpha1.Deployment) {
-		found.Referenced, _, _ = unstructured.NestedString(object.Object, "spec", "workloadRef", "name")
+		found.ReferencedDeployment, _, _ = unstructured.NestedString(object.Object, "spec", "workloadRef", "name")
 	}
 	steps, _, _ := unstructured.NestedSlice(object.Object, "spec", "strategy", "canary", "steps")
 	_, blueGreen, _ := unstructured.NestedMap(object.Object, "spec", "strategy", "blueGreen")
-	found.Staged = len(steps) > 0 || blueGreen
+	found.Progressive = len(steps) > 0 || blueGreen
 	if eviction := (argo.Eviction{Rollout: &argo.Rollout{}}); object.GetKind() == string(v1alpha1.ArgoRollout) {
 		err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, eviction.Rollout)
-		found.Downtime = err != nil || eviction.Downtime() != ""
+		found.Downtime = err != nil || eviction.DowntimeMessage() != ""
 	}
 	var parsed corev1.PodTemplateSpec
 	template, _, err := unstructured.NestedMap(object.Object, path...)

@@ -28,11 +28,11 @@ func (f *namespaceFlags) addTo(cmd *cobra.Command, allUsage string) {
 	flags.BoolVarP(&f.all, "all-namespaces", "A", false, allUsage)
 	flags.Func("namespaces", "Use the namespaces with these `names`, separated by commas", f.addNames)
 	flags.Func("namespace-selector", "Use the namespaces with these `labels`, such as team=shop", f.setSelector)
-	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error { return f.check(cmd.Flag("namespace")) }
+	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error { return f.validate(cmd.Flag("namespace")) }
 }
 
 func (f *namespaceFlags) addNames(list string) error {
-	names := words.Split(list)
+	names := words.SplitList(list)
 	if len(names) == 0 {
 		return errors.New("write the names of namespaces, such as shop,billing")
 	}
@@ -57,13 +57,13 @@ func (f *namespaceFlags) setSelector(text string) (err error) {
 	return nil
 }
 
-// check refuses the combinations in which one flag would silently cancel another.
-func (f *namespaceFlags) check(namespace *pflag.Flag) error {
-	narrowed := len(f.names) > 0 || f.selector != nil
+// validate refuses the combinations in which one flag would silently cancel another.
+func (f *namespaceFlags) validate(namespace *pflag.Flag) error {
+	restricted := len(f.names) > 0 || f.selector != nil
 	switch {
 	case len(f.names) > 0 && f.selector != nil:
 		return errors.New("--namespaces cannot be combined with --namespace-selector: remove one of them")
-	case narrowed && namespace.Changed:
+	case restricted && namespace.Changed:
 		return errors.New("-n cannot be combined with --namespaces or --namespace-selector: remove -n")
 	case strings.Contains(namespace.Value.String(), ","):
 		return fmt.Errorf("-n takes one namespace: write --namespaces %s", namespace.Value)
@@ -72,20 +72,20 @@ func (f *namespaceFlags) check(namespace *pflag.Flag) error {
 	}
 }
 
-func (f namespaceFlags) given() bool { return f.all || len(f.names) > 0 || f.selector != nil }
+func (f namespaceFlags) isSet() bool { return f.all || len(f.names) > 0 || f.selector != nil }
 
-// chosen returns the namespaces, which are the user's own one unless a flag is set.
-func (f namespaceFlags) chosen(own string) connection.Namespaces {
-	if f.given() {
+// selected returns the namespaces, which are the user's own one unless a flag is set.
+func (f namespaceFlags) selected(own string) connection.Namespaces {
+	if f.isSet() {
 		return connection.Namespaces{Names: f.names, Selector: f.selector}
 	}
-	return connection.Only(own)
+	return connection.SingleNamespace(own)
 }
 
 // keysFlag adds --key.
 func keysFlag(cmd *cobra.Command, keys *[]string, usage string) {
 	cmd.Flags().Func("key", usage, func(list string) error {
-		names := words.Split(list)
+		names := words.SplitList(list)
 		if len(names) == 0 {
 			return errors.New("write the name of a key, such as password")
 		}
@@ -99,8 +99,8 @@ func keysFlag(cmd *cobra.Command, keys *[]string, usage string) {
 	})
 }
 
-// in returns a session for another namespace.
-func (s *session) in(namespace string) *session {
+// inNamespace returns a session for another namespace.
+func (s *session) inNamespace(namespace string) *session {
 	cluster := *s.Cluster
 	cluster.Namespace = namespace
 	return &session{&cluster, s.console}

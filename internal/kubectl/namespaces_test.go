@@ -7,7 +7,7 @@ import (
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 )
 
-func TestFlagsThatWouldChangeTheQuestionAreRefused(t *testing.T) {
+func TestEmptyOrConflictingFlagsAreRejected(t *testing.T) {
 	for command, want := range map[string]string{
 		"wait secret/db --namespaces=":                           "write the names of namespaces",
 		"wait secret/db --namespaces=team=shop":                  "use --namespace-selector for labels",
@@ -26,9 +26,9 @@ func TestFlagsThatWouldChangeTheQuestionAreRefused(t *testing.T) {
 		"restart secret/db --withdraw":                           "--withdraw needs workloads",
 		"restart pod/web-0":                                      "does not restart single Pods",
 	} {
-		streams, _, _, complaints := genericiooptions.NewTestIOStreams()
-		if code := Run(t.Context(), "test", streams, strings.Fields(command)); code != 1 || !strings.Contains(complaints.String(), want) {
-			t.Errorf("%s: exit code %d, %q", command, code, complaints)
+		streams, _, _, errOut := genericiooptions.NewTestIOStreams()
+		if code := Run(t.Context(), "test", streams, strings.Fields(command)); code != 1 || !strings.Contains(errOut.String(), want) {
+			t.Errorf("%s: exit code %d, %q", command, code, errOut)
 		}
 	}
 }

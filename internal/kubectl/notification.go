@@ -42,9 +42,9 @@ func newTestNotification(p *plugin) *cobra.Command {
 				return fmt.Errorf("test the notification %s in namespace %s: %w", arguments[0], s.Namespace, err)
 			}
 			if !result.Delivered {
-				return fmt.Errorf("kicknotification/%s: the test message was not delivered: %s", arguments[0], text.Flat(result.Failure))
+				return fmt.Errorf("kicknotification/%s: the test message was not delivered: %s", arguments[0], text.OneLine(result.Failure))
 			}
-			p.say("kicknotification/%s: the receiver accepted the test message", arguments[0])
+			p.printLine("kicknotification/%s: the receiver accepted the test message", arguments[0])
 			return nil
 		}),
 	}
@@ -60,17 +60,17 @@ func testNotification(ctx context.Context, s *session, name string, timeout time
 	if err := s.Client.Patch(ctx, asked, client.RawPatch(types.MergePatchType, patch)); err != nil {
 		return nil, err
 	}
-	defer endTest(ctx, s.Cluster, asked, id)
+	defer removeTestAnnotation(ctx, s.Cluster, asked, id)
 	var result *v1alpha1.NotificationTest
 	reported := func(ctx context.Context) (bool, error) {
-		var present v1alpha1.KickNotification
-		if err := s.Client.Get(ctx, key, &present); err != nil {
+		var existing v1alpha1.KickNotification
+		if err := s.Client.Get(ctx, key, &existing); err != nil {
 			return false, err
 		}
-		if result = present.Status.LastTest; result != nil && result.ID == id {
+		if result = existing.Status.LastTest; result != nil && result.ID == id {
 			return true, nil
 		}
-		if present.Annotations[v1alpha1.NotificationTestAnnotation] != id {
+		if existing.Annotations[v1alpha1.NotificationTestAnnotation] != id {
 			return false, errors.New("another update of the KickNotification replaced this test; try again")
 		}
 		return false, nil
@@ -78,7 +78,7 @@ func testNotification(ctx context.Context, s *session, name string, timeout time
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err := wait.PollUntilContextCancel(ctx, testPollInterval, false, func(ctx context.Context) (bool, error) {
-		return acrossOutages(ctx, s.console, reported)
+		return retryWhileUnavailable(ctx, s.console, reported)
 	})
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, fmt.Errorf("KICK reported no result within %s; `kubectl kick doctor` shows KICK's health and version", timeout)
@@ -86,8 +86,8 @@ func testNotification(ctx context.Context, s *session, name string, timeout time
 	return result, err
 }
 
-// endTest removes the annotation, unless it belongs to another test by now. A manager that returns later then sends no stray message.
-func endTest(ctx context.Context, cluster *connection.Cluster, asked *v1alpha1.KickNotification, id string) {
+// removeTestAnnotation removes the annotation, unless it belongs to another test by now. A manager that returns later then sends no stray message.
+func removeTestAnnotation(ctx context.Context, cluster *connection.Cluster, asked *v1alpha1.KickNotification, id string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), testCleanupTimeout)
 	defer cancel()
 	path := "/metadata/annotations/" + strings.ReplaceAll(v1alpha1.NotificationTestAnnotation, "/", "~1")

@@ -37,38 +37,38 @@ func formatFlag(cmd *cobra.Command, into *string, known ...string) {
 }
 
 type formatValue struct {
-	chosen *string
-	known  []string
+	value   *string
+	allowed []string
 }
 
 // String implements pflag.Value.
-func (v *formatValue) String() string { return *v.chosen }
+func (v *formatValue) String() string { return *v.value }
 
 // Type implements pflag.Value.
-func (v *formatValue) Type() string { return strings.Join(v.known, "|") }
+func (v *formatValue) Type() string { return strings.Join(v.allowed, "|") }
 
 // Set implements pflag.Value.
 func (v *formatValue) Set(text string) error {
-	if !slices.Contains(v.known, text) {
-		return fmt.Errorf("must be one of %s", strings.Join(v.known, ", "))
+	if !slices.Contains(v.allowed, text) {
+		return fmt.Errorf("must be one of %s", strings.Join(v.allowed, ", "))
 	}
-	*v.chosen = text
+	*v.value = text
 	return nil
 }
 
-// drawable is the result of a command that offers the formats SVG and HTML.
-type drawable interface {
+// imageWriter is the result of a command that offers the formats SVG and HTML.
+type imageWriter interface {
 	WriteSVG(io.Writer) error
 	WriteHTML(io.Writer) error
 }
 
 // write prints an object in the chosen format.
-func write(out io.Writer, as string, object any, asText func(io.Writer) error) error {
-	switch as {
+func write(out io.Writer, format string, object any, asText func(io.Writer) error) error {
+	switch format {
 	case formatSVG:
-		return object.(drawable).WriteSVG(out)
+		return object.(imageWriter).WriteSVG(out)
 	case formatHTML:
-		return object.(drawable).WriteHTML(out)
+		return object.(imageWriter).WriteHTML(out)
 	case formatJSON:
 		encoder := json.NewEncoder(out)
 		encoder.SetIndent("", "  ")
@@ -92,15 +92,15 @@ func asYAML(object any) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	encoded, err = yaml.JSONToYAML([]byte(text.Visible(string(encoded)))) // YAML cannot read all characters that JSON leaves raw.
-	if err != nil || !bytes.ContainsFunc(encoded, text.Acts) {
+	encoded, err = yaml.JSONToYAML([]byte(text.Escape(string(encoded)))) // YAML cannot read all characters that JSON leaves raw.
+	if err != nil || !bytes.ContainsFunc(encoded, text.IsControl) {
 		return encoded, err
 	}
 	var document yamlnodes.Node
 	if err := yamlnodes.Unmarshal(encoded, &document); err != nil {
 		return nil, err
 	}
-	quote(&document)
+	quoteControlChars(&document)
 	var quoted bytes.Buffer
 	encoder := yamlnodes.NewEncoder(&quoted)
 	encoder.SetIndent(2)
@@ -109,21 +109,21 @@ func asYAML(object any) ([]byte, error) {
 	return quoted.Bytes(), err
 }
 
-func quote(node *yamlnodes.Node) {
-	if strings.ContainsFunc(node.Value, text.Acts) {
+func quoteControlChars(node *yamlnodes.Node) {
+	if strings.ContainsFunc(node.Value, text.IsControl) {
 		node.Style = yamlnodes.DoubleQuotedStyle
 	}
 	for _, child := range node.Content {
-		quote(child)
+		quoteControlChars(child)
 	}
 }
 
-// plain escapes what a terminal would act on. Other users write much of the output, such as the reason of a restart.
-type plain struct{ out io.Writer }
+// escapingWriter escapes what a terminal would act on. Other users write much of the output, such as the reason of a restart.
+type escapingWriter struct{ out io.Writer }
 
 // Write implements io.Writer.
-func (p plain) Write(written []byte) (int, error) {
-	if _, err := io.WriteString(p.out, text.Visible(string(written))); err != nil {
+func (p escapingWriter) Write(written []byte) (int, error) {
+	if _, err := io.WriteString(p.out, text.Escape(string(written))); err != nil {
 		return 0, err
 	}
 	return len(written), nil
@@ -132,18 +132,20 @@ func (p plain) Write(written []byte) (int, error) {
 // console is the user's terminal. It ignores write errors, because there is nowhere to complain.
 type console struct{ genericiooptions.IOStreams }
 
-// say writes a line to standard output, and remark to standard error.
-func (c console) say(format string, args ...any) { text.NewWriter(c.Out).Line(format, args...) }
+// printLine writes a line to standard output, and remark to standard error.
+func (c console) printLine(format string, args ...any) { text.NewWriter(c.Out).Line(format, args...) }
 
-func (c console) remark(format string, args ...any) { text.NewWriter(c.ErrOut).Line(format, args...) }
+func (c console) printErrLine(format string, args ...any) {
+	text.NewWriter(c.ErrOut).Line(format, args...)
+}
 
 // listError returns an error with a line for each item.
 func listError(heading string, items []string) error {
 	lines := []string{heading}
-	for _, item := range items[:min(len(items), mostFailures)] {
-		lines = append(lines, "  "+text.Flat(item))
+	for _, item := range items[:min(len(items), maxReportedFailures)] {
+		lines = append(lines, "  "+text.OneLine(item))
 	}
-	if more := len(items) - mostFailures; more > 0 {
+	if more := len(items) - maxReportedFailures; more > 0 {
 		lines = append(lines, fmt.Sprintf("  and %d more", more))
 	}
 	return errors.New(strings.Join(lines, "\n"))

@@ -11,49 +11,49 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-var actingTexts = []string{
+var textsWithControlChars = []string{
 	"a\bb", "a\u009b2Jb", "a\u202eb", "\u2066a\u2069", "a\x1b[2Jb", "a\rb", "a\x7fb", "a\u0085b", "a\u2028b", "a\vb\fc", "a\x00b",
 	"a\u200fb", "a\nVerdict: fresh", "a\tb", "two\nlines \\ and \"quotes\" \u202e\n",
 }
 
-func acts(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }
+func isUnprintable(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }
 
-func TestUsersTextStaysTextInLinesListsAndTables(t *testing.T) {
-	for _, reason := range append(actingTexts, "a\x9bb") {
+func TestUserTextIsEscapedInLinesListsAndTables(t *testing.T) {
+	for _, reason := range append(textsWithControlChars, "a\x9bb") {
 		var out strings.Builder
-		w := text.NewWriter(plain{&out})
+		w := text.NewWriter(escapingWriter{&out})
 		w.Line("because of %s", strings.ReplaceAll(reason, "\t", " "))
 		w.List("Reasons", []string{strings.ReplaceAll(reason, "\t", " ")})
 		w.Table(func(row func(cells ...string)) { row(reason, "x") })
-		(&statusTable{tabWriter: unflushed{plain{&out}}}).row("", reason)
-		if shown := out.String(); strings.ContainsFunc(shown, acts) || strings.Contains(shown, "\x9b") || strings.Count(shown, "\n") != 6 {
+		(&statusTable{tabWriter: noopFlusher{escapingWriter{&out}}}).row("", reason)
+		if shown := out.String(); strings.ContainsFunc(shown, isUnprintable) || strings.Contains(shown, "\x9b") || strings.Count(shown, "\n") != 6 {
 			t.Errorf("%q is shown as %q", reason, shown)
 		}
 	}
 }
 
-type unflushed struct{ io.Writer }
+type noopFlusher struct{ io.Writer }
 
-func (unflushed) Flush() error { return nil }
+func (noopFlusher) Flush() error { return nil }
 
 func TestJSONAndYAMLKeepAValueThatTheyEscape(t *testing.T) {
-	for _, as := range []string{formatJSON, formatYAML} {
-		for _, reason := range actingTexts {
+	for _, format := range []string{formatJSON, formatYAML} {
+		for _, reason := range textsWithControlChars {
 			var out strings.Builder
 			var read map[string][]string
-			if err := write(plain{&out}, as, map[string][]string{"reasons": {reason, "true"}}, nil); err != nil {
-				t.Fatalf("%s of %q: %v", as, reason, err)
+			if err := write(escapingWriter{&out}, format, map[string][]string{"reasons": {reason, "true"}}, nil); err != nil {
+				t.Fatalf("%s of %q: %v", format, reason, err)
 			}
-			if err := yaml.Unmarshal([]byte(out.String()), &read); err != nil || read["reasons"][0] != reason || strings.ContainsFunc(out.String(), acts) {
-				t.Errorf("%s of %q: %q reads as %q, %v", as, reason, out.String(), read, err)
+			if err := yaml.Unmarshal([]byte(out.String()), &read); err != nil || read["reasons"][0] != reason || strings.ContainsFunc(out.String(), isUnprintable) {
+				t.Errorf("%s of %q: %q reads as %q, %v", format, reason, out.String(), read, err)
 			}
 		}
 	}
 }
 
-func TestWritingOfEveryLanguageIsShownAsItIs(t *testing.T) {
+func TestNonASCIITextIsNotEscaped(t *testing.T) {
 	const reason = "Größe, 証明書, שלום, می\u200cخواهم, 👩\u200d💻, C:\\new"
-	if got := text.Flat(reason); got != reason {
+	if got := text.OneLine(reason); got != reason {
 		t.Errorf("%q", got)
 	}
 }

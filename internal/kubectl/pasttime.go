@@ -31,8 +31,8 @@ func (p *pastTime) Set(text string) (err error) {
 // clockTolerance is how far the user's clock may be ahead. The plugin only follows the API server's clock beyond that difference.
 const clockTolerance = 2 * time.Second
 
-// before returns the time, zero if the flag is not set. Now is the API server's time.
-func (p *pastTime) before(now time.Time) (time.Time, error) {
+// resolve returns the time, zero if the flag is not set. Now is the API server's time.
+func (p *pastTime) resolve(now time.Time) (time.Time, error) {
 	switch {
 	case p.text == "":
 		return time.Time{}, nil

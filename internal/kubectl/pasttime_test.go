@@ -24,7 +24,7 @@ func TestChangedSinceTakesATimeOrADuration(t *testing.T) {
 		var at time.Time
 		err := flag.Set(text)
 		if err == nil {
-			at, err = flag.before(noon)
+			at, err = flag.resolve(noon)
 		}
 		got := utc(at)
 		if err != nil {

@@ -49,40 +49,40 @@ func (f *policyFiles) read(ctx context.Context, in io.Reader) ([]v1alpha1.Policy
 		return nil, err
 	}
 	var policies []v1alpha1.Policy
-	var faults []error
+	var errs []error
 	for _, file := range files {
 		objects, err := readObjects(in, file)
 		if err != nil {
-			faults = append(faults, fmt.Errorf("%s: %w", file, err))
+			errs = append(errs, fmt.Errorf("%s: %w", file, err))
 		}
 		for _, object := range objects {
-			f.noteHazard(object)
+			f.warnOfManifestConflict(object)
 			switch parsed, err := parsePolicy(ctx, object); {
 			case err != nil:
-				faults = append(faults, fmt.Errorf("%s: %w", file, err))
+				errs = append(errs, fmt.Errorf("%s: %w", file, err))
 			case parsed != nil:
 				policies = append(policies, parsed)
 			}
 		}
 	}
-	if len(policies) > 0 || len(faults) > 0 {
-		return policies, errors.Join(faults...)
+	if len(policies) > 0 || len(errs) > 0 {
+		return policies, errors.Join(errs...)
 	}
-	remedy := ""
+	hint := ""
 	if !f.recursive && !slices.Equal(files, f.names) {
-		remedy = "; add -R to also read subfolders"
+		hint = "; add -R to also read subfolders"
 	}
-	return nil, fmt.Errorf("no KickPolicy in %s%s", strings.Join(f.names, ", "), remedy)
+	return nil, fmt.Errorf("no KickPolicy in %s%s", strings.Join(f.names, ", "), hint)
 }
 
-// noteHazard warns if an object is a workload whose manifest works against the stamp. Some tools leave no trace of that in the cluster.
-func (f *policyFiles) noteHazard(object *unstructured.Unstructured) {
+// warnOfManifestConflict warns if an object is a workload whose manifest works against the stamp. Some tools leave no trace of that in the cluster.
+func (f *policyFiles) warnOfManifestConflict(object *unstructured.Unstructured) {
 	manifest, err := object.MarshalJSON()
 	if err != nil || !workload.Known(v1alpha1.WorkloadKind(object.GetKind())) {
 		return
 	}
-	if hazard := gitops.HazardIn(manifest); hazard.Cause != "" {
-		f.warnings = append(f.warnings, fmt.Sprintf("%s/%s in the files: %s", strings.ToLower(object.GetKind()), object.GetName(), hazard))
+	if conflict := gitops.ConflictIn(manifest); conflict.Cause != "" {
+		f.warnings = append(f.warnings, fmt.Sprintf("%s/%s in the files: %s", strings.ToLower(object.GetKind()), object.GetName(), conflict))
 	}
 }
 
@@ -166,47 +166,47 @@ func parsePolicy(ctx context.Context, object *unstructured.Unstructured) (v1alph
 		return nil, fmt.Errorf("no matches for kind %q in version %q: write apiVersion: %s", kind, version, v1alpha1.GroupVersion)
 	}
 	unknown := checker.Prune(object.Object)
-	faults := checker.Check(ctx, object.Object)
+	errs := checker.Check(ctx, object.Object)
 	// Inside a value of the wrong type, such as a list without its dashes, every field looks unknown.
-	mistyped := slices.ContainsFunc(faults, func(fault *field.Error) bool { return fault.Type == field.ErrorTypeTypeInvalid })
-	if len(unknown) > 0 && !mistyped {
+	hasTypeError := slices.ContainsFunc(errs, func(fieldErr *field.Error) bool { return fieldErr.Type == field.ErrorTypeTypeInvalid })
+	if len(unknown) > 0 && !hasTypeError {
 		for i, path := range unknown {
-			unknown[i] = "\n  " + path + ": " + checker.Instead(path)
+			unknown[i] = "\n  " + path + ": " + checker.UnknownFieldHint(path)
 		}
 		return nil, fmt.Errorf("%s %q has unknown fields:%s", kind, object.GetName(), strings.Join(unknown, ""))
 	}
 	switch kind {
 	case v1alpha1.KindPolicy:
-		return decodePolicy(object, &v1alpha1.KickPolicy{}, faults)
+		return decodePolicy(object, &v1alpha1.KickPolicy{}, errs)
 	case v1alpha1.KindClusterPolicy:
 		object.SetNamespace("") // The API server drops it too.
-		return decodePolicy(object, &v1alpha1.ClusterKickPolicy{}, faults)
+		return decodePolicy(object, &v1alpha1.ClusterKickPolicy{}, errs)
 	default:
-		return nil, invalidObject(object, faults)
+		return nil, invalidObject(object, errs)
 	}
 }
 
 // decodePolicy adds the faults that the webhook finds to those of the shape. A field that both refuse is named once.
-func decodePolicy(object *unstructured.Unstructured, parsed v1alpha1.Policy, ofShape field.ErrorList) (v1alpha1.Policy, error) {
+func decodePolicy(object *unstructured.Unstructured, parsed v1alpha1.Policy, schemaErrs field.ErrorList) (v1alpha1.Policy, error) {
 	encoded, err := json.Marshal(object.Object)
 	if err == nil {
 		err = json.Unmarshal(encoded, parsed) // Unlike the unstructured converter, it names the field in its errors.
 	}
 	switch {
-	case err != nil && len(ofShape) > 0:
-		return nil, invalidObject(object, ofShape)
+	case err != nil && len(schemaErrs) > 0:
+		return nil, invalidObject(object, schemaErrs)
 	case err != nil:
 		return nil, fmt.Errorf("%s %q: %w", object.GetKind(), object.GetName(), err)
 	}
-	more := slices.DeleteFunc(webhooks.ValidateKickPolicy(parsed), func(fault *field.Error) bool {
-		return slices.ContainsFunc(ofShape, func(known *field.Error) bool { return strings.HasPrefix(fault.Field, known.Field) })
+	more := slices.DeleteFunc(webhooks.ValidateKickPolicy(parsed), func(fieldErr *field.Error) bool {
+		return slices.ContainsFunc(schemaErrs, func(known *field.Error) bool { return strings.HasPrefix(fieldErr.Field, known.Field) })
 	})
-	return parsed, errors.Join(invalidObject(object, ofShape), invalidObject(object, more))
+	return parsed, errors.Join(invalidObject(object, schemaErrs), invalidObject(object, more))
 }
 
-func invalidObject(object *unstructured.Unstructured, faults field.ErrorList) error {
-	if len(faults) == 0 {
+func invalidObject(object *unstructured.Unstructured, errs field.ErrorList) error {
+	if len(errs) == 0 {
 		return nil
 	}
-	return apierrors.NewInvalid(object.GroupVersionKind().GroupKind(), object.GetName(), policy.Brief(faults))
+	return apierrors.NewInvalid(object.GroupVersionKind().GroupKind(), object.GetName(), policy.TruncateErrors(errs))
 }

@@ -10,7 +10,9 @@ import (
 )
 
 func TestPoliciesAreReadFromFilesAndFolders(t *testing.T) {
-	called := func(name string) []byte { return []byte(strings.ReplaceAll(sound, "name: web", "name: "+name)) }
+	called := func(name string) []byte {
+		return []byte(strings.ReplaceAll(validPolicyYAML, "name: web", "name: "+name))
+	}
 	wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(
 		strings.ReplaceAll("kind: ConfigMap\n---\n"+string(called("windows")), "\n", "\r\n"))
 	if err != nil {
@@ -37,36 +39,36 @@ func TestPoliciesAreReadFromFilesAndFolders(t *testing.T) {
 		"calendar":                                         {1, 0, "name a policy"},
 	} {
 		t.Run(command, func(t *testing.T) {
-			code, out, complaints := run(t, "", strings.Fields(command)...)
-			if code != tc.code || strings.Count(out, "KickPolicy ") != tc.policies || !strings.Contains(out+complaints, tc.says) {
-				t.Errorf("exit code %d:\n%s%s", code, out, complaints)
+			code, out, errOut := run(t, "", strings.Fields(command)...)
+			if code != tc.code || strings.Count(out, "KickPolicy ") != tc.policies || !strings.Contains(out+errOut, tc.says) {
+				t.Errorf("exit code %d:\n%s%s", code, out, errOut)
 			}
 		})
 	}
 }
 
-func TestASlipInAFileIsNamed(t *testing.T) {
+func TestPolicyFileErrorsAreReported(t *testing.T) {
 	for says, in := range map[string]string{
-		"line 5 is indented with a tab":            strings.Replace(sound, "  dryRun", "\tdryRun", 1),
-		"line 1 has a non-breaking space":          strings.Replace(sound, " ", "\u00a0", 1),
-		"line 1 is a Markdown fence":               "```yaml\n" + sound + "```\n",
-		"line 1 is a comment with //":              "// mine\n" + sound,
-		"line 7 starts the cron value with * or @": sound + "  schedule: {windows: [{cron: @daily}]}\n",
-		"lines end with CR only":                   strings.ReplaceAll(sound+"---\n"+sound, "\n", "\r"),
-		"whole number, without quotes":             sound + "  restart: {maxConcurrent: '5'}\n",
-		"without dashes":                           strings.Replace(sound, "{app: web}", "[app: web]", 1),
-		"write one of ":                            strings.Replace(sound, "KickPolicy", "ＫｉｃｋＰｏｌｉｃｙ", 1),
+		"line 5 is indented with a tab":            strings.Replace(validPolicyYAML, "  dryRun", "\tdryRun", 1),
+		"line 1 has a non-breaking space":          strings.Replace(validPolicyYAML, " ", "\u00a0", 1),
+		"line 1 is a Markdown fence":               "```yaml\n" + validPolicyYAML + "```\n",
+		"line 1 is a comment with //":              "// mine\n" + validPolicyYAML,
+		"line 7 starts the cron value with * or @": validPolicyYAML + "  schedule: {windows: [{cron: @daily}]}\n",
+		"lines end with CR only":                   strings.ReplaceAll(validPolicyYAML+"---\n"+validPolicyYAML, "\n", "\r"),
+		"whole number, without quotes":             validPolicyYAML + "  restart: {maxConcurrent: '5'}\n",
+		"without dashes":                           strings.Replace(validPolicyYAML, "{app: web}", "[app: web]", 1),
+		"write one of ":                            strings.Replace(validPolicyYAML, "KickPolicy", "ＫｉｃｋＰｏｌｉｃｙ", 1),
 	} {
-		if code, _, complaints := run(t, in, "preview", "--offline", "-f", "-"); code != 1 || !strings.Contains(complaints, says) {
-			t.Errorf("exit code %d, says %q, want %q", code, complaints, says)
+		if code, _, errOut := run(t, in, "preview", "--offline", "-f", "-"); code != 1 || !strings.Contains(errOut, says) {
+			t.Errorf("exit code %d, says %q, want %q", code, errOut, says)
 		}
 	}
 }
 
 func TestPreviewWarnsOfAWorkloadAmongTheFiles(t *testing.T) {
 	const rendered = "\n---\nkind: Deployment\nmetadata: {name: web}\nspec:\n  template:\n    metadata:\n      annotations:\n"
-	code, out, complaints := run(t, sound+rendered, "preview", "--offline", "-f", "-")
+	code, out, errOut := run(t, validPolicyYAML+rendered, "preview", "--offline", "-f", "-")
 	if code != 0 || !strings.Contains(out, "Warning: deployment/web in the files: the manifest has an empty annotations: (null)") {
-		t.Errorf("exit code %d:\n%s%s", code, out, complaints)
+		t.Errorf("exit code %d:\n%s%s", code, out, errOut)
 	}
 }

@@ -37,7 +37,7 @@ func newPreview(p *plugin) *cobra.Command {
 	var (
 		files   policyFiles
 		offline bool
-		as      string
+		format  string
 	)
 	cmd := &cobra.Command{
 		Use:   "preview -f POLICY.yaml",
@@ -69,12 +69,12 @@ func newPreview(p *plugin) *cobra.Command {
 				reports = append(reports, more...)
 			}
 			reports[0].Warnings = slices.Concat(reports[0].Warnings, files.warnings)
-			return write(p.Out, as, reports, func(out io.Writer) error { return writeReports(out, reports, now) })
+			return write(p.Out, format, reports, func(out io.Writer) error { return writeReports(out, reports, now) })
 		},
 	}
 	files.addFlags(cmd)
 	cmd.Flags().BoolVar(&offline, "offline", false, "Only validate the policies, without a cluster")
-	formatFlag(cmd, &as, formatText, formatJSON, formatYAML)
+	formatFlag(cmd, &format, formatText, formatJSON, formatYAML)
 	utilruntime.Must(cmd.MarkFlagRequired("filename"))
 	return cmd
 }
@@ -98,28 +98,28 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 	if !parsed.Cluster {
 		p.SetNamespace(cmp.Or(p.GetNamespace(), cluster.Namespace, metav1.NamespaceDefault))
 	}
-	whole := preview.Report{
+	baseReport := preview.Report{
 		Namespace: p.GetNamespace(), Policy: cmp.Or(p.GetName(), p.GetGenerateName()), Offline: offline,
-		Cluster: parsed.Cluster, OnlyRestrains: parsed.OnlyRestrains,
-		Force: explain.ForceOf(policy.Scope{Policies: []policy.Policy{parsed}}),
+		Cluster: parsed.Cluster, RestrictOnly: parsed.RestrictOnly,
+		Mode: explain.PolicyModeOf(policy.Effective{Policies: []policy.Policy{parsed}}),
 	}
 	if offline {
-		whole.Schedule, whole.Warnings = preview.ScheduleOf(parsed.Schedule, time.Now()), webhooks.SpecAdvice(p.Terms(), parsed, time.Now())
-		return []preview.Report{whole}, nil
+		baseReport.Schedule, baseReport.Warnings = preview.ScheduleOf(parsed.Schedule, time.Now()), webhooks.SpecWarnings(p.Terms(), parsed, time.Now())
+		return []preview.Report{baseReport}, nil
 	}
 	installed, _ := cluster.Manager(ctx) // The inspector notes a failure.
-	scopes := inspect.Scopes(cluster, installed)
-	whole.Schedule = preview.ScheduleOf(parsed.Schedule, cluster.Now())
-	whole.Warnings = webhooks.Advice(ctx, scopes, cluster.Clock, p, func(workload.Key) bool { return true }) // The user lists them.
-	whole.Warnings = append(whole.Warnings, uninstalled(cluster.Client.RESTMapper(), &p.Terms().Discovery)...)
+	resolver := inspect.NewResolver(cluster, installed)
+	baseReport.Schedule = preview.ScheduleOf(parsed.Schedule, cluster.Now())
+	baseReport.Warnings = webhooks.PolicyWarnings(ctx, resolver, cluster.Clock, p, func(workload.Key) bool { return true }) // The user lists them.
+	baseReport.Warnings = append(baseReport.Warnings, missingCRDWarnings(cluster.Client.RESTMapper(), &p.Terms().Discovery)...)
 	var namespaces []string
-	if namespaces, whole.Replaces, err = reachOf(ctx, scopes, p); err != nil {
+	if namespaces, baseReport.Replaces, err = affectedNamespaces(ctx, resolver, p); err != nil {
 		return nil, err
 	}
-	whole.Unseen = inspect.UnseenPolicies(scopes)
+	baseReport.Forbidden = inspect.ForbiddenPolicyReads(resolver)
 	forecast := &canary.Forecast{Policy: parsed}
 	for _, namespace := range namespaces {
-		report := whole
+		report := baseReport
 		report.Namespace, report.Continued = namespace, len(reports) > 0
 		if err := previewWorkloads(ctx, cluster, p, forecast, &report); err != nil {
 			return nil, err
@@ -129,28 +129,28 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 		}
 	}
 	if len(reports) == 0 {
-		reports = append(reports, whole)
+		reports = append(reports, baseReport)
 	}
 	preview.AddCanaries(reports, forecast)
 	return reports, nil
 }
 
-// uninstalled warns of the integrations that a policy asks for, and whose CRD the cluster lacks.
-func uninstalled(mapper meta.RESTMapper, discovery *v1alpha1.Discovery) (warnings []string) {
+// missingCRDWarnings warns of the integrations that a policy asks for, and whose CRD the cluster lacks.
+func missingCRDWarnings(mapper meta.RESTMapper, discovery *v1alpha1.Discovery) (warnings []string) {
 	for _, f := range feature.All {
-		if !f.Asked(discovery) {
+		if !f.RequestedBy(discovery) {
 			continue
 		}
 		if _, err := mapper.KindFor(f.Resource); meta.IsNoMatchError(err) {
-			warnings = append(warnings, fmt.Sprintf("the API server does not serve %s: %s", f.Resource.GroupResource(), f.HowToInstall()))
+			warnings = append(warnings, fmt.Sprintf("the API server does not serve %s: %s", f.Resource.GroupResource(), f.InstallHint()))
 		}
 	}
 	return warnings
 }
 
-// reachOf lists the namespaces of a policy, and those of a stored policy that it would replace.
-func reachOf(ctx context.Context, scopes *facts.Scopes, p v1alpha1.Policy) (namespaces []string, replaces bool, err error) {
-	versions, err := scopes.Stored(ctx, p.GetNamespace())
+// affectedNamespaces lists the namespaces of a policy, and those of a stored policy that it would replace.
+func affectedNamespaces(ctx context.Context, resolver *facts.Resolver, p v1alpha1.Policy) (namespaces []string, replaces bool, err error) {
+	versions, err := resolver.ListPolicies(ctx, p.GetNamespace())
 	if err != nil {
 		return nil, false, err
 	}
@@ -158,11 +158,11 @@ func reachOf(ctx context.Context, scopes *facts.Scopes, p v1alpha1.Policy) (name
 		return client.ObjectKeyFromObject(old) != client.ObjectKeyFromObject(p)
 	})
 	for _, version := range append(versions, p) {
-		more, err := scopes.NamespacesOf(ctx, version)
+		more, err := resolver.NamespacesOf(ctx, version)
 		if err != nil {
 			return nil, false, err
 		}
-		namespaces = merged(namespaces, more)
+		namespaces = union(namespaces, more)
 	}
 	return namespaces, len(versions) > 0, nil
 }
@@ -176,17 +176,17 @@ func previewWorkloads(
 	if err != nil {
 		return err
 	}
-	scopes := inspector.Scopes()
-	before, err := scopes.Policies(ctx, report.Namespace)
+	resolver := inspector.Resolver()
+	before, err := resolver.Policies(ctx, report.Namespace)
 	if err != nil {
 		return err
 	}
 	inspector.Assume(p)
-	after, err := scopes.Policies(ctx, report.Namespace)
+	after, err := resolver.Policies(ctx, report.Namespace)
 	if err != nil {
 		return err
 	}
-	if (policy.Scope{Policies: after}).CannotRead(v1alpha1.Secret) && facts.Parsed(p).Wants(v1alpha1.Secret) {
+	if (policy.Effective{Policies: after}).KindForbidden(v1alpha1.Secret) && facts.Parsed(p).IncludesSourceKind(v1alpha1.Secret) {
 		report.Warnings = append(slices.Clip(report.Warnings), policy.SecretsNotFollowed+": a change of a Secret does not cause a restart")
 	}
 	workloads, err := cluster.Workloads().InNamespace(ctx, report.Namespace)
@@ -194,15 +194,15 @@ func previewWorkloads(
 		return err
 	}
 	slices.SortFunc(workloads, func(a, b *workload.Workload) int { return strings.Compare(a.Key.String(), b.Key.String()) })
-	held, err := heldClaims(ctx, cluster.Client, report.Namespace, workloads)
+	held, err := volumeClaimWarnings(ctx, cluster.Client, report.Namespace, workloads)
 	if err != nil {
 		return err
 	}
 	for _, w := range workloads {
-		reaching := reachers(after, w)
-		if !slices.Contains(reaching, name) {
-			if slices.Contains(reachers(before, w), name) {
-				report.Released = append(report.Released, shown(w.Key))
+		policyNames := applicablePolicyNames(after, w)
+		if !slices.Contains(policyNames, name) {
+			if slices.Contains(applicablePolicyNames(before, w), name) {
+				report.Released = append(report.Released, kindAndName(w.Key))
 			}
 			continue
 		}
@@ -211,26 +211,26 @@ func previewWorkloads(
 			return err
 		}
 		report.Workloads = append(report.Workloads, preview.Workload{
-			Name: shown(w.Key), Sources: of.Sources, Verdict: of.Verdict, FirstSight: of.FirstSight, Decision: of.Decision,
-			Others: slices.DeleteFunc(reaching, func(other string) bool { return other == name }), Warning: held[w.Key],
-			Advice: slices.Concat(of.Warnings, preview.OfGenerated(of.Sources), preview.OfReloaded(w, of.Sources),
-				preview.OfOtherRestarts(w, before, after, cluster.Now())),
+			Name: kindAndName(w.Key), Sources: of.Sources, Result: of.Result, FirstRead: of.OnlyFirstReadChanges, Decision: of.Decision,
+			OtherPolicies: slices.DeleteFunc(policyNames, func(other string) bool { return other == name }), Warning: held[w.Key],
+			Advice: slices.Concat(of.Warnings, preview.GeneratedSourceWarnings(of.Sources), preview.ReloadSidecarWarnings(w, of.Sources),
+				preview.ExternalRestartWarnings(w, before, after, cluster.Now())),
 		})
-		if hazard := w.Manifest().Hazard(); hazard.Cause != "" {
-			report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("%s: %s", shown(w.Key), hazard))
+		if conflict := w.Manifest().Conflict(); conflict.Cause != "" {
+			report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("%s: %s", kindAndName(w.Key), conflict))
 		}
-		report.Unseen = merged(report.Unseen, of.Unseen)
+		report.Forbidden = union(report.Forbidden, of.ForbiddenReads)
 	}
-	report.Unseen = merged(inspector.Unseen, report.Unseen)
-	return scopes.Foresee(ctx, forecast, workloads, func(c facts.Consumer) []deps.Source {
-		return report.Following(shown(c.Workload.Key), c.Workload.References())
+	report.Forbidden = union(inspector.ForbiddenReads, report.Forbidden)
+	return resolver.AddToForecast(ctx, forecast, workloads, func(c facts.Consumer) []deps.Source {
+		return report.SourcesOf(kindAndName(c.Workload.Key), c.Workload.References())
 	})
 }
 
-// reachers names the policies that manage or restrain a workload.
-func reachers(policies []policy.Policy, w *workload.Workload) (names []string) {
+// applicablePolicyNames names the policies that manage or restrain a workload.
+func applicablePolicyNames(policies []policy.Policy, w *workload.Workload) (names []string) {
 	for _, p := range policies {
-		if p.Reaches(w.Described(), policies) {
+		if p.AppliesTo(w.ForPolicy(), policies) {
 			names = append(names, p.Name)
 		}
 	}
@@ -238,7 +238,7 @@ func reachers(policies []policy.Policy, w *workload.Workload) (names []string) {
 	return names
 }
 
-func merged(lists ...[]string) []string {
+func union(lists ...[]string) []string {
 	var all []string
 	for _, item := range slices.Concat(lists...) {
 		if !slices.Contains(all, item) {
@@ -248,8 +248,8 @@ func merged(lists ...[]string) []string {
 	return all
 }
 
-// heldClaims warns of volume claims that would block the restart of a workload. A user who may not list claims gets no warnings.
-func heldClaims(ctx context.Context, reader client.Reader, namespace string, all []*workload.Workload) (map[workload.Key]string, error) {
+// volumeClaimWarnings warns of volume claims that would block the restart of a workload. A user who may not list claims gets no warnings.
+func volumeClaimWarnings(ctx context.Context, reader client.Reader, namespace string, all []*workload.Workload) (map[workload.Key]string, error) {
 	var claims corev1.PersistentVolumeClaimList
 	switch err := reader.List(ctx, &claims, client.InNamespace(namespace)); {
 	case apierrors.IsForbidden(err):
@@ -260,7 +260,7 @@ func heldClaims(ctx context.Context, reader client.Reader, namespace string, all
 	warnings := map[workload.Key]string{}
 	for _, w := range all {
 		if deployment, ok := w.Object().(*appsv1.Deployment); ok {
-			warnings[w.Key] = obstacle.HeldClaim(deployment, claims.Items)
+			warnings[w.Key] = obstacle.VolumeDeadlockWarning(deployment, claims.Items)
 		}
 	}
 	return warnings, nil

@@ -15,7 +15,7 @@ import (
 )
 
 // run runs the plugin without a cluster.
-func run(t *testing.T, in string, arguments ...string) (code int, out, complaints string) {
+func run(t *testing.T, in string, arguments ...string) (code int, out, errOut string) {
 	t.Helper()
 	t.Setenv("KUBECONFIG", os.DevNull)
 	t.Setenv("HOME", "/home/anna")
@@ -25,7 +25,7 @@ func run(t *testing.T, in string, arguments ...string) (code int, out, complaint
 	return code, stdout.String(), stderr.String()
 }
 
-const sound = `apiVersion: kick.dev/v1alpha1
+const validPolicyYAML = `apiVersion: kick.dev/v1alpha1
 kind: KickPolicy
 metadata: {name: web, namespace: shop}
 spec:
@@ -38,39 +38,39 @@ func TestPreviewChecksWithoutACluster(t *testing.T) {
 		in   string
 		code int
 	}{
-		"sound":              {sound, 0},
-		"two of two":         {sound + "---\n" + strings.ReplaceAll(sound, "name: web", "name: api"), 0},
-		"among other things": {"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\n---\n" + sound, 0},
-		"an empty list":      {sound + "  schedule:\n    windows:\n    # - {kind: Allow, cron: \"0 2 * * *\", duration: 1h}\n", 0},
-		"bad names":          {strings.ReplaceAll(sound, "name: web, namespace: shop", "name: My_Web, labels: {team: a b}"), 1},
-		"a number as label":  {strings.ReplaceAll(sound, "name: web,", "name: web, labels: {version: 5},"), 1},
-		"no name":            {strings.ReplaceAll(sound, "name: web, ", ""), 1},
-		"a name to come":     {strings.ReplaceAll(sound, "name: web", "generateName: web-"), 0},
-		"a list":             {"apiVersion: v1\nkind: List\nitems:\n- " + strings.ReplaceAll(strings.TrimSpace(sound), "\n", "\n  ") + "\n- {apiVersion: v1, kind: ConfigMap}\n", 0},
-		"another version":    {sound + "---\n" + strings.ReplaceAll(sound, "v1alpha1", "v1"), 1},
+		"sound":              {validPolicyYAML, 0},
+		"two of two":         {validPolicyYAML + "---\n" + strings.ReplaceAll(validPolicyYAML, "name: web", "name: api"), 0},
+		"among other things": {"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\n---\n" + validPolicyYAML, 0},
+		"an empty list":      {validPolicyYAML + "  schedule:\n    windows:\n    # - {kind: Allow, cron: \"0 2 * * *\", duration: 1h}\n", 0},
+		"bad names":          {strings.ReplaceAll(validPolicyYAML, "name: web, namespace: shop", "name: My_Web, labels: {team: a b}"), 1},
+		"a number as label":  {strings.ReplaceAll(validPolicyYAML, "name: web,", "name: web, labels: {version: 5},"), 1},
+		"no name":            {strings.ReplaceAll(validPolicyYAML, "name: web, ", ""), 1},
+		"a name to come":     {strings.ReplaceAll(validPolicyYAML, "name: web", "generateName: web-"), 0},
+		"a list":             {"apiVersion: v1\nkind: List\nitems:\n- " + strings.ReplaceAll(strings.TrimSpace(validPolicyYAML), "\n", "\n  ") + "\n- {apiVersion: v1, kind: ConfigMap}\n", 0},
+		"another version":    {validPolicyYAML + "---\n" + strings.ReplaceAll(validPolicyYAML, "v1alpha1", "v1"), 1},
 		"no policy":          {"apiVersion: v1\nkind: ConfigMap\n", 1},
 		"no YAML":            {"a: [", 1},
-		"unknown fields":     {sound + "  shedule: {windows: []}\n", 1},
-		"no selector":        {strings.ReplaceAll(sound, "workloadSelector: {matchLabels: {app: web}}", ""), 1},
-		"a bad cron":         {sound + "  schedule: {windows: [{kind: Allow, cron: \"0 25 * * *\", duration: 1h}]}\n", 1},
-		"many faults": {sound + "  schedule: {windows: [{kind: Allow, cron: \"@nightly\", duration: 0s, timeZone: Mars/Base}]}\n" + "---\n" +
-			strings.ReplaceAll(sound, "dryRun: true", "dryRun: 3"), 1},
-		"an unknown kind":    {sound + "---\n" + strings.ReplaceAll(sound, "KickPolicy", "KickPolicies"), 1},
-		"another group":      {sound + "---\n" + strings.ReplaceAll(sound, "kick.dev", "kick.io"), 1},
-		"a bad notification": {sound + "---\napiVersion: kick.dev/v1alpha1\nkind: KickNotification\nmetadata: {name: chat}\nspec: {event: [Failed]}\n", 1},
-		"fields astray": {strings.NewReplacer("{matchLabels: {app: web}}", "{app.kubernetes.io/name: web}", "namespace", "namspace").Replace(sound) +
+		"unknown fields":     {validPolicyYAML + "  shedule: {windows: []}\n", 1},
+		"no selector":        {strings.ReplaceAll(validPolicyYAML, "workloadSelector: {matchLabels: {app: web}}", ""), 1},
+		"a bad cron":         {validPolicyYAML + "  schedule: {windows: [{kind: Allow, cron: \"0 25 * * *\", duration: 1h}]}\n", 1},
+		"many faults": {validPolicyYAML + "  schedule: {windows: [{kind: Allow, cron: \"@nightly\", duration: 0s, timeZone: Mars/Base}]}\n" + "---\n" +
+			strings.ReplaceAll(validPolicyYAML, "dryRun: true", "dryRun: 3"), 1},
+		"an unknown kind":    {validPolicyYAML + "---\n" + strings.ReplaceAll(validPolicyYAML, "KickPolicy", "KickPolicies"), 1},
+		"another group":      {validPolicyYAML + "---\n" + strings.ReplaceAll(validPolicyYAML, "kick.dev", "kick.io"), 1},
+		"a bad notification": {validPolicyYAML + "---\napiVersion: kick.dev/v1alpha1\nkind: KickNotification\nmetadata: {name: chat}\nspec: {event: [Failed]}\n", 1},
+		"fields astray": {strings.NewReplacer("{matchLabels: {app: web}}", "{app.kubernetes.io/name: web}", "namespace", "namspace").Replace(validPolicyYAML) +
 			"  quiet_period: 1m\n  selector: {}\n  gitOps: {colour: red}\n  schedule: {windows: [{schedule: x, timezone: UTC, to: x}]}\n", 1},
-		"wrong types":   {strings.ReplaceAll(sound, "app: web", "kick: true") + "  guard: Off\n  restart: {quietPeriod: 30}\n  schedule: {windows: {kind: Deny}}\n", 1},
-		"half windows":  {sound + "  schedule: {windows: [{kind: Deny}, {kind: Deny, cron: '@daily'}, {kind: Deny, cron: '@daily', duration: 1h, until: 2027-01-04}]}\n", 1},
-		"an old freeze": {sound + "  schedule: {windows: [{kind: Deny, from: 2020-12-20, until: 2021-01-04, timeZone: europe/berlin}]}\n", 0},
-		"a rule broken": {sound + "  restart: {rolloutDeadline: 0s}\n", 1},
+		"wrong types":   {strings.ReplaceAll(validPolicyYAML, "app: web", "kick: true") + "  guard: Off\n  restart: {quietPeriod: 30}\n  schedule: {windows: {kind: Deny}}\n", 1},
+		"half windows":  {validPolicyYAML + "  schedule: {windows: [{kind: Deny}, {kind: Deny, cron: '@daily'}, {kind: Deny, cron: '@daily', duration: 1h, until: 2027-01-04}]}\n", 1},
+		"an old freeze": {validPolicyYAML + "  schedule: {windows: [{kind: Deny, from: 2020-12-20, until: 2021-01-04, timeZone: europe/berlin}]}\n", 0},
+		"a rule broken": {validPolicyYAML + "  restart: {rolloutDeadline: 0s}\n", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			code, out, complaints := run(t, tc.in, "preview", "--offline", "-f", "-")
+			code, out, errOut := run(t, tc.in, "preview", "--offline", "-f", "-")
 			if code != tc.code {
 				t.Errorf("exit code %d, want %d", code, tc.code)
 			}
-			golden.Compare(t, filepath.Join("preview", strings.ReplaceAll(name, " ", "-")), out+complaints)
+			golden.Compare(t, filepath.Join("preview", strings.ReplaceAll(name, " ", "-")), out+errOut)
 		})
 	}
 }
@@ -94,9 +94,9 @@ func TestArgumentsAreChecked(t *testing.T) {
 		"a missing file": {[]string{"preview", "-f", "gone.yaml"}, "gone.yaml"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			code, _, complaints := typeLine(t, strings.Join(tc.arguments, " "))
-			if code != 1 || !strings.Contains(complaints, tc.says) {
-				t.Errorf("exit code %d, says %q, want %q", code, complaints, tc.says)
+			code, _, errOut := runCommandLine(t, strings.Join(tc.arguments, " "))
+			if code != 1 || !strings.Contains(errOut, tc.says) {
+				t.Errorf("exit code %d, says %q, want %q", code, errOut, tc.says)
 			}
 		})
 	}
@@ -104,9 +104,9 @@ func TestArgumentsAreChecked(t *testing.T) {
 
 // Other users write names, reasons and messages. These texts must not control the reader's terminal.
 func TestControlCharactersAreEscaped(t *testing.T) {
-	policy := sound + "  \"\\e[2J\\rnothing is wrong\": 1\n"
-	if _, _, complaints := run(t, policy, "preview", "--offline", "-f", "-"); !strings.Contains(complaints, `^[[2J\rnothing is wrong`) {
-		t.Errorf("it says %q", complaints)
+	policy := validPolicyYAML + "  \"\\e[2J\\rnothing is wrong\": 1\n"
+	if _, _, errOut := run(t, policy, "preview", "--offline", "-f", "-"); !strings.Contains(errOut, `^[[2J\rnothing is wrong`) {
+		t.Errorf("it says %q", errOut)
 	}
 }
 
@@ -136,10 +136,10 @@ func TestPreviewWarnsOfAnIntegrationWithoutItsCRD(t *testing.T) {
 	mapper := meta.NewDefaultRESTMapper(nil)
 	mapper.Add(v1alpha1.ArgoRollout.GroupVersion().WithKind(string(v1alpha1.ArgoRollout)), meta.RESTScopeNamespace)
 	both := &v1alpha1.Discovery{Kinds: []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout}, SecretsStoreCSI: v1alpha1.SourcesFollow}
-	if said := uninstalled(mapper, both); len(said) != 1 || !strings.Contains(said[0], "install the Secrets Store CSI driver") {
-		t.Errorf("with Rollouts and no driver: %q", said)
+	if message := missingCRDWarnings(mapper, both); len(message) != 1 || !strings.Contains(message[0], "install the Secrets Store CSI driver") {
+		t.Errorf("with Rollouts and no driver: %q", message)
 	}
-	if said := uninstalled(mapper, &v1alpha1.Discovery{}); len(said) > 0 {
-		t.Errorf("for a policy that asks for neither: %q", said)
+	if message := missingCRDWarnings(mapper, &v1alpha1.Discovery{}); len(message) > 0 {
+		t.Errorf("for a policy that asks for neither: %q", message)
 	}
 }

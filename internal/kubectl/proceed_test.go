@@ -22,11 +22,11 @@ func TestProceedSaysWhyItWouldNotHelp(t *testing.T) {
 		of("frozen", v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, CurrentRollout: last}), of("b", behind("frozen", "KickPolicy/p")),
 	}
 	for name, want := range map[string]string{"other": "no workload waits", "a": "add --override", "failed": "add --override", "b": "has not started"} {
-		if _, _, err := trialOf(requests, workload.Key{Kind: v1alpha1.Deployment, Name: name}, false); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := findCanaryGroup(requests, workload.Key{Kind: v1alpha1.Deployment, Name: name}, false); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", name, err, want)
 		}
 	}
-	if canary, followers, err := trialOf(requests, workload.Key{Kind: v1alpha1.Deployment, Name: "a"}, true); err != nil || canary != &requests[0] || len(followers) != 1 {
+	if canary, followers, err := findCanaryGroup(requests, workload.Key{Kind: v1alpha1.Deployment, Name: "a"}, true); err != nil || canary != &requests[0] || len(followers) != 1 {
 		t.Errorf("with --override: %v, %d followers, %v", canary, len(followers), err)
 	}
 }

@@ -29,31 +29,31 @@ type requester struct {
 }
 
 // newRequester takes the policies that may block the restarts. unseen is true if the user may not read all of them.
-func newRequester(ctx context.Context, s *session, options restartOptions, policies []policy.Policy, unseen bool) (*requester, error) {
+func newRequester(ctx context.Context, s *session, options restartOptions, policies []policy.Policy, forbidden bool) (*requester, error) {
 	user, err := s.User(ctx)
 	if err != nil {
 		return nil, err
 	}
-	clusterOverride, err := s.overridesCluster(ctx, options.override, unseen, policies)
+	clusterOverride, err := s.useClusterOverride(ctx, options.override, forbidden, policies)
 	return &requester{session: s, options: options, user: user, clusterOverride: clusterOverride}, err
 }
 
-// suffices reports whether a stored request makes a manual restart unnecessary.
-type suffices func(present *v1alpha1.KickRequest, wanted *v1alpha1.ManualRestart) bool
+// alreadyRequestedFunc reports whether a stored request makes a manual restart unnecessary.
+type alreadyRequestedFunc func(existing *v1alpha1.KickRequest, wanted *v1alpha1.ManualRestart) bool
 
-// ask writes a manual restart to the workload's request, and creates the request if there is none. It writes nothing if the request
+// requestRestart writes a manual restart to the workload's request, and creates the request if there is none. It writes nothing if the request
 // suffices, which may be nil. The write fails if KICK has changed the request meanwhile, and is then decided again.
-func (r *requester) ask(ctx context.Context, target *workload.Workload, scope policy.Scope, enough suffices) (asked, error) {
+func (r *requester) requestRestart(ctx context.Context, target *workload.Workload, scope policy.Effective, alreadyRequested alreadyRequestedFunc) (requestedRestart, error) {
 	writer := client.Client(r.Client)
 	if r.options.dryRun {
 		writer = client.NewDryRunClient(writer)
 	}
 	var old *v1alpha1.KickRequest
-	result := asked{scope: scope}
-	lost := func(err error) bool {
+	result := requestedRestart{scope: scope}
+	retriable := func(err error) bool {
 		return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.IsNotFound(err)
 	}
-	err := retry.OnError(retry.DefaultBackoff, lost, func() error {
+	err := retry.OnError(retry.DefaultBackoff, retriable, func() error {
 		old = connection.NewRequest(target)
 		err := r.Client.Get(ctx, client.ObjectKeyFromObject(old), old)
 		if client.IgnoreNotFound(err) != nil {
@@ -62,7 +62,7 @@ func (r *requester) ask(ctx context.Context, target *workload.Workload, scope po
 		manual := r.manualFor(scope, old)
 		result.request = old.DeepCopy()
 		sameWorkload := old.Spec.TargetRef.UID == target.UID()
-		if result.existed = enough != nil && sameWorkload && enough(old, manual); result.existed {
+		if result.existed = alreadyRequested != nil && sameWorkload && alreadyRequested(old, manual); result.existed {
 			return nil
 		}
 		result.request.Spec.Manual = manual
@@ -77,13 +77,13 @@ func (r *requester) ask(ctx context.Context, target *workload.Workload, scope po
 	if err != nil {
 		return result, err
 	}
-	if stored.WishWaits(old) && !bypassesAsMuch(result.request.Spec.Manual, old.Spec.Manual) {
+	if stored.ManualRestartPending(old) && !hasAllOverrides(result.request.Spec.Manual, old.Spec.Manual) {
 		result.dropsOverrideOf = old.Spec.Manual.RequestedBy
 	}
 	return result, nil
 }
 
-func (r *requester) manualFor(scope policy.Scope, present *v1alpha1.KickRequest) *v1alpha1.ManualRestart {
+func (r *requester) manualFor(scope policy.Effective, existing *v1alpha1.KickRequest) *v1alpha1.ManualRestart {
 	manual := &v1alpha1.ManualRestart{
 		RequestedAt: metav1.NewMicroTime(r.Now().UTC().Truncate(time.Microsecond)), RequestedBy: r.user,
 		Reason: r.options.reason, Override: r.options.override, ClusterOverride: r.clusterOverride,
@@ -92,7 +92,7 @@ func (r *requester) manualFor(scope policy.Scope, present *v1alpha1.KickRequest)
 		return manual
 	}
 	suspended := scope.SuspendedPolicies()
-	if gate := present.Status.Gate; gate != nil && gate.Reason == v1alpha1.ReasonPolicySuspended {
+	if gate := existing.Status.Gate; gate != nil && gate.Reason == v1alpha1.ReasonPolicySuspended {
 		suspended = append(suspended, gate.Policies...) // The user may not be allowed to read all policies.
 	}
 	slices.Sort(suspended)
@@ -100,8 +100,8 @@ func (r *requester) manualFor(scope policy.Scope, present *v1alpha1.KickRequest)
 	return manual
 }
 
-// bypassesAsMuch reports whether a manual restart has every override that another one has.
-func bypassesAsMuch(manual, other *v1alpha1.ManualRestart) bool {
+// hasAllOverrides reports whether a manual restart has every override that another one has.
+func hasAllOverrides(manual, other *v1alpha1.ManualRestart) bool {
 	switch {
 	case other.Override && !manual.Override, other.ClusterOverride && !manual.ClusterOverride:
 		return false

@@ -43,24 +43,24 @@ func newRestart(p *plugin) *cobra.Command {
 			"  kubectl kick restart deploy,sts -l team=shop\n" +
 			"  kubectl kick restart --all --withdraw",
 		Args: func(_ *cobra.Command, arguments []string) (err error) {
-			if asksForScan(arguments) {
+			if namesSourceOrPod(arguments) {
 				_, err = options.source(arguments)
 			} else {
 				_, err = options.workloads("", arguments)
 			}
-			return errors.Join(options.check(), err)
+			return errors.Join(options.validate(), err)
 		},
 		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
-			if asksForScan(arguments) {
+			if namesSourceOrPod(arguments) {
 				return restartConsumers(ctx, s, options, arguments)
 			}
-			switch chosen, err := options.workloads(s.Namespace, arguments); {
+			switch selected, err := options.workloads(s.Namespace, arguments); {
 			case err != nil:
 				return err
 			case options.withdraw:
-				return withdraw(ctx, s, chosen)
+				return withdraw(ctx, s, selected)
 			default:
-				return restartWorkloads(ctx, s, options, chosen)
+				return restartWorkloads(ctx, s, options, selected)
 			}
 		}),
 	}
@@ -95,8 +95,8 @@ func dryRunFlag(cmd *cobra.Command, dryRun *bool) {
 	})
 }
 
-// check refuses flags that contradict each other.
-func (o restartOptions) check() error {
+// validate refuses flags that contradict each other.
+func (o restartOptions) validate() error {
 	asks := o.override || o.wait || o.dryRun || o.reason != ""
 	switch {
 	case o.withdraw && asks:
@@ -110,17 +110,17 @@ func (o restartOptions) check() error {
 
 // workloads reads the arguments that choose workloads.
 func (o restartOptions) workloads(namespace string, arguments []string) (selection, error) {
-	chosen, err := parseSelection(namespace, arguments, o.selector, o.all)
-	in := o.namespaces.chosen(namespace)
+	selected, err := parseSelection(namespace, arguments, o.selector, o.all)
+	in := o.namespaces.selected(namespace)
 	switch {
 	case err != nil:
-		return chosen, err
+		return selected, err
 	case len(o.keys) > 0:
-		return chosen, errors.New("--key needs a Secret or ConfigMap: write secret/NAME in place of the workloads, or remove the flag")
-	case in.All() && len(chosen.named) == 0 && chosen.labels.Empty():
-		return chosen, errors.New("-A would select workloads in the whole cluster: add -l SELECTOR, or choose namespaces with --namespaces")
+		return selected, errors.New("--key needs a Secret or ConfigMap: write secret/NAME in place of the workloads, or remove the flag")
+	case in.All() && len(selected.named) == 0 && selected.labels.Empty():
+		return selected, errors.New("-A would select workloads in the whole cluster: add -l SELECTOR, or choose namespaces with --namespaces")
 	default:
-		return chosen.within(in)
+		return selected.inNamespaces(in)
 	}
 }
 

@@ -24,7 +24,7 @@ func TestRestartFailsInAnUnwatchedNamespace(t *testing.T) {
 	web := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"}}
 	all := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
 	cluster := interceptor.NewClient(
-		fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(web, all, manager("--watch-namespaces=bank")).Build(), interceptor.Funcs{
+		fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(web, all, managerDeployment("--watch-namespaces=bank")).Build(), interceptor.Funcs{
 			Create: func(ctx context.Context, c client.WithWatch, object client.Object, options ...client.CreateOption) error {
 				if _, who := object.(*authenticationv1.SelfSubjectReview); who {
 					return nil
@@ -33,9 +33,9 @@ func TestRestartFailsInAnUnwatchedNamespace(t *testing.T) {
 			},
 		})
 	var out bytes.Buffer
-	s := sessionOn(cluster, time.Unix(0, 0), &out, &out)
+	s := newTestSession(cluster, time.Unix(0, 0), &out, &out)
 	err := restartWorkloads(t.Context(), s, restartOptions{}, selection{
-		named: []workload.Key{{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}}, in: connection.Only("shop"),
+		named: []workload.Key{{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}}, namespaces: connection.SingleNamespace("shop"),
 	})
 	if err == nil || !strings.Contains(err.Error(), "--watch-namespaces") {
 		t.Errorf("%v\n%s", err, &out)
@@ -62,8 +62,8 @@ func TestTheWaitEndsWithALaterManualRestart(t *testing.T) {
 					{Kind: v1alpha1.Manual, Name: c.by, ChangedAt: metav1.NewMicroTime(c.at)},
 				}},
 			}}
-			if over, err := outcome(restarted, 1, manual); over != c.want || err != nil {
-				t.Errorf("over %v, %v, want %v", over, err, c.want)
+			if done, err := manualRestartResult(restarted, 1, manual); done != c.want || err != nil {
+				t.Errorf("over %v, %v, want %v", done, err, c.want)
 			}
 		})
 	}

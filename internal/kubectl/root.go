@@ -23,22 +23,22 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// errFindings makes a command exit with 1 and print nothing more.
-var errFindings = errors.New("")
+// errSilentExit makes a command exit with 1 and print nothing more.
+var errSilentExit = errors.New("")
 
 // Run runs the plugin and returns its exit code.
 func Run(ctx context.Context, version string, streams genericiooptions.IOStreams, arguments []string) int {
 	ctrl.SetLogger(logr.Discard())
-	streams.Out, streams.ErrOut = plain{streams.Out}, plain{streams.ErrOut}
+	streams.Out, streams.ErrOut = escapingWriter{streams.Out}, escapingWriter{streams.ErrOut}
 	root := newRoot(version, streams)
 	root.SetArgs(arguments)
 	err := root.ExecuteContext(logr.NewContext(ctx, logr.Discard())) // client-go would log a response that a timeout cuts off.
 	switch {
 	case err == nil:
 		return 0
-	case errors.Is(err, errFindings):
+	case errors.Is(err, errSilentExit):
 	default:
-		text.NewWriter(streams.ErrOut).Lines("error: " + withRemedy(err))
+		text.NewWriter(streams.ErrOut).Lines("error: " + errorWithHint(err))
 	}
 	return 1
 }
@@ -64,7 +64,7 @@ func (p *plugin) connect(ctx context.Context) (*session, error) {
 		return nil, err
 	}
 	if cluster.KickNamespace = p.kickNamespace; p.kickNamespace == "" {
-		cluster.KickNamespace = installation.Locate(ctx, cluster.Client, cluster.Namespace)
+		cluster.KickNamespace = installation.FindNamespace(ctx, cluster.Client, cluster.Namespace)
 	}
 	return &session{cluster, p.console}, nil
 }
@@ -100,7 +100,7 @@ func newVersion(p *plugin) *cobra.Command {
 		Short: "Show the version of the plugin",
 		Long:  "Shows the version of the plugin. `kubectl kick doctor` also shows the version of KICK in the cluster.",
 		Args:  cobra.NoArgs,
-		Run:   func(*cobra.Command, []string) { p.say("kubectl kick version %s", p.version) },
+		Run:   func(*cobra.Command, []string) { p.printLine("kubectl kick version %s", p.version) },
 	}
 }
 
@@ -129,13 +129,13 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 	} {
 		root.AddCommand(add(p))
 	}
-	explainUsage(root)
+	configureUsage(root)
 	addCompletion(p, root)
 	return root
 }
 
-// withRemedy adds a remedy to the text of an error, if it knows one.
-func withRemedy(err error) string {
+// errorWithHint adds a remedy to the text of an error, if it knows one.
+func errorWithHint(err error) string {
 	message := err.Error()
 	switch {
 	case meta.IsNoMatchError(err) && strings.Contains(message, v1alpha1.GroupVersion.Group):

@@ -10,7 +10,7 @@ import (
 )
 
 func newScan(p *plugin) *cobra.Command {
-	var as, selector string
+	var format, selector string
 	var exitCode bool
 	var namespaces namespaceFlags
 	cmd := &cobra.Command{
@@ -26,16 +26,16 @@ func newScan(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			report, err := scan.Run(ctx, s.Cluster, scan.Query{In: namespaces.chosen(s.Namespace), Labels: labels})
+			report, err := scan.Run(ctx, s.Cluster, scan.Query{In: namespaces.selected(s.Namespace), Labels: labels})
 			if err != nil {
 				return err
 			}
 			report.DropUpToDate()
-			if err := write(s.Out, as, report, func(out io.Writer) error { return report.WriteTable(out, as == formatWide) }); err != nil {
+			if err := write(s.Out, format, report, func(out io.Writer) error { return report.WriteTable(out, format == formatWide) }); err != nil {
 				return err
 			}
 			if passed := report.Verified() && report.Pods > 0; exitCode && !passed {
-				return errFindings
+				return errSilentExit
 			}
 			return nil
 		}),
@@ -44,6 +44,6 @@ func newScan(p *plugin) *cobra.Command {
 	namespaces.addTo(cmd, "Check all namespaces")
 	flags.StringVarP(&selector, "selector", "l", "", "Check the Pods with these labels")
 	flags.BoolVar(&exitCode, "exit-code", false, "Exit with 1 if a Pod may be stale, a check is incomplete, or there are no Pods")
-	formatFlag(cmd, &as, formatText, formatWide, formatJSON, formatYAML)
+	formatFlag(cmd, &format, formatText, formatWide, formatJSON, formatYAML)
 	return cmd
 }

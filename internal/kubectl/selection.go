@@ -20,14 +20,14 @@ import (
 
 // selection chooses workloads as kubectl rollout restart does: by name, or else by kinds and labels.
 type selection struct {
-	named  []workload.Key
-	kinds  []v1alpha1.WorkloadKind
-	labels labels.Selector
-	in     connection.Namespaces
+	named      []workload.Key
+	kinds      []v1alpha1.WorkloadKind
+	labels     labels.Selector
+	namespaces connection.Namespaces
 }
 
-// within extends the selection to some namespaces. A name stands for a workload in each namespace of a list.
-func (c *selection) within(namespaces connection.Namespaces) (selection, error) {
+// inNamespaces extends the selection to some namespaces. A name stands for a workload in each namespace of a list.
+func (c *selection) inNamespaces(namespaces connection.Namespaces) (selection, error) {
 	if len(c.named) > 0 && len(namespaces.Names) == 0 {
 		return selection{}, errors.New("-A cannot be combined with the name of a workload, and neither can --namespace-selector: " +
 			"use -n or --namespaces, or select the workloads with -l")
@@ -39,15 +39,15 @@ func (c *selection) within(namespaces connection.Namespaces) (selection, error) 
 			named = append(named, key)
 		}
 	}
-	return selection{named: named, kinds: c.kinds, labels: c.labels, in: namespaces}, nil
+	return selection{named: named, kinds: c.kinds, labels: c.labels, namespaces: namespaces}, nil
 }
 
-// nameIn formats a workload, with its namespace if the command works in several.
-func nameIn(namespaces connection.Namespaces, key workload.Key) string {
+// displayName formats a workload, with its namespace if the command works in several.
+func displayName(namespaces connection.Namespaces, key workload.Key) string {
 	if namespaces.Single() == "" {
-		return shown(key) + " in namespace " + key.Namespace
+		return kindAndName(key) + " in namespace " + key.Namespace
 	}
-	return shown(key)
+	return kindAndName(key)
 }
 
 func parseSelector(selector string) (labels.Selector, error) {
@@ -59,28 +59,28 @@ func parseSelector(selector string) (labels.Selector, error) {
 }
 
 // parseSelection reads KIND/NAME..., or KIND[,KIND] with any number of names, and the flags -l and --all.
-func parseSelection(namespace string, arguments []string, selector string, all bool) (chosen selection, err error) {
-	chosen.in = connection.Only(namespace)
-	if chosen.labels, err = parseSelector(selector); err != nil {
-		return chosen, err
+func parseSelection(namespace string, arguments []string, selector string, all bool) (selected selection, err error) {
+	selected.namespaces = connection.SingleNamespace(namespace)
+	if selected.labels, err = parseSelector(selector); err != nil {
+		return selected, err
 	}
-	flagged := all || !chosen.labels.Empty()
+	byFlags := all || !selected.labels.Empty()
 	switch {
 	case all && selector != "":
-		return chosen, errors.New("--all cannot be combined with -l: remove one of them")
-	case len(arguments) == 0 && !flagged:
-		return chosen, errors.New("no workloads were given: write KIND/NAME, such as deployment/web, or use -l or --all")
+		return selected, errors.New("--all cannot be combined with -l: remove one of them")
+	case len(arguments) == 0 && !byFlags:
+		return selected, errors.New("no workloads were given: write KIND/NAME, such as deployment/web, or use -l or --all")
 	case len(arguments) == 0:
-		chosen.kinds = workload.Kinds()
+		selected.kinds = workload.Kinds()
 	case strings.Contains(arguments[0], "/"):
-		err = chosen.addNames(namespace, "", arguments)
+		err = selected.addNames(namespace, "", arguments)
 	default:
-		err = chosen.addKinds(namespace, arguments[0], arguments[1:])
+		err = selected.addKinds(namespace, arguments[0], arguments[1:])
 	}
-	if err == nil && flagged && len(chosen.named) > 0 {
+	if err == nil && byFlags && len(selected.named) > 0 {
 		err = errors.New("names cannot be combined with -l or --all: remove the names or the flag")
 	}
-	return chosen, err
+	return selected, err
 }
 
 func (c *selection) addKinds(namespace, kinds string, names []string) error {
@@ -123,7 +123,7 @@ func (c *selection) read(ctx context.Context, cluster *connection.Cluster) (targ
 	if len(c.named) > 0 {
 		return targets, err
 	}
-	namespaces, err := cluster.Resolve(ctx, c.in)
+	namespaces, err := cluster.Resolve(ctx, c.namespaces)
 	for _, namespace := range namespaces {
 		listed, failure := cluster.Workloads().InNamespace(ctx, namespace)
 		if failure == nil && len(listed) == 0 {
@@ -135,7 +135,7 @@ func (c *selection) read(ctx context.Context, cluster *connection.Cluster) (targ
 		})...)
 	}
 	if err == nil && len(targets) == 0 {
-		return nil, fmt.Errorf("no workload matches in %s", c.in.Any())
+		return nil, fmt.Errorf("no workload matches in %s", c.namespaces.Any())
 	}
 	return targets, err
 }
@@ -145,7 +145,7 @@ func (c *selection) keys(ctx context.Context, cluster *connection.Cluster) (keys
 	if len(c.named) > 0 {
 		return c.named, nil
 	}
-	if err := c.checkRolloutsSeen(ctx, cluster); err != nil {
+	if err := c.checkArgoRolloutsListable(ctx, cluster); err != nil {
 		return nil, err
 	}
 	targets, err := c.read(ctx, cluster)
@@ -155,12 +155,12 @@ func (c *selection) keys(ctx context.Context, cluster *connection.Cluster) (keys
 	return keys, err
 }
 
-// checkRolloutsSeen fails if Rollouts are chosen that the user may not list. A list of workloads would leave them out.
-func (c *selection) checkRolloutsSeen(ctx context.Context, cluster *connection.Cluster) error {
+// checkArgoRolloutsListable fails if Rollouts are chosen that the user may not list. A list of workloads would leave them out.
+func (c *selection) checkArgoRolloutsListable(ctx context.Context, cluster *connection.Cluster) error {
 	if !slices.Contains(c.kinds, v1alpha1.ArgoRollout) {
 		return nil
 	}
-	namespaces, err := cluster.Resolve(ctx, c.in)
+	namespaces, err := cluster.Resolve(ctx, c.namespaces)
 	for _, namespace := range namespaces {
 		err := cluster.Client.List(ctx, &workload.RolloutList{}, client.InNamespace(namespace), client.Limit(1))
 		if apierrors.IsForbidden(err) {
@@ -175,7 +175,7 @@ func parseWorkload(namespace string, arguments []string) (workload.Key, error) {
 	text := strings.Join(arguments, "/")
 	kind, name, found := strings.Cut(text, "/")
 	plain, _, _ := strings.Cut(kind, ".")
-	known, ok := workload.KindNamed(plain)
+	known, ok := workload.ParseKind(plain)
 	switch {
 	case ok && name == "":
 		return workload.Key{}, fmt.Errorf("%q has no workload name: write %s/NAME", text, kind)
@@ -189,27 +189,27 @@ func parseWorkload(namespace string, arguments []string) (workload.Key, error) {
 	return workload.Key{Namespace: namespace, Kind: known, Name: name}, nil
 }
 
-// shown formats a workload as kind/name, which the commands also accept.
-func shown(key workload.Key) string { return key.ID().String() }
+// kindAndName formats a workload as kind/name, which the commands also accept.
+func kindAndName(key workload.Key) string { return key.ID().String() }
 
 // readablePolicies returns the policies of the user's namespace. If the user may not read some, it says so and reports them as unseen.
-func (s *session) readablePolicies(ctx context.Context) (policies []policy.Policy, unseen bool, err error) {
+func (s *session) readablePolicies(ctx context.Context) (policies []policy.Policy, forbidden bool, err error) {
 	installed, _ := s.Manager(ctx) // The defaults stand in for a Deployment that the user may not read.
-	scopes := inspect.Scopes(s.Cluster, installed)
-	policies, err = scopes.Policies(ctx, s.Namespace)
-	for _, note := range inspect.UnseenPolicies(scopes) {
-		s.remark("Not seen: %s.", note)
+	resolver := inspect.NewResolver(s.Cluster, installed)
+	policies, err = resolver.Policies(ctx, s.Namespace)
+	for _, note := range inspect.ForbiddenPolicyReads(resolver) {
+		s.printErrLine("Not seen: %s.", note)
 	}
-	return policies, len(inspect.UnseenPolicies(scopes)) > 0, err
+	return policies, len(inspect.ForbiddenPolicyReads(resolver)) > 0, err
 }
 
-// notManaged says that no policy selects a workload.
-func notManaged(key workload.Key) string {
-	said := fmt.Sprintf("%s is not managed: no policy selects it in namespace %s", shown(key), key.Namespace)
+// notManagedMessage says that no policy selects a workload.
+func notManagedMessage(key workload.Key) string {
+	message := fmt.Sprintf("%s is not managed: no policy selects it in namespace %s", kindAndName(key), key.Namespace)
 	if !workload.BuiltIn(key.Kind) {
-		said += fmt.Sprintf(" and has %s in discovery.kinds", key.Kind)
+		message += fmt.Sprintf(" and has %s in discovery.kinds", key.Kind)
 	}
-	return said
+	return message
 }
 
-func targetOf(r *v1alpha1.KickRequest) string { return shown(connection.TargetOf(r)) }
+func targetName(r *v1alpha1.KickRequest) string { return kindAndName(connection.TargetOf(r)) }

@@ -26,8 +26,8 @@ func TestWorkloadsAreChosenAsInKubectl(t *testing.T) {
 		{"deploy/a b", "", false, "KIND/NAME"},
 		{"pods", "", true, "not a kind that KICK restarts"},
 	} {
-		chosen, err := parseSelection("shop", strings.Fields(tc.arguments), tc.selector, tc.all)
-		got := fmt.Sprint(chosen.named, chosen.kinds, chosen.labels)
+		selected, err := parseSelection("shop", strings.Fields(tc.arguments), tc.selector, tc.all)
+		got := fmt.Sprint(selected.named, selected.kinds, selected.labels)
 		if err != nil {
 			got = err.Error()
 		}

@@ -18,8 +18,8 @@ import (
 // podKind names a Pod among the kinds that wait and explain take besides workloads.
 const podKind = "Pod"
 
-// scannedKind returns the kind that begins an argument if it is that of a source or a Pod. It is empty for any other.
-func scannedKind(argument string) string {
+// scanKind returns the kind that begins an argument if it is that of a source or a Pod. It is empty for any other.
+func scanKind(argument string) string {
 	word, _, _ := strings.Cut(strings.ToLower(argument), "/")
 	switch word, _, _ = strings.Cut(word, "."); word {
 	case "pod", "pods", "po":
@@ -27,25 +27,25 @@ func scannedKind(argument string) string {
 	case "secretproviderclass", "secretproviderclasses", "spc":
 		return string(v1alpha1.SecretProviderClass)
 	default:
-		return string(deps.KindNamed(word))
+		return string(deps.ParseKind(word))
 	}
 }
 
-// asksForScan reports whether the arguments name a source or a Pod. In KIND NAME, a name may look like a kind.
-func asksForScan(arguments []string) bool {
+// namesSourceOrPod reports whether the arguments name a source or a Pod. In KIND NAME, a name may look like a kind.
+func namesSourceOrPod(arguments []string) bool {
 	if len(arguments) > 0 && !strings.Contains(arguments[0], "/") {
 		arguments = arguments[:1]
 	}
-	return slices.ContainsFunc(arguments, func(argument string) bool { return scannedKind(argument) != "" })
+	return slices.ContainsFunc(arguments, func(argument string) bool { return scanKind(argument) != "" })
 }
 
 // parseQuery reads KIND/NAME or KIND NAME of one source or Pod.
 func parseQuery(command string, arguments []string) (query scan.Query, err error) {
-	kind := scannedKind(arguments[0])
+	kind := scanKind(arguments[0])
 	_, name, _ := strings.Cut(strings.Join(arguments, "/"), "/")
 	entry := strings.ToLower(kind)
-	switch apart := !strings.Contains(arguments[0], "/"); {
-	case len(arguments) > 2, len(arguments) == 2 && !apart:
+	switch kindOnly := !strings.Contains(arguments[0], "/"); {
+	case len(arguments) > 2, len(arguments) == 2 && !kindOnly:
 		return query, fmt.Errorf("a Secret, ConfigMap or Pod must be the only argument: run %s once for each", command)
 	case kind == string(v1alpha1.SecretProviderClass):
 		return query, fmt.Errorf("KICK checks CSI volumes per workload: run kubectl kick %s KIND/NAME for each workload", command)
@@ -65,23 +65,23 @@ func checkExists(query scan.Query, report *scan.Report) error {
 	switch {
 	case query.Pod != "" && report.Pods == 0:
 		return fmt.Errorf("pod/%s was not found in %s, or has finished", query.Pod, query.In.Any())
-	case query.Pod != "", len(report.Unseen) > 0:
+	case query.Pod != "", len(report.ForbiddenReads) > 0:
 		return nil
 	}
-	lacking := slices.Clone(query.In.Names) // A namespace that the user has listed is expected to have a copy.
+	missingIn := slices.Clone(query.In.Names) // A namespace that the user has listed is expected to have a copy.
 	found := false
 	for _, source := range report.Sources {
 		if !source.Missing {
 			found = true
-			lacking = slices.DeleteFunc(lacking, func(namespace string) bool { return namespace == source.Namespace })
+			missingIn = slices.DeleteFunc(missingIn, func(namespace string) bool { return namespace == source.Namespace })
 		}
 	}
-	if found && len(lacking) == 0 {
+	if found && len(missingIn) == 0 {
 		return nil
 	}
 	if found {
-		where := connection.Namespaces{Names: lacking}
-		return fmt.Errorf("%s was not found in %s: check the list of namespaces", query.Source.Entry(), where)
+		where := connection.Namespaces{Names: missingIn}
+		return fmt.Errorf("%s was not found in %s: check the list of namespaces", query.Source.AnnotationEntry(), where)
 	}
 	var owners []string
 	for _, source := range report.Sources {
@@ -90,13 +90,13 @@ func checkExists(query scan.Query, report *scan.Report) error {
 		}
 	}
 	if len(owners) > 0 {
-		return fmt.Errorf("%s was not found in %s, but is used by %s", query.Source.Entry(), query.In.Any(), words.Some(owners))
+		return fmt.Errorf("%s was not found in %s, but is used by %s", query.Source.AnnotationEntry(), query.In.Any(), words.JoinShort(owners))
 	}
-	return fmt.Errorf("%s was not found in %s: check the name and the namespace", query.Source.Entry(), query.In.Any())
+	return fmt.Errorf("%s was not found in %s: check the name and the namespace", query.Source.AnnotationEntry(), query.In.Any())
 }
 
-// explainScanned explains a source or a Pod. A deleted source is worth an explanation while Pods refer to it.
-func explainScanned(ctx context.Context, p *plugin, arguments []string, namespaces namespaceFlags, as string) error {
+// explainSourceOrPod explains a source or a Pod. A deleted source is worth an explanation while Pods refer to it.
+func explainSourceOrPod(ctx context.Context, p *plugin, arguments []string, namespaces namespaceFlags, format string) error {
 	query, err := parseQuery("explain", arguments)
 	if err != nil {
 		return err
@@ -105,7 +105,7 @@ func explainScanned(ctx context.Context, p *plugin, arguments []string, namespac
 	if err != nil {
 		return err
 	}
-	query.In = namespaces.chosen(s.Namespace)
+	query.In = namespaces.selected(s.Namespace)
 	query.WithoutPods = query.Pod == ""
 	report, err := scan.Run(ctx, s.Cluster, query)
 	if err != nil {
@@ -114,5 +114,5 @@ func explainScanned(ctx context.Context, p *plugin, arguments []string, namespac
 	if err := checkExists(query, report); err != nil && len(report.Sources) == 0 {
 		return err
 	}
-	return write(s.Out, as, report, report.WriteDetails)
+	return write(s.Out, format, report, report.WriteDetails)
 }

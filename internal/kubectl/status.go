@@ -30,8 +30,8 @@ import (
 
 // statusOptions are the flags of the command status.
 type statusOptions struct {
-	everywhere, ended, watch bool
-	as                       string
+	allNamespaces, ended, watch bool
+	format                      string
 }
 
 func newStatus(p *plugin) *cobra.Command {
@@ -49,28 +49,28 @@ func newStatus(p *plugin) *cobra.Command {
 		}),
 	}
 	flags := cmd.Flags()
-	flags.BoolVarP(&options.everywhere, "all-namespaces", "A", false, "List restarts in all namespaces")
+	flags.BoolVarP(&options.allNamespaces, "all-namespaces", "A", false, "List restarts in all namespaces")
 	flags.BoolVar(&options.ended, "ended", false, "Also list the KickRequests that succeeded or needed no restart")
 	flags.BoolVarP(&options.watch, "watch", "w", false, "Keep watching, and print every change")
-	formatFlag(cmd, &options.as, formatText, formatWide, formatJSON, formatYAML)
+	formatFlag(cmd, &options.format, formatText, formatWide, formatJSON, formatYAML)
 	return cmd
 }
 
 func showStatus(ctx context.Context, s *session, options statusOptions, arguments []string) error {
-	encoded := options.as == formatJSON || options.as == formatYAML
+	encoded := options.format == formatJSON || options.format == formatYAML
 	if options.watch && encoded {
-		return fmt.Errorf("-w only supports text output: remove -o %s", options.as)
+		return fmt.Errorf("-w only supports text output: remove -o %s", options.format)
 	}
 	wanted, err := requestFilter(arguments, options.ended, !encoded) // Scripts take an empty list to mean that no request is open.
 	if err != nil {
 		return err
 	}
-	list, err := s.Requests(ctx, options.everywhere)
+	list, err := s.Requests(ctx, options.allNamespaces)
 	if err != nil {
 		return err
 	}
 	if len(list.Items) == 0 && !options.watch {
-		if err := s.CheckNamespace(ctx, string(s.In(options.everywhere))); err != nil {
+		if err := s.CheckNamespace(ctx, string(s.In(options.allNamespaces))); err != nil {
 			return err
 		}
 	}
@@ -83,23 +83,23 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 			found[i].TypeMeta, found[i].ManagedFields = connection.RequestType, nil
 		}
 		listType := metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequestList"}
-		return write(s.Out, options.as, &v1alpha1.KickRequestList{TypeMeta: listType, Items: found}, nil)
+		return write(s.Out, options.format, &v1alpha1.KickRequestList{TypeMeta: listType, Items: found}, nil)
 	}
-	table := &statusTable{tabWriter: printers.GetNewTabWriter(s.Out), everywhere: options.everywhere, wide: options.as == formatWide}
+	table := &statusTable{tabWriter: printers.GetNewTabWriter(s.Out), allNamespaces: options.allNamespaces, wide: options.format == formatWide}
 	for i := range found {
-		s.NameCanary(ctx, &found[i])
+		s.ResolveCanaryName(ctx, &found[i])
 		table.add(&found[i], s.Now())
 	}
 	if err := table.Flush(); err != nil {
 		return err
 	}
 	if len(found) == 0 {
-		s.remark("%s", nothingFound(ctx, s, options, arguments))
+		s.printErrLine("%s", emptyListMessage(ctx, s, options, arguments))
 	}
 	if len(found) == 0 || options.ended || len(arguments) > 0 { // A table of waits calls nothing up to date, and costs one list.
-		scopes := inspect.Scopes(s.Cluster, nil)
-		if policies, _ := scopes.Stored(ctx, string(s.In(options.everywhere))); scopes.LacksSecrets(policies) {
-			s.remark("%s, so changes of Secrets are not listed.", policy.SecretsNotFollowed)
+		resolver := inspect.NewResolver(s.Cluster, nil)
+		if policies, _ := resolver.ListPolicies(ctx, string(s.In(options.allNamespaces))); resolver.RunsWithoutSecrets(policies) {
+			s.printErrLine("%s, so changes of Secrets are not listed.", policy.SecretsNotFollowed)
 		}
 	}
 	if !options.watch {
@@ -109,14 +109,14 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 		switch {
 		case len(arguments) > 0 && !wanted(r):
 		case kind == watch.Deleted:
-			s.remark("The KickRequest of %s in namespace %s was deleted.", targetOf(r), r.Namespace)
+			s.printErrLine("The KickRequest of %s in namespace %s was deleted.", targetName(r), r.Namespace)
 		default:
-			s.NameCanary(ctx, r)
+			s.ResolveCanaryName(ctx, r)
 			table.add(r, s.Now()) // A change shows even if it ends the request.
 		}
 		return false, table.Flush()
 	}
-	return (&follower{session: s, everywhere: options.everywhere, handle: show}).follow(ctx, list)
+	return (&requestWatcher{session: s, allNamespaces: options.allNamespaces, handle: show}).run(ctx, list)
 }
 
 // requestFilter admits the request of the named workload. Without a name it admits the open requests, and the others as asked.
@@ -128,18 +128,18 @@ func requestFilter(arguments []string, ended, failed bool) (func(*v1alpha1.KickR
 		}, nil
 	}
 	key, err := parseWorkload("", arguments)
-	return func(r *v1alpha1.KickRequest) bool { return targetOf(r) == shown(key) }, err
+	return func(r *v1alpha1.KickRequest) bool { return targetName(r) == kindAndName(key) }, err
 }
 
-func nothingFound(ctx context.Context, s *session, options statusOptions, arguments []string) string {
+func emptyListMessage(ctx context.Context, s *session, options statusOptions, arguments []string) string {
 	where := "in namespace " + s.Namespace
-	if options.everywhere {
+	if options.allNamespaces {
 		where = "in any namespace"
 	} else if installed, _ := s.Manager(ctx); !installed.Watches(s.Namespace) { // The user may not be allowed to read KICK's settings.
 		return installation.NotWatched(s.Namespace).Error() + "."
 	}
 	if key, err := parseWorkload(s.Namespace, arguments); err == nil {
-		return fmt.Sprintf("There is no KickRequest for %s %s.", shown(key), where)
+		return fmt.Sprintf("There is no KickRequest for %s %s.", kindAndName(key), where)
 	}
 	if options.ended {
 		return "There are no KickRequests " + where + "."
@@ -147,44 +147,44 @@ func nothingFound(ctx context.Context, s *session, options statusOptions, argume
 	if options.watch {
 		return "There are no waiting, running or failed restarts " + where + "."
 	}
-	return nothingWaits(ctx, s, namespaceFlags{all: options.everywhere}.chosen(s.Namespace))
+	return noOpenRequestsMessage(ctx, s, namespaceFlags{all: options.allNamespaces}.selected(s.Namespace))
 }
 
-// nothingWaits checks the Pods, because a KickRequest is also absent or finished if KICK has failed to process a change.
-func nothingWaits(ctx context.Context, s *session, in connection.Namespaces) string {
+// noOpenRequestsMessage checks the Pods, because a KickRequest is also absent or finished if KICK has failed to process a change.
+func noOpenRequestsMessage(ctx context.Context, s *session, in connection.Namespaces) string {
 	report, err := scan.Run(ctx, s.Cluster, scan.Query{In: in})
-	doubt := "No KickRequest in " + in.Any() + " is open or failed, but "
+	caveat := "No KickRequest in " + in.Any() + " is open or failed, but "
 	switch {
 	case apierrors.IsForbidden(err):
-		return doubt + "you do not have permission to list Pods, so this command cannot check whether KICK has missed a restart."
+		return caveat + "you do not have permission to list Pods, so this command cannot check whether KICK has missed a restart."
 	case err != nil:
-		return doubt + "this command could not check whether KICK has missed a restart: " + err.Error()
+		return caveat + "this command could not check whether KICK has missed a restart: " + err.Error()
 	}
 	var unprocessed []string
 	for _, source := range report.Sources {
 		for _, consumer := range source.Consumers {
 			if consumer.Target != nil && consumer.Restart.Automatic {
-				unprocessed = append(unprocessed, nameIn(in, consumer.Target.Workload.Key))
+				unprocessed = append(unprocessed, displayName(in, consumer.Target.Workload.Key))
 			}
 		}
 	}
 	if slices.Sort(unprocessed); len(unprocessed) > 0 {
-		return doubt + "KICK has not processed a change for " + words.Some(slices.Compact(unprocessed)) +
+		return caveat + "KICK has not processed a change for " + words.JoinShort(slices.Compact(unprocessed)) +
 			". If this lasts, run: kubectl kick doctor"
 	}
-	said := "There are no waiting, running or failed restarts in " + in.Any() + "."
+	message := "There are no waiting, running or failed restarts in " + in.Any() + "."
 	if !report.Verified() {
-		said += " That does not show that every Pod is up to date; to see why, run: kubectl kick scan " + in.Flags()
+		message += " That does not show that every Pod is up to date; to see why, run: kubectl kick scan " + in.Flags()
 	}
-	return said
+	return message
 }
 
 // statusTable shows requests, one a line.
 type statusTable struct {
 	tabWriter
-	everywhere bool
-	wide       bool
-	headed     bool
+	allNamespaces bool
+	wide          bool
+	headerPrinted bool
 }
 
 type tabWriter interface {
@@ -193,19 +193,19 @@ type tabWriter interface {
 }
 
 func (t *statusTable) row(namespace string, cells ...string) {
-	if t.everywhere {
+	if t.allNamespaces {
 		cells = append([]string{namespace}, cells...)
 	}
 	for i := range cells {
-		cells[i] = text.Flat(cells[i])
+		cells[i] = text.OneLine(cells[i])
 	}
 	fmt.Fprintln(t, strings.Join(cells, "\t")) //nolint:errcheck // Flush returns it
 }
 
 // add writes the line of a request.
 func (t *statusTable) add(r *v1alpha1.KickRequest, now time.Time) {
-	if !t.headed {
-		t.headed = true
+	if !t.headerPrinted {
+		t.headerPrinted = true
 		head := []string{"WORKLOAD", "PHASE", "REASON", "UNTIL", "CHANGED", "BECAUSE OF"}
 		if t.wide {
 			head = append(head, "MESSAGE")
@@ -217,8 +217,8 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, now time.Time) {
 		changed = duration.HumanDuration(now.Sub(latest.Time)) + " ago"
 	}
 	cells := []string{
-		targetOf(r), string(cmp.Or(status.Phase, v1alpha1.PhasePending)), cmp.Or(ready.Reason, "-"),
-		until(status, now), changed, causes(status),
+		targetName(r), string(cmp.Or(status.Phase, v1alpha1.PhasePending)), cmp.Or(ready.Reason, "-"),
+		untilColumn(status, now), changed, formatCauses(status),
 	}
 	if t.wide {
 		cells = append(cells, cmp.Or(strings.Join(strings.Fields(ready.Message), " "), "-"))
@@ -226,8 +226,8 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, now time.Time) {
 	t.row(r.Namespace, cells...)
 }
 
-// clusterHolder names the first cluster policy that blocks a restart, empty for none.
-func clusterHolder(held *v1alpha1.Gate) string {
+// blockingClusterPolicy names the first cluster policy that blocks a restart, empty for none.
+func blockingClusterPolicy(held *v1alpha1.Gate) string {
 	for _, name := range held.Policies {
 		if strings.HasPrefix(name, v1alpha1.KindClusterPolicy) {
 			return name
@@ -236,8 +236,8 @@ func clusterHolder(held *v1alpha1.Gate) string {
 	return ""
 }
 
-// until says when a wait ends. It adds what the reader cannot find among the policies of the namespace: a canary or a cluster policy.
-func until(status *v1alpha1.KickRequestStatus, now time.Time) string {
+// untilColumn says when a wait ends. It adds what the reader cannot find among the policies of the namespace: a canary or a cluster policy.
+func untilColumn(status *v1alpha1.KickRequestStatus, now time.Time) string {
 	if status.Ready().Reason == v1alpha1.ReasonSoaking {
 		return "its new Pods have stayed ready"
 	}
@@ -246,30 +246,30 @@ func until(status *v1alpha1.KickRequestStatus, now time.Time) string {
 		return "-"
 	}
 	end := cmp.Or(gate.RequeueAt, gate.EndsAt)
-	if at := stored.TimeOf(end); at.After(now) {
+	if at := stored.StampTime(end); at.After(now) {
 		end += " (in " + duration.HumanDuration(at.Sub(now)) + ")"
 	}
-	switch holder, awaited := clusterHolder(gate), cmp.Or(gate.Canary, canary.Elsewhere); {
+	switch clusterPolicy, awaited := blockingClusterPolicy(gate), cmp.Or(gate.Canary, canary.InOtherNamespace); {
 	case gate.Reason == v1alpha1.ReasonCanaryFailed:
 		return awaited + " recovers, or the change is fixed"
 	case gate.Reason == v1alpha1.ReasonAwaitingCopy:
 		return awaited + " gets the change"
 	case gate.Reason == v1alpha1.ReasonAwaitingCanary:
 		return awaited + " has passed"
-	case holder == "":
+	case clusterPolicy == "":
 		return cmp.Or(end, "-")
 	case end == "":
-		return holder + " allows the restart"
+		return clusterPolicy + " allows the restart"
 	default:
-		return end + ", by " + holder
+		return end + ", by " + clusterPolicy
 	}
 }
 
-// causes names the changes that a request is about.
-func causes(status *v1alpha1.KickRequestStatus) string {
+// formatCauses names the changes that a request is about.
+func formatCauses(status *v1alpha1.KickRequestStatus) string {
 	var names []string
 	for _, cause := range status.Causes {
 		names = append(names, string(cause.Kind)+"/"+cause.Name)
 	}
-	return cmp.Or(words.First(3, names, int(status.CausesOmitted)), "-")
+	return cmp.Or(words.JoinFirst(3, names, int(status.CausesOmitted)), "-")
 }

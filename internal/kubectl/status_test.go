@@ -45,8 +45,8 @@ func TestWatchingOneWorkloadShowsNoOther(t *testing.T) {
 		},
 	})
 	var out bytes.Buffer
-	s := sessionOn(cluster, time.Unix(0, 0), &out, &bytes.Buffer{})
-	if err := showStatus(t.Context(), s, statusOptions{watch: true, as: formatText}, []string{"deployment/web"}); !errors.Is(err, end) {
+	s := newTestSession(cluster, time.Unix(0, 0), &out, &bytes.Buffer{})
+	if err := showStatus(t.Context(), s, statusOptions{watch: true, format: formatText}, []string{"deployment/web"}); !errors.Is(err, end) {
 		t.Fatal(err)
 	}
 	if !strings.Contains(out.String(), "deployment/web") || strings.Contains(out.String(), "deployment/api") {
@@ -55,7 +55,7 @@ func TestWatchingOneWorkloadShowsNoOther(t *testing.T) {
 }
 
 // A workload may be uninstalled while it waits for its window.
-func TestWatchingDoesNotShowWhatIsGoneAsWaiting(t *testing.T) {
+func TestWatchDoesNotShowDeletedRequestAsWaiting(t *testing.T) {
 	gone := &v1alpha1.KickRequest{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", ResourceVersion: "7"},
 		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}},
@@ -73,18 +73,18 @@ func TestWatchingDoesNotShowWhatIsGoneAsWaiting(t *testing.T) {
 			return changes, nil
 		},
 	})
-	var out, remarks bytes.Buffer
-	s := sessionOn(cluster, time.Unix(0, 0), &out, &remarks)
-	if err := showStatus(t.Context(), s, statusOptions{watch: true, as: formatText}, nil); !errors.Is(err, end) {
+	var out, stderr bytes.Buffer
+	s := newTestSession(cluster, time.Unix(0, 0), &out, &stderr)
+	if err := showStatus(t.Context(), s, statusOptions{watch: true, format: formatText}, nil); !errors.Is(err, end) {
 		t.Fatal(err)
 	}
-	if strings.Contains(out.String(), "WaitingForGate") || !strings.Contains(remarks.String(), "deployment/web") {
-		t.Errorf("it shows\n%s\nand remarks\n%s", &out, &remarks)
+	if strings.Contains(out.String(), "WaitingForGate") || !strings.Contains(stderr.String(), "deployment/web") {
+		t.Errorf("it shows\n%s\nand remarks\n%s", &out, &stderr)
 	}
 }
 
 // Other workloads may be waiting, so the output must not say that no restart waits.
-func TestNothingIsSaidOfWorkloadsThatWereNotAskedAbout(t *testing.T) {
+func TestStatusOmitsUnrequestedWorkloads(t *testing.T) {
 	waiting := &v1alpha1.KickRequest{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-api"},
 		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "api"}},
@@ -96,17 +96,17 @@ func TestNothingIsSaidOfWorkloadsThatWereNotAskedAbout(t *testing.T) {
 		want      string
 	}{
 		"one workload":             {statusOptions{}, []string{"deployment/web"}, "There is no KickRequest for deployment/web in namespace shop.\n"},
-		"one workload, everywhere": {statusOptions{everywhere: true}, []string{"deploy", "web"}, "There is no KickRequest for deployment/web in any namespace.\n"},
+		"one workload, everywhere": {statusOptions{allNamespaces: true}, []string{"deploy", "web"}, "There is no KickRequest for deployment/web in any namespace.\n"},
 		"all of the namespace":     {statusOptions{}, nil, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var out, remarks bytes.Buffer
-			s := sessionOn(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(waiting).Build(), time.Unix(0, 0), &out, &remarks)
+			var out, stderr bytes.Buffer
+			s := newTestSession(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(waiting).Build(), time.Unix(0, 0), &out, &stderr)
 			if err := showStatus(t.Context(), s, tc.options, tc.arguments); err != nil {
 				t.Fatal(err)
 			}
-			if remarks.String() != tc.want {
-				t.Errorf("it says %q, want %q", &remarks, tc.want)
+			if stderr.String() != tc.want {
+				t.Errorf("it says %q, want %q", &stderr, tc.want)
 			}
 		})
 	}
@@ -124,11 +124,11 @@ func TestStatusListsFailedRestartsWithoutAFlagOnlyInTables(t *testing.T) {
 	cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).
 		WithObjects(ended("broken", v1alpha1.PhaseFailed), ended("fine", v1alpha1.PhaseSucceeded)).Build()
 	for options, want := range map[statusOptions][2]bool{
-		{as: formatText}: {true, false}, {as: formatWide}: {true, false}, {as: formatText, ended: true}: {true, true},
-		{as: formatJSON}: {false, false}, {as: formatYAML}: {false, false}, {as: formatJSON, ended: true}: {true, true},
+		{format: formatText}: {true, false}, {format: formatWide}: {true, false}, {format: formatText, ended: true}: {true, true},
+		{format: formatJSON}: {false, false}, {format: formatYAML}: {false, false}, {format: formatJSON, ended: true}: {true, true},
 	} {
 		var out bytes.Buffer
-		if err := showStatus(t.Context(), sessionOn(cluster, time.Unix(0, 0), &out, &out), options, nil); err != nil {
+		if err := showStatus(t.Context(), newTestSession(cluster, time.Unix(0, 0), &out, &out), options, nil); err != nil {
 			t.Fatal(err)
 		}
 		if got := [2]bool{strings.Contains(out.String(), "broken"), strings.Contains(out.String(), "fine")}; got != want {
@@ -140,8 +140,8 @@ func TestStatusListsFailedRestartsWithoutAFlagOnlyInTables(t *testing.T) {
 func TestStatusSaysWhenKICKDoesNotWatchTheNamespace(t *testing.T) {
 	for watched, want := range map[string]string{"bank": "--watch-namespaces", "bank,shop": "no waiting, running or failed restarts"} {
 		var out bytes.Buffer
-		cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}, manager("--watch-namespaces="+watched)).Build()
-		err := showStatus(t.Context(), sessionOn(cluster, time.Unix(0, 0), &out, &out), statusOptions{as: formatText}, nil)
+		cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}, managerDeployment("--watch-namespaces="+watched)).Build()
+		err := showStatus(t.Context(), newTestSession(cluster, time.Unix(0, 0), &out, &out), statusOptions{format: formatText}, nil)
 		if err != nil || !strings.Contains(out.String(), want) {
 			t.Errorf("KICK watches %s: error %v, output %q", watched, err, &out)
 		}
@@ -176,8 +176,8 @@ func TestManyWaitingWorkloadsCostFewAPIRequests(t *testing.T) {
 		},
 	})
 	var out bytes.Buffer
-	s := sessionOn(cluster, time.Unix(10, 0), &out, &out)
-	if err := showStatus(t.Context(), s, statusOptions{as: formatText}, nil); err != nil {
+	s := newTestSession(cluster, time.Unix(10, 0), &out, &out)
+	if err := showStatus(t.Context(), s, statusOptions{format: formatText}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if told := strings.Count(out.String(), "1970-01-01T00:01:00Z (in 50s)"); told != many || questions > 1 {

@@ -16,9 +16,9 @@ import (
 
 func newTimeline(p *plugin) *cobra.Command {
 	var (
-		everywhere bool
-		since      time.Duration
-		as         string
+		allNamespaces bool
+		since         time.Duration
+		format        string
 	)
 	cmd := &cobra.Command{
 		Use:   "timeline [KIND/NAME]",
@@ -33,31 +33,31 @@ func newTimeline(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			list, err := s.Requests(ctx, everywhere)
+			list, err := s.Requests(ctx, allNamespaces)
 			if err != nil {
 				return err
 			}
 			_, _, _ = s.readablePolicies(ctx) // For its remark, as in status.
 			requests := slices.DeleteFunc(list.Items, func(r v1alpha1.KickRequest) bool { return !wanted(&r) })
 			for i := range requests {
-				s.NameCanary(ctx, &requests[i])
+				s.ResolveCanaryName(ctx, &requests[i])
 			}
 			var events corev1.EventList // The roles view and edit do not cover events.k8s.io.
-			if err := s.Client.List(ctx, &events, s.In(everywhere)); apierrors.IsForbidden(err) {
-				s.remark("Not seen: events, which you may not list; the timeline only uses KickRequests.")
+			if err := s.Client.List(ctx, &events, s.In(allNamespaces)); apierrors.IsForbidden(err) {
+				s.printErrLine("Not seen: events, which you may not list; the timeline only uses KickRequests.")
 			} else if err != nil {
 				return fmt.Errorf("list the events: %w", err)
 			}
 			from := s.Now().Add(-since)
 			if since == 0 {
-				from = timeline.Reach(requests, s.Now().Add(-24*time.Hour))
+				from = timeline.EarliestStart(requests, s.Now().Add(-24*time.Hour))
 			}
-			made := timeline.Of(requests, events.Items, from, s.Now())
-			return write(p.Out, as, made, made.WriteText)
+			result := timeline.Of(requests, events.Items, from, s.Now())
+			return write(p.Out, format, result, result.WriteText)
 		}),
 	}
-	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "Include all namespaces")
+	cmd.Flags().BoolVarP(&allNamespaces, "all-namespaces", "A", false, "Include all namespaces")
 	durationFlag(cmd, &since, "since", 0, "How far to go back, such as 2h or 7d (default: a day, or the oldest recorded restart)")
-	formatFlag(cmd, &as, formatText, formatSVG, formatHTML, formatJSON, formatYAML)
+	formatFlag(cmd, &format, formatText, formatSVG, formatHTML, formatJSON, formatYAML)
 	return cmd
 }

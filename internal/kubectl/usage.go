@@ -11,31 +11,31 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// operand is a sort of argument. The usage line of a command names it, and completion and usage errors follow from that.
-type operand struct {
+// argumentType is a sort of argument. The usage line of a command names it, and completion and usage errors follow from that.
+type argumentType struct {
 	placeholder string
-	// wanted describes the argument to a user who left it out.
-	wanted  string
-	choices choices
+	// description describes the argument to a user who left it out.
+	description string
+	complete    completer
 }
 
-var operands = []operand{
-	{"KIND/NAME", "a workload, such as deployment/web", workloadChoices},
-	{"KICKPOLICY", "the name of a KickPolicy", policyChoices},
-	{"KICKNOTIFICATION", "the name of a KickNotification", notificationChoices},
+var argumentTypes = []argumentType{
+	{"KIND/NAME", "a workload, such as deployment/web", completeWorkloads},
+	{"KICKPOLICY", "the name of a KickPolicy", completePolicies},
+	{"KICKNOTIFICATION", "the name of a KickNotification", completeNotifications},
 }
 
-func operandOf(cmd *cobra.Command) (operand, bool) {
-	for _, known := range operands {
+func argumentTypeOf(cmd *cobra.Command) (argumentType, bool) {
+	for _, known := range argumentTypes {
 		if strings.Contains(cmd.Use, known.placeholder) {
 			return known, true
 		}
 	}
-	return operand{}, false
+	return argumentType{}, false
 }
 
-// takesSeveral reports whether a command takes any number of operands. Such a command checks them itself.
-func takesSeveral(cmd *cobra.Command) bool { return strings.Contains(cmd.Use, "...") }
+// takesMultipleArgs reports whether a command takes any number of operands. Such a command checks them itself.
+func takesMultipleArgs(cmd *cobra.Command) bool { return strings.Contains(cmd.Use, "...") }
 
 // usageTemplate leaves the connection flags to the command options. They would bury the few flags of a command.
 const usageTemplate = `Usage:
@@ -64,13 +64,13 @@ func newOptions(p *plugin) *cobra.Command {
 	}
 }
 
-// explainUsage gives all commands their help and their usage errors.
-func explainUsage(root *cobra.Command) {
+// configureUsage gives all commands their help and their usage errors.
+func configureUsage(root *cobra.Command) {
 	root.SetUsageTemplate(usageTemplate)
 	root.SetFlagErrorFunc(withUsage)
 	for _, cmd := range root.Commands() {
-		if count := cmd.Args; count != nil && !takesSeveral(cmd) {
-			cmd.Args = cobra.MatchAll(requireFlags, inWords(count))
+		if count := cmd.Args; count != nil && !takesMultipleArgs(cmd) {
+			cmd.Args = cobra.MatchAll(requireFlags, withArgumentErrors(count))
 		}
 	}
 }
@@ -79,8 +79,8 @@ func withUsage(cmd *cobra.Command, err error) error {
 	return fmt.Errorf("%w\nUsage: %s\nSee \"%s --help\" for more", err, cmd.UseLine(), cmd.CommandPath())
 }
 
-// inWords names the missing or surplus argument, where cobra's validators only count.
-func inWords(count cobra.PositionalArgs) cobra.PositionalArgs {
+// withArgumentErrors names the missing or surplus argument, where cobra's validators only count.
+func withArgumentErrors(count cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, arguments []string) error {
 		err := count(cmd, arguments)
 		if err == nil {
@@ -91,8 +91,8 @@ func inWords(count cobra.PositionalArgs) cobra.PositionalArgs {
 				return withUsage(cmd, fmt.Errorf("%s does not expect the argument %q", cmd.Name(), argument))
 			}
 		}
-		if missing, found := operandOf(cmd); found {
-			err = fmt.Errorf("%s needs %s", cmd.Name(), missing.wanted)
+		if missing, found := argumentTypeOf(cmd); found {
+			err = fmt.Errorf("%s needs %s", cmd.Name(), missing.description)
 		}
 		return withUsage(cmd, err)
 	}

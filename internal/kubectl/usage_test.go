@@ -14,8 +14,8 @@ import (
 	"github.com/kick-dev/kick/internal/testing/golden"
 )
 
-// typeLine runs a command line against an API server that refuses everything. A space at the end begins an empty argument.
-func typeLine(t *testing.T, line string) (code int, stdout, stderr string) {
+// runCommandLine runs a command line against an API server that refuses everything. A space at the end begins an empty argument.
+func runCommandLine(t *testing.T, line string) (code int, stdout, stderr string) {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
 	defer server.Close()
@@ -28,9 +28,9 @@ contexts: [{name: staging, context: {cluster: north}}, {name: production, contex
 		t.Fatal(err)
 	}
 	t.Setenv("KUBECONFIG", kubeconfig)
-	streams, _, out, complaints := genericiooptions.NewTestIOStreams()
+	streams, _, out, errOut := genericiooptions.NewTestIOStreams()
 	code = Run(t.Context(), "v1.2.3", streams, strings.Split(line, " "))
-	return code, out.String(), complaints.String()
+	return code, out.String(), errOut.String()
 }
 
 func TestUsageErrorsSayWhatIsMissing(t *testing.T) {
@@ -42,29 +42,29 @@ func TestUsageErrorsSayWhatIsMissing(t *testing.T) {
 		"wait secret", "wait secret/db secret/tls", "wait deployment/web cm/ca", "wait secret/shop/db", "wait secret/db -l app=web", "wait pod/web-0",
 		"wait spc/vault", "explain pod/", "scan shop", "scan -l =",
 	} {
-		code, out, complaints := typeLine(t, line)
+		code, out, errOut := runCommandLine(t, line)
 		if code != 1 || out != "" {
 			t.Errorf("%s: exit code %d, output %q", line, code, out)
 		}
-		fmt.Fprintf(&all, "$ kubectl kick %s\n%s\n", line, complaints)
+		fmt.Fprintf(&all, "$ kubectl kick %s\n%s\n", line, errOut)
 	}
 	golden.Compare(t, "usage-errors", all.String())
 }
 
 func TestHelpLeavesTheConnectionFlagsToOptions(t *testing.T) {
 	for line, own := range map[string]string{"--help": "doctor", "status --help": "--ended", "help wait": "--timeout"} {
-		_, help, _ := typeLine(t, line)
+		_, help, _ := runCommandLine(t, line)
 		if strings.Contains(help, "--kubeconfig") || !strings.Contains(help, "kubectl kick options") || !strings.Contains(help, own) {
 			t.Errorf("%s:\n%s", line, help)
 		}
 	}
-	if _, options, _ := typeLine(t, "options"); !strings.Contains(options, "--kubeconfig") || !strings.Contains(options, "--kick-namespace") {
+	if _, options, _ := runCommandLine(t, "options"); !strings.Contains(options, "--kubeconfig") || !strings.Contains(options, "--kick-namespace") {
 		t.Error(options)
 	}
 }
 
 // The number is cobra's directive to the shell: 0 offers files, 4 offers none, 6 also adds no space, 8 filters files.
-func TestCompletionWithoutTheHelpOfACluster(t *testing.T) {
+func TestCompletionWithoutCluster(t *testing.T) {
 	for line, want := range map[string]string{
 		"expl":                    "explain :4",
 		"explain ":                "configmap/ pod/ secret/ daemonset/ deployment/ rollout/ statefulset/ :6",
@@ -83,7 +83,7 @@ func TestCompletionWithoutTheHelpOfACluster(t *testing.T) {
 		"status --user ":          "edith :4",
 		"preview -f ":             "yaml yml json :8",
 	} {
-		_, out, _ := typeLine(t, "__completeNoDesc "+line)
+		_, out, _ := runCommandLine(t, "__completeNoDesc "+line)
 		if got := strings.Join(strings.Fields(out), " "); got != want {
 			t.Errorf("%q: got %q, want %q", line, got, want)
 		}

@@ -50,7 +50,7 @@ func newWait(p *plugin) *cobra.Command {
 			"  kubectl kick wait -A -l team=shop --strict --changed-since 2026-11-30T04:12:00Z",
 		Args: func(cmd *cobra.Command, arguments []string) error {
 			_, err := options.workloads("", arguments)
-			if asksForScan(arguments) {
+			if namesSourceOrPod(arguments) {
 				_, err = options.source(arguments)
 			}
 			if err != nil {
@@ -61,7 +61,7 @@ func newWait(p *plugin) *cobra.Command {
 		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
 			ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(options.timeout, 0))
 			defer cancel()
-			if asksForScan(arguments) {
+			if namesSourceOrPod(arguments) {
 				return waitForSource(ctx, s, options, arguments)
 			}
 			return waitForWorkloads(ctx, s, options, arguments)
@@ -82,74 +82,74 @@ func (o waitOptions) workloads(namespace string, arguments []string) (selection,
 	if len(arguments) == 0 && o.selector == "" {
 		return selection{}, errors.New("wait needs a workload, such as deployment/web, or -l SELECTOR")
 	}
-	chosen, err := parseSelection(namespace, arguments, "", len(arguments) == 0)
-	switch named := len(chosen.named) > 0; {
+	selected, err := parseSelection(namespace, arguments, "", len(arguments) == 0)
+	switch named := len(selected.named) > 0; {
 	case err != nil:
-		return chosen, err
+		return selected, err
 	case named && o.selector != "":
-		return chosen, errors.New("names cannot be combined with -l: remove the names or the flag")
+		return selected, errors.New("names cannot be combined with -l: remove the names or the flag")
 	case len(o.keys) > 0:
-		return chosen, errors.New("--key needs a Secret or ConfigMap: write secret/NAME in place of the workloads, or remove the flag")
+		return selected, errors.New("--key needs a Secret or ConfigMap: write secret/NAME in place of the workloads, or remove the flag")
 	case named:
-		return chosen.within(o.namespaces.chosen(namespace))
+		return selected.inNamespaces(o.namespaces.selected(namespace))
 	}
-	if chosen.labels, err = parseSelector(o.selector); err == nil && chosen.labels.Empty() {
+	if selected.labels, err = parseSelector(o.selector); err == nil && selected.labels.Empty() {
 		err = errors.New("the names of the workloads are missing: write KIND/NAME, such as deployment/web, or -l SELECTOR")
 	}
-	chosen.in = o.namespaces.chosen(namespace)
-	return chosen, err
+	selected.namespaces = o.namespaces.selected(namespace)
+	return selected, err
 }
 
 // pollInterval is the time between two rounds of checks.
 const pollInterval = time.Second
 
-// mostFailures limits the failures that the error of a wait repeats.
-const mostFailures = 20
+// maxReportedFailures limits the failures that the error of a wait repeats.
+const maxReportedFailures = 20
 
-// waitGroup waits for several workloads. The failure of one does not end the wait for the others.
-type waitGroup struct {
+// workloadsWait waits for several workloads. The failure of one does not end the wait for the others.
+type workloadsWait struct {
 	*session
 	options    waitOptions
 	namespaces connection.Namespaces
-	// began is the moment of the call. since is the time of --changed-since, zero without that flag.
-	began, since time.Time
-	several      bool
-	inspectors   map[string]*inspect.Inspector
-	open         []*waiter
-	failures     []error
+	// startedAt is the moment of the call. since is the time of --changed-since, zero without that flag.
+	startedAt, since  time.Time
+	multipleWorkloads bool
+	inspectors        map[string]*inspect.Inspector
+	pending           []*waiter
+	failures          []error
 }
 
 func waitForWorkloads(ctx context.Context, s *session, options waitOptions, arguments []string) error {
-	chosen, err := options.workloads(s.Namespace, arguments)
+	selected, err := options.workloads(s.Namespace, arguments)
 	if err != nil {
 		return err
 	}
-	keys, err := chosen.keys(ctx, s.Cluster)
+	keys, err := selected.keys(ctx, s.Cluster)
 	if err != nil {
 		return err
 	}
-	g := &waitGroup{session: s, options: options, began: s.Now(), several: len(keys) > 1, inspectors: map[string]*inspect.Inspector{}}
-	g.namespaces = chosen.in
-	if g.since, err = options.changedSince.before(g.began); err != nil {
+	g := &workloadsWait{session: s, options: options, startedAt: s.Now(), multipleWorkloads: len(keys) > 1, inspectors: map[string]*inspect.Inspector{}}
+	g.namespaces = selected.namespaces
+	if g.since, err = options.changedSince.resolve(g.startedAt); err != nil {
 		return err
 	}
 	for _, key := range keys {
 		g.fail(key, g.add(ctx, key))
 	}
-	for g.poll(ctx); len(g.open) > 0 && pause(ctx, pollInterval); {
+	for g.poll(ctx); len(g.pending) > 0 && sleep(ctx, pollInterval); {
 		g.poll(ctx)
 	}
-	for _, w := range g.open {
-		g.failures = append(g.failures, gaveUp(ctx, g.name(w.key), w.last))
+	for _, w := range g.pending {
+		g.failures = append(g.failures, waitStoppedError(ctx, g.name(w.key), w.lastLine))
 	}
-	if more := len(g.failures) - mostFailures; more > 0 {
-		g.failures = append(g.failures[:mostFailures], fmt.Errorf("and %d more", more))
+	if more := len(g.failures) - maxReportedFailures; more > 0 {
+		g.failures = append(g.failures[:maxReportedFailures], fmt.Errorf("and %d more", more))
 	}
 	return errors.Join(g.failures...)
 }
 
 // add begins the wait for a workload, or for the Rollout that has all its Pods.
-func (g *waitGroup) add(ctx context.Context, key workload.Key) error {
+func (g *workloadsWait) add(ctx context.Context, key workload.Key) error {
 	if g.inspectors[key.Namespace] == nil {
 		if err := checkWatched(ctx, g.Cluster, key.Namespace); err != nil {
 			return err
@@ -160,47 +160,47 @@ func (g *waitGroup) add(ctx context.Context, key workload.Key) error {
 		}
 		g.inspectors[key.Namespace] = inspector
 	}
-	w := &waiter{cluster: g.Cluster, inspector: g.inspectors[key.Namespace], key: key, began: g.began, since: g.since}
-	if err := w.begin(ctx); err != nil {
+	w := &waiter{cluster: g.Cluster, inspector: g.inspectors[key.Namespace], key: key, startedAt: g.startedAt, since: g.since}
+	if err := w.start(ctx); err != nil {
 		return err
 	}
 	if key != w.key {
-		g.say("%s only supplies the Pod template of %s, so this command waits for %[2]s", g.name(key), shown(w.key))
+		g.printLine("%s only supplies the Pod template of %s, so this command waits for %[2]s", g.name(key), kindAndName(w.key))
 	}
-	if !slices.ContainsFunc(g.open, func(other *waiter) bool { return other.key == w.key }) {
-		g.open = append(g.open, w)
+	if !slices.ContainsFunc(g.pending, func(other *waiter) bool { return other.key == w.key }) {
+		g.pending = append(g.pending, w)
 	}
 	return nil
 }
 
 // poll checks each open workload once, and prints what is new.
-func (g *waitGroup) poll(ctx context.Context) {
-	g.open = slices.DeleteFunc(g.open, func(w *waiter) bool {
-		seen, err := acrossOutages(ctx, g.console, w.check)
+func (g *workloadsWait) poll(ctx context.Context) {
+	g.pending = slices.DeleteFunc(g.pending, func(w *waiter) bool {
+		seen, err := retryWhileUnavailable(ctx, g.console, w.check)
 		switch {
 		case ctx.Err() != nil:
 			return false
 		case err != nil:
 			g.fail(w.key, err)
-		case seen.over:
-			g.fail(w.key, seen.tell(g.session, g.name(w.key), g.began, g.options.strict))
-		case seen.line != w.last && g.several:
-			g.say("%s: %s", g.name(w.key), seen.line)
-		case seen.line != w.last:
-			g.say("%s", seen.line)
+		case seen.done:
+			g.fail(w.key, seen.printSummary(g.session, g.name(w.key), g.startedAt, g.options.strict))
+		case seen.line != w.lastLine && g.multipleWorkloads:
+			g.printLine("%s: %s", g.name(w.key), seen.line)
+		case seen.line != w.lastLine:
+			g.printLine("%s", seen.line)
 		}
-		w.last = seen.line
-		return seen.over || err != nil
+		w.lastLine = seen.line
+		return seen.done || err != nil
 	})
 }
 
 // fail records the error of a workload, if there is one. It shows at once, since the wait for the others may be long.
-func (g *waitGroup) fail(key workload.Key, err error) {
+func (g *workloadsWait) fail(key workload.Key, err error) {
 	if err == nil {
 		return
 	}
-	if g.several {
-		g.say("%s: failed: %v", g.name(key), err)
+	if g.multipleWorkloads {
+		g.printLine("%s: failed: %v", g.name(key), err)
 	}
 	if g.namespaces.Single() == "" {
 		err = fmt.Errorf("namespace %s: %w", key.Namespace, err)
@@ -208,17 +208,17 @@ func (g *waitGroup) fail(key workload.Key, err error) {
 	g.failures = append(g.failures, err)
 }
 
-func (g *waitGroup) name(key workload.Key) string { return nameIn(g.namespaces, key) }
+func (g *workloadsWait) name(key workload.Key) string { return displayName(g.namespaces, key) }
 
-func gaveUp(ctx context.Context, name, last string) error {
+func waitStoppedError(ctx context.Context, name, last string) error {
 	if last == "" {
-		return fmt.Errorf("%s waiting for %s before the first check finished", whyStopped(ctx), name)
+		return fmt.Errorf("%s waiting for %s before the first check finished", stopReason(ctx), name)
 	}
-	return fmt.Errorf("%s waiting for %s; this does not cancel any restart; last state: %s", whyStopped(ctx), name, last)
+	return fmt.Errorf("%s waiting for %s; this does not cancel any restart; last state: %s", stopReason(ctx), name, last)
 }
 
-// whyStopped tells the end of --timeout from an interrupt.
-func whyStopped(ctx context.Context) string {
+// stopReason tells the end of --timeout from an interrupt.
+func stopReason(ctx context.Context) string {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return "timed out"
 	}

@@ -29,8 +29,8 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 )
 
-// waitOn checks the Deployment web, which reads eight Secrets, three times and returns the output.
-func waitOn(t *testing.T, objects ...client.Object) (string, error) {
+// runWait checks the Deployment web, which reads eight Secrets, three times and returns the output.
+func runWait(t *testing.T, objects ...client.Object) (string, error) {
 	t.Helper()
 	web := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"}}
 	app := corev1.Container{Name: "app"}
@@ -44,26 +44,26 @@ func waitOn(t *testing.T, objects ...client.Object) (string, error) {
 	web.Spec.Template.Spec.Containers = []corev1.Container{app}
 	objects = append(objects, web, &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}})
 	var out bytes.Buffer
-	s := sessionOn(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).Build(), time.Unix(0, 0), &out, &out)
+	s := newTestSession(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).Build(), time.Unix(0, 0), &out, &out)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*pollInterval/2)
 	defer cancel()
 	err := waitForWorkloads(ctx, s, waitOptions{}, []string{"deployment/web"})
 	return out.String(), err
 }
 
-// sessionOn is a session in the namespace shop, with a clock that stands still.
-func sessionOn(cluster client.WithWatch, now time.Time, out, remarks io.Writer) *session {
+// newTestSession is a session in the namespace shop, with a clock that stands still.
+func newTestSession(cluster client.WithWatch, now time.Time, out, stderr io.Writer) *session {
 	return &session{
 		Cluster: &connection.Cluster{
 			Config: &rest.Config{Host: "https://127.0.0.1:1"}, Client: cluster, Clock: servertime.New(testingclock.NewFakePassiveClock(now)),
 			Namespace: "shop", KickNamespace: "kick-system",
 		},
-		console: console{genericiooptions.IOStreams{Out: out, ErrOut: remarks}},
+		console: console{genericiooptions.IOStreams{Out: out, ErrOut: stderr}},
 	}
 }
 
-// manager is the Deployment of KICK.
-func manager(arguments ...string) *appsv1.Deployment {
+// managerDeployment is the Deployment of KICK.
+func managerDeployment(arguments ...string) *appsv1.Deployment {
 	deployment := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "kick-system", Name: "kick", Labels: map[string]string{"helm.sh/chart": "kick-0.1.0"},
 	}}
@@ -72,8 +72,8 @@ func manager(arguments ...string) *appsv1.Deployment {
 }
 
 func TestWaitingSaysOnceWhatItWaitsFor(t *testing.T) {
-	out, err := waitOn(t, manager("--watch-namespaces=bank,shop"))
-	if err == nil || out != "waiting for KICK to read the Secret a"+inspect.IfUnread+"\n" {
+	out, err := runWait(t, managerDeployment("--watch-namespaces=bank,shop"))
+	if err == nil || out != "waiting for KICK to read the Secret a"+inspect.UnreadHint+"\n" {
 		t.Errorf("it says\n%s%v", out, err)
 	}
 }
@@ -81,10 +81,10 @@ func TestWaitingSaysOnceWhatItWaitsFor(t *testing.T) {
 func TestWaitFailsWithoutKICK(t *testing.T) {
 	for want, objects := range map[string][]client.Object{
 		"KICK was not found in namespace kick-system": nil,
-		"--watch-namespaces":                          {manager("--watch-namespaces=bank")},
+		"--watch-namespaces":                          {managerDeployment("--watch-namespaces=bank")},
 	} {
 		t.Run(want, func(t *testing.T) {
-			if out, err := waitOn(t, objects...); err == nil || !strings.Contains(err.Error(), want) {
+			if out, err := runWait(t, objects...); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("it says\n%s%v", out, err)
 			}
 		})
@@ -95,47 +95,47 @@ func TestWaitFailsWithoutKICK(t *testing.T) {
 func TestWaitFailsIfALaterManualRestartFails(t *testing.T) {
 	asked := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	w := &waiter{
-		cluster: &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(asked.Add(time.Hour)))},
-		manual:  &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(asked), RequestedBy: "alice"},
-		awaited: &assess.Observed{},
+		cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(asked.Add(time.Hour)))},
+		manual:          &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(asked), RequestedBy: "alice"},
+		requiredChanges: &assess.Observed{},
 	}
-	managed := assess.Facts{Scope: policy.Scope{Policies: []policy.Policy{{Name: "all"}}}}
+	managed := assess.Facts{Policy: policy.Effective{Policies: []policy.Policy{{Name: "all"}}}}
 	failed := &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
 		Phase: v1alpha1.PhaseFailed, CurrentRollout: &v1alpha1.Rollout{Covers: []v1alpha1.SourceChange{
 			{Kind: v1alpha1.Manual, Name: "bob", ChangedAt: metav1.NewMicroTime(asked.Add(time.Minute))},
 		}},
 	}}
-	if seen, err := w.conclude(explain.Input{Request: failed, Facts: managed}); err == nil {
+	if seen, err := w.evaluate(explain.Input{Request: failed, Facts: managed}); err == nil {
 		t.Errorf("it waits on: %+v", seen)
 	}
 }
 
 // A user who changed a password waits before revoking the old one.
-func TestTheWaitGoesOnWhileAnOldPodShutsDown(t *testing.T) {
+func TestWaitContinuesWhileOldPodTerminates(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	db := deps.Source{Kind: v1alpha1.Secret, Name: "db"}
 	w := &waiter{
-		cluster: &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon.Add(10 * time.Second)))},
-		awaited: &assess.Observed{Changes: freshness.Changes{db: noon}},
+		cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon.Add(10 * time.Second)))},
+		requiredChanges: &assess.Observed{Changes: freshness.Changes{db: noon}},
 	}
 	old := freshness.Pod{
-		Name: "web-1-a", LeavesSince: noon.Add(5 * time.Second), ScheduledAt: noon.Add(-time.Hour),
-		Fetches: []deps.Reference{{Source: db, Readers: []deps.Reader{{Container: "app"}}}},
+		Name: "web-1-a", GracePeriodStart: noon.Add(5 * time.Second), ScheduledAt: noon.Add(-time.Hour),
+		SourceRefs: []deps.Reference{{Source: db, Readers: []deps.Reader{{Container: "app"}}}},
 	}
-	for leavesBy, over := range map[time.Time]bool{noon.Add(35 * time.Second): false, noon.Add(-time.Hour): true} {
-		old.LeavesBy = leavesBy
+	for leavesBy, done := range map[time.Time]bool{noon.Add(35 * time.Second): false, noon.Add(-time.Hour): true} {
+		old.GracePeriodEnd = leavesBy
 		facts := assess.Facts{
-			Scope:   policy.Scope{Policies: []policy.Policy{{Name: "all"}}},
+			Policy:  policy.Effective{Policies: []policy.Policy{{Name: "all"}}},
 			Rollout: rollout.State{Complete: true}, Snapshot: freshness.Snapshot{Pods: []freshness.Pod{old}},
 		}
-		seen, err := w.conclude(explain.Input{Facts: facts})
-		if err != nil || seen.over != over || !over && !strings.Contains(seen.line, "1 old Pod is still shutting down") {
+		seen, err := w.evaluate(explain.Input{Facts: facts})
+		if err != nil || seen.done != done || !done && !strings.Contains(seen.line, "1 old Pod is still shutting down") {
 			t.Errorf("to be gone by %s: %+v, %v", leavesBy, seen, err)
 		}
 	}
 }
 
-func TestWaitRefusesWhatNamesNoWorkloads(t *testing.T) {
+func TestWaitRejectsArgumentsWithoutWorkloads(t *testing.T) {
 	for want, tc := range map[string]struct {
 		options   waitOptions
 		arguments []string
@@ -148,7 +148,7 @@ func TestWaitRefusesWhatNamesNoWorkloads(t *testing.T) {
 		"-A cannot be combined":                {waitOptions{namespaces: namespaceFlags{all: true}}, []string{"deployment/web"}},
 		"no workload matches in any namespace": {waitOptions{namespaces: namespaceFlags{all: true}, selector: "a=b"}, nil},
 	} {
-		s := sessionOn(fake.NewClientBuilder().WithScheme(connection.Scheme()).Build(), time.Unix(0, 0), io.Discard, io.Discard)
+		s := newTestSession(fake.NewClientBuilder().WithScheme(connection.Scheme()).Build(), time.Unix(0, 0), io.Discard, io.Discard)
 		if err := waitForWorkloads(t.Context(), s, tc.options, tc.arguments); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}

@@ -15,11 +15,11 @@ import (
 )
 
 // withdraw cancels the manual restarts that have not started.
-func withdraw(ctx context.Context, s *session, chosen selection) error {
-	targets, failures := chosen.read(ctx, s.Cluster)
-	deadline := s.Now().Add(answerPatience)
+func withdraw(ctx context.Context, s *session, selected selection) error {
+	targets, failures := selected.read(ctx, s.Cluster)
+	deadline := s.Now().Add(decisionTimeout)
 	for _, target := range targets {
-		name := nameIn(chosen.in, target.Key)
+		name := displayName(selected.namespaces, target.Key)
 		var before, after *v1alpha1.KickRequest
 		err := retry.RetryOnConflict(retry.DefaultBackoff, func() (err error) {
 			before, after, err = removeManual(ctx, s, target)
@@ -29,13 +29,13 @@ func withdraw(ctx context.Context, s *session, chosen selection) error {
 		case err != nil:
 			failures = errors.Join(failures, fmt.Errorf("withdraw the restart of %s: %w", name, err))
 		case after == nil:
-			s.say("%s: no manual restart is waiting", name)
+			s.printLine("%s: no manual restart is waiting", name)
 		default:
 			rest := ""
-			if left := answered(ctx, s.Cluster, after, deadline); concerns(left, after.Generation) && !left.Status.Phase.Terminal() {
-				rest = "; the KickRequest stays open because of " + causes(&left.Status)
+			if left := waitForDecision(ctx, s.Cluster, after, deadline); observedGeneration(left, after.Generation) && !left.Status.Phase.Terminal() {
+				rest = "; the KickRequest stays open because of " + formatCauses(&left.Status)
 			}
-			s.say("%s: withdrew the restart that %s requested%s", name, before.Spec.Manual.RequestedBy, rest)
+			s.printLine("%s: withdrew the restart that %s requested%s", name, before.Spec.Manual.RequestedBy, rest)
 		}
 	}
 	return failures
@@ -48,11 +48,11 @@ func removeManual(ctx context.Context, s *session, target *workload.Workload) (b
 	switch {
 	case err != nil:
 		return nil, nil, err
-	case redirecting(target, before):
+	case redirectPending(target, before):
 		return nil, nil, errors.New("KICK has not yet processed a restart that its webhook redirected; try again in a moment")
 	case before == nil:
 		return nil, nil, nil
-	case stored.WishWaits(before):
+	case stored.ManualRestartPending(before):
 		after = before.DeepCopy()
 		after.Spec.Manual = nil
 		return before, after, s.Client.Patch(ctx, after, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
@@ -63,8 +63,8 @@ func removeManual(ctx context.Context, s *session, target *workload.Workload) (b
 	}
 }
 
-// redirecting reports whether a workload has a redirected restart that has not reached its request, which may be nil.
-func redirecting(target *workload.Workload, present *v1alpha1.KickRequest) bool {
-	carried := wish.In(target.Object().GetAnnotations())
-	return !carried.At.IsZero() && (present == nil || !carried.TakenBy(present))
+// redirectPending reports whether a workload has a redirected restart that has not reached its request, which may be nil.
+func redirectPending(target *workload.Workload, existing *v1alpha1.KickRequest) bool {
+	redirect := wish.RedirectFrom(target.Object().GetAnnotations())
+	return !redirect.At.IsZero() && (existing == nil || !redirect.AcceptedBy(existing))
 }

@@ -16,16 +16,16 @@ import (
 func retryAfter(header http.Header, now time.Time) time.Duration {
 	text := strings.TrimSpace(header.Get("Retry-After"))
 	seconds, err := strconv.ParseUint(text, 10, 64)
-	const most = uint64(math.MaxInt64 / time.Second)
+	const maxSeconds = uint64(math.MaxInt64 / time.Second)
 	if err == nil || errors.Is(err, strconv.ErrRange) {
-		return time.Duration(min(seconds, most)) * time.Second
+		return time.Duration(min(seconds, maxSeconds)) * time.Second
 	}
 	until, err := http.ParseTime(text)
 	if err != nil {
 		return 0
 	}
-	if theirs, err := http.ParseTime(header.Get("Date")); err == nil {
-		now = theirs
+	if serverTime, err := http.ParseTime(header.Get("Date")); err == nil {
+		now = serverTime
 	}
 	return max(until.Sub(now), 0)
 }

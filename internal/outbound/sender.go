@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// patience bounds one attempt, from the name look-up to the end of the answer.
-	patience = 10 * time.Second
-	// maxAnswer is how much of an answer is read, so that the connection can be used again.
-	maxAnswer = 64 << 10
+	// sendTimeout bounds one attempt, from the name look-up to the end of the answer.
+	sendTimeout = 10 * time.Second
+	// maxResponseBytes is how much of an answer is read, so that the connection can be used again.
+	maxResponseBytes = 64 << 10
 )
 
 // Sender sends messages.
@@ -36,13 +36,13 @@ func New(userAgent string) *Sender {
 		TLSClientConfig:       &tls.Config{MinVersion: tls.VersionTLS12},
 		MaxIdleConnsPerHost:   1,
 		IdleConnTimeout:       time.Minute,
-		TLSHandshakeTimeout:   patience,
-		ResponseHeaderTimeout: patience,
+		TLSHandshakeTimeout:   sendTimeout,
+		ResponseHeaderTimeout: sendTimeout,
 		ForceAttemptHTTP2:     true,
 	}
 	return &Sender{userAgent: userAgent, client: &http.Client{
 		Transport:     transport,
-		Timeout:       patience,
+		Timeout:       sendTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
@@ -63,15 +63,15 @@ func (s *Sender) Send(ctx context.Context, to notify.Endpoint, message notify.Me
 	}
 	response, err := s.client.Do(request)
 	if err != nil {
-		return notify.Outcome{Failure: failure(err)}
+		return notify.Outcome{Failure: describeError(err)}
 	}
 	defer func() { _ = response.Body.Close() }()
-	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, maxAnswer)) // Drained only to reuse the connection.
+	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, maxResponseBytes)) // Drained only to reuse the connection.
 	return notify.OutcomeOfStatus(response.StatusCode, retryAfter(response.Header, time.Now()))
 }
 
-// failure names the kind of an error. The error itself repeats the URL.
-func failure(err error) string {
+// describeError names the kind of an error. The error itself repeats the URL.
+func describeError(err error) string {
 	var (
 		lookup   *net.DNSError
 		verify   *tls.CertificateVerificationError

@@ -26,7 +26,7 @@ func endpoint(t *testing.T, text string) notify.Endpoint {
 
 var hello = notify.Message{ID: "id-1", ContentType: "application/json", Body: []byte(`{"a":1}`)}
 
-func TestAMessageArrivesAsComposed(t *testing.T) {
+func TestAMessageIsSentUnchanged(t *testing.T) {
 	var got *http.Request
 	var body []byte
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -94,7 +94,7 @@ func TestFailuresDoNotRevealTheURL(t *testing.T) {
 	}
 }
 
-func TestASilentReceiverIsAbandoned(t *testing.T) {
+func TestAnUnresponsiveReceiverTimesOut(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -9,9 +9,9 @@ import (
 	"syscall"
 )
 
-// LostLead reports whether the manager stopped because it could not renew its Lease. controller-runtime signals that only by this
+// IsLeaderElectionLost reports whether the manager stopped because it could not renew its Lease. controller-runtime signals that only by this
 // text.
-func LostLead(err error) bool {
+func IsLeaderElectionLost(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "leader election lost")
 }
 

@@ -42,7 +42,7 @@ func (*lease) RecordEvent(string) {}
 func (*lease) Identity() string   { return "replica" }
 func (*lease) Describe() string   { return "lease" }
 
-// LostLead depends on the text of controller-runtime's error.
+// IsLeaderElectionLost depends on the text of controller-runtime's error.
 func TestLostLeadershipIsRecognized(t *testing.T) {
 	long, short, pause := 400*time.Millisecond, 200*time.Millisecond, 50*time.Millisecond
 	held := &lease{}
@@ -57,11 +57,11 @@ func TestLostLeadershipIsRecognized(t *testing.T) {
 		<-mgr.Elected()
 		held.away.Store(true)
 	}()
-	if err := mgr.Start(t.Context()); !LostLead(err) {
+	if err := mgr.Start(t.Context()); !IsLeaderElectionLost(err) {
 		t.Errorf("%v is not recognized as lost leadership", err)
 	}
 	for _, other := range []error{nil, errors.New("listen tcp :9443: bind: address already in use")} {
-		if LostLead(other) {
+		if IsLeaderElectionLost(other) {
 			t.Errorf("%v is recognized as lost leadership", other)
 		}
 	}
@@ -71,8 +71,8 @@ func TestReexecKeepsThePIDAndTheArguments(t *testing.T) {
 	process := exec.Command(os.Args[0], "--namespace=kick-system")
 	process.Env = []string{role + "=former leader"}
 	output, err := process.CombinedOutput()
-	life := fmt.Sprintln(process.Process.Pid, "[--namespace=kick-system]")
-	if want := life + life; err != nil || string(output) != want {
+	line := fmt.Sprintln(process.Process.Pid, "[--namespace=kick-system]")
+	if want := line + line; err != nil || string(output) != want {
 		t.Errorf("%v, and it says\n%swant\n%s", err, output, want)
 	}
 }

@@ -82,7 +82,7 @@ func withLog(log logr.Logger, name string, check healthz.Checker) healthz.Checke
 		if err != nil {
 			reason = numbers.ReplaceAllString(err.Error(), "")
 		}
-		if said := last.Swap(reason); err != nil && said != reason {
+		if previous := last.Swap(reason); err != nil && previous != reason {
 			log.Info("not ready", "check", name, "reason", err.Error())
 		}
 		return err

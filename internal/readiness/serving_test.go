@@ -20,7 +20,7 @@ import (
 )
 
 // store writes a pair to a folder as the kubelet does: both files appear at once, behind a link, and the old ones go.
-func store(t *testing.T, dir string, p issued) {
+func store(t *testing.T, dir string, p keyPair) {
 	t.Helper()
 	data := filepath.Join(dir, "..data")
 	old, _ := os.Readlink(data)
@@ -54,13 +54,13 @@ func store(t *testing.T, dir string, p issued) {
 // server is a webhook server of the kind the manager runs, with its readiness check.
 type server struct {
 	clock *testingclock.FakePassiveClock
-	Serving
+	WebhookServing
 }
 
 func newServer(t *testing.T) server {
 	t.Helper()
 	clock := testingclock.NewFakePassiveClock(time.Now())
-	return server{clock: clock, Serving: Serving{Port: freePort(t), CertDir: t.TempDir(), Clock: clock}}
+	return server{clock: clock, WebhookServing: WebhookServing{Port: freePort(t), CertDir: t.TempDir(), Clock: clock}}
 }
 
 // start runs the server until the test ends, and returns once it answers.
@@ -76,16 +76,16 @@ func (s server) start(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	eventually(t, "the server answers", func() bool { _, err := s.served(t.Context()); return err == nil })
+	eventually(t, "the server answers", func() bool { _, err := s.servedCertificate(t.Context()); return err == nil })
 }
 
 func (s server) ready() error {
 	return s.Check(httptest.NewRequest(http.MethodGet, "/readyz", nil))
 }
 
-func (s server) presents(t *testing.T, p issued) bool {
+func (s server) presents(t *testing.T, p keyPair) bool {
 	t.Helper()
-	served, err := s.served(t.Context())
+	served, err := s.servedCertificate(t.Context())
 	if err != nil {
 		t.Fatalf("a call failed: %v", err)
 	}
@@ -97,7 +97,7 @@ func TestReadyMeansThatTheWebhookAnswersWithAValidCertificate(t *testing.T) {
 	if err := s.ready(); err == nil || !strings.Contains(err.Error(), "does not respond") {
 		t.Errorf("before the start: %v", err)
 	}
-	first := issue(t, "kick")
+	first := newKeyPair(t, "kick")
 	store(t, s.CertDir, first)
 	s.start(t)
 	if err := s.ready(); err != nil {
@@ -116,13 +116,13 @@ func TestReadyMeansThatTheWebhookAnswersWithAValidCertificate(t *testing.T) {
 // controller-runtime watches the files. This test pins the behaviour that KICK relies on.
 func TestARenewedCertificateIsServedAndABadPairIsNot(t *testing.T) {
 	s := newServer(t)
-	first, second, third := issue(t, "kick"), issue(t, "kick"), issue(t, "kick")
+	first, second, third := newKeyPair(t, "kick"), newKeyPair(t, "kick"), newKeyPair(t, "kick")
 	store(t, s.CertDir, first)
 	s.start(t)
 	if !s.presents(t, first) {
 		t.Fatal("another certificate than the one on disk is served")
 	}
-	store(t, s.CertDir, issued{authority: second.authority, key: third.key}) // the key does not match yet
+	store(t, s.CertDir, keyPair{authority: second.authority, key: third.key}) // the key does not match yet
 	for range 20 {
 		if !s.presents(t, first) {
 			t.Fatal("the last good pair is gone")
@@ -138,11 +138,11 @@ func TestARenewedCertificateIsServedAndABadPairIsNot(t *testing.T) {
 
 func TestAReplicaThatServesAnOldCertificateIsNotReady(t *testing.T) {
 	s := newServer(t)
-	first := issue(t, "kick")
+	first := newKeyPair(t, "kick")
 	store(t, s.CertDir, first)
 	s.start(t)
 	elsewhere := t.TempDir()
-	store(t, elsewhere, issue(t, "kick"))
+	store(t, elsewhere, newKeyPair(t, "kick"))
 	s.CertDir = elsewhere
 	if err := s.ready(); err == nil || !strings.Contains(err.Error(), "from disk") {
 		t.Errorf("ready: %v", err)

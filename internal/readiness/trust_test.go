@@ -27,10 +27,10 @@ func registration(bundle string) *admissionv1.ValidatingWebhookConfiguration {
 }
 
 func TestAReplicaIsReadyOnceItsCertificateIsTrusted(t *testing.T) {
-	ours := issue(t, "kick-webhook.kick-system.svc")
-	elsewhere := issue(t, "kick-webhook.default.svc")
+	ours := newKeyPair(t, "kick-webhook.kick-system.svc")
+	elsewhere := newKeyPair(t, "kick-webhook.default.svc")
 	for name, tc := range map[string]struct {
-		serving    issued
+		serving    keyPair
 		registered *admissionv1.ValidatingWebhookConfiguration
 		want       string // in the error; empty for ready
 	}{
@@ -45,7 +45,7 @@ func TestAReplicaIsReadyOnceItsCertificateIsTrusted(t *testing.T) {
 			if tc.registered != nil {
 				objects = append(objects, tc.registered)
 			}
-			check := &Trust{
+			check := &WebhookTrust{
 				Live:          fake.NewClientBuilder().WithObjects(objects...).Build(),
 				Configuration: "kick",
 				Port:          tc.serving.serve(t),
@@ -62,9 +62,9 @@ func TestAReplicaIsReadyOnceItsCertificateIsTrusted(t *testing.T) {
 }
 
 func TestAReplicaOnceReadyStaysSoWithoutAskingAgain(t *testing.T) {
-	ours := issue(t, "kick-webhook.kick-system.svc")
+	ours := newKeyPair(t, "kick-webhook.kick-system.svc")
 	live := fake.NewClientBuilder().WithObjects(registration(ours.authority)).Build()
-	check := &Trust{Live: live, Configuration: "kick", Port: ours.serve(t)}
+	check := &WebhookTrust{Live: live, Configuration: "kick", Port: ours.serve(t)}
 	probe := httptest.NewRequest(http.MethodGet, "/readyz", nil)
 	if err := check.Check(probe); err != nil {
 		t.Fatal(err)

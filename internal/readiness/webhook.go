@@ -19,8 +19,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Serving checks that the webhooks answer over TLS, with a certificate that the API server will accept.
-type Serving struct {
+// WebhookServing checks that the webhooks answer over TLS, with a certificate that the API server will accept.
+type WebhookServing struct {
 	Port    int
 	CertDir string
 	Clock   clock.PassiveClock
@@ -28,8 +28,8 @@ type Serving struct {
 
 // Check implements healthz.Checker. The served certificate has to be valid now and match the file. During a renewal the files may not
 // form a pair, and the last good pair keeps serving. A certificate that the manager makes has no files.
-func (s Serving) Check(r *http.Request) error {
-	served, err := s.served(r.Context())
+func (s WebhookServing) Check(r *http.Request) error {
+	served, err := s.servedCertificate(r.Context())
 	if err != nil {
 		return fmt.Errorf("the webhook does not respond: %w", err)
 	}
@@ -46,8 +46,8 @@ func (s Serving) Check(r *http.Request) error {
 	return nil
 }
 
-// served returns the certificate that this replica's own server presents, without verifying it.
-func (s Serving) served(ctx context.Context) (*x509.Certificate, error) {
+// servedCertificate returns the certificate that this replica's own server presents, without verifying it.
+func (s WebhookServing) servedCertificate(ctx context.Context) (*x509.Certificate, error) {
 	dialer := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}
 	connection, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(s.Port)))
 	if err != nil {
@@ -61,20 +61,20 @@ func (s Serving) served(ctx context.Context) (*x509.Certificate, error) {
 //
 // +kubebuilder:rbac:groups=admissionregistration.k8s.io,resources=validatingwebhookconfigurations,verbs=get,resourceNames=kick
 
-// Trust checks that the webhooks' registration holds the CA of the served certificate. If a replica were ready earlier, the API server
+// WebhookTrust checks that the webhooks' registration holds the CA of the served certificate. If a replica were ready earlier, the API server
 // would refuse the first policy with "unknown authority".
-type Trust struct {
+type WebhookTrust struct {
 	Live          client.Reader
 	Configuration string
 	Port          int
-	// seen is set once the check has passed. After that the issuer maintains the certificate, and taking a working replica out of
+	// succeeded is set once the check has passed. After that the issuer maintains the certificate, and taking a working replica out of
 	// service would not help.
-	seen atomic.Bool
+	succeeded atomic.Bool
 }
 
 // Check implements healthz.Checker.
-func (t *Trust) Check(r *http.Request) error {
-	if t.seen.Load() {
+func (t *WebhookTrust) Check(r *http.Request) error {
+	if t.succeeded.Load() {
 		return nil
 	}
 	registered := &admissionv1.ValidatingWebhookConfiguration{}
@@ -86,17 +86,17 @@ func (t *Trust) Check(r *http.Request) error {
 			return fmt.Errorf("the caBundle of webhook %s does not trust the webhook's certificate: %w", registered.Webhooks[i].Name, err)
 		}
 	}
-	t.seen.Store(true)
+	t.succeeded.Store(true)
 	return nil
 }
 
 // handshake opens a connection to this replica the way the API server does for a webhook.
-func (t *Trust) handshake(ctx context.Context, hook *admissionv1.ValidatingWebhook) error {
-	authorities := x509.NewCertPool()
-	if !authorities.AppendCertsFromPEM(hook.ClientConfig.CABundle) {
+func (t *WebhookTrust) handshake(ctx context.Context, hook *admissionv1.ValidatingWebhook) error {
+	rootCAs := x509.NewCertPool()
+	if !rootCAs.AppendCertsFromPEM(hook.ClientConfig.CABundle) {
 		return errors.New("it contains no CA certificate yet")
 	}
-	dialer := tls.Dialer{Config: &tls.Config{RootCAs: authorities, MinVersion: tls.VersionTLS12}}
+	dialer := tls.Dialer{Config: &tls.Config{RootCAs: rootCAs, MinVersion: tls.VersionTLS12}}
 	if service := hook.ClientConfig.Service; service != nil {
 		dialer.Config.ServerName = service.Name + "." + service.Namespace + ".svc"
 	}

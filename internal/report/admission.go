@@ -7,32 +7,32 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// AdmissionVerdict is an answer of a webhook, the value of the label verdict.
-type AdmissionVerdict string
+// AdmissionResult is an answer of a webhook, the value of the label verdict.
+type AdmissionResult string
 
 // The verdicts.
 const (
 	// AdmissionAllowed: the write may pass.
-	AdmissionAllowed AdmissionVerdict = "allowed"
+	AdmissionAllowed AdmissionResult = "allowed"
 	// AdmissionWarned: the write passes with a warning.
-	AdmissionWarned AdmissionVerdict = "warned"
+	AdmissionWarned AdmissionResult = "warned"
 	// AdmissionDenied: the webhook refuses the write.
-	AdmissionDenied AdmissionVerdict = "denied"
+	AdmissionDenied AdmissionResult = "denied"
 	// AdmissionFailed: the webhook could not judge the write.
-	AdmissionFailed AdmissionVerdict = "failed"
+	AdmissionFailed AdmissionResult = "failed"
 )
 
 // Admission counts the answers of the webhooks.
 type Admission struct {
-	answers *prometheus.CounterVec
-	seconds *prometheus.HistogramVec
+	responses *prometheus.CounterVec
+	seconds   *prometheus.HistogramVec
 }
 
 // NewAdmission makes the metrics of the webhooks and registers them.
 func NewAdmission(registry prometheus.Registerer) *Admission {
 	registered := promauto.With(registry)
 	return &Admission{
-		answers: registered.NewCounterVec(prometheus.CounterOpts{
+		responses: registered.NewCounterVec(prometheus.CounterOpts{
 			Name: "kick_admission_total",
 			Help: "Admission requests that KICK's webhooks have handled, by webhook and result (the label verdict).",
 		}, []string{"webhook", "verdict"}),
@@ -44,15 +44,15 @@ func NewAdmission(registry prometheus.Registerer) *Admission {
 	}
 }
 
-// Serve starts the series of a webhook at zero.
-func (a *Admission) Serve(webhook string) {
-	ofWebhook := a.answers.MustCurryWith(prometheus.Labels{"webhook": webhook})
+// InitWebhook starts the series of a webhook at zero.
+func (a *Admission) InitWebhook(webhook string) {
+	ofWebhook := a.responses.MustCurryWith(prometheus.Labels{"webhook": webhook})
 	startAtZero(ofWebhook, AdmissionAllowed, AdmissionWarned, AdmissionDenied, AdmissionFailed)
 	a.seconds.WithLabelValues(webhook)
 }
 
-// Answered counts one answer of a webhook and the time it took.
-func (a *Admission) Answered(webhook string, verdict AdmissionVerdict, took time.Duration) {
-	a.answers.WithLabelValues(webhook, string(verdict)).Inc()
-	a.seconds.WithLabelValues(webhook).Observe(took.Seconds())
+// RecordResponse counts one answer of a webhook and the time it took.
+func (a *Admission) RecordResponse(webhook string, result AdmissionResult, elapsed time.Duration) {
+	a.responses.WithLabelValues(webhook, string(result)).Inc()
+	a.seconds.WithLabelValues(webhook).Observe(elapsed.Seconds())
 }

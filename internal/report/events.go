@@ -50,12 +50,12 @@ func (e *Events) emit(regarding, related runtime.Object, warning bool, reason st
 	action := "Evaluate"
 	switch reason {
 	case EventKicked, EventKickSucceeded, EventKickFailed, EventStampRemoved, EventPodsCrashing,
-		EventBudgetsUnseen, EventImmutableRecreated, EventRestartRefused:
+		EventBudgetsForbidden, EventImmutableRecreated, EventRestartRefused:
 		action = "Restart"
 	case eventNotification:
 		action = "Notify"
 	}
-	e.Recorder.Eventf(regarding, related, severity, reason, action, "%s", words.Cut(strings.Join(parts, ": "), maxNote))
+	e.Recorder.Eventf(regarding, related, severity, reason, action, "%s", words.Truncate(strings.Join(parts, ": "), maxNote))
 }
 
 // Kicked says that KICK has started a restart, and why.
@@ -68,11 +68,11 @@ func (e *Events) Kicked(workload runtime.Object, request *v1alpha1.KickRequest) 
 	case len(status.History) > 0:
 		record = &status.History[0]
 	}
-	e.emit(workload, request, false, EventKicked, "restarting because of "+Why(record))
+	e.emit(workload, request, false, EventKicked, "restarting because of "+DescribeRestart(record))
 }
 
-// Transitioned says what a stored status changed, if it is worth an event.
-func (e *Events) Transitioned(workload runtime.Object, request *v1alpha1.KickRequest, reason, message string, stalled bool) {
+// RequestStatusChanged says what a stored status changed, if it is worth an event.
+func (e *Events) RequestStatusChanged(workload runtime.Object, request *v1alpha1.KickRequest, reason, message string, stalled bool) {
 	switch phase := request.Status.Phase; {
 	case phase == v1alpha1.PhaseSucceeded:
 		e.emit(workload, request, stalled, EventKickSucceeded, message)
@@ -117,13 +117,13 @@ func (e *Events) DryRun(workload runtime.Object, request *v1alpha1.KickRequest) 
 		v1alpha1.ReasonDryRun, "would restart because of "+sourceList(request.Status.Causes, request.Status.CausesOmitted))
 }
 
-// NotificationMoved says that messages get through, or why they do not.
-func (e *Events) NotificationMoved(notification runtime.Object, reason, message string, stalled bool) {
+// NotificationStatusChanged says that messages get through, or why they do not.
+func (e *Events) NotificationStatusChanged(notification runtime.Object, reason, message string, stalled bool) {
 	e.emit(notification, nil, stalled, eventNotification, reason, message)
 }
 
-// PolicyMoved says that a policy is in effect, or why it is not.
-func (e *Events) PolicyMoved(policy runtime.Object, reason, message string, stalled bool) {
+// PolicyStatusChanged says that a policy is in effect, or why it is not.
+func (e *Events) PolicyStatusChanged(policy runtime.Object, reason, message string, stalled bool) {
 	e.emit(policy, nil, stalled, eventPolicy, reason, message)
 }
 
@@ -145,7 +145,7 @@ func sourceList(causes []v1alpha1.SourceChange, omitted int32) string {
 		}
 	}
 	if len(names) > 0 {
-		parts = append(parts, "a change to "+words.First(maxSourcesInMessage, names, int(omitted)))
+		parts = append(parts, "a change to "+words.JoinFirst(maxSourcesInMessage, names, int(omitted)))
 	}
 	return strings.Join(parts, " and ")
 }

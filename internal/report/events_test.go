@@ -19,29 +19,29 @@ func (n *notes) Eventf(_, _ runtime.Object, _, _, _, note string, arguments ...a
 	*n = append(*n, fmt.Sprintf(note, arguments...))
 }
 
-func TestNotesAreNoLongerThanTheAPIServerAdmits(t *testing.T) {
+func TestEventNotesAreTruncatedToTheAPILimit(t *testing.T) {
 	const limit = 1024 // NoteLengthLimit of the API server, in bytes
 	object, long := &v1alpha1.KickRequest{}, strings.Repeat("é", limit/2)
 	for range 4 {
 		object.Status.Causes = append(object.Status.Causes, v1alpha1.SourceChange{Kind: v1alpha1.ConfigMap, Name: strings.Repeat("n", 253)})
 	}
-	told := &notes{}
-	events := &Events{Recorder: told}
+	recorded := &notes{}
+	events := &Events{Recorder: recorded}
 	events.Kicked(object, object)
 	events.DryRun(object, object)
-	events.NotificationMoved(object, "Reason", long, true)
-	events.PolicyMoved(object, "Reason", long, true)
+	events.NotificationStatusChanged(object, "Reason", long, true)
+	events.PolicyStatusChanged(object, "Reason", long, true)
 	for _, phase := range phases {
 		object.Status.Phase = phase
-		events.Transitioned(object, object, "Reason", long, true)
+		events.RequestStatusChanged(object, object, "Reason", long, true)
 	}
-	for _, note := range *told {
+	for _, note := range *recorded {
 		if len(note) > limit || !utf8.ValidString(note) {
 			t.Errorf("the API server refuses an event with this note of %d bytes: %.40s…", len(note), note)
 		}
 	}
-	if len(*told) != 4+len(phases) {
-		t.Errorf("%d events", len(*told))
+	if len(*recorded) != 4+len(phases) {
+		t.Errorf("%d events", len(*recorded))
 	}
 }
 
@@ -58,9 +58,9 @@ func TestAFailedReleaseAndABlockedRolloutWarnOnTheWorkload(t *testing.T) {
 		v1alpha1.PhaseWaitingForRollout: v1alpha1.ReasonRolloutBlocked,
 		v1alpha1.PhaseExecuting:         v1alpha1.ReasonRolloutBlocked,
 	} {
-		told, request := &headers{}, &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: phase}}
-		(&Events{Recorder: told}).Transitioned(&appsv1.Deployment{}, request, reason, "why", true)
-		if got := strings.Join(*told, ", "); got != "*v1.Deployment Warning KickBlocked" {
+		recorded, request := &headers{}, &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: phase}}
+		(&Events{Recorder: recorded}).RequestStatusChanged(&appsv1.Deployment{}, request, reason, "why", true)
+		if got := strings.Join(*recorded, ", "); got != "*v1.Deployment Warning KickBlocked" {
 			t.Errorf("%s/%s: the events are %q", phase, reason, got)
 		}
 	}
@@ -72,10 +72,10 @@ func TestKickDelayedSaysWhetherTheWaitCanEndEarlier(t *testing.T) {
 		"is delayed until T:":               {Reason: v1alpha1.ReasonOutsideSchedule, RequeueAt: "T"},
 		"is delayed with no known end:":     {Reason: v1alpha1.ReasonPolicySuspended},
 	} {
-		told, request := &notes{}, &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Gate: gate}}
-		(&Events{Recorder: told}).Delayed(request, request)
-		if !strings.Contains((*told)[0], want) {
-			t.Errorf("got %q, want %q", *told, want)
+		recorded, request := &notes{}, &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Gate: gate}}
+		(&Events{Recorder: recorded}).Delayed(request, request)
+		if !strings.Contains((*recorded)[0], want) {
+			t.Errorf("got %q, want %q", *recorded, want)
 		}
 	}
 }

@@ -76,7 +76,7 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 			Buckets: []float64{1, 5, 10, 30, 60, 120, 300, 600, 900, 1800, 3600, 6 * 3600},
 		}),
 	}
-	startAtZero(m.observations, observation.Baseline, observation.Rebased, observation.NoChange, observation.MetaOnly, observation.Relevant)
+	startAtZero(m.observations, observation.Baseline, observation.Rebased, observation.NoChange, observation.MetaOnly, observation.ContentChanged)
 	for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet, v1alpha1.ArgoRollout} {
 		ofKind := m.restarts.MustCurryWith(prometheus.Labels{"kind": string(kind)})
 		startAtZero(ofKind, OutcomeStamped, OutcomeSucceeded, OutcomeFailed, OutcomeDenied)
@@ -95,20 +95,26 @@ func startAtZero[Value ~string](counter *prometheus.CounterVec, values ...Value)
 	}
 }
 
-// Observed counts a comparison with the ledger.
-func (m *Metrics) Observed(result observation.Result) {
+// RecordObservation counts a comparison with the ledger.
+func (m *Metrics) RecordObservation(result observation.Result) {
 	m.observations.WithLabelValues(string(result)).Inc()
 }
 
-// Stamped records the time from a change to its stamp.
-func (m *Metrics) Stamped(sinceChange time.Duration) { observe(m.changeToStamp, sinceChange) }
+// RecordRestartDelay records the time from a change to its stamp.
+func (m *Metrics) RecordRestartDelay(sinceChange time.Duration) {
+	observe(m.changeToStamp, sinceChange)
+}
 
-// Completed records the duration of a rollout that KICK began.
-func (m *Metrics) Completed(sinceStamp time.Duration) { observe(m.stampToComplete, sinceStamp) }
+// RecordRolloutDuration records the duration of a rollout that KICK began.
+func (m *Metrics) RecordRolloutDuration(sinceStamp time.Duration) {
+	observe(m.stampToComplete, sinceStamp)
+}
 
 // observe records a duration. A negative duration, as from a user's clock that is ahead, counts as zero: Prometheus would
 // take a falling sum for a reset.
-func observe(times prometheus.Histogram, took time.Duration) { times.Observe(max(took, 0).Seconds()) }
+func observe(times prometheus.Histogram, elapsed time.Duration) {
+	times.Observe(max(elapsed, 0).Seconds())
+}
 
 // Outcomes of a message, the values of the label outcome.
 const (
@@ -120,12 +126,12 @@ const (
 	MessageDropped = "dropped"
 )
 
-// Notified counts the end of an attempt to deliver a message.
-func (m *Metrics) Notified(format v1alpha1.NotificationFormat, outcome string) {
+// RecordNotification counts the end of an attempt to deliver a message.
+func (m *Metrics) RecordNotification(format v1alpha1.NotificationFormat, outcome string) {
 	m.notifications.WithLabelValues(string(format), outcome).Inc()
 }
 
-// Restarted counts an outcome of a restart.
-func (m *Metrics) Restarted(kind v1alpha1.WorkloadKind, outcome string) {
+// RecordRestart counts an outcome of a restart.
+func (m *Metrics) RecordRestart(kind v1alpha1.WorkloadKind, outcome string) {
 	m.restarts.WithLabelValues(string(kind), outcome).Inc()
 }

@@ -8,11 +8,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-func TestASumOfTimesNeverFalls(t *testing.T) {
+func TestNegativeDurationsCountAsZero(t *testing.T) {
 	registry := prometheus.NewPedanticRegistry()
 	metrics := NewMetrics(registry)
-	metrics.Stamped(-4 * time.Minute) // Asked for by a person whose clock is ahead.
-	metrics.Completed(-time.Second)
+	metrics.RecordRestartDelay(-4 * time.Minute) // Asked for by a person whose clock is ahead.
+	metrics.RecordRolloutDuration(-time.Second)
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)
@@ -35,7 +35,7 @@ func TestASumOfTimesNeverFalls(t *testing.T) {
 func TestEverySeriesOfACounterStartsAtZero(t *testing.T) {
 	registry := prometheus.NewPedanticRegistry()
 	NewMetrics(registry)
-	NewAdmission(registry).Serve("guard.kick.dev")
+	NewAdmission(registry).InitWebhook("guard.kick.dev")
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)

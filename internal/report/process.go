@@ -34,7 +34,7 @@ func RegisterLeader(registry prometheus.Registerer, elected <-chan struct{}) {
 
 // RegisterCertificate exports the expiry of the webhooks' certificate. The metric is absent while the certificate cannot be read.
 func RegisterCertificate(registry prometheus.Registerer, expiry func() (time.Time, error)) {
-	s := &scraped{}
+	s := &gaugeCollector{}
 	expires := s.gauge("kick_webhook_certificate_expiry_timestamp_seconds",
 		"Unix time at which the TLS certificate of the webhooks expires; absent while there is no certificate.")
 	s.CollectorFunc = func(metrics chan<- prometheus.Metric) {

@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-func TestAReplicaLeadsOnceItIsElected(t *testing.T) {
+func TestTheLeaderGaugeIsSetAfterTheElection(t *testing.T) {
 	registry, elected := prometheus.NewPedanticRegistry(), make(chan struct{})
 	RegisterLeader(registry, elected)
 	expect(t, registry, "kick_leader", 0)

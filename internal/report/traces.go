@@ -20,7 +20,7 @@ import (
 // Names of spans and of their events. The span of a wait is named after its reason.
 const (
 	spanRestart        = "kick restart"
-	spanHeldBack       = "held back"
+	spanBlocked        = "held back"
 	spanRollout        = "rollout"
 	eventSourceChanged = "source changed"
 )
@@ -54,8 +54,8 @@ func NewTraces(provider trace.TracerProvider) *Traces {
 	return &Traces{tracer: provider.Tracer("github.com/kick-dev/kick")}
 }
 
-// History holds the states that an open request went through. The caller keeps it, and it is lost with the process.
-type History struct {
+// TraceHistory holds the states that an open request went through. The caller keeps it, and it is lost with the process.
+type TraceHistory struct {
 	states  []state
 	omitted int
 }
@@ -67,27 +67,27 @@ type state struct {
 	since, until time.Time
 }
 
-// Moved adds a stored status to the history, and exports the trace if the request has ended.
-func (t *Traces) Moved(history *History, old, stored *v1alpha1.KickRequest, now time.Time) {
+// RecordStatus adds a stored status to the history, and exports the trace if the request has ended.
+func (t *Traces) RecordStatus(history *TraceHistory, old, stored *v1alpha1.KickRequest, now time.Time) {
 	if t == nil {
 		return
 	}
 	phase := stored.Status.Phase
 	ready := meta.FindStatusCondition(stored.Status.Conditions, v1alpha1.ConditionReady)
 	if !phase.Terminal() {
-		history.note(state{phase: phase, reason: ready.Reason, since: now.Truncate(time.Microsecond)}) // The precision of the status.
+		history.add(state{phase: phase, reason: ready.Reason, since: now.Truncate(time.Microsecond)}) // The precision of the status.
 		return
 	}
-	passed := history.until(stored.Status.CompletedAt.Time)
-	*history = History{}
-	if phase == v1alpha1.PhaseNoLongerRequired && !heldBack(old.Status.Phase, passed.states) {
+	passed := history.withEndTimes(stored.Status.CompletedAt.Time)
+	*history = TraceHistory{}
+	if phase == v1alpha1.PhaseNoLongerRequired && !wasBlocked(old.Status.Phase, passed.states) {
 		return // Found fresh at first sight: nothing has happened.
 	}
 	t.export(stored, ready, passed)
 }
 
-// note appends a state, unless the request is in that state already.
-func (h *History) note(now state) {
+// add appends a state, unless the request is in that state already.
+func (h *TraceHistory) add(now state) {
 	if last := len(h.states) - 1; last >= 0 && h.states[last].phase == now.phase && h.states[last].reason == now.reason {
 		return
 	}
@@ -98,17 +98,17 @@ func (h *History) note(now state) {
 	}
 }
 
-// until says when each state ended.
-func (h History) until(end time.Time) History {
+// withEndTimes says when each state ended.
+func (h TraceHistory) withEndTimes(end time.Time) TraceHistory {
 	for i := len(h.states) - 1; i >= 0; i-- {
 		h.states[i].until, end = end, h.states[i].since
 	}
 	return h
 }
 
-// heldBack reports whether a request waited for more than the reading of its sources. The previous phase counts too, because
+// wasBlocked reports whether a request waited for more than the reading of its sources. The previous phase counts too, because
 // the history may have been lost.
-func heldBack(before v1alpha1.Phase, states []state) bool {
+func wasBlocked(before v1alpha1.Phase, states []state) bool {
 	waits := func(phase v1alpha1.Phase) bool {
 		return phase != "" && phase != v1alpha1.PhasePending && !phase.Terminal()
 	}
@@ -145,7 +145,7 @@ func attributesOf(request *v1alpha1.KickRequest, reason string, restart *v1alpha
 
 // export exports the spans of an ended request, from the first change by way of the restart to the end. It keeps these three times in
 // order, although a manual restart may be dated ahead.
-func (t *Traces) export(request *v1alpha1.KickRequest, ready *metav1.Condition, passed History) {
+func (t *Traces) export(request *v1alpha1.KickRequest, ready *metav1.Condition, passed TraceHistory) {
 	status := &request.Status
 	restart, ended := status.CurrentRollout, status.CompletedAt.Time
 	if status.Phase == v1alpha1.PhaseNoLongerRequired { // In that phase, any rollout belongs to an earlier restart.
@@ -163,28 +163,28 @@ func (t *Traces) export(request *v1alpha1.KickRequest, ready *metav1.Condition, 
 	if passed.omitted > 0 {
 		attributes = append(attributes, attributeWaitsOmitted.Int(passed.omitted))
 	}
-	ctx, root := t.tracer.Start(context.Background(), spanRestart, dated(changed), trace.WithAttributes(attributes...))
+	ctx, root := t.tracer.Start(context.Background(), spanRestart, withTimestamp(changed), trace.WithAttributes(attributes...))
 	for _, cause := range status.Causes {
 		attributes := []attribute.KeyValue{attributeSourceKind.String(string(cause.Kind)), attributeSourceName.String(cause.Name)}
 		if len(cause.Keys) > 0 {
 			attributes = append(attributes, attributeSourceKeys.StringSlice(cause.Keys))
 		}
-		root.AddEvent(eventSourceChanged, dated(cause.ChangedAt.Time), trace.WithAttributes(attributes...))
+		root.AddEvent(eventSourceChanged, withTimestamp(cause.ChangedAt.Time), trace.WithAttributes(attributes...))
 	}
-	t.waits(t.span(ctx, spanHeldBack, changed, stamped), passed.states, changed, stamped)
+	t.waitSpans(t.span(ctx, spanBlocked, changed, stamped), passed.states, changed, stamped)
 	if restart != nil {
 		// The rollout's own span already covers the state RollingOut.
 		others := slices.DeleteFunc(passed.states, func(s state) bool { return s.reason == v1alpha1.ReasonRollingOut })
-		t.waits(t.span(ctx, spanRollout, stamped, ended), others, stamped, ended)
+		t.waitSpans(t.span(ctx, spanRollout, stamped, ended), others, stamped, ended)
 	}
 	if status.Phase == v1alpha1.PhaseFailed {
 		root.SetStatus(codes.Error, ready.Message)
 	}
-	root.End(dated(ended))
+	root.End(withTimestamp(ended))
 }
 
-// waits makes a span of each state, as far as it lies between two instants.
-func (t *Traces) waits(ctx context.Context, states []state, from, to time.Time) {
+// waitSpans makes a span of each state, as far as it lies between two instants.
+func (t *Traces) waitSpans(ctx context.Context, states []state, from, to time.Time) {
 	for _, s := range states {
 		begin, end := instant.Latest(from, s.since), instant.Earliest(to, s.until)
 		if begin.Before(end) {
@@ -195,12 +195,12 @@ func (t *Traces) waits(ctx context.Context, states []state, from, to time.Time) 
 
 // span makes a span that is over, and returns the context of its children.
 func (t *Traces) span(ctx context.Context, name string, from, to time.Time, attributes ...attribute.KeyValue) context.Context {
-	ctx, span := t.tracer.Start(ctx, name, dated(from), trace.WithAttributes(attributes...))
-	span.End(dated(to))
+	ctx, span := t.tracer.Start(ctx, name, withTimestamp(from), trace.WithAttributes(attributes...))
+	span.End(withTimestamp(to))
 	return ctx
 }
 
-// dated dates a span or an event as a stored request would. The version of the request that KICK has just written is more precise.
-func dated(instant time.Time) trace.SpanEventOption {
-	return trace.WithTimestamp(instant.Truncate(time.Microsecond))
+// withTimestamp dates a span or an event as a stored request would. The version of the request that KICK has just written is more precise.
+func withTimestamp(timestamp time.Time) trace.SpanEventOption {
+	return trace.WithTimestamp(timestamp.Truncate(time.Microsecond))
 }

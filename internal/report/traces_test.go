@@ -30,19 +30,19 @@ func micro(seconds float64) metav1.MicroTime {
 	return metav1.NewMicroTime(at(seconds).Truncate(time.Microsecond))
 }
 
-// story is a request whose status is stored from time to time, and its exported traces.
-type story struct {
+// traceFixture is a request whose status is stored from time to time, and its exported traces.
+type traceFixture struct {
 	t        *testing.T
 	exporter *tracetest.InMemoryExporter
 	traces   *Traces
-	history  History
+	history  TraceHistory
 	request  *v1alpha1.KickRequest
 }
 
-func newStory(t *testing.T) *story {
+func newTraceFixture(t *testing.T) *traceFixture {
 	t.Helper()
 	exporter := tracetest.NewInMemoryExporter()
-	return &story{
+	return &traceFixture{
 		t: t, exporter: exporter, traces: NewTraces(sdktrace.NewTracerProvider(sdktrace.WithSyncer(exporter))),
 		request: &v1alpha1.KickRequest{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", UID: "u1"},
@@ -51,8 +51,8 @@ func newStory(t *testing.T) *story {
 	}
 }
 
-// caused says what the request is about: Secrets by name and when they changed.
-func (s *story) caused(changes map[string]float64) *story {
+// withCauses says what the request is about: Secrets by name and when they changed.
+func (s *traceFixture) withCauses(changes map[string]float64) *traceFixture {
 	s.request.Status.Causes = nil
 	for name, changed := range changes {
 		s.request.Status.Causes = append(s.request.Status.Causes,
@@ -62,8 +62,8 @@ func (s *story) caused(changes map[string]float64) *story {
 	return s
 }
 
-// is stores a state at an instant.
-func (s *story) is(seconds float64, phase v1alpha1.Phase, reason string) *story {
+// setStatus stores a state at an instant.
+func (s *traceFixture) setStatus(seconds float64, phase v1alpha1.Phase, reason string) *traceFixture {
 	old := s.request.DeepCopy()
 	status := &s.request.Status
 	status.Phase = phase
@@ -73,29 +73,29 @@ func (s *story) is(seconds float64, phase v1alpha1.Phase, reason string) *story 
 		ended := micro(seconds)
 		status.CompletedAt = &ended
 	}
-	s.traces.Moved(&s.history, old, s.request.DeepCopy(), at(seconds))
+	s.traces.RecordStatus(&s.history, old, s.request.DeepCopy(), at(seconds))
 	return s
 }
 
 // stamped decides a restart.
-func (s *story) stamped(seconds float64) *story {
+func (s *traceFixture) stamped(seconds float64) *traceFixture {
 	s.request.Status.CurrentRollout = &v1alpha1.Rollout{Stamp: fmt.Sprintf("stamp of %g", seconds), StartedAt: micro(seconds)}
-	return s.is(seconds, v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping)
+	return s.setStatus(seconds, v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping)
 }
 
 // rollingOut sees the stamp on the template, which is when the rollout begins.
-func (s *story) rollingOut(seconds float64) *story {
+func (s *traceFixture) rollingOut(seconds float64) *traceFixture {
 	s.request.Status.CurrentRollout.StartedAt = micro(seconds)
-	return s.is(seconds, v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut)
+	return s.setStatus(seconds, v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut)
 }
 
-func (s *story) succeeded(seconds float64) *story {
+func (s *traceFixture) succeeded(seconds float64) *traceFixture {
 	s.request.Status.CurrentRollout.Revision = "web-2"
-	return s.is(seconds, v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded)
+	return s.setStatus(seconds, v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded)
 }
 
-// told draws the spans, children below their parents, with the seconds after noon at which they began and ended.
-func (s *story) told() string {
+// spanTree draws the spans, children below their parents, with the seconds after noon at which they began and ended.
+func (s *traceFixture) spanTree() string {
 	spans := s.exporter.GetSpans()
 	slices.SortStableFunc(spans, func(a, b tracetest.SpanStub) int {
 		return cmp.Or(a.StartTime.Compare(b.StartTime), a.EndTime.Compare(b.EndTime))
@@ -119,13 +119,13 @@ func (s *story) told() string {
 	return text.String()
 }
 
-func (s *story) expect(lines ...string) {
+func (s *traceFixture) expect(lines ...string) {
 	s.t.Helper()
 	var want string
 	if len(lines) > 0 {
 		want = strings.Join(lines, "\n") + "\n"
 	}
-	if diff := gocmp.Diff(want, s.told()); diff != "" {
+	if diff := gocmp.Diff(want, s.spanTree()); diff != "" {
 		s.t.Errorf("(-want +got):\n%s", diff)
 	}
 	if left := len(s.history.states); left != 0 && s.request.Status.Phase.Terminal() {
@@ -141,18 +141,20 @@ const (
 
 func TestEachEndOfARequestHasATrace(t *testing.T) {
 	for name, tc := range map[string]struct {
-		tell func(*story)
+		tell func(*traceFixture)
 		want []string
 	}{
 		"a restart": {
-			func(s *story) { s.caused(map[string]float64{"db": 0}).stamped(1).rollingOut(1.5).succeeded(10) },
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": 0}).stamped(1).rollingOut(1.5).succeeded(10)
+			},
 			[]string{"kick restart 0-10", "  held back 0-1.5", "    Stamping 1-1.5", "  rollout 1.5-10"},
 		},
 		"a restart that waited, from the first of the changes on": {
-			func(s *story) {
-				s.caused(map[string]float64{"db": 0, "api": 4}).
-					is(1, gate, v1alpha1.ReasonQuietPeriod).is(14, gate, v1alpha1.ReasonOutsideSchedule).
-					is(60, v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonSyncInProgress).
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": 0, "api": 4}).
+					setStatus(1, gate, v1alpha1.ReasonQuietPeriod).setStatus(14, gate, v1alpha1.ReasonOutsideSchedule).
+					setStatus(60, v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonSyncInProgress).
 					stamped(65).rollingOut(66).succeeded(70)
 			},
 			[]string{
@@ -161,123 +163,125 @@ func TestEachEndOfARequestHasATrace(t *testing.T) {
 			},
 		},
 		"a state that is stored again is one wait": {
-			func(s *story) {
-				s.caused(map[string]float64{"db": 0}).is(1, gate, v1alpha1.ReasonDryRun).is(5, gate, v1alpha1.ReasonDryRun).
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": 0}).setStatus(1, gate, v1alpha1.ReasonDryRun).setStatus(5, gate, v1alpha1.ReasonDryRun).
 					stamped(9).rollingOut(9).succeeded(10)
 			},
 			[]string{"kick restart 0-10", "  held back 0-9", "    DryRun 1-9", "  rollout 9-10"},
 		},
 		"what holds up a rollout is part of it": {
-			func(s *story) {
-				s.caused(map[string]float64{"db": 0}).stamped(1).rollingOut(1).is(5, running, v1alpha1.ReasonPaused).
-					is(8, running, v1alpha1.ReasonRollingOut).succeeded(10)
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": 0}).stamped(1).rollingOut(1).setStatus(5, running, v1alpha1.ReasonPaused).
+					setStatus(8, running, v1alpha1.ReasonRollingOut).succeeded(10)
 			},
 			[]string{"kick restart 0-10", "  held back 0-1", "  rollout 1-10", "    Paused 5-8"},
 		},
 		"a restart that was refused for a while": {
-			func(s *story) {
-				s.caused(map[string]float64{"db": 0}).stamped(1).is(2, running, v1alpha1.ReasonRestartDenied).
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": 0}).stamped(1).setStatus(2, running, v1alpha1.ReasonRestartDenied).
 					rollingOut(62).succeeded(70)
 			},
 			[]string{"kick restart 0-70", "  held back 0-62", "    Stamping 1-2", "    RestartDenied 2-62", "  rollout 62-70"},
 		},
 		"a change during a restart waited for that": {
-			func(s *story) {
-				s.caused(map[string]float64{"db": 0}).stamped(1).rollingOut(1)
-				s.caused(map[string]float64{"db": 4}).stamped(8).rollingOut(8).succeeded(12)
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": 0}).stamped(1).rollingOut(1)
+				s.withCauses(map[string]float64{"db": 4}).stamped(8).rollingOut(8).succeeded(12)
 			},
 			[]string{"kick restart 4-12", "  held back 4-8", "    RollingOut 4-8", "  rollout 8-12"},
 		},
 		"a restart that failed": {
-			func(s *story) {
-				s.caused(map[string]float64{"db": 0}).stamped(1).rollingOut(1).
-					is(600, v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed)
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": 0}).stamped(1).rollingOut(1).
+					setStatus(600, v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed)
 			},
 			[]string{"kick restart 0-600 Error: because of RolloutFailed", "  held back 0-1", "  rollout 1-600"},
 		},
 		"Pods that became fresh without a restart": {
-			func(s *story) {
-				s.caused(map[string]float64{"db": 0}).is(1, gate, v1alpha1.ReasonOutsideSchedule).
-					is(30, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": 0}).setStatus(1, gate, v1alpha1.ReasonOutsideSchedule).
+					setStatus(30, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
 			},
 			[]string{"kick restart 0-30", "  held back 0-30", "    OutsideSchedule 1-30"},
 		},
 		"Pods that became fresh without a restart, after one": {
-			func(s *story) {
-				s.caused(map[string]float64{"db": 0}).stamped(1).rollingOut(1).succeeded(5)
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": 0}).stamped(1).rollingOut(1).succeeded(5)
 				s.exporter.Reset()
-				s.caused(map[string]float64{"db": 20}).is(21, gate, v1alpha1.ReasonMinInterval).
-					is(30, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
+				s.withCauses(map[string]float64{"db": 20}).setStatus(21, gate, v1alpha1.ReasonMinInterval).
+					setStatus(30, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
 			},
 			[]string{"kick restart 20-30", "  held back 20-30", "    MinInterval 21-30"},
 		},
 		"Pods found fresh at first sight": {
-			func(s *story) {
-				s.caused(map[string]float64{"db": -3600}).is(1, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": -3600}).setStatus(1, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
 			}, nil,
 		},
 		"Pods found fresh once the sources were read": {
-			func(s *story) {
-				s.caused(map[string]float64{"db": -3600}).is(1, pending, v1alpha1.ReasonProgressing).
-					is(2, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": -3600}).setStatus(1, pending, v1alpha1.ReasonProgressing).
+					setStatus(2, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
 			}, nil,
 		},
 		"an older change that came into scope and was found fresh": {
-			func(s *story) {
-				s.caused(map[string]float64{"db": 0}).stamped(1).rollingOut(1).succeeded(5)
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": 0}).stamped(1).rollingOut(1).succeeded(5)
 				s.exporter.Reset()
-				s.caused(map[string]float64{"old": -3600}).is(30, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
+				s.withCauses(map[string]float64{"old": -3600}).setStatus(30, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
 			}, nil,
 		},
 		"a person who asks for a restart, by a clock that is ahead": {
-			func(s *story) {
+			func(s *traceFixture) {
 				s.request.Status.Causes = []v1alpha1.SourceChange{{Kind: v1alpha1.Manual, Name: "alice", ChangedAt: micro(60)}}
 				s.stamped(1).rollingOut(2).succeeded(5)
 			},
 			[]string{"kick restart 2-5", "  held back 2-2", "  rollout 2-5"},
 		},
 		"a person who asks by a clock that is ahead, and Pods that became fresh": {
-			func(s *story) {
+			func(s *traceFixture) {
 				s.request.Status.Causes = []v1alpha1.SourceChange{{Kind: v1alpha1.Manual, Name: "alice", ChangedAt: micro(60)}}
-				s.is(1, gate, v1alpha1.ReasonOutsideSchedule).is(5, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
+				s.setStatus(1, gate, v1alpha1.ReasonOutsideSchedule).setStatus(5, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
 			},
 			[]string{"kick restart 5-5", "  held back 5-5"},
 		},
 		"a clock that was set back during the rollout": {
-			func(s *story) { s.caused(map[string]float64{"db": 0}).stamped(1).rollingOut(12).succeeded(10) },
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": 0}).stamped(1).rollingOut(12).succeeded(10)
+			},
 			[]string{"kick restart 0-10", "  held back 0-10", "    Stamping 1-10", "  rollout 10-10"},
 		},
 		"waits end where the dates of the status begin": {
-			func(s *story) {
-				s.caused(map[string]float64{"db": 0}).stamped(1.0000004).rollingOut(1.5000006).succeeded(10)
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": 0}).stamped(1.0000004).rollingOut(1.5000006).succeeded(10)
 			},
 			[]string{"kick restart 0-10", "  held back 0-1.5", "    Stamping 1-1.5", "  rollout 1.5-10"},
 		},
 		"a request whose waits nobody remembers": {
-			func(s *story) {
-				s.caused(map[string]float64{"db": 0}).is(1, gate, v1alpha1.ReasonOutsideSchedule)
-				s.history = History{} // As after a restart of KICK.
-				s.is(30, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
+			func(s *traceFixture) {
+				s.withCauses(map[string]float64{"db": 0}).setStatus(1, gate, v1alpha1.ReasonOutsideSchedule)
+				s.history = TraceHistory{} // As after a restart of KICK.
+				s.setStatus(30, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
 			},
 			[]string{"kick restart 0-30", "  held back 0-30"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStory(t)
+			s := newTraceFixture(t)
 			tc.tell(s)
 			s.expect(tc.want...)
 		})
 	}
 }
 
-func TestATraceNamesWhatItIsAbout(t *testing.T) {
-	s := newStory(t).caused(map[string]float64{"db": 0})
+func TestTraceAttributes(t *testing.T) {
+	s := newTraceFixture(t).withCauses(map[string]float64{"db": 0})
 	status := &s.request.Status
 	status.Causes[0].Keys = []string{"password"}
 	status.Causes = append(status.Causes, v1alpha1.SourceChange{Kind: v1alpha1.Manual, Name: "alice", ChangedAt: micro(-1)})
 	status.CausesOmitted = 3
 	status.Owner = &v1alpha1.Owner{Provider: v1alpha1.ProviderFlux, Kind: "Kustomization", Namespace: "flux-system", Name: "apps"}
-	s.is(1, gate, v1alpha1.ReasonQuietPeriod).stamped(2).rollingOut(2).succeeded(10)
+	s.setStatus(1, gate, v1alpha1.ReasonQuietPeriod).stamped(2).rollingOut(2).succeeded(10)
 
 	spans := map[string]tracetest.SpanStub{}
 	for _, span := range s.exporter.GetSpans() {
@@ -322,7 +326,7 @@ func TestEachKindOfWorkloadHasItsAttribute(t *testing.T) {
 		v1alpha1.Deployment: semconv.K8SDeploymentName("web"), v1alpha1.StatefulSet: semconv.K8SStatefulSetName("web"),
 		v1alpha1.DaemonSet: semconv.K8SDaemonSetName("web"),
 	} {
-		s := newStory(t).caused(map[string]float64{"db": 0})
+		s := newTraceFixture(t).withCauses(map[string]float64{"db": 0})
 		s.request.Spec.TargetRef.Kind = kind
 		s.stamped(1).rollingOut(1).succeeded(2)
 		root := s.exporter.GetSpans()[len(s.exporter.GetSpans())-1]
@@ -333,15 +337,15 @@ func TestEachKindOfWorkloadHasItsAttribute(t *testing.T) {
 }
 
 func TestATraceKeepsTheLatestWaits(t *testing.T) {
-	s := newStory(t).caused(map[string]float64{"db": 0})
+	s := newTraceFixture(t).withCauses(map[string]float64{"db": 0})
 	const states = maxStates + 10
 	for i := range states {
-		s.is(float64(i), gate, []string{v1alpha1.ReasonMissingSource, v1alpha1.ReasonOutsideSchedule}[i%2])
+		s.setStatus(float64(i), gate, []string{v1alpha1.ReasonMissingSource, v1alpha1.ReasonOutsideSchedule}[i%2])
 	}
 	if got := len(s.history.states); got != maxStates {
 		t.Errorf("%d states are remembered", got)
 	}
-	s.is(states, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
+	s.setStatus(states, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
 	spans := s.exporter.GetSpans()
 	if got := len(spans); got != maxStates+2 {
 		t.Errorf("%d spans, want one for each state, and two", got)
@@ -356,6 +360,6 @@ func TestATraceKeepsTheLatestWaits(t *testing.T) {
 
 func TestNilTracesExportNothing(t *testing.T) {
 	var off *Traces
-	request := newStory(t).request
-	off.Moved(&History{}, request, request, noon)
+	request := newTraceFixture(t).request
+	off.RecordStatus(&TraceHistory{}, request, request, noon)
 }

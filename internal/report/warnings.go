@@ -11,28 +11,28 @@ import (
 
 // Reasons of warnings on a workload.
 const (
-	EventCertificateEndsFirst = "CertificateEndsFirst"
-	EventBudgetsUnseen        = "DisruptionBudgetsUnseen"
-	EventAnnotationIgnored    = "AnnotationIgnored"
-	EventRestartRefused       = "RestartRefused"
-	EventImmutableRecreated   = "ImmutableSourceRecreated"
+	EventCertificateExpiresFirst = "CertificateEndsFirst"
+	EventBudgetsForbidden        = "DisruptionBudgetsUnseen"
+	EventAnnotationIgnored       = "AnnotationIgnored"
+	EventRestartRefused          = "RestartRefused"
+	EventImmutableRecreated      = "ImmutableSourceRecreated"
 )
 
-// CertificateEndsFirst says that the certificate of the Pods may expire before its renewal reaches them.
-func (e *Events) CertificateEndsFirst(workload runtime.Object, request *v1alpha1.KickRequest) {
-	e.emit(workload, request, true, EventCertificateEndsFirst, request.Status.Ready().Message)
+// CertificateExpiresFirst says that the certificate of the Pods may expire before its renewal reaches them.
+func (e *Events) CertificateExpiresFirst(workload runtime.Object, request *v1alpha1.KickRequest) {
+	e.emit(workload, request, true, EventCertificateExpiresFirst, request.Status.Ready().Message)
 }
 
-// BudgetsUnseen says that a restart could not ask its PodDisruptionBudgets.
-func (e *Events) BudgetsUnseen(workload runtime.Object, request *v1alpha1.KickRequest) {
-	e.emit(workload, request, true, EventBudgetsUnseen,
+// BudgetsForbidden says that a restart could not ask its PodDisruptionBudgets.
+func (e *Events) BudgetsForbidden(workload runtime.Object, request *v1alpha1.KickRequest) {
+	e.emit(workload, request, true, EventBudgetsForbidden,
 		"restarting without checking PodDisruptionBudgets, because KICK has no permission to list and watch poddisruptionbudgets.policy; "+
 			"add that permission to KICK's role")
 }
 
 // ImmutableRecreated says that Pods may run on a kubelet's copy of a source that no longer exists.
-func (e *Events) ImmutableRecreated(workload runtime.Object, request *v1alpha1.KickRequest, caveat string) {
-	e.emit(workload, request, true, EventImmutableRecreated, caveat)
+func (e *Events) ImmutableRecreated(workload runtime.Object, request *v1alpha1.KickRequest, message string) {
+	e.emit(workload, request, true, EventImmutableRecreated, message)
 }
 
 // AnnotationIgnored says which annotations of a workload have no effect, and what to write.

@@ -27,8 +27,8 @@ import (
 const (
 	// flushTimeout limits the time for sending the remaining traces at shutdown.
 	flushTimeout = 3 * time.Second
-	// faultPause is the time between two log lines about dropped traces.
-	faultPause = 10 * time.Minute
+	// dropLogInterval is the time between two log lines about dropped traces.
+	dropLogInterval = 10 * time.Minute
 )
 
 // defaultPorts are by scheme. Hosted collectors take TLS on 443, and 4317 is the standard port of OTLP over gRPC.
@@ -68,10 +68,10 @@ func ExportTraces(endpoint *url.URL, namespace, version string, log logr.Logger)
 		return nil, func() {}, nil
 	}
 	log = log.WithName("traces").WithValues("endpoint", endpoint.String())
-	otel.SetLogger(logr.New(withoutValues{log.WithName("sdk").GetSink()}))
+	otel.SetLogger(logr.New(redactingSink{log.WithName("sdk").GetSink()}))
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(logDrops(log)))
 	ctx := context.Background()
-	process, err := tracedProcess(ctx, namespace, version)
+	process, err := processResource(ctx, namespace, version)
 	if err != nil {
 		return nil, nil, fmt.Errorf("read OTEL_RESOURCE_ATTRIBUTES and OTEL_SERVICE_NAME: %w", err)
 	}
@@ -89,9 +89,9 @@ func ExportTraces(endpoint *url.URL, namespace, version string, log logr.Logger)
 	}, nil
 }
 
-// logDrops logs dropped traces at most once per faultPause.
+// logDrops logs dropped traces at most once per dropLogInterval.
 func logDrops(log logr.Logger) func(error) {
-	sometimes := &rate.Sometimes{Interval: faultPause}
+	sometimes := &rate.Sometimes{Interval: dropLogInterval}
 	return func(err error) {
 		sometimes.Do(func() {
 			log.Info("traces were dropped; further drops are not logged for a while", "reason", err.Error())
@@ -99,14 +99,14 @@ func logDrops(log logr.Logger) func(error) {
 	}
 }
 
-// withoutValues drops the values from the SDK's error logs. They come from malformed environment variables and may hold credentials.
-type withoutValues struct{ logr.LogSink }
+// redactingSink drops the values from the SDK's error logs. They come from malformed environment variables and may hold credentials.
+type redactingSink struct{ logr.LogSink }
 
 // Error implements logr.LogSink.
-func (w withoutValues) Error(err error, message string, _ ...any) { w.LogSink.Error(err, message) }
+func (w redactingSink) Error(err error, message string, _ ...any) { w.LogSink.Error(err, message) }
 
-// tracedProcess returns the attributes of this process. Environment variables override them.
-func tracedProcess(ctx context.Context, namespace, version string) (*resource.Resource, error) {
+// processResource returns the attributes of this process. Environment variables override them.
+func processResource(ctx context.Context, namespace, version string) (*resource.Resource, error) {
 	attributes := []attribute.KeyValue{
 		semconv.ServiceName("kick"), semconv.ServiceVersion(version), semconv.K8SNamespaceName(namespace),
 	}

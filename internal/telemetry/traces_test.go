@@ -67,12 +67,12 @@ func endRestarts(traces *report.Traces, count int) {
 				Conditions: []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonSucceeded}},
 			},
 		}
-		traces.Moved(&report.History{}, &v1alpha1.KickRequest{}, ended, at.Time)
+		traces.RecordStatus(&report.TraceHistory{}, &v1alpha1.KickRequest{}, ended, at.Time)
 	}
 }
 
 func TestWithoutAnEndpointThereAreNoTraces(t *testing.T) {
-	traces, flush, err := ExportTraces(nil, "kick-system", "v1.2.3", quiet)
+	traces, flush, err := ExportTraces(nil, "kick-system", "v1.2.3", discardLog)
 	if traces != nil || err != nil {
 		t.Fatalf("%v, %v", traces, err)
 	}
@@ -103,7 +103,7 @@ func TestTracesSayWhichProcessSentThem(t *testing.T) {
 				t.Setenv(variable, value)
 			}
 			c := startCollector(t)
-			sendTraces(t, "http://"+c.Address(), quiet, 1)
+			sendTraces(t, "http://"+c.Address(), discardLog, 1)
 			spans := c.Spans()
 			if len(spans) == 0 {
 				t.Fatal("no span came in")
@@ -121,7 +121,7 @@ func TestTheEnvironmentConfiguresTheSDK(t *testing.T) {
 	t.Run("headers", func(t *testing.T) {
 		t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", "authorization=Bearer%20t0k3n")
 		c := startCollector(t)
-		sendTraces(t, "http://"+c.Address(), quiet, 1)
+		sendTraces(t, "http://"+c.Address(), discardLog, 1)
 		if got := c.Requests()[0].Headers.Get("authorization"); len(got) != 1 || got[0] != "Bearer t0k3n" {
 			t.Errorf("the header is %q", got)
 		}
@@ -142,7 +142,7 @@ func TestTheEnvironmentConfiguresTheSDK(t *testing.T) {
 		for sampler, want := range map[string]int{"always_on": 3 * 20, "always_off": 0} {
 			t.Setenv("OTEL_TRACES_SAMPLER", sampler)
 			c := startCollector(t)
-			sendTraces(t, "http://"+c.Address(), quiet, 20)
+			sendTraces(t, "http://"+c.Address(), discardLog, 20)
 			if got := len(c.Spans()); got != want {
 				t.Errorf("%s: %d spans, want %d", sampler, got, want)
 			}
@@ -150,13 +150,13 @@ func TestTheEnvironmentConfiguresTheSDK(t *testing.T) {
 		t.Setenv("OTEL_TRACES_SAMPLER", "parentbased_traceidratio")
 		t.Setenv("OTEL_TRACES_SAMPLER_ARG", "0.5")
 		c := startCollector(t)
-		sendTraces(t, "http://"+c.Address(), quiet, 200)
+		sendTraces(t, "http://"+c.Address(), discardLog, 200)
 		if got := len(c.Spans()); got == 0 || got >= 3*200 || got%3 != 0 {
 			t.Errorf("%d spans, want some traces, each with all its spans", got)
 		}
 	})
 	t.Run("certificates", func(t *testing.T) {
-		ours, client := issue(t, "localhost"), issue(t, "kick")
+		ours, client := newKeyPair(t, "localhost"), newKeyPair(t, "kick")
 		clients := x509.NewCertPool()
 		clients.AppendCertsFromPEM([]byte(client.authority))
 		c := startCollector(t, grpc.Creds(credentials.NewTLS(&tls.Config{
@@ -182,15 +182,15 @@ func TestTheEnvironmentConfiguresTheSDK(t *testing.T) {
 		t.Setenv("OTEL_EXPORTER_OTLP_CERTIFICATE", file("ca.crt", ours.authority))
 		t.Setenv("OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE", file("tls.crt", client.authority))
 		t.Setenv("OTEL_EXPORTER_OTLP_CLIENT_KEY", file("tls.key", client.key))
-		sendTraces(t, endpoint, quiet, 1)
+		sendTraces(t, endpoint, discardLog, 1)
 		if len(c.Spans()) == 0 {
 			t.Error("no span came in over TLS")
 		}
 	})
 }
 
-// quiet is a log that nobody reads.
-var quiet = (&lines{}).logger()
+// discardLog is a log that nobody reads.
+var discardLog = (&lines{}).logger()
 
 // lines is a log that can be read.
 type lines struct {
@@ -234,13 +234,13 @@ func TestAnUnreachableCollectorBlocksNothingAndIsLoggedOnce(t *testing.T) {
 	}
 }
 
-// issued is a certificate for one name, which is its own authority.
-type issued struct {
+// keyPair is a certificate for one name, which is its own authority.
+type keyPair struct {
 	certificate    tls.Certificate
 	authority, key string // PEM
 }
 
-func issue(t *testing.T, name string) issued {
+func newKeyPair(t *testing.T, name string) keyPair {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -254,7 +254,7 @@ func issue(t *testing.T, name string) issued {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return issued{
+	return keyPair{
 		certificate: tls.Certificate{Certificate: [][]byte{own.Raw}, PrivateKey: key},
 		authority:   string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.Raw})), key: string(encoded),
 	}

@@ -48,7 +48,7 @@ func admission(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	path, err := pathOfTheGuard(ctx, b)
+	path, err := guardPath(ctx, b)
 	if err != nil {
 		return err
 	}
@@ -61,22 +61,22 @@ func admission(ctx context.Context, b *bench) error {
 		return err
 	}
 	defer end()
-	guard := newAsker(fmt.Sprintf("https://127.0.0.1:%d%s", kick.Ports[webhookPort], path), workload)
-	reference := newAsker(bare, workload)
+	guard := newReviewSender(fmt.Sprintf("https://127.0.0.1:%d%s", kick.Ports[webhookPort], path), workload)
+	reference := newReviewSender(bare, workload)
 	// This process caches the whole cluster. Its garbage collection must not count as time of the webhooks.
 	defer debug.SetGCPercent(debug.SetGCPercent(instrumentGarbage))
 	// Open the connections first: the API server reuses its connections, too.
-	for _, a := range []*asker{guard, reference} {
-		if err := parallel(ctx, connections, func(int) error { return a.ask(ctx) }); err != nil {
+	for _, a := range []*reviewSender{guard, reference} {
+		if err := parallel(ctx, connections, func(int) error { return a.send(ctx) }); err != nil {
 			return err
 		}
 	}
 	calls, stop := context.WithCancel(ctx)
 	defer stop()
 	var caller sync.WaitGroup
-	caller.Go(func() { guard.askSteadily(calls, callsPerSecond) })
-	caller.Go(func() { reference.askSteadily(calls, callsPerSecond/4) })
-	_, err = b.restartSharers(ctx)
+	caller.Go(func() { guard.sendAtFixedRate(calls, callsPerSecond) })
+	caller.Go(func() { reference.sendAtFixedRate(calls, callsPerSecond/4) })
+	_, err = b.restartSharedConsumers(ctx)
 	stop()
 	caller.Wait()
 	if err := errors.Join(err, guard.failed, reference.failed); err != nil {
@@ -144,9 +144,9 @@ func isBareWebhook() bool {
 }
 
 // deny denies every admission review.
-func deny(w http.ResponseWriter, question *http.Request) {
+func deny(w http.ResponseWriter, req *http.Request) {
 	var review admissionv1.AdmissionReview
-	if err := json.NewDecoder(question.Body).Decode(&review); err != nil || review.Request == nil {
+	if err := json.NewDecoder(req.Body).Decode(&review); err != nil || review.Request == nil {
 		http.Error(w, "not an AdmissionReview", http.StatusBadRequest)
 		return
 	}
@@ -155,8 +155,8 @@ func deny(w http.ResponseWriter, question *http.Request) {
 	_ = json.NewEncoder(w).Encode(review) // The caller notices an incomplete answer.
 }
 
-// asker sends restarts of a workload to one webhook and records the latencies.
-type asker struct {
+// reviewSender sends restarts of a workload to one webhook and records the latencies.
+type reviewSender struct {
 	url        string
 	workload   *appsv1.Deployment
 	connection *http.Client
@@ -166,17 +166,17 @@ type asker struct {
 	failed    error
 }
 
-func newAsker(url string, workload *appsv1.Deployment) *asker {
+func newReviewSender(url string, workload *appsv1.Deployment) *reviewSender {
 	// Both webhooks are local processes with throwaway certificates.
 	transport := &http.Transport{
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, MaxConnsPerHost: connections, MaxIdleConnsPerHost: connections,
 	}
-	return &asker{url: url, workload: workload, connection: &http.Client{Transport: transport}}
+	return &reviewSender{url: url, workload: workload, connection: &http.Client{Transport: transport}}
 }
 
-// ask sends one review and expects a denial.
-func (a *asker) ask(ctx context.Context) error {
-	body, err := restartByHand(a.workload)
+// send sends one review and expects a denial.
+func (a *reviewSender) send(ctx context.Context) error {
+	body, err := rolloutRestartReview(a.workload)
 	if err != nil {
 		return err
 	}
@@ -201,8 +201,8 @@ func (a *asker) ask(ctx context.Context) error {
 	return nil
 }
 
-// pathOfTheGuard returns the URL path of the guard's registration.
-func pathOfTheGuard(ctx context.Context, b *bench) (string, error) {
+// guardPath returns the URL path of the guard's registration.
+func guardPath(ctx context.Context, b *bench) (string, error) {
 	var installed admissionregistrationv1.ValidatingWebhookConfigurationList
 	if err := b.k8s.List(ctx, &installed); err != nil {
 		return "", fmt.Errorf("find the guard: %w", err)
@@ -217,8 +217,8 @@ func pathOfTheGuard(ctx context.Context, b *bench) (string, error) {
 	return "", fmt.Errorf("find the guard: no webhook is named %s", registration.Guard)
 }
 
-// restartByHand returns the admission review for `kubectl rollout restart` of a workload.
-func restartByHand(old *appsv1.Deployment) ([]byte, error) {
+// rolloutRestartReview returns the admission review for `kubectl rollout restart` of a workload.
+func rolloutRestartReview(old *appsv1.Deployment) ([]byte, error) {
 	updated := old.DeepCopy()
 	metav1.SetMetaDataAnnotation(&updated.Spec.Template.ObjectMeta, v1alpha1.RestartedAtAnnotation, time.Now().Format(time.RFC3339))
 	body, err := json.Marshal(admissionv1.AdmissionReview{
@@ -240,10 +240,10 @@ func restartByHand(old *appsv1.Deployment) ([]byte, error) {
 	return body, nil
 }
 
-// askSteadily sends reviews at a fixed rate until the context ends. Slow answers do not lower the rate.
-func (a *asker) askSteadily(ctx context.Context, perSecond int) {
-	var questions sync.WaitGroup
-	defer questions.Wait()
+// sendAtFixedRate sends reviews at a fixed rate until the context ends. Slow answers do not lower the rate.
+func (a *reviewSender) sendAtFixedRate(ctx context.Context, perSecond int) {
+	var inFlight sync.WaitGroup
+	defer inFlight.Wait()
 	ticker := time.NewTicker(time.Second / time.Duration(perSecond))
 	defer ticker.Stop()
 	for {
@@ -252,9 +252,9 @@ func (a *asker) askSteadily(ctx context.Context, perSecond int) {
 			return
 		case <-ticker.C:
 		}
-		questions.Go(func() {
+		inFlight.Go(func() {
 			began := time.Now()
-			err := a.ask(context.WithoutCancel(ctx))
+			err := a.send(context.WithoutCancel(ctx))
 			took := time.Since(began)
 			a.mu.Lock()
 			defer a.mu.Unlock()

@@ -58,7 +58,7 @@ func TestKickAsksLittleOfTheAPIServer(t *testing.T) {
 			t.Errorf("%s: %d, want at most %d", tc.what, tc.got, tc.atMost)
 		}
 	}
-	capped := slices.IndexFunc(report.Rows, func(r *Row) bool { return r.Measure == mostAtATime })
+	capped := slices.IndexFunc(report.Rows, func(r *Row) bool { return r.Measure == maxConcurrentRow })
 	if capped < 0 || report.Rows[capped].Measured == 0 || !report.Rows[capped].Met() {
 		t.Errorf("the limit on concurrent restarts was not kept, or not measured: row %d", capped)
 	}

@@ -15,20 +15,20 @@ type experiment func(context.Context) ([]time.Duration, error)
 
 // restarts runs the trigger and waits until the workloads have restarted. The latencies count from the time that the trigger returns.
 func (b *bench) restarts(ctx context.Context, keys []client.ObjectKey, trigger func() (time.Time, error)) ([]time.Duration, error) {
-	before := b.sight.stampsOf(keys)
+	before := b.watcher.stampsOf(keys)
 	began, err := trigger()
 	if err != nil {
 		return nil, err
 	}
 	var latencies []time.Duration
 	err = poll(ctx, intervalFor(keys), fmt.Sprintf("%d restarts", len(keys)), func() (bool, error) {
-		latencies = b.sight.latencies(before, began)
-		return len(latencies) == len(keys) && b.sight.rolledOut(keys) == len(keys), nil
+		latencies = b.watcher.latencies(before, began)
+		return len(latencies) == len(keys) && b.watcher.rolledOut(keys) == len(keys), nil
 	})
 	if err != nil || b.replaced {
 		return latencies, err
 	}
-	return latencies, b.sight.settled(ctx, keys, v1alpha1.PhaseSucceeded)
+	return latencies, b.watcher.settled(ctx, keys, v1alpha1.PhaseSucceeded)
 }
 
 // restartApps changes the workloads' own Secrets at once.
@@ -36,8 +36,8 @@ func (b *bench) restartApps(ctx context.Context, keys ...client.ObjectKey) ([]ti
 	return b.restarts(ctx, keys, func() (time.Time, error) { return b.k8s.change(ctx, keys...) })
 }
 
-// restartSingly changes one Secret after the other, and waits for each rollout.
-func (b *bench) restartSingly(ctx context.Context) ([]time.Duration, error) {
+// restartOneByOne changes one Secret after the other, and waits for each rollout.
+func (b *bench) restartOneByOne(ctx context.Context) ([]time.Duration, error) {
 	var latencies []time.Duration
 	for _, key := range b.shape.apps(0, b.options.repeat) {
 		single, err := b.restartApps(ctx, key)
@@ -49,9 +49,9 @@ func (b *bench) restartSingly(ctx context.Context) ([]time.Duration, error) {
 	return latencies, nil
 }
 
-// restartSharers changes the ConfigMap that many workloads share.
-func (b *bench) restartSharers(ctx context.Context) ([]time.Duration, error) {
-	return b.restarts(ctx, b.shape.sharers(), func() (time.Time, error) { return b.k8s.changeShared(ctx) })
+// restartSharedConsumers changes the ConfigMap that many workloads share.
+func (b *bench) restartSharedConsumers(ctx context.Context) ([]time.Duration, error) {
+	return b.restarts(ctx, b.shape.sharedConsumers(), func() (time.Time, error) { return b.k8s.changeShared(ctx) })
 }
 
 // restartBurst changes many Secrets at once.
@@ -76,7 +76,7 @@ func (b *bench) record(ctx context.Context, name string, run experiment) (outcom
 	if err != nil {
 		return outcome{}, err
 	}
-	traffic, err := b.kick.calm(ctx, mark)
+	traffic, err := b.kick.waitForIdleTraffic(ctx, mark)
 	if err != nil {
 		return outcome{}, err
 	}
@@ -89,25 +89,25 @@ func (b *bench) record(ctx context.Context, name string, run experiment) (outcom
 
 // oneChange measures changes of Secrets with one consumer each.
 func oneChange(ctx context.Context, b *bench) error {
-	got, err := b.record(ctx, "change", b.restartSingly)
+	got, err := b.record(ctx, "change", b.restartOneByOne)
 	if err != nil {
 		return err
 	}
 	name := fmt.Sprintf("1 change, 1 consumer (%d times)", b.options.repeat)
 	b.report.add(name, "change → stamp, p50", milliseconds(got.P50), "ms")
-	b.report.add(name, "change → stamp, p99", milliseconds(got.P99), "ms").within(changeP99Milliseconds, PaceTail)
+	b.report.add(name, "change → stamp, p99", milliseconds(got.P99), "ms").within(changeP99Milliseconds, PercentileTail)
 	b.report.add(name, "requests per change", got.RequestsPerRestart, "").atMost(requestsPerChange)
 	return nil
 }
 
 // fanOut measures one change with many consumers.
 func fanOut(ctx context.Context, b *bench) error {
-	got, err := b.record(ctx, "fan-out", b.restartSharers)
+	got, err := b.record(ctx, "fan-out", b.restartSharedConsumers)
 	if err != nil {
 		return err
 	}
 	name := fmt.Sprintf("1 change, %d consumers", b.shape.Sharers)
-	b.report.add(name, "last stamp", got.Max.Seconds(), "s").within(fanOutSeconds, PaceTypical)
+	b.report.add(name, "last stamp", got.Max.Seconds(), "s").within(fanOutSeconds, PercentileMedian)
 	b.report.add(name, "requests per consumer", got.RequestsPerRestart, "").atMost(requestsPerConsumer)
 	return nil
 }
@@ -120,7 +120,7 @@ func burst(ctx context.Context, b *bench) error {
 	}
 	name := fmt.Sprintf("%d sources changed at once", b.shape.Burst)
 	b.report.add(name, "change → stamp, p50", got.P50.Seconds(), "s")
-	b.report.add(name, "last stamp", got.Max.Seconds(), "s").within(burstSeconds, PaceTypical)
+	b.report.add(name, "last stamp", got.Max.Seconds(), "s").within(burstSeconds, PercentileMedian)
 	b.report.add(name, "requests per change", got.RequestsPerRestart, "")
 	return b.reportUsage(name)
 }
@@ -145,14 +145,14 @@ func outage(ctx context.Context, b *bench) error {
 	name, traffic := fmt.Sprintf("%d changes while down", len(keys)), b.report.Traffic["outage"]
 	sourceReads := traffic.SourceReads() - keyReads
 	otherReads := traffic.Reads() - sourceReads - readsPerRestart*len(keys)
-	b.report.add(name, "last stamp after the start of the process", got.Max.Seconds(), "s").within(5, PaceTypical)
+	b.report.add(name, "last stamp after the start of the process", got.Max.Seconds(), "s").within(5, PercentileMedian)
 	b.report.add(name, "reads of sources", float64(sourceReads), "").atMost(float64(len(keys)))
 	b.report.add(name, fmt.Sprintf("other reads beyond %d per restart", readsPerRestart), float64(otherReads), "").atMost(constantReads)
 	return nil
 }
 
-// mostAtATime names the row that shows whether KICK keeps a limit on restarts.
-const mostAtATime = "most rollouts at the same time"
+// maxConcurrentRow names the row that shows whether KICK keeps a limit on restarts.
+const maxConcurrentRow = "most rollouts at the same time"
 
 // capped repeats the fan-out under a policy's limit on concurrent restarts. It checks the limit at each update of a workload.
 func capped(ctx context.Context, b *bench) error {
@@ -161,12 +161,12 @@ func capped(ctx context.Context, b *bench) error {
 	if err := b.k8s.patch(ctx, policy(sharedNamespace), setLimit, limit); err != nil {
 		return err
 	}
-	most, began := b.sight.watchIncomplete(b.shape.sharers()), time.Now()
-	if _, err := b.restartSharers(ctx); err != nil {
+	most, began := b.watcher.watchIncomplete(b.shape.sharedConsumers()), time.Now()
+	if _, err := b.restartSharedConsumers(ctx); err != nil {
 		return err
 	}
 	name := fmt.Sprintf("1 change, %d consumers, %d at a time", b.shape.Sharers, limit)
-	b.report.add(name, mostAtATime, float64(most()), "").atMost(float64(limit))
+	b.report.add(name, maxConcurrentRow, float64(most()), "").atMost(float64(limit))
 	b.report.add(name, "until the last rollout", time.Since(began).Seconds(), "s")
 	return b.k8s.patch(ctx, policy(sharedNamespace), setLimit, "null")
 }

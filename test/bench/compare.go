@@ -8,15 +8,15 @@ import (
 	"slices"
 )
 
-// figure is one row of a comparison.
-type figure struct {
+// metric is one row of a comparison.
+type metric struct {
 	name, unit string
 	of         func(*Report) float64
 	// ratio is the target for this build divided by the other, and most the target for this build alone. Zero means none.
 	ratio, most float64
 }
 
-var figures = []figure{
+var comparedMetrics = []metric{
 	{name: "CPU, adoption", unit: "s", of: func(r *Report) float64 { return r.Usage["adoption"].CPU.Seconds() }},
 	{name: "CPU, single changes", unit: "s", of: cpuOf("defaults/change")},
 	{name: "CPU, many consumers", unit: "s", of: cpuOf("defaults/fan-out")},
@@ -46,8 +46,8 @@ func lastStampOf(experiment string) func(*Report) float64 {
 	return func(r *Report) float64 { return r.Stamps[experiment].Max.Seconds() }
 }
 
-// turn is what each build does in a comparison. One process meets the cluster and its changes with the defaults, as it would for a user.
-var turn = []phase{
+// comparisonPhases is what each build does in a comparison. One process meets the cluster and its changes with the defaults, as it would for a user.
+var comparisonPhases = []phase{
 	{name: "adoption", run: adoption},
 	{name: "defaults", run: withDefaults},
 	{name: "change", run: func(ctx context.Context, b *bench) error {
@@ -77,7 +77,7 @@ func compare(ctx context.Context, o options, progress, table io.Writer) (c Compa
 		for _, build := range builds {
 			fmt.Fprintf(progress, "round %d of %d: %s\n", round+1, o.rounds, build.options.manager)
 			var report *Report
-			if report, err = perform(ctx, build.options, turn, true, progress); err != nil {
+			if report, err = runPhases(ctx, build.options, comparisonPhases, true, progress); err != nil {
 				break
 			}
 			*build.reports = append(*build.reports, report)
@@ -95,7 +95,7 @@ func compare(ctx context.Context, o options, progress, table io.Writer) (c Compa
 func (c Comparison) Markdown(out io.Writer) {
 	fmt.Fprintf(out, "\n%d workloads, median of %d\n\n", c.This[0].Shape.Workloads(), min(len(c.Other), len(c.This)))
 	fmt.Fprintf(out, "| measure | %s | %s | ratio | target | met |\n|---|---|---|---|---|---|\n", c.Other[0].Version, c.This[0].Version)
-	for _, f := range figures {
+	for _, f := range comparedMetrics {
 		other, this := f.median(c.Other), f.median(c.This)
 		target, met := "", ""
 		switch {
@@ -110,7 +110,7 @@ func (c Comparison) Markdown(out io.Writer) {
 	fmt.Fprintln(out)
 }
 
-func (f figure) median(reports []*Report) float64 {
+func (f metric) median(reports []*Report) float64 {
 	values := make([]float64, len(reports))
 	for i, report := range reports {
 		values[i] = f.of(report)

@@ -31,7 +31,7 @@ func withDefaults(ctx context.Context, b *bench) error {
 		run         experiment
 	}{
 		{"change", "1 change, 1 consumer (%d times)", b.staggered(), b.restartStaggered},
-		{"fan-out", "1 change, %d consumers", b.shape.sharers(), b.restartSharers},
+		{"fan-out", "1 change, %d consumers", b.shape.sharedConsumers(), b.restartSharedConsumers},
 		{"burst", "%d sources changed at once", burst, func(ctx context.Context) ([]time.Duration, error) {
 			return b.restartApps(ctx, burst...)
 		}},
@@ -79,7 +79,7 @@ func awaitInterval(ctx context.Context, b *bench, keys []client.ObjectKey) error
 	// KICK's estimate of the API server's time may be a second off.
 	interval := stored.Spec.Restart.MinInterval.Duration + time.Second
 	var left time.Duration
-	for _, last := range b.sight.stampsOf(keys) {
+	for _, last := range b.watcher.stampsOf(keys) {
 		if last.generation > 1 {
 			left = max(left, interval-time.Since(last.seen))
 		}

@@ -50,8 +50,8 @@ func (e etcd) put(ctx context.Context, entries []entry) error {
 	return nil
 }
 
-func (e etcd) call(ctx context.Context, method string, question, answer any) error {
-	body, err := json.Marshal(question)
+func (e etcd) call(ctx context.Context, method string, req, answer any) error {
+	body, err := json.Marshal(req)
 	if err != nil {
 		return fmt.Errorf("encode a %s for etcd: %w", method, err)
 	}

@@ -21,14 +21,14 @@ var growthPhases = []phase{
 	{name: "reference", run: manyConsumersWithoutKick},
 }
 
-// spent is what KICK has used.
-type spent struct {
+// resourceUse is what KICK has used.
+type resourceUse struct {
 	cpu      time.Duration
 	requests int
 }
 
 // addCost adds the cost of each of n workloads or restarts.
-func (r *Report) addCost(phase, unit string, total spent, n int) {
+func (r *Report) addCost(phase, unit string, total resourceUse, n int) {
 	r.add(phase, "CPU per "+unit, milliseconds(total.cpu)/float64(n), "ms").Flat = true
 	r.add(phase, "API calls per "+unit, float64(total.requests)/float64(n), "").Flat = true
 }
@@ -82,6 +82,6 @@ func (b *bench) recordCost(ctx context.Context, name, title string, restarts int
 		return err
 	}
 	b.report.add(title, fmt.Sprintf("change → restart, the slowest of %d", restarts), got.Max.Seconds(), "s")
-	b.report.addCost(title, "restart", spent{got.CPU, b.report.Traffic[name].Total()}, restarts)
+	b.report.addCost(title, "restart", resourceUse{got.CPU, b.report.Traffic[name].Total()}, restarts)
 	return nil
 }

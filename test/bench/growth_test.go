@@ -6,17 +6,17 @@ import (
 )
 
 func TestQueueingIsNotExtrapolated(t *testing.T) {
-	queued := checkpoint{spent: spent{30 * time.Second, 12000}, succeeded: 100}
-	last := checkpoint{spent: spent{33 * time.Second, 14400}, succeeded: 400}
-	if got, want := extrapolate(queued, last, 1000), (spent{39 * time.Second, 19200}); got != want {
+	queued := checkpoint{resourceUse: resourceUse{30 * time.Second, 12000}, succeeded: 100}
+	last := checkpoint{resourceUse: resourceUse{33 * time.Second, 14400}, succeeded: 400}
+	if got, want := extrapolate(queued, last, 1000), (resourceUse{39 * time.Second, 19200}); got != want {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
 func TestACostThatGrowsMissesItsTarget(t *testing.T) {
 	small, large := newReport(scaled(1), ""), newReport(scaled(10), "")
-	small.addCost("first start", "workload", spent{time.Second, 600}, 100)
-	large.addCost("first start", "workload", spent{13 * time.Second, 7000}, 1000)
+	small.addCost("first start", "workload", resourceUse{time.Second, 600}, 100)
+	large.addCost("first start", "workload", resourceUse{13 * time.Second, 7000}, 1000)
 	large.addGrowth(small)
 	if len(large.Rows) != 4 {
 		t.Fatalf("there are %d rows, want two costs and two ratios", len(large.Rows))

@@ -64,7 +64,7 @@ func (b *bench) clusterName(defaults bool) (string, error) {
 	}
 	originals := b.shape.originals()
 	contents, err := json.Marshal([]any{
-		b.shape.Namespaces, b.shape.Sharers, originals.stock(), originals.workloads(), originals.policies(defaults), files, b.options.helm,
+		b.shape.Namespaces, b.shape.Sharers, originals.sourceObjects(), originals.workloads(), originals.policies(defaults), files, b.options.helm,
 	})
 	return fmt.Sprintf("%d-workloads-%s-%.6x", b.shape.Workloads(), b.binaries.Kubernetes, sha256.Sum256(contents)), err
 }
@@ -98,7 +98,7 @@ func (b *bench) loadOriginals(ctx context.Context, parent string, defaults bool)
 	if err := b.install(ctx, defaults); err != nil {
 		return err
 	}
-	if b.sight, err = watchCluster(ctx, b.config); err != nil {
+	if b.watcher, err = watchCluster(ctx, b.config); err != nil {
 		return err
 	}
 	originals := b.shape.originals()
@@ -113,7 +113,7 @@ func (b *bench) loadOriginals(ctx context.Context, parent string, defaults bool)
 		return err
 	}
 	// Timestamps have whole seconds, and the Pods have to be newer than their sources beyond doubt.
-	if err := errors.Join(b.k8s.create(ctx, originals.stock()), sleep(ctx, 2*time.Second)); err != nil {
+	if err := errors.Join(b.k8s.create(ctx, originals.sourceObjects()), sleep(ctx, 2*time.Second)); err != nil {
 		return err
 	}
 	if err := b.k8s.create(ctx, originals.workloads()); err != nil {
@@ -140,7 +140,7 @@ func (b *bench) loadCopies(ctx context.Context) error {
 	sets := []struct {
 		count int
 		name  func(int) string
-	}{{b.shape.Namespaces, namespaceOf}, {b.shape.Sharers, func(i int) string { return sharer(i).Name }}}
+	}{{b.shape.Namespaces, namespaceOf}, {b.shape.Sharers, func(i int) string { return sharedConsumer(i).Name }}}
 	var done atomic.Int64
 	b.out.begin("copying %d namespaces and %d consumers of one ConfigMap", b.shape.Namespaces-1, b.shape.Sharers-1)
 	b.out.show(func() string { return fmt.Sprintf("%d copies made", done.Load()) })

@@ -100,8 +100,8 @@ func (o options) check() error {
 	switch {
 	case o.scale <= 0, o.repeat < 1, o.rounds < 1, o.sample < 1, o.idle <= 0, o.release < 0:
 		return errors.New("-scale, -repeat, -rounds, -sample, -idle and -release-bytes must be positive")
-	case scaled(o.scale).Workloads() > mostWorkloads:
-		return fmt.Errorf("the nodes have room for %d workloads: choose a smaller -scale", mostWorkloads)
+	case scaled(o.scale).Workloads() > maxWorkloads:
+		return fmt.Errorf("the nodes have room for %d workloads: choose a smaller -scale", maxWorkloads)
 	case o.against != "" && choosesPhases:
 		return errors.New("-against has phases of its own: leave out -phases and -growth")
 	case o.baseline != "" && !o.growth:
@@ -157,7 +157,7 @@ func measure(ctx context.Context, o options, progress, table io.Writer) (*Report
 	if err != nil {
 		return nil, err
 	}
-	report, err := perform(ctx, o, chosen(o.offered(), o.phases), o.growth, progress)
+	report, err := runPhases(ctx, o, chosen(o.offered(), o.phases), o.growth, progress)
 	if report == nil {
 		return nil, err
 	}
@@ -166,8 +166,8 @@ func measure(ctx context.Context, o options, progress, table io.Writer) (*Report
 	return report, errors.Join(err, writeJSON(o.json, report))
 }
 
-// perform runs phases on a new cluster, which begins with the defaults or without delays.
-func perform(ctx context.Context, o options, phases []phase, defaults bool, out io.Writer) (report *Report, err error) {
+// runPhases runs phases on a new cluster, which begins with the defaults or without delays.
+func runPhases(ctx context.Context, o options, phases []phase, defaults bool, out io.Writer) (report *Report, err error) {
 	version, err := exec.CommandContext(ctx, o.manager, "--version").Output()
 	if err != nil {
 		return nil, fmt.Errorf("run the manager: %w", err)

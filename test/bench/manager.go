@@ -94,7 +94,7 @@ func (m *manager) restart(ctx context.Context) (Usage, error) {
 	if err := m.ready(ctx); err != nil {
 		return Usage{}, err
 	}
-	if _, err := m.calm(ctx, mark); err != nil {
+	if _, err := m.waitForIdleTraffic(ctx, mark); err != nil {
 		return Usage{}, err
 	}
 	return m.usage()
@@ -103,10 +103,10 @@ func (m *manager) restart(ctx context.Context) (Usage, error) {
 // idle waits until KICK has all but stopped using the CPU. After a start it checks every request without a call to the API server.
 func (m *manager) idle(ctx context.Context) error {
 	before := -time.Hour
-	return poll(ctx, stillness, "KICK to be idle", func() (bool, error) {
+	return poll(ctx, idleAfter, "KICK to be idle", func() (bool, error) {
 		usage, err := m.usage()
 		used := usage.CPU - before
 		before = usage.CPU
-		return used < stillness/20, err
+		return used < idleAfter/20, err
 	})
 }

@@ -11,12 +11,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// patience ends a phase that hangs.
-const patience = 20 * time.Minute
+// phaseTimeout ends a phase that hangs.
+const phaseTimeout = 20 * time.Minute
 
 // poll waits until done reports true.
 func poll(ctx context.Context, interval time.Duration, what string, done func() (bool, error)) error {
-	err := wait.PollUntilContextTimeout(ctx, interval, patience, true, func(context.Context) (bool, error) { return done() })
+	err := wait.PollUntilContextTimeout(ctx, interval, phaseTimeout, true, func(context.Context) (bool, error) { return done() })
 	if err != nil {
 		return fmt.Errorf("wait for %s: %w", what, errors.Join(err, context.Cause(ctx)))
 	}
@@ -40,7 +40,7 @@ func sleep(ctx context.Context, d time.Duration) error {
 
 // parallel runs a step for each of n indices, up to loaders at a time.
 func parallel(ctx context.Context, n int, step func(index int) error) error {
-	faults := make([]error, n)
-	workqueue.ParallelizeUntil(ctx, loaders, n, func(i int) { faults[i] = step(i) })
-	return errors.Join(append(faults, ctx.Err())...)
+	errs := make([]error, n)
+	workqueue.ParallelizeUntil(ctx, loaders, n, func(i int) { errs[i] = step(i) })
+	return errors.Join(append(errs, ctx.Err())...)
 }

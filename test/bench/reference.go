@@ -22,8 +22,8 @@ type reference struct {
 	bench *bench
 	ctx   context.Context
 	jobs  chan job
-	// namesakes holds the workloads. Each has the same name as its own sources.
-	namesakes map[client.ObjectKey]bool
+	// sameName holds the workloads. Each has the same name as its own sources.
+	sameName map[client.ObjectKey]bool
 	// failed ends the measurement with an error.
 	failed func(error)
 }
@@ -41,9 +41,9 @@ func comparison(ctx context.Context, b *bench) error {
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	var workers sync.WaitGroup
-	r := &reference{bench: b, ctx: ctx, jobs: make(chan job, b.shape.Workloads()), failed: stop, namesakes: map[client.ObjectKey]bool{}}
+	r := &reference{bench: b, ctx: ctx, jobs: make(chan job, b.shape.Workloads()), failed: stop, sameName: map[client.ObjectKey]bool{}}
 	for _, key := range b.shape.everyWorkload() {
-		r.namesakes[key] = true
+		r.sameName[key] = true
 	}
 	for range loaders {
 		workers.Go(r.work)
@@ -57,7 +57,7 @@ func comparison(ctx context.Context, b *bench) error {
 		return err
 	}
 	if changes, measured := b.report.Others["reference"]["change"]; measured {
-		b.report.keepPace(changes)
+		b.report.scaleTargets(changes)
 	}
 	return nil
 }
@@ -69,7 +69,7 @@ func measureOther(ctx context.Context, b *bench, tool string) error {
 	for _, e := range []struct {
 		name string
 		run  experiment
-	}{{"change", b.restartSingly}, {"fan-out", b.restartSharers}, {"burst", b.restartBurst}} {
+	}{{"change", b.restartOneByOne}, {"fan-out", b.restartSharedConsumers}, {"burst", b.restartBurst}} {
 		kick, measured := b.report.Stamps[e.name]
 		if !measured {
 			continue
@@ -121,8 +121,8 @@ func (r *reference) changed(shown *metav1.PartialObjectMetadata, kind client.Obj
 	var consumers []client.ObjectKey
 	switch key := client.ObjectKeyFromObject(shown); {
 	case shown.Namespace == sharedNamespace && shown.Name == sharedName:
-		consumers = r.bench.shape.sharers()
-	case r.namesakes[key]:
+		consumers = r.bench.shape.sharedConsumers()
+	case r.sameName[key]:
 		consumers = []client.ObjectKey{key}
 	}
 	for _, consumer := range consumers {

@@ -48,8 +48,8 @@ type Row struct {
 	Unit    string `json:"unit"`
 	// Limit is the target, or nil if the row has none.
 	Limit *float64 `json:"limit,omitempty"`
-	// Pace scales a target of time on slower machines. It is empty for other targets.
-	Pace Pace `json:"pace,omitempty"`
+	// ScaledBy scales a target of time on slower machines. It is empty for other targets.
+	ScaledBy Percentile `json:"pace,omitempty"`
 	// LimitHere is the target of time on this machine, or nil if the reference did not run.
 	LimitHere *float64 `json:"limitHere,omitempty"`
 	Measured  float64  `json:"measured"`
@@ -65,14 +65,14 @@ func (r *Row) Met() bool {
 	return r.Limit == nil || r.Measured <= *r.Limit
 }
 
-// Pace names the reference's latency that scales a target.
-type Pace string
+// Percentile names the reference's latency that scales a target.
+type Percentile string
 
 const (
-	// PaceTypical is the median from change to stamp.
-	PaceTypical Pace = "p50"
-	// PaceTail is the 99th percentile from change to stamp.
-	PaceTail Pace = "p99"
+	// PercentileMedian is the median from change to stamp.
+	PercentileMedian Percentile = "p50"
+	// PercentileTail is the 99th percentile from change to stamp.
+	PercentileTail Percentile = "p99"
 )
 
 func newReport(shape Shape, version string) *Report {
@@ -100,17 +100,17 @@ func (r *Report) addLatencies(phase string, latencies Latencies) {
 func (r *Row) atMost(limit float64) { r.Limit = &limit }
 
 // within sets a target of time, which grows on a slower machine.
-func (r *Row) within(limit float64, pace Pace) { r.Limit, r.Pace = &limit, pace }
+func (r *Row) within(limit float64, pace Percentile) { r.Limit, r.ScaledBy = &limit, pace }
 
-// keepPace raises the targets of time by the factor by which the reference is slower than the quickest tool on the budget's machine.
-func (r *Report) keepPace(reference Latencies) {
-	slower := map[Pace]float64{
-		PaceTypical: float64(reference.P50) / float64(quickestP50),
-		PaceTail:    float64(reference.P99) / float64(quickestP99),
+// scaleTargets raises the targets of time by the factor by which the reference is slower than the quickest tool on the budget's machine.
+func (r *Report) scaleTargets(reference Latencies) {
+	slower := map[Percentile]float64{
+		PercentileMedian: float64(reference.P50) / float64(quickestP50),
+		PercentileTail:   float64(reference.P99) / float64(quickestP99),
 	}
 	for _, row := range r.Rows {
-		if row.Pace != "" {
-			row.LimitHere = new(*row.Limit * max(1, slower[row.Pace]))
+		if row.ScaledBy != "" {
+			row.LimitHere = new(*row.Limit * max(1, slower[row.ScaledBy]))
 		}
 	}
 }

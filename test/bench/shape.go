@@ -23,13 +23,13 @@ const (
 
 // Shape S, at scale 1.
 const (
-	namespacesOfS   = 200
-	sharersOfS      = 300
-	burstOfS        = 500
-	touchesOfS      = 200
-	missedOfS       = 20
-	waitingOfS      = 50
-	releaseBytesOfS = 50 << 10
+	namespacesOfS      = 200
+	sharedConsumersOfS = 300
+	burstOfS           = 500
+	touchesOfS         = 200
+	missedOfS          = 20
+	waitingOfS         = 50
+	releaseBytesOfS    = 50 << 10
 )
 
 // sharedNamespace holds the workloads that share the ConfigMap sharedName.
@@ -58,7 +58,7 @@ type Shape struct {
 func scaled(factor float64) Shape {
 	times := func(n int) int { return max(1, int(math.Round(float64(n)*factor))) }
 	shape := Shape{
-		Namespaces: times(namespacesOfS), Sharers: times(sharersOfS), Burst: times(burstOfS), Touches: times(touchesOfS),
+		Namespaces: times(namespacesOfS), Sharers: times(sharedConsumersOfS), Burst: times(burstOfS), Touches: times(touchesOfS),
 		Missed: times(missedOfS), Waiting: times(waitingOfS), ReleaseBytes: int(releaseBytesOfS / max(1, factor)),
 	}
 	workloads := shape.Namespaces * workloadsPerNamespace
@@ -94,8 +94,8 @@ func (s Shape) namespaces() []string {
 	return names
 }
 
-// stock returns the Secrets and ConfigMaps. They have to exist before the workloads, or the workloads would be stale.
-func (s Shape) stock() []client.Object {
+// sourceObjects returns the Secrets and ConfigMaps. They have to exist before the workloads, or the workloads would be stale.
+func (s Shape) sourceObjects() []client.Object {
 	objects := []client.Object{configMap(sharedNamespace, sharedName, 1)}
 	for n := range s.Namespaces {
 		namespace := namespaceOf(n)
@@ -126,12 +126,12 @@ func (s Shape) workloads() []client.Object {
 		}, fromConfigMap(key.Name)))
 	}
 	for i := range s.Sharers {
-		objects = append(objects, deployment(sharer(i), fromConfigMap(sharedName)))
+		objects = append(objects, deployment(sharedConsumer(i), fromConfigMap(sharedName)))
 	}
 	return objects
 }
 
-func sharer(index int) client.ObjectKey {
+func sharedConsumer(index int) client.ObjectKey {
 	return client.ObjectKey{Namespace: sharedNamespace, Name: fmt.Sprintf("sharer-%05d", index)}
 }
 
@@ -189,11 +189,11 @@ func (s Shape) apps(from, n int) []client.ObjectKey {
 	return keys
 }
 
-// sharers are the workloads that consume the shared ConfigMap.
-func (s Shape) sharers() []client.ObjectKey {
+// sharedConsumers are the workloads that consume the shared ConfigMap.
+func (s Shape) sharedConsumers() []client.ObjectKey {
 	keys := make([]client.ObjectKey, s.Sharers)
 	for i := range keys {
-		keys[i] = sharer(i)
+		keys[i] = sharedConsumer(i)
 	}
 	return keys
 }

@@ -16,8 +16,8 @@ const (
 	kickUser      = "system:serviceaccount:" + kickNamespace + ":kick"
 )
 
-// stillness is how long KICK has to send no request before its work counts as done. It exceeds every delay that batches writes.
-const stillness = 3 * time.Second
+// idleAfter is how long KICK has to send no request before its work counts as done. It exceeds every delay that batches writes.
+const idleAfter = 3 * time.Second
 
 // Traffic counts KICK's requests by verb and resource. It leaves out watches, the Lease with its events, and reviews for the metrics
 // endpoint, because changes in the cluster do not cause them.
@@ -114,11 +114,11 @@ func (t Traffic) String() string {
 
 func reads(verb string) bool { return verb == "get" || verb == "list" }
 
-// calm waits until KICK has stopped sending requests, and returns the traffic since the mark.
-func (m *manager) calm(ctx context.Context, mark testbed.AuditMark) (Traffic, error) {
+// waitForIdleTraffic waits until KICK has stopped sending requests, and returns the traffic since the mark.
+func (m *manager) waitForIdleTraffic(ctx context.Context, mark testbed.AuditMark) (Traffic, error) {
 	var traffic Traffic
 	last, since := -1, time.Now()
-	err := poll(ctx, stillness/10, "KICK to have nothing to do", func() (bool, error) {
+	err := poll(ctx, idleAfter/10, "KICK to have nothing to do", func() (bool, error) {
 		var err error
 		if traffic, err = m.trafficSince(mark); err != nil {
 			return false, err
@@ -126,7 +126,7 @@ func (m *manager) calm(ctx context.Context, mark testbed.AuditMark) (Traffic, er
 		if total := traffic.sum(func(_, _ string) bool { return true }); total != last {
 			last, since = total, time.Now()
 		}
-		return time.Since(since) >= stillness, nil
+		return time.Since(since) >= idleAfter, nil
 	})
 	return traffic, err
 }

@@ -8,19 +8,19 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-func TestArtifactHubIsToldOfEveryCRD(t *testing.T) {
+func TestArtifactHubListsEveryCRD(t *testing.T) {
 	chart, err := loaded()
 	if err != nil {
 		t.Fatal(err)
 	}
 	type entry struct{ Kind, Version, Name string }
-	var told []entry
-	if err := yaml.Unmarshal([]byte(chart.Metadata.Annotations["artifacthub.io/crds"]), &told); err != nil {
+	var listed []entry
+	if err := yaml.Unmarshal([]byte(chart.Metadata.Annotations["artifacthub.io/crds"]), &listed); err != nil {
 		t.Fatal(err)
 	}
 	for _, o := range standard("").mustRender(t) {
 		crd, ok := o.(*apiextensionsv1.CustomResourceDefinition)
-		if ok && !slices.Contains(told, entry{crd.Spec.Names.Kind, crd.Spec.Versions[0].Name, crd.Name}) {
+		if ok && !slices.Contains(listed, entry{crd.Spec.Names.Kind, crd.Spec.Versions[0].Name, crd.Name}) {
 			t.Errorf("artifacthub.io/crds in Chart.yaml lacks %s", crd.Name)
 		}
 	}

@@ -27,7 +27,7 @@ const monitored = `metrics: {serviceMonitor: {enabled: true}, prometheusRule: {e
 
 var promQL = parser.NewParser(parser.Options{})
 
-func TestNothingForPrometheusIsMadeUnasked(t *testing.T) {
+func TestMonitoringIsOffByDefault(t *testing.T) {
 	for _, o := range standard("").mustRender(t) {
 		u, ok := o.(*unstructured.Unstructured)
 		if ok && strings.HasPrefix(u.GetAPIVersion(), "monitoring.coreos.com/") {
@@ -164,9 +164,9 @@ func alerts(t *testing.T, values string) map[string]rulefmt.Rule {
 	if err != nil {
 		t.Fatal(err)
 	}
-	groups, faults := rulefmt.Parse(text, false, model.LegacyValidation, promQL, slog.New(slog.DiscardHandler))
-	if len(faults) > 0 {
-		t.Fatalf("%v in\n%s", faults, text)
+	groups, errs := rulefmt.Parse(text, false, model.LegacyValidation, promQL, slog.New(slog.DiscardHandler))
+	if len(errs) > 0 {
+		t.Fatalf("%v in\n%s", errs, text)
 	}
 	found := map[string]rulefmt.Rule{}
 	for _, group := range groups.Groups {
@@ -238,16 +238,16 @@ var alertCases = map[string]struct{ values, bad, good string }{
 	"KickMemoryNearLimit":                     {bad: memoryUse("kick", 901), good: memoryUse("kick", 900)},
 	"KickMemoryNearLimit, of another program": {bad: memoryUse("kick", 999), good: memoryUse("other", 999)},
 	"KickOutOfMemory": {
-		bad:  lastEnd("kick-7d4b-x", "OOMKilled", "0x50 1x10"),
-		good: lastEnd("kick-7d4b-x", "Error", "0x50 1x10"),
+		bad:  lastTermination("kick-7d4b-x", "OOMKilled", "0x50 1x10"),
+		good: lastTermination("kick-7d4b-x", "Error", "0x50 1x10"),
 	},
 	"KickOutOfMemory, long ago": {
-		bad:  lastEnd("kick-7d4b-x", "OOMKilled", "0+1x60"),
-		good: lastEnd("kick-7d4b-x", "OOMKilled", "0x10 1x50"),
+		bad:  lastTermination("kick-7d4b-x", "OOMKilled", "0+1x60"),
+		good: lastTermination("kick-7d4b-x", "OOMKilled", "0x10 1x50"),
 	},
 	"KickOutOfMemory, of another program": {
-		bad:  lastEnd("kick-7d4b-x", "OOMKilled", "0+1x60"),
-		good: lastEnd("other-7d4b-x", "OOMKilled", "0+1x60"),
+		bad:  lastTermination("kick-7d4b-x", "OOMKilled", "0+1x60"),
+		good: lastTermination("other-7d4b-x", "OOMKilled", "0+1x60"),
 	},
 	"KickNewPodsCrash": {
 		bad:  `kick_namespace_restarts_crashing{pod="a"} 0x59 1`,
@@ -287,8 +287,8 @@ func memoryUse(job string, bytes int) string {
 		process_resident_memory_bytes{job=%[1]q,instance="a"} %[2]dx60`, job, bytes)
 }
 
-// lastEnd is what kube-state-metrics shows of a container that has restarted.
-func lastEnd(pod, reason, restarts string) string {
+// lastTermination is what kube-state-metrics shows of a container that has restarted.
+func lastTermination(pod, reason, restarts string) string {
 	container := fmt.Sprintf(`namespace="kick-system",pod=%q,container="manager"`, pod)
 	return fmt.Sprintf(`kube_pod_container_status_last_terminated_reason{%[1]s,reason=%[2]q} 1x60
 		kube_pod_container_status_restarts_total{%[1]s} %[3]s`, container, reason, restarts)
@@ -342,7 +342,7 @@ func firing(t *testing.T, query, series string) []string {
 		MaxSamples: 10_000, Timeout: time.Minute, LookbackDelta: 5 * time.Minute, Parser: promQL,
 	})
 	defer func() { _ = engine.Close() }()
-	asked, err := engine.NewInstantQuery(t.Context(), minutes(t, series), nil, query, time.Unix(3600, 0))
+	asked, err := engine.NewInstantQuery(t.Context(), minuteSeries(t, series), nil, query, time.Unix(3600, 0))
 	if err != nil {
 		t.Fatal(err)
 	}

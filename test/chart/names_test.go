@@ -131,7 +131,7 @@ func selector(t *testing.T, s *metav1.LabelSelector) labels.Selector {
 	return parsed
 }
 
-func TestThePodsHaveTheRightsOfTheRoles(t *testing.T) {
+func TestTheRolesAreBoundToThePodsServiceAccount(t *testing.T) {
 	eachRelease(t, func(t *testing.T, r release, all manifests) {
 		account := only(t, all, anyOf[*corev1.ServiceAccount])
 		if got := only(t, all, anyOf[*appsv1.Deployment]).Spec.Template.Spec.ServiceAccountName; got != account.Name {
@@ -176,12 +176,12 @@ func TestEveryNameIsValidAndInItsNamespace(t *testing.T) {
 		for _, o := range all {
 			m := metaOf(t, o)
 			kind := o.GetObjectKind().GroupVersionKind().Kind
-			if faults := nameFaults(o, m.GetName()); len(faults) > 0 {
-				t.Errorf("%s %q: %v", kind, m.GetName(), faults)
+			if errs := nameErrors(o, m.GetName()); len(errs) > 0 {
+				t.Errorf("%s %q: %v", kind, m.GetName(), errs)
 			}
 			for key, value := range m.GetLabels() {
-				if faults := validation.IsValidLabelValue(value); len(faults) > 0 {
-					t.Errorf("%s %q, label %s: %v", kind, m.GetName(), key, faults)
+				if errs := validation.IsValidLabelValue(value); len(errs) > 0 {
+					t.Errorf("%s %q, label %s: %v", kind, m.GetName(), key, errs)
 				}
 			}
 			want := []string{r.home()}
@@ -198,8 +198,8 @@ func TestEveryNameIsValidAndInItsNamespace(t *testing.T) {
 	})
 }
 
-// nameFaults applies the strictest rule of a kind: before 1.34 a Service's name must start with a letter.
-func nameFaults(o any, name string) []string {
+// nameErrors applies the strictest rule of a kind: before 1.34 a Service's name must start with a letter.
+func nameErrors(o any, name string) []string {
 	if _, ok := o.(*corev1.Service); ok {
 		return validation.IsDNS1035Label(name)
 	}

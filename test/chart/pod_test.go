@@ -178,7 +178,7 @@ func TestATerminatingPodServesItsWebhooksALittleLonger(t *testing.T) {
 }
 
 // A list of variables with a name that comes twice cannot be applied server-side, as Helm and Flux do.
-func TestAddedVariablesTakeThePlaceOfTheCharts(t *testing.T) {
+func TestExtraVariablesReplaceTheDefaults(t *testing.T) {
 	d := deployment(t, `{tracing: {endpoint: "http://x"}, extraEnv: [{name: GOMEMLIMIT, value: 100MiB}, {name: POD_NAME, value: me}]}`)
 	names := map[string]int{}
 	for _, e := range d.Spec.Template.Spec.Containers[0].Env {
@@ -192,7 +192,7 @@ func TestAddedVariablesTakeThePlaceOfTheCharts(t *testing.T) {
 	}
 }
 
-func TestADrainIsNeverHeldUp(t *testing.T) {
+func TestADrainIsNeverBlocked(t *testing.T) {
 	for name, values := range map[string]string{"one replica": `replicas: 1`, "two": "", "none": `replicas: 0`} {
 		t.Run(name, func(t *testing.T) {
 			all := release{name: "kick", namespace: "kick-system", values: values}.mustRender(t)
@@ -228,7 +228,7 @@ func TestTheRuntimeKnowsTheMemoryLimit(t *testing.T) {
 	}
 }
 
-func TestTheImageIsTheChartsOwnVersionUnlessSaidOtherwise(t *testing.T) {
+func TestTheImageTagDefaultsToTheChartVersion(t *testing.T) {
 	digest := "sha256:" + strings.Repeat("a", 64)
 	for values, want := range map[string]string{
 		"":                                "ghcr.io/kick-dev/kick:v0.1.0",

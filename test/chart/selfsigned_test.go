@@ -42,7 +42,7 @@ func TestEitherTheManagerOrCertManagerIssuesTheCertificate(t *testing.T) {
 	}
 }
 
-func TestTheRightsForTheCertificateNameTheirObjects(t *testing.T) {
+func TestCertificatePermissionsHaveResourceNames(t *testing.T) {
 	all := release{name: "a", namespace: "b", noCertManager: true}.mustRender(t)
 	rules := slices.Concat(
 		only(t, all, func(r *rbacv1.ClusterRole) bool { return r.Name == "a-kick-certificate" }).Rules,

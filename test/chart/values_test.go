@@ -62,7 +62,7 @@ func TestAWrongValueFailsTheInstall(t *testing.T) {
 	}
 }
 
-func TestUnworkableValuesAreRefusedInOneSentence(t *testing.T) {
+func TestInvalidValuesAreRefusedInOneSentence(t *testing.T) {
 	tests := map[string]struct {
 		release release
 		want    string

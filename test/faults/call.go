@@ -15,9 +15,9 @@ import (
 type Call struct {
 	Verb     string
 	Resource string // with the subresource after a slash
-	// Concerns is the namespace whose workloads or sources the request is about, empty for the whole cluster. A ledger
+	// AboutNamespace is the namespace whose workloads or sources the request is about, empty for the whole cluster. A ledger
 	// concerns the namespace of its sources.
-	Concerns string
+	AboutNamespace string
 }
 
 // String is the call without the namespace.
@@ -26,7 +26,7 @@ func (c Call) String() string { return c.Verb + " " + c.Resource }
 // Is reports whether a call matches a pattern. An empty field of the pattern matches anything.
 func (c Call) Is(kind Call) bool {
 	return (kind.Verb == "" || kind.Verb == c.Verb) && (kind.Resource == "" || kind.Resource == c.Resource) &&
-		(kind.Concerns == "" || kind.Concerns == c.Concerns)
+		(kind.AboutNamespace == "" || kind.AboutNamespace == c.AboutNamespace)
 }
 
 const ledgers = "kickledgers"
@@ -41,7 +41,7 @@ func callOf(request *http.Request) Call {
 	path = path[skip:]
 	call := Call{}
 	if path[0] == "namespaces" && len(path) > 2 {
-		call.Concerns, path = path[1], path[2:]
+		call.AboutNamespace, path = path[1], path[2:]
 	}
 	call.Resource = path[0]
 	named := len(path) > 1
@@ -52,11 +52,11 @@ func callOf(request *http.Request) Call {
 	if call.Resource != ledgers {
 		return call
 	}
-	call.Concerns = ""
+	call.AboutNamespace = ""
 	if named {
-		call.Concerns, _, _ = strings.Cut(path[1], ".")
+		call.AboutNamespace, _, _ = strings.Cut(path[1], ".")
 	} else if request.Method == http.MethodPost {
-		call.Concerns = sourceNamespace(request)
+		call.AboutNamespace = sourceNamespace(request)
 	}
 	return call
 }
@@ -97,12 +97,12 @@ func sourceNamespace(request *http.Request) string {
 
 // callIn is the call of an audited request.
 func callIn(event testbed.AuditEvent) Call {
-	call := Call{Verb: event.Verb, Resource: event.Resource, Concerns: event.Namespace}
+	call := Call{Verb: event.Verb, Resource: event.Resource, AboutNamespace: event.Namespace}
 	if event.Subresource != "" {
 		call.Resource += "/" + event.Subresource
 	}
 	if event.Resource == ledgers {
-		call.Concerns, _, _ = strings.Cut(event.Name, ".")
+		call.AboutNamespace, _, _ = strings.Cut(event.Name, ".")
 	}
 	return call
 }

@@ -25,10 +25,10 @@ import (
 // adopt makes a namespace with a Deployment that runs and a policy, which has settled on it.
 func adopt(ctx context.Context, namespace string) error {
 	w := deployment(namespace, "web", "db")
-	if err := create(ctx, secret(namespace, "db", "before"), w, everything(namespace)); err != nil {
+	if err := create(ctx, secret(namespace, "db", "before"), w, selectAllPolicy(namespace)); err != nil {
 		return err
 	}
-	return poll.Until(ctx, patience, func() error { return settled(ctx, namespace, "web", "db", v1alpha1.PhaseNoLongerRequired) })
+	return poll.Until(ctx, pollTimeout, func() error { return settled(ctx, namespace, "web", "db", v1alpha1.PhaseNoLongerRequired) })
 }
 
 func adoptOnce(ctx context.Context, namespace string, round int) error {
@@ -60,14 +60,14 @@ func TestCrashMatrixOfAnAdoption(t *testing.T) {
 			if err := create(ctx, secret(namespace, "db", "before"), w); err != nil {
 				return err
 			}
-			if err := poll.Until(ctx, patience, func() error { return rolledOut(ctx, w) }); err != nil {
+			if err := poll.Until(ctx, pollTimeout, func() error { return rolledOut(ctx, w) }); err != nil {
 				return err
 			}
 			nextSecond()
 			return rewrite(ctx, namespace, "db", "after")
 		},
 		trigger: func(ctx context.Context, namespace string, _ int) error {
-			return create(ctx, everything(namespace))
+			return create(ctx, selectAllPolicy(namespace))
 		},
 		settled: webSucceeded,
 	})
@@ -76,7 +76,7 @@ func TestCrashMatrixOfAnAdoption(t *testing.T) {
 func TestCrashMatrixOfAPolicyEdit(t *testing.T) {
 	suspend := func(ctx context.Context, namespace string, suspended bool) error {
 		patch := client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{"spec":{"suspend":%t}}`, suspended))
-		return k8s.Patch(ctx, everything(namespace), patch)
+		return k8s.Patch(ctx, selectAllPolicy(namespace), patch)
 	}
 	runMatrix(t, scenario{
 		workloads: []string{"web"},
@@ -90,8 +90,8 @@ func TestCrashMatrixOfAPolicyEdit(t *testing.T) {
 			if err := changeSource(ctx, namespace, round); err != nil {
 				return err
 			}
-			return poll.Until(ctx, patience, func() error {
-				return waiting(ctx, reading(namespace, "web", "db"),
+			return poll.Until(ctx, pollTimeout, func() error {
+				return waiting(ctx, deploymentUsing(namespace, "web", "db"),
 					v1alpha1.ReasonPolicySuspended)
 			})
 		},
@@ -122,10 +122,10 @@ func TestCrashMatrixOfARequestThatIsDeletedAfterItsTime(t *testing.T) {
 				return nil
 			}
 			if err := create(ctx, secret(namespace, "db", "before"), deployment(namespace, "web", "db"),
-				everything(namespace)); err != nil {
+				selectAllPolicy(namespace)); err != nil {
 				return err
 			}
-			return poll.Until(ctx, patience, func() error { return deleted(ctx, namespace) })
+			return poll.Until(ctx, pollTimeout, func() error { return deleted(ctx, namespace) })
 		},
 		trigger: changeSource, settled: deleted,
 	})
@@ -148,11 +148,11 @@ func deleted(ctx context.Context, namespace string) error {
 	if err := rolledOut(ctx, d); err != nil {
 		return err
 	}
-	return reading(namespace, "web", "db").running(ctx, d.Spec.Template.Annotations[v1alpha1.RestartedAtAnnotation])
+	return deploymentUsing(namespace, "web", "db").running(ctx, d.Spec.Template.Annotations[v1alpha1.RestartedAtAnnotation])
 }
 
-// refusing is an admission policy that forbids creating the request of one workload.
-func refusing(namespace, name string) []client.Object {
+// denyRequestPolicy is an admission policy that forbids creating the request of one workload.
+func denyRequestPolicy(namespace, name string) []client.Object {
 	fail := admissionv1.Fail
 	policy := &admissionv1.ValidatingAdmissionPolicy{
 		ObjectMeta: metav1.ObjectMeta{Name: namespace},
@@ -218,20 +218,20 @@ func TestCrashMatrixOfABurstInWhichOneRequestCanNeverBeCreated(t *testing.T) {
 			if round > 1 {
 				return nil
 			}
-			objects := append(refusing(namespace, never), secret(namespace, "db", "before"))
+			objects := append(denyRequestPolicy(namespace, never), secret(namespace, "db", "before"))
 			for _, name := range append(others, never) {
 				objects = append(objects, deployment(namespace, name, "db"))
 			}
 			if err := create(ctx, objects...); err != nil {
 				return err
 			}
-			if err := poll.Until(ctx, patience, func() error { return refused(ctx, namespace, never) }); err != nil {
+			if err := poll.Until(ctx, pollTimeout, func() error { return refused(ctx, namespace, never) }); err != nil {
 				return err
 			}
-			if err := create(ctx, everything(namespace)); err != nil {
+			if err := create(ctx, selectAllPolicy(namespace)); err != nil {
 				return err
 			}
-			return poll.Until(ctx, patience, func() error { return all(ctx, namespace, v1alpha1.PhaseNoLongerRequired) })
+			return poll.Until(ctx, pollTimeout, func() error { return all(ctx, namespace, v1alpha1.PhaseNoLongerRequired) })
 		},
 		settled: func(ctx context.Context, namespace string) error { return all(ctx, namespace, v1alpha1.PhaseSucceeded) },
 	})

@@ -41,10 +41,10 @@ func run(m *testing.M) int {
 	ctx := context.Background()
 	dir, err := os.MkdirTemp("", "kick-faults-")
 	if err != nil {
-		return giveUp(err)
+		return fatal(err)
 	}
 	if err := boot(ctx, dir); err != nil {
-		return giveUp(err)
+		return fatal(err)
 	}
 	code := m.Run()
 	_ = bed.Stop(ctx)
@@ -56,7 +56,7 @@ func run(m *testing.M) int {
 	return code
 }
 
-func giveUp(err error) int {
+func fatal(err error) int {
 	fmt.Fprintln(os.Stderr, err)
 	return 1
 }
@@ -74,7 +74,7 @@ func boot(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	bed, err = testbed.Start(ctx, testbed.Options{Dir: filepath.Join(dir, "bed"), Binaries: binaries, Stages: []string{wrongNode},
+	bed, err = testbed.Start(ctx, testbed.Options{Dir: filepath.Join(dir, "bed"), Binaries: binaries, Stages: []string{skewedNodeStage},
 		Out: os.Stdout})
 	if err != nil {
 		return err
@@ -91,8 +91,8 @@ func boot(ctx context.Context, dir string) error {
 // clockAnnotation of a Pod says by how much the clock of its node is wrong.
 const clockAnnotation = "faults.kick.dev/clock"
 
-// wrongNode is a kubelet with such a clock.
-const wrongNode = `apiVersion: kwok.x-k8s.io/v1alpha1
+// skewedNodeStage is a kubelet with such a clock.
+const skewedNodeStage = `apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
   name: wrong-node
@@ -177,8 +177,8 @@ func installAdmissionPolicies(ctx context.Context) error {
 
 // tokenOf lets a manager act as a service account.
 func tokenOf(ctx context.Context, account *corev1.ServiceAccount) (string, error) {
-	life := int64((8 * time.Hour).Seconds())
-	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: &life}}
+	lifetime := int64((8 * time.Hour).Seconds())
+	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: &lifetime}}
 	if err := k8s.SubResource("token").Create(ctx, account, request); err != nil {
 		return "", fmt.Errorf("ask for a token of %s: %w", account.Name, err)
 	}
@@ -224,8 +224,8 @@ func prepare(t *testing.T, token, name string, arguments ...string) *Manager {
 	return m
 }
 
-// alone starts the only manager of a test.
-func alone(t *testing.T, arguments ...string) *Manager {
+// startSingleManager starts the only manager of a test.
+func startSingleManager(t *testing.T, arguments ...string) *Manager {
 	t.Helper()
 	return newReplica(t, "manager", append([]string{"--leader-elect=false"}, arguments...)...)
 }
@@ -240,11 +240,11 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// patience ends a test that has failed; nothing is asserted about time.
-const patience = 3 * time.Minute
+// pollTimeout ends a test that has failed; nothing is asserted about time.
+const pollTimeout = 3 * time.Minute
 
 // eventually fails the test when a check goes on returning an error.
 func eventually(t *testing.T, check func() error) {
 	t.Helper()
-	must(t, poll.Until(t.Context(), patience, check))
+	must(t, poll.Until(t.Context(), pollTimeout, check))
 }

@@ -34,8 +34,8 @@ type scenario struct {
 	restarts func(ctx context.Context, namespace, name string) (int64, error)
 }
 
-// lanes is how many faults are tried at the same time, each in a namespace of its own, when they leave the manager alive.
-const lanes = 6
+// workerCount is how many faults are tried at the same time, each in a namespace of its own, when they leave the manager alive.
+const workerCount = 6
 
 // matrix runs a scenario once for each call of it and each fault.
 type matrix struct {
@@ -54,8 +54,8 @@ type cell struct {
 	fault Fault
 }
 
-// lane is a namespace in which repetitions of a scenario follow each other.
-type lane struct {
+// worker is a namespace in which repetitions of a scenario follow each other.
+type worker struct {
 	namespace string
 	round     int
 	// versions of the workloads after the last repetition.
@@ -69,10 +69,10 @@ func runMatrix(t *testing.T, of scenario) {
 	if of.restarts == nil {
 		of.restarts = generationOf
 	}
-	m := &matrix{t: t, of: of, manager: alone(t, of.arguments...), results: map[cell]string{}}
+	m := &matrix{t: t, of: of, manager: startSingleManager(t, of.arguments...), results: map[cell]string{}}
 	m.enumerate()
 	began := time.Now()
-	m.try(lanes, func(f Fault) bool { return !f.kills() })
+	m.try(workerCount, func(f Fault) bool { return !f.kills() })
 	m.try(1, Fault.kills)
 	t.Logf("%d cells in %s\n%s", len(m.results), time.Since(began).Round(time.Second), m.table())
 	for c, result := range m.results {
@@ -89,7 +89,7 @@ func runMatrix(t *testing.T, of scenario) {
 func (m *matrix) enumerate() {
 	m.t.Helper()
 	var runs [2][]Nth
-	l := &lane{}
+	l := &worker{}
 	for i := range runs {
 		l = m.next(l)
 		must(m.t, m.once(l, nil))
@@ -122,23 +122,23 @@ func firstAndMiddle(calls []Nth) []Nth {
 
 // try repeats the scenario for each call and each fault that suits, in as many lanes as are given.
 func (m *matrix) try(lanes int, suits func(Fault) bool) {
-	todo := make(chan func(*lane) *lane)
+	todo := make(chan func(*worker) *worker)
 	var all sync.WaitGroup
 	for range lanes {
 		all.Go(func() {
-			l := &lane{}
+			l := &worker{}
 			for next := range todo {
 				l = next(l)
 			}
 			if l.namespace != "" {
-				m.conclude(l)
+				m.runFinalRound(l)
 			}
 		})
 	}
 	for i, call := range m.calls {
 		for j, fault := range Faults {
 			if suits(fault) && m.samples(i, j) {
-				todo <- func(l *lane) *lane { return m.strike(l, call, fault) }
+				todo <- func(l *worker) *worker { return m.inject(l, call, fault) }
 			}
 		}
 	}
@@ -171,21 +171,21 @@ const (
 	tries     = 3
 )
 
-// strike repeats the scenario with one fault. When the request does not come in that run it is tried again.
-func (m *matrix) strike(l *lane, call Nth, fault Fault) *lane {
+// inject repeats the scenario with one fault. When the request does not come in that run it is tried again.
+func (m *matrix) inject(l *worker, call Nth, fault Fault) *worker {
 	result := unreached
 	for range tries {
 		l = m.next(l)
-		call.Concerns = l.namespace
-		plan := &Plan{At: call, Fault: fault}
-		err := m.once(l, plan)
+		call.AboutNamespace = l.namespace
+		injection := &Injection{At: call, Fault: fault}
+		err := m.once(l, injection)
 		err = errors.Join(err, m.manager.Start()) // The request may have come when the run had ended.
 		if err != nil {
 			result = err.Error()
-			l = &lane{} // What is broken is left as it is.
+			l = &worker{} // What is broken is left as it is.
 			break
 		}
-		if plan.Fired() {
+		if injection.Fired() {
 			result = "1"
 			break
 		}
@@ -200,16 +200,16 @@ func (m *matrix) strike(l *lane, call Nth, fault Fault) *lane {
 }
 
 // next is the lane of the next repetition.
-func (m *matrix) next(l *lane) *lane {
+func (m *matrix) next(l *worker) *worker {
 	if l.namespace != "" && !m.of.fresh {
 		l.round++
 		return l
 	}
-	return &lane{namespace: newNamespace(m.t), round: 1}
+	return &worker{namespace: newNamespace(m.t), round: 1}
 }
 
 // once runs the scenario and checks its outcome. It restarts a manager that the plan killed.
-func (m *matrix) once(l *lane, plan *Plan) error {
+func (m *matrix) once(l *worker, injection *Injection) error {
 	ctx := m.t.Context()
 	if err := m.of.prepare(ctx, l.namespace, l.round); err != nil {
 		return fmt.Errorf("prepare: %w", err)
@@ -222,15 +222,15 @@ func (m *matrix) once(l *lane, plan *Plan) error {
 		return err
 	}
 	l.triggered = bed.Audit().Mark()
-	if plan != nil {
-		m.manager.Proxy.Arm(plan)
-		defer m.manager.Proxy.Disarm(plan)
+	if injection != nil {
+		m.manager.Proxy.Arm(injection)
+		defer m.manager.Proxy.Disarm(injection)
 	}
 	if err := m.of.trigger(ctx, l.namespace, l.round); err != nil {
 		return fmt.Errorf("trigger: %w", err)
 	}
-	err = poll.Until(ctx, patience, func() error {
-		if plan != nil && plan.Fault.kills() && plan.Fired() {
+	err = poll.Until(ctx, pollTimeout, func() error {
+		if injection != nil && injection.Fault.kills() && injection.Fired() {
 			if err := m.manager.Start(); err != nil {
 				return err
 			}
@@ -259,8 +259,8 @@ func (m *matrix) once(l *lane, plan *Plan) error {
 	return nil
 }
 
-// conclude runs the scenario once more, undisturbed, so that a stamp that came late to the last repetition is seen.
-func (m *matrix) conclude(l *lane) {
+// runFinalRound runs the scenario once more, undisturbed, so that a stamp that came late to the last repetition is seen.
+func (m *matrix) runFinalRound(l *worker) {
 	if m.of.fresh {
 		return
 	}
@@ -271,7 +271,7 @@ func (m *matrix) conclude(l *lane) {
 }
 
 // unchanged reports which workload was restarted after the last repetition had ended.
-func (l *lane) unchanged(now map[string]int64) error {
+func (l *worker) unchanged(now map[string]int64) error {
 	for name, version := range l.versions {
 		if now[name] != version {
 			return fmt.Errorf("%d after the end of the repetition before (%s in %s)", now[name]-version, name, l.namespace)
@@ -324,8 +324,8 @@ func (m *matrix) audited(namespace string, since testbed.AuditMark) []Nth {
 	slices.SortStableFunc(events, func(a, b testbed.AuditEvent) int { return a.Time.Compare(b.Time) })
 	var calls []Call
 	for _, event := range events {
-		if call := callIn(event); call.Concerns == namespace && call.Verb != "watch" {
-			call.Concerns = ""
+		if call := callIn(event); call.AboutNamespace == namespace && call.Verb != "watch" {
+			call.AboutNamespace = ""
 			calls = append(calls, call)
 		}
 	}

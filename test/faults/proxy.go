@@ -31,14 +31,14 @@ type Proxy struct {
 	server  *http.Server
 	forward *httputil.ReverseProxy
 
-	mu      sync.Mutex
-	kill    func()
-	plans   []*Plan
-	watches map[*stream]bool
-	calls   []Exchange
-	record  bool
-	gate    chan struct{} // closed while requests may pass
-	mute    string        // the resource of which watches show nothing new
+	mu         sync.Mutex
+	kill       func()
+	injections []*Injection
+	watches    map[*stream]bool
+	calls      []Exchange
+	record     bool
+	gate       chan struct{} // closed while requests may pass
+	mute       string        // the resource of which watches show nothing new
 }
 
 // Exchange is a call and the code of the answer, zero for none.
@@ -47,8 +47,8 @@ type Exchange struct {
 	Code int
 }
 
-// Plan is a fault that waits for its request.
-type Plan struct {
+// Injection is a fault that waits for its request.
+type Injection struct {
 	At    Nth
 	Fault Fault
 	// Always repeats the fault at every such request from the n-th on.
@@ -61,7 +61,7 @@ type Plan struct {
 }
 
 // Fired reports whether the request came and the fault has happened.
-func (p *Plan) Fired() bool { return p.fired.Load() }
+func (p *Injection) Fired() bool { return p.fired.Load() }
 
 // NewProxy starts a proxy in front of the API server in config. The proxy forwards its client's credentials.
 func NewProxy(config *rest.Config) (*Proxy, error) {
@@ -102,20 +102,20 @@ func (p *Proxy) KillWith(kill func()) {
 }
 
 // Arm makes a fault happen, at requests from now on.
-func (p *Proxy) Arm(plan *Plan) *Plan {
+func (p *Proxy) Arm(injection *Injection) *Injection {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.plans = append(p.plans, plan)
-	return plan
+	p.injections = append(p.injections, injection)
+	return injection
 }
 
 // Disarm forgets a fault, and returns when it has happened if its request has come.
-func (p *Proxy) Disarm(plan *Plan) {
+func (p *Proxy) Disarm(injection *Injection) {
 	p.mu.Lock()
-	p.plans = slices.DeleteFunc(p.plans, func(other *Plan) bool { return other == plan })
-	struck := plan.seen >= plan.At.N
+	p.injections = slices.DeleteFunc(p.injections, func(other *Injection) bool { return other == injection })
+	injected := injection.seen >= injection.At.N
 	p.mu.Unlock()
-	for struck && !plan.Fired() {
+	for injected && !injection.Fired() {
 		time.Sleep(time.Millisecond)
 	}
 }
@@ -145,8 +145,8 @@ func (p *Proxy) Mute(resource string) {
 	p.mute = resource
 }
 
-// heard returns when a watch of the resource is not mute.
-func (p *Proxy) heard(ctx context.Context, resource string) error {
+// waitUnmuted returns when a watch of the resource is not mute.
+func (p *Proxy) waitUnmuted(ctx context.Context, resource string) error {
 	for {
 		p.mu.Lock()
 		mute := p.mute == resource
@@ -186,17 +186,17 @@ func (p *Proxy) Recorded() []Exchange {
 }
 
 // due notes a call and returns the plan that it fulfils, if any.
-func (p *Proxy) due(call Call) *Plan {
+func (p *Proxy) due(call Call) *Injection {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	var due *Plan
-	for _, plan := range p.plans {
-		if !call.Is(plan.At.Call) {
+	var due *Injection
+	for _, injection := range p.injections {
+		if !call.Is(injection.At.Call) {
 			continue
 		}
-		plan.seen++
-		if plan.seen == plan.At.N || plan.Always && plan.seen > plan.At.N {
-			due = plan
+		injection.seen++
+		if injection.seen == injection.At.N || injection.Always && injection.seen > injection.At.N {
+			due = injection
 		}
 	}
 	return due
@@ -212,25 +212,25 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	}
 	request.Body = io.NopCloser(bytes.NewReader(body))
 	call := callOf(request)
-	plan := p.due(call)
-	if plan == nil {
-		p.pass(w, request, call)
+	injection := p.due(call)
+	if injection == nil {
+		p.forwardRequest(w, request, call)
 		return
 	}
-	defer plan.fired.Store(true)
-	if refusal, ok := refusals[plan.Fault]; ok {
+	defer injection.fired.Store(true)
+	if refusal, ok := refusals[injection.Fault]; ok {
 		refuse(w, refusal.code, refusal.reason)
 		return
 	}
-	switch plan.Fault {
+	switch injection.Fault {
 	case Delay:
 		time.Sleep(delayBy)
-		p.pass(w, request, call)
+		p.forwardRequest(w, request, call)
 		return
 	case Hold:
-		plan.fired.Store(true)
-		<-plan.Release
-		p.pass(w, request, call)
+		injection.fired.Store(true)
+		<-injection.Release
+		p.forwardRequest(w, request, call)
 		return
 	case CutHalf:
 		p.cutHalf(w, request)
@@ -241,7 +241,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 		if call.Verb != "watch" { // A watch has no end that one could wait for.
 			p.forward.ServeHTTP(newDiscarder(), request)
 		}
-		if plan.Fault == KillAfter {
+		if injection.Fault == KillAfter {
 			p.killManager()
 		}
 	default: // ResetBefore
@@ -269,8 +269,8 @@ func (p *Proxy) await(ctx context.Context) error {
 	}
 }
 
-// pass forwards a request. The answer to a watch can be held up and cut.
-func (p *Proxy) pass(w http.ResponseWriter, request *http.Request, call Call) {
+// forwardRequest forwards a request. The answer to a watch can be held up and cut.
+func (p *Proxy) forwardRequest(w http.ResponseWriter, request *http.Request, call Call) {
 	ctx, cancel := context.WithCancel(request.Context())
 	defer cancel()
 	s := &stream{ResponseWriter: w, proxy: p, context: ctx, cut: cancel, call: call}

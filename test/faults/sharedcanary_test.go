@@ -43,13 +43,13 @@ func (c copies) adopt(t *testing.T, web *appsv1.Deployment) error {
 	for _, d := range all {
 		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: d.Namespace}}
 		t.Cleanup(func() { _ = k8s.Delete(context.Background(), namespace) })
-		err = errors.Join(err, create(ctx, namespace, secret(d.Namespace, "db", "before"), d), poll.Until(ctx, patience, func() error {
+		err = errors.Join(err, create(ctx, namespace, secret(d.Namespace, "db", "before"), d), poll.Until(ctx, pollTimeout, func() error {
 			return errors.Join(markUnready(ctx, d, "null"), rolledOut(ctx, d))
 		}))
 	}
 	err = errors.Join(err, create(ctx, policy))
 	for _, d := range all {
-		err = errors.Join(err, poll.Until(ctx, patience, func() error {
+		err = errors.Join(err, poll.Until(ctx, pollTimeout, func() error {
 			return settled(ctx, d.Namespace, d.Name, "db", v1alpha1.PhaseNoLongerRequired)
 		}))
 	}
@@ -62,13 +62,13 @@ func (c copies) change(ctx context.Context, round int) error {
 
 // failed reports why the canary has not failed with the last change, if so.
 func (c copies) failed(ctx context.Context) error {
-	_, err := reading(c.first, "web", "db").covered(ctx, v1alpha1.PhaseFailed)
+	_, err := deploymentUsing(c.first, "web", "db").covered(ctx, v1alpha1.PhaseFailed)
 	return err
 }
 
 // stopped reports why the follower is not blocked by the failure of its canary's last restart, if so.
 func (c copies) stopped(ctx context.Context) error {
-	return errors.Join(c.failed(ctx), heldBack(ctx, c.second, v1alpha1.ReasonCanaryFailed))
+	return errors.Join(c.failed(ctx), blocked(ctx, c.second, v1alpha1.ReasonCanaryFailed))
 }
 
 // passed reports why the follower has not restarted as often as its canary and after it, if so.
@@ -81,7 +81,7 @@ func (c copies) passed(ctx context.Context) error {
 	if err := errors.Join(err, otherErr); err != nil {
 		return err
 	}
-	passed, began := canary.Status.History[0].EndedAt, stored.TimeOf(follower.Status.CurrentRollout.Stamp)
+	passed, began := canary.Status.History[0].EndedAt, stored.StampTime(follower.Status.CurrentRollout.Stamp)
 	if began.Before(passed.Truncate(time.Second)) {
 		return fmt.Errorf("the follower began at %s, and its canary passed at %s", began, passed)
 	}
@@ -95,10 +95,10 @@ func (c copies) passed(ctx context.Context) error {
 // A matrix strikes the writes about one namespace, so each side has its own.
 func TestKillAtEachWriteOfASharedCanary(t *testing.T) {
 	passing := func(namespace string) *appsv1.Deployment { return deployment(namespace, "web", "db") }
-	ofCanary := func(struck string) copies { return copies{struck, struck + "-copy"} }
-	ofFollower := func(struck string) copies { return copies{struck + "-copy", struck} }
+	ofCanary := func(injected string) copies { return copies{injected, injected + "-copy"} }
+	ofFollower := func(injected string) copies { return copies{injected + "-copy", injected} }
 	for name, tc := range map[string]struct {
-		around    func(struck string) copies
+		around    func(injected string) copies
 		canary    func(namespace string) *appsv1.Deployment
 		settled   func(copies, context.Context) error
 		restarted []string
@@ -131,7 +131,7 @@ func TestKillAtEachWriteOfASharedCanary(t *testing.T) {
 }
 
 func TestANewLeaderKnowsASharedCanaryThatHasFailed(t *testing.T) {
-	ctx, q := t.Context(), newQuorum(t, 2)
+	ctx, q := t.Context(), newReplicaGroup(t, 2)
 	old, c := q.leader(t, nil), copies{newNamespace(t), newNamespace(t)}
 	web := failing(c.first)
 	must(t, errors.Join(c.adopt(t, web), changeSource(ctx, c.first, 1)))

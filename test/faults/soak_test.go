@@ -51,8 +51,8 @@ func TestSoak(t *testing.T) {
 		must(t, err)
 	}
 	t.Logf("%s=%d %s=%s", soakSeedEnv, seed, soakEnv, length)
-	m := alone(t)
-	w := newWitness(t)
+	m := startSingleManager(t)
+	w := newRecorder(t)
 	actors := newActors(t, seed)
 	end := time.Now().Add(length)
 	ctx, cancel := context.WithDeadline(t.Context(), end)
@@ -64,7 +64,7 @@ func TestSoak(t *testing.T) {
 	kills := killNowAndThen(ctx, t, m, rand.New(rand.NewPCG(seed, 0)), time.Duration(killsUntil*float64(length)))
 	samples := sample(ctx, t, m)
 	acting.Wait()
-	var sum tally
+	var sum actionCounts
 	for _, a := range actors {
 		if a.failed != nil {
 			t.Fatal(a.failed)
@@ -97,18 +97,18 @@ func killNowAndThen(ctx context.Context, t *testing.T, m *Manager, random *rand.
 	defer cancel()
 	kills := 0
 	for ctx.Err() == nil {
-		var plan *Plan
+		var injection *Injection
 		if random.IntN(2) == 0 {
 			fault := []Fault{KillBefore, KillAfter}[random.IntN(2)]
 			verb := []string{"patch", "create", "update", "list"}[random.IntN(4)]
-			plan = m.Proxy.Arm(&Plan{At: Nth{Call: Call{Verb: verb}, N: 1 + random.IntN(20)}, Fault: fault})
+			injection = m.Proxy.Arm(&Injection{At: Nth{Call: Call{Verb: verb}, N: 1 + random.IntN(20)}, Fault: fault})
 		}
 		select {
 		case <-ctx.Done():
 		case <-time.After(10*time.Second + time.Duration(random.Int64N(int64(30*time.Second)))):
 		}
-		if plan != nil {
-			m.Proxy.Disarm(plan)
+		if injection != nil {
+			m.Proxy.Disarm(injection)
 		} else {
 			m.Kill()
 		}
@@ -184,7 +184,7 @@ func median(values []float64) float64 {
 }
 
 // settle waits until KICK is at rest and checks the outcome. It counts the stamps, and the Pods that provably carry all changes.
-func settle(t *testing.T, w *witness, actors []*actor) (stamps, proved int) {
+func settle(t *testing.T, w *recorder, actors []*actor) (stamps, verified int) {
 	t.Helper()
 	for _, a := range actors {
 		for _, c := range a.consumers {
@@ -208,14 +208,14 @@ func settle(t *testing.T, w *witness, actors []*actor) (stamps, proved int) {
 				for i := range pods {
 					for _, source := range []string{c.source, sharedSource} {
 						if last, edited := a.last[source]; edited && err == nil {
-							err = w.carries(&pods[i], last)
+							err = w.upToDate(&pods[i], last)
 						}
 					}
 				}
 				return err
 			})
-			eventually(t, func() error { return atRest(t.Context(), c) })
-			proved += len(pods)
+			eventually(t, func() error { return nothingPending(t.Context(), c) })
+			verified += len(pods)
 			got := w.stamped(c)
 			stamps += got
 			if got > a.permitted[c.name] {
@@ -223,11 +223,11 @@ func settle(t *testing.T, w *witness, actors []*actor) (stamps, proved int) {
 			}
 		}
 	}
-	return stamps, proved
+	return stamps, verified
 }
 
-// atRest reports why KICK still has something to do for a workload, if so.
-func atRest(ctx context.Context, c consumer) error {
+// nothingPending reports why KICK still has something to do for a workload, if so.
+func nothingPending(ctx context.Context, c consumer) error {
 	found, err := c.request(ctx)
 	if err != nil {
 		return err

@@ -12,48 +12,48 @@ import (
 // The controller of Argo Rollouts. A Rollout of the model has the canary strategy with two steps: one Pod of the new template, and a pause
 // that lasts until a person promotes or aborts the release. spec.restartAt is the stamp of its templateID, and makes no revision.
 
-// release is how far the present template of a Rollout has come.
-type release int
+// releasePhase is how far the present template of a Rollout has come.
+type releasePhase int
 
 const (
-	released release = iota
+	released releasePhase = iota
 	startingCanary
 	pausedAtCanary
 	promoted
 	aborted
 )
 
-// moves reports whether the release goes on without a person.
-func (r release) moves() bool { return r == startingCanary || r == promoted }
+// inProgress reports whether the release goes on without a person.
+func (r releasePhase) inProgress() bool { return r == startingCanary || r == promoted }
 
-func (w *workload) isRollout() bool { return w.key.kind == v1alpha1.ArgoRollout }
+func (w *workload) isArgoRollout() bool { return w.key.kind == v1alpha1.ArgoRollout }
 
-// syncRollout skips the rest of a reconcile in which it has evicted a Pod.
-func (w *workload) syncRollout(present *revision) {
-	if sets := w.countSets(); sets != w.status.sets { // The status of a ReplicaSet is what wakes the controller.
-		w.status.sets = sets
-		w.moved()
+// syncArgoRollout skips the rest of a reconcile in which it has evicted a Pod.
+func (w *workload) syncArgoRollout(current *revision) {
+	if sets := w.updateReplicaSetStatus(); sets != w.status.replicaSets { // The status of a ReplicaSet is what wakes the controller.
+		w.status.replicaSets = sets
+		w.store()
 	}
 	s := &w.argo
 	if s.stable == nil {
-		s.stable = present
+		s.stable = current
 	}
-	if s.current != present {
-		s.current, s.release = present, startingCanary
-		s.starts = append(s.starts, releaseStart{present, w.c.now})
+	if s.current != current {
+		s.current, s.phase = current, startingCanary
+		s.starts = append(s.starts, releaseStart{current, w.c.now})
 	}
-	if present == s.stable {
-		s.release = released
+	if current == s.stable {
+		s.phase = released
 	}
-	if w.evict() || w.scaleSets() || w.stepRelease() {
+	if w.evict() || w.scaleReplicaSets() || w.stepRelease() {
 		w.resync()
 	}
 	for _, r := range w.revisions { // The controller of ReplicaSets.
-		pods := of(w.live(), r)
-		for range int(r.wanted) - len(pods) {
+		pods := podsOf(w.live(), r)
+		for range int(r.replicas) - len(pods) {
 			w.createPod(r, 0)
 		}
-		for ; len(pods) > int(r.wanted); pods = of(w.live(), r) {
+		for ; len(pods) > int(r.replicas); pods = podsOf(w.live(), r) {
 			w.deletePod(pods[max(0, slices.IndexFunc(pods, func(p *pod) bool { return !p.ready }))])
 		}
 	}
@@ -99,20 +99,20 @@ func (w *workload) evictionsAllowed() int32 {
 }
 
 // desired is how many Pods the workload should have. A release can add one.
-func (w *workload) desired() int32 { return max(w.spec.replicas, w.wanted()) }
+func (w *workload) desired() int32 { return max(w.spec.replicas, w.totalSetReplicas()) }
 
-func (w *workload) wanted() (sum int32) {
+func (w *workload) totalSetReplicas() (sum int32) {
 	for _, r := range w.revisions {
-		sum += r.wanted
+		sum += r.replicas
 	}
 	return sum
 }
 
-// share is how many Pods a revision has at the end of the present step.
-func (w *workload) share(r *revision) int32 {
+// targetReplicas is how many Pods a revision has at the end of the present step.
+func (w *workload) targetReplicas(r *revision) int32 {
 	s, canary := w.argo, w.spec.replicas
 	stable := int32(0)
-	switch s.release {
+	switch s.phase {
 	case startingCanary, pausedAtCanary:
 		canary = min(1, w.spec.replicas)
 		stable = max(canary, w.spec.replicas-1)
@@ -130,19 +130,19 @@ func (w *workload) share(r *revision) int32 {
 	}
 }
 
-// scaleSets moves one ReplicaSet towards its share. It surges by one Pod, and gives up a ready Pod only if enough others are ready.
-func (w *workload) scaleSets() bool {
+// scaleReplicaSets moves one ReplicaSet towards its share. It surges by one Pod, and gives up a ready Pod only if enough others are ready.
+func (w *workload) scaleReplicaSets() bool {
 	live := w.live()
 	for _, r := range w.revisions {
-		spare := countReady(live) > int(w.spec.replicas) || countReady(of(live, r)) < int(r.wanted)
-		if r.wanted > w.share(r) && spare {
-			r.wanted--
+		spare := countReady(live) > int(w.spec.replicas) || countReady(podsOf(live, r)) < int(r.replicas)
+		if r.replicas > w.targetReplicas(r) && spare {
+			r.replicas--
 			return true
 		}
 	}
 	for _, r := range []*revision{w.argo.stable, w.argo.current} {
-		if room := w.spec.replicas + 1 - w.wanted(); r.wanted < w.share(r) && room > 0 {
-			r.wanted = min(w.share(r), r.wanted+room)
+		if surge := w.spec.replicas + 1 - w.totalSetReplicas(); r.replicas < w.targetReplicas(r) && surge > 0 {
+			r.replicas = min(w.targetReplicas(r), r.replicas+surge)
 			return true
 		}
 	}
@@ -153,47 +153,47 @@ func (w *workload) scaleSets() bool {
 func (w *workload) scaled() bool {
 	live := w.live()
 	return !slices.ContainsFunc(w.revisions, func(r *revision) bool {
-		return r.wanted != w.share(r) || countReady(of(live, r)) != int(r.wanted)
+		return r.replicas != w.targetReplicas(r) || countReady(podsOf(live, r)) != int(r.replicas)
 	})
 }
 
 func (w *workload) stepRelease() bool {
 	s := &w.argo
-	if !s.release.moves() || !w.scaled() {
+	if !s.phase.inProgress() || !w.scaled() {
 		return false
 	}
-	if s.release == startingCanary {
-		s.release = pausedAtCanary
+	if s.phase == startingCanary {
+		s.phase = pausedAtCanary
 	} else {
-		s.stable, s.release = s.current, released
+		s.stable, s.phase = s.current, released
 	}
 	return true
 }
 
-// steer promotes or aborts a release, or retries an aborted one.
-func (m *machine) steer(t *rapid.T) func() {
+// changeRelease promotes or aborts a release, or retries an aborted one.
+func (m *actor) changeRelease(t *rapid.T) func() {
 	w, next := m.workload(t), oneOf(t, "release", promoted, promoted, aborted, startingCanary)
-	return func() { w.steer(next) }
+	return func() { w.setReleasePhase(next) }
 }
 
-func (w *workload) steer(next release) {
-	if w.argo.release == released || w.argo.release == next {
+func (w *workload) setReleasePhase(next releasePhase) {
+	if w.argo.phase == released || w.argo.phase == next {
 		return
 	}
-	w.argo.release, w.completed, w.bornFresh = next, false, false
-	w.c.judge.tell("%s: a person sets the release to %s", w.key, next)
-	w.moved()
+	w.argo.phase, w.completed, w.expectNoRequest = next, false, false
+	w.c.oracle.logf("%s: a person sets the release to %s", w.key, next)
+	w.store()
 	w.resync()
 }
 
-func (r release) String() string {
+func (r releasePhase) String() string {
 	return [...]string{"released", "starting its canary", "paused at its canary", "promoted", "aborted"}[r]
 }
 
 // argoStatus is the state of the controller of Argo Rollouts.
 type argoStatus struct {
 	stable, current *revision
-	release         release
+	phase           releasePhase
 	restartedAt     string
 	starts          []releaseStart
 }
@@ -203,7 +203,7 @@ type releaseStart struct {
 	at       time.Time
 }
 
-// running returns the revisions from which an evicted Pod of a Rollout would return.
-func (w *workload) running() []*revision {
-	return slices.DeleteFunc(slices.Clone(w.revisions), func(r *revision) bool { return r.wanted == 0 })
+// activeRevisions returns the revisions from which an evicted Pod of a Rollout would return.
+func (w *workload) activeRevisions() []*revision {
+	return slices.DeleteFunc(slices.Clone(w.revisions), func(r *revision) bool { return r.replicas == 0 })
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/argo"
 )
 
-// rollout is the Rollout with its ReplicaSets. One watch of the model brings both.
-func (w *workload) rollout(meta metav1.ObjectMeta) *workloads.Rollout {
+// argoRollout is the Rollout with its ReplicaSets. One watch of the model brings both.
+func (w *workload) argoRollout(meta metav1.ObjectMeta) *workloads.Rollout {
 	r, s := &workloads.Rollout{}, w.argo
 	r.ObjectMeta, r.ReplicaSets = meta, w.replicaSets()
 	r.Spec = argo.Spec{Replicas: new(w.spec.replicas), Selector: w.selector(), RestartAt: w.spec.id.stamp}
@@ -23,45 +23,45 @@ func (w *workload) rollout(meta metav1.ObjectMeta) *workloads.Rollout {
 		return r
 	}
 	r.Status = argo.Status{
-		ObservedGeneration: strconv.FormatInt(w.status.observed, 10), CurrentPodHash: s.current.name, StableRS: s.stable.name,
-		RestartedAt: s.restartedAt, Abort: s.release == aborted,
+		ObservedGeneration: strconv.FormatInt(w.status.observedGeneration, 10), CurrentPodHash: s.current.name, StableRS: s.stable.name,
+		RestartedAt: s.restartedAt, Abort: s.phase == aborted,
 	}
-	if s.release == pausedAtCanary {
+	if s.phase == pausedAtCanary {
 		r.Status.PauseConditions = []struct{}{{}}
 	}
 	return r
 }
 
-// describeSet adds what the ReplicaSet of a Rollout has.
-func (w *workload) describeSet(set *appsv1.ReplicaSet, r *revision) {
+// describeReplicaSet adds what the ReplicaSet of a Rollout has.
+func (w *workload) describeReplicaSet(set *appsv1.ReplicaSet, r *revision) {
 	set.Namespace, set.Labels = w.key.namespace(), map[string]string{argo.HashLabel: r.name}
-	set.Spec.Replicas = new(r.wanted)
-	set.Status = appsv1.ReplicaSetStatus{Replicas: r.wanted, ReadyReplicas: r.ready, AvailableReplicas: r.ready}
+	set.Spec.Replicas = new(r.replicas)
+	set.Status = appsv1.ReplicaSetStatus{Replicas: r.replicas, ReadyReplicas: r.ready, AvailableReplicas: r.ready}
 }
 
-// countSets writes the status of the ReplicaSets of a Rollout, and sums up all that the Rollout's watch shows.
-func (w *workload) countSets() string {
-	if !w.isRollout() {
+// updateReplicaSetStatus writes the status of the ReplicaSets of a Rollout, and sums up all that the Rollout's watch shows.
+func (w *workload) updateReplicaSetStatus() string {
+	if !w.isArgoRollout() {
 		return ""
 	}
-	summary, live := fmt.Sprintf("; %s, restarted at %q", w.argo.release, w.argo.restartedAt), w.live()
+	summary, live := fmt.Sprintf("; %s, restarted at %q", w.argo.phase, w.argo.restartedAt), w.live()
 	for _, r := range w.revisions {
-		if r.ready = int32(countReady(of(live, r))); r.wanted > 0 {
-			summary += fmt.Sprintf(", %s %d/%d", r.name, r.ready, r.wanted)
+		if r.ready = int32(countReady(podsOf(live, r))); r.replicas > 0 {
+			summary += fmt.Sprintf(", %s %d/%d", r.name, r.ready, r.replicas)
 		}
 	}
 	return summary
 }
 
-// cachedRollouts serves the Rollouts from the cache of a manager. No Rollout of the model refers to a Deployment.
-type cachedRollouts struct{ cache store }
+// argoRolloutCache serves the Rollouts from the cache of a manager. No Rollout of the model refers to a Deployment.
+type argoRolloutCache struct{ cache store }
 
-func (c cachedRollouts) Get(_ context.Context, key workloads.Key) (*workloads.Rollout, error) {
+func (c argoRolloutCache) Get(_ context.Context, key workloads.Key) (*workloads.Rollout, error) {
 	found, _ := c.cache[address{string(v1alpha1.ArgoRollout), key.Name}].(*workloads.Rollout)
 	return found, nil
 }
 
-func (c cachedRollouts) In(_ context.Context, in string) (all []*workloads.Rollout, _ error) {
+func (c argoRolloutCache) List(_ context.Context, in string) (all []*workloads.Rollout, _ error) {
 	for _, object := range c.cache.all(string(v1alpha1.ArgoRollout)) {
 		if in == "" || in == object.GetNamespace() {
 			all = append(all, object.(*workloads.Rollout))
@@ -70,18 +70,18 @@ func (c cachedRollouts) In(_ context.Context, in string) (all []*workloads.Rollo
 	return all, nil
 }
 
-func (cachedRollouts) Running(context.Context, *workloads.Workload) (*workloads.Rollout, error) {
+func (argoRolloutCache) Running(context.Context, *workloads.Workload) (*workloads.Rollout, error) {
 	return nil, nil
 }
 
-// slimRollout returns what the cache keeps of a Rollout and its ReplicaSets.
-func slimRollout(stored *workloads.Rollout) *workloads.Rollout {
+// slimArgoRollout returns what the cache keeps of a Rollout and its ReplicaSets.
+func slimArgoRollout(stored *workloads.Rollout) *workloads.Rollout {
 	r := stored.DeepCopyObject().(*workloads.Rollout)
-	workloads.SlimRollout(r)
+	workloads.SlimArgoRollout(r)
 	sets := make([]*workloads.ReplicaSet, len(stored.ReplicaSets))
 	for i, set := range stored.ReplicaSets {
 		sets[i] = &workloads.ReplicaSet{ReplicaSet: set}
 		workloads.SlimReplicaSet(sets[i])
 	}
-	return r.WithCached(sets)
+	return r.WithCachedReplicaSets(sets)
 }

@@ -9,58 +9,58 @@ import (
 )
 
 // withCanary adds a smaller workload to a scene. It reads the key a of the Secret db, and the ConfigMap.
-func withCanary(t *testing.T) (*scene, *workload) {
-	s := newScene(t, v1alpha1.Deployment, 1)
+func withCanary(t *testing.T) (*scenario, *workload) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.c.write(cfg, map[string]string{"a": contentMark})
-	s.c.pass(time.Minute)
-	small := s.c.create(workloadKey{v1alpha1.Deployment, "small"}, workloadSpec{replicas: 1, id: templateID{shape: 1}}, brisk)
-	s.policy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
-	s.lead()
-	s.c.pass(time.Minute)
+	s.c.advance(time.Minute)
+	small := s.c.create(workloadKey{v1alpha1.Deployment, "small"}, workloadSpec{replicas: 1, id: templateID{layout: 1}}, fastTiming)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
+	s.startLeader()
+	s.c.advance(time.Minute)
 	return s, small
 }
 
-// set changes one key of the Secret db, and lets the consequences unfold.
-func (s *scene) set(key string) {
+// changeKey changes one key of the Secret db, and lets the consequences unfold.
+func (s *scenario) changeKey(key string) {
 	data := maps.Clone(s.c.sources[db].data)
 	data[key] += contentMark
 	s.c.write(db, data)
-	s.c.pass(time.Hour)
+	s.c.advance(time.Hour)
 }
 
-func (s *scene) expectHeld(w *workload) {
+func (s *scenario) expectCanaryFailed(w *workload) {
 	s.Helper()
 	if reason := reasonOf(&s.c.objects.request(w.key).Status); reason != v1alpha1.ReasonCanaryFailed || w.spec.id.stamp != "" {
-		s.Fatalf("%s\n%s is %s, with the stamp %q", s.j.story(), w.key, reason, w.spec.id.stamp)
+		s.Fatalf("%s\n%s is %s, with the stamp %q", s.oracle.recentLog(), w.key, reason, w.spec.id.stamp)
 	}
 }
 
-func TestNothingButRecoveryLetsAChangePastAFailedCanary(t *testing.T) {
-	for name, then := range map[string]func(*scene, *workload){
-		"it is scaled to zero and back": func(s *scene, small *workload) {
+func TestFailedCanaryBlocksUntilItRecovers(t *testing.T) {
+	for name, then := range map[string]func(*scenario, *workload){
+		"it is scaled to zero and back": func(s *scenario, small *workload) {
 			for _, replicas := range []int32{0, 1} {
-				small.respec(func(spec *workloadSpec) { spec.replicas = replicas })
-				s.c.pass(time.Hour)
+				small.updateSpec(func(spec *workloadSpec) { spec.replicas = replicas })
+				s.c.advance(time.Hour)
 			}
 		},
-		"it is rolled back":      func(_ *scene, small *workload) { small.respec(func(spec *workloadSpec) { spec.id.stamp = "" }) },
-		"another key changes":    func(s *scene, _ *workload) { s.set("b") },
-		"another source changes": func(s *scene, _ *workload) { s.c.write(cfg, map[string]string{"b": contentMark}) },
-		"the follower gets the label": func(s *scene, _ *workload) {
+		"it is rolled back":      func(_ *scenario, small *workload) { small.updateSpec(func(spec *workloadSpec) { spec.id.stamp = "" }) },
+		"another key changes":    func(s *scenario, _ *workload) { s.changeKey("b") },
+		"another source changes": func(s *scenario, _ *workload) { s.c.write(cfg, map[string]string{"b": contentMark}) },
+		"the follower gets the label": func(s *scenario, _ *workload) {
 			s.w.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
-			s.w.moved()
+			s.w.store()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, small := withCanary(t)
-			small.pace.stuck = true
-			s.set("a")
-			s.expectHeld(s.w)
+			small.timing.stuck = true
+			s.changeKey("a")
+			s.expectCanaryFailed(s.w)
 			then(s, small)
-			s.c.pass(time.Hour)
-			s.expectHeld(s.w)
-			small.pace.stuck = false
-			s.set("a")
+			s.c.advance(time.Hour)
+			s.expectCanaryFailed(s.w)
+			small.timing.stuck = false
+			s.changeKey("a")
 			s.expectPhase(v1alpha1.PhaseSucceeded)
 		})
 	}
@@ -68,69 +68,69 @@ func TestNothingButRecoveryLetsAChangePastAFailedCanary(t *testing.T) {
 
 func TestACanaryReadsTheKeyThatChanged(t *testing.T) {
 	s, small := withCanary(t)
-	s.w.pace.stuck = true
-	s.set("b")
-	s.expectHeld(small)
+	s.w.timing.stuck = true
+	s.changeKey("b")
+	s.expectCanaryFailed(small)
 }
 
 func TestACanaryThatHasPassedMayFailWithAnotherChange(t *testing.T) {
 	s, small := withCanary(t)
-	s.w.respec(func(spec *workloadSpec) { spec.paused = true })
-	s.set("a")
-	small.pace.stuck = true
+	s.w.updateSpec(func(spec *workloadSpec) { spec.paused = true })
+	s.changeKey("a")
+	small.timing.stuck = true
 	s.c.write(cfg, map[string]string{"b": contentMark})
-	s.c.pass(time.Hour)
-	s.w.respec(func(spec *workloadSpec) { spec.paused = false })
-	s.c.pass(time.Hour)
+	s.c.advance(time.Hour)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.paused = false })
+	s.c.advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
 
 func TestTheCanariesOfTwoChangesDoNotWaitForEachOther(t *testing.T) {
 	s, small := withCanary(t)
-	s.w.respec(func(spec *workloadSpec) { spec.id.shape = 3 }) // It reads all of the Secret, and the key a of the ConfigMap.
-	s.c.pass(time.Hour)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 3 }) // It reads all of the Secret, and the key a of the ConfigMap.
+	s.c.advance(time.Hour)
 	s.c.write(cfg, map[string]string{"a": contentMark, "b": contentMark})
-	s.set("b")
+	s.changeKey("b")
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 	if small.spec.id.stamp == "" {
-		s.Fatalf("%s\n%s is not restarted", s.j.story(), small.key)
+		s.Fatalf("%s\n%s is not restarted", s.oracle.recentLog(), small.key)
 	}
 }
 
 func TestACanaryThatHasPassedMayBeScaledToZero(t *testing.T) {
 	s, small := withCanary(t)
-	s.w.respec(func(spec *workloadSpec) { spec.paused = true })
-	s.set("a")
-	small.respec(func(spec *workloadSpec) { spec.replicas = 0 })
-	s.c.pass(time.Minute)
-	s.w.respec(func(spec *workloadSpec) { spec.paused = false })
-	s.c.pass(time.Hour)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.paused = true })
+	s.changeKey("a")
+	small.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
+	s.c.advance(time.Minute)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.paused = false })
+	s.c.advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
 
 func TestAnotherWorkloadReplacesACanaryThatLosesItsPodsMidway(t *testing.T) {
-	scaled := func(replicas ...int32) func(*scene, *workload) {
-		return func(s *scene, canary *workload) {
+	scaled := func(replicas ...int32) func(*scenario, *workload) {
+		return func(s *scenario, canary *workload) {
 			for _, count := range replicas {
-				canary.respec(func(spec *workloadSpec) { spec.replicas = count })
-				s.c.pass(time.Minute)
-				canary.pace.stuck = false
+				canary.updateSpec(func(spec *workloadSpec) { spec.replicas = count })
+				s.c.advance(time.Minute)
+				canary.timing.stuck = false
 			}
 		}
 	}
-	for name, then := range map[string]func(*scene, *workload){
+	for name, then := range map[string]func(*scenario, *workload){
 		"it is scaled to zero":          scaled(0),
 		"it is scaled to zero and back": scaled(0, 1),
-		"it is deleted":                 func(s *scene, canary *workload) { s.c.destroy(canary) },
+		"it is deleted":                 func(s *scenario, canary *workload) { s.c.deleteWorkload(canary) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, all := underCluster(t, 1, v1alpha1.Restart{})
+			s, all := withClusterPolicy(t, 1, v1alpha1.Restart{})
 			s.rotate("2")
-			s.c.pass(20 * time.Second)
+			s.c.advance(20 * time.Second)
 			then(s, all[0])
-			s.c.pass(time.Hour)
+			s.c.advance(time.Hour)
 			s.expectRestarts(2) // The second canary fails, and the first does not clear it by serving again.
-			s.expectHeld(s.w)
+			s.expectCanaryFailed(s.w)
 		})
 	}
 }

@@ -21,21 +21,21 @@ import (
 )
 
 var (
-	errDead     = errors.New("the manager is dead")
+	errStopped  = errors.New("the manager is dead")
 	errConflict = apierrors.NewConflict(schema.GroupResource{}, "", errors.New("the object has been modified"))
 )
 
 // send makes one request to the API server. The hook runs first, and may stall or kill the manager.
 func (m *manager) send(hook func(), serve func() error) error {
-	m.sending.Lock()
-	defer m.sending.Unlock()
-	if hook != nil && !m.dead {
+	m.sendMutex.Lock()
+	defer m.sendMutex.Unlock()
+	if hook != nil && !m.stopped {
 		hook()
 	}
-	if m.dead {
-		return errDead
+	if m.stopped {
+		return errStopped
 	}
-	m.hearDate()
+	m.syncClock()
 	return serve()
 }
 
@@ -44,7 +44,7 @@ type reader struct{ m *manager }
 
 func (r reader) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
 	return r.m.send(r.m.beforeRead, func() error {
-		r.m.c.judge.reads(r.m, addressIn(kindOf(target), key))
+		r.m.c.oracle.noteRead(r.m, addressIn(kindOf(target), key))
 		return r.m.c.Get(ctx, key, target)
 	})
 }
@@ -53,8 +53,8 @@ func (r reader) List(ctx context.Context, list client.ObjectList, options ...cli
 	return r.m.send(r.m.beforeRead, func() error { return r.m.c.List(ctx, list, options...) })
 }
 
-// Await implements restarts.Departures. A watch from an older version also shows a Pod that has gone since.
-func (m *manager) Await(_ context.Context, name types.NamespacedName, _ string, gone func()) {
+// Watch implements restarts.PodWatcher. A watch from an older version also shows a Pod that has gone since.
+func (m *manager) Watch(_ context.Context, name types.NamespacedName, _ string, gone func()) {
 	for _, w := range m.c.workloads {
 		for _, p := range w.pods {
 			if p.name == name.Name {
@@ -63,7 +63,7 @@ func (m *manager) Await(_ context.Context, name types.NamespacedName, _ string, 
 			}
 		}
 	}
-	m.hear("Pod", gone)
+	m.deliverEvent("Pod", gone)
 }
 
 // writer is the client of a manager: it reads from the cache and writes to the API server. Any other method panics.
@@ -83,13 +83,13 @@ func (w writer) List(ctx context.Context, list client.ObjectList, options ...cli
 func (w writer) Create(_ context.Context, object client.Object, _ ...client.CreateOption) error {
 	c := w.m.c
 	return w.m.send(w.m.beforeWrite, func() error {
-		c.judge.writes++
+		c.oracle.writes++
 		if c.objects[addressOf(object)] != nil {
 			return apierrors.NewAlreadyExists(schema.GroupResource{}, object.GetName())
 		}
 		object.SetGeneration(1)
-		if w.save(object); object.GetAnnotations()[wishes.Annotation] != "" {
-			c.wishTaken(object.(*v1alpha1.KickRequest), nil)
+		if w.save(object); object.GetAnnotations()[wishes.RedirectKey] != "" {
+			c.noteRedirectAccepted(object.(*v1alpha1.KickRequest), nil)
 		}
 		c.after(300*time.Millisecond, c.collectGarbage) // The owner may be gone already.
 		return nil
@@ -97,19 +97,19 @@ func (w writer) Create(_ context.Context, object client.Object, _ ...client.Crea
 }
 
 // change writes to an object that has to exist.
-func (w writer) change(object client.Object, serve func(present client.Object) error) error {
+func (w writer) change(object client.Object, serve func(current client.Object) error) error {
 	return w.m.send(w.m.beforeWrite, func() error {
-		w.m.c.judge.writes++
-		if present := w.m.c.objects[addressOf(object)]; present != nil {
-			return serve(present)
+		w.m.c.oracle.writes++
+		if current := w.m.c.objects[addressOf(object)]; current != nil {
+			return serve(current)
 		}
 		return notFound(object.GetName())
 	})
 }
 
 func (w writer) Update(_ context.Context, object client.Object, _ ...client.UpdateOption) error {
-	return w.change(object, func(present client.Object) error {
-		if object.GetResourceVersion() != present.GetResourceVersion() {
+	return w.change(object, func(current client.Object) error {
+		if object.GetResourceVersion() != current.GetResourceVersion() {
 			return errConflict
 		}
 		w.save(object)
@@ -122,24 +122,24 @@ func (w writer) save(object client.Object) {
 	c, stored := w.m.c, decode(encode(object), object)
 	if !reflect.DeepEqual(stored, c.objects[addressOf(object)]) {
 		c.put(stored)
-		c.judge.stored(w.m, stored)
+		c.oracle.checkStored(w.m, stored)
 	}
 	copyInto(object, stored)
 }
 
 func (w writer) Delete(_ context.Context, object client.Object, options ...client.DeleteOption) error {
-	return w.change(object, func(present client.Object) error {
+	return w.change(object, func(current client.Object) error {
 		if only := (&client.DeleteOptions{}).ApplyOptions(options).Preconditions; only != nil &&
-			*only.ResourceVersion != present.GetResourceVersion() {
+			*only.ResourceVersion != current.GetResourceVersion() {
 			return errConflict
 		}
-		w.m.c.judge.tell("%s deletes %v", w.m, addressOf(object))
+		w.m.c.oracle.logf("%s deletes %v", w.m, addressOf(object))
 		for key, target := range w.m.c.workloads {
 			if requestAddress(key) == addressOf(object) {
-				w.m.c.judge.deletes(w.m, target)
+				w.m.c.oracle.checkDelete(w.m, target)
 			}
 		}
-		w.m.c.drop(addressOf(object))
+		w.m.c.deleteObject(addressOf(object))
 		return nil
 	})
 }
@@ -147,28 +147,28 @@ func (w writer) Delete(_ context.Context, object client.Object, options ...clien
 // Patch applies a patch. Only the preconditions in the patch keep it from an object that has changed.
 func (w writer) Patch(_ context.Context, object client.Object, patch client.Patch, _ ...client.PatchOption) error {
 	c := w.m.c
-	return w.change(object, func(present client.Object) error {
-		patched, err := apply(patch, must(patch.Data(object)), present)
+	return w.change(object, func(current client.Object) error {
+		patched, err := apply(patch, must(patch.Data(object)), current)
 		switch {
 		case err != nil:
 			return apierrors.NewInvalid(schema.GroupKind{}, object.GetName(), nil)
-		case patched.GetResourceVersion() != present.GetResourceVersion():
+		case patched.GetResourceVersion() != current.GetResourceVersion():
 			return errConflict
-		case patched.GetAnnotations()[wishes.Annotation] != present.GetAnnotations()[wishes.Annotation]:
-			w.moveWish(object, patched)
+		case patched.GetAnnotations()[wishes.RedirectKey] != current.GetAnnotations()[wishes.RedirectKey]:
+			w.moveRedirect(object, patched)
 			return nil
-		case c.denies:
+		case c.deniesRestarts:
 			return apierrors.NewForbidden(schema.GroupResource{}, object.GetName(), errors.New("no restarts today"))
 		}
 		stamped, _ := workloads.Of(patched)
 		target := c.workloads[keyOf(stamped.Key)]
-		c.judge.stamps(w.m, target, stamped.Stamp())
-		c.judge.withinBudget(target)
-		c.judge.behindCanary(target)
-		target.respec(func(s *workloadSpec) { s.id.stamp = stamped.Stamp() })
+		c.oracle.checkStamp(w.m, target, stamped.Stamp())
+		c.oracle.checkPDB(target)
+		c.oracle.checkCanaryFirst(target)
+		target.updateSpec(func(s *workloadSpec) { s.id.stamp = stamped.Stamp() })
 		copyInto(object, c.objects[addressOf(object)])
-		if rest := besideStamp(patched); !bytes.Equal(rest, besideStamp(present)) {
-			c.judge.fail("I7: the patch changes more than the stamp: %s", rest)
+		if rest := withoutStamp(patched); !bytes.Equal(rest, withoutStamp(current)) {
+			c.oracle.fail("I7: the patch changes more than the stamp: %s", rest)
 		}
 		return nil
 	})
@@ -185,27 +185,27 @@ func apply(patch client.Patch, data []byte, object client.Object) (client.Object
 	return decode(patched, object), nil
 }
 
-// besideStamp encodes a workload without its stamp and the record of the values that it displaced.
-func besideStamp(object client.Object) []byte {
+// withoutStamp encodes a workload without its stamp and the record of the values that it displaced.
+func withoutStamp(object client.Object) []byte {
 	if r, is := object.DeepCopyObject().(*workloads.Rollout); is {
 		r.Spec.RestartAt = ""
 		return encode(r)
 	}
 	w, _ := workloads.Of(object.DeepCopyObject().(client.Object))
 	delete(w.TemplateAnnotations(), v1alpha1.RestartedAtAnnotation)
-	delete(w.Object().GetAnnotations(), displaced.Annotation)
+	delete(w.Object().GetAnnotations(), displaced.OverwrittenKey)
 	return encode(w.Object())
 }
 
-func (w writer) Status() client.SubResourceWriter { return statusWriter{whole: w} }
+func (w writer) Status() client.SubResourceWriter { return statusWriter{parent: w} }
 
 type statusWriter struct {
 	client.SubResourceWriter
-	whole writer
+	parent writer
 }
 
 func (s statusWriter) Update(ctx context.Context, object client.Object, _ ...client.SubResourceUpdateOption) error {
-	return s.whole.Update(ctx, object)
+	return s.parent.Update(ctx, object)
 }
 
 func encode(value any) []byte { return must(json.Marshal(value)) }

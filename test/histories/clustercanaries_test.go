@@ -12,55 +12,55 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// underCluster has five consumers of the Secret db under a cluster policy. They rank in their order, and their new Pods stick.
-func underCluster(t *testing.T, own int32, restart v1alpha1.Restart) (*scene, []*workload) {
-	s := newScene(t, v1alpha1.Deployment, 1)
+// withClusterPolicy has five consumers of the Secret db under a cluster policy. They rank in their order, and their new Pods stick.
+func withClusterPolicy(t *testing.T, own int32, restart v1alpha1.Restart) (*scenario, []*workload) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
 	var all []*workload
 	for i := range 4 {
-		all = append(all, s.c.create(workloadKey{v1alpha1.Deployment, fmt.Sprint("app", i)}, workloadSpec{replicas: 1}, brisk))
+		all = append(all, s.c.create(workloadKey{v1alpha1.Deployment, fmt.Sprint("app", i)}, workloadSpec{replicas: 1}, fastTiming))
 	}
 	all = append(all, s.w)
 	s.c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
-	s.c.impose("rule", v1alpha1.ClusterKickPolicySpec{Restart: restart})
-	s.policy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = own })
-	s.lead()
-	s.c.pass(time.Minute)
+	s.c.setClusterPolicy("rule", v1alpha1.ClusterKickPolicySpec{Restart: restart})
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = own })
+	s.startLeader()
+	s.c.advance(time.Minute)
 	for _, w := range all {
-		w.pace.stuck = true
+		w.timing.stuck = true
 	}
 	return s, all
 }
 
-func TestCanariesGoAtThePaceOfTheTeamUntilTheClusterHasItsNumber(t *testing.T) {
+func TestNamespacePolicyLimitsTheCanariesOfAClusterPolicy(t *testing.T) {
 	for healthy, want := range []int{1, 2, 3, 5} {
-		s, all := underCluster(t, 1, v1alpha1.Restart{Canary: 3})
+		s, all := withClusterPolicy(t, 1, v1alpha1.Restart{Canary: 3})
 		for _, w := range all[:healthy] {
-			w.pace.stuck = false
+			w.timing.stuck = false
 		}
-		s.set("a")
+		s.changeKey("a")
 		s.expectRestarts(want)
 	}
 }
 
-func TestADeletedRequestLetsNobodyPastAClusterPolicy(t *testing.T) {
+func TestDeletingARequestDoesNotBypassAClusterPolicy(t *testing.T) {
 	for _, restart := range []v1alpha1.Restart{{Canary: 1}, {MaxConcurrent: new(int32(1))}} {
-		s, all := underCluster(t, 0, restart)
+		s, all := withClusterPolicy(t, 0, restart)
 		s.rotate("2")
-		s.c.pass(time.Minute)
-		s.c.drop(requestAddress(all[slices.IndexFunc(all, func(w *workload) bool { return w.spec.id.stamp != "" })].key))
-		s.c.pass(5 * time.Minute)
+		s.c.advance(time.Minute)
+		s.c.deleteObject(requestAddress(all[slices.IndexFunc(all, func(w *workload) bool { return w.spec.id.stamp != "" })].key))
+		s.c.advance(5 * time.Minute)
 		s.expectRestarts(1)
 	}
 }
 
-func TestACanaryOutsideAClusterPolicyProvesNothingToIt(t *testing.T) {
-	s, all := underCluster(t, 1, v1alpha1.Restart{})
-	all[0].pace.stuck, all[0].labels = false, map[string]string{"app": "decoy", v1alpha1.CanaryLabel: "true"}
-	all[0].moved()
-	s.c.impose("rule", v1alpha1.ClusterKickPolicySpec{
+func TestCanaryOutsideAClusterPolicyDoesNotCountForIt(t *testing.T) {
+	s, all := withClusterPolicy(t, 1, v1alpha1.Restart{})
+	all[0].timing.stuck, all[0].labels = false, map[string]string{"app": "decoy", v1alpha1.CanaryLabel: "true"}
+	all[0].store()
+	s.c.setClusterPolicy("rule", v1alpha1.ClusterKickPolicySpec{
 		Restart:   v1alpha1.Restart{Canary: 1},
 		Discovery: &v1alpha1.Discovery{WorkloadSelector: metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}},
 	})
-	s.set("a")
+	s.changeKey("a")
 	s.expectRestarts(2)
 }

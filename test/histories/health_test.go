@@ -10,29 +10,29 @@ import (
 
 // What keeps a Pod from getting ready: bad content, an image that does not exist, or a server with another password.
 
-// flaw is the suffix of a value that containers cannot work with.
-type flaw string
+// defect is the suffix of a value that containers cannot work with.
+type defect string
 
 const (
-	flawless flaw = ""
-	crashes  flaw = "-crashes"
-	unready  flaw = "-unready"
+	noDefect defect = ""
+	crashes  defect = "-crashes"
+	unready  defect = "-unready"
 	// exits lets a container get ready before it crashes.
-	exits flaw = "-exits"
+	exits defect = "-exits"
 )
 
 const (
-	// parsing is how long a container runs before it crashes on bad content.
-	parsing = 300 * time.Millisecond
-	// lifetime is how long it runs before it exits.
-	lifetime = 8 * time.Second
-	// longestBackOff is where the kubelet stops doubling its pause.
-	longestBackOff = 5 * time.Minute
-	// reconnect is how often a client tries its server.
-	reconnect = 5 * time.Second
+	// crashDelay is how long a container runs before it crashes on bad content.
+	crashDelay = 300 * time.Millisecond
+	// exitDelay is how long it runs before it exits.
+	exitDelay = 8 * time.Second
+	// maxBackOff is where the kubelet stops doubling its pause.
+	maxBackOff = 5 * time.Minute
+	// reconnectInterval is how often a client tries its server.
+	reconnectInterval = 5 * time.Second
 )
 
-func (f flaw) in(data map[string]string) bool {
+func (f defect) in(data map[string]string) bool {
 	for _, value := range data {
 		if strings.HasSuffix(value, string(f)) {
 			return true
@@ -41,21 +41,21 @@ func (f flaw) in(data map[string]string) bool {
 	return false
 }
 
-// flawed reports whether containers cannot work with some content.
-func flawed(data map[string]string) bool {
+// hasDefect reports whether containers cannot work with some content.
+func hasDefect(data map[string]string) bool {
 	return crashes.in(data) || unready.in(data) || exits.in(data)
 }
 
 // hasRead reports whether the container has started on a value with a flaw.
-func (k *container) hasRead(f flaw) bool {
-	return slices.ContainsFunc(k.reads, func(r reading) bool { return r.use.way != byAPI && f.in(part(r.data, r.use.keys())) })
+func (k *container) hasRead(f defect) bool {
+	return slices.ContainsFunc(k.reads, func(r containerRead) bool { return r.use.mode != byAPI && f.in(selectKeys(r.data, r.use.keys())) })
 }
 
-// parse lets a container that has just started crash on bad content. Each further run reads the sources again.
-func (p *pod) parse(k *container) {
-	runs := parsing
+// crashOnBadContent lets a container that has just started crash on bad content. Each further run reads the sources again.
+func (p *pod) crashOnBadContent(k *container) {
+	runs := crashDelay
 	if k.hasRead(exits) {
-		runs = lifetime
+		runs = exitDelay
 	} else if !k.hasRead(crashes) {
 		return
 	}
@@ -64,23 +64,23 @@ func (p *pod) parse(k *container) {
 		if k.restarts != restarts {
 			return
 		}
-		p.die(k)
+		p.terminate(k)
 		if restarts > 0 {
-			pause := min(backOff<<min(restarts-1, 5), longestBackOff)
-			k.waitsUntil, k.waitsFor = p.w.c.now.Add(pause), "CrashLoopBackOff"
-			p.after(pause, p.look)
+			pause := min(backOff<<min(restarts-1, 5), maxBackOff)
+			k.backOffUntil, k.waitingReason = p.w.c.now.Add(pause), "CrashLoopBackOff"
+			p.after(pause, p.sync)
 		}
-		p.look()
+		p.sync()
 	})
 }
 
 // failPull ends a sync of a Pod whose image does not exist. Its containers never start.
 func (p *pod) failPull(down []*container) {
 	for _, k := range down {
-		k.waitsFor = "ImagePullBackOff"
+		k.waitingReason = "ImagePullBackOff"
 	}
-	p.publish()
-	p.rest()
+	p.publishStatus()
+	p.finishSync()
 }
 
 // misconfigured reports whether the Pod runs on content with which it never gets ready.
@@ -92,7 +92,7 @@ func (p *pod) misconfigured() bool {
 func (p *pod) password() string {
 	for _, k := range p.containers {
 		for _, r := range k.reads {
-			if r.use.source == p.w.own(db) && r.use.way != byAPI {
+			if r.use.source == p.w.localSource(db) && r.use.mode != byAPI {
 				return r.data["a"]
 			}
 		}
@@ -100,21 +100,21 @@ func (p *pod) password() string {
 	return ""
 }
 
-// refused reports whether the Pod needs a server, and no ready Pod of that server has the same password. It counts only before the Pod is
+// rejectedByServer reports whether the Pod needs a server, and no ready Pod of that server has the same password. It counts only before the Pod is
 // ready, because an open connection stays open.
-func (p *pod) refused() bool {
+func (p *pod) rejectedByServer() bool {
 	accepts := func(other *pod) bool { return other.ready && other.password() == p.password() }
 	return p.w.server != nil && !slices.ContainsFunc(p.w.server.pods, accepts)
 }
 
-// blocksItsSet reports whether a broken Pod stops all updates of its StatefulSet, also its own. Kubernetes does that under the default
+// blocksStatefulSet reports whether a broken Pod stops all updates of its StatefulSet, also its own. Kubernetes does that under the default
 // podManagementPolicy, until the Pod gets ready or somebody deletes it.
-func (p *pod) blocksItsSet() bool {
+func (p *pod) blocksStatefulSet() bool {
 	if p.w.key.kind != v1alpha1.StatefulSet || p.w.parallel || p.ready {
 		return false
 	}
 	crashed := slices.ContainsFunc(p.containers, func(k *container) bool { return k.hasRead(crashes) })
-	return crashed || p.revision.id.missing || p.misconfigured() || p.refused()
+	return crashed || p.revision.id.imageMissing || p.misconfigured() || p.rejectedByServer()
 }
 
 // probeAfter tries a failed readiness probe again.

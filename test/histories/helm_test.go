@@ -23,18 +23,18 @@ type chart struct {
 	c         *cluster
 	name      string
 	workloads []*workload
-	// hooked holds the sources that are pre-upgrade hooks. The manifest has the others.
-	hooked    map[deps.Source]bool
-	revisions []*chartRevision
+	// hookSources holds the sources that are pre-upgrade hooks. The manifest has the others.
+	hookSources map[deps.Source]bool
+	revisions   []*chartRevision
 	// written is what Helm has last written to each source, and appliedAt when an apply has last changed each workload.
 	written   map[deps.Source]map[string]string
 	appliedAt map[*workload]time.Time
-	// amended is the last version of each source that somebody wrote while Helm ran. Such an edit builds on the revision's content.
-	amended map[deps.Source]int
+	// editedVersions is the last version of each source that somebody wrote while Helm ran. Such an edit builds on the revision's content.
+	editedVersions map[deps.Source]int
 	// busy is true while the command runs, and applied once it has applied the manifest.
 	busy, applied bool
-	// rejected is true if the last upgrade has failed.
-	rejected bool
+	// upgradeFailed is true if the last upgrade has failed.
+	upgradeFailed bool
 }
 
 var chartSources = []deps.Source{db, cfg}
@@ -51,9 +51,9 @@ type chartRevision struct {
 	status, description string
 	hooks               []hook
 	manifest            string
-	began               time.Time
-	// returnsTo is the target of a rollback, zero for other revisions.
-	returnsTo int
+	startedAt           time.Time
+	// rollbackTo is the target of a rollback, zero for other revisions.
+	rollbackTo int
 }
 
 // hook is a source or a Job that Helm creates outside the manifest.
@@ -68,8 +68,8 @@ type hook struct {
 
 // job is the work of a hook. The zero value stands for no hook.
 type job struct {
-	lasts time.Duration
-	fails bool
+	duration time.Duration
+	fails    bool
 	// awaitsKICK makes the Job run kubectl kick wait for every workload of the chart.
 	awaitsKICK bool
 }
@@ -81,24 +81,24 @@ type upgrade struct {
 	values
 	pre, post      job
 	wait, rollBack bool
-	// between is how long Helm applies other objects, after the sources and before the workloads.
-	between time.Duration
+	// applyDelay is how long Helm applies other objects, after the sources and before the workloads.
+	applyDelay time.Duration
 }
 
-// install makes Helm the owner of workloads and sources that exist.
-func (c *cluster) install(hooked map[deps.Source]bool, workloads ...*workload) *chart {
-	ch := &chart{c: c, name: "shop", workloads: workloads, hooked: hooked, appliedAt: map[*workload]time.Time{}}
-	c.chart, ch.written, ch.amended = ch, ch.present().content, map[deps.Source]int{}
-	r := ch.begin(&chartRevision{values: ch.present(), status: "deployed", hooks: ch.hooksOf(upgrade{})})
+// installChart makes Helm the owner of workloads and sources that exist.
+func (c *cluster) installChart(hookSources map[deps.Source]bool, workloads ...*workload) *chart {
+	ch := &chart{c: c, name: "shop", workloads: workloads, hookSources: hookSources, appliedAt: map[*workload]time.Time{}}
+	c.chart, ch.written, ch.editedVersions = ch, ch.currentValues().content, map[deps.Source]int{}
+	r := ch.begin(&chartRevision{values: ch.currentValues(), status: "deployed", hooks: ch.hooksOf(upgrade{})})
 	for i := range r.hooks {
 		r.hooks[i].phase, r.hooks[i].started, r.hooks[i].ended = "Succeeded", c.now, c.now
 	}
 	for _, name := range chartSources {
-		c.sourceMoved(name, c.sources[name])
+		c.storeSource(name, c.sources[name])
 	}
 	for _, w := range workloads {
 		ch.appliedAt[w] = w.created
-		w.moved()
+		w.store()
 	}
 	ch.end(r, "deployed", "Install complete")
 	return ch
@@ -107,11 +107,11 @@ func (c *cluster) install(hooked map[deps.Source]bool, workloads ...*workload) *
 // owns reports whether there is a chart, and it has the workload.
 func (ch *chart) owns(w *workload) bool { return ch != nil && slices.Contains(ch.workloads, w) }
 
-// present returns values that change nothing.
-func (ch *chart) present() values {
+// currentValues returns values that change nothing.
+func (ch *chart) currentValues() values {
 	v := values{map[deps.Source]map[string]string{}, map[*workload]templateID{}}
 	for _, name := range chartSources {
-		v.content[name] = ch.c.former(name, 0)
+		v.content[name] = ch.c.previousContent(name, 0)
 	}
 	for _, w := range ch.workloads {
 		v.templates[w] = w.spec.id.unstamped()
@@ -126,7 +126,7 @@ func (id templateID) unstamped() templateID {
 
 func (ch *chart) hooksOf(u upgrade) (hooks []hook) {
 	for _, name := range chartSources {
-		if ch.hooked[name] {
+		if ch.hookSources[name] {
 			hooks = append(hooks, hook{event: preUpgrade, source: name})
 		}
 	}
@@ -140,16 +140,16 @@ func (ch *chart) hooksOf(u upgrade) (hooks []hook) {
 }
 
 func (ch *chart) begin(r *chartRevision) *chartRevision {
-	r.number, r.began = len(ch.revisions)+1, ch.c.now
+	r.number, r.startedAt = len(ch.revisions)+1, ch.c.now
 	ch.revisions, ch.busy, ch.applied = append(ch.revisions, r), true, false
 	ch.store(r)
 	return r
 }
 
 func (ch *chart) end(r *chartRevision, status, description string) {
-	if former := ch.deployed(); status == "deployed" && former != r {
-		former.status = "superseded"
-		ch.store(former)
+	if previous := ch.deployed(); status == "deployed" && previous != r {
+		previous.status = "superseded"
+		ch.store(previous)
 	}
 	r.status, r.description, ch.busy = status, description, false
 	ch.store(r)
@@ -168,14 +168,14 @@ func (ch *chart) upgrade(u upgrade) {
 	r := ch.begin(&chartRevision{values: u.values, status: "pending-upgrade", description: "Preparing upgrade", hooks: ch.hooksOf(u)})
 	fail := func() {
 		ch.end(r, "failed", `Upgrade "shop" failed`)
-		if ch.rejected = true; u.rollBack {
+		if ch.upgradeFailed = true; u.rollBack {
 			ch.busy = true
 			ch.c.after(5*roundTrip, func() { ch.rollBack(r, u) })
 		}
 	}
 	succeed := func() {
 		ch.end(r, "deployed", "Upgrade complete")
-		ch.rejected = false
+		ch.upgradeFailed = false
 	}
 	ch.runHooks(r, preUpgrade, fail, func() {
 		ch.apply(r, u, fail, func() { ch.runHooks(r, postUpgrade, fail, succeed) })
@@ -187,11 +187,11 @@ func (ch *chart) rollBack(failed *chartRevision, u upgrade) {
 	good := ch.deployed()
 	description := fmt.Sprintf("Rollback to %d", good.number)
 	r := ch.begin(&chartRevision{
-		values: good.values, status: "pending-rollback", description: description, hooks: good.hooks, returnsTo: good.number,
+		values: good.values, status: "pending-rollback", description: description, hooks: good.hooks, rollbackTo: good.number,
 	})
 	for _, name := range chartSources {
-		if content := ch.c.content(name).data; ch.hooked[name] && maps.Equal(content, failed.content[name]) {
-			ch.withhold(name)
+		if content := ch.c.content(name).data; ch.hookSources[name] && maps.Equal(content, failed.content[name]) {
+			ch.markUnreleased(name)
 		}
 	}
 	ch.apply(r, u, func() { ch.end(r, "failed", `Release "shop" failed`) }, func() { ch.end(r, "deployed", description) })
@@ -201,7 +201,7 @@ func (ch *chart) rollBack(failed *chartRevision, u upgrade) {
 func (ch *chart) runHooks(r *chartRevision, event string, fail, then func()) {
 	i := slices.IndexFunc(r.hooks, func(h hook) bool { return h.event == event && h.phase == "" })
 	if i < 0 {
-		ch.releaseUnchanged(r)
+		ch.markUnchangedReleased(r)
 		ch.c.after(roundTrip, then)
 		return
 	}
@@ -219,7 +219,7 @@ func (ch *chart) runHooks(r *chartRevision, event string, fail, then func()) {
 	}
 	h.phase, h.started = "Running", ch.c.now
 	ch.store(r)
-	ch.c.after(roundTrip+h.lasts, func() {
+	ch.c.after(roundTrip+h.duration, func() {
 		switch {
 		case h.source != (deps.Source{}):
 			ch.write(h.source, r.content[h.source])
@@ -238,36 +238,36 @@ func (ch *chart) runHooks(r *chartRevision, event string, fail, then func()) {
 func (ch *chart) apply(r *chartRevision, u upgrade, fail, then func()) {
 	c := ch.c
 	for _, name := range chartSources {
-		if !ch.hooked[name] {
+		if !ch.hookSources[name] {
 			ch.write(name, r.content[name])
 		}
 	}
-	ch.releaseUnchanged(r)
-	c.after(roundTrip+u.between, func() {
+	ch.markUnchangedReleased(r)
+	c.after(roundTrip+u.applyDelay, func() {
 		for _, w := range ch.workloads {
 			if id := r.templates[w]; id != w.spec.id.unstamped() {
-				id.stamp, ch.appliedAt[w], w.bornFresh = w.spec.id.stamp, c.second(), false
-				w.respec(func(s *workloadSpec) { s.id = id })
+				id.stamp, ch.appliedAt[w], w.expectNoRequest = w.spec.id.stamp, c.second(), false
+				w.updateSpec(func(s *workloadSpec) { s.id = id })
 			}
-			ch.release(w, r)
+			ch.markReleased(w, r)
 		}
-		c.judge.tell("Helm has applied revision %d", r.number)
-		c.judge.touch()
+		c.oracle.logf("Helm has applied revision %d", r.number)
+		c.oracle.noteActivity()
 		ch.applied = true
-		ch.await(func(w *workload) bool { return !u.wait || w.atRest() }, fail, then)
+		ch.await(func(w *workload) bool { return !u.wait || w.fullyAvailable() }, fail, then)
 	})
 }
 
 // write gives a source the content of a revision.
 func (ch *chart) write(name deps.Source, data map[string]string) {
-	changes := !maps.Equal(ch.c.former(name, 0), data)
+	changes := !maps.Equal(ch.c.previousContent(name, 0), data)
 	if changes || ch.c.sources[name] == nil {
 		ch.written[name] = data
 		ch.c.write(name, data)
 	}
 	if changes {
-		ch.c.judge.edited()
-		ch.withhold(name)
+		ch.c.oracle.noteEdit()
+		ch.markUnreleased(name)
 	}
 }
 
@@ -290,5 +290,5 @@ func (ch *chart) await(holds func(*workload) bool, fail, then func()) {
 
 // delivered reports whether all Pods are ready, and have the present content of the chart's sources.
 func (w *workload) delivered() bool {
-	return w.atRest() && !slices.ContainsFunc(w.lacks(), func(o comparison) bool { return slices.Contains(chartSources, o.source) })
+	return w.fullyAvailable() && !slices.ContainsFunc(w.staleReads(), func(o comparison) bool { return slices.Contains(chartSources, o.source) })
 }

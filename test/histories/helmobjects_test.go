@@ -26,36 +26,36 @@ type fields = map[string]any
 // store writes the record of a revision.
 func (ch *chart) store(r *chartRevision) {
 	c := ch.c
-	record := &corev1.Secret{Type: "helm.sh/release.v1", Data: map[string][]byte{"release": pack(ch.record(r))}}
+	record := &corev1.Secret{Type: "helm.sh/release.v1", Data: map[string][]byte{"release": encodeRelease(ch.record(r))}}
 	record.Namespace, record.Name = namespace, fmt.Sprintf("sh.helm.release.v1.%s.v%d", ch.name, r.number)
 	record.Labels = map[string]string{"owner": "helm", "name": ch.name, "status": r.status, "version": strconv.Itoa(r.number)}
-	record.ManagedFields = helmsEntry(metav1.ManagedFieldsOperationUpdate, c.second(), `{"f:data":{".":{},"f:release":{}},"f:type":{}}`)
+	record.ManagedFields = helmManagedFields(metav1.ManagedFieldsOperationUpdate, c.second(), `{"f:data":{".":{},"f:release":{}},"f:type":{}}`)
 	when := "createdAt"
-	if present := c.objects[addressOf(record)]; present != nil {
-		when, record.UID, record.CreationTimestamp = "modifiedAt", present.GetUID(), present.GetCreationTimestamp()
+	if current := c.objects[addressOf(record)]; current != nil {
+		when, record.UID, record.CreationTimestamp = "modifiedAt", current.GetUID(), current.GetCreationTimestamp()
 	}
 	record.Labels[when] = strconv.FormatInt(c.now.Unix(), 10)
 	var phases []string
 	for _, h := range r.hooks {
 		phases = append(phases, h.event+" "+h.name()+": "+h.phase)
 	}
-	c.judge.tell("Helm stores revision %d as %s %q", r.number, r.status, phases)
-	c.judge.touch()
-	c.disturb(rollbackPause)
+	c.oracle.logf("Helm stores revision %d as %s %q", r.number, r.status, phases)
+	c.oracle.noteActivity()
+	c.noteEvent(rollbackPause)
 	c.put(record)
 }
 
 // rollbackPause is how long KICK may expect a rollback after a failure.
 const rollbackPause = 10 * time.Second
 
-// packer is shared, because a new one allocates a megabyte.
-var packer = must(gzip.NewWriterLevel(nil, gzip.BestSpeed))
+// gzipWriter is shared, because a new one allocates a megabyte.
+var gzipWriter = must(gzip.NewWriterLevel(nil, gzip.BestSpeed))
 
-func pack(record fields) []byte {
+func encodeRelease(record fields) []byte {
 	var packed bytes.Buffer
-	packer.Reset(&packed)
-	must(packer.Write(encode(record)))
-	must(0, packer.Close())
+	gzipWriter.Reset(&packed)
+	must(gzipWriter.Write(encode(record)))
+	must(0, gzipWriter.Close())
 	return base64.StdEncoding.AppendEncode(nil, packed.Bytes())
 }
 
@@ -78,9 +78,9 @@ func (ch *chart) record(r *chartRevision) fields {
 	if r.manifest == "" {
 		r.manifest = ch.manifest(r)
 	}
-	info := fields{"first_deployed": ch.revisions[0].began, "last_deployed": r.began, "status": r.status, "description": r.description}
-	if r.returnsTo > 0 {
-		info["rollback_revision"] = r.returnsTo
+	info := fields{"first_deployed": ch.revisions[0].startedAt, "last_deployed": r.startedAt, "status": r.status, "description": r.description}
+	if r.rollbackTo > 0 {
+		info["rollback_revision"] = r.rollbackTo
 	}
 	return fields{
 		"name": ch.name, "namespace": namespace, "version": r.number, "apply_method": "ssa", "manifest": r.manifest, "hooks": hooks,
@@ -96,7 +96,7 @@ func (ch *chart) manifest(r *chartRevision) string {
 		fmt.Fprintf(&manifest, "---\n# Source: shop/templates/%s.yaml\n%s", name, must(yaml.Marshal(object)))
 	}
 	for _, name := range chartSources {
-		if !ch.hooked[name] {
+		if !ch.hookSources[name] {
 			add(name.Name, sourceManifest(name, r.content[name], nil))
 		}
 	}
@@ -154,12 +154,12 @@ func (ch *chart) hookObject(h hook, r *chartRevision) fields {
 	}
 }
 
-func helmsEntry(operation metav1.ManagedFieldsOperationType, at time.Time, owned string) []metav1.ManagedFieldsEntry {
+func helmManagedFields(operation metav1.ManagedFieldsOperationType, at time.Time, owned string) []metav1.ManagedFieldsEntry {
 	return []metav1.ManagedFieldsEntry{{Manager: "helm", Operation: operation, Time: new(inSeconds(at)), FieldsV1: metav1.NewFieldsV1(owned)}}
 }
 
-// own marks an object of the manifest.
-func (ch *chart) own(meta *metav1.ObjectMeta) {
+// setOwnership marks an object of the manifest.
+func (ch *chart) setOwnership(meta *metav1.ObjectMeta) {
 	meta.Labels = maps.Clone(meta.Labels)
 	metav1.SetMetaDataLabel(meta, "app.kubernetes.io/managed-by", "Helm")
 	metav1.SetMetaDataAnnotation(meta, "meta.helm.sh/release-name", ch.name)
@@ -169,9 +169,9 @@ func (ch *chart) own(meta *metav1.ObjectMeta) {
 // describeWorkload adds what Helm leaves on a workload. There may be no chart.
 func (ch *chart) describeWorkload(w *workload, meta *metav1.ObjectMeta) {
 	if ch.owns(w) {
-		ch.own(meta)
+		ch.setOwnership(meta)
 		const owned = `{"f:spec":{"f:selector":{},"f:template":{"f:spec":{}}}}`
-		meta.ManagedFields = helmsEntry(metav1.ManagedFieldsOperationApply, ch.appliedAt[w], owned)
+		meta.ManagedFields = helmManagedFields(metav1.ManagedFieldsOperationApply, ch.appliedAt[w], owned)
 	}
 }
 
@@ -180,17 +180,17 @@ func (ch *chart) describeSource(name deps.Source, s *source, meta *metav1.Object
 	switch {
 	case ch == nil || !slices.Contains(chartSources, name):
 		return
-	case ch.hooked[name]:
+	case ch.hookSources[name]:
 		meta.Annotations = hook{event: preUpgrade}.annotations()
 	default:
-		ch.own(meta)
+		ch.setOwnership(meta)
 	}
 	if ch.wrote(name) {
-		meta.ManagedFields = helmsEntry(metav1.ManagedFieldsOperationApply, s.written, `{"f:data":{"f:a":{},"f:b":{}}}`)
+		meta.ManagedFields = helmManagedFields(metav1.ManagedFieldsOperationApply, s.written, `{"f:data":{"f:a":{},"f:b":{}}}`)
 	}
 }
 
 // wrote reports whether the present content of a source is Helm's.
 func (ch *chart) wrote(name deps.Source) bool {
-	return maps.Equal(ch.written[name], ch.c.former(name, 0))
+	return maps.Equal(ch.written[name], ch.c.previousContent(name, 0))
 }

@@ -6,24 +6,24 @@ import "github.com/kick-dev/kick/internal/core/deps"
 func (p *pod) fetch(name deps.Source) content {
 	c := p.w.c
 	found := c.content(name)
-	if !c.sealed[name] {
+	if !c.immutable[name] {
 		return found
 	}
 	for _, w := range c.sortedWorkloads() {
-		for _, neighbour := range w.pods {
-			if kept, keeps := neighbour.kept[name]; keeps && neighbour.ordinal == p.ordinal {
+		for _, other := range w.pods {
+			if kept, keeps := other.cached[name]; keeps && other.ordinal == p.ordinal {
 				found = kept
 			}
 		}
 	}
 	if found.version >= 0 {
-		p.kept[name] = found
+		p.cached[name] = found
 	}
 	return found
 }
 
-// fromCopy reports whether a container got content that was outdated when its Pod came to the node. No restart helps then.
-func (o comparison) fromCopy() bool {
+// fromKubeletCache reports whether a container got content that was outdated when its Pod came to the node. No restart helps then.
+func (o comparison) fromKubeletCache() bool {
 	history, next := o.p.w.c.history[o.source], o.r.version+1
-	return o.r.version >= 0 && next < len(history) && !history[next].at.After(o.p.bound)
+	return o.r.version >= 0 && next < len(history) && !history[next].at.After(o.p.scheduledAt)
 }

@@ -12,113 +12,113 @@ import (
 
 // Delays that are the same for all Pods.
 const (
-	// hearing is how long the kubelet takes to learn of a Pod.
-	hearing    = 20 * time.Millisecond
-	retryMount = 2 * time.Second
-	// remounting is how long it takes to bring files up to date. Containers are started beside that.
-	remounting = 150 * time.Millisecond
-	// noticing is how long the kubelet takes to see that a container has started.
-	noticing = 200 * time.Millisecond
+	// kubeletDelay is how long the kubelet takes to learn of a Pod.
+	kubeletDelay       = 20 * time.Millisecond
+	mountRetryInterval = 2 * time.Second
+	// volumeRefreshDelay is how long it takes to bring files up to date. Containers are started beside that.
+	volumeRefreshDelay = 150 * time.Millisecond
+	// statusDelay is how long the kubelet takes to see that a container has started.
+	statusDelay = 200 * time.Millisecond
 	// backOff is the pause before a container that goes on crashing is started again.
 	backOff = 10 * time.Second
 )
 
-// takeUp is the kubelet seeing the Pod for the first time.
-func (p *pod) takeUp() {
-	s := p.shape()
+// admit is the kubelet seeing the Pod for the first time.
+func (p *pod) admit() {
+	s := p.layout()
 	for _, name := range s.containers() {
 		p.containers = append(p.containers, &container{
-			run:     run{name: name, waitsFor: "ContainerCreating"},
-			initial: slices.Contains(s.inits, name), sidecar: slices.Contains(s.sidecars, name),
+			containerState: containerState{name: name, waitingReason: "ContainerCreating"},
+			isInit:         slices.Contains(s.inits, name), sidecar: slices.Contains(s.sidecars, name),
 		})
 	}
 	p.startedAt = p.w.c.now
 	for _, name := range s.sources() {
 		p.fetch(name)
 	}
-	p.publish()
+	p.publishStatus()
 	p.mount()
 }
 
 // mount writes the volumes, as soon as all that they need exists.
 func (p *pod) mount() {
-	if slices.ContainsFunc(p.shape().uses, func(u use) bool { return u.files() && !p.fetch(u.source).serves(u) }) {
-		p.after(retryMount, p.mount)
+	if slices.ContainsFunc(p.layout().uses, func(u use) bool { return u.files() && !p.fetch(u.source).satisfies(u) }) {
+		p.after(mountRetryInterval, p.mount)
 		return
 	}
 	p.volumes = map[deps.Source]content{}
-	p.refresh()
-	p.look()
+	p.refreshVolumes()
+	p.sync()
 }
 
-// refresh brings the files up to date. A required source that is gone leaves the old ones.
-func (p *pod) refresh() {
-	for _, u := range p.shape().uses {
-		if present := p.fetch(u.source); u.files() && present.serves(u) {
-			p.volumes[u.source] = present
+// refreshVolumes brings the files up to date. A required source that is gone leaves the old ones.
+func (p *pod) refreshVolumes() {
+	for _, u := range p.layout().uses {
+		if current := p.fetch(u.source); u.files() && current.satisfies(u) {
+			p.volumes[u.source] = current
 		}
 	}
 }
 
-// publish writes the status of the containers.
-func (p *pod) publish() {
-	if !slices.EqualFunc(p.containers, p.published, func(k *container, shown run) bool { return k.run == shown }) {
+// publishStatus writes the status of the containers.
+func (p *pod) publishStatus() {
+	if !slices.EqualFunc(p.containers, p.published, func(k *container, shown containerState) bool { return k.containerState == shown }) {
 		p.published = nil
 		for _, k := range p.containers {
-			p.published = append(p.published, k.run)
+			p.published = append(p.published, k.containerState)
 		}
-		p.stir()
+		p.noteChange()
 	}
 	p.probe()
 }
 
-// look is one sync of the Pod.
-func (p *pod) look() {
-	if p.busy {
-		p.happened = true
+// sync is one sync of the Pod.
+func (p *pod) sync() {
+	if p.syncing {
+		p.syncPending = true
 		return
 	}
-	p.busy = true
-	p.publish()
-	p.after(remounting, p.refresh)
+	p.syncing = true
+	p.publishStatus()
+	p.after(volumeRefreshDelay, p.refreshVolumes)
 	p.startEach(p.toStart())
 }
 
-// routine is the periodic sync.
-func (p *pod) routine() {
-	if p.busy {
-		p.due = true
+// periodicSync is the periodic sync.
+func (p *pod) periodicSync() {
+	if p.syncing {
+		p.periodicSyncDue = true
 		return
 	}
-	p.look()
+	p.sync()
 }
 
-// rest ends a sync.
-func (p *pod) rest() {
-	p.busy = false
+// finishSync ends a sync.
+func (p *pod) finishSync() {
+	p.syncing = false
 	switch {
-	case p.happened:
-		p.after(0, p.look)
-	case p.due:
-		p.after(p.w.pace.refresh, p.routine)
+	case p.syncPending:
+		p.after(0, p.sync)
+	case p.periodicSyncDue:
+		p.after(p.w.timing.refresh, p.periodicSync)
 	}
-	p.happened, p.due = false, false
+	p.syncPending, p.periodicSyncDue = false, false
 }
 
 // toStart lists the containers that are down or hung: an init container or a sidecar by itself, since the next one waits for it.
 func (p *pod) toStart() []*container {
 	var down []*container
 	for _, k := range p.containers {
-		inTurn := k.initial || k.sidecar
+		inTurn := k.isInit || k.sidecar
 		switch {
 		case k.hung:
 			down = append(down, k)
-		case k.ended, k.running && !k.initial:
-		case k.running, inTurn && p.w.c.now.Before(k.waitsUntil):
+		case k.completed, k.running && !k.isInit:
+		case k.running, inTurn && p.w.c.now.Before(k.backOffUntil):
 			return down
 		case inTurn:
 			return append(down, k)
-		case !p.w.c.now.Before(k.waitsUntil):
+		case !p.w.c.now.Before(k.backOffUntil):
 			down = append(down, k)
 		}
 	}
@@ -128,10 +128,10 @@ func (p *pod) toStart() []*container {
 // startEach starts containers one after another. Nothing else happens for the Pod meanwhile.
 func (p *pod) startEach(down []*container) {
 	if len(down) == 0 {
-		p.rest()
+		p.finishSync()
 		return
 	}
-	if p.revision.id.missing {
+	if p.revision.id.imageMissing {
 		p.failPull(down)
 		return
 	}
@@ -145,9 +145,9 @@ func (p *pod) kill(k *container, then func()) {
 		then()
 		return
 	}
-	p.after(p.w.pace.kill, func() {
+	p.after(p.w.timing.kill, func() {
 		if k.running {
-			p.die(k)
+			p.terminate(k)
 		}
 		then()
 	})
@@ -158,7 +158,7 @@ func (p *pod) pull(k *container, then func()) {
 		then()
 		return
 	}
-	p.after(p.w.pace.pull, func() {
+	p.after(p.w.timing.pull, func() {
 		k.pulled = true
 		then()
 	})
@@ -169,51 +169,51 @@ func (p *pod) pull(k *container, then func()) {
 func (p *pod) create(k *container, then func()) {
 	environment, resolved := p.resolve(k)
 	if !resolved {
-		k.waitsFor = "CreateContainerConfigError"
-		p.after(retryMount, p.look)
+		k.waitingReason = "CreateContainerConfigError"
+		p.after(mountRetryInterval, p.sync)
 		then()
 		return
 	}
-	p.w.c.after(p.w.pace.create, func() {
+	p.w.c.after(p.w.timing.create, func() {
 		if p.gone {
 			return
 		}
 		p.start(k, slices.Concat(environment, p.files(k), p.w.c.readFromAPI(k)))
-		if k.initial {
+		if k.isInit {
 			then()
 			return
 		}
-		p.after(p.w.pace.hook, then)
+		p.after(p.w.timing.postStart, then)
 	})
 }
 
 // resolve reads the environment of a container. It returns false if a required source or key is missing.
-func (p *pod) resolve(k *container) ([]reading, bool) {
-	var reads []reading
-	for _, u := range p.shape().uses {
+func (p *pod) resolve(k *container) ([]containerRead, bool) {
+	var reads []containerRead
+	for _, u := range p.layout().uses {
 		if u.container != k.name || !u.environment() {
 			continue
 		}
-		present := p.fetch(u.source)
-		if !present.serves(u) {
+		current := p.fetch(u.source)
+		if !current.satisfies(u) {
 			return nil, false
 		}
-		reads = append(reads, reading{u, present})
+		reads = append(reads, containerRead{u, current})
 	}
 	return reads, true
 }
 
 // files returns what a container finds in its volumes. A subPath that was once missing stays a directory.
-func (p *pod) files(k *container) []reading {
-	var reads []reading
-	for _, u := range p.shape().uses {
+func (p *pod) files(k *container) []containerRead {
+	var reads []containerRead
+	for _, u := range p.layout().uses {
 		if u.container != k.name || !u.files() {
 			continue
 		}
-		found := reading{u, p.volumes[u.source]}
-		for _, former := range k.reads {
-			if former.use == u && u.way == subPath && former.data[u.key] == "" {
-				found = former
+		found := containerRead{u, p.volumes[u.source]}
+		for _, previous := range k.reads {
+			if previous.use == u && u.mode == subPath && previous.data[u.key] == "" {
+				found = previous
 			}
 		}
 		reads = append(reads, found)
@@ -222,39 +222,41 @@ func (p *pod) files(k *container) []reading {
 }
 
 // start runs a container.
-func (p *pod) start(k *container, reads []reading) {
+func (p *pod) start(k *container, reads []containerRead) {
 	c, restarts := p.w.c, k.restarts
-	k.started, k.running, k.waitsFor, k.reads = c.now, true, "", reads
-	p.stir()
-	c.judge.tell("%s: container %s of %s starts, revision %s", p.w.key, k.name, p.name, p.revision.name)
-	c.judge.started(p, k)
-	p.after(noticing, p.look)
-	p.parse(k)
-	if k.initial {
-		p.after(p.w.pace.initial, func() {
+	k.started, k.running, k.waitingReason, k.reads = c.now, true, "", reads
+	p.noteChange()
+	c.oracle.logf("%s: container %s of %s starts, revision %s", p.w.key, k.name, p.name, p.revision.name)
+	c.oracle.checkContainerStart(p, k)
+	p.after(statusDelay, p.sync)
+	p.crashOnBadContent(k)
+	if k.isInit {
+		p.after(p.w.timing.initContainer, func() {
 			if k.running && k.restarts == restarts {
-				k.running, k.ended, k.finished = false, true, c.now
-				p.look()
+				k.running, k.completed, k.finished = false, true, c.now
+				p.sync()
 			}
 		})
 		return
 	}
-	p.after(p.w.pace.boot, func() {
-		k.booted = k.booted || k.restarts == restarts
+	p.after(p.w.timing.startup, func() {
+		k.serving = k.serving || k.restarts == restarts
 		p.probe()
 	})
 }
 
 // probe makes the Pod ready once all containers serve and the status shows them.
 func (p *pod) probe() {
-	serves := func(k *container, shown run) bool { return k.run == shown && (k.ended || k.booted && !k.hung) }
+	serves := func(k *container, shown containerState) bool {
+		return k.containerState == shown && (k.completed || k.serving && !k.hung)
+	}
 	switch {
 	case p.ready || p.probing || !slices.EqualFunc(p.containers, p.published, serves):
-	case p.w.pace.stuck:
+	case p.w.timing.stuck:
 		p.probeAfter(time.Minute)
 	case p.misconfigured():
-	case p.refused():
-		p.probeAfter(reconnect)
+	case p.rejectedByServer():
+		p.probeAfter(reconnectInterval)
 	default:
 		p.setReady(true)
 	}

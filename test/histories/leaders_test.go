@@ -24,16 +24,16 @@ func TestTwoLeadersInAnyOrderRestartOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range 90 {
-				s := newScene(t, everyKind[seed%len(everyKind)], uint64(seed))
-				delay := func() time.Duration { return delays[s.c.chance.IntN(len(delays))] }
+				s := newScenario(t, builtinKinds[seed%len(builtinKinds)], uint64(seed))
+				delay := func() time.Duration { return delays[s.c.random.IntN(len(delays))] }
 				first := s.c.startManager(delay(), 0)
 				s.c.startManager(delay(), 0)
-				s.c.pass(s.c.ttl + time.Hour) // The request of the first sight expires.
+				s.c.advance(s.c.ttl + time.Hour) // The request of the first sight expires.
 				if tc.restarted {
 					s.rotate("before")
-					s.c.pass(time.Hour)
+					s.c.advance(time.Hour)
 				}
-				crash := atCall(1+s.c.chance.IntN(10), func() { first.stop(); s.lead() })
+				crash := atCall(1+s.c.random.IntN(10), func() { first.stop(); s.startLeader() })
 				for _, m := range s.c.managers {
 					m.beforeWrite = func() {
 						if m.stall(delay()); tc.crash && m == first {
@@ -42,19 +42,19 @@ func TestTwoLeadersInAnyOrderRestartOnce(t *testing.T) {
 					}
 					m.beforeRead = m.beforeWrite
 				}
-				before := s.j.stamped
+				before := s.oracle.restarts
 				for i := range tc.changes {
 					s.rotate(fmt.Sprint("next", i))
-					s.c.pass(delay())
+					s.c.advance(delay())
 				}
-				s.c.pass(time.Hour)
-				if n := s.j.stamped - before; n < 1 || n > tc.changes {
-					s.Fatalf("%s\nseed %d: %d restarts", s.j.story(), seed, n)
+				s.c.advance(time.Hour)
+				if n := s.oracle.restarts - before; n < 1 || n > tc.changes {
+					s.Fatalf("%s\nseed %d: %d restarts", s.oracle.recentLog(), seed, n)
 				}
 				s.expectPhase(v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired)
-				s.expectCurrent()
+				s.expectFresh()
 				if s.c.records().Get(sourceKey(db)).Pending {
-					s.Fatalf("%s\nseed %d: the change is still pending", s.j.story(), seed)
+					s.Fatalf("%s\nseed %d: the change is still pending", s.oracle.recentLog(), seed)
 				}
 			}
 		})
@@ -63,39 +63,39 @@ func TestTwoLeadersInAnyOrderRestartOnce(t *testing.T) {
 
 // I6: a write of a former leader arrives after its successor has restarted the workload for this change and the next.
 func TestALateWriteOfAFormerLeaderRestartsNothing(t *testing.T) {
-	for write := 1; write <= writesOfARestart; write++ {
-		inEveryKind(t, func(s *scene) {
-			m := s.lead()
-			s.c.pass(s.c.ttl + time.Hour)
+	for write := 1; write <= writesPerRestart; write++ {
+		forEachKind(t, func(s *scenario) {
+			m := s.startLeader()
+			s.c.advance(s.c.ttl + time.Hour)
 			m.beforeWrite = atCall(write, func() { m.stall(time.Hour) })
 			s.rotate("2")
-			s.c.pass(time.Minute)
-			s.lead()
-			s.c.pass(time.Minute)
+			s.c.advance(time.Minute)
+			s.startLeader()
+			s.c.advance(time.Minute)
 			s.rotate("3")
-			s.c.pass(2 * time.Hour)
+			s.c.advance(2 * time.Hour)
 			s.expectRestarts(2)
 			s.expectPhase(v1alpha1.PhaseSucceeded)
-			s.expectCurrent()
+			s.expectFresh()
 		})
 	}
 }
 
-func TestALongWaitHasOneEventWhoeverLeads(t *testing.T) {
+func TestLongWaitHasOneEventAcrossLeaders(t *testing.T) {
 	for wait, want := range map[time.Duration]int{2 * time.Minute: 0, 10 * time.Minute: 1} {
-		s := newScene(t, v1alpha1.Deployment, 1)
-		s.policy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = true })
+		s := newScenario(t, v1alpha1.Deployment, 1)
+		s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = true })
 		s.rotate("2")
 		for range wait / (2 * time.Minute) {
-			m := s.lead()
-			s.c.pass(2 * time.Minute)
+			m := s.startLeader()
+			s.c.advance(2 * time.Minute)
 			m.stop()
 		}
-		s.lead()
-		s.policy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = false })
-		s.c.pass(time.Hour)
+		s.startLeader()
+		s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = false })
+		s.c.advance(time.Hour)
 		s.expectRestarts(1)
-		if got := slices.DeleteFunc(s.j.events, func(reason string) bool { return reason != "KickDelayed" }); len(got) != want {
+		if got := slices.DeleteFunc(s.oracle.events, func(reason string) bool { return reason != "KickDelayed" }); len(got) != want {
 			t.Errorf("%d events for a wait of %s, want %d", len(got), wait, want)
 		}
 	}

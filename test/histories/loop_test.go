@@ -25,23 +25,23 @@ type loop[K comparable] struct {
 
 // startLoop connects a controller and shows it the first list of each watch.
 func startLoop[K comparable](m *manager, controller queue.Loop[K]) *loop[K] {
-	l := &loop[K]{Loop: controller, m: m, retries: queue.Retries[K](), done: func() {}}
+	l := &loop[K]{Loop: controller, m: m, retries: queue.RateLimiter[K](), done: func() {}}
 	for _, watch := range l.Watches {
 		for _, object := range m.cache.all(kindOf(watch.Object)) {
-			watch.Handler.Create(silent, event.CreateEvent{Object: object, IsInInitialList: true}, l)
+			watch.Handler.Create(quietCtx, event.CreateEvent{Object: object, IsInInitialList: true}, l)
 		}
 	}
-	for _, object := range m.cache.all(rolloutKind) {
-		l.handle(rolloutKind, nil, object)
+	for _, object := range m.cache.all(argoRolloutKind) {
+		l.handle(argoRolloutKind, nil, object)
 	}
-	return must(l, l.Waker.Start(silent, l))
+	return must(l, l.Enqueuer.Start(quietCtx, l))
 }
 
-const rolloutKind = string(v1alpha1.ArgoRollout)
+const argoRolloutKind = string(v1alpha1.ArgoRollout)
 
 // handle passes on an event. As in queue.Feed, Rollouts go to the handlers of Deployments, and their changes count as creations.
 func (l *loop[K]) handle(kind string, before, after client.Object) {
-	if kind == rolloutKind {
+	if kind == argoRolloutKind {
 		if kind = string(v1alpha1.Deployment); after != nil {
 			before = nil
 		}
@@ -50,11 +50,11 @@ func (l *loop[K]) handle(kind string, before, after client.Object) {
 		switch {
 		case kindOf(watch.Object) != kind:
 		case before == nil:
-			watch.Handler.Create(silent, event.CreateEvent{Object: after}, l)
+			watch.Handler.Create(quietCtx, event.CreateEvent{Object: after}, l)
 		case after == nil:
-			watch.Handler.Delete(silent, event.DeleteEvent{Object: before}, l)
+			watch.Handler.Delete(quietCtx, event.DeleteEvent{Object: before}, l)
 		default:
-			watch.Handler.Update(silent, event.UpdateEvent{ObjectOld: before, ObjectNew: after}, l)
+			watch.Handler.Update(quietCtx, event.UpdateEvent{ObjectOld: before, ObjectNew: after}, l)
 		}
 	}
 }
@@ -72,12 +72,12 @@ func (l *loop[K]) reconcile(key K) {
 	defer l.done()
 	defer func() {
 		if cause := recover(); cause != nil { // On this goroutine a panic would end the run without its seed and story.
-			l.m.c.judge.fail("%s panics over %v: %v\n%s", l.m, key, cause, debug.Stack())
+			l.m.c.oracle.fail("%s panics over %v: %v\n%s", l.m, key, cause, debug.Stack())
 		}
 	}()
-	result, err := l.Reconciler.Reconcile(silent, key)
+	result, err := l.Reconciler.Reconcile(quietCtx, key)
 	if err != nil {
-		l.m.c.judge.tell("%s: %v", l.m, err)
+		l.m.c.oracle.logf("%s: %v", l.m, err)
 		l.AddAfter(key, l.retries.When(key))
 		return
 	}

@@ -32,24 +32,24 @@ const (
 	maxReconciles = 500
 )
 
-// silent is the context of all calls. It discards the log.
-var silent = logr.NewContext(context.Background(), logr.Discard())
+// quietCtx is the context of all calls. It discards the log.
+var quietCtx = logr.NewContext(context.Background(), logr.Discard())
 
 // manager is one KICK process. It gives the real controllers what controller-runtime gives them: caches, watches and queues.
 type manager struct {
-	c     *cluster
-	name  string
-	since time.Time
-	dead  bool
+	c         *cluster
+	name      string
+	startedAt time.Time
+	stopped   bool
 	// latency is how late its watches are. heard is when each watch delivers its last event.
-	latency time.Duration
-	heard   map[string]time.Time
+	latency     time.Duration
+	lastEventAt map[string]time.Time
 	// skew is how wrong its wall clock is. clock corrects that by the answers of the API server.
 	skew  time.Duration
 	clock *servertime.Clock
 
 	cache    store
-	owners   map[workloadKey]reconciling
+	owners   map[workloadKey]fluxState
 	ledger   *ledger.Store
 	changes  *loop[sources.Key]
 	restarts *loop[workloads.Key]
@@ -61,13 +61,13 @@ type manager struct {
 	working bool
 	yield   chan struct{}
 
-	// sending serializes the reads that one reconcile makes side by side.
-	sending                 sync.Mutex
+	// sendMutex serializes the reads that one reconcile makes side by side.
+	sendMutex               sync.Mutex
 	beforeRead, beforeWrite func()
 
 	// The judge notes here the last decision for each workload, and the reads of sources that it has yet to check.
-	decisions map[workloadKey]*decision
-	sightings map[deps.Source]sighting
+	decisions   map[workloadKey]*decision
+	sourceReads map[deps.Source]sourceRead
 }
 
 func (m *manager) String() string { return "manager " + m.name }
@@ -75,24 +75,24 @@ func (m *manager) String() string { return "manager " + m.name }
 // startManager starts a manager that believes it is the leader.
 func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	m := &manager{
-		c: c, name: c.id(), since: c.now, latency: latency, skew: skew, heard: map[string]time.Time{},
+		c: c, name: c.id(), startedAt: c.now, latency: latency, skew: skew, lastEventAt: map[string]time.Time{},
 		cache: store{}, owners: maps.Clone(c.owners), due: map[string]func(){}, timers: map[string]time.Time{}, yield: make(chan struct{}),
-		decisions: map[workloadKey]*decision{}, sightings: map[deps.Source]sighting{},
+		decisions: map[workloadKey]*decision{}, sourceReads: map[deps.Source]sourceRead{},
 	}
-	c.judge.tell("%s starts, latency %s, skew %s", m, latency, skew)
+	c.oracle.logf("%s starts, latency %s, skew %s", m, latency, skew)
 	if len(c.managers) > 0 {
-		c.judge.scopeChanged()
+		c.oracle.scopeChanged()
 	}
-	c.managers, c.starts = append(c.managers, m), append(c.starts, c.now)
-	c.disturb(0)
+	c.managers, c.managerStarts = append(c.managers, m), append(c.managerStarts, c.now)
+	c.noteEvent(0)
 	m.clock = servertime.New(virtualClock{now: func() time.Time { return c.now.Add(m.skew) }})
-	m.clock.AskWith(func(context.Context) error { return m.send(nil, func() error { return nil }) })
-	m.hearDate()
+	m.clock.SetProbe(func(context.Context) error { return m.send(nil, func() error { return nil }) })
+	m.syncClock()
 	kick := controllers.New(controllers.Cluster{
-		Client: writer{m: m}, Live: reader{m}, Recorder: c.judge, Registry: prometheus.NewRegistry(), Owners: flux{m}, Budgets: c, Departures: m,
-		Clock:    virtualClock{now: func() time.Time { return c.now }}, // A monotonic clock has no skew.
-		Rollouts: cachedRollouts{m.cache},
-		Decided:  func(d restarts.Decision) { c.judge.decided(m, d) },
+		Client: writer{m: m}, Live: reader{m}, Recorder: c.oracle, Registry: prometheus.NewRegistry(), Owners: flux{m}, Budgets: c, PodWatcher: m,
+		Clock:        virtualClock{now: func() time.Time { return c.now }}, // A monotonic clock has no skew.
+		ArgoRollouts: argoRolloutCache{m.cache},
+		OnDecision:   func(d restarts.Decision) { c.oracle.checkDecision(m, d) },
 	}, controllers.Options{
 		Namespace: kickNamespace, Sources: m.cache, RequestTTL: c.ttl, HistoryTTL: 3 * c.ttl / 2, Workers: 1, Clock: m.clock,
 		Workloads: workloadCache{m.cache}, WithoutSecrets: c.withoutSecrets,
@@ -102,7 +102,7 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	}
 	m.ledger, m.changes, m.restarts = kick.Ledger, startLoop(m, kick.Changes), startLoop(m, kick.Restarts)
 	m.changes.done = func() {
-		c.judge.recorded(m, m.ledger)
+		c.oracle.checkRecords(m, m.ledger)
 		m.queueAfter(flushDelay, "flush", m.flush)
 	}
 	return m
@@ -110,14 +110,14 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 
 // stop kills a manager. Its further requests fail.
 func (m *manager) stop() {
-	m.dead = true
-	m.c.disturb(0)
-	m.c.judge.tell("%s stops", m)
+	m.stopped = true
+	m.c.noteEvent(0)
+	m.c.oracle.logf("%s stops", m)
 	m.c.managers = slices.DeleteFunc(m.c.managers, func(other *manager) bool { return other == m })
 }
 
 func (m *manager) flush() {
-	if m.ledger.Flush(silent) != nil {
+	if m.ledger.Flush(quietCtx) != nil {
 		m.queueAfter(flushDelay, "flush", m.flush)
 	}
 }
@@ -141,29 +141,29 @@ func (c *cluster) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{Header: http.Header{"Date": {c.now.Format(http.TimeFormat)}}}, nil
 }
 
-func (m *manager) hearDate() {
+func (m *manager) syncClock() {
 	must(m.clock.Wrap(m.c).RoundTrip(nil)) //nolint:bodyclose // the answer has no body
 }
 
 // after runs an event later, unless the manager is dead by then.
 func (m *manager) after(d time.Duration, do func()) {
 	m.c.after(d, func() {
-		if !m.dead {
+		if !m.stopped {
 			do()
 		}
 	})
 }
 
-// hear delivers an event after the latency. The events of one watch keep their order.
-func (m *manager) hear(watch string, deliver func()) {
-	delay := max(m.latency, m.heard[watch].Sub(m.c.now))
-	m.heard[watch] = m.c.now.Add(delay)
+// deliverEvent delivers an event after the latency. The events of one watch keep their order.
+func (m *manager) deliverEvent(watch string, deliver func()) {
+	delay := max(m.latency, m.lastEventAt[watch].Sub(m.c.now))
+	m.lastEventAt[watch] = m.c.now.Add(delay)
 	m.after(delay, deliver)
 }
 
 // watch brings a write to the cache and to the handlers. The object is nil if it was deleted.
 func (m *manager) watch(at address, object client.Object) {
-	m.hear(at.kind, func() {
+	m.deliverEvent(at.kind, func() {
 		before := m.cache[at]
 		if delete(m.cache, at); object != nil {
 			m.cache[at] = slim(object)
@@ -176,7 +176,7 @@ func (m *manager) watch(at address, object client.Object) {
 // slim returns what the cache keeps of an object.
 func slim(object client.Object) client.Object {
 	if r, is := object.(*workloads.Rollout); is {
-		return slimRollout(r)
+		return slimArgoRollout(r)
 	}
 	switch object.(type) {
 	case *corev1.Secret, *corev1.ConfigMap:
@@ -223,12 +223,12 @@ func (m *manager) queueAfter(d time.Duration, name string, job func()) {
 
 // work runs the due jobs in random order. It has a goroutine of its own so that a request can stall.
 func (m *manager) work() {
-	for len(m.due) > 0 && !m.dead {
+	for len(m.due) > 0 && !m.stopped {
 		if m.c.reconciles++; m.c.reconciles > maxReconciles {
-			m.c.judge.fail("%s reconciles without a pause", m)
+			m.c.oracle.fail("%s reconciles without a pause", m)
 			break
 		}
-		name := slices.Sorted(maps.Keys(m.due))[m.c.chance.IntN(len(m.due))]
+		name := slices.Sorted(maps.Keys(m.due))[m.c.random.IntN(len(m.due))]
 		job := m.due[name]
 		delete(m.due, name)
 		job()
@@ -240,7 +240,7 @@ func (m *manager) work() {
 // stall holds up the present request of the manager. The rest of the cluster goes on, and so do the manager's watches.
 func (m *manager) stall(d time.Duration) {
 	resume := make(chan struct{})
-	m.c.disturb(d)
+	m.c.noteEvent(d)
 	m.c.after(d, func() {
 		close(resume)
 		<-m.yield

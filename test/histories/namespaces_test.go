@@ -38,16 +38,16 @@ func copyIn(in string, name deps.Source) deps.Source {
 	return deps.Source{Kind: name.Kind, Name: qualified(name.Name, in)}
 }
 
-// own returns the source that the workload gets for a name in its template.
-func (w *workload) own(name deps.Source) deps.Source { return copyIn(w.key.namespace(), name) }
+// localSource returns the source that the workload gets for a name in its template.
+func (w *workload) localSource(name deps.Source) deps.Source { return copyIn(w.key.namespace(), name) }
 
-// shapeOf returns a shape with the sources of the workload's namespace.
-func (w *workload) shapeOf(id templateID) shape {
-	s := shapes[id.shape]
+// layoutOf returns a shape with the sources of the workload's namespace.
+func (w *workload) layoutOf(id templateID) podLayout {
+	s := podLayouts[id.layout]
 	if w.key.namespace() != namespace {
 		s.uses = slices.Clone(s.uses)
 		for i := range s.uses {
-			s.uses[i].source = w.own(s.uses[i].source)
+			s.uses[i].source = w.localSource(s.uses[i].source)
 		}
 	}
 	return s

@@ -12,92 +12,92 @@ import (
 
 // These stories were seen on a real node. The judge checks each claim in them against what the containers have read.
 
-// alone lets the workload of a scene run one Pod of a shape, under a leader.
-func (s *scene) alone(shape int) {
-	s.w.respec(func(spec *workloadSpec) { spec.replicas, spec.id.shape = 1, shape })
-	s.lead()
-	s.c.pass(time.Hour)
+// runSinglePod lets the workload of a scene run one Pod of a shape, under a leader.
+func (s *scenario) runSinglePod(layout int) {
+	s.w.updateSpec(func(spec *workloadSpec) { spec.replicas, spec.id.layout = 1, layout })
+	s.startLeader()
+	s.c.advance(time.Hour)
 }
 
 // replacePod deletes the only Pod, and lets some time pass.
-func (s *scene) replacePod(then time.Duration) {
+func (s *scenario) replacePod(then time.Duration) {
 	s.w.deletePod(s.w.live()[0])
 	s.w.resync()
-	s.c.pass(then)
+	s.c.advance(then)
 }
 
-func (s *scene) suspend(suspended bool) {
-	s.policy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = suspended })
+func (s *scenario) suspend(suspended bool) {
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = suspended })
 }
 
-// expectCure lets an hour pass, in which one restart has to bring all changes.
-func (s *scene) expectCure() {
+// expectOneRestartFixes lets an hour pass, in which one restart has to bring all changes.
+func (s *scenario) expectOneRestartFixes() {
 	s.Helper()
-	s.c.pass(time.Hour)
+	s.c.advance(time.Hour)
 	s.expectRestarts(1)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
-	s.expectCurrent()
+	s.expectFresh()
 }
 
 func TestAChangeBetweenTheEnvironmentAndTheStartIsNotLost(t *testing.T) {
-	inEveryKind(t, func(s *scene) {
-		s.alone(0)
-		s.w.pace.create = 3500 * time.Millisecond
+	forEachKind(t, func(s *scenario) {
+		s.runSinglePod(0)
+		s.w.timing.create = 3500 * time.Millisecond
 		s.replacePod(0)
 		s.rotate("2")
-		s.expectCure()
+		s.expectOneRestartFixes()
 	})
 }
 
 func TestAContainerThatRunsUnreportedGetsItsChange(t *testing.T) {
-	s := newScene(t, v1alpha1.StatefulSet, 1)
-	s.w.respec(func(spec *workloadSpec) { spec.onDelete = true })
-	s.alone(0)
-	s.w.pace.hook = 30 * time.Second
+	s := newScenario(t, v1alpha1.StatefulSet, 1)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.onDelete = true })
+	s.runSinglePod(0)
+	s.w.timing.postStart = 30 * time.Second
 	s.replacePod(8 * time.Second)
 	s.rotate("2")
-	s.c.pass(time.Hour)
+	s.c.advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseExecuting)
 	s.replacePod(0)
-	s.expectCure()
+	s.expectOneRestartFixes()
 }
 
 func TestAContainerThatRestartsAfterALongGracePeriodGetsNewFiles(t *testing.T) {
-	inEveryKind(t, func(s *scene) {
-		s.alone(2)
+	forEachKind(t, func(s *scenario) {
+		s.runSinglePod(2)
 		s.suspend(true)
-		s.w.pace.kill = 150 * time.Second
+		s.w.timing.kill = 150 * time.Second
 		p := s.w.live()[0]
 		p.hang(p.containers[0])
-		s.c.pass(10 * time.Second)
+		s.c.advance(10 * time.Second)
 		s.rotate("2")
-		s.c.pass(5 * time.Minute)
+		s.c.advance(5 * time.Minute)
 		s.suspend(false)
-		s.expectCure()
+		s.expectOneRestartFixes()
 	})
 }
 
 func TestASubPathThatWasMissingNeedsANewPod(t *testing.T) {
-	inEveryKind(t, func(s *scene) {
-		s.alone(9)
+	forEachKind(t, func(s *scenario) {
+		s.runSinglePod(9)
 		s.suspend(true)
 		s.c.write(mail, map[string]string{"a": contentMark})
-		s.c.pass(5 * time.Minute)
+		s.c.advance(5 * time.Minute)
 		p := s.w.live()[0]
 		p.crash(p.containers[0])
-		s.c.pass(time.Minute)
+		s.c.advance(time.Minute)
 		s.suspend(false)
-		s.expectCure()
+		s.expectOneRestartFixes()
 	})
 }
 
-func TestARecreatedImmutableSourceIsNamedAsAnException(t *testing.T) {
-	s := newScene(t, v1alpha1.Deployment, 1)
-	s.c.sealed[db] = true
+func TestRecreatedImmutableSourceIsReportedAsUnverified(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.c.immutable[db] = true
 	s.c.annotate(db, false)
-	s.alone(0)
+	s.runSinglePod(0)
 	s.rotate("2")
-	s.c.pass(time.Hour)
+	s.c.advance(time.Hour)
 	s.expectRestarts(1)
 	if message := readyOf(&s.c.objects.request(s.w.key).Status).Message; !strings.Contains(message, "immutable") {
 		s.Errorf("the request ends with %q", message)
@@ -105,27 +105,27 @@ func TestARecreatedImmutableSourceIsNamedAsAnException(t *testing.T) {
 }
 
 func TestAPodWithoutANodeNeedsNoRestart(t *testing.T) {
-	inEveryKind(t, func(s *scene) {
-		s.alone(0)
-		s.w.pace.schedule = time.Hour
+	forEachKind(t, func(s *scenario) {
+		s.runSinglePod(0)
+		s.w.timing.schedule = time.Hour
 		s.replacePod(time.Minute)
 		s.rotate("2")
-		s.c.pass(2 * time.Hour)
+		s.c.advance(2 * time.Hour)
 		s.expectRestarts(0)
-		s.expectCurrent()
+		s.expectFresh()
 	})
 }
 
-func TestAPodThatGetsItsNodeAfterAChangeNeedsNoRestart(t *testing.T) {
-	inEveryKind(t, func(s *scene) {
-		s.alone(0)
+func TestPodScheduledAfterAChangeNeedsNoRestart(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.runSinglePod(0)
 		s.c.managers[0].stop()
-		s.w.pace.schedule = time.Hour
+		s.w.timing.schedule = time.Hour
 		s.replacePod(time.Minute)
 		s.rotate("2")
-		s.c.pass(2 * time.Hour)
-		s.lead()
-		s.c.pass(time.Hour)
+		s.c.advance(2 * time.Hour)
+		s.startLeader()
+		s.c.advance(time.Hour)
 		s.expectRestarts(0)
 	})
 }
@@ -133,13 +133,13 @@ func TestAPodThatGetsItsNodeAfterAChangeNeedsNoRestart(t *testing.T) {
 func TestAPodThatHasWaitedForItsSourceOrKeyNeedsNoRestart(t *testing.T) {
 	for name, before := range map[string]map[string]string{"source": nil, "key": {"b": contentMark}} {
 		t.Run(name, func(t *testing.T) {
-			inEveryKind(t, func(s *scene) {
+			forEachKind(t, func(s *scenario) {
 				if before != nil {
 					s.c.write(cfg, before)
 				}
-				s.alone(3)
+				s.runSinglePod(3)
 				s.c.write(cfg, map[string]string{"a": contentMark, "b": contentMark})
-				s.c.pass(time.Hour)
+				s.c.advance(time.Hour)
 				s.expectRestarts(0)
 				s.expectPhase(v1alpha1.PhaseNoLongerRequired)
 			})
@@ -147,51 +147,51 @@ func TestAPodThatHasWaitedForItsSourceOrKeyNeedsNoRestart(t *testing.T) {
 	}
 }
 
-func TestARestartByHandReplacesAPodThatDoesNotRun(t *testing.T) {
-	for name, ails := range map[string]func(*pace){
-		"it has no node":        func(p *pace) { p.schedule = 24 * time.Hour },
-		"it pulls its image":    func(p *pace) { p.pull = 24 * time.Hour },
-		"it hangs in a hook":    func(p *pace) { p.hook = 24 * time.Hour },
-		"it does not get ready": func(p *pace) { p.boot = 24 * time.Hour },
+func TestManualRestartReplacesAPodThatDoesNotRun(t *testing.T) {
+	for name, breakPod := range map[string]func(*timing){
+		"it has no node":        func(p *timing) { p.schedule = 24 * time.Hour },
+		"it pulls its image":    func(p *timing) { p.pull = 24 * time.Hour },
+		"it hangs in a hook":    func(p *timing) { p.postStart = 24 * time.Hour },
+		"it does not get ready": func(p *timing) { p.startup = 24 * time.Hour },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inEveryKind(t, func(s *scene) {
-				s.alone(0)
-				ails(&s.w.pace)
+			forEachKind(t, func(s *scenario) {
+				s.runSinglePod(0)
+				breakPod(&s.w.timing)
 				s.replacePod(time.Minute)
-				s.w.pace = brisk
-				s.w.ask(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "alice"})
-				s.c.pass(soon)
+				s.w.timing = fastTiming
+				s.w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "alice"})
+				s.c.advance(stepTime)
 				s.expectRestarts(1)
-				s.expectCure()
+				s.expectOneRestartFixes()
 			})
 		})
 	}
 }
 
 func TestAStuckRestartFailsAtItsDeadline(t *testing.T) {
-	inEveryKind(t, func(s *scene) {
-		s.policy(func(p *v1alpha1.KickPolicySpec) {
+	forEachKind(t, func(s *scenario) {
+		s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
 			p.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: time.Minute}
 		})
-		s.alone(0)
-		s.w.pace.stuck = true
+		s.runSinglePod(0)
+		s.w.timing.stuck = true
 		s.rotate("2")
-		s.c.pass(59 * time.Second)
+		s.c.advance(59 * time.Second)
 		s.expectPhase(v1alpha1.PhaseExecuting)
-		s.c.pass(5 * time.Second)
+		s.c.advance(5 * time.Second)
 		s.expectPhase(v1alpha1.PhaseFailed)
 	})
 }
 
 func TestARestartEndsWithItsLastOldPod(t *testing.T) {
-	inEveryKind(t, func(s *scene) {
-		s.alone(0)
-		s.w.pace.stop = 70 * time.Second
+	forEachKind(t, func(s *scenario) {
+		s.runSinglePod(0)
+		s.w.timing.stop = 70 * time.Second
 		s.rotate("2")
-		s.c.pass(70 * time.Second)
+		s.c.advance(70 * time.Second)
 		s.expectPhase(v1alpha1.PhaseExecuting)
-		s.c.pass(5 * time.Second)
+		s.c.advance(5 * time.Second)
 		s.expectPhase(v1alpha1.PhaseSucceeded)
 	})
 }

@@ -33,9 +33,9 @@ func (w *workload) object() client.Object {
 		CreationTimestamp: inSeconds(w.created),
 	}
 	if w.redirected != "" {
-		metav1.SetMetaDataAnnotation(&meta, wishes.Annotation, w.redirected)
+		metav1.SetMetaDataAnnotation(&meta, wishes.RedirectKey, w.redirected)
 	}
-	if name := w.spec.declared; name != (deps.Source{}) {
+	if name := w.spec.extraSource; name != (deps.Source{}) {
 		metav1.SetMetaDataAnnotation(&meta, "kick.dev/extra-sources", strings.ToLower(string(name.Kind))+"/"+name.Name)
 	}
 	w.c.chart.describeWorkload(w, &meta)
@@ -45,7 +45,7 @@ func (w *workload) object() client.Object {
 	case v1alpha1.StatefulSet:
 		return w.statefulSet(meta)
 	case v1alpha1.ArgoRollout:
-		return w.rollout(meta)
+		return w.argoRollout(meta)
 	default:
 		return w.daemonSet(meta)
 	}
@@ -62,7 +62,7 @@ func (w *workload) deployment(meta metav1.ObjectMeta) *appsv1.Deployment {
 			Replicas: &replicas, Paused: w.spec.paused, Selector: w.selector(), Template: w.template(),
 		},
 		Status: appsv1.DeploymentStatus{
-			ObservedGeneration: w.status.observed, Replicas: w.status.replicas, UpdatedReplicas: w.status.updated,
+			ObservedGeneration: w.status.observedGeneration, Replicas: w.status.replicas, UpdatedReplicas: w.status.updated,
 			ReadyReplicas: w.status.ready, AvailableReplicas: w.status.ready,
 		},
 	}
@@ -88,7 +88,7 @@ func (w *workload) statefulSet(meta metav1.ObjectMeta) *appsv1.StatefulSet {
 		ObjectMeta: meta,
 		Spec:       appsv1.StatefulSetSpec{Replicas: &replicas, Selector: w.selector(), Template: w.template()},
 		Status: appsv1.StatefulSetStatus{
-			ObservedGeneration: w.status.observed, Replicas: w.status.replicas, UpdatedReplicas: w.status.updated,
+			ObservedGeneration: w.status.observedGeneration, Replicas: w.status.replicas, UpdatedReplicas: w.status.updated,
 			ReadyReplicas: w.status.ready, AvailableReplicas: w.status.ready,
 			CurrentRevision: w.status.currentRevision, UpdateRevision: w.status.updateRevision,
 		},
@@ -110,7 +110,7 @@ func (w *workload) daemonSet(meta metav1.ObjectMeta) *appsv1.DaemonSet {
 		ObjectMeta: meta,
 		Spec:       appsv1.DaemonSetSpec{Selector: w.selector(), Template: w.template()},
 		Status: appsv1.DaemonSetStatus{
-			ObservedGeneration: w.status.observed, DesiredNumberScheduled: w.status.desired, CurrentNumberScheduled: w.status.replicas,
+			ObservedGeneration: w.status.observedGeneration, DesiredNumberScheduled: w.status.desired, CurrentNumberScheduled: w.status.replicas,
 			UpdatedNumberScheduled: w.status.updated, NumberReady: w.status.ready, NumberAvailable: w.status.ready,
 			NumberMisscheduled: w.status.misscheduled,
 		},
@@ -122,8 +122,8 @@ func (w *workload) daemonSet(meta metav1.ObjectMeta) *appsv1.DaemonSet {
 	return d
 }
 
-// owned is the metadata of an object that the workload controls.
-func (w *workload) owned(name string, createdAt time.Time) metav1.ObjectMeta {
+// ownedMeta is the metadata of an object that the workload controls.
+func (w *workload) ownedMeta(name string, createdAt time.Time) metav1.ObjectMeta {
 	return metav1.ObjectMeta{
 		Name: name, UID: types.UID(name), CreationTimestamp: inSeconds(createdAt),
 		OwnerReferences: []metav1.OwnerReference{{UID: w.uid, Controller: new(true)}},
@@ -133,11 +133,11 @@ func (w *workload) owned(name string, createdAt time.Time) metav1.ObjectMeta {
 func (w *workload) replicaSets() []appsv1.ReplicaSet {
 	sets := make([]appsv1.ReplicaSet, 0, len(w.revisions))
 	for _, r := range w.revisions {
-		meta := w.owned(r.name, r.createdAt)
+		meta := w.ownedMeta(r.name, r.createdAt)
 		meta.Annotations = map[string]string{"deployment.kubernetes.io/revision": strconv.FormatInt(r.number, 10)}
 		set := appsv1.ReplicaSet{ObjectMeta: meta, Spec: appsv1.ReplicaSetSpec{Template: r.template}}
-		if w.isRollout() {
-			w.describeSet(&set, r)
+		if w.isArgoRollout() {
+			w.describeReplicaSet(&set, r)
 		}
 		sets = append(sets, set)
 	}
@@ -147,7 +147,7 @@ func (w *workload) replicaSets() []appsv1.ReplicaSet {
 func (w *workload) controllerRevisions() []appsv1.ControllerRevision {
 	var revisions []appsv1.ControllerRevision
 	for _, r := range w.revisions {
-		revisions = append(revisions, appsv1.ControllerRevision{ObjectMeta: w.owned(r.name, r.createdAt), Revision: r.number})
+		revisions = append(revisions, appsv1.ControllerRevision{ObjectMeta: w.ownedMeta(r.name, r.createdAt), Revision: r.number})
 	}
 	return revisions
 }

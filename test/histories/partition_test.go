@@ -10,13 +10,13 @@ import (
 // The Pod below the partition is scheduled just before the change, in the same second. The judge compares kubectl kick wait with the
 // request, which leaves that Pod out of its claim.
 func TestTheEndOfARequestProvesNothingBelowAPartition(t *testing.T) {
-	s := newScene(t, v1alpha1.StatefulSet, 1)
-	s.lead()
-	s.w.respec(func(spec *workloadSpec) { spec.partition = 1 })
-	s.c.pass(time.Minute)
+	s := newScenario(t, v1alpha1.StatefulSet, 1)
+	s.startLeader()
+	s.w.updateSpec(func(spec *workloadSpec) { spec.partition = 1 })
+	s.c.advance(time.Minute)
 	s.w.deletePod(s.w.live()[0])
-	s.c.pass(900 * time.Millisecond)
+	s.c.advance(900 * time.Millisecond)
 	s.c.write(db, map[string]string{"a": contentMark + "-2"})
-	s.c.pass(time.Hour)
+	s.c.advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }

@@ -25,22 +25,22 @@ func (w *workload) listPods() []corev1.Pod {
 
 // object is the Pod as the API server returns it.
 func (p *pod) object() corev1.Pod {
-	object := corev1.Pod{ObjectMeta: p.w.owned(p.name, p.created), Spec: p.revision.template.Spec}
+	object := corev1.Pod{ObjectMeta: p.w.ownedMeta(p.name, p.created), Spec: p.revision.template.Spec}
 	object.Labels = map[string]string{appsv1.ControllerRevisionHashLabelKey: p.revision.name}
 	object.OwnerReferences[0].Kind = string(p.w.key.kind)
-	if p.w.key.kind == v1alpha1.Deployment || p.w.isRollout() {
+	if p.w.key.kind == v1alpha1.Deployment || p.w.isArgoRollout() {
 		owner := &object.OwnerReferences[0]
 		owner.Kind, owner.Name, owner.UID = "ReplicaSet", p.revision.name, types.UID(p.revision.name)
 		object.Labels = map[string]string{appsv1.DefaultDeploymentUniqueLabelKey: strings.TrimPrefix(owner.Name, p.w.key.name+"-")}
 	}
-	if p.w.isRollout() {
+	if p.w.isArgoRollout() {
 		object.Labels[argo.HashLabel] = p.revision.name
 	}
 	if p.deleted {
-		end := inSeconds(p.deletedAt.Add(grace))
-		object.DeletionTimestamp, object.DeletionGracePeriodSeconds = &end, new(int64(grace/time.Second))
+		end := inSeconds(p.deletedAt.Add(gracePeriod))
+		object.DeletionTimestamp, object.DeletionGracePeriodSeconds = &end, new(int64(gracePeriod/time.Second))
 	}
-	if !p.bound.IsZero() {
+	if !p.scheduledAt.IsZero() {
 		object.Spec.NodeName = fmt.Sprintf("node-%d", p.ordinal)
 	}
 	object.ManagedFields, object.Status = p.managedFields(), p.status()
@@ -62,13 +62,13 @@ func (p *pod) managedFields() []metav1.ManagedFieldsEntry {
 }
 
 func (p *pod) status() corev1.PodStatus {
-	status := corev1.PodStatus{Conditions: []corev1.PodCondition{condition(corev1.PodScheduled, !p.bound.IsZero(), latest(p.created, p.bound))}}
+	status := corev1.PodStatus{Conditions: []corev1.PodCondition{condition(corev1.PodScheduled, !p.scheduledAt.IsZero(), latest(p.created, p.scheduledAt))}}
 	if p.startedAt.IsZero() {
 		return status
 	}
 	status.StartTime = new(inSeconds(p.startedAt))
 	status.Conditions = append(status.Conditions, condition(corev1.PodReady, p.ready, latest(p.startedAt, p.readyAt)))
-	inits := len(p.shape().inits) + len(p.shape().sidecars)
+	inits := len(p.layout().inits) + len(p.layout().sidecars)
 	for i, shown := range p.published {
 		if i < inits {
 			status.InitContainerStatuses = append(status.InitContainerStatuses, shown.status())
@@ -87,19 +87,19 @@ func condition(kind corev1.PodConditionType, holds bool, since time.Time) corev1
 	return corev1.PodCondition{Type: kind, Status: status, LastTransitionTime: inSeconds(since)}
 }
 
-func (r run) status() corev1.ContainerStatus {
+func (r containerState) status() corev1.ContainerStatus {
 	status := corev1.ContainerStatus{Name: r.name, RestartCount: r.restarts}
 	switch {
 	case r.running:
 		status.State.Running = &corev1.ContainerStateRunning{StartedAt: inSeconds(r.started)}
-	case r.ended:
+	case r.completed:
 		status.State.Terminated = &corev1.ContainerStateTerminated{StartedAt: inSeconds(r.started), FinishedAt: inSeconds(r.finished)}
 	default:
-		status.State.Waiting = &corev1.ContainerStateWaiting{Reason: r.waitsFor}
+		status.State.Waiting = &corev1.ContainerStateWaiting{Reason: r.waitingReason}
 	}
 	if r.restarts > 0 {
 		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{
-			ExitCode: 1, StartedAt: inSeconds(r.formerly[0]), FinishedAt: inSeconds(r.formerly[1]),
+			ExitCode: 1, StartedAt: inSeconds(r.lastRun[0]), FinishedAt: inSeconds(r.lastRun[1]),
 		}
 	}
 	return status

@@ -32,72 +32,72 @@ func TestMain(m *testing.M) {
 
 // KICK keeps its promises at every step. Once the cluster is repaired and calm, every request ends and every Pod is fresh.
 func TestRandomHistories(t *testing.T) {
-	all := newTally()
+	all := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
-		m := newMachine(t)
+		m := newActor(t)
 		actions := m.actions()
 		t.Repeat(map[string]func(*rapid.T){"step": func(t *rapid.T) {
 			oneOf(t, "action", actions...)(t)()
-			m.c.pass(millis(t, "pause", 0, 0, 7, 90, 450, 800, 1300, 2500, 7000, 45000))
-			m.judge.report()
+			m.c.advance(millis(t, "pause", 0, 0, 7, 90, 450, 800, 1300, 2500, 7000, 45000))
+			m.oracle.report()
 		}})
-		m.settle()
-		all.add(m.judge)
+		m.converge()
+		all.add(m.oracle)
 	})
 	all.check(t)
 }
 
-// withRollouts are the kinds of the random histories. Their policies select all of them.
-var withRollouts = append(slices.Clone(everyKind), v1alpha1.ArgoRollout)
+// allKinds are the kinds of the random histories. Their policies select all of them.
+var allKinds = append(slices.Clone(builtinKinds), v1alpha1.ArgoRollout)
 
 // contentMark is in every value of every source.
 const contentMark = "hidden"
 
-// machine acts on a cluster at random.
-type machine struct {
-	c     *cluster
-	judge *judge
-	// values numbers the contents.
-	values int
+// actor acts on a cluster at random.
+type actor struct {
+	c      *cluster
+	oracle *oracle
+	// valueCount numbers the contents.
+	valueCount int
 }
 
-func newMachine(t *rapid.T) *machine {
+func newActor(t *rapid.T) *actor {
 	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
-	m := &machine{judge: c.judge, c: c}
+	m := &actor{oracle: c.oracle, c: c}
 	m.c.countsTerminating = rapid.Bool().Draw(t, "Pods that shut down are counted")
-	m.c.now = noon.Add(time.Duration(rapid.IntRange(0, 999).Draw(t, "start")) * time.Millisecond)
-	c.sealed[mail] = oneIn(t, "immutable", 5)
+	m.c.now = startTime.Add(time.Duration(rapid.IntRange(0, 999).Draw(t, "start")) * time.Millisecond)
+	c.immutable[mail] = oneIn(t, "immutable", 5)
 	for _, name := range allSources {
 		if keys := oneOf(t, "first keys", "ab", "ab", "ab", "ab", "ab", "ab", "b", ""); keys != "" { // A source or a key may come late.
-			m.c.write(name, m.fresh(strings.Split(keys, "")...))
+			m.c.write(name, m.newContent(strings.Split(keys, "")...))
 		}
-		m.c.pass(millis(t, "apart", 0, 300, 2000, 60000))
+		m.c.advance(millis(t, "apart", 0, 300, 2000, 60000))
 	}
 	for i := range rapid.IntRange(1, 3).Draw(t, "workloads") {
-		kind := oneOf(t, "kind", withRollouts...)
-		m.c.create(workloadKey{kind, fmt.Sprintf("web%d", i)}, drawSpec(t, kind), drawPace(t))
+		kind := oneOf(t, "kind", allKinds...)
+		m.c.create(workloadKey{kind, fmt.Sprintf("web%d", i)}, drawSpec(t, kind), drawTiming(t))
 	}
 	m.c.editPolicy("first", func(p *v1alpha1.KickPolicySpec) { *p = drawPolicy(t) })
-	m.c.pass(millis(t, "before", 0, 500, 5000, 3600000))
+	m.c.advance(millis(t, "before", 0, 500, 5000, 3600000))
 	m.c.ttl = time.Duration(oneOf(t, "TTL", 180, 180, 1)) * time.Minute
 	m.c.startManager(drawLatency(t), drawSkew(t))
 	return m
 }
 
-// fresh is a content that was never there before.
-func (m *machine) fresh(keys ...string) map[string]string {
+// newContent is a content that was never there before.
+func (m *actor) newContent(keys ...string) map[string]string {
 	data := map[string]string{}
 	for _, key := range keys {
-		m.values++
-		data[key] = fmt.Sprintf("%s-%d", contentMark, m.values)
+		m.valueCount++
+		data[key] = fmt.Sprintf("%s-%d", contentMark, m.valueCount)
 	}
 	return data
 }
 
 func drawSpec(t *rapid.T, kind v1alpha1.WorkloadKind) workloadSpec {
 	spec := workloadSpec{replicas: oneOf[int32](t, "replicas", 0, 1, 1, 2, 2, 3, 3, 9)}
-	spec.id.shape = rapid.IntRange(0, len(shapes)-1).Draw(t, "shape")
-	spec.declared = drawDeclared(t)
+	spec.id.layout = rapid.IntRange(0, len(podLayouts)-1).Draw(t, "shape")
+	spec.extraSource = drawExtraSource(t)
 	if kind == v1alpha1.StatefulSet || kind == v1alpha1.DaemonSet {
 		spec.onDelete = oneIn(t, "on delete", 8)
 	}
@@ -107,13 +107,13 @@ func drawSpec(t *rapid.T, kind v1alpha1.WorkloadKind) workloadSpec {
 	return spec
 }
 
-func drawPace(t *rapid.T) pace {
-	return pace{
+func drawTiming(t *rapid.T) timing {
+	return timing{
 		controller: millis(t, "controller", 10, 10, 40, 700, 5000), pull: millis(t, "pull", 20, 100, 600, 3000, 300000),
-		initial: millis(t, "initial", 400, 400, 300000), boot: millis(t, "boot", 100, 1000, 8000, 120000),
+		initContainer: millis(t, "initial", 400, 400, 300000), startup: millis(t, "boot", 100, 1000, 8000, 120000),
 		refresh: millis(t, "refresh", 1000, 59000, 115000), stop: millis(t, "stop", 700, 700, 700, 12000, 600000),
 		schedule: millis(t, "schedule", 110, 110, 110, 110, 2500, 200000), create: millis(t, "create", 30, 30, 900, 3500),
-		hook: millis(t, "hook", 0, 0, 0, 0, 30000, 150000), kill: millis(t, "kill", 1000, 30000, 150000, 300000),
+		postStart: millis(t, "hook", 0, 0, 0, 0, 30000, 150000), kill: millis(t, "kill", 1000, 30000, 150000, 300000),
 		stuck: oneIn(t, "stuck", 10),
 	}
 }
@@ -128,7 +128,7 @@ func drawSkew(t *rapid.T) time.Duration {
 
 func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
 	p.Suspend, p.DryRun = oneIn(t, "suspend", 10), oneIn(t, "dry run", 10)
-	p.Discovery.Kinds = withRollouts
+	p.Discovery.Kinds = allKinds
 	if oneIn(t, "trust", 3) {
 		p.Adoption = v1alpha1.AdoptionTrust
 	}
@@ -148,7 +148,7 @@ func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
 		p.Discovery.Granularity = v1alpha1.GranularityKey
 	}
 	p.Schedule.Windows = rapid.SampledFrom([][]v1alpha1.Window{
-		nil, nil, nil, {allowFour}, {denyFive}, {allowFour, denyFive}, {unreadable},
+		nil, nil, nil, {allowWindow}, {denyWindow}, {allowWindow, denyWindow}, {invalidWindow},
 	}).Draw(t, "windows")
 	seconds := func(label string, choices ...int) *v1alpha1.Duration {
 		return &v1alpha1.Duration{Duration: time.Duration(rapid.SampledFrom(choices).Draw(t, label)) * time.Second}
@@ -172,13 +172,13 @@ func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
 
 // oneOf draws each choice about equally often. On its own, rapid favours the first choices.
 func oneOf[T any](t *rapid.T, label string, choices ...T) T {
-	return choices[below(t, label, len(choices))]
+	return choices[drawIndex(t, label, len(choices))]
 }
 
 // oneIn is true about once in n draws.
-func oneIn(t *rapid.T, label string, n int) bool { return below(t, label, n) == 0 }
+func oneIn(t *rapid.T, label string, n int) bool { return drawIndex(t, label, n) == 0 }
 
-func below(t *rapid.T, label string, n int) int {
+func drawIndex(t *rapid.T, label string, n int) int {
 	return rand.New(rand.NewPCG(rapid.Uint64().Draw(t, label), rapid.Uint64().Draw(t, label))).IntN(n)
 }
 

@@ -9,22 +9,22 @@ import (
 
 // Pods start in 12 seconds, and an autoscaler adds one every 8.
 func TestScalingIsNoRollout(t *testing.T) {
-	inEveryKind(t, func(s *scene) {
-		s.lead()
-		s.c.pass(time.Minute)
-		s.w.pace.boot = 12 * time.Second
+	forEachKind(t, func(s *scenario) {
+		s.startLeader()
+		s.c.advance(time.Minute)
+		s.w.timing.startup = 12 * time.Second
 		grow := func() {
-			s.w.respec(func(spec *workloadSpec) { spec.replicas++ })
-			s.c.pass(8 * time.Second)
+			s.w.updateSpec(func(spec *workloadSpec) { spec.replicas++ })
+			s.c.advance(8 * time.Second)
 		}
 		grow()
 		s.rotate("2")
 		grow()
 		s.expectRestarts(1)
 		grow()
-		s.c.pass(time.Hour)
+		s.c.advance(time.Hour)
 		s.expectRestarts(1)
 		s.expectPhase(v1alpha1.PhaseSucceeded)
-		s.expectCurrent()
+		s.expectFresh()
 	})
 }

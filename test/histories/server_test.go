@@ -34,19 +34,19 @@ const namespace, kickNamespace = "shop", "kick-system"
 
 // cluster is the model. Its clock is the truth.
 type cluster struct {
-	now     time.Time
-	agenda  []entry
-	counter int
+	now        time.Time
+	eventQueue []scheduledEvent
+	counter    int
 	// reconciles counts the jobs of all managers at the present instant.
 	reconciles int
-	// chance picks the order in which managers work on their queues.
-	chance *rand.Rand
+	// random picks the order in which managers work on their queues.
+	random *rand.Rand
 
 	objects   store
 	sources   map[deps.Source]*source
 	history   map[deps.Source][]change
 	workloads map[workloadKey]*workload
-	owners    map[workloadKey]reconciling
+	owners    map[workloadKey]fluxState
 	// withoutSecrets is true while KICK is installed with followSecrets: false.
 	withoutSecrets bool
 	// chart is the release of Helm, nil for none.
@@ -56,38 +56,40 @@ type cluster struct {
 	stateAt   map[string]snapshot
 	// removedAt is when each source was last deleted.
 	removedAt map[deps.Source]time.Time
-	// sealed holds the sources that are immutable.
-	sealed map[deps.Source]bool
-	// ruledAt is when a policy was last written. From calmSince on, nothing has given the managers new work or kept them from it.
-	ruledAt, calmSince time.Time
+	// immutable holds the sources that are immutable.
+	immutable map[deps.Source]bool
+	// policyChangedAt is when a policy was last written. From quietSince on, nothing has given the managers new work or kept them from it.
+	policyChangedAt, quietSince time.Time
 
-	// denies makes the API server refuse stamps.
-	denies bool
-	// budgeted is true if a PodDisruptionBudget selects all Pods.
-	budgeted bool
+	// deniesRestarts makes the API server refuse stamps.
+	deniesRestarts bool
+	// hasPDB is true if a PodDisruptionBudget selects all Pods.
+	hasPDB bool
 	// countsTerminating is true if the status of a Deployment counts the Pods that shut down.
 	countsTerminating bool
 	// ttl is how long managers keep a request that has ended.
 	ttl      time.Duration
 	managers []*manager
-	// starts holds when each manager started, also a dead one.
-	starts []time.Time
-	judge  *judge
+	// managerStarts holds when each manager started, also a dead one.
+	managerStarts []time.Time
+	oracle        *oracle
 }
 
 func newCluster(t reporter, seed uint64) *cluster {
 	c := &cluster{
-		now: noon, chance: rand.New(rand.NewPCG(seed, 0)), ttl: 3 * time.Hour, objects: store{},
+		now: startTime, random: rand.New(rand.NewPCG(seed, 0)), ttl: 3 * time.Hour, objects: store{},
 		sources: map[deps.Source]*source{}, history: map[deps.Source][]change{}, removedAt: map[deps.Source]time.Time{},
-		workloads: map[workloadKey]*workload{}, owners: map[workloadKey]reconciling{},
-		contentAt: map[string]int{}, stateAt: map[string]snapshot{}, sealed: map[deps.Source]bool{},
+		workloads: map[workloadKey]*workload{}, owners: map[workloadKey]fluxState{},
+		contentAt: map[string]int{}, stateAt: map[string]snapshot{}, immutable: map[deps.Source]bool{},
 	}
-	c.judge = newJudge(t, c)
+	c.oracle = newOracle(t, c)
 	return c
 }
 
-// disturb notes an event that a manager may take the given time to learn of, apart from the latency of its watches.
-func (c *cluster) disturb(lasts time.Duration) { c.calmSince = latest(c.calmSince, c.now.Add(lasts)) }
+// noteEvent notes an event that a manager may take the given time to learn of, apart from the latency of its watches.
+func (c *cluster) noteEvent(duration time.Duration) {
+	c.quietSince = latest(c.quietSince, c.now.Add(duration))
+}
 
 // id returns the next number for a resourceVersion, a UID or a name.
 func (c *cluster) id() string {
@@ -165,7 +167,7 @@ func (c workloadCache) List(_ context.Context, namespace, term string) (found []
 		for _, object := range c.objects.all(kindOf(kind)) {
 			w, _ := workloads.Of(object)
 			inNamespace := namespace == "" || namespace == w.Key.Namespace
-			hasTerm := term == "" || slices.Contains(w.Terms(), term)
+			hasTerm := term == "" || slices.Contains(w.IndexKeys(), term)
 			if inNamespace && hasTerm {
 				found = append(found, w)
 			}
@@ -215,7 +217,7 @@ func (c *cluster) List(ctx context.Context, list client.ObjectList, options ...c
 	}
 	for _, w := range c.sortedWorkloads() {
 		shared := labels.Set(w.podLabels())
-		if w.isRollout() {
+		if w.isArgoRollout() {
 			shared[argo.HashLabel] = "any"
 		}
 		if !wanted.LabelSelector.Matches(shared) || wanted.Namespace != w.key.namespace() {
@@ -247,8 +249,8 @@ func (c *cluster) put(object client.Object) string {
 	return object.GetResourceVersion()
 }
 
-// drop deletes an object, if it exists, and tells the watches.
-func (c *cluster) drop(at address) {
+// deleteObject deletes an object, if it exists, and tells the watches.
+func (c *cluster) deleteObject(at address) {
 	if c.objects[at] == nil {
 		return
 	}
@@ -263,47 +265,47 @@ func (c *cluster) collectGarbage() {
 	for _, r := range c.objects.all("KickRequest") {
 		for _, owner := range r.GetOwnerReferences() {
 			if w := c.objects[address{owner.Kind, owner.Name}]; w == nil || w.GetUID() != owner.UID {
-				c.drop(addressOf(r))
+				c.deleteObject(addressOf(r))
 			}
 		}
 	}
 }
 
-// deny makes the API server refuse stamps, or accept them again.
-func (c *cluster) deny(denies bool) {
-	if c.denies && !denies {
-		c.disturb(time.Minute) // KICK tries a refused stamp again once a minute.
+// setDenyRestarts makes the API server refuse stamps, or accept them again.
+func (c *cluster) setDenyRestarts(denies bool) {
+	if c.deniesRestarts && !denies {
+		c.noteEvent(time.Minute) // KICK tries a refused stamp again once a minute.
 	}
-	c.denies = denies
+	c.deniesRestarts = denies
 }
 
 func (c *cluster) loseLedger() {
-	c.judge.tell("the ledger is lost")
-	c.drop(address{"KickLedger", namespace})
-	c.judge.scopeChanged()
+	c.oracle.logf("the ledger is lost")
+	c.deleteObject(address{"KickLedger", namespace})
+	c.oracle.scopeChanged()
 }
 
 // editPolicy changes a policy, or creates it.
 func (c *cluster) editPolicy(name string, edit func(*v1alpha1.KickPolicySpec)) {
 	p := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespaceOf(name), Name: name}}
-	if present := c.objects[addressOf(p)]; present != nil {
-		copyInto(p, present)
+	if current := c.objects[addressOf(p)]; current != nil {
+		copyInto(p, current)
 	}
 	edit(&p.Spec)
 	p.Generation++
-	c.ruledAt = c.now
-	c.disturb(0)
-	c.judge.tell("policy %s is %s", name, encode(p.Spec))
-	c.judge.scopeChanged()
+	c.policyChangedAt = c.now
+	c.noteEvent(0)
+	c.oracle.logf("policy %s is %s", name, encode(p.Spec))
+	c.oracle.scopeChanged()
 	c.put(p)
 }
 
 func (c *cluster) deletePolicy(name string) {
-	c.ruledAt = c.now
-	c.disturb(0)
-	c.judge.tell("policy %s is deleted", name)
-	c.judge.scopeChanged()
-	c.drop(address{"KickPolicy", name})
+	c.policyChangedAt = c.now
+	c.noteEvent(0)
+	c.oracle.logf("policy %s is deleted", name)
+	c.oracle.scopeChanged()
+	c.deleteObject(address{"KickPolicy", name})
 }
 
 func (c *cluster) sortedWorkloads() []*workload {

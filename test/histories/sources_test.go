@@ -27,8 +27,8 @@ type source struct {
 type change struct {
 	at   time.Time
 	data map[string]string
-	// undated changes leave no trace in managedFields.
-	undated bool
+	// noTimestamp changes leave no trace in managedFields.
+	noTimestamp bool
 }
 
 // content is what can be read of a source at some time.
@@ -41,15 +41,15 @@ type content struct {
 
 // content reads a source.
 func (c *cluster) content(name deps.Source) content {
-	present := c.sources[name]
-	if present == nil {
+	current := c.sources[name]
+	if current == nil {
 		return content{version: -1, readAt: c.now}
 	}
-	return content{version: len(c.history[name]) - 1, data: present.data, readAt: c.now}
+	return content{version: len(c.history[name]) - 1, data: current.data, readAt: c.now}
 }
 
-// former returns a copy of the content that a source had some changes ago, or of its first content.
-func (c *cluster) former(name deps.Source, changes int) map[string]string {
+// previousContent returns a copy of the content that a source had some changes ago, or of its first content.
+func (c *cluster) previousContent(name deps.Source, changes int) map[string]string {
 	history := c.history[name]
 	if len(history) == 0 {
 		return map[string]string{}
@@ -57,8 +57,8 @@ func (c *cluster) former(name deps.Source, changes int) map[string]string {
 	return maps.Clone(history[max(0, len(history)-1-changes)].data)
 }
 
-// serves reports whether a container with this use can start.
-func (c content) serves(u use) bool {
+// satisfies reports whether a container with this use can start.
+func (c content) satisfies(u use) bool {
 	if c.version < 0 {
 		return !u.required()
 	}
@@ -68,36 +68,36 @@ func (c content) serves(u use) bool {
 
 // write gives a source new content. Whoever writes it owns its content. An immutable source has to be made anew.
 func (c *cluster) write(name deps.Source, data map[string]string) {
-	if c.sealed[name] && c.sources[name] != nil && !maps.Equal(c.sources[name].data, data) {
+	if c.immutable[name] && c.sources[name] != nil && !maps.Equal(c.sources[name].data, data) {
 		c.remove(name)
 	}
-	present := c.sources[name]
-	if present == nil {
-		present = &source{uid: types.UID(c.id()), created: c.second(), written: c.second(), labels: map[string]string{"tier": "db"}}
-		c.sources[name] = present
+	current := c.sources[name]
+	if current == nil {
+		current = &source{uid: types.UID(c.id()), created: c.second(), written: c.second(), labels: map[string]string{"tier": "db"}}
+		c.sources[name] = current
 		if history := c.history[name]; len(history) == 0 || !maps.Equal(history[len(history)-1].data, data) {
 			// A source that was deleted in the same second may have had the same date.
-			c.history[name] = append(history, change{at: c.now, data: data, undated: c.removedAt[name].After(c.second())})
+			c.history[name] = append(history, change{at: c.now, data: data, noTimestamp: c.removedAt[name].After(c.second())})
 		}
-		present.data = data
-		c.judge.tell("%s is created with %v", name, data)
-		c.sourceMoved(name, present)
-		c.judge.sourceChanged(name)
+		current.data = data
+		c.oracle.logf("%s is created with %v", name, data)
+		c.storeSource(name, current)
+		c.oracle.sourceChanged(name)
 		return
 	}
-	if maps.Equal(present.data, data) {
+	if maps.Equal(current.data, data) {
 		return
 	}
 	// The API server does not date a write that only removes keys, nor a second write in one second.
-	undated := onlyRemoves(present.data, data) || !c.second().After(present.written)
-	if !onlyRemoves(present.data, data) {
-		present.written = c.second()
+	undated := onlyRemoves(current.data, data) || !c.second().After(current.written)
+	if !onlyRemoves(current.data, data) {
+		current.written = c.second()
 	}
-	c.history[name] = append(c.history[name], change{at: c.now, data: data, undated: undated})
-	present.data = data
-	c.judge.tell("%s changes to %v, undated %v", name, data, undated)
-	c.sourceMoved(name, present)
-	c.judge.sourceChanged(name)
+	c.history[name] = append(c.history[name], change{at: c.now, data: data, noTimestamp: undated})
+	current.data = data
+	c.oracle.logf("%s changes to %v, undated %v", name, data, undated)
+	c.storeSource(name, current)
+	c.oracle.sourceChanged(name)
 }
 
 func onlyRemoves(before, after map[string]string) bool {
@@ -111,44 +111,44 @@ func onlyRemoves(before, after map[string]string) bool {
 
 // annotate writes only metadata. The writer may own content too.
 func (c *cluster) annotate(name deps.Source, byOwner bool) {
-	present := c.sources[name]
+	current := c.sources[name]
 	if byOwner {
-		present.written = c.second()
+		current.written = c.second()
 	}
-	c.sourceMoved(name, present)
+	c.storeSource(name, current)
 }
 
 func (c *cluster) relabel(name deps.Source, labels map[string]string) {
 	c.sources[name].labels = labels
-	c.judge.tell("%s has the labels %v", name, labels)
-	c.sourceMoved(name, c.sources[name])
-	c.judge.sourceChanged(name)
+	c.oracle.logf("%s has the labels %v", name, labels)
+	c.storeSource(name, c.sources[name])
+	c.oracle.sourceChanged(name)
 }
 
 func (c *cluster) remove(name deps.Source) {
 	delete(c.sources, name)
 	c.removedAt[name] = c.now
-	c.judge.tell("%s is deleted", name)
-	c.drop(sourceAddress(name))
-	c.judge.sourceChanged(name)
+	c.oracle.logf("%s is deleted", name)
+	c.deleteObject(sourceAddress(name))
+	c.oracle.sourceChanged(name)
 	c.scheduleRefresh()
 }
 
-// sourceMoved stores the present state of a source.
-func (c *cluster) sourceMoved(name deps.Source, s *source) {
+// storeSource stores the present state of a source.
+func (c *cluster) storeSource(name deps.Source, s *source) {
 	local, in := split(name.Name)
 	meta := metav1.ObjectMeta{
 		Namespace: in, Name: local, UID: s.uid, Labels: s.labels, CreationTimestamp: inSeconds(s.created),
 		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "editor", Time: new(inSeconds(s.written))}},
 	}
 	c.chart.describeSource(name, s, &meta)
-	var object client.Object = &corev1.ConfigMap{ObjectMeta: meta, Data: s.data, Immutable: new(c.sealed[name])}
+	var object client.Object = &corev1.ConfigMap{ObjectMeta: meta, Data: s.data, Immutable: new(c.immutable[name])}
 	if name.Kind == v1alpha1.Secret {
 		data := map[string][]byte{}
 		for key, value := range s.data {
 			data[key] = []byte(value)
 		}
-		object = &corev1.Secret{ObjectMeta: meta, Data: data, Immutable: new(c.sealed[name])}
+		object = &corev1.Secret{ObjectMeta: meta, Data: data, Immutable: new(c.immutable[name])}
 	}
 	c.contentAt[c.put(object)] = c.content(name).version
 	c.scheduleRefresh()
@@ -158,11 +158,11 @@ func sourceAddress(name deps.Source) address { return address{string(name.Kind),
 
 // scheduleRefresh schedules the periodic sync of each Pod. The model skips these syncs while no source changes.
 func (c *cluster) scheduleRefresh() {
-	c.disturb(0)
+	c.noteEvent(0)
 	for _, w := range c.sortedWorkloads() {
 		for _, p := range w.pods {
 			if p.volumes != nil {
-				p.after(w.pace.refresh, p.routine)
+				p.after(w.timing.refresh, p.periodicSync)
 			}
 		}
 	}

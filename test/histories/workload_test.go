@@ -25,7 +25,7 @@ func (k workloadKey) String() string { return string(k.kind) + "/" + k.name }
 
 func keyOf(key workloads.Key) workloadKey { return workloadKey{key.Kind, key.Name} }
 
-func (k workloadKey) queued() workloads.Key {
+func (k workloadKey) queueKey() workloads.Key {
 	return workloads.Key{Namespace: k.namespace(), Kind: k.kind, Name: k.name}
 }
 
@@ -38,7 +38,7 @@ type workload struct {
 	created    time.Time
 	labels     map[string]string
 	spec       workloadSpec
-	pace       pace
+	timing     timing
 	status     workloadStatus
 	argo       argoStatus
 	revisions  []*revision
@@ -46,47 +46,47 @@ type workload struct {
 	syncing    bool
 	// redirected is the annotation that carries a redirected restart, empty for none.
 	redirected string
-	// noted are the replicas that the controller of a Deployment has scaled its ReplicaSets for.
-	noted int32
+	// scaledReplicas are the replicas that the controller of a Deployment has scaled its ReplicaSets for.
+	scaledReplicas int32
 	// server is the workload that has to accept the password of a new Pod, nil for none.
 	server *workload
 	// parallel is the podManagementPolicy of a StatefulSet.
 	parallel bool
 
 	// What only the truth knows.
-	changedAt     time.Time // of the template
-	respecifiedAt time.Time
-	movedAt       time.Time
-	completed     bool // the present template was rolled out once
-	completedAt   time.Time
-	stirredAt     time.Time // when something last happened to a Pod
-	syncedAt      time.Time // when the controller last counted the Pods
-	lost          []*pod    // all Pods that were deleted
-	// steps holds the best counts of the present rollout. At steppedAt a new Pod last improved them, and at shrunkAt an old Pod.
-	// leftAt is when an old Pod was last shutting down within its grace period.
-	steps                       rollout.Progress
-	steppedAt, shrunkAt, leftAt time.Time
-	bornFresh                   bool // after all its sources were observed, and nothing has happened since
+	templateChangedAt time.Time // of the template
+	specChangedAt     time.Time
+	storedAt          time.Time
+	completed         bool // the present template was rolled out once
+	completedAt       time.Time
+	podChangedAt      time.Time // when something last happened to a Pod
+	syncedAt          time.Time // when the controller last counted the Pods
+	deletedPods       []*pod    // all Pods that were deleted
+	// bestProgress holds the best counts of the present rollout. At progressedAt a new Pod last improved them, and at oldPodRemovedAt an old Pod.
+	// terminatingAt is when an old Pod was last shutting down within its grace period.
+	bestProgress                                 rollout.Progress
+	progressedAt, oldPodRemovedAt, terminatingAt time.Time
+	expectNoRequest                              bool // after all its sources were observed, and nothing has happened since
 	// deployedAt is when a team last gave the workload a new image.
 	deployedAt time.Time
-	// accountedAt is when the request last named a true cause for a long wait.
-	accountedAt time.Time
-	unreleased  map[deps.Source]unreleased
-	dealings
+	// waitExplainedAt is when the request last named a true cause for a long wait.
+	waitExplainedAt time.Time
+	unreleased      map[deps.Source]unreleasedChange
+	restartState
 }
 
 // snapshot is the truth about a workload at one of its versions. A manager that has read the version can know no more.
 type snapshot struct {
-	spec  workloadSpec
-	uses  uses
-	kicks kicks
-	// syncedAt is when the controller had last counted the Pods, and steppedAt when a new Pod had last advanced the rollout.
-	syncedAt, steppedAt time.Time
-	atRest, gaveUp      bool
+	spec        workloadSpec
+	uses        uses
+	lastRestart restartRecord
+	// syncedAt is when the controller had last counted the Pods, and progressedAt when a new Pod had last advanced the rollout.
+	syncedAt, progressedAt           time.Time
+	fullyAvailable, deadlineExceeded bool
 }
 
 func (w *workload) snapshot() snapshot {
-	return snapshot{w.spec, w.uses(), w.kicks, w.syncedAt, w.steppedAt, w.atRest(), w.gaveUp()}
+	return snapshot{w.spec, w.uses(), w.lastRestart, w.syncedAt, w.progressedAt, w.fullyAvailable(), w.deadlineExceeded()}
 }
 
 type workloadSpec struct {
@@ -95,19 +95,19 @@ type workloadSpec struct {
 	paused    bool
 	onDelete  bool
 	partition int32
-	// declared is the source that the annotation kick.dev/extra-sources names, zero for none.
-	declared deps.Source
+	// extraSource is the source that the annotation kick.dev/extra-sources names, zero for none.
+	extraSource deps.Source
 }
 
-// pace is how fast things go.
-type pace struct {
+// timing is how fast things go.
+type timing struct {
 	// controller is the delay of the workload controller, pull the time for an image, and initial the run of an init container.
 	// boot is the time from start to readiness.
-	controller, pull, initial, boot time.Duration
+	controller, pull, initContainer, startup time.Duration
 	// schedule is how long a Pod has no node. create is the time from resolving the environment to the start of the container.
 	schedule, create time.Duration
-	// hook is how long a postStart hook runs, and kill the grace period of a hung container.
-	hook, kill time.Duration
+	// postStart is how long a postStart hook runs, and kill the grace period of a hung container.
+	postStart, kill time.Duration
 	// refresh is how long the kubelet takes to look after a Pod again for which it has nothing else to do.
 	refresh time.Duration
 	// stop is how long a Pod shuts down. It is more than its grace on a node that does not answer.
@@ -118,7 +118,7 @@ type pace struct {
 
 // workloadStatus is what the workload controller has written last.
 type workloadStatus struct {
-	observed                             int64
+	observedGeneration                   int64
 	desired, replicas, updated           int32
 	ready                                int32
 	terminating, misscheduled            int32
@@ -128,8 +128,8 @@ type workloadStatus struct {
 	// failedAt is when the controller gave up on failedRevision. Both stay until another rollout makes progress.
 	failedAt       time.Time
 	failedRevision string
-	// sets sums up the release and the ReplicaSets of a Rollout.
-	sets string
+	// replicaSets sums up the release and the ReplicaSets of a Rollout.
+	replicaSets string
 }
 
 // revision is a ReplicaSet or a ControllerRevision.
@@ -139,29 +139,29 @@ type revision struct {
 	template  corev1.PodTemplateSpec
 	createdAt time.Time
 	number    int64
-	// wanted and ready count the Pods of a Rollout's ReplicaSet.
-	wanted, ready int32
+	// replicas and ready count the Pods of a Rollout's ReplicaSet.
+	replicas, ready int32
 }
 
 // create makes a workload.
-func (c *cluster) create(key workloadKey, spec workloadSpec, pace pace) *workload {
+func (c *cluster) create(key workloadKey, spec workloadSpec, timing timing) *workload {
 	w := &workload{
 		c: c, key: key, uid: types.UID(c.id()), generation: 1, created: c.second(), labels: map[string]string{"app": "web"},
-		spec: spec, pace: pace, changedAt: c.now, respecifiedAt: c.now,
+		spec: spec, timing: timing, templateChangedAt: c.now, specChangedAt: c.now,
 	}
 	c.workloads[key] = w
-	c.judge.tell("%s is created as %+v", key, spec)
+	c.oracle.logf("%s is created as %+v", key, spec)
 	if _, owned := c.owners[key]; !owned {
-		c.reconcile(key, inSync)
+		c.setFluxState(key, inSync)
 	}
-	w.bornFresh = c.judge.observed(w)
-	w.moved()
+	w.expectNoRequest = c.oracle.sourcesRecordedBefore(w)
+	w.store()
 	w.resync()
 	return w
 }
 
-// destroy deletes a workload; its Pods, revisions and request go with it.
-func (c *cluster) destroy(w *workload) {
+// deleteWorkload deletes a workload; its Pods, revisions and request go with it.
+func (c *cluster) deleteWorkload(w *workload) {
 	for _, p := range w.pods {
 		p.deleted, p.gone = true, true
 	}
@@ -171,54 +171,54 @@ func (c *cluster) destroy(w *workload) {
 // orphan deletes a workload and leaves its Pods.
 func (c *cluster) orphan(w *workload) {
 	delete(c.workloads, w.key)
-	c.judge.tell("%s is deleted", w.key)
-	c.drop(address{string(w.key.kind), w.key.name})
+	c.oracle.logf("%s is deleted", w.key)
+	c.deleteObject(address{string(w.key.kind), w.key.name})
 	c.collectGarbage()
 }
 
-// takeOver adopts the Pods and revisions of a deleted workload.
-func (w *workload) takeOver(former *workload) {
-	w.pods, w.revisions = former.pods, former.revisions
+// adoptPods adopts the Pods and revisions of a deleted workload.
+func (w *workload) adoptPods(previous *workload) {
+	w.pods, w.revisions = previous.pods, previous.revisions
 	for _, p := range w.pods {
 		p.w = w
 	}
-	former.pods = nil
+	previous.pods = nil
 	w.resync()
 }
 
-// inherits reports whether the workload has adopted older Pods.
-func (w *workload) inherits() bool {
+// hasAdoptedPods reports whether the workload has adopted older Pods.
+func (w *workload) hasAdoptedPods() bool {
 	return w != nil && slices.ContainsFunc(w.pods, func(p *pod) bool { return p.created.Before(w.created) })
 }
 
-// respec changes the spec as an API request does.
-func (w *workload) respec(change func(*workloadSpec)) {
+// updateSpec changes the spec as an API request does.
+func (w *workload) updateSpec(change func(*workloadSpec)) {
 	before := w.spec
 	change(&w.spec)
 	if w.spec == before {
 		return
 	}
-	w.c.judge.tell("%s is %+v", w.key, w.spec)
-	w.respecifiedAt = w.c.now
+	w.c.oracle.logf("%s is %+v", w.key, w.spec)
+	w.specChangedAt = w.c.now
 	if w.key.kind != v1alpha1.DaemonSet || before.id != w.spec.id || before.onDelete != w.spec.onDelete {
 		w.generation++
 	}
 	if before.id != w.spec.id {
-		w.changedAt, w.completed = w.c.now, false
-		if !w.isRollout() || before.id.stamp != w.spec.id.stamp { // A release is no step of a restart by eviction.
-			w.steppedAt, w.steps = w.c.now, w.progress()
+		w.templateChangedAt, w.completed = w.c.now, false
+		if !w.isArgoRollout() || before.id.stamp != w.spec.id.stamp { // A release is no step of a restart by eviction.
+			w.progressedAt, w.bestProgress = w.c.now, w.progress()
 		}
-		if w.kicks.value != "" && !w.kicks.removed() && w.spec.id.stamp != w.kicks.value {
-			w.kicks.removedAt = w.c.now
+		if w.lastRestart.stamp != "" && !w.lastRestart.removed() && w.spec.id.stamp != w.lastRestart.stamp {
+			w.lastRestart.removedAt = w.c.now
 		}
 	}
-	w.moved()
+	w.store()
 	w.resync()
 }
 
-// moved stores the present state of the workload, unless it was deleted.
-func (w *workload) moved() {
+// store stores the present state of the workload, unless it was deleted.
+func (w *workload) store() {
 	if w.c.workloads[w.key] == w {
-		w.c.stateAt[w.c.put(w.object())], w.movedAt = w.snapshot(), w.c.now
+		w.c.stateAt[w.c.put(w.object())], w.storedAt = w.snapshot(), w.c.now
 	}
 }

@@ -36,7 +36,7 @@ func dryRunAsKick(ctx context.Context, target client.Object, patch string) error
 	return as(kickUser).Patch(ctx, copyOf(target), client.RawPatch(kind, []byte(patch)), client.DryRunAll)
 }
 
-func refusedForChanging(field string) OmegaMatcher {
+func deniedForChanging(field string) OmegaMatcher {
 	return MatchError(ContainSubstring("may only restart workloads, but this write changes " + field + ". "))
 }
 
@@ -49,7 +49,7 @@ var _ = Describe("KICK's service account", func() {
 		for _, w := range workloads {
 			By(string(kindOf(w)))
 			Expect(clientOf(bed.As(kickUser)).Patch(ctx, copyOf(w), restartPatch("now"), client.DryRunAll)).To(Succeed())
-			own := fmt.Sprintf(`{"metadata":{"annotations":{%q:"x",%q:"x"}}}`, displaced.Annotation, wish.Annotation)
+			own := fmt.Sprintf(`{"metadata":{"annotations":{%q:"x",%q:"x"}}}`, displaced.OverwrittenKey, wish.RedirectKey)
 			Expect(dryRunAsKick(ctx, w, own)).To(Succeed())
 			Expect(dryRunAsKick(ctx, w, `[{"op":"remove","path":"/metadata/managedFields/0/fieldsV1"}]`)).To(Succeed())
 			for field, patch := range map[string]string{
@@ -64,12 +64,12 @@ var _ = Describe("KICK's service account", func() {
 				"metadata.ownerReferences":             `{"metadata":{"ownerReferences":[{"apiVersion":"v1","kind":"Pod","name":"a","uid":"a"}]}}`,
 				"metadata.annotations.kick.dev/ignore": `{"metadata":{"annotations":{"kick.dev/ignore":"db"}}}`,
 			} {
-				Expect(dryRunAsKick(ctx, w, patch)).To(refusedForChanging(field))
+				Expect(dryRunAsKick(ctx, w, patch)).To(deniedForChanging(field))
 			}
 		}
-		Expect(dryRunAsKick(ctx, d, `{"spec":{"replicas":0}}`)).To(refusedForChanging("spec.replicas"))
-		Expect(dryRunAsKick(ctx, s, `{"spec":{"replicas":0}}`)).To(refusedForChanging("spec.replicas"))
-	}, NodeTimeout(patience))
+		Expect(dryRunAsKick(ctx, d, `{"spec":{"replicas":0}}`)).To(deniedForChanging("spec.replicas"))
+		Expect(dryRunAsKick(ctx, s, `{"spec":{"replicas":0}}`)).To(deniedForChanging("spec.replicas"))
+	}, NodeTimeout(pollTimeout))
 
 	It("can restart a huge workload, and remove none of its annotations", onEveryVersion, func(ctx SpecContext) {
 		w := deployment(newNamespace(ctx), "huge")
@@ -89,13 +89,13 @@ var _ = Describe("KICK's service account", func() {
 		create(ctx, w)
 		Expect(as(kickUser).Patch(ctx, copyOf(w), restartPatch("now"), client.DryRunAll)).To(Succeed())
 		Expect(dryRunAsKick(ctx, w, `{"spec":{"template":{"metadata":{"annotations":{"long":null}}}}}`)).
-			To(refusedForChanging("spec.template.metadata.annotations.long"))
+			To(deniedForChanging("spec.template.metadata.annotations.long"))
 		Expect(k8s.Delete(ctx, w)).To(Succeed())
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("can change only restartAt of a Rollout", onEveryVersion, func(ctx SpecContext) {
 		installGitOps(ctx, "rollouts")
-		DeferCleanup(func(ctx SpecContext) { removeGitOps(ctx, "rollouts") }, NodeTimeout(patience))
+		DeferCleanup(func(ctx SpecContext) { removeGitOps(ctx, "rollouts") }, NodeTimeout(pollTimeout))
 		namespace := newNamespace(ctx)
 		for _, r := range []*argo.Rollout{argo.Like(deployment(namespace, "own"), 2), argo.Referring(deployment(namespace, "referring"), 2)} {
 			create(ctx, r)
@@ -108,10 +108,10 @@ var _ = Describe("KICK's service account", func() {
 				"spec.template":    `{"spec":{"template":{"metadata":{"annotations":{"` + v1alpha1.RestartedAtAnnotation + `":"now"}}}}}`,
 				"unknown":          `{"unknown":1}`,
 			} {
-				Expect(dryRunAsKick(ctx, r, patch)).To(refusedForChanging(field))
+				Expect(dryRunAsKick(ctx, r, patch)).To(deniedForChanging(field))
 			}
 		}
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("can change only the caBundle of its webhooks", onEveryVersion, func(ctx SpecContext) {
 		for _, registration := range []client.Object{
@@ -132,7 +132,7 @@ var _ = Describe("KICK's service account", func() {
 				Expect(dryRunAsKick(ctx, registration, patch)).To(MatchError(ContainSubstring("may only change the caBundle")), patch)
 			}
 		}
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("can create only its own Secrets", onEveryVersion, func(ctx SpecContext) {
 		account, certificate := client.NewDryRunClient(clientOf(bed.As(kickUser))), secret(kickNamespace, "kick-webhook-tls", "1")
@@ -142,20 +142,20 @@ var _ = Describe("KICK's service account", func() {
 		for _, other := range []*corev1.Secret{token, secret(kickNamespace, "other", "1")} {
 			Expect(account.Create(ctx, other)).To(MatchError(ContainSubstring("may only write the Secrets")))
 		}
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("is checked by the doctor, if the user may impersonate it", func(ctx SpecContext) {
 		out, _, _ := kick(ctx, "doctor")
 		Expect(out).To(MatchRegexp(`ok +Service account +as intended, KICK's service account cannot change a workload's Pod spec, or create arbitrary Secrets`))
-		out, _, _ = kick(ctx, append(member(ctx, kickNamespace, "vera", "view"), "doctor")...)
+		out, _, _ = kick(ctx, append(bindUserRole(ctx, kickNamespace, "vera", "view"), "doctor")...)
 		Expect(out).To(MatchRegexp(`skipped +Service account .* you may not impersonate ` + kickUser))
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("cannot restart a workload that an injector edits, and the request names the value that allows it", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		injectOnUpdate(ctx, namespace)
 		restart := func() error { return as(kickUser).Patch(ctx, copyOf(w), restartPatch("now"), client.DryRunAll) }
-		Eventually(restart).WithContext(ctx).Should(refusedForChanging("spec.template.metadata.labels"))
+		Eventually(restart).WithContext(ctx).Should(deniedForChanging("spec.template.metadata.labels"))
 		rewrite(ctx, source, "2")
 		Eventually(func(g Gomega) {
 			found, err := requestOf(ctx, w)
@@ -169,13 +169,13 @@ var _ = Describe("KICK's service account", func() {
 			configureKick(ctx, "admissionPolicy=")
 			manager := deployment(kickNamespace, release)
 			Eventually(func() error { return dryRunAsKick(ctx, manager, `{"spec":{"replicas":0}}`) }).WithContext(ctx).
-				Should(refusedForChanging("spec.replicas"))
-		}, NodeTimeout(patience))
+				Should(deniedForChanging("spec.replicas"))
+		}, NodeTimeout(pollTimeout))
 		Eventually(restart).WithContext(ctx).Should(Succeed())
 		out, _, _ := kick(ctx, "doctor")
 		Expect(out).To(MatchRegexp(`WARNING +Service account +KICK's service account can change a workload's Pod spec`))
 		Expect(k8s.Delete(ctx, w)).To(Succeed()) // Otherwise its request stays stalled until KICK's next try.
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 })
 
 // injectOnUpdate registers a mutating webhook that adds a Pod label at every update of a Deployment in a namespace.

@@ -17,8 +17,8 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// kickRead counts what KICK has asked of a kind in a namespace since the mark.
-func kickRead(namespace, verb, resource string, since testbed.AuditMark) int {
+// countKickReads counts what KICK has asked of a kind in a namespace since the mark.
+func countKickReads(namespace, verb, resource string, since testbed.AuditMark) int {
 	GinkgoHelper()
 	events, err := bed.Audit().Events(testbed.AuditFilter{
 		User: kickUser, From: since,
@@ -30,8 +30,8 @@ func kickRead(namespace, verb, resource string, since testbed.AuditMark) int {
 	return len(events)
 }
 
-// rewriteTogether gives sources a new value at the same time.
-func rewriteTogether(ctx context.Context, value string, sources ...client.Object) {
+// rewriteConcurrently gives sources a new value at the same time.
+func rewriteConcurrently(ctx context.Context, value string, sources ...client.Object) {
 	GinkgoHelper()
 	patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"data":{"key":%q}}`, value))
 	failed := make([]error, len(sources))
@@ -58,16 +58,16 @@ var _ = Describe("A burst of changes", func() {
 			consumers = append(consumers, deployment(namespace, fmt.Sprintf("app-%02d", i), envFromConfigMap(name), envFromConfigMap("shared")))
 		}
 		adopted(ctx, namespace, slices.Concat([]client.Object{shared}, own, consumers)...)
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, consumers...)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, consumers...)
 		nextSecond()
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
 	DescribeTable("restarts each workload once and reads each changed source once", func(ctx SpecContext, changed func() []client.Object) {
 		mark := bed.Audit().Mark()
-		rewriteTogether(ctx, "2", changed()...)
-		reached(ctx, v1alpha1.PhaseSucceeded, consumers...)
-		restarted(ctx, 1, consumers...)
-		Expect(kickRead(namespace, "get", "configmaps", mark)).To(Equal(len(changed())))
+		rewriteConcurrently(ctx, "2", changed()...)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, consumers...)
+		expectRestarts(ctx, 1, consumers...)
+		Expect(countKickReads(namespace, "get", "configmaps", mark)).To(Equal(len(changed())))
 	},
 		Entry("when many sources change at the same time", func() []client.Object { return own }),
 		Entry("when many workloads consume what changes", func() []client.Object { return []client.Object{shared} }),
@@ -76,11 +76,11 @@ var _ = Describe("A burst of changes", func() {
 	It("goes on under the next leader if the first is killed", func(ctx SpecContext) {
 		leads := leader(ctx)
 		mark := bed.Audit().Mark()
-		rewriteTogether(ctx, "2", own...)
-		Eventually(func() int { return kickRead(namespace, "update", "kickrequests", mark) }).WithContext(ctx).
-			WithPolling(glance / 10).Should(BeNumerically(">=", 5))
+		rewriteConcurrently(ctx, "2", own...)
+		Eventually(func() int { return countKickReads(namespace, "update", "kickrequests", mark) }).WithContext(ctx).
+			WithPolling(pollInterval / 10).Should(BeNumerically(">=", 5))
 		leads.Kill()
-		reached(ctx, v1alpha1.PhaseSucceeded, consumers...)
-		restarted(ctx, 1, consumers...)
-	}, NodeTimeout(patience*2))
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, consumers...)
+		expectRestarts(ctx, 1, consumers...)
+	}, NodeTimeout(pollTimeout*2))
 })

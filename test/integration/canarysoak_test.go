@@ -17,17 +17,17 @@ import (
 	"github.com/kick-dev/kick/test/internal/argo"
 )
 
-// soaks changes the Secret of a canary, whose restart roll carries out.
-func soaks(ctx context.Context, source *corev1.Secret, first client.Object, roll func()) {
+// expectSoak changes the Secret of a canary, whose restart roll carries out.
+func expectSoak(ctx context.Context, source *corev1.Secret, first client.Object, roll func()) {
 	namespace := source.Namespace
-	follower, policy := deployment(namespace, "follower", envFromSecret("db")), everything(namespace)
+	follower, policy := deployment(namespace, "follower", envFromSecret("db")), selectAllPolicy(namespace)
 	policy.Spec.Discovery.Kinds = slices.Compact([]v1alpha1.WorkloadKind{v1alpha1.Deployment, kindOf(first)})
 	policy.Spec.Restart.Canary, policy.Spec.Restart.CanarySoak = 1, lasts(time.Hour)
 	change(ctx, first, func(w client.Object) { w.SetLabels(map[string]string{v1alpha1.CanaryLabel: "true"}) })
 	create(ctx, follower)
-	rolledOut(ctx, follower)
+	waitForRollouts(ctx, follower)
 	create(ctx, policy)
-	reached(ctx, v1alpha1.PhaseNoLongerRequired, follower)
+	waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, follower)
 	Eventually(func() *int32 { refresh(ctx, policy); return policy.Status.MatchedWorkloads }).WithContext(ctx).Should(HaveValue(BeEquivalentTo(2)))
 	nextSecond()
 
@@ -36,27 +36,27 @@ func soaks(ctx context.Context, source *corev1.Secret, first client.Object, roll
 	Eventually(func() string { return existingRequest(ctx, first).Status.Ready().Reason }).WithContext(ctx).Should(
 		Equal(v1alpha1.ReasonSoaking))
 	name := string(kindOf(first)) + "/" + first.GetName()
-	Expect(shows(ctx, "status", "-n", namespace)).To(ContainSubstring("its new Pods have stayed ready"))
-	Expect(shows(ctx, "explain", name, "-n", namespace)).To(ContainSubstring("is restarting (Soaking)"))
-	Expect(shows(ctx, "timeline", name, "-n", namespace)).To(ContainSubstring("have to stay ready for 1h"))
+	Expect(pluginOutput(ctx, "status", "-n", namespace)).To(ContainSubstring("its new Pods have stayed ready"))
+	Expect(pluginOutput(ctx, "explain", name, "-n", namespace)).To(ContainSubstring("is restarting (Soaking)"))
+	Expect(pluginOutput(ctx, "timeline", name, "-n", namespace)).To(ContainSubstring("have to stay ready for 1h"))
 	blocked(ctx, v1alpha1.ReasonAwaitingCanary, follower)
-	restarted(ctx, 0, follower)
+	expectRestarts(ctx, 0, follower)
 
 	change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Restart.CanarySoak = lasts(3 * time.Second) })
-	reached(ctx, v1alpha1.PhaseSucceeded, first, follower)
+	waitForPhase(ctx, v1alpha1.PhaseSucceeded, first, follower)
 }
 
-func itSoaksRollouts() {
+func itSoaksArgoRollouts() {
 	It("blocks its followers during a canary's soak", func(ctx SpecContext) {
 		source := secret(newNamespace(ctx), "db", "1")
 		create(ctx, source)
 		d := deployment(source.Namespace, "web", envFromSecret("db"))
-		r := playRollout(ctx, argo.Like(d, 2), d)
-		soaks(ctx, source, r.Rollout, func() {
+		r := newFakeArgoRollout(ctx, argo.Like(d, 2), d)
+		expectSoak(ctx, source, r.Rollout, func() {
 			r.evict(ctx, r.due(ctx)...)
-			r.declareRestarted(ctx)
+			r.setRestartedAt(ctx)
 		})
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 }
 
 var _ = Describe("A canary's soak", func() {
@@ -64,12 +64,12 @@ var _ = Describe("A canary's soak", func() {
 		source := secret(newNamespace(ctx), "db", "1")
 		first := build(source.Namespace)
 		create(ctx, source, first)
-		rolledOut(ctx, first)
-		soaks(ctx, source, first, func() { restarted(ctx, 1, first) })
+		waitForRollouts(ctx, first)
+		expectSoak(ctx, source, first, func() { expectRestarts(ctx, 1, first) })
 	},
-		Entry("of a Deployment", func(n string) client.Object { return deployment(n, "web", envFromSecret("db")) }, NodeTimeout(patience*2)),
-		Entry("of a StatefulSet", func(n string) client.Object { return statefulSet(n, "web", envFromSecret("db")) }, NodeTimeout(patience*2)),
-		Entry("of a DaemonSet", func(n string) client.Object { return daemonSet(n, "web", envFromSecret("db")) }, NodeTimeout(patience*2)),
+		Entry("of a Deployment", func(n string) client.Object { return deployment(n, "web", envFromSecret("db")) }, NodeTimeout(pollTimeout*2)),
+		Entry("of a StatefulSet", func(n string) client.Object { return statefulSet(n, "web", envFromSecret("db")) }, NodeTimeout(pollTimeout*2)),
+		Entry("of a DaemonSet", func(n string) client.Object { return daemonSet(n, "web", envFromSecret("db")) }, NodeTimeout(pollTimeout*2)),
 	)
 })
 
@@ -96,5 +96,5 @@ var _ = Describe("A canary without a readiness probe", func() {
 		}
 		warns(bed.RESTConfig(), HaveSuffix("add a probe to deployment/bare in namespace "+namespace))
 		warns(bed.As("paula"), HaveSuffix("add a probe"))
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 })

@@ -19,8 +19,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// closings are the ways to shut the gate of a policy for hours.
-var closings = map[string]func(*v1alpha1.KickPolicySpec){
+// gateClosers are the ways to shut the gate of a policy for hours.
+var gateClosers = map[string]func(*v1alpha1.KickPolicySpec){
 	v1alpha1.ReasonPolicySuspended: func(s *v1alpha1.KickPolicySpec) { s.Suspend = true },
 	v1alpha1.ReasonOutsideSchedule: func(s *v1alpha1.KickPolicySpec) {
 		s.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: at(time.Now().UTC().Add(6 * time.Hour)), Duration: "1h"})
@@ -32,7 +32,7 @@ var _ = Describe("A gate that was shut for hours", func() {
 		func(ctx SpecContext, reason string) {
 			namespace := newNamespace(ctx)
 			source, other := secret(namespace, "db", "1"), configMap(namespace, "other", "1")
-			on := func(name string, replicas int32, uses ...use) *appsv1.Deployment {
+			on := func(name string, replicas int32, uses ...templateOption) *appsv1.Deployment {
 				d := deployment(namespace, name, append(uses, envFromSecret("db"))...)
 				d.Spec.Replicas = &replicas
 				return d
@@ -47,7 +47,7 @@ var _ = Describe("A gate that was shut for hours", func() {
 				untouched, scaledUp, scaledDown, losesOne, losesAll, stopped, rolled, replaced, unused, lessUsed, ordinal,
 			}
 			adopted(ctx, namespace, append([]client.Object{source, other}, all...)...)
-			change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { closings[reason](&p.Spec) })
+			change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { gateClosers[reason](&p.Spec) })
 			nextSecond()
 			rewrite(ctx, source, "2")
 			for _, w := range all {
@@ -66,7 +66,7 @@ var _ = Describe("A gate that was shut for hours", func() {
 			change(ctx, rolled, func(d *appsv1.Deployment) { app(&d.Spec.Template).Image = "app:2" })
 			change(ctx, unused, func(d *appsv1.Deployment) { app(&d.Spec.Template).EnvFrom = nil })
 			change(ctx, lessUsed, func(d *appsv1.Deployment) {
-				d.Spec.Template = template("less-used", []use{envFromConfigMap("other")})
+				d.Spec.Template = template("less-used", []templateOption{envFromConfigMap("other")})
 			})
 			replacement := replace(ctx, replaced)
 			present := []client.Object{
@@ -79,16 +79,16 @@ var _ = Describe("A gate that was shut for hours", func() {
 				}).WithContext(ctx).Should(Succeed())
 				Expect(templateOf(w).Annotations).NotTo(HaveKey(v1alpha1.RestartedAtAnnotation), w.GetName())
 			}
-			reached(ctx, v1alpha1.PhaseNoLongerRequired, losesAll, stopped, rolled, unused, lessUsed) // They need no restart any more.
+			waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, losesAll, stopped, rolled, unused, lessUsed) // They need no restart any more.
 
-			change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) {
+			change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) {
 				p.Spec.Suspend, p.Spec.Schedule = false, v1alpha1.Schedule{}
 			})
-			reached(ctx, v1alpha1.PhaseSucceeded, untouched, scaledUp, scaledDown, losesOne, ordinal)
-			reached(ctx, v1alpha1.PhaseNoLongerRequired, losesAll, stopped, rolled, unused, lessUsed)
+			waitForPhase(ctx, v1alpha1.PhaseSucceeded, untouched, scaledUp, scaledDown, losesOne, ordinal)
+			waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, losesAll, stopped, rolled, unused, lessUsed)
 			barrier(ctx, namespace)
-			restarted(ctx, 1, untouched, scaledUp, scaledDown, losesOne, ordinal)
-			restarted(ctx, 0, losesAll, stopped, replacement)
+			expectRestarts(ctx, 1, untouched, scaledUp, scaledDown, losesOne, ordinal)
+			expectRestarts(ctx, 0, losesAll, stopped, replacement)
 			for _, w := range []client.Object{rolled, unused, lessUsed} {
 				Expect(revisions(ctx, w)).To(Equal(2), "the native rollout of %s, and no restart", w.GetName())
 			}
@@ -101,12 +101,12 @@ var _ = Describe("A gate that was shut for hours", func() {
 			reasonOf(ctx, v1alpha1.ReasonAlreadyFresh, losesAll, stopped, rolled, lessUsed)
 
 			scale(ctx, stopped, 2)
-			rolledOut(ctx, stopped)
+			waitForRollouts(ctx, stopped)
 			barrier(ctx, namespace)
-			restarted(ctx, 0, stopped)
+			expectRestarts(ctx, 0, stopped)
 		},
-		Entry("after a suspension", v1alpha1.ReasonPolicySuspended, NodeTimeout(patience*3)),
-		Entry("at the start of a window", longStory, v1alpha1.ReasonOutsideSchedule, NodeTimeout(patience*3)),
+		Entry("after a suspension", v1alpha1.ReasonPolicySuspended, NodeTimeout(pollTimeout*3)),
+		Entry("at the start of a window", longSpec, v1alpha1.ReasonOutsideSchedule, NodeTimeout(pollTimeout*3)),
 	)
 })
 
@@ -119,26 +119,26 @@ var _ = Describe("A freeze", func() {
 			daemonSet(namespace, "agent", secretVolume("db")),
 		}
 		create(ctx, append(all, source)...)
-		rolledOut(ctx, all...)
-		plan := everything(namespace)
-		closings[v1alpha1.ReasonOutsideSchedule](&plan.Spec)
+		waitForRollouts(ctx, all...)
+		plan := selectAllPolicy(namespace)
+		gateClosers[v1alpha1.ReasonOutsideSchedule](&plan.Spec)
 		create(ctx, plan)
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, all...)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, all...)
 		nextSecond()
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseWaitingForGate, all...)
+		waitForPhase(ctx, v1alpha1.PhaseWaitingForGate, all...)
 		nextSecond()
 		for _, w := range all {
 			deletePods(ctx, w)
 		}
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, all...)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, all...)
 		reasonOf(ctx, v1alpha1.ReasonAlreadyFresh, all...)
-		restarted(ctx, 0, all...)
-	}, NodeTimeout(patience*2))
+		expectRestarts(ctx, 0, all...)
+	}, NodeTimeout(pollTimeout*2))
 
 	It("without an end shows as NeverOpens on the request and the policy", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
-		plan := everything(namespace)
+		plan := selectAllPolicy(namespace)
 		change(ctx, plan, func(p *v1alpha1.KickPolicy) {
 			p.Spec.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowDeny, Cron: "* * * * *", Duration: "1h"})
 		})
@@ -149,7 +149,7 @@ var _ = Describe("A freeze", func() {
 			g.Expect(plan.Status.Conditions).To(ContainElement(And(
 				HaveField("Type", v1alpha1.ConditionReady), HaveField("Reason", v1alpha1.ReasonNeverOpens))))
 		}).WithContext(ctx).Should(Succeed())
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 })
 
 // scale sets the replicas of a Deployment as an autoscaler does.
@@ -169,7 +169,7 @@ func replace(ctx SpecContext, w *appsv1.Deployment) *appsv1.Deployment {
 	Eventually(func() bool { return errors.IsNotFound(k8s.Get(ctx, client.ObjectKeyFromObject(w), w)) }).
 		WithContext(ctx).Should(BeTrue())
 	create(ctx, again)
-	rolledOut(ctx, again)
+	waitForRollouts(ctx, again)
 	return again
 }
 

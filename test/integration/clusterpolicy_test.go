@@ -18,17 +18,17 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// overAll is a cluster policy that acts at once. It selects the namespaces whose label stage is its name.
-func overAll(name string, edit func(*v1alpha1.ClusterKickPolicySpec)) *v1alpha1.ClusterKickPolicy {
+// clusterPolicy is a cluster policy that acts at once. It selects the namespaces whose label stage is its name.
+func clusterPolicy(name string, edit func(*v1alpha1.ClusterKickPolicySpec)) *v1alpha1.ClusterKickPolicy {
 	p := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: v1alpha1.ClusterKickPolicySpec{
-		NamespaceSelector: metav1.LabelSelector{MatchLabels: map[string]string{"stage": name}}, Restart: everything("").Spec.Restart,
+		NamespaceSelector: metav1.LabelSelector{MatchLabels: map[string]string{"stage": name}}, Restart: selectAllPolicy("").Spec.Restart,
 	}}
 	edit(&p.Spec)
 	return p
 }
 
-// imposed creates a cluster policy for one spec, and waits until KICK has seen it.
-func imposed(ctx context.Context, p *v1alpha1.ClusterKickPolicy) *v1alpha1.ClusterKickPolicy {
+// applyClusterPolicy creates a cluster policy for one spec, and waits until KICK has seen it.
+func applyClusterPolicy(ctx context.Context, p *v1alpha1.ClusterKickPolicy) *v1alpha1.ClusterKickPolicy {
 	GinkgoHelper()
 	create(ctx, p)
 	DeferCleanup(func(ctx context.Context) { Expect(client.IgnoreNotFound(k8s.Delete(ctx, p))).To(Succeed()) })
@@ -36,7 +36,7 @@ func imposed(ctx context.Context, p *v1alpha1.ClusterKickPolicy) *v1alpha1.Clust
 	return p
 }
 
-func staged(ctx context.Context, namespace, stage string) string {
+func labelStage(ctx context.Context, namespace, stage string) string {
 	GinkgoHelper()
 	change(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}, func(n *corev1.Namespace) { n.Labels["stage"] = stage })
 	return namespace
@@ -51,15 +51,15 @@ func frozen(spec *v1alpha1.ClusterKickPolicySpec) {
 
 var _ = Describe("A ClusterKickPolicy", func() {
 	It("freezes a namespace whose administrator cannot lift it, until the namespace leaves its selector", func(ctx SpecContext) {
-		namespace := staged(ctx, newNamespace(ctx), "freeze")
+		namespace := labelStage(ctx, newNamespace(ctx), "freeze")
 		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		governed(ctx, func(p *v1alpha1.KickPolicySpec) { p.Guard = v1alpha1.GuardOff }, source, w)
-		freeze := imposed(ctx, overAll("freeze", frozen))
+		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Guard = v1alpha1.GuardOff }, source, w)
+		freeze := applyClusterPolicy(ctx, clusterPolicy("freeze", frozen))
 		Expect(freeze.Status.MatchedWorkloads).To(HaveValue(BeEquivalentTo(1)))
 		rewrite(ctx, source, "2")
 		Expect(blocked(ctx, v1alpha1.ReasonOutsideSchedule, w).Status.Gate.Policies).To(ConsistOf("ClusterKickPolicy/freeze"))
 
-		as, adam := member(ctx, namespace, "adam", "admin"), clientOf(bed.As("adam"))
+		as, adam := bindUserRole(ctx, namespace, "adam", "admin"), clientOf(bed.As("adam"))
 		patch := func(text string) client.Patch { return client.RawPatch(types.MergePatchType, []byte(text)) }
 		Expect(adam.Delete(ctx, freeze)).To(Satisfy(apierrors.IsForbidden))
 		Expect(adam.Patch(ctx, freeze, patch(`{"spec":{"dryRun":true}}`))).To(Satisfy(apierrors.IsForbidden))
@@ -71,38 +71,38 @@ var _ = Describe("A ClusterKickPolicy", func() {
 		Expect(err).To(HaveOccurred())
 
 		By("it manages nothing by itself, and holds under a new policy again")
-		Expect(adam.Delete(ctx, everything(namespace))).To(Succeed())
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
-		Expect(adam.Create(ctx, everything(namespace))).To(Succeed())
+		Expect(adam.Delete(ctx, selectAllPolicy(namespace))).To(Succeed())
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		Expect(adam.Create(ctx, selectAllPolicy(namespace))).To(Succeed())
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
 
 		By("the plugin knows it")
 		for _, command := range [][]string{
 			{"status"}, {"explain", "deployment/web"}, append([]string{"explain", "deployment/web"}, as...),
-			{"calendar", "clusterkickpolicy/freeze"}, {"preview", "-f", manifest(everything(namespace))},
+			{"calendar", "clusterkickpolicy/freeze"}, {"preview", "-f", manifest(selectAllPolicy(namespace))},
 		} {
-			Expect(shows(ctx, append(command, "-n", namespace)...)).To(MatchRegexp("ClusterKickPolicy[/ ]freeze"), "%v", command)
+			Expect(pluginOutput(ctx, append(command, "-n", namespace)...)).To(MatchRegexp("ClusterKickPolicy[/ ]freeze"), "%v", command)
 		}
-		restarted(ctx, 0, w)
-		staged(ctx, namespace, "thawed")
-		restarted(ctx, 1, w)
-	}, NodeTimeout(patience*3))
+		expectRestarts(ctx, 0, w)
+		labelStage(ctx, namespace, "thawed")
+		expectRestarts(ctx, 1, w)
+	}, NodeTimeout(pollTimeout*3))
 
 	It("manages a new namespace from its first moment, and lets go of one that leaves", func(ctx SpecContext) {
-		p := imposed(ctx, overAll("all", managing))
+		p := applyClusterPolicy(ctx, clusterPolicy("all", managing))
 		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "it-", Labels: map[string]string{"stage": "all"}}}
 		create(ctx, namespace)
 		DeferCleanup(func(ctx context.Context) { Expect(k8s.Delete(ctx, namespace)).To(Succeed()) })
 		source, w := secret(namespace.Name, "db", "1"), deployment(namespace.Name, "web", envFromSecret("db"))
 		create(ctx, source, w)
-		rolledOut(ctx, w)
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
-		pipeline := member(ctx, namespace.Name, "pia", "edit")
+		waitForRollouts(ctx, w)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		pipeline := bindUserRole(ctx, namespace.Name, "pia", "edit")
 		rewrite(ctx, source, "2")
-		shows(ctx, append([]string{"wait", "deployment/web", "-n", namespace.Name}, pipeline...)...)
+		pluginOutput(ctx, append([]string{"wait", "deployment/web", "-n", namespace.Name}, pipeline...)...)
 		Expect(stampOf(ctx, w)).NotTo(BeEmpty())
-		restarted(ctx, 1, w)
-		Expect(shows(ctx, "preview", "-f", manifest(overAll("all", managing)))).To(And(ContainSubstring(namespace.Name), ContainSubstring("web")))
+		expectRestarts(ctx, 1, w)
+		Expect(pluginOutput(ctx, "preview", "-f", manifest(clusterPolicy("all", managing)))).To(And(ContainSubstring(namespace.Name), ContainSubstring("web")))
 		examined, _, _ := kick(ctx, "doctor")
 		Expect(examined).To(ContainSubstring("including 1 ClusterKickPolicy"))
 
@@ -110,51 +110,51 @@ var _ = Describe("A ClusterKickPolicy", func() {
 		Eventually(func() int64 { refresh(ctx, p); return p.Status.ObservedGeneration }).WithContext(ctx).Should(Equal(p.Generation))
 		rewrite(ctx, source, "3")
 		blocked(ctx, v1alpha1.ReasonPolicySuspended, w)
-		staged(ctx, namespace.Name, "other")
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		labelStage(ctx, namespace.Name, "other")
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
 		reasonOf(ctx, v1alpha1.ReasonNotManaged, w)
-		restarted(ctx, 1, w)
-	}, NodeTimeout(patience*3))
+		expectRestarts(ctx, 1, w)
+	}, NodeTimeout(pollTimeout*3))
 
 	DescribeTable("beside a KickPolicy", func(ctx SpecContext, cluster v1alpha1.ClusterKickPolicySpec, own v1alpha1.KickPolicySpec, reason, holder string) {
-		namespace := staged(ctx, newNamespace(ctx), "both")
+		namespace := labelStage(ctx, newNamespace(ctx), "both")
 		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		governed(ctx, func(p *v1alpha1.KickPolicySpec) { own.Restart = p.Restart; *p = own }, source, w)
-		imposed(ctx, overAll("both", func(p *v1alpha1.ClusterKickPolicySpec) {
+		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { own.Restart = p.Restart; *p = own }, source, w)
+		applyClusterPolicy(ctx, clusterPolicy("both", func(p *v1alpha1.ClusterKickPolicySpec) {
 			cluster.NamespaceSelector, cluster.Restart = p.NamespaceSelector, p.Restart
 			*p = cluster
 		}))
 		rewrite(ctx, source, "2")
 		if reason == "" {
-			restarted(ctx, 1, w)
+			expectRestarts(ctx, 1, w)
 			return
 		}
 		Eventually(func() *v1alpha1.Gate { return existingRequest(ctx, w).Status.Gate }).WithContext(ctx).Should(
 			And(Not(BeNil()), HaveField("Reason", MatchRegexp(reason)), HaveField("Policies", ConsistOf(holder))))
 	},
 		Entry("restarts although the KickPolicy is suspended", v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}},
-			v1alpha1.KickPolicySpec{Suspend: true}, "", "", NodeTimeout(patience)),
+			v1alpha1.KickPolicySpec{Suspend: true}, "", "", NodeTimeout(pollTimeout)),
 		Entry("waits for the windows of the KickPolicy", v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}},
-			v1alpha1.KickPolicySpec{Schedule: closedNow()}, v1alpha1.ReasonNeverOpens, "KickPolicy/everything", NodeTimeout(patience)),
+			v1alpha1.KickPolicySpec{Schedule: closedNow()}, v1alpha1.ReasonNeverOpens, "KickPolicy/everything", NodeTimeout(pollTimeout)),
 		Entry("leaves a dry run dry if it only restrains", v1alpha1.ClusterKickPolicySpec{},
-			v1alpha1.KickPolicySpec{DryRun: true}, v1alpha1.ReasonDryRun, "KickPolicy/everything", NodeTimeout(patience)),
+			v1alpha1.KickPolicySpec{DryRun: true}, v1alpha1.ReasonDryRun, "KickPolicy/everything", NodeTimeout(pollTimeout)),
 		Entry("restrains nothing as a dry run", v1alpha1.ClusterKickPolicySpec{DryRun: true, Schedule: closedNow()},
-			v1alpha1.KickPolicySpec{}, "", "", NodeTimeout(patience)),
+			v1alpha1.KickPolicySpec{}, "", "", NodeTimeout(pollTimeout)),
 		Entry("stops everything while it is suspended", v1alpha1.ClusterKickPolicySpec{Suspend: true},
-			v1alpha1.KickPolicySpec{}, v1alpha1.ReasonPolicySuspended, "ClusterKickPolicy/both", NodeTimeout(patience)),
+			v1alpha1.KickPolicySpec{}, v1alpha1.ReasonPolicySuspended, "ClusterKickPolicy/both", NodeTimeout(pollTimeout)),
 		Entry("asks for a GitOps owner", v1alpha1.ClusterKickPolicySpec{GitOps: v1alpha1.GitOps{Provider: v1alpha1.ProviderFlux}},
-			v1alpha1.KickPolicySpec{}, "ProviderUnavailable|OwnerUnknown", "ClusterKickPolicy/both", NodeTimeout(patience)),
+			v1alpha1.KickPolicySpec{}, "ProviderUnavailable|OwnerUnknown", "ClusterKickPolicy/both", NodeTimeout(pollTimeout)),
 	)
 
 	It("limits the restarts of all its namespaces together", func(ctx SpecContext) {
-		a, b := secret(staged(ctx, newNamespace(ctx), "limit"), "db", "1"), secret(staged(ctx, newNamespace(ctx), "limit"), "db", "1")
-		all := append(sharing(ctx, a, 1), sharing(ctx, b, 2)...)
-		imposed(ctx, overAll("limit", func(p *v1alpha1.ClusterKickPolicySpec) { managing(p); p.Restart.MaxConcurrent = new(int32(1)) }))
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, all...)
+		a, b := secret(labelStage(ctx, newNamespace(ctx), "limit"), "db", "1"), secret(labelStage(ctx, newNamespace(ctx), "limit"), "db", "1")
+		all := append(consumersOfOneSource(ctx, a, 1), consumersOfOneSource(ctx, b, 2)...)
+		applyClusterPolicy(ctx, clusterPolicy("limit", func(p *v1alpha1.ClusterKickPolicySpec) { managing(p); p.Restart.MaxConcurrent = new(int32(1)) }))
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, all...)
 		rewrite(ctx, a, "2")
 		rewrite(ctx, b, "2")
-		neverMore(ctx, 1, all, nil)
-	}, NodeTimeout(patience*3))
+		expectConcurrencyLimit(ctx, 1, all, nil)
+	}, NodeTimeout(pollTimeout*3))
 
 	It("is refused for the same faults as a KickPolicy, and for a bad namespaceSelector", func(ctx SpecContext) {
 		wrong := windows(allowing("61 * * * *", "1h", "Europe/Berlln"))
@@ -165,8 +165,8 @@ var _ = Describe("A ClusterKickPolicy", func() {
 		}
 		own := causes(policyWith(newNamespace(ctx), func(p *v1alpha1.KickPolicySpec) { p.Schedule = wrong }))
 		Expect(own).To(HaveLen(2))
-		Expect(causes(overAll("wrong", func(p *v1alpha1.ClusterKickPolicySpec) { p.Schedule = wrong }))).To(Equal(own))
-		Expect(causes(overAll("wrong", func(p *v1alpha1.ClusterKickPolicySpec) { p.NamespaceSelector = expression("stage", "In") }))).To(
+		Expect(causes(clusterPolicy("wrong", func(p *v1alpha1.ClusterKickPolicySpec) { p.Schedule = wrong }))).To(Equal(own))
+		Expect(causes(clusterPolicy("wrong", func(p *v1alpha1.ClusterKickPolicySpec) { p.NamespaceSelector = expression("stage", "In") }))).To(
 			ConsistOf(HaveField("Field", HavePrefix("spec.namespaceSelector"))))
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 })

@@ -15,8 +15,8 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// sharing creates Deployments that consume one source, and whose Pods take a second to start.
-func sharing(ctx context.Context, source client.Object, number int) []client.Object {
+// consumersOfOneSource creates Deployments that consume one source, and whose Pods take a second to start.
+func consumersOfOneSource(ctx context.Context, source client.Object, number int) []client.Object {
 	GinkgoHelper()
 	var all []client.Object
 	for i := range number {
@@ -24,13 +24,13 @@ func sharing(ctx context.Context, source client.Object, number int) []client.Obj
 	}
 	create(ctx, source)
 	create(ctx, all...)
-	rolledOut(ctx, all...)
+	waitForRollouts(ctx, all...)
 	return all
 }
 
-// neverMore waits until every workload was restarted, and fails if more than the limit ever were at the same time. It calls halfway once
+// expectConcurrencyLimit waits until every workload was restarted, and fails if more than the limit ever were at the same time. It calls halfway once
 // half of them are done.
-func neverMore(ctx context.Context, limit int, all []client.Object, halfway func()) {
+func expectConcurrencyLimit(ctx context.Context, limit int, all []client.Object, halfway func()) {
 	GinkgoHelper()
 	names := map[client.ObjectKey]bool{}
 	for _, w := range all {
@@ -62,7 +62,7 @@ func neverMore(ctx context.Context, limit int, all []client.Object, halfway func
 			halfway = nil
 		}
 		g.Expect(done).To(Equal(len(all)))
-	}).WithContext(ctx).WithTimeout(2 * patience).Should(Succeed())
+	}).WithContext(ctx).WithTimeout(2 * pollTimeout).Should(Succeed())
 	Expect(sawWaiting).To(BeTrue(), "nothing had to wait")
 }
 
@@ -71,14 +71,14 @@ var _ = Describe("The limit on concurrent restarts", func() {
 		const limit, workloads = 3, 14
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "shared", "1")
-		all := sharing(ctx, source, workloads)
+		all := consumersOfOneSource(ctx, source, workloads)
 		most := int32(limit)
 		create(ctx, policyWith(namespace, func(s *v1alpha1.KickPolicySpec) { s.Restart.MaxConcurrent = &most }))
 		barrier(ctx, namespace)
 		rewrite(ctx, source, "2")
-		neverMore(ctx, limit, all, nil)
-		restarted(ctx, 1, all...)
-	}, NodeTimeout(patience*4))
+		expectConcurrencyLimit(ctx, limit, all, nil)
+		expectRestarts(ctx, 1, all...)
+	}, NodeTimeout(pollTimeout*4))
 
 	It("of the cluster holds across namespaces and policies, also when the leader dies over it", func(ctx SpecContext) {
 		const limit, workloads = 3, 7
@@ -92,15 +92,15 @@ var _ = Describe("The limit on concurrent restarts", func() {
 		var sources, all []client.Object
 		for range 2 {
 			source := secret(newNamespace(ctx), "copied", "1")
-			all = append(all, sharing(ctx, source, workloads)...)
-			create(ctx, everything(source.Namespace))
+			all = append(all, consumersOfOneSource(ctx, source, workloads)...)
+			create(ctx, selectAllPolicy(source.Namespace))
 			namespaces, sources = append(namespaces, source.Namespace), append(sources, source)
 		}
 		barrier(ctx, namespaces...)
 		for _, source := range sources {
 			rewrite(ctx, source, "2")
 		}
-		neverMore(ctx, limit, all, func() { leader(ctx).Kill() })
-		restarted(ctx, 1, all...)
-	}, NodeTimeout(patience*5))
+		expectConcurrencyLimit(ctx, limit, all, func() { leader(ctx).Kill() })
+		expectRestarts(ctx, 1, all...)
+	}, NodeTimeout(pollTimeout*5))
 })

@@ -33,7 +33,7 @@ func succeededTimes(ctx context.Context, times int, w client.Object) {
 
 func explanationOf(ctx context.Context, w client.Object) string {
 	GinkgoHelper()
-	return shows(ctx, "explain", kubectlName(w), "-n", w.GetNamespace())
+	return pluginOutput(ctx, "explain", kubectlName(w), "-n", w.GetNamespace())
 }
 
 var _ = Describe("The Secrets Store CSI driver", func() {
@@ -43,24 +43,24 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		installDriver(ctx)
 		namespace = newNamespace(ctx)
 		web = deployment(namespace, "web", vaultVolume("secrets"))
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("causes one restart for a rotation that reaches the Pods one by one", func(ctx SpecContext) {
 		web.Spec.Replicas = new(int32(3))
 		podLabel(testbed.LabelStartDelay, "2s")(&web.Spec.Template)
 		create(ctx, web)
-		rolledOut(ctx, web)
+		waitForRollouts(ctx, web)
 		old := podsOf(ctx, web)
 		for i, pod := range old {
-			fetched(ctx, pod, "secrets", fmt.Sprintf("hmac-first-%d", i))
+			writeCSIPodStatus(ctx, pod, "secrets", fmt.Sprintf("hmac-first-%d", i))
 		}
 		Expect(explanationOf(ctx, web)).To(ContainSubstring("secretsStoreCSI: Follow"))
-		create(ctx, followingCSI(namespace))
+		create(ctx, csiPolicy(namespace))
 		barrier(ctx, namespace)
-		restarted(ctx, 0, web)
+		expectRestarts(ctx, 0, web)
 
-		fetched(ctx, old[0], "secrets", "hmac-second")
-		reached(ctx, v1alpha1.PhaseExecuting, web)
+		writeCSIPodStatus(ctx, old[0], "secrets", "hmac-second")
+		waitForPhase(ctx, v1alpha1.PhaseExecuting, web)
 		for range 2 { // Each time a Pod is replaced, the remaining old ones rotate.
 			var left []corev1.Pod
 			Eventually(func() []corev1.Pod {
@@ -75,25 +75,25 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 			if old = left; len(old) == 0 {
 				break
 			}
-			fetched(ctx, old[len(old)-1], "secrets", "hmac-second")
+			writeCSIPodStatus(ctx, old[len(old)-1], "secrets", "hmac-second")
 		}
 		succeededTimes(ctx, 1, web)
-		allFetched(ctx, "hmac-second", web)
-		shows(ctx, "wait", "deploy/web", "-n", namespace, "--timeout", patience.String())
+		writeCSIPodStatuses(ctx, "hmac-second", web)
+		pluginOutput(ctx, "wait", "deploy/web", "-n", namespace, "--timeout", pollTimeout.String())
 		barrier(ctx, namespace)
-		restarted(ctx, 1, web)
+		expectRestarts(ctx, 1, web)
 		request := existingRequest(ctx, web)
 		Expect(causesOf(request)).To(Equal("SecretProviderClass/vault"))
 		text, err := json.Marshal(request)
 		Expect(err).NotTo(HaveOccurred())
 		Expect(string(text) + explanationOf(ctx, web)).To(Not(Or(ContainSubstring("vault: stale"), ContainSubstring("hmac-"))))
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 
 	It("takes no other write of a status for a rotation", func(ctx SpecContext) {
 		db, twice := statefulSet(namespace, "db", vaultVolume("secrets")), deployment(namespace, "twice", vaultVolume("secrets"), vaultVolume("b"))
-		create(ctx, followingCSI(namespace))
-		mounting(ctx, "1", db, twice)
-		mounting(ctx, "", web)
+		create(ctx, csiPolicy(namespace))
+		createCSIConsumers(ctx, "1", db, twice)
+		createCSIConsumers(ctx, "", web)
 		barrier(ctx, namespace)
 		pod := podsOf(ctx, db)[0]
 		change(ctx, newObject(podStatusKind, namespace, pod.Name+"-"+namespace+"-vault", object{}), func(o *unstructured.Unstructured) {
@@ -102,149 +102,149 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		DeferCleanup(func(ctx SpecContext) {
 			change(ctx, newObject(podStatusKind, namespace, pod.Name+"-"+namespace+"-vault", object{}),
 				func(o *unstructured.Unstructured) { o.SetFinalizers(nil) })
-		}, NodeTimeout(patience))
+		}, NodeTimeout(pollTimeout))
 		rotate(ctx, "2", db)
 		succeededTimes(ctx, 1, db)
 		rotate(ctx, "2", db) // The new Pod takes the status over.
-		fetched(ctx, podsOf(ctx, twice)[0], "b", "1")
-		fetched(ctx, podsOf(ctx, web)[0], "b", "")
+		writeCSIPodStatus(ctx, podsOf(ctx, twice)[0], "b", "1")
+		writeCSIPodStatus(ctx, podsOf(ctx, web)[0], "b", "")
 		barrier(ctx, namespace)
-		restarted(ctx, 1, db)
-		restarted(ctx, 0, twice, web)
+		expectRestarts(ctx, 1, db)
+		expectRestarts(ctx, 0, twice, web)
 		Expect(explanationOf(ctx, web)).To(And(ContainSubstring("cannot be verified"), ContainSubstring("its provider reports no versions")))
-		Expect(complains(ctx, web, "--strict")).To(ContainSubstring("cannot verify whether the SecretProviderClass vault has rotated"))
+		Expect(waitFails(ctx, web, "--strict")).To(ContainSubstring("cannot verify whether the SecretProviderClass vault has rotated"))
 		rotate(ctx, "2", twice)
 		succeededTimes(ctx, 1, twice)
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 
 	It("stops restarts when the versions change at every poll", func(ctx SpecContext) {
-		create(ctx, followingCSI(namespace))
-		mounting(ctx, "mounted", web)
+		create(ctx, csiPolicy(namespace))
+		createCSIConsumers(ctx, "mounted", web)
 		for i := range 2 {
 			rotate(ctx, "polled", web)
 			succeededTimes(ctx, i+1, web)
-			allFetched(ctx, "mounted", web)
+			writeCSIPodStatuses(ctx, "mounted", web)
 		}
 		rotate(ctx, "polled", web)
-		says(ctx, web, v1alpha1.PhaseWaitingForGate, "kubectl kick restart still works")
+		waitForMessage(ctx, web, v1alpha1.PhaseWaitingForGate, "kubectl kick restart still works")
 		stopped := existingRequest(ctx, web)
 		Expect(meta.IsStatusConditionTrue(stopped.Status.Conditions, v1alpha1.ConditionStalled)).To(BeTrue())
 		Expect(explanationOf(ctx, web)).To(And(ContainSubstring("vault: stale"), ContainSubstring("is stalled (VersionsKeep")))
-		Expect(complains(ctx, web, "--timeout", "2s")).To(ContainSubstring("timed out waiting"))
-		restarted(ctx, 2, web)
-		askByHand(ctx, web, false)
+		Expect(waitFails(ctx, web, "--timeout", "2s")).To(ContainSubstring("timed out waiting"))
+		expectRestarts(ctx, 2, web)
+		requestManualRestart(ctx, web, false)
 		succeededTimes(ctx, 3, web)
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 
 	It("lets a canary go first although its Pod rotates last, and spares what is trusted", func(ctx SpecContext) {
 		first := deployment(namespace, "first", vaultVolume("secrets"))
 		first.Labels[v1alpha1.CanaryLabel] = "true"
-		mounting(ctx, "1", web, first)
+		createCSIConsumers(ctx, "1", web, first)
 		rotate(ctx, "2", web, first)
 		nextSecond()
-		policy := followingCSI(namespace)
+		policy := csiPolicy(namespace)
 		policy.Spec.Adoption, policy.Spec.Restart.Canary = v1alpha1.AdoptionTrust, 1
 		create(ctx, policy)
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, web, first)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, web, first)
 		rotate(ctx, "3", web)
-		waits(ctx, web, v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCanary)
+		waitForGitOpsReason(ctx, web, v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCanary)
 		rotate(ctx, "3", first)
 		succeededTimes(ctx, 1, first)
-		allFetched(ctx, "3", first)
+		writeCSIPodStatuses(ctx, "3", first)
 		succeededTimes(ctx, 1, web)
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 
-	It("is followed across KICK's downtime", longStory, func(ctx SpecContext) {
+	It("is followed across KICK's downtime", longSpec, func(ctx SpecContext) {
 		young := deployment(namespace, "young", vaultVolume("secrets"))
-		create(ctx, followingCSI(namespace))
-		mounting(ctx, "1", web)
+		create(ctx, csiPolicy(namespace))
+		createCSIConsumers(ctx, "1", web)
 		barrier(ctx, namespace)
 		scaleKick(ctx, 0)
-		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) }, NodeTimeout(patience))
+		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) }, NodeTimeout(pollTimeout))
 		rotate(ctx, "2", web)
 		podLabel(testbed.LabelStartDelay, "5s")(&young.Spec.Template)
 		create(ctx, young)
 		Eventually(func() []corev1.Pod { return podsOf(ctx, young) }).WithContext(ctx).Should(HaveLen(1))
-		allFetched(ctx, "1", young)
-		allFetched(ctx, "2", young) // Its container starts after this rotation.
-		rolledOut(ctx, young)
+		writeCSIPodStatuses(ctx, "1", young)
+		writeCSIPodStatuses(ctx, "2", young) // Its container starts after this rotation.
+		waitForRollouts(ctx, young)
 		scaleKick(ctx, 1)
 		succeededTimes(ctx, 1, web)
 		barrier(ctx, namespace)
-		restarted(ctx, 0, young)
-	}, NodeTimeout(patience*4))
+		expectRestarts(ctx, 0, young)
+	}, NodeTimeout(pollTimeout*4))
 
-	It("is followed when its kind comes late or goes, and nothing is claimed meanwhile", longStory, func(ctx SpecContext) {
+	It("is followed when its kind comes late or goes, and nothing is claimed meanwhile", longSpec, func(ctx SpecContext) {
 		removeDriver(ctx)
 		scaleKick(ctx, 0)
-		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) }, NodeTimeout(patience))
+		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) }, NodeTimeout(pollTimeout))
 		scaleKick(ctx, 1)
 		before := kickPods(kickNamespace)
-		create(ctx, web, followingCSI(namespace))
-		rolledOut(ctx, web)
+		create(ctx, web, csiPolicy(namespace))
+		waitForRollouts(ctx, web)
 		nextSecond()
-		askByHand(ctx, web, false)
-		says(ctx, web, v1alpha1.PhaseSucceeded, "does not serve secretproviderclasspodstatuses")
+		requestManualRestart(ctx, web, false)
+		waitForMessage(ctx, web, v1alpha1.PhaseSucceeded, "does not serve secretproviderclasspodstatuses")
 		for round := range 2 {
 			installDriver(ctx)
-			allFetched(ctx, "1", web)
+			writeCSIPodStatuses(ctx, "1", web)
 			rotate(ctx, "2", web)
 			succeededTimes(ctx, 2+2*round, web)
 			removeDriver(ctx)
 			nextSecond()
-			askByHand(ctx, web, false)
+			requestManualRestart(ctx, web, false)
 			succeededTimes(ctx, 3+2*round, web)
-			says(ctx, web, v1alpha1.PhaseSucceeded, "KICK cannot verify whether the SecretProviderClass vault has rotated")
+			waitForMessage(ctx, web, v1alpha1.PhaseSucceeded, "KICK cannot verify whether the SecretProviderClass vault has rotated")
 		}
 		Expect(kickPods(kickNamespace)).To(Equal(before), "the manager was not restarted")
-	}, NodeTimeout(patience*5))
+	}, NodeTimeout(pollTimeout*5))
 
 	It("restarts nothing at the first sight of a synced Secret, and once when it flaps", func(ctx SpecContext) {
 		synced, w := secret(namespace, "db", "A"), deployment(namespace, "env", envFromSecret("db"))
 		synced.Labels["secrets-store.csi.k8s.io/managed"] = "true"
 		create(ctx, synced, w)
-		rolledOut(ctx, w)
+		waitForRollouts(ctx, w)
 		nextSecond()
 		change(ctx, synced, func(s *corev1.Secret) {
 			s.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: w.Name, UID: w.UID}}
 		})
 		adopted(ctx, namespace)
-		restarted(ctx, 0, w)
+		expectRestarts(ctx, 0, w)
 		rewrite(ctx, synced, "B")
 		succeededTimes(ctx, 1, w)
 		nextSecond()
 		rewrite(ctx, synced, "A")
-		says(ctx, w, v1alpha1.PhaseWaitingForGate, "is back at an earlier value")
+		waitForMessage(ctx, w, v1alpha1.PhaseWaitingForGate, "is back at an earlier value")
 		rewrite(ctx, synced, "B")
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
-		restarted(ctx, 1, w)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		expectRestarts(ctx, 1, w)
 
 		By("warning for as long as it alternates, also about a Pod from a later time of B")
 		nextSecond()
 		scaled := len(podsOf(ctx, w)) + 1
 		change(ctx, w, func(d *appsv1.Deployment) { d.Spec.Replicas = new(int32(scaled)) })
-		rolledOut(ctx, w)
+		waitForRollouts(ctx, w)
 		for _, content := range "ABABAB" {
 			nextSecond()
 			rewrite(ctx, synced, string(content))
-			says(ctx, w, v1alpha1.PhaseWaitingForGate, "keeps alternating")
+			waitForMessage(ctx, w, v1alpha1.PhaseWaitingForGate, "keeps alternating")
 		}
 		barrier(ctx, namespace)
 		blocked(ctx, v1alpha1.ReasonPodsDisagree, w)
 		Expect(warningsOn(ctx, w, "KickBlocked")).To(ContainElement(HavePrefix(v1alpha1.ReasonPodsDisagree)))
-		restarted(ctx, 1, w)
-	}, NodeTimeout(patience*3))
+		expectRestarts(ctx, 1, w)
+	}, NodeTimeout(pollTimeout*3))
 
 	It("restarts once for a rotation although another Pod writes the synced Secret back", func(ctx SpecContext) {
 		synced, w := secret(namespace, "db", "A"), deployment(namespace, "both", vaultVolume("secrets"), envFromSecret("db"))
 		synced.Labels["secrets-store.csi.k8s.io/managed"] = "true"
-		policy := followingCSI(namespace)
+		policy := csiPolicy(namespace)
 		policy.Spec.Suspend = true // KICK sees each write, as during a quiet period.
 		create(ctx, synced)
 		nextSecond()
-		mounting(ctx, "1", w)
+		createCSIConsumers(ctx, "1", w)
 		create(ctx, policy)
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
 		nextSecond()
 		rewrite(ctx, synced, "B")
 		blocked(ctx, v1alpha1.ReasonPolicySuspended, w)
@@ -255,6 +255,6 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		blocked(ctx, v1alpha1.ReasonQuietPeriod, w)
 		rewrite(ctx, synced, "B")
 		succeededTimes(ctx, 1, w)
-		restarted(ctx, 1, w)
-	}, NodeTimeout(patience*3))
+		expectRestarts(ctx, 1, w)
+	}, NodeTimeout(pollTimeout*3))
 })

@@ -15,8 +15,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// policySays waits for a condition of the policy's present generation.
-func policySays(ctx SpecContext, p *v1alpha1.KickPolicy, condition, reason, message string) {
+// waitForPolicyCondition waits for a condition of the policy's present generation.
+func waitForPolicyCondition(ctx SpecContext, p *v1alpha1.KickPolicy, condition, reason, message string) {
 	GinkgoHelper()
 	Eventually(func(g Gomega) {
 		refresh(ctx, p)
@@ -28,7 +28,7 @@ func policySays(ctx SpecContext, p *v1alpha1.KickPolicy, condition, reason, mess
 var _ = Describe("The first policy", func() {
 	It("is told that its selectors miss, when it is applied, in its status and by the doctor", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		w, p := deployment(namespace, "web", envFromSecret("db")), labelled(namespace, "web")
+		w, p := deployment(namespace, "web", envFromSecret("db")), policyForLabel(namespace, "web")
 		w.Labels = map[string]string{"team": "shop"}
 		create(ctx, secret(namespace, "db", "1"), w)
 		const hint = "it matches the Pod labels of Deployment web, but KICK checks only a workload's own metadata.labels; labels that exist there: team=shop"
@@ -39,20 +39,20 @@ var _ = Describe("The first policy", func() {
 			g.Expect(warned.texts).To(ContainElement(HaveSuffix(hint)))
 		}).WithContext(ctx).Should(Succeed())
 		create(ctx, p)
-		policySays(ctx, p, v1alpha1.ConditionReady, v1alpha1.ReasonNothingSelected, hint)
+		waitForPolicyCondition(ctx, p, v1alpha1.ConditionReady, v1alpha1.ReasonNothingSelected, hint)
 		out, _, _ := kick(ctx, "doctor")
 		Expect(out).To(MatchRegexp(`WARNING +Policies +KickPolicy %s/web, NothingSelected: .*team=shop`, namespace))
 
 		change(ctx, w, func(w *appsv1.Deployment) { w.Labels["app"] = "web" })
-		policySays(ctx, p, v1alpha1.ConditionReady, v1alpha1.ReasonSucceeded, "in effect")
+		waitForPolicyCondition(ctx, p, v1alpha1.ConditionReady, v1alpha1.ReasonSucceeded, "in effect")
 		change(ctx, p, func(p *v1alpha1.KickPolicy) {
 			p.Spec.Discovery.DependencySelector = &metav1.LabelSelector{MatchLabels: map[string]string{"teir": "db"}}
 		})
-		policySays(ctx, p, v1alpha1.ConditionSelectorsMatch, v1alpha1.ReasonNothingSelected, "dependencySelector: teir=db selects none")
-	}, NodeTimeout(patience*2))
+		waitForPolicyCondition(ctx, p, v1alpha1.ConditionSelectorsMatch, v1alpha1.ReasonNothingSelected, "dependencySelector: teir=db selects none")
+	}, NodeTimeout(pollTimeout*2))
 
 	It("is taken as people type it, with and without the webhook", onEveryVersion, func(ctx SpecContext) {
-		p := everything(newNamespace(ctx))
+		p := selectAllPolicy(newNamespace(ctx))
 		file := rawManifest(fmt.Sprintf(`apiVersion: kick.dev/v1alpha1
 kind: KickPolicy
 metadata: {name: %s, namespace: %s}
@@ -68,15 +68,15 @@ spec:
 		kubectl(ctx, "apply", "--dry-run=server", "-f", file)
 		unguarded(ctx, p.Namespace)
 		kubectl(ctx, "apply", "-f", file)
-		policySays(ctx, p, v1alpha1.ConditionScheduleCurrent, v1alpha1.ReasonWindowOver, "from 2020-12-20 until the end of 2021-01-04")
+		waitForPolicyCondition(ctx, p, v1alpha1.ConditionScheduleCurrent, v1alpha1.ReasonWindowOver, "from 2020-12-20 until the end of 2021-01-04")
 		Expect(p.Status.NextOpenings).To(HaveEach(HaveField("From", HaveSuffix("T00:00:00+09:00"))))
 		Expect(p.Spec.Restart.MaxQuiet).To(Equal(lasts(24 * time.Hour)))
 		Expect(kubectl(ctx, "get", "-f", file, "-o", "jsonpath={.spec.restart.maxQuiet}")).To(Equal("1d"), "a GitOps tool would see drift")
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("holds a restart during a freeze with dates, and points the freeze out once it is over", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
-		p := everything(namespace)
+		p := selectAllPolicy(namespace)
 		freezeUntil := func(until string) {
 			change(ctx, p, func(p *v1alpha1.KickPolicy) {
 				p.Spec.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowDeny, From: "2020-12-20", Until: until})
@@ -85,14 +85,14 @@ spec:
 		last := time.Now().UTC().AddDate(0, 0, 2)
 		frozen := "frozen until the end of " + last.Format(time.DateOnly)
 		freezeUntil(last.Format(time.DateOnly))
-		policySays(ctx, p, v1alpha1.ConditionReady, v1alpha1.ReasonSucceeded, frozen)
+		waitForPolicyCondition(ctx, p, v1alpha1.ConditionReady, v1alpha1.ReasonSucceeded, frozen)
 		rewrite(ctx, source, "2")
 		Expect(blocked(ctx, v1alpha1.ReasonOutsideSchedule, w).Status.Gate).To(And(HaveField("Message", ContainSubstring(frozen)),
 			HaveField("RequeueAt", last.AddDate(0, 0, 1).Format(time.DateOnly)+"T00:00:00Z")))
 
 		freezeUntil(time.Now().UTC().Add(3 * time.Second).Format(time.DateTime))
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		restarted(ctx, 1, w)
-		policySays(ctx, p, v1alpha1.ConditionScheduleCurrent, v1alpha1.ReasonWindowOver, "has ended; you can remove it")
-	}, NodeTimeout(patience*2))
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+		expectRestarts(ctx, 1, w)
+		waitForPolicyCondition(ctx, p, v1alpha1.ConditionScheduleCurrent, v1alpha1.ReasonWindowOver, "has ended; you can remove it")
+	}, NodeTimeout(pollTimeout*2))
 })

@@ -29,8 +29,8 @@ func flaggerPair(ctx context.Context, namespace string) (target, primary *appsv1
 	return target, primary
 }
 
-// lends waits until the request of a target says that the primary runs its template.
-func lends(ctx context.Context, target client.Object) {
+// waitForTemplateOnly waits until the request of a target says that the primary runs its template.
+func waitForTemplateOnly(ctx context.Context, target client.Object) {
 	GinkgoHelper()
 	Eventually(func(g Gomega) {
 		found, err := requestOf(ctx, target)
@@ -47,13 +47,13 @@ var _ = Describe("A Flagger Canary", func() {
 		target, primary := flaggerPair(ctx, namespace)
 		target.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: "from a manifest"}
 		adopted(ctx, namespace, target, primary)
-		guarded(ctx, primary)
+		applyGuardPolicy(ctx, primary)
 		rewrite(ctx, secret(namespace, "db", ""), "2")
 		barrier(ctx, namespace)
-		lends(ctx, target)
+		waitForTemplateOnly(ctx, target)
 
 		By("promoting the copy and the template, with the target's stamp")
-		policy := everything(namespace)
+		policy := selectAllPolicy(namespace)
 		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true }) // No restart can come between the two writes.
 		Eventually(func() int64 { refresh(ctx, policy); return policy.Generation - policy.Status.ObservedGeneration }).
 			WithContext(ctx).Should(BeZero())
@@ -64,23 +64,23 @@ var _ = Describe("A Flagger Canary", func() {
 			d.Spec.Template.Annotations = map[string]string{"flagger-id": "second", v1alpha1.RestartedAtAnnotation: "from a manifest"}
 		})
 		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = false })
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, primary)
-		restarted(ctx, 1, primary)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, primary)
+		expectRestarts(ctx, 1, primary)
 		Expect(revisions(ctx, target)).To(Equal(1))
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 
 	It("has only its primary restarted for an untracked source", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		target, primary := flaggerPair(ctx, namespace)
 		adopted(ctx, namespace, target, primary)
 		rewrite(ctx, secret(namespace, "tls", ""), "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, primary)
-		lends(ctx, target)
-		restarted(ctx, 1, primary)
-		restarted(ctx, 0, target)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, primary)
+		waitForTemplateOnly(ctx, target)
+		expectRestarts(ctx, 1, primary)
+		expectRestarts(ctx, 0, target)
 		Expect(k8s.Patch(ctx, copyOf(target), restartPatch("by hand"))).To(
 			MatchError(HaveSuffix("kubectl kick restart deployment/web-primary -n " + namespace)))
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 
 	It("gives its primary the declarations of the target", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -89,17 +89,17 @@ var _ = Describe("A Flagger Canary", func() {
 		adopted(ctx, namespace, licence, target, primary)
 		nextSecond()
 		rewrite(ctx, licence, "2")
-		annotateByHand(ctx, target, "deployment", deps.ExtraSources+"=secret/licence,secret/db")
-		restarted(ctx, 1, primary)
-		Expect(shows(ctx, "explain", kubectlName(primary), "-n", namespace)).To(And(
+		annotateManually(ctx, target, "deployment", deps.ExtraSources+"=secret/licence,secret/db")
+		expectRestarts(ctx, 1, primary)
+		Expect(pluginOutput(ctx, "explain", kubectlName(primary), "-n", namespace)).To(And(
 			MatchRegexp(`Secret/licence .* yes `), Not(ContainSubstring("Secret/db "))))
 
 		By("waiting for a rotation")
 		rewrite(ctx, licence, "3")
-		shows(ctx, "wait", kubectlName(primary), "-n", namespace)
+		pluginOutput(ctx, "wait", kubectlName(primary), "-n", namespace)
 		Expect(revisions(ctx, primary)).To(Equal(3))
-		restarted(ctx, 0, target)
-	}, NodeTimeout(patience*3))
+		expectRestarts(ctx, 0, target)
+	}, NodeTimeout(pollTimeout*3))
 
 	It("gives its primary the annotations of Reloader and the GitOps owner of the target", func(ctx SpecContext) {
 		installGitOps(ctx, fluxKinds...)
@@ -107,21 +107,21 @@ var _ = Describe("A Flagger Canary", func() {
 		target, primary := flaggerPair(ctx, namespace)
 		licence := secret(namespace, "licence", "1")
 		create(ctx, licence, withAnnotations(target, reloaderSecrets, "lic.*,db"), primary)
-		rolledOut(ctx, target, primary)
+		waitForRollouts(ctx, target, primary)
 		flux := fluxOwner(ctx, kustomizations, newNamespace(ctx), target)
-		change(ctx, flux, having(true, "spec", "suspend"))
-		policy := gated(namespace, v1alpha1.ProviderFlux)
+		change(ctx, flux, withField(true, "spec", "suspend"))
+		policy := gitOpsPolicy(namespace, v1alpha1.ProviderFlux)
 		policy.Spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader}
 		create(ctx, policy)
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, primary)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, primary)
 		rewrite(ctx, secret(namespace, "db", ""), "2")
 		rewrite(ctx, licence, "2")
-		Expect(waits(ctx, primary, forSync, v1alpha1.ReasonOwnerSuspended).Status.Causes).To(ConsistOf(HaveField("Name", "licence")))
-		Expect(shows(ctx, "explain", kubectlName(primary), "-n", namespace)).To(ContainSubstring("spec.suspend"))
-		change(ctx, flux, having(false, "spec", "suspend"))
+		Expect(waitForGitOpsReason(ctx, primary, forSync, v1alpha1.ReasonOwnerSuspended).Status.Causes).To(ConsistOf(HaveField("Name", "licence")))
+		Expect(pluginOutput(ctx, "explain", kubectlName(primary), "-n", namespace)).To(ContainSubstring("spec.suspend"))
+		change(ctx, flux, withField(false, "spec", "suspend"))
 		report(ctx, flux, ready(target))
-		restarted(ctx, 1, primary)
-	}, NodeTimeout(patience*3))
+		expectRestarts(ctx, 1, primary)
+	}, NodeTimeout(pollTimeout*3))
 
 	It("gets warnings if a policy selects the target alone", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -132,14 +132,14 @@ var _ = Describe("A Flagger Canary", func() {
 		user := clientOf(config)
 		Eventually(func(g Gomega) {
 			warned.texts = nil
-			g.Expect(user.Create(ctx, labelled(namespace, "web"), client.DryRunAll)).To(Succeed())
+			g.Expect(user.Create(ctx, policyForLabel(namespace, "web"), client.DryRunAll)).To(Succeed())
 			g.Expect(warned.texts).To(ContainElement(ContainSubstring("deployment/web-primary (for deployment/web)")))
 		}).WithContext(ctx).Should(Succeed())
-		create(ctx, labelled(namespace, "web"))
+		create(ctx, policyForLabel(namespace, "web"))
 		Eventually(func(g Gomega) {
 			warned.texts = nil
 			g.Expect(user.Patch(ctx, copyOf(target), restartPatch("by hand"), client.DryRunAll)).To(Succeed())
 			g.Expect(warned.texts).To(ConsistOf(HavePrefix("deployment/web-primary uses this Pod template")))
 		}).WithContext(ctx).Should(Succeed())
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 })

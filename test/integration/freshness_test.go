@@ -17,23 +17,23 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// held keeps Pods from starting, as a missing Secret does.
-var held = podLabel(testbed.LabelHold, "true")
+// holdPods keeps Pods from starting, as a missing Secret does.
+var holdPods = podLabel(testbed.LabelHold, "true")
 
-// orders are the orders in which people apply a Secret, a ConfigMap and the workload that consumes both.
-var orders = map[string][3]int{"scw": {0, 1, 2}, "csw": {1, 0, 2}, "swc": {0, 2, 1}, "cws": {1, 2, 0}, "wsc": {2, 0, 1}, "wcs": {2, 1, 0}}
+// applyOrders are the orders in which people apply a Secret, a ConfigMap and the workload that consumes both.
+var applyOrders = map[string][3]int{"scw": {0, 1, 2}, "csw": {1, 0, 2}, "swc": {0, 2, 1}, "cws": {1, 2, 0}, "wsc": {2, 0, 1}, "wcs": {2, 1, 0}}
 
 var _ = Describe("A first deployment", func() {
 	It("is left alone, in whatever order its objects come", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		create(ctx, everything(namespace))
+		create(ctx, selectAllPolicy(namespace))
 		var workloads []client.Object
 		var lists [][3]client.Object
-		for order, positions := range orders {
+		for order, positions := range applyOrders {
 			for kind, w := range map[string]client.Object{
-				"d": deployment(namespace, order+"-d", held, envFromSecret(order+"-d"), configMapVolume(order+"-d", "")),
-				"s": statefulSet(namespace, order+"-s", held, envFromSecret(order+"-s"), configMapVolume(order+"-s", "")),
-				"l": daemonSet(namespace, order+"-l", held, envFromSecret(order+"-l"), configMapVolume(order+"-l", "")),
+				"d": deployment(namespace, order+"-d", holdPods, envFromSecret(order+"-d"), configMapVolume(order+"-d", "")),
+				"s": statefulSet(namespace, order+"-s", holdPods, envFromSecret(order+"-s"), configMapVolume(order+"-s", "")),
+				"l": daemonSet(namespace, order+"-l", holdPods, envFromSecret(order+"-l"), configMapVolume(order+"-l", "")),
 			} {
 				name := order + "-" + kind
 				objects := [3]client.Object{secret(namespace, name, "1"), configMap(namespace, name, "1"), w}
@@ -48,11 +48,11 @@ var _ = Describe("A first deployment", func() {
 			nextSecond()
 		}
 		barrier(ctx, namespace)
-		rolledOutByHand(ctx, workloads...)
+		finishRollouts(ctx, workloads...)
 		barrier(ctx, namespace)
-		restarted(ctx, 0, workloads...)
+		expectRestarts(ctx, 0, workloads...)
 		ended(ctx, v1alpha1.PhaseNoLongerRequired, workloads...)
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 })
 
 // ended checks that each workload has no request, or a request in the phase.
@@ -62,7 +62,7 @@ func ended(ctx SpecContext, phase v1alpha1.Phase, workloads ...client.Object) {
 		if _, err := requestOf(ctx, w); client.IgnoreNotFound(err) == nil && err != nil {
 			continue
 		}
-		reached(ctx, phase, w)
+		waitForPhase(ctx, phase, w)
 	}
 }
 
@@ -75,7 +75,7 @@ var _ = Describe("A template that carries a stamp already", func() {
 			w.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: stamp}
 			return w
 		}
-		second := time.Now().Add(patience / 8).Truncate(time.Second)
+		second := time.Now().Add(pollTimeout / 8).Truncate(time.Second)
 		stamps := map[string]string{
 			"this-second": second.UTC().Format(time.RFC3339), "far": "2100-01-01T00:00:00Z", "garbage": "yesterday",
 		}
@@ -86,13 +86,13 @@ var _ = Describe("A template that carries a stamp already", func() {
 		adopted(ctx, namespace, append(workloads, source)...)
 		Eventually(time.Now).WithPolling(10 * time.Millisecond).Should(BeTemporally(">=", second))
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, workloads...)
-		restarted(ctx, 1, workloads...)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, workloads...)
+		expectRestarts(ctx, 1, workloads...)
 		for _, w := range workloads {
 			Expect(stampOf(ctx, w)).NotTo(Equal(stamps[w.GetName()]))
 			Expect(w.GetGeneration()).To(BeEquivalentTo(2))
 		}
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 })
 
 var _ = Describe("A partitioned StatefulSet", func() {
@@ -108,21 +108,21 @@ var _ = Describe("A partitioned StatefulSet", func() {
 			return on
 		}
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 		first := stampOf(ctx, w)
 		Expect(stamps()).To(Equal(map[string]string{"web-0": "", "web-1": "", "web-2": first}))
-		restarted(ctx, 1, w)
-		Expect(shows(ctx, "wait", "sts/web", "-n", namespace)).
+		expectRestarts(ctx, 1, w)
+		Expect(pluginOutput(ctx, "wait", "sts/web", "-n", namespace)).
 			To(Equal("statefulset/web: the restart is complete and every Pod above the partition is up to date\n"))
-		Expect(complains(ctx, w, "--strict")).To(ContainSubstring("above the partition"))
+		Expect(waitFails(ctx, w, "--strict")).To(ContainSubstring("above the partition"))
 
 		change(ctx, w, func(s *appsv1.StatefulSet) { s.Spec.UpdateStrategy.RollingUpdate.Partition = ptr.To[int32](0) })
-		rolledOut(ctx, w)
+		waitForRollouts(ctx, w)
 		Expect(stamps()).To(Equal(map[string]string{"web-0": first, "web-1": first, "web-2": first}))
-		shows(ctx, "wait", "sts/web", "-n", namespace, "--strict")
+		pluginOutput(ctx, "wait", "sts/web", "-n", namespace, "--strict")
 		barrier(ctx, namespace)
-		restarted(ctx, 1, w)
-	}, NodeTimeout(patience*2))
+		expectRestarts(ctx, 1, w)
+	}, NodeTimeout(pollTimeout*2))
 
 	// The Pods below the partition stay older than the change, and only the request records which change the stamp covers.
 	It("is not restarted again when the end of its request is forgotten", func(ctx SpecContext) {
@@ -130,12 +130,12 @@ var _ = Describe("A partitioned StatefulSet", func() {
 		source, w := secret(namespace, "db", "1"), partitioned(namespace)
 		adopted(ctx, namespace, source, w)
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 		found := existingRequest(ctx, w)
 		Expect(k8s.Delete(ctx, found)).To(Succeed())
 		barrier(ctx, namespace)
-		restarted(ctx, 1, w)
-	}, NodeTimeout(patience*2))
+		expectRestarts(ctx, 1, w)
+	}, NodeTimeout(pollTimeout*2))
 })
 
 // partitioned is a StatefulSet of three replicas of which only the last is updated.
@@ -157,10 +157,10 @@ var _ = Describe("Pods that come later", func() {
 		zero.Spec.Replicas, zeroSet.Spec.Replicas = ptr.To[int32](0), ptr.To[int32](0)
 		adopted(ctx, namespace, source, undone, undoneSet, scaled, zero, zeroSet)
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, undone, undoneSet, scaled)
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, zero, zeroSet)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, undone, undoneSet, scaled)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, zero, zeroSet)
 		Expect(stampOf(ctx, zero) + stampOf(ctx, zeroSet)).To(BeEmpty())
-		restarted(ctx, 1, undone, undoneSet, scaled)
+		expectRestarts(ctx, 1, undone, undoneSet, scaled)
 
 		for _, target := range []string{"deployment/undone", "statefulset/undone"} {
 			kubectl(ctx, "rollout", "undo", target, "--namespace", namespace)
@@ -169,24 +169,24 @@ var _ = Describe("Pods that come later", func() {
 		scale(ctx, zero, 2)
 		change(ctx, zeroSet, func(s *appsv1.StatefulSet) { s.Spec.Replicas = ptr.To[int32](2) })
 		all := []client.Object{undone, undoneSet, scaled, zero, zeroSet}
-		rolledOut(ctx, all...)
+		waitForRollouts(ctx, all...)
 		Expect(stampOf(ctx, undone) + stampOf(ctx, undoneSet)).To(BeEmpty())
 		lost := podsOf(ctx, scaled)[0]
 		Expect(k8s.Delete(ctx, &lost)).To(Succeed())
-		rolledOut(ctx, scaled)
+		waitForRollouts(ctx, scaled)
 		barrier(ctx, namespace)
 		for _, w := range []client.Object{undone, undoneSet, scaled} {
 			Expect(revisions(ctx, w)).To(Equal(2), "%s %s", kindOf(w), w.GetName())
 		}
-		restarted(ctx, 0, zero, zeroSet)
+		expectRestarts(ctx, 0, zero, zeroSet)
 
 		// And they are restarted like all others for the next change.
 		rewrite(ctx, source, "3")
 		for _, w := range all {
 			stampedAgain(ctx, w, "")
 		}
-		reached(ctx, v1alpha1.PhaseSucceeded, all...)
-	}, NodeTimeout(patience*3))
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, all...)
+	}, NodeTimeout(pollTimeout*3))
 })
 
 // The kubelet writes the files of a Pod when it has taken it up, and does not look after it again while it pulls the image.
@@ -206,16 +206,16 @@ var _ = Describe("A Pod that pulls its image for long", func() {
 		stamp := ""
 		for _, value := range []string{"2", "3"} { // The first change comes during the deploy, the second during the restart for it.
 			rewrite(ctx, source, value)
-			unlabelled(ctx, testbed.LabelHold, w)
+			removePodLabel(ctx, testbed.LabelHold, w)
 			Eventually(func() string { return stampOf(ctx, w) }).WithContext(ctx).ShouldNot(Equal(stamp))
 			stamp = stampOf(ctx, w)
 			pulling()
 		}
-		unlabelled(ctx, testbed.LabelHold, w)
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		removePodLabel(ctx, testbed.LabelHold, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 		barrier(ctx, namespace)
-		restarted(ctx, 3, w) // One of the four revisions is that of the deploy.
-	}, NodeTimeout(patience*2))
+		expectRestarts(ctx, 3, w) // One of the four revisions is that of the deploy.
+	}, NodeTimeout(pollTimeout*2))
 })
 
 // Tools write Secrets and workloads together, often within one second.
@@ -231,7 +231,7 @@ var _ = Describe("A deploy that brings a new Secret with it", func() {
 			create(ctx, sources[i])
 		}
 		adopted(ctx, namespace, workloads...)
-		gentle := everything(namespace)
+		gentle := selectAllPolicy(namespace)
 		change(ctx, gentle, func(p *v1alpha1.KickPolicy) {
 			p.Spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: 5 * time.Second}
 		})
@@ -239,10 +239,10 @@ var _ = Describe("A deploy that brings a new Secret with it", func() {
 			rewrite(ctx, sources[i], "2")
 			change(ctx, w.(*appsv1.Deployment), func(w *appsv1.Deployment) { w.Spec.Template.Labels["release"] = "2" })
 		}
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, workloads...)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, workloads...)
 		barrier(ctx, namespace)
 		for _, w := range workloads {
 			Expect(revisions(ctx, w)).To(Equal(2), w.GetName())
 		}
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 })

@@ -13,10 +13,10 @@ import (
 )
 
 var _ = Describe("A sync of Argo CD", func() {
-	BeforeEach(func(ctx SpecContext) { installGitOps(ctx, append(argoKinds, fluxKinds...)...) }, NodeTimeout(patience))
+	BeforeEach(func(ctx SpecContext) { installGitOps(ctx, append(argoKinds, fluxKinds...)...) }, NodeTimeout(pollTimeout))
 
 	It("that rolls the workload itself leaves nothing to restart", func(ctx SpecContext) {
-		s := newShop(ctx)
+		s := newGitOpsFixture(ctx)
 		app := application(s.plane, "shop", s.web)
 		create(ctx, app)
 		s.adopt(ctx, v1alpha1.ProviderArgoCD)
@@ -26,27 +26,27 @@ var _ = Describe("A sync of Argo CD", func() {
 			put(o, nil, "status", "operationState")
 		})
 		rewrite(ctx, s.source, "2")
-		waits(ctx, s.web, forSync, v1alpha1.ReasonSyncInProgress)
-		change(ctx, app, having("OutOfSync", "status", "sync", "status"))
-		change(ctx, app, having(object{"phase": "Running"}, "status", "operationState"))
+		waitForGitOpsReason(ctx, s.web, forSync, v1alpha1.ReasonSyncInProgress)
+		change(ctx, app, withField("OutOfSync", "status", "sync", "status"))
+		change(ctx, app, withField(object{"phase": "Running"}, "status", "operationState"))
 		nextSecond()
 		web := s.web.(*appsv1.Deployment)
 		change(ctx, web, func(d *appsv1.Deployment) { d.Spec.Template.Spec.Containers[0].Image = "app:2" })
-		rolledOut(ctx, web)
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, web)
+		waitForRollouts(ctx, web)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, web)
 		change(ctx, app, func(o *unstructured.Unstructured) {
 			put(o, nil, "operation")
 			put(o, "Succeeded", "status", "operationState", "phase")
 		})
-		change(ctx, app, having("Synced", "status", "sync", "status"))
+		change(ctx, app, withField("Synced", "status", "sync", "status"))
 		barrier(ctx, newNamespace(ctx))
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, web)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, web)
 		Expect(revisions(ctx, web)).To(Equal(2), "the rollout of the sync, and no restart")
 		Expect(web.Spec.Template.Annotations).NotTo(HaveKey(v1alpha1.RestartedAtAnnotation))
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
-	It("that takes the stamp away each time ends in a failure that names the cure, and in no loop", longStory, func(ctx SpecContext) {
-		s := newShop(ctx)
+	It("that takes the stamp away each time ends in a failure that names the cure, and in no loop", longSpec, func(ctx SpecContext) {
+		s := newGitOpsFixture(ctx)
 		web := s.web.(*appsv1.Deployment)
 		// Nothing is rolled out while there is no room for another Pod, so that each removal comes in time.
 		create(ctx, podQuota(s.namespace, "1"))
@@ -60,8 +60,8 @@ var _ = Describe("A sync of Argo CD", func() {
 			if stamp := web.Spec.Template.Annotations[v1alpha1.RestartedAtAnnotation]; stamp != "" {
 				stamps[stamp] = true
 				change(ctx, web, func(d *appsv1.Deployment) { delete(d.Spec.Template.Annotations, v1alpha1.RestartedAtAnnotation) })
-				change(ctx, app, having("OutOfSync", "status", "sync", "status"))
-				change(ctx, app, having("Synced", "status", "sync", "status"))
+				change(ctx, app, withField("OutOfSync", "status", "sync", "status"))
+				change(ctx, app, withField("Synced", "status", "sync", "status"))
 			}
 			found, err := requestOf(ctx, web)
 			g.Expect(err).NotTo(HaveOccurred())
@@ -69,25 +69,25 @@ var _ = Describe("A sync of Argo CD", func() {
 			ready := conditionOf(found, v1alpha1.ConditionReady)
 			g.Expect(ready.Reason).To(Equal(v1alpha1.ReasonStampRemoved))
 			g.Expect(ready.Message).To(ContainSubstring("configure the tool to ignore"))
-		}).WithContext(ctx).WithTimeout(3 * patience).Should(Succeed())
+		}).WithContext(ctx).WithTimeout(3 * pollTimeout).Should(Succeed())
 		Expect(stamps).To(HaveLen(4), "the restart, and three more tries")
-	}, NodeTimeout(patience*5))
+	}, NodeTimeout(pollTimeout*5))
 
 	It("that does not come keeps a restart waiting, quietly, until it does", func(ctx SpecContext) {
-		s := newShop(ctx)
+		s := newGitOpsFixture(ctx)
 		app := application(s.plane, "shop", s.web)
 		create(ctx, app)
 		s.adopt(ctx, v1alpha1.ProviderArgoCD)
-		change(ctx, app, having("OutOfSync", "status", "sync", "status"))
+		change(ctx, app, withField("OutOfSync", "status", "sync", "status"))
 		rewrite(ctx, s.source, "2")
-		found := waits(ctx, s.web, forSync, v1alpha1.ReasonOutOfSync)
+		found := waitForGitOpsReason(ctx, s.web, forSync, v1alpha1.ReasonOutOfSync)
 		for i := range 5 { // Argo CD notes that it has looked.
-			change(ctx, app, having(int64(i), "status", "observedAt"))
+			change(ctx, app, withField(int64(i), "status", "observedAt"))
 		}
 		barrier(ctx, newNamespace(ctx))
-		later := waits(ctx, s.web, forSync, v1alpha1.ReasonOutOfSync)
+		later := waitForGitOpsReason(ctx, s.web, forSync, v1alpha1.ReasonOutOfSync)
 		Expect(later.ResourceVersion).To(Equal(found.ResourceVersion), "nothing is written while nothing changes")
-		change(ctx, app, having("Synced", "status", "sync", "status"))
+		change(ctx, app, withField("Synced", "status", "sync", "status"))
 		s.restartedOnce(ctx)
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 })

@@ -54,34 +54,34 @@ var _ = Describe("The guard", func() {
 	It("is not asked about anything but restarts", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
-		create(ctx, everything(namespace), w)
-		guarded(ctx, w)
+		create(ctx, selectAllPolicy(namespace), w)
+		applyGuardPolicy(ctx, w)
 		asked, answered := guardCalls(ctx), guardAnswers(ctx)
 		Expect(answered).To(BeNumerically(">", 0))
-		scaled(ctx, w, lasting(20, 1000))
-		everyday(ctx, k8s, w)
-		everyday(ctx, as("system:kube-controller-manager"), w)
-		everyday(ctx, as(foreigner), w)
+		scaled(ctx, w, shortOrFull(20, 1000))
+		makeOrdinaryWrites(ctx, k8s, w)
+		makeOrdinaryWrites(ctx, as("system:kube-controller-manager"), w)
+		makeOrdinaryWrites(ctx, as(nonExemptUser), w)
 		Expect(guardCalls(ctx)).To(Equal(asked))
 		Expect(guardAnswers(ctx)).To(Equal(answered))
 		Expect(k8s.Patch(ctx, copyOf(w), restartPatch("x"))).NotTo(Succeed())
 		Eventually(guardCalls).WithContext(ctx).Should(Equal(asked + 2))
 		Expect(guardAnswers(ctx)).To(Equal(answered + 1))
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 
-	It("does not block scaling while it hangs", longStory, func(ctx SpecContext) {
+	It("does not block scaling while it hangs", longSpec, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
-		create(ctx, everything(namespace), w)
-		guarded(ctx, w)
+		create(ctx, selectAllPolicy(namespace), w)
+		applyGuardPolicy(ctx, w)
 		asked := guardCalls(ctx)
-		answering := scaled(ctx, w, lasting(200, 1000))
+		answering := scaled(ctx, w, shortOrFull(200, 1000))
 		running := kickPods(kickNamespace)
 		for _, process := range running {
 			Expect(process.Pause()).To(Succeed())
 			DeferCleanup(func() { _ = process.Resume() }) // It is gone if its liveness probe has failed for long.
 		}
-		hanging := scaled(ctx, w, lasting(200, 1000))
+		hanging := scaled(ctx, w, shortOrFull(200, 1000))
 		Expect(guardCalls(ctx)).To(Equal(asked))
 		Expect(k8s.Patch(ctx, copyOf(w), restartPatch("x"), client.DryRunAll)).To(Succeed(), "a guard that hangs keeps nobody out")
 		Eventually(guardCalls).WithContext(ctx).Should(Equal(asked + 2))
@@ -90,6 +90,6 @@ var _ = Describe("The guard", func() {
 		for _, process := range running {
 			_ = process.Resume()
 		}
-		guarded(ctx, w)
-	}, NodeTimeout(patience*3))
+		applyGuardPolicy(ctx, w)
+	}, NodeTimeout(pollTimeout*3))
 })

@@ -19,17 +19,17 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// labelled is a policy, named after the value, that manages the workloads whose label app has the value.
-func labelled(namespace, value string) *v1alpha1.KickPolicy {
-	p := everything(namespace)
+// policyForLabel is a policy, named after the value, that manages the workloads whose label app has the value.
+func policyForLabel(namespace, value string) *v1alpha1.KickPolicy {
+	p := selectAllPolicy(namespace)
 	p.Name = value
 	p.Spec.Discovery.WorkloadSelector = metav1.LabelSelector{MatchLabels: map[string]string{"app": value}}
 	return p
 }
 
-// guarded waits until KICK has seen a policy, by which time every replica's cache is about to show it, and returns when
+// applyGuardPolicy waits until KICK has seen a policy, by which time every replica's cache is about to show it, and returns when
 // a restart of the workload is refused.
-func guarded(ctx context.Context, w client.Object) {
+func applyGuardPolicy(ctx context.Context, w client.Object) {
 	GinkgoHelper()
 	Eventually(func() error {
 		return k8s.Patch(ctx, copyOf(w), restartPatch("probe"), client.DryRunAll)
@@ -37,9 +37,9 @@ func guarded(ctx context.Context, w client.Object) {
 }
 
 var kinds = []TableEntry{
-	Entry("a Deployment", func(namespace, name string) client.Object { return deployment(namespace, name) }, NodeTimeout(patience*3)),
-	Entry("a StatefulSet", func(namespace, name string) client.Object { return statefulSet(namespace, name) }, NodeTimeout(patience*3)),
-	Entry("a DaemonSet", func(namespace, name string) client.Object { return daemonSet(namespace, name) }, NodeTimeout(patience*3)),
+	Entry("a Deployment", func(namespace, name string) client.Object { return deployment(namespace, name) }, NodeTimeout(pollTimeout*3)),
+	Entry("a StatefulSet", func(namespace, name string) client.Object { return statefulSet(namespace, name) }, NodeTimeout(pollTimeout*3)),
+	Entry("a DaemonSet", func(namespace, name string) client.Object { return daemonSet(namespace, name) }, NodeTimeout(pollTimeout*3)),
 }
 
 var _ = Describe("The guard", func() {
@@ -47,11 +47,11 @@ var _ = Describe("The guard", func() {
 		func(ctx SpecContext, build func(namespace, name string) client.Object) {
 			namespace := newNamespace(ctx)
 			managed, free := build(namespace, "managed"), build(namespace, "free")
-			create(ctx, labelled(namespace, "managed"), managed, free)
-			rolledOut(ctx, managed, free)
-			guarded(ctx, managed)
+			create(ctx, policyForLabel(namespace, "managed"), managed, free)
+			waitForRollouts(ctx, managed, free)
+			applyGuardPolicy(ctx, managed)
 			before := managed.GetGeneration()
-			for name, restart := range restarts {
+			for name, restart := range restartMethods {
 				err := restart(ctx, managed)
 				Expect(err).To(HaveOccurred(), name)
 				Expect(err).To(MatchError(And(ContainSubstring(`admission webhook "guard.kick.dev" denied the request`),
@@ -74,7 +74,7 @@ var _ = Describe("The guard", func() {
 			envFromSecret("db")(templateOf(w))
 			adopted(ctx, namespace, source, w)
 			rewrite(ctx, source, "2")
-			reached(ctx, v1alpha1.PhaseSucceeded, w)
+			waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 			refresh(ctx, w)
 			first := templateOf(w).Annotations[v1alpha1.RestartedAtAnnotation]
 			nextSecond()
@@ -83,9 +83,9 @@ var _ = Describe("The guard", func() {
 				refresh(ctx, w)
 				g.Expect(templateOf(w).Annotations[v1alpha1.RestartedAtAnnotation]).NotTo(Equal(first))
 			}).WithContext(ctx).Should(Succeed())
-			reached(ctx, v1alpha1.PhaseSucceeded, w)
-			change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true }) // KICK looks on
-			guarded(ctx, w)
+			waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+			change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true }) // KICK looks on
+			applyGuardPolicy(ctx, w)
 
 			kubectl(ctx, "rollout", "undo", kubectlName(w), "-n", namespace)
 			refresh(ctx, w)
@@ -102,14 +102,14 @@ var _ = Describe("The guard", func() {
 	DescribeTable("admits an unchanged stamp from any field manager",
 		func(ctx SpecContext, build func(namespace, name string) client.Object) {
 			namespace := newNamespace(ctx)
-			create(ctx, everything(namespace))
+			create(ctx, selectAllPolicy(namespace))
 			w := build(namespace, "web")
 			templateOf(w).Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: "2020-01-01T00:00:00Z"}
 			restored := manifest(copyOf(w))
 			output, err := bed.Kubectl(ctx, "apply", "-f", restored)
 			Expect(err).NotTo(HaveOccurred(), "a backup is restored: %s", output)
 			refresh(ctx, w)
-			guarded(ctx, w)
+			applyGuardPolicy(ctx, w)
 			output, err = bed.Kubectl(ctx, "apply", "-f", restored)
 			Expect(err).NotTo(HaveOccurred(), "the same manifest again: %s", output)
 			kubectl(ctx, "apply", "--server-side", "--force-conflicts", "--field-manager=other", "-f", restored)
@@ -122,7 +122,7 @@ var _ = Describe("The guard", func() {
 
 	It("warns or is silent where the policy says so", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		w, policy := deployment(namespace, "web"), everything(namespace)
+		w, policy := deployment(namespace, "web"), selectAllPolicy(namespace)
 		policy.Spec.Guard = v1alpha1.GuardWarn
 		create(ctx, policy, w)
 		warned := &warnings{}
@@ -139,13 +139,13 @@ var _ = Describe("The guard", func() {
 			g.Expect(clientOf(config).Patch(ctx, copyOf(w), restartPatch("quiet"), client.DryRunAll)).To(Succeed())
 			g.Expect(warned.texts).To(BeEmpty())
 		}).WithContext(ctx).MustPassRepeatedly(4).Should(Succeed())
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("writes to the audit log which policy and which rule decided", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
-		create(ctx, everything(namespace), w)
-		guarded(ctx, w)
+		create(ctx, selectAllPolicy(namespace), w)
+		applyGuardPolicy(ctx, w)
 		mark := bed.Audit().Mark()
 		Expect(k8s.Patch(ctx, copyOf(w), restartPatch("x"))).NotTo(Succeed())
 		Eventually(func(g Gomega) {
@@ -155,37 +155,37 @@ var _ = Describe("The guard", func() {
 			g.Expect(events[0].Annotations).To(And(
 				HaveKeyWithValue("guard.kick.dev/policy", "everything"), HaveKeyWithValue("guard.kick.dev/rule", "ForeignRestart")))
 		}).WithContext(ctx).Should(Succeed())
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("blocks no write of a workload while KICK is down", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		managed, free := deployment(namespace, "managed"), deployment(newNamespace(ctx), "free")
-		policy := labelled(namespace, "managed")
+		policy := policyForLabel(namespace, "managed")
 		create(ctx, policy, managed, free)
-		rolledOut(ctx, managed, free)
-		guarded(ctx, managed)
+		waitForRollouts(ctx, managed, free)
+		applyGuardPolicy(ctx, managed)
 		own := as("system:serviceaccount:" + kickNamespace + ":kick")
 		const former, latter = "2026-12-16T23:30:00.5Z", "2026-12-17T07:00:00Z"
 		for _, stamp := range []string{former, latter} {
 			Expect(own.Patch(ctx, copyOf(managed), restartPatch(stamp))).To(Succeed())
-			rolledOut(ctx, managed)
+			waitForRollouts(ctx, managed)
 		}
 		scaleKick(ctx, 0)
 		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) })
 
 		kick := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: kickNamespace, Name: "kick"}}
 		refresh(ctx, kick)
-		system := guest(ctx, "kube-system")
+		system := sharedDeployment(ctx, "kube-system")
 		output, err := bed.Kubectl(ctx, "rollout", "undo", kubectlName(managed), "-n", namespace)
 		Expect(err).NotTo(HaveOccurred(), "a rollback, %s", output)
 		refresh(ctx, managed)
 		Expect(templateOf(managed).Annotations).To(HaveKeyWithValue(v1alpha1.RestartedAtAnnotation, former))
 		for _, w := range []*appsv1.Deployment{managed, free, system} {
-			everyday(ctx, k8s, w)
+			makeOrdinaryWrites(ctx, k8s, w)
 		}
 		create(ctx, deployment(namespace, "new"))
-		for _, w := range []client.Object{managed, free, system, kick, guest(ctx, "cert-manager")} {
-			restartByHand(ctx, w)
+		for _, w := range []client.Object{managed, free, system, kick, sharedDeployment(ctx, "cert-manager")} {
+			rolloutRestart(ctx, w)
 		}
 		Expect(own.Patch(ctx, copyOf(managed), restartPatch("stamp"))).To(Succeed(), "KICK's own stamp")
 
@@ -196,8 +196,8 @@ var _ = Describe("The guard", func() {
 		Expect(suspend(false)).To(MatchError(ContainSubstring("kickpolicy.kick.dev")), "what KICK has to check")
 		scaleKick(ctx, 2)
 		Expect(suspend(false)).To(Succeed())
-		guarded(ctx, managed)
-	}, NodeTimeout(patience*3))
+		applyGuardPolicy(ctx, managed)
+	}, NodeTimeout(pollTimeout*3))
 
 	It("lets KICK count a restart by hand that passed while KICK was down", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
@@ -205,17 +205,17 @@ var _ = Describe("The guard", func() {
 		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) })
 		rewrite(ctx, source, "2")
 		nextSecond()
-		restartByHand(ctx, w)
-		rolledOut(ctx, w)
+		rolloutRestart(ctx, w)
+		waitForRollouts(ctx, w)
 		scaleKick(ctx, 2)
 		barrier(ctx, namespace)
-		restarted(ctx, 1, w)
+		expectRestarts(ctx, 1, w)
 		rewrite(ctx, source, "3")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		restarted(ctx, 2, w)
-	}, NodeTimeout(patience*4))
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+		expectRestarts(ctx, 2, w)
+	}, NodeTimeout(pollTimeout*4))
 
-	It("refuses restarts under failurePolicy Fail while KICK is down, except in cert-manager", longStory, func(ctx SpecContext) {
+	It("refuses restarts under failurePolicy Fail while KICK is down, except in cert-manager", longSpec, func(ctx SpecContext) {
 		free := deployment(newNamespace(ctx), "free")
 		create(ctx, free)
 		configureKick(ctx, "webhook.guard.failurePolicy=Fail")
@@ -224,31 +224,31 @@ var _ = Describe("The guard", func() {
 		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) })
 		Eventually(func() error { return k8s.Patch(ctx, copyOf(free), restartPatch("x"), client.DryRunAll) }).
 			WithContext(ctx).Should(MatchError(ContainSubstring("guard.kick.dev")))
-		restartByHand(ctx, guest(ctx, "cert-manager"))
-	}, NodeTimeout(patience*4))
+		rolloutRestart(ctx, sharedDeployment(ctx, "cert-manager"))
+	}, NodeTimeout(pollTimeout*4))
 
 	It("admits exempt users and groups", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
-		create(ctx, everything(namespace), w)
-		guarded(ctx, w)
+		create(ctx, selectAllPolicy(namespace), w)
+		applyGuardPolicy(ctx, w)
 		upgrade := func(ctx context.Context, values ...string) {
 			GinkgoHelper()
 			helm(ctx, append([]string{"upgrade", "kick", "../../charts/kick", "--namespace", kickNamespace, "--force-conflicts",
 				"--reset-values", "--set", integrations, "--wait", "--timeout", "3m"}, values...)...)
 		}
-		upgrade(ctx, "--set", "webhook.guard.exemptUsers={bob,"+foreigner+"}", "--set", "webhook.guard.exemptGroups={on-call}")
+		upgrade(ctx, "--set", "webhook.guard.exemptUsers={bob,"+nonExemptUser+"}", "--set", "webhook.guard.exemptGroups={on-call}")
 		DeferCleanup(func(ctx SpecContext) { upgrade(ctx) })
-		Eventually(func() error { return as(foreigner).Patch(ctx, copyOf(w), restartPatch("x"), client.DryRunAll) }).
+		Eventually(func() error { return as(nonExemptUser).Patch(ctx, copyOf(w), restartPatch("x"), client.DryRunAll) }).
 			WithContext(ctx).MustPassRepeatedly(4).Should(Succeed())
 		Expect(clientOf(bed.As("eve", "on-call", "system:masters")).Patch(ctx, copyOf(w), restartPatch("x"), client.DryRunAll)).
 			To(Succeed())
 		Expect(as("eve").Patch(ctx, copyOf(w), restartPatch("x"), client.DryRunAll)).To(MatchError(ContainSubstring("guard.kick.dev")))
-	}, NodeTimeout(patience*4))
+	}, NodeTimeout(pollTimeout*4))
 })
 
-// guest is a Deployment in a namespace that outlives the spec.
-func guest(ctx context.Context, namespace string) *appsv1.Deployment {
+// sharedDeployment is a Deployment in a namespace that outlives the spec.
+func sharedDeployment(ctx context.Context, namespace string) *appsv1.Deployment {
 	GinkgoHelper()
 	w := deployment(namespace, "guest")
 	create(ctx, w)
@@ -256,14 +256,14 @@ func guest(ctx context.Context, namespace string) *appsv1.Deployment {
 	return w
 }
 
-// restartByHand restarts a workload as people do.
-func restartByHand(ctx context.Context, w client.Object) {
+// rolloutRestart restarts a workload as people do.
+func rolloutRestart(ctx context.Context, w client.Object) {
 	GinkgoHelper()
 	kubectl(ctx, "rollout", "restart", kubectlName(w), "-n", w.GetNamespace())
 }
 
-// everyday makes ordinary writes to a workload, none of them a restart.
-func everyday(ctx context.Context, c client.Client, w *appsv1.Deployment) {
+// makeOrdinaryWrites makes ordinary writes to a workload, none of them a restart.
+func makeOrdinaryWrites(ctx context.Context, c client.Client, w *appsv1.Deployment) {
 	GinkgoHelper()
 	for _, patch := range []string{
 		`{"spec": {"replicas": 2}}`,

@@ -15,7 +15,7 @@ var _ = Describe("The history of a request", func() {
 	It("says who overrode a freeze and why, after later restarts and without events", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		schedule := func(to v1alpha1.Schedule) {
-			policy := everything(namespace)
+			policy := selectAllPolicy(namespace)
 			change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = to })
 			Eventually(func(g Gomega) {
 				refresh(ctx, policy)
@@ -24,7 +24,7 @@ var _ = Describe("The history of a request", func() {
 		}
 		restart := func(flags ...string) {
 			nextSecond()
-			shows(ctx, append([]string{"restart", "deployment/web", "-n", namespace, "--wait", "--timeout", patience.String()}, flags...)...)
+			pluginOutput(ctx, append([]string{"restart", "deployment/web", "-n", namespace, "--wait", "--timeout", pollTimeout.String()}, flags...)...)
 		}
 		metrics, team := func() string { return scrapeAll(ctx) }, `workload_namespace="`+namespace+`"`
 		night, _ := nextNight()
@@ -42,19 +42,19 @@ var _ = Describe("The history of a request", func() {
 		restart()
 		Expect(k8s.DeleteAllOf(ctx, &eventsv1.Event{}, client.InNamespace(namespace))).To(Succeed())
 		Expect(existingRequest(ctx, w).Status.History).To(And(HaveLen(2), HaveEach(HaveField("Result", v1alpha1.ReasonSucceeded))))
-		Expect(shows(ctx, "explain", "deployment/web", "-n", namespace)).To(why)
-		Expect(shows(ctx, "timeline", "deployment/web", "--since", "7d", "-n", namespace)).To(why)
+		Expect(pluginOutput(ctx, "explain", "deployment/web", "-n", namespace)).To(why)
+		Expect(pluginOutput(ctx, "timeline", "deployment/web", "--since", "7d", "-n", namespace)).To(why)
 		Eventually(func() []string { return logged(`"msg":"restart ended"`, namespace+"/deployment-web") }).WithContext(ctx).Should(ConsistOf(
 			MatchRegexp(`"result":"Succeeded","sources":\["Secret/db"\],"requestedBy":"olga","reason":"leaked password","override":true,`+
 				`"waitedSince":"[^"]+","waitedFor":\["OutsideSchedule"\]`),
 			ContainSubstring(`"override":false`)))
 		Eventually(metrics).WithContext(ctx).ShouldNot(ContainSubstring(team))
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 
-	It("keeps the request beyond requestTTL", longStory, func(ctx SpecContext) {
+	It("keeps the request beyond requestTTL", longSpec, func(ctx SpecContext) {
 		_, source, w := adoptedWeb(ctx)
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 		_, _, untouched := adoptedWeb(ctx)
 		DeferCleanup(func(ctx SpecContext) { configureKick(ctx, "requestTTL=,historyTTL=") })
 		configureKick(ctx, "requestTTL=5s,historyTTL=1h")
@@ -64,5 +64,5 @@ var _ = Describe("The history of a request", func() {
 		}).WithContext(ctx).Should(MatchError(ContainSubstring("not found")))
 		barrier(ctx, w.Namespace)
 		Expect(existingRequest(ctx, w).Status.History).To(HaveLen(1))
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 })

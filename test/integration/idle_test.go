@@ -21,8 +21,8 @@ import (
 // fullEnv runs the long stories at full length.
 const fullEnv = "KICK_TEST_FULL"
 
-// lasting is how long a story is watched or how often it is repeated: a sample, or all of it when fullEnv is set.
-func lasting[T any](sample, full T) T {
+// shortOrFull is how long a story is watched or how often it is repeated: a sample, or all of it when fullEnv is set.
+func shortOrFull[T any](sample, full T) T {
 	if os.Getenv(fullEnv) != "" {
 		return full
 	}
@@ -32,13 +32,13 @@ func lasting[T any](sample, full T) T {
 // kickUser is KICK to the API server.
 const kickUser = "system:serviceaccount:" + kickNamespace + ":kick"
 
-// kickWrote lists the writes of KICK about a namespace since the mark: to its objects, and to its ledger.
-func kickWrote(namespace string, since testbed.AuditMark) []string {
+// kickWrites lists the writes of KICK about a namespace since the mark: to its objects, and to its ledger.
+func kickWrites(namespace string, since testbed.AuditMark) []string {
 	GinkgoHelper()
 	events, err := bed.Audit().Events(testbed.AuditFilter{
 		User: kickUser, From: since,
 		Match: func(e testbed.AuditEvent) bool {
-			return concerns(e, namespace) && e.Verb != "get" && e.Verb != "list" && e.Verb != "watch"
+			return isAboutNamespace(e, namespace) && e.Verb != "get" && e.Verb != "list" && e.Verb != "watch"
 		},
 	})
 	Expect(err).NotTo(HaveOccurred())
@@ -49,13 +49,13 @@ func kickWrote(namespace string, since testbed.AuditMark) []string {
 	return writes
 }
 
-// concerns reports whether a request was about an object of a namespace or about its ledger.
-func concerns(e testbed.AuditEvent, namespace string) bool {
+// isAboutNamespace reports whether a request was about an object of a namespace or about its ledger.
+func isAboutNamespace(e testbed.AuditEvent, namespace string) bool {
 	return e.Namespace == namespace || e.Resource == "kickledgers" && strings.HasPrefix(e.Name, namespace)
 }
 
-// passes counts the reconciliations of workloads in all replicas.
-func passes(ctx context.Context) int {
+// reconcileCount counts the reconciliations of workloads in all replicas.
+func reconcileCount(ctx context.Context) int {
 	GinkgoHelper()
 	running := kickPods(kickNamespace)
 	sum := 0
@@ -82,33 +82,33 @@ var _ = Describe("KICK with nothing to do", func() {
 		fresh := []client.Object{
 			deployment(namespace, "fresh-d", envFromConfigMap("cfg")), statefulSet(namespace, "fresh-s", envFromConfigMap("cfg")),
 		}
-		kicked := []client.Object{deployment(namespace, "kicked-d", envFromSecret("db")),
+		restartedByKick := []client.Object{deployment(namespace, "kicked-d", envFromSecret("db")),
 			daemonSet(namespace, "kicked-l", envFromSecret("db"))}
 		bystander := deployment(namespace, "bystander") // consumes nothing, so it never has a request
 		create(ctx, db, cfg, bystander)
-		create(ctx, append(fresh, kicked...)...)
-		rolledOut(ctx, append(fresh, kicked...)...)
-		rolledOut(ctx, bystander)
-		create(ctx, everything(namespace))
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, append(fresh, kicked...)...)
+		create(ctx, append(fresh, restartedByKick...)...)
+		waitForRollouts(ctx, append(fresh, restartedByKick...)...)
+		waitForRollouts(ctx, bystander)
+		create(ctx, selectAllPolicy(namespace))
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, append(fresh, restartedByKick...)...)
 		nextSecond()
 		rewrite(ctx, db, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, kicked...)
-		settled(ctx, everything(namespace), 5, 2)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, restartedByKick...)
+		settled(ctx, selectAllPolicy(namespace), 5, 2)
 
-		mark, before := bed.Audit().Mark(), passes(ctx)
+		mark, before := bed.Audit().Mark(), reconcileCount(ctx)
 		round := 0
 		Eventually(func() int {
 			round++
 			touch(ctx, round, fresh...)
-			touch(ctx, round, kicked...)
-			touch(ctx, round, bystander, everything(namespace))
+			touch(ctx, round, restartedByKick...)
+			touch(ctx, round, bystander, selectAllPolicy(namespace))
 			labelAsAnother(ctx, db)
 			labelAsAnother(ctx, cfg)
-			return passes(ctx) - before
+			return reconcileCount(ctx) - before
 		}).WithContext(ctx).Should(BeNumerically(">=", 100))
-		Expect(kickWrote(namespace, mark)).To(BeEmpty())
-	}, NodeTimeout(patience*2))
+		Expect(kickWrites(namespace, mark)).To(BeEmpty())
+	}, NodeTimeout(pollTimeout*2))
 })
 
 // settled waits for KICK's two delayed writes: the ledger's delivery marks and the counts in the policy's status.

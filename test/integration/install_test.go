@@ -35,32 +35,32 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 			stopTestbed(ctx)
 			bed, k8s = shared, sharedClient
 		})
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 
-	for attempt := range lasting(1, 10) {
+	for attempt := range shortOrFull(1, 10) {
 		It(fmt.Sprintf("takes the first policy as soon as Helm is done, time %d", attempt+1), func(ctx SpecContext) {
 			home, namespace := newNamespace(ctx), newNamespace(ctx)
-			first := manifest(everything(namespace))
+			first := manifest(selectAllPolicy(namespace))
 			install(ctx, home, chart, "")
 			output := kubectl(ctx, "apply", "-f", first)
 			Expect(output).To(ContainSubstring("kickpolicy.kick.dev/everything created"))
-		}, NodeTimeout(patience*3))
+		}, NodeTimeout(pollTimeout*3))
 	}
 
 	It("brings the CRDs up to date and keeps the stored objects", onEveryVersion, func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
 		uninstallCRDs(ctx)
-		install(ctx, home, formerChart(), "")
-		Expect(k8s.Create(ctx, everything(namespace))).To(Succeed())
-		dry := everything(namespace)
+		install(ctx, home, previousChart(), "")
+		Expect(k8s.Create(ctx, selectAllPolicy(namespace))).To(Succeed())
+		dry := selectAllPolicy(namespace)
 		dry.Name, dry.Spec.DryRun = "dry", true
 		strict := client.WithFieldValidation(k8s, metav1.FieldValidationStrict)
 		Expect(strict.Create(ctx, dry)).To(MatchError(ContainSubstring(`unknown field "spec.dryRun"`)))
 
 		helm(ctx, "upgrade", release, chart, "--namespace", home, "--wait", "--timeout", "3m")
 		Expect(strict.Create(ctx, dry)).To(Succeed())
-		refresh(ctx, everything(namespace))
-	}, NodeTimeout(patience*4))
+		refresh(ctx, selectAllPolicy(namespace))
+	}, NodeTimeout(pollTimeout*4))
 
 	It("renews its certificate without failing a call", func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
@@ -79,19 +79,19 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		calls.more(ctx, 5)
 		Expect(calls.stop()).To(BeEmpty())
 		Expect(trustedCAs(ctx)).To(Equal(trusted))
-	}, NodeTimeout(patience*4))
+	}, NodeTimeout(pollTimeout*4))
 
 	It("is not ready before the API server trusts it", func(ctx SpecContext) {
 		home := newNamespace(ctx)
 		install(ctx, home, chart, "replicas: 1")
 		bed.Component(testbed.CertManager).Stop()
-		distrust(ctx)
+		removeCABundles(ctx)
 		Expect(k8s.DeleteAllOf(ctx, &corev1.Pod{}, client.InNamespace(home))).To(Succeed())
-		Eventually(func() (string, error) { return checks(ctx, home) }).WithContext(ctx).
+		Eventually(func() (string, error) { return readinessChecks(ctx, home) }).WithContext(ctx).
 			Should(And(ContainSubstring("[-]trust failed"), ContainSubstring("[+]webhook ok"), ContainSubstring("[+]caches ok")))
 		Expect(bed.Component(testbed.CertManager).Start(ctx)).To(Succeed())
-		Eventually(func() (string, error) { return checks(ctx, home) }).WithContext(ctx).Should(ContainSubstring("[+]trust ok"))
-	}, NodeTimeout(patience*4))
+		Eventually(func() (string, error) { return readinessChecks(ctx, home) }).WithContext(ctx).Should(ContainSubstring("[+]trust ok"))
+	}, NodeTimeout(pollTimeout*4))
 
 	It("leaves nothing behind that blocks anything", func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
@@ -101,9 +101,9 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		for i := range 20 {
 			workloads = append(workloads, deployment(namespace, fmt.Sprintf("web-%d", i), envFromSecret("db")))
 		}
-		governed(ctx, func(p *v1alpha1.KickPolicySpec) { p.Schedule = closedNow() }, source, workloads...)
+		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Schedule = closedNow() }, source, workloads...)
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseWaitingForGate, workloads...)
+		waitForPhase(ctx, v1alpha1.PhaseWaitingForGate, workloads...)
 
 		uninstall(ctx, home)
 		Eventually(func() string { // Pods and ReplicaSets go a moment after the processes.
@@ -112,11 +112,11 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 				"roles,rolebindings,serviceaccounts,poddisruptionbudgets,issuers.cert-manager.io,certificates.cert-manager.io",
 				"--all-namespaces", "--selector", "app.kubernetes.io/instance="+release, "--output", "name")
 		}).WithContext(ctx).Should(BeEmpty())
-		refresh(ctx, everything(namespace))
+		refresh(ctx, selectAllPolicy(namespace))
 		expectNoFinalizers(ctx)
 
 		kubectl(ctx, "rollout", "restart", "deployment/web-0", "--namespace", namespace)
-		restarted(ctx, 1, workloads[0])
+		expectRestarts(ctx, 1, workloads[0])
 		for _, name := range []string{namespace, home} {
 			Expect(k8s.Delete(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})).To(Succeed())
 		}
@@ -125,9 +125,9 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 				return errors.IsNotFound(k8s.Get(ctx, client.ObjectKey{Name: name}, &corev1.Namespace{}))
 			}).WithContext(ctx).Should(BeTrue(), "namespace %s hangs", name)
 		}
-	}, NodeTimeout(patience*5))
+	}, NodeTimeout(pollTimeout*5))
 
-	It("for some namespaces shares the cluster with one for others", longStory, func(ctx SpecContext) {
+	It("for some namespaces shares the cluster with one for others", longSpec, func(ctx SpecContext) {
 		const other = "other"
 		homes := map[string]string{} // of the release that works in a namespace
 		first, second := newNamespace(ctx), newNamespace(ctx)
@@ -146,9 +146,9 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 			workloads[namespace] = w
 			adopted(ctx, namespace, source, w)
 			rewrite(ctx, source, "2")
-			reached(ctx, v1alpha1.PhaseSucceeded, w)
-			restarted(ctx, 1, w)
-			guarded(ctx, w)
+			waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+			expectRestarts(ctx, 1, w)
+			applyGuardPolicy(ctx, w)
 			for _, each := range homes {
 				err := k8s.Get(ctx, client.ObjectKey{Namespace: each, Name: namespace}, &v1alpha1.KickLedger{})
 				Expect(errors.IsNotFound(err)).To(Equal(each != home), "the ledger of %s in %s: %v", namespace, each, err)
@@ -158,14 +158,14 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		leave(ctx)
 		rewrite(ctx, secret(first, "db", ""), "3")
 		rewrite(ctx, secret(second, "db", ""), "3")
-		reached(ctx, v1alpha1.PhaseSucceeded, workloads[first])
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, workloads[first])
 		barrier(ctx, first)
-		restarted(ctx, 2, workloads[first])
-		restarted(ctx, 1, workloads[second])
-	}, NodeTimeout(patience*6))
+		expectRestarts(ctx, 2, workloads[first])
+		expectRestarts(ctx, 1, workloads[second])
+	}, NodeTimeout(pollTimeout*6))
 
-	changingHands()
-	withoutCertManager()
+	itSwitchesIssuerOrInstaller()
+	itWorksWithoutCertManager()
 
 	It("works with a certificate from elsewhere", func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
@@ -173,15 +173,15 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
 		adopted(ctx, namespace, source, w)
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		restarted(ctx, 1, w)
-		Expect(k8s.Create(ctx, withoutSense(namespace))).To(MatchError(ContainSubstring("spec.schedule.windows[0].cron")))
-	}, NodeTimeout(patience*4))
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+		expectRestarts(ctx, 1, w)
+		Expect(k8s.Create(ctx, invalidPolicy(namespace))).To(MatchError(ContainSubstring("spec.schedule.windows[0].cron")))
+	}, NodeTimeout(pollTimeout*4))
 
-	It("serves the last good certificate while the stored key does not match", longStory, func(ctx SpecContext) {
+	It("serves the last good certificate while the stored key does not match", longSpec, func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
-		ca := newAuthority()
-		serving := ca.issue(home, lasting(time.Hour, 5*time.Minute))
+		ca := newTestCA()
+		serving := ca.issue(home, shortOrFull(time.Hour, 5*time.Minute))
 		stored := serving.secret(home)
 		create(ctx, stored)
 		install(ctx, home, chart, ca.values())
@@ -191,13 +191,13 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		calls := startCalling(ctx, home, namespace)
 		calls.more(ctx, 5)
 
-		for name, half := range halves {
+		for name, half := range partialRenewals {
 			By(name)
 			next := ca.issue(home, time.Hour)
-			goOn(ctx, began, lasting(0, 2*time.Minute))
-			before := unreadable(ctx, running)
+			waitSince(ctx, began, shortOrFull(0, 2*time.Minute))
+			before := keyPairErrors(ctx, running)
 			replacePair(ctx, stored, half(serving, next))
-			Eventually(func() []int { return unreadable(ctx, running) }).WithContext(ctx).
+			Eventually(func() []int { return keyPairErrors(ctx, running) }).WithContext(ctx).
 				Should(HaveEach(BeNumerically(">", slices.Max(before))))
 			calls.more(ctx, 20)
 			Expect(servedByAll(ctx, running, ca)).To(HaveEach(Equal(serving.leaf())))
@@ -207,11 +207,11 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 			calls.more(ctx, 20)
 			serving = next
 		}
-		goOn(ctx, began, lasting(0, 10*time.Minute)) // When all is told, the first certificate has expired.
+		waitSince(ctx, began, shortOrFull(0, 10*time.Minute)) // When all is told, the first certificate has expired.
 		calls.more(ctx, 20)
 		Expect(calls.stop()).To(BeEmpty())
 		Expect(bed.Pods(home, kickSelector)).To(HaveEach(HaveField("PID", BeElementOf(running[0].PID, running[1].PID))))
-	}, NodeTimeout(lasting(patience*4, 15*time.Minute)))
+	}, NodeTimeout(shortOrFull(pollTimeout*4, 15*time.Minute)))
 
 	It("works without the webhook", func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
@@ -219,21 +219,21 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
 		adopted(ctx, namespace, source, w)
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		restarted(ctx, 1, w)
-		senseless := withoutSense(namespace)
-		create(ctx, senseless)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+		expectRestarts(ctx, 1, w)
+		invalid := invalidPolicy(namespace)
+		create(ctx, invalid)
 		Eventually(func(g Gomega) {
-			g.Expect(k8s.Get(ctx, client.ObjectKeyFromObject(senseless), senseless)).To(Succeed())
-			g.Expect(meta.IsStatusConditionTrue(senseless.Status.Conditions, v1alpha1.ConditionStalled)).To(BeTrue())
+			g.Expect(k8s.Get(ctx, client.ObjectKeyFromObject(invalid), invalid)).To(Succeed())
+			g.Expect(meta.IsStatusConditionTrue(invalid.Status.Conditions, v1alpha1.ConditionStalled)).To(BeTrue())
 		}).WithContext(ctx).Should(Succeed())
-		Expect(k8s.Delete(ctx, senseless)).To(Succeed())
+		Expect(k8s.Delete(ctx, invalid)).To(Succeed())
 
 		// Without the webhook's check of the right, KICK ignores every override.
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = closedNow() })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = closedNow() })
 		asked := existingRequest(ctx, w)
 		change(ctx, asked, func(r *v1alpha1.KickRequest) {
-			r.Spec.Manual = asking(w, "whoever").Spec.Manual
+			r.Spec.Manual = manualRequest(w, "whoever").Spec.Manual
 			r.Spec.Manual.Override = true
 		})
 		Eventually(func(g Gomega) {
@@ -243,11 +243,11 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 			g.Expect(ready.Reason).To(Equal(v1alpha1.ReasonNeverOpens))
 			g.Expect(ready.Message).To(ContainSubstring("spec.manual.override is ignored"))
 		}).WithContext(ctx).Should(Succeed())
-		restarted(ctx, 1, w)
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = windows() })
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		restarted(ctx, 2, w)
-	}, NodeTimeout(patience*4))
+		expectRestarts(ctx, 1, w)
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = windows() })
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+		expectRestarts(ctx, 2, w)
+	}, NodeTimeout(pollTimeout*4))
 
 	It("for some namespaces asks for nothing beyond them", func(ctx SpecContext) {
 		home, a, b, c := newNamespace(ctx), newNamespace(ctx), newNamespace(ctx), newNamespace(ctx)
@@ -255,17 +255,17 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		install(ctx, home, chart, ownCertificate(ctx, home)+"\nwatchNamespaces: ["+a+", "+b+"]\n")
 
 		stranger, ignored := secret(c, "db", "1"), deployment(c, "web", envFromSecret("db"))
-		create(ctx, stranger, ignored, everything(c))
-		rolledOut(ctx, ignored)
+		create(ctx, stranger, ignored, selectAllPolicy(c))
+		waitForRollouts(ctx, ignored)
 		for _, namespace := range []string{a, b} {
 			source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
 			adopted(ctx, namespace, source, w)
 			rewrite(ctx, stranger, "2 after "+namespace)
 			rewrite(ctx, source, "2")
-			reached(ctx, v1alpha1.PhaseSucceeded, w)
-			restarted(ctx, 1, w)
+			waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+			expectRestarts(ctx, 1, w)
 		}
-		restarted(ctx, 0, ignored)
+		expectRestarts(ctx, 0, ignored)
 
 		uninstall(ctx, home) // A watch is in the audit log once it has ended.
 		account := "system:serviceaccount:" + home + ":" + release
@@ -280,7 +280,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		}})
 		Expect(err).NotTo(HaveOccurred())
 		Expect(beyond).To(BeEmpty())
-	}, NodeTimeout(patience*6))
+	}, NodeTimeout(pollTimeout*6))
 
 	It("for some namespaces keeps the key of the fingerprints, which is in none of them", func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
@@ -298,11 +298,11 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 			g.Expect(same).To(BeTrue(), "it is another key")
 		}).WithContext(ctx).Should(Succeed())
 		barrier(ctx, namespace)
-		restarted(ctx, 0, w)
+		expectRestarts(ctx, 0, w)
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		restarted(ctx, 1, w)
-	}, NodeTimeout(patience*4))
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+		expectRestarts(ctx, 1, w)
+	}, NodeTimeout(pollTimeout*4))
 })
 
 // fingerprintKeyOf reads the Secret with the key of the fingerprints, of an installation.
@@ -311,9 +311,9 @@ func fingerprintKeyOf(ctx context.Context, home string) (*corev1.Secret, error) 
 	return key, k8s.Get(ctx, client.ObjectKey{Namespace: home, Name: ledger.KeySecret}, key)
 }
 
-// withoutSense is a policy that only the webhook can refuse.
-func withoutSense(namespace string) *v1alpha1.KickPolicy {
-	policy := everything(namespace)
+// invalidPolicy is a policy that only the webhook can refuse.
+func invalidPolicy(namespace string) *v1alpha1.KickPolicy {
+	policy := selectAllPolicy(namespace)
 	policy.Name = "senseless"
 	policy.Spec.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "0 0 30 2 *", Duration: "1h"})
 	return policy

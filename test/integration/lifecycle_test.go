@@ -61,40 +61,40 @@ var _ = Describe("Adopting a running cluster", func() {
 		}
 		create(ctx, freshSource, staleSource)
 		create(ctx, append(fresh, stale...)...)
-		rolledOut(ctx, fresh...)
-		rolledOut(ctx, stale...)
+		waitForRollouts(ctx, fresh...)
+		waitForRollouts(ctx, stale...)
 		nextSecond()
 		rewrite(ctx, staleSource, "2")
 		kubectl(ctx, "annotate", "secret", "fresh", "--namespace", namespace, "touched=yes")
 
-		create(ctx, everything(namespace))
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, fresh...)
-		reached(ctx, v1alpha1.PhaseSucceeded, stale...)
+		create(ctx, selectAllPolicy(namespace))
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, fresh...)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, stale...)
 		barrier(ctx, namespace)
-		restarted(ctx, 0, fresh...)
-		restarted(ctx, 1, stale...)
-	}, NodeTimeout(patience*2))
+		expectRestarts(ctx, 0, fresh...)
+		expectRestarts(ctx, 1, stale...)
+	}, NodeTimeout(pollTimeout*2))
 
 	It("finds the stale workload of a source that was observed before for another", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "shared", "1")
 		known, unknown := deployment(namespace, "known", envFromSecret("shared")), deployment(namespace, "unknown", envFromSecret("shared"))
-		policy := everything(namespace)
+		policy := selectAllPolicy(namespace)
 		policy.Spec.Discovery.WorkloadSelector = metav1.LabelSelector{MatchLabels: map[string]string{"app": "known"}}
 		create(ctx, source, known, unknown)
-		rolledOut(ctx, known, unknown)
+		waitForRollouts(ctx, known, unknown)
 		create(ctx, policy)
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, known)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, known)
 		nextSecond()
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, known)
-		restarted(ctx, 0, unknown)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, known)
+		expectRestarts(ctx, 0, unknown)
 
 		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Discovery.WorkloadSelector = metav1.LabelSelector{} })
-		reached(ctx, v1alpha1.PhaseSucceeded, unknown)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, unknown)
 		barrier(ctx, namespace)
-		restarted(ctx, 1, known, unknown)
-	}, NodeTimeout(patience*2))
+		expectRestarts(ctx, 1, known, unknown)
+	}, NodeTimeout(pollTimeout*2))
 
 	It("makes no request for a workload that came after its sources were observed (I8)", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -103,12 +103,12 @@ var _ = Describe("Adopting a running cluster", func() {
 		nextSecond()
 		second := deployment(namespace, "second", envFromSecret("db"))
 		create(ctx, second)
-		rolledOut(ctx, second)
+		waitForRollouts(ctx, second)
 		barrier(ctx, namespace)
 		_, err := requestOf(ctx, second)
 		Expect(err).To(HaveOccurred())
 		Expect(client.IgnoreNotFound(err)).To(Succeed())
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 })
 
 var _ = Describe("A restart", func() {
@@ -129,17 +129,17 @@ var _ = Describe("A restart", func() {
 		nextSecond()
 		rewrite(ctx, source, "3")
 		Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(Equal(3))
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 		barrier(ctx, namespace)
-		restarted(ctx, 2, w)
-	}, NodeTimeout(patience*2))
+		expectRestarts(ctx, 2, w)
+	}, NodeTimeout(pollTimeout*2))
 
 	It("is not followed by another for a change that came before its Pods had a node", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		w := deployment(namespace, "web", envFromSecret("db"), unschedulable)
 		create(ctx, source, w)
-		scheduled(ctx, w)
+		schedulePods(ctx, w)
 		adopted(ctx, namespace)
 		nextSecond()
 		rewrite(ctx, source, "2")
@@ -147,11 +147,11 @@ var _ = Describe("A restart", func() {
 		rewrite(ctx, source, "3")
 		barrier(ctx, namespace)
 		nextSecond()
-		scheduled(ctx, w)
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		schedulePods(ctx, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 		barrier(ctx, namespace)
-		restarted(ctx, 1, w)
-	}, NodeTimeout(patience*2))
+		expectRestarts(ctx, 1, w)
+	}, NodeTimeout(pollTimeout*2))
 
 	It("whose new Pod never gets ready fails, and a later change is still delivered", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -160,12 +160,12 @@ var _ = Describe("A restart", func() {
 		w.Spec.ProgressDeadlineSeconds = ptr.To[int32](5)
 		w.Spec.MinReadySeconds = 0
 		create(ctx, source, w)
-		rolledOutByHand(ctx, w)
-		create(ctx, everything(namespace))
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		finishRollouts(ctx, w)
+		create(ctx, selectAllPolicy(namespace))
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
 
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseFailed, w)
+		waitForPhase(ctx, v1alpha1.PhaseFailed, w)
 		found := existingRequest(ctx, w)
 		ready := meta.FindStatusCondition(found.Status.Conditions, v1alpha1.ConditionReady)
 		Expect(ready.Reason).To(Equal(v1alpha1.ReasonRolloutFailed))
@@ -173,40 +173,40 @@ var _ = Describe("A restart", func() {
 
 		rewrite(ctx, source, "3")
 		Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(Equal(3))
-		rolledOutByHand(ctx, w)
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-	}, NodeTimeout(patience*2))
+		finishRollouts(ctx, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+	}, NodeTimeout(pollTimeout*2))
 
 	It("leaves an event on the workload", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 		Eventually(func() (string, error) {
 			return bed.Kubectl(ctx, "describe", "deployment", "web", "--namespace", namespace)
 		}).WithContext(ctx).Should(And(ContainSubstring("Kicked"), ContainSubstring("because of a change to Secret/db"),
 			ContainSubstring("KickSucceeded")))
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 })
 
 var _ = Describe("The manager", func() {
-	It("does nothing at all when it is restarted or killed and nothing has changed", longStory, func(ctx SpecContext) {
+	It("does nothing at all when it is restarted or killed and nothing has changed", longSpec, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		var objects, workloads []client.Object
-		for i := range lasting(20, 100) {
+		for i := range shortOrFull(20, 100) {
 			name := fmt.Sprintf("web-%d", i)
 			w := deployment(namespace, name, envFromSecret(name))
 			objects = append(objects, secret(namespace, name, "1"), w)
 			workloads = append(workloads, w)
 		}
 		create(ctx, objects...)
-		rolledOut(ctx, workloads...)
-		create(ctx, everything(namespace))
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, workloads...)
-		settled(ctx, everything(namespace), int32(len(workloads)), int32(len(workloads)))
+		waitForRollouts(ctx, workloads...)
+		create(ctx, selectAllPolicy(namespace))
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, workloads...)
+		settled(ctx, selectAllPolicy(namespace), int32(len(workloads)), int32(len(workloads)))
 
 		mark, other := bed.Audit().Mark(), newNamespace(ctx)
-		create(ctx, everything(other))
-		for range lasting(1, 5) {
+		create(ctx, selectAllPolicy(other))
+		for range shortOrFull(1, 5) {
 			running := kickPods(kickNamespace)
 			for _, process := range running {
 				process.Kill()
@@ -217,8 +217,8 @@ var _ = Describe("The manager", func() {
 			scaleKick(ctx, 2)
 			barrier(ctx, other)
 		}
-		Expect(kickWrote(namespace, mark)).To(BeEmpty())
-		restarted(ctx, 0, workloads...)
+		Expect(kickWrites(namespace, mark)).To(BeEmpty())
+		expectRestarts(ctx, 0, workloads...)
 	}, NodeTimeout(15*time.Minute))
 
 	It("restarts once for the changes made while it was down", func(ctx SpecContext) {
@@ -238,15 +238,15 @@ var _ = Describe("The manager", func() {
 		rewrite(ctx, rolled, "2")
 		nextSecond()
 		change(ctx, ofRolled, func(d *appsv1.Deployment) { d.Spec.Template.Labels["rolled"] = "natively" })
-		rolledOut(ctx, ofRolled)
+		waitForRollouts(ctx, ofRolled)
 		scaleKick(ctx, 2)
 
-		reached(ctx, v1alpha1.PhaseSucceeded, ofChanged, ofReplaced, ofMissing)
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, ofRolled)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, ofChanged, ofReplaced, ofMissing)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, ofRolled)
 		barrier(ctx, namespace)
-		restarted(ctx, 1, ofChanged, ofReplaced, ofMissing)
+		expectRestarts(ctx, 1, ofChanged, ofReplaced, ofMissing)
 		Expect(revisions(ctx, ofRolled)).To(Equal(2), "the native rollout, and no restart")
-	}, NodeTimeout(patience*4))
+	}, NodeTimeout(pollTimeout*4))
 })
 
 // rawManifest writes YAML to a file for kubectl.

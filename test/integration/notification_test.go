@@ -71,35 +71,35 @@ func leakOf(ctx context.Context, namespace string) []string {
 
 // KICK may send to loopback while these specs run.
 var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
-	BeforeAll(func(ctx SpecContext) { permitHosts(ctx, "http://127.0.0.1:*") }, NodeTimeout(patience*2))
-	AfterAll(func(ctx SpecContext) { permitHosts(ctx) }, NodeTimeout(patience*2))
+	BeforeAll(func(ctx SpecContext) { permitHosts(ctx, "http://127.0.0.1:*") }, NodeTimeout(pollTimeout*2))
+	AfterAll(func(ctx SpecContext) { permitHosts(ctx) }, NodeTimeout(pollTimeout*2))
 
 	It("reports at once that a certificate ends before the schedule opens", func(ctx SpecContext) {
 		namespace, chat := newNamespace(ctx), newReceiver()
-		watching(ctx, chat, notification(namespace, "chat"))
+		applyNotification(ctx, chat, notification(namespace, "chat"))
 		renewedTooLate(ctx, namespace)
 		Eventually(func() []string { return chat.about("gateway") }).WithContext(ctx).Should(ConsistOf(string(v1alpha1.NotifyWaitingTooLong)))
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("reports how restarts end, in each format", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		plain, clouds, slack := newReceiver(), newReceiver(), newReceiver()
+		plain, cloudEvents, slack := newReceiver(), newReceiver(), newReceiver()
 		good, bad := secret(namespace, "good", "1"), secret(namespace, "bad", "1")
 		w, stuck := deployment(namespace, "web", envFromSecret("good")), deployment(namespace, "stuck", unready, envFromSecret("bad"))
 		create(ctx, good, bad, w, stuck)
-		rolledOut(ctx, w)
-		rolledOutByHand(ctx, stuck)
-		create(ctx, impatient(namespace), plain.hook(namespace, "plain"), clouds.hook(namespace, "clouds"), slack.hook(namespace, "slack"))
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, w, stuck)
+		waitForRollouts(ctx, w)
+		finishRollouts(ctx, stuck)
+		create(ctx, policyWithShortDeadline(namespace), plain.hook(namespace, "plain"), cloudEvents.hook(namespace, "clouds"), slack.hook(namespace, "slack"))
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w, stuck)
 		create(ctx, notification(namespace, "plain"), notification(namespace, "clouds", inFormat(v1alpha1.FormatCloudEvents)),
 			notification(namespace, "slack", inFormat(v1alpha1.FormatSlack)))
-		notifying(ctx, notification(namespace, "plain"), v1alpha1.ReasonSucceeded)
+		waitForNotificationReason(ctx, notification(namespace, "plain"), v1alpha1.ReasonSucceeded)
 
 		rewrite(ctx, good, "2")
 		rewrite(ctx, bad, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		reached(ctx, v1alpha1.PhaseFailed, stuck)
-		for _, r := range []*receiver{plain, clouds, slack} {
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+		waitForPhase(ctx, v1alpha1.PhaseFailed, stuck)
+		for _, r := range []*receiver{plain, cloudEvents, slack} {
 			Eventually(r.got).WithContext(ctx).Should(HaveLen(2))
 		}
 		Expect(plain.about("web")).To(Equal([]string{"Succeeded"}))
@@ -111,14 +111,14 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		Expect(told.body).To(HaveKeyWithValue("reason", v1alpha1.ReasonSucceeded))
 		Expect(told.body["causes"]).To(ConsistOf(And(HaveKeyWithValue("kind", "Secret"), HaveKeyWithValue("name", "good"))))
 		Expect(told.body).To(HaveKeyWithValue("id", told.id))
-		Expect(clouds.got()[0].header.Get("Content-Type")).To(Equal("application/cloudevents+json"))
-		Expect(clouds.got()[0].body).To(HaveKeyWithValue("type", "dev.kick.request.succeeded"))
+		Expect(cloudEvents.got()[0].header.Get("Content-Type")).To(Equal("application/cloudevents+json"))
+		Expect(cloudEvents.got()[0].body).To(HaveKeyWithValue("type", "dev.kick.request.succeeded"))
 		Expect(slack.got()[0].body["text"]).To(HavePrefix("Deployment web in namespace " + namespace + " was restarted"))
-		Expect(ids(clouds.got())).To(Equal(ids(plain.got())))
+		Expect(ids(cloudEvents.got())).To(Equal(ids(plain.got())))
 		Expect(ids(slack.got())).To(Equal(ids(plain.got())))
 
 		Expect(leakOf(ctx, namespace)).To(BeEmpty())
-	}, NodeTimeout(patience*4))
+	}, NodeTimeout(pollTimeout*4))
 
 	It("sends a test message for a user who may not read its Secret", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -138,59 +138,59 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		Expect(fails()).To(ContainSubstring("the Secret ops does not exist"))
 
 		create(ctx, hook.hook(namespace, "ops"))
-		notifying(ctx, n, v1alpha1.ReasonSucceeded)
+		waitForNotificationReason(ctx, n, v1alpha1.ReasonSucceeded)
 		hook.answers(status500)
 		Expect(fails()).To(ContainSubstring("status 500"))
 		diagnosis, _, _ := kick(ctx, "doctor")
 		Expect(diagnosis).To(ContainSubstring(namespace + "/ops, DeliveryFailing"))
 
 		hook.answers(nil)
-		Expect(shows(ctx, test...)).To(ContainSubstring("the receiver accepted the test message"))
+		Expect(pluginOutput(ctx, test...)).To(ContainSubstring("the receiver accepted the test message"))
 		Expect(hook.tried()).To(HaveLen(2))
 		Expect(hook.got()[0].body).To(HaveKeyWithValue("type", "Test"))
 		Expect(hook.got()[0].header.Get("Authorization")).To(Equal("Bearer " + hookToken))
-		notifying(ctx, n, v1alpha1.ReasonSucceeded)
+		waitForNotificationReason(ctx, n, v1alpha1.ReasonSucceeded)
 		Expect(n.Annotations).To(BeEmpty())
 		Expect(leakOf(ctx, namespace)).To(BeEmpty())
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
-	It("reports a request that waits too long", longStory, func(ctx SpecContext) {
+	It("reports a request that waits too long", longSpec, func(ctx SpecContext) {
 		namespace, source, _ := adoptedWeb(ctx)
 		hook, n := newReceiver(), notification(namespace, "ops")
 		n.Spec.WaitingThreshold = lasts(time.Minute)
-		watching(ctx, hook, n)
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
+		applyNotification(ctx, hook, n)
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 		rewrite(ctx, source, "2")
 		Eventually(func() []string { return hook.about("web") }).WithContext(ctx).Should(Equal([]string{"WaitingTooLong"}))
 		Expect(hook.got()[0].body).To(HaveKeyWithValue("reason", v1alpha1.ReasonPolicySuspended))
 		Expect(leakOf(ctx, namespace)).To(BeEmpty())
-	}, NodeTimeout(patience*4))
+	}, NodeTimeout(pollTimeout*4))
 
 	It("tries again with the same id while the receiver fails, and holds up no restart", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		hook := newReceiver()
 		hook.answers(status500)
 		n := notification(namespace, "ops")
-		watching(ctx, hook, n)
+		applyNotification(ctx, hook, n)
 
 		rewrite(ctx, source, "2")
-		failing := notifying(ctx, n, v1alpha1.ReasonDeliveryFailing)
+		failing := waitForNotificationReason(ctx, n, v1alpha1.ReasonDeliveryFailing)
 		Expect(failing.Status).To(Equal(metav1.ConditionFalse))
 		Expect(failing.Message).To(HavePrefix("the receiver responded with HTTP status 500"))
 		Expect(kstatus(GinkgoT(), n)).To(Equal(status.InProgressStatus))
 		rewrite(ctx, source, "3")
 		Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(Equal(3))
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 
 		Eventually(func() int { return len(hook.tried()) }).WithContext(ctx).Should(BeNumerically(">", 2))
 		hook.answers(nil)
-		notifying(ctx, n, v1alpha1.ReasonSucceeded)
+		waitForNotificationReason(ctx, n, v1alpha1.ReasonSucceeded)
 		Eventually(func() []string { return hook.about("web") }).WithContext(ctx).Should(Equal([]string{"Succeeded", "Succeeded"}),
 			"the end of each restart, though the first was replaced by the second")
 		Expect(ids(hook.tried())).To(HaveLen(2))
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 
-	It("does not let the others wait for a receiver that does not answer", longStory, func(ctx SpecContext) {
+	It("does not let the others wait for a receiver that does not answer", longSpec, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		slow, hook := newReceiver(), newReceiver()
 		release := make(chan struct{})
@@ -203,26 +203,26 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		})
 		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
 		adopted(ctx, namespace, source, w)
-		watching(ctx, slow, notification(namespace, "slow"))
-		watching(ctx, hook, notification(namespace, "ops"))
+		applyNotification(ctx, slow, notification(namespace, "slow"))
+		applyNotification(ctx, hook, notification(namespace, "ops"))
 		rewrite(ctx, source, "2")
 		Eventually(func() int { return len(slow.tried()) }).WithContext(ctx).Should(Equal(1))
 		Eventually(func() []string { return hook.about("web") }).WithContext(ctx).Should(Equal([]string{"Succeeded"}))
-		failing := notifying(ctx, notification(namespace, "slow"), v1alpha1.ReasonDeliveryFailing)
+		failing := waitForNotificationReason(ctx, notification(namespace, "slow"), v1alpha1.ReasonDeliveryFailing)
 		Expect(failing.Message).To(HavePrefix("the request to the receiver timed out"))
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
-	It("delivers pending messages after a restart of KICK, and repeats no delivered message", longStory, func(ctx SpecContext) {
+	It("delivers pending messages after a restart of KICK, and repeats no delivered message", longSpec, func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		hook := newReceiver()
 		n := notification(namespace, "ops")
-		watching(ctx, hook, n)
+		applyNotification(ctx, hook, n)
 		rewrite(ctx, source, "2")
 		Eventually(func() []string { return hook.about("web") }).WithContext(ctx).Should(HaveLen(1))
 
 		hook.answers(status500)
 		rewrite(ctx, source, "3")
-		notifying(ctx, n, v1alpha1.ReasonDeliveryFailing)
+		waitForNotificationReason(ctx, n, v1alpha1.ReasonDeliveryFailing)
 		missed := hook.tried()[1].id
 		Eventually(func(g Gomega) {
 			found, err := requestOf(ctx, w)
@@ -230,15 +230,15 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 			g.Expect(found.Annotations).To(HaveKeyWithValue(v1alpha1.NotificationRecordPrefix+"ops", ContainSubstring(missed)))
 		}).WithContext(ctx).Should(Succeed())
 		// The request reopens, so its status no longer shows the undelivered outcome.
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 		rewrite(ctx, source, "4")
-		reached(ctx, v1alpha1.PhaseWaitingForGate, w)
+		waitForPhase(ctx, v1alpha1.PhaseWaitingForGate, w)
 		scaleKick(ctx, 0)
 		hook.answers(nil)
 		scaleKick(ctx, 2)
 
 		Eventually(func() []string { return ids(hook.got()) }).WithContext(ctx).Should(ContainElement(missed))
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = false })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = false })
 		Eventually(func() []string { return hook.about("web") }).WithContext(ctx).Should(HaveLen(3))
 		scaleKick(ctx, 0)
 		scaleKick(ctx, 2)
@@ -248,9 +248,9 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		}).
 			WithContext(ctx).Should(BeTrue(), "the canary is told about, after everything before it")
 		Expect(hook.about("web")).To(Equal([]string{"Succeeded", "Succeeded", "Succeeded"}))
-	}, NodeTimeout(patience*5))
+	}, NodeTimeout(pollTimeout*5))
 
-	itHeedsItsReceiver()
+	itBacksOffForItsReceiver()
 
 	It("says why it cannot send, and goes on once that is mended", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
@@ -258,29 +258,29 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		n := notification(namespace, "ops")
 		nextSecond()
 		create(ctx, n)
-		Expect(notifying(ctx, n, v1alpha1.ReasonSecretMissing).Message).To(ContainSubstring("the Secret ops does not exist"))
+		Expect(waitForNotificationReason(ctx, n, v1alpha1.ReasonSecretMissing).Message).To(ContainSubstring("the Secret ops does not exist"))
 		Expect(kstatus(GinkgoT(), n)).To(Equal(status.FailedStatus))
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 
 		target := hook.hook(namespace, "ops")
 		url := target.Data["url"]
 		target.Labels, target.Data["url"] = nil, []byte("https://elsewhere.example.com/"+hookToken)
 		create(ctx, target)
-		Expect(notifying(ctx, n, v1alpha1.ReasonSecretNotPermitted).Message).To(ContainSubstring(`kick.dev/notification: "true"`))
+		Expect(waitForNotificationReason(ctx, n, v1alpha1.ReasonSecretNotPermitted).Message).To(ContainSubstring(`kick.dev/notification: "true"`))
 		change(ctx, target, func(s *corev1.Secret) { s.Labels = map[string]string{v1alpha1.NotificationSecretLabel: "true"} })
-		Expect(notifying(ctx, n, v1alpha1.ReasonHostNotPermitted).Message).To(And(
+		Expect(waitForNotificationReason(ctx, n, v1alpha1.ReasonHostNotPermitted).Message).To(And(
 			ContainSubstring("notifications.allowedHosts"), Not(ContainSubstring("elsewhere"))))
 		change(ctx, target, func(s *corev1.Secret) { s.Data["url"] = []byte("ftp://" + hookToken) })
-		Expect(notifying(ctx, n, v1alpha1.ReasonSecretInvalid).Message).To(ContainSubstring("its key url is not a URL"))
+		Expect(waitForNotificationReason(ctx, n, v1alpha1.ReasonSecretInvalid).Message).To(ContainSubstring("its key url is not a URL"))
 		Expect(hook.tried()).To(BeEmpty())
 
 		change(ctx, target, func(s *corev1.Secret) { s.Data["url"] = url })
-		notifying(ctx, n, v1alpha1.ReasonSucceeded)
+		waitForNotificationReason(ctx, n, v1alpha1.ReasonSucceeded)
 		Expect(kstatus(GinkgoT(), n)).To(Equal(status.CurrentStatus))
 		Eventually(func() []string { return hook.about("web") }).WithContext(ctx).Should(Equal([]string{"Succeeded"}))
 		Expect(leakOf(ctx, namespace)).To(BeEmpty())
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 
 	It("is refused with the field that is at fault", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -299,5 +299,5 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 			edit(n)
 			Expect(k8s.Create(ctx, n, client.DryRunAll)).To(MatchError(ContainSubstring(want)))
 		}
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 })

@@ -43,15 +43,15 @@ func scrapeAll(ctx SpecContext) string {
 var _ = Describe("The metrics of a running KICK", func() {
 	It("include every metric of the alerts, and are all documented", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		create(ctx, everything(namespace))
+		create(ctx, selectAllPolicy(namespace))
 		barrier(ctx, namespace)
 		source, held := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, held)
-		rolledOut(ctx, held)
+		waitForRollouts(ctx, held)
 		change(ctx, held, func(d *appsv1.Deployment) { d.Spec.Paused = true })
 		nextSecond()
 		rewrite(ctx, source, "2") // A namespace has series only while it has an open request.
-		reached(ctx, v1alpha1.PhaseWaitingForRollout, held)
+		waitForPhase(ctx, v1alpha1.PhaseWaitingForRollout, held)
 		Eventually(func() string { return scrapeAll(ctx) }).WithContext(ctx).Should(ContainSubstring(namespace))
 		exported := scrapeAll(ctx)
 
@@ -70,7 +70,7 @@ var _ = Describe("The metrics of a running KICK", func() {
 			fields := strings.Fields(line)
 			Expect(string(page)).To(ContainSubstring("| `"+fields[2]+"` | "+fields[3]+" |"), "metric %s in docs/metrics.md", fields[2])
 		}
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("say which version runs, and that one replica leads", func(ctx SpecContext) {
 		version, err := exec.CommandContext(ctx, "../../bin/manager", "--version").Output()
@@ -80,7 +80,7 @@ var _ = Describe("The metrics of a running KICK", func() {
 			g.Expect(exported).To(ContainSubstring(`version="` + strings.TrimSpace(string(version)) + `"} 1`))
 			g.Expect(regexp.MustCompile(`(?m)^kick_leader 1$`).FindAllString(exported, -1)).To(HaveLen(1))
 		}).WithContext(ctx).Should(Succeed())
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 })
 
 // logged are the lines of KICK's logs that hold all of the texts.
@@ -106,7 +106,7 @@ var _ = Describe("The cause of a restart", func() {
 	It("shows in the request, an event, the metrics and the log", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		const before, after = "value-of-before", "value-of-after"
-		var uses []use
+		var uses []templateOption
 		var sources []client.Object
 		for _, name := range []string{"a", "b", "c", "d", "e"} {
 			sources, uses = append(sources, secret(namespace, name, before)), append(uses, envOfKey(name, "key"))
@@ -114,13 +114,13 @@ var _ = Describe("The cause of a restart", func() {
 		w := deployment(namespace, "web", uses...)
 		create(ctx, sources...)
 		create(ctx, w)
-		rolledOut(ctx, w)
+		waitForRollouts(ctx, w)
 		create(ctx, policyWith(namespace, func(s *v1alpha1.KickPolicySpec) { s.Discovery.Granularity = v1alpha1.GranularityKey }))
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
 		const counter = `kick_restarts_total\{kind="Deployment",outcome="succeeded"\}`
 		succeeded := total(scrapeAll(ctx), counter)
 		rewrite(ctx, sources[2], after)
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 
 		found := existingRequest(ctx, w)
 		Expect(found.Status.Causes).To(ConsistOf(And(
@@ -140,7 +140,7 @@ var _ = Describe("The cause of a restart", func() {
 		Expect(logged(append(named, `"msg":"restarted the workload"`)...)).To(HaveLen(1))
 		Expect(logged(before)).To(BeEmpty())
 		Expect(logged(after)).To(BeEmpty())
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 })
 
 var _ = Describe("The reason for no restart", func() {
@@ -168,9 +168,9 @@ var _ = Describe("The reason for no restart", func() {
 		left, reads := deployment(namespace, "excluded", envFromSecret("platform")), deployment(namespace, "unused", envFromSecret("other"))
 		held, late := deployment(namespace, "suspended", envFromSecret("shared")), deployment(namespace, "closed", envFromSecret("shared"))
 		create(ctx, platform, other, shared, left, reads, held, late)
-		rolledOut(ctx, left, reads, held, late)
+		waitForRollouts(ctx, left, reads, held, late)
 		create(ctx, nothing, excluded, unused, suspended, closed)
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, reads)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, reads)
 
 		rewrite(ctx, platform, "2")
 		rewrite(ctx, shared, "2")
@@ -179,7 +179,7 @@ var _ = Describe("The reason for no restart", func() {
 		settled(ctx, unused, 1, 1)
 		blocked(ctx, v1alpha1.ReasonPolicySuspended, held)
 		Expect(blocked(ctx, v1alpha1.ReasonOutsideSchedule, late).Status.Gate.RequeueAt).NotTo(BeEmpty())
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, reads)
-		restarted(ctx, 0, left, reads, held, late)
-	}, NodeTimeout(patience*3))
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, reads)
+		expectRestarts(ctx, 0, left, reads, held, late)
+	}, NodeTimeout(pollTimeout*3))
 })

@@ -18,14 +18,14 @@ import (
 
 func explained(ctx context.Context, w client.Object, arguments ...string) explain.Report {
 	GinkgoHelper()
-	out := shows(ctx, append([]string{"explain", kubectlName(w), "-n", w.GetNamespace(), "-o", "json"}, arguments...)...)
+	out := pluginOutput(ctx, append([]string{"explain", kubectlName(w), "-n", w.GetNamespace(), "-o", "json"}, arguments...)...)
 	var report explain.Report
 	Expect(json.Unmarshal([]byte(out), &report)).To(Succeed(), out)
 	return report
 }
 
-// pluginSituation is a state of a workload, with KICK's expected decision.
-type pluginSituation struct {
+// explainCase is a state of a workload, with KICK's expected decision.
+type explainCase struct {
 	workload client.Object
 	// policy is changed by edit once it is no longer suspended.
 	edit func(*v1alpha1.KickPolicySpec)
@@ -43,9 +43,9 @@ type pluginSituation struct {
 
 const secretValue = "hunter2-nobody-may-see-this"
 
-func pluginSituations(namespace string) map[string]*pluginSituation {
+func explainCases(namespace string) map[string]*explainCase {
 	night, _ := nextNight()
-	all := map[string]*pluginSituation{
+	all := map[string]*explainCase{
 		"stale":     {action: explain.ActionRestart, phase: v1alpha1.PhaseSucceeded, reason: v1alpha1.ReasonSucceeded, restarts: 1},
 		"orders":    {workload: statefulSet(namespace, "orders", envFromSecret("orders")), action: explain.ActionRestart, phase: v1alpha1.PhaseSucceeded, reason: v1alpha1.ReasonSucceeded, restarts: 1},
 		"agent":     {workload: daemonSet(namespace, "agent", envFromSecret("agent")), action: explain.ActionRestart, phase: v1alpha1.PhaseSucceeded, reason: v1alpha1.ReasonSucceeded, restarts: 1},
@@ -71,7 +71,7 @@ func pluginSituations(namespace string) map[string]*pluginSituation {
 	all["replaced"].before = func(ctx context.Context) {
 		nextSecond()
 		deletePods(ctx, all["replaced"].workload)
-		rolledOut(ctx, all["replaced"].workload)
+		waitForRollouts(ctx, all["replaced"].workload)
 	}
 	all["paused"].before = func(ctx context.Context) {
 		change(ctx, all["paused"].workload.(*appsv1.Deployment), func(d *appsv1.Deployment) { d.Spec.Paused = true })
@@ -84,7 +84,7 @@ var _ = Describe("kubectl kick explain", func() {
 	It("predicts KICK's decision, and shows no value", func(ctx SpecContext) {
 		removeGitOps(ctx, fluxKinds...) // One of the policies asks a tool that is not there.
 		namespace := newNamespace(ctx)
-		all := pluginSituations(namespace)
+		all := explainCases(namespace)
 		create(ctx, secret(namespace, "missing-too", "1"))
 		for name, situation := range all {
 			source := secret(namespace, name, "1")
@@ -93,13 +93,13 @@ var _ = Describe("kubectl kick explain", func() {
 			}
 			create(ctx, source, situation.workload)
 			if name != "free" {
-				plan := labelled(namespace, name)
+				plan := policyForLabel(namespace, name)
 				plan.Spec.Suspend = true
 				create(ctx, plan)
 			}
 		}
 		for _, situation := range all {
-			rolledOut(ctx, situation.workload)
+			waitForRollouts(ctx, situation.workload)
 		}
 		for name, situation := range all {
 			if !situation.unasked {
@@ -120,17 +120,17 @@ var _ = Describe("kubectl kick explain", func() {
 				situation.before(ctx)
 			}
 		}
-		viewer := member(ctx, namespace, "victor", "view")
+		viewer := bindUserRole(ctx, namespace, "victor", "view")
 
 		By("stopping KICK, and letting the restarts go")
 		scaleKick(ctx, 0)
-		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) }, NodeTimeout(patience))
+		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) }, NodeTimeout(pollTimeout))
 		withoutWebhooks(ctx, func() {
 			for name, situation := range all {
 				if name == "free" {
 					continue
 				}
-				change(ctx, labelled(namespace, name), func(p *v1alpha1.KickPolicy) {
+				change(ctx, policyForLabel(namespace, name), func(p *v1alpha1.KickPolicy) {
 					p.Spec.Suspend = false
 					if situation.edit != nil {
 						situation.edit(&p.Spec)
@@ -142,11 +142,11 @@ var _ = Describe("kubectl kick explain", func() {
 			report := explained(ctx, situation.workload)
 			Expect(report.Decision.Action).To(Equal(situation.action), "%s: %+v", name, report)
 			for _, as := range []string{"text", "json", "yaml"} {
-				Expect(shows(ctx, "explain", kubectlName(situation.workload), "-n", namespace, "-o", as)).
+				Expect(pluginOutput(ctx, "explain", kubectlName(situation.workload), "-n", namespace, "-o", as)).
 					NotTo(ContainSubstring(secretValue))
 			}
 			seen := explained(ctx, situation.workload, viewer...)
-			Expect(seen.Unseen).To(ContainElement(ContainSubstring("the ledger")), name)
+			Expect(seen.ForbiddenReads).To(ContainElement(ContainSubstring("the ledger")), name)
 			if situation.viewerDecides {
 				Expect(seen.Decision.Action).To(Equal(situation.action), "%s, as seen by a viewer: %+v", name, seen)
 				Expect(seen.Decision.Reason).To(Equal(situation.reason), name)
@@ -181,9 +181,9 @@ var _ = Describe("kubectl kick explain", func() {
 			}
 		}
 		report := explained(ctx, all["stale"].workload)
-		Expect(report.Verdict.Outcome).To(Equal(explain.Fresh))
+		Expect(report.Result.Outcome).To(Equal(explain.Fresh))
 		Expect(report.Evidence).NotTo(BeEmpty())
-	}, NodeTimeout(patience*6))
+	}, NodeTimeout(pollTimeout*6))
 
 	It("is not led astray by a write that changes no content", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -193,8 +193,8 @@ var _ = Describe("kubectl kick explain", func() {
 		labelAsAnother(ctx, db)
 		Eventually(func() explain.Action { return explained(ctx, w).Decision.Action }).WithContext(ctx).Should(Equal(explain.ActionNothing))
 		Expect(ledgerVersion(ctx, namespace)).To(Equal(version), "the write is not on record")
-		restarted(ctx, 0, w)
-	}, NodeTimeout(patience*2))
+		expectRestarts(ctx, 0, w)
+	}, NodeTimeout(pollTimeout*2))
 
 	It("gives no verdict without the ledger, and rejects wrong names", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -202,11 +202,11 @@ var _ = Describe("kubectl kick explain", func() {
 		nextSecond()
 		w := deployment(namespace, "late", envFromSecret("db")) // It came after its source was observed, so it gets no request.
 		create(ctx, w)
-		rolledOut(ctx, w)
+		waitForRollouts(ctx, w)
 		barrier(ctx, namespace)
-		report := explained(ctx, w, member(ctx, namespace, "victor", "view")...)
+		report := explained(ctx, w, bindUserRole(ctx, namespace, "victor", "view")...)
 		Expect(report.Decision.Action).To(Equal(explain.ActionUnknown))
-		Expect(report.Unseen).To(ContainElement(ContainSubstring("you may not list kickledgers")))
+		Expect(report.ForbiddenReads).To(ContainElement(ContainSubstring("you may not list kickledgers")))
 		Expect(explained(ctx, w).Decision.Action).To(Equal(explain.ActionNothing))
 		_, complaints, err := kick(ctx, "explain", "service/web", "-n", namespace)
 		Expect(err).To(HaveOccurred())
@@ -214,5 +214,5 @@ var _ = Describe("kubectl kick explain", func() {
 		_, complaints, err = kick(ctx, "explain", "deployment/gone", "-n", namespace)
 		Expect(err).To(HaveOccurred())
 		Expect(complaints).To(ContainSubstring("deployment/gone was not found in namespace " + namespace))
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 })

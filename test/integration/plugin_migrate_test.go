@@ -20,8 +20,8 @@ var _ = Describe("kubectl kick migrate", func() {
 			deployment(namespace, "free", envFromSecret("db"))
 		w.Annotations = map[string]string{"secret.reloader.stakater.com/reload": "d.* , licence"}
 		create(ctx, source, w, free)
-		rolledOut(ctx, w, free)
-		out, complaints, err := kick(ctx, append([]string{"migrate", "-n", namespace}, member(ctx, namespace, "victor", "view")...)...)
+		waitForRollouts(ctx, w, free)
+		out, complaints, err := kick(ctx, append([]string{"migrate", "-n", namespace}, bindUserRole(ctx, namespace, "victor", "view")...)...)
 		Expect(err).NotTo(HaveOccurred(), complaints)
 		Expect(out).To(And(ContainSubstring("deployment/web"), ContainSubstring("annotations name Secrets")))
 		Expect(complaints).To(And(ContainSubstring("Not seen: the flags of Reloader"),
@@ -30,10 +30,10 @@ var _ = Describe("kubectl kick migrate", func() {
 		plan := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "reload"}}
 		settled(ctx, plan, 1, 1)
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		restarted(ctx, 1, w)
-		restarted(ctx, 0, free)
-	}, NodeTimeout(patience*2))
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+		expectRestarts(ctx, 1, w)
+		expectRestarts(ctx, 0, free)
+	}, NodeTimeout(pollTimeout*2))
 
 	It("follows Reloader's flags, and names the Rollout that KICK does not restart", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -49,7 +49,7 @@ var _ = Describe("kubectl kick migrate", func() {
 		DeferCleanup(func(ctx SpecContext) {
 			Expect(k8s.Delete(ctx, info)).To(Succeed())
 			removeGitOps(ctx, "rollouts")
-		}, NodeTimeout(patience))
+		}, NodeTimeout(pollTimeout))
 		rollout := newObject(schema.GroupVersionKind{Group: "argoproj.io", Version: "v1alpha1", Kind: "Rollout"}, namespace, "front",
 			object{
 				"spec": object{"template": object{"spec": object{"containers": []any{object{
@@ -57,12 +57,12 @@ var _ = Describe("kubectl kick migrate", func() {
 				}}}}},
 			})
 		create(ctx, secret(namespace, "db", "1"), info, all, out, rollout)
-		printed := shows(ctx, "migrate", "-n", namespace)
+		printed := pluginOutput(ctx, "migrate", "-n", namespace)
 		Expect(printed).To(And(ContainSubstring("is uninstalled"), ContainSubstring("rollout/front: these policies do not restart Argo")))
 		kubectl(ctx, "apply", "-f", rawManifest(printed))
 		settled(ctx, &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "reload"}}, 1, 1)
-		Expect(shows(ctx, "migrate", "-n", namespace)).To(Equal(printed), "what is applied already keeps its name")
-	}, NodeTimeout(patience*2))
+		Expect(pluginOutput(ctx, "migrate", "-n", namespace)).To(Equal(printed), "what is applied already keeps its name")
+	}, NodeTimeout(pollTimeout*2))
 })
 
 // itTakesOverFromReloader runs among the specs that have the CRD of Rollouts.
@@ -72,31 +72,31 @@ func itTakesOverFromReloader() {
 		source, template := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
 		shared, plain := secret(namespace, "shared", "1"), deployment(namespace, "plain", envFromSecret("shared"))
 		out := withAnnotations(deployment(namespace, "out", envFromSecret("shared")), "example.com/auto", "false")
-		waved := withAnnotations(deployment(namespace, "waved"), "wave.pusher.com/update-on-config-change", "true")
+		waveWorkload := withAnnotations(deployment(namespace, "waved"), "wave.pusher.com/update-on-config-change", "true")
 		reloader := withAnnotations(deployment(namespace, "reloader"), "example.com/auto", "false")
 		container := &reloader.Spec.Template.Spec.Containers[0]
 		container.Image = "ghcr.io/stakater/reloader:v2.0.0"
 		container.Args = []string{"--is-Argo-Rollouts=true", "--auto-annotation=example.com/auto", "--resources-to-ignore=configmaps"}
 		container.Env = []corev1.EnvVar{{Name: "AUTO_RELOAD_ALL", Value: "true"}, {Name: "ALERT_ON_RELOAD", Value: "true"}}
-		create(ctx, source, shared, plain, out, waved, reloader)
-		DeferCleanup(func(ctx SpecContext) { Expect(k8s.Delete(ctx, reloader)).To(Succeed()) }, NodeTimeout(patience))
-		rolledOut(ctx, plain, out)
-		r := playRollout(ctx, argo.Like(template, 1), template)
+		create(ctx, source, shared, plain, out, waveWorkload, reloader)
+		DeferCleanup(func(ctx SpecContext) { Expect(k8s.Delete(ctx, reloader)).To(Succeed()) }, NodeTimeout(pollTimeout))
+		waitForRollouts(ctx, plain, out)
+		r := newFakeArgoRollout(ctx, argo.Like(template, 1), template)
 
-		whole := shows(ctx, "migrate", "--honor")
+		whole := pluginOutput(ctx, "migrate", "--honor")
 		Expect(kubectl(ctx, "apply", "--dry-run=server", "-f", rawManifest(whole))).To(ContainSubstring("clusterkickpolicy.kick.dev/reload-2"))
-		printed := shows(ctx, "migrate", "--honor", "-n", namespace)
+		printed := pluginOutput(ctx, "migrate", "--honor", "-n", namespace)
 		Expect(printed).To(And(ContainSubstring("rollout/web: each restart causes downtime"), ContainSubstring("kind: KickNotification")))
 		kubectl(ctx, "apply", "-f", rawManifest(printed))
 		settled(ctx, &v1alpha1.KickPolicy{ObjectMeta: metadata(namespace, "reload")}, 3, 2)
-		Expect(shows(ctx, "migrate", "--honor", "-n", namespace)).To(Equal(printed), "what is applied already keeps its name")
+		Expect(pluginOutput(ctx, "migrate", "--honor", "-n", namespace)).To(Equal(printed), "what is applied already keeps its name")
 		barrier(ctx, namespace)
 		nextSecond()
 		rewrite(ctx, source, "2")
 		r.restartsOnce(ctx)
 		rewrite(ctx, shared, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, plain)
-		restarted(ctx, 1, plain)
-		restarted(ctx, 0, out)
-	}, NodeTimeout(patience*3))
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, plain)
+		expectRestarts(ctx, 1, plain)
+		expectRestarts(ctx, 0, out)
+	}, NodeTimeout(pollTimeout*3))
 }

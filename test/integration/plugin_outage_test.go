@@ -16,11 +16,11 @@ import (
 )
 
 var _ = Describe("the plugin", func() {
-	It("goes on waiting across a restart of the API server", longStory, func(ctx SpecContext) {
+	It("goes on waiting across a restart of the API server", longSpec, func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
-		editor := member(ctx, namespace, "edith", "edit")
+		editor := bindUserRole(ctx, namespace, "edith", "edit")
 		night, _ := nextNight()
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
 		rewrite(ctx, source, "2")
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
 		start := func(arguments ...string) *gexec.Session {
@@ -42,7 +42,7 @@ var _ = Describe("the plugin", func() {
 		Expect(server.Start(ctx)).To(Succeed())
 		Eventually(func() error { // The webhook needs some time, too.
 			return InterceptGomegaFailure(func() {
-				change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = v1alpha1.Schedule{} })
+				change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = v1alpha1.Schedule{} })
 			})
 		}).WithContext(ctx).Should(Succeed())
 
@@ -51,5 +51,5 @@ var _ = Describe("the plugin", func() {
 		}
 		Eventually(status).WithContext(ctx).Should(gbytes.Say("Succeeded"))
 		Eventually(status.Signal(os.Interrupt)).WithContext(ctx).Should(gexec.Exit(0))
-	}, NodeTimeout(patience*4))
+	}, NodeTimeout(pollTimeout*4))
 })

@@ -20,21 +20,21 @@ var _ = Describe("The restart role", func() {
 	It("restarts several workloads, hears when each runs, and withdraws", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		web, db, late, free := deployment(namespace, "web"), statefulSet(namespace, "db"), deployment(namespace, "late"), deployment(namespace, "free")
-		nightly := labelled(namespace, "late")
+		nightly := policyForLabel(namespace, "late")
 		var opens string
 		nightly.Spec.Schedule, opens = nextNight()
-		create(ctx, labelled(namespace, "web"), labelled(namespace, "db"), nightly, web, db, late, free)
-		rolledOut(ctx, web, db, late, free)
-		user := member(ctx, namespace, "rosa", "kick-restart")
+		create(ctx, policyForLabel(namespace, "web"), policyForLabel(namespace, "db"), nightly, web, db, late, free)
+		waitForRollouts(ctx, web, db, late, free)
+		user := bindUserRole(ctx, namespace, "rosa", "kick-restart")
 		restart := func(arguments ...string) []string {
 			return slices.Concat([]string{"restart", "-n", namespace}, user, arguments)
 		}
 		nextSecond()
-		Expect(shows(ctx, restart("deploy/web", "sts/db", "--wait", "--timeout", patience.String())...)).To(And(
+		Expect(pluginOutput(ctx, restart("deploy/web", "sts/db", "--wait", "--timeout", pollTimeout.String())...)).To(And(
 			MatchRegexp(`deployment/web: restart requested .*; (restarting now|already finished)`), Not(ContainSubstring("--override")),
 			ContainSubstring("deployment/web: Succeeded"), ContainSubstring("statefulset/db: Succeeded")))
 
-		Expect(shows(ctx, restart("deploy", "-l", "app!=web")...)).To(And(
+		Expect(pluginOutput(ctx, restart("deploy", "-l", "app!=web")...)).To(And(
 			MatchRegexp(`deployment/late: .*; blocked for \d+h.*`+opens), ContainSubstring("deployment/free: skipped"),
 			MatchRegexp(`--override, .*kick-override`)))
 		out, complaints, err := kick(ctx, restart("deploy", "gone", "free", "late", "--override")...)
@@ -42,39 +42,39 @@ var _ = Describe("The restart role", func() {
 		Expect(out + complaints).To(And(ContainSubstring("deployment/gone was not found in"), ContainSubstring("deployment/free is not managed"),
 			ContainSubstring("no permission to override"), ContainSubstring("kick-override")))
 
-		Expect(shows(ctx, restart("--all", "--withdraw")...)).To(And(
+		Expect(pluginOutput(ctx, restart("--all", "--withdraw")...)).To(And(
 			ContainSubstring("deployment/late: withdrew the restart that rosa requested\n"), ContainSubstring("deployment/web: no manual restart")))
 		reasonOf(ctx, v1alpha1.ReasonWithdrawn, late)
-		restarted(ctx, 1, web, db)
-		restarted(ctx, 0, late, free)
-	}, NodeTimeout(patience*3))
+		expectRestarts(ctx, 1, web, db)
+		expectRestarts(ctx, 0, late, free)
+	}, NodeTimeout(pollTimeout*3))
 
 	It("waits for a change without a right to Secrets, to edits or to KICK's namespace", onEveryVersion, func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
-		wait := append(member(ctx, namespace, "pipeline", "kick-restart"), "wait", "deployment/web", "-n", namespace, "--timeout", patience.String())
+		wait := append(bindUserRole(ctx, namespace, "pipeline", "kick-restart"), "wait", "deployment/web", "-n", namespace, "--timeout", pollTimeout.String())
 		pipeline := clientOf(bed.As("pipeline"))
 		Expect(pipeline.Get(ctx, client.ObjectKeyFromObject(source), &corev1.Secret{})).To(Satisfy(apierrors.IsForbidden))
 		Expect(pipeline.Patch(ctx, copyOf(w), restartPatch("x"))).To(MatchError(ContainSubstring("cannot patch")))
 
 		Expect(k8s.Delete(ctx, existingRequest(ctx, w))).To(Succeed())
-		Expect(shows(ctx, wait...)).To(ContainSubstring("have every change"))
+		Expect(pluginOutput(ctx, wait...)).To(ContainSubstring("have every change"))
 		_, err := requestOf(ctx, w)
 		Expect(err).To(Satisfy(apierrors.IsNotFound), "waiting stores nothing")
 		for i, value := range []string{"2", "3"} {
 			nextSecond()
 			rewrite(ctx, source, value)
-			Expect(shows(ctx, wait...)).To(ContainSubstring("have every change"))
+			Expect(pluginOutput(ctx, wait...)).To(ContainSubstring("have every change"))
 			live(ctx, w)
 			Expect(revisions(ctx, w)).To(Equal(2 + i))
 		}
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 })
 
 var _ = Describe("A request for a restart by hand", func() {
 	It("is made by the command of a refusal, and by the documented command without the plugin", func(ctx SpecContext) {
 		w := deployment(newNamespace(ctx), "web")
-		create(ctx, everything(w.Namespace), w)
-		guarded(ctx, w)
+		create(ctx, selectAllPolicy(w.Namespace), w)
+		applyGuardPolicy(ctx, w)
 		page, err := os.ReadFile("../../docs/kubectl-kick.md")
 		Expect(err).NotTo(HaveOccurred())
 		_, section, _ := strings.Cut(string(page), "Without the plugin")
@@ -87,9 +87,9 @@ var _ = Describe("A request for a restart by hand", func() {
 		Expect(plain().RequestedBy).To(Equal("admin"))
 
 		_, command, _ := strings.Cut(k8s.Patch(ctx, copyOf(w), restartPatch("x")).Error(), "\n  kubectl kick ")
-		shows(ctx, append(strings.Fields(command), "--override", "--reason", "urgent")...)
+		pluginOutput(ctx, append(strings.Fields(command), "--override", "--reason", "urgent")...)
 		Expect(existingRequest(ctx, w).Spec.Manual.Override).To(BeTrue())
 		nextSecond()
 		Expect(plain()).To(And(HaveField("Override", false), HaveField("Reason", "")))
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 })

@@ -21,13 +21,13 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// running is the plugin in the background, with both of its outputs in one buffer.
-type running struct {
+// pluginProcess is the plugin in the background, with both of its outputs in one buffer.
+type pluginProcess struct {
 	*gexec.Session
 	output *gbytes.Buffer
 }
 
-func startKick(ctx context.Context, arguments ...string) running {
+func startPlugin(ctx context.Context, arguments ...string) pluginProcess {
 	GinkgoHelper()
 	plugin, err := filepath.Abs("../../bin/kubectl-kick")
 	Expect(err).NotTo(HaveOccurred())
@@ -37,20 +37,20 @@ func startKick(ctx context.Context, arguments ...string) running {
 	session, err := gexec.Start(command, output, output)
 	Expect(err).NotTo(HaveOccurred())
 	DeferCleanup(func() { session.Kill() })
-	return running{session, output}
+	return pluginProcess{session, output}
 }
 
-func (r running) text() string { return string(r.output.Contents()) }
+func (r pluginProcess) text() string { return string(r.output.Contents()) }
 
 // prints waits for a text, and expects the plugin to be running still.
-func (r running) prints(ctx context.Context, text string) {
+func (r pluginProcess) prints(ctx context.Context, text string) {
 	GinkgoHelper()
 	Eventually(r.text).WithContext(ctx).Should(ContainSubstring(text))
 	Expect(r.Session).NotTo(gexec.Exit(), r.text())
 }
 
 // exits waits for the end of the plugin, and returns its output.
-func (r running) exits(ctx context.Context, code int) string {
+func (r pluginProcess) exits(ctx context.Context, code int) string {
 	GinkgoHelper()
 	Eventually(r.Exited).WithContext(ctx).Should(BeClosed(), r.text)
 	Expect(r.ExitCode()).To(Equal(code), r.text())
@@ -69,13 +69,13 @@ func withCopy(ctx context.Context, edit func(*v1alpha1.KickPolicySpec)) (*corev1
 	namespace := newNamespace(ctx)
 	source, web := secret(namespace, "db", "old"), deployment(namespace, "web", envFromSecret("db"))
 	source.Data["user"] = []byte("first")
-	governed(ctx, edit, source, web)
+	adoptConsumers(ctx, edit, source, web)
 	nextSecond()
 	return source, web
 }
 
 // cronJob is between two runs for years.
-func cronJob(namespace, name string, uses ...use) *batchv1.CronJob {
+func cronJob(namespace, name string, uses ...templateOption) *batchv1.CronJob {
 	template := batchv1.JobTemplateSpec{Spec: job(namespace, name, uses...).Spec}
 	return &batchv1.CronJob{ObjectMeta: metadata(namespace, name), Spec: batchv1.CronJobSpec{Schedule: "0 0 29 2 *", JobTemplate: template}}
 }
@@ -90,13 +90,13 @@ var _ = Describe("A rotation that goes wrong", func() {
 	It("fails the wait when the old value returns, also for a pipeline with only the restart role", func(ctx SpecContext) {
 		source, web := withCopy(ctx, duringFreeze)
 		wait := []string{"wait", "secret/db", "-n", source.Namespace, "--strict"}
-		users := [][]string{nil, member(ctx, source.Namespace, "edith", "edit"), member(ctx, source.Namespace, "ci", "kick-restart")}
+		users := [][]string{nil, bindUserRole(ctx, source.Namespace, "edith", "edit"), bindUserRole(ctx, source.Namespace, "ci", "kick-restart")}
 		since := rotationBegins()
 		rewrite(ctx, source, secretValue)
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, web)
-		var waits []running
+		var waits []pluginProcess
 		for _, user := range users {
-			waits = append(waits, startKick(ctx, slices.Concat(wait, user, []string{since})...))
+			waits = append(waits, startPlugin(ctx, slices.Concat(wait, user, []string{since})...))
 		}
 		for _, w := range waits {
 			w.prints(ctx, "deployment/web has the old value")
@@ -109,19 +109,19 @@ var _ = Describe("A rotation that goes wrong", func() {
 
 		By("failing a wait that begins after the rollback")
 		for _, user := range users {
-			Expect(refuses(ctx, slices.Concat(wait, user, []string{since})...)).To(ContainSubstring(doNotRevoke))
-			Expect(refuses(ctx, slices.Concat(wait, user)...)).To(ContainSubstring(doNotRevoke))
+			Expect(pluginFails(ctx, slices.Concat(wait, user, []string{since})...)).To(ContainSubstring(doNotRevoke))
+			Expect(pluginFails(ctx, slices.Concat(wait, user)...)).To(ContainSubstring(doNotRevoke))
 		}
 
 		By("succeeding for the next attempt")
-		change(ctx, everything(source.Namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = v1alpha1.Schedule{} })
+		change(ctx, selectAllPolicy(source.Namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = v1alpha1.Schedule{} })
 		since = rotationBegins()
 		rewrite(ctx, source, "new")
 		for _, user := range users {
-			Expect(shows(ctx, slices.Concat(wait, user, []string{since})...)).To(And(
+			Expect(pluginOutput(ctx, slices.Concat(wait, user, []string{since})...)).To(And(
 				ContainSubstring("has an old value (1 Pod checked)"), Not(ContainSubstring("cannot be ruled out"))))
 		}
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("fails the wait when one key returns in one copy", func(ctx SpecContext) {
 		first, _ := withCopy(ctx, duringFreeze)
@@ -129,28 +129,28 @@ var _ = Describe("A rotation that goes wrong", func() {
 		for _, source := range []*corev1.Secret{first, second} {
 			change(ctx, source, func(s *corev1.Secret) { s.Data = map[string][]byte{"key": []byte("new"), "user": []byte("second")} })
 		}
-		wait := startKick(ctx, "wait", "secret/db", "--namespaces", first.Namespace+","+second.Namespace)
+		wait := startPlugin(ctx, "wait", "secret/db", "--namespaces", first.Namespace+","+second.Namespace)
 		wait.prints(ctx, first.Namespace+": deployment/web has the old value")
 		rewrite(ctx, second, "old")
 		Expect(wait.exits(ctx, 1)).To(ContainSubstring("the key key of secret/db in namespace " + second.Namespace + " went back"))
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("goes by the keys that the user names", func(ctx SpecContext) {
 		source, web := withCopy(ctx, asIs)
 		create(ctx, barePod(source.Namespace, "reads-user", envOfKey("db", "user")))
 		podsStarted(ctx, source.Namespace, 2)
-		pipeline := member(ctx, source.Namespace, "ci", "kick-restart")
+		pipeline := bindUserRole(ctx, source.Namespace, "ci", "kick-restart")
 		wait := slices.Concat([]string{"wait", "secret/db", "-n", source.Namespace, "--strict", rotationBegins()}, pipeline)
 		setKey(ctx, source, "user", new("second"))
-		restarted(ctx, 1, web)
-		Expect(refuses(ctx, append(wait, "--key", "kye")...)).To(ContainSubstring("does not have the key kye"))
-		byKey := startKick(ctx, append(wait, "--key", "key")...)
+		expectRestarts(ctx, 1, web)
+		Expect(pluginFails(ctx, append(wait, "--key", "kye")...)).To(ContainSubstring("does not have the key kye"))
+		byKey := startPlugin(ctx, append(wait, "--key", "key")...)
 		byKey.prints(ctx, "(waiting for the key key)")
 		setKey(ctx, source, "user", new("first"))
 		rewrite(ctx, source, "new")
 		Expect(byKey.exits(ctx, 0)).To(ContainSubstring("has an old value (2 Pods checked)"))
-		Expect(refuses(ctx, wait...)).To(ContainSubstring("the key user of secret/db"))
-	}, NodeTimeout(patience*2))
+		Expect(pluginFails(ctx, wait...)).To(ContainSubstring("the key user of secret/db"))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("fails at a further write if no policy lets KICK compare the contents, and qualifies a success", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -158,7 +158,7 @@ var _ = Describe("A rotation that goes wrong", func() {
 		create(ctx, source, web)
 		podsStarted(ctx, namespace, 1)
 		arguments := []string{"wait", "secret/db", "-n", namespace, "--strict", rotationBegins()}
-		wait := startKick(ctx, arguments...)
+		wait := startPlugin(ctx, arguments...)
 		wait.prints(ctx, "not changed since")
 		rewrite(ctx, source, "new")
 		wait.prints(ctx, "KICK does not manage it")
@@ -166,99 +166,99 @@ var _ = Describe("A rotation that goes wrong", func() {
 		Expect(wait.exits(ctx, 1)).To(And(ContainSubstring("was written again during the wait"), ContainSubstring(doNotRevoke)))
 		nextSecond()
 		deletePods(ctx, web)
-		Expect(shows(ctx, arguments...)).To(ContainSubstring("an earlier rollback cannot be ruled out"))
-	}, NodeTimeout(patience*2))
+		Expect(pluginOutput(ctx, arguments...)).To(ContainSubstring("an earlier rollback cannot be ruled out"))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("is not verified if KICK has seen the new value, and not the write after it", func(ctx SpecContext) {
 		source, web := withCopy(ctx, asIs)
 		since := rotationBegins()
 		rewrite(ctx, source, "new")
-		restarted(ctx, 1, web)
+		expectRestarts(ctx, 1, web)
 		nextSecond()
 		change(ctx, source, func(s *corev1.Secret) {
 			s.Labels, s.Data["key"] = map[string]string{"kick.dev/ignore": "true"}, []byte("old")
 		})
-		shows(ctx, "restart", "secret/db", "-n", source.Namespace, "--wait")
-		Expect(shows(ctx, "restart", "secret/db", "-n", source.Namespace)).To(ContainSubstring("nothing to restart"))
-		restarted(ctx, 2, web)
-		Expect(refuses(ctx, "wait", "secret/db", "-n", source.Namespace, "--strict", since)).To(ContainSubstring("a rollback cannot be ruled out"))
-	}, NodeTimeout(patience*2))
+		pluginOutput(ctx, "restart", "secret/db", "-n", source.Namespace, "--wait")
+		Expect(pluginOutput(ctx, "restart", "secret/db", "-n", source.Namespace)).To(ContainSubstring("nothing to restart"))
+		expectRestarts(ctx, 2, web)
+		Expect(pluginFails(ctx, "wait", "secret/db", "-n", source.Namespace, "--strict", since)).To(ContainSubstring("a rollback cannot be ruled out"))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("does not overlook the copy of a CronJob in all namespaces, for a pipeline with only the restart role", func(ctx SpecContext) {
 		first, second := newNamespace(ctx), newNamespace(ctx)
 		name := "copy-of-" + first
 		source := secret(first, name, "old")
-		governed(ctx, asIs, source, deployment(first, "web", envFromSecret(name)))
+		adoptConsumers(ctx, asIs, source, deployment(first, "web", envFromSecret(name)))
 		kubectl(ctx, "create", "clusterrolebinding", name, "--clusterrole", "kick-restart", "--user", name)
 		DeferCleanup(func(ctx SpecContext) { kubectl(ctx, "delete", "clusterrolebinding", name) })
 		wait := []string{"wait", "secret/" + name, "-A", "--strict", "--as", name, rotationBegins()}
 		rewrite(ctx, source, "new")
-		Expect(shows(ctx, wait...)).To(ContainSubstring("the copies that no workload uses are not checked"))
+		Expect(pluginOutput(ctx, wait...)).To(ContainSubstring("the copies that no workload uses are not checked"))
 		create(ctx, secret(second, name, "old"), cronJob(second, "nightly", secretVolume(name)))
-		Expect(refuses(ctx, wait...)).To(ContainSubstring("The copy that cronjob/nightly uses in namespace " + second))
-	}, NodeTimeout(patience*2))
+		Expect(pluginFails(ctx, wait...)).To(ContainSubstring("The copy that cronjob/nightly uses in namespace " + second))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("lets a ConfigMap return to earlier content, unless that undoes the awaited change", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		settings, web := configMap(namespace, "settings", "off"), deployment(namespace, "web", envFromConfigMap("settings"))
-		governed(ctx, asIs, settings, web)
+		adoptConsumers(ctx, asIs, settings, web)
 		since := rotationBegins()
 		rewrite(ctx, settings, "on")
-		restarted(ctx, 1, web)
+		expectRestarts(ctx, 1, web)
 		rewrite(ctx, settings, "off")
-		shows(ctx, "wait", "configmap/settings", "-n", namespace, "--strict")
-		Expect(refuses(ctx, "wait", "configmap/settings", "-n", namespace, since)).To(ContainSubstring("went back to an earlier value"))
-	}, NodeTimeout(patience*2))
+		pluginOutput(ctx, "wait", "configmap/settings", "-n", namespace, "--strict")
+		Expect(pluginFails(ctx, "wait", "configmap/settings", "-n", namespace, since)).To(ContainSubstring("went back to an earlier value"))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("counts the Pods of a lagging copy, and leaves out the namespaces that the user has not chosen", func(ctx SpecContext) {
 		ours, web := withCopy(ctx, asIs)
-		theirs, _ := withCopy(ctx, asIs)
+		otherCopy, _ := withCopy(ctx, asIs)
 		kubectl(ctx, "label", "namespace", ours.Namespace, "team="+ours.Namespace)
-		kubectl(ctx, "label", "namespace", ours.Namespace, theirs.Namespace, "floor="+ours.Namespace)
+		kubectl(ctx, "label", "namespace", ours.Namespace, otherCopy.Namespace, "floor="+ours.Namespace)
 		wait := []string{"wait", "secret/db", "--strict", rotationBegins()}
 		rewrite(ctx, ours, "new")
-		restarted(ctx, 1, web)
-		both := startKick(ctx, append(wait, "--namespace-selector", "floor="+ours.Namespace)...)
+		expectRestarts(ctx, 1, web)
+		both := startPlugin(ctx, append(wait, "--namespace-selector", "floor="+ours.Namespace)...)
 		both.prints(ctx, "1 of 2 Pods may have an old value")
-		both.prints(ctx, "in 1 namespace: "+theirs.Namespace)
+		both.prints(ctx, "in 1 namespace: "+otherCopy.Namespace)
 		both.prints(ctx, "choose the right ones with --namespaces")
-		shows(ctx, append(wait, "--namespace-selector", "team="+ours.Namespace)...)
-		shows(ctx, slices.Concat(wait, []string{"--namespaces", ours.Namespace}, member(ctx, ours.Namespace, "edith", "edit"))...)
+		pluginOutput(ctx, append(wait, "--namespace-selector", "team="+ours.Namespace)...)
+		pluginOutput(ctx, slices.Concat(wait, []string{"--namespaces", ours.Namespace}, bindUserRole(ctx, ours.Namespace, "edith", "edit"))...)
 
 		By("taking no mistake for a success")
-		Expect(refuses(ctx, append(wait, "--namespace-selector", "team=nobody")...)).To(ContainSubstring("selects no namespace"))
-		Expect(refuses(ctx, append(wait, "--namespaces", ours.Namespace+",misspelt")...)).To(ContainSubstring("misspelt was not found"))
-		Expect(refuses(ctx, append(wait, "--namespaces", ours.Namespace+",default")...)).To(ContainSubstring("not found in namespace default"))
-		Expect(refuses(ctx, append(wait, "--namespaces", ours.Namespace+","+theirs.Namespace, "--as", "edith")...)).To(
-			ContainSubstring("Namespace " + theirs.Namespace + ": you do not have permission"))
+		Expect(pluginFails(ctx, append(wait, "--namespace-selector", "team=nobody")...)).To(ContainSubstring("selects no namespace"))
+		Expect(pluginFails(ctx, append(wait, "--namespaces", ours.Namespace+",misspelt")...)).To(ContainSubstring("misspelt was not found"))
+		Expect(pluginFails(ctx, append(wait, "--namespaces", ours.Namespace+",default")...)).To(ContainSubstring("not found in namespace default"))
+		Expect(pluginFails(ctx, append(wait, "--namespaces", ours.Namespace+","+otherCopy.Namespace, "--as", "edith")...)).To(
+			ContainSubstring("Namespace " + otherCopy.Namespace + ": you do not have permission"))
 
 		By("choosing the namespaces of scan and of a wait for workloads alike")
-		list := "--namespaces=" + ours.Namespace + "," + theirs.Namespace
-		Expect(shows(ctx, "scan", list)).To(ContainSubstring("Checked 2 Pods in namespaces "))
-		Expect(shows(ctx, "wait", "deployment/web", list)).To(ContainSubstring("deployment/web in namespace " + theirs.Namespace))
-	}, NodeTimeout(patience*2))
+		list := "--namespaces=" + ours.Namespace + "," + otherCopy.Namespace
+		Expect(pluginOutput(ctx, "scan", list)).To(ContainSubstring("Checked 2 Pods in namespaces "))
+		Expect(pluginOutput(ctx, "wait", "deployment/web", list)).To(ContainSubstring("deployment/web in namespace " + otherCopy.Namespace))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("names a new Pod that crashes", func(ctx SpecContext) {
-		source, w, stamp := withTypo(ctx)
+		source, w, stamp := deploymentWithBadValue(ctx)
 		pod := newPodOf(ctx, w, stamp)
 		change(ctx, pod, func(pod *corev1.Pod) { pod.Labels[testbed.LabelFails] = "true" })
-		startKick(ctx, "wait", "secret/db", "-n", source.Namespace).prints(ctx, "Pod "+pod.Name+" is crashing")
-		startKick(ctx, "wait", "deployment/web", "-n", source.Namespace).prints(ctx, pod.Name)
-	}, NodeTimeout(patience*2))
+		startPlugin(ctx, "wait", "secret/db", "-n", source.Namespace).prints(ctx, "Pod "+pod.Name+" is crashing")
+		startPlugin(ctx, "wait", "deployment/web", "-n", source.Namespace).prints(ctx, pod.Name)
+	}, NodeTimeout(pollTimeout*2))
 
 	It("does not end a strict wait while the only Pod has the new value and is not ready", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, store := secret(namespace, "db", "old"), statefulSet(namespace, "store", envFromSecret("db"), unready)
-		governed(ctx, func(p *v1alpha1.KickPolicySpec) { // The new Pod is then younger than the change by its timestamp.
+		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { // The new Pod is then younger than the change by its timestamp.
 			p.Restart.QuietPeriod, p.Restart.MaxQuiet = lasts(2*time.Second), lasts(time.Minute)
 		}, source, store)
 		since := rotationBegins()
 		rewrite(ctx, source, "typo")
-		wait := startKick(ctx, "wait", "secret/db", "-n", namespace, "--strict", since)
+		wait := startPlugin(ctx, "wait", "secret/db", "-n", namespace, "--strict", since)
 		wait.prints(ctx, "statefulset/store has the new value, but its restart is not complete")
 		rewrite(ctx, source, "old")
 		Expect(wait.exits(ctx, 1)).To(ContainSubstring(doNotRevoke))
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("can be prepared with a list of all consumers", func(ctx SpecContext) {
 		first, second := newNamespace(ctx), newNamespace(ctx)
@@ -269,22 +269,22 @@ var _ = Describe("A rotation that goes wrong", func() {
 		create(ctx, secret(first, name, "1"), secret(second, name, "1"), deployment(first, "web", envFromSecret(name)), idle, nightly, unrelated)
 		podsStarted(ctx, first, 1)
 		for _, namespaces := range []string{"-A", "--namespaces=" + first + "," + second} {
-			Expect(shows(ctx, "explain", "secret/"+name, namespaces)).To(And(ContainSubstring("Pod web-"),
+			Expect(pluginOutput(ctx, "explain", "secret/"+name, namespaces)).To(And(ContainSubstring("Pod web-"),
 				ContainSubstring("cronjob/nightly: its next Job"), ContainSubstring("deployment/idle: no running Pod"), Not(ContainSubstring("unrelated"))))
 		}
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("is not called fine by status where the plugin cannot know", func(ctx SpecContext) {
 		source, web := withCopy(ctx, asIs)
 		namespace := source.Namespace
-		Expect(refuses(ctx, "status", "-n", namespace+"x")).To(ContainSubstring("was not found"))
-		Expect(refuses(ctx, "status", "-n", namespace+"x", "-o", "json")).To(ContainSubstring("was not found"))
-		remarks := func(user ...string) string {
-			_, remarks, _ := kick(ctx, append([]string{"status", "-n", namespace}, user...)...)
-			return remarks
+		Expect(pluginFails(ctx, "status", "-n", namespace+"x")).To(ContainSubstring("was not found"))
+		Expect(pluginFails(ctx, "status", "-n", namespace+"x", "-o", "json")).To(ContainSubstring("was not found"))
+		notes := func(user ...string) string {
+			_, notes, _ := kick(ctx, append([]string{"status", "-n", namespace}, user...)...)
+			return notes
 		}
-		Expect(remarks()).To(ContainSubstring("There are no waiting"))
-		Expect(remarks(member(ctx, namespace, "victor", "kick-view")...)).To(And(
+		Expect(notes()).To(ContainSubstring("There are no waiting"))
+		Expect(notes(bindUserRole(ctx, namespace, "victor", "kick-view")...)).To(And(
 			ContainSubstring("you do not have permission to list Pods"), Not(ContainSubstring("There are no waiting"))))
 
 		By("naming a change that KICK cannot turn into a KickRequest")
@@ -294,6 +294,6 @@ var _ = Describe("A rotation that goes wrong", func() {
 			`{"status":{"hard":{"count/kickrequests.kick.dev":"0"},"used":{"count/kickrequests.kick.dev":"0"}}}`)
 		nextSecond()
 		rewrite(ctx, source, "new")
-		Eventually(func() string { return remarks() }).WithContext(ctx).Should(ContainSubstring("KICK has not processed a change for deployment/web"))
-	}, NodeTimeout(patience*2))
+		Eventually(func() string { return notes() }).WithContext(ctx).Should(ContainSubstring("KICK has not processed a change for deployment/web"))
+	}, NodeTimeout(pollTimeout*2))
 })

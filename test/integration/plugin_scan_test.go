@@ -30,8 +30,8 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// refuses runs the plugin, expects a failure and returns all its output.
-func refuses(ctx context.Context, arguments ...string) string {
+// pluginFails runs the plugin, expects a failure and returns all its output.
+func pluginFails(ctx context.Context, arguments ...string) string {
 	GinkgoHelper()
 	out, complaints, err := kick(ctx, arguments...)
 	Expect(err).To(HaveOccurred(), out)
@@ -42,7 +42,7 @@ func refuses(ctx context.Context, arguments ...string) string {
 func scanned(ctx context.Context, arguments ...string) map[string]scan.State {
 	GinkgoHelper()
 	var report scan.Report
-	Expect(json.Unmarshal([]byte(shows(ctx, append(arguments, "-o", "json")...)), &report)).To(Succeed())
+	Expect(json.Unmarshal([]byte(pluginOutput(ctx, append(arguments, "-o", "json")...)), &report)).To(Succeed())
 	states := map[string]scan.State{}
 	for _, source := range report.Sources {
 		for _, consumer := range source.Consumers {
@@ -52,13 +52,13 @@ func scanned(ctx context.Context, arguments ...string) map[string]scan.State {
 	return states
 }
 
-func job(namespace, name string, uses ...use) *batchv1.Job {
+func job(namespace, name string, uses ...templateOption) *batchv1.Job {
 	pod := template(name, uses)
 	pod.Spec.RestartPolicy = corev1.RestartPolicyNever
 	return &batchv1.Job{ObjectMeta: metadata(namespace, name), Spec: batchv1.JobSpec{Template: pod}}
 }
 
-func barePod(namespace, name string, uses ...use) *corev1.Pod {
+func barePod(namespace, name string, uses ...templateOption) *corev1.Pod {
 	return &corev1.Pod{ObjectMeta: metadata(namespace, name), Spec: template(name, uses).Spec}
 }
 
@@ -98,15 +98,15 @@ var _ = Describe("kubectl kick scan", func() {
 		create(ctx, db, settings, deployment(namespace, "web", envFromSecret("db"), envFromSecret("settings")))
 		podsStarted(ctx, namespace, 1)
 		labelAsAnother(ctx, settings)
-		Expect(shows(ctx, "scan", "-n", namespace, "--exit-code")).To(ContainSubstring("is up to date"))
+		Expect(pluginOutput(ctx, "scan", "-n", namespace, "--exit-code")).To(ContainSubstring("is up to date"))
 
 		rewrite(ctx, db, secretValue)
 		mark := bed.Audit().Mark()
-		out := shows(ctx, "scan", "-A")
+		out := pluginOutput(ctx, "scan", "-A")
 		GinkgoWriter.Println(out)
 		Expect(out).To(And(MatchRegexp(namespace+` +secret/db +written \S+ ago +deployment/web +1/1 +old +nothing`),
 			Not(ContainSubstring("settings")), HaveSuffix("Next: kubectl rollout restart deployment/web -n "+namespace+"\n")))
-		Expect(refuses(ctx, "scan", "-A", "--exit-code", "-o", "json")).To(And(ContainSubstring(`"old"`), Not(ContainSubstring(secretValue))))
+		Expect(pluginFails(ctx, "scan", "-A", "--exit-code", "-o", "json")).To(And(ContainSubstring(`"old"`), Not(ContainSubstring(secretValue))))
 		Expect(bed.Audit().Events(testbed.AuditFilter{From: mark, Match: func(e testbed.AuditEvent) bool {
 			return strings.HasPrefix(e.UserAgent, "kubectl-kick")
 		}})).To(And(ContainElement(HaveField("Resource", "secrets")), HaveEach(HaveField("Verb", BeElementOf("get", "list")))))
@@ -116,25 +116,25 @@ var _ = Describe("kubectl kick scan", func() {
 
 		By("taking a label by the owner of the content for a write")
 		label(ctx, settings, "touched", "yes")
-		Expect(shows(ctx, "scan", "-n", namespace)).To(MatchRegexp(`secret/settings +written`))
-	}, longStory, NodeTimeout(patience*3))
+		Expect(pluginOutput(ctx, "scan", "-n", namespace)).To(MatchRegexp(`secret/settings +written`))
+	}, longSpec, NodeTimeout(pollTimeout*3))
 
 	It("goes by the ledger, which tells a label from a change", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		labelAsAnother(ctx, source)
 		nextSecond()
 		label(ctx, source, "touched", "yes")
-		Expect(shows(ctx, "scan", "-n", namespace)).NotTo(ContainSubstring("deployment/web"))
+		Expect(pluginOutput(ctx, "scan", "-n", namespace)).NotTo(ContainSubstring("deployment/web"))
 		Eventually(func() error { _, _, err := kick(ctx, "scan", "-n", namespace, "--exit-code"); return err }).WithContext(ctx).Should(Succeed())
 		night, _ := nextNight()
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
 		policyHasOpenings(ctx, namespace)
 		rewrite(ctx, source, "2")
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
-		Expect(shows(ctx, "scan", "-n", namespace)).To(And(
+		Expect(pluginOutput(ctx, "scan", "-n", namespace)).To(And(
 			MatchRegexp(`secret/db +changed \S+ ago +deployment/web +1/1 +old +KICK \(OutsideSchedule\)`),
 			ContainSubstring(`"changed" time is exact`), ContainSubstring("Next: kubectl kick wait secret/db")))
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("names every running Pod with its owner, and tells a viewer what is not seen", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -153,25 +153,25 @@ var _ = Describe("kubectl kick scan", func() {
 		Expect(scanned(ctx, "scan", "-n", namespace, "-l", "app=bare")).To(HaveLen(1))
 		Expect(scanned(ctx, "explain", "pod/cache-0", "-n", namespace)).To(And(
 			HaveKeyWithValue("secret/db cache/hot", scan.Old), HaveKeyWithValue("configmap/settings cache/hot", scan.UpToDate)))
-		GinkgoWriter.Println(shows(ctx, "scan", "-n", namespace, "-o", "wide"), shows(ctx, "explain", "secret", "db", "-n", namespace))
+		GinkgoWriter.Println(pluginOutput(ctx, "scan", "-n", namespace, "-o", "wide"), pluginOutput(ctx, "explain", "secret", "db", "-n", namespace))
 
-		viewer := append(member(ctx, namespace, "victor", "view"), "scan", "-n", namespace)
-		out := refuses(ctx, append(viewer, "--exit-code")...)
+		viewer := append(bindUserRole(ctx, namespace, "victor", "view"), "scan", "-n", namespace)
+		out := pluginFails(ctx, append(viewer, "--exit-code")...)
 		GinkgoWriter.Println(out)
 		Expect(out).To(And(MatchRegexp(`Not seen:\n  - Secrets`), Not(ContainSubstring("up to date"))))
 		rewrite(ctx, settings, "2")
-		Expect(shows(ctx, viewer...)).To(MatchRegexp(`configmap/settings .* cache/hot +1/1 +old`))
-	}, NodeTimeout(patience))
+		Expect(pluginOutput(ctx, viewer...)).To(MatchRegexp(`configmap/settings .* cache/hot +1/1 +old`))
+	}, NodeTimeout(pollTimeout))
 
 	It("agrees with wait and explain, also after a quick restart and after a revert", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
-		editor := member(ctx, namespace, "edith", "edit")
+		editor := bindUserRole(ctx, namespace, "edith", "edit")
 		agreeOnFresh := func(since string, users ...[]string) {
 			GinkgoHelper()
-			waited := shows(ctx, "wait", "secret/db", since, "--strict", "-n", namespace, "--timeout", patience.String())
+			waited := pluginOutput(ctx, "wait", "secret/db", since, "--strict", "-n", namespace, "--timeout", pollTimeout.String())
 			Expect(waited).To(ContainSubstring("no Pod in namespace " + namespace + " has an old value"))
-			shows(ctx, "wait", "deployment/web", "--strict", "-n", namespace, "--timeout", patience.String())
-			Expect(shows(ctx, "explain", "deployment/web", "-n", namespace, "-o", "json")).To(ContainSubstring(`"outcome": "Fresh"`))
+			pluginOutput(ctx, "wait", "deployment/web", "--strict", "-n", namespace, "--timeout", pollTimeout.String())
+			Expect(pluginOutput(ctx, "explain", "deployment/web", "-n", namespace, "-o", "json")).To(ContainSubstring(`"outcome": "Fresh"`))
 			for _, user := range append(users, nil) {
 				Expect(scanned(ctx, append(user, "scan", "-n", namespace)...)).NotTo(HaveKey("secret/db deployment/web"), "as %v", user)
 			}
@@ -181,27 +181,27 @@ var _ = Describe("kubectl kick scan", func() {
 		agreeOnFresh(since, editor)
 
 		night, _ := nextNight()
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
 		policyHasOpenings(ctx, namespace)
 		nextSecond()
 		rewrite(ctx, source, "3")
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
 		Expect(scanned(ctx, "scan", "-n", namespace)).To(HaveKeyWithValue("secret/db deployment/web", scan.Old))
-		Expect(shows(ctx, "explain", "deployment/web", "-n", namespace, "-o", "json")).To(ContainSubstring(`"outcome": "Stale"`))
-		Expect(refuses(ctx, "wait", "secret/db", "-n", namespace, "--timeout", "3s")).To(ContainSubstring("timed out"))
+		Expect(pluginOutput(ctx, "explain", "deployment/web", "-n", namespace, "-o", "json")).To(ContainSubstring(`"outcome": "Stale"`))
+		Expect(pluginFails(ctx, "wait", "secret/db", "-n", namespace, "--timeout", "3s")).To(ContainSubstring("timed out"))
 
 		since = rotationBegins() // The return is intended.
 		rewrite(ctx, source, "2")
 		agreeOnFresh(since)
-		restarted(ctx, 1, w)
-	}, NodeTimeout(patience*2))
+		expectRestarts(ctx, 1, w)
+	}, NodeTimeout(pollTimeout*2))
 })
 
 // policyHasOpenings waits until KICK knows the schedule. The watches of policies and of sources are not in step.
 func policyHasOpenings(ctx context.Context, namespace string) {
 	GinkgoHelper()
 	Eventually(func() []v1alpha1.Opening {
-		policy := everything(namespace)
+		policy := selectAllPolicy(namespace)
 		refresh(ctx, policy)
 		return policy.Status.NextOpenings
 	}).WithContext(ctx).ShouldNot(BeEmpty())
@@ -230,7 +230,7 @@ func formatsOfSources(ctx context.Context, arguments []string) (formats []string
 		forward.ServeHTTP(w, r)
 	}))
 	defer proxy.Close()
-	shows(ctx, append(arguments, "--kubeconfig", os.DevNull, "--server", proxy.URL)...)
+	pluginOutput(ctx, append(arguments, "--kubeconfig", os.DevNull, "--server", proxy.URL)...)
 	for len(asked) > 0 {
 		formats = append(formats, <-asked)
 	}
@@ -243,47 +243,47 @@ var _ = Describe("kubectl kick wait for a source", func() {
 		db, reads := secret(namespace, "db", "1"), envFromSecret("db")
 		web, legacy := deployment(namespace, "web", reads), deployment(namespace, "legacy", secretVolume("db"))
 		export := job(namespace, "export", reads, podLabel(testbed.LabelNeverReady, "true"))
-		policy := everything(namespace)
+		policy := selectAllPolicy(namespace)
 		policy.Spec.Discovery.WorkloadSelector = *selecting("web")
 		create(ctx, db, web, legacy, export)
 		podsStarted(ctx, namespace, 3)
 		create(ctx, policy)
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, web)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, web)
 		rewrite(ctx, db, "2")
-		shows(ctx, "wait", "deployment/web", "-n", namespace, "--strict", "--timeout", patience.String())
+		pluginOutput(ctx, "wait", "deployment/web", "-n", namespace, "--strict", "--timeout", pollTimeout.String())
 
 		wait := []string{"wait", "secret/db", "-n", namespace, "--timeout"}
-		Eventually(func() string { return refuses(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(And(
+		Eventually(func() string { return pluginFails(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(And(
 			ContainSubstring("2 of 3 Pods"), MatchRegexp(`job/export has the old value.*nothing will restart it`),
 			MatchRegexp(`deployment/legacy may have the old value.*nothing will restart it.*kubectl rollout restart deployment/legacy`)))
-		pipeline := member(ctx, namespace, "ci", "kick-restart")
-		startKick(ctx, append(pipeline, "wait", "secret/db", "-n", namespace)...).prints(ctx, "job/export has the old value")
-		Expect(refuses(ctx, append(pipeline, "wait", "secret/unfollowed", "-n", namespace)...)).To(And(
+		pipeline := bindUserRole(ctx, namespace, "ci", "kick-restart")
+		startPlugin(ctx, append(pipeline, "wait", "secret/db", "-n", namespace)...).prints(ctx, "job/export has the old value")
+		Expect(pluginFails(ctx, append(pipeline, "wait", "secret/unfollowed", "-n", namespace)...)).To(And(
 			ContainSubstring("cannot check"), ContainSubstring("Secrets: you do not have permission")))
 
 		Expect(k8s.Delete(ctx, export, client.PropagationPolicy(metav1.DeletePropagationBackground))).To(Succeed())
 		deletePods(ctx, legacy)
-		out := shows(ctx, append(wait, patience.String(), "--strict")...)
+		out := pluginOutput(ctx, append(wait, pollTimeout.String(), "--strict")...)
 		GinkgoWriter.Println(out)
 		Expect(out).To(And(ContainSubstring("has an old value ("), ContainSubstring("Not checked"), Not(ContainSubstring("safe"))))
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("sees the removal of a key without the ledger, for every consumer", func(ctx SpecContext) {
 		namespace, source, _ := adoptedWeb(ctx)
-		editor := member(ctx, namespace, "edith", "edit")
+		editor := bindUserRole(ctx, namespace, "edith", "edit")
 		setKey(ctx, source, "former", new("1"))
 		wait := append(editor, "wait", "secret/db", "-n", namespace, "--strict", "--timeout")
-		shows(ctx, append(wait, patience.String())...)
+		pluginOutput(ctx, append(wait, pollTimeout.String())...)
 		nextSecond()
 		bare := barePod(namespace, "bare", envFromSecret("db"))
 		create(ctx, bare)
 		Eventually(func() corev1.PodPhase { refresh(ctx, bare); return bare.Status.Phase }).WithContext(ctx).Should(Equal(corev1.PodRunning))
 		nextSecond()
 		setKey(ctx, source, "former", nil)
-		Eventually(func() string { return refuses(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(ContainSubstring("pod/bare has the old value"))
+		Eventually(func() string { return pluginFails(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(ContainSubstring("pod/bare has the old value"))
 		Eventually(func() map[string]scan.State { return scanned(ctx, append(editor, "scan", "-n", namespace)...) }).
 			WithContext(ctx).Should(HaveKeyWithValue("secret/db pod/bare", scan.Old))
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("prints no log line when its timeout cuts off an answer", func(ctx SpecContext) {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -295,9 +295,9 @@ var _ = Describe("kubectl kick wait for a source", func() {
 			<-r.Context().Done()
 		}))
 		defer server.Close()
-		Expect(refuses(ctx, "wait", "secret/db", "-n", "shop", "--timeout", "2s", "--kubeconfig", os.DevNull, "--server", server.URL)).
+		Expect(pluginFails(ctx, "wait", "secret/db", "-n", "shop", "--timeout", "2s", "--kubeconfig", os.DevNull, "--server", server.URL)).
 			To(Equal("error: timed out waiting for secret/db\n"))
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("ends when the source and its last consumer are deleted", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -314,9 +314,9 @@ var _ = Describe("kubectl kick wait for a source", func() {
 			forwarder().ServeHTTP(w, r)
 		}))
 		defer server.Close()
-		Expect(shows(ctx, "wait", "secret/db", "-n", namespace, "--kubeconfig", os.DevNull, "--server", server.URL)).
+		Expect(pluginOutput(ctx, "wait", "secret/db", "-n", namespace, "--kubeconfig", os.DevNull, "--server", server.URL)).
 			To(ContainSubstring("nothing to wait for"))
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("counts what a Job declares, and takes no empty scan for a success", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -325,10 +325,10 @@ var _ = Describe("kubectl kick wait for a source", func() {
 		create(ctx, db, export)
 		podsStarted(ctx, namespace, 1)
 		rewrite(ctx, db, "2")
-		Expect(scanned(ctx, "explain", "secret/db", "-n", namespace)).To(HaveKeyWithValue("secret/db job/export", scan.PerhapsOld))
-		Expect(refuses(ctx, "scan", "-n", namespace, "-l", "app=none", "--exit-code")).To(ContainSubstring("no running Pod"))
-		Expect(refuses(ctx, "scan", "-n", namespace+"x")).To(ContainSubstring("was not found"))
-	}, NodeTimeout(patience))
+		Expect(scanned(ctx, "explain", "secret/db", "-n", namespace)).To(HaveKeyWithValue("secret/db job/export", scan.PossiblyOld))
+		Expect(pluginFails(ctx, "scan", "-n", namespace, "-l", "app=none", "--exit-code")).To(ContainSubstring("no running Pod"))
+		Expect(pluginFails(ctx, "scan", "-n", namespace+"x")).To(ContainSubstring("was not found"))
+	}, NodeTimeout(pollTimeout))
 
 	It("waits for every copy, and tells a mistake from a success", func(ctx SpecContext) {
 		first, second, third := newNamespace(ctx), newNamespace(ctx), newNamespace(ctx)
@@ -339,16 +339,16 @@ var _ = Describe("kubectl kick wait for a source", func() {
 		wait := []string{"wait", "secret/" + name, "-A", "--changed-since", time.Now().Format(time.RFC3339), "--timeout"}
 		rewrite(ctx, copies[0], "2")
 		rewrite(ctx, copies[1], "2")
-		Eventually(func() string { return refuses(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(ContainSubstring("in 1 namespace: " + third))
+		Eventually(func() string { return pluginFails(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(ContainSubstring("in 1 namespace: " + third))
 		rewrite(ctx, copies[2], "2")
-		Expect(shows(ctx, append(wait, patience.String())...)).To(And(
+		Expect(pluginOutput(ctx, append(wait, pollTimeout.String())...)).To(And(
 			ContainSubstring("no running Pod in any namespace refers to it"), Not(ContainSubstring("has an old value"))))
 
-		Expect(refuses(ctx, "wait", "secret/"+name+"x", "-A")).To(ContainSubstring("was not found"))
-		Expect(refuses(ctx, "explain", "configmap/"+name, "-n", first)).To(ContainSubstring("was not found"))
-		editor := member(ctx, first, "edith", "edit")
-		shows(ctx, append(editor, "wait", "secret/"+name, "-n", first)...)
-		Expect(refuses(ctx, append(editor, "wait", "secret/"+name, "-n", second)...)).To(ContainSubstring("forbidden"))
-		Expect(refuses(ctx, append(editor, "wait", "secret/"+name, "-A")...)).To(ContainSubstring("forbidden"))
-	}, NodeTimeout(patience))
+		Expect(pluginFails(ctx, "wait", "secret/"+name+"x", "-A")).To(ContainSubstring("was not found"))
+		Expect(pluginFails(ctx, "explain", "configmap/"+name, "-n", first)).To(ContainSubstring("was not found"))
+		editor := bindUserRole(ctx, first, "edith", "edit")
+		pluginOutput(ctx, append(editor, "wait", "secret/"+name, "-n", first)...)
+		Expect(pluginFails(ctx, append(editor, "wait", "secret/"+name, "-n", second)...)).To(ContainSubstring("forbidden"))
+		Expect(pluginFails(ctx, append(editor, "wait", "secret/"+name, "-A")...)).To(ContainSubstring("forbidden"))
+	}, NodeTimeout(pollTimeout))
 })

@@ -44,16 +44,16 @@ func kick(ctx context.Context, arguments ...string) (stdout, stderr string, err 
 	return out.String(), complaints.String(), err
 }
 
-// shows runs the plugin, expects success and returns its standard output.
-func shows(ctx context.Context, arguments ...string) string {
+// pluginOutput runs the plugin, expects success and returns its standard output.
+func pluginOutput(ctx context.Context, arguments ...string) string {
 	GinkgoHelper()
 	out, complaints, err := kick(ctx, arguments...)
 	Expect(err).NotTo(HaveOccurred(), "%s%s", out, complaints)
 	return out
 }
 
-// member gives a user one of the cluster's roles in a namespace, and returns the flags that act as that user.
-func member(ctx context.Context, namespace, user, role string) []string {
+// bindUserRole gives a user one of the cluster's roles in a namespace, and returns the flags that act as that user.
+func bindUserRole(ctx context.Context, namespace, user, role string) []string {
 	GinkgoHelper()
 	create(ctx, &rbacv1.RoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: user},
@@ -75,32 +75,32 @@ func nextNight() (v1alpha1.Schedule, string) {
 var _ = Describe("kubectl kick status", func() {
 	It("shows each waiting workload with its reason and opening", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
-		viewer := member(ctx, namespace, "victor", "view")
+		viewer := bindUserRole(ctx, namespace, "victor", "view")
 		Eventually(func() string {
 			_, complaints, _ := kick(ctx, append([]string{"status", "-n", namespace}, viewer...)...)
 			return complaints
 		}).WithContext(ctx).Should(ContainSubstring("no waiting, running or failed restarts"))
 		night, opens := nextNight()
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
 		rewrite(ctx, source, "2")
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
-		Expect(shows(ctx, append([]string{"status", "-n", namespace}, viewer...)...)).To(And(
+		Expect(pluginOutput(ctx, append([]string{"status", "-n", namespace}, viewer...)...)).To(And(
 			ContainSubstring("deployment/web"), ContainSubstring("OutsideSchedule"), ContainSubstring(opens),
 			ContainSubstring("Secret/db")))
-		Expect(shows(ctx, "status", "-A")).To(And(ContainSubstring("NAMESPACE"), ContainSubstring(namespace)))
+		Expect(pluginOutput(ctx, "status", "-A")).To(And(ContainSubstring("NAMESPACE"), ContainSubstring(namespace)))
 		var list v1alpha1.KickRequestList
-		Expect(json.Unmarshal([]byte(shows(ctx, "status", "deployment/web", "-n", namespace, "-o", "json")), &list)).To(Succeed())
+		Expect(json.Unmarshal([]byte(pluginOutput(ctx, "status", "deployment/web", "-n", namespace, "-o", "json")), &list)).To(Succeed())
 		Expect(list.Items).To(HaveLen(1))
 
 		By("telling when a quiet period is over")
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) {
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) {
 			p.Spec.Schedule = v1alpha1.Schedule{}
 			p.Spec.Restart.QuietPeriod, p.Spec.Restart.MaxQuiet = lasts(time.Hour), lasts(2*time.Hour)
 		})
 		over := blocked(ctx, v1alpha1.ReasonQuietPeriod, w).Status.Causes[0].ChangedAt.Add(time.Hour).UTC().Format(time.RFC3339)
-		Expect(shows(ctx, append([]string{"status", "-n", namespace}, viewer...)...)).
+		Expect(pluginOutput(ctx, append([]string{"status", "-n", namespace}, viewer...)...)).
 			To(MatchRegexp(`deployment/web .*QuietPeriod +` + over + ` \(in`))
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) {
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) {
 			p.Spec.Schedule = night
 			p.Spec.Restart.QuietPeriod, p.Spec.Restart.MaxQuiet = lasts(0), lasts(0)
 		})
@@ -116,11 +116,11 @@ var _ = Describe("kubectl kick status", func() {
 		command.Stdout, command.Stderr = output, output
 		Expect(command.Start()).To(Succeed())
 		Eventually(printed).WithContext(ctx).Should(ContainSubstring("OutsideSchedule"))
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = v1alpha1.Schedule{} })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = v1alpha1.Schedule{} })
 		Eventually(printed).WithContext(ctx).Should(And(ContainSubstring("Executing"), ContainSubstring("Succeeded")))
 		Expect(command.Process.Signal(os.Interrupt)).To(Succeed())
 		Expect(command.Wait()).To(Succeed(), "an interrupt is how a watch ends")
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 })
 
 var _ = Describe("kubectl kick restart", func() {
@@ -130,22 +130,22 @@ var _ = Describe("kubectl kick restart", func() {
 			deployment(namespace, "web", envFromSecret("db"), podLabel(testbed.LabelStartDelay, "2s"))
 		w.Spec.Replicas = ptr.To[int32](2)
 		adopted(ctx, namespace, source, w)
-		editor := member(ctx, namespace, "edith", "edit")
+		editor := bindUserRole(ctx, namespace, "edith", "edit")
 		asked := func(arguments ...string) []string {
 			return append(append([]string{"restart", "deployment/web", "-n", namespace}, arguments...), editor...)
 		}
 		nextSecond()
-		Expect(shows(ctx, asked("--reason", "new licence", "--wait", "--timeout", patience.String())...)).To(And(
+		Expect(pluginOutput(ctx, asked("--reason", "new licence", "--wait", "--timeout", pollTimeout.String())...)).To(And(
 			ContainSubstring("restart requested"), ContainSubstring("Executing"), ContainSubstring("Succeeded")))
 		live(ctx, w)
-		restarted(ctx, 1, w)
+		expectRestarts(ctx, 1, w)
 		found := existingRequest(ctx, w)
 		Expect(found.Spec.Manual.RequestedBy).To(Equal("edith"))
 		Expect(found.Spec.Manual.Reason).To(Equal("new licence"))
 
 		By("overriding, which takes a right of its own")
 		night, _ := nextNight()
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
 		_, complaints, err := kick(ctx, asked("--override")...)
 		Expect(err).To(HaveOccurred())
 		Expect(complaints).To(ContainSubstring("override"))
@@ -153,23 +153,23 @@ var _ = Describe("kubectl kick restart", func() {
 		Expect(err).To(HaveOccurred())
 		Expect(complaints).To(ContainSubstring("timed out waiting"))
 		nextSecond()
-		Expect(shows(ctx, "restart", "deployment/web", "-n", namespace, "--override", "--wait", "--timeout", patience.String())).
+		Expect(pluginOutput(ctx, "restart", "deployment/web", "-n", namespace, "--override", "--wait", "--timeout", pollTimeout.String())).
 			To(ContainSubstring("Succeeded"))
-		restarted(ctx, 2, w)
+		expectRestarts(ctx, 2, w)
 
 		By("showing it all on one axis")
 		for _, as := range []string{"svg", "html", "text"} {
-			Expect(shows(ctx, append([]string{"timeline", "deployment/web", "-n", namespace, "-o", as}, editor...)...)).To(And(
+			Expect(pluginOutput(ctx, append([]string{"timeline", "deployment/web", "-n", namespace, "-o", as}, editor...)...)).To(And(
 				ContainSubstring("deployment/web"), ContainSubstring("restart"), ContainSubstring("rollout")))
 		}
-		for _, user := range [][]string{editor, member(ctx, namespace, "victor", "view")} {
+		for _, user := range [][]string{editor, bindUserRole(ctx, namespace, "victor", "view")} {
 			_, complaints, err = kick(ctx, append([]string{"timeline", "-n", namespace}, user...)...)
 			Expect(err).NotTo(HaveOccurred())
 			Expect(complaints).To(BeEmpty(), "these roles may list events")
 			all := []string{"get", "kick", "-n", namespace, "--cache-dir", GinkgoT().TempDir()} // The shared cache is older than the CRDs.
 			Expect(kubectl(ctx, append(all, user...)...)).To(ContainSubstring("deployment-web"))
 		}
-		drawn := shows(ctx, "timeline", "-n", namespace, "-o", "svg")
+		drawn := pluginOutput(ctx, "timeline", "-n", namespace, "-o", "svg")
 		for decoder := xml.NewDecoder(strings.NewReader(drawn)); ; {
 			_, err := decoder.Token()
 			if errors.Is(err, io.EOF) {
@@ -177,9 +177,9 @@ var _ = Describe("kubectl kick restart", func() {
 			}
 			Expect(err).NotTo(HaveOccurred())
 		}
-		Expect(shows(ctx, append([]string{"calendar", "everything", "-n", namespace, "--days", "3"}, editor...)...)).To(And(
+		Expect(pluginOutput(ctx, append([]string{"calendar", "everything", "-n", namespace, "--days", "3"}, editor...)...)).To(And(
 			ContainSubstring("Restarts may run"), ContainSubstring("█")))
-	}, NodeTimeout(patience*3))
+	}, NodeTimeout(pollTimeout*3))
 
 	It("refuses an unmanaged workload", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -187,7 +187,7 @@ var _ = Describe("kubectl kick restart", func() {
 		_, complaints, err := kick(ctx, "restart", "deployment/web", "-n", namespace)
 		Expect(err).To(HaveOccurred())
 		Expect(complaints).To(ContainSubstring("no policy selects it"))
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 })
 
 var _ = Describe("kubectl kick preview", func() {
@@ -195,19 +195,19 @@ var _ = Describe("kubectl kick preview", func() {
 		namespace := newNamespace(ctx)
 		stale, fresh := deployment(namespace, "stale", envFromSecret("stale")), deployment(namespace, "fresh", envFromSecret("fresh"))
 		other := deployment(namespace, "other")
-		create(ctx, secret(namespace, "stale", "1"), secret(namespace, "fresh", "1"), labelled(namespace, "fresh"))
+		create(ctx, secret(namespace, "stale", "1"), secret(namespace, "fresh", "1"), policyForLabel(namespace, "fresh"))
 		nextSecond()
 		create(ctx, stale, fresh, other)
-		rolledOut(ctx, stale, fresh, other)
+		waitForRollouts(ctx, stale, fresh, other)
 		nextSecond()
 		rewrite(ctx, secret(namespace, "stale", ""), secretValue)
-		plan := labelled(namespace, "new")
+		plan := policyForLabel(namespace, "new")
 		plan.Spec.Discovery.WorkloadSelector = metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{
 			{Key: "app", Operator: metav1.LabelSelectorOpIn, Values: []string{"stale", "fresh"}},
 		}}
 		var opens string
 		plan.Spec.Schedule, opens = nextNight()
-		out := shows(ctx, "preview", "-f", manifest(plan))
+		out := pluginOutput(ctx, "preview", "-f", manifest(plan))
 		Expect(out).To(And(ContainSubstring("would be created"), ContainSubstring("opens "+opens),
 			ContainSubstring("Workloads that the policy would manage: 2"),
 			MatchRegexp(`deployment/stale +Stale +wait: OutsideSchedule +- +Secret/stale`),
@@ -217,7 +217,7 @@ var _ = Describe("kubectl kick preview", func() {
 		var list v1alpha1.KickPolicyList
 		Expect(k8s.List(ctx, &list, client.InNamespace(namespace))).To(Succeed())
 		Expect(list.Items).To(HaveLen(1))
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("refuses with the words of the API server and the webhook, without a cluster", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -232,7 +232,7 @@ var _ = Describe("kubectl kick preview", func() {
 			"the shape":  func(s *v1alpha1.KickPolicySpec) { s.Guard = "Sometimes" },
 			"a duration": func(s *v1alpha1.KickPolicySpec) { s.Restart.MaxConcurrent = ptr.To[int32](0) },
 		} {
-			plan := everything(namespace)
+			plan := selectAllPolicy(namespace)
 			edit(&plan.Spec)
 			refusal := k8s.Create(ctx, plan.DeepCopy())
 			Expect(refusal).To(HaveOccurred(), name)
@@ -250,13 +250,13 @@ var _ = Describe("kubectl kick preview", func() {
 			Expect(err).To(HaveOccurred(), name)
 			words := strings.TrimPrefix(refusal.Error(), `admission webhook "kickpolicy.kick.dev" denied the request: `)
 			words = unchecked.ReplaceAllString(words, "$1")
-			Expect(nameless(complaints)).To(ContainSubstring(nameless(words)), name)
+			Expect(withoutRejectedValues(complaints)).To(ContainSubstring(withoutRejectedValues(words)), name)
 		}
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 })
 
-// nameless leaves out the values that rules of a schema refuse: older API servers only name their type.
-func nameless(refusal string) string {
+// withoutRejectedValues leaves out the values that rules of a schema refuse: older API servers only name their type.
+func withoutRejectedValues(refusal string) string {
 	return regexp.MustCompile(`Invalid value: "[^"]*": must be positive`).ReplaceAllString(refusal, "must be positive")
 }
 
@@ -267,7 +267,7 @@ var _ = Describe("kubectl kick doctor", func() {
 			g.Expect(err).NotTo(HaveOccurred(), "%s%s", out, complaints)
 			g.Expect(out).To(And(ContainSubstring("0 problems"), ContainSubstring("is the leader"), ContainSubstring("KickPolicy was rejected")))
 		}).WithContext(ctx).Should(Succeed())
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("finds a registration that is gone, and says how it comes back", func(ctx SpecContext) {
 		withoutWebhooks(ctx, func() {
@@ -279,7 +279,7 @@ var _ = Describe("kubectl kick doctor", func() {
 					ContainSubstring("does not call KICK's policy webhook")))
 			}).WithContext(ctx).Should(Succeed())
 		})
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("finds a right that is missing", func(ctx SpecContext) {
 		role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: "kick-manager"}}
@@ -301,7 +301,7 @@ var _ = Describe("kubectl kick doctor", func() {
 			g.Expect(out).To(And(MatchRegexp(`PROBLEM +Permissions`), ContainSubstring("patch deployments.apps"),
 				ContainSubstring("restore KICK's RBAC roles")))
 		}).WithContext(ctx).Should(Succeed())
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("names the checks that the user has no right for", func(ctx SpecContext) {
 		out, _, err := kick(ctx, "doctor", "--as", "nobody-special", "-o", "json")
@@ -309,5 +309,5 @@ var _ = Describe("kubectl kick doctor", func() {
 		var findings []map[string]string
 		Expect(json.Unmarshal([]byte(out), &findings)).To(Succeed())
 		Expect(findings).To(ContainElement(And(HaveKeyWithValue("check", "Ledger"), HaveKeyWithValue("status", "not seen"))))
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 })

@@ -21,14 +21,14 @@ func startWith(ctx context.Context, version string, w *appsv1.Deployment) {
 	Eventually(func(g Gomega) {
 		for _, pod := range podsOf(ctx, w) {
 			if pod.Labels[testbed.LabelHold] != "" && pod.Spec.NodeName != "" {
-				fetched(ctx, pod, "secrets", version)
+				writeCSIPodStatus(ctx, pod, "secrets", version)
 				change(ctx, &pod, func(p *corev1.Pod) { delete(p.Labels, testbed.LabelHold) })
 			}
 		}
 		g.Expect(stampsOfPods(ctx, w)).To(And(HaveLen(int(*w.Spec.Replicas)), HaveEach(stamp)))
 		g.Expect(podsOf(ctx, w)).To(HaveEach(HaveField("Labels", Not(HaveKey(testbed.LabelHold)))))
 	}).WithContext(ctx).Should(Succeed())
-	rolledOut(ctx, w)
+	waitForRollouts(ctx, w)
 }
 
 // thisSecond begins a new second, and returns it for --changed-since.
@@ -44,44 +44,44 @@ var _ = Describe("kubectl kick wait with the CSI driver", func() {
 		installDriver(ctx)
 		web = deployment(newNamespace(ctx), "web", vaultVolume("secrets"), podLabel(testbed.LabelHold, "true"))
 		web.Spec.Replicas = new(int32(2))
-		create(ctx, followingCSI(web.Namespace), web)
+		create(ctx, csiPolicy(web.Namespace), web)
 		startWith(ctx, "1", web)
 		barrier(ctx, web.Namespace)
-		strict = []string{"wait", "deploy/web", "-n", web.Namespace, "--strict", "--timeout", patience.String()}
-	}, NodeTimeout(patience*2))
+		strict = []string{"wait", "deploy/web", "-n", web.Namespace, "--strict", "--timeout", pollTimeout.String()}
+	}, NodeTimeout(pollTimeout*2))
 
 	It("claims only what the driver has fetched, until --changed-since has a proof", func(ctx SpecContext) {
 		since := thisSecond() // The store changes, and the driver does not poll, or its provider fails.
-		Expect(shows(ctx, strict...)).To(And(ContainSubstring("the files that the CSI driver last fetched"), Not(ContainSubstring("every change made"))))
+		Expect(pluginOutput(ctx, strict...)).To(And(ContainSubstring("the files that the CSI driver last fetched"), Not(ContainSubstring("every change made"))))
 		for _, at := range []string{since, "1h"} {
-			Expect(complains(ctx, web, "--changed-since", at, "--timeout=3s")).To(ContainSubstring("kubectl kick restart deployment/web"))
+			Expect(waitFails(ctx, web, "--changed-since", at, "--timeout=3s")).To(ContainSubstring("kubectl kick restart deployment/web"))
 		}
 
 		By("accepting a rotation")
 		rotate(ctx, "2", web)
 		Eventually(func() string { return stampOf(ctx, web) }).WithContext(ctx).ShouldNot(BeEmpty())
 		startWith(ctx, "2", web)
-		Expect(shows(ctx, append(strict, "--changed-since", since)...)).To(ContainSubstring("SecretProviderClass/vault; every Pod mounted"))
+		Expect(pluginOutput(ctx, append(strict, "--changed-since", since)...)).To(ContainSubstring("SecretProviderClass/vault; every Pod mounted"))
 
 		By("accepting a manual restart, for a driver without rotation")
 		since, before := thisSecond(), stampOf(ctx, web)
-		askByHand(ctx, web, false)
+		requestManualRestart(ctx, web, false)
 		Eventually(func() string { return stampOf(ctx, web) }).WithContext(ctx).ShouldNot(Equal(before))
 		startWith(ctx, "3", web)
-		Expect(shows(ctx, append(strict, "--changed-since", since)...)).To(ContainSubstring("every Pod mounted"))
-	}, NodeTimeout(patience*3))
+		Expect(pluginOutput(ctx, append(strict, "--changed-since", since)...)).To(ContainSubstring("every Pod mounted"))
+	}, NodeTimeout(pollTimeout*3))
 
 	It("fails with --strict if a status is newer than the Pod's container, or the statuses disagree", func(ctx SpecContext) {
 		pod := podsOf(ctx, web)[0]
 		remove(ctx, newObject(podStatusKind, pod.Namespace, pod.Name+"-"+pod.Namespace+"-vault", object{}))
 		nextSecond()
-		fetched(ctx, pod, "secrets", "1")
-		Expect(complains(ctx, web, "--strict")).To(ContainSubstring("is newer than the Pod's container"))
+		writeCSIPodStatus(ctx, pod, "secrets", "1")
+		Expect(waitFails(ctx, web, "--strict")).To(ContainSubstring("is newer than the Pod's container"))
 
 		remove(ctx, &pod)
 		startWith(ctx, "2", web)
-		Expect(complains(ctx, web, "--strict")).To(ContainSubstring("different versions"))
+		Expect(waitFails(ctx, web, "--strict")).To(ContainSubstring("different versions"))
 		Expect(explanationOf(ctx, web)).To(ContainSubstring("cannot be verified"))
-		restarted(ctx, 0, web)
-	}, NodeTimeout(patience*3))
+		expectRestarts(ctx, 0, web)
+	}, NodeTimeout(pollTimeout*3))
 })

@@ -15,15 +15,15 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// waited runs kubectl kick wait, which has to succeed.
-func waited(ctx context.Context, w client.Object) {
+// waitSucceeds runs kubectl kick wait, which has to succeed.
+func waitSucceeds(ctx context.Context, w client.Object) {
 	GinkgoHelper()
-	Expect(shows(ctx, "wait", kubectlName(w), "-n", w.GetNamespace(), "--timeout", patience.String())).To(
+	Expect(pluginOutput(ctx, "wait", kubectlName(w), "-n", w.GetNamespace(), "--timeout", pollTimeout.String())).To(
 		ContainSubstring("have every change made before"))
 }
 
-// complains runs kubectl kick wait, which has to fail.
-func complains(ctx context.Context, w client.Object, arguments ...string) string {
+// waitFails runs kubectl kick wait, which has to fail.
+func waitFails(ctx context.Context, w client.Object, arguments ...string) string {
 	GinkgoHelper()
 	out, complaints, err := kick(ctx, append([]string{"wait", kubectlName(w), "-n", w.GetNamespace()}, arguments...)...)
 	Expect(err).To(HaveOccurred(), out)
@@ -36,28 +36,28 @@ var _ = Describe("kubectl kick wait", func() {
 		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"), podLabel(testbed.LabelStartDelay, "3s"))
 		w.Spec.Replicas = ptr.To[int32](2)
 		adopted(ctx, namespace, source, w)
-		waited(ctx, w) // Nothing has changed.
-		restarted(ctx, 0, w)
+		waitSucceeds(ctx, w) // Nothing has changed.
+		expectRestarts(ctx, 0, w)
 		for i, value := range []string{"2", "3", "4"} {
 			nextSecond()
 			rewrite(ctx, source, value)
-			waited(ctx, w) // At once: KICK may not have seen the change yet.
+			waitSucceeds(ctx, w) // At once: KICK may not have seen the change yet.
 			live(ctx, w)
 			Expect(revisions(ctx, w)).To(Equal(2 + i))
 		}
 
 		By("waiting for what needs no restart")
 		label(ctx, source, "touched", "yes")
-		waited(ctx, w)
-		restarted(ctx, 3, w)
+		waitSucceeds(ctx, w)
+		expectRestarts(ctx, 3, w)
 
 		By("waiting for a restart by hand")
 		nextSecond()
-		askByHand(ctx, w, false)
-		waited(ctx, w)
+		requestManualRestart(ctx, w, false)
+		waitSucceeds(ctx, w)
 		live(ctx, w)
-		restarted(ctx, 4, w)
-	}, NodeTimeout(patience*4))
+		expectRestarts(ctx, 4, w)
+	}, NodeTimeout(pollTimeout*4))
 
 	It("takes several workloads, a selector and the time of a change", func(ctx SpecContext) {
 		namespace, source, web := adoptedWeb(ctx)
@@ -76,74 +76,74 @@ var _ = Describe("kubectl kick wait", func() {
 		_, complaints, err = kick(ctx, "wait", "-A", "-l", "team="+namespace, "--changed-since", since, "--timeout=5s")
 		Expect(err).To(HaveOccurred())
 		Expect(complaints).To(And(MatchRegexp(other+".*no source that KICK follows has changed"), Not(ContainSubstring(namespace+";"))))
-		Expect(shows(ctx, "wait", "-A", "-l", "team="+namespace)).To(And(ContainSubstring(namespace), ContainSubstring(other)))
-	}, NodeTimeout(patience*3))
+		Expect(pluginOutput(ctx, "wait", "-A", "-l", "team="+namespace)).To(And(ContainSubstring(namespace), ContainSubstring(other)))
+	}, NodeTimeout(pollTimeout*3))
 
 	It("does not succeed while a required source is missing, and the request stays open", func(ctx SpecContext) {
 		namespace, source, web := adoptedWeb(ctx)
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 		idle := deployment(namespace, "idle", envFromSecret("absent"))
 		idle.Spec.Replicas = new(int32(0))
 		create(ctx, idle)
-		for _, user := range [][]string{nil, member(ctx, namespace, "pipeline", "kick-restart")} {
-			Expect(complains(ctx, idle, append(user, "--timeout=3s")...)).To(ContainSubstring("cannot start without the Secret absent"))
+		for _, user := range [][]string{nil, bindUserRole(ctx, namespace, "pipeline", "kick-restart")} {
+			Expect(waitFails(ctx, idle, append(user, "--timeout=3s")...)).To(ContainSubstring("cannot start without the Secret absent"))
 		}
 		rewrite(ctx, source, "2")
 		blocked(ctx, v1alpha1.ReasonPolicySuspended, web)
 		remove(ctx, source)
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = false })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = false })
 		blocked(ctx, v1alpha1.ReasonMissingSource, web)
 		create(ctx, secret(namespace, "db", "3"))
-		waited(ctx, web)
-		restarted(ctx, 1, web)
-	}, NodeTimeout(patience*3))
+		waitSucceeds(ctx, web)
+		expectRestarts(ctx, 1, web)
+	}, NodeTimeout(pollTimeout*3))
 
 	It("fails where the change does not become live, and says why", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)
-		rolledOut(ctx, w)
-		Expect(complains(ctx, w)).To(ContainSubstring("deployment/web is not managed"))
+		waitForRollouts(ctx, w)
+		Expect(waitFails(ctx, w)).To(ContainSubstring("deployment/web is not managed"))
 		adopted(ctx, namespace)
-		Expect(complains(ctx, deployment(namespace, "gone"))).To(ContainSubstring("deployment/gone was not found in namespace"))
-		Expect(complains(ctx, w, member(ctx, namespace, "victor", "view")...)).To(ContainSubstring("is forbidden"))
+		Expect(waitFails(ctx, deployment(namespace, "gone"))).To(ContainSubstring("deployment/gone was not found in namespace"))
+		Expect(waitFails(ctx, w, bindUserRole(ctx, namespace, "victor", "view")...)).To(ContainSubstring("is forbidden"))
 
 		night, opens := nextNight()
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
 		Eventually(func() ([]v1alpha1.Opening, error) { // The watches of policies and of sources are not in step.
-			policy := everything(namespace)
+			policy := selectAllPolicy(namespace)
 			err := k8s.Get(ctx, client.ObjectKeyFromObject(policy), policy)
 			return policy.Status.NextOpenings, err
 		}).WithContext(ctx).ShouldNot(BeEmpty())
 		nextSecond()
 		rewrite(ctx, source, "2")
-		Expect(complains(ctx, w, "--timeout", "15s")).To(And(ContainSubstring("timed out waiting"), ContainSubstring(opens)))
-		restarted(ctx, 0, w)
+		Expect(waitFails(ctx, w, "--timeout", "15s")).To(And(ContainSubstring("timed out waiting"), ContainSubstring(opens)))
+		expectRestarts(ctx, 0, w)
 
 		By("failing with the restart")
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) {
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) {
 			p.Spec.Schedule = v1alpha1.Schedule{}
 			p.Spec.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: 10 * time.Second}
 		})
-		broken, ill := secret(namespace, "ill", "1"), deployment(namespace, "ill", envFromSecret("ill"), unready)
-		create(ctx, broken, ill)
-		rolledOutByHand(ctx, ill)
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, ill)
+		broken, degraded := secret(namespace, "ill", "1"), deployment(namespace, "ill", envFromSecret("ill"), unready)
+		create(ctx, broken, degraded)
+		finishRollouts(ctx, degraded)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, degraded)
 		nextSecond()
 		rewrite(ctx, broken, "2")
-		Expect(complains(ctx, ill, "--timeout", patience.String())).To(And(
+		Expect(waitFails(ctx, degraded, "--timeout", pollTimeout.String())).To(And(
 			ContainSubstring("the restart of deployment/ill failed"), ContainSubstring("RolloutDeadlineExceeded")))
-		Expect(complains(ctx, ill, "--timeout", patience.String())).To(ContainSubstring("failed"), "it has not become live since")
+		Expect(waitFails(ctx, degraded, "--timeout", pollTimeout.String())).To(ContainSubstring("failed"), "it has not become live since")
 
 		By("waiting for the change that mends it")
-		failed := stampOf(ctx, ill)
+		failed := stampOf(ctx, degraded)
 		nextSecond()
 		rewrite(ctx, broken, "3")
-		Eventually(func() string { return stampOf(ctx, ill) }).WithContext(ctx).ShouldNot(Equal(failed))
-		Eventually(func() []string { return stampsOfPods(ctx, ill) }).WithContext(ctx).Should(ContainElement(stampOf(ctx, ill)))
-		rolledOutByHand(ctx, ill)
-		waited(ctx, ill)
-	}, NodeTimeout(patience*4))
+		Eventually(func() string { return stampOf(ctx, degraded) }).WithContext(ctx).ShouldNot(Equal(failed))
+		Eventually(func() []string { return stampsOfPods(ctx, degraded) }).WithContext(ctx).Should(ContainElement(stampOf(ctx, degraded)))
+		finishRollouts(ctx, degraded)
+		waitSucceeds(ctx, degraded)
+	}, NodeTimeout(pollTimeout*4))
 })
 
 // stampsOfPods are the stamps that the Pods of a workload carry.

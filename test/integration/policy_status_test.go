@@ -20,7 +20,7 @@ var _ = Describe("The status of a policy", func() {
 		namespace := newNamespace(ctx)
 		unguarded(ctx, namespace)
 		policy := func(name string, edit func(*v1alpha1.KickPolicy)) *v1alpha1.KickPolicy {
-			p := everything(namespace)
+			p := selectAllPolicy(namespace)
 			p.Name = name
 			edit(p)
 			return p
@@ -55,7 +55,7 @@ var _ = Describe("The status of a policy", func() {
 			}).WithContext(ctx).Should(Succeed())
 			Expect(kstatus(GinkgoT(), p)).To(Equal(row.want), "%s: %+v", p.Name, p.Status.Conditions)
 		}
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 })
 
 // unguarded lets policies into a namespace that KICK's webhook would refuse, as when it was switched off for a while.
@@ -81,7 +81,7 @@ func unguarded(ctx SpecContext, namespace string) {
 	exclude(ctx, configuration, namespace, kickNamespace)
 	DeferCleanup(func(ctx SpecContext) { exclude(ctx, configuration) })
 	Eventually(func() error { // the API server takes a moment to see it
-		p := everything(namespace)
+		p := selectAllPolicy(namespace)
 		p.Spec.Discovery.WorkloadSelector = expression("app", "Foo", "x")
 		return k8s.Create(ctx, p, client.DryRunAll)
 	}).WithContext(ctx).Should(Succeed())

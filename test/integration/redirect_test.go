@@ -17,15 +17,15 @@ import (
 	"github.com/kick-dev/kick/internal/core/wish"
 )
 
-// redirecting creates a policy that redirects the restarts of some workloads called web, and waits until the replicas know it.
-func redirecting(ctx context.Context, schedule v1alpha1.Schedule, workloads ...client.Object) *v1alpha1.KickPolicy {
+// applyRedirectPolicy creates a policy that redirects the restarts of some workloads called web, and waits until the replicas know it.
+func applyRedirectPolicy(ctx context.Context, schedule v1alpha1.Schedule, workloads ...client.Object) *v1alpha1.KickPolicy {
 	GinkgoHelper()
 	w := workloads[0]
-	policy := labelled(w.GetNamespace(), "web")
+	policy := policyForLabel(w.GetNamespace(), "web")
 	policy.Spec.Guard, policy.Spec.Schedule = v1alpha1.GuardRedirect, schedule
 	create(ctx, policy)
 	create(ctx, workloads...)
-	rolledOut(ctx, workloads...)
+	waitForRollouts(ctx, workloads...)
 	warned, config := &warnings{}, bed.RESTConfig()
 	config.WarningHandler = warned
 	Eventually(func(g Gomega) {
@@ -39,13 +39,13 @@ func redirecting(ctx context.Context, schedule v1alpha1.Schedule, workloads ...c
 	return policy
 }
 
-// asker waits until a workload carries no wish, and returns the user in its request, empty for none.
-func asker(ctx context.Context, w client.Object) string {
+// redirectedUser waits until a workload carries no wish, and returns the user in its request, empty for none.
+func redirectedUser(ctx context.Context, w client.Object) string {
 	GinkgoHelper()
 	Eventually(func() map[string]string {
 		refresh(ctx, w)
 		return w.GetAnnotations()
-	}).WithContext(ctx).ShouldNot(HaveKey(wish.Annotation))
+	}).WithContext(ctx).ShouldNot(HaveKey(wish.RedirectKey))
 	found, err := requestOf(ctx, w)
 	Expect(client.IgnoreNotFound(err)).To(Succeed())
 	if found.Spec.Manual == nil {
@@ -60,13 +60,13 @@ var _ = Describe("The guard Redirect", func() {
 	It("has KICK restart every kind in the user's name, and leaves no drift", onEveryVersion, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		all := []client.Object{deployment(namespace, "web"), statefulSet(namespace, "web"), daemonSet(namespace, "web")}
-		policy := redirecting(ctx, v1alpha1.Schedule{}, all...)
+		policy := applyRedirectPolicy(ctx, v1alpha1.Schedule{}, all...)
 		for _, w := range all {
-			Expect(asker(ctx, w)).To(BeEmpty())
-			restartByHand(ctx, w)
-			waited(ctx, w)
+			Expect(redirectedUser(ctx, w)).To(BeEmpty())
+			rolloutRestart(ctx, w)
+			waitSucceeds(ctx, w)
 			Expect(revisions(ctx, w)).To(Equal(2))
-			Expect(asker(ctx, w)).To(Equal("admin"))
+			Expect(redirectedUser(ctx, w)).To(Equal("admin"))
 			Expect(existingRequest(ctx, w).Status.CurrentRollout).To(And(HaveField("Stamp", stampOf(ctx, w)), HaveField("WaitedFor", "")))
 		}
 
@@ -75,21 +75,21 @@ var _ = Describe("The guard Redirect", func() {
 		Eventually(func() []v1alpha1.Opening { refresh(ctx, policy); return policy.Status.NextOpenings }).WithContext(ctx).ShouldNot(BeEmpty())
 		nextSecond()
 		for _, w := range all {
-			Expect(as(foreigner).Patch(ctx, copyOf(w), restartPatch("button"), client.FieldOwner("button"))).To(Succeed())
+			Expect(as(nonExemptUser).Patch(ctx, copyOf(w), restartPatch("button"), client.FieldOwner("button"))).To(Succeed())
 			blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
-			Expect(asker(ctx, w)).To(Equal(foreigner))
+			Expect(redirectedUser(ctx, w)).To(Equal(nonExemptUser))
 			Expect(w.GetManagedFields()).To(And(ContainElement(HaveField("Manager", v1alpha1.FieldManager)),
 				Not(ContainElement(HaveField("Manager", BeElementOf("button", "kubectl-rollout"))))))
 		}
-		restarted(ctx, 1, all...)
-	}, NodeTimeout(patience*3))
+		expectRestarts(ctx, 1, all...)
+	}, NodeTimeout(pollTimeout*3))
 
 	It("takes a wish once, and only from a stored write of that user", func(ctx SpecContext) {
 		w := deployment(newNamespace(ctx), "web")
-		redirecting(ctx, night, w)
+		applyRedirectPolicy(ctx, night, w)
 		stored := copyOf(w)
 		Expect(as("alice").Patch(ctx, stored, restartPatch("first"))).To(Succeed())
-		Expect(asker(ctx, w)).To(Equal("alice"))
+		Expect(redirectedUser(ctx, w)).To(Equal("alice"))
 
 		By("keeping it when a later admission step refuses another restart")
 		rule := rawManifest(`
@@ -110,54 +110,54 @@ spec: {policyName: not-bert, validationActions: [Deny]}
 		bert := as("bert")
 		Eventually(func() error { return bert.Patch(ctx, copyOf(w), restartPatch("x"), client.DryRunAll) }).WithContext(ctx).ShouldNot(Succeed())
 		Expect(bert.Patch(ctx, copyOf(w), restartPatch("x"))).To(MatchError(ContainSubstring("not-bert")))
-		Expect(asker(ctx, w)).To(Equal("alice"))
+		Expect(redirectedUser(ctx, w)).To(Equal("alice"))
 
 		By("ignoring the same stamp, a wish that returns and a forged wish")
-		Expect(shows(ctx, "restart", "deployment/web", "-n", w.Namespace, "--withdraw")).To(ContainSubstring("withdrew the restart that alice"))
+		Expect(pluginOutput(ctx, "restart", "deployment/web", "-n", w.Namespace, "--withdraw")).To(ContainSubstring("withdrew the restart that alice"))
 		Expect(as("alice").Patch(ctx, copyOf(w), restartPatch("first"))).To(Succeed())
-		Expect(asker(ctx, w)).To(BeEmpty())
-		forged, err := wish.New("olga", "second", time.Now()).Sign([]byte("another key"), w.UID)
+		Expect(redirectedUser(ctx, w)).To(BeEmpty())
+		forged, err := wish.NewRedirect("olga", "second", time.Now()).Sign([]byte("another key"), w.UID)
 		Expect(err).NotTo(HaveOccurred())
-		for _, text := range []string{stored.GetAnnotations()[wish.Annotation], forged} {
-			change(ctx, w, func(d *appsv1.Deployment) { metav1.SetMetaDataAnnotation(&d.ObjectMeta, wish.Annotation, text) })
-			Expect(asker(ctx, w)).To(BeEmpty(), text)
+		for _, text := range []string{stored.GetAnnotations()[wish.RedirectKey], forged} {
+			change(ctx, w, func(d *appsv1.Deployment) { metav1.SetMetaDataAnnotation(&d.ObjectMeta, wish.RedirectKey, text) })
+			Expect(redirectedUser(ctx, w)).To(BeEmpty(), text)
 		}
 
 		By("taking Rancher's stamp")
 		Expect(as("rita").Patch(ctx, copyOf(w), client.RawPatch(types.MergePatchType,
 			[]byte(`{"spec": {"template": {"metadata": {"annotations": {"cattle.io/timestamp": "2026-08-06T12:00:00Z"}}}}}`)))).To(Succeed())
-		Expect(asker(ctx, w)).To(Equal("rita"))
-		restarted(ctx, 0, w)
-	}, NodeTimeout(patience*2))
+		Expect(redirectedUser(ctx, w)).To(Equal("rita"))
+		expectRestarts(ctx, 0, w)
+	}, NodeTimeout(pollTimeout*2))
 
 	It("lets deploys and rollbacks pass, and refuses a restart that it cannot redirect", func(ctx SpecContext) {
 		w := deployment(newNamespace(ctx), "web")
 		declared := w.DeepCopy()
 		declared.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: "declared"}
-		redirecting(ctx, night, w)
+		applyRedirectPolicy(ctx, night, w)
 		_, err := bed.Kubectl(ctx, "apply", "-f", manifest(declared))
 		Expect(err).To(MatchError(ContainSubstring("in a manifest")))
-		Expect(restarts["server-side apply"](ctx, w)).To(MatchError(ContainSubstring("in a manifest")))
-		Expect(restarts["taking the label away in the same write"](ctx, w)).To(MatchError(ContainSubstring("guard.kick.dev")))
+		Expect(restartMethods["server-side apply"](ctx, w)).To(MatchError(ContainSubstring("in a manifest")))
+		Expect(restartMethods["taking the label away in the same write"](ctx, w)).To(MatchError(ContainSubstring("guard.kick.dev")))
 
-		Expect(restarts["a Helm upgrade, which changes the image, too"](ctx, w)).To(Succeed())
-		restarted(ctx, 1, w)
+		Expect(restartMethods["a Helm upgrade, which changes the image, too"](ctx, w)).To(Succeed())
+		expectRestarts(ctx, 1, w)
 		Expect(as("system:serviceaccount:"+kickNamespace+":kick").Patch(ctx, copyOf(w), restartPatch("KICK's"))).To(Succeed())
-		restarted(ctx, 2, w)
+		expectRestarts(ctx, 2, w)
 		kubectl(ctx, "rollout", "undo", "deployment/web", "-n", w.Namespace)
 		Expect(stampOf(ctx, w)).To(Equal("upgraded"))
-		Expect(asker(ctx, w)).To(BeEmpty())
-	}, NodeTimeout(patience*2))
+		Expect(redirectedUser(ctx, w)).To(BeEmpty())
+	}, NodeTimeout(pollTimeout*2))
 
-	It("lets the restart pass while KICK is down, when kick wait cannot succeed", longStory, func(ctx SpecContext) {
+	It("lets the restart pass while KICK is down, when kick wait cannot succeed", longSpec, func(ctx SpecContext) {
 		w := deployment(newNamespace(ctx), "web")
-		redirecting(ctx, night, w)
-		pipeline := member(ctx, w.Namespace, "pipeline", "kick-restart")
+		applyRedirectPolicy(ctx, night, w)
+		pipeline := bindUserRole(ctx, w.Namespace, "pipeline", "kick-restart")
 		scaleKick(ctx, 0)
 		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) })
-		restartByHand(ctx, w)
-		restarted(ctx, 1, w)
-		Expect(asker(ctx, w)).To(BeEmpty())
-		Expect(complains(ctx, w, append(pipeline, "--timeout", "15s")...)).To(ContainSubstring("KICK does not answer"))
-	}, NodeTimeout(patience*3))
+		rolloutRestart(ctx, w)
+		expectRestarts(ctx, 1, w)
+		Expect(redirectedUser(ctx, w)).To(BeEmpty())
+		Expect(waitFails(ctx, w, append(pipeline, "--timeout", "15s")...)).To(ContainSubstring("KICK does not answer"))
+	}, NodeTimeout(pollTimeout*3))
 })

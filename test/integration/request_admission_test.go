@@ -20,8 +20,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
-// asking is a request by which a user asks for a restart of a workload now.
-func asking(w client.Object, user string) *v1alpha1.KickRequest {
+// manualRequest is a request by which a user asks for a restart of a workload now.
+func manualRequest(w client.Object, user string) *v1alpha1.KickRequest {
 	wrapped, _ := workload.Of(w)
 	return &v1alpha1.KickRequest{
 		ObjectMeta: metav1.ObjectMeta{Namespace: w.GetNamespace(), Name: request.Name(kindOf(w), w.GetName())},
@@ -32,8 +32,8 @@ func asking(w client.Object, user string) *v1alpha1.KickRequest {
 	}
 }
 
-// granted gives a user rights on the KickRequests of a namespace.
-func granted(ctx context.Context, namespace, user string, verbs ...string) client.Client {
+// grantRequestVerbs gives a user rights on the KickRequests of a namespace.
+func grantRequestVerbs(ctx context.Context, namespace, user string, verbs ...string) client.Client {
 	GinkgoHelper()
 	role := &rbacv1.Role{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: user},
@@ -58,10 +58,10 @@ var _ = Describe("A request for a restart by hand", func() {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		create(ctx, w)
-		alice := granted(ctx, namespace, "alice", "get", "create", "update", "patch")
+		alice := grantRequestVerbs(ctx, namespace, "alice", "get", "create", "update", "patch")
 		refused := func(edit func(*v1alpha1.KickRequest), path, text string) {
 			GinkgoHelper()
-			asked := asking(w, "alice")
+			asked := manualRequest(w, "alice")
 			edit(asked)
 			Expect(alice.Create(ctx, asked)).To(MatchError(And(ContainSubstring(path), ContainSubstring(text))))
 		}
@@ -76,12 +76,12 @@ var _ = Describe("A request for a restart by hand", func() {
 		refused(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.Name, r.Name = "none", "deployment-none" }, "spec.targetRef.name",
 			"no Deployment")
 
-		asked := asking(w, "alice")
+		asked := manualRequest(w, "alice")
 		Expect(alice.Create(ctx, asked)).To(Succeed())
 		back := asked.DeepCopy()
 		back.Spec.Manual.RequestedAt = ago(time.Minute)
 		Expect(alice.Patch(ctx, back, client.MergeFrom(asked))).To(MatchError(ContainSubstring("must not be earlier than")))
-		bob := granted(ctx, namespace, "bob", "get", "update", "patch")
+		bob := grantRequestVerbs(ctx, namespace, "bob", "get", "update", "patch")
 		change(ctx, asked, func(r *v1alpha1.KickRequest) { r.Labels = map[string]string{"team": "x"} }) // as the administrator
 		relabelled := asked.DeepCopy()
 		relabelled.Labels = nil
@@ -89,19 +89,19 @@ var _ = Describe("A request for a restart by hand", func() {
 		claimed := asked.DeepCopy()
 		claimed.Spec.Manual.Reason = "in the name of alice"
 		Expect(bob.Patch(ctx, claimed, client.MergeFrom(asked))).To(MatchError(ContainSubstring("spec.manual.requestedBy")))
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 
 	It("overrides only with the right to override", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		create(ctx, w)
-		alice := granted(ctx, namespace, "alice", "get", "create", "update", "patch")
-		olga := granted(ctx, namespace, "olga", "get", "create", "update", "patch", "override")
-		asked := asking(w, "alice")
+		alice := grantRequestVerbs(ctx, namespace, "alice", "get", "create", "update", "patch")
+		olga := grantRequestVerbs(ctx, namespace, "olga", "get", "create", "update", "patch", "override")
+		asked := manualRequest(w, "alice")
 		asked.Spec.Manual.Override = true
 		Expect(alice.Create(ctx, asked)).To(MatchError(And(ContainSubstring("spec.manual.override"),
 			ContainSubstring("no permission to override kickrequests.kick.dev"))))
-		asked = asking(w, "olga")
+		asked = manualRequest(w, "olga")
 		asked.Spec.Manual.Override, asked.Spec.Manual.Reason = true, "incident 42"
 		Expect(olga.Create(ctx, asked)).To(Succeed())
 		again := asked.DeepCopy()
@@ -110,7 +110,7 @@ var _ = Describe("A request for a restart by hand", func() {
 			To(MatchError(ContainSubstring("spec.manual.override")), "not even where it stands already")
 		again.Spec.Manual.Override = false
 		Expect(alice.Patch(ctx, again, client.MergeFrom(asked))).To(Succeed())
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 })
 
 // shell runs a command as the administrator does at a prompt.

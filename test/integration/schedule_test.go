@@ -32,7 +32,7 @@ func at(minute time.Time) string { return fmt.Sprintf("%d %d * * *", minute.Minu
 func opens(ctx SpecContext, namespace string, from time.Time) {
 	GinkgoHelper()
 	Eventually(func(g Gomega) {
-		found := everything(namespace)
+		found := selectAllPolicy(namespace)
 		g.Expect(k8s.Get(ctx, client.ObjectKeyFromObject(found), found)).To(Succeed())
 		g.Expect(found.Status.NextOpenings).To(HaveLen(3))
 		g.Expect(found.Status.NextOpenings[0]).To(Equal(v1alpha1.Opening{
@@ -45,7 +45,7 @@ var _ = Describe("A schedule", startsFirst, func() {
 	It("tells the workload once of a long wait, with its reason and end", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		opening := time.Now().UTC().Add(2 * time.Hour).Truncate(time.Minute)
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) {
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) {
 			p.Spec.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: at(opening), Duration: "1h"})
 		})
 		opens(ctx, namespace, opening)
@@ -53,17 +53,17 @@ var _ = Describe("A schedule", startsFirst, func() {
 		Eventually(func() string { return kubectl(ctx, "describe", "deployment/web", "-n", namespace) }).WithContext(ctx).Should(
 			MatchRegexp("KickDelayed .* Secret/db is delayed until %s: OutsideSchedule", opening.Format(time.RFC3339)))
 		rewrite(ctx, source, "3")
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 		blocked(ctx, v1alpha1.ReasonPolicySuspended, w)
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend, p.Spec.Schedule = false, v1alpha1.Schedule{} })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend, p.Spec.Schedule = false, v1alpha1.Schedule{} })
 		Eventually(func() []string { return eventsOn(ctx, namespace, "KickSucceeded") }).WithContext(ctx).ShouldNot(BeEmpty())
 		Expect(eventsOn(ctx, namespace, "KickDelayed")).To(HaveLen(1))
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("holds a change until its window opens, with nothing else to wake KICK", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		opening := time.Now().UTC().Add(90 * time.Second).Truncate(time.Minute)
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) {
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) {
 			p.Spec.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: at(opening), Duration: "1h"})
 		})
 		rewrite(ctx, source, "2")
@@ -88,11 +88,11 @@ var _ = Describe("A schedule", startsFirst, func() {
 			stamp, err := time.Parse(time.RFC3339Nano, found.Status.CurrentRollout.Stamp)
 			Expect(err).NotTo(HaveOccurred())
 			return stamp
-		}).WithContext(ctx).WithTimeout(2 * patience).Should(BeTemporally(">=", opening))
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		restarted(ctx, 1, w)
+		}).WithContext(ctx).WithTimeout(2 * pollTimeout).Should(BeTemporally(">=", opening))
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+		expectRestarts(ctx, 1, w)
 		opens(ctx, namespace, opening.Add(24*time.Hour))
-	}, NodeTimeout(patience*4))
+	}, NodeTimeout(pollTimeout*4))
 
 	It("may be edited while requests wait", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -102,7 +102,7 @@ var _ = Describe("A schedule", startsFirst, func() {
 			daemonSet(namespace, "c", envFromSecret("c")),
 		}
 		adopted(ctx, namespace, sources[0], sources[1], sources[2], workloads[0], workloads[1], workloads[2])
-		plan := everything(namespace)
+		plan := selectAllPolicy(namespace)
 		blockedBy := func(reason string) {
 			GinkgoHelper()
 			for _, w := range workloads {
@@ -129,16 +129,16 @@ var _ = Describe("A schedule", startsFirst, func() {
 		change(ctx, plan, func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = v1alpha1.Schedule{} })
 		blockedBy(v1alpha1.ReasonPolicySuspended)
 		for _, w := range workloads {
-			restarted(ctx, 0, w)
+			expectRestarts(ctx, 0, w)
 		}
 		change(ctx, plan, func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = false })
-		reached(ctx, v1alpha1.PhaseSucceeded, workloads...)
-		restarted(ctx, 1, workloads...)
-	}, NodeTimeout(patience*3))
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, workloads...)
+		expectRestarts(ctx, 1, workloads...)
+	}, NodeTimeout(pollTimeout*3))
 
 	DescribeTable("that cannot be read is refused with the place and the reason",
 		func(ctx SpecContext, window v1alpha1.Window, path, reason string) {
-			policy := everything(newNamespace(ctx))
+			policy := selectAllPolicy(newNamespace(ctx))
 			policy.Spec.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "0 2 * * *", Duration: "1h"}, window)
 			err := k8s.Create(ctx, policy)
 			Expect(errors.IsInvalid(err)).To(BeTrue(), "%v", err)
@@ -155,9 +155,9 @@ func allowing(cron, duration, zone string) v1alpha1.Window {
 	return v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: cron, Duration: duration, TimeZone: zone}
 }
 
-// patiently is the policy everything with the quiet period that the API server gives it.
-func patiently(namespace string) *v1alpha1.KickPolicy {
-	p := everything(namespace)
+// policyWithQuietPeriod is the policy everything with the quiet period that the API server gives it.
+func policyWithQuietPeriod(namespace string) *v1alpha1.KickPolicy {
+	p := selectAllPolicy(namespace)
 	p.Spec.Restart = v1alpha1.Restart{}
 	return p
 }
@@ -168,38 +168,38 @@ var _ = Describe("The quiet period", func() {
 		cfg, db, tls := configMap(namespace, "cfg", "1"), secret(namespace, "db", "1"), secret(namespace, "tls", "1")
 		w := deployment(namespace, "web", envFromConfigMap("cfg"), envFromSecret("db"), secretVolume("tls"))
 		create(ctx, cfg, db, tls, w)
-		rolledOut(ctx, w)
-		create(ctx, patiently(namespace))
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		waitForRollouts(ctx, w)
+		create(ctx, policyWithQuietPeriod(namespace))
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
 		rewrite(ctx, cfg, "2")
 		nextSecond()
 		rewrite(ctx, db, "2")
 		nextSecond()
 		rewrite(ctx, tls, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 		barrier(ctx, namespace)
-		restarted(ctx, 1, w)
+		expectRestarts(ctx, 1, w)
 		found := existingRequest(ctx, w)
 		Expect(causesOf(found)).To(Equal("Secret/tls Secret/db ConfigMap/cfg"))
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("adds no restart when source and template change together", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, w := configMap(namespace, "cfg", "1"), deployment(namespace, "web", envFromConfigMap("cfg"))
 		create(ctx, source, w)
-		rolledOut(ctx, w)
-		create(ctx, patiently(namespace))
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		waitForRollouts(ctx, w)
+		create(ctx, policyWithQuietPeriod(namespace))
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
 		nextSecond()
 		rewrite(ctx, source, "2")
 		nextSecond()
 		change(ctx, w, func(d *appsv1.Deployment) { d.Spec.Template.Annotations = map[string]string{"checksum/config": "2"} })
-		rolledOut(ctx, w)
+		waitForRollouts(ctx, w)
 		barrier(ctx, namespace)
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
 		Expect(revisions(ctx, w)).To(Equal(2), "the native rollout, and no restart")
 		Expect(w.Spec.Template.Annotations).NotTo(HaveKey(v1alpha1.RestartedAtAnnotation))
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 })
 
 var _ = Describe("A source that is to be ignored", func() {
@@ -211,11 +211,11 @@ var _ = Describe("A source that is to be ignored", func() {
 		adopted(ctx, namespace, ignored, counted, w)
 		rewrite(ctx, ignored, "2")
 		barrier(ctx, namespace)
-		restarted(ctx, 0, w)
+		expectRestarts(ctx, 0, w)
 		rewrite(ctx, counted, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		restarted(ctx, 1, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+		expectRestarts(ctx, 1, w)
 		found := existingRequest(ctx, w)
 		Expect(causesOf(found)).To(Equal("Secret/db"))
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 })

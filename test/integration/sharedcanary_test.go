@@ -27,22 +27,22 @@ type tenant struct {
 }
 
 // tenants makes namespaces of a stage, in the order of their names. The new Pods of the first few do not get ready by themselves.
-func tenants(ctx context.Context, stage string, count, fragile int) (all []tenant) {
+func tenants(ctx context.Context, stage string, count, failingCount int) (all []tenant) {
 	GinkgoHelper()
 	var namespaces []string
 	for range count {
-		namespaces = append(namespaces, staged(ctx, newNamespace(ctx), stage))
+		namespaces = append(namespaces, labelStage(ctx, newNamespace(ctx), stage))
 	}
 	for i, namespace := range slices.Sorted(slices.Values(namespaces)) {
 		t := tenant{namespace, configMap(namespace, "ca-bundle", "first"), deployment(namespace, "web", envFromConfigMap("ca-bundle"))}
-		if i < fragile {
+		if i < failingCount {
 			unready(&t.web.Spec.Template)
 		}
 		create(ctx, t.bundle, t.web)
 		all = append(all, t)
 	}
 	for _, t := range all {
-		rolledOutByHand(ctx, t.web)
+		finishRollouts(ctx, t.web)
 	}
 	return all
 }
@@ -58,9 +58,9 @@ func canariesFrom(namespace string) *metav1.LabelSelector {
 
 func adoptTenants(ctx context.Context, p *v1alpha1.ClusterKickPolicy, all []tenant) {
 	GinkgoHelper()
-	imposed(ctx, p)
+	applyClusterPolicy(ctx, p)
 	for _, t := range all {
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, t.web)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, t.web)
 	}
 	nextSecond()
 }
@@ -76,7 +76,7 @@ func (t tenant) command(name string, more ...string) []string {
 	return append([]string{name, "deployment/web", "-n", t.namespace}, more...)
 }
 
-func refusalOf(ctx context.Context, arguments []string) string {
+func pluginError(ctx context.Context, arguments []string) string {
 	GinkgoHelper()
 	out, complaints, err := kick(ctx, arguments...)
 	Expect(err).To(HaveOccurred(), out)
@@ -87,7 +87,7 @@ var _ = Describe("A canary for copies", func() {
 	It("keeps a bad bundle in one of eight namespaces, whenever the copies and their correction come", func(ctx SpecContext) {
 		all := tenants(ctx, "bundle", 8, 1)
 		first, followers, own, late := all[0], all[1:6], all[6], all[7]
-		adoptTenants(ctx, overAll("bundle", sharingBundle), all)
+		adoptTenants(ctx, clusterPolicy("bundle", sharingBundle), all)
 		first.failsSoon(ctx)
 		for _, t := range all[:7] {
 			rewrite(ctx, t.bundle, "bad")
@@ -105,28 +105,28 @@ var _ = Describe("A canary for copies", func() {
 		By("only a user who may see the canary's namespace gets its name")
 		Expect(json.Marshal(waiting)).NotTo(ContainSubstring(first.namespace))
 		Expect(kubectl(ctx, "get", "events", "-n", late.namespace, "-o", "yaml")).NotTo(ContainSubstring(first.namespace))
-		asTenant := member(ctx, late.namespace, "tina", "edit")
+		asTenant := bindUserRole(ctx, late.namespace, "tina", "edit")
 		for _, name := range []string{"status", "explain", "timeline"} {
-			Expect(shows(ctx, late.command(name)...)).To(ContainSubstring("deployment/web in namespace "+first.namespace), name)
-			Expect(shows(ctx, late.command(name, asTenant...)...)).To(
+			Expect(pluginOutput(ctx, late.command(name)...)).To(ContainSubstring("deployment/web in namespace "+first.namespace), name)
+			Expect(pluginOutput(ctx, late.command(name, asTenant...)...)).To(
 				And(ContainSubstring("a canary in another namespace"), Not(ContainSubstring(first.namespace))), name)
 		}
-		Expect(shows(ctx, late.command("status", "-o", "json")...)).NotTo(ContainSubstring(first.namespace))
+		Expect(pluginOutput(ctx, late.command("status", "-o", "json")...)).NotTo(ContainSubstring(first.namespace))
 
 		By("a copy with other content waits for nobody")
 		rewrite(ctx, own.bundle, "own")
-		restarted(ctx, 1, own.web)
+		expectRestarts(ctx, 1, own.web)
 
 		By("the correction reaches the canary first, and releases no bad copy")
 		change(ctx, first.web, func(d *appsv1.Deployment) { d.Spec.ProgressDeadlineSeconds = new(int32(600)) })
 		rewrite(ctx, first.bundle, "good")
 		stampedAgain(ctx, first.web, stamp)
-		rolledOutByHand(ctx, first.web)
-		reached(ctx, v1alpha1.PhaseSucceeded, first.web)
+		finishRollouts(ctx, first.web)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, first.web)
 		barrier(ctx, late.namespace)
 		for _, t := range append(slices.Clone(followers), late) {
 			blocked(ctx, v1alpha1.ReasonCanaryFailed, t.web)
-			restarted(ctx, 0, t.web)
+			expectRestarts(ctx, 0, t.web)
 		}
 
 		By("a copy that comes after the pass needs no new canary")
@@ -134,17 +134,17 @@ var _ = Describe("A canary for copies", func() {
 			rewrite(ctx, t.bundle, "good")
 		}
 		for _, t := range followers {
-			restarted(ctx, 1, t.web)
+			expectRestarts(ctx, 1, t.web)
 			Expect(existingRequest(ctx, t.web).Status.CurrentRollout.Canary).To(BeEmpty())
 		}
-		restarted(ctx, 0, late.web)
-	}, NodeTimeout(patience*3))
+		expectRestarts(ctx, 0, late.web)
+	}, NodeTimeout(pollTimeout*3))
 
 	It("comes from canaryNamespaces: another tenant neither passes a change nor blocks it", func(ctx SpecContext) {
 		all := tenants(ctx, "outside", 3, 2)
 		outsider, staging, follower := all[0], all[1], all[2]
 		change(ctx, outsider.web, func(d *appsv1.Deployment) { d.Labels[v1alpha1.CanaryLabel] = "true" })
-		adoptTenants(ctx, overAll("outside", func(p *v1alpha1.ClusterKickPolicySpec) {
+		adoptTenants(ctx, clusterPolicy("outside", func(p *v1alpha1.ClusterKickPolicySpec) {
 			sharingBundle(p)
 			p.Restart.CanaryNamespaces = canariesFrom(staging.namespace)
 		}), all)
@@ -152,35 +152,35 @@ var _ = Describe("A canary for copies", func() {
 		By("the outsider's success passes nothing")
 		rewrite(ctx, outsider.bundle, "second")
 		stamp := stampedAgain(ctx, outsider.web, "")
-		rolledOutByHand(ctx, outsider.web)
-		reached(ctx, v1alpha1.PhaseSucceeded, outsider.web)
+		finishRollouts(ctx, outsider.web)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, outsider.web)
 		rewrite(ctx, follower.bundle, "second")
 		blocked(ctx, v1alpha1.ReasonAwaitingCopy, follower.web)
-		Expect(shows(ctx, follower.command("status")...)).To(ContainSubstring("in namespace %s gets the change", staging.namespace))
-		Expect(shows(ctx, follower.command("explain")...)).To(ContainSubstring("in namespace %s has to try it first", staging.namespace))
-		Expect(refusalOf(ctx, follower.command("proceed", "--override"))).To(ContainSubstring("update that copy"))
+		Expect(pluginOutput(ctx, follower.command("status")...)).To(ContainSubstring("in namespace %s gets the change", staging.namespace))
+		Expect(pluginOutput(ctx, follower.command("explain")...)).To(ContainSubstring("in namespace %s has to try it first", staging.namespace))
+		Expect(pluginError(ctx, follower.command("proceed", "--override"))).To(ContainSubstring("update that copy"))
 		rewrite(ctx, staging.bundle, "second")
 		tried := stampedAgain(ctx, staging.web, "")
 		blocked(ctx, v1alpha1.ReasonAwaitingCanary, follower.web)
-		rolledOutByHand(ctx, staging.web)
-		restarted(ctx, 1, follower.web)
+		finishRollouts(ctx, staging.web)
+		expectRestarts(ctx, 1, follower.web)
 
 		By("the outsider's failure blocks nothing")
 		outsider.failsSoon(ctx)
 		rewrite(ctx, outsider.bundle, "third")
 		stampedAgain(ctx, outsider.web, stamp)
-		reached(ctx, v1alpha1.PhaseFailed, outsider.web)
+		waitForPhase(ctx, v1alpha1.PhaseFailed, outsider.web)
 		rewrite(ctx, staging.bundle, "third")
 		rewrite(ctx, follower.bundle, "third")
 		stampedAgain(ctx, staging.web, tried)
-		rolledOutByHand(ctx, staging.web)
-		restarted(ctx, 2, follower.web)
-	}, NodeTimeout(patience*3))
+		finishRollouts(ctx, staging.web)
+		expectRestarts(ctx, 2, follower.web)
+	}, NodeTimeout(pollTimeout*3))
 
 	It("releases nothing when the failed canary is removed, and soaks a canary that was deployed with the content", func(ctx SpecContext) {
 		all := tenants(ctx, "evidence", 3, 1)
 		staging, followers := all[0], all[1:]
-		adoptTenants(ctx, overAll("evidence", func(p *v1alpha1.ClusterKickPolicySpec) {
+		adoptTenants(ctx, clusterPolicy("evidence", func(p *v1alpha1.ClusterKickPolicySpec) {
 			sharingBundle(p)
 			p.Restart.CanaryNamespaces, p.Restart.CanarySoak = canariesFrom(staging.namespace), lasts(time.Hour)
 		}), all)
@@ -201,22 +201,22 @@ var _ = Describe("A canary for copies", func() {
 		By("a new workload starts with that content, and needs no restart")
 		deployed := deployment(staging.namespace, "deployed", envFromConfigMap("ca-bundle"))
 		create(ctx, deployed)
-		rolledOut(ctx, deployed)
+		waitForRollouts(ctx, deployed)
 		soakFor := func(soak time.Duration) {
-			change(ctx, overAll("evidence", sharingBundle), func(p *v1alpha1.ClusterKickPolicy) { p.Spec.Restart.CanarySoak = lasts(soak) })
+			change(ctx, clusterPolicy("evidence", sharingBundle), func(p *v1alpha1.ClusterKickPolicy) { p.Spec.Restart.CanarySoak = lasts(soak) })
 		}
 		soakFor(2 * time.Hour)
 		allWait(v1alpha1.ReasonAwaitingCanary)
-		restarted(ctx, 0, followers[0].web, followers[1].web)
+		expectRestarts(ctx, 0, followers[0].web, followers[1].web)
 		soakFor(time.Second)
-		reached(ctx, v1alpha1.PhaseSucceeded, followers[0].web, followers[1].web)
-		restarted(ctx, 0, deployed)
-	}, NodeTimeout(patience*3))
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, followers[0].web, followers[1].web)
+		expectRestarts(ctx, 0, deployed)
+	}, NodeTimeout(pollTimeout*3))
 
 	It("is passed by a user who may override in the canary's namespace, by the name of either workload", func(ctx SpecContext) {
 		all := tenants(ctx, "proceed", 2, 1)
 		first, follower := all[0], all[1]
-		adoptTenants(ctx, overAll("proceed", sharingBundle), all)
+		adoptTenants(ctx, clusterPolicy("proceed", sharingBundle), all)
 		first.failsSoon(ctx)
 		stamp := ""
 		fails := func(value string) {
@@ -226,37 +226,37 @@ var _ = Describe("A canary for copies", func() {
 			blocked(ctx, v1alpha1.ReasonCanaryFailed, follower.web)
 		}
 		fails("bad")
-		Expect(refusalOf(ctx, follower.command("proceed"))).To(ContainSubstring("add --override"))
-		asTenant := follower.command("proceed", append(member(ctx, follower.namespace, "theo", "cluster-admin"), "--override")...)
-		Expect(refusalOf(ctx, asTenant)).To(And(ContainSubstring("whose KickRequests you cannot read"), Not(ContainSubstring(first.namespace))))
+		Expect(pluginError(ctx, follower.command("proceed"))).To(ContainSubstring("add --override"))
+		asTenant := follower.command("proceed", append(bindUserRole(ctx, follower.namespace, "theo", "cluster-admin"), "--override")...)
+		Expect(pluginError(ctx, asTenant)).To(And(ContainSubstring("whose KickRequests you cannot read"), Not(ContainSubstring(first.namespace))))
 
 		By("the tenant comes to see the canary, and still may not override there")
-		member(ctx, first.namespace, "theo", "edit")
+		bindUserRole(ctx, first.namespace, "theo", "edit")
 		create(ctx, &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: first.namespace}, Rules: []rbacv1.PolicyRule{
 			{APIGroups: []string{""}, Resources: []string{"namespaces"}, Verbs: []string{"list"}},
 		}})
 		kubectl(ctx, "create", "clusterrolebinding", first.namespace, "--clusterrole", first.namespace, "--user", "theo")
-		Eventually(refusalOf).WithContext(ctx).WithArguments(asTenant).Should(
+		Eventually(pluginError).WithContext(ctx).WithArguments(asTenant).Should(
 			ContainSubstring("the canary is deployment/web in namespace %s, and you need KICK's override role", first.namespace))
-		restarted(ctx, 0, follower.web)
-		Expect(shows(ctx, follower.command("proceed", "--override")...)).To(
+		expectRestarts(ctx, 0, follower.web)
+		Expect(pluginOutput(ctx, follower.command("proceed", "--override")...)).To(
 			ContainSubstring("deployment/web: no longer waits for deployment/web in namespace " + first.namespace))
-		restarted(ctx, 1, follower.web)
+		expectRestarts(ctx, 1, follower.web)
 		Expect(lastRestart(ctx, follower.web).Proceeded).To(HaveLen(1))
 		Expect(json.Marshal(existingRequest(ctx, follower.web))).NotTo(ContainSubstring(first.namespace))
 
 		By("the canary's owner sees no follower")
 		fails("worse")
-		asOwner := first.command("proceed", member(ctx, first.namespace, "olga", "cluster-admin")...)
-		Expect(refusalOf(ctx, asOwner)).To(ContainSubstring("add --override"))
-		Expect(shows(ctx, append(asOwner, "--override")...)).NotTo(ContainSubstring(follower.namespace))
-		restarted(ctx, 2, follower.web)
-	}, NodeTimeout(patience*3))
+		asOwner := first.command("proceed", bindUserRole(ctx, first.namespace, "olga", "cluster-admin")...)
+		Expect(pluginError(ctx, asOwner)).To(ContainSubstring("add --override"))
+		Expect(pluginOutput(ctx, append(asOwner, "--override")...)).NotTo(ContainSubstring(follower.namespace))
+		expectRestarts(ctx, 2, follower.web)
+	}, NodeTimeout(pollTimeout*3))
 
 	It("is previewed with the reach of a bad change", func(ctx SpecContext) {
 		all := tenants(ctx, "reach", 3, 0)
 		previewed := func(edit func(*v1alpha1.Restart), more ...string) string {
-			return shows(ctx, append(more, "preview", "-f", manifest(overAll("reach", func(p *v1alpha1.ClusterKickPolicySpec) {
+			return pluginOutput(ctx, append(more, "preview", "-f", manifest(clusterPolicy("reach", func(p *v1alpha1.ClusterKickPolicySpec) {
 				sharingBundle(p)
 				edit(&p.Restart)
 			})))...)
@@ -274,7 +274,7 @@ var _ = Describe("A canary for copies", func() {
 			And(ContainSubstring(reach, 0), ContainSubstring("no workload in canaryNamespaces can be the canary")))
 		Expect(previewed(func(r *v1alpha1.Restart) { r.Canary = 2 }, "-o", "json")).To(
 			And(ContainSubstring(`"reachWith": 2`), ContainSubstring(`"reachWithout": 3`)))
-	}, NodeTimeout(patience*2))
+	}, NodeTimeout(pollTimeout*2))
 
 	It("is refused where it is malformed, with what to write", func(ctx SpecContext) {
 		for remedy, edit := range map[string]func(*v1alpha1.Restart){
@@ -286,14 +286,14 @@ var _ = Describe("A canary for copies", func() {
 			"such as [configmap/ca-bundle]": func(r *v1alpha1.Restart) { r.SharedSources, r.CanaryNamespaces = nil, canariesFrom("a") },
 			"spec.restart.canaryNamespaces": func(r *v1alpha1.Restart) { r.CanaryNamespaces = canariesFrom("no name") },
 		} {
-			p := overAll("malformed", sharingBundle)
+			p := clusterPolicy("malformed", sharingBundle)
 			edit(&p.Spec.Restart)
 			Expect(k8s.Create(ctx, p, client.DryRunAll)).To(MatchError(ContainSubstring(remedy)))
 		}
-		own := everything(newNamespace(ctx))
+		own := selectAllPolicy(newNamespace(ctx))
 		own.Spec.Restart.Canary, own.Spec.Restart.SharedSources, own.Spec.Restart.CanaryNamespaces = 1, []string{"secret/db"}, canariesFrom("a")
 		Expect(k8s.Create(ctx, own, client.DryRunAll)).To(MatchError(And(
 			ContainSubstring("spec.restart.sharedSources: Forbidden"), ContainSubstring("spec.restart.canaryNamespaces: Forbidden"),
 			ContainSubstring("move it to a ClusterKickPolicy"))))
-	}, NodeTimeout(patience))
+	}, NodeTimeout(pollTimeout))
 })

@@ -32,15 +32,15 @@ const (
 
 // Limits of the polls. They only end a test that has failed; nothing is asserted about time.
 const (
-	patience = 2 * time.Minute
-	glance   = 100 * time.Millisecond
+	pollTimeout  = 2 * time.Minute
+	pollInterval = 100 * time.Millisecond
 )
 
 // onEveryVersion is for one spec of each way into KICK: `make test-versions` runs these on several versions of Kubernetes.
 var onEveryVersion = Label("every-version")
 
-// longStory marks specs that mostly wait for real timers, or that repeat another spec at scale. `make test-long` runs them.
-var longStory = Label("long")
+// longSpec marks specs that mostly wait for real timers, or that repeat another spec at scale. `make test-long` runs them.
+var longSpec = Label("long")
 
 // startsFirst marks the slowest containers, so that no process begins one when the other processes are almost done.
 const startsFirst = SpecPriority(1)
@@ -61,8 +61,8 @@ func TestIntegration(t *testing.T) {
 }
 
 var _ = BeforeSuite(func(ctx context.Context) {
-	SetDefaultEventuallyTimeout(patience)
-	SetDefaultEventuallyPollingInterval(glance)
+	SetDefaultEventuallyTimeout(pollTimeout)
+	SetDefaultEventuallyPollingInterval(pollInterval)
 	EnforceDefaultTimeoutsWhenUsingContexts()
 
 	Expect(v1alpha1.AddToScheme(clientgoscheme.Scheme)).To(Succeed())

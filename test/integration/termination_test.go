@@ -16,15 +16,15 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// lingering returns a Deployment whose deleted Pods stay until a forced deletion. The grace period is in seconds.
-func lingering(namespace, name string, grace int64) *appsv1.Deployment {
+// slowToTerminate returns a Deployment whose deleted Pods stay until a forced deletion. The grace period is in seconds.
+func slowToTerminate(namespace, name string, grace int64) *appsv1.Deployment {
 	w := deployment(namespace, name, envFromSecret("db"), podLabel(testbed.LabelStopDelay, "1h"))
 	w.Spec.Template.Spec.TerminationGracePeriodSeconds = &grace
 	return w
 }
 
-// shuttingDown returns a workload's terminating Pod.
-func shuttingDown(ctx SpecContext, w client.Object) *corev1.Pod {
+// terminatingPod returns a workload's terminating Pod.
+func terminatingPod(ctx SpecContext, w client.Object) *corev1.Pod {
 	GinkgoHelper()
 	var found corev1.Pod
 	Eventually(func(g Gomega) {
@@ -38,8 +38,8 @@ func shuttingDown(ctx SpecContext, w client.Object) *corev1.Pod {
 	return &found
 }
 
-// says waits until the request of a workload says something.
-func says(ctx SpecContext, w client.Object, phase v1alpha1.Phase, text string) {
+// waitForMessage waits until the request of a workload says something.
+func waitForMessage(ctx SpecContext, w client.Object, phase v1alpha1.Phase, text string) {
 	GinkgoHelper()
 	Eventually(func(g Gomega) {
 		found, err := requestOf(ctx, w)
@@ -53,34 +53,34 @@ var _ = Describe("An old Pod that shuts down", func() {
 	It("keeps its restart from succeeding", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
-		all := []client.Object{lingering(namespace, "patient", 3600), lingering(namespace, "lost", 1)}
+		all := []client.Object{slowToTerminate(namespace, "patient", 3600), slowToTerminate(namespace, "lost", 1)}
 		adopted(ctx, namespace, append(all, source)...)
 		nextSecond()
 
 		rewrite(ctx, source, "2")
 		for _, w := range all {
-			says(ctx, w, v1alpha1.PhaseExecuting, "shutting down")
+			waitForMessage(ctx, w, v1alpha1.PhaseExecuting, "shutting down")
 		}
-		old := shuttingDown(ctx, all[0])
+		old := terminatingPod(ctx, all[0])
 		Expect(k8s.Delete(ctx, old, client.GracePeriodSeconds(0))).To(Succeed())
-		says(ctx, all[0], v1alpha1.PhaseSucceeded, "every Pod is up to date")
+		waitForMessage(ctx, all[0], v1alpha1.PhaseSucceeded, "every Pod is up to date")
 		// The node never confirms the end of this Pod.
-		says(ctx, all[1], v1alpha1.PhaseSucceeded, "except for "+shuttingDown(ctx, all[1]).Name)
-		restarted(ctx, 1, all...)
-	}, NodeTimeout(patience*3))
+		waitForMessage(ctx, all[1], v1alpha1.PhaseSucceeded, "except for "+terminatingPod(ctx, all[1]).Name)
+		expectRestarts(ctx, 1, all...)
+	}, NodeTimeout(pollTimeout*3))
 
 	It("keeps a request open that waits for nothing else", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), lingering(namespace, "web", 3600)
+		source, w := secret(namespace, "db", "1"), slowToTerminate(namespace, "web", 3600)
 		adopted(ctx, namespace, source, w)
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = closedNow() })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = closedNow() })
 		nextSecond()
 		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseWaitingForGate, w)
+		waitForPhase(ctx, v1alpha1.PhaseWaitingForGate, w)
 		nextSecond()
 		change(ctx, w, func(d *appsv1.Deployment) { app(&d.Spec.Template).Image = "app:2" })
-		says(ctx, w, v1alpha1.PhaseWaitingForRollout, "shutting down")
-		Expect(k8s.Delete(ctx, shuttingDown(ctx, w), client.GracePeriodSeconds(0))).To(Succeed())
-		says(ctx, w, v1alpha1.PhaseNoLongerRequired, "every running Pod is up to date")
-	}, NodeTimeout(patience*2))
+		waitForMessage(ctx, w, v1alpha1.PhaseWaitingForRollout, "shutting down")
+		Expect(k8s.Delete(ctx, terminatingPod(ctx, w), client.GracePeriodSeconds(0))).To(Succeed())
+		waitForMessage(ctx, w, v1alpha1.PhaseNoLongerRequired, "every running Pod is up to date")
+	}, NodeTimeout(pollTimeout*2))
 })

@@ -18,8 +18,8 @@ import (
 	"github.com/kick-dev/kick/internal/testing/collector"
 )
 
-// collecting starts a collector for a spec.
-func collecting(address string) *collector.Collector {
+// startCollector starts a collector for a spec.
+func startCollector(address string) *collector.Collector {
 	GinkgoHelper()
 	c, err := collector.Start(address)
 	Expect(err).NotTo(HaveOccurred())
@@ -49,21 +49,21 @@ func tracesOf(c *collector.Collector, w client.Object) []map[string]collector.Sp
 
 var _ = Describe("Traces", startsFirst, func() {
 	It("show the stages from a change to the end of its restart, and hold up no restart", func(ctx SpecContext) {
-		c := collecting(collector.Loopback)
+		c := startCollector(collector.Loopback)
 		namespace := newNamespace(ctx)
 		const before, after, quiet = "value-of-yesterday", "value-of-tonight", 5 * time.Second
 		source, w := secret(namespace, "db", before), deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)
-		rolledOut(ctx, w)
+		waitForRollouts(ctx, w)
 		create(ctx, policyWith(namespace, func(s *v1alpha1.KickPolicySpec) { s.Restart.QuietPeriod = lasts(quiet) }))
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
 		DeferCleanup(func(ctx SpecContext) { configureKick(ctx, "tracing.endpoint=") })
 		configureKick(ctx, "tracing.endpoint=http://"+c.Address())
 		barrier(ctx, namespace) // A new leader might see a change only after its quiet period.
 
 		rewrite(ctx, source, after)
 		Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(Equal(2))
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 		Eventually(func() []map[string]collector.Span { return tracesOf(c, w) }).WithContext(ctx).Should(HaveLen(1))
 		found := existingRequest(ctx, w)
 		checkTrace(ctx, tracesOf(c, w)[0], found, quiet)
@@ -77,18 +77,18 @@ var _ = Describe("Traces", startsFirst, func() {
 		c.Stop()
 		rewrite(ctx, source, "without a collector")
 		Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(Equal(3))
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 
 		By("traces are off")
 		configureKick(ctx, "tracing.endpoint=")
-		back := collecting(c.Address())
+		back := startCollector(c.Address())
 		rewrite(ctx, source, "without traces")
 		Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(Equal(4))
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 		scaleKick(ctx, 0) // Whatever was to be sent is sent at the end.
 		scaleKick(ctx, 2)
 		Expect(back.Requests()).To(BeEmpty())
-	}, NodeTimeout(patience*5))
+	}, NodeTimeout(pollTimeout*5))
 })
 
 // checkTrace compares the trace of a restart that waited for the quiet period with its request.

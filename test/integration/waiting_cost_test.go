@@ -18,18 +18,18 @@ var _ = Describe("A request that waits at a closed window", func() {
 		namespace := newNamespace(ctx)
 		source, web := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
 		adopted(ctx, namespace, source, web)
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { closings[v1alpha1.ReasonOutsideSchedule](&p.Spec) })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { gateClosers[v1alpha1.ReasonOutsideSchedule](&p.Spec) })
 		nextSecond()
 		rewrite(ctx, source, "2")
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, web)
 
 		calls := quietCalls(ctx, namespace)
-		before := passes(ctx) // An edit of the policy reconciles its workloads again.
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Restart.MinInterval = lasts(time.Hour) })
-		Eventually(passes).WithContext(ctx).Should(BeNumerically(">", before))
+		before := reconcileCount(ctx) // An edit of the policy reconciles its workloads again.
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Restart.MinInterval = lasts(time.Hour) })
+		Eventually(reconcileCount).WithContext(ctx).Should(BeNumerically(">", before))
 		Consistently(func() ([]testbed.AuditEvent, error) { return bed.Audit().Events(calls) }).
-			WithContext(ctx).WithTimeout(50 * glance).WithPolling(10 * glance).Should(BeEmpty())
-	}, NodeTimeout(patience*4))
+			WithContext(ctx).WithTimeout(50 * pollInterval).WithPolling(10 * pollInterval).Should(BeEmpty())
+	}, NodeTimeout(pollTimeout*4))
 })
 
 // quietCalls waits until KICK has stopped calling the API server about a namespace. It returns a filter for all later calls, except for
@@ -37,11 +37,11 @@ var _ = Describe("A request that waits at a closed window", func() {
 func quietCalls(ctx context.Context, namespace string) testbed.AuditFilter {
 	GinkgoHelper()
 	calls := testbed.AuditFilter{User: kickUser, Match: func(e testbed.AuditEvent) bool {
-		return e.Verb != "watch" && e.Resource != "kickpolicies" && concerns(e, namespace)
+		return e.Verb != "watch" && e.Resource != "kickpolicies" && isAboutNamespace(e, namespace)
 	}}
 	Eventually(func(g Gomega) { // until the last events are written
 		calls.From = bed.Audit().Mark()
-		g.Consistently(func() (int, error) { return bed.Audit().Count(calls) }).WithTimeout(30 * glance).Should(BeZero())
-	}).WithContext(ctx).WithTimeout(2 * patience).Should(Succeed())
+		g.Consistently(func() (int, error) { return bed.Audit().Count(calls) }).WithTimeout(30 * pollInterval).Should(BeZero())
+	}).WithContext(ctx).WithTimeout(2 * pollTimeout).Should(Succeed())
 	return calls
 }

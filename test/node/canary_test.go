@@ -16,14 +16,14 @@ import (
 var _ = Describe("A canary", func() {
 	It("keeps a bad bundle in one of eight namespaces, and lets the correction through", startsFirst, func(ctx SpecContext) {
 		type tenant struct {
-			*scene
+			*scenario
 			bundle *corev1.ConfigMap
 			web    *appsv1.Deployment
 		}
 		var tenants []tenant
 		selected := metav1.LabelSelectorRequirement{Key: corev1.LabelMetadataName, Operator: metav1.LabelSelectorOpIn}
 		for range 8 {
-			s := newScene(ctx)
+			s := newScenario(ctx)
 			s.remove(s.policy)
 			tenants, selected.Values = append(tenants, tenant{s, configMap("old"), s.deployment(envFromConfigMap)}), append(selected.Values, s.namespace)
 		}
@@ -62,7 +62,7 @@ var _ = Describe("A canary", func() {
 	})
 
 	It("does not pass if it has no readiness probe and exits after two seconds", startsFirst, func(ctx SpecContext) {
-		s := newScene(ctx)
+		s := newScenario(ctx)
 		s.patch(s.policy, `{"spec": {"restart": {"canary": 1, "rolloutDeadline": "30s"}}}`)
 		source, web, store, agent := secret("old"), s.deployment(secretKeyRef), s.statefulSet(secretKeyRef), s.daemonSet(secretKeyRef)
 		s.deploy(source, web, store, agent)

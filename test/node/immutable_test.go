@@ -13,13 +13,13 @@ import (
 var _ = Describe("An immutable source that is recreated", func() {
 	// The old Pod keeps the kubelet's copy alive for the new Pod, so no restart brings the new value.
 	var (
-		s   *scene
+		s   *scenario
 		web *appsv1.Deployment
 	)
 
 	recreate := func(ctx SpecContext, successor *corev1.Secret) {
 		GinkgoHelper()
-		s = newScene(ctx)
+		s = newScenario(ctx)
 		web = s.deployment(secretKeyRef)
 		source := secret("old")
 		source.Immutable = new(true)
@@ -36,7 +36,7 @@ var _ = Describe("An immutable source that is recreated", func() {
 		exception := And(ContainSubstring("immutable"), MatchRegexp(`\b%s\b`, sourceName), ContainSubstring("new name"))
 		Expect(s.awaitRequest(web, haveEnded()).Ready().Message).To(exception)
 		Expect(s.revisions(web)).To(Equal(1 + restarts))
-		out, err := s.kick("wait", "deployment/web", "--timeout", patience.String())
+		out, err := s.kick("wait", "deployment/web", "--timeout", pollTimeout.String())
 		if err != nil {
 			out += err.Error()
 		}

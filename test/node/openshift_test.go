@@ -53,7 +53,7 @@ var _ = Describe("The manager", func() {
 		upgrade := func(values string) {
 			GinkgoHelper()
 			out, err := node.Client(ctx, node.Binaries().Helm, "upgrade", "kick", released("kick-*.tgz"), "--namespace", kickNamespace,
-				"--reset-then-reuse-values", "--server-side=true", "--force-conflicts", "--wait", "--timeout", patience.String(), "--set", values)
+				"--reset-then-reuse-values", "--server-side=true", "--force-conflicts", "--wait", "--timeout", pollTimeout.String(), "--set", values)
 			Expect(err).NotTo(HaveOccurred(), out)
 		}
 		awaitOnlyPod := func(groups ...any) {
@@ -69,7 +69,7 @@ var _ = Describe("The manager", func() {
 		upgrade(fmt.Sprintf("platform=OpenShift,hostNetwork=true,replicas=1,podSecurityContext.runAsUser=%s,podSecurityContext.runAsGroup=0,"+
 			"webhook.existingSecret=mounted,webhook.caBundle=%s", user, base64.StdEncoding.EncodeToString(certificate)))
 		awaitOnlyPod("0")
-		s := newScene(ctx)
+		s := newScenario(ctx)
 		source, web := secret("old"), s.deployment(secretKeyRef)
 		s.deploy(source, web)
 		s.awaitRunning("old", web)
@@ -78,6 +78,6 @@ var _ = Describe("The manager", func() {
 
 		upgrade("podSecurityContext.fsGroup=" + user)
 		awaitOnlyPod("0", user)
-		newScene(ctx) // Its policy needs the webhook, and so the mounted certificate.
+		newScenario(ctx) // Its policy needs the webhook, and so the mounted certificate.
 	})
 })

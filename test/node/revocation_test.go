@@ -18,9 +18,9 @@ import (
 
 var _ = Describe("A password", func() {
 	It("can be revoked when wait for its Secret succeeds, and not before", func(ctx SpecContext) {
-		s := newScene(ctx)
+		s := newScenario(ctx)
 		s.patch(s.policy, `{"spec": {"discovery": {"workloadSelector": {"matchExpressions": [{"key": "legacy", "operator": "DoesNotExist"}]}}}}`)
-		deployment := func(name string, traits ...trait) *appsv1.Deployment {
+		deployment := func(name string, traits ...podOption) *appsv1.Deployment {
 			return &appsv1.Deployment{
 				ObjectMeta: metav1.ObjectMeta{Name: name},
 				Spec:       appsv1.DeploymentSpec{Selector: selecting(name), Template: s.template(name, traits)},
@@ -30,7 +30,7 @@ var _ = Describe("A password", func() {
 		legacy := deployment("legacy", secretKeyRef)
 		legacy.Labels = map[string]string{"legacy": "true"}
 		export := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: "export"}}
-		export.Spec.Template = s.template(export.Name, []trait{secretKeyRef})
+		export.Spec.Template = s.template(export.Name, []podOption{secretKeyRef})
 		export.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
 		source, all := secret("old"), append([]client.Object{legacy, export}, managed...)
 		s.deploy(source, all...)

@@ -13,8 +13,8 @@ import (
 
 var _ = Describe("A change", func() {
 	DescribeTable("reaches a Deployment, a StatefulSet and a DaemonSet with one restart each",
-		func(ctx SpecContext, source client.Object, reads trait) {
-			s := newScene(ctx)
+		func(ctx SpecContext, source client.Object, reads podOption) {
+			s := newScenario(ctx)
 			workloads := []client.Object{s.deployment(reads), s.statefulSet(reads), s.daemonSet(reads)}
 			s.deploy(source, workloads...)
 			s.awaitRunning("old", workloads...)
@@ -24,16 +24,16 @@ var _ = Describe("A change", func() {
 				s.awaitOneRestart(w, "old", "new")
 			}
 		},
-		Entry("through a variable", secret("old"), trait(secretKeyRef)),
-		Entry("through envFrom", configMap("old"), trait(envFromConfigMap)),
-		Entry("through a volume", secret("old"), trait(secretVolume)),
+		Entry("through a variable", secret("old"), podOption(secretKeyRef)),
+		Entry("through envFrom", configMap("old"), podOption(envFromConfigMap)),
+		Entry("through a volume", secret("old"), podOption(secretVolume)),
 		Entry("through a projected volume", secret("old"), projectedSecrets(sourceName)),
-		Entry("through a subPath", configMap("old"), trait(configMapSubPath)),
+		Entry("through a subPath", configMap("old"), podOption(configMapSubPath)),
 	)
 
 	It("is reported as carried when the old Pod has ended, long before its grace period would", func(ctx SpecContext) {
 		const aDay = 24 * 60 * 60
-		s := newScene(ctx)
+		s := newScenario(ctx)
 		source, web := secret("old"), s.deployment(secretKeyRef, preStopHook, gracePeriod(aDay))
 		s.deploy(source, web)
 		s.awaitRunning("old", web)

@@ -32,8 +32,8 @@ const (
 
 // Limits of the polls. They only end a spec that has failed; nothing is asserted about time.
 const (
-	patience = 4 * time.Minute
-	glance   = 250 * time.Millisecond
+	pollTimeout  = 4 * time.Minute
+	pollInterval = 250 * time.Millisecond
 )
 
 // startsFirst marks the specs that wait for minutes, so that all others run meanwhile.
@@ -63,8 +63,8 @@ var _ = SynchronizedBeforeSuite(func(ctx context.Context) []byte {
 	installKICK(ctx)
 	return []byte(owned.Dir())
 }, func(dir []byte) {
-	SetDefaultEventuallyTimeout(patience)
-	SetDefaultEventuallyPollingInterval(glance)
+	SetDefaultEventuallyTimeout(pollTimeout)
+	SetDefaultEventuallyPollingInterval(pollInterval)
 	EnforceDefaultTimeoutsWhenUsingContexts()
 	connect(string(dir))
 }, NodeTimeout(30*time.Minute))
@@ -104,7 +104,7 @@ func pushApp(ctx context.Context) {
 func installKICK(ctx context.Context) {
 	Expect(owned.Load(ctx, released("kick-image_*_linux_"+runtime.GOARCH+".tar"))).To(Succeed())
 	_, err := owned.Client(ctx, owned.Binaries().Helm, "install", "kick", released("kick-*.tgz"),
-		"--namespace", kickNamespace, "--create-namespace", "--wait", "--timeout", patience.String())
+		"--namespace", kickNamespace, "--create-namespace", "--wait", "--timeout", pollTimeout.String())
 	Expect(err).NotTo(HaveOccurred())
 }
 

@@ -20,8 +20,8 @@ import (
 // browserEnv names the browser; without it the usual names are looked for.
 const browserEnv = "KICK_TEST_BROWSER"
 
-// patience only ends a test that has failed.
-const patience = 2 * time.Minute
+// timeout only ends a test that has failed.
+const timeout = 2 * time.Minute
 
 // browser returns the path of a Chromium, and skips the test where there is none.
 func browser(t *testing.T) string {
@@ -43,7 +43,7 @@ func startBrowser(t *testing.T) context.Context {
 	t.Helper()
 	options := append(slices.Clone(chromedp.DefaultExecAllocatorOptions[:]),
 		chromedp.ExecPath(browser(t)), chromedp.UserDataDir(t.TempDir()), chromedp.DisableGPU,
-		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true), chromedp.WSURLReadTimeout(patience))
+		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true), chromedp.WSURLReadTimeout(timeout))
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox) // Chromium refuses to have one as root.
 	}
@@ -68,52 +68,52 @@ type view struct {
 	width  int64
 }
 
-// sight holds the observations of a page.
-type sight struct {
+// rendering holds the observations of a page.
+type rendering struct {
 	layout     layout
 	screenshot []byte
 	// requests lists loads other than the page itself. complaints holds the console's output.
-	requests, complaints []string
+	requests, pageErrors []string
 }
 
-// witness records a page's activity.
-type witness struct {
-	mu    sync.Mutex
-	url   string
-	sight sight
+// recorder records a page's activity.
+type recorder struct {
+	mu     sync.Mutex
+	url    string
+	result rendering
 }
 
-func (w *witness) see(event any) {
+func (w *recorder) observe(event any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch e := event.(type) {
 	case *network.EventRequestWillBeSent:
 		if e.Request.URL != w.url {
-			w.sight.requests = append(w.sight.requests, e.Request.URL)
+			w.result.requests = append(w.result.requests, e.Request.URL)
 		}
 	case *runtime.EventConsoleAPICalled:
 		for _, argument := range e.Args {
-			w.sight.complaints = append(w.sight.complaints, string(argument.Value))
+			w.result.pageErrors = append(w.result.pageErrors, string(argument.Value))
 		}
 	case *runtime.EventExceptionThrown:
-		w.sight.complaints = append(w.sight.complaints, e.ExceptionDetails.Exception.Description)
+		w.result.pageErrors = append(w.result.pageErrors, e.ExceptionDetails.Exception.Description)
 	case *cdplog.EventEntryAdded:
-		w.sight.complaints = append(w.sight.complaints, e.Entry.Text)
+		w.result.pageErrors = append(w.result.pageErrors, e.Entry.Text)
 	}
 }
 
-// look opens a page in a tab of its own.
-func look(browser context.Context, t *testing.T, url string, as view) sight {
+// render opens a page in a tab of its own.
+func render(browser context.Context, t *testing.T, url string, as view) rendering {
 	t.Helper()
 	tab, closeTab := chromedp.NewContext(browser)
 	defer closeTab()
-	ctx, cancel := context.WithTimeout(tab, patience)
+	ctx, cancel := context.WithTimeout(tab, timeout)
 	defer cancel()
-	w := &witness{url: url}
+	w := &recorder{url: url}
 	if err := chromedp.Do(tab); err != nil {
 		t.Fatalf("open a tab: %v", err)
 	}
-	if err := chromedp.Listen(tab, w.see); err != nil {
+	if err := chromedp.Listen(tab, w.observe); err != nil {
 		t.Fatalf("listen to a tab: %v", err)
 	}
 	if err := w.open(ctx, as); err != nil {
@@ -121,11 +121,11 @@ func look(browser context.Context, t *testing.T, url string, as view) sight {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.sight
+	return w.result
 }
 
 // open opens the page.
-func (w *witness) open(ctx context.Context, as view) error {
+func (w *recorder) open(ctx context.Context, as view) error {
 	if _, err := chromedp.Call(ctx, network.Enable, network.EnableParams{}); err != nil {
 		return err
 	}
@@ -149,6 +149,6 @@ func (w *witness) open(ctx context.Context, as view) error {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.sight.layout, w.sight.screenshot = seen, screenshot
+	w.result.layout, w.result.screenshot = seen, screenshot
 	return nil
 }

@@ -37,14 +37,14 @@ type text struct {
 }
 
 func (b box) inside(of box) bool {
-	const rim = 1
-	return b.X >= of.X-rim && b.Y >= of.Y-rim && b.X+b.Width <= of.X+of.Width+rim && b.Y+b.Height <= of.Y+of.Height+rim
+	const margin = 1
+	return b.X >= of.X-margin && b.Y >= of.Y-margin && b.X+b.Width <= of.X+of.Width+margin && b.Y+b.Height <= of.Y+of.Height+margin
 }
 
 // overlaps reports whether two rectangles have more in common than the empty rim that every text has.
 func (b box) overlaps(c box) bool {
-	const rim = 3
-	return b.X+b.Width > c.X+rim && c.X+c.Width > b.X+rim && b.Y+b.Height > c.Y+rim && c.Y+c.Height > b.Y+rim
+	const margin = 3
+	return b.X+b.Width > c.X+margin && c.X+c.Width > b.X+margin && b.Y+b.Height > c.Y+margin && c.Y+c.Height > b.Y+margin
 }
 
 // readable is the contrast that WCAG 2 requires at level AA. small is the size limit for legible text.
@@ -53,15 +53,15 @@ const (
 	small    = 10
 )
 
-// faults lists the defects of a page.
-func (s sight) faults(as view) []string {
+// defects lists the defects of a page.
+func (s rendering) defects(as view) []string {
 	var faults []string
 	add := func(format string, args ...any) { faults = append(faults, fmt.Sprintf(format, args...)) }
 	for _, url := range s.requests {
 		add("asks for %s", url)
 	}
-	for _, complaint := range s.complaints {
-		add("complains: %s", complaint)
+	for _, pageError := range s.pageErrors {
+		add("complains: %s", pageError)
 	}
 	l := s.layout
 	if l.Width > l.Window {
@@ -91,11 +91,11 @@ func (s sight) faults(as view) []string {
 			}
 		}
 	}
-	return append(faults, s.colours(as)...)
+	return append(faults, s.colorDefects(as)...)
 }
 
-// colours finds fault with the colours on the screenshot: the corner is the background.
-func (s sight) colours(as view) []string {
+// colorDefects finds fault with the colours on the screenshot: the corner is the background.
+func (s rendering) colorDefects(as view) []string {
 	picture, err := png.Decode(bytes.NewReader(s.screenshot))
 	if err != nil {
 		return []string{"gives no picture: " + err.Error()}

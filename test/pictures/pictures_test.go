@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// artefacts is where the screenshots are left.
-const artefacts = "artefacts"
+// artifactsDir is where the screenshots are left.
+const artifactsDir = "artefacts"
 
 // views are a desk and a phone, by day and by night.
 var views = []view{{"light", 1280}, {"dark", 1280}, {"light", 480}, {"dark", 480}}
@@ -28,7 +28,7 @@ func TestEveryPictureCanBeRead(t *testing.T) {
 		t.Fatalf("the manual has no pictures: %v", err)
 	}
 	ctx := startBrowser(t)
-	if err := os.MkdirAll(artefacts, 0o755); err != nil {
+	if err := os.MkdirAll(artifactsDir, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	looked := 0
@@ -45,11 +45,11 @@ func TestEveryPictureCanBeRead(t *testing.T) {
 			}
 			shown := fmt.Sprintf("%s-%s-%s-%d", filepath.Base(filepath.Dir(filepath.Dir(path))), name, as.scheme, as.width)
 			t.Run(shown, func(t *testing.T) {
-				seen := look(ctx, t, url, as)
-				if err := os.WriteFile(filepath.Join(artefacts, shown+".png"), seen.screenshot, 0o644); err != nil {
+				seen := render(ctx, t, url, as)
+				if err := os.WriteFile(filepath.Join(artifactsDir, shown+".png"), seen.screenshot, 0o644); err != nil {
 					t.Error(err)
 				}
-				for _, fault := range seen.faults(as) {
+				for _, fault := range seen.defects(as) {
 					t.Errorf("%s", fault)
 				}
 			})
@@ -80,7 +80,7 @@ func write(t *testing.T, name, content string) string {
 }
 
 // This test proves that the checks can fail.
-func TestFaultsAreFound(t *testing.T) {
+func TestDefectsAreFound(t *testing.T) {
 	ctx := startBrowser(t)
 	elsewhere := httptest.NewServer(http.NotFoundHandler())
 	defer elsewhere.Close()
@@ -102,7 +102,7 @@ func TestFaultsAreFound(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			as := view{"dark", 1280}
-			faults := look(ctx, t, write(t, "page.html", "<!DOCTYPE html>"+tc.page), as).faults(as)
+			faults := render(ctx, t, write(t, "page.html", "<!DOCTYPE html>"+tc.page), as).defects(as)
 			if !strings.Contains(strings.Join(faults, "\n"), tc.fault) {
 				t.Errorf("found %q, want %q", faults, tc.fault)
 			}

@@ -27,8 +27,8 @@ const (
 
 // Limits of the polls. They only end a test that has failed; nothing is asserted about time.
 const (
-	patience = 3 * time.Minute
-	glance   = 300 * time.Millisecond
+	pollTimeout  = 3 * time.Minute
+	pollInterval = 300 * time.Millisecond
 )
 
 // bed is the testbed of the suite, k8s an administrator's client to it.
@@ -88,6 +88,6 @@ func install(ctx context.Context) (err error) {
 // deployKick installs or upgrades KICK, with or without the chart value for Rollouts.
 func deployKick(ctx context.Context, enabled bool) error {
 	_, err := bed.Helm(ctx, "upgrade", "--install", "kick", "../../charts/kick", "--namespace", kickNamespace, "--create-namespace",
-		"--set", fmt.Sprint("argoRollouts.enabled=", enabled), "--wait", "--timeout", patience.String())
+		"--set", fmt.Sprint("argoRollouts.enabled=", enabled), "--wait", "--timeout", pollTimeout.String())
 	return err
 }

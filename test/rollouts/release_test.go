@@ -19,7 +19,7 @@ import (
 const releaseQuiet = 10 * time.Second
 
 // adoptForReleases manages the Rollout web with a quiet period.
-func (s *story) adoptForReleases() {
+func (s *scenario) adoptForReleases() {
 	s.t.Helper()
 	policy := s.policy()
 	policy.Spec.Restart.QuietPeriod.Duration = releaseQuiet
@@ -27,24 +27,24 @@ func (s *story) adoptForReleases() {
 }
 
 // image sets the image in the template of a Rollout or Deployment that reads db.
-func (s *story) image(workload client.Object, image string) {
+func (s *scenario) image(workload client.Object, image string) {
 	s.t.Helper()
 	const container = `{"name":"app","image":%q,"envFrom":[{"secretRef":{"name":"db"}}]}`
 	s.patch(workload, `{"spec":{"template":{"spec":{"containers":[`+container+`]}}}}`, image)
 }
 
 // promote does what kubectl argo rollouts promote --full does.
-func (s *story) promote(r *argo.Rollout) {
+func (s *scenario) promote(r *argo.Rollout) {
 	s.t.Helper()
 	s.status(r, "phase", "Paused")
 	s.Expect(k8s.Status().Patch(s.t.Context(), r, merge(`{"status":{"promoteFull":true}}`))).To(Succeed())
 	s.status(r, "stableRS", argo.Field(r, "status", "currentPodHash"))
 }
 
-// keeps checks that the request waits for a reason, that no old Pod was evicted or replaced, and that nobody calls the Pods fresh.
-func (s *story) keeps(r *argo.Rollout, old []corev1.Pod, reason string) {
+// expectOldPodsKept checks that the request waits for a reason, that no old Pod was evicted or replaced, and that nobody calls the Pods fresh.
+func (s *scenario) expectOldPodsKept(r *argo.Rollout, old []corev1.Pod, reason string) {
 	s.t.Helper()
-	s.reaches(web, v1alpha1.PhaseWaitingForGate, reason)
+	s.waitForPhase(web, v1alpha1.PhaseWaitingForGate, reason)
 	s.Expect(s.waitFails(web)).To(ContainSubstring("is part of the Rollout's release"))
 	s.Expect(s.kick("explain", web)).To(And(ContainSubstring(": stale"), ContainSubstring("is part of the Rollout's release")))
 	s.Expect(s.writes()).To(BeEmpty())
@@ -56,7 +56,7 @@ func (s *story) keeps(r *argo.Rollout, old []corev1.Pod, reason string) {
 }
 
 // delivered waits until all Pods have the change. KICK has evicted none of the old ones.
-func (s *story) delivered(old []corev1.Pod) {
+func (s *scenario) delivered(old []corev1.Pod) {
 	s.t.Helper()
 	s.waitSucceeds(web)
 	s.Expect(s.evicted()).NotTo(ContainElement(BeElementOf(argo.Names(old))))
@@ -64,12 +64,12 @@ func (s *story) delivered(old []corev1.Pod) {
 
 func TestArgoReleaseDeliversItsChangeWithThePromotion(t *testing.T) {
 	t.Parallel()
-	for name, apply := range map[string]func(*story, *argo.Rollout){
-		"the Secret first": func(s *story, r *argo.Rollout) {
+	for name, apply := range map[string]func(*scenario, *argo.Rollout){
+		"the Secret first": func(s *scenario, r *argo.Rollout) {
 			s.rewrite("db")
 			s.image(r, "next")
 		},
-		"the image first": func(s *story, r *argo.Rollout) {
+		"the image first": func(s *scenario, r *argo.Rollout) {
 			s.image(r, "next")
 			s.Eventually(func() []corev1.Pod { return s.pods(r) }).Should(ContainElement(HaveField("Spec.Containers",
 				ConsistOf(HaveField("Image", "next")))))
@@ -77,12 +77,12 @@ func TestArgoReleaseDeliversItsChangeWithThePromotion(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := begin(t)
+			s := newScenario(t)
 			r := argo.Like(s.deployment("web", "db"), 4)
 			old := s.running(r)
 			s.adoptForReleases()
 			apply(s, r)
-			s.keeps(r, old, v1alpha1.ReasonReleaseInProgress)
+			s.expectOldPodsKept(r, old, v1alpha1.ReasonReleaseInProgress)
 			s.promote(r)
 			s.delivered(old)
 		})
@@ -90,22 +90,22 @@ func TestArgoReleaseDeliversItsChangeWithThePromotion(t *testing.T) {
 }
 
 func TestArgoReleaseByWorkloadRefKeepsTheStablePods(t *testing.T) {
-	s := begin(t)
+	s := newScenario(t)
 	d := s.deployment("base", "db")
 	d.Spec.Replicas = new(int32)
-	r := referring(d)
+	r := withWorkloadRef(d)
 	s.create(d)
 	old := s.running(r)
 	s.adoptForReleases()
 	s.rewrite("db")
 	s.image(d, "next")
-	s.keeps(r, old, v1alpha1.ReasonReleaseInProgress)
+	s.expectOldPodsKept(r, old, v1alpha1.ReasonReleaseInProgress)
 	s.promote(r)
 	s.delivered(old)
 }
 
 func TestArgoReleaseOfAnOlderReplicaSetKeepsTheStablePods(t *testing.T) {
-	s := begin(t)
+	s := newScenario(t)
 	r := argo.Like(s.deployment("web", "db"), 4)
 	s.running(r)
 	s.image(r, "next")
@@ -116,13 +116,13 @@ func TestArgoReleaseOfAnOlderReplicaSetKeepsTheStablePods(t *testing.T) {
 	time.Sleep(releaseQuiet + time.Second) // The change must be too late for the two releases so far.
 	s.rewrite("db")
 	s.image(r, "app")
-	s.keeps(r, old, v1alpha1.ReasonReleaseInProgress)
+	s.expectOldPodsKept(r, old, v1alpha1.ReasonReleaseInProgress)
 	s.promote(r)
 	s.delivered(old)
 }
 
 func TestArgoReleaseKeepsTheActivePodsAndThenTheirStandby(t *testing.T) {
-	s := begin(t)
+	s := newScenario(t)
 	d := s.deployment("web", "db")
 	r := argo.Like(d, 2)
 	argo.Spec(r)["strategy"] = argo.Fields{"blueGreen": argo.Fields{
@@ -136,11 +136,11 @@ func TestArgoReleaseKeepsTheActivePodsAndThenTheirStandby(t *testing.T) {
 	s.adoptForReleases()
 	s.rewrite("db")
 	s.image(r, "next")
-	s.keeps(r, old, v1alpha1.ReasonReleaseInProgress)
+	s.expectOldPodsKept(r, old, v1alpha1.ReasonReleaseInProgress)
 
 	s.promote(r)
-	s.Eventually(func() string { return s.reaches(web, v1alpha1.PhaseWaitingForGate, "") }).Should(ContainSubstring("scales them down"))
-	s.keeps(r, old, v1alpha1.ReasonReleaseInProgress)
+	s.Eventually(func() string { return s.waitForPhase(web, v1alpha1.PhaseWaitingForGate, "") }).Should(ContainSubstring("scales them down"))
+	s.expectOldPodsKept(r, old, v1alpha1.ReasonReleaseInProgress)
 
 	sets, err := argo.ReplicaSets(t.Context(), k8s, r)
 	s.Expect(err).NotTo(HaveOccurred())
@@ -153,7 +153,7 @@ func TestArgoReleaseKeepsTheActivePodsAndThenTheirStandby(t *testing.T) {
 }
 
 // rejected is the Rollout web after the abort of a release with a change. It keeps no old ReplicaSets.
-func (s *story) rejected() (*argo.Rollout, []corev1.Pod) {
+func (s *scenario) rejected() (*argo.Rollout, []corev1.Pod) {
 	s.t.Helper()
 	r := argo.Like(s.deployment("web", "db"), 4)
 	argo.Spec(r)["revisionHistoryLimit"] = int64(0)
@@ -162,22 +162,22 @@ func (s *story) rejected() (*argo.Rollout, []corev1.Pod) {
 	s.rewrite("db")
 	s.pausedRelease(r, "db")
 	s.abort(r)
-	s.keeps(r, old, v1alpha1.ReasonReleaseFailed)
+	s.expectOldPodsKept(r, old, v1alpha1.ReasonReleaseFailed)
 	return r, old
 }
 
 func TestArgoReleaseThatFailedStallsTheRequest(t *testing.T) {
 	t.Parallel()
 	t.Run("until the next release", func(t *testing.T) {
-		s := begin(t)
+		s := newScenario(t)
 		r, old := s.rejected()
 		s.image(r, "fixed")
-		s.keeps(r, old, v1alpha1.ReasonReleaseInProgress)
+		s.expectOldPodsKept(r, old, v1alpha1.ReasonReleaseInProgress)
 		s.promote(r)
 		s.delivered(old)
 	})
 	t.Run("until a new change", func(t *testing.T) {
-		s := begin(t)
+		s := newScenario(t)
 		r, _ := s.rejected()
 		old := s.serving(r, 4)
 		time.Sleep(releaseQuiet) // The change must be too late for the release.
@@ -185,7 +185,7 @@ func TestArgoReleaseThatFailedStallsTheRequest(t *testing.T) {
 		s.restartsOnce(r, old)
 	})
 	t.Run("until a manual restart", func(t *testing.T) {
-		s := begin(t)
+		s := newScenario(t)
 		r, _ := s.rejected()
 		old := s.serving(r, 4)
 		s.Expect(s.kick("restart", web)).Error().NotTo(HaveOccurred())
@@ -194,7 +194,7 @@ func TestArgoReleaseThatFailedStallsTheRequest(t *testing.T) {
 }
 
 func TestArgoReleaseThatWasRevertedStallsTheRequestUnderANewLeader(t *testing.T) {
-	s := beginAlone(t)
+	s := newSerialScenario(t)
 	r, old := s.rejected()
 	s.image(r, "app")
 	s.status(r, "phase", "Healthy")
@@ -204,5 +204,5 @@ func TestArgoReleaseThatWasRevertedStallsTheRequestUnderANewLeader(t *testing.T)
 	s.kubectl("delete", "pods", "--all", "--namespace", kickNamespace)
 	s.Eventually(s.managers).Should(And(HaveLen(2), Not(ContainElement(BeElementOf(former)))))
 	s.barrier()
-	s.keeps(r, old, v1alpha1.ReasonReleaseFailed)
+	s.expectOldPodsKept(r, old, v1alpha1.ReasonReleaseFailed)
 }

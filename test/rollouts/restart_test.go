@@ -18,7 +18,7 @@ import (
 )
 
 func TestArgoReplacesEachPodOnceWithoutARelease(t *testing.T) {
-	s := begin(t)
+	s := newScenario(t)
 	r, old := s.adoptedWeb(4)
 	before := s.release(r)
 	s.rewrite("db")
@@ -28,7 +28,7 @@ func TestArgoReplacesEachPodOnceWithoutARelease(t *testing.T) {
 
 // The story runs alone, because a Pod has to start and the Secret to change within one second.
 func TestArgoReplacesAPodFromTheSecondOfTheChange(t *testing.T) {
-	s := beginAlone(t)
+	s := newSerialScenario(t)
 	d := s.deployment("web", "db")
 	d.Spec.Template.Annotations = nil
 	r := argo.Like(d, 1)
@@ -53,7 +53,7 @@ func TestArgoReplacesAPodFromTheSecondOfTheChange(t *testing.T) {
 }
 
 func TestArgoRestartsStableAndCanaryPodsAtAPause(t *testing.T) {
-	s := begin(t)
+	s := newScenario(t)
 	r, _ := s.adoptedWeb(4)
 	old := s.pausedRelease(r, "db")
 	before := s.release(r)
@@ -64,7 +64,7 @@ func TestArgoRestartsStableAndCanaryPodsAtAPause(t *testing.T) {
 }
 
 func TestArgoRestartsAnAbortedRolloutForASourceOfItsStablePods(t *testing.T) {
-	s := begin(t)
+	s := newScenario(t)
 	r, _ := s.adoptedWeb(4)
 	s.create(s.secret("next"))
 	s.pausedRelease(r, "next")
@@ -77,12 +77,12 @@ func TestArgoRestartsAnAbortedRolloutForASourceOfItsStablePods(t *testing.T) {
 }
 
 func TestArgoWaitsForAReleaseThatMoves(t *testing.T) {
-	s := begin(t)
+	s := newScenario(t)
 	r, old := s.adoptedWeb(4)
 	s.patch(r, `{"spec":{"template":{"metadata":{"annotations":{%q:"true"}}}}}`, testbed.LabelHold)
 	s.Eventually(func() []corev1.Pod { return s.pods(r) }).Should(ContainElement(HaveField("Annotations", HaveKey(testbed.LabelHold))))
 	s.rewrite("db")
-	s.reaches(web, v1alpha1.PhaseWaitingForRollout, "")
+	s.waitForPhase(web, v1alpha1.PhaseWaitingForRollout, "")
 	s.barrier()
 	s.Expect(s.writes()).To(BeEmpty())
 
@@ -93,7 +93,7 @@ func TestArgoWaitsForAReleaseThatMoves(t *testing.T) {
 }
 
 func TestArgoBlueGreenIsNotDoneWhileAnOldPodShutsDown(t *testing.T) {
-	s := begin(t)
+	s := newScenario(t)
 	d := s.deployment("web", "db")
 	d.Spec.Template.Spec.TerminationGracePeriodSeconds = ptr.To[int64](3600)
 	r := argo.Like(d, 2)
@@ -118,8 +118,8 @@ func TestArgoBlueGreenIsNotDoneWhileAnOldPodShutsDown(t *testing.T) {
 }
 
 func TestArgoFailsWhileTheFirstNewPodCrashes(t *testing.T) {
-	s := begin(t)
-	r := argo.Like(held(s.deployment("web", "db")), 4)
+	s := newScenario(t)
+	r := argo.Like(holdPods(s.deployment("web", "db")), 4)
 	s.create(r)
 	old := s.started(r, 4)
 	s.status(r, "phase", "Healthy")
@@ -135,12 +135,12 @@ func TestArgoFailsWhileTheFirstNewPodCrashes(t *testing.T) {
 	}).Should(ConsistOf(HaveField("Annotations", HaveKey(testbed.LabelHold))))
 	crashing := down[0]
 	s.patch(&crashing, `{"metadata":{"annotations":{%q:null,%q:"true"}}}`, testbed.LabelHold, testbed.LabelFails)
-	s.reaches(web, v1alpha1.PhaseFailed, "")
+	s.waitForPhase(web, v1alpha1.PhaseFailed, "")
 	s.Expect(s.evicted()).To(HaveLen(1))
 	s.Expect(argo.Names(s.pods(r))).To(ContainElements(argo.Names(old[1:])))
 
 	s.rewrite("db")
-	s.Expect(s.reaches(web, v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked)).To(ContainSubstring(crashing.Name))
+	s.Expect(s.waitForPhase(web, v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked)).To(ContainSubstring(crashing.Name))
 	s.Expect(s.waitFails(web)).To(ContainSubstring(crashing.Name))
 	s.Expect(s.evicted()).To(HaveLen(1))
 

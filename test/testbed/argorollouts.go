@@ -17,8 +17,8 @@ const (
 	UserArgoRollouts = "system:serviceaccount:" + ArgoRollouts + ":" + ArgoRollouts
 )
 
-// argoRolloutsPart is a module of its own, because it needs another version of Kubernetes than the companions.
-var argoRolloutsPart = part{
+// argoRolloutsModule is a module of its own, because it needs another version of Kubernetes than the companions.
+var argoRolloutsModule = componentModule{
 	name: ArgoRollouts, targets: []string{"tool"},
 	manifests: map[string]moduleFolder{crdFolder: {"github.com/argoproj/argo-rollouts", "manifests/crds"}},
 }
@@ -33,7 +33,7 @@ func BuildArgoRollouts(ctx context.Context, options BuildOptions) (Binaries, err
 	if err != nil {
 		return Binaries{}, err
 	}
-	folder, err := b.ensure(ctx, argoRolloutsPart)
+	folder, err := b.ensure(ctx, argoRolloutsModule)
 	if err != nil {
 		return Binaries{}, fmt.Errorf("build Argo Rollouts: %w", err)
 	}

@@ -28,8 +28,8 @@ type Binaries struct {
 // 1.30 or 1.30.3. No wish is met by every version.
 func (b Binaries) Satisfy(wanted string) bool { return isWanted(b.Kubernetes, wanted) }
 
-// part is one module under components, which is built at once.
-type part struct {
+// componentModule is one module under components, which is built at once.
+type componentModule struct {
 	// name is the folder of the module.
 	name string
 	// targets are the packages to build.
@@ -49,11 +49,11 @@ const crdFolder = "crds"
 var kubernetesCommands = []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"}
 
 var (
-	// kubernetesPart is built only when binaries of Kubernetes cannot be had sooner.
-	kubernetesPart = part{name: "kubernetes", targets: []string{"."}, aliases: kubernetesCommands}
-	// companionsPart is everything else. It is one module, so that all of it shares
+	// kubernetesModule is built only when binaries of Kubernetes cannot be had sooner.
+	kubernetesModule = componentModule{name: "kubernetes", targets: []string{"."}, aliases: kubernetesCommands}
+	// companionsModule is everything else. It is one module, so that all of it shares
 	// the compiled packages of Kubernetes.
-	companionsPart = part{
+	companionsModule = componentModule{
 		name: "companions", targets: []string{"./...", "tool"},
 		manifests: map[string]moduleFolder{
 			crdFolder: {"github.com/cert-manager/cert-manager", "deploy/crds"},

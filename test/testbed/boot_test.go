@@ -45,7 +45,7 @@ func TestDeploymentRollsOutWithReadyPods(t *testing.T) {
 	}
 }
 
-func TestAnotherUserHasOnlyTheRightsOfRBAC(t *testing.T) {
+func TestAnotherUserHasOnlyItsRBACPermissions(t *testing.T) {
 	client, err := kubernetes.NewForConfig(shared.As("jane", "developers"))
 	if err != nil {
 		t.Fatal(err)

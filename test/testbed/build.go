@@ -34,7 +34,7 @@ func Build(ctx context.Context, options BuildOptions) (Binaries, error) {
 	if err != nil {
 		return Binaries{}, err
 	}
-	companions, err := b.ensure(ctx, companionsPart)
+	companions, err := b.ensure(ctx, companionsModule)
 	if err != nil {
 		return Binaries{}, fmt.Errorf("build etcd, Helm, KWOK and cert-manager: %w", err)
 	}
@@ -75,7 +75,7 @@ func newBuilder(ctx context.Context, options BuildOptions) (*builder, error) {
 
 // ensure returns the folder of a part's binaries, and builds them if they are
 // not there yet.
-func (b *builder) ensure(ctx context.Context, p part) (string, error) {
+func (b *builder) ensure(ctx context.Context, p componentModule) (string, error) {
 	entry, err := b.entryOf(p)
 	if err != nil {
 		return "", err
@@ -86,15 +86,15 @@ func (b *builder) ensure(ctx context.Context, p part) (string, error) {
 }
 
 // entryOf is where a part as it is now belongs in the cache.
-func (b *builder) entryOf(p part) (entry, error) {
+func (b *builder) entryOf(p componentModule) (entry, error) {
 	hash, err := contentHash(b.source(p), b.toolchain)
 	return entry{b.cache, p.name, hash}, err
 }
 
-func (b *builder) source(p part) string { return filepath.Join(b.components, p.name) }
+func (b *builder) source(p componentModule) string { return filepath.Join(b.components, p.name) }
 
 // build builds a part into a folder.
-func (b *builder) build(ctx context.Context, p part, folder string) error {
+func (b *builder) build(ctx context.Context, p componentModule, folder string) error {
 	if err := compile(ctx, b.source(p), p.targets, folder); err != nil {
 		return err
 	}

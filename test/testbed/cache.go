@@ -47,7 +47,7 @@ type store struct {
 }
 
 // fill makes an entry unless it exists.
-func (s store) fill(ctx context.Context, e entry, doing string, work func(folder string) error) error {
+func (s store) fill(ctx context.Context, e entry, activity string, work func(folder string) error) error {
 	if err := os.MkdirAll(filepath.Dir(e.folder()), 0o755); err != nil {
 		return fmt.Errorf("create cache: %w", err)
 	}
@@ -62,9 +62,9 @@ func (s store) fill(ctx context.Context, e entry, doing string, work func(folder
 		s.report(e.part, "up to date")
 		return nil
 	}
-	s.report(e.part, "%s", doing)
+	s.report(e.part, "%s", activity)
 	began := time.Now()
-	stop = s.reportEvery(e.part, doing)
+	stop = s.reportEvery(e.part, activity)
 	err = e.create(work)
 	stop()
 	if err != nil {

@@ -37,7 +37,7 @@ func TestPodProcessesSurviveARestartOfTheAPIServer(t *testing.T) {
 	}
 }
 
-func TestASecondAPIServerGoesOnWhileTheFirstIsAway(t *testing.T) {
+func TestASecondAPIServerServesWhileTheFirstIsDown(t *testing.T) {
 	config, err := shared.StartSecondAPIServer(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -79,7 +79,7 @@ func TestEveryComponentStartsAgain(t *testing.T) {
 		})
 	}
 	ns := namespace(t)
-	createSpecial(t, ns, "", "")
+	createLabeledPod(t, ns, "", "")
 	awaitPod(t, ns, "special", isReady)
 }
 

@@ -25,8 +25,8 @@ func (s store) install(ctx context.Context, r release) error {
 	if err != nil {
 		return err
 	}
-	doing := fmt.Sprintf("installing %s from conda-forge with %s", r.version, filepath.Base(manager))
-	return s.fill(ctx, r.entry, doing, func(folder string) error { return r.install(ctx, manager, folder) })
+	activity := fmt.Sprintf("installing %s from conda-forge with %s", r.version, filepath.Base(manager))
+	return s.fill(ctx, r.entry, activity, func(folder string) error { return r.install(ctx, manager, folder) })
 }
 
 func findPackageManager() (string, error) {

@@ -70,14 +70,14 @@ func (b *builder) obtain(ctx context.Context, releases []release) (controlPlane,
 		return controlPlane{}, fmt.Errorf("install Kubernetes %s, or name a folder with its binaries in %s: %w",
 			versionsOf(releases), folderVariable, err)
 	}
-	if _, err := b.ensure(ctx, kubernetesPart); err != nil {
+	if _, err := b.ensure(ctx, kubernetesModule); err != nil {
 		return controlPlane{}, fmt.Errorf("build Kubernetes %s: %w", releases[i].version, err)
 	}
 	return releases[i].controlPlane(), nil
 }
 
 func (b *builder) reportKubernetes(format string, arguments ...any) {
-	b.report(kubernetesPart.name, format, arguments...)
+	b.report(kubernetesModule.name, format, arguments...)
 }
 
 // namedBinaries takes the binaries from the user's folder.

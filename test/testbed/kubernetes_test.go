@@ -12,7 +12,7 @@ import (
 // These tests know two releases. One is a package, and the other compiles from a three-line program.
 const packagedVersion, compiledSource = "1.30.3", "1.37.2"
 
-func TestTheControlPlaneComesFromWhereItIsReadySoonest(t *testing.T) {
+func TestTheControlPlaneComesFromTheFastestOrigin(t *testing.T) {
 	for name, tc := range map[string]struct {
 		wanted  string
 		named   string // the version of the binaries in KUBERNETES_BIN
@@ -119,7 +119,7 @@ func newTestBuilder(t *testing.T, manager string) (*builder, *strings.Builder) {
 	t.Cleanup(func() { packages[platform] = shared })
 
 	root := t.TempDir()
-	source := filepath.Join(root, "test", "testbed", "components", kubernetesPart.name)
+	source := filepath.Join(root, "test", "testbed", "components", kubernetesModule.name)
 	write(t, filepath.Join(source, "go.mod"), "module kubernetes\n\ngo 1.26\n")
 	write(t, filepath.Join(source, "main.go"), `package main
 

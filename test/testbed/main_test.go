@@ -88,13 +88,13 @@ func buildExecutables(ctx context.Context, dir string) error {
 	return nil
 }
 
-// patience is for a busy machine; everything is polled.
-const patience = 60 * time.Second
+// pollTimeout is for a busy machine; everything is polled.
+const pollTimeout = 60 * time.Second
 
 // eventually fails the test when check goes on returning an error.
 func eventually(t *testing.T, check func() error) {
 	t.Helper()
-	if err := poll.Until(t.Context(), patience, check); err != nil {
+	if err := poll.Until(t.Context(), pollTimeout, check); err != nil {
 		t.Fatal(err)
 	}
 }

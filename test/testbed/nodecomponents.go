@@ -28,10 +28,10 @@ const (
 //go:embed node
 var nodeConfiguration embed.FS
 
-func (r resident) nodeFile(name string) string { return filepath.Join(nodeDir(r.options.Dir), name) }
+func (r nodeProcess) nodeFile(name string) string { return filepath.Join(nodeDir(r.options.Dir), name) }
 
 // configureNode writes the configuration of containerd, its network plugins and the kubelet.
-func (r resident) configureNode(context.Context) error {
+func (r nodeProcess) configureNode(context.Context) error {
 	terms := strings.NewReplacer(
 		"@dir@", nodeDir(r.options.Dir),
 		"@programs@", r.options.Binaries.Node.Runtime,
@@ -57,7 +57,7 @@ func (r resident) configureNode(context.Context) error {
 	return nil
 }
 
-func (r resident) startContainerd(ctx context.Context) error {
+func (r nodeProcess) startContainerd(ctx context.Context) error {
 	node := r.options.Binaries.Node
 	return r.boot(ctx, Containerd, 0, func([]int) launch {
 		return launch{
@@ -72,7 +72,7 @@ func (r resident) startContainerd(ctx context.Context) error {
 	})
 }
 
-func (r resident) startRealKubelet(ctx context.Context) error {
+func (r nodeProcess) startRealKubelet(ctx context.Context) error {
 	access := r.configOf(userNode)
 	access.Host = strings.Replace(access.Host, "127.0.0.1", kubeletsServerAddress, 1)
 	if err := kubeconfig.Write(r.kubeconfigOf(userNode), "", access); err != nil {
@@ -94,7 +94,7 @@ func (r resident) startRealKubelet(ctx context.Context) error {
 	})
 }
 
-func (r resident) startKubeProxy(ctx context.Context) error {
+func (r nodeProcess) startKubeProxy(ctx context.Context) error {
 	return r.boot(ctx, KubeProxy, 1, func(ports []int) launch {
 		return launch{
 			path: r.options.Binaries.Node.KubeProxy,

@@ -69,7 +69,7 @@ func (p nodePool) startNodes(ctx context.Context) error {
 // stageDocuments renders the testbed's own stages. They leave Pods that run as
 // processes alone.
 func stageDocuments(images map[string]string) ([]string, error) {
-	played, err := playedExpression(images)
+	played, err := isProcessExpression(images)
 	if err != nil {
 		return nil, err
 	}
@@ -94,8 +94,8 @@ func stageDocuments(images map[string]string) ([]string, error) {
 	return documents, nil
 }
 
-// playedExpression is a jq expression that reports whether a Pod runs as a process.
-func playedExpression(images map[string]string) (string, error) {
+// isProcessExpression is a jq expression that reports whether a Pod runs as a process.
+func isProcessExpression(images map[string]string) (string, error) {
 	var repositories []string
 	for repository := range images {
 		repositories = append(repositories, regexp.QuoteMeta(repository))

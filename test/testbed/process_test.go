@@ -20,8 +20,8 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// world is the fake manager's report about itself.
-type world struct {
+// selfReport is the fake manager's report about itself.
+type selfReport struct {
 	Args []string
 	Env  []string
 	User string
@@ -77,21 +77,21 @@ func ask(ctx context.Context, p testbed.PodProcess, path string) (*http.Response
 	return http.DefaultClient.Do(request)
 }
 
-func worldOf(t *testing.T, p testbed.PodProcess) world {
+func selfReportOf(t *testing.T, p testbed.PodProcess) selfReport {
 	t.Helper()
 	response, err := ask(t.Context(), p, "/world")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = response.Body.Close() }()
-	var w world
+	var w selfReport
 	if err := json.NewDecoder(response.Body).Decode(&w); err != nil {
 		t.Fatal(err)
 	}
 	return w
 }
 
-func (w world) variable(name string) string {
+func (w selfReport) variable(name string) string {
 	for _, entry := range w.Env {
 		if value, ok := strings.CutPrefix(entry, name+"="); ok {
 			return value
@@ -100,9 +100,9 @@ func (w world) variable(name string) string {
 	return ""
 }
 
-// newWorldlyPod is a fake manager with variables, arguments and mounts of many
+// newPodWithEnvAndMounts is a fake manager with variables, arguments and mounts of many
 // kinds.
-func newWorldlyPod() *corev1.Pod {
+func newPodWithEnvAndMounts() *corev1.Pod {
 	pod := newManagerPod()
 	container := &pod.Spec.Containers[0]
 	container.Args = append(container.Args, "--webhook-cert-dir=$(CERTS)", "plain", "/etc/settings/file")
@@ -128,10 +128,10 @@ func newWorldlyPod() *corev1.Pod {
 	return pod
 }
 
-func TestProcessSeesTheWorldOfItsPod(t *testing.T) {
+func TestProcessGetsTheEnvironmentOfItsPod(t *testing.T) {
 	ns := namespace(t)
-	createPod(t, ns, newWorldlyPod())
-	w := worldOf(t, processOf(t, ns))
+	createPod(t, ns, newPodWithEnvAndMounts())
+	w := selfReportOf(t, processOf(t, ns))
 
 	ip := getPod(t, ns, "manager").Status.PodIP
 	for name, want := range map[string]string{
@@ -231,7 +231,7 @@ func TestPodWaitsForItsSecretAndSeesItChange(t *testing.T) {
 	if _, err := secrets.Create(t.Context(), secret, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	file := worldOf(t, processOf(t, ns)).Args[1]
+	file := selfReportOf(t, processOf(t, ns)).Args[1]
 	awaitContent(t, file, "one")
 	secret.StringData["key"] = "two"
 	if _, err := secrets.Update(t.Context(), secret, metav1.UpdateOptions{}); err != nil {

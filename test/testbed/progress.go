@@ -22,7 +22,7 @@ const progressInterval = 15 * time.Second
 
 // reportEvery writes a line of progress at an interval, until the returned
 // function is called.
-func (r reporter) reportEvery(part, doing string) (stop func()) {
+func (r reporter) reportEvery(part, activity string) (stop func()) {
 	began, done, ended := time.Now(), make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -33,7 +33,7 @@ func (r reporter) reportEvery(part, doing string) (stop func()) {
 			case <-done:
 				return
 			case <-ticker.C:
-				r.report(part, "%s (%s)", doing, time.Since(began).Round(time.Second))
+				r.report(part, "%s (%s)", activity, time.Since(began).Round(time.Second))
 			}
 		}
 	}()

@@ -113,7 +113,7 @@ func (n *RealNode) enclose(options RealNodeOptions) error {
 	n.enclosure, err = enclosure.Start(enclosure.Spec{
 		Dir:      nodeDir(n.dir),
 		Hostname: RealNodeName,
-		Resident: []string{residentRole, string(encoded)},
+		Resident: []string{nodeProcessRole, string(encoded)},
 		Files:    []*os.File{serverFile: server, registryFile: registry, ownersLockFile: n.lock},
 		Log:      log,
 	})

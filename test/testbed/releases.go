@@ -69,11 +69,11 @@ var packages = map[string][]release{
 
 // releases lists the releases for this platform, newest first.
 func (b *builder) releases() ([]release, error) {
-	version, err := compiledVersion(b.source(kubernetesPart))
+	version, err := compiledVersion(b.source(kubernetesModule))
 	if err != nil {
 		return nil, err
 	}
-	entry, err := b.entryOf(kubernetesPart)
+	entry, err := b.entryOf(kubernetesModule)
 	if err != nil {
 		return nil, err
 	}

@@ -60,7 +60,7 @@ func (t *Testbed) start(ctx context.Context) error {
 		t.egress.listenForEgress,
 		t.servers.startEtcd,
 		t.servers.startAPIServer,
-		together(
+		inParallel(
 			t.servers.startControllerManager,
 			t.servers.startScheduler,
 			t.startKubelet,
@@ -83,9 +83,9 @@ func inOrder(steps ...func(context.Context) error) func(context.Context) error {
 	}
 }
 
-// together makes one step of several that do not depend on each other. The first
+// inParallel makes one step of several that do not depend on each other. The first
 // failure ends all of them.
-func together(steps ...func(context.Context) error) func(context.Context) error {
+func inParallel(steps ...func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		ctx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)

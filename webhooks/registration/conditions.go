@@ -49,17 +49,17 @@ func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCon
 	case Guard:
 		return []condition{
 			notByKICK,
-			{Name: "restart-written", Expression: byKind(instantWritten(), written(workload.RestartedAt)+" || "+redeployed())},
+			{Name: "restart-written", Expression: byKind(restartAtChanged(), annotationChanged(workload.RestartedAt)+" || "+rancherRedeploy())},
 			{Name: "no-rollback", Expression: "!(" + rollback() + ")"},
 		}
 	case Rollback:
 		return []condition{notByKICK, {Name: "rollback", Expression: rollback()}}
 	case Redirect:
-		restart := byKind(instantWritten(), written(workload.RestartedAt)+" || "+redeployed())
+		restart := byKind(restartAtChanged(), annotationChanged(workload.RestartedAt)+" || "+rancherRedeploy())
 		return []condition{notByKICK, {Name: "stamp-written", Expression: restart}}
 	case Sources:
-		asked := fmt.Sprintf("object.?metadata.?annotations[?%q].hasValue() && request.dryRun", SourcesAnnotation)
-		return []condition{{Name: "sources-asked", Expression: asked}}
+		requested := fmt.Sprintf("object.?metadata.?annotations[?%q].hasValue() && request.dryRun", SourcesAnnotation)
+		return []condition{{Name: "sources-asked", Expression: requested}}
 	default:
 		return nil
 	}
@@ -70,7 +70,7 @@ type condition = admissionregistrationv1.MatchCondition
 // NamespaceSelector keeps the guard out of the excluded namespaces, and out of the namespaces that the cluster and KICK need
 // to recover. It is nil for the webhooks of KICK's own kinds.
 func NamespaceSelector(webhook, ownNamespace string, excluded ...string) *metav1.LabelSelector {
-	if !judgesWorkloads(webhook) {
+	if !checksWorkloads(webhook) {
 		return nil
 	}
 	return &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{
@@ -80,7 +80,7 @@ func NamespaceSelector(webhook, ownNamespace string, excluded ...string) *metav1
 	}}}
 }
 
-func judgesWorkloads(webhook string) bool {
+func checksWorkloads(webhook string) bool {
 	return webhook == Guard || webhook == Rollback || webhook == Redirect
 }
 
@@ -121,25 +121,25 @@ func valuesOf(field workload.Field) (now, before string) {
 	return "object" + selection.String(), "oldObject" + selection.String()
 }
 
-// written matches if an annotation of the Pod template is added or changed, even to the empty value.
-func written(annotation workload.Field) string {
+// annotationChanged matches if an annotation of the Pod template is added or changed, even to the empty value.
+func annotationChanged(annotation workload.Field) string {
 	now, before := valuesOf(annotation)
 	return now + ".hasValue() && " + now + " != " + before
 }
 
-// redeployed matches Rancher's Redeploy. Rancher also writes its annotation with edits of the Pod spec, which every guard allows.
-func redeployed() string {
-	return written(RancherAnnotation) + " && object.?spec.?template.?spec == oldObject.?spec.?template.?spec"
+// rancherRedeploy matches Rancher's Redeploy. Rancher also writes its annotation with edits of the Pod spec, which every guard allows.
+func rancherRedeploy() string {
+	return annotationChanged(RancherAnnotation) + " && object.?spec.?template.?spec == oldObject.?spec.?template.?spec"
 }
 
 // rollback matches if an earlier date replaces a later one, as when an old revision comes back.
 func rollback() string {
-	byRancher := fmt.Sprintf("!(%s) && %s", written(workload.RestartedAt), setBack(RancherAnnotation))
-	return byKind(instantSetBack(), setBack(workload.RestartedAt)+" || "+byRancher)
+	byRancher := fmt.Sprintf("!(%s) && %s", annotationChanged(workload.RestartedAt), annotationMovedBack(RancherAnnotation))
+	return byKind(restartAtMovedBack(), annotationMovedBack(workload.RestartedAt)+" || "+byRancher)
 }
 
-// setBack compares texts, because parsing could fail and refuse the write. KICK writes dates in UTC, whose texts sort by time.
-func setBack(annotation workload.Field) string {
+// annotationMovedBack compares texts, because parsing could fail and refuse the write. KICK writes dates in UTC, whose texts sort by time.
+func annotationMovedBack(annotation workload.Field) string {
 	now, before := valuesOf(annotation)
 	return fmt.Sprintf(`%[1]s.orValue("").endsWith("Z") && %[2]s.orValue("").endsWith("Z") && %[1]s.orValue("") < %[2]s.orValue("")`,
 		now, before)

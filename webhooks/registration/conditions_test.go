@@ -206,7 +206,7 @@ func TestAPolicyIsSuspendedWithoutKICK(t *testing.T) {
 	}
 }
 
-func TestTheGuardKeepsOutOfTheNamespacesThatBringKICKBack(t *testing.T) {
+func TestTheGuardSkipsTheNamespacesThatKICKNeedsToRecover(t *testing.T) {
 	selector := registration.NamespaceSelector(registration.Guard, "kick-system", "cert-manager")
 	if selector == nil || len(selector.MatchExpressions) != 1 {
 		t.Fatalf("selector %v", selector)
@@ -222,7 +222,7 @@ func TestTheGuardKeepsOutOfTheNamespacesThatBringKICKBack(t *testing.T) {
 }
 
 // The controller of Argo Rollouts rewrites restartAt in its own updates. They must pass while KICK is down.
-func TestARolloutIsJudgedByTheSecondOfItsRestartAt(t *testing.T) {
+func TestAnArgoRolloutIsComparedByTheSecondOfItsRestartAt(t *testing.T) {
 	at := func(value string) string { return `{"kind": "Rollout", "spec": {"restartAt": "` + value + `"}}` }
 	const (
 		none     = `{"kind": "Rollout", "spec": {}}`

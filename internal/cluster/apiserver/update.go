@@ -20,30 +20,30 @@ import (
 // onlyMetadata asks for the metadata of an object. A server that cannot convert the object may answer with all of it.
 const onlyMetadata = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json"
 
-// BriefUpdates returns a client that does not read back what it has written to a ledger or to the status of a request. Such an update
+// WithMetadataOnlyUpdates returns a client that does not read back what it has written to a ledger or to the status of a request. Such an update
 // changes only the resourceVersion of the caller's object. Decoding the answers would take a tenth of KICK's CPU time in a burst.
-func BriefUpdates(base client.Client, config *rest.Config, connections *http.Client) (client.Client, error) {
+func WithMetadataOnlyUpdates(base client.Client, config *rest.Config, httpClient *http.Client) (client.Client, error) {
 	config = rest.CopyConfig(config)
 	config.WarningHandlerWithContext = log.NewKubeAPIWarningLogger(log.KubeAPIWarningLoggerOptions{})
 	codecs := serializer.NewCodecFactory(base.Scheme())
 	forKind := func(kind string) (rest.Interface, error) { // Each kind has its own rate limit.
-		return apiutil.RESTClientForGVK(v1alpha1.GroupVersion.WithKind(kind), true, false, config, codecs, connections)
+		return apiutil.RESTClientForGVK(v1alpha1.GroupVersion.WithKind(kind), true, false, config, codecs, httpClient)
 	}
 	ledgers, ledgersErr := forKind("KickLedger")
 	requests, requestsErr := forKind("KickRequest")
 	if err := errors.Join(ledgersErr, requestsErr); err != nil {
 		return nil, fmt.Errorf("set up the client for updates: %w", err)
 	}
-	return briefClient{Client: base, ledgers: ledgers, requests: requests}, nil
+	return metadataOnlyClient{Client: base, ledgers: ledgers, requests: requests}, nil
 }
 
-type briefClient struct {
+type metadataOnlyClient struct {
 	client.Client
 	ledgers, requests rest.Interface
 }
 
 // Update implements client.Writer.
-func (c briefClient) Update(ctx context.Context, object client.Object, options ...client.UpdateOption) error {
+func (c metadataOnlyClient) Update(ctx context.Context, object client.Object, options ...client.UpdateOption) error {
 	if _, isLedger := object.(*v1alpha1.KickLedger); !isLedger {
 		return c.Client.Update(ctx, object, options...)
 	}
@@ -51,17 +51,17 @@ func (c briefClient) Update(ctx context.Context, object client.Object, options .
 }
 
 // Status implements client.StatusClient.
-func (c briefClient) Status() client.SubResourceWriter {
-	return briefStatus{SubResourceWriter: c.Client.Status(), requests: c.requests}
+func (c metadataOnlyClient) Status() client.SubResourceWriter {
+	return metadataOnlyStatusWriter{SubResourceWriter: c.Client.Status(), requests: c.requests}
 }
 
-type briefStatus struct {
+type metadataOnlyStatusWriter struct {
 	client.SubResourceWriter
 	requests rest.Interface
 }
 
 // Update implements client.SubResourceWriter.
-func (s briefStatus) Update(ctx context.Context, object client.Object, options ...client.SubResourceUpdateOption) error {
+func (s metadataOnlyStatusWriter) Update(ctx context.Context, object client.Object, options ...client.SubResourceUpdateOption) error {
 	if _, isRequest := object.(*v1alpha1.KickRequest); !isRequest {
 		return s.SubResourceWriter.Update(ctx, object, options...)
 	}

@@ -21,7 +21,7 @@ func (r Reader) In(ctx context.Context, namespace string) ([]disruption.Budget, 
 	}
 	budgets := make([]disruption.Budget, len(list.Items))
 	for i := range list.Items {
-		budgets[i] = disruption.Of(&list.Items[i])
+		budgets[i] = disruption.BudgetOf(&list.Items[i])
 	}
 	return budgets, nil
 }

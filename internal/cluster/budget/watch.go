@@ -21,14 +21,14 @@ import (
 
 // Watch follows the budgets of some namespaces, or of all.
 type Watch struct {
-	// Changed is called with the former state of a budget that may have blocked a restart. It has to be set before the watcher starts.
-	Changed func(namespace string, before disruption.Budget)
+	// OnChange is called with the former state of a budget that may have blocked a restart. It has to be set before the watcher starts.
+	OnChange func(namespace string, before disruption.Budget)
 
 	// Each namespace has its own watch, so that a missing permission in one does not turn off the budgets of the others.
 	byNamespace map[string]*optional.Watch
 }
 
-type cached struct {
+type cachedBudget struct {
 	namespace string
 	disruption.Budget
 }
@@ -42,7 +42,7 @@ func NewWatch(watcher *optional.Watcher, namespaces []string) *Watch {
 	for _, namespace := range slices.Compact(slices.Sorted(slices.Values(namespaces))) {
 		w.byNamespace[namespace] = watcher.Add(optional.Kind{
 			Resource: policyv1.SchemeGroupVersion.WithResource("poddisruptionbudgets"), Namespaces: []string{namespace},
-			Reduce: reduce, Changed: w.changed, Wanted: func(context.Context) (bool, error) { return true, nil },
+			Transform: reduce, OnChange: w.changed, Wanted: func(context.Context) (bool, error) { return true, nil },
 		})
 	}
 	return w
@@ -51,29 +51,29 @@ func NewWatch(watcher *optional.Watcher, namespaces []string) *Watch {
 func reduce(read *unstructured.Unstructured) any {
 	var object policyv1.PodDisruptionBudget
 	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(read.Object, &object) // The API server has checked the types.
-	return cached{object.Namespace, disruption.Of(&object)}
+	return cachedBudget{object.Namespace, disruption.BudgetOf(&object)}
 }
 
 // changed reports every deletion, because a budget that allows disruptions still blocks an Argo Rollout if a second budget selects the
 // same Pods.
 func (w *Watch) changed(_ context.Context, before, after any) {
-	old, existed := before.(cached)
+	old, existed := before.(cachedBudget)
 	if !existed {
 		return
 	}
-	if after == nil || old.Short() || old.Tight() {
-		w.Changed(old.namespace, old.Budget)
+	if after == nil || old.MayBeExhausted() || old.NeverAllowsDisruptions() {
+		w.OnChange(old.namespace, old.Budget)
 	}
 }
 
 // In returns the budgets of a namespace, or the API server's refusal to list them. It waits a few seconds for the first list.
 func (w *Watch) In(ctx context.Context, namespace string) (budgets []disruption.Budget, err error) {
 	watch := cmp.Or(w.byNamespace[namespace], w.byNamespace[metav1.NamespaceAll])
-	if found := watch.Settle(ctx); found.State != optional.Readable {
-		return nil, cmp.Or(watch.Refusal(), errors.New(found.Message))
+	if found := watch.WaitForSync(ctx); found.State != optional.Readable {
+		return nil, cmp.Or(watch.ForbiddenError(), errors.New(found.Message))
 	}
 	for _, object := range watch.In(namespace) {
-		budgets = append(budgets, object.(cached).Budget)
+		budgets = append(budgets, object.(cachedBudget).Budget)
 	}
 	return budgets, nil
 }

@@ -37,7 +37,7 @@ func TestOnlyAMissingPermissionTurnsOffTheBudgetsOfItsNamespace(t *testing.T) {
 			Resources: []*metav1.APIResourceList{{GroupVersion: "policy/v1", APIResources: []metav1.APIResource{{Name: resource.Resource}}}},
 		}})
 		budgets, changed := budget.NewWatch(watcher, []string{"shop", "forbidden", "unauthorized"}), make(chan string, 1)
-		budgets.Changed = func(namespace string, before disruption.Budget) { changed <- namespace + "/" + before.Name }
+		budgets.OnChange = func(namespace string, before disruption.Budget) { changed <- namespace + "/" + before.Name }
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		if err := watcher.Discover(ctx); err != nil {

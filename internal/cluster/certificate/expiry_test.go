@@ -10,12 +10,12 @@ import (
 )
 
 func TestTheExpiryComesFromTheCertificateOnDisk(t *testing.T) {
-	folder := t.TempDir()
-	read := ExpiryIn(folder)
+	dir := t.TempDir()
+	read := ExpiryIn(dir)
 	if expiry, err := read(); err == nil {
 		t.Errorf("a folder without a certificate: %s", expiry)
 	}
-	file := filepath.Join(folder, "tls.crt")
+	file := filepath.Join(dir, "tls.crt")
 	for _, text := range []string{"", "no PEM", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

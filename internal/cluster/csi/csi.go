@@ -31,10 +31,10 @@ var (
 type Cache struct {
 	// Wanted reports whether some policy follows the driver.
 	Wanted func(context.Context) (bool, error)
-	// Changed is called when Pods of a class have to be judged again. Empty names stand for all namespaces and classes.
-	Changed func(ctx context.Context, namespace, class string)
-	// Turned is called when the Availability has changed.
-	Turned func(context.Context)
+	// OnChange is called when Pods of a class have to be judged again. Empty names stand for all namespaces and classes.
+	OnChange func(ctx context.Context, namespace, class string)
+	// OnAvailabilityChange is called when the Availability has changed.
+	OnAvailabilityChange func(context.Context)
 
 	watch *optional.Watch
 }
@@ -43,37 +43,39 @@ type Cache struct {
 func NewCache(watcher *optional.Watcher, namespaces []string, now func() time.Time) *Cache {
 	c := &Cache{}
 	c.watch = watcher.Add(optional.Kind{
-		Resource: resource, Namespaces: namespaces, Changed: c.changed,
-		Reduce: func(object *unstructured.Unstructured) any {
+		Resource: resource, Namespaces: namespaces, OnChange: c.handleChange,
+		Transform: func(object *unstructured.Unstructured) any {
 			before, _ := c.watch.Get(object.GetNamespace(), object.GetName()).(*csi.Status)
 			return new(statusOf(before, object, now()))
 		},
 		Wanted: func(ctx context.Context) (bool, error) { return c.Wanted(ctx) },
-		Turned: func(ctx context.Context) {
-			c.Changed(ctx, "", "")
-			c.Turned(ctx)
+		OnAvailabilityChange: func(ctx context.Context) {
+			c.OnChange(ctx, "", "")
+			c.OnAvailabilityChange(ctx)
 		},
 	})
 	return c
 }
 
-// changed passes on rotations. The other writes come and go with Pods, which the status of their workload shows.
-func (c *Cache) changed(ctx context.Context, before, after any) {
+// handleChange passes on rotations. The other writes come and go with Pods, which the status of their workload shows.
+func (c *Cache) handleChange(ctx context.Context, before, after any) {
 	old, _ := before.(*csi.Status)
 	if next, exists := after.(*csi.Status); exists && !next.RotatedAt.IsZero() &&
 		(old == nil || old.Versions != next.Versions || old.Pod != next.Pod) {
-		c.Changed(ctx, next.Namespace, next.Class)
+		c.OnChange(ctx, next.Namespace, next.Class)
 	}
 }
 
 // Availability says whether the statuses can be read. It waits for the first list.
-func (c *Cache) Availability(ctx context.Context) optional.Availability { return c.watch.Settle(ctx) }
+func (c *Cache) Availability(ctx context.Context) optional.Availability {
+	return c.watch.WaitForSync(ctx)
+}
 
 // In returns the statuses of a namespace.
 func (c *Cache) In(ctx context.Context, namespace string) (csi.Report, error) {
 	report := csi.Report{Watched: true}
-	if availability := c.watch.Settle(ctx); availability.State != optional.Readable {
-		report.Unreadable = availability.Message
+	if availability := c.watch.WaitForSync(ctx); availability.State != optional.Readable {
+		report.Unavailable = availability.Message
 		return report, nil
 	}
 	for _, status := range c.watch.In(namespace) {
@@ -95,9 +97,9 @@ func (r Reader) In(ctx context.Context, namespace string) (report csi.Report, er
 	list.SetGroupVersionKind(api.WithKind("SecretProviderClassPodStatusList"))
 	switch err := r.Client.List(ctx, &list, client.InNamespace(namespace)); {
 	case apierrors.IsForbidden(err):
-		report.Unreadable = fmt.Sprintf("you do not have permission to list %s", resource.GroupResource())
+		report.Unavailable = fmt.Sprintf("you do not have permission to list %s", resource.GroupResource())
 	case meta.IsNoMatchError(err), apierrors.IsNotFound(err):
-		report.Unreadable = fmt.Sprintf("the API server does not serve %s", resource.GroupResource())
+		report.Unavailable = fmt.Sprintf("the API server does not serve %s", resource.GroupResource())
 	case err != nil:
 		return report, fmt.Errorf("list %s: %w", resource.GroupResource(), err)
 	}
@@ -130,7 +132,7 @@ func statusOf(before *csi.Status, object *unstructured.Unstructured, now time.Ti
 			status.Versions += maphash.Comparable(seed, [2]string{id, version}) // A sum ignores the order.
 		}
 	}
-	return csi.Seen(before, status, writtenAt(object, now))
+	return csi.NextStatus(before, status, writtenAt(object, now))
 }
 
 // writtenAt returns when the field status was last written: now, if the API server has not dated that.

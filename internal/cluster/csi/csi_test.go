@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-func TestAStatusIsDatedByTheManagerOfItsContent(t *testing.T) {
+func TestAStatusUsesTheTimestampOfTheManagerOfItsContent(t *testing.T) {
 	const managers = `[{time: "2026-08-06T08:01:00Z", fieldsV1: {"f:status": {}}}, {time: "2026-08-06T08:02:00Z", fieldsV1: {"f:metadata": {}}}]`
 	now := time.Date(2026, 8, 6, 9, 0, 0, 0, time.UTC)
 	for name, tc := range map[string]struct {

@@ -18,10 +18,10 @@ import (
 )
 
 const (
-	// retryPause follows a watch that fails or breaks. Without the right to watch, the caller so lists the Pods at this pace.
-	retryPause = 5 * time.Second
-	// longestWatch ends the watch of a Pod that never goes. A caller that still waits asks again.
-	longestWatch = 10 * time.Minute
+	// retryDelay follows a watch that fails or breaks. Without the right to watch, the caller so lists the Pods at this pace.
+	retryDelay = 5 * time.Second
+	// watchTimeout ends the watch of a Pod that never goes. A caller that still waits asks again.
+	watchTimeout = 10 * time.Minute
 )
 
 // Watcher watches one Pod for each call of Await.
@@ -37,25 +37,25 @@ func NewWatcher(client metadata.Interface, clock clock.Clock) *Watcher {
 	return &Watcher{pods: client.Resource(corev1.SchemeGroupVersion.WithResource("pods")), clock: clock}
 }
 
-// Await returns at once, and calls gone when the Pod has finished or may have. The version is that of a list that showed the Pod. A
+// Watch returns at once, and calls gone when the Pod has finished or may have. The version is that of a list that showed the Pod. A
 // Pod that is awaited already keeps its first callback.
-func (w *Watcher) Await(ctx context.Context, pod types.NamespacedName, version string, gone func()) {
-	if _, awaited := w.watched.LoadOrStore(pod, nil); awaited {
+func (w *Watcher) Watch(ctx context.Context, pod types.NamespacedName, version string, onTerminated func()) {
+	if _, alreadyWatched := w.watched.LoadOrStore(pod, nil); alreadyWatched {
 		return
 	}
 	go func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), longestWatch)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), watchTimeout)
 		defer cancel()
-		if !w.sawEnd(ctx, pod, version) {
-			w.clock.Sleep(retryPause)
+		if !w.waitForTermination(ctx, pod, version) {
+			w.clock.Sleep(retryDelay)
 		}
 		w.watched.Delete(pod)
-		gone()
+		onTerminated()
 	}()
 }
 
-// sawEnd follows a Pod until it ends or the watch does. A finished Pod leaves the selector, so a finalizer does not hide its end.
-func (w *Watcher) sawEnd(ctx context.Context, pod types.NamespacedName, version string) bool {
+// waitForTermination follows a Pod until it ends or the watch does. A finished Pod leaves the selector, so a finalizer does not hide its end.
+func (w *Watcher) waitForTermination(ctx context.Context, pod types.NamespacedName, version string) bool {
 	unfinished := fields.AndSelectors(fields.OneTermEqualSelector("metadata.name", pod.Name),
 		fields.OneTermNotEqualSelector("status.phase", string(corev1.PodSucceeded)),
 		fields.OneTermNotEqualSelector("status.phase", string(corev1.PodFailed)))

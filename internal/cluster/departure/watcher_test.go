@@ -14,17 +14,17 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/departure"
 )
 
-func TestARefusedWatchBecomesALookAfterAPause(t *testing.T) {
+func TestAForbiddenWatchCallsBackAfterTheRetryDelay(t *testing.T) {
 	client := fake.NewSimpleMetadataClient(fake.NewTestScheme())
 	client.PrependWatchReactor("pods", func(clienttesting.Action) (bool, watch.Interface, error) {
 		return true, nil, errors.New("forbidden")
 	})
 	began := time.Now()
-	clock, woken := clocktesting.NewFakeClock(began), make(chan time.Time)
+	clock, notified := clocktesting.NewFakeClock(began), make(chan time.Time)
 	watcher := departure.NewWatcher(client, clock)
 	for range 2 {
-		watcher.Await(t.Context(), types.NamespacedName{Namespace: "shop", Name: "web-a"}, "7", func() { woken <- clock.Now() })
-		now := <-woken
+		watcher.Watch(t.Context(), types.NamespacedName{Namespace: "shop", Name: "web-a"}, "7", func() { notified <- clock.Now() })
+		now := <-notified
 		if !now.After(began) {
 			t.Error("the caller looks again without a pause")
 		}

@@ -16,31 +16,31 @@ import (
 	"github.com/kick-dev/kick/internal/core/instant"
 )
 
-// AskTemplateUser looks for a workload that runs the template of a managed one.
-func (g *Gathering) AskTemplateUser(ctx context.Context) error {
-	if g.Facts.TemplateUser = (assess.TemplateUser{}); !g.Facts.Scope.Managed() {
+// ReadTemplateUser looks for a workload that runs the template of a managed one.
+func (g *Gathering) ReadTemplateUser(ctx context.Context) error {
+	if g.Facts.TemplateUser = (assess.TemplateUser{}); !g.Facts.Policy.Managed() {
 		return nil
 	}
-	runner, err := g.Scopes.Workloads.Runner(ctx, g.Workload)
-	if errors.Is(err, workload.ErrRolloutsUnseen) || apierrors.IsForbidden(err) {
-		g.Facts.TemplateUser.Unseen = true
+	templateUser, err := g.Resolver.Workloads.TemplateUser(ctx, g.Workload)
+	if errors.Is(err, workload.ErrArgoRolloutsForbidden) || apierrors.IsForbidden(err) {
+		g.Facts.TemplateUser.Forbidden = true
 		return nil
 	}
-	if runner == nil {
+	if templateUser == nil {
 		return err
 	}
-	scope, err := g.Scopes.Of(ctx, runner)
-	g.Facts.TemplateUser = assess.TemplateUser{ID: runner.Key.ID(), Managed: scope.Managed()}
+	effective, err := g.Resolver.EffectivePolicy(ctx, templateUser)
+	g.Facts.TemplateUser = assess.TemplateUser{ID: templateUser.Key.ID(), Managed: effective.Managed()}
 	return err
 }
 
 // readEviction adds what the listed Pods show of an Argo Rollout. They also stand for its revision and the state of its restart.
 func (g *Gathering) readEviction(ctx context.Context) error {
-	evicted, err := g.inspection.Evicted(ctx, g.Now())
+	evicted, err := g.inspection.EvictionProgress(ctx, g.Now())
 	if err != nil {
 		return err
 	}
-	evicted.Eviction.Budgets, err = g.Scopes.Budgets.In(ctx, g.Workload.Key.Namespace)
+	evicted.Eviction.Budgets, err = g.Resolver.Budgets.In(ctx, g.Workload.Key.Namespace)
 	if err != nil && !apierrors.IsForbidden(err) {
 		return err
 	}
@@ -52,24 +52,24 @@ func (g *Gathering) readEviction(ctx context.Context) error {
 // readReferenced lists the own Pods of the Deployment behind the workloadRef of an Argo Rollout. A rotation of a class counts for them
 // by their age.
 func (g *Gathering) readReferenced(ctx context.Context) error {
-	g.Facts.Referenced = assess.Referenced{}
-	key, refers := g.Workload.Lender()
-	if !refers || !g.Facts.Rollout.Evicts {
+	g.Facts.Referenced = assess.ReferencedDeployment{}
+	key, refers := g.Workload.ReferencedWorkload()
+	if !refers || !g.Facts.Rollout.RestartsByEviction {
 		return nil
 	}
-	deployment, err := g.Scopes.Workloads.Cached(ctx, key)
+	deployment, err := g.Resolver.Workloads.GetCached(ctx, key)
 	if deployment == nil {
 		return err
 	}
-	inspection := g.Scopes.Workloads.Inspect(deployment)
+	inspection := g.Resolver.Workloads.Inspect(deployment)
 	if err := inspection.ListPods(ctx); err != nil {
 		return err
 	}
-	pods := freshness.Declaring(freshness.PodsOf(inspection.Listed), g.Facts.References)
+	pods := freshness.WithDeclaredSources(freshness.PodsOf(inspection.Pods), g.Facts.References)
 	for i, found := range g.Facts.Mounts {
-		own := csi.Judge(found.Class, csi.Workload{Pods: inspection.Listed}, g.mounted.report)
-		pods, g.Facts.Mounts[i].MountedSince = found.Mark(pods, inspection.Listed), instant.Earliest(found.MountedSince, own.MountedSince)
+		own := csi.Check(found.Class, csi.Workload{Pods: inspection.Pods}, g.csiState.report)
+		pods, g.Facts.Mounts[i].MountedSince = found.AddAsSource(pods, inspection.Pods), instant.Earliest(found.MountedSince, own.MountedSince)
 	}
-	g.Facts.Referenced = assess.Referenced{Name: key.Name, Pods: pods}
+	g.Facts.Referenced = assess.ReferencedDeployment{Name: key.Name, Pods: pods}
 	return nil
 }

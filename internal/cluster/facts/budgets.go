@@ -19,41 +19,41 @@ type Budgets interface {
 }
 
 // BudgetsOf returns the budgets that select the Pods of a workload, by name. Budgets that may not be listed count as absent.
-func (s *Scopes) BudgetsOf(ctx context.Context, w *workload.Workload) (assess.Budgets, error) {
+func (s *Resolver) BudgetsOf(ctx context.Context, w *workload.Workload) (assess.Budgets, error) {
 	all, err := s.Budgets.In(ctx, w.Key.Namespace)
 	if apierrors.IsForbidden(err) {
 		return assess.Budgets{Forbidden: true}, nil
 	}
 	own := slices.DeleteFunc(all, func(b disruption.Budget) bool { return !b.Selector.Matches(w.PodLabels()) })
 	slices.SortFunc(own, func(a, b disruption.Budget) int { return strings.Compare(a.Name, b.Name) })
-	return assess.Budgets{Selecting: own}, err
+	return assess.Budgets{Matching: own}, err
 }
 
-// ClaimOf returns what a restart of the workload counts against.
-func (s *Scopes) ClaimOf(ctx context.Context, w *workload.Workload) (gate.Claim, error) {
-	scope, err := s.Of(ctx, w)
+// ConcurrencyClaimOf returns what a restart of the workload counts against.
+func (s *Resolver) ConcurrencyClaimOf(ctx context.Context, w *workload.Workload) (gate.ConcurrencyClaim, error) {
+	effective, err := s.EffectivePolicy(ctx, w)
 	if err != nil {
-		return gate.Claim{}, err
+		return gate.ConcurrencyClaim{}, err
 	}
 	budgets, err := s.BudgetsOf(ctx, w)
-	return gate.ClaimOf(w.Key.Namespace, scope, budgets.Selecting, false), err
+	return gate.NewConcurrencyClaim(w.Key.Namespace, effective, budgets.Matching, false), err
 }
 
-// AskBudgets takes the budgets of the workload, without their Pods.
-func (g *Gathering) AskBudgets(ctx context.Context) (err error) {
-	g.Facts.Budgets, err = g.Scopes.BudgetsOf(ctx, g.Workload)
+// ReadBudgets takes the budgets of the workload, without their Pods.
+func (g *Gathering) ReadBudgets(ctx context.Context) (err error) {
+	g.Facts.Budgets, err = g.Resolver.BudgetsOf(ctx, g.Workload)
 	return err
 }
 
 // supplyBudgetPods lists the Pods of each budget that may have no room.
 func (g *Gathering) supplyBudgetPods(ctx context.Context) (err error) {
-	for i := range g.Facts.Budgets.Selecting {
-		if budget := &g.Facts.Budgets.Selecting[i]; budget.Doubtful(g.Facts.Rollout) {
-			if budget.Pods, err = g.inspection.PodsUnder(ctx, *budget); err != nil {
+	for i := range g.Facts.Budgets.Matching {
+		if budget := &g.Facts.Budgets.Matching[i]; budget.NeedsPodList(g.Facts.Rollout) {
+			if budget.Pods, err = g.inspection.PodsOfBudget(ctx, *budget); err != nil {
 				return err
 			}
 		}
 	}
-	g.Facts.Budgets.Counted = true
+	g.Facts.Budgets.PodsListed = true
 	return nil
 }

@@ -23,11 +23,11 @@ import (
 
 // copiesOf returns the copies of a source, for each policy of the workload that lists it in sharedSources.
 func (g *Gathering) copiesOf(ctx context.Context, name deps.Source, requests Requests) (found []canary.Copies, err error) {
-	for _, p := range g.Facts.Scope.Policies {
-		if !p.Shares(name) {
+	for _, p := range g.Facts.Policy.Policies {
+		if !p.SharesSource(name) {
 			continue
 		}
-		copies := canary.Copies{Policy: p, Unseen: !g.ComparesCopies}
+		copies := canary.Copies{Policy: p, Forbidden: !g.ComparesCopies}
 		if g.ComparesCopies {
 			if err := g.addCopies(ctx, &copies, name, requests); err != nil {
 				return nil, err
@@ -40,16 +40,16 @@ func (g *Gathering) copiesOf(ctx context.Context, name deps.Source, requests Req
 
 func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name deps.Source, requests Requests) error {
 	var namespaces corev1.NamespaceList
-	if err := g.Scopes.Cache.List(ctx, &namespaces, client.UnsafeDisableDeepCopy); err != nil {
+	if err := g.Resolver.Cache.List(ctx, &namespaces, client.UnsafeDisableDeepCopy); err != nil {
 		return fmt.Errorf("list the namespaces: %w", err)
 	}
 	for i := range namespaces.Items {
 		key, set := source.Key{Namespace: namespaces.Items[i].Name, Source: name}, labels.Set(namespaces.Items[i].Labels)
-		found := canary.Copy{Record: g.Scopes.Records.Get(key), Supplies: copies.Policy.SuppliesCanaries(set)}
+		found := canary.Copy{Record: g.Resolver.Records.Get(key), InCanaryNamespace: copies.Policy.IsCanaryNamespace(set)}
 		if found.Record == nil || !copies.Policy.SelectsNamespace(set) {
 			continue
 		}
-		if found.Supplies {
+		if found.InCanaryNamespace {
 			err := g.awaitReadOfCopy(ctx, key, found.Record)
 			if err == nil {
 				found.Consumers, err = g.consumersOfCopy(ctx, key, copies.Policy, requests)
@@ -63,33 +63,33 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name d
 		}
 	}
 	if copies.Own.Record == nil {
-		return workload.ErrMoved // The cache does not show the namespace yet, or the source was just deleted.
+		return workload.ErrWorkloadChanged // The cache does not show the namespace yet, or the source was just deleted.
 	}
 	return nil
 }
 
-// awaitReadOfCopy returns ErrMoved if a copy with the workload's content was written after KICK read it. A crashing canary reads a
+// awaitReadOfCopy returns ErrWorkloadChanged if a copy with the workload's content was written after KICK read it. A crashing canary reads a
 // correction by itself, and would seem to have passed with the content on record.
 func (g *Gathering) awaitReadOfCopy(ctx context.Context, key source.Key, record *observation.Record) error {
-	own := g.Scopes.Records.Get(source.Key{Namespace: g.Facts.Namespace, Source: key.Source})
+	own := g.Resolver.Records.Get(source.Key{Namespace: g.Facts.Namespace, Source: key.Source})
 	if key.Namespace == g.Facts.Namespace || own == nil || !bytes.Equal(own.Fingerprint, record.Fingerprint) {
 		return nil
 	}
-	metadata, err := g.Scopes.Sources.Metadata(ctx, key)
-	if metadata != nil && g.Notes.awaitsRead(key, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
-		return workload.ErrMoved
+	metadata, err := g.Resolver.Sources.Metadata(ctx, key)
+	if metadata != nil && g.ReconcileCache.awaitsRead(key, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
+		return workload.ErrWorkloadChanged
 	}
 	return err
 }
 
 // consumersOfCopy returns the consumers that are under a policy. A workload that only its namespace has brought in proves nothing to it.
 func (g *Gathering) consumersOfCopy(ctx context.Context, key source.Key, p policy.Policy, requests Requests) ([]canary.Consumer, error) {
-	policies, err := g.Scopes.Policies(ctx, key.Namespace)
+	policies, err := g.Resolver.Policies(ctx, key.Namespace)
 	if err != nil {
 		return nil, err
 	}
-	shared, err := g.shared(ctx, key, &neighbourhood{policies, requests, map[workload.Key][]deps.Reference{}})
-	if errors.Is(err, workload.ErrMoved) {
+	shared, err := g.sharedSource(ctx, key, &peerLookup{policies, requests, map[workload.Key][]deps.Reference{}})
+	if errors.Is(err, workload.ErrWorkloadChanged) {
 		return nil, nil // The record of a deleted source stays for a while.
 	}
 	return slices.DeleteFunc(shared.Consumers, func(c canary.Consumer) bool { return !slices.Contains(c.Scope.Names(), p.Name) }), err
@@ -98,18 +98,18 @@ func (g *Gathering) consumersOfCopy(ctx context.Context, key source.Key, p polic
 // ListCanaryPods answers assess.NeedCanaryPods.
 func (g *Gathering) ListCanaryPods(ctx context.Context, awaited []canary.Peer) error {
 	for _, peer := range awaited {
-		if !peer.Unlisted {
+		if !peer.NeedsPodList {
 			continue
 		}
-		w, err := g.Scopes.Workloads.Cached(ctx, workload.Key{Namespace: peer.Namespace, Kind: peer.Kind, Name: peer.Name})
+		w, err := g.Resolver.Workloads.GetCached(ctx, workload.Key{Namespace: peer.Namespace, Kind: peer.Kind, Name: peer.Name})
 		if w == nil {
-			return cmp.Or(err, workload.ErrMoved)
+			return cmp.Or(err, workload.ErrWorkloadChanged)
 		}
-		inspection := g.Scopes.Workloads.Inspect(w)
+		inspection := g.Resolver.Workloads.Inspect(w)
 		if err := inspection.ListPods(ctx); err != nil {
 			return err
 		}
-		g.Facts.Peers.Pods[peer.ID] = freshness.Declaring(freshness.PodsOf(inspection.Listed), w.References())
+		g.Facts.Peers.Pods[peer.ID] = freshness.WithDeclaredSources(freshness.PodsOf(inspection.Pods), w.References())
 	}
 	return nil
 }

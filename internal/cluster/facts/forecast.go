@@ -12,12 +12,12 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// Foresee adds the workloads of one namespace to a forecast, as if the forecast's policy were stored. The function sources says which
+// AddToForecast adds the workloads of one namespace to a forecast, as if the forecast's policy were stored. The function sources says which
 // sources count for a workload.
-func (s *Scopes) Foresee(
+func (s *Resolver) AddToForecast(
 	ctx context.Context, forecast *canary.Forecast, workloads []*workload.Workload, sources func(Consumer) []deps.Source,
 ) error {
-	if len(workloads) == 0 || workloads[0].Key.Namespace == s.Reserved {
+	if len(workloads) == 0 || workloads[0].Key.Namespace == s.OwnNamespace {
 		return nil
 	}
 	namespace, assumed := workloads[0].Key.Namespace, forecast.Policy
@@ -34,8 +34,8 @@ func (s *Scopes) Foresee(
 		policies = append(policies, assumed)
 	}
 	for _, w := range workloads {
-		consumer := Consumer{Workload: w, Scope: policy.ScopeOf(policies, w.Described())}
-		forecast.Add(new(consumer.Peer()), assumed.SuppliesCanaries(own), sources(consumer))
+		consumer := Consumer{Workload: w, Policy: policy.EffectiveFor(policies, w.ForPolicy())}
+		forecast.Add(new(consumer.Peer()), assumed.IsCanaryNamespace(own), sources(consumer))
 	}
 	return nil
 }

@@ -22,14 +22,14 @@ import (
 type Owners interface {
 	// Facts answers from caches.
 	Facts(context.Context, *workload.Workload, []v1alpha1.GitOpsProvider) gitops.Facts
-	// Live reads the owners in the facts again from the API server.
-	Live(context.Context, gitops.Facts) (gitops.Facts, error)
+	// ReadLive reads the owners in the facts again from the API server.
+	ReadLive(context.Context, gitops.Facts) (gitops.Facts, error)
 }
 
 // Gatherer holds what all gatherings share.
 type Gatherer struct {
-	Scopes *Scopes
-	Owners Owners
+	Resolver *Resolver
+	Owners   Owners
 	// Releases reads the records of Helm. It is nil in the plugin, which goes by the request.
 	Releases *source.ReleaseRecords
 	// ComparesCopies is true if the records have their fingerprints. The plugin's have none, so it goes by the request for shared sources.
@@ -38,11 +38,11 @@ type Gatherer struct {
 	Mounts Mounts
 	// Now is the API server's time.
 	Now func() time.Time
-	// Local is the clock of the sightings. Only gatherings with a Sighting need it.
-	Local clock.PassiveClock
-	// Since is when this process started. A workload created later may have taken over older Pods. Earlier workloads are assumed not
+	// LocalClock is the clock of the sightings. Only gatherings with a Sighting need it.
+	LocalClock clock.PassiveClock
+	// StartedAt is when this process started. A workload created later may have taken over older Pods. Earlier workloads are assumed not
 	// to have, since checking would cost a request for each workload of the cluster.
-	Since time.Time
+	StartedAt time.Time
 }
 
 // Gathering collects the facts of one decision. What caches know and what runs under the workload comes first. Facts about other objects
@@ -53,16 +53,16 @@ type Gathering struct {
 	Workload *workload.Workload
 	// Facts gathered so far.
 	Facts assess.Facts
-	// Sighting and Notes may be set before the first facts are gathered.
-	Sighting Sighting
-	Notes    Notes
+	// WatchState and Notes may be set before the first facts are gathered.
+	WatchState     WatchState
+	ReconcileCache ReconcileCache
 	// Request is the status of the workload's request, nil for none.
 	Request *v1alpha1.KickRequestStatus
-	// ExpectsUntil is when AskPeers stops expecting a rotation to reach a peer, zero if it expects none.
-	ExpectsUntil time.Time
+	// PeerRotationDeadline is when ReadPeers stops expecting a rotation to reach a peer, zero if it expects none.
+	PeerRotationDeadline time.Time
 
 	inspection *workload.Inspection
-	mounted    mounted
+	csiState   csiState
 	// listedAt is when the Pods were listed. reused is true if an earlier gathering did that.
 	listedAt time.Time
 	reused   bool
@@ -75,75 +75,75 @@ func (g *Gatherer) Begin(target *workload.Workload) *Gathering {
 
 // Refresh takes the facts about the workload that cost no call to the API server.
 func (g *Gathering) Refresh(ctx context.Context) (err error) {
-	if g.Notes.workload != g.Workload.UID() {
-		g.Notes = Notes{workload: g.Workload.UID()}
+	if g.ReconcileCache.workload != g.Workload.UID() {
+		g.ReconcileCache = ReconcileCache{workload: g.Workload.UID()}
 	}
-	if g.Facts.Scope, err = g.Scopes.Of(ctx, g.Workload); err != nil {
+	if g.Facts.Policy, err = g.Resolver.EffectivePolicy(ctx, g.Workload); err != nil {
 		return err
 	}
 	g.Facts.Namespace, g.Facts.Name = g.Workload.Key.Namespace, g.Workload.Key.Name
 	g.Facts.Target = g.Workload.Key.ID().String()
 	g.Facts.Stamp, g.Facts.Owner = g.Workload.Stamp(), g.Workload.Owner()
-	g.Facts.CreatedAt, g.Facts.Rollout = g.Workload.Object().GetCreationTimestamp().Time, g.Workload.Rollout()
-	g.Facts.Labelled = g.Workload.Canary()
-	g.Facts.Preceding, g.Facts.Checked = freshness.Changes{}, freshness.Coverage{Changes: g.Notes.checked}
-	if g.Facts.CreatedAt.Before(g.Since) {
+	g.Facts.CreatedAt, g.Facts.Rollout = g.Workload.Object().GetCreationTimestamp().Time, g.Workload.RolloutState()
+	g.Facts.HasCanaryLabel = g.Workload.HasCanaryLabel()
+	g.Facts.WrittenBeforeTemplate, g.Facts.Checked = freshness.Changes{}, freshness.Coverage{Changes: g.ReconcileCache.checked}
+	if g.Facts.CreatedAt.Before(g.StartedAt) {
 		g.Facts.Checked.Through = g.Facts.CreatedAt
 	}
-	if g.Sighting.shows(g.Workload) {
-		g.Facts.ProgressedAt = g.Now().Add(-g.Local.Since(g.Sighting.progressedAt).Round(time.Microsecond))
+	if g.WatchState.isFor(g.Workload) {
+		g.Facts.ProgressedAt = g.Now().Add(-g.LocalClock.Since(g.WatchState.progressedAt).Round(time.Microsecond))
 	}
-	g.inspection = g.Scopes.Workloads.Inspect(g.Workload)
+	g.inspection = g.Resolver.Workloads.Inspect(g.Workload)
 	if err := g.observeSources(ctx); err != nil {
 		return err
 	}
-	return cmp.Or(g.observeSynced(ctx), g.observeMounts(ctx), g.AskTemplateUser(ctx))
+	return cmp.Or(g.observeSynced(ctx), g.observeMounts(ctx), g.ReadTemplateUser(ctx))
 }
 
 // Gather takes the facts that every decision starts from. The request is nil if the workload has none.
-func (g *Gathering) Gather(ctx context.Context, present *v1alpha1.KickRequest) error {
-	if present != nil {
-		g.Request, g.Facts.RequestGeneration = &present.Status, present.Generation
-		g.Facts.Manual = present.Spec.Manual
-		g.Facts.Proceed = present.Spec.Proceed
+func (g *Gathering) Gather(ctx context.Context, kickRequest *v1alpha1.KickRequest) error {
+	if kickRequest != nil {
+		g.Request, g.Facts.RequestGeneration = &kickRequest.Status, kickRequest.Generation
+		g.Facts.Manual = kickRequest.Spec.Manual
+		g.Facts.Proceed = kickRequest.Spec.Proceed
 	}
 	if err := g.Refresh(ctx); err != nil {
 		return err
 	}
-	if present != nil {
-		g.AskOwners(ctx)
-		if err := cmp.Or(g.AskRelease(ctx), g.AskBudgets(ctx)); err != nil {
+	if kickRequest != nil {
+		g.ReadOwners(ctx)
+		if err := cmp.Or(g.ReadRelease(ctx), g.ReadBudgets(ctx)); err != nil {
 			return err
 		}
 	}
 	return g.takeSnapshot(ctx)
 }
 
-// Supply reads a fact that the decision lacks. The caller answers NeedRoom and the needs about canaries itself.
+// Supply reads a fact that the decision lacks. The caller answers NeedConcurrency and the needs about canaries itself.
 func (g *Gathering) Supply(ctx context.Context, need assess.Need) error {
 	switch need {
 	case assess.NeedLive:
 		return g.supplyLive(ctx)
-	case assess.NeedObstacle:
-		return g.supplyObstacle(ctx)
+	case assess.NeedDiagnosis:
+		return g.supplyDiagnosis(ctx)
 	case assess.NeedBudgetPods:
 		return g.supplyBudgetPods(ctx)
 	case assess.NeedHelmRecords:
-		q := helm.Question{Brings: g.Facts.Changes, Deadline: g.Facts.Scope.RolloutDeadline(), Now: g.Now()}
+		q := helm.Input{ChangesToDeliver: g.Facts.Changes, Deadline: g.Facts.Policy.RolloutDeadline(), Now: g.Now()}
 		return g.supplyRecords(ctx, &g.Facts.Release, g.Workload, q)
 	case assess.NeedKeys:
 		return g.supplyKeys(ctx)
-	case assess.NeedNothing, assess.NeedRoom, assess.NeedPeers, assess.NeedCanaryPods:
+	case assess.NeedNothing, assess.NeedConcurrency, assess.NeedPeers, assess.NeedCanaryPods:
 	}
 	return nil
 }
 
-func (g *Gathering) supplyObstacle(ctx context.Context) (err error) {
-	if g.Facts.Stragglers, err = g.inspection.Stragglers(ctx, g.Facts.Revision); err != nil {
+func (g *Gathering) supplyDiagnosis(ctx context.Context) (err error) {
+	if g.Facts.PodSummary, err = g.inspection.SummarizePods(ctx, g.Facts.Revision); err != nil {
 		return err
 	}
-	g.Facts.Obstacle.Text, err = g.inspection.Obstacle(ctx, g.Now())
-	g.Facts.Obstacle.Asked = err == nil
+	g.Facts.Diagnosis.Text, err = g.inspection.Diagnose(ctx, g.Now())
+	g.Facts.Diagnosis.Checked = err == nil
 	return err
 }
 
@@ -151,45 +151,45 @@ func (g *Gathering) supplyObstacle(ctx context.Context) (err error) {
 // cached version, unless the decision also depends on GitOps objects: their caches are not in step with that of workloads.
 func (g *Gathering) supplyLive(ctx context.Context) error {
 	g.Facts.Live = true
-	asksOwner := len(g.Facts.Scope.Providers()) > 0
-	if !asksOwner && !assess.Unsettled(g.Request, g.Workload.Stamp()) {
+	needsOwner := len(g.Facts.Policy.Providers()) > 0
+	if !needsOwner && !assess.NeedsLiveRead(g.Request, g.Workload.Stamp()) {
 		return nil
 	}
-	live, err := g.Scopes.Workloads.Read(ctx, g.Workload.Key)
+	live, err := g.Resolver.Workloads.GetLive(ctx, g.Workload.Key)
 	if err != nil {
 		return err
 	}
 	if live == nil || live.UID() != g.Workload.UID() {
-		return fmt.Errorf("read workload %s: %w", g.Workload.Key, workload.ErrMoved)
+		return fmt.Errorf("read workload %s: %w", g.Workload.Key, workload.ErrWorkloadChanged)
 	}
-	moved := live.Version() != g.Workload.Version()
-	if g.Workload = live; moved {
-		if err := g.startOver(ctx); err != nil {
+	changed := live.ResourceVersion() != g.Workload.ResourceVersion()
+	if g.Workload = live; changed {
+		if err := g.gatherAgain(ctx); err != nil {
 			return err
 		}
 	}
-	g.Facts.Writes, g.Facts.Hazard = live.Writes(), live.Manifest().Hazard()
-	if len(g.Facts.Scope.Providers()) > 0 {
-		g.Facts.Owners, err = g.Owners.Live(ctx, g.Facts.Owners)
+	g.Facts.Writes, g.Facts.ManifestConflict = live.Writes(), live.Manifest().Conflict()
+	if len(g.Facts.Policy.Providers()) > 0 {
+		g.Facts.Owners, err = g.Owners.ReadLive(ctx, g.Facts.Owners)
 	}
 	return err
 }
 
-// startOver gathers the facts again for a newer version of the workload.
-func (g *Gathering) startOver(ctx context.Context) error {
-	g.Facts.Peers, g.Facts.Budgets.Counted, g.Facts.Obstacle = nil, false, assess.Obstacle{}
-	g.Facts.Stragglers, g.Facts.ProgressedAt = rollout.Stragglers{}, time.Time{}
+// gatherAgain gathers the facts again for a newer version of the workload.
+func (g *Gathering) gatherAgain(ctx context.Context) error {
+	g.Facts.Peers, g.Facts.Budgets.PodsListed, g.Facts.Diagnosis = nil, false, assess.Diagnosis{}
+	g.Facts.PodSummary, g.Facts.ProgressedAt = rollout.PodSummary{}, time.Time{}
 	if err := g.Refresh(ctx); err != nil {
 		return err
 	}
-	g.AskOwners(ctx)
-	return cmp.Or(g.AskRelease(ctx), g.ReadSnapshot(ctx))
+	g.ReadOwners(ctx)
+	return cmp.Or(g.ReadRelease(ctx), g.ReadSnapshot(ctx))
 }
 
-// AskOwners takes the facts from the caches of GitOps objects, if a policy asks for them.
-func (g *Gathering) AskOwners(ctx context.Context) {
+// ReadOwners takes the facts from the caches of GitOps objects, if a policy asks for them.
+func (g *Gathering) ReadOwners(ctx context.Context) {
 	g.Facts.Owners = gitops.Facts{}
-	if providers := g.Facts.Scope.Providers(); len(providers) > 0 {
+	if providers := g.Facts.Policy.Providers(); len(providers) > 0 {
 		g.Facts.Owners = g.Owners.Facts(ctx, g.Workload, providers)
 	}
 }

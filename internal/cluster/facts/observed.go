@@ -18,23 +18,23 @@ import (
 
 // observeSources takes the records of the sources in the workload's scope.
 func (g *Gathering) observeSources(ctx context.Context) error {
-	references, err := g.Scopes.References(ctx, g.Workload, g.Facts.Scope)
+	references, err := g.Resolver.References(ctx, g.Workload, g.Facts.Policy)
 	g.Facts.Observed, g.Facts.References = newObserved(), references
-	if err != nil || !g.Facts.Scope.Managed() {
+	if err != nil || !g.Facts.Policy.Managed() {
 		return err
 	}
 	for _, reference := range g.Facts.References {
-		if g.Facts.Scope.CannotRead(reference.Kind) {
-			if g.Facts.Scope.Wants(reference.Kind) {
-				g.Facts.Unreadable = append(g.Facts.Unreadable, reference.String())
+		if g.Facts.Policy.KindForbidden(reference.Kind) {
+			if g.Facts.Policy.IncludesSourceKind(reference.Kind) {
+				g.Facts.ForbiddenSecrets = append(g.Facts.ForbiddenSecrets, reference.String())
 			}
 			continue
 		}
 		key := source.Key{Namespace: g.Workload.Key.Namespace, Source: reference.Source}
-		switch metadata, err := g.Scopes.Sources.Metadata(ctx, key); {
-		case apierrors.IsForbidden(err) && g.Scopes.Unseen != nil && !g.Facts.Scope.Wants(key.Kind): // It would not count anyway.
-		case apierrors.IsForbidden(err) && g.Scopes.Unseen != nil:
-			if record := g.Scopes.Unseen(key, err); record != nil {
+		switch metadata, err := g.Resolver.Sources.Metadata(ctx, key); {
+		case apierrors.IsForbidden(err) && g.Resolver.OnForbidden != nil && !g.Facts.Policy.IncludesSourceKind(key.Kind): // It would not count anyway.
+		case apierrors.IsForbidden(err) && g.Resolver.OnForbidden != nil:
+			if record := g.Resolver.OnForbidden(key, err); record != nil {
 				g.Facts.Changes[key.Source] = record.ChangedAt
 			}
 		case err != nil:
@@ -42,8 +42,8 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 		case metadata == nil && reference.Required:
 			g.Facts.Missing = append(g.Facts.Missing, fmt.Sprintf("the %s %s", key.Kind, key.Name))
 			g.keepCause(key.Source)
-		case metadata != nil && g.Facts.Scope.AdmitsSource(source.Described(reference, metadata)):
-			g.observe(reference, metadata, g.Scopes.Records.Get(key))
+		case metadata != nil && g.Facts.Policy.IncludesSource(source.ForPolicy(reference, metadata)):
+			g.observe(reference, metadata, g.Resolver.Records.Get(key))
 		}
 	}
 	return nil
@@ -63,44 +63,44 @@ func (g *Gathering) keepCause(name deps.Source) {
 func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record) {
 	observed, name := &g.Facts.Observed, reference.Source
 	if record == nil {
-		observed.Unobserved = append(observed.Unobserved, fmt.Sprintf("the %s %s", name.Kind, name.Name))
+		observed.NeverRead = append(observed.NeverRead, fmt.Sprintf("the %s %s", name.Kind, name.Name))
 		g.keepCause(name)
 		return
 	}
 	key := source.Key{Namespace: g.Workload.Key.Namespace, Source: name}
-	if g.Notes.awaitsRead(key, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
-		observed.Unread = append(observed.Unread, fmt.Sprintf("the %s %s", name.Kind, name.Name))
+	if g.ReconcileCache.awaitsRead(key, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
+		observed.NewerVersionUnread = append(observed.NewerVersionUnread, fmt.Sprintf("the %s %s", name.Kind, name.Name))
 	}
 	if record.Emptied && reference.Required {
 		observed.Missing = append(observed.Missing, fmt.Sprintf("the data of the emptied %s %s", name.Kind, name.Name))
-	} else if lacks := record.Lacks(reference); lacks != "" {
-		observed.Missing = append(observed.Missing, missingKey(lacks, name))
+	} else if absentKey := record.MissingKey(reference); absentKey != "" {
+		observed.Missing = append(observed.Missing, missingKey(absentKey, name))
 	} else if record.Keys == nil && len(reference.RequiredKeys) > 0 {
-		observed.Unchecked = append(observed.Unchecked, reference)
+		observed.UncheckedKeys = append(observed.UncheckedKeys, reference)
 	}
-	reading, keys := ReadingOf(g.Facts.Scope, reference, metadata, record)
-	reading.addTo(observed)
-	observed.Keys[name], observed.Writers[name], observed.Renewals[name] = keys, source.Writers(metadata), record.Renewals(reference)
-	reference.Whole = keys == nil
+	readState, keys := ReadStateOf(g.Facts.Policy, reference, metadata, record)
+	readState.addTo(observed)
+	observed.Keys[name], observed.Writers[name], observed.Renewals[name] = keys, source.Writers(metadata), record.CertificatesFor(reference)
+	reference.AllKeys = keys == nil
 	observed.LastChanges[name] = record.LastChanges(reference)
-	if g.Sighting.follows(record.ResourceVersion, g.Workload) {
-		g.Facts.Preceding[name] = reading.ChangedAt
+	if g.WatchState.templateWrittenAfter(record.ResourceVersion, g.Workload) {
+		g.Facts.WrittenBeforeTemplate[name] = readState.ChangedAt
 	}
 }
 
 // supplyKeys looks for required keys in the sources whose keys the ledger does not list.
 func (g *Gathering) supplyKeys(ctx context.Context) error {
-	for _, reference := range g.Facts.Unchecked {
+	for _, reference := range g.Facts.UncheckedKeys {
 		key := source.Key{Namespace: g.Facts.Namespace, Source: reference.Source}
-		lacks, err := g.Scopes.Sources.Lacks(ctx, key, reference.RequiredKeys)
+		absentKey, err := g.Resolver.Sources.MissingKey(ctx, key, reference.RequiredKeys)
 		if err != nil {
 			return err
 		}
-		if lacks != "" {
-			g.Facts.Missing = append(g.Facts.Missing, missingKey(lacks, reference.Source))
+		if absentKey != "" {
+			g.Facts.Missing = append(g.Facts.Missing, missingKey(absentKey, reference.Source))
 		}
 	}
-	g.Facts.Unchecked = nil
+	g.Facts.UncheckedKeys = nil
 	return nil
 }
 
@@ -110,9 +110,9 @@ func missingKey(key string, of deps.Source) string {
 
 func newObserved() assess.Observed {
 	return assess.Observed{
-		Changes: freshness.Changes{}, FirstSights: freshness.Changes{}, Debuts: map[deps.Source]*observation.Debut{},
+		Changes: freshness.Changes{}, FirstReadChanges: freshness.Changes{}, Creations: map[deps.Source]*observation.Creation{},
 		Keys: map[deps.Source]map[string]time.Time{}, Writers: map[deps.Source]string{}, LastChanges: map[deps.Source][]time.Time{},
-		FoundAt:  freshness.Changes{},
-		Returned: map[deps.Source][]observation.Span{}, Renewals: map[deps.Source][]observation.Certificate{},
+		FirstReadAt:        freshness.Changes{},
+		SameContentPeriods: map[deps.Source][]observation.Span{}, Renewals: map[deps.Source][]observation.Certificate{},
 	}
 }

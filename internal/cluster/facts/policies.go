@@ -19,18 +19,18 @@ import (
 // +kubebuilder:rbac:groups="",resources=namespaces,verbs=get;list;watch
 
 // ClusterWide reports whether KICK works in all namespaces. Otherwise it has no cluster-wide rights, and no cluster policy applies.
-func (s *Scopes) ClusterWide() bool { return s.Watched == nil }
+func (s *Resolver) ClusterWide() bool { return s.WatchedNamespaces == nil }
 
 // PolicyObjects returns an empty object of each kind that Policies reads, for watches.
-func (s *Scopes) PolicyObjects() []client.Object {
+func (s *Resolver) PolicyObjects() []client.Object {
 	if !s.ClusterWide() {
 		return []client.Object{&v1alpha1.KickPolicy{}}
 	}
 	return []client.Object{&v1alpha1.KickPolicy{}, &v1alpha1.ClusterKickPolicy{}, &corev1.Namespace{}}
 }
 
-// Reach returns the namespace whose policies depend on one of the PolicyObjects, empty for all namespaces.
-func Reach(object client.Object) string {
+// AffectedNamespace returns the namespace whose policies depend on one of the PolicyObjects, empty for all namespaces.
+func AffectedNamespace(object client.Object) string {
 	if _, is := object.(*corev1.Namespace); is {
 		return object.GetName()
 	}
@@ -38,11 +38,11 @@ func Reach(object client.Object) string {
 }
 
 // Policies returns the policies of both kinds that apply in a namespace, parsed.
-func (s *Scopes) Policies(ctx context.Context, namespace string) ([]policy.Policy, error) {
-	if namespace == s.Reserved {
+func (s *Resolver) Policies(ctx context.Context, namespace string) ([]policy.Policy, error) {
+	if namespace == s.OwnNamespace {
 		return nil, nil
 	}
-	stored, err := s.Stored(ctx, namespace)
+	stored, err := s.ListPolicies(ctx, namespace)
 	var own labels.Set
 	if slices.ContainsFunc(stored, func(p v1alpha1.Policy) bool { return p.PolicyKind() == v1alpha1.KindClusterPolicy }) {
 		own, err = s.namespaceLabels(ctx, namespace)
@@ -50,7 +50,7 @@ func (s *Scopes) Policies(ctx context.Context, namespace string) ([]policy.Polic
 	if err != nil {
 		return nil, err
 	}
-	policies, withoutSecrets := make([]policy.Policy, 0, len(stored)), s.LacksSecrets(stored)
+	policies, withoutSecrets := make([]policy.Policy, 0, len(stored)), s.RunsWithoutSecrets(stored)
 	for _, object := range stored {
 		if parsed := Parsed(object); !parsed.Cluster || parsed.SelectsNamespace(own) {
 			parsed.WithoutSecrets = withoutSecrets
@@ -60,8 +60,8 @@ func (s *Scopes) Policies(ctx context.Context, namespace string) ([]policy.Polic
 	return policies, nil
 }
 
-// LacksSecrets reports whether KICK runs without Secrets. The status of the policies tells a caller that cannot read KICK's flags.
-func (s *Scopes) LacksSecrets(stored []v1alpha1.Policy) bool {
+// RunsWithoutSecrets reports whether KICK runs without Secrets. The status of the policies tells a caller that cannot read KICK's flags.
+func (s *Resolver) RunsWithoutSecrets(stored []v1alpha1.Policy) bool {
 	if !s.SettingsUnknown {
 		return s.WithoutSecrets
 	}
@@ -70,8 +70,8 @@ func (s *Scopes) LacksSecrets(stored []v1alpha1.Policy) bool {
 	})
 }
 
-// Stored returns the KickPolicies of a namespace, or of all, and then every ClusterKickPolicy. They must not be modified.
-func (s *Scopes) Stored(ctx context.Context, namespace string) (stored []v1alpha1.Policy, err error) {
+// ListPolicies returns the KickPolicies of a namespace, or of all, and then every ClusterKickPolicy. They must not be modified.
+func (s *Resolver) ListPolicies(ctx context.Context, namespace string) (stored []v1alpha1.Policy, err error) {
 	var own v1alpha1.KickPolicyList
 	if err := s.Cache.List(ctx, &own, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list the policies: %w", err)
@@ -93,7 +93,7 @@ func (s *Scopes) Stored(ctx context.Context, namespace string) (stored []v1alpha
 }
 
 // NamespacesOf lists the namespaces of a policy in order: the one that a KickPolicy is in, or those that a ClusterKickPolicy selects.
-func (s *Scopes) NamespacesOf(ctx context.Context, object v1alpha1.Policy) (names []string, err error) {
+func (s *Resolver) NamespacesOf(ctx context.Context, object v1alpha1.Policy) (names []string, err error) {
 	parsed, _ := policy.Parse(object)
 	switch {
 	case !parsed.Cluster:
@@ -106,7 +106,7 @@ func (s *Scopes) NamespacesOf(ctx context.Context, object v1alpha1.Policy) (name
 		return nil, fmt.Errorf("list the namespaces: %w", err)
 	}
 	for i := range list.Items {
-		if namespace := &list.Items[i]; namespace.Name != s.Reserved && parsed.SelectsNamespace(labels.Set(namespace.Labels)) {
+		if namespace := &list.Items[i]; namespace.Name != s.OwnNamespace && parsed.SelectsNamespace(labels.Set(namespace.Labels)) {
 			names = append(names, namespace.Name)
 		}
 	}
@@ -115,7 +115,7 @@ func (s *Scopes) NamespacesOf(ctx context.Context, object v1alpha1.Policy) (name
 }
 
 // namespaceLabels asks the API server if the cache lacks the namespace. A freeze then holds there from the first moment.
-func (s *Scopes) namespaceLabels(ctx context.Context, name string) (labels.Set, error) {
+func (s *Resolver) namespaceLabels(ctx context.Context, name string) (labels.Set, error) {
 	var namespace corev1.Namespace
 	err := s.Cache.Get(ctx, client.ObjectKey{Name: name}, &namespace)
 	if apierrors.IsNotFound(err) {

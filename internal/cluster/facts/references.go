@@ -17,29 +17,29 @@ import (
 const AnySource = "*"
 
 // References resolves the sources of a workload: those that it consumes or declares, and those that the honoured annotations name.
-func (s *Scopes) References(ctx context.Context, w *workload.Workload, scope policy.Scope) ([]deps.Reference, error) {
-	listed, open := scope.Listed()
+func (s *Resolver) References(ctx context.Context, w *workload.Workload, effective policy.Effective) ([]deps.Reference, error) {
+	listed, open := effective.NamedSources()
 	for _, kind := range open {
-		if !scope.Wants(kind) {
+		if !effective.IncludesSourceKind(kind) {
 			continue
 		}
-		if scope.CannotRead(kind) {
+		if effective.KindForbidden(kind) {
 			listed = append(listed, deps.Source{Kind: kind, Name: AnySource})
 			continue
 		}
 		all, err := s.Sources.InNamespace(ctx, w.Key.Namespace, kind)
-		if apierrors.IsForbidden(err) && s.Unseen != nil {
-			s.Unseen(source.Key{Namespace: w.Key.Namespace, Source: deps.Source{Kind: kind, Name: AnySource}}, err)
+		if apierrors.IsForbidden(err) && s.OnForbidden != nil {
+			s.OnForbidden(source.Key{Namespace: w.Key.Namespace, Source: deps.Source{Kind: kind, Name: AnySource}}, err)
 		} else if err != nil {
 			return nil, err
 		}
-		listed = append(listed, slices.DeleteFunc(all, func(name deps.Source) bool { return !scope.Lists(name) })...)
+		listed = append(listed, slices.DeleteFunc(all, func(name deps.Source) bool { return !effective.NamesSource(name) })...)
 	}
-	return deps.With(w.References(), deps.Foreign, slices.DeleteFunc(listed, w.ReadsCopyOf)...), nil
+	return deps.WithAnnotated(w.References(), deps.OtherTool, slices.DeleteFunc(listed, w.ReadsCopyOf)...), nil
 }
 
 // Consumers returns the workloads for which the changes of a source count.
-func (s *Scopes) Consumers(ctx context.Context, key source.Key, metadata metav1.Object) ([]Consumer, error) {
+func (s *Resolver) Consumers(ctx context.Context, key source.Key, metadata metav1.Object) ([]Consumer, error) {
 	policies, err := s.Policies(ctx, key.Namespace)
 	if err != nil || len(policies) == 0 {
 		return nil, err
@@ -47,18 +47,18 @@ func (s *Scopes) Consumers(ctx context.Context, key source.Key, metadata metav1.
 	return s.consumersUnder(ctx, policies, key, metadata)
 }
 
-func (s *Scopes) consumersUnder(ctx context.Context, policies []policy.Policy, key source.Key, metadata metav1.Object) ([]Consumer, error) {
+func (s *Resolver) consumersUnder(ctx context.Context, policies []policy.Policy, key source.Key, metadata metav1.Object) ([]Consumer, error) {
 	workloads, err := s.Workloads.Consumers(ctx, key.Namespace, key.Source)
 	if err != nil {
 		return nil, err
 	}
-	honors := slices.ContainsFunc(policies, policy.Policy.Honors)
+	honors := slices.ContainsFunc(policies, policy.Policy.HonorsAnnotations)
 	if honors {
-		listers, err := s.Workloads.Listers(ctx, key.Namespace, key.Source, slices.ContainsFunc(policies, policy.Policy.Renames))
+		annotated, err := s.Workloads.AnnotatedFor(ctx, key.Namespace, key.Source, slices.ContainsFunc(policies, policy.Policy.RenamesAnnotations))
 		if err != nil {
 			return nil, err
 		}
-		workloads = workload.Union(workloads, listers)
+		workloads = workload.Union(workloads, annotated)
 	}
 	var consumers []Consumer
 	for _, w := range workloads {
@@ -66,30 +66,30 @@ func (s *Scopes) consumersUnder(ctx context.Context, policies []policy.Policy, k
 		if honors { // Other policies do not ask for the origin, which is costly to find.
 			reference = w.Reference(key.Source)
 		}
-		if scope := policy.ScopeOf(policies, w.Described()); scope.AdmitsSource(source.Described(reference, metadata)) {
-			consumers = append(consumers, Consumer{Workload: w, Scope: scope})
+		if effective := policy.EffectiveFor(policies, w.ForPolicy()); effective.IncludesSource(source.ForPolicy(reference, metadata)) {
+			consumers = append(consumers, Consumer{Workload: w, Policy: effective})
 		}
 	}
 	return consumers, nil
 }
 
-// Listers returns the workloads whose honoured annotations name a source, in full or by a pattern.
-func (s *Scopes) Listers(ctx context.Context, key source.Key) (listers []Consumer, err error) {
+// AnnotationConsumers returns the workloads whose honoured annotations name a source, in full or by a pattern.
+func (s *Resolver) AnnotationConsumers(ctx context.Context, key source.Key) (annotated []Consumer, err error) {
 	policies, err := s.Policies(ctx, key.Namespace)
-	if !slices.ContainsFunc(policies, policy.Policy.Honors) {
+	if !slices.ContainsFunc(policies, policy.Policy.HonorsAnnotations) {
 		return nil, err
 	}
-	workloads, err := s.Workloads.Listers(ctx, key.Namespace, key.Source, slices.ContainsFunc(policies, policy.Policy.Renames))
+	workloads, err := s.Workloads.AnnotatedFor(ctx, key.Namespace, key.Source, slices.ContainsFunc(policies, policy.Policy.RenamesAnnotations))
 	for _, w := range workloads {
-		if scope := policy.ScopeOf(policies, w.Described()); scope.Lists(key.Source) {
-			listers = append(listers, Consumer{Workload: w, Scope: scope})
+		if effective := policy.EffectiveFor(policies, w.ForPolicy()); effective.NamesSource(key.Source) {
+			annotated = append(annotated, Consumer{Workload: w, Policy: effective})
 		}
 	}
-	return listers, err
+	return annotated, err
 }
 
 // Consumer is a managed workload with its scope.
 type Consumer struct {
 	Workload *workload.Workload
-	Scope    policy.Scope
+	Policy   policy.Effective
 }

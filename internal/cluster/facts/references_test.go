@@ -18,8 +18,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// renaming honours a Reloader whose list of Secrets is example.com/secrets.
-func renaming() *v1alpha1.KickPolicy {
+// policyWithRenamedAnnotations honours a Reloader whose list of Secrets is example.com/secrets.
+func policyWithRenamedAnnotations() *v1alpha1.KickPolicy {
 	p := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "renaming"}}
 	p.Spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader}
 	p.Spec.Discovery.Reloader = &v1alpha1.ReloaderSettings{
@@ -43,13 +43,13 @@ func TestARenamedListOnAFlaggerTargetCountsForItsPrimary(t *testing.T) {
 	}}
 	copied := corev1.EnvFromSource{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "db-primary"}}}
 	primary.Spec.Template.Spec.Containers = []corev1.Container{{EnvFrom: []corev1.EnvFromSource{copied}}}
-	selecting := renaming()
+	selecting := policyWithRenamedAnnotations()
 	selecting.Spec.Discovery.WorkloadSelector.MatchLabels = primary.Labels
 	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects([]client.Object{target, primary, selecting}...).Build()
-	scopes := &facts.Scopes{Cache: c, Workloads: &workload.Client{Live: c}}
+	resolver := &facts.Resolver{Cache: c, Workloads: &workload.Client{Live: c}}
 	for name, want := range map[string]int{"licence": 1, "db": 0, "other": 0} { // Flagger copies db.
 		key := source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: name}}
-		if consumers, err := scopes.Consumers(t.Context(), key, &metav1.ObjectMeta{}); err != nil || len(consumers) != want {
+		if consumers, err := resolver.Consumers(t.Context(), key, &metav1.ObjectMeta{}); err != nil || len(consumers) != want {
 			t.Errorf("Secret %s has %d consumers, want %d: %v", name, len(consumers), want, err)
 		}
 	}
@@ -61,12 +61,12 @@ func TestARenamedListOnAReferencedTemplateCountsForACachedRollout(t *testing.T) 
 	set.OwnerReferences = []metav1.OwnerReference{{UID: "web", Controller: new(true)}}
 	set.Labels, set.Spec.Replicas = map[string]string{"rollouts-pod-template-hash": "1"}, new(int32(1))
 	set.Spec.Template.Annotations = map[string]string{"example.com/secrets": "licence"}
-	workload.SlimRollout(rollout)
+	workload.SlimArgoRollout(rollout)
 	workload.SlimReplicaSet(set)
-	w, _ := workload.Of(rollout.WithCached([]*workload.ReplicaSet{set}))
-	p := renaming()
+	w, _ := workload.Of(rollout.WithCachedReplicaSets([]*workload.ReplicaSet{set}))
+	p := policyWithRenamedAnnotations()
 	p.Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout}
-	if !policy.ScopeOf([]policy.Policy{facts.Parsed(p)}, w.Described()).Lists(deps.Source{Kind: v1alpha1.Secret, Name: "licence"}) {
+	if !policy.EffectiveFor([]policy.Policy{facts.Parsed(p)}, w.ForPolicy()).NamesSource(deps.Source{Kind: v1alpha1.Secret, Name: "licence"}) {
 		t.Error("the Secret does not count")
 	}
 }

@@ -13,8 +13,8 @@ import (
 // relistAfter is the age at which a kept list of Pods is too old for a restart. An outdated list can only cause a needless restart.
 const relistAfter = time.Minute
 
-// keptPods is the list of Pods of a request that waits at the gate.
-type keptPods struct {
+// cachedPodList is the list of Pods of a request that waits at the gate.
+type cachedPodList struct {
 	pods     []freshness.Pod
 	listedAt time.Time
 	// version and changes say what the list is valid for. Pods that come, go or get ready change the version of their workload.
@@ -24,15 +24,15 @@ type keptPods struct {
 
 // takeSnapshot gives the facts their Pods and revision, unless the workload is idle.
 func (g *Gathering) takeSnapshot(ctx context.Context) error {
-	kept := g.Notes.kept
+	cached := g.ReconcileCache.podList
 	switch {
 	case g.rotationsNeedPods():
 		return g.ReadSnapshot(ctx)
 	case assess.Idle(g.Request, &g.Facts, g.Now()):
 		return nil
-	case kept != nil && kept.version == g.Workload.Version() && maps.EqualFunc(kept.changes, g.Facts.Changes, time.Time.Equal):
-		g.Facts.Snapshot = freshness.Snapshot{Pods: freshness.Declaring(kept.pods, g.Facts.References), Revision: g.Notes.revision}
-		g.listedAt, g.reused = kept.listedAt, true
+	case cached != nil && cached.version == g.Workload.ResourceVersion() && maps.EqualFunc(cached.changes, g.Facts.Changes, time.Time.Equal):
+		g.Facts.Snapshot = freshness.Snapshot{Pods: freshness.WithDeclaredSources(cached.pods, g.Facts.References), Revision: g.ReconcileCache.revision}
+		g.listedAt, g.reused = cached.listedAt, true
 		return nil
 	default:
 		return g.ReadSnapshot(ctx)
@@ -48,9 +48,9 @@ func (g *Gathering) ReadSnapshot(ctx context.Context) error {
 	if err := g.readRevision(ctx); err != nil {
 		return err
 	}
-	g.Facts.Pods = freshness.Declaring(freshness.PodsOf(g.inspection.Listed), g.Facts.References)
+	g.Facts.Pods = freshness.WithDeclaredSources(freshness.PodsOf(g.inspection.Pods), g.Facts.References)
 	if !g.Facts.Rollout.Complete {
-		g.Facts.Stragglers = g.Workload.Rollout().Stragglers(g.inspection.Listed, g.Facts.Revision, nil)
+		g.Facts.PodSummary = g.Workload.RolloutState().SummarizePods(g.inspection.Pods, g.Facts.Revision, nil)
 	}
 	g.checkMounts()
 	return g.readReferenced(ctx)
@@ -58,20 +58,20 @@ func (g *Gathering) ReadSnapshot(ctx context.Context) error {
 
 // readRevision finds the current revision. A generation of a workload keeps its revision for good.
 func (g *Gathering) readRevision(ctx context.Context) (err error) {
-	if g.Facts.Rollout.Evicts {
+	if g.Facts.Rollout.RestartsByEviction {
 		return g.readEviction(ctx)
 	}
-	if g.Notes.revision == nil || g.Notes.generation != g.Workload.Generation() {
-		g.Notes.generation = g.Workload.Generation()
-		g.Notes.revision, err = g.inspection.Revision(ctx)
+	if g.ReconcileCache.revision == nil || g.ReconcileCache.generation != g.Workload.Generation() {
+		g.ReconcileCache.generation = g.Workload.Generation()
+		g.ReconcileCache.revision, err = g.inspection.Revision(ctx)
 	}
-	g.Facts.Revision = g.Notes.revision
+	g.Facts.Revision = g.ReconcileCache.revision
 	return err
 }
 
-// TooOldFor reports whether a step came from a kept list of Pods and needs a new one. A kept list is good for waiting at the gate, and
+// PodListTooOldFor reports whether a step came from a kept list of Pods and needs a new one. A kept list is good for waiting at the gate, and
 // for a restart that follows soon.
-func (g *Gathering) TooOldFor(step request.Step) bool {
+func (g *Gathering) PodListTooOldFor(step request.Step) bool {
 	switch {
 	case !g.reused, step.Status.Gate != nil:
 		return false
@@ -85,18 +85,18 @@ func (g *Gathering) TooOldFor(step request.Step) bool {
 // Remember keeps what later gatherings need of a step. The Pods of an incomplete rollout and of an Argo Rollout are not kept, because
 // the gate looks at details of theirs that do not change the version of the workload.
 func (g *Gathering) Remember(step request.Step) {
-	g.Notes.kept = nil
-	if step.Status.Gate != nil && g.Facts.Rollout.Complete && !g.Facts.Rollout.Evicts {
-		g.Notes.kept = &keptPods{pods: g.Facts.Pods, listedAt: g.listedAt, version: g.Workload.Version(), changes: g.Facts.Changes}
+	g.ReconcileCache.podList = nil
+	if step.Status.Gate != nil && g.Facts.Rollout.Complete && !g.Facts.Rollout.RestartsByEviction {
+		g.ReconcileCache.podList = &cachedPodList{pods: g.Facts.Pods, listedAt: g.listedAt, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes}
 	}
 	if len(step.Checked) > 0 {
-		g.Notes.checked = step.Checked.Without(freshness.Coverage{Through: g.Facts.Checked.Through})
+		g.ReconcileCache.checked = step.Checked.Without(freshness.Coverage{Through: g.Facts.Checked.Through})
 	}
 }
 
-// Restarted brings the facts up to date after KICK has written a stamp.
-func (g *Gathering) Restarted(stamp string, now time.Time) {
-	g.Facts, g.reused = g.Facts.Restarted(stamp, now), false
+// RecordRestart brings the facts up to date after KICK has written a stamp.
+func (g *Gathering) RecordRestart(stamp string, now time.Time) {
+	g.Facts, g.reused = g.Facts.AfterRestart(stamp, now), false
 }
 
 // PodsVersion is the version of the list of Pods, from which a watch can go on.

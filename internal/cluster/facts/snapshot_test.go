@@ -22,7 +22,7 @@ import (
 
 // The ReplicaSet of a new template may be made some time after the Deployment controller has seen the template: with strategy Recreate
 // when the Pods of the former one are gone.
-func TestARevisionThatIsMadeLateIsLookedForUntilItIsThere(t *testing.T) {
+func TestALateRevisionIsReadAgainUntilItExists(t *testing.T) {
 	selector := &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
 	web := &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "1", Generation: 4},
@@ -30,8 +30,8 @@ func TestARevisionThatIsMadeLateIsLookedForUntilItIsThere(t *testing.T) {
 		Status:     appsv1.DeploymentStatus{ObservedGeneration: 4},
 	}
 	live := fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).Build()
-	gatherer := &Gatherer{Scopes: &Scopes{Workloads: &workload.Client{Live: live}, Reserved: "shop"}, Now: time.Now}
-	var notes Notes
+	gatherer := &Gatherer{Resolver: &Resolver{Workloads: &workload.Client{Live: live}, OwnNamespace: "shop"}, Now: time.Now}
+	var notes ReconcileCache
 	target, _ := workload.Of(web)
 	for _, step := range []struct{ made, want string }{{"app:1", ""}, {"app:2", "app-2"}, {"app:3", "app-2"}} {
 		set := &appsv1.ReplicaSet{
@@ -45,14 +45,14 @@ func TestARevisionThatIsMadeLateIsLookedForUntilItIsThere(t *testing.T) {
 			t.Fatal(err)
 		}
 		g := gatherer.Begin(target)
-		g.Notes = notes
+		g.ReconcileCache = notes
 		if err := cmp.Or(g.Refresh(t.Context()), g.ReadSnapshot(t.Context())); err != nil {
 			t.Fatal(err)
 		}
 		if got := cmp.Or(g.Facts.Revision, &rollout.Revision{}).Name; got != step.want {
 			t.Errorf("with the ReplicaSet of %s: revision %q, want %q", step.made, got, step.want)
 		}
-		notes = g.Notes
+		notes = g.ReconcileCache
 	}
 }
 
@@ -64,8 +64,8 @@ func TestOnlyCheckedChangesAfterTheCreationOfAnOlderWorkloadAreRemembered(t *tes
 		g := &Gathering{}
 		g.Facts.Checked.Through = through
 		g.Remember(request.Step{Checked: checked})
-		if !maps.Equal(g.Notes.checked, want) {
-			t.Errorf("with all changes checked until %s: remembered %v, want %v", through, g.Notes.checked, want)
+		if !maps.Equal(g.ReconcileCache.checked, want) {
+			t.Errorf("with all changes checked until %s: remembered %v, want %v", through, g.ReconcileCache.checked, want)
 		}
 	}
 }

@@ -9,36 +9,36 @@ import (
 )
 
 const (
-	// maxKnown bounds a pool. A full pool starts over: values in use stay valid, and common values are soon shared again.
-	maxKnown = 8192
+	// maxEntries bounds a pool. A full pool starts over: values in use stay valid, and common values are soon shared again.
+	maxEntries = 8192
 	// maxLength is the longest text that is remembered.
 	maxLength = 256
 )
 
 // Pool holds shared values by key. The zero value is ready for use.
 type Pool[V any] struct {
-	mu    sync.Mutex
-	known map[string]V
+	mu     sync.Mutex
+	values map[string]V
 }
 
-// Share returns the value stored under the key. If there is none, it calls value and stores the result. A long key is not stored, because
+// GetOrAdd returns the value stored under the key. If there is none, it calls value and stores the result. A long key is not stored, because
 // a pool outlives the objects: anybody could fill it by updating one large object.
-func (p *Pool[V]) Share(key string, value func(key string) V) V {
+func (p *Pool[V]) GetOrAdd(key string, value func(key string) V) V {
 	if len(key) > maxLength {
 		return value(key)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if known, ok := p.known[key]; ok {
+	if known, ok := p.values[key]; ok {
 		return known
 	}
-	if p.known == nil || len(p.known) >= maxKnown {
-		p.known = map[string]V{}
+	if p.values == nil || len(p.values) >= maxEntries {
+		p.values = map[string]V{}
 	}
 	key = strings.Clone(key) // A substring would keep its whole parent string in memory.
-	made := value(key)
-	p.known[key] = made
-	return made
+	created := value(key)
+	p.values[key] = created
+	return created
 }
 
 var (
@@ -51,7 +51,7 @@ func String(text string) string {
 	if text == "" {
 		return text
 	}
-	return texts.Share(text, func(key string) string { return key })
+	return texts.GetOrAdd(text, func(key string) string { return key })
 }
 
 // Each replaces each text by its shared copy.
@@ -66,7 +66,7 @@ func Map(set map[string]string) map[string]string {
 	if len(set) == 0 {
 		return set
 	}
-	return sets.Share(keyOf(set), func(string) map[string]string { return set })
+	return sets.GetOrAdd(keyOf(set), func(string) map[string]string { return set })
 }
 
 // keyOf encodes a map unambiguously. Labels and annotations never contain NUL.

@@ -80,8 +80,8 @@ func TestValuesSurviveWhenManyOthersCome(t *testing.T) {
 func TestAPoolDoesNotKeepTheValueOfALongKey(t *testing.T) {
 	var pool intern.Pool[*int]
 	for key, shared := range map[string]bool{"short": true, strings.Repeat("example.com/mark,", 1000): false} {
-		made := func(string) *int { return new(int) }
-		if first, second := pool.Share(key, made), pool.Share(key, made); (first == second) != shared {
+		created := func(string) *int { return new(int) }
+		if first, second := pool.GetOrAdd(key, created), pool.GetOrAdd(key, created); (first == second) != shared {
 			t.Errorf("a key of %d bytes: shared is %t", len(key), !shared)
 		}
 	}

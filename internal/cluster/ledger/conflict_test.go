@@ -16,14 +16,14 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 )
 
-func TestAReplicaThatLostTheLeadCannotOverwriteItsSuccessor(t *testing.T) {
+func TestAFormerLeaderCannotOverwriteTheNewLeader(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	old := loaded(t, c)
 	if err := put(t, old, key("db"), record("1", false)); err != nil {
 		t.Fatal(err)
 	}
-	successor := loaded(t, c)
-	if err := put(t, successor, key("db"), record("2", true)); err != nil {
+	all := loaded(t, c)
+	if err := put(t, all, key("db"), record("2", true)); err != nil {
 		t.Fatal(err)
 	}
 	if err := put(t, old, key("db"), record("3", true)); !apierrors.IsConflict(err) {
@@ -55,24 +55,24 @@ func TestChangesQueuedBehindAConflictFailToo(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	before, fails := old.Get(key("b")), make(chan error, 2)
-	successor := loaded(t, c)
+	before, errs := old.Get(key("b")), make(chan error, 2)
+	all := loaded(t, c)
 	slow = true
-	go func() { fails <- put(t, old, key("a"), record("2", true)) }()
+	go func() { errs <- put(t, old, key("a"), record("2", true)) }()
 	<-writing
 	for _, name := range []string{"a", "b"} {
-		if err := put(t, successor, key(name), record("3", true)); err != nil {
+		if err := put(t, all, key(name), record("3", true)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	go func() { fails <- old.Put(t.Context(), key("b"), before, record("2", true)) }()
+	go func() { errs <- old.Put(t.Context(), key("b"), before, record("2", true)) }()
 	close(goOn)
 	for range 2 {
-		if err := <-fails; err == nil {
+		if err := <-errs; err == nil {
 			t.Error("a change that was decided on an old record was written")
 		}
 	}
-	old.Note(key("b"), *before, record("2", false))
+	old.UpdateInMemory(key("b"), *before, record("2", false))
 	for _, name := range []string{"a", "b"} {
 		if got := loaded(t, c).Get(key(name)).ResourceVersion; got != "3" {
 			t.Errorf("the record of %s is at %s, want that of the successor", name, got)
@@ -96,19 +96,19 @@ func TestAPendingChangeFoundAfterAConflictIsDeliveredAgain(t *testing.T) {
 		},
 	})
 	store := loaded(t, c)
-	var undecided []source.Key
-	store.Undecided = func(keys ...source.Key) { undecided = append(undecided, keys...) }
+	var outdated []source.Key
+	store.OnConflict = func(keys ...source.Key) { outdated = append(outdated, keys...) }
 	for name, pending := range map[string]bool{"a": true, "b": false} {
 		if err := put(t, store, key(name), record("1", pending)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	store.Note(key("a"), *store.Get(key("a")), record("1", false))
+	store.UpdateInMemory(key("a"), *store.Get(key("a")), record("1", false))
 	conflicts = true
 	if err := store.Flush(t.Context()); err == nil {
 		t.Fatal("the conflict was lost")
 	}
-	if diff := cmp.Diff([]source.Key{key("a")}, undecided); diff != "" {
+	if diff := cmp.Diff([]source.Key{key("a")}, outdated); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
@@ -116,8 +116,8 @@ func TestAPendingChangeFoundAfterAConflictIsDeliveredAgain(t *testing.T) {
 func TestASourceWhoseRecordWasRemovedIsObservedAgain(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store := loaded(t, c)
-	var undecided []source.Key
-	store.Undecided = func(keys ...source.Key) { undecided = append(undecided, keys...) }
+	var outdated []source.Key
+	store.OnConflict = func(keys ...source.Key) { outdated = append(outdated, keys...) }
 	for _, name := range []string{"a", "b", "c"} {
 		if err := put(t, store, key(name), record("1", false)); err != nil {
 			t.Fatal(err)
@@ -134,17 +134,17 @@ func TestASourceWhoseRecordWasRemovedIsObservedAgain(t *testing.T) {
 	if err := put(t, store, key("c"), record("2", true)); !apierrors.IsConflict(err) {
 		t.Fatalf("got %v, want a conflict", err)
 	}
-	if diff := cmp.Diff([]source.Key{key("a")}, undecided); diff != "" {
+	if diff := cmp.Diff([]source.Key{key("a")}, outdated); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
 // A restart waits until every source of the workload was read in its present version.
-func TestASourceWhoseVersionWasOnlyNotedIsObservedAgain(t *testing.T) {
+func TestASourceWhoseVersionWasOnlyInMemoryIsObservedAgain(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store := loaded(t, c)
-	var undecided []source.Key
-	store.Undecided = func(keys ...source.Key) { undecided = append(undecided, keys...) }
+	var outdated []source.Key
+	store.OnConflict = func(keys ...source.Key) { outdated = append(outdated, keys...) }
 	for _, name := range []string{"a", "b", "c"} {
 		if err := put(t, store, key(name), record("1", false)); err != nil {
 			t.Fatal(err)
@@ -152,7 +152,7 @@ func TestASourceWhoseVersionWasOnlyNotedIsObservedAgain(t *testing.T) {
 	}
 	relabelled := record("1", false)
 	relabelled.ResourceVersion = "2"
-	store.Note(key("b"), *store.Get(key("b")), relabelled)
+	store.UpdateInMemory(key("b"), *store.Get(key("b")), relabelled)
 	object := &v1alpha1.KickLedger{}
 	if err := c.Get(t.Context(), types.NamespacedName{Namespace: "kick-system", Name: "shop"}, object); err != nil {
 		t.Fatal(err)
@@ -164,7 +164,7 @@ func TestASourceWhoseVersionWasOnlyNotedIsObservedAgain(t *testing.T) {
 	if err := put(t, store, key("a"), record("2", true)); !apierrors.IsConflict(err) {
 		t.Fatalf("got %v, want a conflict", err)
 	}
-	if diff := cmp.Diff([]source.Key{key("b")}, undecided); diff != "" {
+	if diff := cmp.Diff([]source.Key{key("b")}, outdated); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
@@ -172,10 +172,10 @@ func TestASourceWhoseVersionWasOnlyNotedIsObservedAgain(t *testing.T) {
 // At shutdown one ledger is refused, for example by a quota or after an edit.
 func TestAFailingLedgerDoesNotBlockTheOthersAtShutdown(t *testing.T) {
 	refused := errors.New("refused")
-	leaving := false
+	shuttingDown := false
 	c := newClient(t, interceptor.Funcs{
 		Update: func(ctx context.Context, c client.WithWatch, object client.Object, options ...client.UpdateOption) error {
-			if leaving && object.GetName() == "0" {
+			if shuttingDown && object.GetName() == "0" {
 				return refused
 			}
 			return c.Update(ctx, object, options...)
@@ -190,15 +190,15 @@ func TestAFailingLedgerDoesNotBlockTheOthersAtShutdown(t *testing.T) {
 		if err := put(t, store, in(n), record("1", false)); err != nil {
 			t.Fatal(err)
 		}
-		store.Note(in(n), *store.Get(in(n)), record("2", false))
+		store.UpdateInMemory(in(n), *store.Get(in(n)), record("2", false))
 	}
-	leaving = true
-	if err := store.Leave(t.Context()); !errors.Is(err, refused) {
+	shuttingDown = true
+	if err := store.FlushAll(t.Context()); !errors.Is(err, refused) {
 		t.Errorf("left with: %v", err)
 	}
-	successor := loaded(t, c)
+	all := loaded(t, c)
 	for n := 1; n < namespaces; n++ {
-		if got := successor.Get(in(n)).ResourceVersion; got != "2" {
+		if got := all.Get(in(n)).ResourceVersion; got != "2" {
 			t.Fatalf("the successor knows namespace %d at version %s", n, got)
 		}
 	}

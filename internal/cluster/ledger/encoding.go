@@ -28,15 +28,15 @@ func encode(source deps.Source, record observation.Record) v1alpha1.SourceRecord
 		Keys:            encodeKeys(record.Keys),
 		KeysOmitted:     record.Keys == nil,
 		Pending:         record.Pending,
-		Earlier:         encodeStints(record.Earlier),
+		Earlier:         encodeVersions(record.Previous),
 		Emptied:         record.Emptied,
-		FirstSight:      metav1.NewTime(record.FirstSight),
-		Witnessed:       record.Witnessed,
+		FirstSight:      metav1.NewTime(record.FirstReadAt),
+		Witnessed:       record.CreationObserved,
 		Immutable:       record.Immutable,
-		Reborn:          record.Reborn,
+		Reborn:          record.ImmutableRecreated,
 	}
 	for _, certificate := range record.Certificates {
-		stored.Certificates = append(stored.Certificates, span(certificate.Since, certificate.EndsAt))
+		stored.Certificates = append(stored.Certificates, span(certificate.Since, certificate.ExpiresAt))
 	}
 	return stored
 }
@@ -48,48 +48,48 @@ func span(from, until time.Time) v1alpha1.RecordedSpan {
 // decode returns false for a record without a valid kind and name.
 func decode(record *v1alpha1.SourceRecord) (name deps.Source, decoded observation.Record, readable bool) {
 	name = deps.Source{Kind: record.Kind, Name: record.Name}
-	if name.Name == "" || !source.Known(name.Kind) {
+	if name.Name == "" || !source.IsKind(name.Kind) {
 		return name, observation.Record{}, false
 	}
 	decoded = observation.Record{
-		ResourceVersion: record.ResourceVersion,
-		ChangedAt:       record.ChangedAt.Time,
-		LastWrite:       record.LastWrite.Time,
-		CreatedAt:       record.CreatedAt.Time,
-		Fingerprint:     record.Fingerprint,
-		KeyID:           intern.String(record.KeyID),
-		Encoding:        record.Encoding,
-		Keys:            decodeKeys(record),
-		Pending:         record.Pending,
-		Earlier:         decodeStints(record.Earlier),
-		Emptied:         record.Emptied,
-		FirstSight:      record.FirstSight.Time,
-		Witnessed:       record.Witnessed,
-		Immutable:       record.Immutable,
-		Reborn:          record.Reborn,
+		ResourceVersion:    record.ResourceVersion,
+		ChangedAt:          record.ChangedAt.Time,
+		LastWrite:          record.LastWrite.Time,
+		CreatedAt:          record.CreatedAt.Time,
+		Fingerprint:        record.Fingerprint,
+		KeyID:              intern.String(record.KeyID),
+		Encoding:           record.Encoding,
+		Keys:               decodeKeys(record),
+		Pending:            record.Pending,
+		Previous:           decodeVersions(record.Earlier),
+		Emptied:            record.Emptied,
+		FirstReadAt:        record.FirstSight.Time,
+		CreationObserved:   record.Witnessed,
+		Immutable:          record.Immutable,
+		ImmutableRecreated: record.Reborn,
 	}
 	migrateGaps(record, &decoded)
-	for _, held := range record.Certificates {
-		decoded.Certificates = append(decoded.Certificates, observation.Certificate{Since: held.From.Time, EndsAt: held.Until.Time})
+	for _, stored := range record.Certificates {
+		decoded.Certificates = append(decoded.Certificates, observation.Certificate{Since: stored.From.Time, ExpiresAt: stored.Until.Time})
 	}
 	return name, decoded, true
 }
 
-func encodeStints(stints observation.Stints) (list []v1alpha1.RecordedSpan) {
-	for _, stint := range stints {
-		recorded := span(stint.Since, stint.Until)
-		recorded.Digest = stint.Digest
+func encodeVersions(versions observation.PreviousVersions) (list []v1alpha1.RecordedSpan) {
+	for _, version := range versions {
+		recorded := span(version.Since, version.Until)
+		recorded.Digest = version.Digest
 		list = append(list, recorded)
 	}
 	return list
 }
 
-func decodeStints(list []v1alpha1.RecordedSpan) (stints observation.Stints) {
+func decodeVersions(list []v1alpha1.RecordedSpan) (versions observation.PreviousVersions) {
 	for _, recorded := range list {
 		span := observation.Span{Since: recorded.From.Time, Until: recorded.Until.Time}
-		stints = append(stints, observation.Stint{Span: span, Digest: recorded.Digest})
+		versions = append(versions, observation.PreviousVersion{Span: span, Digest: recorded.Digest})
 	}
-	return stints
+	return versions
 }
 
 func encodeKeys(keys observation.Keys) []v1alpha1.KeyRecord {
@@ -97,7 +97,7 @@ func encodeKeys(keys observation.Keys) []v1alpha1.KeyRecord {
 	for _, key := range keys {
 		list = append(list, v1alpha1.KeyRecord{
 			Name: key.Name, Digest: key.Digest, ChangedAt: metav1.NewMicroTime(key.ChangedAt), Added: key.Added,
-			Earlier: encodeStints(key.Earlier),
+			Earlier: encodeVersions(key.Previous),
 		})
 	}
 	return list
@@ -111,20 +111,20 @@ func decodeKeys(record *v1alpha1.SourceRecord) observation.Keys {
 	for i, key := range record.Keys {
 		keys[i] = observation.KeyRecord{
 			Name: intern.String(key.Name), Digest: key.Digest, ChangedAt: key.ChangedAt.Time, Added: key.Added,
-			Earlier: decodeStints(key.Earlier),
+			Previous: decodeVersions(key.Earlier),
 		}
 	}
 	return observation.KeysOf(keys...)
 }
 
-// weightOf is about how many bytes a record takes in a ledger object.
-func weightOf(source deps.Source, record observation.Record) int {
-	const ofRecord, ofKey, ofSpan = 420, 115, 150
-	weight := ofRecord + len(source.Name) + ofSpan*(len(record.Earlier)+len(record.Certificates))
+// recordSize is about how many bytes a record takes in a ledger object.
+func recordSize(source deps.Source, record observation.Record) int {
+	const perRecord, perKey, perSpan = 420, 115, 150
+	size := perRecord + len(source.Name) + perSpan*(len(record.Previous)+len(record.Certificates))
 	for _, key := range record.Keys {
-		weight += ofKey + len(key.Name) + ofSpan*len(key.Earlier)
+		size += perKey + len(key.Name) + perSpan*len(key.Previous)
 	}
-	return weight
+	return size
 }
 
 // encodeAll lists records in a stable order, so that equal content is stored as equal bytes.

@@ -22,7 +22,7 @@ func TestAnExportedRecordShowsARollbackAndNoDigest(t *testing.T) {
 	} {
 		var record *observation.Record
 		for i, digest := range digests {
-			sight := observation.Sight{LastWrite: began.Add(time.Duration(i) * time.Minute), KeyID: "digest-key", Keys: map[string][]byte{}}
+			sight := observation.SourceState{LastWrite: began.Add(time.Duration(i) * time.Minute), KeyID: "digest-key", Keys: map[string][]byte{}}
 			if sight.Fingerprint = []byte(digest + "."); digest != "" {
 				sight.Keys["password"] = []byte(digest)
 			}

@@ -18,7 +18,7 @@ func TestDeliveredChangesAreFlushedTogether(t *testing.T) {
 	}{
 		"none comes":          {want: flushDelay},
 		"a few come":          {every: 2 * time.Second, changes: 3, want: 3*2*time.Second + flushDelay},
-		"they never end":      {every: 2 * time.Second, changes: int(longestFlushDelay / time.Second), want: longestFlushDelay},
+		"they never end":      {every: 2 * time.Second, changes: int(maxFlushDelay / time.Second), want: maxFlushDelay},
 		"the next comes late": {every: flushDelay + time.Second, changes: 1, want: flushDelay},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -31,20 +31,20 @@ func TestDeliveredChangesAreFlushedTogether(t *testing.T) {
 						f.Schedule()
 					}
 				}()
-				if !f.gather(t.Context()) {
+				if !f.debounce(t.Context()) {
 					t.Error("the end of the changes was taken for the shutdown")
 				}
 				if waited := time.Since(began); waited != tc.want {
 					t.Errorf("flushed after %s, want %s", waited, tc.want)
 				}
-				time.Sleep(2 * longestFlushDelay) // All changes have come then.
+				time.Sleep(2 * maxFlushDelay) // All changes have come then.
 			})
 		})
 	}
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithTimeout(t.Context(), time.Second)
 		defer stop()
-		if NewFlusher(nil, clock.RealClock{}).gather(ctx) {
+		if NewFlusher(nil, clock.RealClock{}).debounce(ctx) {
 			t.Error("the shutdown was not noticed")
 		}
 	})

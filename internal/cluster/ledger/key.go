@@ -19,26 +19,26 @@ const KeySecret = "kick-fingerprint-key"
 // keySecretKey is the entry of the KeySecret.
 const keySecretKey = "key"
 
-// KeyFate is the result of KeepKey.
-type KeyFate string
+// KeyResult is the result of ReconcileKey.
+type KeyResult string
 
-// The results of KeepKey.
+// The results of ReconcileKey.
 const (
-	// KeyKept: the Secret holds the key in use.
-	KeyKept KeyFate = "Kept"
+	// KeyUnchanged: the Secret holds the key in use.
+	KeyUnchanged KeyResult = "Kept"
 	// KeyRestored: the Secret was deleted and holds the key in use again. Nothing is lost.
-	KeyRestored KeyFate = "Restored"
+	KeyRestored KeyResult = "Restored"
 	// KeyReplaced: the Secret holds another key, which KICK uses from now on. Every source has to be observed again to rebase its record.
-	KeyReplaced KeyFate = "Replaced"
+	KeyReplaced KeyResult = "Replaced"
 )
 
-// KeepKey reconciles the key in use with its Secret. version is the Secret's current resourceVersion, empty if it was
+// ReconcileKey reconciles the key in use with its Secret. version is the Secret's current resourceVersion, empty if it was
 // deleted. A Secret without a valid key is an error and leaves the key in use unchanged.
-func (s *Store) KeepKey(ctx context.Context, version string) (KeyFate, error) {
+func (s *Store) ReconcileKey(ctx context.Context, version string) (KeyResult, error) {
 	s.keyLock.Lock()
 	defer s.keyLock.Unlock()
 	if version != "" && version == s.keyVersion {
-		return KeyKept, nil
+		return KeyUnchanged, nil
 	}
 	inUse := s.Key()
 	stored, storedVersion, err := s.readKey(ctx)
@@ -47,11 +47,11 @@ func (s *Store) KeepKey(ctx context.Context, version string) (KeyFate, error) {
 		return KeyRestored, err
 	}
 	if err != nil {
-		return KeyKept, err
+		return KeyUnchanged, err
 	}
 	s.keyVersion = storedVersion
 	if stored.ID == inUse.ID {
-		return KeyKept, nil
+		return KeyUnchanged, nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -27,21 +27,21 @@ func TestAnInvalidKeyIsRefused(t *testing.T) {
 	}
 }
 
-func TestTheKeyIsKeptWhateverBecomesOfItsSecret(t *testing.T) {
+func TestTheKeyIsReconciledWithItsSecret(t *testing.T) {
 	const other = "0123456789abcdef0123456789abcdef"
 	for name, tc := range map[string]struct {
 		edit     func(context.Context, client.Client, *corev1.Secret) error
-		want     ledger.KeyFate
+		want     ledger.KeyResult
 		replaced bool // the key in use
 		fails    bool
 	}{
 		"nothing happened": {
-			func(context.Context, client.Client, *corev1.Secret) error { return nil }, ledger.KeyKept, false, false,
+			func(context.Context, client.Client, *corev1.Secret) error { return nil }, ledger.KeyUnchanged, false, false,
 		},
 		"a label was added": {func(ctx context.Context, c client.Client, s *corev1.Secret) error {
 			s.Labels = map[string]string{"a": "b"}
 			return c.Update(ctx, s)
-		}, ledger.KeyKept, false, false},
+		}, ledger.KeyUnchanged, false, false},
 		"it was deleted": {func(ctx context.Context, c client.Client, s *corev1.Secret) error {
 			return c.Delete(ctx, s)
 		}, ledger.KeyRestored, false, false},
@@ -52,7 +52,7 @@ func TestTheKeyIsKeptWhateverBecomesOfItsSecret(t *testing.T) {
 		"the key was spoilt": {func(ctx context.Context, c client.Client, s *corev1.Secret) error {
 			s.Data["key"] = []byte("short")
 			return c.Update(ctx, s)
-		}, ledger.KeyKept, false, true},
+		}, ledger.KeyUnchanged, false, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newClient(t, interceptor.Funcs{})
@@ -69,16 +69,16 @@ func TestTheKeyIsKeptWhateverBecomesOfItsSecret(t *testing.T) {
 			if err := c.Get(t.Context(), client.ObjectKeyFromObject(stored), stored); err == nil {
 				version = stored.ResourceVersion
 			}
-			fate, err := store.KeepKey(t.Context(), version)
-			if fate != tc.want || (err != nil) != tc.fails {
-				t.Errorf("the key was %s, error %v, want %s", fate, err, tc.want)
+			result, err := store.ReconcileKey(t.Context(), version)
+			if result != tc.want || (err != nil) != tc.fails {
+				t.Errorf("the key was %s, error %v, want %s", result, err, tc.want)
 			}
 			if replaced := store.Key().ID != before.ID; replaced != tc.replaced {
 				t.Errorf("another key is in use: %t, want %t", replaced, tc.replaced)
 			}
-			if successor := ledger.NewStore(c, c, "kick-system"); !tc.fails {
-				if err := successor.Load(t.Context()); err != nil || successor.Key().ID != store.Key().ID {
-					t.Errorf("a successor uses key %q, want %q, error %v", successor.Key().ID, store.Key().ID, err)
+			if all := ledger.NewStore(c, c, "kick-system"); !tc.fails {
+				if err := all.Load(t.Context()); err != nil || all.Key().ID != store.Key().ID {
+					t.Errorf("a successor uses key %q, want %q, error %v", all.Key().ID, store.Key().ID, err)
 				}
 			}
 		})

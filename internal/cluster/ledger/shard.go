@@ -17,10 +17,10 @@ import (
 // A shard takes further records while it is below these bounds: well below what etcd admits (1.5 MiB), with room for its
 // records to grow by many keys.
 const (
-	maxRecords = 1000
-	maxWeight  = 512 << 10
-	// mostWeight bounds the growth of a shard's records. Beyond it, a growing record moves to another shard.
-	mostWeight = 2 * maxWeight
+	maxRecords    = 1000
+	softSizeLimit = 512 << 10
+	// hardSizeLimit bounds the growth of a shard's records. Beyond it, a growing record moves to another shard.
+	hardSizeLimit = 2 * softSizeLimit
 )
 
 // shard is one ledger object.
@@ -28,37 +28,37 @@ type shard struct {
 	name            string
 	resourceVersion string
 	records         map[deps.Source]observation.Record
-	// noted counts the deliveries and the writes by owners of content that are noted in memory. stored counts how many of them are durable.
-	noted, stored int
-	// seen and kept count the same for notes of other writes.
-	seen, kept int
+	// updates counts the deliveries and the writes by owners of content that are noted in memory. stored counts how many of them are durable.
+	updates, storedUpdates int
+	// minorUpdates and kept count the same for notes of other writes.
+	minorUpdates, storedMinorUpdates int
 }
 
-// content is the planned state of a shard.
-type content struct {
-	records map[deps.Source]observation.Record
-	noted   int
-	seen    int
-	// left counts the records that move to other shards.
-	left int
+// shardContent is the planned state of a shard.
+type shardContent struct {
+	records      map[deps.Source]observation.Record
+	updates      int
+	minorUpdates int
+	// movedOut counts the records that move to other shards.
+	movedOut int
 }
 
-func weightOfAll(records map[deps.Source]observation.Record) int {
-	weight := 0
+func totalSize(records map[deps.Source]observation.Record) int {
+	size := 0
 	for source, record := range records {
-		weight += weightOf(source, record)
+		size += recordSize(source, record)
 	}
-	return weight
+	return size
 }
 
 // dirty reports whether a note that is to be flushed is in memory alone.
-func (s *shard) dirty() bool { return s.noted != s.stored }
+func (s *shard) dirty() bool { return s.updates != s.storedUpdates }
 
-// adopt takes over an object read from the API server. It skips unreadable records, so their sources get a new baseline.
-func (s *shard) adopt(ctx context.Context, object *v1alpha1.KickLedger) {
+// load takes over an object read from the API server. It skips unreadable records, so their sources get a new baseline.
+func (s *shard) load(ctx context.Context, object *v1alpha1.KickLedger) {
 	s.resourceVersion = object.ResourceVersion
 	s.records = make(map[deps.Source]observation.Record, len(object.Records))
-	s.stored, s.kept = s.noted, s.seen
+	s.storedUpdates, s.storedMinorUpdates = s.updates, s.minorUpdates
 	unreadable := 0
 	for i := range object.Records {
 		source, record, readable := decode(&object.Records[i])
@@ -75,14 +75,14 @@ func (s *shard) adopt(ctx context.Context, object *v1alpha1.KickLedger) {
 }
 
 // snapshot copies the present content for a write.
-func (s *shard) snapshot() *content {
-	return &content{records: maps.Clone(s.records), noted: s.noted, seen: s.seen}
+func (s *shard) snapshot() *shardContent {
+	return &shardContent{records: maps.Clone(s.records), updates: s.updates, minorUpdates: s.minorUpdates}
 }
 
-// settle applies a successful write to memory. It keeps the notes that were made during the write.
-func (s *shard) settle(resourceVersion string, written *content, changes map[deps.Source]change) {
+// applyWrite applies a successful write to memory. It keeps the notes that were made during the write.
+func (s *shard) applyWrite(resourceVersion string, written *shardContent, changes map[deps.Source]change) {
 	s.resourceVersion = resourceVersion
-	s.stored, s.kept = written.noted, written.seen
+	s.storedUpdates, s.storedMinorUpdates = written.updates, written.minorUpdates
 	for source, change := range changes {
 		if record, kept := written.records[source]; kept {
 			s.records[source] = record
@@ -105,7 +105,7 @@ func (s *Store) save(
 		SourceNamespace: namespace,
 		Records:         encodeAll(records),
 	}
-	s.Written()
+	s.OnWrite()
 	if len(records) == 0 && shard.resourceVersion != "" {
 		precondition := client.Preconditions{ResourceVersion: &shard.resourceVersion}
 		return "", client.IgnoreNotFound(s.writer.Delete(ctx, object, precondition))

@@ -18,7 +18,7 @@ import (
 
 // The writer of a source's content has changed a label. The next leader has to know that write, or it would mistake its date
 // for the date of a change.
-func TestASuccessorKnowsTheWritesThatWereSeen(t *testing.T) {
+func TestANewLeaderKnowsTheWritesThatWereSeen(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	at := func(minutes int) time.Time { return noon.Add(time.Duration(minutes) * time.Minute) }
 	scheme := runtime.NewScheme()
@@ -36,8 +36,8 @@ func TestASuccessorKnowsTheWritesThatWereSeen(t *testing.T) {
 		return store
 	}
 	key := source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}}
-	sight := func(version, content, under string, lastWrite time.Time) observation.Sight {
-		return observation.Sight{ResourceVersion: version, Fingerprint: []byte(content), KeyID: under, LastWrite: lastWrite}
+	sight := func(version, content, under string, lastWrite time.Time) observation.SourceState {
+		return observation.SourceState{ResourceVersion: version, Fingerprint: []byte(content), KeyID: under, LastWrite: lastWrite}
 	}
 
 	store := lead()
@@ -50,7 +50,7 @@ func TestASuccessorKnowsTheWritesThatWereSeen(t *testing.T) {
 	if result != observation.MetaOnly {
 		t.Fatal(result)
 	}
-	store.Note(key, *store.Get(key), labelled)
+	store.UpdateInMemory(key, *store.Get(key), labelled)
 	stopped, stop := context.WithCancel(t.Context())
 	stop()
 	if err := NewFlusher(store, clocktesting.NewFakeClock(noon)).Start(stopped); err != nil {

@@ -47,16 +47,16 @@ func (s *Snapshot) add(object *v1alpha1.KickLedger) {
 	}
 }
 
-// present stands for the digest of the present content, and of a key that exists.
-var present = []byte{1}
+// currentDigest stands for the digest of the present content, and of a key that exists.
+var currentDigest = []byte{1}
 
 func withoutDigests(record observation.Record) observation.Record {
-	record.Fingerprint, record.Earlier = present, record.Earlier.Numbered(record.Fingerprint, present)
+	record.Fingerprint, record.Previous = currentDigest, record.Previous.Redacted(record.Fingerprint, currentDigest)
 	for i, key := range record.Keys {
 		if key.Digest != nil {
-			record.Keys[i].Digest = present
+			record.Keys[i].Digest = currentDigest
 		}
-		record.Keys[i].Earlier = key.Earlier.Numbered(key.Digest, record.Keys[i].Digest)
+		record.Keys[i].Previous = key.Previous.Redacted(key.Digest, record.Keys[i].Digest)
 	}
 	return record
 }

@@ -20,8 +20,8 @@ func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 	changed := time.Date(2026, 8, 6, 12, 0, 0, 1000, time.UTC)
 	stored := observation.Record{
 		ResourceVersion: "7", ChangedAt: changed, Fingerprint: []byte("digest-of-all"), KeyID: "k", Pending: true,
-		Earlier: observation.Stints{{Digest: []byte("digest-of-all")}, {Digest: []byte("digest-between")}},
-		Keys:    observation.Keys{{Name: "gone", ChangedAt: changed}, {Name: "user", Digest: []byte("digest-u"), ChangedAt: changed}},
+		Previous: observation.PreviousVersions{{Digest: []byte("digest-of-all")}, {Digest: []byte("digest-between")}},
+		Keys:     observation.Keys{{Name: "gone", ChangedAt: changed}, {Name: "user", Digest: []byte("digest-u"), ChangedAt: changed}},
 	}
 	if err := put(t, store, key("db"), stored); err != nil {
 		t.Fatal(err)
@@ -35,20 +35,20 @@ func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 		t.Fatalf("read %+v", read)
 	}
 	reference := deps.Reference{Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}, RequiredKeys: []string{"user"}}
-	if lacks := read.Lacks(reference); lacks != "" {
+	if lacks := read.MissingKey(reference); lacks != "" {
 		t.Errorf("lacks %q, which exists", lacks)
 	}
 	reference.RequiredKeys = []string{"gone"}
-	if lacks := read.Lacks(reference); lacks != "gone" {
+	if lacks := read.MissingKey(reference); lacks != "gone" {
 		t.Errorf("lacks %q, want the removed key", lacks)
 	}
-	if spans := read.Returned(deps.Reference{Whole: true}); len(spans) != 1 {
-		t.Fatalf("the content was there before in %v, of %v", spans, read.Earlier)
+	if spans := read.SameContentPeriods(deps.Reference{AllKeys: true}); len(spans) != 1 {
+		t.Fatalf("the content was there before in %v, of %v", spans, read.Previous)
 	}
-	if revert, _ := read.Revert(); !revert.Older {
-		t.Errorf("the order of the contents is lost: %v", read.Earlier)
+	if revert, _ := read.Revert(); !revert.ToOlderContent {
+		t.Errorf("the order of the contents is lost: %v", read.Previous)
 	}
-	if text := fmt.Sprintf("%s %+v %s %s", read.Fingerprint, read.Keys, read.Earlier[0].Digest, read.Earlier[1].Digest); strings.Contains(text, "digest") {
+	if text := fmt.Sprintf("%s %+v %s %s", read.Fingerprint, read.Keys, read.Previous[0].Digest, read.Previous[1].Digest); strings.Contains(text, "digest") {
 		t.Errorf("a digest is told: %s", text)
 	}
 	if snapshot.Size() != 1 || snapshot.Pending() != 1 || snapshot.Ledgers() != 1 {

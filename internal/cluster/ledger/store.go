@@ -29,28 +29,28 @@ type Store struct {
 	writer    client.Writer
 	namespace string
 
-	// Written counts the writes of ledger objects.
-	Written func()
-	// WriteFailed counts the writes that failed, other than by a lost race.
-	WriteFailed func()
-	// Undecided receives the sources to observe again after another writer changed their records.
-	Undecided func(...source.Key)
+	// OnWrite counts the writes of ledger objects.
+	OnWrite func()
+	// OnWriteError counts the writes that failed, other than by a lost race.
+	OnWriteError func()
+	// OnConflict receives the sources to observe again after another writer changed their records.
+	OnConflict func(...source.Key)
 
-	// keyLock serializes KeepKey. keyVersion is the last seen resourceVersion of the key's Secret.
+	// keyLock serializes ReconcileKey. keyVersion is the last seen resourceVersion of the key's Secret.
 	keyLock    sync.Mutex
 	keyVersion string
 
-	mu     sync.Mutex
-	loaded bool
-	key    fingerprint.Key
-	books  map[string]*book
+	mu      sync.Mutex
+	loaded  bool
+	key     fingerprint.Key
+	ledgers map[string]*namespaceLedger
 }
 
 // NewStore returns a store that keeps its objects in the given namespace. The reader must not be a cache.
 func NewStore(reader client.Reader, writer client.Writer, namespace string) *Store {
 	return &Store{
-		reader: reader, writer: writer, namespace: namespace, books: map[string]*book{},
-		Written: func() {}, WriteFailed: func() {}, Undecided: func(...source.Key) {},
+		reader: reader, writer: writer, namespace: namespace, ledgers: map[string]*namespaceLedger{},
+		OnWrite: func() {}, OnWriteError: func() {}, OnConflict: func(...source.Key) {},
 	}
 }
 
@@ -65,20 +65,20 @@ func (s *Store) Load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	books := map[string]*book{}
+	ledgers := map[string]*namespaceLedger{}
 	err = eachLedger(ctx, s.reader, s.namespace, func(object *v1alpha1.KickLedger) {
 		name := object.SourceNamespace
-		if books[name] == nil {
-			books[name] = &book{store: s, namespace: name}
+		if ledgers[name] == nil {
+			ledgers[name] = &namespaceLedger{store: s, namespace: name}
 		}
 		shard := &shard{name: object.Name}
-		shard.adopt(ctx, object)
-		books[name].shards = append(books[name].shards, shard)
+		shard.load(ctx, object)
+		ledgers[name].shards = append(ledgers[name].shards, shard)
 	})
 	if err != nil {
 		return fmt.Errorf("load the ledgers: %w", err)
 	}
-	s.key, s.books, s.loaded = key, books, true
+	s.key, s.ledgers, s.loaded = key, ledgers, true
 	return nil
 }
 
@@ -107,17 +107,17 @@ func (s *Store) Key() fingerprint.Key {
 
 // Get returns the record of a source, nil if there is none. The record is durable, except for changes by Note.
 func (s *Store) Get(key source.Key) *observation.Record {
-	book := s.book(key.Namespace, false)
-	if book == nil {
+	nsLedger := s.ledgerFor(key.Namespace, false)
+	if nsLedger == nil {
 		return nil
 	}
-	return book.get(key.Source)
+	return nsLedger.get(key.Source)
 }
 
 // Put stores a record and waits until it is durable. Records of one namespace that arrive during a write share the next
 // write. Put fails if the current record is not before (nil for none); the caller then has to observe the source again.
 func (s *Store) Put(ctx context.Context, key source.Key, before *observation.Record, record observation.Record) error {
-	return s.book(key.Namespace, true).commit(ctx, map[deps.Source]change{key.Source: {before: before, after: &record}})
+	return s.ledgerFor(key.Namespace, true).commit(ctx, map[deps.Source]change{key.Source: {before: before, after: &record}})
 }
 
 // PutAll stores the first records of several sources of one namespace, and waits until they are durable. If a source already
@@ -127,23 +127,23 @@ func (s *Store) PutAll(ctx context.Context, namespace string, records map[deps.S
 	for source, record := range records {
 		changes[source] = change{after: &record}
 	}
-	return s.book(namespace, true).commit(ctx, changes)
+	return s.ledgerFor(namespace, true).commit(ctx, changes)
 }
 
-// Forget removes the record of a source and returns when that is durable.
-func (s *Store) Forget(ctx context.Context, key source.Key) error {
+// Delete removes the record of a source and returns when that is durable.
+func (s *Store) Delete(ctx context.Context, key source.Key) error {
 	present := s.Get(key)
 	if present == nil {
 		return nil
 	}
-	return s.book(key.Namespace, true).commit(ctx, map[deps.Source]change{key.Source: {before: present}})
+	return s.ledgerFor(key.Namespace, true).commit(ctx, map[deps.Source]change{key.Source: {before: present}})
 }
 
-// Note changes a record in memory, and a later write makes it durable. Use it only for facts that may be lost, such as a
+// UpdateInMemory changes a record in memory, and a later write makes it durable. Use it only for facts that may be lost, such as a
 // seen version or a delivered change. If the current record is not before, the note is dropped and the source is observed again.
-func (s *Store) Note(key source.Key, before, record observation.Record) {
-	if !s.book(key.Namespace, true).note(key.Source, before, record) {
-		s.Undecided(key)
+func (s *Store) UpdateInMemory(key source.Key, before, record observation.Record) {
+	if !s.ledgerFor(key.Namespace, true).updateInMemory(key.Source, before, record) {
+		s.OnConflict(key)
 	}
 }
 
@@ -152,8 +152,8 @@ func (s *Store) Keys() []source.Key {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var keys []source.Key
-	for _, book := range s.books {
-		keys = append(keys, book.keys()...)
+	for _, nsLedger := range s.ledgers {
+		keys = append(keys, nsLedger.keys()...)
 	}
 	return keys
 }
@@ -164,29 +164,29 @@ func (s *Store) Size() int { return len(s.Keys()) }
 // Flush stores the noted deliveries, and the noted writes by owners of content.
 func (s *Store) Flush(ctx context.Context) error { return s.flush(ctx, false) }
 
-// Leave stores all notes. A version that stays behind costs the next leader a read, and leaves the plugin in doubt meanwhile.
-func (s *Store) Leave(ctx context.Context) error { return s.flush(ctx, true) }
+// FlushAll stores all notes. A version that stays behind costs the next leader a read, and leaves the plugin in doubt meanwhile.
+func (s *Store) FlushAll(ctx context.Context) error { return s.flush(ctx, true) }
 
-func (s *Store) flush(ctx context.Context, successor bool) error {
+func (s *Store) flush(ctx context.Context, all bool) error {
 	s.mu.Lock()
-	books := slices.Collect(maps.Values(s.books))
+	ledgers := slices.Collect(maps.Values(s.ledgers))
 	s.mu.Unlock()
-	var fails []error // A failing ledger must not block the others.
-	for _, book := range books {
+	var errs []error // A failing ledger must not block the others.
+	for _, nsLedger := range ledgers {
 		if ctx.Err() != nil {
 			break
 		}
-		fails = append(fails, book.flush(ctx, successor))
+		errs = append(errs, nsLedger.flush(ctx, all))
 	}
-	return errors.Join(append(fails, ctx.Err())...)
+	return errors.Join(append(errs, ctx.Err())...)
 }
 
-// book returns the book of a namespace. A missing book is created if open is true, and nil otherwise.
-func (s *Store) book(namespace string, open bool) *book {
+// ledgerFor returns the book of a namespace. A missing book is created if open is true, and nil otherwise.
+func (s *Store) ledgerFor(namespace string, create bool) *namespaceLedger {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.books[namespace] == nil && open {
-		s.books[namespace] = &book{store: s, namespace: namespace}
+	if s.ledgers[namespace] == nil && create {
+		s.ledgers[namespace] = &namespaceLedger{store: s, namespace: namespace}
 	}
-	return s.books[namespace]
+	return s.ledgers[namespace]
 }

@@ -69,12 +69,12 @@ func TestARecordSurvivesTheProcess(t *testing.T) {
 	if err := put(t, loaded(t, c), key("db"), record("7", true)); err != nil {
 		t.Fatal(err)
 	}
-	successor := loaded(t, c)
-	got := successor.Get(key("db"))
+	all := loaded(t, c)
+	got := all.Get(key("db"))
 	if got == nil || got.ResourceVersion != "7" || !got.Pending || !got.ChangedAt.Equal(record("7", true).ChangedAt) {
 		t.Fatalf("the successor finds %+v", got)
 	}
-	if first, second := loaded(t, c).Key(), successor.Key(); first.ID != second.ID {
+	if first, second := loaded(t, c).Key(), all.Key(); first.ID != second.ID {
 		t.Errorf("the fingerprint key was made anew: %s, %s", first.ID, second.ID)
 	}
 }
@@ -165,7 +165,7 @@ func TestWritesOfOneNamespaceAreGrouped(t *testing.T) {
 		},
 	})
 	store := loaded(t, c)
-	store.Written = func() { writes++ }
+	store.OnWrite = func() { writes++ }
 	const sources = 50
 	var started, group sync.WaitGroup
 	started.Add(sources)
@@ -206,12 +206,12 @@ func TestADeletedLedgerIsRecreatedFromMemory(t *testing.T) {
 	if err := put(t, store, key("a"), record("2", true)); err != nil {
 		t.Fatal(err)
 	}
-	if successor := loaded(t, c); successor.Get(key("a")) == nil || successor.Get(key("b")) == nil {
+	if all := loaded(t, c); all.Get(key("a")) == nil || all.Get(key("b")) == nil {
 		t.Error("records were lost with the object")
 	}
 }
 
-func TestARecordThatCannotBeReadIsLikeNone(t *testing.T) {
+func TestAnUnreadableRecordIsIgnored(t *testing.T) {
 	for name, text := range map[string]string{
 		"no JSON":          `"Secret db"`,
 		"another type":     `{"kind":"Secret","name":"db"}`,
@@ -258,8 +258,8 @@ func TestDeliveredChangesAreFlushedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	writes := 0
-	store.Written = func() { writes++ }
-	store.Note(key("db"), *store.Get(key("db")), record("1", false))
+	store.OnWrite = func() { writes++ }
+	store.UpdateInMemory(key("db"), *store.Get(key("db")), record("1", false))
 	for range 2 {
 		if err := store.Flush(t.Context()); err != nil {
 			t.Fatal(err)
@@ -273,15 +273,15 @@ func TestDeliveredChangesAreFlushedOnce(t *testing.T) {
 	}
 }
 
-func TestAMetadataNoteIsNotWritten(t *testing.T) {
+func TestAMetadataUpdateIsNotWritten(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store := loaded(t, c)
 	if err := put(t, store, key("db"), record("1", false)); err != nil {
 		t.Fatal(err)
 	}
 	writes := 0
-	store.Written = func() { writes++ }
-	store.Note(key("db"), *store.Get(key("db")), record("2", false))
+	store.OnWrite = func() { writes++ }
+	store.UpdateInMemory(key("db"), *store.Get(key("db")), record("2", false))
 	if err := store.Flush(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -290,7 +290,7 @@ func TestAMetadataNoteIsNotWritten(t *testing.T) {
 	}
 }
 
-func TestALedgerIsShardedAndGoesWithItsLastRecord(t *testing.T) {
+func TestALedgerIsShardedAndDeletedWithItsLastRecord(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store := loaded(t, c)
 	const sources = 1001
@@ -316,10 +316,10 @@ func TestALedgerIsShardedAndGoesWithItsLastRecord(t *testing.T) {
 	if objects, records := count(); objects != 2 || records != sources {
 		t.Errorf("%d objects hold %d records, want 2 and %d", objects, records, sources)
 	}
-	successor := loaded(t, c)
+	all := loaded(t, c)
 	for i := range sources {
 		group.Go(func() {
-			if err := successor.Forget(t.Context(), key(fmt.Sprint(i))); err != nil {
+			if err := all.Delete(t.Context(), key(fmt.Sprint(i))); err != nil {
 				t.Error(err)
 			}
 		})
@@ -333,7 +333,7 @@ func TestALedgerIsShardedAndGoesWithItsLastRecord(t *testing.T) {
 func TestRecordsThatComeTogetherAreWrittenTogether(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store, writes := loaded(t, c), 0
-	store.Written = func() { writes++ }
+	store.OnWrite = func() { writes++ }
 	records := map[deps.Source]observation.Record{}
 	for i := range 20 {
 		records[key(fmt.Sprintf("s%d", i)).Source] = record("7", true)

@@ -72,14 +72,14 @@ func (w *Watch) entry(name cache.ObjectName) *entry {
 	return &entry{ObjectName: name}
 }
 
-// reduce turns an object of the reflector into an entry, unless it is one already.
-func (w *Watch) reduce(object any) *entry {
+// toEntry turns an object of the reflector into an entry, unless it is one already.
+func (w *Watch) toEntry(object any) *entry {
 	read, ok := object.(*unstructured.Unstructured)
 	if !ok {
 		return object.(*entry)
 	}
 	name := cache.NewObjectName(intern.String(read.GetNamespace()), read.GetName())
-	return &entry{ObjectName: name, uid: read.GetUID(), value: w.kind.Reduce(read)}
+	return &entry{ObjectName: name, uid: read.GetUID(), value: w.kind.Transform(read)}
 }
 
 // put stores or removes an object, and reports the change.
@@ -95,8 +95,8 @@ func (w *Watch) put(ctx context.Context, next *entry) {
 	} else {
 		_ = w.objects.Update(next)
 	}
-	if w.kind.Changed != nil {
-		w.kind.Changed(ctx, old.value, next.value)
+	if w.kind.OnChange != nil {
+		w.kind.OnChange(ctx, old.value, next.value)
 	}
 }
 
@@ -104,7 +104,7 @@ func (w *Watch) put(ctx context.Context, next *entry) {
 func (w *Watch) replace(ctx context.Context, namespace string, objects []any) {
 	listed := make(map[cache.ObjectName]bool, len(objects))
 	for _, object := range objects {
-		e := w.reduce(object)
+		e := w.toEntry(object)
 		listed[e.ObjectName] = true
 		w.put(ctx, e)
 	}

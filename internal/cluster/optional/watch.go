@@ -14,8 +14,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/watching"
 )
 
-// settleTime bounds how long a caller waits for the discovery and the first list of a kind.
-const settleTime = 5 * time.Second
+// syncTimeout bounds how long a caller waits for the discovery and the first list of a kind.
+const syncTimeout = 5 * time.Second
 
 // State says whether the cache of a kind can be trusted.
 type State int
@@ -45,17 +45,17 @@ type Watch struct {
 	objects cache.Indexer
 
 	mu sync.Mutex
-	// feeds fill the cache, one for each namespace or one for all. There are none while the kind is not known to be served.
-	feeds []*feed
+	// reflectors fill the cache, one for each namespace or one for all. There are none while the kind is not known to be served.
+	reflectors []*namespaceReflector
 	// stop ends the feeds and waits for them.
 	stop func()
-	// asked is true while Settle or a feed needs an answer of the discovery.
-	asked bool
-	// answered is when the discovery last answered, and fault is its error.
-	answered time.Time
-	fault    error
-	// news is closed and replaced whenever the fields above or those of a feed change.
-	news chan struct{}
+	// discoveryRequested is true while Settle or a feed needs an answer of the discovery.
+	discoveryRequested bool
+	// discoveredAt is when the discovery last answered, and fault is its error.
+	discoveredAt time.Time
+	discoveryErr error
+	// stateChanged is closed and replaced whenever the fields above or those of a feed change.
+	stateChanged chan struct{}
 }
 
 func newWatch(watcher *Watcher, kind Kind) *Watch {
@@ -63,7 +63,7 @@ func newWatch(watcher *Watcher, kind Kind) *Watch {
 		kind.Namespaces = []string{metav1.NamespaceAll}
 	}
 	kind.Namespaces = slices.Compact(slices.Sorted(slices.Values(kind.Namespaces)))
-	return &Watch{kind: kind, watcher: watcher, objects: newIndexer(kind.Indexes), news: make(chan struct{})}
+	return &Watch{kind: kind, watcher: watcher, objects: newIndexer(kind.Indexes), stateChanged: make(chan struct{})}
 }
 
 // Availability returns the present state. It neither waits nor asks.
@@ -76,58 +76,60 @@ func (w *Watch) Availability() Availability {
 func (w *Watch) availability() Availability {
 	name := w.kind.Resource.GroupResource().String()
 	switch {
-	case slices.ContainsFunc(w.feeds, func(f *feed) bool { return f.refusal != nil }):
+	case slices.ContainsFunc(w.reflectors, func(f *namespaceReflector) bool { return f.forbiddenErr != nil }):
 		return Availability{Forbidden, "KICK does not have permission to list or watch " + name}
-	case slices.ContainsFunc(w.feeds, func(f *feed) bool { return !f.listed || !f.watched }):
+	case slices.ContainsFunc(w.reflectors, func(f *namespaceReflector) bool { return !f.listed || !f.watched }):
 		return Availability{Pending, name + " are being listed"}
-	case len(w.feeds) > 0:
+	case len(w.reflectors) > 0:
 		return Availability{State: Readable}
-	case w.answered.IsZero() || w.fault != nil:
+	case w.discoveredAt.IsZero() || w.discoveryErr != nil:
 		return Availability{Pending, name + " are not watched yet"}
 	default:
 		return Availability{Absent, "the API server does not serve " + name}
 	}
 }
 
-// Refusal returns the API server's error while the state is Forbidden. It tells a missing permission from rejected credentials.
-func (w *Watch) Refusal() (err error) {
+// ForbiddenError returns the API server's error while the state is Forbidden. It tells a missing permission from rejected credentials.
+func (w *Watch) ForbiddenError() (err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, f := range w.feeds {
-		err = cmp.Or(err, f.refusal)
+	for _, f := range w.reflectors {
+		err = cmp.Or(err, f.forbiddenErr)
 	}
 	return err
 }
 
-// Settle waits a few seconds at most for the discovery and the first list. It looks for the kind even if that is not wanted,
+// WaitForSync waits a few seconds at most for the discovery and the first list. It looks for the kind even if that is not wanted,
 // unless the API server has lately said that it does not serve it.
-func (w *Watch) Settle(ctx context.Context) Availability { return w.SettleSince(ctx, time.Time{}) }
+func (w *Watch) WaitForSync(ctx context.Context) Availability {
+	return w.WaitForSyncSince(ctx, time.Time{})
+}
 
-// SettleSince is Settle, but it also distrusts an answer from before an instant.
-func (w *Watch) SettleSince(ctx context.Context, since time.Time) Availability {
+// WaitForSyncSince is Settle, but it also distrusts an answer from before an instant.
+func (w *Watch) WaitForSyncSince(ctx context.Context, since time.Time) Availability {
 	w.mu.Lock()
-	now, news := w.availability(), w.news
-	distrusted := w.answered.Before(since) && w.watcher.clock.Since(since) >= 0
-	needsAnswer := now.State == Pending || distrusted || w.watcher.clock.Since(w.answered) >= discoveryPeriod
-	ask := needsAnswer && len(w.feeds) == 0
-	w.asked = w.asked || ask
+	now, stateChanged := w.availability(), w.stateChanged
+	outdated := w.discoveredAt.Before(since) && w.watcher.clock.Since(since) >= 0
+	needsDiscovery := now.State == Pending || outdated || w.watcher.clock.Since(w.discoveredAt) >= discoveryPeriod
+	discover := needsDiscovery && len(w.reflectors) == 0
+	w.discoveryRequested = w.discoveryRequested || discover
 	w.mu.Unlock()
-	if ask {
-		w.watcher.Nudge()
+	if discover {
+		w.watcher.TriggerDiscovery()
 	} else if now.State != Pending {
 		return now
 	}
-	ctx, cancel := context.WithTimeout(ctx, settleTime)
+	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	for {
 		select {
-		case <-news:
+		case <-stateChanged:
 		case <-ctx.Done():
 			return w.Availability()
 		}
 		w.mu.Lock()
-		now, news = w.availability(), w.news
-		listing := now.State == Pending && len(w.feeds) > 0
+		now, stateChanged = w.availability(), w.stateChanged
+		listing := now.State == Pending && len(w.reflectors) > 0
 		w.mu.Unlock()
 		if !listing {
 			return now
@@ -141,8 +143,8 @@ func (w *Watch) update(ctx context.Context, change func()) {
 	before := w.availability().State
 	change()
 	after := w.availability()
-	close(w.news)
-	w.news = make(chan struct{})
+	close(w.stateChanged)
+	w.stateChanged = make(chan struct{})
 	w.mu.Unlock()
 	if before == after.State {
 		return
@@ -154,39 +156,39 @@ func (w *Watch) update(ctx context.Context, change func()) {
 	case Absent:
 		log.Info("not watching an optional resource", "reason", after.Message)
 	case Forbidden: // The API server's answer names the account and the exact permission.
-		log.Info("not watching an optional resource", "reason", after.Message, "error", w.Refusal())
+		log.Info("not watching an optional resource", "reason", after.Message, "error", w.ForbiddenError())
 	case Pending:
 	}
-	if w.kind.Turned != nil {
-		w.kind.Turned(ctx)
+	if w.kind.OnAvailabilityChange != nil {
+		w.kind.OnAvailabilityChange(ctx)
 	}
 }
 
-// due reports whether the discovery has to ask for the kind.
-func (w *Watch) due(ctx context.Context) (bool, error) {
+// needsDiscovery reports whether the discovery has to ask for the kind.
+func (w *Watch) needsDiscovery(ctx context.Context) (bool, error) {
 	w.mu.Lock()
-	asked, running := w.asked, len(w.feeds) > 0
+	requested, running := w.discoveryRequested, len(w.reflectors) > 0
 	w.mu.Unlock()
-	if asked || running || w.kind.Wanted == nil {
-		return asked, nil
+	if requested || running || w.kind.Wanted == nil {
+		return requested, nil
 	}
 	wanted, err := w.kind.Wanted(ctx)
 	return wanted && err == nil, err
 }
 
-// discovered starts or stops the feeds after an answer of the discovery. Only the discovery calls it, so calls never overlap.
-func (w *Watch) discovered(ctx context.Context, served bool, fault error) {
-	gone := fault == nil && !served
+// handleDiscovery starts or stops the feeds after an answer of the discovery. Only the discovery calls it, so calls never overlap.
+func (w *Watch) handleDiscovery(ctx context.Context, served bool, discoveryErr error) {
+	gone := discoveryErr == nil && !served
 	if gone && w.stop != nil {
 		w.stop()
 		w.stop = nil
 		w.replace(ctx, metav1.NamespaceAll, nil)
 	}
 	w.update(ctx, func() {
-		w.asked, w.answered, w.fault = fault != nil, w.watcher.clock.Now(), fault
+		w.discoveryRequested, w.discoveredAt, w.discoveryErr = discoveryErr != nil, w.watcher.clock.Now(), discoveryErr
 		switch {
 		case gone:
-			w.feeds = nil
+			w.reflectors = nil
 		case served && w.stop == nil:
 			w.start(ctx)
 		}
@@ -195,14 +197,14 @@ func (w *Watch) discovered(ctx context.Context, served bool, fault error) {
 
 // start runs the feeds. w.mu is held.
 func (w *Watch) start(ctx context.Context) {
-	if !w.kind.Essential {
-		ctx = watching.Dispensable(ctx)
+	if !w.kind.RequiredForReadiness {
+		ctx = watching.WithOptional(ctx)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	for _, namespace := range w.kind.Namespaces {
-		f := &feed{watch: w, namespace: namespace, client: w.watcher.dynamic.Resource(w.kind.Resource).Namespace(namespace)}
-		w.feeds = append(w.feeds, f)
+		f := &namespaceReflector{watch: w, namespace: namespace, client: w.watcher.dynamic.Resource(w.kind.Resource).Namespace(namespace)}
+		w.reflectors = append(w.reflectors, f)
 		running.Go(func() { f.run(ctx) })
 	}
 	w.stop = func() {

@@ -25,8 +25,8 @@ import (
 const (
 	// discoveryPeriod is how long the answer holds that a kind is not served.
 	discoveryPeriod = 30 * time.Second
-	// discoveryPause is the shortest time between two discoveries.
-	discoveryPause = 200 * time.Millisecond
+	// minDiscoveryInterval is the shortest time between two discoveries.
+	minDiscoveryInterval = 200 * time.Millisecond
 )
 
 // Kind describes what to watch. Resource and Reduce are required.
@@ -35,20 +35,20 @@ type Kind struct {
 	// Namespaces are the watched namespaces; nil stands for all.
 	Namespaces                   []string
 	LabelSelector, FieldSelector string
-	// Reduce returns what the cache keeps of an object. Nobody may modify that value later. With nil, the object counts as missing.
-	Reduce func(*unstructured.Unstructured) any
+	// Transform returns what the cache keeps of an object. Nobody may modify that value later. With nil, the object counts as missing.
+	Transform func(*unstructured.Unstructured) any
 	// Indexes return the values under which ByIndex finds a reduced object.
 	Indexes map[string]func(any) []string
-	// Essential makes the replica unready while the API server refuses the watch.
-	Essential bool
+	// RequiredForReadiness makes the replica unready while the API server refuses the watch.
+	RequiredForReadiness bool
 
 	// Wanted reports whether to look for the kind now. Without it, only Settle looks. A running watch stays when it turns false.
 	Wanted func(context.Context) (bool, error)
-	// Changed is called with the reduced values after the cache has changed; nil stands for no object. That includes the first
+	// OnChange is called with the reduced values after the cache has changed; nil stands for no object. That includes the first
 	// list and the end of the kind. Writes that leave the reduced value equal are left out. The watch stands still during the call.
-	Changed func(ctx context.Context, before, after any)
-	// Turned is called after the availability has changed.
-	Turned func(context.Context)
+	OnChange func(ctx context.Context, before, after any)
+	// OnAvailabilityChange is called after the availability has changed.
+	OnAvailabilityChange func(context.Context)
 }
 
 // Watcher discovers and watches the kinds that were added to it.
@@ -56,7 +56,7 @@ type Watcher struct {
 	dynamic   dynamic.Interface
 	discovery discovery.ServerResourcesInterface
 	clock     clock.PassiveClock
-	nudges    chan struct{}
+	triggers  chan struct{}
 
 	mu      sync.Mutex
 	watches []*Watch
@@ -77,7 +77,7 @@ func New(config *rest.Config, connections *http.Client) (*Watcher, error) {
 
 // NewWithClients returns a watcher that uses the given clients.
 func NewWithClients(objects dynamic.Interface, kinds discovery.ServerResourcesInterface) *Watcher {
-	return &Watcher{dynamic: objects, discovery: kinds, clock: clock.RealClock{}, nudges: make(chan struct{}, 1)}
+	return &Watcher{dynamic: objects, discovery: kinds, clock: clock.RealClock{}, triggers: make(chan struct{}, 1)}
 }
 
 // Add registers a kind. The watcher asks nothing about it until it is wanted or settled.
@@ -89,10 +89,10 @@ func (w *Watcher) Add(kind Kind) *Watch {
 	return watch
 }
 
-// Nudge triggers a discovery now, for example because a kind has become wanted.
-func (w *Watcher) Nudge() {
+// TriggerDiscovery triggers a discovery now, for example because a kind has become wanted.
+func (w *Watcher) TriggerDiscovery() {
 	select {
-	case w.nudges <- struct{}{}:
+	case w.triggers <- struct{}{}:
 	default: // One is due already.
 	}
 }
@@ -104,19 +104,19 @@ func (w *Watcher) Start(ctx context.Context) error {
 		if err := w.Discover(ctx); err != nil {
 			ctrl.LoggerFrom(ctx).Error(err, "cannot discover optional resources; will retry")
 		}
-		if !wait(ctx, discoveryPause, nil) || !wait(ctx, discoveryPeriod, w.nudges) {
+		if !wait(ctx, minDiscoveryInterval, nil) || !wait(ctx, discoveryPeriod, w.triggers) {
 			return nil
 		}
 	}
 }
 
 // wait returns false when the context has ended.
-func wait(ctx context.Context, pause time.Duration, nudges <-chan struct{}) bool {
+func wait(ctx context.Context, delay time.Duration, triggers <-chan struct{}) bool {
 	select {
 	case <-ctx.Done():
 		return false
-	case <-time.After(pause):
-	case <-nudges:
+	case <-time.After(delay):
+	case <-triggers:
 	}
 	return true
 }
@@ -127,17 +127,17 @@ func (w *Watcher) Discover(ctx context.Context) error {
 	w.mu.Lock()
 	watches := slices.Clone(w.watches)
 	w.mu.Unlock()
-	var faults []error
+	var errs []error
 	for _, watch := range watches {
-		due, err := watch.due(ctx)
+		due, err := watch.needsDiscovery(ctx)
 		if due {
 			var served bool
 			served, err = w.served(watch.kind.Resource)
-			watch.discovered(ctx, served, err)
+			watch.handleDiscovery(ctx, served, err)
 		}
-		faults = append(faults, err)
+		errs = append(errs, err)
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 // served asks the API server whether it serves a kind.

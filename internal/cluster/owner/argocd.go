@@ -60,9 +60,9 @@ type argoResource struct {
 	RequiresPruning bool   `json:"requiresPruning"`
 }
 
-// tooLarge begins the message of the condition by which Argo CD says that it could not store a status
+// statusTooLargePrefix begins the message of the condition by which Argo CD says that it could not store a status
 // (argoproj/argo-cd, controller/appcontroller.go, persistAppStatus).
-const tooLarge = "Application status exceeds"
+const statusTooLargePrefix = "Application status exceeds"
 
 func parseApplication(options Options, object *unstructured.Unstructured) any {
 	var read argoApplication
@@ -74,9 +74,9 @@ func parseApplication(options Options, object *unstructured.Unstructured) any {
 		Namespace: object.GetNamespace(), Name: object.GetName(),
 		Deleting: object.GetDeletionTimestamp() != nil, SkipReconcile: skip, RefreshRequested: refresh,
 		Project: read.Spec.Project, Destination: read.Spec.Destination,
-		ControllerNamespace: options.plane(read.Status.ControllerNamespace, object.GetNamespace()),
+		ControllerNamespace: options.controlPlaneNamespace(read.Status.ControllerNamespace, object.GetNamespace()),
 		Sync: gitops.Sync{
-			Status: read.Status.Sync.Status, Outdated: outdated(object.Object), Attempt: attempt(object.Object),
+			Status: read.Status.Sync.Status, SpecChanged: specChanged(object.Object), LastSyncPhase: lastSyncPhase(object.Object),
 			RolledBack: rolledBack(object.Object),
 		},
 	}
@@ -85,12 +85,12 @@ func parseApplication(options Options, object *unstructured.Unstructured) any {
 		a.Prune, a.SelfHeal = automated.Prune, automated.SelfHeal
 	}
 	// Only this field says that there is an operation. A phase in status.operationState may be left over.
-	if at(object.Object, "operation") != nil {
+	if nestedField(object.Object, "operation") != nil {
 		a.Operation = &gitops.Operation{Message: read.Status.OperationState.Message}
 	}
 	for _, condition := range read.Status.Conditions {
 		a.ConditionTypes = append(a.ConditionTypes, condition.Type)
-		a.Sync.Stale = a.Sync.Stale || strings.HasPrefix(condition.Message, tooLarge)
+		a.Sync.StatusTooLarge = a.Sync.StatusTooLarge || strings.HasPrefix(condition.Message, statusTooLargePrefix)
 	}
 	addResources(a, read.Status.Resources)
 	return a
@@ -104,9 +104,9 @@ func addResources(a *gitops.Application, resources []argoResource) {
 			continue
 		case resource.Status == "Synced":
 		case resource.RequiresPruning:
-			a.Surplus++
+			a.PrunableCount++
 		default:
-			a.Differing++
+			a.OutOfSyncCount++
 		}
 		if id, isWorkload := workloadID(resource.Group, resource.Kind, resource.Namespace, resource.Name); isWorkload {
 			a.Workloads = append(a.Workloads, gitops.ListedWorkload{ID: id, Status: resource.Status})
@@ -114,12 +114,12 @@ func addResources(a *gitops.Application, resources []argoResource) {
 	}
 }
 
-// plane returns the namespace of an Application's control plane. The status names it after the first comparison; until then
+// controlPlaneNamespace returns the namespace of an Application's control plane. The status names it after the first comparison; until then
 // plane guesses.
-func (o Options) plane(said, application string) string {
+func (o Options) controlPlaneNamespace(fromStatus, application string) string {
 	switch {
-	case said != "":
-		return said
+	case fromStatus != "":
+		return fromStatus
 	case slices.Contains(o.ArgoCDNamespaces, application) || len(o.ArgoCDNamespaces) != 1:
 		return application
 	default:
@@ -152,7 +152,7 @@ type globalProject struct {
 
 func parseSettings(_ Options, object *unstructured.Unstructured) any {
 	data, _, _ := unstructured.NestedStringMap(object.Object, "data")
-	plane := &gitops.Plane{
+	plane := &gitops.ControlPlane{
 		Namespace:      object.GetNamespace(),
 		InstallationID: data["installationID"], LabelTracking: data["application.resourceTrackingMethod"] == "label",
 	}
@@ -162,26 +162,26 @@ func parseSettings(_ Options, object *unstructured.Unstructured) any {
 	}
 	for _, global := range read {
 		selector, _ := metav1.LabelSelectorAsSelector(&global.LabelSelector) // It is nil if it does not parse.
-		plane.Globals = append(plane.Globals, gitops.GlobalProject{Selector: selector, Project: global.ProjectName})
+		plane.GlobalProjects = append(plane.GlobalProjects, gitops.GlobalProject{Selector: selector, Project: global.ProjectName})
 	}
 	return plane
 }
 
 // argoCD gathers what Argo CD says about a workload.
 func (s watches) argoCD(w *gitops.Workload, availability gitops.Availability) gitops.ArgoCD {
-	facts := gitops.ArgoCD{Availability: availability, Planes: map[string]gitops.Plane{}}
-	if facts.Presence != gitops.Readable {
+	facts := gitops.ArgoCD{Availability: availability, ControlPlanes: map[string]gitops.ControlPlane{}}
+	if facts.Presence != gitops.Available {
 		return facts
 	}
-	facts.Applications = distinct[gitops.Application](append(s.listing(applicationKind, w), s.tracked(w)...))
+	facts.Applications = distinct[gitops.Application](append(s.objectsListing(applicationKind, w), s.trackedApplications(w)...))
 	for i := range facts.Applications {
-		s.addPlane(facts.Planes, &facts.Applications[i])
+		s.addControlPlane(facts.ControlPlanes, &facts.Applications[i])
 	}
 	return facts
 }
 
-// tracked returns the Applications that the tracking annotation of a workload names.
-func (s watches) tracked(w *gitops.Workload) []any {
+// trackedApplications returns the Applications that the tracking annotation of a workload names.
+func (s watches) trackedApplications(w *gitops.Workload) []any {
 	id, ok := gitops.ParseTrackingID(w.Annotations[gitops.TrackingAnnotation])
 	if !ok {
 		return nil
@@ -195,8 +195,8 @@ func (s watches) tracked(w *gitops.Workload) []any {
 	})
 }
 
-// addPlane adds the control plane of an Application with the projects that count for it.
-func (s watches) addPlane(planes map[string]gitops.Plane, a *gitops.Application) {
+// addControlPlane adds the control plane of an Application with the projects that count for it.
+func (s watches) addControlPlane(planes map[string]gitops.ControlPlane, a *gitops.Application) {
 	namespace := a.ControllerNamespace
 	plane, known := planes[namespace]
 	if !known {
@@ -204,7 +204,7 @@ func (s watches) addPlane(planes map[string]gitops.Plane, a *gitops.Application)
 		plane.Projects = map[string]gitops.Project{}
 	}
 	names := []string{a.ProjectName()}
-	for _, global := range plane.Globals {
+	for _, global := range plane.GlobalProjects {
 		names = append(names, global.Project)
 	}
 	for _, name := range names {
@@ -216,23 +216,23 @@ func (s watches) addPlane(planes map[string]gitops.Plane, a *gitops.Application)
 }
 
 // settings returns the settings of a control plane, without its projects.
-func (s watches) settings(namespace string) gitops.Plane {
-	if plane, exists := s[settingsKind].Get(namespace, settingsName).(*gitops.Plane); exists {
+func (s watches) settings(namespace string) gitops.ControlPlane {
+	if plane, exists := s[settingsKind].Get(namespace, settingsName).(*gitops.ControlPlane); exists {
 		return *plane
 	}
-	return gitops.Plane{}
+	return gitops.ControlPlane{}
 }
 
-// usersOf returns the workloads of the Applications in a project. For a nil or global project, it covers the whole control plane.
-func (s watches) usersOf(plane string, project *gitops.Project) []gitops.ID {
+// workloadsOfProject returns the workloads of the Applications in a project. For a nil or global project, it covers the whole control plane.
+func (s watches) workloadsOfProject(plane string, project *gitops.Project) []gitops.ID {
 	inherited := func(g gitops.GlobalProject) bool { return g.Project == project.Name }
-	if project != nil && slices.ContainsFunc(s.settings(plane).Globals, inherited) {
+	if project != nil && slices.ContainsFunc(s.settings(plane).GlobalProjects, inherited) {
 		project = nil
 	}
 	var ids []gitops.ID
-	for _, a := range s[applicationKind].ByIndex(planeIndex, plane) {
+	for _, a := range s[applicationKind].ByIndex(controlPlaneIndex, plane) {
 		if project == nil || a.(*gitops.Application).ProjectName() == project.Name {
-			ids = append(ids, listedBy(a)...)
+			ids = append(ids, inventoryOf(a)...)
 		}
 	}
 	return ids

@@ -54,7 +54,7 @@ func parseFlux(_ Options, object *unstructured.Unstructured) any {
 	o := &gitops.FluxObject{
 		Kind: object.GetKind(), Namespace: object.GetNamespace(), Name: object.GetName(),
 		Deleting: object.GetDeletionTimestamp() != nil, Suspended: read.Spec.Suspend,
-		Remote:     at(object.Object, "spec", "kubeConfig") != nil,
+		Remote:     nestedField(object.Object, "spec", "kubeConfig") != nil,
 		Generation: object.GetGeneration(), ObservedGeneration: read.Status.ObservedGeneration,
 		AttemptedGeneration: read.Status.LastAttemptedGeneration,
 		HasInventory:        read.Status.Inventory != nil,
@@ -67,9 +67,9 @@ func parseFlux(_ Options, object *unstructured.Unstructured) any {
 	o.Reconciling = conditions[v1alpha1.ConditionReconciling].facts()
 	o.Stalled = conditions[v1alpha1.ConditionStalled].facts()
 	o.CheckingHealth = checksHealth(o.Generation, conditions)
-	asked := object.GetAnnotations()[requestedAtAnnotation]
-	o.Requested = asked != "" && asked != read.Status.LastHandledReconcileAt &&
-		!(o.CheckingHealth && isNoLater(asked, conditions[v1alpha1.ConditionReconciling].LastTransitionTime))
+	requestedAt := object.GetAnnotations()[requestedAtAnnotation]
+	o.ReconcileRequested = requestedAt != "" && requestedAt != read.Status.LastHandledReconcileAt &&
+		!(o.CheckingHealth && isNoLater(requestedAt, conditions[v1alpha1.ConditionReconciling].LastTransitionTime))
 
 	if len(read.Status.History) > 0 {
 		o.ReleaseName, o.ReleaseNamespace = read.Status.History[0].Name, read.Status.History[0].Namespace
@@ -121,19 +121,19 @@ func checksHealth(generation int64, conditions map[string]fluxCondition) bool {
 }
 
 // isNoLater compares the annotation requestedAt with an instant in whole seconds. A value that is not a time counts as later.
-func isNoLater(asked string, instant metav1.Time) bool {
-	at, err := time.Parse(time.RFC3339, asked)
+func isNoLater(requestedAt string, instant metav1.Time) bool {
+	at, err := time.Parse(time.RFC3339, requestedAt)
 	return err == nil && !at.Truncate(time.Second).After(instant.Time)
 }
 
 // flux gathers what Flux says about a workload.
 func (s watches) flux(w *gitops.Workload, availability gitops.Availability) gitops.Flux {
 	facts := gitops.Flux{Availability: availability}
-	if facts.Presence != gitops.Readable {
+	if facts.Presence != gitops.Available {
 		return facts
 	}
-	found := append(s.listing(gitops.Kustomization, w), s.listing(gitops.HelmRelease, w)...)
-	for _, claim := range gitops.FluxClaims(*w) {
+	found := append(s.objectsListing(gitops.Kustomization, w), s.objectsListing(gitops.HelmRelease, w)...)
+	for _, claim := range gitops.FluxOwnersFromLabels(*w) {
 		found = append(found, s[claim.Kind].Get(claim.Namespace, claim.Name))
 	}
 	facts.Objects = distinct[gitops.FluxObject](found)

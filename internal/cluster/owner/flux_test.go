@@ -35,8 +35,8 @@ status:
 		t.Run(name, func(t *testing.T) {
 			text := strings.Replace(checking, tc.old, tc.with, 1)
 			o, ok := parseFlux(Options{}, read(t, gitops.Kustomization, text)).(*gitops.FluxObject)
-			if !ok || o.CheckingHealth != tc.checking || o.Requested != tc.requested {
-				t.Errorf("checks health: %t, want %t; asked for: %t, want %t", o.CheckingHealth, tc.checking, o.Requested, tc.requested)
+			if !ok || o.CheckingHealth != tc.checking || o.ReconcileRequested != tc.requested {
+				t.Errorf("checks health: %t, want %t; asked for: %t, want %t", o.CheckingHealth, tc.checking, o.ReconcileRequested, tc.requested)
 			}
 		})
 	}

@@ -35,10 +35,10 @@ type kind struct {
 	// parse reduces an object to the facts that the cache keeps. The specs of Applications and HelmReleases may hold passwords, and
 	// their statuses grow large; neither is kept.
 	parse func(Options, *unstructured.Unstructured) any
-	// object is the only name that is read, empty for all.
-	object string
-	// of names a kind that has to be readable before this kind is read.
-	of string
+	// objectName is the only name that is read, empty for all.
+	objectName string
+	// dependsOn names a kind that has to be readable before this kind is read.
+	dependsOn string
 }
 
 var kinds = map[string]*kind{
@@ -47,11 +47,11 @@ var kinds = map[string]*kind{
 		resource: schema.GroupVersionResource{Group: "argoproj.io", Version: "v1alpha1", Resource: "applications"},
 	},
 	projectKind: {
-		name: projectKind, provider: v1alpha1.ProviderArgoCD, parse: parseProject, of: applicationKind,
+		name: projectKind, provider: v1alpha1.ProviderArgoCD, parse: parseProject, dependsOn: applicationKind,
 		resource: schema.GroupVersionResource{Group: "argoproj.io", Version: "v1alpha1", Resource: "appprojects"},
 	},
 	settingsKind: {
-		name: settingsKind, provider: v1alpha1.ProviderArgoCD, parse: parseSettings, of: applicationKind, object: settingsName,
+		name: settingsKind, provider: v1alpha1.ProviderArgoCD, parse: parseSettings, dependsOn: applicationKind, objectName: settingsName,
 		resource: schema.GroupVersionResource{Version: "v1", Resource: "configmaps"},
 	},
 	gitops.Kustomization: {

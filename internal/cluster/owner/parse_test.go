@@ -64,7 +64,7 @@ status:
 			ConditionTypes: []string{"SharedResourceWarning"},
 			Sync:           gitops.Sync{Status: "Synced"},
 			Workloads:      []gitops.ListedWorkload{{ID: web, Status: "Synced"}},
-			Differing:      1, Surplus: 1,
+			OutOfSyncCount: 1, PrunableCount: 1,
 		}},
 		"an Application at work": {applicationKind, `
 metadata:
@@ -83,7 +83,7 @@ status:
 `, &gitops.Application{
 			Namespace: "argocd", Name: "shop", ControllerNamespace: "argocd", Deleting: true, SkipReconcile: true, RefreshRequested: true,
 			Operation: &gitops.Operation{Message: "m"}, SelfHeal: true, Destination: gitops.Destination{Name: "in-cluster"},
-			ConditionTypes: []string{"UnknownError"}, Sync: gitops.Sync{Status: "Synced", Outdated: true, Stale: true},
+			ConditionTypes: []string{"UnknownError"}, Sync: gitops.Sync{Status: "Synced", SpecChanged: true, StatusTooLarge: true},
 		}},
 		"an Application of another namespace that was never compared": {applicationKind, `
 metadata: {namespace: team, name: shop, annotations: {argocd.argoproj.io/skip-reconcile: maybe}}
@@ -109,13 +109,13 @@ data:
   globalProjects: |
     - {labelSelector: {matchLabels: {env: prod}}, projectName: freeze}
     - {labelSelector: {matchExpressions: [{key: env, operator: Exists}]}, projectName: other}
-`, &gitops.Plane{Namespace: "argocd", InstallationID: "one", LabelTracking: true, Globals: []gitops.GlobalProject{
+`, &gitops.ControlPlane{Namespace: "argocd", InstallationID: "one", LabelTracking: true, GlobalProjects: []gitops.GlobalProject{
 			{Selector: selector("env=prod"), Project: "freeze"}, {Selector: selector("env"), Project: "other"},
 		}}},
-		"settings without any of these":              {settingsKind, "metadata: {name: argocd-cm}\n", &gitops.Plane{}},
-		"settings whose global projects are no list": {settingsKind, "data: {installationID: one, globalProjects: \"x: y\"}\n", &gitops.Plane{InstallationID: "one"}},
+		"settings without any of these":              {settingsKind, "metadata: {name: argocd-cm}\n", &gitops.ControlPlane{}},
+		"settings whose global projects are no list": {settingsKind, "data: {installationID: one, globalProjects: \"x: y\"}\n", &gitops.ControlPlane{InstallationID: "one"}},
 		"settings with a bad selector": {settingsKind, "data: {globalProjects: \"[{projectName: a, labelSelector: {matchExpressions: [{key: a, operator: Near}]}}, {projectName: b}]\"}\n",
-			&gitops.Plane{Globals: []gitops.GlobalProject{{Project: "a"}, {Selector: selector(""), Project: "b"}}}},
+			&gitops.ControlPlane{GlobalProjects: []gitops.GlobalProject{{Project: "a"}, {Selector: selector(""), Project: "b"}}}},
 		"a Kustomization": {gitops.Kustomization, `
 metadata: {namespace: flux-system, name: shop, generation: 3, annotations: {reconcile.fluxcd.io/requestedAt: now}}
 spec: {suspend: true, kubeConfig: {secretRef: {name: far}}}
@@ -131,7 +131,7 @@ status:
   inventory: {entries: [{id: shop_web_apps_Deployment, v: v1}, {id: shop_c__ConfigMap, v: v1}]}
 `, &gitops.FluxObject{
 			Kind: gitops.Kustomization, Namespace: "flux-system", Name: "shop", Suspended: true, Remote: true,
-			Requested: true, Generation: 3, ObservedGeneration: 2,
+			ReconcileRequested: true, Generation: 3, ObservedGeneration: 2,
 			Ready:       gitops.Condition{Status: "False", Reason: "BuildFailed", ObservedGeneration: 3},
 			Reconciling: gitops.Condition{Status: "True", Reason: "ProgressingWithRetry"},
 			Stalled:     gitops.Condition{Status: "True", Reason: "InvalidPath"},

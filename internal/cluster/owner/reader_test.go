@@ -14,39 +14,39 @@ import (
 )
 
 func TestAToolIsReadableOnceItsKindsAreServed(t *testing.T) {
-	b := newBed(t, Options{}, newApplication("argocd", "shop", "", "web"))
-	b.looks()
-	b.settles(v1alpha1.ProviderArgoCD, gitops.Absent)
-	b.settles(v1alpha1.ProviderFlux, gitops.Absent)
+	b := newFixture(t, Options{}, newApplication("argocd", "shop", "", "web"))
+	b.discover()
+	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Absent)
+	b.expectPresence(v1alpha1.ProviderFlux, gitops.Absent)
 
 	b.serve(applicationKind, gitops.HelmRelease)
-	b.looks()
-	b.settles(v1alpha1.ProviderFlux, gitops.Readable) // without kustomize-controller
-	b.wakes("shop/Deployment/web")
-	if now := b.watches.availability(v1alpha1.ProviderArgoCD); now.Presence != gitops.Unreadable {
+	b.discover()
+	b.expectPresence(v1alpha1.ProviderFlux, gitops.Available) // without kustomize-controller
+	b.expectNotified("shop/Deployment/web")
+	if now := b.watches.availability(v1alpha1.ProviderArgoCD); now.Presence != gitops.Unavailable {
 		t.Errorf("Argo CD without projects: %+v", now)
 	}
 
 	b.serve(applicationKind, projectKind, gitops.HelmRelease)
-	b.looks()
-	b.settles(v1alpha1.ProviderArgoCD, gitops.Readable)
+	b.discover()
+	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
 }
 
 func TestUnwantedKindsCostNoRequest(t *testing.T) {
-	b := newBed(t, Options{})
+	b := newFixture(t, Options{})
 	b.serve(applicationKind, projectKind, gitops.Kustomization, gitops.HelmRelease)
 	b.wanted = nil
-	b.looks()
+	b.discover()
 	if actions := append(b.served.Actions(), b.client.Actions()...); len(actions) > 0 {
 		t.Errorf("asked: %v", actions)
 	}
 	b.wanted = []v1alpha1.GitOpsProvider{v1alpha1.ProviderFlux}
-	b.looks()
-	b.settles(v1alpha1.ProviderFlux, gitops.Readable)
-	asked := len(b.served.Actions())
-	b.looks()
-	if again := len(b.served.Actions()); again != asked {
-		t.Errorf("asked again for kinds that are watched: %d requests after %d", again, asked)
+	b.discover()
+	b.expectPresence(v1alpha1.ProviderFlux, gitops.Available)
+	requestedAt := len(b.served.Actions())
+	b.discover()
+	if again := len(b.served.Actions()); again != requestedAt {
+		t.Errorf("asked again for kinds that are watched: %d requests after %d", again, requestedAt)
 	}
 	for _, action := range b.client.Actions() {
 		if action.GetResource().Group == "argoproj.io" {
@@ -56,12 +56,12 @@ func TestUnwantedKindsCostNoRequest(t *testing.T) {
 }
 
 func TestANamespacedReaderMakesNoClusterWideRequest(t *testing.T) {
-	b := newBed(t, Options{Namespaces: []string{"shop", "argocd"}, ArgoCDNamespaces: []string{"argocd"}},
+	b := newFixture(t, Options{Namespaces: []string{"shop", "argocd"}, ArgoCDNamespaces: []string{"argocd"}},
 		newApplication("argocd", "shop", "", "web"), newApplication("other", "other", "", "api"))
 	b.serve(applicationKind, projectKind)
-	b.looks()
-	b.settles(v1alpha1.ProviderArgoCD, gitops.Readable)
-	b.wakes("shop/Deployment/web")
+	b.discover()
+	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
+	b.expectNotified("shop/Deployment/web")
 	namespaces := map[string]bool{}
 	for _, action := range b.client.Actions() {
 		namespaces[action.GetNamespace()] = true
@@ -73,11 +73,11 @@ func TestANamespacedReaderMakesNoClusterWideRequest(t *testing.T) {
 
 // The tools usually have their own namespaces. "Does not exist" would send the user looking in the wrong place.
 func TestAnOwnerOutsideTheNamespacesIsNotReportedAsMissing(t *testing.T) {
-	b := newBed(t, Options{Namespaces: []string{"shop"}}, newApplication("argocd", "shop", "", "web"), newApplication("shop", "own", "", "api"))
+	b := newFixture(t, Options{Namespaces: []string{"shop"}}, newApplication("argocd", "shop", "", "web"), newApplication("shop", "own", "", "api"))
 	b.serve(applicationKind, projectKind, gitops.Kustomization)
-	b.looks()
-	b.settles(v1alpha1.ProviderArgoCD, gitops.Readable)
-	b.settles(v1alpha1.ProviderFlux, gitops.Readable)
+	b.discover()
+	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
+	b.expectPresence(v1alpha1.ProviderFlux, gitops.Available)
 
 	web := newWorkload(t, "web", map[string]string{gitops.TrackingAnnotation: "shop:apps/Deployment:shop/web"})
 	web.Object().SetLabels(map[string]string{"kustomize.toolkit.fluxcd.io/name": "shop", "kustomize.toolkit.fluxcd.io/namespace": "flux-system"})
@@ -92,50 +92,50 @@ func TestAnOwnerOutsideTheNamespacesIsNotReportedAsMissing(t *testing.T) {
 	if hold != nil {
 		t.Fatal(hold.Message)
 	}
-	if hold := owner.Windows(time.Now(), false); hold == nil || !strings.Contains(hold.Message, "not in any namespace that KICK reads: shop") {
+	if hold := owner.CheckWindows(time.Now(), false); hold == nil || !strings.Contains(hold.Message, "not in any namespace that KICK reads: shop") {
 		t.Errorf("the project: %+v", hold)
 	}
 }
 
-func TestAForbiddenKindIsUnreadableUntilPermitted(t *testing.T) {
-	b := newBed(t, Options{})
-	b.refused["appprojects"] = true
+func TestAForbiddenKindIsUnavailableUntilPermitted(t *testing.T) {
+	b := newFixture(t, Options{})
+	b.forbidden["appprojects"] = true
 	b.serve(applicationKind, projectKind)
-	b.looks()
+	b.discover()
 	b.eventually("the missing right is named", func() bool {
-		b.looks()
+		b.discover()
 		now := b.watches.availability(v1alpha1.ProviderArgoCD)
-		return now.Presence == gitops.Unreadable && strings.Contains(now.Message, "does not have permission to list or watch appprojects.argoproj.io")
+		return now.Presence == gitops.Unavailable && strings.Contains(now.Message, "does not have permission to list or watch appprojects.argoproj.io")
 	})
 	b.mu.Lock()
-	b.refused["appprojects"] = false
+	b.forbidden["appprojects"] = false
 	b.mu.Unlock()
-	b.settles(v1alpha1.ProviderArgoCD, gitops.Readable)
+	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
 }
 
 func TestAnObjectAppearsWithTheFirstListAndNotWithAnUpdate(t *testing.T) {
-	b := newBed(t, Options{}, newApplication("argocd", "shop", "", "web"))
+	b := newFixture(t, Options{}, newApplication("argocd", "shop", "", "web"))
 	b.serve(applicationKind, projectKind)
-	b.looks()
-	b.settles(v1alpha1.ProviderArgoCD, gitops.Readable)
-	b.wakes("shop/Deployment/web")
-	listed := b.appeared.Load()
+	b.discover()
+	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
+	b.expectNotified("shop/Deployment/web")
+	listed := b.added.Load()
 	b.update(newApplication("argocd", "shop", "", "api"))
-	b.wakes("shop/Deployment/api", "shop/Deployment/web")
-	if updated := b.appeared.Load(); !listed || updated {
+	b.expectNotified("shop/Deployment/api", "shop/Deployment/web")
+	if updated := b.added.Load(); !listed || updated {
 		t.Errorf("appeared with the list: %t, with the update: %t", listed, updated)
 	}
 }
 
-func TestEventsWakeTheWorkloadsTheyConcern(t *testing.T) {
+func TestEventsNotifyTheAffectedWorkloads(t *testing.T) {
 	shop, team := newApplication("argocd", "shop", "", "web"), newApplication("team", "team", "p", "api", "db")
 	project := newProject("p")
-	b := newBed(t, Options{}, shop, team, project, newProject("default"), newProject("global"))
+	b := newFixture(t, Options{}, shop, team, project, newProject("default"), newProject("global"))
 	b.serve(applicationKind, projectKind, gitops.HelmRelease)
-	b.looks()
-	b.settles(v1alpha1.ProviderArgoCD, gitops.Readable)
-	b.settles(v1alpha1.ProviderFlux, gitops.Readable)
-	b.wakes("shop/Deployment/web", "shop/Deployment/api", "shop/Deployment/db")
+	b.discover()
+	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
+	b.expectPresence(v1alpha1.ProviderFlux, gitops.Available)
+	b.expectNotified("shop/Deployment/web", "shop/Deployment/api", "shop/Deployment/db")
 
 	set := func(o *unstructured.Unstructured, value any, path ...string) {
 		t.Helper()
@@ -146,53 +146,53 @@ func TestEventsWakeTheWorkloadsTheyConcern(t *testing.T) {
 	}
 	set(shop, "now", "status", "reconciledAt") // Such writes wake nobody, which the next expectation shows.
 	set(team, "OutOfSync", "status", "sync", "status")
-	b.wakes("shop/Deployment/api", "shop/Deployment/db")
+	b.expectNotified("shop/Deployment/api", "shop/Deployment/db")
 
 	moved := newApplication("argocd", "shop", "", "web2")
 	b.update(moved)
-	b.wakes("shop/Deployment/web", "shop/Deployment/web2")
+	b.expectNotified("shop/Deployment/web", "shop/Deployment/web2")
 
 	set(project, []any{map[string]any{"kind": "deny"}}, "spec", "syncWindows")
-	b.wakes("shop/Deployment/api", "shop/Deployment/db")
+	b.expectNotified("shop/Deployment/api", "shop/Deployment/db")
 
 	settings := newSettings("- projectName: global\n")
 	if err := b.client.Tracker().Add(settings); err != nil {
 		t.Fatal(err)
 	}
-	b.wakes("shop/Deployment/web2", "shop/Deployment/api", "shop/Deployment/db")
+	b.expectNotified("shop/Deployment/web2", "shop/Deployment/api", "shop/Deployment/db")
 	global := newProject("global")
 	set(global, []any{map[string]any{"kind": "deny"}}, "spec", "syncWindows")
-	b.wakes("shop/Deployment/web2", "shop/Deployment/api", "shop/Deployment/db")
+	b.expectNotified("shop/Deployment/web2", "shop/Deployment/api", "shop/Deployment/db")
 
 	if err := b.client.Tracker().Delete(kinds[applicationKind].resource, "argocd", "shop"); err != nil {
 		t.Fatal(err)
 	}
-	b.wakes("shop/Deployment/web2")
+	b.expectNotified("shop/Deployment/web2")
 
 	release := newHelmRelease(nil)
 	if err := b.client.Tracker().Create(kinds[gitops.HelmRelease].resource, release, "flux-system"); err != nil {
 		t.Fatal(err)
 	}
-	b.wakes("unlisted")
+	b.expectNotified("unlisted")
 	b.update(newHelmRelease(map[string]any{"entries": []any{map[string]any{"id": "shop_web_apps_Deployment"}}}))
-	b.wakes("shop/Deployment/web", "unlisted")
+	b.expectNotified("shop/Deployment/web", "unlisted")
 }
 
-func TestFactsHoldOnlyTheObjectsOfTheWorkload(t *testing.T) {
+func TestFactsContainOnlyTheObjectsOfTheWorkload(t *testing.T) {
 	named := newApplication("argocd", "named", "")
-	b := newBed(t, Options{LocalDestinations: []string{"here"}},
+	b := newFixture(t, Options{LocalDestinations: []string{"here"}},
 		newApplication("argocd", "shop", "p", "web"), named, newApplication("team", "named", ""), newApplication("team", "other", "", "api"),
 		newProject("p"), newProject("default"), newProject("global"), newProject("stranger"), newSettings("- projectName: global\n"))
 	b.serve(applicationKind, projectKind)
-	b.looks()
-	b.settles(v1alpha1.ProviderArgoCD, gitops.Readable)
+	b.discover()
+	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
 	facts := b.Facts(t.Context(), newWorkload(t, "web", map[string]string{gitops.TrackingAnnotation: "named:apps/Deployment:shop/web"}),
 		[]v1alpha1.GitOpsProvider{v1alpha1.ProviderArgoCD})
 	var applications, projects []string
 	for _, a := range facts.ArgoCD.Applications {
 		applications = append(applications, a.Namespace+"/"+a.Name)
 	}
-	for name := range facts.ArgoCD.Planes["argocd"].Projects {
+	for name := range facts.ArgoCD.ControlPlanes["argocd"].Projects {
 		projects = append(projects, name)
 	}
 	slices.Sort(projects)
@@ -213,18 +213,18 @@ func TestLiveReadsPastTheCache(t *testing.T) {
 	cached := gitops.Facts{
 		Workload: gitops.Workload{Kind: web.Kind, Namespace: web.Namespace, Name: web.Name},
 		ArgoCD: gitops.ArgoCD{
-			Availability: gitops.Availability{Presence: gitops.Readable},
+			Availability: gitops.Availability{Presence: gitops.Available},
 			Applications: []gitops.Application{{
 				Namespace: "argocd", Name: "shop", Destination: gitops.Destination{Name: "in-cluster"},
 				Workloads: []gitops.ListedWorkload{{ID: web, Status: "Synced"}}, Sync: gitops.Sync{Status: "Synced"},
 			}},
 		},
-		Flux: gitops.Flux{Availability: gitops.Availability{Presence: gitops.Readable}},
+		Flux: gitops.Flux{Availability: gitops.Availability{Presence: gitops.Available}},
 	}
 	t.Run("an operation", func(t *testing.T) {
 		live := newApplication("argocd", "shop", "", "web")
 		live.Object["operation"] = map[string]any{"sync": map[string]any{}}
-		facts, err := newBed(t, Options{}, live).Live(t.Context(), cached)
+		facts, err := newFixture(t, Options{}, live).ReadLive(t.Context(), cached)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -236,27 +236,27 @@ func TestLiveReadsPastTheCache(t *testing.T) {
 		}
 	})
 	t.Run("that the owner is gone", func(t *testing.T) {
-		facts, err := newBed(t, Options{}).Live(t.Context(), cached)
+		facts, err := newFixture(t, Options{}).ReadLive(t.Context(), cached)
 		if err != nil || len(facts.ArgoCD.Applications) > 0 {
 			t.Errorf("%v, %+v", err, facts.ArgoCD.Applications)
 		}
 	})
 	t.Run("that a right is gone", func(t *testing.T) {
-		b := newBed(t, Options{}, newApplication("argocd", "shop", "", "web"))
-		b.refused["applications"] = true
-		facts, err := b.Live(t.Context(), cached)
-		if err != nil || facts.ArgoCD.Presence != gitops.Unreadable {
+		b := newFixture(t, Options{}, newApplication("argocd", "shop", "", "web"))
+		b.forbidden["applications"] = true
+		facts, err := b.ReadLive(t.Context(), cached)
+		if err != nil || facts.ArgoCD.Presence != gitops.Unavailable {
 			t.Errorf("%v, %+v", err, facts.ArgoCD.Availability)
 		}
 	})
 }
 
 func TestFactsWaitForTheFirstDiscovery(t *testing.T) {
-	b := newBed(t, Options{}, newApplication("argocd", "shop", "", "web"))
+	b := newFixture(t, Options{}, newApplication("argocd", "shop", "", "web"))
 	b.serve(applicationKind, projectKind)
 	go func() { _ = b.Start(t.Context()) }()
 	facts := b.Facts(t.Context(), newWorkload(t, "web", nil), b.wanted)
-	if facts.ArgoCD.Presence != gitops.Readable || len(facts.ArgoCD.Applications) != 1 {
+	if facts.ArgoCD.Presence != gitops.Available || len(facts.ArgoCD.Applications) != 1 {
 		t.Errorf("%+v", facts.ArgoCD)
 	}
 }

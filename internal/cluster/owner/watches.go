@@ -15,8 +15,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
 
-// settleTime bounds how long a caller waits for the discovery and the first lists of all kinds together.
-const settleTime = 5 * time.Second
+// syncTimeout bounds how long a caller waits for the discovery and the first lists of all kinds together.
+const syncTimeout = 5 * time.Second
 
 // watches holds the cache of each kind by its name.
 type watches map[string]*optional.Watch
@@ -24,22 +24,22 @@ type watches map[string]*optional.Watch
 // watch registers a kind with the watcher.
 func (r *Reader) watch(k *kind) *optional.Watch {
 	watched := optional.Kind{
-		Resource: k.resource, Namespaces: r.namespaces(), Indexes: indexes, Essential: true,
-		Reduce: func(object *unstructured.Unstructured) any { return k.parse(r.options, object) },
+		Resource: k.resource, Namespaces: r.namespaces(), Indexes: indexes, RequiredForReadiness: true,
+		Transform: func(object *unstructured.Unstructured) any { return k.parse(r.options, object) },
 		Wanted: func(ctx context.Context) (bool, error) {
-			providers, err := r.Wanted(ctx)
-			return slices.Contains(kindsOf(providers), k) && r.watches.needs(k), err
+			providers, err := r.WantedProviders(ctx)
+			return slices.Contains(kindsOf(providers), k) && r.watches.dependencyReadable(k), err
 		},
-		Changed: r.changed,
-		Turned: func(ctx context.Context) {
-			if k.name == applicationKind && r.watches.needs(kinds[projectKind]) {
-				r.watcher.Nudge()
+		OnChange: r.changed,
+		OnAvailabilityChange: func(ctx context.Context) {
+			if k.name == applicationKind && r.watches.dependencyReadable(kinds[projectKind]) {
+				r.watcher.TriggerDiscovery()
 			}
-			r.Turned(ctx)
+			r.OnAvailabilityChange(ctx)
 		},
 	}
-	if k.object != "" {
-		watched.FieldSelector = fields.OneTermEqualSelector("metadata.name", k.object).String()
+	if k.objectName != "" {
+		watched.FieldSelector = fields.OneTermEqualSelector("metadata.name", k.objectName).String()
 	}
 	return r.watcher.Add(watched)
 }
@@ -52,18 +52,18 @@ func (r *Reader) namespaces() []string {
 	return sets.List(sets.New(r.options.Namespaces...).Insert(r.options.ArgoCDNamespaces...))
 }
 
-// needs reports whether a kind is of use: the kind that it depends on is readable.
-func (s watches) needs(k *kind) bool {
-	return k.of == "" || s[k.of].Availability().State == optional.Readable
+// dependencyReadable reports whether a kind is of use: the kind that it depends on is readable.
+func (s watches) dependencyReadable(k *kind) bool {
+	return k.dependsOn == "" || s[k.dependsOn].Availability().State == optional.Readable
 }
 
-// settle waits up to settleTime until each kind of the providers is listed or known to be absent.
-func (s watches) settle(ctx context.Context, providers []v1alpha1.GitOpsProvider) {
-	ctx, cancel := context.WithTimeout(ctx, settleTime)
+// waitForSync waits up to syncTimeout until each kind of the providers is listed or known to be absent.
+func (s watches) waitForSync(ctx context.Context, providers []v1alpha1.GitOpsProvider) {
+	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	for _, k := range kindsOf(providers) {
-		if s.needs(k) {
-			s[k.name].Settle(ctx)
+		if s.dependencyReadable(k) {
+			s[k.name].WaitForSync(ctx)
 		}
 	}
 }
@@ -73,11 +73,11 @@ func (s watches) availability(provider v1alpha1.GitOpsProvider) gitops.Availabil
 	presence := gitops.Absent
 	for _, k := range kindsOf([]v1alpha1.GitOpsProvider{provider}) {
 		switch now := s[k.name].Availability(); {
-		case k.of == "" && now.State == optional.Absent, k.of != "" && presence == gitops.Absent:
+		case k.dependsOn == "" && now.State == optional.Absent, k.dependsOn != "" && presence == gitops.Absent:
 		case now.State == optional.Readable:
-			presence = gitops.Readable
+			presence = gitops.Available
 		default:
-			return gitops.Availability{Presence: gitops.Unreadable, Message: now.Message}
+			return gitops.Availability{Presence: gitops.Unavailable, Message: now.Message}
 		}
 	}
 	return gitops.Availability{Presence: presence}
@@ -89,19 +89,19 @@ const (
 	workloadIndex = "workload"
 	// nameIndex finds Applications by their name, in any namespace.
 	nameIndex = "name"
-	// planeIndex finds Applications by the namespace of their control plane.
-	planeIndex = "plane"
+	// controlPlaneIndex finds Applications by the namespace of their control plane.
+	controlPlaneIndex = "plane"
 )
 
 var indexes = map[string]func(any) []string{
 	workloadIndex: func(object any) (keys []string) {
-		for _, id := range listedBy(object) {
+		for _, id := range inventoryOf(object) {
 			keys = append(keys, workload.Key(id).String())
 		}
 		return keys
 	},
-	nameIndex:  ofApplications(func(a *gitops.Application) string { return a.Name }),
-	planeIndex: ofApplications(func(a *gitops.Application) string { return a.ControllerNamespace }),
+	nameIndex:         ofApplications(func(a *gitops.Application) string { return a.Name }),
+	controlPlaneIndex: ofApplications(func(a *gitops.Application) string { return a.ControllerNamespace }),
 }
 
 // ofApplications makes an index that lists only Applications.
@@ -114,13 +114,13 @@ func ofApplications(value func(*gitops.Application) string) func(any) []string {
 	}
 }
 
-// listing returns the cached objects of a kind that list a workload.
-func (s watches) listing(kind string, w *gitops.Workload) []any {
+// objectsListing returns the cached objects of a kind that list a workload.
+func (s watches) objectsListing(kind string, w *gitops.Workload) []any {
 	return s[kind].ByIndex(workloadIndex, workload.Key(w.ID()).String())
 }
 
-// listedBy returns the workloads that an object lists as its own.
-func listedBy(object any) (ids []gitops.ID) {
+// inventoryOf returns the workloads that an object lists as its own.
+func inventoryOf(object any) (ids []gitops.ID) {
 	switch o := object.(type) {
 	case *gitops.Application:
 		for _, listed := range o.Workloads {

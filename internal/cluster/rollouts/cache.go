@@ -23,48 +23,48 @@ import (
 
 // The indexes. Each value begins with the namespace.
 const (
-	byLender = "lender"
-	byOwner  = "owner"
+	byWorkloadRef = "lender"
+	byOwner       = "owner"
 )
 
-// Cache implements workload.Rollouts. Its functions have to be set before the watcher starts.
+// Cache implements workload.ArgoRolloutStore. Its functions have to be set before the watcher starts.
 type Cache struct {
-	// Wanted reports whether a policy may ask for the kind in a namespace. The empty name stands for all namespaces.
-	Wanted func(ctx context.Context, namespace string) (bool, error)
-	// Changed is told of a Rollout whose ReplicaSets can be read, whenever it or one of them has changed.
-	Changed func(ctx context.Context, object client.Object, deleted bool)
-	// Lent is told of a Deployment that has got or lost its Rollout, and Turned of each change of the Availability.
-	Lent   func(...workload.Key)
-	Turned func(context.Context)
+	// Needed reports whether a policy may ask for the kind in a namespace. The empty name stands for all namespaces.
+	Needed func(ctx context.Context, namespace string) (bool, error)
+	// OnChange is told of a Rollout whose ReplicaSets can be read, whenever it or one of them has changed.
+	OnChange func(ctx context.Context, object client.Object, deleted bool)
+	// OnWorkloadRefChange is told of a Deployment that has got or lost its Rollout, and Turned of each change of the Availability.
+	OnWorkloadRefChange  func(...workload.Key)
+	OnAvailabilityChange func(context.Context)
 
-	rollouts, sets *optional.Watch
+	rollouts, replicaSets *optional.Watch
 }
 
 // NewCache adds the kinds to a watcher, for some namespaces; nil stands for all.
 func NewCache(watcher *optional.Watcher, namespaces []string) *Cache {
 	c := &Cache{}
 	c.rollouts = watcher.Add(optional.Kind{
-		Resource: feature.ArgoRollouts.Resource, Namespaces: namespaces, Reduce: reduced(workload.SlimRollout),
-		Indexes: map[string]func(any) []string{byLender: lenderOf}, Wanted: c.wanted, Changed: c.rolloutChanged,
-		Turned: func(ctx context.Context) {
-			watcher.Nudge() // The ReplicaSets may be wanted now.
-			c.turned(ctx)
+		Resource: feature.ArgoRollouts.Resource, Namespaces: namespaces, Transform: decodeAndSlim(workload.SlimArgoRollout),
+		Indexes: map[string]func(any) []string{byWorkloadRef: workloadRefOf}, Wanted: c.neededAnywhere, OnChange: c.rolloutChanged,
+		OnAvailabilityChange: func(ctx context.Context) {
+			watcher.TriggerDiscovery() // The ReplicaSets may be wanted now.
+			c.availabilityChanged(ctx)
 		},
 	})
-	c.sets = watcher.Add(optional.Kind{
+	c.replicaSets = watcher.Add(optional.Kind{
 		Resource: appsv1.SchemeGroupVersion.WithResource("replicasets"), Namespaces: namespaces, LabelSelector: argo.HashLabel,
-		Reduce: reduced(workload.SlimReplicaSet), Indexes: map[string]func(any) []string{byOwner: ownerOf},
-		Changed: c.setChanged, Turned: c.turned,
+		Transform: decodeAndSlim(workload.SlimReplicaSet), Indexes: map[string]func(any) []string{byOwner: ownerOf},
+		OnChange: c.replicaSetChanged, OnAvailabilityChange: c.availabilityChanged,
 		Wanted: func(ctx context.Context) (bool, error) {
-			wanted, err := c.wanted(ctx)
-			return wanted && c.rollouts.Availability().State == optional.Readable, err
+			needed, err := c.neededAnywhere(ctx)
+			return needed && c.rollouts.Availability().State == optional.Readable, err
 		},
 	})
 	return c
 }
 
-// reduced decodes and slims objects. The CRD has checked the types of the fields that are read.
-func reduced[T any](slim func(*T)) func(*unstructured.Unstructured) any {
+// decodeAndSlim decodes and slims objects. The CRD has checked the types of the fields that are read.
+func decodeAndSlim[T any](slim func(*T)) func(*unstructured.Unstructured) any {
 	return func(read *unstructured.Unstructured) any {
 		object := new(T)
 		_ = runtime.DefaultUnstructuredConverter.FromUnstructured(read.Object, object)
@@ -73,9 +73,9 @@ func reduced[T any](slim func(*T)) func(*unstructured.Unstructured) any {
 	}
 }
 
-func lenderOf(object any) []string {
-	if r := object.(*workload.Rollout); r.Lender() != "" {
-		return []string{r.Namespace + "/" + r.Lender()}
+func workloadRefOf(object any) []string {
+	if r := object.(*workload.Rollout); r.ReferencedDeployment() != "" {
+		return []string{r.Namespace + "/" + r.ReferencedDeployment()}
 	}
 	return nil
 }
@@ -88,14 +88,16 @@ func ownerOf(object any) []string {
 	return nil
 }
 
-func (c *Cache) wanted(ctx context.Context) (bool, error) { return c.Wanted(ctx, metav1.NamespaceAll) }
+func (c *Cache) neededAnywhere(ctx context.Context) (bool, error) {
+	return c.Needed(ctx, metav1.NamespaceAll)
+}
 
 // Availability says whether KICK can manage Rollouts. It waits for the first lists.
 func (c *Cache) Availability(ctx context.Context) optional.Availability {
-	if found := c.rollouts.Settle(ctx); found.State != optional.Readable {
+	if found := c.rollouts.WaitForSync(ctx); found.State != optional.Readable {
 		return found
 	}
-	return c.sets.Settle(ctx)
+	return c.replicaSets.WaitForSync(ctx)
 }
 
 // readable fails while a list is under way. Going on without Rollouts could pass a canary among them.
@@ -107,18 +109,18 @@ func (c *Cache) readable(ctx context.Context) (bool, error) {
 	return found.State == optional.Readable, nil
 }
 
-// Get implements workload.Rollouts.
+// Get implements workload.ArgoRolloutStore.
 func (c *Cache) Get(ctx context.Context, key workload.Key) (*workload.Rollout, error) {
 	if readable, err := c.readable(ctx); !readable {
 		return nil, err
 	}
-	return c.joined(c.rollouts.Get(key.Namespace, key.Name)), nil
+	return c.withReplicaSets(c.rollouts.Get(key.Namespace, key.Name)), nil
 }
 
-// In implements workload.Rollouts. It has none for a cluster whose policies have never asked for the kind.
-func (c *Cache) In(ctx context.Context, namespace string) (rollouts []*workload.Rollout, err error) {
-	if c.sets.Availability().State != optional.Readable {
-		if wanted, err := c.Wanted(ctx, namespace); !wanted {
+// List implements workload.ArgoRolloutStore. It has none for a cluster whose policies have never asked for the kind.
+func (c *Cache) List(ctx context.Context, namespace string) (rollouts []*workload.Rollout, err error) {
+	if c.replicaSets.Availability().State != optional.Readable {
+		if needed, err := c.Needed(ctx, namespace); !needed {
 			return nil, err
 		}
 	}
@@ -126,40 +128,40 @@ func (c *Cache) In(ctx context.Context, namespace string) (rollouts []*workload.
 		return nil, err
 	}
 	for _, object := range c.rollouts.In(namespace) {
-		rollouts = append(rollouts, c.joined(object))
+		rollouts = append(rollouts, c.withReplicaSets(object))
 	}
 	slices.SortFunc(rollouts, func(a, b *workload.Rollout) int { return cmp.Compare(a.Name, b.Name) })
 	return rollouts, nil
 }
 
-// Running implements workload.Rollouts. A new Deployment may have come together with the CRD.
-func (c *Cache) Running(ctx context.Context, deployment *workload.Workload) (*workload.Rollout, error) {
-	found := c.rollouts.SettleSince(ctx, deployment.Object().GetCreationTimestamp().Time)
-	running := c.rollouts.ByIndex(byLender, deployment.Key.Namespace+"/"+deployment.Key.Name)
+// Referencing implements workload.ArgoRolloutStore. A new Deployment may have come together with the CRD.
+func (c *Cache) Referencing(ctx context.Context, deployment *workload.Workload) (*workload.Rollout, error) {
+	found := c.rollouts.WaitForSyncSince(ctx, deployment.Object().GetCreationTimestamp().Time)
+	referencing := c.rollouts.ByIndex(byWorkloadRef, deployment.Key.Namespace+"/"+deployment.Key.Name)
 	switch {
-	case len(running) > 0:
-		return c.joined(slices.MinFunc(running, func(a, b any) int {
+	case len(referencing) > 0:
+		return c.withReplicaSets(slices.MinFunc(referencing, func(a, b any) int {
 			return cmp.Compare(a.(*workload.Rollout).Name, b.(*workload.Rollout).Name)
 		})), nil
 	case found.State == optional.Pending:
 		return nil, errors.New(found.Message)
 	case found.State == optional.Forbidden:
-		return nil, workload.ErrRolloutsUnseen
+		return nil, workload.ErrArgoRolloutsForbidden
 	default:
 		return nil, nil
 	}
 }
 
-// joined gives a cached Rollout its ReplicaSets. It returns nil for nil.
-func (c *Cache) joined(object any) *workload.Rollout {
+// withReplicaSets gives a cached Rollout its ReplicaSets. It returns nil for nil.
+func (c *Cache) withReplicaSets(object any) *workload.Rollout {
 	r, found := object.(*workload.Rollout)
 	if !found {
 		return nil
 	}
 	var sets []*workload.ReplicaSet
-	for _, set := range c.sets.ByIndex(byOwner, r.Namespace+"/"+r.Name) {
+	for _, set := range c.replicaSets.ByIndex(byOwner, r.Namespace+"/"+r.Name) {
 		sets = append(sets, set.(*workload.ReplicaSet))
 	}
 	slices.SortFunc(sets, func(a, b *workload.ReplicaSet) int { return cmp.Compare(a.Name, b.Name) })
-	return r.WithCached(sets)
+	return r.WithCachedReplicaSets(sets)
 }

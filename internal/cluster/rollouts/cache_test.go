@@ -21,7 +21,7 @@ import (
 )
 
 // A Deployment would otherwise restart ahead of a canary that is a Rollout.
-func TestRolloutsAreListedFromTheMomentThatAPolicyAsksForThem(t *testing.T) {
+func TestArgoRolloutsAreListedOnceAPolicySelectsTheKind(t *testing.T) {
 	objects := dynamicfake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), map[schema.GroupVersionResource]string{
 		feature.ArgoRollouts.Resource: "RolloutList", {Group: "apps", Version: "v1", Resource: "replicasets"}: "ReplicaSetList",
 	}, &unstructured.Unstructured{Object: map[string]any{
@@ -34,11 +34,11 @@ func TestRolloutsAreListedFromTheMomentThatAPolicyAsksForThem(t *testing.T) {
 	watcher := optional.NewWithClients(objects, kinds)
 	cache := rollouts.NewCache(watcher, nil)
 	var asks atomic.Bool
-	cache.Wanted = func(context.Context, string) (bool, error) { return asks.Load(), nil }
-	cache.Changed, cache.Lent = func(context.Context, client.Object, bool) {}, func(...workload.Key) {}
-	cache.Turned = func(context.Context) {}
+	cache.Needed = func(context.Context, string) (bool, error) { return asks.Load(), nil }
+	cache.OnChange, cache.OnWorkloadRefChange = func(context.Context, client.Object, bool) {}, func(...workload.Key) {}
+	cache.OnAvailabilityChange = func(context.Context) {}
 
-	if found, err := cache.In(t.Context(), "shop"); len(found) > 0 || err != nil {
+	if found, err := cache.List(t.Context(), "shop"); len(found) > 0 || err != nil {
 		t.Fatalf("without a policy: got %v, %v", found, err)
 	}
 	if err := watcher.Discover(t.Context()); err != nil || len(kinds.Actions())+len(objects.Actions()) > 0 {
@@ -47,12 +47,12 @@ func TestRolloutsAreListedFromTheMomentThatAPolicyAsksForThem(t *testing.T) {
 	asks.Store(true)
 	early, cancel := context.WithCancel(t.Context())
 	cancel()
-	if found, err := cache.In(early, "shop"); err == nil {
+	if found, err := cache.List(early, "shop"); err == nil {
 		t.Fatalf("before the first list: got %v and no error", found)
 	}
 	go func() { _ = watcher.Start(t.Context()) }()
 	for {
-		if found, err := cache.In(t.Context(), "shop"); err == nil {
+		if found, err := cache.List(t.Context(), "shop"); err == nil {
 			if len(found) != 1 {
 				t.Errorf("got %v", found)
 			}

@@ -17,18 +17,18 @@ import (
 // the answer takes its time, so a smaller difference means nothing.
 const tolerance = 2 * time.Second
 
-// trusted is how long a measured offset stays valid. Responses arrive more often than that while KICK works or renews a Lease.
-const trusted = 10 * time.Second
+// offsetTTL is how long a measured offset stays valid. Responses arrive more often than that while KICK works or renews a Lease.
+const offsetTTL = 10 * time.Second
 
 // Clock is the local clock corrected by the Date headers of the API server's answers. It is safe for concurrent use.
 type Clock struct {
 	local  clock.PassiveClock
 	offset atomic.Int64
-	// observed is what the local clock showed at the last answer, in nanoseconds of Unix time.
-	observed atomic.Int64
-	// date is the Date header of the last answer, in seconds of Unix time.
-	date atomic.Int64
-	ask  func(context.Context) error
+	// lastResponseAt is what the local clock showed at the last answer, in nanoseconds of Unix time.
+	lastResponseAt atomic.Int64
+	// lastDateHeader is the Date header of the last answer, in seconds of Unix time.
+	lastDateHeader atomic.Int64
+	probe          func(context.Context) error
 }
 
 // New returns a clock that runs like local until it has seen an answer of the API server.
@@ -40,30 +40,30 @@ func (c *Clock) Now() time.Time {
 	return c.local.Now().Add(time.Duration(c.offset.Load())).Truncate(time.Microsecond)
 }
 
-// AfterAnswers is Now, but later than the date of the last answer. A write that an answer has shown is then never dated before a Pod
+// AfterLastResponse is Now, but later than the date of the last answer. A write that an answer has shown is then never dated before a Pod
 // that was created earlier, even if the local clock is a little behind.
-func (c *Clock) AfterAnswers() time.Time {
-	return instant.Latest(c.Now(), time.Unix(c.date.Load(), int64(time.Microsecond)))
+func (c *Clock) AfterLastResponse() time.Time {
+	return instant.Latest(c.Now(), time.Unix(c.lastDateHeader.Load(), int64(time.Microsecond)))
 }
 
-// AskWith sets the request that Confirm sends. The request must use a transport from Wrap. Call AskWith before using the clock.
-func (c *Clock) AskWith(ask func(context.Context) error) { c.ask = ask }
+// SetProbe sets the request that Confirm sends. The request must use a transport from Wrap. Call SetProbe before using the clock.
+func (c *Clock) SetProbe(probe func(context.Context) error) { c.probe = probe }
 
-// Confirm asks the API server for the time if the last response is old or the local clock has jumped. Without it, a jump in
+// Sync asks the API server for the time if the last response is old or the local clock has jumped. Without it, a jump in
 // an idle period would go unnoticed until the next request. An error means that the API server did not answer.
-func (c *Clock) Confirm(ctx context.Context) error {
-	if c.ask == nil || c.confirmed() {
+func (c *Clock) Sync(ctx context.Context) error {
+	if c.probe == nil || c.synced() {
 		return nil
 	}
-	if err := c.ask(ctx); err != nil && !c.confirmed() {
+	if err := c.probe(ctx); err != nil && !c.synced() {
 		return err
 	}
 	return nil
 }
 
-// confirmed compares wall-clock times, because the monotonic clock hides jumps.
-func (c *Clock) confirmed() bool {
-	return c.local.Now().Round(0).Sub(time.Unix(0, c.observed.Load())).Abs() < trusted
+// synced compares wall-clock times, because the monotonic clock hides jumps.
+func (c *Clock) synced() bool {
+	return c.local.Now().Round(0).Sub(time.Unix(0, c.lastResponseAt.Load())).Abs() < offsetTTL
 }
 
 // Wrap returns a transport that learns the offset from the answers passing through. It fits rest.Config.Wrap.
@@ -98,8 +98,8 @@ func (c *Clock) observe(date time.Time) {
 		offset = 0
 	}
 	c.offset.Store(int64(offset))
-	c.date.Store(date.Unix())
-	c.observed.Store(local.UnixNano())
+	c.lastDateHeader.Store(date.Unix())
+	c.lastResponseAt.Store(local.UnixNano())
 }
 
 // WrappedRoundTripper implements the interface by which client-go finds the transport below a wrapper.

@@ -14,10 +14,10 @@ import (
 
 var noon = time.Date(2026, 8, 6, 12, 0, 0, 500_000_000, time.UTC)
 
-// answers is a transport whose answers carry a date.
-type answers string
+// dateTransport is a transport whose answers carry a date.
+type dateTransport string
 
-func (a answers) RoundTrip(*http.Request) (*http.Response, error) {
+func (a dateTransport) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{Header: http.Header{"Date": []string{string(a)}}, Body: http.NoBody}, nil
 }
 
@@ -36,7 +36,7 @@ func TestClockFollowsTheServerOnlyWhenTheyDisagree(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			clock := servertime.New(clocktesting.NewFakePassiveClock(noon))
-			response, err := clock.Wrap(answers(tc.date)).RoundTrip(nil)
+			response, err := clock.Wrap(dateTransport(tc.date)).RoundTrip(nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -55,7 +55,7 @@ func TestClockDoesNotJumpWhileTheClocksDifferBySomeFixedTime(t *testing.T) {
 		var last time.Time
 		for i := range 50 {
 			local.SetTime(noon.Add(time.Duration(i) * 130 * time.Millisecond))
-			if err := answer(clock, local.Now().Add(ahead)); err != nil {
+			if err := respond(clock, local.Now().Add(ahead)); err != nil {
 				t.Fatal(err)
 			}
 			now := clock.Now()
@@ -70,7 +70,7 @@ func TestClockDoesNotJumpWhileTheClocksDifferBySomeFixedTime(t *testing.T) {
 	}
 }
 
-func TestConfirmAsksWhenTheLocalClockHasMovedSinceTheLastAnswer(t *testing.T) {
+func TestSyncProbesWhenTheLocalClockHasMovedSinceTheLastResponse(t *testing.T) {
 	for name, tc := range map[string]struct {
 		moves time.Duration
 		asks  int
@@ -84,17 +84,17 @@ func TestConfirmAsksWhenTheLocalClockHasMovedSinceTheLastAnswer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			local := clocktesting.NewFakePassiveClock(noon)
 			clock := servertime.New(local)
-			asked := 0
-			clock.AskWith(func(context.Context) error {
-				asked++
-				return answer(clock, noon)
+			probes := 0
+			clock.SetProbe(func(context.Context) error {
+				probes++
+				return respond(clock, noon)
 			})
-			if err := errors.Join(clock.Confirm(t.Context()), clock.Confirm(t.Context())); err != nil || asked != 1 {
-				t.Fatalf("asked %d times before the first answer, want once (%v)", asked, err)
+			if err := errors.Join(clock.Sync(t.Context()), clock.Sync(t.Context())); err != nil || probes != 1 {
+				t.Fatalf("asked %d times before the first answer, want once (%v)", probes, err)
 			}
 			local.SetTime(noon.Add(tc.moves))
-			if err := clock.Confirm(t.Context()); err != nil || asked != 1+tc.asks {
-				t.Errorf("asked %d times, want %d (%v)", asked-1, tc.asks, err)
+			if err := clock.Sync(t.Context()); err != nil || probes != 1+tc.asks {
+				t.Errorf("asked %d times, want %d (%v)", probes-1, tc.asks, err)
 			}
 			if got := clock.Now().Sub(noon).Abs(); tc.asks > 0 && got > time.Second {
 				t.Errorf("the clock is wrong by %s", got)
@@ -103,31 +103,31 @@ func TestConfirmAsksWhenTheLocalClockHasMovedSinceTheLastAnswer(t *testing.T) {
 	}
 }
 
-func TestConfirmFailsWithoutAnAnswerOnly(t *testing.T) {
+func TestSyncFailsOnlyWithoutAResponse(t *testing.T) {
 	away := errors.New("away")
 	clock := servertime.New(clocktesting.NewFakePassiveClock(noon))
-	clock.AskWith(func(context.Context) error { return away })
-	if err := clock.Confirm(t.Context()); !errors.Is(err, away) {
+	clock.SetProbe(func(context.Context) error { return away })
+	if err := clock.Sync(t.Context()); !errors.Is(err, away) {
 		t.Errorf("got %v, want %v", err, away)
 	}
-	clock.AskWith(func(context.Context) error { return errors.Join(answer(clock, noon), errors.New("403 with a date")) })
-	if err := clock.Confirm(t.Context()); err != nil {
+	clock.SetProbe(func(context.Context) error { return errors.Join(respond(clock, noon), errors.New("403 with a date")) })
+	if err := clock.Sync(t.Context()); err != nil {
 		t.Errorf("an answer that refuses has a date all the same: %v", err)
 	}
 }
 
-// answer lets a clock see an answer of a date.
-func answer(clock *servertime.Clock, date time.Time) error {
-	response, err := clock.Wrap(answers(date.Format(http.TimeFormat))).RoundTrip(nil)
+// respond lets a clock see an answer of a date.
+func respond(clock *servertime.Clock, date time.Time) error {
+	response, err := clock.Wrap(dateTransport(date.Format(http.TimeFormat))).RoundTrip(nil)
 	if err != nil {
 		return err
 	}
 	return response.Body.Close()
 }
 
-func TestNoChangeIsDatedBeforeTheAnswerThatShowedIt(t *testing.T) {
+func TestNoChangeTimeIsBeforeTheResponseThatContainedIt(t *testing.T) {
 	clock, date := servertime.New(clocktesting.NewFakePassiveClock(noon)), noon.Add(2*time.Second).Truncate(time.Second)
-	if err := answer(clock, date); err != nil || !clock.AfterAnswers().After(date) {
-		t.Errorf("dated %s after an answer of %s (%v)", clock.AfterAnswers(), date, err)
+	if err := respond(clock, date); err != nil || !clock.AfterLastResponse().After(date) {
+		t.Errorf("dated %s after an answer of %s (%v)", clock.AfterLastResponse(), date, err)
 	}
 }

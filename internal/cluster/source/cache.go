@@ -47,13 +47,13 @@ func Slim(object any) (any, error) {
 	}
 	key := metadata.Namespace + "\x00" + Writers(metadata) + "\x00" + strings.Join(marksOf(metadata), ",")
 	slim := &entry{
-		ObjectMeta: sharedMeta.Share(key, func(string) *metav1.ObjectMeta { return newSharedMeta(metadata) }),
+		ObjectMeta: sharedMeta.GetOrAdd(key, func(string) *metav1.ObjectMeta { return newSharedMeta(metadata) }),
 		name:       metadata.Name,
 		version:    metadata.ResourceVersion,
 		labels:     intern.Map(metadata.Labels),
 		lastWrite:  seconds(LastWrite(metadata)),
 	}
-	if helm.Recorded(metadata.Namespace, metadata.Labels) != (helm.ID{}) {
+	if helm.ReleaseOfRecord(metadata.Namespace, metadata.Labels) != (helm.ID{}) {
 		slim.created = seconds(metadata.CreationTimestamp.Time)
 	}
 	if controller := metav1.GetControllerOfNoCopy(metadata); controller != nil {
@@ -67,7 +67,7 @@ func seconds(at time.Time) uint32 { return uint32(min(max(at.Unix(), 0), math.Ma
 // marksOf lists the annotations of a source that a policy, also a later one, can take for Reloader's marks.
 func marksOf(metadata *metav1.PartialObjectMetadata) (marks []string) {
 	for name, value := range metadata.Annotations {
-		if foreign.Mark(value) {
+		if foreign.CanBeMark(value) {
 			marks = append(marks, name)
 		}
 	}
@@ -120,17 +120,17 @@ func (e *entry) DeepCopyObject() runtime.Object {
 
 // metadata of the source as the API server would return it, as far as it is kept.
 func (e *entry) metadata() metav1.ObjectMeta {
-	whole := *e.ObjectMeta
-	whole.Name, whole.ResourceVersion, whole.Labels, whole.OwnerReferences = e.name, e.version, e.labels, e.GetOwnerReferences()
+	full := *e.ObjectMeta
+	full.Name, full.ResourceVersion, full.Labels, full.OwnerReferences = e.name, e.version, e.labels, e.GetOwnerReferences()
 	if e.created != 0 {
-		whole.CreationTimestamp = metav1.Unix(int64(e.created), 0)
+		full.CreationTimestamp = metav1.Unix(int64(e.created), 0)
 	}
 	writers := metav1.ManagedFieldsEntry{Time: new(metav1.Unix(int64(e.lastWrite), 0))}
-	if len(whole.ManagedFields) > 0 {
-		writers.Manager = whole.ManagedFields[0].Manager
+	if len(full.ManagedFields) > 0 {
+		writers.Manager = full.ManagedFields[0].Manager
 	}
-	whole.ManagedFields = []metav1.ManagedFieldsEntry{writers}
-	return whole
+	full.ManagedFields = []metav1.ManagedFieldsEntry{writers}
+	return full
 }
 
 // Cache reads the metadata of sources from controller-runtime's informers, whose own reader cannot handle the entries of
@@ -166,7 +166,7 @@ func kindOf(object runtime.Object) (v1alpha1.SourceKind, bool) {
 		return "", false
 	}
 	kind := v1alpha1.SourceKind(metadata.Kind)
-	return kind, Known(kind)
+	return kind, IsKind(kind)
 }
 
 // Reader returns a reader for the metadata of single sources, of a namespace, and of the records of Helm releases.

@@ -120,7 +120,7 @@ func TestTheCacheFindsASourceInWhicheverNamespaceIsWatched(t *testing.T) {
 	}
 }
 
-func TestTheCacheSaysNothingBeforeItIsListed(t *testing.T) {
+func TestTheCacheReturnsNothingBeforeItIsSynced(t *testing.T) {
 	reader := watched(t, nil).Reader(listed{err: errors.New("not listed")})
 	err := reader.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: "db"}, source.Metadata(v1alpha1.Secret))
 	if err == nil || apierrors.IsNotFound(err) {
@@ -169,9 +169,9 @@ func TestSlimSourcesShareEqualValues(t *testing.T) {
 	if unsafe.StringData(first.GetNamespace()) != unsafe.StringData(second.GetNamespace()) {
 		t.Error("each has a namespace of its own")
 	}
-	unwritten := stored("shop", "none")
-	unwritten.ManagedFields = nil
-	if got := slim(t, unwritten).GetManagedFields(); len(got) > 0 {
+	withoutWriters := stored("shop", "none")
+	withoutWriters.ManagedFields = nil
+	if got := slim(t, withoutWriters).GetManagedFields(); len(got) > 0 {
 		t.Errorf("of unknown writers: %+v", got)
 	}
 	if got := slim(t, stored("bank", "db")).GetNamespace(); got != "bank" {

@@ -24,8 +24,8 @@ var kinds = map[v1alpha1.SourceKind]struct {
 // Kinds lists the kinds of sources in alphabetical order.
 func Kinds() []v1alpha1.SourceKind { return slices.Sorted(maps.Keys(kinds)) }
 
-// Known reports whether objects of a kind are sources.
-func Known(kind v1alpha1.SourceKind) bool { return kinds[kind].object != nil }
+// IsKind reports whether objects of a kind are sources.
+func IsKind(kind v1alpha1.SourceKind) bool { return kinds[kind].object != nil }
 
 // Objects returns empty metadata of each kind, for watches and caches.
 func Objects() []client.Object {
@@ -54,15 +54,15 @@ func configMapContent(object client.Object) fingerprint.Content {
 	}
 }
 
-// vital holds the keys that the API server lets nobody remove from a type of Secret. Such a Secret is emptied by blanking them.
-var vital = map[string][]string{
+// requiredKeys holds the keys that the API server lets nobody remove from a type of Secret. Such a Secret is emptied by blanking them.
+var requiredKeys = map[string][]string{
 	string(corev1.SecretTypeTLS):       {corev1.TLSCertKey, corev1.TLSPrivateKeyKey},
 	string(corev1.SecretTypeBasicAuth): {corev1.BasicAuthUsernameKey, corev1.BasicAuthPasswordKey},
 }
 
-// void reports whether a Secret has no content. An opaque Secret may mean its blank values.
-func void(content fingerprint.Content) bool {
-	if keys := vital[content.Type]; keys != nil {
+// isEmptySecret reports whether a Secret has no content. An opaque Secret may mean its blank values.
+func isEmptySecret(content fingerprint.Content) bool {
+	if keys := requiredKeys[content.Type]; keys != nil {
 		return !slices.ContainsFunc(keys, func(key string) bool { return len(content.Data[key]) > 0 })
 	}
 	return content.Kind == v1alpha1.Secret && len(content.Data) == 0

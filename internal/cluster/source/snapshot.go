@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	// listAbove is the number of sources of one kind above which a list is cheaper than a request for each.
-	listAbove = 32
-	pageSize  = 500
-	// parallel is how many single requests are under way at once.
-	parallel = 16
+	// listThreshold is the number of sources of one kind above which a list is cheaper than a request for each.
+	listThreshold = 32
+	pageSize      = 500
+	// maxParallelGets is how many single requests are under way at once.
+	maxParallelGets = 16
 )
 
 // Snapshots reads the metadata of many sources from the API server, for a caller that has no cache. It remembers what the caller may
@@ -28,7 +28,7 @@ const (
 type Snapshots struct {
 	Live client.Reader
 
-	refused sync.Map // By Key, with an empty name for the list of a kind.
+	forbidden sync.Map // By Key, with an empty name for the list of a kind.
 }
 
 // Of reads each of the sources once, and returns a reader that serves them from memory.
@@ -37,9 +37,9 @@ func (s *Snapshots) Of(ctx context.Context, namespace string, references []deps.
 	for _, reference := range references {
 		byKind[reference.Kind] = append(byKind[reference.Kind], Key{Namespace: namespace, Source: reference.Source})
 	}
-	known := map[Key]answer{}
+	known := map[Key]getResult{}
 	for _, keys := range byKind {
-		if len(keys) <= listAbove || !s.list(ctx, keys, known) {
+		if len(keys) <= listThreshold || !s.list(ctx, keys, known) {
 			s.getEach(ctx, keys, known)
 		}
 	}
@@ -47,17 +47,17 @@ func (s *Snapshots) Of(ctx context.Context, namespace string, references []deps.
 }
 
 // list reports whether it has found out about all the keys, which share a namespace and a kind.
-func (s *Snapshots) list(ctx context.Context, keys []Key, known map[Key]answer) bool {
+func (s *Snapshots) list(ctx context.Context, keys []Key, known map[Key]getResult) bool {
 	all := keys[0]
 	all.Name = ""
-	if _, refused := s.refused.Load(all); refused {
+	if _, forbidden := s.forbidden.Load(all); forbidden {
 		return false
 	}
 	listed := map[string]*metav1.PartialObjectMetadata{}
 	for next, more := "", true; more; more = next != "" {
 		page := metadataList(all.Kind)
 		if err := s.Live.List(ctx, page, client.InNamespace(all.Namespace), client.Limit(pageSize), client.Continue(next)); err != nil {
-			s.note(all, err)
+			s.recordForbidden(all, err)
 			return false // The single requests show the error, if they meet it too.
 		}
 		for i := range page.Items {
@@ -66,16 +66,16 @@ func (s *Snapshots) list(ctx context.Context, keys []Key, known map[Key]answer) 
 		next = page.Continue
 	}
 	for _, key := range keys {
-		if known[key] = (answer{metadata: listed[key.Name]}); listed[key.Name] == nil {
-			known[key] = answer{err: apierrors.NewNotFound(schema.GroupResource{Resource: string(key.Kind)}, key.Name)}
+		if known[key] = (getResult{metadata: listed[key.Name]}); listed[key.Name] == nil {
+			known[key] = getResult{err: apierrors.NewNotFound(schema.GroupResource{Resource: string(key.Kind)}, key.Name)}
 		}
 	}
 	return true
 }
 
-func (s *Snapshots) getEach(ctx context.Context, keys []Key, known map[Key]answer) {
+func (s *Snapshots) getEach(ctx context.Context, keys []Key, known map[Key]getResult) {
 	var mutex sync.Mutex
-	workqueue.ParallelizeUntil(ctx, parallel, len(keys), func(i int) {
+	workqueue.ParallelizeUntil(ctx, maxParallelGets, len(keys), func(i int) {
 		got := s.get(ctx, keys[i])
 		mutex.Lock()
 		defer mutex.Unlock()
@@ -83,24 +83,24 @@ func (s *Snapshots) getEach(ctx context.Context, keys []Key, known map[Key]answe
 	})
 }
 
-func (s *Snapshots) get(ctx context.Context, key Key) answer {
-	if refusal, refused := s.refused.Load(key); refused {
-		return answer{err: refusal.(error)}
+func (s *Snapshots) get(ctx context.Context, key Key) getResult {
+	if cachedErr, forbidden := s.forbidden.Load(key); forbidden {
+		return getResult{err: cachedErr.(error)}
 	}
-	got := answer{metadata: Metadata(key.Kind)}
+	got := getResult{metadata: Metadata(key.Kind)}
 	got.err = s.Live.Get(ctx, key.objectKey(), got.metadata)
-	s.note(key, got.err)
+	s.recordForbidden(key, got.err)
 	return got
 }
 
-func (s *Snapshots) note(key Key, err error) {
+func (s *Snapshots) recordForbidden(key Key, err error) {
 	if apierrors.IsForbidden(err) {
-		s.refused.Store(key, err)
+		s.forbidden.Store(key, err)
 	}
 }
 
-// answer is what the API server has said about a source.
-type answer struct {
+// getResult is what the API server has said about a source.
+type getResult struct {
 	metadata *metav1.PartialObjectMetadata
 	err      error
 }
@@ -108,7 +108,7 @@ type answer struct {
 // snapshot serves the metadata that it knows, and passes every other read on.
 type snapshot struct {
 	client.Reader
-	known map[Key]answer
+	known map[Key]getResult
 }
 
 // Get implements client.Reader.
@@ -131,8 +131,8 @@ func (s snapshot) List(ctx context.Context, list client.ObjectList, options ...c
 	err := s.Reader.List(ctx, list, options...)
 	if listed, isMetadata := list.(*metav1.PartialObjectMetadataList); isMetadata && err == nil {
 		for i := range listed.Items {
-			if key := KeyOf(kind, &listed.Items[i]); s.known[key] == (answer{}) {
-				s.known[key] = answer{metadata: &listed.Items[i]}
+			if key := KeyOf(kind, &listed.Items[i]); s.known[key] == (getResult{}) {
+				s.known[key] = getResult{metadata: &listed.Items[i]}
 			}
 		}
 	}

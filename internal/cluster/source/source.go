@@ -50,15 +50,15 @@ func KeyOf(kind v1alpha1.SourceKind, object client.Object) Key {
 	}
 }
 
-// Described is a source as policies see it.
-func Described(reference deps.Reference, metadata metav1.Object) policy.Source {
-	described := policy.Source{
+// ForPolicy is a source as policies see it.
+func ForPolicy(reference deps.Reference, metadata metav1.Object) policy.Source {
+	result := policy.Source{
 		Source: reference.Source, Origin: reference.Origin, Labels: metadata.GetLabels(), Annotations: metadata.GetAnnotations(),
 	}
 	if controller := metav1.GetControllerOfNoCopy(metadata); controller != nil {
-		described.Controller = controller.UID
+		result.Controller = controller.UID
 	}
-	return described
+	return result
 }
 
 // LastWrite returns the latest date, in whole seconds, among the creation of an object and the writes in its managedFields.
@@ -73,8 +73,8 @@ func LastWrite(object client.Object) time.Time {
 	return latest
 }
 
-// Dated reports whether managedFields has a timestamp for an owner of content. Otherwise LastWrite is only the creation.
-func Dated(object client.Object) bool {
+// HasWriteTimestamp reports whether managedFields has a timestamp for an owner of content. Otherwise LastWrite is only the creation.
+func HasWriteTimestamp(object client.Object) bool {
 	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
 		return entry.Time != nil && ownsContent(entry.FieldsV1)
 	})
@@ -116,8 +116,8 @@ type Reader struct {
 	SecretsOnlyIn string
 }
 
-// Hidden reports whether a source is a Secret that the cache cannot hold. Metadata finds no such source, even if it exists.
-func (r *Reader) Hidden(key Key) bool {
+// Forbidden reports whether a source is a Secret that the cache cannot hold. Metadata finds no such source, even if it exists.
+func (r *Reader) Forbidden(key Key) bool {
 	return key.Kind == v1alpha1.Secret && r.SecretsOnlyIn != "" && key.Namespace != r.SecretsOnlyIn
 }
 
@@ -133,40 +133,40 @@ func (r *Reader) Metadata(ctx context.Context, key Key) (*metav1.PartialObjectMe
 	return object, nil
 }
 
-// Sight reads a source from the API server and digests its content. It returns false if the source does not exist. The
+// ReadState reads a source from the API server and digests its content. It returns false if the source does not exist. The
 // result may lag a moment, but is no older than the cached metadata or the recorded version, which may be empty.
-func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, recorded string) (observation.Sight, bool, error) {
-	shown, err := r.Metadata(ctx, key)
+func (r *Reader) ReadState(ctx context.Context, key Key, fingerprintKey fingerprint.Key, recorded string) (observation.SourceState, bool, error) {
+	cached, err := r.Metadata(ctx, key)
 	if err != nil {
-		return observation.Sight{}, false, err
+		return observation.SourceState{}, false, err
 	}
 	object := kinds[key.Kind].object()
-	err = r.Live.Get(ctx, key.objectKey(), object, notOlderThan(shown, recorded))
+	err = r.Live.Get(ctx, key.objectKey(), object, notOlderThan(cached, recorded))
 	if apierrors.HasStatusCause(err, metav1.CauseTypeResourceVersionTooLarge) {
 		err = r.Live.Get(ctx, key.objectKey(), object) // etcd was set back to an earlier state.
 	}
 	if err != nil {
-		return observation.Sight{}, false, client.IgnoreNotFound(fmt.Errorf("read %s: %w", key, err))
+		return observation.SourceState{}, false, client.IgnoreNotFound(fmt.Errorf("read %s: %w", key, err))
 	}
 	content := kinds[key.Kind].content(object)
-	return observation.Sight{
+	return observation.SourceState{
 		ResourceVersion: object.GetResourceVersion(),
 		LastWrite:       LastWrite(object),
 		CreatedAt:       object.GetCreationTimestamp().Time,
-		Fingerprint:     under.Digest(content),
-		KeyID:           under.ID,
-		Keys:            under.KeyDigests(content),
+		Fingerprint:     fingerprintKey.Digest(content),
+		KeyID:           fingerprintKey.ID,
+		Keys:            fingerprintKey.KeyDigests(content),
 
-		Synced:            observation.Synced(object.GetLabels()),
-		Void:              void(content),
-		Vital:             vital[content.Type],
-		Immutable:         content.Immutable,
-		CertificateEndsAt: observation.CertificateEnd(content.Data[corev1.TLSCertKey]),
+		SyncedByCSI:          observation.IsSyncedByCSI(object.GetLabels()),
+		Empty:                isEmptySecret(content),
+		RequiredKeys:         requiredKeys[content.Type],
+		Immutable:            content.Immutable,
+		CertificateExpiresAt: observation.CertificateExpiry(content.Data[corev1.TLSCertKey]),
 	}, true, nil
 }
 
-// Lacks returns the first of the keys that a source does not have, empty for none. It reads the source from the API server.
-func (r *Reader) Lacks(ctx context.Context, key Key, names []string) (string, error) {
+// MissingKey returns the first of the keys that a source does not have, empty for none. It reads the source from the API server.
+func (r *Reader) MissingKey(ctx context.Context, key Key, names []string) (string, error) {
 	object := kinds[key.Kind].object()
 	if err := client.IgnoreNotFound(r.Live.Get(ctx, key.objectKey(), object)); err != nil {
 		return "", fmt.Errorf("read %s: %w", key, err)
@@ -186,14 +186,14 @@ func (r *Reader) Lacks(ctx context.Context, key Key, names []string) (string, er
 // which would look like a change.
 //
 // Source: https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions, "Not older than".
-func notOlderThan(shown *metav1.PartialObjectMetadata, recorded string) *client.GetOptions {
-	if shown == nil {
+func notOlderThan(cached *metav1.PartialObjectMetadata, recorded string) *client.GetOptions {
+	if cached == nil {
 		return &client.GetOptions{}
 	}
 	if recorded != "" {
-		if order, err := resourceversion.CompareResourceVersion(shown.ResourceVersion, recorded); err != nil || order <= 0 {
+		if order, err := resourceversion.CompareResourceVersion(cached.ResourceVersion, recorded); err != nil || order <= 0 {
 			return &client.GetOptions{}
 		}
 	}
-	return &client.GetOptions{Raw: &metav1.GetOptions{ResourceVersion: shown.ResourceVersion}}
+	return &client.GetOptions{Raw: &metav1.GetOptions{ResourceVersion: cached.ResourceVersion}}
 }

@@ -21,7 +21,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/fingerprint"
 )
 
-func TestLastWriteLeavesOutWhoOwnsNoContent(t *testing.T) {
+func TestLastWriteIgnoresManagersThatOwnNoContent(t *testing.T) {
 	at := func(hour int) *metav1.Time {
 		time := metav1.NewTime(time.Date(2026, 8, 6, hour, 0, 0, 0, time.UTC))
 		return &time
@@ -90,9 +90,9 @@ func TestASourceIsReadNoOlderThanItsMetadata(t *testing.T) {
 		"the API server does not answer": {stored, "", failsAt("999", apierrors.NewServiceUnavailable("away")), []string{"999"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			shown := fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme)
+			cached := fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme)
 			if tc.cached != nil {
-				shown = shown.WithObjects(tc.cached.DeepCopy())
+				cached = cached.WithObjects(tc.cached.DeepCopy())
 			}
 			var asked []string
 			live := interceptor.NewClient(
@@ -110,9 +110,9 @@ func TestASourceIsReadNoOlderThanItsMetadata(t *testing.T) {
 					return c.Get(ctx, key, object)
 				}},
 			)
-			reader := &source.Reader{Cache: shown.Build(), Live: live}
+			reader := &source.Reader{Cache: cached.Build(), Live: live}
 			key := source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}}
-			_, found, err := reader.Sight(t.Context(), key, fingerprint.Key{}, tc.recorded)
+			_, found, err := reader.ReadState(t.Context(), key, fingerprint.Key{}, tc.recorded)
 			if found != tc.found || (err == nil) != tc.found {
 				t.Errorf("found %v, %v", found, err)
 			}

@@ -20,9 +20,9 @@ import (
 type Rollout struct {
 	metav1.TypeMeta `json:",inline"`
 	argo.Rollout    `json:",inline"`
-	// In a cache, Template replaces the Pod template of the Rollout, and SetTemplates those of its ReplicaSets, by name.
-	Template     *PodTemplate            `json:"-"`
-	SetTemplates map[string]*PodTemplate `json:"-"`
+	// In a cache, Template replaces the Pod template of the Rollout, and ReplicaSetTemplates those of its ReplicaSets, by name.
+	Template            *PodTemplate            `json:"-"`
+	ReplicaSetTemplates map[string]*PodTemplate `json:"-"`
 }
 
 // ReplicaSet is a ReplicaSet of a Rollout in a cache. Template replaces its Pod template.
@@ -41,7 +41,7 @@ type RolloutList struct {
 
 // DeepCopyObject implements runtime.Object.
 func (r *Rollout) DeepCopyObject() runtime.Object {
-	return &Rollout{TypeMeta: r.TypeMeta, Rollout: *r.Clone(), Template: r.Template, SetTemplates: r.SetTemplates}
+	return &Rollout{TypeMeta: r.TypeMeta, Rollout: *r.Clone(), Template: r.Template, ReplicaSetTemplates: r.ReplicaSetTemplates}
 }
 
 // DeepCopyObject implements runtime.Object.
@@ -69,14 +69,14 @@ func (r *Rollout) podTemplate() PodTemplate {
 		return readTemplate(template)
 	}
 	newest := read(r.Template, &r.Spec.Template.PodTemplateSpec)
-	if set := r.Referenced(); set != nil {
-		newest = read(r.SetTemplates[set.Name], &set.Spec.Template)
+	if set := r.ReferencedReplicaSet(); set != nil {
+		newest = read(r.ReplicaSetTemplates[set.Name], &set.Spec.Template)
 	}
 	var references, classes []deps.Reference
 	var declared []deps.Source
-	running := r.Running()
+	running := r.ActiveReplicaSets()
 	for _, set := range running {
-		template := read(r.SetTemplates[set.Name], &set.Spec.Template)
+		template := read(r.ReplicaSetTemplates[set.Name], &set.Spec.Template)
 		references, classes = append(references, template.references...), append(classes, template.classes...)
 		declared = append(declared, template.declared...)
 	}
@@ -86,8 +86,8 @@ func (r *Rollout) podTemplate() PodTemplate {
 	return newest
 }
 
-// With returns the Rollout with those of the ReplicaSets that it controls. It shares memory with both.
-func (r *Rollout) With(sets []appsv1.ReplicaSet) *Rollout {
+// WithReplicaSets returns the Rollout with those of the ReplicaSets that it controls. It shares memory with both.
+func (r *Rollout) WithReplicaSets(sets []appsv1.ReplicaSet) *Rollout {
 	joined := *r
 	joined.ReplicaSets = nil
 	for i := range sets {
@@ -98,19 +98,19 @@ func (r *Rollout) With(sets []appsv1.ReplicaSet) *Rollout {
 	return &joined
 }
 
-// WithCached is With for a Rollout and ReplicaSets from a cache.
-func (r *Rollout) WithCached(cached []*ReplicaSet) *Rollout {
+// WithCachedReplicaSets is With for a Rollout and ReplicaSets from a cache.
+func (r *Rollout) WithCachedReplicaSets(cached []*ReplicaSet) *Rollout {
 	sets, templates := make([]appsv1.ReplicaSet, len(cached)), map[string]*PodTemplate{}
 	for i, set := range cached {
 		sets[i], templates[set.Name] = set.ReplicaSet, set.Template
 	}
-	joined := r.With(sets)
-	joined.SetTemplates = templates
+	joined := r.WithReplicaSets(sets)
+	joined.ReplicaSetTemplates = templates
 	return joined
 }
 
-// SlimRollout prepares a Rollout for a cache.
-func SlimRollout(r *Rollout) {
+// SlimArgoRollout prepares a Rollout for a cache.
+func SlimArgoRollout(r *Rollout) {
 	r.ObjectMeta = slimMetadata(r)
 	r.Template = new(readTemplate(&r.Spec.Template.PodTemplateSpec).slim())
 	r.Spec.Template = argo.Template{}
@@ -127,20 +127,20 @@ func SlimReplicaSet(set *ReplicaSet) {
 	set.Spec.Template = corev1.PodTemplateSpec{}
 }
 
-// Evicted is what the Pods of an Argo Rollout show.
-type Evicted struct {
+// EvictionProgress is what the Pods of an Argo Rollout show.
+type EvictionProgress struct {
 	State    rollout.State
 	Revision *rollout.Revision
 	Eviction argo.Eviction
 }
 
-// Evicted judges an Argo Rollout by the Pods that were last listed. It takes the ReplicaSets of the same inspection, because those of a
+// EvictionProgress judges an Argo Rollout by the Pods that were last listed. It takes the ReplicaSets of the same inspection, because those of a
 // cache may be behind.
-func (i *Inspection) Evicted(ctx context.Context, now time.Time) (Evicted, error) {
+func (i *Inspection) EvictionProgress(ctx context.Context, now time.Time) (EvictionProgress, error) {
 	if err := i.listReplicaSets(ctx); err != nil {
-		return Evicted{}, err
+		return EvictionProgress{}, err
 	}
-	present := &i.workload.object.(*Rollout).With(i.replicaSets).Rollout
-	state := present.StateWith(i.Listed, now)
-	return Evicted{State: state, Revision: present.Revision(state), Eviction: argo.Eviction{Rollout: present, Pods: i.Listed}}, nil
+	current := &i.workload.object.(*Rollout).WithReplicaSets(i.replicaSets).Rollout
+	state := current.StateFromPods(i.Pods, now)
+	return EvictionProgress{State: state, Revision: current.Revision(state), Eviction: argo.Eviction{Rollout: current, Pods: i.Pods}}, nil
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/intern"
 )
 
-// entry is what an informer holds in place of a workload's object. The metadata makes it an object for event handlers.
-type entry struct {
+// cacheEntry is what an informer holds in place of a workload's object. The metadata makes it an object for event handlers.
+type cacheEntry struct {
 	metav1.PartialObjectMetadata
 	workload Workload
 }
@@ -24,17 +24,17 @@ type entry struct {
 // Slim is a cache transform that replaces an object by its Workload, which is much smaller. Of returns that Workload. Cache reads such
 // informers, because the client of controller-runtime expects the original type.
 func Slim(object any) (any, error) {
-	whole, ok := object.(client.Object)
+	full, ok := object.(client.Object)
 	if !ok {
 		return object, nil
 	}
-	w, ok := Of(whole)
+	w, ok := Of(full)
 	if !ok || w.cached { // An informer may transform an object twice.
 		return object, nil
 	}
-	slim := &entry{workload: *w}
+	slim := &cacheEntry{workload: *w}
 	slim.APIVersion, slim.Kind = intern.String(w.Key.Kind.GroupVersion().String()), string(w.Key.Kind)
-	slim.ObjectMeta = slimMetadata(whole)
+	slim.ObjectMeta = slimMetadata(full)
 	w = &slim.workload
 	w.Key.Namespace, w.object, w.template, w.cached = slim.Namespace, &slim.PartialObjectMetadata, w.template.slim(), true
 	if w.selector != nil {
@@ -57,8 +57,8 @@ func slimMetadata(object metav1.Object) metav1.ObjectMeta {
 	}
 }
 
-// termIndex finds workloads by "namespace/term".
-const termIndex = "terms"
+// sourceIndex finds workloads by "namespace/term".
+const sourceIndex = "terms"
 
 // Cache is the Store of the manager. It reads informers whose transform is Slim, all of which have to exist before the first read.
 type Cache struct {
@@ -74,8 +74,8 @@ type informer struct {
 // NewInformer is the type of the option by which controller-runtime creates informers.
 type NewInformer = func(toolscache.ListerWatcher, runtime.Object, time.Duration, toolscache.Indexers) toolscache.SharedIndexInformer
 
-// Serving creates the informers of workloads, and leaves other kinds to next.
-func (c *Cache) Serving(next NewInformer) NewInformer {
+// WrapNewInformer creates the informers of workloads, and leaves other kinds to next.
+func (c *Cache) WrapNewInformer(next NewInformer) NewInformer {
 	return func(lists toolscache.ListerWatcher, example runtime.Object, resync time.Duration, indexers toolscache.Indexers,
 	) toolscache.SharedIndexInformer {
 		w, ok := Of(example.(client.Object))
@@ -83,19 +83,19 @@ func (c *Cache) Serving(next NewInformer) NewInformer {
 			return next(lists, example, resync, indexers)
 		}
 		created := toolscache.NewSharedIndexInformer(lists, example, resync,
-			toolscache.Indexers{toolscache.NamespaceIndex: toolscache.MetaNamespaceIndexFunc, termIndex: indexedTerms})
+			toolscache.Indexers{toolscache.NamespaceIndex: toolscache.MetaNamespaceIndexFunc, sourceIndex: namespacedIndexKeys})
 		c.informers = append(c.informers, informer{SharedIndexInformer: created, kind: w.Key.Kind})
 		return created
 	}
 }
 
-func indexedTerms(object any) ([]string, error) {
-	w := &object.(*entry).workload
-	terms := w.Terms()
-	for i := range terms {
-		terms[i] = w.Key.Namespace + "/" + terms[i]
+func namespacedIndexKeys(object any) ([]string, error) {
+	w := &object.(*cacheEntry).workload
+	indexKeys := w.IndexKeys()
+	for i := range indexKeys {
+		indexKeys[i] = w.Key.Namespace + "/" + indexKeys[i]
 	}
-	return terms, nil
+	return indexKeys, nil
 }
 
 // Get implements Store.
@@ -104,43 +104,43 @@ func (c *Cache) Get(ctx context.Context, key Key) (*Workload, error) {
 		if informer.kind != key.Kind {
 			continue
 		}
-		if err := informer.awaitSync(ctx); err != nil {
+		if err := informer.waitForSync(ctx); err != nil {
 			return nil, err
 		}
 		if object, found, _ := informer.GetStore().GetByKey(key.objectKey().String()); found {
-			return &object.(*entry).workload, nil
+			return &object.(*cacheEntry).workload, nil
 		}
 	}
 	return nil, nil
 }
 
 // List implements Store.
-func (c *Cache) List(ctx context.Context, namespace, term string) (workloads []*Workload, err error) {
+func (c *Cache) List(ctx context.Context, namespace, indexKey string) (workloads []*Workload, err error) {
 	for _, informer := range c.informers {
-		if err := informer.awaitSync(ctx); err != nil {
+		if err := informer.waitForSync(ctx); err != nil {
 			return nil, err
 		}
 		var objects []any
 		switch indexer := informer.GetIndexer(); {
 		case namespace == metav1.NamespaceAll:
 			objects = indexer.List()
-		case term == "":
+		case indexKey == "":
 			objects, err = indexer.ByIndex(toolscache.NamespaceIndex, namespace)
 		default:
-			objects, err = indexer.ByIndex(termIndex, namespace+"/"+term)
+			objects, err = indexer.ByIndex(sourceIndex, namespace+"/"+indexKey)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("list workloads of kind %s: %w", informer.kind, err)
 		}
 		for _, object := range objects {
-			workloads = append(workloads, &object.(*entry).workload)
+			workloads = append(workloads, &object.(*cacheEntry).workload)
 		}
 	}
 	return workloads, nil
 }
 
-// awaitSync waits for the first list, so that no workload seems to be missing.
-func (i informer) awaitSync(ctx context.Context) error {
+// waitForSync waits for the first list, so that no workload seems to be missing.
+func (i informer) waitForSync(ctx context.Context) error {
 	if i.HasSynced() || toolscache.WaitForCacheSync(ctx.Done(), i.HasSynced) {
 		return nil
 	}

@@ -22,7 +22,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/deps"
 )
 
-func TestSlimKeepsWhatDecisionsLookAt(t *testing.T) {
+func TestSlimKeepsTheFieldsThatKICKReads(t *testing.T) {
 	name := corev1.LocalObjectReference{Name: "db"}
 	full := &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{
@@ -60,7 +60,7 @@ func TestSlimKeepsWhatDecisionsLookAt(t *testing.T) {
 	if diff := cmp.Diff(before.References(), after.References()); diff != "" || len(after.References()) != 3 {
 		t.Errorf("references (-full +slim):\n%s", diff)
 	}
-	if after.Stamp() != "now" || !after.Rollout().Paused || before.TargetRef() != after.TargetRef() || before.Template() != after.Template() {
+	if after.Stamp() != "now" || !after.RolloutState().Paused || before.TargetRef() != after.TargetRef() || before.TemplateID() != after.TemplateID() {
 		t.Error("stamp, rollout, target or template differ")
 	}
 	if diff := cmp.Diff(map[string]string{"deployment.kubernetes.io/revision": "2"}, after.Object().GetAnnotations()); diff != "" {
@@ -84,7 +84,7 @@ func cached(t *testing.T, object any) *workload.Workload {
 	return w
 }
 
-func reading(secret, key string) corev1.PodTemplateSpec {
+func templateWithSecretKey(secret, key string) corev1.PodTemplateSpec {
 	from := &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: secret}, Key: key}
 	return corev1.PodTemplateSpec{
 		ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": "web"}},
@@ -97,7 +97,7 @@ func reading(secret, key string) corev1.PodTemplateSpec {
 func consumer(namespace, name, secret string) *appsv1.Deployment {
 	return &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{Namespace: strings.Clone(namespace), Name: name, Labels: map[string]string{"app": "web"}},
-		Spec:       appsv1.DeploymentSpec{Template: reading(secret, "password")},
+		Spec:       appsv1.DeploymentSpec{Template: templateWithSecretKey(secret, "password")},
 	}
 }
 
@@ -111,36 +111,36 @@ func TestCachedWorkloadsShareEqualValues(t *testing.T) {
 	}
 }
 
-func TestACachedWorkloadKnowsWhoHoldsItsStamp(t *testing.T) {
+func TestACachedWorkloadKnowsWhoOwnsItsStamp(t *testing.T) {
 	for manager, own := range map[string]bool{v1alpha1.FieldManager: true, "helm": false} {
 		web := consumer("shop", "web", "db")
 		web.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: "2026-08-06T12:00:00.5Z"}
 		web.ManagedFields = []metav1.ManagedFieldsEntry{
 			{Manager: manager, FieldsV1: metav1.NewFieldsV1(`{"f:` + v1alpha1.RestartedAtAnnotation + `":{}}`)},
 		}
-		if got := cached(t, web).OwnStamp(); got != own {
+		if got := cached(t, web).HasOwnStamp(); got != own {
 			t.Errorf("written by %s: OwnStamp is %v", manager, got)
 		}
 	}
 }
 
-func TestACachedRolloutConsumesTheSourcesOfItsRunningReplicaSets(t *testing.T) {
+func TestACachedArgoRolloutConsumesTheSourcesOfItsActiveReplicaSets(t *testing.T) {
 	web := &workload.Rollout{}
-	web.UID, web.Spec.Template.PodTemplateSpec = "web", reading("next", "password")
-	workload.SlimRollout(web)
+	web.UID, web.Spec.Template.PodTemplateSpec = "web", templateWithSecretKey("next", "password")
+	workload.SlimArgoRollout(web)
 	var sets []*workload.ReplicaSet
 	for key, replicas := range map[string]int32{"stable": 2, "canary": 1, "retired": 0} {
 		set := &workload.ReplicaSet{}
 		set.Name, set.OwnerReferences = key, []metav1.OwnerReference{{UID: "web", Controller: new(true)}}
-		set.Spec.Replicas, set.Spec.Template = &replicas, reading("db", key)
+		set.Spec.Replicas, set.Spec.Template = &replicas, templateWithSecretKey("db", key)
 		workload.SlimReplicaSet(set)
 		sets = append(sets, set)
 	}
-	w, _ := workload.Of(web.WithCached(sets))
+	w, _ := workload.Of(web.WithCachedReplicaSets(sets))
 	if got := w.References(); len(got) != 1 || !slices.Equal(got[0].Keys, []string{"canary", "stable"}) {
 		t.Errorf("references %+v, want the keys canary and stable of one Secret", got)
 	}
-	if w, _ = workload.Of(web.WithCached(nil)); w.References()[0].Name != "next" {
+	if w, _ = workload.Of(web.WithCachedReplicaSets(nil)); w.References()[0].Name != "next" {
 		t.Errorf("without ReplicaSets: references %+v, want those of its own template", w.References())
 	}
 }
@@ -161,9 +161,9 @@ func TestTheDeclarationsOfAWorkloadAndOfItsPodTemplateCountTogether(t *testing.T
 	rollout, set := &workload.Rollout{}, &workload.ReplicaSet{}
 	rollout.UID, set.OwnerReferences = "web", []metav1.OwnerReference{{UID: "web", Controller: new(true)}}
 	set.Spec.Replicas, set.Spec.Template = new(int32(1)), web.Spec.Template
-	workload.SlimRollout(rollout)
+	workload.SlimArgoRollout(rollout)
 	workload.SlimReplicaSet(set)
-	if w, _ := workload.Of(rollout.WithCached([]*workload.ReplicaSet{set})); !slices.Equal(names(w), []string{"db", "pod"}) {
+	if w, _ := workload.Of(rollout.WithCachedReplicaSets([]*workload.ReplicaSet{set})); !slices.Equal(names(w), []string{"db", "pod"}) {
 		t.Errorf("a Rollout whose running ReplicaSet has the template has the sources %q", names(w))
 	}
 }
@@ -177,7 +177,7 @@ func TestTheCacheReadsTheInformersOfAllNamespaces(t *testing.T) {
 		for _, object := range objects {
 			lists.Add(object)
 		}
-		informer := cache.Serving(nil)(lists, &appsv1.Deployment{}, 0, nil)
+		informer := cache.WrapNewInformer(nil)(lists, &appsv1.Deployment{}, 0, nil)
 		if err := informer.SetTransform(workload.Slim); err != nil {
 			t.Fatal(err)
 		}
@@ -198,9 +198,9 @@ func TestTheCacheReadsTheInformersOfAllNamespaces(t *testing.T) {
 	}
 }
 
-func TestTheCacheAnswersNothingBeforeItsFirstList(t *testing.T) {
+func TestCacheReadsWaitForTheInitialSync(t *testing.T) {
 	cache := &workload.Cache{}
-	cache.Serving(nil)(cachetesting.NewFakeControllerSource(), &appsv1.Deployment{}, 0, nil)
+	cache.WrapNewInformer(nil)(cachetesting.NewFakeControllerSource(), &appsv1.Deployment{}, 0, nil)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := cache.Get(ctx, workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}); err == nil {

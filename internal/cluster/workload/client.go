@@ -18,14 +18,14 @@ type Store interface {
 	Get(ctx context.Context, key Key) (*Workload, error)
 	// List returns the workloads of a namespace that have the term among their Terms. The empty term stands for all workloads, and may be
 	// combined with the empty name for all namespaces.
-	List(ctx context.Context, namespace, term string) ([]*Workload, error)
+	List(ctx context.Context, namespace, indexKey string) ([]*Workload, error)
 }
 
 // Client reads and restarts workloads.
 type Client struct {
 	// Cache serves the built-in kinds, and Rollouts the Argo Rollouts. Live stands in for either if it is nil.
-	Cache    Store
-	Rollouts Rollouts
+	Cache        Store
+	ArgoRollouts ArgoRolloutStore
 	// Live reads from the API server.
 	Live client.Reader
 	// Writer writes stamps.
@@ -34,25 +34,25 @@ type Client struct {
 	SigningKey func() []byte
 	// Namespaced is true if KICK may make no cluster-wide request. It then does not read nodes.
 	Namespaced bool
-	// Unindexed makes up for the index that the API server lacks: a namespace is listed only once to find the workloads of sources. Such a
+	// IndexLocally makes up for the index that the API server lacks: a namespace is listed only once to find the workloads of sources. Such a
 	// client serves one question on one goroutine.
-	Unindexed bool
+	IndexLocally bool
 
-	// indexed holds the workloads of an Unindexed client, by namespace and term.
-	indexed map[string]map[string][]*Workload
+	// localIndex holds the workloads of an Unindexed client, by namespace and term.
+	localIndex map[string]map[string][]*Workload
 }
 
-// Cached returns the workload from the cache, nil if there is none.
-func (c *Client) Cached(ctx context.Context, key Key) (*Workload, error) {
-	return get(ctx, c.store(), c.rollouts(), key)
+// GetCached returns the workload from the cache, nil if there is none.
+func (c *Client) GetCached(ctx context.Context, key Key) (*Workload, error) {
+	return get(ctx, c.store(), c.argoRollouts(), key)
 }
 
-// Read returns the workload from the API server, nil if there is none.
-func (c *Client) Read(ctx context.Context, key Key) (*Workload, error) {
-	return get(ctx, liveStore{c.Live}, &ListedRollouts{Live: c.Live}, key)
+// GetLive returns the workload from the API server, nil if there is none.
+func (c *Client) GetLive(ctx context.Context, key Key) (*Workload, error) {
+	return get(ctx, liveStore{c.Live}, &LiveArgoRollouts{Live: c.Live}, key)
 }
 
-func get(ctx context.Context, store Store, rollouts Rollouts, key Key) (*Workload, error) {
+func get(ctx context.Context, store Store, argoRollouts ArgoRolloutStore, key Key) (*Workload, error) {
 	switch {
 	case !Known(key.Kind):
 		return nil, fmt.Errorf("get workload %s: unknown kind", key)
@@ -61,9 +61,9 @@ func get(ctx context.Context, store Store, rollouts Rollouts, key Key) (*Workloa
 		if err != nil {
 			return nil, err
 		}
-		return join(ctx, store, w)
+		return attachFlaggerTarget(ctx, store, w)
 	default:
-		return ofRollout(rollouts.Get(ctx, key))
+		return ofArgoRollout(argoRollouts.Get(ctx, key))
 	}
 }
 
@@ -72,8 +72,8 @@ func (c *Client) Consumers(ctx context.Context, namespace string, source deps.So
 	return c.find(ctx, namespace, source.String())
 }
 
-// Consumed reports whether any workload of the namespace consumes the source, from the cache.
-func (c *Client) Consumed(ctx context.Context, namespace string, source deps.Source) (bool, error) {
+// HasConsumers reports whether any workload of the namespace consumes the source, from the cache.
+func (c *Client) HasConsumers(ctx context.Context, namespace string, source deps.Source) (bool, error) {
 	consumers, err := c.Consumers(ctx, namespace, source)
 	return len(consumers) > 0, err
 }
@@ -84,47 +84,47 @@ func (c *Client) InNamespace(ctx context.Context, namespace string) ([]*Workload
 }
 
 // find returns the workloads of a namespace that have a term.
-func (c *Client) find(ctx context.Context, namespace, term string) ([]*Workload, error) {
-	if !c.Unindexed {
-		return c.list(ctx, namespace, term)
+func (c *Client) find(ctx context.Context, namespace, indexKey string) ([]*Workload, error) {
+	if !c.IndexLocally {
+		return c.list(ctx, namespace, indexKey)
 	}
-	if c.indexed[namespace] == nil {
+	if c.localIndex[namespace] == nil {
 		all, err := c.InNamespace(ctx, namespace)
 		if err != nil {
 			return nil, err
 		}
 		index := map[string][]*Workload{"": all}
 		for _, w := range all {
-			for _, term := range w.Terms() {
-				index[term] = append(index[term], w)
+			for _, indexKey := range w.IndexKeys() {
+				index[indexKey] = append(index[indexKey], w)
 			}
 		}
-		if c.indexed == nil {
-			c.indexed = map[string]map[string][]*Workload{}
+		if c.localIndex == nil {
+			c.localIndex = map[string]map[string][]*Workload{}
 		}
-		c.indexed[namespace] = index
+		c.localIndex[namespace] = index
 	}
-	return slices.Clone(c.indexed[namespace][term]), nil
+	return slices.Clone(c.localIndex[namespace][indexKey]), nil
 }
 
 // list is Store.List for all kinds.
-func (c *Client) list(ctx context.Context, namespace, term string) ([]*Workload, error) {
-	workloads, err := c.store().List(ctx, namespace, term)
+func (c *Client) list(ctx context.Context, namespace, indexKey string) ([]*Workload, error) {
+	workloads, err := c.store().List(ctx, namespace, indexKey)
 	if err != nil {
 		return nil, err
 	}
-	if workloads, err = c.withPrimaries(ctx, workloads, term); err != nil {
+	if workloads, err = c.withPrimaries(ctx, workloads, indexKey); err != nil {
 		return nil, err
 	}
-	rollouts, err := c.rollouts().In(ctx, namespace)
-	for _, found := range rollouts {
-		workloads = appendMatching(workloads, found, term)
+	argoRollouts, err := c.argoRollouts().List(ctx, namespace)
+	for _, found := range argoRollouts {
+		workloads = appendMatching(workloads, found, indexKey)
 	}
 	return workloads, err
 }
 
-func appendMatching(workloads []*Workload, object client.Object, term string) []*Workload {
-	if w, _ := Of(object); term == "" || slices.Contains(w.Terms(), term) {
+func appendMatching(workloads []*Workload, object client.Object, indexKey string) []*Workload {
+	if w, _ := Of(object); indexKey == "" || slices.Contains(w.IndexKeys(), indexKey) {
 		return append(workloads, w)
 	}
 	return workloads
@@ -149,12 +149,12 @@ func (s liveStore) Get(ctx context.Context, key Key) (*Workload, error) {
 	return w, nil
 }
 
-func (s liveStore) List(ctx context.Context, namespace, term string) (workloads []*Workload, err error) {
+func (s liveStore) List(ctx context.Context, namespace, indexKey string) (workloads []*Workload, err error) {
 	for _, name := range builtIn {
 		list := kinds[name].list()
 		if err = s.live.List(ctx, list, client.InNamespace(namespace)); err == nil {
 			err = meta.EachListItem(list, func(item runtime.Object) error {
-				workloads = appendMatching(workloads, item.(client.Object), term)
+				workloads = appendMatching(workloads, item.(client.Object), indexKey)
 				return nil
 			})
 		}

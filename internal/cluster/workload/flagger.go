@@ -20,41 +20,41 @@ import (
 // primarySuffix ends the names of the copies that Flagger makes of its target and of the sources that it tracks.
 const primarySuffix = "-primary"
 
-// targetKey names the target of a Flagger primary. It reports false for any other workload.
-func (w *Workload) targetKey() (Key, bool) {
+// flaggerTargetKey names the target of a Flagger primary. It reports false for any other workload.
+func (w *Workload) flaggerTargetKey() (Key, bool) {
 	name, copied := strings.CutSuffix(w.Key.Name, primarySuffix)
 	owner := metav1.GetControllerOfNoCopy(w.object)
-	ofFlagger := owner != nil && owner.Kind == "Canary" && strings.HasPrefix(owner.APIVersion, "flagger.app/")
-	return Key{Namespace: w.Key.Namespace, Kind: w.Key.Kind, Name: name}, copied && ofFlagger
+	ownedByFlagger := owner != nil && owner.Kind == "Canary" && strings.HasPrefix(owner.APIVersion, "flagger.app/")
+	return Key{Namespace: w.Key.Namespace, Kind: w.Key.Kind, Name: name}, copied && ownedByFlagger
 }
 
-// Primary returns the Flagger primary of a workload from the cache, nil for none.
-func (c *Client) Primary(ctx context.Context, target Key) (*Workload, error) {
+// FlaggerPrimary returns the Flagger primary of a workload from the cache, nil for none.
+func (c *Client) FlaggerPrimary(ctx context.Context, target Key) (*Workload, error) {
 	if target.Kind != v1alpha1.Deployment && target.Kind != v1alpha1.DaemonSet {
 		return nil, nil
 	}
 	target.Name += primarySuffix
-	primary, err := c.Cached(ctx, target)
+	primary, err := c.GetCached(ctx, target)
 	if primary == nil {
 		return nil, err
 	}
-	if _, isPrimary := primary.targetKey(); !isPrimary {
+	if _, isPrimary := primary.flaggerTargetKey(); !isPrimary {
 		return nil, nil
 	}
 	return primary, nil
 }
 
-// Joined returns a workload from a watch as the client would return it.
-func (c *Client) Joined(ctx context.Context, w *Workload) (*Workload, error) {
-	return join(ctx, c.store(), w)
+// WithFlaggerTarget returns a workload from a watch as the client would return it.
+func (c *Client) WithFlaggerTarget(ctx context.Context, w *Workload) (*Workload, error) {
+	return attachFlaggerTarget(ctx, c.store(), w)
 }
 
-// join gives a primary its target. It returns any other workload as it is, also nil.
-func join(ctx context.Context, store Store, w *Workload) (*Workload, error) {
+// attachFlaggerTarget gives a primary its target. It returns any other workload as it is, also nil.
+func attachFlaggerTarget(ctx context.Context, store Store, w *Workload) (*Workload, error) {
 	if w == nil {
 		return nil, nil
 	}
-	key, isPrimary := w.targetKey()
+	key, isPrimary := w.flaggerTargetKey()
 	if !isPrimary {
 		return w, nil
 	}
@@ -63,46 +63,46 @@ func join(ctx context.Context, store Store, w *Workload) (*Workload, error) {
 		return nil, err
 	}
 	joined := *w
-	joined.target = target
+	joined.flaggerTarget = target
 	return &joined, nil
 }
 
 // withPrimaries joins the workloads that a store has found for a term, and adds the primaries that have the term only by their targets.
-func (c *Client) withPrimaries(ctx context.Context, found []*Workload, term string) (workloads []*Workload, err error) {
+func (c *Client) withPrimaries(ctx context.Context, found []*Workload, indexKey string) (workloads []*Workload, err error) {
 	var primaries []*Workload
 	for i, w := range found {
-		if found[i], err = c.Joined(ctx, w); err != nil {
+		if found[i], err = c.WithFlaggerTarget(ctx, w); err != nil {
 			return nil, err
 		}
-		if term == "" || !w.declares() {
+		if indexKey == "" || !w.declaresSources() {
 			continue
 		}
-		primary, err := c.Primary(ctx, w.Key)
+		primary, err := c.FlaggerPrimary(ctx, w.Key)
 		if err != nil {
 			return nil, err
 		}
-		if primary != nil && slices.Contains(primary.Terms(), term) {
+		if primary != nil && slices.Contains(primary.IndexKeys(), indexKey) {
 			primaries = append(primaries, primary)
 		}
 	}
 	return Union(found, primaries), nil
 }
 
-// Deployed is the workload that a GitOps tool knows: the target of a Flagger primary, or else the workload itself.
-func (w *Workload) Deployed() *Workload { return cmp.Or(w.target, w) }
+// GitOpsWorkload is the workload that a GitOps tool knows: the target of a Flagger primary, or else the workload itself.
+func (w *Workload) GitOpsWorkload() *Workload { return cmp.Or(w.flaggerTarget, w) }
 
 // ReadsCopyOf reports whether a primary reads Flagger's copy in the place of a source. Changes of that source arrive by a promotion.
 func (w *Workload) ReadsCopyOf(source deps.Source) bool {
 	consumes := func(name string) bool {
 		return slices.ContainsFunc(w.template.references, func(r deps.Reference) bool { return r.Kind == source.Kind && r.Name == name })
 	}
-	return w.target != nil && consumes(source.Name+primarySuffix) && !consumes(source.Name)
+	return w.flaggerTarget != nil && consumes(source.Name+primarySuffix) && !consumes(source.Name)
 }
 
-// declares reports whether an annotation of the workload can add to the Terms of its primary.
-func (w *Workload) declares() bool {
+// declaresSources reports whether an annotation of the workload can add to the Terms of its primary.
+func (w *Workload) declaresSources() bool {
 	for name := range w.object.GetAnnotations() {
-		if name == deps.ExtraSources || foreign.Instructs(name) || strings.HasPrefix(name, foreign.WavePrefix) {
+		if name == deps.ExtraSources || foreign.IsReloaderAnnotation(name) || strings.HasPrefix(name, foreign.WavePrefix) {
 			return true
 		}
 	}
@@ -112,12 +112,12 @@ func (w *Workload) declares() bool {
 // annotations returns those of the workload. A primary also has those of its target, and the declarations of both.
 func (w *Workload) annotations() map[string]string {
 	own := w.object.GetAnnotations()
-	if w.target == nil {
+	if w.flaggerTarget == nil {
 		return own
 	}
 	all := map[string]string{}
 	maps.Copy(all, own)
-	maps.Copy(all, w.target.object.GetAnnotations())
+	maps.Copy(all, w.flaggerTarget.object.GetAnnotations())
 	if declared := own[deps.ExtraSources]; declared != "" && declared != all[deps.ExtraSources] {
 		all[deps.ExtraSources] += "," + declared
 	}

@@ -17,15 +17,15 @@ import (
 
 // Inspection reads, from the API server, what runs under one workload. Each list is made at most once.
 type Inspection struct {
-	live        client.Reader
-	namespaced  bool
-	workload    *Workload
-	replicaSets []appsv1.ReplicaSet
-	listed      bool
+	live              client.Reader
+	namespaced        bool
+	workload          *Workload
+	replicaSets       []appsv1.ReplicaSet
+	replicaSetsListed bool
 	// PodsVersion is the version of the last list of the workload's Pods.
 	PodsVersion string
-	// Listed are the Pods of the workload, as ListPods has found them.
-	Listed []corev1.Pod
+	// Pods are the Pods of the workload, as ListPods has found them.
+	Pods []corev1.Pod
 }
 
 // Inspect begins an inspection.
@@ -36,37 +36,37 @@ func (c *Client) Inspect(workload *Workload) *Inspection {
 // Revision returns the current revision of the workload, nil if there is none yet. That of an Argo Rollout comes from Evicted.
 func (i *Inspection) Revision(ctx context.Context) (*rollout.Revision, error) {
 	w := i.workload
-	if w.Unseen() {
+	if w.GenerationNotObserved() {
 		return nil, nil // The status and the revisions still belong to the former spec.
 	}
-	if w.kind.replicaSets {
+	if w.kind.usesReplicaSets {
 		if err := i.listReplicaSets(ctx); err != nil {
 			return nil, err
 		}
-		return rollout.DeploymentRevision(w.object, w.template.digest, w.updated, i.replicaSets), nil
+		return rollout.DeploymentRevision(w.object, w.template.digest, w.hasUpdatedPods, i.replicaSets), nil
 	}
 	var revisions appsv1.ControllerRevisionList
 	if err := i.list(ctx, &revisions); err != nil {
 		return nil, err
 	}
-	if !w.kind.newestRevision {
+	if !w.kind.newestRevisionIsCurrent {
 		return rollout.StatefulSetRevision(w.object, w.updateRevision, revisions.Items), nil
 	}
-	if same, err := i.unchanged(ctx); !same {
+	if same, err := i.specUnchanged(ctx); !same {
 		return nil, err
 	}
 	return rollout.DaemonSetRevision(w.object, revisions.Items), nil
 }
 
-// unchanged reports whether the workload still has the same spec. For a kind whose newest revision counts as current, a
+// specUnchanged reports whether the workload still has the same spec. For a kind whose newest revision counts as current, a
 // lagging cache would otherwise pair an old template with a new revision.
-func (i *Inspection) unchanged(ctx context.Context) (bool, error) {
-	present := i.workload.kind.object()
-	err := i.live.Get(ctx, i.workload.Key.objectKey(), present)
+func (i *Inspection) specUnchanged(ctx context.Context) (bool, error) {
+	current := i.workload.kind.object()
+	err := i.live.Get(ctx, i.workload.Key.objectKey(), current)
 	if client.IgnoreNotFound(err) != nil {
 		return false, fmt.Errorf("read workload %s: %w", i.workload.Key, err)
 	}
-	return err == nil && present.GetUID() == i.workload.UID() && present.GetGeneration() == i.workload.Generation(), nil
+	return err == nil && current.GetUID() == i.workload.UID() && current.GetGeneration() == i.workload.Generation(), nil
 }
 
 // ListPods lists the Pods that belong to the workload. Stragglers, Obstacle and Evicted go by that list.
@@ -75,21 +75,21 @@ func (i *Inspection) ListPods(ctx context.Context) error {
 	if err := i.list(ctx, &list); err != nil {
 		return err
 	}
-	i.PodsVersion, i.Listed = list.ResourceVersion, list.Items[:0]
+	i.PodsVersion, i.Pods = list.ResourceVersion, list.Items[:0]
 	for j := range list.Items {
-		mine, err := i.owns(ctx, &list.Items[j])
+		owned, err := i.owns(ctx, &list.Items[j])
 		if err != nil {
 			return err
 		}
-		if mine {
-			i.Listed = append(i.Listed, list.Items[j])
+		if owned {
+			i.Pods = append(i.Pods, list.Items[j])
 		}
 	}
 	return nil
 }
 
-// PodsUnder lists the Pods that a budget selects, except those that are shutting down.
-func (i *Inspection) PodsUnder(ctx context.Context, budget disruption.Budget) ([]disruption.Pod, error) {
+// PodsOfBudget lists the Pods that a budget selects, except those that are shutting down.
+func (i *Inspection) PodsOfBudget(ctx context.Context, budget disruption.Budget) ([]disruption.Pod, error) {
 	var list corev1.PodList
 	err := i.live.List(ctx, &list, client.InNamespace(i.workload.Key.Namespace), client.MatchingLabelsSelector{Selector: budget.Selector})
 	if err != nil {
@@ -117,9 +117,9 @@ func (i *Inspection) owns(ctx context.Context, pod *corev1.Pod) (bool, error) {
 		return false, nil
 	case controller.UID == i.workload.UID():
 		return true, nil
-	case !i.workload.kind.replicaSets || controller.Kind != "ReplicaSet":
+	case !i.workload.kind.usesReplicaSets || controller.Kind != "ReplicaSet":
 		return false, nil
-	case !i.listed && i.workload.Key.Kind == v1alpha1.Deployment &&
+	case !i.replicaSetsListed && i.workload.Key.Kind == v1alpha1.Deployment &&
 		controller.Name == i.workload.Key.Name+"-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey]:
 		return true, nil
 	}
@@ -131,7 +131,7 @@ func (i *Inspection) owns(ctx context.Context, pod *corev1.Pod) (bool, error) {
 
 // listReplicaSets reads the ReplicaSets that the workload controls.
 func (i *Inspection) listReplicaSets(ctx context.Context) error {
-	if i.listed {
+	if i.replicaSetsListed {
 		return nil
 	}
 	var list appsv1.ReplicaSetList
@@ -139,7 +139,7 @@ func (i *Inspection) listReplicaSets(ctx context.Context) error {
 		return err
 	}
 	foreign := func(set appsv1.ReplicaSet) bool { return !metav1.IsControlledBy(&set, i.workload.object) }
-	i.replicaSets, i.listed = slices.DeleteFunc(list.Items, foreign), true
+	i.replicaSets, i.replicaSetsListed = slices.DeleteFunc(list.Items, foreign), true
 	return nil
 }
 

@@ -57,14 +57,14 @@ func TestReplicaSetsAreListedOnlyIfNamesDoNotShowTheOwner(t *testing.T) {
 			if err := inspection.ListPods(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if pods := inspection.Listed; len(pods) != tc.owned || lists != tc.list {
+			if pods := inspection.Pods; len(pods) != tc.owned || lists != tc.list {
 				t.Errorf("%d Pods after %d lists of ReplicaSets, want %d after %d", len(pods), lists, tc.owned, tc.list)
 			}
 		})
 	}
 }
 
-func TestThereIsNoRevisionUntilTheControllerHasSeenTheSpec(t *testing.T) {
+func TestNoRevisionUntilTheGenerationIsObserved(t *testing.T) {
 	for observed, want := range map[int64]bool{1: false, 2: true} {
 		set := &appsv1.StatefulSet{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db", UID: "db", Generation: 2},

@@ -24,10 +24,10 @@ type kind struct {
 	// restartField is where the restart time is written, and restartCommand writes it without KICK.
 	restartField   Field
 	restartCommand string
-	// replicaSets is true if Pods belong to ReplicaSets, which are then also the revisions.
-	replicaSets bool
-	// newestRevision is true if the workload does not name its current revision, so that the newest one counts.
-	newestRevision bool
+	// usesReplicaSets is true if Pods belong to ReplicaSets, which are then also the revisions.
+	usesReplicaSets bool
+	// newestRevisionIsCurrent is true if the workload does not name its current revision, so that the newest one counts.
+	newestRevisionIsCurrent bool
 }
 
 const rolloutRestart = "kubectl rollout restart"
@@ -37,7 +37,7 @@ var kinds = map[v1alpha1.WorkloadKind]*kind{
 		short:        "deploy",
 		object:       func() client.Object { return &appsv1.Deployment{} },
 		list:         func() client.ObjectList { return &appsv1.DeploymentList{} },
-		restartField: RestartedAt, restartCommand: rolloutRestart, replicaSets: true,
+		restartField: RestartedAt, restartCommand: rolloutRestart, usesReplicaSets: true,
 	},
 	v1alpha1.StatefulSet: {
 		short:        "sts",
@@ -49,12 +49,12 @@ var kinds = map[v1alpha1.WorkloadKind]*kind{
 		short:        "ds",
 		object:       func() client.Object { return &appsv1.DaemonSet{} },
 		list:         func() client.ObjectList { return &appsv1.DaemonSetList{} },
-		restartField: RestartedAt, restartCommand: rolloutRestart, newestRevision: true,
+		restartField: RestartedAt, restartCommand: rolloutRestart, newestRevisionIsCurrent: true,
 	},
 	v1alpha1.ArgoRollout: {
 		short:        "ro",
 		object:       func() client.Object { return &Rollout{} },
-		restartField: RestartAt, restartCommand: "kubectl argo rollouts restart", replicaSets: true,
+		restartField: RestartAt, restartCommand: "kubectl argo rollouts restart", usesReplicaSets: true,
 	},
 }
 
@@ -62,27 +62,27 @@ var kinds = map[v1alpha1.WorkloadKind]*kind{
 func Of(object client.Object) (*Workload, bool) {
 	var w *Workload
 	switch o := object.(type) {
-	case *entry:
+	case *cacheEntry:
 		return &o.workload, true
 	case *appsv1.Deployment:
 		w = newWorkload(v1alpha1.Deployment, o, o.Spec.Selector, readTemplate(&o.Spec.Template))
-		w.state, w.observed = rollout.OfDeployment(o), o.Status.ObservedGeneration
-		w.updated = o.Status.UpdatedReplicas > 0
+		w.state, w.observedGeneration = rollout.OfDeployment(o), o.Status.ObservedGeneration
+		w.hasUpdatedPods = o.Status.UpdatedReplicas > 0
 	case *appsv1.StatefulSet:
 		w = newWorkload(v1alpha1.StatefulSet, o, o.Spec.Selector, readTemplate(&o.Spec.Template))
-		w.state, w.observed = rollout.OfStatefulSet(o), o.Status.ObservedGeneration
+		w.state, w.observedGeneration = rollout.OfStatefulSet(o), o.Status.ObservedGeneration
 		w.updateRevision = o.Status.UpdateRevision
 	case *appsv1.DaemonSet:
 		w = newWorkload(v1alpha1.DaemonSet, o, o.Spec.Selector, readTemplate(&o.Spec.Template))
-		w.state, w.observed = rollout.OfDaemonSet(o), o.Status.ObservedGeneration
+		w.state, w.observedGeneration = rollout.OfDaemonSet(o), o.Status.ObservedGeneration
 	case *Rollout:
 		w = newWorkload(v1alpha1.ArgoRollout, o, o.Selector(), o.podTemplate())
-		w.state, w.observed = o.State(), o.Observed()
-		w.stamp, w.workloadRef = o.Stamp(), o.Lender()
+		w.state, w.observedGeneration = o.State(), o.ObservedGeneration()
+		w.stamp, w.workloadRef = o.Stamp(), o.ReferencedDeployment()
 	default:
 		return nil, false
 	}
-	w.stampHeld, w.appliedByHelm = heldByAnother(object, w.stamp), helm.LastApply(object).Unix()
+	w.stampOwnedByOther, w.appliedByHelm = stampOwnedByOther(object, w.stamp), helm.LastApply(object).Unix()
 	return w, true
 }
 
@@ -102,8 +102,8 @@ func RestartCommand(name v1alpha1.WorkloadKind) string { return kinds[name].rest
 // Kinds lists the kinds of workloads in alphabetical order.
 func Kinds() []v1alpha1.WorkloadKind { return slices.Sorted(maps.Keys(kinds)) }
 
-// KindNamed finds a kind by a name that kubectl accepts: singular, plural or short, in any letter case.
-func KindNamed(word string) (v1alpha1.WorkloadKind, bool) {
+// ParseKind finds a kind by a name that kubectl accepts: singular, plural or short, in any letter case.
+func ParseKind(word string) (v1alpha1.WorkloadKind, bool) {
 	for name, kind := range kinds {
 		singular := strings.ToLower(string(name))
 		if slices.Contains([]string{singular, singular + "s", kind.short}, strings.ToLower(word)) {

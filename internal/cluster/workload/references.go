@@ -11,21 +11,21 @@ import (
 
 // References are the sources that the Pod template consumes, and those that it or the workload declares.
 func (w *Workload) References() []deps.Reference {
-	declared := slices.DeleteFunc(append(deps.Declarations(w.annotations()), w.template.declared...), w.ReadsCopyOf)
-	return deps.With(slices.Clone(w.template.references), deps.Declared, declared...)
+	declared := slices.DeleteFunc(append(deps.DeclaredSources(w.annotations()), w.template.declared...), w.ReadsCopyOf)
+	return deps.WithAnnotated(slices.Clone(w.template.references), deps.Declared, declared...)
 }
 
-// Classes are the SecretProviderClasses that the Pod template mounts, sorted by name.
-func (w *Workload) Classes() []deps.Reference { return slices.Clone(w.template.classes) }
+// SecretProviderClasses are the SecretProviderClasses that the Pod template mounts, sorted by name.
+func (w *Workload) SecretProviderClasses() []deps.Reference { return slices.Clone(w.template.classes) }
 
-// Terms are the values by which a Store finds the workload: one for each source that it consumes or lists.
-func (w *Workload) Terms() []string {
-	terms := w.listed()
+// IndexKeys are the values by which a Store finds the workload: one for each source that it consumes or lists.
+func (w *Workload) IndexKeys() []string {
+	indexKeys := w.annotationIndexKeys()
 	for _, reference := range w.References() {
-		terms = append(terms, reference.String())
+		indexKeys = append(indexKeys, reference.String())
 	}
-	slices.Sort(terms)
-	return slices.Compact(terms)
+	slices.Sort(indexKeys)
+	return slices.Compact(indexKeys)
 }
 
 // Reference is the use that the workload makes of a source. If it consumes no such source, only another tool's annotation can name it.
@@ -36,42 +36,42 @@ func (w *Workload) Reference(source deps.Source) deps.Reference {
 // anyName stands for the patterns of a workload among its Terms. No source has this name.
 const anyName = "*"
 
-func listedValue(source deps.Source) string { return "listed/" + source.String() }
+func annotationIndexKey(source deps.Source) string { return "listed/" + source.String() }
 
-// listed returns the Terms for the sources that the annotations of other tools list.
-func (w *Workload) listed() (values []string) {
+// annotationIndexKeys returns the Terms for the sources that the annotations of other tools list.
+func (w *Workload) annotationIndexKeys() (values []string) {
 	for _, tool := range []v1alpha1.Tool{v1alpha1.Reloader, v1alpha1.Wave} {
-		spelled, open := foreign.TriggersOf(tool, w.Described().Annotated()).Listed()
+		named, open := foreign.TriggersOf(tool, w.ForPolicy().Annotated()).Listed()
 		for _, kind := range open {
-			spelled = append(spelled, deps.Source{Kind: kind, Name: anyName})
+			named = append(named, deps.Source{Kind: kind, Name: anyName})
 		}
-		for _, source := range spelled {
-			values = append(values, listedValue(source))
+		for _, source := range named {
+			values = append(values, annotationIndexKey(source))
 		}
 	}
 	return values
 }
 
-// Listers returns the workloads whose annotations for other tools may name a source, from the cache. The policies say whether that counts.
+// AnnotatedFor returns the workloads whose annotations for other tools may name a source, from the cache. The policies say whether that counts.
 // The index knows only the usual annotations, so if a policy has renamed some, any workload may name the source.
-func (c *Client) Listers(ctx context.Context, namespace string, source deps.Source, renamed bool) ([]*Workload, error) {
+func (c *Client) AnnotatedFor(ctx context.Context, namespace string, source deps.Source, renamed bool) ([]*Workload, error) {
 	readsCopy := func(w *Workload) bool { return w.ReadsCopyOf(source) }
 	if renamed {
 		all, err := c.find(ctx, namespace, "")
 		return slices.DeleteFunc(all, readsCopy), err
 	}
-	spelling, err := c.find(ctx, namespace, listedValue(source))
+	byName, err := c.find(ctx, namespace, annotationIndexKey(source))
 	if err != nil {
 		return nil, err
 	}
-	matching, err := c.find(ctx, namespace, listedValue(deps.Source{Kind: source.Kind, Name: anyName}))
-	return slices.DeleteFunc(Union(spelling, matching), readsCopy), err
+	byPattern, err := c.find(ctx, namespace, annotationIndexKey(deps.Source{Kind: source.Kind, Name: anyName}))
+	return slices.DeleteFunc(Union(byName, byPattern), readsCopy), err
 }
 
-// Spelled reports whether the annotation of another tool spells out the name of a source, from the cache.
-func (c *Client) Spelled(ctx context.Context, namespace string, source deps.Source) (bool, error) {
-	spelling, err := c.find(ctx, namespace, listedValue(source))
-	return len(spelling) > 0, err
+// NamedInAnnotation reports whether the annotation of another tool spells out the name of a source, from the cache.
+func (c *Client) NamedInAnnotation(ctx context.Context, namespace string, source deps.Source) (bool, error) {
+	byName, err := c.find(ctx, namespace, annotationIndexKey(source))
+	return len(byName) > 0, err
 }
 
 // Union appends the workloads of the second list that the first one lacks.

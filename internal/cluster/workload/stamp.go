@@ -17,59 +17,59 @@ import (
 	"github.com/kick-dev/kick/internal/core/displaced"
 )
 
-// ErrMoved means that the workload changed after it was judged, so nothing was written.
-var ErrMoved = errors.New("the workload changed after KICK checked it")
+// ErrWorkloadChanged means that the workload changed after it was judged, so nothing was written.
+var ErrWorkloadChanged = errors.New("the workload changed after KICK checked it")
 
-// ErrDropped says that the API server accepted the stamp and stored the workload without it.
-var ErrDropped = errors.New("the API server stored the workload without the annotation " + v1alpha1.RestartedAtAnnotation +
+// ErrStampDropped says that the API server accepted the stamp and stored the workload without it.
+var ErrStampDropped = errors.New("the API server stored the workload without the annotation " + v1alpha1.RestartedAtAnnotation +
 	", or a Rollout without spec.restartAt; look for a mutating webhook or policy that removes it")
 
-// stampTries bounds how often a stamp is tried against a workload that is being changed elsewhere (scaled, say).
-const stampTries = 10
+// maxStampAttempts bounds how often a stamp is tried against a workload that is being changed elsewhere (scaled, say).
+const maxStampAttempts = 10
 
 // Stamp writes value to the restart field of the workload's kind. Preconditions bind the patch to one version of the workload. If there
-// is a newer version, Stamp goes on with it, or returns ErrMoved if the decision does not hold for it.
-func (c *Client) Stamp(ctx context.Context, judged *Workload, value string) error {
-	current := judged
-	for range stampTries {
-		record, err := c.displacedBy(current, value)
+// is a newer version, Stamp goes on with it, or returns ErrWorkloadChanged if the decision does not hold for it.
+func (c *Client) Stamp(ctx context.Context, checked *Workload, value string) error {
+	current := checked
+	for range maxStampAttempts {
+		record, err := c.overwrittenRecord(current, value)
 		if err != nil {
 			return err
 		}
 		if err = c.patch(ctx, current, value, record); !apierrors.IsConflict(err) {
 			return err
 		}
-		if current, err = c.Read(ctx, judged.Key); err != nil {
+		if current, err = c.GetLive(ctx, checked.Key); err != nil {
 			return err
 		}
-		if !sameForDecision(judged, current) {
-			return ErrMoved
+		if !sameForDecision(checked, current) {
+			return ErrWorkloadChanged
 		}
 	}
-	return ErrMoved
+	return ErrWorkloadChanged
 }
 
-// TakeBack removes the stamp from exactly this version of a workload whose Pods are evicted. That stops its restart, and rolls nothing.
-func (c *Client) TakeBack(ctx context.Context, judged *Workload) error {
-	return c.patch(ctx, judged, "", "")
+// CancelRestart removes the stamp from exactly this version of a workload whose Pods are evicted. That stops its restart, and rolls nothing.
+func (c *Client) CancelRestart(ctx context.Context, checked *Workload) error {
+	return c.patch(ctx, checked, "", "")
 }
 
 // patch writes a stamp, or removes it if the value is empty, and checks that the API server stored it.
-func (c *Client) patch(ctx context.Context, judged *Workload, value, record string) error {
-	patch, err := stampPatch(judged, value, record)
+func (c *Client) patch(ctx context.Context, checked *Workload, value, record string) error {
+	patch, err := stampPatch(checked, value, record)
 	if err != nil {
-		return fmt.Errorf("encode the restart patch for workload %s: %w", judged.Key, err)
+		return fmt.Errorf("encode the restart patch for workload %s: %w", checked.Key, err)
 	}
-	object := judged.Blank()
+	object := checked.EmptyObject()
 	err = c.Writer.Patch(ctx, object, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(v1alpha1.FieldManager))
 	if err != nil {
-		return fmt.Errorf("patch workload %s: %w", judged.Key, err)
+		return fmt.Errorf("patch workload %s: %w", checked.Key, err)
 	}
 	stored, ok := Of(object)
 	if !ok || stored.Stamp() != value {
-		return ErrDropped
+		return ErrStampDropped
 	}
-	if err := c.disown(ctx, stored); err != nil { // The restart has begun all the same.
+	if err := c.releaseOwnership(ctx, stored); err != nil { // The restart has begun all the same.
 		logr.FromContextOrDiscard(ctx).Error(err, "KICK still owns the restartedAt annotation, so a server-side apply of another value "+
 			"needs --force-conflicts")
 	}
@@ -77,24 +77,24 @@ func (c *Client) patch(ctx context.Context, judged *Workload, value, record stri
 }
 
 // sameForDecision reports whether a decision about one version of a workload holds for the current version.
-func sameForDecision(judged, current *Workload) bool {
-	if current == nil || judged.UID() != current.UID() {
+func sameForDecision(checked, current *Workload) bool {
+	if current == nil || checked.UID() != current.UID() {
 		return false
 	}
 	// A rollout that was decided on a live read tolerates scaling. A cache may be far behind, and evictions start no Pod ahead.
-	if !judged.cached && judged.kind.restartField.InTemplate() {
-		return judged.state.Paused == current.state.Paused && judged.template.digest == current.template.digest
+	if !checked.cached && checked.kind.restartField.InTemplate() {
+		return checked.state.Paused == current.state.Paused && checked.template.digest == current.template.digest
 	}
-	before, now := judged.state, current.state
+	before, now := checked.state, current.state
 	before.Message, now.Message = "", "" // The message only describes the progress.
-	return judged.Generation() == current.Generation() && maps.Equal(judged.Labels(), current.Labels()) && before == now
+	return checked.Generation() == current.Generation() && maps.Equal(checked.Labels(), current.Labels()) && before == now
 }
 
 // stampPatch builds a merge patch (RFC 7386) that applies only to this version of the workload.
 func stampPatch(w *Workload, value, record string) ([]byte, error) {
-	metadata := map[string]any{"uid": w.UID(), "resourceVersion": w.Version()}
+	metadata := map[string]any{"uid": w.UID(), "resourceVersion": w.ResourceVersion()}
 	if record != "" {
-		metadata["annotations"] = map[string]string{displaced.Annotation: record}
+		metadata["annotations"] = map[string]string{displaced.OverwrittenKey: record}
 	}
 	var written any // null removes the field.
 	if value != "" {

@@ -18,7 +18,7 @@ import (
 
 // A cache that lags behind does not come about on demand, so what the API server has is changed here after the cache was
 // filled.
-func TestAWorkloadFromALaggingCacheIsStampedIfNoJudgedFieldDiffers(t *testing.T) {
+func TestAnOutdatedCachedWorkloadIsStampedIfNoCheckedFieldChanged(t *testing.T) {
 	const stamp = "2026-08-06T12:00:00.123456789Z"
 	for name, tc := range map[string]struct {
 		change func(*appsv1.Deployment)
@@ -30,11 +30,11 @@ func TestAWorkloadFromALaggingCacheIsStampedIfNoJudgedFieldDiffers(t *testing.T)
 		},
 		"an annotation": {change: func(d *appsv1.Deployment) { d.Annotations = map[string]string{"team": "web"} }},
 		"a label, by which policies select": {
-			change: func(d *appsv1.Deployment) { d.Labels = map[string]string{"app": "other"} }, want: workload.ErrMoved,
+			change: func(d *appsv1.Deployment) { d.Labels = map[string]string{"app": "other"} }, want: workload.ErrWorkloadChanged,
 		},
-		"the spec": {change: func(d *appsv1.Deployment) { d.Generation++ }, want: workload.ErrMoved},
+		"the spec": {change: func(d *appsv1.Deployment) { d.Generation++ }, want: workload.ErrWorkloadChanged},
 		"a Pod was lost": {
-			change: func(d *appsv1.Deployment) { d.Status.AvailableReplicas = 0 }, want: workload.ErrMoved,
+			change: func(d *appsv1.Deployment) { d.Status.AvailableReplicas = 0 }, want: workload.ErrWorkloadChanged,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -56,7 +56,7 @@ func TestAWorkloadFromALaggingCacheIsStampedIfNoJudgedFieldDiffers(t *testing.T)
 			if err := live.Get(t.Context(), client.ObjectKeyFromObject(object), stored); err != nil {
 				t.Fatal(err)
 			}
-			c, judged := &workload.Client{Live: live, Writer: live}, cached(t, stored.DeepCopy())
+			c, checked := &workload.Client{Live: live, Writer: live}, cached(t, stored.DeepCopy())
 
 			tc.change(stored)
 			status := stored.Status
@@ -67,7 +67,7 @@ func TestAWorkloadFromALaggingCacheIsStampedIfNoJudgedFieldDiffers(t *testing.T)
 			if err := live.Status().Update(t.Context(), stored); err != nil {
 				t.Fatal(err)
 			}
-			if err := c.Stamp(t.Context(), judged, stamp); !errors.Is(err, tc.want) {
+			if err := c.Stamp(t.Context(), checked, stamp); !errors.Is(err, tc.want) {
 				t.Fatalf("got error %v, want %v", err, tc.want)
 			}
 			if err := live.Get(t.Context(), client.ObjectKeyFromObject(object), stored); err != nil {
@@ -84,11 +84,11 @@ func TestAWorkloadFromALaggingCacheIsStampedIfNoJudgedFieldDiffers(t *testing.T)
 	}
 }
 
-func TestAStampRecordsTheForeignValueThatItDisplacesAndKeepsTheRecord(t *testing.T) {
+func TestStampRecordsTheValueThatItOverwrites(t *testing.T) {
 	const own = "2026-08-06T12:00:00.5Z"
-	for present, recorded := range map[string]bool{"2020-01-01T00:00:00Z": true, "2020-01-01T00:00:00.5Z": false} {
+	for current, recorded := range map[string]bool{"2020-01-01T00:00:00Z": true, "2020-01-01T00:00:00.5Z": false} {
 		object := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "1", Generation: 3}}
-		object.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: present}
+		object.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: current}
 		server := fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(object).Build()
 		key := []byte("key")
 		workloads := &workload.Client{Live: server, Writer: server, SigningKey: func() []byte { return key }}
@@ -99,9 +99,9 @@ func TestAStampRecordsTheForeignValueThatItDisplacesAndKeepsTheRecord(t *testing
 				t.Fatal(err)
 			}
 		}
-		record := displaced.In(object.Annotations)
-		if got := record.Has(present) && record.By == own && record.Genuine(key, "shop/Deployment/web"); got != recorded {
-			t.Errorf("after %s the record is %+v", present, record)
+		record := displaced.OverwrittenFrom(object.Annotations)
+		if got := record.Has(current) && record.By == own && record.Verify(key, "shop/Deployment/web"); got != recorded {
+			t.Errorf("after %s the record is %+v", current, record)
 		}
 	}
 }

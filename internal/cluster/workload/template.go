@@ -24,16 +24,16 @@ type PodTemplate struct {
 	declared []deps.Source
 	// spec is nil in a cache.
 	spec *corev1.PodSpec
-	// probed is true if a container has a readiness probe.
-	probed bool
+	// hasReadinessProbe is true if a container has a readiness probe.
+	hasReadinessProbe bool
 }
 
 func readTemplate(template *corev1.PodTemplateSpec) PodTemplate {
 	return PodTemplate{
-		labels: template.Labels, annotations: template.Annotations, digest: rollout.Digest(template),
+		labels: template.Labels, annotations: template.Annotations, digest: rollout.TemplateDigest(template),
 		references: deps.Extract(&template.Spec), classes: csi.Classes(&template.Spec), spec: &template.Spec,
-		declared: deps.Declarations(template.Annotations),
-		probed:   slices.ContainsFunc(template.Spec.Containers, func(c corev1.Container) bool { return c.ReadinessProbe != nil }),
+		declared:          deps.DeclaredSources(template.Annotations),
+		hasReadinessProbe: slices.ContainsFunc(template.Spec.Containers, func(c corev1.Container) bool { return c.ReadinessProbe != nil }),
 	}
 }
 
@@ -43,7 +43,7 @@ func (t PodTemplate) slim() PodTemplate {
 	all := t.annotations
 	t.spec, t.labels, t.annotations = nil, intern.Map(t.labels), nil
 	for name, value := range all {
-		if name == v1alpha1.RestartedAtAnnotation || foreign.Instructs(name) || deps.MeantAsDeclaration(name) || !foreign.Opaque(value) {
+		if name == v1alpha1.RestartedAtAnnotation || foreign.IsReloaderAnnotation(name) || deps.ResemblesExtraSources(name) || !foreign.IsOpaqueValue(value) {
 			if t.annotations == nil {
 				t.annotations = map[string]string{}
 			}

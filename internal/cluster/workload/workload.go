@@ -43,8 +43,8 @@ type Workload struct {
 	selector *metav1.LabelSelector
 	template PodTemplate
 	state    rollout.State
-	// observed is the generation that the controller of the workload has seen.
-	observed int64
+	// observedGeneration is the generation that the controller of the workload has seen.
+	observedGeneration int64
 	// appliedByHelm is the result of helm.LastApply, in seconds since 1970.
 	appliedByHelm int64
 	// stamp is the value of the kind's restart field.
@@ -53,12 +53,12 @@ type Workload struct {
 	updateRevision string
 	// workloadRef names the Deployment whose template an Argo Rollout runs.
 	workloadRef string
-	// target is the workload of which this one is the Flagger primary, nil for none. Only a Client sets it.
-	target *Workload
-	// updated is true if a Deployment counts Pods of its current template.
-	updated bool
-	// stampHeld is true if a writer other than KICK has set the stamp, or has it in a manifest.
-	stampHeld bool
+	// flaggerTarget is the workload of which this one is the Flagger primary, nil for none. Only a Client sets it.
+	flaggerTarget *Workload
+	// hasUpdatedPods is true if a Deployment counts Pods of its current template.
+	hasUpdatedPods bool
+	// stampOwnedByOther is true if a writer other than KICK has set the stamp, or has it in a manifest.
+	stampOwnedByOther bool
 	// cached is true for a workload that Slim has made. It may be outdated.
 	cached bool
 }
@@ -66,8 +66,8 @@ type Workload struct {
 // Object is the object from which the workload was read. For a cached workload it has only the metadata, without managedFields.
 func (w *Workload) Object() client.Object { return w.object }
 
-// Blank returns an object with only the name of the workload, to receive the answer to a patch.
-func (w *Workload) Blank() client.Object {
+// EmptyObject returns an object with only the name of the workload, to receive the answer to a patch.
+func (w *Workload) EmptyObject() client.Object {
 	object := w.kind.object()
 	object.SetNamespace(w.Key.Namespace)
 	object.SetName(w.Key.Name)
@@ -80,22 +80,22 @@ func (w *Workload) UID() types.UID { return w.object.GetUID() }
 // Generation of the workload's spec.
 func (w *Workload) Generation() int64 { return w.object.GetGeneration() }
 
-// Version is the resourceVersion of the workload.
-func (w *Workload) Version() string { return w.object.GetResourceVersion() }
+// ResourceVersion is the resourceVersion of the workload.
+func (w *Workload) ResourceVersion() string { return w.object.GetResourceVersion() }
 
 // Labels of the workload itself.
 func (w *Workload) Labels() labels.Set { return w.object.GetLabels() }
 
 // Candidate is the workload as a selector sees it.
-func (w *Workload) Candidate() selection.Candidate {
-	return selection.Candidate{Name: string(w.Key.Kind) + " " + w.Key.Name, Labels: w.Labels(), PodLabels: w.PodLabels()}
+func (w *Workload) Candidate() selection.SelectorCandidate {
+	return selection.SelectorCandidate{Name: string(w.Key.Kind) + " " + w.Key.Name, Labels: w.Labels(), PodLabels: w.PodLabels()}
 }
 
-// Canary reports whether the workload has the label of a canary.
-func (w *Workload) Canary() bool { return w.Labels()[v1alpha1.CanaryLabel] == "true" }
+// HasCanaryLabel reports whether the workload has the label of a canary.
+func (w *Workload) HasCanaryLabel() bool { return w.Labels()[v1alpha1.CanaryLabel] == "true" }
 
-// Probed reports whether a container of the Pod template has a readiness probe.
-func (w *Workload) Probed() bool { return w.template.probed }
+// HasReadinessProbe reports whether a container of the Pod template has a readiness probe.
+func (w *Workload) HasReadinessProbe() bool { return w.template.hasReadinessProbe }
 
 // PodLabels are the labels of the Pod template.
 func (w *Workload) PodLabels() labels.Set { return w.template.labels }
@@ -104,13 +104,13 @@ func (w *Workload) PodLabels() labels.Set { return w.template.labels }
 func (w *Workload) PodSpec() *corev1.PodSpec { return w.template.spec }
 
 // Writes lists the last write of each field manager other than KICK. It is empty for a cached workload.
-func (w *Workload) Writes() []rollout.Write {
-	var writes []rollout.Write
+func (w *Workload) Writes() []rollout.ManagerWrite {
+	var writes []rollout.ManagerWrite
 	for _, entry := range w.object.GetManagedFields() {
 		if entry.Manager == v1alpha1.FieldManager || entry.Subresource != "" || entry.Time == nil {
 			continue
 		}
-		writes = append(writes, rollout.Write{Manager: entry.Manager, At: entry.Time.Time, Template: holds(entry, `"f:template"`)})
+		writes = append(writes, rollout.ManagerWrite{Manager: entry.Manager, At: entry.Time.Time, OwnsTemplate: ownsField(entry, `"f:template"`)})
 	}
 	return writes
 }
@@ -124,14 +124,14 @@ func (w *Workload) Stamp() string { return w.stamp }
 // TemplateAnnotations are the annotations of the Pod template. A cached workload lacks checksums and JSON.
 func (w *Workload) TemplateAnnotations() map[string]string { return w.template.annotations }
 
-// Rollout is the state of the present rollout.
-func (w *Workload) Rollout() rollout.State { return w.state }
+// RolloutState is the state of the present rollout.
+func (w *Workload) RolloutState() rollout.State { return w.state }
 
-// Unseen reports whether the controller of the workload has yet to see its present spec.
-func (w *Workload) Unseen() bool { return w.observed < w.Generation() }
+// GenerationNotObserved reports whether the controller of the workload has yet to see its present spec.
+func (w *Workload) GenerationNotObserved() bool { return w.observedGeneration < w.Generation() }
 
-// Template identifies the current Pod template of this workload.
-func (w *Workload) Template() string { return string(w.UID()) + "/" + w.template.digest }
+// TemplateID identifies the current Pod template of this workload.
+func (w *Workload) TemplateID() string { return string(w.UID()) + "/" + w.template.digest }
 
 // TargetRef is the reference that a KickRequest holds to the workload.
 func (w *Workload) TargetRef() v1alpha1.TargetRef {

@@ -76,16 +76,16 @@ func TestOnlyPodsShowTheEndOfARestart(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := rolloutOf(t, tc.rollout, 4)
-			state := r.StateWith(podsOf(tc.pods), noon.Add(time.Minute))
-			bound := r.Revision(state).CreatedAt
-			if state.Complete != tc.complete || state.Failed != tc.failed || bound.Equal(noon) != tc.proves || bound.IsZero() == tc.proves {
-				t.Errorf("got %+v with Pods since %v", state, bound)
+			state := r.StateFromPods(podsOf(tc.pods), noon.Add(time.Minute))
+			cutoff := r.Revision(state).CreatedAt
+			if state.Complete != tc.complete || state.Failed != tc.failed || cutoff.Equal(noon) != tc.proves || cutoff.IsZero() == tc.proves {
+				t.Errorf("got %+v with Pods since %v", state, cutoff)
 			}
 		})
 	}
 }
 
-func TestOnlyAReleaseThatMovesIsAwaited(t *testing.T) {
+func TestOnlyAProgressingReleaseBlocksARestart(t *testing.T) {
 	for changed, want := range map[string]bool{
 		`{}`:                                     false,
 		`{"metadata":{"generation":3}}`:          true,
@@ -95,7 +95,7 @@ func TestOnlyAReleaseThatMovesIsAwaited(t *testing.T) {
 		`{"status":{"currentPodHash":"b","abort":true}}`:                                     false,
 		`{"status":{"currentPodHash":"b"},"spec":{"paused":true}}`:                           false,
 	} {
-		if got := rolloutOf(t, changed, 3, 1).State().Releasing; got != want {
+		if got := rolloutOf(t, changed, 3, 1).State().ReleaseInProgress; got != want {
 			t.Errorf("%s: releasing is %t", changed, got)
 		}
 	}
@@ -123,27 +123,27 @@ func TestTheStampIsTheSecondAfterTheChange(t *testing.T) {
 func TestEvictedPodsReturnFromTheirReplicaSets(t *testing.T) {
 	r := rolloutOf(t, `{"spec":{"workloadRef":{"kind":"Deployment","name":"model"}},"status":{"currentPodHash":"c"}}`, 3, 1, 0)
 	var got string
-	for _, set := range r.Running() {
+	for _, set := range r.ActiveReplicaSets() {
 		got += set.Spec.Template.Spec.Hostname
 	}
-	if got != "ab" || r.Referenced().Spec.Template.Spec.Hostname != "c" || r.Lender() != "model" {
-		t.Errorf("Pods return from %q, the template is %q, the lender %q", got, r.Referenced().Spec.Template.Spec.Hostname, r.Lender())
+	if got != "ab" || r.ReferencedReplicaSet().Spec.Template.Spec.Hostname != "c" || r.ReferencedDeployment() != "model" {
+		t.Errorf("Pods return from %q, the template is %q, the lender %q", got, r.ReferencedReplicaSet().Spec.Template.Spec.Hostname, r.ReferencedDeployment())
 	}
 	if got := metav1.FormatLabelSelector(r.Selector()); got != "app=web,"+argo.HashLabel {
 		t.Errorf("the selector is %s", got)
 	}
 }
 
-func TestAMalformedTemplateHidesNothingElse(t *testing.T) {
+func TestARolloutWithAMalformedTemplateIsStillDecoded(t *testing.T) {
 	r := rolloutOf(t, `{"spec":{"template":{"spec":{"volumes":"none"}},"restartAt":"2026-08-06T12:00:00Z"}}`)
 	if r.Stamp() != "2026-08-06T12:00:00Z" {
 		t.Errorf("the stamp is %q", r.Stamp())
 	}
 }
 
-func TestWhatKeepsTheControllerFromEvicting(t *testing.T) {
-	budget := func(name, app string, demanded int) disruption.Budget {
-		return disruption.Budget{Name: name, Selector: labels.SelectorFromSet(labels.Set{"app": app}), Expected: 4, Demanded: demanded}
+func TestEvictionBlockedMessage(t *testing.T) {
+	budget := func(name, app string, desiredHealthy int) disruption.Budget {
+		return disruption.Budget{Name: name, Selector: labels.SelectorFromSet(labels.Set{"app": app}), Expected: 4, Desired: desiredHealthy}
 	}
 	for name, tc := range map[string]struct {
 		rollout, pods string
@@ -159,14 +159,14 @@ func TestWhatKeepsTheControllerFromEvicting(t *testing.T) {
 		"an invalid spec": {`{"status":{"conditions":[{"type":"InvalidSpec","status":"True"}]}}`, "oooo", nil, "InvalidSpec"},
 		"no controller":   {`{"metadata":{"generation":3}}`, "oooo", nil, "has not observed"},
 	} {
-		got := (&argo.Eviction{Rollout: rolloutOf(t, tc.rollout, 4), Pods: podsOf(tc.pods), Budgets: tc.budgets}).Blocked()
+		got := (&argo.Eviction{Rollout: rolloutOf(t, tc.rollout, 4), Pods: podsOf(tc.pods), Budgets: tc.budgets}).BlockedMessage()
 		if !strings.Contains(got, tc.want) || (got == "") != (tc.want == "") {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}
 	}
 }
 
-func TestWhenNoPodWouldServe(t *testing.T) {
+func TestDowntimeMessage(t *testing.T) {
 	for name, tc := range map[string]struct {
 		rollout string
 		sets    []int32
@@ -185,7 +185,7 @@ func TestWhenNoPodWouldServe(t *testing.T) {
 		"one active Pod":  {`{"spec":{"replicas":1,"strategy":{"blueGreen":{}}}}`, []int32{1, 1}, "web-a has one Pod"},
 		"one preview Pod": {`{"spec":{"strategy":{"blueGreen":{}}},"status":{"currentPodHash":"b"}}`, []int32{4, 1}, ""},
 	} {
-		got := (&argo.Eviction{Rollout: rolloutOf(t, tc.rollout, tc.sets...)}).Downtime()
+		got := (&argo.Eviction{Rollout: rolloutOf(t, tc.rollout, tc.sets...)}).DowntimeMessage()
 		if !strings.Contains(got, tc.want) || (got == "") != (tc.want == "") {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}

@@ -22,27 +22,27 @@ type Eviction struct {
 	Budgets []disruption.Budget
 }
 
-// Blocked says why the controller could not evict the Pods, and what to do. It is empty if nothing is in the way.
-func (e *Eviction) Blocked() string {
+// BlockedMessage says why the controller could not evict the Pods, and what to do. It is empty if nothing is in the way.
+func (e *Eviction) BlockedMessage() string {
 	switch {
 	case e == nil:
 		return ""
 	case e.Rollout.condition("InvalidSpec").Status == metav1.ConditionTrue:
 		return "Argo Rollouts does not restart Pods while the Rollout has the condition InvalidSpec; fix the Rollout's spec"
-	case e.Rollout.Observed() < e.Rollout.Generation:
-		return cmp.Or(e.Stalled(), unobserved)
+	case e.Rollout.ObservedGeneration() < e.Rollout.Generation:
+		return cmp.Or(e.OverlappingBudgetsMessage(), notObservedMessage)
 	default:
-		return cmp.Or(e.Stalled(), e.byTightBudget(), e.byUnreadyPods())
+		return cmp.Or(e.OverlappingBudgetsMessage(), e.zeroDisruptionBudgetMessage(), e.unreadyPodsMessage())
 	}
 }
 
-// Stalled names budgets that select the same Pod. The API server fails such an eviction, and the controller then gives up its whole
+// OverlappingBudgetsMessage names budgets that select the same Pod. The API server fails such an eviction, and the controller then gives up its whole
 // pass over the Rollout.
-func (e *Eviction) Stalled() string {
+func (e *Eviction) OverlappingBudgetsMessage() string {
 	if e == nil {
 		return ""
 	}
-	for _, pod := range staying(e.Pods) {
+	for _, pod := range activePods(e.Pods) {
 		var names []string
 		for _, budget := range e.Budgets {
 			if budget.Selector.Matches(labels.Set(pod.Labels)) {
@@ -51,17 +51,17 @@ func (e *Eviction) Stalled() string {
 		}
 		if slices.Sort(names); len(names) > 1 {
 			return fmt.Sprintf("the PodDisruptionBudgets %s select the same Pod, so its eviction would fail and stall the Argo Rollouts "+
-				"controller, even for an abort; make sure that only one budget selects the Pods", words.Some(names))
+				"controller, even for an abort; make sure that only one budget selects the Pods", words.JoinShort(names))
 		}
 	}
 	return ""
 }
 
-// byTightBudget names a budget for which the controller would wait without end.
-func (e *Eviction) byTightBudget() string {
+// zeroDisruptionBudgetMessage names a budget for which the controller would wait without end.
+func (e *Eviction) zeroDisruptionBudgetMessage() string {
 	for _, budget := range e.Budgets {
 		selected := func(pod *corev1.Pod) bool { return budget.Selector.Matches(labels.Set(pod.Labels)) }
-		if budget.Tight() && slices.ContainsFunc(staying(e.Pods), selected) {
+		if budget.NeverAllowsDisruptions() && slices.ContainsFunc(activePods(e.Pods), selected) {
 			return fmt.Sprintf("the PodDisruptionBudget %s allows no disruptions even when all Pods are ready, so Argo Rollouts cannot "+
 				"evict any; relax the budget or add a replica",
 				budget.Name)
@@ -70,13 +70,13 @@ func (e *Eviction) byTightBudget() string {
 	return ""
 }
 
-// byUnreadyPods reports Pods that use up the allowance. The controller does not evict them either.
-func (e *Eviction) byUnreadyPods() string {
-	desired, _ := e.Rollout.counts()
+// unreadyPodsMessage reports Pods that use up the allowance. The controller does not evict them either.
+func (e *Eviction) unreadyPodsMessage() string {
+	desired, _ := e.Rollout.replicaCounts()
 	var unready []string
 	ready := int32(0)
-	for _, pod := range staying(e.Pods) {
-		if rollout.Ready(pod) {
+	for _, pod := range activePods(e.Pods) {
+		if rollout.IsPodReady(pod) {
 			ready++
 		} else {
 			unready = append(unready, pod.Name)
@@ -84,42 +84,42 @@ func (e *Eviction) byUnreadyPods() string {
 	}
 	const none = "Argo Rollouts does not evict Pods while only %d of %d Pods are ready"
 	switch {
-	case desired-ready < e.Rollout.allowance():
+	case desired-ready < e.Rollout.maxUnavailable():
 		return ""
 	case len(unready) == 0:
 		return fmt.Sprintf(none+"; the other Pods do not exist", ready, desired)
 	default:
-		return fmt.Sprintf(none+"; delete the Pods that do not recover: %s", ready, desired, words.Some(unready))
+		return fmt.Sprintf(none+"; delete the Pods that do not recover: %s", ready, desired, words.JoinShort(unready))
 	}
 }
 
-// Downtime says which Pods could all be gone at once although they serve, empty if some always stay.
-func (e *Eviction) Downtime() string {
+// DowntimeMessage says which Pods could all be gone at once although they serve, empty if some always stay.
+func (e *Eviction) DowntimeMessage() string {
 	if e == nil {
 		return ""
 	}
-	for _, group := range e.Rollout.serving() {
-		switch allowance := e.Rollout.allowance(); {
-		case group.pods == 0 || group.pods > allowance:
+	for _, group := range e.Rollout.trafficGroups() {
+		switch maxUnavailable := e.Rollout.maxUnavailable(); {
+		case group.pods == 0 || group.pods > maxUnavailable:
 		case group.pods == 1:
 			return fmt.Sprintf("a restart would cause downtime: %s has one Pod, which Argo Rollouts evicts before it starts another",
 				group.name)
 		default:
 			return fmt.Sprintf("a restart would cause downtime: %s has %d Pods, and maxUnavailable lets Argo Rollouts evict %d at a time",
-				group.name, group.pods, allowance)
+				group.name, group.pods, maxUnavailable)
 		}
 	}
 	return ""
 }
 
-// group is a number of Pods that take the same traffic.
-type group struct {
+// trafficGroup is a number of Pods that take the same traffic.
+type trafficGroup struct {
 	name string
 	pods int32
 }
 
-// serving lists the groups that take traffic. One Service spreads it over all Pods, unless a selector or a router picks a revision.
-func (r *Rollout) serving() (groups []group) {
+// trafficGroups lists the groups that take traffic. One Service spreads it over all Pods, unless a selector or a router picks a revision.
+func (r *Rollout) trafficGroups() (groups []trafficGroup) {
 	var hashes []string
 	switch strategy := r.Spec.Strategy; {
 	case strategy.BlueGreen != nil:
@@ -130,10 +130,10 @@ func (r *Rollout) serving() (groups []group) {
 		hashes = []string{r.Status.StableRS}
 	}
 	for _, hash := range hashes {
-		if set := r.set(hash); set != nil && len(r.Running()) > 1 {
-			groups = append(groups, group{"the serving ReplicaSet " + set.Name, wanted(set)})
+		if set := r.replicaSet(hash); set != nil && len(r.ActiveReplicaSets()) > 1 {
+			groups = append(groups, trafficGroup{"the serving ReplicaSet " + set.Name, desiredReplicas(set)})
 		}
 	}
-	desired, _ := r.counts()
-	return append(groups, group{"the Rollout", desired})
+	desired, _ := r.replicaCounts()
+	return append(groups, trafficGroup{"the Rollout", desired})
 }

@@ -17,14 +17,14 @@ import (
 
 // The annotations that the controller writes to ReplicaSets.
 const (
-	revisionAnnotation  = "rollout.argoproj.io/revision"
-	reusedAnnotation    = "rollout.argoproj.io/revision-history"
-	scaleDownAnnotation = "scale-down-deadline"
+	revisionAnnotation        = "rollout.argoproj.io/revision"
+	revisionHistoryAnnotation = "rollout.argoproj.io/revision-history"
+	scaleDownAnnotation       = "scale-down-deadline"
 )
 
 const (
-	// applyTime is how long before the Pod template a deploy may write a source.
-	applyTime = time.Minute
+	// maxApplyDuration is how long before the Pod template a deploy may write a source.
+	maxApplyDuration = time.Minute
 	// defaultScaleDownDelay is the controller's default for scaleDownDelaySeconds.
 	defaultScaleDownDelay = 30
 )
@@ -32,10 +32,10 @@ const (
 // Change is a change that may belong to a release.
 type Change struct {
 	At time.Time
-	// Quiet is the quiet period of the policies.
-	Quiet time.Duration
-	// DeployedSince is when the restart began to wait for a deploy tool, if it has waited for nothing else. It is zero otherwise.
-	DeployedSince time.Time
+	// QuietPeriod is the quiet period of the policies.
+	QuietPeriod time.Duration
+	// AwaitingDeploySince is when the restart began to wait for a deploy tool, if it has waited for nothing else. It is zero otherwise.
+	AwaitingDeploySince time.Time
 }
 
 // Release is a release with a change of its own that a restart would deliver to the Pods of an earlier release.
@@ -57,16 +57,16 @@ func (e *Eviction) ReleaseOf(change Change, known *v1alpha1.ArgoRelease) *Releas
 	if known != nil {
 		releases = append(releases, *known)
 	}
-	for _, start := range e.starts() {
-		from := instant.Earliest(start.at, change.DeployedSince).Add(-max(applyTime, change.Quiet))
+	for _, start := range e.releaseStarts() {
+		from := instant.Earliest(start.at, change.AwaitingDeploySince).Add(-max(maxApplyDuration, change.QuietPeriod))
 		releases = append(releases, v1alpha1.ArgoRelease{
 			PodTemplateHash: start.hash, StartedAt: metav1.NewTime(start.at), ChangesFrom: metav1.NewTime(from.Truncate(time.Second)),
 		})
 	}
 	for _, release := range releases {
-		until := release.StartedAt.Add(time.Second + change.Quiet) // The start has whole seconds.
+		until := release.StartedAt.Add(time.Second + change.QuietPeriod) // The start has whole seconds.
 		belongs := !change.At.Before(release.ChangesFrom.Time) && !change.At.After(until)
-		if old := e.runningBefore(release, change.At); belongs && len(old) > 0 {
+		if old := e.earlierReleaseHashes(release, change.At); belongs && len(old) > 0 {
 			stable := slices.Contains(old, e.Rollout.Status.StableRS)
 			return &Release{ArgoRelease: release, Standby: !stable, Failed: stable && !e.Rollout.promotable()}
 		}
@@ -74,14 +74,14 @@ func (e *Eviction) ReleaseOf(change Change, known *v1alpha1.ArgoRelease) *Releas
 	return nil
 }
 
-// runningBefore returns the template hash of each Pod that an earlier release has left. Its ReplicaSet may have made the Pod between the
+// earlierReleaseHashes returns the template hash of each Pod that an earlier release has left. Its ReplicaSet may have made the Pod between the
 // start of the release and the change.
-func (e *Eviction) runningBefore(release v1alpha1.ArgoRelease, change time.Time) (hashes []string) {
-	for _, pod := range staying(e.Pods) {
+func (e *Eviction) earlierReleaseHashes(release v1alpha1.ArgoRelease, change time.Time) (hashes []string) {
+	for _, pod := range activePods(e.Pods) {
 		hash := pod.Labels[HashLabel]
-		set := e.Rollout.set(hash)
-		madeMeanwhile := set != nil && set.CreationTimestamp.Before(&release.StartedAt) && !pod.CreationTimestamp.After(change)
-		earlier := pod.CreationTimestamp.Before(&release.StartedAt) || madeMeanwhile
+		set := e.Rollout.replicaSet(hash)
+		createdDuringRelease := set != nil && set.CreationTimestamp.Before(&release.StartedAt) && !pod.CreationTimestamp.After(change)
+		earlier := pod.CreationTimestamp.Before(&release.StartedAt) || createdDuringRelease
 		if hash != release.PodTemplateHash && earlier {
 			hashes = append(hashes, hash)
 		}
@@ -94,35 +94,35 @@ func (r *Rollout) promotable() bool {
 	return r.Status.CurrentPodHash != r.Status.StableRS && !r.Status.Abort && r.Status.Phase != "Degraded"
 }
 
-// start is when a release of a template began.
-type start struct {
+// releaseStart is when a release of a template began.
+type releaseStart struct {
 	hash string
 	at   time.Time
 }
 
-// starts lists the releases that the cluster still shows. A release begins with its ReplicaSet, unless it reuses one.
-func (e *Eviction) starts() (starts []start) {
+// releaseStarts lists the releases that the cluster still shows. A release begins with its ReplicaSet, unless it reuses one.
+func (e *Eviction) releaseStarts() (starts []releaseStart) {
 	r := e.Rollout
 	for _, set := range r.ReplicaSets {
-		starts = append(starts, start{set.Labels[HashLabel], set.CreationTimestamp.Time})
+		starts = append(starts, releaseStart{set.Labels[HashLabel], set.CreationTimestamp.Time})
 	}
-	if current := r.set(r.Status.CurrentPodHash); current != nil && current.Annotations[reusedAnnotation] != "" {
-		for _, at := range e.reuses(current) {
-			starts = append(starts, start{r.Status.CurrentPodHash, at})
+	if current := r.replicaSet(r.Status.CurrentPodHash); current != nil && current.Annotations[revisionHistoryAnnotation] != "" {
+		for _, at := range e.reuseTimes(current) {
+			starts = append(starts, releaseStart{r.Status.CurrentPodHash, at})
 		}
 	}
 	return starts
 }
 
-// reuses returns the times at which the Rollout may have returned to its current ReplicaSet. No field records that time.
-func (e *Eviction) reuses(current *appsv1.ReplicaSet) (times []time.Time) {
+// reuseTimes returns the times at which the Rollout may have returned to its current ReplicaSet. No field records that time.
+func (e *Eviction) reuseTimes(current *appsv1.ReplicaSet) (times []time.Time) {
 	r := e.Rollout
-	stable := r.set(r.Status.StableRS)
+	stable := r.replicaSet(r.Status.StableRS)
 	if stable == current { // A quick rollback is promoted at once, which puts the former Pods on standby.
 		strategy := cmp.Or(r.Spec.Strategy.Canary, r.Spec.Strategy.BlueGreen, &Strategy{})
 		delay := time.Duration(ptr.Deref(strategy.ScaleDownDelaySeconds, defaultScaleDownDelay)) * time.Second
-		for _, set := range r.Running() {
-			if deadline := second(set.Annotations[scaleDownAnnotation]); !deadline.IsZero() {
+		for _, set := range r.ActiveReplicaSets() {
+			if deadline := parseSeconds(set.Annotations[scaleDownAnnotation]); !deadline.IsZero() {
 				times = append(times, deadline.Add(-delay))
 			}
 		}
@@ -131,7 +131,7 @@ func (e *Eviction) reuses(current *appsv1.ReplicaSet) (times []time.Time) {
 	if completed := r.condition("Completed"); completed.Status == metav1.ConditionFalse {
 		times = append(times, completed.LastTransitionTime.Time)
 	}
-	own := slices.DeleteFunc(staying(e.Pods), func(pod *corev1.Pod) bool { return pod.Labels[HashLabel] != r.Status.CurrentPodHash })
+	own := slices.DeleteFunc(activePods(e.Pods), func(pod *corev1.Pod) bool { return pod.Labels[HashLabel] != r.Status.CurrentPodHash })
 	supersedes := stable != nil && revisionOf(current) > revisionOf(stable)+1 // The condition then dates the superseded release.
 	if supersedes && len(own) > 0 {
 		first := slices.MinFunc(own, func(a, b *corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })

@@ -23,8 +23,8 @@ type revision struct {
 	annotations map[string]string
 }
 
-func (r revision) numbered(number, former string) revision {
-	r.annotations = map[string]string{"rollout.argoproj.io/revision": number, "rollout.argoproj.io/revision-history": former}
+func (r revision) withRevision(number, previous string) revision {
+	r.annotations = map[string]string{"rollout.argoproj.io/revision": number, "rollout.argoproj.io/revision-history": previous}
 	return r
 }
 
@@ -33,14 +33,14 @@ func (r revision) onStandbyUntil(seconds int) revision {
 	return r
 }
 
-func TestAChangeBelongsToTheReleaseThatBeganAroundIt(t *testing.T) {
+func TestReleaseOf(t *testing.T) {
 	const (
 		paused   = `{"status":{"currentPodHash":"b","phase":"Paused"}}`
 		promoted = `{"status":{"currentPodHash":"b","stableRS":"b"}}`
 		returned = `{"status":{"currentPodHash":"b","conditions":[
 			{"type":"Completed","status":"False","lastTransitionTime":"2026-08-06T12:00:00Z"}]}}`
 	)
-	stable := revision{hash: "a", created: -3000, pods: []int{-3000}}.numbered("2", "")
+	stable := revision{hash: "a", created: -3000, pods: []int{-3000}}.withRevision("2", "")
 	canary, gone := revision{hash: "b", pods: []int{0}}, revision{hash: "b"}
 	older := revision{hash: "b", created: -9000, pods: []int{1}}
 	known := &v1alpha1.ArgoRelease{PodTemplateHash: "b", StartedAt: metav1.NewTime(noon), ChangesFrom: metav1.NewTime(afterNoon(-60))}
@@ -72,13 +72,13 @@ func TestAChangeBelongsToTheReleaseThatBeganAroundIt(t *testing.T) {
 		"promoted":                  {rollout: promoted, sets: sets{{hash: "a", created: -3000}, canary}, change: 2, known: known},
 		"promoted, with standby":    {rollout: promoted, sets: sets{stable, canary}, want: "b standby"},
 		"of the release before":     {rollout: `{"status":{"currentPodHash":"c","stableRS":"b"}}`, sets: sets{canary, {hash: "c", created: 600}}},
-		"a return to an older set":  {rollout: returned, sets: sets{stable, older.numbered("3", "1")}, want: "b"},
-		"long after such a return":  {rollout: returned, sets: sets{stable, older.numbered("3", "1")}, change: 600},
-		"a return during a release": {rollout: paused, sets: sets{stable, older.numbered("4", "1")}, want: "b"},
-		"a canary Pod is replaced":  {rollout: paused, sets: sets{stable, older.numbered("3", "1")}},
-		"a quick rollback":          {rollout: promoted, sets: sets{stable.onStandbyUntil(30), older.numbered("3", "1")}, want: "b standby"},
+		"a return to an older set":  {rollout: returned, sets: sets{stable, older.withRevision("3", "1")}, want: "b"},
+		"long after such a return":  {rollout: returned, sets: sets{stable, older.withRevision("3", "1")}, change: 600},
+		"a return during a release": {rollout: paused, sets: sets{stable, older.withRevision("4", "1")}, want: "b"},
+		"a canary Pod is replaced":  {rollout: paused, sets: sets{stable, older.withRevision("3", "1")}},
+		"a quick rollback":          {rollout: promoted, sets: sets{stable.onStandbyUntil(30), older.withRevision("3", "1")}, want: "b standby"},
 		"long after a quick rollback": {
-			rollout: promoted, sets: sets{stable.onStandbyUntil(30), older.numbered("3", "1")}, change: 20,
+			rollout: promoted, sets: sets{stable.onStandbyUntil(30), older.withRevision("3", "1")}, change: 20,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -94,9 +94,9 @@ func TestAChangeBelongsToTheReleaseThatBeganAroundIt(t *testing.T) {
 					e.Pods = append(e.Pods, corev1.Pod{ObjectMeta: meta})
 				}
 			}
-			change := argo.Change{At: afterNoon(c.change), Quiet: 5 * time.Second}
+			change := argo.Change{At: afterNoon(c.change), QuietPeriod: 5 * time.Second}
 			if c.deployed != 0 {
-				change.DeployedSince = afterNoon(c.deployed)
+				change.AwaitingDeploySince = afterNoon(c.deployed)
 			}
 			var got []string
 			if release := e.ReleaseOf(change, c.known); release != nil {

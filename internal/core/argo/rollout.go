@@ -35,7 +35,7 @@ type Spec struct {
 	Replicas    *int32                `json:"replicas"`
 	Selector    *metav1.LabelSelector `json:"selector"`
 	Template    Template              `json:"template"`
-	WorkloadRef Reference             `json:"workloadRef"`
+	WorkloadRef WorkloadRef           `json:"workloadRef"`
 	Paused      bool                  `json:"paused"`
 	RestartAt   string                `json:"restartAt"`
 	Strategy    struct {
@@ -53,8 +53,8 @@ func (t *Template) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// Reference names the object that lends its template.
-type Reference struct {
+// WorkloadRef names the object that lends its template.
+type WorkloadRef struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
 }
@@ -98,46 +98,46 @@ func (r *Rollout) Clone() *Rollout {
 	return &copied
 }
 
-// Observed is the generation that the controller has seen.
-func (r *Rollout) Observed() int64 {
+// ObservedGeneration is the generation that the controller has seen.
+func (r *Rollout) ObservedGeneration() int64 {
 	generation, _ := strconv.ParseInt(r.Status.ObservedGeneration, 10, 64)
 	return generation
 }
 
 // Stamp is spec.restartAt in the form in which KICK writes it, empty if there is none. The controller may rewrite the field in that form.
 func (r *Rollout) Stamp() string {
-	if at := second(r.Spec.RestartAt); !at.IsZero() {
+	if at := parseSeconds(r.Spec.RestartAt); !at.IsZero() {
 		return at.Format(time.RFC3339)
 	}
 	return ""
 }
 
-// second reads a time as the controller does, without a fraction. It is zero for any other text.
-func second(text string) time.Time {
+// parseSeconds reads a time as the controller does, without a fraction. It is zero for any other text.
+func parseSeconds(text string) time.Time {
 	at, _ := time.Parse(time.RFC3339Nano, text)
 	return at.UTC().Truncate(time.Second)
 }
 
-// Lender names the Deployment whose template the Rollout runs, empty for none.
-func (r *Rollout) Lender() string {
+// ReferencedDeployment names the Deployment whose template the Rollout runs, empty for none.
+func (r *Rollout) ReferencedDeployment() string {
 	if r.Spec.WorkloadRef.Kind != "Deployment" {
 		return ""
 	}
 	return r.Spec.WorkloadRef.Name
 }
 
-// Referenced returns the ReplicaSet that was made of the newest template, if the Rollout only refers to that template. It is nil otherwise.
-func (r *Rollout) Referenced() *appsv1.ReplicaSet {
+// ReferencedReplicaSet returns the ReplicaSet that was made of the newest template, if the Rollout only refers to that template. It is nil otherwise.
+func (r *Rollout) ReferencedReplicaSet() *appsv1.ReplicaSet {
 	if r.Spec.WorkloadRef.Name == "" {
 		return nil
 	}
-	return r.set(r.Status.CurrentPodHash)
+	return r.replicaSet(r.Status.CurrentPodHash)
 }
 
-// Running returns the ReplicaSets from which evicted Pods would return. Several revisions can run side by side for days.
-func (r *Rollout) Running() (sets []*appsv1.ReplicaSet) {
+// ActiveReplicaSets returns the ReplicaSets from which evicted Pods would return. Several revisions can run side by side for days.
+func (r *Rollout) ActiveReplicaSets() (sets []*appsv1.ReplicaSet) {
 	for i := range r.ReplicaSets {
-		if set := &r.ReplicaSets[i]; wanted(set) > 0 || set.Status.Replicas > 0 {
+		if set := &r.ReplicaSets[i]; desiredReplicas(set) > 0 || set.Status.Replicas > 0 {
 			sets = append(sets, set)
 		}
 	}
@@ -160,8 +160,8 @@ func (r *Rollout) Selector() *metav1.LabelSelector {
 	return selector
 }
 
-// set returns the ReplicaSet of a revision, nil for none.
-func (r *Rollout) set(hash string) *appsv1.ReplicaSet {
+// replicaSet returns the ReplicaSet of a revision, nil for none.
+func (r *Rollout) replicaSet(hash string) *appsv1.ReplicaSet {
 	i := slices.IndexFunc(r.ReplicaSets, func(set appsv1.ReplicaSet) bool { return set.Labels[HashLabel] == hash })
 	if i < 0 {
 		return nil
@@ -177,4 +177,4 @@ func (r *Rollout) condition(name string) Condition {
 	return Condition{}
 }
 
-func wanted(set *appsv1.ReplicaSet) int32 { return ptr.Deref(set.Spec.Replicas, 1) }
+func desiredReplicas(set *appsv1.ReplicaSet) int32 { return ptr.Deref(set.Spec.Replicas, 1) }

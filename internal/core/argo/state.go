@@ -13,61 +13,61 @@ import (
 	"github.com/kick-dev/kick/internal/core/words"
 )
 
-// imminent is how far ahead restartAt may lie to count as begun. KICK's own value can be a little ahead of any clock.
-const imminent = 5 * time.Second
+// maxClockSkew is how far ahead restartAt may lie to count as begun. KICK's own value can be a little ahead of any clock.
+const maxClockSkew = 5 * time.Second
 
-const unobserved = "the Argo Rollouts controller has not observed the current spec yet; if it is running, check whether two " +
+const notObservedMessage = "the Argo Rollouts controller has not observed the current spec yet; if it is running, check whether two " +
 	"PodDisruptionBudgets select the same Pod, which stalls it until you remove one of them or spec.restartAt"
 
 // State is the state as far as the status shows it. That proves nothing about Pods: status.restartedAt may come before the last old Pod
 // is gone, or long after.
 func (r *Rollout) State() rollout.State {
-	desired, available := r.counts()
+	desired, available := r.replicaCounts()
 	state := rollout.State{
-		Evicts: true, Replicas: ptr.Deref(r.Spec.Replicas, 1), Available: available > 0,
-		Keeps: max(0, desired-r.allowance()), Missing: max(0, desired-available),
+		RestartsByEviction: true, Replicas: ptr.Deref(r.Spec.Replicas, 1), Available: available > 0,
+		MinAvailable: max(0, desired-r.maxUnavailable()), Missing: max(0, desired-available),
 	}
-	state.Progress = rollout.Progress{Replaced: desired, Available: available}
-	state.Complete = state.Missing == 0 && (r.Stamp() == "" || r.restarted())
+	state.Progress = rollout.Progress{Updated: desired, Available: available}
+	state.Complete = state.Missing == 0 && (r.Stamp() == "" || r.restartFinished())
 	switch {
-	case r.Observed() < r.Generation:
-		state.Releasing, state.Message = true, unobserved
-	case r.releasing():
-		state.Releasing, state.Message = true, "a release of the Rollout is in progress, and has to finish or pause first"
+	case r.ObservedGeneration() < r.Generation:
+		state.ReleaseInProgress, state.Message = true, notObservedMessage
+	case r.releaseInProgress():
+		state.ReleaseInProgress, state.Message = true, "a release of the Rollout is in progress, and has to finish or pause first"
 	}
 	return state
 }
 
-// StateWith is the state that the Pods of the Rollout prove. It is complete once no Pod stays that is older than restartAt, and all
+// StateFromPods is the state that the Pods of the Rollout prove. It is complete once no Pod stays that is older than restartAt, and all
 // Pods are available.
-func (r *Rollout) StateWith(pods []corev1.Pod, now time.Time) rollout.State {
-	state, bound := r.State(), second(r.Spec.RestartAt)
-	if Scheduled(r.Spec.RestartAt, now) {
-		bound = time.Time{} // That restart delivers nothing yet.
+func (r *Rollout) StateFromPods(pods []corev1.Pod, now time.Time) rollout.State {
+	state, cutoff := r.State(), parseSeconds(r.Spec.RestartAt)
+	if IsFutureRestart(r.Spec.RestartAt, now) {
+		cutoff = time.Time{} // That restart delivers nothing yet.
 	}
 	var old []string
-	state.EvictsBefore, state.Progress = bound, rollout.Progress{}
+	state.EvictsBefore, state.Progress = cutoff, rollout.Progress{}
 	ready := int32(0)
-	for _, pod := range staying(pods) {
+	for _, pod := range activePods(pods) {
 		up := int32(0)
-		if rollout.Ready(pod) {
+		if rollout.IsPodReady(pod) {
 			up = 1
 		}
-		if ready += up; pod.CreationTimestamp.Time.Before(bound) {
+		if ready += up; pod.CreationTimestamp.Time.Before(cutoff) {
 			old = append(old, pod.Name)
 		} else {
-			state.Progress.Replaced, state.Progress.Available = state.Progress.Replaced+1, state.Progress.Available+up
+			state.Progress.Updated, state.Progress.Available = state.Progress.Updated+1, state.Progress.Available+up
 		}
 	}
-	desired, _ := r.counts()
+	desired, _ := r.replicaCounts()
 	state.Progress.Remaining, state.Missing = int32(len(old)), max(state.Missing, desired-state.Progress.Available)
 	switch state.Complete = len(old) == 0 && state.Missing == 0; {
-	case len(old) > 0 && r.restarted():
+	case len(old) > 0 && r.restartFinished():
 		state.Failed, state.EvictsBefore = true, time.Time{}
-		state.Message = "Argo Rollouts reports the restart as done, but has not replaced " + words.Some(old)
-	case state.Complete, r.Observed() < r.Generation:
+		state.Message = "Argo Rollouts reports the restart as done, but has not replaced " + words.JoinShort(old)
+	case state.Complete, r.ObservedGeneration() < r.Generation:
 	case len(old) > 0:
-		state.Message = fmt.Sprintf("%s still to be evicted, and %d of %d Pods are ready", words.Count(len(old), "Pod is",
+		state.Message = fmt.Sprintf("%s still to be evicted, and %d of %d Pods are ready", words.Plural(len(old), "Pod is",
 			"Pods are"), ready, desired)
 	default:
 		state.Message = fmt.Sprintf("%d of %d Pods are available", desired-state.Missing, desired)
@@ -84,59 +84,59 @@ func (r *Rollout) Revision(state rollout.State) *rollout.Revision {
 	return revision
 }
 
-// Scheduled reports whether a value of restartAt asks for a restart in the future.
-func Scheduled(restartAt string, now time.Time) bool {
-	return second(restartAt).After(now.Add(imminent))
+// IsFutureRestart reports whether a value of restartAt asks for a restart in the future.
+func IsFutureRestart(restartAt string, now time.Time) bool {
+	return parseSeconds(restartAt).After(now.Add(maxClockSkew))
 }
 
 // NextStamp is the value of restartAt that replaces every Pod from before a change. The controller spares the Pods of that very second,
 // so the present time would not do. It also ignores a value that it has worked off, so the result is later than the former stamps.
-func NextStamp(change, now time.Time, former ...string) string {
-	limit := now.Add(imminent / 2)
+func NextStamp(change, now time.Time, previous ...string) string {
+	limit := now.Add(maxClockSkew / 2)
 	if change.After(limit) {
 		change = now // The person who asked has a clock that is ahead.
 	}
-	for _, stamp := range former {
-		if at := second(stamp); at.After(change) && !at.After(now.Add(imminent)) {
+	for _, stamp := range previous {
+		if at := parseSeconds(stamp); at.After(change) && !at.After(now.Add(maxClockSkew)) {
 			change = at
 		}
 	}
 	return change.UTC().Truncate(time.Second).Add(time.Second).Format(time.RFC3339)
 }
 
-// restarted reports whether the controller has stopped working on restartAt.
-func (r *Rollout) restarted() bool {
-	return second(r.Spec.RestartAt).Equal(second(r.Status.RestartedAt))
+// restartFinished reports whether the controller has stopped working on restartAt.
+func (r *Rollout) restartFinished() bool {
+	return parseSeconds(r.Spec.RestartAt).Equal(parseSeconds(r.Status.RestartedAt))
 }
 
-// releasing reports whether a release moves by itself. A pause or an abort can last for days.
-func (r *Rollout) releasing() bool {
-	rests := r.Spec.Paused || len(r.Status.PauseConditions) > 0 || r.Status.Abort || r.Status.Phase == "Degraded"
-	return !rests && r.Status.CurrentPodHash != r.Status.StableRS
+// releaseInProgress reports whether a release moves by itself. A pause or an abort can last for days.
+func (r *Rollout) releaseInProgress() bool {
+	halted := r.Spec.Paused || len(r.Status.PauseConditions) > 0 || r.Status.Abort || r.Status.Phase == "Degraded"
+	return !halted && r.Status.CurrentPodHash != r.Status.StableRS
 }
 
-// counts says how many Pods should run in all ReplicaSets together, and how many are available.
-func (r *Rollout) counts() (desired, available int32) {
+// replicaCounts says how many Pods should run in all ReplicaSets together, and how many are available.
+func (r *Rollout) replicaCounts() (desired, available int32) {
 	for i := range r.ReplicaSets {
-		desired, available = desired+wanted(&r.ReplicaSets[i]), available+r.ReplicaSets[i].Status.AvailableReplicas
+		desired, available = desired+desiredReplicas(&r.ReplicaSets[i]), available+r.ReplicaSets[i].Status.AvailableReplicas
 	}
 	return max(desired, ptr.Deref(r.Spec.Replicas, 1)), available
 }
 
-// allowance is how many Pods may be unavailable during a restart. It is at least one, whatever the strategy says.
-func (r *Rollout) allowance() int32 {
+// maxUnavailable is how many Pods may be unavailable during a restart. It is at least one, whatever the strategy says.
+func (r *Rollout) maxUnavailable() int32 {
 	strategy := cmp.Or(r.Spec.Strategy.Canary, r.Spec.Strategy.BlueGreen, &Strategy{})
 	limit := intstr.ValueOrDefault(strategy.MaxUnavailable, intstr.FromString("25%"))
 	pods, _ := intstr.GetScaledValueFromIntOrPercent(limit, int(ptr.Deref(r.Spec.Replicas, 1)), false)
 	return max(1, int32(pods))
 }
 
-// staying returns the Pods that have neither ended nor begun to shut down.
-func staying(pods []corev1.Pod) (stay []*corev1.Pod) {
+// activePods returns the Pods that have neither ended nor begun to shut down.
+func activePods(pods []corev1.Pod) (active []*corev1.Pod) {
 	for i := range pods {
-		if pod := &pods[i]; pod.DeletionTimestamp == nil && !rollout.Finished(pod) {
-			stay = append(stay, pod)
+		if pod := &pods[i]; pod.DeletionTimestamp == nil && !rollout.IsPodFinished(pod) {
+			active = append(active, pod)
 		}
 	}
-	return stay
+	return active
 }

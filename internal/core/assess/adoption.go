@@ -19,12 +19,12 @@ type Adoption struct {
 }
 
 // Trusted returns the changes that the request of a workload takes on trust.
-func Trusted(status *v1alpha1.KickRequestStatus, scope policy.Scope, observed *Observed, now time.Time) freshness.Changes {
-	return newSubject(status, &Facts{Scope: scope, Observed: *observed}, now).Adoption.Trusted
+func Trusted(status *v1alpha1.KickRequestStatus, effective policy.Effective, observed *Observed, now time.Time) freshness.Changes {
+	return newInput(status, &Facts{Policy: effective, Observed: *observed}, now).Adoption.Trusted
 }
 
-func adoptionOf(s *subject) Adoption {
-	if !s.facts.Scope.Trusts() {
+func adoptionOf(s *input) Adoption {
+	if !s.facts.Policy.TrustsExistingPods() {
 		return Adoption{}
 	}
 	adoption := Adoption{At: adoptedAt(s), Trusted: freshness.Changes{}}
@@ -33,35 +33,35 @@ func adoptionOf(s *subject) Adoption {
 		if s.Stamp != NoStamp && !at.After(covered[source]) {
 			continue // A restart delivers this change.
 		}
-		if trusts(s, source, !at.After(adoption.At)) {
+		if trustsChange(s, source, !at.After(adoption.At)) {
 			adoption.Trusted[source] = at
 		}
 	}
 	return adoption
 }
 
-// trusts reports whether the last change of a source is only the timestamp of content that KICK found there.
-func trusts(s *subject, source deps.Source, beforeAdoption bool) bool {
-	known := stored.Changes(s.status.Causes).And(stored.Coverage(s.Restart).Changes)
-	switch debut := s.facts.Debuts[source]; {
+// trustsChange reports whether the last change of a source is only the timestamp of content that KICK found there.
+func trustsChange(s *input, source deps.Source, beforeAdoption bool) bool {
+	known := stored.Changes(s.status.Causes).Merge(stored.Coverage(s.Restart).Changes)
+	switch creation := s.facts.Creations[source]; {
 	case source.Kind == v1alpha1.SecretProviderClass:
 		return beforeAdoption // The ledger has no record of rotations.
-	case s.facts.FirstSights[source].IsZero():
+	case s.facts.FirstReadChanges[source].IsZero():
 		return false
 	case beforeAdoption:
 		return true
-	case debut != nil && debut.Source:
+	case creation != nil && creation.Source:
 		return false // The source is new.
 	case !known[source].IsZero():
 		return false // The request knew the source before its ledger record was lost.
 	default:
-		return !s.facts.Scope.Searches(source) // The write that marks a source for Reloader's search may bring new content too.
+		return !s.facts.Policy.MatchesOnlyBySearch(source) // The write that marks a source for Reloader's search may bring new content too.
 	}
 }
 
 // adoptedAt returns when KICK first saw the workload: now, if that is not on record. If Trust is set while a request is open, the changes
 // that it waits for count as later, so that it delivers them even if their ledger records are lost.
-func adoptedAt(s *subject) time.Time {
+func adoptedAt(s *input) time.Time {
 	if on := s.status.AdoptedAt; on != nil {
 		return on.Time
 	}
@@ -69,7 +69,7 @@ func adoptedAt(s *subject) time.Time {
 	if s.Stage == stored.New || s.Stage.Ended() {
 		return at
 	}
-	for _, changed := range stored.Uncovered(s.status, s.Changes).Without(freshness.Coverage{Changes: s.facts.FirstSights}) {
+	for _, changed := range stored.Uncovered(s.status, s.Changes).Without(freshness.Coverage{Changes: s.facts.FirstReadChanges}) {
 		if !changed.After(at) {
 			at = changed.Add(-time.Microsecond)
 		}

@@ -16,10 +16,10 @@ type Situation int
 
 // The situations.
 const (
-	// Unknown: a fact is missing, which Assessment.Need names.
-	Unknown Situation = iota
-	// AtRest: there is no request or it has ended, and nothing calls for one.
-	AtRest
+	// FactMissing: a fact is missing, which Assessment.Need names.
+	FactMissing Situation = iota
+	// NothingToDo: there is no request or it has ended, and nothing calls for one.
+	NothingToDo
 	// Failed: the request has failed, and nothing newer calls for another restart.
 	Failed
 	// FailureObsolete: the failure is older than the TTL, and the Pods have the change by now.
@@ -30,10 +30,10 @@ const (
 	TemplateOnly
 	// OwnPodsStale: a Rollout runs the template of the Deployment, whose own Pods lack changes. KICK does not restart them.
 	OwnPodsStale
-	// Sourceless: the workload consumes no source that a policy covers.
-	Sourceless
-	// Unread: KICK has yet to read the sources for the first time.
-	Unread
+	// NoSources: the workload consumes no source that a policy covers.
+	NoSources
+	// AwaitingFirstRead: KICK has yet to read the sources for the first time.
+	AwaitingFirstRead
 	// WithdrawnAfterFailure: a manual restart was withdrawn, and the restart before it had failed.
 	WithdrawnAfterFailure
 	// Stale: Pods lack changes that a restart would bring.
@@ -42,24 +42,24 @@ const (
 	Draining
 	// Soaking: the rollout of a canary is complete, and its new Pods have yet to last.
 	Soaking
-	// Fresh: the Pods have the changes, except as Assessment.Except says.
+	// Fresh: the Pods have the changes, except as Assessment.Unverified says.
 	Fresh
 	// Paused: Pods lack changes, and the Deployment is paused.
 	Paused
 	// OtherRollout: a rollout that the request does not follow has to end first.
 	OtherRollout
-	// Blocked: Pods lack changes, and the current rollout cannot go on, whatever the sources contain.
-	Blocked
+	// OtherRolloutBlocked: Pods lack changes, and the current rollout cannot go on, whatever the sources contain.
+	OtherRolloutBlocked
 	// OwnRollout: the workload controller replaces the Pods for KICK's stamp.
 	OwnRollout
-	// Overtaking: another restart is due during KICK's own rollout. A person has asked for it, or it may fix the new Pods.
-	Overtaking
-	// PausedMidway: the Deployment was paused during KICK's own rollout.
-	PausedMidway
+	// RestartDuringRollout: another restart is due during KICK's own rollout. A person has asked for it, or it may fix the new Pods.
+	RestartDuringRollout
+	// PausedDuringRestart: the Deployment was paused during KICK's own rollout.
+	PausedDuringRestart
 	// AwaitingReplacement: the stamp is on the template, and somebody else has to delete the Pods.
 	AwaitingReplacement
-	// Stalling: the evictions for KICK's stamp fail, and keep the controller of Argo Rollouts from all other work.
-	Stalling
+	// EvictionsFailing: the evictions for KICK's stamp fail, and keep the controller of Argo Rollouts from all other work.
+	EvictionsFailing
 	// Stuck: KICK's own rollout makes no progress, and no newer change could fix it.
 	Stuck
 	// StampRemoved: somebody has removed the stamp, and the pause before the next attempt runs.
@@ -73,13 +73,13 @@ type Assessment struct {
 	Situation Situation
 	// Need is the missing fact in the situation Unknown.
 	Need Need
-	// LookAt is when the situation may change although nothing happens, zero for never.
-	LookAt time.Time
+	// RecheckAt is when the situation may change although nothing happens, zero for never.
+	RecheckAt time.Time
 
 	// Stage is that of the request. A request that has ended or is absent, and has to open, counts as Reading. Reopens says for
 	// which changes, if any.
-	Stage   stored.Stage
-	Reopens freshness.Changes
+	Stage      stored.Stage
+	ReopenedBy freshness.Changes
 	// OpenSince is when the request was opened.
 	OpenSince time.Time
 	// Restart is the restart on record, corrected by what the template shows. Stamp says where its stamp is.
@@ -91,112 +91,112 @@ type Assessment struct {
 	Progress Progress
 	// Crashing is true if Pods of KICK's own restart crash.
 	Crashing bool
-	Impasse  Impasse
+	Blocker  RolloutBlocker
 	Soak     Soak
 	// TemplateUsedElsewhere is true if another workload runs the template. Sentence then names that workload.
 	TemplateUsedElsewhere bool
 
 	// Changes are those of the sources and the manual restart, except the trusted ones. Restart does not cover the Open changes.
-	Changes, Open freshness.Changes
-	Adoption      Adoption
+	Changes, UncoveredChanges freshness.Changes
+	Adoption                  Adoption
 	// Manual is the manual restart that is still to be made, nil for none. WithdrawnBy names the person who withdrew one.
 	Manual      *v1alpha1.ManualRestart
 	WithdrawnBy string
 	// Due describes the restart that is needed, in the situations Stale and Overtaking.
 	Due
-	// Ending, Except and Leaving describe the Pods in the situations Draining and Fresh, and wherever a request is over.
-	Ending  Ending
-	Except  Exceptions
-	Leaving Leaving
+	// Completion, Except and Leaving describe the Pods in the situations Draining and Fresh, and wherever a request is over.
+	Completion  Completion
+	Unverified  Unverified
+	Terminating TerminatingPods
 	// Checked are the changes that the Pods have for good, for Facts.Checked of later assessments.
 	Checked freshness.Changes
 
-	subject *subject
+	input *input
 }
 
 // Due is a restart that is needed.
 type Due struct {
-	// Brings are the changes that the restart would deliver.
-	Brings freshness.Changes
+	// ChangesToDeliver are the changes that the restart would deliver.
+	ChangesToDeliver freshness.Changes
 	// Urgent is true if Pods fail, since the change may fix them.
 	Urgent bool
-	// MayFix is true if the restart interrupts KICK's own rollout because its new Pods fail.
-	MayFix bool
+	// MayFixPods is true if the restart interrupts KICK's own rollout because its new Pods fail.
+	MayFixPods bool
 	// Health is the state of the workload before the restart. It is nil if the restart is responsible for every Pod.
 	Health *v1alpha1.Health
 	// Certificate is the certificate that the stale Pods run on, nil if no renewal waits. Renews is true if the restart would deliver
 	// a certificate that expires later.
-	Certificate *v1alpha1.RunningCertificate
-	Renews      bool
+	Certificate       *v1alpha1.RunningCertificate
+	RenewsCertificate bool
 }
 
 // Idle reports whether a workload can be assessed without its snapshot: its request has ended or is absent, and no change is new.
 func Idle(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) bool {
-	return idle(newSubject(status, facts, now))
+	return idle(newInput(status, facts, now))
 }
 
 // Of assesses a workload. The status is nil if the workload has no request. The facts must have the snapshot unless the workload is
 // Idle. A failure older than ttl ends once the Pods have its changes.
 func Of(status *v1alpha1.KickRequestStatus, facts *Facts, ttl time.Duration, now time.Time) Assessment {
-	s := newSubject(status, facts, now)
-	s.results = freshness.Check(s.evidence(), s.Changes, s.andCovered(), s.Adoption.Trusted, stored.Wish(s.Manual))
+	s := newInput(status, facts, now)
+	s.results = freshness.Check(s.evidence(), s.Changes, s.changesWithCovered(), s.Adoption.Trusted, stored.ManualAsChange(s.Manual))
 	switch {
 	case s.TemplateUsedElsewhere:
-		return templateOnly(s)
+		return assessTemplateOnly(s)
 	case s.Stage.Ended():
-		return ended(s, ttl)
+		return assessEnded(s, ttl)
 	default:
-		return open(s)
+		return assessOpen(s)
 	}
 }
 
-// open assesses a request that has not ended.
-func open(s *subject) Assessment {
+// assessOpen assesses a request that has not ended.
+func assessOpen(s *input) Assessment {
 	evicting := s.Stamp == OnTemplate && s.Rollout.Progress.Remaining > 0
-	onlyWithdrawn := s.WithdrawnBy != "" && len(s.Open) == 0
+	onlyWithdrawn := s.WithdrawnBy != "" && len(s.UncoveredChanges) == 0
 	switch {
-	case evicting && s.facts.Eviction.Stalled() != "":
-		return s.issued().is(Stalling)
+	case evicting && s.facts.Eviction.OverlappingBudgetsMessage() != "":
+		return s.withStampIssued().is(EvictionsFailing)
 	case s.followsOwnStamp():
-		return ownRollout(s.begun())
+		return assessOwnRollout(s.withRestartStarted())
 	case onlyWithdrawn && s.lastFailed():
 		return s.is(WithdrawnAfterFailure)
 	case !s.Stage.Executing():
-		return unstamped(s)
+		return assessWithoutOwnRollout(s)
 	case !s.facts.Live:
 		return s.needs(NeedLive) // The cache may not show the stamp yet.
 	case s.Stamp.Gone():
-		return stampGone(s)
+		return assessRemovedStamp(s)
 	default:
-		return unstamped(s)
+		return assessWithoutOwnRollout(s)
 	}
 }
 
-// unstamped assesses a request that follows no rollout of its own.
-func unstamped(s *subject) Assessment {
+// assessWithoutOwnRollout assesses a request that follows no rollout of its own.
+func assessWithoutOwnRollout(s *input) Assessment {
 	switch {
-	case !s.facts.Scope.Managed():
+	case !s.facts.Policy.Managed():
 		return s.is(Unmanaged)
 	case len(s.Changes) == 0:
-		return withoutChanges(s)
-	case s.Rollout.Complete && s.Rollout.Releasing:
+		return assessWithoutChanges(s)
+	case s.Rollout.Complete && s.Rollout.ReleaseInProgress:
 		return unlessFresh(s, OtherRollout)
 	case s.Rollout.Complete:
-		return rolledOut(s, NoRestartNeeded)
+		return assessCompleteRollout(s, NoRestartNeeded)
 	case s.Rollout.Paused:
 		return unlessFresh(s, Paused)
 	default:
-		return unlessBlocked(otherRollout(s))
+		return unlessBlocked(assessOtherRollout(s))
 	}
 }
 
-func withoutChanges(s *subject) Assessment {
+func assessWithoutChanges(s *input) Assessment {
 	switch {
-	case len(s.facts.Unobserved) > 0:
-		return s.is(Unread)
-	case len(s.Adoption.Trusted) > 0, len(s.facts.Unreadable) > 0:
+	case len(s.facts.NeverRead) > 0:
+		return s.is(AwaitingFirstRead)
+	case len(s.Adoption.Trusted) > 0, len(s.facts.ForbiddenSecrets) > 0:
 		return upToDate(s, nil, NoRestartNeeded)
 	default:
-		return s.is(Sourceless)
+		return s.is(NoSources)
 	}
 }

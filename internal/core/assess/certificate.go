@@ -10,56 +10,56 @@ import (
 )
 
 // withCertificate adds the certificate that the stale Pods run on.
-func withCertificate(a Assessment, stale freshness.Lines) Assessment {
-	s := a.subject
+func withCertificate(a Assessment, stale freshness.ChangeResults) Assessment {
+	s := a.input
 	renewals := s.facts.Renewals
-	for _, line := range stale {
-		running := runningCertificate(s, line)
+	for _, result := range stale {
+		running := runningCertificate(s, result)
 		if running == nil {
 			continue
 		}
 		// The certificate that expires first counts, among those that a restart would renew.
-		renews := renewable(renewals, running)
-		if a.Renews && !renews {
+		renews := hasRenewal(renewals, running)
+		if a.RenewsCertificate && !renews {
 			continue
 		}
-		if !a.Renews || running.EndsAt.Before(&a.Certificate.EndsAt) {
-			a.Certificate, a.Renews = running, renews
+		if !a.RenewsCertificate || running.EndsAt.Before(&a.Certificate.EndsAt) {
+			a.Certificate, a.RenewsCertificate = running, renews
 		}
 	}
 	return a
 }
 
 // runningCertificate returns the oldest certificate of a changed source that a Pod may run on, nil for none.
-func runningCertificate(s *subject, change *freshness.Line) *v1alpha1.RunningCertificate {
+func runningCertificate(s *input, change *freshness.ChangeResult) *v1alpha1.RunningCertificate {
 	source, pods := change.Source, s.facts.Pods
-	held := s.facts.Renewals[source]
-	if len(held) == 0 {
+	certificates := s.facts.Renewals[source]
+	if len(certificates) == 0 {
 		return nil
 	}
-	lacked := func(renewal observation.Certificate) bool {
+	missed := func(renewal observation.Certificate) bool {
 		if renewal.Since.Equal(change.ChangedAt) { // The check also doubts a Pod from the second of the renewal.
 			return !change.InPods
 		}
 		return freshness.ReadBefore(source, renewal.Since, pods)
 	}
-	for len(held) > 1 && !lacked(held[1]) {
-		held = held[1:]
+	for len(certificates) > 1 && !missed(certificates[1]) {
+		certificates = certificates[1:]
 	}
 	if known := s.status.Certificate; known != nil && source == (deps.Source{Kind: known.Kind, Name: known.Name}) {
-		olderThanLedger := freshness.ReadBefore(source, held[0].Since, pods)
-		if olderThanLedger || known.EndsAt.Time.Equal(held[0].EndsAt) {
+		olderThanLedger := freshness.ReadBefore(source, certificates[0].Since, pods)
+		if olderThanLedger || known.EndsAt.Time.Equal(certificates[0].ExpiresAt) {
 			return known // It also says whether KICK has warned.
 		}
 	}
-	if held[0].EndsAt.IsZero() {
+	if certificates[0].ExpiresAt.IsZero() {
 		return nil
 	}
-	return &v1alpha1.RunningCertificate{Kind: source.Kind, Name: source.Name, EndsAt: metav1.NewTime(held[0].EndsAt)}
+	return &v1alpha1.RunningCertificate{Kind: source.Kind, Name: source.Name, EndsAt: metav1.NewTime(certificates[0].ExpiresAt)}
 }
 
-// renewable reports whether the source holds a certificate that expires later than the running one.
-func renewable(renewals map[deps.Source][]observation.Certificate, running *v1alpha1.RunningCertificate) bool {
-	held := renewals[deps.Source{Kind: running.Kind, Name: running.Name}]
-	return len(held) > 0 && held[len(held)-1].EndsAt.After(running.EndsAt.Time)
+// hasRenewal reports whether the source holds a certificate that expires later than the running one.
+func hasRenewal(renewals map[deps.Source][]observation.Certificate, running *v1alpha1.RunningCertificate) bool {
+	certificates := renewals[deps.Source{Kind: running.Kind, Name: running.Name}]
+	return len(certificates) > 0 && certificates[len(certificates)-1].ExpiresAt.After(running.EndsAt.Time)
 }

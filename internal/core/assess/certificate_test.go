@@ -12,37 +12,37 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-func TestAStalePodRunsOnTheCertificateBeforeTheRenewalThatItLacks(t *testing.T) {
+func TestStalePodUsesCertificateFromBeforeRenewal(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	tls := deps.Reference{Source: deps.Source{Kind: v1alpha1.Secret, Name: "tls"}, Readers: []deps.Reader{{Container: "app"}}}
 	all, _ := policy.Parse(&v1alpha1.KickPolicy{})
 	const late = 700 * time.Millisecond
-	held := []observation.Certificate{
-		{Since: noon.Add(-2 * time.Hour), EndsAt: noon.AddDate(0, 0, 1)},
-		{Since: noon.Add(-time.Hour + late), EndsAt: noon.AddDate(0, 0, 2)},
-		{Since: noon.Add(late), EndsAt: noon.AddDate(0, 0, 3)},
+	certificates := []observation.Certificate{
+		{Since: noon.Add(-2 * time.Hour), ExpiresAt: noon.AddDate(0, 0, 1)},
+		{Since: noon.Add(-time.Hour + late), ExpiresAt: noon.AddDate(0, 0, 2)},
+		{Since: noon.Add(late), ExpiresAt: noon.AddDate(0, 0, 3)},
 	}
 	for name, tc := range map[string]struct {
 		scheduled, changed time.Time
 		runsOn             int
 	}{
-		"before both renewals":                   {noon.Add(-time.Hour - time.Second), held[2].Since, 0},
-		"in the second of an earlier renewal":    {noon.Add(-time.Hour), held[2].Since, 1},
-		"in the second before the last renewal":  {noon.Add(-time.Second), held[2].Since, 1},
-		"in the second of the last renewal":      {noon, held[2].Since, 1},
+		"before both renewals":                   {noon.Add(-time.Hour - time.Second), certificates[2].Since, 0},
+		"in the second of an earlier renewal":    {noon.Add(-time.Hour), certificates[2].Since, 1},
+		"in the second before the last renewal":  {noon.Add(-time.Second), certificates[2].Since, 1},
+		"in the second of the last renewal":      {noon, certificates[2].Since, 1},
 		"between it and a change of another key": {noon.Add(time.Second), noon.Add(time.Minute), 2},
 	} {
 		facts := Facts{
-			Scope: policy.Scope{Policies: []policy.Policy{all}}, References: []deps.Reference{tls},
+			Policy: policy.Effective{Policies: []policy.Policy{all}}, References: []deps.Reference{tls},
 			Rollout:  rollout.State{Complete: true, Replicas: 1},
-			Snapshot: freshness.Snapshot{Pods: []freshness.Pod{{Name: "web-1", ScheduledAt: tc.scheduled, Fetches: []deps.Reference{tls}}}},
+			Snapshot: freshness.Snapshot{Pods: []freshness.Pod{{Name: "web-1", ScheduledAt: tc.scheduled, SourceRefs: []deps.Reference{tls}}}},
 		}
 		facts.Changes = freshness.Changes{tls.Source: tc.changed}
-		facts.Renewals = map[deps.Source][]observation.Certificate{tls.Source: held}
+		facts.Renewals = map[deps.Source][]observation.Certificate{tls.Source: certificates}
 		got := Of(&v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}, &facts, time.Hour, noon.Add(time.Hour))
-		want, renews := held[tc.runsOn].EndsAt, tc.runsOn < len(held)-1
-		if got.Certificate == nil || !got.Certificate.EndsAt.Time.Equal(want) || got.Renews != renews {
-			t.Errorf("a Pod from %s: runs on %+v, renews %t; want the end %s, renews %t", name, got.Certificate, got.Renews, want, renews)
+		want, renews := certificates[tc.runsOn].ExpiresAt, tc.runsOn < len(certificates)-1
+		if got.Certificate == nil || !got.Certificate.EndsAt.Time.Equal(want) || got.RenewsCertificate != renews {
+			t.Errorf("a Pod from %s: runs on %+v, renews %t; want the end %s, renews %t", name, got.Certificate, got.RenewsCertificate, want, renews)
 		}
 	}
 }

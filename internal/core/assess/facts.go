@@ -25,13 +25,13 @@ type Facts struct {
 
 	// Namespace and Name are those of the workload.
 	Namespace, Name string
-	// Scope is what the policies say about the workload.
-	Scope policy.Scope
+	// Policy is what the policies say about the workload.
+	Policy policy.Effective
 	// References are the sources that the Pod template names.
 	References []deps.Reference
 	Observed
 	// Mounts are the results for the classes of the Secrets Store CSI driver. Changes and the Pods' fetches include their rotations.
-	Mounts []csi.Finding
+	Mounts []csi.Result
 	// Reverts holds the Secrets of that driver that have earlier content again.
 	Reverts map[deps.Source]observation.Revert
 	// Manual is the restart that a person asked for, nil for none.
@@ -50,29 +50,29 @@ type Facts struct {
 	TemplateUser TemplateUser
 	// Eviction and Referenced come with the Pods of an Argo Rollout, and are zero for other kinds.
 	Eviction   *argo.Eviction
-	Referenced Referenced
+	Referenced ReferencedDeployment
 
 	// Stamp is the restartedAt annotation on the Pod template or the restartAt of a Rollout, whoever wrote it.
 	Stamp string
 	// Live is true if the workload was read from the API server, or if the stamp will be bound to the cached version.
 	Live bool
 	// Writes are the last writes of others to the workload, where they are known.
-	Writes []rollout.Write
+	Writes []rollout.ManagerWrite
 	// Owner names the object that owns the workload, such as the resource of an operator. It is empty for none.
 	Owner string
-	// Hazard is what works against the stamp in the manifest of the workload. It is known when Writes are.
-	Hazard gitops.Hazard
+	// ManifestConflict is what works against the stamp in the manifest of the workload. It is known when Writes are.
+	ManifestConflict gitops.ManifestConflict
 	// ProgressedAt is when the counts of the rollout last got better, or later. It is zero if unknown.
 	ProgressedAt time.Time
-	// Room is supplied for NeedRoom.
-	Room    Room
-	Budgets Budgets
-	// Labelled is true if the workload has the label of a canary.
-	Labelled bool
+	// Concurrency is supplied for NeedConcurrency.
+	Concurrency Concurrency
+	Budgets     Budgets
+	// HasCanaryLabel is true if the workload has the label of a canary.
+	HasCanaryLabel bool
 	// Peers are supplied for NeedPeers.
 	Peers *canary.Peers
-	// Obstacle is supplied for NeedObstacle.
-	Obstacle Obstacle
+	// Diagnosis is supplied for NeedDiagnosis.
+	Diagnosis Diagnosis
 
 	// CreatedAt is when the workload was created.
 	CreatedAt time.Time
@@ -80,32 +80,32 @@ type Facts struct {
 	Rollout rollout.State
 	// Snapshot holds the Pods and the current revision. It is empty for an Idle workload.
 	freshness.Snapshot
-	// Stragglers describes the Pods of an incomplete rollout. The state of their nodes comes with Obstacle.
-	Stragglers rollout.Stragglers
-	// Preceding are the changes that were written before the current template.
-	Preceding freshness.Changes
+	// PodSummary describes the Pods of an incomplete rollout. The state of their nodes comes with Obstacle.
+	PodSummary rollout.PodSummary
+	// WrittenBeforeTemplate are the changes that were written before the current template.
+	WrittenBeforeTemplate freshness.Changes
 	// Checked are the changes that need no further check while no request is open.
 	Checked freshness.Coverage
 
-	// Issued is the stamp that this process has written to the template, if any. It tells a stamp that was removed
+	// IssuedStamp is the stamp that this process has written to the template, if any. It tells a stamp that was removed
 	// from one that was never written.
-	Issued   string
-	IssuedAt time.Time
-	// Denied is the API server's last refusal of the stamp, the zero value for none.
-	Denied Denial
+	IssuedStamp string
+	IssuedAt    time.Time
+	// Denial is the API server's last refusal of the stamp, the zero value for none.
+	Denial Denial
 }
 
-// Concerning returns the facts as they would be if only some changes had been made.
-func (f Facts) Concerning(observed Observed, manual *v1alpha1.ManualRestart) Facts {
+// WithChanges returns the facts as they would be if only some changes had been made.
+func (f Facts) WithChanges(observed Observed, manual *v1alpha1.ManualRestart) Facts {
 	f.Observed, f.Manual = observed, manual
 	return f
 }
 
-// Restarted returns the facts right after KICK has written a stamp. The workload's controller has not seen it, so the Pods are the same.
-func (f Facts) Restarted(stamp string, now time.Time) Facts {
-	f.Stamp, f.Issued, f.IssuedAt, f.Denied = stamp, stamp, now, Denial{}
-	f.Rollout = rollout.State{OnDelete: f.Rollout.OnDelete, Evicts: f.Rollout.Evicts, Message: "the restart has just begun"}
-	f.Revision, f.Stragglers = nil, rollout.Stragglers{}
+// AfterRestart returns the facts right after KICK has written a stamp. The workload's controller has not seen it, so the Pods are the same.
+func (f Facts) AfterRestart(stamp string, now time.Time) Facts {
+	f.Stamp, f.IssuedStamp, f.IssuedAt, f.Denial = stamp, stamp, now, Denial{}
+	f.Rollout = rollout.State{OnDelete: f.Rollout.OnDelete, RestartsByEviction: f.Rollout.RestartsByEviction, Message: "the restart has just begun"}
+	f.Revision, f.PodSummary = nil, rollout.PodSummary{}
 	return f
 }
 
@@ -113,18 +113,18 @@ func (f Facts) Restarted(stamp string, now time.Time) Facts {
 type Observed struct {
 	// Changes are the recorded change times.
 	Changes freshness.Changes
-	// Debuts holds the source or keys that each change created, nil for nothing.
-	Debuts map[deps.Source]*observation.Debut
-	// Reborn lists the sources that replaced an immutable source of the same name.
-	Reborn []deps.Source
-	// Returned holds the earlier times in which each source had its present content.
-	Returned map[deps.Source][]observation.Span
+	// Creations holds the source or keys that each change created, nil for nothing.
+	Creations map[deps.Source]*observation.Creation
+	// ImmutableRecreated lists the sources that replaced an immutable source of the same name.
+	ImmutableRecreated []deps.Source
+	// SameContentPeriods holds the earlier times in which each source had its present content.
+	SameContentPeriods map[deps.Source][]observation.Span
 	// LastChanges are the times of the last few changes of each source, newest first.
 	LastChanges map[deps.Source][]time.Time
-	// FirstSights are the changes that KICK has not seen happen. They are only the timestamps of content that it found.
-	FirstSights freshness.Changes
-	// FoundAt holds those timestamps also for the sources that have changed since.
-	FoundAt freshness.Changes
+	// FirstReadChanges are the changes that KICK has not seen happen. They are only the timestamps of content that it found.
+	FirstReadChanges freshness.Changes
+	// FirstReadAt holds those timestamps also for the sources that have changed since.
+	FirstReadAt freshness.Changes
 	// Renewals are the certificates that each source has held.
 	Renewals map[deps.Source][]observation.Certificate
 	// Keys are the change times of the consumed keys, for sources with granularity Key.
@@ -133,47 +133,47 @@ type Observed struct {
 	Writers map[deps.Source]string
 	// Missing names the absent sources and keys that new Pods need to start.
 	Missing []string
-	// Unchecked are the references that require keys of a source with too many keys to record. NeedKeys checks them.
-	Unchecked []deps.Reference
-	// Unread names the sources that were written after KICK last read them.
-	Unread []string
-	// Unobserved names the sources that KICK has yet to read for the first time.
-	Unobserved []string
-	// Unreadable names the Secrets of the workload, if KICK runs without permission on Secrets.
-	Unreadable []string
+	// UncheckedKeys are the references that require keys of a source with too many keys to record. NeedKeys checks them.
+	UncheckedKeys []deps.Reference
+	// NewerVersionUnread names the sources that were written after KICK last read them.
+	NewerVersionUnread []string
+	// NeverRead names the sources that KICK has yet to read for the first time.
+	NeverRead []string
+	// ForbiddenSecrets names the Secrets of the workload, if KICK runs without permission on Secrets.
+	ForbiddenSecrets []string
 }
 
-// ToRead says which sources KICK has to read before its decision is final, empty for none.
-func (o *Observed) ToRead() string {
+// UnreadMessage says which sources KICK has to read before its decision is final, empty for none.
+func (o *Observed) UnreadMessage() string {
 	switch {
-	case len(o.Unread) > 0:
-		return "KICK has not yet read the latest version of " + strings.Join(o.Unread, ", ")
-	case len(o.Unobserved) > 0:
-		return "KICK has not read " + o.Unobserved[0] + " yet"
+	case len(o.NewerVersionUnread) > 0:
+		return "KICK has not yet read the latest version of " + strings.Join(o.NewerVersionUnread, ", ")
+	case len(o.NeverRead) > 0:
+		return "KICK has not read " + o.NeverRead[0] + " yet"
 	default:
 		return ""
 	}
 }
 
-// Room is the answer to the question whether one more workload may restart now.
-type Room struct {
-	Asked bool
-	// Full says which limit is reached, empty for none.
-	Full string
+// Concurrency is the answer to the question whether one more workload may restart now.
+type Concurrency struct {
+	Checked bool
+	// LimitReached says which limit is reached, empty for none.
+	LimitReached string
 }
 
 // Budgets are the PodDisruptionBudgets of a workload.
 type Budgets struct {
-	Selecting []disruption.Budget
-	// Counted is true once NeedBudgetPods is supplied.
-	Counted bool
+	Matching []disruption.Budget
+	// PodsListed is true once NeedBudgetPods is supplied.
+	PodsListed bool
 	// Forbidden is true if the budgets may not be listed.
 	Forbidden bool
 }
 
-// Obstacle is the answer to the question why a rollout does not complete.
-type Obstacle struct {
-	Asked bool
+// Diagnosis is the answer to the question why a rollout does not complete.
+type Diagnosis struct {
+	Checked bool
 	// Text is empty if nothing is to be seen.
 	Text string
 }
@@ -194,10 +194,10 @@ const (
 	NeedNothing Need = iota
 	// NeedLive: the workload has to be read from the API server.
 	NeedLive
-	// NeedRoom: the restart has to be counted against the limits on concurrent restarts.
-	NeedRoom
-	// NeedObstacle: nodes and events have to be read, to say why a rollout does not complete.
-	NeedObstacle
+	// NeedConcurrency: the restart has to be counted against the limits on concurrent restarts.
+	NeedConcurrency
+	// NeedDiagnosis: nodes and events have to be read, to say why a rollout does not complete.
+	NeedDiagnosis
 	// NeedBudgetPods: the Pods under the doubtful budgets have to be listed.
 	NeedBudgetPods
 	// NeedPeers: the workloads that share a change have to be looked up.

@@ -15,7 +15,7 @@ import (
 const maxUnready = 64
 
 // healthOf describes the workload before a restart. KICK stays responsible for the Pods that its running restart has taken down.
-func healthOf(s *subject) *v1alpha1.Health {
+func healthOf(s *input) *v1alpha1.Health {
 	state := s.facts.Rollout
 	switch {
 	case s.followsOwnStamp() && !s.Rollout.Complete:
@@ -25,61 +25,61 @@ func healthOf(s *subject) *v1alpha1.Health {
 	case state.Missing == 0, state.Progress.Remaining > 0: // During a rollout, a Pod that is down may just be starting.
 		return &v1alpha1.Health{Replicas: state.Replicas}
 	}
-	places, absent := []string{}, int(state.Replicas)
+	identities, absent := []string{}, int(state.Replicas)
 	for _, pod := range s.facts.Pods {
 		if !pod.Terminating() {
 			absent--
 		}
-		if pod.Unready {
-			places = append(places, pod.Place)
+		if pod.NotReady {
+			identities = append(identities, pod.StableIdentity)
 		}
 	}
-	places = append(places, make([]string, max(0, absent))...)
-	slices.Sort(places)
-	return &v1alpha1.Health{Replicas: state.Replicas, Unready: places[:min(len(places), maxUnready)]}
+	identities = append(identities, make([]string, max(0, absent))...)
+	slices.Sort(identities)
+	return &v1alpha1.Health{Replicas: state.Replicas, Unready: identities[:min(len(identities), maxUnready)]}
 }
 
-// replacedAll reports whether the request concerns KICK's own restart, and that restart has replaced every Pod although some are missing.
-func replacedAll(s *subject) bool {
-	state, pods := s.facts.Rollout, s.facts.Stragglers
+// replacedAllPods reports whether the request concerns KICK's own restart, and that restart has replaced every Pod although some are missing.
+func replacedAllPods(s *input) bool {
+	state, pods := s.facts.Rollout, s.facts.PodSummary
 	switch {
 	case s.Stamp != OnTemplate, s.Restart.Before == nil:
 		return false
-	case !state.Filling, state.Missing == 0, pods.Old, pods.Ready == 0:
+	case !state.OnlyMissingPods, state.Missing == 0, pods.HasOldPods, pods.Ready == 0:
 		return false
 	case s.Stage.Ended():
-		return len(s.reopening()) == 0
+		return len(s.reopeningChanges()) == 0
 	default:
 		return s.Stage.Executing()
 	}
 }
 
-// unreadyAnyway names the missing Pods if the restart is responsible for none of them, and is empty otherwise. A Pod in a place that was
+// unrelatedUnreadyPods names the missing Pods if the restart is responsible for none of them, and is empty otherwise. A Pod in a place that was
 // down before gets some time to become ready, since the restart may fix it.
-func unreadyAnyway(s *subject) (names []string) {
-	if !replacedAll(s) {
+func unrelatedUnreadyPods(s *input) (names []string) {
+	if !replacedAllPods(s) {
 		return nil
 	}
-	pods, before := s.facts.Stragglers, s.Restart.Before
+	pods, before := s.facts.PodSummary, s.Restart.Before
 	added := int(max(0, s.Rollout.Replicas-before.Replicas))
 	if int(s.Rollout.Missing) > added+len(before.Unready) {
 		return nil
 	}
 	var downBefore []string
-	if s.Rollout.Failed || !s.now.Before(pods.MovedAt.Add(s.patience())) {
+	if s.Rollout.Failed || !s.now.Before(pods.ProgressedAt.Add(s.diagnoseAfter())) {
 		downBefore = slices.Clone(before.Unready)
 	}
 	absent := max(0, int(s.Rollout.Replicas-pods.Ready)-len(pods.Unready))
-	places := make([]string, absent)
+	identities := make([]string, absent)
 	for _, pod := range pods.Unready {
-		places, names = append(places, pod.Place), append(names, pod.Pod)
+		identities, names = append(identities, pod.Identity), append(names, pod.Pod)
 	}
 	if absent > 0 {
 		names = append(names, fmt.Sprintf("%d not created", absent))
 	}
-	newlyDown := len(places)
-	for _, place := range places {
-		if i := slices.Index(downBefore, place); i >= 0 {
+	newlyDown := len(identities)
+	for _, identity := range identities {
+		if i := slices.Index(downBefore, identity); i >= 0 {
 			downBefore, newlyDown = slices.Delete(downBefore, i, i+1), newlyDown-1
 		}
 	}
@@ -89,11 +89,11 @@ func unreadyAnyway(s *subject) (names []string) {
 	return names
 }
 
-// lastAreDown reports whether only the Pods with the highest ordinals are not ready, as after scaling up.
-func lastAreDown(pods []freshness.Pod) bool {
+// onlyHighestOrdinalsUnready reports whether only the Pods with the highest ordinals are not ready, as after scaling up.
+func onlyHighestOrdinalsUnready(pods []freshness.Pod) bool {
 	ordered := slices.SortedFunc(slices.Values(pods), func(a, b freshness.Pod) int {
 		return cmp.Or(cmp.Compare(len(a.Name), len(b.Name)), cmp.Compare(a.Name, b.Name))
 	})
-	first := slices.IndexFunc(ordered, func(pod freshness.Pod) bool { return pod.Unready })
-	return first < 0 || !slices.ContainsFunc(ordered[first:], func(pod freshness.Pod) bool { return !pod.Unready })
+	first := slices.IndexFunc(ordered, func(pod freshness.Pod) bool { return pod.NotReady })
+	return first < 0 || !slices.ContainsFunc(ordered[first:], func(pod freshness.Pod) bool { return !pod.NotReady })
 }

@@ -9,16 +9,16 @@ import (
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// rolledOut assesses a complete rollout.
-func rolledOut(s *subject, ending Ending) Assessment {
+// assessCompleteRollout assesses a complete rollout.
+func assessCompleteRollout(s *input, completion Completion) Assessment {
 	if stale := s.undelivered(s.Changes); len(stale) > 0 {
 		return needsRestart(s.is(Stale), stale)
 	}
-	return upToDate(s, s.Changes, ending)
+	return upToDate(s, s.Changes, completion)
 }
 
 // unlessFresh is for a rollout that may never complete. The request does not wait for it if the Pods have all changes already.
-func unlessFresh(s *subject, waiting Situation) Assessment {
+func unlessFresh(s *input, waiting Situation) Assessment {
 	switch stale := s.results.Of(s.Changes).NotInPods(); {
 	case len(stale) == 0:
 		return upToDate(s, s.Changes, NoRestartNeeded)
@@ -30,64 +30,64 @@ func unlessFresh(s *subject, waiting Situation) Assessment {
 }
 
 // needsRestart adds the restart that delivers some changes.
-func needsRestart(a Assessment, stale freshness.Lines) Assessment {
-	s := a.subject
-	a.Due = Due{Brings: stale.Changes(), Urgent: stale.Any(failing), Health: healthOf(s)}
-	if len(stored.Wish(a.Manual).Without(freshness.Coverage{Changes: a.Brings})) > 0 {
+func needsRestart(a Assessment, stale freshness.ChangeResults) Assessment {
+	s := a.input
+	a.Due = Due{ChangesToDeliver: stale.Changes(), Urgent: stale.AnyPod(isFailing), Health: healthOf(s)}
+	if len(stored.ManualAsChange(a.Manual).Without(freshness.Coverage{Changes: a.ChangesToDeliver})) > 0 {
 		a.Manual = nil // The Pods are younger than the manual restart. A restart for other changes must not use its override.
 	}
 	return withCertificate(a, stale)
 }
 
-func failing(pod freshness.Reading) bool { return pod.Failing }
+func isFailing(pod freshness.PodResult) bool { return pod.Failing }
 
 const (
-	// BeyondGrace is how long KICK waits for a Pod after its grace period. The node of such a Pod usually does not answer.
-	BeyondGrace = time.Minute
-	// secondLook is the pause after the first list of terminating Pods. Most are gone by then, and need no watch.
-	secondLook = time.Second
+	// GracePeriodMargin is how long KICK waits for a Pod after its grace period. The node of such a Pod usually does not answer.
+	GracePeriodMargin = time.Minute
+	// terminatingRecheckDelay is the pause after the first list of terminating Pods. Most are gone by then, and need no watch.
+	terminatingRecheckDelay = time.Second
 )
 
-// Leaving describes the old Pods that are terminating. People revoke credentials when a request ends, so it waits for these Pods.
-type Leaving struct {
+// TerminatingPods describes the old Pods that are terminating. People revoke credentials when a request ends, so it waits for these Pods.
+type TerminatingPods struct {
 	Pods []string
 	// Slowest names the Pod whose end is worth a watch, empty for none.
 	Slowest string
 }
 
 // upToDate assesses a workload whose Pods have the changes, except perhaps for terminating Pods.
-func upToDate(s *subject, changes freshness.Changes, ending Ending) Assessment {
-	a := withLeftovers(s.is(Fresh), changes, ending)
+func upToDate(s *input, changes freshness.Changes, completion Completion) Assessment {
+	a := withRemainingPods(s.is(Fresh), changes, completion)
 	switch {
-	case len(a.Leaving.Pods) > 0:
+	case len(a.Terminating.Pods) > 0:
 		a.Situation = Draining
 	case s.Soak.Pending():
 		a.Situation = Soaking
 	default:
-		a.Checked = checkedForGood(s)
+		a.Checked = permanentlyChecked(s)
 	}
 	return a
 }
 
-// checkedForGood returns the changes of an up-to-date workload that no later Pod can lack. Under a partition the template may go back
+// permanentlyChecked returns the changes of an up-to-date workload that no later Pod can lack. Under a partition the template may go back
 // to that of older Pods.
-func checkedForGood(s *subject) freshness.Changes {
-	if !s.Rollout.Complete || s.Rollout.Partial {
+func permanentlyChecked(s *input) freshness.Changes {
+	if !s.Rollout.Complete || s.Rollout.Partitioned {
 		return nil
 	}
 	return s.Changes
 }
 
-// withLeftovers adds the Pods that the request has to wait for, and those that KICK cannot verify.
-func withLeftovers(a Assessment, changes freshness.Changes, ending Ending) Assessment {
-	s := a.subject
-	lines := s.results.Of(changes)
-	a.Ending, a.Except = ending, Exceptions{
-		Reborn: s.facts.Reborn, SilentNodes: s.silentNodes, Unready: s.unready, Unreadable: s.facts.Unreadable,
-		Doubts:    slices.Concat(csi.Doubts(s.facts.Mounts), templateDoubts(s), referencedDoubts(s)),
-		Partition: s.Rollout.Partial && len(lines.NotInPods()) > 0,
+// withRemainingPods adds the Pods that the request has to wait for, and those that KICK cannot verify.
+func withRemainingPods(a Assessment, changes freshness.Changes, completion Completion) Assessment {
+	s := a.input
+	results := s.results.Of(changes)
+	a.Completion, a.Unverified = completion, Unverified{
+		ImmutableRecreated: s.facts.ImmutableRecreated, NotReadyNodes: s.notReadyNodes, Unready: s.unready, ForbiddenSecrets: s.facts.ForbiddenSecrets,
+		Caveats:   slices.Concat(csi.UnverifiedMessages(s.facts.Mounts), templateUserCaveats(s), referencedDeploymentCaveats(s)),
+		Partition: s.Rollout.Partitioned && len(results.NotInPods()) > 0,
 	}
-	terminating := lines.Terminating()
+	terminating := results.Terminating()
 	if len(terminating) == 0 {
 		return a
 	}
@@ -95,13 +95,13 @@ func withLeftovers(a Assessment, changes freshness.Changes, ending Ending) Asses
 	for _, pod := range terminating {
 		names = append(names, pod.Name)
 	}
-	switch last := slices.MaxFunc(terminating, func(a, b *freshness.Pod) int { return a.LeavesBy.Compare(b.LeavesBy) }); {
-	case !s.now.Before(last.LeavesBy.Add(BeyondGrace)):
-		a.Except.Overdue = names
-	case s.now.Sub(last.LeavesSince) > 2*secondLook: // The timestamp of a deletion has whole seconds.
-		a.Leaving, a.LookAt = Leaving{Pods: names, Slowest: last.Name}, last.LeavesBy.Add(BeyondGrace)
+	switch last := slices.MaxFunc(terminating, func(a, b *freshness.Pod) int { return a.GracePeriodEnd.Compare(b.GracePeriodEnd) }); {
+	case !s.now.Before(last.GracePeriodEnd.Add(GracePeriodMargin)):
+		a.Unverified.PastGracePeriod = names
+	case s.now.Sub(last.GracePeriodStart) > 2*terminatingRecheckDelay: // The timestamp of a deletion has whole seconds.
+		a.Terminating, a.RecheckAt = TerminatingPods{Pods: names, Slowest: last.Name}, last.GracePeriodEnd.Add(GracePeriodMargin)
 	default:
-		a.Leaving, a.LookAt = Leaving{Pods: names}, s.now.Add(secondLook)
+		a.Terminating, a.RecheckAt = TerminatingPods{Pods: names}, s.now.Add(terminatingRecheckDelay)
 	}
 	return a
 }

@@ -14,130 +14,132 @@ import (
 // without progress.
 
 const (
-	// stillness is the longest time without progress before KICK looks for the cause.
-	stillness = time.Minute
-	// shortestWatch is how long KICK watches an unknown rollout before calling it stuck. The rollout may have just begun.
-	shortestWatch = 10 * time.Second
-	// recheckUnseen is the pause while the workload controller has yet to see the template.
-	recheckUnseen = time.Minute
+	// maxDiagnoseAfter is the longest time without progress before KICK looks for the cause.
+	maxDiagnoseAfter = time.Minute
+	// minObservationTime is how long KICK watches an unknown rollout before calling it stuck. The rollout may have just begun.
+	minObservationTime = 10 * time.Second
+	// notObservedRecheckInterval is the pause while the workload controller has yet to see the template.
+	notObservedRecheckInterval = time.Minute
 )
 
 // Progress says how far an incomplete rollout has come.
 type Progress struct {
 	// Record is what the request is to remember, nil for nothing.
 	Record *v1alpha1.Progress
-	// Followed is true once the steps of the rollout count.
-	Followed bool
+	// Tracked is true once the steps of the rollout count.
+	Tracked bool
 	// Minor is true if the record is not worth a write of its own, because the last one is less than a quarter of the deadline old.
 	Minor bool
 }
 
-// pace says whether an incomplete rollout moves.
-type pace struct {
+// progressCheck says whether an incomplete rollout moves.
+type progressCheck struct {
 	Progress
-	// unexplained is true if the rollout stands still and the obstacle has yet to be supplied.
-	unexplained bool
+	// needsDiagnosis is true if the rollout stands still and the obstacle has yet to be supplied.
+	needsDiagnosis bool
 	// stuck is true after a whole deadline without progress. again is when to look again.
-	stuck bool
-	again time.Time
+	stuck     bool
+	recheckAt time.Time
 }
 
-// paceOf measures the current rollout. If no progress is on record, firstStep estimates the time of the last step.
-func paceOf(s *subject, firstStep func(*subject) time.Time) pace {
+// checkProgress measures the current rollout. If no progress is on record, firstStep estimates the time of the last step.
+func checkProgress(s *input, estimateLastProgress func(*input) time.Time) progressCheck {
 	known, revision := s.Progress.Record, s.facts.Revision
-	p := pace{Progress: Progress{Record: known, Followed: true}}
+	p := progressCheck{Progress: Progress{Record: known, Tracked: true}}
 	if revision == nil {
-		p.again = s.now.Add(recheckUnseen)
+		p.recheckAt = s.now.Add(notObservedRecheckInterval)
 		return p
 	}
 	onRecord := known != nil && known.Revision == revision.Name
 	switch {
 	case !onRecord:
-		p.Record = recordOf(revision.Name, s.Rollout.Progress, firstStep(s))
-	case s.Rollout.Progress.Beyond(countsOf(known)): // A Pod that is lost or unready and then comes back is no progress.
-		p.Record = recordOf(revision.Name, s.Rollout.Progress.Furthest(countsOf(known)), stepAfter(s, known.MadeAt.Time))
+		p.Record = newProgressRecord(revision.Name, s.Rollout.Progress, estimateLastProgress(s))
+	case s.Rollout.Progress.AdvancedSince(countsOf(known)): // A Pod that is lost or unready and then comes back is no progress.
+		p.Record = newProgressRecord(revision.Name, s.Rollout.Progress.Max(countsOf(known)), progressTimeAfter(s, known.MadeAt.Time))
 		p.Minor = true
 	}
-	if p.again = p.Record.MadeAt.Add(s.patience()); !s.now.Before(p.again) {
-		p = standingStill(s, p)
+	if p.recheckAt = p.Record.MadeAt.Add(s.diagnoseAfter()); !s.now.Before(p.recheckAt) {
+		p = checkStalledProgress(s, p)
 	}
-	if !onRecord || !s.now.Before(known.MadeAt.Add(s.facts.Scope.RolloutDeadline()/4)) {
+	if !onRecord || !s.now.Before(known.MadeAt.Add(s.facts.Policy.RolloutDeadline()/4)) {
 		p.Minor = false
 	}
 	return p
 }
 
-// patience is the time without progress after which KICK looks for the cause.
-func (s *subject) patience() time.Duration { return min(stillness, s.facts.Scope.RolloutDeadline()/2) }
+// diagnoseAfter is the time without progress after which KICK looks for the cause.
+func (s *input) diagnoseAfter() time.Duration {
+	return min(maxDiagnoseAfter, s.facts.Policy.RolloutDeadline()/2)
+}
 
-// standingStill measures a rollout whose counts have not moved for a while. Its Pods may show steps that the counts hide.
-func standingStill(s *subject, p pace) pace {
-	if !s.facts.Obstacle.Asked {
-		return pace{unexplained: true}
+// checkStalledProgress measures a rollout whose counts have not moved for a while. Its Pods may show steps that the counts hide.
+func checkStalledProgress(s *input, p progressCheck) progressCheck {
+	if !s.facts.Diagnosis.Checked {
+		return progressCheck{needsDiagnosis: true}
 	}
-	pods, deadline, record := s.facts.Stragglers, s.facts.Scope.RolloutDeadline(), *p.Record
+	pods, deadline, record := s.facts.PodSummary, s.facts.Policy.RolloutDeadline(), *p.Record
 	p.Record = &record
 	if pods.Ready > record.Available {
-		record.Available, record.MadeAt = pods.Ready, metav1.NewMicroTime(instant.Plausible(s.now, record.MadeAt.Time, pods.MovedAt))
+		record.Available, record.MadeAt = pods.Ready, metav1.NewMicroTime(instant.LatestNotInFuture(s.now, record.MadeAt.Time, pods.ProgressedAt))
 	}
-	if s.now.Before(pods.LeaveBy) { // An old Pod shuts down. The next look comes well before the deadline, which begins anew.
-		record.MadeAt, p.Minor, p.again = metav1.NewMicroTime(s.now), true, s.now.Add(deadline/2)
+	if s.now.Before(pods.GracePeriodEnd) { // An old Pod shuts down. The next look comes well before the deadline, which begins anew.
+		record.MadeAt, p.Minor, p.recheckAt = metav1.NewMicroTime(s.now), true, s.now.Add(deadline/2)
 		return p
 	}
-	if pods.LeaveBy.After(record.MadeAt.Time) { // The Pod takes this timestamp along when it goes.
-		record.MadeAt = metav1.NewMicroTime(pods.LeaveBy)
+	if pods.GracePeriodEnd.After(record.MadeAt.Time) { // The Pod takes this timestamp along when it goes.
+		record.MadeAt = metav1.NewMicroTime(pods.GracePeriodEnd)
 	}
-	end := instant.Plausible(s.now, record.MadeAt.Time).Add(deadline)
-	p.stuck, p.again = !s.now.Before(end), s.now.Add(deadline/3) // What stands in the way may change.
-	if end.Before(p.again) {
-		p.again = end
+	end := instant.LatestNotInFuture(s.now, record.MadeAt.Time).Add(deadline)
+	p.stuck, p.recheckAt = !s.now.Before(end), s.now.Add(deadline/3) // What stands in the way may change.
+	if end.Before(p.recheckAt) {
+		p.recheckAt = end
 	}
 	return p
 }
 
-func recordOf(revision string, counts rollout.Progress, at time.Time) *v1alpha1.Progress {
+func newProgressRecord(revision string, counts rollout.Progress, at time.Time) *v1alpha1.Progress {
 	return &v1alpha1.Progress{
 		Revision: revision, MadeAt: metav1.NewMicroTime(at),
-		Replaced: counts.Replaced, Available: counts.Available, Remaining: counts.Remaining,
+		Replaced: counts.Updated, Available: counts.Available, Remaining: counts.Remaining,
 	}
 }
 
 func countsOf(known *v1alpha1.Progress) rollout.Progress {
-	return rollout.Progress{Replaced: known.Replaced, Available: known.Available, Remaining: known.Remaining}
+	return rollout.Progress{Updated: known.Replaced, Available: known.Available, Remaining: known.Remaining}
 }
 
-// stepAfter returns the time of a step that was made after another and is not on record. A look may come long after the step.
-func stepAfter(s *subject, after time.Time) time.Time {
+// progressTimeAfter returns the time of a step that was made after another and is not on record. A look may come long after the step.
+func progressTimeAfter(s *input, after time.Time) time.Time {
 	if s.facts.ProgressedAt.IsZero() {
 		return s.now
 	}
-	if s.Rollout.Evicts { // The counts of an Argo Rollout come from its Pods, which may be ahead of its status.
+	if s.Rollout.RestartsByEviction { // The counts of an Argo Rollout come from its Pods, which may be ahead of its status.
 		for _, pod := range s.facts.Pods {
 			after = instant.Latest(after, pod.CreatedAt)
 		}
 	}
-	return instant.Plausible(s.now, after, s.facts.ProgressedAt)
+	return instant.LatestNotInFuture(s.now, after, s.facts.ProgressedAt)
 }
 
-// ownStep estimates the last step of KICK's own restart.
-func ownStep(s *subject) time.Time {
+// ownProgressTime estimates the last step of KICK's own restart.
+func ownProgressTime(s *input) time.Time {
 	if known := s.Progress.Record; known != nil && !known.MadeAt.Before(&s.Restart.StartedAt) {
 		return s.now // Somebody has changed the template since the last look. After a rollback, the age of its revision does not show that.
 	}
-	began := instant.Plausible(s.now, s.Restart.StartedAt.Time, s.facts.Revision.CreatedAt)
-	if s.Rollout.Progress.Replaced > 0 {
-		return stepAfter(s, began)
+	startedAt := instant.LatestNotInFuture(s.now, s.Restart.StartedAt.Time, s.facts.Revision.CreatedAt)
+	if s.Rollout.Progress.Updated > 0 {
+		return progressTimeAfter(s, startedAt)
 	}
-	return began
+	return startedAt
 }
 
-// otherStep estimates the last step of somebody else's rollout when KICK first sees it. That rollout may have been stuck for days.
-func otherStep(s *subject) time.Time {
+// otherProgressTime estimates the last step of somebody else's rollout when KICK first sees it. That rollout may have been stuck for days.
+func otherProgressTime(s *input) time.Time {
 	if s.wasPaused() {
 		return s.now // It has just been resumed.
 	}
-	deadline := s.facts.Scope.RolloutDeadline()
-	watched := s.now.Add(min(shortestWatch, deadline/2) - deadline)
-	made := instant.Plausible(s.now, s.facts.CreatedAt, s.facts.Revision.CreatedAt)
-	return instant.Plausible(s.now, made, s.facts.Stragglers.MovedAt, watched)
+	deadline := s.facts.Policy.RolloutDeadline()
+	watched := s.now.Add(min(minObservationTime, deadline/2) - deadline)
+	createdAt := instant.LatestNotInFuture(s.now, s.facts.CreatedAt, s.facts.Revision.CreatedAt)
+	return instant.LatestNotInFuture(s.now, createdAt, s.facts.PodSummary.ProgressedAt, watched)
 }

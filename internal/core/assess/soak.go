@@ -15,24 +15,24 @@ import (
 // Soak is the time for which the new Pods of a canary still have to stay ready. The zero value stands for none.
 type Soak struct {
 	EndsAt time.Time
-	// Restarted names a new Pod with a container that has restarted, empty for none.
-	Restarted string
+	// RestartedPod names a new Pod with a container that has restarted, empty for none.
+	RestartedPod string
 }
 
 // Pending reports whether the Pods have yet to last.
 func (s Soak) Pending() bool { return !s.EndsAt.IsZero() }
 
 // withSoak returns the subject of a canary whose rollout is complete with its soak, or with the record that the soak is over.
-func (s subject) withSoak() *subject {
+func (s input) withSoak() *input {
 	if !s.Stamp.Written() || !s.Restart.Soaking || !s.Rollout.Complete {
 		return &s
 	}
-	length, pods := s.facts.Scope.CanarySoak(), s.soakingPods()
+	length, pods := s.facts.Policy.CanarySoak(), s.soakingPods()
 	since := s.now // The Pods may be newer than the status of the workload.
 	if len(pods) > 0 {
-		since = pods[len(pods)-1].SteadySince
+		since = pods[len(pods)-1].StableSince
 	}
-	allBelowPartition := len(pods) == 0 && s.Rollout.Partial
+	allBelowPartition := len(pods) == 0 && s.Rollout.Partitioned
 	endsAt := since.Add(length + time.Second) // The timestamps of Pods have whole seconds.
 	nothingToSoak := length == 0 || s.Rollout.Replicas == 0 || allBelowPartition
 	if nothingToSoak || !s.now.Before(endsAt) {
@@ -42,54 +42,54 @@ func (s subject) withSoak() *subject {
 	}
 	s.Soak.EndsAt = endsAt
 	if i := slices.IndexFunc(pods, func(pod freshness.Pod) bool { return pod.Restarted }); i >= 0 {
-		s.Soak.Restarted = pods[i].Name
+		s.Soak.RestartedPod = pods[i].Name
 	}
 	return &s
 }
 
 // soakingPods returns the Pods that have to last, the longest steady first. It leaves out as many as scaling has added since the restart,
 // or a busy autoscaler would begin the soak again for ever.
-func (s *subject) soakingPods() (pods []freshness.Pod) {
-	downAnyway := len(s.unready)+len(s.silentNodes) > 0
+func (s *input) soakingPods() (pods []freshness.Pod) {
+	hasUnrelatedUnready := len(s.unready)+len(s.notReadyNodes) > 0
 	for _, pod := range s.facts.Pods {
-		belowPartition := s.Rollout.Partial && !s.isNew(&pod)
-		excused := pod.Unready && downAnyway
-		if pod.Terminating() || belowPartition || excused {
+		belowPartition := s.Rollout.Partitioned && !s.isNew(&pod)
+		ignored := pod.NotReady && hasUnrelatedUnready
+		if pod.Terminating() || belowPartition || ignored {
 			continue
 		}
-		if pod.Unready {
-			pod.SteadySince = s.now
+		if pod.NotReady {
+			pod.StableSince = s.now
 		}
-		pod.SteadySince = instant.Latest(pod.SteadySince, pod.ScheduledAt)
+		pod.StableSince = instant.Latest(pod.StableSince, pod.ScheduledAt)
 		pods = append(pods, pod)
 	}
-	slices.SortStableFunc(pods, func(a, b freshness.Pod) int { return a.SteadySince.Compare(b.SteadySince) })
+	slices.SortStableFunc(pods, func(a, b freshness.Pod) int { return a.StableSince.Compare(b.StableSince) })
 	if before := s.Restart.Before; before != nil {
 		return pods[:min(len(pods), max(1, int(before.Replicas)))]
 	}
 	return pods
 }
 
-// ownSoak assesses KICK's own restart during its soak. A newer change waits for the soak, which the other workloads need, unless that
+// assessSoak assesses KICK's own restart during its soak. A newer change waits for the soak, which the other workloads need, unless that
 // change may fix the Pods or replaces the content that they try.
-func ownSoak(s *subject) Assessment {
+func assessSoak(s *input) Assessment {
 	a, stale := s.is(Soaking), s.undelivered(s.Changes)
-	unsteady := s.Soak.Restarted != ""
-	tried := stored.Changes(s.status.Causes)
-	replaced := slices.ContainsFunc(stale, func(line *freshness.Line) bool { return !tried[line.Source].IsZero() })
-	worthInterrupting := unsteady || replaced || manualOvertakes(s)
-	if len(stale) > 0 && worthInterrupting && !s.Rollout.Releasing {
+	containerRestarted := s.Soak.RestartedPod != ""
+	underTest := stored.Changes(s.status.Causes)
+	replaced := slices.ContainsFunc(stale, func(result *freshness.ChangeResult) bool { return !underTest[result.Source].IsZero() })
+	shouldInterrupt := containerRestarted || replaced || manualRestartInterrupts(s)
+	if len(stale) > 0 && shouldInterrupt && !s.Rollout.ReleaseInProgress {
 		a = needsRestart(a, stale)
-		a.Situation, a.MayFix = Overtaking, unsteady
+		a.Situation, a.MayFixPods = RestartDuringRollout, containerRestarted
 		return a
 	}
-	lastStep := s.Restart.StartedAt.Time
+	lastProgress := s.Restart.StartedAt.Time
 	if record := s.Progress.Record; record != nil {
-		lastStep = instant.Latest(lastStep, record.MadeAt.Time)
+		lastProgress = instant.Latest(lastProgress, record.MadeAt.Time)
 	}
-	deadline := lastStep.Add(s.facts.Scope.RolloutDeadline() + s.facts.Scope.CanarySoak())
-	if unsteady && !s.Rollout.Paused && s.now.After(deadline) {
-		return stuck(s)
+	deadline := lastProgress.Add(s.facts.Policy.RolloutDeadline() + s.facts.Policy.CanarySoak())
+	if containerRestarted && !s.Rollout.Paused && s.now.After(deadline) {
+		return stuckWithDiagnosis(s)
 	}
 	return a
 }

@@ -31,10 +31,10 @@ func stampStateOf(record *v1alpha1.Rollout, facts *Facts, now time.Time) StampSt
 	if record == nil || record.Stamp == "" {
 		return NoStamp
 	}
-	ours, present := stored.TimeOf(record.Stamp), stored.TimeOf(facts.Stamp)
+	ours, present := stored.StampTime(record.Stamp), stored.StampTime(facts.Stamp)
 	plausible := !ours.IsZero() && !present.After(now)
 	later := plausible && present.After(ours)
-	issued := record.Issued || record.Stamp == facts.Issued
+	issued := record.Issued || record.Stamp == facts.IssuedStamp
 	switch {
 	case record.Stamp == facts.Stamp:
 		return OnTemplate
@@ -58,9 +58,9 @@ func (s StampState) Gone() bool { return s == Removed || s == Replaced }
 // Written reports whether the stamp is on the template, or has been.
 func (s StampState) Written() bool { return s >= OnTemplate }
 
-// Unsettled reports whether a restart is under way, or is on record and missing from a template with the given stamp. A cache cannot
+// NeedsLiveRead reports whether a restart is under way, or is on record and missing from a template with the given stamp. A cache cannot
 // tell what became of such a restart.
-func Unsettled(status *v1alpha1.KickRequestStatus, stamp string) bool {
+func NeedsLiveRead(status *v1alpha1.KickRequestStatus, stamp string) bool {
 	if stored.StageOf(status).Executing() {
 		return true
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-func TestWhereTheStampStands(t *testing.T) {
+func TestStampState(t *testing.T) {
 	const earlier, ours, later, future = "2026-08-06T11:00:00Z", "2026-08-06T12:00:00Z", "2026-08-06T13:00:00Z", "2036-08-06T12:00:00Z"
 	for name, tc := range map[string]struct {
 		record *v1alpha1.Rollout
@@ -20,12 +20,12 @@ func TestWhereTheStampStands(t *testing.T) {
 		"another restart came first":          {&v1alpha1.Rollout{Stamp: ours}, Facts{Stamp: later}, Preempted},
 		"only the template shows it":          {&v1alpha1.Rollout{Stamp: ours}, Facts{Stamp: ours}, OnTemplate},
 		"only the status shows it":            {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{}, Removed},
-		"only this process remembers it":      {&v1alpha1.Rollout{Stamp: ours}, Facts{Issued: ours}, Removed},
+		"only this process remembers it":      {&v1alpha1.Rollout{Stamp: ours}, Facts{IssuedStamp: ours}, Removed},
 		"another restart followed":            {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{Stamp: later}, Replaced},
 		"a future date took its place":        {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{Stamp: future}, Removed},
 		"other text took its place":           {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{Stamp: "now"}, Removed},
 	} {
-		if got := stampStateOf(tc.record, &tc.facts, stored.TimeOf(later)); got != tc.want {
+		if got := stampStateOf(tc.record, &tc.facts, stored.StampTime(later)); got != tc.want {
 			t.Errorf("%s: standing %d, want %d", name, got, tc.want)
 		}
 	}

@@ -33,16 +33,16 @@ type State int
 
 // The states.
 const (
-	// Aside: the workload needs no restart for the change, or runs no Pod that could try it.
-	Aside State = iota
-	// Behind: the workload is to try the change, and its copy of the source does not have that content.
-	Behind
-	// Held: the workload needs a restart and cannot have it soon.
-	Held
-	// Due: the workload is about to ask for its restart.
-	Due
-	// Trying: the restart is under way.
-	Trying
+	// NotAffected: the workload needs no restart for the change, or runs no Pod that could try it.
+	NotAffected State = iota
+	// CopyOutdated: the workload is to try the change, and its copy of the source does not have that content.
+	CopyOutdated
+	// Blocked: the workload needs a restart and cannot have it soon.
+	Blocked
+	// AboutToRestart: the workload is about to ask for its restart.
+	AboutToRestart
+	// Restarting: the restart is under way.
+	Restarting
 	// Failed: the restart did not complete, or was rolled back.
 	Failed
 	// Passed: the restart is complete, or a person lets the others go on.
@@ -54,19 +54,19 @@ type Peer struct {
 	ID
 	UID   types.UID
 	State State
-	// TriedAt is when its restart was decided, zero before.
-	TriedAt time.Time
-	// Labelled is true if the workload has the label of a canary.
-	Labelled bool
-	// Designated is true if the workload is in the canaryNamespaces of a policy.
-	Designated bool
-	// Follows is true if the workload waits for the canary of some change.
-	Follows bool
-	// Crashing is true if its new Pods crash. MovedOn is true if its copy of the source has changed again since its try.
-	Crashing, MovedOn bool
-	// Unlisted is true if its state depends on its Pods, which have yet to be listed. SoakEndsAt is when those Pods may have lasted.
-	Unlisted   bool
-	SoakEndsAt time.Time
+	// RestartedAt is when its restart was decided, zero before.
+	RestartedAt time.Time
+	// HasCanaryLabel is true if the workload has the label of a canary.
+	HasCanaryLabel bool
+	// InCanaryNamespace is true if the workload is in the canaryNamespaces of a policy.
+	InCanaryNamespace bool
+	// WaitsForCanary is true if the workload waits for the canary of some change.
+	WaitsForCanary bool
+	// Crashing is true if its new Pods crash. CopyChangedAgain is true if its copy of the source has changed again since its try.
+	Crashing, CopyChangedAgain bool
+	// NeedsPodList is true if its state depends on its Pods, which have yet to be listed. SoakEndsAt is when those Pods may have lasted.
+	NeedsPodList bool
+	SoakEndsAt   time.Time
 	// Surges is true if old Pods keep serving until new Pods are ready.
 	Surges   bool
 	Replicas int32
@@ -75,23 +75,23 @@ type Peer struct {
 // Choose returns up to n canaries. A held workload would keep the change from all others, so it is a canary only if somebody has asked
 // for that, by its label or its namespace.
 func Choose(peers []Peer, n int) []Peer {
-	fit := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool {
-		askedFor := p.Labelled || p.Designated
-		unfit := p.State == Held && !askedFor
-		return p.State == Aside || unfit
+	eligible := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool {
+		requested := p.HasCanaryLabel || p.InCanaryNamespace
+		ineligible := p.State == Blocked && !requested
+		return p.State == NotAffected || ineligible
 	})
-	slices.SortFunc(fit, func(a, b Peer) int {
+	slices.SortFunc(eligible, func(a, b Peer) int {
 		return cmp.Or(
-			trueFirst(a.tried(), b.tried()), a.TriedAt.Compare(b.TriedAt), // A choice holds once it is acted on.
-			trueFirst(a.Labelled, b.Labelled),
-			trueFirst(a.Labelled || a.State != Held, b.Labelled || b.State != Held),
+			trueFirst(a.restarted(), b.restarted()), a.RestartedAt.Compare(b.RestartedAt), // A choice holds once it is acted on.
+			trueFirst(a.HasCanaryLabel, b.HasCanaryLabel),
+			trueFirst(a.HasCanaryLabel || a.State != Blocked, b.HasCanaryLabel || b.State != Blocked),
 			trueFirst(a.Surges, b.Surges), cmp.Compare(a.Replicas, b.Replicas),
 			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Namespace, b.Namespace))
 	})
-	return fit[:min(n, len(fit))]
+	return eligible[:min(n, len(eligible))]
 }
 
-func (p Peer) tried() bool { return p.State >= Trying }
+func (p Peer) restarted() bool { return p.State >= Restarting }
 
 func trueFirst(a, b bool) int {
 	switch {
@@ -106,123 +106,123 @@ func trueFirst(a, b bool) int {
 
 // Why says what made a peer a canary.
 func (p Peer) Why() string {
-	if p.Labelled {
+	if p.HasCanaryLabel {
 		return "it has the label " + v1alpha1.CanaryLabel
 	}
-	if p.Designated {
+	if p.InCanaryNamespace {
 		return "it puts the fewest Pods at risk among the workloads in the policy's canaryNamespaces"
 	}
 	return "it puts the fewest Pods at risk among the workloads that can restart"
 }
 
-// Trial is one change with all workloads that could try it.
-type Trial struct {
+// Group is one change with all workloads that could try it.
+type Group struct {
 	Source deps.Source
 	Peers  []Peer
-	// ToPass is how many canaries have to pass. AtOnce is how many may be unproven at a time, zero for all.
-	ToPass, AtOnce int
+	// Required is how many canaries have to pass. MaxConcurrent is how many may be unproven at a time, zero for all.
+	Required, MaxConcurrent int
 	// SharedBy names the policy for whose namespaces the trial counts, empty for a trial within one namespace. Outsider is true if the
 	// asking workload is not in that policy's canaryNamespaces.
-	SharedBy string
-	Outsider bool
+	SharedBy                string
+	OutsideCanaryNamespaces bool
 }
 
 // canaries returns the canaries whose turn has come.
-func (t Trial) canaries() []Peer {
-	chosen, unproven := Choose(t.Peers, t.ToPass), 0
+func (t Group) canaries() []Peer {
+	chosen, notPassed := Choose(t.Peers, t.Required), 0
 	for i, peer := range chosen {
-		if t.AtOnce > 0 && unproven >= t.AtOnce && !peer.tried() {
+		if t.MaxConcurrent > 0 && notPassed >= t.MaxConcurrent && !peer.restarted() {
 			return chosen[:i]
 		}
 		if peer.State != Passed {
-			unproven++
+			notPassed++
 		}
 	}
 	return chosen
 }
 
-// Lead is a change that a workload tries first.
-type Lead struct {
+// Role is a change that a workload tries first.
+type Role struct {
 	Source deps.Source
 	Why    string
-	// Places counts the canaries of the change that have yet to begin, including this one.
-	Places int
-	// Followers counts the workloads that wait.
-	Followers int
+	// NotStarted counts the canaries of the change that have yet to begin, including this one.
+	NotStarted int
+	// Waiting counts the workloads that wait.
+	Waiting int
 	// SharedBy is that of the trial.
 	SharedBy string
 }
 
-// Verdict is the place of one workload in the trials of all changes that its restart brings.
-type Verdict struct {
+// Assignment is the place of one workload in the trials of all changes that its restart brings.
+type Assignment struct {
 	Self  ID
-	Leads []Lead
-	// Awaited are the canaries that have not passed, failed ones first. The first tries the change of Source.
-	Awaited []Peer
-	Source  deps.Source
-	// CopiesUnseen is true if the trials of shared sources are left out.
-	CopiesUnseen bool
+	Roles []Role
+	// WaitsFor are the canaries that have not passed, failed ones first. The first tries the change of Source.
+	WaitsFor []Peer
+	Source   deps.Source
+	// CopiesForbidden is true if the trials of shared sources are left out.
+	CopiesForbidden bool
 }
 
-// Judge returns the place of a workload that is ready to restart. All trials rank workloads in the same way, so their peers never wait
+// Assign returns the place of a workload that is ready to restart. All trials rank workloads in the same way, so their peers never wait
 // for each other to begin. A workload that is no peer of a trial may be the very canary that those of the trial follow. It does not wait
 // for them if it reads none of the changed keys, or if another policy has made it the canary of other namespaces.
-func Judge(self ID, trials []Trial) Verdict {
-	verdict := Verdict{Self: self}
+func Assign(self ID, groups []Group) Assignment {
+	assignment := Assignment{Self: self}
 	isSelf := func(p Peer) bool { return p.ID == self }
-	leadsShared := func(t Trial) bool { return t.SharedBy != "" && slices.ContainsFunc(t.canaries(), isSelf) }
-	leadsNamespaces := slices.ContainsFunc(trials, leadsShared)
-	for _, trial := range trials {
-		canaries := trial.canaries()
+	isSharedCanary := func(t Group) bool { return t.SharedBy != "" && slices.ContainsFunc(t.canaries(), isSelf) }
+	canaryAcrossNamespaces := slices.ContainsFunc(groups, isSharedCanary)
+	for _, group := range groups {
+		canaries := group.canaries()
 		failed := slices.ContainsFunc(canaries, func(p Peer) bool { return p.State == Failed })
-		if i := slices.IndexFunc(canaries, isSelf); i >= 0 && (!failed || canaries[i].tried()) {
-			verdict.Leads = append(verdict.Leads, Lead{
-				Source: trial.Source, Why: canaries[i].Why(), Places: max(1, untried(canaries)), SharedBy: trial.SharedBy,
-				Followers: untried(trial.Peers) - untried(canaries),
+		if i := slices.IndexFunc(canaries, isSelf); i >= 0 && (!failed || canaries[i].restarted()) {
+			assignment.Roles = append(assignment.Roles, Role{
+				Source: group.Source, Why: canaries[i].Why(), NotStarted: max(1, countNotStarted(canaries)), SharedBy: group.SharedBy,
+				Waiting: countNotStarted(group.Peers) - countNotStarted(canaries),
 			})
 			continue
 		}
-		mayBeAwaited := !slices.ContainsFunc(trial.Peers, isSelf)
-		if trial.Outsider {
-			mayBeAwaited = leadsNamespaces
+		othersMayWaitForSelf := !slices.ContainsFunc(group.Peers, isSelf)
+		if group.OutsideCanaryNamespaces {
+			othersMayWaitForSelf = canaryAcrossNamespaces
 		}
 		for _, canary := range canaries {
-			if passes := mayBeAwaited && canary.Follows && !canary.tried(); !passes && !isSelf(canary) {
-				verdict.await(canary, trial.Source)
+			if skip := othersMayWaitForSelf && canary.WaitsForCanary && !canary.restarted(); !skip && !isSelf(canary) {
+				assignment.waitFor(canary, group.Source)
 			}
 		}
 	}
-	return verdict
+	return assignment
 }
 
-func untried(peers []Peer) (n int) {
+func countNotStarted(peers []Peer) (n int) {
 	for _, p := range peers {
-		if p.State == Held || p.State == Due {
+		if p.State == Blocked || p.State == AboutToRestart {
 			n++
 		}
 	}
 	return n
 }
 
-func (v *Verdict) await(canary Peer, source deps.Source) {
+func (v *Assignment) waitFor(canary Peer, source deps.Source) {
 	switch {
 	case canary.State == Passed:
-	case len(v.Awaited) == 0 || canary.State == Failed && !v.Failed():
-		v.Awaited, v.Source = slices.Insert(v.Awaited, 0, canary), source
+	case len(v.WaitsFor) == 0 || canary.State == Failed && !v.Failed():
+		v.WaitsFor, v.Source = slices.Insert(v.WaitsFor, 0, canary), source
 	default:
-		v.Awaited = append(v.Awaited, canary)
+		v.WaitsFor = append(v.WaitsFor, canary)
 	}
 }
 
 // Failed reports whether an awaited canary has failed.
-func (v *Verdict) Failed() bool { return len(v.Awaited) > 0 && v.Awaited[0].State == Failed }
+func (v *Assignment) Failed() bool { return len(v.WaitsFor) > 0 && v.WaitsFor[0].State == Failed }
 
-// Role says for which change other workloads wait for this one, empty if none does.
-func (v *Verdict) Role() string {
-	for _, lead := range v.Leads {
-		if lead.Followers > 0 || lead.SharedBy != "" {
+// DescribeRole says for which change other workloads wait for this one, empty if none does.
+func (v *Assignment) DescribeRole() string {
+	for _, role := range v.Roles {
+		if role.Waiting > 0 || role.SharedBy != "" {
 			return fmt.Sprintf("restarts first, as the canary for the change to %s %s, because %s",
-				lead.Source.Kind, lead.Source.Name, lead.Why)
+				role.Source.Kind, role.Source.Name, role.Why)
 		}
 	}
 	return ""

@@ -12,14 +12,14 @@ func peer(name string, state State, replicas int32) Peer {
 	return Peer{ID: ID{Kind: "Deployment", Name: name}, State: state, Surges: true, Replicas: replicas}
 }
 
-func (p Peer) labelled() Peer { p.Labelled = true; return p }
+func (p Peer) withCanaryLabel() Peer { p.HasCanaryLabel = true; return p }
 
 func (p Peer) inPlace() Peer { p.Surges = false; return p }
 
-func (p Peer) at(second int64) Peer { p.TriedAt = time.Unix(second, 0); return p }
+func (p Peer) at(second int64) Peer { p.RestartedAt = time.Unix(second, 0); return p }
 
-func TestWhomAWorkloadWaitsFor(t *testing.T) {
-	self := peer("self", Due, 3)
+func TestWhichCanariesAWorkloadWaitsFor(t *testing.T) {
+	self := peer("self", AboutToRestart, 3)
 	for name, tc := range map[string]struct {
 		others  []Peer
 		n       int
@@ -27,56 +27,56 @@ func TestWhomAWorkloadWaitsFor(t *testing.T) {
 		failed  bool
 	}{
 		"alone":                            {nil, 1, nil, false},
-		"fewer Pods go first":              {[]Peer{peer("a", Due, 5), peer("z", Due, 2)}, 1, []string{"z"}, false},
-		"a rollout in place risks more":    {[]Peer{peer("a", Due, 1).inPlace()}, 1, nil, false},
-		"the label beats the risk":         {[]Peer{peer("a", Due, 1), peer("z", Due, 9).labelled()}, 1, []string{"z"}, false},
-		"a held workload is skipped":       {[]Peer{peer("a", Held, 1)}, 1, nil, false},
-		"unless it is labelled":            {[]Peer{peer("a", Held, 1).labelled()}, 1, []string{"a"}, false},
-		"a fresh one tries nothing":        {[]Peer{peer("a", Aside, 1).labelled()}, 1, nil, false},
-		"a begun restart stays the choice": {[]Peer{peer("z", Trying, 9).at(1)}, 1, []string{"z"}, false},
+		"fewer Pods go first":              {[]Peer{peer("a", AboutToRestart, 5), peer("z", AboutToRestart, 2)}, 1, []string{"z"}, false},
+		"a rollout in place risks more":    {[]Peer{peer("a", AboutToRestart, 1).inPlace()}, 1, nil, false},
+		"the label beats the risk":         {[]Peer{peer("a", AboutToRestart, 1), peer("z", AboutToRestart, 9).withCanaryLabel()}, 1, []string{"z"}, false},
+		"a held workload is skipped":       {[]Peer{peer("a", Blocked, 1)}, 1, nil, false},
+		"unless it is labelled":            {[]Peer{peer("a", Blocked, 1).withCanaryLabel()}, 1, []string{"a"}, false},
+		"a fresh one tries nothing":        {[]Peer{peer("a", NotAffected, 1).withCanaryLabel()}, 1, nil, false},
+		"a begun restart stays the choice": {[]Peer{peer("z", Restarting, 9).at(1)}, 1, []string{"z"}, false},
 		"a failure holds":                  {[]Peer{peer("z", Failed, 9).at(1)}, 1, []string{"z"}, true},
 		"a failed follower holds nobody":   {[]Peer{peer("z", Passed, 9).at(1), peer("a", Failed, 1).at(2)}, 1, nil, false},
-		"the second of two":                {[]Peer{peer("a", Trying, 1).at(1)}, 2, nil, false},
+		"the second of two":                {[]Peer{peer("a", Restarting, 1).at(1)}, 2, nil, false},
 		"the second stops at a failure":    {[]Peer{peer("a", Failed, 1).at(1)}, 2, []string{"a"}, true},
-		"the failed one is named":          {[]Peer{peer("a", Trying, 1).at(1), peer("b", Failed, 1).at(2)}, 2, []string{"b", "a"}, true},
+		"the failed one is named":          {[]Peer{peer("a", Restarting, 1).at(1), peer("b", Failed, 1).at(2)}, 2, []string{"b", "a"}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			verdict := Judge(self.ID, []Trial{{Peers: append(tc.others, self), ToPass: tc.n}})
+			assignment := Assign(self.ID, []Group{{Peers: append(tc.others, self), Required: tc.n}})
 			var awaited []string
-			for _, canary := range verdict.Awaited {
+			for _, canary := range assignment.WaitsFor {
 				awaited = append(awaited, canary.Name)
 			}
-			if !slices.Equal(awaited, tc.awaited) || verdict.Failed() != tc.failed {
-				t.Errorf("waits for %v (failed: %v), want %v (%v)", awaited, verdict.Failed(), tc.awaited, tc.failed)
+			if !slices.Equal(awaited, tc.awaited) || assignment.Failed() != tc.failed {
+				t.Errorf("waits for %v (failed: %v), want %v (%v)", awaited, assignment.Failed(), tc.awaited, tc.failed)
 			}
 		})
 	}
 }
 
 func TestTheCanaryOfOneChangeWaitsForTheCanaryOfAnother(t *testing.T) {
-	self, ca := peer("self", Due, 3), deps.Source{Kind: "Secret", Name: "ca"}
-	verdict := Judge(self.ID, []Trial{
-		{Source: deps.Source{Kind: "Secret", Name: "db"}, Peers: []Peer{self, peer("big", Due, 9)}, ToPass: 1},
-		{Source: ca, Peers: []Peer{self, peer("small", Failed, 1)}, ToPass: 1},
+	self, ca := peer("self", AboutToRestart, 3), deps.Source{Kind: "Secret", Name: "ca"}
+	assignment := Assign(self.ID, []Group{
+		{Source: deps.Source{Kind: "Secret", Name: "db"}, Peers: []Peer{self, peer("big", AboutToRestart, 9)}, Required: 1},
+		{Source: ca, Peers: []Peer{self, peer("small", Failed, 1)}, Required: 1},
 	})
-	if !verdict.Failed() || verdict.Source != ca || len(verdict.Leads) != 1 || verdict.Leads[0].Followers != 1 {
-		t.Errorf("the verdict is %+v", verdict)
+	if !assignment.Failed() || assignment.Source != ca || len(assignment.Roles) != 1 || assignment.Roles[0].Waiting != 1 {
+		t.Errorf("the verdict is %+v", assignment)
 	}
 }
 
-func TestAWorkloadThatReadsNoChangedKeyWaitsOnlyForACanaryThatCanGoOn(t *testing.T) {
-	following := func(p Peer) Peer { p.Follows = true; return p }
+func TestAWorkloadThatReadsNoChangedKeyWaitsOnlyForAnUnblockedCanary(t *testing.T) {
+	following := func(p Peer) Peer { p.WaitsForCanary = true; return p }
 	for name, tc := range map[string]struct {
 		canary Peer
 		waits  bool
 	}{
-		"it is due":          {peer("a", Due, 1), true},
-		"it follows another": {following(peer("a", Due, 1)), false},
+		"it is due":          {peer("a", AboutToRestart, 1), true},
+		"it follows another": {following(peer("a", AboutToRestart, 1)), false},
 		"it has failed":      {following(peer("a", Failed, 1)), true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			verdict := Judge(peer("self", Due, 3).ID, []Trial{{Peers: []Peer{tc.canary}, ToPass: 1}})
-			if waits := len(verdict.Awaited) > 0; waits != tc.waits {
+			assignment := Assign(peer("self", AboutToRestart, 3).ID, []Group{{Peers: []Peer{tc.canary}, Required: 1}})
+			if waits := len(assignment.WaitsFor) > 0; waits != tc.waits {
 				t.Errorf("waits: %v, want %v", waits, tc.waits)
 			}
 		})

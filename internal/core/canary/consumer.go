@@ -17,65 +17,67 @@ import (
 // Consumer is what is on record about a workload that consumes a source.
 type Consumer struct {
 	ID
-	UID      types.UID
-	Labelled bool
-	Scope    policy.Scope
-	Rollout  rollout.State
+	UID            types.UID
+	HasCanaryLabel bool
+	Scope          policy.Effective
+	Rollout        rollout.State
 	// Stamp is the annotation on its Pod template.
 	Stamp string
-	// Releasing is true until Helm has applied the manifests of its release.
-	Releasing bool
+	// HelmInProgress is true until Helm has applied the manifests of its release.
+	HelmInProgress bool
 	// Request is nil for a workload that needs no restart.
 	Request *v1alpha1.KickRequest
 	// Reference is its use of the source, and ChangedAt the last change that counts for it.
 	Reference deps.Reference
 	ChangedAt time.Time
-	// Trusts is true if it needs no restart for that change, because of adoption: Trust.
-	Trusts bool
-	// OwnDate is the date under which its request knows the change. It is zero if the source has one date for all consumers.
-	OwnDate time.Time
+	// TrustedByAdoption is true if it needs no restart for that change, because of adoption: Trust.
+	TrustedByAdoption bool
+	// OwnChangedAt is the date under which its request knows the change. It is zero if the source has one date for all consumers.
+	OwnChangedAt time.Time
 }
 
-// takesPart reports whether the consumer can be a canary or wait for one.
-func (c *Consumer) takesPart() bool { return c.Scope.Canaries() > 0 || c.Labelled }
+// participates reports whether the consumer can be a canary or wait for one.
+func (c *Consumer) participates() bool { return c.Scope.Canaries() > 0 || c.HasCanaryLabel }
 
-func (c *Consumer) in(state State) Peer {
-	return Peer{ID: c.ID, UID: c.UID, State: state, Labelled: c.Labelled, Surges: c.Rollout.Surges, Replicas: c.Rollout.Replicas}
+func (c *Consumer) asPeer(state State) Peer {
+	return Peer{ID: c.ID, UID: c.UID, State: state, HasCanaryLabel: c.HasCanaryLabel, Surges: c.Rollout.Surges, Replicas: c.Rollout.Replicas}
 }
 
 // peer says how far the consumer has come with a change.
-func (c *Consumer) peer(change freshness.Changes, self bool, q Question) Peer {
-	peer := c.in(Aside)
-	peer.Follows = c.stage() == stored.Following
-	switch try := c.tryOf(change); {
-	case try != nil && try.inconclusive() && !q.waives(c.Request): // It stays aside, so that it never displaces the next canary.
-	case try != nil:
-		peer.State, peer.TriedAt = c.outcomeOf(try, q), try.at
+func (c *Consumer) peer(change freshness.Changes, self bool, input Input) Peer {
+	peer := c.asPeer(NotAffected)
+	peer.WaitsForCanary = c.stage() == stored.WaitingForCanary
+	switch attempt := c.attemptOf(change); {
+	case attempt != nil && attempt.inconclusive() && !input.hasProceed(c.Request): // It stays aside, so that it never displaces the next canary.
+	case attempt != nil:
+		peer.State, peer.RestartedAt = c.outcomeOf(attempt, input), attempt.at
 		peer.Crashing = c.Request.Status.Ready().Reason == v1alpha1.ReasonPodsCrashing
-	case c.Rollout.Replicas == 0, !self && c.lends():
-	case !self && c.triesUnrecorded(change, q):
-		peer.State, peer.TriedAt = Trying, stored.TimeOf(c.Stamp)
+	case c.Rollout.Replicas == 0, !self && c.isReferenced():
+	case !self && c.restartingWithoutRecord(change, input):
+		peer.State, peer.RestartedAt = Restarting, stored.StampTime(c.Stamp)
 	case self && !c.Rollout.OnDelete:
-		peer.State = Due // Its stored status is older than this decision.
-	case c.needs(change) && !c.held(q.Now):
-		peer.State = Due
-	case !q.Available: // The asking workload is down already, and may be what holds this one.
-	case c.needs(change) || !c.Rollout.Available:
-		peer.State = Held
+		peer.State = AboutToRestart // Its stored status is older than this decision.
+	case c.needsRestart(change) && !c.cannotRestartSoon(input.Now):
+		peer.State = AboutToRestart
+	case !input.Available: // The asking workload is down already, and may be what holds this one.
+	case c.needsRestart(change) || !c.Rollout.Available:
+		peer.State = Blocked
 	}
 	return peer
 }
 
-// triesUnrecorded reports whether only the template shows that the consumer is trying a change for a cluster policy. The editors of a
+// restartingWithoutRecord reports whether only the template shows that the consumer is trying a change for a cluster policy. The editors of a
 // namespace may delete requests, which must not rid them of a failed canary.
-func (c *Consumer) triesUnrecorded(change freshness.Changes, q Question) bool {
-	at := stored.TimeOf(c.Stamp)
-	return q.Scope.ClusterAsksForCanaries() && !c.Rollout.Complete && !c.Rollout.OnDelete &&
-		!at.Before(change.Latest()) && !at.After(q.Now)
+func (c *Consumer) restartingWithoutRecord(change freshness.Changes, input Input) bool {
+	at := stored.StampTime(c.Stamp)
+	return input.Scope.ClusterRequiresCanaries() && !c.Rollout.Complete && !c.Rollout.OnDelete &&
+		!at.Before(change.Latest()) && !at.After(input.Now)
 }
 
-// lends reports whether another workload runs the consumer's template, so that KICK never restarts it.
-func (c *Consumer) lends() bool { return c.Request != nil && stored.TemplateOnly(&c.Request.Status) }
+// isReferenced reports whether another workload runs the consumer's template, so that KICK never restarts it.
+func (c *Consumer) isReferenced() bool {
+	return c.Request != nil && stored.TemplateOnly(&c.Request.Status)
+}
 
 func (c *Consumer) stage() stored.Stage {
 	if c.Request == nil {
@@ -84,8 +86,8 @@ func (c *Consumer) stage() stored.Stage {
 	return stored.StageOf(&c.Request.Status)
 }
 
-// try sums up the restarts of a consumer since a change.
-type try struct {
+// restartAttempt sums up the restarts of a consumer since a change.
+type restartAttempt struct {
 	// at is the start of the first.
 	at time.Time
 	// succeeded is true if the last one completed, and served if a Pod was available then.
@@ -95,13 +97,13 @@ type try struct {
 }
 
 // inconclusive reports whether the restart has neither passed nor failed, because the workload was scaled to zero before its end.
-func (t *try) inconclusive() bool { return t.succeeded && !t.served && !t.failed }
+func (t *restartAttempt) inconclusive() bool { return t.succeeded && !t.served && !t.failed }
 
-// tryIn sums up some restarts, newest first. The first restart that leaves a serving Pod settles the try.
-func tryIn(records []v1alpha1.RestartRecord) (found *try) {
+// attemptIn sums up some restarts, newest first. The first restart that leaves a serving Pod settles the try.
+func attemptIn(records []v1alpha1.RestartRecord) (found *restartAttempt) {
 	for _, record := range slices.Backward(records) {
 		if found == nil || found.inconclusive() {
-			found = &try{at: record.StartedAt.Time}
+			found = &restartAttempt{at: record.StartedAt.Time}
 		}
 		found.succeeded, found.served = record.Result == v1alpha1.ReasonSucceeded, record.Served
 		if found.failed = found.failed || stored.HasFailed(&record); found.served {
@@ -111,38 +113,38 @@ func tryIn(records []v1alpha1.RestartRecord) (found *try) {
 	return found
 }
 
-// tryOf returns nil unless KICK has restarted the consumer with the change, or is writing that stamp.
-func (c *Consumer) tryOf(change freshness.Changes) *try {
+// attemptOf returns nil unless KICK has restarted the consumer with the change, or is writing that stamp.
+func (c *Consumer) attemptOf(change freshness.Changes) *restartAttempt {
 	if c.Request == nil || len(stored.Uncovered(&c.Request.Status, change)) > 0 {
 		return nil
 	}
 	status := &c.Request.Status
 	for i, record := range slices.Backward(status.History) {
 		if len(change.Without(freshness.Coverage{Changes: stored.Changes(record.Sources)})) == 0 {
-			return tryIn(status.History[:i+1])
+			return attemptIn(status.History[:i+1])
 		}
 	}
 	switch inHistory := len(status.History) > 0 && status.CurrentRollout.Draft == nil; {
-	case c.stamped() && inHistory && c.servedByChance(&status.History[0]):
+	case c.restartIssued() && inHistory && c.servedWithoutSoak(&status.History[0]):
 		return nil
-	case c.stamped() && inHistory: // A record names only some of its sources.
-		return tryIn(status.History[:1])
-	case c.stamped():
-		at, succeeded := stored.TimeOf(status.CurrentRollout.Stamp), c.stage() == stored.Succeeded
+	case c.restartIssued() && inHistory: // A record names only some of its sources.
+		return attemptIn(status.History[:1])
+	case c.restartIssued():
+		at, succeeded := stored.StampTime(status.CurrentRollout.Stamp), c.stage() == stored.Succeeded
 		if draft := status.CurrentRollout.Draft; draft != nil { // The restartAt of an Argo Rollout may lie long before its restart.
 			at = draft.StartedAt.Time
 		}
-		return &try{at: at, succeeded: succeeded, served: succeeded && c.Rollout.Available}
+		return &restartAttempt{at: at, succeeded: succeeded, served: succeeded && c.Rollout.Available}
 	case c.stillCrashes(change):
-		return &try{at: status.History[0].StartedAt.Time, failed: true}
+		return &restartAttempt{at: status.History[0].StartedAt.Time, failed: true}
 	default:
 		return nil
 	}
 }
 
-// servedByChance reports whether a restart that does not name a change is no proof of it. The new Pods have that change only because they
+// servedWithoutSoak reports whether a restart that does not name a change is no proof of it. The new Pods have that change only because they
 // started after it, so they may not have soaked.
-func (c *Consumer) servedByChance(record *v1alpha1.RestartRecord) bool {
+func (c *Consumer) servedWithoutSoak(record *v1alpha1.RestartRecord) bool {
 	return record.Served && record.SourcesOmitted == 0 && c.Scope.CanarySoak() > 0
 }
 
@@ -150,7 +152,7 @@ func (c *Consumer) servedByChance(record *v1alpha1.RestartRecord) bool {
 // because its Pods came after the change.
 func (c *Consumer) stillCrashes(change freshness.Changes) bool {
 	history := c.Request.Status.History
-	if c.stage() != stored.Unneeded || c.Rollout.Complete || len(history) == 0 {
+	if c.stage() != stored.NoLongerRequired || c.Rollout.Complete || len(history) == 0 {
 		return false
 	}
 	return history[0].Result != v1alpha1.ReasonSucceeded && slices.ContainsFunc(history[0].Sources, func(s v1alpha1.SourceChange) bool {
@@ -158,27 +160,27 @@ func (c *Consumer) stillCrashes(change freshness.Changes) bool {
 	})
 }
 
-// stamped reports whether the restart on record was made, or is being written.
-func (c *Consumer) stamped() bool {
+// restartIssued reports whether the restart on record was made, or is being written.
+func (c *Consumer) restartIssued() bool {
 	last := c.Request.Status.CurrentRollout
-	return c.stage() != stored.Unneeded && last.Stamp != "" &&
+	return c.stage() != stored.NoLongerRequired && last.Stamp != "" &&
 		(last.Issued || last.Attempts > 0 || last.Stamp == c.Stamp || stored.Restarting(&c.Request.Status))
 }
 
 // outcomeOf says what became of a try. Only serving Pods prove a change, so scaling a failed canary to zero does not clear it. What
 // has passed stays passed.
-func (c *Consumer) outcomeOf(try *try, q Question) State {
+func (c *Consumer) outcomeOf(attempt *restartAttempt, input Input) State {
 	switch stage := c.stage(); {
-	case q.waives(c.Request), try.served:
+	case input.hasProceed(c.Request), attempt.served:
 		return Passed
-	case c.Rollout.Available && try.succeeded, c.Rollout.Available && c.recovered():
+	case c.Rollout.Available && attempt.succeeded, c.Rollout.Available && c.recovered():
 		return Passed
 	case stage.Executing():
-		return Trying
-	case try.failed, stage == stored.Failed, c.Rollout.Replicas == 0:
+		return Restarting
+	case attempt.failed, stage == stored.Failed, c.Rollout.Replicas == 0:
 		return Failed
-	case stage == stored.AwaitingRollout, stage == stored.AwaitingResume, c.soaks():
-		return Trying
+	case stage == stored.AwaitingRollout, stage == stored.AwaitingResume, c.soaking():
+		return Restarting
 	default:
 		return Failed
 	}
@@ -187,41 +189,41 @@ func (c *Consumer) outcomeOf(try *try, q Question) State {
 // recovered reports whether the consumer has rolled out the change after its request stopped following the restart.
 func (c *Consumer) recovered() bool {
 	stage := c.stage()
-	if !c.Rollout.Complete || stage.Executing() || stage == stored.Failed || c.soaks() {
+	if !c.Rollout.Complete || stage.Executing() || stage == stored.Failed || c.soaking() {
 		return false
 	}
-	return stage.Ended() || !stored.TimeOf(c.Stamp).Before(stored.TimeOf(c.Request.Status.CurrentRollout.Stamp))
+	return stage.Ended() || !stored.StampTime(c.Stamp).Before(stored.StampTime(c.Request.Status.CurrentRollout.Stamp))
 }
 
-// soaks reports whether the consumer has rolled out, and its Pods have yet to last.
-func (c *Consumer) soaks() bool {
+// soaking reports whether the consumer has rolled out, and its Pods have yet to last.
+func (c *Consumer) soaking() bool {
 	last := c.Request.Status.CurrentRollout
 	return last.Soaking && last.Issued && c.Rollout.Complete
 }
 
-// needs reports whether the consumer's request is open for the change, or is about to open.
-func (c *Consumer) needs(change freshness.Changes) bool {
-	if c.Request == nil || c.Trusts {
+// needsRestart reports whether the consumer's request is open for the change, or is about to open.
+func (c *Consumer) needsRestart(change freshness.Changes) bool {
+	if c.Request == nil || c.TrustedByAdoption {
 		return false
 	}
 	last := c.Request.Status.CurrentRollout
 	postponed := !c.stage().Ended() && last != nil && last.Stamp != "" && !last.Issued
-	return postponed || len(stored.Reopening(&c.Request.Status, change)) > 0
+	return postponed || len(stored.ReopeningChanges(&c.Request.Status, change)) > 0
 }
 
-// held reports whether the consumer cannot restart soon. It asks the policies and not the status: when a window opens for all
+// cannotRestartSoon reports whether the consumer cannot restart soon. It asks the policies and not the status: when a window opens for all
 // consumers, most requests still show it closed.
-func (c *Consumer) held(now time.Time) bool {
+func (c *Consumer) cannotRestartSoon(now time.Time) bool {
 	status := &c.Request.Status
-	closed := status.Gate != nil && (status.Gate.Reason == v1alpha1.ReasonNeverOpens || stored.TimeOf(status.Gate.RequeueAt).After(now))
-	lasting := c.blocked() || status.Owner != nil && closed
-	return lasting || c.Rollout.Paused || c.Rollout.OnDelete || c.Scope.Suspended() || c.Scope.DryRun() ||
-		!c.Scope.Open(now) && (status.Certificate == nil || closed) // schedule.expiry may have opened it.
+	closed := status.Gate != nil && (status.Gate.Reason == v1alpha1.ReasonNeverOpens || stored.StampTime(status.Gate.RequeueAt).After(now))
+	longBlocked := c.blockedExternally() || status.Owner != nil && closed
+	return longBlocked || c.Rollout.Paused || c.Rollout.OnDelete || c.Scope.Suspended() || c.Scope.DryRun() ||
+		!c.Scope.ScheduleOpen(now) && (status.Certificate == nil || closed) // schedule.expiry may have opened it.
 }
 
-// blocked reports whether something outside the policies holds the consumer.
-func (c *Consumer) blocked() bool {
+// blockedExternally reports whether something outside the policies holds the consumer.
+func (c *Consumer) blockedExternally() bool {
 	stage := c.stage()
-	return stage == stored.Blocked || stage == stored.Refused || stage == stored.AwaitingRollout ||
-		stage == stored.AwaitingHelm && c.Releasing
+	return stage == stored.BlockedExternally || stage == stored.RestartDenied || stage == stored.AwaitingRollout ||
+		stage == stored.AwaitingHelm && c.HelmInProgress
 }

@@ -22,33 +22,33 @@ func TestACanaryThatStillCrashesTriesTheNextChangeToo(t *testing.T) {
 		History: []v1alpha1.RestartRecord{{Sources: at(1), Result: v1alpha1.ReasonRolloutDeadlineExceeded}},
 	}}}
 	change := freshness.Changes{{Kind: v1alpha1.Secret, Name: "ca"}: time.Unix(2, 0)}
-	for recovered, want := range map[bool]State{false: Failed, true: Aside} {
+	for recovered, want := range map[bool]State{false: Failed, true: NotAffected} {
 		peer.Rollout = rollout.State{Replicas: 1, Complete: recovered, Available: recovered}
-		if got := peer.peer(change, false, Question{}).State; got != want {
+		if got := peer.peer(change, false, Input{}).State; got != want {
 			t.Errorf("recovered: %v, state %d, want %d", recovered, got, want)
 		}
 	}
 }
 
-func TestACanaryThatWaitsForHelmIsHeldOnlyWhileHelmWorks(t *testing.T) {
+func TestACanaryThatWaitsForHelmIsBlockedOnlyWhileHelmRuns(t *testing.T) {
 	change := freshness.Changes{{Kind: v1alpha1.Secret, Name: "ca"}: time.Unix(2, 0)}
 	for name, tc := range map[string]struct {
 		releasing bool
 		want      State
 	}{
-		"Helm works":          {true, Held},
-		"Helm has just ended": {false, Due},
+		"Helm works":          {true, Blocked},
+		"Helm has just ended": {false, AboutToRestart},
 	} {
-		peer := &Consumer{Releasing: tc.releasing, Rollout: rollout.State{Replicas: 1, Available: true}, Request: &v1alpha1.KickRequest{}}
+		peer := &Consumer{HelmInProgress: tc.releasing, Rollout: rollout.State{Replicas: 1, Available: true}, Request: &v1alpha1.KickRequest{}}
 		peer.Request.Status.Phase = v1alpha1.PhaseWaitingForGate
 		peer.Request.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonHelmInProgress}}
-		if got := peer.peer(change, false, Question{Available: true}).State; got != tc.want {
+		if got := peer.peer(change, false, Input{Available: true}).State; got != tc.want {
 			t.Errorf("%s: state %d, want %d", name, got, tc.want)
 		}
 	}
 }
 
-func TestACanaryThatIsScaledToZeroDuringItsRestartStepsAside(t *testing.T) {
+func TestACanaryThatIsScaledToZeroDuringItsRestartIsReplaced(t *testing.T) {
 	type history = []v1alpha1.RestartRecord
 	named := []v1alpha1.SourceChange{{Kind: v1alpha1.Secret, Name: "ca", ChangedAt: metav1.NewMicroTime(time.Unix(2, 0))}}
 	emptied := v1alpha1.RestartRecord{Sources: named, Result: v1alpha1.ReasonSucceeded}
@@ -61,22 +61,22 @@ func TestACanaryThatIsScaledToZeroDuringItsRestartStepsAside(t *testing.T) {
 		rollout rollout.State
 		want    State
 	}{
-		"at zero":                             {history{emptied}, zero, Aside},
-		"scaled up again":                     {history{emptied}, starting, Aside},
-		"scaled up again and serving":         {history{emptied}, serving, Aside},
-		"its record does not name the source": {history{unnamed}, zero, Aside},
+		"at zero":                             {history{emptied}, zero, NotAffected},
+		"scaled up again":                     {history{emptied}, starting, NotAffected},
+		"scaled up again and serving":         {history{emptied}, serving, NotAffected},
+		"its record does not name the source": {history{unnamed}, zero, NotAffected},
 		"it had served":                       {history{served}, zero, Passed},
 		"a later restart has served":          {history{served, emptied}, zero, Passed},
-		"a later restart at zero":             {history{unnamed, emptied}, zero, Aside},
+		"a later restart at zero":             {history{unnamed, emptied}, zero, NotAffected},
 		"it had failed":                       {history{failed}, zero, Failed},
 		"it had failed and restarts at zero":  {history{unnamed, failed}, zero, Failed},
 		"it was stuck and restarted again":    {history{unnamed, stuck}, zero, Failed},
 		"it had failed and recovers":          {history{failed}, serving, Passed},
 	} {
-		peer := &Consumer{Labelled: true, Rollout: tc.rollout, Request: &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
+		peer := &Consumer{HasCanaryLabel: true, Rollout: tc.rollout, Request: &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
 			Phase: v1alpha1.PhaseSucceeded, CurrentRollout: &v1alpha1.Rollout{Stamp: "then", Issued: true, Covers: named}, History: tc.history,
 		}}}
-		if got := peer.peer(stored.Changes(named), false, Question{Available: true}).State; got != tc.want {
+		if got := peer.peer(stored.Changes(named), false, Input{Available: true}).State; got != tc.want {
 			t.Errorf("%s: state %d, want %d", name, got, tc.want)
 		}
 	}

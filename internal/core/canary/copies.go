@@ -13,8 +13,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// Elsewhere stands for a canary that a request must not name.
-const Elsewhere = "a canary in another namespace"
+// InOtherNamespace stands for a canary that a request must not name.
+const InOtherNamespace = "a canary in another namespace"
 
 // Copies are the sources of one name in the namespaces of a cluster policy that lists that name in sharedSources.
 type Copies struct {
@@ -22,76 +22,76 @@ type Copies struct {
 	// Own is the copy of the asking workload. All includes it.
 	Own Copy
 	All []Copy
-	// Unseen is true if the contents cannot be compared. Own and All are then empty.
-	Unseen bool
+	// Forbidden is true if the contents cannot be compared. Own and All are then empty.
+	Forbidden bool
 }
 
 // Copy is the source in one namespace.
 type Copy struct {
 	Record *observation.Record
-	// Supplies is true if canaries may come from the namespace. Only then Consumers holds the consumers under the policy.
-	Supplies  bool
-	Consumers []Consumer
+	// InCanaryNamespace is true if canaries may come from the namespace. Only then Consumers holds the consumers under the policy.
+	InCanaryNamespace bool
+	Consumers         []Consumer
 }
 
-// sharedTrial returns the trial of a change of the own copy among all namespaces. It has no canary if the namespace may choose its own.
-func (p *Peers) sharedTrial(c Copies, source deps.Source, at time.Time, q Question) Trial {
-	trial := Trial{Source: source, ToPass: c.Policy.Canaries, AtOnce: c.Policy.Canaries, SharedBy: c.Policy.Name, Outsider: !c.Own.Supplies}
-	if c.Unseen {
-		return trial
+// sharedGroup returns the trial of a change of the own copy among all namespaces. It has no canary if the namespace may choose its own.
+func (p *Peers) sharedGroup(c Copies, source deps.Source, at time.Time, input Input) Group {
+	group := Group{Source: source, Required: c.Policy.Canaries, MaxConcurrent: c.Policy.Canaries, SharedBy: c.Policy.Name, OutsideCanaryNamespaces: !c.Own.InCanaryNamespace}
+	if c.Forbidden {
+		return group
 	}
 	candidates := c.candidates(at)
-	trial.Peers = peersOf(candidates, p.Self, source, q)
-	earlier, returned := c.Own.Record.LastHad(c.Own.Record.Fingerprint)
-	if !returned { // Content that returns gets a new try.
-		trial.Peers = append(trial.Peers, c.formerTries(source, q)...)
+	group.Peers = peersOf(candidates, p.Self, source, input)
+	earlier, reverted := c.Own.Record.LastPeriodWith(c.Own.Record.Fingerprint)
+	if !reverted { // Content that returns gets a new try.
+		group.Peers = append(group.Peers, c.earlierAttempts(source, input)...)
 	}
 	// KICK may have lost the evidence of a failure with the canary, its request or its copy. So copied content needs evidence of a pass,
 	// unless the workload has run on it before, or is down and has nothing to lose.
-	untried := trial.Outsider && !slices.ContainsFunc(trial.Peers, func(p Peer) bool { return p.State != Aside })
-	isRollback := returned && p.ranOn(earlier, c.Own.Record, source, q)
-	if untried && c.isCopied() && q.Available && !isRollback {
-		if trial.Peers = p.freshPeers(candidates, trial.Peers, source, c.Policy.CanarySoak, q.Now); len(trial.Peers) == 0 {
-			trial.Peers = c.behind()
+	noAttempts := group.OutsideCanaryNamespaces && !slices.ContainsFunc(group.Peers, func(p Peer) bool { return p.State != NotAffected })
+	isRollback := reverted && p.ranWithContent(earlier, c.Own.Record, source, input)
+	if noAttempts && c.isCopied() && input.Available && !isRollback {
+		if group.Peers = p.freshPeers(candidates, group.Peers, source, c.Policy.CanarySoak, input.Now); len(group.Peers) == 0 {
+			group.Peers = c.outdatedPeers()
 		}
 	}
-	followers := c.followersOf(p.Self)
-	for i := range trial.Peers {
-		peer := &trial.Peers[i]
-		peer.Designated = c.Policy.RestrictsCanaries()
-		peer.Labelled = peer.Labelled && !slices.Contains(followers, peer.ID)
+	waiting := c.waitingFor(p.Self)
+	for i := range group.Peers {
+		peer := &group.Peers[i]
+		peer.InCanaryNamespace = c.Policy.HasCanaryNamespaces()
+		peer.HasCanaryLabel = peer.HasCanaryLabel && !slices.Contains(waiting, peer.ID)
 	}
-	return trial
+	return group
 }
 
 // isCopied reports whether another copy has the own copy's content, or has had it. Any other content is the namespace's own change.
 func (c Copies) isCopied() bool {
 	return len(c.withOwnContent()) > 1 || slices.ContainsFunc(c.All, func(other Copy) bool {
-		_, had := other.Record.LastHad(c.Own.Record.Fingerprint)
+		_, had := other.Record.LastPeriodWith(c.Own.Record.Fingerprint)
 		return had && other.Record != c.Own.Record
 	})
 }
 
-// ranOn reports whether the asking workload ran on the content of an earlier time: KICK found it there, or restarted it successfully.
-func (p *Peers) ranOn(earlier observation.Span, record *observation.Record, source deps.Source, q Question) bool {
-	return earlier.Since.Equal(record.FirstSight) || slices.ContainsFunc(p.Of[source].Consumers, func(c Consumer) bool {
-		return c.ID == p.Self && c.triedWithin(earlier, source, q).State == Passed
+// ranWithContent reports whether the asking workload ran on the content of an earlier time: KICK found it there, or restarted it successfully.
+func (p *Peers) ranWithContent(earlier observation.Span, record *observation.Record, source deps.Source, input Input) bool {
+	return earlier.Since.Equal(record.FirstReadAt) || slices.ContainsFunc(p.BySource[source].Consumers, func(c Consumer) bool {
+		return c.ID == p.Self && c.outcomeWithin(earlier, source, input).State == Passed
 	})
 }
 
-// followersOf lists the workloads of other namespaces that wait for one as their canary. Their labels do not count against it, or it
+// waitingFor lists the workloads of other namespaces that wait for one as their canary. Their labels do not count against it, or it
 // could never try a correction: a labelled workload whose copy came late would wait for it, and it for that workload.
-func (c Copies) followersOf(self ID) (followers []ID) {
+func (c Copies) waitingFor(self ID) (waiting []ID) {
 	i := slices.IndexFunc(c.Own.Consumers, func(own Consumer) bool { return own.ID == self })
 	for _, other := range c.All {
 		for _, consumer := range other.Consumers {
-			blocked := consumer.stage() == stored.Blocked && consumer.Request.Status.Gate != nil
+			blocked := consumer.stage() == stored.BlockedExternally && consumer.Request.Status.Gate != nil
 			if i >= 0 && blocked && consumer.Request.Status.Gate.CanaryUID == c.Own.Consumers[i].UID {
-				followers = append(followers, consumer.ID)
+				waiting = append(waiting, consumer.ID)
 			}
 		}
 	}
-	return followers
+	return waiting
 }
 
 func (c Copies) withOwnContent() []Copy {
@@ -103,41 +103,41 @@ func (c Copies) withOwnContent() []Copy {
 // candidates lists the consumers of the copies that have the own copy's content. Each copy has its own date for the keys of a change.
 func (c Copies) candidates(at time.Time) (found []candidate) {
 	for _, other := range c.withOwnContent() {
-		var date time.Time
+		var changedAt time.Time
 		for _, key := range c.Own.Record.Keys {
-			if there, known := other.Record.Keys.Of(key.Name); known && key.ChangedAt.Equal(at) {
-				date = instant.Latest(date, there.ChangedAt)
+			if inCopy, known := other.Record.Keys.Get(key.Name); known && key.ChangedAt.Equal(at) {
+				changedAt = instant.Latest(changedAt, inCopy.ChangedAt)
 			}
 		}
-		for _, there := range (Shared{other.Record.Keys, other.Consumers}).candidates(cmp.Or(date, other.Record.ChangedAt)) {
-			there.earlier, _ = other.Record.LastHad(other.Record.Fingerprint)
-			found = append(found, there)
+		for _, inCopy := range (SourceConsumers{other.Record.Keys, other.Consumers}).candidates(cmp.Or(changedAt, other.Record.ChangedAt)) {
+			inCopy.earlier, _ = other.Record.LastPeriodWith(other.Record.Fingerprint)
+			found = append(found, inCopy)
 		}
 	}
 	return found
 }
 
-// formerTries lists the workloads that tried the content before their copy changed again. A correction may reach the canary's copy an hour
+// earlierAttempts lists the workloads that tried the content before their copy changed again. A correction may reach the canary's copy an hour
 // before the others, and must not release the bad content that those still have.
-func (c Copies) formerTries(source deps.Source, q Question) (peers []Peer) {
+func (c Copies) earlierAttempts(source deps.Source, input Input) (peers []Peer) {
 	for _, other := range c.All {
-		span, had := other.Record.LastHad(c.Own.Record.Fingerprint)
+		span, had := other.Record.LastPeriodWith(c.Own.Record.Fingerprint)
 		if !had || bytes.Equal(other.Record.Fingerprint, c.Own.Record.Fingerprint) {
 			continue
 		}
 		for i := range other.Consumers {
 			consumer := &other.Consumers[i]
-			if consumer.Labelled || other.Record.Keys.ReadAt(consumer.Reference, span.Since) {
-				peers = append(peers, consumer.triedWithin(span, source, q))
+			if consumer.HasCanaryLabel || other.Record.Keys.AffectedByChange(consumer.Reference, span.Since) {
+				peers = append(peers, consumer.outcomeWithin(span, source, input))
 			}
 		}
 	}
 	return peers
 }
 
-// triedWithin says what became of the consumer's restarts during a time. The next content may have fixed one that ended later.
-func (c *Consumer) triedWithin(span observation.Span, source deps.Source, q Question) Peer {
-	peer := c.in(Aside)
+// outcomeWithin says what became of the consumer's restarts during a time. The next content may have fixed one that ended later.
+func (c *Consumer) outcomeWithin(span observation.Span, source deps.Source, input Input) Peer {
+	peer := c.asPeer(NotAffected)
 	if c.Request == nil {
 		return peer
 	}
@@ -146,13 +146,13 @@ func (c *Consumer) triedWithin(span observation.Span, source deps.Source, q Ques
 		began := record.StartedAt.Time
 		within := !began.Before(span.Since) && began.Before(span.Until)
 		named := stored.Changes(record.Sources)[source].Equal(span.Since)
-		byChance := peer.State == Aside && c.servedByChance(&record)
-		if counts := within && !byChance; !named && !counts {
+		withoutSoak := peer.State == NotAffected && c.servedWithoutSoak(&record)
+		if counts := within && !withoutSoak; !named && !counts {
 			continue
 		}
-		peer.State, peer.TriedAt, peer.MovedOn = Failed, cmp.Or(peer.TriedAt, began), true
+		peer.State, peer.RestartedAt, peer.CopyChangedAgain = Failed, cmp.Or(peer.RestartedAt, began), true
 		passed := record.Served && record.EndedAt.Time.Before(span.Until)
-		if passed || q.waives(c.Request) {
+		if passed || input.hasProceed(c.Request) {
 			peer.State = Passed
 			break
 		}
@@ -160,17 +160,17 @@ func (c *Consumer) triedWithin(span observation.Span, source deps.Source, q Ques
 	return peer
 }
 
-// behind lists the workloads that could try the content once their copy has it. If there is none, a peer without a name stands in.
-func (c Copies) behind() (peers []Peer) {
+// outdatedPeers lists the workloads that could try the content once their copy has it. If there is none, a peer without a name stands in.
+func (c Copies) outdatedPeers() (peers []Peer) {
 	for _, other := range c.All {
 		for i := range other.Consumers {
-			if consumer := &other.Consumers[i]; consumer.Rollout.Replicas > 0 && !consumer.lends() {
-				peers = append(peers, consumer.in(Behind))
+			if consumer := &other.Consumers[i]; consumer.Rollout.Replicas > 0 && !consumer.isReferenced() {
+				peers = append(peers, consumer.asPeer(CopyOutdated))
 			}
 		}
 	}
 	if len(peers) == 0 {
-		return []Peer{{State: Behind}}
+		return []Peer{{State: CopyOutdated}}
 	}
 	return peers
 }

@@ -23,7 +23,7 @@ func minute(n int) time.Time { return time.Unix(1e9, 0).Add(time.Duration(n) * t
 // tried, if any, and passes or keeps crashing.
 type tenant struct {
 	name, contents string
-	tried          byte
+	restartedWith  byte
 	passes, paused bool
 	// steadySince is the minute since which a Pod that has the last content without a restart is ready, zero for none.
 	steadySince int
@@ -35,10 +35,10 @@ func (n tenant) copy(p policy.Policy) Copy {
 		since := minute(60*i + len(n.name)) // Each copy has its own dates.
 		if i > 0 {
 			span := observation.Span{Since: record.ChangedAt, Until: since}
-			record.Earlier = append(record.Earlier, observation.Stint{Span: span, Digest: record.Fingerprint})
+			record.Previous = append(record.Previous, observation.PreviousVersion{Span: span, Digest: record.Fingerprint})
 		}
 		record.ChangedAt, record.Fingerprint = since, []byte{n.contents[i]}
-		if n.contents[i] != n.tried {
+		if n.contents[i] != n.restartedWith {
 			continue
 		}
 		began := metav1.NewMicroTime(since.Add(time.Minute))
@@ -50,20 +50,20 @@ func (n tenant) copy(p policy.Policy) Copy {
 		request.Status.History = []v1alpha1.RestartRecord{restart}
 		request.Status.CurrentRollout = &v1alpha1.Rollout{Stamp: began.Format(time.RFC3339), Issued: true, Covers: sources}
 	}
-	if record.FirstSight = minute(len(n.name)); len(n.contents) == 1 || n.steadySince > 0 {
+	if record.FirstReadAt = minute(len(n.name)); len(n.contents) == 1 || n.steadySince > 0 {
 		request = nil
 	}
-	found := Copy{Record: record, Supplies: !p.RestrictsCanaries() || n.name == "staging"}
-	if found.Supplies || n.name == "prod" {
+	found := Copy{Record: record, InCanaryNamespace: !p.HasCanaryNamespaces() || n.name == "staging"}
+	if found.InCanaryNamespace || n.name == "prod" {
 		found.Consumers = []Consumer{{
-			ID: ID{Namespace: n.name, Kind: v1alpha1.Deployment, Name: "web"}, Scope: policy.Scope{Policies: []policy.Policy{p}},
+			ID: ID{Namespace: n.name, Kind: v1alpha1.Deployment, Name: "web"}, Scope: policy.Effective{Policies: []policy.Policy{p}},
 			Rollout: rollout.State{Replicas: 1, Available: true, Paused: n.paused}, Request: request, ChangedAt: record.ChangedAt,
 		}}
 	}
 	return found
 }
 
-func TestWhomACopyWaitsFor(t *testing.T) {
+func TestWhichCanariesACopyWaitsFor(t *testing.T) {
 	const goes, leads = "goes", "is its own canary"
 	for name, tc := range map[string]struct {
 		restricted bool
@@ -72,20 +72,20 @@ func TestWhomACopyWaitsFor(t *testing.T) {
 		want       string
 	}{
 		"equal content has one canary":         {false, "ab", []tenant{{name: "dev", contents: "ab"}}, "dev is due"},
-		"the content has passed":               {false, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b', passes: true}}, goes},
-		"the content has failed":               {false, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b'}}, "dev has failed"},
-		"the failed copy was corrected":        {false, "ab", []tenant{{name: "dev", contents: "abc", tried: 'b'}}, "dev has failed"},
-		"the passed copy has moved on":         {false, "ab", []tenant{{name: "dev", contents: "abc", tried: 'b', passes: true}}, goes},
-		"other content has failed":             {false, "ax", []tenant{{name: "dev", contents: "ab", tried: 'b'}}, leads},
-		"content that returns is tried":        {false, "abab", []tenant{{name: "dev", contents: "aba", tried: 'b'}}, leads},
+		"the content has passed":               {false, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b', passes: true}}, goes},
+		"the content has failed":               {false, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b'}}, "dev has failed"},
+		"the failed copy was corrected":        {false, "ab", []tenant{{name: "dev", contents: "abc", restartedWith: 'b'}}, "dev has failed"},
+		"the passed copy has moved on":         {false, "ab", []tenant{{name: "dev", contents: "abc", restartedWith: 'b', passes: true}}, goes},
+		"other content has failed":             {false, "ax", []tenant{{name: "dev", contents: "ab", restartedWith: 'b'}}, leads},
+		"content that returns is tried":        {false, "abab", []tenant{{name: "dev", contents: "aba", restartedWith: 'b'}}, leads},
 		"the canary comes from staging":        {true, "ab", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "ab"}}, "staging is due"},
 		"a held canary is awaited there":       {true, "ab", []tenant{{name: "staging", contents: "ab", paused: true}}, "staging is held"},
-		"an outsider passes for nobody":        {true, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b', passes: true}, {name: "staging", contents: "a"}}, "staging is behind"},
-		"an outsider blocks nobody":            {true, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b'}, {name: "staging", contents: "ab", tried: 'b', passes: true}}, goes},
+		"an outsider passes for nobody":        {true, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b', passes: true}, {name: "staging", contents: "a"}}, "staging is behind"},
+		"an outsider blocks nobody":            {true, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b'}, {name: "staging", contents: "ab", restartedWith: 'b', passes: true}}, goes},
 		"own content waits for no copy":        {true, "ax", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "a"}}, leads},
 		"staging has got other content":        {true, "ab", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "ax"}}, "staging is behind"},
 		"the last of the bad copies waits":     {true, "ab", []tenant{{name: "dev", contents: "abc"}, {name: "staging", contents: "ax"}}, "staging is behind"},
-		"failed content returns":               {true, "abab", []tenant{{name: "staging", contents: "aba", tried: 'b'}}, "staging is behind"},
+		"failed content returns":               {true, "abab", []tenant{{name: "staging", contents: "aba", restartedWith: 'b'}}, "staging is behind"},
 		"staging was deployed, and soaks":      {true, "ab", []tenant{{name: "staging", contents: "ab", steadySince: 599}}, "staging is trying"},
 		"staging was deployed, and has lasted": {true, "ab", []tenant{{name: "staging", contents: "ab", steadySince: 500}}, goes},
 		"a rollback waits for no copy":         {true, "aba", []tenant{{name: "dev", contents: "aba"}, {name: "staging", contents: "ab"}}, leads},
@@ -97,24 +97,24 @@ func TestWhomACopyWaitsFor(t *testing.T) {
 		}
 		p, _ := policy.Parse(&v1alpha1.ClusterKickPolicy{Spec: v1alpha1.ClusterKickPolicySpec{Restart: restart}})
 		own := tenant{name: "prod", contents: tc.own}.copy(p)
-		local := Shared{Consumers: own.Consumers}
-		if !own.Supplies {
+		local := SourceConsumers{Consumers: own.Consumers}
+		if !own.InCanaryNamespace {
 			own.Consumers = nil
 		}
 		copies := Copies{Policy: p, Own: own, All: []Copy{own}}
 		pods := map[ID][]freshness.Pod{}
 		for _, other := range tc.others {
-			pods[ID{Namespace: other.name, Kind: v1alpha1.Deployment, Name: "web"}] = []freshness.Pod{{Health: freshness.Health{SteadySince: minute(other.steadySince)}}}
+			pods[ID{Namespace: other.name, Kind: v1alpha1.Deployment, Name: "web"}] = []freshness.Pod{{Health: freshness.Health{StableSince: minute(other.steadySince)}}}
 			copies.All = append(copies.All, other.copy(p))
 		}
 		self := local.Consumers[0]
-		peers := &Peers{Self: self.ID, Of: map[deps.Source]Shared{bundle: local}, Copies: map[deps.Source][]Copies{bundle: {copies}}, Pods: pods}
-		verdict := peers.Place(Question{Scope: self.Scope, Brings: freshness.Changes{bundle: self.ChangedAt}, Available: true, Now: minute(600)})
+		peers := &Peers{Self: self.ID, BySource: map[deps.Source]SourceConsumers{bundle: local}, Copies: map[deps.Source][]Copies{bundle: {copies}}, Pods: pods}
+		assignment := peers.Assign(Input{Scope: self.Scope, ChangesToDeliver: freshness.Changes{bundle: self.ChangedAt}, Available: true, Now: minute(600)})
 		got := goes
-		if len(verdict.Awaited) > 0 {
-			states := map[State]string{Behind: "is behind", Held: "is held", Due: "is due", Trying: "is trying", Failed: "has failed"}
-			got = fmt.Sprint(verdict.Awaited[0].Namespace, " ", states[verdict.Awaited[0].State])
-		} else if len(verdict.Leads) > 0 {
+		if len(assignment.WaitsFor) > 0 {
+			states := map[State]string{CopyOutdated: "is behind", Blocked: "is held", AboutToRestart: "is due", Restarting: "is trying", Failed: "has failed"}
+			got = fmt.Sprint(assignment.WaitsFor[0].Namespace, " ", states[assignment.WaitsFor[0].State])
+		} else if len(assignment.Roles) > 0 {
 			got = leads
 		}
 		if got != tc.want {

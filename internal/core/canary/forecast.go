@@ -13,30 +13,30 @@ import (
 // one name for copies, and knows nothing of their content.
 type Forecast struct {
 	Policy    policy.Policy
-	consumers map[deps.Source][]*prospect
+	consumers map[deps.Source][]*forecastConsumer
 }
 
-// prospect is a consumer before any change.
-type prospect struct {
+// forecastConsumer is a consumer before any change.
+type forecastConsumer struct {
 	Peer
-	scope policy.Scope
-	// takesPart is true if it can be a canary or wait for one, selected if the policy applies to it, and supplies if its namespace may
+	scope policy.Effective
+	// participates is true if it can be a canary or wait for one, selected if the policy applies to it, and supplies if its namespace may
 	// supply the canaries of shared sources.
-	takesPart, selected, supplies bool
+	participates, selected, inCanaryNamespace bool
 }
 
 // Add notes a consumer with the sources that count for it. Supplies is true if the policy's canaryNamespaces admit its namespace.
-func (f *Forecast) Add(c *Consumer, supplies bool, sources []deps.Source) {
+func (f *Forecast) Add(c *Consumer, inCanaryNamespace bool, sources []deps.Source) {
 	if !c.Scope.Managed() || c.Rollout.Replicas == 0 {
 		return
 	}
-	added := &prospect{Peer: c.in(Due), scope: c.Scope, takesPart: c.takesPart(), supplies: supplies}
+	added := &forecastConsumer{Peer: c.asPeer(AboutToRestart), scope: c.Scope, participates: c.participates(), inCanaryNamespace: inCanaryNamespace}
 	added.selected = slices.Contains(c.Scope.Names(), f.Policy.Name)
 	if c.Rollout.OnDelete || c.Rollout.Paused {
-		added.State = Held
+		added.State = Blocked
 	}
 	if f.consumers == nil {
-		f.consumers = map[deps.Source][]*prospect{}
+		f.consumers = map[deps.Source][]*forecastConsumer{}
 	}
 	for _, source := range sources {
 		f.consumers[source] = append(f.consumers[source], added)
@@ -64,18 +64,18 @@ func (f *Forecast) Sources() []deps.Source {
 	return slices.Compact(sources)
 }
 
-// Across returns the order among all namespaces of the policy, as if the policy listed the source in sharedSources. It leaves out the
+// AcrossNamespaces returns the order among all namespaces of the policy, as if the policy listed the source in sharedSources. It leaves out the
 // workloads for which only another policy does.
-func (f *Forecast) Across(source deps.Source) Order {
+func (f *Forecast) AcrossNamespaces(source deps.Source) Order {
 	var all, candidates []Peer
 	for _, p := range f.consumers[source] {
-		sharedByOther := !f.Policy.Shares(source) && p.scope.Where(func(other policy.Policy) bool { return other.Shares(source) }).Managed()
+		sharedByOther := !f.Policy.SharesSource(source) && p.scope.Filter(func(other policy.Policy) bool { return other.SharesSource(source) }).Managed()
 		if !p.selected || sharedByOther {
 			continue
 		}
 		peer := p.Peer
-		peer.Designated = f.Policy.RestrictsCanaries()
-		if all = append(all, peer); p.supplies {
+		peer.InCanaryNamespace = f.Policy.HasCanaryNamespaces()
+		if all = append(all, peer); p.inCanaryNamespace {
 			candidates = append(candidates, peer)
 		}
 	}
@@ -85,20 +85,20 @@ func (f *Forecast) Across(source deps.Source) Order {
 // Orders lists the orders in which a workload would wait for a canary: those within a namespace, and those of the shared sources.
 func (f *Forecast) Orders() (local, shared []Order) {
 	for _, source := range f.Sources() {
-		if f.Policy.Shares(source) {
-			shared = append(shared, f.Across(source))
+		if f.Policy.SharesSource(source) {
+			shared = append(shared, f.AcrossNamespaces(source))
 		}
-		isLocal := func(p policy.Policy) bool { return !p.Shares(source) }
-		peers, places, concerned := map[string][]Peer{}, map[string]int{}, map[string]bool{}
+		isLocal := func(p policy.Policy) bool { return !p.SharesSource(source) }
+		peers, canaryCounts, affected := map[string][]Peer{}, map[string]int{}, map[string]bool{}
 		for _, p := range f.consumers[source] {
-			if in := p.Namespace; p.takesPart {
-				peers[in], places[in] = append(peers[in], p.Peer), max(places[in], p.scope.Where(isLocal).Canaries())
-				concerned[in] = concerned[in] || p.selected
+			if in := p.Namespace; p.participates {
+				peers[in], canaryCounts[in] = append(peers[in], p.Peer), max(canaryCounts[in], p.scope.Filter(isLocal).Canaries())
+				affected[in] = affected[in] || p.selected
 			}
 		}
 		for _, in := range slices.Sorted(maps.Keys(peers)) {
-			if concerned[in] {
-				local = append(local, orderOf(source, peers[in], peers[in], places[in]))
+			if affected[in] {
+				local = append(local, orderOf(source, peers[in], peers[in], canaryCounts[in]))
 			}
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-func TestAForecastNamesWhoGoesFirst(t *testing.T) {
+func TestAForecastNamesTheCanaries(t *testing.T) {
 	ca := []deps.Source{{Kind: v1alpha1.ConfigMap, Name: "ca"}}
 	separate := policy.Policy{Name: "all", Cluster: true, Canaries: 1}
 	sharing := policy.Policy{Name: "all", Cluster: true, Canaries: 1, SharedSources: ca}
@@ -34,7 +34,7 @@ func TestAForecastNamesWhoGoesFirst(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			forecast, scope := &Forecast{Policy: tc.policy}, policy.Scope{Policies: append(tc.beside, tc.policy)}
+			forecast, scope := &Forecast{Policy: tc.policy}, policy.Effective{Policies: append(tc.beside, tc.policy)}
 			for _, namespace := range []string{"a", "b"} {
 				for replicas := range int32(3) { // The first runs no Pod.
 					id := ID{Namespace: namespace, Kind: v1alpha1.Deployment, Name: fmt.Sprint("web-", replicas)}

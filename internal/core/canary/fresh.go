@@ -14,14 +14,14 @@ import (
 func (p *Peers) freshPeers(candidates []candidate, peers []Peer, source deps.Source, soak time.Duration, now time.Time) (fresh []Peer) {
 	for _, c := range candidates {
 		proves := slices.ContainsFunc(peers, func(peer Peer) bool { return peer.ID == c.ID })
-		if !proves || c.Rollout.Replicas == 0 || c.lends() {
+		if !proves || c.Rollout.Replicas == 0 || c.isReferenced() {
 			continue
 		}
-		peer := c.in(Trying)
+		peer := c.asPeer(Restarting)
 		pods, listed := p.Pods[c.ID]
-		peer.Unlisted, peer.SoakEndsAt = !listed, soakEnd(c.withContent(pods, source), soak)
+		peer.NeedsPodList, peer.SoakEndsAt = !listed, soakEnd(c.withContent(pods, source), soak)
 		peer.Crashing = slices.ContainsFunc(pods, func(pod freshness.Pod) bool { return pod.Crashing })
-		if lasted := !peer.SoakEndsAt.IsZero() && !now.Before(peer.SoakEndsAt); lasted && !peer.Crashing {
+		if soaked := !peer.SoakEndsAt.IsZero() && !now.Before(peer.SoakEndsAt); soaked && !peer.Crashing {
 			peer.State = Passed
 		}
 		fresh = append(fresh, peer)
@@ -32,16 +32,16 @@ func (p *Peers) freshPeers(candidates []candidate, peers []Peer, source deps.Sou
 // withContent leaves out the Pods that prove nothing because they are older than the content, such as those below a partition.
 func (c candidate) withContent(pods []freshness.Pod, source deps.Source) []freshness.Pod {
 	return slices.DeleteFunc(slices.Clone(pods), func(pod freshness.Pod) bool {
-		hasKeptIt := !pod.ScheduledAt.Before(c.earlier.Since) && pod.ScheduledAt.Before(c.earlier.Until)
-		return freshness.ReadBefore(source, c.change, []freshness.Pod{pod}) && !hasKeptIt && !c.Trusts
+		hasSameContent := !pod.ScheduledAt.Before(c.earlier.Since) && pod.ScheduledAt.Before(c.earlier.Until)
+		return freshness.ReadBefore(source, c.changedAt, []freshness.Pod{pod}) && !hasSameContent && !c.TrustedByAdoption
 	})
 }
 
 // soakEnd returns when the first of the Pods will have stayed ready for the soak, zero if none is ready.
 func soakEnd(pods []freshness.Pod, soak time.Duration) (end time.Time) {
 	for _, pod := range pods {
-		if !pod.Terminating() && !pod.SteadySince.IsZero() {
-			end = instant.Earliest(end, pod.SteadySince.Add(soak+time.Second)) // The timestamps of Pods have whole seconds.
+		if !pod.Terminating() && !pod.StableSince.IsZero() {
+			end = instant.Earliest(end, pod.StableSince.Add(soak+time.Second)) // The timestamps of Pods have whole seconds.
 		}
 	}
 	return end

@@ -13,7 +13,7 @@ import (
 func TestOnlyPodsWithTheContentSoakForADeployedCanary(t *testing.T) {
 	since := func(scheduled int) freshness.Pod {
 		return freshness.Pod{
-			ScheduledAt: minute(scheduled), Fetches: []deps.Reference{{Source: bundle}}, Health: freshness.Health{SteadySince: minute(scheduled)},
+			ScheduledAt: minute(scheduled), SourceRefs: []deps.Reference{{Source: bundle}}, Health: freshness.Health{StableSince: minute(scheduled)},
 		}
 	}
 	for name, tc := range map[string]struct {
@@ -24,14 +24,14 @@ func TestOnlyPodsWithTheContentSoakForADeployedCanary(t *testing.T) {
 		want     State
 	}{
 		"a new Pod has lasted":                {"ab", []freshness.Pod{since(10), since(100)}, false, Passed},
-		"only a Pod below a partition has":    {"ab", []freshness.Pod{since(10), since(199)}, false, Trying},
-		"no Pod has the content":              {"ab", []freshness.Pod{since(10)}, false, Trying},
+		"only a Pod below a partition has":    {"ab", []freshness.Pod{since(10), since(199)}, false, Restarting},
+		"no Pod has the content":              {"ab", []freshness.Pod{since(10)}, false, Restarting},
 		"a Pod has kept content that is back": {"aba", []freshness.Pod{since(10)}, false, Passed},
 		"the policy trusts the Pods":          {"a", []freshness.Pod{since(1)}, true, Passed},
 	} {
 		staging := tenant{name: "staging", contents: tc.contents}.copy(policy.Policy{})
 		web := &staging.Consumers[0]
-		web.Request, web.Trusts = &v1alpha1.KickRequest{}, tc.trusts
+		web.Request, web.TrustedByAdoption = &v1alpha1.KickRequest{}, tc.trusts
 		candidates := Copies{Own: staging, All: []Copy{staging}}.candidates(staging.Record.ChangedAt)
 		peers := &Peers{Pods: map[ID][]freshness.Pod{web.ID: tc.pods}}
 		if got := peers.freshPeers(candidates, []Peer{{ID: web.ID}}, bundle, 5*time.Minute, minute(200)); got[0].State != tc.want {

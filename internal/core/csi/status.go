@@ -29,10 +29,10 @@ type Status struct {
 	Unversioned bool
 }
 
-// Seen completes a status that was last written at an instant. The status before it is nil at a first sight.
+// NextStatus completes a status that was last written at an instant. The status before it is nil at a first sight.
 //
 // The object has no history. Its generation counts its changes, so a first sight shows that it has changed, but not how.
-func Seen(before *Status, next Status, writtenAt time.Time) Status {
+func NextStatus(before *Status, next Status, writtenAt time.Time) Status {
 	known := before != nil && before.UID == next.UID
 	switch {
 	case next.Generation <= 1:
@@ -48,19 +48,19 @@ func Seen(before *Status, next Status, writtenAt time.Time) Status {
 // Report holds the statuses of one namespace.
 type Report struct {
 	Statuses []Status
-	// Unreadable says why the statuses are not known, empty if they are.
-	Unreadable string
+	// Unavailable says why the statuses are not known, empty if they are.
+	Unavailable string
 	// Watched is true if the reader has followed the statuses, and so can tell a new version from another write.
 	Watched bool
 }
 
 // Rotated reports whether the files of some Pod may have changed, for one of the classes.
 func (r Report) Rotated(classes []deps.Reference) bool {
-	return slices.ContainsFunc(r.Statuses, func(status Status) bool { return !status.RotatedAt.IsZero() && Among(classes, status.Class) })
+	return slices.ContainsFunc(r.Statuses, func(status Status) bool { return !status.RotatedAt.IsZero() && ContainsClass(classes, status.Class) })
 }
 
-// Among reports whether a class is one of the classes.
-func Among(classes []deps.Reference, name string) bool {
+// ContainsClass reports whether a class is one of the classes.
+func ContainsClass(classes []deps.Reference, name string) bool {
 	return slices.ContainsFunc(classes, func(class deps.Reference) bool { return class.Name == name })
 }
 
@@ -88,7 +88,7 @@ func Classes(spec *corev1.PodSpec) []deps.Reference {
 		for _, container := range slices.Concat(spec.InitContainers, spec.Containers) {
 			if slices.ContainsFunc(container.VolumeMounts, func(mount corev1.VolumeMount) bool { return mount.Name == volume }) {
 				reader := deps.Reader{Container: container.Name, Channel: deps.Volume}
-				uses = append(uses, deps.Reference{Source: Source(class), Readers: []deps.Reader{reader}, Whole: true})
+				uses = append(uses, deps.Reference{Source: Source(class), Readers: []deps.Reader{reader}, AllKeys: true})
 			}
 		}
 	}

@@ -15,8 +15,8 @@ func TestDeclarationsAsPeopleTypeThem(t *testing.T) {
 	for _, text := range []string{
 		"secret/licence,configmap/flags", " Secret/licence ,\n\tcm/flags,\n", "secrets/licence ConfigMaps/flags", "secret / licence; cm/flags",
 	} {
-		own := map[string]string{deps.ExtraSources: text}
-		if got := fmt.Sprint(deps.Declarations(own), deps.Typos(own, nil)); got != "[Secret/licence ConfigMap/flags] []" {
+		workloadAnnotations := map[string]string{deps.ExtraSources: text}
+		if got := fmt.Sprint(deps.DeclaredSources(workloadAnnotations), deps.DeclarationProblems(workloadAnnotations, nil)); got != "[Secret/licence ConfigMap/flags] []" {
 			t.Errorf("%q gives %s", text, got)
 		}
 	}
@@ -42,23 +42,23 @@ func TestATypoInADeclarationSaysWhatToWrite(t *testing.T) {
 		{set{"wave.pusher.com/extra-secrets": "a"}, set{deps.ExtraSources: "cm/a, b"}, `on the Pod template: "b" has no kind`, 0},
 		{nil, set{"kick.dev/extra-source": "cm/a"}, "on the Pod template: KICK does not read this annotation", 0},
 	} {
-		typos := deps.Typos(tc.own, tc.pod)
-		if len(typos) != 1 || !strings.Contains(typos[0], tc.says) || len(deps.Declarations(tc.own)) != tc.counts {
-			t.Errorf("%.80v: %q, want %q and %d sources", tc.own, typos, tc.says, tc.counts)
+		problems := deps.DeclarationProblems(tc.own, tc.pod)
+		if len(problems) != 1 || !strings.Contains(problems[0], tc.says) || len(deps.DeclaredSources(tc.own)) != tc.counts {
+			t.Errorf("%.80v: %q, want %q and %d sources", tc.own, problems, tc.says, tc.counts)
 		}
 	}
 }
 
 func TestAnAnnotationAddsOptionalSourcesAsAWhole(t *testing.T) {
 	db, licence := deps.Source{Kind: v1alpha1.Secret, Name: "db"}, deps.Source{Kind: v1alpha1.Secret, Name: "licence"}
-	app, anybody := deps.Reader{Container: "app"}, deps.Reader{Channel: deps.Unspecified}
+	app, anyContainer := deps.Reader{Container: "app"}, deps.Reader{Channel: deps.Unspecified}
 	read := deps.Reference{Source: db, Readers: []deps.Reader{app}, Keys: []string{"k"}, Required: true}
 	for origin, first := range map[deps.Origin]deps.Reference{
-		deps.Foreign:  read,
-		deps.Declared: {Source: db, Origin: deps.Declared, Readers: []deps.Reader{anybody, app}, Whole: true, Required: true},
+		deps.OtherTool: read,
+		deps.Declared:  {Source: db, Origin: deps.Declared, Readers: []deps.Reader{anyContainer, app}, AllKeys: true, Required: true},
 	} {
-		want := []deps.Reference{first, {Source: licence, Origin: origin, Readers: []deps.Reader{anybody}, Whole: true}}
-		if diff := cmp.Diff(want, deps.With([]deps.Reference{read}, origin, licence, db, licence)); diff != "" {
+		want := []deps.Reference{first, {Source: licence, Origin: origin, Readers: []deps.Reader{anyContainer}, AllKeys: true}}
+		if diff := cmp.Diff(want, deps.WithAnnotated([]deps.Reference{read}, origin, licence, db, licence)); diff != "" {
 			t.Errorf("origin %d (-want +got):\n%s", origin, diff)
 		}
 	}

@@ -21,7 +21,7 @@ func keysOfDB(t *testing.T, spec corev1.PodSpec) deps.Reference {
 	return references[0]
 }
 
-func environment(variables ...corev1.EnvVar) corev1.PodSpec {
+func envReferences(variables ...corev1.EnvVar) corev1.PodSpec {
 	return corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Env: variables}}}
 }
 
@@ -57,37 +57,37 @@ func TestExtractListsConsumedAndRequiredKeys(t *testing.T) {
 		want deps.Reference
 	}{
 		"a variable": {
-			environment(secretKey("db"), secretKey("db")),
+			envReferences(secretKey("db"), secretKey("db")),
 			deps.Reference{Keys: []string{"k"}, Required: true, RequiredKeys: []string{"k"}},
 		},
 		"an optional variable": {
-			environment(optionalKey("db")),
+			envReferences(optionalKey("db")),
 			deps.Reference{Keys: []string{"k"}},
 		},
 		"a key that is optional here and required there": {
-			environment(optionalKey("db"), secretKey("db")),
+			envReferences(optionalKey("db"), secretKey("db")),
 			deps.Reference{Keys: []string{"k"}, Required: true, RequiredKeys: []string{"k"}},
 		},
-		"envFrom":                 {envFrom, deps.Reference{Whole: true, Required: true}},
-		"envFrom beside one key":  {both, deps.Reference{Whole: true, Required: true, RequiredKeys: []string{"k"}}},
-		"a whole volume":          {secretVolume(corev1.SecretVolumeSource{}, ""), deps.Reference{Whole: true, Required: true}},
-		"a volume nobody mounts":  {secretVolume(corev1.SecretVolumeSource{}), deps.Reference{Whole: true}},
+		"envFrom":                 {envFrom, deps.Reference{AllKeys: true, Required: true}},
+		"envFrom beside one key":  {both, deps.Reference{AllKeys: true, Required: true, RequiredKeys: []string{"k"}}},
+		"a whole volume":          {secretVolume(corev1.SecretVolumeSource{}, ""), deps.Reference{AllKeys: true, Required: true}},
+		"a volume nobody mounts":  {secretVolume(corev1.SecretVolumeSource{}), deps.Reference{AllKeys: true}},
 		"items nobody mounts":     {secretVolume(corev1.SecretVolumeSource{Items: items}), deps.Reference{Keys: []string{"ca", "cert", "key"}}},
-		"an optional volume":      {secretVolume(corev1.SecretVolumeSource{Optional: &isTrue}, ""), deps.Reference{Whole: true}},
+		"an optional volume":      {secretVolume(corev1.SecretVolumeSource{Optional: &isTrue}, ""), deps.Reference{AllKeys: true}},
 		"one file by its subPath": {secretVolume(corev1.SecretVolumeSource{}, "ca"), deps.Reference{Keys: []string{"ca"}, Required: true}},
 		"one file, with a dot":    {secretVolume(corev1.SecretVolumeSource{}, "./ca"), deps.Reference{Keys: []string{"ca"}, Required: true}},
-		"the whole, with a dot":   {secretVolume(corev1.SecretVolumeSource{}, "."), deps.Reference{Whole: true, Required: true}},
+		"the whole, with a dot":   {secretVolume(corev1.SecretVolumeSource{}, "."), deps.Reference{AllKeys: true, Required: true}},
 		"one file, by the link the kubelet makes": {
 			secretVolume(corev1.SecretVolumeSource{}, "..data/ca"), deps.Reference{Keys: []string{"ca"}, Required: true},
 		},
 		"the whole, by the link the kubelet makes": {
-			secretVolume(corev1.SecretVolumeSource{}, "..data"), deps.Reference{Whole: true, Required: true},
+			secretVolume(corev1.SecretVolumeSource{}, "..data"), deps.Reference{AllKeys: true, Required: true},
 		},
 		"one item, by the link the kubelet makes": {
 			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, "./..data/tls/key.pem"), deps.Reference{Keys: []string{"key"}},
 		},
 		"one file and the whole": {
-			secretVolume(corev1.SecretVolumeSource{}, "ca", ""), deps.Reference{Whole: true, Required: true},
+			secretVolume(corev1.SecretVolumeSource{}, "ca", ""), deps.Reference{AllKeys: true, Required: true},
 		},
 		"the items of a volume": {
 			secretVolume(corev1.SecretVolumeSource{Items: items}, ""),

@@ -9,44 +9,44 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// part is one Secret or ConfigMap whose content a volume holds.
-type part struct {
+// volumeSource is one Secret or ConfigMap whose content a volume holds.
+type volumeSource struct {
 	source Source
 	// items are the keys that the volume holds, nil for all.
 	items    []corev1.KeyToPath
 	optional bool
 }
 
-// partsOf lists the Secrets and ConfigMaps whose content a volume holds.
-func partsOf(volume *corev1.Volume) []part {
-	var parts []part
+// volumeSourcesOf lists the Secrets and ConfigMaps whose content a volume holds.
+func volumeSourcesOf(volume *corev1.Volume) []volumeSource {
+	var parts []volumeSource
 	if from := volume.Secret; from != nil {
-		parts = append(parts, part{Source{v1alpha1.Secret, from.SecretName}, from.Items, isTrue(from.Optional)})
+		parts = append(parts, volumeSource{Source{v1alpha1.Secret, from.SecretName}, from.Items, isTrue(from.Optional)})
 	}
 	if from := volume.ConfigMap; from != nil {
-		parts = append(parts, part{Source{v1alpha1.ConfigMap, from.Name}, from.Items, isTrue(from.Optional)})
+		parts = append(parts, volumeSource{Source{v1alpha1.ConfigMap, from.Name}, from.Items, isTrue(from.Optional)})
 	}
 	if volume.Projected == nil {
 		return parts
 	}
 	for _, projection := range volume.Projected.Sources {
 		if from := projection.Secret; from != nil {
-			parts = append(parts, part{Source{v1alpha1.Secret, from.Name}, from.Items, isTrue(from.Optional)})
+			parts = append(parts, volumeSource{Source{v1alpha1.Secret, from.Name}, from.Items, isTrue(from.Optional)})
 		}
 		if from := projection.ConfigMap; from != nil {
-			parts = append(parts, part{Source{v1alpha1.ConfigMap, from.Name}, from.Items, isTrue(from.Optional)})
+			parts = append(parts, volumeSource{Source{v1alpha1.ConfigMap, from.Name}, from.Items, isTrue(from.Optional)})
 		}
 	}
 	return parts
 }
 
-// uses lists the use of the part by each mount of its volume. The kubelet requires all items, whichever a mount shows.
-func (p part) uses(mounts []mount) (uses []Reference) {
+// references lists the use of the part by each mount of its volume. The kubelet requires all items, whichever a mount shows.
+func (p volumeSource) references(mounts []mount) (uses []Reference) {
 	if len(mounts) == 0 {
 		mounts, p.optional = []mount{{}}, true // The kubelet leaves such a volume out, so that no Pod waits for it.
 	}
 	for _, m := range mounts {
-		reference := use(p.source, Reader{Container: m.container, Channel: Volume}, p.optional, p.keysAt(m.subPath)...)
+		reference := newReference(p.source, Reader{Container: m.container, Channel: Volume}, p.optional, p.keysAt(m.subPath)...)
 		if !p.optional {
 			reference.RequiredKeys = p.keysAt("")
 		}
@@ -56,7 +56,7 @@ func (p part) uses(mounts []mount) (uses []Reference) {
 }
 
 // keysAt lists the keys that a mount with this subPath shows. Nil means all keys.
-func (p part) keysAt(subPath string) []string {
+func (p volumeSource) keysAt(subPath string) []string {
 	if len(p.items) == 0 {
 		if subPath == "" {
 			return nil
@@ -64,21 +64,21 @@ func (p part) keysAt(subPath string) []string {
 		key, _, _ := strings.Cut(subPath, "/")
 		return []string{key}
 	}
-	var all, shown []string
+	var all, visible []string
 	for _, item := range p.items {
 		all = append(all, item.Key)
-		if shows := clean(item.Path); within(shows, subPath) || within(subPath, shows) {
-			shown = append(shown, item.Key)
+		if itemPath := cleanPath(item.Path); isWithin(itemPath, subPath) || isWithin(subPath, itemPath) {
+			visible = append(visible, item.Key)
 		}
 	}
-	if len(shown) == 0 {
+	if len(visible) == 0 {
 		return all // A subPath that shows nothing is no reason to miss a change.
 	}
-	return shown
+	return visible
 }
 
-// clean writes a path in a volume in its shortest form, empty for all of the volume. The API server admits "./app.conf" and "app.conf/".
-func clean(shown string) string { return strings.Trim(path.Clean("/"+shown), "/") }
+// cleanPath writes a path in a volume in its shortest form, empty for all of the volume. The API server admits "./app.conf" and "app.conf/".
+func cleanPath(visible string) string { return strings.Trim(path.Clean("/"+visible), "/") }
 
 // withoutDataDir strips the kubelet's own directory from a subPath. The kubelet writes the files of a volume into a directory
 // whose name begins with two dots, and links ..data to it. No key can begin with two dots.
@@ -90,8 +90,8 @@ func withoutDataDir(subPath string) string {
 	return file
 }
 
-// within reports whether a path is the directory or lies in it; everything lies in the empty path.
-func within(path, directory string) bool {
+// isWithin reports whether a path is the directory or lies in it; everything lies in the empty path.
+func isWithin(path, directory string) bool {
 	return directory == "" || path == directory || strings.HasPrefix(path, directory+"/")
 }
 

@@ -12,11 +12,11 @@ import (
 
 var db = deps.Source{Kind: "Secret", Name: "db"}
 
-func TestWhenABudgetHoldsARestart(t *testing.T) {
-	up, down, foreign := Pod{Ready: true}, Pod{Name: "own", Own: true}, Pod{Name: "foreign"}
-	awaiting := func(pod Pod, source deps.Source) Pod { pod.Awaits = []deps.Source{source}; return pod }
+func TestWhenABudgetBlocksARestart(t *testing.T) {
+	up, down, foreign := Pod{Ready: true}, Pod{Name: "own", OfWorkload: true}, Pod{Name: "foreign"}
+	awaiting := func(pod Pod, source deps.Source) Pod { pod.MissingSources = []deps.Source{source}; return pod }
 	healthy, degraded := rollout.State{Available: true}, rollout.State{Available: true, Missing: 1}
-	halfway := rollout.State{Available: true, Missing: 2, Progress: rollout.Progress{Replaced: 1, Remaining: 2}}
+	partlyRolledOut := rollout.State{Available: true, Missing: 2, Progress: rollout.Progress{Updated: 1, Remaining: 2}}
 	for name, tc := range map[string]struct {
 		demanded int
 		pods     []Pod
@@ -30,64 +30,64 @@ func TestWhenABudgetHoldsARestart(t *testing.T) {
 		"a member is down":             {2, []Pod{up, up, down}, degraded, "Pod own is not ready"},
 		"a neighbour is down":          {2, []Pod{up, up, foreign}, healthy, "Pod foreign is not ready"},
 		"a member is gone":             {2, []Pod{up, up}, healthy, "only 2 of 3 Pods exist"},
-		"not counted yet":              {uncounted, []Pod{up, up, foreign}, healthy, "Pod foreign is not ready"},
+		"not counted yet":              {unknownDesired, []Pod{up, up, foreign}, healthy, "Pod foreign is not ready"},
 		"down for want of the change":  {2, []Pod{up, up, awaiting(down, db)}, degraded, ""},
 		"down for another source":      {2, []Pod{up, up, awaiting(down, deps.Source{Name: "mail"})}, degraded, "Pod own is not ready"},
 		"the neighbour needs the cure": {2, []Pod{up, up, awaiting(foreign, db)}, healthy, "Pod foreign is not ready"},
 		"the cure helps only one":      {2, []Pod{up, awaiting(down, db), foreign}, degraded, "Pod own and 1 more are not ready"},
-		"stuck on bad content":         {2, []Pod{up, up, down}, halfway, ""},
-		"the neighbour is stuck too":   {2, []Pod{up, up, down, foreign}, halfway, ""},
+		"stuck on bad content":         {2, []Pod{up, up, down}, partlyRolledOut, ""},
+		"the neighbour is stuck too":   {2, []Pod{up, up, down, foreign}, partlyRolledOut, ""},
 		"nothing left to lose":         {2, []Pod{up, up, down}, rollout.State{Missing: 1}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			budget := Budget{Name: "quorum", Expected: 3, Healthy: 2, Demanded: tc.demanded, Pods: tc.pods}
-			if _, because, _ := strings.Cut(Hold([]Budget{budget}, tc.workload, []deps.Source{db}), "because "); because != tc.because {
+			budget := Budget{Name: "quorum", Expected: 3, Healthy: 2, Desired: tc.demanded, Pods: tc.pods}
+			if _, because, _ := strings.Cut(Check([]Budget{budget}, tc.workload, []deps.Source{db}), "because "); because != tc.because {
 				t.Errorf("held because %q, want %q", because, tc.because)
 			}
 		})
 	}
 }
 
-func TestTheKubeletBlamesASourceByKindAndName(t *testing.T) {
+func TestKubeletMessagesNameASourceByKindAndName(t *testing.T) {
 	for message, want := range map[string]bool{
 		`secret "db" not found`: true, "couldn't find key password in Secret shop/db": true,
 		`configmap "db" not found`: false, "couldn't find key db in Secret shop/db-old": false,
 	} {
-		if got := blames(message, "shop", db); got != want {
+		if got := messageNamesSource(message, "shop", db); got != want {
 			t.Errorf("%s: %v", message, got)
 		}
 	}
 }
 
-func TestABudgetGuardsOnlyReadyMembersThatARestartCouldTake(t *testing.T) {
-	own, down, foreign := Pod{Own: true, Ready: true}, Pod{Name: "own", Own: true}, Pod{Name: "foreign"}
-	job, readyJob := Pod{Name: "job", Task: true}, Pod{Task: true, Ready: true}
-	keeping := func(keeps, missing int32) rollout.State {
-		return rollout.State{Available: true, Replicas: 3, Keeps: keeps, Missing: missing}
+func TestABudgetProtectsOnlyReadyPodsThatARestartCouldRemove(t *testing.T) {
+	own, down, foreign := Pod{OfWorkload: true, Ready: true}, Pod{Name: "own", OfWorkload: true}, Pod{Name: "foreign"}
+	job, readyJob := Pod{Name: "job", RunsToCompletion: true}, Pod{RunsToCompletion: true, Ready: true}
+	withMinAvailable := func(keeps, missing int32) rollout.State {
+		return rollout.State{Available: true, Replicas: 3, MinAvailable: keeps, Missing: missing}
 	}
-	counted := Budget{Expected: 3, Healthy: 2, Demanded: 2}
+	counted := Budget{Expected: 3, Healthy: 2, Desired: 2}
 	atLeast := func(n int32) Budget {
-		return Budget{Expected: 4, Healthy: 3, Demanded: 3, MinAvailable: new(intstr.FromInt32(n))}
+		return Budget{Expected: 4, Healthy: 3, Desired: 3, MinAvailable: new(intstr.FromInt32(n))}
 	}
-	unsynced := func(n int32) Budget { return Budget{Demanded: uncounted, MaxUnavailable: new(intstr.FromInt32(n))} }
+	unsynced := func(n int32) Budget { return Budget{Desired: unknownDesired, MaxUnavailable: new(intstr.FromInt32(n))} }
 	for name, tc := range map[string]struct {
 		budget   Budget
 		pods     []Pod
 		workload rollout.State
 		held     bool
 	}{
-		"the rollout surges":                  {counted, []Pod{own, own, down}, keeping(3, 1), false},
-		"the Pod that is down is its share":   {counted, []Pod{own, own, down}, keeping(2, 1), false},
-		"its share is larger":                 {counted, []Pod{own, own, down}, keeping(1, 1), true},
-		"it surges beside a sick neighbour":   {atLeast(3), []Pod{own, own, own, foreign}, keeping(3, 0), false},
-		"it takes one beside that neighbour":  {atLeast(3), []Pod{own, own, own, foreign}, keeping(2, 0), true},
-		"the Pod of a Job is not ready":       {atLeast(3), []Pod{own, own, own, job}, keeping(0, 0), false},
-		"a ready Job stands in for no member": {Budget{Demanded: 2}, []Pod{own, own, down, readyJob}, keeping(0, 1), true},
-		"a Job stops the count, with room":    {unsynced(2), []Pod{own, own, down, job}, keeping(0, 1), false},
-		"a Job stops the count, without room": {unsynced(1), []Pod{own, own, down, job}, keeping(0, 1), true},
+		"the rollout surges":                  {counted, []Pod{own, own, down}, withMinAvailable(3, 1), false},
+		"the Pod that is down is its share":   {counted, []Pod{own, own, down}, withMinAvailable(2, 1), false},
+		"its share is larger":                 {counted, []Pod{own, own, down}, withMinAvailable(1, 1), true},
+		"it surges beside a sick neighbour":   {atLeast(3), []Pod{own, own, own, foreign}, withMinAvailable(3, 0), false},
+		"it takes one beside that neighbour":  {atLeast(3), []Pod{own, own, own, foreign}, withMinAvailable(2, 0), true},
+		"the Pod of a Job is not ready":       {atLeast(3), []Pod{own, own, own, job}, withMinAvailable(0, 0), false},
+		"a ready Job stands in for no member": {Budget{Desired: 2}, []Pod{own, own, down, readyJob}, withMinAvailable(0, 1), true},
+		"a Job stops the count, with room":    {unsynced(2), []Pod{own, own, down, job}, withMinAvailable(0, 1), false},
+		"a Job stops the count, without room": {unsynced(1), []Pod{own, own, down, job}, withMinAvailable(0, 1), true},
 	} {
 		tc.budget.Pods = tc.pods
-		if hold := Hold([]Budget{tc.budget}, tc.workload, []deps.Source{db}); (hold != "") != tc.held {
+		if hold := Check([]Budget{tc.budget}, tc.workload, []deps.Source{db}); (hold != "") != tc.held {
 			t.Errorf("%s: hold %q", name, hold)
 		}
 	}

@@ -20,7 +20,7 @@ func secretOf(data entries) fingerprint.Content {
 	return fingerprint.Content{Kind: v1alpha1.Secret, Type: "Opaque", Data: data}
 }
 
-func TestDigestTellsDifferentContentApart(t *testing.T) {
+func TestDifferentContentHasDifferentDigests(t *testing.T) {
 	contents := map[string]fingerprint.Content{
 		"no data":                secretOf(nil),
 		"an empty value":         secretOf(entries{"a": {}}),

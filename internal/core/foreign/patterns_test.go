@@ -10,8 +10,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/foreign"
 )
 
-func listing(list string) foreign.Annotated {
-	return foreign.Annotated{Own: map[string]string{foreign.Usual().SecretReload: list}}
+func listing(list string) foreign.WorkloadAnnotations {
+	return foreign.WorkloadAnnotations{Workload: map[string]string{foreign.DefaultReloaderAnnotations().SecretReload: list}}
 }
 
 func secret(name string) deps.Source { return deps.Source{Kind: v1alpha1.Secret, Name: name} }
@@ -25,13 +25,13 @@ func TestAListNamesWhatReloaderWouldMatch(t *testing.T) {
 		{"(,db", "db", "(", "[Secret/db] []"},
 	} {
 		triggers := foreign.TriggersOf(v1alpha1.Reloader, listing(tc.list))
-		if !triggers.Names(secret(tc.names)) || triggers.Names(secret(tc.spares)) || fmt.Sprint(triggers.Listed()) != tc.listed {
+		if !triggers.Lists(secret(tc.names)) || triggers.Lists(secret(tc.spares)) || fmt.Sprint(triggers.Listed()) != tc.listed {
 			t.Errorf("%q has to name %s, spare %s and list %s", tc.list, tc.names, tc.spares, tc.listed)
 		}
 	}
 }
 
-func TestAHugeOrInvalidListIsCutAndNamed(t *testing.T) {
+func TestAHugeOrInvalidListIsTruncatedWithAWarning(t *testing.T) {
 	for _, tc := range []struct {
 		list, says string
 		most       int
@@ -44,12 +44,12 @@ func TestAHugeOrInvalidListIsCutAndNamed(t *testing.T) {
 		{strings.Repeat("name,", 50000), "only the first 500", 500},
 	} {
 		w := listing("d.*," + tc.list)
-		triggers, said := foreign.TriggersOf(v1alpha1.Reloader, w), strings.Join(new(foreign.Usual()).Unhonoured(w, false), "\n")
-		if kept := len(triggers[v1alpha1.Secret].Named()); kept > tc.most || !triggers.Names(secret("db")) {
+		triggers, warnings := foreign.TriggersOf(v1alpha1.Reloader, w), strings.Join(new(foreign.DefaultReloaderAnnotations()).Warnings(w, false), "\n")
+		if kept := len(triggers[v1alpha1.Secret].Patterns()); kept > tc.most || !triggers.Lists(secret("db")) {
 			t.Errorf("%.40q: keeps %d entries, want the first and at most %d", tc.list, kept, tc.most)
 		}
-		if !strings.Contains(said, tc.says) || len(said) > 600 {
-			t.Errorf("%.40q: says %.700q, want %q in few words", tc.list, said, tc.says)
+		if !strings.Contains(warnings, tc.says) || len(warnings) > 600 {
+			t.Errorf("%.40q: says %.700q, want %q in few words", tc.list, warnings, tc.says)
 		}
 	}
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/words"
 )
 
-// Names are the names of Reloader's annotations, which its flags can change. The tags are those under which Reloader publishes them.
+// ReloaderAnnotations are the names of Reloader's annotations, which its flags can change. The tags are those under which Reloader publishes them.
 //
 // Source: ReloaderOptions in pkg/common/common.go of stakater/Reloader.
-type Names struct {
+type ReloaderAnnotations struct {
 	Auto             string `json:"reloaderAutoAnnotation"`
 	Search           string `json:"autoSearchAnnotation"`
 	Match            string `json:"searchMatchAnnotation"`
@@ -34,49 +34,51 @@ type Names struct {
 }
 
 const (
-	// domain is part of the name of every annotation of Reloader that no flag has renamed.
-	domain = "reloader.stakater.com"
+	// reloaderDomain is part of the name of every annotation of Reloader that no flag has renamed.
+	reloaderDomain = "reloader.stakater.com"
 	// lastReloaded begins the mark that Reloader leaves on a Pod template.
-	lastReloaded = domain + "/last-reloaded-from"
+	lastReloaded = reloaderDomain + "/last-reloaded-from"
 )
 
-var usual = Names{
-	Auto:             domain + "/auto",
-	Search:           domain + "/search",
-	Match:            domain + "/match",
-	Ignore:           domain + "/ignore",
-	PausePeriod:      "deployment." + domain + "/pause-period",
-	PausedAt:         "deployment." + domain + "/paused-at",
-	RolloutStrategy:  domain + "/rollout-strategy",
-	SecretAuto:       "secret." + domain + "/auto",
-	SecretReload:     "secret." + domain + "/reload",
-	SecretExclude:    "secrets.exclude." + domain + "/reload",
-	ConfigMapAuto:    "configmap." + domain + "/auto",
-	ConfigMapReload:  "configmap." + domain + "/reload",
-	ConfigMapExclude: "configmaps.exclude." + domain + "/reload",
-	ClassAuto:        "secretproviderclass." + domain + "/auto",
-	ClassReload:      "secretproviderclass." + domain + "/reload",
-	ClassExclude:     "secretproviderclasses.exclude." + domain + "/reload",
+var defaultAnnotations = ReloaderAnnotations{
+	Auto:             reloaderDomain + "/auto",
+	Search:           reloaderDomain + "/search",
+	Match:            reloaderDomain + "/match",
+	Ignore:           reloaderDomain + "/ignore",
+	PausePeriod:      "deployment." + reloaderDomain + "/pause-period",
+	PausedAt:         "deployment." + reloaderDomain + "/paused-at",
+	RolloutStrategy:  reloaderDomain + "/rollout-strategy",
+	SecretAuto:       "secret." + reloaderDomain + "/auto",
+	SecretReload:     "secret." + reloaderDomain + "/reload",
+	SecretExclude:    "secrets.exclude." + reloaderDomain + "/reload",
+	ConfigMapAuto:    "configmap." + reloaderDomain + "/auto",
+	ConfigMapReload:  "configmap." + reloaderDomain + "/reload",
+	ConfigMapExclude: "configmaps.exclude." + reloaderDomain + "/reload",
+	ClassAuto:        "secretproviderclass." + reloaderDomain + "/auto",
+	ClassReload:      "secretproviderclass." + reloaderDomain + "/reload",
+	ClassExclude:     "secretproviderclasses.exclude." + reloaderDomain + "/reload",
 }
 
-// Usual returns the names that no flag has changed.
-func Usual() Names { return usual }
+// DefaultReloaderAnnotations returns the names that no flag has changed.
+func DefaultReloaderAnnotations() ReloaderAnnotations { return defaultAnnotations }
 
-// Instructs reports whether an annotation is meant for Reloader.
-func Instructs(annotation string) bool {
-	return strings.Contains(annotation, domain) && !strings.HasPrefix(annotation, lastReloaded)
+// IsReloaderAnnotation reports whether an annotation is meant for Reloader.
+func IsReloaderAnnotation(annotation string) bool {
+	return strings.Contains(annotation, reloaderDomain) && !strings.HasPrefix(annotation, lastReloaded)
 }
 
-// Mark reports whether an annotation of a source can be its match or ignore annotation, under whatever name.
-func Mark(value string) bool { return value == "true" }
+// CanBeMark reports whether an annotation of a source can be its match or ignore annotation, under whatever name.
+func CanBeMark(value string) bool { return value == "true" }
 
-// Opaque reports whether the value of an annotation is a checksum or has quotes, as JSON does. It is then no switch or list of sources.
-func Opaque(value string) bool { return strings.Contains(value, `"`) || checksum.MatchString(value) }
+// IsOpaqueValue reports whether the value of an annotation is a checksum or has quotes, as JSON does. It is then no switch or list of sources.
+func IsOpaqueValue(value string) bool {
+	return strings.Contains(value, `"`) || checksum.MatchString(value)
+}
 
 var checksum = regexp.MustCompile(`^(\w+:)?[[:xdigit:]]{32,}$`)
 
-// kindNames are the annotations that concern one kind of source.
-type kindNames struct {
+// kindAnnotations are the annotations that concern one kind of source.
+type kindAnnotations struct {
 	kind                  v1alpha1.SourceKind
 	reload, auto, exclude string
 }
@@ -84,13 +86,13 @@ type kindNames struct {
 // Triggers reads Reloader's annotations. All stands for its flag --auto-reload-all.
 //
 // Source: ShouldReload in pkg/common/common.go of stakater/Reloader.
-func (n *Names) Triggers(w Annotated, all bool) (found Triggers) {
-	for _, names := range [...]kindNames{
+func (n *ReloaderAnnotations) Triggers(w WorkloadAnnotations, all bool) (found Triggers) {
+	for _, names := range [...]kindAnnotations{
 		{v1alpha1.Secret, n.SecretReload, n.SecretAuto, n.SecretExclude},
 		{v1alpha1.ConfigMap, n.ConfigMapReload, n.ConfigMapAuto, n.ConfigMapExclude},
 		{v1alpha1.SecretProviderClass, n.ClassReload, n.ClassAuto, n.ClassExclude},
 	} {
-		if trigger := n.trigger(w, names, all); trigger.Asked() || trigger.Unasked || trigger.Excluded != nil {
+		if trigger := n.trigger(w, names, all); trigger.Enabled() || trigger.AutoReloadAll || trigger.Excluded != nil {
 			if found == nil {
 				found = Triggers{}
 			}
@@ -101,23 +103,23 @@ func (n *Names) Triggers(w Annotated, all bool) (found Triggers) {
 }
 
 // trigger reads the annotations of the workload. If none of them switches Reloader on or off, it reads the Pod template instead.
-func (n *Names) trigger(w Annotated, names kindNames, all bool) Trigger {
-	from := w.Own
+func (n *ReloaderAnnotations) trigger(w WorkloadAnnotations, names kindAnnotations, all bool) Trigger {
+	from := w.Workload
 	if !slices.ContainsFunc([]string{names.reload, names.auto, n.Auto, n.Search}, func(name string) bool { return has(from, name) }) {
-		from = w.Pod
+		from = w.PodTemplate
 	}
 	excluded := from[names.exclude]
-	if has(w.Own, names.exclude) {
-		excluded = w.Own[names.exclude]
+	if has(w.Workload, names.exclude) {
+		excluded = w.Workload[names.exclude]
 	}
 	trigger := Trigger{
-		Auto:     isTrue(from[n.Auto]) || isTrue(from[names.auto]),
-		Search:   from[n.Search] == "true",
-		Unasked:  all && from[n.Auto] == "" && from[names.auto] == "",
-		Excluded: words.Split(excluded),
+		Auto:          isTrue(from[n.Auto]) || isTrue(from[names.auto]),
+		Search:        from[n.Search] == "true",
+		AutoReloadAll: all && from[n.Auto] == "" && from[names.auto] == "",
+		Excluded:      words.SplitList(excluded),
 	}
 	if list := from[names.reload]; strings.Trim(list, ", \t\r\n") != "" {
-		trigger.named = sync.OnceValue(func() []Pattern {
+		trigger.patterns = sync.OnceValue(func() []Pattern {
 			patterns, _ := parsePatterns(list)
 			return patterns
 		})

@@ -14,46 +14,46 @@ import (
 	"github.com/kick-dev/kick/internal/core/words"
 )
 
-// byUsual maps the usual name of each annotation to its field.
-func (n *Names) byUsual() map[string]*string {
+// byDefaultName maps the usual name of each annotation to its field.
+func (n *ReloaderAnnotations) byDefaultName() map[string]*string {
 	return map[string]*string{
-		usual.Auto: &n.Auto, usual.Search: &n.Search, usual.Match: &n.Match, usual.Ignore: &n.Ignore,
-		usual.PausePeriod: &n.PausePeriod, usual.PausedAt: &n.PausedAt, usual.RolloutStrategy: &n.RolloutStrategy,
-		usual.SecretAuto: &n.SecretAuto, usual.SecretReload: &n.SecretReload, usual.SecretExclude: &n.SecretExclude,
-		usual.ConfigMapAuto: &n.ConfigMapAuto, usual.ConfigMapReload: &n.ConfigMapReload, usual.ConfigMapExclude: &n.ConfigMapExclude,
-		usual.ClassAuto: &n.ClassAuto, usual.ClassReload: &n.ClassReload, usual.ClassExclude: &n.ClassExclude,
+		defaultAnnotations.Auto: &n.Auto, defaultAnnotations.Search: &n.Search, defaultAnnotations.Match: &n.Match, defaultAnnotations.Ignore: &n.Ignore,
+		defaultAnnotations.PausePeriod: &n.PausePeriod, defaultAnnotations.PausedAt: &n.PausedAt, defaultAnnotations.RolloutStrategy: &n.RolloutStrategy,
+		defaultAnnotations.SecretAuto: &n.SecretAuto, defaultAnnotations.SecretReload: &n.SecretReload, defaultAnnotations.SecretExclude: &n.SecretExclude,
+		defaultAnnotations.ConfigMapAuto: &n.ConfigMapAuto, defaultAnnotations.ConfigMapReload: &n.ConfigMapReload, defaultAnnotations.ConfigMapExclude: &n.ConfigMapExclude,
+		defaultAnnotations.ClassAuto: &n.ClassAuto, defaultAnnotations.ClassReload: &n.ClassReload, defaultAnnotations.ClassExclude: &n.ClassExclude,
 	}
 }
 
-// Renamed returns the names of a Reloader whose flags replace some of the usual ones. The result is read-only.
-func Renamed(renames map[string]v1alpha1.AnnotationName, path *field.Path) (names *Names, faults field.ErrorList) {
+// RenamedReloaderAnnotations returns the names of a Reloader whose flags replace some of the usual ones. The result is read-only.
+func RenamedReloaderAnnotations(renames map[string]v1alpha1.AnnotationName, path *field.Path) (names *ReloaderAnnotations, errs field.ErrorList) {
 	if len(renames) == 0 {
-		return &usual, nil
+		return &defaultAnnotations, nil
 	}
-	names = new(usual)
-	fields := names.byUsual()
+	names = new(defaultAnnotations)
+	fields := names.byDefaultName()
 	for _, old := range slices.Sorted(maps.Keys(renames)) {
 		switch name := string(renames[old]); {
 		case fields[old] == nil && fields[name] != nil:
 			detail := "is not a Reloader annotation; write Reloader's default name as the key, as in " + name + ": NEW-NAME"
-			faults = append(faults, field.Invalid(path, old, detail))
+			errs = append(errs, field.Invalid(path, old, detail))
 		case fields[old] == nil:
 			closest := slices.MinFunc(slices.Sorted(maps.Keys(fields)), func(a, b string) int {
 				return cmp.Compare(distance(old, a), distance(old, b))
 			})
-			faults = append(faults, field.Invalid(path, old, "is not a Reloader annotation; did you mean "+closest+"?"))
+			errs = append(errs, field.Invalid(path, old, "is not a Reloader annotation; did you mean "+closest+"?"))
 		case len(validation.IsQualifiedName(strings.ToLower(name))) > 0:
-			faults = append(faults, field.Invalid(path.Key(old), name, "is not a valid annotation name; write a name such as "+
+			errs = append(errs, field.Invalid(path.Key(old), name, "is not a valid annotation name; write a name such as "+
 				"example.com/auto"))
 		default:
 			*fields[old] = name
 		}
 	}
-	return names, faults
+	return names, errs
 }
 
 // distance leaves out Reloader's domain, so that "search" is closest to reloader.stakater.com/search.
 func distance(typed, name string) int {
-	short := strings.NewReplacer(domain+"/", "")
-	return levenshtein.ComputeDistance(short.Replace(words.Cut(typed, validation.DNS1123SubdomainMaxLength)), short.Replace(name))
+	short := strings.NewReplacer(reloaderDomain+"/", "")
+	return levenshtein.ComputeDistance(short.Replace(words.Truncate(typed, validation.DNS1123SubdomainMaxLength)), short.Replace(name))
 }

@@ -9,45 +9,45 @@ import (
 	"github.com/kick-dev/kick/internal/core/deps"
 )
 
-// Annotated is a workload as the other tools see it.
-type Annotated struct {
+// WorkloadAnnotations is a workload as the other tools see it.
+type WorkloadAnnotations struct {
 	Namespace string
-	// Own are the annotations of the workload itself. Pod are those of its Pod template.
-	Own, Pod map[string]string
+	// Workload are the annotations of the workload itself. Pod are those of its Pod template.
+	Workload, PodTemplate map[string]string
 }
 
 // Trigger says for which sources of one kind a tool restarts a workload.
 type Trigger struct {
 	// Auto covers all consumed sources. Search covers the consumed sources that have the match annotation.
 	Auto, Search bool
-	// Unasked covers all consumed sources because of Reloader's --auto-reload-all.
-	Unasked bool
+	// AutoReloadAll covers all consumed sources because of Reloader's --auto-reload-all.
+	AutoReloadAll bool
 	// Excluded are left out.
 	Excluded []string
 
-	// named is nil without a list. It parses the list at the first call, because the guard only asks whether there is one.
-	named func() []Pattern
+	// patterns is nil without a list. It parses the list at the first call, because the guard only asks whether there is one.
+	patterns func() []Pattern
 }
 
-// Named are the entries of the list of sources. They count whether the Pod template refers to them or not.
-func (t Trigger) Named() []Pattern {
-	if t.named == nil {
+// Patterns are the entries of the list of sources. They count whether the Pod template refers to them or not.
+func (t Trigger) Patterns() []Pattern {
+	if t.patterns == nil {
 		return nil
 	}
-	return t.named()
+	return t.patterns()
 }
 
-// Asked reports whether an annotation asks for restarts.
-func (t Trigger) Asked() bool { return t.Auto || t.Search || t.named != nil }
+// Enabled reports whether an annotation asks for restarts.
+func (t Trigger) Enabled() bool { return t.Auto || t.Search || t.patterns != nil }
 
 // Triggers are those of one tool for one workload, by the kind of source.
 type Triggers map[v1alpha1.SourceKind]Trigger
 
 // TriggersOf reads the annotations of a tool under their usual names.
-func TriggersOf(tool v1alpha1.Tool, w Annotated) Triggers {
+func TriggersOf(tool v1alpha1.Tool, w WorkloadAnnotations) Triggers {
 	switch tool {
 	case v1alpha1.Reloader:
-		return usual.Triggers(w, false)
+		return defaultAnnotations.Triggers(w, false)
 	case v1alpha1.Wave:
 		return waveTriggers(w)
 	default:
@@ -55,10 +55,10 @@ func TriggersOf(tool v1alpha1.Tool, w Annotated) Triggers {
 	}
 }
 
-// Asked reports whether an annotation asks for restarts.
-func (t Triggers) Asked() bool {
-	for _, one := range t {
-		if one.Asked() {
+// Enabled reports whether an annotation asks for restarts.
+func (t Triggers) Enabled() bool {
+	for _, trigger := range t {
+		if trigger.Enabled() {
 			return true
 		}
 	}
@@ -70,28 +70,28 @@ func (t Triggers) Excludes(source deps.Source) bool {
 	return slices.Contains(t[source.Kind].Excluded, source.Name)
 }
 
-// Names reports whether a list names a source, which the workload then need not consume.
-func (t Triggers) Names(source deps.Source) bool {
-	return slices.ContainsFunc(t[source.Kind].Named(), func(p Pattern) bool { return p.Matches(source.Name) }) && !t.Excludes(source)
+// Lists reports whether a list names a source, which the workload then need not consume.
+func (t Triggers) Lists(source deps.Source) bool {
+	return slices.ContainsFunc(t[source.Kind].Patterns(), func(p Pattern) bool { return p.Matches(source.Name) }) && !t.Excludes(source)
 }
 
-// Fires reports whether the tool restarts the workload when a consumed source changes. A marked source has the match annotation.
-func (t Triggers) Fires(source deps.Source, marked bool) bool {
-	one := t[source.Kind]
-	return (one.Auto || one.Unasked || one.Search && marked) && !t.Excludes(source) || t.Names(source)
+// RestartsOn reports whether the tool restarts the workload when a consumed source changes. A marked source has the match annotation.
+func (t Triggers) RestartsOn(source deps.Source, marked bool) bool {
+	trigger := t[source.Kind]
+	return (trigger.Auto || trigger.AutoReloadAll || trigger.Search && marked) && !t.Excludes(source) || t.Lists(source)
 }
 
 // Listed returns the Secrets and ConfigMaps that the lists spell out, and the kinds of which they may match further ones.
-func (t Triggers) Listed() (spelled []deps.Source, open []v1alpha1.SourceKind) {
+func (t Triggers) Listed() (literal []deps.Source, wildcardKinds []v1alpha1.SourceKind) {
 	for _, kind := range []v1alpha1.SourceKind{v1alpha1.ConfigMap, v1alpha1.Secret} {
-		for _, pattern := range t[kind].Named() {
-			if source := (deps.Source{Kind: kind, Name: pattern.Text}); pattern.spelled && !t.Excludes(source) {
-				spelled = append(spelled, source)
+		for _, pattern := range t[kind].Patterns() {
+			if source := (deps.Source{Kind: kind, Name: pattern.Text}); pattern.literal && !t.Excludes(source) {
+				literal = append(literal, source)
 			}
-			if pattern.open && !slices.Contains(open, kind) {
-				open = append(open, kind)
+			if pattern.wildcard && !slices.Contains(wildcardKinds, kind) {
+				wildcardKinds = append(wildcardKinds, kind)
 			}
 		}
 	}
-	return spelled, open
+	return literal, wildcardKinds
 }

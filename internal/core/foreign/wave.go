@@ -14,33 +14,33 @@ import (
 const (
 	WavePrefix = "wave.pusher.com/"
 
-	WaveUpdate     = WavePrefix + "update-on-config-change"
-	WaveConfigMaps = WavePrefix + "extra-configmaps"
-	WaveSecrets    = WavePrefix + "extra-secrets"
-	WaveHash       = WavePrefix + "config-hash"
-	WaveStopped    = WavePrefix + "scheduling-disabled"
+	WaveUpdate             = WavePrefix + "update-on-config-change"
+	WaveConfigMaps         = WavePrefix + "extra-configmaps"
+	WaveSecrets            = WavePrefix + "extra-secrets"
+	WaveHash               = WavePrefix + "config-hash"
+	WaveSchedulingDisabled = WavePrefix + "scheduling-disabled"
 )
 
-func waveTriggers(w Annotated) Triggers {
-	if w.Own[WaveUpdate] != "true" {
+func waveTriggers(w WorkloadAnnotations) Triggers {
+	if w.Workload[WaveUpdate] != "true" {
 		return nil
 	}
 	trigger := func(annotation string) Trigger {
-		near, _ := waveExtras(w, annotation)
-		return Trigger{Auto: true, named: func() []Pattern { return near }}
+		sameNamespace, _ := waveExtras(w, annotation)
+		return Trigger{Auto: true, patterns: func() []Pattern { return sameNamespace }}
 	}
 	return Triggers{v1alpha1.Secret: trigger(WaveSecrets), v1alpha1.ConfigMap: trigger(WaveConfigMaps)}
 }
 
 // waveExtras reads a list of names, each with or without a namespace. KICK skips other namespaces: whoever edits a workload would learn
 // when any Secret changes.
-func waveExtras(w Annotated, annotation string) (near []Pattern, skipped []string) {
-	for i, entry := range words.Split(w.Own[annotation]) {
-		if name := strings.TrimPrefix(entry, w.Namespace+"/"); i < deps.MostNamed && isName(name) {
-			near = append(near, Pattern{Text: name, spelled: true})
+func waveExtras(w WorkloadAnnotations, annotation string) (sameNamespace []Pattern, skipped []string) {
+	for i, entry := range words.SplitList(w.Workload[annotation]) {
+		if name := strings.TrimPrefix(entry, w.Namespace+"/"); i < deps.MaxAnnotationEntries && isName(name) {
+			sameNamespace = append(sameNamespace, Pattern{Text: name, literal: true})
 		} else {
 			skipped = append(skipped, entry)
 		}
 	}
-	return near, skipped
+	return sameNamespace, skipped
 }

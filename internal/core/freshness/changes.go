@@ -27,8 +27,8 @@ func (c Changes) Without(coverage Coverage) Changes {
 	return c.filter(func(source deps.Source, at time.Time) bool { return !coverage.covers(source, at) })
 }
 
-// And returns these changes and others, each source at the later of its times.
-func (c Changes) And(others Changes) Changes {
+// Merge returns these changes and others, each source at the later of its times.
+func (c Changes) Merge(others Changes) Changes {
 	all := Changes{}
 	maps.Copy(all, c)
 	for source, at := range others {
@@ -54,8 +54,8 @@ func (c Changes) filter(keep func(deps.Source, time.Time) bool) Changes {
 	return kept
 }
 
-// Newest returns the sources from the newest change to the oldest, ties in the order of sources.
-func (c Changes) Newest() []deps.Source {
+// NewestFirst returns the sources from the newest change to the oldest, ties in the order of sources.
+func (c Changes) NewestFirst() []deps.Source {
 	return slices.SortedFunc(maps.Keys(c), func(a, b deps.Source) int { return cmp.Or(c[b].Compare(c[a]), a.Compare(b)) })
 }
 
@@ -68,12 +68,12 @@ type Coverage struct {
 }
 
 func (c Coverage) covers(source deps.Source, at time.Time) bool {
-	bound := c.bound(source)
+	bound := c.coveredUntil(source)
 	return !bound.IsZero() && !at.After(bound)
 }
 
-// bound is the time up to which a coverage covers the changes of a source.
-func (c Coverage) bound(source deps.Source) time.Time {
+// coveredUntil is the time up to which a coverage covers the changes of a source.
+func (c Coverage) coveredUntil(source deps.Source) time.Time {
 	if covered, listed := c.Changes[source]; listed {
 		return covered
 	}

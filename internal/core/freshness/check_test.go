@@ -27,7 +27,7 @@ var (
 
 // pod was created and scheduled at some second.
 func pod(second float64) freshness.Pod {
-	return freshness.Pod{CreatedAt: at(second), ScheduledAt: at(second), Fetches: references}
+	return freshness.Pod{CreatedAt: at(second), ScheduledAt: at(second), SourceRefs: references}
 }
 
 // evidence of a complete rollout: the workload made at 0 s, its revision at 10 s.
@@ -47,32 +47,32 @@ func pods(p ...freshness.Pod) func(*freshness.Evidence) {
 	return func(e *freshness.Evidence) { e.Pods = p }
 }
 
-func check(changes freshness.Changes, e freshness.Evidence) freshness.Lines {
+func check(changes freshness.Changes, e freshness.Evidence) freshness.ChangeResults {
 	return freshness.Check(e, changes).Of(changes)
 }
 
 func TestTheProofOfAChange(t *testing.T) {
-	stamped := func(source deps.Source, seconds float64) func(*freshness.Evidence) {
-		return func(e *freshness.Evidence) { e.Stamped.Changes = freshness.Changes{source: at(seconds)} }
+	coveredByRestart := func(source deps.Source, seconds float64) func(*freshness.Evidence) {
+		return func(e *freshness.Evidence) { e.CoveredByRestart.Changes = freshness.Changes{source: at(seconds)} }
 	}
 	preceding := func(seconds float64) func(*freshness.Evidence) {
-		return func(e *freshness.Evidence) { e.Preceding = freshness.Changes{db: at(seconds)} }
+		return func(e *freshness.Evidence) { e.WrittenBeforeTemplate = freshness.Changes{db: at(seconds)} }
 	}
-	cutAt400 := func(e *freshness.Evidence) { e.Stamped.Through = at(400) }
-	partition := func(e *freshness.Evidence) { e.Rollout.Partial = true }
+	cutAt400 := func(e *freshness.Evidence) { e.CoveredByRestart.Through = at(400) }
+	partition := func(e *freshness.Evidence) { e.Rollout.Partitioned = true }
 	onDelete := func(e *freshness.Evidence) { e.Rollout.OnDelete = true }
 	rolling := func(e *freshness.Evidence) { e.Rollout.Complete = false }
-	settled := func(e *freshness.Evidence) { e.Settled = true }
+	settled := func(e *freshness.Evidence) { e.AlreadyChecked = true }
 	for name, tc := range map[string]struct {
 		changedAt  float64
 		evidence   freshness.Evidence
 		want       freshness.Proof
 		inTemplate bool
 	}{
-		"KICK's stamp covers it, whatever the clocks say":               {500, evidence(pods(pod(20)), stamped(db, 500)), freshness.ByStamp, true},
-		"the stamp covers it in the part that was cut":                  {400, evidence(pods(pod(20)), stamped(cfg, 500), cutAt400), freshness.ByStamp, true},
-		"it is newer than what the stamp covers":                        {500.000001, evidence(pods(pod(20)), stamped(db, 500)), freshness.Unproven, false},
-		"the stamp has not reached all Pods":                            {500, evidence(pods(pod(20)), stamped(db, 500), rolling), freshness.Unproven, true},
+		"KICK's stamp covers it, whatever the clocks say":               {500, evidence(pods(pod(20)), coveredByRestart(db, 500)), freshness.ByRestart, true},
+		"the stamp covers it in the part that was cut":                  {400, evidence(pods(pod(20)), coveredByRestart(cfg, 500), cutAt400), freshness.ByRestart, true},
+		"it is newer than what the stamp covers":                        {500.000001, evidence(pods(pod(20)), coveredByRestart(db, 500)), freshness.Unproven, false},
+		"the stamp has not reached all Pods":                            {500, evidence(pods(pod(20)), coveredByRestart(db, 500), rolling), freshness.Unproven, true},
 		"it is no newer than the revision":                              {10, evidence(pods(pod(10))), freshness.ByRevision, true},
 		"it is newer than the revision by less than a second":           {10.3, evidence(pods(pod(10))), freshness.Unproven, false},
 		"it is in the second of the revision, and before the template":  {10.4, evidence(pods(pod(10)), preceding(10.4)), freshness.ByRevision, true},
@@ -81,7 +81,7 @@ func TestTheProofOfAChange(t *testing.T) {
 		"OnDelete keeps a Pod from before the revision":                 {5, evidence(pods(pod(1)), onDelete), freshness.Unproven, true},
 		"a rollout keeps a Pod from before the revision":                {5, evidence(pods(pod(1)), rolling), freshness.Unproven, true},
 		"the revision was recreated around an older Pod":                {5, evidence(pods(pod(20), pod(1))), freshness.Unproven, false},
-		"only a terminating Pod is older than the revision":             {5, evidence(pods(pod(20), leaving(pod(1)))), freshness.ByRevision, true},
+		"only a terminating Pod is older than the revision":             {5, evidence(pods(pod(20), terminating(pod(1)))), freshness.ByRevision, true},
 		"every Pod was scheduled after it":                              {20, evidence(pods(pod(20), pod(30))), freshness.ByPods, false},
 		"one Pod was scheduled before it":                               {25, evidence(pods(pod(20), pod(30))), freshness.Unproven, false},
 		"a Pod was scheduled in its second":                             {20.7, evidence(pods(pod(20))), freshness.Unproven, false},
@@ -110,10 +110,10 @@ func TestOneCheckServesSeveralChangesOfASource(t *testing.T) {
 	}
 }
 
-func TestNewestOrdersChanges(t *testing.T) {
+func TestNewestFirstOrdersChanges(t *testing.T) {
 	changes := freshness.Changes{db: at(1), cfg: at(2), {Kind: v1alpha1.Secret, Name: "a"}: at(1)}
 	want := []deps.Source{cfg, {Kind: v1alpha1.Secret, Name: "a"}, db}
-	if diff := cmp.Diff(want, changes.Newest()); diff != "" {
+	if diff := cmp.Diff(want, changes.NewestFirst()); diff != "" {
 		t.Errorf("order (-want +got):\n%s", diff)
 	}
 	if !changes.Latest().Equal(at(2)) {

@@ -15,8 +15,8 @@ type Health struct {
 	StartedAt time.Time
 	// ReadyAfter is the time from StartedAt until the Pod last became ready, zero for a Pod that is not ready.
 	ReadyAfter time.Duration
-	// SteadySince is when the Pod last became ready or last started a container, zero for a Pod that is not ready.
-	SteadySince time.Time
+	// StableSince is when the Pod last became ready or last started a container, zero for a Pod that is not ready.
+	StableSince time.Time
 	// Restarted is true if one of its containers has restarted.
 	Restarted bool
 	// Crashing is true if the Pod is not ready and one of its containers has exited with an error.
@@ -29,12 +29,12 @@ type Health struct {
 
 var imageErrors = []string{"ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"}
 
-func healthOf(pod *corev1.Pod, runs Runs, lag time.Duration) Health {
+func healthOf(pod *corev1.Pod, runs ContainerStarts, lag time.Duration) Health {
 	var health Health
 	var lastStart time.Time
 	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		health.StartedAt = instant.Earliest(health.StartedAt, runs[status.Name].First)
-		health.Crashing = health.Crashing || crashes(status)
+		health.Crashing = health.Crashing || isCrashing(status)
 		health.Restarted = health.Restarted || status.RestartCount > 0
 		switch state := status.State; {
 		case state.Running != nil:
@@ -53,7 +53,7 @@ func healthOf(pod *corev1.Pod, runs Runs, lag time.Duration) Health {
 		case condition.Type != corev1.PodReady, lastStart.IsZero():
 		case condition.Status == corev1.ConditionTrue:
 			health.ReadyAfter, health.Crashing = max(time.Second, since.Sub(health.StartedAt)), false
-			health.SteadySince = instant.Latest(since, lastStart).Add(lag)
+			health.StableSince = instant.Latest(since, lastStart).Add(lag)
 		case since.After(lastStart):
 			health.Failing = true
 		}
@@ -65,9 +65,9 @@ func healthOf(pod *corev1.Pod, runs Runs, lag time.Duration) Health {
 	return health
 }
 
-// crashes reports whether a container has failed and not recovered. Between two pauses of CrashLoopBackOff it is shown as running or
+// isCrashing reports whether a container has failed and not recovered. Between two pauses of CrashLoopBackOff it is shown as running or
 // as terminated.
-func crashes(status corev1.ContainerStatus) bool {
+func isCrashing(status corev1.ContainerStatus) bool {
 	switch state, last := status.State, status.LastTerminationState.Terminated; {
 	case status.Ready:
 		return false

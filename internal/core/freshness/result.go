@@ -15,8 +15,8 @@ type Proof string
 const (
 	// Unproven: some Pod may not have the change.
 	Unproven Proof = "Unproven"
-	// ByStamp: all Pods come from a restart that KICK made after it had seen the change.
-	ByStamp Proof = "Stamp"
+	// ByRestart: all Pods come from a restart that KICK made after it had seen the change.
+	ByRestart Proof = "Stamp"
 	// ByRevision: the revision of all Pods is no older than the change.
 	ByRevision Proof = "Revision"
 	// ByEviction: no Pod is older than the restartAt of its Argo Rollout, which is no older than the change.
@@ -27,31 +27,31 @@ const (
 	ByTrust Proof = "Trust"
 )
 
-// Line is the result of the check for one change.
-type Line struct {
+// ChangeResult is the result of the check for one change.
+type ChangeResult struct {
 	deps.Source
 	ChangedAt time.Time
 	Proof     Proof
-	// Bound is the time up to which a proof by the template covers changes. It is zero for other proofs.
-	Bound time.Time
+	// CoveredUntil is the time up to which a proof by the template covers changes. It is zero for other proofs.
+	CoveredUntil time.Time
 	// InTemplate is true if every Pod of the current template has the change. Pods of older templates may still run.
 	InTemplate bool
 	// InPods is true if each of the Readings proves the change by itself.
 	InPods bool
-	// Readings are the Pods that consume the source and are not terminating.
-	Readings []Reading
+	// Pods are the Pods that consume the source and are not terminating.
+	Pods []PodResult
 	// Terminating are the terminating Pods that may not have the change. They need no restart, but may still use old credentials.
 	Terminating []*Pod
 }
 
-// Reading is the result for one Pod.
-type Reading struct {
+// PodResult is the result for one Pod.
+type PodResult struct {
 	*Pod
-	Ground Ground
+	Reason PodReason
 }
 
 // Results holds the line of each checked change.
-type Results map[changeKey]*Line
+type Results map[changeKey]*ChangeResult
 
 type changeKey struct {
 	source deps.Source
@@ -61,57 +61,59 @@ type changeKey struct {
 func keyOf(source deps.Source, at time.Time) changeKey { return changeKey{source, at.UTC().Round(0)} }
 
 // Of returns the lines of some of the checked changes, newest first.
-func (r Results) Of(changes Changes) Lines {
-	lines := make(Lines, 0, len(changes))
-	for _, source := range changes.Newest() {
-		lines = append(lines, r[keyOf(source, changes[source])])
+func (r Results) Of(changes Changes) ChangeResults {
+	changeResults := make(ChangeResults, 0, len(changes))
+	for _, source := range changes.NewestFirst() {
+		changeResults = append(changeResults, r[keyOf(source, changes[source])])
 	}
-	return lines
+	return changeResults
 }
 
-// Lines is a view of results. Its methods narrow the view.
-type Lines []*Line
+// ChangeResults is a view of results. Its methods narrow the view.
+type ChangeResults []*ChangeResult
 
 // Unproven keeps the changes that some Pod may not have.
-func (l Lines) Unproven() Lines {
-	return l.where(func(line *Line) bool { return line.Proof == Unproven })
+func (l ChangeResults) Unproven() ChangeResults {
+	return l.filter(func(result *ChangeResult) bool { return result.Proof == Unproven })
 }
 
 // NotInPods keeps the changes that are newer than some Pod, whatever the template proves.
-func (l Lines) NotInPods() Lines { return l.where(func(line *Line) bool { return !line.InPods }) }
-
-// NotInTemplate keeps the changes that are newer than the current template. No rollout of that template is sure to deliver them.
-func (l Lines) NotInTemplate() Lines {
-	return l.where(func(line *Line) bool { return !line.InTemplate })
+func (l ChangeResults) NotInPods() ChangeResults {
+	return l.filter(func(result *ChangeResult) bool { return !result.InPods })
 }
 
-func (l Lines) where(keep func(*Line) bool) (kept Lines) {
-	for _, line := range l {
-		if keep(line) {
-			kept = append(kept, line)
+// NotInTemplate keeps the changes that are newer than the current template. No rollout of that template is sure to deliver them.
+func (l ChangeResults) NotInTemplate() ChangeResults {
+	return l.filter(func(result *ChangeResult) bool { return !result.InTemplate })
+}
+
+func (l ChangeResults) filter(keep func(*ChangeResult) bool) (kept ChangeResults) {
+	for _, result := range l {
+		if keep(result) {
+			kept = append(kept, result)
 		}
 	}
 	return kept
 }
 
 // Changes returns the changes in the view.
-func (l Lines) Changes() Changes {
+func (l ChangeResults) Changes() Changes {
 	changes := make(Changes, len(l))
-	for _, line := range l {
-		changes[line.Source] = line.ChangedAt
+	for _, result := range l {
+		changes[result.Source] = result.ChangedAt
 	}
 	return changes
 }
 
-// Any reports whether the result for some Pod and change matches.
-func (l Lines) Any(matches func(Reading) bool) bool {
-	return slices.ContainsFunc(l, func(line *Line) bool { return slices.ContainsFunc(line.Readings, matches) })
+// AnyPod reports whether the result for some Pod and change matches.
+func (l ChangeResults) AnyPod(matches func(PodResult) bool) bool {
+	return slices.ContainsFunc(l, func(result *ChangeResult) bool { return slices.ContainsFunc(result.Pods, matches) })
 }
 
 // Terminating returns the terminating Pods that may not have one of the changes, by name.
-func (l Lines) Terminating() (pods []*Pod) {
-	for _, line := range l {
-		pods = append(pods, line.Terminating...)
+func (l ChangeResults) Terminating() (pods []*Pod) {
+	for _, result := range l {
+		pods = append(pods, result.Terminating...)
 	}
 	slices.SortFunc(pods, func(a, b *Pod) int { return strings.Compare(a.Name, b.Name) })
 	return slices.Compact(pods)

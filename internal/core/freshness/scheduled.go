@@ -17,7 +17,7 @@ func scheduledAt(pod *corev1.Pod) time.Time {
 	if pod.Spec.NodeName == "" {
 		return time.Time{}
 	}
-	scheduled := rollout.Condition(pod, corev1.PodScheduled)
+	scheduled := rollout.PodCondition(pod, corev1.PodScheduled)
 	if scheduled.Status == corev1.ConditionTrue && scheduled.LastTransitionTime.After(pod.CreationTimestamp.Time) && setByServer(pod) {
 		return scheduled.LastTransitionTime.Time
 	}

@@ -12,32 +12,32 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
-func leaving(p freshness.Pod) freshness.Pod {
-	p.Name, p.LeavesBy = "leaving", at(60)
+func terminating(p freshness.Pod) freshness.Pod {
+	p.Name, p.GracePeriodEnd = "leaving", at(60)
 	return p
 }
 
-func TestAPodThatShutsDownNeedsNoRestart(t *testing.T) {
+func TestATerminatingPodNeedsNoRestart(t *testing.T) {
 	changes := freshness.Changes{db: at(25)}
-	e := evidence(pods(leaving(pod(20)), pod(30)))
-	for _, line := range check(changes, e) {
-		if line.Proof != freshness.ByPods || len(line.Readings) != 1 {
-			t.Errorf("%s is explained as proved by %s with %v", line.Source, line.Proof, line.Readings)
+	e := evidence(pods(terminating(pod(20)), pod(30)))
+	for _, result := range check(changes, e) {
+		if result.Proof != freshness.ByPods || len(result.Pods) != 1 {
+			t.Errorf("%s is explained as proved by %s with %v", result.Source, result.Proof, result.Pods)
 		}
 	}
 }
 
-func TestAPodThatShutsDownLingersWhileItMayLackAChange(t *testing.T) {
+func TestATerminatingPodIsReportedWhileItMayBeStale(t *testing.T) {
 	for name, tc := range map[string]struct {
 		changes freshness.Changes
 		pod     freshness.Pod
 		want    bool
 	}{
-		"it arrived before the change":           {freshness.Changes{db: at(25)}, leaving(pod(20)), true},
-		"it arrived before one of the changes":   {freshness.Changes{db: at(25), cfg: at(10)}, leaving(pod(20)), true},
-		"it arrived after the changes":           {freshness.Changes{db: at(15), cfg: at(20)}, leaving(pod(20)), false},
-		"it reads nothing that has changed":      {freshness.Changes{db: at(25)}, leaving(freshness.Pod{ScheduledAt: at(20)}), false},
-		"it arrived before a person's wish":      {freshness.Changes{manual: at(25)}, leaving(pod(20)), true},
+		"it arrived before the change":           {freshness.Changes{db: at(25)}, terminating(pod(20)), true},
+		"it arrived before one of the changes":   {freshness.Changes{db: at(25), cfg: at(10)}, terminating(pod(20)), true},
+		"it arrived after the changes":           {freshness.Changes{db: at(15), cfg: at(20)}, terminating(pod(20)), false},
+		"it reads nothing that has changed":      {freshness.Changes{db: at(25)}, terminating(freshness.Pod{ScheduledAt: at(20)}), false},
+		"it arrived before a person's wish":      {freshness.Changes{manual: at(25)}, terminating(pod(20)), true},
 		"it stays, and is the verdict's concern": {freshness.Changes{db: at(25)}, pod(20), false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -53,15 +53,15 @@ func TestAPodThatShutsDownLingersWhileItMayLackAChange(t *testing.T) {
 }
 
 // The status names no running container, as while the kubelet waits for a hook.
-func TestPodOfATerminatingPodHasTheEndOfItsGrace(t *testing.T) {
+func TestPodOfATerminatingPodHasTheEndOfItsGracePeriod(t *testing.T) {
 	end := metav1.NewTime(at(60))
 	got, runs := freshness.PodOf(&corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Name: "web-1-a", DeletionTimestamp: &end, DeletionGracePeriodSeconds: new(int64(30))},
 	})
-	if !runs || !got.LeavesBy.Equal(at(60)) || !got.LeavesSince.Equal(at(30)) {
+	if !runs || !got.GracePeriodEnd.Equal(at(60)) || !got.GracePeriodStart.Equal(at(30)) {
 		t.Errorf("runs %v, evidence %+v", runs, got)
 	}
-	if staying, _ := freshness.PodOf(&corev1.Pod{}); staying.LeavesBy != (time.Time{}) {
-		t.Errorf("a Pod that stays leaves by %s", staying.LeavesBy)
+	if staying, _ := freshness.PodOf(&corev1.Pod{}); staying.GracePeriodEnd != (time.Time{}) {
+		t.Errorf("a Pod that stays leaves by %s", staying.GracePeriodEnd)
 	}
 }

@@ -7,15 +7,15 @@ import (
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// argoRelease blocks a Rollout whose newest change belongs to a release. spec.restartAt cannot spare a ReplicaSet, so the restart would
+// checkArgoRelease blocks a Rollout whose newest change belongs to a release. spec.restartAt cannot spare a ReplicaSet, so the restart would
 // run the old code with the settings of that release.
-func argoRelease(input Input) *Block {
+func checkArgoRelease(input Input) *Block {
 	release := input.ArgoRelease
 	if !input.Stale || release == nil {
 		return nil
 	}
-	source := input.Brings.Newest()[0]
-	block := &Block{Wait: stored.ReleaseInProgress, RecheckAt: input.Now.Add(othersRecheck)}
+	source := input.ChangesToDeliver.NewestFirst()[0]
+	block := &Block{Wait: stored.ReleaseInProgress, RecheckAt: input.Now.Add(workloadRecheckInterval)}
 	block.Message = fmt.Sprintf("the change to %s %s is part of the Rollout's release %s, which began at %s; ",
 		source.Kind, source.Name, release.PodTemplateHash, release.StartedAt.UTC().Format(time.RFC3339))
 	switch {
@@ -28,7 +28,7 @@ func argoRelease(input Input) *Block {
 	default:
 		block.Message += "the stable Pods keep the old value until a promotion replaces them"
 	}
-	if len(input.Brings) > 1 {
+	if len(input.ChangesToDeliver) > 1 {
 		block.Message += "; earlier changes wait too, because a restart delivers all changes together"
 	}
 	block.Message += "; a later change to any of the Rollout's Secrets or ConfigMaps, or kubectl kick restart, restarts all Pods with " +
@@ -37,7 +37,7 @@ func argoRelease(input Input) *Block {
 }
 
 func whyArgoReleaseAllows(input Input) string {
-	if !input.Evicts {
+	if !input.RestartsByEviction {
 		return notApplicable
 	}
 	return "the latest change is not part of an unfinished release"

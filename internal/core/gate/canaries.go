@@ -9,43 +9,43 @@ import (
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// canaries blocks a workload until the canaries of its changes have passed.
-func canaries(input Input) *Block {
+// checkCanaries blocks a workload until the canaries of its changes have passed.
+func checkCanaries(input Input) *Block {
 	if !input.Stale || input.Scope.Canaries() == 0 {
 		return nil
 	}
-	verdict := input.Canaries
-	if wait, reported := stored.CanaryWait(input.Reported); reported {
-		return &Block{Wait: wait, Message: input.Reported.Message, Canary: input.Reported.Canary, CanaryUID: input.Reported.CanaryUID}
+	assignment := input.Canaries
+	if wait, reported := stored.CanaryWait(input.ReportedGate); reported {
+		return &Block{Wait: wait, Message: input.ReportedGate.Message, Canary: input.ReportedGate.Canary, CanaryUID: input.ReportedGate.CanaryUID}
 	}
-	if len(verdict.Awaited) == 0 {
+	if len(assignment.WaitsFor) == 0 {
 		return nil
 	}
-	first, source := verdict.Awaited[0], fmt.Sprintf("%s %s", verdict.Source.Kind, verdict.Source.Name)
-	block := &Block{Wait: stored.AwaitingCanary, RecheckAt: input.Now.Add(othersRecheck), Canary: first.String()}
+	first, source := assignment.WaitsFor[0], fmt.Sprintf("%s %s", assignment.Source.Kind, assignment.Source.Name)
+	block := &Block{Wait: stored.AwaitingCanary, RecheckAt: input.Now.Add(workloadRecheckInterval), Canary: first.String()}
 	name, why, proceed := "the canary "+first.String(), "; it is the canary because "+first.Why(), first.String()
 	if first.Namespace != input.Namespace { // The readers of this request may have no access to that namespace.
 		block.Canary, block.CanaryUID = "", first.UID
-		name, why, proceed = canary.Elsewhere, ", which is copied between namespaces", verdict.Self.String()
+		name, why, proceed = canary.InOtherNamespace, ", which is copied between namespaces", assignment.Self.String()
 	}
 	if first.SoakEndsAt.After(input.Now) {
 		block.RecheckAt = instant.Earliest(block.RecheckAt, first.SoakEndsAt)
 	}
 	switch {
-	case first.State == canary.Behind:
+	case first.State == canary.CopyOutdated:
 		block.Wait = stored.AwaitingCopy
 		block.Message = fmt.Sprintf("other namespaces have had the same content of %s, so %s has to try it first; waiting for a running "+
 			"workload in the policy's canaryNamespaces to use that content", source, name)
-	case first.MovedOn && verdict.Failed():
+	case first.CopyChangedAgain && assignment.Failed():
 		block.Wait = stored.CanaryFailed
 		block.Message = fmt.Sprintf("%s in this namespace still has content that %s did not restart successfully with; the canary's own "+
 			"copy has changed since then, so update this copy too", source, name)
-	case verdict.Failed():
+	case assignment.Failed():
 		block.Wait = stored.CanaryFailed
 		block.Message = fmt.Sprintf("%[1]s failed after the change to %[2]s, so this restart is blocked; fix %[2]s, fix the canary, or "+
 			"let all workloads that wait for the canary restart anyway: kubectl kick proceed -n %[3]s %[4]s",
 			name, source, input.Namespace, proceed)
-		if input.Scope.ClusterAsksForCanaries() {
+		if input.Scope.ClusterRequiresCanaries() {
 			block.Message += " --override"
 		}
 	case first.Crashing:
@@ -61,9 +61,9 @@ func whyCanariesAllow(input Input) string {
 	switch {
 	case input.Scope.Canaries() == 0:
 		return notApplicable
-	case input.Canaries.CopiesUnseen:
+	case input.Canaries.CopiesForbidden:
 		return "the KickRequest is not waiting for a canary; only the KICK controller can compare copies across namespaces"
 	default:
-		return cmp.Or(input.Canaries.Role(), "the workload is not waiting for a canary")
+		return cmp.Or(input.Canaries.DescribeRole(), "the workload is not waiting for a canary")
 	}
 }

@@ -6,13 +6,13 @@ import (
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// eviction blocks a Rollout whose controller would get stuck, or would leave no Pod that serves. An override changes neither.
-func eviction(input Input) *Block {
+// checkEviction blocks a Rollout whose controller would get stuck, or would leave no Pod that serves. An override changes neither.
+func checkEviction(input Input) *Block {
 	if !input.Stale {
 		return nil
 	}
-	block := &Block{RecheckAt: input.Now.Add(othersRecheck)}
-	switch blocked, downtime := input.Eviction.Blocked(), input.Eviction.Downtime(); {
+	block := &Block{RecheckAt: input.Now.Add(workloadRecheckInterval)}
+	switch blocked, downtime := input.Eviction.BlockedMessage(), input.Eviction.DowntimeMessage(); {
 	case blocked != "":
 		block.Wait, block.Message = stored.EvictionBlocked, blocked
 	case downtime != "" && !input.Scope.AcceptsDowntime():
@@ -25,8 +25,8 @@ func eviction(input Input) *Block {
 }
 
 func whyEvictionAllows(input Input) string {
-	if !input.Evicts {
+	if !input.RestartsByEviction {
 		return notApplicable
 	}
-	return cmp.Or(input.Eviction.Blocked(), input.Eviction.Downtime(), "Argo Rollouts can evict the Pods while other Pods keep serving")
+	return cmp.Or(input.Eviction.BlockedMessage(), input.Eviction.DowntimeMessage(), "Argo Rollouts can evict the Pods while other Pods keep serving")
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-func TestExpiryWaivesOnlyTheScheduleOfItsOwnPolicy(t *testing.T) {
+func TestExpiryBypassesOnlyTheScheduleOfItsOwnPolicy(t *testing.T) {
 	monday := time.Date(2026, time.August, 3, 12, 0, 0, 0, time.UTC)
 	saturdays := func(name string, expiry time.Duration) policy.Policy {
 		parsed, _ := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{
@@ -28,8 +28,8 @@ func TestExpiryWaivesOnlyTheScheduleOfItsOwnPolicy(t *testing.T) {
 		"one never does":         {3 * day, 0, "2026-08-08T00:00:00Z", []string{"KickPolicy/b"}},
 		"the later waiver opens": {day, time.Hour, "2026-08-05T11:00:00Z", []string{"KickPolicy/a", "KickPolicy/b"}},
 	} {
-		scope := policy.Scope{Policies: []policy.Policy{saturdays("a", tc.a), saturdays("b", tc.b)}}
-		block := Evaluate(Input{Scope: scope, Now: monday, CertificateEndsAt: monday.Add(2 * day)})
+		scope := policy.Effective{Policies: []policy.Policy{saturdays("a", tc.a), saturdays("b", tc.b)}}
+		block := Evaluate(Input{Scope: scope, Now: monday, CertificateExpiresAt: monday.Add(2 * day)})
 		if block == nil {
 			block = &Block{}
 		}

@@ -24,23 +24,23 @@ import (
 // Input is what the checks look at.
 type Input struct {
 	Namespace string
-	Scope     policy.Scope
+	Scope     policy.Effective
 	Now       time.Time
-	// Latest is the time of the latest change behind the restart. It is zero if the restart is already decided.
-	Latest time.Time
-	// Since is when the restart was first asked for.
-	Since time.Time
+	// LatestChangeAt is the time of the latest change behind the restart. It is zero if the restart is already decided.
+	LatestChangeAt time.Time
+	// RequestedAt is when the restart was first asked for.
+	RequestedAt time.Time
 	// Manual is true if a person asked for the restart. Override lets the restart bypass windows, GitOps, Helm, budgets and canaries.
 	Manual, Override bool
 	// ClusterOverride extends Override to the cluster policies that need it.
 	ClusterOverride bool
-	// Last is the restart before this one.
-	Last Restart
+	// LastRestart is the restart before this one.
+	LastRestart LastRestart
 	// Writers names the field managers of each source.
 	Writers map[deps.Source]string
-	// Brings are the changes that the restart would bring, and History the restarts before it, newest first.
-	Brings  freshness.Changes
-	History []v1alpha1.RestartRecord
+	// ChangesToDeliver are the changes that the restart would bring, and History the restarts before it, newest first.
+	ChangesToDeliver freshness.Changes
+	History          []v1alpha1.RestartRecord
 	// Urgent is true if Pods fail, since the restart may fix them.
 	Urgent bool
 	// Reverts holds the Secrets of the Secrets Store CSI driver whose content is unlikely to last.
@@ -48,28 +48,28 @@ type Input struct {
 
 	// Stale is true once Pods are known to be stale. Some checks apply only then.
 	Stale bool
-	// Missing names the required sources and keys that do not exist.
-	Missing []string
-	// Full says which limit on concurrent restarts is reached, empty for none.
-	Full string
+	// MissingSources names the required sources and keys that do not exist.
+	MissingSources []string
+	// ConcurrencyMessage says which limit on concurrent restarts is reached, empty for none.
+	ConcurrencyMessage string
 	// Owners is what the GitOps tools say about the workload.
 	Owners gitops.Facts
-	// Release is the Helm release that owns the workload.
-	Release helm.Release
-	// Evicts is true for an Argo Rollout, and HasBudget if a PodDisruptionBudget selects the Pods.
-	Evicts, HasBudget bool
+	// HelmRelease is the Helm release that owns the workload.
+	HelmRelease helm.Release
+	// RestartsByEviction is true for an Argo Rollout, and HasBudget if a PodDisruptionBudget selects the Pods.
+	RestartsByEviction, HasBudget bool
 	// Eviction is what the restart of an Argo Rollout would meet, nil for other kinds.
 	Eviction *argo.Eviction
 	// ArgoRelease is the release of an Argo Rollout that has to deliver the changes, nil for none.
 	ArgoRelease *argo.Release
-	// Budget says which PodDisruptionBudget has no room, empty for none.
-	Budget string
+	// BudgetMessage says which PodDisruptionBudget has no room, empty for none.
+	BudgetMessage string
 	// Canaries is the place of the workload among the others that its changes concern.
-	Canaries canary.Verdict
-	// Reported is the wait that the request shows. It stands in for the canaries of shared sources where copies cannot be compared.
-	Reported *v1alpha1.Gate
-	// CertificateEndsAt is the end of a running certificate that the restart would renew, zero for none.
-	CertificateEndsAt time.Time
+	Canaries canary.Assignment
+	// ReportedGate is the wait that the request shows. It stands in for the canaries of shared sources where copies cannot be compared.
+	ReportedGate *v1alpha1.Gate
+	// CertificateExpiresAt is the end of a running certificate that the restart would renew, zero for none.
+	CertificateExpiresAt time.Time
 }
 
 // Block says why a restart may not run now.
@@ -93,55 +93,55 @@ type Block struct {
 	CanaryUID types.UID
 }
 
-// Name of a link of the chain.
-type Name string
+// CheckName of a link of the chain.
+type CheckName string
 
 // The links that callers look for by name.
 const (
-	LinkSuspend  Name = "suspend"
-	LinkDryRun   Name = "dry run"
-	LinkSchedule Name = "schedule"
-	LinkMissing  Name = "missing sources"
-	LinkHelm     Name = "Helm release"
-	LinkCanary   Name = "canary"
+	CheckSuspend        CheckName = "suspend"
+	CheckDryRun         CheckName = "dry run"
+	CheckSchedule       CheckName = "schedule"
+	CheckMissingSources CheckName = "missing sources"
+	CheckHelm           CheckName = "Helm release"
+	CheckCanary         CheckName = "canary"
 )
 
 // check is one link of the chain: it returns nil to allow.
 type check func(Input) *Block
 
-// passable marks a link that an override passes.
-const passable, binding = true, false
+// overridable marks a link that an override passes.
+const overridable, notOverridable = true, false
 
 // notApplicable is the explanation of a link that has nothing to check for the workload.
 const notApplicable = ""
 
-var chain = []struct {
-	name Name
+var checks = []struct {
+	name CheckName
 	check
 	// whyOpen explains an input that the check allows.
 	whyOpen  func(Input) string
 	passable bool
 }{
-	{LinkSuspend, suspended, whyNotSuspended, binding},
-	{LinkDryRun, dryRun, whyDryRunAllows, binding},
-	{LinkSchedule, windows, whyScheduleAllows, passable},
-	{LinkMissing, missingSource, whySourcesAllow, binding},
-	{"GitOps owner", owner, whyOwnerAllows, passable},
-	{"sync windows", syncWindows, whyOwnerAllows, passable},
-	{"sync state", inSync, whyOwnerAllows, passable},
-	{LinkHelm, release, whyReleaseAllows, passable},
-	{"Argo release", argoRelease, whyArgoReleaseAllows, passable},
-	{"quiet period", quiet, whyQuiet, binding},
-	{"minimum interval", minInterval, whyIntervalAllows, binding},
-	{"eviction", eviction, whyEvictionAllows, binding},
-	{"disruption budget", budget, whyBudgetsAllow, passable},
-	{LinkCanary, canaries, whyCanariesAllow, passable},
-	{"concurrency", concurrency, whyLimitsAllow, binding},
+	{CheckSuspend, checkSuspended, whyNotSuspended, notOverridable},
+	{CheckDryRun, checkDryRun, whyDryRunAllows, notOverridable},
+	{CheckSchedule, checkSchedule, whyScheduleAllows, overridable},
+	{CheckMissingSources, checkMissingSources, whySourcesAllow, notOverridable},
+	{"GitOps owner", checkOwner, whyOwnerAllows, overridable},
+	{"sync windows", checkSyncWindows, whyOwnerAllows, overridable},
+	{"sync state", checkSyncState, whyOwnerAllows, overridable},
+	{CheckHelm, checkHelmRelease, whyHelmReleaseAllows, overridable},
+	{"Argo release", checkArgoRelease, whyArgoReleaseAllows, overridable},
+	{"quiet period", checkQuietPeriod, whyQuietPeriodAllows, notOverridable},
+	{"minimum interval", checkMinInterval, whyIntervalAllows, notOverridable},
+	{"eviction", checkEviction, whyEvictionAllows, notOverridable},
+	{"disruption budget", checkBudgets, whyBudgetsAllow, overridable},
+	{CheckCanary, checkCanaries, whyCanariesAllow, overridable},
+	{"concurrency", checkConcurrency, whyLimitsAllow, notOverridable},
 }
 
-// Link is the answer of one link of the chain.
-type Link struct {
-	Name Name
+// CheckResult is the answer of one link of the chain.
+type CheckResult struct {
+	Name CheckName
 	// Block says why the link holds the restart back. It is nil if the link allows the restart.
 	Block *Block
 	// Overridden is true if only an override opens the link.
@@ -151,31 +151,31 @@ type Link struct {
 	WhyOpen func(Input) string
 }
 
-// Links asks the whole chain.
-func Links(input Input) []Link {
-	links := make([]Link, len(chain))
-	for i, link := range chain {
-		block := link.check(input)
-		links[i] = Link{Name: link.name, WhyOpen: link.whyOpen}
-		if block != nil && link.passable && input.Override {
-			block = despiteOverride(link.check, input)
-			links[i].Overridden = block == nil
+// RunChecks asks the whole chain.
+func RunChecks(input Input) []CheckResult {
+	results := make([]CheckResult, len(checks))
+	for i, gateCheck := range checks {
+		block := gateCheck.check(input)
+		results[i] = CheckResult{Name: gateCheck.name, WhyOpen: gateCheck.whyOpen}
+		if block != nil && gateCheck.passable && input.Override {
+			block = checkAfterOverride(gateCheck.check, input)
+			results[i].Overridden = block == nil
 		}
 		if block != nil {
-			links[i].Block, block.Overridable = block, link.passable
+			results[i].Block, block.Overridable = block, gateCheck.passable
 		}
 	}
-	return links
+	return results
 }
 
-// despiteOverride asks a link again, for the policies that the override does not pass.
-func despiteOverride(link check, input Input) *Block {
-	if input.Scope = input.Scope.Despite(true, input.ClusterOverride); !input.Scope.Managed() {
+// checkAfterOverride asks a link again, for the policies that the override does not pass.
+func checkAfterOverride(gateCheck check, input Input) *Block {
+	if input.Scope = input.Scope.AfterOverride(true, input.ClusterOverride); !input.Scope.Managed() {
 		return nil
 	}
-	block := link(input)
+	block := gateCheck(input)
 	if block != nil {
-		block.Policies = holders(link, input)
+		block.Policies = blockingPolicies(gateCheck, input)
 		block.Message += "; the override does not bypass this wait, because a ClusterKickPolicy has overrideRight: Cluster; request the " +
 			"restart again as a user with the override permission on clusterkickpolicies"
 	}
@@ -187,14 +187,14 @@ func despiteOverride(link check, input Input) *Block {
 func Evaluate(input Input) *Block {
 	var first *Block
 	var others []string
-	for i, link := range Links(input) {
-		switch block := link.Block; {
+	for i, gateCheck := range RunChecks(input) {
+		switch block := gateCheck.Block; {
 		case block == nil:
 		case first == nil && block.Policies != nil:
 			first = block
 		case first == nil:
-			first, block.Policies = block, holders(chain[i].check, input)
-		case !block.Brief():
+			first, block.Policies = block, blockingPolicies(checks[i].check, input)
+		case !block.EndsSoon():
 			others = append(others, block.Reason)
 		}
 	}
@@ -204,34 +204,34 @@ func Evaluate(input Input) *Block {
 	return first
 }
 
-// suspended blocks a workload that only suspended policies manage, or that a suspended cluster policy selects.
-func suspended(input Input) *Block {
-	holding := input.Scope.Where(func(p policy.Policy) bool { return p.Suspended }).Names()
-	if len(holding) == 0 {
+// checkSuspended blocks a workload that only suspended policies manage, or that a suspended cluster policy selects.
+func checkSuspended(input Input) *Block {
+	suspendedPolicies := input.Scope.Filter(func(p policy.Policy) bool { return p.Suspended }).Names()
+	if len(suspendedPolicies) == 0 {
 		return nil
 	}
 	which := "every policy"
-	if len(holding) < len(input.Scope.Policies) {
+	if len(suspendedPolicies) < len(input.Scope.Policies) {
 		which = "a policy"
 	}
 	return &Block{
 		Wait: stored.PolicySuspended,
 		Message: fmt.Sprintf("%s that selects the workload is suspended: %s; the restart waits until you set spec.suspend to false",
-			which, strings.Join(holding, ", ")),
+			which, strings.Join(suspendedPolicies, ", ")),
 	}
 }
 
 func whyNotSuspended(Input) string { return "a policy that is not suspended selects the workload" }
 
-// dryRun blocks a stale workload that only dry runs manage.
-func dryRun(input Input) *Block {
+// checkDryRun blocks a stale workload that only dry runs manage.
+func checkDryRun(input Input) *Block {
 	if !input.Stale || !input.Scope.DryRun() {
 		return nil
 	}
 	return &Block{
 		Wait: stored.DryRun,
 		Message: fmt.Sprintf("KICK would restart the workload, but every policy that selects it is in dry-run mode: %s",
-			strings.Join(input.Scope.Where(func(p policy.Policy) bool { return p.DryRun }).Names(), ", ")),
+			strings.Join(input.Scope.Filter(func(p policy.Policy) bool { return p.DryRun }).Names(), ", ")),
 	}
 }
 
@@ -242,49 +242,49 @@ func whyDryRunAllows(input Input) string {
 	return "not in dry-run mode"
 }
 
-// missingSource blocks a workload whose new Pods could not start: Pods with old content are better than none.
-func missingSource(input Input) *Block {
-	if !input.Stale || len(input.Missing) == 0 {
+// checkMissingSources blocks a workload whose new Pods could not start: Pods with old content are better than none.
+func checkMissingSources(input Input) *Block {
+	if !input.Stale || len(input.MissingSources) == 0 {
 		return nil
 	}
 	return &Block{
 		Wait: stored.MissingSource,
 		Message: fmt.Sprintf("new Pods would not start without %s; the restart waits until you add what is missing, or mark the reference "+
 			"as optional",
-			strings.Join(input.Missing, ", ")),
+			strings.Join(input.MissingSources, ", ")),
 	}
 }
 
 func whySourcesAllow(input Input) string {
-	if len(input.Missing) > 0 {
-		return "checked only when Pods are stale; missing: " + strings.Join(input.Missing, ", ")
+	if len(input.MissingSources) > 0 {
+		return "checked only when Pods are stale; missing: " + strings.Join(input.MissingSources, ", ")
 	}
 	return "every Secret, ConfigMap and key that new Pods require exists"
 }
 
-// concurrency blocks a workload while a limit on concurrent restarts is reached.
-func concurrency(input Input) *Block {
-	if !input.Stale || input.Full == "" {
+// checkConcurrency blocks a workload while a limit on concurrent restarts is reached.
+func checkConcurrency(input Input) *Block {
+	if !input.Stale || input.ConcurrencyMessage == "" {
 		return nil
 	}
-	return &Block{Wait: stored.ConcurrencyLimit, Message: input.Full}
+	return &Block{Wait: stored.ConcurrencyLimit, Message: input.ConcurrencyMessage}
 }
 
 func whyLimitsAllow(Input) string { return "no concurrency limit is reached" }
 
-// holders names the policies for whose sake a link blocks, each with its kind. A link that blocks under no policy at all has none.
-func holders(link check, input Input) []string {
-	under := func(policies ...policy.Policy) bool {
+// blockingPolicies names the policies for whose sake a link blocks, each with its kind. A link that blocks under no policy at all has none.
+func blockingPolicies(gateCheck check, input Input) []string {
+	blocksUnder := func(policies ...policy.Policy) bool {
 		alone := input
-		alone.Scope = policy.Scope{Policies: policies}
-		return link(alone) != nil
+		alone.Scope = policy.Effective{Policies: policies}
+		return gateCheck(alone) != nil
 	}
-	if under() {
+	if blocksUnder() {
 		return nil
 	}
 	var names []string
 	for _, p := range input.Scope.Policies {
-		if under(p) {
+		if blocksUnder(p) {
 			names = append(names, p.Reference())
 		}
 	}

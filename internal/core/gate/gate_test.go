@@ -30,13 +30,13 @@ func policyOf(name string, suspend bool, windows ...v1alpha1.Window) policy.Poli
 	return parsed
 }
 
-func TestQuiet(t *testing.T) {
-	calm := policyOf("a", false)
-	calm.Quiet, calm.MaxQuiet = 5*time.Second, time.Minute
-	calmer := policyOf("b", false)
-	calmer.Quiet, calmer.MaxQuiet = 10*time.Second, 2*time.Minute
+func TestQuietPeriod(t *testing.T) {
+	shortQuiet := policyOf("a", false)
+	shortQuiet.QuietPeriod, shortQuiet.MaxQuiet = 5*time.Second, time.Minute
+	longQuiet := policyOf("b", false)
+	longQuiet.QuietPeriod, longQuiet.MaxQuiet = 10*time.Second, 2*time.Minute
 	pause := policyOf("c", false)
-	pause.Quiet, pause.MaxQuiet = 5*time.Minute, 5*time.Minute
+	pause.QuietPeriod, pause.MaxQuiet = 5*time.Minute, 5*time.Minute
 	at := func(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.Second) }
 	for name, tc := range map[string]struct {
 		policies      []policy.Policy
@@ -44,17 +44,17 @@ func TestQuiet(t *testing.T) {
 		until         time.Time // zero where the restart may run
 	}{
 		"no quiet period asked for":             {[]policy.Policy{policyOf("a", false)}, at(0), at(0), time.Time{}},
-		"a change just now":                     {[]policy.Policy{calm}, at(-1), at(-1), at(4)},
-		"quiet since":                           {[]policy.Policy{calm}, at(-5), at(-5), time.Time{}},
-		"a source that never rests":             {[]policy.Policy{calm}, at(0), at(-58), at(2)},
-		"a source that has not rested for long": {[]policy.Policy{calm}, at(0), at(-60), time.Time{}},
-		"the longest of two policies":           {[]policy.Policy{calm, calmer}, at(-1), at(-1), at(9)},
+		"a change just now":                     {[]policy.Policy{shortQuiet}, at(-1), at(-1), at(4)},
+		"quiet since":                           {[]policy.Policy{shortQuiet}, at(-5), at(-5), time.Time{}},
+		"a source that never rests":             {[]policy.Policy{shortQuiet}, at(0), at(-58), at(2)},
+		"a source that has not rested for long": {[]policy.Policy{shortQuiet}, at(0), at(-60), time.Time{}},
+		"the longest of two policies":           {[]policy.Policy{shortQuiet, longQuiet}, at(-1), at(-1), at(9)},
 		"as long as changes may come":           {[]policy.Policy{pause}, at(-1), at(-61), at(239)},
-		"a restart that is decided":             {[]policy.Policy{calm}, time.Time{}, at(-1), time.Time{}},
+		"a restart that is decided":             {[]policy.Policy{shortQuiet}, time.Time{}, at(-1), time.Time{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			block := gate.Evaluate(gate.Input{
-				Scope: policy.Scope{Policies: tc.policies}, Now: noon, Latest: tc.latest, Since: tc.since,
+				Scope: policy.Effective{Policies: tc.policies}, Now: noon, LatestChangeAt: tc.latest, RequestedAt: tc.since,
 			})
 			var until time.Time
 			if block != nil {
@@ -105,7 +105,7 @@ func TestEvaluate(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			block := gate.Evaluate(gate.Input{Scope: policy.Scope{Policies: tc.policies}, Now: noon})
+			block := gate.Evaluate(gate.Input{Scope: policy.Effective{Policies: tc.policies}, Now: noon})
 			if block == nil {
 				block = &gate.Block{}
 			} else if block.Message == "" || block.Phase != v1alpha1.PhaseWaitingForGate {
@@ -143,7 +143,7 @@ func TestMessagesForSchedulesThatHaveToBeOpenTogether(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := gate.Evaluate(gate.Input{Scope: policy.Scope{Policies: tc.policies}, Now: noon}).Message; got != tc.says {
+			if got := gate.Evaluate(gate.Input{Scope: policy.Effective{Policies: tc.policies}, Now: noon}).Message; got != tc.says {
 				t.Errorf("says %q, want %q", got, tc.says)
 			}
 		})

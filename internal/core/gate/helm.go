@@ -8,36 +8,36 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// release blocks a workload until Helm has applied its manifests, and a change that belongs to a revision that has failed. The old
+// checkHelmRelease blocks a workload until Helm has applied its manifests, and a change that belongs to a revision that has failed. The old
 // template may not suit the new content.
-func release(input Input) *Block {
+func checkHelmRelease(input Input) *Block {
 	if !input.Stale || !input.Scope.WaitsForHelm() {
 		return nil
 	}
-	hold := input.Release.Hold(input.helmQuestion())
-	if hold == nil {
+	toolBlock := input.HelmRelease.Check(input.helmInput())
+	if toolBlock == nil {
 		return nil
 	}
-	return &Block{Wait: hold.Wait, Message: hold.Message, RecheckAt: hold.RecheckAt}
+	return &Block{Wait: toolBlock.Wait, Message: toolBlock.Message, RecheckAt: toolBlock.RecheckAt}
 }
 
-func (input Input) helmQuestion() helm.Question {
-	return helm.Question{Brings: input.Brings, Deadline: input.Scope.RolloutDeadline(), Now: input.Now}
+func (input Input) helmInput() helm.Input {
+	return helm.Input{ChangesToDeliver: input.ChangesToDeliver, Deadline: input.Scope.RolloutDeadline(), Now: input.Now}
 }
 
-func whyReleaseAllows(input Input) string {
-	release, newest := input.Release, input.Release.Newest()
+func whyHelmReleaseAllows(input Input) string {
+	release, newest := input.HelmRelease, input.HelmRelease.Newest()
 	state := fmt.Sprintf("revision %d of the release %s is %s", newest.Number, release.ID, newest.Status)
 	switch {
 	case release.Name == "":
 		return notApplicable
-	case input.Scope.CannotRead(v1alpha1.Secret):
+	case input.Scope.KindForbidden(v1alpha1.Secret):
 		return policy.SecretsNotFollowed + ", so it waits only for a release that Helm stores in ConfigMaps"
-	case release.Unseen:
+	case release.Forbidden:
 		return "the KickRequest is not waiting for the release " + release.String()
 	case newest.Number == 0:
 		return "Helm has no record of the release " + release.String()
-	case len(release.Needed(input.helmQuestion())) == 0:
+	case len(release.RevisionsToRead(input.helmInput())) == 0:
 		return state
 	case !input.Stale:
 		return "checked only when Pods are stale; " + state

@@ -10,7 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-func TestWhomAnUpgradeByHelmHolds(t *testing.T) {
+func TestWhichRestartsAHelmUpgradeBlocks(t *testing.T) {
 	began := time.Date(2030, time.January, 1, 12, 0, 0, 0, time.UTC)
 	for name, tc := range map[string]struct {
 		edit func(*gate.Input)
@@ -23,13 +23,15 @@ func TestWhomAnUpgradeByHelmHolds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			input := gate.Input{
-				Scope: policy.Scope{Policies: []policy.Policy{{}}}, Now: began, Stale: true,
-				Release: helm.Release{Supplied: true, Revisions: []helm.Revision{
+				Scope: policy.Effective{Policies: []policy.Policy{{}}}, Now: began, Stale: true,
+				HelmRelease: helm.Release{RecordsLoaded: true, Revisions: []helm.Revision{
 					{Number: 2, Status: "pending-upgrade", CreatedAt: began, WrittenAt: began, Record: &helm.Record{}},
 				}},
 			}
 			tc.edit(&input)
-			held := slices.ContainsFunc(gate.Links(input), func(link gate.Link) bool { return link.Name == gate.LinkHelm && link.Block != nil })
+			held := slices.ContainsFunc(gate.RunChecks(input), func(gateCheck gate.CheckResult) bool {
+				return gateCheck.Name == gate.CheckHelm && gateCheck.Block != nil
+			})
 			if held != tc.held {
 				t.Errorf("held: %v, want %v", held, tc.held)
 			}

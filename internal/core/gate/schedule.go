@@ -25,7 +25,7 @@ func outsideSchedule(input Input) *Block {
 		}
 		schedules = append(schedules, p.Schedule)
 	}
-	closed := input.Scope.Where(func(p policy.Policy) bool { return !p.Schedule.Open(input.Now) })
+	closed := input.Scope.Filter(func(p policy.Policy) bool { return !p.Schedule.Open(input.Now) })
 	if len(closed.Policies) == 0 {
 		return nil
 	}
@@ -54,7 +54,7 @@ func outsideSchedule(input Input) *Block {
 			"keeps searching", names)
 	}
 	for _, p := range closed.Policies {
-		if freeze := p.Schedule.Freeze(input.Now); freeze != "" {
+		if freeze := p.Schedule.DescribeFreeze(input.Now); freeze != "" {
 			block.Message += fmt.Sprintf("; %s is %s", p.Name, freeze)
 		}
 	}
@@ -78,7 +78,7 @@ func whyScheduleAllows(input Input) string {
 		windows += len(p.Schedule.Windows())
 		if !p.Schedule.Open(input.Now) {
 			return "closed, but schedule.expiry bypasses it because the certificate expires at " +
-				input.CertificateEndsAt.UTC().Format(time.RFC3339)
+				input.CertificateExpiresAt.UTC().Format(time.RFC3339)
 		}
 		if closing, found := p.Schedule.NextClosing(input.Now, until); closing.Before(until) {
 			until, closes = closing, found

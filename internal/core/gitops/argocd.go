@@ -35,21 +35,21 @@ type ArgoCD struct {
 	Availability
 	// Applications that list the workload, or that its tracking annotation names.
 	Applications []Application
-	// Planes are the control planes that reconcile the Applications, by namespace.
-	Planes map[string]Plane
+	// ControlPlanes are the control planes that reconcile the Applications, by namespace.
+	ControlPlanes map[string]ControlPlane
 	// LocalDestinations are further names and URLs under which this cluster is registered.
 	LocalDestinations []string
 }
 
-// Plane is one Argo CD control plane.
-type Plane struct {
+// ControlPlane is one Argo CD control plane.
+type ControlPlane struct {
 	Namespace string
 	// InstallationID that its objects have to carry, empty if none is configured.
 	InstallationID string
 	// LabelTracking is true if Argo CD tracks objects by label alone and ignores the annotations.
 	LabelTracking bool
-	// Globals are the projects from which others inherit.
-	Globals []GlobalProject
+	// GlobalProjects are the projects from which others inherit.
+	GlobalProjects []GlobalProject
 	// Projects holds the projects that apply to the Applications, by name.
 	Projects map[string]Project
 }
@@ -98,8 +98,8 @@ type Application struct {
 
 	// Workloads it lists as its own.
 	Workloads []ListedWorkload
-	// Surplus counts the objects that only need pruning. Differing counts the other objects that are out of sync.
-	Differing, Surplus int
+	// PrunableCount counts the objects that only need pruning. Differing counts the other objects that are out of sync.
+	OutOfSyncCount, PrunableCount int
 }
 
 // Destination is where an Application deploys to.
@@ -116,13 +116,13 @@ type Operation struct{ Message string }
 type Sync struct {
 	// Status is Synced, OutOfSync or Unknown, and empty before the first comparison.
 	Status string
-	// Outdated is true if the spec has changed since the comparison.
-	Outdated bool
-	// Stale is true if Argo CD has a newer status and could not store it.
-	Stale bool
-	// Attempt is the final phase of the last operation (Succeeded, Failed or Error). It is empty if that operation synced
+	// SpecChanged is true if the spec has changed since the comparison.
+	SpecChanged bool
+	// StatusTooLarge is true if Argo CD has a newer status and could not store it.
+	StatusTooLarge bool
+	// LastSyncPhase is the final phase of the last operation (Succeeded, Failed or Error). It is empty if that operation synced
 	// something other than the compared revision.
-	Attempt string
+	LastSyncPhase string
 	// RolledBack is true if the last sync went back to something other than the compared revision.
 	RolledBack bool
 }
@@ -140,8 +140,8 @@ func (a *Application) ProjectName() string { return cmp.Or(a.Project, defaultPro
 
 func (a *Application) String() string { return "Application " + a.Namespace + "/" + a.Name }
 
-// listed returns the entry of a workload in the inventory, nil if there is none.
-func (a *Application) listed(id ID) *ListedWorkload {
+// inventoryEntry returns the entry of a workload in the inventory, nil if there is none.
+func (a *Application) inventoryEntry(id ID) *ListedWorkload {
 	at := slices.IndexFunc(a.Workloads, func(w ListedWorkload) bool { return w.ID == id })
 	if at < 0 {
 		return nil
@@ -149,8 +149,8 @@ func (a *Application) listed(id ID) *ListedWorkload {
 	return &a.Workloads[at]
 }
 
-// local reports whether the Application deploys to its own cluster. Like Argo CD, it ignores trailing slashes in URLs.
-func (a *Application) local(registered []string) bool {
+// deploysLocally reports whether the Application deploys to its own cluster. Like Argo CD, it ignores trailing slashes in URLs.
+func (a *Application) deploysLocally(registered []string) bool {
 	server, name := strings.TrimRight(a.Destination.Server, "/"), a.Destination.Name
 	return server == localServer || name == localName || name != "" && slices.Contains(registered, name) ||
 		server != "" && slices.ContainsFunc(registered, func(url string) bool { return strings.TrimRight(url, "/") == server })
@@ -173,21 +173,21 @@ type argoOwner struct {
 // whyNotOwner says why the Application does not own the workload. It is empty for an owner.
 func (c *ArgoCD) whyNotOwner(a *Application, w Workload) string {
 	switch {
-	case a.listed(w.ID()) == nil:
+	case a.inventoryEntry(w.ID()) == nil:
 		return a.String() + " does not list the workload among its resources"
-	case !a.local(c.LocalDestinations):
-		return a.String() + " deploys to " + a.Destination.elsewhere()
+	case !a.deploysLocally(c.LocalDestinations):
+		return a.String() + " deploys to " + a.Destination.describeRemote()
 	case !c.sameInstallation(a, w):
 		return "the workload's installation-id annotation does not match the Argo CD instance of " + a.String()
-	case c.copied(a, w):
+	case c.hasCopiedTrackingID(a, w):
 		return a.String() + " lists the workload only because a tracking-id annotation was copied to it from another object"
 	default:
 		return ""
 	}
 }
 
-// elsewhere names a destination that is not known as this cluster.
-func (d Destination) elsewhere() string {
+// describeRemote names a destination that is not known as this cluster.
+func (d Destination) describeRemote() string {
 	cluster := cmp.Or(d.Name, d.Server)
 	if cluster == "" {
 		return "another cluster, which its spec.destination does not name"
@@ -198,17 +198,17 @@ func (d Destination) elsewhere() string {
 // sameInstallation compares installation ids strictly, even if one side has none. A workload that Argo CD has only labelled
 // carries no id to compare.
 func (c *ArgoCD) sameInstallation(a *Application, w Workload) bool {
-	plane := c.Planes[a.ControllerNamespace]
+	plane := c.ControlPlanes[a.ControllerNamespace]
 	_, tracked := w.Annotations[TrackingAnnotation]
 	id, marked := w.Annotations[InstallationAnnotation]
 	return plane.LabelTracking || !tracked && !marked || id == plane.InstallationID
 }
 
-// copied reports whether a workload is listed only because another object's tracking annotation was copied to it. Argo CD
+// hasCopiedTrackingID reports whether a workload is listed only because another object's tracking annotation was copied to it. Argo CD
 // gives such an object no status, unless it cannot load the manifests: then everything it lists is Unknown.
-func (c *ArgoCD) copied(a *Application, w Workload) bool {
+func (c *ArgoCD) hasCopiedTrackingID(a *Application, w Workload) bool {
 	id, tracked := ParseTrackingID(w.Annotations[TrackingAnnotation])
-	return tracked && !id.of(w) && a.listed(w.ID()).Status == statusUnknown && !c.Planes[a.ControllerNamespace].LabelTracking
+	return tracked && !id.identifies(w) && a.inventoryEntry(w.ID()).Status == statusUnknown && !c.ControlPlanes[a.ControllerNamespace].LabelTracking
 }
 
 // permits reports whether Applications of a namespace may use the project (argoproj/argo-cd,
@@ -271,7 +271,7 @@ func ParseTrackingID(value string) (TrackingID, bool) {
 	return id, true
 }
 
-// of reports whether the id names the workload itself. A copied annotation names another object.
-func (t TrackingID) of(w Workload) bool {
+// identifies reports whether the id names the workload itself. A copied annotation names another object.
+func (t TrackingID) identifies(w Workload) bool {
 	return t.Group == w.Kind.GroupVersion().Group && t.Kind == string(w.Kind) && t.ObjectNamespace == w.Namespace && t.ObjectName == w.Name
 }

@@ -7,40 +7,40 @@ import (
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// Active holds while the status of the Application means nothing: it is being deleted, or its reconciliation is
+// CheckActive holds while the status of the Application means nothing: it is being deleted, or its reconciliation is
 // switched off.
-func (a *Application) Active() *Hold {
+func (a *Application) CheckActive() *Block {
 	switch {
 	case a.Deleting:
-		return hold(stored.OwnerDeleting, a.String()+" is being deleted")
+		return newBlock(stored.OwnerDeleting, a.String()+" is being deleted")
 	case a.SkipReconcile:
-		return hold(stored.OwnerSuspended, a.String()+" has the skip-reconcile annotation, so Argo CD does not reconcile it; remove the "+
+		return newBlock(stored.OwnerSuspended, a.String()+" has the skip-reconcile annotation, so Argo CD does not reconcile it; remove the "+
 			"annotation to let the restart run")
 	default:
 		return nil
 	}
 }
 
-// Synced holds until the Application is in sync with its current spec and no operation runs. The sync status alone is not enough, because
+// CheckSynced holds until the Application is in sync with its current spec and no operation runs. The sync status alone is not enough, because
 // Argo CD starts an operation before it stores the difference it found. Health is ignored: an unhealthy workload often needs its restart.
 // The result of the last operation is ignored too, because Argo CD does not repeat a failed one.
-func (a argoOwner) Synced() *Hold {
+func (a argoOwner) CheckSynced() *Block {
 	switch {
 	case a.Operation != nil:
-		return hold(stored.SyncInProgress, a.String()+" has an operation in progress"+a.Operation.progress(a.workload))
+		return newBlock(stored.SyncInProgress, a.String()+" has an operation in progress"+a.Operation.progress(a.workload))
 	case a.RefreshRequested:
-		return hold(stored.SyncInProgress, a.String()+" is about to be refreshed by Argo CD")
+		return newBlock(stored.SyncInProgress, a.String()+" is about to be refreshed by Argo CD")
 	case a.Sync.Status == "":
-		return hold(stored.SyncInProgress, a.String()+" has no sync status yet")
-	case a.Sync.Stale:
-		return hold(stored.OutOfSync, a.String()+" has an outdated status, because its current status is too large to store"+
+		return newBlock(stored.SyncInProgress, a.String()+" has no sync status yet")
+	case a.Sync.StatusTooLarge:
+		return newBlock(stored.OutOfSync, a.String()+" has an outdated status, because its current status is too large to store"+
 			a.conditions()+": lower its spec.revisionHistoryLimit, or split it")
 	case a.Sync.Status == statusUnknown:
-		return hold(stored.OutOfSync, a.String()+" has the sync status Unknown"+a.conditions())
-	case a.Sync.Outdated:
-		return hold(stored.SyncInProgress, a.String()+" has changed, and Argo CD has not refreshed its sync status yet")
-	case a.Sync.Status != statusSynced && !a.onlySurplus():
-		return hold(stored.OutOfSync, a.String()+" is "+a.Sync.Status+a.conditions()+a.difference(a.workload))
+		return newBlock(stored.OutOfSync, a.String()+" has the sync status Unknown"+a.conditions())
+	case a.Sync.SpecChanged:
+		return newBlock(stored.SyncInProgress, a.String()+" has changed, and Argo CD has not refreshed its sync status yet")
+	case a.Sync.Status != statusSynced && !a.onlyNeedsPruning():
+		return newBlock(stored.OutOfSync, a.String()+" is "+a.Sync.Status+a.conditions()+a.describeDiff(a.workload))
 	default:
 		return nil
 	}
@@ -52,10 +52,10 @@ const (
 	statusUnknown = "Unknown"
 )
 
-// onlySurplus reports whether everything in Git is applied, and the Application is out of sync only for objects that Argo CD
+// onlyNeedsPruning reports whether everything in Git is applied, and the Application is out of sync only for objects that Argo CD
 // will not prune. Either pruning is off, or a sync has already left them in place.
-func (a *Application) onlySurplus() bool {
-	return a.Surplus > 0 && a.Differing == 0 && (!a.AutoSync || !a.Prune || a.Sync.Attempt != "")
+func (a *Application) onlyNeedsPruning() bool {
+	return a.PrunableCount > 0 && a.OutOfSyncCount == 0 && (!a.AutoSync || !a.Prune || a.Sync.LastSyncPhase != "")
 }
 
 // progress quotes Argo CD's message if it says what the operation waits for. Other messages may quote manifests.
@@ -79,18 +79,18 @@ func (a *Application) conditions() string {
 	return " (" + strings.Join(a.ConditionTypes, ", ") + ")"
 }
 
-// difference explains what is out of sync, and who has to do something about it.
-func (a *Application) difference(w Workload) string {
+// describeDiff explains what is out of sync, and who has to do something about it.
+func (a *Application) describeDiff(w Workload) string {
 	var text strings.Builder
-	if a.Differing > 0 {
-		fmt.Fprintf(&text, "; objects that differ: %d", a.Differing)
+	if a.OutOfSyncCount > 0 {
+		fmt.Fprintf(&text, "; objects that differ: %d", a.OutOfSyncCount)
 	}
-	if a.Surplus > 0 {
-		fmt.Fprintf(&text, "; objects to be pruned: %d", a.Surplus)
+	if a.PrunableCount > 0 {
+		fmt.Fprintf(&text, "; objects to be pruned: %d", a.PrunableCount)
 	}
-	if listed := a.listed(w.ID()); listed != nil && listed.Status == statusSynced {
+	if listed := a.inventoryEntry(w.ID()); listed != nil && listed.Status == statusSynced {
 		text.WriteString("; the workload itself is Synced")
-	} else if listed != nil && a.Sync.Attempt == "Succeeded" {
+	} else if listed != nil && a.Sync.LastSyncPhase == "Succeeded" {
 		text.WriteString("; the workload differs although this revision was synced, and kubectl kick doctor shows whether the " +
 			"restartedAt annotation is the cause")
 	}
@@ -100,9 +100,9 @@ func (a *Application) difference(w Workload) string {
 			"with the rolled-back values now with kubectl kick restart --override")
 	case !a.AutoSync:
 		text.WriteString("; automated sync is off, so you or its ApplicationSet have to sync the Application")
-	case a.Sync.Attempt == "Succeeded" && !a.SelfHeal:
+	case a.Sync.LastSyncPhase == "Succeeded" && !a.SelfHeal:
 		text.WriteString("; Argo CD has already synced this revision and selfHeal is off, so sync the Application manually")
-	case a.Sync.Attempt != "" && a.Sync.Attempt != "Succeeded":
+	case a.Sync.LastSyncPhase != "" && a.Sync.LastSyncPhase != "Succeeded":
 		text.WriteString("; the last sync of this revision failed, and Argo CD does not retry it: fix the cause and sync again")
 	}
 	return text.String()

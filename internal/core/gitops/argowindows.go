@@ -37,53 +37,53 @@ type SyncWindow struct {
 	ManualSync bool `json:"manualSync"`
 }
 
-// Windows holds while the sync windows of the Application's project do not permit a sync. A restart by KICK counts as
+// CheckWindows holds while the sync windows of the Application's project do not permit a sync. A restart by KICK counts as
 // automated, and as manual if a person asked for it.
-func (a argoOwner) Windows(now time.Time, manual bool) (closed *Hold) {
-	plane := a.argo.Planes[a.ControllerNamespace]
+func (a argoOwner) CheckWindows(now time.Time, manual bool) (closed *Block) {
+	plane := a.argo.ControlPlanes[a.ControllerNamespace]
 	project, known := plane.Projects[a.ProjectName()]
 	name := fmt.Sprintf("AppProject %s/%s", a.ControllerNamespace, a.ProjectName())
 	defer func() {
 		// Argo CD's parsers panic on some globs and schedules that its CRD admits.
 		if cause := recover(); cause != nil {
-			closed = hold(stored.ConfigurationError, fmt.Sprintf(
+			closed = newBlock(stored.ConfigurationError, fmt.Sprintf(
 				"a glob or schedule of %s, or of a project that it inherits from, cannot be parsed for %s: %v", name, a, cause))
 		}
 	}()
 	switch {
-	case !known && len(a.argo.Within) > 0:
-		return hold(stored.ProjectUnknown, fmt.Sprintf("%s of %s is %s", name, a, a.argo.nowhere()))
+	case !known && len(a.argo.WatchedNamespaces) > 0:
+		return newBlock(stored.ProjectUnknown, fmt.Sprintf("%s of %s is %s", name, a, a.argo.describeNotFound()))
 	case !known:
-		return hold(stored.ProjectUnknown, fmt.Sprintf("%s of %s does not exist", name, a))
+		return newBlock(stored.ProjectUnknown, fmt.Sprintf("%s of %s does not exist", name, a))
 	case !project.permits(a.Namespace, a.ControllerNamespace):
-		return hold(stored.ProjectUnknown, fmt.Sprintf("%s does not allow %s: add the Application's namespace to the project's "+
+		return newBlock(stored.ProjectUnknown, fmt.Sprintf("%s does not allow %s: add the Application's namespace to the project's "+
 			"sourceNamespaces", name, a))
 	}
 	return plane.evaluate(&project, a.Application, now, manual)
 }
 
 // evaluate checks the windows that match the Application, in its project and in inherited projects.
-func (p *Plane) evaluate(project *Project, a *Application, now time.Time, manual bool) *Hold {
+func (p *ControlPlane) evaluate(project *Project, a *Application, now time.Time, manual bool) *Block {
 	var matching []window
-	for _, source := range append([]Project{*project}, p.inherited(project)...) {
+	for _, source := range append([]Project{*project}, p.inheritedProjects(project)...) {
 		for _, written := range source.Windows {
 			if !written.matches(a) {
 				continue
 			}
 			parsed, err := written.parse()
 			if err != nil {
-				return hold(stored.ConfigurationError, fmt.Sprintf("a sync window of AppProject %s/%s cannot be parsed: %s",
+				return newBlock(stored.ConfigurationError, fmt.Sprintf("a sync window of AppProject %s/%s cannot be parsed: %s",
 					a.ControllerNamespace, source.Name, err))
 			}
 			matching = append(matching, parsed)
 		}
 	}
-	if permitted(matching, now, manual) {
+	if canSync(matching, now, manual) {
 		return nil
 	}
-	closed := hold(stored.OutsideSchedule, fmt.Sprintf("the sync windows of AppProject %s/%s are closed for %s",
+	closed := newBlock(stored.OutsideSchedule, fmt.Sprintf("the sync windows of AppProject %s/%s are closed for %s",
 		a.ControllerNamespace, project.Name, a))
-	closed.OpensAt, closed.RecheckAt = opening(matching, now, manual)
+	closed.OpensAt, closed.RecheckAt = nextOpening(matching, now, manual)
 	switch {
 	case !closed.OpensAt.IsZero():
 		closed.Message += ", until " + closed.OpensAt.Format(time.RFC3339)
@@ -93,11 +93,11 @@ func (p *Plane) evaluate(project *Project, a *Application, now time.Time, manual
 	return closed
 }
 
-// inherited returns the global projects whose selectors match the labels of the project. Like Argo CD, it stops at an
+// inheritedProjects returns the global projects whose selectors match the labels of the project. Like Argo CD, it stops at an
 // invalid selector, and at a matching entry whose project does not exist (argoproj/argo-cd, util/argo/argo.go).
-func (p *Plane) inherited(project *Project) []Project {
+func (p *ControlPlane) inheritedProjects(project *Project) []Project {
 	var globals []Project
-	for _, global := range p.Globals {
+	for _, global := range p.GlobalProjects {
 		if global.Project == project.Name {
 			continue
 		}
@@ -167,9 +167,9 @@ func (w *SyncWindow) parse() (window, error) {
 	return window{kind: w.Kind, starts: starts, duration: duration, zone: zone, manual: w.ManualSync}, nil
 }
 
-// wall returns the local time of the window's zone, labelled as UTC. Like Argo CD, it applies the current offset to past and
+// wallClock returns the local time of the window's zone, labelled as UTC. Like Argo CD, it applies the current offset to past and
 // future starts too, which differs from the calendar around a change of the clocks.
-func (w window) wall(at time.Time) time.Time { return at.UTC().Add(w.offset(at)) }
+func (w window) wallClock(at time.Time) time.Time { return at.UTC().Add(w.offset(at)) }
 
 func (w window) offset(at time.Time) time.Duration {
 	_, seconds := at.In(w.zone).Zone()
@@ -179,13 +179,13 @@ func (w window) offset(at time.Time) time.Duration {
 // activeAt reports whether the window started less than its duration ago. Both ends are excluded. As in Argo CD, a schedule
 // that never fires is always active, because its next start is the zero time.
 func (w window) activeAt(at time.Time) bool {
-	wall := w.wall(at)
+	wall := w.wallClock(at)
 	return w.starts.Next(wall.Add(-w.duration)).Before(wall)
 }
 
-// permitted reports whether windows permit a sync: an active deny window forbids it, an active allow window permits it, and
+// canSync reports whether windows permit a sync: an active deny window forbids it, an active allow window permits it, and
 // with neither it is permitted unless there is an allow window.
-func permitted(windows []window, at time.Time, manual bool) bool {
+func canSync(windows []window, at time.Time, manual bool) bool {
 	var denied, allowed, closed bool
 	deniedManual, closedManual := true, true
 	for _, w := range windows {
@@ -209,10 +209,10 @@ func permitted(windows []window, at time.Time, manual bool) bool {
 	}
 }
 
-// opening finds the next instant at which the windows permit a sync. Both times are zero if there is none. If the search
+// nextOpening finds the next instant at which the windows permit a sync. Both times are zero if there is none. If the search
 // runs out of steps, only recheckAt is set.
-func opening(windows []window, now time.Time, manual bool) (opensAt, recheckAt time.Time) {
-	if soon := now.Add(time.Second); permitted(windows, soon, manual) {
+func nextOpening(windows []window, now time.Time, manual bool) (opensAt, recheckAt time.Time) {
+	if soon := now.Add(time.Second); canSync(windows, soon, manual) {
 		return soon, soon // A window that begins at this very instant is active after it.
 	}
 	at := now
@@ -223,7 +223,7 @@ func opening(windows []window, now time.Time, manual bool) (opensAt, recheckAt t
 		}
 		// A window is active after its start and no longer at its end.
 		for _, instant := range []time.Time{edge, edge.Add(time.Second)} {
-			if permitted(windows, instant, manual) {
+			if canSync(windows, instant, manual) {
 				return edge, instant
 			}
 		}
@@ -251,7 +251,7 @@ func (w window) edges(at time.Time) []time.Time {
 	if _, change := at.In(w.zone).ZoneBounds(); !change.IsZero() {
 		edges = append(edges, change)
 	}
-	wall, offset := w.wall(at), w.offset(at)
+	wall, offset := w.wallClock(at), w.offset(at)
 	next := w.starts.Next(wall)
 	if next.IsZero() {
 		return nil // It is always active.

@@ -44,15 +44,15 @@ func day(clock string) time.Time {
 	return at
 }
 
-// ask evaluates the windows of the default project for an Application.
-func ask(a gitops.Application, at time.Time, manual bool, windows ...syncWindow) *gitops.Hold {
+// checkWindows evaluates the windows of the default project for an Application.
+func checkWindows(a gitops.Application, at time.Time, manual bool, windows ...syncWindow) *gitops.Block {
 	facts := argo(a)
-	facts.ArgoCD.Planes["argocd"].Projects["default"] = gitops.Project{Name: "default", Windows: windows}
-	owner, hold := facts.Owner(v1alpha1.ProviderArgoCD)
-	if hold != nil {
-		return hold
+	facts.ArgoCD.ControlPlanes["argocd"].Projects["default"] = gitops.Project{Name: "default", Windows: windows}
+	owner, block := facts.Owner(v1alpha1.ProviderArgoCD)
+	if block != nil {
+		return block
 	}
-	return owner.Windows(at, manual)
+	return owner.CheckWindows(at, manual)
 }
 
 func TestSyncWindowsFollowArgoCD(t *testing.T) {
@@ -105,8 +105,8 @@ func TestSyncWindowsFollowArgoCD(t *testing.T) {
 		"a negative duration is never active": {[]syncWindow{syncDeny("* * * * *", "-1h")}, day("12:30:00"), false, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			hold := ask(application(), tc.at, tc.manual, tc.windows...)
-			if got := reasonOf(hold); got != tc.reason {
+			block := checkWindows(application(), tc.at, tc.manual, tc.windows...)
+			if got := reasonOf(block); got != tc.reason {
 				t.Errorf("%q, want %q", got, tc.reason)
 			}
 		})
@@ -142,20 +142,20 @@ func TestASyncWindowMatches(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tc.window.Kind, tc.window.Schedule, tc.window.Duration = "deny", "0 12 * * *", "1h"
-			hold := ask(application(), day("12:30:00"), false, tc.window)
-			if (hold != nil) != tc.matches {
-				t.Errorf("held: %t, want %t", hold != nil, tc.matches)
+			block := checkWindows(application(), day("12:30:00"), false, tc.window)
+			if (block != nil) != tc.matches {
+				t.Errorf("held: %t, want %t", block != nil, tc.matches)
 			}
 		})
 	}
 	t.Run("a star where the spec has no cluster at all", func(t *testing.T) {
 		facts := argo(application(func(a *gitops.Application) { a.Destination = gitops.Destination{Name: "in-cluster"} }))
-		facts.ArgoCD.Planes["argocd"].Projects["default"] = gitops.Project{Name: "default", Windows: []syncWindow{
+		facts.ArgoCD.ControlPlanes["argocd"].Projects["default"] = gitops.Project{Name: "default", Windows: []syncWindow{
 			{Kind: "deny", Schedule: "0 12 * * *", Duration: "1h", Clusters: []string{""}},
 		}}
 		owner, _ := facts.Owner(v1alpha1.ProviderArgoCD)
-		if hold := owner.Windows(day("12:30:00"), false); hold != nil {
-			t.Errorf("a field that is not set was compared: %s", hold.Message)
+		if block := owner.CheckWindows(day("12:30:00"), false); block != nil {
+			t.Errorf("a field that is not set was compared: %s", block.Message)
 		}
 	})
 }
@@ -176,53 +176,53 @@ func TestWindowsOfProjects(t *testing.T) {
 	projects := map[string]gitops.Project{"frozen": freeze, "team": team, "default": {Name: "default"}}
 	for name, tc := range map[string]struct {
 		application gitops.Application
-		plane       gitops.Plane
+		plane       gitops.ControlPlane
 		reason      string
 	}{
-		"of a project without windows": {in("team", "argocd"), gitops.Plane{}, ""},
-		"of a project with a window":   {in("frozen", "argocd"), gitops.Plane{}, v1alpha1.ReasonOutsideSchedule},
+		"of a project without windows": {in("team", "argocd"), gitops.ControlPlane{}, ""},
+		"of a project with a window":   {in("frozen", "argocd"), gitops.ControlPlane{}, v1alpha1.ReasonOutsideSchedule},
 		"of a project that inherits a window": {
-			in("team", "argocd"), gitops.Plane{Globals: []gitops.GlobalProject{{Selector: selector("env=prod"), Project: "frozen"}}},
+			in("team", "argocd"), gitops.ControlPlane{GlobalProjects: []gitops.GlobalProject{{Selector: selector("env=prod"), Project: "frozen"}}},
 			v1alpha1.ReasonOutsideSchedule,
 		},
 		"of a project that is not selected": {
-			in("team", "argocd"), gitops.Plane{Globals: []gitops.GlobalProject{{Selector: selector("env=test"), Project: "frozen"}}}, "",
+			in("team", "argocd"), gitops.ControlPlane{GlobalProjects: []gitops.GlobalProject{{Selector: selector("env=test"), Project: "frozen"}}}, "",
 		},
 		"of a project that inherits from none that is": {
-			in("team", "argocd"), gitops.Plane{Globals: []gitops.GlobalProject{{Selector: selector(""), Project: "gone"}}}, "",
+			in("team", "argocd"), gitops.ControlPlane{GlobalProjects: []gitops.GlobalProject{{Selector: selector(""), Project: "gone"}}}, "",
 		},
 		"the global project itself": {
-			in("frozen", "argocd"), gitops.Plane{Globals: []gitops.GlobalProject{{Selector: selector(""), Project: "frozen"}}},
+			in("frozen", "argocd"), gitops.ControlPlane{GlobalProjects: []gitops.GlobalProject{{Selector: selector(""), Project: "frozen"}}},
 			v1alpha1.ReasonOutsideSchedule,
 		},
 		"of a project that inherits a window before an entry that cannot be read": {
-			in("team", "argocd"), gitops.Plane{Globals: []gitops.GlobalProject{{Selector: selector(""), Project: "frozen"}, {Project: "x"}}},
+			in("team", "argocd"), gitops.ControlPlane{GlobalProjects: []gitops.GlobalProject{{Selector: selector(""), Project: "frozen"}, {Project: "x"}}},
 			v1alpha1.ReasonOutsideSchedule,
 		},
 		"of a project that would inherit a window after an entry that cannot be read": {
-			in("team", "argocd"), gitops.Plane{Globals: []gitops.GlobalProject{{Project: "x"}, {Selector: selector(""), Project: "frozen"}}}, "",
+			in("team", "argocd"), gitops.ControlPlane{GlobalProjects: []gitops.GlobalProject{{Project: "x"}, {Selector: selector(""), Project: "frozen"}}}, "",
 		},
 		"of a project that would inherit a window after one that does not exist": {
 			in("team", "argocd"),
-			gitops.Plane{Globals: []gitops.GlobalProject{{Selector: selector(""), Project: "gone"}, {Selector: selector(""), Project: "frozen"}}}, "",
+			gitops.ControlPlane{GlobalProjects: []gitops.GlobalProject{{Selector: selector(""), Project: "gone"}, {Selector: selector(""), Project: "frozen"}}}, "",
 		},
 		"of a project that inherits a window after one that does not exist and does not select it": {
 			in("team", "argocd"),
-			gitops.Plane{Globals: []gitops.GlobalProject{{Selector: selector("env=test"), Project: "gone"}, {Selector: selector(""), Project: "frozen"}}},
+			gitops.ControlPlane{GlobalProjects: []gitops.GlobalProject{{Selector: selector("env=test"), Project: "gone"}, {Selector: selector(""), Project: "frozen"}}},
 			v1alpha1.ReasonOutsideSchedule,
 		},
-		"no project is named":        {in("", "argocd"), gitops.Plane{}, ""},
-		"the project does not exist": {in("gone", "argocd"), gitops.Plane{}, v1alpha1.ReasonProjectUnknown},
+		"no project is named":        {in("", "argocd"), gitops.ControlPlane{}, ""},
+		"the project does not exist": {in("gone", "argocd"), gitops.ControlPlane{}, v1alpha1.ReasonProjectUnknown},
 		"the project admits another namespace": {
-			in("team", "apps-a"), gitops.Plane{}, v1alpha1.ReasonProjectUnknown,
+			in("team", "apps-a"), gitops.ControlPlane{}, v1alpha1.ReasonProjectUnknown,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			facts := argo(tc.application)
 			tc.plane.Projects = projects
-			facts.ArgoCD.Planes["argocd"] = tc.plane
+			facts.ArgoCD.ControlPlanes["argocd"] = tc.plane
 			owner, _ := facts.Owner(v1alpha1.ProviderArgoCD)
-			if got := reasonOf(owner.Windows(day("12:30:00"), false)); got != tc.reason {
+			if got := reasonOf(owner.CheckWindows(day("12:30:00"), false)); got != tc.reason {
 				t.Errorf("%q, want %q", got, tc.reason)
 			}
 		})
@@ -233,10 +233,10 @@ func TestWindowsOfProjects(t *testing.T) {
 	} {
 		t.Run("a project that admits "+patterns, func(t *testing.T) {
 			facts := argo(in("team", "apps-a"))
-			facts.ArgoCD.Planes["argocd"].Projects["team"] = gitops.Project{Name: "team", SourceNamespaces: strings.Split(patterns, ",")}
+			facts.ArgoCD.ControlPlanes["argocd"].Projects["team"] = gitops.Project{Name: "team", SourceNamespaces: strings.Split(patterns, ",")}
 			owner, _ := facts.Owner(v1alpha1.ProviderArgoCD)
-			if hold := owner.Windows(day("12:30:00"), false); (hold == nil) != admitted {
-				t.Errorf("%+v", hold)
+			if block := owner.CheckWindows(day("12:30:00"), false); (block == nil) != admitted {
+				t.Errorf("%+v", block)
 			}
 		})
 	}
@@ -273,18 +273,18 @@ func TestClosedSyncWindowsSayWhenTheyOpen(t *testing.T) {
 		"later than is looked": {[]syncWindow{syncDeny("* * * * *", "2m")}, day("12:30:00"), time.Time{}, day("12:30:00").Add(2000*time.Minute + time.Second)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			hold := ask(application(), tc.at, false, tc.windows...)
-			if hold == nil {
+			block := checkWindows(application(), tc.at, false, tc.windows...)
+			if block == nil {
 				t.Fatal("open")
 			}
-			if !hold.OpensAt.Equal(tc.opens) || hold.OpensAt.Format(time.RFC3339) != tc.opens.Format(time.RFC3339) {
-				t.Errorf("opens at %s, want %s", hold.OpensAt, tc.opens)
+			if !block.OpensAt.Equal(tc.opens) || block.OpensAt.Format(time.RFC3339) != tc.opens.Format(time.RFC3339) {
+				t.Errorf("opens at %s, want %s", block.OpensAt, tc.opens)
 			}
-			if !hold.RecheckAt.Equal(tc.recheck) {
-				t.Errorf("rechecks at %s, want %s", hold.RecheckAt, tc.recheck)
+			if !block.RecheckAt.Equal(tc.recheck) {
+				t.Errorf("rechecks at %s, want %s", block.RecheckAt, tc.recheck)
 			}
-			if never := strings.Contains(hold.Message, "do not open within a year"); never != tc.recheck.IsZero() {
-				t.Errorf("message %q", hold.Message)
+			if never := strings.Contains(block.Message, "do not open within a year"); never != tc.recheck.IsZero() {
+				t.Errorf("message %q", block.Message)
 			}
 		})
 	}
@@ -344,8 +344,8 @@ func drawWindow(t *rapid.T) syncWindow {
 	}
 }
 
-// drawInstant prefers the days around changes of the clocks.
-func drawInstant(t *rapid.T) time.Time {
+// drawTime prefers the days around changes of the clocks.
+func drawTime(t *rapid.T) time.Time {
 	base := rapid.SampledFrom([]time.Time{
 		time.Date(2026, 3, 28, 12, 0, 0, 0, time.UTC), time.Date(2026, 10, 24, 12, 0, 0, 0, time.UTC),
 		time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC), time.Date(2026, 8, 6, 0, 0, 0, 0, time.UTC),
@@ -356,29 +356,29 @@ func drawInstant(t *rapid.T) time.Time {
 func TestSyncWindowsAgreeWithTheAlgorithmOfArgoCD(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		windows := rapid.SliceOfN(rapid.Custom(drawWindow), 0, 4).Draw(t, "windows")
-		now, manual := drawInstant(t), rapid.Bool().Draw(t, "manual")
-		open := ask(application(), now, manual, windows...) == nil
+		now, manual := drawTime(t), rapid.Bool().Draw(t, "manual")
+		open := checkWindows(application(), now, manual, windows...) == nil
 		if want := argoCanSync(windows, now, manual); open != want {
 			t.Fatalf("open: %t, Argo CD: %t", open, want)
 		}
 	})
 }
 
-func TestSyncWindowsOpenAtTheFirstInstantTheyPermit(t *testing.T) {
+func TestSyncWindowsOpenAtTheFirstAllowedTime(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		windows := rapid.SliceOfN(rapid.Custom(drawWindow), 1, 3).Draw(t, "windows")
-		now, manual := drawInstant(t), rapid.Bool().Draw(t, "manual")
-		hold := ask(application(), now, manual, windows...)
-		if hold == nil || hold.RecheckAt.IsZero() {
+		now, manual := drawTime(t), rapid.Bool().Draw(t, "manual")
+		block := checkWindows(application(), now, manual, windows...)
+		if block == nil || block.RecheckAt.IsZero() {
 			return
 		}
-		if !hold.OpensAt.IsZero() && !argoCanSync(windows, hold.RecheckAt, manual) {
-			t.Fatalf("closed at %s", hold.RecheckAt)
+		if !block.OpensAt.IsZero() && !argoCanSync(windows, block.RecheckAt, manual) {
+			t.Fatalf("closed at %s", block.RecheckAt)
 		}
-		until := hold.RecheckAt.Add(-2 * time.Second)
+		until := block.RecheckAt.Add(-2 * time.Second)
 		for at := now; at.Before(until); at = at.Add(max(30*time.Second, until.Sub(now)/500)) {
 			if argoCanSync(windows, at, manual) {
-				t.Fatalf("open at %s, before %s", at, hold.RecheckAt)
+				t.Fatalf("open at %s, before %s", at, block.RecheckAt)
 			}
 		}
 	})

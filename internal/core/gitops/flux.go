@@ -58,8 +58,8 @@ type FluxObject struct {
 	// Remote is true for an object that deploys to another cluster.
 	Remote bool
 
-	// Requested is true until a requested reconciliation reaches its health checks.
-	Requested bool
+	// ReconcileRequested is true until a requested reconciliation reaches its health checks.
+	ReconcileRequested bool
 	// CheckingHealth is true while a Kustomization has applied its present spec and waits for the health of what it applied.
 	CheckingHealth bool
 	// Generation comes from the metadata, the other two from the status. Only a HelmRelease has an AttemptedGeneration.
@@ -112,42 +112,42 @@ func (o *FluxObject) Status() *v1alpha1.Owner {
 	return &v1alpha1.Owner{Provider: v1alpha1.ProviderFlux, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
 }
 
-// Windows never holds, because Flux has no sync windows.
-func (*FluxObject) Windows(time.Time, bool) *Hold { return nil }
+// CheckWindows never holds, because Flux has no sync windows.
+func (*FluxObject) CheckWindows(time.Time, bool) *Block { return nil }
 
-// Active holds while the status of the object means nothing.
-func (o *FluxObject) Active() *Hold {
+// CheckActive holds while the status of the object means nothing.
+func (o *FluxObject) CheckActive() *Block {
 	switch {
 	case o.Deleting:
-		return hold(stored.OwnerDeleting, o.String()+" is being deleted")
+		return newBlock(stored.OwnerDeleting, o.String()+" is being deleted")
 	case o.Suspended:
-		return hold(stored.OwnerSuspended, o.String()+" is suspended (spec.suspend); resume it to let the restart run")
+		return newBlock(stored.OwnerSuspended, o.String()+" is suspended (spec.suspend); resume it to let the restart run")
 	default:
 		return nil
 	}
 }
 
-// Synced holds until the object has applied its current spec and source and is idle. Ready alone is not enough: a
+// CheckSynced holds until the object has applied its current spec and source and is idle. Ready alone is not enough: a
 // HelmRelease stays Ready while it looks for work.
-func (o *FluxObject) Synced() *Hold {
+func (o *FluxObject) CheckSynced() *Block {
 	switch {
-	case o.Requested:
-		return hold(stored.SyncInProgress, o.String()+" has a pending reconcile request")
+	case o.ReconcileRequested:
+		return newBlock(stored.SyncInProgress, o.String()+" has a pending reconcile request")
 	case o.Stalled.isTrue():
-		return hold(stored.OutOfSync, o.String()+" is stalled: "+o.Stalled.Reason+o.retryHint())
+		return newBlock(stored.OutOfSync, o.String()+" is stalled: "+o.Stalled.Reason+o.retryHint())
 	case o.applied():
 		return nil
 	case o.failed() && o.Ready.Reason == healthCheckCanceled:
-		return hold(stored.SyncInProgress, o.String()+" is about to be reconciled again")
+		return newBlock(stored.SyncInProgress, o.String()+" is about to be reconciled again")
 	case o.failed():
-		return hold(stored.OutOfSync, o.String()+" is not ready: "+o.Ready.cause())
+		return newBlock(stored.OutOfSync, o.String()+" is not ready: "+o.Ready.cause())
 	case o.ObservedGeneration != o.Generation,
 		o.Kind == HelmRelease && o.AttemptedGeneration != o.Generation:
-		return hold(stored.SyncInProgress, o.String()+" has changed and has not been reconciled since")
+		return newBlock(stored.SyncInProgress, o.String()+" has changed and has not been reconciled since")
 	case o.Reconciling.isTrue(), o.Ready.Status == "", o.Ready.Status == "Unknown":
-		return hold(stored.SyncInProgress, o.String()+" is being reconciled")
+		return newBlock(stored.SyncInProgress, o.String()+" is being reconciled")
 	case !o.Ready.isTrue():
-		return hold(stored.OutOfSync, o.String()+" is not ready: "+o.Ready.cause())
+		return newBlock(stored.OutOfSync, o.String()+" is not ready: "+o.Ready.cause())
 	default:
 		return nil
 	}
@@ -183,8 +183,8 @@ func (c Condition) cause() string {
 	return fmt.Sprintf("%s (%s)", c.Reason, c.Message)
 }
 
-// FluxClaims are the objects that the labels of a workload name as its owners. They have only a kind, a namespace and a name.
-func FluxClaims(w Workload) (claims []*FluxObject) {
+// FluxOwnersFromLabels are the objects that the labels of a workload name as its owners. They have only a kind, a namespace and a name.
+func FluxOwnersFromLabels(w Workload) (claims []*FluxObject) {
 	if name := w.Labels[KustomizationLabel]; name != "" {
 		claims = append(claims, &FluxObject{Kind: Kustomization, Namespace: w.Labels[kustomizationNamespace], Name: name})
 	}

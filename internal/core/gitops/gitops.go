@@ -42,12 +42,12 @@ type Presence int
 
 // The presences. The zero value is Unreadable, so that facts nobody gathered permit nothing.
 const (
-	// Unreadable: the tool may be there, but its objects cannot be read.
-	Unreadable Presence = iota
+	// Unavailable: the tool may be there, but its objects cannot be read.
+	Unavailable Presence = iota
 	// Absent: the API server does not serve the kinds of the tool, which therefore owns nothing.
 	Absent
-	// Readable: the objects are at hand.
-	Readable
+	// Available: the objects are at hand.
+	Available
 )
 
 // Availability is the presence of a tool.
@@ -55,20 +55,20 @@ type Availability struct {
 	Presence Presence
 	// Message says why the objects are Unreadable.
 	Message string
-	// Within are the namespaces whose objects are read, none for all.
-	Within []string
+	// WatchedNamespaces are the namespaces whose objects are read, none for all.
+	WatchedNamespaces []string
 }
 
-// nowhere says where KICK has searched for a missing object.
-func (a Availability) nowhere() string {
-	if len(a.Within) == 0 {
+// describeNotFound says where KICK has searched for a missing object.
+func (a Availability) describeNotFound() string {
+	if len(a.WatchedNamespaces) == 0 {
 		return "not in this cluster"
 	}
-	return "not in any namespace that KICK reads: " + strings.Join(a.Within, ", ")
+	return "not in any namespace that KICK reads: " + strings.Join(a.WatchedNamespaces, ", ")
 }
 
-// Hold says why a restart has to wait for a tool.
-type Hold struct {
+// Block says why a restart has to wait for a tool.
+type Block struct {
 	stored.Wait
 	Message string
 	// OpensAt is when sync windows open, zero if not known.
@@ -77,4 +77,4 @@ type Hold struct {
 	RecheckAt time.Time
 }
 
-func hold(wait stored.Wait, message string) *Hold { return &Hold{Wait: wait, Message: message} }
+func newBlock(wait stored.Wait, message string) *Block { return &Block{Wait: wait, Message: message} }

@@ -30,28 +30,28 @@ type Manifest struct {
 // Writer is a field manager of a Pod template.
 type Writer struct {
 	Manager string
-	// Applies is true for server-side apply. HoldsStamp is true if the manager owns the annotation restartedAt.
-	Applies, HoldsStamp bool
+	// ServerSideApply is true for server-side apply. OwnsStamp is true if the manager owns the annotation restartedAt.
+	ServerSideApply, OwnsStamp bool
 }
 
-// MayConflict reports whether KICK's ownership of the stamp could fail a server-side apply. Argo CD and Flux take fields by force.
+// MayConflictOnApply reports whether KICK's ownership of the stamp could fail a server-side apply. Argo CD and Flux take fields by force.
 // Argo CD also needs that ownership, for managedFieldsManagers.
-func (m Manifest) MayConflict() bool {
+func (m Manifest) MayConflictOnApply() bool {
 	if m.writtenBy(argoManager, kustomizeManager, releaseManager) {
 		return false
 	}
-	return m.Annotations[displaced.Annotation] != "" || slices.ContainsFunc(m.Writers, func(w Writer) bool { return w.Applies })
+	return m.Annotations[displaced.OverwrittenKey] != "" || slices.ContainsFunc(m.Writers, func(w Writer) bool { return w.ServerSideApply })
 }
 
 func (m Manifest) writtenBy(managers ...string) bool {
 	return slices.ContainsFunc(m.Writers, func(w Writer) bool { return slices.Contains(managers, w.Manager) })
 }
 
-// Hazard is a trait of a manifest that works against KICK's stamp. The zero value stands for none.
-type Hazard struct{ Cause, Remedy string }
+// ManifestConflict is a trait of a manifest that works against KICK's stamp. The zero value stands for none.
+type ManifestConflict struct{ Cause, Remedy string }
 
 // String joins cause and remedy.
-func (h Hazard) String() string {
+func (h ManifestConflict) String() string {
 	if h.Cause == "" {
 		return ""
 	}
@@ -61,42 +61,42 @@ func (h Hazard) String() string {
 const dropEmptyKey = "remove the empty key from the manifest, or apply server-side (Argo CD: ServerSideApply=true)"
 
 var (
-	nullAnnotations = Hazard{
+	nullAnnotations = ManifestConflict{
 		Cause: "the manifest has an empty annotations: (null) on the Pod template, so a client-side apply removes the restartedAt " +
 			"annotation that KICK sets",
 		Remedy: dropEmptyKey,
 	}
-	emptyAnnotations = Hazard{
+	emptyAnnotations = ManifestConflict{
 		Cause: "the manifest has annotations: {} on the Pod template, so Argo CD reports the restartedAt annotation that KICK sets as " +
 			"drift, and a sync does not fix it",
 		Remedy: dropEmptyKey,
 	}
-	declaredStamp = Hazard{
+	declaredStamp = ManifestConflict{
 		Cause: "the manifest contains " + v1alpha1.RestartedAtAnnotation + ", so a deploy resets the value that KICK set and restarts " +
 			"the Pods again",
 		Remedy: "remove that annotation from the manifest in Git or the chart",
 	}
 )
 
-// Hazard names what is known to work against the stamp.
-func (m Manifest) Hazard() Hazard {
+// Conflict names what is known to work against the stamp.
+func (m Manifest) Conflict() ManifestConflict {
 	if slices.ContainsFunc(m.Writers, Writer.declaresStamp) {
 		return declaredStamp
 	}
 	// The annotation of the last client-side apply can outlast a move to server-side apply.
-	if slices.ContainsFunc(m.Writers, func(w Writer) bool { return w.Applies && w.Manager == argoManager }) {
-		return Hazard{}
+	if slices.ContainsFunc(m.Writers, func(w Writer) bool { return w.ServerSideApply && w.Manager == argoManager }) {
+		return ManifestConflict{}
 	}
-	hazard := HazardIn([]byte(m.Annotations[corev1.LastAppliedConfigAnnotation]))
-	if hazard == emptyAnnotations && !m.fromArgoCD() {
-		return Hazard{}
+	conflict := ConflictIn([]byte(m.Annotations[corev1.LastAppliedConfigAnnotation]))
+	if conflict == emptyAnnotations && !m.fromArgoCD() {
+		return ManifestConflict{}
 	}
-	return hazard
+	return conflict
 }
 
 // declaresStamp tells a manifest from a restart by hand, which kubectl and dashboards write as a patch under their own names.
 func (w Writer) declaresStamp() bool {
-	return w.HoldsStamp && (w.Applies || slices.Contains([]string{argoManager, releaseManager, helmManager}, w.Manager))
+	return w.OwnsStamp && (w.ServerSideApply || slices.Contains([]string{argoManager, releaseManager, helmManager}, w.Manager))
 }
 
 func (m Manifest) fromArgoCD() bool {
@@ -104,8 +104,8 @@ func (m Manifest) fromArgoCD() bool {
 		slices.ContainsFunc(m.Writers, func(w Writer) bool { return strings.HasPrefix(w.Manager, "argocd") })
 }
 
-// HazardIn looks at the manifest of a workload, in JSON.
-func HazardIn(manifest []byte) Hazard {
+// ConflictIn looks at the manifest of a workload, in JSON.
+func ConflictIn(manifest []byte) ManifestConflict {
 	var read struct {
 		Spec struct {
 			Template struct {
@@ -114,7 +114,7 @@ func HazardIn(manifest []byte) Hazard {
 		} `json:"spec"`
 	}
 	if json.Unmarshal(manifest, &read) != nil {
-		return Hazard{}
+		return ManifestConflict{}
 	}
 	written, present := read.Spec.Template.Metadata["annotations"]
 	annotations, isMap := written.(map[string]any)
@@ -126,6 +126,6 @@ func HazardIn(manifest []byte) Hazard {
 	case annotations[v1alpha1.RestartedAtAnnotation] != nil:
 		return declaredStamp
 	default:
-		return Hazard{}
+		return ManifestConflict{}
 	}
 }

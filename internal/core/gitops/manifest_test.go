@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
 
-func TestAManifestShowsWhatWorksAgainstTheStamp(t *testing.T) {
+func TestManifestConflictsWithTheRestartAnnotation(t *testing.T) {
 	const stamped = `"annotations":{"` + v1alpha1.RestartedAtAnnotation + `":"old"}`
 	argoCD, kubectl := gitops.Writer{Manager: "argocd-controller"}, gitops.Writer{Manager: "kubectl-client-side-apply"}
 	for name, tc := range map[string]struct {
@@ -23,18 +23,18 @@ func TestAManifestShowsWhatWorksAgainstTheStamp(t *testing.T) {
 		"another annotation":         {`"annotations":{"a":"b"}`, argoCD, ""},
 		"null":                       {`"annotations":null`, argoCD, "(null)"},
 		"null by kubectl":            {`"annotations":null`, kubectl, "(null)"},
-		"null, by now server-side":   {`"annotations":null`, gitops.Writer{Manager: "argocd-controller", Applies: true}, ""},
+		"null, by now server-side":   {`"annotations":null`, gitops.Writer{Manager: "argocd-controller", ServerSideApply: true}, ""},
 		"an empty map":               {`"annotations":{}`, argoCD, "{}"},
 		"an empty map by kubectl":    {`"annotations":{}`, kubectl, ""},
 		"a stamp in the last apply":  {stamped, argoCD, "contains"},
-		"a stamp that Flux applies":  {``, gitops.Writer{Manager: "kustomize-controller", Applies: true, HoldsStamp: true}, "contains"},
-		"a stamp that Helm 3 writes": {``, gitops.Writer{Manager: "helm", HoldsStamp: true}, "contains"},
-		"a restart by hand":          {``, gitops.Writer{Manager: "kubectl-rollout", HoldsStamp: true}, ""},
+		"a stamp that Flux applies":  {``, gitops.Writer{Manager: "kustomize-controller", ServerSideApply: true, OwnsStamp: true}, "contains"},
+		"a stamp that Helm 3 writes": {``, gitops.Writer{Manager: "helm", OwnsStamp: true}, "contains"},
+		"a restart by hand":          {``, gitops.Writer{Manager: "kubectl-rollout", OwnsStamp: true}, ""},
 	} {
 		got := gitops.Manifest{
 			Annotations: map[string]string{corev1.LastAppliedConfigAnnotation: `{"spec":{"template":{"metadata":{` + tc.metadata + `}}}}`},
 			Writers:     []gitops.Writer{tc.writer},
-		}.Hazard().String()
+		}.Conflict().String()
 		if !strings.Contains(got, tc.want) || (got == "") != (tc.want == "") {
 			t.Errorf("%s: %q, want %q in it", name, got, tc.want)
 		}
@@ -42,19 +42,19 @@ func TestAManifestShowsWhatWorksAgainstTheStamp(t *testing.T) {
 }
 
 func TestOnlyAnApplyWithoutForceMayConflict(t *testing.T) {
-	record := map[string]string{displaced.Annotation: "{}"}
+	record := map[string]string{displaced.OverwrittenKey: "{}"}
 	for name, tc := range map[string]struct {
 		writer      gitops.Writer
 		annotations map[string]string
 		want        bool
 	}{
-		"Helm 4":                          {gitops.Writer{Manager: "helm", Applies: true}, nil, true},
+		"Helm 4":                          {gitops.Writer{Manager: "helm", ServerSideApply: true}, nil, true},
 		"Helm 3":                          {gitops.Writer{Manager: "helm"}, nil, false},
 		"Helm 3 with a stamp of its own":  {gitops.Writer{Manager: "helm"}, record, true},
-		"Flux":                            {gitops.Writer{Manager: "kustomize-controller", Applies: true}, nil, false},
+		"Flux":                            {gitops.Writer{Manager: "kustomize-controller", ServerSideApply: true}, nil, false},
 		"Argo CD with a stamp of its own": {gitops.Writer{Manager: "argocd-controller"}, record, false},
 	} {
-		if got := (gitops.Manifest{Annotations: tc.annotations, Writers: []gitops.Writer{tc.writer}}).MayConflict(); got != tc.want {
+		if got := (gitops.Manifest{Annotations: tc.annotations, Writers: []gitops.Writer{tc.writer}}).MayConflictOnApply(); got != tc.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
@@ -62,7 +62,7 @@ func TestOnlyAnApplyWithoutForceMayConflict(t *testing.T) {
 
 func TestARollbackIsNotAdvisedToSync(t *testing.T) {
 	facts := argo(application(func(a *gitops.Application) {
-		a.AutoSync, a.Differing, a.Sync = false, 1, gitops.Sync{Status: "OutOfSync", RolledBack: true}
+		a.AutoSync, a.OutOfSyncCount, a.Sync = false, 1, gitops.Sync{Status: "OutOfSync", RolledBack: true}
 	}))
 	checkSync(t, &facts, v1alpha1.ProviderArgoCD, "", v1alpha1.ReasonOutOfSync, "a sync would undo that")
 }

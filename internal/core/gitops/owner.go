@@ -16,17 +16,17 @@ type Owner interface {
 	String() string
 	// Status is the owner as a request shows it.
 	Status() *v1alpha1.Owner
-	// Active holds while the owner is being deleted or suspended.
-	Active() *Hold
-	// Windows holds while the sync windows of the owner are closed. A closed window may still admit a manual restart.
-	Windows(now time.Time, manual bool) *Hold
-	// Synced holds while the owner is out of sync or syncing.
-	Synced() *Hold
+	// CheckActive holds while the owner is being deleted or suspended.
+	CheckActive() *Block
+	// CheckWindows holds while the sync windows of the owner are closed. A closed window may still admit a manual restart.
+	CheckWindows(now time.Time, manual bool) *Block
+	// CheckSynced holds while the owner is out of sync or syncing.
+	CheckSynced() *Block
 }
 
 // Owner returns the single owner of the workload, or a hold that says why there is none. Auto asks both tools and prefers neither.
-func (f *Facts) Owner(provider v1alpha1.GitOpsProvider) (Owner, *Hold) {
-	if blocked := f.unavailable(provider); blocked != nil {
+func (f *Facts) Owner(provider v1alpha1.GitOpsProvider) (Owner, *Block) {
+	if blocked := f.checkAvailable(provider); blocked != nil {
 		return nil, blocked
 	}
 	owners := f.Owners(provider)
@@ -34,14 +34,14 @@ func (f *Facts) Owner(provider v1alpha1.GitOpsProvider) (Owner, *Hold) {
 	case 1:
 		return owners[0], nil
 	case 0:
-		return nil, hold(stored.OwnerUnknown, f.unknown(provider))
+		return nil, newBlock(stored.OwnerUnknown, f.whyOwnerUnknown(provider))
 	default:
 		names := make([]string, len(owners))
 		for i, owner := range owners {
 			names[i] = owner.String()
 		}
 		slices.Sort(names)
-		return nil, hold(stored.MultipleOwners,
+		return nil, newBlock(stored.MultipleOwners,
 			"the restart waits until only one GitOps object manages the workload, but several list it: "+strings.Join(names, ", "))
 	}
 }
@@ -49,14 +49,14 @@ func (f *Facts) Owner(provider v1alpha1.GitOpsProvider) (Owner, *Hold) {
 // Owners returns every object of the provider that proves to own the workload.
 func (f *Facts) Owners(provider v1alpha1.GitOpsProvider) []Owner {
 	var owners []Owner
-	if asks(provider, v1alpha1.ProviderArgoCD) && f.ArgoCD.Presence == Readable {
+	if includesTool(provider, v1alpha1.ProviderArgoCD) && f.ArgoCD.Presence == Available {
 		for i := range f.ArgoCD.Applications {
 			if a := &f.ArgoCD.Applications[i]; f.ArgoCD.whyNotOwner(a, f.Workload) == "" {
 				owners = append(owners, argoOwner{a, &f.ArgoCD, f.Workload})
 			}
 		}
 	}
-	if asks(provider, v1alpha1.ProviderFlux) && f.Flux.Presence == Readable {
+	if includesTool(provider, v1alpha1.ProviderFlux) && f.Flux.Presence == Available {
 		for i := range f.Flux.Objects {
 			if o := &f.Flux.Objects[i]; o.whyNotOwner(f.Workload) == "" {
 				owners = append(owners, o)
@@ -66,23 +66,23 @@ func (f *Facts) Owners(provider v1alpha1.GitOpsProvider) []Owner {
 	return owners
 }
 
-// asks reports whether a provider includes the tool.
-func asks(provider, tool v1alpha1.GitOpsProvider) bool {
+// includesTool reports whether a provider includes the tool.
+func includesTool(provider, tool v1alpha1.GitOpsProvider) bool {
 	return provider == tool || provider == v1alpha1.ProviderAuto
 }
 
-// unavailable holds where a tool that is asked cannot answer. With Auto a tool that is not installed owns nothing.
-func (f *Facts) unavailable(provider v1alpha1.GitOpsProvider) *Hold {
+// checkAvailable holds where a tool that is asked cannot answer. With Auto a tool that is not installed owns nothing.
+func (f *Facts) checkAvailable(provider v1alpha1.GitOpsProvider) *Block {
 	for _, tool := range []struct {
 		provider v1alpha1.GitOpsProvider
 		Availability
 	}{{v1alpha1.ProviderArgoCD, f.ArgoCD.Availability}, {v1alpha1.ProviderFlux, f.Flux.Availability}} {
 		switch {
-		case !asks(provider, tool.provider):
+		case !includesTool(provider, tool.provider):
 		case tool.Presence == Absent && provider == tool.provider:
-			return hold(stored.ProviderUnavailable, NotInstalled(tool.provider))
-		case tool.Presence == Unreadable:
-			return hold(stored.ProviderUnavailable,
+			return newBlock(stored.ProviderUnavailable, NotInstalled(tool.provider))
+		case tool.Presence == Unavailable:
+			return newBlock(stored.ProviderUnavailable,
 				fmt.Sprintf("KICK cannot read the %s resources, so the restart waits: %s", tool.provider, tool.Message))
 		}
 	}
@@ -94,13 +94,13 @@ func NotInstalled(provider v1alpha1.GitOpsProvider) string {
 	return fmt.Sprintf("%s is not installed in this cluster: the API server does not serve its CRDs", provider)
 }
 
-// unknown explains why none of the claims on the workload makes an owner.
-func (f *Facts) unknown(provider v1alpha1.GitOpsProvider) string {
+// whyOwnerUnknown explains why none of the claims on the workload makes an owner.
+func (f *Facts) whyOwnerUnknown(provider v1alpha1.GitOpsProvider) string {
 	var seen []string
-	if asks(provider, v1alpha1.ProviderArgoCD) {
+	if includesTool(provider, v1alpha1.ProviderArgoCD) {
 		seen = append(seen, f.argoClaims()...)
 	}
-	if asks(provider, v1alpha1.ProviderFlux) {
+	if includesTool(provider, v1alpha1.ProviderFlux) {
 		seen = append(seen, f.fluxClaims()...)
 	}
 	if provider != v1alpha1.ProviderFlux && f.ArgoCD.Presence == Absent {
@@ -133,10 +133,10 @@ func (f *Facts) argoClaims() []string {
 	switch {
 	case !parsed:
 		seen = append(seen, "its tracking-id annotation cannot be parsed")
-	case !id.of(f.Workload):
+	case !id.identifies(f.Workload):
 		seen = append(seen, "its tracking-id annotation belongs to another object")
 	case len(seen) == 0:
-		seen = append(seen, fmt.Sprintf("its tracking-id annotation names the Application %s, which is %s", id.App, f.ArgoCD.nowhere()))
+		seen = append(seen, fmt.Sprintf("its tracking-id annotation names the Application %s, which is %s", id.App, f.ArgoCD.describeNotFound()))
 	}
 	return seen
 }
@@ -149,9 +149,9 @@ func (f *Facts) fluxClaims() []string {
 			seen = append(seen, why)
 		}
 	}
-	for _, claim := range FluxClaims(f.Workload) {
+	for _, claim := range FluxOwnersFromLabels(f.Workload) {
 		if !slices.ContainsFunc(f.Flux.Objects, func(o FluxObject) bool { return o.String() == claim.String() }) {
-			seen = append(seen, fmt.Sprintf("its labels name %s, which is %s", claim, f.Flux.nowhere()))
+			seen = append(seen, fmt.Sprintf("its labels name %s, which is %s", claim, f.Flux.describeNotFound()))
 		}
 	}
 	return seen
@@ -161,7 +161,7 @@ func (f *Facts) fluxClaims() []string {
 func (f *Facts) otherClaims(provider v1alpha1.GitOpsProvider) []string {
 	var seen []string
 	_, tracked := f.Workload.Annotations[TrackingAnnotation]
-	claims := FluxClaims(f.Workload)
+	claims := FluxOwnersFromLabels(f.Workload)
 	switch {
 	case provider == v1alpha1.ProviderFlux && tracked:
 		seen = append(seen, "it has Argo CD's tracking annotation, but gitOps.provider is Flux")

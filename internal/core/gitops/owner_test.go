@@ -44,7 +44,7 @@ func TestAnApplicationOwnsWhatItListsInThisCluster(t *testing.T) {
 	for name, tc := range map[string]struct {
 		facts    gitops.Facts
 		workload gitops.Workload
-		plane    gitops.Plane
+		plane    gitops.ControlPlane
 		want     string // the owner, or the reason and a part of the message
 	}{
 		"tracked and listed":           {facts: argo(application()), workload: annotated(tracking, "shop:apps/Deployment:shop/web"), want: "argocd/shop"},
@@ -103,11 +103,11 @@ func TestAnApplicationOwnsWhatItListsInThisCluster(t *testing.T) {
 			facts: argo(application(to(gitops.Destination{Server: "https://10.1.1.1/"}))), workload: web, want: "argocd/shop",
 		},
 		"the installation ids agree": {
-			facts: argo(application()), plane: gitops.Plane{InstallationID: "a"},
+			facts: argo(application()), plane: gitops.ControlPlane{InstallationID: "a"},
 			workload: annotated(tracking, "shop:apps/Deployment:shop/web", installation, "a"), want: "argocd/shop",
 		},
 		"the installation ids differ": {
-			facts: argo(application()), plane: gitops.Plane{InstallationID: "a"},
+			facts: argo(application()), plane: gitops.ControlPlane{InstallationID: "a"},
 			workload: annotated(tracking, "shop:apps/Deployment:shop/web", installation, "b"), want: "OwnerUnknown: installation-id",
 		},
 		"only the workload has an installation id": {
@@ -115,11 +115,11 @@ func TestAnApplicationOwnsWhatItListsInThisCluster(t *testing.T) {
 			workload: annotated(tracking, "shop:apps/Deployment:shop/web", installation, "b"), want: "OwnerUnknown: installation-id",
 		},
 		"only Argo CD has an installation id": {
-			facts: argo(application()), plane: gitops.Plane{InstallationID: "a"},
+			facts: argo(application()), plane: gitops.ControlPlane{InstallationID: "a"},
 			workload: annotated(tracking, "shop:apps/Deployment:shop/web"), want: "OwnerUnknown: installation-id",
 		},
 		"only Argo CD has an installation id, and it tracks by labels": {
-			facts: argo(application()), plane: gitops.Plane{InstallationID: "a", LabelTracking: true},
+			facts: argo(application()), plane: gitops.ControlPlane{InstallationID: "a", LabelTracking: true},
 			workload: annotated(tracking, "shop:apps/Deployment:shop/web"), want: "argocd/shop",
 		},
 		"the tracking id was copied, and Argo CD cannot load the manifests": {
@@ -127,7 +127,7 @@ func TestAnApplicationOwnsWhatItListsInThisCluster(t *testing.T) {
 			workload: annotated(tracking, "shop:apps/Deployment:shop/api"), want: "OwnerUnknown: a tracking-id annotation was copied to it",
 		},
 		"the same, and Argo CD tracks by labels": {
-			facts: argo(application(unknown)), plane: gitops.Plane{LabelTracking: true},
+			facts: argo(application(unknown)), plane: gitops.ControlPlane{LabelTracking: true},
 			workload: annotated(tracking, "shop:apps/Deployment:shop/api"), want: "argocd/shop",
 		},
 		"the tracking id is its own, and Argo CD cannot load the manifests": {
@@ -135,7 +135,7 @@ func TestAnApplicationOwnsWhatItListsInThisCluster(t *testing.T) {
 			workload: annotated(tracking, "shop:apps/Deployment:shop/web"), want: "argocd/shop",
 		},
 		"it is labelled only, and Argo CD has an installation id": {
-			facts: argo(application()), plane: gitops.Plane{InstallationID: "a"}, workload: web, want: "argocd/shop",
+			facts: argo(application()), plane: gitops.ControlPlane{InstallationID: "a"}, workload: web, want: "argocd/shop",
 		},
 		"it has the labels of Flux": {
 			facts: argo(), workload: labelled("kustomize.toolkit.fluxcd.io/name", "shop"), want: "OwnerUnknown: it has Flux's labels",
@@ -146,7 +146,7 @@ func TestAnApplicationOwnsWhatItListsInThisCluster(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tc.facts.Workload = tc.workload
-			tc.facts.ArgoCD.Planes["argocd"] = tc.plane
+			tc.facts.ArgoCD.ControlPlanes["argocd"] = tc.plane
 			tc.facts.ArgoCD.LocalDestinations = []string{"production", "https://10.1.1.1"}
 			checkOwner(t, &tc.facts, v1alpha1.ProviderArgoCD, tc.want)
 		})
@@ -156,19 +156,19 @@ func TestAnApplicationOwnsWhatItListsInThisCluster(t *testing.T) {
 // checkOwner wants the "namespace/name" of an owner, or "Reason: part of the message".
 func checkOwner(t *testing.T, facts *gitops.Facts, provider v1alpha1.GitOpsProvider, want string) {
 	t.Helper()
-	owner, hold := facts.Owner(provider)
+	owner, block := facts.Owner(provider)
 	reason, part, blocked := strings.Cut(want, ": ")
 	switch {
-	case hold != nil && !blocked:
-		t.Errorf("no owner: %s: %s", hold.Reason, hold.Message)
-	case hold == nil && blocked:
+	case block != nil && !blocked:
+		t.Errorf("no owner: %s: %s", block.Reason, block.Message)
+	case block == nil && blocked:
 		t.Errorf("owner %s, want %s", owner, want)
-	case hold == nil:
+	case block == nil:
 		if status := owner.Status(); status.Namespace+"/"+status.Name != want {
 			t.Errorf("owner %s, want %s", owner, want)
 		}
-	case hold.Reason != reason || !strings.Contains(hold.Message, part):
-		t.Errorf("%s: %s, want %s", hold.Reason, hold.Message, want)
+	case block.Reason != reason || !strings.Contains(block.Message, part):
+		t.Errorf("%s: %s, want %s", block.Reason, block.Message, want)
 	}
 }
 
@@ -227,7 +227,7 @@ func TestAFluxObjectOwnsWhatItsInventoryHasInThisCluster(t *testing.T) {
 	}
 }
 
-func TestAutoAsksBothToolsAndPrefersNeither(t *testing.T) {
+func TestAutoChecksBothToolsAndPrefersNeither(t *testing.T) {
 	is := func(p gitops.Presence) gitops.Availability {
 		return gitops.Availability{Presence: p, Message: "forbidden"}
 	}
@@ -239,18 +239,18 @@ func TestAutoAsksBothToolsAndPrefersNeither(t *testing.T) {
 		provider     v1alpha1.GitOpsProvider
 		want         string
 	}{
-		"an Application":                      {gitops.Readable, gitops.Readable, applications, nil, v1alpha1.ProviderAuto, "argocd/shop"},
-		"a Kustomization":                     {gitops.Readable, gitops.Readable, nil, objects, v1alpha1.ProviderAuto, "flux-system/shop"},
-		"both":                                {gitops.Readable, gitops.Readable, applications, objects, v1alpha1.ProviderAuto, "MultipleOwners: "},
-		"both, and Argo CD is named":          {gitops.Readable, gitops.Readable, applications, objects, v1alpha1.ProviderArgoCD, "argocd/shop"},
-		"none":                                {gitops.Readable, gitops.Readable, nil, nil, v1alpha1.ProviderAuto, "OwnerUnknown: it has no tracking label or annotation"},
-		"Flux is not installed":               {gitops.Readable, gitops.Absent, applications, nil, v1alpha1.ProviderAuto, "argocd/shop"},
-		"Argo CD is not installed":            {gitops.Absent, gitops.Readable, nil, objects, v1alpha1.ProviderAuto, "flux-system/shop"},
+		"an Application":                      {gitops.Available, gitops.Available, applications, nil, v1alpha1.ProviderAuto, "argocd/shop"},
+		"a Kustomization":                     {gitops.Available, gitops.Available, nil, objects, v1alpha1.ProviderAuto, "flux-system/shop"},
+		"both":                                {gitops.Available, gitops.Available, applications, objects, v1alpha1.ProviderAuto, "MultipleOwners: "},
+		"both, and Argo CD is named":          {gitops.Available, gitops.Available, applications, objects, v1alpha1.ProviderArgoCD, "argocd/shop"},
+		"none":                                {gitops.Available, gitops.Available, nil, nil, v1alpha1.ProviderAuto, "OwnerUnknown: it has no tracking label or annotation"},
+		"Flux is not installed":               {gitops.Available, gitops.Absent, applications, nil, v1alpha1.ProviderAuto, "argocd/shop"},
+		"Argo CD is not installed":            {gitops.Absent, gitops.Available, nil, objects, v1alpha1.ProviderAuto, "flux-system/shop"},
 		"neither is installed":                {gitops.Absent, gitops.Absent, nil, nil, v1alpha1.ProviderAuto, "OwnerUnknown: ArgoCD is not installed"},
-		"Argo CD is named and not installed":  {gitops.Absent, gitops.Readable, nil, objects, v1alpha1.ProviderArgoCD, "ProviderUnavailable: ArgoCD is not installed"},
-		"Flux is named and not installed":     {gitops.Readable, gitops.Absent, applications, nil, v1alpha1.ProviderFlux, "ProviderUnavailable: Flux is not installed"},
-		"Flux cannot be read":                 {gitops.Readable, gitops.Unreadable, applications, nil, v1alpha1.ProviderAuto, "ProviderUnavailable: cannot read the Flux resources, so the restart waits: forbidden"},
-		"Flux cannot be read nor is it asked": {gitops.Readable, gitops.Unreadable, applications, nil, v1alpha1.ProviderArgoCD, "argocd/shop"},
+		"Argo CD is named and not installed":  {gitops.Absent, gitops.Available, nil, objects, v1alpha1.ProviderArgoCD, "ProviderUnavailable: ArgoCD is not installed"},
+		"Flux is named and not installed":     {gitops.Available, gitops.Absent, applications, nil, v1alpha1.ProviderFlux, "ProviderUnavailable: Flux is not installed"},
+		"Flux cannot be read":                 {gitops.Available, gitops.Unavailable, applications, nil, v1alpha1.ProviderAuto, "ProviderUnavailable: cannot read the Flux resources, so the restart waits: forbidden"},
+		"Flux cannot be read nor is it asked": {gitops.Available, gitops.Unavailable, applications, nil, v1alpha1.ProviderArgoCD, "argocd/shop"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			facts := argo(tc.applications...)

@@ -17,7 +17,7 @@ func TestAnApplicationIsInSyncWhen(t *testing.T) {
 		says   string
 	}{
 		"it is Synced":                       {func(*gitops.Application) {}, "", "", ""},
-		"its last sync failed":               {func(a *gitops.Application) { a.Sync.Attempt = "Failed" }, "", "", ""},
+		"its last sync failed":               {func(a *gitops.Application) { a.Sync.LastSyncPhase = "Failed" }, "", "", ""},
 		"it is being deleted":                {func(a *gitops.Application) { a.Deleting = true }, v1alpha1.ReasonOwnerDeleting, "", "deleted"},
 		"its reconciliation is switched off": {func(a *gitops.Application) { a.SkipReconcile = true }, v1alpha1.ReasonOwnerSuspended, "", "skip-reconcile"},
 		"an operation is requested": {
@@ -43,7 +43,7 @@ func TestAnApplicationIsInSyncWhen(t *testing.T) {
 		"a refresh is requested": {func(a *gitops.Application) { a.RefreshRequested = true }, "", v1alpha1.ReasonSyncInProgress, "about to be refreshed"},
 		"it was never compared":  {func(a *gitops.Application) { a.Sync = gitops.Sync{} }, "", v1alpha1.ReasonSyncInProgress, "no sync status yet"},
 		"its spec was changed since it was compared": {
-			func(a *gitops.Application) { a.Sync.Outdated = true }, "", v1alpha1.ReasonSyncInProgress, "has changed, and Argo CD has not refreshed",
+			func(a *gitops.Application) { a.Sync.SpecChanged = true }, "", v1alpha1.ReasonSyncInProgress, "has changed, and Argo CD has not refreshed",
 		},
 		"its status is Unknown": {
 			func(a *gitops.Application) { a.Sync.Status, a.ConditionTypes = "Unknown", []string{"ComparisonError"} },
@@ -51,12 +51,12 @@ func TestAnApplicationIsInSyncWhen(t *testing.T) {
 		},
 		"its spec was changed so that it cannot be compared": {
 			func(a *gitops.Application) {
-				a.Sync = gitops.Sync{Status: "Unknown", Outdated: true}
+				a.Sync = gitops.Sync{Status: "Unknown", SpecChanged: true}
 				a.ConditionTypes = []string{"InvalidSpecError"}
 			}, "", v1alpha1.ReasonOutOfSync, "has the sync status Unknown (InvalidSpecError)",
 		},
 		"its present status could not be stored": {
-			func(a *gitops.Application) { a.Sync.Stale, a.ConditionTypes = true, []string{"UnknownError"} },
+			func(a *gitops.Application) { a.Sync.StatusTooLarge, a.ConditionTypes = true, []string{"UnknownError"} },
 			"", v1alpha1.ReasonOutOfSync, "has an outdated status, because its current status is too large to store (UnknownError)",
 		},
 	} {
@@ -67,7 +67,7 @@ func TestAnApplicationIsInSyncWhen(t *testing.T) {
 	}
 }
 
-func TestAnApplicationThatIsOutOfSyncHoldsUnlessOnlyPruningIsLeftUndone(t *testing.T) {
+func TestAnOutOfSyncApplicationBlocksUnlessItOnlyNeedsPruning(t *testing.T) {
 	const holds = v1alpha1.ReasonOutOfSync
 	type edit = func(*gitops.Application)
 	for name, tc := range map[string]struct {
@@ -75,26 +75,26 @@ func TestAnApplicationThatIsOutOfSyncHoldsUnlessOnlyPruningIsLeftUndone(t *testi
 		reason, says string
 	}{
 		"the workload itself is in sync": {func(*gitops.Application) {}, holds, "is OutOfSync; the workload itself is Synced"},
-		"some objects differ":            {func(a *gitops.Application) { a.Differing = 3 }, holds, "objects that differ: 3"},
-		"some have to be pruned, too":    {func(a *gitops.Application) { a.Differing, a.Surplus = 3, 1 }, holds, "objects to be pruned: 1"},
+		"some objects differ":            {func(a *gitops.Application) { a.OutOfSyncCount = 3 }, holds, "objects that differ: 3"},
+		"some have to be pruned, too":    {func(a *gitops.Application) { a.OutOfSyncCount, a.PrunableCount = 3, 1 }, holds, "objects to be pruned: 1"},
 		"nothing syncs it by itself": {
 			func(a *gitops.Application) { a.AutoSync = false }, holds, "automated sync is off, so you or its ApplicationSet have to sync the Application",
 		},
 		"its last sync left the differences": {
-			func(a *gitops.Application) { a.Sync.Attempt = "Succeeded" }, holds, "selfHeal is off",
+			func(a *gitops.Application) { a.Sync.LastSyncPhase = "Succeeded" }, holds, "selfHeal is off",
 		},
 		"its last sync failed": {
-			func(a *gitops.Application) { a.Sync.Attempt, a.SelfHeal = "Failed", true }, holds, "the last sync of this revision failed",
+			func(a *gitops.Application) { a.Sync.LastSyncPhase, a.SelfHeal = "Failed", true }, holds, "the last sync of this revision failed",
 		},
-		"only pruning is left, which is off": {func(a *gitops.Application) { a.Surplus = 1 }, "", ""},
+		"only pruning is left, which is off": {func(a *gitops.Application) { a.PrunableCount = 1 }, "", ""},
 		"only pruning is left, which is due": {
-			func(a *gitops.Application) { a.Surplus, a.Prune = 1, true }, holds, "objects to be pruned: 1",
+			func(a *gitops.Application) { a.PrunableCount, a.Prune = 1, true }, holds, "objects to be pruned: 1",
 		},
 		"only pruning is left, and a sync has left it": {
-			func(a *gitops.Application) { a.Surplus, a.Prune, a.Sync.Attempt = 1, true, "Succeeded" }, "", "",
+			func(a *gitops.Application) { a.PrunableCount, a.Prune, a.Sync.LastSyncPhase = 1, true, "Succeeded" }, "", "",
 		},
 		"only pruning is left, and nothing syncs it by itself": {
-			func(a *gitops.Application) { a.Surplus, a.Prune, a.AutoSync = 1, true, false }, "", "",
+			func(a *gitops.Application) { a.PrunableCount, a.Prune, a.AutoSync = 1, true, false }, "", "",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -109,28 +109,28 @@ func TestMessagesOfAnOperationThatMayQuoteManifestsAreNotRepeated(t *testing.T) 
 		a.Operation = &gitops.Operation{Message: `Secret "db" is invalid: data: "hunter2"`}
 	}))
 	owner, _ := facts.Owner(v1alpha1.ProviderArgoCD)
-	if message := owner.Synced().Message; strings.Contains(message, "hunter2") {
+	if message := owner.CheckSynced().Message; strings.Contains(message, "hunter2") {
 		t.Errorf("message %q", message)
 	}
 }
 
 func checkSync(t *testing.T, facts *gitops.Facts, provider v1alpha1.GitOpsProvider, active, synced, says string) {
 	t.Helper()
-	owner, hold := facts.Owner(provider)
-	if hold != nil {
-		t.Fatalf("no owner: %s", hold.Message)
+	owner, block := facts.Owner(provider)
+	if block != nil {
+		t.Fatalf("no owner: %s", block.Message)
 	}
-	first := owner.Active()
+	first := owner.CheckActive()
 	if got := reasonOf(first); got != active {
 		t.Errorf("active: %q, want %q", got, active)
 	}
-	second := owner.Synced()
+	second := owner.CheckSynced()
 	if got := reasonOf(second); got != synced {
 		t.Errorf("synced: %q, want %q", got, synced)
 	}
-	for _, hold := range []*gitops.Hold{first, second} {
-		if hold != nil && (!strings.Contains(hold.Message, says) || !strings.Contains(hold.Message, owner.String())) {
-			t.Errorf("message %q, want %q", hold.Message, says)
+	for _, block := range []*gitops.Block{first, second} {
+		if block != nil && (!strings.Contains(block.Message, says) || !strings.Contains(block.Message, owner.String())) {
+			t.Errorf("message %q, want %q", block.Message, says)
 		}
 	}
 }
@@ -167,7 +167,7 @@ func TestAFluxObjectIsInSyncWhen(t *testing.T) {
 		"it is being deleted":               {kustomization, func(o *gitops.FluxObject) { o.Deleting = true }, v1alpha1.ReasonOwnerDeleting, ""},
 		"it is suspended":                   {kustomization, func(o *gitops.FluxObject) { o.Suspended = true }, v1alpha1.ReasonOwnerSuspended, ""},
 		"a HelmRelease is suspended":        {helmRelease, func(o *gitops.FluxObject) { o.Suspended = true }, v1alpha1.ReasonOwnerSuspended, ""},
-		"a request is open":                 {kustomization, func(o *gitops.FluxObject) { o.Requested = true }, "", v1alpha1.ReasonSyncInProgress},
+		"a request is open":                 {kustomization, func(o *gitops.FluxObject) { o.ReconcileRequested = true }, "", v1alpha1.ReasonSyncInProgress},
 		"its spec is not observed":          {kustomization, func(o *gitops.FluxObject) { o.Generation = 3 }, "", v1alpha1.ReasonSyncInProgress},
 		"a HelmRelease not attempted":       {helmRelease, func(o *gitops.FluxObject) { o.AttemptedGeneration = 1 }, "", v1alpha1.ReasonSyncInProgress},
 		"a Kustomization knows no attempts": {kustomization, func(o *gitops.FluxObject) { o.AttemptedGeneration = 0 }, "", ""},

@@ -28,8 +28,8 @@ type ID struct{ Namespace, Name string }
 // String is "namespace/name".
 func (id ID) String() string { return id.Namespace + "/" + id.Name }
 
-// Owning returns the release that owns an object. Anybody can write the annotations, so it ignores names that no release can have.
-func Owning(object metav1.Object) ID {
+// ReleaseOf returns the release that owns an object. Anybody can write the annotations, so it ignores names that no release can have.
+func ReleaseOf(object metav1.Object) ID {
 	annotations := object.GetAnnotations()
 	id := ID{Namespace: annotations[namespaceAnnotation], Name: annotations[nameAnnotation]}
 	if id.Name == "" || len(validation.IsValidLabelValue(id.Name))+len(validation.IsDNS1123Label(id.Namespace)) > 0 {
@@ -38,9 +38,9 @@ func Owning(object metav1.Object) ID {
 	return id
 }
 
-// Storages lists where the records of an object's release may be. By default, Flux stores them in the namespace of the HelmRelease.
-func Storages(object metav1.Object) []ID {
-	id, flux := Owning(object), object.GetLabels()[fluxLabel]
+// StorageLocations lists where the records of an object's release may be. By default, Flux stores them in the namespace of the HelmRelease.
+func StorageLocations(object metav1.Object) []ID {
+	id, flux := ReleaseOf(object), object.GetLabels()[fluxLabel]
 	switch {
 	case id == ID{}:
 		return nil
@@ -54,8 +54,8 @@ func Storages(object metav1.Object) []ID {
 // Labels select the records of the release within its namespace.
 func (id ID) Labels() map[string]string { return map[string]string{"owner": "helm", "name": id.Name} }
 
-// Recorded returns the release of which a Secret or ConfigMap with these labels is a record, and the zero value for any other.
-func Recorded(namespace string, labels map[string]string) ID {
+// ReleaseOfRecord returns the release of which a Secret or ConfigMap with these labels is a record, and the zero value for any other.
+func ReleaseOfRecord(namespace string, labels map[string]string) ID {
 	if labels["owner"] != "helm" || labels["name"] == "" {
 		return ID{}
 	}
@@ -97,13 +97,13 @@ type Revision struct {
 	Record *Record
 }
 
-// activities says what Helm does in each pending status.
-var activities = map[string]string{
+// pendingActions says what Helm does in each pending status.
+var pendingActions = map[string]string{
 	"pending-install": "installing", "pending-upgrade": "upgrading", "pending-rollback": "rolling back", "uninstalling": "uninstalling",
 }
 
 // Pending reports whether Helm has begun the revision and not ended it. A Helm that is killed leaves it so for good.
-func (r Revision) Pending() bool { return activities[r.Status] != "" }
+func (r Revision) Pending() bool { return pendingActions[r.Status] != "" }
 
 func (r Revision) succeeded() bool { return !r.Pending() && r.Status != "failed" }
 
@@ -113,18 +113,18 @@ type Release struct {
 	ID
 	// Revisions are those that Helm has not pruned, oldest first.
 	Revisions []Revision
-	// Workload is the one that the release owns. WorkloadApplied is Helm's last change of it.
-	Workload        Object
-	WorkloadApplied time.Time
-	// OthersApplied is Helm's last change of the release's other workloads and of its sources, hooks aside. It comes with the records.
-	OthersApplied time.Time
-	// Supplied is true once the Needed records are read.
-	Supplied bool
-	// Unseen is true if the records may not be listed.
-	Unseen bool
-	// ByRequest is true for the plugin, which reads no record. Reported is then the wait that the request shows, nil for none.
-	ByRequest bool
-	Reported  *Hold
+	// Workload is the one that the release owns. WorkloadAppliedAt is Helm's last change of it.
+	Workload          Object
+	WorkloadAppliedAt time.Time
+	// OthersAppliedAt is Helm's last change of the release's other workloads and of its sources, hooks aside. It comes with the records.
+	OthersAppliedAt time.Time
+	// RecordsLoaded is true once the Needed records are read.
+	RecordsLoaded bool
+	// Forbidden is true if the records may not be listed.
+	Forbidden bool
+	// FromRequestStatus is true for the plugin, which reads no record. Reported is then the wait that the request shows, nil for none.
+	FromRequestStatus bool
+	ReportedBlock     *Block
 }
 
 // Add puts a revision in its place. It takes the number and status from the labels of the record.

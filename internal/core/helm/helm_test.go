@@ -12,7 +12,7 @@ func TestFluxMayStoreTheRecordsInTheNamespaceOfItsHelmRelease(t *testing.T) {
 	for label, want := range map[string][]ID{
 		"": {{"shop", "web"}}, "shop": {{"shop", "web"}}, "No_Namespace": {{"shop", "web"}}, "flux": {{"shop", "web"}, {"flux", "web"}},
 	} {
-		got := Storages(&metav1.ObjectMeta{
+		got := StorageLocations(&metav1.ObjectMeta{
 			Annotations: map[string]string{namespaceAnnotation: "shop", nameAnnotation: "web"}, Labels: map[string]string{fluxLabel: label},
 		})
 		if !slices.Equal(got, want) {
@@ -21,7 +21,7 @@ func TestFluxMayStoreTheRecordsInTheNamespaceOfItsHelmRelease(t *testing.T) {
 	}
 }
 
-func TestWhichWritesAreHelms(t *testing.T) {
+func TestLastApplyRecognizesHelmsWrites(t *testing.T) {
 	at := metav1.NewTime(time.Unix(1000, 0))
 	annotates := metav1.NewFieldsV1(`{"f:metadata":{"f:annotations":{"f:meta.helm.sh/release-name":{}}}}`)
 	for name, tc := range map[string]struct {
@@ -41,9 +41,9 @@ func TestWhichWritesAreHelms(t *testing.T) {
 	}
 }
 
-func TestAnnotationsThatNoReleaseCanHaveNameNone(t *testing.T) {
+func TestInvalidReleaseAnnotationsAreIgnored(t *testing.T) {
 	for id, valid := range map[ID]bool{{"shop", "web"}: true, {"", "web"}: false, {"shop", ""}: false, {"shop", "a,b"}: false} {
-		got := Owning(&metav1.ObjectMeta{
+		got := ReleaseOf(&metav1.ObjectMeta{
 			Annotations: map[string]string{"meta.helm.sh/release-namespace": id.Namespace, "meta.helm.sh/release-name": id.Name},
 		})
 		if (got != ID{}) != valid {

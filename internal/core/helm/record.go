@@ -16,9 +16,9 @@ type Progress int
 const (
 	// BeforeManifests: a hook that precedes the manifests has yet to run, or has failed.
 	BeforeManifests Progress = iota
-	// Unsure: the record reads the same before and after Helm begins to apply. Helm does not write it when the last hook ends, and
+	// MaybeApplying: the record reads the same before and after Helm begins to apply. Helm does not write it when the last hook ends, and
 	// it does not record --no-hooks.
-	Unsure
+	MaybeApplying
 	// Applying: no hook precedes the manifests any more.
 	Applying
 	// Applied: a hook that follows the manifests has begun.
@@ -29,20 +29,20 @@ const (
 type Record struct {
 	Progress Progress
 	Rollback bool
-	// AwaitsKICK is true if the running hook waits for a restart.
-	AwaitsKICK bool
+	// HookWaitsForRestart is true if the running hook waits for a restart.
+	HookWaitsForRestart bool
 	// Sources are the Secrets and ConfigMaps among the manifests. HookSources are those that the hooks of the revision have written.
 	Sources, HookSources []Object
 	// Templates tells the Pod templates of two revisions apart. The numbers mean nothing outside this process.
 	Templates map[Object]uint64
 
-	// Fault says why the record cannot be read, empty if it can. FaultSince is when the first read failed.
-	Fault      string
-	FaultSince time.Time
+	// ReadError says why the record cannot be read, empty if it can. ReadErrorSince is when the first read failed.
+	ReadError      string
+	ReadErrorSince time.Time
 }
 
-// names reports whether the revision writes a source, by a hook or a manifest.
-func (r *Record) names(source Object) bool {
+// writes reports whether the revision writes a source, by a hook or a manifest.
+func (r *Record) writes(source Object) bool {
 	return slices.Contains(r.HookSources, source) || slices.Contains(r.Sources, source)
 }
 
@@ -69,62 +69,62 @@ type Hook struct {
 	Sources []Object
 }
 
-// awaitsKICK finds `kick wait` and `kick restart --wait` within one command.
-var awaitsKICK = regexp.MustCompile(`\bkick\s([^;&|\n]*\s)?(--)?wait(\s|$)`)
+// kickWaitCommand finds `kick wait` and `kick restart --wait` within one command.
+var kickWaitCommand = regexp.MustCompile(`\bkick\s([^;&|\n]*\s)?(--)?wait(\s|$)`)
 
 // RecordOf returns the answers that the hooks of a revision give.
 func RecordOf(operation Operation, hooks []Hook) Record {
 	record := Record{Rollback: operation == Rollback, Progress: progressOf(operation, hooks)}
 	for _, hook := range hooks {
-		belongs := hook.precedes(operation) || hook.follows(operation)
+		belongs := hook.runsBefore(operation) || hook.runsAfter(operation)
 		if hook.Phase == "" || !belongs {
 			continue
 		}
 		record.HookSources = append(record.HookSources, hook.Sources...)
-		if hook.Phase == "Running" && slices.ContainsFunc(hook.Commands, awaitsKICK.MatchString) {
-			record.AwaitsKICK = true
+		if hook.Phase == "Running" && slices.ContainsFunc(hook.Commands, kickWaitCommand.MatchString) {
+			record.HookWaitsForRestart = true
 		}
 	}
 	return record
 }
 
-func (h Hook) precedes(o Operation) bool { return slices.Contains(h.Events, "pre-"+string(o)) }
-func (h Hook) follows(o Operation) bool  { return slices.Contains(h.Events, "post-"+string(o)) }
+func (h Hook) runsBefore(o Operation) bool { return slices.Contains(h.Events, "pre-"+string(o)) }
+func (h Hook) runsAfter(o Operation) bool  { return slices.Contains(h.Events, "post-"+string(o)) }
 
-// passed reports whether Helm has no need to wait for the hook. It waits only for Jobs and Pods.
-func (h Hook) passed() bool {
-	lasts := h.Kind == "Job" || h.Kind == "Pod"
-	instant := h.Phase == "Running" && !lasts
-	return h.Phase == "Succeeded" || instant
+// done reports whether Helm has no need to wait for the hook. It waits only for Jobs and Pods.
+func (h Hook) done() bool {
+	helmWaits := h.Kind == "Job" || h.Kind == "Pod"
+	doneAtOnce := h.Phase == "Running" && !helmWaits
+	return h.Phase == "Succeeded" || doneAtOnce
 }
 
 func progressOf(operation Operation, hooks []Hook) Progress {
-	var preceding, begun, passed, failed int
+	var preHooks, started, done, failed int
 	for _, hook := range hooks {
 		switch {
-		case hook.precedes(operation):
-			preceding++
-		case hook.follows(operation) && hook.Phase != "":
+		case hook.runsBefore(operation):
+			preHooks++
+		case hook.runsAfter(operation) && hook.Phase != "":
 			return Applied
 		default:
 			continue
 		}
 		if hook.Phase != "" {
-			begun++
+			started++
 		}
-		if hook.passed() {
-			passed++
-		} else if hook.Phase == "Failed" && !hook.follows(operation) {
+		if hook.done() {
+			done++
+		} else if hook.Phase == "Failed" && !hook.runsAfter(operation) {
 			failed++
 		}
 	}
-	midway := begun > 0 && begun < preceding
+	partlyRun := started > 0 && started < preHooks
 	switch {
-	case operation == Delete, midway, failed > 0:
+	case operation == Delete, partlyRun, failed > 0:
 		return BeforeManifests
-	case passed == preceding:
+	case done == preHooks:
 		return Applying
 	default:
-		return Unsure
+		return MaybeApplying
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestHowFarTheHooksShowThatAnUpgradeHasCome(t *testing.T) {
+func TestUpgradeProgressFromHooks(t *testing.T) {
 	hook := func(kind, events, phase string) Hook {
 		return Hook{Kind: kind, Events: strings.Split(events, ","), Phase: phase}
 	}
@@ -16,14 +16,14 @@ func TestHowFarTheHooksShowThatAnUpgradeHasCome(t *testing.T) {
 	}{
 		"no hooks":                     {nil, Applying},
 		"hooks of other operations":    {[]Hook{hook("Job", "pre-install,test", "")}, Applying},
-		"none has begun, or none will": {[]Hook{hook("Job", "pre-upgrade", "")}, Unsure},
+		"none has begun, or none will": {[]Hook{hook("Job", "pre-upgrade", "")}, MaybeApplying},
 		"another is to come":           {[]Hook{settings, hook("Job", "pre-upgrade", "")}, BeforeManifests},
-		"the last is a Job":            {[]Hook{settings, hook("Job", "pre-upgrade", "Running")}, Unsure},
+		"the last is a Job":            {[]Hook{settings, hook("Job", "pre-upgrade", "Running")}, MaybeApplying},
 		"the last is a Secret":         {[]Hook{settings, hook("Secret", "pre-upgrade", "Running")}, Applying},
 		"the last has failed":          {[]Hook{settings, hook("Job", "pre-upgrade", "Failed")}, BeforeManifests},
 		"all have succeeded":           {[]Hook{settings, hook("Job", "post-upgrade", "")}, Applying},
 		"a later hook runs":            {[]Hook{settings, hook("Job", "post-upgrade", "Running")}, Applied},
-		"a hook runs before and after": {[]Hook{hook("Job", "pre-upgrade,post-upgrade", "Running")}, Unsure},
+		"a hook runs before and after": {[]Hook{hook("Job", "pre-upgrade,post-upgrade", "Running")}, MaybeApplying},
 		"it ran before on an install":  {[]Hook{hook("Job", "pre-install,post-upgrade", "Running")}, Applied},
 	} {
 		if got := RecordOf(Upgrade, tc.hooks).Progress; got != tc.want {
@@ -44,7 +44,7 @@ func TestWhichHooksWaitForARestart(t *testing.T) {
 		{"Succeeded", "kubectl kick wait deployment/web", false},
 	} {
 		hook := Hook{Kind: "Job", Events: []string{"pre-upgrade"}, Phase: tc.phase, Commands: []string{tc.command}}
-		if got := RecordOf(Upgrade, []Hook{hook}).AwaitsKICK; got != tc.want {
+		if got := RecordOf(Upgrade, []Hook{hook}).HookWaitsForRestart; got != tc.want {
 			t.Errorf("%s, %s: %v", tc.phase, tc.command, got)
 		}
 	}

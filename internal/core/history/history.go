@@ -24,62 +24,62 @@ const (
 	maxFailure = 256
 )
 
-// redateAfter is the age at which a draft gets the time of the next try. Quicker tries leave the status as it is.
-const redateAfter = 30 * time.Second
+// draftMaxAge is the age at which a draft gets the time of the next try. Quicker tries leave the status as it is.
+const draftMaxAge = 30 * time.Second
 
-// Move is one decision about a request.
-type Move struct {
+// Transition is one decision about a request.
+type Transition struct {
 	Before     *v1alpha1.KickRequestStatus
 	Assessment *assess.Assessment
-	// Stamps is true if a stamp follows the decision.
-	Stamps bool
-	// Wish is the restart by hand in the spec. Its override is set only if KICK honors it.
-	Wish *v1alpha1.ManualRestart
-	// Passages are the exceptions by which the stamp passes the gate.
-	Passages Passages
-	// Overwrites is the scheduled restartAt of an Argo Rollout that the stamp replaces, empty for none.
-	Overwrites string
+	// Restarts is true if a stamp follows the decision.
+	Restarts bool
+	// Manual is the restart by hand in the spec. Its override is set only if KICK honors it.
+	Manual *v1alpha1.ManualRestart
+	// Bypasses are the exceptions by which the stamp passes the gate.
+	Bypasses GateBypasses
+	// ReplacedRestartAt is the scheduled restartAt of an Argo Rollout that the stamp replaces, empty for none.
+	ReplacedRestartAt string
 	// Proceed is a person's word on the current restart, nil for none.
 	Proceed *v1alpha1.CanaryPassage
 	Now     time.Time
 }
 
-// Enter writes the move into the history, the draft and the waits of the status that follows it.
-func (m Move) Enter(after *v1alpha1.KickRequestStatus) {
-	noteWait(after, m.Before, m.Before.OpenSince()) // An older version of KICK may have begun the wait.
-	if made := m.made(); made != nil {
-		after.History = slices.Insert(after.History[:min(len(after.History), maxRecords-1)], 0, *made)
-		after.Waited, after.Wishes = nil, slices.DeleteFunc(after.Wishes, servedBy(made))
+// Apply writes the move into the history, the draft and the waits of the status that follows it.
+func (t Transition) Apply(after *v1alpha1.KickRequestStatus) {
+	recordWait(after, t.Before, t.Before.OpenSince()) // An older version of KICK may have begun the wait.
+	if restart := t.unrecordedRestart(); restart != nil {
+		after.History = slices.Insert(after.History[:min(len(after.History), maxRecords-1)], 0, *restart)
+		after.Waited, after.Wishes = nil, slices.DeleteFunc(after.Wishes, coveredBy(restart))
 		if after.CurrentRollout != nil {
 			after.CurrentRollout.Draft = nil
 		}
 	}
-	m.noteWish(after)
-	if current := after.CurrentRollout; m.Stamps && current.Attempts == 0 { // A stamp that is written again is no new restart.
-		at := m.Now
-		if current.Draft != nil && at.Sub(current.Draft.StartedAt.Time) < redateAfter {
+	t.recordManualRestart(after)
+	if current := after.CurrentRollout; t.Restarts && current.Attempts == 0 { // A stamp that is written again is no new restart.
+		at := t.Now
+		if current.Draft != nil && at.Sub(current.Draft.StartedAt.Time) < draftMaxAge {
 			at = current.Draft.StartedAt.Time
 		}
-		current.Draft = m.describe(after, at)
-		current.Draft.ReplacedRestartAt = m.Overwrites
-	} else if m.Overwrites != "" && len(after.History) > 0 {
-		after.History[0].ReplacedRestartAt = m.Overwrites
+		current.Draft = t.newRecord(after, at)
+		current.Draft.ReplacedRestartAt = t.ReplacedRestartAt
+	} else if t.ReplacedRestartAt != "" && len(after.History) > 0 {
+		after.History[0].ReplacedRestartAt = t.ReplacedRestartAt
 	}
-	noteWait(after, after, m.Now)
-	if stored.StageOf(after).Ended() || followsLast(after) {
+	recordWait(after, after, t.Now)
+	if stored.StageOf(after).Ended() || executingNewest(after) {
 		after.Waited = nil
 	}
 	if len(after.History) > 0 {
-		m.keepFailure(&after.History[0])
-		m.conclude(&after.History[0], after)
-		m.noteProceed(&after.History[0], after)
+		t.keepFailure(&after.History[0])
+		t.recordResult(&after.History[0], after)
+		t.recordProceed(&after.History[0], after)
 	}
 }
 
-// noteWait adds the reason for which a state holds the restart back, if any, to the waits of a status.
-func noteWait(status, state *v1alpha1.KickRequestStatus, since time.Time) {
+// recordWait adds the reason for which a state holds the restart back, if any, to the waits of a status.
+func recordWait(status, state *v1alpha1.KickRequestStatus, since time.Time) {
 	switch stage, reason := stored.StageOf(state), state.Ready().Reason; {
-	case !stage.Delayed() && stage != stored.Refused:
+	case !stage.Delayed() && stage != stored.RestartDenied:
 	case status.Waited == nil:
 		status.Waited = &v1alpha1.Wait{Since: metav1.NewMicroTime(since), Reasons: []string{reason}}
 	case !slices.Contains(status.Waited.Reasons, reason):
@@ -87,8 +87,8 @@ func noteWait(status, state *v1alpha1.KickRequestStatus, since time.Time) {
 	}
 }
 
-// describe returns the record of the current restart, without its end.
-func (m Move) describe(status *v1alpha1.KickRequestStatus, at time.Time) *v1alpha1.RestartRecord {
+// newRecord returns the record of the current restart, without its end.
+func (t Transition) newRecord(status *v1alpha1.KickRequestStatus, at time.Time) *v1alpha1.RestartRecord {
 	record := &v1alpha1.RestartRecord{
 		StartedAt: metav1.NewMicroTime(at), SourcesOmitted: status.CausesOmitted, Waited: status.Waited.DeepCopy(),
 	}
@@ -104,88 +104,88 @@ func (m Move) describe(status *v1alpha1.KickRequestStatus, at time.Time) *v1alph
 		}
 	}
 	listed := freshness.Coverage{Changes: stored.Changes(status.CurrentRollout.Covers)}
-	if status.CurrentRollout.Manual && m.Wish != nil && len(stored.Wish(m.Wish).Without(listed)) == 0 {
-		record.Manual = m.Wish.DeepCopy()
+	if status.CurrentRollout.Manual && t.Manual != nil && len(stored.ManualAsChange(t.Manual).Without(listed)) == 0 {
+		record.Manual = t.Manual.DeepCopy()
 	}
-	record.AlsoAsked = alsoAsked(status.Wishes, record.Manual)
-	m.Passages.enter(record)
+	record.AlsoAsked = earlierManualRestarts(status.Wishes, record.Manual)
+	t.Bypasses.addTo(record)
 	return record
 }
 
-// made returns the restart that has been made and that the history lacks, nil for none.
-func (m Move) made() *v1alpha1.RestartRecord {
-	current := m.Before.CurrentRollout
+// unrecordedRestart returns the restart that has been made and that the history lacks, nil for none.
+func (t Transition) unrecordedRestart() *v1alpha1.RestartRecord {
+	current := t.Before.CurrentRollout
 	switch {
-	case !m.Assessment.Stamp.Written():
+	case !t.Assessment.Stamp.Written():
 		return nil
-	case current.Draft != nil || len(m.Before.History) > 0:
+	case current.Draft != nil || len(t.Before.History) > 0:
 		return current.Draft.DeepCopy()
 	}
 	// An older version of KICK made the restart. The status describes it until the request reopens.
-	record := m.describe(m.Before, current.StartedAt.Time)
-	switch stage := stored.StageOf(m.Before); {
+	record := t.newRecord(t.Before, current.StartedAt.Time)
+	switch stage := stored.StageOf(t.Before); {
 	case stage == stored.Succeeded, stage == stored.Failed:
-		endAs(record, m.Before)
+		copyResult(record, t.Before)
 	case !stage.Executing():
 		return nil
 	}
 	return record
 }
 
-// followsLast reports whether a request is carrying out the newest restart of its history.
-func followsLast(status *v1alpha1.KickRequestStatus) bool {
+// executingNewest reports whether a request is carrying out the newest restart of its history.
+func executingNewest(status *v1alpha1.KickRequestStatus) bool {
 	return stored.StageOf(status).Executing() && status.CurrentRollout != nil && status.CurrentRollout.Draft == nil
 }
 
 // keepFailure records what was wrong with the newest restart when its workload is scaled to zero. That completes the restart, and must not
 // clear a canary that had failed or whose Pods crashed.
-func (m Move) keepFailure(last *v1alpha1.RestartRecord) {
-	switch ready := m.Before.Ready(); {
-	case m.Assessment.Rollout.Replicas > 0, last.Failure != "":
+func (t Transition) keepFailure(last *v1alpha1.RestartRecord) {
+	switch ready := t.Before.Ready(); {
+	case t.Assessment.Rollout.Replicas > 0, last.Failure != "":
 	case ready.Reason == v1alpha1.ReasonPodsCrashing:
-		last.Failure = words.Cut(ready.Message, maxFailure)
-	case stored.HasFailed(last) && m.Assessment.Rollout.Complete:
+		last.Failure = words.Truncate(ready.Message, maxFailure)
+	case stored.HasFailed(last) && t.Assessment.Rollout.Complete:
 		last.Failure = last.Result
 	}
 }
 
-// conclude gives the newest restart its result. Only a success replaces an earlier result.
-func (m Move) conclude(last *v1alpha1.RestartRecord, after *v1alpha1.KickRequestStatus) {
-	switch result := m.result(stored.StageOf(after)); {
+// recordResult gives the newest restart its result. Only a success replaces an earlier result.
+func (t Transition) recordResult(last *v1alpha1.RestartRecord, after *v1alpha1.KickRequestStatus) {
+	switch result := t.result(stored.StageOf(after)); {
 	case last.Result == v1alpha1.ReasonSucceeded:
-	case followsLast(after):
+	case executingNewest(after):
 		last.Result, last.EndedAt = "", nil
 	case stored.StageOf(after) == stored.Failed:
 		if last.Result == "" {
-			endAs(last, after)
+			copyResult(last, after)
 		}
 	case result == v1alpha1.ReasonSucceeded, result != "" && last.Result == "":
-		last.Result, last.EndedAt = result, new(metav1.NewMicroTime(m.Now))
-		last.Served = result == v1alpha1.ReasonSucceeded && m.Assessment.Rollout.Available
+		last.Result, last.EndedAt = result, new(metav1.NewMicroTime(t.Now))
+		last.Served = result == v1alpha1.ReasonSucceeded && t.Assessment.Rollout.Available
 	}
 }
 
-// endAs gives a record the result of an ended request.
-func endAs(record *v1alpha1.RestartRecord, ended *v1alpha1.KickRequestStatus) {
+// copyResult gives a record the result of an ended request.
+func copyResult(record *v1alpha1.RestartRecord, ended *v1alpha1.KickRequestStatus) {
 	record.Result, record.EndedAt = ended.Ready().Reason, ended.CompletedAt.DeepCopy()
 	if stored.StageOf(ended) == stored.Failed {
-		record.Failure = words.Cut(ended.Ready().Message, maxFailure)
+		record.Failure = words.Truncate(ended.Ready().Message, maxFailure)
 	}
 }
 
 // result says what became of a restart that the request no longer follows. The phase cannot tell, since a newer change keeps the
 // request open. The result is empty while a stamp rolls out that arrived after the request had returned to waiting.
-func (m Move) result(after stored.Stage) string {
-	switch a := m.Assessment; {
+func (t Transition) result(after stored.Stage) string {
+	switch a := t.Assessment; {
 	case a.Stamp == assess.Removed && after != stored.AwaitingRollout && after != stored.AwaitingResume && !after.Ended():
 		return v1alpha1.ReasonStampRemoved
-	case a.Stamp != assess.OnTemplate, a.Situation == assess.Overtaking:
+	case a.Stamp != assess.OnTemplate, a.Situation == assess.RestartDuringRollout:
 		return v1alpha1.ResultSuperseded
 	case a.Rollout.Complete && !a.Soak.Pending():
 		return v1alpha1.ReasonSucceeded
 	case a.Rollout.Failed:
 		return v1alpha1.ReasonRolloutFailed
-	case stored.StageOf(m.Before).Executing():
+	case stored.StageOf(t.Before).Executing():
 		return v1alpha1.ReasonRolloutDeadlineExceeded
 	case after.Waiting():
 		return ""

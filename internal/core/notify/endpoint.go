@@ -36,14 +36,14 @@ func (e Endpoint) Digest() [sha256.Size]byte {
 // headerName is what RFC 9110 calls a token.
 var headerName = regexp.MustCompile("^[!#$%&'*+.^_`|~0-9A-Za-z-]+$")
 
-// ownHeaders are set by KICK or by the HTTP transport.
-var ownHeaders = []string{
+// reservedHeaders are set by KICK or by the HTTP transport.
+var reservedHeaders = []string{
 	"connection", "content-encoding", "content-length", "content-type", "expect", "host", "idempotency-key", "keep-alive",
 	"proxy-connection", "te", "trailer", "transfer-encoding", "upgrade",
 }
 
-// Parse reads an endpoint from a Secret. Its errors say what is wrong with which key, and repeat nothing of its value.
-func Parse(data map[string][]byte) (Endpoint, error) {
+// ParseEndpoint reads an endpoint from a Secret. Its errors say what is wrong with which key, and repeat nothing of its value.
+func ParseEndpoint(data map[string][]byte) (Endpoint, error) {
 	target, err := parseURL(string(data[v1alpha1.NotificationURLKey]))
 	if err != nil {
 		return Endpoint{}, err
@@ -82,7 +82,7 @@ func parseHeaders(text string) ([]Header, error) {
 		if !found || !headerName.MatchString(name) || strings.ContainsFunc(value, isControl) {
 			return nil, fmt.Errorf("line %d of its key %s is not a header of the form Name: value", number, v1alpha1.NotificationHeadersKey)
 		}
-		if slices.Contains(ownHeaders, strings.ToLower(name)) {
+		if slices.Contains(reservedHeaders, strings.ToLower(name)) {
 			return nil, fmt.Errorf("line %d of its key %s sets a header that KICK sets itself; remove it",
 				number, v1alpha1.NotificationHeadersKey)
 		}
@@ -129,16 +129,16 @@ var (
 	portPart = regexp.MustCompile(`^(\*|[0-9]{1,5})?$`)
 )
 
-// Permit reports whether messages may go to a URL.
-func (h Hosts) Permit(target *url.URL) bool {
-	return slices.ContainsFunc(h, func(permitted host) bool {
-		return permitted.scheme == target.Scheme && permitted.admitsName(strings.ToLower(target.Hostname())) &&
-			permitted.admitsPort(target.Port())
+// Allows reports whether messages may go to a URL.
+func (h Hosts) Allows(target *url.URL) bool {
+	return slices.ContainsFunc(h, func(allowed host) bool {
+		return allowed.scheme == target.Scheme && allowed.matchesName(strings.ToLower(target.Hostname())) &&
+			allowed.matchesPort(target.Port())
 	})
 }
 
-func (h host) admitsName(name string) bool {
-	if domain, wild := strings.CutPrefix(h.name, "*"); wild {
+func (h host) matchesName(name string) bool {
+	if domain, wildcard := strings.CutPrefix(h.name, "*"); wildcard {
 		return strings.HasSuffix(name, domain) && len(name) > len(domain)
 	}
 	return name == h.name
@@ -147,7 +147,7 @@ func (h host) admitsName(name string) bool {
 // defaultPorts are the default ports of the schemes.
 var defaultPorts = map[string]string{"http": "80", "https": "443"}
 
-func (h host) admitsPort(port string) bool {
-	usual := defaultPorts[h.scheme]
-	return h.port == "*" || cmp.Or(h.port, usual) == cmp.Or(port, usual)
+func (h host) matchesPort(port string) bool {
+	defaultPort := defaultPorts[h.scheme]
+	return h.port == "*" || cmp.Or(h.port, defaultPort) == cmp.Or(port, defaultPort)
 }

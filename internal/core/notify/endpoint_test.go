@@ -11,8 +11,8 @@ import (
 
 const token = "s3cr3t-t0k3n"
 
-func TestAnEndpointComesFromItsSecret(t *testing.T) {
-	endpoint, err := Parse(map[string][]byte{
+func TestAnEndpointIsParsedFromItsSecret(t *testing.T) {
+	endpoint, err := ParseEndpoint(map[string][]byte{
 		"url": []byte(" https://hooks.example.com/" + token + "\n"), "headers": []byte("Authorization: Bearer a:b\n\n  X-Team:  shop \r\n"),
 	})
 	if err != nil {
@@ -31,7 +31,7 @@ func TestAnEndpointComesFromItsSecret(t *testing.T) {
 	}
 }
 
-func TestAFaultyEndpointIsRefusedWithoutRepeatingIt(t *testing.T) {
+func TestAnInvalidEndpointIsRejectedWithoutRevealingIt(t *testing.T) {
 	const good = "https://hooks.example.com/"
 	for name, c := range map[string]struct{ url, headers, want string }{
 		"no URL":           {"", "", "its key url is missing or empty"},
@@ -48,7 +48,7 @@ func TestAFaultyEndpointIsRefusedWithoutRepeatingIt(t *testing.T) {
 		"the host":         {good, "A: b\n\nHost: " + token, "line 3 of its key headers sets a header that KICK sets itself"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := Parse(map[string][]byte{"url": []byte(c.url), "headers": []byte(c.headers)})
+			_, err := ParseEndpoint(map[string][]byte{"url": []byte(c.url), "headers": []byte(c.headers)})
 			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Fatalf("%v, want %q", err, c.want)
 			}
@@ -59,7 +59,7 @@ func TestAFaultyEndpointIsRefusedWithoutRepeatingIt(t *testing.T) {
 	}
 }
 
-func TestMessagesGoToPermittedHostsOnly(t *testing.T) {
+func TestMessagesGoToAllowedHostsOnly(t *testing.T) {
 	for permission, rows := range map[string]map[string]bool{
 		"hooks.example.com": {
 			"https://hooks.example.com/a":        true,
@@ -93,12 +93,12 @@ func TestMessagesGoToPermittedHostsOnly(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := hosts.Permit(target); got != want {
+			if got := hosts.Allows(target); got != want {
 				t.Errorf("%s permits %s: %v, want %v", permission, text, got, want)
 			}
 		}
 	}
-	if anywhere, _ := url.Parse("https://a.test"); (Hosts{}).Permit(anywhere) {
+	if anywhere, _ := url.Parse("https://a.test"); (Hosts{}).Allows(anywhere) {
 		t.Error("no permission permits")
 	}
 }

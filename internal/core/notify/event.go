@@ -48,8 +48,8 @@ type Workload struct {
 	Name string                `json:"name"`
 }
 
-// End returns the event for a request that has succeeded or failed, and nil for any other request.
-func End(request *v1alpha1.KickRequest) *Event {
+// CompletionEvent returns the event for a request that has succeeded or failed, and nil for any other request.
+func CompletionEvent(request *v1alpha1.KickRequest) *Event {
 	switch phase, at := request.Status.Phase, request.Status.CompletedAt; {
 	case at != nil && phase == v1alpha1.PhaseSucceeded:
 		return newEvent(request, v1alpha1.NotifySucceeded, *at)
@@ -60,9 +60,9 @@ func End(request *v1alpha1.KickRequest) *Event {
 	}
 }
 
-// Waiting returns the event for a request that has been open for the threshold. Before then it returns the time at which the
+// WaitingEvent returns the event for a request that has been open for the threshold. Before then it returns the time at which the
 // event is due. For a request that is not open it returns neither.
-func Waiting(request *v1alpha1.KickRequest, threshold time.Duration, now time.Time) (event *Event, dueAt time.Time) {
+func WaitingEvent(request *v1alpha1.KickRequest, threshold time.Duration, now time.Time) (event *Event, dueAt time.Time) {
 	since := request.Status.OpenSince()
 	if since.IsZero() {
 		return nil, time.Time{}

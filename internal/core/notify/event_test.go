@@ -36,7 +36,7 @@ func request(phase v1alpha1.Phase, reason string) *v1alpha1.KickRequest {
 	return r
 }
 
-func TestOnlySuccessAndFailureAreEnds(t *testing.T) {
+func TestOnlySuccessAndFailureAreCompletionEvents(t *testing.T) {
 	for phase, want := range map[v1alpha1.Phase]v1alpha1.NotificationEvent{
 		v1alpha1.PhaseSucceeded:        v1alpha1.NotifySucceeded,
 		v1alpha1.PhaseFailed:           v1alpha1.NotifyFailed,
@@ -45,7 +45,7 @@ func TestOnlySuccessAndFailureAreEnds(t *testing.T) {
 		"":                             "",
 	} {
 		var got v1alpha1.NotificationEvent
-		if end := End(request(phase, "R")); end != nil {
+		if end := CompletionEvent(request(phase, "R")); end != nil {
 			got = end.Type
 		}
 		if got != want {
@@ -54,8 +54,8 @@ func TestOnlySuccessAndFailureAreEnds(t *testing.T) {
 	}
 }
 
-func TestAnEventIsTheSameHoweverOftenItIsDerived(t *testing.T) {
-	first, again := End(request(v1alpha1.PhaseSucceeded, "R")), End(request(v1alpha1.PhaseSucceeded, "R"))
+func TestEventsAreDeterministic(t *testing.T) {
+	first, again := CompletionEvent(request(v1alpha1.PhaseSucceeded, "R")), CompletionEvent(request(v1alpha1.PhaseSucceeded, "R"))
 	if diff := cmp.Diff(first, again); diff != "" {
 		t.Error(diff)
 	}
@@ -65,10 +65,10 @@ func TestAnEventIsTheSameHoweverOftenItIsDerived(t *testing.T) {
 	later := request(v1alpha1.PhaseSucceeded, "R")
 	at := metav1.NewMicroTime(later.Status.CompletedAt.Add(time.Microsecond))
 	later.Status.CompletedAt = &at
-	if End(later).ID == first.ID {
+	if CompletionEvent(later).ID == first.ID {
 		t.Error("two ends have one id")
 	}
-	if End(request(v1alpha1.PhaseFailed, "R")).ID == first.ID {
+	if CompletionEvent(request(v1alpha1.PhaseFailed, "R")).ID == first.ID {
 		t.Error("a failure has the id of a success")
 	}
 }
@@ -76,7 +76,7 @@ func TestAnEventIsTheSameHoweverOftenItIsDerived(t *testing.T) {
 func TestARequestWaitsTooLongFromTheThresholdOn(t *testing.T) {
 	waiting := request(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule)
 	for after, want := range map[time.Duration]bool{0: false, time.Hour - 1: false, time.Hour: true, 50 * time.Hour: true} {
-		event, dueAt := Waiting(waiting, time.Hour, opened.Add(after))
+		event, dueAt := WaitingEvent(waiting, time.Hour, opened.Add(after))
 		if got := event != nil; got != want {
 			t.Errorf("after %s: %v, want %v", after, got, want)
 		}
@@ -87,26 +87,26 @@ func TestARequestWaitsTooLongFromTheThresholdOn(t *testing.T) {
 			t.Errorf("after %s: %+v", after, event)
 		}
 	}
-	if event, dueAt := Waiting(request(v1alpha1.PhaseSucceeded, "R"), time.Hour, opened.Add(2*time.Hour)); event != nil || !dueAt.IsZero() {
+	if event, dueAt := WaitingEvent(request(v1alpha1.PhaseSucceeded, "R"), time.Hour, opened.Add(2*time.Hour)); event != nil || !dueAt.IsZero() {
 		t.Errorf("a request that has ended waits: %+v", event)
 	}
 }
 
 func TestADeliveredEventIsNotSentAgain(t *testing.T) {
-	end, failure := *End(request(v1alpha1.PhaseSucceeded, "R")), *End(request(v1alpha1.PhaseFailed, "R"))
-	record, news := Record{}.Defer(end)
-	if !news || len(record.Pending) != 1 || !record.Unsent(end) {
-		t.Fatalf("%v %+v", news, record)
+	end, failure := *CompletionEvent(request(v1alpha1.PhaseSucceeded, "R")), *CompletionEvent(request(v1alpha1.PhaseFailed, "R"))
+	record, changed := Record{}.AddPending(end)
+	if !changed || len(record.Pending) != 1 || !record.Unsent(end) {
+		t.Fatalf("%v %+v", changed, record)
 	}
-	if _, news := record.Defer(end); news {
+	if _, changed := record.AddPending(end); changed {
 		t.Error("what is deferred already is news")
 	}
-	record, _ = record.Defer(failure)
-	record = record.Settle(end)
+	record, _ = record.AddPending(failure)
+	record = record.Finish(end)
 	if record.Unsent(end) || !record.Unsent(failure) || len(record.Pending) != 1 || record.Pending[0].ID != failure.ID {
 		t.Errorf("%+v", record)
 	}
-	text, err := record.Settle(failure).Text()
+	text, err := record.Finish(failure).Text()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,9 +121,9 @@ func TestADeliveredEventIsNotSentAgain(t *testing.T) {
 	}
 }
 
-func TestADeferredEventIsReadBackAsItWas(t *testing.T) {
-	end := *End(request(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed))
-	record, _ := Record{}.Defer(end)
+func TestAPendingEventIsReadBackUnchanged(t *testing.T) {
+	end := *CompletionEvent(request(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed))
+	record, _ := Record{}.AddPending(end)
 	text, err := record.Text()
 	if err != nil {
 		t.Fatal(err)
@@ -138,7 +138,7 @@ func TestADeferredEventIsReadBackAsItWas(t *testing.T) {
 func TestARecordThatCannotBeReadCountsAsEmpty(t *testing.T) {
 	stored := request(v1alpha1.PhaseSucceeded, "R")
 	stored.Annotations = map[string]string{"notification.kick.dev/ops": `{"told":[`}
-	if record := RecordOf(stored, "ops"); !record.Unsent(*End(stored)) {
+	if record := RecordOf(stored, "ops"); !record.Unsent(*CompletionEvent(stored)) {
 		t.Errorf("%+v", record)
 	}
 }
@@ -146,9 +146,9 @@ func TestARecordThatCannotBeReadCountsAsEmpty(t *testing.T) {
 func TestARequestKeepsItsNewestEventsPending(t *testing.T) {
 	record := Record{}
 	for i := range 3 * maxPending {
-		event := *End(request(v1alpha1.PhaseSucceeded, "R"))
+		event := *CompletionEvent(request(v1alpha1.PhaseSucceeded, "R"))
 		event.ID, event.Time = strings.Repeat("x", i+1), metav1.NewMicroTime(opened.Add(time.Duration(i)*time.Minute))
-		record, _ = record.Defer(event)
+		record, _ = record.AddPending(event)
 	}
 	if len(record.Pending) != maxPending || len(record.Pending[maxPending-1].ID) != 3*maxPending {
 		t.Errorf("%+v", record.Pending)
@@ -157,14 +157,14 @@ func TestARequestKeepsItsNewestEventsPending(t *testing.T) {
 
 func TestEventsAreSentInOrderAndOnce(t *testing.T) {
 	early, late := Event{ID: "b", Time: metav1.NewMicroTime(opened)}, Event{ID: "a", Time: metav1.NewMicroTime(opened.Add(1000))}
-	if diff := cmp.Diff([]Event{early, late}, InOrder([]Event{late, early, late})); diff != "" {
+	if diff := cmp.Diff([]Event{early, late}, SortUnique([]Event{late, early, late})); diff != "" {
 		t.Error(diff)
 	}
 }
 
-func TestPausesGrowUpToALimit(t *testing.T) {
+func TestBackoffGrowsUpToALimit(t *testing.T) {
 	for failures, want := range map[int]time.Duration{1: time.Second, 2: 2 * time.Second, 5: 16 * time.Second, 9: 256 * time.Second, 10: 5 * time.Minute, 1000: 5 * time.Minute} {
-		if got := Pause(failures); got != want {
+		if got := Backoff(failures); got != want {
 			t.Errorf("after %d failures %s, want %s", failures, got, want)
 		}
 	}

@@ -38,14 +38,14 @@ var eventTypes = map[v1alpha1.NotificationEvent]struct{ cloudEvent, words string
 	typeTest:                      {cloudEvent: "dev.kick.notification.test"},
 }
 
-// Compose writes an event in a format.
-func Compose(event Event, format v1alpha1.NotificationFormat) (Message, error) {
+// Encode writes an event in a format.
+func Encode(event Event, format v1alpha1.NotificationFormat) (Message, error) {
 	message := Message{ID: event.ID, ContentType: "application/json"}
 	var content any = event
 	switch format {
 	case v1alpha1.FormatCloudEvents:
 		message.ContentType = "application/cloudevents+json"
-		object, subject := origin(event)
+		object, subject := eventSource(event)
 		content = cloudEvent{
 			SpecVersion:     "1.0",
 			ID:              event.ID,
@@ -57,7 +57,7 @@ func Compose(event Event, format v1alpha1.NotificationFormat) (Message, error) {
 			Data:            event,
 		}
 	case v1alpha1.FormatSlack:
-		text := sentence(event)
+		text := eventText(event)
 		if event.Cluster != "" {
 			text = "Cluster " + escape.Replace(event.Cluster) + ": " + text
 		}
@@ -72,22 +72,22 @@ func Compose(event Event, format v1alpha1.NotificationFormat) (Message, error) {
 	return message, nil
 }
 
-// origin returns the object that an event comes from, and the subject of its CloudEvent.
-func origin(event Event) (object, subject string) {
+// eventSource returns the object that an event comes from, and the subject of its CloudEvent.
+func eventSource(event Event) (object, subject string) {
 	if event.Type == typeTest {
 		return "kicknotifications/" + event.Notification, "KickNotification/" + event.Notification
 	}
 	return "kickrequests/" + event.Request, fmt.Sprintf("%s/%s", event.Workload.Kind, event.Workload.Name)
 }
 
-// maxNamed is how many causes a sentence names.
-const maxNamed = 4
+// maxListedCauses is how many causes a sentence names.
+const maxListedCauses = 4
 
 // escape keeps names and messages from being taken for links and mentions.
 var escape = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
-// sentence says an event in words.
-func sentence(event Event) string {
+// eventText says an event in words.
+func eventText(event Event) string {
 	if event.Type == typeTest {
 		return event.Message
 	}
@@ -110,5 +110,5 @@ func causeNames(event Event) string {
 		}
 		names = append(names, fmt.Sprintf("%s %s", cause.Kind, cause.Name))
 	}
-	return words.First(maxNamed, names, int(event.CausesOmitted))
+	return words.JoinFirst(maxListedCauses, names, int(event.CausesOmitted))
 }

@@ -12,7 +12,7 @@ import (
 )
 
 func TestMessagesByFormat(t *testing.T) {
-	event := *End(request(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed))
+	event := *CompletionEvent(request(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed))
 	const id = "u1-Failed-1786017660000001"
 	data := map[string]any{
 		"id": id, "type": "Failed", "time": "2026-08-06T12:01:00.000001Z", "namespace": "shop", "request": "deployment-web",
@@ -34,7 +34,7 @@ func TestMessagesByFormat(t *testing.T) {
 			"text": "Deployment web in namespace shop failed to restart (RolloutFailed): because\nTriggered by Secret db",
 		}},
 	} {
-		message, err := Compose(event, format)
+		message, err := Encode(event, format)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -52,7 +52,7 @@ func TestMessagesByFormat(t *testing.T) {
 }
 
 func TestEveryFormatNamesTheClusterAsText(t *testing.T) {
-	for _, event := range []Event{*End(request(v1alpha1.PhaseFailed, "R")), Trial(&v1alpha1.KickNotification{}, time.Unix(1, 0))} {
+	for _, event := range []Event{*CompletionEvent(request(v1alpha1.PhaseFailed, "R")), NewTestEvent(&v1alpha1.KickNotification{}, time.Unix(1, 0))} {
 		event.Cluster = "<!here>"
 		for format, want := range map[v1alpha1.NotificationFormat]string{
 			v1alpha1.FormatJSON: "<!here>", v1alpha1.FormatCloudEvents: "<!here>", v1alpha1.FormatSlack: "Cluster &lt;!here&gt;: ",
@@ -61,7 +61,7 @@ func TestEveryFormatNamesTheClusterAsText(t *testing.T) {
 				Cluster, Text string
 				Data          Event
 			}
-			message, err := Compose(event, format)
+			message, err := Encode(event, format)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -72,7 +72,7 @@ func TestEveryFormatNamesTheClusterAsText(t *testing.T) {
 	}
 }
 
-func TestSentences(t *testing.T) {
+func TestEventText(t *testing.T) {
 	for want, edit := range map[string]func(*Event){
 		"Deployment web in namespace shop was restarted\nTriggered by Secret db": func(e *Event) { e.Type = v1alpha1.NotifySucceeded },
 		"Deployment web in namespace shop is still waiting for its restart (R): because\nTriggered by Secret db": func(e *Event) {
@@ -93,9 +93,9 @@ func TestSentences(t *testing.T) {
 		},
 		"Deployment web in namespace shop was restarted": func(e *Event) { e.Type, e.Causes = v1alpha1.NotifySucceeded, nil },
 	} {
-		event := *End(request(v1alpha1.PhaseFailed, "R"))
+		event := *CompletionEvent(request(v1alpha1.PhaseFailed, "R"))
 		edit(&event)
-		if got := sentence(event); got != want {
+		if got := eventText(event); got != want {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
 	}

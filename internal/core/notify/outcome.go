@@ -7,19 +7,19 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 )
 
-// Answer classifies the result of a delivery attempt.
-type Answer int
+// ResponseClass classifies the result of a delivery attempt.
+type ResponseClass int
 
 // The answers.
 const (
 	// Unavailable: the receiver takes no message at present, or cannot be reached.
-	Unavailable Answer = iota
-	// Taken: the receiver has the message.
-	Taken
-	// Refused: the receiver does not want this message. It may take others.
-	Refused
-	// Faulty: the receiver rejects the content of the message, so a retry is unlikely to help.
-	Faulty
+	Unavailable ResponseClass = iota
+	// Accepted: the receiver has the message.
+	Accepted
+	// Rejected: the receiver does not want this message. It may take others.
+	Rejected
+	// InvalidMessage: the receiver rejects the content of the message, so a retry is unlikely to help.
+	InvalidMessage
 	// Gone: the receiver no longer exists and wants no more messages.
 	Gone
 )
@@ -27,31 +27,31 @@ const (
 // Outcome is the result of a delivery attempt. Its text shows the status code and the length of a pause, and nothing else
 // from the response or the URL.
 type Outcome struct {
-	Answer Answer
+	Class ResponseClass
 	// Failure says what went wrong, empty for a delivery.
 	Failure string
-	// Pause is the delay that the receiver asks for, zero for none.
-	Pause time.Duration
+	// RetryAfter is the delay that the receiver asks for, zero for none.
+	RetryAfter time.Duration
 }
 
 // Delivered reports whether the receiver took the message.
-func (o Outcome) Delivered() bool { return o.Answer == Taken }
+func (o Outcome) Delivered() bool { return o.Class == Accepted }
 
 // OutcomeOfStatus judges the HTTP status of an answer, and the pause that came with it.
 func OutcomeOfStatus(status int, pause time.Duration) Outcome {
-	answer := answerOf(status)
-	if answer == Taken {
-		return Outcome{Answer: Taken}
+	class := classifyStatus(status)
+	if class == Accepted {
+		return Outcome{Class: Accepted}
 	}
-	outcome := Outcome{Answer: answer, Failure: fmt.Sprintf("the receiver responded with HTTP status %d", status)}
+	outcome := Outcome{Class: class, Failure: fmt.Sprintf("the receiver responded with HTTP status %d", status)}
 	if status >= 300 && status < 400 {
 		outcome.Failure = fmt.Sprintf("the receiver responded with a redirect (HTTP status %d), which KICK does not follow", status)
 	}
-	if pause <= 0 || answer == Gone {
+	if pause <= 0 || class == Gone {
 		return outcome
 	}
 	// A receiver that names a time for the retry has not rejected the message, whatever the status.
-	outcome.Answer, outcome.Pause = Unavailable, pause
+	outcome.Class, outcome.RetryAfter = Unavailable, pause
 	outcome.Failure += fmt.Sprintf(" and asked KICK to retry after %s", duration.HumanDuration(pause))
 	if pause > maxRequestedPause {
 		outcome.Failure += fmt.Sprintf(", but KICK waits at most %s", duration.HumanDuration(maxRequestedPause))
@@ -62,36 +62,36 @@ func OutcomeOfStatus(status int, pause time.Duration) Outcome {
 // statusGone is http.StatusGone. The core does not import net/http.
 const statusGone = 410
 
-func answerOf(status int) Answer {
+func classifyStatus(status int) ResponseClass {
 	switch status {
 	case 408, 425, 429: // too slow, too early, too many
 		return Unavailable
 	case 400, 413, 415, 422:
-		return Faulty
+		return InvalidMessage
 	case statusGone:
 		return Gone
 	}
 	switch {
 	case status >= 200 && status < 300:
-		return Taken
+		return Accepted
 	case status >= 400 && status < 500:
-		return Refused
+		return Rejected
 	default:
 		return Unavailable
 	}
 }
 
 const (
-	// pace is the time between two messages to one receiver. Chat services allow one a second and disable senders that keep exceeding it.
+	// minSendInterval is the time between two messages to one receiver. Chat services allow one a second and disable senders that keep exceeding it.
 	//
 	// Source: https://api.slack.com/docs/rate-limits
-	pace = time.Second
-	// longestPause bounds the time between two attempts after failures.
-	longestPause = 5 * time.Minute
+	minSendInterval = time.Second
+	// maxBackoff bounds the time between two attempts after failures.
+	maxBackoff = 5 * time.Minute
 )
 
-// Pause returns the back-off after a number of consecutive failures.
-func Pause(failures int) time.Duration {
-	const mostDoublings = 16 // Far beyond longestPause, and far from an overflow.
-	return min(pace<<min(max(failures-1, 0), mostDoublings), longestPause)
+// Backoff returns the back-off after a number of consecutive failures.
+func Backoff(failures int) time.Duration {
+	const maxDoublings = 16 // Far beyond maxBackoff, and far from an overflow.
+	return min(minSendInterval<<min(max(failures-1, 0), maxDoublings), maxBackoff)
 }

@@ -6,21 +6,21 @@ import (
 )
 
 func TestStatusesOfReceivers(t *testing.T) {
-	for status, want := range map[int]Answer{
-		200: Taken, 202: Taken, 204: Taken,
+	for status, want := range map[int]ResponseClass{
+		200: Accepted, 202: Accepted, 204: Accepted,
 		301: Unavailable, 302: Unavailable, 307: Unavailable, 308: Unavailable,
-		400: Faulty, 413: Faulty, 415: Faulty, 422: Faulty,
-		401: Refused, 403: Refused, 404: Refused, 405: Refused, 409: Refused,
+		400: InvalidMessage, 413: InvalidMessage, 415: InvalidMessage, 422: InvalidMessage,
+		401: Rejected, 403: Rejected, 404: Rejected, 405: Rejected, 409: Rejected,
 		408: Unavailable, 425: Unavailable, 429: Unavailable, 500: Unavailable, 503: Unavailable,
 		410: Gone,
 	} {
-		if got := OutcomeOfStatus(status, 0); got.Answer != want || got.Delivered() != (got.Failure == "") {
+		if got := OutcomeOfStatus(status, 0); got.Class != want || got.Delivered() != (got.Failure == "") {
 			t.Errorf("status %d: %+v, want %d", status, got, want)
 		}
 	}
 }
 
-func TestAPauseThatAReceiverAsksFor(t *testing.T) {
+func TestRetryAfter(t *testing.T) {
 	for name, tc := range map[string]struct {
 		status int
 		pause  time.Duration
@@ -35,9 +35,9 @@ func TestAPauseThatAReceiverAsksFor(t *testing.T) {
 		"is no fault of the message": {403, time.Minute, Outcome{
 			Unavailable, "the receiver responded with HTTP status 403 and asked KICK to retry after 60s", time.Minute,
 		}},
-		"means nothing once the message is taken": {202, time.Minute, Outcome{Answer: Taken}},
+		"means nothing once the message is taken": {202, time.Minute, Outcome{Class: Accepted}},
 		"means nothing once the receiver is gone": {410, time.Minute, Outcome{
-			Answer: Gone, Failure: "the receiver responded with HTTP status 410",
+			Class: Gone, Failure: "the receiver responded with HTTP status 410",
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -17,51 +17,53 @@ type Receiver struct {
 	Failure string
 	// Gone is true if the receiver wants no more messages.
 	Gone bool
-	// Until is the end of the pause that it asked for, zero for none.
-	Until time.Time
+	// PausedUntil is the end of the pause that it asked for, zero for none.
+	PausedUntil time.Time
 
 	sentAt   time.Time
 	failures int
 }
 
-// Paused restores a receiver from a stored pause.
-func Paused(pause *v1alpha1.NotificationPause) Receiver {
+// PausedReceiver restores a receiver from a stored pause.
+func PausedReceiver(pause *v1alpha1.NotificationPause) Receiver {
 	if pause.Until == nil {
-		return Receiver{}.After(OutcomeOfStatus(statusGone, 0), time.Time{})
+		return Receiver{}.AfterAttempt(OutcomeOfStatus(statusGone, 0), time.Time{})
 	}
-	return Receiver{Failure: "the receiver has asked KICK to retry later", Until: pause.Until.Time}
+	return Receiver{Failure: "the receiver has asked KICK to retry later", PausedUntil: pause.Until.Time}
 }
 
-// Free is when the next message may go out, unless the receiver is gone.
-func (r Receiver) Free() time.Time { return instant.Latest(r.Until, r.sentAt.Add(Pause(r.failures))) }
+// NextSendAt is when the next message may go out, unless the receiver is gone.
+func (r Receiver) NextSendAt() time.Time {
+	return instant.Latest(r.PausedUntil, r.sentAt.Add(Backoff(r.failures)))
+}
 
-// Busy returns the state while a message is in flight.
-func (r Receiver) Busy(now time.Time) Receiver {
+// Sending returns the state while a message is in flight.
+func (r Receiver) Sending(now time.Time) Receiver {
 	r.sentAt = now
 	return r
 }
 
-// After returns the state after a delivery attempt.
-func (r Receiver) After(outcome Outcome, now time.Time) Receiver {
-	after := Receiver{sentAt: now, Until: r.Until} // A concurrent message may have received a pause.
-	switch outcome.Answer {
+// AfterAttempt returns the state after a delivery attempt.
+func (r Receiver) AfterAttempt(outcome Outcome, now time.Time) Receiver {
+	after := Receiver{sentAt: now, PausedUntil: r.PausedUntil} // A concurrent message may have received a pause.
+	switch outcome.Class {
 	case Gone:
 		after.Failure, after.Gone = outcome.Failure, true
 	case Unavailable:
 		after.Failure, after.failures = outcome.Failure, r.failures+1
-		if outcome.Pause > 0 { // Rounded up, because the status stores whole seconds.
-			after.Until = instant.Latest(r.Until, now.Add(min(outcome.Pause, maxRequestedPause)+time.Second-1).Truncate(time.Second))
+		if outcome.RetryAfter > 0 { // Rounded up, because the status stores whole seconds.
+			after.PausedUntil = instant.Latest(r.PausedUntil, now.Add(min(outcome.RetryAfter, maxRequestedPause)+time.Second-1).Truncate(time.Second))
 		}
 	default: // The receiver is reachable, even if it refuses this message.
 	}
 	return after
 }
 
-// Afresh drops the back-off after a change of the configuration. A pause that the receiver asked for still holds.
-func (r Receiver) Afresh(now time.Time) Receiver {
-	afresh := Receiver{sentAt: r.sentAt, Until: r.Until}
-	if now.Before(r.Until) {
-		afresh.Failure = r.Failure
+// ResetBackoff drops the back-off after a change of the configuration. A pause that the receiver asked for still holds.
+func (r Receiver) ResetBackoff(now time.Time) Receiver {
+	reset := Receiver{sentAt: r.sentAt, PausedUntil: r.PausedUntil}
+	if now.Before(r.PausedUntil) {
+		reset.Failure = r.Failure
 	}
-	return afresh
+	return reset
 }

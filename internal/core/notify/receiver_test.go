@@ -11,14 +11,14 @@ import (
 
 var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 
-func TestWhenAReceiverTakesTheNextMessage(t *testing.T) {
-	taken, broken, refused := OutcomeOfStatus(200, 0), OutcomeOfStatus(500, 0), OutcomeOfStatus(404, 0)
+func TestNextSendAt(t *testing.T) {
+	taken, broken, rejected := OutcomeOfStatus(200, 0), OutcomeOfStatus(500, 0), OutcomeOfStatus(404, 0)
 	for name, tc := range map[string]struct {
 		answers []Outcome
 		want    time.Duration
 	}{
 		"a second after a message":                 {[]Outcome{taken}, time.Second},
-		"a second after one that it refuses":       {[]Outcome{refused}, time.Second},
+		"a second after one that it refuses":       {[]Outcome{rejected}, time.Second},
 		"later and later while it fails":           {[]Outcome{broken, broken, broken}, 4 * time.Second},
 		"a second after a failure, once it works":  {[]Outcome{broken, broken, taken, broken}, time.Second},
 		"when it asks for":                         {[]Outcome{OutcomeOfStatus(429, 30*time.Second)}, 30 * time.Second},
@@ -28,19 +28,19 @@ func TestWhenAReceiverTakesTheNextMessage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var r Receiver
-			for _, answer := range tc.answers {
-				r = r.After(answer, noon)
+			for _, class := range tc.answers {
+				r = r.AfterAttempt(class, noon)
 			}
-			if got := r.Free().Sub(noon); got != tc.want {
+			if got := r.NextSendAt().Sub(noon); got != tc.want {
 				t.Errorf("after %s, want %s", got, tc.want)
 			}
 		})
 	}
 }
 
-func TestAPauseOnRecordEndsNoEarlierThanAskedFor(t *testing.T) {
+func TestAStoredPauseIsNotShorterThanRetryAfter(t *testing.T) {
 	asked := noon.Add(300 * time.Millisecond)
-	until := Receiver{}.After(OutcomeOfStatus(429, 2*time.Second), asked).Until
+	until := Receiver{}.AfterAttempt(OutcomeOfStatus(429, 2*time.Second), asked).PausedUntil
 	if until.Nanosecond() != 0 || until.Before(asked.Add(2*time.Second)) {
 		t.Errorf("until %s", until)
 	}
@@ -49,22 +49,22 @@ func TestAPauseOnRecordEndsNoEarlierThanAskedFor(t *testing.T) {
 func TestAChangedConfigurationDropsTheBackOff(t *testing.T) {
 	broken := Receiver{}
 	for range 5 {
-		broken = broken.After(OutcomeOfStatus(500, 0), noon)
+		broken = broken.AfterAttempt(OutcomeOfStatus(500, 0), noon)
 	}
 	for name, tc := range map[string]struct {
 		before Receiver
 		want   time.Duration
 	}{
 		"a second after the last of many failures":   {broken, time.Second},
-		"a second after the receiver was gone":       {Receiver{}.After(OutcomeOfStatus(410, 0), noon), time.Second},
-		"a second after a message":                   {Receiver{}.After(OutcomeOfStatus(200, 0), noon), time.Second},
-		"after the pause that it asked for":          {Receiver{}.After(OutcomeOfStatus(429, time.Minute), noon), time.Minute},
-		"after the pause that is on record":          {Paused(&v1alpha1.NotificationPause{Until: &metav1.Time{Time: noon.Add(time.Hour)}}), time.Hour},
-		"at once if it is on record that it is gone": {Paused(&v1alpha1.NotificationPause{}), 0},
+		"a second after the receiver was gone":       {Receiver{}.AfterAttempt(OutcomeOfStatus(410, 0), noon), time.Second},
+		"a second after a message":                   {Receiver{}.AfterAttempt(OutcomeOfStatus(200, 0), noon), time.Second},
+		"after the pause that it asked for":          {Receiver{}.AfterAttempt(OutcomeOfStatus(429, time.Minute), noon), time.Minute},
+		"after the pause that is on record":          {PausedReceiver(&v1alpha1.NotificationPause{Until: &metav1.Time{Time: noon.Add(time.Hour)}}), time.Hour},
+		"at once if it is on record that it is gone": {PausedReceiver(&v1alpha1.NotificationPause{}), 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			after := tc.before.Afresh(noon)
-			if free := max(after.Free().Sub(noon), 0); after.Gone || free != tc.want {
+			after := tc.before.ResetBackoff(noon)
+			if free := max(after.NextSendAt().Sub(noon), 0); after.Gone || free != tc.want {
 				t.Errorf("free after %s, want %s: %+v", free, tc.want, after)
 			}
 		})

@@ -16,8 +16,8 @@ const maxPending = 4
 // Record holds the delivered and the pending events of one KickNotification for one request. It is stored in an annotation
 // of the request, so it is deleted with the request.
 type Record struct {
-	// Told holds, for each type, the id of the last event that was delivered or given up.
-	Told map[v1alpha1.NotificationEvent]string `json:"told,omitempty"`
+	// Finished holds, for each type, the id of the last event that was delivered or given up.
+	Finished map[v1alpha1.NotificationEvent]string `json:"told,omitempty"`
 	// Pending are the events that the receiver has not taken yet, oldest first. They may be about an end that the status of
 	// the request no longer shows.
 	Pending []Event `json:"pending,omitempty"`
@@ -47,36 +47,36 @@ func (r Record) Text() (string, error) {
 }
 
 // Unsent reports whether the event differs from the last settled event of its type.
-func (r Record) Unsent(event Event) bool { return r.Told[event.Type] != event.ID }
+func (r Record) Unsent(event Event) bool { return r.Finished[event.Type] != event.ID }
 
-// Settle records that an event was delivered or given up.
-func (r Record) Settle(event Event) Record {
-	settled := Record{Told: map[v1alpha1.NotificationEvent]string{}}
-	maps.Copy(settled.Told, r.Told)
-	settled.Told[event.Type] = event.ID
+// Finish records that an event was delivered or given up.
+func (r Record) Finish(event Event) Record {
+	finished := Record{Finished: map[v1alpha1.NotificationEvent]string{}}
+	maps.Copy(finished.Finished, r.Finished)
+	finished.Finished[event.Type] = event.ID
 	for _, pending := range r.Pending {
 		if pending.ID != event.ID {
-			settled.Pending = append(settled.Pending, pending)
+			finished.Pending = append(finished.Pending, pending)
 		}
 	}
-	return settled
+	return finished
 }
 
-// Defer adds an event to the pending events, and reports whether the record changed.
-func (r Record) Defer(event Event) (Record, bool) {
+// AddPending adds an event to the pending events, and reports whether the record changed.
+func (r Record) AddPending(event Event) (Record, bool) {
 	if slices.ContainsFunc(r.Pending, func(pending Event) bool { return pending.ID == event.ID }) {
 		return r, false
 	}
 	pending := append(slices.Clone(r.Pending), event)
 	slices.SortStableFunc(pending, byTime)
-	return Record{Told: r.Told, Pending: pending[max(0, len(pending)-maxPending):]}, true
+	return Record{Finished: r.Finished, Pending: pending[max(0, len(pending)-maxPending):]}, true
 }
 
 // byTime orders events by when they happened.
 func byTime(a, b Event) int { return cmp.Or(a.Time.Compare(b.Time.Time), cmp.Compare(a.ID, b.ID)) }
 
-// InOrder sorts events by time and drops repeated ids. Two events with one id differ in time if the threshold was edited.
-func InOrder(events []Event) []Event {
+// SortUnique sorts events by time and drops repeated ids. Two events with one id differ in time if the threshold was edited.
+func SortUnique(events []Event) []Event {
 	slices.SortStableFunc(events, func(a, b Event) int { return cmp.Compare(a.ID, b.ID) })
 	events = slices.CompactFunc(events, func(a, b Event) bool { return a.ID == b.ID })
 	slices.SortStableFunc(events, byTime)

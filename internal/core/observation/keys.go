@@ -10,8 +10,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/instant"
 )
 
-// maxRemoved is how many removed keys are remembered.
-const maxRemoved = 256
+// maxRemovedKeys is how many removed keys are remembered.
+const maxRemovedKeys = 256
 
 // Keys records the keys of a source, sorted by name. Most sources have one or two keys, for which a map would take several
 // times the memory. Keys is nil if the source has too many keys; every change then counts for all keys.
@@ -26,8 +26,8 @@ type KeyRecord struct {
 	ChangedAt time.Time
 	// Added is true while the key has its first value, and KICK has seen the source without the key.
 	Added bool
-	// Earlier are the last values before the present one.
-	Earlier Stints
+	// Previous are the last values before the present one.
+	Previous PreviousVersions
 }
 
 // KeysOf sorts records by name. If a name is repeated, the first record wins.
@@ -38,8 +38,8 @@ func KeysOf(records ...KeyRecord) Keys {
 	return slices.CompactFunc(keys, func(a, b KeyRecord) bool { return a.Name == b.Name })
 }
 
-// Of looks up the record of a key.
-func (k Keys) Of(name string) (KeyRecord, bool) {
+// Get looks up the record of a key.
+func (k Keys) Get(name string) (KeyRecord, bool) {
 	i, known := slices.BinarySearchFunc(k, name, func(r KeyRecord, name string) int { return cmp.Compare(r.Name, name) })
 	if !known {
 		return KeyRecord{}, false
@@ -47,82 +47,82 @@ func (k Keys) Of(name string) (KeyRecord, bool) {
 	return k[i], true
 }
 
-// ReadAt reports whether a reference reads a key that changed at some time. Without a record of the keys, it is assumed to.
-func (k Keys) ReadAt(reference deps.Reference, change time.Time) bool {
+// AffectedByChange reports whether a reference reads a key that changed at some time. Without a record of the keys, it is assumed to.
+func (k Keys) AffectedByChange(reference deps.Reference, change time.Time) bool {
 	return k == nil || slices.ContainsFunc(k, func(key KeyRecord) bool {
-		changedThen := key.ChangedAt.Equal(change) || slices.ContainsFunc(key.Earlier, func(s Stint) bool { return s.Since.Equal(change) })
+		changedThen := key.ChangedAt.Equal(change) || slices.ContainsFunc(key.Previous, func(s PreviousVersion) bool { return s.Since.Equal(change) })
 		return changedThen && reference.Reads(key.Name)
 	})
 }
 
-// unlisted stands for all keys that may have been removed while the source had too many to record. No real key has this name.
-const unlisted = ""
+// unlistedKeys stands for all keys that may have been removed while the source had too many to record. No real key has this name.
+const unlistedKeys = ""
 
 // observe returns the keys after a change of the source. The former content lasted for the span before.
 func (k Keys) observe(seen map[string][]byte, before Span, changedAt time.Time) Keys {
 	if seen == nil {
 		return nil
 	}
-	next := k.begin(len(seen), changedAt)
+	next := k.newList(len(seen), changedAt)
 	for name, digest := range seen {
-		known, ok := k.Of(name)
+		known, ok := k.Get(name)
 		if !ok {
 			known = KeyRecord{Name: name, ChangedAt: before.Since}
 		}
 		if !bytes.Equal(known.Digest, digest) {
-			known = known.replaced(digest, before.Until, changedAt)
+			known = known.withValue(digest, before.Until, changedAt)
 			known.Added = !ok && k.complete()
 		}
 		if k == nil { // The source had too many keys, so their former values are unknown.
-			known.Earlier = nil
+			known.Previous = nil
 		}
 		next = append(next, known)
 	}
-	return KeysOf(append(next, k.without(seen, before.Until, changedAt)...)...)
+	return KeysOf(append(next, k.removedKeys(seen, before.Until, changedAt)...)...)
 }
 
-// replaced returns the record after a change. A nil digest removes the key.
-func (r KeyRecord) replaced(digest []byte, left, changedAt time.Time) KeyRecord {
-	return KeyRecord{Name: r.Name, Digest: digest, ChangedAt: changedAt, Earlier: r.Earlier.ended(r.Digest, r.ChangedAt, left)}
+// withValue returns the record after a change. A nil digest removes the key.
+func (r KeyRecord) withValue(digest []byte, replacedAt, changedAt time.Time) KeyRecord {
+	return KeyRecord{Name: r.Name, Digest: digest, ChangedAt: changedAt, Previous: r.Previous.add(r.Digest, r.ChangedAt, replacedAt)}
 }
 
 // complete reports whether the records name every key that KICK has seen in the source.
 func (k Keys) complete() bool {
-	_, forgot := k.Of(unlisted)
-	return k != nil && !forgot
+	_, truncated := k.Get(unlistedKeys)
+	return k != nil && !truncated
 }
 
-// begin starts a new list of records. It adds the record unlisted if the source had too many keys before.
-func (k Keys) begin(seen int, changedAt time.Time) []KeyRecord {
+// newList starts a new list of records. It adds the record unlisted if the source had too many keys before.
+func (k Keys) newList(seen int, changedAt time.Time) []KeyRecord {
 	next := make([]KeyRecord, 0, seen)
 	if k == nil {
-		next = append(next, KeyRecord{Name: unlisted, ChangedAt: changedAt})
+		next = append(next, KeyRecord{Name: unlistedKeys, ChangedAt: changedAt})
 	}
 	return next
 }
 
-// without returns the records of up to maxRemoved keys that are missing from seen, the most recently removed first. Newly removed keys
+// removedKeys returns the records of up to maxRemovedKeys keys that are missing from seen, the most recently removed first. Newly removed keys
 // get the timestamp changedAt.
-func (k Keys) without(seen map[string][]byte, left, changedAt time.Time) (gone []KeyRecord) {
+func (k Keys) removedKeys(seen map[string][]byte, replacedAt, changedAt time.Time) (removed []KeyRecord) {
 	for _, known := range k {
 		if _, present := seen[known.Name]; !present {
-			gone = append(gone, known)
+			removed = append(removed, known)
 		}
 	}
-	slices.SortFunc(gone, func(a, b KeyRecord) int {
+	slices.SortFunc(removed, func(a, b KeyRecord) int {
 		return cmp.Or(min(len(b.Digest), 1)-min(len(a.Digest), 1), b.ChangedAt.Compare(a.ChangedAt), cmp.Compare(a.Name, b.Name))
 	})
-	gone = gone[:min(len(gone), maxRemoved)]
-	for i := range gone {
-		if gone[i].Digest != nil {
-			gone[i] = gone[i].replaced(nil, left, changedAt)
+	removed = removed[:min(len(removed), maxRemovedKeys)]
+	for i := range removed {
+		if removed[i].Digest != nil {
+			removed[i] = removed[i].withValue(nil, replacedAt, changedAt)
 		}
 	}
-	return gone
+	return removed
 }
 
-// lost reports whether a key has been removed since the record was made.
-func (k Keys) lost(seen map[string][]byte) bool {
+// anyRemoved reports whether a key has been removed since the record was made.
+func (k Keys) anyRemoved(seen map[string][]byte) bool {
 	return seen != nil && slices.ContainsFunc(k, func(known KeyRecord) bool {
 		_, present := seen[known.Name]
 		return known.Digest != nil && !present
@@ -135,33 +135,33 @@ func (k Keys) rebase(seen map[string][]byte, changedAt time.Time, written bool) 
 	if seen == nil {
 		return nil
 	}
-	next := k.begin(len(seen), changedAt)
+	next := k.newList(len(seen), changedAt)
 	for name, digest := range seen {
-		known, _ := k.Of(name)
+		known, _ := k.Get(name)
 		if written || known.ChangedAt.IsZero() {
 			known = KeyRecord{Name: name, ChangedAt: changedAt}
 		}
-		known.Digest, known.Earlier = digest, known.Earlier.Redigested(known.Digest, digest)
+		known.Digest, known.Previous = digest, known.Previous.WithNewDigest(known.Digest, digest)
 		next = append(next, known)
 	}
-	for _, gone := range k.without(seen, changedAt, changedAt) {
-		gone.Earlier = gone.Earlier.Redigested(nil, nil)
-		next = append(next, gone)
+	for _, removed := range k.removedKeys(seen, changedAt, changedAt) {
+		removed.Previous = removed.Previous.WithNewDigest(nil, nil)
+		next = append(next, removed)
 	}
 	return KeysOf(next...)
 }
 
-// Consumed returns when the content that a reference consumes last changed, and the change time of each consumed key. Both
+// ChangeTimesFor returns when the content that a reference consumes last changed, and the change time of each consumed key. Both
 // are empty if none of the keys ever existed.
-func (r Record) Consumed(reference deps.Reference) (changedAt time.Time, keys map[string]time.Time) {
-	if reference.Whole || r.Keys == nil {
+func (r Record) ChangeTimesFor(reference deps.Reference) (changedAt time.Time, keys map[string]time.Time) {
+	if reference.AllKeys || r.Keys == nil {
 		return r.ChangedAt, nil
 	}
 	keys = map[string]time.Time{}
 	for _, name := range reference.Keys {
-		known, ok := r.Keys.Of(name)
+		known, ok := r.Keys.Get(name)
 		if !ok {
-			known, ok = r.Keys.Of(unlisted)
+			known, ok = r.Keys.Get(unlistedKeys)
 		}
 		if ok {
 			keys[name] = known.ChangedAt
@@ -171,71 +171,71 @@ func (r Record) Consumed(reference deps.Reference) (changedAt time.Time, keys ma
 	return changedAt, keys
 }
 
-// Returned lists the earlier spans in which a reference consumed the present content.
-func (r Record) Returned(reference deps.Reference) []Span {
-	if reference.Whole || r.Keys == nil {
-		return r.Earlier.of(r.Fingerprint)
+// SameContentPeriods lists the earlier spans in which a reference consumed the present content.
+func (r Record) SameContentPeriods(reference deps.Reference) []Span {
+	if reference.AllKeys || r.Keys == nil {
+		return r.Previous.spansOf(r.Fingerprint)
 	}
 	spans := []Span{{}}
 	for _, name := range reference.Keys {
-		known, ok := r.Keys.Of(name)
+		known, ok := r.Keys.Get(name)
 		if !ok {
-			known, _ = r.Keys.Of(unlisted)
+			known, _ = r.Keys.Get(unlistedKeys)
 		}
-		spans = overlaps(spans, append(known.Earlier.of(known.Digest), Span{Since: known.ChangedAt}))
+		spans = intersect(spans, append(known.Previous.spansOf(known.Digest), Span{Since: known.ChangedAt}))
 	}
 	return slices.DeleteFunc(spans, func(span Span) bool { return span.Until.IsZero() })
 }
 
 // LastChanges lists the last few changes of the content that a reference consumes, newest first and without gaps.
 func (r Record) LastChanges(reference deps.Reference) (times []time.Time) {
-	add := func(changedAt time.Time, earlier Stints) {
+	add := func(changedAt time.Time, previous PreviousVersions) {
 		times = append(times, changedAt)
-		for _, stint := range earlier.newest() {
-			times = append(times, stint.Since)
+		for _, version := range previous.newest() {
+			times = append(times, version.Since)
 		}
 	}
-	if reference.Whole || r.Keys == nil {
-		add(r.ChangedAt, r.Earlier)
+	if reference.AllKeys || r.Keys == nil {
+		add(r.ChangedAt, r.Previous)
 	}
 	for _, name := range reference.Keys {
-		if known, ok := r.Keys.Of(name); ok && !reference.Whole {
-			add(known.ChangedAt, known.Earlier)
+		if known, ok := r.Keys.Get(name); ok && !reference.AllKeys {
+			add(known.ChangedAt, known.Previous)
 		}
 	}
 	slices.SortFunc(times, func(a, b time.Time) int { return b.Compare(a) })
 	times = slices.CompactFunc(times, time.Time.Equal)
-	return times[:min(len(times), keptStints+1)]
+	return times[:min(len(times), minPreviousVersions+1)]
 }
 
-// Lacks returns the first required key that the source does not have, empty for none.
-func (r Record) Lacks(reference deps.Reference) string {
+// MissingKey returns the first required key that the source does not have, empty for none.
+func (r Record) MissingKey(reference deps.Reference) string {
 	if r.Keys == nil {
 		return ""
 	}
 	for _, name := range reference.RequiredKeys {
-		if known, _ := r.Keys.Of(name); known.Digest == nil {
+		if known, _ := r.Keys.Get(name); known.Digest == nil {
 			return name
 		}
 	}
 	return ""
 }
 
-// Debut describes the change at changedAt. It is nil if all that the change wrote had an earlier value on record. So a source that
+// CreationAt describes the change at changedAt. It is nil if all that the change wrote had an earlier value on record. So a source that
 // was deleted and recreated with other content has no debut.
-func (r Record) Debut(changedAt time.Time) *Debut {
-	debut := Debut{Source: changedAt.Equal(r.CreatedAt)}
+func (r Record) CreationAt(changedAt time.Time) *Creation {
+	creation := Creation{Source: changedAt.Equal(r.CreatedAt)}
 	if r.CreatedAt.IsZero() {
-		debut.Source = changedAt.Equal(changedAt.Truncate(time.Second)) // Only first sights are dated in whole seconds.
+		creation.Source = changedAt.Equal(changedAt.Truncate(time.Second)) // Only first sights are dated in whole seconds.
 	}
-	debut.Witnessed = debut.Source && r.Witnessed
+	creation.Observed = creation.Source && r.CreationObserved
 	for _, key := range r.Keys {
 		if key.Added && key.ChangedAt.Equal(changedAt) {
-			debut.Keys = append(debut.Keys, key.Name)
+			creation.Keys = append(creation.Keys, key.Name)
 		}
 	}
-	if !debut.Source && len(debut.Keys) == 0 {
+	if !creation.Source && len(creation.Keys) == 0 {
 		return nil
 	}
-	return &debut
+	return &creation
 }

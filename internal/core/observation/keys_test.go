@@ -13,13 +13,13 @@ import (
 )
 
 // content is a source with one-letter values: "a1 b2" holds a=1 and b=2.
-func content(t *testing.T, version string, second int, pairs ...string) observation.Sight {
+func content(t *testing.T, version string, second int, pairs ...string) observation.SourceState {
 	t.Helper()
 	keys := map[string][]byte{}
 	for _, pair := range pairs {
 		keys[pair[:1]] = []byte(pair[1:])
 	}
-	return observation.Sight{
+	return observation.SourceState{
 		ResourceVersion: version, Fingerprint: fmt.Append(nil, pairs), KeyID: "k", Keys: keys,
 		LastWrite: at(time.Duration(second) * time.Second),
 	}
@@ -30,10 +30,10 @@ func consuming(keys ...string) deps.Reference { return deps.Reference{Keys: keys
 // delay is from a write to its observation.
 const delay = time.Millisecond
 
-// seen observes sights one after the other.
-func seen(sights ...observation.Sight) observation.Record {
+// recordOf observes sights one after the other.
+func recordOf(states ...observation.SourceState) observation.Record {
 	var record *observation.Record
-	for _, s := range sights {
+	for _, s := range states {
 		next, _ := observation.Observe(record, s, s.LastWrite.Add(delay))
 		record = &next
 	}
@@ -41,7 +41,7 @@ func seen(sights ...observation.Sight) observation.Record {
 }
 
 func TestAConsumerOfSomeKeysSeesTheirChangesAlone(t *testing.T) {
-	record := seen(
+	record := recordOf(
 		content(t, "1", 0, "a1", "b1", "c1"),
 		content(t, "2", 10, "a1", "b2", "c1"), // b changes
 		content(t, "3", 20, "a1", "b2"),       // c goes
@@ -57,10 +57,10 @@ func TestAConsumerOfSomeKeysSeesTheirChangesAlone(t *testing.T) {
 		"a removed key":         {consuming("c"), 20*time.Second + delay, map[string]time.Time{"c": at(20*time.Second + delay)}},
 		"an added key":          {consuming("d"), 30*time.Second + delay, map[string]time.Time{"d": at(30*time.Second + delay)}},
 		"the latest of two":     {consuming("a", "b"), 10*time.Second + delay, map[string]time.Time{"a": at(0), "b": at(10*time.Second + delay)}},
-		"the source as a whole": {deps.Reference{Whole: true}, 30*time.Second + delay, nil},
+		"the source as a whole": {deps.Reference{AllKeys: true}, 30*time.Second + delay, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			changedAt, keys := record.Consumed(tc.reference)
+			changedAt, keys := record.ChangeTimesFor(tc.reference)
 			if !changedAt.Equal(at(tc.want)) {
 				t.Errorf("changed at %s, want %s", changedAt, at(tc.want))
 			}
@@ -69,23 +69,23 @@ func TestAConsumerOfSomeKeysSeesTheirChangesAlone(t *testing.T) {
 			}
 		})
 	}
-	if changedAt, _ := record.Consumed(consuming("never")); !changedAt.IsZero() {
+	if changedAt, _ := record.ChangeTimesFor(consuming("never")); !changedAt.IsZero() {
 		t.Errorf("a key that never was changed at %s", changedAt)
 	}
 }
 
-func TestLacksNamesTheFirstRequiredKeyThatIsMissing(t *testing.T) {
-	record := seen(content(t, "1", 0, "a1", "b1"), content(t, "2", 10, "a1"))
+func TestMissingKeyNamesTheFirstRequiredKeyThatIsMissing(t *testing.T) {
+	record := recordOf(content(t, "1", 0, "a1", "b1"), content(t, "2", 10, "a1"))
 	for want, reference := range map[string]deps.Reference{
 		"":      consuming("a"),
 		"b":     consuming("a", "b"),
 		"never": consuming("never"),
 	} {
-		if got := record.Lacks(reference); got != want {
+		if got := record.MissingKey(reference); got != want {
 			t.Errorf("lacks %q, want %q", got, want)
 		}
 	}
-	if got := record.Lacks(deps.Reference{Keys: []string{"b"}}); got != "" {
+	if got := record.MissingKey(deps.Reference{Keys: []string{"b"}}); got != "" {
 		t.Errorf("lacks %q, which is optional", got)
 	}
 }
@@ -94,26 +94,26 @@ func TestLacksNamesTheFirstRequiredKeyThatIsMissing(t *testing.T) {
 func TestEveryChangeOfASourceOfVeryManyKeysCounts(t *testing.T) {
 	many := content(t, "2", 10, "a2")
 	many.Keys = nil
-	record := seen(content(t, "1", 0, "a1"), many)
-	if changedAt, keys := record.Consumed(consuming("a")); !changedAt.Equal(at(10*time.Second+delay)) || keys != nil {
+	record := recordOf(content(t, "1", 0, "a1"), many)
+	if changedAt, keys := record.ChangeTimesFor(consuming("a")); !changedAt.Equal(at(10*time.Second+delay)) || keys != nil {
 		t.Errorf("changed at %s, keys %v", changedAt, keys)
 	}
-	if lacks := record.Lacks(consuming("b")); lacks != "" {
+	if lacks := record.MissingKey(consuming("b")); lacks != "" {
 		t.Errorf("lacks %q, which cannot be told", lacks)
 	}
 }
 
 // A lost fingerprint key must not look like a change of every key: that would restart every consumer.
 func TestARebasedRecordKeepsTheTimesOfItsKeys(t *testing.T) {
-	record := seen(content(t, "1", 0, "a1", "b1"), content(t, "2", 10, "a1", "b2"))
+	record := recordOf(content(t, "1", 0, "a1", "b1"), content(t, "2", 10, "a1", "b2"))
 	record.KeyID = "lost"
 	same := content(t, "2", 10, "a1", "b2")
 	rebased, result := observation.Observe(&record, same, at(time.Hour))
-	if changedAt, _ := rebased.Consumed(consuming("a")); result != observation.Rebased || !changedAt.Equal(at(0)) {
+	if changedAt, _ := rebased.ChangeTimesFor(consuming("a")); result != observation.Rebased || !changedAt.Equal(at(0)) {
 		t.Errorf("%s: a changed at %s", result, changedAt)
 	}
 	written, _ := observation.Observe(&record, content(t, "3", 60, "a2", "b2"), at(time.Hour))
-	if changedAt, _ := written.Consumed(consuming("a")); !changedAt.Equal(at(time.Minute)) {
+	if changedAt, _ := written.ChangeTimesFor(consuming("a")); !changedAt.Equal(at(time.Minute)) {
 		t.Errorf("written since, and a changed at %s", changedAt)
 	}
 }
@@ -125,7 +125,7 @@ func TestTheMemoryOfRemovedKeysIsBounded(t *testing.T) {
 		for i := range fingerprint.MaxKeys {
 			keys[fmt.Sprintf("%d-%d", round, i)] = []byte("x")
 		}
-		s := observation.Sight{ResourceVersion: fmt.Sprint(round), Fingerprint: fmt.Append(nil, round), KeyID: "k", Keys: keys,
+		s := observation.SourceState{ResourceVersion: fmt.Sprint(round), Fingerprint: fmt.Append(nil, round), KeyID: "k", Keys: keys,
 			LastWrite: at(time.Duration(round) * time.Minute)}
 		next, _ := observation.Observe(record, s, s.LastWrite.Add(delay))
 		record = &next
@@ -133,7 +133,7 @@ func TestTheMemoryOfRemovedKeysIsBounded(t *testing.T) {
 	if len(record.Keys) != 2*fingerprint.MaxKeys {
 		t.Errorf("%d keys", len(record.Keys))
 	}
-	if _, ok := record.Keys.Of("2-0"); !ok {
+	if _, ok := record.Keys.Get("2-0"); !ok {
 		t.Error("the keys removed last are forgotten first")
 	}
 }
@@ -152,19 +152,19 @@ func TestKeysOfSortsAndKeepsTheFirstOfEachName(t *testing.T) {
 
 // The consumers of a removed optional key may still wait for their window when KICK is upgraded.
 func TestARebasedRecordRemembersRemovedKeys(t *testing.T) {
-	record := seen(content(t, "1", 0, "a1", "b1"), content(t, "2", 10, "a1"))
+	record := recordOf(content(t, "1", 0, "a1", "b1"), content(t, "2", 10, "a1"))
 	record.KeyID = "lost"
 	optional := deps.Reference{Keys: []string{"b"}}
 	rebased, _ := observation.Observe(&record, content(t, "2", 10, "a1"), at(time.Hour))
-	if changedAt, _ := rebased.Consumed(optional); !changedAt.Equal(at(10*time.Second + delay)) {
+	if changedAt, _ := rebased.ChangeTimesFor(optional); !changedAt.Equal(at(10*time.Second + delay)) {
 		t.Errorf("b, which went, changed at %s", changedAt)
 	}
 	written, _ := observation.Observe(&record, content(t, "3", 60, "a2"), at(time.Hour))
-	if changedAt, _ := written.Consumed(optional); !changedAt.Equal(at(10*time.Second + delay)) {
+	if changedAt, _ := written.ChangeTimesFor(optional); !changedAt.Equal(at(10*time.Second + delay)) {
 		t.Errorf("written since, and b, which had gone before, changed at %s", changedAt)
 	}
-	gone, _ := observation.Observe(&record, content(t, "3", 60, "c1"), at(time.Hour))
-	if changedAt, _ := gone.Consumed(deps.Reference{Keys: []string{"a"}}); !changedAt.Equal(at(time.Minute)) {
+	removed, _ := observation.Observe(&record, content(t, "3", 60, "c1"), at(time.Hour))
+	if changedAt, _ := removed.ChangeTimesFor(deps.Reference{Keys: []string{"a"}}); !changedAt.Equal(at(time.Minute)) {
 		t.Errorf("a, which is gone since, changed at %s", changedAt)
 	}
 }
@@ -172,21 +172,21 @@ func TestARebasedRecordRemembersRemovedKeys(t *testing.T) {
 func TestAKeyRemovedWhileThereWereTooManyCountsAsChanged(t *testing.T) {
 	many := content(t, "1", 0, "a1", "b1")
 	many.Keys = nil // There were too many to be recorded.
-	record := seen(many, content(t, "2", 10, "a1"))
-	if changedAt, _ := record.Consumed(deps.Reference{Keys: []string{"b"}}); !changedAt.Equal(at(10*time.Second + delay)) {
+	record := recordOf(many, content(t, "2", 10, "a1"))
+	if changedAt, _ := record.ChangeTimesFor(deps.Reference{Keys: []string{"b"}}); !changedAt.Equal(at(10*time.Second + delay)) {
 		t.Errorf("b, which went, changed at %s", changedAt)
 	}
 }
 
 // Digests cannot be compared across encodings, but the name of a removed key is missing.
 func TestARebaseDetectsARemovedKey(t *testing.T) {
-	record := seen(content(t, "1", 0, "a1", "b1"))
+	record := recordOf(content(t, "1", 0, "a1", "b1"))
 	record.KeyID, record.Pending = "lost", false
 	removed, _ := observation.Observe(&record, content(t, "2", 0, "a1"), at(time.Hour)) // The API server does not date that.
 	if !removed.Pending || !removed.ChangedAt.Equal(at(time.Hour)) {
 		t.Errorf("pending %v, changed at %s", removed.Pending, removed.ChangedAt)
 	}
-	if changedAt, _ := removed.Consumed(consuming("a")); !changedAt.Equal(at(0)) {
+	if changedAt, _ := removed.ChangeTimesFor(consuming("a")); !changedAt.Equal(at(0)) {
 		t.Errorf("a, which is as it was, changed at %s", changedAt)
 	}
 }

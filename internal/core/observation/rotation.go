@@ -13,8 +13,8 @@ type Rotation struct {
 	Keys []string
 	// Since is a whole second in which the source still had the old values. If it is zero, every earlier value may be an old value.
 	Since time.Time
-	// AskedAt is when the user began to wait.
-	AskedAt time.Time
+	// WaitStartedAt is when the user began to wait.
+	WaitStartedAt time.Time
 }
 
 // RotationState says whether the old values are gone from a source.
@@ -76,7 +76,7 @@ func (r Record) checkNamedKeys(rotation Rotation) (result RotationResult) {
 	}
 	for _, name := range rotation.Keys {
 		state := NoSuchKey
-		key, known := r.Keys.Of(name)
+		key, known := r.Keys.Get(name)
 		if known {
 			state = r.stateOf(key, rotation.Since)
 		}
@@ -89,17 +89,17 @@ func (r Record) checkNamedKeys(rotation Rotation) (result RotationResult) {
 func (r Record) checkAllKeys(rotation Rotation) (result RotationResult) {
 	for _, key := range r.Keys {
 		state := r.stateOf(key, rotation.Since)
-		beforeLastChange := key.ChangedAt.Before(r.ChangedAt) && key.ChangedAt.Before(rotation.AskedAt)
+		beforeLastChange := key.ChangedAt.Before(r.ChangedAt) && key.ChangedAt.Before(rotation.WaitStartedAt)
 		if state == RolledBack && rotation.Since.IsZero() && beforeLastChange {
 			state = RevertedEarlier
 		}
-		if state != NotReplaced && key.Name != unlisted {
+		if state != NotReplaced && key.Name != unlistedKeys {
 			result.add(state, key.Name, key.ChangedAt)
 		}
 	}
-	content := KeyRecord{Digest: r.Fingerprint, ChangedAt: r.ChangedAt, Earlier: r.Earlier}
+	content := KeyRecord{Digest: r.Fingerprint, ChangedAt: r.ChangedAt, Previous: r.Previous}
 	// If only the content as a whole has returned, a key was added and removed again. Before a wait without a time, that is a cleanup.
-	duringRotation := !rotation.Since.IsZero() || !r.ChangedAt.Before(rotation.AskedAt)
+	duringRotation := !rotation.Since.IsZero() || !r.ChangedAt.Before(rotation.WaitStartedAt)
 	switch {
 	case result.State == RolledBack:
 		return result
@@ -129,15 +129,15 @@ func (r Record) stateOf(key KeyRecord, since time.Time) RotationState {
 		return NotReplaced
 	case key.Digest == nil:
 		return Replaced
-	case key.hasOldValue(since), key.wentBack(since):
+	case key.hasOldValue(since), key.revertedAfterNewer(since):
 		return RolledBack
-	case since.IsZero() && len(r.Earlier) == 0 && !r.Witnessed:
+	case since.IsZero() && len(r.Previous) == 0 && !r.CreationObserved:
 		return FirstReadTooLate
 	case since.IsZero(), key.knownAt(since):
 		return Replaced
-	case r.FirstSight.Before(since):
+	case r.FirstReadAt.Before(since):
 		return HistoryIncomplete
-	case r.Witnessed:
+	case r.CreationObserved:
 		return Replaced // The source is younger than the rotation.
 	default:
 		return FirstReadTooLate
@@ -145,32 +145,32 @@ func (r Record) stateOf(key KeyRecord, since time.Time) RotationState {
 }
 
 // valuesFrom returns the earlier values, beginning with the last one that came before an instant.
-func (k KeyRecord) valuesFrom(since time.Time) Stints {
+func (k KeyRecord) valuesFrom(since time.Time) PreviousVersions {
 	first := 0
-	for i, value := range k.Earlier {
+	for i, value := range k.Previous {
 		if value.Since.Before(since) {
 			first = i
 		}
 	}
-	return k.Earlier[first:]
+	return k.Previous[first:]
 }
 
 // hasOldValue reports whether the present value is the one that the rotation replaced. Without its time, any earlier value may be.
 func (k KeyRecord) hasOldValue(since time.Time) bool {
-	first := k.valuesFrom(since).first(k.Digest)
+	first := k.valuesFrom(since).indexOf(k.Digest)
 	if since.IsZero() {
 		return first >= 0
 	}
 	return first == 0
 }
 
-// wentBack reports whether the present value has returned after a newer one. A user may have given too early a time, so that the value to
+// revertedAfterNewer reports whether the present value has returned after a newer one. A user may have given too early a time, so that the value to
 // revoke is not the first. A second attempt with the same new value does not go back.
-func (k KeyRecord) wentBack(since time.Time) bool {
+func (k KeyRecord) revertedAfterNewer(since time.Time) bool {
 	values := k.valuesFrom(since)
-	present := values.first(k.Digest)
-	return present >= 0 && slices.ContainsFunc(values, func(other Stint) bool {
-		return other.Digest != nil && values.first(other.Digest) > present
+	present := values.indexOf(k.Digest)
+	return present >= 0 && slices.ContainsFunc(values, func(other PreviousVersion) bool {
+		return other.Digest != nil && values.indexOf(other.Digest) > present
 	})
 }
 
@@ -184,5 +184,5 @@ func (k KeyRecord) knownAt(at time.Time) bool {
 	if first.Since.Before(at) {
 		return !first.Until.Before(at)
 	}
-	return first.Digest == nil && len(k.Earlier) < maxStints
+	return first.Digest == nil && len(k.Previous) < maxPreviousVersions
 }

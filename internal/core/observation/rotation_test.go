@@ -14,23 +14,23 @@ func rotationSecond(n int) time.Time { return time.Date(2026, 11, 30, 4, 0, n, 0
 func recordAfter(contents string, withKeys bool) Record {
 	var record *Record
 	for i, content := range strings.Fields(contents) {
-		sight := Sight{ResourceVersion: strconv.Itoa(i), LastWrite: rotationSecond(10 * i), Fingerprint: []byte(content)}
+		state := SourceState{ResourceVersion: strconv.Itoa(i), LastWrite: rotationSecond(10 * i), Fingerprint: []byte(content)}
 		if withKeys {
-			sight.Keys = map[string][]byte{}
+			state.Keys = map[string][]byte{}
 		}
 		for k, value := range []byte(content) {
 			if withKeys && value != '-' {
-				sight.Keys[[]string{"password", "user"}[k]] = []byte{value}
+				state.Keys[[]string{"password", "user"}[k]] = []byte{value}
 			}
 		}
-		next, _ := Observe(record, sight, sight.LastWrite.Add(time.Millisecond))
+		next, _ := Observe(record, state, state.LastWrite.Add(time.Millisecond))
 		record = &next
 	}
 	return *record
 }
 
 func TestWhetherTheOldValuesAreGone(t *testing.T) {
-	const flagless = -100
+	const noSince = -100
 	password, both := []string{"password"}, []string{"password", "user"}
 	for name, tc := range map[string]struct {
 		contents string
@@ -64,19 +64,19 @@ func TestWhetherTheOldValuesAreGone(t *testing.T) {
 		"one of two named keys has changed":       {"Ax Ay", 5, both, NotReplaced, password},
 		"another key has returned":                {"Ax By Bx", 5, password, Replaced, password},
 		"a misspelt key":                          {"Ax Bx", 5, []string{"pasword"}, NoSuchKey, []string{"pasword"}},
-		"no time, and a rotation":                 {"Ax Bx", flagless, nil, Replaced, both},
-		"no time, and a key that came and went":   {"A- Ay A-", flagless, nil, Replaced, both},
-		"no time, and no change on record":        {"Bx", flagless, nil, FirstReadTooLate, both},
-		"no time, and a rollback":                 {"Ax Bx Ax", flagless, nil, RolledBack, password},
-		"no time, and a rollback of one key":      {"Ax By Ay", flagless, nil, RolledBack, password},
-		"no time, and a rotation after that":      {"Ax Bx Ax Cx", flagless, nil, Replaced, both},
-		"no time, and a key that returned before": {"Ax Ay Ax Bx", flagless, nil, RevertedEarlier, []string{"user"}},
-		"no time, and that key is not named":      {"Ax Ay Ax Bx", flagless, password, Replaced, password},
-		"no time, and that key is named":          {"Ax Bx Ax Ay", flagless, password, RolledBack, password},
+		"no time, and a rotation":                 {"Ax Bx", noSince, nil, Replaced, both},
+		"no time, and a key that came and went":   {"A- Ay A-", noSince, nil, Replaced, both},
+		"no time, and no change on record":        {"Bx", noSince, nil, FirstReadTooLate, both},
+		"no time, and a rollback":                 {"Ax Bx Ax", noSince, nil, RolledBack, password},
+		"no time, and a rollback of one key":      {"Ax By Ay", noSince, nil, RolledBack, password},
+		"no time, and a rotation after that":      {"Ax Bx Ax Cx", noSince, nil, Replaced, both},
+		"no time, and a key that returned before": {"Ax Ay Ax Bx", noSince, nil, RevertedEarlier, []string{"user"}},
+		"no time, and that key is not named":      {"Ax Ay Ax Bx", noSince, password, Replaced, password},
+		"no time, and that key is named":          {"Ax Bx Ax Ay", noSince, password, RolledBack, password},
 	} {
 		t.Run(name, func(t *testing.T) {
-			rotation := Rotation{Keys: tc.keys, AskedAt: rotationSecond(1000)}
-			if tc.since != flagless {
+			rotation := Rotation{Keys: tc.keys, WaitStartedAt: rotationSecond(1000)}
+			if tc.since != noSince {
 				rotation.Since = rotationSecond(tc.since)
 			}
 			record := recordAfter(tc.contents, true)
@@ -88,7 +88,7 @@ func TestWhetherTheOldValuesAreGone(t *testing.T) {
 }
 
 func TestARollbackDuringTheWaitIsNotHiddenByALaterChange(t *testing.T) {
-	if got := recordAfter("Ax Bx Ax Ay", true).CheckRotation(Rotation{AskedAt: rotationSecond(15)}); got.State != RolledBack {
+	if got := recordAfter("Ax Bx Ax Ay", true).CheckRotation(Rotation{WaitStartedAt: rotationSecond(15)}); got.State != RolledBack {
 		t.Errorf("got %+v", got)
 	}
 }

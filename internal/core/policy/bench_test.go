@@ -14,12 +14,12 @@ import (
 func BenchmarkScopeOf(b *testing.B) {
 	var policies []policy.Policy
 	for i := range 10 {
-		parsed, _ := policy.Parse(policyOf(fmt.Sprintf("p-%d", i), selecting(map[string]string{"app": fmt.Sprintf("app-%d", i)})))
+		parsed, _ := policy.Parse(policyOf(fmt.Sprintf("p-%d", i), matchLabels(map[string]string{"app": fmt.Sprintf("app-%d", i)})))
 		policies = append(policies, parsed)
 	}
 	workload := labels.Set{"app": "app-7", "team": "shop", "tier": "front"}
 	for b.Loop() {
-		policy.ScopeOf(policies, deployment(workload))
+		policy.EffectiveFor(policies, deployment(workload))
 	}
 }
 

@@ -12,36 +12,36 @@ import (
 )
 
 func parseCluster(object *v1alpha1.ClusterKickPolicy) (Policy, field.ErrorList) {
-	parsed, faults := parseTerms(v1alpha1.KindClusterPolicy+"/"+object.Name, object.Terms())
-	parsed.Cluster, parsed.OnlyRestrains = true, object.Spec.Discovery == nil
-	if parsed.OnlyRestrains {
+	parsed, errs := parseSpec(v1alpha1.KindClusterPolicy+"/"+object.Name, object.Terms())
+	parsed.Cluster, parsed.RestrictOnly = true, object.Spec.Discovery == nil
+	if parsed.RestrictOnly {
 		parsed.kinds = nil
 	}
-	if object.Spec.ScheduleOnly && parsed.OnlyRestrains {
-		parsed = parsed.scheduleAlone()
+	if object.Spec.ScheduleOnly && parsed.RestrictOnly {
+		parsed = parsed.withOnlySchedule()
 	}
 	parsed.NeedsClusterOverride = object.Spec.OverrideRight == v1alpha1.OverrideInCluster
-	faults = append(faults, parsed.parseSharing(&object.Spec.Restart)...)
+	errs = append(errs, parsed.parseSharedSources(&object.Spec.Restart)...)
 	var more field.ErrorList
 	if parsed.namespaces, more = parseSelector(&object.Spec.NamespaceSelector, field.NewPath("spec", "namespaceSelector")); len(more) > 0 {
 		parsed.SelectorsValid, parsed.namespaces = false, labels.Nothing()
 	}
-	return parsed, append(more, faults...)
+	return parsed, append(more, errs...)
 }
 
-// scheduleAlone returns a policy that leaves all but its schedule to the other policies. It lists what stays, so that a new term is
+// withOnlySchedule returns a policy that leaves all but its schedule to the other policies. It lists what stays, so that a new term is
 // neutral here if its zero value is.
-func (p Policy) scheduleAlone() Policy {
+func (p Policy) withOnlySchedule() Policy {
 	return Policy{
-		Name: p.Name, Cluster: true, OnlyRestrains: true, ScheduleOnly: true,
+		Name: p.Name, Cluster: true, RestrictOnly: true, ScheduleOnly: true,
 		Suspended: p.Suspended, DryRun: p.DryRun, Schedule: p.Schedule, Expiry: p.Expiry, Guard: p.Guard,
 		IgnoresBudgets: true, IgnoresHelm: true, Provider: v1alpha1.ProviderNone,
 		SelectorsValid: p.SelectorsValid, workloads: p.workloads, dependencies: p.dependencies,
 	}
 }
 
-// freezes reports whether the policy holds all its restarts back at an instant.
-func (p Policy) freezes(at time.Time) bool { return p.Suspended || !p.Schedule.Open(at) }
+// blocksRestartsAt reports whether the policy holds all its restarts back at an instant.
+func (p Policy) blocksRestartsAt(at time.Time) bool { return p.Suspended || !p.Schedule.Open(at) }
 
 // SelectsNamespace reports whether a cluster policy applies in a namespace with these labels.
 func (p Policy) SelectsNamespace(namespace labels.Labels) bool {
@@ -56,11 +56,11 @@ func (p Policy) Reference() string {
 	return v1alpha1.KindPolicy + "/" + p.Name
 }
 
-// Title names the policy with its kind, within a sentence.
-func (p Policy) Title() string { return strings.Replace(p.Reference(), "/", " ", 1) }
+// DisplayName names the policy with its kind, within a sentence.
+func (p Policy) DisplayName() string { return strings.Replace(p.Reference(), "/", " ", 1) }
 
-// Reaches reports whether the policy manages a workload, or restrains it while one of the others manages it.
-func (p Policy) Reaches(workload Workload, others []Policy) bool {
-	manages := func(q Policy) bool { return !q.OnlyRestrains && q.SelectsWorkload(workload) }
-	return manages(p) || p.OnlyRestrains && slices.ContainsFunc(others, manages)
+// AppliesTo reports whether the policy manages a workload, or restrains it while one of the others manages it.
+func (p Policy) AppliesTo(workload Workload, others []Policy) bool {
+	manages := func(q Policy) bool { return !q.RestrictOnly && q.SelectsWorkload(workload) }
+	return manages(p) || p.RestrictOnly && slices.ContainsFunc(others, manages)
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// described makes a policy from words such as "suspended cluster". A freeze is a cluster policy without discovery.
-func described(words string) Policy {
+// policyFromWords makes a policy from words such as "suspended cluster". A freeze is a cluster policy without discovery.
+func policyFromWords(words string) Policy {
 	has := func(word string) bool { return strings.Contains(words, word) }
 	spec := v1alpha1.ClusterKickPolicySpec{Suspend: has("suspended"), DryRun: has("dry")}
 	if !has("freeze") {
@@ -48,10 +48,10 @@ func TestHowBothKindsOfPolicyCombine(t *testing.T) {
 	} {
 		var policies []Policy
 		for words := range strings.SplitSeq(tc.given, ",") {
-			policies = append(policies, described(words))
+			policies = append(policies, policyFromWords(words))
 		}
 		for range 2 {
-			scope := ScopeOf(policies, Workload{Kind: v1alpha1.Deployment})
+			scope := EffectiveFor(policies, Workload{Kind: v1alpha1.Deployment})
 			if strings.Join(scope.Names(), ",") != tc.apply || scope.Suspended() != tc.suspended || scope.DryRun() != tc.dry {
 				t.Errorf("of %s apply %v (suspended: %v, dry: %v)", tc.given, scope.Names(), scope.Suspended(), scope.DryRun())
 			}
@@ -60,26 +60,26 @@ func TestHowBothKindsOfPolicyCombine(t *testing.T) {
 	}
 }
 
-func TestAFreezeMakesNoFurtherChangeCount(t *testing.T) {
-	own := described("own")
+func TestAFreezeIncludesNoAdditionalSources(t *testing.T) {
+	own := policyFromWords("own")
 	own.ByKey, own.dependencies = true, labels.SelectorFromSet(labels.Set{"tier": "db"})
-	scope := ScopeOf([]Policy{described("freeze"), own}, Workload{Kind: v1alpha1.Deployment})
-	if scope.AdmitsSource(Source{Labels: labels.Set{}}) || !scope.ByKey(Source{Labels: labels.Set{"tier": "db"}}) {
+	scope := EffectiveFor([]Policy{policyFromWords("freeze"), own}, Workload{Kind: v1alpha1.Deployment})
+	if scope.IncludesSource(Source{Labels: labels.Set{}}) || !scope.ByKey(Source{Labels: labels.Set{"tier": "db"}}) {
 		t.Error("the freeze widens what the policy of the namespace covers")
 	}
 }
 
-func TestAPlainFreezeLeavesThePaceToOthers(t *testing.T) {
+func TestAScheduleOnlyFreezeLeavesRestartLimitsToOtherPolicies(t *testing.T) {
 	hour := &v1alpha1.Duration{Duration: time.Hour}
 	freeze, _ := Parse(&v1alpha1.ClusterKickPolicy{Spec: v1alpha1.ClusterKickPolicySpec{
 		ScheduleOnly: true, Restart: v1alpha1.Restart{QuietPeriod: hour, MaxQuiet: hour, MinInterval: hour, RolloutDeadline: hour},
 	}})
-	own := described("own")
-	own.IgnoresBudgets, own.IgnoresHelm, own.Trusts, own.RolloutDeadline = true, true, true, time.Minute
-	scope := ScopeOf([]Policy{freeze, own}, Workload{Kind: v1alpha1.Deployment})
-	quiet, most := scope.Quiet()
+	own := policyFromWords("own")
+	own.IgnoresBudgets, own.IgnoresHelm, own.TrustsExistingPods, own.RolloutDeadline = true, true, true, time.Minute
+	scope := EffectiveFor([]Policy{freeze, own}, Workload{Kind: v1alpha1.Deployment})
+	quiet, most := scope.QuietPeriod()
 	if len(scope.Policies) != 2 || quiet+most+scope.MinInterval() != 0 || scope.RolloutDeadline() != time.Minute || scope.RespectsBudgets() ||
-		scope.WaitsForHelm() || !scope.Trusts() {
+		scope.WaitsForHelm() || !scope.TrustsExistingPods() {
 		t.Errorf("the freeze restrains more than its schedule: %+v", freeze)
 	}
 }
@@ -95,7 +95,7 @@ func TestHowNumbersOfCanariesCombine(t *testing.T) {
 		{[]int{0}, []int{2, 3}, 2, 3},
 		{[]int{2}, []int{0}, 2, 2},
 	} {
-		var scope Scope
+		var scope Effective
 		for i, n := range slices.Concat(tc.own, tc.cluster) {
 			scope.Policies = append(scope.Policies, Policy{Canaries: n, Cluster: i >= len(tc.own)})
 		}
@@ -116,7 +116,7 @@ func TestKinds(t *testing.T) {
 		if asking().SelectsWorkload(w) == rollout || asking(v1alpha1.ArgoRollout).SelectsWorkload(w) != rollout {
 			t.Errorf("%s: only a policy that asks for Rollouts selects them, and it selects nothing else", kind)
 		}
-		if scope := ScopeOf([]Policy{freeze, asking(kind)}, w); len(scope.Policies) != 2 {
+		if scope := EffectiveFor([]Policy{freeze, asking(kind)}, w); len(scope.Policies) != 2 {
 			t.Errorf("%s: the scope is %q, want the freeze in it", kind, scope.Names())
 		}
 	}

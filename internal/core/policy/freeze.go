@@ -16,18 +16,18 @@ type Freeze struct {
 }
 
 // FreezeAt returns the freeze that blocks restarts at an instant, nil for none. A suspension comes first, because it needs more flags.
-func (s Scope) FreezeAt(at time.Time) *Freeze {
+func (s Effective) FreezeAt(at time.Time) *Freeze {
 	for _, p := range s.Policies {
 		if p.Suspended {
-			return &Freeze{Cause: p.Title() + " is suspended", Suspended: true}
+			return &Freeze{Cause: p.DisplayName() + " is suspended", Suspended: true}
 		}
 	}
 	for _, p := range s.Policies {
-		if dated := p.Schedule.Freeze(at); dated != "" {
-			return &Freeze{Cause: p.Title() + " is " + dated}
+		if description := p.Schedule.DescribeFreeze(at); description != "" {
+			return &Freeze{Cause: p.DisplayName() + " is " + description}
 		}
 		if p.Schedule.Denies(at) {
-			return &Freeze{Cause: p.Title() + " is frozen by a Deny window"}
+			return &Freeze{Cause: p.DisplayName() + " is frozen by a Deny window"}
 		}
 	}
 	return nil
@@ -42,8 +42,8 @@ func (f *Freeze) Command(target string) string {
 	return command
 }
 
-// Advice introduces that command. It ends a message, so that people can copy the command.
-func (f *Freeze) Advice(target string) string {
+// EmergencyHint introduces that command. It ends a message, so that people can copy the command.
+func (f *Freeze) EmergencyHint(target string) string {
 	who := "run: "
 	if f.Suspended {
 		who = "a user who may edit the suspended policy can run: "
@@ -52,7 +52,7 @@ func (f *Freeze) Advice(target string) string {
 }
 
 // SuspendedPolicies lists the suspended policies, as ManualRestart.OverrideSuspend names them.
-func (s Scope) SuspendedPolicies() (references []string) {
+func (s Effective) SuspendedPolicies() (references []string) {
 	for _, p := range s.Policies {
 		if p.Suspended {
 			references = append(references, p.Reference())
@@ -61,9 +61,9 @@ func (s Scope) SuspendedPolicies() (references []string) {
 	return references
 }
 
-// ResumedFor returns the scope as it would be if the policies whose suspension a manual restart overrides were not suspended. The
+// AfterSuspendOverride returns the scope as it would be if the policies whose suspension a manual restart overrides were not suspended. The
 // manual restart may be nil.
-func (s Scope) ResumedFor(manual *v1alpha1.ManualRestart) Scope {
+func (s Effective) AfterSuspendOverride(manual *v1alpha1.ManualRestart) Effective {
 	if manual == nil || !manual.Override || len(manual.OverrideSuspend) == 0 {
 		return s
 	}
@@ -73,5 +73,5 @@ func (s Scope) ResumedFor(manual *v1alpha1.ManualRestart) Scope {
 			resumed[i].Suspended = false
 		}
 	}
-	return ranked(resumed)
+	return keepHighestRank(resumed)
 }

@@ -8,7 +8,7 @@ import (
 
 func TestAnOverriddenSuspensionLeavesWhatElseBlocks(t *testing.T) {
 	suspended, dryRun := Policy{Name: "a", Suspended: true}, Policy{Name: "b", DryRun: true}
-	cluster := Policy{Name: "ClusterKickPolicy/ice", Cluster: true, OnlyRestrains: true, Suspended: true}
+	cluster := Policy{Name: "ClusterKickPolicy/ice", Cluster: true, RestrictOnly: true, Suspended: true}
 	for name, tc := range map[string]struct {
 		policies          []Policy
 		listed            string
@@ -21,13 +21,13 @@ func TestAnOverriddenSuspensionLeavesWhatElseBlocks(t *testing.T) {
 		"a dry run behind the suspension": {[]Policy{dryRun, cluster}, cluster.Name, false, true},
 		"a suspended dry run":             {[]Policy{{Name: "a", Suspended: true, DryRun: true}}, "KickPolicy/a", false, true},
 	} {
-		scope := Scope{Policies: tc.policies}
+		scope := Effective{Policies: tc.policies}
 		manual := &v1alpha1.ManualRestart{OverrideSuspend: []string{tc.listed}}
-		if !scope.ResumedFor(manual).Suspended() {
+		if !scope.AfterSuspendOverride(manual).Suspended() {
 			t.Errorf("%s: resumed without override", name)
 		}
 		manual.Override = true
-		if got := scope.ResumedFor(manual); got.Suspended() != tc.suspended || got.DryRun() != tc.dryRun {
+		if got := scope.AfterSuspendOverride(manual); got.Suspended() != tc.suspended || got.DryRun() != tc.dryRun {
 			t.Errorf("%s: suspended %t, dry run %t", name, got.Suspended(), got.DryRun())
 		}
 		if !scope.Suspended() {

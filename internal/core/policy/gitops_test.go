@@ -24,7 +24,7 @@ func TestParseReadsTheGitOpsSettings(t *testing.T) {
 			if parsed.Provider != tc.provider || parsed.RequireReconciled != tc.requireReconciled {
 				t.Errorf("provider %s, requireReconciled %t", parsed.Provider, parsed.RequireReconciled)
 			}
-			scope := policy.Scope{Policies: []policy.Policy{parsed}}
+			scope := policy.Effective{Policies: []policy.Policy{parsed}}
 			var want []v1alpha1.GitOpsProvider
 			if tc.provider != v1alpha1.ProviderNone {
 				want = append(want, tc.provider)

@@ -21,7 +21,7 @@ func TestRankComesBeforeTheStrictnessOfAGuard(t *testing.T) {
 	} {
 		tc.strict.Name, tc.strict.Guard = "strict", v1alpha1.GuardEnforce
 		for _, guards := range [][]policy.Policy{{lax, tc.strict}, {tc.strict, lax}} {
-			if got, _ := policy.Strictest(guards); (got.Name == "strict") != tc.wins {
+			if got, _ := policy.StrictestGuard(guards); (got.Name == "strict") != tc.wins {
 				t.Errorf("%s beside a guard that is off: %q decides", name, got.Name)
 			}
 		}

@@ -24,26 +24,26 @@ type Policy struct {
 	Name string
 	// CreatedAt is when the policy was created.
 	CreatedAt time.Time
-	// Cluster is true for a ClusterKickPolicy. OnlyRestrains is true if it manages nothing by itself.
-	Cluster, OnlyRestrains bool
+	// Cluster is true for a ClusterKickPolicy. RestrictOnly is true if it manages nothing by itself.
+	Cluster, RestrictOnly bool
 	// ScheduleOnly is true for a plain freeze, whose guard applies only while it holds restarts back.
 	ScheduleOnly bool
 	// NeedsClusterOverride is true if an override from within a namespace does not pass the policy.
 	NeedsClusterOverride bool
-	// StandsInForFreeze is set by Guards on a Redirect to which a cluster's Enforce yields. A restart that is not redirected is refused.
-	StandsInForFreeze bool
+	// DenyUnlessRedirected is set by Guards on a Redirect to which a cluster's Enforce yields. A restart that is not redirected is refused.
+	DenyUnlessRedirected bool
 
 	Suspended bool
 	// DryRun is true for a policy that only says what it would restart.
 	DryRun bool
-	// Trusts is true if Pods count as fresh when KICK first meets them.
-	Trusts bool
+	// TrustsExistingPods is true if Pods count as fresh when KICK first meets them.
+	TrustsExistingPods bool
 	// ByKey is true if only the keys that a workload consumes count.
 	ByKey bool
 	// Schedule says when restarts may run. An invalid schedule is closed.
 	Schedule schedule.Schedule
-	// Quiet is the pause in the changes that a restart waits for. MaxQuiet bounds that wait.
-	Quiet, MaxQuiet time.Duration
+	// QuietPeriod is the pause in the changes that a restart waits for. MaxQuiet bounds that wait.
+	QuietPeriod, MaxQuiet time.Duration
 	// MinInterval is the shortest time between two restarts of a workload.
 	MinInterval time.Duration
 	// RolloutDeadline is how long a rollout may go without progress, zero for the default.
@@ -85,77 +85,77 @@ type Policy struct {
 	// canaryNamespaces is nil if every namespace can supply canaries.
 	canaryNamespaces matcher
 
-	honor            []v1alpha1.Tool
+	honoredTools     []v1alpha1.Tool
 	ignoresGenerated bool
 	// reloader is nil unless the policy honours Reloader. renames is true if the policy changes any of its names.
-	reloader               *foreign.Names
-	renames, autoReloadAll bool
+	reloader                          *foreign.ReloaderAnnotations
+	renamesAnnotations, autoReloadAll bool
 	// sourceKinds is empty for both kinds.
 	sourceKinds []v1alpha1.SourceKind
-	// asks and owners are those of one workload. For sets them.
-	asks   []ask
-	owners []metav1.OwnerReference
+	// triggers and owners are those of one workload. For sets them.
+	triggers []toolTriggers
+	owners   []metav1.OwnerReference
 }
 
 // Parse checks the spec of a policy and parses it. All faults are returned at once, with the path of each field. A fault in
 // a selector makes the policy select nothing. A fault in the schedule keeps it closed.
-func Parse(object v1alpha1.Policy) (parsed Policy, faults field.ErrorList) {
+func Parse(object v1alpha1.Policy) (parsed Policy, errs field.ErrorList) {
 	if cluster, is := object.(*v1alpha1.ClusterKickPolicy); is {
-		parsed, faults = parseCluster(cluster)
+		parsed, errs = parseCluster(cluster)
 	} else {
-		parsed, faults = parseTerms(object.GetName(), object.Terms())
-		faults = append(faults, refuseSharing(&object.Terms().Restart)...)
+		parsed, errs = parseSpec(object.GetName(), object.Terms())
+		errs = append(errs, forbidSharedSources(&object.Terms().Restart)...)
 	}
 	parsed.CreatedAt = object.GetCreationTimestamp().Time
-	return parsed, faults
+	return parsed, errs
 }
 
-func parseTerms(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.ErrorList) {
+func parseSpec(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.ErrorList) {
 	parsed := Policy{
-		Name:         name,
-		Suspended:    spec.Suspend,
-		DryRun:       spec.DryRun,
-		Guard:        spec.Guard,
-		Trusts:       spec.Adoption == v1alpha1.AdoptionTrust,
-		ByKey:        spec.Discovery.Granularity == v1alpha1.GranularityKey,
-		FollowsCSI:   spec.Discovery.SecretsStoreCSI == v1alpha1.SourcesFollow,
-		kinds:        KindsOf(&spec.Discovery),
-		sourceKinds:  spec.Discovery.SourceKinds,
-		workloads:    labels.Nothing(),
-		dependencies: labels.Nothing(),
+		Name:               name,
+		Suspended:          spec.Suspend,
+		DryRun:             spec.DryRun,
+		Guard:              spec.Guard,
+		TrustsExistingPods: spec.Adoption == v1alpha1.AdoptionTrust,
+		ByKey:              spec.Discovery.Granularity == v1alpha1.GranularityKey,
+		FollowsCSI:         spec.Discovery.SecretsStoreCSI == v1alpha1.SourcesFollow,
+		kinds:              KindsOf(&spec.Discovery),
+		sourceKinds:        spec.Discovery.SourceKinds,
+		workloads:          labels.Nothing(),
+		dependencies:       labels.Nothing(),
 	}
-	parsed.honor, parsed.ignoresGenerated = spec.Discovery.Honor, spec.Discovery.GeneratedSources == v1alpha1.SourcesIgnore
+	parsed.honoredTools, parsed.ignoresGenerated = spec.Discovery.Honor, spec.Discovery.GeneratedSources == v1alpha1.SourcesIgnore
 	parsed.Provider = cmp.Or(spec.GitOps.Provider, v1alpha1.ProviderNone)
 	parsed.RequireReconciled = ptr.Deref(spec.GitOps.RequireReconciled, true)
-	windows, scheduleFaults := schedule.Parse(spec.Schedule.Windows, field.NewPath("spec", "schedule", "windows"))
-	parsed.Schedule, parsed.Expiry = windows, length(spec.Schedule.Expiry)
+	windows, scheduleErrs := schedule.Parse(spec.Schedule.Windows, field.NewPath("spec", "schedule", "windows"))
+	parsed.Schedule, parsed.Expiry = windows, durationOrZero(spec.Schedule.Expiry)
 	parsed.setLimits(&spec.Restart)
 	discovery := &spec.Discovery
 	path := field.NewPath("spec", "discovery")
-	workloads, faults := parseSelector(&discovery.WorkloadSelector, path.Child("workloadSelector"))
+	workloads, errs := parseSelector(&discovery.WorkloadSelector, path.Child("workloadSelector"))
 	var dependencies matcher = labels.Everything()
 	if discovery.DependencySelector != nil {
 		var more field.ErrorList
 		dependencies, more = parseSelector(discovery.DependencySelector, path.Child("dependencySelector"))
-		faults = append(faults, more...)
+		errs = append(errs, more...)
 	}
-	if faults = append(faults, parsed.parseReloader(discovery.Reloader, path.Child("reloader"))...); len(faults) == 0 {
+	if errs = append(errs, parsed.parseReloader(discovery.Reloader, path.Child("reloader"))...); len(errs) == 0 {
 		parsed.SelectorsValid = true
 		parsed.workloads, parsed.dependencies = workloads, dependencies
 	}
-	return parsed, append(faults, scheduleFaults...)
+	return parsed, append(errs, scheduleErrs...)
 }
 
 func (p *Policy) setLimits(restart *v1alpha1.Restart) {
-	p.Quiet, p.MaxQuiet = length(restart.QuietPeriod), length(restart.MaxQuiet)
-	p.MinInterval, p.RolloutDeadline = length(restart.MinInterval), length(restart.RolloutDeadline)
-	p.MaxConcurrent, p.CanarySoak = int(ptr.Deref(restart.MaxConcurrent, 0)), length(restart.CanarySoak)
+	p.QuietPeriod, p.MaxQuiet = durationOrZero(restart.QuietPeriod), durationOrZero(restart.MaxQuiet)
+	p.MinInterval, p.RolloutDeadline = durationOrZero(restart.MinInterval), durationOrZero(restart.RolloutDeadline)
+	p.MaxConcurrent, p.CanarySoak = int(ptr.Deref(restart.MaxConcurrent, 0)), durationOrZero(restart.CanarySoak)
 	p.Canaries, p.IgnoresBudgets = int(restart.Canary), restart.DisruptionBudgets == v1alpha1.BudgetsIgnore
 	p.IgnoresHelm, p.AcceptsDowntime = restart.Helm == v1alpha1.HelmIgnore, restart.Downtime == v1alpha1.DowntimeAccept
 }
 
-// length reads a duration that the API server defaults; absent means none.
-func length(duration *v1alpha1.Duration) time.Duration {
+// durationOrZero reads a duration that the API server defaults; absent means none.
+func durationOrZero(duration *v1alpha1.Duration) time.Duration {
 	return ptr.Deref(duration, v1alpha1.Duration{}).Duration
 }
 
@@ -175,18 +175,18 @@ func (p Policy) SelectsKind(kind v1alpha1.WorkloadKind) bool {
 	return p.kinds == nil || slices.Contains(p.kinds, kind)
 }
 
-// Covers reports whether a workload has the kind and the labels that the policy asks for.
-func (p Policy) Covers(workload Workload) bool {
+// MatchesKindAndLabels reports whether a workload has the kind and the labels that the policy asks for.
+func (p Policy) MatchesKindAndLabels(workload Workload) bool {
 	return p.SelectsKind(workload.Kind) && p.workloads.Matches(workload.Labels)
 }
 
 // SelectsWorkload reports whether the policy manages a workload. Under honor, an annotation or autoReloadAll has to switch it on.
 func (p Policy) SelectsWorkload(workload Workload) bool {
-	return p.Covers(workload) && (!p.Honors() || len(p.For(workload).asks) > 0)
+	return p.MatchesKindAndLabels(workload) && (!p.HonorsAnnotations() || len(p.For(workload).triggers) > 0)
 }
 
-// Narrowing says why the policy selects nothing although its workloadSelector matches. Covered is true if it covers some workload.
-func (p Policy) Narrowing(covered bool) string {
+// NothingSelectedMessage says why the policy selects nothing although its workloadSelector matches. Covered is true if it covers some workload.
+func (p Policy) NothingSelectedMessage(covered bool) string {
 	if covered {
 		return "spec.discovery.honor: selects nothing, because none of the matching workloads has an annotation that enables restarts " +
 			"for the listed tools"

@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-func selecting(match map[string]string) metav1.LabelSelector {
+func matchLabels(match map[string]string) metav1.LabelSelector {
 	return metav1.LabelSelector{MatchLabels: match}
 }
 
@@ -34,12 +34,12 @@ func policyOf(name string, workloads metav1.LabelSelector, change ...func(*v1alp
 	return p
 }
 
-func suspended(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true }
-func dry(p *v1alpha1.KickPolicy)       { p.Spec.DryRun = true }
+func suspended(p *v1alpha1.KickPolicy)    { p.Spec.Suspend = true }
+func dryRunPolicy(p *v1alpha1.KickPolicy) { p.Spec.DryRun = true }
 
-func only(match map[string]string) func(*v1alpha1.KickPolicy) {
+func withDependencySelector(match map[string]string) func(*v1alpha1.KickPolicy) {
 	return func(p *v1alpha1.KickPolicy) {
-		selector := selecting(match)
+		selector := matchLabels(match)
 		p.Spec.Discovery.DependencySelector = &selector
 	}
 }
@@ -48,16 +48,16 @@ func parse(t *testing.T, policies ...*v1alpha1.KickPolicy) []policy.Policy {
 	t.Helper()
 	var parsed []policy.Policy
 	for _, p := range policies {
-		one, faults := policy.Parse(p)
-		if len(faults) > 0 {
-			t.Fatalf("parse %s: %v", p.Name, faults.ToAggregate())
+		one, errs := policy.Parse(p)
+		if len(errs) > 0 {
+			t.Fatalf("parse %s: %v", p.Name, errs.ToAggregate())
 		}
 		parsed = append(parsed, one)
 	}
 	return parsed
 }
 
-func TestParseNamesTheFieldOfEveryFault(t *testing.T) {
+func TestParseNamesTheFieldOfEveryError(t *testing.T) {
 	cases := map[string]struct {
 		policy *v1alpha1.KickPolicy
 		paths  []string
@@ -77,11 +77,11 @@ func TestParseNamesTheFieldOfEveryFault(t *testing.T) {
 			paths:  []string{"spec.discovery.workloadSelector.matchExpressions[0].values"},
 		},
 		"a label value with spaces": {
-			policy: policyOf("p", selecting(map[string]string{"app": "my web"})),
+			policy: policyOf("p", matchLabels(map[string]string{"app": "my web"})),
 			paths:  []string{"spec.discovery.workloadSelector.matchLabels"},
 		},
 		"an invalid key": {
-			policy: policyOf("p", selecting(map[string]string{"a b": "x"})),
+			policy: policyOf("p", matchLabels(map[string]string{"a b": "x"})),
 			paths:  []string{"spec.discovery.workloadSelector.matchLabels"},
 		},
 		"a fault in the schedule": {
@@ -95,7 +95,7 @@ func TestParseNamesTheFieldOfEveryFault(t *testing.T) {
 			selected: true,
 		},
 		"faults in both selectors": {
-			policy: policyOf("p", requirement("app", "Foo", "x"), only(map[string]string{"tier": "a b"})),
+			policy: policyOf("p", requirement("app", "Foo", "x"), withDependencySelector(map[string]string{"tier": "a b"})),
 			paths: []string{
 				"spec.discovery.workloadSelector.matchExpressions[0].operator",
 				"spec.discovery.dependencySelector.matchLabels",
@@ -104,10 +104,10 @@ func TestParseNamesTheFieldOfEveryFault(t *testing.T) {
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			parsed, faults := policy.Parse(tc.policy)
+			parsed, errs := policy.Parse(tc.policy)
 			var paths []string
-			for _, fault := range faults {
-				paths = append(paths, fault.Field)
+			for _, fieldErr := range errs {
+				paths = append(paths, fieldErr.Field)
 			}
 			for i, path := range paths {
 				if i >= len(tc.paths) || !strings.HasPrefix(path, tc.paths[i]) {
@@ -117,7 +117,7 @@ func TestParseNamesTheFieldOfEveryFault(t *testing.T) {
 			if len(paths) != len(tc.paths) {
 				t.Fatalf("faults at %v, want %v", paths, tc.paths)
 			}
-			if parsed.SelectsWorkload(deployment(labels.Set{"app": "x"})) != tc.selected || parsed.AdmitsSource(sourceWith(labels.Set{})) != tc.selected {
+			if parsed.SelectsWorkload(deployment(labels.Set{"app": "x"})) != tc.selected || parsed.IncludesSource(sourceWith(labels.Set{})) != tc.selected {
 				t.Errorf("the policy selects workloads and sources: want %v", tc.selected)
 			}
 			if parsed.SelectorsValid != tc.selected {
@@ -127,8 +127,8 @@ func TestParseNamesTheFieldOfEveryFault(t *testing.T) {
 	}
 }
 
-func TestScopeOf(t *testing.T) {
-	web := selecting(map[string]string{"app": "web"})
+func TestEffectiveFor(t *testing.T) {
+	web := matchLabels(map[string]string{"app": "web"})
 	cases := map[string]struct {
 		policies  []*v1alpha1.KickPolicy
 		workload  labels.Set
@@ -137,15 +137,15 @@ func TestScopeOf(t *testing.T) {
 		dryRun    bool
 	}{
 		"a dry run does not count beside a policy that acts": {
-			policies: []*v1alpha1.KickPolicy{policyOf("a", web, dry), policyOf("b", web)},
+			policies: []*v1alpha1.KickPolicy{policyOf("a", web, dryRunPolicy), policyOf("b", web)},
 			workload: labels.Set{"app": "web"}, names: []string{"b"},
 		},
 		"dry runs alone decide, suspended policies left aside": {
-			policies: []*v1alpha1.KickPolicy{policyOf("a", web, suspended), policyOf("b", web, dry), policyOf("c", web, dry)},
+			policies: []*v1alpha1.KickPolicy{policyOf("a", web, suspended), policyOf("b", web, dryRunPolicy), policyOf("c", web, dryRunPolicy)},
 			workload: labels.Set{"app": "web"}, names: []string{"b", "c"}, dryRun: true,
 		},
 		"a dry run that is suspended is suspended": {
-			policies: []*v1alpha1.KickPolicy{policyOf("a", web, suspended, dry)},
+			policies: []*v1alpha1.KickPolicy{policyOf("a", web, suspended, dryRunPolicy)},
 			workload: labels.Set{"app": "web"}, names: []string{"a"}, suspended: true,
 		},
 		"no policy": {workload: labels.Set{"app": "web"}, names: []string{}},
@@ -170,7 +170,7 @@ func TestScopeOf(t *testing.T) {
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			scope := policy.ScopeOf(parse(t, tc.policies...), deployment(tc.workload))
+			scope := policy.EffectiveFor(parse(t, tc.policies...), deployment(tc.workload))
 			if diff := cmp.Diff(tc.names, scope.Names()); diff != "" {
 				t.Errorf("policies (-want +got):\n%s", diff)
 			}
@@ -181,24 +181,24 @@ func TestScopeOf(t *testing.T) {
 	}
 }
 
-func TestScopeAdmitsTheUnionOfSources(t *testing.T) {
+func TestEffectiveIncludesTheUnionOfSources(t *testing.T) {
 	everything := metav1.LabelSelector{}
-	scope := policy.ScopeOf(parse(t,
-		policyOf("a", everything, only(map[string]string{"tier": "db"})),
-		policyOf("b", everything, only(map[string]string{"tier": "cache"})),
+	scope := policy.EffectiveFor(parse(t,
+		policyOf("a", everything, withDependencySelector(map[string]string{"tier": "db"})),
+		policyOf("b", everything, withDependencySelector(map[string]string{"tier": "cache"})),
 	), deployment(nil))
-	if scope.AdmitsSource(sourceWith(labels.Set{"tier": "db", policy.IgnoreLabel: "true"})) {
+	if scope.IncludesSource(sourceWith(labels.Set{"tier": "db", policy.IgnoreLabel: "true"})) {
 		t.Error("a source that is to be ignored is admitted")
 	}
 	for tier, want := range map[string]bool{"db": true, "cache": true, "web": false} {
-		if got := scope.AdmitsSource(sourceWith(labels.Set{"tier": tier})); got != want {
+		if got := scope.IncludesSource(sourceWith(labels.Set{"tier": tier})); got != want {
 			t.Errorf("tier %s admitted: %v, want %v", tier, got, want)
 		}
 	}
 }
 
-func TestAScopeIsAsRestrainedAsItsStrictestPolicy(t *testing.T) {
-	restraint := func(quiet, interval, deadline time.Duration) func(*v1alpha1.KickPolicy) {
+func TestEffectiveUsesTheStrictestLimits(t *testing.T) {
+	restriction := func(quiet, interval, deadline time.Duration) func(*v1alpha1.KickPolicy) {
 		return func(p *v1alpha1.KickPolicy) {
 			p.Spec.Restart = v1alpha1.Restart{
 				QuietPeriod: &v1alpha1.Duration{Duration: quiet}, MinInterval: &v1alpha1.Duration{Duration: interval},
@@ -207,23 +207,23 @@ func TestAScopeIsAsRestrainedAsItsStrictestPolicy(t *testing.T) {
 		}
 	}
 	everything := metav1.LabelSelector{}
-	scope := policy.ScopeOf(parse(t,
-		policyOf("a", everything, restraint(time.Second, 3*time.Second, 4*time.Second)),
-		policyOf("b", everything, restraint(2*time.Second, time.Second, 5*time.Second)),
+	scope := policy.EffectiveFor(parse(t,
+		policyOf("a", everything, restriction(time.Second, 3*time.Second, 4*time.Second)),
+		policyOf("b", everything, restriction(2*time.Second, time.Second, 5*time.Second)),
 	), deployment(nil))
-	quiet, _ := scope.Quiet()
+	quiet, _ := scope.QuietPeriod()
 	got := []time.Duration{quiet, scope.MinInterval(), scope.RolloutDeadline()}
 	if diff := cmp.Diff([]time.Duration{2 * time.Second, 3 * time.Second, 5 * time.Second}, got); diff != "" {
 		t.Errorf("quiet, interval, deadline (-want +got):\n%s", diff)
 	}
 }
 
-func TestOnlyConsumedKeysCountWhereEveryPolicyThatAdmitsTheSourceSaysSo(t *testing.T) {
+func TestKeyGranularityNeedsEveryPolicyThatIncludesTheSource(t *testing.T) {
 	byKey := func(p *v1alpha1.KickPolicy) { p.Spec.Discovery.Granularity = v1alpha1.GranularityKey }
 	everything := metav1.LabelSelector{}
-	scope := policy.ScopeOf(parse(t,
+	scope := policy.EffectiveFor(parse(t,
 		policyOf("a", everything, byKey),
-		policyOf("b", everything, only(map[string]string{"tier": "db"})),
+		policyOf("b", everything, withDependencySelector(map[string]string{"tier": "db"})),
 	), deployment(nil))
 	for tier, want := range map[string]bool{"db": false, "web": true} {
 		if got := scope.ByKey(sourceWith(labels.Set{"tier": tier})); got != want {

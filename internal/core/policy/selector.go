@@ -17,24 +17,24 @@ type matcher interface {
 // selector matches as a labels.Selector does, in a time that hardly depends on its size. A policy that was stored before there were
 // limits may hold 100,000 values or terms, and the guard has two seconds.
 type selector struct {
-	byKey map[string]*demand
+	byKey map[string]*keyRequirement
 	// required counts the keys that have to exist.
 	required int
 }
 
-// demand is all that the terms of a selector ask of one label.
-type demand struct {
+// keyRequirement is all that the terms of a selector ask of one label.
+type keyRequirement struct {
 	required, forbidden bool
-	// only applies if it is not nil. Both lists are sorted.
-	only, except []string
+	// in applies if it is not nil. Both lists are sorted.
+	in, notIn []string
 }
 
 func parseSelector(written *metav1.LabelSelector, path *field.Path) (matcher, field.ErrorList) {
-	faults := metav1validation.ValidateLabelSelector(written, metav1validation.LabelSelectorValidationOptions{}, path)
-	if len(faults) > 0 {
-		return nil, faults
+	errs := metav1validation.ValidateLabelSelector(written, metav1validation.LabelSelectorValidationOptions{}, path)
+	if len(errs) > 0 {
+		return nil, errs
 	}
-	s := &selector{byKey: map[string]*demand{}}
+	s := &selector{byKey: map[string]*keyRequirement{}}
 	for key, value := range written.MatchLabels {
 		s.add(key, metav1.LabelSelectorOpIn, []string{value})
 	}
@@ -42,7 +42,7 @@ func parseSelector(written *metav1.LabelSelector, path *field.Path) (matcher, fi
 		s.add(term.Key, term.Operator, term.Values)
 	}
 	for _, d := range s.byKey {
-		if slices.Sort(d.except); d.required {
+		if slices.Sort(d.notIn); d.required {
 			s.required++
 		}
 	}
@@ -52,16 +52,16 @@ func parseSelector(written *metav1.LabelSelector, path *field.Path) (matcher, fi
 func (s *selector) add(key string, operator metav1.LabelSelectorOperator, values []string) {
 	d := s.byKey[key]
 	if d == nil {
-		d = &demand{}
+		d = &keyRequirement{}
 		s.byKey[key] = d
 	}
 	switch operator {
 	case metav1.LabelSelectorOpIn:
-		only := slices.DeleteFunc(slices.Clone(values), func(value string) bool { return d.only != nil && !holds(d.only, value) })
+		only := slices.DeleteFunc(slices.Clone(values), func(value string) bool { return d.in != nil && !containsSorted(d.in, value) })
 		slices.Sort(only)
-		d.required, d.only = true, only
+		d.required, d.in = true, only
 	case metav1.LabelSelectorOpNotIn:
-		d.except = append(d.except, values...)
+		d.notIn = append(d.notIn, values...)
 	case metav1.LabelSelectorOpExists:
 		d.required = true
 	case metav1.LabelSelectorOpDoesNotExist:
@@ -72,22 +72,22 @@ func (s *selector) add(key string, operator metav1.LabelSelectorOperator, values
 // Matches goes through the labels or through the demands, whichever are fewer.
 func (s *selector) Matches(given labels.Labels) bool {
 	if set, is := given.(labels.Set); is && len(set) < len(s.byKey) {
-		return s.admitsAll(set)
+		return s.matchesSet(set)
 	}
 	for key, d := range s.byKey {
-		if value, exists := given.Lookup(key); exists && !d.admits(value) || !exists && d.required {
+		if value, exists := given.Lookup(key); exists && !d.matches(value) || !exists && d.required {
 			return false
 		}
 	}
 	return true
 }
 
-func (s *selector) admitsAll(set labels.Set) bool {
+func (s *selector) matchesSet(set labels.Set) bool {
 	missing := s.required
 	for key, value := range set {
 		switch d := s.byKey[key]; {
 		case d == nil:
-		case !d.admits(value):
+		case !d.matches(value):
 			return false
 		case d.required:
 			missing--
@@ -96,11 +96,11 @@ func (s *selector) admitsAll(set labels.Set) bool {
 	return missing == 0
 }
 
-func (d *demand) admits(value string) bool {
-	return !d.forbidden && (d.only == nil || holds(d.only, value)) && !holds(d.except, value)
+func (d *keyRequirement) matches(value string) bool {
+	return !d.forbidden && (d.in == nil || containsSorted(d.in, value)) && !containsSorted(d.notIn, value)
 }
 
-func holds(sorted []string, value string) bool {
+func containsSorted(sorted []string, value string) bool {
 	_, found := slices.BinarySearch(sorted, value)
 	return found
 }

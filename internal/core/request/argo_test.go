@@ -18,8 +18,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// evicting makes the workload a Rollout with this restartAt, and with a ready Pod from each of the seconds.
-func (w *world) evicting(restartAt string, seconds ...float64) *argo.Eviction {
+// asArgoRollout makes the workload a Rollout with this restartAt, and with a ready Pod from each of the seconds.
+func (w *fixture) asArgoRollout(restartAt string, seconds ...float64) *argo.Eviction {
 	replicas := int32(len(seconds))
 	e := &argo.Eviction{Rollout: &argo.Rollout{Spec: argo.Spec{Replicas: &replicas, RestartAt: restartAt}}}
 	e.Rollout.ReplicaSets = []appsv1.ReplicaSet{{
@@ -33,39 +33,39 @@ func (w *world) evicting(restartAt string, seconds ...float64) *argo.Eviction {
 			Status:     corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}},
 		})
 	}
-	state := e.Rollout.StateWith(e.Pods, w.now)
+	state := e.Rollout.StateFromPods(e.Pods, w.now)
 	w.facts.Stamp, w.facts.Eviction, w.facts.Rollout, w.revision = restartAt, e, state, *e.Rollout.Revision(state)
 	return e
 }
 
-func TestARolloutIsRestartedOnceAndJudgedByItsPods(t *testing.T) {
-	w := newWorld(t)
+func TestAnArgoRolloutIsRestartedOnceAndCheckedByItsPods(t *testing.T) {
+	w := newFixture(t)
 	w.now, w.facts.Changes[db] = at(70), at(60.5)
-	w.evicting("", 1, 60, 65)
+	w.asArgoRollout("", 1, 60, 65)
 	stamp := w.decide().Stamp
 	if stamp != "2026-08-06T12:01:01Z" {
 		t.Fatalf("the stamp is %q, want the second after the change", stamp)
 	}
-	w.evicting(stamp, 71, 60, 65)
+	w.asArgoRollout(stamp, 71, 60, 65)
 	w.decide()
-	w.evicting(stamp, 71, 72, 65)
+	w.asArgoRollout(stamp, 71, 72, 65)
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Succeeded/Succeeded")
 }
 
-func TestAForeignRestartOfARolloutIsFollowed(t *testing.T) {
-	w := newWorld(t)
-	w.now, w.stragglers.MovedAt = at(70), at(69)
-	w.evicting("2026-08-06T12:01:05Z", 1, 69)
+func TestAnExternalRestartOfAnArgoRolloutIsFollowed(t *testing.T) {
+	w := newFixture(t)
+	w.now, w.podSummary.ProgressedAt = at(70), at(69)
+	w.asArgoRollout("2026-08-06T12:01:05Z", 1, 69)
 	w.decide()
-	w.evicting("2026-08-06T12:01:05Z", 70, 69)
+	w.asArgoRollout("2026-08-06T12:01:05Z", 70, 69)
 	w.decide()
 	w.expect("WaitingForRollout/RolloutInProgress", "NoLongerRequired/AlreadyFresh")
 }
 
 func TestAScheduledRestartProvesNothing(t *testing.T) {
-	w := newWorld(t)
-	w.evicting("2026-08-06T18:00:00Z", 1, 1)
+	w := newFixture(t)
+	w.asArgoRollout("2026-08-06T18:00:00Z", 1, 1)
 	if step := w.decide(); step.Stamp != "2026-08-06T12:01:01Z" || !strings.Contains(w.status.Ready().Message, "scheduled for") {
 		t.Errorf("got the stamp %q with %q", step.Stamp, w.status.Ready().Message)
 	}
@@ -73,91 +73,91 @@ func TestAScheduledRestartProvesNothing(t *testing.T) {
 
 func TestTheHistoryNamesAScheduledRestartThatWasOverwritten(t *testing.T) {
 	const first, midway = "2026-08-06T18:00:00Z", "2026-08-07T18:00:00Z"
-	w := newWorld(t)
+	w := newFixture(t)
 	for _, scheduled := range []string{first, midway} {
-		w.evicting(scheduled, 1, 1)
-		w.evicting(w.decide().Stamp, 1, 1)
+		w.asArgoRollout(scheduled, 1, 1)
+		w.asArgoRollout(w.decide().Stamp, 1, 1)
 		if w.decide(); len(w.status.History) != 1 || w.status.History[0].ReplacedRestartAt != scheduled {
 			t.Errorf("got %+v, want one restart in place of %s", w.status.History, scheduled)
 		}
-		w.pass(50)
+		w.advance(50)
 	}
 }
 
 func TestARemovedRestartAtIsNoRollback(t *testing.T) {
 	for _, after := range []float64{5, 50} {
-		w := newWorld(t)
-		w.facts.Writes = []rollout.Write{{Manager: "rollouts-controller", At: at(62)}}
-		w.evicting("", 1, 1)
-		w.evicting(w.decide().Stamp, 62, 1)
+		w := newFixture(t)
+		w.facts.Writes = []rollout.ManagerWrite{{Manager: "rollouts-controller", At: at(62)}}
+		w.asArgoRollout("", 1, 1)
+		w.asArgoRollout(w.decide().Stamp, 62, 1)
 		w.decide()
-		w.pass(after)
-		w.evicting("", 62, 1)
+		w.advance(after)
+		w.asArgoRollout("", 62, 1)
 		if w.decide(); w.reason() != v1alpha1.ReasonStamping || strings.Contains(w.status.Ready().Message, "rollouts-controller") {
 			t.Errorf("after %v seconds: got %+v", after, w.status.Ready())
 		}
-		if w.pass(10); w.decide().Stamp == "" {
+		if w.advance(10); w.decide().Stamp == "" {
 			t.Errorf("after %v seconds: restartAt is not written again", after)
 		}
 	}
 }
 
 func TestDowntimeNeedsAPolicyThatAcceptsIt(t *testing.T) {
-	w := newWorld(t)
-	w.evicting("", 1)
+	w := newFixture(t)
+	w.asArgoRollout("", 1)
 	w.decide()
 	w.manage(false, v1alpha1.Restart{Downtime: v1alpha1.DowntimeAccept})
 	w.decide()
 	w.expect("WaitingForGate/Downtime", "Executing/Stamping")
 }
 
-func TestARestartThatStallsTheControllerIsTakenBack(t *testing.T) {
-	w := newWorld(t)
+func TestARestartThatStallsTheControllerIsCancelled(t *testing.T) {
+	w := newFixture(t)
 	two := []disruption.Budget{{Name: "one", Selector: labels.Everything()}, {Name: "two", Selector: labels.Everything()}}
-	w.evicting("", 1, 1)
+	w.asArgoRollout("", 1, 1)
 	stamp := w.decide().Stamp
-	w.evicting(stamp, 1, 1).Budgets = two
-	if first, repeated := w.decide(), w.decide(); !first.TakeBack || !repeated.TakeBack {
+	w.asArgoRollout(stamp, 1, 1).Budgets = two
+	if first, repeated := w.decide(), w.decide(); !first.CancelRestart || !repeated.CancelRestart {
 		t.Fatal("the stamp has to be taken back, also after a crash")
 	}
-	w.pass(600)
-	w.evicting("", 1, 1).Budgets = two
-	if step := w.decide(); step.TakeBack || step.Stamp != "" || w.reason() != v1alpha1.ReasonEvictionBlocked {
+	w.advance(600)
+	w.asArgoRollout("", 1, 1).Budgets = two
+	if step := w.decide(); step.CancelRestart || step.Stamp != "" || w.reason() != v1alpha1.ReasonEvictionBlocked {
 		t.Fatalf("got %+v", step)
 	}
-	w.evicting("", 1, 1)
-	if again := w.decide().Stamp; again <= stamp {
-		t.Errorf("the stamp %q follows %q", again, stamp)
+	w.asArgoRollout("", 1, 1)
+	if recheckAt := w.decide().Stamp; recheckAt <= stamp {
+		t.Errorf("the stamp %q follows %q", recheckAt, stamp)
 	}
 }
 
-func TestALentTemplateIsNeitherStampedNorCalledFresh(t *testing.T) {
-	w := newWorld(t)
+func TestAReferencedDeploymentIsNeitherRestartedNorReportedFresh(t *testing.T) {
+	w := newFixture(t)
 	w.facts.TemplateUser = assess.TemplateUser{ID: canary.ID{Kind: v1alpha1.ArgoRollout, Name: "shop"}}
 	w.decide()
-	w.pass(10)
+	w.advance(10)
 	w.facts.Changes[db] = at(65)
 	if w.decide(); !strings.Contains(w.status.Ready().Message, "the Rollout shop") || !w.status.LatestObservedDependencyChange.Time.Equal(at(65)) {
 		t.Errorf("got %+v", w.status)
 	}
-	w.facts.TemplateUser = assess.TemplateUser{Unseen: true}
+	w.facts.TemplateUser = assess.TemplateUser{Forbidden: true}
 	w.decide()
 	w.facts.TemplateUser = assess.TemplateUser{}
 	w.decide()
 	w.expect("NoLongerRequired/TemplateOnly", "NoLongerRequired/TemplateOnly", "NoLongerRequired/TemplateOnly", "Executing/Stamping")
 }
 
-func TestStalePodsBehindAWorkloadRefNeedAPerson(t *testing.T) {
-	w := newWorld(t)
+func TestStalePodsBehindAWorkloadRefNeedUserAction(t *testing.T) {
+	w := newFixture(t)
 	w.facts.Name, w.facts.Rollout.Replicas, w.pods[0].Name = "web", 1, "web-1-a"
 	w.facts.TemplateUser = assess.TemplateUser{ID: canary.ID{Kind: v1alpha1.ArgoRollout, Name: "shop"}}
 	if w.decide(); !strings.Contains(w.status.Ready().Message, "(web-1-a): delete them, or run kubectl scale deployment/web") {
 		t.Errorf("got %+v", w.status)
 	}
-	w.pass(10)
+	w.advance(10)
 	w.startPods(70)
 	w.decide()
-	w.pass(10)
+	w.advance(10)
 	w.facts.Changes[db] = at(80)
 	w.decide()
 	w.facts.TemplateUser.Kind = v1alpha1.Deployment // Flagger replaces the Pods of its target.
@@ -166,14 +166,14 @@ func TestStalePodsBehindAWorkloadRefNeedAPerson(t *testing.T) {
 	w.expect(stale, ended, stale, ended)
 }
 
-func TestADeploymentWithoutPodsProvesNothingToThoseWhoMayNotSeeRollouts(t *testing.T) {
-	w := newWorld(t)
-	w.facts.TemplateUser.Unseen = true
+func TestADeploymentWithoutPodsIsUnverifiedIfArgoRolloutsAreForbidden(t *testing.T) {
+	w := newFixture(t)
+	w.facts.TemplateUser.Forbidden = true
 	for replicas, doubts := range map[int32]bool{0: true, 2: false} {
 		w.facts.Rollout.Replicas = replicas
 		review := assess.Of(nil, &w.facts, settings.TTL, w.now).Review()
-		if review.Except.Any() != doubts || strings.Contains(review.Sentence(), "rollouts.argoproj.io") != doubts {
-			t.Errorf("%d replicas: got %q", replicas, review.Sentence())
+		if review.Unverified.Any() != doubts || strings.Contains(review.Message(), "rollouts.argoproj.io") != doubts {
+			t.Errorf("%d replicas: got %q", replicas, review.Message())
 		}
 	}
 }

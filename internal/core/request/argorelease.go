@@ -8,40 +8,40 @@ import (
 	"github.com/kick-dev/kick/internal/core/argo"
 )
 
-// deployWaits are the reasons that show a deploy at work. It may write the Pod template long after a source, as after a migration.
-var deployWaits = []string{
+// deployWaitReasons are the reasons that show a deploy at work. It may write the Pod template long after a source, as after a migration.
+var deployWaitReasons = []string{
 	v1alpha1.ReasonHelmInProgress, v1alpha1.ReasonSyncInProgress, v1alpha1.ReasonOutOfSync, v1alpha1.ReasonRolloutInProgress,
 }
 
 // argoRelease returns the release of an Argo Rollout that has to deliver the changes, nil for none. A restart delivers all changes or
 // none, so the newest change decides. A manual restart belongs to no release.
 func (d decision) argoRelease() *argo.Release {
-	changes := d.Brings
+	changes := d.ChangesToDeliver
 	if len(changes) == 0 {
-		changes = d.Open
+		changes = d.UncoveredChanges
 	}
-	if len(changes) == 0 || changes.Newest()[0].Kind == v1alpha1.Manual {
+	if len(changes) == 0 || changes.NewestFirst()[0].Kind == v1alpha1.Manual {
 		return nil
 	}
-	quiet, _ := d.facts.Scope.Quiet()
-	change := argo.Change{At: changes.Latest(), Quiet: quiet, DeployedSince: deployedSince(d.before.Waited)}
+	quiet, _ := d.facts.Policy.QuietPeriod()
+	change := argo.Change{At: changes.Latest(), QuietPeriod: quiet, AwaitingDeploySince: deployedSince(d.before.Waited)}
 	release := d.facts.Eviction.ReleaseOf(change, d.before.ArgoRelease)
-	if release != nil && d.Impasse.CannotStart { // No promotion is going to come.
+	if release != nil && d.Blocker.CannotStart { // No promotion is going to come.
 		release.Failed = true
 	}
 	return release
 }
 
 func deployedSince(waited *v1alpha1.Wait) time.Time {
-	other := func(reason string) bool { return !slices.Contains(deployWaits, reason) }
+	other := func(reason string) bool { return !slices.Contains(deployWaitReasons, reason) }
 	if waited == nil || slices.ContainsFunc(waited.Reasons, other) {
 		return time.Time{}
 	}
 	return waited.Since.Time
 }
 
-// rememberedRelease is the release that a request in a phase has to know after a change of leader, nil for none.
-func (d decision) rememberedRelease(phase v1alpha1.Phase) *v1alpha1.ArgoRelease {
+// releaseToRecord is the release that a request in a phase has to know after a change of leader, nil for none.
+func (d decision) releaseToRecord(phase v1alpha1.Phase) *v1alpha1.ArgoRelease {
 	if phase.Terminal() {
 		return nil
 	}

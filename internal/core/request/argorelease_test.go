@@ -14,8 +14,8 @@ import (
 )
 
 // pausedRelease makes the workload a Rollout of old Pods, with a paused release that began in a second.
-func (w *world) pausedRelease(began float64) *argo.Rollout {
-	e := w.evicting("", 1, 1, 1, 1)
+func (w *fixture) pausedRelease(began float64) *argo.Rollout {
+	e := w.asArgoRollout("", 1, 1, 1, 1)
 	e.Rollout.Status = argo.Status{CurrentPodHash: "next", PauseConditions: []struct{}{{}}}
 	e.Rollout.ReplicaSets = append(e.Rollout.ReplicaSets, appsv1.ReplicaSet{
 		ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{argo.HashLabel: "next"}, CreationTimestamp: metav1.NewTime(at(began))},
@@ -25,18 +25,18 @@ func (w *world) pausedRelease(began float64) *argo.Rollout {
 }
 
 func TestTheChangeOfAFailedReleaseStallsAlsoAfterARevert(t *testing.T) {
-	for name, end := range map[string]func(*world){
-		"a new change":     func(w *world) { w.facts.Changes[db] = w.now },
-		"a manual restart": func(w *world) { w.facts.Manual = manualAt(w.now.Sub(noon).Seconds()) },
+	for name, end := range map[string]func(*fixture){
+		"a new change":     func(w *fixture) { w.facts.Changes[db] = w.now },
+		"a manual restart": func(w *fixture) { w.facts.Manual = manualAt(w.now.Sub(noon).Seconds()) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			r := w.pausedRelease(60)
 			w.decide()
 			r.Status.Abort = true
 			w.decide()
-			w.pass(600)
-			w.evicting("", 1, 1, 1, 1) // Nothing in the cluster shows the release any more.
+			w.advance(600)
+			w.asArgoRollout("", 1, 1, 1, 1) // Nothing in the cluster shows the release any more.
 			if w.decide(); !meta.IsStatusConditionTrue(w.status.Conditions, v1alpha1.ConditionStalled) {
 				t.Error("the request is not Stalled")
 			}
@@ -54,15 +54,15 @@ func manualAt(seconds float64) *v1alpha1.ManualRestart {
 func TestTheNewestChangeDecidesWhetherARestartWaitsForARelease(t *testing.T) {
 	other := deps.Source{Kind: v1alpha1.Secret, Name: "other"}
 	for name, c := range map[string]struct {
-		also func(*world)
+		also func(*fixture)
 		want string
 	}{
-		"an earlier change":         {func(w *world) { w.facts.Changes[other] = at(60) }, v1alpha1.ReasonReleaseInProgress},
-		"an earlier manual restart": {func(w *world) { w.facts.Manual = manualAt(60) }, v1alpha1.ReasonReleaseInProgress},
-		"a later change":            {func(w *world) { w.facts.Changes[other] = at(900) }, v1alpha1.ReasonStamping},
-		"a manual restart at once":  {func(w *world) { w.facts.Manual = manualAt(600.5) }, v1alpha1.ReasonStamping},
+		"an earlier change":         {func(w *fixture) { w.facts.Changes[other] = at(60) }, v1alpha1.ReasonReleaseInProgress},
+		"an earlier manual restart": {func(w *fixture) { w.facts.Manual = manualAt(60) }, v1alpha1.ReasonReleaseInProgress},
+		"a later change":            {func(w *fixture) { w.facts.Changes[other] = at(900) }, v1alpha1.ReasonStamping},
+		"a manual restart at once":  {func(w *fixture) { w.facts.Manual = manualAt(600.5) }, v1alpha1.ReasonStamping},
 	} {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.references = append(w.references, deps.Reference{Source: other})
 		w.now, w.facts.Changes[db] = at(901), at(600)
 		w.pausedRelease(600)
@@ -78,7 +78,7 @@ func TestAnEarlyChangeBelongsToAReleaseOnlyIfItHasWaitedForTheDeploy(t *testing.
 		v1alpha1.ReasonReleaseInProgress: {v1alpha1.ReasonHelmInProgress, v1alpha1.ReasonRolloutInProgress},
 		v1alpha1.ReasonStamping:          {v1alpha1.ReasonHelmInProgress, v1alpha1.ReasonOutsideSchedule},
 	} {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.now, w.status.Waited = at(610), &v1alpha1.Wait{Since: metav1.NewMicroTime(at(61)), Reasons: slices.Clone(reasons)}
 		w.pausedRelease(600)
 		if w.decide(); w.reason() != want {

@@ -18,12 +18,12 @@ import (
 )
 
 // manageBy puts the workload under one policy.
-func (w *world) manageBy(spec v1alpha1.KickPolicySpec) {
+func (w *fixture) manageBy(spec v1alpha1.KickPolicySpec) {
 	parsed, _ := policy.Parse(&v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}, Spec: spec})
-	w.facts.Scope = policy.ScopeOf([]policy.Policy{parsed}, policy.Workload{Kind: v1alpha1.Deployment})
+	w.facts.Policy = policy.EffectiveFor([]policy.Policy{parsed}, policy.Workload{Kind: v1alpha1.Deployment})
 }
 
-func lasting(d time.Duration) *v1alpha1.Duration { return &v1alpha1.Duration{Duration: d} }
+func durationOf(d time.Duration) *v1alpha1.Duration { return &v1alpha1.Duration{Duration: d} }
 
 // frozen is a policy whose windows are closed all day.
 func frozen() v1alpha1.KickPolicySpec {
@@ -32,22 +32,22 @@ func frozen() v1alpha1.KickPolicySpec {
 	}}}
 }
 
-func (w *world) ask(by string, override bool) {
+func (w *fixture) requestManualRestart(by string, override bool) {
 	w.facts.Manual = &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(w.now), RequestedBy: by, Override: override}
 }
 
-func TestARestartWaitsForRoom(t *testing.T) {
-	w := newWorld(t)
-	w.full = "as many as permitted"
+func TestARestartWaitsForTheConcurrencyLimit(t *testing.T) {
+	w := newFixture(t)
+	w.limitReached = "as many as permitted"
 	w.decide()
-	w.full = ""
+	w.limitReached = ""
 	w.kick()
 	w.expect("WaitingForGate/ConcurrencyLimit", "Executing/Stamping")
 }
 
 func TestStaleAndFreshPodsUnderADryRun(t *testing.T) {
 	t.Run("stale ones would be restarted", func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.manageBy(v1alpha1.KickPolicySpec{DryRun: true})
 		w.decide()
 		w.facts.Changes[db] = at(100)
@@ -57,7 +57,7 @@ func TestStaleAndFreshPodsUnderADryRun(t *testing.T) {
 		w.expect("WaitingForGate/DryRun", "WaitingForGate/DryRun", "Executing/Stamping")
 	})
 	t.Run("fresh ones need no restart", func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.manageBy(v1alpha1.KickPolicySpec{DryRun: true})
 		w.startPods(61)
 		w.decide()
@@ -66,10 +66,10 @@ func TestStaleAndFreshPodsUnderADryRun(t *testing.T) {
 }
 
 func TestAChangeDuringARolloutUnderAClosedDryRunNamesTheWindows(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
 	w.facts.Changes[db] = at(70)
-	w.pass(10)
+	w.advance(10)
 	w.complete()
 	w.startPods(61)
 	spec := frozen()
@@ -83,7 +83,7 @@ func TestAChangeDuringARolloutUnderAClosedDryRunNamesTheWindows(t *testing.T) {
 }
 
 func TestStalePodsAreKeptWhileARequiredSourceIsMissing(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.facts.Missing = []string{"the key password of the Secret db"}
 	w.decide()
 	w.facts.Missing = nil
@@ -91,25 +91,25 @@ func TestStalePodsAreKeptWhileARequiredSourceIsMissing(t *testing.T) {
 	w.expect("WaitingForGate/MissingSource", "Executing/Stamping")
 }
 
-func TestAPersonWhoAsksForARestart(t *testing.T) {
+func TestManualRestart(t *testing.T) {
 	// settled is a workload whose last change is dealt with.
-	settled := func(t *testing.T, spec v1alpha1.KickPolicySpec) *world {
-		w := newWorld(t)
+	settled := func(t *testing.T, spec v1alpha1.KickPolicySpec) *fixture {
+		w := newFixture(t)
 		w.startPods(61)
 		w.decide()
 		w.manageBy(spec)
 		w.steps = nil
-		w.pass(60)
+		w.advance(60)
 		return w
 	}
 	t.Run("gets one", func(t *testing.T) {
-		w := settled(t, v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{QuietPeriod: lasting(time.Minute), MaxQuiet: lasting(time.Hour)}})
-		w.ask("alice", false)
+		w := settled(t, v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{QuietPeriod: durationOf(time.Minute), MaxQuiet: durationOf(time.Hour)}})
+		w.requestManualRestart("alice", false)
 		w.kick()
 		if cause := w.status.Causes[0]; cause.Kind != v1alpha1.Manual || cause.Name != "alice" || len(w.status.Causes) != 1 {
 			t.Errorf("causes %v", w.status.Causes)
 		}
-		w.pass(5)
+		w.advance(5)
 		w.complete()
 		w.decide()
 		w.decide()
@@ -117,63 +117,63 @@ func TestAPersonWhoAsksForARestart(t *testing.T) {
 	})
 	t.Run("needs none when the Pods started later", func(t *testing.T) {
 		w := settled(t, v1alpha1.KickPolicySpec{})
-		w.ask("alice", false)
-		w.pass(10)
+		w.requestManualRestart("alice", false)
+		w.advance(10)
 		w.complete()
 		w.decide()
 		w.expect("NoLongerRequired/AlreadyFresh")
 	})
 	t.Run("asks again", func(t *testing.T) {
-		w := settled(t, v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{MinInterval: lasting(time.Hour)}})
+		w := settled(t, v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{MinInterval: durationOf(time.Hour)}})
 		for range 2 {
-			w.ask("alice", false)
+			w.requestManualRestart("alice", false)
 			w.kick()
-			w.pass(5)
+			w.advance(5)
 			w.complete()
 			w.decide()
-			w.pass(5)
+			w.advance(5)
 		}
 		w.expect("Executing/Stamping", "Succeeded/Succeeded", "Executing/Stamping", "Succeeded/Succeeded")
 	})
 	t.Run("waits for windows", func(t *testing.T) {
 		w := settled(t, frozen())
-		w.ask("alice", false)
+		w.requestManualRestart("alice", false)
 		w.decide()
 		w.expect("WaitingForGate/OutsideSchedule")
 	})
 	t.Run("passes windows by override, and only once", func(t *testing.T) {
 		w := settled(t, frozen())
-		w.ask("alice", true)
+		w.requestManualRestart("alice", true)
 		w.kick()
-		w.pass(5)
+		w.advance(5)
 		w.complete()
 		w.decide()
-		w.pass(5)
+		w.advance(5)
 		w.facts.Changes[db] = w.now
 		w.decide()
 		w.expect("Executing/Stamping", "Succeeded/Succeeded", "WaitingForGate/OutsideSchedule")
 	})
 	t.Run("passes windows by override after a kill between decision and stamp", func(t *testing.T) {
 		w := settled(t, frozen())
-		w.ask("alice", true)
+		w.requestManualRestart("alice", true)
 		w.decide()
-		w.pass(5)
+		w.advance(5)
 		w.kick()
 		w.expect("Executing/Stamping", "Executing/Stamping")
 	})
 	t.Run("once made, overrides nothing for a later change whose restart is decided and refused", func(t *testing.T) {
 		w := settled(t, v1alpha1.KickPolicySpec{})
-		w.ask("alice", true)
+		w.requestManualRestart("alice", true)
 		w.kick()
 		w.decide()
 		w.complete()
 		w.startPods(w.now.Sub(at(0)).Seconds() + 1)
-		w.pass(10)
+		w.advance(10)
 		w.decide()
 		w.facts.Changes = freshness.Changes{db: w.now}
-		w.pass(1)
+		w.advance(1)
 		refused := w.decide()
-		w.facts.Denied = assess.Denial{Stamp: refused.Stamp, Message: "forbidden", Until: w.now.Add(time.Minute)}
+		w.facts.Denial = assess.Denial{Stamp: refused.Stamp, Message: "forbidden", Until: w.now.Add(time.Minute)}
 		w.decide()
 		w.manageBy(frozen())
 		w.decide()
@@ -183,7 +183,7 @@ func TestAPersonWhoAsksForARestart(t *testing.T) {
 	t.Run("overrides nothing where nobody checks who may, and says so", func(t *testing.T) {
 		w := settled(t, frozen())
 		w.settings.OverrideUnchecked = true
-		w.ask("alice", true)
+		w.requestManualRestart("alice", true)
 		w.decide()
 		w.expect("WaitingForGate/OutsideSchedule")
 		if !strings.Contains(w.status.Gate.Message, "override is ignored") {
@@ -193,14 +193,14 @@ func TestAPersonWhoAsksForARestart(t *testing.T) {
 	t.Run("is made where nobody checks who may override, once nothing holds it back", func(t *testing.T) {
 		w := settled(t, v1alpha1.KickPolicySpec{})
 		w.settings.OverrideUnchecked = true
-		w.ask("alice", true)
+		w.requestManualRestart("alice", true)
 		w.kick()
 		w.expect("Executing/Stamping")
 	})
 	t.Run("does not blame the override for what it would not pass", func(t *testing.T) {
 		w := settled(t, v1alpha1.KickPolicySpec{Suspend: true})
 		w.settings.OverrideUnchecked = true
-		w.ask("alice", true)
+		w.requestManualRestart("alice", true)
 		w.decide()
 		w.expect("WaitingForGate/PolicySuspended")
 		if strings.Contains(w.status.Gate.Message, "override") {
@@ -209,30 +209,30 @@ func TestAPersonWhoAsksForARestart(t *testing.T) {
 	})
 	t.Run("has no say over a workload that no policy manages", func(t *testing.T) {
 		w := settled(t, v1alpha1.KickPolicySpec{})
-		w.facts.Scope = policy.Scope{}
+		w.facts.Policy = policy.Effective{}
 		w.status = v1alpha1.KickRequestStatus{}
-		w.ask("alice", true)
+		w.requestManualRestart("alice", true)
 		w.decide()
 		w.expect("NoLongerRequired/NotManaged")
 	})
 }
 
 func TestThePolicySaysHowLongARolloutMayTake(t *testing.T) {
-	w := newWorld(t)
-	w.manageBy(v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{RolloutDeadline: lasting(time.Minute)}})
+	w := newFixture(t)
+	w.manageBy(v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{RolloutDeadline: durationOf(time.Minute)}})
 	w.kick()
 	w.decide()
-	w.pass(60)
+	w.advance(60)
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
 }
 
 func TestARolloutThatHasNotBegunIsNotOverdue(t *testing.T) {
-	w := newWorld(t)
-	w.manageBy(v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{RolloutDeadline: lasting(time.Minute)}})
+	w := newFixture(t)
+	w.manageBy(v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{RolloutDeadline: durationOf(time.Minute)}})
 	w.kick()
 	w.decide()
-	w.pass(60)
+	w.advance(60)
 	begun := w.revision
 	w.revision = rollout.Revision{} // somebody has just changed the template again
 	if step := w.decide(); !step.RecheckAt.After(w.now) {
@@ -243,27 +243,27 @@ func TestARolloutThatHasNotBegunIsNotOverdue(t *testing.T) {
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
 }
 
-func TestSomebodyElsesStuckRolloutHoldsAChangeBackAsLongAsThePolicySays(t *testing.T) {
-	w := newWorld(t)
-	w.manageBy(v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{RolloutDeadline: lasting(2 * time.Minute)}})
+func TestAnotherStuckRolloutBlocksAChangeUntilTheRolloutDeadline(t *testing.T) {
+	w := newFixture(t)
+	w.manageBy(v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{RolloutDeadline: durationOf(2 * time.Minute)}})
 	w.facts.Rollout = rollout.State{Message: "stuck"}
 	w.decide()
-	w.pass(60)
+	w.advance(60)
 	w.kick()
 	w.expect("WaitingForRollout/RolloutInProgress", "Executing/Stamping")
 }
 
 func TestCausesNameTheConsumedKeysThatChanged(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.facts.Keys = map[deps.Source]map[string]time.Time{db: {"user": at(0), "password": at(60)}}
 	w.kick()
 	if diff := cmp.Diff([]string{"password"}, w.status.Causes[0].Keys); diff != "" {
 		t.Errorf("keys (-want +got):\n%s", diff)
 	}
-	w.pass(5)
+	w.advance(5)
 	w.complete()
 	w.decide()
-	w.pass(5)
+	w.advance(5)
 	w.facts.Keys[db] = map[string]time.Time{"user": at(70), "password": at(71), "host": at(0)}
 	w.facts.Changes[db] = at(71)
 	w.kick()
@@ -273,14 +273,14 @@ func TestCausesNameTheConsumedKeysThatChanged(t *testing.T) {
 }
 
 func TestARemovedStampIsWrittenAgainWithoutRegardToTheInterval(t *testing.T) {
-	w := newWorld(t)
-	w.manage(false, v1alpha1.Restart{MinInterval: lasting(time.Hour)})
+	w := newFixture(t)
+	w.manage(false, v1alpha1.Restart{MinInterval: durationOf(time.Hour)})
 	w.kick()
 	w.decide()
 	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 	w.facts.Rollout = rollout.State{Complete: true}
 	w.decide()
-	w.pass(10)
+	w.advance(10)
 	w.kick()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Stamping", "Executing/Stamping")
 }
@@ -289,8 +289,8 @@ func TestARemovedStampIsWrittenAgainWithoutRegardToTheInterval(t *testing.T) {
 func TestTheIntervalIsKeptAcrossClocksThatDiffer(t *testing.T) {
 	for ahead, restarted := range map[int]bool{5: false, 3600: true} {
 		t.Run(fmt.Sprintf("by %d seconds", ahead), func(t *testing.T) {
-			w := newWorld(t)
-			w.manage(false, v1alpha1.Restart{MinInterval: lasting(time.Hour)})
+			w := newFixture(t)
+			w.manage(false, v1alpha1.Restart{MinInterval: durationOf(time.Hour)})
 			w.facts.Stamp = w.now.Add(time.Duration(ahead) * time.Second).Format(time.RFC3339Nano)
 			if step := w.decide(); (step.Stamp != "") != restarted {
 				t.Errorf("stamps %q, and says %s", step.Stamp, w.reason())
@@ -301,20 +301,20 @@ func TestTheIntervalIsKeptAcrossClocksThatDiffer(t *testing.T) {
 
 // A restart that was refused for a time is written with the date of its decision.
 func TestTheMinimumIntervalCountsFromWhenTheStampWasWritten(t *testing.T) {
-	w := newWorld(t)
-	w.manage(false, v1alpha1.Restart{MinInterval: lasting(time.Minute)})
+	w := newFixture(t)
+	w.manage(false, v1alpha1.Restart{MinInterval: durationOf(time.Minute)})
 	refused := w.decide()
-	w.facts.Denied = assess.Denial{Stamp: refused.Stamp, Message: "forbidden", Until: w.now.Add(time.Minute)}
+	w.facts.Denial = assess.Denial{Stamp: refused.Stamp, Message: "forbidden", Until: w.now.Add(time.Minute)}
 	w.decide()
-	w.pass(61)
+	w.advance(61)
 	w.kick()
 	w.decide()
 	w.complete()
 	w.decide()
-	w.pass(2)
+	w.advance(2)
 	w.facts.Changes[db] = w.now
 	w.decide()
-	w.pass(60)
+	w.advance(60)
 	w.kick()
 	w.expect("Executing/Stamping", "Executing/RestartDenied", "Executing/RestartDenied", "Executing/RollingOut", "Succeeded/Succeeded",
 		"WaitingForGate/MinInterval", "Executing/Stamping")

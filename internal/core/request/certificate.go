@@ -14,52 +14,52 @@ import (
 )
 
 const (
-	// certificateNotice is how long before a running certificate expires KICK warns of a wait whose end nobody knows.
-	certificateNotice = 7 * 24 * time.Hour
-	// briefWait is how long a wait that usually ends by itself may last without that warning.
-	briefWait = 5 * time.Minute
+	// certificateWarningPeriod is how long before a running certificate expires KICK warns of a wait whose end nobody knows.
+	certificateWarningPeriod = 7 * 24 * time.Hour
+	// shortWait is how long a wait that usually ends by itself may last without that warning.
+	shortWait = 5 * time.Minute
 )
 
-// warnOfCertificate adds a warning to a waiting step if the running certificate may expire before the restart brings its renewal.
-func (d decision) warnOfCertificate(step Step) Step {
+// withCertificateWarning adds a warning to a waiting step if the running certificate may expire before the restart brings its renewal.
+func (d decision) withCertificateWarning(step Step) Step {
 	status := &step.Status
-	if !d.Renews {
+	if !d.RenewsCertificate {
 		return step
 	}
-	if from := d.lastingFrom(status); d.now.Before(from) {
+	if from := d.certificateWarningStart(status); d.now.Before(from) {
 		step.RecheckAt = instant.Earliest(step.RecheckAt, from)
 		return step
 	}
 	status.Certificate = d.Certificate.DeepCopy()
-	from, danger := d.danger(cmp.Or(status.Gate, &v1alpha1.Gate{}))
-	if danger == "" || d.now.Before(from) {
+	from, risk := d.expiryWarning(cmp.Or(status.Gate, &v1alpha1.Gate{}))
+	if risk == "" || d.now.Before(from) {
 		step.RecheckAt = instant.Earliest(step.RecheckAt, from)
 		return step
 	}
 	status.Certificate.WarnedAt = cmp.Or(status.Certificate.WarnedAt, new(metav1.NewMicroTime(d.now)))
-	ready, warning := status.Ready(), d.runsOn()+danger
-	message := words.Cut(ready.Message, maxMessage-len(warning)) + warning
+	ready, warning := status.Ready(), d.certificateMessage()+risk
+	message := words.Truncate(ready.Message, maxMessage-len(warning)) + warning
 	if d.setState(status, status.Phase, ready.Reason, message); status.Gate != nil {
 		status.Gate.Message = message
 	}
 	return step
 }
 
-// lastingFrom is when a wait is long enough to worry about, zero for at once.
-func (d decision) lastingFrom(status *v1alpha1.KickRequestStatus) time.Time {
+// certificateWarningStart is when a wait is long enough to worry about, zero for at once.
+func (d decision) certificateWarningStart(status *v1alpha1.KickRequestStatus) time.Time {
 	switch stage, reason := stored.StageOf(status), status.Ready().Reason; {
-	case stage == stored.Collecting, stage == stored.Queued, stage == stored.Following, stage == stored.AwaitingRollout,
+	case stage == stored.InQuietPeriod, stage == stored.Queued, stage == stored.WaitingForCanary, stage == stored.AwaitingRollout,
 		reason == v1alpha1.ReasonSyncInProgress, reason == v1alpha1.ReasonMinInterval:
-		return cmp.Or(d.OpenSince, d.now).Add(briefWait)
+		return cmp.Or(d.OpenSince, d.now).Add(shortWait)
 	default:
 		return time.Time{}
 	}
 }
 
-// danger says how a wait endangers the running certificate, and from when on. It is empty if the wait ends in time.
-func (d decision) danger(gate *v1alpha1.Gate) (from time.Time, danger string) {
+// expiryWarning says how a wait endangers the running certificate, and from when on. It is empty if the wait ends in time.
+func (d decision) expiryWarning(gate *v1alpha1.Gate) (from time.Time, risk string) {
 	const held = ", and they get the renewed certificate only with this restart"
-	endsAt, opensAt := d.Certificate.EndsAt.Time, stored.TimeOf(cmp.Or(gate.RequeueAt, gate.EndsAt))
+	endsAt, opensAt := d.Certificate.EndsAt.Time, stored.StampTime(cmp.Or(gate.RequeueAt, gate.EndsAt))
 	switch {
 	case !opensAt.IsZero() && opensAt.Before(endsAt):
 		return time.Time{}, ""
@@ -68,12 +68,12 @@ func (d decision) danger(gate *v1alpha1.Gate) (from time.Time, danger string) {
 	case !opensAt.IsZero():
 		return time.Time{}, held
 	default:
-		return endsAt.Add(-certificateNotice), held
+		return endsAt.Add(-certificateWarningPeriod), held
 	}
 }
 
-// runsOn continues a message with the running certificate.
-func (d decision) runsOn() string {
+// certificateMessage continues a message with the running certificate.
+func (d decision) certificateMessage() string {
 	running := d.Certificate
 	return fmt.Sprintf("; the Pods use a certificate from %s %s that expires at %s",
 		running.Kind, running.Name, running.EndsAt.UTC().Format(time.RFC3339))

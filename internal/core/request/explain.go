@@ -15,10 +15,10 @@ type Explanation struct {
 	// Step is what Next decides on the same facts.
 	Step Step
 	// Gate holds the answer of each link, and Asked the input that the links saw.
-	Gate  []gate.Link
-	Asked gate.Input
-	// Emergency names the command that bypasses the freeze which blocks the restart, empty for none.
-	Emergency string
+	Gate      []gate.CheckResult
+	GateInput gate.Input
+	// EmergencyAdvice names the command that bypasses the freeze which blocks the restart, empty for none.
+	EmergencyAdvice string
 }
 
 // Explain decides as Next does, and says why. The status is nil for a workload without a request. The facts have to be complete: live
@@ -26,12 +26,12 @@ type Explanation struct {
 func Explain(status *v1alpha1.KickRequestStatus, facts assess.Facts, settings Settings, now time.Time) Explanation {
 	a := assess.Of(status, &facts, settings.TTL, now)
 	d := decision{&a, cmp.Or(status, &v1alpha1.KickRequestStatus{}), &facts, settings, now}
-	explained := Explanation{Review: a.Review(), Step: d.step()}
-	d.Assessment = &explained.Assessment
-	explained.Asked = restartOf(d).gateInput()
-	explained.Gate = gate.Links(explained.Asked)
-	if block := gate.Evaluate(explained.Asked); block != nil {
-		explained.Emergency = restartOf(d).emergencyAdvice(block)
+	explanation := Explanation{Review: a.Review(), Step: d.step()}
+	d.Assessment = &explanation.Assessment
+	explanation.GateInput = restartOf(d).gateInput()
+	explanation.Gate = gate.RunChecks(explanation.GateInput)
+	if block := gate.Evaluate(explanation.GateInput); block != nil {
+		explanation.EmergencyAdvice = restartOf(d).emergencyAdvice(block)
 	}
-	return explained
+	return explanation
 }

@@ -11,20 +11,20 @@ import (
 )
 
 func TestExplainAsksTheGateAboutARestartOverAStuckRollout(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
 	w.facts.Rollout = rollout.State{Message: "stuck"}
 	w.decide()
-	w.pass(10)
+	w.advance(10)
 	w.facts.Changes = freshness.Changes{db: w.now}
 	w.facts.Missing = []string{"Secret mail"}
-	w.pass(w.facts.Scope.RolloutDeadline().Seconds() + 1)
+	w.advance(w.facts.Policy.RolloutDeadline().Seconds() + 1)
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "WaitingForGate/MissingSource")
 
 	facts := w.gathered()
 	for _, link := range request.Explain(&w.status, facts, w.settings, w.now).Gate {
-		if link.Name == gate.LinkMissing && (link.Block == nil || link.Block.Reason != v1alpha1.ReasonMissingSource) {
+		if link.Name == gate.CheckMissingSources && (link.Block == nil || link.Block.Reason != v1alpha1.ReasonMissingSource) {
 			t.Errorf("the link is shown as %+v", link.Block)
 		}
 	}
@@ -32,15 +32,15 @@ func TestExplainAsksTheGateAboutARestartOverAStuckRollout(t *testing.T) {
 
 // No restart can help Pods that have yet to be scheduled, since they will read the newest content.
 func TestAStuckRolloutWhosePodsLackNoChangeIsNotRestarted(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
 	w.decide()
 	w.pods = []freshness.Pod{{CreatedAt: w.now}}
-	w.pass(600)
+	w.advance(600)
 	w.facts.Changes = freshness.Changes{db: w.now}
-	w.pass(400)
+	w.advance(400)
 	w.decide()
-	w.pass(600)
+	w.advance(600)
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
 }

@@ -18,48 +18,48 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// story is a sequence of things that happen to a world.
-type story []func(*world)
+// scenario is a sequence of things that happen to a world.
+type scenario []func(*fixture)
 
 // play lets the steps happen, five seconds apart.
-func (s story) play(t *testing.T) *world {
+func (s scenario) play(t *testing.T) *fixture {
 	t.Helper()
-	w := newWorld(t)
+	w := newFixture(t)
 	w.settings.HistoryTTL = history.DefaultTTL
 	for _, step := range s {
 		step(w)
-		w.pass(5)
+		w.advance(5)
 	}
 	return w
 }
 
 var (
-	kicks     = (*world).kick
-	answers   = (*world).answer
-	completes = (*world).complete
+	kicks               = (*fixture).kick
+	reconcilesUntilDone = (*fixture).reconcileUntilDone
+	completes           = (*fixture).complete
 )
 
-func decides(w *world) { w.decide() }
-func crashes(w *world) { w.facts.Issued = "" }
-func rotates(w *world) { w.facts.Changes = freshness.Changes{db: w.now} }
-func freezes(w *world) { w.manageBy(frozen()) }
-func thaws(w *world)   { w.manage(false) }
-func sticks(w *world)  { w.facts.Rollout.Failed = true }
+func decides(w *fixture)   { w.decide() }
+func crashes(w *fixture)   { w.facts.IssuedStamp = "" }
+func rotates(w *fixture)   { w.facts.Changes = freshness.Changes{db: w.now} }
+func freezes(w *fixture)   { w.manageBy(frozen()) }
+func unfreezes(w *fixture) { w.manage(false) }
+func getsStuck(w *fixture) { w.facts.Rollout.Failed = true }
 
-func overrides(w *world) {
-	w.ask("alice", true)
+func overrides(w *fixture) {
+	w.requestManualRestart("alice", true)
 	w.facts.Manual.Reason = "leak"
 }
 
-func resets(w *world) {
+func resets(w *fixture) {
 	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 	w.facts.Rollout = rollout.State{Complete: true}
 	w.decide()
-	w.pass(10)
+	w.advance(10)
 }
 
 // upgrades leaves the status as a version without a history wrote it.
-func upgrades(w *world) {
+func upgrades(w *fixture) {
 	w.status.History, w.status.Waited = nil, nil
 	if current := w.status.CurrentRollout; current != nil {
 		current.Draft = nil
@@ -69,58 +69,58 @@ func upgrades(w *world) {
 func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 	const good, failed = "Succeeded: a change to Secret/db", "RolloutFailed: a change to Secret/db"
 	for name, tc := range map[string]struct {
-		story story
+		story scenario
 		want  []string
 	}{
-		"decided only":                {story{decides}, nil},
-		"decided, and then held back": {story{decides, freezes, decides}, nil},
-		"preempted":                   {story{decides, (*world).restartByHand, completes, answers}, nil},
-		"under way":                   {story{kicks, decides}, []string{": a change to Secret/db"}},
-		"complete":                    {story{answers}, []string{good}},
-		"a crash after each step":     {story{decides, crashes, kicks, crashes, decides, crashes, completes, answers}, []string{good}},
-		"a change during the rollout": {story{kicks, completes, crashes, rotates, answers}, []string{good, good}},
-		"failed":                      {story{kicks, sticks, decides}, []string{failed}},
-		"failed, and complete later":  {story{kicks, sticks, decides, completes, decides}, []string{good}},
-		"failed, and cured":           {story{kicks, sticks, decides, rotates, answers}, []string{good, failed}},
-		"cured before it failed":      {story{kicks, rotates, sticks, answers}, []string{good, failed}},
-		"a stamp written again":       {story{kicks, resets, answers}, []string{good}},
-		"a stamp removed in a freeze": {story{kicks, freezes, resets, decides}, []string{"StampRemoved: a change to Secret/db"}},
-		"written again after that":    {story{kicks, freezes, resets, decides, thaws, answers}, []string{good}},
-		"restarted over":              {story{kicks, decides, (*world).restartByHand, completes, answers}, []string{"Superseded: a change to Secret/db"}},
+		"decided only":                {scenario{decides}, nil},
+		"decided, and then held back": {scenario{decides, freezes, decides}, nil},
+		"preempted":                   {scenario{decides, (*fixture).restartWithKubectl, completes, reconcilesUntilDone}, nil},
+		"under way":                   {scenario{kicks, decides}, []string{": a change to Secret/db"}},
+		"complete":                    {scenario{reconcilesUntilDone}, []string{good}},
+		"a crash after each step":     {scenario{decides, crashes, kicks, crashes, decides, crashes, completes, reconcilesUntilDone}, []string{good}},
+		"a change during the rollout": {scenario{kicks, completes, crashes, rotates, reconcilesUntilDone}, []string{good, good}},
+		"failed":                      {scenario{kicks, getsStuck, decides}, []string{failed}},
+		"failed, and complete later":  {scenario{kicks, getsStuck, decides, completes, decides}, []string{good}},
+		"failed, and cured":           {scenario{kicks, getsStuck, decides, rotates, reconcilesUntilDone}, []string{good, failed}},
+		"cured before it failed":      {scenario{kicks, rotates, getsStuck, reconcilesUntilDone}, []string{good, failed}},
+		"a stamp written again":       {scenario{kicks, resets, reconcilesUntilDone}, []string{good}},
+		"a stamp removed in a freeze": {scenario{kicks, freezes, resets, decides}, []string{"StampRemoved: a change to Secret/db"}},
+		"written again after that":    {scenario{kicks, freezes, resets, decides, unfreezes, reconcilesUntilDone}, []string{good}},
+		"restarted over":              {scenario{kicks, decides, (*fixture).restartWithKubectl, completes, reconcilesUntilDone}, []string{"Superseded: a change to Secret/db"}},
 		"two waits, and none for the next restart": {
-			story{freezes, decides, thaws, func(w *world) { w.full = "full"; w.decide(); w.full = "" }, answers, rotates, answers},
+			scenario{freezes, decides, unfreezes, func(w *fixture) { w.limitReached = "full"; w.decide(); w.limitReached = "" }, reconcilesUntilDone, rotates, reconcilesUntilDone},
 			[]string{good, good + "; waited 15s (OutsideSchedule, ConcurrencyLimit)"},
 		},
-		"a wait that needed no restart": {story{freezes, decides, completes, decides, thaws, rotates, answers}, []string{good}},
-		"a refused stamp": {story{func(w *world) {
-			w.facts.Denied = assess.Denial{Stamp: w.decide().Stamp, Until: w.now.Add(time.Minute)}
-		}, answers}, []string{good + "; waited 55s (RestartDenied)"}},
+		"a wait that needed no restart": {scenario{freezes, decides, completes, decides, unfreezes, rotates, reconcilesUntilDone}, []string{good}},
+		"a refused stamp": {scenario{func(w *fixture) {
+			w.facts.Denial = assess.Denial{Stamp: w.decide().Stamp, Until: w.now.Add(time.Minute)}
+		}, reconcilesUntilDone}, []string{good + "; waited 55s (RestartDenied)"}},
 		"an override whose wish is gone": {
-			story{freezes, decides, overrides, kicks, func(w *world) { w.facts.Manual = nil }, completes, decides},
+			scenario{freezes, decides, overrides, kicks, func(w *fixture) { w.facts.Manual = nil }, completes, decides},
 			[]string{`Succeeded: a request by alice and a change to Secret/db; waited 10s (OutsideSchedule); with override; reason: "leak"`},
 		},
 		"an ignored override, and a later change": {
-			story{func(w *world) { w.settings.OverrideUnchecked = true }, overrides, answers, rotates, answers},
+			scenario{func(w *fixture) { w.settings.OverrideUnchecked = true }, overrides, reconcilesUntilDone, rotates, reconcilesUntilDone},
 			[]string{good, `Succeeded: a request by alice and a change to Secret/db; reason: "leak"`},
 		},
-		"many sources": {story{func(w *world) {
+		"many sources": {scenario{func(w *fixture) {
 			for i := range 20 {
 				source := deps.Source{Kind: v1alpha1.Secret, Name: fmt.Sprint(i)}
 				w.references = append(w.references, deps.Reference{Source: source, Readers: w.references[0].Readers})
 				w.facts.Changes[source] = at(float64(50 - i))
 			}
-		}, answers}, []string{good + ", Secret/0, Secret/1, Secret/2 and 17 more"}},
-		"an upgrade during a wait":    {story{freezes, decides, upgrades, thaws, answers}, []string{good + "; waited 15s (OutsideSchedule)"}},
-		"an upgrade before the stamp": {story{decides, upgrades, answers}, []string{good}},
-		"an upgrade during a rollout": {story{kicks, upgrades, completes, answers}, []string{good}},
-		"an upgrade writes nothing":   {story{answers, upgrades, answers}, nil},
-		"an upgrade after a failure":  {story{kicks, sticks, decides, upgrades, rotates, answers}, []string{good, failed}},
+		}, reconcilesUntilDone}, []string{good + ", Secret/0, Secret/1, Secret/2 and 17 more"}},
+		"an upgrade during a wait":    {scenario{freezes, decides, upgrades, unfreezes, reconcilesUntilDone}, []string{good + "; waited 15s (OutsideSchedule)"}},
+		"an upgrade before the stamp": {scenario{decides, upgrades, reconcilesUntilDone}, []string{good}},
+		"an upgrade during a rollout": {scenario{kicks, upgrades, completes, reconcilesUntilDone}, []string{good}},
+		"an upgrade writes nothing":   {scenario{reconcilesUntilDone, upgrades, reconcilesUntilDone}, nil},
+		"an upgrade after a failure":  {scenario{kicks, getsStuck, decides, upgrades, rotates, reconcilesUntilDone}, []string{good, failed}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := tc.story.play(t)
 			var got []string
 			for _, record := range w.status.History {
-				got = append(got, record.Result+": "+report.Why(&record))
+				got = append(got, record.Result+": "+report.DescribeRestart(&record))
 				if (record.Result == "") != (record.EndedAt == nil) || len(record.Sources) > 4 {
 					t.Errorf("malformed: %+v", record)
 				}
@@ -133,9 +133,9 @@ func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 }
 
 func TestTheHistoryKeepsTheLastTenRestartsInTwoKilobytes(t *testing.T) {
-	var twelve story
+	var twelve scenario
 	for range 12 {
-		twelve = append(twelve, answers, rotates)
+		twelve = append(twelve, reconcilesUntilDone, rotates)
 	}
 	w := append(twelve, decides).play(t) // A restart that is only decided displaces nothing.
 	encoded, err := json.Marshal(w.status.History)
@@ -152,14 +152,14 @@ func TestTheHistoryKeepsTheLastTenRestartsInTwoKilobytes(t *testing.T) {
 
 func TestARequestStaysForItsHistory(t *testing.T) {
 	for name, tc := range map[string]struct {
-		story story
+		story scenario
 		stays bool
 	}{
-		"no restart":                    {story{completes, decides}, false},
-		"a restart":                     {story{answers}, true},
-		"a restart by an older version": {story{answers, upgrades}, true},
-		"a restart, and then none":      {story{answers, rotates, completes, decides}, true},
-		"no time for a history":         {story{answers, func(w *world) { w.settings.HistoryTTL = 0 }}, false},
+		"no restart":                    {scenario{completes, decides}, false},
+		"a restart":                     {scenario{reconcilesUntilDone}, true},
+		"a restart by an older version": {scenario{reconcilesUntilDone, upgrades}, true},
+		"a restart, and then none":      {scenario{reconcilesUntilDone, rotates, completes, decides}, true},
+		"no time for a history":         {scenario{reconcilesUntilDone, func(w *fixture) { w.settings.HistoryTTL = 0 }}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := tc.story.play(t)
@@ -176,12 +176,12 @@ func TestARequestStaysForItsHistory(t *testing.T) {
 }
 
 // The alert about a failure must not last as long as the history.
-func TestAFailureThatNeedsNobodyStaysOnlyInTheHistory(t *testing.T) {
-	for reason, mend := range map[string]func(*world){
-		v1alpha1.ReasonNotManaged:   func(w *world) { w.facts.Scope = policy.Scope{} },
-		v1alpha1.ReasonAlreadyFresh: func(w *world) { resets(w); w.complete() },
+func TestAnObsoleteFailureStaysOnlyInTheHistory(t *testing.T) {
+	for reason, mend := range map[string]func(*fixture){
+		v1alpha1.ReasonNotManaged:   func(w *fixture) { w.facts.Policy = policy.Effective{} },
+		v1alpha1.ReasonAlreadyFresh: func(w *fixture) { resets(w); w.complete() },
 	} {
-		w := story{kicks, sticks, decides, mend}.play(t)
+		w := scenario{kicks, getsStuck, decides, mend}.play(t)
 		w.now = w.now.Add(w.settings.TTL)
 		step := w.decide()
 		if last := w.status.History[0]; step.Delete || w.reason() != reason || last.Result != v1alpha1.ReasonRolloutFailed || last.Failure == "" {
@@ -203,7 +203,7 @@ func TestScalingToZeroKeepsWhatWasWrongWithARestart(t *testing.T) {
 			status.History[0].Result = v1alpha1.ReasonRolloutDeadlineExceeded
 		}, true},
 	} {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.kick()
 		w.decide()
 		tc.before(&w.status)

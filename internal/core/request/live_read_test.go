@@ -7,7 +7,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/assess"
 )
 
-func TestAWorkloadIsReadWhereItMattersWhatBecameOfARestart(t *testing.T) {
+func TestNeedsLiveRead(t *testing.T) {
 	const first, second = "2026-08-06T12:00:00.1Z", "2026-08-06T13:00:00.1Z"
 	for name, tc := range map[string]struct {
 		phase         v1alpha1.Phase
@@ -29,7 +29,7 @@ func TestAWorkloadIsReadWhereItMattersWhatBecameOfARestart(t *testing.T) {
 			if tc.last != "" {
 				status.CurrentRollout = &v1alpha1.Rollout{Stamp: tc.last}
 			}
-			if got := assess.Unsettled(status, tc.present); got != tc.want {
+			if got := assess.NeedsLiveRead(status, tc.present); got != tc.want {
 				t.Errorf("unsettled: %v, want %v", got, tc.want)
 			}
 		})

@@ -19,7 +19,7 @@ func (d decision) markLongWait(step Step) Step {
 	if stage >= stored.RollingOut {
 		status.WaitReported = false
 	}
-	if waits := stage.Waiting() || stage == stored.Refused; !waits {
+	if waits := stage.Waiting() || stage == stored.RestartDenied; !waits {
 		return step
 	}
 	if status.WaitReported || status.Ready().Reason == v1alpha1.ReasonDryRun {
@@ -29,10 +29,10 @@ func (d decision) markLongWait(step Step) Step {
 	if status.Waited != nil { // It is nil during the quiet period.
 		longAt = status.Waited.Since.Add(longWait)
 	}
-	endsLate := status.Gate != nil && stored.TimeOf(cmp.Or(status.Gate.RequeueAt, status.Gate.EndsAt)).After(longAt)
+	endsLate := status.Gate != nil && stored.StampTime(cmp.Or(status.Gate.RequeueAt, status.Gate.EndsAt)).After(longAt)
 	switch {
 	case endsLate, !d.now.Before(longAt):
-		status.WaitReported = len(d.Review().Lacked) > 0 // A slow deploy of up-to-date Pods delays no restart.
+		status.WaitReported = len(d.Review().StaleChanges) > 0 // A slow deploy of up-to-date Pods delays no restart.
 	case status.Waited != nil:
 		step.ReportAt = longAt
 	}

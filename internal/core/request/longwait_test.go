@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-func (w *world) expectReported(want bool) {
+func (w *fixture) expectReported(want bool) {
 	w.t.Helper()
 	if w.decide(); w.status.WaitReported != want {
 		w.t.Errorf("waitReported is %v after %v", !want, w.steps)
@@ -16,14 +16,14 @@ func (w *world) expectReported(want bool) {
 }
 
 func TestAWaitWithoutAKnownEndIsReportedOnceItIsLong(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.manage(true)
 	if step := w.decide(); !step.ReportAt.Equal(w.now.Add(3 * time.Minute)) {
 		t.Errorf("the next check is at %s", step.ReportAt)
 	}
-	w.pass(179)
+	w.advance(179)
 	w.expectReported(false)
-	w.pass(1)
+	w.advance(1)
 	w.expectReported(true)
 
 	w.manage(false)
@@ -37,7 +37,7 @@ func TestAWaitWithoutAKnownEndIsReportedOnceItIsLong(t *testing.T) {
 
 func TestAWaitThatEndsLateIsReportedAtOnce(t *testing.T) {
 	for quiet, want := range map[time.Duration]bool{time.Minute: false, time.Hour: true} {
-		w, length := newWorld(t), &v1alpha1.Duration{Duration: quiet}
+		w, length := newFixture(t), &v1alpha1.Duration{Duration: quiet}
 		w.manage(false, v1alpha1.Restart{QuietPeriod: length, MaxQuiet: length})
 		w.expectReported(want)
 	}
@@ -45,11 +45,11 @@ func TestAWaitThatEndsLateIsReportedAtOnce(t *testing.T) {
 
 func TestAWaitForARolloutIsReportedOnlyIfAPodIsStale(t *testing.T) {
 	for scheduled, want := range map[float64]bool{1: true, 61: false} {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.facts.Rollout = rollout.State{Message: "rolling"}
 		w.startPods(scheduled)
 		w.expectReported(false)
-		w.pass(200)
+		w.advance(200)
 		w.expectReported(want)
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // podsWrite is a workload that writes db some seconds after each restart.
-func (r *run) podsWrite(lags ...int) func() {
+func (r *simulation) podsWrite(lags ...int) func() {
 	return func() {
 		if slices.Contains(lags, r.sinceRestart()) {
 			r.write(db)
@@ -33,7 +33,7 @@ func TestAWorkloadThatWritesItsOwnSourceStopsRestarting(t *testing.T) {
 		"in each of many very slow Pods": {200, []int{2, 42, 82, 122, 162}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newRun(t, tc.rollout)
+			r := newSimulation(t, tc.rollout)
 			r.write(db)
 			r.play(2000, r.podsWrite(tc.lags...))
 			stalled := meta.IsStatusConditionTrue(r.status.Conditions, v1alpha1.ConditionStalled)
@@ -46,7 +46,7 @@ func TestAWorkloadThatWritesItsOwnSourceStopsRestarting(t *testing.T) {
 }
 
 func TestALoopWithUnevenStartsStopsToo(t *testing.T) {
-	r, lags := newRun(t, 15), []int{4, 7, 3, 12, 5, 8, 6}
+	r, lags := newSimulation(t, 15), []int{4, 7, 3, 12, 5, 8, 6}
 	r.write(db)
 	r.play(1000, func() { r.podsWrite(lags[len(r.restarts)%len(lags)])() })
 	if r.reason() != v1alpha1.ReasonRestartLoop {
@@ -56,15 +56,15 @@ func TestALoopWithUnevenStartsStopsToo(t *testing.T) {
 
 func TestAStoppedLoopBlocksNoOtherRestart(t *testing.T) {
 	for name, tc := range map[string]struct {
-		act  func(*run)
+		act  func(*simulation)
 		most int
 	}{
-		"a change of another source":   {func(r *run) { r.write(settingsMap) }, 1},
-		"a manual restart":             {func(r *run) { r.ask("alice", false) }, 1},
-		"a later change of the source": {func(r *run) { r.write(db) }, 4},
+		"a change of another source":   {func(r *simulation) { r.write(settingsMap) }, 1},
+		"a manual restart":             {func(r *simulation) { r.requestManualRestart("alice", false) }, 1},
+		"a later change of the source": {func(r *simulation) { r.write(db) }, 4},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newRun(t, 3)
+			r := newSimulation(t, 3)
 			r.write(db)
 			r.play(600, r.podsWrite(2))
 			before := len(r.restarts)
@@ -80,21 +80,21 @@ func TestAStoppedLoopBlocksNoOtherRestart(t *testing.T) {
 
 func TestARegularRotationIsNoLoopHoweverLongTheRolloutTakes(t *testing.T) {
 	for _, period := range []int{20, 30, 31, 40, 60} {
-		for _, rollout := range []int{3, 20, 33, 35, 40, 45, 80} {
-			r := newRun(t, rollout)
+		for _, restartRecord := range []int{3, 20, 33, 35, 40, 45, 80} {
+			r := newSimulation(t, restartRecord)
 			r.play(900, r.every(period, db))
 			if slices.Contains(r.steps, "WaitingForGate/"+v1alpha1.ReasonRestartLoop) {
-				t.Errorf("every %d s, with rollouts of %d s: stopped after restarts at %v", period, rollout, r.restarts)
+				t.Errorf("every %d s, with rollouts of %d s: stopped after restarts at %v", period, restartRecord, r.restarts)
 			}
-			if period > 30 && r.longestWait > max(rollout, 5)+20 {
-				t.Errorf("every %d s, with rollouts of %d s: a change waited %d s; restarts at %v", period, rollout, r.longestWait, r.restarts)
+			if period > 30 && r.longestWait > max(restartRecord, 5)+20 {
+				t.Errorf("every %d s, with rollouts of %d s: a change waited %d s; restarts at %v", period, restartRecord, r.longestWait, r.restarts)
 			}
 		}
 	}
 }
 
 func TestThreeEditsThatEachFollowARestartAreAllDelivered(t *testing.T) {
-	r := newRun(t, 3)
+	r := newSimulation(t, 3)
 	r.write(db)
 	r.play(300, func() {
 		if len(r.restarts) < 3 {

@@ -14,17 +14,17 @@ import (
 )
 
 // A restart that is decided anew, since its source changed once more before the stamp was written, is still one in a row.
-func TestARestartThatIsDecidedAnewKeepsItsPlaceInARow(t *testing.T) {
-	w := newWorld(t)
-	w.manage(false, v1alpha1.Restart{MinInterval: lasting(30 * time.Second)})
+func TestARestartThatIsDecidedAgainKeepsItsBackoffLevel(t *testing.T) {
+	w := newFixture(t)
+	w.manage(false, v1alpha1.Restart{MinInterval: durationOf(30 * time.Second)})
 	var distances []time.Duration
 	last := w.now
-	for end := w.now.Add(15 * time.Minute); w.now.Before(end); w.pass(1) {
+	for end := w.now.Add(15 * time.Minute); w.now.Before(end); w.advance(1) {
 		w.write(db)
 		if w.decide().Stamp == "" {
 			continue
 		}
-		w.pass(1)
+		w.advance(1)
 		w.write(db)
 		step := w.decide()
 		distances = append(distances, w.now.Sub(last).Truncate(10*time.Second))
@@ -40,20 +40,20 @@ func TestARestartThatIsDecidedAnewKeepsItsPlaceInARow(t *testing.T) {
 }
 
 // The quiet period and the place in a row begin with the change, and not with the failure before it.
-func TestAChangeLongAfterAFailureIsTheFirstOfItsKind(t *testing.T) {
-	w := newWorld(t)
-	quiet := quietly()
-	quiet.MinInterval = lasting(30 * time.Second)
+func TestAChangeLongAfterAFailureResetsTheBackoff(t *testing.T) {
+	w := newFixture(t)
+	quiet := withQuietPeriod()
+	quiet.MinInterval = durationOf(30 * time.Second)
 	w.manage(false, quiet)
-	w.pass(10)
+	w.advance(10)
 	w.kick()
 	w.decide()
 	w.facts.Rollout.Failed = true
 	w.decide()
-	w.pass(2 * 3600)
+	w.advance(2 * 3600)
 	w.write(db)
 	w.decide()
-	w.pass(5)
+	w.advance(5)
 	w.kick()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolloutFailed", "WaitingForGate/QuietPeriod", "Executing/Stamping")
 	if got := w.status.CurrentRollout.Streak; got != 0 {
@@ -63,11 +63,11 @@ func TestAChangeLongAfterAFailureIsTheFirstOfItsKind(t *testing.T) {
 
 // A typo and its correction are two changes, and worth no warning.
 func TestFlappingIsReportedFromTheThirdRestartInARow(t *testing.T) {
-	w := newWorld(t)
-	w.manage(false, v1alpha1.Restart{MinInterval: lasting(30 * time.Second)})
+	w := newFixture(t)
+	w.manage(false, v1alpha1.Restart{MinInterval: durationOf(30 * time.Second)})
 	var reported []bool
 	for second := range 120 {
-		if w.pass(1); second%20 == 0 {
+		if w.advance(1); second%20 == 0 {
 			w.write(db)
 		}
 		if step := w.decide(); step.Stamp != "" {
@@ -84,29 +84,29 @@ func TestFlappingIsReportedFromTheThirdRestartInARow(t *testing.T) {
 
 func TestASourceThatFlapsIsRestartedAtGrowingIntervals(t *testing.T) {
 	for _, period := range []int{1, 20} {
-		r := newRun(t, 3)
+		r := newSimulation(t, 3)
 		r.play(1200, r.every(period, db))
 		for i, want := range []int{30, 60, 120, 240, 300, 300} {
 			if got := r.restarts[i+1] - r.restarts[i]; got < want || got > want+60 {
 				t.Fatalf("a change every %d s: restarts at %v", period, r.restarts)
 			}
 		}
-		if writers := r.status.CurrentRollout.StreakWriters; writers != "operator (Secret db)" || !strings.Contains(r.said, writers) {
-			t.Errorf("the writers are %q, and the last wait said %q", writers, r.said)
+		if writers := r.status.CurrentRollout.StreakWriters; writers != "operator (Secret db)" || !strings.Contains(r.lastMessage, writers) {
+			t.Errorf("the writers are %q, and the last wait said %q", writers, r.lastMessage)
 		}
 	}
 }
 
 func TestTheLongerIntervalEndsWithTheFlapping(t *testing.T) {
 	for name, tc := range map[string]struct {
-		then   func(*run)
+		then   func(*simulation)
 		within int
 	}{
-		"the source pauses":      {func(r *run) { r.play(31) }, 31},
-		"another source changes": {func(r *run) { r.write(settingsMap); r.play(12, r.every(10, db)) }, 12},
+		"the source pauses":      {func(r *simulation) { r.play(31) }, 31},
+		"another source changes": {func(r *simulation) { r.write(settingsMap); r.play(12, r.every(10, db)) }, 12},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newRun(t, 3)
+			r := newSimulation(t, 3)
 			r.play(600, r.every(10, db))
 			before := len(r.restarts)
 			if tc.then(r); len(r.restarts) != before+1 {
@@ -116,26 +116,26 @@ func TestTheLongerIntervalEndsWithTheFlapping(t *testing.T) {
 	}
 }
 
-func TestARegularRenewalGoesOutAtOnceWhateverCameBefore(t *testing.T) {
-	for name, before := range map[string]func(*run, func()){
-		"nothing": func(*run, func()) {},
-		"an edit right after a restart": func(r *run, renew func()) {
+func TestARegularRenewalIsNotDelayedByEarlierBackoff(t *testing.T) {
+	for name, before := range map[string]func(*simulation, func()){
+		"nothing": func(*simulation, func()) {},
+		"an edit right after a restart": func(r *simulation, renew func()) {
 			r.play(7, renew)
 			r.write(settingsMap)
 		},
-		"a manual restart": func(r *run, renew func()) {
+		"a manual restart": func(r *simulation, renew func()) {
 			r.play(30, renew)
-			r.ask("alice", false)
+			r.requestManualRestart("alice", false)
 		},
-		"a long backoff": func(r *run, _ func()) { r.play(810, r.every(1, db)); r.play(30) },
-		"a streak of an older release": func(r *run, renew func()) {
+		"a long backoff": func(r *simulation, _ func()) { r.play(810, r.every(1, db)); r.play(30) },
+		"a streak of an older release": func(r *simulation, renew func()) {
 			r.play(20, renew)
 			r.status.CurrentRollout.Streak = 7
 		},
 	} {
 		for _, period := range []int{35, 40, 60} {
 			t.Run(fmt.Sprintf("%s, every %d s", name, period), func(t *testing.T) {
-				r := newRun(t, 3)
+				r := newSimulation(t, 3)
 				renew := r.every(period, db)
 				before(r, renew)
 				start := r.second
@@ -158,7 +158,7 @@ func TestARegularRenewalGoesOutAtOnceWhateverCameBefore(t *testing.T) {
 
 func TestTwoRegularSourcesWaitNoLongerThanTheMinimumInterval(t *testing.T) {
 	for offset := 1; offset < 40; offset += 6 {
-		r := newRun(t, 3)
+		r := newSimulation(t, 3)
 		r.play(900, r.every(40, db), func() {
 			if r.second%40 == offset {
 				r.write(settingsMap)
@@ -172,7 +172,7 @@ func TestTwoRegularSourcesWaitNoLongerThanTheMinimumInterval(t *testing.T) {
 
 func TestSeveralWritesOfOneRenewalAreNoFlapping(t *testing.T) {
 	for _, writes := range []int{2, 6} {
-		r := newRun(t, 3)
+		r := newSimulation(t, 3)
 		r.play(600, func() {
 			if r.second%45 < writes {
 				r.write(db)

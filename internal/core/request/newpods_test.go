@@ -17,22 +17,22 @@ import (
 )
 
 // addNewPod adds an unready Pod of the current revision, scheduled now.
-func (w *world) addNewPod(health freshness.Health) {
+func (w *fixture) addNewPod(health freshness.Health) {
 	w.pods[0].Origin.Controller = "web-1"
 	w.pods = append(w.pods, freshness.Pod{
-		Name: "new", CreatedAt: w.now, ScheduledAt: w.now, Origin: rollout.Origin{Controller: w.revision.Name}, Unready: true, Health: health,
+		Name: "new", CreatedAt: w.now, ScheduledAt: w.now, Origin: rollout.PodOrigin{Controller: w.revision.Name}, NotReady: true, Health: health,
 	})
 }
 
 // deploy begins somebody else's rollout.
-func (w *world) deploy() {
-	w.facts.Rollout = rollout.State{Message: "rolling", Progress: rollout.Progress{Replaced: 1, Remaining: 1}}
+func (w *fixture) deploy() {
+	w.facts.Rollout = rollout.State{Message: "rolling", Progress: rollout.Progress{Updated: 1, Remaining: 1}}
 	w.revision = rollout.Revision{Name: "web-2", CreatedAt: w.now}
-	w.stragglers.MovedAt, w.pods[0].Origin.Controller = w.now, "web-1"
+	w.podSummary.ProgressedAt, w.pods[0].Origin.Controller = w.now, "web-1"
 }
 
 // secondsUntilRestart follows the timers of the request, and returns -1 if no restart comes within five minutes.
-func (w *world) secondsUntilRestart() float64 {
+func (w *fixture) secondsUntilRestart() float64 {
 	w.t.Helper()
 	for began := w.now; w.now.Sub(began) < 5*time.Minute; {
 		step := w.decide()
@@ -45,29 +45,29 @@ func (w *world) secondsUntilRestart() float64 {
 }
 
 func TestACorrectionInterruptsARolloutWhoseNewPodFails(t *testing.T) {
-	running := func(w *world) { w.addNewPod(freshness.Health{StartedAt: w.now}) }
+	running := func(w *fixture) { w.addNewPod(freshness.Health{StartedAt: w.now}) }
 	for name, tc := range map[string]struct {
-		pods func(*world)
+		pods func(*fixture)
 		want float64 // seconds after the correction, which comes 30 s after the Pod
 	}{
 		"it runs and is not ready": {running, 30},
-		"it crashes":               {func(w *world) { w.addNewPod(freshness.Health{StartedAt: w.now, Crashing: true, Failing: true}) }, 0},
-		"it pulls its image":       {func(w *world) { w.addNewPod(freshness.Health{}) }, -1},
-		"the correction restores the former content": {func(w *world) {
-			w.facts.Returned = map[deps.Source][]observation.Span{db: {{Until: at(60)}}}
-			w.pods[0].Runs = freshness.Runs{"app": {First: at(1), Present: at(1)}}
+		"it crashes":               {func(w *fixture) { w.addNewPod(freshness.Health{StartedAt: w.now, Crashing: true, Failing: true}) }, 0},
+		"it pulls its image":       {func(w *fixture) { w.addNewPod(freshness.Health{}) }, -1},
+		"the correction restores the former content": {func(w *fixture) {
+			w.facts.SameContentPeriods = map[deps.Source][]observation.Span{db: {{Until: at(60)}}}
+			w.pods[0].Starts = freshness.ContainerStarts{"app": {First: at(1), Current: at(1)}}
 			running(w)
 		}, 30},
-		"the old Pod needed two minutes, too": {func(w *world) { w.pods[0].ReadyAfter = 2 * time.Minute; running(w) }, 150},
-		"the old Pod recovered after a day":   {func(w *world) { w.pods[0].ReadyAfter = 24 * time.Hour; running(w) }, 30},
-		"only the old Pod crashes":            {func(w *world) { w.addNewPod(freshness.Health{}); w.pods[0].Unready, w.pods[0].Crashing = true, true }, -1},
+		"the old Pod needed two minutes, too": {func(w *fixture) { w.pods[0].ReadyAfter = 2 * time.Minute; running(w) }, 150},
+		"the old Pod recovered after a day":   {func(w *fixture) { w.pods[0].ReadyAfter = 24 * time.Hour; running(w) }, 30},
+		"only the old Pod crashes":            {func(w *fixture) { w.addNewPod(freshness.Health{}); w.pods[0].NotReady, w.pods[0].Crashing = true, true }, -1},
 	} {
-		for whose, begin := range map[string]func(*world){"KICK's": func(w *world) { w.kick(); w.decide() }, "a deploy": (*world).deploy} {
+		for whose, begin := range map[string]func(*fixture){"KICK's": func(w *fixture) { w.kick(); w.decide() }, "a deploy": (*fixture).deploy} {
 			t.Run(name+"/"+whose, func(t *testing.T) {
-				w := newWorld(t)
+				w := newFixture(t)
 				begin(w)
 				tc.pods(w)
-				w.pass(30)
+				w.advance(30)
 				w.facts.Changes = freshness.Changes{db: w.now}
 				if got := w.secondsUntilRestart(); got != tc.want {
 					t.Errorf("restarted after %v s, want %v; steps: %v", got, tc.want, w.steps)
@@ -78,12 +78,12 @@ func TestACorrectionInterruptsARolloutWhoseNewPodFails(t *testing.T) {
 }
 
 func TestACorrectionThatWaitsSaysForWhat(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
 	w.decide()
-	w.manage(false, v1alpha1.Restart{MinInterval: lasting(time.Hour)})
+	w.manage(false, v1alpha1.Restart{MinInterval: durationOf(time.Hour)})
 	w.addNewPod(freshness.Health{StartedAt: w.now, Crashing: true})
-	w.pass(40)
+	w.advance(40)
 	w.facts.Changes = freshness.Changes{db: w.now}
 	if w.decide(); w.reason() != v1alpha1.ReasonPodsCrashing || !strings.Contains(w.message(), "waiting for the minimum interval") {
 		t.Errorf("%s: %s", w.reason(), w.message())
@@ -91,11 +91,11 @@ func TestACorrectionThatWaitsSaysForWhat(t *testing.T) {
 }
 
 func TestAnInterruptedRestartIsSuperseded(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
 	w.decide()
 	w.addNewPod(freshness.Health{StartedAt: w.now, Crashing: true})
-	w.pass(10)
+	w.advance(10)
 	w.facts.Changes = freshness.Changes{db: w.now}
 	w.kick()
 	if got := w.status.History[0].Result; got != v1alpha1.ResultSuperseded {
@@ -106,21 +106,21 @@ func TestAnInterruptedRestartIsSuperseded(t *testing.T) {
 func TestARolloutWhosePodsCannotStartIsLeftAloneUntilItIsUndone(t *testing.T) {
 	for name, health := range map[string]*freshness.Health{"a bad image": {CannotStart: true}, "a slow volume": {}, "a full quota": nil} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			good := w.revision
 			if w.deploy(); health != nil {
 				w.addNewPod(*health)
 			}
-			w.pass(10)
+			w.advance(10)
 			w.facts.Changes = freshness.Changes{db: w.now}
 			w.decide()
-			w.pass(60)
+			w.advance(60)
 			w.decide()
 			if early := w.reason() == v1alpha1.ReasonRolloutBlocked; early != (health != nil && health.CannotStart) {
 				t.Errorf("after a minute: %s", w.reason())
 			}
-			w.pass(3600)
-			w.facts.Rollout.Failed, w.obstacle = true, name
+			w.advance(3600)
+			w.facts.Rollout.Failed, w.diagnosis = true, name
 			if step := w.decide(); step.Stamp != "" || w.reason() != v1alpha1.ReasonRolloutBlocked || !w.stalled() {
 				t.Fatalf("after the deadline: %v, stalled: %t", w.steps, w.stalled())
 			}
@@ -134,26 +134,26 @@ func TestARolloutWhosePodsCannotStartIsLeftAloneUntilItIsUndone(t *testing.T) {
 }
 
 func TestAManualRestartDoesNotWaitForARolloutWhosePodsCannotStart(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.deploy()
 	w.addNewPod(freshness.Health{CannotStart: true})
-	w.pass(3600)
+	w.advance(3600)
 	w.facts.Manual = &v1alpha1.ManualRestart{RequestedBy: "dev", RequestedAt: metav1.NewMicroTime(w.now)}
 	w.kick()
 }
 
 func TestCrashingNewPodsStallTheRequestWithinAMinuteAndNoLonger(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
 	w.addNewPod(freshness.Health{})
 	w.now = w.decide().RecheckAt
 	next := w.decide().RecheckAt
-	w.pods[1].Crashing, w.obstacle = true, "Pod new exited with code 1"
+	w.pods[1].Crashing, w.diagnosis = true, "Pod new exited with code 1"
 	if next.Sub(w.now) > 30*time.Second {
 		t.Errorf("the next look comes after %s", next.Sub(w.now))
 	}
 	w.now = next
-	if w.decide(); w.reason() != v1alpha1.ReasonPodsCrashing || !w.stalled() || !strings.Contains(w.message(), w.obstacle) {
+	if w.decide(); w.reason() != v1alpha1.ReasonPodsCrashing || !w.stalled() || !strings.Contains(w.message(), w.diagnosis) {
 		t.Errorf("%s, stalled: %t: %s", w.reason(), w.stalled(), w.message())
 	}
 	if !stored.Restarting(&w.status) {
@@ -165,6 +165,6 @@ func TestCrashingNewPodsStallTheRequestWithinAMinuteAndNoLonger(t *testing.T) {
 	}
 }
 
-func (w *world) stalled() bool {
+func (w *fixture) stalled() bool {
 	return meta.IsStatusConditionTrue(w.status.Conditions, v1alpha1.ConditionStalled)
 }

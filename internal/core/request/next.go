@@ -39,8 +39,8 @@ type Step struct {
 	Status v1alpha1.KickRequestStatus
 	// Stamp is to be written to the Pod template once Status is stored; empty for no action.
 	Stamp string
-	// TakeBack is true if KICK's stamp is to be removed from an Argo Rollout once Status is stored.
-	TakeBack bool
+	// CancelRestart is true if KICK's stamp is to be removed from an Argo Rollout once Status is stored.
+	CancelRestart bool
 	// Delete is true if the request has outlived its time.
 	Delete bool
 	// RecheckAt is when to decide again if nothing happens before; zero for no need.
@@ -49,14 +49,14 @@ type Step struct {
 	ReportAt time.Time
 	// Checked are the changes that the Pods have for good, for Facts.Checked of later decisions.
 	Checked freshness.Changes
-	// Claim is what the restart counts against. It is valid for NeedRoom too.
-	Claim gate.Claim
-	// Awaited are the canaries that the request waits for. It is valid for NeedCanaryPods too.
-	Awaited []canary.Peer
-	// Departing names the terminating Pod whose end calls for the next decision, empty for none.
-	Departing string
-	// Caveat is set when the request ends with a source that the kubelets may not have read again.
-	Caveat string
+	// Claim is what the restart counts against. It is valid for NeedConcurrency too.
+	Claim gate.ConcurrencyClaim
+	// AwaitedCanaries are the canaries that the request waits for. It is valid for NeedCanaryPods too.
+	AwaitedCanaries []canary.Peer
+	// WatchPod names the terminating Pod whose end calls for the next decision, empty for none.
+	WatchPod string
+	// ImmutableWarning is set when the request ends with a source that the kubelets may not have read again.
+	ImmutableWarning string
 }
 
 // decision holds the input of one step. It is never modified: each action returns a status of its own.
@@ -82,7 +82,7 @@ func (d decision) step() Step {
 		return step
 	}
 	if !step.Status.Phase.Terminal() {
-		step.Claim = restartOf(d).claim(step.RecheckAt)
+		step.Claim = restartOf(d).concurrencyClaim(step.RecheckAt)
 	}
 	step.RecheckAt = instant.Earliest(step.RecheckAt, d.Soak.EndsAt)
 	changed := step.Status
@@ -92,7 +92,7 @@ func (d decision) step() Step {
 	if step.Stamp == "" && equality.Semantic.DeepEqual(d.before, &changed) {
 		step.Status = changed
 	} else {
-		d.move(step.Stamp != "").Enter(&step.Status)
+		d.transition(step.Stamp != "").Apply(&step.Status)
 	}
 	return d.markLongWait(step)
 }
@@ -100,68 +100,68 @@ func (d decision) step() Step {
 // act maps each situation to its action.
 func (d decision) act() Step {
 	switch d.Situation {
-	case assess.Unknown:
+	case assess.FactMissing:
 		return Step{Need: d.Need}
-	case assess.AtRest, assess.Failed, assess.FailureObsolete:
+	case assess.NothingToDo, assess.Failed, assess.FailureObsolete:
 		return d.retain()
 	case assess.TemplateOnly:
-		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly, d.Sentence())
+		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly, d.Message())
 	case assess.OwnPodsStale:
-		return d.wait(stored.OwnPodsStale.Phase, stored.OwnPodsStale.Reason, d.Sentence())
+		return d.wait(stored.OwnPodsStale.Phase, stored.OwnPodsStale.Reason, d.Message())
 	case assess.Unmanaged:
 		return d.endUnmanaged()
-	case assess.Sourceless:
+	case assess.NoSources:
 		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged,
 			"the workload does not use any Secret or ConfigMap that its policies watch, so there is nothing to restart it for")
-	case assess.Unread:
+	case assess.AwaitingFirstRead:
 		return d.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing,
 			"KICK is reading the workload's Secrets and ConfigMaps for the first time")
 	case assess.WithdrawnAfterFailure: // It fails again, or KICK would repeat a restart that was rolled back.
-		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonWithdrawn, withdrawn(d.WithdrawnBy)+", and the previous restart had failed")
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonWithdrawn, withdrawnMessage(d.WithdrawnBy)+", and the previous restart had failed")
 	case assess.Stale:
 		return restartOf(d).try()
-	case assess.Overtaking:
+	case assess.RestartDuringRollout:
 		return d.interrupt()
 	case assess.Draining:
 		return d.drain()
 	case assess.Soaking:
 		return d.soak()
 	case assess.Fresh:
-		return d.endUnlessPodsDisagree()
+		return d.endUnlessSecretAlternates()
 	case assess.Paused:
 		return d.awaitResume()
 	case assess.OtherRollout:
 		return d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress,
-			"waiting for the workload's current rollout to finish: "+awaited(d.facts))
-	case assess.Blocked:
-		return d.wait(stored.RolloutBlocked.Phase, stored.RolloutBlocked.Reason, d.impasse())
+			"waiting for the workload's current rollout to finish: "+rolloutMessage(d.facts))
+	case assess.OtherRolloutBlocked:
+		return d.wait(stored.RolloutBlocked.Phase, stored.RolloutBlocked.Reason, d.blockerMessage())
 	case assess.OwnRollout:
-		return d.follow()
-	case assess.PausedMidway:
+		return d.followRollout()
+	case assess.PausedDuringRestart:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPaused,
 			"the Deployment is paused in the middle of the restart; run kubectl rollout resume to let the restart continue")
 	case assess.AwaitingReplacement:
 		return d.awaitReplacement()
-	case assess.Stalling:
-		return d.takeBack()
+	case assess.EvictionsFailing:
+		return d.cancelRestart()
 	case assess.Stuck:
-		return d.giveUp()
+		return d.failStuckRollout()
 	case assess.StampRemoved:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping,
-			fmt.Sprintf(stampRemoved, removal(d.facts), whyGone(d.facts, d.Restart.Stamp)))
+			fmt.Sprintf(stampRemovedFormat, removalMessage(d.facts), removalCause(d.facts, d.Restart.Stamp)))
 	case assess.RolledBack:
-		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolledBack, fmt.Sprintf(rolledBack, whyGone(d.facts, d.Restart.Stamp)))
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolledBack, fmt.Sprintf(rolledBackFormat, removalCause(d.facts, d.Restart.Stamp)))
 	}
 	panic(fmt.Sprintf("the situation %d has no action", d.Situation))
 }
 
 // retain keeps an ended request for its time. It keeps observedGeneration current, because tools wait for that field.
 func (d decision) retain() Step {
-	fate, again := d.move(false).Retain(d.settings.TTL, d.settings.HistoryTTL)
+	retention, recheckAt := d.transition(false).Retain(d.settings.TTL, d.settings.HistoryTTL)
 	switch {
-	case fate == history.Acquit && d.facts.Scope.Managed():
-		return d.endWell()
-	case fate == history.Acquit:
+	case retention == history.ClearFailure && d.facts.Policy.Managed():
+		return d.endUpToDate()
+	case retention == history.ClearFailure:
 		return d.endUnmanaged()
 	}
 	status := *d.before.DeepCopy()
@@ -169,58 +169,58 @@ func (d decision) retain() Step {
 	for i := range status.Conditions {
 		status.Conditions[i].ObservedGeneration = d.facts.RequestGeneration
 		if d.TemplateUsedElsewhere { // The advice depends on the policies of the other workload.
-			status.Conditions[i].Message = words.Cut(d.Sentence(), maxMessage)
+			status.Conditions[i].Message = words.Truncate(d.Message(), maxMessage)
 		}
 	}
-	return Step{Status: status, RecheckAt: again, Delete: fate == history.Delete}
+	return Step{Status: status, RecheckAt: recheckAt, Delete: retention == history.Delete}
 }
 
 func (d decision) endUnmanaged() Step {
 	return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged, "no policy selects the workload, so KICK will not restart it")
 }
 
-func (d decision) endWell() Step {
+func (d decision) endUpToDate() Step {
 	phase, reason := v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh
-	if d.Ending.Restarted() {
+	if d.Completion.Restarted() {
 		phase, reason = v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded
-	} else if len(d.Except.Unreadable) > 0 {
+	} else if len(d.Unverified.ForbiddenSecrets) > 0 {
 		reason = v1alpha1.ReasonSecretsNotFollowed
 	}
-	step := d.end(phase, reason, d.Sentence())
-	step.Caveat = d.Except.Caveat()
+	step := d.end(phase, reason, d.Message())
+	step.ImmutableWarning = d.Unverified.ImmutableWarning()
 	return step
 }
 
 // interrupt restarts in the middle of KICK's own rollout. While the gate is closed, the request follows that rollout.
 func (d decision) interrupt() Step {
-	tried := restartOf(d).try()
-	if tried.Need != assess.NeedNothing || tried.Stamp != "" {
-		return tried
+	attempt := restartOf(d).try()
+	if attempt.Need != assess.NeedNothing || attempt.Stamp != "" {
+		return attempt
 	}
 	var step Step
-	switch gate := tried.Status.Ready().Message; {
-	case d.MayFix && d.Crashing:
-		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, fmt.Sprintf(fixWaits, gate))
-	case d.MayFix && meta.IsStatusConditionTrue(tried.Status.Conditions, v1alpha1.ConditionStalled):
-		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(fixIsBlocked, gate))
+	switch gate := attempt.Status.Ready().Message; {
+	case d.MayFixPods && d.Crashing:
+		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, fmt.Sprintf(fixWaitingFormat, gate))
+	case d.MayFixPods && meta.IsStatusConditionTrue(attempt.Status.Conditions, v1alpha1.ConditionStalled):
+		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(fixBlockedFormat, gate))
 	default:
-		step = d.follow()
+		step = d.followRollout()
 	}
-	step.RecheckAt = instant.Earliest(step.RecheckAt, tried.RecheckAt)
+	step.RecheckAt = instant.Earliest(step.RecheckAt, attempt.RecheckAt)
 	return step
 }
 
-// follow shows the progress of KICK's own rollout only once it is slow.
-func (d decision) follow() Step {
+// followRollout shows the progress of KICK's own rollout only once it is slow.
+func (d decision) followRollout() Step {
 	switch {
 	case d.Soak.Pending():
 		return d.soak()
 	case d.Crashing:
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, fmt.Sprintf(podsCrashing, awaited(d.facts)))
-	case d.Impasse != assess.Impasse{}:
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, d.impasse())
-	case d.Progress.Followed:
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, "the Pods are being replaced: "+awaited(d.facts))
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, fmt.Sprintf(podsCrashingFormat, rolloutMessage(d.facts)))
+	case d.Blocker != assess.RolloutBlocker{}:
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, d.blockerMessage())
+	case d.Progress.Tracked:
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, "the Pods are being replaced: "+rolloutMessage(d.facts))
 	default:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, "the Pods are being replaced")
 	}
@@ -229,14 +229,14 @@ func (d decision) follow() Step {
 // soak waits for the new Pods of a canary to last. Pods in a crash loop are ready for moments, which does not end the warning.
 func (d decision) soak() Step {
 	message := fmt.Sprintf("this workload is a canary, so its new Pods have to stay ready for %s (the soak time) before other "+
-		"workloads restart", d.facts.Scope.CanarySoak())
-	if pod := d.Soak.Restarted; pod != "" {
+		"workloads restart", d.facts.Policy.CanarySoak())
+	if pod := d.Soak.RestartedPod; pod != "" {
 		message += "; a container of Pod " + pod + " has restarted, so the soak time starts again"
 	}
 	switch {
 	case d.Stamp != assess.OnTemplate || !d.Stage.Executing():
 		return d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, message)
-	case d.Soak.Restarted != "" && d.before.Ready().Reason == v1alpha1.ReasonPodsCrashing:
+	case d.Soak.RestartedPod != "" && d.before.Ready().Reason == v1alpha1.ReasonPodsCrashing:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, message)
 	default:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonSoaking, message)
@@ -245,9 +245,9 @@ func (d decision) soak() Step {
 
 // drain waits for old Pods that shut down.
 func (d decision) drain() (step Step) {
-	message := "waiting for " + words.Count(len(d.Leaving.Pods), "old Pod", "old Pods") + " to finish shutting down"
+	message := "waiting for " + words.Plural(len(d.Terminating.Pods), "old Pod", "old Pods") + " to finish shutting down"
 	switch {
-	case !d.Ending.Restarted():
+	case !d.Completion.Restarted():
 		step = d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, message)
 	case d.Rollout.OnDelete:
 		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement, message)
@@ -256,7 +256,7 @@ func (d decision) drain() (step Step) {
 			step.Status.CurrentRollout.ReplacedAt = new(metav1.NewMicroTime(d.now))
 		}
 	}
-	step.Departing = d.Leaving.Slowest
+	step.WatchPod = d.Terminating.Slowest
 	return step
 }
 
@@ -265,7 +265,7 @@ func (d decision) awaitResume() Step {
 	step := d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonPaused,
 		"the Deployment is paused; after kubectl rollout resume, KICK restarts it if its Pods are still stale")
 	step.Status.Progress = nil
-	return d.warnOfCertificate(step)
+	return d.withCertificateWarning(step)
 }
 
 func (d decision) awaitReplacement() Step {
@@ -276,45 +276,45 @@ func (d decision) awaitReplacement() Step {
 	return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement, message)
 }
 
-// takeBack stops a restart that stalls the controller of Argo Rollouts. The gate holds the next one for the same reason.
-func (d decision) takeBack() Step {
+// cancelRestart stops a restart that stalls the controller of Argo Rollouts. The gate holds the next one for the same reason.
+func (d decision) cancelRestart() Step {
 	step := d.wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked,
-		"KICK is cancelling its restart by removing spec.restartAt: "+d.facts.Eviction.Stalled())
-	step.TakeBack = true
+		"KICK is cancelling its restart by removing spec.restartAt: "+d.facts.Eviction.OverlappingBudgetsMessage())
+	step.CancelRestart = true
 	return step
 }
 
-func (d decision) giveUp() Step {
-	if pod := d.Soak.Restarted; pod != "" {
+func (d decision) failStuckRollout() Step {
+	if pod := d.Soak.RestartedPod; pod != "" {
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutDeadlineExceeded, fmt.Sprintf(
 			"the new Pods of this canary never stayed ready for the soak time of %s: a container of Pod %s keeps restarting",
-			d.facts.Scope.CanarySoak(), pod))
+			d.facts.Policy.CanarySoak(), pod))
 	}
-	if d.Rollout.Failed && d.Rollout.Evicts {
-		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Rollout has not replaced its Pods: "+awaited(d.facts))
+	if d.Rollout.Failed && d.Rollout.RestartsByEviction {
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Rollout has not replaced its Pods: "+rolloutMessage(d.facts))
 	}
 	if d.Rollout.Failed {
-		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Deployment exceeded its progress deadline: "+awaited(d.facts))
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Deployment exceeded its progress deadline: "+rolloutMessage(d.facts))
 	}
 	return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutDeadlineExceeded,
 		fmt.Sprintf("the rollout has made no progress for %s (the policy's rolloutDeadline): %s",
-			d.facts.Scope.RolloutDeadline(), awaited(d.facts)))
+			d.facts.Policy.RolloutDeadline(), rolloutMessage(d.facts)))
 }
 
-// move describes the decision to the history.
-func (d decision) move(stamps bool) history.Move {
+// transition describes the decision to the history.
+func (d decision) transition(stamps bool) history.Transition {
 	manual := d.facts.Manual.DeepCopy()
 	if manual != nil && d.settings.OverrideUnchecked {
 		manual.DropOverrides()
 	}
-	move := history.Move{Before: d.before, Assessment: d.Assessment, Stamps: stamps, Wish: manual, Now: d.now}
+	transition := history.Transition{Before: d.before, Assessment: d.Assessment, Restarts: stamps, Manual: manual, Now: d.now}
 	if proceed, current := d.facts.Proceed, d.before.CurrentRollout; proceed != nil && current != nil && proceed.Stamp == current.ID() {
-		move.Proceed = &v1alpha1.CanaryPassage{
+		transition.Proceed = &v1alpha1.CanaryPassage{
 			Canary: d.facts.Target, RequestedBy: proceed.RequestedBy, Override: proceed.Override && !d.settings.OverrideUnchecked,
 		}
 	}
 	if stamps {
-		move.Passages, move.Overwrites = restartOf(d).passages(), restartOf(d).scheduled()
+		transition.Bypasses, transition.ReplacedRestartAt = restartOf(d).gateBypasses(), restartOf(d).scheduledRestartAt()
 	}
-	return move
+	return transition
 }

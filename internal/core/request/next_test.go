@@ -18,10 +18,10 @@ import (
 )
 
 func TestAChangeLeadsToOneRestart(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
 	w.decide()
-	w.pass(5)
+	w.advance(5)
 	w.complete()
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Succeeded/Succeeded")
@@ -36,12 +36,12 @@ func TestAChangeLeadsToOneRestart(t *testing.T) {
 	}
 }
 
-func TestOnlyTheProgressOfASlowRolloutIsTold(t *testing.T) {
-	w := newWorld(t)
+func TestOnlyTheProgressOfASlowRolloutIsReported(t *testing.T) {
+	w := newFixture(t)
 	w.kick()
 	w.decide()
 	quick := w.status
-	w.pass(10)
+	w.advance(10)
 	w.facts.Rollout.Message = "1 of 2 replicas are updated"
 	step := w.decide()
 	if diff := cmp.Diff(quick, w.status); diff != "" {
@@ -56,7 +56,7 @@ func TestOnlyTheProgressOfASlowRolloutIsTold(t *testing.T) {
 }
 
 func TestARestartIsNotRepeated(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.now = at(60.000001)
 	w.kick()
 	w.complete()
@@ -66,24 +66,24 @@ func TestARestartIsNotRepeated(t *testing.T) {
 }
 
 func TestAChangeDuringTheRolloutLeadsToOneMoreAfterIt(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
-	w.pass(1)
+	w.advance(1)
 	w.facts.Changes = freshness.Changes{db: w.now}
 	w.decide() // in progress: no second stamp yet
-	w.pass(1)
+	w.advance(1)
 	w.complete()
 	w.startPods(61)
 	w.kick()
-	w.pass(5)
+	w.advance(5)
 	w.complete()
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Stamping", "Succeeded/Succeeded")
 }
 
 func TestTerminalRequests(t *testing.T) {
-	ended := func(t *testing.T) *world {
-		w := newWorld(t)
+	ended := func(t *testing.T) *fixture {
+		w := newFixture(t)
 		w.kick()
 		w.complete()
 		w.decide()
@@ -95,21 +95,21 @@ func TestTerminalRequests(t *testing.T) {
 		if step := w.decide(); step.Delete || !step.RecheckAt.Equal(w.status.CompletedAt.Add(settings.TTL)) {
 			t.Errorf("deleted %v, recheck at %s", step.Delete, step.RecheckAt)
 		}
-		w.pass(3601)
+		w.advance(3601)
 		if step := w.decide(); !step.Delete {
 			t.Error("not deleted after its time")
 		}
 	})
 	t.Run("are opened by a change they do not cover", func(t *testing.T) {
 		w := ended(t)
-		w.pass(60)
+		w.advance(60)
 		w.facts.Changes = freshness.Changes{db: w.now}
 		w.kick()
 		w.expect("Executing/Stamping")
 	})
 	t.Run("are opened by an older change of a source that came into scope, and find it fresh", func(t *testing.T) {
 		w := ended(t)
-		w.pass(60)
+		w.advance(60)
 		w.facts.Changes[deps.Source{Kind: v1alpha1.Secret, Name: "old"}] = at(-3600)
 		w.decide()
 		w.expect("NoLongerRequired/AlreadyFresh")
@@ -123,12 +123,12 @@ func TestTerminalRequests(t *testing.T) {
 	})
 	t.Run("say that nobody restarts a workload that no policy selects", func(t *testing.T) {
 		w := ended(t)
-		w.facts.Scope = policy.Scope{}
-		w.pass(60)
-		w.ask("alice", false)
+		w.facts.Policy = policy.Effective{}
+		w.advance(60)
+		w.requestManualRestart("alice", false)
 		w.facts.RequestGeneration = 2
 		w.decide()
-		w.pass(60)
+		w.advance(60)
 		w.decide()
 		w.expect("NoLongerRequired/NotManaged", "NoLongerRequired/NotManaged")
 		w.expectObserved(2)
@@ -138,14 +138,14 @@ func TestTerminalRequests(t *testing.T) {
 	})
 	t.Run("stay closed for a change delivered twice", func(t *testing.T) {
 		w := ended(t)
-		w.pass(60)
+		w.advance(60)
 		w.decide()
 		w.expect("Succeeded/Succeeded")
 	})
 }
 
 // expectObserved: tools that go by kstatus wait until status and conditions are about the present spec.
-func (w *world) expectObserved(generation int64) {
+func (w *fixture) expectObserved(generation int64) {
 	w.t.Helper()
 	if w.status.ObservedGeneration != generation {
 		w.t.Errorf("the status is about generation %d", w.status.ObservedGeneration)
@@ -159,79 +159,79 @@ func (w *world) expectObserved(generation int64) {
 
 func TestWaiting(t *testing.T) {
 	cases := map[string]struct {
-		change func(*world)
+		change func(*fixture)
 		want   string
 	}{
 		"a suspended policy parks the request": {
-			func(w *world) { w.manage(true) }, "WaitingForGate/PolicySuspended",
+			func(w *fixture) { w.manage(true) }, "WaitingForGate/PolicySuspended",
 		},
 		"a rollout in progress goes first": {
-			func(w *world) { w.facts.Rollout = rollout.State{Message: "1 of 3"} }, "WaitingForRollout/RolloutInProgress",
+			func(w *fixture) { w.facts.Rollout = rollout.State{Message: "1 of 3"} }, "WaitingForRollout/RolloutInProgress",
 		},
 		"a paused Deployment is left alone": {
-			func(w *world) { w.facts.Rollout.Paused = true }, "WaitingForRollout/Paused",
+			func(w *fixture) { w.facts.Rollout.Paused = true }, "WaitingForRollout/Paused",
 		},
 		"a Deployment that was paused during a rollout is left alone": {
-			func(w *world) { w.facts.Rollout = rollout.State{Paused: true, Message: "1 of 3"} }, "WaitingForRollout/Paused",
+			func(w *fixture) { w.facts.Rollout = rollout.State{Paused: true, Message: "1 of 3"} }, "WaitingForRollout/Paused",
 		},
 		"no policy selects the workload": {
-			func(w *world) { w.facts.Scope = policy.Scope{} }, "NoLongerRequired/NotManaged",
+			func(w *fixture) { w.facts.Policy = policy.Effective{} }, "NoLongerRequired/NotManaged",
 		},
 		"the sources are not observed yet": {
-			func(w *world) { w.facts.Changes, w.facts.Unobserved = nil, []string{"the Secret db"} }, "Pending/Progressing",
+			func(w *fixture) { w.facts.Changes, w.facts.NeverRead = nil, []string{"the Secret db"} }, "Pending/Progressing",
 		},
 		"no source is in scope": {
-			func(w *world) { w.facts.Changes = nil }, "NoLongerRequired/NotManaged",
+			func(w *fixture) { w.facts.Changes = nil }, "NoLongerRequired/NotManaged",
 		},
 		"the Pods are newer than the change": {
-			func(w *world) { w.startPods(60) }, "NoLongerRequired/AlreadyFresh",
+			func(w *fixture) { w.startPods(60) }, "NoLongerRequired/AlreadyFresh",
 		},
 		"the Pods are newer than the change, and a policy is suspended": {
-			func(w *world) { w.startPods(60); w.manage(true) }, "NoLongerRequired/AlreadyFresh",
+			func(w *fixture) { w.startPods(60); w.manage(true) }, "NoLongerRequired/AlreadyFresh",
 		},
 		"the Pods are newer than the change, and no window is open": {
-			func(w *world) { w.startPods(60); w.manageBy(frozen()) }, "NoLongerRequired/AlreadyFresh",
+			func(w *fixture) { w.startPods(60); w.manageBy(frozen()) }, "NoLongerRequired/AlreadyFresh",
 		},
 		"the Pods are newer than the change, and the Deployment is paused": {
-			func(w *world) { w.startPods(60); w.facts.Rollout.Paused = true }, "NoLongerRequired/AlreadyFresh",
+			func(w *fixture) { w.startPods(60); w.facts.Rollout.Paused = true }, "NoLongerRequired/AlreadyFresh",
 		},
 		"the Pods are newer than the change, and a rollout of somebody else is stuck": {
-			func(w *world) {
+			func(w *fixture) {
 				w.startPods(60)
 				w.facts.Rollout = rollout.State{Failed: true, Message: "1 of 3"}
 			}, "NoLongerRequired/AlreadyFresh",
 		},
 		"the Pods are newer than the change, and the Deployment is paused during a rollout": {
-			func(w *world) {
+			func(w *fixture) {
 				w.startPods(60)
 				w.facts.Rollout = rollout.State{Paused: true, Message: "1 of 3"}
 			}, "NoLongerRequired/AlreadyFresh",
 		},
 		"the template of a rollout that is stuck is newer than the change, and some Pod is not": {
-			func(w *world) {
+			func(w *fixture) {
 				w.revision.CreatedAt = at(60)
 				w.facts.Rollout = rollout.State{Failed: true, Message: "1 of 3"}
 			}, "WaitingForRollout/RolloutInProgress",
 		},
 		"a rollout in progress goes first while no window is open": {
-			func(w *world) {
+			func(w *fixture) {
 				w.manageBy(frozen())
 				w.facts.Rollout = rollout.State{Message: "1 of 3"}
 			}, "WaitingForRollout/RolloutInProgress",
 		},
 		"a rollout that is stuck without the change waits for its window": {
-			func(w *world) {
+			func(w *fixture) {
 				w.manageBy(frozen())
 				w.facts.Rollout = rollout.State{Failed: true, Message: "1 of 3"}
 			}, "WaitingForGate/OutsideSchedule",
 		},
 		"the rollout is newer than the change": {
-			func(w *world) { w.revision.CreatedAt = at(60); w.startPods(60) }, "NoLongerRequired/AlreadyFresh",
+			func(w *fixture) { w.revision.CreatedAt = at(60); w.startPods(60) }, "NoLongerRequired/AlreadyFresh",
 		},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			tc.change(w)
 			if step := w.decide(); step.Stamp != "" {
 				t.Errorf("stamped %s", step.Stamp)
@@ -241,8 +241,8 @@ func TestWaiting(t *testing.T) {
 	}
 }
 
-func TestASuspendedPolicyDoesNotHideARolloutUnderWay(t *testing.T) {
-	w := newWorld(t)
+func TestASuspendedPolicyDoesNotHideARolloutInProgress(t *testing.T) {
+	w := newFixture(t)
 	w.kick()
 	w.manage(true)
 	w.complete()
@@ -251,8 +251,8 @@ func TestASuspendedPolicyDoesNotHideARolloutUnderWay(t *testing.T) {
 }
 
 // I2: a replica that was behind may have taken a restart under way for that of somebody else.
-func TestARestartByHandIsFollowedAgainThatWasTakenForAnother(t *testing.T) {
-	w := newWorld(t)
+func TestAManualRestartMistakenForAnotherIsFollowedAgain(t *testing.T) {
+	w := newFixture(t)
 	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
 	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
@@ -262,36 +262,36 @@ func TestARestartByHandIsFollowedAgainThatWasTakenForAnother(t *testing.T) {
 }
 
 func TestOnDeleteIsStampedOnceAndEndsWithTheLastOldPod(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
 	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
-	w.pass(300)
+	w.advance(300)
 	w.facts.Changes = freshness.Changes{db: w.now}
 	w.decide()
-	w.pass(10)
+	w.advance(10)
 	w.startPods(w.now.Sub(noon).Seconds())
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement", "Executing/AwaitingManualReplacement", "Succeeded/Succeeded")
 }
 
-func TestReplacementByHandIsWaitedForWithoutAPolicyToo(t *testing.T) {
-	w := newWorld(t)
+func TestManualReplacementIsAwaitedWithoutAPolicy(t *testing.T) {
+	w := newFixture(t)
 	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
 	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
-	w.facts.Scope, w.facts.Changes = policy.Scope{}, nil // the policy is deleted
-	w.pass(10)
+	w.facts.Policy, w.facts.Changes = policy.Effective{}, nil // the policy is deleted
+	w.advance(10)
 	w.decide()
 	w.startPods(w.now.Sub(noon).Seconds())
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement", "Executing/AwaitingManualReplacement", "Succeeded/Succeeded")
 }
 
-func TestAReplicaThatIsBehindDoesNotEndTheReplacementByHand(t *testing.T) {
-	w := newWorld(t)
+func TestALaggingReplicaDoesNotEndManualReplacement(t *testing.T) {
+	w := newFixture(t)
 	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
 	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
@@ -300,13 +300,13 @@ func TestAReplicaThatIsBehindDoesNotEndTheReplacementByHand(t *testing.T) {
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement")
 }
 
-func TestTheDeadlineBeginsWhenPodsAreNoLongerReplacedByHand(t *testing.T) {
-	w := newWorld(t)
+func TestTheDeadlineStartsWhenTheStrategyIsNoLongerOnDelete(t *testing.T) {
+	w := newFixture(t)
 	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
 	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
-	w.pass(3600)
+	w.advance(3600)
 	w.facts.Rollout = rollout.State{Message: "0 of 1"} // the strategy is RollingUpdate now
 	w.facts.Changes = freshness.Changes{db: w.now}
 	w.decide()
@@ -315,48 +315,48 @@ func TestTheDeadlineBeginsWhenPodsAreNoLongerReplacedByHand(t *testing.T) {
 
 func TestAWorkloadWithoutARequestGetsOneOnlyForStalePods(t *testing.T) {
 	for name, tc := range map[string]struct {
-		change func(*world)
+		change func(*fixture)
 		want   bool
 	}{
-		"stale Pods":       {func(*world) {}, true},
-		"fresh Pods":       {func(w *world) { w.startPods(60) }, false},
-		"not managed":      {func(w *world) { w.facts.Scope = policy.Scope{} }, false},
-		"rolling out":      {func(w *world) { w.facts.Rollout.Complete = false }, false},
-		"suspended policy": {func(w *world) { w.manage(true) }, true},
+		"stale Pods":       {func(*fixture) {}, true},
+		"fresh Pods":       {func(w *fixture) { w.startPods(60) }, false},
+		"not managed":      {func(w *fixture) { w.facts.Policy = policy.Effective{} }, false},
+		"rolling out":      {func(w *fixture) { w.facts.Rollout.Complete = false }, false},
+		"suspended policy": {func(w *fixture) { w.manage(true) }, true},
 		"stale Pods below a partition, with a template older than the change": {
-			func(w *world) { w.facts.Rollout.Partial = true }, true,
+			func(w *fixture) { w.facts.Rollout.Partitioned = true }, true,
 		},
 		"stale Pods below a partition, with a template newer than the change": {
-			func(w *world) {
-				w.facts.Rollout.Partial = true
+			func(w *fixture) {
+				w.facts.Rollout.Partitioned = true
 				w.revision.CreatedAt = at(62)
 			}, false,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			tc.change(w)
 			w.facts = w.gathered()
-			if got := assess.Of(nil, &w.facts, time.Hour, w.now); (len(got.Reopens) > 0) != tc.want || got.Need != assess.NeedNothing {
-				t.Errorf("it opens for %v (need %v)", got.Reopens, got.Need)
+			if got := assess.Of(nil, &w.facts, time.Hour, w.now); (len(got.ReopenedBy) > 0) != tc.want || got.Need != assess.NeedNothing {
+				t.Errorf("it opens for %v (need %v)", got.ReopenedBy, got.Need)
 			}
 		})
 	}
 }
 
 func TestARestartWaitsUntilEverySourceIsRead(t *testing.T) {
-	w := newWorld(t)
-	w.facts.Unread = []string{"the Secret db"}
+	w := newFixture(t)
+	w.facts.NewerVersionUnread = []string{"the Secret db"}
 	if step := w.decide(); !step.RecheckAt.After(w.now) {
 		t.Error("nothing wakes the request")
 	}
-	w.facts.Unread = nil
+	w.facts.NewerVersionUnread = nil
 	w.kick()
 	w.expect("Pending/Progressing", "Executing/Stamping")
 }
 
-func TestWhatTheGateSaysIsBounded(t *testing.T) {
-	w := newWorld(t)
+func TestTheGateMessageIsBounded(t *testing.T) {
+	w := newFixture(t)
 	w.facts.Missing = []string{strings.Repeat("ü", 2000)}
 	w.decide()
 	if got := w.status.Gate.Message; len(got) > 1024 || !utf8.ValidString(got) {
@@ -365,16 +365,16 @@ func TestWhatTheGateSaysIsBounded(t *testing.T) {
 }
 
 func TestARestartThatWasPausedIsNotOverdueWhenItIsResumed(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
 	w.decide()
-	w.pass(5)
+	w.advance(5)
 	w.facts.Rollout = rollout.State{Paused: true, Message: "1 of 2 replicas are updated"}
 	w.decide()
-	w.pass(3600)
+	w.advance(3600)
 	w.facts.Rollout = rollout.State{Message: "1 of 2 replicas are updated"}
 	w.decide()
-	w.pass(20)
+	w.advance(20)
 	w.complete()
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Paused", "Executing/RollingOut", "Succeeded/Succeeded")
@@ -382,10 +382,10 @@ func TestARestartThatWasPausedIsNotOverdueWhenItIsResumed(t *testing.T) {
 
 // No restart reaches Pods that a partition keeps on an older template.
 func TestPodsBelowAPartitionAreNoReasonToRestartTheOthers(t *testing.T) {
-	w := newWorld(t)
-	w.facts.Rollout.Partial = true
+	w := newFixture(t)
+	w.facts.Rollout.Partitioned = true
 	w.revision = rollout.Revision{Name: "web-2", CreatedAt: at(62)}
-	w.pass(60)
+	w.advance(60)
 	w.decide()
 	w.expect("NoLongerRequired/AlreadyFresh")
 }
@@ -394,14 +394,14 @@ func TestPodsBelowAPartitionAreNoReasonToRestartTheOthers(t *testing.T) {
 func TestPodsThatAPartitionHasKeptAreRestartedWhenTheirTemplateIsBack(t *testing.T) {
 	for name, partial := range map[string]bool{"the partition stays": true, "the partition goes with the canary": false} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
-			w.facts.Rollout = rollout.State{Complete: true, Partial: true}
+			w := newFixture(t)
+			w.facts.Rollout = rollout.State{Complete: true, Partitioned: true}
 			w.revision = rollout.Revision{Name: "web-2", CreatedAt: at(62)}
-			w.pass(60)
+			w.advance(60)
 			w.decide()
-			w.facts.Rollout = rollout.State{Complete: true, Partial: partial}
+			w.facts.Rollout = rollout.State{Complete: true, Partitioned: partial}
 			w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-			w.pass(60)
+			w.advance(60)
 			w.kick()
 			w.complete()
 			w.decide()
@@ -411,15 +411,15 @@ func TestPodsThatAPartitionHasKeptAreRestartedWhenTheirTemplateIsBack(t *testing
 }
 
 // Who rolls a restart of KICK's own back above a partition does not get it again.
-func TestARestartAboveAPartitionThatIsTakenBackIsNotMadeAgain(t *testing.T) {
-	w := newWorld(t)
-	w.facts.Rollout = rollout.State{Complete: true, Partial: true}
+func TestARolledBackRestartAboveAPartitionIsNotRepeated(t *testing.T) {
+	w := newFixture(t)
+	w.facts.Rollout = rollout.State{Complete: true, Partitioned: true}
 	w.kick()
-	w.facts.Rollout = rollout.State{Complete: true, Partial: true}
-	w.pass(60)
+	w.facts.Rollout = rollout.State{Complete: true, Partitioned: true}
+	w.advance(60)
 	w.decide()
 	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-	w.pass(60)
+	w.advance(60)
 	w.decide()
 	w.expect("Executing/Stamping", "Succeeded/Succeeded", "Succeeded/Succeeded")
 }
@@ -427,33 +427,33 @@ func TestARestartAboveAPartitionThatIsTakenBackIsNotMadeAgain(t *testing.T) {
 // A workload that was made anew has taken over Pods that are older than it. The process that saw that has put a restart on record, which
 // waits, and another one leads when the window opens.
 func TestARestartThatHasWaitedIsNotDismissedForTheAgeOfTheWorkload(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.manageBy(frozen())
 	w.decide()
 	w.facts.CreatedAt, w.facts.Checked.Through = at(70), at(70)
-	w.pass(600)
+	w.advance(600)
 	w.manage(false)
 	w.decide()
-	w.pass(1)
+	w.advance(1)
 	w.kick() // The process died before it had written the stamp.
 	w.expect("WaitingForGate/OutsideSchedule", "Executing/Stamping", "Executing/Stamping")
 }
 
 // As above, where it waited for a rollout.
 func TestARestartThatHasWaitedForARolloutIsNotDismissedForTheAgeOfTheWorkload(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.facts.Rollout.Paused = true
 	w.decide()
 	w.facts.Rollout.Paused = false
 	w.facts.CreatedAt, w.facts.Checked.Through = at(70), at(70)
-	w.pass(600)
+	w.advance(600)
 	w.decide()
-	w.pass(1)
+	w.advance(1)
 	w.kick()
 }
 
 func TestAWorkloadThatHasTakenOverItsRevisionIsWaitedFor(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.facts.CreatedAt = at(50) // kubectl delete --cascade=orphan, and made anew
 	w.facts.Rollout = rollout.State{Message: "0 of 1 replicas are available"}
 	w.revision.CreatedAt = at(-3600)
@@ -463,20 +463,20 @@ func TestAWorkloadThatHasTakenOverItsRevisionIsWaitedFor(t *testing.T) {
 
 // The Pods of an earlier restart were replaced long ago. A later change waits for its window when the policy is deleted.
 func TestARestartThatHasEndedDoesNotSucceedOnceMore(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
 	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
-	w.pass(60)
+	w.advance(60)
 	w.startPods(121)
 	w.decide()
-	w.pass(600)
+	w.advance(600)
 	w.facts.Changes = freshness.Changes{db: w.now}
 	w.manageBy(frozen())
 	w.decide()
-	w.pass(60)
-	w.facts.Scope, w.facts.Changes = policy.Scope{}, nil
+	w.advance(60)
+	w.facts.Policy, w.facts.Changes = policy.Effective{}, nil
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement", "Succeeded/Succeeded", "WaitingForGate/OutsideSchedule",
 		"NoLongerRequired/NotManaged")

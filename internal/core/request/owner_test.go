@@ -31,21 +31,21 @@ func ownedBy(edits ...func(*gitops.Application)) gitops.Facts {
 	return gitops.Facts{
 		Workload: w,
 		ArgoCD: gitops.ArgoCD{
-			Availability: gitops.Availability{Presence: gitops.Readable},
-			Applications: []gitops.Application{a},
-			Planes:       map[string]gitops.Plane{"argocd": {Projects: map[string]gitops.Project{"default": {Name: "default"}}}},
+			Availability:  gitops.Availability{Presence: gitops.Available},
+			Applications:  []gitops.Application{a},
+			ControlPlanes: map[string]gitops.ControlPlane{"argocd": {Projects: map[string]gitops.Project{"default": {Name: "default"}}}},
 		},
 		Flux: gitops.Flux{Availability: gitops.Availability{Presence: gitops.Absent}},
 	}
 }
 
-func asksArgoCD() v1alpha1.KickPolicySpec {
+func waitsForArgoCD() v1alpha1.KickPolicySpec {
 	return v1alpha1.KickPolicySpec{GitOps: v1alpha1.GitOps{Provider: v1alpha1.ProviderArgoCD}}
 }
 
 func TestARestartWaitsForItsOwnerAndShowsIt(t *testing.T) {
-	w := newWorld(t)
-	w.manageBy(asksArgoCD())
+	w := newFixture(t)
+	w.manageBy(waitsForArgoCD())
 	w.facts.Owners = ownedBy(func(a *gitops.Application) { a.Destination = gitops.Destination{} })
 	w.decide()
 	if w.status.Owner != nil {
@@ -69,9 +69,9 @@ func TestARestartWaitsForItsOwnerAndShowsIt(t *testing.T) {
 }
 
 // A cached owner may be in sync when the owner itself is at work already.
-func TestTheOwnerIsJudgedAgainByWhatTheAPIServerSays(t *testing.T) {
-	w := newWorld(t)
-	w.manageBy(asksArgoCD())
+func TestTheOwnerIsCheckedAgainWithALiveRead(t *testing.T) {
+	w := newFixture(t)
+	w.manageBy(waitsForArgoCD())
 	w.facts.Owners = ownedBy()
 	live := ownedBy(func(a *gitops.Application) { a.Operation = &gitops.Operation{} })
 	step := decideLive(t, w, live)
@@ -81,7 +81,7 @@ func TestTheOwnerIsJudgedAgainByWhatTheAPIServerSays(t *testing.T) {
 }
 
 // decideLive runs Next, with other facts about the owner once a live look was asked for.
-func decideLive(t rapid.TB, w *world, live gitops.Facts) request.Step {
+func decideLive(t rapid.TB, w *fixture, live gitops.Facts) request.Step {
 	facts := w.gathered()
 	for range 6 {
 		step := request.Next(w.status, facts, settings, w.now)
@@ -90,10 +90,10 @@ func decideLive(t rapid.TB, w *world, live gitops.Facts) request.Step {
 			panic("these tests have no budgets and no canaries")
 		case assess.NeedLive:
 			facts.Live, facts.Owners = true, live
-		case assess.NeedRoom:
-			facts.Room = assess.Room{Asked: true}
-		case assess.NeedObstacle:
-			facts.Obstacle.Asked = true
+		case assess.NeedConcurrency:
+			facts.Concurrency = assess.Concurrency{Checked: true}
+		case assess.NeedDiagnosis:
+			facts.Diagnosis.Checked = true
 		case assess.NeedNothing:
 			return step
 		}
@@ -102,18 +102,18 @@ func decideLive(t rapid.TB, w *world, live gitops.Facts) request.Step {
 	return request.Step{}
 }
 
-// daily is a window that begins at an hour of each day, and its state in plain arithmetic.
-type daily struct {
+// dailyWindow is a window that begins at an hour of each day, and its state in plain arithmetic.
+type dailyWindow struct {
 	allow       bool
 	hour, hours int
 }
 
-func drawDaily(t *rapid.T) daily {
-	return daily{rapid.Bool().Draw(t, "allow"), rapid.IntRange(0, 23).Draw(t, "hour"), rapid.IntRange(1, 23).Draw(t, "hours")}
+func drawDailyWindow(t *rapid.T) dailyWindow {
+	return dailyWindow{rapid.Bool().Draw(t, "allow"), rapid.IntRange(0, 23).Draw(t, "hour"), rapid.IntRange(1, 23).Draw(t, "hours")}
 }
 
 // active reports whether the window is active; instants on a boundary are not asked.
-func (d daily) active(at time.Time) bool {
+func (d dailyWindow) active(at time.Time) bool {
 	since := at.UTC().Hour() - d.hour
 	if since < 0 {
 		since += 24
@@ -122,7 +122,7 @@ func (d daily) active(at time.Time) bool {
 }
 
 // open reports whether windows permit a restart.
-func open(windows []daily, at time.Time) bool {
+func open(windows []dailyWindow, at time.Time) bool {
 	allowing, allowed := false, false
 	for _, d := range windows {
 		if !d.allow && d.active(at) {
@@ -133,13 +133,13 @@ func open(windows []daily, at time.Time) bool {
 	return allowed || !allowing
 }
 
-// claim is an object that may own the workload: what is known of it in plain words.
-type claim struct {
+// ownerState is an object that may own the workload: what is known of it in plain words.
+type ownerState struct {
 	owns, active, synced bool
 }
 
-func drawClaim(t *rapid.T) claim {
-	return claim{
+func drawOwnerState(t *rapid.T) ownerState {
+	return ownerState{
 		owns: rapid.Bool().Draw(t, "owns"), active: rapid.IntRange(0, 4).Draw(t, "active") > 0, synced: rapid.IntRange(0, 2).Draw(t, "synced") > 0,
 	}
 }
@@ -147,20 +147,20 @@ func drawClaim(t *rapid.T) claim {
 // cluster is what a random cluster says of the workload.
 type cluster struct {
 	argo, flux           gitops.Presence
-	applications, fluxes []claim
+	applications, fluxes []ownerState
 	project              bool
-	windows              []daily
+	windows              []dailyWindow
 }
 
 func drawCluster(t *rapid.T) cluster {
-	presences := []gitops.Presence{gitops.Readable, gitops.Readable, gitops.Readable, gitops.Absent, gitops.Unreadable}
+	presences := []gitops.Presence{gitops.Available, gitops.Available, gitops.Available, gitops.Absent, gitops.Unavailable}
 	return cluster{
 		argo:         rapid.SampledFrom(presences).Draw(t, "Argo CD"),
 		flux:         rapid.SampledFrom(presences).Draw(t, "Flux"),
-		applications: rapid.SliceOfN(rapid.Custom(drawClaim), 0, 2).Draw(t, "applications"),
-		fluxes:       rapid.SliceOfN(rapid.Custom(drawClaim), 0, 2).Draw(t, "objects of Flux"),
+		applications: rapid.SliceOfN(rapid.Custom(drawOwnerState), 0, 2).Draw(t, "applications"),
+		fluxes:       rapid.SliceOfN(rapid.Custom(drawOwnerState), 0, 2).Draw(t, "objects of Flux"),
 		project:      rapid.IntRange(0, 5).Draw(t, "project") > 0,
-		windows:      rapid.SliceOfN(rapid.Custom(drawDaily), 0, 2).Draw(t, "sync windows"),
+		windows:      rapid.SliceOfN(rapid.Custom(drawDailyWindow), 0, 2).Draw(t, "sync windows"),
 	}
 }
 
@@ -173,10 +173,10 @@ func (c cluster) facts(t *rapid.T) gitops.Facts {
 	for i, claim := range c.applications {
 		a := ownedBy().ArgoCD.Applications[0]
 		a.Name = fmt.Sprint("a", i)
-		spoil(t, claim.owns, func() { a.Workloads = nil }, func() { a.Destination = gitops.Destination{Name: "far"} })
-		spoil(t, claim.active, func() { a.Deleting = true }, func() { a.SkipReconcile = true })
-		spoil(t, claim.synced, func() { a.Operation = &gitops.Operation{} }, func() { a.Sync.Status = "OutOfSync" },
-			func() { a.RefreshRequested = true }, func() { a.Sync.Outdated = true })
+		breakUnless(t, claim.owns, func() { a.Workloads = nil }, func() { a.Destination = gitops.Destination{Name: "far"} })
+		breakUnless(t, claim.active, func() { a.Deleting = true }, func() { a.SkipReconcile = true })
+		breakUnless(t, claim.synced, func() { a.Operation = &gitops.Operation{} }, func() { a.Sync.Status = "OutOfSync" },
+			func() { a.RefreshRequested = true }, func() { a.Sync.SpecChanged = true })
 		facts.ArgoCD.Applications = append(facts.ArgoCD.Applications, a)
 	}
 	for i, claim := range c.fluxes {
@@ -184,9 +184,9 @@ func (c cluster) facts(t *rapid.T) gitops.Facts {
 			Kind: gitops.Kustomization, Namespace: "flux-system", Name: fmt.Sprint("k", i), Inventory: []gitops.ID{id}, HasInventory: true,
 			Ready: gitops.Condition{Status: "True"},
 		}
-		spoil(t, claim.owns, func() { o.Inventory = nil }, func() { o.Remote = true })
-		spoil(t, claim.active, func() { o.Deleting = true }, func() { o.Suspended = true })
-		spoil(t, claim.synced, func() { o.Generation = 2 }, func() { o.Reconciling.Status = "True" }, func() { o.Ready.Status = "Unknown" })
+		breakUnless(t, claim.owns, func() { o.Inventory = nil }, func() { o.Remote = true })
+		breakUnless(t, claim.active, func() { o.Deleting = true }, func() { o.Suspended = true })
+		breakUnless(t, claim.synced, func() { o.Generation = 2 }, func() { o.Reconciling.Status = "True" }, func() { o.Ready.Status = "Unknown" })
 		facts.Flux.Objects = append(facts.Flux.Objects, o)
 	}
 	project := gitops.Project{Name: "default"}
@@ -199,11 +199,11 @@ func (c cluster) facts(t *rapid.T) gitops.Facts {
 	if !c.project {
 		project.Name = "other"
 	}
-	facts.ArgoCD.Planes = map[string]gitops.Plane{"argocd": {Projects: map[string]gitops.Project{project.Name: project}}}
+	facts.ArgoCD.ControlPlanes = map[string]gitops.ControlPlane{"argocd": {Projects: map[string]gitops.Project{project.Name: project}}}
 	return facts
 }
 
-func spoil(t *rapid.T, good bool, ways ...func()) {
+func breakUnless(t *rapid.T, good bool, ways ...func()) {
 	if !good {
 		rapid.SampledFrom(ways).Draw(t, "way")()
 	}
@@ -213,19 +213,19 @@ func spoil(t *rapid.T, good bool, ways ...func()) {
 func (c cluster) permits(gitOps v1alpha1.GitOps, at time.Time) bool {
 	asksArgo := gitOps.Provider == v1alpha1.ProviderArgoCD || gitOps.Provider == v1alpha1.ProviderAuto
 	asksFlux := gitOps.Provider == v1alpha1.ProviderFlux || gitOps.Provider == v1alpha1.ProviderAuto
-	if asksArgo && c.argo == gitops.Unreadable || asksFlux && c.flux == gitops.Unreadable {
+	if asksArgo && c.argo == gitops.Unavailable || asksFlux && c.flux == gitops.Unavailable {
 		return false
 	}
-	var owners []claim
+	var owners []ownerState
 	windows := true
-	if asksArgo && c.argo == gitops.Readable {
+	if asksArgo && c.argo == gitops.Available {
 		for _, claim := range c.applications {
 			if claim.owns {
 				owners, windows = append(owners, claim), c.project && open(c.windows, at)
 			}
 		}
 	}
-	if asksFlux && c.flux == gitops.Readable {
+	if asksFlux && c.flux == gitops.Available {
 		for _, claim := range c.fluxes {
 			if claim.owns {
 				owners = append(owners, claim)
@@ -244,10 +244,10 @@ func (c cluster) permits(gitOps v1alpha1.GitOps, at time.Time) bool {
 
 // I5: a stamp is issued only at instants when every link of the gate allows, by what the API server says just before, and
 // then it is issued.
-func TestAStampIsIssuedExactlyWhenEveryLinkAllows(t *testing.T) {
+func TestAStampIsIssuedExactlyWhenEveryCheckPasses(t *testing.T) {
 	stamped := 0
 	rapid.Check(t, func(rt *rapid.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		// On no boundary of any window.
 		w.now = noon.Add(time.Duration(rapid.IntRange(1, 3*24*60).Draw(rt, "minutes"))*time.Minute + 30*time.Second)
 		allowed, count := true, rapid.IntRange(1, 2).Draw(rt, "policies")
@@ -261,7 +261,7 @@ func TestAStampIsIssuedExactlyWhenEveryLinkAllows(t *testing.T) {
 			spec := v1alpha1.KickPolicySpec{GitOps: v1alpha1.GitOps{RequireReconciled: &required, Provider: rapid.SampledFrom([]v1alpha1.GitOpsProvider{
 				v1alpha1.ProviderNone, v1alpha1.ProviderAuto, v1alpha1.ProviderArgoCD, v1alpha1.ProviderFlux,
 			}).Draw(rt, "provider")}}
-			windows := rapid.SliceOfN(rapid.Custom(drawDaily), 0, 2).Draw(rt, "windows")
+			windows := rapid.SliceOfN(rapid.Custom(drawDailyWindow), 0, 2).Draw(rt, "windows")
 			for _, d := range windows {
 				spec.Schedule.Windows = append(spec.Schedule.Windows, v1alpha1.Window{
 					Kind: map[bool]v1alpha1.WindowKind{true: v1alpha1.WindowAllow, false: v1alpha1.WindowDeny}[d.allow],
@@ -272,7 +272,7 @@ func TestAStampIsIssuedExactlyWhenEveryLinkAllows(t *testing.T) {
 			policies = append(policies, parsed)
 			allowed = allowed && open(windows, w.now) && cached.permits(spec.GitOps, w.now) && live.permits(spec.GitOps, w.now)
 		}
-		w.facts.Scope = policy.ScopeOf(policies, policy.Workload{Kind: v1alpha1.Deployment})
+		w.facts.Policy = policy.EffectiveFor(policies, policy.Workload{Kind: v1alpha1.Deployment})
 		w.facts.Owners = cached.facts(rt)
 		step := decideLive(rt, w, live.facts(rt))
 		if (step.Stamp != "") != allowed {

@@ -12,8 +12,8 @@ import (
 )
 
 // restarting is a workload whose restart has just begun.
-func restarting(t *testing.T) *world {
-	w := newWorld(t)
+func restarting(t *testing.T) *fixture {
+	w := newFixture(t)
 	w.kick()
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut")
@@ -21,20 +21,20 @@ func restarting(t *testing.T) *world {
 	return w
 }
 
-// soFar is a rollout of sixty Pods that is not complete.
-func soFar(replaced, available int32) rollout.State {
-	return rollout.State{Message: "rolling", Progress: rollout.Progress{Replaced: replaced, Available: available}, Missing: 60 - replaced}
+// rolloutProgress is a rollout of sixty Pods that is not complete.
+func rolloutProgress(replaced, available int32) rollout.State {
+	return rollout.State{Message: "rolling", Progress: rollout.Progress{Updated: replaced, Available: available}, Missing: 60 - replaced}
 }
 
 // A DaemonSet on sixty nodes, whose Pods are replaced one after the other.
 func TestARestartMayTakeAsLongAsItMakesProgress(t *testing.T) {
 	w := restarting(t)
 	for pod := range int32(60) {
-		w.pass(300)
-		w.facts.Rollout = soFar(pod+1, pod)
+		w.advance(300)
+		w.facts.Rollout = rolloutProgress(pod+1, pod)
 		w.decide()
-		w.pass(300)
-		w.facts.Rollout = soFar(pod+1, pod+1)
+		w.advance(300)
+		w.facts.Rollout = rolloutProgress(pod+1, pod+1)
 		if w.decide(); !stored.Restarting(&w.status) {
 			t.Fatalf("at Pod %d: %s", pod, w.steps[len(w.steps)-1])
 		}
@@ -48,22 +48,22 @@ func TestARestartMayTakeAsLongAsItMakesProgress(t *testing.T) {
 
 func TestARestartFailsAfterADeadlineWithoutProgress(t *testing.T) {
 	for name, later := range map[string]rollout.State{
-		"it stands still":                       soFar(5, 4),
-		"a Pod was lost and is there again":     soFar(5, 4),
-		"a Pod gets ready no more than another": soFar(4, 4),
+		"it stands still":                       rolloutProgress(5, 4),
+		"a Pod was lost and is there again":     rolloutProgress(5, 4),
+		"a Pod gets ready no more than another": rolloutProgress(4, 4),
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := restarting(t)
-			w.pass(600)
-			w.facts.Rollout = soFar(5, 4)
+			w.advance(600)
+			w.facts.Rollout = rolloutProgress(5, 4)
 			w.decide()
-			w.pass(600)
-			w.facts.Rollout = soFar(4, 3)
+			w.advance(600)
+			w.facts.Rollout = rolloutProgress(4, 3)
 			w.decide()
-			w.pass(299)
+			w.advance(299)
 			w.facts.Rollout = later
 			w.decide()
-			w.pass(1)
+			w.advance(1)
 			w.decide()
 			w.expect("Executing/RollingOut", "Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
 			if !strings.Contains(w.message(), "no progress for 15m0s (the policy's rolloutDeadline): rolling") {
@@ -74,15 +74,15 @@ func TestARestartFailsAfterADeadlineWithoutProgress(t *testing.T) {
 }
 
 // A Pod more is available, and the message says only how many are replaced.
-func TestProgressThatTheMessageDoesNotTellCostsFewWrites(t *testing.T) {
+func TestMinorProgressCostsFewWrites(t *testing.T) {
 	w := restarting(t)
-	w.pass(60)
-	w.facts.Rollout = soFar(60, 0)
+	w.advance(60)
+	w.facts.Rollout = rolloutProgress(60, 0)
 	w.decide()
 	writes, before := 0, w.status.DeepCopy()
 	for pod := range int32(60) {
-		w.pass(15)
-		w.facts.Rollout = soFar(60, pod+1)
+		w.advance(15)
+		w.facts.Rollout = rolloutProgress(60, pod+1)
 		w.decide()
 		if *w.status.Progress != *before.Progress {
 			writes, before = writes+1, w.status.DeepCopy()
@@ -96,9 +96,9 @@ func TestProgressThatTheMessageDoesNotTellCostsFewWrites(t *testing.T) {
 // Pods that serve long connections take an hour to end them.
 func TestAPodThatShutsDownWithinItsGraceIsProgress(t *testing.T) {
 	w := restarting(t)
-	w.facts.Rollout = soFar(0, 0)
-	w.stragglers = rollout.Stragglers{Elsewhere: true, LeaveBy: w.now.Add(time.Hour)}
-	end := w.stragglers.LeaveBy
+	w.facts.Rollout = rolloutProgress(0, 0)
+	w.podSummary = rollout.PodSummary{OtherPodsMissing: true, GracePeriodEnd: w.now.Add(time.Hour)}
+	end := w.podSummary.GracePeriodEnd
 	for w.now.Before(end) {
 		step := w.decide()
 		if w.status.Phase != v1alpha1.PhaseExecuting {
@@ -106,11 +106,11 @@ func TestAPodThatShutsDownWithinItsGraceIsProgress(t *testing.T) {
 		}
 		w.now = step.RecheckAt
 	}
-	w.stragglers.LeaveBy = time.Time{} // It is gone, and the next one is yet to come.
+	w.podSummary.GracePeriodEnd = time.Time{} // It is gone, and the next one is yet to come.
 	if w.decide(); w.status.Phase != v1alpha1.PhaseExecuting {
 		t.Errorf("%s as soon as it is gone", w.steps[len(w.steps)-1])
 	}
-	w.pass(15 * 60)
+	w.advance(15 * 60)
 	if w.decide(); w.status.Phase != v1alpha1.PhaseFailed {
 		t.Errorf("%s a deadline later", w.steps[len(w.steps)-1])
 	}
@@ -118,14 +118,14 @@ func TestAPodThatShutsDownWithinItsGraceIsProgress(t *testing.T) {
 
 func TestTheGraceOfAPodStillCountsWhenThePodIsGone(t *testing.T) {
 	w := restarting(t)
-	w.facts.Rollout = soFar(0, 0)
-	w.stragglers = rollout.Stragglers{Elsewhere: true, LeaveBy: w.now.Add(50 * time.Second)}
-	w.pass(60)
+	w.facts.Rollout = rolloutProgress(0, 0)
+	w.podSummary = rollout.PodSummary{OtherPodsMissing: true, GracePeriodEnd: w.now.Add(50 * time.Second)}
+	w.advance(60)
 	w.decide()
-	w.stragglers.LeaveBy = time.Time{}
-	w.pass(15*60 - 11)
+	w.podSummary.GracePeriodEnd = time.Time{}
+	w.advance(15*60 - 11)
 	w.decide()
-	w.pass(1)
+	w.advance(1)
 	w.decide()
 	w.expect("Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
 }
@@ -142,14 +142,14 @@ func TestProgressWithoutANewPod(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := restarting(t)
-			w.pass(60)
-			w.facts.Rollout = soFar(2, 0)
+			w.advance(60)
+			w.facts.Rollout = rolloutProgress(2, 0)
 			w.facts.Rollout.Progress.Remaining = 3
 			w.decide()
-			w.pass(600)
+			w.advance(600)
 			happened := w.now
 			w.facts.Rollout.Progress.Remaining = tc.remaining
-			w.stragglers = rollout.Stragglers{Elsewhere: true, Ready: tc.ready, MovedAt: happened}
+			w.podSummary = rollout.PodSummary{OtherPodsMissing: true, Ready: tc.ready, ProgressedAt: happened}
 			for step := w.decide(); w.status.Phase != v1alpha1.PhaseFailed && w.now.Sub(happened) < time.Hour; step = w.decide() {
 				w.now = step.RecheckAt
 			}
@@ -162,14 +162,14 @@ func TestProgressWithoutANewPod(t *testing.T) {
 
 // One node of the cluster is down, and every DaemonSet counts it.
 func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
-	down := rollout.Stragglers{Down: []string{"n1", "n2", "n3", "n4"}}
+	down := rollout.PodSummary{NotReadyNodes: []string{"n1", "n2", "n3", "n4"}}
 	t.Run("for a restart", func(t *testing.T) {
 		w := restarting(t)
-		w.pass(60)
-		w.facts.Rollout = soFar(56, 56)
+		w.advance(60)
+		w.facts.Rollout = rolloutProgress(56, 56)
 		w.decide()
-		w.stragglers = down
-		w.pass(60)
+		w.podSummary = down
+		w.advance(60)
 		w.decide()
 		w.expect("Executing/RollingOut", "Succeeded/Succeeded")
 		if want := "every Pod except on nodes that are not ready (n1, n2, n3 and 1 more) is up to date"; !strings.Contains(w.message(), want) {
@@ -177,17 +177,17 @@ func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 		}
 	})
 	t.Run("for one that is due", func(t *testing.T) {
-		w := newWorld(t)
-		w.facts.Rollout, w.stragglers = soFar(56, 56), down
+		w := newFixture(t)
+		w.facts.Rollout, w.podSummary = rolloutProgress(56, 56), down
 		w.kick()
 	})
 	t.Run("while others are missing, too, which the message tells", func(t *testing.T) {
 		w := restarting(t)
-		w.pass(60)
-		w.facts.Rollout = soFar(5, 5)
+		w.advance(60)
+		w.facts.Rollout = rolloutProgress(5, 5)
 		w.decide()
-		w.stragglers = rollout.Stragglers{Down: []string{"n1"}, Elsewhere: true}
-		w.pass(60)
+		w.podSummary = rollout.PodSummary{NotReadyNodes: []string{"n1"}, OtherPodsMissing: true}
+		w.advance(60)
 		w.decide()
 		w.expect("Executing/RollingOut", "Executing/RollingOut")
 		if want := "the Pods are being replaced: rolling; nodes that are not ready: n1"; w.message() != want {
@@ -196,8 +196,8 @@ func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 	})
 	t.Run("as far as KICK may look at nodes", func(t *testing.T) {
 		w := restarting(t)
-		w.stragglers = rollout.Stragglers{Elsewhere: true, Unseen: "no right to get nodes"}
-		w.pass(15 * 60)
+		w.podSummary = rollout.PodSummary{OtherPodsMissing: true, NodesForbidden: "no right to get nodes"}
+		w.advance(15 * 60)
 		w.decide()
 		w.expect("Failed/RolloutDeadlineExceeded")
 		if want := "nodes are ready: no right to get nodes"; !strings.Contains(w.message(), want) {
@@ -207,21 +207,21 @@ func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 }
 
 func TestSomebodyElsesRolloutIsWaitedForAsLongAsItMakesProgress(t *testing.T) {
-	begin := func(t *testing.T) *world {
-		w := newWorld(t)
-		w.pass(24 * 3600)
+	begin := func(t *testing.T) *fixture {
+		w := newFixture(t)
+		w.advance(24 * 3600)
 		w.facts.Changes = freshness.Changes{db: w.now}
-		w.facts.Rollout = soFar(30, 29)
+		w.facts.Rollout = rolloutProgress(30, 29)
 		return w
 	}
 	t.Run("whenever it has begun", func(t *testing.T) {
 		w := begin(t)
-		w.stragglers.MovedAt = w.now.Add(-10 * time.Minute)
+		w.podSummary.ProgressedAt = w.now.Add(-10 * time.Minute)
 		for pod := range int32(29) {
 			w.decide()
-			w.pass(290)
-			w.facts.Rollout = soFar(31+pod, 30+pod)
-			w.stragglers.MovedAt = w.now
+			w.advance(290)
+			w.facts.Rollout = rolloutProgress(31+pod, 30+pod)
+			w.podSummary.ProgressedAt = w.now
 		}
 		if got := w.steps[len(w.steps)-1]; got != "WaitingForRollout/RolloutInProgress" || len(w.stamps) > 0 {
 			t.Errorf("%s, stamps %v", got, w.stamps)
@@ -233,17 +233,17 @@ func TestSomebodyElsesRolloutIsWaitedForAsLongAsItMakesProgress(t *testing.T) {
 	t.Run("and overtaken soon if it has long been stuck", func(t *testing.T) {
 		w := begin(t)
 		w.decide()
-		w.pass(10)
+		w.advance(10)
 		w.kick()
 		w.expect("WaitingForRollout/RolloutInProgress", "Executing/Stamping")
 	})
 	t.Run("also one that goes back to an old template, and begins just now", func(t *testing.T) {
 		w := begin(t)
 		w.decide()
-		w.pass(5)
-		w.facts.Rollout = soFar(31, 29)
+		w.advance(5)
+		w.facts.Rollout = rolloutProgress(31, 29)
 		w.decide()
-		w.pass(600)
+		w.advance(600)
 		w.decide()
 		w.expect("WaitingForRollout/RolloutInProgress", "WaitingForRollout/RolloutInProgress", "WaitingForRollout/RolloutInProgress")
 	})
@@ -252,36 +252,36 @@ func TestSomebodyElsesRolloutIsWaitedForAsLongAsItMakesProgress(t *testing.T) {
 		w.facts.Rollout.Paused = true
 		w.decide()
 		w.facts.Rollout.Paused = false
-		w.pass(3600)
+		w.advance(3600)
 		w.decide()
-		w.pass(600)
+		w.advance(600)
 		w.decide()
 		w.expect("WaitingForRollout/Paused", "WaitingForRollout/RolloutInProgress", "WaitingForRollout/RolloutInProgress")
 	})
 }
 
-func (w *world) expectLast(step string) {
+func (w *fixture) expectLast(step string) {
 	w.t.Helper()
 	if got := w.steps[len(w.steps)-1]; got != step {
 		w.t.Errorf("%s, want %s", got, step)
 	}
 }
 
-func TestARolloutThatStandsStillNamesWhatStandsInItsWay(t *testing.T) {
+func TestAStalledRolloutIsDiagnosed(t *testing.T) {
 	for name, own := range map[string]bool{"KICK's own": true, "somebody else's": false} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
-			w.obstacle = "Pod web-1 waits for a node"
+			w := newFixture(t)
+			w.diagnosis = "Pod web-1 waits for a node"
 			if own {
 				w.kick()
 				w.decide()
 			}
-			w.facts.Rollout = soFar(1, 0)
-			w.pass(40)
+			w.facts.Rollout = rolloutProgress(1, 0)
+			w.advance(40)
 			w.decide()
-			w.pass(70)
+			w.advance(70)
 			w.decide()
-			if want := ": rolling; " + w.obstacle; !strings.HasSuffix(w.message(), want) {
+			if want := ": rolling; " + w.diagnosis; !strings.HasSuffix(w.message(), want) {
 				t.Errorf("it says %q, want %q", w.message(), want)
 			}
 		})
@@ -289,11 +289,11 @@ func TestARolloutThatStandsStillNamesWhatStandsInItsWay(t *testing.T) {
 }
 
 // The status hides the first half minute of a rollout. That time counts all the same.
-func TestTheDeadlineCountsFromTheLastStepAndNotFromTheFirstLook(t *testing.T) {
-	w := newWorld(t)
+func TestTheDeadlineCountsFromTheLastProgressNotTheFirstReconcile(t *testing.T) {
+	w := newFixture(t)
 	w.manage(false, v1alpha1.Restart{RolloutDeadline: &v1alpha1.Duration{Duration: time.Minute}, QuietPeriod: &v1alpha1.Duration{}})
 	w.kick()
-	w.facts.Rollout.Progress, w.facts.ProgressedAt = rollout.Progress{Replaced: 1, Remaining: 1}, at(62)
+	w.facts.Rollout.Progress, w.facts.ProgressedAt = rollout.Progress{Updated: 1, Remaining: 1}, at(62)
 	for step := w.decide(); !w.status.Phase.Terminal(); step = w.decide() {
 		w.now = step.RecheckAt
 	}

@@ -9,25 +9,25 @@ import (
 )
 
 func TestARemovedStampNamesWhoWroteTheWorkloadSince(t *testing.T) {
-	creator := rollout.Write{Manager: "helm", At: at(-60), Template: true}
+	creator := rollout.ManagerWrite{Manager: "helm", At: at(-60), OwnsTemplate: true}
 	for name, test := range map[string]struct {
-		writes []rollout.Write
+		writes []rollout.ManagerWrite
 		want   string
 	}{
 		"the one that wrote the template": {
-			[]rollout.Write{creator, {Manager: "argocd-controller", At: at(61), Template: true}, {Manager: "kubectl-label", At: at(62)}},
+			[]rollout.ManagerWrite{creator, {Manager: "argocd-controller", At: at(61), OwnsTemplate: true}, {Manager: "kubectl-label", At: at(62)}},
 			"was modified by argocd-controller;",
 		},
 		"one that wrote something else, where nobody wrote the template": {
-			[]rollout.Write{creator, {Manager: "rancher", At: at(62)}}, "was modified by rancher;",
+			[]rollout.ManagerWrite{creator, {Manager: "rancher", At: at(62)}}, "was modified by rancher;",
 		},
 		"the one before as such, where nobody is known to have written since": {
-			[]rollout.Write{creator}, "does not record who modified the workload after the restart; before the restart, it was last modified by helm;",
+			[]rollout.ManagerWrite{creator}, "does not record who modified the workload after the restart; before the restart, it was last modified by helm;",
 		},
 		"nobody where nothing is known": {nil, "does not record who modified the workload after the restart;"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			w.kick()
 			w.decide()
 			w.facts.Writes = test.writes
@@ -42,10 +42,10 @@ func TestARemovedStampNamesWhoWroteTheWorkloadSince(t *testing.T) {
 }
 
 func TestARemovedStampNamesTheCauseThatTheManifestShows(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
 	w.decide()
-	w.facts.Hazard = gitops.Hazard{Cause: "the cause", Remedy: "its remedy"}
+	w.facts.ManifestConflict = gitops.ManifestConflict{Cause: "the cause", Remedy: "its remedy"}
 	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 	w.facts.Rollout = rollout.State{Complete: true}
 	w.decide()
@@ -55,7 +55,7 @@ func TestARemovedStampNamesTheCauseThatTheManifestShows(t *testing.T) {
 }
 
 func TestARemovedStampNamesTheOwnerOfTheWorkload(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
 	w.decide()
 	w.facts.Owner, w.facts.Stamp, w.revision = "Keycloak sso", "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}

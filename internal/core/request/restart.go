@@ -22,155 +22,155 @@ import (
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// readPause is the longest pause while a restart waits for a source to be read.
-const readPause = time.Second
+// readRecheckInterval is the longest pause while a restart waits for a source to be read.
+const readRecheckInterval = time.Second
 
 // restart is a restart that the assessment calls for.
 type restart struct {
 	decision
 	// override is true if the manual restart bypasses windows and GitOps. Without the webhook, every editor could set it.
 	override bool
-	// scope are the policies that the gate asks. A manual restart may override the suspension of some.
-	scope policy.Scope
-	// binding are the policies whose budgets and canaries block the restart in spite of that.
-	binding policy.Scope
+	// effective are the policies that the gate asks. A manual restart may override the suspension of some.
+	effective policy.Effective
+	// afterOverride are the policies whose budgets and canaries block the restart in spite of that.
+	afterOverride policy.Effective
 }
 
 func restartOf(d decision) restart {
-	r := restart{decision: d, scope: d.facts.Scope, binding: d.facts.Scope}
-	if d.asksForOverride() && !d.settings.OverrideUnchecked {
+	r := restart{decision: d, effective: d.facts.Policy, afterOverride: d.facts.Policy}
+	if d.requestsOverride() && !d.settings.OverrideUnchecked {
 		r.override = true
-		r.scope = d.facts.Scope.ResumedFor(d.Manual)
-		r.binding = r.scope.Despite(true, d.Manual.ClusterOverride)
+		r.effective = d.facts.Policy.AfterSuspendOverride(d.Manual)
+		r.afterOverride = r.effective.AfterOverride(true, d.Manual.ClusterOverride)
 	}
 	return r
 }
 
-func (d decision) asksForOverride() bool { return d.Manual != nil && d.Manual.Override }
+func (d decision) requestsOverride() bool { return d.Manual != nil && d.Manual.Override }
 
 // try asks the gate and decides a new stamp. It is the only way to a stamp.
 func (r restart) try() Step {
-	step := r.pass(r.gateInput())
+	step := r.checkGate(r.gateInput())
 	if step.Need == assess.NeedNothing {
-		step.Status.Owner = gate.OwnerOf(r.facts.Scope, &r.facts.Owners)
+		step.Status.Owner = gate.OwnerOf(r.facts.Policy, &r.facts.Owners)
 	}
 	return step
 }
 
-// lacking names the next fact that the gate needs, given its answer so far. Facts that cost requests or concern other workloads are
+// nextNeed names the next fact that the gate needs, given its answer so far. Facts that cost requests or concern other workloads are
 // gathered only for a restart that nothing else holds.
-func (r restart) lacking(block *gate.Block, place canary.Verdict) assess.Need {
+func (r restart) nextNeed(block *gate.Block, assignment canary.Assignment) assess.Need {
 	facts := r.facts
-	doubtful := func(budget disruption.Budget) bool { return budget.Doubtful(r.Rollout) }
-	recordsUnread := !facts.Release.Supplied && !facts.Release.ByRequest
+	mayBlock := func(budget disruption.Budget) bool { return budget.NeedsPodList(r.Rollout) }
+	recordsUnread := !facts.Release.RecordsLoaded && !facts.Release.FromRequestStatus
 	switch {
 	case block != nil && block.Reason == v1alpha1.ReasonHelmInProgress && recordsUnread:
 		return assess.NeedHelmRecords
-	case slices.ContainsFunc(place.Awaited, func(peer canary.Peer) bool { return peer.Unlisted }):
+	case slices.ContainsFunc(assignment.WaitsFor, func(peer canary.Peer) bool { return peer.NeedsPodList }):
 		return assess.NeedCanaryPods
 	case block != nil:
 		return assess.NeedNothing
-	case len(facts.Unchecked) > 0:
+	case len(facts.UncheckedKeys) > 0:
 		return assess.NeedKeys
-	case r.binding.RespectsBudgets() && !facts.Budgets.Counted && slices.ContainsFunc(facts.Budgets.Selecting, doubtful):
+	case r.afterOverride.RespectsBudgets() && !facts.Budgets.PodsListed && slices.ContainsFunc(facts.Budgets.Matching, mayBlock):
 		return assess.NeedBudgetPods
-	case r.binding.Canaries() > 0 && facts.Peers == nil:
+	case r.afterOverride.Canaries() > 0 && facts.Peers == nil:
 		return assess.NeedPeers
 	default:
 		return assess.NeedNothing
 	}
 }
 
-// pass takes a restart through the gate.
-func (r restart) pass(input gate.Input) Step {
+// checkGate takes a restart through the gate.
+func (r restart) checkGate(input gate.Input) Step {
 	facts, block := r.facts, gate.Evaluate(input)
-	switch need := r.lacking(block, input.Canaries); {
+	switch need := r.nextNeed(block, input.Canaries); {
 	case need != assess.NeedNothing:
-		return Step{Need: need, Awaited: input.Canaries.Awaited}
+		return Step{Need: need, AwaitedCanaries: input.Canaries.WaitsFor}
 	case block != nil:
-		return r.hold(block, input)
+		return r.waitAtGate(block, input)
 	case r.Rollout.Paused:
 		return r.awaitResume()
-	case len(facts.Unread)+len(facts.Unobserved) > 0: // Another source may have changed too, or lack a key that new Pods need.
-		unread := cmp.Or(strings.Join(facts.Unread, ", "), "the Secrets and ConfigMaps that are new to KICK")
+	case len(facts.NewerVersionUnread)+len(facts.NeverRead) > 0: // Another source may have changed too, or lack a key that new Pods need.
+		unread := cmp.Or(strings.Join(facts.NewerVersionUnread, ", "), "the Secrets and ConfigMaps that are new to KICK")
 		step := r.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "the restart waits until KICK has read "+unread)
-		step.RecheckAt = r.now.Add(readPause)
+		step.RecheckAt = r.now.Add(readRecheckInterval)
 		return step
 	case !facts.Live:
 		return Step{Need: assess.NeedLive}
-	case !facts.Room.Asked: // A canary needs its place only until its request shows that it has begun.
-		return Step{Need: assess.NeedRoom, Claim: r.claim(time.Time{}).Leading(input.Canaries.Leads)}
+	case !facts.Concurrency.Checked: // A canary needs its place only until its request shows that it has begun.
+		return Step{Need: assess.NeedConcurrency, Claim: r.concurrencyClaim(time.Time{}).WithCanaryLimits(input.Canaries.Roles)}
 	default:
 		return r.stamp(input.Canaries)
 	}
 }
 
 // stamp puts the restart on record.
-func (r restart) stamp(place canary.Verdict) Step {
-	due := &v1alpha1.Rollout{
+func (r restart) stamp(assignment canary.Assignment) Step {
+	restartRecord := &v1alpha1.Rollout{
 		Stamp: r.newStamp(), StartedAt: metav1.NewMicroTime(r.now), Manual: r.Manual != nil, Before: r.Health,
-		Canary: place.Role(), Soaking: r.mayBeCanary(place) && r.facts.Scope.CanarySoak() > 0,
+		Canary: assignment.DescribeRole(), Soaking: r.mayBeCanary(assignment) && r.facts.Policy.CanarySoak() > 0,
 	}
-	due.Streak, due.StreakWriters = r.streak()
-	cover(due, r.Changes)
-	if coversTheSame(r.Restart, due) {
+	restartRecord.Streak, restartRecord.StreakWriters = r.backoffLevel()
+	setCovers(restartRecord, r.Changes)
+	if coversSameChanges(r.Restart, restartRecord) {
 		switch {
 		case r.Stamp == assess.Decided && r.Stage.Executing():
 			return r.retry()
 		case r.Stamp.Unwritten():
-			due.Attempts = r.Restart.Attempts
+			restartRecord.Attempts = r.Restart.Attempts
 		case r.Stamp.Gone():
-			due.Attempts = r.Restart.Attempts + 1
+			restartRecord.Attempts = r.Restart.Attempts + 1
 		}
 	}
-	if due.Attempts > assess.MaxAttempts {
+	if restartRecord.Attempts > assess.MaxAttempts {
 		return r.end(v1alpha1.PhaseFailed, v1alpha1.ReasonStampRemoved,
-			fmt.Sprintf(stampKeptAway, removal(r.facts), due.Attempts, whyGone(r.facts, r.Restart.Stamp)))
+			fmt.Sprintf(stampRemovedTooOftenFormat, removalMessage(r.facts), restartRecord.Attempts, removalCause(r.facts, r.Restart.Stamp)))
 	}
 	if r.Stage.Delayed() {
-		due.WaitedFor = r.before.Ready().Reason
+		restartRecord.WaitedFor = r.before.Ready().Reason
 	} else if r.Stamp.Unwritten() {
-		due.WaitedFor = r.Restart.WaitedFor
+		restartRecord.WaitedFor = r.Restart.WaitedFor
 	}
-	status := r.status(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, "restarting: setting "+r.place())
-	r.setCauses(&status, r.Brings)
-	status.CurrentRollout = due
-	return Step{Status: status, Stamp: due.Stamp}
+	status := r.status(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, "restarting: setting "+r.stampLocation())
+	r.setCauses(&status, r.ChangesToDeliver)
+	status.CurrentRollout = restartRecord
+	return Step{Status: status, Stamp: restartRecord.Stamp}
 }
 
 // mayBeCanary reports whether other workloads may follow this restart. That includes a restart that no canary has gone before, because
 // of an override or a label, and one that replaces a canary's restart before the end of its soak.
-func (r restart) mayBeCanary(place canary.Verdict) bool {
+func (r restart) mayBeCanary(assignment canary.Assignment) bool {
 	if r.Restart != nil && r.Restart.Soaking {
 		return true
 	}
-	if r.facts.Peers != nil && len(place.Awaited) == 0 {
-		return len(place.Leads) > 0
+	if r.facts.Peers != nil && len(assignment.WaitsFor) == 0 {
+		return len(assignment.Roles) > 0
 	}
-	takesPart := r.facts.Scope.Canaries() > 0 || r.facts.Labelled
-	bringsSource := len(r.Brings.Without(freshness.Coverage{Changes: stored.Wish(r.facts.Manual)})) > 0
-	return takesPart && bringsSource
+	takesPart := r.facts.Policy.Canaries() > 0 || r.facts.HasCanaryLabel
+	deliversSource := len(r.ChangesToDeliver.Without(freshness.Coverage{Changes: stored.ManualAsChange(r.facts.Manual)})) > 0
+	return takesPart && deliversSource
 }
 
-func coversTheSame(last, next *v1alpha1.Rollout) bool {
+func coversSameChanges(last, next *v1alpha1.Rollout) bool {
 	return last != nil && equality.Semantic.DeepEqual(last.Covers, next.Covers) && last.CoversThrough.Equal(next.CoversThrough)
 }
 
-// place says where the stamp goes.
-func (r restart) place() string {
+// stampLocation says where the stamp goes.
+func (r restart) stampLocation() string {
 	switch {
-	case !r.Rollout.Evicts:
+	case !r.Rollout.RestartsByEviction:
 		return "the restartedAt annotation"
-	case r.scheduled() != "":
-		return "spec.restartAt, in place of the restart that was scheduled for " + r.scheduled()
+	case r.scheduledRestartAt() != "":
+		return "spec.restartAt, in place of the restart that was scheduled for " + r.scheduledRestartAt()
 	default:
 		return "spec.restartAt"
 	}
 }
 
-// scheduled returns the future restartAt of an Argo Rollout that the restart overwrites, empty for none.
-func (r restart) scheduled() string {
-	if r.Rollout.Evicts && argo.Scheduled(r.facts.Stamp, r.now) {
+// scheduledRestartAt returns the future restartAt of an Argo Rollout that the restart overwrites, empty for none.
+func (r restart) scheduledRestartAt() string {
+	if r.Rollout.RestartsByEviction && argo.IsFutureRestart(r.facts.Stamp, r.now) {
 		return r.facts.Stamp
 	}
 	return ""
@@ -178,9 +178,9 @@ func (r restart) scheduled() string {
 
 // retry writes the decided stamp again, so that a repeated step cannot make two revisions. It pauses after a refusal.
 func (r restart) retry() Step {
-	if denial := r.facts.Denied; denial.Stamp == r.Restart.Stamp && r.now.Before(denial.Until) {
+	if denial := r.facts.Denial; denial.Stamp == r.Restart.Stamp && r.now.Before(denial.Until) {
 		status := r.status(v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied, denial.Message)
-		return r.warnOfCertificate(Step{Status: status, RecheckAt: denial.Until})
+		return r.withCertificateWarning(Step{Status: status, RecheckAt: denial.Until})
 	}
 	status := *r.before.DeepCopy()
 	status.Progress, status.Certificate = r.Progress.Record.DeepCopy(), r.Certificate.DeepCopy()
@@ -190,7 +190,7 @@ func (r restart) retry() Step {
 // newStamp is the present time, except for an Argo Rollout. It differs from the present stamp, which would roll nothing. It has a
 // fraction of a second, which tells it from the stamps of kubectl.
 func (r restart) newStamp() string {
-	if r.Rollout.Evicts {
+	if r.Rollout.RestartsByEviction {
 		return argo.NextStamp(r.Changes.Latest(), r.now, r.facts.Stamp, ptr.Deref(r.Restart, v1alpha1.Rollout{}).Stamp)
 	}
 	at := r.now.UTC()

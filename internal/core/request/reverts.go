@@ -16,29 +16,29 @@ import (
 func (r restart) reverts() map[deps.Source]observation.Revert {
 	reverts := maps.Clone(r.facts.Reverts)
 	maps.DeleteFunc(reverts, func(secret deps.Source, revert observation.Revert) bool {
-		spans := r.facts.Returned[secret]
-		if revert.Older || len(spans) == 0 {
+		periods := r.facts.SameContentPeriods[secret]
+		if revert.ToOlderContent || len(periods) == 0 {
 			return false
 		}
-		return freshness.ReadBefore(secret, spans[0].Since, r.facts.Pods)
+		return freshness.ReadBefore(secret, periods[0].Since, r.facts.Pods)
 	})
 	return reverts
 }
 
-// endUnlessPodsDisagree ends a request whose Pods are fresh. While a synced Secret alternates, the Pods are fresh only half of the time.
+// endUnlessSecretAlternates ends a request whose Pods are fresh. While a synced Secret alternates, the Pods are fresh only half of the time.
 // The request then stays open, so that its warning lasts, and records the content that the Pods have.
-func (d decision) endUnlessPodsDisagree() Step {
+func (d decision) endUnlessSecretAlternates() Step {
 	for _, secret := range slices.SortedFunc(maps.Keys(d.facts.Reverts), deps.Source.Compare) {
 		revert := d.facts.Reverts[secret]
-		block := gate.Reverted(secret, revert)
-		if d.Ending.Restarted() || !revert.Alternating || !d.now.Before(block.RecheckAt) {
+		block := gate.RevertBlock(secret, revert)
+		if d.Completion.Restarted() || !revert.Flapping || !d.now.Before(block.RecheckAt) {
 			continue
 		}
-		step := restartOf(d).hold(block, gate.Input{})
-		if final := d.finalRestart(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh); !coversTheSame(d.Restart, final) {
+		step := restartOf(d).waitAtGate(block, gate.Input{})
+		if final := d.finalRestart(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh); !coversSameChanges(d.Restart, final) {
 			step.Status.CurrentRollout = final
 		}
 		return step
 	}
-	return d.endWell()
+	return d.endUpToDate()
 }

@@ -10,14 +10,14 @@ import (
 )
 
 // syncer returns a function that writes contents to the synced Secret db, a minute apart.
-func (r *run) syncer() func(contents string) {
+func (r *simulation) syncer() func(contents string) {
 	var record *observation.Record
 	return func(contents string) {
 		for _, content := range []byte(contents) {
-			next, _ := observation.Observe(record, observation.Sight{LastWrite: r.now.Add(-1), Fingerprint: []byte{content}}, r.now)
+			next, _ := observation.Observe(record, observation.SourceState{LastWrite: r.now.Add(-1), Fingerprint: []byte{content}}, r.now)
 			record = &next
 			r.facts.Changes[db], r.facts.Reverts = record.ChangedAt, nil
-			r.facts.Returned = map[deps.Source][]observation.Span{db: record.Returned(deps.Reference{Whole: true})}
+			r.facts.SameContentPeriods = map[deps.Source][]observation.Span{db: record.SameContentPeriods(deps.Reference{AllKeys: true})}
 			if revert, reverted := record.Revert(); reverted {
 				r.facts.Reverts = map[deps.Source]observation.Revert{db: revert}
 			}
@@ -26,15 +26,15 @@ func (r *run) syncer() func(contents string) {
 	}
 }
 
-func (r *run) runContainers() {
+func (r *simulation) runContainers() {
 	for i := range r.pods {
-		r.pods[i].Runs = freshness.Runs{"app": {First: r.pods[i].ScheduledAt, Present: r.pods[i].ScheduledAt}}
+		r.pods[i].Starts = freshness.ContainerStarts{"app": {First: r.pods[i].ScheduledAt, Current: r.pods[i].ScheduledAt}}
 	}
 }
 
 func TestASyncedSecretThatAlternatesRestartsNothingAndWarns(t *testing.T) {
 	for last, restarts := range map[string]int{"B": 0, "BA": 1} {
-		r := newRun(t, 3)
+		r := newSimulation(t, 3)
 		sync := r.syncer()
 		sync("ABAB")
 		r.startPods(r.now.Sub(noon).Seconds() - 10) // A Pod is replaced in the second time of B.
@@ -54,13 +54,13 @@ func TestASyncedSecretThatAlternatesRestartsNothingAndWarns(t *testing.T) {
 }
 
 func TestPodsFromBeforeTheNewerContentRestartAlthoughTheSecretAlternates(t *testing.T) {
-	r := newRun(t, 3)
-	sync, scope := r.syncer(), r.facts.Scope
+	r := newSimulation(t, 3)
+	sync, effective := r.syncer(), r.facts.Policy
 	sync("A")
 	before := len(r.restarts)
 	r.manage(true)
 	sync("BABABA")
-	r.facts.Scope = scope
+	r.facts.Policy = effective
 	if sync("BABAB"); len(r.restarts) != before+1 {
 		t.Errorf("restarts at %v", r.restarts)
 	}

@@ -11,22 +11,22 @@ import (
 )
 
 // restartSlowly begins a restart that is still rolling out when people look.
-func (w *world) restartSlowly() {
+func (w *fixture) restartSlowly() {
 	w.t.Helper()
 	w.kick()
 	w.decide()
-	w.pass(45)
+	w.advance(45)
 }
 
 // undo is kubectl rollout undo.
-func (w *world) undo() {
+func (w *fixture) undo() {
 	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 	w.startPods(1)
 }
 
 // The new Pods fail, and somebody runs kubectl rollout undo.
 func TestARestartThatIsRolledBackIsNotRepeated(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.restartSlowly()
 	w.undo()
 	w.decide()
@@ -34,16 +34,16 @@ func TestARestartThatIsRolledBackIsNotRepeated(t *testing.T) {
 
 	w.facts.Rollout = rollout.State{Complete: true}
 	for range 3 {
-		w.pass(2 * settings.TTL.Seconds())
+		w.advance(2 * settings.TTL.Seconds())
 		if step := w.decide(); step.Delete || step.Stamp != "" {
 			t.Fatalf("deleted %t, stamp %q: without the request the change would be rolled out again", step.Delete, step.Stamp)
 		}
 	}
 	w.facts.Changes[db] = w.now
-	w.pass(1)
+	w.advance(1)
 	w.kick() // The mended content.
 	w.decide()
-	w.pass(60)
+	w.advance(60)
 	w.complete()
 	w.decide()
 	if got := w.steps[len(w.steps)-1]; got != "Succeeded/Succeeded" {
@@ -51,52 +51,52 @@ func TestARestartThatIsRolledBackIsNotRepeated(t *testing.T) {
 	}
 }
 
-func TestAFailureIsKeptUntilItHasEndedWell(t *testing.T) {
-	w := newWorld(t)
+func TestAFailureIsKeptUntilItRecovers(t *testing.T) {
+	w := newFixture(t)
 	w.kick()
 	w.decide()
 	w.facts.Rollout = rollout.State{Failed: true, Message: "0 of 1 replicas are available"}
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolloutFailed")
-	w.pass(2 * settings.TTL.Seconds())
+	w.advance(2 * settings.TTL.Seconds())
 	if step := w.decide(); step.Delete {
 		t.Error("deleted while new Pods still fail")
 	}
 	w.complete() // Somebody has mended the workload.
 	w.decide()
 	w.expectLast("Succeeded/Succeeded")
-	w.pass(settings.TTL.Seconds())
+	w.advance(settings.TTL.Seconds())
 	if step := w.decide(); !step.Delete {
 		t.Errorf("kept until %s", step.RecheckAt)
 	}
 }
 
 func TestARollbackOutlivesAnOldSourceThatComesIntoScope(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	cfg := deps.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
 	w.references = append(w.references, deps.Reference{Source: cfg, Readers: []deps.Reader{{Container: "app"}}})
 	w.restartSlowly()
 	w.undo()
 	w.decide()
 	w.facts.Rollout = rollout.State{Complete: true}
-	w.pass(600)
+	w.advance(600)
 	w.facts.Changes[cfg] = at(-3600) // The dependencySelector was widened.
 	w.decide()
-	w.pass(60)
+	w.advance(60)
 	w.facts.Changes[cfg] = w.now
-	w.pass(1)
+	w.advance(1)
 	w.kick()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolledBack", "Failed/RolledBack", "Executing/Stamping")
 }
 
 // Long after the rollback the Secret is replaced as it was: kubectl replace --force deletes it first.
 func TestARollbackOutlivesASourceThatIsGoneForAMoment(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.restartSlowly()
 	w.undo()
 	w.decide()
 	w.facts.Rollout = rollout.State{Complete: true}
-	w.pass(2 * settings.TTL.Seconds())
+	w.advance(2 * settings.TTL.Seconds())
 	delete(w.facts.Changes, db)
 	if step := w.decide(); step.Delete {
 		t.Error("without the request the change is rolled out again as soon as the Secret is back")
@@ -107,11 +107,11 @@ func TestARollbackOutlivesASourceThatIsGoneForAMoment(t *testing.T) {
 }
 
 func TestARollbackDuringAPauseIsOneToo(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.restartSlowly()
 	w.facts.Rollout.Paused = true
 	w.decide()
-	w.pass(45)
+	w.advance(45)
 	w.undo()
 	w.facts.Rollout = rollout.State{Complete: true} // The template was edited back, and the Deployment resumed.
 	w.decide()
@@ -119,16 +119,16 @@ func TestARollbackDuringAPauseIsOneToo(t *testing.T) {
 }
 
 func TestANewTemplateDuringARestartIsNoRollback(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.restartSlowly()
 	w.facts.Stamp, w.revision = "", rollout.Revision{}
 	w.facts.Rollout = rollout.State{Message: "the Deployment controller has not seen the present spec yet"}
 	w.decide()
-	w.pass(1)
+	w.advance(1)
 	w.revision = rollout.Revision{Name: "web-3", CreatedAt: w.now.Truncate(time.Second)}
 	w.facts.Rollout = rollout.State{Message: "0 of 1 replicas are updated"}
 	w.decide()
-	w.pass(30)
+	w.advance(30)
 	w.complete()
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/RollingOut", "WaitingForRollout/RolloutInProgress",
@@ -136,12 +136,12 @@ func TestANewTemplateDuringARestartIsNoRollback(t *testing.T) {
 }
 
 // A paused Deployment makes no ReplicaSet of a new template before it is resumed.
-func TestANewTemplateOfAPausedDeploymentTakesNoPlaceOfARestart(t *testing.T) {
-	w := newWorld(t)
+func TestANewTemplateOfAPausedDeploymentDoesNotReplaceARestart(t *testing.T) {
+	w := newFixture(t)
 	w.restartSlowly()
 	w.facts.Rollout.Paused = true
 	w.decide()
-	w.pass(45)
+	w.advance(45)
 	w.facts.Stamp, w.revision = "", rollout.Revision{}
 	w.facts.Rollout = rollout.State{Paused: true, Message: "0 of 1 replicas are updated"}
 	w.decide()
@@ -152,13 +152,13 @@ func TestANewTemplateOfAPausedDeploymentTakesNoPlaceOfARestart(t *testing.T) {
 }
 
 func TestANewTemplateAboveAPartitionIsNoRollback(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
-	w.facts.Rollout.Partial = true
+	w.facts.Rollout.Partitioned = true
 	w.decide()
-	w.pass(45)
+	w.advance(45)
 	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-3", CreatedAt: w.now.Truncate(time.Second)}
-	w.pass(1)
+	w.advance(1)
 	w.decide() // The Pods below the partition run on as they are.
 	w.expect("Executing/Stamping", "Executing/RollingOut", "WaitingForRollout/RolloutInProgress")
 }

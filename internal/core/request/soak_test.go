@@ -11,30 +11,30 @@ import (
 )
 
 // soaking is a labelled canary with a soak of 15 s, whose restart has just rolled out.
-func soaking(t *testing.T) *world {
+func soaking(t *testing.T) *fixture {
 	t.Helper()
-	w := newWorld(t)
+	w := newFixture(t)
 	w.manage(false, v1alpha1.Restart{CanarySoak: &v1alpha1.Duration{Duration: 15 * time.Second}})
-	w.facts.Labelled, w.facts.Rollout.Replicas = true, 1
+	w.facts.HasCanaryLabel, w.facts.Rollout.Replicas = true, 1
 	w.kick()
 	w.decide()
-	w.pass(2)
+	w.advance(2)
 	w.complete()
 	w.facts.Rollout = rollout.State{Complete: true, Available: true, Replicas: 1}
-	w.pods[0].Name, w.pods[0].SteadySince = "web-a", w.now
+	w.pods[0].Name, w.pods[0].StableSince = "web-a", w.now
 	w.expectAfter(0, v1alpha1.ReasonSoaking)
 	return w
 }
 
-func (w *world) expectAfter(seconds float64, reason string) {
+func (w *fixture) expectAfter(seconds float64, reason string) {
 	w.t.Helper()
-	w.pass(seconds)
+	w.advance(seconds)
 	if w.decide(); w.reason() != reason {
 		w.t.Fatalf("the steps are %v, want %s last", w.steps, reason)
 	}
 }
 
-func (w *world) restartContainer() { w.pods[0].SteadySince, w.pods[0].Restarted = w.now, true }
+func (w *fixture) restartContainer() { w.pods[0].StableSince, w.pods[0].Restarted = w.now, true }
 
 func TestACanarySucceedsOnlyAfterItsSoak(t *testing.T) {
 	w := soaking(t)
@@ -53,15 +53,15 @@ func TestACanarySucceedsOnlyAfterItsSoak(t *testing.T) {
 
 func TestAContainerRestartBeginsTheSoakAgain(t *testing.T) {
 	w := soaking(t)
-	w.pass(10)
+	w.advance(10)
 	w.restartContainer()
 	w.expectAfter(10, v1alpha1.ReasonSoaking)
 	w.expectAfter(6, v1alpha1.ReasonSucceeded)
 }
 
-func TestACanaryThatNeverLastsFailsAndRecoversOnlyByASoak(t *testing.T) {
+func TestACanaryThatNeverStaysReadyFailsAndRecoversOnlyByASoak(t *testing.T) {
 	w := soaking(t)
-	w.pass((16 * time.Minute).Seconds())
+	w.advance((16 * time.Minute).Seconds())
 	w.restartContainer()
 	w.expectAfter(1, v1alpha1.ReasonRolloutDeadlineExceeded)
 	w.expectAfter(5, v1alpha1.ReasonRolloutDeadlineExceeded)
@@ -70,15 +70,15 @@ func TestACanaryThatNeverLastsFailsAndRecoversOnlyByASoak(t *testing.T) {
 
 func TestAnUnreadyPodDoesNotSoak(t *testing.T) {
 	w := soaking(t)
-	w.pods[0].Unready, w.pods[0].SteadySince = true, time.Time{} // The status of the workload does not show it yet.
+	w.pods[0].NotReady, w.pods[0].StableSince = true, time.Time{} // The status of the workload does not show it yet.
 	w.expectAfter(20, v1alpha1.ReasonSoaking)
 }
 
 func TestPodsThatScalingAddsDoNotProlongTheSoak(t *testing.T) {
 	w := soaking(t)
-	w.pass(16)
+	w.advance(16)
 	w.facts.Rollout.Replicas = 2
-	w.pods = append(w.pods, freshness.Pod{CreatedAt: w.now, ScheduledAt: w.now, Health: freshness.Health{SteadySince: w.now}})
+	w.pods = append(w.pods, freshness.Pod{CreatedAt: w.now, ScheduledAt: w.now, Health: freshness.Health{StableSince: w.now}})
 	w.expectAfter(0, v1alpha1.ReasonSucceeded)
 }
 
@@ -96,7 +96,7 @@ func TestWhichNewerChangeInterruptsASoak(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := soaking(t)
 			w.references = append(w.references, deps.Reference{Source: other, Readers: []deps.Reader{{Container: "app"}}})
-			w.pass(3)
+			w.advance(3)
 			if w.facts.Changes[tc.source] = w.now; tc.unsteady {
 				w.restartContainer()
 			}
@@ -110,8 +110,8 @@ func TestWhichNewerChangeInterruptsASoak(t *testing.T) {
 
 func TestARestartThatInterruptsASoakInheritsIt(t *testing.T) {
 	w := soaking(t)
-	w.pass(3)
-	w.facts.Labelled, w.facts.Changes[db] = false, w.now
+	w.advance(3)
+	w.facts.HasCanaryLabel, w.facts.Changes[db] = false, w.now
 	if w.expectAfter(1, v1alpha1.ReasonStamping); !w.status.CurrentRollout.Soaking {
 		t.Error("the next restart needs no soak")
 	}
@@ -120,13 +120,13 @@ func TestARestartThatInterruptsASoakInheritsIt(t *testing.T) {
 func TestAPausedCanaryHasNoDeadline(t *testing.T) {
 	w := soaking(t)
 	w.facts.Rollout.Paused = true
-	w.pass(time.Hour.Seconds())
+	w.advance(time.Hour.Seconds())
 	w.restartContainer()
 	w.expectAfter(1, v1alpha1.ReasonSoaking)
 }
 
 func TestAWorkloadThatIsNoCanaryDoesNotSoak(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.manage(false, v1alpha1.Restart{CanarySoak: &v1alpha1.Duration{Duration: time.Hour}})
 	w.kick()
 	w.complete()

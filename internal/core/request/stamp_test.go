@@ -17,10 +17,10 @@ import (
 // Somebody rolls out a template while the workload is older than the deadline: before the controller has made a revision
 // of it nothing tells how long the rollout has been going on, and that is no sign of a long time.
 func TestARolloutThatHasNotBegunYetIsWaitedFor(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.facts.Rollout = rollout.State{Message: "the controller has not seen the present spec yet"}
 	w.revision = rollout.Revision{}
-	w.pass(3600)
+	w.advance(3600)
 	if step := w.decide(); step.Stamp != "" {
 		t.Errorf("stamped %s into a rollout that begins", step.Stamp)
 	}
@@ -28,9 +28,9 @@ func TestARolloutThatHasNotBegunYetIsWaitedFor(t *testing.T) {
 }
 
 func TestAKillBetweenDecisionAndStampWritesTheSameStampOnce(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	first := w.decide()
-	w.pass(30) // killed here; a successor takes over
+	w.advance(30) // killed here; a successor takes over
 	second := w.decide()
 	if first.Stamp == "" || second.Stamp != first.Stamp {
 		t.Errorf("the successor stamps %q after %q", second.Stamp, first.Stamp)
@@ -38,45 +38,45 @@ func TestAKillBetweenDecisionAndStampWritesTheSameStampOnce(t *testing.T) {
 }
 
 func TestAKillBetweenDecisionAndStampOverAStuckRolloutWritesTheSameStamp(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.facts.Rollout = rollout.State{Message: "stuck"}
-	w.pass(3600)
+	w.advance(3600)
 	w.decide()
-	w.pass(10)
+	w.advance(10)
 	first := w.decide()
-	w.pass(30) // killed here; a successor takes over
+	w.advance(30) // killed here; a successor takes over
 	second := w.decide()
 	if first.Stamp == "" || second.Stamp != first.Stamp {
 		t.Errorf("the successor stamps %q after %q", second.Stamp, first.Stamp)
 	}
 }
 
-func TestADecisionThatWasNotIssuedIsJudgedAgain(t *testing.T) {
-	w := newWorld(t)
+func TestADecisionThatWasNotIssuedIsCheckedAgain(t *testing.T) {
+	w := newFixture(t)
 	w.decide()
 	w.complete() // a native rollout came first
 	w.startPods(70)
-	w.pass(30)
+	w.advance(30)
 	w.decide()
 	w.expect("Executing/Stamping", "NoLongerRequired/AlreadyFresh")
 }
 
 func TestADecisionThatWasNotIssuedCoversNothing(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.decide()
-	managed := w.facts.Scope
-	w.facts.Scope = policy.Scope{}
+	managed := w.facts.Policy
+	w.facts.Policy = policy.Effective{}
 	w.decide()
-	w.facts.Scope = managed
+	w.facts.Policy = managed
 	w.kick()
 	w.expect("Executing/Stamping", "NoLongerRequired/NotManaged", "Executing/Stamping")
 }
 
 // A Pod that was lost makes an old rollout incomplete again; its successor reads the present content.
-func TestAnIncompleteRolloutWhosePodsCarryTheChangeIsWaitedFor(t *testing.T) {
-	w := newWorld(t)
+func TestAnIncompleteRolloutWithUpToDatePodsIsAwaited(t *testing.T) {
+	w := newFixture(t)
 	w.facts.Rollout = rollout.State{Message: "0 of 1 replicas are available"}
-	w.pass(3600)
+	w.advance(3600)
 	w.startPods(3660)
 	if step := w.decide(); step.Stamp != "" {
 		t.Errorf("stamped %s, and the Pod carries the change", step.Stamp)
@@ -85,7 +85,7 @@ func TestAnIncompleteRolloutWhosePodsCarryTheChangeIsWaitedFor(t *testing.T) {
 }
 
 func TestAStampThatIsRemovedIsIssuedAgainAFewTimes(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for range 4 {
 		w.kick()
 		w.decide()
@@ -94,7 +94,7 @@ func TestAStampThatIsRemovedIsIssuedAgainAFewTimes(t *testing.T) {
 		w.facts.Stamp = "" // somebody resets the template, and the old ReplicaSet comes back
 		w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 		w.decide()
-		w.pass(600)
+		w.advance(600)
 	}
 	w.decide()
 	if got := w.steps[len(w.steps)-1]; got != "Failed/StampRemoved" {
@@ -103,7 +103,7 @@ func TestAStampThatIsRemovedIsIssuedAgainAFewTimes(t *testing.T) {
 	if len(w.stamps) != 4 {
 		t.Errorf("%d stamps, want the first and three more", len(w.stamps))
 	}
-	w.pass(600)
+	w.advance(600)
 	w.decide()
 	if got := w.steps[len(w.steps)-1]; got != "Failed/StampRemoved" {
 		t.Errorf("goes on with %s", got)
@@ -111,7 +111,7 @@ func TestAStampThatIsRemovedIsIssuedAgainAFewTimes(t *testing.T) {
 }
 
 func TestAStampIsGivenUpWithoutAnotherPause(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for _, pause := range []float64{10, 30, 90, 0} {
 		w.kick()
 		w.decide()
@@ -120,7 +120,7 @@ func TestAStampIsGivenUpWithoutAnotherPause(t *testing.T) {
 		w.facts.Stamp = ""
 		w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 		w.decide()
-		w.pass(pause)
+		w.advance(pause)
 	}
 	w.decide()
 	if got := w.steps[len(w.steps)-1]; got != "Failed/StampRemoved" {
@@ -130,13 +130,13 @@ func TestAStampIsGivenUpWithoutAnotherPause(t *testing.T) {
 
 // What a request waits about is said at once, and not at the next look: world checks that a repeated step decides the same.
 func TestAChangeAfterARemovedStampIsNamedWhileItWaits(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
 	w.decide()
 	w.facts.Stamp = ""
 	w.facts.Changes[db] = at(65)
 	w.revision.CreatedAt = at(64)
-	w.pass(60)
+	w.advance(60)
 	w.decide()
 	if got := w.status.Causes; len(got) != 1 || !got[0].ChangedAt.Time.Equal(at(65)) {
 		t.Errorf("waits about %v", got)
@@ -145,10 +145,10 @@ func TestAChangeAfterARemovedStampIsNamedWhileItWaits(t *testing.T) {
 }
 
 func TestAStampRemovedFromFreshPodsIsLeftAlone(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
 	w.decide()
-	w.pass(600)
+	w.advance(600)
 	w.complete()
 	w.facts.Stamp = ""
 	w.decide()
@@ -160,9 +160,9 @@ func TestAStampRemovedFromFreshPodsIsLeftAlone(t *testing.T) {
 // A replica that does not know yet that another one has gone on finds a restart on record that was not made, and a later stamp on the
 // template. The old one over it would be a second restart for the same change.
 func TestARestartOnRecordIsNotWrittenOverALaterOne(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	first := w.decide()
-	w.pass(60)
+	w.advance(60)
 	w.facts.Stamp = w.now.Add(-time.Second).Format(time.RFC3339Nano)
 	if step := w.decide(); step.Stamp == first.Stamp {
 		t.Error("the restart on record is written without another look at the record")
@@ -174,30 +174,30 @@ func TestARestartOnRecordIsNotWrittenOverALaterOne(t *testing.T) {
 
 // Whoever removed the stamp, or another one, puts it back between the decision to write it again and the write.
 func TestARemovedStampThatIsBackIsNotWrittenAgain(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
 	first := w.facts.Stamp
 	w.decide()
-	w.facts.Stamp, w.facts.Issued = "", first
+	w.facts.Stamp, w.facts.IssuedStamp = "", first
 	w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 	w.complete()
 	w.startPods(1)
-	w.pass(20)
-	if again := w.decide(); again.Stamp == "" || again.Stamp == first {
-		t.Fatalf("stamps %q", again.Stamp)
+	w.advance(20)
+	if recheckAt := w.decide(); recheckAt.Stamp == "" || recheckAt.Stamp == first {
+		t.Fatalf("stamps %q", recheckAt.Stamp)
 	}
 	w.issue(first)
 	w.decide()
-	w.pass(1)
+	w.advance(1)
 	w.complete()
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Stamping", "Executing/RollingOut", "Succeeded/Succeeded")
 }
 
-func TestARefusedStampIsSaidAndTriedAgainSlowly(t *testing.T) {
-	w := newWorld(t)
+func TestADeniedStampIsReportedAndRetriedSlowly(t *testing.T) {
+	w := newFixture(t)
 	first := w.decide()
-	w.facts.Denied = assess.Denial{Stamp: first.Stamp, Message: "forbidden: no right to patch", Until: at(121)}
+	w.facts.Denial = assess.Denial{Stamp: first.Stamp, Message: "forbidden: no right to patch", Until: at(121)}
 	step := w.decide()
 	if step.Stamp != "" || !step.RecheckAt.Equal(at(121)) {
 		t.Errorf("stamp %q, recheck at %s", step.Stamp, step.RecheckAt)
@@ -206,14 +206,14 @@ func TestARefusedStampIsSaidAndTriedAgainSlowly(t *testing.T) {
 		t.Error("not Stalled")
 	}
 	w.now = at(121)
-	if again := w.decide(); again.Stamp != first.Stamp {
-		t.Errorf("tries %q, want the decided stamp %q", again.Stamp, first.Stamp)
+	if recheckAt := w.decide(); recheckAt.Stamp != first.Stamp {
+		t.Errorf("tries %q, want the decided stamp %q", recheckAt.Stamp, first.Stamp)
 	}
 	w.expect("Executing/Stamping", "Executing/RestartDenied", "Executing/RestartDenied")
 }
 
 func TestTheStampIsNeverTheOneOnTheTemplate(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.now = w.now.Add(time.Millisecond)
 	w.facts.Stamp = w.now.Format(time.RFC3339Nano)
 	if step := w.decide(); step.Stamp == w.facts.Stamp || step.Stamp == "" {
@@ -222,24 +222,24 @@ func TestTheStampIsNeverTheOneOnTheTemplate(t *testing.T) {
 }
 
 func TestTheStampHasAFractionEvenOnAFullSecond(t *testing.T) {
-	stamp := newWorld(t).decide().Stamp
+	stamp := newFixture(t).decide().Stamp
 	if at, err := time.Parse(time.RFC3339Nano, stamp); err != nil || at.Nanosecond() == 0 {
 		t.Errorf("stamp %q looks like one of kubectl: %v", stamp, err)
 	}
 }
 
-func TestAForeignStampProvesNothing(t *testing.T) {
+func TestAnExternalStampProvesNothing(t *testing.T) {
 	for name, stamp := range map[string]string{"in the future": "2100-01-01T00:00:00Z", "no time at all": "yesterday"} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			w.facts.Stamp = stamp
 			w.kick()
 		})
 	}
 }
 
-func TestARolloutInProgressIsLookedAtAgainWhenItStandsStillAndWhenItIsOverdue(t *testing.T) {
-	w := newWorld(t)
+func TestARolloutIsRecheckedWhenItStallsAndAtItsDeadline(t *testing.T) {
+	w := newFixture(t)
 	w.facts.CreatedAt = at(50)
 	w.facts.Rollout = rollout.State{Message: "stuck"}
 	for _, want := range []time.Time{at(50 + 60), at(50 + 6*60), at(50 + 11*60), at(50 + 15*60)} {
@@ -250,23 +250,23 @@ func TestARolloutInProgressIsLookedAtAgainWhenItStandsStillAndWhenItIsOverdue(t 
 }
 
 func TestADenialIsForgottenWithTheRestartItWasAbout(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	first := w.decide()
-	w.facts.Denied = assess.Denial{Stamp: first.Stamp, Message: "forbidden", Until: at(121)}
+	w.facts.Denial = assess.Denial{Stamp: first.Stamp, Message: "forbidden", Until: at(121)}
 	w.decide()
 	w.complete() // somebody restarts by hand
 	w.startPods(70)
-	w.pass(10)
+	w.advance(10)
 	w.decide()
 	w.facts.Changes = freshness.Changes{db: w.now}
-	w.pass(1)
+	w.advance(1)
 	w.kick()
 	w.expect("Executing/Stamping", "Executing/RestartDenied", "NoLongerRequired/AlreadyFresh", "Executing/Stamping")
 }
 
 // A closed gate between two attempts does not start the count anew.
 func TestAttemptsAreCountedAcrossAClosedGate(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for range 4 {
 		w.kick()
 		w.decide()
@@ -275,7 +275,7 @@ func TestAttemptsAreCountedAcrossAClosedGate(t *testing.T) {
 		w.facts.Stamp = ""
 		w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 		w.decide()
-		w.pass(600)
+		w.advance(600)
 		w.manage(true)
 		w.decide()
 		w.manage(false)
@@ -288,12 +288,12 @@ func TestAttemptsAreCountedAcrossAClosedGate(t *testing.T) {
 
 // I5: the gate is asked again for a change that comes while a restart is rolling out.
 func TestAChangeDuringTheRolloutWaitsForTheGate(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
-	w.pass(1)
+	w.advance(1)
 	w.facts.Changes = freshness.Changes{db: w.now}
 	w.manage(true)
-	w.pass(1)
+	w.advance(1)
 	w.complete()
 	w.startPods(61)
 	if step := w.decide(); step.Stamp != "" {
@@ -306,9 +306,9 @@ func TestAChangeDuringTheRolloutWaitsForTheGate(t *testing.T) {
 
 // I5: a Deployment that is paused when KICK's own restart is complete is not stamped for the change that came meanwhile.
 func TestAChangeDuringTheRolloutWaitsForTheResume(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.kick()
-	w.pass(1)
+	w.advance(1)
 	w.facts.Changes = freshness.Changes{db: w.now}
 	w.complete()
 	w.startPods(61)
@@ -322,7 +322,7 @@ func TestAChangeDuringTheRolloutWaitsForTheResume(t *testing.T) {
 }
 
 func TestPodsThatWereReplacedDuringAWaitNeedNoRestart(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.manage(true)
 	w.decide()
 	w.manage(false)
@@ -332,23 +332,23 @@ func TestPodsThatWereReplacedDuringAWaitNeedNoRestart(t *testing.T) {
 }
 
 // A cache that does not show the stamp yet is no sign that it was not issued.
-func TestADecidedRestartIsLookedAtOnTheServer(t *testing.T) {
-	w := newWorld(t)
+func TestADecidedRestartNeedsALiveRead(t *testing.T) {
+	w := newFixture(t)
 	w.kick()
 	late := w.facts
-	late.Stamp, late.Issued = "", ""
+	late.Stamp, late.IssuedStamp = "", ""
 	if step := request.Next(w.status, late, settings, w.now); step.Need != assess.NeedLive {
 		t.Errorf("decides on a cache: need %v, stamp %q", step.Need, step.Stamp)
 	}
 }
 
 // A clock that is set while an opening is waited for is noticed within a minute.
-func TestTheClockIsLookedAtWhileAnOpeningIsWaitedFor(t *testing.T) {
-	w := newWorld(t)
+func TestAClosedWindowIsRecheckedPeriodically(t *testing.T) {
+	w := newFixture(t)
 	parsed, _ := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Schedule: v1alpha1.Schedule{
 		Windows: []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "0 20 * * *", Duration: "1h"}},
 	}}})
-	w.facts.Scope = policy.ScopeOf([]policy.Policy{parsed}, policy.Workload{Kind: v1alpha1.Deployment})
+	w.facts.Policy = policy.EffectiveFor([]policy.Policy{parsed}, policy.Workload{Kind: v1alpha1.Deployment})
 	if step := w.decide(); !step.RecheckAt.Equal(w.now.Add(time.Minute)) {
 		t.Errorf("looks again at %s", step.RecheckAt)
 	}
@@ -366,13 +366,13 @@ func TestTheClockIsLookedAtWhileAnOpeningIsWaitedFor(t *testing.T) {
 	}
 }
 
-func TestWhatARestartWaitedForIsKeptWhereItIsDecidedAnew(t *testing.T) {
-	w := newWorld(t)
+func TestWaitedForIsKeptWhenARestartIsDecidedAgain(t *testing.T) {
+	w := newFixture(t)
 	w.manageBy(frozen())
 	w.decide()
 	w.manage(false)
 	w.decide()
-	w.pass(1)
+	w.advance(1)
 	w.facts.Changes[db] = w.now
 	w.decide()
 	if got := w.status.CurrentRollout.WaitedFor; got != v1alpha1.ReasonOutsideSchedule {

@@ -18,16 +18,16 @@ import (
 
 // Bounds of a request's status. The CRD states those of the lists too.
 const (
-	maxCovers      = 256
-	maxCauses      = 16
-	maxKeys        = 16
-	maxSilentNodes = 256
-	maxMessage     = 1024
+	maxCovers        = 256
+	maxCauses        = 16
+	maxKeys          = 16
+	maxNotReadyNodes = 256
+	maxMessage       = 1024
 )
 
 // wait returns a status that is not terminal.
 func (d decision) wait(phase v1alpha1.Phase, reason, message string) Step {
-	return Step{Status: d.status(phase, reason, message), RecheckAt: d.LookAt}
+	return Step{Status: d.status(phase, reason, message), RecheckAt: d.RecheckAt}
 }
 
 // end returns a terminal status, which records the changes that the Pods have.
@@ -35,7 +35,7 @@ func (d decision) end(phase v1alpha1.Phase, reason, message string) Step {
 	restart := d.finalRestart(phase, reason)
 	wasWithdrawn := d.WithdrawnBy != "" && !d.TemplateUsedElsewhere
 	if phase == v1alpha1.PhaseNoLongerRequired && wasWithdrawn {
-		reason, message = v1alpha1.ReasonWithdrawn, withdrawn(d.WithdrawnBy)
+		reason, message = v1alpha1.ReasonWithdrawn, withdrawnMessage(d.WithdrawnBy)
 	}
 	status := d.status(phase, reason, message)
 	status.CurrentRollout, status.CompletedAt, status.Certificate = restart, new(metav1.NewMicroTime(d.now)), nil
@@ -62,10 +62,10 @@ func (d decision) finalRestart(phase v1alpha1.Phase, reason string) *v1alpha1.Ro
 	case reason == v1alpha1.ReasonNotManaged, reason == v1alpha1.ReasonTemplateOnly:
 		return nil // Nothing was checked, and a stamp that is not on the template covers nothing.
 	case !valid && !failed:
-		restart = &v1alpha1.Rollout{StartedAt: metav1.NewMicroTime(d.now), Streak: restartOf(d).last().Streak}
+		restart = &v1alpha1.Rollout{StartedAt: metav1.NewMicroTime(d.now), Streak: restartOf(d).lastRestart().BackoffLevel}
 	}
-	cover(restart, d.Changes.And(stored.Coverage(restart).Changes))
-	restart.SilentNodes = d.Except.SilentNodes[:min(len(d.Except.SilentNodes), maxSilentNodes)]
+	setCovers(restart, d.Changes.Merge(stored.Coverage(restart).Changes))
+	restart.SilentNodes = d.Unverified.NotReadyNodes[:min(len(d.Unverified.NotReadyNodes), maxNotReadyNodes)]
 	if revision := d.facts.Revision; revision != nil && !failed {
 		restart.Revision = revision.Name
 	}
@@ -80,19 +80,19 @@ func (d decision) status(phase v1alpha1.Phase, reason, message string) v1alpha1.
 	if d.Situation == assess.Stale {
 		status.Certificate = d.Certificate.DeepCopy()
 	}
-	status.AdoptedAt, status.ArgoRelease = d.adoptedAt(), d.rememberedRelease(phase)
+	status.AdoptedAt, status.ArgoRelease = d.adoptedAt(), d.releaseToRecord(phase)
 	if latest := d.Changes.Latest(); !latest.IsZero() {
 		status.LatestObservedDependencyChange = new(metav1.NewMicroTime(latest))
 	}
-	if len(d.Reopens) > 0 { // The conditions record the opening, even if the request ends again at once.
-		d.setCauses(&status, d.Reopens)
+	if len(d.ReopenedBy) > 0 { // The conditions record the opening, even if the request ends again at once.
+		d.setCauses(&status, d.ReopenedBy)
 		d.setState(&status, v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "")
 	}
 	waits := phase.Waiting() || phase == v1alpha1.PhasePending
-	hadBegun := d.Stage.Executing() || d.Stage.Ended()
-	showsOpenChanges := waits || !hadBegun
-	if showsOpenChanges && len(d.Open) > 0 {
-		d.setCauses(&status, d.Open)
+	started := d.Stage.Executing() || d.Stage.Ended()
+	showsOpenChanges := waits || !started
+	if showsOpenChanges && len(d.UncoveredChanges) > 0 {
+		d.setCauses(&status, d.UncoveredChanges)
 	}
 	d.setState(&status, phase, reason, message)
 	return status
@@ -108,7 +108,7 @@ func (d decision) adoptedAt() *metav1.MicroTime {
 func (d decision) setState(status *v1alpha1.KickRequestStatus, phase v1alpha1.Phase, reason, message string) {
 	status.Phase = phase
 	for _, condition := range stored.Conditions(phase, reason) {
-		condition.Message, condition.ObservedGeneration = words.Cut(message, maxMessage), d.facts.RequestGeneration
+		condition.Message, condition.ObservedGeneration = words.Truncate(message, maxMessage), d.facts.RequestGeneration
 		condition.LastTransitionTime = metav1.NewTime(d.now.Truncate(time.Second))
 		meta.SetStatusCondition(&status.Conditions, condition)
 	}
@@ -117,7 +117,7 @@ func (d decision) setState(status *v1alpha1.KickRequestStatus, phase v1alpha1.Ph
 // setCauses lists changes with their consumed keys: those that changed since the last rollout, or with the last change if that rollout
 // does not know the source.
 func (d decision) setCauses(status *v1alpha1.KickRequestStatus, changes freshness.Changes) {
-	status.Causes, status.CausesOmitted = newest(changes, maxCauses), int32(max(0, len(changes)-maxCauses))
+	status.Causes, status.CausesOmitted = newestChanges(changes, maxCauses), int32(max(0, len(changes)-maxCauses))
 	covered := stored.Coverage(d.Restart).Changes
 	for i := range status.Causes {
 		cause := &status.Causes[i]
@@ -136,17 +136,17 @@ func (d decision) setCauses(status *v1alpha1.KickRequestStatus, changes freshnes
 	}
 }
 
-// cover records the changes that a rollout covers. It lists the newest by name and sums up the rest by their latest time.
-func cover(rollout *v1alpha1.Rollout, changes freshness.Changes) {
-	rollout.Covers, rollout.CoversThrough = newest(changes, maxCovers), nil
+// setCovers records the changes that a rollout covers. It lists the newest by name and sums up the rest by their latest time.
+func setCovers(restartRecord *v1alpha1.Rollout, changes freshness.Changes) {
+	restartRecord.Covers, restartRecord.CoversThrough = newestChanges(changes, maxCovers), nil
 	if len(changes) > maxCovers {
-		rollout.CoversThrough = new(metav1.NewMicroTime(changes[changes.Newest()[maxCovers]]))
+		restartRecord.CoversThrough = new(metav1.NewMicroTime(changes[changes.NewestFirst()[maxCovers]]))
 	}
 }
 
-// newest lists changes from the newest on, at most limit of them.
-func newest(changes freshness.Changes, limit int) (list []v1alpha1.SourceChange) {
-	for _, source := range changes.Newest()[:min(len(changes), limit)] {
+// newestChanges lists changes from the newest on, at most limit of them.
+func newestChanges(changes freshness.Changes, limit int) (list []v1alpha1.SourceChange) {
+	for _, source := range changes.NewestFirst()[:min(len(changes), limit)] {
 		list = append(list, v1alpha1.SourceChange{Kind: source.Kind, Name: source.Name, ChangedAt: metav1.NewMicroTime(changes[source])})
 	}
 	return list

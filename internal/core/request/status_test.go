@@ -15,7 +15,7 @@ import (
 )
 
 func TestStatusIsBounded(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for i := range 300 {
 		name := strings.Repeat("n", 200) + string(rune('a'+i%26)) + strings.Repeat("x", i/26)
 		w.facts.Changes[deps.Source{Kind: v1alpha1.Secret, Name: name}] = at(60 + float64(i)/1000)
@@ -30,7 +30,7 @@ func TestStatusIsBounded(t *testing.T) {
 	if got := len(w.status.CurrentRollout.Covers); got != 256 {
 		t.Errorf("%d covers, want 256", got)
 	}
-	w.pass(10)
+	w.advance(10)
 	w.complete()
 	w.decide()
 	w.decide()
@@ -38,21 +38,21 @@ func TestStatusIsBounded(t *testing.T) {
 }
 
 func TestMoreSourcesThanTheListHoldsAreCovered(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for i := range 400 {
 		source := deps.Source{Kind: v1alpha1.ConfigMap, Name: fmt.Sprint("cfg-", i)}
 		w.facts.Changes[source] = at(60)
 		w.references = append(w.references, deps.Reference{Source: source, Readers: []deps.Reader{{Container: "app"}}})
 	}
-	w.facts.Rollout.Partial = true
+	w.facts.Rollout.Partitioned = true
 	w.kick()
-	w.facts.Rollout = rollout.State{Complete: true, Partial: true} // the Pod below the partition is still the old one
+	w.facts.Rollout = rollout.State{Complete: true, Partitioned: true} // the Pod below the partition is still the old one
 	w.decide()
 	if open := stored.Uncovered(&w.status, w.facts.Changes); len(open) > 0 {
 		t.Errorf("%d changes are not covered", len(open))
 	}
 	before := w.status.CompletedAt
-	w.pass(10)
+	w.advance(10)
 	w.decide()
 	if !w.status.CompletedAt.Equal(before) {
 		t.Error("the request was opened and ended again")
@@ -61,7 +61,7 @@ func TestMoreSourcesThanTheListHoldsAreCovered(t *testing.T) {
 }
 
 func TestConditionsAreAlwaysPresentAndOneOfTheTrioIsTrue(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	check := func() {
 		t.Helper()
 		var truths []string

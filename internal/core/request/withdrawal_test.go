@@ -8,18 +8,18 @@ import (
 
 func TestAWithdrawalLeavesOnlyTheRestartsThatWereDueAnyway(t *testing.T) {
 	for name, tc := range map[string]struct {
-		before func(*world)
+		before func(*fixture)
 		want   string
 	}{
-		"fresh Pods":       {func(w *world) { w.startPods(61) }, "NoLongerRequired/Withdrawn"},
-		"no sources":       {func(w *world) { w.facts.Changes = nil }, "NoLongerRequired/Withdrawn"},
-		"a changed source": {func(*world) {}, "Executing/Stamping"},
-		"a completed restart": {func(w *world) {
+		"fresh Pods":       {func(w *fixture) { w.startPods(61) }, "NoLongerRequired/Withdrawn"},
+		"no sources":       {func(w *fixture) { w.facts.Changes = nil }, "NoLongerRequired/Withdrawn"},
+		"a changed source": {func(*fixture) {}, "Executing/Stamping"},
+		"a completed restart": {func(w *fixture) {
 			w.restartSlowly()
 			w.complete()
 			w.decide()
 		}, "NoLongerRequired/Withdrawn"},
-		"a restart that was rolled back": {func(w *world) {
+		"a restart that was rolled back": {func(w *fixture) {
 			w.restartSlowly()
 			w.undo()
 			w.decide()
@@ -27,11 +27,11 @@ func TestAWithdrawalLeavesOnlyTheRestartsThatWereDueAnyway(t *testing.T) {
 		}, "Failed/Withdrawn"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			tc.before(w)
 			w.manageBy(frozen())
-			w.pass(60)
-			w.ask("alice", false)
+			w.advance(60)
+			w.requestManualRestart("alice", false)
 			w.decide()
 			w.expectLast("WaitingForGate/OutsideSchedule")
 			w.facts.Manual = nil

@@ -18,9 +18,9 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 	status := &set.Status
 	desired := status.DesiredNumberScheduled
 	rolling := ptr.Deref(set.Spec.UpdateStrategy.RollingUpdate, appsv1.RollingUpdateDaemonSet{})
-	state.Keeps = max(0, desired-scaled(rolling.MaxUnavailable, intstr.FromInt32(1), desired, true))
+	state.MinAvailable = max(0, desired-scaledValue(rolling.MaxUnavailable, intstr.FromInt32(1), desired, true))
 	if state.OnDelete {
-		state.Keeps = desired
+		state.MinAvailable = desired
 	}
 	switch {
 	case status.ObservedGeneration < set.Generation:
@@ -39,7 +39,7 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 	}
 	state.Progress = progressOf(status.UpdatedNumberScheduled, desired-status.UpdatedNumberScheduled, status.NumberAvailable)
 	state.Missing = max(0, desired-min(status.UpdatedNumberScheduled, status.NumberAvailable))
-	state.Filling = state.Available && state.Progress.Remaining == 0
+	state.OnlyMissingPods = state.Available && state.Progress.Remaining == 0
 	return state
 }
 

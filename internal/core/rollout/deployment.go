@@ -24,17 +24,17 @@ func OfDeployment(deployment *appsv1.Deployment) State {
 	state := State{Paused: deployment.Spec.Paused, Available: status.AvailableReplicas > 0}
 	desired := ptr.Deref(deployment.Spec.Replicas, 1)
 	state.Replicas, state.Surges = desired, deployment.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType
-	state.Keeps = deploymentKeeps(&deployment.Spec.Strategy, desired)
+	state.MinAvailable = deploymentMinAvailable(&deployment.Spec.Strategy, desired)
 	if status.ObservedGeneration < deployment.Generation {
 		state.Message = "the Deployment controller has not observed the current spec yet"
 		return state
 	}
-	state.failed(status.Conditions)
+	state.recordFailure(status.Conditions)
 	switch {
 	case status.UpdatedReplicas < desired:
 		state.Message = fmt.Sprintf("%d of %d replicas are updated", status.UpdatedReplicas, desired)
 	case status.Replicas > status.UpdatedReplicas:
-		state.Message = words.Count(status.Replicas-status.UpdatedReplicas, "old replica is", "old replicas are") + " still running"
+		state.Message = words.Plural(status.Replicas-status.UpdatedReplicas, "old replica is", "old replicas are") + " still running"
 	case status.AvailableReplicas < status.UpdatedReplicas:
 		state.Message = fmt.Sprintf("%d of %d updated replicas are available", status.AvailableReplicas, status.UpdatedReplicas)
 	default:
@@ -43,36 +43,36 @@ func OfDeployment(deployment *appsv1.Deployment) State {
 	}
 	state.Progress = progressOf(status.UpdatedReplicas, status.Replicas-status.UpdatedReplicas, status.AvailableReplicas)
 	state.Missing = max(0, desired-min(status.UpdatedReplicas, status.AvailableReplicas))
-	state.Filling = state.Available && status.Replicas == status.UpdatedReplicas
+	state.OnlyMissingPods = state.Available && status.Replicas == status.UpdatedReplicas
 	return state
 }
 
-// deploymentKeeps resolves maxUnavailable as the Deployment controller does: rounded down, and one if no Pod may surge either.
-func deploymentKeeps(strategy *appsv1.DeploymentStrategy, desired int32) int32 {
+// deploymentMinAvailable resolves maxUnavailable as the Deployment controller does: rounded down, and one if no Pod may surge either.
+func deploymentMinAvailable(strategy *appsv1.DeploymentStrategy, desired int32) int32 {
 	if strategy.Type == appsv1.RecreateDeploymentStrategyType {
 		return 0
 	}
 	rolling, quarter := ptr.Deref(strategy.RollingUpdate, appsv1.RollingUpdateDeployment{}), intstr.FromString("25%")
-	unavailable := scaled(rolling.MaxUnavailable, quarter, desired, false)
-	if scaled(rolling.MaxSurge, quarter, desired, true) == 0 {
+	unavailable := scaledValue(rolling.MaxUnavailable, quarter, desired, false)
+	if scaledValue(rolling.MaxSurge, quarter, desired, true) == 0 {
 		unavailable = max(1, unavailable)
 	}
 	return max(0, desired-unavailable)
 }
 
-// blames finds the ReplicaSet in the message of a rollout that the Deployment controller gave up.
-var blames = regexp.MustCompile(`^ReplicaSet "([^"]+)"`)
+// failedReplicaSetPattern finds the ReplicaSet in the message of a rollout that the Deployment controller gave up.
+var failedReplicaSetPattern = regexp.MustCompile(`^ReplicaSet "([^"]+)"`)
 
-// failed takes note of a rollout that the Deployment controller gave up.
-func (s *State) failed(conditions []appsv1.DeploymentCondition) {
+// recordFailure takes note of a rollout that the Deployment controller gave up.
+func (s *State) recordFailure(conditions []appsv1.DeploymentCondition) {
 	for i := range conditions {
 		condition := &conditions[i]
 		if condition.Type != appsv1.DeploymentProgressing || condition.Reason != progressDeadlineExceeded {
 			continue
 		}
 		s.Failed, s.FailedAt = true, condition.LastUpdateTime.Time
-		if blamed := blames.FindStringSubmatch(condition.Message); blamed != nil {
-			s.FailedRevision = blamed[1]
+		if match := failedReplicaSetPattern.FindStringSubmatch(condition.Message); match != nil {
+			s.FailedRevision = match[1]
 		}
 	}
 }
@@ -82,22 +82,22 @@ func (s *State) failed(conditions []appsv1.DeploymentCondition) {
 // digest is the Digest of the template, and updated is true if the status counts Pods of it. The controller must have seen the spec.
 func DeploymentRevision(deployment metav1.Object, digest string, updated bool, replicaSets []appsv1.ReplicaSet) *Revision {
 	number := deployment.GetAnnotations()[revisionAnnotation]
-	var same, numbered *appsv1.ReplicaSet
+	var same, byNumber *appsv1.ReplicaSet
 	for i := range replicaSets {
 		set := &replicaSets[i]
 		if !metav1.IsControlledBy(set, deployment) {
 			continue
 		}
 		if set.Annotations[revisionAnnotation] == number {
-			numbered = set
+			byNumber = set
 		}
-		preferred := same == nil || set == numbered
-		if preferred && Digest(&set.Spec.Template) == digest {
+		preferred := same == nil || set == byNumber
+		if preferred && TemplateDigest(&set.Spec.Template) == digest {
 			same = set
 		}
 	}
 	if same == nil && updated {
-		same = numbered // The controller has found it. To KICK the templates differ where one says 1024 and the other 1Ki.
+		same = byNumber // The controller has found it. To KICK the templates differ where one says 1024 and the other 1Ki.
 	}
 	if same == nil {
 		return nil

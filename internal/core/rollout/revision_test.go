@@ -15,8 +15,8 @@ func ownedBy(owner metav1.Object, kind string) []metav1.OwnerReference {
 	return []metav1.OwnerReference{{Kind: kind, Name: owner.GetName(), UID: owner.GetUID(), Controller: new(true)}}
 }
 
-// templated is a Pod template of an image.
-func templated(image string, labels map[string]string) corev1.PodTemplateSpec {
+// podTemplate is a Pod template of an image.
+func podTemplate(image string, labels map[string]string) corev1.PodTemplateSpec {
 	return corev1.PodTemplateSpec{
 		ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: image}}},
 	}
@@ -31,17 +31,17 @@ func TestDeploymentRevisionIsTheOwnedReplicaSetOfTheSameTemplate(t *testing.T) {
 				Name: name, CreationTimestamp: metav1.NewTime(created), OwnerReferences: ownedBy(owner, "Deployment"),
 				Annotations: map[string]string{"deployment.kubernetes.io/revision": number},
 			},
-			Spec: appsv1.ReplicaSetSpec{Template: templated(image, hashed)},
+			Spec: appsv1.ReplicaSetSpec{Template: podTemplate(image, hashed)},
 		}
 	}
-	stranger := deployment(func(o *appsv1.Deployment) { o.UID = "other" })
+	otherOwner := deployment(func(o *appsv1.Deployment) { o.UID = "other" })
 	sets := []appsv1.ReplicaSet{
-		set("web-1", "1", "app:1", owner), set("foreign", "3", "app:3", stranger), set("web-2", "2", "app:2", owner),
+		set("web-1", "1", "app:1", owner), set("foreign", "3", "app:3", otherOwner), set("web-2", "2", "app:2", owner),
 		set("web-4", "4", "app:4", owner), set("web-5", "5", "app:4", owner),
 	}
 	has := func(image, number string) func(*appsv1.Deployment) {
 		return func(d *appsv1.Deployment) {
-			d.Spec.Template = templated(image, map[string]string{"app": "web"})
+			d.Spec.Template = podTemplate(image, map[string]string{"app": "web"})
 			d.Annotations["deployment.kubernetes.io/revision"] = number
 		}
 	}
@@ -64,7 +64,7 @@ func TestDeploymentRevisionIsTheOwnedReplicaSetOfTheSameTemplate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := deployment(tc.change)
-			got := rollout.DeploymentRevision(d, rollout.Digest(&d.Spec.Template), d.Status.UpdatedReplicas > 0, sets)
+			got := rollout.DeploymentRevision(d, rollout.TemplateDigest(&d.Spec.Template), d.Status.UpdatedReplicas > 0, sets)
 			if got == nil && tc.want == "" {
 				return
 			}
@@ -75,7 +75,7 @@ func TestDeploymentRevisionIsTheOwnedReplicaSetOfTheSameTemplate(t *testing.T) {
 	}
 }
 
-func TestAFailureIsThatOfThePresentRevisionOrNone(t *testing.T) {
+func TestForRevisionIgnoresFailuresOfOtherRevisions(t *testing.T) {
 	failed := func(revision string, at time.Time) rollout.State {
 		return rollout.State{Failed: true, FailedAt: at, FailedRevision: revision}
 	}
@@ -102,14 +102,14 @@ func TestAFailureIsThatOfThePresentRevisionOrNone(t *testing.T) {
 		"none": {rollout.State{}, &rollout.Revision{Name: "web-2", CreatedAt: noon}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := tc.state.Concerning(tc.present); got.Failed != tc.want {
+			if got := tc.state.ForRevision(tc.present); got.Failed != tc.want {
 				t.Errorf("failed is %v, want %v", got.Failed, tc.want)
 			}
 		})
 	}
 }
 
-func TestControllerRevisionOfTheSets(t *testing.T) {
+func TestStatefulSetAndDaemonSetRevisions(t *testing.T) {
 	set, daemons := statefulSet(func(*appsv1.StatefulSet) {}), daemonSet(func(*appsv1.DaemonSet) {})
 	revision := func(name string, number int64, owner metav1.Object) appsv1.ControllerRevision {
 		return appsv1.ControllerRevision{

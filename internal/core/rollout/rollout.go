@@ -20,28 +20,28 @@ type State struct {
 	Paused bool
 	// OnDelete: Pods take a new template only when somebody deletes them.
 	OnDelete bool
-	// Evicts: a restart leaves the template alone and evicts the Pods that were created before EvictsBefore, which is zero for none.
+	// RestartsByEviction: a restart leaves the template alone and evicts the Pods that were created before EvictsBefore, which is zero for none.
 	// Only the Pods show how far that has come.
-	Evicts       bool
-	EvictsBefore time.Time
-	// Releasing is true while the controller works on the spec, although it may replace no Pod just now.
-	Releasing bool
-	// Partial: a complete rollout still leaves Pods of an older template running (a StatefulSet's partition).
-	Partial bool
+	RestartsByEviction bool
+	EvictsBefore       time.Time
+	// ReleaseInProgress is true while the controller works on the spec, although it may replace no Pod just now.
+	ReleaseInProgress bool
+	// Partitioned: a complete rollout still leaves Pods of an older template running (a StatefulSet's partition).
+	Partitioned bool
 	// Progress counts the work of an incomplete rollout. Missing counts the Pods that are not yet updated and available.
 	Progress Progress
 	Missing  int32
 	// Replicas is how many Pods should run. Surges is true if old Pods keep serving until new Pods are ready.
 	Replicas int32
 	Surges   bool
-	// Keeps is how many ready Pods a rollout leaves alone. It takes a ready Pod only from those above this number.
-	Keeps int32
-	// Filling is true if an incomplete workload serves and replaces no Pod. It only lacks some, as after scaling up.
-	Filling bool
-	// Unordered is true if a rollout takes the last Pod even while earlier ones are down (a StatefulSet with parallel Pods).
-	Unordered bool
-	// Ordered is true if a rollout replaces no Pod while one is not ready, not even that Pod (any other StatefulSet).
-	Ordered bool
+	// MinAvailable is how many ready Pods a rollout leaves alone. It takes a ready Pod only from those above this number.
+	MinAvailable int32
+	// OnlyMissingPods is true if an incomplete workload serves and replaces no Pod. It only lacks some, as after scaling up.
+	OnlyMissingPods bool
+	// ParallelPods is true if a rollout takes the last Pod even while earlier ones are down (a StatefulSet with parallel Pods).
+	ParallelPods bool
+	// OrderedReady is true if a rollout replaces no Pod while one is not ready, not even that Pod (any other StatefulSet).
+	OrderedReady bool
 	// Available: some Pod is available, so all its containers run.
 	Available bool
 	// Message says in words what an incomplete rollout waits for.
@@ -58,12 +58,12 @@ type Revision struct {
 	ByEviction bool
 }
 
-// Concerning returns the state as far as it concerns the present revision, nil for none yet. A Deployment shows the failure of a former
+// ForRevision returns the state as far as it concerns the present revision, nil for none yet. A Deployment shows the failure of a former
 // template until the ReplicaSet of the present one is made or, where an old one is taken up again, has made progress.
-func (s State) Concerning(present *Revision) State {
-	former := present == nil || s.FailedRevision != "" && s.FailedRevision != present.Name ||
-		!s.FailedAt.IsZero() && s.FailedAt.Before(present.CreatedAt)
-	if former {
+func (s State) ForRevision(current *Revision) State {
+	outdated := current == nil || s.FailedRevision != "" && s.FailedRevision != current.Name ||
+		!s.FailedAt.IsZero() && s.FailedAt.Before(current.CreatedAt)
+	if outdated {
 		s.Failed, s.FailedAt, s.FailedRevision = false, time.Time{}, ""
 	}
 	return s
@@ -71,20 +71,20 @@ func (s State) Concerning(present *Revision) State {
 
 // Degraded reports whether Pods are missing although none is left to replace.
 func (s State) Degraded() bool {
-	return s.Missing > 0 && s.Progress.Remaining == 0 && s.Progress.Replaced > 0
+	return s.Missing > 0 && s.Progress.Remaining == 0 && s.Progress.Updated > 0
 }
 
-// scaled resolves a number or percentage of Pods. The API server has validated it, and absent means the fallback.
-func scaled(value *intstr.IntOrString, fallback intstr.IntOrString, total int32, roundUp bool) int32 {
+// scaledValue resolves a number or percentage of Pods. The API server has validated it, and absent means the fallback.
+func scaledValue(value *intstr.IntOrString, fallback intstr.IntOrString, total int32, roundUp bool) int32 {
 	pods, _ := intstr.GetScaledValueFromIntOrPercent(intstr.ValueOrDefault(value, fallback), int(total), roundUp)
 	return int32(pods)
 }
 
-// Write is the last write of a field manager to a workload.
-type Write struct {
+// ManagerWrite is the last write of a field manager to a workload.
+type ManagerWrite struct {
 	Manager string
 	// At is in whole seconds. The API server does not move it for a write that only removes fields.
 	At time.Time
-	// Template is true where the manager owns fields of the Pod template.
-	Template bool
+	// OwnsTemplate is true where the manager owns fields of the Pod template.
+	OwnsTemplate bool
 }

@@ -53,21 +53,21 @@ func TestOfDeployment(t *testing.T) {
 		"updating": {
 			func(d *appsv1.Deployment) { d.Status.UpdatedReplicas = 1 },
 			rollout.State{
-				Available: true, Progress: rollout.Progress{Replaced: 1, Available: 1, Remaining: 2},
+				Available: true, Progress: rollout.Progress{Updated: 1, Available: 1, Remaining: 2},
 				Missing: 2, Message: "1 of 3 replicas are updated",
 			},
 		},
 		"old replicas left": {
 			func(d *appsv1.Deployment) { d.Status.Replicas = 4 },
 			rollout.State{
-				Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2, Remaining: 1},
+				Available: true, Progress: rollout.Progress{Updated: 3, Available: 2, Remaining: 1},
 				Message: "1 old replica is still running",
 			},
 		},
 		"not available": {
 			func(d *appsv1.Deployment) { d.Status.AvailableReplicas = 2 },
 			rollout.State{
-				Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2},
+				Available: true, Progress: rollout.Progress{Updated: 3, Available: 2},
 				Missing: 1, Message: "2 of 3 updated replicas are available",
 			},
 		},
@@ -96,7 +96,7 @@ func TestOfDeployment(t *testing.T) {
 			},
 			rollout.State{
 				Available: true, Failed: true, FailedAt: noon, FailedRevision: "web-2",
-				Progress: rollout.Progress{Replaced: 1, Available: 1, Remaining: 2}, Missing: 2, Message: "1 of 3 replicas are updated",
+				Progress: rollout.Progress{Updated: 1, Available: 1, Remaining: 2}, Missing: 2, Message: "1 of 3 replicas are updated",
 			},
 		},
 		"beyond the progress deadline of an earlier spec": {
@@ -111,7 +111,7 @@ func TestOfDeployment(t *testing.T) {
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(tc.want, rollout.OfDeployment(deployment(tc.change)), besideRisk); diff != "" {
+			if diff := cmp.Diff(tc.want, rollout.OfDeployment(deployment(tc.change)), ignoreStrategyFields); diff != "" {
 				t.Errorf("state (-want +got):\n%s", diff)
 			}
 		})
@@ -137,8 +137,8 @@ func partitioned(ordinal int32) appsv1.StatefulSetUpdateStrategy {
 	}
 }
 
-// heldUp is what a person is told about a replica that is not ready.
-const heldUp = "; a Pod that never becomes ready blocks the update of all Pods, including itself, until you delete it"
+// orderedReadyHint is what a person is told about a replica that is not ready.
+const orderedReadyHint = "; a Pod that never becomes ready blocks the update of all Pods, including itself, until you delete it"
 
 func TestOfStatefulSet(t *testing.T) {
 	cases := map[string]struct {
@@ -157,15 +157,15 @@ func TestOfStatefulSet(t *testing.T) {
 		"updating": {
 			func(s *appsv1.StatefulSet) { s.Status.UpdatedReplicas, s.Status.CurrentRevision = 1, "db-1" },
 			rollout.State{
-				Available: true, Progress: rollout.Progress{Replaced: 1, Available: 1, Remaining: 2},
+				Available: true, Progress: rollout.Progress{Updated: 1, Available: 1, Remaining: 2},
 				Missing: 2, Message: "1 of 3 replicas are updated",
 			},
 		},
 		"the last replica is not ready": {
 			func(s *appsv1.StatefulSet) { s.Status.ReadyReplicas = 2 },
 			rollout.State{
-				Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2},
-				Missing: 1, Message: "2 of 3 replicas are ready" + heldUp,
+				Available: true, Progress: rollout.Progress{Updated: 3, Available: 2},
+				Missing: 1, Message: "2 of 3 replicas are ready" + orderedReadyHint,
 			},
 		},
 		"an updated replica is not ready": {
@@ -173,8 +173,8 @@ func TestOfStatefulSet(t *testing.T) {
 				s.Status.UpdatedReplicas, s.Status.ReadyReplicas, s.Status.CurrentRevision = 1, 2, "db-1"
 			},
 			rollout.State{
-				Available: true, Progress: rollout.Progress{Replaced: 1, Remaining: 2},
-				Missing: 2, Message: "1 of 3 replicas are updated" + heldUp,
+				Available: true, Progress: rollout.Progress{Updated: 1, Remaining: 2},
+				Missing: 2, Message: "1 of 3 replicas are updated" + orderedReadyHint,
 			},
 		},
 		"one of replicas that do not wait for each other is not ready": {
@@ -183,14 +183,14 @@ func TestOfStatefulSet(t *testing.T) {
 				s.Status.ReadyReplicas = 2
 			},
 			rollout.State{
-				Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2},
+				Available: true, Progress: rollout.Progress{Updated: 3, Available: 2},
 				Missing: 1, Message: "2 of 3 replicas are ready",
 			},
 		},
 		"the revision is not settled": {
 			func(s *appsv1.StatefulSet) { s.Status.CurrentRevision = "db-1" },
 			rollout.State{
-				Available: true, Progress: rollout.Progress{Replaced: 3, Available: 3},
+				Available: true, Progress: rollout.Progress{Updated: 3, Available: 3},
 				Message: "the StatefulSet controller is finishing the revision db-2",
 			},
 		},
@@ -199,7 +199,7 @@ func TestOfStatefulSet(t *testing.T) {
 				s.Spec.UpdateStrategy = partitioned(2)
 				s.Status.UpdatedReplicas, s.Status.CurrentRevision = 1, "db-1"
 			},
-			rollout.State{Available: true, Complete: true, Partial: true},
+			rollout.State{Available: true, Complete: true, Partitioned: true},
 		},
 		"above the partition one is missing": {
 			func(s *appsv1.StatefulSet) {
@@ -207,7 +207,7 @@ func TestOfStatefulSet(t *testing.T) {
 				s.Status.UpdatedReplicas, s.Status.CurrentRevision = 1, "db-1"
 			},
 			rollout.State{
-				Available: true, Partial: true, Progress: rollout.Progress{Replaced: 1, Available: 1, Remaining: 2},
+				Available: true, Partitioned: true, Progress: rollout.Progress{Updated: 1, Available: 1, Remaining: 2},
 				Missing: 1, Message: "1 of 2 replicas are updated",
 			},
 		},
@@ -217,7 +217,7 @@ func TestOfStatefulSet(t *testing.T) {
 				s.Status.UpdatedReplicas, s.Status.CurrentRevision = 0, "db-1"
 			},
 			rollout.State{
-				Available: true, Partial: true, Progress: rollout.Progress{Remaining: 3},
+				Available: true, Partitioned: true, Progress: rollout.Progress{Remaining: 3},
 				Message: "2 surplus replicas are still running",
 			},
 		},
@@ -238,7 +238,7 @@ func TestOfStatefulSet(t *testing.T) {
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(tc.want, rollout.OfStatefulSet(statefulSet(tc.change)), besideRisk); diff != "" {
+			if diff := cmp.Diff(tc.want, rollout.OfStatefulSet(statefulSet(tc.change)), ignoreStrategyFields); diff != "" {
 				t.Errorf("state (-want +got):\n%s", diff)
 			}
 		})
@@ -272,14 +272,14 @@ func TestOfDaemonSet(t *testing.T) {
 		"updating": {
 			func(s *appsv1.DaemonSet) { s.Status.UpdatedNumberScheduled = 1 },
 			rollout.State{
-				Available: true, Progress: rollout.Progress{Replaced: 1, Available: 1, Remaining: 2},
+				Available: true, Progress: rollout.Progress{Updated: 1, Available: 1, Remaining: 2},
 				Missing: 2, Message: "1 of 3 Pods are updated",
 			},
 		},
 		"not available": {
 			func(s *appsv1.DaemonSet) { s.Status.NumberAvailable = 2 },
 			rollout.State{
-				Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2},
+				Available: true, Progress: rollout.Progress{Updated: 3, Available: 2},
 				Missing: 1, Message: "2 of 3 Pods are available",
 			},
 		},
@@ -297,7 +297,7 @@ func TestOfDaemonSet(t *testing.T) {
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(tc.want, rollout.OfDaemonSet(daemonSet(tc.change)), besideRisk); diff != "" {
+			if diff := cmp.Diff(tc.want, rollout.OfDaemonSet(daemonSet(tc.change)), ignoreStrategyFields); diff != "" {
 				t.Errorf("state (-want +got):\n%s", diff)
 			}
 		})

@@ -13,16 +13,16 @@ import (
 // OfStatefulSet returns the state of a StatefulSet's rollout.
 func OfStatefulSet(set *appsv1.StatefulSet) State {
 	state := State{
-		OnDelete: set.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType,
-		Partial:  partition(set) > 0, Available: set.Status.ReadyReplicas > 0,
-		Replicas: ptr.Deref(set.Spec.Replicas, 1), Unordered: set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement,
+		OnDelete:    set.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType,
+		Partitioned: partition(set) > 0, Available: set.Status.ReadyReplicas > 0,
+		Replicas: ptr.Deref(set.Spec.Replicas, 1), ParallelPods: set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement,
 	}
-	state.Ordered = !state.Unordered
+	state.OrderedReady = !state.ParallelPods
 	status := &set.Status
 	desired := state.Replicas
-	due := max(0, desired-partition(set))
-	if state.OnDelete || due == 0 {
-		state.Keeps = desired
+	toUpdate := max(0, desired-partition(set))
+	if state.OnDelete || toUpdate == 0 {
+		state.MinAvailable = desired
 	}
 	switch {
 	case status.ObservedGeneration < set.Generation:
@@ -33,27 +33,27 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	case state.OnDelete:
 		state.Complete = true
 		return state
-	case state.Partial && status.Replicas > desired: // Surplus Pods are about to go and must not cause a restart.
-		state.Message = words.Count(status.Replicas-desired, "surplus replica is", "surplus replicas are") + " still running"
-	case status.UpdatedReplicas < due:
-		state.Message = fmt.Sprintf("%d of %d replicas are updated", status.UpdatedReplicas, due) + ordered(set)
+	case state.Partitioned && status.Replicas > desired: // Surplus Pods are about to go and must not cause a restart.
+		state.Message = words.Plural(status.Replicas-desired, "surplus replica is", "surplus replicas are") + " still running"
+	case status.UpdatedReplicas < toUpdate:
+		state.Message = fmt.Sprintf("%d of %d replicas are updated", status.UpdatedReplicas, toUpdate) + orderedReadyHint(set)
 	case status.ReadyReplicas < desired:
-		state.Message = fmt.Sprintf("%d of %d replicas are ready", status.ReadyReplicas, desired) + ordered(set)
-	case !state.Partial && status.UpdateRevision != status.CurrentRevision:
+		state.Message = fmt.Sprintf("%d of %d replicas are ready", status.ReadyReplicas, desired) + orderedReadyHint(set)
+	case !state.Partitioned && status.UpdateRevision != status.CurrentRevision:
 		state.Message = "the StatefulSet controller is finishing the revision " + status.UpdateRevision
 	default:
 		state.Complete = true
 		return state
 	}
 	state.Progress = progressOf(status.UpdatedReplicas, status.Replicas-status.UpdatedReplicas, status.ReadyReplicas)
-	state.Missing = max(0, due-status.UpdatedReplicas, desired-status.ReadyReplicas)
-	state.Filling = state.Available && state.Progress.Remaining == 0
+	state.Missing = max(0, toUpdate-status.UpdatedReplicas, desired-status.ReadyReplicas)
+	state.OnlyMissingPods = state.Available && state.Progress.Remaining == 0
 	return state
 }
 
-// ordered adds advice for a StatefulSet with ordered Pods. Its controller waits for an unready Pod even after the faulty template is
+// orderedReadyHint adds advice for a StatefulSet with ordered Pods. Its controller waits for an unready Pod even after the faulty template is
 // replaced (kubernetes/kubernetes#67250).
-func ordered(set *appsv1.StatefulSet) string {
+func orderedReadyHint(set *appsv1.StatefulSet) string {
 	if set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement || set.Status.ReadyReplicas >= ptr.Deref(set.Spec.Replicas, 1) {
 		return ""
 	}

@@ -35,7 +35,7 @@ var descriptors = map[string]string{
 	"@monthly": "0 0 1 * *", "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *",
 }
 
-func parseCron(expression string) (starts, error) {
+func parseCron(expression string) (cronSpec, error) {
 	expression = strings.TrimSpace(expression)
 	expression = cmp.Or(descriptors[strings.ToLower(expression)], expression)
 	fields := strings.Fields(expression)
@@ -44,30 +44,30 @@ func parseCron(expression string) (starts, error) {
 	}
 	switch {
 	case strings.Contains(expression, "TZ="):
-		return starts{}, errors.New("a time zone does not belong in the expression; write it in the field timeZone")
+		return cronSpec{}, errors.New("a time zone does not belong in the expression; write it in the field timeZone")
 	case strings.HasPrefix(expression, "@"):
-		return starts{}, errors.New(
+		return cronSpec{}, errors.New(
 			`write @hourly, @daily, @weekly, @monthly, @yearly, or five fields such as "0 */2 * * *" for every two hours`)
 	case len(fields) != len(cronFields):
-		return starts{}, fmt.Errorf(`has %d fields; write five: minute, hour, day of month, month, day of week, such as "30 2 * * Mon-Fri"`,
+		return cronSpec{}, fmt.Errorf(`has %d fields; write five: minute, hour, day of month, month, day of week, such as "30 2 * * Mon-Fri"`,
 			len(fields))
 	}
 	plain := slices.Clone(fields)
 	plain[monthField], plain[weekdayField] = months(fields[monthField]), weekdays(fields[weekdayField])
 	schedule, err := parser.Parse(strings.Join(plain, " "))
 	if err == nil {
-		return startsOf(schedule.(*cron.SpecSchedule)), nil
+		return newCronSpec(schedule.(*cron.SpecSchedule)), nil
 	}
 	for i, field := range cronFields { // The parser does not say which field it refuses.
 		if _, err := cron.NewParser(field.option).Parse(plain[i]); err != nil {
-			return starts{}, fmt.Errorf("the %s cannot be %q; write %s", field.name, fields[i], field.values)
+			return cronSpec{}, fmt.Errorf("the %s cannot be %q; write %s", field.name, fields[i], field.values)
 		}
 	}
-	return starts{}, err
+	return cronSpec{}, err
 }
 
-// numbered replaces each name in a field by its number. A name may be cut after three letters or more.
-func numbered[T interface {
+// namesToNumbers replaces each name in a field by its number. A name may be cut after three letters or more.
+func namesToNumbers[T interface {
 	~int
 	fmt.Stringer
 }](field string, first, last T) string {
@@ -86,13 +86,13 @@ var (
 	weekdayRange = regexp.MustCompile(`^0?([0-7])(?:-0?([0-7])(?:/([1-7]))?)?$`)
 )
 
-func months(field string) string { return numbered(field, time.January, time.December) }
+func months(field string) string { return namesToNumbers(field, time.January, time.December) }
 
 // weekdays rewrites the days of the week as numbers from 0 to 6. It spells ranges out, so that they may pass Sunday, as Fri-Mon does.
 func weekdays(field string) string {
 	const week = 7
 	var days []string
-	for item := range strings.SplitSeq(numbered(field, time.Sunday, time.Saturday), ",") {
+	for item := range strings.SplitSeq(namesToNumbers(field, time.Sunday, time.Saturday), ",") {
 		parts := weekdayRange.FindStringSubmatch(item)
 		if parts == nil {
 			days = append(days, item)

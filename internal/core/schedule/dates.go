@@ -13,10 +13,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/instant"
 )
 
-// dates is the time of a window that happens once. A zero From or To leaves that side open.
-type dates Span
+// dateRange is the time of a window that happens once. A zero From or To leaves that side open.
+type dateRange Span
 
-func (d dates) over(at time.Time) bool { return !d.To.IsZero() && !at.Before(d.To) }
+func (d dateRange) endedAt(at time.Time) bool { return !d.To.IsZero() && !at.Before(d.To) }
 
 // ifAfter returns an edge if it comes after the given instant, and the zero time otherwise.
 func ifAfter(edge, after time.Time) time.Time {
@@ -26,23 +26,23 @@ func ifAfter(edge, after time.Time) time.Time {
 	return time.Time{}
 }
 
-func parseDates(window v1alpha1.Window, length time.Duration, zone *time.Location, path *field.Path) (*dates, field.ErrorList) {
-	var faults field.ErrorList
+func parseDates(window v1alpha1.Window, length time.Duration, zone *time.Location, path *field.Path) (*dateRange, field.ErrorList) {
+	var errs field.ErrorList
 	from, err := parseDate(window.From, 0, zone)
 	if err != nil {
-		faults = append(faults, field.Invalid(path.Child("from"), window.From, err.Error()))
+		errs = append(errs, field.Invalid(path.Child("from"), window.From, err.Error()))
 	}
 	to, err := parseDate(window.Until, day, zone)
 	switch {
 	case err != nil:
-		faults = append(faults, field.Invalid(path.Child("until"), window.Until, err.Error()))
+		errs = append(errs, field.Invalid(path.Child("until"), window.Until, err.Error()))
 	case to.IsZero() && length > 0:
 		to = from.Add(length)
 	case !to.IsZero() && !to.After(from):
-		faults = append(faults, field.Invalid(path.Child("until"), window.Until,
+		errs = append(errs, field.Invalid(path.Child("until"), window.Until,
 			fmt.Sprintf("ends the window before it begins on %s; write a later date, and check the year", window.From)))
 	}
-	return &dates{From: from, To: to}, faults
+	return &dateRange{From: from, To: to}, errs
 }
 
 // parseDate reads a date, with or without a time of day. A date alone stands for the given time of its day. An empty text gives the zero
@@ -58,29 +58,29 @@ func parseDate(text string, timeOfDay time.Duration, zone *time.Location) (time.
 		switch {
 		case err != nil || at.Unix() < 0: // The year 1 would read as an open side.
 		case clock == "":
-			return Reached(at.Add(timeOfDay), zone), nil
+			return FromWallClock(at.Add(timeOfDay), zone), nil
 		case strings.Contains(clock, "Z"):
 			return at.In(zone), nil
 		default:
-			return Reached(at, zone), nil
+			return FromWallClock(at, zone), nil
 		}
 	}
 	return time.Time{}, errors.New(`write a date that exists as year-month-day, such as "2026-12-20", or with a time, "2026-12-20 18:00"`)
 }
 
-// Dates describes the time of a window with dates in words that leave no doubt about its last day. It is empty if the window recurs.
-func (w Window) Dates() string {
+// DescribeDates describes the time of a window with dates in words that leave no doubt about its last day. It is empty if the window recurs.
+func (w Window) DescribeDates() string {
 	if w.once == nil {
 		return ""
 	}
 	if w.once.From.IsZero() {
-		return w.until()
+		return w.describeEnd()
 	}
-	return "from " + strings.TrimSuffix(wallText(w.once.From), " 00:00") + " " + w.until()
+	return "from " + strings.TrimSuffix(formatWallClock(w.once.From), " 00:00") + " " + w.describeEnd()
 }
 
-func (w Window) until() string {
-	end, last := wallText(w.once.To), w.once.To.Add(-time.Nanosecond)
+func (w Window) describeEnd() string {
+	end, last := formatWallClock(w.once.To), w.once.To.Add(-time.Nanosecond)
 	switch {
 	case w.once.To.IsZero():
 		end = "further notice"
@@ -90,29 +90,29 @@ func (w Window) until() string {
 	return fmt.Sprintf("until %s (%s)", end, w.zone)
 }
 
-// wallText formats an instant as its clocks show it, with seconds only if there are any.
-func wallText(at time.Time) string { return strings.TrimSuffix(at.Format(time.DateTime), ":00") }
+// formatWallClock formats an instant as its clocks show it, with seconds only if there are any.
+func formatWallClock(at time.Time) string { return strings.TrimSuffix(at.Format(time.DateTime), ":00") }
 
-// Freeze describes the Deny window with dates that is active at an instant, as in "frozen until the end of 2027-01-04 (UTC)". It
+// DescribeFreeze describes the Deny window with dates that is active at an instant, as in "frozen until the end of 2027-01-04 (UTC)". It
 // follows freezes that overlap or adjoin to the last of them. It is empty if no such window is active.
-func (s Schedule) Freeze(at time.Time) string {
+func (s Schedule) DescribeFreeze(at time.Time) string {
 	for _, w := range s.windows {
 		if w.once == nil || w.kind != v1alpha1.WindowDeny || !w.activeAt(at) {
 			continue
 		}
 		if !w.once.To.IsZero() {
-			if next := s.Freeze(w.once.To); next != "" {
+			if next := s.DescribeFreeze(w.once.To); next != "" {
 				return next
 			}
 		}
-		return "frozen " + w.until()
+		return "frozen " + w.describeEnd()
 	}
 	return ""
 }
 
-// Over points out each window with dates that has ended. A note starts with the path of the window and says what to do.
-func (s Schedule) Over(at time.Time) []string {
-	over := func(w Window) bool { return w.once != nil && w.once.over(at) }
+// EndedWindowWarnings points out each window with dates that has ended. A note starts with the path of the window and says what to do.
+func (s Schedule) EndedWindowWarnings(at time.Time) []string {
+	over := func(w Window) bool { return w.once != nil && w.once.endedAt(at) }
 	allows := slices.ContainsFunc(s.windows, func(w Window) bool { return w.kind == v1alpha1.WindowAllow && !over(w) })
 	var notes []string
 	for _, w := range s.windows {
@@ -126,7 +126,7 @@ func (s Schedule) Over(at time.Time) []string {
 				remedy = "restarts wait until you add another Allow window"
 			}
 		}
-		notes = append(notes, fmt.Sprintf("spec.schedule.windows[%d]: the %s %s has ended; %s", w.index, name, w.Dates(), remedy))
+		notes = append(notes, fmt.Sprintf("spec.schedule.windows[%d]: the %s %s has ended; %s", w.index, name, w.DescribeDates(), remedy))
 	}
 	return notes
 }

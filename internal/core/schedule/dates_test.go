@@ -32,7 +32,7 @@ func TestAWindowWithDatesHappensOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, from, to := parse(t, tc.window), in(t, tc.from), in(t, tc.to)
-			got, _ := s.Denied().Openings(in(t, first), in(t, last))
+			got, _ := s.DenyPeriods().Openings(in(t, first), in(t, last))
 			if diff := cmp.Diff([]schedule.Span{{From: from, To: to}}, got); diff != "" {
 				t.Errorf("(-want +got)\n%s", diff)
 			}
@@ -53,24 +53,24 @@ func TestTheSearchFindsADateAmongBusyDays(t *testing.T) {
 	}
 }
 
-func TestAFreezeLastsToTheEndOfThoseThatAdjoinIt(t *testing.T) {
+func TestAFreezeExtendsThroughAdjacentFreezes(t *testing.T) {
 	s := parse(t, freeze("2026-12-20", "2026-12-31", ""), freeze("2027-01-01", "2027-01-04 08:00", ""), freeze("2027-06-01", "", ""))
 	for at, want := range map[string]string{
 		"2026-12-20 00:00 +0000": "frozen until 2027-01-04 08:00 (UTC)",
 		"2027-01-04 08:00 +0000": "",
 		"2027-06-01 00:00 +0000": "frozen until further notice (UTC)",
 	} {
-		if got := s.Freeze(in(t, at)); got != want {
+		if got := s.DescribeFreeze(in(t, at)); got != want {
 			t.Errorf("%s: %q, want %q", at, got, want)
 		}
 	}
 }
 
 // Without its last Allow window a schedule is always open.
-func TestNobodyIsToldToRemoveTheLastAllowWindow(t *testing.T) {
+func TestWarningsNeverSuggestRemovingTheLastAllowWindow(t *testing.T) {
 	once, end := v1alpha1.Window{Kind: v1alpha1.WindowAllow, Until: "2026-12-20"}, in(t, "2026-12-21 00:00 +0000")
 	const over = "the Allow window until the end of 2026-12-20 (UTC) has ended; "
-	got := [][]string{parse(t, once).Over(end.Add(-time.Second)), parse(t, once).Over(end), parse(t, allow("@daily", "1h", ""), once).Over(end)}
+	got := [][]string{parse(t, once).EndedWindowWarnings(end.Add(-time.Second)), parse(t, once).EndedWindowWarnings(end), parse(t, allow("@daily", "1h", ""), once).EndedWindowWarnings(end)}
 	want := [][]string{nil, {"spec.schedule.windows[0]: " + over + "restarts wait until you add another Allow window"}, {"spec.schedule.windows[1]: " + over + "you can remove it"}}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)

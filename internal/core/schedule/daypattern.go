@@ -5,31 +5,31 @@ import (
 	"time"
 )
 
-// days is a set of patterns of 24 hours. In two days with the same pattern, each window is active at the same times. Days have to be
+// dayPatterns is a set of patterns of 24 hours. In two days with the same pattern, each window is active at the same times. Days have to be
 // given in their order, and begin at the same time of day.
-type days struct {
+type dayPatterns struct {
 	schedules []Schedule
 	cursors   []cursor
 	patterns  map[string]bool
 	text      []byte
 }
 
-func (d *days) add(from time.Time) {
+func (d *dayPatterns) add(from time.Time) {
 	if d.patterns == nil {
 		d.patterns = map[string]bool{}
 		for _, schedule := range d.schedules {
-			d.cursors = append(d.cursors, schedule.track().cursors...)
+			d.cursors = append(d.cursors, schedule.newCursor().cursors...)
 		}
 	}
 	d.patterns[string(d.pattern(from))] = true
 }
 
-func (d *days) hasLike(from time.Time) bool {
+func (d *dayPatterns) contains(from time.Time) bool {
 	return d.patterns != nil && d.patterns[string(d.pattern(from))]
 }
 
 // pattern is valid until the next call.
-func (d *days) pattern(from time.Time) []byte {
+func (d *dayPatterns) pattern(from time.Time) []byte {
 	d.text = d.text[:0]
 	for i := range d.cursors {
 		d.text = append(d.cursors[i].describe(d.text, from), ';')
@@ -41,17 +41,17 @@ func (d *days) pattern(from time.Time) []byte {
 func (c *cursor) describe(text []byte, from time.Time) []byte {
 	const longest = 2 * day // Longer windows are not described by dates.
 	to := from.Add(day)
-	if c.moveTo(from); c.keeps(to) || c.active && c.coversDay(from) {
+	if c.moveTo(from); c.unchangedBefore(to) || c.active && c.coversDay(from) {
 		return strconv.AppendBool(text, c.active)
 	}
 	before := from.Add(-c.duration)
-	zone := spanAt(before, c.zone)
-	if c.once != nil || c.duration > longest || !zone.endless() && zone.end.Before(to) {
+	zone := zonePeriodAt(before, c.zone)
+	if c.once != nil || c.duration > longest || !zone.unbounded() && zone.end.Before(to) {
 		return strconv.AppendInt(text, from.Unix(), 10) // This day matches no other.
 	}
 	text = strconv.AppendInt(text, int64(zone.offset/time.Second), 10)
-	for date := zone.wall(before).Truncate(day); date.Before(zone.wall(to)); date = date.Add(day) {
-		text = strconv.AppendBool(text, c.starts.on(date))
+	for date := zone.wallClock(before).Truncate(day); date.Before(zone.wallClock(to)); date = date.Add(day) {
+		text = strconv.AppendBool(text, c.starts.matchesDate(date))
 	}
 	return text
 }

@@ -22,8 +22,8 @@ func FuzzWindows(f *testing.F) {
 		if allowing {
 			first.Kind = v1alpha1.WindowAllow
 		}
-		s, faults := schedule.Parse([]v1alpha1.Window{first, {Kind: v1alpha1.WindowDeny, Cron: deny, Duration: length}}, field.NewPath("w"))
-		for _, fault := range faults {
+		s, errs := schedule.Parse([]v1alpha1.Window{first, {Kind: v1alpha1.WindowDeny, Cron: deny, Duration: length}}, field.NewPath("w"))
+		for _, fault := range errs {
 			if fault.Field == "" || fault.Detail == "" {
 				t.Errorf("a fault without a place or a reason: %#v", fault)
 			}
@@ -41,6 +41,6 @@ func FuzzWindows(f *testing.F) {
 		if before := opening.At.Add(-time.Nanosecond); before.After(now) && s.Open(before) {
 			t.Errorf("open at %s already, before the opening at %s", before, opening.At)
 		}
-		s.Endless(now)
+		s.NeverClosingWindows(now)
 	})
 }

@@ -15,10 +15,10 @@ const Horizon = 366 * 24 * time.Hour
 // Schedule is a set of windows. The zero value is always open.
 type Schedule struct {
 	windows []Window
-	// allowing is true if the schedule has an Allow window. The schedule is then closed by default, and otherwise open by default.
-	allowing bool
-	// closed is true for a schedule that did not parse. Such a schedule permits nothing.
-	closed bool
+	// hasAllowWindow is true if the schedule has an Allow window. The schedule is then closed by default, and otherwise open by default.
+	hasAllowWindow bool
+	// invalid is true for a schedule that did not parse. Such a schedule permits nothing.
+	invalid bool
 }
 
 // Parse checks the windows of a policy and parses them. All faults are returned at once; a schedule with faults is closed
@@ -26,38 +26,38 @@ type Schedule struct {
 func Parse(windows []v1alpha1.Window, path *field.Path) (Schedule, field.ErrorList) {
 	var (
 		schedule Schedule
-		faults   field.ErrorList
+		errs     field.ErrorList
 	)
 	for i, window := range windows {
 		parsed, found := parseWindow(window, path.Index(i))
 		parsed.index = i
-		schedule.allowing = schedule.allowing || window.Kind == v1alpha1.WindowAllow
+		schedule.hasAllowWindow = schedule.hasAllowWindow || window.Kind == v1alpha1.WindowAllow
 		switch {
 		case len(found) > 0:
-			schedule.closed = true
-			faults = append(faults, found...)
+			schedule.invalid = true
+			errs = append(errs, found...)
 		case parsed.neverFires():
-			faults = append(faults, field.Invalid(path.Index(i).Child("cron"), window.Cron,
+			errs = append(errs, field.Invalid(path.Index(i).Child("cron"), window.Cron,
 				"no date ever matches; check that the day of the month exists in that month"))
 		default:
 			schedule.windows = append(schedule.windows, parsed)
 		}
 	}
-	return schedule, faults
+	return schedule, errs
 }
 
 // Open reports whether a restart may run at the instant: some Allow window is active, where there are any, and no Deny
 // window is.
 func (s Schedule) Open(at time.Time) bool {
-	allowed := !s.allowing || s.active(v1alpha1.WindowAllow, at)
-	return !s.closed && allowed && !s.active(v1alpha1.WindowDeny, at)
+	allowed := !s.hasAllowWindow || s.active(v1alpha1.WindowAllow, at)
+	return !s.invalid && allowed && !s.active(v1alpha1.WindowDeny, at)
 }
 
 // Denies reports whether a Deny window is active at the instant.
 func (s Schedule) Denies(at time.Time) bool { return s.active(v1alpha1.WindowDeny, at) }
 
 // Invalid reports whether the schedule is closed because it did not parse.
-func (s Schedule) Invalid() bool { return s.closed }
+func (s Schedule) Invalid() bool { return s.invalid }
 
 func (s Schedule) active(kind v1alpha1.WindowKind, at time.Time) bool {
 	return slices.ContainsFunc(s.windows, func(w Window) bool { return w.kind == kind && w.activeAt(at) })

@@ -22,9 +22,9 @@ func deny(cron, duration, zone string) v1alpha1.Window {
 
 func parse(t testing.TB, windows ...v1alpha1.Window) schedule.Schedule {
 	t.Helper()
-	parsed, faults := schedule.Parse(windows, field.NewPath("windows"))
-	if len(faults) > 0 {
-		t.Fatal(faults.ToAggregate())
+	parsed, errs := schedule.Parse(windows, field.NewPath("windows"))
+	if len(errs) > 0 {
+		t.Fatal(errs.ToAggregate())
 	}
 	return parsed
 }
@@ -195,7 +195,7 @@ func TestNextOpening(t *testing.T) {
 	}
 }
 
-func TestTheZoneOfTheProcessDecidesNothing(t *testing.T) {
+func TestTheLocalTimeZoneHasNoEffect(t *testing.T) {
 	process := time.Local
 	t.Cleanup(func() { time.Local = process })
 	newYork, err := time.LoadLocation("America/New_York")
@@ -218,13 +218,13 @@ func TestTheZoneOfTheProcessDecidesNothing(t *testing.T) {
 
 func TestTheSearchForAnOpeningIsBounded(t *testing.T) {
 	now := in(t, "2025-10-01 12:00 +0000")
-	got := busiest(t).NextOpening(now)
+	got := worstCaseSchedule(t).NextOpening(now)
 	if got.Found || got.Never || !got.At.After(now.Add(time.Hour)) {
 		t.Errorf("%+v, want to be told when to look again", got)
 	}
 }
 
-func TestParseNamesEveryFault(t *testing.T) {
+func TestParseReportsEveryError(t *testing.T) {
 	for name, tc := range map[string]struct {
 		window v1alpha1.Window
 		path   string
@@ -252,9 +252,9 @@ func TestParseNamesEveryFault(t *testing.T) {
 		"an unknown kind":               {v1alpha1.Window{Kind: "Maybe", Cron: "0 0 * * *", Duration: "1h"}, "windows[0].kind", "Allow"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, faults := schedule.Parse([]v1alpha1.Window{tc.window}, field.NewPath("windows"))
-			if len(faults) != 1 || faults[0].Field != tc.path || !strings.Contains(faults[0].Error(), tc.text) {
-				t.Errorf("faults %v, want one at %s about %q", faults, tc.path, tc.text)
+			_, errs := schedule.Parse([]v1alpha1.Window{tc.window}, field.NewPath("windows"))
+			if len(errs) != 1 || errs[0].Field != tc.path || !strings.Contains(errs[0].Error(), tc.text) {
+				t.Errorf("faults %v, want one at %s about %q", errs, tc.path, tc.text)
 			}
 		})
 	}
@@ -262,9 +262,9 @@ func TestParseNamesEveryFault(t *testing.T) {
 
 func TestAWindowThatDoesNotParseClosesTheSchedule(t *testing.T) {
 	now := in(t, "2025-10-01 12:00 +0000")
-	broken, faults := schedule.Parse([]v1alpha1.Window{deny("0 0 * * *", "1h", ""), deny("bad", "1h", "")}, field.NewPath("w"))
-	if len(faults) != 1 || broken.Open(now) || !broken.Invalid() || !broken.NextOpening(now).Never {
-		t.Errorf("faults %v, open %v", faults, broken.Open(now))
+	broken, errs := schedule.Parse([]v1alpha1.Window{deny("0 0 * * *", "1h", ""), deny("bad", "1h", "")}, field.NewPath("w"))
+	if len(errs) != 1 || broken.Open(now) || !broken.Invalid() || !broken.NextOpening(now).Never {
+		t.Errorf("faults %v, open %v", errs, broken.Open(now))
 	}
 	never, _ := schedule.Parse([]v1alpha1.Window{deny("0 0 30 2 *", "1h", "")}, field.NewPath("w"))
 	if !never.Open(now) || never.Invalid() {

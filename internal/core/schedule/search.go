@@ -8,21 +8,21 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// effort bounds how many windows one search evaluates. A longer search resumes when the time it reached has come.
-	effort = 64000
-	// glance is how many windows without an edge cost a step as much as one evaluation.
-	glance = 8
-	// busy is the number of steps above which the search remembers a day in which it found nothing.
-	busy = 10
+	// searchBudget bounds how many windows one search evaluates. A longer search resumes when the time it reached has come.
+	searchBudget = 64000
+	// idleWindowsPerEvaluation is how many windows without an edge cost a step as much as one evaluation.
+	idleWindowsPerEvaluation = 8
+	// busyDaySteps is the number of steps above which the search remembers a day in which it found nothing.
+	busyDaySteps = 10
 )
 
 // NextCommonOpening finds the first instant from now on at which all the schedules are open.
 func NextCommonOpening(schedules []Schedule, now time.Time) Opening {
-	s := newSearch(schedules, now, effort)
+	s := newSearch(schedules, now, searchBudget)
 	switch s.find(true, now.Add(Horizon)) {
 	case found:
 		return Opening{At: s.at, Found: true}
-	case exhausted:
+	case budgetExhausted:
 		return Opening{At: s.at}
 	default:
 		return Opening{Never: true}
@@ -33,62 +33,62 @@ func NextCommonOpening(schedules []Schedule, now time.Time) Opening {
 // that have the same pattern as a day in which it found nothing.
 type search struct {
 	schedules []Schedule
-	tracks    []track
+	cursors   []scheduleCursor
 	windows   int
 	// invalid is true if some schedule is closed for good.
 	invalid bool
 	// at is how far the search has come.
 	at time.Time
-	// left is the remaining effort.
-	left int
+	// remaining is the remaining effort.
+	remaining int
 }
 
 // outcome says how a search has ended.
 type outcome int
 
 const (
-	absent outcome = iota
+	notFound outcome = iota
 	found
-	exhausted
+	budgetExhausted
 )
 
-func newSearch(schedules []Schedule, from time.Time, allowance int) *search {
-	s := &search{schedules: schedules, at: from, left: allowance}
+func newSearch(schedules []Schedule, from time.Time, budget int) *search {
+	s := &search{schedules: schedules, at: from, remaining: budget}
 	for _, schedule := range schedules {
-		s.tracks = append(s.tracks, schedule.track())
+		s.cursors = append(s.cursors, schedule.newCursor())
 		s.windows += len(schedule.windows)
-		s.invalid = s.invalid || schedule.closed
+		s.invalid = s.invalid || schedule.invalid
 	}
 	return s
 }
 
 // find goes on to the first instant before the end at which all schedules are open, or at which they are not.
 func (s *search) find(open bool, end time.Time) outcome {
-	fruitless := days{schedules: s.schedules}
+	searchedDays := dayPatterns{schedules: s.schedules}
 	for from := s.at; s.at.Before(end); from = from.Add(day) {
 		to := instant.Earliest(from.Add(day), end)
-		if s.at.Before(to) && fruitless.hasLike(from) {
+		if s.at.Before(to) && searchedDays.contains(from) {
 			s.at = to.Add(-time.Nanosecond) // The next step finds the window that decides, and so its zone.
 		}
 		steps := 0
 		for ; s.at.Before(to); steps++ {
 			switch present := s.step(); {
-			case present.holds == open:
+			case present.value == open:
 				return found
 			case present.until.IsZero() || !present.until.Before(end):
-				return absent
+				return notFound
 			default:
 				s.at = present.until
 			}
-			if s.left < 0 {
-				return exhausted
+			if s.remaining < 0 {
+				return budgetExhausted
 			}
 		}
-		if steps > busy {
-			fruitless.add(from)
+		if steps > busyDaySteps {
+			searchedDays.add(from)
 		}
 	}
-	return absent
+	return notFound
 }
 
 // step says whether all schedules are open, and until when that cannot change.
@@ -96,18 +96,18 @@ func (s *search) step() state {
 	if s.invalid {
 		return state{}
 	}
-	all, evaluated := state{holds: true}, 0
-	for _, t := range s.tracks {
+	all, evaluated := state{value: true}, 0
+	for _, t := range s.cursors {
 		evaluated += t.moveTo(s.at)
 		switch one := t.open(); {
-		case one.holds && all.holds:
+		case one.value && all.value:
 			all.until = instant.Earliest(all.until, one.until)
-		case !one.holds && (all.holds || one.outlasts(all)):
+		case !one.value && (all.value || one.endsAfter(all)):
 			all = one
 		}
 	}
-	s.left -= max(evaluated, s.windows/glance, 1)
-	if !all.holds && !all.until.IsZero() {
+	s.remaining -= max(evaluated, s.windows/idleWindowsPerEvaluation, 1)
+	if !all.value && !all.until.IsZero() {
 		all.until = all.until.In(all.zone)
 	}
 	return all

@@ -30,14 +30,14 @@ func TestOpenAgreesWithMinuteByMinuteEvaluation(t *testing.T) {
 				TimeZone: rapid.SampledFrom(zones).Draw(t, "zone"),
 			})
 		}
-		s, faults := schedule.Parse(windows, field.NewPath("w"))
-		if len(faults) > 0 {
-			t.Fatal(faults.ToAggregate())
+		s, errs := schedule.Parse(windows, field.NewPath("w"))
+		if len(errs) > 0 {
+			t.Fatal(errs.ToAggregate())
 		}
 		day, _ := time.Parse("2006-01-02", rapid.SampledFrom(changes).Draw(t, "day"))
 		now := day.Add(time.Duration(rapid.IntRange(-24*60, 30*60).Draw(t, "minute")) * time.Minute)
 
-		naive := newNaive(windows, now.Add(-30*time.Hour), now.Add(40*time.Hour))
+		naive := newReferenceSchedule(windows, now.Add(-30*time.Hour), now.Add(40*time.Hour))
 		if got, want := s.Open(now), naive.open(now); got != want {
 			t.Fatalf("%v: open at %s: %v, minute by minute %v", windows, now, got, want)
 		}
@@ -57,7 +57,7 @@ func TestOpenAgreesWithMinuteByMinuteEvaluation(t *testing.T) {
 }
 
 // Days that are alike are searched once. Ten minutes are the step of all windows here, so looking that often misses nothing.
-func TestNoOpeningIsMissedAmongDaysThatAreAlike(t *testing.T) {
+func TestSkippingSimilarDaysMissesNoOpening(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var windows []v1alpha1.Window
 		for range rapid.IntRange(1, 4).Draw(t, "windows") {
@@ -70,9 +70,9 @@ func TestNoOpeningIsMissedAmongDaysThatAreAlike(t *testing.T) {
 				TimeZone: rapid.SampledFrom([]string{"", "Europe/Berlin", "Asia/Kolkata"}).Draw(t, "zone"),
 			})
 		}
-		s, faults := schedule.Parse(windows, nil)
-		if len(faults) > 0 {
-			t.Fatal(faults.ToAggregate())
+		s, errs := schedule.Parse(windows, nil)
+		if len(errs) > 0 {
+			t.Fatal(errs.ToAggregate())
 		}
 		now := time.Date(2025, 10, 1+rapid.IntRange(0, 30).Draw(t, "day"), rapid.IntRange(0, 23).Draw(t, "hour of the day"), 0, 0, 0, time.UTC)
 		opening := s.NextOpening(now)
@@ -91,22 +91,22 @@ func TestNoOpeningIsMissedAmongDaysThatAreAlike(t *testing.T) {
 	})
 }
 
-// naive holds every start of every window in a span of time.
-type naive struct {
+// referenceSchedule holds every start of every window in a span of time.
+type referenceSchedule struct {
 	windows []v1alpha1.Window
 	starts  [][]time.Time
 }
 
-// newNaive goes through the span minute by minute and notes what each clock shows, and what it jumps over.
-func newNaive(windows []v1alpha1.Window, from, to time.Time) naive {
-	n := naive{windows: windows, starts: make([][]time.Time, len(windows))}
+// newReferenceSchedule goes through the span minute by minute and notes what each clock shows, and what it jumps over.
+func newReferenceSchedule(windows []v1alpha1.Window, from, to time.Time) referenceSchedule {
+	n := referenceSchedule{windows: windows, starts: make([][]time.Time, len(windows))}
 	for i, w := range windows {
 		zone, _ := time.LoadLocation(w.TimeZone)
 		parsed, _ := cron.ParseStandard(w.Cron)
 		matches := func(wall time.Time) bool { return parsed.Next(wall.Add(-time.Second)).Equal(wall) }
-		shown := clockFace(from.Add(-time.Minute), zone)
+		shown := wallClockOf(from.Add(-time.Minute), zone)
 		for at := from; at.Before(to); at = at.Add(time.Minute) {
-			wall := clockFace(at, zone)
+			wall := wallClockOf(at, zone)
 			begins := matches(wall)
 			for skipped := shown.Add(time.Minute); skipped.Before(wall); skipped = skipped.Add(time.Minute) {
 				begins = begins || matches(skipped)
@@ -120,12 +120,12 @@ func newNaive(windows []v1alpha1.Window, from, to time.Time) naive {
 	return n
 }
 
-func clockFace(at time.Time, zone *time.Location) time.Time {
+func wallClockOf(at time.Time, zone *time.Location) time.Time {
 	l := at.In(zone)
 	return time.Date(l.Year(), l.Month(), l.Day(), l.Hour(), l.Minute(), 0, 0, time.UTC)
 }
 
-func (n naive) open(at time.Time) bool {
+func (n referenceSchedule) open(at time.Time) bool {
 	allowing, allowed := false, false
 	for i, w := range n.windows {
 		duration, _ := time.ParseDuration(w.Duration)
@@ -142,8 +142,8 @@ func (n naive) open(at time.Time) bool {
 	return !allowing || allowed
 }
 
-// busiest is a schedule of as many windows as a policy may have.
-func busiest(t testing.TB) schedule.Schedule {
+// worstCaseSchedule is a schedule of as many windows as a policy may have.
+func worstCaseSchedule(t testing.TB) schedule.Schedule {
 	var windows []v1alpha1.Window
 	for range 16 {
 		windows = append(windows, deny("*/2 * * * *", "1m", "Europe/Berlin"), deny("1-59/2 * * * *", "1m", "America/New_York"))
@@ -154,7 +154,7 @@ func busiest(t testing.TB) schedule.Schedule {
 // The longest search: the windows take turns each minute, and the clocks change meanwhile. Admission waits for it, and so does
 // each decision for a waiting request.
 func BenchmarkNextOpeningOfTheBusiestSchedule(b *testing.B) {
-	s := busiest(b)
+	s := worstCaseSchedule(b)
 	now := in(b, "2026-10-25 00:30 +0000")
 	for b.Loop() {
 		s.NextOpening(now)

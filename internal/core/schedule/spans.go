@@ -14,9 +14,9 @@ type Span struct {
 // NextClosing finds when an open schedule closes before the end. If it finds no closing, it returns false and the instant until which
 // the schedule is known to be open. That is the end, unless the search has run out of effort.
 func (s Schedule) NextClosing(now, end time.Time) (time.Time, bool) {
-	walk := newSearch([]Schedule{s}, now, effort)
+	walk := newSearch([]Schedule{s}, now, searchBudget)
 	result := walk.find(false, end)
-	if result == absent {
+	if result == notFound {
 		return end, false
 	}
 	return walk.at, result == found
@@ -24,7 +24,7 @@ func (s Schedule) NextClosing(now, end time.Time) (time.Time, bool) {
 
 // Upcoming lists up to most openings that begin after an instant. If the search finds no end of an opening, that opening has
 // a zero To and ends the list.
-func (s Schedule) Upcoming(after time.Time, most int) []Span {
+func (s Schedule) Upcoming(after time.Time, limit int) []Span {
 	var spans []Span
 	at := after
 	if s.Open(at) {
@@ -34,7 +34,7 @@ func (s Schedule) Upcoming(after time.Time, most int) []Span {
 		}
 		at = closing
 	}
-	for len(spans) < most {
+	for len(spans) < limit {
 		opening := s.NextOpening(at)
 		if !opening.Found {
 			break
@@ -53,36 +53,36 @@ func (s Schedule) Upcoming(after time.Time, most int) []Span {
 const (
 	// maxSpans bounds how many spans of one schedule are listed.
 	maxSpans = 5000
-	// listingEffort bounds all searches of one list together.
-	listingEffort = 32 * effort
+	// listingBudget bounds all searches of one list together.
+	listingBudget = 32 * searchBudget
 )
 
 // Openings lists when the schedule is open between two instants, and reports whether the list is complete. A schedule that
 // opens every minute has too many openings to list.
 func (s Schedule) Openings(from, to time.Time) (spans []Span, all bool) {
-	return newSearch([]Schedule{s}, from, listingEffort).openings(to)
+	return newSearch([]Schedule{s}, from, listingBudget).openings(to)
 }
 
 func (s *search) openings(end time.Time) (spans []Span, all bool) {
 	for range maxSpans {
 		if result := s.find(true, end); result != found {
-			return spans, result == absent
+			return spans, result == notFound
 		}
 		from := s.at
 		result := s.find(false, end)
-		if result == absent {
+		if result == notFound {
 			return append(spans, Span{From: from, To: end}), true
 		}
-		if spans = append(spans, Span{From: from, To: s.at}); result == exhausted {
+		if spans = append(spans, Span{From: from, To: s.at}); result == budgetExhausted {
 			break
 		}
 	}
 	return spans, false
 }
 
-// Denied returns a schedule that is open exactly while a Deny window of this one is active.
-func (s Schedule) Denied() Schedule {
-	denied := Schedule{allowing: true}
+// DenyPeriods returns a schedule that is open exactly while a Deny window of this one is active.
+func (s Schedule) DenyPeriods() Schedule {
+	denied := Schedule{hasAllowWindow: true}
 	for _, w := range s.windows {
 		if w.kind == v1alpha1.WindowDeny {
 			w.kind = v1alpha1.WindowAllow
@@ -92,16 +92,16 @@ func (s Schedule) Denied() Schedule {
 	return denied
 }
 
-// Endless returns the indexes of the windows that do not close within the horizon, because they start again before they end.
-func (s Schedule) Endless(from time.Time) (endless []int) {
+// NeverClosingWindows returns the indexes of the windows that do not close within the horizon, because they start again before they end.
+func (s Schedule) NeverClosingWindows(from time.Time) (indexes []int) {
 	for _, w := range s.windows {
 		w.kind = v1alpha1.WindowAllow
-		alone := Schedule{allowing: true, windows: []Window{w}}
-		if w.once == nil && newSearch([]Schedule{alone}, from, effort).find(false, from.Add(Horizon)) == absent {
-			endless = append(endless, w.index)
+		alone := Schedule{hasAllowWindow: true, windows: []Window{w}}
+		if w.once == nil && newSearch([]Schedule{alone}, from, searchBudget).find(false, from.Add(Horizon)) == notFound {
+			indexes = append(indexes, w.index)
 		}
 	}
-	return endless
+	return indexes
 }
 
 // Windows of the schedule that parsed.

@@ -74,9 +74,9 @@ func TestOpeningsAreWhenItIsOpen(t *testing.T) {
 	}), 0, 4)
 	rapid.Check(t, func(t *rapid.T) {
 		raw := windows.Draw(t, "windows")
-		s, faults := schedule.Parse(raw, nil)
-		if len(faults) > 0 {
-			t.Fatal(faults)
+		s, errs := schedule.Parse(raw, nil)
+		if len(errs) > 0 {
+			t.Fatal(errs)
 		}
 		from := time.Date(2025, 10, 25, rapid.IntRange(0, 23).Draw(t, "hour"), 0, 0, 0, time.UTC)
 		to := from.Add(36 * time.Hour)

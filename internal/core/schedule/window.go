@@ -23,12 +23,12 @@ type Window struct {
 	// index is the position of the window in the spec.
 	index int
 	// starts and duration describe a window that recurs.
-	starts   starts
+	starts   cronSpec
 	duration time.Duration
-	// gapless is true if the window lasts from each start until the next start of that day.
-	gapless bool
+	// contiguous is true if the window lasts from each start until the next start of that day.
+	contiguous bool
 	// once is set instead for a window with dates.
-	once *dates
+	once *dateRange
 }
 
 // Kind says whether the window permits or forbids restarts.
@@ -39,39 +39,39 @@ func (w Window) Zone() *time.Location { return w.zone }
 
 // parseWindow checks a window and parses it. Every fault names its field and says what to do.
 func parseWindow(window v1alpha1.Window, path *field.Path) (Window, field.ErrorList) {
-	var faults field.ErrorList
+	var errs field.ErrorList
 	check := func(name, value string, err error) {
 		if err != nil {
-			faults = append(faults, field.Invalid(path.Child(name), value, err.Error()))
+			errs = append(errs, field.Invalid(path.Child(name), value, err.Error()))
 		}
 	}
 	parsed := Window{kind: window.Kind}
-	recurs := window.Cron != "" || window.From == "" && window.Until == ""
+	recurring := window.Cron != "" || window.From == "" && window.Until == ""
 	var err error
-	if recurs {
+	if recurring {
 		parsed.starts, err = parseCron(window.Cron)
 		check("cron", window.Cron, err)
 	}
-	if recurs || window.Duration != "" {
-		parsed.duration, err = parseLength(window.Duration)
+	if recurring || window.Duration != "" {
+		parsed.duration, err = parseDuration(window.Duration)
 		check("duration", window.Duration, err)
 	}
-	parsed.gapless = parsed.duration >= parsed.starts.longestGap()
+	parsed.contiguous = parsed.duration >= parsed.starts.longestGap()
 	parsed.zone, err = ParseZone(window.TimeZone)
 	check("timeZone", window.TimeZone, err)
-	if !recurs {
+	if !recurring {
 		var more field.ErrorList
 		parsed.once, more = parseDates(window, parsed.duration, cmp.Or(parsed.zone, time.UTC), path)
-		faults = append(faults, more...)
+		errs = append(errs, more...)
 	}
 	if window.Kind != v1alpha1.WindowAllow && window.Kind != v1alpha1.WindowDeny {
-		faults = append(faults, field.NotSupported(path.Child("kind"), window.Kind,
+		errs = append(errs, field.NotSupported(path.Child("kind"), window.Kind,
 			[]v1alpha1.WindowKind{v1alpha1.WindowAllow, v1alpha1.WindowDeny}))
 	}
-	return parsed, faults
+	return parsed, errs
 }
 
-func parseLength(text string) (time.Duration, error) {
+func parseDuration(text string) (time.Duration, error) {
 	length, err := v1alpha1.ParseDuration(text)
 	if err == nil && length == 0 {
 		err = errors.New("must be positive, such as 2h")
@@ -88,7 +88,7 @@ var epoch = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 // activeAt reports whether the window is active: it began no later than at, and less than its duration before.
 func (w Window) activeAt(at time.Time) bool {
 	if w.once != nil {
-		return !at.Before(w.once.From) && !w.once.over(at)
+		return !at.Before(w.once.From) && !w.once.endedAt(at)
 	}
 	start := w.nextStart(at.Add(-w.duration))
 	return !start.IsZero() && !start.After(at)
@@ -111,21 +111,21 @@ func (w Window) stateAt(at time.Time) (active bool, until time.Time) {
 			start = later
 		}
 	}
-	return true, w.lastsUntil(start)
+	return true, w.activeUntil(start)
 }
 
-// lastsUntil returns an instant up to which the window stays active after a start. A gapless window takes one step for its whole day.
-func (w Window) lastsUntil(start time.Time) time.Time {
+// activeUntil returns an instant up to which the window stays active after a start. A gapless window takes one step for its whole day.
+func (w Window) activeUntil(start time.Time) time.Time {
 	end := start.Add(w.duration)
-	if !w.gapless {
+	if !w.contiguous {
 		return end
 	}
-	zone := spanAt(start, w.zone)
-	wall := zone.wall(start)
-	if !w.starts.at(wall) { // The clocks have skipped the start.
+	zone := zonePeriodAt(start, w.zone)
+	wall := zone.wallClock(start)
+	if !w.starts.matchesTime(wall) { // The clocks have skipped the start.
 		return end
 	}
-	last := zone.instant(wall.Truncate(day).Add(w.starts.last()))
+	last := zone.fromWallClock(wall.Truncate(day).Add(w.starts.last()))
 	return instant.Latest(end, instant.Earliest(last.Add(w.duration), zone.end))
 }
 
@@ -133,17 +133,17 @@ func (w Window) lastsUntil(start time.Time) time.Time {
 // spans between changes of the zone's clock, within which the wall clock runs evenly.
 func (w Window) nextStart(after time.Time) time.Time {
 	for {
-		now := spanAt(after, w.zone)
-		start := w.starts.next(now.wall(after))
+		now := zonePeriodAt(after, w.zone)
+		start := w.starts.next(now.wallClock(after))
 		if start.IsZero() {
 			return start
 		}
-		if now.endless() || now.instant(start).Before(now.end) {
-			return now.instant(start)
+		if now.unbounded() || now.fromWallClock(start).Before(now.end) {
+			return now.fromWallClock(start)
 		}
-		turn := spanAt(now.end, w.zone).wall(now.end)
-		skipped := start.Before(turn)
-		if skipped || w.starts.at(turn) {
+		afterChange := zonePeriodAt(now.end, w.zone).wallClock(now.end)
+		skipped := start.Before(afterChange)
+		if skipped || w.starts.matchesTime(afterChange) {
 			return now.end
 		}
 		after = now.end

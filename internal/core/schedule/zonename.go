@@ -25,15 +25,15 @@ func ParseZone(name string) (*time.Location, error) {
 	if zone, loaded := zones.Load(key); loaded {
 		return zone.(*time.Location), nil
 	}
-	spelled := spellZone(key)
-	if zone, err := time.LoadLocation(spelled); err == nil {
+	canonical := canonicalZoneName(key)
+	if zone, err := time.LoadLocation(canonical); err == nil {
 		zones.Store(key, zone)
 		return zone, nil
 	}
-	if zone, err := time.LoadLocation(name); err == nil { // A newer database may have a name that spellZone gets wrong.
+	if zone, err := time.LoadLocation(name); err == nil { // A newer database may have a name that canonicalZoneName gets wrong.
 		return zone, nil
 	}
-	city := spelled[strings.LastIndex(spelled, "/")+1:]
+	city := canonical[strings.LastIndex(canonical, "/")+1:]
 	for _, area := range []string{"Africa", "America", "Europe", "Asia", "Atlantic", "Australia", "Indian", "Pacific"} {
 		if zone, err := time.LoadLocation(area + "/" + city); err == nil {
 			return nil, fmt.Errorf("is not a known time zone; write %s", zone)
@@ -43,17 +43,17 @@ func ParseZone(name string) (*time.Location, error) {
 }
 
 var (
-	word = regexp.MustCompile(`[a-z]+`)
-	// irregular lists the words of zone names that are not simply capitalized. Go can load a zone, but cannot list the names.
-	irregular = strings.Fields(`au es of BajaNorte BajaSur ComodRivadavia DeNoronha DumontDUrville EasterIsland McMurdo
+	wordPattern = regexp.MustCompile(`[a-z]+`)
+	// specialCaseWords lists the words of zone names that are not simply capitalized. Go can load a zone, but cannot list the names.
+	specialCaseWords = strings.Fields(`au es of BajaNorte BajaSur ComodRivadavia DeNoronha DumontDUrville EasterIsland McMurdo
 		ACT CDT CET CHAT CST EDT EET EST GB GMT HST IN LHI MDT MET MST NSW NZ PDT PRC PST ROC ROK SU UCT US UTC WET`)
 )
 
-// spellZone gives a name in lower case the capitals that it has in the IANA database.
-func spellZone(name string) string {
-	return word.ReplaceAllStringFunc(name, func(lower string) string {
-		if i := slices.IndexFunc(irregular, func(known string) bool { return strings.EqualFold(known, lower) }); i >= 0 {
-			return irregular[i]
+// canonicalZoneName gives a name in lower case the capitals that it has in the IANA database.
+func canonicalZoneName(name string) string {
+	return wordPattern.ReplaceAllStringFunc(name, func(lower string) string {
+		if i := slices.IndexFunc(specialCaseWords, func(known string) bool { return strings.EqualFold(known, lower) }); i >= 0 {
+			return specialCaseWords[i]
 		}
 		return strings.ToUpper(lower[:1]) + lower[1:]
 	})

@@ -20,8 +20,8 @@ const (
 	// lifetime and renewBefore match the chart's settings for cert-manager, so one alert fits both.
 	lifetime    = 90 * 24 * time.Hour
 	renewBefore = lifetime / 3
-	// backdating allows for clocks that are behind.
-	backdating = time.Hour
+	// clockSkew allows for clocks that are behind.
+	clockSkew = time.Hour
 )
 
 // Issue returns a new certificate for a host and its key, both as PEM.
@@ -33,7 +33,7 @@ func Issue(host string, now time.Time, random io.Reader) (certificate, key []byt
 	template := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: "KICK webhooks"},
 		DNSNames:  []string{host},
-		NotBefore: now.Add(-backdating), NotAfter: now.Add(lifetime),
+		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(lifetime),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 		BasicConstraintsValid: true,
 	}
@@ -46,22 +46,22 @@ func Issue(host string, now time.Time, random io.Reader) (certificate, key []byt
 	return encode(certificate), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), nil
 }
 
-// Due reports whether a certificate has to be replaced.
-func Due(certificate *x509.Certificate, host string, now time.Time) bool {
+// NeedsRenewal reports whether a certificate has to be replaced.
+func NeedsRenewal(certificate *x509.Certificate, host string, now time.Time) bool {
 	return certificate.VerifyHostname(host) != nil || now.Before(certificate.NotBefore) || certificate.NotAfter.Sub(now) < renewBefore
 }
 
-// Trusting returns a PEM bundle that holds the certificates. The bundle's other certificates stay until they expire, because other
+// AddToBundle returns a PEM bundle that holds the certificates. The bundle's other certificates stay until they expire, because other
 // replicas may still depend on them.
-func Trusting(bundle []byte, now time.Time, certificates ...*x509.Certificate) []byte {
+func AddToBundle(bundle []byte, now time.Time, certificates ...*x509.Certificate) []byte {
 	all := append(Parse(bundle), certificates...)
-	var trusting []byte
+	var merged []byte
 	for i, certificate := range all {
 		if !now.After(certificate.NotAfter) && !slices.ContainsFunc(all[:i], certificate.Equal) {
-			trusting = append(trusting, encode(certificate.Raw)...)
+			merged = append(merged, encode(certificate.Raw)...)
 		}
 	}
-	return trusting
+	return merged
 }
 
 // Parse returns the certificates of a PEM bundle. Like the API server, it skips what it cannot read.

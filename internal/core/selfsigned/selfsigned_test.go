@@ -24,7 +24,7 @@ func issued(t *testing.T, host string, age time.Duration) []byte {
 	return certificate
 }
 
-func TestACertificateIsDueAfterSixtyDaysOrIfItDoesNotFit(t *testing.T) {
+func TestACertificateNeedsRenewalAfter60DaysOrIfItIsInvalid(t *testing.T) {
 	for name, tc := range map[string]struct {
 		host string
 		age  time.Duration
@@ -38,22 +38,22 @@ func TestACertificateIsDueAfterSixtyDaysOrIfItDoesNotFit(t *testing.T) {
 		"from a clock a day ahead":    {host, -day, true},
 		"for another namespace":       {"kick-webhook.tools.svc", 0, true},
 	} {
-		if got := Due(Parse(issued(t, tc.host, tc.age))[0], host, noon); got != tc.want {
+		if got := NeedsRenewal(Parse(issued(t, tc.host, tc.age))[0], host, noon); got != tc.want {
 			t.Errorf("%s: due is %t, want %t", name, got, tc.want)
 		}
 	}
 }
 
 func TestABundleKeepsEveryValidCertificateOnce(t *testing.T) {
-	ours, former, expired := issued(t, host, 0), issued(t, host, 89*day), issued(t, host, 91*day)
+	current, previous, expired := issued(t, host, 0), issued(t, host, 89*day), issued(t, host, 91*day)
 	for name, tc := range map[string]struct{ bundle, want []byte }{
-		"empty":            {nil, ours},
-		"unreadable":       {[]byte("placeholder"), ours},
-		"another":          {former, slices.Concat(former, ours)},
-		"an expired one":   {expired, ours},
-		"complete already": {slices.Concat(ours, former), slices.Concat(ours, former)},
+		"empty":            {nil, current},
+		"unreadable":       {[]byte("placeholder"), current},
+		"another":          {previous, slices.Concat(previous, current)},
+		"an expired one":   {expired, current},
+		"complete already": {slices.Concat(current, previous), slices.Concat(current, previous)},
 	} {
-		if got := Trusting(tc.bundle, noon, Parse(ours)...); !bytes.Equal(got, tc.want) {
+		if got := AddToBundle(tc.bundle, noon, Parse(current)...); !bytes.Equal(got, tc.want) {
 			t.Errorf("%s: the bundle is\n%s\nwant\n%s", name, got, tc.want)
 		}
 	}

@@ -8,16 +8,16 @@ import (
 
 // Conditions are those of a request in this state, without message and time. Of the first three, one is True in every state.
 func Conditions(phase v1alpha1.Phase, reason string) []metav1.Condition {
-	truth := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}
-	needsPerson := reason == v1alpha1.ReasonRestartDenied || reason == v1alpha1.ReasonPodsCrashing || waits[reason].ends == byPerson
-	stalled, restarted := needsPerson || phase == v1alpha1.PhaseFailed, metav1.ConditionUnknown
+	statusOf := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}
+	needsUser := reason == v1alpha1.ReasonRestartDenied || reason == v1alpha1.ReasonPodsCrashing || waits[reason].kind == needsUserAction
+	stalled, restarted := needsUser || phase == v1alpha1.PhaseFailed, metav1.ConditionUnknown
 	if phase.Terminal() {
-		restarted = truth[phase == v1alpha1.PhaseSucceeded]
+		restarted = statusOf[phase == v1alpha1.PhaseSucceeded]
 	}
 	return []metav1.Condition{
-		{Type: v1alpha1.ConditionReady, Status: truth[phase.Terminal() && !stalled], Reason: reason},
-		{Type: v1alpha1.ConditionReconciling, Status: truth[!phase.Terminal() && !stalled], Reason: reason},
-		{Type: v1alpha1.ConditionStalled, Status: truth[stalled], Reason: reason},
+		{Type: v1alpha1.ConditionReady, Status: statusOf[phase.Terminal() && !stalled], Reason: reason},
+		{Type: v1alpha1.ConditionReconciling, Status: statusOf[!phase.Terminal() && !stalled], Reason: reason},
+		{Type: v1alpha1.ConditionStalled, Status: statusOf[stalled], Reason: reason},
 		{Type: v1alpha1.ConditionRestarted, Status: restarted, Reason: reason},
 	}
 }

@@ -15,56 +15,56 @@ type Stage int
 const (
 	// New: no decision is on record.
 	New Stage = iota
-	// Reading: the request waits for KICK to read a source.
-	Reading
+	// AwaitingSourceRead: the request waits for KICK to read a source.
+	AwaitingSourceRead
 
-	// Collecting: the quiet period runs.
-	Collecting
+	// InQuietPeriod: the quiet period runs.
+	InQuietPeriod
 	// Queued: the restart waits for a concurrency limit.
 	Queued
-	// Following: the restart waits for a canary.
-	Following
+	// WaitingForCanary: the restart waits for a canary.
+	WaitingForCanary
 	// AwaitingHelm: Helm has yet to apply the release of the workload.
 	AwaitingHelm
-	// Held: a policy blocks the restart, by its state, its schedule or its interval.
-	Held
-	// Blocked: something outside the policies blocks the restart, perhaps for hours.
-	Blocked
+	// BlockedByPolicy: a policy blocks the restart, by its state, its schedule or its interval.
+	BlockedByPolicy
+	// BlockedExternally: something outside the policies blocks the restart, perhaps for hours.
+	BlockedExternally
 	// AwaitingRollout: another rollout has to end first.
 	AwaitingRollout
 	// AwaitingResume: the Deployment is paused.
 	AwaitingResume
 
-	// Stamping: the restart is decided, and its annotation is about to be written, or written again.
-	Stamping
-	// Refused: the API server refuses the restart annotation.
-	Refused
+	// SettingAnnotation: the restart is decided, and its annotation is about to be written, or written again.
+	SettingAnnotation
+	// RestartDenied: the API server refuses the restart annotation.
+	RestartDenied
 	// RollingOut: the workload controller replaces the Pods.
 	RollingOut
-	// Draining: the new Pods have taken over, and old ones shut down.
-	Draining
-	// PausedMidway: the Deployment was paused after the restart annotation was written.
-	PausedMidway
+	// OldPodsTerminating: the new Pods have taken over, and old ones shut down.
+	OldPodsTerminating
+	// PausedDuringRollout: the Deployment was paused after the restart annotation was written.
+	PausedDuringRollout
 	// AwaitingReplacement: somebody has to delete the old Pods.
 	AwaitingReplacement
 
 	// Succeeded: the restart is complete.
 	Succeeded
-	// Unneeded: the request ended without a restart.
-	Unneeded
+	// NoLongerRequired: the request ended without a restart.
+	NoLongerRequired
 	// Failed: the restart did not complete.
 	Failed
 )
 
-// byPhase is the stage of a phase whose reason says no more, or was written by another version of KICK.
-var byPhase = map[v1alpha1.Phase]Stage{
-	v1alpha1.PhasePending:                   Reading,
-	v1alpha1.PhaseWaitingForGate:            Held,
-	v1alpha1.PhaseWaitingForOwner:           Blocked,
-	v1alpha1.PhaseWaitingForApplicationSync: Blocked,
+// stageByPhase is the stage of a phase whose reason says no more, or was written by another version of KICK.
+var stageByPhase = map[v1alpha1.Phase]Stage{
+	v1alpha1.PhasePending:                   AwaitingSourceRead,
+	v1alpha1.PhaseWaitingForGate:            BlockedByPolicy,
+	v1alpha1.PhaseWaitingForOwner:           BlockedExternally,
+	v1alpha1.PhaseWaitingForApplicationSync: BlockedExternally,
 	v1alpha1.PhaseWaitingForRollout:         AwaitingRollout,
 	v1alpha1.PhaseSucceeded:                 Succeeded,
-	v1alpha1.PhaseNoLongerRequired:          Unneeded,
+	v1alpha1.PhaseNoLongerRequired:          NoLongerRequired,
 	v1alpha1.PhaseFailed:                    Failed,
 }
 
@@ -79,38 +79,38 @@ func StageOf(status *v1alpha1.KickRequestStatus) Stage {
 	case status.Phase == v1alpha1.PhaseWaitingForRollout && reason == v1alpha1.ReasonPaused:
 		return AwaitingResume
 	default:
-		return byPhase[status.Phase]
+		return stageByPhase[status.Phase]
 	}
 }
 
-func executingStage(reason string, rollout *v1alpha1.Rollout) Stage {
+func executingStage(reason string, restart *v1alpha1.Rollout) Stage {
 	switch reason {
 	case v1alpha1.ReasonRestartDenied:
-		return Refused
+		return RestartDenied
 	case v1alpha1.ReasonPaused:
-		return PausedMidway
+		return PausedDuringRollout
 	case v1alpha1.ReasonAwaitingManualReplacement:
 		return AwaitingReplacement
 	case v1alpha1.ReasonPodsCrashing, v1alpha1.ReasonRolloutBlocked, v1alpha1.ReasonSoaking:
 		return RollingOut
 	case v1alpha1.ReasonRollingOut:
-		if rollout != nil && rollout.ReplacedAt != nil {
-			return Draining
+		if restart != nil && restart.ReplacedAt != nil {
+			return OldPodsTerminating
 		}
 		return RollingOut
 	default:
-		return Stamping
+		return SettingAnnotation
 	}
 }
 
 // Waiting reports whether the restart waits.
-func (s Stage) Waiting() bool { return s >= Collecting && s <= AwaitingResume }
+func (s Stage) Waiting() bool { return s >= InQuietPeriod && s <= AwaitingResume }
 
 // Delayed reports whether the restart waits for more than the quiet period.
-func (s Stage) Delayed() bool { return s.Waiting() && s != Collecting }
+func (s Stage) Delayed() bool { return s.Waiting() && s != InQuietPeriod }
 
 // Executing reports whether the request follows a restart of its own.
-func (s Stage) Executing() bool { return s >= Stamping && s <= AwaitingReplacement }
+func (s Stage) Executing() bool { return s >= SettingAnnotation && s <= AwaitingReplacement }
 
 // Ended reports whether only a new change opens the request again.
 func (s Stage) Ended() bool { return s >= Succeeded }
@@ -118,7 +118,7 @@ func (s Stage) Ended() bool { return s >= Succeeded }
 // Restarting reports whether a request counts against the limits on concurrent restarts: from the decision until the last old Pod
 // is gone, unless it waits for a person.
 func Restarting(status *v1alpha1.KickRequestStatus) bool {
-	return slices.Contains([]Stage{Stamping, RollingOut, Draining}, StageOf(status))
+	return slices.Contains([]Stage{SettingAnnotation, RollingOut, OldPodsTerminating}, StageOf(status))
 }
 
 // TemplateOnly reports whether a request says that another workload runs the template of its target.
@@ -137,8 +137,8 @@ func HasFailed(record *v1alpha1.RestartRecord) bool {
 	return record.Failure != "" || !slices.Contains([]string{"", v1alpha1.ReasonSucceeded, v1alpha1.ResultSuperseded}, record.Result)
 }
 
-// TimeOf returns the time in a restart annotation, the zero time for any other text.
-func TimeOf(stamp string) time.Time {
+// StampTime returns the time in a restart annotation, the zero time for any other text.
+func StampTime(stamp string) time.Time {
 	at, _ := time.Parse(time.RFC3339Nano, stamp)
 	return at
 }

@@ -13,23 +13,23 @@ type Wait struct {
 	Reason string
 
 	stage Stage
-	ends  ending
+	kind  waitKind
 }
 
-// ending says how a wait ends.
-type ending int
+// waitKind says how a wait ends.
+type waitKind int
 
 const (
-	// soon: the wait is short, and ends by itself.
-	soon ending = iota
-	// eventually: the wait is expected, but may be long.
-	eventually
-	// byPerson: somebody has to fix something. The request is Stalled meanwhile.
-	byPerson
+	// endsSoon: the wait is short, and ends by itself.
+	endsSoon waitKind = iota
+	// endsEventually: the wait is expected, but may be long.
+	endsEventually
+	// needsUserAction: somebody has to fix something. The request is Stalled meanwhile.
+	needsUserAction
 )
 
-// Brief reports whether the wait soon ends by itself.
-func (w Wait) Brief() bool { return w.ends == soon }
+// EndsSoon reports whether the wait soon ends by itself.
+func (w Wait) EndsSoon() bool { return w.kind == endsSoon }
 
 // WaitFor returns the wait with some reason.
 func WaitFor(reason string) Wait { return waits[reason] }
@@ -55,48 +55,48 @@ func CanaryWait(gate *v1alpha1.Gate) (Wait, bool) {
 // waits finds a wait by the reason in a status.
 var waits = map[string]Wait{}
 
-func wait(phase v1alpha1.Phase, reason string, stage Stage, ends ending) Wait {
-	waits[reason] = Wait{phase, reason, stage, ends}
+func registerWait(phase v1alpha1.Phase, reason string, stage Stage, kind waitKind) Wait {
+	waits[reason] = Wait{phase, reason, stage, kind}
 	return waits[reason]
 }
 
 // The waits. The comment of each reason gives its meaning.
 var (
-	PolicySuspended      = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonPolicySuspended, Held, eventually)
-	DryRun               = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDryRun, Held, eventually)
-	OutsideSchedule      = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule, Held, eventually)
-	NeverOpens           = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonNeverOpens, Held, byPerson)
-	ScheduleInvalid      = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonScheduleInvalid, Held, byPerson)
-	MissingSource        = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMissingSource, Blocked, byPerson)
-	ConfigurationError   = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConfigurationError, Blocked, byPerson)
-	HelmInProgress       = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonHelmInProgress, AwaitingHelm, soon)
-	ReleaseFailed        = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonReleaseFailed, Blocked, byPerson)
-	ReleaseInProgress    = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonReleaseInProgress, Blocked, eventually)
-	QuietPeriod          = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod, Collecting, soon)
-	VersionsKeepChanging = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonVersionsKeepChanging, Blocked, byPerson)
-	RestartLoop          = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonRestartLoop, Blocked, byPerson)
-	PodsDisagree         = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonPodsDisagree, Blocked, byPerson)
-	MinInterval          = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMinInterval, Held, soon)
-	EvictionBlocked      = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked, Blocked, byPerson)
-	Downtime             = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDowntime, Blocked, byPerson)
-	DisruptionBudget     = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDisruptionBudget, Blocked, eventually)
-	AwaitingCanary       = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCanary, Following, eventually)
-	AwaitingCopy         = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCopy, Blocked, eventually)
-	CanaryFailed         = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonCanaryFailed, Blocked, byPerson)
-	ConcurrencyLimit     = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit, Queued, soon)
+	PolicySuspended      = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonPolicySuspended, BlockedByPolicy, endsEventually)
+	DryRun               = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDryRun, BlockedByPolicy, endsEventually)
+	OutsideSchedule      = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule, BlockedByPolicy, endsEventually)
+	NeverOpens           = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonNeverOpens, BlockedByPolicy, needsUserAction)
+	ScheduleInvalid      = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonScheduleInvalid, BlockedByPolicy, needsUserAction)
+	MissingSource        = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMissingSource, BlockedExternally, needsUserAction)
+	ConfigurationError   = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConfigurationError, BlockedExternally, needsUserAction)
+	HelmInProgress       = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonHelmInProgress, AwaitingHelm, endsSoon)
+	ReleaseFailed        = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonReleaseFailed, BlockedExternally, needsUserAction)
+	ReleaseInProgress    = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonReleaseInProgress, BlockedExternally, endsEventually)
+	QuietPeriod          = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod, InQuietPeriod, endsSoon)
+	VersionsKeepChanging = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonVersionsKeepChanging, BlockedExternally, needsUserAction)
+	RestartLoop          = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonRestartLoop, BlockedExternally, needsUserAction)
+	PodsDisagree         = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonPodsDisagree, BlockedExternally, needsUserAction)
+	MinInterval          = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMinInterval, BlockedByPolicy, endsSoon)
+	EvictionBlocked      = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked, BlockedExternally, needsUserAction)
+	Downtime             = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDowntime, BlockedExternally, needsUserAction)
+	DisruptionBudget     = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDisruptionBudget, BlockedExternally, endsEventually)
+	AwaitingCanary       = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCanary, WaitingForCanary, endsEventually)
+	AwaitingCopy         = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCopy, BlockedExternally, endsEventually)
+	CanaryFailed         = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonCanaryFailed, BlockedExternally, needsUserAction)
+	ConcurrencyLimit     = registerWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit, Queued, endsSoon)
 
 	// RolloutBlocked comes before the gate: the restart is not due yet.
-	RolloutBlocked = wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutBlocked, AwaitingRollout, byPerson)
+	RolloutBlocked = registerWait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutBlocked, AwaitingRollout, needsUserAction)
 	// OwnPodsStale never reaches the gate: KICK does not restart the workload.
-	OwnPodsStale = wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonOwnPodsStale, Blocked, byPerson)
+	OwnPodsStale = registerWait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonOwnPodsStale, BlockedExternally, needsUserAction)
 
-	ProviderUnavailable = wait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonProviderUnavailable, Blocked, byPerson)
-	OwnerUnknown        = wait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonOwnerUnknown, Blocked, byPerson)
-	MultipleOwners      = wait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonMultipleOwners, Blocked, byPerson)
-	ProjectUnknown      = wait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonProjectUnknown, Blocked, byPerson)
+	ProviderUnavailable = registerWait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonProviderUnavailable, BlockedExternally, needsUserAction)
+	OwnerUnknown        = registerWait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonOwnerUnknown, BlockedExternally, needsUserAction)
+	MultipleOwners      = registerWait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonMultipleOwners, BlockedExternally, needsUserAction)
+	ProjectUnknown      = registerWait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonProjectUnknown, BlockedExternally, needsUserAction)
 
-	OwnerDeleting  = wait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOwnerDeleting, Blocked, eventually)
-	OwnerSuspended = wait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOwnerSuspended, Blocked, eventually)
-	SyncInProgress = wait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonSyncInProgress, Blocked, soon)
-	OutOfSync      = wait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOutOfSync, Blocked, eventually)
+	OwnerDeleting  = registerWait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOwnerDeleting, BlockedExternally, endsEventually)
+	OwnerSuspended = registerWait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOwnerSuspended, BlockedExternally, endsEventually)
+	SyncInProgress = registerWait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonSyncInProgress, BlockedExternally, endsSoon)
+	OutOfSync      = registerWait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOutOfSync, BlockedExternally, endsEventually)
 )

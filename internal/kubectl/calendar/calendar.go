@@ -26,21 +26,21 @@ type Calendar struct {
 	Zone *time.Location
 	// Openings are the times at which the policy is open, from the first midnight to the last.
 	Openings []schedule.Span
-	// All is false if there are too many openings to list.
-	All bool
+	// Complete is false if there are too many openings to list.
+	Complete bool
 	// Windows describes each window of the policy.
 	Windows []string
 	// Notes mention special cases, such as a suspended policy or an invalid schedule.
 	Notes []string
-	// Outlook says in words when the policy opens next.
-	Outlook string
+	// Summary says in words when the policy opens next.
+	Summary string
 }
 
 // Day is a day of the calendar, whatever its length.
 type Day struct {
 	From, To time.Time
-	// Turns is true if the clocks change on that day.
-	Turns bool
+	// ClockChange is true if the clocks change on that day.
+	ClockChange bool
 	// Open holds the openings of the day, in wall-clock minutes since midnight.
 	Open []Bar
 	// Frozen holds the times at which a Deny window is active.
@@ -56,48 +56,48 @@ type Bar struct {
 const minutesPerDay = 24 * 60
 
 // Of makes the calendar of a policy, starting today. A nil zone means the zone of the windows if they share one, and UTC otherwise.
-func Of(of v1alpha1.Policy, now time.Time, days int, zone *time.Location) Calendar {
-	parsed, _ := policy.Parse(of)
+func Of(kickPolicy v1alpha1.Policy, now time.Time, days int, zone *time.Location) Calendar {
+	parsed, _ := policy.Parse(kickPolicy)
 	if zone == nil {
 		zone = zoneOf(parsed.Schedule)
 	}
-	c := Calendar{Kind: of.PolicyKind(), Namespace: of.GetNamespace(), Policy: of.GetName(), Now: now.In(zone), Zone: zone}
+	c := Calendar{Kind: kickPolicy.PolicyKind(), Namespace: kickPolicy.GetNamespace(), Policy: kickPolicy.GetName(), Now: now.In(zone), Zone: zone}
 	year, month, day := now.In(zone).Date()
 	for i := range days {
 		c.Days = append(c.Days, Day{
 			From: startOfDay(year, month, day+i, zone), To: startOfDay(year, month, day+i+1, zone),
 		})
 	}
-	c.Openings, c.All = parsed.Schedule.Openings(c.Days[0].From, c.Days[days-1].To)
-	freezes, all := parsed.Schedule.Denied().Openings(c.Days[0].From, c.Days[days-1].To)
-	if !c.All && len(c.Openings) > 0 { // The days beyond the list would look closed.
+	c.Openings, c.Complete = parsed.Schedule.Openings(c.Days[0].From, c.Days[days-1].To)
+	freezes, all := parsed.Schedule.DenyPeriods().Openings(c.Days[0].From, c.Days[days-1].To)
+	if !c.Complete && len(c.Openings) > 0 { // The days beyond the list would look closed.
 		last := c.Openings[len(c.Openings)-1].To
 		c.Days = slices.DeleteFunc(c.Days, func(d Day) bool { return d.To.After(last) && d.From.After(now) })
 	}
-	c.All = c.All && all
+	c.Complete = c.Complete && all
 	for i := range c.Days {
 		d := &c.Days[i]
-		d.Turns, d.Open, d.Frozen = d.turns(), d.bars(c.Openings, zone), d.bars(freezes, zone)
+		d.ClockChange, d.Open, d.Frozen = d.hasClockChange(), d.bars(c.Openings, zone), d.bars(freezes, zone)
 	}
-	for _, w := range of.Terms().Schedule.Windows {
+	for _, w := range kickPolicy.Terms().Schedule.Windows {
 		c.Windows = append(c.Windows, windowText(w))
 	}
-	c.Notes, c.Outlook = notes(of, parsed, c), outlook(parsed.Schedule, c.Now)
+	c.Notes, c.Summary = notes(kickPolicy, parsed, c), summary(parsed.Schedule, c.Now)
 	return c
 }
 
 // startOfDay is the first instant of a day, also where the clocks skip midnight.
 func startOfDay(year int, month time.Month, day int, zone *time.Location) time.Time {
-	return schedule.Reached(time.Date(year, month, day, 0, 0, 0, 0, time.UTC), zone)
+	return schedule.FromWallClock(time.Date(year, month, day, 0, 0, 0, 0, time.UTC), zone)
 }
 
-// outlook says in words whether the schedule is open, and when that changes. It looks beyond the days of the calendar.
-func outlook(s schedule.Schedule, now time.Time) string {
+// summary says in words whether the schedule is open, and when that changes. It looks beyond the days of the calendar.
+func summary(s schedule.Schedule, now time.Time) string {
 	when := func(at time.Time) string {
 		return fmt.Sprintf("on %s, in %s", at.In(now.Location()).Format("Monday, 2006-01-02 at 15:04"), duration.HumanDuration(at.Sub(now)))
 	}
 	state, from := "The schedule is closed now, so restarts wait.", now
-	switch freeze := s.Freeze(now); {
+	switch freeze := s.DescribeFreeze(now); {
 	case s.Invalid() || len(s.Windows()) == 0:
 		return "" // A note says why.
 	case s.Open(now):
@@ -111,7 +111,7 @@ func outlook(s schedule.Schedule, now time.Time) string {
 		state, from = "The schedule is open now, and closes "+when(closing)+".", closing
 	case freeze != "":
 		state = "The schedule is " + freeze + "."
-	case s.Denied().Open(now):
+	case s.DenyPeriods().Open(now):
 		state = "The schedule is frozen now by a Deny window."
 	}
 	switch opening := s.NextOpening(from); {
@@ -139,37 +139,37 @@ func windowText(w v1alpha1.Window) string {
 	if w.Cron != "" {
 		return fmt.Sprintf("%s for %s, starting at cron %q (%s)", w.Kind, w.Duration, w.Cron, cmp.Or(w.TimeZone, "UTC"))
 	}
-	alone, faults := schedule.Parse([]v1alpha1.Window{w}, nil)
-	if len(faults) > 0 {
+	single, errs := schedule.Parse([]v1alpha1.Window{w}, nil)
+	if len(errs) > 0 {
 		return fmt.Sprintf("%s from %q until %q (%s)", w.Kind, w.From, w.Until, cmp.Or(w.TimeZone, "UTC"))
 	}
-	return fmt.Sprintf("%s %s", w.Kind, alone.Windows()[0].Dates())
+	return fmt.Sprintf("%s %s", w.Kind, single.Windows()[0].DescribeDates())
 }
 
-func notes(of v1alpha1.Policy, parsed policy.Policy, c Calendar) []string {
+func notes(kickPolicy v1alpha1.Policy, parsed policy.Policy, c Calendar) []string {
 	var notes []string
 	switch {
 	case parsed.Schedule.Invalid():
 		notes = append(notes, "the schedule is invalid, so it never opens and restarts wait; the policy's status shows the error")
-	case len(of.Terms().Schedule.Windows) == 0:
+	case len(kickPolicy.Terms().Schedule.Windows) == 0:
 		notes = append(notes, "the policy has no windows, so its schedule is always open")
-	case len(c.Openings) == 0 && c.All:
-		notes = append(notes, "the schedule does not open in the "+words.Count(len(c.Days), "day", "days")+" shown")
+	case len(c.Openings) == 0 && c.Complete:
+		notes = append(notes, "the schedule does not open in the "+words.Plural(len(c.Days), "day", "days")+" shown")
 	}
-	if of.Terms().Suspend {
+	if kickPolicy.Terms().Suspend {
 		notes = append(notes, "the policy is suspended, so restarts wait even while the schedule is open")
 	}
-	if of.Terms().DryRun {
+	if kickPolicy.Terms().DryRun {
 		notes = append(notes, "the policy is in dry-run mode, so it restarts nothing")
 	}
-	if !c.All {
+	if !c.Complete {
 		notes = append(notes, "the schedule opens and closes too often to show every window")
 	}
-	return append(notes, parsed.Schedule.Over(c.Now)...)
+	return append(notes, parsed.Schedule.EndedWindowWarnings(c.Now)...)
 }
 
-// turns reports whether the clocks change on the day.
-func (d Day) turns() bool {
+// hasClockChange reports whether the clocks change on the day.
+func (d Day) hasClockChange() bool {
 	_, before := d.From.Zone()
 	_, after := d.To.Add(-time.Nanosecond).Zone()
 	return before != after
@@ -200,10 +200,10 @@ func splitAtClockChanges(from, to time.Time) []schedule.Span {
 	start := from
 	for at := from; at.Before(to); at = at.Add(time.Minute) {
 		next := instant.Earliest(at.Add(time.Minute), to)
-		_, here := at.Zone()
-		_, there := next.Zone()
-		if here != there {
-			last := next.In(time.FixedZone("", here)) // The end as the old clock shows it.
+		_, offset := at.Zone()
+		_, nextOffset := next.Zone()
+		if offset != nextOffset {
+			last := next.In(time.FixedZone("", offset)) // The end as the old clock shows it.
 			parts = append(parts, schedule.Span{From: start, To: last})
 			start = next
 		}

@@ -121,7 +121,7 @@ func TestDaysShowEveryMinuteOfTheOpenings(t *testing.T) {
 					for _, bar := range day.Open {
 						drawn = drawn || bar.From <= minute && minute < bar.To
 					}
-					if open && !drawn || drawn && !open && !day.Turns {
+					if open && !drawn || drawn && !open && !day.ClockChange {
 						t.Fatalf("%s: open %v, drawn %v", at.In(c.Zone), open, drawn)
 					}
 				}
@@ -155,10 +155,10 @@ func TestADayWithoutAMidnightIsShownOnce(t *testing.T) {
 }
 
 func TestNamesAreEscaped(t *testing.T) {
-	of := policyWith(v1alpha1.KickPolicySpec{})
-	of.Name = `<img src=x onerror=alert(1)>`
+	kickPolicy := policyWith(v1alpha1.KickPolicySpec{})
+	kickPolicy.Name = `<img src=x onerror=alert(1)>`
 	var out strings.Builder
-	if err := calendar.Of(of, time.Unix(0, 0), 1, time.UTC).WriteHTML(&out); err != nil {
+	if err := calendar.Of(kickPolicy, time.Unix(0, 0), 1, time.UTC).WriteHTML(&out); err != nil {
 		t.Fatal(err)
 	}
 	if strings.Contains(out.String(), "<img") {
@@ -172,7 +172,7 @@ func TestACalendarEndsWhereItsListOfOpeningsDoes(t *testing.T) {
 		windows = append(windows, window(v1alpha1.WindowAllow, "* * * * *", "30s", "Europe/Berlin"))
 	}
 	c := calendar.Of(policyWith(v1alpha1.KickPolicySpec{}, windows...), time.Date(2026, 8, 5, 12, 0, 0, 0, time.UTC), 30, nil)
-	if c.All || len(c.Days) != 3 || len(c.Days[2].Open) != 24*60 {
-		t.Errorf("%d days, all: %t", len(c.Days), c.All)
+	if c.Complete || len(c.Days) != 3 || len(c.Days[2].Open) != 24*60 {
+		t.Errorf("%d days, all: %t", len(c.Days), c.Complete)
 	}
 }

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	dayFormat  = "Mon 2006-01-02"
-	spanFormat = "Mon 2006-01-02 15:04"
-	cell       = 30 // minutes
+	dayFormat   = "Mon 2006-01-02"
+	spanFormat  = "Mon 2006-01-02 15:04"
+	cellMinutes = 30 // minutes
 )
 
 func (c Calendar) title() string {
@@ -47,15 +47,15 @@ func (c Calendar) WriteText(out io.Writer) error {
 	for _, note := range c.Notes {
 		w.Line("Note: %s", note)
 	}
-	if c.Outlook != "" {
-		w.Line("%s", c.Outlook)
+	if c.Summary != "" {
+		w.Line("%s", c.Summary)
 	}
 	w.Line("\n%-14s  %s", "", "0     3     6     9     12    15    18    21")
 	for _, day := range c.Days {
-		w.Line("%s", strings.TrimSpace(fmt.Sprintf("%-14s  %s  %s", day.From.Format(dayFormat), day.cells(), day.remark())))
+		w.Line("%s", strings.TrimSpace(fmt.Sprintf("%-14s  %s  %s", day.From.Format(dayFormat), day.cells(), day.note())))
 	}
 	frozen := ""
-	if c.frozen() {
+	if c.hasFreeze() {
 		frozen = ", x " + frozenLegend
 	}
 	w.Line("\n█ open, ▒ partly open, · closed%s; each cell is 30 minutes. The current time is %s.", frozen, c.Now.Format(time.RFC3339))
@@ -73,13 +73,13 @@ func (c Calendar) WriteText(out io.Writer) error {
 
 func (d Day) cells() string {
 	var line strings.Builder
-	for start := 0; start < minutesPerDay; start += cell {
-		switch open := covered(d.Open, start); {
-		case open >= cell:
+	for start := 0; start < minutesPerDay; start += cellMinutes {
+		switch open := coveredMinutes(d.Open, start); {
+		case open >= cellMinutes:
 			line.WriteRune('█')
 		case open > 0:
 			line.WriteRune('▒')
-		case covered(d.Frozen, start) > 0:
+		case coveredMinutes(d.Frozen, start) > 0:
 			line.WriteRune('x')
 		default:
 			line.WriteRune('·')
@@ -88,19 +88,19 @@ func (d Day) cells() string {
 	return line.String()
 }
 
-// covered counts the minutes of a cell that the bars cover.
-func covered(bars []Bar, start int) int {
+// coveredMinutes counts the minutes of a cell that the bars cover.
+func coveredMinutes(bars []Bar, start int) int {
 	minutes := 0
 	for _, bar := range bars {
-		minutes += max(0, min(bar.To, start+cell)-max(bar.From, start))
+		minutes += max(0, min(bar.To, start+cellMinutes)-max(bar.From, start))
 	}
 	return minutes
 }
 
-// remark is the text beside a day.
-func (d Day) remark() string {
+// note is the text beside a day.
+func (d Day) note() string {
 	switch {
-	case d.Turns:
+	case d.ClockChange:
 		return "the clocks change"
 	case len(d.Frozen) == 0:
 		return ""
@@ -113,8 +113,8 @@ func (d Day) remark() string {
 
 const frozenLegend = "frozen by a Deny window"
 
-// frozen reports whether the calendar shows a freeze.
-func (c Calendar) frozen() bool {
+// hasFreeze reports whether the calendar shows a freeze.
+func (c Calendar) hasFreeze() bool {
 	return slices.ContainsFunc(c.Days, func(d Day) bool { return len(d.Frozen) > 0 })
 }
 
@@ -126,14 +126,14 @@ const (
 )
 
 func (c Calendar) drawing() *picture.Drawing {
-	width, below := left+24*hour+right, top+float64(len(c.Days))*row
-	d := picture.New(int(width), int(below+legend), c.title())
-	if c.Outlook != "" {
-		d.Text(16, 48, "", c.Outlook)
+	width, bottom := left+24*hour+right, top+float64(len(c.Days))*row
+	d := picture.New(int(width), int(bottom+legend), c.title())
+	if c.Summary != "" {
+		d.Text(16, 48, "", c.Summary)
 	}
 	for h := 0; h <= 24; h += 3 {
 		x := left + float64(h)*hour
-		d.Line(x, top-6, x, below, "")
+		d.Line(x, top-6, x, bottom, "")
 		d.Text(x, top-10, "muted mid", fmt.Sprintf("%02d:00", h))
 	}
 	for i, day := range c.Days {
@@ -141,22 +141,22 @@ func (c Calendar) drawing() *picture.Drawing {
 		d.Text(left-12, y+16, "end", day.From.Format(dayFormat))
 		d.Bar(picture.Box{X: left, Y: y + 3, Width: 24 * hour, Height: row - 6}, "plain", "")
 		for _, bar := range day.Open {
-			from, to := minute(bar.From), minute(bar.To)
+			from, to := minuteX(bar.From), minuteX(bar.To)
 			d.Bar(picture.Box{X: from, Y: y + 3, Width: to - from, Height: row - 6}, "open", c.spanText(bar.Span))
 		}
 		for _, bar := range day.Frozen { // A freeze is a thin bar, so that it differs from an opening by more than its colour.
-			from, to := minute(bar.From), minute(bar.To)
+			from, to := minuteX(bar.From), minuteX(bar.To)
 			d.Bar(picture.Box{X: from, Y: y + 9, Width: to - from, Height: 6}, "deny", frozenLegend)
 		}
-		if remark := day.remark(); remark != "" {
-			d.Text(left+24*hour+8, y+16, "muted", remark)
+		if note := day.note(); note != "" {
+			d.Text(left+24*hour+8, y+16, "muted", note)
 		}
 		if !c.Now.Before(day.From) && c.Now.Before(day.To) {
-			x := minute(minuteOf(c.Now))
+			x := minuteX(minuteOf(c.Now))
 			d.Line(x, y, x, y+row, "now")
 		}
 	}
-	c.drawLegend(d, below+26)
+	c.drawLegend(d, bottom+26)
 	return d
 }
 
@@ -168,13 +168,13 @@ func (c Calendar) drawLegend(d *picture.Drawing, y float64) {
 	d.Line(left+180, y-12, left+180, y+4, "now")
 	d.Text(left+190, y, "muted", "now")
 	d.Text(left+24*hour, y, "muted end", "time zone "+c.Zone.String())
-	if c.frozen() {
+	if c.hasFreeze() {
 		d.Bar(picture.Box{X: left + 240, Y: y - 7, Width: 24, Height: 6}, "deny", "")
 		d.Text(left+272, y, "muted", frozenLegend)
 	}
 }
 
-func minute(m int) float64 { return left + float64(m)/60*hour }
+func minuteX(m int) float64 { return left + float64(m)/60*hour }
 
 func (c Calendar) spanText(span schedule.Span) string {
 	return fmt.Sprintf("open %s to %s", span.From.In(c.Zone).Format(spanFormat), span.To.In(c.Zone).Format(spanFormat))

@@ -15,8 +15,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/canary"
 )
 
-// mostSearched is how many other namespaces are asked for their requests, one by one.
-const mostSearched = 500
+// maxSearchedNamespaces is how many other namespaces are asked for their requests, one by one.
+const maxSearchedNamespaces = 500
 
 // VisibleRequests lists the requests of the user's namespace, and of the others in which the user may list them. Without the
 // permission for all namespaces, it finds the others only if the user may list namespaces.
@@ -24,7 +24,7 @@ func (c *Cluster) VisibleRequests(ctx context.Context) ([]v1alpha1.KickRequest, 
 	list, err := c.Requests(ctx, true)
 	var namespaces corev1.NamespaceList
 	if apierrors.IsForbidden(err) {
-		_ = c.Client.List(ctx, &namespaces, client.Limit(mostSearched)) // Most tenants may not.
+		_ = c.Client.List(ctx, &namespaces, client.Limit(maxSearchedNamespaces)) // Most tenants may not.
 		list, err = c.Requests(ctx, false)
 	}
 	if err != nil {
@@ -39,29 +39,29 @@ func (c *Cluster) VisibleRequests(ctx context.Context) ([]v1alpha1.KickRequest, 
 	return list.Items, nil
 }
 
-// NameCanary fills in, for display, the canary of another namespace that a request waits for. The request, which may be nil, stays as it
+// ResolveCanaryName fills in, for display, the canary of another namespace that a request waits for. The request, which may be nil, stays as it
 // is if the user cannot see that canary.
-func (c *Cluster) NameCanary(ctx context.Context, r *v1alpha1.KickRequest) {
+func (c *Cluster) ResolveCanaryName(ctx context.Context, r *v1alpha1.KickRequest) {
 	if r == nil || r.Status.Gate == nil || r.Status.Gate.CanaryUID == "" {
 		return
 	}
 	gate := r.Status.Gate
-	if _, searched := c.canaries[gate.CanaryUID]; !searched {
-		if c.canaries == nil {
-			c.canaries = map[types.UID]string{}
+	if _, searched := c.canaryNames[gate.CanaryUID]; !searched {
+		if c.canaryNames == nil {
+			c.canaryNames = map[types.UID]string{}
 		}
-		c.canaries[gate.CanaryUID] = ""
+		c.canaryNames[gate.CanaryUID] = ""
 		visible, _ := c.VisibleRequests(ctx) // The request is readable without the name.
 		isCanary := func(other v1alpha1.KickRequest) bool { return other.Spec.TargetRef.UID == gate.CanaryUID }
 		if i := slices.IndexFunc(visible, isCanary); i >= 0 {
-			c.canaries[gate.CanaryUID] = TargetOf(&visible[i]).ID().Qualified()
+			c.canaryNames[gate.CanaryUID] = TargetOf(&visible[i]).ID().Qualified()
 		}
 	}
-	if gate.Canary = c.canaries[gate.CanaryUID]; gate.Canary == "" {
+	if gate.Canary = c.canaryNames[gate.CanaryUID]; gate.Canary == "" {
 		return
 	}
-	gate.Message = strings.Replace(gate.Message, canary.Elsewhere, "the canary "+gate.Canary, 1)
+	gate.Message = strings.Replace(gate.Message, canary.InOtherNamespace, "the canary "+gate.Canary, 1)
 	if ready := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
-		ready.Message = strings.Replace(ready.Message, canary.Elsewhere, "the canary "+gate.Canary, 1)
+		ready.Message = strings.Replace(ready.Message, canary.InOtherNamespace, "the canary "+gate.Canary, 1)
 	}
 }

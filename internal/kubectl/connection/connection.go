@@ -35,8 +35,8 @@ type Cluster struct {
 	Namespace string
 	// KickNamespace is where KICK is installed. Open leaves it empty, because the search costs requests.
 	KickNamespace string
-	// canaries holds the names that NameCanary has searched for.
-	canaries map[types.UID]string
+	// canaryNames holds the names that ResolveCanaryName has searched for.
+	canaryNames map[types.UID]string
 }
 
 // Scheme holds the types of Kubernetes, cert-manager, Argo Rollouts and KICK.
@@ -81,8 +81,8 @@ func (c *Cluster) Impersonate(user string) (client.Client, error) {
 func (c *Cluster) Now() time.Time { return c.Clock.Now() }
 
 // In confines a list to the user's namespace, unless everywhere is true.
-func (c *Cluster) In(everywhere bool) client.InNamespace {
-	if everywhere {
+func (c *Cluster) In(allNamespaces bool) client.InNamespace {
+	if allNamespaces {
 		return metav1.NamespaceAll
 	}
 	return client.InNamespace(c.Namespace)
@@ -90,12 +90,12 @@ func (c *Cluster) In(everywhere bool) client.InNamespace {
 
 // Workloads reads workloads from the API server.
 func (c *Cluster) Workloads() *workload.Client {
-	return &workload.Client{Live: c.Client, Unindexed: true}
+	return &workload.Client{Live: c.Client, IndexLocally: true}
 }
 
 // Workload reads a workload that has to exist.
 func (c *Cluster) Workload(ctx context.Context, key workload.Key) (*workload.Workload, error) {
-	target, err := c.Workloads().Read(ctx, key)
+	target, err := c.Workloads().GetLive(ctx, key)
 	if err == nil && target == nil {
 		err = fmt.Errorf("%s was not found in namespace %s", key.ID(), key.Namespace)
 	}

@@ -21,8 +21,8 @@ type Namespaces struct {
 	Selector labels.Selector
 }
 
-// Only stands for one namespace.
-func Only(name string) Namespaces { return Namespaces{Names: []string{name}} }
+// SingleNamespace stands for one namespace.
+func SingleNamespace(name string) Namespaces { return Namespaces{Names: []string{name}} }
 
 // Single returns the name of the only namespace, and is empty if there may be several.
 func (n Namespaces) Single() string {
@@ -45,7 +45,7 @@ func (n Namespaces) String() string {
 	case n.Single() != "":
 		return "namespace " + n.Single()
 	default:
-		return "namespaces " + words.First(5, n.Names, 0)
+		return "namespaces " + words.JoinFirst(5, n.Names, 0)
 	}
 }
 
@@ -72,23 +72,23 @@ func (n Namespaces) Flags() string {
 }
 
 // Resolve returns the namespaces to list objects in. One empty name stands for all namespaces.
-func (c *Cluster) Resolve(ctx context.Context, chosen Namespaces) (names []string, err error) {
+func (c *Cluster) Resolve(ctx context.Context, selected Namespaces) (names []string, err error) {
 	switch {
-	case chosen.All():
+	case selected.All():
 		return []string{metav1.NamespaceAll}, nil
-	case chosen.Selector == nil:
-		return chosen.Names, nil
+	case selected.Selector == nil:
+		return selected.Names, nil
 	}
 	var list metav1.PartialObjectMetadataList
 	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("NamespaceList"))
-	err = c.Client.List(ctx, &list, client.MatchingLabelsSelector{Selector: chosen.Selector})
+	err = c.Client.List(ctx, &list, client.MatchingLabelsSelector{Selector: selected.Selector})
 	switch {
 	case apierrors.IsForbidden(err):
 		return nil, fmt.Errorf("--namespace-selector needs the permission to list namespaces; name them with --namespaces instead: %w", err)
 	case err != nil:
 		return nil, fmt.Errorf("list the namespaces: %w", err)
 	case len(list.Items) == 0:
-		return nil, fmt.Errorf("--namespace-selector %s selects no namespace: check the labels", chosen.Selector)
+		return nil, fmt.Errorf("--namespace-selector %s selects no namespace: check the labels", selected.Selector)
 	}
 	for _, namespace := range list.Items {
 		names = append(names, namespace.Name)

@@ -34,21 +34,21 @@ func TargetOf(r *v1alpha1.KickRequest) workload.Key {
 
 // Request returns the request of a workload, nil if there is none. It ignores the request of an earlier workload with the same name.
 func (c *Cluster) Request(ctx context.Context, target *workload.Workload) (*v1alpha1.KickRequest, error) {
-	present := &v1alpha1.KickRequest{}
-	switch err := c.Client.Get(ctx, client.ObjectKeyFromObject(NewRequest(target)), present); {
-	case apierrors.IsNotFound(err) || err == nil && present.Spec.TargetRef.UID != target.UID():
+	existing := &v1alpha1.KickRequest{}
+	switch err := c.Client.Get(ctx, client.ObjectKeyFromObject(NewRequest(target)), existing); {
+	case apierrors.IsNotFound(err) || err == nil && existing.Spec.TargetRef.UID != target.UID():
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("get the KickRequest of %s: %w", target.Key, err)
 	default:
-		return present, nil
+		return existing, nil
 	}
 }
 
 // Requests lists the requests of the user's namespace, or of all.
-func (c *Cluster) Requests(ctx context.Context, everywhere bool) (*v1alpha1.KickRequestList, error) {
+func (c *Cluster) Requests(ctx context.Context, allNamespaces bool) (*v1alpha1.KickRequestList, error) {
 	list := &v1alpha1.KickRequestList{}
-	if err := c.Client.List(ctx, list, c.In(everywhere)); err != nil {
+	if err := c.Client.List(ctx, list, c.In(allNamespaces)); err != nil {
 		return nil, fmt.Errorf("list KickRequests: %w", err)
 	}
 	return list, nil

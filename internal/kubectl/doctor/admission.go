@@ -27,11 +27,11 @@ var webhookNames = map[string]string{
 	"sources.kick.dev":     "users of kubectl kick wait need permission to read Secrets and KickLedgers",
 }
 
-const webhookRemedy = "run helm upgrade with your current chart and values to restore the webhook configurations"
+const webhookFix = "run helm upgrade with your current chart and values to restore the webhook configurations"
 
-// registrations returns the webhooks of KICK that the API server knows, by name. Of a mutating webhook it keeps the fields that the
+// registeredWebhooks returns the webhooks of KICK that the API server knows, by name. Of a mutating webhook it keeps the fields that the
 // checks read.
-func registrations(ctx context.Context, e *examination) (map[string]*admissionregistrationv1.ValidatingWebhook, error) {
+func registeredWebhooks(ctx context.Context, e *checker) (map[string]*admissionregistrationv1.ValidatingWebhook, error) {
 	found := map[string]*admissionregistrationv1.ValidatingWebhook{}
 	add := func(webhook admissionregistrationv1.ValidatingWebhook) {
 		if service := webhook.ClientConfig.Service; webhookNames[webhook.Name] != "" && service != nil && service.Namespace == e.Namespace {
@@ -57,53 +57,53 @@ func registrations(ctx context.Context, e *examination) (map[string]*admissionre
 	return found, err
 }
 
-func checkWebhooks(ctx context.Context, e *examination) {
+func checkWebhooks(ctx context.Context, e *checker) {
 	if e.manager.WithoutWebhooks() {
-		e.found(Warning, "if this is not intended, set the chart value webhook.enabled: true",
+		e.report(Warning, "if this is not intended, set the chart value webhook.enabled: true",
 			"the webhooks are disabled: KICK does not validate policies and KickRequests, and kubectl rollout restart bypasses your "+
 				"policies")
 		return
 	}
-	if registered, err := registrations(ctx, e); !e.failed(err, "the webhook configurations") {
+	if registered, err := registeredWebhooks(ctx, e); !e.reportError(err, "the webhook configurations") {
 		for _, name := range slices.Sorted(maps.Keys(webhookNames)) {
 			if registered[name] == nil {
-				e.found(Problem, webhookRemedy, "the webhook %s is not registered with the API server, so %s", name, webhookNames[name])
+				e.report(Problem, webhookFix, "the webhook %s is not registered with the API server, so %s", name, webhookNames[name])
 			}
 		}
 		if len(registered) == len(webhookNames) {
 			e.ok("all %d webhooks are registered with the API server", len(webhookNames))
 		}
 	}
-	checkAnswers(ctx, e)
+	checkWebhookReachable(ctx, e)
 }
 
-// timedOut matches the API server's errors for a webhook whose packets are dropped. EKS refuses an address outside its network.
-var timedOut = regexp.MustCompile(`(?i)failed calling webhook.*(deadline exceeded|timeout\b[^=]|timeout$|timed out|` +
+// webhookTimeoutPattern matches the API server's errors for a webhook whose packets are dropped. EKS refuses an address outside its network.
+var webhookTimeoutPattern = regexp.MustCompile(`(?i)failed calling webhook.*(deadline exceeded|timeout\b[^=]|timeout$|timed out|` +
 	`address is not allowed)|request did not complete within`)
 
-// checkAnswers creates an invalid policy in a dry run, which the webhook must refuse.
-func checkAnswers(ctx context.Context, e *examination) {
+// checkWebhookReachable creates an invalid policy in a dry run, which the webhook must refuse.
+func checkWebhookReachable(ctx context.Context, e *checker) {
 	probe := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: e.Namespace, GenerateName: "kick-doctor-"}}
 	probe.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "no cron", Duration: "1h"}}
 	err := e.Client.Create(ctx, probe, client.DryRunAll)
 	switch {
 	case err == nil:
-		e.found(Problem, webhookRemedy,
+		e.report(Problem, webhookFix,
 			"the API server does not call KICK's policy webhook: it accepted an invalid KickPolicy in a dry run")
 	case strings.Contains(err.Error(), `"kickpolicy.kick.dev" denied the request`):
 		e.ok("the API server reaches the webhooks (an invalid KickPolicy was rejected in a dry run)")
 	case meta.IsNoMatchError(err) || apierrors.IsNotFound(err):
-		e.found(Problem, crdRemedy, "cannot test the webhooks, because the KickPolicy CRD or KICK's namespace is missing: %v", err)
+		e.report(Problem, crdFix, "cannot test the webhooks, because the KickPolicy CRD or KICK's namespace is missing: %v", err)
 	case apierrors.IsForbidden(err):
-		e.found(Unseen, "run kubectl kick doctor as a user who may create KickPolicies in namespace "+e.Namespace,
+		e.report(Skipped, "run kubectl kick doctor as a user who may create KickPolicies in namespace "+e.Namespace,
 			"cannot check whether the webhooks respond: the test is a dry run that needs permission to create KickPolicies")
-	case timedOut.MatchString(err.Error()):
+	case webhookTimeoutPattern.MatchString(err.Error()):
 		port := cmp.Or(e.manager.Argument("webhook-port"), "9443")
-		e.found(Problem, "let the control plane reach TCP port "+port+" of KICK's Pods, by a firewall rule or on GKE with the chart value "+
+		e.report(Problem, "let the control plane reach TCP port "+port+" of KICK's Pods, by a firewall rule or on GKE with the chart value "+
 			"webhook.port: 10250; if it cannot reach Pod addresses, as on EKS with an overlay network, set hostNetwork: true",
 			"the API server cannot reach port %s of KICK's Pods: %v", port, err)
 	default:
-		e.found(Problem, "check that KICK's Pods are ready, that the API server can reach them, and that it trusts the webhook certificate",
+		e.report(Problem, "check that KICK's Pods are ready, that the API server can reach them, and that it trusts the webhook certificate",
 			"the API server cannot call KICK's webhooks: %v", err)
 	}
 }

@@ -23,34 +23,34 @@ import (
 	"github.com/kick-dev/kick/webhooks/registration"
 )
 
-// soon is when a certificate that will expire becomes a warning: cert-manager renews a third of 90 days before.
-const soon = 14 * 24 * time.Hour
+// expiryWarningPeriod is when a certificate that will expire becomes a warning: cert-manager renews a third of 90 days before.
+const expiryWarningPeriod = 14 * 24 * time.Hour
 
-func checkCertificate(ctx context.Context, e *examination) {
+func checkCertificate(ctx context.Context, e *checker) {
 	if e.manager.WithoutWebhooks() {
 		return
 	}
-	registered, err := registrations(ctx, e)
-	if !e.failed(err, "the CA of the webhook certificate") {
-		checkTrust(e, registered)
+	registered, err := registeredWebhooks(ctx, e)
+	if !e.reportError(err, "the CA of the webhook certificate") {
+		checkCABundle(e, registered)
 	}
 	if e.manager.Argument(selfSignedFlag) != "" {
 		checkRenewal(ctx, e)
 		return
 	}
-	if checkCertManager(ctx, e) && holds(registered[registration.Guard], certManager) {
-		e.found(Warning, "set the chart value webhook.guard.failurePolicy: Ignore, "+
+	if checkCertManager(ctx, e) && failsClosedIn(registered[registration.Guard], certManagerNamespace) {
+		e.report(Warning, "set the chart value webhook.guard.failurePolicy: Ignore, "+
 			"or add the namespace to webhook.guard.excludedNamespaces",
 			"while KICK is down, its webhook rejects kubectl rollout restart in namespace %s, but KICK may need cert-manager to recover",
-			certManager)
+			certManagerNamespace)
 	}
 }
 
-// certManager is cert-manager's default namespace.
-const certManager = "cert-manager"
+// certManagerNamespace is cert-manager's default namespace.
+const certManagerNamespace = "cert-manager"
 
-// holds reports whether a webhook blocks writes in a namespace while it is unreachable.
-func holds(webhook *admissionregistrationv1.ValidatingWebhook, namespace string) bool {
+// failsClosedIn reports whether a webhook blocks writes in a namespace while it is unreachable.
+func failsClosedIn(webhook *admissionregistrationv1.ValidatingWebhook, namespace string) bool {
 	if webhook == nil || ptr.Deref(webhook.FailurePolicy, "") != admissionregistrationv1.Fail {
 		return false
 	}
@@ -58,56 +58,56 @@ func holds(webhook *admissionregistrationv1.ValidatingWebhook, namespace string)
 	return err == nil && selector.Matches(labels.Set{corev1.LabelMetadataName: namespace})
 }
 
-// checkTrust checks the CA that the API server trusts.
-func checkTrust(e *examination, registered map[string]*admissionregistrationv1.ValidatingWebhook) {
-	var end time.Time
+// checkCABundle checks the CA that the API server trusts.
+func checkCABundle(e *checker, registered map[string]*admissionregistrationv1.ValidatingWebhook) {
+	var notAfter time.Time
 	for _, name := range slices.Sorted(maps.Keys(registered)) {
 		webhook := registered[name]
 		roots := selfsigned.Parse(webhook.ClientConfig.CABundle)
 		if len(roots) == 0 {
-			e.found(Problem,
-				issuerRemedy(e, "with cert-manager, check that its cainjector is running; with your own Secret, set webhook.caBundle"),
+			e.report(Problem,
+				issuerFix(e, "with cert-manager, check that its cainjector is running; with your own Secret, set webhook.caBundle"),
 				"the webhook %s has no CA in its caBundle, so the API server does not trust it", webhook.Name)
 			return
 		}
 		last := slices.MaxFunc(roots, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
-		if end.IsZero() || last.Before(end) {
-			end = last
+		if notAfter.IsZero() || last.Before(notAfter) {
+			notAfter = last
 		}
 	}
-	if !end.IsZero() {
-		checkExpiry(e, "the CA of the webhook certificate", end)
+	if !notAfter.IsZero() {
+		checkExpiry(e, "the CA of the webhook certificate", notAfter)
 	}
 }
 
-func checkExpiry(e *examination, what string, end time.Time) {
-	left := end.Sub(e.Now())
-	shown := end.UTC().Format(time.DateOnly)
+func checkExpiry(e *checker, what string, notAfter time.Time) {
+	left := notAfter.Sub(e.Now())
+	date := notAfter.UTC().Format(time.DateOnly)
 	switch {
 	case left <= 0:
-		e.found(Problem, issuerRemedy(e,
+		e.report(Problem, issuerFix(e,
 			"with cert-manager, check why the Certificate was not renewed; if you provide the certificate yourself, replace it"),
-			"%s expired on %s", what, shown)
-	case left < soon:
-		e.found(Warning, issuerRemedy(e, "check why the certificate has not been renewed"), "%s expires soon, on %s", what, shown)
+			"%s expired on %s", what, date)
+	case left < expiryWarningPeriod:
+		e.report(Warning, issuerFix(e, "check why the certificate has not been renewed"), "%s expires soon, on %s", what, date)
 	default:
-		e.ok("%s is valid until %s", what, shown)
+		e.ok("%s is valid until %s", what, date)
 	}
 }
 
 // checkRenewal checks that a manager that makes its own certificate may renew it.
-func checkRenewal(ctx context.Context, e *examination) {
+func checkRenewal(ctx context.Context, e *checker) {
 	secret, configuration := e.manager.Argument(selfSignedFlag), e.manager.Argument("webhook-configuration")
 	for _, p := range []permission{
 		{Verb: "update", Resource: "secrets", Name: secret, Namespace: e.Namespace},
 		{Verb: "update", Group: admissionregistrationv1.GroupName, Resource: "mutatingwebhookconfigurations", Name: configuration},
 		{Verb: "update", Group: admissionregistrationv1.GroupName, Resource: "validatingwebhookconfigurations", Name: configuration},
 	} {
-		switch allowed, err := e.may(ctx, p); {
-		case e.failed(err, "whether KICK may renew its certificate"):
+		switch allowed, err := e.isAllowed(ctx, p); {
+		case e.reportError(err, "whether KICK may renew its certificate"):
 			return
 		case !allowed:
-			e.found(Problem, "run helm upgrade with your current chart and values to restore KICK's RBAC roles",
+			e.report(Problem, "run helm upgrade with your current chart and values to restore KICK's RBAC roles",
 				"KICK cannot renew its webhook certificate: it lacks the permission to %s %s", p, p.Name)
 			return
 		}
@@ -118,33 +118,33 @@ func checkRenewal(ctx context.Context, e *examination) {
 // selfSignedFlag is set on a manager that makes its own certificate.
 const selfSignedFlag = "webhook-cert-secret"
 
-// issuerRemedy returns the remedy for an outside issuer, unless the manager is the issuer.
-func issuerRemedy(e *examination, outside string) string {
+// issuerFix returns the remedy for an outside issuer, unless the manager is the issuer.
+func issuerFix(e *checker, outside string) string {
 	if e.manager.Argument(selfSignedFlag) == "" {
 		return outside
 	}
-	return fmt.Sprintf("KICK manages its own certificate, so check its log for the cause: kubectl -n %s logs -l %s", e.Namespace, e.pods())
+	return fmt.Sprintf("KICK manages its own certificate, so check its log for the cause: kubectl -n %s logs -l %s", e.Namespace, e.podSelector())
 }
 
 // checkCertManager checks cert-manager's Certificates and reports whether there are any.
-func checkCertManager(ctx context.Context, e *examination) bool {
+func checkCertManager(ctx context.Context, e *checker) bool {
 	var list certmanagerv1.CertificateList
 	err := e.Client.List(ctx, &list, client.InNamespace(e.Namespace))
 	switch {
 	case meta.IsNoMatchError(err) || apierrors.IsNotFound(err):
 		e.ok("cert-manager is not installed, so you provide the webhook certificate; check its expiry date in your Secret")
 		return false
-	case e.failed(err, "cert-manager's Certificates"):
+	case e.reportError(err, "cert-manager's Certificates"):
 		return false
 	}
 	for i := range list.Items {
 		certificate := &list.Items[i]
 		name := "the Certificate " + certificate.Name
 		if ready, message := readiness(certificate); !ready {
-			e.found(Problem, fmt.Sprintf("run kubectl -n %s describe certificate %s", e.Namespace, certificate.Name),
+			e.report(Problem, fmt.Sprintf("run kubectl -n %s describe certificate %s", e.Namespace, certificate.Name),
 				"%s is not ready: %s", name, message)
-		} else if end := certificate.Status.NotAfter; end != nil {
-			checkExpiry(e, name, end.Time)
+		} else if notAfter := certificate.Status.NotAfter; notAfter != nil {
+			checkExpiry(e, name, notAfter.Time)
 		}
 	}
 	return len(list.Items) > 0

@@ -29,16 +29,16 @@ const (
 	OK      Status = "ok"
 	Warning Status = "warning"
 	Problem Status = "problem"
-	Unseen  Status = "not seen"
+	Skipped Status = "not seen"
 )
 
-// Finding is the result of one check.
-type Finding struct {
+// Result is the result of one check.
+type Result struct {
 	Check  string `json:"check"`
 	Status Status `json:"status"`
 	Detail string `json:"detail"`
-	// Remedy is the action to take, if any.
-	Remedy string `json:"remedy,omitempty"`
+	// Fix is the action to take, if any.
+	Fix string `json:"remedy,omitempty"`
 }
 
 // Input names an installation, and holds the means to examine it.
@@ -55,23 +55,23 @@ type Input struct {
 	Now     func() time.Time
 }
 
-// examination is what the checks share. Each check is a function that adds findings to it.
-type examination struct {
+// checker is what the checks share. Each check is a function that adds findings to it.
+type checker struct {
 	Input
 	// manager is set by checkManager, and stays nil if there is none.
 	manager *installation.Manager
-	// parsed holds the policies of the namespaces that policiesIn has read.
-	parsed   map[string][]policy.Policy
-	findings []Finding
-	check    string
+	// policiesByNamespace holds the policies of the namespaces that policiesIn has read.
+	policiesByNamespace map[string][]policy.Policy
+	results             []Result
+	check               string
 }
 
-// Examine makes all checks, in an order in which the cause of a problem comes before its effects.
-func Examine(ctx context.Context, in Input) []Finding {
-	e := &examination{Input: in, parsed: map[string][]policy.Policy{}}
+// Run makes all checks, in an order in which the cause of a problem comes before its effects.
+func Run(ctx context.Context, in Input) []Result {
+	e := &checker{Input: in, policiesByNamespace: map[string][]policy.Policy{}}
 	for _, check := range []struct {
 		name string
-		run  func(context.Context, *examination)
+		run  func(context.Context, *checker)
 	}{
 		{"API server", checkServer},
 		{"CRDs", checkCRDs},
@@ -79,8 +79,8 @@ func Examine(ctx context.Context, in Input) []Finding {
 		{"Memory", checkMemory},
 		{"Leader", checkLeader},
 		{"Progress", checkProgress},
-		{"Rights", checkRights},
-		{"Account", checkAccount},
+		{"Rights", checkPermissions},
+		{"Account", checkServiceAccount},
 		{"Webhooks", checkWebhooks},
 		{"Certificate", checkCertificate},
 		{"Ledger", checkLedger},
@@ -95,27 +95,27 @@ func Examine(ctx context.Context, in Input) []Finding {
 		e.check = check.name
 		check.run(ctx, e)
 	}
-	return e.findings
+	return e.results
 }
 
-func (e *examination) found(status Status, remedy, format string, args ...any) {
-	e.findings = append(e.findings, Finding{Check: e.check, Status: status, Remedy: remedy, Detail: fmt.Sprintf(format, args...)})
+func (e *checker) report(status Status, fix, format string, args ...any) {
+	e.results = append(e.results, Result{Check: e.check, Status: status, Fix: fix, Detail: fmt.Sprintf(format, args...)})
 }
 
-func (e *examination) ok(format string, args ...any) { e.found(OK, "", format, args...) }
+func (e *checker) ok(format string, args ...any) { e.report(OK, "", format, args...) }
 
-// failed reports whether a read has failed, and records that as a finding. A missing permission or a missing CRD counts as not seen;
+// reportError reports whether a read has failed, and records that as a finding. A missing permission or a missing CRD counts as not seen;
 // the CRDs have their own check.
-func (e *examination) failed(err error, what string) bool {
+func (e *checker) reportError(err error, what string) bool {
 	switch {
 	case err == nil:
 		return false
 	case meta.IsNoMatchError(err):
-		e.found(Unseen, crdRemedy, "cannot check %s: the CRD is not installed", what)
+		e.report(Skipped, crdFix, "cannot check %s: the CRD is not installed", what)
 	case apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err):
-		e.found(Unseen, "run kubectl kick doctor as an administrator", "cannot check %s: you do not have the permission", what)
+		e.report(Skipped, "run kubectl kick doctor as an administrator", "cannot check %s: you do not have the permission", what)
 	default:
-		e.found(Problem, "fix the cause of this error, then run kubectl kick doctor again", "cannot check %s: %v", what, err)
+		e.report(Problem, "fix the cause of this error, then run kubectl kick doctor again", "cannot check %s: %v", what, err)
 	}
 	return true
 }
@@ -123,8 +123,8 @@ func (e *examination) failed(err error, what string) bool {
 // nameLabel holds the chart's name, or nameOverride.
 const nameLabel = "app.kubernetes.io/name"
 
-// pods selects the Pods of KICK.
-func (e *examination) pods() string {
+// podSelector selects the Pods of KICK.
+func (e *checker) podSelector() string {
 	name := "kick"
 	if e.manager != nil {
 		name = cmp.Or(e.manager.Deployment.Spec.Template.Labels[nameLabel], name)
@@ -133,34 +133,34 @@ func (e *examination) pods() string {
 }
 
 // watches reports whether KICK reads the policies of a namespace. It reads its own namespace too, to mark policies there as stalled.
-func (e *examination) watches(namespace string) bool {
+func (e *checker) watches(namespace string) bool {
 	return namespace == e.Namespace || e.manager.Watches(namespace)
 }
 
 // HasProblem reports whether any finding is a problem.
-func HasProblem(findings []Finding) bool {
-	return slices.ContainsFunc(findings, func(f Finding) bool { return f.Status == Problem })
+func HasProblem(results []Result) bool {
+	return slices.ContainsFunc(results, func(f Result) bool { return f.Status == Problem })
 }
 
-var marks = map[Status]string{OK: "ok", Warning: "WARNING", Problem: "PROBLEM", Unseen: "skipped"}
+var statusLabels = map[Status]string{OK: "ok", Warning: "WARNING", Problem: "PROBLEM", Skipped: "skipped"}
 
 // titles replace names of checks in the text. The JSON keeps the names, because programs match them.
 var titles = map[string]string{"Rights": "Permissions", "Account": "Service account"}
 
 // WriteText writes findings for people.
-func WriteText(out io.Writer, findings []Finding) error {
+func WriteText(out io.Writer, results []Result) error {
 	w := text.NewWriter(out)
 	counts := map[Status]int{}
 	w.Table(func(row func(cells ...string)) {
-		for _, finding := range findings {
-			counts[finding.Status]++
-			row(marks[finding.Status], cmp.Or(titles[finding.Check], finding.Check), finding.Detail)
-			if finding.Remedy != "" {
-				row("", "", "→ "+finding.Remedy)
+		for _, result := range results {
+			counts[result.Status]++
+			row(statusLabels[result.Status], cmp.Or(titles[result.Check], result.Check), result.Detail)
+			if result.Fix != "" {
+				row("", "", "→ "+result.Fix)
 			}
 		}
 	})
-	w.Line("\n%s ok, %s, %s, %d skipped.", words.Count(counts[OK], "check", "checks"),
-		words.Count(counts[Problem], "problem", "problems"), words.Count(counts[Warning], "warning", "warnings"), counts[Unseen])
+	w.Line("\n%s ok, %s, %s, %d skipped.", words.Plural(counts[OK], "check", "checks"),
+		words.Plural(counts[Problem], "problem", "problems"), words.Plural(counts[Warning], "warning", "warnings"), counts[Skipped])
 	return w.Err()
 }

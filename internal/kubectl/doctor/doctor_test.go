@@ -43,7 +43,7 @@ import (
 
 var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 
-const home = "kick-system"
+const kickNamespace = "kick-system"
 
 // fakeCluster is a fake cluster. Each case breaks one part of a healthy cluster.
 type fakeCluster struct {
@@ -51,13 +51,13 @@ type fakeCluster struct {
 	version   string
 	resources []*metav1.APIResourceList
 	// denied are the permissions that KICK's account lacks, and hidden the kinds that the user may not see.
-	denied map[string]bool
-	hidden map[string]bool
-	// answer of the API server to the probe.
-	answer error
-	// accountAnswer is the answer to the dry runs as KICK's account, which the user may impersonate unless noImpersonation is set.
-	accountAnswer   error
-	noImpersonation bool
+	denied         map[string]bool
+	forbiddenKinds map[string]bool
+	// probeErr of the API server to the probe.
+	probeErr error
+	// serviceAccountErr is the answer to the dry runs as KICK's account, which the user may impersonate unless noImpersonation is set.
+	serviceAccountErr error
+	noImpersonation   bool
 	// crd is changed before it is returned.
 	crd           func(*unstructured.Unstructured)
 	noCertManager bool
@@ -65,7 +65,7 @@ type fakeCluster struct {
 	memory string
 }
 
-func authority(t *testing.T, until time.Time) []byte {
+func caCertificate(t *testing.T, until time.Time) []byte {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -88,7 +88,7 @@ func named[T client.Object](object T, namespace, name string) T {
 func healthy(t *testing.T) *fakeCluster {
 	t.Helper()
 	replicas := int32(2)
-	manager := named(&appsv1.Deployment{}, home, "kick")
+	manager := named(&appsv1.Deployment{}, kickNamespace, "kick")
 	manager.Labels = map[string]string{"helm.sh/chart": "kick-0.1.0"} // The others have what nameOverride says.
 	manager.Spec.Replicas = &replicas
 	manager.Spec.Template.Spec.ServiceAccountName = "kick"
@@ -97,37 +97,37 @@ func healthy(t *testing.T) *fakeCluster {
 	}}
 	manager.Status.ReadyReplicas = 2
 	holder, renewed := "kick-7d4b_uid", metav1.NewMicroTime(noon.Add(-2*time.Second))
-	lease := named(&coordinationv1.Lease{}, home, "kick")
+	lease := named(&coordinationv1.Lease{}, kickNamespace, "kick")
 	lease.Spec = coordinationv1.LeaseSpec{HolderIdentity: &holder, RenewTime: &renewed}
 	registration := named(&admissionregistrationv1.ValidatingWebhookConfiguration{}, "", "kick")
-	bundle := authority(t, noon.AddDate(9, 0, 0))
+	bundle := caCertificate(t, noon.AddDate(9, 0, 0))
 	for _, name := range []string{"kickpolicy.kick.dev", "kickrequest.kick.dev", "guard.kick.dev", "rollback.kick.dev"} {
 		registration.Webhooks = append(registration.Webhooks, admissionregistrationv1.ValidatingWebhook{
 			Name: name, ClientConfig: admissionregistrationv1.WebhookClientConfig{
-				CABundle: bundle, Service: &admissionregistrationv1.ServiceReference{Namespace: home, Name: "kick-webhook"},
+				CABundle: bundle, Service: &admissionregistrationv1.ServiceReference{Namespace: kickNamespace, Name: "kick-webhook"},
 			},
 		})
 	}
 	mutating, trusting := named(&admissionregistrationv1.MutatingWebhookConfiguration{}, "", "kick"), registration.Webhooks[0].ClientConfig
 	mutating.Webhooks = []admissionregistrationv1.MutatingWebhook{{Name: "redirect.kick.dev", ClientConfig: trusting}, {Name: "sources.kick.dev", ClientConfig: trusting}}
-	ledger := named(&v1alpha1.KickLedger{SourceNamespace: "shop"}, home, "shop")
+	ledger := named(&v1alpha1.KickLedger{SourceNamespace: "shop"}, kickNamespace, "shop")
 	ledger.Records = []v1alpha1.SourceRecord{{Kind: v1alpha1.Secret, Name: "db", Fingerprint: []byte("secret-digest")}}
-	certificate := named(&certmanagerv1.Certificate{}, home, "kick-webhook")
+	certificate := named(&certmanagerv1.Certificate{}, kickNamespace, "kick-webhook")
 	certificate.Status.NotAfter = &metav1.Time{Time: noon.AddDate(0, 0, 56)}
 	certificate.Status.Conditions = []certmanagerv1.CertificateCondition{{Type: certmanagerv1.CertificateConditionReady, Status: "True"}}
 	return &fakeCluster{
 		objects: []client.Object{
-			manager, lease, registration, mutating, certificate, ledger, named(&corev1.Secret{}, home, "kick-fingerprint-key"),
+			manager, lease, registration, mutating, certificate, ledger, named(&corev1.Secret{}, kickNamespace, "kick-fingerprint-key"),
 			named(&v1alpha1.KickPolicy{}, "shop", "web"),
 		},
 		version: "v1.37.2",
 		resources: []*metav1.APIResourceList{{GroupVersion: "kick.dev/v1alpha1", APIResources: []metav1.APIResource{
 			{Name: "clusterkickpolicies"}, {Name: "kickpolicies"}, {Name: "kickrequests"}, {Name: "kickledgers"}, {Name: "kicknotifications"},
 		}}},
-		denied: map[string]bool{}, hidden: map[string]bool{},
-		answer: errors.New(`admission webhook "kickpolicy.kick.dev" denied the request: KickPolicy.kick.dev "" is invalid`),
+		denied: map[string]bool{}, forbiddenKinds: map[string]bool{},
+		probeErr: errors.New(`admission webhook "kickpolicy.kick.dev" denied the request: KickPolicy.kick.dev "" is invalid`),
 
-		accountAnswer: errors.New("ValidatingAdmissionPolicy 'kick-workloads' denied request: KICK's service account may only restart workloads"),
+		serviceAccountErr: errors.New("ValidatingAdmissionPolicy 'kick-workloads' denied request: KICK's service account may only restart workloads"),
 	}
 }
 
@@ -141,7 +141,7 @@ func get[T client.Object](h *fakeCluster) T {
 	panic("no such object")
 }
 
-func lose[T client.Object](h *fakeCluster) {
+func removeObject[T client.Object](h *fakeCluster) {
 	h.objects = slices.DeleteFunc(h.objects, func(object client.Object) bool { _, ok := object.(T); return ok })
 }
 
@@ -159,7 +159,7 @@ func (h *fakeCluster) input(t *testing.T) doctor.Input {
 	discovery := &fakediscovery.FakeDiscovery{Fake: &clienttesting.Fake{Resources: h.resources},
 		FakedServerVersion: &version.Info{GitVersion: h.version}}
 	return doctor.Input{
-		Client: c, Discovery: discovery, Namespace: home, Version: "v1.2.3", Now: func() time.Time { return noon },
+		Client: c, Discovery: discovery, Namespace: kickNamespace, Version: "v1.2.3", Now: func() time.Time { return noon },
 		Impersonate: func(string) (client.Client, error) { return h.asAccount(t, c), nil },
 	}
 }
@@ -174,12 +174,12 @@ func (h *fakeCluster) create(_ context.Context, _ client.WithWatch, object clien
 		o.Status.Allowed = !h.noImpersonation
 		return nil
 	default:
-		return h.answer
+		return h.probeErr
 	}
 }
 
 func (h *fakeCluster) forbidden(kind string) error {
-	if !h.hidden[kind] {
+	if !h.forbiddenKinds[kind] {
 		return nil
 	}
 	return apierrors.NewForbidden(schema.GroupResource{Resource: kind}, "", errors.New("not for you"))
@@ -263,16 +263,16 @@ var cases = map[string]struct {
 			_ = unstructured.SetNestedSlice(crd.Object, versions, "spec", "versions")
 		}
 	}, false, []string{"a different schema", "helm upgrade also updates the CRDs"}},
-	"no manager": {func(_ *testing.T, h *fakeCluster) { lose[*appsv1.Deployment](h) }, true, []string{"KICK is not installed", "helm install kick"}},
+	"no manager": {func(_ *testing.T, h *fakeCluster) { removeObject[*appsv1.Deployment](h) }, true, []string{"KICK is not installed", "helm install kick"}},
 	"elsewhere":  {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Namespace = "tools" }, true, []string{"it is installed in namespace tools", "--kick-namespace"}},
 	"no replica": {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Status.ReadyReplicas = 0 }, true, []string{"0/2 replicas", "describe pods"}},
 	"another name": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Labels = map[string]string{"app.kubernetes.io/name": "restarter"} // by nameOverride
 		get[*appsv1.Deployment](h).Status.ReadyReplicas = 0
-		lose[*coordinationv1.Lease](h)
+		removeObject[*coordinationv1.Lease](h)
 	}, true, []string{"describe pods -l app.kubernetes.io/name=restarter", "logs -l app.kubernetes.io/name=restarter"}},
 	"one replica": {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Status.ReadyReplicas = 1 }, false, []string{"1/2 replicas"}},
-	"no leader":   {func(_ *testing.T, h *fakeCluster) { lose[*coordinationv1.Lease](h) }, true, []string{"no leader has been elected", "logs"}},
+	"no leader":   {func(_ *testing.T, h *fakeCluster) { removeObject[*coordinationv1.Lease](h) }, true, []string{"no leader has been elected", "logs"}},
 	"a leader gone": {func(_ *testing.T, h *fakeCluster) {
 		get[*coordinationv1.Lease](h).Spec.RenewTime = &metav1.MicroTime{Time: noon.Add(-time.Minute)}
 	}, true, []string{"there is no leader", "1m0s ago"}},
@@ -281,12 +281,12 @@ var cases = map[string]struct {
 	}, false, []string{"has just stepped down"}},
 	"a missing permission": {func(_ *testing.T, h *fakeCluster) { h.denied["patch deployments"] = true }, true, []string{"lacks the permission to patch deployments.apps", "restore KICK's RBAC roles"}},
 	"no registration": {func(_ *testing.T, h *fakeCluster) {
-		lose[*admissionregistrationv1.ValidatingWebhookConfiguration](h)
-		lose[*admissionregistrationv1.MutatingWebhookConfiguration](h)
-		h.answer = nil
+		removeObject[*admissionregistrationv1.ValidatingWebhookConfiguration](h)
+		removeObject[*admissionregistrationv1.MutatingWebhookConfiguration](h)
+		h.probeErr = nil
 	}, true, []string{"guard.kick.dev is not registered", "does not call KICK's policy webhook", "restore the webhook configurations"}},
 	"no answer": {func(_ *testing.T, h *fakeCluster) {
-		h.answer = errors.New(`failed calling webhook "kickpolicy.kick.dev": x509: certificate signed by unknown authority`)
+		h.probeErr = errors.New(`failed calling webhook "kickpolicy.kick.dev": x509: certificate signed by unknown authority`)
 	}, true, []string{"cannot call KICK's webhooks", "trusts the webhook certificate"}},
 	"no CA": {func(_ *testing.T, h *fakeCluster) {
 		for i := range get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks {
@@ -295,7 +295,7 @@ var cases = map[string]struct {
 	}, true, []string{"has no CA", "cainjector"}},
 	"an expired CA": {func(t *testing.T, h *fakeCluster) {
 		for i := range get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks {
-			get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks[i].ClientConfig.CABundle = authority(t,
+			get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks[i].ClientConfig.CABundle = caCertificate(t,
 				noon.AddDate(0, 0, -1))
 		}
 	}, true, []string{"expired on 2026-08-05", "replace it"}},
@@ -311,7 +311,7 @@ var cases = map[string]struct {
 		fail := admissionregistrationv1.Fail
 		for i := range get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks {
 			hook := &get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks[i]
-			hook.FailurePolicy, hook.NamespaceSelector = &fail, registration.NamespaceSelector(hook.Name, home)
+			hook.FailurePolicy, hook.NamespaceSelector = &fail, registration.NamespaceSelector(hook.Name, kickNamespace)
 		}
 	}, false, []string{"rollout restart in namespace cert-manager", "webhook.guard.excludedNamespaces"}},
 	"no webhooks": {func(_ *testing.T, h *fakeCluster) {
@@ -341,14 +341,14 @@ var cases = map[string]struct {
 	}, false, []string{"that it does not watch: KickPolicy shop/web", "watchNamespaces"}},
 	"a policy at home": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--watch-namespaces=shop"}
-		astray := named(&v1alpha1.KickPolicy{}, home, "web")
+		astray := named(&v1alpha1.KickPolicy{}, kickNamespace, "web")
 		astray.Status.Conditions = []metav1.Condition{{
 			Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonReservedNamespace,
 			Message: "move the policy",
 		}}
 		h.objects = append(h.objects, astray)
 	}, true, []string{"kick-system/web, ReservedNamespace: move the policy"}},
-	"no policy": {func(_ *testing.T, h *fakeCluster) { lose[*v1alpha1.KickPolicy](h) }, false, []string{"no policy exists"}},
+	"no policy": {func(_ *testing.T, h *fakeCluster) { removeObject[*v1alpha1.KickPolicy](h) }, false, []string{"no policy exists"}},
 	"a request to help": {func(_ *testing.T, h *fakeCluster) {
 		request := named(&v1alpha1.KickRequest{}, "shop", "deployment-web")
 		request.Spec.TargetRef = v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}
@@ -357,7 +357,7 @@ var cases = map[string]struct {
 		h.objects = append(h.objects, request)
 	}, false, []string{"deployment/web in namespace shop, MissingSource", "kubectl kick explain deployment/web -n shop"}},
 	"little to see": {func(_ *testing.T, h *fakeCluster) {
-		h.hidden = map[string]bool{"deployments": true, "kickledgers": true, "webhooks": true, "secrets": true, "crds": true}
+		h.forbiddenKinds = map[string]bool{"deployments": true, "kickledgers": true, "webhooks": true, "secrets": true, "crds": true}
 	}, false, []string{"you do not have the permission", "as an administrator"}},
 }
 
@@ -366,23 +366,23 @@ func TestTheDoctor(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := healthy(t)
 			tc.breaks(t, h)
-			findings := doctor.Examine(t.Context(), h.input(t))
+			results := doctor.Run(t.Context(), h.input(t))
 			var out strings.Builder
-			if err := doctor.WriteText(&out, findings); err != nil {
+			if err := doctor.WriteText(&out, results); err != nil {
 				t.Fatal(err)
 			}
 			golden.Compare(t, strings.ReplaceAll(name, " ", "-"), out.String())
-			if doctor.HasProblem(findings) != tc.sick {
-				t.Errorf("sick: %v, want %v\n%s", doctor.HasProblem(findings), tc.sick, &out)
+			if doctor.HasProblem(results) != tc.sick {
+				t.Errorf("sick: %v, want %v\n%s", doctor.HasProblem(results), tc.sick, &out)
 			}
 			for _, text := range tc.says {
 				if !strings.Contains(out.String(), text) {
 					t.Errorf("does not say %q:\n%s", text, &out)
 				}
 			}
-			for _, finding := range findings {
-				if finding.Status == doctor.Problem && finding.Remedy == "" {
-					t.Errorf("no remedy for %+v", finding)
+			for _, result := range results {
+				if result.Status == doctor.Problem && result.Fix == "" {
+					t.Errorf("no remedy for %+v", result)
 				}
 			}
 			if strings.Contains(out.String(), "digest") {

@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
 )
 
-func TestTheDoctorNamesWhoHasMadeAnIntervalGrow(t *testing.T) {
+func TestDoctorReportsWritersOfFlappingSources(t *testing.T) {
 	for name, tc := range map[string]struct {
 		streak int32
 		reason string
@@ -34,7 +34,7 @@ func TestTheDoctorNamesWhoHasMadeAnIntervalGrow(t *testing.T) {
 			request.Status.Gate = &v1alpha1.Gate{Reason: tc.reason, EndsAt: now.Add(tc.endsIn).UTC().Format(time.RFC3339)}
 		}
 		h.objects = append(h.objects, request)
-		warned := slices.ContainsFunc(doctor.Examine(t.Context(), h.input(t)), func(f doctor.Finding) bool {
+		warned := slices.ContainsFunc(doctor.Run(t.Context(), h.input(t)), func(f doctor.Result) bool {
 			return f.Status == doctor.Warning && strings.Contains(f.Detail, "operator (Secret db)")
 		})
 		if warned != tc.warned {

@@ -17,31 +17,31 @@ import (
 )
 
 // checkIntegrations looks for the CRDs and permissions that policies ask for. It says nothing in a cluster that uses none of them.
-func checkIntegrations(ctx context.Context, e *examination) {
+func checkIntegrations(ctx context.Context, e *checker) {
 	stored, err := e.policies(ctx)
 	if err != nil {
 		return // The check of the policies says why.
 	}
 	for _, f := range feature.All {
-		asking := slices.DeleteFunc(slices.Clone(stored), func(p v1alpha1.Policy) bool {
-			return !f.Asked(&p.Terms().Discovery) || !e.watches(p.GetNamespace())
+		requiringPolicies := slices.DeleteFunc(slices.Clone(stored), func(p v1alpha1.Policy) bool {
+			return !f.RequestedBy(&p.Terms().Discovery) || !e.watches(p.GetNamespace())
 		})
 		served, err := e.serves(f.Resource)
-		if len(asking) > 0 && !e.failed(err, "the CRDs of "+f.Name) {
-			checkFeature(ctx, e, f, asking, served)
+		if len(requiringPolicies) > 0 && !e.reportError(err, "the CRDs of "+f.Name) {
+			checkIntegration(ctx, e, f, requiringPolicies, served)
 		}
-		if served && f == feature.SecretsStoreCSI && len(asking) > 0 {
+		if served && f == feature.SecretsStoreCSI && len(requiringPolicies) > 0 {
 			checkRotation(ctx, e)
 		}
 		if served && f == feature.ArgoRollouts {
-			checkRolloutsSeen(ctx, e)
-			hintAtRollouts(ctx, e, asking)
+			checkArgoRolloutPermissions(ctx, e)
+			reportUnmanagedArgoRollouts(ctx, e, requiringPolicies)
 		}
 	}
 }
 
 // serves reports whether the API server serves a resource. The group alone would not do: Argo CD and Argo Rollouts share theirs.
-func (e *examination) serves(resource schema.GroupVersionResource) (bool, error) {
+func (e *checker) serves(resource schema.GroupVersionResource) (bool, error) {
 	list, err := e.Discovery.ServerResourcesForGroupVersion(resource.GroupVersion().String())
 	if apierrors.IsNotFound(err) {
 		return false, nil
@@ -49,49 +49,49 @@ func (e *examination) serves(resource schema.GroupVersionResource) (bool, error)
 	return err == nil && slices.ContainsFunc(list.APIResources, func(r metav1.APIResource) bool { return r.Name == resource.Resource }), err
 }
 
-func checkFeature(ctx context.Context, e *examination, f *feature.Feature, asking []v1alpha1.Policy, served bool) {
-	names := make([]string, len(asking))
-	for i := range asking {
-		names[i] = nameOf(asking[i])
+func checkIntegration(ctx context.Context, e *checker, f *feature.Integration, requiringPolicies []v1alpha1.Policy, served bool) {
+	names := make([]string, len(requiringPolicies))
+	for i := range requiringPolicies {
+		names[i] = nameOf(requiringPolicies[i])
 	}
-	askedBy := f.Name + ", required by " + words.Some(names)
+	requiredBy := f.Name + ", required by " + words.JoinShort(names)
 	switch {
 	case !served:
-		e.found(Problem, f.HowToInstall(), "%s: the CRD %s is not installed", askedBy, f.Resource.GroupResource())
-	case e.grants(ctx, permissionsOf(metav1.NamespaceAll, f.Rules...), askedBy+": ", f.HowToGrant()):
-		e.ok("%s: the CRD is installed, and KICK has the permissions it needs", askedBy)
+		e.report(Problem, f.InstallHint(), "%s: the CRD %s is not installed", requiredBy, f.Resource.GroupResource())
+	case e.checkGranted(ctx, permissionsOf(metav1.NamespaceAll, f.Rules...), requiredBy+": ", f.PermissionHint()):
+		e.ok("%s: the CRD is installed, and KICK has the permissions it needs", requiredBy)
 	}
 }
 
-// checkRolloutsSeen matters even if no policy asks for Rollouts.
-func checkRolloutsSeen(ctx context.Context, e *examination) {
-	rollouts := feature.ArgoRollouts.Resource
-	e.grants(ctx, permissionsOf(metav1.NamespaceAll, rbacv1.PolicyRule{
-		APIGroups: []string{rollouts.Group}, Resources: []string{rollouts.Resource}, Verbs: []string{"get", "list", "watch"},
-	}), "KICK cannot tell which Deployments an Argo Rollout references with workloadRef: ", rolesRemedy)
+// checkArgoRolloutPermissions matters even if no policy asks for Rollouts.
+func checkArgoRolloutPermissions(ctx context.Context, e *checker) {
+	argoRollouts := feature.ArgoRollouts.Resource
+	e.checkGranted(ctx, permissionsOf(metav1.NamespaceAll, rbacv1.PolicyRule{
+		APIGroups: []string{argoRollouts.Group}, Resources: []string{argoRollouts.Resource}, Verbs: []string{"get", "list", "watch"},
+	}), "KICK cannot tell which Deployments an Argo Rollout references with workloadRef: ", rolesFix)
 }
 
-// hintAtRollouts names the Rollouts that no policy in their reach asks for. That may be meant, so it is no warning.
-func hintAtRollouts(ctx context.Context, e *examination, asking []v1alpha1.Policy) {
+// reportUnmanagedArgoRollouts names the Rollouts that no policy in their reach asks for. That may be meant, so it is no warning.
+func reportUnmanagedArgoRollouts(ctx context.Context, e *checker, requiringPolicies []v1alpha1.Policy) {
 	var left []string
 	for _, namespace := range e.namespaces() {
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(v1alpha1.ArgoRollout.GroupVersion().WithKind(string(v1alpha1.ArgoRollout) + "List"))
-		if err := e.Client.List(ctx, list, client.InNamespace(namespace)); e.failed(err, "the Argo Rollouts") {
+		if err := e.Client.List(ctx, list, client.InNamespace(namespace)); e.reportError(err, "the Argo Rollouts") {
 			return
 		}
 		for i := range list.Items {
-			rollout := &list.Items[i]
-			reaches := func(p v1alpha1.Policy) bool {
-				return p.GetNamespace() == "" || p.GetNamespace() == rollout.GetNamespace()
+			argoRollout := &list.Items[i]
+			inScope := func(p v1alpha1.Policy) bool {
+				return p.GetNamespace() == "" || p.GetNamespace() == argoRollout.GetNamespace()
 			}
-			if !slices.ContainsFunc(asking, reaches) {
-				left = append(left, rollout.GetNamespace()+"/"+rollout.GetName())
+			if !slices.ContainsFunc(requiringPolicies, inScope) {
+				left = append(left, argoRollout.GetNamespace()+"/"+argoRollout.GetName())
 			}
 		}
 	}
 	if f := feature.ArgoRollouts; len(left) > 0 {
-		e.found(OK, "if KICK should restart them, add Rollout to "+f.Field+" of a policy, and "+f.HowToGrant(),
-			"KICK does not restart these Argo Rollouts, because no policy includes their kind: %s", words.Some(left))
+		e.report(OK, "if KICK should restart them, add Rollout to "+f.PolicyField+" of a policy, and "+f.PermissionHint(),
+			"KICK does not restart these Argo Rollouts, because no policy includes their kind: %s", words.JoinShort(left))
 	}
 }

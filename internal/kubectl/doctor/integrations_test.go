@@ -16,9 +16,9 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
 )
 
-func TestTheDoctorNamesWhatAnIntegrationLacks(t *testing.T) {
+func TestDoctorReportsMissingIntegrationCRDsAndPermissions(t *testing.T) {
 	type step func(*fakeCluster)
-	installed := func(f *feature.Feature) step {
+	installed := func(f *feature.Integration) step {
 		return func(h *fakeCluster) {
 			h.resources = append(h.resources, &metav1.APIResourceList{
 				GroupVersion: f.Resource.GroupVersion().String(), APIResources: []metav1.APIResource{{Name: f.Resource.Resource}},
@@ -28,8 +28,8 @@ func TestTheDoctorNamesWhatAnIntegrationLacks(t *testing.T) {
 	denied := func(right string) step { return func(h *fakeCluster) { h.denied[right] = true } }
 	rolloutIn := func(namespace string) step {
 		return func(h *fakeCluster) {
-			rollout := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "argoproj.io/v1alpha1", "kind": "Rollout"}}
-			h.objects = append(h.objects, named(rollout, namespace, "web"))
+			argoRollout := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "argoproj.io/v1alpha1", "kind": "Rollout"}}
+			h.objects = append(h.objects, named(argoRollout, namespace, "web"))
 		}
 	}
 	driver := func(tag string, arguments ...string) step {
@@ -84,14 +84,14 @@ func TestTheDoctorNamesWhatAnIntegrationLacks(t *testing.T) {
 			for _, do := range tc.steps {
 				do(h)
 			}
-			findings, said := doctor.Examine(t.Context(), h.input(t)), ""
-			for _, finding := range findings {
-				if finding.Check == "Integrations" {
-					said += fmt.Sprintln(finding.Detail, finding.Remedy)
+			results, said := doctor.Run(t.Context(), h.input(t)), ""
+			for _, result := range results {
+				if result.Check == "Integrations" {
+					said += fmt.Sprintln(result.Detail, result.Fix)
 				}
 			}
-			if doctor.HasProblem(findings) != tc.sick || tc.says == nil && said != "" {
-				t.Errorf("findings: %+v", findings)
+			if doctor.HasProblem(results) != tc.sick || tc.says == nil && said != "" {
+				t.Errorf("findings: %+v", results)
 			}
 			for _, text := range tc.says {
 				if !strings.Contains(said, text) {

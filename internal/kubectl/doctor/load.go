@@ -17,7 +17,7 @@ import (
 )
 
 // checkProgress shows how far the background checks have come, if the leader has reported on them in the last minute.
-func checkProgress(ctx context.Context, e *examination) {
+func checkProgress(ctx context.Context, e *checker) {
 	lease := &coordinationv1.Lease{}
 	err := e.Client.Get(ctx, client.ObjectKey{Namespace: e.Namespace, Name: v1alpha1.ProgressLease}, lease)
 	if at := lease.Spec.RenewTime; err == nil && at != nil && e.Now().Sub(at.Time) < time.Minute { // checkLeader reports an error.
@@ -27,44 +27,44 @@ func checkProgress(ctx context.Context, e *examination) {
 }
 
 // checkMemory warns of a replica that ran out of memory, or uses more than four fifths of its limit.
-func checkMemory(ctx context.Context, e *examination) {
+func checkMemory(ctx context.Context, e *checker) {
 	var pods corev1.PodList
-	if e.manager == nil || e.failed(e.Client.List(ctx, &pods, client.InNamespace(e.Namespace),
+	if e.manager == nil || e.reportError(e.Client.List(ctx, &pods, client.InNamespace(e.Namespace),
 		client.MatchingLabels(e.manager.Deployment.Spec.Template.Labels)), "KICK's Pods") {
 		return
 	}
 	for _, pod := range pods.Items {
-		manager := managerIn(&pod.Spec)
+		manager := managerContainer(&pod.Spec)
 		limit := manager.Resources.Limits.Memory().Value() >> 20
-		remedy := fmt.Sprintf("set the chart value resources.limits.memory to %dMi", 2*limit)
+		fix := fmt.Sprintf("set the chart value resources.limits.memory to %dMi", 2*limit)
 		if limit == 0 {
-			remedy = "raise the chart value resources.requests.memory: the Pod has no memory limit, so its node ran out of memory"
+			fix = "raise the chart value resources.requests.memory: the Pod has no memory limit, so its node ran out of memory"
 		}
 		for _, status := range pod.Status.ContainerStatuses {
 			if last := status.LastTerminationState.Terminated; status.Name == manager.Name && last != nil && last.Reason == "OOMKilled" {
-				e.found(Warning, remedy, "%s was OOMKilled at %s; container restarts: %d", pod.Name,
+				e.report(Warning, fix, "%s was OOMKilled at %s; container restarts: %d", pod.Name,
 					last.FinishedAt.UTC().Format(time.RFC3339), status.RestartCount)
 			}
 		}
-		if used := memoryOf(ctx, e, &pod) >> 20; limit > 0 && used > limit*4/5 {
-			e.found(Warning, remedy, "%s uses %d MiB of its %d MiB memory limit", pod.Name, used, limit)
+		if used := memoryUsage(ctx, e, &pod) >> 20; limit > 0 && used > limit*4/5 {
+			e.report(Warning, fix, "%s uses %d MiB of its %d MiB memory limit", pod.Name, used, limit)
 		}
 	}
 }
 
-// managerIn is the manager's container. A service mesh may put its sidecar first.
-func managerIn(pod *corev1.PodSpec) corev1.Container {
+// managerContainer is the manager's container. A service mesh may put its sidecar first.
+func managerContainer(pod *corev1.PodSpec) corev1.Container {
 	return pod.Containers[max(0, slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return c.Name == "manager" }))]
 }
 
-// memoryOf is the working set of the manager in bytes. It is zero if the Metrics API, which is optional, does not answer.
-func memoryOf(ctx context.Context, e *examination, pod *corev1.Pod) int64 {
+// memoryUsage is the working set of the manager in bytes. It is zero if the Metrics API, which is optional, does not answer.
+func memoryUsage(ctx context.Context, e *checker, pod *corev1.Pod) int64 {
 	metrics := &unstructured.Unstructured{}
 	metrics.SetGroupVersionKind(schema.GroupVersionKind{Group: "metrics.k8s.io", Version: "v1beta1", Kind: "PodMetrics"})
 	_ = e.Client.Get(ctx, client.ObjectKeyFromObject(pod), metrics)
 	containers, _, _ := unstructured.NestedSlice(metrics.Object, "containers")
 	for _, container := range containers {
-		if fields, _ := container.(map[string]any); fields["name"] == managerIn(&pod.Spec).Name {
+		if fields, _ := container.(map[string]any); fields["name"] == managerContainer(&pod.Spec).Name {
 			text, _, _ := unstructured.NestedString(fields, "usage", "memory")
 			used, _ := resource.ParseQuantity(text)
 			return used.Value()

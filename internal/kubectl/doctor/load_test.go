@@ -18,9 +18,9 @@ import (
 // linesOf returns the findings of one check.
 func linesOf(t *testing.T, h *fakeCluster, check string) (lines string) {
 	t.Helper()
-	for _, finding := range doctor.Examine(t.Context(), h.input(t)) {
-		if finding.Check == check {
-			lines += string(finding.Status) + ": " + finding.Detail + " → " + finding.Remedy
+	for _, result := range doctor.Run(t.Context(), h.input(t)) {
+		if result.Check == check {
+			lines += string(result.Status) + ": " + result.Detail + " → " + result.Fix
 		}
 	}
 	return lines
@@ -42,7 +42,7 @@ func TestTheDoctorWarnsOfTooLittleMemory(t *testing.T) {
 			"kick", "0", "", "OOMKilled", killed + "raise the chart value resources.requests.memory: the Pod has no memory limit, so its node ran out of memory",
 		},
 	} {
-		h, pod := healthy(t), named(&corev1.Pod{}, home, "kick-a")
+		h, pod := healthy(t), named(&corev1.Pod{}, kickNamespace, "kick-a")
 		get[*appsv1.Deployment](h).Spec.Template.Labels, pod.Labels = map[string]string{"app": "kick"}, map[string]string{"app": tc.app}
 		pod.Spec.Containers = []corev1.Container{{Name: "proxy"}, {Name: "manager", Resources: corev1.ResourceRequirements{
 			Limits: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(tc.limit)},
@@ -62,7 +62,7 @@ func TestTheDoctorShowsRecentProgress(t *testing.T) {
 		10 * time.Second: "ok: 10 of 40 background checks of Secrets, ConfigMaps and workloads are done; KICK handles new changes first → ",
 		time.Hour:        "",
 	} {
-		h, lease := healthy(t), named(&coordinationv1.Lease{}, home, v1alpha1.ProgressLease)
+		h, lease := healthy(t), named(&coordinationv1.Lease{}, kickNamespace, v1alpha1.ProgressLease)
 		lease.Annotations = map[string]string{v1alpha1.ProgressAnnotation: "10 of 40"}
 		lease.Spec.RenewTime = &metav1.MicroTime{Time: noon.Add(-age)}
 		h.objects = append(h.objects, lease)

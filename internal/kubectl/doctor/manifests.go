@@ -15,27 +15,27 @@ import (
 )
 
 // checkManifests warns of managed workloads whose manifests conflict with KICK's restarts. It has one finding for each cause.
-func checkManifests(ctx context.Context, e *examination) {
+func checkManifests(ctx context.Context, e *checker) {
 	all, err := (&workload.Client{Live: e.Client}).InNamespace(ctx, metav1.NamespaceAll)
-	if e.failed(err, "the workloads of all namespaces") {
+	if e.reportError(err, "the workloads of all namespaces") {
 		return
 	}
-	affected := map[gitops.Hazard][]string{}
+	affected := map[gitops.ManifestConflict][]string{}
 	for _, w := range all {
-		hazard := w.Manifest().Hazard()
-		if hazard.Cause == "" {
+		conflict := w.Manifest().Conflict()
+		if conflict.Cause == "" {
 			continue
 		}
 		policies, read := e.policiesIn(ctx, w.Key.Namespace)
 		if !read {
 			return
 		}
-		if slices.ContainsFunc(policies, func(p policy.Policy) bool { return p.Reaches(w.Described(), policies) }) {
-			affected[hazard] = append(affected[hazard], located(w.Key))
+		if slices.ContainsFunc(policies, func(p policy.Policy) bool { return p.AppliesTo(w.ForPolicy(), policies) }) {
+			affected[conflict] = append(affected[conflict], displayName(w.Key))
 		}
 	}
-	byCause := func(a, b gitops.Hazard) int { return strings.Compare(a.Cause, b.Cause) }
-	for _, hazard := range slices.SortedFunc(maps.Keys(affected), byCause) {
-		e.found(Warning, hazard.Remedy, "%s: %s", words.Some(affected[hazard]), hazard.Cause)
+	byCause := func(a, b gitops.ManifestConflict) int { return strings.Compare(a.Cause, b.Cause) }
+	for _, conflict := range slices.SortedFunc(maps.Keys(affected), byCause) {
+		e.report(Warning, conflict.Remedy, "%s: %s", words.JoinShort(affected[conflict]), conflict.Cause)
 	}
 }

@@ -20,7 +20,7 @@ func TestTheDoctorWarnsOfTheManifestsOfManagedWorkloads(t *testing.T) {
 		w.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: `{"spec":{"template":{"metadata":{"annotations":null}}}}`}
 		h.objects = append(h.objects, w)
 	}
-	found := slices.DeleteFunc(doctor.Examine(t.Context(), h.input(t)), func(f doctor.Finding) bool { return f.Check != "Manifests" })
+	found := slices.DeleteFunc(doctor.Run(t.Context(), h.input(t)), func(f doctor.Result) bool { return f.Check != "Manifests" })
 	if len(found) != 1 || !strings.HasPrefix(found[0].Detail, "deployment/web in namespace managed: the manifest has an empty annotations:") {
 		t.Errorf("the findings are %+v", found)
 	}

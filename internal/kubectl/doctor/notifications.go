@@ -11,27 +11,27 @@ import (
 )
 
 // checkNotifications looks for notifications whose messages do not get through. It says nothing about a cluster that has none.
-func checkNotifications(ctx context.Context, e *examination) {
+func checkNotifications(ctx context.Context, e *checker) {
 	var list v1alpha1.KickNotificationList
-	if err := e.Client.List(ctx, &list); meta.IsNoMatchError(err) || e.failed(err, "the KickNotifications of all namespaces") {
+	if err := e.Client.List(ctx, &list); meta.IsNoMatchError(err) || e.reportError(err, "the KickNotifications of all namespaces") {
 		return
 	}
 	working := 0
 	for i := range list.Items {
-		of := &list.Items[i]
-		name := "KickNotification " + of.Namespace + "/" + of.Name
-		test := fmt.Sprintf("kubectl kick test-notification %s -n %s", of.Name, of.Namespace)
-		ready := meta.FindStatusCondition(of.Status.Conditions, v1alpha1.ConditionReady)
+		object := &list.Items[i]
+		name := "KickNotification " + object.Namespace + "/" + object.Name
+		test := fmt.Sprintf("kubectl kick test-notification %s -n %s", object.Name, object.Namespace)
+		ready := meta.FindStatusCondition(object.Status.Conditions, v1alpha1.ConditionReady)
 		switch {
-		case !e.watches(of.Namespace):
-			e.found(Warning, "add the namespace to the chart value watchNamespaces, unless another KICK installation watches it",
+		case !e.watches(object.Namespace):
+			e.report(Warning, "add the namespace to the chart value watchNamespaces, unless another KICK installation watches it",
 				"%s is in a namespace that this KICK installation does not watch", name)
-		case ready == nil || of.Status.ObservedGeneration != of.Generation:
-			e.found(Warning, "run "+test, "KICK has not yet processed the current spec of %s", name)
-		case meta.IsStatusConditionTrue(of.Status.Conditions, v1alpha1.ConditionStalled):
-			e.found(Problem, "fix the KickNotification or its Secret, then run "+test, "%s, %s: %s", name, ready.Reason, ready.Message)
+		case ready == nil || object.Status.ObservedGeneration != object.Generation:
+			e.report(Warning, "run "+test, "KICK has not yet processed the current spec of %s", name)
+		case meta.IsStatusConditionTrue(object.Status.Conditions, v1alpha1.ConditionStalled):
+			e.report(Problem, "fix the KickNotification or its Secret, then run "+test, "%s, %s: %s", name, ready.Reason, ready.Message)
 		case ready.Status != metav1.ConditionTrue:
-			e.found(Warning, "check the receiver, then run "+test, "%s, %s: %s", name, ready.Reason, ready.Message)
+			e.report(Warning, "check the receiver, then run "+test, "%s, %s: %s", name, ready.Reason, ready.Message)
 		default:
 			working++
 		}

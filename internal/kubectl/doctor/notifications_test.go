@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/testing/golden"
 )
 
-func TestTheDoctorNamesNotificationsThatDoNotGetThrough(t *testing.T) {
+func TestDoctorReportsFailingNotifications(t *testing.T) {
 	h := healthy(t)
 	manager := &get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0]
 	manager.Args = append(manager.Args, "--watch-namespaces=shop")
@@ -33,9 +33,9 @@ func TestTheDoctorNamesNotificationsThatDoNotGetThrough(t *testing.T) {
 	add("stalled", "False", "True", v1alpha1.ReasonSecretMissing, "the Secret hook does not exist")
 	h.objects = append(h.objects, named(&v1alpha1.KickNotification{}, "shop", "new"))
 
-	findings := slices.DeleteFunc(doctor.Examine(t.Context(), h.input(t)), func(f doctor.Finding) bool { return f.Check != "Notifications" })
+	results := slices.DeleteFunc(doctor.Run(t.Context(), h.input(t)), func(f doctor.Result) bool { return f.Check != "Notifications" })
 	var out strings.Builder
-	if err := doctor.WriteText(&out, findings); err != nil {
+	if err := doctor.WriteText(&out, results); err != nil {
 		t.Fatal(err)
 	}
 	golden.Compare(t, "notifications", out.String())

@@ -19,7 +19,7 @@ import (
 
 // checkOtherTools says when Reloader or Wave runs beside KICK, which workloads a change may then restart twice, and what
 // Reloader has left paused.
-func checkOtherTools(ctx context.Context, e *examination) {
+func checkOtherTools(ctx context.Context, e *checker) {
 	all, err := (&workload.Client{Live: e.Client}).InNamespace(ctx, metav1.NamespaceAll)
 	if err != nil {
 		return // The check of the manifests has reported it.
@@ -31,11 +31,11 @@ func checkOtherTools(ctx context.Context, e *examination) {
 		}
 	}
 	var infos corev1.ConfigMapList
-	_ = e.Client.List(ctx, &infos, client.MatchingFields{"metadata.name": migrate.Info}) // The Deployments suffice without it.
+	_ = e.Client.List(ctx, &infos, client.MatchingFields{"metadata.name": migrate.MetaInfoConfigMap}) // The Deployments suffice without it.
 	reloaders := migrate.Find(ctx, e.Client, infos.Items, deployments, true)
 	for i := range reloaders {
 		if reloader := &reloaders[i]; reloader.Deployment != nil {
-			e.beside(ctx, v1alpha1.Reloader, reloader.Deployment, all, func(w *workload.Workload) bool {
+			e.checkDoubleRestarts(ctx, v1alpha1.Reloader, reloader.Deployment, all, func(w *workload.Workload) bool {
 				var namespace corev1.Namespace
 				if reloader.SelectsNamespaces() {
 					_ = e.Client.Get(ctx, client.ObjectKey{Name: w.Key.Namespace}, &namespace) // Unknown labels count as selected.
@@ -46,32 +46,32 @@ func checkOtherTools(ctx context.Context, e *examination) {
 	}
 	for _, deployment := range deployments {
 		if migrate.IsWave(deployment) {
-			e.beside(ctx, v1alpha1.Wave, deployment, all, func(w *workload.Workload) bool { return migrate.WorkloadOf(w).Waved() })
+			e.checkDoubleRestarts(ctx, v1alpha1.Wave, deployment, all, func(w *workload.Workload) bool { return migrate.WorkloadOf(w).RestartedByWave() })
 		}
 	}
-	e.pausedByReloader(all, append(reloaders, migrate.Reloader{Names: foreign.Usual()}))
+	e.checkPausedByReloader(all, append(reloaders, migrate.Reloader{ReloaderAnnotations: foreign.DefaultReloaderAnnotations()}))
 }
 
-// pausedByReloader names the Deployments that only Reloader would resume.
-func (e *examination) pausedByReloader(all []*workload.Workload, reloaders []migrate.Reloader) {
+// checkPausedByReloader names the Deployments that only Reloader would resume.
+func (e *checker) checkPausedByReloader(all []*workload.Workload, reloaders []migrate.Reloader) {
 	var paused []string
 	for _, w := range all {
 		seen := migrate.WorkloadOf(w)
 		if slices.ContainsFunc(reloaders, func(r migrate.Reloader) bool { return r.HasPaused(seen) }) {
-			paused = append(paused, located(w.Key))
+			paused = append(paused, displayName(w.Key))
 		}
 	}
 	if slices.Sort(paused); len(paused) > 0 {
-		e.found(Warning, "run: kubectl rollout resume deployment/NAME -n NAMESPACE",
+		e.report(Warning, "run: kubectl rollout resume deployment/NAME -n NAMESPACE",
 			"Reloader has paused %s; KICK does not restart a paused Deployment, and only Reloader resumes it automatically",
-			words.Some(paused))
+			words.JoinShort(paused))
 	}
 }
 
-func (e *examination) beside(
-	ctx context.Context, tool v1alpha1.Tool, runs *appsv1.Deployment, all []*workload.Workload, restarts func(*workload.Workload) bool,
+func (e *checker) checkDoubleRestarts(
+	ctx context.Context, tool v1alpha1.Tool, toolDeployment *appsv1.Deployment, all []*workload.Workload, restarts func(*workload.Workload) bool,
 ) {
-	if runs.Status.Replicas == 0 {
+	if toolDeployment.Status.Replicas == 0 {
 		return
 	}
 	var shared []string
@@ -80,15 +80,15 @@ func (e *examination) beside(
 		if !read {
 			return
 		}
-		if scope := policy.ScopeOf(policies, w.Described()); scope.Managed() && !scope.DryRun() && restarts(w) {
-			shared = append(shared, located(w.Key))
+		if scope := policy.EffectiveFor(policies, w.ForPolicy()); scope.Managed() && !scope.DryRun() && restarts(w) {
+			shared = append(shared, displayName(w.Key))
 		}
 	}
 	if slices.Sort(shared); len(shared) == 0 {
-		e.ok("%s runs in namespace %s, but does not restart any workload that KICK restarts", tool, runs.Namespace)
+		e.ok("%s runs in namespace %s, but does not restart any workload that KICK restarts", tool, toolDeployment.Namespace)
 		return
 	}
-	e.found(Warning, "uninstall "+string(tool)+", or run: kubectl scale deployment/"+runs.Name+" -n "+runs.Namespace+" --replicas=0",
+	e.report(Warning, "uninstall "+string(tool)+", or run: kubectl scale deployment/"+toolDeployment.Name+" -n "+toolDeployment.Namespace+" --replicas=0",
 		"%[1]s runs in namespace %[2]s, so both %[1]s and KICK restart %[3]s; %[1]s also bypasses KICK's maintenance windows",
-		tool, runs.Namespace, words.Some(shared))
+		tool, toolDeployment.Namespace, words.JoinShort(shared))
 }

@@ -36,9 +36,9 @@ func TestTheDoctorSaysWhenBothToolsRun(t *testing.T) {
 		web.Annotations, get[*v1alpha1.KickPolicy](h).Spec.DryRun = map[string]string{tc.annotation: "true"}, tc.dryRun
 		h.objects = append(h.objects, tool, web)
 		said := ""
-		for _, finding := range doctor.Examine(t.Context(), h.input(t)) {
-			if finding.Check == "Other tools" {
-				said += fmt.Sprintln(finding.Status, finding.Detail)
+		for _, result := range doctor.Run(t.Context(), h.input(t)) {
+			if result.Check == "Other tools" {
+				said += fmt.Sprintln(result.Status, result.Detail)
 			}
 		}
 		status, detail, _ := strings.Cut(tc.says, " .* ")
@@ -53,7 +53,7 @@ func TestTheDoctorNamesADeploymentThatReloaderLeftPaused(t *testing.T) {
 		h, web := healthy(t), named(&appsv1.Deployment{}, "shop", "web")
 		web.Annotations, web.Spec.Paused = map[string]string{annotation: "2026-01-01T00:00:00Z"}, true
 		h.objects = append(h.objects, web)
-		said := fmt.Sprint(doctor.Examine(t.Context(), h.input(t)))
+		said := fmt.Sprint(doctor.Run(t.Context(), h.input(t)))
 		if strings.Contains(said, "Reloader has paused deployment/web in namespace shop") != want {
 			t.Errorf("%s: says %s", annotation, said)
 		}

@@ -11,16 +11,16 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
 )
 
-func (h *fakeCluster) diagnosis(t *testing.T) string {
+func (h *fakeCluster) output(t *testing.T) string {
 	t.Helper()
 	var out strings.Builder
-	if err := doctor.WriteText(&out, doctor.Examine(t.Context(), h.input(t))); err != nil {
+	if err := doctor.WriteText(&out, doctor.Run(t.Context(), h.input(t))); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()
 }
 
-func TestAnUnreachableWebhookGetsItsPortAndBothRemedies(t *testing.T) {
+func TestUnreachableWebhookReportsPortAndBothFixes(t *testing.T) {
 	const call = `failed calling webhook "kickpolicy.kick.dev": Post "https://kick-webhook.kick-system.svc:443/validate?timeout=10s": `
 	for answer, unreachable := range map[string]bool{
 		call + "context deadline exceeded":                                            true,
@@ -32,9 +32,9 @@ func TestAnUnreachableWebhookGetsItsPortAndBothRemedies(t *testing.T) {
 		call + "tls: failed to verify certificate: x509: signed by unknown authority": false,
 	} {
 		h := healthy(t)
-		h.answer = errors.New(answer)
+		h.probeErr = errors.New(answer)
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--webhook-port=9444"}
-		said := h.diagnosis(t)
+		said := h.output(t)
 		for _, advice := range []string{"port 9444", "firewall", "webhook.port: 10250", "hostNetwork: true"} {
 			if strings.Contains(said, advice) != unreachable {
 				t.Errorf("after %q, want %q in the output: %t\n%s", answer, advice, unreachable, said)
@@ -43,12 +43,12 @@ func TestAnUnreachableWebhookGetsItsPortAndBothRemedies(t *testing.T) {
 	}
 }
 
-func TestUnreadableClusterPoliciesDoNotCountAsNone(t *testing.T) {
+func TestForbiddenClusterPoliciesDoNotCountAsNone(t *testing.T) {
 	h := healthy(t)
-	lose[*v1alpha1.KickPolicy](h)
-	h.hidden["clusterkickpolicies"] = true
+	removeObject[*v1alpha1.KickPolicy](h)
+	h.forbiddenKinds["clusterkickpolicies"] = true
 	get[*appsv1.Deployment](h).Name = "restarter"
-	if said := h.diagnosis(t); !strings.Contains(said, "restarter-cluster-view") || strings.Contains(said, "no policy exists") {
+	if said := h.output(t); !strings.Contains(said, "restarter-cluster-view") || strings.Contains(said, "no policy exists") {
 		t.Errorf("want the role to bind, and no claim that there is no policy:\n%s", said)
 	}
 }

@@ -16,112 +16,112 @@ import (
 )
 
 // policies lists the policies of both kinds. The check of the CRDs reports a missing kind of cluster policies.
-func (e *examination) policies(ctx context.Context) ([]v1alpha1.Policy, error) {
-	stored, err := (&facts.Scopes{Cache: e.Client}).Stored(ctx, metav1.NamespaceAll)
+func (e *checker) policies(ctx context.Context) ([]v1alpha1.Policy, error) {
+	stored, err := (&facts.Resolver{Cache: e.Client}).ListPolicies(ctx, metav1.NamespaceAll)
 	if meta.IsNoMatchError(err) || apierrors.IsForbidden(err) {
-		stored, err = (&facts.Scopes{Cache: e.Client, Watched: []string{}}).Stored(ctx, metav1.NamespaceAll)
+		stored, err = (&facts.Resolver{Cache: e.Client, WatchedNamespaces: []string{}}).ListPolicies(ctx, metav1.NamespaceAll)
 	}
 	return stored, err
 }
 
 // policiesIn returns the policies that KICK applies in a namespace, and records a failure.
-func (e *examination) policiesIn(ctx context.Context, namespace string) (policies []policy.Policy, read bool) {
-	if policies, read = e.parsed[namespace]; read || !e.watches(namespace) {
+func (e *checker) policiesIn(ctx context.Context, namespace string) (policies []policy.Policy, read bool) {
+	if policies, read = e.policiesByNamespace[namespace]; read || !e.watches(namespace) {
 		return policies, true
 	}
-	policies, err := (&facts.Scopes{Cache: e.Client, Reserved: e.Namespace}).Policies(ctx, namespace)
-	if e.failed(err, "the policies of namespace "+namespace) {
+	policies, err := (&facts.Resolver{Cache: e.Client, OwnNamespace: e.Namespace}).Policies(ctx, namespace)
+	if e.reportError(err, "the policies of namespace "+namespace) {
 		return nil, false
 	}
-	e.parsed[namespace] = policies
+	e.policiesByNamespace[namespace] = policies
 	return policies, true
 }
 
 // nameOf names a policy with its kind, and with its namespace if it has one.
-func nameOf(of v1alpha1.Policy) string {
-	return strings.TrimSpace(of.PolicyKind()+" "+of.GetNamespace()) + "/" + of.GetName()
+func nameOf(object v1alpha1.Policy) string {
+	return strings.TrimSpace(object.PolicyKind()+" "+object.GetNamespace()) + "/" + object.GetName()
 }
 
 // checkPolicies looks for policies that the user has to fix.
-func checkPolicies(ctx context.Context, e *examination) {
-	unseen := e.watches(metav1.NamespaceAll) && apierrors.IsForbidden(e.Client.List(ctx, &v1alpha1.ClusterKickPolicyList{}))
-	if unseen {
-		e.found(Unseen, e.manager.PolicyReaderRemedy(), "cannot check ClusterKickPolicies: you may not list them")
+func checkPolicies(ctx context.Context, e *checker) {
+	forbidden := e.watches(metav1.NamespaceAll) && apierrors.IsForbidden(e.Client.List(ctx, &v1alpha1.ClusterKickPolicyList{}))
+	if forbidden {
+		e.report(Skipped, e.manager.PolicyReaderHint(), "cannot check ClusterKickPolicies: you may not list them")
 	}
 	stored, err := e.policies(ctx)
-	if e.failed(err, "the policies of all namespaces") {
+	if e.reportError(err, "the policies of all namespaces") {
 		return
 	}
-	bad, outside, inForce := 0, []string{}, map[string]int{}
-	for _, of := range stored {
-		switch stalled := meta.FindStatusCondition(of.State().Conditions, v1alpha1.ConditionStalled); {
-		case of.GetNamespace() == "" && !e.watches(metav1.NamespaceAll):
-			e.found(Warning, "install KICK without watchNamespaces, or create a KickPolicy in each namespace",
-				"%s has no effect: KICK is installed for some namespaces only", nameOf(of))
-		case !e.watches(of.GetNamespace()):
-			outside = append(outside, nameOf(of))
+	bad, outside, activeByKind := 0, []string{}, map[string]int{}
+	for _, object := range stored {
+		switch stalled := meta.FindStatusCondition(object.State().Conditions, v1alpha1.ConditionStalled); {
+		case object.GetNamespace() == "" && !e.watches(metav1.NamespaceAll):
+			e.report(Warning, "install KICK without watchNamespaces, or create a KickPolicy in each namespace",
+				"%s has no effect: KICK is installed for some namespaces only", nameOf(object))
+		case !e.watches(object.GetNamespace()):
+			outside = append(outside, nameOf(object))
 		case stalled != nil && stalled.Status == metav1.ConditionTrue:
 			bad++
-			e.found(Problem, "fix the policy; you can check it before you apply it with kubectl kick preview -f FILE",
-				"%s, %s: %s", nameOf(of), stalled.Reason, stalled.Message)
+			e.report(Problem, "fix the policy; you can check it before you apply it with kubectl kick preview -f FILE",
+				"%s, %s: %s", nameOf(object), stalled.Reason, stalled.Message)
 		default:
-			inForce[of.PolicyKind()]++
-			checkOversights(e, nameOf(of), of.State().Conditions)
-			reportClusterHold(e, of)
-			if cluster, is := of.(*v1alpha1.ClusterKickPolicy); is && !cluster.Spec.DryRun {
-				reportWaysAround(e, cluster)
+			activeByKind[object.PolicyKind()]++
+			checkPolicyWarnings(e, nameOf(object), object.State().Conditions)
+			reportBlockingClusterPolicy(e, object)
+			if cluster, is := object.(*v1alpha1.ClusterKickPolicy); is && !cluster.Spec.DryRun {
+				reportBypasses(e, cluster)
 			}
 		}
 	}
 	if len(outside) > 0 {
-		e.found(Warning, "add the namespace to the chart value watchNamespaces, unless another KICK installation watches it",
-			"this KICK installation ignores policies in namespaces that it does not watch: %s", words.Some(outside))
+		e.report(Warning, "add the namespace to the chart value watchNamespaces, unless another KICK installation watches it",
+			"this KICK installation ignores policies in namespaces that it does not watch: %s", words.JoinShort(outside))
 	}
 	switch {
-	case len(stored) == 0 && !unseen:
-		e.found(Warning, "create a KickPolicy; kubectl kick preview -f FILE shows what it would do",
+	case len(stored) == 0 && !forbidden:
+		e.report(Warning, "create a KickPolicy; kubectl kick preview -f FILE shows what it would do",
 			"no policy exists, so KICK restarts nothing")
-	case bad == 0 && len(inForce) > 0:
-		reportAllInForce(e, inForce[v1alpha1.KindPolicy], inForce[v1alpha1.KindClusterPolicy])
+	case bad == 0 && len(activeByKind) > 0:
+		reportActivePolicies(e, activeByKind[v1alpha1.KindPolicy], activeByKind[v1alpha1.KindClusterPolicy])
 	}
 }
 
-// reportClusterHold names a cluster policy that blocks all its restarts. That is not an error, but it explains why nothing restarts.
-func reportClusterHold(e *examination, of v1alpha1.Policy) {
-	parsed, _ := policy.Parse(of) // A policy with errors is reported as stalled.
-	switch freeze := parsed.Schedule.Freeze(e.Now()); {
+// reportBlockingClusterPolicy names a cluster policy that blocks all its restarts. That is not an error, but it explains why nothing restarts.
+func reportBlockingClusterPolicy(e *checker, object v1alpha1.Policy) {
+	parsed, _ := policy.Parse(object) // A policy with errors is reported as stalled.
+	switch freeze := parsed.Schedule.DescribeFreeze(e.Now()); {
 	case !parsed.Cluster:
 	case parsed.Suspended:
-		e.ok("%s is suspended, so restarts of the workloads that it selects wait", nameOf(of))
+		e.ok("%s is suspended, so restarts of the workloads that it selects wait", nameOf(object))
 	case freeze != "" && !parsed.DryRun:
-		e.ok("%s is %s", nameOf(of), freeze)
+		e.ok("%s is %s", nameOf(object), freeze)
 	}
 }
 
-// reportWaysAround says how a namespace can get past a cluster policy. An override that the writer has chosen is no warning.
-func reportWaysAround(e *examination, of *v1alpha1.ClusterKickPolicy) {
-	spec := &of.Spec
+// reportBypasses says how a namespace can get past a cluster policy. An override that the writer has chosen is no warning.
+func reportBypasses(e *checker, object *v1alpha1.ClusterKickPolicy) {
+	spec := &object.Spec
 	windows := len(spec.Schedule.Windows) > 0
 	if spec.Discovery == nil && (windows || spec.Suspend) {
-		e.ok("%s has no spec.discovery, so it only restricts workloads that another policy manages", nameOf(of))
+		e.ok("%s has no spec.discovery, so it only restricts workloads that another policy manages", nameOf(object))
 	}
 	const passes = "%s can be bypassed with kubectl kick restart --override by users who have the override permission in their own " +
 		"namespace, for example through a RoleBinding to cluster-admin or to a role with wildcards"
 	switch {
 	case spec.OverrideRight == v1alpha1.OverrideInCluster:
 	case spec.OverrideRight == v1alpha1.OverrideInNamespace:
-		e.ok(passes, nameOf(of))
+		e.ok(passes, nameOf(object))
 	case windows || spec.Restart.Canary > 0 || cmp.Or(spec.GitOps.Provider, v1alpha1.ProviderNone) != v1alpha1.ProviderNone:
-		e.found(Warning, "set spec.overrideRight to Cluster to require a cluster-wide permission, or to Namespace if this is intended",
-			passes, nameOf(of))
+		e.report(Warning, "set spec.overrideRight to Cluster to require a cluster-wide permission, or to Namespace if this is intended",
+			passes, nameOf(object))
 	}
 }
 
-func reportAllInForce(e *examination, own, cluster int) {
-	active := words.Count(own+cluster, "policy is", "policies are") + " in effect"
+func reportActivePolicies(e *checker, own, cluster int) {
+	active := words.Plural(own+cluster, "policy is", "policies are") + " in effect"
 	switch {
 	case cluster > 0:
-		e.ok("%s, including %s", active, words.Count(cluster, "ClusterKickPolicy", "ClusterKickPolicies"))
+		e.ok("%s, including %s", active, words.Plural(cluster, "ClusterKickPolicy", "ClusterKickPolicies"))
 	case !e.watches(metav1.NamespaceAll):
 		e.ok("%s; KICK is installed for some namespaces only, so ClusterKickPolicies do not apply", active)
 	default:
@@ -129,8 +129,8 @@ func reportAllInForce(e *examination, own, cluster int) {
 	}
 }
 
-// oversightRemedies has a remedy for each reason that marks a valid policy as probably not meant that way.
-var oversightRemedies = map[string]string{
+// conditionFixes has a remedy for each reason that marks a valid policy as probably not meant that way.
+var conditionFixes = map[string]string{
 	v1alpha1.ReasonNoWorkloads:     "deploy the workloads, or check the namespace of the policy",
 	v1alpha1.ReasonNothingSelected: "fix the selector or add the labels; kubectl kick preview -f FILE shows what a policy selects",
 	v1alpha1.ReasonPodLabelsOnly: "if KICK should manage these workloads, add the labels to the workloads, " +
@@ -138,11 +138,11 @@ var oversightRemedies = map[string]string{
 	v1alpha1.ReasonWindowOver: "edit spec.schedule.windows; kubectl kick calendar -f FILE shows the result",
 }
 
-// checkOversights warns of selectors that miss and of windows that are over.
-func checkOversights(e *examination, name string, conditions []metav1.Condition) {
+// checkPolicyWarnings warns of selectors that miss and of windows that are over.
+func checkPolicyWarnings(e *checker, name string, conditions []metav1.Condition) {
 	for _, condition := range conditions {
-		if remedy := oversightRemedies[condition.Reason]; remedy != "" && condition.Type != v1alpha1.ConditionReady {
-			e.found(Warning, remedy, "%s, %s: %s", name, condition.Reason, condition.Message)
+		if fix := conditionFixes[condition.Reason]; fix != "" && condition.Type != v1alpha1.ConditionReady {
+			e.report(Warning, fix, "%s, %s: %s", name, condition.Reason, condition.Message)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
 )
 
-func TestTheDoctorSaysWhatAClusterPolicyHolds(t *testing.T) {
+func TestDoctorReportsBlockingClusterPolicy(t *testing.T) {
 	for want, tc := range map[string]struct {
 		suspend   bool
 		arguments []string
@@ -27,28 +27,28 @@ func TestTheDoctorSaysWhatAClusterPolicyHolds(t *testing.T) {
 		}
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = tc.arguments
 		h.objects = append(h.objects, freeze)
-		findings := doctor.Examine(t.Context(), h.input(t))
-		said := slices.ContainsFunc(findings, func(f doctor.Finding) bool { return f.Detail == "ClusterKickPolicy/ice "+want })
-		if !said || doctor.HasProblem(findings) {
-			t.Errorf("want no problem and %q, got %+v", want, findings)
+		results := doctor.Run(t.Context(), h.input(t))
+		said := slices.ContainsFunc(results, func(f doctor.Result) bool { return f.Detail == "ClusterKickPolicy/ice "+want })
+		if !said || doctor.HasProblem(results) {
+			t.Errorf("want no problem and %q, got %+v", want, results)
 		}
 	}
 }
 
-func TestTheDoctorSaysHowANamespacePassesAFreeze(t *testing.T) {
+func TestDoctorReportsHowANamespaceBypassesAFreeze(t *testing.T) {
 	for right, want := range map[v1alpha1.OverrideRight]doctor.Status{"": doctor.Warning, "Namespace": doctor.OK, "Cluster": ""} {
 		h, freeze := healthy(t), named(&v1alpha1.ClusterKickPolicy{}, "", "ice")
 		freeze.Spec.OverrideRight, freeze.Spec.Schedule.Windows = right, []v1alpha1.Window{{Kind: v1alpha1.WindowDeny, Until: "2099-01-04"}}
 		h.objects = append(h.objects, freeze)
-		findings := doctor.Examine(t.Context(), h.input(t))
+		results := doctor.Run(t.Context(), h.input(t))
 		said := func(text string) doctor.Status {
-			if i := slices.IndexFunc(findings, func(f doctor.Finding) bool { return strings.Contains(f.Detail, text) }); i >= 0 {
-				return findings[i].Status
+			if i := slices.IndexFunc(results, func(f doctor.Result) bool { return strings.Contains(f.Detail, text) }); i >= 0 {
+				return results[i].Status
 			}
 			return ""
 		}
 		if said("can be bypassed with") != want || said("only restricts workloads that another policy manages") != doctor.OK {
-			t.Errorf("overrideRight %q: %+v", right, findings)
+			t.Errorf("overrideRight %q: %+v", right, results)
 		}
 	}
 }

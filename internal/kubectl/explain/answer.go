@@ -16,8 +16,8 @@ import (
 // Answer is the first three lines of the text. State follows the name of the workload. In ToDo, WORKLOAD stands for its name and -n.
 type Answer struct{ State, Why, ToDo string }
 
-// remedies holds the advice for the reasons that need more than the general advice of their state.
-var remedies = map[string]string{
+// adviceByReason holds the advice for the reasons that need more than the general advice of their state.
+var adviceByReason = map[string]string{
 	v1alpha1.ReasonPolicySuspended:           "set spec.suspend: false in the policy when restarts may continue",
 	v1alpha1.ReasonOutsideSchedule:           "wait, or bypass the windows with: kubectl kick restart WORKLOAD --override",
 	v1alpha1.ReasonPaused:                    "run: kubectl rollout resume WORKLOAD",
@@ -35,26 +35,26 @@ var remedies = map[string]string{
 func answerOf(in Input, r Report) Answer {
 	d, cause := r.Decision, r.cause()
 	why := strings.TrimPrefix(cause+"; "+d.Message, "; ")
-	if i := slices.IndexFunc(r.Gate, func(link Link) bool { return link.Reason == d.Reason }); i >= 0 {
+	if i := slices.IndexFunc(r.Gate, func(check GateCheck) bool { return check.Reason == d.Reason }); i >= 0 {
 		why = r.Gate[i].until(why)
 	}
 	open := func(state, toDo string) Answer {
-		toDo = cmp.Or(remedies[d.Reason], toDo)
-		if r.emergency != "" && strings.Contains(why, r.emergency) {
-			why = strings.Replace(why, "; "+r.emergency, "", 1)
+		toDo = cmp.Or(adviceByReason[d.Reason], toDo)
+		if r.emergencyAdvice != "" && strings.Contains(why, r.emergencyAdvice) {
+			why = strings.Replace(why, "; "+r.emergencyAdvice, "", 1)
 			if d.Reason == v1alpha1.ReasonOutsideSchedule {
 				toDo = "wait"
 			}
-			toDo += "; " + r.emergency
+			toDo += "; " + r.emergencyAdvice
 		}
 		return Answer{state + " (" + d.Reason + ")", why, toDo}
 	}
 	const wait, ask = "wait; to follow the progress, run: kubectl kick wait WORKLOAD", "ask for the missing permissions listed below"
 	switch {
-	case d.Action == ActionUnknown && r.Verdict.Outcome == Stale:
+	case d.Action == ActionUnknown && r.Result.Outcome == Stale:
 		return Answer{"is stale", why, "to see KICK's next step, " + ask}
-	case d.Action == ActionUnknown && r.Verdict.Outcome == Undecided:
-		return Answer{"cannot be verified", r.Verdict.Text, ask}
+	case d.Action == ActionUnknown && r.Result.Outcome == Undecided:
+		return Answer{"cannot be verified", r.Result.Text, ask}
 	case d.Action == ActionUnknown:
 		return Answer{"cannot be verified", why, ask}
 	case len(r.Policies) == 0 && d.Action == ActionNothing:
@@ -64,7 +64,7 @@ func answerOf(in Input, r Report) Answer {
 	case d.Reason == v1alpha1.ReasonTemplateOnly:
 		return open("is not restarted by KICK", "run kubectl kick explain for the workload that runs this Pod template")
 	case d.Action == ActionNothing:
-		return answerAtRest(in, r)
+		return answerWithoutRestart(in, r)
 	case d.Action == ActionRestart:
 		return Answer{"is about to restart", cmp.Or(cause, d.Message), wait}
 	case d.Reason == "", d.Reason == v1alpha1.ReasonProgressing:
@@ -80,27 +80,27 @@ func answerOf(in Input, r Report) Answer {
 	}
 }
 
-// answerAtRest is the answer when KICK plans no restart. It qualifies "up to date" with whatever was not checked.
-func answerAtRest(in Input, r Report) Answer {
+// answerWithoutRestart is the answer when KICK plans no restart. It qualifies "up to date" with whatever was not checked.
+func answerWithoutRestart(in Input, r Report) Answer {
 	const scan = "to check each Pod, run: kubectl kick scan -o wide -n "
-	unseen := slices.ContainsFunc(r.Sources, func(s Source) bool { return s.Standing == Unseen })
-	leftOut := slices.ContainsFunc(r.Sources, func(s Source) bool { return !s.Standard && standings[s.Standing] == "no" })
-	switch why := r.Verdict.Text; {
-	case r.Verdict.Outcome == Stale:
+	forbidden := slices.ContainsFunc(r.Sources, func(s Source) bool { return s.Status == Forbidden })
+	excluded := slices.ContainsFunc(r.Sources, func(s Source) bool { return !s.OfServiceAccount && followedColumn[s.Status] == "no" })
+	switch why := r.Result.Text; {
+	case r.Result.Outcome == Stale:
 		return Answer{"is stale, and KICK plans no restart now", why, scan + r.Namespace}
-	case len(r.Evidence)+len(in.Facts.References) == 0 && !leftOut:
+	case len(r.Evidence)+len(in.Facts.References) == 0 && !excluded:
 		return Answer{"needs no restart", "its Pod template uses no Secret and no ConfigMap", "nothing"}
-	case r.Verdict.Outcome != Fresh:
+	case r.Result.Outcome != Fresh:
 		return Answer{"cannot be verified", why, scan + r.Namespace}
 	case len(in.Facts.Missing) > 0:
-		return Answer{"cannot be verified", "new Pods cannot start without " + words.Some(in.Facts.Missing), "restore what is missing"}
-	case unseen:
+		return Answer{"cannot be verified", "new Pods cannot start without " + words.JoinShort(in.Facts.Missing), "restore what is missing"}
+	case forbidden:
 		return Answer{"cannot be verified", `the sources with "?" below could not be checked`, "read their notes in the table of sources"}
 	case r.assumed:
 		return Answer{"is assumed to be up to date", why, "nothing; to be sure, run: kubectl kick restart WORKLOAD"}
-	case leftOut, len(r.Warnings) > 0:
+	case excluded, len(r.Warnings) > 0:
 		return Answer{"is up to date for the sources that KICK follows", why, "nothing, unless KICK should follow more sources (see below)"}
-	case len(r.Unseen) > 0:
+	case len(r.ForbiddenReads) > 0:
 		return Answer{"is up to date as far as you can see", why, "nothing"}
 	default:
 		return Answer{"is up to date", why, "nothing"}
@@ -118,7 +118,7 @@ func (r Report) cause() string {
 		}
 	}
 	if len(sources) > 0 {
-		causes = append(causes, "some Pods are older than the last change of "+words.Some(sources))
+		causes = append(causes, "some Pods are older than the last change of "+words.JoinShort(sources))
 	}
 	return strings.Join(causes, ", and ")
 }

@@ -35,11 +35,11 @@ func at(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.S
 func situation(edits ...func(*explain.Input)) explain.Input {
 	in := explain.Input{
 		Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web", Now: at(600),
-		Settings:  request.Settings{TTL: time.Hour},
-		Standings: map[deps.Source]explain.SourceState{},
+		Settings:     request.Settings{TTL: time.Hour},
+		SourceStates: map[deps.Source]explain.SourceState{},
 	}
 	references := []deps.Reference{
-		{Source: config, Whole: true, Readers: []deps.Reader{{Container: "app", Channel: deps.Volume}}},
+		{Source: config, AllKeys: true, Readers: []deps.Reader{{Container: "app", Channel: deps.Volume}}},
 		{Source: db, Keys: []string{"password"}, Readers: []deps.Reader{{Container: "app"}}},
 	}
 	in.Facts = assess.Facts{
@@ -49,13 +49,13 @@ func situation(edits ...func(*explain.Input)) explain.Input {
 			Keys:    map[deps.Source]map[string]time.Time{db: {"password": at(0)}},
 			Writers: map[deps.Source]string{db: "vault", config: "helm"},
 		},
-		Live: true, Room: assess.Room{Asked: true}, Obstacle: assess.Obstacle{Asked: true}, Stragglers: rollout.Stragglers{Elsewhere: true},
+		Live: true, Concurrency: assess.Concurrency{Checked: true}, Diagnosis: assess.Diagnosis{Checked: true}, PodSummary: rollout.PodSummary{OtherPodsMissing: true},
 		CreatedAt: at(-3600), Rollout: rollout.State{Complete: true},
 		Snapshot: freshness.Snapshot{
 			Revision: &rollout.Revision{Name: "web-1", CreatedAt: at(-1800)},
 			Pods: []freshness.Pod{
-				{Name: "web-1-a", Fetches: references, CreatedAt: at(-1790), ScheduledAt: at(-1790)},
-				{Name: "web-1-b", Fetches: references, CreatedAt: at(30), ScheduledAt: at(30)},
+				{Name: "web-1-a", SourceRefs: references, CreatedAt: at(-1790), ScheduledAt: at(-1790)},
+				{Name: "web-1-b", SourceRefs: references, CreatedAt: at(30), ScheduledAt: at(30)},
 			},
 		},
 	}
@@ -66,7 +66,7 @@ func situation(edits ...func(*explain.Input)) explain.Input {
 	return in
 }
 
-func firstRead(in *explain.Input) { in.Facts.FirstSights = in.Facts.Changes }
+func firstRead(in *explain.Input) { in.Facts.FirstReadChanges = in.Facts.Changes }
 
 func manage(specs ...v1alpha1.KickPolicySpec) func(*explain.Input) {
 	return func(in *explain.Input) {
@@ -75,12 +75,12 @@ func manage(specs ...v1alpha1.KickPolicySpec) func(*explain.Input) {
 			parsed, _ := policy.Parse(&v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: string(rune('a' + i))}, Spec: spec})
 			policies = append(policies, parsed)
 		}
-		in.Facts.Scope = policy.ScopeOf(policies, policy.Workload{Kind: v1alpha1.Deployment})
+		in.Facts.Policy = policy.EffectiveFor(policies, policy.Workload{Kind: v1alpha1.Deployment})
 	}
 }
 
-// asked adds a request in the state that KICK gives it on the same facts.
-func asked(in *explain.Input) {
+// withRequest adds a request in the state that KICK gives it on the same facts.
+func withRequest(in *explain.Input) {
 	object := &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}}
 	object.Status = request.Next(object.Status, in.Facts, in.Settings, in.Now).Status
 	in.Request = object
@@ -105,10 +105,10 @@ var situations = map[string]struct {
 	// says is what the text has to contain, beside what the golden file holds.
 	says string
 }{
-	"stale":           {situation(asked), explain.ActionRestart, "older than the last change of Secret/db"},
+	"stale":           {situation(withRequest), explain.ActionRestart, "older than the last change of Secret/db"},
 	"no-request":      {situation(), explain.ActionRestart, "is about to restart"},
-	"outside-windows": {situation(manage(nights()), asked), explain.ActionWait, "2026-08-07T02:00:00+02:00"},
-	"quiet":           {situation(manage(gentle()), asked), explain.ActionWait, "(until 2026-08-06T12:30:00Z)"},
+	"outside-windows": {situation(manage(nights()), withRequest), explain.ActionWait, "2026-08-07T02:00:00+02:00"},
+	"quiet":           {situation(manage(gentle()), withRequest), explain.ActionWait, "(until 2026-08-06T12:30:00Z)"},
 	"fresh":           {situation(func(in *explain.Input) { in.Facts.Pods = in.Facts.Pods[1:] }), explain.ActionNothing, "is up to date\n"},
 	"stuck": {situation(func(in *explain.Input) {
 		stamp := "2026-08-06T12:00:01Z"
@@ -126,60 +126,60 @@ var situations = map[string]struct {
 		in.Request.Status.Conditions[0].Message = "the Deployment exceeded its progress deadline"
 	}), explain.ActionNothing, "Pod web-1-a was scheduled at 2026-08-06T11:30:10Z, before the change"},
 	"shutting-down": {situation(func(in *explain.Input) {
-		in.Facts.Pods[0].LeavesSince, in.Facts.Pods[0].LeavesBy = at(590), at(620)
-	}, asked), explain.ActionWait, "shutting down"},
+		in.Facts.Pods[0].GracePeriodStart, in.Facts.Pods[0].GracePeriodEnd = at(590), at(620)
+	}, withRequest), explain.ActionWait, "shutting down"},
 	"by-revision": {situation(func(in *explain.Input) {
 		in.Facts.Revision.CreatedAt, in.Facts.Pods = at(5), in.Facts.Pods[1:]
 	}), explain.ActionNothing, "a revision"},
 	"recreated-immutable": {situation(func(in *explain.Input) {
-		in.Facts.Reborn, in.Facts.Pods = []deps.Source{db}, in.Facts.Pods[1:]
-	}, asked), explain.ActionNothing, "the old value of Secret db"},
+		in.Facts.ImmutableRecreated, in.Facts.Pods = []deps.Source{db}, in.Facts.Pods[1:]
+	}, withRequest), explain.ActionNothing, "the old value of Secret db"},
 	"injected": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
-		in.Facts.Pods[0].Fetches = append([]deps.Reference{
+		in.Facts.Pods[0].SourceRefs = append([]deps.Reference{
 			{Source: deps.Source{Kind: v1alpha1.Secret, Name: "mesh"}}, {Source: deps.Source{Kind: v1alpha1.ConfigMap, Name: "kube-root-ca.crt"}},
 		}, in.Facts.References...)
 	}), explain.ActionNothing, "not in the Pod template"},
-	"trusted": {situation(manage(v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust}), firstRead, asked), explain.ActionNothing, "adoption: Trust"},
+	"trusted": {situation(manage(v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust}), firstRead, withRequest), explain.ActionNothing, "adoption: Trust"},
 	"fresh-but-left-out": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
 		delete(in.Facts.Changes, config)
-		in.Standings[config] = explain.SourceState{Standing: explain.NotCovered, Detail: "an annotation of Reloader excludes or ignores it"}
-	}, asked), explain.ActionNothing, "is up to date for the sources that KICK follows"},
+		in.SourceStates[config] = explain.SourceState{Status: explain.NotCovered, Detail: "an annotation of Reloader excludes or ignores it"}
+	}, withRequest), explain.ActionNothing, "is up to date for the sources that KICK follows"},
 	"not-managed": {situation(manage()), explain.ActionNothing, "selects this workload"},
-	"suspended":   {situation(manage(v1alpha1.KickPolicySpec{Suspend: true}), asked), explain.ActionWait, "a (restarts are suspended)"},
+	"suspended":   {situation(manage(v1alpha1.KickPolicySpec{Suspend: true}), withRequest), explain.ActionWait, "a (restarts are suspended)"},
 	"fresh-and-unread": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
-		in.Facts.Unread = []string{"the ConfigMap settings"}
-		in.Standings[config] = explain.SourceState{Standing: explain.Unread, Detail: "written since KICK last read it"}
-	}, asked), explain.ActionWait, "the latest version of the ConfigMap settings"},
+		in.Facts.NewerVersionUnread = []string{"the ConfigMap settings"}
+		in.SourceStates[config] = explain.SourceState{Status: explain.NewerVersionUnread, Detail: "written since KICK last read it"}
+	}, withRequest), explain.ActionWait, "the latest version of the ConfigMap settings"},
 	"missing-and-unread": {situation(func(in *explain.Input) {
-		in.Facts.Missing, in.Facts.Unread = []string{"the key password of the Secret db"}, []string{"the Secret db"}
-		in.Standings[db] = explain.SourceState{Standing: explain.Unread, Detail: "written since KICK last read it"}
-	}, asked), explain.ActionWait, "the latest version of the Secret db"},
+		in.Facts.Missing, in.Facts.NewerVersionUnread = []string{"the key password of the Secret db"}, []string{"the Secret db"}
+		in.SourceStates[db] = explain.SourceState{Status: explain.NewerVersionUnread, Detail: "written since KICK last read it"}
+	}, withRequest), explain.ActionWait, "the latest version of the Secret db"},
 	"fresh-and-unobserved": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
 		delete(in.Facts.Changes, config)
-		in.Facts.Unobserved = []string{"the ConfigMap " + config.Name}
-		in.Standings[config] = explain.SourceState{Standing: explain.Unobserved, Detail: "KICK has not read it yet"}
-	}, asked), explain.ActionWait, "KICK has not read the ConfigMap settings yet"},
-	"dry-run":      {situation(manage(v1alpha1.KickPolicySpec{DryRun: true}), asked), explain.ActionWait, "DryRun"},
-	"two-policies": {situation(manage(nights(), gentle()), asked), explain.ActionWait, "a, b"},
+		in.Facts.NeverRead = []string{"the ConfigMap " + config.Name}
+		in.SourceStates[config] = explain.SourceState{Status: explain.NeverRead, Detail: "KICK has not read it yet"}
+	}, withRequest), explain.ActionWait, "KICK has not read the ConfigMap settings yet"},
+	"dry-run":      {situation(manage(v1alpha1.KickPolicySpec{DryRun: true}), withRequest), explain.ActionWait, "DryRun"},
+	"two-policies": {situation(manage(nights(), gentle()), withRequest), explain.ActionWait, "a, b"},
 	"missing": {situation(func(in *explain.Input) {
 		in.Facts.Missing = []string{"the Secret tls"}
 		tls := deps.Source{Kind: v1alpha1.Secret, Name: "tls"}
 		in.Facts.References = append(in.Facts.References, deps.Reference{Source: tls, Required: true, Readers: []deps.Reader{{}}})
-		in.Standings[tls] = explain.SourceState{Standing: explain.Missing, Detail: "does not exist, and new Pods cannot start without it"}
-	}, asked), explain.ActionWait, "MissingSource"},
+		in.SourceStates[tls] = explain.SourceState{Status: explain.Missing, Detail: "does not exist, and new Pods cannot start without it"}
+	}, withRequest), explain.ActionWait, "MissingSource"},
 	"rolling-out": {situation(func(in *explain.Input) {
 		in.Facts.Rollout = rollout.State{Message: "1 of 2 Pods are updated"}
 		in.Facts.Revision.CreatedAt = at(-60)
-	}, asked), explain.ActionWait, "RolloutInProgress"},
+	}, withRequest), explain.ActionWait, "RolloutInProgress"},
 	"a-cure": {situation(func(in *explain.Input) { // The restart for an earlier password failed, and its only container is down.
 		stamp := at(-1801).Format(time.RFC3339Nano)
 		in.Facts.Stamp = stamp
 		in.Facts.Rollout = rollout.State{Failed: true, Message: "0 of 1 updated replicas are available"}
-		in.Facts.Pods = []freshness.Pod{{Name: "web-1-a", Fetches: in.Facts.References, CreatedAt: at(-1790), ScheduledAt: at(-1790)}}
+		in.Facts.Pods = []freshness.Pod{{Name: "web-1-a", SourceRefs: in.Facts.References, CreatedAt: at(-1790), ScheduledAt: at(-1790)}}
 		in.Facts.Pods[0].Origin.Controller, in.Facts.Pods[0].StartedAt = "web-1", at(-1789)
 		in.Request = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}, Status: v1alpha1.KickRequestStatus{
 			Phase: v1alpha1.PhaseFailed, Conditions: stored.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
@@ -188,20 +188,20 @@ var situations = map[string]struct {
 			}},
 		}}
 	}), explain.ActionRestart, "failed"},
-	"paused": {situation(func(in *explain.Input) { in.Facts.Rollout = rollout.State{Paused: true} }, asked), explain.ActionWait, "paused"},
+	"paused": {situation(func(in *explain.Input) { in.Facts.Rollout = rollout.State{Paused: true} }, withRequest), explain.ActionWait, "paused"},
 	"no-owner": {situation(manage(v1alpha1.KickPolicySpec{GitOps: v1alpha1.GitOps{Provider: v1alpha1.ProviderFlux}}), func(in *explain.Input) {
-		in.Facts.Owners = gitops.Facts{Flux: gitops.Flux{Availability: gitops.Availability{Presence: gitops.Readable}}}
-	}, asked), explain.ActionWait, "OwnerUnknown"},
+		in.Facts.Owners = gitops.Facts{Flux: gitops.Flux{Availability: gitops.Availability{Presence: gitops.Available}}}
+	}, withRequest), explain.ActionWait, "OwnerUnknown"},
 	"full": {situation(func(in *explain.Input) {
-		in.Facts.Room.Full = "as many workloads are restarting as the cluster permits: 50"
-	}, asked),
+		in.Facts.Concurrency.LimitReached = "as many workloads are restarting as the cluster permits: 50"
+	}, withRequest),
 		explain.ActionWait, "ConcurrencyLimit"},
 	"by-hand": {situation(manage(nights()), func(in *explain.Input) {
 		in.Facts.Manual = &v1alpha1.ManualRestart{
 			RequestedAt: metav1.NewMicroTime(at(590)), RequestedBy: "anna", Reason: "new licence", Override: true,
 		}
-	}, asked), explain.ActionRestart, "bypassed with an override by anna"},
-	"history": {situation(asked, func(in *explain.Input) {
+	}, withRequest), explain.ActionRestart, "bypassed with an override by anna"},
+	"history": {situation(withRequest, func(in *explain.Input) {
 		micro := func(seconds int) metav1.MicroTime { return metav1.NewMicroTime(at(seconds)) }
 		sources := []v1alpha1.SourceChange{{Kind: db.Kind, Name: db.Name}}
 		in.Request.Status.History = []v1alpha1.RestartRecord{{StartedAt: micro(-1800), Sources: sources, SourcesOmitted: 2}, {
@@ -213,7 +213,7 @@ var situations = map[string]struct {
 			Result: v1alpha1.ReasonRolloutFailed, Failure: "the Deployment exceeded its progress deadline",
 		}}
 	}), explain.ActionRestart, `a request by anna and a change to Secret/db; waited 3d (OutsideSchedule); with override; reason: "leaked\npassword"`},
-	"restarting": {situation(asked, func(in *explain.Input) {
+	"restarting": {situation(withRequest, func(in *explain.Input) {
 		in.Facts.Stamp, in.Facts.Revision.CreatedAt = in.Request.Status.CurrentRollout.Stamp, at(600)
 		in.Facts.Rollout = rollout.State{Message: "1 of 2 Pods are updated"}
 		in.Request.Status = request.Next(in.Request.Status, in.Facts, in.Settings, in.Now).Status
@@ -225,17 +225,17 @@ var situations = map[string]struct {
 		in.Facts.Rollout, in.Facts.CreatedAt = rollout.State{Message: "1 of 2 Pods are updated"}, at(5)
 	}), explain.ActionNothing, "plans no restart"},
 	"without-the-ledger": {situation(func(in *explain.Input) {
-		in.Facts.Changes, in.Blind = freshness.Changes{}, true
-		in.Standings[db] = explain.SourceState{Standing: explain.Unseen, Detail: "its change time is in the ledger"}
-		in.Unseen = []string{"the ledger, which records when sources changed: you may not list kickledgers in namespace kick-system"}
+		in.Facts.Changes, in.LedgerForbidden = freshness.Changes{}, true
+		in.SourceStates[db] = explain.SourceState{Status: explain.Forbidden, Detail: "its change time is in the ledger"}
+		in.ForbiddenReads = []string{"the ledger, which records when sources changed: you may not list kickledgers in namespace kick-system"}
 	}), explain.ActionUnknown, "Not seen"},
 	"without-the-sources": {situation(func(in *explain.Input) {
-		in.Guessed = true
-		in.Standings[db] = explain.SourceState{Standing: explain.Counts, Detail: "you cannot read it; KICK recorded this time"}
-	}, asked), explain.ActionUnknown, "you cannot check"},
-	"without-the-pods": {situation(asked, func(in *explain.Input) {
-		in.PodsUnseen, in.Facts.Pods = true, nil
-		in.Unseen = []string{"the Pods and revisions of the workload: pods is forbidden"}
+		in.SourceForbidden = true
+		in.SourceStates[db] = explain.SourceState{Status: explain.Followed, Detail: "you cannot read it; KICK recorded this time"}
+	}, withRequest), explain.ActionUnknown, "you cannot check"},
+	"without-the-pods": {situation(withRequest, func(in *explain.Input) {
+		in.PodsForbidden, in.Facts.Pods = true, nil
+		in.ForbiddenReads = []string{"the Pods and revisions of the workload: pods is forbidden"}
 	}), explain.ActionUnknown, "you cannot list the Pods"},
 }
 
@@ -264,19 +264,19 @@ func TestReportsSayWhatTheCoreDecides(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			step := request.Next(tc.in.Request.Status, tc.in.Facts, tc.in.Settings, tc.in.Now)
 			report := explain.Of(tc.in)
-			if reads := tc.in.Facts.ToRead() != ""; reads && report.Decision.Phase == "" {
+			if reads := tc.in.Facts.UnreadMessage() != ""; reads && report.Decision.Phase == "" {
 				return // What is decided for now does not last.
 			}
 			if string(step.Status.Phase) != report.Decision.Phase || (step.Stamp != "") != (report.Decision.Action == explain.ActionRestart) {
 				t.Errorf("shown %+v, decided %s with stamp %q", report.Decision, step.Status.Phase, step.Stamp)
 			}
-			if report.Decision.Action == explain.ActionRestart && report.Verdict.Outcome == explain.Fresh {
-				t.Errorf("restarted, and shown as fresh: %s", report.Verdict.Text)
+			if report.Decision.Action == explain.ActionRestart && report.Result.Outcome == explain.Fresh {
+				t.Errorf("restarted, and shown as fresh: %s", report.Result.Text)
 			}
 			if gate := step.Status.Gate; gate != nil {
 				closed := false
-				for _, link := range report.Gate {
-					closed = closed || link.Reason == gate.Reason
+				for _, check := range report.Gate {
+					closed = closed || check.Reason == gate.Reason
 				}
 				if !closed {
 					t.Errorf("held by %s, shown %+v", gate.Reason, report.Gate)
@@ -307,11 +307,11 @@ func TestOnlyFullyCheckedPodsAreCalledUpToDate(t *testing.T) {
 	fresh := func(in *explain.Input) { in.Facts.Pods = in.Facts.Pods[1:] }
 	for want, edit := range map[string]func(*explain.Input){
 		"is up to date": func(in *explain.Input) {
-			in.Facts.Pods[0].Fetches = []deps.Reference{{Source: deps.Source{Kind: v1alpha1.ConfigMap, Name: "kube-root-ca.crt"}}}
+			in.Facts.Pods[0].SourceRefs = []deps.Reference{{Source: deps.Source{Kind: v1alpha1.ConfigMap, Name: "kube-root-ca.crt"}}}
 		},
-		"is up to date as far as you can see":             func(in *explain.Input) { in.Unseen = []string{"the ledger"} },
+		"is up to date as far as you can see":             func(in *explain.Input) { in.ForbiddenReads = []string{"the ledger"} },
 		"is up to date for the sources that KICK follows": func(in *explain.Input) { in.Warnings = []string{"a typo"} },
-		"cannot be verified":                              func(in *explain.Input) { in.Standings[db] = explain.SourceState{Standing: explain.Unseen} },
+		"cannot be verified":                              func(in *explain.Input) { in.SourceStates[db] = explain.SourceState{Status: explain.Forbidden} },
 	} {
 		if got := explain.Of(situation(fresh, edit)).Answer.State; got != want {
 			t.Errorf("the workload %s, want %q", got, want)
@@ -323,9 +323,9 @@ func TestOnlyFullyCheckedPodsAreCalledUpToDate(t *testing.T) {
 	}
 	for name, tc := range situations {
 		report := explain.Of(tc.in)
-		settled := report.Verdict.Outcome == explain.Fresh && report.Decision.Action == explain.ActionNothing
+		settled := report.Result.Outcome == explain.Fresh && report.Decision.Action == explain.ActionNothing
 		if strings.Contains(report.Answer.State, "up to date") && !settled {
-			t.Errorf("%s: the workload %s, with %+v and %+v", name, report.Answer.State, report.Verdict, report.Decision)
+			t.Errorf("%s: the workload %s, with %+v and %+v", name, report.Answer.State, report.Result, report.Decision)
 		}
 	}
 }
@@ -339,7 +339,7 @@ func TestTheTextGivesTheReasonOnceAndNoAdviceAboutTheClusterCA(t *testing.T) {
 	}
 }
 
-func TestTheManualShowsARealAnswer(t *testing.T) {
+func TestTheDocsShowRealOutput(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/kubectl-kick.md")
 	if err != nil {
 		t.Fatal(err)

@@ -10,31 +10,31 @@ import (
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
-func linksOf(in Input, explanation request.Explanation) []Link {
-	if !in.Facts.Scope.Managed() || explanation.TemplateUsedElsewhere {
+func gateChecksOf(in Input, explanation request.Explanation) []GateCheck {
+	if !in.Facts.Policy.Managed() || explanation.TemplateUsedElsewhere {
 		return nil
 	}
-	var links []Link
+	var checks []GateCheck
 	for _, answer := range explanation.Gate {
-		link := Link{Name: string(answer.Name), Open: answer.Block == nil, Notable: answer.Overridden || answer.Name == gate.LinkCanary}
+		check := GateCheck{Name: string(answer.Name), Passed: answer.Block == nil, ShowDetail: answer.Overridden || answer.Name == gate.CheckCanary}
 		switch {
 		case answer.Block != nil:
-			link.Reason, link.Detail = answer.Block.Reason, answer.Block.Message
-			link.OpensAt = cmp.Or(answer.Block.OpensAt, answer.Block.EndsAt)
+			check.Reason, check.Detail = answer.Block.Reason, answer.Block.Message
+			check.OpensAt = cmp.Or(answer.Block.OpensAt, answer.Block.EndsAt)
 		case answer.Overridden:
-			link.Detail = "bypassed with an override by " + in.Facts.Manual.RequestedBy
+			check.Detail = "bypassed with an override by " + in.Facts.Manual.RequestedBy
 		default:
-			link.Detail = answer.WhyOpen(explanation.Asked)
+			check.Detail = answer.WhyOpen(explanation.GateInput)
 		}
-		if link.Detail == "" {
+		if check.Detail == "" {
 			continue
 		}
-		if answer.Name == gate.LinkCanary && link.Open && !answer.Overridden {
-			link.Detail = cmp.Or(explanation.Asked.Canaries.Role(), recordedRole(in.Request), link.Detail)
+		if answer.Name == gate.CheckCanary && check.Passed && !answer.Overridden {
+			check.Detail = cmp.Or(explanation.GateInput.Canaries.DescribeRole(), recordedRole(in.Request), check.Detail)
 		}
-		links = append(links, link)
+		checks = append(checks, check)
 	}
-	return links
+	return checks
 }
 
 // recordedRole describes the part of a running or failed restart as a canary, empty for none.

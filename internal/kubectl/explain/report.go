@@ -17,33 +17,33 @@ type Report struct {
 	// Now is the time of the API server at which the decision was made.
 	Now time.Time `json:"now"`
 	// Policies names the policies that apply. Force says whether they are Acting, DryRun or Suspended.
-	Policies []string `json:"policies,omitempty"`
-	Force    string   `json:"force,omitempty"`
-	// PoliciesUnseen is true if further policies may apply, which the user may not read.
-	PoliciesUnseen bool     `json:"policiesUnseen,omitempty"`
-	Request        *Request `json:"request,omitempty"`
-	Sources        []Source `json:"sources,omitempty"`
+	Policies   []string `json:"policies,omitempty"`
+	PolicyMode string   `json:"force,omitempty"`
+	// PoliciesForbidden is true if further policies may apply, which the user may not read.
+	PoliciesForbidden bool     `json:"policiesUnseen,omitempty"`
+	Request           *Request `json:"request,omitempty"`
+	Sources           []Source `json:"sources,omitempty"`
 	// Evidence of the Pods, newest change first.
 	Evidence []Evidence `json:"evidence,omitempty"`
 	Rollout  string     `json:"rollout"`
 	// LatestChange of any source that counts.
 	LatestChange *time.Time `json:"latestChange,omitempty"`
-	Verdict      Verdict    `json:"verdict"`
-	// FirstSight is true if the Pods are stale only by the dates of content that KICK found, and did not see change.
-	FirstSight bool     `json:"firstSight,omitempty"`
-	Gate       []Link   `json:"gate,omitempty"`
-	Decision   Decision `json:"decision"`
+	Result       Result     `json:"verdict"`
+	// OnlyFirstReadChanges is true if the Pods are stale only by the dates of content that KICK found, and did not see change.
+	OnlyFirstReadChanges bool        `json:"firstSight,omitempty"`
+	Gate                 []GateCheck `json:"gate,omitempty"`
+	Decision             Decision    `json:"decision"`
 	// History lists the last restarts, newest first.
 	History []v1alpha1.RestartRecord `json:"history,omitempty"`
 	// Warnings name the annotations of the workload that have no effect, and say what to write.
 	Warnings []string `json:"warnings,omitempty"`
-	// Unseen lists what the plugin could not read, and how that limits the report.
-	Unseen []string `json:"unseen,omitempty"`
-	Answer Answer   `json:"-"`
+	// ForbiddenReads lists what the plugin could not read, and how that limits the report.
+	ForbiddenReads []string `json:"unseen,omitempty"`
+	Answer         Answer   `json:"-"`
 	// assumed is true if only adoption: Trust covers some change.
 	assumed bool
-	// emergency names the command that bypasses a freeze, empty for none.
-	emergency string
+	// emergencyAdvice names the command that bypasses a freeze, empty for none.
+	emergencyAdvice string
 }
 
 // Request summarizes the stored KickRequest of the workload.
@@ -54,27 +54,27 @@ type Request struct {
 	Message string `json:"message,omitempty"`
 }
 
-// Standing says whether the changes of a source count.
-type Standing string
+// SourceStatus says whether the changes of a source count.
+type SourceStatus string
 
 // The standings.
 const (
-	Counts     Standing = "Counts"
-	Ignored    Standing = "Ignored"
-	NotCovered Standing = "NotCovered"
-	Missing    Standing = "Missing"
-	Unobserved Standing = "Unobserved"
-	Unread     Standing = "Unread"
-	Unseen     Standing = "Unseen"
+	Followed           SourceStatus = "Counts"
+	Ignored            SourceStatus = "Ignored"
+	NotCovered         SourceStatus = "NotCovered"
+	Missing            SourceStatus = "Missing"
+	NeverRead          SourceStatus = "Unobserved"
+	NewerVersionUnread SourceStatus = "Unread"
+	Forbidden          SourceStatus = "Unseen"
 )
 
-// KindLeftOut begins the Detail of a source whose kind no policy follows.
-const KindLeftOut = "discovery.sourceKinds of the policies leaves out this kind"
+// KindExcluded begins the Detail of a source whose kind no policy follows.
+const KindExcluded = "discovery.sourceKinds of the policies leaves out this kind"
 
 // Source is one Secret or ConfigMap that the workload consumes, or a person who asked for a restart.
 type Source struct {
-	Name     string   `json:"name"`
-	Standing Standing `json:"standing"`
+	Name   string       `json:"name"`
+	Status SourceStatus `json:"standing"`
 	// ChangedAt is when the consumed content last changed.
 	ChangedAt *time.Time `json:"changedAt,omitempty"`
 	// Keys lists the keys that count, empty for all.
@@ -85,8 +85,8 @@ type Source struct {
 	Detail  string   `json:"detail,omitempty"`
 	// GeneratedBy names the owner of the workload that controls the source.
 	GeneratedBy string `json:"generatedBy,omitempty"`
-	// Standard is true for a source that the cluster adds to every Pod. The text leaves it out.
-	Standard bool `json:"-"`
+	// OfServiceAccount is true for a source that the cluster adds to every Pod. The text leaves it out.
+	OfServiceAccount bool `json:"-"`
 }
 
 // Evidence says whether the Pods have one change, and gives the proof.
@@ -105,19 +105,19 @@ const (
 	Undecided = assess.OutcomeUndecided
 )
 
-// Verdict is the core's result for the Pods.
-type Verdict = assess.Verdict
+// Result is the core's result for the Pods.
+type Result = assess.Result
 
-// Link is one check of the gate.
-type Link struct {
+// GateCheck is one check of the gate.
+type GateCheck struct {
 	Name   string `json:"name"`
-	Open   bool   `json:"open"`
+	Passed bool   `json:"open"`
 	Reason string `json:"reason,omitempty"`
 	Detail string `json:"detail"`
 	// OpensAt is when it opens, if that is known.
 	OpensAt string `json:"opensAt,omitempty"`
-	// Notable is true if the text shows the Detail even though the check passes.
-	Notable bool `json:"-"`
+	// ShowDetail is true if the text shows the Detail even though the check passes.
+	ShowDetail bool `json:"-"`
 }
 
 // Action is what KICK does next.

@@ -20,7 +20,7 @@ func (r Report) WriteText(out io.Writer) error {
 	w.Line("To do:  %s\n", strings.ReplaceAll(r.Answer.ToDo, "WORKLOAD", r.Workload+" -n "+r.Namespace))
 	w.Table(func(row func(cells ...string)) {
 		if len(r.Policies) > 0 {
-			row("Policies:", strings.Join(r.Policies, ", ")+forces[r.Force])
+			row("Policies:", strings.Join(r.Policies, ", ")+policyModeSuffixes[r.PolicyMode])
 		}
 		if r.Request != nil {
 			row("KickRequest:", r.requestLine())
@@ -28,12 +28,12 @@ func (r Report) WriteText(out io.Writer) error {
 		if _, detail, _ := strings.Cut(r.Rollout, ": "); detail == "" || !strings.Contains(r.Answer.Why, detail) {
 			row("Rollout:", r.Rollout)
 		}
-		if r.Verdict.Outcome == Undecided && r.Decision.Action != ActionNothing && !strings.Contains(r.Verdict.Text, r.Answer.Why) {
-			row("Pods:", r.Verdict.Text)
+		if r.Result.Outcome == Undecided && r.Decision.Action != ActionNothing && !strings.Contains(r.Result.Text, r.Answer.Why) {
+			row("Pods:", r.Result.Text)
 		}
 	})
 	w.List("Warnings", r.Warnings)
-	w.List("Not seen", r.Unseen)
+	w.List("Not seen", r.ForbiddenReads)
 	r.writeSources(w)
 	r.writeEvidence(w)
 	w.List("Checks before a restart", r.checks())
@@ -41,7 +41,7 @@ func (r Report) WriteText(out io.Writer) error {
 	return w.Err()
 }
 
-var forces = map[string]string{"Suspended": " (restarts are suspended)", "DryRun": " (dry run)"}
+var policyModeSuffixes = map[string]string{"Suspended": " (restarts are suspended)", "DryRun": " (dry run)"}
 
 // requestLine adds the stored message only if the plugin has no result of its own.
 func (r Report) requestLine() string {
@@ -65,7 +65,7 @@ func (r Report) writeHistory(w *text.Writer) {
 			if record.EndedAt != nil {
 				took, result = text.Duration(record.EndedAt.Sub(record.StartedAt.Time).Round(time.Second)), record.Result
 			}
-			row("  "+record.StartedAt.UTC().Format(time.RFC3339), took, result, report.Why(&record))
+			row("  "+record.StartedAt.UTC().Format(time.RFC3339), took, result, report.DescribeRestart(&record))
 			if record.Failure != "" {
 				row("", "", "", "failed: "+record.Failure)
 			}
@@ -73,12 +73,12 @@ func (r Report) writeHistory(w *text.Writer) {
 	})
 }
 
-var standings = map[Standing]string{
-	Counts: "yes", Ignored: "no", NotCovered: "no", Missing: "-", Unobserved: "not yet", Unread: "yes", Unseen: "?",
+var followedColumn = map[SourceStatus]string{
+	Followed: "yes", Ignored: "no", NotCovered: "no", Missing: "-", NeverRead: "not yet", NewerVersionUnread: "yes", Forbidden: "?",
 }
 
 func (r Report) writeSources(w *text.Writer) {
-	sources := slices.DeleteFunc(slices.Clone(r.Sources), func(source Source) bool { return source.Standard })
+	sources := slices.DeleteFunc(slices.Clone(r.Sources), func(source Source) bool { return source.OfServiceAccount })
 	if len(sources) == 0 {
 		return
 	}
@@ -88,7 +88,7 @@ func (r Report) writeSources(w *text.Writer) {
 		for _, source := range sources {
 			changed, keys := "-", "all"
 			if source.ChangedAt != nil {
-				changed = stamp(*source.ChangedAt)
+				changed = formatTime(*source.ChangedAt)
 			}
 			if len(source.Keys) > 0 {
 				keys = strings.Join(source.Keys, ",")
@@ -100,7 +100,7 @@ func (r Report) writeSources(w *text.Writer) {
 			if note == "" && source.Writers != "" {
 				note = "written by " + source.Writers
 			}
-			row("  "+source.Name, changed, standings[source.Standing], strings.Join(source.ReadBy, ", "), keys, note)
+			row("  "+source.Name, changed, followedColumn[source.Status], strings.Join(source.ReadBy, ", "), keys, note)
 		}
 	})
 }
@@ -121,14 +121,14 @@ func (r Report) writeEvidence(w *text.Writer) {
 // checks lists the checks of the gate, except the one that the answer names. Those that simply pass share the last line.
 func (r Report) checks() (lines []string) {
 	var passed []string
-	for _, link := range r.Gate {
+	for _, check := range r.Gate {
 		switch {
-		case link.Open && link.Notable:
-			lines = append(lines, link.Name+": "+link.Detail)
-		case link.Open:
-			passed = append(passed, link.Name)
-		case !strings.Contains(r.Answer.Why, link.Detail):
-			lines = append(lines, fmt.Sprintf("blocked by %s (%s): %s", link.Name, link.Reason, link.until(link.Detail)))
+		case check.Passed && check.ShowDetail:
+			lines = append(lines, check.Name+": "+check.Detail)
+		case check.Passed:
+			passed = append(passed, check.Name)
+		case !strings.Contains(r.Answer.Why, check.Detail):
+			lines = append(lines, fmt.Sprintf("blocked by %s (%s): %s", check.Name, check.Reason, check.until(check.Detail)))
 		}
 	}
 	if len(passed) > 0 && r.Decision.Action != ActionUnknown {
@@ -138,7 +138,7 @@ func (r Report) checks() (lines []string) {
 }
 
 // until adds the end of the block to a message that lacks it.
-func (l Link) until(message string) string {
+func (l GateCheck) until(message string) string {
 	if strings.Contains(message, l.OpensAt) {
 		return message
 	}

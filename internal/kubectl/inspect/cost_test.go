@@ -44,27 +44,27 @@ func TestAThousandSourcesCostFewRequests(t *testing.T) {
 	for name, tc := range map[string]struct {
 		mayList, mayGet bool
 		first, later    int64
-		firstSource     explain.Standing
+		firstSource     explain.SourceStatus
 	}{
 		"with the right to list": {true, true, others, others, explain.Missing},
 		"with the right to get":  {false, true, 1000 + others, 1000 + others, explain.Missing},
-		"with no right":          {false, false, 1000 + others, others, explain.Unseen},
+		"with no right":          {false, false, 1000 + others, others, explain.Forbidden},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var requests atomic.Int64
-			refusal := apierrors.NewForbidden(schema.GroupResource{Resource: "secrets"}, "", errors.New("no right"))
+			forbiddenErr := apierrors.NewForbidden(schema.GroupResource{Resource: "secrets"}, "", errors.New("no right"))
 			web, objects := consumerOfMany()
 			c := fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(append(objects, web)...).WithInterceptorFuncs(interceptor.Funcs{
 				Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
 					requests.Add(1)
 					if _, is := object.(*metav1.PartialObjectMetadata); is && !tc.mayGet {
-						return refusal
+						return forbiddenErr
 					}
 					return c.Get(ctx, key, object, options...)
 				},
 				List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
 					if requests.Add(1); list.GetObjectKind().GroupVersionKind().Kind == "SecretList" && !tc.mayList {
-						return refusal
+						return forbiddenErr
 					}
 					return c.List(ctx, list, options...)
 				},
@@ -86,11 +86,11 @@ func TestAThousandSourcesCostFewRequests(t *testing.T) {
 				if err != nil || requests.Load() > most {
 					t.Fatalf("%d requests, want at most %d: %v", requests.Load(), most, err)
 				}
-				if got := input.Standings[target.References()[0].Source].Standing; got != tc.firstSource {
+				if got := input.SourceStates[target.References()[0].Source].Status; got != tc.firstSource {
 					t.Errorf("the first source is %s, want %s", got, tc.firstSource)
 				}
-				if tc.mayGet && len(input.Facts.Peers.Of) != len(objects) {
-					t.Errorf("the consumers of %d sources are known", len(input.Facts.Peers.Of))
+				if tc.mayGet && len(input.Facts.Peers.BySource) != len(objects) {
+					t.Errorf("the consumers of %d sources are known", len(input.Facts.Peers.BySource))
 				}
 			}
 		})

@@ -34,21 +34,21 @@ type Inspector struct {
 	namespace string
 	installed *installation.Manager
 	// ledger is nil if the user may not read it.
-	ledger   *ledger.Snapshot
-	owners   *owner.Reader
-	policies *policyReader
-	sources  *source.Snapshots
-	rollouts *workload.ListedRollouts
-	// listed holds the requests of all workloads during a preview.
-	listed map[workload.Key]*v1alpha1.KickRequest
-	// Unseen lists what the user may not read of the installation.
-	Unseen []string
+	ledger       *ledger.Snapshot
+	owners       *owner.Reader
+	policies     *policyReader
+	sources      *source.Snapshots
+	argoRollouts *workload.LiveArgoRollouts
+	// previewRequests holds the requests of all workloads during a preview.
+	previewRequests map[workload.Key]*v1alpha1.KickRequest
+	// ForbiddenReads lists what the user may not read of the installation.
+	ForbiddenReads []string
 }
 
 // New reads the installation and the ledger of a namespace.
 func New(ctx context.Context, cluster *connection.Cluster, namespace string) (*Inspector, error) {
 	i := &Inspector{cluster: cluster, namespace: namespace, policies: &policyReader{Reader: cluster.Client}}
-	i.sources, i.rollouts = &source.Snapshots{Live: cluster.Client}, &workload.ListedRollouts{Live: cluster.Client}
+	i.sources, i.argoRollouts = &source.Snapshots{Live: cluster.Client}, &workload.LiveArgoRollouts{Live: cluster.Client}
 	installed, err := cluster.Manager(ctx)
 	switch {
 	case apierrors.IsForbidden(err):
@@ -92,8 +92,8 @@ func (i *Inspector) Report(ctx context.Context, target *workload.Workload) (expl
 	if err != nil {
 		return explain.Report{}, err
 	}
-	input.Unseen = slices.Concat(i.Unseen, input.Unseen)
-	i.cluster.NameCanary(ctx, input.Request)
+	input.ForbiddenReads = slices.Concat(i.ForbiddenReads, input.ForbiddenReads)
+	i.cluster.ResolveCanaryName(ctx, input.Request)
 	report := explain.Of(input)
 	if !i.installed.Watches(target.Key.Namespace) {
 		report.Decision = explain.Decision{Action: explain.ActionNothing, Message: "KICK does not watch this namespace"}
@@ -104,7 +104,7 @@ func (i *Inspector) Report(ctx context.Context, target *workload.Workload) (expl
 }
 
 func (i *Inspector) note(format string, args ...any) {
-	i.Unseen = append(i.Unseen, fmt.Sprintf(format, args...))
+	i.ForbiddenReads = append(i.ForbiddenReads, fmt.Sprintf(format, args...))
 }
 
 // ownerReader returns a reader of GitOps objects. The caller starts it if a policy names a provider.
@@ -117,11 +117,11 @@ func ownerReader(config *rest.Config, options owner.Options) (*owner.Reader, err
 	if err != nil {
 		return nil, err
 	}
-	reader.Wanted = func(context.Context) ([]v1alpha1.GitOpsProvider, error) {
+	reader.WantedProviders = func(context.Context) ([]v1alpha1.GitOpsProvider, error) {
 		return []v1alpha1.GitOpsProvider{v1alpha1.ProviderAuto}, nil
 	}
-	reader.Changed = func(context.Context, []workload.Key, bool) {}
-	reader.ChangedUnlisted = func(context.Context) {}
-	reader.Turned = func(context.Context) {}
+	reader.OnChange = func(context.Context, []workload.Key, bool) {}
+	reader.OnChangeWithoutInventory = func(context.Context) {}
+	reader.OnAvailabilityChange = func(context.Context) {}
 	return reader, nil
 }

@@ -49,8 +49,8 @@ func explained(t *testing.T, argument string, objects ...client.Object) explain.
 	return report
 }
 
-// askedFor is a restart of web that anna asks for, whatever the windows.
-func askedFor() *v1alpha1.KickRequest {
+// manualRequest is a restart of web that anna asks for, whatever the windows.
+func manualRequest() *v1alpha1.KickRequest {
 	return &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web"}, Spec: v1alpha1.KickRequestSpec{
 		TargetRef: v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: v1alpha1.Deployment, Name: "web", UID: "web"},
 		Manual:    &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(epoch), RequestedBy: "anna", Override: true},
@@ -63,9 +63,9 @@ func TestAnOverrideThatKICKIgnoresIsNotExplainedAsOne(t *testing.T) {
 	nights.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "0 2 * * *", Duration: "1h"}}
 	for argument, open := range map[string]bool{"--webhook=true": true, "--webhook=false": false} {
 		t.Run(argument, func(t *testing.T) {
-			report := explained(t, argument, nights, askedFor())
-			at := slices.IndexFunc(report.Gate, func(link explain.Link) bool { return link.Name == "schedule" })
-			if at < 0 || report.Gate[at].Open != open {
+			report := explained(t, argument, nights, manualRequest())
+			at := slices.IndexFunc(report.Gate, func(link explain.GateCheck) bool { return link.Name == "schedule" })
+			if at < 0 || report.Gate[at].Passed != open {
 				t.Errorf("the gate: %+v", report.Gate)
 			}
 		})
@@ -78,7 +78,7 @@ func TestNoActionIsExpectedInAnUnwatchedNamespace(t *testing.T) {
 		"--watch-namespaces=shop": explain.ActionWait, "--watch-namespaces=bank": explain.ActionNothing,
 	} {
 		t.Run(argument, func(t *testing.T) {
-			if decision := explained(t, argument, all, askedFor()).Decision; decision.Action != want {
+			if decision := explained(t, argument, all, manualRequest()).Decision; decision.Action != want {
 				t.Errorf("%+v, want %s", decision, want)
 			}
 		})

@@ -18,41 +18,43 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
 
-// Scopes reads policies and what they select, as the installed KICK does.
-func Scopes(c *connection.Cluster, installed *installation.Manager) *facts.Scopes {
-	return &facts.Scopes{
+// NewResolver reads policies and what they select, as the installed KICK does.
+func NewResolver(c *connection.Cluster, installed *installation.Manager) *facts.Resolver {
+	return &facts.Resolver{
 		Cache: &policyReader{Reader: c.Client, installed: installed}, Sources: &source.Reader{Cache: c.Client, Live: c.Client},
-		Workloads: c.Workloads(), Budgets: budget.Reader{Client: c.Client}, Reserved: c.KickNamespace, Watched: installed.Watched(),
+		Workloads: c.Workloads(), Budgets: budget.Reader{Client: c.Client}, OwnNamespace: c.KickNamespace, WatchedNamespaces: installed.Watched(),
 		WithoutSecrets: installed.WithoutSecrets(), SettingsUnknown: installed == nil,
 	}
 }
 
-// UnseenPolicies says why the policies that were read through the result of Scopes may be incomplete. It is empty if they are complete.
-func UnseenPolicies(scopes *facts.Scopes) []string { return scopes.Cache.(*policyReader).unseen }
+// ForbiddenPolicyReads says why the policies that were read through the result of Scopes may be incomplete. It is empty if they are complete.
+func ForbiddenPolicyReads(resolver *facts.Resolver) []string {
+	return resolver.Cache.(*policyReader).forbiddenReads
+}
 
-// ShownManaged reports whether KICK itself shows that it manages a workload: it has a request for it, or follows one of its sources.
+// IsKnownManaged reports whether KICK itself shows that it manages a workload: it has a request for it, or follows one of its sources.
 // A failed read shows nothing.
-func ShownManaged(ctx context.Context, c *connection.Cluster, target *workload.Workload) bool {
-	if present, _ := c.Request(ctx, target); present != nil && present.Status.Ready().Reason != v1alpha1.ReasonNotManaged {
+func IsKnownManaged(ctx context.Context, c *connection.Cluster, target *workload.Workload) bool {
+	if kickRequest, _ := c.Request(ctx, target); kickRequest != nil && kickRequest.Status.Ready().Reason != v1alpha1.ReasonNotManaged {
 		return true
 	}
-	readings, _ := AskForReadings(ctx, c.Client, target)
-	return slices.ContainsFunc(readings, func(reading facts.Reading) bool { return !reading.Missing })
+	readStates, _ := QueryReadStates(ctx, c.Client, target)
+	return slices.ContainsFunc(readStates, func(readState facts.SourceReadState) bool { return !readState.Missing })
 }
 
 // Assume makes the inspector work as if a policy were stored, and as if KICK had then read the sources for the first time.
 func (i *Inspector) Assume(p v1alpha1.Policy) { i.policies.assumed = p }
 
-func (i *Inspector) previews() bool { return i.policies.assumed != nil }
+func (i *Inspector) isPreview() bool { return i.policies.assumed != nil }
 
-// Scopes reads policies and what they select, including an assumed policy.
-func (i *Inspector) Scopes() *facts.Scopes {
-	scopes := Scopes(i.cluster, i.installed)
-	scopes.Cache = i.policies
-	if i.previews() { // A preview asks about many workloads at one moment.
-		scopes.Workloads.Rollouts = i.rollouts
+// Resolver reads policies and what they select, including an assumed policy.
+func (i *Inspector) Resolver() *facts.Resolver {
+	resolver := NewResolver(i.cluster, i.installed)
+	resolver.Cache = i.policies
+	if i.isPreview() { // A preview asks about many workloads at one moment.
+		resolver.Workloads.ArgoRollouts = i.argoRollouts
 	}
-	return scopes
+	return resolver
 }
 
 // policyReader serves the policies that the user may see. The user may lack all permissions outside one namespace.
@@ -61,15 +63,15 @@ type policyReader struct {
 	installed *installation.Manager
 	// assumed is a policy to serve as if it were stored, nil for none.
 	assumed v1alpha1.Policy
-	// unseen says what was left out, empty for nothing.
-	unseen []string
+	// forbiddenReads says what was left out, empty for nothing.
+	forbiddenReads []string
 }
 
 // Get implements client.Reader.
 func (r *policyReader) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
 	err := r.Reader.Get(ctx, key, object, options...)
 	if _, is := object.(*corev1.Namespace); is && apierrors.IsForbidden(err) {
-		r.unseen = []string{"the labels of the namespace, which ClusterKickPolicies select by: you may not get the namespace"}
+		r.forbiddenReads = []string{"the labels of the namespace, which ClusterKickPolicies select by: you may not get the namespace"}
 		object.SetLabels(map[string]string{corev1.LabelMetadataName: key.Name})
 		return nil
 	}
@@ -91,7 +93,7 @@ func (r *policyReader) List(ctx context.Context, list client.ObjectList, options
 			list.Items = append(list.Items, *assumed)
 		}
 		if apierrors.IsForbidden(err) {
-			r.unseen, err = []string{"ClusterKickPolicies: you may not list them; " + r.installed.PolicyReaderRemedy()}, nil
+			r.forbiddenReads, err = []string{"ClusterKickPolicies: you may not list them; " + r.installed.PolicyReaderHint()}, nil
 		}
 		if meta.IsNoMatchError(err) { // The installed KICK is older than the plugin.
 			err = nil

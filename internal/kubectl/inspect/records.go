@@ -15,8 +15,8 @@ import (
 // AssumeReadAfter is the time after which a running KICK is assumed to have read a write that no owner of content has a timestamp for.
 const AssumeReadAfter = 15 * time.Second
 
-// IfUnread ends a sentence about a write that the ledger lacks.
-const IfUnread = " (if this takes more than a minute, KICK cannot write its ledger or is older than this plugin)"
+// UnreadHint ends a sentence about a write that the ledger lacks.
+const UnreadHint = " (if this takes more than a minute, KICK cannot write its ledger or is older than this plugin)"
 
 // records stands in for the records that KICK holds of the sources of one workload.
 type records struct {
@@ -31,15 +31,15 @@ type records struct {
 // Get implements facts.Records. It uses the ledger, or the request if the ledger cannot be read.
 func (r *records) Get(key source.Key) *observation.Record {
 	if r.ledger != nil {
-		if record := r.ledger.Get(key); record != nil || !r.previews() {
+		if record := r.ledger.Get(key); record != nil || !r.isPreview() {
 			return r.upToDate(record, r.written[key.Source])
 		}
 	} else if record := r.recordFromRequest(key); record != nil {
 		r.fromRequest++
 		return record
 	}
-	if r.previews() {
-		return r.firstSight(key)
+	if r.isPreview() {
+		return r.firstReadRecord(key)
 	}
 	return nil
 }
@@ -50,7 +50,7 @@ func (r *records) upToDate(record *observation.Record, metadata *metav1.PartialO
 	if record == nil || metadata == nil || source.LastWrite(metadata).After(record.LastWrite) {
 		return record
 	}
-	if !r.installed.Runs() || r.cluster.Now().Before(lastWritten(metadata).Add(AssumeReadAfter)) {
+	if !r.installed.Ready() || r.cluster.Now().Before(lastWritten(metadata).Add(AssumeReadAfter)) {
 		return record
 	}
 	read := *record
@@ -90,7 +90,7 @@ func (r *records) recordFromRequest(name source.Key) *observation.Record {
 	}
 	record := &observation.Record{ChangedAt: latest}
 	if latest.Nanosecond() == 0 { // Only first reads have whole seconds.
-		record.FirstSight = latest
+		record.FirstReadAt = latest
 	}
 	if metadata := r.written[name.Source]; metadata != nil {
 		record.ResourceVersion = metadata.ResourceVersion
@@ -98,15 +98,15 @@ func (r *records) recordFromRequest(name source.Key) *observation.Record {
 	return record
 }
 
-// firstSight returns the record that KICK would make of a new source, without the digests.
-func (r *records) firstSight(key source.Key) *observation.Record {
+// firstReadRecord returns the record that KICK would make of a new source, without the digests.
+func (r *records) firstReadRecord(key source.Key) *observation.Record {
 	metadata := r.written[key.Source]
 	if metadata == nil {
 		return nil
 	}
-	record, _ := observation.Observe(nil, observation.Sight{
+	record, _ := observation.Observe(nil, observation.SourceState{
 		ResourceVersion: metadata.ResourceVersion, LastWrite: source.LastWrite(metadata), CreatedAt: metadata.CreationTimestamp.Time,
-		Synced: observation.Synced(metadata.Labels),
+		SyncedByCSI: observation.IsSyncedByCSI(metadata.Labels),
 	}, r.cluster.Now())
 	return &record
 }

@@ -23,8 +23,8 @@ const defaultNamespace = "kick-system"
 // chartLabel holds the chart's name and version. Unlike the other labels, it ignores nameOverride.
 const chartLabel = "helm.sh/chart"
 
-// ofChart is a value of that label.
-var ofChart = regexp.MustCompile(`^kick-[0-9]`)
+// chartLabelPattern is a value of that label.
+var chartLabelPattern = regexp.MustCompile(`^kick-[0-9]`)
 
 // Manager is an installed manager. Nil stands for a manager with the default settings.
 type Manager struct {
@@ -48,7 +48,7 @@ func managersIn(ctx context.Context, reader client.Reader, namespace string) (ma
 	var list appsv1.DeploymentList
 	err = reader.List(ctx, &list, client.InNamespace(namespace), client.HasLabels{chartLabel})
 	for i := range list.Items {
-		if ofChart.MatchString(list.Items[i].Labels[chartLabel]) {
+		if chartLabelPattern.MatchString(list.Items[i].Labels[chartLabel]) {
 			managers = append(managers, managerOf(&list.Items[i]))
 		}
 	}
@@ -64,19 +64,19 @@ func Find(ctx context.Context, reader client.Reader, namespace string) (*Manager
 	return managers[0], err
 }
 
-// Locate returns KICK's namespace. It prefers the release that runs and works in the user's namespace. It ignores errors: the
+// FindNamespace returns KICK's namespace. It prefers the release that runs and works in the user's namespace. It ignores errors: the
 // command meets them again, and knows whether it can do without KICK's settings.
-func Locate(ctx context.Context, reader client.Reader, users string) string {
+func FindNamespace(ctx context.Context, reader client.Reader, userNamespace string) string {
 	var best *Manager
 	// Few users may list the whole cluster, and that list is the most expensive.
-	for _, namespace := range []string{defaultNamespace, users, metav1.NamespaceAll} {
+	for _, namespace := range []string{defaultNamespace, userNamespace, metav1.NamespaceAll} {
 		managers, _ := managersIn(ctx, reader, namespace)
 		for _, m := range managers {
-			if best == nil || m.rank(users) < best.rank(users) {
+			if best == nil || m.rank(userNamespace) < best.rank(userNamespace) {
 				best = m
 			}
 		}
-		if best != nil && best.rank(users) == 0 {
+		if best != nil && best.rank(userNamespace) == 0 {
 			break
 		}
 	}
@@ -91,7 +91,7 @@ func (m *Manager) rank(namespace string) int {
 	switch {
 	case !m.Watches(namespace) && m.Deployment.Namespace != namespace:
 		return 2
-	case !m.Runs():
+	case !m.Ready():
 		return 1
 	default:
 		return 0
@@ -106,8 +106,8 @@ func (m *Manager) Argument(name string) string {
 	return m.arguments[name]
 }
 
-// Runs reports whether a replica of KICK is ready.
-func (m *Manager) Runs() bool { return m != nil && m.Deployment.Status.ReadyReplicas > 0 }
+// Ready reports whether a replica of KICK is ready.
+func (m *Manager) Ready() bool { return m != nil && m.Deployment.Status.ReadyReplicas > 0 }
 
 func (m *Manager) list(name string) []string {
 	if m.Argument(name) == "" {
@@ -131,8 +131,8 @@ func NotWatched(namespace string) error {
 		namespace)
 }
 
-// PolicyReaderRemedy says how a user gets to read ClusterKickPolicies. The chart gives roles and Deployment the same prefix.
-func (m *Manager) PolicyReaderRemedy() string {
+// PolicyReaderHint says how a user gets to read ClusterKickPolicies. The chart gives roles and Deployment the same prefix.
+func (m *Manager) PolicyReaderHint() string {
 	role := "kick-cluster-view (the default name; you do not need the role if KICK is installed with watchNamespaces)"
 	if m != nil {
 		role = m.Deployment.Name + "-cluster-view"
@@ -157,13 +157,13 @@ func (m *Manager) WithoutSecrets() bool { return m.Argument("follow-secrets") ==
 
 // GitOps says where the objects of Argo CD and Flux are.
 func (m *Manager) GitOps() owner.Options {
-	planes := []string{owner.DefaultArgoCDNamespace}
+	argoCDNamespaces := []string{owner.DefaultArgoCDNamespace}
 	if m != nil {
-		if _, said := m.arguments["argocd-namespaces"]; said {
-			planes = m.list("argocd-namespaces") // The chart may say that there are none.
+		if _, set := m.arguments["argocd-namespaces"]; set {
+			argoCDNamespaces = m.list("argocd-namespaces") // The chart may say that there are none.
 		}
 	}
 	return owner.Options{
-		Namespaces: m.Watched(), ArgoCDNamespaces: planes, LocalDestinations: m.list("argocd-local-destinations"),
+		Namespaces: m.Watched(), ArgoCDNamespaces: argoCDNamespaces, LocalDestinations: m.list("argocd-local-destinations"),
 	}
 }

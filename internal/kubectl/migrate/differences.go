@@ -17,23 +17,23 @@ type difference struct {
 	names []string
 }
 
-var quoted = regexp.MustCompile(`"(\\.|[^"\\])*"`)
+var quotedValuePattern = regexp.MustCompile(`"(\\.|[^"\\])*"`)
 
-// say records a difference. Texts that differ only in a quoted value are of one kind, and the first stands for all.
-func (m *Migration) say(name, text string) {
-	kind := quoted.ReplaceAllString(text, "")
-	if m.kinds[kind] == nil {
-		m.kinds[kind] = &difference{text: text}
-		m.differences = append(m.differences, m.kinds[kind])
+// addDifference records a difference. Texts that differ only in a quoted value are of one kind, and the first stands for all.
+func (m *Migration) addDifference(name, text string) {
+	kind := quotedValuePattern.ReplaceAllString(text, "")
+	if m.differencesByKind[kind] == nil {
+		m.differencesByKind[kind] = &difference{text: text}
+		m.differences = append(m.differences, m.differencesByKind[kind])
 	}
-	if d := m.kinds[kind]; !slices.Contains(d.names, name) {
+	if d := m.differencesByKind[kind]; !slices.Contains(d.names, name) {
 		d.names = append(d.names, name)
 	}
 }
 
-func (m *Migration) sayIf(applies bool, w Workload, text string) {
+func (m *Migration) addDifferenceIf(applies bool, w Workload, text string) {
 	if applies {
-		m.say(w.located(), text)
+		m.addDifference(w.qualifiedName(), text)
 	}
 }
 
@@ -42,24 +42,24 @@ func (m *Migration) compare() {
 	for i := range m.Reloaders {
 		r := &m.Reloaders[i]
 		for _, note := range r.notes {
-			m.say("Reloader in "+r.Namespace, note)
+			m.addDifference("Reloader in "+r.Namespace, note)
 		}
-		if !r.first {
-			m.say("Reloader in "+r.Namespace, "may be version 2. This list of differences is verified only for version 1.")
+		if !r.isV1 {
+			m.addDifference("Reloader in "+r.Namespace, "may be version 2. This list of differences is verified only for version 1.")
 		}
 		if r.flags["webhook-url"] != "" {
-			m.say("Reloader in "+r.Namespace, "calls a webhook instead of restarting workloads (--webhook-url), "+
+			m.addDifference("Reloader in "+r.Namespace, "calls a webhook instead of restarting workloads (--webhook-url), "+
 				"so no policy replaces it. KICK will not make these calls.")
-		} else if r.on("alert-on-reload") {
+		} else if r.enabled("alert-on-reload") {
 			m.alerts = true
 		}
 	}
 	if m.WithoutSecrets {
-		m.say("all workloads", policy.SecretsNotFollowed+", so changes to Secrets restart nothing. Set followSecrets to true.")
+		m.addDifference("all workloads", policy.SecretsNotFollowed+", so changes to Secrets restart nothing. Set followSecrets to true.")
 	}
 	for _, w := range m.Workloads {
 		if slices.ContainsFunc(m.Reloaders, func(r Reloader) bool { return r.HasPaused(w) }) {
-			m.before = append(m.before, fmt.Sprintf("kubectl rollout resume %s -n %s   # Reloader has paused it", w, w.Namespace))
+			m.setupCommands = append(m.setupCommands, fmt.Sprintf("kubectl rollout resume %s -n %s   # Reloader has paused it", w, w.Namespace))
 		}
 		m.compareReloader(w)
 		m.compareWave(w)
@@ -72,71 +72,71 @@ func (m *Migration) compareReloader(w Workload) {
 	i := slices.IndexFunc(m.Reloaders, func(r Reloader) bool { return r.Restarts(w, namespace) })
 	restarts := i >= 0
 	if !restarts {
-		i = max(0, slices.IndexFunc(m.Reloaders, func(r Reloader) bool { return r.whyIgnored(w, namespace) == "" }))
+		i = max(0, slices.IndexFunc(m.Reloaders, func(r Reloader) bool { return r.ignoreReason(w, namespace) == "" }))
 	}
 	r := &m.Reloaders[i]
-	asked := r.triggers(w).Asked()
-	if reason := r.whyIgnored(w, namespace); reason != "" {
-		m.sayIf(asked, w, "annotated, but Reloader "+reason+", so KICK does not restart these workloads either.")
+	annotated := r.triggers(w).Enabled()
+	if reason := r.ignoreReason(w, namespace); reason != "" {
+		m.addDifferenceIf(annotated, w, "annotated, but Reloader "+reason+", so KICK does not restart these workloads either.")
 		return
 	}
-	for _, complaint := range r.Misread(w.annotated()) {
-		m.say(w.located(), complaint)
+	for _, warning := range r.Mistakes(w.annotated()) {
+		m.addDifference(w.qualifiedName(), warning)
 	}
-	m.sayIf(!r.first && r.ambiguous(w), w, `KICK reads annotations as Reloader 1 does. To be safe with version 2, `+
+	m.addDifferenceIf(!r.isV1 && r.ambiguous(w), w, `KICK reads annotations as Reloader 1 does. To be safe with version 2, `+
 		`write only "true" or "false", and put exclusions next to the auto annotation.`)
-	itself := w.Namespace == m.Reserved && w.Labels["app.kubernetes.io/name"] == "kick"
-	if idle := !asked && len(w.Consumes) == 0; !restarts || idle || itself || !m.reaches(w) {
+	isKick := w.Namespace == m.KickNamespace && w.Labels["app.kubernetes.io/name"] == "kick"
+	if idle := !annotated && len(w.Consumes) == 0; !restarts || idle || isKick || !m.checkSupported(w) {
 		return
 	}
-	m.sayIf(r.on("reload-on-delete"), w, deletions)
-	m.sayIf(!r.on("reload-on-create"), w,
+	m.addDifferenceIf(r.enabled("reload-on-delete"), w, deletionsMessage)
+	m.addDifferenceIf(!r.enabled("reload-on-create"), w,
 		"KICK also restarts when a Secret or ConfigMap is created, such as an optional Secret. "+
 			"To exclude one, label it kick.dev/ignore=true.")
-	_, pauses := r.pause(w)
-	m.sayIf(pauses && m.honors, w,
+	_, pauses := r.pausePeriod(w)
+	m.addDifferenceIf(pauses && m.honors, w,
 		"KICK ignores Reloader's pause-period annotation, and restarts sooner. To keep the delay, select these "+
 			"workloads with a copy of the policy that sets restart.quietPeriod and restart.maxQuiet to that period.")
 	if w.Kind == string(v1alpha1.ArgoRollout) {
-		m.sayIf(w.Downtime, w, downtime)
-		m.sayIf(w.Staged && w.Annotations[r.RolloutStrategy] != "restart", w, skippedSteps)
-		m.sayIf(w.Referenced != "", w, "unlike Reloader, KICK also reads the Pod template that workloadRef references. To opt out, set "+
+		m.addDifferenceIf(w.Downtime, w, downtimeMessage)
+		m.addDifferenceIf(w.Progressive && w.Annotations[r.RolloutStrategy] != "restart", w, skippedStepsMessage)
+		m.addDifferenceIf(w.ReferencedDeployment != "", w, "unlike Reloader, KICK also reads the Pod template that workloadRef references. To opt out, set "+
 			r.Auto+" to false on the Rollout.")
 	}
 }
 
 const (
-	deletions = "KICK does not restart a workload when its Secret or ConfigMap is deleted. Run kubectl kick restart after a deletion."
-	downtime  = "each restart causes downtime, because Argo Rollouts evicts all Pods before it starts new Pods. " +
+	deletionsMessage = "KICK does not restart a workload when its Secret or ConfigMap is deleted. Run kubectl kick restart after a deletion."
+	downtimeMessage  = "each restart causes downtime, because Argo Rollouts evicts all Pods before it starts new Pods. " +
 		"To avoid downtime, run at least two replicas, and keep maxUnavailable below the number of replicas."
-	skippedSteps = "Reloader sends a change through the canary steps or the blue-green preview. KICK sets spec.restartAt, " +
+	skippedStepsMessage = "Reloader sends a change through the canary steps or the blue-green preview. KICK sets spec.restartAt, " +
 		"which skips both.  " +
 		"To keep the steps or the preview, give the Secret or ConfigMap a new name for each change."
-	acceptedDowntime = "restart.downtime: Accept lets KICK evict all Pods of a Rollout at the same time, which causes downtime. " +
+	acceptedDowntimeMessage = "restart.downtime: Accept lets KICK evict all Pods of a Rollout at the same time, which causes downtime. " +
 		"This also applies to Rollouts that you later add or scale down to one replica. By default, Reloader starts new Pods first. " +
 		"Without this setting, KICK does not restart such Rollouts, and they keep the old values."
 )
 
-// reaches reports whether a printed policy can restart a workload, and says why not.
-func (m *Migration) reaches(w Workload) bool {
-	why := unsupported[w.Kind]
+// checkSupported reports whether a printed policy can restart a workload, and says why not.
+func (m *Migration) checkSupported(w Workload) bool {
+	why := unsupportedKinds[w.Kind]
 	switch {
 	case w.Kind == string(v1alpha1.ArgoRollout) && !m.honors:
 		why = "these policies do not restart Argo Rollouts. To include them, run kubectl kick migrate --honor."
 	case !m.manages(w.Namespace):
 		why = "KICK does not manage workloads in its own namespace, or in namespaces that it does not watch. " +
 			"Move these workloads, or restart them yourself."
-	case w.runBy != nil && m.honors && slices.ContainsFunc(m.Reloaders, func(r Reloader) bool { return r.Restarts(*w.runBy, nil) }):
+	case w.referencedBy != nil && m.honors && slices.ContainsFunc(m.Reloaders, func(r Reloader) bool { return r.Restarts(*w.referencedBy, nil) }):
 		return false
-	case w.runBy != nil:
+	case w.referencedBy != nil:
 		why = "KICK never restarts a Deployment that an Argo Rollout references with workloadRef. " +
 			"Annotate the Rollout, and run kubectl kick migrate --honor again."
 	}
-	m.sayIf(why != "", w, why)
+	m.addDifferenceIf(why != "", w, why)
 	return why == ""
 }
 
-var unsupported = map[string]string{
+var unsupportedKinds = map[string]string{
 	"CronJob": "KICK does not trigger CronJobs. The next scheduled run has the new value. To start a run now, " +
 		"use kubectl create job --from=cronjob/NAME.",
 	"Job":              "KICK does not run a Job again. After a change, delete the Job and create it again.",
@@ -145,31 +145,31 @@ var unsupported = map[string]string{
 
 // ambiguous reports whether the annotations rely on the lenient reading of Reloader 1.
 func (r *Reloader) ambiguous(w Workload) bool {
-	loose := func(name string) bool {
+	nonBoolean := func(name string) bool {
 		plain := []string{"", "true", "false"}
 		return !slices.Contains(plain, w.Annotations[name]) || !slices.Contains(plain, w.TemplateAnnotations[name])
 	}
 	excludes := has(w.Annotations, r.SecretExclude) || has(w.Annotations, r.ConfigMapExclude)
-	apart := excludes && r.Triggers(foreign.Annotated{Pod: w.TemplateAnnotations}, false).Asked()
-	return apart || slices.ContainsFunc([]string{r.Auto, r.SecretAuto, r.ConfigMapAuto, r.ClassAuto}, loose)
+	splitAnnotations := excludes && r.Triggers(foreign.WorkloadAnnotations{PodTemplate: w.TemplateAnnotations}, false).Enabled()
+	return splitAnnotations || slices.ContainsFunc([]string{r.Auto, r.SecretAuto, r.ConfigMapAuto, r.ClassAuto}, nonBoolean)
 }
 
 func (m *Migration) compareWave(w Workload) {
-	for _, complaint := range foreign.UnhonouredOfWave(w.annotated()) {
-		m.say(w.located(), complaint)
+	for _, warning := range foreign.WaveWarnings(w.annotated()) {
+		m.addDifference(w.qualifiedName(), warning)
 	}
-	m.sayIf(has(w.Annotations, foreign.WaveStopped), w,
+	m.addDifferenceIf(has(w.Annotations, foreign.WaveSchedulingDisabled), w,
 		"Wave blocks the scheduling of new Pods, because a Secret or ConfigMap is missing. "+
 			"Before you uninstall Wave, create the missing object, or restore schedulerName in the Pod template.")
-	if w.Waved() && m.reaches(w) {
-		m.say(w.located(), deletions)
+	if w.RestartedByWave() && m.checkSupported(w) {
+		m.addDifference(w.qualifiedName(), deletionsMessage)
 		extras := strings.TrimSpace(w.Annotations[foreign.WaveSecrets] + w.Annotations[foreign.WaveConfigMaps])
-		m.sayIf(extras != "" && !m.honors, w, fewerSources)
+		m.addDifferenceIf(extras != "" && !m.honors, w, uncoveredSourcesMessage)
 	}
 }
 
-// always are the differences that concern every workload.
-var always = []string{
+// generalDifferences are the differences that concern every workload.
+var generalDifferences = []string{
 	"KICK does not restart immediately. By default it waits until nothing has changed for 5s, leaves 30s between two restarts of a " +
 		"workload, and waits for running rollouts, Helm upgrades and PodDisruptionBudgets (see kubectl explain kickpolicy.spec.restart). " +
 		"It restarts at most 50 workloads at a time " +
@@ -179,8 +179,8 @@ var always = []string{
 	"While both tools run, a change may restart a workload twice. Set restart.quietPeriod: 30s during that time.",
 }
 
-// notification is printed as a comment, because it needs a namespace and a Secret.
-const notification = `# To replace Reloader's alerts (ALERT_ON_RELOAD), set the chart values notifications.allowedHosts and
+// notificationExample is printed as a comment, because it needs a namespace and a Secret.
+const notificationExample = `# To replace Reloader's alerts (ALERT_ON_RELOAD), set the chart values notifications.allowedHosts and
 # clusterName. Per namespace, put the URL in a Secret team-chat (key url, label kick.dev/notification=true) and apply:
 #   apiVersion: kick.dev/v1alpha1
 #   kind: KickNotification

@@ -13,91 +13,91 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// Honoring makes a policy for each tool that honours its annotations as they stand: for the cluster if that may have one, otherwise
+// ByAnnotations makes a policy for each tool that honours its annotations as they stand: for the cluster if that may have one, otherwise
 // for each namespace.
-func Honoring(c Cluster) *Migration {
-	m := begin(c, true)
-	waved := slices.ContainsFunc(m.Workloads, Workload.Waved)
+func ByAnnotations(c Cluster) *Migration {
+	m := newMigration(c, true)
+	usesWave := slices.ContainsFunc(m.Workloads, Workload.RestartedByWave)
 	for i := range m.Reloaders {
 		r := &m.Reloaders[i]
 		restarts := func(w Workload) bool { return r.Restarts(w, m.Namespaces[w.Namespace]) }
-		onlyWave := waved && len(c.Reloaders) == 0 && !slices.ContainsFunc(m.Workloads, restarts)
+		onlyWave := usesWave && len(c.Reloaders) == 0 && !slices.ContainsFunc(m.Workloads, restarts)
 		if r.flags["webhook-url"] == "" && !onlyWave {
-			m.honor(m.specOf(r), m.namespacesOf(r), restarts)
+			m.addHonorPolicies(m.specOf(r), m.namespacesOf(r), restarts)
 		}
 	}
-	if waved {
-		spec := terms{keys: true}.spec()
+	if usesWave {
+		spec := policyOptions{keyGranularity: true}.spec()
 		spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Wave}
-		m.honor(spec, metav1.LabelSelector{}, Workload.Waved)
+		m.addHonorPolicies(spec, metav1.LabelSelector{}, Workload.RestartedByWave)
 	}
 	return m
 }
 
-func (m *Migration) honor(spec v1alpha1.KickPolicySpec, namespaces metav1.LabelSelector, restarts func(Workload) bool) {
-	if m.Whole {
-		m.add(printed{spec: spec, namespaces: &namespaces})
+func (m *Migration) addHonorPolicies(spec v1alpha1.KickPolicySpec, namespaces metav1.LabelSelector, restarts func(Workload) bool) {
+	if m.ClusterWide {
+		m.addPolicy(generatedPolicy{spec: spec, namespaces: &namespaces})
 		return
 	}
 	for name, all := range m.byNamespace() {
-		covers := slices.DeleteFunc(all, func(w Workload) bool { return !restarts(w) || unsupported[w.Kind] != "" })
+		covers := slices.DeleteFunc(all, func(w Workload) bool { return !restarts(w) || unsupportedKinds[w.Kind] != "" })
 		if len(covers) > 0 && m.manages(name) {
-			m.add(printed{namespace: name, spec: spec, covers: covers})
+			m.addPolicy(generatedPolicy{namespace: name, spec: spec, workloads: covers})
 		}
 	}
 }
 
 // specOf takes over the flags of a Reloader.
 func (m *Migration) specOf(r *Reloader) v1alpha1.KickPolicySpec {
-	spec, usual := r.terms().spec(), foreign.Usual()
+	spec, defaults := r.policyOptions().spec(), foreign.DefaultReloaderAnnotations()
 	spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader}
-	if r.on("auto-reload-all") || r.Names != usual {
+	if r.enabled("auto-reload-all") || r.ReloaderAnnotations != defaults {
 		spec.Discovery.Reloader = &v1alpha1.ReloaderSettings{
-			AutoReloadAll: r.on("auto-reload-all"), Annotations: map[string]v1alpha1.AnnotationName{},
+			AutoReloadAll: r.enabled("auto-reload-all"), Annotations: map[string]v1alpha1.AnnotationName{},
 		}
 	}
-	for _, s := range settingsOf(&usual) {
+	for _, s := range settingsOf(&defaults) {
 		if name := r.flags[s.flag]; s.name != nil && name != "" && name != *s.name {
 			spec.Discovery.Reloader.Annotations[*s.name] = v1alpha1.AnnotationName(name)
 		}
 	}
-	if r.on("is-Argo-Rollouts") {
+	if r.enabled("is-Argo-Rollouts") {
 		spec.Discovery.Kinds = append(slices.Clone(policy.KindsOf(&spec.Discovery)), v1alpha1.ArgoRollout)
 		spec.Restart.Downtime = v1alpha1.DowntimeAccept
-		m.enable("argoRollouts")
+		m.enableIntegration("argoRollouts")
 	}
-	if r.on("enable-csi-integration") {
+	if r.enabled("enable-csi-integration") {
 		spec.Discovery.SecretsStoreCSI = v1alpha1.SourcesFollow
-		m.enable("secretsStoreCSI")
+		m.enableIntegration("secretsStoreCSI")
 	}
 	return spec
 }
 
-func (m *Migration) enable(integration string) {
-	command := "helm upgrade " + cmp.Or(m.Release, "kick") + " kick-*.tgz --namespace " + cmp.Or(m.Reserved, "kick-system") +
+func (m *Migration) enableIntegration(integration string) {
+	command := "helm upgrade " + cmp.Or(m.Release, "kick") + " kick-*.tgz --namespace " + cmp.Or(m.KickNamespace, "kick-system") +
 		" --reset-then-reuse-values --set " + integration + ".enabled=true"
-	if !slices.Contains(m.before, command) {
-		m.before = append(m.before, command)
+	if !slices.Contains(m.setupCommands, command) {
+		m.setupCommands = append(m.setupCommands, command)
 	}
 }
 
 // namespacesOf selects the namespaces of a Reloader. Confined Reloaders with equal settings share a policy.
 func (m *Migration) namespacesOf(r *Reloader) metav1.LabelSelector {
-	if r.only == nil {
-		return r.namespacesBut(nil)
+	if r.watchedNamespaces == nil {
+		return r.namespaceSelectorExcluding(nil)
 	}
 	var only []string
 	for i := range m.Reloaders {
 		if other := &m.Reloaders[i]; other.flags["webhook-url"] == "" && reflect.DeepEqual(m.specOf(other), m.specOf(r)) {
-			only = append(only, other.only...)
+			only = append(only, other.watchedNamespaces...)
 		}
 	}
 	slices.Sort(only)
 	return requirement(corev1.LabelMetadataName, metav1.LabelSelectorOpIn, slices.Compact(only))
 }
 
-// namespacesBut selects the namespaces of a Reloader that is not confined, without further ones.
-func (r *Reloader) namespacesBut(names []string) (selector metav1.LabelSelector) {
+// namespaceSelectorExcluding selects the namespaces of a Reloader that is not confined, without further ones.
+func (r *Reloader) namespaceSelectorExcluding(names []string) (selector metav1.LabelSelector) {
 	if own, _ := labelSelector(r.namespaces); own != nil {
 		selector = *own
 	}

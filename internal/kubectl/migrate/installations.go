@@ -14,17 +14,17 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Info is the ConfigMap in which each Reloader publishes its settings. An uninstall leaves it behind.
-const Info = "reloader-meta-info"
+// MetaInfoConfigMap is the ConfigMap in which each Reloader publishes its settings. An uninstall leaves it behind.
+const MetaInfoConfigMap = "reloader-meta-info"
 
-// hidden replaces a value that cannot be read or must not be shown. It looks like a reference that Kubernetes has not resolved.
-const hidden = "$(?)"
+// redacted replaces a value that cannot be read or must not be shown. It looks like a reference that Kubernetes has not resolved.
+const redacted = "$(?)"
 
 var (
-	reloaderImage = regexp.MustCompile(`(^|/)(stakater-)?reloader([:@][^/]*)?$`)
-	waveImage     = regexp.MustCompile(`(^|/)(wave-k8s|pusher)/wave([:@][^/]*)?$`)
-	firstVersion  = regexp.MustCompile(`:([a-zA-Z]+-)?v?[01]\.[^/]*$`)
-	reference     = regexp.MustCompile(`\$\([^)]+\)`)
+	reloaderImage       = regexp.MustCompile(`(^|/)(stakater-)?reloader([:@][^/]*)?$`)
+	waveImage           = regexp.MustCompile(`(^|/)(wave-k8s|pusher)/wave([:@][^/]*)?$`)
+	v1TagPattern        = regexp.MustCompile(`:([a-zA-Z]+-)?v?[01]\.[^/]*$`)
+	envReferencePattern = regexp.MustCompile(`\$\([^)]+\)`)
 )
 
 // IsWave reports whether a Deployment runs Wave.
@@ -52,15 +52,15 @@ func Find(ctx context.Context, reader client.Reader, infos []corev1.ConfigMap, d
 			continue
 		}
 		container := &deployment.Spec.Template.Spec.Containers[max(index, 0)]
-		r.Deployment, r.first = deployment, firstVersion.MatchString(container.Image)
+		r.Deployment, r.isV1 = deployment, v1TagPattern.MatchString(container.Image)
 		if ptr.Deref(deployment.Spec.Replicas, 1) == 0 {
-			r.note("is scaled to zero. The policies restart the workloads that Reloader would restart if it were running.")
+			r.addNote("is scaled to zero. The policies restart the workloads that Reloader would restart if it were running.")
 		}
 		if info >= 0 {
-			r.readPublished(infos[info].Data)
+			r.readMetaInfo(infos[info].Data)
 		}
 		r.readContainer(container, r.environment(ctx, reader, container))
-		found = append(found, r.settled())
+		found = append(found, r.complete())
 	}
 	if complete && len(found) > 0 {
 		return found
@@ -68,13 +68,13 @@ func Find(ctx context.Context, reader client.Reader, infos []corev1.ConfigMap, d
 	for i := range infos {
 		if r := newReloader(infos[i].Namespace); !slices.ContainsFunc(found, func(o Reloader) bool { return o.Namespace == r.Namespace }) {
 			if complete {
-				r.note("is uninstalled. These policies are based on its leftover ConfigMap %s, which may be outdated.", Info)
+				r.addNote("is uninstalled. These policies are based on its leftover ConfigMap %s, which may be outdated.", MetaInfoConfigMap)
 			} else {
-				r.note("only its ConfigMap %s was found, because you do not have permission to list its Deployment. "+
-					"Reloader may be uninstalled, or may watch fewer namespaces.", Info)
+				r.addNote("only its ConfigMap %s was found, because you do not have permission to list its Deployment. "+
+					"Reloader may be uninstalled, or may watch fewer namespaces.", MetaInfoConfigMap)
 			}
-			r.readPublished(infos[i].Data)
-			found = append(found, r.settled())
+			r.readMetaInfo(infos[i].Data)
+			found = append(found, r.complete())
 		}
 	}
 	return found
@@ -88,7 +88,7 @@ func (r *Reloader) environment(ctx context.Context, reader client.Reader, contai
 			err = client.IgnoreNotFound(err)
 		}
 		if err != nil {
-			r.note("takes environment variables from the %s %s, which could not be read. Check that object for settings and for "+
+			r.addNote("takes environment variables from the %s %s, which could not be read. Check that object for settings and for "+
 				"ALERT_ON_RELOAD.", kind, name)
 			return nil
 		}
@@ -116,12 +116,12 @@ func (r *Reloader) environment(ctx context.Context, reader client.Reader, contai
 		case from.ConfigMapKeyRef != nil:
 			data, key = read("ConfigMap", from.ConfigMapKeyRef.Name, from.ConfigMapKeyRef.Optional), from.ConfigMapKeyRef.Key
 		case from.FieldRef != nil:
-			data, key = map[string]string{from.FieldRef.FieldPath: hidden, "metadata.namespace": r.Namespace}, from.FieldRef.FieldPath
+			data, key = map[string]string{from.FieldRef.FieldPath: redacted, "metadata.namespace": r.Namespace}, from.FieldRef.FieldPath
 		}
 		if value, set := data[key]; set {
 			env[variable.Name] = value
 		} else if data == nil {
-			env[variable.Name] = hidden
+			env[variable.Name] = redacted
 		}
 	}
 	return env
@@ -134,7 +134,7 @@ func readSource(ctx context.Context, reader client.Reader, kind string, key clie
 	maps.Copy(data, configMap.Data)
 	for name, value := range secret.Data {
 		if _, err := strconv.ParseBool(string(value)); err != nil && len(value) > 0 {
-			value = []byte(hidden)
+			value = []byte(redacted)
 		}
 		data[name] = string(value)
 	}
@@ -142,10 +142,10 @@ func readSource(ctx context.Context, reader client.Reader, kind string, key clie
 }
 
 func expand(text string, env map[string]string) string {
-	return reference.ReplaceAllStringFunc(text, func(name string) string {
+	return envReferencePattern.ReplaceAllStringFunc(text, func(name string) string {
 		if value, set := env[name[2:len(name)-1]]; set {
 			return value
 		}
-		return hidden
+		return redacted
 	})
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 )
 
-const one, two = "ghcr.io/stakater/reloader:v1.4.25", "ghcr.io/stakater/reloader:v2.0.0"
+const imageV1, imageV2 = "ghcr.io/stakater/reloader:v1.4.25", "ghcr.io/stakater/reloader:v2.0.0"
 
 // installation is a Reloader in a cluster. It has no Deployment without an image.
 type installation struct {
@@ -52,47 +52,47 @@ func TestReloaderIsReadAsItRuns(t *testing.T) {
 		installation
 		says, omits string
 	}{
-		"arguments":        {installation{image: one, args: args{"--log-level", "info", "--auto-reload-all", "--enable-ha"}}, all, "does not know"},
-		"a shell":          {installation{image: one, args: args{"sh", "-c", "/manager --auto-reload-all"}}, all, ""},
-		"a repeated list":  {installation{image: one, args: args{"--namespaces=a", "--namespaces", "b,c"}}, "In, values: [a, b, c]", ""},
-		"a quoted list":    {installation{image: one, args: args{`--namespace-selector="team:*,stage=live"`}}, "key: team, operator: Exists", ""},
-		"another name":     {installation{image: one, args: args{"--auto-annotation", "acme.com/auto"}}, auto + ": acme.com/auto", ""},
-		"one kind":         {installation{image: one, args: args{"--resources-to-ignore=secrets"}}, "sourceKinds: [ConfigMap]", ""},
-		"an unknown flag":  {installation{image: one, args: args{"--shiny", "private", "--auto-reload-all"}}, "do not include them: --shiny.", ""},
-		"a bad selector":   {installation{image: one, args: args{"--namespace-selector=a b", "--auto-reload-all"}}, all, ""},
-		"a bad name":       {installation{image: one, args: args{"--auto-annotation=a b"}}, "--auto-annotation", "annotations: {"},
-		"the environment":  {installation{image: two, env: everything}, all, ""},
-		"which 1 ignores":  {installation{image: one, env: everything}, "", all},
-		"below arguments":  {installation{image: two, env: everything, args: args{"--auto-reload-all=false"}}, "", all},
-		"from a ConfigMap": {installation{image: two, from: []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: own}}}}, all, ""},
-		"alerts in a Secret": {installation{image: one, from: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: own}}}},
+		"arguments":        {installation{image: imageV1, args: args{"--log-level", "info", "--auto-reload-all", "--enable-ha"}}, all, "does not know"},
+		"a shell":          {installation{image: imageV1, args: args{"sh", "-c", "/manager --auto-reload-all"}}, all, ""},
+		"a repeated list":  {installation{image: imageV1, args: args{"--namespaces=a", "--namespaces", "b,c"}}, "In, values: [a, b, c]", ""},
+		"a quoted list":    {installation{image: imageV1, args: args{`--namespace-selector="team:*,stage=live"`}}, "key: team, operator: Exists", ""},
+		"another name":     {installation{image: imageV1, args: args{"--auto-annotation", "acme.com/auto"}}, auto + ": acme.com/auto", ""},
+		"one kind":         {installation{image: imageV1, args: args{"--resources-to-ignore=secrets"}}, "sourceKinds: [ConfigMap]", ""},
+		"an unknown flag":  {installation{image: imageV1, args: args{"--shiny", "private", "--auto-reload-all"}}, "do not include them: --shiny.", ""},
+		"a bad selector":   {installation{image: imageV1, args: args{"--namespace-selector=a b", "--auto-reload-all"}}, all, ""},
+		"a bad name":       {installation{image: imageV1, args: args{"--auto-annotation=a b"}}, "--auto-annotation", "annotations: {"},
+		"the environment":  {installation{image: imageV2, env: everything}, all, ""},
+		"which 1 ignores":  {installation{image: imageV1, env: everything}, "", all},
+		"below arguments":  {installation{image: imageV2, env: everything, args: args{"--auto-reload-all=false"}}, "", all},
+		"from a ConfigMap": {installation{image: imageV2, from: []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: own}}}}, all, ""},
+		"alerts in a Secret": {installation{image: imageV1, from: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: own}}}},
 			"kind: KickNotification", ""},
-		"an unreadable Secret": {installation{image: one, from: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: missing}}}},
+		"an unreadable Secret": {installation{image: imageV1, from: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: missing}}}},
 			"the Secret missing, which could not be read", ""},
-		"a reference": {installation{image: one, args: args{"--namespaces-to-ignore=$(SKIP)"}, env: variable("SKIP", corev1.EnvVarSource{
+		"a reference": {installation{image: imageV1, args: args{"--namespaces-to-ignore=$(SKIP)"}, env: variable("SKIP", corev1.EnvVarSource{
 			ConfigMapKeyRef: &corev1.ConfigMapKeySelector{LocalObjectReference: own, Key: "skipped"},
 		})}, "NotIn, values: [lab]", ""},
-		"a value in a Secret":   {installation{image: two, env: variable("NAMESPACES_TO_IGNORE", private)}, "takes --namespaces-to-ignore from a Secret", ""},
-		"a webhook in a Secret": {installation{image: two, env: variable("WEBHOOK_URL", private)}, "instead of restarting workloads (--webhook-url)", "kind:"},
-		"its own namespace": {installation{image: one, env: variable("KUBERNETES_NAMESPACE", corev1.EnvVarSource{
+		"a value in a Secret":   {installation{image: imageV2, env: variable("NAMESPACES_TO_IGNORE", private)}, "takes --namespaces-to-ignore from a Secret", ""},
+		"a webhook in a Secret": {installation{image: imageV2, env: variable("WEBHOOK_URL", private)}, "instead of restarting workloads (--webhook-url)", "kind:"},
+		"its own namespace": {installation{image: imageV1, env: variable("KUBERNETES_NAMESPACE", corev1.EnvVarSource{
 			FieldRef: &corev1.ObjectFieldSelector{FieldPath: "metadata.namespace"},
 		})}, "In, values: [tools]", ""},
-		"published by version 2": {installation{image: two, info: set{"config": `{"autoReloadAll": true, "annotations": {"auto": "acme.com/auto"},
+		"published by version 2": {installation{image: imageV2, info: set{"config": `{"autoReloadAll": true, "annotations": {"auto": "acme.com/auto"},
 			"alerting": {"webhookUrl": "private"}}`}}, auto + ": acme.com/auto}, " + all, "does not know"},
-		"an unknown published key": {installation{image: two, info: set{"config": `{"shiny": {"on": true}, "dull": false}`}}, "do not include them: shiny.on.", ""},
-		"published, but broken":    {installation{image: two, env: everything, info: set{"config": "{"}}, all, ""},
+		"an unknown published key": {installation{image: imageV2, info: set{"config": `{"shiny": {"on": true}, "dull": false}`}}, "do not include them: shiny.on.", ""},
+		"published, but broken":    {installation{image: imageV2, env: everything, info: set{"config": "{"}}, all, ""},
 		"under another image": {installation{image: "mirror/tool", args: args{"--auto-reload-all"}, info: set{
 			"reloaderOptions": "{}", "deploymentInfo": `{"name": "reloader"}`,
 		}}, all, "uninstalled"},
 		"leftovers": {installation{info: set{"reloaderOptions": `{"autoReloadAll": true}`}}, "Reloader in tools: is uninstalled", ""},
-		"leftovers of another": {installation{image: one, info: set{
+		"leftovers of another": {installation{image: imageV1, info: set{
 			"reloaderOptions": `{"autoReloadAll": true}`, "deploymentInfo": `{"name": "former"}`,
 		}}, "", all},
 	} {
-		printed := says(yamlOf(t, migrate.Honoring(migrate.Cluster{Whole: true, Reloaders: tc.find(t)})))
-		unwanted := tc.omits != "" && strings.Contains(printed, tc.omits)
-		if unwanted || !strings.Contains(printed, tc.says) || strings.Contains(printed, "private") {
-			t.Errorf("%s: want %q, and not %q:\n%s", name, tc.says, tc.omits, printed)
+		output := unwrapComments(yamlOf(t, migrate.ByAnnotations(migrate.Cluster{ClusterWide: true, Reloaders: tc.find(t)})))
+		unwanted := tc.omits != "" && strings.Contains(output, tc.omits)
+		if unwanted || !strings.Contains(output, tc.says) || strings.Contains(output, "private") {
+			t.Errorf("%s: want %q, and not %q:\n%s", name, tc.says, tc.omits, output)
 		}
 	}
 }

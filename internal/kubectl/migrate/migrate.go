@@ -30,20 +30,20 @@ type Cluster struct {
 	Namespaces map[string]labels.Set
 	// Policies are the existing policies of both kinds.
 	Policies []v1alpha1.Policy
-	// Whole is true if the migration sees all namespaces and may use a ClusterKickPolicy.
-	Whole bool
-	// Only is the namespace that was read, empty for all. Release is the name of KICK's Helm release, empty if it is unknown.
-	Only, Release string
-	// Reserved is KICK's own namespace, in which it manages nothing. Watches is nil if KICK watches all namespaces.
-	Reserved string
-	Watches  func(namespace string) bool
+	// ClusterWide is true if the migration sees all namespaces and may use a ClusterKickPolicy.
+	ClusterWide bool
+	// OnlyNamespace is the namespace that was read, empty for all. Release is the name of KICK's Helm release, empty if it is unknown.
+	OnlyNamespace, Release string
+	// KickNamespace is KICK's own namespace, in which it manages nothing. Watches is nil if KICK watches all namespaces.
+	KickNamespace string
+	Watches       func(namespace string) bool
 	// WithoutSecrets is true if KICK runs without permission on Secrets.
 	WithoutSecrets bool
 }
 
 func (c Cluster) manages(namespace string) bool {
 	watched := c.Watches == nil || c.Watches(namespace)
-	return watched && namespace != c.Reserved
+	return watched && namespace != c.KickNamespace
 }
 
 // Workload holds the fields that a migration needs. KICK may not support its kind.
@@ -59,11 +59,11 @@ type Workload struct {
 	Consumes []deps.Source
 	// Paused is true for a Deployment whose template is not rolled out.
 	Paused bool
-	// Referenced names the Deployment of a Rollout's workloadRef. That Deployment has the Rollout in runBy.
-	Referenced string
-	runBy      *Workload
+	// ReferencedDeployment names the Deployment of a Rollout's workloadRef. That Deployment has the Rollout in referencedBy.
+	ReferencedDeployment string
+	referencedBy         *Workload
 	// Downtime is true if a restart evicts all Pods of a Rollout at once. Staged is true if it has canary steps or a blue-green strategy.
-	Downtime, Staged bool
+	Downtime, Progressive bool
 }
 
 // WorkloadOf takes the fields from a workload that was read from the API server.
@@ -71,7 +71,7 @@ func WorkloadOf(w *workload.Workload) Workload {
 	return Workload{
 		Namespace: w.Key.Namespace, Kind: string(w.Key.Kind), Name: w.Key.Name, Labels: w.Labels(),
 		Annotations: w.Object().GetAnnotations(), TemplateAnnotations: w.TemplateAnnotations(),
-		Consumes: Consumed(w.PodSpec()), Paused: w.Rollout().Paused,
+		Consumes: Consumed(w.PodSpec()), Paused: w.RolloutState().Paused,
 	}
 }
 
@@ -83,13 +83,15 @@ func (w Workload) restartable() bool {
 	return slices.Contains(policy.KindsOf(&v1alpha1.Discovery{}), v1alpha1.WorkloadKind(w.Kind))
 }
 
-func (w Workload) located() string { return w.Namespace + "/" + w.String() }
+func (w Workload) qualifiedName() string { return w.Namespace + "/" + w.String() }
 
-// Waved reports whether Wave restarts the workload.
-func (w Workload) Waved() bool { return w.restartable() && w.Annotations[foreign.WaveUpdate] == "true" }
+// RestartedByWave reports whether Wave restarts the workload.
+func (w Workload) RestartedByWave() bool {
+	return w.restartable() && w.Annotations[foreign.WaveUpdate] == "true"
+}
 
-func (w Workload) annotated() foreign.Annotated {
-	return foreign.Annotated{Namespace: w.Namespace, Own: w.Annotations, Pod: w.TemplateAnnotations}
+func (w Workload) annotated() foreign.WorkloadAnnotations {
+	return foreign.WorkloadAnnotations{Namespace: w.Namespace, Workload: w.Annotations, PodTemplate: w.TemplateAnnotations}
 }
 
 func has(annotations map[string]string, name string) bool {
@@ -108,32 +110,32 @@ type Migration struct {
 	Cluster
 	// honors is true if the policies go by the annotations. alerts is true if a Reloader sends messages.
 	honors, alerts bool
-	// before are the commands to run first.
-	before      []string
-	differences []*difference
-	kinds       map[string]*difference
-	policies    []printed
+	// setupCommands are the commands to run first.
+	setupCommands     []string
+	differences       []*difference
+	differencesByKind map[string]*difference
+	policies          []generatedPolicy
 }
 
-// begin sorts the workloads, gives each Rollout with a workloadRef the template that it runs, and compares the tools.
-func begin(c Cluster, honors bool) *Migration {
-	byName := func(a, b Workload) int { return cmp.Compare(a.located(), b.located()) }
+// newMigration sorts the workloads, gives each Rollout with a workloadRef the template that it runs, and compares the tools.
+func newMigration(c Cluster, honors bool) *Migration {
+	byName := func(a, b Workload) int { return cmp.Compare(a.qualifiedName(), b.qualifiedName()) }
 	c.Workloads = slices.SortedStableFunc(slices.Values(c.Workloads), byName)
 	for i := range c.Workloads {
-		rollout := &c.Workloads[i]
-		if rollout.Referenced == "" {
+		argoRollout := &c.Workloads[i]
+		if argoRollout.ReferencedDeployment == "" {
 			continue
 		}
-		name := rollout.Namespace + "/deployment/" + rollout.Referenced
-		if j := slices.IndexFunc(c.Workloads, func(w Workload) bool { return w.located() == name }); j >= 0 {
-			rollout.TemplateAnnotations, rollout.Consumes = c.Workloads[j].TemplateAnnotations, c.Workloads[j].Consumes
-			c.Workloads[j].runBy = rollout
+		name := argoRollout.Namespace + "/deployment/" + argoRollout.ReferencedDeployment
+		if j := slices.IndexFunc(c.Workloads, func(w Workload) bool { return w.qualifiedName() == name }); j >= 0 {
+			argoRollout.TemplateAnnotations, argoRollout.Consumes = c.Workloads[j].TemplateAnnotations, c.Workloads[j].Consumes
+			c.Workloads[j].referencedBy = argoRollout
 		}
 	}
 	if len(c.Reloaders) == 0 {
-		c.Reloaders = []Reloader{assumed(c.Workloads)}
+		c.Reloaders = []Reloader{defaultReloader(c.Workloads)}
 	}
-	m := &Migration{Cluster: c, honors: honors, kinds: map[string]*difference{}}
+	m := &Migration{Cluster: c, honors: honors, differencesByKind: map[string]*difference{}}
 	m.compare()
 	return m
 }

@@ -45,7 +45,7 @@ func labelled(key, value string) func(*migrate.Workload) {
 	return func(w *migrate.Workload) { w.Labels = set{key: value} }
 }
 
-func bare(w *migrate.Workload) { w.Labels = nil }
+func withoutLabels(w *migrate.Workload) { w.Labels = nil }
 
 func onTemplate(annotations set) func(*migrate.Workload) {
 	return func(w *migrate.Workload) { w.TemplateAnnotations = annotations }
@@ -55,7 +55,7 @@ func reads(sources ...deps.Source) func(*migrate.Workload) {
 	return func(w *migrate.Workload) { w.Consumes = sources }
 }
 
-func in(namespace string) func(*migrate.Workload) {
+func inNamespace(namespace string) func(*migrate.Workload) {
 	return func(w *migrate.Workload) { w.Namespace = namespace }
 }
 
@@ -65,15 +65,15 @@ func secretNamed(name string) deps.Source { return deps.Source{Kind: v1alpha1.Se
 
 var settings = deps.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}
 
-// published is a running Reloader 1 that has published these options, as JSON.
-func published(t *testing.T, options string) migrate.Reloader {
+// reloaderFromMetaInfo is a running Reloader 1 that has published these options, as JSON.
+func reloaderFromMetaInfo(t *testing.T, options string) migrate.Reloader {
 	t.Helper()
-	return installation{image: one, info: set{"reloaderOptions": options}}.find(t)[0]
+	return installation{image: imageV1, info: set{"reloaderOptions": options}}.find(t)[0]
 }
 
-func written(t *testing.T, c migrate.Cluster) string {
+func migrationYAML(t *testing.T, c migrate.Cluster) string {
 	t.Helper()
-	return yamlOf(t, migrate.Of(c))
+	return yamlOf(t, migrate.ByLabels(c))
 }
 
 func yamlOf(t *testing.T, m *migrate.Migration) string {
@@ -85,16 +85,16 @@ func yamlOf(t *testing.T, m *migrate.Migration) string {
 	return out.String()
 }
 
-// says returns the output with each comment on one line.
-func says(written string) string { return strings.ReplaceAll(written, "\n#   ", " ") }
+// unwrapComments returns the output with each comment on one line.
+func unwrapComments(written string) string { return strings.ReplaceAll(written, "\n#   ", " ") }
 
 var schema = sync.OnceValues(func() (*shape.Schema, error) { return shape.Of("KickPolicy") })
 
 // documents returns the printed policies, which may be the items of a List.
-func documents(t *testing.T, printed string) []string {
+func documents(t *testing.T, output string) []string {
 	t.Helper()
-	found := strings.Split(printed, "---\n")[1:]
-	if !strings.Contains(printed, "\nkind: List\n") {
+	found := strings.Split(output, "---\n")[1:]
+	if !strings.Contains(output, "\nkind: List\n") {
 		return found
 	}
 	var list struct{ Items []json.RawMessage }
@@ -110,7 +110,7 @@ func documents(t *testing.T, printed string) []string {
 
 // selected are the workloads that the printed policies select, labels of printed commands included. Each policy has to be one that
 // KICK admits.
-func selected(t *testing.T, printed string, workloads []migrate.Workload) []string {
+func selected(t *testing.T, output string, workloads []migrate.Workload) []string {
 	t.Helper()
 	shape, err := schema()
 	if err != nil {
@@ -120,11 +120,11 @@ func selected(t *testing.T, printed string, workloads []migrate.Workload) []stri
 	for _, w := range workloads {
 		after := labels.Set{}
 		maps.Copy(after, w.Labels)
-		if _, command, ok := strings.Cut(printed, "kubectl label "+w.String()+" -n "+w.Namespace+" "); ok {
+		if _, command, ok := strings.Cut(output, "kubectl label "+w.String()+" -n "+w.Namespace+" "); ok {
 			key, value, _ := strings.Cut(strings.Fields(command)[0], "=")
 			after[key] = value
 		}
-		for _, document := range documents(t, printed) {
+		for _, document := range documents(t, output) {
 			var object v1alpha1.KickPolicy
 			shaped := map[string]any{}
 			if err := yaml.UnmarshalStrict([]byte(document), &object); err != nil {
@@ -159,7 +159,7 @@ func TestTheOutputOfAMigration(t *testing.T) {
 			workload("Deployment", "web", set{auto: "true"}), workload("Deployment", "api", set{auto: "true"}), workload("StatefulSet", "orders", nil),
 		}},
 		"no label tells them apart": {Workloads: []migrate.Workload{
-			workload("Deployment", "web", set{auto: "true"}, bare), workload("Deployment", "api", nil, bare),
+			workload("Deployment", "web", set{auto: "true"}, withoutLabels), workload("Deployment", "api", nil, withoutLabels),
 		}},
 		"named sources": {
 			Workloads: []migrate.Workload{workload("Deployment", "web", set{secret: "d.*, licence"})},
@@ -185,16 +185,16 @@ func TestTheOutputOfAMigration(t *testing.T) {
 			}},
 		},
 		"whatever is not left out": {
-			Reloaders: []migrate.Reloader{published(t, `{"autoReloadAll": true}`)},
+			Reloaders: []migrate.Reloader{reloaderFromMetaInfo(t, `{"autoReloadAll": true}`)},
 			Workloads: []migrate.Workload{
-				workload("Deployment", "web", nil), workload("Deployment", "api", nil, bare), workload("StatefulSet", "orders", set{auto: "false"}),
+				workload("Deployment", "web", nil), workload("Deployment", "api", nil, withoutLabels), workload("StatefulSet", "orders", set{auto: "false"}),
 			},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			printed := written(t, c)
-			golden.Compare(t, strings.ReplaceAll(name, " ", "-"), printed)
-			selected(t, printed, c.Workloads)
+			output := migrationYAML(t, c)
+			golden.Compare(t, strings.ReplaceAll(name, " ", "-"), output)
+			selected(t, output, c.Workloads)
 		})
 	}
 }

@@ -20,82 +20,82 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// terms are the settings that the workloads of one policy share.
-type terms struct {
-	// rest is true if the policy selects every workload that is not excluded.
-	rest bool
-	// pause is how long changes are collected.
-	pause time.Duration
-	// sources is the dependency selector as text, empty for all sources.
-	sources string
-	// kind is the only kind of source that counts, empty for both.
-	kind v1alpha1.SourceKind
-	// keys is true if only the keys count that a container names, as for Wave.
-	keys bool
+// policyOptions are the settings that the workloads of one policy share.
+type policyOptions struct {
+	// catchAll is true if the policy selects every workload that is not excluded.
+	catchAll bool
+	// pausePeriod is how long changes are collected.
+	pausePeriod time.Duration
+	// dependencySelector is the dependency selector as text, empty for all sources.
+	dependencySelector string
+	// sourceKind is the only kind of source that counts, empty for both.
+	sourceKind v1alpha1.SourceKind
+	// keyGranularity is true if only the keys count that a container names, as for Wave.
+	keyGranularity bool
 }
 
 // compare sorts the catch-all terms last, so that their policy can exclude the workloads of the others.
-func (t terms) compare(other terms) int {
-	if t.rest != other.rest {
-		if t.rest {
+func (t policyOptions) compare(other policyOptions) int {
+	if t.catchAll != other.catchAll {
+		if t.catchAll {
 			return 1
 		}
 		return -1
 	}
-	return cmp.Or(cmp.Compare(t.pause, other.pause), cmp.Compare(fmt.Sprint(t), fmt.Sprint(other)))
+	return cmp.Or(cmp.Compare(t.pausePeriod, other.pausePeriod), cmp.Compare(fmt.Sprint(t), fmt.Sprint(other)))
 }
 
 // spec has no selector of workloads. It trusts the running Pods, and lets kubectl rollout restart pass.
-func (t terms) spec() v1alpha1.KickPolicySpec {
+func (t policyOptions) spec() v1alpha1.KickPolicySpec {
 	spec := v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust, Guard: v1alpha1.GuardWarn}
-	if t.pause > 0 { // The wait ends one pause after the first change, whatever comes in between.
-		spec.Restart.QuietPeriod, spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: t.pause}, &v1alpha1.Duration{Duration: t.pause}
+	if t.pausePeriod > 0 { // The wait ends one pause after the first change, whatever comes in between.
+		spec.Restart.QuietPeriod, spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: t.pausePeriod}, &v1alpha1.Duration{Duration: t.pausePeriod}
 	}
-	if selector, err := labels.Parse(t.sources); err == nil {
+	if selector, err := labels.Parse(t.dependencySelector); err == nil {
 		spec.Discovery.DependencySelector, _ = labelSelector(selector)
 	}
-	if t.kind != "" {
-		spec.Discovery.SourceKinds = []v1alpha1.SourceKind{t.kind}
+	if t.sourceKind != "" {
+		spec.Discovery.SourceKinds = []v1alpha1.SourceKind{t.sourceKind}
 	}
-	if t.keys {
+	if t.keyGranularity {
 		spec.Discovery.Granularity = v1alpha1.GranularityKey
 	}
 	return spec
 }
 
-// mark is the value of ManagedLabel for workloads with these terms.
-func (t terms) mark() string {
-	if t.pause == 0 {
+// labelValue is the value of ManagedLabel for workloads with these terms.
+func (t policyOptions) labelValue() string {
+	if t.pausePeriod == 0 {
 		return "true"
 	}
-	return "after-" + text.Duration(t.pause)
+	return "after-" + text.Duration(t.pausePeriod)
 }
 
-// printed is a policy of the output.
-type printed struct {
+// generatedPolicy is a policy of the output.
+type generatedPolicy struct {
 	namespace, name string
 	spec            v1alpha1.KickPolicySpec
 	// namespaces is nil for a KickPolicy.
 	namespaces *metav1.LabelSelector
-	covers     []Workload
+	workloads  []Workload
 }
 
-// add gives a policy a free name. It reuses the name of an existing policy only if the specs are equal, because replacing that policy
+// addPolicy gives a policy a free name. It reuses the name of an existing policy only if the specs are equal, because replacing that policy
 // would lose its selector or windows.
-func (m *Migration) add(p printed) {
-	if slices.ContainsFunc(m.policies, func(o printed) bool {
+func (m *Migration) addPolicy(p generatedPolicy) {
+	if slices.ContainsFunc(m.policies, func(o generatedPolicy) bool {
 		return o.namespace == p.namespace && reflect.DeepEqual(o.spec, p.spec) && reflect.DeepEqual(o.namespaces, p.namespaces)
 	}) {
 		return
 	}
 	base := "reload"
 	if pause := p.spec.Restart.QuietPeriod; pause != nil {
-		base += "-" + terms{pause: pause.Duration}.mark()
+		base += "-" + policyOptions{pausePeriod: pause.Duration}.labelValue()
 	}
 	p.name = firstFree(base, func(name string) bool {
-		return slices.ContainsFunc(m.policies, func(o printed) bool { return o.namespace == p.namespace && o.name == name }) ||
+		return slices.ContainsFunc(m.policies, func(o generatedPolicy) bool { return o.namespace == p.namespace && o.name == name }) ||
 			slices.ContainsFunc(m.Policies, func(o v1alpha1.Policy) bool {
-				return o.GetNamespace() == p.namespace && o.GetName() == name && !p.isStoredAs(o)
+				return o.GetNamespace() == p.namespace && o.GetName() == name && !p.matchesExisting(o)
 			})
 	})
 	m.policies = append(m.policies, p)
@@ -104,7 +104,7 @@ func (m *Migration) add(p printed) {
 // otherPolicies names the existing policies that are not printed.
 func (m *Migration) otherPolicies() (names []string) {
 	for _, o := range m.Policies {
-		if !slices.ContainsFunc(m.policies, func(p printed) bool { return p.namespace == o.GetNamespace() && p.name == o.GetName() }) {
+		if !slices.ContainsFunc(m.policies, func(p generatedPolicy) bool { return p.namespace == o.GetNamespace() && p.name == o.GetName() }) {
 			names = append(names, path.Join(o.GetNamespace(), strings.ToLower(o.PolicyKind()), o.GetName()))
 		}
 	}
@@ -120,9 +120,9 @@ func firstFree(base string, taken func(string) bool) string {
 	return name
 }
 
-// isStoredAs reports whether an existing policy is the printed one, with the defaults of the API server.
-func (p printed) isStoredAs(existing v1alpha1.Policy) bool {
-	if wide, is := existing.(*v1alpha1.ClusterKickPolicy); is && !equality.Semantic.DeepEqual(&wide.Spec.NamespaceSelector, p.namespaces) {
+// matchesExisting reports whether an existing policy is the printed one, with the defaults of the API server.
+func (p generatedPolicy) matchesExisting(existing v1alpha1.Policy) bool {
+	if clusterPolicy, is := existing.(*v1alpha1.ClusterKickPolicy); is && !equality.Semantic.DeepEqual(&clusterPolicy.Spec.NamespaceSelector, p.namespaces) {
 		return false
 	}
 	schema, err := shape.Of("KickPolicy")

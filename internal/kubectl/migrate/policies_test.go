@@ -24,34 +24,34 @@ func TestThePoliciesSelectExactlyWhatIsCovered(t *testing.T) {
 		"one label for both": {[]migrate.Workload{
 			workload("Deployment", "web", on, labelled("app", "x")), workload("Deployment", "api", off, labelled("app", "x")),
 		}, []string{"deployment/web"}},
-		"without labels": {[]migrate.Workload{workload("Deployment", "web", on, bare), workload("Deployment", "api", off, bare)}, []string{"deployment/web"}},
+		"without labels": {[]migrate.Workload{workload("Deployment", "web", on, withoutLabels), workload("Deployment", "api", off, withoutLabels)}, []string{"deployment/web"}},
 		"labelled before": {[]migrate.Workload{
-			workload("Deployment", "web", on, managed("true")), workload("Deployment", "api", off, bare),
+			workload("Deployment", "web", on, managed("true")), workload("Deployment", "api", off, withoutLabels),
 		}, []string{"deployment/web"}},
 		"another labelled before": {[]migrate.Workload{
-			workload("Deployment", "web", on, bare), workload("Deployment", "api", off, managed("true")),
+			workload("Deployment", "web", on, withoutLabels), workload("Deployment", "api", off, managed("true")),
 		}, []string{"deployment/web"}},
 		"all labelled before": {[]migrate.Workload{
 			workload("Deployment", "web", on, managed("true")), workload("Deployment", "api", off, managed("true")),
 		}, []string{"deployment/web"}},
 		"a pause": {[]migrate.Workload{
-			workload("Deployment", "web", slow, bare), workload("Deployment", "api", on, bare), workload("Deployment", "old", off, bare),
+			workload("Deployment", "web", slow, withoutLabels), workload("Deployment", "api", on, withoutLabels), workload("Deployment", "old", off, withoutLabels),
 		}, []string{"deployment/api", "deployment/web"}},
-		"none can be told from a Rollout": {[]migrate.Workload{workload("Deployment", "web", on, bare), workload("Rollout", "api", on, bare)},
+		"none can be told from a Rollout": {[]migrate.Workload{workload("Deployment", "web", on, withoutLabels), workload("Rollout", "api", on, withoutLabels)},
 			[]string{"deployment/web"}},
-		"Wave and Reloader": {[]migrate.Workload{workload("Deployment", "web", on, bare), workload("Deployment", "api", set{auto: "false", wave: "true"}, bare)},
+		"Wave and Reloader": {[]migrate.Workload{workload("Deployment", "web", on, withoutLabels), workload("Deployment", "api", set{auto: "false", wave: "true"}, withoutLabels)},
 			[]string{"deployment/api", "deployment/web"}},
 	} {
-		for asks, options := range map[string]string{
+		for triggers, options := range map[string]string{
 			"annotations": `{}`, "annotations and labels of sources": `{"resourceSelectors": ["tier=db"]}`, "auto-reload-all": `{"autoReloadAll": true}`,
 		} {
-			t.Run(name+", by "+asks, func(t *testing.T) {
-				printed := written(t, migrate.Cluster{Workloads: tc.workloads, Reloaders: []migrate.Reloader{published(t, options)}})
+			t.Run(name+", by "+triggers, func(t *testing.T) {
+				output := migrationYAML(t, migrate.Cluster{Workloads: tc.workloads, Reloaders: []migrate.Reloader{reloaderFromMetaInfo(t, options)}})
 				// Each workload is selected once, so that none gets the pause of another.
-				names := selected(t, printed, tc.workloads)
+				names := selected(t, output, tc.workloads)
 				slices.Sort(names)
 				if !slices.Equal(names, tc.covered) {
-					t.Errorf("%v are selected, want %v:\n%s", names, tc.covered, printed)
+					t.Errorf("%v are selected, want %v:\n%s", names, tc.covered, output)
 				}
 			})
 		}
@@ -59,20 +59,20 @@ func TestThePoliciesSelectExactlyWhatIsCovered(t *testing.T) {
 }
 
 func TestAutoReloadAllSelectsFutureWorkloads(t *testing.T) {
-	for name, edit := range map[string]func(*migrate.Workload){"labelled": func(*migrate.Workload) {}, "without labels": bare} {
-		printed := written(t, migrate.Cluster{
-			Reloaders: []migrate.Reloader{published(t, `{"autoReloadAll": true}`)},
+	for name, edit := range map[string]func(*migrate.Workload){"labelled": func(*migrate.Workload) {}, "without labels": withoutLabels} {
+		output := migrationYAML(t, migrate.Cluster{
+			Reloaders: []migrate.Reloader{reloaderFromMetaInfo(t, `{"autoReloadAll": true}`)},
 			Workloads: []migrate.Workload{workload("Deployment", "web", nil, edit), workload("Deployment", "old", set{auto: "false"}, edit)},
 		})
-		if later := workload("Deployment", "later", nil); len(selected(t, printed, []migrate.Workload{later})) != 1 {
-			t.Errorf("%s: not selected by\n%s", name, printed)
+		if later := workload("Deployment", "later", nil); len(selected(t, output, []migrate.Workload{later})) != 1 {
+			t.Errorf("%s: not selected by\n%s", name, output)
 		}
 	}
 }
 
 func TestAPolicyThatExistsIsNotReplacedByAnother(t *testing.T) {
 	web := workload("Deployment", "web", set{auto: "true"})
-	first := written(t, migrate.Cluster{Workloads: []migrate.Workload{web}})
+	first := migrationYAML(t, migrate.Cluster{Workloads: []migrate.Workload{web}})
 	stored := func(edit func(*v1alpha1.KickPolicy)) v1alpha1.KickPolicy {
 		t.Helper()
 		_, document, _ := strings.Cut(first, "---\n")
@@ -108,50 +108,50 @@ func TestAPolicyThatExistsIsNotReplacedByAnother(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			existing := stored(tc.edit)
-			printed := written(t, migrate.Cluster{Workloads: []migrate.Workload{web}, Policies: []v1alpha1.Policy{&existing}})
-			if !strings.Contains(printed, "name: "+tc.want+"\n") || strings.Contains(printed, "already exist") == (name == "the same") {
-				t.Errorf("want the name %s, and a remark on any other policy:\n%s", tc.want, printed)
+			output := migrationYAML(t, migrate.Cluster{Workloads: []migrate.Workload{web}, Policies: []v1alpha1.Policy{&existing}})
+			if !strings.Contains(output, "name: "+tc.want+"\n") || strings.Contains(output, "already exist") == (name == "the same") {
+				t.Errorf("want the name %s, and a remark on any other policy:\n%s", tc.want, output)
 			}
 		})
 	}
 }
 
-func TestAPauseIsOneRestartThatCollectsChanges(t *testing.T) {
+func TestPausePeriodBecomesQuietPeriod(t *testing.T) {
 	for period, want := range map[string]string{"5m": "5m0s", "1500ms": "1.5s", "300ms": "1s", "2562047h47m": "876600h0m0s"} {
 		web := workload("Deployment", "web", set{auto: "true", pause: period})
 		c := migrate.Cluster{Workloads: []migrate.Workload{web}}
 		var object v1alpha1.KickPolicy
-		if err := yaml.Unmarshal([]byte(strings.Split(written(t, c), "---\n")[1]), &object); err != nil {
+		if err := yaml.Unmarshal([]byte(strings.Split(migrationYAML(t, c), "---\n")[1]), &object); err != nil {
 			t.Fatal(err)
 		}
 		parsed, _ := policy.Parse(&object)
-		if parsed.Quiet.String() != want || parsed.MaxQuiet != parsed.Quiet || parsed.MinInterval != 0 {
-			t.Errorf("%s: quiet %s of at most %s, interval %s", period, parsed.Quiet, parsed.MaxQuiet, parsed.MinInterval)
+		if parsed.QuietPeriod.String() != want || parsed.MaxQuiet != parsed.QuietPeriod || parsed.MinInterval != 0 {
+			t.Errorf("%s: quiet %s of at most %s, interval %s", period, parsed.QuietPeriod, parsed.MaxQuiet, parsed.MinInterval)
 		}
-		if printed := written(t, c); len(selected(t, printed, c.Workloads)) != 1 {
-			t.Errorf("%s: not selected by\n%s", period, printed)
+		if output := migrationYAML(t, c); len(selected(t, output, c.Workloads)) != 1 {
+			t.Errorf("%s: not selected by\n%s", period, output)
 		}
 	}
 }
 
 func TestKicksOwnNamespaceGetsNoPolicy(t *testing.T) {
-	printed := written(t, migrate.Cluster{Workloads: []migrate.Workload{workload("Deployment", "web", set{auto: "true"})}, Reserved: "shop"})
-	if strings.Contains(printed, "kind: KickPolicy") || !strings.Contains(printed, "shop/deployment/web: KICK does not manage workloads in its own") {
-		t.Error(printed)
+	output := migrationYAML(t, migrate.Cluster{Workloads: []migrate.Workload{workload("Deployment", "web", set{auto: "true"})}, KickNamespace: "shop"})
+	if strings.Contains(output, "kind: KickPolicy") || !strings.Contains(output, "shop/deployment/web: KICK does not manage workloads in its own") {
+		t.Error(output)
 	}
 }
 
 func TestAWorkloadBelongsToTheReloaderThatRestartsIt(t *testing.T) {
-	elsewhere, renamed, usual := published(t, `{"namespacesToIgnore": ["shop"]}`), published(t, `{"reloaderAutoAnnotation": "acme.com/auto"}`), published(t, `{}`)
+	elsewhere, renamed, defaults := reloaderFromMetaInfo(t, `{"namespacesToIgnore": ["shop"]}`), reloaderFromMetaInfo(t, `{"reloaderAutoAnnotation": "acme.com/auto"}`), reloaderFromMetaInfo(t, `{}`)
 	web := workload("Deployment", "web", set{auto: "true"})
 	for name, reloaders := range map[string][]migrate.Reloader{
-		"first": {usual, renamed, elsewhere}, "in the middle": {elsewhere, usual, renamed}, "last": {renamed, elsewhere, usual},
+		"first": {defaults, renamed, elsewhere}, "in the middle": {elsewhere, defaults, renamed}, "last": {renamed, elsewhere, defaults},
 	} {
-		printed := written(t, migrate.Cluster{
+		output := migrationYAML(t, migrate.Cluster{
 			Workloads: []migrate.Workload{web}, Reloaders: reloaders, Namespaces: map[string]labels.Set{"shop": nil},
 		})
-		if len(selected(t, printed, []migrate.Workload{web})) != 1 || strings.Contains(printed, "Reloader ignores") || strings.Contains(printed, "another name") {
-			t.Errorf("%s:\n%s", name, printed)
+		if len(selected(t, output, []migrate.Workload{web})) != 1 || strings.Contains(output, "Reloader ignores") || strings.Contains(output, "another name") {
+			t.Errorf("%s:\n%s", name, output)
 		}
 	}
 }
@@ -167,12 +167,12 @@ func TestASourceIsLeftOutWhereNoToolRestartsForIt(t *testing.T) {
 		"Wave, for what does not read it": {workload("Deployment", "api", set{wave: "true"}), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			printed := written(t, migrate.Cluster{
+			output := migrationYAML(t, migrate.Cluster{
 				Workloads: []migrate.Workload{workload("Deployment", "web", set{auto: "true"}), tc.other},
 				Sources:   sources{"shop": {noise: {Annotations: set{"reloader.stakater.com/ignore": "true"}}}},
 			})
-			if strings.Count(printed, "kubectl label secret/noise") != tc.commands || strings.Count(printed, "shop/secret/noise:") != 1-tc.commands {
-				t.Error(printed)
+			if strings.Count(output, "kubectl label secret/noise") != tc.commands || strings.Count(output, "shop/secret/noise:") != 1-tc.commands {
+				t.Error(output)
 			}
 		})
 	}

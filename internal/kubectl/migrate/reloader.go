@@ -21,68 +21,72 @@ type Reloader struct {
 	Namespace string
 	// Deployment is nil if only the published settings were found.
 	Deployment *appsv1.Deployment
-	foreign.Names
-	// first is true if it is known to be version 1.
-	first bool
+	foreign.ReloaderAnnotations
+	// isV1 is true if it is known to be version 1.
+	isV1 bool
 	// flags holds the settings by the name of their flag, wherever they came from.
 	flags          map[string]string
 	unknown, notes []string
-	// only are the namespaces that it is confined to, nil for all.
-	only []string
+	// watchedNamespaces are the namespaces that it is confined to, nil for all.
+	watchedNamespaces []string
 	// namespaces and sources select the objects that Reloader watches.
 	namespaces, sources labels.Selector
 }
 
 func newReloader(namespace string) *Reloader {
-	return &Reloader{Namespace: namespace, Names: foreign.Usual(), flags: map[string]string{}}
+	return &Reloader{Namespace: namespace, ReloaderAnnotations: foreign.DefaultReloaderAnnotations(), flags: map[string]string{}}
 }
 
-// assumed stands in for a Reloader that was not found. It has the integrations that the annotations of the workloads ask for.
-func assumed(workloads []Workload) Reloader {
+// defaultReloader stands in for a Reloader that was not found. It has the integrations that the annotations of the workloads ask for.
+func defaultReloader(workloads []Workload) Reloader {
 	r := newReloader("")
-	r.first = true
+	r.isV1 = true
 	for _, w := range workloads {
-		asks := r.Triggers(w.annotated(), false)
-		if w.Kind == string(v1alpha1.ArgoRollout) && asks.Asked() {
+		triggers := r.Triggers(w.annotated(), false)
+		if w.Kind == string(v1alpha1.ArgoRollout) && triggers.Enabled() {
 			r.flags["is-Argo-Rollouts"] = "true"
 		}
-		class := func(s deps.Source) bool { return s.Kind == v1alpha1.SecretProviderClass && asks.Fires(s, false) }
+		class := func(s deps.Source) bool {
+			return s.Kind == v1alpha1.SecretProviderClass && triggers.RestartsOn(s, false)
+		}
 		if slices.ContainsFunc(w.Consumes, class) {
 			r.flags["enable-csi-integration"] = "true"
 		}
 	}
-	return r.settled()
+	return r.complete()
 }
 
-func (r *Reloader) note(format string, args ...any) {
+func (r *Reloader) addNote(format string, args ...any) {
 	r.notes = append(r.notes, fmt.Sprintf(format, args...))
 }
 
 // SelectsNamespaces reports whether Reloader chooses namespaces by their labels.
-func (r *Reloader) SelectsNamespaces() bool { return r.only == nil && !r.namespaces.Empty() }
+func (r *Reloader) SelectsNamespaces() bool {
+	return r.watchedNamespaces == nil && !r.namespaces.Empty()
+}
 
 // Restarts reports whether Reloader is told to restart a workload in a namespace with these labels, nil if they are unknown.
 func (r *Reloader) Restarts(w Workload, namespace labels.Set) bool {
-	asks := r.triggers(w)
-	told := asks.Asked() || coversFutureSources(asks)
-	return told && r.whyIgnored(w, namespace) == ""
+	triggers := r.triggers(w)
+	triggered := triggers.Enabled() || coversFutureSources(triggers)
+	return triggered && r.ignoreReason(w, namespace) == ""
 }
 
 // HasPaused reports whether Reloader has paused a Deployment.
 func (r *Reloader) HasPaused(w Workload) bool { return w.Paused && has(w.Annotations, r.PausedAt) }
 
-// whyIgnored says why Reloader ignores a workload regardless of its annotations, empty if it does not.
-func (r *Reloader) whyIgnored(w Workload, namespace labels.Set) string {
+// ignoreReason says why Reloader ignores a workload regardless of its annotations, empty if it does not.
+func (r *Reloader) ignoreReason(w Workload, namespace labels.Set) string {
 	switch {
 	case r.flags["webhook-url"] != "":
 		return "calls a webhook instead of restarting workloads (--webhook-url)"
-	case r.only != nil && !slices.Contains(r.only, w.Namespace):
+	case r.watchedNamespaces != nil && !slices.Contains(r.watchedNamespaces, w.Namespace):
 		return "watches other namespaces only"
-	case r.only == nil && slices.Contains(r.list("namespaces-to-ignore"), w.Namespace):
+	case r.watchedNamespaces == nil && slices.Contains(r.list("namespaces-to-ignore"), w.Namespace):
 		return "ignores this namespace (--namespaces-to-ignore)"
 	case r.SelectsNamespaces() && namespace != nil && !r.namespaces.Matches(namespace):
 		return "does not select this namespace (--namespace-selector)"
-	case w.Kind == string(v1alpha1.ArgoRollout) && !r.on("is-Argo-Rollouts"):
+	case w.Kind == string(v1alpha1.ArgoRollout) && !r.enabled("is-Argo-Rollouts"):
 		return "runs without --is-Argo-Rollouts"
 	case r.ignores("ignored-workload-types", w.Kind):
 		return "ignores workloads of this kind (--ignored-workload-types)"
@@ -97,23 +101,23 @@ func (r *Reloader) ignores(flag, kind string) bool {
 
 // watches reports whether Reloader looks at sources of a kind.
 func (r *Reloader) watches(kind v1alpha1.SourceKind) bool {
-	integrated := kind != v1alpha1.SecretProviderClass || r.on("enable-csi-integration")
-	return integrated && !r.ignores("resources-to-ignore", string(kind))
+	kindEnabled := kind != v1alpha1.SecretProviderClass || r.enabled("enable-csi-integration")
+	return kindEnabled && !r.ignores("resources-to-ignore", string(kind))
 }
 
-// terms are the sources that Reloader watches.
-func (r *Reloader) terms() terms {
-	agreed := terms{sources: r.sources.String()}
+// policyOptions are the sources that Reloader watches.
+func (r *Reloader) policyOptions() policyOptions {
+	options := policyOptions{dependencySelector: r.sources.String()}
 	kinds := slices.DeleteFunc(slices.Clone(source.Kinds()), func(k v1alpha1.SourceKind) bool { return !r.watches(k) })
 	if len(kinds) == 1 {
-		agreed.kind = kinds[0]
+		options.sourceKind = kinds[0]
 	}
-	return agreed
+	return options
 }
 
 // triggers are those of the kinds of sources that Reloader looks at.
 func (r *Reloader) triggers(w Workload) foreign.Triggers {
-	found := r.Triggers(w.annotated(), r.on("auto-reload-all"))
+	found := r.Triggers(w.annotated(), r.enabled("auto-reload-all"))
 	maps.DeleteFunc(found, func(kind v1alpha1.SourceKind, _ foreign.Trigger) bool { return !r.watches(kind) })
 	return found
 }
@@ -121,5 +125,5 @@ func (r *Reloader) triggers(w Workload) foreign.Triggers {
 // coversFutureSources reports whether Reloader also restarts for sources that the Pod template consumes in the future.
 func coversFutureSources(triggers foreign.Triggers) bool {
 	secrets, configMaps := triggers[v1alpha1.Secret], triggers[v1alpha1.ConfigMap]
-	return secrets.Auto || secrets.Unasked || configMaps.Auto || configMaps.Unasked
+	return secrets.Auto || secrets.AutoReloadAll || configMaps.Auto || configMaps.AutoReloadAll
 }

@@ -15,22 +15,22 @@ import (
 // outcome is the expected result for one workload: a policy that selects it, a remark that names it, or both.
 type outcome struct {
 	covered bool
-	says    string
+	message string
 }
 
 func (want outcome) check(t *testing.T, c migrate.Cluster) {
 	t.Helper()
 	// Another workload keeps the policy from selecting the whole namespace.
 	c.Workloads = append(c.Workloads, workload("StatefulSet", "other", set{auto: "false"}))
-	printed := written(t, c)
-	names := selected(t, printed, c.Workloads)
+	output := migrationYAML(t, c)
+	names := selected(t, output, c.Workloads)
 	if covered := slices.Contains(names, c.Workloads[0].String()); covered != want.covered || slices.Contains(names, "statefulset/other") {
-		t.Errorf("the policies select %v in\n%s", names, printed)
+		t.Errorf("the policies select %v in\n%s", names, output)
 	}
-	remarks := strings.Count(printed, "# - shop/"+c.Workloads[0].String()) - strings.Count(says(printed), "KICK also restarts when") -
-		strings.Count(says(printed), "ConfigMap is deleted")
-	if unwanted := want.says == "" && remarks > 0; unwanted || !strings.Contains(says(printed), want.says) {
-		t.Errorf("does not say %q:\n%s", want.says, printed)
+	remarks := strings.Count(output, "# - shop/"+c.Workloads[0].String()) - strings.Count(unwrapComments(output), "KICK also restarts when") -
+		strings.Count(unwrapComments(output), "ConfigMap is deleted")
+	if unwanted := want.message == "" && remarks > 0; unwanted || !strings.Contains(unwrapComments(output), want.message) {
+		t.Errorf("does not say %q:\n%s", want.message, output)
 	}
 }
 
@@ -114,7 +114,7 @@ func TestSearchFindsSourcesThatAreMarked(t *testing.T) {
 	}
 }
 
-func TestNothingIsSaidOfANamedSourceThatReloaderIgnores(t *testing.T) {
+func TestNamedSourceThatReloaderIgnoresIsNotReported(t *testing.T) {
 	outcome{true, ""}.check(t, migrate.Cluster{
 		Workloads: []migrate.Workload{workload("Deployment", "web", set{secret: "db, noise", configMap: "settings"})},
 		Sources:   sources{"shop": {secretNamed("noise"): {Annotations: set{"reloader.stakater.com/ignore": "true"}}}},
@@ -152,7 +152,7 @@ func TestTheFlagsOfReloaderCount(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tc.want.check(t, migrate.Cluster{
-				Workloads: []migrate.Workload{tc.workload}, Reloaders: []migrate.Reloader{published(t, tc.options)},
+				Workloads: []migrate.Workload{tc.workload}, Reloaders: []migrate.Reloader{reloaderFromMetaInfo(t, tc.options)},
 				Namespaces: map[string]labels.Set{"shop": {"team": "a", "stage": "live"}},
 			})
 		})
@@ -160,9 +160,9 @@ func TestTheFlagsOfReloaderCount(t *testing.T) {
 }
 
 func TestNoWebhookOfReloaderIsShown(t *testing.T) {
-	printed := written(t, migrate.Cluster{Reloaders: []migrate.Reloader{published(t, `{"webhookUrl": "https://example.com/secret"}`)}})
-	if strings.Contains(printed, "example.com") || !strings.Contains(printed, "--webhook-url") {
-		t.Error(printed)
+	output := migrationYAML(t, migrate.Cluster{Reloaders: []migrate.Reloader{reloaderFromMetaInfo(t, `{"webhookUrl": "https://example.com/secret"}`)}})
+	if strings.Contains(output, "example.com") || !strings.Contains(output, "--webhook-url") {
+		t.Error(output)
 	}
 }
 
@@ -176,11 +176,11 @@ func TestOnlyTheSourcesCountThatReloaderWatches(t *testing.T) {
 		"by kind":            {`{"resourcesToIgnore": ["configMaps"]}`, "sourceKinds: [Secret]"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			printed := written(t, migrate.Cluster{
-				Workloads: []migrate.Workload{web}, Sources: sources, Reloaders: []migrate.Reloader{published(t, tc.options)},
+			output := migrationYAML(t, migrate.Cluster{
+				Workloads: []migrate.Workload{web}, Sources: sources, Reloaders: []migrate.Reloader{reloaderFromMetaInfo(t, tc.options)},
 			})
-			if !strings.Contains(printed, tc.says) || len(selected(t, printed, []migrate.Workload{web})) != 1 {
-				t.Errorf("does not say %q:\n%s", tc.says, printed)
+			if !strings.Contains(output, tc.says) || len(selected(t, output, []migrate.Workload{web})) != 1 {
+				t.Errorf("does not say %q:\n%s", tc.says, output)
 			}
 		})
 	}

@@ -19,7 +19,7 @@ import (
 
 // setting is a flag of Reloader, with the keys under which versions 1 and 2 publish it.
 type setting struct {
-	flag, published string
+	flag, metaInfoKeys string
 	// name is the annotation that the setting renames, if any.
 	name *string
 }
@@ -27,7 +27,7 @@ type setting struct {
 // settingsOf lists the settings that change what Reloader restarts.
 //
 // Source for version 1: pkg/common/common.go and internal/pkg/util/util.go of stakater/Reloader.
-func settingsOf(n *foreign.Names) []setting {
+func settingsOf(n *foreign.ReloaderAnnotations) []setting {
 	return []setting{
 		{"auto-reload-all", "autoReloadAll", nil},
 		{"is-Argo-Rollouts", "isArgoRollouts argoRolloutsEnabled", nil},
@@ -65,28 +65,28 @@ func settingsOf(n *foreign.Names) []setting {
 	}
 }
 
-// harmless matches the flags and published keys that need no counterpart, or whose difference is always said.
-var harmless = regexp.MustCompile(`(?i)^(log-?(format|level)|enable-?(ha|pprof)|(pprof|metrics|health)-?addr|leader-?election.*|` +
+// ignoredSettingsPattern matches the flags and published keys that need no counterpart, or whose difference is always said.
+var ignoredSettingsPattern = regexp.MustCompile(`(?i)^(log-?(format|level)|enable-?(ha|pprof)|(pprof|metrics|health)-?addr|leader-?election.*|` +
 	`sync-?(after-?restart|period)|(reload|argoRollout)-?strategy|alert(-|ing\.).*|is-openshift|deploymentConfigEnabled|` +
 	`annotations\.(prefix|lastReloadedFrom))$`)
 
-// readPublished reads the ConfigMap Info, in the layout of either version.
-func (r *Reloader) readPublished(data map[string]string) {
+// readMetaInfo reads the ConfigMap Info, in the layout of either version.
+func (r *Reloader) readMetaInfo(data map[string]string) {
 	published, first := data["reloaderOptions"]
 	if config, second := data["config"]; second {
 		published, first = config, false
 	}
 	var tree map[string]any
 	if json.Unmarshal([]byte(published), &tree) != nil {
-		r.note("the settings in its ConfigMap %s cannot be read.", Info)
+		r.addNote("the settings in its ConfigMap %s cannot be read.", MetaInfoConfigMap)
 		return
 	}
-	r.first = first
+	r.isV1 = first
 	r.readTree("", tree)
 }
 
 func (r *Reloader) readTree(prefix string, tree map[string]any) {
-	settings := settingsOf(&r.Names)
+	settings := settingsOf(&r.ReloaderAnnotations)
 	for _, key := range slices.Sorted(maps.Keys(tree)) {
 		value := ""
 		switch typed := tree[key].(type) {
@@ -100,11 +100,11 @@ func (r *Reloader) readTree(prefix string, tree map[string]any) {
 			value = fmt.Sprint(typed)
 		}
 		named := func(s setting) bool {
-			return slices.Contains(strings.Fields(strings.ToLower(s.published)), strings.ToLower(prefix+key))
+			return slices.Contains(strings.Fields(strings.ToLower(s.metaInfoKeys)), strings.ToLower(prefix+key))
 		}
 		if i := slices.IndexFunc(settings, named); i >= 0 {
 			r.flags[settings[i].flag] = value
-		} else if !slices.Contains([]string{"", "false", "0"}, value) && !harmless.MatchString(prefix+key) {
+		} else if !slices.Contains([]string{"", "false", "0"}, value) && !ignoredSettingsPattern.MatchString(prefix+key) {
 			r.unknown = append(r.unknown, prefix+key)
 		}
 	}
@@ -112,30 +112,30 @@ func (r *Reloader) readTree(prefix string, tree map[string]any) {
 
 // readContainer lays the environment over the published settings, and the arguments over both.
 func (r *Reloader) readContainer(container *corev1.Container, env map[string]string) {
-	given := r.readArguments(slices.Concat(container.Command, container.Args), env)
-	for _, s := range settingsOf(&r.Names) {
-		value, set := given[s.flag]
-		if fromEnvironment := !r.first || s.flag == "alert-on-reload"; !set && fromEnvironment {
+	flags := r.readArguments(slices.Concat(container.Command, container.Args), env)
+	for _, s := range settingsOf(&r.ReloaderAnnotations) {
+		value, set := flags[s.flag]
+		if fromEnvironment := !r.isV1 || s.flag == "alert-on-reload"; !set && fromEnvironment {
 			value, set = env[strings.ToUpper(strings.ReplaceAll(s.flag, "-", "_"))]
 		}
-		delete(given, s.flag)
+		delete(flags, s.flag)
 		if !set && s.flag == "watch-namespace" {
 			value, set = env["KUBERNETES_NAMESPACE"]
 		}
 		switch _, published := r.flags[s.flag]; {
 		case !set:
-		case !strings.Contains(value, hidden):
+		case !strings.Contains(value, redacted):
 			r.flags[s.flag] = value
 		case published:
 		case s.flag == "webhook-url", s.flag == "alert-on-reload":
 			r.flags[s.flag] = "true"
 		default:
-			r.note("takes --%s from a Secret or from a variable that cannot be read. Add the equivalent setting to the policies yourself.",
+			r.addNote("takes --%s from a Secret or from a variable that cannot be read. Add the equivalent setting to the policies yourself.",
 				s.flag)
 		}
 	}
-	for _, flag := range slices.Sorted(maps.Keys(given)) {
-		if !harmless.MatchString(flag) {
+	for _, flag := range slices.Sorted(maps.Keys(flags)) {
+		if !ignoredSettingsPattern.MatchString(flag) {
 			r.unknown = append(r.unknown, "--"+flag)
 		}
 	}
@@ -148,14 +148,14 @@ func (r *Reloader) readArguments(arguments []string, env map[string]string) map[
 		switch argument = expand(argument, env); {
 		case strings.Contains(argument, " --"): // The command line of a shell.
 			all = append(all, strings.Fields(argument)...)
-		case argument == hidden:
-			r.note("takes an argument from a Secret or from a variable that cannot be read. Check that the policies have that setting.")
+		case argument == redacted:
+			r.addNote("takes an argument from a Secret or from a variable that cannot be read. Check that the policies have that setting.")
 			fallthrough
 		default:
 			all = append(all, argument)
 		}
 	}
-	given := map[string]string{}
+	flags := map[string]string{}
 	for i, argument := range all {
 		if !strings.HasPrefix(argument, "--") || argument == "--" {
 			continue
@@ -167,44 +167,44 @@ func (r *Reloader) readArguments(arguments []string, env map[string]string) map[
 				value = all[i+1]
 			}
 		}
-		if value = strings.Trim(value, `"'`); list.MatchString(flag) {
-			value = given[flag] + "," + value
+		if value = strings.Trim(value, `"'`); listFlagPattern.MatchString(flag) {
+			value = flags[flag] + "," + value
 		}
-		given[flag] = value
+		flags[flag] = value
 	}
-	return given
+	return flags
 }
 
-var list = regexp.MustCompile(`(-ignore|-selector|-types|^namespaces)$`)
+var listFlagPattern = regexp.MustCompile(`(-ignore|-selector|-types|^namespaces)$`)
 
-func (r *Reloader) on(flag string) bool {
-	if r.first && flag != "auto-reload-all" && flag != "enable-csi-integration" {
+func (r *Reloader) enabled(flag string) bool {
+	if r.isV1 && flag != "auto-reload-all" && flag != "enable-csi-integration" {
 		return r.flags[flag] == "true" // Version 1 compares these settings as text, so "True" is off.
 	}
 	on, _ := strconv.ParseBool(r.flags[flag])
 	return on
 }
 
-func (r *Reloader) list(flag string) []string { return words.Split(r.flags[flag]) }
+func (r *Reloader) list(flag string) []string { return words.SplitList(r.flags[flag]) }
 
-// settled interprets the flags once all are read.
-func (r *Reloader) settled() Reloader {
-	for _, s := range settingsOf(&r.Names) {
+// complete interprets the flags once all are read.
+func (r *Reloader) complete() Reloader {
+	for _, s := range settingsOf(&r.ReloaderAnnotations) {
 		switch name := r.flags[s.flag]; {
 		case s.name == nil, name == "":
 		case len(validation.IsQualifiedName(strings.ToLower(name))) > 0:
-			r.note("its --%s is not a valid annotation name, so the policies use the default name.", s.flag)
+			r.addNote("its --%s is not a valid annotation name, so the policies use the default name.", s.flag)
 			delete(r.flags, s.flag)
 		default:
 			*s.name = name
 		}
 	}
-	if r.only = r.list("namespaces"); r.only == nil {
-		r.only = r.list("watch-namespace")
+	if r.watchedNamespaces = r.list("namespaces"); r.watchedNamespaces == nil {
+		r.watchedNamespaces = r.list("watch-namespace")
 	}
 	r.namespaces, r.sources = r.selector("namespace-selector"), r.selector("resource-label-selector")
 	if len(r.unknown) > 0 {
-		r.note("has settings that migrate does not know, so the policies do not include them: %s.", strings.Join(r.unknown,
+		r.addNote("has settings that migrate does not know, so the policies do not include them: %s.", strings.Join(r.unknown,
 			", "))
 	}
 	return *r
@@ -217,8 +217,8 @@ func (r *Reloader) selector(flag string) labels.Selector {
 		terms[i] = strings.TrimSuffix(strings.Replace(term, ":", "=", 1), "=*")
 	}
 	selector, err := labels.Parse(strings.Join(terms, ","))
-	if _, expressible := labelSelector(selector); err != nil || !expressible {
-		r.note("its --%s cannot be converted, so the policies select everything. Add a selector to the policies.", flag)
+	if _, convertible := labelSelector(selector); err != nil || !convertible {
+		r.addNote("its --%s cannot be converted, so the policies select everything. Add a selector to the policies.", flag)
 		return labels.Everything()
 	}
 	return selector

@@ -15,52 +15,52 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// mostNames is how many objects a comment names before it counts the others. More than mostDocuments policies become a compact List.
-const mostNames, mostDocuments = 5, 5
+// maxNames is how many objects a comment names before it counts the others. More than maxDocuments policies become a compact List.
+const maxNames, maxDocuments = 5, 5
 
 // WriteYAML writes the policies as YAML, ready to be applied. Comments above them have the commands to run first, and the differences.
 func (m *Migration) WriteYAML(out io.Writer) error {
 	w := text.NewWriter(out)
-	if len(m.before) > 0 {
+	if len(m.setupCommands) > 0 {
 		w.Line("# Run first:")
 	}
-	for _, command := range m.before {
+	for _, command := range m.setupCommands {
 		w.Line("#   %s", command)
 	}
 	if !m.honors {
 		w.Line("# Recommended: kubectl kick migrate --honor. Its policy reads your existing annotations, also on future workloads.")
 	}
-	if m.Only != "" {
-		comment(w, "", "This covers only the namespace "+m.Only+". Add -A to check all namespaces before you uninstall Reloader or Wave.")
+	if m.OnlyNamespace != "" {
+		comment(w, "", "This covers only the namespace "+m.OnlyNamespace+". Add -A to check all namespaces before you uninstall Reloader or Wave.")
 	}
 	if len(m.policies) == 0 {
 		w.Line("# No policy to apply: found no workload that KICK can take over from Reloader or Wave.")
 	} else {
 		w.Line("# Apply this output with kubectl apply -f, uninstall Reloader or Wave, and run kubectl kick doctor.")
 		w.Line("#\n# Where KICK behaves differently:")
-		for _, difference := range always {
+		for _, difference := range generalDifferences {
 			comment(w, "- ", difference)
 		}
 	}
-	if slices.ContainsFunc(m.policies, func(p printed) bool { return p.spec.Restart.Downtime == v1alpha1.DowntimeAccept }) {
-		comment(w, "- ", acceptedDowntime)
+	if slices.ContainsFunc(m.policies, func(p generatedPolicy) bool { return p.spec.Restart.Downtime == v1alpha1.DowntimeAccept }) {
+		comment(w, "- ", acceptedDowntimeMessage)
 	}
-	listed := len(m.policies) > mostDocuments
+	listed := len(m.policies) > maxDocuments
 	for _, d := range m.differences {
-		names := words.First(mostNames, d.names, 0)
-		if d.text == downtime || d.text == skippedSteps { // Each of these Rollouts needs a decision before the move.
+		names := words.JoinFirst(maxNames, d.names, 0)
+		if d.text == downtimeMessage || d.text == skippedStepsMessage { // Each of these Rollouts needs a decision before the move.
 			names = strings.Join(d.names, ", ")
 		} else if listed {
-			names = words.First(2, d.names, 0)
+			names = words.JoinFirst(2, d.names, 0)
 		}
 		comment(w, "- ", names+": "+d.text)
 	}
 	if others := m.otherPolicies(); len(others) > 0 && len(m.policies) > 0 {
-		comment(w, "- ", words.First(mostNames, others, 0)+": these policies already exist. Where they select the same workloads, their "+
+		comment(w, "- ", words.JoinFirst(maxNames, others, 0)+": these policies already exist. Where they select the same workloads, their "+
 			"windows and stricter settings apply too. Delete any that an earlier migration created.")
 	}
 	if m.alerts {
-		w.Lines(notification)
+		w.Lines(notificationExample)
 	}
 	if listed {
 		w.Lines("---\napiVersion: v1\nkind: List\nitems:")
@@ -73,7 +73,7 @@ func (m *Migration) WriteYAML(out io.Writer) error {
 	return w.Err()
 }
 
-func (p printed) write(w *text.Writer, listed bool) error {
+func (p generatedPolicy) write(w *text.Writer, listed bool) error {
 	kind, spec := "KickPolicy", struct {
 		v1alpha1.KickPolicySpec
 		Namespaces *metav1.LabelSelector `json:"namespaceSelector,omitempty"`
@@ -106,13 +106,13 @@ func (p printed) write(w *text.Writer, listed bool) error {
 	err = encoder.Encode(&document)
 	w.Line("---")
 	var covers []string
-	for _, covered := range p.covers {
-		if covered.runBy == nil {
+	for _, covered := range p.workloads {
+		if covered.referencedBy == nil {
 			covers = append(covers, covered.String())
 		}
 	}
 	if len(covers) > 0 {
-		comment(w, "", "For "+words.First(mostNames, covers, 0))
+		comment(w, "", "For "+words.JoinFirst(maxNames, covers, 0))
 	}
 	w.Lines(strings.TrimSuffix(lines.String(), "\n"))
 	return err

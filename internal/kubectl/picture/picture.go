@@ -51,7 +51,7 @@ func escape(text string) string { return html.EscapeString(text) }
 
 // Text writes a text whose baseline begins at a point. The class says how it looks: title, muted, end, mid, now.
 func (d *Drawing) Text(x, y float64, class, text string) {
-	fmt.Fprintf(&d.body, "<text x=\"%.1f\" y=\"%.1f\"%s>%s</text>\n", x, y, classed(class), escape(text))
+	fmt.Fprintf(&d.body, "<text x=\"%.1f\" y=\"%.1f\"%s>%s</text>\n", x, y, classAttribute(class), escape(text))
 }
 
 // Box is a rectangle.
@@ -62,15 +62,15 @@ type Box struct {
 // Bar draws a rectangle with a tooltip.
 func (d *Drawing) Bar(box Box, class, tip string) {
 	fmt.Fprintf(&d.body, "<rect x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\" rx=\"2\"%s>%s</rect>\n",
-		box.X, box.Y, max(box.Width, 1), box.Height, classed(class), tooltip(tip))
+		box.X, box.Y, max(box.Width, 1), box.Height, classAttribute(class), tooltip(tip))
 }
 
-// classed is the attribute that says how something looks.
-func classed(class string) string { return ` class="` + class + `"` }
+// classAttribute is the attribute that says how something looks.
+func classAttribute(class string) string { return ` class="` + class + `"` }
 
 // Line draws a line.
 func (d *Drawing) Line(x1, y1, x2, y2 float64, class string) {
-	fmt.Fprintf(&d.body, "<line x1=\"%.1f\" y1=\"%.1f\" x2=\"%.1f\" y2=\"%.1f\"%s/>\n", x1, y1, x2, y2, classed(class))
+	fmt.Fprintf(&d.body, "<line x1=\"%.1f\" y1=\"%.1f\" x2=\"%.1f\" y2=\"%.1f\"%s/>\n", x1, y1, x2, y2, classAttribute(class))
 }
 
 // Arrow draws a line with a head at its second point.
@@ -85,25 +85,25 @@ func (d *Drawing) Arrow(x1, y1, x2, y2 float64) {
 // Diamond draws a mark of the given radius around a point, with a tooltip.
 func (d *Drawing) Diamond(x, y, radius float64, class, tip string) {
 	fmt.Fprintf(&d.body, "<path d=\"M%.1f %.1f L%.1f %.1f L%.1f %.1f L%.1f %.1fZ\"%s>%s</path>\n",
-		x, y-radius, x+radius, y, x, y+radius, x-radius, y, classed(class), tooltip(tip))
+		x, y-radius, x+radius, y, x, y+radius, x-radius, y, classAttribute(class), tooltip(tip))
 }
 
 // Flag draws a mark that stands on a point, with a tooltip.
 func (d *Drawing) Flag(x, y, size float64, class, tip string) {
 	fmt.Fprintf(&d.body, "<path d=\"M%.1f %.1f L%.1f %.1f L%.1f %.1fZ\"%s>%s</path>\n",
-		x, y, x-size/2, y-size, x+size/2, y-size, classed(class), tooltip(tip))
+		x, y, x-size/2, y-size, x+size/2, y-size, classAttribute(class), tooltip(tip))
 }
 
 // Circle draws a dot with a tooltip.
 func (d *Drawing) Circle(x, y, radius float64, class, tip string) {
-	fmt.Fprintf(&d.body, "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"%.1f\"%s>%s</circle>\n", x, y, radius, classed(class), tooltip(tip))
+	fmt.Fprintf(&d.body, "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"%.1f\"%s>%s</circle>\n", x, y, radius, classAttribute(class), tooltip(tip))
 }
 
-// Cut draws a jagged vertical gap over everything that is drawn so far.
-func (d *Drawing) Cut(x, top, bottom float64) {
-	teeth := math.Ceil((bottom - top) / 16)
-	slope := (bottom - top) / teeth / 2
-	path := fmt.Sprintf("M%.1f %.1f", x-2, top) + strings.Repeat(fmt.Sprintf(" l4 %.2f l-4 %.2f", slope, slope), int(teeth))
+// AxisBreak draws a jagged vertical gap over everything that is drawn so far.
+func (d *Drawing) AxisBreak(x, top, bottom float64) {
+	zigzags := math.Ceil((bottom - top) / 16)
+	slope := (bottom - top) / zigzags / 2
+	path := fmt.Sprintf("M%.1f %.1f", x-2, top) + strings.Repeat(fmt.Sprintf(" l4 %.2f l-4 %.2f", slope, slope), int(zigzags))
 	// The narrower stroke leaves only the edges of the wider stroke.
 	for _, stroke := range []string{"var(--muted); stroke-width: 6", "var(--back); stroke-width: 4.5"} {
 		fmt.Fprintf(&d.body, "<path d=\"%s\" style=\"fill: none; stroke: %s\"/>\n", path, stroke)
@@ -118,13 +118,13 @@ func tooltip(tip string) string {
 }
 
 // Shorten limits a text to most characters. It cuts the middle, because similar names mostly differ at their ends.
-func Shorten(text string, most int) string {
+func Shorten(text string, maxLength int) string {
 	runes := []rune(text)
-	if len(runes) <= most {
+	if len(runes) <= maxLength {
 		return text
 	}
-	head := (most - 1) / 2
-	return string(runes[:head]) + "…" + string(runes[len(runes)-(most-1-head):])
+	head := (maxLength - 1) / 2
+	return string(runes[:head]) + "…" + string(runes[len(runes)-(maxLength-1-head):])
 }
 
 // inline is the drawing without its style.

@@ -16,9 +16,9 @@ type Copies struct {
 	Source string `json:"source"`
 	// Shared is true if the policy lists the source in sharedSources.
 	Shared bool `json:"shared"`
-	// ReachWithout and ReachWith count the namespaces that a bad change would reach, without and with that entry.
-	ReachWithout int `json:"reachWithout"`
-	ReachWith    int `json:"reachWith"`
+	// NamespacesIfUnshared and NamespacesIfShared count the namespaces that a bad change would reach, without and with that entry.
+	NamespacesIfUnshared int `json:"reachWithout"`
+	NamespacesIfShared   int `json:"reachWith"`
 	// CanariesFirst is true if that count needs the copies in canaryNamespaces to change first, or within the quiet period.
 	CanariesFirst bool `json:"canariesFirst,omitempty"`
 	// First are the canaries with that entry, and Why says what makes the first one a canary.
@@ -30,21 +30,21 @@ type Copies struct {
 func copiesOf(forecast *canary.Forecast) []Copies {
 	var shared, others []Copies
 	for _, source := range forecast.Sources() {
-		order := forecast.Across(source)
-		copies := Copies{Source: source.String(), Shared: forecast.Policy.Shares(source)}
-		copies.ReachWithout = countNamespaces(slices.Concat(order.First, order.Then))
-		copies.ReachWith = countNamespaces(order.First)
-		copies.CanariesFirst = copies.Shared && forecast.Policy.RestrictsCanaries()
+		order := forecast.AcrossNamespaces(source)
+		copies := Copies{Source: source.String(), Shared: forecast.Policy.SharesSource(source)}
+		copies.NamespacesIfUnshared = countNamespaces(slices.Concat(order.First, order.Then))
+		copies.NamespacesIfShared = countNamespaces(order.First)
+		copies.CanariesFirst = copies.Shared && forecast.Policy.HasCanaryNamespaces()
 		for _, peer := range order.First {
 			copies.First, copies.Why = append(copies.First, peer.Qualified()), order.First[0].Why()
 		}
 		if copies.Shared {
 			shared = append(shared, copies)
-		} else if copies.ReachWithout > 1 && source.Kind != v1alpha1.SecretProviderClass {
+		} else if copies.NamespacesIfUnshared > 1 && source.Kind != v1alpha1.SecretProviderClass {
 			others = append(others, copies)
 		}
 	}
-	slices.SortStableFunc(others, func(a, b Copies) int { return cmp.Compare(b.ReachWithout, a.ReachWithout) })
+	slices.SortStableFunc(others, func(a, b Copies) int { return cmp.Compare(b.NamespacesIfUnshared, a.NamespacesIfUnshared) })
 	return append(shared, others...)
 }
 
@@ -56,8 +56,8 @@ func countNamespaces(peers []canary.Peer) int {
 	return len(namespaces)
 }
 
-// mostUnshared is how many sources the text names that are not in sharedSources.
-const mostUnshared = 5
+// maxUnsharedSources is how many sources the text names that are not in sharedSources.
+const maxUnsharedSources = 5
 
 func (r Report) writeCopies(w *text.Writer) {
 	if len(r.Copies) > 0 {
@@ -68,7 +68,7 @@ func (r Report) writeCopies(w *text.Writer) {
 		if !c.Shared {
 			unshared++
 		}
-		if unshared > mostUnshared {
+		if unshared > maxUnsharedSources {
 			w.Line("  and %d more, which -o json lists", len(r.Copies)-i)
 			return
 		}
@@ -77,13 +77,13 @@ func (r Report) writeCopies(w *text.Writer) {
 }
 
 func (c Copies) write(w *text.Writer) {
-	if c.ReachWithout == 0 {
+	if c.NamespacesIfUnshared == 0 {
 		w.Line("  %s: Warning: listed in sharedSources, but no running workload that the policy selects uses it; check its kind and name",
 			c.Source)
 		return
 	}
 	w.Line("  %s: a bad change would reach %s without sharedSources, and %d with it",
-		c.Source, words.Count(c.ReachWithout, "namespace", "namespaces"), c.ReachWith)
+		c.Source, words.Plural(c.NamespacesIfUnshared, "namespace", "namespaces"), c.NamespacesIfShared)
 	switch {
 	case !c.Shared:
 		w.Line("    not shared: if these are copies, add %s to spec.restart.sharedSources, and set spec.restart.canary to 1 or more",
@@ -92,7 +92,7 @@ func (c Copies) write(w *text.Writer) {
 		w.Line("    Warning: no workload in canaryNamespaces can be the canary, so restarts for a change to these copies would wait " +
 			"forever")
 	default:
-		w.Line("    shared: KICK would restart %s first, because %s", words.Some(c.First), c.Why)
+		w.Line("    shared: KICK would restart %s first, because %s", words.JoinShort(c.First), c.Why)
 	}
 	if c.CanariesFirst {
 		w.Line("    update the copies in canaryNamespaces first: a namespace that gets the new value before all others does not wait for " +

@@ -22,27 +22,27 @@ import (
 type Report struct {
 	Namespace string `json:"namespace"`
 	Policy    string `json:"policy"`
-	// Cluster is true for a ClusterKickPolicy, and OnlyRestrains if that policy has no discovery.
-	Cluster       bool `json:"cluster,omitempty"`
-	OnlyRestrains bool `json:"onlyRestrains,omitempty"`
+	// Cluster is true for a ClusterKickPolicy, and RestrictOnly if that policy has no discovery.
+	Cluster      bool `json:"cluster,omitempty"`
+	RestrictOnly bool `json:"onlyRestrains,omitempty"`
 	// Continued is true if the report before this one is about the same policy.
 	Continued bool `json:"-"`
 	// Replaces is true if a policy of that name is stored.
 	Replaces bool `json:"replaces"`
-	// Force is Acting, DryRun or Suspended.
-	Force    string   `json:"force"`
+	// Mode is Acting, DryRun or Suspended.
+	Mode     string   `json:"force"`
 	Warnings []string `json:"warnings,omitempty"`
 	Schedule Schedule `json:"schedule"`
 	// Workloads that the policy would manage, nil if the cluster was not asked.
 	Workloads []Workload `json:"workloads,omitempty"`
 	// Canaries say who would go first with each source that has several consumers in the namespace.
-	Canaries []Trial `json:"canaries,omitempty"`
+	Canaries []CanaryGroup `json:"canaries,omitempty"`
 	// Copies are in the first report of a cluster policy, and are about all its namespaces.
 	Copies []Copies `json:"copies,omitempty"`
 	// Released are the workloads that the stored policy of that name manages and this one would not.
 	Released []string `json:"released,omitempty"`
-	// Unseen lists what the plugin could not read.
-	Unseen []string `json:"unseen,omitempty"`
+	// Forbidden lists what the plugin could not read.
+	Forbidden []string `json:"unseen,omitempty"`
 	// Offline is true if the cluster was not asked.
 	Offline bool `json:"offline,omitempty"`
 }
@@ -61,11 +61,11 @@ type Schedule struct {
 type Workload struct {
 	Name    string           `json:"name"`
 	Sources []explain.Source `json:"sources,omitempty"`
-	// Others are the policies that select it, too.
-	Others  []string        `json:"others,omitempty"`
-	Verdict explain.Verdict `json:"verdict"`
-	// FirstSight is true if the verdict rests only on the dates of content that KICK has not seen change.
-	FirstSight bool `json:"firstSight,omitempty"`
+	// OtherPolicies are the policies that select it, too.
+	OtherPolicies []string       `json:"others,omitempty"`
+	Result        explain.Result `json:"verdict"`
+	// FirstRead is true if the verdict rests only on the dates of content that KICK has not seen change.
+	FirstRead bool `json:"firstSight,omitempty"`
 	// Decision is what KICK would do at once.
 	Decision explain.Decision `json:"decision"`
 	// Warning says what may keep its restart from completing.
@@ -74,12 +74,12 @@ type Workload struct {
 	Advice []string `json:"advice,omitempty"`
 }
 
-// OfGenerated warns of the sources that count although an owner of the workload generates them.
-func OfGenerated(sources []explain.Source) []string {
+// GeneratedSourceWarnings warns of the sources that count although an owner of the workload generates them.
+func GeneratedSourceWarnings(sources []explain.Source) []string {
 	var names []string
 	owner := ""
 	for _, source := range sources {
-		if source.GeneratedBy != "" && counts(source) {
+		if source.GeneratedBy != "" && causesRestarts(source) {
 			names, owner = append(names, source.Name), source.GeneratedBy
 		}
 	}
@@ -88,25 +88,25 @@ func OfGenerated(sources []explain.Source) []string {
 	}
 	return []string{fmt.Sprintf("its owner %s generates %s, and may apply changes without KICK; if so, "+
 		"set spec.discovery.generatedSources: Ignore",
-		owner, words.Some(names))}
+		owner, words.JoinShort(names))}
 }
 
 // ScheduleOf says when a schedule is open.
 func ScheduleOf(s schedule.Schedule, now time.Time) Schedule {
-	shown := Schedule{Windows: len(s.Windows()), Open: s.Open(now)}
+	result := Schedule{Windows: len(s.Windows()), Open: s.Open(now)}
 	for _, w := range s.Windows() {
-		if dates := w.Dates(); dates != "" {
-			shown.Dates = append(shown.Dates, string(w.Kind())+" "+dates)
+		if dates := w.DescribeDates(); dates != "" {
+			result.Dates = append(result.Dates, string(w.Kind())+" "+dates)
 		}
 	}
-	if shown.Open {
+	if result.Open {
 		if at, closes := s.NextClosing(now, now.Add(schedule.Horizon)); closes {
-			shown.Until = &at
+			result.Until = &at
 		}
 	} else if opening := s.NextOpening(now); opening.Found {
-		shown.Until = &opening.At
+		result.Until = &opening.At
 	}
-	return shown
+	return result
 }
 
 // WriteText writes the report for people.
@@ -117,27 +117,27 @@ func (r Report) WriteText(out io.Writer, now time.Time) error {
 		r.writeCopies(w)
 	}
 	if !r.Offline {
-		w.List("Not seen", r.Unseen)
+		w.List("Not seen", r.Forbidden)
 		r.writeWorkloads(w)
-		r.writeTrials(w)
+		r.writeCanaries(w)
 	}
 	return w.Err()
 }
 
 func (r Report) writePolicy(w *text.Writer, now time.Time) {
-	does := "is valid, and would be created"
+	summary := "is valid, and would be created"
 	switch {
 	case r.Offline:
-		does = "is valid"
+		summary = "is valid"
 	case r.Replaces:
-		does = "is valid, and would replace the existing policy"
+		summary = "is valid, and would replace the existing policy"
 	}
 	if r.Cluster {
-		w.Line("ClusterKickPolicy %s %s", r.Policy, does)
+		w.Line("ClusterKickPolicy %s %s", r.Policy, summary)
 	} else {
-		w.Line("KickPolicy %s in namespace %s %s", r.Policy, r.Namespace, does)
+		w.Line("KickPolicy %s in namespace %s %s", r.Policy, r.Namespace, summary)
 	}
-	switch r.Force {
+	switch r.Mode {
 	case "Suspended":
 		w.Line("The policy is suspended: KICK records changes, but restarts wait.")
 	case "DryRun":
@@ -168,9 +168,9 @@ func (s Schedule) text(now time.Time) string {
 }
 
 func (r Report) writeWorkloads(w *text.Writer) {
-	would, where := "manage", ""
-	if r.OnlyRestrains {
-		would = "restrict"
+	verb, where := "manage", ""
+	if r.RestrictOnly {
+		verb = "restrict"
 	}
 	if r.Cluster && r.Namespace != "" {
 		where = " in namespace " + r.Namespace
@@ -178,15 +178,15 @@ func (r Report) writeWorkloads(w *text.Writer) {
 	if len(r.Workloads) == 0 {
 		w.Line("\nThe policy selects no existing workload%s.", where)
 	} else {
-		w.Line("\nWorkloads that the policy would %s%s: %d", would, where, len(r.Workloads))
+		w.Line("\nWorkloads that the policy would %s%s: %d", verb, where, len(r.Workloads))
 		w.Table(func(row func(cells ...string)) {
 			row("  WORKLOAD", "PODS", "AT ONCE", "OTHER POLICIES", "SOURCES THAT COUNT")
 			for _, workload := range r.Workloads {
-				row("  "+workload.Name, string(workload.Verdict.Outcome), next(workload.Decision), orNone(workload.Others),
-					sources(workload.Sources))
+				row("  "+workload.Name, string(workload.Result.Outcome), nextAction(workload.Decision), orNone(workload.OtherPolicies),
+					formatSources(workload.Sources))
 			}
 		})
-		r.writeKindsLeftOut(w)
+		r.writeExcludedKinds(w)
 	}
 	for _, workload := range r.Workloads {
 		if workload.Warning != "" {
@@ -199,56 +199,56 @@ func (r Report) writeWorkloads(w *text.Writer) {
 	for _, name := range r.Released {
 		w.Line("No longer managed by this policy: %s", name)
 	}
-	if !r.OnlyRestrains {
+	if !r.RestrictOnly {
 		r.writeRestarts(w)
 	}
 }
 
-// writeKindsLeftOut names the sources that the table lacks because of sourceKinds.
-func (r Report) writeKindsLeftOut(w *text.Writer) {
+// writeExcludedKinds names the sources that the table lacks because of sourceKinds.
+func (r Report) writeExcludedKinds(w *text.Writer) {
 	var names []string
 	for _, workload := range r.Workloads {
 		for _, source := range workload.Sources {
-			if strings.HasPrefix(source.Detail, explain.KindLeftOut) {
+			if strings.HasPrefix(source.Detail, explain.KindExcluded) {
 				names = append(names, source.Name)
 			}
 		}
 	}
 	if slices.Sort(names); len(names) > 0 {
-		w.Line("Excluded by spec.discovery.sourceKinds: %s", words.Some(slices.Compact(names)))
+		w.Line("Excluded by spec.discovery.sourceKinds: %s", words.JoinShort(slices.Compact(names)))
 	}
 }
 
 // writeRestarts counts the restarts that the policy would cause, and names those that may be needless.
 func (r Report) writeRestarts(w *text.Writer) {
 	stale := 0
-	var unseen []string
+	var firstRead []string
 	for _, workload := range r.Workloads {
 		if !workload.needsRestart() {
 			continue
 		}
-		if stale++; workload.FirstSight {
-			unseen = append(unseen, workload.Name)
+		if stale++; workload.FirstRead {
+			firstRead = append(firstRead, workload.Name)
 		}
 	}
 	if stale > 0 {
 		w.Line("\nKICK would restart %s once, because the Pods may have old values of their Secrets or ConfigMaps.",
-			words.Count(stale, "workload", "workloads"))
+			words.Plural(stale, "workload", "workloads"))
 	}
-	if len(unseen) > 0 {
+	if len(firstRead) > 0 {
 		w.Line("For %s, KICK has not seen a change: the Pods are only older than the last write to a Secret or ConfigMap.",
-			strings.Join(unseen, ", "))
+			strings.Join(firstRead, ", "))
 		w.Line("That write may have changed only a label. If you know that the Pods are up to date, set spec.adoption: Trust.")
 	}
 }
 
 // needsRestart reports whether the Pods are stale and no running rollout will refresh them.
 func (w *Workload) needsRestart() bool {
-	return w.Verdict.Outcome == explain.Stale && w.Decision.Action != explain.ActionNothing &&
+	return w.Result.Outcome == explain.Stale && w.Decision.Action != explain.ActionNothing &&
 		w.Decision.Phase != string(v1alpha1.PhaseWaitingForRollout)
 }
 
-func next(decision explain.Decision) string {
+func nextAction(decision explain.Decision) string {
 	switch decision.Action {
 	case explain.ActionRestart:
 		return "restart"
@@ -264,16 +264,16 @@ func next(decision explain.Decision) string {
 	}
 }
 
-func sources(list []explain.Source) string {
+func formatSources(list []explain.Source) string {
 	var names []string
 	for _, source := range list {
 		if strings.HasPrefix(source.Name, string(v1alpha1.Manual)) {
 			continue // A manual restart is not a source of the policy.
 		}
-		switch source.Standing {
-		case explain.Counts, explain.Unread, explain.Unobserved:
+		switch source.Status {
+		case explain.Followed, explain.NewerVersionUnread, explain.NeverRead:
 			names = append(names, source.Name)
-		case explain.Unseen:
+		case explain.Forbidden:
 			names = append(names, source.Name+" (?)")
 		case explain.Missing:
 			names = append(names, source.Name+" (missing)")

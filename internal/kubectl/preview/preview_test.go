@@ -11,9 +11,9 @@ import (
 
 func TestTheSourcesThatSourceKindsLeavesOutAreNamedOnce(t *testing.T) {
 	sources := []explain.Source{
-		{Name: "ConfigMap/settings", Standing: explain.Counts},
-		{Name: "ConfigMap/other", Standing: explain.NotCovered, Detail: "no dependencySelector of the policies selects it"},
-		{Name: "Secret/db", Standing: explain.NotCovered, Detail: explain.KindLeftOut},
+		{Name: "ConfigMap/settings", Status: explain.Followed},
+		{Name: "ConfigMap/other", Status: explain.NotCovered, Detail: "no dependencySelector of the policies selects it"},
+		{Name: "Secret/db", Status: explain.NotCovered, Detail: explain.KindExcluded},
 	}
 	report := preview.Report{Workloads: []preview.Workload{{Name: "web", Sources: sources}, {Name: "api", Sources: sources}}}
 	var out strings.Builder

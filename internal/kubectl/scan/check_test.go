@@ -26,35 +26,35 @@ func TestTheStateOfAPod(t *testing.T) {
 	}{
 		"an environment":                      {nil, Old, "written"},
 		"a subPath":                           {[]edit{mounts("password")}, Old, ""},
-		"a whole volume":                      {[]edit{mounts("")}, PerhapsOld, ""},
-		"a container that has restarted":      {[]edit{startedAt(300)}, PerhapsOld, ""},
-		"a container that has yet to start":   {[]edit{func(s *scene) { s.pod.Status.ContainerStatuses = nil }}, PerhapsOld, ""},
-		"an init container":                   {[]edit{inInitContainer}, PerhapsOld, ""},
+		"a whole volume":                      {[]edit{mounts("")}, PossiblyOld, ""},
+		"a container that has restarted":      {[]edit{startedAt(300)}, PossiblyOld, ""},
+		"a container that has yet to start":   {[]edit{func(s *fixture) { s.pod.Status.ContainerStatuses = nil }}, PossiblyOld, ""},
+		"an init container":                   {[]edit{inInitContainer}, PossiblyOld, ""},
 		"a sidecar":                           {[]edit{inInitContainer, asSidecar}, Old, ""},
-		"a declared source":                   {[]edit{declaredOnly}, PerhapsOld, ""},
+		"a declared source":                   {[]edit{declaredOnly}, PossiblyOld, ""},
 		"a terminating Pod":                   {[]edit{terminating}, Old, ""},
-		"a Pod without a node":                {[]edit{func(s *scene) { s.pod.Spec.NodeName = "" }}, UpToDate, ""},
+		"a Pod without a node":                {[]edit{func(s *fixture) { s.pod.Spec.NodeName = "" }}, UpToDate, ""},
 		"a younger Pod":                       {[]edit{scheduled(201)}, UpToDate, ""},
-		"a Pod of the second of the write":    {[]edit{scheduled(200)}, PerhapsOld, ""},
-		"a Pod of the second of the creation": {[]edit{scheduled(200), func(s *scene) { s.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
-		"a source that the Pod waited for":    {[]edit{startedAt(201), func(s *scene) { s.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
-		"a recreated source":                  {[]edit{func(s *scene) { s.secret.CreationTimestamp = second(200) }}, Old, ""},
+		"a Pod of the second of the write":    {[]edit{scheduled(200)}, PossiblyOld, ""},
+		"a Pod of the second of the creation": {[]edit{scheduled(200), func(s *fixture) { s.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
+		"a source that the Pod waited for":    {[]edit{startedAt(201), func(s *fixture) { s.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
+		"a recreated source":                  {[]edit{func(s *fixture) { s.secret.CreationTimestamp = second(200) }}, Old, ""},
 		"a key of another manager":            {[]edit{readsKey("user")}, UpToDate, ""},
 		"the written key":                     {[]edit{readsKey("password")}, Old, ""},
 		"a key without a manager":             {[]edit{readsKey("token")}, Old, ""},
-		"no managedFields":                    {[]edit{func(s *scene) { s.secret.ManagedFields = nil }}, Unknown, "unknown"},
+		"no managedFields":                    {[]edit{func(s *fixture) { s.secret.ManagedFields = nil }}, Unknown, "unknown"},
 		"a deleted source":                    {[]edit{deleted}, Deleted, "missing"},
-		"an absent optional source":           {[]edit{deleted, func(s *scene) { s.pod.Spec.Containers[0].EnvFrom[0].SecretRef.Optional = new(true) }}, UpToDate, ""},
+		"an absent optional source":           {[]edit{deleted, func(s *fixture) { s.pod.Spec.Containers[0].EnvFrom[0].SecretRef.Optional = new(true) }}, UpToDate, ""},
 
 		"a change on record":                                {[]edit{managed}, Old, "changed"},
-		"content that KICK found":                           {[]edit{managed, foundByKick}, Old, "written"},
-		"content that KICK trusts":                          {[]edit{managed, foundByKick, trusting}, Assumed, ""},
+		"content that KICK found":                           {[]edit{managed, firstRead}, Old, "written"},
+		"content that KICK trusts":                          {[]edit{managed, firstRead, trusting}, Assumed, ""},
 		"a change despite trust":                            {[]edit{managed, trusting}, Old, ""},
 		"an ignored source":                                 {[]edit{managed, ignored}, Old, ""},
 		"another key, with granularity Source":              {[]edit{managed, readsKey("user")}, Old, ""},
-		"another key, with granularity Key":                 {[]edit{managed, readsKey("user"), func(s *scene) { s.policy.Spec.Discovery.Granularity = v1alpha1.GranularityKey }}, UpToDate, ""},
+		"another key, with granularity Key":                 {[]edit{managed, readsKey("user"), func(s *fixture) { s.policy.Spec.Discovery.Granularity = v1alpha1.GranularityKey }}, UpToDate, ""},
 		"another key, unmanaged":                            {[]edit{managed, readsKey("user"), unselected}, UpToDate, ""},
-		"a recreated immutable source":                      {[]edit{managed, scheduled(300), func(s *scene) { s.record.Reborn = true }}, Assumed, ""},
+		"a recreated immutable source":                      {[]edit{managed, scheduled(300), func(s *fixture) { s.record.ImmutableRecreated = true }}, Assumed, ""},
 		"a write that KICK has read":                        {[]edit{managed, scheduled(300), writtenAgain(400), recordedWrite(400)}, UpToDate, "changed"},
 		"a write that KICK has not recorded":                {[]edit{managed, scheduled(300), writtenAgain(400)}, Unknown, "changed"},
 		"a label of another manager":                        {[]edit{managed, scheduled(300), writtenAgain(200)}, UpToDate, "changed"},
@@ -67,37 +67,37 @@ func TestTheStateOfAPod(t *testing.T) {
 		"that key, without the ledger":                      {[]edit{managed, movedKey, noLedger}, Old, ""},
 		"a removal in another request":                      {[]edit{scheduled(300), removalRequested}, Old, "changed"},
 		"that removal, and a key that stays":                {[]edit{scheduled(300), removalRequested, readsKey("user")}, UpToDate, ""},
-		"a removal that KICK tells of":                      {[]edit{managed, scheduled(300), answered(facts.Reading{Read: "20", LastChange: at(400.5)})}, Old, "changed"},
-		"an answer that is behind":                          {[]edit{managed, scheduled(300), answered(facts.Reading{Read: "19", ReadAt: at(200)})}, Unknown, ""},
-		"an answer without news":                            {[]edit{managed, scheduled(300), answered(facts.Reading{Read: "20", LastChange: at(200.5)})}, UpToDate, ""},
-		"no answer":                                         {[]edit{managed, scheduled(300), answered(facts.Reading{})}, Assumed, ""},
-		"an absent optional source, for a wait":             {[]edit{deleted, waiting, func(s *scene) { s.pod.Spec.Containers[0].EnvFrom[0].SecretRef.Optional = new(true) }}, Assumed, "missing"},
-		"a start in the second of the creation, for a wait": {[]edit{scheduled(200), waiting, func(s *scene) { s.secret.CreationTimestamp = second(200) }}, Assumed, ""},
-		"a start after that second, for a wait":             {[]edit{scheduled(200), startedAt(201), waiting, func(s *scene) { s.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
+		"a removal that KICK tells of":                      {[]edit{managed, scheduled(300), webhookReturns(facts.SourceReadState{ReadVersion: "20", LastChange: at(400.5)})}, Old, "changed"},
+		"an answer that is behind":                          {[]edit{managed, scheduled(300), webhookReturns(facts.SourceReadState{ReadVersion: "19", ReadAt: at(200)})}, Unknown, ""},
+		"an answer without news":                            {[]edit{managed, scheduled(300), webhookReturns(facts.SourceReadState{ReadVersion: "20", LastChange: at(200.5)})}, UpToDate, ""},
+		"no answer":                                         {[]edit{managed, scheduled(300), webhookReturns(facts.SourceReadState{})}, Assumed, ""},
+		"an absent optional source, for a wait":             {[]edit{deleted, waiting, func(s *fixture) { s.pod.Spec.Containers[0].EnvFrom[0].SecretRef.Optional = new(true) }}, Assumed, "missing"},
+		"a start in the second of the creation, for a wait": {[]edit{scheduled(200), waiting, func(s *fixture) { s.secret.CreationTimestamp = second(200) }}, Assumed, ""},
+		"a start after that second, for a wait":             {[]edit{scheduled(200), startedAt(201), waiting, func(s *fixture) { s.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
 		"an ephemeral container":                            {[]edit{ephemeral(corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: second(150)}})}, Old, ""},
 		"an ephemeral container that has ended":             {[]edit{waiting, ephemeral(corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}})}, UpToDate, ""},
-		"a source that a bare Pod declares":                 {[]edit{declaredOnly, func(s *scene) { s.pod.OwnerReferences, s.pod.Annotations = nil, s.web.Annotations }}, PerhapsOld, ""},
+		"a source that a bare Pod declares":                 {[]edit{declaredOnly, func(s *fixture) { s.pod.OwnerReferences, s.pod.Annotations = nil, s.web.Annotations }}, PossiblyOld, ""},
 		"a write that KICK may not have read":               {[]edit{managed, scheduled(300), writtenAgain(995)}, Unknown, ""},
-		"a write without a timestamp, for a wait":           {[]edit{managed, scheduled(300), writtenAgain(200), func(s *scene) { s.query.WrittenBy = at(995) }}, Unknown, ""},
+		"a write without a timestamp, for a wait":           {[]edit{managed, scheduled(300), writtenAgain(200), func(s *fixture) { s.query.WrittenBy = at(995) }}, Unknown, ""},
 		"a write while KICK is stopped":                     {[]edit{managed, scheduled(300), writtenAgain(400), stopped}, Old, "written"},
 		"a write that KICK no longer follows":               {[]edit{managed, scheduled(300), writtenAgain(400), unselected}, Old, "written"},
 		"a write of an ignored source":                      {[]edit{managed, scheduled(300), writtenAgain(400), ignored}, Old, "written"},
 		"KICK's restart in the second of a change":          {[]edit{managed, restartedByKick}, UpToDate, ""},
-		"that restart, without the ledger":                  {[]edit{managed, restartedByKick, func(s *scene) { s.record = nil }}, UpToDate, "written"},
+		"that restart, without the ledger":                  {[]edit{managed, restartedByKick, func(s *fixture) { s.record = nil }}, UpToDate, "written"},
 		"that restart, and a terminating Pod":               {[]edit{managed, restartedByKick, scheduled(100), terminating}, Old, ""},
-		"a write before KICK came back": {[]edit{managed, scheduled(300), writtenAgain(200), func(s *scene) {
+		"a write before KICK came back": {[]edit{managed, scheduled(300), writtenAgain(200), func(s *fixture) {
 			s.kick.Deployment.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentAvailable, LastTransitionTime: second(995)}}
 		}}, Unknown, ""},
-		"a recreated immutable source, without the ledger": {[]edit{managed, restartedByKick, func(s *scene) {
+		"a recreated immutable source, without the ledger": {[]edit{managed, restartedByKick, func(s *fixture) {
 			s.record, s.secret.CreationTimestamp = nil, second(200)
 			s.secret.ManagedFields = []metav1.ManagedFieldsEntry{managedField("helm", 200, `{"f:immutable":{}}`)}
 		}}, Assumed, ""},
-		"a revert": {[]edit{managed, func(s *scene) {
-			s.record.Earlier = observation.Stints{{Span: observation.Span{Since: at(0), Until: at(150)}, Digest: []byte{1}}}
+		"a revert": {[]edit{managed, func(s *fixture) {
+			s.record.Previous = observation.PreviousVersions{{Span: observation.Span{Since: at(0), Until: at(150)}, Digest: []byte{1}}}
 		}}, UpToDate, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			report := newScene(tc.edits...).check()
+			report := newFixture(tc.edits...).check()
 			got := report.Sources[0]
 			if got.State != tc.want || !strings.HasPrefix(got.Age(report.Now), tc.last) {
 				t.Errorf("got %s, want %s %s: %+v", got.State, tc.want, tc.last, got)
@@ -117,8 +117,8 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		"no KICK":                       {nil, "nothing: KICK does not manage it", "kubectl rollout restart deployment/web -n shop"},
 		"KICK":                          {[]edit{managed}, "KICK", "kubectl kick wait secret/db -n shop"},
 		"a stopped KICK":                {[]edit{managed, stopped}, "nothing: KICK is not running", "kubectl kick doctor"},
-		"a dry run":                     {[]edit{managed, func(s *scene) { s.policy.Spec.DryRun = true }}, "nothing: its policy is in dry-run mode", "kubectl kick explain deployment/web -n shop"},
-		"a pause":                       {[]edit{managed, func(s *scene) { s.web.Spec.Paused = true }}, "nothing: it is paused", "kubectl rollout resume deployment/web -n shop"},
+		"a dry run":                     {[]edit{managed, func(s *fixture) { s.policy.Spec.DryRun = true }}, "nothing: its policy is in dry-run mode", "kubectl kick explain deployment/web -n shop"},
+		"a pause":                       {[]edit{managed, func(s *fixture) { s.web.Spec.Paused = true }}, "nothing: it is paused", "kubectl rollout resume deployment/web -n shop"},
 		"an ignored source":             {[]edit{managed, ignored}, "nothing: the Secret has the label kick.dev/ignore", "kubectl kick restart deployment/web -n shop"},
 		"a deleted source":              {[]edit{managed, deleted}, "nothing: the Secret is missing", "restore secret/db, or remove it from deployment/web"},
 		"a terminating Pod":             {[]edit{terminating}, "the termination of its old Pods", "kubectl kick wait secret/db -n shop"},
@@ -137,10 +137,10 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 			"nothing: KICK's restart is stalled (PodsCrashing)", "kubectl kick explain deployment/web -n shop",
 		},
 		"a Secret that no policy can follow, readable or not": {
-			[]edit{managed, func(s *scene) { s.policiesUnseen, s.withoutSecrets = []string{"ClusterKickPolicies"}, true }},
+			[]edit{managed, func(s *fixture) { s.forbiddenPolicyReads, s.withoutSecrets = []string{"ClusterKickPolicies"}, true }},
 			"nothing: KICK does not follow Secrets", "kubectl kick restart deployment/web -n shop",
 		},
-		"a Pod past its grace period": {[]edit{func(s *scene) { s.pod.DeletionTimestamp = new(second(500)) }}, "nothing: a Pod is still terminating after its grace period",
+		"a Pod past its grace period": {[]edit{func(s *fixture) { s.pod.DeletionTimestamp = new(second(500)) }}, "nothing: a Pod is still terminating after its grace period",
 			"check the node and the finalizers of pod/web-1"},
 		"Strimzi": {[]edit{ownedBy("core.strimzi.io/v1", "StrimziPodSet", "kafka")}, "nothing: its own operator has to restart it",
 			"kubectl annotate --overwrite strimzipodset.core.strimzi.io/kafka -n shop strimzi.io/manual-rolling-update=true"},
@@ -149,7 +149,7 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		"a name that is not fit for a command": {[]edit{ownedBy("postgresql.cnpg.io/v1", "Cluster", "a b")}, "nothing: KICK does not restart this kind of workload",
 			"restart cluster/a b through its own controller, or delete its Pods"},
 	} {
-		report := newScene(tc.edits...).check()
+		report := newFixture(tc.edits...).check()
 		if got := report.Sources[0].Consumers[0].Restart.short(); got != tc.summary || report.Next != tc.next {
 			t.Errorf("%s: got %q and %q", name, got, report.Next)
 		}
@@ -157,18 +157,18 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 }
 
 func TestATypoInADeclarationIsNoSuccess(t *testing.T) {
-	report := newScene(scheduled(300), func(s *scene) { s.web.Annotations = map[string]string{deps.ExtraSources: "licence"} }).check()
+	report := newFixture(scheduled(300), func(s *fixture) { s.web.Annotations = map[string]string{deps.ExtraSources: "licence"} }).check()
 	if report.Verified() || len(report.Warnings) != 1 {
 		t.Errorf("%+v", report)
 	}
 }
 
 func TestOneSourceDoesNotCrowdOutOthers(t *testing.T) {
-	old := Finding{State: PerhapsOld}
-	consumers := slices.Repeat([]Consumer{{Finding: old, Pods: []Pod{{Finding: old}}}}, 100)
+	old := Result{State: PossiblyOld}
+	consumers := slices.Repeat([]Consumer{{Result: old, Pods: []Pod{{Result: old}}}}, 100)
 	report := &Report{Pods: 100}
 	for _, name := range []string{"kube-root-ca.crt", "settings"} {
-		report.Sources = append(report.Sources, Source{Kind: v1alpha1.ConfigMap, Name: name, State: PerhapsOld, Consumers: consumers})
+		report.Sources = append(report.Sources, Source{Kind: v1alpha1.ConfigMap, Name: name, State: PossiblyOld, Consumers: consumers})
 	}
 	report.sort()
 	var out strings.Builder
@@ -183,10 +183,10 @@ func TestOneSourceDoesNotCrowdOutOthers(t *testing.T) {
 func TestTheTableHasTheWorstFirstAndALimit(t *testing.T) {
 	report := &Report{Pods: 60}
 	for n := range report.Pods {
-		state := cmp.Or(map[int]State{59: Old}[n], PerhapsOld)
-		pods := []Pod{{Name: "p", Finding: Finding{State: state}}}
+		state := cmp.Or(map[int]State{59: Old}[n], PossiblyOld)
+		pods := []Pod{{Name: "p", Result: Result{State: state}}}
 		report.Sources = append(report.Sources, Source{
-			Namespace: fmt.Sprint("n", n), Kind: v1alpha1.Secret, Name: "db", State: state, Consumers: []Consumer{{Owner: "x/a\nNext: \x1b[2J", Finding: pods[0].Finding, Pods: pods}},
+			Namespace: fmt.Sprint("n", n), Kind: v1alpha1.Secret, Name: "db", State: state, Consumers: []Consumer{{Owner: "x/a\nNext: \x1b[2J", Result: pods[0].Result, Pods: pods}},
 		})
 	}
 	report.sort()
@@ -195,7 +195,7 @@ func TestTheTableHasTheWorstFirstAndALimit(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := strings.Split(out.String(), "\n")
-	if !strings.HasPrefix(lines[1], "n59 ") || !strings.Contains(lines[3+mostRows], "10 of secret/db") || strings.Contains(out.String(), "\x1b") {
+	if !strings.HasPrefix(lines[1], "n59 ") || !strings.Contains(lines[3+maxRows], "10 of secret/db") || strings.Contains(out.String(), "\x1b") {
 		t.Error(out.String())
 	}
 }

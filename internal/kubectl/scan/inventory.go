@@ -36,25 +36,25 @@ const pageSize = 1000
 
 // installed is what a scan reads of KICK itself, once for all namespaces.
 type installed struct {
-	// kick is nil if KICK was not found. kickUnseen is true if the user may not look for it.
-	kick       *installation.Manager
-	kickUnseen bool
+	// kick is nil if KICK was not found. kickForbidden is true if the user may not look for it.
+	kick          *installation.Manager
+	kickForbidden bool
 	// ledger is nil if the cluster has none, or the user may not read it.
-	ledger       facts.Records
-	ledgerUnseen bool
+	ledger          facts.Records
+	ledgerForbidden bool
 }
 
 // readInstallation keeps the records of one namespace, or of all if that is empty.
 func readInstallation(ctx context.Context, cluster *connection.Cluster, namespace string) (found installed, err error) {
 	found.kick, err = cluster.Manager(ctx)
-	if found.kickUnseen = apierrors.IsForbidden(err); err != nil && !found.kickUnseen {
+	if found.kickForbidden = apierrors.IsForbidden(err); err != nil && !found.kickForbidden {
 		return found, err
 	}
 	switch records, err := ledger.Read(ctx, cluster.Client, cluster.KickNamespace, namespace); {
 	case err == nil:
 		found.ledger = records
 	case apierrors.IsForbidden(err):
-		found.ledgerUnseen = true
+		found.ledgerForbidden = true
 	case !meta.IsNoMatchError(err): // A cluster need not have KICK's CRDs.
 		return found, err
 	}
@@ -74,31 +74,31 @@ type inventory struct {
 	policies        []v1alpha1.Policy
 	namespaceLabels map[string]labels.Set
 	requests        map[types.UID]*v1alpha1.KickRequest
-	// policiesUnseen says why the policies may be incomplete, empty if they are complete.
-	policiesUnseen []string
-	// answers holds what KICK's webhook has said of a source. Read is empty if it was asked in vain.
-	answers map[source.Key]facts.Reading
-	// onlyAnswers is true if the user may not read the source of the query, so that the answers stand in for its metadata.
-	onlyAnswers bool
+	// forbiddenPolicyReads says why the policies may be incomplete, empty if they are complete.
+	forbiddenPolicyReads []string
+	// webhookStates holds what KICK's webhook has said of a source. Read is empty if it was asked in vain.
+	webhookStates map[source.Key]facts.SourceReadState
+	// fromWebhookOnly is true if the user may not read the source of the query, so that the answers stand in for its metadata.
+	fromWebhookOnly bool
 	// sources holds the metadata by kind and namespace. It lacks the kinds that the user may not list.
 	sources   map[v1alpha1.SourceKind]metadataByName
 	workloads []*workload.Workload
-	// setOwners holds the controller of each ReplicaSet.
-	setOwners map[types.UID]*metav1.OwnerReference
-	owners    map[types.UID]*owner
+	// replicaSetOwners holds the controller of each ReplicaSet.
+	replicaSetOwners map[types.UID]*metav1.OwnerReference
+	owners           map[types.UID]*owner
 	// cronJobs are those that use the source of the query.
 	cronJobs []types.NamespacedName
 	// pods counts the Pods that have not finished, and csiPods those of them that mount a SecretProviderClass.
 	pods, csiPods int
 
-	mutex         sync.Mutex
-	unseen, notes []string
+	mutex                 sync.Mutex
+	forbiddenReads, notes []string
 }
 
 type metadataByName map[types.NamespacedName]*metav1.PartialObjectMetadata
 
-// part is one read of a scan.
-type part struct {
+// readTask is one read of a scan.
+type readTask struct {
 	read func(context.Context) error
 	// forbidden is added to a list of the inventory if the user lacks the permission.
 	forbidden string
@@ -108,26 +108,26 @@ type part struct {
 // read lists the Pods last. A workload whose rollout is complete then has none of its former Pods in the list, except terminating ones.
 func (i *inventory) read(ctx context.Context) error {
 	i.sources = map[v1alpha1.SourceKind]metadataByName{}
-	if i.ledgerUnseen {
+	if i.ledgerForbidden {
 		i.notes = append(i.notes, "For exact change times, you need permission to list kickledgers in namespace "+i.KickNamespace)
 	}
-	parts := []part{
-		{i.readWorkloads, "Workloads: you do not have permission to list Deployments, StatefulSets and DaemonSets", &i.unseen},
-		{i.readReplicaSets, "The owners of Pods: you do not have permission to list ReplicaSets", &i.unseen},
+	parts := []readTask{
+		{i.readWorkloads, "Workloads: you do not have permission to list Deployments, StatefulSets and DaemonSets", &i.forbiddenReads},
+		{i.readReplicaSets, "The owners of Pods: you do not have permission to list ReplicaSets", &i.forbiddenReads},
 		{i.readPolicies, "KICK may manage more workloads than shown: you lack permission to read its policies or namespace labels",
-			&i.policiesUnseen},
+			&i.forbiddenPolicyReads},
 		{i.readRequests, "The state of KICK's restarts is unknown: you do not have permission to list kickrequests", &i.notes},
 	}
 	if i.query.WithoutPods {
-		parts = append(parts, part{i.readCronJobs, cronJobsUnseen, &i.unseen})
+		parts = append(parts, readTask{i.readCronJobs, cronJobsForbidden, &i.forbiddenReads})
 	}
 	for _, kind := range source.Kinds() {
 		wanted := i.query.Source.Kind == "" || i.query.Source.Kind == kind
 		if wanted && i.query.WrittenBy.IsZero() {
-			parts = append(parts, part{func(ctx context.Context) error { return i.readSources(ctx, kind) }, sourcesUnseen(kind), &i.unseen})
+			parts = append(parts, readTask{func(ctx context.Context) error { return i.readSources(ctx, kind) }, sourcesForbidden(kind), &i.forbiddenReads})
 		}
 	}
-	if err := readTogether(ctx, parts); err != nil {
+	if err := readConcurrently(ctx, parts); err != nil {
 		return err
 	}
 	if err := cmp.Or(i.readPods(ctx), i.readJobs(ctx)); err != nil {
@@ -144,13 +144,13 @@ func (i *inventory) read(ctx context.Context) error {
 	return nil
 }
 
-const cronJobsUnseen = "CronJobs: you do not have permission to list them"
+const cronJobsForbidden = "CronJobs: you do not have permission to list them"
 
-func sourcesUnseen(kind v1alpha1.SourceKind) string {
+func sourcesForbidden(kind v1alpha1.SourceKind) string {
 	return string(kind) + "s: you do not have permission to list them, which the check needs to read their metadata"
 }
 
-func readTogether(ctx context.Context, parts []part) error {
+func readConcurrently(ctx context.Context, parts []readTask) error {
 	failures := make([]error, len(parts))
 	var reads sync.WaitGroup
 	for n, p := range parts {
@@ -193,7 +193,7 @@ func (i *inventory) readSources(ctx context.Context, kind v1alpha1.SourceKind) (
 	found := metadataByName{}
 	keep := func(object client.Object) {
 		kept := *object.(*metav1.PartialObjectMetadata)
-		maps.DeleteFunc(kept.Annotations, func(_, value string) bool { return !foreign.Mark(value) }) // Others may hold the content.
+		maps.DeleteFunc(kept.Annotations, func(_, value string) bool { return !foreign.CanBeMark(value) }) // Others may hold the content.
 		found[client.ObjectKeyFromObject(object)] = &kept
 	}
 	list, named := metadataList(corev1.SchemeGroupVersion, string(kind)), source.Metadata(kind)
@@ -245,9 +245,9 @@ func (i *inventory) readWorkloads(ctx context.Context) (err error) {
 }
 
 func (i *inventory) readReplicaSets(ctx context.Context) error {
-	i.setOwners = map[types.UID]*metav1.OwnerReference{}
+	i.replicaSetOwners = map[types.UID]*metav1.OwnerReference{}
 	return i.each(ctx, metadataList(appsv1.SchemeGroupVersion, "ReplicaSet"), func(set client.Object) {
-		i.setOwners[set.GetUID()] = metav1.GetControllerOf(set)
+		i.replicaSetOwners[set.GetUID()] = metav1.GetControllerOf(set)
 	})
 }
 
@@ -263,9 +263,9 @@ func (i *inventory) readRequests(ctx context.Context) error {
 }
 
 func (i *inventory) readPolicies(ctx context.Context) (err error) {
-	scopes := inspect.Scopes(i.Cluster, i.kick)
-	i.policies, err = scopes.Stored(ctx, i.namespace)
-	i.policiesUnseen, i.withoutSecrets = inspect.UnseenPolicies(scopes), scopes.LacksSecrets(i.policies)
+	resolver := inspect.NewResolver(i.Cluster, i.kick)
+	i.policies, err = resolver.ListPolicies(ctx, i.namespace)
+	i.forbiddenPolicyReads, i.withoutSecrets = inspect.ForbiddenPolicyReads(resolver), resolver.RunsWithoutSecrets(i.policies)
 	if err != nil || !slices.ContainsFunc(i.policies, func(p v1alpha1.Policy) bool { return p.GetNamespace() == "" }) {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func asStatefulSet(strategy appsv1.StatefulSetUpdateStrategy) edit {
-	return func(s *scene) {
+	return func(s *fixture) {
 		s.target = func(d *appsv1.Deployment) client.Object {
 			return &appsv1.StatefulSet{
 				ObjectMeta: d.ObjectMeta, Spec: appsv1.StatefulSetSpec{Replicas: new(int32(2)), Template: d.Spec.Template, UpdateStrategy: strategy},
@@ -25,7 +25,7 @@ func asStatefulSet(strategy appsv1.StatefulSetUpdateStrategy) edit {
 	}
 }
 
-func asRollout(s *scene) {
+func asArgoRollout(s *fixture) {
 	s.target = func(d *appsv1.Deployment) client.Object {
 		r := &workload.Rollout{}
 		r.ObjectMeta, r.Spec.Template.PodTemplateSpec = d.ObjectMeta, d.Spec.Template
@@ -33,7 +33,7 @@ func asRollout(s *scene) {
 	}
 }
 
-func behindWorkloadRef(s *scene) {
+func behindWorkloadRef(s *fixture) {
 	r := &workload.Rollout{}
 	r.ObjectMeta = metav1.ObjectMeta{Namespace: "shop", Name: "front", UID: "front"}
 	r.Spec.WorkloadRef.Kind, r.Spec.WorkloadRef.Name = "Deployment", "web"
@@ -41,7 +41,7 @@ func behindWorkloadRef(s *scene) {
 }
 
 func underClusterPolicy(stage string) edit {
-	return func(s *scene) {
+	return func(s *fixture) {
 		s.policy, s.cluster = nil, &v1alpha1.ClusterKickPolicy{Spec: v1alpha1.ClusterKickPolicySpec{
 			NamespaceSelector: metav1.LabelSelector{MatchLabels: map[string]string{"stage": stage}}, Discovery: &v1alpha1.Discovery{},
 		}}
@@ -53,20 +53,20 @@ func TestWhatWouldRestartThePodsOfEachKindAndPolicy(t *testing.T) {
 	partitioned := asStatefulSet(appsv1.StatefulSetUpdateStrategy{
 		Type: appsv1.RollingUpdateStatefulSetStrategyType, RollingUpdate: &appsv1.RollingUpdateStatefulSetStrategy{Partition: new(int32(1))},
 	})
-	followsRollouts := func(s *scene) { s.policy.Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout} }
+	followsRollouts := func(s *fixture) { s.policy.Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout} }
 	for name, tc := range map[string]struct {
 		edits         []edit
 		summary, next string
 	}{
 		"OnDelete":                       {[]edit{managed, onDelete}, "nothing: its update strategy is OnDelete", "delete the Pods of statefulset/web"},
 		"a partition after its restart":  {[]edit{managed, restartedByKick, scheduled(100), partitioned}, "nothing: its rolling update partition excludes the old Pods", "lower the partition"},
-		"a Rollout that no policy lists": {[]edit{managed, asRollout}, "nothing: KICK does not manage it", "kubectl argo rollouts restart web -n shop"},
-		"a managed Rollout":              {[]edit{managed, asRollout, followsRollouts}, "KICK", "kubectl kick wait secret/db"},
+		"a Rollout that no policy lists": {[]edit{managed, asArgoRollout}, "nothing: KICK does not manage it", "kubectl argo rollouts restart web -n shop"},
+		"a managed Rollout":              {[]edit{managed, asArgoRollout, followsRollouts}, "KICK", "kubectl kick wait secret/db"},
 		"behind a workloadRef":           {[]edit{managed, behindWorkloadRef}, "nothing: a restart would start a release of rollout/front", "delete the Pods of deployment/web"},
 		"a cluster policy":               {[]edit{managed, underClusterPolicy("prod")}, "KICK", "kubectl kick wait secret/db"},
 		"one for other namespaces":       {[]edit{managed, underClusterPolicy("test")}, "nothing: KICK does not manage it", "kubectl rollout restart"},
 	} {
-		report := newScene(tc.edits...).check()
+		report := newFixture(tc.edits...).check()
 		consumer := report.Sources[0].Consumers[0]
 		if consumer.State != Old || consumer.Restart.short() != tc.summary || !strings.HasPrefix(report.Next, tc.next) {
 			t.Errorf("%s: %s, restarted by %q, next %q", name, consumer.State, consumer.Restart.short(), report.Next)

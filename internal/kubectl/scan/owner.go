@@ -30,24 +30,24 @@ type owner struct {
 	metav1.OwnerReference
 	namespace string
 	pods      []freshness.Pod
-	// fixed holds, by Pod, the fetches that the kubelet never refreshes while their container runs.
-	fixed map[string][]deps.Reference
-	// whole holds the Pods of an Argo Rollout, because only they show how far its restart has come.
-	whole []corev1.Pod
+	// staticRefs holds, by Pod, the fetches that the kubelet never refreshes while their container runs.
+	staticRefs map[string][]deps.Reference
+	// argoRolloutPods holds the Pods of an Argo Rollout, because only they show how far its restart has come.
+	argoRolloutPods []corev1.Pod
 	// references come from a workload's template and from annotations. typos are the faults in those annotations.
 	references []deps.Reference
 	typos      []string
 
 	// The other fields are set for the kinds that KICK restarts.
-	workload *workload.Workload
-	scope    policy.Scope
-	request  *v1alpha1.KickRequest
-	// runsAs names the workload that runs this one's template, empty for none.
-	runsAs string
+	workload  *workload.Workload
+	effective policy.Effective
+	request   *v1alpha1.KickRequest
+	// templateUser names the workload that runs this one's template, empty for none.
+	templateUser string
 }
 
 // String is KIND/NAME. Whoever creates a Pod can write any text there.
-func (o *owner) String() string { return words.Cut(strings.ToLower(o.Kind)+"/"+o.Name, 320) }
+func (o *owner) String() string { return words.Truncate(strings.ToLower(o.Kind)+"/"+o.Name, 320) }
 
 func (i *inventory) readPods(ctx context.Context) error {
 	i.addWorkloads()
@@ -70,7 +70,7 @@ func (i *inventory) readJobs(ctx context.Context) error {
 		i.owners[job.GetUID()].declare(job)
 	})
 	if apierrors.IsForbidden(err) {
-		i.unseen, err = append(i.unseen, "Dependencies in the annotations of Jobs: you do not have permission to list Jobs"), nil
+		i.forbiddenReads, err = append(i.forbiddenReads, "Dependencies in the annotations of Jobs: you do not have permission to list Jobs"), nil
 	}
 	return err
 }
@@ -79,7 +79,7 @@ func (i *inventory) readJobs(ctx context.Context) error {
 func (i *inventory) readCronJobs(ctx context.Context) error {
 	return i.each(ctx, &batchv1.CronJobList{}, func(object client.Object) {
 		job := &object.(*batchv1.CronJob).Spec.JobTemplate
-		declared := slices.Concat(deps.Declarations(job.Annotations), deps.Declarations(job.Spec.Template.Annotations))
+		declared := slices.Concat(deps.DeclaredSources(job.Annotations), deps.DeclaredSources(job.Spec.Template.Annotations))
 		if usesSource(deps.Extract(&job.Spec.Template.Spec), i.query.Source) || slices.Contains(declared, i.query.Source) {
 			i.cronJobs = append(i.cronJobs, client.ObjectKeyFromObject(object))
 		}
@@ -92,8 +92,8 @@ func (o *owner) refersTo(name deps.Source) bool { return usesSource(o.references
 // declare adds the sources that a Pod or Job declares. A workload has only its own declarations.
 func (o *owner) declare(object client.Object) {
 	if o != nil && o.workload == nil {
-		o.references = deps.With(o.references, deps.Declared, deps.Declarations(object.GetAnnotations())...)
-		o.typos = append(o.typos, deps.Typos(object.GetAnnotations(), nil)...)
+		o.references = deps.WithAnnotated(o.references, deps.Declared, deps.DeclaredSources(object.GetAnnotations())...)
+		o.typos = append(o.typos, deps.DeclarationProblems(object.GetAnnotations(), nil)...)
 	}
 }
 
@@ -117,9 +117,9 @@ func (i *inventory) addPod(pod *corev1.Pod) {
 	}
 	o := i.ownerOf(pod)
 	o.declare(pod)
-	o.pods, o.fixed[pod.Name] = append(o.pods, evidence), fixedFetches(pod.Spec)
-	if o.workload != nil && o.workload.Rollout().Evicts {
-		o.whole = append(o.whole, *pod)
+	o.pods, o.staticRefs[pod.Name] = append(o.pods, evidence), staticReferences(pod.Spec)
+	if o.workload != nil && o.workload.RolloutState().RestartsByEviction {
+		o.argoRolloutPods = append(o.argoRolloutPods, *pod)
 	}
 }
 
@@ -127,16 +127,16 @@ func (i *inventory) addWorkloads() {
 	i.owners = map[types.UID]*owner{}
 	runsAs, policiesIn := map[workload.Key]string{}, i.policiesIn()
 	for _, w := range i.workloads {
-		if referenced, found := w.Lender(); found {
+		if referenced, found := w.ReferencedWorkload(); found {
 			runsAs[referenced] = w.Key.ID().String()
 		}
 	}
 	for _, w := range i.workloads {
-		scope := policy.ScopeOf(policiesIn(w.Key.Namespace), w.Described())
+		effective := policy.EffectiveFor(policiesIn(w.Key.Namespace), w.ForPolicy())
 		i.owners[w.UID()] = &owner{
-			OwnerReference: w.OwnerReference(), namespace: w.Key.Namespace, fixed: map[string][]deps.Reference{},
-			workload: w, scope: scope, request: i.requests[w.UID()], runsAs: runsAs[w.Key],
-			typos: deps.Typos(w.Described().Annotations, w.TemplateAnnotations()),
+			OwnerReference: w.OwnerReference(), namespace: w.Key.Namespace, staticRefs: map[string][]deps.Reference{},
+			workload: w, effective: effective, request: i.requests[w.UID()], templateUser: runsAs[w.Key],
+			typos: deps.DeclarationProblems(w.ForPolicy().Annotations, w.TemplateAnnotations()),
 		}
 	}
 	i.addListedSources()
@@ -146,15 +146,15 @@ func (i *inventory) addWorkloads() {
 func (i *inventory) addListedSources() {
 	for _, w := range i.workloads {
 		o := i.owners[w.UID()]
-		listed, patterns := o.scope.Listed()
+		listed, patterns := o.effective.NamedSources()
 		for _, kind := range patterns {
 			for key := range i.sources[kind] {
-				if name := (deps.Source{Kind: kind, Name: key.Name}); key.Namespace == w.Key.Namespace && o.scope.Lists(name) {
+				if name := (deps.Source{Kind: kind, Name: key.Name}); key.Namespace == w.Key.Namespace && o.effective.NamesSource(name) {
 					listed = append(listed, name)
 				}
 			}
 		}
-		o.references = deps.With(w.References(), deps.Foreign, slices.DeleteFunc(listed, w.ReadsCopyOf)...)
+		o.references = deps.WithAnnotated(w.References(), deps.OtherTool, slices.DeleteFunc(listed, w.ReadsCopyOf)...)
 	}
 }
 
@@ -162,18 +162,18 @@ func (i *inventory) addListedSources() {
 func (i *inventory) ownerOf(pod *corev1.Pod) *owner {
 	itself := &metav1.OwnerReference{APIVersion: "v1", Kind: "Pod", Name: pod.Name, UID: pod.UID}
 	reference := cmp.Or(metav1.GetControllerOfNoCopy(pod), itself)
-	reference = cmp.Or(i.setOwners[reference.UID], reference)
+	reference = cmp.Or(i.replicaSetOwners[reference.UID], reference)
 	if known := i.owners[reference.UID]; known != nil && known.namespace != pod.Namespace {
 		reference = itself
 	}
 	if i.owners[reference.UID] == nil {
-		i.owners[reference.UID] = &owner{OwnerReference: *reference, namespace: pod.Namespace, fixed: map[string][]deps.Reference{}}
+		i.owners[reference.UID] = &owner{OwnerReference: *reference, namespace: pod.Namespace, staticRefs: map[string][]deps.Reference{}}
 	}
 	return i.owners[reference.UID]
 }
 
-// fixedFetches returns the fetches for environments and subPaths, of the containers that last as long as the Pod.
-func fixedFetches(spec corev1.PodSpec) []deps.Reference {
+// staticReferences returns the fetches for environments and subPaths, of the containers that last as long as the Pod.
+func staticReferences(spec corev1.PodSpec) []deps.Reference {
 	ends := func(c corev1.Container) bool {
 		return ptr.Deref(c.RestartPolicy, "") != corev1.ContainerRestartPolicyAlways
 	}
@@ -183,16 +183,16 @@ func fixedFetches(spec corev1.PodSpec) []deps.Reference {
 	for i := range spec.Containers {
 		spec.Containers[i].VolumeMounts = slices.DeleteFunc(slices.Clone(spec.Containers[i].VolumeMounts), whole)
 	}
-	return deps.Fetches(&spec)
+	return deps.ExtractUnmerged(&spec)
 }
 
 // uses returns the sources that the Pods use, once the declarations of their workload are among their fetches.
 func (o *owner) uses() []deps.Reference {
-	var fetches []deps.Reference
+	var refs []deps.Reference
 	for _, pod := range o.pods {
-		fetches = append(fetches, pod.Fetches...)
+		refs = append(refs, pod.SourceRefs...)
 	}
-	return deps.Merge(fetches)
+	return deps.Merge(refs)
 }
 
 // withPods returns the owners that have Pods, in a stable order.

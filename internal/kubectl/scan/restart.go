@@ -29,8 +29,8 @@ type Restart struct {
 	// Remedy is what a person can do: a command, where there is one.
 	Remedy string `json:"remedy,omitempty"`
 	// Freeze names the suspension or the Deny window that blocks the restart. Emergency then names the command that bypasses it.
-	Freeze    string `json:"freeze,omitempty"`
-	Emergency string `json:"emergency,omitempty"`
+	Freeze          string `json:"freeze,omitempty"`
+	EmergencyAdvice string `json:"emergency,omitempty"`
 }
 
 // restartAnnotations ask other operators for a restart, by the API group and kind of the Pods' controller.
@@ -39,41 +39,41 @@ var restartAnnotations = map[string]string{
 	"postgresql.cnpg.io/Cluster":    v1alpha1.RestartedAtAnnotation + `="$(date -u +%FT%TZ)"`,
 }
 
-func (i *inventory) restartOf(u *use, consumer *Consumer) Restart {
+func (i *inventory) restartOf(u *sourceUse, consumer *Consumer) Restart {
 	o := u.owner
 	if consumer.Target == nil {
-		return i.restarterOf(u, consumer.Pods)
+		return i.defaultRestart(u, consumer.Pods)
 	}
 	manual := o.waitingManual()
-	begun := o.request != nil && consumer.Target.Restarted(&o.request.Status)
-	restart := i.restarterOf(u, consumer.Pods)
-	requested := begun || manual != nil
+	started := o.request != nil && consumer.Target.Restarted(&o.request.Status)
+	restart := i.defaultRestart(u, consumer.Pods)
+	requested := started || manual != nil
 	if requested && !restart.Unknown {
 		restart = u.requestedRestart(restart)
 	}
-	scope := o.scope.ResumedFor(manual)
-	if manual != nil && !scope.Suspended() {
-		scope = scope.Despite(manual.Override, manual.ClusterOverride)
+	effective := o.effective.AfterSuspendOverride(manual)
+	if manual != nil && !effective.Suspended() {
+		effective = effective.AfterOverride(manual.Override, manual.ClusterOverride)
 	}
-	if freeze := scope.FreezeAt(i.now); freeze != nil && !begun {
+	if freeze := effective.FreezeAt(i.now); freeze != nil && !started {
 		// Among all namespaces, other teams may have unrelated sources of the same name.
 		in := i.query.In
 		if i.query.Source.Name == "" {
-			in = connection.Only(o.namespace)
+			in = connection.SingleNamespace(o.namespace)
 		}
-		target := u.reference.Entry() + " " + in.Flags()
+		target := u.reference.AnnotationEntry() + " " + in.Flags()
 		if len(u.keys) > 0 {
 			target += " --key " + strings.Join(u.keys, ",")
 		}
 		restart.Freeze = freeze.Cause
-		restart.Emergency = freeze.Advice(target)
+		restart.EmergencyAdvice = freeze.EmergencyHint(target)
 	}
 	return restart
 }
 
 // waitingManual returns the manual restart that has not begun, nil for none.
 func (o *owner) waitingManual() *v1alpha1.ManualRestart {
-	if o.request == nil || !stored.WishWaits(o.request) {
+	if o.request == nil || !stored.ManualRestartPending(o.request) {
 		return nil
 	}
 	return o.request.Spec.Manual
@@ -81,89 +81,89 @@ func (o *owner) waitingManual() *v1alpha1.ManualRestart {
 
 // requestedRestart corrects the answer for a restart that is running or was requested manually. Such a restart also delivers the sources
 // that KICK does not follow.
-func (u *use) requestedRestart(otherwise Restart) Restart {
+func (u *sourceUse) requestedRestart(fallback Restart) Restart {
 	o := u.owner
 	status := &o.request.Status
-	suspended := status.Phase != v1alpha1.PhaseExecuting && o.scope.ResumedFor(o.waitingManual()).Suspended()
+	suspended := status.Phase != v1alpha1.PhaseExecuting && o.effective.AfterSuspendOverride(o.waitingManual()).Suspended()
 	stalled := meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)
-	state := o.workload.Rollout()
-	if status.Phase.Terminal() || suspended || stalled || state.Paused || state.Partial {
-		return otherwise
+	state := o.workload.RolloutState()
+	if status.Phase.Terminal() || suspended || stalled || state.Paused || state.Partitioned {
+		return fallback
 	}
 	return Restart{Automatic: true, Summary: "KICK (" + cmp.Or(status.Ready().Reason, string(v1alpha1.PhasePending)) + ")"}
 }
 
-// restarterOf says what would replace the stale Pods if nobody asks for a restart.
-func (i *inventory) restarterOf(u *use, pods []Pod) Restart {
+// defaultRestart says what would replace the stale Pods if nobody asks for a restart.
+func (i *inventory) defaultRestart(u *sourceUse, pods []Pod) Restart {
 	o := u.owner
 	target := fmt.Sprintf("%s -n %s", o, o.namespace)
-	leaving := !slices.ContainsFunc(pods, func(pod Pod) bool { return pod.State.Stale() && !pod.Terminating })
+	allTerminating := !slices.ContainsFunc(pods, func(pod Pod) bool { return pod.State.Stale() && !pod.Terminating })
 	overdue := slices.ContainsFunc(o.pods, func(pod freshness.Pod) bool {
-		return pod.Name == pods[0].Name && i.now.After(pod.LeavesBy.Add(assess.BeyondGrace))
+		return pod.Name == pods[0].Name && i.now.After(pod.GracePeriodEnd.Add(assess.GracePeriodMargin))
 	})
 	switch {
-	case leaving && overdue:
+	case allTerminating && overdue:
 		return Restart{Summary: "a Pod is still terminating after its grace period",
 			Remedy: "check the node and the finalizers of pod/" + pods[0].Name}
-	case leaving:
+	case allTerminating:
 		return Restart{Automatic: true, Summary: "the termination of its old Pods"}
 	case u.history.Missing:
 		return Restart{Summary: "the " + string(u.reference.Kind) + " is missing",
-			Remedy: fmt.Sprintf("restore %s, or remove it from %s", u.reference.Entry(), o)}
+			Remedy: fmt.Sprintf("restore %s, or remove it from %s", u.reference.AnnotationEntry(), o)}
 	case o.workload == nil:
 		return o.otherRestart()
-	case o.runsAs != "":
-		return Restart{Summary: "a restart would start a release of " + o.runsAs, Remedy: "delete the Pods of " + o.String()}
-	case o.workload.Rollout().OnDelete:
+	case o.templateUser != "":
+		return Restart{Summary: "a restart would start a release of " + o.templateUser, Remedy: "delete the Pods of " + o.String()}
+	case o.workload.RolloutState().OnDelete:
 		return Restart{Summary: "its update strategy is OnDelete", Remedy: "delete the Pods of " + o.String()}
-	case u.review == nil && len(i.policiesUnseen) > 0 && !i.kickAbsent() && !o.scope.CannotRead(u.reference.Kind):
+	case u.review == nil && len(i.forbiddenPolicyReads) > 0 && !i.kickAbsent() && !o.effective.KindForbidden(u.reference.Kind):
 		summary := "KICK may restart it, under a policy that you do not have permission to read"
 		if o.request != nil {
 			summary += " (its KickRequest shows " + cmp.Or(o.request.Status.Ready().Reason, string(v1alpha1.PhasePending)) + ")"
 		}
 		return Restart{Unknown: true, Summary: summary, Remedy: "kubectl kick status " + target}
-	case !o.scope.Managed() || i.kickAbsent():
+	case !o.effective.Managed() || i.kickAbsent():
 		command := workload.RestartCommand(o.workload.Key.Kind)
 		if !workload.BuiltIn(o.workload.Key.Kind) {
 			target = o.Name + " -n " + o.namespace
 		}
 		return Restart{Summary: "KICK does not manage it", Remedy: command + " " + target}
-	case o.scope.CannotRead(u.reference.Kind) && o.scope.Wants(u.reference.Kind):
+	case o.effective.KindForbidden(u.reference.Kind) && o.effective.IncludesSourceKind(u.reference.Kind):
 		return Restart{Summary: "KICK does not follow Secrets", Remedy: "kubectl kick restart " + target}
 	case u.history.metadata.Labels[policy.IgnoreLabel] == "true":
 		return Restart{Summary: "the " + string(u.reference.Kind) + " has the label " + policy.IgnoreLabel,
 			Remedy: "kubectl kick restart " + target}
 	case u.review == nil:
 		return Restart{Summary: "its policies do not cover this " + string(u.reference.Kind), Remedy: "kubectl kick restart " + target}
-	case i.kick != nil && !i.kick.Runs():
+	case i.kick != nil && !i.kick.Ready():
 		return Restart{Summary: "KICK is not running", Remedy: "kubectl kick doctor"}
 	default:
 		return u.restartByKick(target)
 	}
 }
 
-func (u *use) restartByKick(target string) Restart {
+func (u *sourceUse) restartByKick(target string) Restart {
 	o, state, explain := u.owner, u.review.Rollout, "kubectl kick explain "+target
 	stalled := o.request != nil && meta.IsStatusConditionTrue(o.request.Status.Conditions, v1alpha1.ConditionStalled)
-	overridden := o.request != nil && !o.scope.ResumedFor(o.request.Spec.Manual).Suspended() && len(u.review.Brings) == 0
+	overridden := o.request != nil && !o.effective.AfterSuspendOverride(o.request.Spec.Manual).Suspended() && len(u.review.ChangesToDeliver) == 0
 	// The request reports the crashes until the restart for a correction has begun.
-	correctionWaits := stalled && o.request.Status.Ready().Reason == v1alpha1.ReasonPodsCrashing && u.review.BringsToCrashingPods()
+	fixWaiting := stalled && o.request.Status.Ready().Reason == v1alpha1.ReasonPodsCrashing && u.review.MayFixCrashingPods()
 	switch {
-	case o.scope.Suspended() && !overridden:
+	case o.effective.Suspended() && !overridden:
 		return Restart{Summary: "its policy is suspended", Remedy: explain}
-	case o.scope.DryRun():
+	case o.effective.DryRun():
 		return Restart{Summary: "its policy is in dry-run mode", Remedy: explain}
 	case u.review.Delivery() == assess.Undeliverable:
 		return Restart{Summary: "KICK's restart has failed", Remedy: explain}
 	case state.Paused:
 		return Restart{Summary: "it is paused", Remedy: "kubectl rollout resume " + target}
-	case state.Complete && state.Partial && len(u.review.Brings) == 0:
+	case state.Complete && state.Partitioned && len(u.review.ChangesToDeliver) == 0:
 		return Restart{Summary: "its rolling update partition excludes the old Pods", Remedy: "lower the partition of " + o.String()}
-	case correctionWaits:
+	case fixWaiting:
 		return Restart{Automatic: true, Summary: "KICK (PodsCrashing; a newer change may fix the Pods)"}
 	case stalled:
 		return Restart{Summary: "KICK's restart is stalled (" + o.request.Status.Ready().Reason + ")", Remedy: explain}
-	case len(u.review.Lacked) == 0 && u.reference.Exceeds(deps.Find(o.references, u.reference.Source)):
+	case len(u.review.StaleChanges) == 0 && u.reference.ReadsMoreThan(deps.Find(o.references, u.reference.Source)):
 		return Restart{Summary: "KICK only tracks the keys that the current Pod template reads",
 			Remedy: "finish the rollout of " + o.String()}
 	case o.request != nil && !o.request.Status.Phase.Terminal():
@@ -200,7 +200,7 @@ func (r *Report) nextStep() (step string) {
 	for _, source := range r.Sources {
 		for _, consumer := range source.Consumers {
 			if restart := consumer.Restart; restart.Freeze != "" {
-				return "wait, because " + restart.Freeze + "; " + restart.Emergency
+				return "wait, because " + restart.Freeze + "; " + restart.EmergencyAdvice
 			}
 		}
 	}
@@ -217,7 +217,7 @@ func (r *Report) nextStep() (step string) {
 	switch {
 	case step != "":
 		return step
-	case len(r.Unseen) > 0:
+	case len(r.ForbiddenReads) > 0:
 		return "run this command again as a user who has the missing permissions"
 	case len(r.Warnings) > 0:
 		return "fix the annotations that the warnings name"

@@ -25,21 +25,21 @@ type Rotation struct {
 	Unfinished []string
 }
 
-func (h *history) checkRotation(rotation observation.Rotation) {
+func (h *sourceHistory) checkRotation(rotation observation.Rotation) {
 	if h.metadata == nil {
 		return
 	}
 	r := &h.Rotation
 	r.Version = h.metadata.ResourceVersion
-	labelledSince := h.record != nil && h.outdated && !h.written.After(h.record.LastWrite)
+	onlyMetadataWritten := h.record != nil && h.outdated && !h.written.After(h.record.LastWrite)
 	switch {
 	case h.unread:
-		r.Unread = h.doubt
+		r.Unread = h.unknownReason
 		r.Compared = true
 	case h.recorded():
 		r.RotationResult = h.record.CheckRotation(rotation)
 		r.Compared = r.State != observation.FirstReadTooLate
-	case labelledSince:
+	case onlyMetadataWritten:
 		r.RotationResult = h.record.CheckRotation(rotation)
 	default:
 		r.RotationResult = h.checkWrites(rotation)
@@ -52,8 +52,10 @@ func (h *history) checkRotation(rotation observation.Rotation) {
 }
 
 // checkWrites takes a write for a change, because nothing can compare the contents.
-func (h *history) checkWrites(rotation observation.Rotation) (result observation.RotationResult) {
-	unowned := func(key string) bool { return source.Dated(h.metadata) && len(ownersOf(h.metadata, key)) == 0 }
+func (h *sourceHistory) checkWrites(rotation observation.Rotation) (result observation.RotationResult) {
+	unowned := func(key string) bool {
+		return source.HasWriteTimestamp(h.metadata) && len(ownersOf(h.metadata, key)) == 0
+	}
 	if n := slices.IndexFunc(rotation.Keys, unowned); n >= 0 {
 		return observation.RotationResult{State: observation.NoSuchKey, Keys: rotation.Keys[n : n+1]}
 	}
@@ -69,8 +71,8 @@ func (h *history) checkWrites(rotation observation.Rotation) (result observation
 }
 
 // noteUnfinished notes a restart for the source whose rollout is not complete. If its new Pods fail, the old value is the way back.
-func (h *history) noteUnfinished(o *owner, review *assess.Review) {
-	if o.request == nil || review.Rollout.Complete || !o.scope.Managed() {
+func (h *sourceHistory) noteUnfinished(o *owner, review *assess.Review) {
+	if o.request == nil || review.Rollout.Complete || !o.effective.Managed() {
 		return
 	}
 	status, name := &o.request.Status, deps.Source{Kind: h.Kind, Name: h.Name}
@@ -86,24 +88,24 @@ func (h *history) noteUnfinished(o *owner, review *assess.Review) {
 		}
 	}
 	h.Rotation.Unfinished = append(h.Rotation.Unfinished,
-		o.String()+" has the new value, but its restart is not complete ("+status.Ready().Reason+")"+Crashes(crashing))
+		o.String()+" has the new value, but its restart is not complete ("+status.Ready().Reason+")"+CrashingSuffix(crashing))
 }
 
-// Crashes continues a sentence with the Pods that crash. It is empty if there are none.
-func Crashes(pods []string) string {
+// CrashingSuffix continues a sentence with the Pods that crash. It is empty if there are none.
+func CrashingSuffix(pods []string) string {
 	switch len(pods) {
 	case 0:
 		return ""
 	case 1:
 		return "; Pod " + pods[0] + " is crashing"
 	default:
-		return "; the Pods " + words.Some(pods) + " are crashing"
+		return "; the Pods " + words.JoinShort(pods) + " are crashing"
 	}
 }
 
 // onlyKeys narrows a reference to some keys. It reports false if the reference reads none of them.
 func onlyKeys(reference deps.Reference, keys []string) (deps.Reference, bool) {
 	reference.Keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !reference.Reads(key) })
-	reference.Whole = false
+	reference.AllKeys = false
 	return reference, len(reference.Keys) > 0
 }

@@ -43,8 +43,8 @@ type State string
 const (
 	// Old: a running container has a copy that the kubelet never refreshes.
 	Old State = "old"
-	// PerhapsOld: the Pod is older than the change, and may have read the source again since.
-	PerhapsOld State = "perhaps old"
+	// PossiblyOld: the Pod is older than the change, and may have read the source again since.
+	PossiblyOld State = "perhaps old"
 	// Deleted: the Pod runs on a source that no longer exists.
 	Deleted State = "source deleted"
 	// Unknown: the time of the source's last change is not known.
@@ -55,7 +55,7 @@ const (
 	UpToDate State = "up to date"
 )
 
-var worstFirst = []State{Old, PerhapsOld, Deleted, Unknown, Assumed, UpToDate}
+var worstFirst = []State{Old, PossiblyOld, Deleted, Unknown, Assumed, UpToDate}
 
 func (s State) compare(other State) int {
 	return slices.Index(worstFirst, s) - slices.Index(worstFirst, other)
@@ -75,9 +75,9 @@ type Report struct {
 	Pods int `json:"pods"`
 	// Sources has the worst first.
 	Sources []Source `json:"sources"`
-	// Unseen lists what the user may not read, and Warnings the misspelt declarations of sources. Either may hide old Pods.
-	Unseen   []string `json:"notSeen,omitempty"`
-	Warnings []string `json:"warnings,omitempty"`
+	// ForbiddenReads lists what the user may not read, and Warnings the misspelt declarations of sources. Either may hide old Pods.
+	ForbiddenReads []string `json:"notSeen,omitempty"`
+	Warnings       []string `json:"warnings,omitempty"`
 	// Notes say what else limits the result.
 	Notes []string `json:"notes,omitempty"`
 	Next  string   `json:"next"`
@@ -103,7 +103,7 @@ type Source struct {
 type Consumer struct {
 	// Owner is KIND/NAME. A Pod without a controller is its own owner.
 	Owner string `json:"owner"`
-	Finding
+	Result
 	Pods []Pod `json:"pods"`
 	// Restart is set if some Pod is stale.
 	Restart Restart `json:"restart,omitzero"`
@@ -119,11 +119,11 @@ type Pod struct {
 	Crashing    bool      `json:"crashing,omitempty"`
 	// Unaffected is true if the Pod reads none of the keys that the query names.
 	Unaffected bool `json:"-"`
-	Finding
+	Result
 }
 
-// Finding is a state with its reason.
-type Finding struct {
+// Result is a state with its reason.
+type Result struct {
 	State State  `json:"state"`
 	Why   string `json:"why"`
 }
@@ -158,7 +158,7 @@ func Run(ctx context.Context, cluster *connection.Cluster, query Query) (*Report
 	for n, part := range parts {
 		switch {
 		case apierrors.IsForbidden(failures[n]):
-			whole.Unseen = append(whole.Unseen, "Namespace "+namespaces[n]+": you do not have permission to list its Pods")
+			whole.ForbiddenReads = append(whole.ForbiddenReads, "Namespace "+namespaces[n]+": you do not have permission to list its Pods")
 		case failures[n] != nil:
 			return nil, failures[n]
 		default:
@@ -175,8 +175,8 @@ func (r *Report) add(part *Report, namespace string) {
 	r.Pods += part.Pods
 	r.Sources = append(r.Sources, part.Sources...)
 	r.Warnings = append(r.Warnings, part.Warnings...)
-	for _, unseen := range part.Unseen {
-		r.Unseen = append(r.Unseen, "Namespace "+namespace+": "+unseen)
+	for _, forbiddenRead := range part.ForbiddenReads {
+		r.ForbiddenReads = append(r.ForbiddenReads, "Namespace "+namespace+": "+forbiddenRead)
 	}
 	for _, note := range part.Notes {
 		if !slices.Contains(r.Notes, note) {
@@ -203,7 +203,7 @@ func (s *Source) rank() int {
 	switch {
 	case s.Kind == v1alpha1.Secret:
 		return 0
-	case !assess.OfServiceAccounts(deps.Source{Kind: s.Kind, Name: s.Name}):
+	case !assess.IsServiceAccountSource(deps.Source{Kind: s.Kind, Name: s.Name}):
 		return 1
 	default:
 		return 2
@@ -214,7 +214,7 @@ func (s *Source) rank() int {
 func (s *Source) Time() time.Time { return cmp.Or(s.ChangedAt, s.WrittenAt) }
 
 // Entry names the source as the commands accept it.
-func (s *Source) Entry() string { return deps.Source{Kind: s.Kind, Name: s.Name}.Entry() }
+func (s *Source) Entry() string { return deps.Source{Kind: s.Kind, Name: s.Name}.AnnotationEntry() }
 
 // Affected names the Pods that are not up to date.
 func (c *Consumer) Affected() (names []string) {
@@ -246,5 +246,5 @@ func (r *Report) DropUpToDate() {
 
 // Verified reports whether everything could be checked, and every Pod is up to date.
 func (r *Report) Verified() bool {
-	return len(r.Unseen)+len(r.Warnings) == 0 && !slices.ContainsFunc(r.Sources, func(s Source) bool { return s.State != UpToDate })
+	return len(r.ForbiddenReads)+len(r.Warnings) == 0 && !slices.ContainsFunc(r.Sources, func(s Source) bool { return s.State != UpToDate })
 }

@@ -15,9 +15,9 @@ import (
 // Target is a managed workload whose Pods lack a change.
 type Target struct {
 	Workload *workload.Workload
-	Scope    policy.Scope
-	// PoliciesUnseen is true if further policies may apply, which the user may not read.
-	PoliciesUnseen bool
+	Policy   policy.Effective
+	// PoliciesForbidden is true if further policies may apply, which the user may not read.
+	PoliciesForbidden bool
 
 	source    deps.Source
 	changedAt time.Time
@@ -30,39 +30,39 @@ func (t *Target) Restarted(status *v1alpha1.KickRequestStatus) bool {
 		return false
 	}
 	covered := len(stored.Uncovered(status, freshness.Changes{t.source: t.changedAt})) == 0
-	includes := covered || stored.TimeOf(last.Stamp).After(t.changedAt)
-	stands := last.Stamp == t.Workload.Stamp() || status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseSucceeded
-	return includes && stands
+	includes := covered || stored.StampTime(last.Stamp).After(t.changedAt)
+	inEffect := last.Stamp == t.Workload.Stamp() || status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseSucceeded
+	return includes && inEffect
 }
 
 // targetOf returns nil if no restart by KICK can replace the stale Pods of an owner.
-func (i *inventory) targetOf(u *use, pods []Pod) *Target {
+func (i *inventory) targetOf(u *sourceUse, pods []Pod) *Target {
 	o := u.owner
-	stays := slices.ContainsFunc(pods, func(pod Pod) bool { return pod.State.Stale() && !pod.Terminating })
-	if !stays || o.workload == nil || u.history.metadata == nil || i.kickAbsent() {
+	anyStaleRunning := slices.ContainsFunc(pods, func(pod Pod) bool { return pod.State.Stale() && !pod.Terminating })
+	if !anyStaleRunning || o.workload == nil || u.history.metadata == nil || i.kickAbsent() {
 		return nil
 	}
 	requested := o.request != nil && o.request.Status.Ready().Reason != v1alpha1.ReasonNotManaged
-	managedUnseen := len(i.policiesUnseen) > 0 && requested
+	managedByForbiddenPolicy := len(i.forbiddenPolicyReads) > 0 && requested
 	switch {
-	case !o.scope.Managed() && !managedUnseen:
+	case !o.effective.Managed() && !managedByForbiddenPolicy:
 		return nil
-	case o.runsAs != "", o.workload.Rollout().OnDelete, o.scope.DryRun():
+	case o.templateUser != "", o.workload.RolloutState().OnDelete, o.effective.DryRun():
 		return nil
 	}
 	return &Target{
-		Workload: o.workload, Scope: o.scope, PoliciesUnseen: len(i.policiesUnseen) > 0,
+		Workload: o.workload, Policy: o.effective, PoliciesForbidden: len(i.forbiddenPolicyReads) > 0,
 		source: u.reference.Source, changedAt: u.changedAt(),
 	}
 }
 
 // changedAt is the last change that counts for the owner.
-func (u *use) changedAt() time.Time {
+func (u *sourceUse) changedAt() time.Time {
 	reference := u.reference
 	if len(u.keys) > 0 {
 		reference, _ = onlyKeys(reference, u.keys)
-	} else if u.line != nil {
-		return u.line.ChangedAt
+	} else if u.changeResult != nil {
+		return u.changeResult.ChangedAt
 	}
-	return u.history.reading(u.owner, policy.Scope{}, reference).ChangedAt
+	return u.history.readState(u.owner, policy.Effective{}, reference).ChangedAt
 }

@@ -14,35 +14,35 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// BlindSpots says what no scan can see.
-const BlindSpots = "Not checked: programs that read a Secret or ConfigMap through the Kubernetes API (unless an annotation declares it), " +
+// NotCheckedNotice says what no scan can see.
+const NotCheckedNotice = "Not checked: programs that read a Secret or ConfigMap through the Kubernetes API (unless an annotation declares it), " +
 	"image pull secrets, the nodePublishSecretRef of CSI volumes, files written by Vault Agent, and consumers outside the cluster."
 
-// predicates say in a sentence what a state means.
-var predicates = map[State]string{
-	Old: "has the old value", PerhapsOld: "may have the old value", Deleted: "uses a deleted Secret or ConfigMap",
+// statePhrases say in a sentence what a state means.
+var statePhrases = map[State]string{
+	Old: "has the old value", PossiblyOld: "may have the old value", Deleted: "uses a deleted Secret or ConfigMap",
 	Unknown: "cannot be verified", Assumed: "is only assumed to be up to date",
 }
 
 // The limits of the text. JSON has none.
-const mostRows, mostRowsOfASource, mostPods, mostRemarks = 50, 10, 20, 10
+const maxRows, maxRowsPerSource, maxPods, maxListItems = 50, 10, 20, 10
 
 // WriteTable writes a row for each source and consumer with stale Pods. A wide table has more columns, and no limit of rows.
 func (r *Report) WriteTable(out io.Writer, wide bool) error {
 	w := text.NewWriter(out)
 	rows := [][]string{{"NAMESPACE", "SOURCE", "LAST", "WORKLOAD", "PODS", "STATE", "RESTARTED BY", "TIME", "WHY", "POD NAMES", "REMEDY"}}
-	stale, doubts, omitted := map[string]bool{}, map[string][]string{}, map[string]int{}
+	stale, unverifiedByReason, omitted := map[string]bool{}, map[string][]string{}, map[string]int{}
 	for _, source := range r.Sources {
 		for n, c := range source.Consumers {
 			if !c.State.Stale() {
-				why := "a workload " + predicates[c.State] + ", because " + c.Why
-				doubts[why] = append(doubts[why], source.Entry()+" in "+source.Namespace)
+				why := "a workload " + statePhrases[c.State] + ", because " + c.Why
+				unverifiedByReason[why] = append(unverifiedByReason[why], source.Entry()+" in "+source.Namespace)
 				continue
 			}
 			for _, name := range c.Affected() {
 				stale[source.Namespace+"/"+name] = true
 			}
-			full := n >= mostRowsOfASource || len(rows) > mostRows
+			full := n >= maxRowsPerSource || len(rows) > maxRows
 			if full && !wide {
 				omitted[source.Entry()]++
 				continue
@@ -50,7 +50,7 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 			rows = append(rows, []string{
 				source.Namespace, source.Entry(), source.Age(r.Now), c.Owner, fmt.Sprintf("%d/%d", len(c.Affected()), len(c.Pods)),
 				string(c.State), c.Restart.short(),
-				timestamp(source.Time()), c.Why, words.Some(c.Affected()), cmp.Or(c.Restart.Remedy, "-"),
+				timestamp(source.Time()), c.Why, words.JoinShort(c.Affected()), cmp.Or(c.Restart.Remedy, "-"),
 			})
 		}
 	}
@@ -68,20 +68,20 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 		for _, name := range slices.Sorted(maps.Keys(omitted)) {
 			more = append(more, fmt.Sprintf("%d of %s", omitted[name], name))
 		}
-		w.List("Rows not shown (use -o wide to see them):", Limited(more))
+		w.List("Rows not shown (use -o wide to see them):", TruncateList(more))
 		w.Line("")
 	}
 	w.Line("%s", r.summary(len(stale)))
 	var unverified []string
-	for _, why := range slices.Sorted(maps.Keys(doubts)) {
-		unverified = append(unverified, words.Some(slices.Compact(doubts[why]))+": "+why)
+	for _, why := range slices.Sorted(maps.Keys(unverifiedByReason)) {
+		unverified = append(unverified, words.JoinShort(slices.Compact(unverifiedByReason[why]))+": "+why)
 	}
 	w.List("Not verified:", unverified)
 	return r.writeEnd(w)
 }
 
 func (r *Report) summary(stale int) string {
-	pods := words.Count(r.Pods, "Pod", "Pods") + " in " + r.In.String()
+	pods := words.Plural(r.Pods, "Pod", "Pods") + " in " + r.In.String()
 	switch {
 	case r.Pods == 0:
 		return "Found no running Pod to check in " + r.In.Any() + "."
@@ -106,16 +106,16 @@ func (r *Report) WriteDetails(out io.Writer) error {
 		if len(source.Consumers) == 0 {
 			w.Line("  No running Pod uses this %s.", source.Kind)
 		}
-		for _, c := range source.Consumers[:min(len(source.Consumers), mostRows)] {
-			w.Line("  %s", c.Sentence())
-			for _, pod := range c.Pods[:min(len(c.Pods), mostPods)] {
+		for _, c := range source.Consumers[:min(len(source.Consumers), maxRows)] {
+			w.Line("  %s", c.Message())
+			for _, pod := range c.Pods[:min(len(c.Pods), maxPods)] {
 				w.Line("    Pod %s, scheduled %s: %s: %s", pod.Name, timestamp(pod.ScheduledAt), pod.State, pod.Why)
 			}
-			if more := len(c.Pods) - mostPods; more > 0 {
+			if more := len(c.Pods) - maxPods; more > 0 {
 				w.Line("    … and %d more; -o json shows all", more)
 			}
 		}
-		if more := len(source.Consumers) - mostRows; more > 0 {
+		if more := len(source.Consumers) - maxRows; more > 0 {
 			w.Line("  … and %d more; -o json shows all", more)
 		}
 	}
@@ -126,10 +126,10 @@ func (r *Report) WriteDetails(out io.Writer) error {
 }
 
 func (r *Report) writeEnd(w *text.Writer) error {
-	w.List("Not seen:", r.Unseen)
-	w.List("Warnings:", Limited(r.Warnings))
+	w.List("Not seen:", r.ForbiddenReads)
+	w.List("Warnings:", TruncateList(r.Warnings))
 	w.List("Notes:", slices.Concat(r.Notes, r.Legend()))
-	w.Line("\n%s\nNext: %s", BlindSpots, r.Next)
+	w.Line("\n%s\nNext: %s", NotCheckedNotice, r.Next)
 	return w.Err()
 }
 
@@ -145,12 +145,12 @@ func (r *Report) Legend() (lines []string) {
 	return lines
 }
 
-// Limited cuts a long list of lines.
-func Limited(lines []string) []string {
-	if len(lines) <= mostRemarks {
+// TruncateList cuts a long list of lines.
+func TruncateList(lines []string) []string {
+	if len(lines) <= maxListItems {
 		return lines
 	}
-	return append(slices.Clip(lines[:mostRemarks]), fmt.Sprintf("… and %d more", len(lines)-mostRemarks))
+	return append(slices.Clip(lines[:maxListItems]), fmt.Sprintf("… and %d more", len(lines)-maxListItems))
 }
 
 // Age says how long ago the source was changed or written.
@@ -168,30 +168,30 @@ func (s *Source) Age(now time.Time) string {
 	}
 }
 
-// Sentence gives the state of a consumer, and what follows from it.
-func (c *Consumer) Sentence() string {
+// Message gives the state of a consumer, and what follows from it.
+func (c *Consumer) Message() string {
 	switch {
 	case len(c.Pods) == 0:
 		return c.Owner + ": " + c.Why
 	case c.State == UpToDate:
-		return c.Owner + ": up to date" + Crashes(c.Crashing())
+		return c.Owner + ": up to date" + CrashingSuffix(c.Crashing())
 	}
-	said := fmt.Sprintf("%s %s in %d of %s", c.Owner, predicates[c.State], len(c.Affected()), words.Count(len(c.Pods), "Pod", "Pods"))
+	message := fmt.Sprintf("%s %s in %d of %s", c.Owner, statePhrases[c.State], len(c.Affected()), words.Plural(len(c.Pods), "Pod", "Pods"))
 	if !c.State.Stale() {
-		return said + ", because " + c.Why + Crashes(c.Crashing())
+		return message + ", because " + c.Why + CrashingSuffix(c.Crashing())
 	}
-	said += Crashes(c.Crashing())
+	message += CrashingSuffix(c.Crashing())
 	switch restart := c.Restart; {
 	case restart.Automatic && restart.Freeze != "":
-		return said + "; waiting for " + restart.Summary + ", because " + restart.Freeze
+		return message + "; waiting for " + restart.Summary + ", because " + restart.Freeze
 	case restart.Automatic:
-		return said + "; waiting for " + restart.Summary
+		return message + "; waiting for " + restart.Summary
 	case restart.Unknown:
-		return said + "; " + restart.Summary
+		return message + "; " + restart.Summary
 	case restart.Freeze != "":
-		return said + "; nothing will restart it, because " + restart.Summary + " (" + restart.Freeze + ")"
+		return message + "; nothing will restart it, because " + restart.Summary + " (" + restart.Freeze + ")"
 	default:
-		return said + "; nothing will restart it, because " + restart.Summary + "; to fix: " + restart.Remedy
+		return message + "; nothing will restart it, because " + restart.Summary + "; to fix: " + restart.Remedy
 	}
 }
 

@@ -20,22 +20,22 @@ var synonyms = map[string]string{
 	"labels": "matchLabels", "paused": "suspend", "syncWindows": "windows",
 }
 
-// Meant returns the known name that a name misspells, empty if none is close.
-func Meant(name string, known []string) string {
-	meant, least := "", len([]rune(name))/3+1
+// ClosestName returns the known name that a name misspells, empty if none is close.
+func ClosestName(name string, known []string) string {
+	closest, minDistance := "", len([]rune(name))/3+1
 	for _, candidate := range known {
-		if distance := levenshtein.ComputeDistance(strings.ToLower(name), strings.ToLower(candidate)); distance < least {
-			meant, least = candidate, distance
+		if distance := levenshtein.ComputeDistance(strings.ToLower(name), strings.ToLower(candidate)); distance < minDistance {
+			closest, minDistance = candidate, distance
 		}
 	}
-	return meant
+	return closest
 }
 
 // index matches a list index in a field path.
 var index = regexp.MustCompile(`\[\d+\]`)
 
-// follow descends along a path as far as the schema knows it, and returns the rest of the path.
-func (s *Schema) follow(path string) (reached *structuralschema.Structural, rest string) {
+// lookup descends along a path as far as the schema knows it, and returns the rest of the path.
+func (s *Schema) lookup(path string) (reached *structuralschema.Structural, rest string) {
 	reached, rest = s.structural, index.ReplaceAllString(path, "")
 	for {
 		name, below, _ := strings.Cut(rest, ".")
@@ -47,23 +47,23 @@ func (s *Schema) follow(path string) (reached *structuralschema.Structural, rest
 	}
 }
 
-// Instead says what to write in place of an unknown field.
-func (s *Schema) Instead(path string) string {
-	parent, name := s.follow(path)
+// UnknownFieldHint says what to write in place of an unknown field.
+func (s *Schema) UnknownFieldHint(path string) string {
+	parent, name := s.lookup(path)
 	siblings := slices.Sorted(maps.Keys(parent.Properties))
 	if strings.HasPrefix(path, "metadata.") { // A CRD does not describe metadata.
 		siblings = []string{"annotations", "labels", "name", "namespace"}
 	}
-	if meant := cmp.Or(Meant(name, siblings), Meant(synonyms[name], siblings)); meant != "" {
-		return "write " + meant
+	if closest := cmp.Or(ClosestName(name, siblings), ClosestName(synonyms[name], siblings)); closest != "" {
+		return "write " + closest
 	}
-	places := map[string][]string{}
+	paths := map[string][]string{}
 	spec := s.structural.Properties["spec"]
-	collect(places, "spec", &spec)
-	meant := cmp.Or(Meant(name, slices.Sorted(maps.Keys(places))), synonyms[name])
+	collectPaths(paths, "spec", &spec)
+	closest := cmp.Or(ClosestName(name, slices.Sorted(maps.Keys(paths))), synonyms[name])
 	switch {
-	case len(places[meant]) > 0:
-		return "move this field to " + strings.Join(slices.Sorted(slices.Values(places[meant])), " or ")
+	case len(paths[closest]) > 0:
+		return "move this field to " + strings.Join(slices.Sorted(slices.Values(paths[closest])), " or ")
 	case slices.Contains(siblings, "matchLabels"):
 		return "write labels under matchLabels"
 	default:
@@ -71,53 +71,53 @@ func (s *Schema) Instead(path string) string {
 	}
 }
 
-// collect adds the paths of all fields below a schema, by the name of the field.
-func collect(places map[string][]string, path string, of *structuralschema.Structural) {
-	if of.Items != nil {
-		path, of = path+"[]", of.Items
+// collectPaths adds the paths of all fields below a schema, by the name of the field.
+func collectPaths(paths map[string][]string, path string, node *structuralschema.Structural) {
+	if node.Items != nil {
+		path, node = path+"[]", node.Items
 	}
-	for name, child := range of.Properties {
-		places[name] = append(places[name], path+"."+name)
-		collect(places, path+"."+name, &child)
+	for name, child := range node.Properties {
+		paths[name] = append(paths[name], path+"."+name)
+		collectPaths(paths, path+"."+name, &child)
 	}
 }
 
-// explained keeps one fault for each field. Where the API server would name only a type or a missing field, it says what to write.
-func (s *Schema) explained(faults field.ErrorList) field.ErrorList {
-	slices.SortStableFunc(faults, func(a, b *field.Error) int { return strings.Compare(a.Field, b.Field) })
-	faults = slices.CompactFunc(faults, func(a, b *field.Error) bool { return a.Field == b.Field })
-	for _, fault := range faults {
-		if fault.Type != field.ErrorTypeTypeInvalid && fault.Type != field.ErrorTypeRequired {
+// withHints keeps one fault for each field. Where the API server would name only a type or a missing field, it says what to write.
+func (s *Schema) withHints(errs field.ErrorList) field.ErrorList {
+	slices.SortStableFunc(errs, func(a, b *field.Error) int { return strings.Compare(a.Field, b.Field) })
+	errs = slices.CompactFunc(errs, func(a, b *field.Error) bool { return a.Field == b.Field })
+	for _, fieldErr := range errs {
+		if fieldErr.Type != field.ErrorTypeTypeInvalid && fieldErr.Type != field.ErrorTypeRequired {
 			continue
 		}
-		if remedy := s.remedy(fault); remedy != "" {
-			fault.Detail = remedy
+		if hint := s.hint(fieldErr); hint != "" {
+			fieldErr.Detail = hint
 		}
 	}
-	return faults
+	return errs
 }
 
-func (s *Schema) remedy(fault *field.Error) string {
-	of, rest := s.follow(fault.Field)
-	_, example, exemplified := strings.Cut(of.Description, "Example: ")
+func (s *Schema) hint(fieldErr *field.Error) string {
+	node, rest := s.lookup(fieldErr.Field)
+	_, example, hasExample := strings.Cut(node.Description, "Example: ")
 	switch {
-	case strings.Contains(fault.Detail, "of type integer"):
+	case strings.Contains(fieldErr.Detail, "of type integer"):
 		return "write a whole number, without quotes"
-	case exemplified && rest == "":
+	case hasExample && rest == "":
 		return "write a value such as " + example
-	case strings.Contains(fault.Detail, "of type string") && rest == "" && of.ValueValidation != nil && len(of.ValueValidation.Enum) > 0:
-		values := make([]string, len(of.ValueValidation.Enum))
-		for i, value := range of.ValueValidation.Enum {
+	case strings.Contains(fieldErr.Detail, "of type string") && rest == "" && node.ValueValidation != nil && len(node.ValueValidation.Enum) > 0:
+		values := make([]string, len(node.ValueValidation.Enum))
+		for i, value := range node.ValueValidation.Enum {
 			values[i] = fmt.Sprintf("%q", value.Object)
 		}
 		return "write one of " + strings.Join(values, ", ") + ", with the quotes"
-	case strings.Contains(fault.Detail, "of type string") && fault.BadValue != "array" && fault.BadValue != "object":
-		return fmt.Sprintf("YAML reads this as a %s; put it in quotes", fault.BadValue)
-	case strings.Contains(fault.Detail, "of type boolean"):
+	case strings.Contains(fieldErr.Detail, "of type string") && fieldErr.BadValue != "array" && fieldErr.BadValue != "object":
+		return fmt.Sprintf("YAML reads this as a %s; put it in quotes", fieldErr.BadValue)
+	case strings.Contains(fieldErr.Detail, "of type boolean"):
 		return "write true or false, without quotes"
-	case strings.Contains(fault.Detail, "of type object"):
+	case strings.Contains(fieldErr.Detail, "of type object"):
 		return `write "key: value" lines below it, without dashes`
-	case strings.Contains(fault.Detail, "of type array"):
+	case strings.Contains(fieldErr.Detail, "of type array"):
 		return `write a list, with "- " before each item`
 	default:
 		return ""

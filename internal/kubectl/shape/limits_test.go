@@ -11,19 +11,19 @@ import (
 )
 
 // unlimited lists the lists, maps and texts below a schema that may have any size.
-func unlimited(path string, of *apiextensionsv1.JSONSchemaProps) (paths []string) {
-	entries := of.AdditionalProperties
-	if (of.Type == "string" || of.XIntOrString) && of.MaxLength == nil && len(of.Enum) == 0 ||
-		of.Type == "array" && of.MaxItems == nil || entries != nil && of.MaxProperties == nil || of.XPreserveUnknownFields != nil {
+func unlimited(path string, node *apiextensionsv1.JSONSchemaProps) (paths []string) {
+	entries := node.AdditionalProperties
+	if (node.Type == "string" || node.XIntOrString) && node.MaxLength == nil && len(node.Enum) == 0 ||
+		node.Type == "array" && node.MaxItems == nil || entries != nil && node.MaxProperties == nil || node.XPreserveUnknownFields != nil {
 		paths = append(paths, path)
 	}
-	if of.Items != nil {
-		paths = append(paths, unlimited(path+"[]", of.Items.Schema)...)
+	if node.Items != nil {
+		paths = append(paths, unlimited(path+"[]", node.Items.Schema)...)
 	}
 	if entries != nil && entries.Schema != nil {
 		paths = append(paths, unlimited(path+".*", entries.Schema)...)
 	}
-	for name, child := range of.Properties {
+	for name, child := range node.Properties {
 		paths = append(paths, unlimited(path+"."+name, &child)...)
 	}
 	return paths
@@ -79,15 +79,15 @@ func TestASelectorPassesAtItsLimitAndIsRefusedPastIt(t *testing.T) {
 	} {
 		t.Run(path, func(t *testing.T) {
 			schema, _ := shape.Of("ClusterKickPolicy")
-			faults := func(size int) string {
+			errs := func(size int) string {
 				return fmt.Sprint(schema.Check(t.Context(), map[string]any{
 					"metadata": map[string]any{"name": "p"}, "spec": map[string]any{"namespaceSelector": tc.selector(size)},
 				}))
 			}
-			if got := faults(tc.limit); got != "[]" {
+			if got := errs(tc.limit); got != "[]" {
 				t.Errorf("at the limit: %s", got)
 			}
-			if got := faults(tc.limit + 1); !strings.Contains(got, "spec.namespaceSelector."+path+":") || !strings.Contains(got, fmt.Sprint(" ", tc.limit)) {
+			if got := errs(tc.limit + 1); !strings.Contains(got, "spec.namespaceSelector."+path+":") || !strings.Contains(got, fmt.Sprint(" ", tc.limit)) {
 				t.Errorf("past the limit: %s", got)
 			}
 		})

@@ -9,8 +9,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// slips are common causes of invalid YAML, for which the parser names only a symptom.
-var slips = []struct {
+// commonMistakes are common causes of invalid YAML, for which the parser names only a symptom.
+var commonMistakes = []struct {
 	sign   *regexp.Regexp
 	remedy string
 }{
@@ -31,9 +31,9 @@ func Decode(document []byte) (any, error) {
 	if err == nil {
 		return content, nil
 	}
-	for _, slip := range slips {
-		if at := slip.sign.FindIndex(document); at != nil {
-			return nil, fmt.Errorf("%w\n  line %d %s", err, 1+bytes.Count(document[:at[0]], []byte("\n")), slip.remedy)
+	for _, mistake := range commonMistakes {
+		if at := mistake.sign.FindIndex(document); at != nil {
+			return nil, fmt.Errorf("%w\n  line %d %s", err, 1+bytes.Count(document[:at[0]], []byte("\n")), mistake.remedy)
 		}
 	}
 	return nil, err

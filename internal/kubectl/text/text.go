@@ -25,7 +25,7 @@ func (w *Writer) Err() error { return w.err }
 func (w *Writer) Line(format string, args ...any) {
 	line := fmt.Sprintf(format, args...)
 	if strings.Count(line, "\n") > strings.Count(format, "\n") {
-		line = fmt.Sprintf(format, flattened(args)...)
+		line = fmt.Sprintf(format, oneLineArgs(args)...)
 	}
 	w.Lines(line)
 }
@@ -53,7 +53,7 @@ func (w *Writer) Table(rows func(row func(cells ...string))) {
 	table := tabwriter.NewWriter(&aligned, 0, 0, 3, ' ', 0)
 	rows(func(cells ...string) {
 		for i := range cells {
-			cells[i] = Flat(cells[i])
+			cells[i] = OneLine(cells[i])
 		}
 		fmt.Fprintln(table, strings.Join(cells, "\t")) //nolint:errcheck // Flush returns it
 	})

@@ -19,7 +19,7 @@ func TestDuration(t *testing.T) {
 	}
 }
 
-func TestATableKeepsItsShapeWhateverIsInIt(t *testing.T) {
+func TestTableLayoutSurvivesControlCharacters(t *testing.T) {
 	var out strings.Builder
 	w := text.NewWriter(&out)
 	w.Table(func(row func(cells ...string)) {

@@ -27,76 +27,76 @@ const (
 // axis maps time to the drawing. It leaves out long pauses, and all stretches between the pauses have the same scale.
 type axis struct {
 	left, width float64
-	stretches   []stretch
+	segments    []segment
 	// scale is in pixels a second.
 	scale float64
 }
 
-// stretch is an unbroken part of the axis. It begins at x.
-type stretch struct {
+// segment is an unbroken part of the axis. It begins at x.
+type segment struct {
 	from, to time.Time
 	x        float64
 }
 
 // seconds is the length of a stretch. A single instant gets a second, so that the axis always has a scale.
-func (s stretch) seconds() float64 { return max(1, s.to.Sub(s.from).Seconds()) }
+func (s segment) seconds() float64 { return max(1, s.to.Sub(s.from).Seconds()) }
 
-// instants lists when something begins or ends, in order.
-func (t Timeline) instants() []time.Time {
-	instants := []time.Time{t.Now}
+// timestamps lists when something begins or ends, in order.
+func (t Timeline) timestamps() []time.Time {
+	timestamps := []time.Time{t.Now}
 	for _, lane := range t.Lanes {
 		for _, item := range lane.Items {
-			instants = append(instants, instant.Latest(t.From, item.From), instant.Latest(t.From, ptr.Deref(item.To, item.From)))
+			timestamps = append(timestamps, instant.Latest(t.From, item.From), instant.Latest(t.From, ptr.Deref(item.To, item.From)))
 		}
 	}
-	slices.SortFunc(instants, time.Time.Compare)
-	return instants
+	slices.SortFunc(timestamps, time.Time.Compare)
+	return timestamps
 }
 
 // newAxis spreads sorted instants over the drawing. Many breaks make the drawing wider.
-func newAxis(instants []time.Time, left float64) axis {
-	a, longest := axis{left: left}, longestKept(instants)
-	for i, at := range instants {
-		if i == 0 || at.Sub(instants[i-1]) > longest {
-			a.stretches = append(a.stretches, stretch{from: at})
+func newAxis(timestamps []time.Time, left float64) axis {
+	a, longest := axis{left: left}, longestKeptGap(timestamps)
+	for i, at := range timestamps {
+		if i == 0 || at.Sub(timestamps[i-1]) > longest {
+			a.segments = append(a.segments, segment{from: at})
 		}
-		a.stretches[len(a.stretches)-1].to = at
+		a.segments[len(a.segments)-1].to = at
 	}
 	const between = 2*padding + breakWidth
 	var seconds float64
-	for _, s := range a.stretches {
+	for _, s := range a.segments {
 		seconds += s.seconds()
 	}
-	a.width = max(span, (between+padding)*float64(len(a.stretches)))
-	a.scale = (a.width + breakWidth - between*float64(len(a.stretches))) / seconds
+	a.width = max(span, (between+padding)*float64(len(a.segments)))
+	a.scale = (a.width + breakWidth - between*float64(len(a.segments))) / seconds
 	x := left + padding
-	for i, s := range a.stretches {
-		a.stretches[i].x = x
+	for i, s := range a.segments {
+		a.segments[i].x = x
 		x += s.seconds()*a.scale + between
 	}
 	return a
 }
 
-// longestKept returns the longest pause that stays on the axis. A pause is left out only if it exceeds all the time that stays.
-func longestKept(instants []time.Time) time.Duration {
-	var pauses []time.Duration
-	for i, at := range instants[1:] {
-		pauses = append(pauses, at.Sub(instants[i]))
+// longestKeptGap returns the longest pause that stays on the axis. A pause is left out only if it exceeds all the time that stays.
+func longestKeptGap(timestamps []time.Time) time.Duration {
+	var gaps []time.Duration
+	for i, at := range timestamps[1:] {
+		gaps = append(gaps, at.Sub(timestamps[i]))
 	}
-	slices.Sort(pauses)
+	slices.Sort(gaps)
 	var kept, longest time.Duration
-	for i, pause := range pauses {
-		if pause >= shortestBreak && pause > kept && len(pauses)-i <= maxBreaks {
+	for i, gap := range gaps {
+		if gap >= shortestBreak && gap > kept && len(gaps)-i <= maxBreaks {
 			break
 		}
-		kept, longest = kept+pause, pause
+		kept, longest = kept+gap, gap
 	}
 	return longest
 }
 
 // x is the place of an instant. An instant before the axis lies at its edge.
 func (a axis) x(at time.Time) float64 {
-	for _, s := range slices.Backward(a.stretches) {
+	for _, s := range slices.Backward(a.segments) {
 		if !at.Before(s.from) {
 			return s.x + at.Sub(s.from).Seconds()*a.scale
 		}
@@ -125,7 +125,7 @@ func (a axis) step() time.Duration {
 func (a axis) ticks() []time.Time {
 	var ticks []time.Time
 	step := a.step()
-	for _, s := range a.stretches {
+	for _, s := range a.segments {
 		if s.to.Sub(s.from) < step {
 			ticks = append(ticks, s.from.UTC())
 			continue
@@ -138,7 +138,7 @@ func (a axis) ticks() []time.Time {
 }
 
 // drawTicks labels the axis, with the date wherever it changes. It skips a label that would touch the label before it.
-func (a axis) drawTicks(d *picture.Drawing, below float64) {
+func (a axis) drawTicks(d *picture.Drawing, bottom float64) {
 	var (
 		taken float64
 		date  string
@@ -152,7 +152,7 @@ func (a axis) drawTicks(d *picture.Drawing, below float64) {
 			continue
 		}
 		taken = x + half
-		d.Line(x, top-8, x, below, "")
+		d.Line(x, top-8, x, bottom, "")
 		d.Text(x, top-14, "muted mid", label)
 		if next := at.Format("Jan 2"); next != date {
 			date = next
@@ -162,10 +162,10 @@ func (a axis) drawTicks(d *picture.Drawing, below float64) {
 }
 
 // drawBreaks cuts through the lanes, and writes below each cut how much time it leaves out.
-func (a axis) drawBreaks(d *picture.Drawing, below float64) {
-	for i, s := range a.stretches[1:] {
+func (a axis) drawBreaks(d *picture.Drawing, bottom float64) {
+	for i, s := range a.segments[1:] {
 		x := s.x - padding - breakWidth/2
-		d.Cut(x, top-8, below)
-		d.Text(x, below+15, "muted mid", duration.ShortHumanDuration(s.from.Sub(a.stretches[i].to)))
+		d.AxisBreak(x, top-8, bottom)
+		d.Text(x, bottom+15, "muted mid", duration.ShortHumanDuration(s.from.Sub(a.segments[i].to)))
 	}
 }

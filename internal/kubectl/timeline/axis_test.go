@@ -21,15 +21,15 @@ func TestTheAxisBreaksWhereNothingHappensForLong(t *testing.T) {
 		"a freeze after many of those":   {append(slices.Repeat([]time.Duration{time.Hour}, 30), 10*day), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			instants := []time.Time{time.Unix(0, 0)}
-			for i, pause := range tc.pauses {
-				instants = append(instants, instants[i].Add(pause))
+			timestamps := []time.Time{time.Unix(0, 0)}
+			for i, gap := range tc.pauses {
+				timestamps = append(timestamps, timestamps[i].Add(gap))
 			}
-			a, last := newAxis(instants, 0), 0.0
-			if got := len(a.stretches) - 1; got != tc.breaks {
+			a, last := newAxis(timestamps, 0), 0.0
+			if got := len(a.segments) - 1; got != tc.breaks {
 				t.Errorf("%d breaks, want %d", got, tc.breaks)
 			}
-			for _, at := range instants {
+			for _, at := range timestamps {
 				if x := a.x(at); !(last < x && x < a.width) {
 					t.Errorf("%s lies at %g, after %g", at, x, last)
 				}

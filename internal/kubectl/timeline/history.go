@@ -10,8 +10,8 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// Reach moves the beginning of a timeline back until it includes every recorded restart and every open request, with their causes.
-func Reach(requests []v1alpha1.KickRequest, from time.Time) time.Time {
+// EarliestStart moves the beginning of a timeline back until it includes every recorded restart and every open request, with their causes.
+func EarliestStart(requests []v1alpha1.KickRequest, from time.Time) time.Time {
 	for i := range requests {
 		status := &requests[i].Status
 		causes := pastCauses(status)
@@ -40,9 +40,9 @@ func (l *Lane) addHistory(history []v1alpha1.RestartRecord, now time.Time) {
 		return
 	}
 	// An event has the clock of KICK's node, which may be a little behind.
-	first := history[len(history)-1].StartedAt.Add(-near)
+	first := history[len(history)-1].StartedAt.Add(-timestampTolerance)
 	l.Items = slices.DeleteFunc(l.Items, func(item Item) bool {
-		return (item.Kind == Stamp || item.Kind == Rollout) && item.From.After(first)
+		return (item.Kind == Restart || item.Kind == Rollout) && item.From.After(first)
 	})
 	var items []Item
 	for _, record := range slices.Backward(history) {
@@ -52,11 +52,11 @@ func (l *Lane) addHistory(history []v1alpha1.RestartRecord, now time.Time) {
 }
 
 func restartOf(record *v1alpha1.RestartRecord, now time.Time) []Item {
-	rollout := rollingSince(record.StartedAt.Time, now)
+	rollout := ongoingRollout(record.StartedAt.Time, now)
 	if record.EndedAt != nil {
-		rollout.To, rollout.Going = &record.EndedAt.Time, false
+		rollout.To, rollout.Ongoing = &record.EndedAt.Time, false
 	}
-	return []Item{{Kind: Stamp, From: record.StartedAt.Time, Text: "restarting because of " + report.Why(record)}, rollout}
+	return []Item{{Kind: Restart, From: record.StartedAt.Time, Text: "restarting because of " + report.DescribeRestart(record)}, rollout}
 }
 
 // missingWait returns the part of a restart's wait whose events have expired.

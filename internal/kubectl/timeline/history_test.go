@@ -24,8 +24,8 @@ func restarted(name string, history ...v1alpha1.RestartRecord) v1alpha1.KickRequ
 		v1alpha1.ReasonSucceeded, "the restart is complete")
 }
 
-func whole(events []corev1.Event, requests ...v1alpha1.KickRequest) timeline.Timeline {
-	return timeline.Of(requests, events, timeline.Reach(requests, at(-days)), noon)
+func fullTimeline(events []corev1.Event, requests ...v1alpha1.KickRequest) timeline.Timeline {
+	return timeline.Of(requests, events, timeline.EarliestStart(requests, at(-days)), noon)
 }
 
 // freeze holds a change back for weeks. Somebody overrode it for one workload a week ago, and all events have expired.
@@ -42,7 +42,7 @@ func freeze() timeline.Timeline {
 	for i := range held.Status.Conditions {
 		held.Status.Conditions[i].LastTransitionTime.Time = at(-9 * days)
 	}
-	return whole(nil, restarted("web", emergency, failed), held)
+	return fullTimeline(nil, restarted("web", emergency, failed), held)
 }
 
 // nightly is a full history.
@@ -51,7 +51,7 @@ func nightly() timeline.Timeline {
 	for i := range 10 {
 		history = append(history, restartAt(-35000-i*days))
 	}
-	return whole(nil, restarted("web", history...))
+	return fullTimeline(nil, restarted("web", history...))
 }
 
 func TestHistoryAndEventsShowARestartOnce(t *testing.T) {
@@ -62,10 +62,10 @@ func TestHistoryAndEventsShowARestartOnce(t *testing.T) {
 		event("Deployment", "web", "web", "Kicked", "announced late, by the next leader", -570),
 		event("Deployment", "web", "web", "KickSucceeded", "the restart is complete", -540),
 	}
-	want := []timeline.Kind{timeline.Change, timeline.Wait, timeline.Stamp, timeline.Rollout, timeline.Done}
+	want := []timeline.Kind{timeline.Change, timeline.Wait, timeline.Restart, timeline.Rollout, timeline.Done}
 	for expired := range len(events) + 1 {
 		var kinds []timeline.Kind
-		for _, item := range whole(events[expired:], restarted("web", record)).Lanes[0].Items {
+		for _, item := range fullTimeline(events[expired:], restarted("web", record)).Lanes[0].Items {
 			kinds = append(kinds, item.Kind)
 		}
 		if diff := cmp.Diff(want, kinds); diff != "" {

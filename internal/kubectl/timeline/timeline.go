@@ -24,7 +24,7 @@ type Kind string
 const (
 	Change  Kind = "change"
 	Wait    Kind = "wait"
-	Stamp   Kind = "restart"
+	Restart Kind = "restart"
 	Rollout Kind = "rollout"
 	Done    Kind = "done"
 	Failed  Kind = "failed"
@@ -36,9 +36,9 @@ type Item struct {
 	Kind Kind      `json:"kind"`
 	From time.Time `json:"from"`
 	// To is the end of the item, nil for an instant. Going is true if the item has not ended yet.
-	To    *time.Time `json:"to,omitempty"`
-	Going bool       `json:"going,omitempty"`
-	Text  string     `json:"text"`
+	To      *time.Time `json:"to,omitempty"`
+	Ongoing bool       `json:"going,omitempty"`
+	Text    string     `json:"text"`
 }
 
 // Lane holds the items of one workload, sorted by time.
@@ -55,8 +55,8 @@ type Timeline struct {
 	Lanes []Lane    `json:"lanes"`
 }
 
-// near is how far apart requests and events may date the same thing.
-const near = 10 * time.Second
+// timestampTolerance is how far apart requests and events may date the same thing.
+const timestampTolerance = 10 * time.Second
 
 // Of makes the timeline of requests and events since an instant.
 func Of(requests []v1alpha1.KickRequest, events []corev1.Event, from, now time.Time) Timeline {
@@ -66,15 +66,15 @@ func Of(requests []v1alpha1.KickRequest, events []corev1.Event, from, now time.T
 		lane := Lane{
 			Namespace: r.Namespace, Workload: strings.ToLower(string(r.Spec.TargetRef.Kind)) + "/" + r.Spec.TargetRef.Name,
 		}
-		lane.changes(&r.Status)
+		lane.addChanges(&r.Status)
 		lane.addEvents(eventsOf(r, events), now)
 		lane.addStatus(r, now)
-		lane.end(&r.Status)
+		lane.closeEndedItems(&r.Status)
 		lane.addHistory(r.Status.History, now)
 		lane.markCanary(r.Status.CurrentRollout)
-		lane.markPresent(&r.Status)
+		lane.describeOngoing(&r.Status)
 		lane.Items = slices.DeleteFunc(lane.Items, func(item Item) bool {
-			return item.From.Before(from) && !item.Going && (item.To == nil || item.To.Before(from))
+			return item.From.Before(from) && !item.Ongoing && (item.To == nil || item.To.Before(from))
 		})
 		slices.SortStableFunc(lane.Items, func(a, b Item) int { return a.From.Compare(b.From) })
 		if len(lane.Items) > 0 {
@@ -93,16 +93,16 @@ func eventsOf(r *v1alpha1.KickRequest, events []corev1.Event) (found []corev1.Ev
 		regarding, target := event.InvolvedObject, r.Spec.TargetRef
 		ofRequest := regarding.Kind == "KickRequest" && regarding.Name == r.Name && regarding.UID == r.UID
 		ofWorkload := regarding.Kind == string(target.Kind) && regarding.Name == target.Name && regarding.UID == target.UID
-		regards := ofRequest || ofWorkload
-		if regards && event.Namespace == r.Namespace {
+		matches := ofRequest || ofWorkload
+		if matches && event.Namespace == r.Namespace {
 			found = append(found, event)
 		}
 	}
-	slices.SortStableFunc(found, func(a, b corev1.Event) int { return instantOf(a).Compare(instantOf(b)) })
+	slices.SortStableFunc(found, func(a, b corev1.Event) int { return eventTime(a).Compare(eventTime(b)) })
 	return found
 }
 
-func instantOf(event corev1.Event) time.Time {
+func eventTime(event corev1.Event) time.Time {
 	if !event.EventTime.IsZero() {
 		return event.EventTime.Time
 	}
@@ -112,7 +112,7 @@ func instantOf(event corev1.Event) time.Time {
 // kindOfEvent has the reasons of KICK's events. The timeline ignores events of the workload controllers.
 var kindOfEvent = map[string]Kind{
 	report.EventKickWaiting: Wait, report.EventKickBlocked: Wait,
-	report.EventKicked:        Stamp,
+	report.EventKicked:        Restart,
 	report.EventKickSucceeded: Done, report.EventKickNotNeeded: Done,
 	report.EventKickFailed: Failed, report.EventStampRemoved: Failed,
 }
@@ -120,48 +120,48 @@ var kindOfEvent = map[string]Kind{
 // addEvents adds an item for each event. Each event also ends the wait or rollout before it.
 func (l *Lane) addEvents(events []corev1.Event, now time.Time) {
 	for _, event := range events {
-		item := Item{Kind: kindOfEvent[event.Reason], From: instantOf(event), Text: event.Message}
+		item := Item{Kind: kindOfEvent[event.Reason], From: eventTime(event), Text: event.Message}
 		if item.Kind == "" {
 			continue
 		}
-		if last := len(l.Items) - 1; last >= 0 && l.Items[last].Going {
-			l.Items[last].To, l.Items[last].Going = &item.From, false
+		if last := len(l.Items) - 1; last >= 0 && l.Items[last].Ongoing {
+			l.Items[last].To, l.Items[last].Ongoing = &item.From, false
 		}
 		if item.Kind == Wait {
-			item.To, item.Going = &now, true
+			item.To, item.Ongoing = &now, true
 		}
 		l.Items = append(l.Items, item)
-		if item.Kind == Stamp {
-			l.Items = append(l.Items, rollingSince(item.From, now))
+		if item.Kind == Restart {
+			l.Items = append(l.Items, ongoingRollout(item.From, now))
 		}
 	}
 }
 
-// rollingSince is a rollout that has not ended.
-func rollingSince(from, now time.Time) Item {
-	return Item{Kind: Rollout, From: from, To: &now, Going: true, Text: "replacing the Pods"}
+// ongoingRollout is a rollout that has not ended.
+func ongoingRollout(from, now time.Time) Item {
+	return Item{Kind: Rollout, From: from, To: &now, Ongoing: true, Text: "replacing the Pods"}
 }
 
 // addStatus adds the items that the request shows and the events lack.
 func (l *Lane) addStatus(r *v1alpha1.KickRequest, now time.Time) {
 	status := &r.Status
 	if current := status.CurrentRollout; current != nil && current.Draft == nil && len(status.History) == 0 {
-		l.restart(status, current, now) // An older version of KICK kept only this restart.
+		l.addCurrentRestart(status, current, now) // An older version of KICK kept only this restart.
 	}
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
 	if ready == nil {
 		return
 	}
 	if status.Phase.Terminal() && status.CompletedAt != nil {
-		l.complete(status, ready.Reason+": "+ready.Message)
+		l.addCompletion(status, ready.Reason+": "+ready.Message)
 	}
 	if status.Phase.Waiting() {
-		l.wait(status, status.OpenSince(), ready.Reason+": "+ready.Message, now)
+		l.addWait(status, status.OpenSince(), ready.Reason+": "+ready.Message, now)
 	}
 }
 
-// changes begins a lane with the changes that the request knows, each once.
-func (l *Lane) changes(status *v1alpha1.KickRequestStatus) {
+// addChanges begins a lane with the changes that the request knows, each once.
+func (l *Lane) addChanges(status *v1alpha1.KickRequestStatus) {
 	all := slices.Concat(status.Causes, pastCauses(status))
 	if status.CurrentRollout != nil {
 		all = append(all, status.CurrentRollout.Covers...)
@@ -174,51 +174,53 @@ func (l *Lane) changes(status *v1alpha1.KickRequestStatus) {
 		if len(change.Keys) > 0 {
 			item.Text += " (" + strings.Join(change.Keys, ", ") + ")"
 		}
-		same := func(other Item) bool { return other.From.Equal(item.From) && unkeyed(other.Text) == unkeyed(item.Text) }
+		same := func(other Item) bool {
+			return other.From.Equal(item.From) && withoutKeys(other.Text) == withoutKeys(item.Text)
+		}
 		if !slices.ContainsFunc(l.Items, same) {
 			l.Items = append(l.Items, item)
 		}
 	}
 }
 
-// unkeyed is the text of a change without the keys of its source, which requests do not always keep.
-func unkeyed(text string) string {
+// withoutKeys is the text of a change without the keys of its source, which requests do not always keep.
+func withoutKeys(text string) string {
 	name, _, _ := strings.Cut(text, " (")
 	return name
 }
 
 func (l *Lane) has(kind Kind, at time.Time) bool {
 	return slices.ContainsFunc(l.Items, func(item Item) bool {
-		return item.Kind == kind && item.From.Sub(at).Abs() < near
+		return item.Kind == kind && item.From.Sub(at).Abs() < timestampTolerance
 	})
 }
 
 // markCanary says of the last restart that others waited for it.
 func (l *Lane) markCanary(current *v1alpha1.Rollout) {
 	for i := range slices.Backward(l.Items) {
-		if item := &l.Items[i]; item.Kind == Stamp && current != nil && current.Issued && current.Canary != "" {
+		if item := &l.Items[i]; item.Kind == Restart && current != nil && current.Issued && current.Canary != "" {
 			item.Text += "; this workload " + current.Canary
 			return
 		}
 	}
 }
 
-// markPresent gives the running item the request's own words where no event has them: for a soak, and for a canary of another namespace.
-func (l *Lane) markPresent(status *v1alpha1.KickRequestStatus) {
+// describeOngoing gives the running item the request's own words where no event has them: for a soak, and for a canary of another namespace.
+func (l *Lane) describeOngoing(status *v1alpha1.KickRequestStatus) {
 	ready := status.Ready()
-	followsElsewhere := status.Gate != nil && status.Gate.CanaryUID != ""
-	saysMore := followsElsewhere || ready.Reason == v1alpha1.ReasonSoaking
-	if i := slices.IndexFunc(l.Items, func(item Item) bool { return item.Going }); i >= 0 && saysMore {
+	canaryInOtherNamespace := status.Gate != nil && status.Gate.CanaryUID != ""
+	useStatusMessage := canaryInOtherNamespace || ready.Reason == v1alpha1.ReasonSoaking
+	if i := slices.IndexFunc(l.Items, func(item Item) bool { return item.Ongoing }); i >= 0 && useStatusMessage {
 		l.Items[i].Text = ready.Reason + ": " + ready.Message
 	}
 }
 
-func (l *Lane) restart(status *v1alpha1.KickRequestStatus, current *v1alpha1.Rollout, now time.Time) {
+func (l *Lane) addCurrentRestart(status *v1alpha1.KickRequestStatus, current *v1alpha1.Rollout, now time.Time) {
 	at, err := time.Parse(time.RFC3339Nano, current.Stamp)
-	if err != nil || l.has(Stamp, at) {
+	if err != nil || l.has(Restart, at) {
 		return
 	}
-	stamp := Item{Kind: Stamp, From: at, Text: "KICK set the restartedAt annotation"}
+	stamp := Item{Kind: Restart, From: at, Text: "KICK set the restartedAt annotation"}
 	if current.WaitedFor != "" {
 		stamp.Text += " after a wait (" + current.WaitedFor + ")"
 	}
@@ -230,14 +232,14 @@ func (l *Lane) restart(status *v1alpha1.KickRequestStatus, current *v1alpha1.Rol
 	case status.Phase.Terminal() && status.CompletedAt != nil:
 		rollout.To = &status.CompletedAt.Time
 	case stored.Restarting(status):
-		rollout = rollingSince(at, now)
+		rollout = ongoingRollout(at, now)
 	default:
 		return // The request does not record when the rollout ended.
 	}
 	l.Items = append(l.Items, rollout)
 }
 
-func (l *Lane) complete(status *v1alpha1.KickRequestStatus, text string) {
+func (l *Lane) addCompletion(status *v1alpha1.KickRequestStatus, text string) {
 	kind := Done
 	if status.Phase == v1alpha1.PhaseFailed {
 		kind = Failed
@@ -247,11 +249,11 @@ func (l *Lane) complete(status *v1alpha1.KickRequestStatus, text string) {
 	}
 }
 
-// end closes the items that are over according to the request. Their closing event may have been lost.
-func (l *Lane) end(status *v1alpha1.KickRequestStatus) {
+// closeEndedItems closes the items that are over according to the request. Their closing event may have been lost.
+func (l *Lane) closeEndedItems(status *v1alpha1.KickRequestStatus) {
 	var ends []time.Time // of waits and rollouts
 	if current := status.CurrentRollout; current != nil {
-		ends = append(ends, stored.TimeOf(current.Stamp))
+		ends = append(ends, stored.StampTime(current.Stamp))
 		if current.ReplacedAt != nil {
 			ends = append(ends, current.ReplacedAt.Time)
 		}
@@ -262,21 +264,21 @@ func (l *Lane) end(status *v1alpha1.KickRequestStatus) {
 	replacing := stored.Restarting(status) && (status.CurrentRollout == nil || status.CurrentRollout.ReplacedAt == nil)
 	for i := range l.Items {
 		item := &l.Items[i]
-		goesOn := item.Kind == Wait && status.Phase.Waiting() || item.Kind == Rollout && replacing
-		if !item.Going || goesOn {
+		ongoing := item.Kind == Wait && status.Phase.Waiting() || item.Kind == Rollout && replacing
+		if !item.Ongoing || ongoing {
 			continue
 		}
-		item.Going, item.To = false, &item.From // The end is unknown, unless one of the recorded ends fits.
-		if fits := slices.IndexFunc(ends, item.From.Add(near).Before); fits >= 0 {
+		item.Ongoing, item.To = false, &item.From // The end is unknown, unless one of the recorded ends fits.
+		if fits := slices.IndexFunc(ends, item.From.Add(timestampTolerance).Before); fits >= 0 {
 			item.To = &ends[fits]
 		}
 	}
 }
 
-func (l *Lane) wait(status *v1alpha1.KickRequestStatus, since time.Time, text string, now time.Time) {
-	waits := slices.ContainsFunc(l.Items, func(item Item) bool { return item.Kind == Wait && item.Going })
+func (l *Lane) addWait(status *v1alpha1.KickRequestStatus, since time.Time, text string, now time.Time) {
+	waits := slices.ContainsFunc(l.Items, func(item Item) bool { return item.Kind == Wait && item.Ongoing })
 	if !waits {
-		l.Items = append(l.Items, Item{Kind: Wait, From: since, To: &now, Going: true, Text: text})
+		l.Items = append(l.Items, Item{Kind: Wait, From: since, To: &now, Ongoing: true, Text: text})
 	}
 	if status.Gate == nil {
 		return

@@ -78,8 +78,8 @@ func day() timeline.Timeline {
 	return timeline.Of(requests, events, at(-4*3600), noon)
 }
 
-// crowded is a night on which much happened, to workloads with long names.
-func crowded() timeline.Timeline {
+// crowdedTimeline is a night on which much happened, to workloads with long names.
+func crowdedTimeline() timeline.Timeline {
 	var requests []v1alpha1.KickRequest
 	var events []corev1.Event
 	for i := range 14 {
@@ -102,9 +102,9 @@ func crowded() timeline.Timeline {
 
 // A lost event must not leave a wait or a rollout open for ever.
 func TestTheRequestEndsAnItemWhoseEventWasLost(t *testing.T) {
-	for _, lane := range crowded().Lanes {
+	for _, lane := range crowdedTimeline().Lanes {
 		for _, item := range lane.Items {
-			if item.Going || item.Kind == timeline.Wait && item.To.Sub(item.From) != 10*time.Minute {
+			if item.Ongoing || item.Kind == timeline.Wait && item.To.Sub(item.From) != 10*time.Minute {
 				t.Errorf("%s: %+v", lane.Workload, item)
 			}
 		}
@@ -113,7 +113,7 @@ func TestTheRequestEndsAnItemWhoseEventWasLost(t *testing.T) {
 
 func TestTimelines(t *testing.T) {
 	for name, line := range map[string]timeline.Timeline{
-		"day": day(), "nothing": timeline.Of(nil, nil, at(-3600), noon), "crowded": crowded(), "freeze": freeze(), "nightly": nightly(),
+		"day": day(), "nothing": timeline.Of(nil, nil, at(-3600), noon), "crowded": crowdedTimeline(), "freeze": freeze(), "nightly": nightly(),
 	} {
 		for suffix, write := range map[string]func(io.Writer) error{".txt": line.WriteText, ".svg": line.WriteSVG, ".html": line.WriteHTML} {
 			t.Run(name+suffix, func(t *testing.T) {
@@ -170,7 +170,7 @@ func TestAnEmptyTimelineIsAListInJSON(t *testing.T) {
 	}
 }
 
-func TestChangesOfTheSameInstantAreAllShown(t *testing.T) {
+func TestChangesWithTheSameTimestampAreAllShown(t *testing.T) {
 	change := func(name string) v1alpha1.SourceChange {
 		return v1alpha1.SourceChange{Kind: v1alpha1.ConfigMap, Name: name, ChangedAt: micro(-60)}
 	}

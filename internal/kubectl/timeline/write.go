@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-const instantFormat = "2006-01-02 15:04:05"
+const timeFormat = "2006-01-02 15:04:05"
 
 // WriteText writes the timeline for a terminal, in UTC.
 func (t Timeline) WriteText(out io.Writer) error {
@@ -27,11 +27,11 @@ func (t Timeline) WriteText(out io.Writer) error {
 		w.Line("%s in namespace %s", lane.Workload, lane.Namespace)
 		w.Table(func(row func(cells ...string)) {
 			for _, item := range lane.Items {
-				row("  "+item.From.UTC().Format(instantFormat), string(item.Kind), item.length(), item.Text)
+				row("  "+item.From.UTC().Format(timeFormat), string(item.Kind), item.length(), item.Text)
 			}
 		})
 	}
-	w.Line("\nTimes are in UTC. The current time is %s.", t.Now.UTC().Format(instantFormat))
+	w.Line("\nTimes are in UTC. The current time is %s.", t.Now.UTC().Format(timeFormat))
 	return w.Err()
 }
 
@@ -40,14 +40,14 @@ func (i Item) length() string {
 	switch {
 	case i.To == nil:
 		return "-"
-	case i.Going:
-		return shortly(i.To.Sub(i.From)) + " so far"
+	case i.Ongoing:
+		return formatDuration(i.To.Sub(i.From)) + " so far"
 	default:
-		return shortly(i.To.Sub(i.From))
+		return formatDuration(i.To.Sub(i.From))
 	}
 }
 
-func shortly(d time.Duration) string {
+func formatDuration(d time.Duration) string {
 	if d < time.Minute {
 		return d.Round(100 * time.Millisecond).String()
 	}
@@ -66,18 +66,18 @@ const (
 	edge       = 16.0
 
 	// The column of names grows with the longest name, within these limits.
-	narrowest     = 220.0
-	letter        = 7.5
-	longestName   = 42
-	spaceForNames = edge + 12
+	minNameColumnWidth = 220.0
+	charWidth          = 7.5
+	maxNameLength      = 42
+	spaceForNames      = edge + 12
 )
 
 // left is where the names end.
 func (t Timeline) left() float64 {
-	left := narrowest
+	left := minNameColumnWidth
 	for _, lane := range t.Lanes {
 		for _, name := range []string{lane.Workload, lane.Namespace} {
-			left = max(left, spaceForNames+letter*float64(min(len(name), longestName)))
+			left = max(left, spaceForNames+charWidth*float64(min(len(name), maxNameLength)))
 		}
 	}
 	return left
@@ -86,25 +86,25 @@ func (t Timeline) left() float64 {
 const title = "What KICK did, and why"
 
 func (t Timeline) drawing() *picture.Drawing {
-	below := top + float64(len(t.Lanes))*row
-	instants := t.instants()
-	a := newAxis(instants, t.left())
-	d := picture.New(int(a.left+a.width+right), int(below+legend), title)
-	first, last := instants[0].UTC(), instants[len(instants)-1].UTC()
-	d.Text(a.left+a.width, 26, "muted end", fmt.Sprintf("%s to %s UTC", first.Format(instantFormat), last.Format(instantFormat)))
-	a.drawTicks(d, below)
+	bottom := top + float64(len(t.Lanes))*row
+	timestamps := t.timestamps()
+	a := newAxis(timestamps, t.left())
+	d := picture.New(int(a.left+a.width+right), int(bottom+legend), title)
+	first, last := timestamps[0].UTC(), timestamps[len(timestamps)-1].UTC()
+	d.Text(a.left+a.width, 26, "muted end", fmt.Sprintf("%s to %s UTC", first.Format(timeFormat), last.Format(timeFormat)))
+	a.drawTicks(d, bottom)
 	for i, lane := range t.Lanes {
 		lane.draw(d, a, top+float64(i)*row)
 	}
-	d.Line(a.x(t.Now), top-8, a.x(t.Now), below, "now")
-	a.drawBreaks(d, below)
-	drawLegend(d, a, below+44)
+	d.Line(a.x(t.Now), top-8, a.x(t.Now), bottom, "now")
+	a.drawBreaks(d, bottom)
+	drawLegend(d, a, bottom+44)
 	return d
 }
 
 func (l Lane) draw(d *picture.Drawing, a axis, y float64) {
-	d.Text(edge, y+20, "", picture.Shorten(l.Workload, longestName))
-	d.Text(edge, y+34, "muted", picture.Shorten(l.Namespace, longestName))
+	d.Text(edge, y+20, "", picture.Shorten(l.Workload, maxNameLength))
+	d.Text(edge, y+34, "muted", picture.Shorten(l.Namespace, maxNameLength))
 	d.Bar(picture.Box{X: a.left, Y: y + 16, Width: a.width, Height: 12}, "plain", "")
 	for _, last := range []bool{true, false} { // Bars come first, so that instants are drawn on top.
 		for _, item := range l.Items {
@@ -116,7 +116,7 @@ func (l Lane) draw(d *picture.Drawing, a axis, y float64) {
 }
 
 func (i Item) draw(d *picture.Drawing, a axis, y float64) {
-	tip := fmt.Sprintf("%s %s: %s", i.From.UTC().Format(instantFormat), i.Kind, i.Text)
+	tip := fmt.Sprintf("%s %s: %s", i.From.UTC().Format(timeFormat), i.Kind, i.Text)
 	x := a.x(i.From)
 	switch i.Kind {
 	case Wait:
@@ -125,7 +125,7 @@ func (i Item) draw(d *picture.Drawing, a axis, y float64) {
 		d.Bar(picture.Box{X: x, Y: y - 6, Width: a.x(*i.To) - x, Height: 12}, "roll", tip+" ("+i.length()+")")
 	case Change:
 		d.Diamond(x, y, 7, "change", tip)
-	case Stamp:
+	case Restart:
 		d.Flag(x, y-4, 12, "stamp", tip)
 	case Done:
 		d.Circle(x, y, 5, "good", tip)
@@ -151,8 +151,8 @@ func drawLegend(d *picture.Drawing, a axis, y float64) {
 	next("failed", func() { d.Circle(x+6, y-4, 5, "bad", "") })
 	next("schedule opens", func() { d.Diamond(x+6, y-4, 5, "open", "") })
 	next("now", func() { d.Line(x+6, y-12, x+6, y+4, "now") })
-	if len(a.stretches) > 1 {
-		next("time skipped", func() { d.Cut(x+6, y-12, y+4) })
+	if len(a.segments) > 1 {
+		next("time skipped", func() { d.AxisBreak(x+6, y-12, y+4) })
 	}
 }
 
@@ -169,7 +169,7 @@ func (t Timeline) WriteHTML(out io.Writer) error {
 	for _, lane := range t.Lanes {
 		for _, item := range lane.Items {
 			page.Rows = append(page.Rows, []string{
-				lane.Namespace, lane.Workload, item.From.UTC().Format(instantFormat), string(item.Kind), item.length(), item.Text,
+				lane.Namespace, lane.Workload, item.From.UTC().Format(timeFormat), string(item.Kind), item.length(), item.Text,
 			})
 		}
 	}

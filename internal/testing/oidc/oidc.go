@@ -29,7 +29,7 @@ func tokenUntil(seconds int64) string {
 }
 
 // Start answers every request that has the refreshed token with the same JSON.
-func Start(t *testing.T, answer string) *Cluster {
+func Start(t *testing.T, body string) *Cluster {
 	t.Helper()
 	c := &Cluster{Kubeconfig: filepath.Join(t.TempDir(), "kubeconfig")}
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -41,7 +41,7 @@ func Start(t *testing.T, answer string) *Cluster {
 			_, _ = fmt.Fprintf(w, `{"access_token": "unused", "refresh_token": "second", "id_token": %q}`, refreshed)
 		case r.Header.Get("Authorization") == "Bearer "+refreshed:
 			c.Accepted.Add(1)
-			_, _ = io.WriteString(w, answer)
+			_, _ = io.WriteString(w, body)
 		default:
 			w.WriteHeader(http.StatusUnauthorized)
 		}

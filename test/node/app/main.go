@@ -16,14 +16,14 @@ import (
 )
 
 const (
-	folder = truth.Mounted
-	glance = 250 * time.Millisecond
+	folder       = truth.Mounted
+	pollInterval = 250 * time.Millisecond
 )
 
 func main() {
 	if len(os.Args) > 1 {
 		for !folder.Has(truth.EndHook) {
-			time.Sleep(glance)
+			time.Sleep(pollInterval)
 		}
 		return
 	}
@@ -57,7 +57,7 @@ func run() error {
 		return err
 	}
 	go answer(liveness)
-	return obey(terminate, liveness)
+	return handleSignals(terminate, liveness)
 }
 
 // readValue returns nothing for an optional source that is missing.
@@ -86,7 +86,7 @@ func answer(liveness net.Listener) {
 	}
 }
 
-func obey(terminate <-chan os.Signal, liveness net.Listener) error {
+func handleSignals(terminate <-chan os.Signal, liveness net.Listener) error {
 	for {
 		if folder.Take(truth.Crash) || folder.Has(truth.CrashLoop(os.Getenv(truth.PodVariable))) {
 			return errors.New("the spec has ordered a crash")
@@ -97,7 +97,7 @@ func obey(terminate <-chan os.Signal, liveness net.Listener) error {
 		select {
 		case <-terminate:
 			return nil
-		case <-time.After(glance):
+		case <-time.After(pollInterval):
 		}
 	}
 }

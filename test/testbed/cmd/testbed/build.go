@@ -47,7 +47,7 @@ func versions(ctx context.Context, arguments []string) error {
 	if err := parse(flags, arguments); err != nil {
 		return err
 	}
-	offers, err := testbed.Offers(ctx, testbed.BuildOptions{Cache: cache})
+	offers, err := testbed.AvailableVersions(ctx, testbed.BuildOptions{Cache: cache})
 	for _, offer := range offers {
 		fmt.Println(offer.Version, offer.From)
 	}

@@ -56,7 +56,7 @@ func startTestbed(ctx context.Context, s *settings, progress io.Writer) (stoppab
 	if err != nil {
 		return nil, err
 	}
-	start := startPlayedNodes
+	start := startSimulatedNodes
 	if s.realNode {
 		start = startRealNode
 	}
@@ -71,7 +71,7 @@ func startTestbed(ctx context.Context, s *settings, progress io.Writer) (stoppab
 	return t, nil
 }
 
-func startPlayedNodes(ctx context.Context, s *settings, binaries testbed.Binaries, progress io.Writer) (stoppable, state, error) {
+func startSimulatedNodes(ctx context.Context, s *settings, binaries testbed.Binaries, progress io.Writer) (stoppable, state, error) {
 	t, err := testbed.Start(ctx, testbed.Options{
 		Dir:         s.dir,
 		Binaries:    binaries,

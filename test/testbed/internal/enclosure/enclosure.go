@@ -35,8 +35,8 @@ type Spec struct {
 	Log *os.File `json:"-"`
 }
 
-// orders are the argument of the keeper and of init.
-type orders struct {
+// roleArguments are the argument of the keeper and of init.
+type roleArguments struct {
 	Spec
 	FileCount int
 	Cgroups   []cgroup
@@ -52,7 +52,7 @@ type Enclosure struct {
 
 // Start starts an enclosure. The executable must call PlayRole before it does anything else.
 func Start(spec Spec) (*Enclosure, error) {
-	keeper, err := orders{Spec: spec, FileCount: len(spec.Files)}.command(keeperRole)
+	keeper, err := roleArguments{Spec: spec, FileCount: len(spec.Files)}.command(keeperRole)
 	if err != nil {
 		return nil, fmt.Errorf("start the enclosure: %w", err)
 	}
@@ -88,11 +88,11 @@ func (e *Enclosure) Close() error {
 
 // PlayRole does not return if this process is the keeper or init of an enclosure.
 func PlayRole() {
-	play := map[string]func(orders) error{keeperRole: keep, initRole: runInit}[os.Args[0]]
+	play := map[string]func(roleArguments) error{keeperRole: keep, initRole: runInit}[os.Args[0]]
 	if play == nil {
 		return
 	}
-	var o orders
+	var o roleArguments
 	err := json.Unmarshal([]byte(os.Args[1]), &o)
 	if err == nil {
 		o.Files = Inherited(o.FileCount)
@@ -130,12 +130,12 @@ func InitPID(dir string) (int, error) {
 
 func pidFile(dir string) string { return filepath.Join(dir, "init.pid") }
 
-func (o orders) command(role string) (*exec.Cmd, error) {
+func (o roleArguments) command(role string) (*exec.Cmd, error) {
 	encoded, err := json.Marshal(o)
 	return o.self(role, string(encoded)), err
 }
 
 // self prepares this executable under another name.
-func (o orders) self(commandLine ...string) *exec.Cmd {
+func (o roleArguments) self(commandLine ...string) *exec.Cmd {
 	return &exec.Cmd{Path: "/proc/self/exe", Args: commandLine, Dir: "/", ExtraFiles: o.Files, Stdout: os.Stdout, Stderr: os.Stderr}
 }

@@ -22,8 +22,8 @@ import (
 	"github.com/kick-dev/kick/test/internal/poll"
 )
 
-// sight is what a resident sees.
-type sight struct {
+// observed is what a resident sees.
+type observed struct {
 	Parent     int
 	Devices    []string
 	CanSetVM   bool
@@ -62,7 +62,7 @@ func look(dir string) error {
 	devices, deviceErr := net.Interfaces()
 	hostname, nameErr := os.Hostname()
 	state, stateErr := os.ReadDir("/var/lib")
-	seen := sight{Parent: os.Getppid(), Hostname: hostname, VarLibSize: len(state), CanSetVM: unix.Access("/proc/sys/vm/swappiness", unix.W_OK) == nil}
+	seen := observed{Parent: os.Getppid(), Hostname: hostname, VarLibSize: len(state), CanSetVM: unix.Access("/proc/sys/vm/swappiness", unix.W_OK) == nil}
 	for _, device := range devices {
 		if device.Flags&net.FlagUp != 0 {
 			seen.Devices = append(seen.Devices, device.Name)
@@ -78,7 +78,7 @@ type running struct {
 	owner   *os.Process
 	init    procfs.Proc
 	cgroups []string
-	sight   sight
+	seen    observed
 }
 
 func start(t *testing.T) *running {
@@ -102,7 +102,7 @@ func start(t *testing.T) *running {
 func (r *running) inspect() error {
 	content, readErr := os.ReadFile(filepath.Join(r.dir, "sight"))
 	pid, err := InitPID(r.dir)
-	if err := errors.Join(readErr, err, json.Unmarshal(content, &r.sight)); err != nil {
+	if err := errors.Join(readErr, err, json.Unmarshal(content, &r.seen)); err != nil {
 		return err
 	}
 	if r.init, err = procfs.NewProc(pid); err != nil {
@@ -112,7 +112,7 @@ func (r *running) inspect() error {
 	if err != nil {
 		return err
 	}
-	var o orders
+	var o roleArguments
 	err = json.Unmarshal([]byte(commandLine[1]), &o)
 	for _, group := range o.Cgroups {
 		r.cgroups = append(r.cgroups, group.Path)
@@ -151,7 +151,7 @@ func must(t *testing.T, err error) {
 }
 
 func TestTheResidentSeesNothingOfTheMachineThatItCouldChange(t *testing.T) {
-	if diff := cmp.Diff(sight{Parent: 1, Hostname: "inside"}, start(t).sight); diff != "" {
+	if diff := cmp.Diff(observed{Parent: 1, Hostname: "inside"}, start(t).seen); diff != "" {
 		t.Error(diff)
 	}
 }

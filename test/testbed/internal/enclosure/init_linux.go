@@ -10,7 +10,7 @@ import (
 )
 
 // runInit furnishes the namespaces and runs the resident in them.
-func runInit(o orders) error {
+func runInit(o roleArguments) error {
 	if os.Getpid() != 1 {
 		return errors.New("only a keeper may start init")
 	}

@@ -16,12 +16,12 @@ import (
 const namespaces = syscall.CLONE_NEWNS | syscall.CLONE_NEWNET | syscall.CLONE_NEWPID | syscall.CLONE_NEWUTS | syscall.CLONE_NEWIPC
 
 // keep runs init until the owner lets go, and then removes what the kernel does not remove by itself.
-func keep(o orders) (err error) {
-	ctx, letGo := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer letGo()
+func keep(o roleArguments) (err error) {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
-		letGo()
+		stop()
 	}()
 	hierarchies, err := ownHierarchies()
 	if err != nil {
@@ -35,7 +35,7 @@ func keep(o orders) (err error) {
 	return superviseInit(ctx, o)
 }
 
-func superviseInit(ctx context.Context, o orders) error {
+func superviseInit(ctx context.Context, o roleArguments) error {
 	// The kernel kills init when the thread that started it ends.
 	runtime.LockOSThread()
 	first, err := o.command(initRole)

@@ -27,12 +27,12 @@ var kubeletSettings = map[string]string{
 }
 
 // mountAll gives the enclosure its own view of the machine.
-func mountAll(o orders) error {
+func mountAll(o roleArguments) error {
 	// Mounts would reach the machine through a shared root, so this comes first.
 	if err := mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
 		return err
 	}
-	for _, step := range []func(orders) error{mountState, mountProc, mountSys} {
+	for _, step := range []func(roleArguments) error{mountState, mountProc, mountSys} {
 		if err := step(o); err != nil {
 			return err
 		}
@@ -41,7 +41,7 @@ func mountAll(o orders) error {
 	return mount("", "/", "", unix.MS_REC|unix.MS_SHARED, "")
 }
 
-func mountState(o orders) error {
+func mountState(o roleArguments) error {
 	for _, folder := range covered {
 		if err := errors.Join(os.MkdirAll(disk(o.Dir, folder), 0o755), bind(disk(o.Dir, folder), folder)); err != nil {
 			return err
@@ -51,7 +51,7 @@ func mountState(o orders) error {
 }
 
 // mountProc leaves only the settings of the network writable, because only they belong to a namespace.
-func mountProc(orders) error {
+func mountProc(roleArguments) error {
 	if err := mount("proc", "/proc", "proc", 0, ""); err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func mountProc(orders) error {
 }
 
 // mountSys shows the enclosure's network devices, and its cgroups as the roots of their hierarchies.
-func mountSys(o orders) error {
+func mountSys(o roleArguments) error {
 	if err := unix.Unmount("/sys", unix.MNT_DETACH); err != nil {
 		return fmt.Errorf("unmount /sys: %w", err)
 	}

@@ -43,7 +43,7 @@ func newContainer(w *worker, spec corev1.Container, executable string) *containe
 // run blocks until the container has ended for good.
 func (c *container) run(ctx context.Context) {
 	if c.placed.executable == "" {
-		c.pretend()
+		c.simulate()
 		return
 	}
 	defer c.placed.releasePorts()
@@ -71,8 +71,8 @@ func (c *container) run(ctx context.Context) {
 	}
 }
 
-// pretend plays a container that has no executable.
-func (c *container) pretend() {
+// simulate plays a container that has no executable.
+func (c *container) simulate() {
 	c.change(func() {
 		c.state = corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}}
 		c.started, c.ready = true, true
@@ -191,7 +191,7 @@ func (c *container) change(apply func()) {
 	c.mu.Lock()
 	apply()
 	c.mu.Unlock()
-	c.worker.status.wake()
+	c.worker.status.trigger()
 }
 
 // report is the container's part of the Pod's status.

@@ -2,7 +2,7 @@ package kubelet
 
 import "testing"
 
-func TestImageIsPlayedByItsTagOrElseItsRepository(t *testing.T) {
+func TestImageIsResolvedByItsTagOrElseItsRepository(t *testing.T) {
 	k := &Kubelet{Options: Options{Images: map[string]string{
 		"registry:5000/a/b":    "any",
 		"registry:5000/a/b:v2": "two",

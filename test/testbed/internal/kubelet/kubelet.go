@@ -75,7 +75,7 @@ func New(options Options, factory informers.SharedInformerFactory) (*Kubelet, er
 	_, err := factory.Core().V1().Pods().Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{
 		AddFunc:    func(obj any) { k.observe(obj.(*corev1.Pod)) },
 		UpdateFunc: func(_, obj any) { k.observe(obj.(*corev1.Pod)) },
-		DeleteFunc: k.vanish,
+		DeleteFunc: k.onPodDeleted,
 	})
 	if err != nil {
 		cancel()
@@ -98,7 +98,7 @@ func (k *Kubelet) Address(ip string, port int) (string, bool) { return k.address
 
 // observe is called with each Pod that is new or changed.
 func (k *Kubelet) observe(pod *corev1.Pod) {
-	if !k.plays(pod) {
+	if !k.handles(pod) {
 		return
 	}
 	k.mu.Lock()
@@ -131,8 +131,8 @@ func (k *Kubelet) begin(pod *corev1.Pod) {
 	})
 }
 
-// vanish is called when a Pod is no longer in the API server.
-func (k *Kubelet) vanish(obj any) {
+// onPodDeleted is called when a Pod is no longer in the API server.
+func (k *Kubelet) onPodDeleted(obj any) {
 	if unknown, ok := obj.(cache.DeletedFinalStateUnknown); ok {
 		obj = unknown.Obj
 	}
@@ -143,13 +143,13 @@ func (k *Kubelet) vanish(obj any) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if w, ok := k.workers[pod.UID]; ok {
-		w.vanish()
+		w.markDeleted()
 	}
 }
 
-// plays reports whether a Pod is this Kubelet's: it is scheduled, and the image
+// handles reports whether a Pod is this Kubelet's: it is scheduled, and the image
 // of its first container is known.
-func (k *Kubelet) plays(pod *corev1.Pod) bool {
+func (k *Kubelet) handles(pod *corev1.Pod) bool {
 	if pod.Spec.NodeName == "" || len(pod.Spec.Containers) == 0 {
 		return false
 	}

@@ -85,7 +85,7 @@ func (c *container) setReady(ctx context.Context, ready bool) {
 
 // follow calls a probe in its period, and reports each verdict that reached its
 // threshold, until ctx is done.
-func (c *container) follow(ctx context.Context, probe *corev1.Probe, verdict func(ok bool)) {
+func (c *container) follow(ctx context.Context, probe *corev1.Probe, result func(ok bool)) {
 	if !pause(ctx, time.Duration(probe.InitialDelaySeconds)*time.Second) {
 		return
 	}
@@ -101,11 +101,11 @@ func (c *container) follow(ctx context.Context, probe *corev1.Probe, verdict fun
 		}
 		if successes == max(probe.SuccessThreshold, 1) {
 			passing = true
-			verdict(true)
+			result(true)
 		}
 		if failures == max(probe.FailureThreshold, 1) {
 			passing = false
-			verdict(false)
+			result(false)
 		}
 		if !pause(ctx, c.interval(probe, passing)) {
 			return

@@ -28,12 +28,12 @@ type statusWriter struct {
 
 func newStatusWriter(w *worker) *statusWriter {
 	s := &statusWriter{worker: w, changed: make(chan struct{}, 1)}
-	s.wake()
+	s.trigger()
 	return s
 }
 
-// wake triggers a write of the status.
-func (s *statusWriter) wake() {
+// trigger triggers a write of the status.
+func (s *statusWriter) trigger() {
 	select {
 	case s.changed <- struct{}{}:
 	default:
@@ -44,7 +44,7 @@ func (s *statusWriter) setProblem(problem string) {
 	s.mu.Lock()
 	s.problem = problem
 	s.mu.Unlock()
-	s.wake()
+	s.trigger()
 }
 
 // run writes until ctx is done. It survives an API server that is away.
@@ -56,7 +56,7 @@ func (s *statusWriter) run(ctx context.Context) {
 		case <-s.changed:
 		}
 		if ignoreGone(s.write(ctx)) != nil {
-			s.wake()
+			s.trigger()
 			select {
 			case <-ctx.Done():
 			case <-time.After(retryInterval):

@@ -68,8 +68,8 @@ func (k *Kubelet) requestToken(ctx context.Context, pod *corev1.Pod, key tokenKe
 	if err != nil {
 		return nil, fmt.Errorf("request token: %w", err)
 	}
-	life := answer.Status.ExpirationTimestamp.Sub(began)
-	return &token{value: answer.Status.Token, renew: began.Add(life * 4 / 5)}, nil
+	lifetime := answer.Status.ExpirationTimestamp.Sub(began)
+	return &token{value: answer.Status.Token, renew: began.Add(lifetime * 4 / 5)}, nil
 }
 
 // kubeconfig writes the file that leads a container to the API server with the

@@ -40,7 +40,7 @@ type worker struct {
 	// ending is closed when the containers have to stop.
 	ending   chan struct{}
 	end      sync.Once
-	vanished atomic.Bool
+	deleted  atomic.Bool
 	mounted  atomic.Bool
 	endGrace atomic.Int64
 }
@@ -67,7 +67,7 @@ func newWorker(k *Kubelet, pod *corev1.Pod) *worker {
 func (w *worker) update(pod *corev1.Pod) {
 	w.pod.Store(pod)
 	if pod.DeletionTimestamp == nil {
-		w.status.wake()
+		w.status.trigger()
 		return
 	}
 	grace := time.Duration(0)
@@ -77,9 +77,9 @@ func (w *worker) update(pod *corev1.Pod) {
 	w.stop(grace)
 }
 
-// vanish is called when the Pod was removed under the worker's feet.
-func (w *worker) vanish() {
-	w.vanished.Store(true)
+// markDeleted is called when the Pod was removed under the worker's feet.
+func (w *worker) markDeleted() {
+	w.deleted.Store(true)
 	w.stop(0)
 }
 
@@ -112,7 +112,7 @@ func (w *worker) run(ctx context.Context) {
 	statusCtx, stopStatus := context.WithCancel(ctx)
 	statuses.Go(func() { w.status.run(statusCtx) })
 	if w.prepare(ctx) {
-		w.play(ctx)
+		w.runContainers(ctx)
 	}
 	stopStatus()
 	statuses.Wait()
@@ -126,7 +126,7 @@ func (w *worker) prepare(ctx context.Context) bool {
 		err := w.mount(ctx)
 		if err == nil {
 			w.mounted.Store(true)
-			w.status.wake()
+			w.status.trigger()
 			return true
 		}
 		w.status.setProblem(err.Error())
@@ -149,8 +149,8 @@ func (w *worker) mount(ctx context.Context) error {
 
 func (w *worker) homeDir() string { return filepath.Join(w.dir, "home") }
 
-// play runs the containers until all have ended for good.
-func (w *worker) play(ctx context.Context) {
+// runContainers runs the containers until all have ended for good.
+func (w *worker) runContainers(ctx context.Context) {
 	refreshCtx, stopRefresh := context.WithCancel(ctx)
 	defer stopRefresh()
 	go w.refresh(refreshCtx)
@@ -180,7 +180,7 @@ func (w *worker) refresh(ctx context.Context) {
 // finish stores the last status, and removes the Pod if it was deleted.
 func (w *worker) finish(ctx context.Context) {
 	defer func() { _ = os.RemoveAll(w.dir) }()
-	for w.settle(ctx) != nil {
+	for w.tryFinish(ctx) != nil {
 		select {
 		case <-ctx.Done():
 			return
@@ -189,9 +189,9 @@ func (w *worker) finish(ctx context.Context) {
 	}
 }
 
-// settle is one attempt of finish. A Pod whose containers completed stays.
-func (w *worker) settle(ctx context.Context) error {
-	if w.vanished.Load() {
+// tryFinish is one attempt of finish. A Pod whose containers completed stays.
+func (w *worker) tryFinish(ctx context.Context) error {
+	if w.deleted.Load() {
 		return nil
 	}
 	if err := w.status.write(ctx); err != nil {

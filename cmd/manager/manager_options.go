@@ -1,0 +1,98 @@
+package main
+
+import (
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+	"k8s.io/apimachinery/pkg/runtime"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	ctrlconfig "sigs.k8s.io/controller-runtime/pkg/config"
+	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
+	"sigs.k8s.io/controller-runtime/pkg/webhook"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers/restarts"
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/telemetry"
+)
+
+// cacheSyncTimeout lets the controllers wait for their first lists practically forever. The log names a missing right or kind, and a restart
+// would not fix either.
+const cacheSyncTimeout = 10 * 365 * 24 * time.Hour
+
+func managerOptions(o options, sources *source.Cache) ctrl.Options {
+	return ctrl.Options{
+		Scheme:     newScheme(),
+		Cache:      cacheOptions(o, sources),
+		Controller: ctrlconfig.Controller{CacheSyncTimeout: cacheSyncTimeout},
+		Client: client.Options{Cache: &client.CacheOptions{
+			// Sources are cached as metadata only, and ledgers not at all.
+			DisableFor: append(source.Objects(), &v1alpha1.KickLedger{}),
+		}},
+		LeaderElection:                o.leaderElect,
+		LeaderElectionID:              "kick",
+		LeaderElectionNamespace:       o.namespace,
+		LeaderElectionReleaseOnCancel: true,
+		HealthProbeBindAddress:        "0", // readiness.Probes answers them, even before the manager exists.
+		PprofBindAddress:              o.pprofAddress,
+		Metrics:                       metricsOptions(o),
+		WebhookServer:                 webhook.NewServer(webhook.Options{Port: o.webhookPort, CertDir: o.webhookCertDir}),
+	}
+}
+
+func newScheme() *runtime.Scheme {
+	scheme := runtime.NewScheme()
+	utilruntime.Must(clientgoscheme.AddToScheme(scheme))
+	utilruntime.Must(v1alpha1.AddToScheme(scheme))
+	utilruntime.Must(workload.AddToScheme(scheme))
+	return scheme
+}
+
+// cacheOptions keep memory proportional to the number of objects and not to their size. Nothing outside of the cached
+// namespaces is listed or watched.
+func cacheOptions(o options, sources *source.Cache) cache.Options {
+	shared := true // KICK never modifies an object from the cache.
+	byObject := map[client.Object]cache.ByObject{
+		&v1alpha1.KickRequest{}: {Transform: restarts.SlimRequest, UnsafeDisableDeepCopy: &shared},
+	}
+	for _, object := range workload.Objects() {
+		byObject[object] = cache.ByObject{Transform: workload.Slim, UnsafeDisableDeepCopy: &shared}
+	}
+	for _, kind := range source.Kinds() {
+		cached := cache.ByObject{Transform: source.Slim, UnsafeDisableDeepCopy: &shared}
+		if kind == v1alpha1.Secret && !o.followSecrets { // KICK still watches the key of the fingerprints.
+			cached.Namespaces = map[string]cache.Config{o.namespace: {}}
+		}
+		byObject[source.Metadata(kind)] = cached
+	}
+	only := map[string]cache.Config{}
+	for _, namespace := range cachedNamespaces(o) {
+		only[namespace] = cache.Config{}
+	}
+	return cache.Options{
+		DefaultTransform:  facts.WithPolicyParsing(cache.TransformStripManagedFields()),
+		DefaultNamespaces: only,
+		ByObject:          byObject,
+		NewInformer:       sources.NewInformer,
+	}
+}
+
+func metricsOptions(o options) metricsserver.Options {
+	served := metricsserver.Options{
+		BindAddress: o.metricsAddress, SecureServing: true, HandlerOpts: []func(*promhttp.HandlerOpts){continueOnError},
+	}
+	if o.metricsAuth {
+		served.FilterProvider = telemetry.MetricsAuthFilter
+	}
+	return served
+}
+
+// continueOnError serves the other metrics when one collector fails. A replica that cannot list requests then still reports its
+// errors and whether it leads.
+func continueOnError(served *promhttp.HandlerOpts) { served.ErrorHandling = promhttp.ContinueOnError }

@@ -1,0 +1,24 @@
+package controllers
+
+import (
+	"context"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/cluster/rollouts"
+	"github.com/kick-dev/kick/internal/core/feature"
+)
+
+// connectArgoRollouts has the controllers follow Argo Rollouts as they follow the built-in kinds.
+func (c *Controllers) connectArgoRollouts(cache *rollouts.Cache) {
+	feed := &queue.Feed{Replay: cache.Replay}
+	cache.OnChange, cache.OnWorkloadRefChange = feed.Publish, c.restarts.Enqueue
+	cache.OnAvailabilityChange = c.policies.AddIntegration(feature.ArgoRollouts, cache.Availability)
+	cache.Needed = func(ctx context.Context, namespace string) (bool, error) {
+		return c.policies.IntegrationRequested(ctx, namespace, feature.ArgoRollouts)
+	}
+	c.Changes.Subscribe(feed, &appsv1.Deployment{})
+	c.Restarts.Subscribe(feed, &appsv1.Deployment{})
+	c.Policies.Subscribe(feed, &appsv1.Deployment{})
+}

@@ -1,0 +1,240 @@
+package controllers
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	appsv1 "k8s.io/api/apps/v1"
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/wish"
+)
+
+// priorityQueueOf gives a controller the queue that it has in a cluster.
+func priorityQueueOf[K comparable](s *fixture, loop queue.Loop[K]) *queue.Prioritized[K] {
+	q := &queue.Prioritized[K]{PriorityQueue: priorityqueue.New[K]("")}
+	s.t.Cleanup(q.ShutDown)
+	s.must(loop.Enqueuer.Start(s.t.Context(), q))
+	return q
+}
+
+// expectPriorities empties a queue and compares the priorities of its keys, highest first.
+func expectPriorities[K comparable](t *testing.T, q *queue.Prioritized[K], want ...int) {
+	t.Helper()
+	var got []int
+	for q.Len() > 0 {
+		key, priority, _ := q.PriorityQueue.GetWithPriority()
+		q.Done(key)
+		got = append(got, priority)
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("priorities of %T (-want +got):\n%s", *new(K), diff)
+	}
+}
+
+func TestEachEventHasItsPriority(t *testing.T) {
+	s := newFixture(t, 0, "web")
+	policy := get(s, "all", &v1alpha1.KickPolicy{})
+	listed := func(phase v1alpha1.Phase, reason string) watchEvent {
+		present := get(s, "deployment-web", &v1alpha1.KickRequest{})
+		present.Status = v1alpha1.KickRequestStatus{Phase: phase, Conditions: stored.Conditions(phase, reason)}
+		return watchEvent{after: present, initial: true}
+	}
+	manual := listed(v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded)
+	manual.after.SetGeneration(2)
+	manual.after.(*v1alpha1.KickRequest).Spec.Manual = &v1alpha1.ManualRestart{}
+	redirected := s.deployment("web")
+	redirected.Annotations = map[string]string{wish.RedirectKey: "signed"}
+	normal, low, background := []int{queue.Normal}, []int{queue.Low}, []int{queue.Background}
+	for name, tc := range map[string]struct {
+		watchEvent
+		sources, workloads []int
+	}{
+		"a listed workload":             {watchEvent{after: s.deployment("web"), initial: true}, background, background},
+		"a listed redirected restart":   {watchEvent{after: redirected, initial: true}, background, normal},
+		"a new workload":                {watchEvent{after: s.deployment("web")}, normal, normal},
+		"a new policy":                  {watchEvent{after: policy}, background, background},
+		"an edited policy":              {updated(policy, func(p *v1alpha1.KickPolicy) { p.Generation++ }), low, low},
+		"a deleted policy":              {watchEvent{before: policy}, low, low},
+		"a listed request, no status":   {listed("", ""), nil, background},
+		"a listed request, ended":       {listed(v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded), nil, background},
+		"a listed request, window":      {listed(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule), nil, low},
+		"a listed request, quiet":       {listed(stored.QuietPeriod.Phase, stored.QuietPeriod.Reason), nil, normal},
+		"a listed request, rolling out": {listed(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut), nil, normal},
+		"a listed manual restart":       {manual, nil, normal},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sources, workloads := priorityQueueOf(s, s.Changes), priorityQueueOf(s, s.Restarts)
+			handle(s, s.Changes, tc.watchEvent, sources)
+			handle(s, s.Restarts, tc.watchEvent, workloads)
+			expectPriorities(t, sources, tc.sources...)
+			expectPriorities(t, workloads, tc.workloads...)
+		})
+	}
+}
+
+func TestEachStepOfARedirectedRestartGoesFirst(t *testing.T) {
+	s := redirected(t)
+	workloads := priorityQueueOf(s, s.Restarts)
+	written := func(want int) {
+		t.Helper()
+		handle(s, s.Restarts, updated(s.deployment("web"), func(d *appsv1.Deployment) { d.ResourceVersion = "2000" }), workloads)
+		expectPriorities(t, workloads, want)
+	}
+	written(queue.Normal)
+
+	s.must(s.try("web"))
+	present := get(s, "deployment-web", &v1alpha1.KickRequest{})
+	present.Generation++ // The fake API server counts no generations.
+	s.must(s.client.Update(t.Context(), present))
+	written(queue.Normal)
+
+	s.must(s.try("web"))
+	written(queue.Low)
+}
+
+func TestTheFirstListOfGitOpsObjectsGoesToTheBackground(t *testing.T) {
+	s := newFixture(t, 0, "web")
+	workloads := priorityQueueOf(s, s.Restarts)
+	for appeared, want := range map[bool]int{true: queue.Background, false: queue.Normal} {
+		s.Controllers.restarts.EnqueueOwned(t.Context(), []workload.Key{{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}}, appeared)
+		expectPriorities(t, workloads, want)
+	}
+}
+
+func TestAFirstReadGoesToTheBackgroundUnlessTheSourceWasJustWritten(t *testing.T) {
+	for name, tc := range map[string]struct {
+		written, read time.Duration // after the start of the manager
+		want          int
+	}{
+		"written before the start":         {-time.Second, time.Second, queue.Background},
+		"written during the start":         {time.Second, 2 * time.Second, queue.Normal},
+		"written long before a new policy": {time.Second, time.Hour, queue.Background},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newFixture(t, 0, "has-request", "web")
+			s.must(s.client.Delete(t.Context(), get(s, "deployment-web", &v1alpha1.KickRequest{})))
+			at, version := s.clock.Now().Add(tc.written), get(s, "db", &corev1.Secret{}).ResourceVersion
+			s.advance(tc.read)
+			first, _ := observation.Observe(nil, observation.SourceState{ResourceVersion: version, LastWrite: at, KeyID: s.Ledger.Key().ID}, s.clock.Now())
+			s.must(s.Ledger.Put(t.Context(), db, nil, first))
+			workloads := priorityQueueOf(s, s.Restarts)
+			s.must(s.observe(db))
+			handle(s, s.Restarts, watchEvent{after: get(s, "deployment-web", &v1alpha1.KickRequest{})}, workloads)
+			expectPriorities(t, workloads, tc.want, tc.want)
+		})
+	}
+}
+
+func TestANewLeaderBeginsWithWhatHasChanged(t *testing.T) {
+	for name, tc := range map[string]struct {
+		since     func(*fixture)
+		source    int
+		workloads []int
+	}{
+		"nothing": {func(s *fixture) { s.advance(time.Hour) }, queue.Background, nil},
+		"a write while no replica led": {func(s *fixture) {
+			secret := get(s, "db", &corev1.Secret{})
+			secret.Data = map[string][]byte{"password": {1}}
+			s.must(s.client.Update(s.t.Context(), secret))
+		}, queue.Normal, nil},
+		"a change that the last leader has only recorded": {func(*fixture) {}, queue.Background, []int{queue.Normal}},
+		"a change that the request shows already":         {func(s *fixture) { s.decide("web") }, queue.Background, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newFixture(t, 0, "web")
+			s.change()
+			tc.since(s)
+			s.becomeLeader(0)
+			sources, workloads := priorityQueueOf(s, s.Changes), priorityQueueOf(s, s.Restarts)
+			s.must(s.observe(secretKey("any")))
+			expectPriorities(t, sources, tc.source)
+			expectPriorities(t, workloads, tc.workloads...)
+		})
+	}
+}
+
+func TestARestartPrioritizesTheSourcesThatItWaitsFor(t *testing.T) {
+	s := newFixture(t, 0, "web")
+	sources := priorityQueueOf(s, s.Changes)
+	s.Changes.Enqueuer.EnqueueWith(queue.Background, 0, secretKey("other"), db)
+	s.decide("web")
+	expectPriorities(t, sources, queue.Normal, queue.Background)
+}
+
+func TestARestartPrioritizesItsCanary(t *testing.T) {
+	s := newFixture(t, 0, "a", "b")
+	policy := get(s, "all", &v1alpha1.KickPolicy{})
+	policy.Spec.Restart.Canary = 1
+	s.must(s.client.Update(t.Context(), policy))
+	s.change()
+	s.advance(time.Minute)
+	workloads := priorityQueueOf(s, s.Restarts)
+	handle(s, s.Restarts, watchEvent{after: s.deployment("a"), initial: true}, workloads)
+	s.decide("b")
+	expectPriorities(t, workloads, queue.Normal)
+}
+
+func TestAMetricCountsTheBackgroundChecks(t *testing.T) {
+	s := newFixture(t, 0, "a", "b", "c")
+	sources, workloads := priorityQueueOf(s, s.Changes), priorityQueueOf(s, s.Restarts)
+	created := watchEvent{after: get(s, "all", &v1alpha1.KickPolicy{})}
+	handle(s, s.Changes, created, sources)
+	handle(s, s.Restarts, created, workloads)
+	workloads.GetWithPriority()
+	families, err := s.registry.Gather()
+	s.must(err)
+	got := map[string]float64{}
+	for _, family := range families {
+		for _, metric := range family.GetMetric() {
+			if family.GetName() == "kick_background_checks" {
+				got[metric.GetLabel()[0].GetValue()] = metric.GetGauge().GetValue()
+			}
+		}
+	}
+	if diff := cmp.Diff(map[string]float64{"done": 1, "waiting": 3}, got); diff != "" {
+		t.Errorf("kick_background_checks (-want +got):\n%s", diff)
+	}
+}
+
+func TestProgressIsReportedUntilTheBackgroundIsEmpty(t *testing.T) {
+	s := newFixture(t, 0, "web")
+	sources, workloads := priorityQueueOf(s, s.Changes), priorityQueueOf(s, s.Restarts)
+	ctx, stop := context.WithCancel(t.Context())
+	ticks, stopped := make(chan time.Time), make(chan error)
+	go func() { stopped <- s.reportProgress(ctx, ticks) }()
+	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: v1alpha1.ProgressLease}}
+	expect := func(want string) {
+		t.Helper()
+		ticks <- time.Time{}
+		ticks <- time.Time{} // The report of the first tick is complete.
+		s.must(client.IgnoreNotFound(s.client.Get(ctx, client.ObjectKeyFromObject(lease), lease)))
+		if got := lease.Annotations[v1alpha1.ProgressAnnotation]; got != want {
+			t.Errorf("the progress is %q, want %q", got, want)
+		}
+	}
+	expect("")
+	listed := watchEvent{after: get(s, "web", &appsv1.Deployment{}), initial: true}
+	handle(s, s.Changes, listed, sources)
+	handle(s, s.Restarts, listed, workloads)
+	expect("0 of 2")
+	sources.GetWithPriority()
+	expect("1 of 2")
+	workloads.GetWithPriority()
+	expect("2 of 2")
+	s.Restarts.Enqueuer.EnqueueWith(queue.Background, 0, workload.Key{Name: "under a new policy"})
+	expect("0 of 1")
+	stop()
+	s.must(<-stopped)
+}

@@ -1,0 +1,169 @@
+package restarts
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+func deploymentKey(namespace string, n int) workload.Key {
+	return workload.Key{Namespace: namespace, Kind: v1alpha1.Deployment, Name: fmt.Sprint(n)}
+}
+
+func claimWithLimit(limit int) gate.ConcurrencyClaim {
+	return gate.NewConcurrencyClaim("shop", policy.Effective{Policies: []policy.Policy{{Name: "web", MaxConcurrent: limit}}}, nil, false)
+}
+
+func statusWith(phase v1alpha1.Phase, reason string) *v1alpha1.KickRequestStatus {
+	return &v1alpha1.KickRequestStatus{
+		Phase: phase, Conditions: []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: reason}},
+	}
+}
+
+func TestSlotsAreHandedOutFairlyAcrossNamespaces(t *testing.T) {
+	var woken []workload.Key
+	s := newConcurrencyLimiter(2, func(keys ...workload.Key) { woken = append(woken, keys...) })
+	rolling, done := statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut), statusWith(v1alpha1.PhaseSucceeded, "")
+	var order []workload.Key
+	take := func(key workload.Key) {
+		if s.acquire(key, gate.ConcurrencyClaim{Namespace: key.Namespace}) == "" {
+			order = append(order, key)
+			s.update(key, gate.ConcurrencyClaim{Namespace: key.Namespace}, rolling)
+		}
+	}
+	// A namespace asks for ten restarts before another asks for two.
+	for n := range 10 {
+		take(deploymentKey("big", n))
+	}
+	for n := range 2 {
+		take(deploymentKey("small", n))
+	}
+	for i := 0; i < len(order); i++ {
+		woken = nil
+		s.update(order[i], claimWithLimit(0), done)
+		for _, key := range slices.Clone(woken) {
+			take(key)
+		}
+	}
+	want := []workload.Key{deploymentKey("big", 0), deploymentKey("big", 1), deploymentKey("small", 0), deploymentKey("big", 2)}
+	if diff := cmp.Diff(want, order[:4]); diff != "" {
+		t.Errorf("order (-want +got):\n%s", diff)
+	}
+	if len(order) != 12 {
+		t.Errorf("%d of 12 were restarted", len(order))
+	}
+}
+
+func TestSlotsAreLimitedByPolicyAndCluster(t *testing.T) {
+	for name, tc := range map[string]struct {
+		cluster, policy, want int
+	}{
+		"no limit":          {0, 0, 5},
+		"the cluster's":     {3, 0, 3},
+		"the policy's":      {0, 2, 2},
+		"the lower of both": {3, 4, 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, granted := newConcurrencyLimiter(tc.cluster, func(...workload.Key) {}), 0
+			for n := range 5 {
+				if full := s.acquire(deploymentKey("shop", n), claimWithLimit(tc.policy)); full == "" {
+					granted++
+				}
+			}
+			if granted != tc.want {
+				t.Errorf("%d slots, want %d", granted, tc.want)
+			}
+		})
+	}
+}
+
+func TestAWorkloadKeepsItsSlotWhileItRestarts(t *testing.T) {
+	active, other := deploymentKey("shop", 1), deploymentKey("shop", 2)
+	for name, tc := range map[string]struct {
+		status *v1alpha1.KickRequestStatus
+		free   bool
+	}{
+		"its stamp is being written": {statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping), false},
+		"it rolls out":               {statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut), false},
+		"its stamp is refused":       {statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied), true},
+		"it waits for a person":      {statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement), true},
+		"it is done":                 {statusWith(v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded), true},
+		"it is gone":                 {&v1alpha1.KickRequestStatus{}, true},
+		"its gate closed in between": {statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule), true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newConcurrencyLimiter(1, func(...workload.Key) {})
+			s.acquire(active, claimWithLimit(0))
+			s.update(active, claimWithLimit(0), tc.status)
+			if free := s.acquire(other, claimWithLimit(0)) == ""; free != tc.free {
+				t.Errorf("free: %v, want %v", free, tc.free)
+			}
+		})
+	}
+}
+
+// A waiter whose own gate closed must not keep the slot that was meant for it from the next one.
+func TestARemovedWaiterFreesItsSlot(t *testing.T) {
+	var woken []workload.Key
+	s := newConcurrencyLimiter(1, func(keys ...workload.Key) { woken = append(woken, keys...) })
+	for n := range 3 {
+		s.acquire(deploymentKey("shop", n), claimWithLimit(0))
+	}
+	s.release(deploymentKey("shop", 0))
+	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 1)}, woken); diff != "" {
+		t.Fatalf("woken (-want +got):\n%s", diff)
+	}
+	if full := s.acquire(deploymentKey("shop", 2), claimWithLimit(0)); full == "" {
+		t.Error("the slot is given to who came later")
+	}
+	woken = nil
+	s.update(deploymentKey("shop", 1), claimWithLimit(0), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule))
+	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 2)}, woken); diff != "" {
+		t.Errorf("woken (-want +got):\n%s", diff)
+	}
+}
+
+// The selector of a policy is narrowed, so that it is left by who restarts and by who waits next. The place is then for the one after.
+func TestAWaiterThatLeavesAPolicyFreesItsSlot(t *testing.T) {
+	var woken []workload.Key
+	s := newConcurrencyLimiter(0, func(keys ...workload.Key) { woken = append(woken, keys...) })
+	for n := range 3 {
+		s.acquire(deploymentKey("shop", n), claimWithLimit(1))
+	}
+	other := gate.ConcurrencyClaim{Namespace: "shop"}
+	s.update(deploymentKey("shop", 0), other, statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut))
+	woken = nil
+	if full := s.acquire(deploymentKey("shop", 1), other); full != "" {
+		t.Fatal(full)
+	}
+	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 2)}, woken); diff != "" {
+		t.Errorf("woken (-want +got):\n%s", diff)
+	}
+}
+
+func TestAnUrgentRestartKeepsASlotThroughItsQuietPeriod(t *testing.T) {
+	s, healthy, failing, urgent := newConcurrencyLimiter(0, func(...workload.Key) {}), deploymentKey("shop", 0), deploymentKey("shop", 1), claimWithLimit(1)
+	urgent.Urgent = true
+	s.update(failing, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod))
+	if s.acquire(healthy, claimWithLimit(1)) == "" || s.acquire(failing, urgent) != "" {
+		t.Error("the slot went to the healthy workload")
+	}
+}
+
+func TestTheLimitOfAClusterPolicySpansNamespaces(t *testing.T) {
+	for _, cluster := range []bool{false, true} {
+		s, effective := newConcurrencyLimiter(0, func(...workload.Key) {}), policy.Effective{Policies: []policy.Policy{{Name: "p", MaxConcurrent: 1, Cluster: cluster}}}
+		s.acquire(deploymentKey("shop", 0), gate.NewConcurrencyClaim("shop", effective, nil, false))
+		if full := s.acquire(deploymentKey("bank", 0), gate.NewConcurrencyClaim("bank", effective, nil, false)); (full != "") != cluster {
+			t.Errorf("cluster policy: %v, and the second namespace hears %q", cluster, full)
+		}
+	}
+}

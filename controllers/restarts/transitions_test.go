@@ -1,0 +1,43 @@
+package restarts
+
+import (
+	"testing"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+func TestEachRestartIsReportedOnce(t *testing.T) {
+	decided, issued := &v1alpha1.Rollout{Stamp: "1"}, &v1alpha1.Rollout{Stamp: "1", Issued: true}
+	next, nextIssued := &v1alpha1.Rollout{Stamp: "2"}, &v1alpha1.Rollout{Stamp: "2", Issued: true}
+	for name, tc := range map[string]struct {
+		before, after *v1alpha1.Rollout
+		written       string
+		want          *v1alpha1.Rollout
+	}{
+		"nothing to restart":                     {},
+		"decided":                                {after: decided},
+		"written, and not looked at yet":         {before: decided, after: decided, written: "1"},
+		"begun":                                  {decided, issued, "1", issued},
+		"begun, and written by another process":  {decided, issued, "", issued},
+		"followed":                               {before: issued, after: issued, written: "1"},
+		"the next is decided":                    {before: issued, after: next, written: "1"},
+		"the next has begun":                     {next, nextIssued, "2", nextIssued},
+		"the next is on record only when begun":  {issued, nextIssued, "2", nextIssued},
+		"the first is on record only when begun": {nil, issued, "1", issued},
+		"overtaken by a change at first sight":   {decided, next, "1", decided},
+		"decided anew, and never written":        {before: decided, after: next},
+		"ended at first sight":                   {decided, nil, "1", decided},
+	} {
+		t.Run(name, func(t *testing.T) {
+			old, stored := &v1alpha1.KickRequest{}, &v1alpha1.KickRequest{}
+			old.Status.CurrentRollout, stored.Status.CurrentRollout = tc.before, tc.after
+			var told *v1alpha1.Rollout
+			if restarted := startedRestart(old, stored, tc.written); restarted != nil {
+				told = restarted.Status.CurrentRollout
+			}
+			if told != tc.want {
+				t.Errorf("told: %+v, want %+v", told, tc.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,89 @@
+package controllers
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/report"
+)
+
+// stateMetricsTimeout bounds the reads of a census, which are from the cache.
+const stateMetricsTimeout = 5 * time.Second
+
+// collectStateMetrics counts requests and policies in the cache.
+func (c *Controllers) collectStateMetrics(resolver *facts.Resolver, now time.Time) (report.StateCounts, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), stateMetricsTimeout)
+	defer cancel()
+	var requests v1alpha1.KickRequestList
+	if err := resolver.Cache.List(ctx, &requests); err != nil {
+		return report.StateCounts{}, fmt.Errorf("list the requests: %w", err)
+	}
+	policies, err := resolver.ListPolicies(ctx, metav1.NamespaceAll)
+	if err != nil {
+		return report.StateCounts{}, err
+	}
+	counted := countByState(requests.Items, policies, now)
+	counted.LedgerRecords = c.Ledger.Size()
+	counted.ChecksDone, counted.ChecksWaiting = c.progress()
+	return counted, nil
+}
+
+func countByState(requests []v1alpha1.KickRequest, policies []v1alpha1.Policy, now time.Time) report.StateCounts {
+	counts := report.StateCounts{
+		Requests: map[v1alpha1.Phase]int{}, Blocked: map[string]int{}, Policies: map[string]int{},
+		Namespaces: map[string]report.NamespaceCounts{},
+	}
+	for i := range requests {
+		namespace, status := requests[i].Namespace, &requests[i].Status
+		phase := phaseOf(status)
+		counts.Requests[phase]++
+		if phase.Waiting() {
+			counts.Blocked[status.Ready().Reason]++
+		}
+		if !phase.Terminal() || phase == v1alpha1.PhaseFailed {
+			counts.Namespaces[namespace] = withRequest(counts.Namespaces[namespace], status, now)
+		}
+	}
+	for _, backlog := range counts.Namespaces {
+		counts.Stalled += backlog.Stalled
+		counts.OldestWaiting = max(counts.OldestWaiting, backlog.OldestWaiting)
+	}
+	for i := range policies {
+		status := "Unknown"
+		if ready := meta.FindStatusCondition(policies[i].State().Conditions, v1alpha1.ConditionReady); ready != nil {
+			status = string(ready.Status)
+		}
+		counts.Policies[status]++
+	}
+	return counts
+}
+
+// phaseOf counts a request without a status as Pending: it was created a moment ago.
+func phaseOf(status *v1alpha1.KickRequestStatus) v1alpha1.Phase {
+	return cmp.Or(status.Phase, v1alpha1.PhasePending)
+}
+
+// withRequest adds an open or failed request to the backlog of its namespace.
+func withRequest(backlog report.NamespaceCounts, status *v1alpha1.KickRequestStatus, now time.Time) report.NamespaceCounts {
+	if backlog.Requests == nil {
+		backlog.Requests = map[v1alpha1.Phase]int{}
+	}
+	backlog.Requests[phaseOf(status)]++
+	if status.Ready().Reason == v1alpha1.ReasonPodsCrashing {
+		backlog.Crashing++
+	}
+	if since := status.OpenSince(); !since.IsZero() {
+		backlog.OldestWaiting = max(backlog.OldestWaiting, now.Sub(since))
+		if meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled) {
+			backlog.Stalled++
+		}
+	}
+	return backlog
+}

@@ -1,0 +1,175 @@
+// Package certificate keeps the webhooks' certificate in clusters without cert-manager.
+//
+// The usual library, open-policy-agent/cert-controller, does not fit. It lists every webhook registration of the cluster. It also
+// replaces the trusted CA while replicas still serve the old certificate, so calls fail after a lost Secret or a change of issuer.
+package certificate
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-logr/logr"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/util/cert"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/internal/core/selfsigned"
+)
+
+const (
+	// reconcileInterval is the time between two passes.
+	reconcileInterval = 10 * time.Second
+	// reconcileTimeout keeps a request that hangs from ending all renewals.
+	reconcileTimeout = time.Minute
+)
+
+// Rotator makes the certificate, renews it, and has the API server trust it. Every replica runs one, because a new replica has to become
+// ready while an old one leads. The replicas agree through the Secret: the first write wins.
+type Rotator struct {
+	// Client must not read from a cache.
+	Client client.Client
+	Secret client.ObjectKey
+	// WebhookConfigName is the name of both webhook configurations.
+	WebhookConfigName string
+	// Host is the name under which the API server calls the webhooks.
+	Host string
+	Now  func() time.Time
+	Log  logr.Logger
+
+	served atomic.Pointer[tls.Certificate]
+	// trusted is the stored certificate of the last pass that succeeded.
+	trusted *x509.Certificate
+}
+
+// GetCertificate is a tls.Config's GetCertificate.
+func (k *Rotator) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+	if served := k.served.Load(); served != nil {
+		return served, nil
+	}
+	return nil, errors.New("the webhook certificate has not been issued yet")
+}
+
+// Expiry returns when the served certificate expires.
+func (k *Rotator) Expiry() (time.Time, error) {
+	served, err := k.GetCertificate(nil)
+	if err != nil {
+		return time.Time{}, err
+	}
+	return served.Leaf.NotAfter, nil
+}
+
+// ExpiryIn returns a function that reads when the certificate in a folder expires. Each call reads the file, so a
+// renewal shows at once.
+func ExpiryIn(dir string) func() (time.Time, error) {
+	return func() (time.Time, error) {
+		chain, err := cert.CertsFromFile(filepath.Join(dir, "tls.crt"))
+		if err != nil {
+			return time.Time{}, err
+		}
+		return chain[0].NotAfter, nil
+	}
+}
+
+// NeedLeaderElection implements manager.LeaderElectionRunnable.
+func (*Rotator) NeedLeaderElection() bool { return false }
+
+// Start implements manager.Runnable.
+func (k *Rotator) Start(ctx context.Context) error {
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
+		if err := retry.OnError(retry.DefaultBackoff, isConflict, func() error { return k.reconcile(ctx) }); err != nil && ctx.Err() == nil {
+			k.Log.Error(err, "cannot issue or renew the webhook certificate")
+		}
+	}, reconcileInterval)
+	return nil
+}
+
+func isConflict(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }
+
+// reconcile serves a renewed certificate one pass after registering it. By then every API server has seen the registration.
+func (k *Rotator) reconcile(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
+	defer cancel()
+	stored, err := k.ensureSecret(ctx)
+	if err != nil {
+		return fmt.Errorf("maintain the webhook certificate in Secret %s: %w", k.Secret, err)
+	}
+	k.served.CompareAndSwap(nil, &stored)
+	// Readiness looks at the validating registration, so that one comes last.
+	for _, kind := range []string{"MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"} {
+		if err := k.injectCABundle(ctx, kind, k.served.Load().Leaf, stored.Leaf); err != nil {
+			return fmt.Errorf("write the caBundle of %s %s: %w", kind, k.WebhookConfigName, err)
+		}
+	}
+	if stored.Leaf.Equal(k.trusted) {
+		k.served.Store(&stored)
+	}
+	k.trusted = stored.Leaf
+	return nil
+}
+
+// ensureSecret returns the certificate of the Secret. It first replaces one that is missing, damaged or due.
+func (k *Rotator) ensureSecret(ctx context.Context) (tls.Certificate, error) {
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: k.Secret.Namespace, Name: k.Secret.Name}, Type: corev1.SecretTypeTLS}
+	if err := client.IgnoreNotFound(k.Client.Get(ctx, k.Secret, secret)); err != nil {
+		return tls.Certificate{}, err
+	}
+	pair, err := tls.X509KeyPair(secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey])
+	if err == nil && !selfsigned.NeedsRenewal(pair.Leaf, k.Host, k.Now()) {
+		return pair, nil
+	}
+	certificate, key, err := selfsigned.Issue(k.Host, k.Now(), rand.Reader)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	secret.Data = map[string][]byte{corev1.TLSCertKey: certificate, corev1.TLSPrivateKeyKey: key}
+	if secret.ResourceVersion == "" {
+		err = k.Client.Create(ctx, secret)
+	} else {
+		err = k.Client.Update(ctx, secret)
+	}
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	k.Log.Info("issued a certificate for the webhooks", "secret", k.Secret.Name)
+	return tls.X509KeyPair(certificate, key)
+}
+
+// injectCABundle adds certificates to every webhook of a registration. A missing registration calls nobody, so it holds up no renewal.
+func (k *Rotator) injectCABundle(ctx context.Context, kind string, certificates ...*x509.Certificate) error {
+	webhookConfig := &unstructured.Unstructured{}
+	webhookConfig.SetGroupVersionKind(admissionv1.SchemeGroupVersion.WithKind(kind))
+	if err := k.Client.Get(ctx, client.ObjectKey{Name: k.WebhookConfigName}, webhookConfig); err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	changed := false
+	hooks, _ := webhookConfig.Object["webhooks"].([]any)
+	for _, hook := range hooks {
+		config := hook.(map[string]any)["clientConfig"].(map[string]any) // The API server requires the field.
+		before, _ := config["caBundle"].(string)
+		bundle, err := base64.StdEncoding.DecodeString(before)
+		if err != nil {
+			return err
+		}
+		if after := base64.StdEncoding.EncodeToString(selfsigned.AddToBundle(bundle, k.Now(), certificates...)); after != before {
+			config["caBundle"], changed = after, true
+		}
+	}
+	if !changed {
+		return nil
+	}
+	return k.Client.Update(ctx, webhookConfig)
+}

@@ -1,0 +1,152 @@
+package facts
+
+import (
+	"context"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/csi"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+// Mounts serves the statuses of the Secrets Store CSI driver.
+type Mounts interface {
+	In(ctx context.Context, namespace string) (csi.Report, error)
+}
+
+// csiState is what a gathering knows of the classes that its workload follows.
+type csiState struct {
+	classes []deps.Reference
+	report  csi.Report
+}
+
+// followedClasses returns the classes whose rotations restart a workload.
+func followedClasses(w *workload.Workload, effective policy.Effective) []deps.Reference {
+	if !effective.FollowsCSI() {
+		return nil
+	}
+	return slices.DeleteFunc(w.SecretProviderClasses(), func(class deps.Reference) bool { return !effective.FollowsClass(class.Name) })
+}
+
+// observeMounts takes the statuses of the classes.
+func (g *Gathering) observeMounts(ctx context.Context) (err error) {
+	m := &g.csiState
+	if m.classes, g.Facts.Mounts = followedClasses(g.Workload, g.Facts.Policy), nil; len(m.classes) == 0 {
+		return nil
+	}
+	if m.report, err = g.Mounts.In(ctx, g.Facts.Namespace); err != nil {
+		return err
+	}
+	g.Facts.References = slices.Concat(g.Facts.References, m.classes)
+	g.checkMounts()
+	return nil
+}
+
+// rotationsNeedPods reports whether the changes of the workload depend on its Pods. Only the Pods tell whose a status of the driver is.
+func (g *Gathering) rotationsNeedPods() bool {
+	if len(g.csiState.classes) == 0 {
+		return false
+	}
+	return g.Request != nil || g.csiState.report.Rotated(g.csiState.classes)
+}
+
+// checkMounts enters the rotations among the changes, and marks the Pods that they concern.
+func (g *Gathering) checkMounts() {
+	m, pods := &g.csiState, g.inspection.Pods
+	g.Facts.Mounts = nil
+	for _, class := range m.classes {
+		found := csi.Check(class, csiWorkload(g.Workload, pods, g.Request), m.report)
+		g.Facts.Mounts, g.Facts.Pods = append(g.Facts.Mounts, found), found.AddAsSource(g.Facts.Pods, pods)
+		if delete(g.Facts.Changes, class.Source); !found.ChangedAt.IsZero() {
+			g.Facts.Changes[class.Source] = found.ChangedAt
+		}
+	}
+}
+
+func csiWorkload(w *workload.Workload, pods []corev1.Pod, request *v1alpha1.KickRequestStatus) csi.Workload {
+	state := w.RolloutState()
+	return csi.Workload{Pods: pods, Request: request, Stamp: w.Stamp(), RolloutComplete: state.Complete && !state.Partitioned && !state.OnDelete}
+}
+
+// observeSynced notes the synced Secrets that have earlier content again.
+func (g *Gathering) observeSynced(ctx context.Context) error {
+	g.Facts.Reverts = map[deps.Source]observation.Revert{}
+	for name, periods := range g.Facts.SameContentPeriods {
+		if len(periods) == 0 {
+			continue
+		}
+		key := source.Key{Namespace: g.Facts.Namespace, Source: name}
+		metadata, err := g.Resolver.Sources.Metadata(ctx, key)
+		if err != nil {
+			return err
+		}
+		record := g.Resolver.Records.Get(key)
+		if metadata == nil || !observation.IsSyncedByCSI(metadata.Labels) || record == nil {
+			continue
+		}
+		if revert, reverted := record.Revert(); reverted {
+			revert.At = g.Facts.Changes[name] // Keys that the workload does not read prolong no wait.
+			g.Facts.Reverts[name] = revert
+		}
+	}
+	return nil
+}
+
+// sharedClass returns the workloads that could be the canaries of a rotation. It lists the Pods of each.
+func (g *Gathering) sharedClass(ctx context.Context, own csi.Result, lookup *peerLookup) (shared canary.SourceConsumers, err error) {
+	workloads, err := g.Resolver.Workloads.InNamespace(ctx, g.Facts.Namespace)
+	if err != nil {
+		return shared, err
+	}
+	for _, w := range workloads {
+		consumer := Consumer{Workload: w, Policy: policy.EffectiveFor(lookup.policies, w.ForPolicy())}
+		mounts := csi.ContainsClass(followedClasses(w, consumer.Policy), own.Class.Name)
+		if !mounts || w.Object().GetDeletionTimestamp() != nil || consumer.Policy.Canaries() == 0 && !w.HasCanaryLabel() {
+			continue
+		}
+		peer := consumer.Peer()
+		peer.Reference, peer.ChangedAt = own.Class, own.ChangedAt
+		if peer.Request, err = lookup.requests(ctx, w.Key); err != nil {
+			return shared, err
+		}
+		if w.Key != g.Workload.Key {
+			if err := g.setPeerRotationTime(ctx, own, w, &peer); err != nil {
+				return shared, err
+			}
+		}
+		if peer.HelmInProgress, err = g.waitsForHelm(ctx, consumer, peer.Request); err != nil {
+			return shared, err
+		}
+		shared.Consumers = append(shared.Consumers, peer)
+	}
+	return shared, nil
+}
+
+// setPeerRotationTime gives a peer its own date of a rotation.
+func (g *Gathering) setPeerRotationTime(ctx context.Context, own csi.Result, w *workload.Workload, peer *canary.Consumer) error {
+	inspection := g.Resolver.Workloads.Inspect(w)
+	if err := inspection.ListPods(ctx); err != nil {
+		return err
+	}
+	var request *v1alpha1.KickRequestStatus
+	if peer.Request != nil {
+		request = &peer.Request.Status
+	}
+	part := own.PeerRotation(csi.Check(own.Class, csiWorkload(w, inspection.Pods, request), g.csiState.report), g.Now())
+	if peer.OwnChangedAt = part.RotatedAt; part.RotatedAt.IsZero() {
+		peer.ChangedAt = part.RotatedAt
+	}
+	if peer.Request == nil && part.NeedsRestart {
+		peer.Request = &v1alpha1.KickRequest{} // It is about to get one.
+	}
+	g.PeerRotationDeadline = instant.Earliest(g.PeerRotationDeadline, part.ExpectedUntil)
+	return nil
+}

@@ -1,0 +1,32 @@
+package facts
+
+import (
+	"runtime"
+	"testing"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+func TestAParsedPolicyFollowsItsGenerationAndGoesWithItsLastObject(t *testing.T) {
+	arrive := func(generation int64, suspend bool) *v1alpha1.KickPolicy {
+		p := &v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Suspend: suspend}}
+		p.UID, p.Generation = "u", generation
+		parsedPolicies.add(p)
+		return p
+	}
+	objects := func(generation int64) int {
+		parsedPolicies.mutex.RLock()
+		defer parsedPolicies.mutex.RUnlock()
+		return parsedPolicies.byVersion[specVersion{"u", generation}].objects
+	}
+	old, _, kickRequest := arrive(1, false), arrive(2, true), arrive(2, true)
+	if Parsed(old).Suspended || !Parsed(kickRequest).Suspended {
+		t.Error("a generation has the spec of another")
+	}
+	for tries := 0; objects(1) != 0 || objects(2) != 1; tries++ {
+		if runtime.GC(); tries == 10000 {
+			t.Fatalf("%d objects of the old generation and %d of the present one", objects(1), objects(2))
+		}
+	}
+	runtime.KeepAlive(kickRequest)
+}

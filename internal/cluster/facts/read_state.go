@@ -1,0 +1,131 @@
+package facts
+
+import (
+	"context"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+// SourceReadState says how far KICK has read a source. It holds nothing that is derived from content.
+type SourceReadState struct {
+	Source deps.Source `json:"source"`
+	// Missing is true if the workload requires the source, and it does not exist. The other fields are empty then.
+	Missing bool `json:"missing,omitempty"`
+	// Forbidden is true if KICK has no permission on sources of this kind. The other fields are empty then.
+	Forbidden bool `json:"unreadable,omitempty"`
+	// CurrentVersion is the present version of the source. Read is the version in the ledger, empty without a record.
+	CurrentVersion string `json:"written"`
+	ReadVersion    string `json:"read,omitempty"`
+	// WrittenAt and ReadAt are the last write by an owner of content in each of these versions. LastChange is the last change of any key.
+	// ReadStateOf leaves the three empty.
+	WrittenAt  time.Time `json:"writtenAt,omitzero"`
+	ReadAt     time.Time `json:"readAt,omitzero"`
+	LastChange time.Time `json:"lastChange,omitzero"`
+	// ChangedAt is the last change that concerns the workload. Appeared is true if that change created the source.
+	ChangedAt time.Time `json:"changedAt,omitzero"`
+	Created   bool      `json:"appeared,omitempty"`
+	// Creation says in full what that change brought into being. Appeared stays for older plugins.
+	Creation *observation.Creation `json:"debut,omitempty"`
+	// ImmutableRecreated is true if an immutable source was replaced under this name.
+	ImmutableRecreated bool `json:"reborn,omitempty"`
+	// SameContentPeriods lists the earlier times in which the source had the content of that change.
+	SameContentPeriods []observation.Span `json:"spans,omitempty"`
+	// FromFirstRead is true if that change is only the date of the content that KICK found at its first read.
+	FromFirstRead bool `json:"firstSight,omitempty"`
+	// FirstReadAt is that date, whatever has changed since. It is zero if KICK saw the source being created.
+	FirstReadAt time.Time `json:"foundAt,omitzero"`
+	// Record is the ledger's record, with numbers in place of digests. The webhook adds it for the source that the user has named.
+	Record *v1alpha1.SourceRecord `json:"record,omitempty"`
+}
+
+// ReadStates returns the readings of the sources that count for a workload, and of those that are unreadable, or required and missing.
+func (s *Resolver) ReadStates(ctx context.Context, w *workload.Workload) ([]SourceReadState, error) {
+	effective, err := s.EffectivePolicy(ctx, w)
+	if err != nil || !effective.Managed() {
+		return nil, err
+	}
+	references, err := s.References(ctx, w, effective)
+	if err != nil {
+		return nil, err
+	}
+	var readStates []SourceReadState
+	for _, reference := range references {
+		if effective.KindForbidden(reference.Kind) {
+			if effective.IncludesSourceKind(reference.Kind) {
+				readStates = append(readStates, SourceReadState{Source: reference.Source, Forbidden: true})
+			}
+			continue
+		}
+		key := source.Key{Namespace: w.Key.Namespace, Source: reference.Source}
+		metadata, err := s.Sources.Metadata(ctx, key)
+		if err != nil {
+			return nil, err
+		}
+		if metadata == nil && reference.Required {
+			readStates = append(readStates, SourceReadState{Source: key.Source, Missing: true})
+		}
+		if metadata == nil || !effective.IncludesSource(source.ForPolicy(reference, metadata)) {
+			continue
+		}
+		readState := SourceReadState{Source: key.Source, CurrentVersion: metadata.ResourceVersion}
+		if record := s.Records.Get(key); record != nil {
+			readState, _ = ReadStateOf(effective, reference, metadata, record)
+			readState.WrittenAt, readState.ReadAt, readState.LastChange = source.LastWrite(metadata), record.LastWrite, record.ChangedAt
+		}
+		readStates = append(readStates, readState)
+	}
+	return readStates, nil
+}
+
+// ReadStateOf applies a record to one consumer. It also returns the change times of the consumed keys, if only those count.
+func ReadStateOf(
+	effective policy.Effective, reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record,
+) (readState SourceReadState, keys map[string]time.Time) {
+	readState = SourceReadState{Source: reference.Source, CurrentVersion: metadata.ResourceVersion, ReadVersion: record.ResourceVersion, ImmutableRecreated: record.ImmutableRecreated}
+	readState.ChangedAt, keys = ChangeFor(effective, reference, metadata, record)
+	reference.AllKeys = keys == nil
+	readState.SameContentPeriods, readState.Creation = record.SameContentPeriods(reference), record.CreationAt(readState.ChangedAt)
+	readState.Created = readState.Creation != nil && readState.Creation.Source
+	if !record.CreationObserved {
+		readState.FromFirstRead, readState.FirstReadAt = readState.ChangedAt.Equal(record.FirstReadAt), record.FirstReadAt
+	}
+	return readState, keys
+}
+
+// addTo notes the change of a source, if one concerns the workload.
+func (r SourceReadState) addTo(observed *assess.Observed) {
+	if r.Forbidden {
+		observed.ForbiddenSecrets = append(observed.ForbiddenSecrets, r.Source.String())
+	}
+	if r.ChangedAt.IsZero() {
+		return
+	}
+	observed.Changes[r.Source], observed.Creations[r.Source], observed.SameContentPeriods[r.Source] = r.ChangedAt, r.Creation, r.SameContentPeriods
+	if r.FromFirstRead {
+		observed.FirstReadChanges[r.Source] = r.ChangedAt
+	}
+	if !r.FirstReadAt.IsZero() {
+		observed.FirstReadAt[r.Source] = r.FirstReadAt
+	}
+	if r.ImmutableRecreated {
+		observed.ImmutableRecreated = append(observed.ImmutableRecreated, r.Source)
+	}
+}
+
+// ObservedIn returns the changes that readings show.
+func ObservedIn(readStates []SourceReadState) *assess.Observed {
+	observed := newObserved()
+	for _, readState := range readStates {
+		readState.addTo(&observed)
+	}
+	return &observed
+}

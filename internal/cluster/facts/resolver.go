@@ -1,0 +1,68 @@
+package facts
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+// Records serves the records of the ledger.
+type Records interface {
+	// Get returns the record of a source, nil if there is none.
+	Get(source.Key) *observation.Record
+}
+
+// Resolver answers, from caches and the ledger alone, what the policies say about workloads and sources.
+type Resolver struct {
+	// Cache serves policies and namespaces.
+	Cache     client.Reader
+	Workloads *workload.Client
+	Sources   *source.Reader
+	Records   Records
+	Budgets   Budgets
+	// OwnNamespace is KICK's own namespace, which no policy manages.
+	OwnNamespace string
+	// WatchedNamespaces are the namespaces that KICK works in; nil stands for all.
+	WatchedNamespaces []string
+	// WithoutSecrets is true if KICK has no permission on Secrets, and SettingsUnknown if the caller cannot read KICK's flags.
+	WithoutSecrets, SettingsUnknown bool
+	// OnForbidden is called when reading a source's metadata is forbidden. It returns a substitute record, nil for none. Without Unseen
+	// the refusal is an error.
+	OnForbidden func(source.Key, error) *observation.Record
+}
+
+// FilterWatched keeps the sources of the namespaces that KICK works in. Records of namespaces that it no longer watches stay untouched.
+func (s *Resolver) FilterWatched(keys []source.Key) []source.Key {
+	if s.WatchedNamespaces == nil {
+		return keys
+	}
+	return slices.DeleteFunc(keys, func(key source.Key) bool { return !slices.Contains(s.WatchedNamespaces, key.Namespace) })
+}
+
+// EffectivePolicy returns the scope of a workload.
+func (s *Resolver) EffectivePolicy(ctx context.Context, w *workload.Workload) (policy.Effective, error) {
+	policies, err := s.Policies(ctx, w.Key.Namespace)
+	if err != nil {
+		return policy.Effective{}, err
+	}
+	return policy.EffectiveFor(policies, w.ForPolicy()), nil
+}
+
+// ChangeFor returns when a source last changed as far as the consumer is concerned, with the keys if only those count.
+func ChangeFor(
+	effective policy.Effective, reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record,
+) (time.Time, map[string]time.Time) {
+	if effective.ByKey(source.ForPolicy(reference, metadata)) {
+		return record.ChangeTimesFor(reference)
+	}
+	return record.ChangedAt, nil
+}

@@ -1,0 +1,90 @@
+package facts
+
+import (
+	"strconv"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
+)
+
+// Dates do not tell whether a change came before the template that was written in the same second.
+func TestASourceIsWrittenBeforeANotObservedTemplate(t *testing.T) {
+	var seen WatchState
+	at := func(version, image string, generation, observed int64) *workload.Workload {
+		w := deployment(t, "web", "1", generation)
+		object := w.Object().(*appsv1.Deployment)
+		object.ResourceVersion, object.Spec.Template, object.Status.ObservedGeneration = version, running(image), observed
+		w, _ = workload.Of(object)
+		return w
+	}
+	for _, step := range []struct {
+		name string
+		seen *workload.Workload
+		// before is the version before which sources precede the template, none if it is zero.
+		before int
+	}{
+		{"it was there at the start", at("100", "app:1", 4, 4), 0},
+		{"it has another template", at("200", "app:2", 5, 4), 200},
+		{"it was labelled before its controller has seen that", at("210", "app:2", 5, 4), 210},
+		{"its controller has seen the template", at("220", "app:2", 5, 5), 210},
+		{"it was scaled", at("300", "app:2", 6, 5), 210},
+		{"it was seen late with another template", at("400", "app:3", 7, 7), 0},
+	} {
+		seen = seen.Next(step.seen, time.Now())
+		for _, version := range []int{99, 199, 200, 209, 210, 219, 299, 399} {
+			want := version < step.before
+			if got := seen.templateWrittenAfter(strconv.Itoa(version), step.seen); got != want {
+				t.Errorf("%s: a source at version %d precedes its template: %v, want %v", step.name, version, got, want)
+			}
+		}
+	}
+	if seen.templateWrittenAfter("1", at("400", "app:4", 8, 7)) {
+		t.Error("a template that nobody told of yet has sources before it")
+	}
+}
+
+func deployment(t *testing.T, name, uid string, generation int64) *workload.Workload {
+	t.Helper()
+	w, ok := workload.Of(&appsv1.Deployment{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, UID: types.UID(uid), Generation: generation},
+	})
+	if !ok {
+		t.Fatal("a Deployment is no workload")
+	}
+	return w
+}
+
+func TestWatchStateRecordsTheLastProgressOfARollout(t *testing.T) {
+	var seen WatchState
+	began := time.Now()
+	for second, step := range []struct {
+		name               string
+		generation         int64
+		updated, available int32
+		stepped            int
+	}{
+		{"the rollout begins", 5, 0, 0, 0},
+		{"a Pod is created", 5, 1, 0, 1},
+		{"it is ready", 5, 1, 1, 2},
+		{"it is not ready any more", 5, 1, 0, 2},
+		{"it is ready again", 5, 1, 1, 2},
+		{"the spec changes", 6, 1, 0, 5},
+	} {
+		w := deployment(t, "web", "1", step.generation)
+		object := w.Object().(*appsv1.Deployment)
+		object.ResourceVersion, object.Spec.Replicas = strconv.Itoa(second+1), new(int32(3))
+		object.Status = appsv1.DeploymentStatus{
+			ObservedGeneration: step.generation, Replicas: step.updated, UpdatedReplicas: step.updated, AvailableReplicas: step.available,
+		}
+		w, _ = workload.Of(object)
+		seen = seen.Next(w, began.Add(time.Duration(second)*time.Second))
+		if got := int(seen.progressedAt.Sub(began).Seconds()); got != step.stepped {
+			t.Errorf("%s: the last step was in second %d, want %d", step.name, got, step.stepped)
+		}
+	}
+}

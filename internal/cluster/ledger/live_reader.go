@@ -1,0 +1,49 @@
+package ledger
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/fingerprint"
+	"github.com/kick-dev/kick/internal/core/observation"
+)
+
+// LiveReader reads the stored ledger for the webhooks. They also answer on replicas that do not lead, and so have no Store.
+type LiveReader struct {
+	Live client.Reader
+	// Namespace is KICK's own.
+	Namespace string
+}
+
+// Key reads the key of the fingerprints.
+func (f LiveReader) Key(ctx context.Context) (fingerprint.Key, error) {
+	key, _, err := NewStore(f.Live, nil, f.Namespace).readKey(ctx)
+	return key, err
+}
+
+// Snapshot reads the records of one namespace. Unlike Read, it loads no ledgers of other namespaces.
+func (f LiveReader) Snapshot(ctx context.Context, namespace string) (*Snapshot, error) {
+	var names metav1.PartialObjectMetadataList
+	names.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("KickLedgerList"))
+	if err := f.Live.List(ctx, &names, client.InNamespace(f.Namespace)); err != nil {
+		return nil, fmt.Errorf("list the ledgers: %w", err)
+	}
+	snapshot := &Snapshot{records: map[source.Key]observation.Record{}}
+	for _, named := range names.Items {
+		if of, _, _ := strings.Cut(named.Name, "."); of != namespace {
+			continue
+		}
+		object := &v1alpha1.KickLedger{}
+		if err := f.Live.Get(ctx, client.ObjectKeyFromObject(&named), object); err != nil {
+			return nil, fmt.Errorf("read ledger %s: %w", named.Name, err)
+		}
+		snapshot.add(object)
+	}
+	return snapshot, nil
+}

@@ -1,0 +1,96 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/resourceversion"
+
+	"github.com/kick-dev/kick/internal/core/helm"
+)
+
+// recordTimeout bounds the read of a record, for which all other readers of records wait.
+const recordTimeout = 10 * time.Second
+
+// ReleaseRecords reads the records of Helm releases, each version once for all workloads. It keeps the answers and never the content.
+type ReleaseRecords struct {
+	Sources *Reader
+
+	// mu is held during a read, so that only one record at a time is unpacked in memory.
+	mu     sync.Mutex
+	cached map[Key]cachedRecord
+}
+
+type cachedRecord struct {
+	record  *helm.Record
+	version string
+	// retryAt is set if the API server did not hand the record out.
+	retryAt time.Time
+}
+
+// isCurrent reports whether what is known is as new as the version that the cache of metadata shows.
+func (k cachedRecord) isCurrent(version string, now time.Time) bool {
+	if !k.retryAt.IsZero() {
+		return k.version == version && now.Before(k.retryAt)
+	}
+	order, err := resourceversion.CompareResourceVersion(k.version, version)
+	newer := err == nil && order > 0
+	return k.version == version || newer
+}
+
+// Get returns the answers of a revision's record, which must not be modified. If the record cannot be read, they say why.
+func (r *ReleaseRecords) Get(ctx context.Context, namespace string, revision helm.Revision, now time.Time) *helm.Record {
+	key := Key{Namespace: namespace, Source: revision.Object}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	before, found := r.cached[key]
+	if found && before.isCurrent(revision.Version, now) {
+		return before.record
+	}
+	if !found {
+		r.forgetDeleted(ctx)
+	}
+	record, version, err := r.read(ctx, key)
+	known := cachedRecord{record: &record, version: version}
+	if version == "" {
+		known.version, known.retryAt = revision.Version, now.Add(helm.RetryAfter)
+	}
+	if err != nil {
+		record.ReadError, record.ReadErrorSince = err.Error(), now
+		if found && before.record.ReadError != "" {
+			record.ReadErrorSince = before.record.ReadErrorSince
+		}
+	}
+	if r.cached == nil {
+		r.cached = map[Key]cachedRecord{}
+	}
+	r.cached[key] = known
+	return known.record
+}
+
+// read returns an empty version if the API server does not hand the record out. Its errors are fixed texts.
+func (r *ReleaseRecords) read(ctx context.Context, key Key) (record helm.Record, version string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
+	defer cancel()
+	object := kinds[key.Kind].object()
+	switch err := r.Sources.Live.Get(ctx, key.objectKey(), object); {
+	case apierrors.IsForbidden(err):
+		return record, "", errors.New("KICK has no permission to get it")
+	case err != nil:
+		return record, "", errors.New("the API server did not return it")
+	}
+	record, err = parseRelease(kinds[key.Kind].content(object).Data["release"], key.Namespace)
+	return record, object.GetResourceVersion(), err
+}
+
+// forgetDeleted drops the answers of the records that Helm has deleted.
+func (r *ReleaseRecords) forgetDeleted(ctx context.Context) {
+	for key := range r.cached {
+		if metadata, err := r.Sources.Metadata(ctx, key); err == nil && metadata == nil {
+			delete(r.cached, key)
+		}
+	}
+}

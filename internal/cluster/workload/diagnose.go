@@ -1,0 +1,62 @@
+package workload
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/internal/core/obstacle"
+)
+
+// Events are read to say why a rollout does not complete.
+// +kubebuilder:rbac:groups="",resources=events,verbs=list
+
+// Diagnose says why the workload's rollout does not complete, empty if it finds no cause.
+func (i *Inspection) Diagnose(ctx context.Context, now time.Time) (string, error) {
+	input := obstacle.DiagnosisInput{Pods: i.Pods}
+	var err error
+	if input.CreateFailure, err = i.podCreateFailure(ctx); err != nil {
+		return "", err
+	}
+	if pod := obstacle.PodNeedingEvents(input, now); pod != nil {
+		if input.Events, err = i.events(ctx, pod.UID); err != nil {
+			return "", err
+		}
+	}
+	return obstacle.Diagnose(input, now), nil
+}
+
+// podCreateFailure says why the API server refuses the Pods of the workload, empty if it accepts them.
+func (i *Inspection) podCreateFailure(ctx context.Context) (string, error) {
+	if !i.workload.kind.usesReplicaSets {
+		events, err := i.events(ctx, i.workload.UID())
+		return obstacle.PodCreateFailure(events), err
+	}
+	if err := i.listReplicaSets(ctx); err != nil {
+		return "", err
+	}
+	for j := range i.replicaSets {
+		for _, condition := range i.replicaSets[j].Status.Conditions {
+			if condition.Type == appsv1.ReplicaSetReplicaFailure && condition.Status == corev1.ConditionTrue {
+				return condition.Message, nil
+			}
+		}
+	}
+	return "", nil
+}
+
+// events lists the events of one object. A forbidden list counts as empty.
+func (i *Inspection) events(ctx context.Context, about types.UID) ([]corev1.Event, error) {
+	var list corev1.EventList
+	err := i.live.List(ctx, &list, client.InNamespace(i.workload.Key.Namespace), client.MatchingFields{"involvedObject.uid": string(about)})
+	if err != nil && !apierrors.IsForbidden(err) {
+		return nil, fmt.Errorf("list the events of workload %s: %w", i.workload.Key, err)
+	}
+	return list.Items, nil
+}

@@ -1,0 +1,82 @@
+package workload_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+func TestNodesAreReadOnlyIfPermitted(t *testing.T) {
+	labels := map[string]string{"app": "log"}
+	set := &appsv1.DaemonSet{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "log", UID: "log"},
+		Spec:       appsv1.DaemonSetSpec{Selector: &metav1.LabelSelector{MatchLabels: labels}},
+		Status:     appsv1.DaemonSetStatus{DesiredNumberScheduled: 3},
+	}
+	on := func(node string) *corev1.Pod {
+		return &corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: "shop", Name: "log-" + node, Labels: labels,
+				OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("DaemonSet"))},
+			},
+			Spec: corev1.PodSpec{NodeName: node},
+		}
+	}
+	node := func(name string, status corev1.ConditionStatus) *corev1.Node {
+		return &corev1.Node{
+			ObjectMeta: metav1.ObjectMeta{Name: name},
+			Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: status}}},
+		}
+	}
+	for name, tc := range map[string]struct {
+		forbidden, namespaced bool
+		down, unseen          string
+	}{
+		"in the whole cluster":       {down: "gone silent"},
+		"without the right to do so": {forbidden: true, unseen: "permission to get nodes"},
+		"in some namespaces":         {namespaced: true, unseen: "limited to some namespaces"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			requests := 0
+			live := interceptor.NewClient(
+				fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(
+					on("up"), on("silent"), on("gone"), node("up", corev1.ConditionTrue), node("silent", corev1.ConditionUnknown)).Build(),
+				interceptor.Funcs{Get: func(
+					ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption,
+				) error {
+					if requests++; tc.forbidden {
+						return apierrors.NewForbidden(schema.GroupResource{Resource: "nodes"}, key.Name, nil)
+					}
+					return c.Get(ctx, key, object, options...)
+				}})
+			w, _ := workload.Of(set)
+			inspection := (&workload.Client{Live: live, Namespaced: tc.namespaced}).Inspect(w)
+			if err := inspection.ListPods(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			found, err := inspection.SummarizePods(t.Context(), &rollout.Revision{Name: "log-1"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if strings.Join(found.NotReadyNodes, " ") != tc.down || !strings.Contains(found.NodesForbidden, tc.unseen) || !found.OtherPodsMissing {
+				t.Errorf("%+v, want down %q, unseen %q", found, tc.down, tc.unseen)
+			}
+			if tc.namespaced && requests > 0 {
+				t.Errorf("%d requests beyond the namespaces", requests)
+			}
+		})
+	}
+}

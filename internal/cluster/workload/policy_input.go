@@ -1,0 +1,68 @@
+package workload
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/displaced"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+// ForPolicy is the workload as policies see it.
+func (w *Workload) ForPolicy() policy.Workload {
+	return policy.Workload{
+		Namespace: w.Key.Namespace, Kind: w.Key.Kind, Labels: w.Labels(), Owners: w.object.GetOwnerReferences(),
+		Annotations: w.annotations(), PodAnnotations: w.TemplateAnnotations(),
+	}
+}
+
+// Owner names the owner of the workload, and prefers its controller. It is empty if there is none.
+func (w *Workload) Owner() (name string) {
+	for _, owner := range w.object.GetOwnerReferences() {
+		if name == "" || ptr.Deref(owner.Controller, false) {
+			name = owner.Kind + " " + owner.Name
+		}
+	}
+	return name
+}
+
+// PolicyInputChanged reports whether an update of a cached workload matters to the policies that select it, or changes its sources. A stamp
+// does neither, and nor do scaling and the annotations that a controller keeps about its rollouts.
+func PolicyInputChanged(before, after client.Object) bool {
+	old, _ := Of(before)
+	now, _ := Of(after)
+	sameOwner := func(a, b metav1.OwnerReference) bool { return a.UID == b.UID }
+	return old.UID() != now.UID() || !maps.Equal(old.Labels(), now.Labels()) ||
+		!sameAnnotations(before.GetAnnotations(), after.GetAnnotations()) || !sameTemplate(&old.template, &now.template) ||
+		!slices.EqualFunc(before.GetOwnerReferences(), after.GetOwnerReferences(), sameOwner)
+}
+
+// sameTemplate compares what policies select by, and the sources.
+func sameTemplate(old, now *PodTemplate) bool {
+	return maps.Equal(old.labels, now.labels) && sameAnnotations(old.annotations, now.annotations) &&
+		reflect.DeepEqual(old.references, now.references) && reflect.DeepEqual(old.classes, now.classes) &&
+		slices.Equal(old.declared, now.declared)
+}
+
+// sameAnnotations compares annotations, except for those that every restart changes.
+func sameAnnotations(before, after map[string]string) bool {
+	within := func(some, others map[string]string) bool {
+		for name, value := range some {
+			other, has := others[name]
+			same := has && other == value
+			if !same && !slices.Contains(restartAnnotations, name) {
+				return false
+			}
+		}
+		return true
+	}
+	return within(before, after) && within(after, before)
+}
+
+var restartAnnotations = []string{v1alpha1.RestartedAtAnnotation, displaced.OverwrittenKey, "deployment.kubernetes.io/revision"}

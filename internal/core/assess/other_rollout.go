@@ -1,0 +1,83 @@
+package assess
+
+import (
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// assessOtherRollout assesses an incomplete rollout that the request does not follow. A change waits while that rollout makes progress,
+// unless it may fix the new Pods. A manual restart does not wait: people ask for one when Pods hang, and only time tells a Pod that hangs
+// from one that starts.
+func assessOtherRollout(s *input) Assessment {
+	if s.Rollout.Failed {
+		return assessOtherStuck(s)
+	}
+	check := checkProgress(s, otherProgressTime)
+	if check.needsDiagnosis {
+		return s.needs(NeedDiagnosis)
+	}
+	s = s.withProgress(check)
+	if check.stuck || manualRestartInterrupts(s) {
+		return assessOtherStuck(s)
+	}
+	stale := s.results.Of(s.Changes).NotInTemplate().NotInPods()
+	if len(stale) == 0 || s.facts.Revision == nil {
+		return s.until(OtherRollout, check.recheckAt)
+	}
+	mayFix, recheckAt := mayFixNewPods(s, stale)
+	if mayFix || replacesNoPod(s, stale) {
+		return needsRestart(s.is(Stale), stale)
+	}
+	return s.until(OtherRollout, instant.Earliest(check.recheckAt, recheckAt))
+}
+
+// replacesNoPod reports whether a workload is incomplete only because it is scaling up or has failing Pods. No rollout is then going to
+// replace the Pods that lack a change.
+func replacesNoPod(s *input, stale freshness.ChangeResults) bool {
+	if !s.Rollout.Degraded() {
+		return false
+	}
+	inOrder := !s.Rollout.ParallelPods || onlyHighestOrdinalsUnready(s.facts.Pods)
+	scalingUp := s.Rollout.OnlyMissingPods && inOrder
+	return scalingUp || stale.AnyPod(isFailing)
+}
+
+// restartOverStuckRollout restarts over a stuck rollout, unless none of its Pods has come as far as reading the sources. A person may do so anyway.
+func restartOverStuckRollout(s *input, stale freshness.ChangeResults) Assessment {
+	if s.anyNew(hasReadSources) || manualRestartInterrupts(s) {
+		return withBlocker(needsRestart(s.is(Stale), stale))
+	}
+	if !s.facts.Diagnosis.Checked { // The message names what keeps the Pods from starting.
+		return s.needs(NeedDiagnosis)
+	}
+	return withBlocker(s.until(OtherRolloutBlocked, s.now.Add(maxDiagnoseAfter)))
+}
+
+// assessOtherStuck restarts over a stuck rollout if a change is newer than its template and a Pod lacks that change. The age of the template is
+// not enough, because a lost Pod or a moved partition makes an old rollout incomplete again.
+func assessOtherStuck(s *input) Assessment {
+	newer := s.results.Of(s.Changes).NotInTemplate()
+	deadline := s.Changes.Latest().Add(s.facts.Policy.RolloutDeadline())
+	ownFailed := s.Stamp == OnTemplate && s.Rollout.Failed
+	switch stale := newer.NotInPods(); {
+	case len(stale) > 0:
+		return restartOverStuckRollout(s, stale)
+	case !ownFailed:
+		return unlessFresh(s, OtherRollout)
+	case len(newer) == 0:
+		return s.is(OtherRollout)
+	case s.now.Before(deadline): // The Pods were replaced, or have waited for the change. They get one deadline to become ready.
+		return s.until(OtherRollout, deadline)
+	default:
+		return stuckWithDiagnosis(s)
+	}
+}
+
+// manualRestartInterrupts reports whether the current rollout may leave Pods that are older than a manual restart.
+func manualRestartInterrupts(s *input) bool {
+	if !s.facts.Policy.Managed() || s.facts.Revision == nil {
+		return false
+	}
+	return len(s.results.Of(stored.ManualAsChange(s.Manual)).NotInTemplate().NotInPods()) > 0
+}

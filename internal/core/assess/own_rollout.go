@@ -1,0 +1,132 @@
+package assess
+
+import (
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+const (
+	// trackProgressAfter is how long KICK does not follow the steps of a rollout. Most rollouts end sooner, and each step would cost a write.
+	trackProgressAfter = 30 * time.Second
+	// MaxAttempts is how often a stamp that somebody removes is issued again.
+	MaxAttempts = 3
+	// removalBackoff is the pause before a removed stamp is issued again for the first time; it triples each time.
+	removalBackoff = 10 * time.Second
+)
+
+// assessOwnRollout assesses the rollout of KICK's own stamp.
+func assessOwnRollout(s *input) Assessment {
+	switch {
+	case s.Rollout.OnDelete:
+		return assessOnDelete(s)
+	case s.Soak.Pending():
+		return assessSoak(s)
+	case s.Rollout.Complete:
+		if a := assessCompleteRollout(s, ownCompletion(s)); a.Situation != Stale || !s.Rollout.ReleaseInProgress {
+			return a
+		}
+		return s.is(OtherRollout) // The next restart of an Argo Rollout waits for its release.
+	case s.Rollout.Failed:
+		return assessOwnStuck(s)
+	case s.Rollout.Paused:
+		return s.is(PausedDuringRestart)
+	}
+	a, stale := assessInProgress(s), s.results.Of(s.Changes).NotInTemplate()
+	if a.Situation != OwnRollout {
+		return a
+	}
+	mayFix, recheckAt := mayFixNewPods(s, stale)
+	if mayFix || manualRestartInterrupts(s) {
+		a = needsRestart(a, stale)
+		a.Situation, a.MayFixPods = RestartDuringRollout, mayFix
+		return a
+	}
+	a.RecheckAt = instant.Earliest(a.RecheckAt, recheckAt)
+	return a
+}
+
+// assessInProgress follows KICK's own rollout for as long as it makes progress.
+func assessInProgress(s *input) Assessment {
+	if slow := s.Restart.StartedAt.Add(min(trackProgressAfter, s.facts.Policy.RolloutDeadline()/2)); s.now.Before(slow) {
+		return s.until(OwnRollout, slow)
+	}
+	check, crashes := checkProgress(s, ownProgressTime), s.anyNew(isCrashing)
+	switch {
+	case check.needsDiagnosis, crashes && !s.facts.Diagnosis.Checked:
+		return s.needs(NeedDiagnosis)
+	case check.stuck:
+		return assessOwnStuck(s.withProgress(check))
+	}
+	a := s.withProgress(check).until(OwnRollout, check.recheckAt)
+	if a.Crashing = crashes; s.anyNew(isUnready) {
+		a.RecheckAt = instant.Earliest(a.RecheckAt, s.now.Add(crashRecheckInterval))
+	}
+	return withBlocker(a)
+}
+
+// assessOnDelete follows a rollout whose Pods somebody else replaces, so it has no deadline. Pods that come later start with the current
+// content anyway, so a change during the wait needs no further stamp.
+func assessOnDelete(s *input) Assessment {
+	changes := s.changesWithCovered()
+	if !s.Rollout.Complete || len(s.undelivered(changes)) > 0 {
+		return s.is(AwaitingReplacement)
+	}
+	return upToDate(s, changes, ownCompletion(s))
+}
+
+// assessOwnStuck assesses a rollout of KICK's that makes no progress. A newer change may fix it, and needs a restart if a Pod lacks that change.
+// Pods that were replaced or have waited for the change get one deadline to become ready.
+func assessOwnStuck(s *input) Assessment {
+	newer := s.results.Of(s.Changes).NotInTemplate()
+	if stale := newer.NotInPods(); len(stale) > 0 {
+		return restartOverStuckRollout(s, stale)
+	}
+	if deadline := newer.Changes().Latest().Add(s.facts.Policy.RolloutDeadline()); s.now.Before(deadline) {
+		return s.until(OwnRollout, deadline)
+	}
+	return stuckWithDiagnosis(s)
+}
+
+// stuckWithDiagnosis makes sure that the failure can name its cause.
+func stuckWithDiagnosis(s *input) Assessment {
+	if !s.facts.Diagnosis.Checked {
+		return s.needs(NeedDiagnosis)
+	}
+	return s.is(Stuck)
+}
+
+// assessRemovedStamp assesses a restart whose stamp somebody has removed. Only time tells a person from a tool: tools act within moments, people
+// after they have seen new Pods fail. The pause for a tool grows with each attempt, and the last attempt has none.
+func assessRemovedStamp(s *input) Assessment {
+	late := !s.now.Before(s.Restart.StartedAt.Add(trackProgressAfter))
+	duringRollout := s.Stage == stored.RollingOut || s.Stage == stored.PausedDuringRollout
+	byUser := s.Stamp == Removed && late && duringRollout && !s.Rollout.RestartsByEviction // Removing restartAt brings no old Pod back.
+	if byUser && len(s.UncoveredChanges) == 0 {
+		return assessRollback(s)
+	}
+	backoff := removalBackoff
+	for range s.Restart.Attempts {
+		backoff *= 3
+	}
+	if next := s.Restart.StartedAt.Add(backoff); s.Restart.Attempts < MaxAttempts && s.now.Before(next) {
+		return s.withStampIssued().until(StampRemoved, next)
+	}
+	return assessWithoutOwnRollout(s.withStampIssued())
+}
+
+// assessRollback assesses a restart whose stamp a person has removed. That was a rollback unless the new template delivers the change.
+func assessRollback(s *input) Assessment {
+	missed := s.results.Of(s.Changes).NotInPods()
+	switch {
+	case s.facts.Revision == nil && s.Rollout.Paused:
+		return assessWithoutOwnRollout(s) // A new template has no revision before the Deployment is resumed.
+	case s.facts.Revision == nil:
+		return assessInProgress(s) // The workload's controller has yet to see the template, which may be a new one.
+	case len(missed.NotInTemplate()) > 0:
+		return s.is(RolledBack)
+	default:
+		return assessWithoutOwnRollout(s)
+	}
+}

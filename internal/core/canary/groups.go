@@ -1,0 +1,185 @@
+package canary
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// Peers are the workloads that share sources with the workload Self.
+type Peers struct {
+	Self     ID
+	BySource map[deps.Source]SourceConsumers
+	// Copies holds the sources that cluster policies share between namespaces, once for each such policy.
+	Copies map[deps.Source][]Copies
+	// Pods holds the Pods of the canaries that were Unlisted.
+	Pods map[ID][]freshness.Pod
+}
+
+// SourceConsumers is a source with its managed consumers.
+type SourceConsumers struct {
+	Keys      observation.Keys
+	Consumers []Consumer
+}
+
+// Input is what a workload brings to the trials.
+type Input struct {
+	Scope policy.Effective
+	// ChangesToDeliver are the changes that its restart would bring.
+	ChangesToDeliver freshness.Changes
+	// Available is true if one of its Pods serves.
+	Available bool
+	// OverrideUnchecked is true where nothing checks who may override.
+	OverrideUnchecked bool
+	Now               time.Time
+}
+
+// Assign returns the place of the workload in the trials of the changes that its restart brings. Without peers it has none.
+func (p *Peers) Assign(input Input) Assignment {
+	if p == nil {
+		return Assignment{}
+	}
+	var groups []Group
+	forbidden := false
+	for _, source := range input.ChangesToDeliver.NewestFirst() {
+		shared := p.BySource[source]
+		shared.Consumers = slices.DeleteFunc(slices.Clone(shared.Consumers), func(c Consumer) bool { return !c.participates() })
+		for _, at := range shared.undeliveredChanges(p.Self, source, input) {
+			local := input // It keeps the policies whose canaries come from this namespace.
+			for _, copies := range p.Copies[source] {
+				isSharingPolicy := func(other policy.Policy) bool { return other.Name == copies.Policy.Name }
+				if !input.Scope.Filter(isSharingPolicy).Managed() {
+					continue // An override bypasses the policy.
+				}
+				group := p.sharedGroup(copies, source, at, input)
+				if len(group.canaries()) == 0 && !copies.Forbidden {
+					continue // The namespace chooses its own canaries.
+				}
+				groups, forbidden = append(groups, group), forbidden || copies.Forbidden
+				local.Scope = local.Scope.Filter(func(other policy.Policy) bool { return !isSharingPolicy(other) })
+			}
+			for _, consumers := range shared.consumerSets(local) {
+				groups = append(groups, Group{
+					Source: source, Peers: peersOf(consumers.candidates(at), p.Self, source, local),
+					Required: local.Scope.CanariesToPass(), MaxConcurrent: local.Scope.Canaries(),
+				})
+			}
+		}
+	}
+	assignment := Assign(p.Self, groups)
+	assignment.CopiesForbidden = forbidden
+	return assignment
+}
+
+// consumerSets returns the groups of consumers that each need their canaries. A workload that only the namespace has brought in proves
+// nothing to a cluster policy, so the consumers under such a policy form a group of their own.
+func (s SourceConsumers) consumerSets(input Input) []SourceConsumers {
+	outside := func(c Consumer) bool { return !c.Scope.ClusterRequiresCanaries() }
+	if !input.Scope.ClusterRequiresCanaries() || !slices.ContainsFunc(s.Consumers, outside) {
+		return []SourceConsumers{s}
+	}
+	return []SourceConsumers{s, {Keys: s.Keys, Consumers: slices.DeleteFunc(slices.Clone(s.Consumers), outside)}}
+}
+
+// undeliveredChanges dates the last change of the source for a workload, and earlier changes of other keys that the workload still lacks. A
+// later change of one key does not replace the change of another.
+func (s SourceConsumers) undeliveredChanges(self ID, source deps.Source, input Input) []time.Time {
+	times := []time.Time{input.ChangesToDeliver[source]}
+	i := slices.IndexFunc(s.Consumers, func(c Consumer) bool { return c.ID == self })
+	if i < 0 || s.Consumers[i].Request == nil {
+		return times
+	}
+	status := &s.Consumers[i].Request.Status
+	after, covered := stored.Coverage(status.CurrentRollout).Changes[source]
+	if !covered {
+		after = instant.Earliest(status.OpenSince(), input.Now).Add(-time.Minute) // A request opens a moment after its first change.
+	}
+	for _, key := range s.Keys {
+		at := key.ChangedAt
+		if s.Consumers[i].Reference.Reads(key.Name) && at.After(after) && at.Before(times[0]) && !slices.ContainsFunc(times, at.Equal) {
+			times = append(times, at)
+		}
+	}
+	return times
+}
+
+// candidate is a consumer that restarts for a change.
+type candidate struct {
+	*Consumer
+	// changedAt is the date of that change in the consumer's namespace.
+	changedAt time.Time
+	// readsChangedKey is true if the consumer reads one of the changed keys.
+	readsChangedKey bool
+	// earlier is the last time in which the consumer's copy of a shared source had this content before, zero for never.
+	earlier observation.Span
+}
+
+func (s SourceConsumers) candidates(change time.Time) (found []candidate) {
+	for i := range s.Consumers {
+		c := &s.Consumers[i]
+		reads := func(key observation.KeyRecord) bool {
+			return key.ChangedAt.Equal(change) && c.Reference.Reads(key.Name)
+		}
+		if !c.ChangedAt.Before(change) {
+			found = append(found, candidate{Consumer: c, changedAt: cmp.Or(c.OwnChangedAt, change), readsChangedKey: slices.ContainsFunc(s.Keys, reads)})
+		}
+	}
+	return found
+}
+
+// peersOf says how far the candidates have come. One that reads none of the changed keys would prove nothing, so it counts only by its
+// label, or if no candidate reads them.
+func peersOf(candidates []candidate, self ID, source deps.Source, input Input) (peers []Peer) {
+	anyReader := slices.ContainsFunc(candidates, func(c candidate) bool { return c.readsChangedKey && !c.HasCanaryLabel })
+	for _, c := range candidates {
+		if c.readsChangedKey || c.HasCanaryLabel || !anyReader {
+			peers = append(peers, c.peer(freshness.Changes{source: c.changedAt}, c.ID == self, input))
+		}
+	}
+	return peers
+}
+
+// hasProceed reports whether a person lets the others follow this very restart. Against a cluster policy that takes an override.
+func (input Input) hasProceed(of *v1alpha1.KickRequest) bool {
+	proceed := of.Spec.Proceed
+	return proceed != nil && proceed.Stamp == of.Status.CurrentRollout.ID() &&
+		!input.Scope.AfterOverride(proceed.Override && !input.OverrideUnchecked, proceed.ClusterOverride).ClusterRequiresCanaries()
+}
+
+// Bypasses lists the canaries of a restart's changes that a person has let pass.
+func (p *Peers) Bypasses(input Input) (bypasses []v1alpha1.CanaryPassage) {
+	if p == nil {
+		return nil
+	}
+	for _, source := range input.ChangesToDeliver.NewestFirst() {
+		candidates := p.BySource[source].candidates(input.ChangesToDeliver[source])
+		for _, copies := range p.Copies[source] {
+			candidates = append(candidates, copies.candidates(input.ChangesToDeliver[source])...)
+		}
+		for _, c := range candidates {
+			if c.ID == p.Self || c.attemptOf(freshness.Changes{source: c.changedAt}) == nil || !input.hasProceed(c.Request) {
+				continue
+			}
+			proceed := c.Request.Spec.Proceed
+			override := proceed.Override && !input.OverrideUnchecked
+			bypass := v1alpha1.CanaryPassage{Canary: c.String(), RequestedBy: proceed.RequestedBy, Override: override}
+			if c.Namespace != p.Self.Namespace {
+				bypass.Canary = "in another namespace"
+			}
+			if !slices.Contains(bypasses, bypass) {
+				bypasses = append(bypasses, bypass)
+			}
+		}
+	}
+	slices.SortFunc(bypasses, func(a, b v1alpha1.CanaryPassage) int { return strings.Compare(a.Canary, b.Canary) })
+	return bypasses
+}

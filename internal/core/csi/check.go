@@ -1,0 +1,218 @@
+package csi
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// Workload is what the judgement of a class looks at.
+type Workload struct {
+	Pods []corev1.Pod
+	// Request is the status of its request, nil for none.
+	Request *v1alpha1.KickRequestStatus
+	// Stamp is the annotation on its Pod template.
+	Stamp string
+	// RolloutComplete is true if its rollout is complete and has left no Pod of another template.
+	RolloutComplete bool
+}
+
+// Result is the judgement of a workload's Pods for one class.
+type Result struct {
+	Class deps.Reference
+	// ChangedAt dates the last rotation for this workload, zero for none. Every stale Pod came to its node before it.
+	ChangedAt time.Time
+	// Stale names the staying Pods whose files have changed under a running container.
+	Stale []string
+	// Unverifiable says why a rotation could go unnoticed, empty if it cannot.
+	Unverifiable string
+	// Mismatch says why the statuses suggest old content although none shows a rotation, empty if they do not. It causes no restart.
+	Mismatch string
+	// MountedSince is when the oldest Pod that mounts the class was scheduled, even a terminating one. It is zero for none.
+	MountedSince time.Time
+
+	// freshOlderPods names the Pods that came before ChangedAt, and run on the files that their own status shows.
+	freshOlderPods []string
+	// rotatedVersions holds the versions that the stale Pods lack, and held those of all staying Pods.
+	rotatedVersions, podVersions []uint64
+	// oldestStaleScheduledAt is when the oldest stale Pod came to its node.
+	oldestStaleScheduledAt time.Time
+}
+
+// Check judges each Pod against its own status.
+func Check(class deps.Reference, w Workload, report Report) Result {
+	request := cmp.Or(w.Request, &v1alpha1.KickRequestStatus{})
+	// A rotation has no other record than the request once its Pods are gone.
+	recorded := stored.Changes(request.Causes).Merge(stored.Coverage(request.CurrentRollout).Changes)
+	f := Result{Class: class, ChangedAt: recorded[class.Source], Unverifiable: report.Unavailable}
+	statuses := map[types.UID]*Status{}
+	for i := range report.Statuses {
+		if status := &report.Statuses[i]; status.Class == class.Name {
+			statuses[status.Pod] = status
+		}
+	}
+	var fresh []freshness.Pod
+	pendingRotation := stored.Changes(request.Causes)[class.Source]
+	for i := range w.Pods {
+		m, mounts := mountOf(&w.Pods[i], class.Source, statuses[w.Pods[i].UID])
+		if mounts {
+			f.MountedSince = instant.Earliest(f.MountedSince, m.ScheduledAt)
+		}
+		if !mounts || m.Terminating() { // A Pod that shuts down is judged by its age, since it may never rotate.
+			continue
+		}
+		if m.status != nil {
+			f.podVersions = append(f.podVersions, m.status.Versions)
+		}
+		stale, unverifiable := m.check(report.Watched)
+		f.Unverifiable, f.Mismatch = cmp.Or(f.Unverifiable, unverifiable), cmp.Or(f.Mismatch, m.mismatch(f.podVersions))
+		switch {
+		case stale:
+			f.Stale, f.rotatedVersions = append(f.Stale, m.Name), append(f.rotatedVersions, m.status.Versions)
+			f.ChangedAt, f.oldestStaleScheduledAt = instant.Latest(f.ChangedAt, m.rotationTime(w, request)), instant.Earliest(f.oldestStaleScheduledAt, m.ScheduledAt)
+		case stored.StageOf(request).Ended(), unverifiable == "" && m.hasRotation(pendingRotation): // Otherwise an open request goes by the age of the Pod.
+			fresh = append(fresh, m.Pod)
+		}
+	}
+	for _, pod := range fresh {
+		if !pod.ScheduledAt.IsZero() && pod.ScheduledAt.Before(f.ChangedAt) {
+			f.freshOlderPods = append(f.freshOlderPods, pod.Name)
+		}
+	}
+	return f
+}
+
+// UnverifiedMessages says of which classes nothing can be claimed.
+func UnverifiedMessages(results []Result) (messages []string) {
+	for _, f := range results {
+		if f.Unverifiable != "" {
+			messages = append(messages, "KICK cannot verify whether the SecretProviderClass "+f.Class.Name+" has rotated: "+f.Unverifiable)
+		} else if f.Mismatch != "" {
+			messages = append(messages, "Pods may still have old values from the SecretProviderClass "+f.Class.Name+": "+f.Mismatch)
+		}
+	}
+	return messages
+}
+
+// AddAsSource makes the class a source of each Pod, except for the spared ones. The rules of freshness then find the stale Pods, and those that
+// the rotation of an open request has yet to reach. It returns a copy.
+func (f Result) AddAsSource(pods []freshness.Pod, specs []corev1.Pod) []freshness.Pod {
+	usesClass := map[string]bool{}
+	for i := range specs {
+		_, usesClass[specs[i].Name] = referenceIn(&specs[i].Spec, f.Class.Source)
+	}
+	for _, name := range f.freshOlderPods {
+		usesClass[name] = false
+	}
+	pods = slices.Clone(pods)
+	for i := range pods {
+		pod := &pods[i]
+		pod.SourceRefs = slices.DeleteFunc(slices.Clone(pod.SourceRefs), func(r deps.Reference) bool { return r.Source == f.Class.Source })
+		if usesClass[pod.Name] {
+			pod.SourceRefs = append(pod.SourceRefs, f.Class)
+		}
+	}
+	return pods
+}
+
+func referenceIn(spec *corev1.PodSpec, class deps.Source) (deps.Reference, bool) {
+	classes := Classes(spec)
+	if i, found := slices.BinarySearchFunc(classes, class, deps.Reference.Compare); found {
+		return classes[i], true
+	}
+	return deps.Reference{}, false
+}
+
+// mount is one Pod's use of a class.
+type mount struct {
+	freshness.Pod
+	class        deps.Reference
+	mountedTwice bool
+	// status is nil if the driver has written none for this very Pod.
+	status *Status
+}
+
+func mountOf(object *corev1.Pod, class deps.Source, status *Status) (mount, bool) {
+	pod, runs := freshness.PodOf(object)
+	reference, mounts := referenceIn(&object.Spec, class)
+	return mount{pod, reference, mountsTwice(&object.Spec, class.Name), status}, runs && mounts
+}
+
+// check reports whether the files have changed under a container. Otherwise it may say why that is not known.
+//
+// The driver writes the files, then the status, and only then lets the first container start. So a container that started after the last
+// write has the files of that write. A write in the second of the start is the mount itself if the status is older than the Pod.
+func (m mount) check(watched bool) (stale bool, unverifiable string) {
+	started := m.startedAt()
+	switch {
+	case started.IsZero():
+		return false, ""
+	case m.status == nil:
+		return false, "the Pod " + m.Name + " has no SecretProviderClassPodStatus"
+	case m.status.Unversioned:
+		unverifiable = "its provider reports no versions"
+	}
+	at := m.status.RotatedAt
+	stale = at.After(started) || at.Equal(started) && !m.status.CreatedAt.Before(m.CreatedAt)
+	if stale && m.mountedTwice && !watched {
+		return false, "the Pods mount it twice, so only the KICK controller can detect a rotation; see the KickRequest"
+	}
+	return stale, unverifiable
+}
+
+// startedAt is the earliest start among the containers that mount the class, zero for none.
+func (m mount) startedAt() (at time.Time) {
+	for _, reader := range m.class.Readers {
+		at = instant.Earliest(at, m.Starts[reader.Container].Current)
+	}
+	return at
+}
+
+// mismatch compares the status with its containers, and with the versions of the Pods so far. The driver recreates a deleted status
+// with the versions of that moment, which hides a rotation.
+func (m mount) mismatch(podVersions []uint64) string {
+	switch started := m.startedAt(); {
+	case m.status == nil:
+		return ""
+	case m.status.Versions != podVersions[0]:
+		return "their SecretProviderClassPodStatuses show different versions; run kubectl kick restart to replace the Pods"
+	case !started.IsZero() && m.status.CreatedAt.After(started):
+		return "the SecretProviderClassPodStatus of the Pod " + m.Name + " is newer than the Pod's container, so it does not show what " +
+			"the container read; run kubectl kick restart to replace the Pod"
+	default:
+		return ""
+	}
+}
+
+// hasRotation reports whether the rotation of an instant has come to the Pod. The zero instant stands for no rotation. The Pod that showed
+// it first may be gone, while the others still have the old files.
+func (m mount) hasRotation(rotation time.Time) bool {
+	return rotation.IsZero() || m.status != nil && !m.status.RotatedAt.Before(rotation)
+}
+
+// rotationTime dates the rotation of a stale Pod. The date lies after the second of the Pod's arrival, so neither the age of the Pod nor that
+// of its revision dismisses it.
+func (m mount) rotationTime(w Workload, request *v1alpha1.KickRequestStatus) time.Time {
+	earliest, last := m.ScheduledAt.Add(time.Second), request.CurrentRollout
+	at := instant.Latest(m.status.RotatedAt, earliest)
+	covered := stored.Coverage(last).Changes[m.class.Source]
+	switch stage := stored.StageOf(request); {
+	case covered.IsZero() || last.Stamp == "" || last.Stamp != w.Stamp:
+		return at
+	case !w.RolloutComplete && m.CreatedAt.Before(stored.StampTime(last.Stamp).Truncate(time.Second)):
+		return instant.Latest(covered, earliest) // The restart on record replaces this Pod, whatever else reaches it meanwhile.
+	case w.RolloutComplete && (stage == stored.Succeeded || stage == stored.NoLongerRequired):
+		return instant.Latest(at, covered.Add(time.Microsecond)) // The stamp cannot cover a Pod that it has made itself.
+	default:
+		return at
+	}
+}

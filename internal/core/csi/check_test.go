@@ -1,0 +1,224 @@
+package csi_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/csi"
+	"github.com/kick-dev/kick/internal/core/freshness"
+)
+
+var vault = csi.Source("vault")
+
+// at is an instant of the stories below, in seconds.
+func at(seconds int) time.Time { return time.Date(2026, 8, 6, 8, 0, seconds, 0, time.UTC) }
+
+// pod mounts the class in each of the volumes. It came to its node at a second, and its container started at another.
+func pod(name string, scheduled, started int, volumes ...string) corev1.Pod {
+	p := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(at(scheduled))}}
+	p.Spec.NodeName, p.Spec.Containers = "node", []corev1.Container{{Name: "app"}}
+	for _, volume := range append(volumes, "secrets") {
+		source := &corev1.CSIVolumeSource{VolumeAttributes: map[string]string{"secretProviderClass": vault.Name}}
+		p.Spec.Volumes = append(p.Spec.Volumes, corev1.Volume{Name: volume, VolumeSource: corev1.VolumeSource{CSI: source}})
+		p.Spec.Containers[0].VolumeMounts = append(p.Spec.Containers[0].VolumeMounts, corev1.VolumeMount{Name: volume})
+	}
+	running := &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(at(started))}
+	p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", State: corev1.ContainerState{Running: running}}}
+	return p
+}
+
+func mounted(pod string, versions uint64) csi.Status {
+	return csi.Status{Class: vault.Name, UID: "status", Pod: types.UID(pod), Generation: 1, CreatedAt: at(0), Versions: versions}
+}
+
+func rotated(pod string, versions uint64, second int) csi.Status {
+	status := mounted(pod, versions)
+	status.Generation, status.RotatedAt = 2, at(second)
+	return status
+}
+
+func check(w csi.Workload, statuses ...csi.Status) csi.Result {
+	return csi.Check(csi.Classes(&w.Pods[0].Spec)[0], w, csi.Report{Statuses: statuses, Watched: true})
+}
+
+func workloadOf(pods ...corev1.Pod) csi.Workload {
+	return csi.Workload{Pods: pods, RolloutComplete: true}
+}
+
+// restartedAt gives a workload a restart that covers the rotation of a second.
+func restartedAt(w csi.Workload, phase v1alpha1.Phase, stamped, covers int) csi.Workload {
+	w.Stamp, w.RolloutComplete = at(stamped).Format(time.RFC3339Nano), phase == v1alpha1.PhaseSucceeded
+	w.Request = &v1alpha1.KickRequestStatus{Phase: phase, CurrentRollout: &v1alpha1.Rollout{Stamp: w.Stamp, Covers: cause(covers)}}
+	return w
+}
+
+// waitingFor gives a workload a request that waits with the rotation of a second.
+func waitingFor(w csi.Workload, rotation int) csi.Workload {
+	w.Request = &v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Causes: cause(rotation)}
+	return w
+}
+
+func cause(second int) []v1alpha1.SourceChange {
+	return []v1alpha1.SourceChange{{Kind: vault.Kind, Name: vault.Name, ChangedAt: metav1.NewMicroTime(at(second))}}
+}
+
+// stalePods names the Pods that the rules of freshness find without the change, including those that shut down.
+func stalePods(f csi.Result, objects []corev1.Pod) (names []string) {
+	for i := range objects {
+		evidence, _ := freshness.PodOf(&objects[i])
+		one := freshness.Evidence{Snapshot: freshness.Snapshot{Pods: f.AddAsSource([]freshness.Pod{evidence}, objects)}, AlreadyChecked: true}
+		changes := freshness.Changes{vault: f.ChangedAt}
+		if lines := freshness.Check(one, changes).Of(changes); len(lines.NotInPods())+len(lines.Terminating()) > 0 {
+			names = append(names, evidence.Name)
+		}
+	}
+	return names
+}
+
+func TestEachPodIsCheckedAgainstItsOwnStatus(t *testing.T) {
+	terminating, blank := pod("a", 0, 1), mounted("a", 0)
+	terminating.DeletionTimestamp, blank.Unversioned = new(metav1.NewTime(at(200))), true
+	for name, tc := range map[string]struct {
+		w        csi.Workload
+		statuses []csi.Status
+		date     time.Time
+		lacking  []string
+		doubt    string
+	}{
+		"versions that differ between Pods": {w: workloadOf(pod("a", 0, 1), pod("b", 0, 1)), statuses: []csi.Status{mounted("a", 1), mounted("b", 2)}},
+		"a rotation of one Pod": {
+			w: workloadOf(pod("a", 0, 1), pod("b", 0, 1)), statuses: []csi.Status{rotated("a", 2, 60), mounted("b", 1)},
+			date: at(60), lacking: []string{"a"},
+		},
+		"a rotation in the second of the arrival": {
+			w: workloadOf(pod("a", 0, 0)), statuses: []csi.Status{rotated("a", 2, 0)}, date: at(1), lacking: []string{"a"},
+		},
+		"a container that started after the rotation":    {w: workloadOf(pod("a", 0, 61)), statuses: []csi.Status{rotated("a", 2, 60)}},
+		"a status taken over in the second of the start": {w: workloadOf(pod("a", 60, 60)), statuses: []csi.Status{rotated("a", 2, 60)}},
+		"the status of a predecessor": {
+			w: workloadOf(pod("a", 0, 1)), statuses: []csi.Status{rotated("former", 2, 60)}, doubt: "the Pod a has no",
+		},
+		"empty versions": {w: workloadOf(pod("a", 0, 1)), statuses: []csi.Status{blank}, doubt: "no versions"},
+		"an old Pod that rotates during the restart": {
+			w:        restartedAt(workloadOf(pod("a", 0, 1), pod("b", 70, 71)), v1alpha1.PhaseExecuting, 65, 60),
+			statuses: []csi.Status{rotated("a", 2, 120), mounted("b", 2)}, date: at(60), lacking: []string{"a"},
+		},
+		"a new Pod that rotates during the restart": {
+			w:        restartedAt(workloadOf(pod("b", 70, 71), pod("c", 80, 81)), v1alpha1.PhaseExecuting, 65, 60),
+			statuses: []csi.Status{rotated("b", 3, 120), mounted("c", 2)}, date: at(120), lacking: []string{"b"},
+		},
+		"an old Pod that shuts down and has not rotated": {
+			w:        restartedAt(workloadOf(terminating, pod("b", 70, 71)), v1alpha1.PhaseExecuting, 65, 60),
+			statuses: []csi.Status{mounted("a", 1), mounted("b", 2)}, date: at(60), lacking: []string{"a"},
+		},
+		"a rotation that the ended request seems to cover": {
+			w:        restartedAt(workloadOf(pod("b", 70, 71)), v1alpha1.PhaseSucceeded, 65, 120),
+			statuses: []csi.Status{rotated("b", 3, 120)}, date: at(120).Add(time.Microsecond), lacking: []string{"b"},
+		},
+		"a Pod that has yet to rotate, after the stale one has gone": {
+			w: waitingFor(workloadOf(pod("b", 0, 1)), 60), statuses: []csi.Status{mounted("b", 1)}, date: at(60), lacking: []string{"b"},
+		},
+		"a Pod that has yet to rotate, after the container of the stale one has restarted": {
+			w:        waitingFor(workloadOf(pod("a", 0, 70), pod("b", 0, 1)), 60),
+			statuses: []csi.Status{rotated("a", 2, 60), mounted("b", 1)}, date: at(60), lacking: []string{"b"},
+		},
+		"an open request without statuses": {
+			w: restartedAt(workloadOf(pod("a", 0, 1)), v1alpha1.PhaseExecuting, 65, 60), date: at(60), lacking: []string{"a"}, doubt: "has no",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := check(tc.w, tc.statuses...)
+			if got := stalePods(f, tc.w.Pods); !f.ChangedAt.Equal(tc.date) || !slices.Equal(got, tc.lacking) {
+				t.Errorf("%v lack the change of %s, want %v and %s", got, f.ChangedAt, tc.lacking, tc.date)
+			}
+			if !strings.Contains(f.Unverifiable, tc.doubt) || tc.doubt == "" && f.Unverifiable != "" {
+				t.Errorf("the doubt is %q, want %q", f.Unverifiable, tc.doubt)
+			}
+		})
+	}
+}
+
+func TestOnlyAWatchCanCheckAClassThatIsMountedTwice(t *testing.T) {
+	w, status := workloadOf(pod("a", 0, 1, "again")), rotated("a", 2, 60)
+	if f := check(w, status); len(f.Stale) != 1 {
+		t.Errorf("with a watch: %+v", f)
+	}
+	if f := csi.Check(csi.Classes(&w.Pods[0].Spec)[0], w, csi.Report{Statuses: []csi.Status{status}}); len(f.Stale) > 0 || f.Unverifiable == "" {
+		t.Errorf("without a watch: %+v", f)
+	}
+}
+
+func TestAVolumeThatNoContainerMountsIsNoSource(t *testing.T) {
+	p := pod("a", 0, 1)
+	p.Spec.Containers[0].VolumeMounts = nil
+	if classes := csi.Classes(&p.Spec); len(classes) > 0 {
+		t.Errorf("got %v", classes)
+	}
+}
+
+func TestWhichWritesAreRotations(t *testing.T) {
+	for name, tc := range map[string]struct {
+		before     *csi.Status
+		pod        string
+		generation int64
+		versions   uint64
+		want       time.Time
+	}{
+		"the mount":                        {nil, "a", 1, 1, time.Time{}},
+		"an unseen write":                  {nil, "a", 2, 1, at(90)},
+		"an unseen write without versions": {nil, "a", 2, 0, time.Time{}},
+		"other versions":                   {new(mounted("a", 1)), "a", 2, 2, at(90)},
+		"the same versions":                {new(mounted("a", 1)), "a", 2, 1, time.Time{}},
+		"the same after a rotation":        {new(rotated("a", 2, 60)), "a", 3, 2, at(60)},
+		"versions that vanish":             {new(rotated("a", 2, 60)), "a", 3, 0, at(60)},
+		"the mount of a successor":         {new(rotated("a", 2, 60)), "b", 3, 3, time.Time{}},
+		"a successor and one more write":   {new(rotated("a", 2, 60)), "b", 4, 2, at(90)},
+	} {
+		next := mounted(tc.pod, tc.versions)
+		next.Generation = tc.generation
+		if got := csi.NextStatus(tc.before, next, at(90)).RotatedAt; !got.Equal(tc.want) {
+			t.Errorf("%s: rotated at %s, want %s", name, got, tc.want)
+		}
+	}
+}
+
+func TestPeerRotation(t *testing.T) {
+	own, old, newer := check(workloadOf(pod("own", 10, 11)), rotated("own", 2, 100)), workloadOf(pod("a", 0, 1)), workloadOf(pod("a", 70, 71))
+	restarted := func(covers int) csi.Workload { return restartedAt(newer, v1alpha1.PhaseSucceeded, 65, covers) }
+	for name, tc := range map[string]struct {
+		peer csi.Result
+		now  int
+		want csi.PeerRotation
+	}{
+		"it is stale":             {check(old, rotated("a", 2, 60)), 110, csi.PeerRotation{RotatedAt: at(60), NeedsRestart: true}},
+		"it has restarted":        {check(restarted(60), mounted("a", 2)), 110, csi.PeerRotation{RotatedAt: at(60)}},
+		"it has yet to rotate":    {check(restarted(60), mounted("a", 1)), 110, csi.PeerRotation{RotatedAt: at(110), NeedsRestart: true, ExpectedUntil: at(400)}},
+		"it never rotates":        {check(old, mounted("a", 1)), 400, csi.PeerRotation{}},
+		"it came with the change": {check(restarted(5), mounted("a", 2)), 110, csi.PeerRotation{}},
+	} {
+		if got := own.PeerRotation(tc.peer, at(tc.now)); got != tc.want {
+			t.Errorf("%s: got %+v, want %+v", name, got, tc.want)
+		}
+	}
+}
+
+func TestStatusesThatHideARotationAreUnverifiedAndCauseNoRestart(t *testing.T) {
+	recreated := mounted("b", 1)
+	recreated.CreatedAt = at(6)
+	for says, second := range map[string]csi.Status{
+		"": mounted("b", 1), "different versions": mounted("b", 2), "Pod b is newer than the Pod's container": recreated,
+	} {
+		found := check(workloadOf(pod("a", 0, 5), pod("b", 0, 5)), mounted("a", 1), second)
+		messages := strings.Join(csi.UnverifiedMessages([]csi.Result{found}), "")
+		if !strings.Contains(messages, says) || (messages == "") != (says == "") || !found.ChangedAt.IsZero() {
+			t.Errorf("want %q, got %+v", says, found)
+		}
+	}
+}

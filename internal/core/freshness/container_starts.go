@@ -1,0 +1,79 @@
+package freshness
+
+import (
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/instant"
+)
+
+// ContainerStarts holds what the kubelet reports of each container, by name. A late start never proves that a container has new content: the
+// kubelet may have fetched the content long before.
+type ContainerStarts map[string]ContainerStart
+
+// ContainerStart holds the starts of one container.
+type ContainerStart struct {
+	// First is the earliest start on record, zero for none.
+	First time.Time
+	// Current is the start of the run that the Pod lives on, zero if the container has yet to start, or to start again.
+	Current time.Time
+}
+
+// nodeClockLag is how far the clock of a Pod's node is behind. That shows if the kubelet accepts the Pod before it was scheduled.
+func nodeClockLag(pod *corev1.Pod, scheduled time.Time) time.Duration {
+	if accepted := pod.Status.StartTime; accepted != nil {
+		return max(0, scheduled.Sub(accepted.Time))
+	}
+	return 0
+}
+
+func containerStartsOf(pod *corev1.Pod, lag time.Duration) ContainerStarts {
+	runs := ContainerStarts{}
+	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
+		for i := range containers {
+			runs[containers[i].Name] = ContainerStart{} // The kubelet may have reported nothing yet.
+		}
+	}
+	for i, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		var run ContainerStart
+		for _, ended := range []*corev1.ContainerStateTerminated{status.State.Terminated, status.LastTerminationState.Terminated} {
+			if ended != nil && !ended.StartedAt.IsZero() {
+				run.First = ended.StartedAt.Add(lag)
+			}
+		}
+		initContainer := i < len(pod.Status.InitContainerStatuses)
+		switch state := status.State; {
+		case state.Running != nil:
+			run.Current = state.Running.StartedAt.Add(lag)
+		case state.Terminated == nil:
+		case initContainer && state.Terminated.ExitCode == 0:
+			run.Current = state.Terminated.StartedAt.Add(lag) // The other containers use its output.
+		}
+		run.First = instant.Earliest(run.First, run.Current)
+		runs[status.Name] = run
+	}
+	return runs
+}
+
+// anyBefore reports whether one of the readers is known to have started before an instant.
+func (r ContainerStarts) anyBefore(readers []deps.Reader, at time.Time) bool {
+	return slices.ContainsFunc(readers, func(reader deps.Reader) bool {
+		first := r[reader.Container].First
+		return !first.IsZero() && first.Before(at)
+	})
+}
+
+// lastStart returns the latest start among the present runs of the readers. It returns false if a reader has no such run.
+func (r ContainerStarts) lastStart(readers []deps.Reader) (last time.Time, running bool) {
+	for _, reader := range readers {
+		current := r[reader.Container].Current
+		if current.IsZero() && reader.Container != "" { // A volume without a mount has no reader that could run.
+			return last, false
+		}
+		last = instant.Latest(last, current)
+	}
+	return last, true
+}

@@ -1,0 +1,35 @@
+package freshness_test
+
+import (
+	"testing"
+
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+// Users enlarge the volumes of a StatefulSet by deleting it with --cascade=orphan and recreating it. The new workload adopts
+// older Pods and revisions, which may have old content.
+func TestARecreatedWorkloadMayHaveAdoptedOlderPods(t *testing.T) {
+	for name, state := range map[string]rollout.State{
+		"all of the current template": {Complete: true},
+		"replaced manually":           {Complete: true, OnDelete: true},
+		"kept by a partition":         {Complete: true, Partitioned: true},
+	} {
+		e := evidence(pods(pod(20)))
+		e.CreatedAt, e.Rollout = at(100), state
+		if got := check(freshness.Changes{db: at(50)}, e)[0]; got.Proof != freshness.Unproven || got.InTemplate {
+			t.Errorf("%s: proof %s, in the template: %t", name, got.Proof, got.InTemplate)
+		}
+	}
+}
+
+func TestTheOrderOfWritesSaysNothingAboutAnAdoptedRevision(t *testing.T) {
+	changes := freshness.Changes{db: at(10.8)}
+	for created, want := range map[float64]freshness.Proof{10: freshness.ByRevision, 11: freshness.Unproven} {
+		e := evidence(pods(pod(10)))
+		e.CreatedAt, e.WrittenBeforeTemplate = at(created), changes
+		if got := check(changes, e)[0].Proof; got != want {
+			t.Errorf("workload created at %v s: proof %s, want %s", created, got, want)
+		}
+	}
+}

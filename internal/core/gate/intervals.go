@@ -1,0 +1,120 @@
+package gate
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// LastRestart is a restart that was made.
+type LastRestart struct {
+	// At is when it was stamped, zero for none.
+	At time.Time
+	// BackoffLevel is how often the interval after the restart is doubled.
+	BackoffLevel int32
+}
+
+const (
+	// MaxBackoffLevel is the streak at which the interval has reached maxBackoffFactor.
+	MaxBackoffLevel = 4
+	// The interval grows to at most maxBackoffFactor times its first value, and not beyond longestInterval.
+	maxBackoffFactor, maxBackoffInterval = 10, time.Hour
+)
+
+// interval is the time that has to pass after the restart.
+func (r LastRestart) interval(shortest time.Duration) time.Duration {
+	if shortest >= maxBackoffInterval {
+		return shortest
+	}
+	return min(shortest<<min(max(r.BackoffLevel, 0), MaxBackoffLevel), maxBackoffFactor*shortest, maxBackoffInterval)
+}
+
+// checkMinInterval keeps apart the restarts of one workload, so that a fight over a source does not become an outage. A
+// person who asks for a restart does not wait.
+func checkMinInterval(input Input) *Block {
+	shortest := input.Scope.MinInterval()
+	if shortest == 0 || input.LastRestart.At.IsZero() || input.LatestChangeAt.IsZero() || input.Manual {
+		return nil
+	}
+	interval := input.LastRestart.interval(shortest)
+	until := input.LastRestart.At.Add(interval)
+	if !input.Now.Before(until) {
+		return nil
+	}
+	block := blockUntil(stored.MinInterval, until,
+		fmt.Sprintf("the last restart was at %s; waiting for the minimum interval of %s between restarts",
+			input.LastRestart.At.UTC().Format(time.RFC3339), interval))
+	if interval > shortest {
+		block.Message += fmt.Sprintf("; frequent changes have lengthened the interval, and it ends early if the changes stop for %s; they "+
+			"are written by %s",
+			shortest, DescribeWriters(input.Writers, input.ChangesToDeliver.NewestFirst()))
+		block.RecheckAt = instant.Earliest(until, input.LatestChangeAt.Add(shortest))
+	}
+	return block
+}
+
+// DescribeWriters says who writes some sources, given the field managers of each.
+func DescribeWriters(managers map[deps.Source]string, sources []deps.Source) string {
+	var writers []string
+	for _, source := range sources {
+		writers = append(writers, fmt.Sprintf("%s (%s %s)", cmp.Or(managers[source], "an unknown writer"), source.Kind, source.Name))
+	}
+	return words.JoinShort(writers)
+}
+
+// checkQuietPeriod waits for a pause in the changes, so that related changes cause one restart. MaxQuiet bounds the wait. A manual
+// restart does not wait.
+func checkQuietPeriod(input Input) *Block {
+	if block := checkUnstableSources(input); block != nil && !input.Manual {
+		return block
+	}
+	period, most := input.Scope.QuietPeriod()
+	if period == 0 || input.LatestChangeAt.IsZero() || input.Manual {
+		return nil
+	}
+	until := instant.Earliest(input.LatestChangeAt.Add(period), input.RequestedAt.Add(most))
+	if !input.Now.Before(until) {
+		return nil
+	}
+	return blockUntil(stored.QuietPeriod, until,
+		fmt.Sprintf("waiting until there has been no further change for %s (the quiet period), so that related changes cause one restart; "+
+			"the wait lasts at most %s", period, most))
+}
+
+// blockUntil is a wait that ends by itself.
+func blockUntil(why stored.Wait, until time.Time, message string) *Block {
+	return &Block{Wait: why, Message: message, RecheckAt: until, EndsAt: until.UTC().Format(time.RFC3339)}
+}
+
+func whyQuietPeriodAllows(input Input) string {
+	period, _ := input.Scope.QuietPeriod()
+	return whyTimerAllows(input, period, fmt.Sprintf("the last change was %s ago, and the quiet period is %s",
+		input.Now.Sub(input.LatestChangeAt).Truncate(time.Second), period))
+}
+
+func whyIntervalAllows(input Input) string {
+	passed := "there was no earlier restart"
+	if at := input.LastRestart.At; !at.IsZero() {
+		passed = fmt.Sprintf("the last restart was at %s, and the minimum interval has passed", at.UTC().Format(time.RFC3339))
+	}
+	return whyTimerAllows(input, input.Scope.MinInterval(), passed)
+}
+
+// whyTimerAllows says why a timed link allows a restart: its time has passed, or there is nothing to wait for.
+func whyTimerAllows(input Input, period time.Duration, passed string) string {
+	switch {
+	case period == 0:
+		return "not configured"
+	case input.LatestChangeAt.IsZero():
+		return "no change is waiting for a restart"
+	case input.Manual:
+		return "does not apply to a manual restart"
+	default:
+		return passed
+	}
+}

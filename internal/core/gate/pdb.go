@@ -1,0 +1,31 @@
+package gate
+
+import (
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// workloadRecheckInterval is the longest pause while a restart waits for other workloads. Not every change of theirs wakes it.
+const workloadRecheckInterval = time.Minute
+
+// checkBudgets blocks a workload while one of its PodDisruptionBudgets allows no disruption.
+func checkBudgets(input Input) *Block {
+	if !input.Stale || input.BudgetMessage == "" || !input.Scope.RespectsBudgets() {
+		return nil
+	}
+	return &Block{Wait: stored.DisruptionBudget, Message: input.BudgetMessage, RecheckAt: input.Now.Add(workloadRecheckInterval)}
+}
+
+func whyBudgetsAllow(input Input) string {
+	switch {
+	case !input.HasBudget:
+		return notApplicable
+	case !input.Scope.RespectsBudgets():
+		return "the policies ignore PodDisruptionBudgets"
+	case input.BudgetMessage != "":
+		return "checked only when Pods are stale; " + input.BudgetMessage
+	default:
+		return "no PodDisruptionBudget blocks the restart"
+	}
+}

@@ -1,0 +1,142 @@
+package gate
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+const (
+	// versionsStablePeriod is how long the versions of a class have to hold to count as a rotation, once restarts have not helped.
+	versionsStablePeriod = 10 * time.Minute
+	// startJitter is how much the starts of Pods may vary, unless the minimum interval is short.
+	startJitter = 5 * time.Second
+	// maxLoopTestDelay bounds how much of an earlier wait KICK repeats to test for a loop.
+	maxLoopTestDelay = 5 * time.Minute
+)
+
+// restartCycle is a successful restart for a source, after which that source changed again.
+type restartCycle struct {
+	// changeToRestart is the time from the change to the restart, and lag the time from the restart to the next change.
+	changeToRestart, restartToChange time.Duration
+	// freshFor is how long the Pods stayed fresh after the end of the restart. It is negative if they were stale by then.
+	freshFor time.Duration
+}
+
+// changeInterval is the time between the two changes.
+func (r restartCycle) changeInterval() time.Duration { return r.changeToRestart + r.restartToChange }
+
+// restartCycles returns the last restarts in a row that a source caused, newest first.
+func restartCycles(source deps.Source, input Input) (cycles []restartCycle) {
+	next, staleSince := input.ChangesToDeliver[source], input.RequestedAt
+	for i := range input.History {
+		record := &input.History[i]
+		cause := stored.Changes(record.Sources)[source]
+		if cause.IsZero() || record.Result != v1alpha1.ReasonSucceeded || record.EndedAt == nil {
+			break
+		}
+		if source.Kind != v1alpha1.SecretProviderClass { // Each poll during a wait moves the change of a class.
+			staleSince = next
+		}
+		cycles = append(cycles, restartCycle{record.StartedAt.Sub(cause), next.Sub(record.StartedAt.Time), staleSince.Sub(record.EndedAt.Time)})
+		if next, staleSince = cause, cause; record.Waited != nil {
+			staleSince = instant.Earliest(cause, record.Waited.Since.Time)
+		}
+	}
+	return cycles
+}
+
+// takeWhile returns the rounds before the first one that does not match.
+func takeWhile(cycles []restartCycle, matches func(restartCycle) bool) []restartCycle {
+	if end := slices.IndexFunc(cycles, func(r restartCycle) bool { return !matches(r) }); end >= 0 {
+		return cycles[:end]
+	}
+	return cycles
+}
+
+// checkRestartLoop stops the restarts for a source that makes the new Pods of each restart stale again. It reads only the history of the request.
+func checkRestartLoop(source deps.Source, input Input) *Block {
+	cycles := restartCycles(source, input)
+	switch {
+	case source.Kind == v1alpha1.SecretProviderClass:
+		return checkPollLoop(source, cycles, input)
+	case input.Urgent:
+		return nil
+	default:
+		return checkWriteLoop(source, cycles, input)
+	}
+}
+
+// checkPollLoop recognizes a class whose versions change at every poll of the driver.
+func checkPollLoop(class deps.Source, cycles []restartCycle, input Input) *Block {
+	if len(takeWhile(cycles, func(r restartCycle) bool { return r.freshFor <= versionsStablePeriod })) < 2 {
+		return nil
+	}
+	return blockUntil(stored.VersionsKeepChanging, input.ChangesToDeliver[class].Add(versionsStablePeriod), fmt.Sprintf("the secret versions of the "+
+		"SecretProviderClass %s changed again right after two restarts, so KICK stops restarting until they stay the same for %s; "+
+		"if they change at every poll (dynamic secrets, or Vault objects without secretKey), fix the SecretProviderClass or remove "+
+		"secretsStoreCSI: Follow from the policy; kubectl kick restart still works", class.Name, versionsStablePeriod))
+}
+
+// checkWriteLoop recognizes a source that the restart itself changes, as when the Pods write it at their start.
+//
+// From timestamps alone, a steady loop looks like a regular rotation. So KICK restarts a little later, and sees whether the change moves
+// with the restart. It stops only after the source has also stayed unchanged for longer than the time between two of its changes, which
+// no regular rotation does.
+func checkWriteLoop(source deps.Source, cycles []restartCycle, input Input) *Block {
+	shortest := input.Scope.MinInterval()
+	quiet, _ := input.Scope.QuietPeriod()
+	jitter := min(startJitter, shortest/6)
+	cycles = takeWhile(cycles, func(r restartCycle) bool { // A later change restarts at once, so KICK must not delay it for a test.
+		tooSoon := r.freshFor <= jitter || r.restartToChange+quiet < shortest
+		return r.restartToChange > 0 && tooSoon
+	})
+	if len(cycles) < 2 || changesIndependently(cycles) {
+		return nil
+	}
+	last := cycles[0]
+	jitter = max(jitter, time.Second, last.restartToChange/16)
+	cycles = takeWhile(cycles, func(r restartCycle) bool { return (r.restartToChange - last.restartToChange).Abs() <= jitter })
+	shortestGap, _ := minMax(cycles, restartCycle.changeInterval)
+	_, longestDelay := minMax(cycles, func(r restartCycle) time.Duration { return r.changeToRestart })
+	writers := DescribeWriters(input.Writers, []deps.Source{source})
+	test := func(delay time.Duration) *Block {
+		return blockUntil(stored.MinInterval, input.ChangesToDeliver[source].Add(delay+2*jitter), fmt.Sprintf("a Secret or ConfigMap changed right after "+
+			"each of the last %d restarts, so KICK delays this restart a little to find out whether the restarts cause the changes; it is "+
+			"written by %s",
+			len(cycles), writers))
+	}
+	switch {
+	case len(cycles) < 2:
+		return nil
+	case len(cycles) == 2:
+		return test(min(last.changeToRestart, maxLoopTestDelay))
+	case longestDelay <= shortestGap+jitter:
+		return test(min(shortestGap, maxBackoffInterval))
+	}
+	return &Block{Wait: stored.RestartLoop, Message: fmt.Sprintf("the %s %s changed right after each of the last %d restarts and never "+
+		"while KICK waited, so the restarts cause the changes and KICK has stopped restarting; it is written by %s; stop the Pods from "+
+		"writing it at startup, or label it kick.dev/ignore=true; KICK restarts again after a later change to any of the workload's "+
+		"Secrets or ConfigMaps, or when you run kubectl kick restart",
+		source.Kind, source.Name, len(cycles), writers)}
+}
+
+// changesIndependently reports whether the changes have kept their distance from each other better than their distance from the restarts.
+func changesIndependently(cycles []restartCycle) bool {
+	shortestGap, longestGap := minMax(cycles, restartCycle.changeInterval)
+	shortestLag, longestLag := minMax(cycles, func(r restartCycle) time.Duration { return r.restartToChange })
+	return 2*(longestGap-shortestGap) < longestLag-shortestLag
+}
+
+func minMax(cycles []restartCycle, of func(restartCycle) time.Duration) (least, most time.Duration) {
+	least, most = of(cycles[0]), of(cycles[0])
+	for _, r := range cycles[1:] {
+		least, most = min(least, of(r)), max(most, of(r))
+	}
+	return least, most
+}

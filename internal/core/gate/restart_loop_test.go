@@ -1,0 +1,44 @@
+package gate
+
+import (
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+)
+
+func TestRestartsForAClassStopAfterTwoIneffectiveRestarts(t *testing.T) {
+	vault := deps.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}
+	at := func(seconds int) metav1.MicroTime {
+		return metav1.NewMicroTime(time.Date(2026, 8, 6, 8, 0, seconds, 0, time.UTC))
+	}
+	restart := func(changed int, result string) v1alpha1.RestartRecord {
+		cause := v1alpha1.SourceChange{Kind: vault.Kind, Name: vault.Name, ChangedAt: at(changed)}
+		return v1alpha1.RestartRecord{StartedAt: at(changed), Sources: []v1alpha1.SourceChange{cause}, Result: result, EndedAt: new(at(changed + 30))}
+	}
+	const well = v1alpha1.ReasonSucceeded
+	delayed := restart(2000, well)
+	delayed.Waited = &v1alpha1.Wait{Since: at(150)}
+	for name, tc := range map[string]struct {
+		history []v1alpha1.RestartRecord
+		opened  int
+		want    bool
+	}{
+		"at every poll":          {[]v1alpha1.RestartRecord{restart(150, well), restart(0, well)}, 300, true},
+		"also through a wait":    {[]v1alpha1.RestartRecord{delayed, restart(0, well)}, 2100, true},
+		"one restart":            {[]v1alpha1.RestartRecord{restart(150, well)}, 300, false},
+		"a late third rotation":  {[]v1alpha1.RestartRecord{restart(150, well), restart(0, well)}, 900, false},
+		"a late second rotation": {[]v1alpha1.RestartRecord{restart(2000, well), restart(0, well)}, 2100, false},
+		"a fix":                  {[]v1alpha1.RestartRecord{restart(150, v1alpha1.ReasonRolloutFailed), restart(0, well)}, 300, false},
+	} {
+		opened := at(tc.opened).Time
+		block := checkQuietPeriod(Input{ChangesToDeliver: freshness.Changes{vault: opened}, History: tc.history, RequestedAt: opened, Now: opened})
+		if stopped := block != nil && block.Reason == v1alpha1.ReasonVersionsKeepChanging; stopped != tc.want {
+			t.Errorf("%s: got %+v", name, block)
+		}
+	}
+}

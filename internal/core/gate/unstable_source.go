@@ -1,0 +1,78 @@
+package gate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// checkUnstableSources blocks a restart after which the Pods would soon be stale again: each change that it brings is part of a restart loop, or is
+// content of a synced Secret that is unlikely to last. Any other change takes the restart through.
+func checkUnstableSources(input Input) *Block {
+	var first *Block
+	for _, source := range input.ChangesToDeliver.NewestFirst() {
+		block := checkRestartLoop(source, input)
+		if !block.activeAt(input.Now) {
+			block = checkRevertedSource(source, input)
+		}
+		if !block.activeAt(input.Now) {
+			return nil
+		}
+		if first == nil || block.endsBefore(first) {
+			first = block
+		}
+	}
+	return first
+}
+
+// activeAt reports whether there is a block at an instant.
+func (b *Block) activeAt(now time.Time) bool {
+	if b == nil {
+		return false
+	}
+	return b.RecheckAt.IsZero() || now.Before(b.RecheckAt)
+}
+
+func (b *Block) endsBefore(other *Block) bool {
+	return !b.RecheckAt.IsZero() && other.activeAt(b.RecheckAt)
+}
+
+// checkRevertedSource blocks the change of a synced Secret that has earlier content again. The rotation of a class waits for such a Secret too: new
+// Pods would start on its older content, and need a second restart.
+func checkRevertedSource(source deps.Source, input Input) *Block {
+	if input.Urgent { // The older content may fix the Pods.
+		return nil
+	}
+	for _, secret := range slices.SortedFunc(maps.Keys(input.Reverts), deps.Source.Compare) {
+		revert := input.Reverts[secret]
+		awaited := source.Kind == v1alpha1.SecretProviderClass && revert.ToOlderContent
+		affected := secret == source || awaited
+		if block := RevertBlock(secret, revert); affected && block.activeAt(input.Now) {
+			return block
+		}
+	}
+	return nil
+}
+
+// RevertBlock is the wait for a synced Secret that has earlier content again, nil for none.
+func RevertBlock(secret deps.Source, revert observation.Revert) *Block {
+	switch until := revert.At.Add(observation.CSIResyncPeriod); {
+	case revert.Flapping:
+		return blockUntil(stored.PodsDisagree, until, fmt.Sprintf("the Secret %s keeps alternating between values, because the Pods that mount "+
+			"its SecretProviderClass have different versions and the Secrets Store CSI driver syncs the Secret from each Pod; KICK does "+
+			"not restart for this Secret until one value has lasted %s; restart the workloads with the oldest of those Pods, or enable "+
+			"rotation in the driver", secret.Name, observation.CSIResyncPeriod))
+	case revert.ToOlderContent:
+		return blockUntil(stored.QuietPeriod, until, fmt.Sprintf("the Secret %s is back at an earlier value, which the Secrets Store CSI "+
+			"driver may have synced from a Pod that has not rotated yet; KICK restarts the workload if this value lasts %s",
+			secret.Name, observation.CSIResyncPeriod))
+	default:
+		return nil
+	}
+}

@@ -1,0 +1,268 @@
+package helm
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+const (
+	// readErrorTimeout is how long a record that cannot be read blocks a restart.
+	readErrorTimeout = 30 * time.Second
+	// hookTimestampTolerance is how much later than the last write of a record the change by a hook can be dated. Both times are rounded.
+	hookTimestampTolerance = 2 * time.Second
+	// RetryAfter is the pause before another try to read such a record.
+	RetryAfter = 10 * time.Second
+)
+
+// Input is a restart that may have to wait.
+type Input struct {
+	// ChangesToDeliver are the changes that the restart would deliver.
+	ChangesToDeliver freshness.Changes
+	// Deadline is how long Helm may leave a pending revision unwritten. After that the revision counts as failed.
+	Deadline time.Duration
+	Now      time.Time
+}
+
+// Block is a wait for Helm.
+type Block struct {
+	stored.Wait
+	Message   string
+	RecheckAt time.Time
+}
+
+// Check returns nil if the release does not block the restart.
+func (r Release) Check(input Input) *Block {
+	needed := r.RevisionsToRead(input)
+	switch {
+	case len(needed) == 0 && !r.Forbidden:
+		return nil
+	case r.FromRequestStatus:
+		return r.ReportedBlock
+	case !r.RecordsLoaded:
+		return &Block{Wait: stored.HelmInProgress, Message: "waiting until KICK has read the records of the Helm release " + r.String()}
+	}
+	if last := len(r.Revisions) - 1; r.running(last, input) && !r.applied(last) {
+		end := r.Newest().WrittenAt.Add(input.Deadline)
+		return &Block{stored.HelmInProgress, fmt.Sprintf(
+			"Helm is %s the release %s (revision %d) and has not applied its manifests yet, so the restart waits; if Helm hangs, KICK "+
+				"treats the revision as failed at %s",
+			pendingActions[r.Newest().Status], r.ID, r.Newest().Number, end.UTC().Format(time.RFC3339)), end}
+	}
+	for _, source := range input.ChangesToDeliver.NewestFirst() {
+		if failed := r.failedRevisionOf(source, input); failed != nil && !hasManualRestartSince(input.ChangesToDeliver, failed.WrittenAt) {
+			return &Block{Wait: stored.ReleaseFailed, Message: r.failedRevisionMessage(source, failed)}
+		}
+	}
+	return r.checkReadErrors(needed, input.Now)
+}
+
+// RevisionsToRead returns the part of Revisions whose records the answer depends on. It is empty unless Helm is at work, or a change may come
+// from a revision that failed. It begins with the last success before those, which has the templates to compare with.
+func (r Release) RevisionsToRead(input Input) []Revision {
+	for i := range r.Revisions {
+		if !r.running(i, input) && !r.failedAndMayHaveChanged(i, input) {
+			continue
+		}
+		for i > 0 && !r.Revisions[i].succeeded() {
+			i--
+		}
+		return r.Revisions[i:]
+	}
+	return nil
+}
+
+// running reports whether Helm is at work on a revision.
+func (r Release) running(i int, input Input) bool {
+	return i == len(r.Revisions)-1 && r.Revisions[i].Pending() && input.Now.Before(r.Revisions[i].WrittenAt.Add(input.Deadline))
+}
+
+// failedAndMayHaveChanged reports whether a revision has not succeeded, and may have made one of the changes.
+func (r Release) failedAndMayHaveChanged(i int, input Input) bool {
+	if r.Revisions[i].succeeded() {
+		return false
+	}
+	for source, at := range input.ChangesToDeliver {
+		afterStart := !at.Before(r.Revisions[i].CreatedAt) || r.pruned(at)
+		if source.Kind != v1alpha1.Manual && afterStart && !at.After(r.latestChangeTime(i, input)) {
+			return true
+		}
+	}
+	return false
+}
+
+// latestChangeTime is the latest time that a change by a revision can have.
+func (r Release) latestChangeTime(i int, input Input) time.Time {
+	end := r.Revisions[i].WrittenAt
+	if r.Revisions[i].Pending() {
+		end = end.Add(input.Deadline)
+	}
+	if i+1 < len(r.Revisions) {
+		end = instant.Earliest(end, r.Revisions[i+1].CreatedAt)
+	}
+	return end.Add(time.Second)
+}
+
+// pruned reports whether Helm has deleted a revision that may have run at this time.
+func (r Release) pruned(at time.Time) bool {
+	previous := 0
+	for _, revision := range r.Revisions {
+		if revision.CreatedAt.After(at) {
+			return revision.Number > previous+1
+		}
+		previous = revision.Number
+	}
+	return false
+}
+
+// record returns the answers of a revision. One that cannot be read blocks nothing: it counts as applied, and names no source.
+func (r Release) record(i int) *Record {
+	if record := r.Revisions[i].Record; record != nil && record.ReadError == "" {
+		return record
+	}
+	return &Record{Progress: Applied}
+}
+
+// startedApplying reports whether Helm got as far as the manifests of a revision.
+func (r Release) startedApplying(i int) bool {
+	if progress := r.record(i).Progress; progress != MaybeApplying {
+		return progress != BeforeManifests
+	}
+	start := r.Revisions[i].CreatedAt
+	if i > 0 && r.Revisions[i-1].WrittenAt.Equal(start) { // A write in that second may be from the revision before.
+		start = start.Add(time.Second)
+	}
+	return !instant.Latest(r.WorkloadAppliedAt, r.OthersAppliedAt).Before(start)
+}
+
+// applied reports whether the workload has the template of a revision, and no hook is left that should precede its Pods. A hook that
+// waits for the restart counts too, because Helm would never get further.
+func (r Release) applied(i int) bool {
+	revision, record := r.Revisions[i], r.record(i)
+	hookWaits := record.HookWaitsForRestart && revision.Pending()
+	switch {
+	case revision.succeeded(), record.Progress == Applied, hookWaits:
+		return true
+	case !r.startedApplying(i):
+		return false
+	default:
+		return !r.WorkloadAppliedAt.Before(revision.CreatedAt) || r.keepsTemplate(i)
+	}
+}
+
+// keepsTemplate reports whether a revision has the Pod template that Helm last gave the workload. Helm may then never write it.
+func (r Release) keepsTemplate(i int) bool {
+	for before, revision := range slices.Backward(r.Revisions[:i]) {
+		if revision.succeeded() || !r.WorkloadAppliedAt.Before(revision.CreatedAt) {
+			templates := r.record(before).Templates
+			return templates == nil || templates[r.Workload] == r.record(i).Templates[r.Workload]
+		}
+	}
+	return false
+}
+
+// failedRevisionOf returns the failed revision that has made the change of a source, or nil if there is none or the change has gone out since.
+// A change goes out with the next revision that is applied, unless that one passes it by.
+func (r Release) failedRevisionOf(source deps.Source, input Input) (failed *Revision) {
+	at, object := input.ChangesToDeliver[source], Object{r.Workload.Namespace, string(source.Kind), source.Name}
+	pruned, skipped := r.pruned(at), false
+	for i, revision := range slices.Backward(r.Revisions) {
+		started := !at.Before(revision.CreatedAt)
+		prunedSince := pruned && started
+		if prunedSince || at.After(r.latestChangeTime(i, input)) {
+			break
+		}
+		switch {
+		case !r.applied(i), !started && r.mayStillWrite(i, object, input):
+		case r.skipsSource(i, object):
+			skipped = true
+		case !skipped || revision.succeeded():
+			return nil
+		}
+		if !revision.succeeded() && r.wrote(i, object, at) {
+			if failed = &r.Revisions[i]; started {
+				break
+			}
+		}
+	}
+	return failed
+}
+
+// skipsSource reports whether a revision neither writes a source nor brings new code for it. A rollback leaves what hooks have written,
+// and so does an upgrade with --no-hooks.
+func (r Release) skipsSource(i int, source Object) bool {
+	oldCode := r.record(i).Rollback || r.hasLastSuccessfulTemplate(i)
+	return oldCode && !r.record(i).writes(source)
+}
+
+// hasLastSuccessfulTemplate reports whether a revision has the Pod template of the last one that succeeded.
+func (r Release) hasLastSuccessfulTemplate(i int) bool {
+	template, known := r.record(i).Templates[r.Workload]
+	for before, revision := range slices.Backward(r.Revisions[:i]) {
+		if revision.succeeded() {
+			return known && template == r.record(before).Templates[r.Workload]
+		}
+	}
+	return false
+}
+
+// mayStillWrite reports whether a running revision has a source among its manifests, and nothing proves that Helm has come past it. Helm
+// writes sources before workloads.
+func (r Release) mayStillWrite(i int, source Object, input Input) bool {
+	record := r.record(i)
+	past := record.Progress == Applied || record.HookWaitsForRestart || !r.WorkloadAppliedAt.Before(r.Revisions[i].CreatedAt)
+	return r.running(i, input) && slices.Contains(record.Sources, source) && !past
+}
+
+// wrote reports whether a revision has given a source the content that dates from a time before its end. An earlier date counts if the
+// revision of that time is pruned: a hook that writes the same content again makes no new change.
+func (r Release) wrote(i int, source Object, at time.Time) bool {
+	revision, record := r.Revisions[i], r.record(i)
+	started := !at.Before(revision.CreatedAt)
+	if slices.Contains(record.HookSources, source) {
+		afterStart := started || r.pruned(at)
+		return afterStart && !at.After(revision.WrittenAt.Add(hookTimestampTolerance))
+	}
+	return started && slices.Contains(record.Sources, source) && r.startedApplying(i)
+}
+
+// hasManualRestartSince reports whether a person has asked for the restart since a failure.
+func hasManualRestartSince(changes freshness.Changes, since time.Time) bool {
+	for source, at := range changes {
+		if source.Kind == v1alpha1.Manual && !at.Before(since) {
+			return true
+		}
+	}
+	return false
+}
+
+func (r Release) failedRevisionMessage(source deps.Source, failed *Revision) string {
+	outcome := "failed"
+	if failed.Pending() {
+		outcome = "was never finished"
+	}
+	return fmt.Sprintf("the change to %s %s is part of revision %d of the Helm release %s, which %s; a restart would run the old code "+
+		"with the new settings, so KICK waits; upgrade the release again, restore the %s, or run kubectl kick restart",
+		source.Kind, source.Name, failed.Number, r.ID, outcome, source.Kind)
+}
+
+// checkReadErrors waits a short while for a record that cannot be read, since the fault may pass.
+func (r Release) checkReadErrors(needed []Revision, now time.Time) *Block {
+	for _, revision := range slices.Backward(needed) {
+		if revision.Record == nil || revision.Record.ReadError == "" {
+			continue
+		}
+		if end := revision.Record.ReadErrorSince.Add(readErrorTimeout); now.Before(end) {
+			return &Block{stored.HelmInProgress, fmt.Sprintf(
+				"KICK cannot read the record of revision %d of the Helm release %s: %s; the restart waits for that revision until %s",
+				revision.Number, r.ID, revision.Record.ReadError, end.UTC().Format(time.RFC3339)), instant.Earliest(end, now.Add(RetryAfter))}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,47 @@
+package notify
+
+import (
+	"testing"
+	"time"
+)
+
+func TestRejectedMessagesAreRetriedLast(t *testing.T) {
+	a, b, c := Event{ID: "a"}, Event{ID: "b"}, Event{ID: "c"}
+	denied := OutcomeOfStatus(403, 0)
+	var r Rejections
+	expect := func(events []Event, want string, after time.Duration) {
+		t.Helper()
+		next, at := r.Next(events)
+		if got := events[next].ID; got != want || !at.Equal(noon.Add(after)) && !(after == 0 && at.Before(noon)) {
+			t.Errorf("%s at %s, want %s after %s", got, at, want, after)
+		}
+	}
+	expect([]Event{a, b, c}, "a", 0)
+	r.Add("a", denied, noon)
+	expect([]Event{a, b, c}, "b", time.Second)
+	r.Add("b", denied, noon)
+	expect([]Event{a, b, c}, "c", 2*time.Second) // Perhaps it refuses them all.
+	r.ResetBackoff()
+	expect([]Event{a, b}, "a", time.Second)
+	for range 3 {
+		r.Add("a", denied, noon)
+	}
+	expect([]Event{a, b}, "b", time.Second)
+	expect([]Event{a}, "a", 8*time.Second)
+	expect([]Event{a, c}, "c", time.Second) // However often it has refused a.
+}
+
+func TestOnlyAnInvalidMessageIsDropped(t *testing.T) {
+	for status, want := range map[int]int{422: 5, 403: 0} {
+		var r Rejections
+		given := 0
+		for times := 1; times <= 20 && given == 0; times++ {
+			if r.Add("a", OutcomeOfStatus(status, 0), noon) {
+				given = times
+			}
+		}
+		if given != want {
+			t.Errorf("status %d: given up after %d attempts, want %d", status, given, want)
+		}
+	}
+}

@@ -1,0 +1,37 @@
+package policy
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/foreign"
+)
+
+// Workload is a workload as policies see it. It may share memory with a cache.
+type Workload struct {
+	Namespace string
+	Kind      v1alpha1.WorkloadKind
+	Labels    labels.Set
+	// Annotations are those of the workload itself. PodAnnotations are those of its Pod template.
+	Annotations, PodAnnotations map[string]string
+	Owners                      []metav1.OwnerReference
+}
+
+// Annotated is the workload as other tools see it.
+func (w Workload) Annotated() foreign.WorkloadAnnotations {
+	return foreign.WorkloadAnnotations{Namespace: w.Namespace, Workload: w.Annotations, PodTemplate: w.PodAnnotations}
+}
+
+// Source is a Secret or ConfigMap as policies see it.
+type Source struct {
+	deps.Source
+	// Origin says how the workload comes to the source.
+	Origin      deps.Origin
+	Labels      labels.Set
+	Annotations map[string]string
+	// Controller is the UID of the owner that controls the source, empty for none.
+	Controller types.UID
+}

@@ -1,0 +1,78 @@
+package policy
+
+import (
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+var (
+	sharedSourcesPath    = field.NewPath("spec", "restart", "sharedSources")
+	canaryNamespacesPath = field.NewPath("spec", "restart", "canaryNamespaces")
+)
+
+// parseSharedSources reads the fields about copies. Where one of them is invalid, each namespace keeps its own canaries.
+func (p *Policy) parseSharedSources(restart *v1alpha1.Restart) (errs field.ErrorList) {
+	if len(restart.SharedSources) > 0 && restart.Canary == 0 {
+		return field.ErrorList{field.Forbidden(sharedSourcesPath, "has no effect without canaries; add spec.restart.canary: 1")}
+	}
+	for i, entry := range restart.SharedSources {
+		source, typo := deps.ParseEntry(strings.TrimSpace(entry))
+		if strings.Contains(entry, ",") {
+			typo = "has a comma; write each source as an item of the list, such as [configmap/ca, secret/db]"
+		}
+		if typo != "" {
+			errs = append(errs, field.Invalid(sharedSourcesPath.Index(i), entry, typo))
+		} else {
+			p.SharedSources = append(p.SharedSources, source)
+		}
+	}
+	if restart.CanaryNamespaces == nil {
+		return errs
+	}
+	if len(restart.SharedSources) == 0 {
+		return field.ErrorList{field.Forbidden(canaryNamespacesPath,
+			"applies only to Secrets and ConfigMaps that are copied to several namespaces; list them in spec.restart.sharedSources, such "+
+				"as [configmap/ca-bundle]")}
+	}
+	var invalid field.ErrorList
+	if p.canaryNamespaces, invalid = parseSelector(restart.CanaryNamespaces, canaryNamespacesPath); len(invalid) > 0 {
+		p.SharedSources = nil
+	}
+	return append(errs, invalid...)
+}
+
+// forbidSharedSources keeps the fields about copies out of a KickPolicy. A tenant could use them to test guesses of another namespace's Secret.
+func forbidSharedSources(restart *v1alpha1.Restart) (errs field.ErrorList) {
+	const detail = "applies across namespaces, so it is not allowed in a KickPolicy; move it to a ClusterKickPolicy"
+	if len(restart.SharedSources) > 0 {
+		errs = append(errs, field.Forbidden(sharedSourcesPath, detail))
+	}
+	if restart.CanaryNamespaces != nil {
+		errs = append(errs, field.Forbidden(canaryNamespacesPath, detail))
+	}
+	return errs
+}
+
+// SharesSource reports whether the copies of a source have their canaries in common.
+func (p Policy) SharesSource(source deps.Source) bool {
+	return slices.Contains(p.SharedSources, source)
+}
+
+// HasCanaryNamespaces reports whether the policy says which namespaces supply the canaries of its shared sources.
+func (p Policy) HasCanaryNamespaces() bool { return p.canaryNamespaces != nil }
+
+// IsCanaryNamespace reports whether the canaries of shared sources may come from a namespace with these labels.
+func (p Policy) IsCanaryNamespace(namespace labels.Labels) bool {
+	return p.canaryNamespaces == nil || p.canaryNamespaces.Matches(namespace)
+}
+
+// SharesSources reports whether any policy has sharedSources.
+func (s Effective) SharesSources() bool {
+	return s.any(func(p Policy) bool { return len(p.SharedSources) > 0 })
+}

@@ -1,0 +1,70 @@
+package request
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// lastRestart is the later of the restart on record and the stamp on the template. A stamp may be older than its restart.
+func (r restart) lastRestart() (last gate.LastRestart) {
+	switch record := r.Restart; {
+	case record == nil:
+	case r.Stamp.Unwritten(): // The restart before it has a streak that is lower by at most one.
+		last.BackoffLevel = max(0, record.Streak-1)
+	case r.Stamp == assess.NoStamp: // The request ended without a restart.
+		last.BackoffLevel = record.Streak
+	default:
+		last = gate.LastRestart{At: instant.LatestNotInFuture(r.now, stored.StampTime(record.Stamp), record.StartedAt.Time), BackoffLevel: record.Streak}
+	}
+	last.At = instant.Latest(last.At, instant.LatestNotInFuture(r.now, stored.StampTime(r.facts.Stamp)))
+	return last
+}
+
+// backoffLevel returns the streak of the restart, and who causes it. A restart that repeats the one on record inherits both.
+func (r restart) backoffLevel() (level int32, writers string) {
+	repeats := r.Restart != nil && len(r.UncoveredChanges) == 0
+	switch flapping := r.flappingSources(); {
+	case r.Stamp.Unwritten(), repeats:
+		return r.Restart.Streak, r.Restart.StreakWriters
+	case len(flapping) == 0, r.lastRestart().At.IsZero():
+		return 0, ""
+	default:
+		return min(r.lastRestart().BackoffLevel, gate.MaxBackoffLevel-1) + 1, words.Truncate(gate.DescribeWriters(r.facts.Writers, flapping), maxMessage)
+	}
+}
+
+// flappingSources returns the sources of the restart that have not paused for the minimum interval since the change that the Pods have. Only the
+// source's own changes count, and not the times of restarts. So no earlier wait can make a slower source look fast.
+func (r restart) flappingSources() []deps.Source {
+	interval, covered := r.facts.Policy.MinInterval(), stored.Coverage(r.Restart).Changes
+	return slices.DeleteFunc(r.ChangesToDeliver.NewestFirst(), func(source deps.Source) bool {
+		changes := r.facts.LastChanges[source]
+		if len(changes) == 0 { // The ledger has no record of a class or a manual restart.
+			changes = []time.Time{r.ChangesToDeliver[source], covered[source]}
+		}
+		// The ledger has only the last few changes. The first one is no older than the opening of the request.
+		if openedLate := r.openedAt().Sub(covered[source]) >= interval; openedLate {
+			return true
+		}
+		changedSince := r.ChangesToDeliver[source].After(covered[source])
+		return !changedSince || hasGap(changes, covered[source], r.now, interval)
+	})
+}
+
+// hasGap reports whether changes, newest first, leave a gap of some length between two instants.
+func hasGap(changes []time.Time, from, to time.Time, length time.Duration) bool {
+	for _, at := range changes {
+		if to.After(from) && to.Sub(at) >= length {
+			return true
+		}
+		to = at
+	}
+	return false
+}

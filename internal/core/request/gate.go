@@ -1,0 +1,151 @@
+package request
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/disruption"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/history"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// maxRecheckInterval bounds the wait for an instant, because the clock may be set meanwhile.
+const maxRecheckInterval = time.Minute
+
+// gateInput is what the gate looks at.
+func (r restart) gateInput() gate.Input {
+	facts, collected := r.facts, r.UncoveredChanges
+	if r.Stamp == assess.NoStamp { // A request that ended without a restart has not waited for the changes that it covers.
+		collected = collected.Merge(r.ChangesToDeliver)
+	}
+	input := gate.Input{
+		Namespace: facts.Namespace, Scope: r.effective, Now: r.now,
+		LatestChangeAt: collected.Latest(), RequestedAt: r.openedAt(), LastRestart: r.lastRestart(), Writers: facts.Writers,
+		Manual: r.Manual != nil, Override: r.override, ClusterOverride: r.override && r.Manual.ClusterOverride, Stale: len(r.ChangesToDeliver) > 0,
+		MissingSources: facts.Missing, ConcurrencyMessage: facts.Concurrency.LimitReached, Owners: facts.Owners, HelmRelease: facts.Release,
+	}
+	input.ChangesToDeliver, input.History, input.Urgent, input.Reverts = r.ChangesToDeliver, r.pastRestarts(), r.Urgent, r.reverts()
+	if len(r.flappingSources()) < len(r.ChangesToDeliver) { // The longer interval is not for the changes of other sources.
+		input.LastRestart.BackoffLevel = 0
+	}
+	input.Eviction, input.RestartsByEviction, input.HasBudget = facts.Eviction, r.Rollout.RestartsByEviction, len(facts.Budgets.Matching) > 0
+	input.ArgoRelease = r.argoRelease()
+	input.Canaries = facts.Peers.Assign(r.canaryInput())
+	if input.Canaries.CopiesForbidden {
+		input.ReportedGate = r.before.Gate
+	}
+	if facts.Budgets.PodsListed {
+		input.BudgetMessage = disruption.Check(facts.Budgets.Matching, r.Rollout, r.ChangesToDeliver.NewestFirst())
+	}
+	if r.RenewsCertificate {
+		input.CertificateExpiresAt = r.Certificate.EndsAt.Time
+	}
+	return input
+}
+
+// pastRestarts is the history after this decision. The last restart may have ended only now, with its new Pods stale already.
+func (r restart) pastRestarts() []v1alpha1.RestartRecord {
+	past := r.before.History
+	running := len(past) > 0 && past[0].Result == ""
+	rolledOut := r.Stamp == assess.OnTemplate && r.Rollout.Complete
+	if !running || !rolledOut {
+		return past
+	}
+	past = slices.Clone(past)
+	past[0].Result, past[0].EndedAt = v1alpha1.ReasonSucceeded, new(metav1.NewMicroTime(r.now))
+	return past
+}
+
+// canaryInput is what the restart brings to the trials of its changes.
+func (r restart) canaryInput() canary.Input {
+	effective := r.facts.Policy
+	if r.afterOverride.Canaries() > 0 {
+		effective = r.afterOverride
+	}
+	return canary.Input{
+		Scope: effective, ChangesToDeliver: r.ChangesToDeliver, Available: r.Rollout.Available, OverrideUnchecked: r.settings.OverrideUnchecked, Now: r.now,
+	}
+}
+
+// gateBypasses says by which exceptions a restart bypasses the gate, for its record.
+func (r restart) gateBypasses() (bypasses history.GateBypasses) {
+	if names := r.gateInput().BypassedForExpiry(); len(names) > 0 {
+		bypasses.Expiry = &v1alpha1.ExpiryPassage{Policies: names, Certificate: *r.Certificate.DeepCopy()}
+	}
+	bypasses.Proceeded = r.facts.Peers.Bypasses(r.canaryInput())
+	return bypasses
+}
+
+// concurrencyClaim is what the restart counts against. An urgent restart keeps a slot free, but not through a long quiet period.
+func (r restart) concurrencyClaim(recheckAt time.Time) gate.ConcurrencyClaim {
+	claim := gate.NewConcurrencyClaim(r.facts.Namespace, r.facts.Policy, r.facts.Budgets.Matching, !r.afterOverride.RespectsBudgets())
+	claim.Urgent = r.Urgent && recheckAt.Before(r.now.Add(maxRecheckInterval))
+	return claim
+}
+
+// openedAt is when the request was opened.
+func (r restart) openedAt() time.Time { return cmp.Or(r.OpenSince, r.now) }
+
+// emergencyAdvice names the command that bypasses the freeze behind a block. It is empty if the block has another cause, and if the
+// restart has that override already.
+func (r restart) emergencyAdvice(block *gate.Block) string {
+	freeze := r.effective.FreezeAt(r.now)
+	byFreeze := slices.Contains([]stored.Wait{stored.PolicySuspended, stored.OutsideSchedule, stored.NeverOpens}, block.Wait)
+	if freeze == nil || !byFreeze || r.settings.OverrideUnchecked {
+		return ""
+	}
+	if r.override && !freeze.Suspended {
+		return ""
+	}
+	return freeze.EmergencyHint(r.emergencyTarget() + " -n " + r.facts.Namespace)
+}
+
+// emergencyTarget is the source that most likely has leaked: the Secret that changed last. Otherwise it is a ConfigMap, or the workload.
+func (r restart) emergencyTarget() string {
+	for _, kind := range []v1alpha1.SourceKind{v1alpha1.Secret, v1alpha1.ConfigMap} {
+		for _, source := range r.ChangesToDeliver.NewestFirst() {
+			if source.Kind == kind {
+				return source.AnnotationEntry()
+			}
+		}
+	}
+	return r.facts.Target
+}
+
+// waitAtGate waits at the gate.
+func (r restart) waitAtGate(block *gate.Block, input gate.Input) Step {
+	message := block.Message
+	overrideIgnored := r.requestsOverride() && !r.override
+	if block.Overridable && overrideIgnored {
+		message += "; spec.manual.override is ignored, because KICK runs without the webhook that checks the permission to override"
+	}
+	if block.ForCertificate {
+		message += r.certificateMessage() + ", so schedule.expiry lets the restart bypass the schedule at " + block.OpensAt
+	}
+	if advice := r.emergencyAdvice(block); advice != "" {
+		message += "; " + advice
+	}
+	step := Step{Status: r.status(block.Phase, block.Reason, message), RecheckAt: block.RecheckAt}
+	step.Status.Gate = &v1alpha1.Gate{
+		Reason: block.Reason, Message: words.Truncate(message, maxMessage), RequeueAt: block.OpensAt, EndsAt: block.EndsAt,
+		Policies: block.Policies, Canary: block.Canary, CanaryUID: block.CanaryUID, Overridable: block.Overridable,
+	}
+	if _, waits := stored.CanaryWait(step.Status.Gate); waits {
+		step.AwaitedCanaries = input.Canaries.WaitsFor
+	}
+	if latest := r.now.Add(maxRecheckInterval); block.Phase == v1alpha1.PhaseWaitingForGate && step.RecheckAt.After(latest) {
+		step.RecheckAt = latest
+	}
+	if block.ForCertificate {
+		return step
+	}
+	return r.withCertificateWarning(step)
+}

@@ -1,0 +1,157 @@
+package rollout
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/internal/core/instant"
+)
+
+// PodSummary is what the Pods of a workload and their nodes tell about a rollout that is not complete.
+type PodSummary struct {
+	// ProgressedAt is the last time at which an existing Pod was created, or became ready with the present template.
+	ProgressedAt time.Time
+	// Ready is the number of ready Pods of the present template. The status of the workload hides them behind old Pods that are not ready.
+	Ready int32
+	// GracePeriodEnd is the latest end of a grace period among the old Pods, zero for none.
+	GracePeriodEnd time.Time
+	// NotReadyNodes are the nodes that are not ready and keep the rollout from being complete, in order.
+	NotReadyNodes []string
+	// OtherPodsMissing is true where Pods are missing for other reasons, too.
+	OtherPodsMissing bool
+	// Unready are the Pods of the present template that are not ready. Old is true if a Pod of another template has to be replaced yet.
+	Unready    []UnreadyPod
+	HasOldPods bool
+	// NodesForbidden says why nodes could not be looked at, empty if they were.
+	NodesForbidden string
+}
+
+// UnreadyPod is a Pod that is not ready.
+type UnreadyPod struct{ Pod, Identity string }
+
+// BlockedOnlyByNodes reports whether the rollout would be complete if all nodes were ready.
+func (s *PodSummary) BlockedOnlyByNodes() bool {
+	return len(s.NotReadyNodes) > 0 && !s.OtherPodsMissing
+}
+
+// SummarizePods finds the cause of an incomplete rollout among all Pods of the workload. The nodes in down are not ready.
+func (s State) SummarizePods(pods []corev1.Pod, current *Revision, notReadyNodes map[string]bool) PodSummary {
+	var found PodSummary
+	keysOnNotReadyNodes := map[string]bool{}
+	for i := range pods {
+		pod := &pods[i]
+		found.ProgressedAt = instant.Latest(found.ProgressedAt, pod.CreationTimestamp.Time)
+		if hasRevision(pod, current) && IsPodReady(pod) {
+			found.Ready++
+			found.ProgressedAt = instant.Latest(found.ProgressedAt, PodCondition(pod, corev1.PodReady).LastTransitionTime.Time)
+		}
+		if pod.DeletionTimestamp != nil && !hasRevision(pod, current) {
+			found.GracePeriodEnd = instant.Latest(found.GracePeriodEnd, pod.DeletionTimestamp.Time)
+		}
+		found.addPod(pod, current)
+		switch key := replicaKey(pod); {
+		case key == "" || IsPodReady(pod) && hasRevision(pod, current):
+		case notReadyNodes[pod.Spec.NodeName]:
+			keysOnNotReadyNodes[key] = true
+			found.NotReadyNodes = append(found.NotReadyNodes, pod.Spec.NodeName)
+		default:
+			found.OtherPodsMissing = true
+		}
+	}
+	slices.Sort(found.NotReadyNodes)
+	found.NotReadyNodes = slices.Compact(found.NotReadyNodes)
+	found.OtherPodsMissing = found.OtherPodsMissing || int(s.Missing) > len(keysOnNotReadyNodes)
+	return found
+}
+
+// addPod sorts a Pod that stays into the old and the unready ones.
+func (s *PodSummary) addPod(pod *corev1.Pod, current *Revision) {
+	switch {
+	case replicaKey(pod) == "" || pod.DeletionTimestamp != nil:
+	case !hasRevision(pod, current):
+		s.HasOldPods = true
+	case !IsPodReady(pod):
+		s.Unready = append(s.Unready, UnreadyPod{Pod: pod.Name, Identity: StableIdentity(pod)})
+	}
+}
+
+// StableIdentity names what a Pod shares with its replacement: its node in a DaemonSet, and its name in a StatefulSet. It is empty for the
+// Pod of a ReplicaSet.
+func StableIdentity(pod *corev1.Pod) string {
+	switch controller := metav1.GetControllerOfNoCopy(pod); {
+	case controller == nil || controller.Kind == "ReplicaSet":
+		return ""
+	case controller.Kind != "DaemonSet":
+		return pod.Name
+	default:
+		return cmp.Or(pod.Spec.NodeName, targetNode(pod.Spec.Affinity))
+	}
+}
+
+// targetNode is the node for which the DaemonSet controller has made a Pod.
+func targetNode(affinity *corev1.Affinity) string {
+	if affinity == nil || affinity.NodeAffinity == nil || affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution == nil {
+		return ""
+	}
+	for _, term := range affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms {
+		for _, field := range term.MatchFields {
+			if field.Key == metav1.ObjectNameField && len(field.Values) == 1 {
+				return field.Values[0]
+			}
+		}
+	}
+	return ""
+}
+
+// NodesWithUnreadyPods returns the nodes with a Pod that is not ready. These nodes may hold up a rollout.
+func NodesWithUnreadyPods(pods []corev1.Pod) []string {
+	var nodes []string
+	for i := range pods {
+		if pod := &pods[i]; pod.Spec.NodeName != "" && replicaKey(pod) != "" && !IsPodReady(pod) {
+			nodes = append(nodes, pod.Spec.NodeName)
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
+// replicaKey names the place that a Pod occupies: its node in a DaemonSet, and otherwise its name. A ReplicaSet replaces a finished or
+// terminating Pod at once, so that Pod occupies no place.
+func replicaKey(pod *corev1.Pod) string {
+	controller := metav1.GetControllerOfNoCopy(pod)
+	replaceable := IsPodFinished(pod) || pod.DeletionTimestamp != nil
+	switch {
+	case controller != nil && controller.Kind == "DaemonSet":
+		return "on " + pod.Spec.NodeName
+	case controller != nil && controller.Kind == "ReplicaSet" && replaceable:
+		return ""
+	default:
+		return pod.Name
+	}
+}
+
+// IsPodReady reports whether a Pod is ready and stays.
+func IsPodReady(pod *corev1.Pod) bool {
+	return pod.DeletionTimestamp == nil && PodCondition(pod, corev1.PodReady).Status == corev1.ConditionTrue
+}
+
+// IsPodFinished reports whether a Pod has ended for good.
+func IsPodFinished(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+}
+
+// PodCondition returns a condition of a Pod, the zero value for none.
+func PodCondition(pod *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {
+	for _, condition := range pod.Status.Conditions {
+		if condition.Type == kind {
+			return condition
+		}
+	}
+	return corev1.PodCondition{}
+}
+
+func hasRevision(pod *corev1.Pod, revision *Revision) bool { return revision.Has(OriginOf(pod)) }

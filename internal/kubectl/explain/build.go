@@ -1,0 +1,372 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+// Input is the material of a report. Its facts should include the live workload, its revision, its Pods and the concurrency limits.
+type Input struct {
+	Namespace string
+	Kind      v1alpha1.WorkloadKind
+	Name      string
+	Now       time.Time
+	Settings  request.Settings
+	// Request of the workload, nil for none.
+	Request *v1alpha1.KickRequest
+	Facts   assess.Facts
+	// SourceStates holds the sources that need an explanation. All others count.
+	SourceStates map[deps.Source]SourceState
+	// ForbiddenReads lists what the plugin could not read.
+	ForbiddenReads []string
+	// ForbiddenPolicyReads holds the entries of Unseen about policies, empty if the user may read them all.
+	ForbiddenPolicyReads []string
+	// Warnings name the annotations of the workload that have no effect.
+	Warnings []string
+	// LedgerForbidden is true if the change times could not be read at all, so that nothing can be decided.
+	LedgerForbidden bool
+	// PodsForbidden is true if the user may not list the Pods or revisions of the workload, so that nothing can be checked.
+	PodsForbidden bool
+	// SourceForbidden is true if the user may not read some source. It is then unknown whether the source exists and KICK has read it.
+	SourceForbidden bool
+}
+
+// Status is that of the request, nil without one.
+func (in Input) Status() *v1alpha1.KickRequestStatus {
+	if in.Request == nil {
+		return nil
+	}
+	return &in.Request.Status
+}
+
+// ForbiddenPolicyMessage says what is known of a workload that none of the readable policies selects.
+func (in Input) ForbiddenPolicyMessage() string {
+	if in.Request != nil && in.Request.Status.Ready().Reason != v1alpha1.ReasonNotManaged {
+		return "the KickRequest shows that KICK manages the workload, through a policy that you cannot read"
+	}
+	return "a policy that you cannot read may select the workload"
+}
+
+// ExcludedSources lists the sources of the workload whose changes do not count.
+func (in Input) ExcludedSources() (sources []deps.Source) {
+	for _, reference := range in.Facts.References {
+		if status := in.SourceStates[reference.Source].Status; status == Ignored || status == NotCovered {
+			sources = append(sources, reference.Source)
+		}
+	}
+	return sources
+}
+
+// SourceState is the standing of a source with its reason.
+type SourceState struct {
+	Status SourceStatus
+	Detail string
+	// GeneratedBy names the owner of the workload that controls the source, if any.
+	GeneratedBy string
+}
+
+const notSelected = "no KickPolicy or ClusterKickPolicy selects this workload"
+
+// Of makes the report.
+func Of(in Input) Report {
+	r := detailsOf(in)
+	r.Answer = answerOf(in, r)
+	return r
+}
+
+func detailsOf(in Input) Report {
+	r := Report{
+		Namespace: in.Namespace, Workload: strings.ToLower(string(in.Kind)) + "/" + in.Name, Now: in.Now, ForbiddenReads: in.ForbiddenReads,
+		Policies: in.Facts.Policy.Names(), PolicyMode: PolicyModeOf(in.Facts.Policy),
+		Rollout: rolloutOf(in.Facts.Rollout.ForRevision(in.Facts.Revision)),
+		Sources: sourcesOf(in), Warnings: in.Warnings,
+	}
+	if !in.Facts.Policy.Managed() {
+		r.Policies = nil
+	}
+	if in.Request != nil {
+		r.Request, r.History = requestOf(in.Request), in.Request.Status.History
+	}
+	if r.PoliciesForbidden = len(in.ForbiddenPolicyReads) > 0; r.PoliciesForbidden && !in.Facts.Policy.Managed() {
+		r.Result, r.Decision = Result{Outcome: Undecided, Text: in.ForbiddenPolicyMessage()}, unknownDecision(in)
+		return r
+	}
+	if !in.Facts.Policy.Managed() && in.Request == nil {
+		r.Result = Result{Outcome: Undecided, Text: notSelected}
+		r.Decision = Decision{Action: ActionNothing, Message: notSelected}
+		return r
+	}
+	explanation := request.Explain(in.Status(), in.Facts, in.Settings, in.Now)
+	if latest := explanation.Changes.Latest(); !latest.IsZero() {
+		r.LatestChange = &latest
+	}
+	r.Gate = gateChecksOf(in, explanation)
+	r.emergencyAdvice = explanation.EmergencyAdvice
+	if unknown := in.cannotCheckReason(); unknown != "" && !explanation.TemplateUsedElsewhere {
+		r.Evidence, r.Result = unchecked(explanation.Changes), Result{Outcome: Undecided, Text: unknown}
+		r.Decision = unknownDecision(in)
+		return r
+	}
+	r.Evidence, r.Result, r.OnlyFirstReadChanges = evidenceOf(explanation.ChangeResults), explanation.Result(in.ExcludedSources()), explanation.OnlyFirstReadChanges()
+	for _, source := range slices.Concat(explanation.PodOnlySources, explanation.ServiceAccountSources) {
+		detail := "not in the Pod template; to follow it, annotate the workload with " + deps.ExtraSources + ": " + extraSourcesValue(in, source)
+		standard := assess.IsServiceAccountSource(source)
+		r.Sources = append(r.Sources, Source{Name: source.String(), Status: NotCovered, Detail: detail, OfServiceAccount: standard})
+	}
+	r.assumed = len(explanation.Assumed) > 0 || len(explanation.Changes) == 0
+	r.Decision = decisionOf(in, explanation)
+	if r.Result.Outcome == assess.OutcomeFresh && in.mayFollowMore() {
+		r.Result = Result{Outcome: Undecided, Text: "the Pods have the changes that your policies follow, " +
+			"but a policy that you cannot read may follow other changes"}
+		if r.Decision.Action == ActionNothing {
+			r.Decision = unknownDecision(in)
+		}
+	}
+	return r
+}
+
+// mayFollowMore reports whether a policy that the user may not read could follow a change that the readable policies leave out.
+func (in Input) mayFollowMore() bool {
+	open := in.Request != nil && !in.Request.Status.Phase.Terminal()
+	uncovered := slices.ContainsFunc(in.ExcludedSources(), func(source deps.Source) bool { return in.SourceStates[source].Status == NotCovered })
+	hinted := open || uncovered
+	return len(in.ForbiddenPolicyReads) > 0 && hinted
+}
+
+// cannotCheckReason says why the Pods cannot be checked with the user's permissions, empty if they can.
+func (in Input) cannotCheckReason() string {
+	switch {
+	case in.LedgerForbidden:
+		return "you cannot read KICK's ledger, which records when Secrets and ConfigMaps changed"
+	case in.PodsForbidden:
+		return "you cannot list the Pods or the revisions of the workload"
+	default:
+		return ""
+	}
+}
+
+// PolicyModeOf says whether the policies in scope are Acting, DryRun or Suspended. It is empty for an unmanaged workload.
+func PolicyModeOf(effective policy.Effective) string {
+	switch {
+	case !effective.Managed():
+		return ""
+	case effective.Suspended():
+		return "Suspended"
+	case effective.DryRun():
+		return "DryRun"
+	default:
+		return "Acting"
+	}
+}
+
+func requestOf(object *v1alpha1.KickRequest) *Request {
+	phase, ready := cmp.Or(object.Status.Phase, v1alpha1.PhasePending), object.Status.Ready()
+	return &Request{Name: object.Name, Phase: string(phase), Reason: ready.Reason, Message: ready.Message}
+}
+
+func rolloutOf(state rollout.State) string {
+	switch {
+	case state.Paused:
+		return "paused"
+	case state.Complete && state.Partitioned:
+		return "complete, except for Pods that a partition keeps on an older template"
+	case state.Complete:
+		return "complete"
+	case state.Failed:
+		return "failed: " + state.Message
+	default:
+		return "in progress: " + state.Message
+	}
+}
+
+func sourcesOf(in Input) []Source {
+	var sources []Source
+	for _, reference := range in.Facts.References {
+		source := Source{
+			Name: reference.String(), Status: Followed, ReadBy: readBy(reference), Writers: in.Facts.Writers[reference.Source],
+		}
+		if state, found := in.SourceStates[reference.Source]; found {
+			source.Status, source.Detail, source.GeneratedBy = state.Status, state.Detail, state.GeneratedBy
+		}
+		if at, known := in.Facts.Changes[reference.Source]; known {
+			source.ChangedAt = &at
+		}
+		source.Keys = slices.Sorted(maps.Keys(in.Facts.Keys[reference.Source]))
+		sources = append(sources, source)
+	}
+	if manual := in.Facts.Manual; manual != nil {
+		at := manual.RequestedAt.Time
+		detail := cmp.Or(manual.Reason, "no reason given")
+		if manual.Override {
+			detail += "; with --override"
+		}
+		if len(manual.OverrideSuspend) > 0 {
+			detail += " --override-suspend"
+		}
+		sources = append(sources, Source{
+			Name: "Manual/" + manual.RequestedBy, Status: Followed, ChangedAt: &at, Detail: detail, ReadBy: []string{"every container"},
+		})
+	}
+	return sources
+}
+
+func readBy(reference deps.Reference) []string {
+	var readers []string
+	for _, reader := range reference.Readers {
+		readers = append(readers, cmp.Or(reader.Container, "every container")+" ("+channels[reader.Channel]+")")
+	}
+	return readers
+}
+
+var channels = map[deps.Channel]string{deps.Environment: "env", deps.Volume: "volume", deps.Unspecified: "annotation"}
+
+// extraSourcesValue is the value of the annotation that declares one more source.
+func extraSourcesValue(in Input, source deps.Source) string {
+	var entries []string
+	for _, reference := range in.Facts.References {
+		if reference.Origin == deps.Declared {
+			entries = append(entries, reference.AnnotationEntry())
+		}
+	}
+	return strings.Join(append(entries, source.AnnotationEntry()), ", ")
+}
+
+func evidenceOf(lines freshness.ChangeResults) []Evidence {
+	var evidence []Evidence
+	for _, line := range lines {
+		evidence = append(evidence, Evidence{
+			Source: line.String(), ChangedAt: line.ChangedAt, Proof: line.Proof, Text: proofText(line), Lines: podLines(line),
+		})
+	}
+	return evidence
+}
+
+func unchecked(changes freshness.Changes) (evidence []Evidence) {
+	for _, source := range changes.NewestFirst() {
+		evidence = append(evidence, Evidence{
+			Source: source.String(), ChangedAt: changes[source], Proof: freshness.Unproven, Text: "not checked",
+		})
+	}
+	return evidence
+}
+
+func proofText(line *freshness.ChangeResult) string {
+	switch line.Proof {
+	case freshness.ByRestart:
+		return "up to date, because KICK's last restart covers the changes up to " + formatTime(line.CoveredUntil)
+	case freshness.ByRevision:
+		return "up to date, because all Pods belong to a revision that was created at " + formatTime(line.CoveredUntil)
+	case freshness.ByEviction:
+		return "up to date, because no Pod is older than spec.restartAt, " + formatTime(line.CoveredUntil)
+	case freshness.ByTrust:
+		return "assumed up to date, because the policies set adoption: Trust and KICK has not seen the content change"
+	case freshness.ByPods:
+		if line.Kind == v1alpha1.SecretProviderClass {
+			return "up to date, because no Pod's status shows a rotation since its containers started"
+		}
+		if len(line.Pods) == 0 {
+			return "not used by any Pod"
+		}
+		return "up to date"
+	default:
+		return "stale"
+	}
+}
+
+var podReasonText = map[freshness.PodReason]string{
+	freshness.ScheduledBeforeChange: "before the change",
+	freshness.ScheduledAfterChange:  "not before the change",
+	freshness.WaitedForSource:       "and could not start without this content",
+	freshness.ChangeReverted:        "with the same content as now, and has kept running since before the reverted change",
+}
+
+func podLines(line *freshness.ChangeResult) []string {
+	if line.Proof != freshness.ByPods && line.Proof != freshness.Unproven {
+		return nil
+	}
+	var lines []string
+	for _, podResult := range line.Pods {
+		did, at := "was scheduled", podResult.ScheduledAt
+		if line.Kind == v1alpha1.Manual {
+			did, at = "was created", podResult.CreatedAt
+		}
+		text := fmt.Sprintf("Pod %s %s at %s, %s", podResult.Name, did, at.UTC().Format(time.RFC3339), podReasonText[podResult.Reason])
+		if podResult.Reason == freshness.Unscheduled {
+			text = fmt.Sprintf("Pod %s is not scheduled yet, so it will read the current content", podResult.Name)
+		}
+		lines = append(lines, text)
+	}
+	return lines
+}
+
+func decisionOf(in Input, explanation request.Explanation) Decision {
+	if explanation.TemplateUsedElsewhere && explanation.Situation != assess.OwnPodsStale {
+		return Decision{Action: ActionNothing, Reason: v1alpha1.ReasonTemplateOnly, Message: explanation.Message()}
+	}
+	if in.Request == nil && explanation.Situation == assess.NothingToDo {
+		return withoutRequest(in)
+	}
+	step := explanation.Step
+	if step.Need != assess.NeedNothing {
+		return unknownDecision(in)
+	}
+	ready := step.Status.Ready()
+	decision := Decision{Action: ActionWait, Phase: string(step.Status.Phase), Reason: ready.Reason, Message: ready.Message}
+	switch {
+	case step.Stamp != "" && in.SourceForbidden:
+		return Decision{Action: ActionUnknown, Message: "you cannot check whether all required Secrets and ConfigMaps exist"}
+	case step.Stamp != "" && len(in.ForbiddenPolicyReads) > 0:
+		return Decision{Action: ActionUnknown, Message: "a policy that you cannot read may block the restart"}
+	case step.Stamp != "":
+		decision.Action = ActionRestart
+	case in.Facts.UnreadMessage() != "" && provisional(step.Status.Phase, decision.Reason):
+		return Decision{Action: ActionWait, Message: in.Facts.UnreadMessage()}
+	case step.Status.Phase.Terminal():
+		decision.Action = ActionNothing
+	case slices.Contains([]string{v1alpha1.ReasonRollingOut, v1alpha1.ReasonPodsCrashing, v1alpha1.ReasonSoaking}, decision.Reason):
+		decision.Action = ActionFollow
+	}
+	if !step.RecheckAt.IsZero() && decision.Action != ActionNothing {
+		decision.RecheckAt = &step.RecheckAt
+	}
+	return decision
+}
+
+func unknownDecision(in Input) Decision {
+	missing := "objects that you cannot read"
+	if in.LedgerForbidden {
+		missing = "the ledger, which you cannot read"
+	}
+	return Decision{Action: ActionUnknown, Message: "KICK's next step depends on " + missing}
+}
+
+// withoutRequest is the decision for a workload that needs no request.
+func withoutRequest(in Input) Decision {
+	switch {
+	case in.Facts.UnreadMessage() != "":
+		return Decision{Action: ActionWait, Message: in.Facts.UnreadMessage()}
+	case !in.Facts.Rollout.Complete:
+		return Decision{Action: ActionNothing, Message: "KICK checks the Pods when the rollout is complete, or after the next change"}
+	default:
+		return Decision{Action: ActionNothing, Message: "no restart is needed until the next change"}
+	}
+}
+
+// provisional reports whether reading a source may change this state: the request may reopen, or a missing key may appear.
+func provisional(phase v1alpha1.Phase, reason string) bool {
+	return phase.Terminal() || reason == v1alpha1.ReasonMissingSource
+}
+
+func formatTime(at time.Time) string { return at.UTC().Format("2006-01-02T15:04:05.999999Z07:00") }

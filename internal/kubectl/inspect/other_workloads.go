@@ -1,0 +1,85 @@
+package inspect
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+)
+
+// readOtherWorkloads gathers the facts that depend on other workloads: limits and canaries.
+func (r *factReader) readOtherWorkloads(ctx context.Context, g *facts.Gathering) error {
+	others, err := r.otherRequests(ctx)
+	if err != nil {
+		return err
+	}
+	usage := &gate.Usage{}
+	for key, other := range others {
+		if key != r.target.Key && stored.Restarting(&other.Status) {
+			usage.Add(claimOf(ctx, g, key))
+		}
+	}
+	overrides := r.request != nil && stored.ManualRestartPending(r.request) && r.request.Spec.Manual.Override && !r.installed.WithoutWebhooks()
+	afterOverride := g.Facts.Policy.AfterOverride(overrides, overrides && r.request.Spec.Manual.ClusterOverride)
+	claim := gate.NewConcurrencyClaim(r.target.Key.Namespace, g.Facts.Policy, g.Facts.Budgets.Matching, !afterOverride.RespectsBudgets())
+	g.Facts.Concurrency = assess.Concurrency{Checked: true, LimitReached: usage.LimitMessage(claim, r.installed.MaxConcurrent())}
+	if g.Facts.Policy.Canaries() == 0 {
+		return nil
+	}
+	err = g.ReadPeers(ctx, func(_ context.Context, key workload.Key) (*v1alpha1.KickRequest, error) { return others[key], nil })
+	if apierrors.IsForbidden(err) {
+		r.note("the other workloads that use the sources, including the canaries: %s", reasonOf(err))
+		g.Facts.Peers, err = &canary.Peers{}, nil
+	}
+	return err
+}
+
+// otherRequests returns the requests that the user may see. A preview looks at many workloads, and lists them once.
+func (r *factReader) otherRequests(ctx context.Context) (map[workload.Key]*v1alpha1.KickRequest, error) {
+	if r.previewRequests != nil {
+		return r.previewRequests, nil
+	}
+	var list v1alpha1.KickRequestList
+	err := r.cluster.Client.List(ctx, &list)
+	if apierrors.IsForbidden(err) {
+		r.note("restarts in other namespaces: you may not list kickrequests there, so concurrency limits only count this namespace")
+		err = r.cluster.Client.List(ctx, &list, client.InNamespace(r.target.Key.Namespace))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("count the restarts: %w", err)
+	}
+	requests := map[workload.Key]*v1alpha1.KickRequest{}
+	for i := range list.Items {
+		requests[connection.TargetOf(&list.Items[i])] = &list.Items[i]
+	}
+	if r.isPreview() {
+		r.previewRequests = requests
+	}
+	return requests, nil
+}
+
+// claimOf returns what the restart of another workload counts against. A workload that cannot be read, or that can share no other
+// limit, counts against the cluster's limit alone.
+func claimOf(ctx context.Context, g *facts.Gathering, key workload.Key) gate.ConcurrencyClaim {
+	spans := slices.ContainsFunc(g.Facts.Policy.Policies, func(p policy.Policy) bool { return p.Cluster && p.MaxConcurrent > 0 })
+	if spans || key.Namespace == g.Workload.Key.Namespace {
+		if w, _ := g.Resolver.Workloads.GetLive(ctx, key); w != nil {
+			if claim, err := g.Resolver.ConcurrencyClaimOf(ctx, w); err == nil {
+				return claim
+			}
+		}
+	}
+	return gate.ConcurrencyClaim{Namespace: key.Namespace}
+}

@@ -1,0 +1,77 @@
+package inspect
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/webhooks/registration"
+)
+
+// ErrNoResponse means that KICK was asked and may answer later.
+var ErrNoResponse = errors.New("KICK does not answer")
+
+// ReadStates says how far KICK has read the sources of a workload, and whether KICK runs. It asks KICK if the user may not look.
+func (i *Inspector) ReadStates(ctx context.Context, target *workload.Workload) (readStates []facts.SourceReadState, runs bool, err error) {
+	if i.ledger != nil && i.installed != nil {
+		resolver := NewResolver(i.cluster, i.installed)
+		resolver.Records, resolver.Sources = i.ledger, i.sources.Of(ctx, target.Key.Namespace, target.References())
+		readStates, err = resolver.ReadStates(ctx, target)
+		if !apierrors.IsForbidden(err) && len(ForbiddenPolicyReads(resolver)) == 0 { // An unseen policy may follow further sources.
+			return readStates, i.installed.Ready(), err
+		}
+	}
+	readStates, err = QueryReadStates(ctx, i.cluster.Client, target)
+	return readStates, err == nil, err
+}
+
+// QueryReadStates asks KICK's webhook, in a dry run of the workload's request.
+func QueryReadStates(ctx context.Context, writer client.Writer, target *workload.Workload) ([]facts.SourceReadState, error) {
+	return queryWebhook(ctx, writer, target, "")
+}
+
+// QueryReadState asks KICK's webhook for the reading of one source, with its record. It returns nil if KICK does not follow the source for
+// this workload.
+func QueryReadState(ctx context.Context, writer client.Writer, target *workload.Workload, source deps.Source) (*facts.SourceReadState, error) {
+	readStates, err := queryWebhook(ctx, writer, target, source.AnnotationEntry())
+	for _, readState := range readStates {
+		if readState.Source == source && !readState.Forbidden {
+			return &readState, nil
+		}
+	}
+	return nil, err
+}
+
+func queryWebhook(ctx context.Context, writer client.Writer, target *workload.Workload, named string) (readStates []facts.SourceReadState, err error) {
+	dryRun := connection.NewRequest(target)
+	dryRun.Annotations = map[string]string{registration.SourcesAnnotation: named}
+	text, err := json.Marshal(dryRun)
+	if err != nil {
+		return nil, fmt.Errorf("encode the question about the sources: %w", err)
+	}
+	err = writer.Patch(ctx, dryRun, client.RawPatch(types.ApplyPatchType, text),
+		client.DryRunAll, client.FieldOwner("kubectl-kick"), client.ForceOwnership)
+	response := dryRun.Annotations[registration.SourcesAnnotation]
+	switch {
+	case apierrors.IsInternalError(err):
+		return nil, fmt.Errorf("%w: %w", ErrNoResponse, err)
+	case err != nil:
+		return nil, fmt.Errorf("ask KICK for its last read of the Secrets and ConfigMaps: %w", err)
+	case response == named:
+		return nil, fmt.Errorf("KICK does not watch namespace %s, or its webhook %s is missing; run `kubectl kick doctor`",
+			target.Key.Namespace, registration.Sources)
+	}
+	if err := json.Unmarshal([]byte(response), &readStates); err != nil {
+		return nil, fmt.Errorf("decode KICK's answer about the sources: %w", err)
+	}
+	return readStates, nil
+}

@@ -1,0 +1,287 @@
+package kubectl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	watchtools "k8s.io/client-go/tools/watch"
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/text"
+)
+
+// parallelRequests is how many restarts are requested at the same time. KICK's concurrency limits decide how many run.
+const parallelRequests = 16
+
+// sourceReadTimeout is how long a restart waits for KICK to read the last write of the source.
+const sourceReadTimeout = inspect.AssumeReadAfter + 5*time.Second
+
+// consumerRestart restarts the workloads that have an old value of a source.
+type consumerRestart struct {
+	*session
+	options restartOptions
+	query   scan.Query
+	// notRestarted says, by namespace and consumer, why the command could not restart the consumer.
+	notRestarted map[string]string
+	// inputErr names the copies that lack the source or a key, nil for none.
+	inputErr error
+}
+
+// consumer is an owner of Pods in some namespace.
+type consumer struct {
+	scan.Consumer
+	namespace string
+}
+
+func (c consumer) key() string { return c.namespace + ": " + c.Owner }
+
+// onlyTerminatingPods reports whether the only stale Pods are shutting down within their grace period.
+func (c consumer) onlyTerminatingPods() bool { return c.Target == nil && c.Restart.Automatic }
+
+func restartConsumers(ctx context.Context, s *session, options restartOptions, arguments []string) error {
+	query, err := options.source(arguments)
+	if err != nil {
+		return err
+	}
+	query.In = options.namespaces.selected(s.Namespace)
+	query.WrittenBy = s.Now()
+	query.Rotation.Keys = options.keys
+	r := &consumerRestart{session: s, options: options, query: query, notRestarted: map[string]string{}}
+	return r.run(ctx)
+}
+
+func (r *consumerRestart) run(ctx context.Context) error {
+	report, err := r.scanAfterSourceRead(ctx)
+	if err != nil {
+		return err
+	}
+	if err := r.validateQuery(report); err != nil {
+		return err
+	}
+	var targets []consumer
+	for _, c := range notUpToDate(report) {
+		switch {
+		case c.Target != nil:
+			targets = append(targets, c)
+		case c.Restart.Automatic:
+			r.printLine("%s: %s", c.namespace, c.Message())
+		default:
+			r.notRestarted[c.key()] = c.namespace + ": " + c.Message()
+		}
+	}
+	if len(targets) > 0 && !r.options.dryRun {
+		r.waitForNextSecond(ctx, report)
+	}
+	restarts, err := r.requestRestarts(ctx, targets)
+	if err != nil {
+		return err
+	}
+	var failures error
+	if r.options.wait && !r.options.dryRun {
+		limited, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(r.options.timeout, 0))
+		defer cancel()
+		failures = waitForRestarts(limited, r.session, restarts, 0)
+		report, err = r.rescan(ctx)
+		for err == nil && slices.ContainsFunc(notUpToDate(report), consumer.onlyTerminatingPods) && sleep(limited, pollInterval) {
+			report, err = r.rescan(ctx)
+		}
+		if err != nil {
+			return errors.Join(failures, err)
+		}
+		r.updateNotRestarted(report)
+	}
+	return errors.Join(failures, r.inputErr, r.printSummary(report, len(targets), len(restarts)))
+}
+
+// scanAfterSourceRead scans until KICK has read the write that the user has just made.
+func (r *consumerRestart) scanAfterSourceRead(ctx context.Context) (*scan.Report, error) {
+	unread := func(source scan.Source) bool { return source.Rotation.Unread != "" }
+	for announced := false; ; announced = true {
+		report, err := scan.Run(ctx, r.Cluster, r.query)
+		if err != nil || !slices.ContainsFunc(report.Sources, unread) || r.Now().After(r.query.WrittenBy.Add(sourceReadTimeout)) {
+			return report, err
+		}
+		if !announced {
+			r.printErrLine("Waiting for KICK to read the last write to %s.", r.query.Source.AnnotationEntry())
+		}
+		sleep(ctx, pollInterval)
+	}
+}
+
+// waitForNextSecond lets the second of the last write pass. The timestamp of a Pod from that second would not show that it has the new value.
+func (r *consumerRestart) waitForNextSecond(ctx context.Context, report *scan.Report) {
+	var last time.Time
+	for _, source := range report.Sources {
+		last = instant.Latest(last, source.Time())
+	}
+	sleep(ctx, min(time.Second, last.Truncate(time.Second).Add(time.Second).Sub(r.Now())))
+}
+
+// validateQuery fails for a misspelt source or key. If only some copies lack the source or the key, the others are still restarted.
+func (r *consumerRestart) validateQuery(report *scan.Report) error {
+	usable := false
+	var inputErrs []error
+	for _, source := range report.Sources {
+		if inputErr := invalidKeyMessage(&source); inputErr != "" {
+			inputErrs = append(inputErrs, errors.New(inputErr))
+		} else if !source.Missing {
+			usable = true
+		}
+	}
+	inputErr := errors.Join(append(inputErrs, checkExists(r.query, report))...)
+	if inputErr != nil && usable {
+		r.inputErr = inputErr
+		return nil
+	}
+	return inputErr
+}
+
+func notUpToDate(report *scan.Report) (consumers []consumer) {
+	for _, source := range report.Sources {
+		for _, c := range source.Consumers {
+			if c.State != scan.UpToDate {
+				consumers = append(consumers, consumer{c, source.Namespace})
+			}
+		}
+	}
+	slices.SortFunc(consumers, func(a, b consumer) int { return strings.Compare(a.key(), b.key()) })
+	return consumers
+}
+
+// requestRestarts requests the restarts, and returns those that will run without further help.
+func (r *consumerRestart) requestRestarts(ctx context.Context, targets []consumer) (restarts []requestedRestart, err error) {
+	var policies []policy.Policy
+	forbidden := false
+	for _, c := range targets {
+		policies = append(policies, c.Target.Policy.Policies...)
+		forbidden = forbidden || c.Target.PoliciesForbidden
+	}
+	writer, err := newRequester(ctx, r.session, r.options, policies, forbidden)
+	if err != nil {
+		return nil, err
+	}
+	results, requestErrs := make([]requestedRestart, len(targets)), make([]error, len(targets))
+	workqueue.ParallelizeUntil(ctx, parallelRequests, len(targets), func(i int) {
+		target := targets[i].Target
+		results[i], requestErrs[i] = writer.requestRestart(ctx, target.Workload, target.Policy, alreadyRestarting(target))
+	})
+	forecasts, deadline := make([]restartForecast, len(targets)), r.Now().Add(decisionTimeout)
+	workqueue.ParallelizeUntil(ctx, parallelRequests, len(targets), func(i int) {
+		if requestErrs[i] == nil {
+			forecasts[i] = results[i].waitForForecast(ctx, r.session, r.options.dryRun, deadline)
+		}
+	})
+	if ctx.Err() != nil {
+		return nil, errors.New("interrupted while requesting the restarts; run the command again to request the rest")
+	}
+	hint := false
+	for i, c := range targets {
+		if requestErrs[i] != nil {
+			r.notRestarted[c.key()] = fmt.Sprintf("%s: the restart was refused: %v", c.key(), requestErrs[i])
+			continue
+		}
+		a := results[i]
+		a.name = displayName(r.query.In, c.Target.Workload.Key)
+		hint = hint || forecasts[i].overridable
+		if why := r.blockedMessage(c, a, forecasts[i]); why != "" {
+			r.notRestarted[c.key()] = why
+			continue
+		}
+		a.print(r.console, forecasts[i])
+		restarts = append(restarts, a)
+		if c.Target.Workload.RolloutState().Partitioned {
+			r.notRestarted[c.key()] = c.key() + ": its rolling update partition keeps old Pods; to fix: lower the partition"
+		}
+	}
+	if installed, _ := r.Manager(ctx); hint && !installed.WithoutWebhooks() {
+		r.printLine("%s", overrideHint(installed))
+	}
+	return restarts, nil
+}
+
+// blockedMessage says why a restart will not replace the Pods of a consumer without further help, and is empty if it will. Without an
+// override, the user expects the restart to wait for the policies.
+func (r *consumerRestart) blockedMessage(c consumer, a requestedRestart, forecast restartForecast) string {
+	started := a.existed && !stored.ManualRestartPending(a.request)
+	switch {
+	case started && !stored.Restarting(&a.request.Status) && !c.Restart.Automatic:
+		return c.namespace + ": " + c.Message()
+	case c.Target.Workload.RolloutState().Paused:
+		return fmt.Sprintf("%s: the restart waits, because the Deployment is paused; to fix: kubectl rollout resume %s -n %s",
+			c.key(), c.Owner, c.namespace)
+	case forecast.needsAction && r.options.override:
+		return c.key() + ": " + forecast.text
+	default:
+		return ""
+	}
+}
+
+// alreadyRestarting makes a second run restart nothing again.
+func alreadyRestarting(target *scan.Target) alreadyRequestedFunc {
+	return func(existing *v1alpha1.KickRequest, wanted *v1alpha1.ManualRestart) bool {
+		if target.Restarted(&existing.Status) {
+			return true
+		}
+		return stored.ManualRestartPending(existing) && hasAllOverrides(existing.Spec.Manual, wanted)
+	}
+}
+
+func (r *consumerRestart) rescan(ctx context.Context) (*scan.Report, error) {
+	return retryWhileUnavailable(ctx, r.console, func(ctx context.Context) (*scan.Report, error) { return scan.Run(ctx, r.Cluster, r.query) })
+}
+
+// updateNotRestarted replaces the forecast by the consumers that still have an old value after the restarts.
+func (r *consumerRestart) updateNotRestarted(report *scan.Report) {
+	forecast := r.notRestarted
+	r.notRestarted = map[string]string{}
+	for _, c := range notUpToDate(report) {
+		r.notRestarted[c.key()] = cmp.Or(forecast[c.key()], c.namespace+": "+c.Message())
+	}
+}
+
+// printSummary ends with what the command could not do.
+func (r *consumerRestart) printSummary(report *scan.Report, targets, restarts int) error {
+	name := r.query.Source.AnnotationEntry()
+	var left []string
+	for _, key := range slices.Sorted(maps.Keys(r.notRestarted)) {
+		left = append(left, r.notRestarted[key])
+	}
+	left = slices.Concat(left, report.ForbiddenReads, report.Warnings)
+	workloads := words.Plural(restarts, "workload", "workloads")
+	switch {
+	case targets == 0 && len(left) == 0:
+		r.printLine("%s: nothing to restart: no workload in %s has an old value", name, report.In.Any())
+		for _, source := range report.Sources[:min(len(report.Sources), maxReportedFailures)] {
+			r.printLine("%s in namespace %s: %s", name, source.Namespace, source.Age(report.Now))
+		}
+		r.printLine("If the new value is not in the %s yet, run this command again once it is.", r.query.Source.Kind)
+	case restarts == 0:
+	case r.options.dryRun:
+		r.printLine("%s: %s would restart (dry run)", name, workloads)
+	case r.options.wait && len(left) == 0:
+		r.printLine("%s: %s restarted", name, workloads)
+	case !r.options.wait:
+		r.printLine("%s: %s will restart; to follow, run: kubectl kick wait %[1]s %[3]s --strict", name, workloads, report.In.Flags())
+	}
+	if len(left) == 0 {
+		return nil
+	}
+	lines := []string{"these consumers of " + name + " may keep the old value:"}
+	for _, line := range left {
+		lines = append(lines, "  "+text.OneLine(line))
+	}
+	return errors.New(strings.Join(lines, "\n"))
+}

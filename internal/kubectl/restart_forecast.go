@@ -1,0 +1,151 @@
+package kubectl
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/installation"
+)
+
+// decisionTimeout is how long a command waits for KICK's first decisions, and decisionPollInterval how often it looks.
+const decisionTimeout, decisionPollInterval = 10 * time.Second, 100 * time.Millisecond
+
+// waitForDecision returns a written request once KICK has decided on it. After the deadline it returns the request as last seen.
+func waitForDecision(ctx context.Context, cluster *connection.Cluster, written *v1alpha1.KickRequest, deadline time.Time) *v1alpha1.KickRequest {
+	last := written
+	//nolint:errcheck // The write has succeeded, and the caller says that the decision is unknown.
+	wait.PollUntilContextCancel(ctx, decisionPollInterval, true, func(ctx context.Context) (bool, error) {
+		read := &v1alpha1.KickRequest{}
+		if err := cluster.Client.Get(ctx, client.ObjectKeyFromObject(written), read); err != nil {
+			return false, err
+		}
+		last = read
+		return observedGeneration(read, written.Generation) && read.Status.Phase != v1alpha1.PhasePending || cluster.Now().After(deadline), nil
+	})
+	return last
+}
+
+// requestedRestart is a restart that the user has asked for.
+type requestedRestart struct {
+	// name is that of the workload, as the command prints it.
+	name string
+	// request is the version that the plugin wrote. If the restart existed before, it is the version that the plugin read.
+	request *v1alpha1.KickRequest
+	existed bool
+	scope   policy.Effective
+	// dropsOverrideOf names the user whose waiting restart had an override that this one lacks, empty for none.
+	dropsOverrideOf string
+}
+
+// restartForecast says when a restart runs, and what it waits for.
+type restartForecast struct {
+	text   string
+	dryRun bool
+	// overridable is true if an override would shorten the wait. needsAction is true if the wait does not soon end by itself.
+	overridable, needsAction bool
+}
+
+// waitForForecast waits until the deadline for KICK's first decision. In a dry run, only the policies can be asked.
+func (a requestedRestart) waitForForecast(ctx context.Context, s *session, dryRun bool, deadline time.Time) restartForecast {
+	if dryRun && !a.existed {
+		forecast := a.forecastFromPolicies("", s.Now())
+		forecast.dryRun = true
+		return forecast
+	}
+	return a.forecastFromStatus(waitForDecision(ctx, s.Cluster, a.request, deadline), s.Now())
+}
+
+func (a requestedRestart) print(out console, forecast restartForecast) {
+	if a.dropsOverrideOf != "" {
+		out.printErrLine("Warning: %s: this replaces %s's waiting restart, and drops its override", a.name, a.dropsOverrideOf)
+	}
+	switch {
+	case forecast.dryRun:
+		out.printLine("%s", strings.TrimSuffix(a.name+": restart requested (dry run); "+forecast.text, "; "))
+	case a.existed:
+		out.printLine("%s: already has its restart (kickrequest/%s); %s", a.name, a.request.Name, forecast.text)
+	default:
+		out.printLine("%s: restart requested (kickrequest/%s); %s", a.name, a.request.Name, forecast.text)
+	}
+}
+
+// forecastFromStatus reads the answer from a later version of the request.
+func (a requestedRestart) forecastFromStatus(r *v1alpha1.KickRequest, now time.Time) restartForecast {
+	status, manual, ready := &r.Status, a.request.Spec.Manual, r.Status.Ready()
+	overrides := manual != nil && manual.Override
+	switch {
+	case !observedGeneration(r, a.request.Generation):
+		return a.forecastFromPolicies("KICK has not answered yet (if this lasts, run `kubectl kick doctor` to find the cause)", now)
+	case status.Phase.Terminal():
+		return restartForecast{text: "already finished: " + ready.Message}
+	case status.Gate != nil:
+		return restartForecast{
+			text:        "blocked" + blockedSuffix(status.Gate.RequeueAt, ready.Message, now),
+			overridable: !overrides && status.Gate.Overridable,
+			needsAction: !stored.WaitFor(status.Gate.Reason).EndsSoon(),
+		}
+	case status.Phase == v1alpha1.PhaseExecuting && manualRestartCovered(r, manual) && stored.Restarting(status):
+		return restartForecast{text: "restarting now"}
+	case status.Phase == v1alpha1.PhaseExecuting && manualRestartCovered(r, manual), ready.Reason == v1alpha1.ReasonPaused:
+		return restartForecast{text: "blocked: " + ready.Message, needsAction: true}
+	case status.Phase == v1alpha1.PhasePending:
+		return a.forecastFromPolicies("pending: "+ready.Message, now)
+	default:
+		return a.forecastFromPolicies("delayed by a rollout: "+ready.Message, now)
+	}
+}
+
+// forecastFromPolicies continues a text with the checks of the gate that depend on the policies alone. KICK asks them only after a running rollout.
+func (a requestedRestart) forecastFromPolicies(text string, now time.Time) restartForecast {
+	manual := a.request.Spec.Manual
+	if manual == nil {
+		return restartForecast{text: text}
+	}
+	scope := a.scope.AfterSuspendOverride(manual)
+	input := gate.Input{Scope: scope, Now: now, Stale: true, Override: manual.Override, ClusterOverride: manual.ClusterOverride}
+	for _, check := range gate.RunChecks(input) {
+		block := check.Block
+		if block == nil || !slices.Contains([]gate.CheckName{gate.CheckSuspend, gate.CheckDryRun, gate.CheckSchedule}, check.Name) {
+			continue
+		}
+		if text != "" {
+			text += "; then "
+		}
+		text += "blocked" + blockedSuffix(block.OpensAt, block.Message, now)
+		if check.Name == gate.CheckSuspend {
+			text += ", or until a user who may edit the policy adds --override --override-suspend"
+		}
+		return restartForecast{text: text, overridable: block.Overridable && !manual.Override, needsAction: true}
+	}
+	return restartForecast{text: text}
+}
+
+// blockedSuffix continues the word "blocked".
+func blockedSuffix(opensAt, message string, now time.Time) string {
+	if at, err := time.Parse(time.RFC3339, opensAt); err == nil && at.After(now) {
+		return fmt.Sprintf(" for %s: %s", duration.HumanDuration(at.Sub(now)), message)
+	}
+	return ": " + message
+}
+
+// overrideHint names the flag and the role that bypass closed windows. The chart gives roles and Deployment the same prefix.
+func overrideHint(installed *installation.Manager) string {
+	role := "KICK's override role (kick-override by default)"
+	if installed != nil {
+		role = "the role " + installed.Deployment.Name + "-override"
+	}
+	return "To bypass windows, GitOps checks, Helm, disruption budgets and canaries, add --override, which needs " + role +
+		". To cancel a waiting restart, use --withdraw."
+}

@@ -1,0 +1,143 @@
+package kubectl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/resourceversion"
+	"k8s.io/apimachinery/pkg/watch"
+	watchtools "k8s.io/client-go/tools/watch"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/kubectl/text"
+)
+
+// waitForRestarts follows the requests until all restarts have ended. It watches each namespace, because the user may not be allowed more.
+func waitForRestarts(ctx context.Context, s *session, restarts []requestedRestart, timeout time.Duration) error {
+	ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(timeout, 0))
+	defer cancel()
+	var namespaces []string
+	byNamespace := map[string][]requestedRestart{}
+	for _, a := range restarts {
+		namespace := a.request.Namespace
+		if byNamespace[namespace] == nil {
+			namespaces = append(namespaces, namespace)
+		}
+		byNamespace[namespace] = append(byNamespace[namespace], a)
+	}
+	shared := &session{s.Cluster, s.synchronized()}
+	failures := make([]error, len(namespaces))
+	var watches sync.WaitGroup
+	for i, namespace := range namespaces {
+		watches.Go(func() {
+			failures[i] = waitForRestartsInNamespace(ctx, shared.inNamespace(namespace), byNamespace[namespace], len(restarts) > 1)
+		})
+	}
+	watches.Wait()
+	return errors.Join(failures...)
+}
+
+func waitForRestartsInNamespace(ctx context.Context, s *session, restarts []requestedRestart, multiple bool) (failures error) {
+	open, last := slices.Clone(restarts), map[string]string{}
+	changes := &requestWatcher{session: s}
+	changes.handle = func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
+		open = slices.DeleteFunc(open, func(a requestedRestart) bool {
+			if r.Name != a.request.Name || r.CreationTimestamp.Before(&a.request.CreationTimestamp) {
+				return false
+			}
+			if line := statusLine(r); line != last[r.Name] && observedGeneration(r, a.request.Generation) {
+				last[r.Name] = line
+				if multiple {
+					line = a.name + ": " + line
+				}
+				s.printLine("%s", line)
+			}
+			done, failure := a.resultAfterEvent(kind, r)
+			if failure != nil {
+				failures = errors.Join(failures, fmt.Errorf("%s: %w", a.name, failure))
+			}
+			return done
+		})
+		return len(open) == 0, nil
+	}
+	known := &v1alpha1.KickRequestList{ListMeta: metav1.ListMeta{ResourceVersion: restarts[0].request.ResourceVersion}}
+	for _, a := range restarts {
+		known.Items = append(known.Items, *a.request)
+		if order, _ := resourceversion.CompareResourceVersion(a.request.ResourceVersion, known.ResourceVersion); order < 0 {
+			known.ResourceVersion = a.request.ResourceVersion
+		}
+		if a.existed { // No further change of the request may come.
+			_, _ = changes.handle(watch.Modified, a.request)
+		}
+	}
+	if len(open) > 0 {
+		if err := changes.run(ctx, known); err != nil {
+			return errors.Join(failures, err)
+		}
+	}
+	for _, a := range open {
+		failures = errors.Join(failures, fmt.Errorf("%s waiting for %s; the restart is still requested; last state: %s",
+			stopReason(ctx), a.name, cmp.Or(last[a.request.Name], "no answer from KICK")))
+	}
+	return failures
+}
+
+// resultAfterEvent reports whether an event of its request ends the restart, and why it failed if it did.
+func (a requestedRestart) resultAfterEvent(kind watch.EventType, r *v1alpha1.KickRequest) (done bool, failure error) {
+	switch {
+	case kind == watch.Deleted || r.UID != a.request.UID:
+		return true, fmt.Errorf("the KickRequest %s was deleted, so the result is unknown", r.Name)
+	case r.Generation > a.request.Generation && r.Spec.Manual == nil && a.request.Spec.Manual != nil:
+		return true, errors.New("the restart was withdrawn")
+	default:
+		return manualRestartResult(r, a.request.Generation, a.request.Spec.Manual)
+	}
+}
+
+// observedGeneration reports whether the status reflects the given generation or a later one.
+func observedGeneration(r *v1alpha1.KickRequest, generation int64) bool {
+	return r.Status.ObservedGeneration >= generation
+}
+
+func statusLine(r *v1alpha1.KickRequest) string {
+	line := string(r.Status.Phase)
+	if ready := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
+		line = strings.Join(slices.Compact([]string{line, ready.Reason}), ", ") + ": " + text.OneLine(ready.Message)
+	}
+	return line
+}
+
+// manualRestartResult reports whether the manual restart has ended, and why it failed if it did.
+func manualRestartResult(r *v1alpha1.KickRequest, generation int64, manual *v1alpha1.ManualRestart) (done bool, failure error) {
+	settled := r.Status.Phase.Terminal() || unmanagedOrTemplateOnly(r)
+	if !observedGeneration(r, generation) || !settled || !manualRestartCovered(r, manual) {
+		return false, nil
+	}
+	if r.Status.Phase == v1alpha1.PhaseFailed {
+		return true, fmt.Errorf("the restart failed: %s", statusLine(r))
+	}
+	if unmanagedOrTemplateOnly(r) {
+		return true, fmt.Errorf("nothing was restarted: %s", statusLine(r))
+	}
+	return true, nil
+}
+
+// manualRestartCovered reports whether the last rollout covers this manual restart or a later one. An unmanaged workload gets no rollout to wait for.
+// The manual restart is nil for a restart that KICK had begun by itself.
+func manualRestartCovered(r *v1alpha1.KickRequest, manual *v1alpha1.ManualRestart) bool {
+	return manual == nil || unmanagedOrTemplateOnly(r) || stored.CoveringManualRestart(&r.Status, manual) != nil
+}
+
+// unmanagedOrTemplateOnly reports whether a request says that KICK does not restart its workload.
+func unmanagedOrTemplateOnly(r *v1alpha1.KickRequest) bool {
+	return r.Status.Ready().Reason == v1alpha1.ReasonNotManaged || stored.TemplateOnly(&r.Status)
+}

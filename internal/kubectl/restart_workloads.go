@@ -1,0 +1,98 @@
+package kubectl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
+	"github.com/kick-dev/kick/internal/kubectl/installation"
+)
+
+// restartWorkloads asks for the restart of each chosen workload, and reports how the restarts go. A failure does not stop the others.
+func restartWorkloads(ctx context.Context, s *session, options restartOptions, selected selection) error {
+	installed, _ := s.Manager(ctx) // A user who may not read KICK's Deployment may still ask for a restart.
+	if namespace := selected.namespaces.Single(); namespace != "" && !installed.Watches(namespace) {
+		return installation.NotWatched(namespace)
+	}
+	targets, failures := selected.read(ctx, s.Cluster)
+	byNamespace := map[string][]*workload.Workload{}
+	for _, target := range targets {
+		byNamespace[target.Key.Namespace] = append(byNamespace[target.Key.Namespace], target)
+	}
+	var restarts []requestedRestart
+	for _, namespace := range slices.Sorted(maps.Keys(byNamespace)) {
+		if !installed.Watches(namespace) {
+			failures = errors.Join(failures, installation.NotWatched(namespace))
+			continue
+		}
+		requested, err := requestRestartsInNamespace(ctx, s.inNamespace(namespace), options, selected, byNamespace[namespace])
+		restarts = append(restarts, requested...)
+		failures = errors.Join(failures, err)
+	}
+	if len(restarts) == 0 && failures == nil {
+		return errors.New("KICK manages none of these workloads; use `kubectl rollout restart`")
+	}
+	deadline, hint := s.Now().Add(decisionTimeout), options.override && apierrors.IsInvalid(failures)
+	for _, a := range restarts {
+		forecast := a.waitForForecast(ctx, s, options.dryRun, deadline)
+		a.print(s.console, forecast)
+		hint = hint || forecast.overridable
+	}
+	if hint && !installed.WithoutWebhooks() {
+		s.printLine("%s", overrideHint(installed))
+	}
+	if options.wait && !options.dryRun {
+		return errors.Join(failures, waitForRestarts(ctx, s, restarts, options.timeout))
+	}
+	return failures
+}
+
+func requestRestartsInNamespace(
+	ctx context.Context, s *session, options restartOptions, selected selection, targets []*workload.Workload,
+) (restarts []requestedRestart, failures error) {
+	policies, forbidden, err := s.readablePolicies(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r, err := newRequester(ctx, s, options, policies, forbidden)
+	if err != nil {
+		return nil, err
+	}
+	workloads := s.Workloads()
+	workloads.ArgoRollouts = &workload.LiveArgoRollouts{Live: s.Client}
+	for _, target := range targets {
+		templateUser, _ := workloads.TemplateUser(ctx, target) // The request tells a user who may not look.
+		scope, name := policy.EffectiveFor(policies, target.ForPolicy()), displayName(selected.namespaces, target.Key)
+		unknown := forbidden && !scope.Managed()
+		switch {
+		case templateUser != nil && len(selected.named) > 0:
+			failures = errors.Join(failures, fmt.Errorf("%s is only the template of %s: restart that instead", name, kindAndName(templateUser.Key)))
+		case templateUser != nil:
+			s.printLine("%s: skipped, because it is only the template of %s", name, kindAndName(templateUser.Key))
+		case unknown && !inspect.IsKnownManaged(ctx, s.Cluster, target):
+			failures = errors.Join(failures, fmt.Errorf("%s: cannot check whether KICK manages it, because you lack permission to "+
+				"read the policies that could select it; no restart is requested", name))
+		case unknown, scope.Managed():
+			restart, err := r.requestRestart(ctx, target, scope, nil)
+			if err != nil {
+				failures = errors.Join(failures, fmt.Errorf("request a restart of %s: %w", name, err))
+				continue
+			}
+			restart.name = name
+			restarts = append(restarts, restart)
+		case len(selected.named) > 0:
+			failures = errors.Join(failures,
+				fmt.Errorf("%s, so KICK does not restart it; use `%s`", notManagedMessage(target.Key), workload.RestartCommand(target.Key.Kind)))
+		default:
+			s.printLine("%s: skipped, because no policy selects it", name)
+		}
+	}
+	return restarts, failures
+}

@@ -1,0 +1,265 @@
+package scan
+
+import (
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/installation"
+)
+
+func at(seconds float64) time.Time {
+	return time.Date(2026, 11, 30, 4, 0, 0, 0, time.UTC).Add(time.Duration(seconds * float64(time.Second)))
+}
+
+func second(n float64) metav1.Time { return metav1.NewTime(at(n)) }
+
+// fixture is a cluster without KICK at second 1000. The Secret db was created at 0 and written at 200. The Pod of the Deployment web
+// has read it by envFrom since 100.
+type fixture struct {
+	secret        *metav1.PartialObjectMetadata
+	pod           *corev1.Pod
+	web           *appsv1.Deployment
+	kick          *installation.Manager
+	policy        *v1alpha1.KickPolicy
+	record        *observation.Record
+	request       *v1alpha1.KickRequest
+	query         Query
+	webhookStates map[source.Key]facts.SourceReadState
+	// otherRequest belongs to another workload. template edits the Pod template, which is otherwise that of the Pod.
+	otherRequest *v1alpha1.KickRequest
+	template     func(*corev1.PodSpec)
+	// target makes the Pod's owner from the Deployment, if it is of another kind.
+	target func(*appsv1.Deployment) client.Object
+	// others are further workloads, without Pods.
+	others  []client.Object
+	cluster *v1alpha1.ClusterKickPolicy
+	// forbiddenPolicyReads and withoutSecrets are those of the inventory.
+	forbiddenPolicyReads []string
+	withoutSecrets       bool
+}
+
+type edit func(*fixture)
+
+func managedField(manager string, when float64, fields string) metav1.ManagedFieldsEntry {
+	return metav1.ManagedFieldsEntry{Manager: manager, Time: new(second(when)), FieldsV1: metav1.NewFieldsV1(fields)}
+}
+
+var db = corev1.LocalObjectReference{Name: "db"}
+
+func newFixture(edits ...edit) *fixture {
+	s := &fixture{secret: source.Metadata(v1alpha1.Secret)}
+	s.secret.ObjectMeta = metav1.ObjectMeta{
+		Namespace: "shop", Name: "db", ResourceVersion: "20", CreationTimestamp: second(0),
+		ManagedFields: []metav1.ManagedFieldsEntry{managedField("helm", 0, `{"f:data":{"f:user":{}}}`), managedField("vault", 200, `{"f:data":{"f:password":{}}}`)},
+	}
+	s.web = &appsv1.Deployment{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"},
+		Status:     appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1, AvailableReplicas: 1, ReadyReplicas: 1},
+	}
+	s.pod = &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web-1", UID: "pod"},
+		Spec: corev1.PodSpec{NodeName: "node", Containers: []corev1.Container{
+			{Name: "app", EnvFrom: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: db}}}},
+		}},
+	}
+	for _, apply := range append([]edit{scheduled(100), ownedBy("apps/v1", "ReplicaSet", "set")}, edits...) {
+		apply(s)
+	}
+	if s.web.Spec.Template.Spec = *s.pod.Spec.DeepCopy(); s.template != nil {
+		s.template(&s.web.Spec.Template.Spec)
+	}
+	return s
+}
+
+// Get implements facts.Records.
+func (s *fixture) Get(source.Key) *observation.Record { return s.record }
+
+func (s *fixture) check() *Report {
+	w, _ := workload.Of(s.web)
+	if s.target != nil {
+		w, _ = workload.Of(s.target(s.web))
+	}
+	i := &inventory{
+		Cluster: &connection.Cluster{KickNamespace: "kick-system"}, query: s.query, now: at(1000), installed: installed{kick: s.kick, ledger: s},
+		sources:   map[v1alpha1.SourceKind]metadataByName{v1alpha1.Secret: {}},
+		workloads: []*workload.Workload{w}, replicaSetOwners: map[types.UID]*metav1.OwnerReference{"set": new(w.OwnerReference())},
+		requests: map[types.UID]*v1alpha1.KickRequest{}, webhookStates: s.webhookStates, forbiddenPolicyReads: s.forbiddenPolicyReads, withoutSecrets: s.withoutSecrets,
+	}
+	for uid, request := range map[types.UID]*v1alpha1.KickRequest{"web": s.request, "other": s.otherRequest} {
+		if request != nil {
+			i.requests[uid] = request
+		}
+	}
+	if s.secret != nil {
+		i.sources[v1alpha1.Secret][types.NamespacedName{Namespace: "shop", Name: "db"}] = s.secret
+	}
+	if s.policy != nil {
+		i.policies = []v1alpha1.Policy{s.policy}
+	}
+	if s.cluster != nil {
+		i.policies, i.namespaceLabels = append(i.policies, s.cluster), map[string]labels.Set{"shop": {"stage": "prod"}}
+	}
+	for _, object := range s.others {
+		other, _ := workload.Of(object)
+		i.workloads = append(i.workloads, other)
+	}
+	i.addWorkloads()
+	i.addPod(s.pod)
+	return i.check()
+}
+
+func scheduled(when float64) edit {
+	return func(s *fixture) {
+		s.pod.CreationTimestamp = second(when)
+		startedAt(when)(s)
+	}
+}
+
+func startedAt(when float64) edit {
+	return func(s *fixture) {
+		running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: second(when)}}
+		s.pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", State: running}}
+	}
+}
+
+func ownedBy(version, kind, name string) edit {
+	return func(s *fixture) {
+		s.pod.OwnerReferences = []metav1.OwnerReference{{APIVersion: version, Kind: kind, Name: name, UID: types.UID(name), Controller: new(true)}}
+	}
+}
+
+func mounts(subPath string) edit {
+	return func(s *fixture) {
+		s.pod.Spec.Volumes = []corev1.Volume{{Name: "db", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "db"}}}}
+		s.pod.Spec.Containers[0] = corev1.Container{Name: "app", VolumeMounts: []corev1.VolumeMount{{Name: "db", SubPath: subPath}}}
+	}
+}
+
+func readsKey(key string) edit {
+	return func(s *fixture) {
+		from := &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: db, Key: key}}
+		s.pod.Spec.Containers[0] = corev1.Container{Name: "app", Env: []corev1.EnvVar{{ValueFrom: from}}}
+	}
+}
+
+func inInitContainer(s *fixture) {
+	s.pod.Spec.InitContainers, s.pod.Spec.Containers = s.pod.Spec.Containers, []corev1.Container{{Name: "main"}}
+	s.pod.Status.InitContainerStatuses, s.pod.Status.ContainerStatuses = s.pod.Status.ContainerStatuses, nil
+}
+
+func asSidecar(s *fixture) {
+	s.pod.Spec.InitContainers[0].RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
+}
+
+func declaredOnly(s *fixture) {
+	s.pod.Spec.Containers[0].EnvFrom, s.web.Annotations = nil, map[string]string{deps.ExtraSources: "secret/db"}
+}
+
+func deleted(s *fixture)     { s.secret = nil }
+func terminating(s *fixture) { s.pod.DeletionTimestamp = new(second(1010)) }
+func stopped(s *fixture)     { s.kick.Deployment.Status.ReadyReplicas = 0 }
+func unselected(s *fixture)  { s.policy = nil }
+func ignored(s *fixture)     { s.secret.Labels = map[string]string{policy.IgnoreLabel: "true"} }
+func trusting(s *fixture)    { s.policy.Spec.Adoption = "Trust" }
+
+// managed adds a KICK that has seen the change of the password.
+func managed(s *fixture) {
+	s.kick = &installation.Manager{Deployment: &appsv1.Deployment{Status: appsv1.DeploymentStatus{ReadyReplicas: 1}}}
+	s.policy = &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
+	s.record = &observation.Record{
+		ResourceVersion: "20", ChangedAt: at(200.5), LastWrite: at(200), FirstReadAt: at(0), CreatedAt: at(0), Fingerprint: []byte{1},
+		Keys: observation.KeysOf(observation.KeyRecord{Name: "user", ChangedAt: at(0)}, observation.KeyRecord{Name: "password", ChangedAt: at(200.5)}),
+	}
+}
+
+func firstRead(s *fixture) { s.record.ChangedAt, s.record.FirstReadAt = at(200), at(200) }
+
+func writtenAgain(when float64) edit {
+	return func(s *fixture) { s.secret.ResourceVersion, s.secret.ManagedFields[1].Time = "30", new(second(when)) }
+}
+
+func recordedWrite(when float64) edit {
+	return func(s *fixture) { s.record.ResourceVersion, s.record.LastWrite = "25", at(when) }
+}
+
+var dbInShop = source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}}
+
+func waiting(s *fixture)  { s.query = Query{Source: dbInShop.Source, WrittenBy: at(995)} }
+func noLedger(s *fixture) { s.record = nil }
+
+// webhookReturns is a wait by a user who sees neither KICK nor its ledger.
+func webhookReturns(readState facts.SourceReadState) edit {
+	return func(s *fixture) {
+		waiting(s)
+		s.kick, s.record, s.webhookStates = nil, nil, map[source.Key]facts.SourceReadState{dbInShop: readState}
+	}
+}
+
+func removalRequested(s *fixture) {
+	s.otherRequest = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop"}}
+	s.otherRequest.Status.Causes = []v1alpha1.SourceChange{{Kind: v1alpha1.Secret, Name: "db", ChangedAt: metav1.NewMicroTime(at(400.5))}}
+}
+
+// movedKey leaves the Pod with the password, in a rollout to a template that reads only the user.
+func movedKey(s *fixture) {
+	readsKey("password")(s)
+	s.policy.Spec.Discovery.Granularity, s.web.Status.UpdatedReplicas = v1alpha1.GranularityKey, 0
+	s.template = func(spec *corev1.PodSpec) { spec.Containers[0].Env[0].ValueFrom.SecretKeyRef.Key = "user" }
+}
+
+func ephemeral(state corev1.ContainerState) edit {
+	return func(s *fixture) {
+		debug := corev1.EphemeralContainerCommon{Name: "debug", EnvFrom: s.pod.Spec.Containers[0].EnvFrom}
+		s.pod.Spec.Containers[0].EnvFrom, s.pod.Spec.EphemeralContainers = nil, []corev1.EphemeralContainer{{EphemeralContainerCommon: debug}}
+		s.pod.Status.EphemeralContainerStatuses = []corev1.ContainerStatus{{Name: "debug", State: state}}
+	}
+}
+
+func stalled(s *fixture) {
+	s.request = &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Conditions: []metav1.Condition{
+		{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonCanaryFailed}, {Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue},
+	}}}
+}
+
+// crashing adds a restart for an earlier change, whose Pod has crashed since.
+func crashing(s *fixture) {
+	restartedByKick(s)
+	scheduled(210)(s)
+	s.web.Status = appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1}
+	s.pod.Annotations = s.web.Spec.Template.Annotations
+	container := &s.pod.Status.ContainerStatuses[0]
+	container.RestartCount, container.LastTerminationState.Terminated = 3, &corev1.ContainerStateTerminated{ExitCode: 1, StartedAt: second(300)}
+	container.State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
+	s.request.Status.CurrentRollout.StartedAt = metav1.NewMicroTime(at(200.6))
+	s.request.Status.Conditions = stored.Conditions(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing)
+}
+
+func corrected(s *fixture) {
+	s.record.ChangedAt, s.record.LastWrite, s.secret.ManagedFields[1].Time = at(998.5), at(998), new(second(998))
+	s.record.Keys = observation.KeysOf(observation.KeyRecord{Name: "password", ChangedAt: at(998.5)})
+}
+
+// restartedByKick adds a restart in the second of the change, whose request is yet to end.
+func restartedByKick(s *fixture) {
+	stamp := at(200.6).Format(time.RFC3339Nano)
+	scheduled(200)(s)
+	s.web.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: stamp}
+	s.request = &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseExecuting, CurrentRollout: &v1alpha1.Rollout{
+		Stamp: stamp, Issued: true, Covers: []v1alpha1.SourceChange{{Kind: v1alpha1.Secret, Name: "db", ChangedAt: metav1.NewMicroTime(at(200.5))}},
+	}}}
+}

@@ -1,0 +1,131 @@
+package scan
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
+)
+
+// readLastWrite reads the source of the query after the Pods, so that no Pod can have a write that the scan has not seen. It asks KICK
+// for what the user may not read.
+func (i *inventory) readLastWrite(ctx context.Context) error {
+	kind := i.query.Source.Kind
+	err := i.readSources(ctx, kind)
+	forbidden := apierrors.IsForbidden(err)
+	if err != nil && !forbidden {
+		return err
+	}
+	i.addListedSources()
+	switch {
+	case !forbidden && i.ledger == nil:
+		i.queryWebhook(ctx)
+	case !forbidden:
+	case i.queryWebhook(ctx):
+		i.sourcesFromWebhook()
+		i.addListedSources()
+		return i.checkOtherCopies(ctx)
+	default:
+		i.forbiddenReads = append(i.forbiddenReads, sourcesForbidden(kind))
+	}
+	return nil
+}
+
+// checkOtherCopies is for a scan of all namespaces by answers. KICK does not answer for a copy that only a CronJob uses, or nothing.
+func (i *inventory) checkOtherCopies(ctx context.Context) error {
+	if i.namespace != metav1.NamespaceAll {
+		return nil
+	}
+	name := i.query.Source
+	i.notes = append(i.notes, "You may not list "+string(name.Kind)+"s, so the copies that no workload uses are not checked")
+	switch err := i.readCronJobs(ctx); {
+	case apierrors.IsForbidden(err):
+		i.forbiddenReads = append(i.forbiddenReads, cronJobsForbidden)
+	case err != nil:
+		return err
+	}
+	for _, cronJob := range i.cronJobs {
+		if _, answered := i.webhookStates[source.Key{Namespace: cronJob.Namespace, Source: name}]; !answered {
+			i.forbiddenReads = append(i.forbiddenReads, "The copy that cronjob/"+cronJob.Name+" uses in namespace "+cronJob.Namespace+
+				": you may not read it, and KICK does not follow it")
+		}
+	}
+	i.cronJobs = nil
+	return nil
+}
+
+// queryWebhook asks about the source of the query, through one managed consumer in each namespace. It reports whether KICK follows the
+// source in every namespace in which it is used. An error of the webhook does not say otherwise, because KICK may be restarting.
+func (i *inventory) queryWebhook(ctx context.Context) (complete bool) {
+	i.webhookStates = map[source.Key]facts.SourceReadState{}
+	refused := false
+	for _, o := range i.owners {
+		key := source.Key{Namespace: o.namespace, Source: i.query.Source}
+		if _, asked := i.webhookStates[key]; asked || o.workload == nil || !i.mayUse(o, key.Source) {
+			continue
+		}
+		followed := i.follows(o, key.Source)
+		if !followed && len(i.forbiddenPolicyReads) == 0 {
+			continue
+		}
+		switch readState, err := inspect.QueryReadState(ctx, i.Client, o.workload, key.Source); {
+		case readState != nil:
+			i.webhookStates[key] = *readState
+		case err != nil && followed:
+			i.webhookStates[key] = facts.SourceReadState{}
+			refused = refused || !errors.Is(err, inspect.ErrNoResponse)
+		}
+	}
+	unanswered := func(o *owner) bool {
+		_, asked := i.webhookStates[source.Key{Namespace: o.namespace, Source: i.query.Source}]
+		consumes := i.mayUse(o, i.query.Source) || usesSource(o.uses(), i.query.Source)
+		return consumes && !asked
+	}
+	return len(i.webhookStates) > 0 && !refused && !slices.ContainsFunc(slices.Collect(maps.Values(i.owners)), unanswered)
+}
+
+// mayUse reports whether an owner refers to a source. Without the list of sources, a matching pattern in its annotations has to do.
+func (i *inventory) mayUse(o *owner, name deps.Source) bool {
+	unlisted := i.sources[name.Kind] == nil
+	return o.refersTo(name) || (unlisted && o.effective.NamesSource(name))
+}
+
+// follows reports whether the policies of an owner follow a source. Without the labels of the source, its kind has to do.
+func (i *inventory) follows(o *owner, name deps.Source) bool {
+	if i.sources[name.Kind] == nil {
+		return o.effective.IncludesSourceKind(name.Kind) && !o.effective.KindForbidden(name.Kind)
+	}
+	return usesSource(i.followedReferences(o), name)
+}
+
+func usesSource(references []deps.Reference, name deps.Source) bool {
+	return slices.ContainsFunc(references, func(reference deps.Reference) bool { return reference.Source == name })
+}
+
+// sourcesFromWebhook makes the metadata of the sources from KICK's answers.
+func (i *inventory) sourcesFromWebhook() {
+	found := metadataByName{}
+	for key, answer := range i.webhookStates {
+		if answer.Missing {
+			continue
+		}
+		metadata := source.Metadata(key.Kind)
+		metadata.ResourceVersion = answer.CurrentVersion
+		metadata.ManagedFields = []metav1.ManagedFieldsEntry{{Time: new(metav1.NewTime(answer.WrittenAt))}}
+		if answer.Record != nil {
+			metadata.CreationTimestamp = answer.Record.CreatedAt
+		}
+		found[types.NamespacedName{Namespace: key.Namespace, Name: key.Name}] = metadata
+	}
+	i.sources[i.query.Source.Kind] = found
+	i.fromWebhookOnly = true
+}

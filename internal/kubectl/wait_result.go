@@ -1,0 +1,113 @@
+package kubectl
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
+)
+
+// checkResult says whether the wait is over, and if so whether with exceptions. It holds the line to print.
+type checkResult struct {
+	done, unverified bool
+	// assumed are the sources whose change the Pods are assumed to have.
+	assumed []deps.Source
+	// excluded are the sources of the workload that do not count. unfollowed are those that only Pods name.
+	excluded, notInTemplate []deps.Source
+	// warnings name the annotations that have no effect. typos are those among them that were meant to declare a source.
+	warnings, typos []string
+	// mountsCSI is true if KICK follows a volume of the Secrets Store CSI driver. proof says how --changed-since is met.
+	mountsCSI          bool
+	sinceMessage, line string
+}
+
+func deliveredResult(input explain.Input, review assess.Review, readStates []facts.SourceReadState) checkResult {
+	result := checkResult{
+		done: true, unverified: review.Unverified.Any(), assumed: review.Assumed, excluded: input.ExcludedSources(), notInTemplate: review.PodOnlySources,
+		warnings: input.Warnings, mountsCSI: len(input.Facts.Mounts) > 0, line: review.Message(),
+	}
+	for _, readState := range readStates {
+		if !readState.Forbidden { // KICK may follow the source by a policy that the user may not read.
+			result.excluded = slices.DeleteFunc(result.excluded, func(source deps.Source) bool { return source == readState.Source })
+		}
+		otherKeysChanged := readState.LastChange.After(readState.ChangedAt)
+		if !result.unverified && otherKeysChanged && review.StaleForOtherKeys(readState.Source, readState.LastChange) {
+			result.unverified = true
+			result.line = "KICK only follows the keys that the Pod template uses, but a Pod from before the last change uses other keys: " +
+				"check it with kubectl kick wait " + readState.Source.AnnotationEntry()
+		}
+	}
+	return result
+}
+
+// printSummary ends a wait that began at some time. It says nothing of a source that KICK has not checked.
+func (r checkResult) printSummary(s *session, name string, startedAt time.Time, strict bool) error {
+	caveat := r.unverifiedMessage()
+	if strict && caveat != "" {
+		return fmt.Errorf("some Pods of %s may still have old values: %s", name, caveat)
+	}
+	for _, warning := range r.warnings {
+		s.printLine("%s: warning: %s", name, warning)
+	}
+	if len(r.assumed) > 0 {
+		s.printLine("%s: %s", name, r.trustedAdoptionMessage())
+		if !r.unverified {
+			r.line = "nothing is left to wait for" // The request's sentence is about its own changes, and would read as a proof.
+		}
+	}
+	claim := "the Pods have every change made before " + utc(startedAt)
+	if r.mountsCSI {
+		claim = "the Pods have the files that the CSI driver last fetched, and their Secrets and ConfigMaps as of " + utc(startedAt)
+	}
+	switch {
+	case len(r.notInTemplate) > 0:
+		s.printLine("%s: KICK does not follow these sources, because they are not in the Pod template: %s", name, formatSources(r.notInTemplate))
+	case caveat != "":
+	case len(r.excluded) > 0:
+		s.printLine("%s: %s, except in the sources that KICK does not follow: %s", name, claim, formatSources(r.excluded))
+	case len(r.warnings) > 0:
+		s.printLine("%s: %s, in the sources that KICK follows", name, claim)
+	default:
+		s.printLine("%s: %s", name, claim)
+	}
+	if r.sinceMessage != "" {
+		s.printLine("%s: %s", name, r.sinceMessage)
+	} else if r.mountsCSI {
+		s.printLine("%s: note that KICK cannot see a change that the CSI driver has not fetched yet; to wait for such a change, add "+
+			"--changed-since with a time just after you changed the store", name)
+	}
+	s.printLine("%s: %s", name, r.line)
+	return nil
+}
+
+// unverifiedMessage says why some Pod may lack a change that its owner wants it to have, empty if none may.
+func (r checkResult) unverifiedMessage() string {
+	switch {
+	case r.unverified:
+		return r.line
+	case len(r.typos) > 0:
+		return strings.Join(r.typos, ". ")
+	case len(r.assumed) > 0:
+		return r.trustedAdoptionMessage()
+	default:
+		return ""
+	}
+}
+
+func (r checkResult) trustedAdoptionMessage() string {
+	return "because of adoption: Trust, KICK assumes without checking that the Pods have the last write of " + formatSources(r.assumed)
+}
+
+func formatSources(sources []deps.Source) string {
+	names := make([]string, len(sources))
+	for i, source := range sources {
+		names[i] = source.String()
+	}
+	return words.JoinShort(names)
+}

@@ -1,0 +1,114 @@
+package kubectl
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	testingclock "k8s.io/utils/clock/testing"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/servertime"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
+)
+
+func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
+	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+	db := deps.Reference{Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}, Readers: []deps.Reader{{Container: "app"}}}
+	trusting, _ := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust}})
+	const claim = "the Pods have every change made before 2026-08-06T12:00:00Z"
+	for name, tc := range map[string]struct {
+		changes       freshness.Changes
+		standing      explain.SourceStatus
+		typos         []string
+		says          string
+		claims, fails bool
+	}{
+		"a trusted write before the Pod": {changes: freshness.Changes{db.Source: noon.Add(-2 * time.Hour)}, says: claim + "\n", claims: true},
+		"a trusted write after the Pod": {
+			changes: freshness.Changes{db.Source: noon.Add(-time.Minute)}, says: "assumes without checking that the Pods have the last write of Secret/db", fails: true,
+		},
+		"a source that is left out": {standing: explain.NotCovered, says: "except in the sources that KICK does not follow: Secret/db", claims: true},
+		"a typo":                    {typos: []string{`"licence" has no kind`}, says: `warning: "licence" has no kind`, fails: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := &waiter{
+				cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon))},
+				requiredChanges: &assess.Observed{Changes: tc.changes, FirstReadChanges: tc.changes},
+			}
+			pod := freshness.Pod{Name: "web-1-a", ScheduledAt: noon.Add(-time.Hour), SourceRefs: []deps.Reference{db}}
+			seen, err := w.evaluate(explain.Input{
+				Request: &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
+					Phase: v1alpha1.PhaseNoLongerRequired, AdoptedAt: &metav1.MicroTime{Time: noon},
+				}},
+				Facts: assess.Facts{
+					Policy: policy.Effective{Policies: []policy.Policy{trusting}}, References: []deps.Reference{db},
+					Rollout: rollout.State{Complete: true}, Snapshot: freshness.Snapshot{Pods: []freshness.Pod{pod}},
+				},
+				SourceStates: map[deps.Source]explain.SourceState{db.Source: {Status: tc.standing}}, Warnings: tc.typos,
+			})
+			if err != nil || !seen.done {
+				t.Fatalf("the wait is not over: %+v, %v", seen, err)
+			}
+			seen.typos = tc.typos
+			var out bytes.Buffer
+			s, key := newTestSession(nil, noon, &out, &out), "deployment/web"
+			err = seen.printSummary(s, key, noon, false)
+			if message := out.String(); err != nil || !strings.Contains(message, tc.says) || strings.Contains(message, claim) != tc.claims {
+				t.Errorf("it says\n%s%v", message, err)
+			}
+			if err := seen.printSummary(s, key, noon, true); (err != nil) != tc.fails {
+				t.Errorf("with --strict: %v", err)
+			}
+		})
+	}
+}
+
+func TestWaitCannotVerifyPodThatReadsOtherKeysThanItsTemplate(t *testing.T) {
+	noon, db := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC), deps.Source{Kind: v1alpha1.Secret, Name: "db"}
+	for name, tc := range map[string]struct {
+		key     string
+		reading facts.SourceReadState
+		doubts  bool
+	}{
+		"another key":                     {"a", facts.SourceReadState{Source: db, LastChange: noon.Add(time.Hour)}, true},
+		"the template's key":              {"b", facts.SourceReadState{Source: db, LastChange: noon.Add(time.Hour)}, false},
+		"a change before the Pod":         {"a", facts.SourceReadState{Source: db, LastChange: noon.Add(-time.Hour)}, false},
+		"a change that KICK has examined": {"a", facts.SourceReadState{Source: db, LastChange: noon.Add(time.Hour), ChangedAt: noon.Add(time.Hour)}, false},
+	} {
+		pod := freshness.Pod{ScheduledAt: noon, SourceRefs: []deps.Reference{{Source: db, Keys: []string{tc.key}}}}
+		w := &waiter{
+			cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon))},
+			requiredChanges: &assess.Observed{}, readStates: []facts.SourceReadState{tc.reading},
+		}
+		seen, err := w.evaluate(explain.Input{Facts: assess.Facts{
+			Policy: policy.Effective{Policies: []policy.Policy{{}}}, References: []deps.Reference{{Source: db, Keys: []string{"b"}}},
+			Snapshot: freshness.Snapshot{Pods: []freshness.Pod{pod}},
+		}})
+		if err != nil || !seen.done || strings.Contains(seen.unverifiedMessage(), "wait secret/db") != tc.doubts {
+			t.Errorf("%s: %+v, %v", name, seen, err)
+		}
+	}
+}
+
+func TestTimeDoesNotProveThatKICKHasReadAWriteOfContent(t *testing.T) {
+	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+	w := &waiter{
+		cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon.Add(time.Hour)))},
+		writtenVersions: map[deps.Source]string{{}: "30"}, writtenAt: noon,
+	}
+	for readAt, want := range map[time.Time]bool{noon: true, noon.Add(-time.Second): false} {
+		if got := w.versionRead(facts.SourceReadState{ReadVersion: "20", WrittenAt: noon, ReadAt: readAt}, true); got != want {
+			t.Errorf("with a record of %s: %t", readAt, got)
+		}
+	}
+}

@@ -1,0 +1,157 @@
+package kubectl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+)
+
+// source reads the arguments of a wait for a Secret or ConfigMap.
+func (o waitOptions) source(arguments []string) (scan.Query, error) {
+	query, err := parseQuery("wait", arguments)
+	switch {
+	case query.Pod != "":
+		return query, errors.New("a Pod is never updated: wait for its workload, Secret or ConfigMap, or use kubectl kick explain pod/NAME")
+	case err == nil && o.selector != "":
+		return query, errors.New("a wait for a Secret or ConfigMap checks every Pod that uses it: remove -l")
+	default:
+		return query, err
+	}
+}
+
+// sourceWait waits until the old values are gone from a source, from its copies and from every Pod.
+type sourceWait struct {
+	*session
+	query  scan.Query
+	strict bool
+	// rotated holds, by namespace, each copy as it was last seen with the new values.
+	rotated map[string]scan.Rotation
+	// versions are those of the copies at query.WrittenBy. onlyUnread is true while the wait is only for KICK to read them.
+	versions   map[string]string
+	onlyUnread bool
+	// lastLines are the lines of the last scan, nil before the first.
+	lastLines    []string
+	scanDuration time.Duration
+}
+
+func waitForSource(ctx context.Context, s *session, options waitOptions, arguments []string) error {
+	query, err := options.source(arguments)
+	if err != nil {
+		return err
+	}
+	query.In = options.namespaces.selected(s.Namespace)
+	query.WrittenBy = s.Now()
+	since, err := options.changedSince.resolve(query.WrittenBy)
+	if err != nil {
+		return err
+	}
+	query.Rotation = observation.Rotation{Keys: options.keys, Since: since.Truncate(time.Second), WaitStartedAt: query.WrittenBy}
+	w := &sourceWait{session: s, query: query, strict: options.strict, rotated: map[string]scan.Rotation{}}
+	return w.run(ctx)
+}
+
+func (w *sourceWait) run(ctx context.Context) error {
+	// The first scan is not repeated, so that a wrong address fails at once.
+	for report, err := w.scan(ctx); ctx.Err() == nil; report, err = retryWhileUnavailable(ctx, w.console, w.scan) {
+		if err != nil {
+			return err
+		}
+		progress := progressOf(report, w.query, w.strict)
+		switch missing := checkExists(w.query, report); {
+		case missing == nil:
+		case w.lastLines == nil:
+			return missing
+		case progress.pods > 0, !w.query.Rotation.Since.IsZero(): // It may be on its way back, as with kubectl replace --force.
+			progress.pending = append(progress.pending, missing.Error())
+		}
+		if failures := slices.Concat(progress.failures, w.unverifiedWrites(report)); len(failures) > 0 {
+			return errors.New(strings.Join(scan.TruncateList(failures), "\n"))
+		}
+		if w.includeLastWrites(report, len(progress.pending) == 0) {
+			continue
+		}
+		if progress.done() {
+			return progress.printSummary(w.console, report, w.query, w.strict)
+		}
+		w.printNewLines(progress.lines(w.query))
+		sleep(ctx, max(pollInterval, 3*w.scanDuration)) // A large cluster gets time to rest.
+	}
+	return listError(stopReason(ctx)+" waiting for "+w.query.Source.AnnotationEntry(), w.lastLines)
+}
+
+func (w *sourceWait) scan(ctx context.Context) (*scan.Report, error) {
+	startedAt := time.Now()
+	report, err := scan.Run(ctx, w.Cluster, w.query)
+	w.scanDuration = time.Since(startedAt)
+	if err == nil && len(report.ForbiddenReads) > 0 {
+		err = listError("cannot check which Pods have an old value of "+w.query.Source.AnnotationEntry()+" in "+report.In.String(), report.ForbiddenReads)
+	}
+	return report, err
+}
+
+// printNewLines prints the lines that are new.
+func (w *sourceWait) printNewLines(lines []string) {
+	for _, line := range lines {
+		if !slices.Contains(w.lastLines, line) {
+			w.printLine("%s", line)
+		}
+	}
+	w.lastLines = lines
+}
+
+// includeLastWrites makes the writes up to now count, once nothing else is pending. The last of them may be a rollback that KICK has not
+// read yet. Later writes do not count, or the wait for a source that is written all the time would never end. It reports whether the
+// scan has to be repeated.
+func (w *sourceWait) includeLastWrites(report *scan.Report, nothingPending bool) (repeat bool) {
+	versions := map[string]string{}
+	for _, source := range report.Sources {
+		versions[source.Namespace] = source.Rotation.Version
+	}
+	written := w.versions != nil && !maps.Equal(versions, w.versions)
+	repeat = written && nothingPending && !w.onlyUnread
+	if repeat {
+		w.query.WrittenBy = w.Now()
+	}
+	if repeat || w.versions == nil {
+		w.versions = versions
+	}
+	w.onlyUnread = nothingPending
+	return repeat
+}
+
+// unverifiedWrites names the copies that were written again after the rotation, while nothing could compare their contents.
+func (w *sourceWait) unverifiedWrites(report *scan.Report) (failures []string) {
+	if !failsOnRevert(w.query) {
+		return nil
+	}
+	for _, source := range report.Sources {
+		now := source.Rotation
+		before, known := w.rotated[source.Namespace]
+		compared := before.Compared && now.Compared
+		switch {
+		case now.Version == "":
+			continue
+		case known && before.Version != now.Version && !compared:
+			failures = append(failures, fmt.Sprintf("%s in namespace %s was written again during the wait, and KICK cannot compare its "+
+				"contents, so the old value may be back: do not revoke it. Check the value, and then run this command again.",
+				source.Entry(), source.Namespace))
+		}
+		if now.State != observation.NotReplaced && now.Unread == "" {
+			w.rotated[source.Namespace] = now
+		}
+	}
+	return failures
+}
+
+// failsOnRevert reports whether earlier content fails the wait. A setting in a ConfigMap is often switched on and off.
+func failsOnRevert(query scan.Query) bool {
+	return query.Source.Kind == v1alpha1.Secret || !query.Rotation.Since.IsZero()
+}

@@ -1,0 +1,72 @@
+package histories
+
+import (
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// withCopies has two namespaces that share one canary for the Secret db, each with a Deployment. The scene's workload is in the second.
+func withCopies(t *testing.T, seed uint64, quiet time.Duration) (s *scenario, first *workload) {
+	c := newCluster(t, seed)
+	s = &scenario{T: t, c: c, oracle: c.oracle}
+	shared := &sharedSource{namespaces: []string{"team1", "team2"}, canaryNamespaces: []string{"team1", "team2"}}
+	for _, in := range shared.namespaces {
+		c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in}})
+		c.write(copyIn(in, db), map[string]string{"a": "1", "b": "1"})
+		c.advance(time.Minute)
+		first, s.w = s.w, c.create(workloadKey{v1alpha1.Deployment, qualified("web", in)}, workloadSpec{replicas: 1}, fastTiming)
+	}
+	restart := v1alpha1.Restart{
+		Canary: 1, CanarySoak: &v1alpha1.Duration{Duration: 15 * time.Second}, SharedSources: []string{"secret/db"},
+		QuietPeriod: &v1alpha1.Duration{Duration: quiet}, MaxQuiet: &v1alpha1.Duration{Duration: time.Minute},
+	}
+	c.setClusterPolicy("copies", v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}, Restart: restart})
+	s.oracle.canaryRuns = newCanaryRuns(restart)
+	s.oracle.canaryRuns.shared = shared
+	c.advance(time.Minute)
+	s.startLeader()
+	c.advance(time.Minute)
+	return s, first
+}
+
+// copyTo writes the Secret db in the namespaces of some workloads, and lets ten seconds pass.
+func (s *scenario) copyTo(a, b string, workloads ...*workload) {
+	for _, w := range workloads {
+		s.c.write(w.localSource(db), map[string]string{"a": a, "b": b})
+	}
+	s.c.advance(10 * time.Second)
+}
+
+// The label asks for the second workload to try the correction, and that workload waits for the first to pass with the key b.
+func TestLabeledFollowerLetsItsFailedCanaryTryTheFix(t *testing.T) {
+	s, first := withCopies(t, 1, defaultQuiet)
+	s.w.labels[v1alpha1.CanaryLabel] = "true"
+	s.w.store()
+	s.copyTo("2"+string(unready), "2", first)
+	s.copyTo("2"+string(unready), "2", s.w)
+	s.c.advance(time.Hour)
+	s.expectCanaryFailed(s.w)
+	s.copyTo("3", "2", s.w, first)
+	s.c.advance(time.Hour)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+}
+
+// The crashing Pod of the canary reads the correction by itself. The next leader may see it ready before it has read the correction.
+func TestACanaryThatACorrectionHasFixedDoesNotPassTheBadContent(t *testing.T) {
+	for seed := range uint64(12) {
+		s, first := withCopies(t, seed, 0)
+		s.copyTo("2"+string(crashes), "2", first)
+		s.copyTo("2"+string(crashes), "2", s.w)
+		s.c.managers[0].stop()
+		s.copyTo("3", "3", first)
+		s.c.advance(10 * time.Minute)
+		s.startLeader()
+		s.c.advance(2 * time.Minute)
+		s.expectCanaryFailed(s.w)
+	}
+}

@@ -1,0 +1,212 @@
+package histories
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"pgregory.net/rapid"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// The namespace writes policies, guards, overrides and stamps at random. No restart passes that a cluster policy alone would hold.
+func TestRandomHistoriesUnderClusterPolicies(t *testing.T) {
+	seen := map[string]bool{}
+	rapid.Check(t, func(t *rapid.T) {
+		m := newActor(t)
+		m.c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
+		m.writeClusterPolicy(t)()
+		restart := func(t *rapid.T) func() { return m.rolloutRestart(t, seen) }
+		actions := []action{
+			m.writeClusterPolicy, m.writeClusterPolicy, m.writePolicyWithGuard, m.writePolicyWithGuard, m.writePolicyWithGuard, m.removePolicy, m.relabelWorkload, m.deleteRequest,
+			restart, restart, restart, m.manualRestart, m.manualRestart, m.manualRestartAsAdmin, m.manualRestartOverrideSuspend, m.withdrawManualRestarts,
+			m.edit, m.edit, m.edit, m.wait, m.wait, m.kill,
+		}
+		for range 40 {
+			oneOf(t, "action", actions...)(t)()
+			m.c.advance(millis(t, "pause", 0, 90, 1300, 7000, 45000))
+			m.oracle.report()
+			for _, object := range m.c.objects.all("KickRequest") {
+				r := object.(*v1alpha1.KickRequest)
+				if history := r.Status.History; len(history) > 0 && history[0].Manual != nil && history[0].Waited != nil {
+					wasSuspended := slices.Contains(history[0].Waited.Reasons, v1alpha1.ReasonPolicySuspended)
+					seen["overridden suspension"] = seen["overridden suspension"] || wasSuspended && len(history[0].Manual.OverrideSuspend) > 0
+				}
+				if r.Spec.Manual != nil && r.Spec.Manual.Override && r.Status.Gate != nil {
+					seen["held override"] = seen["held override"] || r.Status.Gate.Reason == v1alpha1.ReasonOutsideSchedule
+				}
+			}
+		}
+		m.converge()
+	})
+	for _, event := range []string{"held override", "overridden suspension", "redirect", "refusal in a freeze"} {
+		if !seen[event] {
+			t.Errorf("no history had a %s", event)
+		}
+	}
+}
+
+func drawGuard(t *rapid.T) v1alpha1.GuardMode {
+	return oneOf(t, "guard", v1alpha1.GuardEnforce, v1alpha1.GuardRedirect, v1alpha1.GuardRedirect, v1alpha1.GuardWarn, v1alpha1.GuardOff)
+}
+
+func (m *actor) writePolicyWithGuard(t *rapid.T) func() {
+	name, spec := oneOf(t, "name", "first", "first", "second"), drawPolicy(t)
+	spec.Guard, spec.DryRun = drawGuard(t), oneIn(t, "dry run", 4)
+	return func() { m.c.editPolicy(name, func(p *v1alpha1.KickPolicySpec) { *p = spec }) }
+}
+
+// writeClusterPolicy writes one of two cluster policies.
+func (m *actor) writeClusterPolicy(t *rapid.T) func() {
+	name, terms := oneOf(t, "name", "ice", "ice", "rule"), drawPolicy(t)
+	spec := v1alpha1.ClusterKickPolicySpec{
+		Suspend: terms.Suspend, DryRun: terms.DryRun, Schedule: terms.Schedule, Restart: terms.Restart, Guard: drawGuard(t),
+		OverrideRight: oneOf(t, "right", "", v1alpha1.OverrideInCluster),
+	}
+	switch oneOf(t, "reach", "manages", "restrains", "freezes") {
+	case "manages":
+		spec.Discovery, spec.GitOps, spec.Adoption = &terms.Discovery, terms.GitOps, terms.Adoption
+	case "freezes":
+		spec.ScheduleOnly, spec.Restart.Canary, spec.Restart.MaxConcurrent = true, 0, nil
+	}
+	return func() { m.c.setClusterPolicy(name, spec) }
+}
+
+func (c *cluster) setClusterPolicy(name string, spec v1alpha1.ClusterKickPolicySpec) {
+	p := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	if current := c.objects[addressOf(p)]; current != nil {
+		copyInto(p, current)
+	}
+	p.Spec, c.policyChangedAt = spec, c.now
+	p.Generation++
+	c.noteEvent(0)
+	c.oracle.logf("cluster policy %s is %s", name, encode(spec))
+	c.oracle.scopeChanged()
+	c.put(p)
+}
+
+// unblockClusterPolicies takes from the cluster policies all that holds restarts back for good.
+func (c *cluster) unblockClusterPolicies() {
+	for _, object := range c.objects.all("ClusterKickPolicy") {
+		spec := object.(*v1alpha1.ClusterKickPolicy).Spec
+		spec.Restart.Downtime = v1alpha1.DowntimeAccept
+		if spec.Suspend, spec.DryRun = false, false; slices.Contains(spec.Schedule.Windows, invalidWindow) {
+			spec.Schedule.Windows = nil
+		}
+		c.setClusterPolicy(object.GetName(), spec)
+	}
+}
+
+// manualRestartAsAdmin asks for a restart with the override of cluster policies.
+func (m *actor) manualRestartAsAdmin(t *rapid.T) func() {
+	w := m.workload(t)
+	return func() {
+		w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(m.c.now), RequestedBy: "root", Override: true, ClusterOverride: true})
+	}
+}
+
+// manualRestartOverrideSuspend asks for a restart that overrides the suspension of some policies, whether they are suspended or not.
+func (m *actor) manualRestartOverrideSuspend(t *rapid.T) func() {
+	w := m.workload(t)
+	all := []string{"ClusterKickPolicy/ice", "ClusterKickPolicy/rule", "KickPolicy/first", "KickPolicy/second"}
+	manual := v1alpha1.ManualRestart{RequestedBy: "root", Override: true, ClusterOverride: rapid.Bool().Draw(t, "cluster override")}
+	for _, name := range all {
+		if !oneIn(t, "left out", 4) {
+			manual.OverrideSuspend = append(manual.OverrideSuspend, name)
+		}
+	}
+	return func() {
+		manual.RequestedAt = metav1.NewMicroTime(m.c.now)
+		w.requestManualRestart(manual)
+	}
+}
+
+// resumedFor returns the rules as if the policies that a manual restart lists were not suspended. The manual restart may be nil. As in
+// policiesFor, a dry run or a suspended KickPolicy then yields to a policy that acts.
+func (r policySet) resumedFor(manual *v1alpha1.ManualRestart) policySet {
+	if manual == nil || len(manual.OverrideSuspend) == 0 {
+		return r
+	}
+	var resumed policySet
+	for _, p := range r {
+		kind := v1alpha1.KindPolicy
+		if p.Namespace == "" {
+			kind = v1alpha1.KindClusterPolicy
+		}
+		p = p.DeepCopy()
+		p.Spec.Suspend = p.Spec.Suspend && !slices.Contains(manual.OverrideSuspend, kind+"/"+p.Name)
+		resumed = append(resumed, p)
+	}
+	acts := func(p *v1alpha1.KickPolicy) bool { return !restrictOnly(p) && policySet{p}.active() }
+	if !slices.ContainsFunc(resumed, acts) {
+		return resumed
+	}
+	return slices.DeleteFunc(resumed, func(p *v1alpha1.KickPolicy) bool {
+		suspendsAll := p.Spec.Suspend && p.Namespace == ""
+		return !policySet{p}.active() && !suspendsAll
+	})
+}
+
+// openManual returns the manual restart that a decision serves, nil for none.
+func (d *decision) openManual() *v1alpha1.ManualRestart {
+	if d.isManual() {
+		return d.Facts.Manual
+	}
+	return nil
+}
+
+// The judge reads a cluster policy as a KickPolicy, whose labels hold what only cluster policies can say.
+const labelRestrictOnly, labelClusterOverride = "restrains only", "needs the override of the cluster"
+
+func restrictOnly(p *v1alpha1.KickPolicy) bool { return p.Labels[labelRestrictOnly] != "" }
+
+// clusterPoliciesFor returns the cluster policies that select a workload.
+func clusterPoliciesFor(objects store, labels map[string]string) (found policySet) {
+	for _, object := range objects.all("ClusterKickPolicy") {
+		given := object.(*v1alpha1.ClusterKickPolicy)
+		p := &v1alpha1.KickPolicy{ObjectMeta: given.ObjectMeta, Spec: *given.Terms()}
+		p.Labels = map[string]string{}
+		if given.Spec.Discovery == nil {
+			p.Labels[labelRestrictOnly] = "yes"
+		}
+		if given.Spec.ScheduleOnly {
+			p.Spec.Restart = v1alpha1.Restart{}
+		}
+		if given.Spec.OverrideRight == v1alpha1.OverrideInCluster {
+			p.Labels[labelClusterOverride] = "yes"
+		}
+		if matches(&p.Spec.Discovery.WorkloadSelector, labels) {
+			found = append(found, p)
+		}
+	}
+	return found
+}
+
+// afterOverride returns the rules whose windows and owners hold a restart by hand.
+func (r policySet) afterOverride(manual *v1alpha1.ManualRestart) policySet {
+	return slices.DeleteFunc(slices.Clone(r), func(p *v1alpha1.KickPolicy) bool {
+		return manual.Override && (manual.ClusterOverride || p.Labels[labelClusterOverride] == "")
+	})
+}
+
+// frozenBy reports whether a cluster policy holds all restarts at an instant, whatever other policies there are.
+func frozenBy(p *v1alpha1.KickPolicy, at time.Time) bool {
+	return p.Spec.Suspend || !p.Spec.DryRun && !scheduleOpen(p.Spec.Schedule, at)
+}
+
+// checkClusterPolicies checks a stamp against each cluster policy alone. It does not look at the policies of the namespace.
+func (j *oracle) checkClusterPolicies(d *decision) {
+	for _, p := range clusterPoliciesFor(d.objects, d.Workload.Labels()) {
+		alone := policySet{p}.resumedFor(d.openManual())
+		p = alone[0]
+		if d.isManual() && !p.Spec.Suspend {
+			alone = alone.afterOverride(d.Facts.Manual)
+		}
+		if len(alone) > 0 && (frozenBy(p, d.Now) || !p.Spec.DryRun && !alone.reconciled(j.c.owners[d.w.key])) {
+			d.violate("I9: %s is stamped, and the cluster policy %s holds it", d.w.key, p.Name)
+		}
+	}
+}

@@ -1,0 +1,119 @@
+package histories
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+// Every container of the model reads all sources from the API server when it starts. No template shows that, so such a read counts only
+// while the annotation kick.dev/extra-sources of the workload declares the source.
+
+// fromAPI is the use of a source that a container reads from the API server.
+func fromAPI(container string, name deps.Source) use {
+	return use{container: container, source: name, mode: byAPI, optional: true}
+}
+
+// readFromAPI returns what a container that starts now reads from the API server.
+func (c *cluster) readFromAPI(k *container) []containerRead {
+	reads := make([]containerRead, len(allSources))
+	for i, name := range allSources {
+		reads[i] = containerRead{fromAPI(k.name, name), c.content(name)}
+	}
+	return reads
+}
+
+// uses lists what new Pods of the workload read, as its templates and its annotation say.
+func (w *workload) uses() uses {
+	all := w.layoutOf(w.spec.id).uses
+	if running := w.activeRevisions(); len(running) > 0 {
+		all = nil
+		for _, r := range running {
+			all = append(all, w.layoutOf(r.id).uses...)
+		}
+	}
+	if w.spec.extraSource == (deps.Source{}) {
+		return all
+	}
+	return append(slices.Clone(all), fromAPI("", w.spec.extraSource))
+}
+
+// drawExtraSource draws the source that a workload declares, which is mostly none.
+func drawExtraSource(t *rapid.T) deps.Source {
+	if oneIn(t, "declares", 3) {
+		return oneOf(t, "declared", allSources...)
+	}
+	return deps.Source{}
+}
+
+// setExtraSource sets or removes the annotation of a workload. No Pod is replaced for that.
+func (m *actor) setExtraSource(t *rapid.T) func() {
+	w, name := m.workload(t), drawExtraSource(t)
+	return func() {
+		if w.spec.extraSource == name {
+			return
+		}
+		m.oracle.logf("%s declares %v", w.key, name)
+		w.spec.extraSource, w.expectNoRequest, w.scopeChangedAt = name, false, m.c.now
+		if w.key.kind == v1alpha1.Deployment { // Only its annotations count as a part of the spec.
+			w.generation++
+			w.resync()
+		}
+		m.c.noteEvent(0)
+		w.store()
+	}
+}
+
+// The Pods are scheduled a tenth of a second after their workload is created, and all of this happens within one second.
+func TestASourceThatIsCreatedInTheSecondOfItsPods(t *testing.T) {
+	declaring := workloadSpec{replicas: 1, extraSource: mail}
+	deploy := func(s *scenario, spec workloadSpec) {
+		s.w = s.c.create(workloadKey{v1alpha1.Deployment, "new"}, spec, fastTiming)
+	}
+	late := func(s *scenario, spec workloadSpec) {
+		deploy(s, spec)
+		s.c.advance(700 * time.Millisecond)
+		s.c.write(mail, map[string]string{"a": contentMark, "b": contentMark})
+	}
+	early := func(s *scenario) {
+		s.c.write(mail, map[string]string{"a": contentMark})
+		s.c.advance(10 * time.Millisecond)
+		deploy(s, declaring)
+	}
+	for name, tc := range map[string]struct {
+		story    func(*scenario, *manager)
+		restarts int
+	}{
+		"after them":  {func(s *scenario, _ *manager) { late(s, declaring) }, 1},
+		"before them": {func(s *scenario, _ *manager) { early(s) }, 0},
+		"after them, during a change of leader": {func(s *scenario, m *manager) {
+			m.stop()
+			late(s, declaring)
+			s.c.advance(20 * time.Second)
+			s.startLeader()
+		}, 1},
+		"before them, and before the first policy": {func(s *scenario, m *manager) {
+			m.stop()
+			s.c.deletePolicy("all")
+			early(s)
+			s.c.advance(5 * time.Second)
+			s.editPolicy(func(*v1alpha1.KickPolicySpec) {})
+			s.startLeader()
+		}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 1)
+			m := s.startLeader()
+			s.c.advance(time.Minute + 100*time.Millisecond)
+			tc.story(s, m)
+			s.c.advance(time.Hour)
+			s.expectRestarts(tc.restarts)
+			s.expectFresh()
+		})
+	}
+}

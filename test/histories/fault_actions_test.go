@@ -1,0 +1,94 @@
+package histories
+
+import (
+	"time"
+
+	"pgregory.net/rapid"
+)
+
+// atCall returns a hook that acts at its nth call.
+func atCall(n int, do func()) func() {
+	return func() {
+		if n--; n == 0 {
+			do()
+		}
+	}
+}
+
+// delayWrite delays one of the next writes of a manager on its way to the API server.
+func (m *actor) delayWrite(t *rapid.T) func() {
+	writes, delay := rapid.IntRange(1, 4).Draw(t, "writes"), millis(t, "delay", 30, 1500, 25000)
+	return func() {
+		if len(m.c.managers) > 0 {
+			leader := m.c.managers[0]
+			leader.beforeWrite = atCall(writes, func() {
+				m.oracle.logf("a write of %s takes %s", leader, delay)
+				leader.stall(delay)
+			})
+		}
+	}
+}
+
+// betweenWrites lets something happen between two writes of the manager.
+func (m *actor) betweenWrites(t *rapid.T) func() {
+	writes := rapid.IntRange(1, 4).Draw(t, "writes")
+	event := oneOf(t, "event", m.concurrentActions()...)(t)
+	return func() {
+		for _, leader := range m.c.managers {
+			leader.beforeWrite = atCall(writes, event)
+		}
+	}
+}
+
+// kill ends a manager now or before one of its next writes, and starts a successor. The ledger may be lost in between.
+func (m *actor) kill(t *rapid.T) func() {
+	writes := rapid.IntRange(0, 5).Draw(t, "writes")
+	down := time.Duration(oneOf(t, "down", 0, 3, 45, 1200)) * time.Second
+	latency, skew := drawLatency(t), drawSkew(t)
+	loss := oneIn(t, "ledger is lost", 10)
+	return func() {
+		if len(m.c.managers) == 0 {
+			return
+		}
+		leader := m.c.managers[0]
+		die := func() {
+			leader.stop()
+			m.c.after(down, func() {
+				if loss && len(m.c.managers) == 0 {
+					m.c.loseLedger()
+				}
+				m.c.startManager(latency, skew)
+			})
+		}
+		if writes > 0 {
+			leader.beforeWrite = atCall(writes, die)
+			return
+		}
+		die()
+	}
+}
+
+// secondLeader starts a second leader, or stops the older of two.
+func (m *actor) secondLeader(t *rapid.T) func() {
+	latency, skew := drawLatency(t), drawSkew(t)
+	return func() {
+		switch {
+		case len(m.c.managers) == 1:
+			m.c.startManager(latency, skew)
+		case len(m.c.managers) > 1:
+			m.c.managers[0].stop()
+		}
+	}
+}
+
+// skewClock sets the local clock of a manager, and how late its watches are.
+func (m *actor) skewClock(t *rapid.T) func() {
+	latency, skew := drawLatency(t), drawSkew(t)
+	return func() {
+		for _, leader := range m.c.managers {
+			m.c.noteEvent(leader.stepTimeout() + time.Minute) // A waiting request checks the time once a minute.
+			leader.latency, leader.skew = latency, skew
+			m.oracle.logf("%s has latency %s, skew %s", leader, latency, skew)
+		}
+	}
+}

@@ -1,0 +1,98 @@
+package histories
+
+import (
+	"context"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	workloads "github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/gitops"
+)
+
+// fluxState is the state of the Kustomization that deploys a workload.
+type fluxState struct {
+	absent, suspended, remote bool
+	// ready is the status of its condition.
+	ready string
+}
+
+// inSync is the state in which restarts may be made.
+var inSync = fluxState{ready: "True"}
+
+// fluxFacts is what Flux says about a workload whose Kustomization is in a state.
+func fluxFacts(key workloadKey, state fluxState) gitops.Facts {
+	target := gitops.Workload{Kind: key.kind, Namespace: namespace, Name: key.name}
+	facts := gitops.Facts{Workload: target, Flux: gitops.Flux{Availability: gitops.Availability{Presence: gitops.Available}}}
+	facts.ArgoCD.Presence = gitops.Absent
+	if !state.absent {
+		facts.Flux.Objects = []gitops.FluxObject{{
+			Kind: gitops.Kustomization, Namespace: namespace, Name: "apps", Suspended: state.suspended, Remote: state.remote,
+			Generation: 1, ObservedGeneration: 1, Ready: gitops.Condition{Status: state.ready, Reason: "Why", ObservedGeneration: 1},
+			Inventory: []gitops.ID{target.ID()}, HasInventory: true,
+		}}
+	}
+	return facts
+}
+
+// setFluxState changes the state of the Kustomization of a workload.
+func (c *cluster) setFluxState(key workloadKey, state fluxState) {
+	c.owners[key] = state
+	c.noteEvent(0)
+	c.oracle.logf("the Kustomization of %s is %+v", key, state)
+	for _, m := range c.managers {
+		m.deliverEvent("owners", func() {
+			m.owners[key] = state
+			m.restarts.Add(key.queueKey())
+		})
+	}
+}
+
+// flux stands in for the manager's reader of GitOps objects.
+type flux struct{ m *manager }
+
+func (f flux) Facts(_ context.Context, w *workloads.Workload, _ []v1alpha1.GitOpsProvider) gitops.Facts {
+	return fluxFacts(keyOf(w.Key), f.m.owners[keyOf(w.Key)])
+}
+
+func (f flux) ReadLive(_ context.Context, cached gitops.Facts) (gitops.Facts, error) {
+	key := workloadKey{cached.Workload.Kind, cached.Workload.Name}
+	return fluxFacts(key, f.m.c.owners[key]), nil
+}
+
+func (flux) Presence(context.Context, v1alpha1.GitOpsProvider) gitops.Presence {
+	return gitops.Available
+}
+
+// changeFluxState lets Flux work, fail, rest or go.
+func (m *actor) changeFluxState(t *rapid.T) func() {
+	w := m.workload(t)
+	state := rapid.SampledFrom([]fluxState{
+		inSync, inSync, {ready: "Unknown"}, {ready: "False"}, {ready: "True", suspended: true},
+		{absent: true}, {ready: "True", remote: true},
+	}).Draw(t, "state")
+	duration := time.Duration(oneOf(t, "lasts", 1, 40, 4000)) * time.Second
+	return func() {
+		m.c.setFluxState(w.key, state)
+		m.c.after(duration, func() {
+			if m.c.owners[w.key] == state {
+				m.c.setFluxState(w.key, inSync)
+			}
+		})
+	}
+}
+
+// reconciled is the truth about the owner, as far as the policies care.
+func (r policySet) reconciled(state fluxState) bool {
+	for _, p := range r {
+		if p.Spec.GitOps.Provider != v1alpha1.ProviderFlux {
+			continue
+		}
+		rests := p.Spec.GitOps.RequireReconciled != nil && !*p.Spec.GitOps.RequireReconciled || state == inSync
+		if state.absent || state.remote || !rests {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,351 @@
+package histories
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// fastTiming is a pace at which everything happens within two seconds.
+var fastTiming = timing{
+	controller: 20 * time.Millisecond, pull: 50 * time.Millisecond, initContainer: 400 * time.Millisecond, startup: time.Second,
+	schedule: 110 * time.Millisecond, refresh: time.Minute, stop: 700 * time.Millisecond,
+}
+
+var builtinKinds = []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet}
+
+// scenario is a workload of three replicas that reads the Secret db, made at noon, under a policy without restraint.
+type scenario struct {
+	*testing.T
+	c      *cluster
+	oracle *oracle
+	w      *workload
+}
+
+func newScenario(t *testing.T, kind v1alpha1.WorkloadKind, seed uint64) *scenario {
+	c := newCluster(t, seed)
+	s := &scenario{T: t, c: c, oracle: c.oracle}
+	s.c.write(db, map[string]string{"a": contentMark + "-1"})
+	s.c.advance(time.Minute)
+	s.w = s.c.create(workloadKey{kind, "web"}, workloadSpec{replicas: 3}, fastTiming)
+	s.c.advance(time.Minute)
+	s.c.editPolicy("all", func(*v1alpha1.KickPolicySpec) {})
+	return s
+}
+
+// forEachKind runs a scene once for each kind of workload.
+func forEachKind(t *testing.T, run func(*scenario)) {
+	for _, kind := range builtinKinds {
+		t.Run(string(kind), func(t *testing.T) { run(newScenario(t, kind, 1)) })
+	}
+}
+
+func (s *scenario) startLeader() *manager { return s.c.startManager(0, 0) }
+
+// rotate gives the Secret another value, half way through a second.
+func (s *scenario) rotate(value string) {
+	s.c.advance(1500 * time.Millisecond)
+	s.c.write(db, map[string]string{"a": contentMark + "-" + value})
+}
+
+func (s *scenario) expectRestarts(want int) {
+	s.Helper()
+	if s.oracle.restarts != want {
+		s.Errorf("%d restarts, want %d\n%s", s.oracle.restarts, want, s.oracle.recentLog())
+	}
+}
+
+func (s *scenario) expectPhase(want ...v1alpha1.Phase) {
+	s.Helper()
+	if r := s.c.objects.request(s.w.key); r == nil || !slices.Contains(want, r.Status.Phase) {
+		s.Fatalf("%s\nthe request is %+v, want phase %s", s.oracle.recentLog(), r, want)
+	}
+}
+
+// expectFresh: every Pod carries what the sources hold.
+func (s *scenario) expectFresh() {
+	s.Helper()
+	for _, o := range s.c.compare(s.w.live(), s.c.actualView(s.w)) {
+		if o.stale() {
+			s.Errorf("container %s of Pod %s reads change %d of %s", o.k.name, o.p.name, o.r.version, o.r.use.source)
+		}
+	}
+}
+
+func (s *scenario) editPolicy(edit func(*v1alpha1.KickPolicySpec)) { s.c.editPolicy("all", edit) }
+
+// I1: what was written before the Pods started restarts nothing at first sight, however late that is.
+func TestFirstReadDoesNotRestartFreshPods(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.c.advance(time.Hour)
+		s.startLeader()
+		s.c.advance(time.Hour)
+		s.expectRestarts(0)
+		s.expectPhase(v1alpha1.PhaseNoLongerRequired)
+	})
+}
+
+// I1, the converse: what was written after the Pods had started restarts them once, though nobody saw it being written.
+func TestFirstReadRestartsStalePodsOnce(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.rotate("2")
+		s.c.advance(time.Hour)
+		s.startLeader()
+		s.c.advance(time.Hour)
+		s.expectRestarts(1)
+		s.expectFresh()
+	})
+}
+
+// I2: every change is acted on in the end: also one that comes during a rollout, after a request has ended, while the gate
+// is closed, while nobody leads, or right before the manager dies.
+func TestEveryChangeIsEventuallyDelivered(t *testing.T) {
+	cases := map[string]func(*scenario, *manager){
+		"after a request has ended": func(s *scenario, _ *manager) {
+			s.rotate("2")
+			s.c.advance(time.Minute)
+			s.rotate("3")
+		},
+		"during the rollout": func(s *scenario, _ *manager) {
+			s.rotate("2")
+			s.c.advance(300 * time.Millisecond)
+			s.rotate("3")
+		},
+		"while the gate is closed": func(s *scenario, _ *manager) {
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = true })
+			s.rotate("2")
+			s.c.advance(time.Hour)
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = false })
+		},
+		"until a window opens": func(s *scenario, _ *manager) {
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Schedule.Windows = []v1alpha1.Window{denyWindow} })
+			s.rotate("2")
+		},
+		"while nobody leads": func(s *scenario, m *manager) {
+			m.stop()
+			s.rotate("2")
+			s.c.advance(time.Hour)
+			s.startLeader()
+		},
+		"by a removed key, which the server does not date": func(s *scenario, _ *manager) {
+			s.c.write(db, map[string]string{"a": contentMark, "b": contentMark})
+			s.c.advance(time.Minute)
+			s.c.write(db, map[string]string{"a": contentMark})
+		},
+		"within a second of another one": func(s *scenario, _ *manager) {
+			s.rotate("2")
+			s.c.write(db, map[string]string{"a": contentMark + "-3"})
+		},
+		"while its source comes into scope": func(s *scenario, _ *manager) {
+			s.c.relabel(db, map[string]string{"kick.dev/ignore": "true"})
+			s.rotate("2")
+			s.c.advance(time.Minute)
+			s.c.relabel(db, nil)
+		},
+		"while the only Pod pulls its image for longer than the deadline": func(s *scenario, _ *manager) {
+			s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout, spec.replicas = 2, 1 })
+			s.c.advance(time.Minute)
+			s.w.timing.pull = 20 * time.Minute
+			s.w.deletePod(s.w.live()[0])
+			s.c.advance(time.Minute)
+			s.w.timing = fastTiming
+			s.rotate("2")
+		},
+		"seen by a clock that is late": func(s *scenario, m *manager) {
+			m.skew = -1700 * time.Millisecond
+			s.c.advance(time.Minute)
+			s.w.live()[0].crash(s.w.live()[0].containers[0])
+			s.c.advance(700 * time.Millisecond)
+			s.c.write(db, map[string]string{"a": contentMark + "-2"})
+		},
+	}
+	for name, change := range cases {
+		t.Run(name, func(t *testing.T) {
+			forEachKind(t, func(s *scenario) {
+				m := s.startLeader()
+				s.c.advance(time.Minute)
+				change(s, m)
+				s.c.advance(2 * time.Hour)
+				if s.oracle.restarts == 0 {
+					s.Error("nothing was restarted")
+				}
+				s.expectPhase(v1alpha1.PhaseSucceeded)
+				s.expectFresh()
+			})
+		})
+	}
+}
+
+// writesPerRestart are: the change, the request, the decision, the stamp, the rollout, the flush of the ledger, and the success.
+const writesPerRestart = 7
+
+// I2, I6: a manager may die before any of its writes. Its successor goes on, and the workload restarts once in all.
+func TestAKillBeforeAnyWriteNeitherLosesNorRepeatsARestart(t *testing.T) {
+	for write := 1; write <= writesPerRestart; write++ {
+		forEachKind(t, func(s *scenario) {
+			m := s.startLeader()
+			s.c.advance(s.c.ttl + time.Hour) // The request of the first sight expires.
+			m.beforeWrite = atCall(write, m.stop)
+			s.rotate("2")
+			if s.c.advance(time.Minute); !m.stopped {
+				s.Fatalf("the restart has no write %d", write)
+			}
+			s.startLeader()
+			s.c.advance(time.Hour)
+			s.expectRestarts(1)
+			s.expectFresh()
+		})
+	}
+}
+
+// I3: one change restarts a workload of any kind once.
+func TestAChangeRestartsEveryKindOnce(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.startLeader()
+		s.c.advance(time.Minute)
+		s.rotate("2")
+		s.c.advance(time.Hour)
+		s.expectRestarts(1)
+		s.expectPhase(v1alpha1.PhaseSucceeded)
+		s.expectFresh()
+	})
+}
+
+// I4: two leaders, two sources and two references make one request.
+func TestTwoLeadersMakeOneRequest(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 5 })
+		s.c.write(mail, map[string]string{"b": contentMark + "-1"})
+		s.c.advance(time.Minute)
+		s.startLeader()
+		s.c.startManager(40*time.Millisecond, 0)
+		s.c.advance(time.Minute)
+		s.rotate("2")
+		s.c.write(mail, map[string]string{"b": contentMark + "-2"})
+		s.c.advance(time.Hour)
+		s.expectRestarts(1)
+		if len(s.c.objects.all("KickRequest")) != 1 {
+			s.Errorf("%d requests", len(s.c.objects.all("KickRequest")))
+		}
+	})
+}
+
+// I5: no closed gate is passed, whichever it is, until it opens.
+func TestNoRestartWhileTheGateBlocks(t *testing.T) {
+	policy := func(change func(*v1alpha1.KickPolicySpec)) func(*scenario) {
+		return func(s *scenario) { s.editPolicy(change) }
+	}
+	gates := map[string]func(*scenario){
+		"suspended": policy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = true }),
+		"dry run":   policy(func(p *v1alpha1.KickPolicySpec) { p.DryRun = true }),
+		"closed windows": policy(func(p *v1alpha1.KickPolicySpec) {
+			p.Schedule.Windows = []v1alpha1.Window{nightlyWindow}
+		}),
+		"unreadable windows": policy(func(p *v1alpha1.KickPolicySpec) { p.Schedule.Windows = []v1alpha1.Window{invalidWindow} }),
+		"paused":             func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.paused = true }) },
+		"missing source": func(s *scenario) {
+			s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 4 })
+			s.c.remove(mail)
+		},
+		"quiet period": policy(func(p *v1alpha1.KickPolicySpec) {
+			day := &v1alpha1.Duration{Duration: 24 * time.Hour}
+			p.Restart = v1alpha1.Restart{QuietPeriod: day, MaxQuiet: day}
+		}),
+	}
+	for name, closes := range gates {
+		t.Run(name, func(t *testing.T) {
+			forEachKind(t, func(s *scenario) {
+				if name == "paused" && s.w.key.kind != v1alpha1.Deployment {
+					s.Skip("only Deployments are paused")
+				}
+				s.c.write(mail, map[string]string{"a": contentMark + "-1"})
+				s.startLeader()
+				s.c.advance(time.Minute)
+				closes(s)
+				s.c.advance(time.Minute)
+				s.rotate("2")
+				s.c.advance(2 * time.Hour)
+				s.expectRestarts(0)
+				if r := s.c.objects.request(s.w.key); r.Status.Phase.Terminal() {
+					s.Errorf("%s/%s while the gate is closed", r.Status.Phase, reasonOf(&r.Status))
+				}
+			})
+		})
+	}
+}
+
+// I6: one change, one restart: however often it is delivered, whatever is written beside it, with the request gone or not.
+func TestOneChangeIsOneRestart(t *testing.T) {
+	noise := map[string]func(*scenario){
+		"annotations":            func(s *scenario) { s.c.annotate(db, true) },
+		"the same content again": func(s *scenario) { s.c.remove(db); s.c.write(db, map[string]string{"a": contentMark + "-2"}) },
+		"another leader":         func(s *scenario) { s.c.managers[0].stop(); s.startLeader() },
+		"the request is deleted": func(s *scenario) { s.c.deleteObject(requestAddress(s.w.key)) },
+		"the ledger is lost": func(s *scenario) {
+			s.c.managers[0].stop()
+			s.c.loseLedger()
+			s.startLeader()
+		},
+		"scaling":                   func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.replicas = 5 }); s.w.resync() },
+		"a Pod is lost":             func(s *scenario) { s.w.deletePod(s.w.live()[0]); s.w.resync() },
+		"a new policy selects it":   func(s *scenario) { s.c.editPolicy("more", func(*v1alpha1.KickPolicySpec) {}) },
+		"somebody else restarts it": func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.id.stamp = "2100-01-01T00:00:00Z" }) },
+	}
+	for name, makes := range noise {
+		t.Run(name, func(t *testing.T) {
+			forEachKind(t, func(s *scenario) {
+				s.startLeader()
+				s.c.advance(time.Minute)
+				s.rotate("2")
+				s.c.advance(time.Minute)
+				makes(s)
+				s.c.advance(12 * time.Hour)
+				s.expectRestarts(1)
+				s.expectFresh()
+			})
+		})
+	}
+}
+
+// I7: the request shows no digest of a value. The judge also checks each patch, and searches each status and event for values.
+func TestOnlyTheAnnotationIsWrittenAndNoValueLeaks(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		m := s.startLeader()
+		s.c.advance(time.Minute)
+		s.rotate("2")
+		s.c.advance(time.Minute)
+		s.expectRestarts(1)
+		shown, record := encode(s.c.objects.request(s.w.key)), m.ledger.Get(sourceKey(db))
+		key, known := record.Keys.Get("a")
+		if !known {
+			s.Error("the key is not on record")
+		}
+		for _, digest := range [][]byte{record.Fingerprint, key.Digest} {
+			if bytes.Contains(shown, bytes.Trim(encode(digest), `"`)) {
+				s.Errorf("the request shows a digest: %s", shown)
+			}
+		}
+	})
+}
+
+// I8: a workload that comes after all its sources were observed has no request, until one of them changes.
+func TestAWorkloadAfterItsSourcesHasNoRequest(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.startLeader()
+		s.c.advance(time.Minute)
+		s.c.deleteWorkload(s.w)
+		s.c.advance(time.Minute)
+		s.w = s.c.create(workloadKey{s.w.key.kind, "later"}, workloadSpec{replicas: 2}, fastTiming)
+		s.c.advance(time.Hour)
+		if len(s.c.objects.all("KickRequest")) != 0 {
+			s.Errorf("%d requests", len(s.c.objects.all("KickRequest")))
+		}
+		s.rotate("2")
+		s.c.advance(time.Hour)
+		s.expectPhase(v1alpha1.PhaseSucceeded)
+		s.expectRestarts(1)
+	})
+}

@@ -1,0 +1,65 @@
+package histories
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"pgregory.net/rapid"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// deleteRequest deletes a request.
+func (m *actor) deleteRequest(t *rapid.T) func() {
+	key := m.workload(t).key
+	return func() {
+		m.oracle.logf("the request of %s is deleted", key)
+		m.c.noteEvent(0)
+		m.c.deleteObject(requestAddress(key))
+		m.c.workloads[key].scopeChangedAt = m.c.now
+	}
+}
+
+// manualRestart requests a restart by hand.
+func (m *actor) manualRestart(t *rapid.T) func() {
+	w, override := m.workload(t), rapid.Bool().Draw(t, "override")
+	by := oneOf(t, "by", "alice", "alice", "bob")
+	ahead := millis(t, "ahead", 0, 0, 0, 1300, -1300, 1900)
+	return func() {
+		w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(m.c.now.Add(ahead)), RequestedBy: by, Override: override})
+	}
+}
+
+// requestManualRestart puts a wish into the request of the workload. The wish is dated by the person's clock.
+func (w *workload) requestManualRestart(manual v1alpha1.ManualRestart) {
+	c, r := w.c, &v1alpha1.KickRequest{}
+	if current := c.objects.request(w.key); current != nil {
+		r = current.DeepCopy()
+	} else {
+		r.Namespace, r.Name = namespace, requestAddress(w.key).name
+		r.Spec.TargetRef = v1alpha1.TargetRef{APIVersion: w.key.kind.GroupVersion().String(), Kind: w.key.kind, Name: w.key.name, UID: w.uid}
+	}
+	if last := r.Spec.Manual; last != nil && manual.RequestedAt.Before(&last.RequestedAt) {
+		return // The webhook refuses that.
+	}
+	c.oracle.logf("%s asks for a restart of %s, as of %s, override %v", manual.RequestedBy, w.key, manual.RequestedAt.Format(clockFormat), manual.Override)
+	r.Generation++
+	r.Spec.Manual = &manual
+	c.noteEvent(0)
+	c.put(r)
+	w.expectNoRequest, w.manual = false, &manualRestart{manual, c.now, r.UID}
+}
+
+// withdrawManualRestarts takes back every restart by hand that has not begun.
+func (m *actor) withdrawManualRestarts(*rapid.T) func() {
+	return func() {
+		for _, w := range m.c.sortedWorkloads() {
+			if r := m.c.objects.request(w.key).DeepCopy(); r != nil && stored.ManualRestartPending(r) {
+				m.oracle.logf("the restart of %s is withdrawn", w.key)
+				r.Generation++
+				r.Spec.Manual = nil
+				m.c.noteEvent(0)
+				m.c.put(r)
+			}
+		}
+	}
+}

@@ -1,0 +1,136 @@
+package histories
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// Under adoption: Trust, the Pods count as having the content that KICK found at its first read of a source, and no change that it saw
+// happen. The judge keeps its own record of the adoption, and never reads status.adoptedAt.
+
+// adoption is KICK's first look at a workload under policies with adoption: Trust. It lasts as long as the request and the trust do.
+type adoption struct {
+	at      time.Time
+	request types.UID
+	// since is the first version of the request that has to remember the adoption.
+	since int
+	// requestWasOpen is true if the request was open. awaited holds the changes that it has to deliver all the same.
+	requestWasOpen bool
+	pending        map[deps.Source]int
+	// firstRead holds the content of the sources that KICK first read after the adoption.
+	firstRead map[deps.Source]int
+}
+
+// trust reports whether every policy that manages the workload has adoption: Trust.
+func (r policySet) trust() bool {
+	notTrust := func(p *v1alpha1.KickPolicy) bool {
+		return !restrictOnly(p) && p.Spec.Adoption != v1alpha1.AdoptionTrust
+	}
+	return len(r) > 0 && !slices.ContainsFunc(r, notTrust)
+}
+
+// adopted reports whether the present request of the workload has to remember an adoption.
+func (w *workload) adopted() bool { return w.adoption.recordedIn(w.c.objects.request(w.key)) }
+
+func (a *adoption) recordedIn(r *v1alpha1.KickRequest) bool {
+	return a != nil && r != nil && r.UID == a.request && must(strconv.Atoi(r.ResourceVersion)) >= a.since
+}
+
+// noteAdoption takes over the adoption from the decision that wrote a status.
+func (w *workload) noteAdoption(r *v1alpha1.KickRequest, d *decision) {
+	if d == nil || d.Workload.UID() != w.uid || d.Request.UID != r.UID || w.adoption == d.adoption {
+		return
+	}
+	if w.adoption = d.adoption; w.adoption != nil {
+		w.adoption.since = must(strconv.Atoi(r.ResourceVersion))
+	}
+}
+
+// adoptionIn returns the adoption that holds in a view: the recorded one, or else one that happens now. It is nil without trust.
+func (w *workload) adoptionIn(v view, r *v1alpha1.KickRequest) *adoption {
+	switch {
+	case w == nil || !v.policies.trust():
+		return nil
+	case w.adoption.recordedIn(r):
+		return w.adoption
+	}
+	a := &adoption{at: w.c.now, pending: map[deps.Source]int{}, firstRead: map[deps.Source]int{}}
+	if r == nil {
+		return a
+	}
+	a.request, a.requestWasOpen = r.UID, r.Status.Phase != "" && !r.Status.Phase.Terminal()
+	causes := stored.Uncovered(&r.Status, stored.Changes(r.Status.Causes))
+	for _, t := range w.c.targets(v) {
+		if a.requestWasOpen && !causes[t.source].IsZero() && w.c.oracle.observedChange(t) {
+			a.pending[t.source] = t.version
+		}
+	}
+	return a
+}
+
+// observedChange reports whether a change was dated by comparison with earlier content, and no manager has lost that record.
+func (j *oracle) observedChange(t target) bool {
+	reads := j.readsOfChange(t.source, t.version)
+	return len(reads) > 0 && !slices.ContainsFunc(reads, sourceRead.first)
+}
+
+// noteFirstRead lets the adopted workloads trust the first read of a source, unless the source is new or their request knew it.
+func (j *oracle) noteFirstRead(s sourceRead) {
+	for _, w := range j.c.workloads {
+		if !w.adopted() {
+			continue
+		}
+		status := &j.c.objects.request(w.key).Status
+		known := stored.Coverage(status.CurrentRollout).Changes.Merge(stored.Changes(status.Causes))
+		isNew := j.c.sources[s.name].created.After(w.adoption.at.Add(tolerance))
+		if known[s.name].IsZero() && !isNew {
+			w.adoption.firstRead[s.name] = s.version
+		}
+	}
+}
+
+// assumedVersions returns the versions of a source that older Pods may be taken to have. A manager's clock may be wrong, so there can be several.
+func (a *adoption) assumedVersions(name deps.Source, history []change, reads []sourceRead) (versions []int) {
+	if a == nil {
+		return nil
+	}
+	if version, found := a.firstRead[name]; found {
+		versions = append(versions, version)
+	}
+	awaited, awaits := a.pending[name]
+	for _, s := range reads {
+		delivered := awaits && s.version >= awaited
+		if s.first() && !s.seesCreation && !delivered && !history[s.version].at.After(a.at.Add(tolerance)) {
+			versions = append(versions, s.version)
+		}
+	}
+	return versions
+}
+
+// assumedFresh reports whether the trust lets a container count as having the content that it lacks.
+func (o comparison) assumedFresh() bool {
+	history := o.p.w.c.history[o.source]
+	return slices.ContainsFunc(o.assumedVersions, func(version int) bool {
+		returned := version > o.r.version && !o.differs(history[version].data, o.data)
+		return version >= o.version || returned
+	})
+}
+
+// trusted reports whether a change is older than the adoption beyond doubt and no manager saw it happen, so that it must not cause a
+// restart. A restart that KICK has begun for the change may go on.
+func (j *oracle) trusted(w *workload, t target) bool {
+	a := t.adoption
+	saw := func(s sourceRead) bool { return !s.first() || s.maySeeCreation }
+	if a == nil || a.requestWasOpen || slices.ContainsFunc(j.readsOfChange(t.source, t.version), saw) {
+		return false
+	}
+	begun := w.lastRestart.request == a.request && w.lastRestart.writtenAt.After(t.at) && !w.lastRestart.changeTimes[t.source].IsZero()
+	return !begun && j.latestTimestamp(t).Add(tolerance).Before(a.at)
+}

@@ -1,0 +1,77 @@
+package histories
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// acceptDowntime reports whether every policy that manages the workload lets the only Pod of a Rollout be evicted.
+func (r policySet) acceptDowntime() bool {
+	return !slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool {
+		return !restrictOnly(p) && p.Spec.Restart.Downtime != v1alpha1.DowntimeAccept
+	})
+}
+
+// evictionBlocker says why a Rollout may not be restarted now, even with an override. It is empty if it may, and for other kinds.
+func (w *workload) evictionBlocker(r policySet) string {
+	switch {
+	case !w.isArgoRollout():
+		return ""
+	case w.desired() == 1 && !r.acceptDowntime():
+		return "its only Pod would be evicted before another starts"
+	case w.evictionsAllowed() <= 0:
+		return "its controller could evict no Pod"
+	default:
+		return ""
+	}
+}
+
+// leftToRelease reports whether a Rollout's debt is from no later than the quiet period after a release began, and Pods from before that
+// release still run. A manual restart has to be made, unless a change has followed it.
+func (w *workload) leftToRelease(v view, need restartNeed) bool {
+	follows := func(t target) bool { return t.at.Add(tolerance).After(need.manual.RequestedAt.Time) }
+	if need.manual != nil && !slices.ContainsFunc(w.c.targets(v), follows) {
+		return false
+	}
+	quiet := v.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })
+	return slices.ContainsFunc(w.argo.starts, func(s releaseStart) bool {
+		earlier := func(p *pod) bool {
+			madeMeanwhile := p.revision.createdAt.Before(s.at) && p.created.Before(need.at.Add(tolerance))
+			older := p.created.Before(s.at) || madeMeanwhile
+			return p.revision != s.revision && older
+		}
+		return !need.at.After(s.at.Add(time.Second+quiet+tolerance)) && slices.ContainsFunc(w.live(), earlier)
+	})
+}
+
+// endReleases promotes each release that a request waits for. A new release has to follow one that was reverted.
+func (m *actor) endReleases() {
+	for _, w := range m.c.sortedWorkloads() {
+		r := m.c.objects.request(w.key)
+		switch {
+		case r == nil, !w.isArgoRollout():
+		case reasonOf(&r.Status) != v1alpha1.ReasonReleaseInProgress && reasonOf(&r.Status) != v1alpha1.ReasonReleaseFailed:
+		case w.argo.phase == released:
+			w.expectNoRequest = false
+			w.updateSpec(func(s *workloadSpec) { s.id.image += 1000 })
+		default:
+			w.setReleasePhase(promoted)
+		}
+	}
+}
+
+// checkEviction checks I5 for a Rollout, and that KICK lets a healthy release go on. It skips a decision on an outdated Rollout.
+func (j *oracle) checkEviction(d *decision) {
+	w := d.w
+	if !w.isArgoRollout() || d.Workload.ResourceVersion() != j.c.objects[address{string(w.key.kind), w.key.name}].GetResourceVersion() {
+		return
+	}
+	if blocker := w.evictionBlocker(d.policies); blocker != "" {
+		d.violate("I5: %s is stamped, and %s", w.key, blocker)
+	}
+	if w.argo.phase.inProgress() && w.status.ready >= w.desired() && w.progress().Remaining == 0 && !d.isManual() {
+		d.violate("%s is stamped while its release is %s", w.key, w.argo.phase)
+	}
+}

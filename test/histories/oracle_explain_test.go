@@ -1,0 +1,129 @@
+package histories
+
+import (
+	"slices"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	workloads "github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// checkExplanation checks that the explanation of the plugin agrees with the decision. The explanation reads all evidence.
+func (j *oracle) checkExplanation(d *decision) {
+	facts, complete := d.completeFacts()
+	if !complete {
+		return
+	}
+	explanation := request.Explain(&d.Request.Status, facts, d.Settings, d.Now)
+	decided, shown := d.Step, explanation.Step
+	if shown.Status.Phase != decided.Status.Phase || reasonOf(&shown.Status) != reasonOf(&decided.Status) || shown.Stamp != decided.Stamp {
+		if d.idle() && d.w.hasAdoptedPods() && j.c.managerStartedAfter(d.w.created) {
+			j.noteLimit(limitAdoptedPods, d.w, d.w.created)
+			return
+		}
+		j.fail("%s is explained as %s/%s (stamp %q) and decided as %s/%s (stamp %q)", d.w.key, shown.Status.Phase,
+			reasonOf(&shown.Status), shown.Stamp, decided.Status.Phase, reasonOf(&decided.Status), decided.Stamp)
+	}
+	j.checkExplainedGate(d, explanation)
+	j.checkExplainedEvidence(d, explanation)
+	j.checkWaitCommand(d, facts)
+}
+
+// checkWaitCommand checks that kubectl kick wait, called after the decision, agrees with the request: it ends when the request does, and with
+// the same sentence.
+func (j *oracle) checkWaitCommand(d *decision, facts assess.Facts) {
+	status := &d.Step.Status
+	if d.Step.Stamp != "" || d.duringOwnRollout() && d.Step.Status.Phase != v1alpha1.PhaseExecuting {
+		return // The facts do not show the stamp yet, or only the template was judged.
+	}
+	if !facts.Policy.Managed() || reasonOf(status) == v1alpha1.ReasonNotManaged || len(facts.NeverRead) > 0 {
+		return // The command refuses, or waits for the first read.
+	}
+	review := assess.Of(status, &facts, d.Settings.TTL, d.Now).Review()
+	delivery, endsNow := review.Delivery(), !status.CompletedAt.Equal(d.Request.Status.CompletedAt)
+	switch stage := stored.StageOf(status); {
+	case !stage.Ended() && delivery != assess.InProgress:
+		j.fail("the wait for %s ends (%d), and its request is %s/%s", d.w.key, delivery, status.Phase, reasonOf(status))
+	case stage == stored.Failed && delivery == assess.InProgress && len(review.Terminating.Pods) == 0:
+		j.fail("the wait for %s goes on, and its restart has failed", d.w.key)
+	case !stage.Ended(), stage == stored.Failed, !endsNow:
+	case delivery != assess.Delivered:
+		j.fail("the wait for %s goes on (%d), and its request says: %s", d.w.key, delivery, status.Ready().Message)
+	case d.adoption != nil && d.adoption.requestWasOpen: // The request has checked a change that later counts as trusted.
+	case reasonOf(status) != v1alpha1.ReasonWithdrawn && review.Message() != status.Ready().Message:
+		j.fail("the wait for %s ends with %q, and its request with %q", d.w.key, review.Message(), status.Ready().Message)
+	}
+}
+
+func (d *decision) idle() bool { return assess.Idle(&d.Request.Status, &d.Facts, d.Now) }
+
+// completeFacts adds the snapshot of an idle workload, which only the plugin reads. It returns false if the workload has changed.
+func (d *decision) completeFacts() (assess.Facts, bool) {
+	facts, inspection := d.Facts, (&workloads.Client{Live: d.m.c}).Inspect(d.Workload)
+	if d.w.generation != d.Workload.Generation() {
+		return facts, false
+	}
+	if d.idle() {
+		must(0, inspection.ListPods(quietCtx))
+		facts.Pods = freshness.WithDeclaredSources(freshness.PodsOf(inspection.Pods), facts.References)
+		if d.w.isArgoRollout() {
+			evicted := must(inspection.EvictionProgress(quietCtx, d.Now))
+			facts.Rollout, facts.Revision, facts.Eviction = evicted.State, evicted.Revision, &evicted.Eviction
+		} else {
+			facts.Revision = must(inspection.Revision(quietCtx))
+		}
+		facts.PodSummary = must(inspection.SummarizePods(quietCtx, facts.Revision))
+	}
+	return facts, true
+}
+
+// checkExplainedGate checks that the explanation shows the status's reason as a closed link, and no closed link beside a stamp.
+func (j *oracle) checkExplainedGate(d *decision, explanation request.Explanation) {
+	var closed []string
+	for _, link := range explanation.Gate {
+		if link.Block != nil {
+			closed = append(closed, link.Block.Reason)
+		}
+	}
+	gateStatus := d.Step.Status.Gate
+	switch {
+	case gateStatus != nil && !slices.Contains(closed, gateStatus.Reason):
+		j.fail("%s is held by %s, and %v are shown as closed", d.w.key, gateStatus.Reason, closed)
+	case d.Step.Stamp != "" && len(closed) > 0 && !d.decidedBefore():
+		j.fail("%s is restarted, and %v are shown as closed", d.w.key, closed)
+	}
+	if len(explanation.Gate) != len(gate.RunChecks(gate.Input{})) {
+		j.fail("%d links are shown", len(explanation.Gate))
+	}
+}
+
+// decidedBefore reports whether the stamp of a decision was on record already: it is written whatever the gate has become.
+func (d *decision) decidedBefore() bool {
+	current := d.Request.Status.CurrentRollout
+	return d.Request.Status.Phase == v1alpha1.PhaseExecuting && current != nil && current.Stamp == d.Step.Stamp
+}
+
+// checkExplainedEvidence checks that the verdict follows from the evidence shown.
+func (j *oracle) checkExplainedEvidence(d *decision, explanation request.Explanation) {
+	if !d.Facts.Rollout.Complete {
+		return // Over a rollout that is stuck the template is judged, not the Pods.
+	}
+	reason := reasonOf(&d.Step.Status)
+	fresh := reason == v1alpha1.ReasonAlreadyFresh || reason == v1alpha1.ReasonSucceeded
+	switch justEnded := !d.Request.Status.Phase.Terminal() && d.Step.Status.Phase.Terminal(); {
+	case justEnded && fresh && len(explanation.ChangesToDeliver) > 0:
+		j.fail("%s ends in %s, and is shown as stale: %+v", d.w.key, reason, explanation.ChangeResults)
+	case d.Step.Stamp != "" && len(explanation.ChangesToDeliver) == 0:
+		j.fail("%s is restarted, and is shown as fresh: %+v", d.w.key, explanation.ChangeResults)
+	}
+	for _, line := range explanation.ChangeResults {
+		older := slices.ContainsFunc(line.Pods, func(r freshness.PodResult) bool { return r.Reason == freshness.ScheduledBeforeChange })
+		if byTemplate := !line.CoveredUntil.IsZero(); !byTemplate && older != (line.Proof == freshness.Unproven) {
+			j.fail("%s: %s is %s, with the readings %+v", d.w.key, line.Source, line.Proof, line.Pods)
+		}
+	}
+}

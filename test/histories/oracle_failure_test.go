@@ -1,0 +1,95 @@
+package histories
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+const (
+	// toolReactionTime is the time after a stamp within which only a tool removes it.
+	toolReactionTime = 30 * time.Second
+	// stampRetries is how often KICK has to write a removed stamp again.
+	stampRetries = 3
+)
+
+// failure is a restart that KICK has given up for a true reason.
+type failure struct {
+	targets []target
+	manual  *manualRestart
+}
+
+// covers reports whether the failed restart was to bring a change.
+func (f *failure) covers(t target) bool {
+	return f != nil && slices.ContainsFunc(f.targets, func(tried target) bool { return tried.source == t.source && tried.version >= t.version })
+}
+
+// checkFailure checks that a request fails for what has really happened, and no sooner than it may.
+func (j *oracle) checkFailure(d *decision, reason string) {
+	w, violation := d.w, ""
+	switch reason {
+	case v1alpha1.ReasonRolloutDeadlineExceeded:
+		violation = j.deadlineViolation(d)
+	case v1alpha1.ReasonRolloutFailed:
+		if !d.deadlineExceeded {
+			violation = "its controller has not given up"
+		}
+	case v1alpha1.ReasonRolledBack:
+		violation = j.rollbackViolation(d)
+	case v1alpha1.ReasonStampRemoved:
+		if !w.lastRestart.removed() || w.lastRestart.removals < stampRetries {
+			violation = "its stamp was not removed often enough"
+		}
+	case v1alpha1.ReasonWithdrawn:
+		if w.failure == nil && w.lastRestart.removals < stampRetries {
+			violation = "no restart has failed before"
+		}
+	default:
+		violation = "that is no reason to fail"
+	}
+	if violation != "" {
+		j.fail("%s fails with %s, and %s", w.key, reason, violation)
+	}
+	w.failure = &failure{j.c.targets(d.view), w.manualRestartIn(d.Request)}
+}
+
+// deadlineViolation says why a rollout may not count as stuck, empty if it may.
+func (j *oracle) deadlineViolation(d *decision) string {
+	recent := j.c.now.Add(2*tolerance - d.policies.deadline()) // A clock may be late at the last progress, and ahead now.
+	switch {
+	case d.lastRestart.stamp == "" || d.spec.id.stamp != d.lastRestart.stamp:
+		return "the rollout is not KICK's"
+	case d.fullyAvailable && !d.recentlyCrashed(), d.spec.paused || d.spec.onDelete:
+		return "no rollout is under way"
+	case d.lastRestart.writtenAt.After(recent):
+		return "it was stamped only " + j.c.now.Sub(d.lastRestart.writtenAt).String() + " ago"
+	case d.progressedAt.After(recent.Add(d.w.timing.controller)):
+		return "its rollout made progress " + j.c.now.Sub(d.progressedAt).String() + " ago"
+	case d.spec.id == d.w.spec.id && d.w.terminatingAfter(recent):
+		return "an old Pod shuts down"
+	default:
+		return ""
+	}
+}
+
+// recentlyCrashed reports whether a container has restarted, and its Pod has not stayed ready for the soak since.
+func (d *decision) recentlyCrashed() bool {
+	return d.policies.soak() > 0 && slices.ContainsFunc(d.w.live(), func(p *pod) bool {
+		return !p.readyFor(d.policies.soak()+2*tolerance) && slices.ContainsFunc(p.containers, func(k *container) bool { return k.restarts > 0 })
+	})
+}
+
+// rollbackViolation says why a restart may not count as rolled back, empty if it may.
+func (j *oracle) rollbackViolation(d *decision) string {
+	last := d.lastRestart
+	switch {
+	case !last.removed() || d.spec.id.stamp == last.stamp:
+		return "it carries its stamp"
+	case j.c.now.Sub(last.writtenAt) < toolReactionTime-2*tolerance:
+		return "only a tool is that quick"
+	case last.removedAt.Sub(last.writtenAt) < toolReactionTime-2*tolerance:
+		j.noteLimit(limitLateStampRemoval, d.w, last.removedAt)
+	}
+	return ""
+}

@@ -1,0 +1,161 @@
+package histories
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// I10: KICK's own waits end. The audit of lateness asks whether a step is due by KICK's rules. This one asks only for the result, so it
+// also finds a rule that waits for itself. It holds under the default policy, for Pods that start within seconds.
+
+// The defaults of a policy.
+const (
+	defaultQuiet    = 5 * time.Second
+	defaultInterval = 30 * time.Second
+	maxInterval     = 5 * time.Minute
+)
+
+const (
+	// deliveryTime allows for a rollout under way, a minute for a new Pod that is not ready, and KICK's own rollout.
+	deliveryTime = 3 * time.Minute
+	// editWindow is how long an edit may prolong the minimum interval.
+	editWindow = 2 * maxInterval
+	// scalingTolerance is how long a request may lose its cause. A Pod that an autoscaler adds counts as progress for a minute.
+	scalingTolerance = 90 * time.Second
+)
+
+// activity is what people and their tools have done. Renewals and autoscalers do not count, because they never stop.
+type activity struct {
+	lastActivityAt time.Time
+	edits          []time.Time
+}
+
+// noteActivity lets the time for I10 begin anew.
+func (j *oracle) noteActivity() { j.lastActivityAt = j.c.now }
+
+// noteEdit notes a change of a source. Changes that come within a second count as one.
+func (j *oracle) noteEdit() {
+	if j.noteActivity(); len(j.edits) == 0 || j.c.now.Sub(j.edits[len(j.edits)-1]) > time.Second {
+		j.edits = append(j.edits, j.c.now)
+	}
+}
+
+// maxWait is how long a workload may stay stale or unhealthy. Each recent edit may double the minimum interval once.
+func (j *oracle) maxWait(since time.Time) time.Duration {
+	old, _ := slices.BinarySearchFunc(j.edits, since.Add(-editWindow), time.Time.Compare)
+	return deliveryTime + min(defaultInterval<<min(len(j.edits)-old, 4), maxInterval)
+}
+
+// watchWaits checks I10 from now on, for as long as the condition holds.
+func (j *oracle) watchWaits(while func() bool) {
+	if !while() {
+		return
+	}
+	for _, w := range j.c.sortedWorkloads() {
+		j.checkWaitEnds(w)
+	}
+	j.c.after(10*time.Second, func() { j.watchWaits(while) })
+}
+
+func (j *oracle) checkWaitEnds(w *workload) {
+	c := j.c
+	if w.stalledExternally() || w.awaitsPromotion() {
+		w.waitExplainedAt = c.now
+	}
+	if len(c.managers) == 0 || c.now.Sub(j.lastActivityAt) < deliveryTime || w.hasBadContent() || c.chart.releasing(w) {
+		return
+	}
+	problem, since := w.oldestProblem()
+	since = latest(since, j.lastActivityAt, c.managers[0].startedAt)
+	if problem != "" && c.now.Sub(since) > j.maxWait(since) && c.now.Sub(w.waitExplainedAt) > scalingTolerance {
+		j.fail("I10: nobody has acted for %s, and in %s %s; its request is %s",
+			c.now.Sub(since).Round(time.Second), w.key, problem, c.describeRequest(w))
+	}
+}
+
+// hasBadContent reports whether new Pods of the workload could not get ready, whatever KICK does: they or their server would read bad
+// content, or the server's own Pods cannot be replaced.
+func (w *workload) hasBadContent() bool {
+	if s := w.server; s != nil && (s.hasBadContent() || s.spec.id.imageMissing || s.stalledExternally()) {
+		return true
+	}
+	return slices.ContainsFunc(w.uses(), func(u use) bool { return hasDefect(w.c.content(u.source).data) })
+}
+
+// staleReads lists what the Pods that stay have read before a change.
+func (w *workload) staleReads() []comparison {
+	return slices.DeleteFunc(w.c.compare(w.live(), w.c.actualView(w)), func(o comparison) bool { return !o.stale() })
+}
+
+// oldestProblem describes the Pod that has been stale or unready for the longest time. It is empty if there is none. A Pod without an image is
+// nothing that KICK could fix.
+func (w *workload) oldestProblem() (text string, since time.Time) {
+	since = w.c.now
+	for _, o := range w.staleReads() {
+		if at := w.c.history[o.source][o.r.version+1].at; at.Before(since) && w.c.oracle.missed(o) {
+			text, since = o.String(), at
+		}
+	}
+	for _, p := range w.live() {
+		if at := latest(p.created, p.readyAt); !p.ready && !p.revision.id.imageMissing && at.Before(since) {
+			text, since = fmt.Sprintf("Pod %s is not ready", p.name), at
+		}
+	}
+	return text, since
+}
+
+// stalledExternally reports whether the request is Stalled, for a cause that is true and lies outside KICK.
+func (w *workload) stalledExternally() bool {
+	r := w.c.objects.request(w.key)
+	if r == nil || !meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionStalled) {
+		return false
+	}
+	switch reasonOf(&r.Status) {
+	case v1alpha1.ReasonRolloutBlocked, v1alpha1.ReasonPodsCrashing, v1alpha1.ReasonRolloutFailed, v1alpha1.ReasonRolloutDeadlineExceeded:
+		return w.needsUserAction()
+	case v1alpha1.ReasonReleaseFailed:
+		return w.lacksChangeOfFailedRelease()
+	case v1alpha1.ReasonEvictionBlocked, v1alpha1.ReasonDowntime:
+		return w.evictionBlocker(policiesFor(w.c.objects, w.key, w.labels)) != ""
+	default:
+		return false
+	}
+}
+
+// needsUserAction reports whether a Pod is not ready, and no restart that KICK may make would fix that.
+func (w *workload) needsUserAction() bool {
+	live := w.live()
+	if countReady(live) == len(live) {
+		return false
+	}
+	unevictable := w.isArgoRollout() && w.evictionBlocker(policiesFor(w.c.objects, w.key, w.labels)) != ""
+	return w.spec.id.imageMissing || unevictable || slices.ContainsFunc(live, (*pod).blocksStatefulSet) || w.lacksChangeOfFailedRelease()
+}
+
+// lacksChangeOfFailedRelease reports whether a Pod lacks a change of a release that has failed.
+func (w *workload) lacksChangeOfFailedRelease() bool {
+	if ch := w.c.chart; ch.owns(w) {
+		ofRelease := func(o comparison) bool { return ch.wrote(o.source) || ch.editedVersions[o.source] == o.version }
+		return ch.upgradeFailed && slices.ContainsFunc(w.staleReads(), ofRelease)
+	}
+	failed := w.argo.phase == aborted || w.spec.id.imageMissing
+	return w.isArgoRollout() && failed && slices.ContainsFunc(w.staleReads(), w.belongsToRelease)
+}
+
+// belongsToRelease reports whether a change came no later than the quiet period after the release of a Rollout began.
+func (w *workload) belongsToRelease(o comparison) bool {
+	return !o.at.After(w.deployedAt.Add(defaultQuiet + tolerance))
+}
+
+// awaitsPromotion reports whether a Rollout is paused, and its promotion is going to deliver all that its Pods lack. That pause is the
+// wait of whoever wrote the Rollout's steps.
+func (w *workload) awaitsPromotion() bool {
+	r, later := w.c.objects.request(w.key), func(o comparison) bool { return !w.belongsToRelease(o) }
+	reported := r != nil && reasonOf(&r.Status) == v1alpha1.ReasonReleaseInProgress
+	return reported && w.argo.phase == pausedAtCanary && !slices.ContainsFunc(w.staleReads(), later)
+}

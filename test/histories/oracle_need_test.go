@@ -1,0 +1,69 @@
+package histories
+
+import (
+	"slices"
+	"time"
+)
+
+// checkRestartNeeded checks I1 and I6: a staying Pod is older than a wish, or came to its node before a change that it cannot be shown to carry.
+func (j *oracle) checkRestartNeeded(d *decision) {
+	w, targets := d.w, j.c.targets(d.view)
+	wanted := func(pods []*pod, older func(target) func(*pod) bool) bool {
+		if d.isManual() && slices.ContainsFunc(pods, createdBy(d.Facts.Manual.RequestedAt.Time)) {
+			return true
+		}
+		return slices.ContainsFunc(targets, func(t target) bool { return slices.ContainsFunc(pods, older(t)) })
+	}
+	switch {
+	case wanted(w.live(), j.older):
+	case wanted(w.live(), j.mayLookOlder):
+		d.limit = limitLateTimestamp
+	case wanted(w.deletedSinceSync(), j.mayLookOlder):
+		d.limit = limitPodJustDeleted
+	default:
+		d.violate("I1, I6: %s is stamped, and no Pod needs a restart", w.key)
+	}
+}
+
+// older matches the Pods that need a restart for a change.
+func (j *oracle) older(t target) func(*pod) bool {
+	return func(p *pod) bool { return p.consumes(t) && p.scheduledBy(t.at) && !j.freshDespiteAge(p, t) }
+}
+
+// mayLookOlder also matches the Pods that came between a change and the latest date that a manager may have given it.
+func (j *oracle) mayLookOlder(t target) func(*pod) bool {
+	date := j.latestTimestamp(t)
+	return func(p *pod) bool { return p.consumes(t) && p.scheduledBy(date) && !j.freshDespiteAge(p, t) }
+}
+
+// latestTimestamp is the latest date that a manager may have given a change: the API server's, or the time of the read if the server gave none.
+func (j *oracle) latestTimestamp(t target) time.Time {
+	date := t.at
+	for _, s := range j.readsOfChange(t.source, t.version) {
+		date = latest(date, s.written)
+		if !s.first() && slices.ContainsFunc(j.c.history[t.source][t.version:s.version+1], func(c change) bool { return c.noTimestamp }) {
+			date = latest(date, s.clock)
+		}
+	}
+	return date
+}
+
+// templateOlder reports whether the present template may look older than the manual restart. For a Rollout, spec.restartAt counts.
+func (d *decision) templateOlder() bool {
+	if d.w.isArgoRollout() {
+		return !d.w.restartAt().After(d.Facts.Manual.RequestedAt.Time)
+	}
+	revision := d.w.revisionOf(d.spec.id)
+	return revision == nil || !revision.createdAt.Truncate(time.Second).After(d.Facts.Manual.RequestedAt.Time)
+}
+
+// deletedSinceSync returns the Pods whose deletion the status of the workload does not show yet.
+func (w *workload) deletedSinceSync() []*pod { return w.deletedSince(w.syncedAt) }
+
+func (w *workload) deletedSince(at time.Time) []*pod {
+	first, _ := slices.BinarySearchFunc(w.deletedPods, at, func(p *pod, at time.Time) int { return p.deletedAt.Compare(at) })
+	return w.deletedPods[first:]
+}
+
+// recentlyLive returns the Pods that may count as staying.
+func (w *workload) recentlyLive() []*pod { return append(w.live(), w.deletedSinceSync()...) }

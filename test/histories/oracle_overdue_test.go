@@ -1,0 +1,165 @@
+package histories
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// An omission leaves no event behind, so the judge audits the cluster as time passes. It asks since when a step has been due, by the truth
+// alone. Any event that might delay the step lets the time begin anew.
+
+const (
+	// stepTime is how long a manager with prompt watches may take for a step that is due.
+	stepTime = 15 * time.Second
+	// The pause between two audits grows with the calm. The longest pause is shorter than any window.
+	minAuditInterval, maxAuditInterval = 5 * time.Second, 150 * time.Second
+)
+
+// stepTimeout is how long a manager may take for a step. A step may need several writes to come back through the watches.
+func (m *manager) stepTimeout() time.Duration { return stepTime + 4*m.latency }
+
+func (j *oracle) nextAudit() time.Time {
+	return j.auditedAt.Add(min(max(j.auditedAt.Sub(j.c.quietSince)/4, minAuditInterval), maxAuditInterval))
+}
+
+// audit checks that no step is overdue.
+func (j *oracle) audit() {
+	c := j.c
+	j.auditedAt = c.now
+	if len(c.managers) != 1 {
+		return
+	}
+	limit := c.now.Add(-c.managers[0].stepTimeout())
+	for _, w := range c.sortedWorkloads() {
+		quietSince := latest(c.quietSince, w.storedAt, w.podChangedAt)
+		if !quietSince.Before(limit) {
+			continue
+		}
+		if step, since := j.dueStep(w, quietSince, comparison.stale); step == "" || !since.Before(limit) {
+			continue // An excuse counts only where KICK needs it.
+		}
+		if step, since := j.dueStep(w, quietSince, j.missed); step != "" && since.Before(limit) {
+			j.fail("I2: %s has been due for %s since %s; its request is %s", w.key, step, since.Format(clockFormat), c.describeRequest(w))
+		}
+	}
+}
+
+func (c *cluster) describeRequest(w *workload) string {
+	r := c.objects.request(w.key)
+	if r == nil {
+		return "missing"
+	}
+	return fmt.Sprintf("%s/%s: %s", r.Status.Phase, reasonOf(&r.Status), readyOf(&r.Status).Message)
+}
+
+// dueStep names the step that KICK has to take for a workload, and since when. The name is empty if KICK may wait.
+func (j *oracle) dueStep(w *workload, quietSince time.Time, lacks func(comparison) bool) (step string, since time.Time) {
+	v, r := j.c.actualView(w), j.c.objects.request(w.key)
+	open := r != nil && !r.Status.Phase.Terminal()
+	need := j.neededRestart(w, v, lacks)
+	switch {
+	case open && v.fullyAvailable && !j.anyOlder(w, v) && !j.c.waitsForDeletedSource(w, r):
+		return "the end of its request, since all old Pods are gone,", latest(quietSince, w.soakEnd(v.policies))
+	case open && rollingOut(&r.Status) && !v.fullyAvailable:
+		return "a failure, since its rollout is stuck,", w.stuckAt(quietSince, v.policies)
+	case v.adoption != nil && !w.adopted():
+		return "a request that records its adoption", quietSince
+	case need.description == "":
+		return "", quietSince
+	case !open && !v.fullyAvailable && !need.newerThan(w):
+		return "", quietSince // The rollout is going to bring the change.
+	case !open && !v.fullyAvailable && w.scopeChangedAt.Add(j.c.managers[0].stepTimeout()).After(need.at):
+		j.noteLimit(limitNoRequest, w, w.scopeChangedAt)
+		return "", quietSince
+	case !open:
+		return "a request, since " + need.description + ",", quietSince
+	}
+	if since, permitted := j.unblockedSince(w, v, need, quietSince); permitted && j.notBlockedByOthers(w, v) {
+		return "a stamp, since " + need.description + ",", latest(since, j.othersQuietSince(w, v))
+	}
+	return "", quietSince
+}
+
+// waitsForDeletedSource reports whether a request waits with the change of a required source that was deleted since. Its Pods are still stale.
+func (c *cluster) waitsForDeletedSource(w *workload, r *v1alpha1.KickRequest) bool {
+	causes := stored.Changes(r.Status.Causes)
+	return slices.ContainsFunc(w.uses(), func(u use) bool { return u.required() && c.sources[u.source] == nil && !causes[u.source].IsZero() })
+}
+
+// restartNeed is what the staying Pods of a workload lack.
+type restartNeed struct {
+	// description describe one Pod that needs a restart. They are empty if none does.
+	description string
+	// at is the time of the last change or wish that a Pod lacks.
+	at     time.Time
+	manual *manualRestart
+	// target is that change, if no wish is owed.
+	target target
+}
+
+// newerThan reports whether the present template is too old to settle the debt.
+func (d restartNeed) newerThan(w *workload) bool {
+	return d.at.After(w.templateChangedAt.Add(tolerance)) && w.revisionOlderThan(d.at)
+}
+
+// asRead moves a debt back to the change that KICK knows, if the content has since changed and changed back unseen.
+func (j *oracle) asRead(d restartNeed) restartNeed {
+	history := j.c.history[d.target.source]
+	for _, s := range j.readsOfChange(d.target.source, d.target.version) {
+		if !s.first() && maps.Equal(selectKeys(history[s.previous].data, d.target.keys), selectKeys(d.target.data, d.target.keys)) {
+			d.at = history[s.previous].at
+		}
+	}
+	return d
+}
+
+// revisionOlderThan reports whether the present template had its revision before an instant.
+func (w *workload) revisionOlderThan(at time.Time) bool {
+	revision := w.revisionOf(w.spec.id)
+	return revision != nil && revision.createdAt.Add(tolerance).Before(at)
+}
+
+// neededRestart finds the debt of a workload. KICK owes nothing to Pods below a partition, or for a restart that has failed and was taken back.
+func (j *oracle) neededRestart(w *workload, v view, lacks func(comparison) bool) restartNeed {
+	var need restartNeed
+	r := j.c.objects.request(w.key)
+	pods := slices.DeleteFunc(w.live(), func(p *pod) bool { return int32(p.ordinal) < w.spec.partition })
+	failed := r != nil && r.Status.Phase == v1alpha1.PhaseFailed && w.failure != nil && (w.lastRestart.removed() || !v.fullyAvailable)
+	for _, o := range j.c.compare(pods, v) {
+		if !(failed && w.failure.covers(o.target)) && o.at.After(need.at) && !o.fromKubeletCache() && lacks(o) {
+			need = restartNeed{description: o.String(), at: o.at, target: o.target}
+		}
+	}
+	manual := w.manualRestartIn(r)
+	if i := slices.IndexFunc(pods, manual.appliesTo); i >= 0 && len(v.policies) > 0 && !(failed && w.failure.manual == manual) {
+		need = restartNeed{description: fmt.Sprintf("Pod %s is older than the restart by hand", pods[i].name), at: latest(need.at, manual.createdAt), manual: manual}
+	}
+	return need
+}
+
+// anyOlder reports whether a Pod that KICK has to restart or wait for may look older than a change or a wish.
+func (j *oracle) anyOlder(w *workload, v view) bool {
+	r := j.c.objects.request(w.key)
+	if r != nil && r.Spec.Manual != nil && slices.ContainsFunc(w.pods, createdBy(r.Spec.Manual.RequestedAt.Time)) {
+		return true
+	}
+	if w.spec.onDelete && slices.ContainsFunc(w.pods, createdBy(w.lastRestart.writtenAt.Add(tolerance))) {
+		return true // The changes of that stamp count even if no policy covers them any more.
+	}
+	return slices.ContainsFunc(j.c.targets(v), func(t target) bool { return slices.ContainsFunc(w.pods, j.mayLookOlder(t)) })
+}
+
+// stuckAt is when a rollout that has been calm since an instant is stuck.
+func (w *workload) stuckAt(quietSince time.Time, r policySet) time.Time {
+	for _, p := range w.pods {
+		if p.deleted {
+			quietSince = latest(quietSince, p.deletedAt.Add(gracePeriod))
+		}
+	}
+	return quietSince.Add(r.deadline())
+}

@@ -1,0 +1,171 @@
+package histories
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+// The windows of the model are simple enough to check by arithmetic.
+var (
+	allowWindow   = v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "*/10 * * * *", Duration: "4m"}
+	denyWindow    = v1alpha1.Window{Kind: v1alpha1.WindowDeny, Cron: "*/15 * * * *", Duration: "5m"}
+	nightlyWindow = v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "0 3 * * *", Duration: "1h"}
+	invalidWindow = v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "always", Duration: "1h"}
+)
+
+// scheduleOpen is the truth about a schedule of the model.
+func scheduleOpen(s v1alpha1.Schedule, at time.Time) bool {
+	minute := at.UTC().Minute()
+	allowing, allowed, denied := false, false, false
+	for _, w := range s.Windows {
+		switch {
+		case w == invalidWindow:
+			return false
+		case w == nightlyWindow:
+			allowing, allowed = true, at.UTC().Hour() == 3
+		case w.Kind == v1alpha1.WindowAllow:
+			allowing, allowed = true, minute%10 < 4
+		default:
+			denied = minute%15 < 5
+		}
+	}
+	return (!allowing || allowed) && !denied
+}
+
+// policySet are the policies that govern a workload, read without the core's help.
+type policySet []*v1alpha1.KickPolicy
+
+func matches(selector *metav1.LabelSelector, labels map[string]string) bool {
+	for key, value := range selector.MatchLabels {
+		if labels[key] != value {
+			return false
+		}
+	}
+	return true
+}
+
+// policiesFor adds the word of the cluster to the policies that manage a workload.
+func policiesFor(objects store, key workloadKey, labels map[string]string) policySet {
+	managers := managingPolicies(objects, key, labels)
+	all := managers
+	for _, p := range clusterPoliciesFor(objects, labels) {
+		binds := p.Spec.Suspend || restrictOnly(p) && !p.Spec.DryRun
+		if len(managers) > 0 && binds && !all.has(p) {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// has reports whether the rules hold this version of a policy.
+func (r policySet) has(p *v1alpha1.KickPolicy) bool {
+	return slices.ContainsFunc(r, func(q *v1alpha1.KickPolicy) bool { return q.ResourceVersion == p.ResourceVersion })
+}
+
+// managingPolicies picks the acting policies, else the dry runs, else the suspended policies.
+func managingPolicies(objects store, key workloadKey, labels map[string]string) policySet {
+	var acting, dry, suspended policySet
+	all := slices.DeleteFunc(clusterPoliciesFor(objects, labels), restrictOnly)
+	for _, object := range objects.all("KickPolicy") {
+		if object.GetNamespace() == key.namespace() {
+			all = append(all, object.(*v1alpha1.KickPolicy))
+		}
+	}
+	for _, p := range all {
+		switch {
+		case !matches(&p.Spec.Discovery.WorkloadSelector, labels):
+		case p.Spec.Suspend:
+			suspended = append(suspended, p)
+		case p.Spec.DryRun:
+			dry = append(dry, p)
+		default:
+			acting = append(acting, p)
+		}
+	}
+	switch {
+	case len(acting) > 0:
+		return acting
+	case len(dry) > 0:
+		return dry
+	default:
+		return suspended
+	}
+}
+
+// active reports whether the rules restart anything at all.
+func (r policySet) active() bool {
+	return len(r) > 0 && !slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool { return p.Spec.Suspend || p.Spec.DryRun })
+}
+
+func (r policySet) open(at time.Time) bool {
+	return !slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool { return !scheduleOpen(p.Spec.Schedule, at) })
+}
+
+func followsKind(p *v1alpha1.KickPolicy, kind v1alpha1.SourceKind) bool {
+	kinds := p.Spec.Discovery.SourceKinds
+	return !restrictOnly(p) && (len(kinds) == 0 || slices.Contains(kinds, kind))
+}
+
+func admits(p *v1alpha1.KickPolicy, kind v1alpha1.SourceKind, labels map[string]string) bool {
+	selector := p.Spec.Discovery.DependencySelector
+	return followsKind(p, kind) && labels["kick.dev/ignore"] != "true" && (selector == nil || matches(selector, labels))
+}
+
+func (r policySet) admits(kind v1alpha1.SourceKind, labels map[string]string) bool {
+	return slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool { return admits(p, kind, labels) })
+}
+
+// byKey reports whether only the keys that are read count.
+func (r policySet) byKey(kind v1alpha1.SourceKind, labels map[string]string) bool {
+	return !slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool {
+		return admits(p, kind, labels) && p.Spec.Discovery.Granularity != v1alpha1.GranularityKey
+	})
+}
+
+func (r policySet) longest(of func(v1alpha1.Restart) *v1alpha1.Duration) time.Duration {
+	var longest time.Duration
+	for _, p := range r {
+		if d := of(p.Spec.Restart); d != nil {
+			longest = max(longest, d.Duration)
+		}
+	}
+	return longest
+}
+
+func (r policySet) deadline() time.Duration {
+	if d := r.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.RolloutDeadline }); d > 0 {
+		return d
+	}
+	return 15 * time.Minute
+}
+
+// selectKeys returns the given keys of some content, or all of it for nil.
+func selectKeys(data map[string]string, keys []string) map[string]string {
+	if keys == nil || data == nil {
+		return data
+	}
+	some := map[string]string{}
+	for _, key := range keys {
+		if value, found := data[key]; found {
+			some[key] = value
+		}
+	}
+	return some
+}
+
+// lastRelevantChange is the last change, up to a version, of the part that counts; -1 for none.
+func (c *cluster) lastRelevantChange(name deps.Source, keys []string, upTo int) int {
+	history := c.history[name]
+	for i := upTo; i > 0; i-- {
+		if !maps.Equal(selectKeys(history[i].data, keys), selectKeys(history[i-1].data, keys)) {
+			return i
+		}
+	}
+	return min(upTo, 0)
+}

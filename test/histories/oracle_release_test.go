@@ -1,0 +1,91 @@
+package histories
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+// I11: a change that belongs to a release goes out with that release, and not before. The model knows which release made a change.
+
+// unreleasedChange is a change whose release has not gone out to a workload, or was taken back.
+type unreleasedChange struct {
+	version int
+	// since is when the release made the change, or when its rollback began.
+	since time.Time
+	// stable is the revision that the release of a Rollout is to replace.
+	stable *revision
+}
+
+// markUnreleased notes that the present content of a source belongs to a release that is not out.
+func (w *workload) markUnreleased(name deps.Source) {
+	if w.unreleased == nil {
+		w.unreleased = map[deps.Source]unreleasedChange{}
+	}
+	w.unreleased[name] = unreleasedChange{w.c.content(name).version, w.c.now, w.argo.stable}
+}
+
+func (ch *chart) markUnreleased(name deps.Source) {
+	for _, w := range ch.workloads {
+		w.markUnreleased(name)
+	}
+}
+
+// markReleased notes that a workload has the template of a revision. A rollback releases no hook, because Helm does not roll hooks back.
+func (ch *chart) markReleased(w *workload, r *chartRevision) {
+	maps.DeleteFunc(w.unreleased, func(name deps.Source, _ unreleasedChange) bool {
+		return r.status == "pending-upgrade" || !ch.hookSources[name]
+	})
+}
+
+// markUnchangedReleased releases the workloads whose template a revision keeps. Once its hooks have run, Helm has nothing more to give them.
+func (ch *chart) markUnchangedReleased(r *chartRevision) {
+	for _, w := range ch.workloads {
+		if r.templates[w] == w.spec.id.unstamped() {
+			ch.markReleased(w, r)
+		}
+	}
+}
+
+// releasing reports whether Helm has begun a revision of the workload, and has yet to apply it.
+func (ch *chart) releasing(w *workload) bool { return ch.owns(w) && ch.busy && !ch.applied }
+
+// isUnreleased reports whether a change belongs to a release that has not gone out to the workload.
+func (w *workload) isUnreleased(t target) bool {
+	u, found := w.unreleased[t.source]
+	return found && u.version == t.version && u.stable == w.argo.stable
+}
+
+// checkNotBeforeRelease checks that a restart starts no old code on a change that belongs to a release. A manual restart may do that, and so may a
+// later change, unless Helm is still about to apply its manifest.
+func (j *oracle) checkNotBeforeRelease(d *decision) {
+	w := d.w
+	if len(w.unreleased) == 0 || d.isManual() {
+		return
+	}
+	old := w.live()
+	if w.isArgoRollout() {
+		if w.inTemplate(d.spec.id) == w.argo.stable.id {
+			return // The manager has yet to see the release.
+		}
+		old = podsOf(old, w.argo.stable)
+	}
+	targets := j.c.targets(d.view)
+	for _, o := range j.c.compare(old, d.view) {
+		later := func(t target) bool { return t.at.After(o.at) && !w.isUnreleased(t) }
+		known := w.unreleased[o.source].since.Add(d.m.latency).Before(j.c.now)
+		superseded := slices.ContainsFunc(targets, later) && !j.c.chart.releasing(w)
+		if w.isUnreleased(o.target) && o.stale() && known && !superseded {
+			d.violate("I11: %s is stamped, and change %d of %s belongs to a release that is %s", w.key, o.version, o.source, w.releaseState())
+		}
+	}
+}
+
+func (w *workload) releaseState() string {
+	if ch := w.c.chart; ch.owns(w) {
+		return ch.revisions[len(ch.revisions)-1].status + " in Helm"
+	}
+	return w.argo.phase.String()
+}

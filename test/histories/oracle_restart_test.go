@@ -1,0 +1,264 @@
+package histories
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// checkRestartDecision checks a stamp when it is decided. A manager may decide on an outdated cache, so a broken promise is only an objection so far.
+func (j *oracle) checkRestartDecision(d *decision) {
+	j.checkGate(d)
+	j.checkNotBeforeRelease(d)
+	j.checkEviction(d)
+	j.checkClusterPolicies(d)
+	j.checkConcurrency(d)
+	j.checkRolloutNotInterrupted(d)
+	j.checkCauses(d)
+	j.checkCanaries(d)
+	if !d.isManual() {
+		j.checkDelays(d)
+	}
+	j.checkRestartNeeded(d)
+}
+
+// violate keeps the first objection.
+func (d *decision) violate(format string, args ...any) {
+	if d.violation == "" {
+		d.violation = fmt.Sprintf(format, args...)
+	}
+}
+
+// isManual reports whether a person's wish for a restart is open. Removing the stamp that answered a wish opens the wish again.
+func (d *decision) isManual() bool {
+	last, manual := d.w.lastRestart, d.Facts.Manual
+	return manual != nil && (!equality.Semantic.DeepEqual(manual, last.manual) || last.removed() || last.request != d.Request.UID)
+}
+
+// checkStamp checks a stamp when the API server accepts it.
+func (j *oracle) checkStamp(m *manager, w *workload, value string) {
+	j.restarts++
+	j.logf("%s stamps %s with %s", m, w.key, value)
+	d := m.decisions[w.key]
+	switch {
+	case d.Step.Stamp != value || !j.storedStamps[value]:
+		j.fail("%s gets a stamp that was not decided and stored first", w.key)
+	case d.Workload.UID() != w.uid || d.spec.id != w.spec.id:
+		j.fail("I6: %s is stamped, and another template was judged", w.key)
+	case w.spec.paused:
+		j.fail("I5: %s is stamped while it is paused", w.key)
+	case w.spec.id.stamp == value:
+		j.fail("%s is stamped with the value it carries", w.key)
+	case d.violation != "":
+		j.fail("%s", d.violation)
+	default:
+		j.checkNoRepeat(d)
+	}
+	if d.limit != "" {
+		j.noteLimit(d.limit, w, j.c.now)
+	}
+	j.canaryRuns.noteAttempt(d)
+	w.lastRestart = w.lastRestart.next(d)
+}
+
+// checkGate is I5: every link of the gate allows the stamp, as far as the manager knows.
+func (j *oracle) checkGate(d *decision) {
+	switch {
+	case !d.policies.resumedFor(d.openManual()).active():
+		d.violate("I5: %s is stamped, and no policy that acts selects it", d.w.key)
+	case !d.policies.open(d.Now) && !(d.isManual() && d.Facts.Manual.Override):
+		d.violate("I5: %s is stamped outside its windows", d.w.key)
+	case !d.policies.reconciled(j.c.owners[d.w.key]) && !(d.isManual() && d.Facts.Manual.Override):
+		d.violate("I5: %s is stamped, and its owner is %+v", d.w.key, j.c.owners[d.w.key])
+	}
+	for _, u := range d.uses {
+		if d.objects[sourceAddress(u.source)] == nil && u.required() && !j.c.forbidden(u.source) {
+			d.violate("I5: %s is stamped, and new Pods would not start without %s", d.w.key, u.source)
+		}
+	}
+}
+
+// checkConcurrency checks I5 for maxConcurrent. A manager need not count restarts that a second leader began beside it.
+func (j *oracle) checkConcurrency(d *decision) {
+	for _, p := range d.policies {
+		others := 0
+		for _, w := range j.c.workloads {
+			if w != d.w && d.m.countsAgainst(w, p) {
+				others++
+			}
+		}
+		last := d.m.decisions[d.w.key]
+		hasSlot := usesSlot(&d.Request.Status) || last != nil && (last.Step.Stamp != "" || usesSlot(&last.Step.Status))
+		if limit := p.Spec.Restart.MaxConcurrent; limit != nil && others >= int(*limit) && !hasSlot {
+			d.violate("I5: %s is stamped, and %d are restarting under policy %s", d.w.key, others, p.Name)
+		}
+	}
+}
+
+// countsAgainst reports whether a workload is restarting under a policy, and the manager knows it.
+func (m *manager) countsAgainst(w *workload, p *v1alpha1.KickPolicy) bool {
+	r, last := m.c.objects.request(w.key), m.decisions[w.key]
+	switch {
+	case r == nil || r.Spec.TargetRef.UID != w.uid || !usesSlot(&r.Status):
+		return false
+	case w.lastRestart.by != m && w.lastRestart.decidedAt.Add(tolerance).After(m.startedAt):
+		return false
+	case last == nil:
+		return m.startedAt.Equal(m.c.now) && r.Status.CurrentRollout.StartedAt.Add(tolerance).Before(m.startedAt) &&
+			policiesFor(m.cache, w.key, w.labels).has(p)
+	default:
+		return last.Request.UID == r.UID && usesSlot(&last.Step.Status) && last.policies.has(p)
+	}
+}
+
+func usesSlot(s *v1alpha1.KickRequestStatus) bool {
+	return s.Phase == v1alpha1.PhaseExecuting && reasonOf(s) == v1alpha1.ReasonStamping || rollingOut(s)
+}
+
+func rollingOut(s *v1alpha1.KickRequestStatus) bool {
+	reasons := []string{v1alpha1.ReasonRollingOut, v1alpha1.ReasonSoaking, v1alpha1.ReasonPodsCrashing, v1alpha1.ReasonRolloutBlocked}
+	return s.Phase == v1alpha1.PhaseExecuting && slices.Contains(reasons, reasonOf(s))
+}
+
+// mayFix reports whether a Pod of the present template has crashed or has been starting for a minute, and may lack a change.
+func (j *oracle) mayFix(d *decision) bool {
+	return slices.ContainsFunc(d.w.recentlyLive(), func(p *pod) bool {
+		troubled := func(k *container) bool {
+			return k.restarts > 0 || !k.started.IsZero() && j.c.now.Sub(k.started) > time.Minute-2*tolerance
+		}
+		lacks := slices.ContainsFunc(j.c.targets(d.view), func(t target) bool { return j.mayLookOlder(t)(p) })
+		return d.w.isNew(p) && !p.ready && lacks && slices.ContainsFunc(p.containers, troubled)
+	})
+}
+
+// isNew reports whether a Pod belongs to the present rollout. Every Pod of an Argo Rollout may do so.
+func (w *workload) isNew(p *pod) bool {
+	return p.revision.id == w.spec.id || w.key.kind == v1alpha1.ArgoRollout
+}
+
+// anyNewStarted reports whether a Pod of the present rollout shows that it has come as far as reading its sources.
+func (w *workload) anyNewStarted() bool {
+	return slices.ContainsFunc(w.live(), func(p *pod) bool {
+		return w.isNew(p) && slices.ContainsFunc(p.published, func(shown containerState) bool { return !shown.started.IsZero() })
+	})
+}
+
+// checkRolloutNotInterrupted checks that no stamp interrupts a rollout that has made progress within the deadline.
+func (j *oracle) checkRolloutNotInterrupted(d *decision) {
+	w, revision := d.w, d.w.revisionOf(d.w.spec.id)
+	shrinks := w.status.updated == w.status.replicas && w.status.replicas > w.spec.replicas // Only surplus Pods are left.
+	// Progress shows only when the workload controller writes the status. A clock may be late then, and ahead now.
+	recent := j.c.now.Add(2*tolerance + w.timing.controller - d.policies.deadline())
+	rollback := !w.isArgoRollout() && revision != nil && !revision.createdAt.After(w.templateChangedAt)
+	// KICK counts old Pods while a request is open, and for its own restart only after half a minute.
+	watched := w.openedAt.Add(tolerance).Before(w.oldPodRemovedAt) && w.oldPodRemovedAt.Sub(w.lastRestart.decidedAt) > 30*time.Second+tolerance
+	oldPodsAdded := w.progress().Remaining > w.bestProgress.Remaining // A StatefulSet replaces a lost Pod by one of the old template.
+	// The status may still count a Pod as unready.
+	unhealthy := countReady(w.live()) < len(w.live()) || w.status.ready < w.status.updated
+	switch {
+	case w.completed || shrinks || w.deadlineExceeded():
+	case w.isArgoRollout() && w.progress().Remaining == 0 && !w.argo.phase.inProgress(): // Its ReplicaSets are only being scaled.
+	case unhealthy && w.progress().Remaining == 0: // No rollout is going to cure these Pods.
+	case d.isManual() && d.templateOlder() && slices.ContainsFunc(w.recentlyLive(), createdBy(d.Facts.Manual.RequestedAt.Time)):
+		// Only time would tell a Pod that hangs from one that starts.
+	case j.mayFix(d):
+	case w.terminatingAfter(recent):
+		d.violate("%s is stamped while an old Pod shuts down", w.key)
+	case w.progressedAt.After(recent) && rollback:
+		d.limit = limitDuringRollback
+	case w.progressedAt.After(recent), w.oldPodRemovedAt.After(recent) && watched && !oldPodsAdded:
+		d.violate("%s is stamped %s after the last new Pod and %s after the last old Pod",
+			w.key, j.c.now.Sub(w.progressedAt), j.c.now.Sub(w.oldPodRemovedAt))
+	case w.terminatingAt.After(recent):
+		d.limit = limitMissedTermination
+	}
+}
+
+// clockDifference is how far ahead the clock that made a restart may have been for it to count.
+const clockDifference = time.Minute
+
+// checkDelays checks quiet period and minimum interval.
+func (j *oracle) checkDelays(d *decision) {
+	still := d.w.spec.id.stamp == d.w.lastRestart.stamp && d.w.lastRestart.by == d.m
+	interval := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
+	last := d.w.lastRestart.decidedAt
+	if d.w.lastRestart.request != d.Request.UID {
+		last, _ = time.Parse(time.RFC3339Nano, d.w.lastRestart.stamp) // All that is left of a restart whose request was deleted.
+	}
+	ahead := last.Sub(d.Now)
+	repeated := d.Step.Status.CurrentRollout.Attempts > 0 // A removed stamp, even one that has come back since.
+	// A stamp by itself replaces no Pod where that is done by hand.
+	if still && !d.w.spec.onDelete && !repeated && interval > 0 && ahead > tolerance-interval && ahead <= clockDifference {
+		d.violate("I5: %s is stamped at %s after %s", d.w.key, d.Now, last)
+	}
+	// A successor whose clock is a little behind carries out what was decided before it.
+	decidedAt := d.Now
+	if at, err := time.Parse(time.RFC3339Nano, d.Step.Stamp); err == nil && at.After(decidedAt) {
+		decidedAt = at
+	}
+	quiet := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })
+	most := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MaxQuiet })
+	open := stored.Uncovered(&d.Request.Status, d.Facts.Changes)
+	ruledAt := instant.Latest(j.c.policyChangedAt, d.m.lastEventAt["KickPolicy"], d.m.lastEventAt["ClusterKickPolicy"])
+	if record := d.Request.Status.CurrentRollout; record != nil && len(open) == 0 && !ruledAt.Before(record.StartedAt.Add(-tolerance)) {
+		return // These changes have had their quiet period under other policies.
+	}
+	opened := d.Step.Status.OpenSince()
+	for name, at := range d.Facts.Changes {
+		covered := !at.After(d.w.lastRestart.changeTimes[name])
+		decidedAt := decidedAt
+		// The same, where the ledger was lost with the leader and the successor decides anew.
+		if record := d.Request.Status.CurrentRollout; record != nil && open[name].IsZero() && record.StartedAt.After(decidedAt) {
+			decidedAt = record.StartedAt.Time
+		}
+		if quiet > 0 && !covered && decidedAt.Before(at.Add(min(quiet, most))) && decidedAt.Before(opened.Add(most)) {
+			d.violate("I5: %s is stamped %s after a change of %s", d.w.key, decidedAt.Sub(at), name)
+		}
+	}
+}
+
+// checkNoRepeat checks I6: while a stamp and its request remain, only a later change brings another stamp.
+func (j *oracle) checkNoRepeat(d *decision) {
+	last := d.w.lastRestart
+	if d.isManual() || last.stamp == "" || last.stamp != d.w.spec.id.stamp || last.request != d.Request.UID {
+		return
+	}
+	for name, at := range d.Facts.Changes {
+		if at.After(last.changeTimes[name]) {
+			return
+		}
+	}
+	j.fail("I6: %s is stamped again for changes that its stamp %s covers", d.w.key, last.stamp)
+}
+
+// checkCauses checks that every named cause has changed since the last restart.
+func (j *oracle) checkCauses(d *decision) {
+	last, known := d.w.lastRestart, d.w.lastRestart.request == d.Request.UID && d.w.lastRestart.stamp == d.w.spec.id.stamp
+	if len(d.Step.Status.Causes) == 0 {
+		d.violate("%s is stamped, and no cause is named", d.w.key)
+	}
+	lacked := map[deps.Source]bool{} // by Pods that a partition or their strategy has kept
+	for _, t := range j.c.targets(d.view) {
+		lacked[t.source] = slices.ContainsFunc(d.w.recentlyLive(), j.mayLookOlder(t))
+	}
+	for _, cause := range d.Step.Status.Causes {
+		name := deps.Source{Kind: cause.Kind, Name: cause.Name}
+		switch {
+		case cause.Kind == v1alpha1.Manual && !d.isManual() && !cause.ChangedAt.After(last.decidedAt) && !slices.ContainsFunc(d.w.recentlyLive(), createdBy(cause.ChangedAt.Time)):
+			d.violate("%s is said to be restarted for %s, whose wish was fulfilled", d.w.key, cause.Name)
+		case cause.Kind == v1alpha1.Manual:
+		case !d.Facts.Changes[name].Equal(cause.ChangedAt.Time):
+			d.violate("%s is said to be restarted for the change of %s at %s, the last is of %s",
+				d.w.key, name, cause.ChangedAt, d.Facts.Changes[name])
+		case known && !cause.ChangedAt.After(last.changeTimes[name]) && !lacked[d.w.localSource(name)]:
+			d.violate("%s is said to be restarted for %s, which has not changed since the last restart", d.w.key, name)
+		}
+	}
+}

@@ -1,0 +1,141 @@
+package histories
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	workloads "github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+// view is what a manager or the API server knows about a workload.
+type view struct {
+	snapshot
+	policies policySet
+	objects  store
+	// known returns the latest version of a source's content in this view, -1 for none.
+	known func(deps.Source) int
+	// adoption is nil unless the rules have adoption: Trust.
+	adoption *adoption
+}
+
+// actualView is the view of the API server.
+func (c *cluster) actualView(w *workload) view {
+	v := view{snapshot: w.snapshot(), policies: policiesFor(c.objects, w.key, w.labels), objects: c.objects}
+	v.known = func(name deps.Source) int { return c.content(name).version }
+	v.adoption = w.adoptionIn(v, c.objects.request(w.key))
+	return v
+}
+
+func (m *manager) view(w *workloads.Workload, r *v1alpha1.KickRequest) view {
+	v := view{snapshot: m.c.stateAt[w.ResourceVersion()], policies: policiesFor(m.cache, keyOf(w.Key), w.Labels()), objects: m.cache}
+	v.known = func(name deps.Source) int {
+		if record := m.ledger.Get(sourceKey(name)); record != nil {
+			return m.c.contentAt[record.ResourceVersion]
+		}
+		return -1
+	}
+	v.adoption = m.c.workloads[keyOf(w.Key)].adoptionIn(v, r)
+	return v
+}
+
+// target is a change that the Pods of a workload have to carry.
+type target struct {
+	source deps.Source
+	// keys are the keys that count, nil for all. The present template decides that, also for older Pods.
+	keys []string
+	// version is the last change of those keys.
+	version int
+	change
+	// isExtraSource is true if the annotation of the workload names the source.
+	isExtraSource bool
+	// assumes lists the versions that older Pods may be taken to have because of the adoption. Both are nil without trust.
+	adoption        *adoption
+	assumedVersions []int
+}
+
+// targets lists the last change of each source that exists, that the workload reads, and that a policy admits.
+func (c *cluster) targets(v view) []target {
+	var all []target
+	for _, name := range v.uses.sources() {
+		object, upTo := v.objects[sourceAddress(name)], v.known(name)
+		if object == nil || upTo < 0 || c.forbidden(name) || !v.policies.admits(name.Kind, object.GetLabels()) {
+			continue
+		}
+		t := target{source: name, isExtraSource: name == v.spec.extraSource, adoption: v.adoption}
+		t.assumedVersions = v.adoption.assumedVersions(name, c.history[name], c.oracle.changeReads[name])
+		if v.policies.byKey(name.Kind, object.GetLabels()) {
+			t.keys = v.uses.mergedKeys(name)
+		}
+		t.version = c.lastRelevantChange(name, t.keys, upTo)
+		t.change = c.history[name][t.version]
+		all = append(all, t)
+	}
+	return all
+}
+
+// comparison sets what a container has read beside the last change of the source.
+type comparison struct {
+	target
+	p *pod
+	k *container
+	r containerRead
+}
+
+// compare lists all that the containers of some Pods have read of the sources that a view covers.
+func (c *cluster) compare(pods []*pod, v view) []comparison {
+	var all []comparison
+	targets := c.targets(v)
+	for _, p := range pods {
+		for _, k := range p.containers {
+			all = append(all, compareContainer(p, k, targets)...)
+		}
+	}
+	return all
+}
+
+// compareContainer lists what one container has read. A finished init container counts, because the others use its output.
+func compareContainer(p *pod, k *container, targets []target) []comparison {
+	var all []comparison
+	for _, t := range targets {
+		for _, r := range k.reads {
+			counts, started := t.isExtraSource || r.use.mode != byAPI, k.running || k.completed
+			if r.use.source == t.source && counts && started {
+				all = append(all, comparison{t, p, k, r})
+			}
+		}
+	}
+	return all
+}
+
+// stale reports whether the container has read the source before the change, and other content than it should carry.
+func (o comparison) stale() bool {
+	return o.r.version < o.version && o.differs(o.r.data, o.data) && !o.assumedFresh()
+}
+
+// differs reports whether two contents differ in the keys that count for the container.
+func (o comparison) differs(a, b map[string]string) bool {
+	keys := o.keys
+	if read := o.r.use.keys(); keys != nil && read != nil {
+		keys = slices.DeleteFunc(read, func(key string) bool { return !slices.Contains(keys, key) })
+	}
+	return !maps.Equal(selectKeys(a, keys), selectKeys(b, keys))
+}
+
+func (o comparison) String() string {
+	what, status := "environment", "shown"
+	if o.r.use.files() {
+		what = "files"
+	} else if o.r.use.mode == byAPI {
+		what = "API server's answer"
+	}
+	if !slices.Contains(o.p.published, o.k.containerState) {
+		status = "not shown"
+	}
+	return fmt.Sprintf("container %s of Pod %s lacks change %d of %s, made at %s: it has the %s of %s, and started at %s "+
+		"(run %d, %s in the status; the Pod came to its node at %s, deleted: %v)",
+		o.k.name, o.p.name, o.version, o.source, o.at.Format(clockFormat), what, o.r.readAt.Format(clockFormat),
+		o.k.started.Format(clockFormat), o.k.restarts+1, status, o.p.scheduledAt.Format(clockFormat), o.p.deleted)
+}

@@ -1,0 +1,105 @@
+package histories
+
+import (
+	"maps"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+// restartState is what the judge remembers of KICK's work on a workload.
+type restartState struct {
+	lastRestart restartRecord
+	// manual is the last restart that a person asked for, or nil.
+	manual *manualRestart
+	// success is the last report that all Pods carry the changes, and failure the last report that a restart has failed. Both may be nil.
+	success *successReport
+	failure *failure
+	// crashed is true once KICK has reported that the Pods of a restart crash.
+	crashed bool
+	// adoption is nil unless the last status was written under adoption: Trust.
+	adoption *adoption
+	// openedAt is when the request last opened. It is zero while the request has ended.
+	openedAt time.Time
+	request  types.UID
+	// scopeChangedAt is when the request was last deleted, or somebody may have brought the workload or one of its sources under a policy.
+	scopeChangedAt time.Time
+}
+
+// trackRequest notes when the request of a workload opens.
+func (w *workload) trackRequest(r *v1alpha1.KickRequest) {
+	w.crashed = w.crashed || reasonOf(&r.Status) == v1alpha1.ReasonPodsCrashing
+	switch {
+	case r.Status.Phase.Terminal():
+		w.openedAt = time.Time{}
+	case w.openedAt.IsZero() || w.request != r.UID:
+		w.openedAt, w.request = w.c.now, r.UID
+	}
+}
+
+// restartRecord describes the last restart of a workload by KICK.
+type restartRecord struct {
+	stamp string
+	// decidedAt is the time of the decision by the manager's clock, and writtenAt the true time of the stamp.
+	decidedAt, writtenAt time.Time
+	by                   *manager
+	request              types.UID
+	changeTimes          map[deps.Source]time.Time
+	// manual is the manual restart that it fulfilled, or nil.
+	manual *v1alpha1.ManualRestart
+	// removedAt is when somebody first removed the stamp, even if it is back. removals counts the stamps in a row before it that were removed.
+	removedAt time.Time
+	removals  int
+	// count is the number of restarts so far.
+	count int
+	// changeDelays holds how long after the restart before it each source changed again.
+	changeDelays []time.Duration
+}
+
+func (k restartRecord) removed() bool { return !k.removedAt.IsZero() }
+
+// next describes the restart that a decision makes after this one.
+func (k restartRecord) next(d *decision) restartRecord {
+	next := restartRecord{
+		stamp: d.Step.Stamp, decidedAt: d.Now, writtenAt: d.m.c.now, by: d.m, request: d.Request.UID, changeTimes: maps.Clone(d.Facts.Changes),
+		manual: d.Facts.Manual, count: k.count + 1,
+	}
+	for source, at := range next.changeTimes {
+		if before, known := k.changeTimes[source]; known && at.After(before) {
+			next.changeDelays = append(next.changeDelays, at.Sub(k.decidedAt))
+		}
+	}
+	if k.removed() {
+		next.removals = k.removals + 1
+	}
+	return next
+}
+
+// manualRestart is a restart that a person asked for.
+type manualRestart struct {
+	v1alpha1.ManualRestart
+	createdAt time.Time
+	request   types.UID
+}
+
+// manualRestartIn returns the last wish if a request holds it, or nil.
+func (w *workload) manualRestartIn(r *v1alpha1.KickRequest) *manualRestart {
+	if w.manual == nil || r == nil || r.UID != w.manual.request || r.Spec.TargetRef.UID != w.uid || r.Spec.Manual == nil || !equality.Semantic.DeepEqual(*r.Spec.Manual, w.manual.ManualRestart) {
+		return nil
+	}
+	return w.manual
+}
+
+// appliesTo reports whether a Pod is older than the wish, by the true time and by the person's clock.
+func (w *manualRestart) appliesTo(p *pod) bool {
+	return w != nil && p.created.Before(w.createdAt) && p.created.Before(w.RequestedAt.Time)
+}
+
+// createdBy matches the Pods that were created before an instant or in its second.
+func createdBy(at time.Time) func(*pod) bool {
+	return func(p *pod) bool { return !p.created.Truncate(time.Second).After(at) }
+}

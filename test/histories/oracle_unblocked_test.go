@@ -1,0 +1,134 @@
+package histories
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// unblockedSince returns since when nothing about a workload itself has held its restart back. It returns false if something still does.
+func (j *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSince time.Time) (time.Time, bool) {
+	c, since := j.c, quietSince
+	resumed, binding := v.policies, v.policies
+	if need.manual != nil {
+		resumed = v.policies.resumedFor(&need.manual.ManualRestart)
+		binding = resumed.afterOverride(&need.manual.ManualRestart)
+	}
+	switch {
+	case !resumed.active(), c.deniesRestarts, w.spec.paused, c.hasMissingSource(w), w.evictionBlocker(v.policies) != "":
+		return since, false
+	case c.chart.owns(w) && (c.chart.busy || w.lacksChangeOfFailedRelease()):
+		return since, false // I10 says when the wait for Helm has to end.
+	case !binding.open(c.now), !binding.reconciled(c.owners[w.key]):
+		return since, false
+	case w.spec.onDelete && w.lastRestart.stamp != "" && w.spec.id.stamp == w.lastRestart.stamp:
+		return since, false // The stamp is there, and a person replaces the Pods.
+	case w.leftToRelease(v, need):
+		return since, false
+	case w.leftToRelease(v, j.asRead(need)):
+		j.noteLimit(limitMissedRevert, w, need.at)
+		return since, false
+	case need.manual == nil && w.mayLoop(need.at, v.policies):
+		return since, false
+	case v.fullyAvailable:
+	case !need.newerThan(w):
+		return since, false // The rollout is going to bring the change.
+	case need.manual == nil && !w.anyNewStarted():
+		return since, false // No change can fix this rollout.
+	default:
+		since = w.stuckAt(quietSince, v.policies)
+	}
+	since = latest(since, w.soakEnd(v.policies))
+	if len(binding) > 0 {
+		since = latest(since, binding.openSince(c.now, since))
+	}
+	if need.manual == nil {
+		quiet := v.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })
+		since = latest(since, c.quietSince.Add(quiet), w.minIntervalEnd(v.policies))
+	}
+	if w.lastRestart.removed() {
+		since = latest(since, quietSince.Add(stampRetryDelays[min(w.lastRestart.removals, len(stampRetryDelays)-1)]))
+	}
+	return since, true
+}
+
+// stampRetryDelays are the pauses before KICK writes a removed stamp again.
+var stampRetryDelays = []time.Duration{10 * time.Second, 30 * time.Second, 90 * time.Second}
+
+// hasMissingSource reports whether new Pods of a workload would lack a required source or key, or start on an empty Secret.
+func (c *cluster) hasMissingSource(w *workload) bool {
+	return slices.ContainsFunc(w.uses(), func(u use) bool {
+		if c.forbidden(u.source) {
+			return false
+		}
+		current := c.content(u.source)
+		return !current.satisfies(u) || u.required() && u.source.Kind == v1alpha1.Secret && len(current.data) == 0
+	})
+}
+
+// minIntervalEnd is the latest end of the minimum interval. The interval doubles at most once for each restart, up to tenfold. It may
+// count from any change of the spec, because a rollout can begin long after its stamp.
+func (w *workload) minIntervalEnd(r policySet) time.Time {
+	interval := r.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
+	return w.specChangedAt.Add(min(interval<<min(w.lastRestart.count, 8), 10*interval, time.Hour))
+}
+
+// mayLoop reports whether a change follows the last restart as a change followed the restart before, and before the next restart could
+// have run. The restarts may cause such changes.
+func (w *workload) mayLoop(changedAt time.Time, r policySet) bool {
+	const jitter = 5*time.Second + 2*tolerance
+	lag, interval := changedAt.Sub(w.lastRestart.writtenAt), r.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
+	tooSoon := lag < interval || changedAt.Before(w.storedAt.Add(jitter))
+	return tooSoon && slices.ContainsFunc(w.lastRestart.changeDelays, func(before time.Duration) bool { return (lag - before).Abs() <= jitter+lag/16 })
+}
+
+// openSince returns when the windows that are open now last opened. It looks no further back than the given time.
+func (r policySet) openSince(now, earliest time.Time) time.Time {
+	since := now.Truncate(time.Minute)
+	for since.After(earliest) && now.Sub(since) < 15*time.Minute && r.open(since.Add(-time.Minute)) {
+		since = since.Add(-time.Minute)
+	}
+	return since
+}
+
+// dependsOnOthers reports whether a workload may have to wait for others: for a slot, a budget or a canary.
+func (c *cluster) dependsOnOthers(r policySet) bool {
+	return c.hasPDB || slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool {
+		return p.Spec.Restart.MaxConcurrent != nil || p.Spec.Restart.Canary > 0
+	})
+}
+
+// notBlockedByOthers reports whether no other workload can hold a restart back. The others have to be at rest and fresh.
+func (j *oracle) notBlockedByOthers(w *workload, v view) bool {
+	if !j.c.dependsOnOthers(v.policies) {
+		return true
+	}
+	if j.mayAwaitCopy(w) {
+		return false
+	}
+	return (v.fullyAvailable || !j.c.hasPDB) && !slices.ContainsFunc(j.possibleBlockers(w), func(other *workload) bool {
+		if other == w {
+			return false
+		}
+		unproven := other.lastRestart.stamp != "" && (other.failure != nil || other.crashed) // as a canary
+		return unproven || !other.fullyAvailable() || j.anyOlder(other, j.c.actualView(other))
+	})
+}
+
+// othersQuietSince is when KICK knows of the last event of the workloads that a restart may have waited for.
+func (j *oracle) othersQuietSince(w *workload, v view) time.Time {
+	var quietSince time.Time
+	if j.c.dependsOnOthers(v.policies) {
+		for _, other := range j.possibleBlockers(w) {
+			quietSince = latest(quietSince, other.storedAt, other.podChangedAt, other.soakEnd(j.c.actualView(other).policies))
+		}
+	}
+	if j.sharesCopies() {
+		quietSince = latest(quietSince, j.c.quietSince.Add(copiesRecheck))
+	}
+	if j.c.hasPDB {
+		return quietSince.Add(time.Minute) // KICK lists the Pods under a budget once a minute.
+	}
+	return quietSince
+}

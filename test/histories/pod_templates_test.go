@@ -1,0 +1,249 @@
+package histories
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+var (
+	db   = deps.Source{Kind: v1alpha1.Secret, Name: "db"}
+	cfg  = deps.Source{Kind: v1alpha1.ConfigMap, Name: "db"} // the same name: another source all the same
+	mail = deps.Source{Kind: v1alpha1.Secret, Name: "mail"}
+)
+
+var allSources = []deps.Source{db, cfg, mail}
+
+// accessMode is how a container reads a source.
+type accessMode int
+
+const (
+	envFrom accessMode = iota
+	envKey
+	wholeVolume
+	volumeItem
+	subPath
+	projected
+	// unmounted is a volume of the Pod that no container mounts.
+	unmounted
+	// byAPI is a read from the API server at the start of the container. No template shows it.
+	byAPI
+)
+
+// use is one thing that a container reads. Templates are made from uses, so that what a container is to carry does not
+// depend on how the core reads templates.
+type use struct {
+	container string
+	source    deps.Source
+	mode      accessMode
+	key       string
+	optional  bool
+}
+
+// environment reports whether the container reads the source into its environment.
+func (u use) environment() bool { return u.mode == envFrom || u.mode == envKey }
+
+// files reports whether it is read from files that the kubelet has written.
+func (u use) files() bool { return !u.environment() && u.mode != unmounted && u.mode != byAPI }
+
+// keys returns the keys that the container reads, nil for all.
+func (u use) keys() []string {
+	if u.key == "" {
+		return nil
+	}
+	return []string{u.key}
+}
+
+// required reports whether the container does not start without the source. The kubelet leaves a volume out that no container mounts.
+func (u use) required() bool { return !u.optional && u.mode != unmounted }
+
+// requiredKey is the key without which the container does not start, empty for none.
+func (u use) requiredKey() string {
+	if u.optional || u.mode == subPath {
+		return ""
+	}
+	return u.key
+}
+
+// podLayout is the part of a Pod template that differs between the templates of the model.
+type podLayout struct {
+	inits    []string
+	sidecars []string
+	apps     []string
+	uses
+}
+
+// uses is all that some containers read.
+type uses []use
+
+var podLayouts = []podLayout{
+	{apps: []string{"app"}, uses: []use{{"app", db, envFrom, "", false}}},
+	{apps: []string{"app", "side"}, uses: []use{{"app", db, envKey, "a", false}, {"side", cfg, wholeVolume, "", false}}},
+	{apps: []string{"app"}, uses: []use{{"app", db, wholeVolume, "", false}, {"app", cfg, envFrom, "", true}}},
+	{inits: []string{"init"}, apps: []string{"app"}, uses: []use{{"init", db, envFrom, "", false}, {"app", cfg, volumeItem, "a", false}}},
+	{apps: []string{"app", "side"}, uses: []use{
+		{"app", db, envKey, "a", true}, {"side", db, envKey, "b", true}, {"side", mail, subPath, "a", false},
+	}},
+	{apps: []string{"app", "side"}, uses: []use{
+		{"app", db, projected, "", false}, {"side", db, projected, "", false}, {"app", mail, projected, "b", true},
+	}},
+	{apps: []string{"app"}, uses: []use{{"", mail, unmounted, "", false}, {"app", cfg, envKey, "a", true}}},
+	{sidecars: []string{"proxy"}, apps: []string{"app"}, uses: []use{
+		{"proxy", cfg, envFrom, "", true}, {"app", mail, wholeVolume, "", true},
+	}},
+	{apps: []string{"app"}},
+	{apps: []string{"app"}, uses: []use{{"app", mail, subPath, "a", true}}},
+}
+
+func (s podLayout) containers() []string { return slices.Concat(s.inits, s.sidecars, s.apps) }
+
+// usesOf lists what the containers read of a source.
+func (s uses) usesOf(source deps.Source) []use {
+	var found []use
+	for _, u := range s {
+		if u.source == source {
+			found = append(found, u)
+		}
+	}
+	return found
+}
+
+// sources that the containers read, in the order of their names.
+func (s uses) sources() []deps.Source {
+	var found []deps.Source
+	for _, u := range s {
+		found = append(found, u.source)
+	}
+	slices.SortFunc(found, byName)
+	return slices.Compact(found)
+}
+
+func byName(a, b deps.Source) int {
+	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(b.Kind, a.Kind))
+}
+
+// mergedKeys are the keys of a source that any container reads, nil for all.
+func (s uses) mergedKeys(source deps.Source) []string {
+	var keys []string
+	for _, u := range s.usesOf(source) {
+		if u.keys() == nil {
+			return nil
+		}
+		keys = append(keys, u.key)
+	}
+	return keys
+}
+
+// templateID names a template: a shape, an image and a stamp.
+type templateID struct {
+	layout int
+	image  int
+	stamp  string
+	// imageMissing is true if the image does not exist.
+	imageMissing bool
+}
+
+// pullsAlways reports whether images are pulled before each run of a container.
+func (id templateID) pullsAlways() bool { return id.image%2 == 1 }
+
+// template makes the Pod template.
+func (w *workload) template() corev1.PodTemplateSpec { return w.templateOf(w.inTemplate(w.spec.id)) }
+
+func (w *workload) templateOf(id templateID) corev1.PodTemplateSpec {
+	s := podLayouts[id.layout]
+	template := corev1.PodTemplateSpec{}
+	template.Labels = w.podLabels()
+	if id.stamp != "" {
+		template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: id.stamp}
+	}
+	spec := &template.Spec
+	container := func(name string) corev1.Container {
+		c := corev1.Container{Name: name, Image: fmt.Sprintf("image:%d", id.image), ImagePullPolicy: corev1.PullIfNotPresent}
+		if id.imageMissing {
+			c.Image += "-missing"
+		}
+		if id.pullsAlways() {
+			c.ImagePullPolicy = corev1.PullAlways
+		}
+		for i, u := range s.uses {
+			u.applyTo(&c, fmt.Sprintf("v%d", i))
+		}
+		return c
+	}
+	for _, name := range s.inits {
+		spec.InitContainers = append(spec.InitContainers, container(name))
+	}
+	always := corev1.ContainerRestartPolicyAlways
+	for _, name := range s.sidecars {
+		c := container(name)
+		c.RestartPolicy = &always
+		spec.InitContainers = append(spec.InitContainers, c)
+	}
+	for _, name := range s.apps {
+		spec.Containers = append(spec.Containers, container(name))
+	}
+	for i, u := range s.uses {
+		if !u.environment() {
+			spec.Volumes = append(spec.Volumes, corev1.Volume{Name: fmt.Sprintf("v%d", i), VolumeSource: u.volume()})
+		}
+	}
+	return template
+}
+
+// applyTo adds the use to the container it belongs to.
+func (u use) applyTo(c *corev1.Container, volume string) {
+	if u.container != c.Name {
+		return
+	}
+	name := corev1.LocalObjectReference{Name: u.source.Name}
+	secret := u.source.Kind == v1alpha1.Secret
+	switch u.mode {
+	case envFrom:
+		from := corev1.EnvFromSource{}
+		if secret {
+			from.SecretRef = &corev1.SecretEnvSource{LocalObjectReference: name, Optional: &u.optional}
+		} else {
+			from.ConfigMapRef = &corev1.ConfigMapEnvSource{LocalObjectReference: name, Optional: &u.optional}
+		}
+		c.EnvFrom = append(c.EnvFrom, from)
+	case envKey:
+		from := &corev1.EnvVarSource{}
+		if secret {
+			from.SecretKeyRef = &corev1.SecretKeySelector{LocalObjectReference: name, Key: u.key, Optional: &u.optional}
+		} else {
+			from.ConfigMapKeyRef = &corev1.ConfigMapKeySelector{LocalObjectReference: name, Key: u.key, Optional: &u.optional}
+		}
+		c.Env = append(c.Env, corev1.EnvVar{Name: "VALUE_" + u.key, ValueFrom: from})
+	case subPath:
+		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: volume, MountPath: "/" + volume, SubPath: u.key})
+	default:
+		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: volume, MountPath: "/" + volume})
+	}
+}
+
+// volume is the volume that the use reads from.
+func (u use) volume() corev1.VolumeSource {
+	var items []corev1.KeyToPath
+	if u.key != "" && u.mode != subPath {
+		items = []corev1.KeyToPath{{Key: u.key, Path: u.key}}
+	}
+	name := corev1.LocalObjectReference{Name: u.source.Name}
+	secret := u.source.Kind == v1alpha1.Secret
+	switch {
+	case u.mode == projected: // No shape projects a ConfigMap.
+		return corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{Sources: []corev1.VolumeProjection{
+			{Secret: &corev1.SecretProjection{LocalObjectReference: name, Items: items, Optional: &u.optional}},
+		}}}
+	case secret:
+		return corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: name.Name, Items: items, Optional: &u.optional}}
+	default:
+		return corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{
+			LocalObjectReference: name, Items: items, Optional: &u.optional,
+		}}
+	}
+}

@@ -1,0 +1,262 @@
+package histories
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// resync lets the workload controller act after its time.
+func (w *workload) resync() {
+	if w.syncing {
+		return
+	}
+	w.syncing = true
+	w.c.after(w.timing.controller, func() {
+		w.syncing = false
+		if w.c.workloads[w.key] == w {
+			w.sync()
+		}
+	})
+}
+
+// sync is one pass of the workload controller.
+func (w *workload) sync() {
+	if w.scalesFirst() {
+		w.scale()
+		w.writeStatus(nil)
+		w.resync()
+		return
+	}
+	current := w.ensureRevision()
+	switch w.key.kind {
+	case v1alpha1.Deployment:
+		w.syncDeployment(current)
+	case v1alpha1.StatefulSet:
+		w.syncStatefulSet(current)
+	case v1alpha1.DaemonSet:
+		w.syncDaemonSet(current)
+	case v1alpha1.ArgoRollout:
+		w.syncArgoRollout(current)
+	}
+	w.writeStatus(current)
+}
+
+// scalesFirst reports whether a Deployment was scaled together with a new template. Its controller then scales what runs, and notes the new
+// generation, before it makes the ReplicaSet of the template.
+func (w *workload) scalesFirst() bool {
+	scaled := w.scaledReplicas != w.spec.replicas
+	w.scaledReplicas = w.spec.replicas
+	return scaled && w.key.kind == v1alpha1.Deployment && len(w.revisions) > 0 && w.revisionOf(w.spec.id) == nil && !w.spec.paused
+}
+
+func (w *workload) scale() {
+	live := w.live()
+	for range int(w.spec.replicas) - len(live) {
+		w.createPod(w.runningRevision(live), 0)
+	}
+	w.deleteSurplus(live)
+}
+
+// inTemplate returns the part of an ID that lies in the Pod template.
+func (w *workload) inTemplate(id templateID) templateID {
+	if w.isArgoRollout() {
+		id.stamp = ""
+	}
+	return id
+}
+
+// revisionOf is the revision of a template, nil for none.
+func (w *workload) revisionOf(id templateID) *revision {
+	for _, r := range w.revisions {
+		if r.id == w.inTemplate(id) {
+			return r
+		}
+	}
+	return nil
+}
+
+// ensureRevision finds or creates the revision of the present template. A paused Deployment gets no new revision.
+func (w *workload) ensureRevision() *revision {
+	var newest int64
+	found := w.revisionOf(w.spec.id)
+	for _, r := range w.revisions {
+		newest = max(newest, r.number)
+	}
+	if found == nil && w.spec.paused {
+		return nil
+	}
+	if found == nil {
+		found = &revision{name: w.key.name + "-" + w.c.id(), id: w.inTemplate(w.spec.id), template: w.template(), createdAt: w.c.now}
+		w.revisions = append(w.revisions, found)
+		w.status.failedAt = time.Time{}
+	}
+	if w.spec.paused {
+		return found
+	}
+	if found.number != newest || newest == 0 {
+		found.number = newest + 1
+	}
+	if w.status.progressingRevision != found.number {
+		w.status.progressingRevision = found.number
+		w.watchProgress(found)
+	}
+	w.status.revisionNumber = found.number
+	return found
+}
+
+// watchProgress gives up a Deployment's rollout after its deadline.
+func (w *workload) watchProgress(r *revision) {
+	if w.key.kind != v1alpha1.Deployment {
+		return
+	}
+	number := r.number
+	w.c.after(progressDeadline, func() {
+		if w.c.workloads[w.key] == w && w.status.progressingRevision == number && !w.completed && !w.spec.paused {
+			w.status.failedAt, w.status.failedRevision = w.c.now, r.name
+			w.store()
+		}
+	})
+}
+
+// deadlineExceeded reports whether the controller gave up on the present template.
+func (w *workload) deadlineExceeded() bool {
+	current := w.revisionOf(w.spec.id)
+	return !w.status.failedAt.IsZero() && current != nil && current.name == w.status.failedRevision
+}
+
+func (w *workload) syncDeployment(current *revision) {
+	live := w.live()
+	fresh := podsOf(live, current)
+	old := len(live) - len(fresh)
+	switch {
+	case w.spec.paused && len(live) < int(w.spec.replicas) && len(w.revisions) > 0:
+		w.createPod(w.runningRevision(live), 0)
+	case w.spec.paused:
+		w.deleteSurplus(live)
+		return
+	case len(fresh) < int(w.spec.replicas) && len(live) < int(w.spec.replicas)+1:
+		w.createPod(current, 0)
+	case len(fresh) > int(w.spec.replicas):
+		w.deletePod(fresh[len(fresh)-1])
+	case old > 0 && (countReady(fresh)+old > int(w.spec.replicas) || !w.oldestOther(live, current).ready):
+		w.deletePod(w.oldestOther(live, current))
+	default:
+		return
+	}
+	w.resync()
+}
+
+// runningRevision returns the revision that a paused Deployment scales.
+func (w *workload) runningRevision(live []*pod) *revision {
+	if len(live) > 0 {
+		return live[0].revision
+	}
+	return slices.MaxFunc(w.revisions, func(a, b *revision) int { return int(a.number - b.number) })
+}
+
+func (w *workload) deleteSurplus(live []*pod) {
+	for i := int(w.spec.replicas); i < len(live); i++ {
+		w.deletePod(live[i])
+	}
+}
+
+// oldestOther returns a Pod of another revision. It prefers a Pod that is not ready.
+func (w *workload) oldestOther(live []*pod, current *revision) *pod {
+	var found *pod
+	for _, p := range live {
+		if p.revision != current && (found == nil || (found.ready && !p.ready)) {
+			found = p
+		}
+	}
+	return found
+}
+
+func (w *workload) syncStatefulSet(update *revision) {
+	w.status.updateRevision = update.name
+	if w.status.currentRevision == "" {
+		w.status.currentRevision = update.name
+	}
+	byOrdinal := map[int]*pod{}
+	for _, p := range w.pods {
+		if p.deleted && p.ordinal < int(w.spec.replicas) {
+			return // Its name is taken until it is gone.
+		}
+	}
+	for _, p := range w.live() {
+		byOrdinal[p.ordinal] = p
+		if p.ordinal >= int(w.spec.replicas) {
+			w.deletePod(p)
+		}
+	}
+	for ordinal := range int(w.spec.replicas) {
+		p := byOrdinal[ordinal]
+		if p == nil {
+			w.createPod(w.statefulRevision(ordinal, update), ordinal)
+			return
+		}
+		if !p.ready {
+			// Pods are made in order; an old one that is not ready is still replaced below, unless it is broken.
+			if p.revision == update || w.spec.onDelete || p.blocksStatefulSet() {
+				return
+			}
+		}
+	}
+	if w.spec.onDelete {
+		return
+	}
+	for ordinal := int(w.spec.replicas) - 1; ordinal >= int(w.spec.partition); ordinal-- {
+		p := byOrdinal[ordinal]
+		if p.revision != update {
+			w.deletePod(p)
+			w.resync()
+			return
+		}
+		if !p.ready {
+			return
+		}
+	}
+	live := w.live()
+	if len(podsOf(live, update)) == int(w.spec.replicas) && countReady(live) == int(w.spec.replicas) {
+		w.status.currentRevision = update.name
+	}
+}
+
+// statefulRevision is the revision that a Pod to be made gets.
+func (w *workload) statefulRevision(ordinal int, update *revision) *revision {
+	old := ordinal < int(w.spec.partition) || int64(ordinal) < w.status.currentReplicas
+	if w.spec.onDelete || !old || w.status.currentRevision == update.name {
+		return update
+	}
+	for _, r := range w.revisions {
+		if r.name == w.status.currentRevision {
+			return r
+		}
+	}
+	return update
+}
+
+func (w *workload) syncDaemonSet(update *revision) {
+	taken := map[int]bool{}
+	for _, p := range w.pods {
+		taken[p.ordinal] = true
+		if p.ordinal >= int(w.spec.replicas) {
+			w.deletePod(p)
+		}
+	}
+	for node := range int(w.spec.replicas) {
+		if !taken[node] {
+			w.createPod(update, node)
+		}
+	}
+	live := w.live()
+	if w.spec.onDelete || len(live) != int(w.spec.replicas) {
+		return
+	}
+	other := w.oldestOther(live, update)
+	if other != nil && (countReady(live) == len(live) || !other.ready) {
+		w.deletePod(other)
+		w.resync()
+	}
+}

@@ -1,0 +1,131 @@
+package histories
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+// writeStatus counts the Pods, and tells the watchers if something has changed.
+func (w *workload) writeStatus(current *revision) {
+	live := w.live()
+	status := w.status
+	status.observedGeneration = w.generation
+	status.desired, status.replicas = w.desired(), int32(len(live))
+	if w.key.kind == v1alpha1.StatefulSet {
+		status.replicas = int32(len(w.pods)) // Those that are being deleted count, too.
+	}
+	fresh := podsOf(live, current)
+	status.updated, status.ready = int32(len(fresh)), int32(countReady(live))
+	status.terminating, status.misscheduled = 0, 0
+	for _, p := range w.pods {
+		if p.deleted && w.key.kind == v1alpha1.Deployment && w.c.countsTerminating {
+			status.terminating++
+		}
+		if p.ordinal >= int(w.spec.replicas) && w.key.kind == v1alpha1.DaemonSet {
+			status.misscheduled++
+		}
+	}
+	status.currentReplicas, status.replicaSets = 0, w.updateReplicaSetStatus()
+	for _, p := range live {
+		if p.revision.name == status.currentRevision {
+			status.currentReplicas++
+		}
+	}
+	if status.updated > w.status.updated || status.ready > w.status.ready {
+		status.failedAt = time.Time{}
+	}
+	w.syncedAt = w.c.now
+	w.noteProgress()
+	if current != nil && w.rolledOut(live, fresh) {
+		if !w.completed {
+			w.completedAt = w.c.now
+		}
+		w.completed, status.failedAt = true, time.Time{}
+	}
+	if status != w.status {
+		w.status = status
+		w.c.oracle.logf("%s: %d of %d, %d updated, %d ready, complete %v%s",
+			w.key, status.replicas, status.desired, status.updated, status.ready, w.completed, status.replicaSets)
+		w.store()
+	}
+}
+
+func (w *workload) progress() rollout.Progress {
+	live := w.live()
+	fresh := slices.DeleteFunc(slices.Clone(live), (*pod).outdated)
+	return rollout.Progress{Updated: int32(len(fresh)), Available: int32(countReady(fresh)), Remaining: int32(len(live) - len(fresh))}
+}
+
+// noteProgress notes the progress of the rollout.
+func (w *workload) noteProgress() {
+	now := w.progress()
+	if now.Updated > w.bestProgress.Updated || now.Available > w.bestProgress.Available {
+		w.progressedAt = w.c.now
+	}
+	if now.Remaining < w.bestProgress.Remaining {
+		w.oldPodRemovedAt = w.c.now
+	}
+	if w.terminatingAfter(w.c.now) {
+		w.terminatingAt = w.c.now
+	}
+	w.bestProgress = w.bestProgress.Max(now)
+}
+
+// terminatingAfter reports whether an old Pod is shutting down, with a grace period that ends after the given time.
+func (w *workload) terminatingAfter(at time.Time) bool {
+	return slices.ContainsFunc(w.pods, func(p *pod) bool {
+		return p.deleted && p.outdated() && p.deletedAt.Add(gracePeriod).After(at)
+	})
+}
+
+// rolledOut is the truth about the rollout of the present template.
+func (w *workload) rolledOut(live, fresh []*pod) bool {
+	if w.spec.onDelete {
+		return true
+	}
+	if w.isArgoRollout() {
+		return w.scaled() && !w.argo.phase.inProgress() && !slices.ContainsFunc(live, (*pod).outdated)
+	}
+	return len(live) == int(w.spec.replicas) && len(fresh) >= int(w.spec.replicas-w.spec.partition) && countReady(fresh) == len(fresh)
+}
+
+// fullyAvailable reports whether the present template is rolled out, all Pods are ready, and the status shows both.
+func (w *workload) fullyAvailable() bool {
+	live, s := w.live(), w.status
+	counted := s.observedGeneration == w.generation && s.desired == w.desired() && s.replicas == s.desired && s.ready == s.desired
+	return counted && w.completed && w.rolledOut(live, podsOf(live, w.revisionOf(w.spec.id)))
+}
+
+// live are the Pods that are not being deleted.
+func (w *workload) live() []*pod {
+	var live []*pod
+	for _, p := range w.pods {
+		if !p.deleted {
+			live = append(live, p)
+		}
+	}
+	return live
+}
+
+func podsOf(pods []*pod, r *revision) []*pod {
+	var found []*pod
+	for _, p := range pods {
+		if p.revision == r {
+			found = append(found, p)
+		}
+	}
+	return found
+}
+
+func countReady(pods []*pod) int {
+	n := 0
+	for _, p := range pods {
+		if p.ready {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,75 @@
+//go:build cluster
+
+package integration
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// podQuota limits the number of Pods in a namespace.
+func podQuota(namespace, pods string) *corev1.ResourceQuota {
+	return &corev1.ResourceQuota{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "small"},
+		Spec:       corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{corev1.ResourcePods: resource.MustParse(pods)}},
+	}
+}
+
+// requestMessage is the message of the request of a workload.
+func requestMessage(ctx SpecContext, w client.Object) string {
+	GinkgoHelper()
+	found := existingRequest(ctx, w)
+	return meta.FindStatusCondition(found.Status.Conditions, v1alpha1.ConditionReady).Message
+}
+
+var _ = Describe("A restart whose Pods are refused", func() {
+	It("names the quota, and succeeds once the quota is raised", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "db", "1")
+		// A Deployment needs one Pod more, a StatefulSet gets its own back only if there is room.
+		surging, replacing := deployment(namespace, "web", envFromSecret("db")), statefulSet(namespace, "db", envFromSecret("db"))
+		surging.Spec.Replicas, surging.Spec.ProgressDeadlineSeconds = ptr.To[int32](2), ptr.To[int32](12)
+		surging.Spec.Strategy = appsv1.DeploymentStrategy{Type: appsv1.RollingUpdateDeploymentStrategyType}
+		create(ctx, source, surging, replacing)
+		waitForRollouts(ctx, surging, replacing)
+		create(ctx, policyWithShortDeadline(namespace), podQuota(namespace, "2"))
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, surging, replacing)
+		nextSecond()
+
+		rewrite(ctx, source, "2")
+		waitForPhase(ctx, v1alpha1.PhaseFailed, surging, replacing)
+		for _, w := range []client.Object{surging, replacing} {
+			Expect(requestMessage(ctx, w)).To(ContainSubstring("exceeded quota: small"))
+		}
+
+		change(ctx, podQuota(namespace, "2"), func(q *corev1.ResourceQuota) { q.Spec = podQuota(namespace, "10").Spec })
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, surging)
+		expectRestarts(ctx, 1, surging)
+	}, NodeTimeout(pollTimeout*2))
+})
+
+var _ = Describe("A volume for one node", func() {
+	It("gets a warning from preview", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		w := deployment(namespace, "web", envFromSecret("db"))
+		w.Spec.Strategy = appsv1.DeploymentStrategy{Type: appsv1.RollingUpdateDeploymentStrategyType}
+		w.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"},
+		}}}
+		claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "data"}}
+		claim.Spec.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}
+		claim.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}
+		create(ctx, secret(namespace, "db", "1"), claim, w)
+		Expect(pluginOutput(ctx, "preview", "-f", manifest(selectAllPolicy(namespace)))).To(
+			ContainSubstring("the PersistentVolumeClaim data is ReadWriteOnce"))
+	}, NodeTimeout(pollTimeout))
+})

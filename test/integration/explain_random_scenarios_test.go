@@ -1,0 +1,377 @@
+//go:build cluster
+
+package integration
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/test/testbed"
+)
+
+// scenario is a random workload with its sources, its policy and its steps. Situations are independent. Each has three
+// acts: KICK acts, then the policy is suspended, then KICK is down.
+type scenario struct {
+	name, namespace string
+	// description describes the draws, for failure messages.
+	description []string
+
+	workload client.Object
+	sources  []client.Object
+	policy   *v1alpha1.KickPolicy
+	// neighbour restarts under the same policy when the workload wants to, nil for none, and that takes long.
+	neighbour client.Object
+
+	// unready holds Pods unready, onDelete leaves them in place, and rolling starts a rollout that never ends.
+	unready, onDelete, rolling, paused bool
+	// hasShortDeadline is true where a rollout may take a second only, which on a busy machine it does not keep to.
+	hasShortDeadline bool
+	// acting is true where the policy is not suspended at first, and restarts where a restart was made then.
+	acting, restarts bool
+
+	suspendedSteps, downtimeSteps []step
+	// edit changes the policy while KICK is down.
+	edit func(*v1alpha1.KickPolicySpec)
+
+	// These fields hold the state just before KICK returns.
+	predicted explain.Report
+	revisions int
+	stamp     string
+}
+
+// step is one thing that happens.
+type step struct {
+	name string
+	do   func(ctx context.Context)
+}
+
+func (s *scenario) String() string {
+	return fmt.Sprintf("%s/%s %s (%s)", s.namespace, kubectlName(s.workload), s.name, strings.Join(s.description, "; "))
+}
+
+// generator makes a situation.
+type generator struct {
+	*rand.Rand
+	*scenario
+}
+
+// randomScenario draws one, the same for the same numbers.
+func randomScenario(numbers *rand.Rand, namespace, name string) *scenario {
+	d := generator{numbers, &scenario{name: name, namespace: namespace, edit: func(*v1alpha1.KickPolicySpec) {}}}
+	d.policy = policyForLabel(namespace, name)
+	d.randomWorkload()
+	d.randomSetup()
+	d.randomSuspendedSteps()
+	d.randomDowntimeSteps()
+	d.randomPolicy()
+	return d.scenario
+}
+
+// chance is true with the probability 1/of.
+func (d generator) chance(of int) bool { return d.IntN(of) == 0 }
+
+func (d generator) describe(format string, args ...any) {
+	d.description = append(d.description, fmt.Sprintf(format, args...))
+}
+
+func pick[T any](d generator, from []T) T { return from[d.IntN(len(from))] }
+
+// ways of reading a Secret or a ConfigMap. An envOfKey reads one key, the others all.
+var (
+	secretRefKinds = map[string]func(string) templateOption{"env": envOfSecretKey, "envFrom": envFromSecret, "volume": secretVolume,
+		"optional": optionalSecret}
+	configMapRefKinds = map[string]func(string) templateOption{"env": envOfConfigMapKey, "envFrom": envFromConfigMap,
+		"volume": func(name string) templateOption { return configMapVolume(name, "") }}
+)
+
+func (d generator) randomWorkload() {
+	var uses []templateOption
+	mounted := false
+	for i := range 1 + d.IntN(3) {
+		name := fmt.Sprintf("%s-%d", d.name, i)
+		ways, source := secretRefKinds, client.Object(secret(d.namespace, name, "1"))
+		if d.chance(2) {
+			ways, source = configMapRefKinds, configMap(d.namespace, name, "1")
+		}
+		way := pick(d, []string{"env", "envFrom", "envFrom", "volume"})
+		switch {
+		case way == "volume" && mounted:
+			way = "envFrom"
+		case way == "envFrom" && ways["optional"] != nil && d.chance(4):
+			way = "optional"
+		case way == "env" && i > 0: // The one variable that is set so is taken.
+			way = "envFrom"
+		}
+		mounted = mounted || way == "volume"
+		uses = append(uses, ways[way](name))
+		d.sources = append(d.sources, source)
+		d.describe("reads %T by %s", source, way)
+	}
+	if d.chance(8) {
+		uses = append(uses, optionalSecret(d.name+"-nowhere"))
+		d.describe("and an optional Secret that does not exist")
+	}
+	d.unready = d.chance(8)
+	if d.unready {
+		uses = append(uses, unready)
+		d.describe("whose new Pods are not ready")
+	}
+	switch count := int32(1 + d.IntN(2)); d.IntN(4) {
+	case 0:
+		w := statefulSet(d.namespace, d.name, uses...)
+		w.Spec.Replicas = new(count)
+		if d.onDelete = !d.unready && d.chance(3); d.onDelete {
+			w.Spec.UpdateStrategy.Type = appsv1.OnDeleteStatefulSetStrategyType
+		}
+		d.workload = w
+	case 1:
+		w := daemonSet(d.namespace, d.name, uses...)
+		if d.onDelete = !d.unready && d.chance(3); d.onDelete {
+			w.Spec.UpdateStrategy.Type = appsv1.OnDeleteDaemonSetStrategyType
+		}
+		d.workload = w
+	default:
+		w := deployment(d.namespace, d.name, uses...)
+		w.Spec.Replicas = new(count)
+		d.workload = w
+	}
+	if d.onDelete {
+		d.describe("OnDelete")
+	}
+}
+
+// randomSetup draws the first act.
+func (d generator) randomSetup() {
+	d.acting = d.chance(2)
+	if d.acting {
+		d.describe("managed before")
+	}
+	if d.restarts = d.acting && d.chance(2); d.restarts {
+		d.describe("and restarted")
+	}
+	if d.restarts && !d.unready && !d.onDelete && d.chance(5) {
+		d.neighbour = deployment(d.namespace, d.name+"-neighbour", envFromSecret(d.name+"-neighbour"), unready)
+		d.policy.Spec.Discovery.WorkloadSelector = expression("app", "In", d.name, d.name+"-neighbour")
+		d.describe("with a neighbour whose restart is under way")
+	}
+	d.policy.Spec.Suspend = !d.acting
+}
+
+// steps that may be taken while KICK watches and while it is away. A step of which nothing can come is not offered.
+func (d generator) steps() []step {
+	s, source := d.scenario, pick(d, d.sources)
+	steps := []step{
+		{"touched", func(ctx context.Context) { label(ctx, source, "touched", "yes") }},
+		{"deleted and made again", func(ctx context.Context) { recreateSource(ctx, source) }},
+		{"ignored", func(ctx context.Context) { label(ctx, source, "kick.dev/ignore", "true") }},
+		{"deleted", func(ctx context.Context) { Expect(client.IgnoreNotFound(k8s.Delete(ctx, source))).To(Succeed()) }},
+		{"without its key", func(ctx context.Context) { setKey(ctx, source, "key", nil) }},
+		{"with another key", func(ctx context.Context) { setKey(ctx, source, "other", new("1")) }},
+		{"Pods replaced", func(ctx context.Context) {
+			nextSecond()
+			deletePods(ctx, s.workload)
+		}},
+		{"request deleted", func(ctx context.Context) {
+			Expect(client.IgnoreNotFound(k8s.Delete(ctx, requestFor(s.workload)))).To(Succeed())
+		}},
+		{"asked by hand", func(ctx context.Context) { requestManualRestart(ctx, s.workload, false) }},
+		{"asked by hand, with override", func(ctx context.Context) { requestManualRestart(ctx, s.workload, true) }},
+		{"rolled out", func(ctx context.Context) {
+			editTemplate(ctx, s.workload, func(t *corev1.PodTemplateSpec) { t.Annotations = withKey(t.Annotations, "release", "2") })
+		}},
+		{"a source no longer read", func(ctx context.Context) {
+			editTemplate(ctx, s.workload, func(t *corev1.PodTemplateSpec) { app(t).Env, app(t).EnvFrom = nil, nil })
+		}},
+		{"scaled to zero", func(ctx context.Context) { scaleTo(ctx, s.workload, 0) }},
+	}
+	if kindOf(s.workload) == v1alpha1.Deployment && !s.paused {
+		steps = append(steps, step{"paused", func(ctx context.Context) {
+			change(ctx, s.workload, func(w client.Object) { w.(*appsv1.Deployment).Spec.Paused = true })
+		}})
+	}
+	if !s.onDelete && !s.unready && !s.paused {
+		steps = append(steps, step{"rolling out", func(ctx context.Context) {
+			editTemplate(ctx, s.workload, func(t *corev1.PodTemplateSpec) { t.Labels[testbed.LabelNeverReady] = "true" })
+		}})
+	}
+	return steps
+}
+
+// addStep draws a step and records its effect on the workload.
+func (d generator) addStep(when string, from []step) step {
+	drawn := pick(d, from)
+	d.describe("%s: %s", when, drawn.name)
+	d.paused = d.paused || drawn.name == "paused"
+	d.rolling = d.rolling || drawn.name == "rolling out"
+	return drawn
+}
+
+func (d generator) changed(when string) step {
+	source := pick(d, d.sources)
+	value := fmt.Sprint(d.Int())
+	d.describe("%s: changed", when)
+	return step{"changed", func(ctx context.Context) { setKey(ctx, source, "key", &value) }}
+}
+
+func (d generator) randomSuspendedSteps() {
+	const when = "watched"
+	if !d.chance(5) {
+		d.suspendedSteps = append(d.suspendedSteps, d.changed(when))
+	}
+	if d.chance(2) {
+		d.suspendedSteps = append(d.suspendedSteps, d.addStep(when, d.steps()))
+	}
+}
+
+func (d generator) randomDowntimeSteps() {
+	const when = "away"
+	if d.chance(8) {
+		d.downtimeSteps = append(d.downtimeSteps, d.changed(when))
+	}
+	if d.chance(4) {
+		s := d.scenario
+		steps := append(d.steps(),
+			step{"made anew", func(ctx context.Context) { recreate(ctx, s.workload) }},
+			step{"policy deleted", func(ctx context.Context) { remove(ctx, s.policy.DeepCopy()) }},
+			step{"stamp removed", func(ctx context.Context) {
+				editTemplate(ctx, s.workload, func(t *corev1.PodTemplateSpec) { delete(t.Annotations, v1alpha1.RestartedAtAnnotation) })
+			}},
+			step{"stamped by somebody", func(ctx context.Context) {
+				editTemplate(ctx, s.workload, func(t *corev1.PodTemplateSpec) {
+					t.Annotations = withKey(t.Annotations, v1alpha1.RestartedAtAnnotation, time.Now().UTC().Format(time.RFC3339))
+				})
+			}},
+			step{"ready by hand", func(ctx context.Context) { removePodLabel(ctx, testbed.LabelNeverReady, s.workload) }},
+		)
+		d.downtimeSteps = append(d.downtimeSteps, d.addStep(when, steps))
+	}
+}
+
+// label sets a label of an object that may be gone.
+func label(ctx context.Context, o client.Object, key, value string) {
+	GinkgoHelper()
+	editIfExists(ctx, o, func() { o.SetLabels(withKey(o.GetLabels(), key, value)) })
+}
+
+func withKey(in map[string]string, key, value string) map[string]string {
+	if in == nil {
+		in = map[string]string{}
+	}
+	in[key] = value
+	return in
+}
+
+// setKey sets a key of a source that may be gone, or removes it.
+func setKey(ctx context.Context, source client.Object, key string, value *string) {
+	GinkgoHelper()
+	editIfExists(ctx, source, func() {
+		switch s := source.(type) {
+		case *corev1.Secret:
+			delete(s.Data, key)
+			if value != nil {
+				s.Data = withBytes(s.Data, key, *value)
+			}
+		case *corev1.ConfigMap:
+			delete(s.Data, key)
+			if value != nil {
+				s.Data = withKey(s.Data, key, *value)
+			}
+		}
+	})
+}
+
+func withBytes(in map[string][]byte, key, value string) map[string][]byte {
+	if in == nil {
+		in = map[string][]byte{}
+	}
+	in[key] = []byte(value)
+	return in
+}
+
+// recreateSource deletes a source and makes one with the same content, unless it is gone.
+func recreateSource(ctx context.Context, source client.Object) {
+	GinkgoHelper()
+	if k8s.Get(ctx, client.ObjectKeyFromObject(source), source) != nil {
+		return
+	}
+	Expect(k8s.Delete(ctx, source)).To(Succeed())
+	source.SetResourceVersion("")
+	source.SetUID("")
+	create(ctx, source)
+}
+
+// editIfExists edits an object, unless it is gone.
+func editIfExists(ctx context.Context, o client.Object, edit func()) {
+	GinkgoHelper()
+	Eventually(func() error {
+		if err := k8s.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
+			return client.IgnoreNotFound(err)
+		}
+		edit()
+		return k8s.Update(ctx, o)
+	}).WithContext(ctx).Should(Succeed())
+}
+
+func editTemplate(ctx context.Context, w client.Object, edit func(*corev1.PodTemplateSpec)) {
+	GinkgoHelper()
+	change(ctx, w, func(w client.Object) { edit(templateOf(w)) })
+}
+
+// scaleTo sets the number of Pods, of a DaemonSet by way of the nodes it wants.
+func scaleTo(ctx context.Context, w client.Object, count int32) {
+	GinkgoHelper()
+	change(ctx, w, func(w client.Object) {
+		switch w := w.(type) {
+		case *appsv1.Deployment:
+			w.Spec.Replicas = &count
+		case *appsv1.StatefulSet:
+			w.Spec.Replicas = &count
+		case *appsv1.DaemonSet:
+			w.Spec.Template.Spec.NodeSelector = map[string]string{"no-node-has": "this"}
+		}
+	})
+}
+
+func requestFor(w client.Object) *v1alpha1.KickRequest { return manualRequest(w, "admin") }
+
+// requestManualRestart asks for a restart, whether there is a request already or not.
+func requestManualRestart(ctx context.Context, w client.Object, override bool) {
+	GinkgoHelper()
+	refresh(ctx, w)
+	Eventually(func() error {
+		asked := manualRequest(w, "admin")
+		asked.Spec.Manual.Override = override
+		found, err := requestOf(ctx, w)
+		if err != nil {
+			return k8s.Create(ctx, asked)
+		}
+		found.Spec.Manual = asked.Spec.Manual
+		return k8s.Update(ctx, found)
+	}).WithContext(ctx).Should(Succeed())
+}
+
+// recreate deletes a workload and creates another of the same name.
+func recreate(ctx context.Context, w client.Object) {
+	GinkgoHelper()
+	refresh(ctx, w)
+	Expect(k8s.Delete(ctx, w, client.PropagationPolicy(metav1.DeletePropagationForeground))).To(Succeed())
+	Eventually(func() error { return k8s.Get(ctx, client.ObjectKeyFromObject(w), w.DeepCopyObject().(client.Object)) }).
+		WithContext(ctx).ShouldNot(Succeed())
+	Eventually(func() []corev1.Pod { return podsOf(ctx, w) }).WithContext(ctx).Should(BeEmpty())
+	w.SetResourceVersion("")
+	w.SetUID("")
+	w.SetOwnerReferences(nil)
+	create(ctx, w)
+}

@@ -1,0 +1,171 @@
+//go:build cluster
+
+package node
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/node/internal/truth"
+)
+
+// shellBlock is a block of shell commands in a page.
+var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```")
+
+// printed returns the block of a page that has some text.
+func printed(page, text string) string {
+	GinkgoHelper()
+	content, err := os.ReadFile(filepath.Join("..", "..", "docs", page))
+	Expect(err).NotTo(HaveOccurred())
+	for _, block := range shellBlock.FindAllStringSubmatch(string(content), -1) {
+		if strings.Contains(block[1], text) {
+			return block[1]
+		}
+	}
+	Fail(fmt.Sprintf("%s has no block with %q", page, text))
+	return ""
+}
+
+// pipelineFixture is two namespaces with a copy of the Secret db, and a folder with the scripts that the manual leaves to its reader.
+type pipelineFixture struct {
+	scenarios []*scenario
+	webs      []*appsv1.Deployment
+	folder    string
+}
+
+func passwordKeyRef(pod *corev1.PodSpec) {
+	secretKeyRef(pod)
+	app(pod).Env[len(app(pod).Env)-1].ValueFrom.SecretKeyRef.Key = "password"
+}
+
+func newPipelineFixture(ctx SpecContext) *pipelineFixture {
+	GinkgoHelper()
+	c := &pipelineFixture{folder: GinkgoT().TempDir()}
+	for range 2 {
+		s := newScenario(ctx)
+		source, web := secret(""), s.deployment(passwordKeyRef)
+		source.Data = map[string][]byte{"password": []byte("old"), "user": []byte("shop")}
+		s.deploy(source, web)
+		c.scenarios, c.webs = append(c.scenarios, s), append(c.webs, web)
+	}
+	for i, s := range c.scenarios {
+		s.awaitRunning("old", c.webs[i])
+	}
+	plugin, err := filepath.Abs(released("kubectl-kick_linux_*[0-9]"))
+	Expect(err).NotTo(HaveOccurred())
+	Expect(os.Symlink(plugin, filepath.Join(c.folder, "kubectl-kick"))).To(Succeed())
+	Expect(os.Symlink(node.Binaries().Kubectl, filepath.Join(c.folder, "kubectl"))).To(Succeed())
+	c.script("store-new-password.sh", `for namespace in `+c.scenarios[0].namespace+` `+c.scenarios[1].namespace+`; do
+  kubectl patch secret db -n "$namespace" --type merge -p '{"stringData":{"password":"'"$password"'"}}' || exit 1
+done`)
+	c.script("revoke-old-password.sh", "touch revoked")
+	nextSecond()
+	return c
+}
+
+func (c *pipelineFixture) script(name, text string) {
+	GinkgoHelper()
+	Expect(os.WriteFile(filepath.Join(c.folder, name), []byte("#!/bin/sh\n"+text+"\n"), 0o700)).To(Succeed())
+}
+
+// start runs commands of the manual in a shell, with the company's namespaces in place of the manual's. They store the given password.
+func (c *pipelineFixture) start(commands, password string) <-chan error {
+	for _, s := range c.scenarios {
+		s.verifier.expect(password)
+	}
+	commands = strings.ReplaceAll(commands, "shop,billing", c.scenarios[0].namespace+","+c.scenarios[1].namespace)
+	script := fmt.Sprintf("cd %q; export PATH=$PWD:$PATH password=%q; exec >>output 2>&1\n%s", c.folder, password, commands)
+	ended := make(chan error, 1)
+	go func() {
+		_, err := node.Client(c.scenarios[0].ctx, "/bin/sh", "-c", script)
+		ended <- err
+	}()
+	return ended
+}
+
+func (c *pipelineFixture) output() string {
+	text, _ := os.ReadFile(filepath.Join(c.folder, "output")) // The shell may not have begun.
+	return string(text)
+}
+
+// ends waits for the end of some commands, and returns their error.
+func (c *pipelineFixture) ends(commands <-chan error) (err error) {
+	GinkgoHelper()
+	Eventually(commands).WithContext(c.scenarios[0].ctx).Should(Receive(&err), c.output)
+	return err
+}
+
+func (c *pipelineFixture) prints(text string) {
+	GinkgoHelper()
+	Eventually(c.output).WithContext(c.scenarios[0].ctx).Should(ContainSubstring(text))
+}
+
+func (c *pipelineFixture) revocation() string { return filepath.Join(c.folder, "revoked") }
+
+// inUse returns what the running containers have read.
+func (c *pipelineFixture) inUse() (values []string) {
+	GinkgoHelper()
+	for _, s := range c.scenarios {
+		runs, err := s.truth.Runs()
+		Expect(err).NotTo(HaveOccurred())
+		for _, run := range runs {
+			if run.Running {
+				values = append(values, run.Value)
+			}
+		}
+	}
+	return values
+}
+
+var _ = Describe("The pipeline of the manual", func() {
+	pipeline := func() string { return printed("rotation.md", "revoke-old-password.sh") }
+
+	It("revokes the old password after a good rotation", func(ctx SpecContext) {
+		c := newPipelineFixture(ctx)
+		Expect(c.ends(c.start(pipeline(), "new"))).To(Succeed(), c.output)
+		Expect(c.inUse()).NotTo(ContainElement("old"))
+		Expect(c.revocation()).To(BeAnExistingFile())
+	})
+
+	It("does not revoke the old password after a rollback", startsFirst, func(ctx SpecContext) {
+		c := newPipelineFixture(ctx)
+		rotation := c.start(pipeline(), truth.Typo)
+		c.prints(" is crashing")
+		Expect(c.ends(c.start("./store-new-password.sh", "old"))).To(Succeed(), c.output)
+		Expect(c.ends(rotation)).NotTo(Succeed(), c.output)
+		Expect(c.output()).To(ContainSubstring("do not revoke"))
+		Expect(c.inUse()).To(ContainElement("old"))
+		Expect(c.revocation()).NotTo(BeAnExistingFile())
+	})
+
+	It("revokes a leaked password during a freeze, after the command that the manual has for a leak", func(ctx SpecContext) {
+		c := newPipelineFixture(ctx)
+		for _, s := range c.scenarios {
+			s.closeWindow()
+		}
+		rotation := c.start(pipeline(), "new")
+		for i, s := range c.scenarios {
+			s.awaitRequest(c.webs[i], haveReason(v1alpha1.ReasonNeverOpens))
+		}
+		c.prints("--key password --override")
+		Expect(c.inUse()).To(ConsistOf("old", "old"))
+		Expect(c.revocation()).NotTo(BeAnExistingFile())
+
+		Expect(c.ends(c.start(printed("leak.md", "kick restart"), "new"))).To(Succeed(), c.output)
+		Expect(c.ends(rotation)).To(Succeed(), c.output)
+		Expect(c.inUse()).NotTo(ContainElement("old"))
+		Expect(c.revocation()).To(BeAnExistingFile())
+		for i, s := range c.scenarios {
+			s.awaitOneRestart(c.webs[i], "old", "new")
+		}
+	})
+})

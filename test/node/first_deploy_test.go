@@ -1,0 +1,84 @@
+//go:build cluster
+
+package node
+
+import (
+	"fmt"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/testbed"
+)
+
+// awaitNoRestart waits until KICK has settled the last change, and checks that the first container has read it.
+func (s *scenario) awaitNoRestart(web *appsv1.Deployment) {
+	GinkgoHelper()
+	status := s.awaitRequest(web, haveEnded())
+	Expect(status.Phase).To(Equal(v1alpha1.PhaseNoLongerRequired), status.Ready().Message)
+	s.awaitRunning("new", web)
+	Expect(s.kick("wait", "deployment/web", "--timeout", pollTimeout.String())).Error().NotTo(HaveOccurred())
+	Expect(s.revisions(web)).To(Equal(1))
+}
+
+// awaitStartError waits until the kubelet has tried to start the Pod of a workload, and has missed something.
+func (v observer) awaitStartError(w client.Object) {
+	GinkgoHelper()
+	pod := v.awaitPod(w, HaveField("Status.Phase", corev1.PodPending))
+	v.eventually(func(g Gomega) {
+		var events corev1.EventList
+		g.Expect(k8s.List(v.ctx, &events, client.InNamespace(v.namespace), client.MatchingFields{"involvedObject.name": pod.Name})).To(Succeed())
+		g.Expect(events.Items).To(ContainElement(HaveField("Reason", BeElementOf("Failed", "FailedMount"))))
+	})
+}
+
+var _ = Describe("A first deploy stays at one rollout", func() {
+	DescribeTable("if its Secret comes late",
+		func(ctx SpecContext, reads podOption) {
+			s := newScenario(ctx)
+			web := s.deployment(reads)
+			s.create(web)
+			s.awaitManaged()
+			s.awaitStartError(web)
+
+			s.change("new", func() { s.create(secret("new")) })
+			s.awaitNoRestart(web)
+		},
+		Entry("for a variable", podOption(secretKeyRef)),
+		Entry("for a volume", podOption(secretVolume)),
+	)
+
+	DescribeTable("if a key that it requires comes late",
+		func(ctx SpecContext, reads podOption) {
+			s := newScenario(ctx)
+			source, web := secret(""), s.deployment(reads)
+			source.Data = map[string][]byte{"other": []byte("same")}
+			s.deploy(source, web)
+			s.awaitStartError(web)
+
+			s.rewrite(source, "new")
+			s.awaitNoRestart(web)
+		},
+		Entry("for a variable", podOption(secretKeyRef)),
+		Entry("for a volume", podOption(secretItem)),
+	)
+
+	It("if its Pod is unschedulable during a change, and is bound afterwards", func(ctx SpecContext) {
+		s := newScenario(ctx)
+		source, web := secret("old"), s.deployment(secretKeyRef)
+		web.Spec.Template.Spec.NodeSelector = map[string]string{s.namespace: "welcome"}
+		s.deploy(source, web)
+		s.awaitPod(web, HaveField("Status.Conditions", ContainElement(HaveField("Reason", corev1.PodReasonUnschedulable))))
+
+		s.rewrite(source, "new")
+		s.awaitRequest(web, beDecided())
+		s.patch(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: testbed.RealNodeName}},
+			fmt.Sprintf(`{"metadata": {"labels": {%q: "welcome"}}}`, s.namespace))
+		s.awaitNoRestart(web)
+	})
+})

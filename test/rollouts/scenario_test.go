@@ -1,0 +1,204 @@
+//go:build cluster
+
+package rollouts
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/internal/argo"
+	"github.com/kick-dev/kick/test/testbed"
+)
+
+// scenario is one test in a namespace of its own, which has the Secret db.
+type scenario struct {
+	*WithT
+	t         *testing.T
+	namespace string
+	// values numbers the contents of Secrets, and the barriers.
+	values int
+}
+
+// newScenario starts a story that runs beside the others.
+func newScenario(t *testing.T) *scenario {
+	t.Helper()
+	t.Parallel()
+	return newSerialScenario(t)
+}
+
+// newSerialScenario starts a story that has the cluster to itself.
+func newSerialScenario(t *testing.T) *scenario {
+	t.Helper()
+	s := &scenario{WithT: NewWithT(t), t: t}
+	s.SetDefaultEventuallyTimeout(pollTimeout)
+	s.SetDefaultEventuallyPollingInterval(pollInterval)
+	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "story-"}}
+	s.create(namespace)
+	s.namespace = namespace.Name
+	s.create(s.secret("db"))
+	t.Cleanup(s.end)
+	return s
+}
+
+// end checks what holds in every story: nobody has refused a request of Argo's controller.
+func (s *scenario) end() {
+	if s.t.Failed() {
+		state, _ := bed.Kubectl(context.Background(), "get", "kickrequests", "--namespace", s.namespace, "--output=yaml")
+		s.t.Log(state)
+	}
+	s.Expect(bed.Audit().Events(testbed.AuditFilter{
+		User: testbed.UserArgoRollouts, Namespace: s.namespace, Match: func(e testbed.AuditEvent) bool {
+			return slices.Contains([]int{http.StatusBadRequest, http.StatusForbidden, http.StatusInternalServerError}, e.Code)
+		},
+	})).To(BeEmpty(), "requests of the controller that were refused")
+}
+
+func (s *scenario) named(name string) metav1.ObjectMeta {
+	return metav1.ObjectMeta{Namespace: s.namespace, Name: name, Labels: map[string]string{"app": name}}
+}
+
+func (s *scenario) secret(name string) *corev1.Secret {
+	return &corev1.Secret{ObjectMeta: s.named(name)}
+}
+
+// deployment has two Pods that read a Secret. They need a moment to start: otherwise the count of available Pods may never change, and
+// Argo's controller then rests for 30 seconds between two evictions.
+func (s *scenario) deployment(name, source string) *appsv1.Deployment {
+	labels := s.named(name).Labels
+	from := corev1.EnvFromSource{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: source}}}
+	return &appsv1.Deployment{ObjectMeta: s.named(name), Spec: appsv1.DeploymentSpec{
+		Replicas: ptr.To[int32](2), Selector: &metav1.LabelSelector{MatchLabels: labels},
+		Template: corev1.PodTemplateSpec{
+			ObjectMeta: metav1.ObjectMeta{Labels: labels, Annotations: map[string]string{testbed.LabelStartDelay: "1s"}},
+			Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "app", EnvFrom: []corev1.EnvFromSource{from}}}},
+		},
+	}}
+}
+
+// policy manages all Deployments and Rollouts, and acts at once.
+func (s *scenario) policy() *v1alpha1.KickPolicy {
+	return &v1alpha1.KickPolicy{ObjectMeta: s.named("all"), Spec: v1alpha1.KickPolicySpec{
+		Discovery: v1alpha1.Discovery{Kinds: []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.ArgoRollout}},
+		Restart:   v1alpha1.Restart{QuietPeriod: &v1alpha1.Duration{}, MinInterval: &v1alpha1.Duration{}},
+	}}
+}
+
+func (s *scenario) create(objects ...client.Object) {
+	s.t.Helper()
+	for _, object := range objects {
+		s.Expect(k8s.Create(s.t.Context(), object)).To(Succeed())
+	}
+}
+
+func (s *scenario) refresh(object client.Object) error {
+	return k8s.Get(s.t.Context(), client.ObjectKeyFromObject(object), object)
+}
+
+func merge(format string, arguments ...any) client.Patch {
+	return client.RawPatch(types.MergePatchType, fmt.Appendf(nil, format, arguments...))
+}
+
+func (s *scenario) patch(object client.Object, format string, arguments ...any) {
+	s.t.Helper()
+	s.Expect(k8s.Patch(s.t.Context(), object, merge(format, arguments...))).To(Succeed())
+}
+
+// rewrite gives a Secret a new value, and returns the second in which the API server stored it.
+func (s *scenario) rewrite(name string) time.Time {
+	s.t.Helper()
+	s.values++
+	source := s.secret(name)
+	s.patch(source, `{"stringData":{"key":"%d"}}`, s.values)
+	return source.ManagedFields[len(source.ManagedFields)-1].Time.Time
+}
+
+// request reads the request of a workload, such as rollout/web.
+func (s *scenario) request(workload string) (*v1alpha1.KickRequest, error) {
+	found := &v1alpha1.KickRequest{ObjectMeta: s.named(strings.ReplaceAll(workload, "/", "-"))}
+	return found, s.refresh(found)
+}
+
+// waitForPhase waits for a phase, and for a reason unless that is empty. It returns the message.
+func (s *scenario) waitForPhase(workload string, phase v1alpha1.Phase, reason string) (message string) {
+	s.t.Helper()
+	s.Eventually(func(g Gomega) {
+		found, err := s.request(workload)
+		g.Expect(err).NotTo(HaveOccurred())
+		ready := meta.FindStatusCondition(found.Status.Conditions, v1alpha1.ConditionReady)
+		g.Expect(ready).NotTo(BeNil())
+		g.Expect(found.Status.Phase).To(Equal(phase), "%s: %s", workload, ready.Message)
+		if reason != "" {
+			g.Expect(ready.Reason).To(Equal(reason), "%s: %s", workload, ready.Message)
+		}
+		message = ready.Message
+	}).Should(Succeed())
+	return message
+}
+
+// barrier returns when KICK has restarted a Deployment for a later change. It stands in for "wait, and nothing happens".
+func (s *scenario) barrier() {
+	s.t.Helper()
+	s.values++
+	name := fmt.Sprint("barrier-", s.values)
+	d := s.deployment(name, name)
+	d.Spec.Replicas, d.Spec.Template.Annotations = nil, nil
+	s.create(s.secret(name), d)
+	s.serving(d, 1)
+	s.waitForPhase("deployment/"+name, v1alpha1.PhaseNoLongerRequired, "")
+	s.rewrite(name)
+	s.waitForPhase("deployment/"+name, v1alpha1.PhaseSucceeded, "")
+}
+
+// writes are KICK's writes to workloads and Pods, except those to barriers.
+func (s *scenario) writes() []string {
+	s.t.Helper()
+	writes, err := argo.Writes(bed.Audit(), s.namespace, kickUser)
+	s.Expect(err).NotTo(HaveOccurred())
+	return slices.DeleteFunc(writes, func(write string) bool { return strings.Contains(write, "/barrier-") })
+}
+
+// kick runs the plugin, and returns all that it printed.
+func (s *scenario) kick(arguments ...string) (string, error) {
+	command := exec.CommandContext(s.t.Context(), "../../bin/kubectl-kick", append(arguments, "--namespace", s.namespace)...)
+	command.Env = []string{"KUBECONFIG=" + bed.Kubeconfig(), "HOME=" + s.t.TempDir(), "PATH=" + os.Getenv("PATH")}
+	output, err := command.CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("%w: %s", err, output)
+	}
+	return string(output), err
+}
+
+// waitSucceeds runs kubectl kick wait.
+func (s *scenario) waitSucceeds(workload string) {
+	s.t.Helper()
+	s.Expect(s.kick("wait", workload, "--timeout", pollTimeout.String())).To(ContainSubstring("have every change"))
+}
+
+// waitFails runs kubectl kick wait for a moment, and returns its complaint. On a busy machine the first moment may be too short.
+func (s *scenario) waitFails(workload string) (message string) {
+	s.t.Helper()
+	s.Eventually(func() string {
+		var err error
+		message, err = s.kick("wait", workload, "--timeout=5s")
+		s.Expect(err).To(HaveOccurred(), message)
+		return message
+	}).ShouldNot(ContainSubstring("before the first check finished"))
+	return message
+}

@@ -1,0 +1,45 @@
+package webhooks
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+// freezeHint names the freeze that a requested restart would wait for, and the command for an emergency. It is empty without a freeze.
+func (g *guard) freezeHint(ctx context.Context, written admission.Request) string {
+	// The webhook has just read both without an error.
+	policies, _ := g.resolver.Policies(ctx, written.Namespace)
+	updated, _ := decodePartialWorkload(written.Object, written.Kind.Kind)
+	freeze := policy.EffectiveFor(policies, updated.policyWorkload()).FreezeAt(g.clock.Now())
+	if freeze == nil {
+		return ""
+	}
+	return freeze.Cause + ", so the restart has to wait; " + freeze.EmergencyHint(emergencyTarget(written)+" -n "+written.Namespace)
+}
+
+// emergencyTarget is the Secret of the written workload, a placeholder if it has several, and the workload itself if it has none.
+func emergencyTarget(written admission.Request) string {
+	var object struct {
+		Spec struct {
+			Template corev1.PodTemplateSpec `json:"template"`
+		} `json:"spec"`
+	}
+	_ = json.Unmarshal(written.Object.Raw, &object) // An unreadable template names no Secret.
+	secrets := slices.DeleteFunc(deps.Extract(&object.Spec.Template.Spec), func(r deps.Reference) bool { return r.Kind != v1alpha1.Secret })
+	switch len(secrets) {
+	case 0:
+		return workloadKey(written).ID().String()
+	case 1:
+		return secrets[0].AnnotationEntry()
+	default:
+		return "secret/NAME"
+	}
+}

@@ -1,0 +1,59 @@
+package webhooks
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
+)
+
+// restoreFieldManagers gives the fields under a path back to their field managers. The API server makes the writer the owner of the stamp
+// before admission. Flux removes the fields that kubectl owns, and would so restart the workload.
+func restoreFieldManagers(path []string, old, updated []metav1.ManagedFieldsEntry) ([]metav1.ManagedFieldsEntry, error) {
+	under := fieldpath.NewSet(workload.ManagedPath(path))
+	var restored []metav1.ManagedFieldsEntry
+	for _, entry := range slices.Concat(old, updated) {
+		if managerIn(restored, entry).FieldsV1 != nil {
+			continue
+		}
+		before, after := fieldsOf(managerIn(old, entry)), fieldsOf(managerIn(updated, entry))
+		owned := after.RecursiveDifference(under).Union(before.Difference(before.RecursiveDifference(under)))
+		if owned.Empty() {
+			continue
+		}
+		text, err := owned.ToJSON()
+		if err != nil {
+			return nil, fmt.Errorf("encode the fields of manager %s: %w", entry.Manager, err)
+		}
+		if at := managerIn(updated, entry).Time; at != nil {
+			entry.Time = at
+		}
+		entry.FieldsV1 = metav1.NewFieldsV1(string(text))
+		restored = append(restored, entry)
+	}
+	return restored, nil
+}
+
+// managerIn finds the entry of the same field manager, the zero entry if there is none.
+func managerIn(entries []metav1.ManagedFieldsEntry, like metav1.ManagedFieldsEntry) metav1.ManagedFieldsEntry {
+	for _, e := range entries {
+		if e.Manager == like.Manager && e.Operation == like.Operation &&
+			e.Subresource == like.Subresource && e.APIVersion == like.APIVersion {
+			return e
+		}
+	}
+	return metav1.ManagedFieldsEntry{}
+}
+
+// fieldsOf returns the fields of an entry. An unreadable entry has none.
+func fieldsOf(entry metav1.ManagedFieldsEntry) *fieldpath.Set {
+	fields := fieldpath.NewSet()
+	if entry.FieldsV1 == nil || fields.FromJSON(strings.NewReader(entry.FieldsV1.GetRawString())) != nil {
+		return fieldpath.NewSet()
+	}
+	return fields
+}

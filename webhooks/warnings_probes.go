@@ -1,0 +1,97 @@
+package webhooks
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	authorizationv1 "k8s.io/api/authorization/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// CanReadFunc reports whether the reader of a warning may read a workload.
+type CanReadFunc func(workload.Key) bool
+
+// maxListedCanaries is how many canaries a warning names. Each costs an access review.
+const maxListedCanaries = 8
+
+// warnCanariesWithoutProbe warns of the workloads that would go first under a policy, and have no readiness probe.
+func warnCanariesWithoutProbe(ctx context.Context, resolver *facts.Resolver, checked policy.Policy, namespaces []string, may CanReadFunc) []string {
+	if checked.Canaries == 0 {
+		return nil
+	}
+	forecast, withoutProbe := &canary.Forecast{Policy: checked}, map[canary.ID]bool{}
+	for _, namespace := range namespaces {
+		workloads, err := resolver.Workloads.InNamespace(ctx, namespace)
+		if err != nil || resolver.AddToForecast(ctx, forecast, workloads, likelySources) != nil {
+			return nil // A forecast of some namespaces would name the wrong canaries.
+		}
+		for _, w := range workloads {
+			withoutProbe[w.Key.ID()] = !w.HasReadinessProbe()
+		}
+	}
+	var names []string
+	count := 0
+	local, shared := forecast.Orders()
+	for _, order := range slices.Concat(shared, local) {
+		for _, first := range order.First {
+			if !withoutProbe[first.ID] {
+				continue
+			}
+			delete(withoutProbe, first.ID)
+			if count++; count <= maxListedCanaries && may(workload.Key(first.ID)) {
+				names = append(names, first.Qualified())
+			}
+		}
+	}
+	if count == 0 {
+		return nil
+	}
+	warning := fmt.Sprintf("spec.restart.canary: %s would restart first as a canary without a readiness probe, so KICK would notice a "+
+		"bad change only if a container crashes; add a probe", words.Plural(count, "workload", "workloads"))
+	if len(names) > 0 {
+		warning += " to " + words.JoinFirst(maxListedCanaries, names, count-len(names))
+	}
+	return []string{warning}
+}
+
+// likelySources lists the sources that may count for a workload. The webhook reads no sources, so it assumes that their labels match.
+func likelySources(c facts.Consumer) (sources []deps.Source) {
+	for _, reference := range c.Workload.References() {
+		omission := c.Policy.Exclusion(source.ForPolicy(reference, &metav1.ObjectMeta{}))
+		if omission == policy.Included || omission == policy.NotSelected {
+			sources = append(sources, reference.Source)
+		}
+	}
+	for _, class := range c.Workload.SecretProviderClasses() {
+		if c.Policy.FollowsClass(class.Name) {
+			sources = append(sources, class.Source)
+		}
+	}
+	return sources
+}
+
+// requesterCanRead asks the API server about the writer of the admitted object. A failed review counts as a refusal.
+func requesterCanRead(ctx context.Context, reviews client.Writer) CanReadFunc {
+	request, err := admission.RequestFromContext(ctx)
+	return func(key workload.Key) bool {
+		review := &authorizationv1.LocalSubjectAccessReview{
+			ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace},
+			Spec: accessReviewSpec(request.UserInfo, key.Kind.GroupVersion(), authorizationv1.ResourceAttributes{
+				Resource: strings.ToLower(string(key.Kind)) + "s", Verb: "get", Namespace: key.Namespace, Name: key.Name,
+			}),
+		}
+		return err == nil && reviews.Create(ctx, review) == nil && review.Status.Allowed
+	}
+}
