@@ -6,17 +6,17 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/kick-dev/kick/controllers/queue"
-	"github.com/kick-dev/kick/internal/cluster/rollouts"
-	"github.com/kick-dev/kick/internal/core/feature"
+	"github.com/kick-dev/kick/internal/cluster/argocache"
+	"github.com/kick-dev/kick/internal/core/integration"
 )
 
 // connectArgoRollouts has the controllers follow Argo Rollouts as they follow the built-in kinds.
-func (c *Controllers) connectArgoRollouts(cache *rollouts.Cache) {
+func (c *Controllers) connectArgoRollouts(cache *argocache.Cache) {
 	feed := &queue.Feed{Replay: cache.Replay}
 	cache.OnChange, cache.OnWorkloadRefChange = feed.Publish, c.restarts.Enqueue
-	cache.OnAvailabilityChange = c.policies.AddIntegration(feature.ArgoRollouts, cache.Availability)
+	cache.OnAvailabilityChange = c.policies.AddIntegration(integration.ArgoRollouts, cache.Availability)
 	cache.Needed = func(ctx context.Context, namespace string) (bool, error) {
-		return c.policies.IntegrationRequested(ctx, namespace, feature.ArgoRollouts)
+		return c.policies.IntegrationRequested(ctx, namespace, integration.ArgoRollouts)
 	}
 	c.Changes.Subscribe(feed, &appsv1.Deployment{})
 	c.Restarts.Subscribe(feed, &appsv1.Deployment{})

@@ -12,7 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
 // write updates the Secret in the name of a field manager.
@@ -33,14 +33,14 @@ func heartbeat(secret *corev1.Secret) {
 
 func TestTheConsumersOfASettledSourceAreNotListed(t *testing.T) {
 	for name, tc := range map[string]struct {
-		change  func(*observation.Record)
+		change  func(*sourcerecord.Record)
 		settled bool
 	}{
-		"at the version on record":        {func(*observation.Record) {}, true},
-		"at another version":              {func(r *observation.Record) { r.ResourceVersion += "1" }, false},
-		"with an undelivered change":      {func(r *observation.Record) { r.Pending = true }, false},
-		"recorded under another key":      {func(r *observation.Record) { r.KeyID = "another" }, false},
-		"recorded in an earlier encoding": {func(r *observation.Record) { r.Encoding-- }, false},
+		"at the version on record":        {func(*sourcerecord.Record) {}, true},
+		"at another version":              {func(r *sourcerecord.Record) { r.ResourceVersion += "1" }, false},
+		"with an undelivered change":      {func(r *sourcerecord.Record) { r.Pending = true }, false},
+		"recorded under another key":      {func(r *sourcerecord.Record) { r.KeyID = "another" }, false},
+		"recorded in an earlier encoding": {func(r *sourcerecord.Record) { r.Encoding-- }, false},
 	} {
 		s := newFixture(t, 0, "web")
 		s.must(s.observe(db))
@@ -84,7 +84,7 @@ func TestAnUnreadableSourceCostsOneRead(t *testing.T) {
 }
 
 // formerLeaderWrites has another replica change the record of the Secret. This replica notices at its next write of the ledger.
-func (s *fixture) formerLeaderWrites(change func(*observation.Record)) {
+func (s *fixture) formerLeaderWrites(change func(*sourcerecord.Record)) {
 	s.t.Helper()
 	former := ledger.NewStore(s.client, s.client, "kick-system")
 	s.must(former.Load(s.t.Context()))
@@ -106,7 +106,7 @@ func TestTheVersionOfASourceIsNotedBesideAFormerLeader(t *testing.T) {
 	again := queueOf(s, s.Changes)
 	s.failBefore = func(call, _ string) error {
 		if call == toRead {
-			s.formerLeaderWrites(func(r *observation.Record) { r.Pending = false })
+			s.formerLeaderWrites(func(r *sourcerecord.Record) { r.Pending = false })
 		}
 		return nil
 	}
@@ -121,7 +121,7 @@ func TestTheConsumersOfAChangeThatAFormerLeaderRecordedAreQueued(t *testing.T) {
 	s := newFixture(t, 0, "web")
 	s.change()
 	woken := queueOf(s, s.Restarts)
-	s.formerLeaderWrites(func(r *observation.Record) { r.ResourceVersion, r.ChangedAt = "2000", r.ChangedAt.Add(time.Minute) })
+	s.formerLeaderWrites(func(r *sourcerecord.Record) { r.ResourceVersion, r.ChangedAt = "2000", r.ChangedAt.Add(time.Minute) })
 	if woken.Len() != 1 {
 		t.Errorf("%d workloads are queued, want the consumer", woken.Len())
 	}

@@ -33,9 +33,9 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // fixture is a namespace with Deployments that consume one Secret, on an API server that refuses calls and loses answers.
@@ -65,7 +65,7 @@ const (
 var db = secretKey("db")
 
 func secretKey(name string) source.Key {
-	return source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: name}}
+	return source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: name}}
 }
 
 var startTime = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
@@ -157,7 +157,7 @@ func (s *fixture) becomeLeader(limit int) {
 // change puts a change of the Secret on record, as of now.
 func (s *fixture) change() {
 	s.t.Helper()
-	record := observation.Record{ResourceVersion: get(s, "db", &corev1.Secret{}).ResourceVersion, ChangedAt: s.clock.Now(), CreatedAt: startTime, Fingerprint: []byte{1}}
+	record := sourcerecord.Record{ResourceVersion: get(s, "db", &corev1.Secret{}).ResourceVersion, ChangedAt: s.clock.Now(), CreatedAt: startTime, Fingerprint: []byte{1}}
 	s.must(s.Ledger.Put(s.t.Context(), db, s.Ledger.Get(db), record))
 }
 

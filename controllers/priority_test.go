@@ -16,9 +16,9 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/observation"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/wish"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
 // priorityQueueOf gives a controller the queue that it has in a cluster.
@@ -48,14 +48,14 @@ func TestEachEventHasItsPriority(t *testing.T) {
 	policy := get(s, "all", &v1alpha1.KickPolicy{})
 	listed := func(phase v1alpha1.Phase, reason string) watchEvent {
 		present := get(s, "deployment-web", &v1alpha1.KickRequest{})
-		present.Status = v1alpha1.KickRequestStatus{Phase: phase, Conditions: stored.Conditions(phase, reason)}
+		present.Status = v1alpha1.KickRequestStatus{Phase: phase, Conditions: requeststatus.Conditions(phase, reason)}
 		return watchEvent{after: present, initial: true}
 	}
 	manual := listed(v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded)
 	manual.after.SetGeneration(2)
 	manual.after.(*v1alpha1.KickRequest).Spec.Manual = &v1alpha1.ManualRestart{}
 	redirected := s.deployment("web")
-	redirected.Annotations = map[string]string{wish.RedirectKey: "signed"}
+	redirected.Annotations = map[string]string{restartannotation.RedirectKey: "signed"}
 	normal, low, background := []int{queue.Normal}, []int{queue.Low}, []int{queue.Background}
 	for name, tc := range map[string]struct {
 		watchEvent
@@ -70,7 +70,7 @@ func TestEachEventHasItsPriority(t *testing.T) {
 		"a listed request, no status":   {listed("", ""), nil, background},
 		"a listed request, ended":       {listed(v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded), nil, background},
 		"a listed request, window":      {listed(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule), nil, low},
-		"a listed request, quiet":       {listed(stored.QuietPeriod.Phase, stored.QuietPeriod.Reason), nil, normal},
+		"a listed request, quiet":       {listed(requeststatus.QuietPeriod.Phase, requeststatus.QuietPeriod.Reason), nil, normal},
 		"a listed request, rolling out": {listed(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut), nil, normal},
 		"a listed manual restart":       {manual, nil, normal},
 	} {
@@ -127,7 +127,7 @@ func TestAFirstReadGoesToTheBackgroundUnlessTheSourceWasJustWritten(t *testing.T
 			s.must(s.client.Delete(t.Context(), get(s, "deployment-web", &v1alpha1.KickRequest{})))
 			at, version := s.clock.Now().Add(tc.written), get(s, "db", &corev1.Secret{}).ResourceVersion
 			s.advance(tc.read)
-			first, _ := observation.Observe(nil, observation.SourceState{ResourceVersion: version, LastWrite: at, KeyID: s.Ledger.Key().ID}, s.clock.Now())
+			first, _ := sourcerecord.Observe(nil, sourcerecord.SourceState{ResourceVersion: version, LastWrite: at, KeyID: s.Ledger.Key().ID}, s.clock.Now())
 			s.must(s.Ledger.Put(t.Context(), db, nil, first))
 			workloads := priorityQueueOf(s, s.Restarts)
 			s.must(s.observe(db))

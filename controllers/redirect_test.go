@@ -8,7 +8,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/wish"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 // redirected is a shop in which admission has just stored a wish of alice on the Deployment web.
@@ -17,8 +17,8 @@ func redirected(t *testing.T) *fixture {
 	s := newFixture(t, 0, "web")
 	s.must(s.observe(db))
 	web := s.deployment("web")
-	text, err := wish.NewRedirect("alice", "now", s.clock.Now()).Sign(s.Ledger.Key().Secret, web.UID)
-	web.Annotations = map[string]string{wish.RedirectKey: text}
+	text, err := restartannotation.NewRedirect("alice", "now", s.clock.Now()).Sign(s.Ledger.Key().Secret, web.UID)
+	web.Annotations = map[string]string{restartannotation.RedirectKey: text}
 	s.must(err, s.client.Update(t.Context(), web))
 	return s
 }

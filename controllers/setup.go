@@ -22,18 +22,18 @@ import (
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/controllers/restarts"
 	"github.com/kick-dev/kick/internal/cluster/apiserver"
+	"github.com/kick-dev/kick/internal/cluster/argocache"
 	"github.com/kick-dev/kick/internal/cluster/budget"
 	"github.com/kick-dev/kick/internal/cluster/csi"
-	"github.com/kick-dev/kick/internal/cluster/departure"
+	"github.com/kick-dev/kick/internal/cluster/dynamiccache"
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/gitopsreader"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
-	"github.com/kick-dev/kick/internal/cluster/optional"
-	"github.com/kick-dev/kick/internal/cluster/owner"
-	"github.com/kick-dev/kick/internal/cluster/rollouts"
+	"github.com/kick-dev/kick/internal/cluster/podwatch"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/feature"
+	"github.com/kick-dev/kick/internal/core/integration"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/report"
 )
@@ -80,7 +80,7 @@ type Options struct {
 	// OverrideUnchecked is true where no webhook checks who may override; then override is ignored.
 	OverrideUnchecked bool
 	// GitOps says where the objects of Argo CD and Flux are.
-	GitOps owner.Options
+	GitOps gitopsreader.Options
 	// Notifications is what notifications may do.
 	Notifications notifications.Options
 	// Traces exports a trace for each request that ends; nil exports none.
@@ -125,11 +125,11 @@ type Controllers struct {
 
 // SetupWithManager adds the controllers to a manager.
 func SetupWithManager(mgr ctrl.Manager, options Options) error {
-	optionalKinds, err := optional.New(mgr.GetConfig(), mgr.GetHTTPClient())
+	optionalKinds, err := dynamiccache.New(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return err
 	}
-	owners, err := owner.New(mgr.GetConfig(), mgr.GetHTTPClient(), options.GitOps)
+	owners, err := gitopsreader.New(mgr.GetConfig(), mgr.GetHTTPClient(), options.GitOps)
 	if err != nil {
 		return err
 	}
@@ -138,9 +138,9 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	if err != nil {
 		return fmt.Errorf("set up the client for terminating Pods: %w", err)
 	}
-	podWatcher := departure.NewWatcher(metadataClient, clock.RealClock{})
+	podWatcher := podwatch.NewWatcher(metadataClient, clock.RealClock{})
 	mounts := csi.NewCache(optionalKinds, options.WatchNamespaces, options.Clock.Now)
-	argoRollouts := rollouts.NewCache(optionalKinds, options.WatchNamespaces)
+	argoRollouts := argocache.NewCache(optionalKinds, options.WatchNamespaces)
 	writer, err := apiserver.WithMetadataOnlyUpdates(mgr.GetClient(), mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return err
@@ -151,10 +151,10 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		Mounts: mounts, ArgoRollouts: argoRollouts,
 	}, options)
 	mounts.Wanted = func(ctx context.Context) (bool, error) {
-		return c.policies.IntegrationRequested(ctx, "", feature.SecretsStoreCSI)
+		return c.policies.IntegrationRequested(ctx, "", integration.SecretsStoreCSI)
 	}
 	mounts.OnChange = c.enqueueClassConsumers
-	mounts.OnAvailabilityChange = c.policies.AddIntegration(feature.SecretsStoreCSI, mounts.Availability)
+	mounts.OnAvailabilityChange = c.policies.AddIntegration(integration.SecretsStoreCSI, mounts.Availability)
 	c.connectArgoRollouts(argoRollouts)
 	budgets.OnChange = c.restarts.EnqueueForBudget
 	owners.WantedProviders = c.policies.RequestedProviders

@@ -8,14 +8,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/report"
 )
 
 func TestStateMetricsCountRequestsAndPolicies(t *testing.T) {
 	now := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	since := func(phase v1alpha1.Phase, reason string, ago time.Duration) v1alpha1.KickRequest {
-		conditions := stored.Conditions(phase, reason)
+		conditions := requeststatus.Conditions(phase, reason)
 		for i := range conditions {
 			conditions[i].LastTransitionTime = metav1.NewTime(now.Add(-ago))
 		}

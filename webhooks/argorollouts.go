@@ -12,7 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/feature"
+	"github.com/kick-dev/kick/internal/core/integration"
 )
 
 // noMatchTTL is how long the webhooks believe that the API server serves no Rollouts.
@@ -67,7 +67,7 @@ func withArgoRolloutsFor(ctx context.Context, workloads *workload.Client, checke
 		return workloads
 	}
 	once := withoutArgoRollouts(workloads)
-	if feature.ArgoRollouts.RequestedBy(&checked.Terms().Discovery) {
+	if integration.ArgoRollouts.RequestedBy(&checked.Terms().Discovery) {
 		ctx, cancel := context.WithTimeout(ctx, argoListTimeout)
 		defer cancel()
 		items, err := (&workload.LiveArgoRollouts{Live: workloads.Live}).List(ctx, checked.GetNamespace())

@@ -9,8 +9,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // freezeHint names the freeze that a requested restart would wait for, and the command for an emergency. It is empty without a freeze.
@@ -33,7 +33,7 @@ func emergencyTarget(written admission.Request) string {
 		} `json:"spec"`
 	}
 	_ = json.Unmarshal(written.Object.Raw, &object) // An unreadable template names no Secret.
-	secrets := slices.DeleteFunc(deps.Extract(&object.Spec.Template.Spec), func(r deps.Reference) bool { return r.Kind != v1alpha1.Secret })
+	secrets := slices.DeleteFunc(sourceref.Extract(&object.Spec.Template.Spec), func(r sourceref.Reference) bool { return r.Kind != v1alpha1.Secret })
 	switch len(secrets) {
 	case 0:
 		return workloadKey(written).ID().String()

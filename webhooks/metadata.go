@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/webhooks/registration"
+	"github.com/kick-dev/kick/internal/cluster/registration"
 )
 
 // validateMetadata keeps users who may only ask for restarts to the spec. Owners and labels can have a request deleted, finalizers keep

@@ -8,8 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/wish"
-	"github.com/kick-dev/kick/webhooks/registration"
+	"github.com/kick-dev/kick/internal/cluster/registration"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 func TestTheRestartRoleWritesNoMetadataThatHasAnEffect(t *testing.T) {
@@ -26,7 +26,7 @@ func TestTheRestartRoleWritesNoMetadataThatHasAnEffect(t *testing.T) {
 		"a label":                      {metav1.ObjectMeta{Labels: one("app.kubernetes.io/instance")}, false, "labels"},
 		"the label against backups":    {metav1.ObjectMeta{Labels: one("velero.io/exclude-from-backup")}, false, ""},
 		"a message that counts sent":   {metav1.ObjectMeta{Annotations: one(v1alpha1.NotificationRecordPrefix + "chat")}, false, "annotations"},
-		"a redirect that counts taken": {metav1.ObjectMeta{Annotations: one(wish.RedirectKey)}, false, "annotations"},
+		"a redirect that counts taken": {metav1.ObjectMeta{Annotations: one(restartannotation.RedirectKey)}, false, "annotations"},
 		"the note of kubectl apply":    {metav1.ObjectMeta{Annotations: one(corev1.LastAppliedConfigAnnotation)}, false, ""},
 		"the question of wait":         {metav1.ObjectMeta{Annotations: one(registration.SourcesAnnotation)}, true, ""},
 		"that question, stored":        {metav1.ObjectMeta{Annotations: one(registration.SourcesAnnotation)}, false, "annotations"},

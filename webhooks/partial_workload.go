@@ -13,9 +13,9 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/registration"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/webhooks/registration"
 )
 
 // partialWorkload holds the few fields of a workload that the guard needs. Decoding only these saves time when many updates arrive at once.

@@ -11,11 +11,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/displaced"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
-	"github.com/kick-dev/kick/internal/core/wish"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 // +kubebuilder:webhook:path=/redirect-restarts,mutating=true,failurePolicy=ignore,sideEffects=None,groups=apps,resources=deployments;statefulsets;daemonsets,verbs=update,versions=v1,name=redirect.kick.dev,admissionReviewVersions=v1,timeoutSeconds=2,matchPolicy=Equivalent
@@ -58,7 +57,7 @@ func keepStamp(written admission.Request, change *stampChange) admission.Respons
 	if err != nil {
 		return admission.Errored(http.StatusInternalServerError, err)
 	}
-	annotate(changed, displaced.OverwrittenKey, change.old.GetAnnotations()[displaced.OverwrittenKey])
+	annotate(changed, restartannotation.OverwrittenKey, change.old.GetAnnotations()[restartannotation.OverwrittenKey])
 	return patchResponse(written, changed)
 }
 
@@ -69,8 +68,8 @@ func (r *redirector) redirect(ctx context.Context, written admission.Request, ch
 		return admission.Response{}, fmt.Errorf("get request %s: %w", name, err)
 	}
 	var warnings []string
-	annotation := change.old.GetAnnotations()[wish.RedirectKey]
-	switch asked := wish.NewRedirect(written.UserInfo.Username, change.stamp, r.guard.clock.Now()); {
+	annotation := change.old.GetAnnotations()[restartannotation.RedirectKey]
+	switch asked := restartannotation.NewRedirect(written.UserInfo.Username, change.stamp, r.guard.clock.Now()); {
 	case present.Spec.TargetRef.UID == uid && asked.RepeatsLast(present):
 		warnings = append(warnings, "this value of "+string(change.field)+" has already requested a restart, so KICK does not restart "+
 			"the workload again")
@@ -88,7 +87,7 @@ func (r *redirector) redirect(ctx context.Context, written admission.Request, ch
 		return admission.Response{}, err
 	}
 	if annotation != "" {
-		annotate(changed, wish.RedirectKey, annotation)
+		annotate(changed, restartannotation.RedirectKey, annotation)
 	}
 	return patchResponse(written, changed).WithWarnings(warnings...), nil
 }

@@ -15,10 +15,9 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
-	"github.com/kick-dev/kick/internal/core/displaced"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/wish"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -85,7 +84,7 @@ func TestARedirectedWriteKeepsItsOtherChangesAndPassesASecondCall(t *testing.T) 
 	if err := json.Unmarshal(request.Object.Raw, got); err != nil {
 		t.Fatal(err)
 	}
-	if asked := wish.RedirectFrom(got.Annotations); asked.By != "alice" || !asked.Verify(key, old.UID) {
+	if asked := restartannotation.RedirectFrom(got.Annotations); asked.By != "alice" || !asked.Verify(key, old.UID) {
 		t.Errorf("the wish is %+v", asked)
 	}
 	got.Annotations = nil
@@ -106,12 +105,12 @@ func TestARestartThatCannotBeSignedPassesWithAWarning(t *testing.T) {
 }
 
 func TestARepeatedValueIsNotPromisedARestart(t *testing.T) {
-	taken, err := wish.NewRedirect("alice", "now", noon).Sign(nil, "u-1")
+	taken, err := restartannotation.NewRedirect("alice", "now", noon).Sign(nil, "u-1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := newRedirector(t, &v1alpha1.KickRequest{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", Annotations: map[string]string{wish.RedirectKey: taken}},
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", Annotations: map[string]string{restartannotation.RedirectKey: taken}},
 		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{UID: "u-1"}},
 	})
 	want := []string{"this value of " + v1alpha1.RestartedAtAnnotation + " has already requested a restart, so KICK does not restart the workload again"}
@@ -126,7 +125,7 @@ func TestAnUnchangedManifestKeepsTheStampOfKICK(t *testing.T) {
 	key := make([]byte, fingerprint.KeySize)
 	r := newRedirector(t, replicaSet("web-1", "u-1", "git"),
 		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: ledger.KeySecret}, Data: map[string][]byte{"key": key}})
-	record, err := displaced.Overwritten{}.With("git").Sign(key, "shop/Deployment/web", own)
+	record, err := restartannotation.Overwritten{}.With("git").Sign(key, "shop/Deployment/web", own)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -145,7 +144,7 @@ func TestAnUnchangedManifestKeepsTheStampOfKICK(t *testing.T) {
 		"Argo CD, which would see drift":     {"argocd-controller", "Apply", true, false},
 	} {
 		old, updated := deploymentWithStamp(new(own)), deploymentWithStamp(new("git"))
-		old.Annotations = map[string]string{displaced.OverwrittenKey: record}
+		old.Annotations = map[string]string{restartannotation.OverwrittenKey: record}
 		old.Spec.Replicas, updated.Spec.Replicas = new(int32(1)), new(int32(1))
 		if tc.complete {
 			old.Status = appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1, ReadyReplicas: 1, AvailableReplicas: 1}
@@ -153,7 +152,7 @@ func TestAnUnchangedManifestKeepsTheStampOfKICK(t *testing.T) {
 		updated.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: tc.manager, Operation: tc.operation, FieldsV1: metav1.NewFieldsV1(fields)}}
 		response := r.Handle(t.Context(), update(t, old, updated))
 		patches := string(encode(t, response.Patches).Raw)
-		if kept := strings.Contains(patches, `"value":"`+own); kept != tc.keeps || strings.Contains(patches, displaced.OverwrittenKey) != tc.keeps {
+		if kept := strings.Contains(patches, `"value":"`+own); kept != tc.keeps || strings.Contains(patches, restartannotation.OverwrittenKey) != tc.keeps {
 			t.Errorf("%s: %v, %s", name, response.Result, patches)
 		}
 	}

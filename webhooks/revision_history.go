@@ -12,7 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/displaced"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 // stampHistory is what is known of a written value from before the write.
@@ -49,7 +49,7 @@ func (g *guard) readStampHistory(ctx context.Context, request admission.Request,
 		return known, err
 	}
 	known.reappliesManifest = change.reappliesManifest(old.RolloutState().Complete)
-	record := displaced.OverwrittenFrom(old.Object().GetAnnotations())
+	record := restartannotation.OverwrittenFrom(old.Object().GetAnnotations())
 	mayKeep := known.reappliesManifest && record.By == old.Stamp() && !change.templateChanged()
 	if slices.Contains(known.revisionStamps, change.stamp) && !mayKeep {
 		return known, nil

@@ -12,8 +12,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
-	"github.com/kick-dev/kick/internal/core/displaced"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 func TestAnOldStampIsAllowedButCannotBeReusedToRestart(t *testing.T) {
@@ -50,12 +50,12 @@ func TestAnOldStampIsAllowedButCannotBeReusedToRestart(t *testing.T) {
 		if tc.forged {
 			signer = []byte("another")
 		}
-		record, err := displaced.Overwritten{}.With("older").With("git").Sign(signer, "shop/Deployment/web", own)
+		record, err := restartannotation.Overwritten{}.With("older").With("git").Sign(signer, "shop/Deployment/web", own)
 		if err != nil {
 			t.Fatal(err)
 		}
 		old, updated := deploymentWithStamp(&tc.old), deploymentWithStamp(&tc.value)
-		old.Annotations = map[string]string{displaced.OverwrittenKey: record}
+		old.Annotations = map[string]string{restartannotation.OverwrittenKey: record}
 		if tc.deploys {
 			updated.Spec.Template.Spec.Containers = []corev1.Container{{Image: "app:2"}}
 		}

@@ -14,9 +14,9 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/internal/cluster/registration"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/report"
-	"github.com/kick-dev/kick/webhooks/registration"
 )
 
 // Options configures the webhooks.

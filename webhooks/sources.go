@@ -14,10 +14,10 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/internal/cluster/registration"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/webhooks/registration"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // +kubebuilder:webhook:path=/tell-sources,mutating=true,failurePolicy=fail,sideEffects=None,groups=kick.dev,resources=kickrequests,verbs=create;update,versions=v1alpha1,name=sources.kick.dev,admissionReviewVersions=v1,timeoutSeconds=10,matchPolicy=Equivalent
@@ -61,7 +61,7 @@ func (t *sourceStateHandler) readStates(ctx context.Context, key workload.Key, n
 	}
 	live, resolver := t.resolver.Workloads.Live, *t.resolver
 	resolver.Cache, resolver.Records = live, records
-	unreadable := func(reference deps.Reference) bool {
+	unreadable := func(reference sourceref.Reference) bool {
 		return resolver.WithoutSecrets && reference.Kind == v1alpha1.Secret
 	}
 	resolver.Sources = (&source.Snapshots{Live: live}).Of(ctx, key.Namespace, slices.DeleteFunc(target.References(), unreadable))

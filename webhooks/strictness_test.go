@@ -9,8 +9,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/registration"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/webhooks/registration"
 )
 
 // allUpdates combines the changes of both annotations with the facts that the modes treat differently.

@@ -16,7 +16,6 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/selection"
 )
 
 // clusterState holds the facts, besides the policy itself, that the warnings depend on.
@@ -35,7 +34,7 @@ type clusterState struct {
 
 // nearbyWorkload is a workload in the namespace of a policy.
 type nearbyWorkload struct {
-	selection.SelectorCandidate
+	policy.SelectorCandidate
 	policyWorkload policy.Workload
 }
 
@@ -126,11 +125,11 @@ func warnSelectorMismatch(a warningInput) []string {
 	if !a.workloadsListed || a.reserved {
 		return nil
 	}
-	candidates := make([]selection.SelectorCandidate, len(a.workloads))
+	candidates := make([]policy.SelectorCandidate, len(a.workloads))
 	for i, workload := range a.workloads {
 		candidates[i] = workload.SelectorCandidate
 	}
-	if found := selection.CheckWorkloadSelector(&a.spec.Discovery.WorkloadSelector, candidates); found.Reason != v1alpha1.ReasonMatched {
+	if found := policy.CheckWorkloadSelector(&a.spec.Discovery.WorkloadSelector, candidates); found.Reason != v1alpha1.ReasonMatched {
 		return []string{found.Message}
 	}
 	if len(a.selected) == 0 {
@@ -187,7 +186,7 @@ func warnOverlap(a warningInput) []string {
 		}
 		if len(shared) > 0 {
 			advice = append(advice, fmt.Sprintf("%s: %s also selects %s, so a restart waits until both policies allow it",
-				selectorPath, other.DisplayName(), selection.FirstAndCount(shared)))
+				selectorPath, other.DisplayName(), policy.FirstAndCount(shared)))
 		}
 	}
 	slices.Sort(advice)
@@ -258,7 +257,7 @@ func warnGitOpsProvider(a warningInput) []string {
 		}
 		if len(deployed) > 0 {
 			advice = append(advice, fmt.Sprintf("spec.gitOps.provider: is None, but the labels or annotations of %s show that %s deploys "+
-				"it; to make restarts wait for %[2]s, set %[2]s or Auto", selection.FirstAndCount(deployed), provider))
+				"it; to make restarts wait for %[2]s, set %[2]s or Auto", policy.FirstAndCount(deployed), provider))
 		}
 	}
 	return advice

@@ -14,8 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/selection"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // PolicyWarnings returns the warnings for a valid policy. A failed read costs some warnings and never refuses the policy.
@@ -29,7 +28,7 @@ func PolicyWarnings(ctx context.Context, resolver *facts.Resolver, clock Clock, 
 	state := clusterState{now: clock.Now(), reserved: checked.GetNamespace() == resolver.OwnNamespace}
 	namespaces, err := resolver.NamespacesOf(ctx, checked)
 	if err == nil && len(namespaces) == 0 {
-		return append(SpecWarnings(checked.Terms(), parsed, state.now), selection.NoNamespaceSelected.Message)
+		return append(SpecWarnings(checked.Terms(), parsed, state.now), policy.NoNamespaceSelected.Message)
 	}
 	listing := *resolver
 	listing.Workloads = withArgoRolloutsFor(ctx, resolver.Workloads, checked)
@@ -45,7 +44,7 @@ func PolicyWarnings(ctx context.Context, resolver *facts.Resolver, clock Clock, 
 	warnings := append(collectWarnings(checked, parsed, state), warnCanariesWithoutProbe(ctx, &listing, parsed, namespaces, may)...)
 	if len(missed) > 0 {
 		warnings = append(warnings, "spec.discovery.workloadSelector: KICK never restarts a Deployment that only provides the Pod "+
-			"template for another workload, and no policy manages that other workload; select "+words.JoinShort(missed))
+			"template for another workload, and no policy manages that other workload; select "+textutil.JoinShort(missed))
 	}
 	return warnings
 }

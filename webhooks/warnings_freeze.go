@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/selection"
+	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 // warnRestrictOnly warns which workloads a cluster policy without discovery applies to, and what it restricts outside its windows.
@@ -18,7 +18,7 @@ func warnRestrictOnly(a warningInput) []string {
 	case !p.RestrictOnly, limits && !freezes:
 		return nil
 	case !freezes:
-		return []string{selection.NoDiscoveryMessage + "; " + selection.AddDiscoveryHint}
+		return []string{policy.NoDiscoveryMessage + "; " + policy.AddDiscoveryHint}
 	}
 	advice := []string{"spec.discovery: not set, so this policy applies only to workloads that another policy selects; a team can avoid " +
 		"it by deleting the policies of its namespace"}

@@ -15,9 +15,9 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // CanReadFunc reports whether the reader of a warning may read a workload.
@@ -59,15 +59,15 @@ func warnCanariesWithoutProbe(ctx context.Context, resolver *facts.Resolver, che
 		return nil
 	}
 	warning := fmt.Sprintf("spec.restart.canary: %s would restart first as a canary without a readiness probe, so KICK would notice a "+
-		"bad change only if a container crashes; add a probe", words.Plural(count, "workload", "workloads"))
+		"bad change only if a container crashes; add a probe", textutil.Plural(count, "workload", "workloads"))
 	if len(names) > 0 {
-		warning += " to " + words.JoinFirst(maxListedCanaries, names, count-len(names))
+		warning += " to " + textutil.JoinFirst(maxListedCanaries, names, count-len(names))
 	}
 	return []string{warning}
 }
 
 // likelySources lists the sources that may count for a workload. The webhook reads no sources, so it assumes that their labels match.
-func likelySources(c facts.Consumer) (sources []deps.Source) {
+func likelySources(c facts.Consumer) (sources []sourceref.Source) {
 	for _, reference := range c.Workload.References() {
 		omission := c.Policy.Exclusion(source.ForPolicy(reference, &metav1.ObjectMeta{}))
 		if omission == policy.Included || omission == policy.NotSelected {

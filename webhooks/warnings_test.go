@@ -9,9 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/selection"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func parse(t testing.TB, p *v1alpha1.KickPolicy) policy.Policy {
@@ -25,7 +24,7 @@ func parse(t testing.TB, p *v1alpha1.KickPolicy) policy.Policy {
 
 func app(name string) nearbyWorkload {
 	own := labels.Set{"app": name}
-	return nearbyWorkload{SelectorCandidate: selection.SelectorCandidate{Name: "Deployment " + name, Labels: own}, policyWorkload: deploymentWith(own)}
+	return nearbyWorkload{SelectorCandidate: policy.SelectorCandidate{Name: "Deployment " + name, Labels: own}, policyWorkload: deploymentWith(own)}
 }
 
 // marked is a workload with a label, and an annotation, of which one may be empty.
@@ -129,7 +128,7 @@ func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 
 func TestWithoutSecretsTheSettingsForSecretsGetAWarning(t *testing.T) {
 	parsed := policy.Policy{
-		Expiry: time.Hour, SharedSources: []deps.Source{{Kind: v1alpha1.ConfigMap, Name: "ca"}, {Kind: v1alpha1.Secret, Name: "db"}},
+		Expiry: time.Hour, SharedSources: []sourceref.Source{{Kind: v1alpha1.ConfigMap, Name: "ca"}, {Kind: v1alpha1.Secret, Name: "db"}},
 	}
 	if got := SpecWarnings(&v1alpha1.KickPolicySpec{}, parsed, noon); len(got) > 0 {
 		t.Errorf("with Secrets: %q", got)

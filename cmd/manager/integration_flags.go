@@ -7,9 +7,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/kick-dev/kick/internal/cluster/owner"
+	"github.com/kick-dev/kick/internal/cluster/gitopsreader"
 	"github.com/kick-dev/kick/internal/core/notify"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/telemetry"
 )
 
@@ -21,7 +21,7 @@ func (o *options) bindNotifications(flags *flag.FlagSet) {
 		"Hosts that KickNotifications may send to, separated by commas, such as hooks.example.com, *.example.com or "+
 			"https://hooks.example.com:8443; if the list is empty, KICK sends no messages. You can repeat the flag.",
 		func(text string) error {
-			hosts, err := notify.ParseHosts(words.SplitList(text))
+			hosts, err := notify.ParseHosts(textutil.SplitList(text))
 			o.notifications.Hosts = append(o.notifications.Hosts, hosts...)
 			return err
 		})
@@ -29,7 +29,7 @@ func (o *options) bindNotifications(flags *flag.FlagSet) {
 		"Secrets, as namespace/name and separated by commas, that KickNotifications may use without the label kick.dev/notification. You "+
 			"can repeat the flag.",
 		func(text string) error {
-			for _, item := range words.SplitList(text) {
+			for _, item := range textutil.SplitList(text) {
 				namespace, name, found := strings.Cut(item, "/")
 				if !found || namespace == "" || name == "" || strings.Contains(name, "/") {
 					return fmt.Errorf("%q is not of the form namespace/name", item)
@@ -45,9 +45,9 @@ func (o *options) bindNotifications(flags *flag.FlagSet) {
 
 // bindGitOps binds the flags about Argo CD and Flux.
 func (o *options) bindGitOps(flags *flag.FlagSet) {
-	o.gitOps.ArgoCDNamespaces = []string{owner.DefaultArgoCDNamespace}
+	o.gitOps.ArgoCDNamespaces = []string{gitopsreader.DefaultArgoCDNamespace}
 	flags.Func("argocd-namespaces",
-		"Namespaces of Argo CD's control planes, separated by commas. (default "+owner.DefaultArgoCDNamespace+")",
+		"Namespaces of Argo CD's control planes, separated by commas. (default "+gitopsreader.DefaultArgoCDNamespace+")",
 		setList(&o.gitOps.ArgoCDNamespaces))
 	flags.Func("argocd-local-destinations",
 		"Argo CD's names and URLs for this cluster, separated by commas, besides in-cluster and https://kubernetes.default.svc.",

@@ -13,10 +13,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 
 	"github.com/kick-dev/kick/controllers/notifications"
-	"github.com/kick-dev/kick/internal/cluster/owner"
+	"github.com/kick-dev/kick/internal/cluster/gitopsreader"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/history"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/webhooks"
 )
 
@@ -45,7 +45,7 @@ type options struct {
 	namespace            string
 	serviceAccount       string
 	exempt               webhooks.Exemptions
-	gitOps               owner.Options
+	gitOps               gitopsreader.Options
 	notifications        notifications.Options
 	collector            *url.URL
 	showVersion          bool
@@ -159,7 +159,7 @@ func (o *options) bindGuard(flags *flag.FlagSet) {
 // setList returns a flag parser that replaces the list.
 func setList(list *[]string) func(string) error {
 	return func(text string) error {
-		*list = words.SplitList(text)
+		*list = textutil.SplitList(text)
 		return nil
 	}
 }
@@ -167,7 +167,7 @@ func setList(list *[]string) func(string) error {
 // extendList returns a flag parser that appends to the list.
 func extendList(list *[]string) func(string) error {
 	return func(text string) error {
-		*list = append(*list, words.SplitList(text)...)
+		*list = append(*list, textutil.SplitList(text)...)
 		return nil
 	}
 }

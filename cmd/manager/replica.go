@@ -22,7 +22,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/certificate"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/cluster/watching"
+	"github.com/kick-dev/kick/internal/cluster/watchhealth"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/process"
 	"github.com/kick-dev/kick/internal/readiness"
@@ -37,7 +37,7 @@ type replica struct {
 	sources   *source.Cache
 	workloads workload.Cache
 	clock     *servertime.Clock
-	watches   *watching.Tracker
+	watches   *watchhealth.Tracker
 	traces    *report.Traces
 	// restClient requests non-resource paths such as /readyz. kinds maps the kinds that the API server serves.
 	restClient rest.Interface
@@ -57,7 +57,7 @@ func newReplica(o options, traces *report.Traces) (*replica, error) {
 	}
 	r := &replica{
 		options: o, config: config, sources: &source.Cache{}, traces: traces, ready: readiness.Checks{},
-		clock: servertime.New(process.LocalClock()), watches: watching.New(clock.RealClock{}),
+		clock: servertime.New(process.LocalClock()), watches: watchhealth.New(clock.RealClock{}),
 	}
 	config.QPS, config.Burst = float32(o.kubeAPIQPS), o.kubeAPIBurst
 	config.UserAgent = "kick/" + version

@@ -10,9 +10,9 @@ import (
 
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 const (
@@ -40,11 +40,11 @@ func (c *Controller) recordBaselines(ctx context.Context, key source.Key) (err e
 	if err != nil {
 		return err
 	}
-	read := make([]*observation.Record, len(others))
+	read := make([]*sourcerecord.Record, len(others))
 	workqueue.ParallelizeUntil(ctx, min(baselineReads, c.Workers), len(others), func(i int) {
 		read[i], _, _ = c.read(ctx, others[i], nil) // An unreadable source reports its error in its own turn.
 	})
-	records := map[deps.Source]observation.Record{key.Source: *first}
+	records := map[sourceref.Source]sourcerecord.Record{key.Source: *first}
 	for i, record := range read {
 		if record != nil {
 			records[others[i].Source] = *record

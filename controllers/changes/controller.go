@@ -23,10 +23,10 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -115,7 +115,7 @@ func (c *Controller) enqueueRecorded(ctx context.Context) {
 }
 
 // priorityOf tells a change from the first read of old content. A source may also be rotated just before its first read.
-func (c *Controller) priorityOf(record *observation.Record) int {
+func (c *Controller) priorityOf(record *sourcerecord.Record) int {
 	old := record.ChangedAt.Before(c.Restarts.Gatherer.StartedAt.Truncate(time.Second)) || c.Now().Sub(record.ChangedAt) > recentChangeAge
 	if old && record.ChangedAt.Equal(record.FirstReadAt) {
 		return queue.Background
@@ -125,7 +125,7 @@ func (c *Controller) priorityOf(record *observation.Record) int {
 
 // keySecret is the Secret that holds the key of the fingerprints.
 func (c *Controller) keySecret() source.Key {
-	return source.Key{Namespace: c.Resolver.OwnNamespace, Source: deps.Source{Kind: v1alpha1.Secret, Name: ledger.KeySecret}}
+	return source.Key{Namespace: c.Resolver.OwnNamespace, Source: sourceref.Source{Kind: v1alpha1.Secret, Name: ledger.KeySecret}}
 }
 
 // reconcileKey restores or adopts the key of the fingerprints. Under a new key every source is read again at once, because old
@@ -183,14 +183,14 @@ func (c *Controller) canSkipRead(key source.Key, metadata *metav1.PartialObjectM
 }
 
 // canCompare reports whether a record exists, is complete, and was made with the present key and encoding.
-func (c *Controller) canCompare(record *observation.Record) bool {
+func (c *Controller) canCompare(record *sourcerecord.Record) bool {
 	return record != nil && record.KeyID == c.Ledger.Key().ID && record.Encoding == fingerprint.Encoding && !record.CertificateNotRecorded()
 }
 
 // observe brings the record of a source up to date. It returns nil if the source is gone.
 func (c *Controller) observe(
 	ctx context.Context, key source.Key, metadata *metav1.PartialObjectMetadata, consumers []facts.Consumer,
-) (*observation.Record, error) {
+) (*sourcerecord.Record, error) {
 	if c.Ledger.Get(key) == nil {
 		if err := c.recordBaselines(ctx, key); err != nil {
 			return nil, err
@@ -205,7 +205,7 @@ func (c *Controller) observe(
 		return nil, err
 	}
 	c.throttle.record(key, result)
-	contentIsNew := result != observation.NoChange && result != observation.MetaOnly
+	contentIsNew := result != sourcerecord.NoChange && result != sourcerecord.MetaOnly
 	if contentIsNew || record.CertificateNotRecorded() {
 		ctrl.LoggerFrom(ctx).Info("observed a source", "result", result, "changedAt", next.ChangedAt)
 		return next, c.store(ctx, key, record, next, consumers)
@@ -222,7 +222,7 @@ func (c *Controller) observe(
 
 // store puts a change on record. The pending mark only says that consumers may lack their requests, and clearing it costs a second
 // write. Consumers that have requests need no mark, because every new leader compares each request with the ledger.
-func (c *Controller) store(ctx context.Context, key source.Key, before, next *observation.Record, consumers []facts.Consumer) error {
+func (c *Controller) store(ctx context.Context, key source.Key, before, next *sourcerecord.Record, consumers []facts.Consumer) error {
 	if !next.Pending || !c.Restarts.AllHaveRequests(ctx, consumers) {
 		return c.Ledger.Put(ctx, key, before, *next)
 	}
@@ -237,8 +237,8 @@ func (c *Controller) store(ctx context.Context, key source.Key, before, next *ob
 
 // read compares the content of a source with its record, nil for none. The next record is nil if the source is gone or unreadable.
 func (c *Controller) read(
-	ctx context.Context, key source.Key, record *observation.Record,
-) (next *observation.Record, result observation.Result, err error) {
+	ctx context.Context, key source.Key, record *sourcerecord.Record,
+) (next *sourcerecord.Record, result sourcerecord.Result, err error) {
 	recorded := ""
 	if record != nil {
 		recorded = record.ResourceVersion
@@ -257,14 +257,14 @@ func (c *Controller) read(
 			return !p.RestrictOnly && !p.CreatedAt.After(state.CreatedAt)
 		})
 	}
-	observed, result := observation.Observe(record, state, c.Now())
+	observed, result := sourcerecord.Observe(record, state, c.Now())
 	c.Metrics.RecordObservation(result)
 	return &observed, result, nil
 }
 
 // deliver gives every consumer its request. A failing consumer does not delay the others, but keeps the change pending.
 func (c *Controller) deliver(
-	ctx context.Context, key source.Key, metadata *metav1.PartialObjectMetadata, record *observation.Record, consumers []facts.Consumer,
+	ctx context.Context, key source.Key, metadata *metav1.PartialObjectMetadata, record *sourcerecord.Record, consumers []facts.Consumer,
 ) error {
 	errs := make([]error, len(consumers))
 	defer c.Restarts.Enqueue(c.Restarts.ReserveForDegraded(consumers)...)

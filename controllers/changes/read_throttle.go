@@ -8,7 +8,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
 // minReadInterval is the time between two reads of a restless source.
@@ -27,18 +27,18 @@ func newReadThrottle(clock clock.Clock) *readThrottle {
 }
 
 // record remembers what a read of a source has shown.
-func (r *readThrottle) record(key source.Key, result observation.Result) {
+func (r *readThrottle) record(key source.Key, result sourcerecord.Result) {
 	switch result {
-	case observation.MetaOnly:
+	case sourcerecord.MetaOnly:
 		r.nextRead.Set(key, r.clock.Now().Add(minReadInterval), minReadInterval)
-	case observation.NoChange: // The watch is behind the last read.
+	case sourcerecord.NoChange: // The watch is behind the last read.
 	default:
 		r.nextRead.Delete(key) // More of the same change may come.
 	}
 }
 
 // delay is how long the read of a source can wait. It is zero if managedFields show a new write by an owner of the content.
-func (r *readThrottle) delay(key source.Key, metadata *metav1.PartialObjectMetadata, record *observation.Record) time.Duration {
+func (r *readThrottle) delay(key source.Key, metadata *metav1.PartialObjectMetadata, record *sourcerecord.Record) time.Duration {
 	until, found := r.nextRead.Get(key)
 	if !found || source.LastWrite(metadata).After(record.LastWrite) {
 		return 0

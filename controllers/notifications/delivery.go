@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/notify"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -78,7 +78,7 @@ func (d *delivery) unsentOf(request *v1alpha1.KickRequest) []notify.Event {
 	if waiting != nil && record.Unsent(*waiting) {
 		events = append(events, *waiting)
 	}
-	d.dueAt = instant.Earliest(d.dueAt, dueAt)
+	d.dueAt = timeutil.Earliest(d.dueAt, dueAt)
 	return events
 }
 
@@ -145,7 +145,7 @@ func (d *delivery) nextAt() (time.Time, bool) {
 		return time.Time{}, false
 	}
 	_, at := d.state.rejections.Next(d.unsent)
-	return instant.Latest(at, receiver.NextSendAt()), true
+	return timeutil.Latest(at, receiver.NextSendAt()), true
 }
 
 // send makes one attempt to deliver the next message.
@@ -197,7 +197,7 @@ func (d *delivery) requeueAfter() time.Duration {
 		next = at // This lies in the past if another notification took the turn.
 	}
 	if d.testPending() {
-		next = instant.Earliest(next, d.state.receiver.current().NextTestSendAt())
+		next = timeutil.Earliest(next, d.state.receiver.current().NextTestSendAt())
 	}
 	if next.IsZero() {
 		return 0

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 func newCondition(kind string, isTrue bool, reason, message string) metav1.Condition {
@@ -50,10 +50,10 @@ func scopeExclusive(shared map[string]int) metav1.Condition {
 	}
 	var others []string
 	for _, name := range slices.Sorted(maps.Keys(shared)) {
-		others = append(others, fmt.Sprintf("%s (%s)", name, words.Plural(shared[name], "workload", "workloads")))
+		others = append(others, fmt.Sprintf("%s (%s)", name, textutil.Plural(shared[name], "workload", "workloads")))
 	}
 	if len(others) > maxListedPolicies {
-		others = append(others[:maxListedPolicies], words.Plural(len(shared)-maxListedPolicies, "more policy", "more policies"))
+		others = append(others[:maxListedPolicies], textutil.Plural(len(shared)-maxListedPolicies, "more policy", "more policies"))
 	}
 	return newCondition(v1alpha1.ConditionScopeExclusive, false, v1alpha1.ReasonSharedWorkloads,
 		"other policies also select workloads of this policy, so a restart waits until all of them allow it: "+strings.Join(others, ", "))

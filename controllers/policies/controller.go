@@ -19,9 +19,9 @@ import (
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/core/gitops"
-	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/schedule"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -159,7 +159,7 @@ func (r *Controller) setOpenings(status *v1alpha1.KickPolicyStatus, parsed polic
 		return 0
 	}
 	now := r.Now()
-	refreshAfter := instant.Earliest(now.Add(24*time.Hour), parsed.Schedule.NextDate(now)).Sub(now)
+	refreshAfter := timeutil.Earliest(now.Add(24*time.Hour), parsed.Schedule.NextDate(now)).Sub(now)
 	for i, span := range parsed.Schedule.Upcoming(now, maxOpenings) {
 		opening := v1alpha1.Opening{From: span.From.Format(time.RFC3339)}
 		if !span.To.IsZero() {

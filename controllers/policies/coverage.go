@@ -13,7 +13,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/selection"
 )
 
 // coverage counts the workloads and sources that a policy covers.
@@ -21,23 +20,23 @@ type coverage struct {
 	workloads, sources int32
 	// shared counts, for each other policy, the workloads that both select.
 	shared map[string]int
-	match  selection.SelectorResult
+	match  policy.SelectorResult
 }
 
 func computeCoverage(ctx context.Context, resolver *facts.Resolver, current v1alpha1.Policy, parsed policy.Policy) (coverage, error) {
 	switch {
 	case current.GetNamespace() == resolver.OwnNamespace:
-		return coverage{match: selection.SelectorResult{Reason: v1alpha1.ReasonReservedNamespace, Message: "policies select nothing in KICK's own " +
+		return coverage{match: policy.SelectorResult{Reason: v1alpha1.ReasonReservedNamespace, Message: "policies select nothing in KICK's own " +
 			"namespace"}}, nil
 	case !parsed.SelectorsValid:
-		return coverage{match: selection.SelectorResult{Reason: v1alpha1.ReasonSelectorInvalid, Message: "a selector or spec.discovery.reloader " +
+		return coverage{match: policy.SelectorResult{Reason: v1alpha1.ReasonSelectorInvalid, Message: "a selector or spec.discovery.reloader " +
 			"is invalid; the Ready condition has the error"}}, nil
 	}
 	t := coverageCounter{resolver: resolver, consumed: map[source.Key]labels.Set{}, included: sets.Set[source.Key]{}}
 	t.shared = map[string]int{}
 	namespaces, err := resolver.NamespacesOf(ctx, current)
 	if len(namespaces) == 0 {
-		return coverage{match: selection.NoNamespaceSelected}, err
+		return coverage{match: policy.NoNamespaceSelected}, err
 	}
 	for _, namespace := range namespaces {
 		if err := t.add(ctx, namespace, parsed); err != nil {
@@ -45,20 +44,20 @@ func computeCoverage(ctx context.Context, resolver *facts.Resolver, current v1al
 		}
 	}
 	discovery := &current.Terms().Discovery
-	t.match = selection.CheckWorkloadSelector(&discovery.WorkloadSelector, t.candidates)
+	t.match = policy.CheckWorkloadSelector(&discovery.WorkloadSelector, t.candidates)
 	if t.match.Reason == v1alpha1.ReasonMatched && t.workloads == 0 {
-		t.match = selection.SelectorResult{Reason: v1alpha1.ReasonNothingSelected, Message: parsed.NothingSelectedMessage(t.anyMatched)}
+		t.match = policy.SelectorResult{Reason: v1alpha1.ReasonNothingSelected, Message: parsed.NothingSelectedMessage(t.anyMatched)}
 	}
-	if result, misses := selection.CheckDependencySelector(discovery.DependencySelector, slices.Collect(maps.Values(t.consumed))); misses {
+	if result, misses := policy.CheckDependencySelector(discovery.DependencySelector, slices.Collect(maps.Values(t.consumed))); misses {
 		if t.match = result; resolver.WithoutSecrets && parsed.IncludesSourceKind(v1alpha1.Secret) {
 			t.match.Message += "; only ConfigMaps were checked, because " + policy.SecretsNotFollowed
 		}
 	}
 	switch {
 	case parsed.RestrictOnly && t.workloads == 0:
-		t.match.Message = selection.NoDiscoveryMessage + "; there are currently no such workloads; " + selection.AddDiscoveryHint
+		t.match.Message = policy.NoDiscoveryMessage + "; there are currently no such workloads; " + policy.AddDiscoveryHint
 	case parsed.RestrictOnly:
-		t.match.Message = selection.NoDiscoveryMessage
+		t.match.Message = policy.NoDiscoveryMessage
 	case parsed.Cluster: // Every user may read its status.
 		t.match = t.match.Redacted()
 	}
@@ -69,7 +68,7 @@ func computeCoverage(ctx context.Context, resolver *facts.Resolver, current v1al
 type coverageCounter struct {
 	coverage
 	resolver   *facts.Resolver
-	candidates []selection.SelectorCandidate
+	candidates []policy.SelectorCandidate
 	// anyMatched is true if some workload has the kind and the labels that the policy asks for.
 	anyMatched bool
 	// consumed holds the labels of the sources that the selected workloads consume.

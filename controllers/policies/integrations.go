@@ -9,19 +9,19 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/optional"
-	"github.com/kick-dev/kick/internal/core/feature"
+	"github.com/kick-dev/kick/internal/cluster/dynamiccache"
+	"github.com/kick-dev/kick/internal/core/integration"
 )
 
 // watchedIntegration is the cache of a feature's kinds.
 type watchedIntegration struct {
-	*feature.Integration
-	availability func(context.Context) optional.Availability
+	*integration.Integration
+	availability func(context.Context) dynamiccache.Availability
 }
 
 // AddIntegration has the policies that ask for a feature show its availability. It has to be called before the controller starts. The caller
 // calls the result whenever the availability has changed.
-func (r *Controller) AddIntegration(f *feature.Integration, availability func(context.Context) optional.Availability) (onChange func(context.Context)) {
+func (r *Controller) AddIntegration(f *integration.Integration, availability func(context.Context) dynamiccache.Availability) (onChange func(context.Context)) {
 	r.integrations = append(r.integrations, watchedIntegration{f, availability})
 	return func(ctx context.Context) {
 		r.enqueueIf(ctx, func(p v1alpha1.Policy) bool { return f.RequestedBy(&p.Terms().Discovery) })
@@ -29,7 +29,7 @@ func (r *Controller) AddIntegration(f *feature.Integration, availability func(co
 }
 
 // IntegrationRequested reports whether a policy asks for a feature in a namespace. The empty name stands for all namespaces.
-func (r *Controller) IntegrationRequested(ctx context.Context, namespace string, f *feature.Integration) (bool, error) {
+func (r *Controller) IntegrationRequested(ctx context.Context, namespace string, f *integration.Integration) (bool, error) {
 	stored, err := r.Resolver.ListPolicies(ctx, namespace)
 	return slices.ContainsFunc(stored, func(p v1alpha1.Policy) bool { return f.RequestedBy(&p.Terms().Discovery) }), err
 }
@@ -55,15 +55,15 @@ func integrationsAvailable(ctx context.Context, requested []watchedIntegration) 
 	messages := make([]string, len(requested))
 	for i, w := range requested {
 		switch now := w.availability(ctx); now.State {
-		case optional.Readable:
+		case dynamiccache.Readable:
 			messages[i] = "KICK follows " + w.Name
-		case optional.Absent:
+		case dynamiccache.Absent:
 			condition.Status, condition.Reason = metav1.ConditionFalse, v1alpha1.ReasonNotInstalled
 			messages[i] = now.Message + ": " + w.InstallHint()
-		case optional.Forbidden:
+		case dynamiccache.Forbidden:
 			condition.Status, condition.Reason = metav1.ConditionFalse, v1alpha1.ReasonRightsMissing
 			messages[i] = now.Message + ", which it needs for " + w.Name + ": " + w.PermissionHint()
-		case optional.Pending:
+		case dynamiccache.Pending:
 			if condition.Status == metav1.ConditionTrue {
 				condition.Status, condition.Reason = metav1.ConditionUnknown, v1alpha1.ReasonDiscovering
 			}

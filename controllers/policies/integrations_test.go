@@ -8,26 +8,26 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/optional"
-	"github.com/kick-dev/kick/internal/core/feature"
+	"github.com/kick-dev/kick/internal/cluster/dynamiccache"
+	"github.com/kick-dev/kick/internal/core/integration"
 )
 
 func TestOneMissingIntegrationMakesTheConditionFalse(t *testing.T) {
-	in := func(f *feature.Integration, state optional.State) watchedIntegration {
-		return watchedIntegration{f, func(context.Context) optional.Availability { return optional.Availability{State: state} }}
+	in := func(f *integration.Integration, state dynamiccache.State) watchedIntegration {
+		return watchedIntegration{f, func(context.Context) dynamiccache.Availability { return dynamiccache.Availability{State: state} }}
 	}
 	for _, tc := range []struct {
-		rollouts, csi optional.State
+		rollouts, csi dynamiccache.State
 		status        metav1.ConditionStatus
 		reason, says  string
 	}{
-		{optional.Readable, optional.Readable, metav1.ConditionTrue, v1alpha1.ReasonAvailable, "follows Argo Rollouts"},
-		{optional.Readable, optional.Pending, metav1.ConditionUnknown, v1alpha1.ReasonDiscovering, "follows Argo Rollouts"},
-		{optional.Forbidden, optional.Pending, metav1.ConditionFalse, v1alpha1.ReasonRightsMissing, "argoRollouts.enabled"},
-		{optional.Absent, optional.Readable, metav1.ConditionFalse, v1alpha1.ReasonNotInstalled, "install Argo Rollouts"},
-		{optional.Pending, optional.Forbidden, metav1.ConditionFalse, v1alpha1.ReasonRightsMissing, "secretsStoreCSI.enabled"},
+		{dynamiccache.Readable, dynamiccache.Readable, metav1.ConditionTrue, v1alpha1.ReasonAvailable, "follows Argo Rollouts"},
+		{dynamiccache.Readable, dynamiccache.Pending, metav1.ConditionUnknown, v1alpha1.ReasonDiscovering, "follows Argo Rollouts"},
+		{dynamiccache.Forbidden, dynamiccache.Pending, metav1.ConditionFalse, v1alpha1.ReasonRightsMissing, "argoRollouts.enabled"},
+		{dynamiccache.Absent, dynamiccache.Readable, metav1.ConditionFalse, v1alpha1.ReasonNotInstalled, "install Argo Rollouts"},
+		{dynamiccache.Pending, dynamiccache.Forbidden, metav1.ConditionFalse, v1alpha1.ReasonRightsMissing, "secretsStoreCSI.enabled"},
 	} {
-		got := integrationsAvailable(t.Context(), []watchedIntegration{in(feature.ArgoRollouts, tc.rollouts), in(feature.SecretsStoreCSI, tc.csi)})
+		got := integrationsAvailable(t.Context(), []watchedIntegration{in(integration.ArgoRollouts, tc.rollouts), in(integration.SecretsStoreCSI, tc.csi)})
 		if got.Status != tc.status || got.Reason != tc.reason || !strings.Contains(got.Message, tc.says) {
 			t.Errorf("%+v: got %+v", tc, got)
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gate"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // concurrencyLimiter counts restarting workloads against the limits of the cluster, of the policies and of the budgets. A free slot goes to an urgent
@@ -49,7 +49,7 @@ func (s *concurrencyLimiter) load(ctx context.Context, resolver *facts.Resolver)
 		return fmt.Errorf("list the requests: %w", err)
 	}
 	for i := range list.Items {
-		if !stored.Restarting(&list.Items[i].Status) {
+		if !requeststatus.Restarting(&list.Items[i].Status) {
 			continue
 		}
 		key := keyOf(&list.Items[i])
@@ -133,13 +133,13 @@ func (s *concurrencyLimiter) update(key workload.Key, claim gate.ConcurrencyClai
 	defer s.mu.Unlock()
 	before, freed := s.active[key]
 	delete(s.active, key)
-	if stored.Restarting(status) {
+	if requeststatus.Restarting(status) {
 		s.active[key], freed = claim, freed && !before.Equal(claim)
 	}
-	switch stage := stored.StageOf(status); {
-	case stage == stored.InQuietPeriod && claim.Urgent:
+	switch stage := requeststatus.StageOf(status); {
+	case stage == requeststatus.InQuietPeriod && claim.Urgent:
 		freed = s.enqueue(key, claim) || freed
-	case stage != stored.Queued:
+	case stage != requeststatus.Queued:
 		freed = s.dequeue(key) || freed
 	}
 	if freed {

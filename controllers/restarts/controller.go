@@ -27,9 +27,9 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/csi"
-	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/request"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -194,17 +194,17 @@ func (p *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 	p.prioritizeDependencies(step)
 	if len(step.AwaitedCanaries) > 0 {
 		p.canaryWaiters.set(key, step.AwaitedCanaries)
-		step.RecheckAt = instant.Earliest(step.RecheckAt, p.gathering.PeerRotationDeadline)
+		step.RecheckAt = timeutil.Earliest(step.RecheckAt, p.gathering.PeerRotationDeadline)
 	}
 	if step.WatchPod != "" {
 		pod := types.NamespacedName{Namespace: key.Namespace, Name: step.WatchPod}
 		p.PodWatcher.Watch(ctx, pod, p.gathering.PodsVersion(), func() { p.Enqueue(key) })
 	}
-	step.RecheckAt = instant.Earliest(step.RecheckAt, step.ReportAt)
+	step.RecheckAt = timeutil.Earliest(step.RecheckAt, step.ReportAt)
 	switch requeueAfter := max(step.RecheckAt.Sub(now), time.Millisecond); {
 	case step.RecheckAt.IsZero():
 		return ctrl.Result{}, nil
-	case stored.Restarting(&step.Status):
+	case requeststatus.Restarting(&step.Status):
 		return followRollout(requeueAfter), nil
 	default:
 		return ctrl.Result{RequeueAfter: requeueAfter}, nil
@@ -225,7 +225,7 @@ func (p *reconciliation) prioritizeDependencies(step request.Step) {
 
 // fail ends a pass with an error. An error can last, as a missing permission does, and must not block other workloads.
 func (p *reconciliation) fail(kickRequest *v1alpha1.KickRequest, err error) (ctrl.Result, error) {
-	if !queue.IsWriteConflict(err) && !stored.Restarting(&kickRequest.Status) {
+	if !queue.IsWriteConflict(err) && !requeststatus.Restarting(&kickRequest.Status) {
 		p.limiter.release(p.gathering.Workload.Key)
 	}
 	return ctrl.Result{}, err

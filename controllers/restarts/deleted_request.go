@@ -9,7 +9,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gate"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // deletedRequestRecheckInterval is how often KICK looks at a rollout that holds a slot and has lost its request.
@@ -23,7 +23,7 @@ func (c *Controller) releaseSlotWithoutRequest(ctx context.Context, target *work
 		if err != nil {
 			return ctrl.Result{}, err
 		}
-		if c.Clock.Now().Sub(stored.StampTime(target.Stamp())).Abs() < effective.RolloutDeadline() {
+		if c.Clock.Now().Sub(requeststatus.StampTime(target.Stamp())).Abs() < effective.RolloutDeadline() {
 			return followRollout(deletedRequestRecheckInterval), nil
 		}
 	}

@@ -11,22 +11,23 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/wish"
+	"github.com/kick-dev/kick/internal/core/history"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 // acceptRedirectedRestart moves a redirected restart from a workload to its request, which may be nil. It writes the request first, so a crash loses
 // nothing. It reports whether the move is under way. An update of either object then brings the next pass.
 func (c *Controller) acceptRedirectedRestart(ctx context.Context, target *workload.Workload, kickRequest *v1alpha1.KickRequest) (inProgress bool, err error) {
 	annotations := target.Object().GetAnnotations()
-	if annotations[wish.RedirectKey] == "" {
+	if annotations[restartannotation.RedirectKey] == "" {
 		// The removal has raised the generation of a Deployment. That looks like a rollout until its controller has seen it.
-		return kickRequest != nil && kickRequest.Annotations[wish.RedirectKey] != "" &&
+		return kickRequest != nil && kickRequest.Annotations[restartannotation.RedirectKey] != "" &&
 			kickRequest.Status.ObservedGeneration < kickRequest.Generation && target.GenerationNotObserved(), nil
 	}
-	switch redirect := wish.RedirectFrom(annotations); {
+	switch redirect := restartannotation.RedirectFrom(annotations); {
 	case !redirect.Verify(c.Ledger.Key().Secret, target.UID()):
-		ctrl.LoggerFrom(ctx).Info("ignoring a redirected restart that KICK's webhook did not sign", "annotation", wish.RedirectKey)
-	case redirect.Expired(c.Clock.Now()):
+		ctrl.LoggerFrom(ctx).Info("ignoring a redirected restart that KICK's webhook did not sign", "annotation", restartannotation.RedirectKey)
+	case redirect.Expired(c.Clock.Now(), history.DefaultRequestTTL):
 		ctrl.LoggerFrom(ctx).Info("ignoring a redirected restart that is more than a day old", "by", redirect.By, "at", redirect.At)
 	case kickRequest == nil || !redirect.AcceptedBy(kickRequest):
 		if err := c.recordRedirectedRestart(ctx, target, kickRequest); err != nil {
@@ -48,8 +49,8 @@ func (c *Controller) recordRedirectedRestart(ctx context.Context, target *worklo
 	if kickRequest == nil {
 		changed = newRequest(target)
 	}
-	changed.Spec.Manual = wish.RedirectFrom(annotations).ManualRestart(changed)
-	metav1.SetMetaDataAnnotation(&changed.ObjectMeta, wish.RedirectKey, annotations[wish.RedirectKey])
+	changed.Spec.Manual = restartannotation.RedirectFrom(annotations).ManualRestart(changed)
+	metav1.SetMetaDataAnnotation(&changed.ObjectMeta, restartannotation.RedirectKey, annotations[restartannotation.RedirectKey])
 	if kickRequest == nil {
 		err = c.Client.Create(ctx, changed)
 	} else {
@@ -65,9 +66,9 @@ func (c *Controller) recordRedirectedRestart(ctx context.Context, target *worklo
 
 // removeRedirectAnnotation removes the annotation from exactly this version of the workload. A later version may carry another wish.
 func (c *Controller) removeRedirectAnnotation(ctx context.Context, target *workload.Workload) error {
-	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"annotations":{%q:null}}}`, target.ResourceVersion(), wish.RedirectKey)
+	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"annotations":{%q:null}}}`, target.ResourceVersion(), restartannotation.RedirectKey)
 	if err := c.Client.Patch(ctx, target.EmptyObject(), client.RawPatch(types.MergePatchType, patch)); err != nil {
-		return fmt.Errorf("remove the annotation %s from workload %s: %w", wish.RedirectKey, target.Key, err)
+		return fmt.Errorf("remove the annotation %s from workload %s: %w", restartannotation.RedirectKey, target.Key, err)
 	}
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // warn emits the events about dangers that do not change the state of a request.
@@ -16,7 +16,7 @@ func (p *reconciliation) warn(old, written *v1alpha1.KickRequest, step request.S
 	if at := written.Status.CertificateWarnedAt(); at != nil && !at.Equal(old.Status.CertificateWarnedAt()) {
 		p.Events.CertificateExpiresFirst(target, written)
 	}
-	if current := written.Status.CurrentRollout; step.Stamp != "" && stored.Flapping(current) {
+	if current := written.Status.CurrentRollout; step.Stamp != "" && requeststatus.Flapping(current) {
 		p.Events.SourceFlapping(target, written, current.StreakWriters)
 	}
 	if step.ImmutableWarning != "" {

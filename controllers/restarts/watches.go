@@ -19,8 +19,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/helm"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/wish"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 type rule = queue.Rule[workload.Key]
@@ -71,7 +71,7 @@ func (c *Controller) workloadRule() rule {
 		}
 	}
 	priority := func(object client.Object, initial bool) int {
-		if initial && object.GetAnnotations()[wish.RedirectKey] == "" {
+		if initial && object.GetAnnotations()[restartannotation.RedirectKey] == "" {
 			return queue.Background
 		}
 		return queue.Normal
@@ -84,7 +84,7 @@ func (c *Controller) redirecting(object client.Object) bool {
 	w, _ := workload.Of(object)
 	kickRequest, _ := c.latestRequest(context.Background(), w.Key)
 	requested := kickRequest != nil && manualJustRequested(kickRequest)
-	return requested || object.GetAnnotations()[wish.RedirectKey] != ""
+	return requested || object.GetAnnotations()[restartannotation.RedirectKey] != ""
 }
 
 func manualJustRequested(kickRequest *v1alpha1.KickRequest) bool {
@@ -95,7 +95,7 @@ func manualJustRequested(kickRequest *v1alpha1.KickRequest) bool {
 func (c *Controller) priorityOf(object client.Object, initial bool) int {
 	seen := object.(*v1alpha1.KickRequest)
 	switch phase := seen.Status.Phase; {
-	case manualJustRequested(seen), stored.Restarting(&seen.Status), stored.StageOf(&seen.Status) == stored.InQuietPeriod:
+	case manualJustRequested(seen), requeststatus.Restarting(&seen.Status), requeststatus.StageOf(&seen.Status) == requeststatus.InQuietPeriod:
 		return queue.Normal
 	case !initial:
 		return int(c.state.get(keyOf(seen)).createPriority)
@@ -116,7 +116,7 @@ func (c *Controller) isProgressUpdate(before, after client.Object) bool {
 		return false
 	case old.Stamp() != current.Stamp(), old.GenerationNotObserved():
 		kickRequest, _ := c.latestRequest(context.Background(), current.Key)
-		if kickRequest == nil || !stored.Restarting(&kickRequest.Status) {
+		if kickRequest == nil || !requeststatus.Restarting(&kickRequest.Status) {
 			return false
 		}
 		return kickRequest.Status.CurrentRollout != nil && kickRequest.Status.CurrentRollout.Stamp == current.Stamp()
@@ -192,7 +192,7 @@ func requestUpdateRelevant(before, after client.Object) bool {
 }
 
 func awaitsHelm(object client.Object) bool {
-	_, waits := stored.ReleaseWait(&object.(*v1alpha1.KickRequest).Status)
+	_, waits := requeststatus.ReleaseWait(&object.(*v1alpha1.KickRequest).Status)
 	return waits
 }
 

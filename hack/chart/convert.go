@@ -7,8 +7,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kick-dev/kick/internal/core/feature"
-	"github.com/kick-dev/kick/webhooks/registration"
+	"github.com/kick-dev/kick/internal/cluster/registration"
+	"github.com/kick-dev/kick/internal/core/integration"
 )
 
 // crd keeps the CRD when the release is uninstalled: deleting it would delete every policy, request and
@@ -111,7 +111,7 @@ func withArgoRolloutRule(name string, hook object) (string, error) {
 	}
 	const key = "rules:\n"
 	rules, err := marshal(object{"rules": []any{rule}})
-	return strings.Replace(text, "\n"+key, "\n"+key+ifEnabled(feature.ArgoRollouts)+strings.TrimPrefix(rules, key)+"{{- end }}\n", 1), err
+	return strings.Replace(text, "\n"+key, "\n"+key+ifEnabled(integration.ArgoRollouts)+strings.TrimPrefix(rules, key)+"{{- end }}\n", 1), err
 }
 
 // watchedOnly limits a webhook to the namespaces in watchNamespaces.

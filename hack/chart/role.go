@@ -5,7 +5,7 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/kick-dev/kick/internal/core/feature"
+	"github.com/kick-dev/kick/internal/core/integration"
 )
 
 // These names appear in controller-gen's output: the manager's roles, the placeholder for KICK's namespace, and the
@@ -151,7 +151,7 @@ func splitRules(rules []object, resources map[string]bool) (about, rest []object
 // featureRules writes the rules that a value grants.
 func featureRules() (string, error) {
 	var text strings.Builder
-	for _, f := range feature.All {
+	for _, f := range integration.All {
 		rules, err := marshal(object{"rules": f.Rules})
 		if err != nil {
 			return "", err
@@ -162,7 +162,7 @@ func featureRules() (string, error) {
 }
 
 // ifEnabled opens the part of a template that belongs to a feature. An upgrade with --reuse-values may lack the whole group.
-func ifEnabled(f *feature.Integration) string {
+func ifEnabled(f *integration.Integration) string {
 	return "{{- if (.Values." + f.ChartKey + ").enabled }}\n"
 }
 

@@ -6,7 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/kubectl/calendar"
 	"github.com/kick-dev/kick/internal/kubectl/timeline"
 )
@@ -80,7 +80,7 @@ func request(kind v1alpha1.WorkloadKind, name string, history ...v1alpha1.Restar
 func waitForWindow(status *v1alpha1.KickRequestStatus, causes []v1alpha1.SourceChange, opens time.Time) {
 	status.Phase, status.Causes = v1alpha1.PhaseWaitingForGate, causes
 	status.Gate = &v1alpha1.Gate{Reason: v1alpha1.ReasonOutsideSchedule, RequeueAt: opens.Format(time.RFC3339)}
-	status.Conditions = stored.Conditions(status.Phase, status.Gate.Reason)
+	status.Conditions = requeststatus.Conditions(status.Phase, status.Gate.Reason)
 	for i := range status.Conditions {
 		status.Conditions[i].LastTransitionTime = metav1.NewTime(causes[0].ChangedAt.Time)
 	}

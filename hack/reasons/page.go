@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 const head = `<!-- Generated from the comments of the reasons in api/v1alpha1 by "make generate"; DO NOT EDIT. -->
@@ -105,7 +105,7 @@ func (s section) row(reason, meaning, stalled, ends, advice string) string {
 
 // stalled asks the code that writes the conditions of a request.
 func stalled(phase v1alpha1.Phase, reason string) string {
-	if meta.IsStatusConditionTrue(stored.Conditions(phase, reason), v1alpha1.ConditionStalled) {
+	if meta.IsStatusConditionTrue(requeststatus.Conditions(phase, reason), v1alpha1.ConditionStalled) {
 		return "**yes**"
 	}
 	return "no"

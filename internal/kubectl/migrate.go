@@ -20,7 +20,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/argo"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 )
 
@@ -63,7 +63,7 @@ type migrationReader struct {
 func (m migrationReader) readCluster(ctx context.Context) (migrate.Cluster, error) {
 	cluster := migrate.Cluster{
 		OnlyNamespace: string(m.In(m.allNamespaces)), KickNamespace: m.KickNamespace,
-		Namespaces: map[string]labels.Set{}, Sources: map[string]map[deps.Source]migrate.Source{},
+		Namespaces: map[string]labels.Set{}, Sources: map[string]map[sourceref.Source]migrate.Source{},
 	}
 	for _, read := range []func(context.Context, *migrate.Cluster) error{
 		m.readBuiltInWorkloads, m.readOtherWorkloads, m.readSourceMetadata, m.readReloaders, m.readNamespaceLabels, m.readPolicies,
@@ -134,9 +134,9 @@ func (m migrationReader) readSourceMetadata(ctx context.Context, into *migrate.C
 		for i := range list.Items {
 			item := &list.Items[i]
 			if into.Sources[item.Namespace] == nil {
-				into.Sources[item.Namespace] = map[deps.Source]migrate.Source{}
+				into.Sources[item.Namespace] = map[sourceref.Source]migrate.Source{}
 			}
-			key := deps.Source{Kind: kind, Name: item.Name}
+			key := sourceref.Source{Kind: kind, Name: item.Name}
 			into.Sources[item.Namespace][key] = migrate.Source{Labels: item.Labels, Annotations: item.Annotations}
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
@@ -32,7 +32,7 @@ func (f *namespaceFlags) addTo(cmd *cobra.Command, allUsage string) {
 }
 
 func (f *namespaceFlags) addNames(list string) error {
-	names := words.SplitList(list)
+	names := textutil.SplitList(list)
 	if len(names) == 0 {
 		return errors.New("write the names of namespaces, such as shop,billing")
 	}
@@ -85,7 +85,7 @@ func (f namespaceFlags) selected(own string) connection.Namespaces {
 // keysFlag adds --key.
 func keysFlag(cmd *cobra.Command, keys *[]string, usage string) {
 	cmd.Flags().Func("key", usage, func(list string) error {
-		names := words.SplitList(list)
+		names := textutil.SplitList(list)
 		if len(names) == 0 {
 			return errors.New("write the name of a key, such as password")
 		}

@@ -25,7 +25,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/kubectl/shape"
+	"github.com/kick-dev/kick/internal/kubectl/crdschema"
 	"github.com/kick-dev/kick/webhooks"
 )
 
@@ -132,7 +132,7 @@ func readObjects(in io.Reader, file string) ([]*unstructured.Unstructured, error
 		if err != nil {
 			return objects, err
 		}
-		content, err := shape.Decode(document)
+		content, err := crdschema.Decode(document)
 		if err != nil {
 			return objects, fmt.Errorf("document %d is not valid YAML: %w", number, err)
 		}
@@ -156,7 +156,7 @@ func objectsOf(content any) []*unstructured.Unstructured {
 // parsePolicy checks an object of KICK's group as the API server and the webhook would. It returns nil for an object that is no policy.
 func parsePolicy(ctx context.Context, object *unstructured.Unstructured) (v1alpha1.Policy, error) {
 	kind, version := object.GetKind(), object.GetAPIVersion()
-	checker, err := shape.Of(kind)
+	checker, err := crdschema.Of(kind)
 	switch group, _, _ := strings.Cut(version, "/"); {
 	case err != nil && !strings.EqualFold(group, v1alpha1.GroupVersion.Group):
 		return nil, nil

@@ -22,10 +22,10 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/feature"
-	"github.com/kick-dev/kick/internal/core/obstacle"
+	"github.com/kick-dev/kick/internal/core/integration"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
@@ -137,7 +137,7 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 
 // missingCRDWarnings warns of the integrations that a policy asks for, and whose CRD the cluster lacks.
 func missingCRDWarnings(mapper meta.RESTMapper, discovery *v1alpha1.Discovery) (warnings []string) {
-	for _, f := range feature.All {
+	for _, f := range integration.All {
 		if !f.RequestedBy(discovery) {
 			continue
 		}
@@ -222,7 +222,7 @@ func previewWorkloads(
 		report.Forbidden = union(report.Forbidden, of.ForbiddenReads)
 	}
 	report.Forbidden = union(inspector.ForbiddenReads, report.Forbidden)
-	return resolver.AddToForecast(ctx, forecast, workloads, func(c facts.Consumer) []deps.Source {
+	return resolver.AddToForecast(ctx, forecast, workloads, func(c facts.Consumer) []sourceref.Source {
 		return report.SourcesOf(kindAndName(c.Workload.Key), c.Workload.References())
 	})
 }
@@ -260,7 +260,7 @@ func volumeClaimWarnings(ctx context.Context, reader client.Reader, namespace st
 	warnings := map[workload.Key]string{}
 	for _, w := range all {
 		if deployment, ok := w.Object().(*appsv1.Deployment); ok {
-			warnings[w.Key] = obstacle.VolumeDeadlockWarning(deployment, claims.Items)
+			warnings[w.Key] = rollout.VolumeDeadlockWarning(deployment, claims.Items)
 		}
 	}
 	return warnings, nil

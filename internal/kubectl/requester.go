@@ -15,7 +15,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
@@ -77,7 +77,7 @@ func (r *requester) requestRestart(ctx context.Context, target *workload.Workloa
 	if err != nil {
 		return result, err
 	}
-	if stored.ManualRestartPending(old) && !hasAllOverrides(result.request.Spec.Manual, old.Spec.Manual) {
+	if requeststatus.ManualRestartPending(old) && !hasAllOverrides(result.request.Spec.Manual, old.Spec.Manual) {
 		result.dropsOverrideOf = old.Spec.Manual.RequestedBy
 	}
 	return result, nil

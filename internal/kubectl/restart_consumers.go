@@ -14,10 +14,10 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/text"
@@ -125,7 +125,7 @@ func (r *consumerRestart) scanAfterSourceRead(ctx context.Context) (*scan.Report
 func (r *consumerRestart) waitForNextSecond(ctx context.Context, report *scan.Report) {
 	var last time.Time
 	for _, source := range report.Sources {
-		last = instant.Latest(last, source.Time())
+		last = timeutil.Latest(last, source.Time())
 	}
 	sleep(ctx, min(time.Second, last.Truncate(time.Second).Add(time.Second).Sub(r.Now())))
 }
@@ -215,9 +215,9 @@ func (r *consumerRestart) requestRestarts(ctx context.Context, targets []consume
 // blockedMessage says why a restart will not replace the Pods of a consumer without further help, and is empty if it will. Without an
 // override, the user expects the restart to wait for the policies.
 func (r *consumerRestart) blockedMessage(c consumer, a requestedRestart, forecast restartForecast) string {
-	started := a.existed && !stored.ManualRestartPending(a.request)
+	started := a.existed && !requeststatus.ManualRestartPending(a.request)
 	switch {
-	case started && !stored.Restarting(&a.request.Status) && !c.Restart.Automatic:
+	case started && !requeststatus.Restarting(&a.request.Status) && !c.Restart.Automatic:
 		return c.namespace + ": " + c.Message()
 	case c.Target.Workload.RolloutState().Paused:
 		return fmt.Sprintf("%s: the restart waits, because the Deployment is paused; to fix: kubectl rollout resume %s -n %s",
@@ -235,7 +235,7 @@ func alreadyRestarting(target *scan.Target) alreadyRequestedFunc {
 		if target.Restarted(&existing.Status) {
 			return true
 		}
-		return stored.ManualRestartPending(existing) && hasAllOverrides(existing.Spec.Manual, wanted)
+		return requeststatus.ManualRestartPending(existing) && hasAllOverrides(existing.Spec.Manual, wanted)
 	}
 }
 
@@ -260,7 +260,7 @@ func (r *consumerRestart) printSummary(report *scan.Report, targets, restarts in
 		left = append(left, r.notRestarted[key])
 	}
 	left = slices.Concat(left, report.ForbiddenReads, report.Warnings)
-	workloads := words.Plural(restarts, "workload", "workloads")
+	workloads := textutil.Plural(restarts, "workload", "workloads")
 	switch {
 	case targets == 0 && len(left) == 0:
 		r.printLine("%s: nothing to restart: no workload in %s has an old value", name, report.In.Any())

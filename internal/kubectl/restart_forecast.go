@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
@@ -94,9 +94,9 @@ func (a requestedRestart) forecastFromStatus(r *v1alpha1.KickRequest, now time.T
 		return restartForecast{
 			text:        "blocked" + blockedSuffix(status.Gate.RequeueAt, ready.Message, now),
 			overridable: !overrides && status.Gate.Overridable,
-			needsAction: !stored.WaitFor(status.Gate.Reason).EndsSoon(),
+			needsAction: !requeststatus.WaitFor(status.Gate.Reason).EndsSoon(),
 		}
-	case status.Phase == v1alpha1.PhaseExecuting && manualRestartCovered(r, manual) && stored.Restarting(status):
+	case status.Phase == v1alpha1.PhaseExecuting && manualRestartCovered(r, manual) && requeststatus.Restarting(status):
 		return restartForecast{text: "restarting now"}
 	case status.Phase == v1alpha1.PhaseExecuting && manualRestartCovered(r, manual), ready.Reason == v1alpha1.ReasonPaused:
 		return restartForecast{text: "blocked: " + ready.Message, needsAction: true}

@@ -17,7 +17,7 @@ import (
 	watchtools "k8s.io/client-go/tools/watch"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -134,10 +134,10 @@ func manualRestartResult(r *v1alpha1.KickRequest, generation int64, manual *v1al
 // manualRestartCovered reports whether the last rollout covers this manual restart or a later one. An unmanaged workload gets no rollout to wait for.
 // The manual restart is nil for a restart that KICK had begun by itself.
 func manualRestartCovered(r *v1alpha1.KickRequest, manual *v1alpha1.ManualRestart) bool {
-	return manual == nil || unmanagedOrTemplateOnly(r) || stored.CoveringManualRestart(&r.Status, manual) != nil
+	return manual == nil || unmanagedOrTemplateOnly(r) || requeststatus.CoveringManualRestart(&r.Status, manual) != nil
 }
 
 // unmanagedOrTemplateOnly reports whether a request says that KICK does not restart its workload.
 func unmanagedOrTemplateOnly(r *v1alpha1.KickRequest) bool {
-	return r.Status.Ready().Reason == v1alpha1.ReasonNotManaged || stored.TemplateOnly(&r.Status)
+	return r.Status.Ready().Reason == v1alpha1.ReasonNotManaged || requeststatus.TemplateOnly(&r.Status)
 }

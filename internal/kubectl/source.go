@@ -9,8 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 )
@@ -27,7 +27,7 @@ func scanKind(argument string) string {
 	case "secretproviderclass", "secretproviderclasses", "spc":
 		return string(v1alpha1.SecretProviderClass)
 	default:
-		return string(deps.ParseKind(word))
+		return string(sourceref.ParseKind(word))
 	}
 }
 
@@ -52,11 +52,11 @@ func parseQuery(command string, arguments []string) (query scan.Query, err error
 	case name == "":
 		return query, fmt.Errorf("%q has no name: write %s/NAME", arguments[0], entry)
 	case len(validation.IsDNS1123Subdomain(name)) > 0:
-		return query, fmt.Errorf("%s is not a valid name: write %s/NAME with the exact name and -n NAMESPACE", deps.Quoted(name), entry)
+		return query, fmt.Errorf("%s is not a valid name: write %s/NAME with the exact name and -n NAMESPACE", sourceref.Quoted(name), entry)
 	case kind == podKind:
 		return scan.Query{Pod: name}, nil
 	default:
-		return scan.Query{Source: deps.Source{Kind: v1alpha1.SourceKind(kind), Name: name}}, nil
+		return scan.Query{Source: sourceref.Source{Kind: v1alpha1.SourceKind(kind), Name: name}}, nil
 	}
 }
 
@@ -90,7 +90,7 @@ func checkExists(query scan.Query, report *scan.Report) error {
 		}
 	}
 	if len(owners) > 0 {
-		return fmt.Errorf("%s was not found in %s, but is used by %s", query.Source.AnnotationEntry(), query.In.Any(), words.JoinShort(owners))
+		return fmt.Errorf("%s was not found in %s, but is used by %s", query.Source.AnnotationEntry(), query.In.Any(), textutil.JoinShort(owners))
 	}
 	return fmt.Errorf("%s was not found in %s: check the name and the namespace", query.Source.AnnotationEntry(), query.In.Any())
 }

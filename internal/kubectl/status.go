@@ -19,8 +19,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
@@ -169,7 +169,7 @@ func noOpenRequestsMessage(ctx context.Context, s *session, in connection.Namesp
 		}
 	}
 	if slices.Sort(unprocessed); len(unprocessed) > 0 {
-		return caveat + "KICK has not processed a change for " + words.JoinShort(slices.Compact(unprocessed)) +
+		return caveat + "KICK has not processed a change for " + textutil.JoinShort(slices.Compact(unprocessed)) +
 			". If this lasts, run: kubectl kick doctor"
 	}
 	message := "There are no waiting, running or failed restarts in " + in.Any() + "."
@@ -246,7 +246,7 @@ func untilColumn(status *v1alpha1.KickRequestStatus, now time.Time) string {
 		return "-"
 	}
 	end := cmp.Or(gate.RequeueAt, gate.EndsAt)
-	if at := stored.StampTime(end); at.After(now) {
+	if at := requeststatus.StampTime(end); at.After(now) {
 		end += " (in " + duration.HumanDuration(at.Sub(now)) + ")"
 	}
 	switch clusterPolicy, awaited := blockingClusterPolicy(gate), cmp.Or(gate.Canary, canary.InOtherNamespace); {
@@ -271,5 +271,5 @@ func formatCauses(status *v1alpha1.KickRequestStatus) string {
 	for _, cause := range status.Causes {
 		names = append(names, string(cause.Kind)+"/"+cause.Name)
 	}
-	return cmp.Or(words.JoinFirst(3, names, int(status.CausesOmitted)), "-")
+	return cmp.Or(textutil.JoinFirst(3, names, int(status.CausesOmitted)), "-")
 }

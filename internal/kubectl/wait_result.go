@@ -8,8 +8,8 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
@@ -17,9 +17,9 @@ import (
 type checkResult struct {
 	done, unverified bool
 	// assumed are the sources whose change the Pods are assumed to have.
-	assumed []deps.Source
+	assumed []sourceref.Source
 	// excluded are the sources of the workload that do not count. unfollowed are those that only Pods name.
-	excluded, notInTemplate []deps.Source
+	excluded, notInTemplate []sourceref.Source
 	// warnings name the annotations that have no effect. typos are those among them that were meant to declare a source.
 	warnings, typos []string
 	// mountsCSI is true if KICK follows a volume of the Secrets Store CSI driver. proof says how --changed-since is met.
@@ -34,7 +34,7 @@ func deliveredResult(input explain.Input, review assess.Review, readStates []fac
 	}
 	for _, readState := range readStates {
 		if !readState.Forbidden { // KICK may follow the source by a policy that the user may not read.
-			result.excluded = slices.DeleteFunc(result.excluded, func(source deps.Source) bool { return source == readState.Source })
+			result.excluded = slices.DeleteFunc(result.excluded, func(source sourceref.Source) bool { return source == readState.Source })
 		}
 		otherKeysChanged := readState.LastChange.After(readState.ChangedAt)
 		if !result.unverified && otherKeysChanged && review.StaleForOtherKeys(readState.Source, readState.LastChange) {
@@ -104,10 +104,10 @@ func (r checkResult) trustedAdoptionMessage() string {
 	return "because of adoption: Trust, KICK assumes without checking that the Pods have the last write of " + formatSources(r.assumed)
 }
 
-func formatSources(sources []deps.Source) string {
+func formatSources(sources []sourceref.Source) string {
 	names := make([]string, len(sources))
 	for i, source := range sources {
 		names[i] = source.String()
 	}
-	return words.JoinShort(names)
+	return textutil.JoinShort(names)
 }

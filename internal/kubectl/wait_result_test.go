@@ -13,17 +13,17 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
 func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	db := deps.Reference{Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}, Readers: []deps.Reader{{Container: "app"}}}
+	db := sourceref.Reference{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}, Readers: []sourceref.Reader{{Container: "app"}}}
 	trusting, _ := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust}})
 	const claim = "the Pods have every change made before 2026-08-06T12:00:00Z"
 	for name, tc := range map[string]struct {
@@ -45,16 +45,16 @@ func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 				cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon))},
 				requiredChanges: &assess.Observed{Changes: tc.changes, FirstReadChanges: tc.changes},
 			}
-			pod := freshness.Pod{Name: "web-1-a", ScheduledAt: noon.Add(-time.Hour), SourceRefs: []deps.Reference{db}}
+			pod := freshness.Pod{Name: "web-1-a", ScheduledAt: noon.Add(-time.Hour), SourceRefs: []sourceref.Reference{db}}
 			seen, err := w.evaluate(explain.Input{
 				Request: &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
 					Phase: v1alpha1.PhaseNoLongerRequired, AdoptedAt: &metav1.MicroTime{Time: noon},
 				}},
 				Facts: assess.Facts{
-					Policy: policy.Effective{Policies: []policy.Policy{trusting}}, References: []deps.Reference{db},
+					Policy: policy.Effective{Policies: []policy.Policy{trusting}}, References: []sourceref.Reference{db},
 					Rollout: rollout.State{Complete: true}, Snapshot: freshness.Snapshot{Pods: []freshness.Pod{pod}},
 				},
-				SourceStates: map[deps.Source]explain.SourceState{db.Source: {Status: tc.standing}}, Warnings: tc.typos,
+				SourceStates: map[sourceref.Source]explain.SourceState{db.Source: {Status: tc.standing}}, Warnings: tc.typos,
 			})
 			if err != nil || !seen.done {
 				t.Fatalf("the wait is not over: %+v, %v", seen, err)
@@ -74,7 +74,7 @@ func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 }
 
 func TestWaitCannotVerifyPodThatReadsOtherKeysThanItsTemplate(t *testing.T) {
-	noon, db := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC), deps.Source{Kind: v1alpha1.Secret, Name: "db"}
+	noon, db := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC), sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
 	for name, tc := range map[string]struct {
 		key     string
 		reading facts.SourceReadState
@@ -85,13 +85,13 @@ func TestWaitCannotVerifyPodThatReadsOtherKeysThanItsTemplate(t *testing.T) {
 		"a change before the Pod":         {"a", facts.SourceReadState{Source: db, LastChange: noon.Add(-time.Hour)}, false},
 		"a change that KICK has examined": {"a", facts.SourceReadState{Source: db, LastChange: noon.Add(time.Hour), ChangedAt: noon.Add(time.Hour)}, false},
 	} {
-		pod := freshness.Pod{ScheduledAt: noon, SourceRefs: []deps.Reference{{Source: db, Keys: []string{tc.key}}}}
+		pod := freshness.Pod{ScheduledAt: noon, SourceRefs: []sourceref.Reference{{Source: db, Keys: []string{tc.key}}}}
 		w := &waiter{
 			cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon))},
 			requiredChanges: &assess.Observed{}, readStates: []facts.SourceReadState{tc.reading},
 		}
 		seen, err := w.evaluate(explain.Input{Facts: assess.Facts{
-			Policy: policy.Effective{Policies: []policy.Policy{{}}}, References: []deps.Reference{{Source: db, Keys: []string{"b"}}},
+			Policy: policy.Effective{Policies: []policy.Policy{{}}}, References: []sourceref.Reference{{Source: db, Keys: []string{"b"}}},
 			Snapshot: freshness.Snapshot{Pods: []freshness.Pod{pod}},
 		}})
 		if err != nil || !seen.done || strings.Contains(seen.unverifiedMessage(), "wait secret/db") != tc.doubts {
@@ -104,7 +104,7 @@ func TestTimeDoesNotProveThatKICKHasReadAWriteOfContent(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	w := &waiter{
 		cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon.Add(time.Hour)))},
-		writtenVersions: map[deps.Source]string{{}: "30"}, writtenAt: noon,
+		writtenVersions: map[sourceref.Source]string{{}: "30"}, writtenAt: noon,
 	}
 	for readAt, want := range map[time.Time]bool{noon: true, noon.Add(-time.Second): false} {
 		if got := w.versionRead(facts.SourceReadState{ReadVersion: "20", WrittenAt: noon, ReadAt: readAt}, true); got != want {

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // sinceResult says how far a workload meets --changed-since. The zero value stands for a wait without that flag.
@@ -25,7 +25,7 @@ func (w *waiter) checkSince(gathered *assess.Facts) (result sinceResult) {
 	if w.since.IsZero() {
 		return result
 	}
-	changed := slices.DeleteFunc(w.requiredChanges.Changes.NewestFirst(), func(s deps.Source) bool { return w.requiredChanges.Changes[s].Before(w.since) })
+	changed := slices.DeleteFunc(w.requiredChanges.Changes.NewestFirst(), func(s sourceref.Source) bool { return w.requiredChanges.Changes[s].Before(w.since) })
 	if len(changed) > 0 {
 		result = sinceResult{changed: true, messages: []string{fmt.Sprintf("changed since %s: %s", utc(w.since), formatSources(changed))}}
 	}
@@ -46,7 +46,7 @@ func (w *waiter) checkSince(gathered *assess.Facts) (result sinceResult) {
 // then the Pods have to be younger than the call.
 func (w *waiter) checkMounts(gathered *assess.Facts, result sinceResult) sinceResult {
 	bound := w.startedAt
-	if result.changed = result.changed || !stored.StampTime(gathered.Stamp).Before(w.since); result.changed {
+	if result.changed = result.changed || !requeststatus.StampTime(gathered.Stamp).Before(w.since); result.changed {
 		bound = w.since.Truncate(time.Second)
 	}
 	hint := fmt.Sprintf("kubectl kick restart %s -n %s", kindAndName(w.key), w.key.Namespace)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 )
 
@@ -53,7 +53,7 @@ func waitForSource(ctx context.Context, s *session, options waitOptions, argumen
 	if err != nil {
 		return err
 	}
-	query.Rotation = observation.Rotation{Keys: options.keys, Since: since.Truncate(time.Second), WaitStartedAt: query.WrittenBy}
+	query.Rotation = sourcerecord.Rotation{Keys: options.keys, Since: since.Truncate(time.Second), WaitStartedAt: query.WrittenBy}
 	w := &sourceWait{session: s, query: query, strict: options.strict, rotated: map[string]scan.Rotation{}}
 	return w.run(ctx)
 }
@@ -144,7 +144,7 @@ func (w *sourceWait) unverifiedWrites(report *scan.Report) (failures []string) {
 				"contents, so the old value may be back: do not revoke it. Check the value, and then run this command again.",
 				source.Entry(), source.Namespace))
 		}
-		if now.State != observation.NotReplaced && now.Unread == "" {
+		if now.State != sourcerecord.NotReplaced && now.Unread == "" {
 			w.rotated[source.Namespace] = now
 		}
 	}

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kick-dev/kick/internal/core/observation"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 )
@@ -35,7 +35,7 @@ func progressOf(report *scan.Report, query scan.Query, strict bool) (p sourcePro
 		if report.Namespace == "" {
 			prefix = source.Namespace + ": "
 		}
-		notReplaced := source.Rotation.State == observation.NotReplaced
+		notReplaced := source.Rotation.State == sourcerecord.NotReplaced
 		if notReplaced {
 			unchanged = append(unchanged, source.Namespace)
 		}
@@ -101,13 +101,13 @@ func (p *sourceProgress) addRotation(source *scan.Source, query scan.Query) {
 			p.withoutTimestamp = append(p.withoutTimestamp, name+" has no timestamp in managedFields, and KICK has not seen it change")
 		}
 	case !failsOnRevert(query):
-	case rotation.State == observation.RolledBack:
+	case rotation.State == sourcerecord.RolledBack:
 		p.failures = append(p.failures, fmt.Sprintf("%s went back to an earlier value at %s: do not revoke that value, because it is in "+
 			"use again. %s", subject, utc(rotation.At), revertHint(query)))
-	case rotation.State == observation.RevertedEarlier:
+	case rotation.State == sourcerecord.RevertedEarlier:
 		p.unverified = append(p.unverified, fmt.Sprintf("%s went back to an earlier value at %s: do not revoke that value; if you are rotating "+
 			"other keys, name them with --key, or set --changed-since", subject, utc(rotation.At)))
-	case rotation.State == observation.HistoryIncomplete:
+	case rotation.State == sourcerecord.HistoryIncomplete:
 		line := "KICK's record of " + subject + " lacks some of its values, so a rollback cannot be ruled out: check the value"
 		if len(rotation.Keys) > 0 && len(query.Rotation.Keys) == 0 {
 			line += ", or name the rotated keys with --key"
@@ -122,9 +122,9 @@ func (p *sourceProgress) addRotation(source *scan.Source, query scan.Query) {
 func invalidKeyMessage(source *scan.Source) string {
 	name := source.Entry() + " in namespace " + source.Namespace
 	switch source.Rotation.State {
-	case observation.NoSuchKey:
+	case sourcerecord.NoSuchKey:
 		return name + " does not have " + keyList(source.Rotation.Keys) + ": check --key and the namespaces"
-	case observation.KeysNotRecorded:
+	case sourcerecord.KeysNotRecorded:
 		return name + " has too many keys for KICK to record them one by one: remove --key"
 	default:
 		return ""
@@ -142,7 +142,7 @@ func keyList(keys []string) string {
 	if len(keys) == 1 {
 		return "the key " + keys[0]
 	}
-	return "the keys " + words.JoinShort(keys)
+	return "the keys " + textutil.JoinShort(keys)
 }
 
 // unchangedLines names the namespaces whose copies still have the old values.
@@ -152,7 +152,7 @@ func unchangedLines(report *scan.Report, query scan.Query, namespaces []string) 
 	}
 	slices.Sort(namespaces)
 	line := fmt.Sprintf("not changed since %s in %s: %s",
-		utc(query.Rotation.Since), words.Plural(len(namespaces), "namespace", "namespaces"), words.JoinFirst(20, namespaces, 0))
+		utc(query.Rotation.Since), textutil.Plural(len(namespaces), "namespace", "namespaces"), textutil.JoinFirst(20, namespaces, 0))
 	if keys := query.Rotation.Keys; len(keys) > 0 {
 		line += " (waiting for " + keyList(keys) + ")"
 	}
@@ -169,7 +169,7 @@ func (p *sourceProgress) done() bool {
 
 // lines says what the wait is for.
 func (p *sourceProgress) lines(query scan.Query) []string {
-	counts := fmt.Sprintf("%s: %d of %s may have an old value", query.Source.AnnotationEntry(), p.affected, words.Plural(p.pods, "Pod", "Pods"))
+	counts := fmt.Sprintf("%s: %d of %s may have an old value", query.Source.AnnotationEntry(), p.affected, textutil.Plural(p.pods, "Pod", "Pods"))
 	return slices.Concat([]string{counts}, scan.TruncateList(slices.Concat(p.pending, p.unread)), p.overrideHints)
 }
 
@@ -208,7 +208,7 @@ func (p *sourceProgress) printSummary(out console, report *scan.Report, query sc
 	case p.pods == 0:
 		out.printLine("%s: nothing to wait for: no running Pod in %s refers to it", name, report.In.Any())
 	default:
-		out.printLine("%s: no Pod in %s has an old value (%s checked)", name, report.In.Any(), words.Plural(p.pods, "Pod", "Pods"))
+		out.printLine("%s: no Pod in %s has an old value (%s checked)", name, report.In.Any(), textutil.Plural(p.pods, "Pod", "Pods"))
 	}
 	return nil
 }

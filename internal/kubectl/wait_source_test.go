@@ -9,8 +9,8 @@ import (
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 )
 
@@ -58,7 +58,7 @@ func reportOf(rotation scan.Rotation) *scan.Report {
 func TestAFurtherWriteFailsAWaitUnlessKickComparesTheContents(t *testing.T) {
 	written := func(version string) scan.Rotation { return scan.Rotation{Version: version} }
 	compared := func(version string) scan.Rotation { return scan.Rotation{Version: version, Compared: true} }
-	lagging := scan.Rotation{Version: "1", RotationResult: observation.RotationResult{State: observation.NotReplaced}}
+	lagging := scan.Rotation{Version: "1", RotationResult: sourcerecord.RotationResult{State: sourcerecord.NotReplaced}}
 	for name, tc := range map[string]struct {
 		scans []scan.Rotation
 		fails bool
@@ -73,7 +73,7 @@ func TestAFurtherWriteFailsAWaitUnlessKickComparesTheContents(t *testing.T) {
 		"a version that KICK has never read": {[]scan.Rotation{written("1"), compared("2")}, true},
 		"KICK comes back before the write":   {[]scan.Rotation{written("1"), compared("1"), compared("2")}, false},
 	} {
-		w := &sourceWait{query: scan.Query{Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}}, rotated: map[string]scan.Rotation{}}
+		w := &sourceWait{query: scan.Query{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}, rotated: map[string]scan.Rotation{}}
 		var failures []string
 		for _, rotation := range tc.scans {
 			failures = append(failures, w.unverifiedWrites(reportOf(rotation))...)

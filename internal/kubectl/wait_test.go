@@ -20,10 +20,10 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
@@ -113,14 +113,14 @@ func TestWaitFailsIfALaterManualRestartFails(t *testing.T) {
 // A user who changed a password waits before revoking the old one.
 func TestWaitContinuesWhileOldPodTerminates(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	db := deps.Source{Kind: v1alpha1.Secret, Name: "db"}
+	db := sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
 	w := &waiter{
 		cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon.Add(10 * time.Second)))},
 		requiredChanges: &assess.Observed{Changes: freshness.Changes{db: noon}},
 	}
 	old := freshness.Pod{
 		Name: "web-1-a", GracePeriodStart: noon.Add(5 * time.Second), ScheduledAt: noon.Add(-time.Hour),
-		SourceRefs: []deps.Reference{{Source: db, Readers: []deps.Reader{{Container: "app"}}}},
+		SourceRefs: []sourceref.Reference{{Source: db, Readers: []sourceref.Reader{{Container: "app"}}}},
 	}
 	for leavesBy, done := range map[time.Time]bool{noon.Add(35 * time.Second): false, noon.Add(-time.Hour): true} {
 		old.GracePeriodEnd = leavesBy

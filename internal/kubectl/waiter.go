@@ -18,11 +18,11 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
@@ -41,7 +41,7 @@ type waiter struct {
 	// lastLine is the state that was last printed.
 	lastLine string
 	// writtenVersions holds the versions of the sources at the first answer, which came at writtenAt.
-	writtenVersions map[deps.Source]string
+	writtenVersions map[sourceref.Source]string
 	writtenAt       time.Time
 	// manual is the awaited manual restart. redirected is true while that restart is on its way to the request.
 	manual     *v1alpha1.ManualRestart
@@ -125,7 +125,7 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 		return checkResult{line: "KICK has not yet processed the restart that its webhook redirected"}, nil
 	}
 	result, err := w.evaluateSince(input)
-	result.typos = deps.DeclarationProblems(target.ForPolicy().Annotations, target.ForPolicy().PodAnnotations)
+	result.typos = sourceref.DeclarationProblems(target.ForPolicy().Annotations, target.ForPolicy().PodAnnotations)
 	switch {
 	case err != nil:
 		return result, err
@@ -204,7 +204,7 @@ func (w *waiter) updateManualRestart(target *workload.Workload, input explain.In
 // loadRequiredChanges sets the awaited changes once KICK has read the awaited versions. Until then it says what is missing.
 func (w *waiter) loadRequiredChanges(ctx context.Context, target *workload.Workload, input explain.Input) (missing string, err error) {
 	if len(input.Facts.Missing) > 0 {
-		return w.resetForMissingSource(words.JoinShort(input.Facts.Missing)), nil
+		return w.resetForMissingSource(textutil.JoinShort(input.Facts.Missing)), nil
 	}
 	if w.requiredChanges != nil && !input.SourceForbidden { // Only KICK can tell a user without access to a source that the source is gone.
 		return "", nil
@@ -226,7 +226,7 @@ func (w *waiter) loadRequiredChanges(ctx context.Context, target *workload.Workl
 		return "", nil
 	}
 	if w.writtenVersions == nil {
-		w.writtenVersions, w.writtenAt = map[deps.Source]string{}, w.cluster.Now()
+		w.writtenVersions, w.writtenAt = map[sourceref.Source]string{}, w.cluster.Now()
 		for _, readState := range readStates {
 			w.writtenVersions[readState.Source] = readState.CurrentVersion
 		}
@@ -263,7 +263,7 @@ func (w *waiter) versionRead(readState facts.SourceReadState, managerReady bool)
 func (w *waiter) evaluate(input explain.Input) (checkResult, error) {
 	status, manual := input.Status(), w.manual
 	if status != nil { // A later manual restart may have replaced the awaited one.
-		manual = cmp.Or(stored.CoveringManualRestart(status, manual), manual)
+		manual = cmp.Or(requeststatus.CoveringManualRestart(status, manual), manual)
 	}
 	awaited := input.Facts.WithChanges(*w.requiredChanges, manual)
 	review := assess.Of(status, &awaited, input.Settings.TTL, w.cluster.Now()).Review()
@@ -275,7 +275,7 @@ func (w *waiter) evaluate(input explain.Input) (checkResult, error) {
 	case status != nil && !status.Phase.Terminal():
 		return checkResult{line: statusLine(input.Request)}, nil
 	case len(review.StaleChanges) == 0 && len(review.Terminating.Pods) > 0:
-		return checkResult{line: words.Plural(len(review.Terminating.Pods), "old Pod is", "old Pods are") + " still shutting down"}, nil
+		return checkResult{line: textutil.Plural(len(review.Terminating.Pods), "old Pod is", "old Pods are") + " still shutting down"}, nil
 	default:
 		return checkResult{line: "some Pods are stale: KICK has not processed the change yet, or waits for a rollout to finish"}, nil
 	}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/wish"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 // withdraw cancels the manual restarts that have not started.
@@ -52,7 +52,7 @@ func removeManual(ctx context.Context, s *session, target *workload.Workload) (b
 		return nil, nil, errors.New("KICK has not yet processed a restart that its webhook redirected; try again in a moment")
 	case before == nil:
 		return nil, nil, nil
-	case stored.ManualRestartPending(before):
+	case requeststatus.ManualRestartPending(before):
 		after = before.DeepCopy()
 		after.Spec.Manual = nil
 		return before, after, s.Client.Patch(ctx, after, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
@@ -65,6 +65,6 @@ func removeManual(ctx context.Context, s *session, target *workload.Workload) (b
 
 // redirectPending reports whether a workload has a redirected restart that has not reached its request, which may be nil.
 func redirectPending(target *workload.Workload, existing *v1alpha1.KickRequest) bool {
-	redirect := wish.RedirectFrom(target.Object().GetAnnotations())
+	redirect := restartannotation.RedirectFrom(target.Object().GetAnnotations())
 	return !redirect.At.IsZero() && (existing == nil || !redirect.AcceptedBy(existing))
 }

@@ -13,7 +13,7 @@ import (
 	"k8s.io/client-go/tools/events"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Reasons of events.
@@ -55,7 +55,7 @@ func (e *Events) emit(regarding, related runtime.Object, warning bool, reason st
 	case eventNotification:
 		action = "Notify"
 	}
-	e.Recorder.Eventf(regarding, related, severity, reason, action, "%s", words.Truncate(strings.Join(parts, ": "), maxNote))
+	e.Recorder.Eventf(regarding, related, severity, reason, action, "%s", textutil.Truncate(strings.Join(parts, ": "), maxNote))
 }
 
 // Kicked says that KICK has started a restart, and why.
@@ -145,7 +145,7 @@ func sourceList(causes []v1alpha1.SourceChange, omitted int32) string {
 		}
 	}
 	if len(names) > 0 {
-		parts = append(parts, "a change to "+words.JoinFirst(maxSourcesInMessage, names, int(omitted)))
+		parts = append(parts, "a change to "+textutil.JoinFirst(maxSourcesInMessage, names, int(omitted)))
 	}
 	return strings.Join(parts, " and ")
 }

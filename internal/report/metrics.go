@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
 // Outcomes of a restart, the values of the label outcome.
@@ -76,7 +76,7 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 			Buckets: []float64{1, 5, 10, 30, 60, 120, 300, 600, 900, 1800, 3600, 6 * 3600},
 		}),
 	}
-	startAtZero(m.observations, observation.Baseline, observation.Rebased, observation.NoChange, observation.MetaOnly, observation.ContentChanged)
+	startAtZero(m.observations, sourcerecord.Baseline, sourcerecord.Rebased, sourcerecord.NoChange, sourcerecord.MetaOnly, sourcerecord.ContentChanged)
 	for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet, v1alpha1.ArgoRollout} {
 		ofKind := m.restarts.MustCurryWith(prometheus.Labels{"kind": string(kind)})
 		startAtZero(ofKind, OutcomeStamped, OutcomeSucceeded, OutcomeFailed, OutcomeDenied)
@@ -96,7 +96,7 @@ func startAtZero[Value ~string](counter *prometheus.CounterVec, values ...Value)
 }
 
 // RecordObservation counts a comparison with the ledger.
-func (m *Metrics) RecordObservation(result observation.Result) {
+func (m *Metrics) RecordObservation(result sourcerecord.Result) {
 	m.observations.WithLabelValues(string(result)).Inc()
 }
 

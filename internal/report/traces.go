@@ -14,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // Names of spans and of their events. The span of a wait is named after its reason.
@@ -153,11 +153,11 @@ func (t *Traces) export(request *v1alpha1.KickRequest, ready *metav1.Condition, 
 	}
 	stamped := ended
 	if restart != nil {
-		stamped = instant.Earliest(ended, restart.StartedAt.Time)
+		stamped = timeutil.Earliest(ended, restart.StartedAt.Time)
 	}
 	changed := stamped
 	for _, cause := range status.Causes {
-		changed = instant.Earliest(changed, cause.ChangedAt.Time)
+		changed = timeutil.Earliest(changed, cause.ChangedAt.Time)
 	}
 	attributes := attributesOf(request, ready.Reason, restart)
 	if passed.omitted > 0 {
@@ -186,7 +186,7 @@ func (t *Traces) export(request *v1alpha1.KickRequest, ready *metav1.Condition, 
 // waitSpans makes a span of each state, as far as it lies between two instants.
 func (t *Traces) waitSpans(ctx context.Context, states []state, from, to time.Time) {
 	for _, s := range states {
-		begin, end := instant.Latest(from, s.since), instant.Earliest(to, s.until)
+		begin, end := timeutil.Latest(from, s.since), timeutil.Earliest(to, s.until)
 		if begin.Before(end) {
 			t.span(ctx, s.reason, begin, end, attributePhase.String(string(s.phase)), attributeReason.String(s.reason))
 		}

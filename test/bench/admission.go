@@ -27,7 +27,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/uuid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/webhooks/registration"
+	"github.com/kick-dev/kick/internal/cluster/registration"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // watcher holds the state of workloads and requests, as the benchmark's watches show it.
@@ -121,7 +121,7 @@ func (s *watcher) request(object any) {
 	defer s.mu.Unlock()
 	key := client.ObjectKey{Namespace: shown.Namespace, Name: shown.Spec.TargetRef.Name}
 	s.phases[key] = shown.Status.Phase
-	if stored.StageOf(&shown.Status) == stored.Queued || stored.Restarting(&shown.Status) {
+	if requeststatus.StageOf(&shown.Status) == requeststatus.Queued || requeststatus.Restarting(&shown.Status) {
 		s.due[key] = true
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/feature"
+	"github.com/kick-dev/kick/internal/core/integration"
 	"github.com/kick-dev/kick/test/internal/argo"
 	"github.com/kick-dev/kick/test/internal/poll"
 	"github.com/kick-dev/kick/test/testbed"
@@ -33,7 +33,7 @@ func TestArgoKillAtEachWrite(t *testing.T) {
 	}
 	must(t, bed.StartArgoRollouts(t.Context()))
 	permissions := metav1.ObjectMeta{Name: "kick-rollouts"}
-	must(t, create(t.Context(), &rbacv1.ClusterRole{ObjectMeta: permissions, Rules: feature.ArgoRollouts.Rules}, &rbacv1.ClusterRoleBinding{
+	must(t, create(t.Context(), &rbacv1.ClusterRole{ObjectMeta: permissions, Rules: integration.ArgoRollouts.Rules}, &rbacv1.ClusterRoleBinding{
 		ObjectMeta: permissions, RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: permissions.Name},
 		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: kickUser}},
 	}))

@@ -14,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/test/internal/poll"
 )
 
@@ -81,7 +81,7 @@ func (c copies) passed(ctx context.Context) error {
 	if err := errors.Join(err, otherErr); err != nil {
 		return err
 	}
-	passed, began := canary.Status.History[0].EndedAt, stored.StampTime(follower.Status.CurrentRollout.Stamp)
+	passed, began := canary.Status.History[0].EndedAt, requeststatus.StampTime(follower.Status.CurrentRollout.Stamp)
 	if began.Before(passed.Truncate(time.Second)) {
 		return fmt.Errorf("the follower began at %s, and its canary passed at %s", began, passed)
 	}

@@ -70,7 +70,7 @@ func (c argoRolloutCache) List(_ context.Context, in string) (all []*workloads.R
 	return all, nil
 }
 
-func (argoRolloutCache) Running(context.Context, *workloads.Workload) (*workloads.Rollout, error) {
+func (argoRolloutCache) Referencing(context.Context, *workloads.Workload) (*workloads.Rollout, error) {
 	return nil, nil
 }
 

@@ -16,8 +16,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/displaced"
-	wishes "github.com/kick-dev/kick/internal/core/wish"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 var (
@@ -88,7 +87,7 @@ func (w writer) Create(_ context.Context, object client.Object, _ ...client.Crea
 			return apierrors.NewAlreadyExists(schema.GroupResource{}, object.GetName())
 		}
 		object.SetGeneration(1)
-		if w.save(object); object.GetAnnotations()[wishes.RedirectKey] != "" {
+		if w.save(object); object.GetAnnotations()[restartannotation.RedirectKey] != "" {
 			c.noteRedirectAccepted(object.(*v1alpha1.KickRequest), nil)
 		}
 		c.after(300*time.Millisecond, c.collectGarbage) // The owner may be gone already.
@@ -154,7 +153,7 @@ func (w writer) Patch(_ context.Context, object client.Object, patch client.Patc
 			return apierrors.NewInvalid(schema.GroupKind{}, object.GetName(), nil)
 		case patched.GetResourceVersion() != current.GetResourceVersion():
 			return errConflict
-		case patched.GetAnnotations()[wishes.RedirectKey] != current.GetAnnotations()[wishes.RedirectKey]:
+		case patched.GetAnnotations()[restartannotation.RedirectKey] != current.GetAnnotations()[restartannotation.RedirectKey]:
 			w.moveRedirect(object, patched)
 			return nil
 		case c.deniesRestarts:
@@ -193,7 +192,7 @@ func withoutStamp(object client.Object) []byte {
 	}
 	w, _ := workloads.Of(object.DeepCopyObject().(client.Object))
 	delete(w.TemplateAnnotations(), v1alpha1.RestartedAtAnnotation)
-	delete(w.Object().GetAnnotations(), displaced.OverwrittenKey)
+	delete(w.Object().GetAnnotations(), restartannotation.OverwrittenKey)
 	return encode(w.Object())
 }
 

@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // A tool copies good and bad content to the Secret db of several namespaces, each at its own time, while tenants write content of their
@@ -144,7 +144,7 @@ func (m *replicator) replicate(t *rapid.T, data map[string]string) func() {
 }
 
 // update writes the present content to a copy. It makes no change that is taken back unseen, which is a known limit without canaries too.
-func (m *replicator) update(name deps.Source) {
+func (m *replicator) update(name sourceref.Source) {
 	data := m.originals[len(m.originals)-1]
 	recorded := m.c.contentAt[m.c.records().Get(sourceKey(name)).ResourceVersion]
 	if unseen := m.c.history[name][recorded:]; len(unseen) > 1 && maps.Equal(unseen[0].data, data) {

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // People deploy and make mistakes under the default policy, while a Secret is renewed and an autoscaler works. Besides all other promises,
@@ -78,7 +78,7 @@ func (m *team) withKubectl(t *rapid.T) []action {
 
 func (m *team) withHelm(t *rapid.T) []action {
 	first, second := m.addPair(t)
-	m.c.installChart(map[deps.Source]bool{db: oneIn(t, "Secret is a hook", 4), cfg: oneIn(t, "ConfigMap is a hook", 2)}, first, second)
+	m.c.installChart(map[sourceref.Source]bool{db: oneIn(t, "Secret is a hook", 4), cfg: oneIn(t, "ConfigMap is a hook", 2)}, first, second)
 	return []action{m.upgrade, m.upgrade, m.upgrade, m.upgrade, m.waitMinutes}
 }
 
@@ -133,7 +133,7 @@ func (m *team) content(f defect) map[string]string {
 	return data
 }
 
-func (m *team) write(name deps.Source, data map[string]string) {
+func (m *team) write(name sourceref.Source, data map[string]string) {
 	if m.c.sources[name] == nil {
 		return // Helm is replacing a hook.
 	}
@@ -204,10 +204,10 @@ func (m *team) autoscale(t *rapid.T) func() {
 // deploy applies a new image, which may not exist. The same apply may change a source, just before or after the workload.
 func (m *team) deploy(t *rapid.T) func() {
 	w, missing := m.workload(t), oneIn(t, "image is missing", 5)
-	name, f := oneOf(t, "source", db, db, cfg, deps.Source{}), oneOf(t, "flaw", noDefect, noDefect, noDefect, noDefect, crashes, unready)
+	name, f := oneOf(t, "source", db, db, cfg, sourceref.Source{}), oneOf(t, "flaw", noDefect, noDefect, noDefect, noDefect, crashes, unready)
 	sourceFirst, apart := rapid.Bool().Draw(t, "source first"), millis(t, "apart", 20, 300, 2000)
 	image := func() { m.setImage(w, missing) }
-	if name == (deps.Source{}) {
+	if name == (sourceref.Source{}) {
 		return image
 	}
 	first, second := image, func() { m.write(name, m.content(f)) }

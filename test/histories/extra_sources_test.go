@@ -8,14 +8,14 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Every container of the model reads all sources from the API server when it starts. No template shows that, so such a read counts only
 // while the annotation kick.dev/extra-sources of the workload declares the source.
 
 // fromAPI is the use of a source that a container reads from the API server.
-func fromAPI(container string, name deps.Source) use {
+func fromAPI(container string, name sourceref.Source) use {
 	return use{container: container, source: name, mode: byAPI, optional: true}
 }
 
@@ -37,18 +37,18 @@ func (w *workload) uses() uses {
 			all = append(all, w.layoutOf(r.id).uses...)
 		}
 	}
-	if w.spec.extraSource == (deps.Source{}) {
+	if w.spec.extraSource == (sourceref.Source{}) {
 		return all
 	}
 	return append(slices.Clone(all), fromAPI("", w.spec.extraSource))
 }
 
 // drawExtraSource draws the source that a workload declares, which is mostly none.
-func drawExtraSource(t *rapid.T) deps.Source {
+func drawExtraSource(t *rapid.T) sourceref.Source {
 	if oneIn(t, "declares", 3) {
 		return oneOf(t, "declared", allSources...)
 	}
-	return deps.Source{}
+	return sourceref.Source{}
 }
 
 // setExtraSource sets or removes the annotation of a workload. No Pod is replaced for that.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Helm, in the order of its upgrade and rollback actions. It stores a revision at the start, before each hook and at the end.
@@ -24,24 +24,24 @@ type chart struct {
 	name      string
 	workloads []*workload
 	// hookSources holds the sources that are pre-upgrade hooks. The manifest has the others.
-	hookSources map[deps.Source]bool
+	hookSources map[sourceref.Source]bool
 	revisions   []*chartRevision
 	// written is what Helm has last written to each source, and appliedAt when an apply has last changed each workload.
-	written   map[deps.Source]map[string]string
+	written   map[sourceref.Source]map[string]string
 	appliedAt map[*workload]time.Time
 	// editedVersions is the last version of each source that somebody wrote while Helm ran. Such an edit builds on the revision's content.
-	editedVersions map[deps.Source]int
+	editedVersions map[sourceref.Source]int
 	// busy is true while the command runs, and applied once it has applied the manifest.
 	busy, applied bool
 	// upgradeFailed is true if the last upgrade has failed.
 	upgradeFailed bool
 }
 
-var chartSources = []deps.Source{db, cfg}
+var chartSources = []sourceref.Source{db, cfg}
 
 // values is what a revision renders.
 type values struct {
-	content   map[deps.Source]map[string]string
+	content   map[sourceref.Source]map[string]string
 	templates map[*workload]templateID
 }
 
@@ -60,7 +60,7 @@ type chartRevision struct {
 type hook struct {
 	event string
 	// source is zero for a Job.
-	source deps.Source
+	source sourceref.Source
 	job
 	phase          string
 	started, ended time.Time
@@ -86,9 +86,9 @@ type upgrade struct {
 }
 
 // installChart makes Helm the owner of workloads and sources that exist.
-func (c *cluster) installChart(hookSources map[deps.Source]bool, workloads ...*workload) *chart {
+func (c *cluster) installChart(hookSources map[sourceref.Source]bool, workloads ...*workload) *chart {
 	ch := &chart{c: c, name: "shop", workloads: workloads, hookSources: hookSources, appliedAt: map[*workload]time.Time{}}
-	c.chart, ch.written, ch.editedVersions = ch, ch.currentValues().content, map[deps.Source]int{}
+	c.chart, ch.written, ch.editedVersions = ch, ch.currentValues().content, map[sourceref.Source]int{}
 	r := ch.begin(&chartRevision{values: ch.currentValues(), status: "deployed", hooks: ch.hooksOf(upgrade{})})
 	for i := range r.hooks {
 		r.hooks[i].phase, r.hooks[i].started, r.hooks[i].ended = "Succeeded", c.now, c.now
@@ -109,7 +109,7 @@ func (ch *chart) owns(w *workload) bool { return ch != nil && slices.Contains(ch
 
 // currentValues returns values that change nothing.
 func (ch *chart) currentValues() values {
-	v := values{map[deps.Source]map[string]string{}, map[*workload]templateID{}}
+	v := values{map[sourceref.Source]map[string]string{}, map[*workload]templateID{}}
 	for _, name := range chartSources {
 		v.content[name] = ch.c.previousContent(name, 0)
 	}
@@ -214,14 +214,14 @@ func (ch *chart) runHooks(r *chartRevision, event string, fail, then func()) {
 		h.phase, h.ended = "Succeeded", ch.c.now
 		ch.runHooks(r, event, fail, then)
 	}
-	if h.source != (deps.Source{}) {
+	if h.source != (sourceref.Source{}) {
 		ch.c.remove(h.source) // The default policy of a hook is before-hook-creation.
 	}
 	h.phase, h.started = "Running", ch.c.now
 	ch.store(r)
 	ch.c.after(roundTrip+h.duration, func() {
 		switch {
-		case h.source != (deps.Source{}):
+		case h.source != (sourceref.Source{}):
 			ch.write(h.source, r.content[h.source])
 			succeeded()
 		case h.fails:
@@ -259,7 +259,7 @@ func (ch *chart) apply(r *chartRevision, u upgrade, fail, then func()) {
 }
 
 // write gives a source the content of a revision.
-func (ch *chart) write(name deps.Source, data map[string]string) {
+func (ch *chart) write(name sourceref.Source, data map[string]string) {
 	changes := !maps.Equal(ch.c.previousContent(name, 0), data)
 	if changes || ch.c.sources[name] == nil {
 		ch.written[name] = data

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // The objects that Helm 4 writes, with server-side apply. The model spells them out, so that they do not depend on how KICK reads them.
@@ -109,7 +109,7 @@ func (ch *chart) manifest(r *chartRevision) string {
 	return manifest.String()
 }
 
-func sourceManifest(name deps.Source, content, annotations map[string]string) fields {
+func sourceManifest(name sourceref.Source, content, annotations map[string]string) fields {
 	data := maps.Clone(content)
 	if name.Kind == v1alpha1.Secret {
 		for key, value := range content {
@@ -121,7 +121,7 @@ func sourceManifest(name deps.Source, content, annotations map[string]string) fi
 }
 
 func (h hook) name() string {
-	if h.source != (deps.Source{}) {
+	if h.source != (sourceref.Source{}) {
 		return h.source.Name
 	}
 	return h.event + "-job"
@@ -136,7 +136,7 @@ func (h hook) annotations() map[string]string {
 }
 
 func (ch *chart) hookObject(h hook, r *chartRevision) fields {
-	if h.source != (deps.Source{}) {
+	if h.source != (sourceref.Source{}) {
 		return sourceManifest(h.source, r.content[h.source], h.annotations())
 	}
 	command := []string{"migrate"}
@@ -176,7 +176,7 @@ func (ch *chart) describeWorkload(w *workload, meta *metav1.ObjectMeta) {
 }
 
 // describeSource adds what Helm leaves on a source. Nothing on a hook names its release. There may be no chart.
-func (ch *chart) describeSource(name deps.Source, s *source, meta *metav1.ObjectMeta) {
+func (ch *chart) describeSource(name sourceref.Source, s *source, meta *metav1.ObjectMeta) {
 	switch {
 	case ch == nil || !slices.Contains(chartSources, name):
 		return
@@ -191,6 +191,6 @@ func (ch *chart) describeSource(name deps.Source, s *source, meta *metav1.Object
 }
 
 // wrote reports whether the present content of a source is Helm's.
-func (ch *chart) wrote(name deps.Source) bool {
+func (ch *chart) wrote(name sourceref.Source) bool {
 	return maps.Equal(ch.written[name], ch.c.previousContent(name, 0))
 }

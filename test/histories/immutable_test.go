@@ -1,9 +1,9 @@
 package histories
 
-import "github.com/kick-dev/kick/internal/core/deps"
+import "github.com/kick-dev/kick/internal/core/sourceref"
 
 // fetch reads a source for the Pod. The kubelet reads an immutable source once, and serves that copy while a Pod of its node uses the name.
-func (p *pod) fetch(name deps.Source) content {
+func (p *pod) fetch(name sourceref.Source) content {
 	c := p.w.c
 	found := c.content(name)
 	if !c.immutable[name] {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // The kubelet works on a Pod in syncs. It publishes the status and refreshes the volumes only at the beginning of a sync. The sync then
@@ -46,7 +46,7 @@ func (p *pod) mount() {
 		p.after(mountRetryInterval, p.mount)
 		return
 	}
-	p.volumes = map[deps.Source]content{}
+	p.volumes = map[sourceref.Source]content{}
 	p.refreshVolumes()
 	p.sync()
 }

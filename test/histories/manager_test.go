@@ -22,7 +22,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	sources "github.com/kick-dev/kick/internal/cluster/source"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 const (
@@ -67,7 +67,7 @@ type manager struct {
 
 	// The judge notes here the last decision for each workload, and the reads of sources that it has yet to check.
 	decisions   map[workloadKey]*decision
-	sourceReads map[deps.Source]sourceRead
+	sourceReads map[sourceref.Source]sourceRead
 }
 
 func (m *manager) String() string { return "manager " + m.name }
@@ -77,7 +77,7 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	m := &manager{
 		c: c, name: c.id(), startedAt: c.now, latency: latency, skew: skew, lastEventAt: map[string]time.Time{},
 		cache: store{}, owners: maps.Clone(c.owners), due: map[string]func(){}, timers: map[string]time.Time{}, yield: make(chan struct{}),
-		decisions: map[workloadKey]*decision{}, sourceReads: map[deps.Source]sourceRead{},
+		decisions: map[workloadKey]*decision{}, sourceReads: map[sourceref.Source]sourceRead{},
 	}
 	c.oracle.logf("%s starts, latency %s, skew %s", m, latency, skew)
 	if len(c.managers) > 0 {

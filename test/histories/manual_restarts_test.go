@@ -5,7 +5,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // deleteRequest deletes a request.
@@ -53,7 +53,7 @@ func (w *workload) requestManualRestart(manual v1alpha1.ManualRestart) {
 func (m *actor) withdrawManualRestarts(*rapid.T) func() {
 	return func() {
 		for _, w := range m.c.sortedWorkloads() {
-			if r := m.c.objects.request(w.key).DeepCopy(); r != nil && stored.ManualRestartPending(r) {
+			if r := m.c.objects.request(w.key).DeepCopy(); r != nil && requeststatus.ManualRestartPending(r) {
 				m.oracle.logf("the restart of %s is withdrawn", w.key)
 				r.Generation++
 				r.Spec.Manual = nil

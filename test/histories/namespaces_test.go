@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Most histories have the namespace shop alone. Whatever lies in another namespace has it in its name, as in web.team1, so the model and
@@ -34,12 +34,14 @@ func namespaceOf(qualified string) string {
 func (k workloadKey) namespace() string { return namespaceOf(k.name) }
 
 // copyIn returns the model's name for a source of a namespace.
-func copyIn(in string, name deps.Source) deps.Source {
-	return deps.Source{Kind: name.Kind, Name: qualified(name.Name, in)}
+func copyIn(in string, name sourceref.Source) sourceref.Source {
+	return sourceref.Source{Kind: name.Kind, Name: qualified(name.Name, in)}
 }
 
 // localSource returns the source that the workload gets for a name in its template.
-func (w *workload) localSource(name deps.Source) deps.Source { return copyIn(w.key.namespace(), name) }
+func (w *workload) localSource(name sourceref.Source) sourceref.Source {
+	return copyIn(w.key.namespace(), name)
+}
 
 // layoutOf returns a shape with the sources of the workload's namespace.
 func (w *workload) layoutOf(id templateID) podLayout {

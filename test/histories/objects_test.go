@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	wishes "github.com/kick-dev/kick/internal/core/wish"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // inSeconds rounds a time down, as the API server does.
@@ -33,9 +33,9 @@ func (w *workload) object() client.Object {
 		CreationTimestamp: inSeconds(w.created),
 	}
 	if w.redirected != "" {
-		metav1.SetMetaDataAnnotation(&meta, wishes.RedirectKey, w.redirected)
+		metav1.SetMetaDataAnnotation(&meta, restartannotation.RedirectKey, w.redirected)
 	}
-	if name := w.spec.extraSource; name != (deps.Source{}) {
+	if name := w.spec.extraSource; name != (sourceref.Source{}) {
 		metav1.SetMetaDataAnnotation(&meta, "kick.dev/extra-sources", strings.ToLower(string(name.Kind))+"/"+name.Name)
 	}
 	w.c.chart.describeWorkload(w, &meta)

@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Under adoption: Trust, the Pods count as having the content that KICK found at its first read of a source, and no change that it saw
@@ -23,9 +23,9 @@ type adoption struct {
 	since int
 	// requestWasOpen is true if the request was open. awaited holds the changes that it has to deliver all the same.
 	requestWasOpen bool
-	pending        map[deps.Source]int
+	pending        map[sourceref.Source]int
 	// firstRead holds the content of the sources that KICK first read after the adoption.
-	firstRead map[deps.Source]int
+	firstRead map[sourceref.Source]int
 }
 
 // trust reports whether every policy that manages the workload has adoption: Trust.
@@ -61,12 +61,12 @@ func (w *workload) adoptionIn(v view, r *v1alpha1.KickRequest) *adoption {
 	case w.adoption.recordedIn(r):
 		return w.adoption
 	}
-	a := &adoption{at: w.c.now, pending: map[deps.Source]int{}, firstRead: map[deps.Source]int{}}
+	a := &adoption{at: w.c.now, pending: map[sourceref.Source]int{}, firstRead: map[sourceref.Source]int{}}
 	if r == nil {
 		return a
 	}
 	a.request, a.requestWasOpen = r.UID, r.Status.Phase != "" && !r.Status.Phase.Terminal()
-	causes := stored.Uncovered(&r.Status, stored.Changes(r.Status.Causes))
+	causes := requeststatus.Uncovered(&r.Status, requeststatus.Changes(r.Status.Causes))
 	for _, t := range w.c.targets(v) {
 		if a.requestWasOpen && !causes[t.source].IsZero() && w.c.oracle.observedChange(t) {
 			a.pending[t.source] = t.version
@@ -88,7 +88,7 @@ func (j *oracle) noteFirstRead(s sourceRead) {
 			continue
 		}
 		status := &j.c.objects.request(w.key).Status
-		known := stored.Coverage(status.CurrentRollout).Changes.Merge(stored.Changes(status.Causes))
+		known := requeststatus.Coverage(status.CurrentRollout).Changes.Merge(requeststatus.Changes(status.Causes))
 		isNew := j.c.sources[s.name].created.After(w.adoption.at.Add(tolerance))
 		if known[s.name].IsZero() && !isNew {
 			w.adoption.firstRead[s.name] = s.version
@@ -97,7 +97,7 @@ func (j *oracle) noteFirstRead(s sourceRead) {
 }
 
 // assumedVersions returns the versions of a source that older Pods may be taken to have. A manager's clock may be wrong, so there can be several.
-func (a *adoption) assumedVersions(name deps.Source, history []change, reads []sourceRead) (versions []int) {
+func (a *adoption) assumedVersions(name sourceref.Source, history []change, reads []sourceRead) (versions []int) {
 	if a == nil {
 		return nil
 	}

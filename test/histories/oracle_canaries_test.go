@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // The judge follows the key a of the Secret db from workload to workload. It knows who was restarted for a value, and whose Pods have
@@ -41,7 +41,7 @@ func newCanaryRuns(restart v1alpha1.Restart) *canaryRuns {
 }
 
 // valueOf returns the key a of a Secret after some change, empty for version -1.
-func (c *cluster) valueOf(name deps.Source, version int) string {
+func (c *cluster) valueOf(name sourceref.Source, version int) string {
 	if version < 0 {
 		return ""
 	}

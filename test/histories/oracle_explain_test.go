@@ -9,7 +9,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/request"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // checkExplanation checks that the explanation of the plugin agrees with the decision. The explanation reads all evidence.
@@ -45,12 +45,12 @@ func (j *oracle) checkWaitCommand(d *decision, facts assess.Facts) {
 	}
 	review := assess.Of(status, &facts, d.Settings.TTL, d.Now).Review()
 	delivery, endsNow := review.Delivery(), !status.CompletedAt.Equal(d.Request.Status.CompletedAt)
-	switch stage := stored.StageOf(status); {
+	switch stage := requeststatus.StageOf(status); {
 	case !stage.Ended() && delivery != assess.InProgress:
 		j.fail("the wait for %s ends (%d), and its request is %s/%s", d.w.key, delivery, status.Phase, reasonOf(status))
-	case stage == stored.Failed && delivery == assess.InProgress && len(review.Terminating.Pods) == 0:
+	case stage == requeststatus.Failed && delivery == assess.InProgress && len(review.Terminating.Pods) == 0:
 		j.fail("the wait for %s goes on, and its restart has failed", d.w.key)
-	case !stage.Ended(), stage == stored.Failed, !endsNow:
+	case !stage.Ended(), stage == requeststatus.Failed, !endsNow:
 	case delivery != assess.Delivered:
 		j.fail("the wait for %s goes on (%d), and its request says: %s", d.w.key, delivery, status.Ready().Message)
 	case d.adoption != nil && d.adoption.requestWasOpen: // The request has checked a change that later counts as trusted.

@@ -11,16 +11,16 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	sources "github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // sourceRead is a read of a source by a manager.
 type sourceRead struct {
-	name            deps.Source
+	name            sourceref.Source
 	resourceVersion string
 	// old is the manager's record before the read, or nil.
-	old *observation.Record
+	old *sourcerecord.Record
 	// written is the date that the API server shows. at is the true time of the read, and clock the manager's.
 	// A manager knows that the time is no earlier than the date of the answer.
 	written, at, clock time.Time
@@ -31,9 +31,9 @@ type sourceRead struct {
 	maySeeCreation, seesCreation bool
 }
 
-func sourceKey(name deps.Source) sources.Key {
+func sourceKey(name sourceref.Source) sources.Key {
 	local, in := split(name.Name)
-	return sources.Key{Namespace: in, Source: deps.Source{Kind: name.Kind, Name: local}}
+	return sources.Key{Namespace: in, Source: sourceref.Source{Kind: name.Kind, Name: local}}
 }
 
 // records returns the ledger as the API server stores it.
@@ -46,7 +46,7 @@ func (j *oracle) noteRead(m *manager, at address) {
 	if at.kind == "KickLedger" {
 		clear(m.sourceReads) // The manager has lost a race and takes over the records of the winner.
 	}
-	name := deps.Source{Kind: v1alpha1.SourceKind(at.kind), Name: at.name}
+	name := sourceref.Source{Kind: v1alpha1.SourceKind(at.kind), Name: at.name}
 	current := j.c.sources[name]
 	if current == nil {
 		return
@@ -73,7 +73,7 @@ func (j *oracle) noteRead(m *manager, at address) {
 func (s sourceRead) first() bool { return s.previous < 0 }
 
 // readsOfChange returns the reads that were the first of their manager to show a change.
-func (j *oracle) readsOfChange(name deps.Source, change int) []sourceRead {
+func (j *oracle) readsOfChange(name sourceref.Source, change int) []sourceRead {
 	var found []sourceRead
 	for _, s := range j.changeReads[name] {
 		if s.previous < change && change <= s.version {
@@ -123,7 +123,7 @@ func (j *oracle) checkFirstReadTimestamp(s sourceRead, last change, date time.Ti
 
 func (j *oracle) checkChangeTimestamp(s sourceRead, last change, date time.Time) {
 	byServer := s.written.After(s.old.LastWrite)
-	ahead := date.After(s.clock) && date.After(s.old.ChangedAt.Add(observation.Precision))
+	ahead := date.After(s.clock) && date.After(s.old.ChangedAt.Add(sourcerecord.Precision))
 	switch {
 	case ahead && byServer && !date.Before(s.written.Add(time.Second)), ahead && !byServer && !date.Equal(s.written):
 		j.fail("I6: a change of %s, written in the second %s and read at %s, is dated %s", s.name, s.written, s.clock, date)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // An omission leaves no event behind, so the judge audits the cluster as time passes. It asks since when a step has been due, by the truth
@@ -87,7 +87,7 @@ func (j *oracle) dueStep(w *workload, quietSince time.Time, lacks func(compariso
 
 // waitsForDeletedSource reports whether a request waits with the change of a required source that was deleted since. Its Pods are still stale.
 func (c *cluster) waitsForDeletedSource(w *workload, r *v1alpha1.KickRequest) bool {
-	causes := stored.Changes(r.Status.Causes)
+	causes := requeststatus.Changes(r.Status.Causes)
 	return slices.ContainsFunc(w.uses(), func(u use) bool { return u.required() && c.sources[u.source] == nil && !causes[u.source].IsZero() })
 }
 

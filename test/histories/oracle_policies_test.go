@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // The windows of the model are simple enough to check by arithmetic.
@@ -160,7 +160,7 @@ func selectKeys(data map[string]string, keys []string) map[string]string {
 }
 
 // lastRelevantChange is the last change, up to a version, of the part that counts; -1 for none.
-func (c *cluster) lastRelevantChange(name deps.Source, keys []string, upTo int) int {
+func (c *cluster) lastRelevantChange(name sourceref.Source, keys []string, upTo int) int {
 	history := c.history[name]
 	for i := upTo; i > 0; i-- {
 		if !maps.Equal(selectKeys(history[i].data, keys), selectKeys(history[i-1].data, keys)) {

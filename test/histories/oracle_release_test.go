@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // I11: a change that belongs to a release goes out with that release, and not before. The model knows which release made a change.
@@ -20,14 +20,14 @@ type unreleasedChange struct {
 }
 
 // markUnreleased notes that the present content of a source belongs to a release that is not out.
-func (w *workload) markUnreleased(name deps.Source) {
+func (w *workload) markUnreleased(name sourceref.Source) {
 	if w.unreleased == nil {
-		w.unreleased = map[deps.Source]unreleasedChange{}
+		w.unreleased = map[sourceref.Source]unreleasedChange{}
 	}
 	w.unreleased[name] = unreleasedChange{w.c.content(name).version, w.c.now, w.argo.stable}
 }
 
-func (ch *chart) markUnreleased(name deps.Source) {
+func (ch *chart) markUnreleased(name sourceref.Source) {
 	for _, w := range ch.workloads {
 		w.markUnreleased(name)
 	}
@@ -35,7 +35,7 @@ func (ch *chart) markUnreleased(name deps.Source) {
 
 // markReleased notes that a workload has the template of a revision. A rollback releases no hook, because Helm does not roll hooks back.
 func (ch *chart) markReleased(w *workload, r *chartRevision) {
-	maps.DeleteFunc(w.unreleased, func(name deps.Source, _ unreleasedChange) bool {
+	maps.DeleteFunc(w.unreleased, func(name sourceref.Source, _ unreleasedChange) bool {
 		return r.status == "pending-upgrade" || !ch.hookSources[name]
 	})
 }

@@ -8,9 +8,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // checkRestartDecision checks a stamp when it is decided. A manager may decide on an outdated cache, so a broken promise is only an objection so far.
@@ -205,8 +205,8 @@ func (j *oracle) checkDelays(d *decision) {
 	}
 	quiet := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })
 	most := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MaxQuiet })
-	open := stored.Uncovered(&d.Request.Status, d.Facts.Changes)
-	ruledAt := instant.Latest(j.c.policyChangedAt, d.m.lastEventAt["KickPolicy"], d.m.lastEventAt["ClusterKickPolicy"])
+	open := requeststatus.Uncovered(&d.Request.Status, d.Facts.Changes)
+	ruledAt := timeutil.Latest(j.c.policyChangedAt, d.m.lastEventAt["KickPolicy"], d.m.lastEventAt["ClusterKickPolicy"])
 	if record := d.Request.Status.CurrentRollout; record != nil && len(open) == 0 && !ruledAt.Before(record.StartedAt.Add(-tolerance)) {
 		return // These changes have had their quiet period under other policies.
 	}
@@ -244,12 +244,12 @@ func (j *oracle) checkCauses(d *decision) {
 	if len(d.Step.Status.Causes) == 0 {
 		d.violate("%s is stamped, and no cause is named", d.w.key)
 	}
-	lacked := map[deps.Source]bool{} // by Pods that a partition or their strategy has kept
+	lacked := map[sourceref.Source]bool{} // by Pods that a partition or their strategy has kept
 	for _, t := range j.c.targets(d.view) {
 		lacked[t.source] = slices.ContainsFunc(d.w.recentlyLive(), j.mayLookOlder(t))
 	}
 	for _, cause := range d.Step.Status.Causes {
-		name := deps.Source{Kind: cause.Kind, Name: cause.Name}
+		name := sourceref.Source{Kind: cause.Kind, Name: cause.Name}
 		switch {
 		case cause.Kind == v1alpha1.Manual && !d.isManual() && !cause.ChangedAt.After(last.decidedAt) && !slices.ContainsFunc(d.w.recentlyLive(), createdBy(cause.ChangedAt.Time)):
 			d.violate("%s is said to be restarted for %s, whose wish was fulfilled", d.w.key, cause.Name)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // What the judge demands of one canary for the copies of the Secret db. Each content has its own value of the key a.
@@ -23,7 +23,7 @@ func (s *sharedSource) inCanaryNamespace(w *workload) bool {
 	return slices.Contains(s.canaryNamespaces, w.key.namespace())
 }
 
-func (s *sharedSource) copies() (names []deps.Source) {
+func (s *sharedSource) copies() (names []sourceref.Source) {
 	for _, in := range s.namespaces {
 		names = append(names, copyIn(in, db))
 	}
@@ -31,7 +31,7 @@ func (s *sharedSource) copies() (names []deps.Source) {
 }
 
 // lastVersionWith returns the last change, up to a version, that gave a copy a value. It returns -1 for none.
-func (c *cluster) lastVersionWith(name deps.Source, value string, upTo int) int {
+func (c *cluster) lastVersionWith(name sourceref.Source, value string, upTo int) int {
 	for upTo >= 0 && c.valueOf(name, upTo) != value {
 		upTo--
 	}
@@ -39,8 +39,8 @@ func (c *cluster) lastVersionWith(name deps.Source, value string, upTo int) int 
 }
 
 // isLocalContent reports whether no other copy has ever had the value of a copy.
-func (j *oracle) isLocalContent(name deps.Source, version int) bool {
-	return !slices.ContainsFunc(j.canaryRuns.shared.copies(), func(other deps.Source) bool {
+func (j *oracle) isLocalContent(name sourceref.Source, version int) bool {
+	return !slices.ContainsFunc(j.canaryRuns.shared.copies(), func(other sourceref.Source) bool {
 		return other != name && j.c.lastVersionWith(other, j.c.valueOf(name, version), j.c.content(other).version) >= 0
 	})
 }
@@ -98,7 +98,7 @@ func (j *oracle) checkCanaryNamespacesFirst(d *decision, returned bool) {
 	if j.anyCanaryCandidate(d, stale) {
 		d.violate("%s is stamped, and a workload in the canary namespaces has yet to try %s", d.w.key, value)
 	}
-	copied := slices.ContainsFunc(j.canaryRuns.shared.copies(), func(other deps.Source) bool {
+	copied := slices.ContainsFunc(j.canaryRuns.shared.copies(), func(other sourceref.Source) bool {
 		return other != name && j.c.valueOf(other, d.known(other)) == value
 	})
 	if copied && !returned {

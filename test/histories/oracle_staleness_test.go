@@ -7,7 +7,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // view is what a manager or the API server knows about a workload.
@@ -16,7 +16,7 @@ type view struct {
 	policies policySet
 	objects  store
 	// known returns the latest version of a source's content in this view, -1 for none.
-	known func(deps.Source) int
+	known func(sourceref.Source) int
 	// adoption is nil unless the rules have adoption: Trust.
 	adoption *adoption
 }
@@ -24,14 +24,14 @@ type view struct {
 // actualView is the view of the API server.
 func (c *cluster) actualView(w *workload) view {
 	v := view{snapshot: w.snapshot(), policies: policiesFor(c.objects, w.key, w.labels), objects: c.objects}
-	v.known = func(name deps.Source) int { return c.content(name).version }
+	v.known = func(name sourceref.Source) int { return c.content(name).version }
 	v.adoption = w.adoptionIn(v, c.objects.request(w.key))
 	return v
 }
 
 func (m *manager) view(w *workloads.Workload, r *v1alpha1.KickRequest) view {
 	v := view{snapshot: m.c.stateAt[w.ResourceVersion()], policies: policiesFor(m.cache, keyOf(w.Key), w.Labels()), objects: m.cache}
-	v.known = func(name deps.Source) int {
+	v.known = func(name sourceref.Source) int {
 		if record := m.ledger.Get(sourceKey(name)); record != nil {
 			return m.c.contentAt[record.ResourceVersion]
 		}
@@ -43,7 +43,7 @@ func (m *manager) view(w *workloads.Workload, r *v1alpha1.KickRequest) view {
 
 // target is a change that the Pods of a workload have to carry.
 type target struct {
-	source deps.Source
+	source sourceref.Source
 	// keys are the keys that count, nil for all. The present template decides that, also for older Pods.
 	keys []string
 	// version is the last change of those keys.

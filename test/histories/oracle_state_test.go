@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // restartState is what the judge remembers of KICK's work on a workload.
@@ -48,7 +48,7 @@ type restartRecord struct {
 	decidedAt, writtenAt time.Time
 	by                   *manager
 	request              types.UID
-	changeTimes          map[deps.Source]time.Time
+	changeTimes          map[sourceref.Source]time.Time
 	// manual is the manual restart that it fulfilled, or nil.
 	manual *v1alpha1.ManualRestart
 	// removedAt is when somebody first removed the stamp, even if it is back. removals counts the stamps in a row before it that were removed.

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // reporter is a test.
@@ -29,7 +29,7 @@ type oracle struct {
 	// limitCases holds each case that a known limit has excused.
 	limitCases map[limitCase]bool
 	// changeReads holds the reads at which a manager had to date a change.
-	changeReads map[deps.Source][]sourceRead
+	changeReads map[sourceref.Source][]sourceRead
 	// auditedAt is when the judge last looked for omissions.
 	auditedAt time.Time
 	// storedStamps holds every stamp that a request has stored.
@@ -47,7 +47,7 @@ type oracle struct {
 }
 
 func newOracle(t reporter, c *cluster) *oracle {
-	return &oracle{t: t, c: c, limitCases: map[limitCase]bool{}, changeReads: map[deps.Source][]sourceRead{}, storedStamps: map[string]bool{}, auditedAt: c.now}
+	return &oracle{t: t, c: c, limitCases: map[limitCase]bool{}, changeReads: map[sourceref.Source][]sourceRead{}, storedStamps: map[string]bool{}, auditedAt: c.now}
 }
 
 // fail notes a broken promise. It may run on a manager's goroutine, which cannot end the test.
@@ -87,7 +87,7 @@ func (j *oracle) recentLog() string {
 const tolerance = 3 * time.Second
 
 // sourceChanged notes that the consumers of a source may now get a request.
-func (j *oracle) sourceChanged(name deps.Source) {
+func (j *oracle) sourceChanged(name sourceref.Source) {
 	for _, w := range j.c.workloads {
 		if len(w.uses().usesOf(name)) > 0 {
 			w.expectNoRequest = false

@@ -8,16 +8,16 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 var (
-	db   = deps.Source{Kind: v1alpha1.Secret, Name: "db"}
-	cfg  = deps.Source{Kind: v1alpha1.ConfigMap, Name: "db"} // the same name: another source all the same
-	mail = deps.Source{Kind: v1alpha1.Secret, Name: "mail"}
+	db   = sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
+	cfg  = sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "db"} // the same name: another source all the same
+	mail = sourceref.Source{Kind: v1alpha1.Secret, Name: "mail"}
 )
 
-var allSources = []deps.Source{db, cfg, mail}
+var allSources = []sourceref.Source{db, cfg, mail}
 
 // accessMode is how a container reads a source.
 type accessMode int
@@ -39,7 +39,7 @@ const (
 // depend on how the core reads templates.
 type use struct {
 	container string
-	source    deps.Source
+	source    sourceref.Source
 	mode      accessMode
 	key       string
 	optional  bool
@@ -103,7 +103,7 @@ var podLayouts = []podLayout{
 func (s podLayout) containers() []string { return slices.Concat(s.inits, s.sidecars, s.apps) }
 
 // usesOf lists what the containers read of a source.
-func (s uses) usesOf(source deps.Source) []use {
+func (s uses) usesOf(source sourceref.Source) []use {
 	var found []use
 	for _, u := range s {
 		if u.source == source {
@@ -114,8 +114,8 @@ func (s uses) usesOf(source deps.Source) []use {
 }
 
 // sources that the containers read, in the order of their names.
-func (s uses) sources() []deps.Source {
-	var found []deps.Source
+func (s uses) sources() []sourceref.Source {
+	var found []sourceref.Source
 	for _, u := range s {
 		found = append(found, u.source)
 	}
@@ -123,12 +123,12 @@ func (s uses) sources() []deps.Source {
 	return slices.Compact(found)
 }
 
-func byName(a, b deps.Source) int {
+func byName(a, b sourceref.Source) int {
 	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(b.Kind, a.Kind))
 }
 
 // mergedKeys are the keys of a source that any container reads, nil for all.
-func (s uses) mergedKeys(source deps.Source) []string {
+func (s uses) mergedKeys(source sourceref.Source) []string {
 	var keys []string
 	for _, u := range s.usesOf(source) {
 		if u.keys() == nil {

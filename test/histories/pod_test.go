@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // gracePeriod is the grace period of every Pod that is deleted.
@@ -27,10 +27,10 @@ type pod struct {
 	ready   bool
 	readyAt time.Time
 
-	volumes    map[deps.Source]content
+	volumes    map[sourceref.Source]content
 	containers []*container
 	// cached holds the immutable sources that the kubelet keeps for the Pod.
-	cached map[deps.Source]content
+	cached map[sourceref.Source]content
 	// published is what the kubelet has last told the API server about the containers. The kubelet replaces the slice as a whole.
 	published []containerState
 
@@ -87,7 +87,7 @@ func (p *pod) after(d time.Duration, do func()) {
 func (p *pod) noteChange() { p.w.podChangedAt = p.w.c.now }
 
 func (w *workload) createPod(r *revision, ordinal int) {
-	p := &pod{w: w, name: w.key.name + "-" + w.c.id(), revision: r, ordinal: ordinal, created: w.c.now, cached: map[deps.Source]content{}, watches: map[*manager]func(){}}
+	p := &pod{w: w, name: w.key.name + "-" + w.c.id(), revision: r, ordinal: ordinal, created: w.c.now, cached: map[sourceref.Source]content{}, watches: map[*manager]func(){}}
 	w.pods = append(w.pods, p)
 	p.noteChange()
 	p.after(w.timing.schedule, p.bind)

@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
-	wishes "github.com/kick-dev/kick/internal/core/wish"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 // rolloutRestart writes a foreign stamp through the real rules of the guard, and notes in met what became of it.
@@ -24,7 +24,7 @@ func (m *actor) rolloutRestart(t *rapid.T, seen map[string]bool) func() {
 		stamp, freeze := c.second().Format(time.RFC3339), c.enforcedFreeze(w)
 		switch {
 		case guarded && deciding.Guard == v1alpha1.GuardRedirect:
-			seen["redirect"] = w.redirect(wishes.NewRedirect(by, stamp, c.now)) || seen["redirect"]
+			seen["redirect"] = w.redirect(restartannotation.NewRedirect(by, stamp, c.now)) || seen["redirect"]
 		case guarded && deciding.Guard != v1alpha1.GuardWarn && deciding.Guard != v1alpha1.GuardOff:
 			seen["refusal in a freeze"] = seen["refusal in a freeze"] || freeze != ""
 		case freeze != "":
@@ -48,7 +48,7 @@ func (c *cluster) enforcedFreeze(w *workload) string {
 }
 
 // redirect puts a signed wish on the workload. It reports false if no manager has the key yet.
-func (w *workload) redirect(manual wishes.Redirect) bool {
+func (w *workload) redirect(manual restartannotation.Redirect) bool {
 	c := w.c
 	if len(c.managers) == 0 || len(c.managers[0].ledger.Key().Secret) == 0 {
 		return false

@@ -25,8 +25,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/argo"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // The namespace of most workloads, and KICK's own.
@@ -43,8 +43,8 @@ type cluster struct {
 	random *rand.Rand
 
 	objects   store
-	sources   map[deps.Source]*source
-	history   map[deps.Source][]change
+	sources   map[sourceref.Source]*source
+	history   map[sourceref.Source][]change
 	workloads map[workloadKey]*workload
 	owners    map[workloadKey]fluxState
 	// withoutSecrets is true while KICK is installed with followSecrets: false.
@@ -55,9 +55,9 @@ type cluster struct {
 	contentAt map[string]int
 	stateAt   map[string]snapshot
 	// removedAt is when each source was last deleted.
-	removedAt map[deps.Source]time.Time
+	removedAt map[sourceref.Source]time.Time
 	// immutable holds the sources that are immutable.
-	immutable map[deps.Source]bool
+	immutable map[sourceref.Source]bool
 	// policyChangedAt is when a policy was last written. From quietSince on, nothing has given the managers new work or kept them from it.
 	policyChangedAt, quietSince time.Time
 
@@ -78,9 +78,9 @@ type cluster struct {
 func newCluster(t reporter, seed uint64) *cluster {
 	c := &cluster{
 		now: startTime, random: rand.New(rand.NewPCG(seed, 0)), ttl: 3 * time.Hour, objects: store{},
-		sources: map[deps.Source]*source{}, history: map[deps.Source][]change{}, removedAt: map[deps.Source]time.Time{},
+		sources: map[sourceref.Source]*source{}, history: map[sourceref.Source][]change{}, removedAt: map[sourceref.Source]time.Time{},
 		workloads: map[workloadKey]*workload{}, owners: map[workloadKey]fluxState{},
-		contentAt: map[string]int{}, stateAt: map[string]snapshot{}, immutable: map[deps.Source]bool{},
+		contentAt: map[string]int{}, stateAt: map[string]snapshot{}, immutable: map[sourceref.Source]bool{},
 	}
 	c.oracle = newOracle(t, c)
 	return c

@@ -11,7 +11,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/disruption"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // Workloads share a Secret that is rotated and emptied, while Pods fail and leaders die. No stamp follows a canary that has not
@@ -129,7 +129,7 @@ func (j *oracle) checkPDB(w *workload) {
 		j.fail("%s is stamped with %d of %d Pods of its budget ready", w.key, ready, expected)
 	}
 	for key := range j.c.workloads {
-		if r := j.c.objects.request(key); key != w.key && r != nil && stored.Restarting(&r.Status) {
+		if r := j.c.objects.request(key); key != w.key && r != nil && requeststatus.Restarting(&r.Status) {
 			j.fail("%s is stamped while %s restarts under the same budget", w.key, key)
 		}
 	}

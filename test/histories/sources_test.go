@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // source is a Secret or ConfigMap that exists.
@@ -40,7 +40,7 @@ type content struct {
 }
 
 // content reads a source.
-func (c *cluster) content(name deps.Source) content {
+func (c *cluster) content(name sourceref.Source) content {
 	current := c.sources[name]
 	if current == nil {
 		return content{version: -1, readAt: c.now}
@@ -49,7 +49,7 @@ func (c *cluster) content(name deps.Source) content {
 }
 
 // previousContent returns a copy of the content that a source had some changes ago, or of its first content.
-func (c *cluster) previousContent(name deps.Source, changes int) map[string]string {
+func (c *cluster) previousContent(name sourceref.Source, changes int) map[string]string {
 	history := c.history[name]
 	if len(history) == 0 {
 		return map[string]string{}
@@ -67,7 +67,7 @@ func (c content) satisfies(u use) bool {
 }
 
 // write gives a source new content. Whoever writes it owns its content. An immutable source has to be made anew.
-func (c *cluster) write(name deps.Source, data map[string]string) {
+func (c *cluster) write(name sourceref.Source, data map[string]string) {
 	if c.immutable[name] && c.sources[name] != nil && !maps.Equal(c.sources[name].data, data) {
 		c.remove(name)
 	}
@@ -110,7 +110,7 @@ func onlyRemoves(before, after map[string]string) bool {
 }
 
 // annotate writes only metadata. The writer may own content too.
-func (c *cluster) annotate(name deps.Source, byOwner bool) {
+func (c *cluster) annotate(name sourceref.Source, byOwner bool) {
 	current := c.sources[name]
 	if byOwner {
 		current.written = c.second()
@@ -118,14 +118,14 @@ func (c *cluster) annotate(name deps.Source, byOwner bool) {
 	c.storeSource(name, current)
 }
 
-func (c *cluster) relabel(name deps.Source, labels map[string]string) {
+func (c *cluster) relabel(name sourceref.Source, labels map[string]string) {
 	c.sources[name].labels = labels
 	c.oracle.logf("%s has the labels %v", name, labels)
 	c.storeSource(name, c.sources[name])
 	c.oracle.sourceChanged(name)
 }
 
-func (c *cluster) remove(name deps.Source) {
+func (c *cluster) remove(name sourceref.Source) {
 	delete(c.sources, name)
 	c.removedAt[name] = c.now
 	c.oracle.logf("%s is deleted", name)
@@ -135,7 +135,7 @@ func (c *cluster) remove(name deps.Source) {
 }
 
 // storeSource stores the present state of a source.
-func (c *cluster) storeSource(name deps.Source, s *source) {
+func (c *cluster) storeSource(name sourceref.Source, s *source) {
 	local, in := split(name.Name)
 	meta := metav1.ObjectMeta{
 		Namespace: in, Name: local, UID: s.uid, Labels: s.labels, CreationTimestamp: inSeconds(s.created),
@@ -154,7 +154,7 @@ func (c *cluster) storeSource(name deps.Source, s *source) {
 	c.scheduleRefresh()
 }
 
-func sourceAddress(name deps.Source) address { return address{string(name.Kind), name.Name} }
+func sourceAddress(name sourceref.Source) address { return address{string(name.Kind), name.Name} }
 
 // scheduleRefresh schedules the periodic sync of each Pod. The model skips these syncs while no source changes.
 func (c *cluster) scheduleRefresh() {

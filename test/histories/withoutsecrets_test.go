@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // followSecrets upgrades KICK with another value of followSecrets.
@@ -24,7 +24,7 @@ func (c *cluster) followSecrets(follow bool) {
 }
 
 // forbidden reports whether KICK has no permission on a source.
-func (c *cluster) forbidden(name deps.Source) bool {
+func (c *cluster) forbidden(name sourceref.Source) bool {
 	return c.withoutSecrets && name.Kind == v1alpha1.Secret
 }
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // progressDeadline is the API's default for Deployments.
@@ -71,7 +71,7 @@ type workload struct {
 	deployedAt time.Time
 	// waitExplainedAt is when the request last named a true cause for a long wait.
 	waitExplainedAt time.Time
-	unreleased      map[deps.Source]unreleasedChange
+	unreleased      map[sourceref.Source]unreleasedChange
 	restartState
 }
 
@@ -96,7 +96,7 @@ type workloadSpec struct {
 	onDelete  bool
 	partition int32
 	// extraSource is the source that the annotation kick.dev/extra-sources names, zero for none.
-	extraSource deps.Source
+	extraSource sourceref.Source
 }
 
 // timing is how fast things go.

@@ -21,8 +21,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
-	"github.com/kick-dev/kick/internal/core/displaced"
-	"github.com/kick-dev/kick/internal/core/wish"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 	"github.com/kick-dev/kick/test/internal/argo"
 )
 
@@ -49,7 +48,7 @@ var _ = Describe("KICK's service account", func() {
 		for _, w := range workloads {
 			By(string(kindOf(w)))
 			Expect(clientOf(bed.As(kickUser)).Patch(ctx, copyOf(w), restartPatch("now"), client.DryRunAll)).To(Succeed())
-			own := fmt.Sprintf(`{"metadata":{"annotations":{%q:"x",%q:"x"}}}`, displaced.OverwrittenKey, wish.RedirectKey)
+			own := fmt.Sprintf(`{"metadata":{"annotations":{%q:"x",%q:"x"}}}`, restartannotation.OverwrittenKey, restartannotation.RedirectKey)
 			Expect(dryRunAsKick(ctx, w, own)).To(Succeed())
 			Expect(dryRunAsKick(ctx, w, `[{"op":"remove","path":"/metadata/managedFields/0/fieldsV1"}]`)).To(Succeed())
 			for field, patch := range map[string]string{

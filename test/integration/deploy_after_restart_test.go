@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/displaced"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 // chartWithRestartedAt writes a chart whose Deployments differ in the annotations of their Pod templates.
@@ -82,7 +82,7 @@ var _ = Describe("A deploy after a restart by KICK", func() {
 		expectRestarts(ctx, 1, others...)
 		for _, w := range others {
 			Expect(stampOf(ctx, w)).NotTo(BeEmpty())
-			Expect(w.GetAnnotations()).NotTo(HaveKey(displaced.OverwrittenKey))
+			Expect(w.GetAnnotations()).NotTo(HaveKey(restartannotation.OverwrittenKey))
 		}
 	}, NodeTimeout(pollTimeout*2))
 

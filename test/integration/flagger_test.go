@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // flaggerPair is the target web, which is being analysed, and its primary. Flagger tracks the Secret db, so the primary consumes a copy.
@@ -89,7 +89,7 @@ var _ = Describe("A Flagger Canary", func() {
 		adopted(ctx, namespace, licence, target, primary)
 		nextSecond()
 		rewrite(ctx, licence, "2")
-		annotateManually(ctx, target, "deployment", deps.ExtraSources+"=secret/licence,secret/db")
+		annotateManually(ctx, target, "deployment", sourceref.ExtraSources+"=secret/licence,secret/db")
 		expectRestarts(ctx, 1, primary)
 		Expect(pluginOutput(ctx, "explain", kubectlName(primary), "-n", namespace)).To(And(
 			MatchRegexp(`Secret/licence .* yes `), Not(ContainSubstring("Secret/db "))))

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // state is a phase of a request with a reason for being in it.
@@ -113,7 +113,7 @@ func TestKstatusReadsEveryStateOfARequest(t *testing.T) {
 				Status: v1alpha1.KickRequestStatus{
 					ObservedGeneration: 1,
 					Phase:              state.phase,
-					Conditions:         stored.Conditions(state.phase, state.reason),
+					Conditions:         requeststatus.Conditions(state.phase, state.reason),
 				},
 			}
 			if got := kstatus(t, object); got != want {

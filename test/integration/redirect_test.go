@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/wish"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 // applyRedirectPolicy creates a policy that redirects the restarts of some workloads called web, and waits until the replicas know it.
@@ -45,7 +45,7 @@ func redirectedUser(ctx context.Context, w client.Object) string {
 	Eventually(func() map[string]string {
 		refresh(ctx, w)
 		return w.GetAnnotations()
-	}).WithContext(ctx).ShouldNot(HaveKey(wish.RedirectKey))
+	}).WithContext(ctx).ShouldNot(HaveKey(restartannotation.RedirectKey))
 	found, err := requestOf(ctx, w)
 	Expect(client.IgnoreNotFound(err)).To(Succeed())
 	if found.Spec.Manual == nil {
@@ -116,10 +116,12 @@ spec: {policyName: not-bert, validationActions: [Deny]}
 		Expect(pluginOutput(ctx, "restart", "deployment/web", "-n", w.Namespace, "--withdraw")).To(ContainSubstring("withdrew the restart that alice"))
 		Expect(as("alice").Patch(ctx, copyOf(w), restartPatch("first"))).To(Succeed())
 		Expect(redirectedUser(ctx, w)).To(BeEmpty())
-		forged, err := wish.NewRedirect("olga", "second", time.Now()).Sign([]byte("another key"), w.UID)
+		forged, err := restartannotation.NewRedirect("olga", "second", time.Now()).Sign([]byte("another key"), w.UID)
 		Expect(err).NotTo(HaveOccurred())
-		for _, text := range []string{stored.GetAnnotations()[wish.RedirectKey], forged} {
-			change(ctx, w, func(d *appsv1.Deployment) { metav1.SetMetaDataAnnotation(&d.ObjectMeta, wish.RedirectKey, text) })
+		for _, text := range []string{stored.GetAnnotations()[restartannotation.RedirectKey], forged} {
+			change(ctx, w, func(d *appsv1.Deployment) {
+				metav1.SetMetaDataAnnotation(&d.ObjectMeta, restartannotation.RedirectKey, text)
+			})
 			Expect(redirectedUser(ctx, w)).To(BeEmpty(), text)
 		}
 

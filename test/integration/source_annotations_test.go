@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 const (
@@ -52,13 +52,13 @@ var _ = Describe("Sources that annotations name", func() {
 		namespace := newNamespace(ctx)
 		licence, flags, db := secret(namespace, "licence", "1"), configMap(namespace, "flags", "1"), secret(namespace, "db", "1")
 		w := statefulSet(namespace, "web", envFromSecret("db")) // Its annotations do not raise its generation.
-		w.Spec.Template.Annotations = map[string]string{deps.ExtraSources: "licence"}
+		w.Spec.Template.Annotations = map[string]string{sourceref.ExtraSources: "licence"}
 		adopted(ctx, namespace, licence, flags, db, w)
 		warned := func() []string { return eventsOn(ctx, namespace, "AnnotationIgnored") }
 		Eventually(warned).WithContext(ctx).Should(ConsistOf(ContainSubstring(`on the Pod template: "licence" has no kind`)))
 
 		By("declaring sources that are older than the Pods, and one that is missing")
-		annotateManually(ctx, w, "statefulset", deps.ExtraSources+"=Secret/licence,\n cm/flags, secret/absent, oops,")
+		annotateManually(ctx, w, "statefulset", sourceref.ExtraSources+"=Secret/licence,\n cm/flags, secret/absent, oops,")
 		Eventually(warned).WithContext(ctx).Should(ContainElement(ContainSubstring("write secret/oops or configmap/oops")))
 		Eventually(func() string { return pluginOutput(ctx, "explain", kubectlName(w), "-n", namespace) }).WithContext(ctx).Should(And(
 			MatchRegexp(`Secret/licence .* yes +every container \(annotation\)`), ContainSubstring("write secret/oops")))
@@ -80,7 +80,7 @@ var _ = Describe("Sources that annotations name", func() {
 
 	It("restart a workload whose Pod was scheduled in the second of their creation", func(ctx SpecContext) {
 		namespace, _, _ := adoptedWeb(ctx)
-		declaring := withAnnotations(deployment(namespace, "declaring"), deps.ExtraSources, "secret/licence")
+		declaring := withAnnotations(deployment(namespace, "declaring"), sourceref.ExtraSources, "secret/licence")
 		requiring := deployment(namespace, "requiring", envFromSecret("licence"))
 		nextSecond()
 		create(ctx, declaring, requiring)
@@ -115,10 +115,10 @@ var _ = Describe("Sources that annotations name", func() {
 		Expect(templateOf(w).Annotations).NotTo(HaveKey(v1alpha1.RestartedAtAnnotation))
 
 		By("declaring it after the change")
-		annotateManually(ctx, w, "statefulset", deps.ExtraSources+"=configmap/mesh")
+		annotateManually(ctx, w, "statefulset", sourceref.ExtraSources+"=configmap/mesh")
 		Eventually(func() map[string]string { refresh(ctx, w); return templateOf(w).Annotations }).WithContext(ctx).Should(
 			HaveKey(v1alpha1.RestartedAtAnnotation))
-		annotateManually(ctx, plain, "deployment", deps.ExtraSources+"=configmap/mesh")
+		annotateManually(ctx, plain, "deployment", sourceref.ExtraSources+"=configmap/mesh")
 		expectRestarts(ctx, 1, plain)
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, plain)
 	}, NodeTimeout(pollTimeout*4))
@@ -188,7 +188,7 @@ var _ = Describe("Sources that annotations name", func() {
 	It("count on the Pod template too, for a policy of one kind of source", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		flags, db, w := configMap(namespace, "flags", "1"), secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		w.Spec.Template.Annotations = map[string]string{deps.ExtraSources: "configmap/flags"}
+		w.Spec.Template.Annotations = map[string]string{sourceref.ExtraSources: "configmap/flags"}
 		create(ctx, flags, db, w)
 		waitForRollouts(ctx, w)
 		p := selectAllPolicy(namespace)

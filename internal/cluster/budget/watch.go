@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/kick-dev/kick/internal/cluster/optional"
+	"github.com/kick-dev/kick/internal/cluster/dynamiccache"
 	"github.com/kick-dev/kick/internal/core/disruption"
 )
 
@@ -25,7 +25,7 @@ type Watch struct {
 	OnChange func(namespace string, before disruption.Budget)
 
 	// Each namespace has its own watch, so that a missing permission in one does not turn off the budgets of the others.
-	byNamespace map[string]*optional.Watch
+	byNamespace map[string]*dynamiccache.Watch
 }
 
 type cachedBudget struct {
@@ -34,13 +34,13 @@ type cachedBudget struct {
 }
 
 // NewWatch adds the kind to a watcher, for some namespaces; nil stands for all.
-func NewWatch(watcher *optional.Watcher, namespaces []string) *Watch {
+func NewWatch(watcher *dynamiccache.Watcher, namespaces []string) *Watch {
 	if namespaces == nil {
 		namespaces = []string{metav1.NamespaceAll}
 	}
-	w := &Watch{byNamespace: map[string]*optional.Watch{}}
+	w := &Watch{byNamespace: map[string]*dynamiccache.Watch{}}
 	for _, namespace := range slices.Compact(slices.Sorted(slices.Values(namespaces))) {
-		w.byNamespace[namespace] = watcher.Add(optional.Kind{
+		w.byNamespace[namespace] = watcher.Add(dynamiccache.Kind{
 			Resource: policyv1.SchemeGroupVersion.WithResource("poddisruptionbudgets"), Namespaces: []string{namespace},
 			Transform: reduce, OnChange: w.changed, Wanted: func(context.Context) (bool, error) { return true, nil },
 		})
@@ -69,7 +69,7 @@ func (w *Watch) changed(_ context.Context, before, after any) {
 // In returns the budgets of a namespace, or the API server's refusal to list them. It waits a few seconds for the first list.
 func (w *Watch) In(ctx context.Context, namespace string) (budgets []disruption.Budget, err error) {
 	watch := cmp.Or(w.byNamespace[namespace], w.byNamespace[metav1.NamespaceAll])
-	if found := watch.WaitForSync(ctx); found.State != optional.Readable {
+	if found := watch.WaitForSync(ctx); found.State != dynamiccache.Readable {
 		return nil, cmp.Or(watch.ForbiddenError(), errors.New(found.Message))
 	}
 	for _, object := range watch.In(namespace) {

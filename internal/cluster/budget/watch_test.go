@@ -16,7 +16,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/kick-dev/kick/internal/cluster/budget"
-	"github.com/kick-dev/kick/internal/cluster/optional"
+	"github.com/kick-dev/kick/internal/cluster/dynamiccache"
 	"github.com/kick-dev/kick/internal/core/disruption"
 )
 
@@ -33,7 +33,7 @@ func TestOnlyAMissingPermissionTurnsOffTheBudgetsOfItsNamespace(t *testing.T) {
 			err := refusals[action.GetNamespace()]
 			return err != nil, nil, err
 		})
-		watcher := optional.NewWithClients(objects, &discoveryfake.FakeDiscovery{Fake: &clienttesting.Fake{
+		watcher := dynamiccache.NewWithClients(objects, &discoveryfake.FakeDiscovery{Fake: &clienttesting.Fake{
 			Resources: []*metav1.APIResourceList{{GroupVersion: "policy/v1", APIResources: []metav1.APIResource{{Name: resource.Resource}}}},
 		}})
 		budgets, changed := budget.NewWatch(watcher, []string{"shop", "forbidden", "unauthorized"}), make(chan string, 1)

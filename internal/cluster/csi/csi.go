@@ -14,10 +14,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kick-dev/kick/internal/cluster/dynamiccache"
 	"github.com/kick-dev/kick/internal/cluster/intern"
-	"github.com/kick-dev/kick/internal/cluster/optional"
 	"github.com/kick-dev/kick/internal/core/csi"
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 var (
@@ -36,13 +36,13 @@ type Cache struct {
 	// OnAvailabilityChange is called when the Availability has changed.
 	OnAvailabilityChange func(context.Context)
 
-	watch *optional.Watch
+	watch *dynamiccache.Watch
 }
 
 // NewCache returns a cache that asks for nothing until it is wanted. Nil namespaces stand for all. Now is the API server's time.
-func NewCache(watcher *optional.Watcher, namespaces []string, now func() time.Time) *Cache {
+func NewCache(watcher *dynamiccache.Watcher, namespaces []string, now func() time.Time) *Cache {
 	c := &Cache{}
-	c.watch = watcher.Add(optional.Kind{
+	c.watch = watcher.Add(dynamiccache.Kind{
 		Resource: resource, Namespaces: namespaces, OnChange: c.handleChange,
 		Transform: func(object *unstructured.Unstructured) any {
 			before, _ := c.watch.Get(object.GetNamespace(), object.GetName()).(*csi.Status)
@@ -67,14 +67,14 @@ func (c *Cache) handleChange(ctx context.Context, before, after any) {
 }
 
 // Availability says whether the statuses can be read. It waits for the first list.
-func (c *Cache) Availability(ctx context.Context) optional.Availability {
+func (c *Cache) Availability(ctx context.Context) dynamiccache.Availability {
 	return c.watch.WaitForSync(ctx)
 }
 
 // In returns the statuses of a namespace.
 func (c *Cache) In(ctx context.Context, namespace string) (csi.Report, error) {
 	report := csi.Report{Watched: true}
-	if availability := c.watch.WaitForSync(ctx); availability.State != optional.Readable {
+	if availability := c.watch.WaitForSync(ctx); availability.State != dynamiccache.Readable {
 		report.Unavailable = availability.Message
 		return report, nil
 	}
@@ -143,7 +143,7 @@ func writtenAt(object *unstructured.Unstructured, now time.Time) (at time.Time) 
 		}
 		read := entry.FieldsV1 != nil && json.Unmarshal(entry.FieldsV1.GetRawBytes(), &owned) == nil
 		if read && entry.Time != nil && owned.Status != nil {
-			at = instant.Latest(at, entry.Time.Time)
+			at = timeutil.Latest(at, entry.Time.Time)
 		}
 	}
 	if at.IsZero() {

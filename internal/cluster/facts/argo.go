@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/csi"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // ReadTemplateUser looks for a workload that runs the template of a managed one.
@@ -54,7 +54,7 @@ func (g *Gathering) readEviction(ctx context.Context) error {
 func (g *Gathering) readReferenced(ctx context.Context) error {
 	g.Facts.Referenced = assess.ReferencedDeployment{}
 	key, refers := g.Workload.ReferencedWorkload()
-	if !refers || !g.Facts.Rollout.RestartsByEviction {
+	if !refers || !g.Facts.Rollout.SupportsWorkloadRef {
 		return nil
 	}
 	deployment, err := g.Resolver.Workloads.GetCached(ctx, key)
@@ -68,7 +68,7 @@ func (g *Gathering) readReferenced(ctx context.Context) error {
 	pods := freshness.WithDeclaredSources(freshness.PodsOf(inspection.Pods), g.Facts.References)
 	for i, found := range g.Facts.Mounts {
 		own := csi.Check(found.Class, csi.Workload{Pods: inspection.Pods}, g.csiState.report)
-		pods, g.Facts.Mounts[i].MountedSince = found.AddAsSource(pods, inspection.Pods), instant.Earliest(found.MountedSince, own.MountedSince)
+		pods, g.Facts.Mounts[i].MountedSince = found.AddAsSource(pods, inspection.Pods), timeutil.Earliest(found.MountedSince, own.MountedSince)
 	}
 	g.Facts.Referenced = assess.ReferencedDeployment{Name: key.Name, Pods: pods}
 	return nil

@@ -15,14 +15,14 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // copiesOf returns the copies of a source, for each policy of the workload that lists it in sharedSources.
-func (g *Gathering) copiesOf(ctx context.Context, name deps.Source, requests Requests) (found []canary.Copies, err error) {
+func (g *Gathering) copiesOf(ctx context.Context, name sourceref.Source, requests Requests) (found []canary.Copies, err error) {
 	for _, p := range g.Facts.Policy.Policies {
 		if !p.SharesSource(name) {
 			continue
@@ -38,7 +38,7 @@ func (g *Gathering) copiesOf(ctx context.Context, name deps.Source, requests Req
 	return found, nil
 }
 
-func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name deps.Source, requests Requests) error {
+func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name sourceref.Source, requests Requests) error {
 	var namespaces corev1.NamespaceList
 	if err := g.Resolver.Cache.List(ctx, &namespaces, client.UnsafeDisableDeepCopy); err != nil {
 		return fmt.Errorf("list the namespaces: %w", err)
@@ -70,7 +70,7 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name d
 
 // awaitReadOfCopy returns ErrWorkloadChanged if a copy with the workload's content was written after KICK read it. A crashing canary reads a
 // correction by itself, and would seem to have passed with the content on record.
-func (g *Gathering) awaitReadOfCopy(ctx context.Context, key source.Key, record *observation.Record) error {
+func (g *Gathering) awaitReadOfCopy(ctx context.Context, key source.Key, record *sourcerecord.Record) error {
 	own := g.Resolver.Records.Get(source.Key{Namespace: g.Facts.Namespace, Source: key.Source})
 	if key.Namespace == g.Facts.Namespace || own == nil || !bytes.Equal(own.Fingerprint, record.Fingerprint) {
 		return nil
@@ -88,7 +88,7 @@ func (g *Gathering) consumersOfCopy(ctx context.Context, key source.Key, p polic
 	if err != nil {
 		return nil, err
 	}
-	shared, err := g.sharedSource(ctx, key, &peerLookup{policies, requests, map[workload.Key][]deps.Reference{}})
+	shared, err := g.sharedSource(ctx, key, &peerLookup{policies, requests, map[workload.Key][]sourceref.Reference{}})
 	if errors.Is(err, workload.ErrWorkloadChanged) {
 		return nil, nil // The record of a deleted source stays for a while.
 	}

@@ -11,10 +11,10 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/csi"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // Mounts serves the statuses of the Secrets Store CSI driver.
@@ -24,16 +24,16 @@ type Mounts interface {
 
 // csiState is what a gathering knows of the classes that its workload follows.
 type csiState struct {
-	classes []deps.Reference
+	classes []sourceref.Reference
 	report  csi.Report
 }
 
 // followedClasses returns the classes whose rotations restart a workload.
-func followedClasses(w *workload.Workload, effective policy.Effective) []deps.Reference {
+func followedClasses(w *workload.Workload, effective policy.Effective) []sourceref.Reference {
 	if !effective.FollowsCSI() {
 		return nil
 	}
-	return slices.DeleteFunc(w.SecretProviderClasses(), func(class deps.Reference) bool { return !effective.FollowsClass(class.Name) })
+	return slices.DeleteFunc(w.SecretProviderClasses(), func(class sourceref.Reference) bool { return !effective.FollowsClass(class.Name) })
 }
 
 // observeMounts takes the statuses of the classes.
@@ -78,7 +78,7 @@ func csiWorkload(w *workload.Workload, pods []corev1.Pod, request *v1alpha1.Kick
 
 // observeSynced notes the synced Secrets that have earlier content again.
 func (g *Gathering) observeSynced(ctx context.Context) error {
-	g.Facts.Reverts = map[deps.Source]observation.Revert{}
+	g.Facts.Reverts = map[sourceref.Source]sourcerecord.Revert{}
 	for name, periods := range g.Facts.SameContentPeriods {
 		if len(periods) == 0 {
 			continue
@@ -89,7 +89,7 @@ func (g *Gathering) observeSynced(ctx context.Context) error {
 			return err
 		}
 		record := g.Resolver.Records.Get(key)
-		if metadata == nil || !observation.IsSyncedByCSI(metadata.Labels) || record == nil {
+		if metadata == nil || !sourcerecord.IsSyncedByCSI(metadata.Labels) || record == nil {
 			continue
 		}
 		if revert, reverted := record.Revert(); reverted {
@@ -147,6 +147,6 @@ func (g *Gathering) setPeerRotationTime(ctx context.Context, own csi.Result, w *
 	if peer.Request == nil && part.NeedsRestart {
 		peer.Request = &v1alpha1.KickRequest{} // It is about to get one.
 	}
-	g.PeerRotationDeadline = instant.Earliest(g.PeerRotationDeadline, part.ExpectedUntil)
+	g.PeerRotationDeadline = timeutil.Earliest(g.PeerRotationDeadline, part.ExpectedUntil)
 	return nil
 }

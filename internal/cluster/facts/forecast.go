@@ -8,14 +8,14 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // AddToForecast adds the workloads of one namespace to a forecast, as if the forecast's policy were stored. The function sources says which
 // sources count for a workload.
 func (s *Resolver) AddToForecast(
-	ctx context.Context, forecast *canary.Forecast, workloads []*workload.Workload, sources func(Consumer) []deps.Source,
+	ctx context.Context, forecast *canary.Forecast, workloads []*workload.Workload, sources func(Consumer) []sourceref.Source,
 ) error {
 	if len(workloads) == 0 || workloads[0].Key.Namespace == s.OwnNamespace {
 		return nil

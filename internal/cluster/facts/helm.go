@@ -11,11 +11,11 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/helm"
-	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // releaseOf returns the Helm release that owns a workload, if a policy waits for it. It reads only metadata. The status is that of the
@@ -42,7 +42,7 @@ func (g *Gatherer) releaseOf(ctx context.Context, w *workload.Workload, effectiv
 	}
 	release.Workload = helm.Object{Namespace: w.Key.Namespace, Kind: string(w.Key.Kind), Name: w.Key.Name}
 	release.WorkloadAppliedAt, release.Forbidden, release.FromRequestStatus = w.AppliedByHelm(), forbidden, g.Releases == nil
-	if wait, waits := stored.ReleaseWait(status); waits && release.FromRequestStatus {
+	if wait, waits := requeststatus.ReleaseWait(status); waits && release.FromRequestStatus {
 		release.ReportedBlock = &helm.Block{Wait: wait, Message: status.Ready().Message}
 	}
 	return release, nil
@@ -69,7 +69,7 @@ func (g *Gatherer) supplyRecords(ctx context.Context, release *helm.Release, w *
 		if err != nil {
 			return err
 		}
-		release.OthersAppliedAt = instant.Latest(release.OthersAppliedAt, applied)
+		release.OthersAppliedAt = timeutil.Latest(release.OthersAppliedAt, applied)
 	}
 	return nil
 }
@@ -91,14 +91,14 @@ func (g *Gatherer) lastApply(ctx context.Context, w *workload.Workload, record *
 		if object.Namespace != w.Key.Namespace || slices.Contains(record.HookSources, object) {
 			continue
 		}
-		name := deps.Source{Kind: v1alpha1.SourceKind(object.Kind), Name: object.Name}
+		name := sourceref.Source{Kind: v1alpha1.SourceKind(object.Kind), Name: object.Name}
 		metadata, err := g.Resolver.Sources.Metadata(ctx, source.Key{Namespace: object.Namespace, Source: name})
 		if err != nil {
 			return last, err
 		}
 		other := func(writer string) bool { return !helm.IsManager(writer) }
 		if metadata != nil && !slices.ContainsFunc(strings.Split(source.Writers(metadata), ", "), other) {
-			last = instant.Latest(last, source.LastWrite(metadata))
+			last = timeutil.Latest(last, source.LastWrite(metadata))
 		}
 	}
 	return last, nil
@@ -107,7 +107,7 @@ func (g *Gatherer) lastApply(ctx context.Context, w *workload.Workload, record *
 // waitsForHelm reports whether a consumer still waits for Helm. When Helm has applied a release, the requests of its workloads learn that
 // one by one.
 func (g *Gathering) waitsForHelm(ctx context.Context, consumer Consumer, peerRequest *v1alpha1.KickRequest) (bool, error) {
-	if peerRequest == nil || stored.StageOf(&peerRequest.Status) != stored.AwaitingHelm {
+	if peerRequest == nil || requeststatus.StageOf(&peerRequest.Status) != requeststatus.AwaitingHelm {
 		return false, nil
 	}
 	release, err := g.releaseOf(ctx, consumer.Workload, consumer.Policy, &peerRequest.Status)

@@ -10,10 +10,10 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/observation"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // observeSources takes the records of the sources in the workload's scope.
@@ -51,16 +51,16 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 
 // keepCause lets a waiting request keep the change of a source that is missing, or back and unread. Helm, for one, deletes the Secret
 // of a hook and creates it again, and the Pods are stale all the while.
-func (g *Gathering) keepCause(name deps.Source) {
-	if g.Request == nil || !stored.StageOf(g.Request).Waiting() {
+func (g *Gathering) keepCause(name sourceref.Source) {
+	if g.Request == nil || !requeststatus.StageOf(g.Request).Waiting() {
 		return
 	}
-	if at, found := stored.Changes(g.Request.Causes)[name]; found {
+	if at, found := requeststatus.Changes(g.Request.Causes)[name]; found {
 		g.Facts.Changes[name] = at
 	}
 }
 
-func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record) {
+func (g *Gathering) observe(reference sourceref.Reference, metadata *metav1.PartialObjectMetadata, record *sourcerecord.Record) {
 	observed, name := &g.Facts.Observed, reference.Source
 	if record == nil {
 		observed.NeverRead = append(observed.NeverRead, fmt.Sprintf("the %s %s", name.Kind, name.Name))
@@ -104,15 +104,15 @@ func (g *Gathering) supplyKeys(ctx context.Context) error {
 	return nil
 }
 
-func missingKey(key string, of deps.Source) string {
+func missingKey(key string, of sourceref.Source) string {
 	return fmt.Sprintf("the key %s of the %s %s", key, of.Kind, of.Name)
 }
 
 func newObserved() assess.Observed {
 	return assess.Observed{
-		Changes: freshness.Changes{}, FirstReadChanges: freshness.Changes{}, Creations: map[deps.Source]*observation.Creation{},
-		Keys: map[deps.Source]map[string]time.Time{}, Writers: map[deps.Source]string{}, LastChanges: map[deps.Source][]time.Time{},
+		Changes: freshness.Changes{}, FirstReadChanges: freshness.Changes{}, Creations: map[sourceref.Source]*sourcerecord.Creation{},
+		Keys: map[sourceref.Source]map[string]time.Time{}, Writers: map[sourceref.Source]string{}, LastChanges: map[sourceref.Source][]time.Time{},
 		FirstReadAt:        freshness.Changes{},
-		SameContentPeriods: map[deps.Source][]observation.Span{}, Renewals: map[deps.Source][]observation.Certificate{},
+		SameContentPeriods: map[sourceref.Source][]sourcerecord.Span{}, Renewals: map[sourceref.Source][]sourcerecord.Certificate{},
 	}
 }

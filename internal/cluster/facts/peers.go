@@ -10,9 +10,9 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/canary"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Requests returns the request of a workload, nil for none.
@@ -22,10 +22,10 @@ type Requests func(context.Context, workload.Key) (*v1alpha1.KickRequest, error)
 func (g *Gathering) ReadPeers(ctx context.Context, requests Requests) (err error) {
 	self := g.Workload.Key
 	peers := &canary.Peers{
-		Self: self.ID(), BySource: map[deps.Source]canary.SourceConsumers{}, Copies: map[deps.Source][]canary.Copies{},
+		Self: self.ID(), BySource: map[sourceref.Source]canary.SourceConsumers{}, Copies: map[sourceref.Source][]canary.Copies{},
 		Pods: map[canary.ID][]freshness.Pod{},
 	}
-	lookup := &peerLookup{requests: requests, references: map[workload.Key][]deps.Reference{}}
+	lookup := &peerLookup{requests: requests, references: map[workload.Key][]sourceref.Reference{}}
 	if lookup.policies, err = g.Resolver.Policies(ctx, self.Namespace); err != nil {
 		return err
 	}
@@ -56,14 +56,14 @@ func (g *Gathering) ReadPeers(ctx context.Context, requests Requests) (err error
 type peerLookup struct {
 	policies   []policy.Policy
 	requests   Requests
-	references map[workload.Key][]deps.Reference
+	references map[workload.Key][]sourceref.Reference
 }
 
-func (n *peerLookup) reference(w *workload.Workload, name deps.Source) deps.Reference {
+func (n *peerLookup) reference(w *workload.Workload, name sourceref.Source) sourceref.Reference {
 	if n.references[w.Key] == nil {
 		n.references[w.Key] = w.References()
 	}
-	return deps.Find(n.references[w.Key], name)
+	return sourceref.Find(n.references[w.Key], name)
 }
 
 func (g *Gathering) sharedSource(ctx context.Context, key source.Key, lookup *peerLookup) (shared canary.SourceConsumers, err error) {

@@ -10,14 +10,14 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // SourceReadState says how far KICK has read a source. It holds nothing that is derived from content.
 type SourceReadState struct {
-	Source deps.Source `json:"source"`
+	Source sourceref.Source `json:"source"`
 	// Missing is true if the workload requires the source, and it does not exist. The other fields are empty then.
 	Missing bool `json:"missing,omitempty"`
 	// Forbidden is true if KICK has no permission on sources of this kind. The other fields are empty then.
@@ -34,11 +34,11 @@ type SourceReadState struct {
 	ChangedAt time.Time `json:"changedAt,omitzero"`
 	Created   bool      `json:"appeared,omitempty"`
 	// Creation says in full what that change brought into being. Appeared stays for older plugins.
-	Creation *observation.Creation `json:"debut,omitempty"`
+	Creation *sourcerecord.Creation `json:"debut,omitempty"`
 	// ImmutableRecreated is true if an immutable source was replaced under this name.
 	ImmutableRecreated bool `json:"reborn,omitempty"`
 	// SameContentPeriods lists the earlier times in which the source had the content of that change.
-	SameContentPeriods []observation.Span `json:"spans,omitempty"`
+	SameContentPeriods []sourcerecord.Span `json:"spans,omitempty"`
 	// FromFirstRead is true if that change is only the date of the content that KICK found at its first read.
 	FromFirstRead bool `json:"firstSight,omitempty"`
 	// FirstReadAt is that date, whatever has changed since. It is zero if KICK saw the source being created.
@@ -88,7 +88,7 @@ func (s *Resolver) ReadStates(ctx context.Context, w *workload.Workload) ([]Sour
 
 // ReadStateOf applies a record to one consumer. It also returns the change times of the consumed keys, if only those count.
 func ReadStateOf(
-	effective policy.Effective, reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record,
+	effective policy.Effective, reference sourceref.Reference, metadata *metav1.PartialObjectMetadata, record *sourcerecord.Record,
 ) (readState SourceReadState, keys map[string]time.Time) {
 	readState = SourceReadState{Source: reference.Source, CurrentVersion: metadata.ResourceVersion, ReadVersion: record.ResourceVersion, ImmutableRecreated: record.ImmutableRecreated}
 	readState.ChangedAt, keys = ChangeFor(effective, reference, metadata, record)

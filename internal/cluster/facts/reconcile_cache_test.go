@@ -8,7 +8,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestARestartWaitsOnlyForTheFirstUnreadVersion(t *testing.T) {
@@ -28,7 +28,7 @@ func TestARestartWaitsOnlyForTheFirstUnreadVersion(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			clock := clocktesting.NewFakeClock(time.Now())
 			var notes ReconcileCache
-			db := deps.Source{Kind: v1alpha1.Secret, Name: "db"}
+			db := sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
 			for i, look := range looks {
 				clock.Step(look.after)
 				if got := notes.awaitsRead(source.Key{Source: db}, look.shown, look.recorded, clock.Now()); got != look.waits {

@@ -9,33 +9,33 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // AnySource stands for the names that a pattern may match, if the sources of a kind may not be listed.
 const AnySource = "*"
 
 // References resolves the sources of a workload: those that it consumes or declares, and those that the honoured annotations name.
-func (s *Resolver) References(ctx context.Context, w *workload.Workload, effective policy.Effective) ([]deps.Reference, error) {
+func (s *Resolver) References(ctx context.Context, w *workload.Workload, effective policy.Effective) ([]sourceref.Reference, error) {
 	listed, open := effective.NamedSources()
 	for _, kind := range open {
 		if !effective.IncludesSourceKind(kind) {
 			continue
 		}
 		if effective.KindForbidden(kind) {
-			listed = append(listed, deps.Source{Kind: kind, Name: AnySource})
+			listed = append(listed, sourceref.Source{Kind: kind, Name: AnySource})
 			continue
 		}
 		all, err := s.Sources.InNamespace(ctx, w.Key.Namespace, kind)
 		if apierrors.IsForbidden(err) && s.OnForbidden != nil {
-			s.OnForbidden(source.Key{Namespace: w.Key.Namespace, Source: deps.Source{Kind: kind, Name: AnySource}}, err)
+			s.OnForbidden(source.Key{Namespace: w.Key.Namespace, Source: sourceref.Source{Kind: kind, Name: AnySource}}, err)
 		} else if err != nil {
 			return nil, err
 		}
-		listed = append(listed, slices.DeleteFunc(all, func(name deps.Source) bool { return !effective.NamesSource(name) })...)
+		listed = append(listed, slices.DeleteFunc(all, func(name sourceref.Source) bool { return !effective.NamesSource(name) })...)
 	}
-	return deps.WithAnnotated(w.References(), deps.OtherTool, slices.DeleteFunc(listed, w.ReadsCopyOf)...), nil
+	return sourceref.WithAnnotated(w.References(), sourceref.OtherTool, slices.DeleteFunc(listed, w.ReadsCopyOf)...), nil
 }
 
 // Consumers returns the workloads for which the changes of a source count.
@@ -62,7 +62,7 @@ func (s *Resolver) consumersUnder(ctx context.Context, policies []policy.Policy,
 	}
 	var consumers []Consumer
 	for _, w := range workloads {
-		reference := deps.Reference{Source: key.Source}
+		reference := sourceref.Reference{Source: key.Source}
 		if honors { // Other policies do not ask for the origin, which is costly to find.
 			reference = w.Reference(key.Source)
 		}

@@ -14,8 +14,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // policyWithRenamedAnnotations honours a Reloader whose list of Secrets is example.com/secrets.
@@ -48,7 +48,7 @@ func TestARenamedListOnAFlaggerTargetCountsForItsPrimary(t *testing.T) {
 	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects([]client.Object{target, primary, selecting}...).Build()
 	resolver := &facts.Resolver{Cache: c, Workloads: &workload.Client{Live: c}}
 	for name, want := range map[string]int{"licence": 1, "db": 0, "other": 0} { // Flagger copies db.
-		key := source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: name}}
+		key := source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: name}}
 		if consumers, err := resolver.Consumers(t.Context(), key, &metav1.ObjectMeta{}); err != nil || len(consumers) != want {
 			t.Errorf("Secret %s has %d consumers, want %d: %v", name, len(consumers), want, err)
 		}
@@ -66,7 +66,7 @@ func TestARenamedListOnAReferencedTemplateCountsForACachedRollout(t *testing.T) 
 	w, _ := workload.Of(rollout.WithCachedReplicaSets([]*workload.ReplicaSet{set}))
 	p := policyWithRenamedAnnotations()
 	p.Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout}
-	if !policy.EffectiveFor([]policy.Policy{facts.Parsed(p)}, w.ForPolicy()).NamesSource(deps.Source{Kind: v1alpha1.Secret, Name: "licence"}) {
+	if !policy.EffectiveFor([]policy.Policy{facts.Parsed(p)}, w.ForPolicy()).NamesSource(sourceref.Source{Kind: v1alpha1.Secret, Name: "licence"}) {
 		t.Error("the Secret does not count")
 	}
 }

@@ -10,15 +10,15 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Records serves the records of the ledger.
 type Records interface {
 	// Get returns the record of a source, nil if there is none.
-	Get(source.Key) *observation.Record
+	Get(source.Key) *sourcerecord.Record
 }
 
 // Resolver answers, from caches and the ledger alone, what the policies say about workloads and sources.
@@ -37,7 +37,7 @@ type Resolver struct {
 	WithoutSecrets, SettingsUnknown bool
 	// OnForbidden is called when reading a source's metadata is forbidden. It returns a substitute record, nil for none. Without Unseen
 	// the refusal is an error.
-	OnForbidden func(source.Key, error) *observation.Record
+	OnForbidden func(source.Key, error) *sourcerecord.Record
 }
 
 // FilterWatched keeps the sources of the namespaces that KICK works in. Records of namespaces that it no longer watches stay untouched.
@@ -59,7 +59,7 @@ func (s *Resolver) EffectivePolicy(ctx context.Context, w *workload.Workload) (p
 
 // ChangeFor returns when a source last changed as far as the consumer is concerned, with the keys if only those count.
 func ChangeFor(
-	effective policy.Effective, reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record,
+	effective policy.Effective, reference sourceref.Reference, metadata *metav1.PartialObjectMetadata, record *sourcerecord.Record,
 ) (time.Time, map[string]time.Time) {
 	if effective.ByKey(source.ForPolicy(reference, metadata)) {
 		return record.ChangeTimesFor(reference)

@@ -86,7 +86,7 @@ func (g *Gathering) PodListTooOldFor(step request.Step) bool {
 // the gate looks at details of theirs that do not change the version of the workload.
 func (g *Gathering) Remember(step request.Step) {
 	g.ReconcileCache.podList = nil
-	if step.Status.Gate != nil && g.Facts.Rollout.Complete && !g.Facts.Rollout.RestartsByEviction {
+	if step.Status.Gate != nil && g.Facts.Rollout.Complete && !g.Facts.Rollout.ProgressFromPods {
 		g.ReconcileCache.podList = &cachedPodList{pods: g.Facts.Pods, listedAt: g.listedAt, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes}
 	}
 	if len(step.Checked) > 0 {

@@ -14,10 +14,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // The ReplicaSet of a new template may be made some time after the Deployment controller has seen the template: with strategy Recreate
@@ -58,7 +58,7 @@ func TestALateRevisionIsReadAgainUntilItExists(t *testing.T) {
 
 func TestOnlyCheckedChangesAfterTheCreationOfAnOlderWorkloadAreRemembered(t *testing.T) {
 	created := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	earlier, later := deps.Source{Name: "earlier"}, deps.Source{Name: "later"}
+	earlier, later := sourceref.Source{Name: "earlier"}, sourceref.Source{Name: "later"}
 	checked := freshness.Changes{earlier: created, later: created.Add(time.Microsecond)}
 	for through, want := range map[time.Time]freshness.Changes{created: {later: checked[later]}, {}: checked} {
 		g := &Gathering{}

@@ -36,7 +36,7 @@ func (s WatchState) Next(w *workload.Workload, now time.Time) WatchState {
 	}
 	state := w.RolloutState()
 	next.maxProgress, next.progressedAt = state.Progress, now
-	if !w.GenerationNotObserved() && !state.Complete && !state.RestartsByEviction { // Only then the status counts the steps of a rollout.
+	if !w.GenerationNotObserved() && !state.Complete && !state.ProgressFromPods { // Only then the status counts the steps of a rollout.
 		next.generation = w.Generation()
 	}
 	if next.generation != 0 && next.generation == s.generation {

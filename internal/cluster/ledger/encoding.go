@@ -10,11 +10,11 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/intern"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-func encode(source deps.Source, record observation.Record) v1alpha1.SourceRecord {
+func encode(source sourceref.Source, record sourcerecord.Record) v1alpha1.SourceRecord {
 	stored := v1alpha1.SourceRecord{
 		Kind:            source.Kind,
 		Name:            source.Name,
@@ -46,12 +46,12 @@ func span(from, until time.Time) v1alpha1.RecordedSpan {
 }
 
 // decode returns false for a record without a valid kind and name.
-func decode(record *v1alpha1.SourceRecord) (name deps.Source, decoded observation.Record, readable bool) {
-	name = deps.Source{Kind: record.Kind, Name: record.Name}
+func decode(record *v1alpha1.SourceRecord) (name sourceref.Source, decoded sourcerecord.Record, readable bool) {
+	name = sourceref.Source{Kind: record.Kind, Name: record.Name}
 	if name.Name == "" || !source.IsKind(name.Kind) {
-		return name, observation.Record{}, false
+		return name, sourcerecord.Record{}, false
 	}
-	decoded = observation.Record{
+	decoded = sourcerecord.Record{
 		ResourceVersion:    record.ResourceVersion,
 		ChangedAt:          record.ChangedAt.Time,
 		LastWrite:          record.LastWrite.Time,
@@ -70,12 +70,12 @@ func decode(record *v1alpha1.SourceRecord) (name deps.Source, decoded observatio
 	}
 	migrateGaps(record, &decoded)
 	for _, stored := range record.Certificates {
-		decoded.Certificates = append(decoded.Certificates, observation.Certificate{Since: stored.From.Time, ExpiresAt: stored.Until.Time})
+		decoded.Certificates = append(decoded.Certificates, sourcerecord.Certificate{Since: stored.From.Time, ExpiresAt: stored.Until.Time})
 	}
 	return name, decoded, true
 }
 
-func encodeVersions(versions observation.PreviousVersions) (list []v1alpha1.RecordedSpan) {
+func encodeVersions(versions sourcerecord.PreviousVersions) (list []v1alpha1.RecordedSpan) {
 	for _, version := range versions {
 		recorded := span(version.Since, version.Until)
 		recorded.Digest = version.Digest
@@ -84,15 +84,15 @@ func encodeVersions(versions observation.PreviousVersions) (list []v1alpha1.Reco
 	return list
 }
 
-func decodeVersions(list []v1alpha1.RecordedSpan) (versions observation.PreviousVersions) {
+func decodeVersions(list []v1alpha1.RecordedSpan) (versions sourcerecord.PreviousVersions) {
 	for _, recorded := range list {
-		span := observation.Span{Since: recorded.From.Time, Until: recorded.Until.Time}
-		versions = append(versions, observation.PreviousVersion{Span: span, Digest: recorded.Digest})
+		span := sourcerecord.Span{Since: recorded.From.Time, Until: recorded.Until.Time}
+		versions = append(versions, sourcerecord.PreviousVersion{Span: span, Digest: recorded.Digest})
 	}
 	return versions
 }
 
-func encodeKeys(keys observation.Keys) []v1alpha1.KeyRecord {
+func encodeKeys(keys sourcerecord.Keys) []v1alpha1.KeyRecord {
 	var list []v1alpha1.KeyRecord
 	for _, key := range keys {
 		list = append(list, v1alpha1.KeyRecord{
@@ -103,22 +103,22 @@ func encodeKeys(keys observation.Keys) []v1alpha1.KeyRecord {
 	return list
 }
 
-func decodeKeys(record *v1alpha1.SourceRecord) observation.Keys {
+func decodeKeys(record *v1alpha1.SourceRecord) sourcerecord.Keys {
 	if record.KeysOmitted {
 		return nil
 	}
-	keys := make([]observation.KeyRecord, len(record.Keys))
+	keys := make([]sourcerecord.KeyRecord, len(record.Keys))
 	for i, key := range record.Keys {
-		keys[i] = observation.KeyRecord{
+		keys[i] = sourcerecord.KeyRecord{
 			Name: intern.String(key.Name), Digest: key.Digest, ChangedAt: key.ChangedAt.Time, Added: key.Added,
 			Previous: decodeVersions(key.Earlier),
 		}
 	}
-	return observation.KeysOf(keys...)
+	return sourcerecord.KeysOf(keys...)
 }
 
 // recordSize is about how many bytes a record takes in a ledger object.
-func recordSize(source deps.Source, record observation.Record) int {
+func recordSize(source sourceref.Source, record sourcerecord.Record) int {
 	const perRecord, perKey, perSpan = 420, 115, 150
 	size := perRecord + len(source.Name) + perSpan*(len(record.Previous)+len(record.Certificates))
 	for _, key := range record.Keys {
@@ -128,9 +128,9 @@ func recordSize(source deps.Source, record observation.Record) int {
 }
 
 // encodeAll lists records in a stable order, so that equal content is stored as equal bytes.
-func encodeAll(records map[deps.Source]observation.Record) []v1alpha1.SourceRecord {
+func encodeAll(records map[sourceref.Source]sourcerecord.Record) []v1alpha1.SourceRecord {
 	list := make([]v1alpha1.SourceRecord, 0, len(records))
-	for _, source := range slices.SortedFunc(maps.Keys(records), deps.Source.Compare) {
+	for _, source := range slices.SortedFunc(maps.Keys(records), sourceref.Source.Compare) {
 		list = append(list, encode(source, records[source]))
 	}
 	return list

@@ -9,27 +9,27 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestAnExportedRecordShowsARollbackAndNoDigest(t *testing.T) {
 	began := time.Date(2026, 11, 30, 4, 0, 0, 0, time.UTC)
-	key := source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}}
-	for want, digests := range map[observation.RotationState][]string{
-		observation.RolledBack: {"digest-old", "digest-new", "digest-old"},
-		observation.Replaced:   {"digest-old", "digest-new", "", "digest-new"},
+	key := source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}
+	for want, digests := range map[sourcerecord.RotationState][]string{
+		sourcerecord.RolledBack: {"digest-old", "digest-new", "digest-old"},
+		sourcerecord.Replaced:   {"digest-old", "digest-new", "", "digest-new"},
 	} {
-		var record *observation.Record
+		var record *sourcerecord.Record
 		for i, digest := range digests {
-			sight := observation.SourceState{LastWrite: began.Add(time.Duration(i) * time.Minute), KeyID: "digest-key", Keys: map[string][]byte{}}
+			sight := sourcerecord.SourceState{LastWrite: began.Add(time.Duration(i) * time.Minute), KeyID: "digest-key", Keys: map[string][]byte{}}
 			if sight.Fingerprint = []byte(digest + "."); digest != "" {
 				sight.Keys["password"] = []byte(digest)
 			}
-			next, _ := observation.Observe(record, sight, sight.LastWrite)
+			next, _ := sourcerecord.Observe(record, sight, sight.LastWrite)
 			record = &next
 		}
-		snapshot := &Snapshot{records: map[source.Key]observation.Record{}}
+		snapshot := &Snapshot{records: map[source.Key]sourcerecord.Record{}}
 		snapshot.add(&v1alpha1.KickLedger{SourceNamespace: "shop", Records: []v1alpha1.SourceRecord{encode(key.Source, *record)}})
 		text, err := json.Marshal(snapshot.Export(key))
 		if err != nil || strings.Contains(string(text), "digest-") || strings.Contains(string(text), base64.StdEncoding.EncodeToString([]byte("digest"))) {
@@ -39,7 +39,7 @@ func TestAnExportedRecordShowsARollbackAndNoDigest(t *testing.T) {
 		if err := json.Unmarshal(text, &received); err != nil {
 			t.Fatal(err)
 		}
-		if got := Import(&received).CheckRotation(observation.Rotation{Since: began.Add(time.Second)}); got.State != want {
+		if got := Import(&received).CheckRotation(sourcerecord.Rotation{Since: began.Add(time.Second)}); got.State != want {
 			t.Errorf("%q: got %+v, want %d", digests, got, want)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
 // LiveReader reads the stored ledger for the webhooks. They also answer on replicas that do not lead, and so have no Store.
@@ -34,7 +34,7 @@ func (f LiveReader) Snapshot(ctx context.Context, namespace string) (*Snapshot, 
 	if err := f.Live.List(ctx, &names, client.InNamespace(f.Namespace)); err != nil {
 		return nil, fmt.Errorf("list the ledgers: %w", err)
 	}
-	snapshot := &Snapshot{records: map[source.Key]observation.Record{}}
+	snapshot := &Snapshot{records: map[source.Key]sourcerecord.Record{}}
 	for _, named := range names.Items {
 		if of, _, _ := strings.Cut(named.Name, "."); of != namespace {
 			continue

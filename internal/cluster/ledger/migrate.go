@@ -4,12 +4,12 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
 // migrateGaps reads the record of an emptied Secret from an older release. Such a record kept the digests of the last content through
 // each gap. The times between the gaps become stints of that content.
-func migrateGaps(old *v1alpha1.SourceRecord, record *observation.Record) {
+func migrateGaps(old *v1alpha1.SourceRecord, record *sourcerecord.Record) {
 	if len(old.Gaps) == 0 {
 		return
 	}
@@ -28,12 +28,12 @@ func migrateGaps(old *v1alpha1.SourceRecord, record *observation.Record) {
 }
 
 // versionsBetweenGaps returns the stints of a value from its arrival on, and the last time at which it came or went.
-func versionsBetweenGaps(gaps []v1alpha1.RecordedSpan, since time.Time, digest []byte) (versions observation.PreviousVersions, last time.Time) {
+func versionsBetweenGaps(gaps []v1alpha1.RecordedSpan, since time.Time, digest []byte) (versions sourcerecord.PreviousVersions, last time.Time) {
 	for _, gap := range gaps {
 		if !since.Before(gap.From.Time) {
 			continue
 		}
-		versions = append(versions, observation.PreviousVersion{Span: observation.Span{Since: since, Until: gap.From.Time}, Digest: digest})
+		versions = append(versions, sourcerecord.PreviousVersion{Span: sourcerecord.Span{Since: since, Until: gap.From.Time}, Digest: digest})
 		if since = gap.Until.Time; since.IsZero() {
 			since = gap.From.Time
 		}

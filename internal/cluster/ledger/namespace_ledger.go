@@ -15,8 +15,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // writeTimeout bounds one group of writes. If a write succeeds after the timeout, the next write detects it by a conflict.
@@ -39,19 +39,19 @@ var errRecordChanged = errors.New("the record was replaced while KICK processed 
 
 // change replaces the record before with the record after. For a new source before is nil, and for a removed source after is nil.
 type change struct {
-	before, after *observation.Record
+	before, after *sourcerecord.Record
 }
 
 // batch is a group of changes that becomes durable, or fails, together.
 type batch struct {
-	changes map[deps.Source]change
+	changes map[sourceref.Source]change
 	// outdated marks the changes that were based on an outdated record.
-	outdated map[deps.Source]bool
+	outdated map[sourceref.Source]bool
 	done     chan struct{}
 	err      error
 }
 
-func (b *namespaceLedger) get(source deps.Source) *observation.Record {
+func (b *namespaceLedger) get(source sourceref.Source) *sourcerecord.Record {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if shard := b.shardOf(source); shard != nil {
@@ -74,7 +74,7 @@ func (b *namespaceLedger) keys() []source.Key {
 }
 
 // updateInMemory changes a record in memory. It reports false if another replica has replaced the record.
-func (b *namespaceLedger) updateInMemory(source deps.Source, before, record observation.Record) bool {
+func (b *namespaceLedger) updateInMemory(source sourceref.Source, before, record sourcerecord.Record) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	shard := b.shardOf(source)
@@ -91,7 +91,7 @@ func (b *namespaceLedger) updateInMemory(source deps.Source, before, record obse
 }
 
 // recordEquals reports whether the record of a source still equals before. The caller holds the lock.
-func (b *namespaceLedger) recordEquals(source deps.Source, before *observation.Record) bool {
+func (b *namespaceLedger) recordEquals(source sourceref.Source, before *sourcerecord.Record) bool {
 	shard := b.shardOf(source)
 	if shard == nil || before == nil {
 		return shard == nil && before == nil
@@ -100,7 +100,7 @@ func (b *namespaceLedger) recordEquals(source deps.Source, before *observation.R
 }
 
 // commit joins the next group and waits until it is written.
-func (b *namespaceLedger) commit(ctx context.Context, changes map[deps.Source]change) error {
+func (b *namespaceLedger) commit(ctx context.Context, changes map[sourceref.Source]change) error {
 	b.mu.Lock()
 	group := b.nextBatch()
 	maps.Copy(group.changes, changes)
@@ -138,7 +138,7 @@ func (b *namespaceLedger) flush(ctx context.Context, all bool) error {
 // nextBatch returns the next group and starts the writer if needed. The caller holds the lock.
 func (b *namespaceLedger) nextBatch() *batch {
 	if b.next == nil {
-		b.next = &batch{changes: map[deps.Source]change{}, outdated: map[deps.Source]bool{}, done: make(chan struct{})}
+		b.next = &batch{changes: map[sourceref.Source]change{}, outdated: map[sourceref.Source]bool{}, done: make(chan struct{})}
 	}
 	if !b.writing {
 		b.writing = true
@@ -245,7 +245,7 @@ func (b *namespaceLedger) plan(group *batch) map[*shard]*shardContent {
 }
 
 // removeDuplicates removes the records that moved to holder from all other shards. The caller holds the lock.
-func (b *namespaceLedger) removeDuplicates(target *shard, written *shardContent, changes map[deps.Source]change) {
+func (b *namespaceLedger) removeDuplicates(target *shard, written *shardContent, changes map[sourceref.Source]change) {
 	for source := range changes {
 		if _, taken := written.records[source]; !taken {
 			continue
@@ -259,7 +259,7 @@ func (b *namespaceLedger) removeDuplicates(target *shard, written *shardContent,
 }
 
 // shardOf is the shard that holds the record of a source, nil for none. The caller holds the lock.
-func (b *namespaceLedger) shardOf(source deps.Source) *shard {
+func (b *namespaceLedger) shardOf(source sourceref.Source) *shard {
 	for _, shard := range b.shards {
 		if _, stored := shard.records[source]; stored {
 			return shard
@@ -285,7 +285,7 @@ func (b *namespaceLedger) shardWithCapacity(planned map[*shard]*shardContent) *s
 	for n := 1; taken[name]; n++ {
 		name = fmt.Sprintf("%s.%d", b.namespace, n)
 	}
-	shard := &shard{name: name, records: map[deps.Source]observation.Record{}}
+	shard := &shard{name: name, records: map[sourceref.Source]sourcerecord.Record{}}
 	b.shards = append(b.shards, shard)
 	return shard
 }

@@ -10,8 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // A shard takes further records while it is below these bounds: well below what etcd admits (1.5 MiB), with room for its
@@ -27,7 +27,7 @@ const (
 type shard struct {
 	name            string
 	resourceVersion string
-	records         map[deps.Source]observation.Record
+	records         map[sourceref.Source]sourcerecord.Record
 	// updates counts the deliveries and the writes by owners of content that are noted in memory. stored counts how many of them are durable.
 	updates, storedUpdates int
 	// minorUpdates and kept count the same for notes of other writes.
@@ -36,14 +36,14 @@ type shard struct {
 
 // shardContent is the planned state of a shard.
 type shardContent struct {
-	records      map[deps.Source]observation.Record
+	records      map[sourceref.Source]sourcerecord.Record
 	updates      int
 	minorUpdates int
 	// movedOut counts the records that move to other shards.
 	movedOut int
 }
 
-func totalSize(records map[deps.Source]observation.Record) int {
+func totalSize(records map[sourceref.Source]sourcerecord.Record) int {
 	size := 0
 	for source, record := range records {
 		size += recordSize(source, record)
@@ -57,7 +57,7 @@ func (s *shard) dirty() bool { return s.updates != s.storedUpdates }
 // load takes over an object read from the API server. It skips unreadable records, so their sources get a new baseline.
 func (s *shard) load(ctx context.Context, object *v1alpha1.KickLedger) {
 	s.resourceVersion = object.ResourceVersion
-	s.records = make(map[deps.Source]observation.Record, len(object.Records))
+	s.records = make(map[sourceref.Source]sourcerecord.Record, len(object.Records))
 	s.storedUpdates, s.storedMinorUpdates = s.updates, s.minorUpdates
 	unreadable := 0
 	for i := range object.Records {
@@ -80,7 +80,7 @@ func (s *shard) snapshot() *shardContent {
 }
 
 // applyWrite applies a successful write to memory. It keeps the notes that were made during the write.
-func (s *shard) applyWrite(resourceVersion string, written *shardContent, changes map[deps.Source]change) {
+func (s *shard) applyWrite(resourceVersion string, written *shardContent, changes map[sourceref.Source]change) {
 	s.resourceVersion = resourceVersion
 	s.storedUpdates, s.storedMinorUpdates = written.updates, written.minorUpdates
 	for source, change := range changes {
@@ -94,7 +94,7 @@ func (s *shard) applyWrite(resourceVersion string, written *shardContent, change
 
 // save writes a ledger object and returns its new version. It recreates a deleted ledger from memory.
 func (s *Store) save(
-	ctx context.Context, namespace string, shard *shard, records map[deps.Source]observation.Record,
+	ctx context.Context, namespace string, shard *shard, records map[sourceref.Source]sourcerecord.Record,
 ) (string, error) {
 	object := &v1alpha1.KickLedger{
 		ObjectMeta: metav1.ObjectMeta{

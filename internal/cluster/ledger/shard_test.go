@@ -14,7 +14,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
 // maxRequest is what etcd admits by default (--max-request-bytes).
@@ -52,14 +52,14 @@ func TestSourcesWhoseKeysComeAndGoCanBeRecordedForEver(t *testing.T) {
 	store := loaded(t, c)
 	const applications, releases = 80, 260
 	now := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	records := map[string]*observation.Record{}
+	records := map[string]*sourcerecord.Record{}
 	for release := range releases {
 		recorded := release%64 == 0 || release == releases-1 // To save time.
 		var group sync.WaitGroup
 		for i := range applications {
 			name := fmt.Sprintf("application-%d", i)
 			now = now.Add(time.Second)
-			next, _ := observation.Observe(records[name], observation.SourceState{
+			next, _ := sourcerecord.Observe(records[name], sourcerecord.SourceState{
 				ResourceVersion: fmt.Sprint(now.Unix()), LastWrite: now, Fingerprint: fmt.Appendf(nil, "%032d", release), KeyID: "k",
 				Keys: map[string][]byte{"index.html": []byte("12345678"), fmt.Sprintf("app.%08x.js", release): []byte("12345678")},
 			}, now)
@@ -102,11 +102,11 @@ func TestARecordThatMovesToAnotherLedgerSurvivesAFailedWrite(t *testing.T) {
 		},
 	})
 	store := loaded(t, c)
-	with := func(keys int) observation.Record {
+	with := func(keys int) sourcerecord.Record {
 		r := record(fmt.Sprint(keys), false)
-		r.Keys = observation.Keys{}
+		r.Keys = sourcerecord.Keys{}
 		for i := range keys {
-			r.Keys = append(r.Keys, observation.KeyRecord{Name: fmt.Sprintf("%0200d", i), Digest: make([]byte, 8), ChangedAt: r.ChangedAt})
+			r.Keys = append(r.Keys, sourcerecord.KeyRecord{Name: fmt.Sprintf("%0200d", i), Digest: make([]byte, 8), ChangedAt: r.ChangedAt})
 		}
 		return r
 	}

@@ -12,8 +12,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // The writer of a source's content has changed a label. The next leader has to know that write, or it would mistake its date
@@ -35,19 +35,19 @@ func TestANewLeaderKnowsTheWritesThatWereSeen(t *testing.T) {
 		}
 		return store
 	}
-	key := source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}}
-	sight := func(version, content, under string, lastWrite time.Time) observation.SourceState {
-		return observation.SourceState{ResourceVersion: version, Fingerprint: []byte(content), KeyID: under, LastWrite: lastWrite}
+	key := source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}
+	sight := func(version, content, under string, lastWrite time.Time) sourcerecord.SourceState {
+		return sourcerecord.SourceState{ResourceVersion: version, Fingerprint: []byte(content), KeyID: under, LastWrite: lastWrite}
 	}
 
 	store := lead()
-	first, _ := observation.Observe(nil, sight("1", "both", "k", at(0)), at(0))
+	first, _ := sourcerecord.Observe(nil, sight("1", "both", "k", at(0)), at(0))
 	first.Pending = false // delivered
 	if err := store.Put(t.Context(), key, nil, first); err != nil {
 		t.Fatal(err)
 	}
-	labelled, result := observation.Observe(store.Get(key), sight("2", "both", "k", at(60)), at(60))
-	if result != observation.MetaOnly {
+	labelled, result := sourcerecord.Observe(store.Get(key), sight("2", "both", "k", at(60)), at(60))
+	if result != sourcerecord.MetaOnly {
 		t.Fatal(result)
 	}
 	store.UpdateInMemory(key, *store.Get(key), labelled)
@@ -61,13 +61,13 @@ func TestANewLeaderKnowsTheWritesThatWereSeen(t *testing.T) {
 	known := lead().Get(key)
 	t.Run("a key removed meanwhile is no older than the Pods", func(t *testing.T) {
 		// The API server does not date such a write.
-		removed, _ := observation.Observe(known, sight("3", "one", "k", at(60)), at(120))
+		removed, _ := sourcerecord.Observe(known, sight("3", "one", "k", at(60)), at(120))
 		if !removed.ChangedAt.Equal(at(120)) {
 			t.Errorf("dated %s: the change is lost", removed.ChangedAt)
 		}
 	})
 	t.Run("an upgrade to another encoding restarts nothing", func(t *testing.T) {
-		same, _ := observation.Observe(known, sight("2", "as another digest", "another", at(60)), at(120))
+		same, _ := sourcerecord.Observe(known, sight("2", "as another digest", "another", at(60)), at(120))
 		if same.Pending || !same.ChangedAt.Equal(at(0)) {
 			t.Errorf("delivered as a change of %s", same.ChangedAt)
 		}

@@ -8,12 +8,12 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
 // Snapshot is a read-only copy of the ledger. It holds change times and key names but no digests, so its readers cannot leak any.
 type Snapshot struct {
-	records map[source.Key]observation.Record
+	records map[source.Key]sourcerecord.Record
 	ledgers int
 	pending int
 }
@@ -21,7 +21,7 @@ type Snapshot struct {
 // Read takes a snapshot of the records of a source namespace, or of all if that is empty. It needs only the permission to
 // list ledgers in KICK's own namespace.
 func Read(ctx context.Context, reader client.Reader, kickNamespace, sourceNamespace string) (*Snapshot, error) {
-	snapshot := &Snapshot{records: map[source.Key]observation.Record{}}
+	snapshot := &Snapshot{records: map[source.Key]sourcerecord.Record{}}
 	err := eachLedger(ctx, reader, kickNamespace, func(object *v1alpha1.KickLedger) {
 		if sourceNamespace == "" || object.SourceNamespace == sourceNamespace {
 			snapshot.add(object)
@@ -50,7 +50,7 @@ func (s *Snapshot) add(object *v1alpha1.KickLedger) {
 // currentDigest stands for the digest of the present content, and of a key that exists.
 var currentDigest = []byte{1}
 
-func withoutDigests(record observation.Record) observation.Record {
+func withoutDigests(record sourcerecord.Record) sourcerecord.Record {
 	record.Fingerprint, record.Previous = currentDigest, record.Previous.Redacted(record.Fingerprint, currentDigest)
 	for i, key := range record.Keys {
 		if key.Digest != nil {
@@ -62,7 +62,7 @@ func withoutDigests(record observation.Record) observation.Record {
 }
 
 // Get returns the record of a source, nil if there is none.
-func (s *Snapshot) Get(key source.Key) *observation.Record {
+func (s *Snapshot) Get(key source.Key) *sourcerecord.Record {
 	record, known := s.records[key]
 	if !known {
 		return nil
@@ -82,7 +82,7 @@ func (s *Snapshot) Export(key source.Key) *v1alpha1.SourceRecord {
 }
 
 // Import reads an exported record. It returns nil for a record that is absent or unreadable.
-func Import(exported *v1alpha1.SourceRecord) *observation.Record {
+func Import(exported *v1alpha1.SourceRecord) *sourcerecord.Record {
 	if exported == nil {
 		return nil
 	}

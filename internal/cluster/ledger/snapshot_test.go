@@ -10,18 +10,18 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store := loaded(t, c)
 	changed := time.Date(2026, 8, 6, 12, 0, 0, 1000, time.UTC)
-	stored := observation.Record{
+	stored := sourcerecord.Record{
 		ResourceVersion: "7", ChangedAt: changed, Fingerprint: []byte("digest-of-all"), KeyID: "k", Pending: true,
-		Previous: observation.PreviousVersions{{Digest: []byte("digest-of-all")}, {Digest: []byte("digest-between")}},
-		Keys:     observation.Keys{{Name: "gone", ChangedAt: changed}, {Name: "user", Digest: []byte("digest-u"), ChangedAt: changed}},
+		Previous: sourcerecord.PreviousVersions{{Digest: []byte("digest-of-all")}, {Digest: []byte("digest-between")}},
+		Keys:     sourcerecord.Keys{{Name: "gone", ChangedAt: changed}, {Name: "user", Digest: []byte("digest-u"), ChangedAt: changed}},
 	}
 	if err := put(t, store, key("db"), stored); err != nil {
 		t.Fatal(err)
@@ -34,7 +34,7 @@ func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 	if read == nil || !read.ChangedAt.Equal(changed) || read.ResourceVersion != "7" {
 		t.Fatalf("read %+v", read)
 	}
-	reference := deps.Reference{Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}, RequiredKeys: []string{"user"}}
+	reference := sourceref.Reference{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}, RequiredKeys: []string{"user"}}
 	if lacks := read.MissingKey(reference); lacks != "" {
 		t.Errorf("lacks %q, which exists", lacks)
 	}
@@ -42,7 +42,7 @@ func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 	if lacks := read.MissingKey(reference); lacks != "gone" {
 		t.Errorf("lacks %q, want the removed key", lacks)
 	}
-	if spans := read.SameContentPeriods(deps.Reference{AllKeys: true}); len(spans) != 1 {
+	if spans := read.SameContentPeriods(sourceref.Reference{AllKeys: true}); len(spans) != 1 {
 		t.Fatalf("the content was there before in %v, of %v", spans, read.Previous)
 	}
 	if revert, _ := read.Revert(); !revert.ToOlderContent {

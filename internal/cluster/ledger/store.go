@@ -14,9 +14,9 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // pageSize bounds one answer while the ledgers are loaded.
@@ -106,7 +106,7 @@ func (s *Store) Key() fingerprint.Key {
 }
 
 // Get returns the record of a source, nil if there is none. The record is durable, except for changes by Note.
-func (s *Store) Get(key source.Key) *observation.Record {
+func (s *Store) Get(key source.Key) *sourcerecord.Record {
 	nsLedger := s.ledgerFor(key.Namespace, false)
 	if nsLedger == nil {
 		return nil
@@ -116,14 +116,14 @@ func (s *Store) Get(key source.Key) *observation.Record {
 
 // Put stores a record and waits until it is durable. Records of one namespace that arrive during a write share the next
 // write. Put fails if the current record is not before (nil for none); the caller then has to observe the source again.
-func (s *Store) Put(ctx context.Context, key source.Key, before *observation.Record, record observation.Record) error {
-	return s.ledgerFor(key.Namespace, true).commit(ctx, map[deps.Source]change{key.Source: {before: before, after: &record}})
+func (s *Store) Put(ctx context.Context, key source.Key, before *sourcerecord.Record, record sourcerecord.Record) error {
+	return s.ledgerFor(key.Namespace, true).commit(ctx, map[sourceref.Source]change{key.Source: {before: before, after: &record}})
 }
 
 // PutAll stores the first records of several sources of one namespace, and waits until they are durable. If a source already
 // has a record, PutAll keeps that record and returns an error.
-func (s *Store) PutAll(ctx context.Context, namespace string, records map[deps.Source]observation.Record) error {
-	changes := make(map[deps.Source]change, len(records))
+func (s *Store) PutAll(ctx context.Context, namespace string, records map[sourceref.Source]sourcerecord.Record) error {
+	changes := make(map[sourceref.Source]change, len(records))
 	for source, record := range records {
 		changes[source] = change{after: &record}
 	}
@@ -136,12 +136,12 @@ func (s *Store) Delete(ctx context.Context, key source.Key) error {
 	if present == nil {
 		return nil
 	}
-	return s.ledgerFor(key.Namespace, true).commit(ctx, map[deps.Source]change{key.Source: {before: present}})
+	return s.ledgerFor(key.Namespace, true).commit(ctx, map[sourceref.Source]change{key.Source: {before: present}})
 }
 
 // UpdateInMemory changes a record in memory, and a later write makes it durable. Use it only for facts that may be lost, such as a
 // seen version or a delivered change. If the current record is not before, the note is dropped and the source is observed again.
-func (s *Store) UpdateInMemory(key source.Key, before, record observation.Record) {
+func (s *Store) UpdateInMemory(key source.Key, before, record sourcerecord.Record) {
 	if !s.ledgerFor(key.Namespace, true).updateInMemory(key.Source, before, record) {
 		s.OnConflict(key)
 	}

@@ -20,8 +20,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // The specs test the ledger on a real API server. These tests cover the failures that a server does not produce on demand.
@@ -47,18 +47,18 @@ func loaded(t *testing.T, c client.Client) *ledger.Store {
 }
 
 func key(name string) source.Key {
-	return source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: name}}
+	return source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: name}}
 }
 
 // put changes what is on record.
-func put(t *testing.T, store *ledger.Store, key source.Key, record observation.Record) error {
+func put(t *testing.T, store *ledger.Store, key source.Key, record sourcerecord.Record) error {
 	t.Helper()
 	return store.Put(t.Context(), key, store.Get(key), record)
 }
 
-func record(version string, pending bool) observation.Record {
+func record(version string, pending bool) sourcerecord.Record {
 	at := time.Date(2026, 8, 6, 12, 0, 0, 123456000, time.UTC)
-	return observation.Record{
+	return sourcerecord.Record{
 		ResourceVersion: version, ChangedAt: at, LastWrite: at.Truncate(time.Second), CreatedAt: at.Truncate(time.Second),
 		Fingerprint: []byte{1, 2}, KeyID: "k", Encoding: 1, Pending: pending,
 	}
@@ -81,7 +81,7 @@ func TestARecordSurvivesTheProcess(t *testing.T) {
 
 func TestTheKeysOfARecordSurviveTheProcess(t *testing.T) {
 	at := time.Date(2026, 8, 6, 12, 0, 0, 123456000, time.UTC)
-	for name, keys := range map[string]observation.Keys{
+	for name, keys := range map[string]sourcerecord.Keys{
 		"none":           {},
 		"too many":       nil,
 		"one and a gone": {{Name: "a", Digest: []byte{1}, ChangedAt: at}, {Name: "b", ChangedAt: at}},
@@ -103,9 +103,9 @@ func TestTheKeysOfARecordSurviveTheProcess(t *testing.T) {
 func TestSourcesOfManyKeysAreSpreadOverLedgers(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store, big := loaded(t, c), record("7", false)
-	big.Keys = observation.Keys{}
+	big.Keys = sourcerecord.Keys{}
 	for i := range 250 {
-		big.Keys = append(big.Keys, observation.KeyRecord{
+		big.Keys = append(big.Keys, sourcerecord.KeyRecord{
 			Name: fmt.Sprintf("a-rather-long-name-of-a-key-%03d", i), Digest: make([]byte, 8), ChangedAt: big.ChangedAt,
 		})
 	}
@@ -334,7 +334,7 @@ func TestRecordsThatComeTogetherAreWrittenTogether(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store, writes := loaded(t, c), 0
 	store.OnWrite = func() { writes++ }
-	records := map[deps.Source]observation.Record{}
+	records := map[sourceref.Source]sourcerecord.Record{}
 	for i := range 20 {
 		records[key(fmt.Sprintf("s%d", i)).Source] = record("7", true)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"k8s.io/utils/clock"
 
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // tolerance is the difference below which the local clock is taken as it is. The Date header has whole seconds and
@@ -43,7 +43,7 @@ func (c *Clock) Now() time.Time {
 // AfterLastResponse is Now, but later than the date of the last answer. A write that an answer has shown is then never dated before a Pod
 // that was created earlier, even if the local clock is a little behind.
 func (c *Clock) AfterLastResponse() time.Time {
-	return instant.Latest(c.Now(), time.Unix(c.lastDateHeader.Load(), int64(time.Microsecond)))
+	return timeutil.Latest(c.Now(), time.Unix(c.lastDateHeader.Load(), int64(time.Microsecond)))
 }
 
 // SetProbe sets the request that Confirm sends. The request must use a transport from Wrap. Call SetProbe before using the clock.

@@ -20,7 +20,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/intern"
-	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/helm"
 )
 
@@ -67,7 +67,7 @@ func seconds(at time.Time) uint32 { return uint32(min(max(at.Unix(), 0), math.Ma
 // marksOf lists the annotations of a source that a policy, also a later one, can take for Reloader's marks.
 func marksOf(metadata *metav1.PartialObjectMetadata) (marks []string) {
 	for name, value := range metadata.Annotations {
-		if foreign.CanBeMark(value) {
+		if compat.CanBeMark(value) {
 			marks = append(marks, name)
 		}
 	}

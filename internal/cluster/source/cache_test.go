@@ -18,7 +18,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // stored is a source as the API server returns its metadata.
@@ -74,7 +74,7 @@ func watched(t *testing.T, lists ...[]*metav1.PartialObjectMetadata) *source.Cac
 }
 
 func secretKey(namespace, name string) source.Key {
-	return source.Key{Namespace: namespace, Source: deps.Source{Kind: v1alpha1.Secret, Name: name}}
+	return source.Key{Namespace: namespace, Source: sourceref.Source{Kind: v1alpha1.Secret, Name: name}}
 }
 
 func TestTheCacheKeepsWhatDecisionsLookAtAndNoMore(t *testing.T) {
@@ -112,7 +112,7 @@ func TestTheCacheFindsASourceInWhicheverNamespaceIsWatched(t *testing.T) {
 	for name, key := range map[string]source.Key{
 		"another name":      secretKey("shop", "other"),
 		"another namespace": secretKey("other", "db"),
-		"another kind":      {Namespace: "shop", Source: deps.Source{Kind: v1alpha1.ConfigMap, Name: "db"}},
+		"another kind":      {Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "db"}},
 	} {
 		if got, err := reader.Metadata(t.Context(), key); err != nil || got != nil {
 			t.Errorf("%s: %+v, %v", name, got, err)

@@ -20,8 +20,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/helm"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // recordServer has one version of a record under every name.
@@ -49,7 +49,7 @@ func (s *recordServer) records() *source.ReleaseRecords {
 }
 
 func storedIn(kind v1alpha1.SourceKind, version string) helm.Revision {
-	return helm.Revision{Object: deps.Source{Kind: kind, Name: "sh.helm.release.v1.shop.v2"}, Version: version}
+	return helm.Revision{Object: sourceref.Source{Kind: kind, Name: "sh.helm.release.v1.shop.v2"}, Version: version}
 }
 
 func packed(text string) string {

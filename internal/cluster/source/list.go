@@ -9,18 +9,18 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // InNamespace names the sources of one kind in a namespace, for patterns to be matched against.
-func (r *Reader) InNamespace(ctx context.Context, namespace string, kind v1alpha1.SourceKind) ([]deps.Source, error) {
+func (r *Reader) InNamespace(ctx context.Context, namespace string, kind v1alpha1.SourceKind) ([]sourceref.Source, error) {
 	list := metadataList(kind)
 	if err := r.Cache.List(ctx, list, client.InNamespace(namespace)); err != nil {
 		return nil, fmt.Errorf("list the sources of kind %s in namespace %s: %w", kind, namespace, err)
 	}
-	sources := make([]deps.Source, len(list.Items))
+	sources := make([]sourceref.Source, len(list.Items))
 	for i := range list.Items {
-		sources[i] = deps.Source{Kind: kind, Name: list.Items[i].Name}
+		sources[i] = sourceref.Source{Kind: kind, Name: list.Items[i].Name}
 	}
 	return sources, nil
 }

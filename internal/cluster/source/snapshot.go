@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 const (
@@ -32,7 +32,7 @@ type Snapshots struct {
 }
 
 // Of reads each of the sources once, and returns a reader that serves them from memory.
-func (s *Snapshots) Of(ctx context.Context, namespace string, references []deps.Reference) *Reader {
+func (s *Snapshots) Of(ctx context.Context, namespace string, references []sourceref.Reference) *Reader {
 	byKind := map[v1alpha1.SourceKind][]Key{}
 	for _, reference := range references {
 		byKind[reference.Kind] = append(byKind[reference.Kind], Key{Namespace: namespace, Source: reference.Source})
@@ -114,7 +114,7 @@ type snapshot struct {
 // Get implements client.Reader.
 func (s snapshot) Get(ctx context.Context, name client.ObjectKey, object client.Object, options ...client.GetOption) error {
 	kind := v1alpha1.SourceKind(object.GetObjectKind().GroupVersionKind().Kind)
-	got, known := s.known[Key{Namespace: name.Namespace, Source: deps.Source{Kind: kind, Name: name.Name}}]
+	got, known := s.known[Key{Namespace: name.Namespace, Source: sourceref.Source{Kind: kind, Name: name.Name}}]
 	into, isMetadata := object.(*metav1.PartialObjectMetadata)
 	if !known || !isMetadata {
 		return s.Reader.Get(ctx, name, object, options...)

@@ -18,16 +18,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Key names a source.
 type Key struct {
 	Namespace string
-	deps.Source
+	sourceref.Source
 }
 
 // String is "namespace/Kind/name".
@@ -46,12 +46,12 @@ func Metadata(kind v1alpha1.SourceKind) *metav1.PartialObjectMetadata {
 func KeyOf(kind v1alpha1.SourceKind, object client.Object) Key {
 	return Key{
 		Namespace: object.GetNamespace(),
-		Source:    deps.Source{Kind: kind, Name: object.GetName()},
+		Source:    sourceref.Source{Kind: kind, Name: object.GetName()},
 	}
 }
 
 // ForPolicy is a source as policies see it.
-func ForPolicy(reference deps.Reference, metadata metav1.Object) policy.Source {
+func ForPolicy(reference sourceref.Reference, metadata metav1.Object) policy.Source {
 	result := policy.Source{
 		Source: reference.Source, Origin: reference.Origin, Labels: metadata.GetLabels(), Annotations: metadata.GetAnnotations(),
 	}
@@ -135,10 +135,10 @@ func (r *Reader) Metadata(ctx context.Context, key Key) (*metav1.PartialObjectMe
 
 // ReadState reads a source from the API server and digests its content. It returns false if the source does not exist. The
 // result may lag a moment, but is no older than the cached metadata or the recorded version, which may be empty.
-func (r *Reader) ReadState(ctx context.Context, key Key, fingerprintKey fingerprint.Key, recorded string) (observation.SourceState, bool, error) {
+func (r *Reader) ReadState(ctx context.Context, key Key, fingerprintKey fingerprint.Key, recorded string) (sourcerecord.SourceState, bool, error) {
 	cached, err := r.Metadata(ctx, key)
 	if err != nil {
-		return observation.SourceState{}, false, err
+		return sourcerecord.SourceState{}, false, err
 	}
 	object := kinds[key.Kind].object()
 	err = r.Live.Get(ctx, key.objectKey(), object, notOlderThan(cached, recorded))
@@ -146,10 +146,10 @@ func (r *Reader) ReadState(ctx context.Context, key Key, fingerprintKey fingerpr
 		err = r.Live.Get(ctx, key.objectKey(), object) // etcd was set back to an earlier state.
 	}
 	if err != nil {
-		return observation.SourceState{}, false, client.IgnoreNotFound(fmt.Errorf("read %s: %w", key, err))
+		return sourcerecord.SourceState{}, false, client.IgnoreNotFound(fmt.Errorf("read %s: %w", key, err))
 	}
 	content := kinds[key.Kind].content(object)
-	return observation.SourceState{
+	return sourcerecord.SourceState{
 		ResourceVersion: object.GetResourceVersion(),
 		LastWrite:       LastWrite(object),
 		CreatedAt:       object.GetCreationTimestamp().Time,
@@ -157,11 +157,11 @@ func (r *Reader) ReadState(ctx context.Context, key Key, fingerprintKey fingerpr
 		KeyID:           fingerprintKey.ID,
 		Keys:            fingerprintKey.KeyDigests(content),
 
-		SyncedByCSI:          observation.IsSyncedByCSI(object.GetLabels()),
+		SyncedByCSI:          sourcerecord.IsSyncedByCSI(object.GetLabels()),
 		Empty:                isEmptySecret(content),
 		RequiredKeys:         requiredKeys[content.Type],
 		Immutable:            content.Immutable,
-		CertificateExpiresAt: observation.CertificateExpiry(content.Data[corev1.TLSCertKey]),
+		CertificateExpiresAt: sourcerecord.CertificateExpiry(content.Data[corev1.TLSCertKey]),
 	}, true, nil
 }
 

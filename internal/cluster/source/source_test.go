@@ -17,8 +17,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestLastWriteIgnoresManagersThatOwnNoContent(t *testing.T) {
@@ -111,7 +111,7 @@ func TestASourceIsReadNoOlderThanItsMetadata(t *testing.T) {
 				}},
 			)
 			reader := &source.Reader{Cache: cached.Build(), Live: live}
-			key := source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}}
+			key := source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}
 			_, found, err := reader.ReadState(t.Context(), key, fingerprint.Key{}, tc.recorded)
 			if found != tc.found || (err == nil) != tc.found {
 				t.Errorf("found %v, %v", found, err)

@@ -12,8 +12,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/argo"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Rollout makes an Argo Rollout an object for clients, which may read and patch it.
@@ -72,8 +72,8 @@ func (r *Rollout) podTemplate() PodTemplate {
 	if set := r.ReferencedReplicaSet(); set != nil {
 		newest = read(r.ReplicaSetTemplates[set.Name], &set.Spec.Template)
 	}
-	var references, classes []deps.Reference
-	var declared []deps.Source
+	var references, classes []sourceref.Reference
+	var declared []sourceref.Source
 	running := r.ActiveReplicaSets()
 	for _, set := range running {
 		template := read(r.ReplicaSetTemplates[set.Name], &set.Spec.Template)
@@ -81,7 +81,7 @@ func (r *Rollout) podTemplate() PodTemplate {
 		declared = append(declared, template.declared...)
 	}
 	if len(running) > 0 {
-		newest.references, newest.classes, newest.declared = deps.Merge(references), deps.Merge(classes), declared
+		newest.references, newest.classes, newest.declared = sourceref.Merge(references), sourceref.Merge(classes), declared
 	}
 	return newest
 }

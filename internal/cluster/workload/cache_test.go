@@ -19,7 +19,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestSlimKeepsTheFieldsThatKICKReads(t *testing.T) {
@@ -153,8 +153,8 @@ func TestTheDeclarationsOfAWorkloadAndOfItsPodTemplateCountTogether(t *testing.T
 		return found
 	}
 	web := consumer("shop", "web", "db")
-	web.Annotations = map[string]string{deps.ExtraSources: "secret/own"}
-	web.Spec.Template.Annotations = map[string]string{deps.ExtraSources: "secret/pod"}
+	web.Annotations = map[string]string{sourceref.ExtraSources: "secret/own"}
+	web.Spec.Template.Annotations = map[string]string{sourceref.ExtraSources: "secret/pod"}
 	if got := names(cached(t, web.DeepCopy())); !slices.Equal(got, []string{"db", "own", "pod"}) {
 		t.Errorf("a Deployment has the sources %q", got)
 	}

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Store serves the workloads of the built-in kinds.
@@ -68,12 +68,12 @@ func get(ctx context.Context, store Store, argoRollouts ArgoRolloutStore, key Ke
 }
 
 // Consumers returns the workloads of the namespace that consume the source, from the cache.
-func (c *Client) Consumers(ctx context.Context, namespace string, source deps.Source) ([]*Workload, error) {
+func (c *Client) Consumers(ctx context.Context, namespace string, source sourceref.Source) ([]*Workload, error) {
 	return c.find(ctx, namespace, source.String())
 }
 
 // HasConsumers reports whether any workload of the namespace consumes the source, from the cache.
-func (c *Client) HasConsumers(ctx context.Context, namespace string, source deps.Source) (bool, error) {
+func (c *Client) HasConsumers(ctx context.Context, namespace string, source sourceref.Source) (bool, error) {
 	consumers, err := c.Consumers(ctx, namespace, source)
 	return len(consumers) > 0, err
 }

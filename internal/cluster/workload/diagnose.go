@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/kick-dev/kick/internal/core/obstacle"
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // Events are read to say why a rollout does not complete.
@@ -19,24 +19,24 @@ import (
 
 // Diagnose says why the workload's rollout does not complete, empty if it finds no cause.
 func (i *Inspection) Diagnose(ctx context.Context, now time.Time) (string, error) {
-	input := obstacle.DiagnosisInput{Pods: i.Pods}
+	input := rollout.DiagnosisInput{Pods: i.Pods}
 	var err error
 	if input.CreateFailure, err = i.podCreateFailure(ctx); err != nil {
 		return "", err
 	}
-	if pod := obstacle.PodNeedingEvents(input, now); pod != nil {
+	if pod := rollout.PodNeedingEvents(input, now); pod != nil {
 		if input.Events, err = i.events(ctx, pod.UID); err != nil {
 			return "", err
 		}
 	}
-	return obstacle.Diagnose(input, now), nil
+	return rollout.Diagnose(input, now), nil
 }
 
 // podCreateFailure says why the API server refuses the Pods of the workload, empty if it accepts them.
 func (i *Inspection) podCreateFailure(ctx context.Context) (string, error) {
 	if !i.workload.kind.usesReplicaSets {
 		events, err := i.events(ctx, i.workload.UID())
-		return obstacle.PodCreateFailure(events), err
+		return rollout.PodCreateFailure(events), err
 	}
 	if err := i.listReplicaSets(ctx); err != nil {
 		return "", err

@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/compat"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Flagger serves from a copy of its target, the primary, and replaces that copy's metadata at each promotion. People and GitOps tools
@@ -92,9 +92,9 @@ func (c *Client) withPrimaries(ctx context.Context, found []*Workload, indexKey 
 func (w *Workload) GitOpsWorkload() *Workload { return cmp.Or(w.flaggerTarget, w) }
 
 // ReadsCopyOf reports whether a primary reads Flagger's copy in the place of a source. Changes of that source arrive by a promotion.
-func (w *Workload) ReadsCopyOf(source deps.Source) bool {
+func (w *Workload) ReadsCopyOf(source sourceref.Source) bool {
 	consumes := func(name string) bool {
-		return slices.ContainsFunc(w.template.references, func(r deps.Reference) bool { return r.Kind == source.Kind && r.Name == name })
+		return slices.ContainsFunc(w.template.references, func(r sourceref.Reference) bool { return r.Kind == source.Kind && r.Name == name })
 	}
 	return w.flaggerTarget != nil && consumes(source.Name+primarySuffix) && !consumes(source.Name)
 }
@@ -102,7 +102,7 @@ func (w *Workload) ReadsCopyOf(source deps.Source) bool {
 // declaresSources reports whether an annotation of the workload can add to the Terms of its primary.
 func (w *Workload) declaresSources() bool {
 	for name := range w.object.GetAnnotations() {
-		if name == deps.ExtraSources || foreign.IsReloaderAnnotation(name) || strings.HasPrefix(name, foreign.WavePrefix) {
+		if name == sourceref.ExtraSources || compat.IsReloaderAnnotation(name) || strings.HasPrefix(name, compat.WavePrefix) {
 			return true
 		}
 	}
@@ -118,8 +118,8 @@ func (w *Workload) annotations() map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, own)
 	maps.Copy(all, w.flaggerTarget.object.GetAnnotations())
-	if declared := own[deps.ExtraSources]; declared != "" && declared != all[deps.ExtraSources] {
-		all[deps.ExtraSources] += "," + declared
+	if declared := own[sourceref.ExtraSources]; declared != "" && declared != all[sourceref.ExtraSources] {
+		all[sourceref.ExtraSources] += "," + declared
 	}
 	return all
 }

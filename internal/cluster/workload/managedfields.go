@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/displaced"
 	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 // stampField is the stamp as managedFields name it.
@@ -71,9 +71,9 @@ func (c *Client) overwrittenRecord(w *Workload, stamp string) (string, error) {
 	if c.SigningKey == nil || !w.kind.restartField.InTemplate() {
 		return "", nil
 	}
-	key, record := c.SigningKey(), displaced.OverwrittenFrom(w.object.GetAnnotations())
+	key, record := c.SigningKey(), restartannotation.OverwrittenFrom(w.object.GetAnnotations())
 	if !record.Verify(key, w.Key.String()) {
-		record = displaced.Overwritten{}
+		record = restartannotation.Overwritten{}
 	}
 	if w.Stamp() != "" && !w.HasOwnStamp() {
 		record = record.With(w.Stamp())

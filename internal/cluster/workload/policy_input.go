@@ -10,8 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/displaced"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 // ForPolicy is the workload as policies see it.
@@ -65,4 +65,4 @@ func sameAnnotations(before, after map[string]string) bool {
 	return within(before, after) && within(after, before)
 }
 
-var restartAnnotations = []string{v1alpha1.RestartedAtAnnotation, displaced.OverwrittenKey, "deployment.kubernetes.io/revision"}
+var restartAnnotations = []string{v1alpha1.RestartedAtAnnotation, restartannotation.OverwrittenKey, "deployment.kubernetes.io/revision"}

@@ -5,18 +5,20 @@ import (
 	"slices"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/compat"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // References are the sources that the Pod template consumes, and those that it or the workload declares.
-func (w *Workload) References() []deps.Reference {
-	declared := slices.DeleteFunc(append(deps.DeclaredSources(w.annotations()), w.template.declared...), w.ReadsCopyOf)
-	return deps.WithAnnotated(slices.Clone(w.template.references), deps.Declared, declared...)
+func (w *Workload) References() []sourceref.Reference {
+	declared := slices.DeleteFunc(append(sourceref.DeclaredSources(w.annotations()), w.template.declared...), w.ReadsCopyOf)
+	return sourceref.WithAnnotated(slices.Clone(w.template.references), sourceref.Declared, declared...)
 }
 
 // SecretProviderClasses are the SecretProviderClasses that the Pod template mounts, sorted by name.
-func (w *Workload) SecretProviderClasses() []deps.Reference { return slices.Clone(w.template.classes) }
+func (w *Workload) SecretProviderClasses() []sourceref.Reference {
+	return slices.Clone(w.template.classes)
+}
 
 // IndexKeys are the values by which a Store finds the workload: one for each source that it consumes or lists.
 func (w *Workload) IndexKeys() []string {
@@ -29,21 +31,21 @@ func (w *Workload) IndexKeys() []string {
 }
 
 // Reference is the use that the workload makes of a source. If it consumes no such source, only another tool's annotation can name it.
-func (w *Workload) Reference(source deps.Source) deps.Reference {
-	return deps.Find(w.References(), source)
+func (w *Workload) Reference(source sourceref.Source) sourceref.Reference {
+	return sourceref.Find(w.References(), source)
 }
 
 // anyName stands for the patterns of a workload among its Terms. No source has this name.
 const anyName = "*"
 
-func annotationIndexKey(source deps.Source) string { return "listed/" + source.String() }
+func annotationIndexKey(source sourceref.Source) string { return "listed/" + source.String() }
 
 // annotationIndexKeys returns the Terms for the sources that the annotations of other tools list.
 func (w *Workload) annotationIndexKeys() (values []string) {
 	for _, tool := range []v1alpha1.Tool{v1alpha1.Reloader, v1alpha1.Wave} {
-		named, open := foreign.TriggersOf(tool, w.ForPolicy().Annotated()).Listed()
+		named, open := compat.TriggersOf(tool, w.ForPolicy().Annotated()).Listed()
 		for _, kind := range open {
-			named = append(named, deps.Source{Kind: kind, Name: anyName})
+			named = append(named, sourceref.Source{Kind: kind, Name: anyName})
 		}
 		for _, source := range named {
 			values = append(values, annotationIndexKey(source))
@@ -54,7 +56,7 @@ func (w *Workload) annotationIndexKeys() (values []string) {
 
 // AnnotatedFor returns the workloads whose annotations for other tools may name a source, from the cache. The policies say whether that counts.
 // The index knows only the usual annotations, so if a policy has renamed some, any workload may name the source.
-func (c *Client) AnnotatedFor(ctx context.Context, namespace string, source deps.Source, renamed bool) ([]*Workload, error) {
+func (c *Client) AnnotatedFor(ctx context.Context, namespace string, source sourceref.Source, renamed bool) ([]*Workload, error) {
 	readsCopy := func(w *Workload) bool { return w.ReadsCopyOf(source) }
 	if renamed {
 		all, err := c.find(ctx, namespace, "")
@@ -64,12 +66,12 @@ func (c *Client) AnnotatedFor(ctx context.Context, namespace string, source deps
 	if err != nil {
 		return nil, err
 	}
-	byPattern, err := c.find(ctx, namespace, annotationIndexKey(deps.Source{Kind: source.Kind, Name: anyName}))
+	byPattern, err := c.find(ctx, namespace, annotationIndexKey(sourceref.Source{Kind: source.Kind, Name: anyName}))
 	return slices.DeleteFunc(Union(byName, byPattern), readsCopy), err
 }
 
 // NamedInAnnotation reports whether the annotation of another tool spells out the name of a source, from the cache.
-func (c *Client) NamedInAnnotation(ctx context.Context, namespace string, source deps.Source) (bool, error) {
+func (c *Client) NamedInAnnotation(ctx context.Context, namespace string, source sourceref.Source) (bool, error) {
 	byName, err := c.find(ctx, namespace, annotationIndexKey(source))
 	return len(byName) > 0, err
 }

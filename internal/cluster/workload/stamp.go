@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/displaced"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 // ErrWorkloadChanged means that the workload changed after it was judged, so nothing was written.
@@ -94,7 +94,7 @@ func sameForDecision(checked, current *Workload) bool {
 func stampPatch(w *Workload, value, record string) ([]byte, error) {
 	metadata := map[string]any{"uid": w.UID(), "resourceVersion": w.ResourceVersion()}
 	if record != "" {
-		metadata["annotations"] = map[string]string{displaced.OverwrittenKey: record}
+		metadata["annotations"] = map[string]string{restartannotation.OverwrittenKey: record}
 	}
 	var written any // null removes the field.
 	if value != "" {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/displaced"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 // A cache that lags behind does not come about on demand, so what the API server has is changed here after the cache was
@@ -99,7 +99,7 @@ func TestStampRecordsTheValueThatItOverwrites(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		record := displaced.OverwrittenFrom(object.Annotations)
+		record := restartannotation.OverwrittenFrom(object.Annotations)
 		if got := record.Has(current) && record.By == own && record.Verify(key, "shop/Deployment/web"); got != recorded {
 			t.Errorf("after %s the record is %+v", current, record)
 		}

@@ -7,10 +7,10 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/intern"
+	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/csi"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/foreign"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // PodTemplate is what KICK reads of a Pod template.
@@ -19,9 +19,9 @@ type PodTemplate struct {
 	// digest identifies the whole template.
 	digest string
 	// references are the Secrets and ConfigMaps that the containers consume, and classes the SecretProviderClasses that they mount.
-	references, classes []deps.Reference
+	references, classes []sourceref.Reference
 	// declared are the sources that the template's annotation declares.
-	declared []deps.Source
+	declared []sourceref.Source
 	// spec is nil in a cache.
 	spec *corev1.PodSpec
 	// hasReadinessProbe is true if a container has a readiness probe.
@@ -31,8 +31,8 @@ type PodTemplate struct {
 func readTemplate(template *corev1.PodTemplateSpec) PodTemplate {
 	return PodTemplate{
 		labels: template.Labels, annotations: template.Annotations, digest: rollout.TemplateDigest(template),
-		references: deps.Extract(&template.Spec), classes: csi.Classes(&template.Spec), spec: &template.Spec,
-		declared:          deps.DeclaredSources(template.Annotations),
+		references: sourceref.Extract(&template.Spec), classes: csi.Classes(&template.Spec), spec: &template.Spec,
+		declared:          sourceref.DeclaredSources(template.Annotations),
 		hasReadinessProbe: slices.ContainsFunc(template.Spec.Containers, func(c corev1.Container) bool { return c.ReadinessProbe != nil }),
 	}
 }
@@ -43,7 +43,7 @@ func (t PodTemplate) slim() PodTemplate {
 	all := t.annotations
 	t.spec, t.labels, t.annotations = nil, intern.Map(t.labels), nil
 	for name, value := range all {
-		if name == v1alpha1.RestartedAtAnnotation || foreign.IsReloaderAnnotation(name) || deps.ResemblesExtraSources(name) || !foreign.IsOpaqueValue(value) {
+		if name == v1alpha1.RestartedAtAnnotation || compat.IsReloaderAnnotation(name) || sourceref.ResemblesExtraSources(name) || !compat.IsOpaqueValue(value) {
 			if t.annotations == nil {
 				t.annotations = map[string]string{}
 			}

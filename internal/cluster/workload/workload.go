@@ -13,8 +13,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/selection"
 )
 
 // Key names a workload.
@@ -87,8 +87,8 @@ func (w *Workload) ResourceVersion() string { return w.object.GetResourceVersion
 func (w *Workload) Labels() labels.Set { return w.object.GetLabels() }
 
 // Candidate is the workload as a selector sees it.
-func (w *Workload) Candidate() selection.SelectorCandidate {
-	return selection.SelectorCandidate{Name: string(w.Key.Kind) + " " + w.Key.Name, Labels: w.Labels(), PodLabels: w.PodLabels()}
+func (w *Workload) Candidate() policy.SelectorCandidate {
+	return policy.SelectorCandidate{Name: string(w.Key.Kind) + " " + w.Key.Name, Labels: w.Labels(), PodLabels: w.PodLabels()}
 }
 
 // HasCanaryLabel reports whether the workload has the label of a canary.

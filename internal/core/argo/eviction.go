@@ -11,7 +11,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Eviction is what the controller would meet in a restart. Nil stands for a workload of another kind, which meets nothing.
@@ -51,7 +51,7 @@ func (e *Eviction) OverlappingBudgetsMessage() string {
 		}
 		if slices.Sort(names); len(names) > 1 {
 			return fmt.Sprintf("the PodDisruptionBudgets %s select the same Pod, so its eviction would fail and stall the Argo Rollouts "+
-				"controller, even for an abort; make sure that only one budget selects the Pods", words.JoinShort(names))
+				"controller, even for an abort; make sure that only one budget selects the Pods", textutil.JoinShort(names))
 		}
 	}
 	return ""
@@ -89,7 +89,7 @@ func (e *Eviction) unreadyPodsMessage() string {
 	case len(unready) == 0:
 		return fmt.Sprintf(none+"; the other Pods do not exist", ready, desired)
 	default:
-		return fmt.Sprintf(none+"; delete the Pods that do not recover: %s", ready, desired, words.JoinShort(unready))
+		return fmt.Sprintf(none+"; delete the Pods that do not recover: %s", ready, desired, textutil.JoinShort(unready))
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // The annotations that the controller writes to ReplicaSets.
@@ -58,7 +58,7 @@ func (e *Eviction) ReleaseOf(change Change, known *v1alpha1.ArgoRelease) *Releas
 		releases = append(releases, *known)
 	}
 	for _, start := range e.releaseStarts() {
-		from := instant.Earliest(start.at, change.AwaitingDeploySince).Add(-max(maxApplyDuration, change.QuietPeriod))
+		from := timeutil.Earliest(start.at, change.AwaitingDeploySince).Add(-max(maxApplyDuration, change.QuietPeriod))
 		releases = append(releases, v1alpha1.ArgoRelease{
 			PodTemplateHash: start.hash, StartedAt: metav1.NewTime(start.at), ChangesFrom: metav1.NewTime(from.Truncate(time.Second)),
 		})

@@ -10,7 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // maxClockSkew is how far ahead restartAt may lie to count as begun. KICK's own value can be a little ahead of any clock.
@@ -19,12 +19,17 @@ const maxClockSkew = 5 * time.Second
 const notObservedMessage = "the Argo Rollouts controller has not observed the current spec yet; if it is running, check whether two " +
 	"PodDisruptionBudgets select the same Pod, which stalls it until you remove one of them or spec.restartAt"
 
+// Traits are the properties of an Argo Rollout that shared rules depend on.
+var Traits = rollout.Traits{
+	RestartsByEviction: true, SchedulesRestarts: true, ProgressFromPods: true, HasReleases: true, SupportsWorkloadRef: true,
+}
+
 // State is the state as far as the status shows it. That proves nothing about Pods: status.restartedAt may come before the last old Pod
 // is gone, or long after.
 func (r *Rollout) State() rollout.State {
 	desired, available := r.replicaCounts()
 	state := rollout.State{
-		RestartsByEviction: true, Replicas: ptr.Deref(r.Spec.Replicas, 1), Available: available > 0,
+		Traits: Traits, Replicas: ptr.Deref(r.Spec.Replicas, 1), Available: available > 0,
 		MinAvailable: max(0, desired-r.maxUnavailable()), Missing: max(0, desired-available),
 	}
 	state.Progress = rollout.Progress{Updated: desired, Available: available}
@@ -64,10 +69,10 @@ func (r *Rollout) StateFromPods(pods []corev1.Pod, now time.Time) rollout.State 
 	switch state.Complete = len(old) == 0 && state.Missing == 0; {
 	case len(old) > 0 && r.restartFinished():
 		state.Failed, state.EvictsBefore = true, time.Time{}
-		state.Message = "Argo Rollouts reports the restart as done, but has not replaced " + words.JoinShort(old)
+		state.Message = "Argo Rollouts reports the restart as done, but has not replaced " + textutil.JoinShort(old)
 	case state.Complete, r.ObservedGeneration() < r.Generation:
 	case len(old) > 0:
-		state.Message = fmt.Sprintf("%s still to be evicted, and %d of %d Pods are ready", words.Plural(len(old), "Pod is",
+		state.Message = fmt.Sprintf("%s still to be evicted, and %d of %d Pods are ready", textutil.Plural(len(old), "Pod is",
 			"Pods are"), ready, desired)
 	default:
 		state.Message = fmt.Sprintf("%d of %d Pods are available", desired-state.Missing, desired)

@@ -4,10 +4,10 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Adoption says what KICK assumes without a proof. It is empty unless the policies have adoption: Trust.
@@ -28,7 +28,7 @@ func adoptionOf(s *input) Adoption {
 		return Adoption{}
 	}
 	adoption := Adoption{At: adoptedAt(s), Trusted: freshness.Changes{}}
-	covered := stored.Coverage(s.Restart).Changes
+	covered := requeststatus.Coverage(s.Restart).Changes
 	for source, at := range s.Changes {
 		if s.Stamp != NoStamp && !at.After(covered[source]) {
 			continue // A restart delivers this change.
@@ -41,8 +41,8 @@ func adoptionOf(s *input) Adoption {
 }
 
 // trustsChange reports whether the last change of a source is only the timestamp of content that KICK found there.
-func trustsChange(s *input, source deps.Source, beforeAdoption bool) bool {
-	known := stored.Changes(s.status.Causes).Merge(stored.Coverage(s.Restart).Changes)
+func trustsChange(s *input, source sourceref.Source, beforeAdoption bool) bool {
+	known := requeststatus.Changes(s.status.Causes).Merge(requeststatus.Coverage(s.Restart).Changes)
 	switch creation := s.facts.Creations[source]; {
 	case source.Kind == v1alpha1.SecretProviderClass:
 		return beforeAdoption // The ledger has no record of rotations.
@@ -66,10 +66,10 @@ func adoptedAt(s *input) time.Time {
 		return on.Time
 	}
 	at := s.now.Truncate(time.Microsecond)
-	if s.Stage == stored.New || s.Stage.Ended() {
+	if s.Stage == requeststatus.New || s.Stage.Ended() {
 		return at
 	}
-	for _, changed := range stored.Uncovered(s.status, s.Changes).Without(freshness.Coverage{Changes: s.facts.FirstReadChanges}) {
+	for _, changed := range requeststatus.Uncovered(s.status, s.Changes).Without(freshness.Coverage{Changes: s.facts.FirstReadChanges}) {
 		if !changed.After(at) {
 			at = changed.Add(-time.Microsecond)
 		}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // Situation names what is the case. Each situation has one action.
@@ -78,7 +78,7 @@ type Assessment struct {
 
 	// Stage is that of the request. A request that has ended or is absent, and has to open, counts as Reading. Reopens says for
 	// which changes, if any.
-	Stage      stored.Stage
+	Stage      requeststatus.Stage
 	ReopenedBy freshness.Changes
 	// OpenSince is when the request was opened.
 	OpenSince time.Time
@@ -139,7 +139,7 @@ func Idle(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) bool 
 // Idle. A failure older than ttl ends once the Pods have its changes.
 func Of(status *v1alpha1.KickRequestStatus, facts *Facts, ttl time.Duration, now time.Time) Assessment {
 	s := newInput(status, facts, now)
-	s.results = freshness.Check(s.evidence(), s.Changes, s.changesWithCovered(), s.Adoption.Trusted, stored.ManualAsChange(s.Manual))
+	s.results = freshness.Check(s.evidence(), s.Changes, s.changesWithCovered(), s.Adoption.Trusted, requeststatus.ManualAsChange(s.Manual))
 	switch {
 	case s.TemplateUsedElsewhere:
 		return assessTemplateOnly(s)

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // RolloutBlocker says why a rollout that stands still needs a person. The zero value stands for a rollout that may go on by itself.
@@ -24,7 +24,7 @@ func withBlocker(a Assessment) Assessment {
 		return a
 	}
 	// The Pods of all releases of an Argo Rollout count as new, so its stable Pods say nothing about its canary.
-	othersStarted := s.anyNew(hasReadSources) && !s.Rollout.RestartsByEviction
+	othersStarted := s.anyNew(hasReadSources) && !s.Rollout.HasReleases
 	a.Blocker.CannotStart = s.anyNew(cannotStart) && !othersStarted
 	if !s.Rollout.OrderedReady && s.facts.Eviction.BlockedMessage() == "" {
 		return a
@@ -32,7 +32,7 @@ func withBlocker(a Assessment) Assessment {
 	if i := slices.IndexFunc(s.facts.Pods, s.downAndOutdated); i >= 0 {
 		a.Blocker.Pod = s.facts.Pods[i].Name
 	}
-	a.RecheckAt = instant.Earliest(a.RecheckAt, s.now.Add(maxDiagnoseAfter))
+	a.RecheckAt = timeutil.Earliest(a.RecheckAt, s.now.Add(maxDiagnoseAfter))
 	return a
 }
 
@@ -58,7 +58,7 @@ func unlessBlocked(a Assessment) Assessment {
 		return a
 	}
 	if a = withBlocker(a); a.Blocker != (RolloutBlocker{}) {
-		a.Situation, a.RecheckAt = OtherRolloutBlocked, instant.Earliest(a.RecheckAt, s.now.Add(maxDiagnoseAfter))
+		a.Situation, a.RecheckAt = OtherRolloutBlocked, timeutil.Earliest(a.RecheckAt, s.now.Add(maxDiagnoseAfter))
 	}
 	return a
 }

@@ -4,9 +4,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // withCertificate adds the certificate that the stale Pods run on.
@@ -37,7 +37,7 @@ func runningCertificate(s *input, change *freshness.ChangeResult) *v1alpha1.Runn
 	if len(certificates) == 0 {
 		return nil
 	}
-	missed := func(renewal observation.Certificate) bool {
+	missed := func(renewal sourcerecord.Certificate) bool {
 		if renewal.Since.Equal(change.ChangedAt) { // The check also doubts a Pod from the second of the renewal.
 			return !change.InPods
 		}
@@ -46,7 +46,7 @@ func runningCertificate(s *input, change *freshness.ChangeResult) *v1alpha1.Runn
 	for len(certificates) > 1 && !missed(certificates[1]) {
 		certificates = certificates[1:]
 	}
-	if known := s.status.Certificate; known != nil && source == (deps.Source{Kind: known.Kind, Name: known.Name}) {
+	if known := s.status.Certificate; known != nil && source == (sourceref.Source{Kind: known.Kind, Name: known.Name}) {
 		olderThanLedger := freshness.ReadBefore(source, certificates[0].Since, pods)
 		if olderThanLedger || known.EndsAt.Time.Equal(certificates[0].ExpiresAt) {
 			return known // It also says whether KICK has warned.
@@ -59,7 +59,7 @@ func runningCertificate(s *input, change *freshness.ChangeResult) *v1alpha1.Runn
 }
 
 // hasRenewal reports whether the source holds a certificate that expires later than the running one.
-func hasRenewal(renewals map[deps.Source][]observation.Certificate, running *v1alpha1.RunningCertificate) bool {
-	certificates := renewals[deps.Source{Kind: running.Kind, Name: running.Name}]
+func hasRenewal(renewals map[sourceref.Source][]sourcerecord.Certificate, running *v1alpha1.RunningCertificate) bool {
+	certificates := renewals[sourceref.Source{Kind: running.Kind, Name: running.Name}]
 	return len(certificates) > 0 && certificates[len(certificates)-1].ExpiresAt.After(running.EndsAt.Time)
 }

@@ -5,19 +5,19 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestStalePodUsesCertificateFromBeforeRenewal(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	tls := deps.Reference{Source: deps.Source{Kind: v1alpha1.Secret, Name: "tls"}, Readers: []deps.Reader{{Container: "app"}}}
+	tls := sourceref.Reference{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "tls"}, Readers: []sourceref.Reader{{Container: "app"}}}
 	all, _ := policy.Parse(&v1alpha1.KickPolicy{})
 	const late = 700 * time.Millisecond
-	certificates := []observation.Certificate{
+	certificates := []sourcerecord.Certificate{
 		{Since: noon.Add(-2 * time.Hour), ExpiresAt: noon.AddDate(0, 0, 1)},
 		{Since: noon.Add(-time.Hour + late), ExpiresAt: noon.AddDate(0, 0, 2)},
 		{Since: noon.Add(late), ExpiresAt: noon.AddDate(0, 0, 3)},
@@ -33,12 +33,12 @@ func TestStalePodUsesCertificateFromBeforeRenewal(t *testing.T) {
 		"between it and a change of another key": {noon.Add(time.Second), noon.Add(time.Minute), 2},
 	} {
 		facts := Facts{
-			Policy: policy.Effective{Policies: []policy.Policy{all}}, References: []deps.Reference{tls},
+			Policy: policy.Effective{Policies: []policy.Policy{all}}, References: []sourceref.Reference{tls},
 			Rollout:  rollout.State{Complete: true, Replicas: 1},
-			Snapshot: freshness.Snapshot{Pods: []freshness.Pod{{Name: "web-1", ScheduledAt: tc.scheduled, SourceRefs: []deps.Reference{tls}}}},
+			Snapshot: freshness.Snapshot{Pods: []freshness.Pod{{Name: "web-1", ScheduledAt: tc.scheduled, SourceRefs: []sourceref.Reference{tls}}}},
 		}
 		facts.Changes = freshness.Changes{tls.Source: tc.changed}
-		facts.Renewals = map[deps.Source][]observation.Certificate{tls.Source: certificates}
+		facts.Renewals = map[sourceref.Source][]sourcerecord.Certificate{tls.Source: certificates}
 		got := Of(&v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}, &facts, time.Hour, noon.Add(time.Hour))
 		want, renews := certificates[tc.runsOn].ExpiresAt, tc.runsOn < len(certificates)-1
 		if got.Certificate == nil || !got.Certificate.EndsAt.Time.Equal(want) || got.RenewsCertificate != renews {

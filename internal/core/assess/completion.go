@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Completion says how the Pods got the changes.
@@ -29,7 +29,7 @@ func ownCompletion(s *input) Completion {
 	switch {
 	case s.Rollout.OnDelete:
 		return ReplacedManually
-	case s.Stage == stored.Failed, inHistory && hadFailed:
+	case s.Stage == requeststatus.Failed, inHistory && hadFailed:
 		return CompleteAfterFailure
 	default:
 		return RestartComplete
@@ -57,7 +57,7 @@ type Unverified struct {
 	// PastGracePeriod are the old Pods that have outlasted their grace period.
 	PastGracePeriod []string
 	// ImmutableRecreated are the sources of which a kubelet may serve the copy of an immutable predecessor.
-	ImmutableRecreated []deps.Source
+	ImmutableRecreated []sourceref.Source
 	// Caveats say what could go unnoticed: a rotation by the Secrets Store CSI driver, or the Pods on the other side of a workloadRef.
 	Caveats []string
 	// ForbiddenSecrets names the Secrets that KICK may not read. Any Pod may have an old value of them.
@@ -80,7 +80,7 @@ func (e Unverified) ImmutableWarning() string {
 	for i, source := range e.ImmutableRecreated {
 		names[i] = fmt.Sprintf("%s %s", source.Kind, source.Name)
 	}
-	return "Pods may still have the old value of " + words.JoinShort(names) + ": it was immutable and was recreated with the same name, and " +
+	return "Pods may still have the old value of " + textutil.JoinShort(names) + ": it was immutable and was recreated with the same name, and " +
 		"a kubelet keeps serving its cached copy while any Pod on its node uses that name; create it under a new name instead"
 }
 
@@ -91,14 +91,14 @@ func (a Assessment) Message() string {
 	}
 	sentence := a.upToDateMessage()
 	if secrets := a.Unverified.ForbiddenSecrets; len(secrets) > 0 {
-		unverified := policy.SecretsNotFollowed + ", so it cannot verify " + words.JoinShort(secrets)
+		unverified := policy.SecretsNotFollowed + ", so it cannot verify " + textutil.JoinShort(secrets)
 		if len(a.Changes)+len(a.Adoption.Trusted) == 0 && !a.Completion.Restarted() {
 			return unverified
 		}
 		sentence = "apart from Secrets, " + sentence + "; " + unverified
 	}
 	if pods := a.Unverified.Unready; len(pods) > 0 {
-		sentence += "; these Pods were already down before the restart or were added after it, and are not ready: " + words.JoinShort(pods)
+		sentence += "; these Pods were already down before the restart or were added after it, and are not ready: " + textutil.JoinShort(pods)
 	}
 	return sentence
 }
@@ -118,7 +118,7 @@ func (a Assessment) upToDateMessage() string {
 		which = " above the partition"
 	}
 	if nodes := a.Unverified.NotReadyNodes; len(nodes) > 0 {
-		which += " except on nodes that are not ready (" + words.JoinShort(nodes) + ")"
+		which += " except on nodes that are not ready (" + textutil.JoinShort(nodes) + ")"
 	}
 	if pods := a.Unverified.PastGracePeriod; len(pods) > 0 {
 		overdue = ", except for " + strings.Join(pods, ", ") + ": the termination grace period is over, but the node has not confirmed " +

@@ -8,14 +8,14 @@ import (
 	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/csi"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/helm"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Facts are what a decision looks at.
@@ -28,12 +28,12 @@ type Facts struct {
 	// Policy is what the policies say about the workload.
 	Policy policy.Effective
 	// References are the sources that the Pod template names.
-	References []deps.Reference
+	References []sourceref.Reference
 	Observed
 	// Mounts are the results for the classes of the Secrets Store CSI driver. Changes and the Pods' fetches include their rotations.
 	Mounts []csi.Result
 	// Reverts holds the Secrets of that driver that have earlier content again.
-	Reverts map[deps.Source]observation.Revert
+	Reverts map[sourceref.Source]sourcerecord.Revert
 	// Manual is the restart that a person asked for, nil for none.
 	Manual *v1alpha1.ManualRestart
 	// Proceed is a person's word on the workload as a canary, nil for none.
@@ -104,7 +104,7 @@ func (f Facts) WithChanges(observed Observed, manual *v1alpha1.ManualRestart) Fa
 // AfterRestart returns the facts right after KICK has written a stamp. The workload's controller has not seen it, so the Pods are the same.
 func (f Facts) AfterRestart(stamp string, now time.Time) Facts {
 	f.Stamp, f.IssuedStamp, f.IssuedAt, f.Denial = stamp, stamp, now, Denial{}
-	f.Rollout = rollout.State{OnDelete: f.Rollout.OnDelete, RestartsByEviction: f.Rollout.RestartsByEviction, Message: "the restart has just begun"}
+	f.Rollout = rollout.State{Traits: f.Rollout.Traits, OnDelete: f.Rollout.OnDelete, Message: "the restart has just begun"}
 	f.Revision, f.PodSummary = nil, rollout.PodSummary{}
 	return f
 }
@@ -114,27 +114,27 @@ type Observed struct {
 	// Changes are the recorded change times.
 	Changes freshness.Changes
 	// Creations holds the source or keys that each change created, nil for nothing.
-	Creations map[deps.Source]*observation.Creation
+	Creations map[sourceref.Source]*sourcerecord.Creation
 	// ImmutableRecreated lists the sources that replaced an immutable source of the same name.
-	ImmutableRecreated []deps.Source
+	ImmutableRecreated []sourceref.Source
 	// SameContentPeriods holds the earlier times in which each source had its present content.
-	SameContentPeriods map[deps.Source][]observation.Span
+	SameContentPeriods map[sourceref.Source][]sourcerecord.Span
 	// LastChanges are the times of the last few changes of each source, newest first.
-	LastChanges map[deps.Source][]time.Time
+	LastChanges map[sourceref.Source][]time.Time
 	// FirstReadChanges are the changes that KICK has not seen happen. They are only the timestamps of content that it found.
 	FirstReadChanges freshness.Changes
 	// FirstReadAt holds those timestamps also for the sources that have changed since.
 	FirstReadAt freshness.Changes
 	// Renewals are the certificates that each source has held.
-	Renewals map[deps.Source][]observation.Certificate
+	Renewals map[sourceref.Source][]sourcerecord.Certificate
 	// Keys are the change times of the consumed keys, for sources with granularity Key.
-	Keys map[deps.Source]map[string]time.Time
+	Keys map[sourceref.Source]map[string]time.Time
 	// Writers are the field managers that own the content of the sources.
-	Writers map[deps.Source]string
+	Writers map[sourceref.Source]string
 	// Missing names the absent sources and keys that new Pods need to start.
 	Missing []string
 	// UncheckedKeys are the references that require keys of a source with too many keys to record. NeedKeys checks them.
-	UncheckedKeys []deps.Reference
+	UncheckedKeys []sourceref.Reference
 	// NewerVersionUnread names the sources that were written after KICK last read them.
 	NewerVersionUnread []string
 	// NeverRead names the sources that KICK has yet to read for the first time.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // input is what an assessment starts from: its input, and the fields of the result that hold in every situation. It is never
@@ -31,7 +31,7 @@ var noRequest = &v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseNoLongerRequire
 func newInput(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) *input {
 	status = cmp.Or(status, noRequest)
 	s := &input{status: status, facts: facts, now: now}
-	s.Stage, s.OpenSince, s.Progress.Record = stored.StageOf(status), status.OpenSince(), status.Progress
+	s.Stage, s.OpenSince, s.Progress.Record = requeststatus.StageOf(status), status.OpenSince(), status.Progress
 	s.Restart, s.Stamp = restartOf(status, facts, now)
 	s.Rollout, s.Changes = facts.Rollout.ForRevision(facts.Revision), facts.Changes
 	s.TemplateUsedElsewhere = templateUsedElsewhere(status, facts)
@@ -39,14 +39,14 @@ func newInput(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) *
 		s.Changes = s.Changes.Without(freshness.Coverage{Changes: s.Adoption.Trusted})
 	}
 	if facts.Manual != nil && facts.Policy.Managed() {
-		s.Changes = s.Changes.Merge(stored.ManualAsChange(facts.Manual))
+		s.Changes = s.Changes.Merge(requeststatus.ManualAsChange(facts.Manual))
 	}
 	if s.notReadyNodes = s.nodesWithMissingPods(); len(s.notReadyNodes) > 0 {
 		s.Rollout.Complete = true
 	} else if s.unready = unrelatedUnreadyPods(s); len(s.unready) > 0 {
 		s.Rollout.Complete = true
 	}
-	s.UncoveredChanges = stored.Uncovered(status, s.Changes)
+	s.UncoveredChanges = requeststatus.Uncovered(status, s.Changes)
 	s.Manual, s.WithdrawnBy = s.pendingManual(), s.withdrawnBy()
 	return s.withSoak()
 }
@@ -55,7 +55,7 @@ func newInput(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) *
 func restartOf(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) (*v1alpha1.Rollout, StampState) {
 	record := status.CurrentRollout
 	state := stampStateOf(record, facts, now)
-	retrying := state.Unwritten() && record.Attempts > 0 && stored.StageOf(status).Executing()
+	retrying := state.Unwritten() && record.Attempts > 0 && requeststatus.StageOf(status).Executing()
 	isBack := facts.Stamp != "" && facts.Stamp == facts.IssuedStamp
 	if !retrying || !isBack {
 		return record, state
@@ -87,16 +87,16 @@ func (s *input) evidence() freshness.Evidence {
 		Snapshot: facts.Snapshot, CreatedAt: facts.CreatedAt, Rollout: s.Rollout, Creations: facts.Creations, SameContentPeriods: facts.SameContentPeriods,
 		Trusted: s.facts.FirstReadAt.Until(s.Adoption.At), AlreadyChecked: s.Stage.Ended() && len(s.reopeningChanges()) == 0,
 	}
-	if !s.Rollout.RestartsByEviction { // The order concerns a write of the template, and a Rollout may run Pods of other templates.
+	if !s.Rollout.HasReleases { // The order concerns a write of the template, and a Rollout may run Pods of other templates.
 		evidence.WrittenBeforeTemplate = facts.WrittenBeforeTemplate
 	}
-	endedWithoutFailure := s.Stage.Ended() && s.Stage != stored.Failed
+	endedWithoutFailure := s.Stage.Ended() && s.Stage != requeststatus.Failed
 	replacesPods := !s.Rollout.OnDelete || endedWithoutFailure
 	if s.Stamp == OnTemplate && replacesPods {
-		evidence.CoveredByRestart = stored.Coverage(s.Restart)
+		evidence.CoveredByRestart = requeststatus.Coverage(s.Restart)
 	}
 	if s.Stamp == NoStamp || endedWithoutFailure {
-		evidence.Confirmed = stored.Coverage(s.Restart)
+		evidence.Confirmed = requeststatus.Coverage(s.Restart)
 	}
 	return evidence
 }
@@ -116,7 +116,7 @@ func (s *input) reopeningChanges() freshness.Changes {
 	if s.status == noRequest {
 		return nil
 	}
-	return stored.ReopeningChanges(s.status, s.Changes)
+	return requeststatus.ReopeningChanges(s.status, s.Changes)
 }
 
 // startsAdoption reports whether the workload needs a request only to record when KICK first saw it.
@@ -144,14 +144,14 @@ func (s *input) needs(need Need) Assessment {
 
 // reopened returns the subject of an ended request that opens again.
 func (s input) reopened(changes freshness.Changes) *input {
-	s.Stage, s.ReopenedBy, s.OpenSince, s.WithdrawnBy = stored.AwaitingSourceRead, changes, s.now.Truncate(time.Second), ""
+	s.Stage, s.ReopenedBy, s.OpenSince, s.WithdrawnBy = requeststatus.AwaitingSourceRead, changes, s.now.Truncate(time.Second), ""
 	return &s
 }
 
 // withRestartStarted sets the start of KICK's own rollout. That can be long after the decision: the stamp was refused or left to the next leader, the
 // Deployment was paused, or the strategy was OnDelete.
 func (s input) withRestartStarted() *input {
-	leftOnDelete := !s.Rollout.OnDelete && s.Stage == stored.AwaitingReplacement
+	leftOnDelete := !s.Rollout.OnDelete && s.Stage == requeststatus.AwaitingReplacement
 	resumed := !s.Rollout.Paused && s.wasPaused()
 	start := s.now
 	switch {
@@ -159,7 +159,7 @@ func (s input) withRestartStarted() *input {
 	case s.Restart.Issued:
 		return &s
 	case s.Restart.Stamp == s.facts.IssuedStamp:
-		start = instant.Earliest(s.now, s.facts.IssuedAt)
+		start = timeutil.Earliest(s.now, s.facts.IssuedAt)
 	}
 	restart := *s.Restart
 	restart.Issued, restart.StartedAt = true, metav1.NewMicroTime(start)
@@ -182,7 +182,7 @@ func (s input) withProgress(p progressCheck) *input {
 }
 
 func (s *input) wasPaused() bool {
-	return s.Stage == stored.AwaitingResume || s.Stage == stored.PausedDuringRollout
+	return s.Stage == requeststatus.AwaitingResume || s.Stage == requeststatus.PausedDuringRollout
 }
 
 // followsOwnStamp reports whether the request follows the rollout of its own stamp.
@@ -199,7 +199,7 @@ func (s *input) followsOwnStamp() bool {
 
 // decidedSinceOpened reports whether the restart on record was decided after the request last opened.
 func (s *input) decidedSinceOpened() bool {
-	return !s.OpenSince.IsZero() && !stored.StampTime(s.Restart.Stamp).Before(s.OpenSince)
+	return !s.OpenSince.IsZero() && !requeststatus.StampTime(s.Restart.Stamp).Before(s.OpenSince)
 }
 
 // lastFailed reports whether the restart on record has failed and not recovered.
@@ -224,7 +224,7 @@ func (s *input) pendingManual() *v1alpha1.ManualRestart {
 	if undone && s.Restart.Manual {
 		return manual
 	}
-	if len(stored.Uncovered(s.status, stored.ManualAsChange(manual))) > 0 {
+	if len(requeststatus.Uncovered(s.status, requeststatus.ManualAsChange(manual))) > 0 {
 		return manual
 	}
 	return nil
@@ -238,7 +238,7 @@ func (s *input) withdrawnBy() string {
 	case s.facts.Manual != nil, !s.facts.Policy.Managed():
 		return ""
 	}
-	for source := range stored.Uncovered(s.status, stored.Changes(s.status.Causes)) {
+	for source := range requeststatus.Uncovered(s.status, requeststatus.Changes(s.status.Causes)) {
 		if source.Kind == v1alpha1.Manual {
 			return source.Name
 		}
@@ -249,5 +249,5 @@ func (s *input) withdrawnBy() string {
 // changesWithCovered adds the changes of the restart on record. They count even if their source is deleted or no policy covers it any more,
 // and if this replica's ledger is behind.
 func (s *input) changesWithCovered() freshness.Changes {
-	return s.Changes.Merge(stored.Coverage(s.Restart).Changes)
+	return s.Changes.Merge(requeststatus.Coverage(s.Restart).Changes)
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // The Pods of the current revision show whether a change could fix an incomplete rollout. Pods that run and fail may have read bad
@@ -44,18 +44,18 @@ func mayFixNewPods(s *input, stale freshness.ChangeResults) (due bool, recheckAt
 			if pod.Reason != freshness.ScheduledBeforeChange || !pod.NotReady || !s.isNew(pod.Pod) {
 				continue
 			}
-			recheckAt = instant.Earliest(recheckAt, s.now.Add(fixRecheckInterval))
+			recheckAt = timeutil.Earliest(recheckAt, s.now.Add(fixRecheckInterval))
 			if pod.Crashing {
 				return true, recheckAt
 			}
 			if pod.StartedAt.IsZero() {
 				continue
 			}
-			overdue := instant.LatestNotInFuture(s.now, pod.ScheduledAt, pod.StartedAt).Add(startupTime(s))
+			overdue := timeutil.LatestNotInFuture(s.now, pod.ScheduledAt, pod.StartedAt).Add(startupTime(s))
 			if !s.now.Before(overdue) {
 				return true, recheckAt
 			}
-			recheckAt = instant.Earliest(recheckAt, overdue)
+			recheckAt = timeutil.Earliest(recheckAt, overdue)
 		}
 	}
 	return false, recheckAt

@@ -2,8 +2,8 @@ package assess
 
 import (
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // assessOtherRollout assesses an incomplete rollout that the request does not follow. A change waits while that rollout makes progress,
@@ -29,7 +29,7 @@ func assessOtherRollout(s *input) Assessment {
 	if mayFix || replacesNoPod(s, stale) {
 		return needsRestart(s.is(Stale), stale)
 	}
-	return s.until(OtherRollout, instant.Earliest(check.recheckAt, recheckAt))
+	return s.until(OtherRollout, timeutil.Earliest(check.recheckAt, recheckAt))
 }
 
 // replacesNoPod reports whether a workload is incomplete only because it is scaling up or has failing Pods. No rollout is then going to
@@ -79,5 +79,5 @@ func manualRestartInterrupts(s *input) bool {
 	if !s.facts.Policy.Managed() || s.facts.Revision == nil {
 		return false
 	}
-	return len(s.results.Of(stored.ManualAsChange(s.Manual)).NotInTemplate().NotInPods()) > 0
+	return len(s.results.Of(requeststatus.ManualAsChange(s.Manual)).NotInTemplate().NotInPods()) > 0
 }

@@ -3,8 +3,8 @@ package assess
 import (
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 const (
@@ -43,7 +43,7 @@ func assessOwnRollout(s *input) Assessment {
 		a.Situation, a.MayFixPods = RestartDuringRollout, mayFix
 		return a
 	}
-	a.RecheckAt = instant.Earliest(a.RecheckAt, recheckAt)
+	a.RecheckAt = timeutil.Earliest(a.RecheckAt, recheckAt)
 	return a
 }
 
@@ -61,7 +61,7 @@ func assessInProgress(s *input) Assessment {
 	}
 	a := s.withProgress(check).until(OwnRollout, check.recheckAt)
 	if a.Crashing = crashes; s.anyNew(isUnready) {
-		a.RecheckAt = instant.Earliest(a.RecheckAt, s.now.Add(crashRecheckInterval))
+		a.RecheckAt = timeutil.Earliest(a.RecheckAt, s.now.Add(crashRecheckInterval))
 	}
 	return withBlocker(a)
 }
@@ -101,7 +101,7 @@ func stuckWithDiagnosis(s *input) Assessment {
 // after they have seen new Pods fail. The pause for a tool grows with each attempt, and the last attempt has none.
 func assessRemovedStamp(s *input) Assessment {
 	late := !s.now.Before(s.Restart.StartedAt.Add(trackProgressAfter))
-	duringRollout := s.Stage == stored.RollingOut || s.Stage == stored.PausedDuringRollout
+	duringRollout := s.Stage == requeststatus.RollingOut || s.Stage == requeststatus.PausedDuringRollout
 	byUser := s.Stamp == Removed && late && duringRollout && !s.Rollout.RestartsByEviction // Removing restartAt brings no old Pod back.
 	if byUser && len(s.UncoveredChanges) == 0 {
 		return assessRollback(s)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/core/csi"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // assessCompleteRollout assesses a complete rollout.
@@ -33,7 +33,7 @@ func unlessFresh(s *input, waiting Situation) Assessment {
 func needsRestart(a Assessment, stale freshness.ChangeResults) Assessment {
 	s := a.input
 	a.Due = Due{ChangesToDeliver: stale.Changes(), Urgent: stale.AnyPod(isFailing), Health: healthOf(s)}
-	if len(stored.ManualAsChange(a.Manual).Without(freshness.Coverage{Changes: a.ChangesToDeliver})) > 0 {
+	if len(requeststatus.ManualAsChange(a.Manual).Without(freshness.Coverage{Changes: a.ChangesToDeliver})) > 0 {
 		a.Manual = nil // The Pods are younger than the manual restart. A restart for other changes must not use its override.
 	}
 	return withCertificate(a, stale)

@@ -6,8 +6,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // A long rollout is not a failed rollout: a DaemonSet takes longer in a larger cluster. A rollout is stuck only after a whole deadline
@@ -80,7 +80,7 @@ func checkStalledProgress(s *input, p progressCheck) progressCheck {
 	pods, deadline, record := s.facts.PodSummary, s.facts.Policy.RolloutDeadline(), *p.Record
 	p.Record = &record
 	if pods.Ready > record.Available {
-		record.Available, record.MadeAt = pods.Ready, metav1.NewMicroTime(instant.LatestNotInFuture(s.now, record.MadeAt.Time, pods.ProgressedAt))
+		record.Available, record.MadeAt = pods.Ready, metav1.NewMicroTime(timeutil.LatestNotInFuture(s.now, record.MadeAt.Time, pods.ProgressedAt))
 	}
 	if s.now.Before(pods.GracePeriodEnd) { // An old Pod shuts down. The next look comes well before the deadline, which begins anew.
 		record.MadeAt, p.Minor, p.recheckAt = metav1.NewMicroTime(s.now), true, s.now.Add(deadline/2)
@@ -89,7 +89,7 @@ func checkStalledProgress(s *input, p progressCheck) progressCheck {
 	if pods.GracePeriodEnd.After(record.MadeAt.Time) { // The Pod takes this timestamp along when it goes.
 		record.MadeAt = metav1.NewMicroTime(pods.GracePeriodEnd)
 	}
-	end := instant.LatestNotInFuture(s.now, record.MadeAt.Time).Add(deadline)
+	end := timeutil.LatestNotInFuture(s.now, record.MadeAt.Time).Add(deadline)
 	p.stuck, p.recheckAt = !s.now.Before(end), s.now.Add(deadline/3) // What stands in the way may change.
 	if end.Before(p.recheckAt) {
 		p.recheckAt = end
@@ -113,12 +113,12 @@ func progressTimeAfter(s *input, after time.Time) time.Time {
 	if s.facts.ProgressedAt.IsZero() {
 		return s.now
 	}
-	if s.Rollout.RestartsByEviction { // The counts of an Argo Rollout come from its Pods, which may be ahead of its status.
+	if s.Rollout.ProgressFromPods { // The counts of an Argo Rollout come from its Pods, which may be ahead of its status.
 		for _, pod := range s.facts.Pods {
-			after = instant.Latest(after, pod.CreatedAt)
+			after = timeutil.Latest(after, pod.CreatedAt)
 		}
 	}
-	return instant.LatestNotInFuture(s.now, after, s.facts.ProgressedAt)
+	return timeutil.LatestNotInFuture(s.now, after, s.facts.ProgressedAt)
 }
 
 // ownProgressTime estimates the last step of KICK's own restart.
@@ -126,7 +126,7 @@ func ownProgressTime(s *input) time.Time {
 	if known := s.Progress.Record; known != nil && !known.MadeAt.Before(&s.Restart.StartedAt) {
 		return s.now // Somebody has changed the template since the last look. After a rollback, the age of its revision does not show that.
 	}
-	startedAt := instant.LatestNotInFuture(s.now, s.Restart.StartedAt.Time, s.facts.Revision.CreatedAt)
+	startedAt := timeutil.LatestNotInFuture(s.now, s.Restart.StartedAt.Time, s.facts.Revision.CreatedAt)
 	if s.Rollout.Progress.Updated > 0 {
 		return progressTimeAfter(s, startedAt)
 	}
@@ -140,6 +140,6 @@ func otherProgressTime(s *input) time.Time {
 	}
 	deadline := s.facts.Policy.RolloutDeadline()
 	watched := s.now.Add(min(minObservationTime, deadline/2) - deadline)
-	createdAt := instant.LatestNotInFuture(s.now, s.facts.CreatedAt, s.facts.Revision.CreatedAt)
-	return instant.LatestNotInFuture(s.now, createdAt, s.facts.PodSummary.ProgressedAt, watched)
+	createdAt := timeutil.LatestNotInFuture(s.now, s.facts.CreatedAt, s.facts.Revision.CreatedAt)
+	return timeutil.LatestNotInFuture(s.now, createdAt, s.facts.PodSummary.ProgressedAt, watched)
 }

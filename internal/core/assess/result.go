@@ -3,7 +3,7 @@ package assess
 import (
 	"strings"
 
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Outcome says whether the Pods are up to date.
@@ -23,7 +23,7 @@ type Result struct {
 }
 
 // Result sums up the review. The policies leave out the excluded sources.
-func (r Review) Result(excluded []deps.Source) Result {
+func (r Review) Result(excluded []sourceref.Source) Result {
 	const lacks = "at least one Pod may still have the old value of a Secret or ConfigMap"
 	switch {
 	case !r.input.facts.Policy.Managed():
@@ -46,7 +46,7 @@ func (r Review) Result(excluded []deps.Source) Result {
 	}
 }
 
-func (r Review) resultWithoutStalePods(excluded []deps.Source) Result {
+func (r Review) resultWithoutStalePods(excluded []sourceref.Source) Result {
 	const staying = "the Pods that keep running are up to date, but "
 	switch unreadMessage := r.input.facts.UnreadMessage(); {
 	case len(r.Terminating.Pods) > 0:

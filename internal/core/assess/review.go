@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Review is an assessment with its proofs, for people. It needs the snapshot even of an Idle workload. Due describes the restart that
@@ -18,11 +18,11 @@ type Review struct {
 	// StaleChanges are the changes that some Pod may lack, apart from terminating Pods.
 	StaleChanges freshness.Changes
 	// Assumed are the trusted changes that have no proof.
-	Assumed []deps.Source
+	Assumed []sourceref.Source
 	// PodOnlySources are the sources that only Pods name, such as those of a volume that a mesh injects.
-	PodOnlySources []deps.Source
+	PodOnlySources []sourceref.Source
 	// ServiceAccountSources are the sources of that sort that clusters add to every Pod. They are not among Unfollowed, and weaken no result.
-	ServiceAccountSources []deps.Source
+	ServiceAccountSources []sourceref.Source
 }
 
 // Review adds the proofs.
@@ -55,29 +55,29 @@ func (a Assessment) Review() Review {
 }
 
 // IsServiceAccountSource reports whether clusters add a source to every Pod with its token. Clients read such a source again by themselves.
-func IsServiceAccountSource(source deps.Source) bool {
+func IsServiceAccountSource(source sourceref.Source) bool {
 	return source.Kind == v1alpha1.ConfigMap && slices.Contains([]string{"kube-root-ca.crt", "openshift-service-ca.crt"}, source.Name)
 }
 
-func onlyInPods(s *input) (sources []deps.Source) {
+func onlyInPods(s *input) (sources []sourceref.Source) {
 	for _, pod := range s.facts.Pods {
 		for _, ref := range pod.SourceRefs {
-			named := func(reference deps.Reference) bool { return reference.Source == ref.Source }
+			named := func(reference sourceref.Reference) bool { return reference.Source == ref.Source }
 			if !pod.Terminating() && !slices.ContainsFunc(s.facts.References, named) {
 				sources = append(sources, ref.Source)
 			}
 		}
 	}
-	slices.SortFunc(sources, deps.Source.Compare)
+	slices.SortFunc(sources, sourceref.Source.Compare)
 	return slices.Compact(sources)
 }
 
 // StaleForOtherKeys reports whether a Pod may lack a change of keys that it reads and the template does not. Under granularity Key such a
 // change is not among those of the workload.
-func (r Review) StaleForOtherKeys(source deps.Source, changedAt time.Time) bool {
-	template := deps.Find(r.input.facts.References, source)
+func (r Review) StaleForOtherKeys(source sourceref.Source, changedAt time.Time) bool {
+	template := sourceref.Find(r.input.facts.References, source)
 	pods := slices.DeleteFunc(slices.Clone(r.input.facts.Pods), func(pod freshness.Pod) bool {
-		return !slices.ContainsFunc(pod.SourceRefs, func(ref deps.Reference) bool { return ref.ReadsMoreThan(template) })
+		return !slices.ContainsFunc(pod.SourceRefs, func(ref sourceref.Reference) bool { return ref.ReadsMoreThan(template) })
 	})
 	// The workload's own evidence, such as content that has returned, is about the keys of the template.
 	changes := freshness.Changes{source: changedAt}

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // A Pod without a readiness probe is ready as soon as it starts, so a complete rollout says little about a canary. Its new Pods have to
@@ -60,7 +60,7 @@ func (s *input) soakingPods() (pods []freshness.Pod) {
 		if pod.NotReady {
 			pod.StableSince = s.now
 		}
-		pod.StableSince = instant.Latest(pod.StableSince, pod.ScheduledAt)
+		pod.StableSince = timeutil.Latest(pod.StableSince, pod.ScheduledAt)
 		pods = append(pods, pod)
 	}
 	slices.SortStableFunc(pods, func(a, b freshness.Pod) int { return a.StableSince.Compare(b.StableSince) })
@@ -75,7 +75,7 @@ func (s *input) soakingPods() (pods []freshness.Pod) {
 func assessSoak(s *input) Assessment {
 	a, stale := s.is(Soaking), s.undelivered(s.Changes)
 	containerRestarted := s.Soak.RestartedPod != ""
-	underTest := stored.Changes(s.status.Causes)
+	underTest := requeststatus.Changes(s.status.Causes)
 	replaced := slices.ContainsFunc(stale, func(result *freshness.ChangeResult) bool { return !underTest[result.Source].IsZero() })
 	shouldInterrupt := containerRestarted || replaced || manualRestartInterrupts(s)
 	if len(stale) > 0 && shouldInterrupt && !s.Rollout.ReleaseInProgress {
@@ -85,7 +85,7 @@ func assessSoak(s *input) Assessment {
 	}
 	lastProgress := s.Restart.StartedAt.Time
 	if record := s.Progress.Record; record != nil {
-		lastProgress = instant.Latest(lastProgress, record.MadeAt.Time)
+		lastProgress = timeutil.Latest(lastProgress, record.MadeAt.Time)
 	}
 	deadline := lastProgress.Add(s.facts.Policy.RolloutDeadline() + s.facts.Policy.CanarySoak())
 	if containerRestarted && !s.Rollout.Paused && s.now.After(deadline) {

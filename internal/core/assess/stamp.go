@@ -6,7 +6,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // StampState says where the stamp of the restart on record is.
@@ -31,7 +31,7 @@ func stampStateOf(record *v1alpha1.Rollout, facts *Facts, now time.Time) StampSt
 	if record == nil || record.Stamp == "" {
 		return NoStamp
 	}
-	ours, present := stored.StampTime(record.Stamp), stored.StampTime(facts.Stamp)
+	ours, present := requeststatus.StampTime(record.Stamp), requeststatus.StampTime(facts.Stamp)
 	plausible := !ours.IsZero() && !present.After(now)
 	later := plausible && present.After(ours)
 	issued := record.Issued || record.Stamp == facts.IssuedStamp
@@ -61,7 +61,7 @@ func (s StampState) Written() bool { return s >= OnTemplate }
 // NeedsLiveRead reports whether a restart is under way, or is on record and missing from a template with the given stamp. A cache cannot
 // tell what became of such a restart.
 func NeedsLiveRead(status *v1alpha1.KickRequestStatus, stamp string) bool {
-	if stored.StageOf(status).Executing() {
+	if requeststatus.StageOf(status).Executing() {
 		return true
 	}
 	last := ptr.Deref(status.CurrentRollout, v1alpha1.Rollout{}).Stamp

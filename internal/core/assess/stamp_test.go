@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 func TestStampState(t *testing.T) {
@@ -25,7 +25,7 @@ func TestStampState(t *testing.T) {
 		"a future date took its place":        {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{Stamp: future}, Removed},
 		"other text took its place":           {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{Stamp: "now"}, Removed},
 	} {
-		if got := stampStateOf(tc.record, &tc.facts, stored.StampTime(later)); got != tc.want {
+		if got := stampStateOf(tc.record, &tc.facts, requeststatus.StampTime(later)); got != tc.want {
 			t.Errorf("%s: standing %d, want %d", name, got, tc.want)
 		}
 	}

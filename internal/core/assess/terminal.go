@@ -3,14 +3,14 @@ package assess
 import (
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // idle reports whether the Pods cannot change the situation. Otherwise stale Pods may exist that no open request knows of: the workload
 // came into scope after a change, or its template went back to that of the Pods below a partition.
 func idle(s *input) bool {
 	// The restartAt of an Argo Rollout may lie far ahead, and its status stays incomplete until then.
-	mayBeScheduled := s.Rollout.RestartsByEviction && s.Rollout.Missing == 0
+	mayBeScheduled := s.Rollout.SchedulesRestarts && s.Rollout.Missing == 0
 	switch {
 	case !s.Stage.Ended():
 		return false
@@ -18,7 +18,7 @@ func idle(s *input) bool {
 		return true
 	case s.TemplateUsedElsewhere:
 		return !keepsOwnPods(s)
-	case len(s.reopeningChanges()) > 0, s.Stage == stored.Failed, s.startsAdoption():
+	case len(s.reopeningChanges()) > 0, s.Stage == requeststatus.Failed, s.startsAdoption():
 		return false
 	case s.Stamp != NoStamp:
 		return true // The restart covers all changes. If somebody has rolled it back, KICK respects that.
@@ -39,11 +39,11 @@ func assessEnded(s *input, ttl time.Duration) Assessment {
 		return s.is(NothingToDo)
 	case len(reopenedBy) > 0, s.startsAdoption():
 		return assessOpen(s.reopened(reopenedBy))
-	case s.Stage == stored.Failed:
+	case s.Stage == requeststatus.Failed:
 		return assessFailed(s, ttl)
 	}
 	completion := NoRestartNeeded
-	if s.Stage == stored.Succeeded {
+	if s.Stage == requeststatus.Succeeded {
 		completion = ownCompletion(s)
 	}
 	a := withRemainingPods(s.is(NothingToDo), s.Changes, completion)

@@ -9,10 +9,10 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // TemplateUser is a workload that runs the template of another: an Argo Rollout with a workloadRef, or the primary of a Flagger target. A
@@ -39,7 +39,7 @@ func templateUsedElsewhere(status *v1alpha1.KickRequestStatus, facts *Facts) boo
 	case user.Name != "":
 		return true
 	default:
-		return user.Forbidden && stored.TemplateOnly(status)
+		return user.Forbidden && requeststatus.TemplateOnly(status)
 	}
 }
 
@@ -55,7 +55,7 @@ func assessTemplateOnly(s *input) Assessment {
 		return s.reopened(stale.Changes()).is(OwnPodsStale)
 	case len(stale) > 0:
 		return s.is(OwnPodsStale)
-	case s.status == noRequest, s.Stage.Ended() && stored.TemplateOnly(s.status) && !changed:
+	case s.status == noRequest, s.Stage.Ended() && requeststatus.TemplateOnly(s.status) && !changed:
 		return s.is(NothingToDo)
 	case s.Stage.Ended():
 		return s.reopened(s.Changes).is(TemplateOnly)
@@ -96,7 +96,7 @@ func ownPodsAdvice(namespace, deployment string, results freshness.ChangeResults
 	}
 	return fmt.Sprintf("the Deployment %s has stale Pods of its own, which KICK does not restart (%s): delete them, or run "+
 		"kubectl scale deployment/%[1]s -n %[3]s --replicas=0 if the Rollout can serve alone (workloadRef.scaleDown: never, the default, "+
-		"keeps them running)", deployment, words.JoinShort(slices.Compact(pods)), namespace)
+		"keeps them running)", deployment, textutil.JoinShort(slices.Compact(pods)), namespace)
 }
 
 // referencedDeploymentCaveats qualifies the result for a Rollout whose referenced Deployment has stale Pods. They usually serve the same traffic.
@@ -106,7 +106,7 @@ func referencedDeploymentCaveats(s *input) []string {
 		return nil
 	}
 	changes := maps.Clone(s.Changes)
-	maps.DeleteFunc(changes, func(source deps.Source, _ time.Time) bool { return source.Kind == v1alpha1.Manual })
+	maps.DeleteFunc(changes, func(source sourceref.Source, _ time.Time) bool { return source.Kind == v1alpha1.Manual })
 	evidence := freshness.Evidence{Snapshot: freshness.Snapshot{Pods: referenced.Pods}, Creations: s.facts.Creations, SameContentPeriods: s.facts.SameContentPeriods}
 	if advice := ownPodsAdvice(s.facts.Namespace, referenced.Name, freshness.Check(evidence, changes).Of(changes)); advice != "" {
 		return []string{advice}

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // ID names a workload.
@@ -117,7 +117,7 @@ func (p Peer) Why() string {
 
 // Group is one change with all workloads that could try it.
 type Group struct {
-	Source deps.Source
+	Source sourceref.Source
 	Peers  []Peer
 	// Required is how many canaries have to pass. MaxConcurrent is how many may be unproven at a time, zero for all.
 	Required, MaxConcurrent int
@@ -143,7 +143,7 @@ func (t Group) canaries() []Peer {
 
 // Role is a change that a workload tries first.
 type Role struct {
-	Source deps.Source
+	Source sourceref.Source
 	Why    string
 	// NotStarted counts the canaries of the change that have yet to begin, including this one.
 	NotStarted int
@@ -159,7 +159,7 @@ type Assignment struct {
 	Roles []Role
 	// WaitsFor are the canaries that have not passed, failed ones first. The first tries the change of Source.
 	WaitsFor []Peer
-	Source   deps.Source
+	Source   sourceref.Source
 	// CopiesForbidden is true if the trials of shared sources are left out.
 	CopiesForbidden bool
 }
@@ -204,7 +204,7 @@ func countNotStarted(peers []Peer) (n int) {
 	return n
 }
 
-func (v *Assignment) waitFor(canary Peer, source deps.Source) {
+func (v *Assignment) waitFor(canary Peer, source sourceref.Source) {
 	switch {
 	case canary.State == Passed:
 	case len(v.WaitsFor) == 0 || canary.State == Failed && !v.Failed():

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func peer(name string, state State, replicas int32) Peer {
@@ -54,9 +54,9 @@ func TestWhichCanariesAWorkloadWaitsFor(t *testing.T) {
 }
 
 func TestTheCanaryOfOneChangeWaitsForTheCanaryOfAnother(t *testing.T) {
-	self, ca := peer("self", AboutToRestart, 3), deps.Source{Kind: "Secret", Name: "ca"}
+	self, ca := peer("self", AboutToRestart, 3), sourceref.Source{Kind: "Secret", Name: "ca"}
 	assignment := Assign(self.ID, []Group{
-		{Source: deps.Source{Kind: "Secret", Name: "db"}, Peers: []Peer{self, peer("big", AboutToRestart, 9)}, Required: 1},
+		{Source: sourceref.Source{Kind: "Secret", Name: "db"}, Peers: []Peer{self, peer("big", AboutToRestart, 9)}, Required: 1},
 		{Source: ca, Peers: []Peer{self, peer("small", Failed, 1)}, Required: 1},
 	})
 	if !assignment.Failed() || assignment.Source != ca || len(assignment.Roles) != 1 || assignment.Roles[0].Waiting != 1 {

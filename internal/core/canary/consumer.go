@@ -7,11 +7,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Consumer is what is on record about a workload that consumes a source.
@@ -28,7 +28,7 @@ type Consumer struct {
 	// Request is nil for a workload that needs no restart.
 	Request *v1alpha1.KickRequest
 	// Reference is its use of the source, and ChangedAt the last change that counts for it.
-	Reference deps.Reference
+	Reference sourceref.Reference
 	ChangedAt time.Time
 	// TrustedByAdoption is true if it needs no restart for that change, because of adoption: Trust.
 	TrustedByAdoption bool
@@ -46,7 +46,7 @@ func (c *Consumer) asPeer(state State) Peer {
 // peer says how far the consumer has come with a change.
 func (c *Consumer) peer(change freshness.Changes, self bool, input Input) Peer {
 	peer := c.asPeer(NotAffected)
-	peer.WaitsForCanary = c.stage() == stored.WaitingForCanary
+	peer.WaitsForCanary = c.stage() == requeststatus.WaitingForCanary
 	switch attempt := c.attemptOf(change); {
 	case attempt != nil && attempt.inconclusive() && !input.hasProceed(c.Request): // It stays aside, so that it never displaces the next canary.
 	case attempt != nil:
@@ -54,7 +54,7 @@ func (c *Consumer) peer(change freshness.Changes, self bool, input Input) Peer {
 		peer.Crashing = c.Request.Status.Ready().Reason == v1alpha1.ReasonPodsCrashing
 	case c.Rollout.Replicas == 0, !self && c.isReferenced():
 	case !self && c.restartingWithoutRecord(change, input):
-		peer.State, peer.RestartedAt = Restarting, stored.StampTime(c.Stamp)
+		peer.State, peer.RestartedAt = Restarting, requeststatus.StampTime(c.Stamp)
 	case self && !c.Rollout.OnDelete:
 		peer.State = AboutToRestart // Its stored status is older than this decision.
 	case c.needsRestart(change) && !c.cannotRestartSoon(input.Now):
@@ -69,21 +69,21 @@ func (c *Consumer) peer(change freshness.Changes, self bool, input Input) Peer {
 // restartingWithoutRecord reports whether only the template shows that the consumer is trying a change for a cluster policy. The editors of a
 // namespace may delete requests, which must not rid them of a failed canary.
 func (c *Consumer) restartingWithoutRecord(change freshness.Changes, input Input) bool {
-	at := stored.StampTime(c.Stamp)
+	at := requeststatus.StampTime(c.Stamp)
 	return input.Scope.ClusterRequiresCanaries() && !c.Rollout.Complete && !c.Rollout.OnDelete &&
 		!at.Before(change.Latest()) && !at.After(input.Now)
 }
 
 // isReferenced reports whether another workload runs the consumer's template, so that KICK never restarts it.
 func (c *Consumer) isReferenced() bool {
-	return c.Request != nil && stored.TemplateOnly(&c.Request.Status)
+	return c.Request != nil && requeststatus.TemplateOnly(&c.Request.Status)
 }
 
-func (c *Consumer) stage() stored.Stage {
+func (c *Consumer) stage() requeststatus.Stage {
 	if c.Request == nil {
-		return stored.New
+		return requeststatus.New
 	}
-	return stored.StageOf(&c.Request.Status)
+	return requeststatus.StageOf(&c.Request.Status)
 }
 
 // restartAttempt sums up the restarts of a consumer since a change.
@@ -106,7 +106,7 @@ func attemptIn(records []v1alpha1.RestartRecord) (found *restartAttempt) {
 			found = &restartAttempt{at: record.StartedAt.Time}
 		}
 		found.succeeded, found.served = record.Result == v1alpha1.ReasonSucceeded, record.Served
-		if found.failed = found.failed || stored.HasFailed(&record); found.served {
+		if found.failed = found.failed || requeststatus.HasFailed(&record); found.served {
 			break
 		}
 	}
@@ -115,12 +115,12 @@ func attemptIn(records []v1alpha1.RestartRecord) (found *restartAttempt) {
 
 // attemptOf returns nil unless KICK has restarted the consumer with the change, or is writing that stamp.
 func (c *Consumer) attemptOf(change freshness.Changes) *restartAttempt {
-	if c.Request == nil || len(stored.Uncovered(&c.Request.Status, change)) > 0 {
+	if c.Request == nil || len(requeststatus.Uncovered(&c.Request.Status, change)) > 0 {
 		return nil
 	}
 	status := &c.Request.Status
 	for i, record := range slices.Backward(status.History) {
-		if len(change.Without(freshness.Coverage{Changes: stored.Changes(record.Sources)})) == 0 {
+		if len(change.Without(freshness.Coverage{Changes: requeststatus.Changes(record.Sources)})) == 0 {
 			return attemptIn(status.History[:i+1])
 		}
 	}
@@ -130,7 +130,7 @@ func (c *Consumer) attemptOf(change freshness.Changes) *restartAttempt {
 	case c.restartIssued() && inHistory: // A record names only some of its sources.
 		return attemptIn(status.History[:1])
 	case c.restartIssued():
-		at, succeeded := stored.StampTime(status.CurrentRollout.Stamp), c.stage() == stored.Succeeded
+		at, succeeded := requeststatus.StampTime(status.CurrentRollout.Stamp), c.stage() == requeststatus.Succeeded
 		if draft := status.CurrentRollout.Draft; draft != nil { // The restartAt of an Argo Rollout may lie long before its restart.
 			at = draft.StartedAt.Time
 		}
@@ -152,19 +152,19 @@ func (c *Consumer) servedWithoutSoak(record *v1alpha1.RestartRecord) bool {
 // because its Pods came after the change.
 func (c *Consumer) stillCrashes(change freshness.Changes) bool {
 	history := c.Request.Status.History
-	if c.stage() != stored.NoLongerRequired || c.Rollout.Complete || len(history) == 0 {
+	if c.stage() != requeststatus.NoLongerRequired || c.Rollout.Complete || len(history) == 0 {
 		return false
 	}
 	return history[0].Result != v1alpha1.ReasonSucceeded && slices.ContainsFunc(history[0].Sources, func(s v1alpha1.SourceChange) bool {
-		return !change[deps.Source{Kind: s.Kind, Name: s.Name}].IsZero()
+		return !change[sourceref.Source{Kind: s.Kind, Name: s.Name}].IsZero()
 	})
 }
 
 // restartIssued reports whether the restart on record was made, or is being written.
 func (c *Consumer) restartIssued() bool {
 	last := c.Request.Status.CurrentRollout
-	return c.stage() != stored.NoLongerRequired && last.Stamp != "" &&
-		(last.Issued || last.Attempts > 0 || last.Stamp == c.Stamp || stored.Restarting(&c.Request.Status))
+	return c.stage() != requeststatus.NoLongerRequired && last.Stamp != "" &&
+		(last.Issued || last.Attempts > 0 || last.Stamp == c.Stamp || requeststatus.Restarting(&c.Request.Status))
 }
 
 // outcomeOf says what became of a try. Only serving Pods prove a change, so scaling a failed canary to zero does not clear it. What
@@ -177,9 +177,9 @@ func (c *Consumer) outcomeOf(attempt *restartAttempt, input Input) State {
 		return Passed
 	case stage.Executing():
 		return Restarting
-	case attempt.failed, stage == stored.Failed, c.Rollout.Replicas == 0:
+	case attempt.failed, stage == requeststatus.Failed, c.Rollout.Replicas == 0:
 		return Failed
-	case stage == stored.AwaitingRollout, stage == stored.AwaitingResume, c.soaking():
+	case stage == requeststatus.AwaitingRollout, stage == requeststatus.AwaitingResume, c.soaking():
 		return Restarting
 	default:
 		return Failed
@@ -189,10 +189,10 @@ func (c *Consumer) outcomeOf(attempt *restartAttempt, input Input) State {
 // recovered reports whether the consumer has rolled out the change after its request stopped following the restart.
 func (c *Consumer) recovered() bool {
 	stage := c.stage()
-	if !c.Rollout.Complete || stage.Executing() || stage == stored.Failed || c.soaking() {
+	if !c.Rollout.Complete || stage.Executing() || stage == requeststatus.Failed || c.soaking() {
 		return false
 	}
-	return stage.Ended() || !stored.StampTime(c.Stamp).Before(stored.StampTime(c.Request.Status.CurrentRollout.Stamp))
+	return stage.Ended() || !requeststatus.StampTime(c.Stamp).Before(requeststatus.StampTime(c.Request.Status.CurrentRollout.Stamp))
 }
 
 // soaking reports whether the consumer has rolled out, and its Pods have yet to last.
@@ -208,14 +208,14 @@ func (c *Consumer) needsRestart(change freshness.Changes) bool {
 	}
 	last := c.Request.Status.CurrentRollout
 	postponed := !c.stage().Ended() && last != nil && last.Stamp != "" && !last.Issued
-	return postponed || len(stored.ReopeningChanges(&c.Request.Status, change)) > 0
+	return postponed || len(requeststatus.ReopeningChanges(&c.Request.Status, change)) > 0
 }
 
 // cannotRestartSoon reports whether the consumer cannot restart soon. It asks the policies and not the status: when a window opens for all
 // consumers, most requests still show it closed.
 func (c *Consumer) cannotRestartSoon(now time.Time) bool {
 	status := &c.Request.Status
-	closed := status.Gate != nil && (status.Gate.Reason == v1alpha1.ReasonNeverOpens || stored.StampTime(status.Gate.RequeueAt).After(now))
+	closed := status.Gate != nil && (status.Gate.Reason == v1alpha1.ReasonNeverOpens || requeststatus.StampTime(status.Gate.RequeueAt).After(now))
 	longBlocked := c.blockedExternally() || status.Owner != nil && closed
 	return longBlocked || c.Rollout.Paused || c.Rollout.OnDelete || c.Scope.Suspended() || c.Scope.DryRun() ||
 		!c.Scope.ScheduleOpen(now) && (status.Certificate == nil || closed) // schedule.expiry may have opened it.
@@ -224,6 +224,6 @@ func (c *Consumer) cannotRestartSoon(now time.Time) bool {
 // blockedExternally reports whether something outside the policies holds the consumer.
 func (c *Consumer) blockedExternally() bool {
 	stage := c.stage()
-	return stage == stored.BlockedExternally || stage == stored.RestartDenied || stage == stored.AwaitingRollout ||
-		stage == stored.AwaitingHelm && c.HelmInProgress
+	return stage == requeststatus.BlockedExternally || stage == requeststatus.RestartDenied || stage == requeststatus.AwaitingRollout ||
+		stage == requeststatus.AwaitingHelm && c.HelmInProgress
 }

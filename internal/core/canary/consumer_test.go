@@ -8,8 +8,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // A workload whose Pods came after the change counts as fresh. That must not send the next bad change to another workload.
@@ -76,7 +76,7 @@ func TestACanaryThatIsScaledToZeroDuringItsRestartIsReplaced(t *testing.T) {
 		peer := &Consumer{HasCanaryLabel: true, Rollout: tc.rollout, Request: &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
 			Phase: v1alpha1.PhaseSucceeded, CurrentRollout: &v1alpha1.Rollout{Stamp: "then", Issued: true, Covers: named}, History: tc.history,
 		}}}
-		if got := peer.peer(stored.Changes(named), false, Input{Available: true}).State; got != tc.want {
+		if got := peer.peer(requeststatus.Changes(named), false, Input{Available: true}).State; got != tc.want {
 			t.Errorf("%s: state %d, want %d", name, got, tc.want)
 		}
 	}

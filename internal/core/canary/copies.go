@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // InOtherNamespace stands for a canary that a request must not name.
@@ -28,14 +28,14 @@ type Copies struct {
 
 // Copy is the source in one namespace.
 type Copy struct {
-	Record *observation.Record
+	Record *sourcerecord.Record
 	// InCanaryNamespace is true if canaries may come from the namespace. Only then Consumers holds the consumers under the policy.
 	InCanaryNamespace bool
 	Consumers         []Consumer
 }
 
 // sharedGroup returns the trial of a change of the own copy among all namespaces. It has no canary if the namespace may choose its own.
-func (p *Peers) sharedGroup(c Copies, source deps.Source, at time.Time, input Input) Group {
+func (p *Peers) sharedGroup(c Copies, source sourceref.Source, at time.Time, input Input) Group {
 	group := Group{Source: source, Required: c.Policy.Canaries, MaxConcurrent: c.Policy.Canaries, SharedBy: c.Policy.Name, OutsideCanaryNamespaces: !c.Own.InCanaryNamespace}
 	if c.Forbidden {
 		return group
@@ -73,7 +73,7 @@ func (c Copies) isCopied() bool {
 }
 
 // ranWithContent reports whether the asking workload ran on the content of an earlier time: KICK found it there, or restarted it successfully.
-func (p *Peers) ranWithContent(earlier observation.Span, record *observation.Record, source deps.Source, input Input) bool {
+func (p *Peers) ranWithContent(earlier sourcerecord.Span, record *sourcerecord.Record, source sourceref.Source, input Input) bool {
 	return earlier.Since.Equal(record.FirstReadAt) || slices.ContainsFunc(p.BySource[source].Consumers, func(c Consumer) bool {
 		return c.ID == p.Self && c.outcomeWithin(earlier, source, input).State == Passed
 	})
@@ -85,7 +85,7 @@ func (c Copies) waitingFor(self ID) (waiting []ID) {
 	i := slices.IndexFunc(c.Own.Consumers, func(own Consumer) bool { return own.ID == self })
 	for _, other := range c.All {
 		for _, consumer := range other.Consumers {
-			blocked := consumer.stage() == stored.BlockedExternally && consumer.Request.Status.Gate != nil
+			blocked := consumer.stage() == requeststatus.BlockedExternally && consumer.Request.Status.Gate != nil
 			if i >= 0 && blocked && consumer.Request.Status.Gate.CanaryUID == c.Own.Consumers[i].UID {
 				waiting = append(waiting, consumer.ID)
 			}
@@ -106,7 +106,7 @@ func (c Copies) candidates(at time.Time) (found []candidate) {
 		var changedAt time.Time
 		for _, key := range c.Own.Record.Keys {
 			if inCopy, known := other.Record.Keys.Get(key.Name); known && key.ChangedAt.Equal(at) {
-				changedAt = instant.Latest(changedAt, inCopy.ChangedAt)
+				changedAt = timeutil.Latest(changedAt, inCopy.ChangedAt)
 			}
 		}
 		for _, inCopy := range (SourceConsumers{other.Record.Keys, other.Consumers}).candidates(cmp.Or(changedAt, other.Record.ChangedAt)) {
@@ -119,7 +119,7 @@ func (c Copies) candidates(at time.Time) (found []candidate) {
 
 // earlierAttempts lists the workloads that tried the content before their copy changed again. A correction may reach the canary's copy an hour
 // before the others, and must not release the bad content that those still have.
-func (c Copies) earlierAttempts(source deps.Source, input Input) (peers []Peer) {
+func (c Copies) earlierAttempts(source sourceref.Source, input Input) (peers []Peer) {
 	for _, other := range c.All {
 		span, had := other.Record.LastPeriodWith(c.Own.Record.Fingerprint)
 		if !had || bytes.Equal(other.Record.Fingerprint, c.Own.Record.Fingerprint) {
@@ -136,7 +136,7 @@ func (c Copies) earlierAttempts(source deps.Source, input Input) (peers []Peer) 
 }
 
 // outcomeWithin says what became of the consumer's restarts during a time. The next content may have fixed one that ended later.
-func (c *Consumer) outcomeWithin(span observation.Span, source deps.Source, input Input) Peer {
+func (c *Consumer) outcomeWithin(span sourcerecord.Span, source sourceref.Source, input Input) Peer {
 	peer := c.asPeer(NotAffected)
 	if c.Request == nil {
 		return peer
@@ -145,7 +145,7 @@ func (c *Consumer) outcomeWithin(span observation.Span, source deps.Source, inpu
 		// The ends of the span come from the API server's clock, in whole seconds, so a quick restart may seem to lie outside.
 		began := record.StartedAt.Time
 		within := !began.Before(span.Since) && began.Before(span.Until)
-		named := stored.Changes(record.Sources)[source].Equal(span.Since)
+		named := requeststatus.Changes(record.Sources)[source].Equal(span.Since)
 		withoutSoak := peer.State == NotAffected && c.servedWithoutSoak(&record)
 		if counts := within && !withoutSoak; !named && !counts {
 			continue

@@ -8,14 +8,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-var bundle = deps.Source{Kind: v1alpha1.ConfigMap, Name: "ca"}
+var bundle = sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "ca"}
 
 func minute(n int) time.Time { return time.Unix(1e9, 0).Add(time.Duration(n) * time.Minute) }
 
@@ -30,12 +30,12 @@ type tenant struct {
 }
 
 func (n tenant) copy(p policy.Policy) Copy {
-	record, request := &observation.Record{}, &v1alpha1.KickRequest{}
+	record, request := &sourcerecord.Record{}, &v1alpha1.KickRequest{}
 	for i := range len(n.contents) {
 		since := minute(60*i + len(n.name)) // Each copy has its own dates.
 		if i > 0 {
-			span := observation.Span{Since: record.ChangedAt, Until: since}
-			record.Previous = append(record.Previous, observation.PreviousVersion{Span: span, Digest: record.Fingerprint})
+			span := sourcerecord.Span{Since: record.ChangedAt, Until: since}
+			record.Previous = append(record.Previous, sourcerecord.PreviousVersion{Span: span, Digest: record.Fingerprint})
 		}
 		record.ChangedAt, record.Fingerprint = since, []byte{n.contents[i]}
 		if n.contents[i] != n.restartedWith {
@@ -108,7 +108,7 @@ func TestWhichCanariesACopyWaitsFor(t *testing.T) {
 			copies.All = append(copies.All, other.copy(p))
 		}
 		self := local.Consumers[0]
-		peers := &Peers{Self: self.ID, BySource: map[deps.Source]SourceConsumers{bundle: local}, Copies: map[deps.Source][]Copies{bundle: {copies}}, Pods: pods}
+		peers := &Peers{Self: self.ID, BySource: map[sourceref.Source]SourceConsumers{bundle: local}, Copies: map[sourceref.Source][]Copies{bundle: {copies}}, Pods: pods}
 		assignment := peers.Assign(Input{Scope: self.Scope, ChangesToDeliver: freshness.Changes{bundle: self.ChangedAt}, Available: true, Now: minute(600)})
 		got := goes
 		if len(assignment.WaitsFor) > 0 {

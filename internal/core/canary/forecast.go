@@ -5,15 +5,15 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Forecast says who would go first with a change of each source under a policy, if all consumers were free to restart. It takes sources of
 // one name for copies, and knows nothing of their content.
 type Forecast struct {
 	Policy    policy.Policy
-	consumers map[deps.Source][]*forecastConsumer
+	consumers map[sourceref.Source][]*forecastConsumer
 }
 
 // forecastConsumer is a consumer before any change.
@@ -26,7 +26,7 @@ type forecastConsumer struct {
 }
 
 // Add notes a consumer with the sources that count for it. Supplies is true if the policy's canaryNamespaces admit its namespace.
-func (f *Forecast) Add(c *Consumer, inCanaryNamespace bool, sources []deps.Source) {
+func (f *Forecast) Add(c *Consumer, inCanaryNamespace bool, sources []sourceref.Source) {
 	if !c.Scope.Managed() || c.Rollout.Replicas == 0 {
 		return
 	}
@@ -36,7 +36,7 @@ func (f *Forecast) Add(c *Consumer, inCanaryNamespace bool, sources []deps.Sourc
 		added.State = Blocked
 	}
 	if f.consumers == nil {
-		f.consumers = map[deps.Source][]*forecastConsumer{}
+		f.consumers = map[sourceref.Source][]*forecastConsumer{}
 	}
 	for _, source := range sources {
 		f.consumers[source] = append(f.consumers[source], added)
@@ -45,11 +45,11 @@ func (f *Forecast) Add(c *Consumer, inCanaryNamespace bool, sources []deps.Sourc
 
 // Order divides the consumers of a source into canaries and the workloads that wait for them.
 type Order struct {
-	Source      deps.Source
+	Source      sourceref.Source
 	First, Then []Peer
 }
 
-func orderOf(source deps.Source, all, candidates []Peer, canaries int) Order {
+func orderOf(source sourceref.Source, all, candidates []Peer, canaries int) Order {
 	first := Choose(candidates, canaries)
 	isFirst := func(p Peer) bool {
 		return slices.ContainsFunc(first, func(canary Peer) bool { return canary.ID == p.ID })
@@ -58,15 +58,17 @@ func orderOf(source deps.Source, all, candidates []Peer, canaries int) Order {
 }
 
 // Sources lists, in order, the consumed sources and those in the policy's sharedSources.
-func (f *Forecast) Sources() []deps.Source {
+func (f *Forecast) Sources() []sourceref.Source {
 	sources := slices.AppendSeq(slices.Clone(f.Policy.SharedSources), maps.Keys(f.consumers))
-	slices.SortFunc(sources, func(a, b deps.Source) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(sources, func(a, b sourceref.Source) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
+	})
 	return slices.Compact(sources)
 }
 
 // AcrossNamespaces returns the order among all namespaces of the policy, as if the policy listed the source in sharedSources. It leaves out the
 // workloads for which only another policy does.
-func (f *Forecast) AcrossNamespaces(source deps.Source) Order {
+func (f *Forecast) AcrossNamespaces(source sourceref.Source) Order {
 	var all, candidates []Peer
 	for _, p := range f.consumers[source] {
 		sharedByOther := !f.Policy.SharesSource(source) && p.scope.Filter(func(other policy.Policy) bool { return other.SharesSource(source) }).Managed()

@@ -8,13 +8,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestAForecastNamesTheCanaries(t *testing.T) {
-	ca := []deps.Source{{Kind: v1alpha1.ConfigMap, Name: "ca"}}
+	ca := []sourceref.Source{{Kind: v1alpha1.ConfigMap, Name: "ca"}}
 	separate := policy.Policy{Name: "all", Cluster: true, Canaries: 1}
 	sharing := policy.Policy{Name: "all", Cluster: true, Canaries: 1, SharedSources: ca}
 	for name, tc := range map[string]struct {

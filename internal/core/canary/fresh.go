@@ -4,14 +4,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // freshPeers makes canaries of the workloads whose Pods have a change without a restart by KICK, as after a deploy or an eviction. No
 // request follows their soak, so their Pods have to show it. The peers say which of the candidates could prove the change.
-func (p *Peers) freshPeers(candidates []candidate, peers []Peer, source deps.Source, soak time.Duration, now time.Time) (fresh []Peer) {
+func (p *Peers) freshPeers(candidates []candidate, peers []Peer, source sourceref.Source, soak time.Duration, now time.Time) (fresh []Peer) {
 	for _, c := range candidates {
 		proves := slices.ContainsFunc(peers, func(peer Peer) bool { return peer.ID == c.ID })
 		if !proves || c.Rollout.Replicas == 0 || c.isReferenced() {
@@ -30,7 +30,7 @@ func (p *Peers) freshPeers(candidates []candidate, peers []Peer, source deps.Sou
 }
 
 // withContent leaves out the Pods that prove nothing because they are older than the content, such as those below a partition.
-func (c candidate) withContent(pods []freshness.Pod, source deps.Source) []freshness.Pod {
+func (c candidate) withContent(pods []freshness.Pod, source sourceref.Source) []freshness.Pod {
 	return slices.DeleteFunc(slices.Clone(pods), func(pod freshness.Pod) bool {
 		hasSameContent := !pod.ScheduledAt.Before(c.earlier.Since) && pod.ScheduledAt.Before(c.earlier.Until)
 		return freshness.ReadBefore(source, c.changedAt, []freshness.Pod{pod}) && !hasSameContent && !c.TrustedByAdoption
@@ -41,7 +41,7 @@ func (c candidate) withContent(pods []freshness.Pod, source deps.Source) []fresh
 func soakEnd(pods []freshness.Pod, soak time.Duration) (end time.Time) {
 	for _, pod := range pods {
 		if !pod.Terminating() && !pod.StableSince.IsZero() {
-			end = instant.Earliest(end, pod.StableSince.Add(soak+time.Second)) // The timestamps of Pods have whole seconds.
+			end = timeutil.Earliest(end, pod.StableSince.Add(soak+time.Second)) // The timestamps of Pods have whole seconds.
 		}
 	}
 	return end

@@ -5,15 +5,15 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestOnlyPodsWithTheContentSoakForADeployedCanary(t *testing.T) {
 	since := func(scheduled int) freshness.Pod {
 		return freshness.Pod{
-			ScheduledAt: minute(scheduled), SourceRefs: []deps.Reference{{Source: bundle}}, Health: freshness.Health{StableSince: minute(scheduled)},
+			ScheduledAt: minute(scheduled), SourceRefs: []sourceref.Reference{{Source: bundle}}, Health: freshness.Health{StableSince: minute(scheduled)},
 		}
 	}
 	for name, tc := range map[string]struct {

@@ -7,27 +7,27 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // Peers are the workloads that share sources with the workload Self.
 type Peers struct {
 	Self     ID
-	BySource map[deps.Source]SourceConsumers
+	BySource map[sourceref.Source]SourceConsumers
 	// Copies holds the sources that cluster policies share between namespaces, once for each such policy.
-	Copies map[deps.Source][]Copies
+	Copies map[sourceref.Source][]Copies
 	// Pods holds the Pods of the canaries that were Unlisted.
 	Pods map[ID][]freshness.Pod
 }
 
 // SourceConsumers is a source with its managed consumers.
 type SourceConsumers struct {
-	Keys      observation.Keys
+	Keys      sourcerecord.Keys
 	Consumers []Consumer
 }
 
@@ -92,16 +92,16 @@ func (s SourceConsumers) consumerSets(input Input) []SourceConsumers {
 
 // undeliveredChanges dates the last change of the source for a workload, and earlier changes of other keys that the workload still lacks. A
 // later change of one key does not replace the change of another.
-func (s SourceConsumers) undeliveredChanges(self ID, source deps.Source, input Input) []time.Time {
+func (s SourceConsumers) undeliveredChanges(self ID, source sourceref.Source, input Input) []time.Time {
 	times := []time.Time{input.ChangesToDeliver[source]}
 	i := slices.IndexFunc(s.Consumers, func(c Consumer) bool { return c.ID == self })
 	if i < 0 || s.Consumers[i].Request == nil {
 		return times
 	}
 	status := &s.Consumers[i].Request.Status
-	after, covered := stored.Coverage(status.CurrentRollout).Changes[source]
+	after, covered := requeststatus.Coverage(status.CurrentRollout).Changes[source]
 	if !covered {
-		after = instant.Earliest(status.OpenSince(), input.Now).Add(-time.Minute) // A request opens a moment after its first change.
+		after = timeutil.Earliest(status.OpenSince(), input.Now).Add(-time.Minute) // A request opens a moment after its first change.
 	}
 	for _, key := range s.Keys {
 		at := key.ChangedAt
@@ -120,13 +120,13 @@ type candidate struct {
 	// readsChangedKey is true if the consumer reads one of the changed keys.
 	readsChangedKey bool
 	// earlier is the last time in which the consumer's copy of a shared source had this content before, zero for never.
-	earlier observation.Span
+	earlier sourcerecord.Span
 }
 
 func (s SourceConsumers) candidates(change time.Time) (found []candidate) {
 	for i := range s.Consumers {
 		c := &s.Consumers[i]
-		reads := func(key observation.KeyRecord) bool {
+		reads := func(key sourcerecord.KeyRecord) bool {
 			return key.ChangedAt.Equal(change) && c.Reference.Reads(key.Name)
 		}
 		if !c.ChangedAt.Before(change) {
@@ -138,7 +138,7 @@ func (s SourceConsumers) candidates(change time.Time) (found []candidate) {
 
 // peersOf says how far the candidates have come. One that reads none of the changed keys would prove nothing, so it counts only by its
 // label, or if no candidate reads them.
-func peersOf(candidates []candidate, self ID, source deps.Source, input Input) (peers []Peer) {
+func peersOf(candidates []candidate, self ID, source sourceref.Source, input Input) (peers []Peer) {
 	anyReader := slices.ContainsFunc(candidates, func(c candidate) bool { return c.readsChangedKey && !c.HasCanaryLabel })
 	for _, c := range candidates {
 		if c.readsChangedKey || c.HasCanaryLabel || !anyReader {

@@ -9,10 +9,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // Workload is what the judgement of a class looks at.
@@ -28,7 +28,7 @@ type Workload struct {
 
 // Result is the judgement of a workload's Pods for one class.
 type Result struct {
-	Class deps.Reference
+	Class sourceref.Reference
 	// ChangedAt dates the last rotation for this workload, zero for none. Every stale Pod came to its node before it.
 	ChangedAt time.Time
 	// Stale names the staying Pods whose files have changed under a running container.
@@ -49,10 +49,10 @@ type Result struct {
 }
 
 // Check judges each Pod against its own status.
-func Check(class deps.Reference, w Workload, report Report) Result {
+func Check(class sourceref.Reference, w Workload, report Report) Result {
 	request := cmp.Or(w.Request, &v1alpha1.KickRequestStatus{})
 	// A rotation has no other record than the request once its Pods are gone.
-	recorded := stored.Changes(request.Causes).Merge(stored.Coverage(request.CurrentRollout).Changes)
+	recorded := requeststatus.Changes(request.Causes).Merge(requeststatus.Coverage(request.CurrentRollout).Changes)
 	f := Result{Class: class, ChangedAt: recorded[class.Source], Unverifiable: report.Unavailable}
 	statuses := map[types.UID]*Status{}
 	for i := range report.Statuses {
@@ -61,11 +61,11 @@ func Check(class deps.Reference, w Workload, report Report) Result {
 		}
 	}
 	var fresh []freshness.Pod
-	pendingRotation := stored.Changes(request.Causes)[class.Source]
+	pendingRotation := requeststatus.Changes(request.Causes)[class.Source]
 	for i := range w.Pods {
 		m, mounts := mountOf(&w.Pods[i], class.Source, statuses[w.Pods[i].UID])
 		if mounts {
-			f.MountedSince = instant.Earliest(f.MountedSince, m.ScheduledAt)
+			f.MountedSince = timeutil.Earliest(f.MountedSince, m.ScheduledAt)
 		}
 		if !mounts || m.Terminating() { // A Pod that shuts down is judged by its age, since it may never rotate.
 			continue
@@ -78,8 +78,8 @@ func Check(class deps.Reference, w Workload, report Report) Result {
 		switch {
 		case stale:
 			f.Stale, f.rotatedVersions = append(f.Stale, m.Name), append(f.rotatedVersions, m.status.Versions)
-			f.ChangedAt, f.oldestStaleScheduledAt = instant.Latest(f.ChangedAt, m.rotationTime(w, request)), instant.Earliest(f.oldestStaleScheduledAt, m.ScheduledAt)
-		case stored.StageOf(request).Ended(), unverifiable == "" && m.hasRotation(pendingRotation): // Otherwise an open request goes by the age of the Pod.
+			f.ChangedAt, f.oldestStaleScheduledAt = timeutil.Latest(f.ChangedAt, m.rotationTime(w, request)), timeutil.Earliest(f.oldestStaleScheduledAt, m.ScheduledAt)
+		case requeststatus.StageOf(request).Ended(), unverifiable == "" && m.hasRotation(pendingRotation): // Otherwise an open request goes by the age of the Pod.
 			fresh = append(fresh, m.Pod)
 		}
 	}
@@ -116,7 +116,7 @@ func (f Result) AddAsSource(pods []freshness.Pod, specs []corev1.Pod) []freshnes
 	pods = slices.Clone(pods)
 	for i := range pods {
 		pod := &pods[i]
-		pod.SourceRefs = slices.DeleteFunc(slices.Clone(pod.SourceRefs), func(r deps.Reference) bool { return r.Source == f.Class.Source })
+		pod.SourceRefs = slices.DeleteFunc(slices.Clone(pod.SourceRefs), func(r sourceref.Reference) bool { return r.Source == f.Class.Source })
 		if usesClass[pod.Name] {
 			pod.SourceRefs = append(pod.SourceRefs, f.Class)
 		}
@@ -124,24 +124,24 @@ func (f Result) AddAsSource(pods []freshness.Pod, specs []corev1.Pod) []freshnes
 	return pods
 }
 
-func referenceIn(spec *corev1.PodSpec, class deps.Source) (deps.Reference, bool) {
+func referenceIn(spec *corev1.PodSpec, class sourceref.Source) (sourceref.Reference, bool) {
 	classes := Classes(spec)
-	if i, found := slices.BinarySearchFunc(classes, class, deps.Reference.Compare); found {
+	if i, found := slices.BinarySearchFunc(classes, class, sourceref.Reference.Compare); found {
 		return classes[i], true
 	}
-	return deps.Reference{}, false
+	return sourceref.Reference{}, false
 }
 
 // mount is one Pod's use of a class.
 type mount struct {
 	freshness.Pod
-	class        deps.Reference
+	class        sourceref.Reference
 	mountedTwice bool
 	// status is nil if the driver has written none for this very Pod.
 	status *Status
 }
 
-func mountOf(object *corev1.Pod, class deps.Source, status *Status) (mount, bool) {
+func mountOf(object *corev1.Pod, class sourceref.Source, status *Status) (mount, bool) {
 	pod, runs := freshness.PodOf(object)
 	reference, mounts := referenceIn(&object.Spec, class)
 	return mount{pod, reference, mountsTwice(&object.Spec, class.Name), status}, runs && mounts
@@ -172,7 +172,7 @@ func (m mount) check(watched bool) (stale bool, unverifiable string) {
 // startedAt is the earliest start among the containers that mount the class, zero for none.
 func (m mount) startedAt() (at time.Time) {
 	for _, reader := range m.class.Readers {
-		at = instant.Earliest(at, m.Starts[reader.Container].Current)
+		at = timeutil.Earliest(at, m.Starts[reader.Container].Current)
 	}
 	return at
 }
@@ -203,15 +203,15 @@ func (m mount) hasRotation(rotation time.Time) bool {
 // of its revision dismisses it.
 func (m mount) rotationTime(w Workload, request *v1alpha1.KickRequestStatus) time.Time {
 	earliest, last := m.ScheduledAt.Add(time.Second), request.CurrentRollout
-	at := instant.Latest(m.status.RotatedAt, earliest)
-	covered := stored.Coverage(last).Changes[m.class.Source]
-	switch stage := stored.StageOf(request); {
+	at := timeutil.Latest(m.status.RotatedAt, earliest)
+	covered := requeststatus.Coverage(last).Changes[m.class.Source]
+	switch stage := requeststatus.StageOf(request); {
 	case covered.IsZero() || last.Stamp == "" || last.Stamp != w.Stamp:
 		return at
-	case !w.RolloutComplete && m.CreatedAt.Before(stored.StampTime(last.Stamp).Truncate(time.Second)):
-		return instant.Latest(covered, earliest) // The restart on record replaces this Pod, whatever else reaches it meanwhile.
-	case w.RolloutComplete && (stage == stored.Succeeded || stage == stored.NoLongerRequired):
-		return instant.Latest(at, covered.Add(time.Microsecond)) // The stamp cannot cover a Pod that it has made itself.
+	case !w.RolloutComplete && m.CreatedAt.Before(requeststatus.StampTime(last.Stamp).Truncate(time.Second)):
+		return timeutil.Latest(covered, earliest) // The restart on record replaces this Pod, whatever else reaches it meanwhile.
+	case w.RolloutComplete && (stage == requeststatus.Succeeded || stage == requeststatus.NoLongerRequired):
+		return timeutil.Latest(at, covered.Add(time.Microsecond)) // The stamp cannot cover a Pod that it has made itself.
 	default:
 		return at
 	}

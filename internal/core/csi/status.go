@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Status is what KICK keeps of a SecretProviderClassPodStatus.
@@ -55,18 +55,18 @@ type Report struct {
 }
 
 // Rotated reports whether the files of some Pod may have changed, for one of the classes.
-func (r Report) Rotated(classes []deps.Reference) bool {
+func (r Report) Rotated(classes []sourceref.Reference) bool {
 	return slices.ContainsFunc(r.Statuses, func(status Status) bool { return !status.RotatedAt.IsZero() && ContainsClass(classes, status.Class) })
 }
 
 // ContainsClass reports whether a class is one of the classes.
-func ContainsClass(classes []deps.Reference, name string) bool {
-	return slices.ContainsFunc(classes, func(class deps.Reference) bool { return class.Name == name })
+func ContainsClass(classes []sourceref.Reference, name string) bool {
+	return slices.ContainsFunc(classes, func(class sourceref.Reference) bool { return class.Name == name })
 }
 
 // Source names a class as the cause of a restart.
-func Source(class string) deps.Source {
-	return deps.Source{Kind: v1alpha1.SecretProviderClass, Name: class}
+func Source(class string) sourceref.Source {
+	return sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: class}
 }
 
 // classOf returns the class of a volume, empty for none. It ignores the name of the driver, which a flag of the driver can change.
@@ -78,8 +78,8 @@ func classOf(volume *corev1.Volume) string {
 }
 
 // Classes returns the classes that containers mount, sorted by name. The kubelet leaves out a volume that no container mounts.
-func Classes(spec *corev1.PodSpec) []deps.Reference {
-	var uses []deps.Reference
+func Classes(spec *corev1.PodSpec) []sourceref.Reference {
+	var uses []sourceref.Reference
 	for i := range spec.Volumes {
 		volume, class := spec.Volumes[i].Name, classOf(&spec.Volumes[i])
 		if class == "" {
@@ -87,12 +87,12 @@ func Classes(spec *corev1.PodSpec) []deps.Reference {
 		}
 		for _, container := range slices.Concat(spec.InitContainers, spec.Containers) {
 			if slices.ContainsFunc(container.VolumeMounts, func(mount corev1.VolumeMount) bool { return mount.Name == volume }) {
-				reader := deps.Reader{Container: container.Name, Channel: deps.Volume}
-				uses = append(uses, deps.Reference{Source: Source(class), Readers: []deps.Reader{reader}, AllKeys: true})
+				reader := sourceref.Reader{Container: container.Name, Channel: sourceref.Volume}
+				uses = append(uses, sourceref.Reference{Source: Source(class), Readers: []sourceref.Reader{reader}, AllKeys: true})
 			}
 		}
 	}
-	return deps.Merge(uses)
+	return sourceref.Merge(uses)
 }
 
 // mountsTwice reports whether several volumes of a Pod share the status of a class. The driver then rewrites it at every poll.

@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Budget is a PodDisruptionBudget.
@@ -74,7 +74,7 @@ type Pod struct {
 	// Finished is true for a Pod that has ended for good. A budget counts such a Pod as missing until somebody deletes it.
 	Finished, Ready bool
 	// MissingSources lists the sources for whose sake the kubelet does not start a container.
-	MissingSources []deps.Source
+	MissingSources []sourceref.Source
 }
 
 // PodOf reads a Pod.
@@ -84,7 +84,7 @@ func PodOf(pod *corev1.Pod, own bool) Pod {
 	read.Ready = rollout.PodCondition(pod, corev1.PodReady).Status == corev1.ConditionTrue
 	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		if waiting := status.State.Waiting; waiting != nil && waiting.Reason == "CreateContainerConfigError" {
-			for _, reference := range deps.Extract(&pod.Spec) {
+			for _, reference := range sourceref.Extract(&pod.Spec) {
 				if messageNamesSource(waiting.Message, pod.Namespace, reference.Source) {
 					read.MissingSources = append(read.MissingSources, reference.Source)
 				}
@@ -95,13 +95,13 @@ func PodOf(pod *corev1.Pod, own bool) Pod {
 }
 
 // messageNamesSource recognizes the kubelet's messages `secret "db" not found` and `couldn't find key password in Secret shop/db`.
-func messageNamesSource(message, namespace string, source deps.Source) bool {
+func messageNamesSource(message, namespace string, source sourceref.Source) bool {
 	return strings.Contains(message, fmt.Sprintf("%s %q", strings.ToLower(string(source.Kind)), source.Name)) ||
 		strings.HasSuffix(message, fmt.Sprintf("%s %s/%s", source.Kind, namespace, source.Name))
 }
 
 // Check says which budget has no room for a restart that brings the changed sources, empty if all have.
-func Check(budgets []Budget, workload rollout.State, changed []deps.Source) string {
+func Check(budgets []Budget, workload rollout.State, changed []sourceref.Source) string {
 	for _, budget := range budgets {
 		if !budget.NeedsPodList(workload) || !budget.mayLoseReadyPods(workload) {
 			continue
@@ -145,7 +145,7 @@ func (b Budget) withoutJobPods(workload rollout.State) Budget {
 }
 
 // whyExhausted says which Pods use up the budget, empty if it has room or the restart is their cure.
-func (b Budget) whyExhausted(workload rollout.State, changed []deps.Source) string {
+func (b Budget) whyExhausted(workload rollout.State, changed []sourceref.Source) string {
 	var down []Pod
 	ready := 0
 	for _, pod := range b.Pods {
@@ -173,10 +173,10 @@ func (b Budget) whyExhausted(workload rollout.State, changed []deps.Source) stri
 
 // restartFixes reports whether the restart replaces Pods that are down for want of the change, and no Pod is down for another reason. A
 // rollout that is stuck halfway may always be replaced: it holds its share of the budget already, and only another one gives it back.
-func restartFixes(down []Pod, workload rollout.State, changed []deps.Source) bool {
+func restartFixes(down []Pod, workload rollout.State, changed []sourceref.Source) bool {
 	partlyRolledOut := workload.Progress.Updated > 0 && workload.Progress.Remaining > 0 && !workload.Partitioned
 	downForOtherReason := func(pod Pod) bool {
-		return !slices.ContainsFunc(pod.MissingSources, func(source deps.Source) bool { return slices.Contains(changed, source) })
+		return !slices.ContainsFunc(pod.MissingSources, func(source sourceref.Source) bool { return slices.Contains(changed, source) })
 	}
 	return slices.ContainsFunc(down, func(pod Pod) bool { return pod.OfWorkload }) && (partlyRolledOut || !slices.ContainsFunc(down, downForOtherReason))
 }

@@ -6,15 +6,18 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-var db = deps.Source{Kind: "Secret", Name: "db"}
+var db = sourceref.Source{Kind: "Secret", Name: "db"}
 
 func TestWhenABudgetBlocksARestart(t *testing.T) {
 	up, down, foreign := Pod{Ready: true}, Pod{Name: "own", OfWorkload: true}, Pod{Name: "foreign"}
-	awaiting := func(pod Pod, source deps.Source) Pod { pod.MissingSources = []deps.Source{source}; return pod }
+	awaiting := func(pod Pod, source sourceref.Source) Pod {
+		pod.MissingSources = []sourceref.Source{source}
+		return pod
+	}
 	healthy, degraded := rollout.State{Available: true}, rollout.State{Available: true, Missing: 1}
 	partlyRolledOut := rollout.State{Available: true, Missing: 2, Progress: rollout.Progress{Updated: 1, Remaining: 2}}
 	for name, tc := range map[string]struct {
@@ -32,7 +35,7 @@ func TestWhenABudgetBlocksARestart(t *testing.T) {
 		"a member is gone":             {2, []Pod{up, up}, healthy, "only 2 of 3 Pods exist"},
 		"not counted yet":              {unknownDesired, []Pod{up, up, foreign}, healthy, "Pod foreign is not ready"},
 		"down for want of the change":  {2, []Pod{up, up, awaiting(down, db)}, degraded, ""},
-		"down for another source":      {2, []Pod{up, up, awaiting(down, deps.Source{Name: "mail"})}, degraded, "Pod own is not ready"},
+		"down for another source":      {2, []Pod{up, up, awaiting(down, sourceref.Source{Name: "mail"})}, degraded, "Pod own is not ready"},
 		"the neighbour needs the cure": {2, []Pod{up, up, awaiting(foreign, db)}, healthy, "Pod foreign is not ready"},
 		"the cure helps only one":      {2, []Pod{up, awaiting(down, db), foreign}, degraded, "Pod own and 1 more are not ready"},
 		"stuck on bad content":         {2, []Pod{up, up, down}, partlyRolledOut, ""},
@@ -41,7 +44,7 @@ func TestWhenABudgetBlocksARestart(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			budget := Budget{Name: "quorum", Expected: 3, Healthy: 2, Desired: tc.demanded, Pods: tc.pods}
-			if _, because, _ := strings.Cut(Check([]Budget{budget}, tc.workload, []deps.Source{db}), "because "); because != tc.because {
+			if _, because, _ := strings.Cut(Check([]Budget{budget}, tc.workload, []sourceref.Source{db}), "because "); because != tc.because {
 				t.Errorf("held because %q, want %q", because, tc.because)
 			}
 		})
@@ -87,7 +90,7 @@ func TestABudgetProtectsOnlyReadyPodsThatARestartCouldRemove(t *testing.T) {
 		"a Job stops the count, without room": {unsynced(1), []Pod{own, own, down, job}, withMinAvailable(0, 1), true},
 	} {
 		tc.budget.Pods = tc.pods
-		if hold := Check([]Budget{tc.budget}, tc.workload, []deps.Source{db}); (hold != "") != tc.held {
+		if hold := Check([]Budget{tc.budget}, tc.workload, []sourceref.Source{db}); (hold != "") != tc.held {
 			t.Errorf("%s: hold %q", name, hold)
 		}
 	}

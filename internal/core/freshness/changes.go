@@ -6,25 +6,25 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // Changes holds the time of the last relevant change of each source in scope.
-type Changes map[deps.Source]time.Time
+type Changes map[sourceref.Source]time.Time
 
 // Latest returns the time of the latest change, zero for none.
 func (c Changes) Latest() time.Time {
 	var latest time.Time
 	for _, at := range c {
-		latest = instant.Latest(latest, at)
+		latest = timeutil.Latest(latest, at)
 	}
 	return latest
 }
 
 // Without returns the changes that are not covered.
 func (c Changes) Without(coverage Coverage) Changes {
-	return c.filter(func(source deps.Source, at time.Time) bool { return !coverage.covers(source, at) })
+	return c.filter(func(source sourceref.Source, at time.Time) bool { return !coverage.covers(source, at) })
 }
 
 // Merge returns these changes and others, each source at the later of its times.
@@ -41,10 +41,10 @@ func (c Changes) Merge(others Changes) Changes {
 
 // Until returns the changes no later than the bound.
 func (c Changes) Until(bound time.Time) Changes {
-	return c.filter(func(_ deps.Source, at time.Time) bool { return !at.After(bound) })
+	return c.filter(func(_ sourceref.Source, at time.Time) bool { return !at.After(bound) })
 }
 
-func (c Changes) filter(keep func(deps.Source, time.Time) bool) Changes {
+func (c Changes) filter(keep func(sourceref.Source, time.Time) bool) Changes {
 	kept := Changes{}
 	for source, at := range c {
 		if keep(source, at) {
@@ -55,8 +55,8 @@ func (c Changes) filter(keep func(deps.Source, time.Time) bool) Changes {
 }
 
 // NewestFirst returns the sources from the newest change to the oldest, ties in the order of sources.
-func (c Changes) NewestFirst() []deps.Source {
-	return slices.SortedFunc(maps.Keys(c), func(a, b deps.Source) int { return cmp.Or(c[b].Compare(c[a]), a.Compare(b)) })
+func (c Changes) NewestFirst() []sourceref.Source {
+	return slices.SortedFunc(maps.Keys(c), func(a, b sourceref.Source) int { return cmp.Or(c[b].Compare(c[a]), a.Compare(b)) })
 }
 
 // Coverage is a set of changes that some Pods are known to have, with all older changes of the same sources.
@@ -67,13 +67,13 @@ type Coverage struct {
 	Through time.Time
 }
 
-func (c Coverage) covers(source deps.Source, at time.Time) bool {
+func (c Coverage) covers(source sourceref.Source, at time.Time) bool {
 	bound := c.coveredUntil(source)
 	return !bound.IsZero() && !at.After(bound)
 }
 
 // coveredUntil is the time up to which a coverage covers the changes of a source.
-func (c Coverage) coveredUntil(source deps.Source) time.Time {
+func (c Coverage) coveredUntil(source sourceref.Source) time.Time {
 	if covered, listed := c.Changes[source]; listed {
 		return covered
 	}

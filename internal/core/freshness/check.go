@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Snapshot is what runs under a workload.
@@ -28,9 +28,9 @@ type Evidence struct {
 	CreatedAt time.Time
 	Rollout   rollout.State
 	// Creations holds the sources whose last change created the source or some of its keys.
-	Creations map[deps.Source]*observation.Creation
+	Creations map[sourceref.Source]*sourcerecord.Creation
 	// SameContentPeriods holds the earlier periods in which each source had its current content.
-	SameContentPeriods map[deps.Source][]observation.Span
+	SameContentPeriods map[sourceref.Source][]sourcerecord.Span
 	// WrittenBeforeTemplate are the changes that were written before the current template. Timestamps do not tell the order within a second.
 	WrittenBeforeTemplate Changes
 	// CoveredByRestart are the changes that KICK's own restart covers, if that restart is on the template. Other restarts prove nothing.
@@ -59,23 +59,23 @@ func Check(evidence Evidence, sets ...Changes) Results {
 
 // change is one change of a source, with the evidence about it.
 type change struct {
-	source                    deps.Source
+	source                    sourceref.Source
 	at                        time.Time
 	alreadyChecked, confirmed bool
-	creation                  *observation.Creation
-	sameContentPeriods        []observation.Span
+	creation                  *sourcerecord.Creation
+	sameContentPeriods        []sourcerecord.Span
 }
 
 // latestPossibleTime is the last instant at which a change may have happened. For content that KICK only found, that is its timestamp: a doubt would
 // restart the fresh Pods of most deploys when KICK first starts.
-func latestPossibleTime(at time.Time, creation *observation.Creation) time.Time {
+func latestPossibleTime(at time.Time, creation *sourcerecord.Creation) time.Time {
 	if creation != nil && creation.Observed && at.Nanosecond() == 0 {
-		return at.Add(time.Second - observation.Precision)
+		return at.Add(time.Second - sourcerecord.Precision)
 	}
 	return at
 }
 
-func (e *Evidence) check(source deps.Source, at time.Time) *ChangeResult {
+func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 	// The end of a request and the template say nothing about a terminating Pod.
 	forTerminating := change{source: source, at: at, creation: e.Creations[source], sameContentPeriods: e.SameContentPeriods[source]}
 	forOthers := forTerminating
@@ -124,7 +124,7 @@ func (e *Evidence) allPodsOfCurrentRevision() bool {
 }
 
 // revisionCreatedAfter reports whether the current revision was created after a change, and its Pods after the revision.
-func (e *Evidence) revisionCreatedAfter(source deps.Source, at time.Time) bool {
+func (e *Evidence) revisionCreatedAfter(source sourceref.Source, at time.Time) bool {
 	if e.Revision == nil || e.revisionRecreated() {
 		return false
 	}
@@ -150,7 +150,7 @@ func (e *Evidence) revisionRecreated() bool {
 // sameContentPeriods lists the earlier periods in which a source had its current content. A period includes the whole second of its start if the
 // Pods of that second are known to have had the content: by KICK's restart, by their revision, or by the end of a request. The period of
 // the last change on record reaches back to all older Pods, so content can return any number of times although the ledger forgets.
-func (e *Evidence) sameContentPeriods(source deps.Source) []observation.Span {
+func (e *Evidence) sameContentPeriods(source sourceref.Source) []sourcerecord.Span {
 	spans := slices.Clone(e.SameContentPeriods[source])
 	found, hasTrusted := e.Trusted[source]
 	for i, span := range spans {

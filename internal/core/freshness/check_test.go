@@ -7,9 +7,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
@@ -17,12 +17,12 @@ var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 func at(seconds float64) time.Time { return noon.Add(time.Duration(seconds * float64(time.Second))) }
 
 var (
-	db  = deps.Source{Kind: v1alpha1.Secret, Name: "db"}
-	cfg = deps.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
+	db  = sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
+	cfg = sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
 
-	manual = deps.Source{Kind: v1alpha1.Manual, Name: "jane"}
+	manual = sourceref.Source{Kind: v1alpha1.Manual, Name: "jane"}
 
-	references = []deps.Reference{{Source: cfg}, {Source: db}}
+	references = []sourceref.Reference{{Source: cfg}, {Source: db}}
 )
 
 // pod was created and scheduled at some second.
@@ -52,7 +52,7 @@ func check(changes freshness.Changes, e freshness.Evidence) freshness.ChangeResu
 }
 
 func TestTheProofOfAChange(t *testing.T) {
-	coveredByRestart := func(source deps.Source, seconds float64) func(*freshness.Evidence) {
+	coveredByRestart := func(source sourceref.Source, seconds float64) func(*freshness.Evidence) {
 		return func(e *freshness.Evidence) { e.CoveredByRestart.Changes = freshness.Changes{source: at(seconds)} }
 	}
 	preceding := func(seconds float64) func(*freshness.Evidence) {
@@ -112,7 +112,7 @@ func TestOneCheckServesSeveralChangesOfASource(t *testing.T) {
 
 func TestNewestFirstOrdersChanges(t *testing.T) {
 	changes := freshness.Changes{db: at(1), cfg: at(2), {Kind: v1alpha1.Secret, Name: "a"}: at(1)}
-	want := []deps.Source{cfg, {Kind: v1alpha1.Secret, Name: "a"}, db}
+	want := []sourceref.Source{cfg, {Kind: v1alpha1.Secret, Name: "a"}, db}
 	if diff := cmp.Diff(want, changes.NewestFirst()); diff != "" {
 		t.Errorf("order (-want +got):\n%s", diff)
 	}

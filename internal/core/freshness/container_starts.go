@@ -6,8 +6,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // ContainerStarts holds what the kubelet reports of each container, by name. A late start never proves that a container has new content: the
@@ -52,28 +52,28 @@ func containerStartsOf(pod *corev1.Pod, lag time.Duration) ContainerStarts {
 		case initContainer && state.Terminated.ExitCode == 0:
 			run.Current = state.Terminated.StartedAt.Add(lag) // The other containers use its output.
 		}
-		run.First = instant.Earliest(run.First, run.Current)
+		run.First = timeutil.Earliest(run.First, run.Current)
 		runs[status.Name] = run
 	}
 	return runs
 }
 
 // anyBefore reports whether one of the readers is known to have started before an instant.
-func (r ContainerStarts) anyBefore(readers []deps.Reader, at time.Time) bool {
-	return slices.ContainsFunc(readers, func(reader deps.Reader) bool {
+func (r ContainerStarts) anyBefore(readers []sourceref.Reader, at time.Time) bool {
+	return slices.ContainsFunc(readers, func(reader sourceref.Reader) bool {
 		first := r[reader.Container].First
 		return !first.IsZero() && first.Before(at)
 	})
 }
 
 // lastStart returns the latest start among the present runs of the readers. It returns false if a reader has no such run.
-func (r ContainerStarts) lastStart(readers []deps.Reader) (last time.Time, running bool) {
+func (r ContainerStarts) lastStart(readers []sourceref.Reader) (last time.Time, running bool) {
 	for _, reader := range readers {
 		current := r[reader.Container].Current
 		if current.IsZero() && reader.Container != "" { // A volume without a mount has no reader that could run.
 			return last, false
 		}
-		last = instant.Latest(last, current)
+		last = timeutil.Latest(last, current)
 	}
 	return last, true
 }

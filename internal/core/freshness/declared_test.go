@@ -4,18 +4,18 @@ import (
 	"testing"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestEveryContainerReadsADeclaredSourceAtItsStart(t *testing.T) {
-	licence := deps.Source{Kind: v1alpha1.Secret, Name: "licence"}
-	created := freshness.Evidence{Creations: map[deps.Source]*observation.Creation{db: {Source: true}}}
-	returned := freshness.Evidence{SameContentPeriods: map[deps.Source][]observation.Span{licence: {{Since: at(-10), Until: at(10)}}}}
+	licence := sourceref.Source{Kind: v1alpha1.Secret, Name: "licence"}
+	created := freshness.Evidence{Creations: map[sourceref.Source]*sourcerecord.Creation{db: {Source: true}}}
+	returned := freshness.Evidence{SameContentPeriods: map[sourceref.Source][]sourcerecord.Span{licence: {{Since: at(-10), Until: at(10)}}}}
 	two := func() podBuilder { return podRequiringSource().reading("log", "level", true).running("app", 1) }
 	for name, tc := range map[string]struct {
-		source deps.Source
+		source sourceref.Source
 		known  freshness.Evidence
 		pod    podBuilder
 		want   freshness.PodReason
@@ -29,7 +29,7 @@ func TestEveryContainerReadsADeclaredSourceAtItsStart(t *testing.T) {
 	} {
 		pod, _ := freshness.PodOf(tc.pod.Pod)
 		known := tc.known
-		known.Pods = freshness.WithDeclaredSources([]freshness.Pod{pod}, deps.WithAnnotated(nil, deps.Declared, tc.source))
+		known.Pods = freshness.WithDeclaredSources([]freshness.Pod{pod}, sourceref.WithAnnotated(nil, sourceref.Declared, tc.source))
 		if got := check(freshness.Changes{tc.source: at(20)}, known)[0].Pods[0].Reason; got != tc.want {
 			t.Errorf("%s: ground %d, want %d", name, got, tc.want)
 		}
@@ -40,9 +40,9 @@ func TestEveryContainerReadsADeclaredSourceAtItsStart(t *testing.T) {
 }
 
 func TestASourceCreatedInTheSameSecondAsAPodMayBeNewer(t *testing.T) {
-	licence := deps.Source{Kind: v1alpha1.Secret, Name: "licence"}
+	licence := sourceref.Source{Kind: v1alpha1.Secret, Name: "licence"}
 	for name, tc := range map[string]struct {
-		source              deps.Source
+		source              sourceref.Source
 		declared, witnessed bool
 		pod                 podBuilder
 		want                freshness.PodReason
@@ -57,9 +57,9 @@ func TestASourceCreatedInTheSameSecondAsAPodMayBeNewer(t *testing.T) {
 		"it is declared and one does without": {db, true, true, podRequiringSource().running("log", 20).scheduled(20, ownsDate), freshness.ScheduledBeforeChange},
 	} {
 		pod, _ := freshness.PodOf(tc.pod.Pod)
-		known := freshness.Evidence{Creations: map[deps.Source]*observation.Creation{tc.source: {Source: true, Observed: tc.witnessed}}}
+		known := freshness.Evidence{Creations: map[sourceref.Source]*sourcerecord.Creation{tc.source: {Source: true, Observed: tc.witnessed}}}
 		if known.Pods = []freshness.Pod{pod}; tc.declared {
-			known.Pods = freshness.WithDeclaredSources(known.Pods, deps.WithAnnotated(nil, deps.Declared, tc.source))
+			known.Pods = freshness.WithDeclaredSources(known.Pods, sourceref.WithAnnotated(nil, sourceref.Declared, tc.source))
 		}
 		if got := check(freshness.Changes{tc.source: at(20)}, known)[0].Pods[0].Reason; got != tc.want {
 			t.Errorf("%s: ground %d, want %d", name, got, tc.want)

@@ -6,7 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // Health says how far a Pod has come since it was created. It proves no change: it shows whether new content could help the Pod.
@@ -33,12 +33,12 @@ func healthOf(pod *corev1.Pod, runs ContainerStarts, lag time.Duration) Health {
 	var health Health
 	var lastStart time.Time
 	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-		health.StartedAt = instant.Earliest(health.StartedAt, runs[status.Name].First)
+		health.StartedAt = timeutil.Earliest(health.StartedAt, runs[status.Name].First)
 		health.Crashing = health.Crashing || isCrashing(status)
 		health.Restarted = health.Restarted || status.RestartCount > 0
 		switch state := status.State; {
 		case state.Running != nil:
-			lastStart = instant.Latest(lastStart, state.Running.StartedAt.Time)
+			lastStart = timeutil.Latest(lastStart, state.Running.StartedAt.Time)
 		case state.Waiting == nil:
 		case state.Waiting.Reason == "CreateContainerConfigError":
 			health.Failing = true
@@ -53,7 +53,7 @@ func healthOf(pod *corev1.Pod, runs ContainerStarts, lag time.Duration) Health {
 		case condition.Type != corev1.PodReady, lastStart.IsZero():
 		case condition.Status == corev1.ConditionTrue:
 			health.ReadyAfter, health.Crashing = max(time.Second, since.Sub(health.StartedAt)), false
-			health.StableSince = instant.Latest(since, lastStart).Add(lag)
+			health.StableSince = timeutil.Latest(since, lastStart).Add(lag)
 		case since.After(lastStart):
 			health.Failing = true
 		}

@@ -8,8 +8,8 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Pod is the evidence of one Pod that runs, or is going to. Its times are whole seconds on the API server's clock.
@@ -24,7 +24,7 @@ type Pod struct {
 	// content until it is gone, which takes longer if its node does not answer.
 	GracePeriodStart, GracePeriodEnd time.Time
 	// SourceRefs come from the Pod's own spec, because OnDelete or a partition may keep a Pod of an older template.
-	SourceRefs []deps.Reference
+	SourceRefs []sourceref.Reference
 	Starts     ContainerStarts
 	Health
 	// NotReady is true for a Pod that stays and is not ready. Place is what it shares with its replacement.
@@ -50,7 +50,7 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 	}
 	evidence := Pod{
 		Name: pod.Name, CreatedAt: pod.CreationTimestamp.Time, ScheduledAt: scheduledAt(pod),
-		SourceRefs: deps.ExtractUnmerged(&pod.Spec), Origin: rollout.OriginOf(pod),
+		SourceRefs: sourceref.ExtractUnmerged(&pod.Spec), Origin: rollout.OriginOf(pod),
 	}
 	evidence.NotReady, evidence.StableIdentity = pod.DeletionTimestamp == nil && !rollout.IsPodReady(pod), rollout.StableIdentity(pod)
 	lag := nodeClockLag(pod, evidence.ScheduledAt)
@@ -112,43 +112,43 @@ func (p *Pod) reasonFor(change change) PodReason {
 }
 
 // RefsTo returns the fetches of one source.
-func (p *Pod) RefsTo(source deps.Source) []deps.Reference {
-	return slices.DeleteFunc(slices.Clone(p.SourceRefs), func(ref deps.Reference) bool { return ref.Source != source })
+func (p *Pod) RefsTo(source sourceref.Source) []sourceref.Reference {
+	return slices.DeleteFunc(slices.Clone(p.SourceRefs), func(ref sourceref.Reference) bool { return ref.Source != source })
 }
 
 // waitedForSource reports whether each fetch of the source requires something that the change created. A container that waits for such a fetch
 // cannot read a declared source earlier either. A reader that ran before the change disproves that: the source existed earlier, and KICK
 // did not see it.
-func (p *Pod) waitedForSource(change change, refs []deps.Reference) bool {
+func (p *Pod) waitedForSource(change change, refs []sourceref.Reference) bool {
 	if change.creation == nil {
 		return false
 	}
-	var waiting []deps.Reader
+	var waiting []sourceref.Reader
 	for _, ref := range refs {
-		if ref.Origin == deps.Template && !change.creation.Unblocks(ref) {
+		if ref.Origin == sourceref.Template && !change.creation.Unblocks(ref) {
 			return false
 		}
-		if ref.Origin == deps.Template {
+		if ref.Origin == sourceref.Template {
 			waiting = append(waiting, ref.Readers...)
 		}
 	}
-	notBlocked := func(reader deps.Reader) bool { // A missing volume blocks all containers.
-		blocks := func(w deps.Reader) bool { return w.Channel == deps.Volume || w.Container == reader.Container }
+	notBlocked := func(reader sourceref.Reader) bool { // A missing volume blocks all containers.
+		blocks := func(w sourceref.Reader) bool { return w.Channel == sourceref.Volume || w.Container == reader.Container }
 		return !slices.ContainsFunc(waiting, blocks)
 	}
-	return len(waiting) > 0 && !slices.ContainsFunc(refs, func(ref deps.Reference) bool {
+	return len(waiting) > 0 && !slices.ContainsFunc(refs, func(ref sourceref.Reference) bool {
 		return slices.ContainsFunc(ref.Readers, notBlocked) || p.Starts.anyBefore(ref.Readers, change.at.Truncate(time.Second))
 	})
 }
 
 // unaffectedByRevert reports whether the Pod was scheduled while the source had this content before, and none of its readers has started since
 // that content was replaced.
-func (p *Pod) unaffectedByRevert(change change, scheduled time.Time, refs []deps.Reference) bool {
+func (p *Pod) unaffectedByRevert(change change, scheduled time.Time, refs []sourceref.Reference) bool {
 	for _, span := range change.sameContentPeriods {
 		if span.Since.After(scheduled) || !p.ScheduledAt.Before(span.Until) {
 			continue
 		}
-		startedLater := func(ref deps.Reference) bool {
+		startedLater := func(ref sourceref.Reference) bool {
 			last, running := p.Starts.lastStart(ref.Readers)
 			return !running || last.Add(time.Second).After(span.Until)
 		}
@@ -160,7 +160,7 @@ func (p *Pod) unaffectedByRevert(change change, scheduled time.Time, refs []deps
 }
 
 // ReadBefore reports whether a Pod that is not terminating may have read a source before the second in which it changed.
-func ReadBefore(source deps.Source, changedAt time.Time, pods []Pod) bool {
+func ReadBefore(source sourceref.Source, changedAt time.Time, pods []Pod) bool {
 	return slices.ContainsFunc(pods, func(pod Pod) bool {
 		return !pod.Terminating() && pod.reasonFor(change{source: source, at: changedAt.Truncate(time.Second)}) == ScheduledBeforeChange
 	})

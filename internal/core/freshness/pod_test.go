@@ -7,9 +7,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // podBuilder is a Pod that was created on its node at 0 s. Its container app requires the key password of the Secret db.
@@ -91,7 +91,7 @@ type reasonCase struct {
 }
 
 // checkReasons judges each Pod against a change of a source at 20 s.
-func checkReasons(t *testing.T, source deps.Source, known freshness.Evidence, cases map[string]reasonCase) {
+func checkReasons(t *testing.T, source sourceref.Source, known freshness.Evidence, cases map[string]reasonCase) {
 	t.Helper()
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -131,7 +131,7 @@ func TestAManualRestartAppliesToEveryPodThatWasCreatedBefore(t *testing.T) {
 }
 
 func TestAPodThatWaitedForARequiredSourceIsUpToDate(t *testing.T) {
-	created := freshness.Evidence{Creations: map[deps.Source]*observation.Creation{db: {Source: true}}}
+	created := freshness.Evidence{Creations: map[sourceref.Source]*sourcerecord.Creation{db: {Source: true}}}
 	checkReasons(t, db, created, map[string]reasonCase{
 		"it still waits":                       {podRequiringSource(), freshness.WaitedForSource},
 		"it started then":                      {podRequiringSource().mounting(false).running("app", 20), freshness.WaitedForSource},
@@ -145,7 +145,7 @@ func TestAPodThatWaitedForARequiredSourceIsUpToDate(t *testing.T) {
 }
 
 func TestAPodThatWaitedForARequiredKeyIsUpToDate(t *testing.T) {
-	added := freshness.Evidence{Creations: map[deps.Source]*observation.Creation{db: {Keys: []string{"password", "token"}}}}
+	added := freshness.Evidence{Creations: map[sourceref.Source]*sourcerecord.Creation{db: {Keys: []string{"password", "token"}}}}
 	checkReasons(t, db, added, map[string]reasonCase{
 		"its container requires the key":       {podRequiringSource().running("app", 21), freshness.WaitedForSource},
 		"each container requires a new key":    {podRequiringSource().reading("log", "token", false), freshness.WaitedForSource},
@@ -156,7 +156,7 @@ func TestAPodThatWaitedForARequiredKeyIsUpToDate(t *testing.T) {
 
 func TestAPodThatRanThroughAChangeAndItsRevertIsUpToDate(t *testing.T) {
 	back := func(contentAt time.Time) freshness.Evidence {
-		return freshness.Evidence{SameContentPeriods: map[deps.Source][]observation.Span{db: {{Since: contentAt, Until: at(10)}}}}
+		return freshness.Evidence{SameContentPeriods: map[sourceref.Source][]sourcerecord.Span{db: {{Since: contentAt, Until: at(10)}}}}
 	}
 	checkReasons(t, db, back(at(0)), map[string]reasonCase{
 		"it has run since before":                   {podRequiringSource().running("app", 9), freshness.ChangeReverted},

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Proof names the evidence that the Pods have a change.
@@ -29,7 +29,7 @@ const (
 
 // ChangeResult is the result of the check for one change.
 type ChangeResult struct {
-	deps.Source
+	sourceref.Source
 	ChangedAt time.Time
 	Proof     Proof
 	// CoveredUntil is the time up to which a proof by the template covers changes. It is zero for other proofs.
@@ -54,11 +54,13 @@ type PodResult struct {
 type Results map[changeKey]*ChangeResult
 
 type changeKey struct {
-	source deps.Source
+	source sourceref.Source
 	at     time.Time
 }
 
-func keyOf(source deps.Source, at time.Time) changeKey { return changeKey{source, at.UTC().Round(0)} }
+func keyOf(source sourceref.Source, at time.Time) changeKey {
+	return changeKey{source, at.UTC().Round(0)}
+}
 
 // Of returns the lines of some of the checked changes, newest first.
 func (r Results) Of(changes Changes) ChangeResults {

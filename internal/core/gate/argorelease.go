@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // checkArgoRelease blocks a Rollout whose newest change belongs to a release. spec.restartAt cannot spare a ReplicaSet, so the restart would
@@ -15,12 +15,12 @@ func checkArgoRelease(input Input) *Block {
 		return nil
 	}
 	source := input.ChangesToDeliver.NewestFirst()[0]
-	block := &Block{Wait: stored.ReleaseInProgress, RecheckAt: input.Now.Add(workloadRecheckInterval)}
+	block := &Block{Wait: requeststatus.ReleaseInProgress, RecheckAt: input.Now.Add(workloadRecheckInterval)}
 	block.Message = fmt.Sprintf("the change to %s %s is part of the Rollout's release %s, which began at %s; ",
 		source.Kind, source.Name, release.PodTemplateHash, release.StartedAt.UTC().Format(time.RFC3339))
 	switch {
 	case release.Failed:
-		block.Wait = stored.ReleaseFailed
+		block.Wait = requeststatus.ReleaseFailed
 		block.Message += fmt.Sprintf("that release has failed or was reverted, so the stable Pods keep the old value; release again, or "+
 			"restore the %s", source.Kind)
 	case release.Standby:
@@ -37,7 +37,7 @@ func checkArgoRelease(input Input) *Block {
 }
 
 func whyArgoReleaseAllows(input Input) string {
-	if !input.RestartsByEviction {
+	if !input.Traits.HasReleases {
 		return notApplicable
 	}
 	return "the latest change is not part of an unfinished release"

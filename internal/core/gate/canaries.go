@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/kick-dev/kick/internal/core/canary"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // checkCanaries blocks a workload until the canaries of its changes have passed.
@@ -15,33 +15,33 @@ func checkCanaries(input Input) *Block {
 		return nil
 	}
 	assignment := input.Canaries
-	if wait, reported := stored.CanaryWait(input.ReportedGate); reported {
+	if wait, reported := requeststatus.CanaryWait(input.ReportedGate); reported {
 		return &Block{Wait: wait, Message: input.ReportedGate.Message, Canary: input.ReportedGate.Canary, CanaryUID: input.ReportedGate.CanaryUID}
 	}
 	if len(assignment.WaitsFor) == 0 {
 		return nil
 	}
 	first, source := assignment.WaitsFor[0], fmt.Sprintf("%s %s", assignment.Source.Kind, assignment.Source.Name)
-	block := &Block{Wait: stored.AwaitingCanary, RecheckAt: input.Now.Add(workloadRecheckInterval), Canary: first.String()}
+	block := &Block{Wait: requeststatus.AwaitingCanary, RecheckAt: input.Now.Add(workloadRecheckInterval), Canary: first.String()}
 	name, why, proceed := "the canary "+first.String(), "; it is the canary because "+first.Why(), first.String()
 	if first.Namespace != input.Namespace { // The readers of this request may have no access to that namespace.
 		block.Canary, block.CanaryUID = "", first.UID
 		name, why, proceed = canary.InOtherNamespace, ", which is copied between namespaces", assignment.Self.String()
 	}
 	if first.SoakEndsAt.After(input.Now) {
-		block.RecheckAt = instant.Earliest(block.RecheckAt, first.SoakEndsAt)
+		block.RecheckAt = timeutil.Earliest(block.RecheckAt, first.SoakEndsAt)
 	}
 	switch {
 	case first.State == canary.CopyOutdated:
-		block.Wait = stored.AwaitingCopy
+		block.Wait = requeststatus.AwaitingCopy
 		block.Message = fmt.Sprintf("other namespaces have had the same content of %s, so %s has to try it first; waiting for a running "+
 			"workload in the policy's canaryNamespaces to use that content", source, name)
 	case first.CopyChangedAgain && assignment.Failed():
-		block.Wait = stored.CanaryFailed
+		block.Wait = requeststatus.CanaryFailed
 		block.Message = fmt.Sprintf("%s in this namespace still has content that %s did not restart successfully with; the canary's own "+
 			"copy has changed since then, so update this copy too", source, name)
 	case assignment.Failed():
-		block.Wait = stored.CanaryFailed
+		block.Wait = requeststatus.CanaryFailed
 		block.Message = fmt.Sprintf("%[1]s failed after the change to %[2]s, so this restart is blocked; fix %[2]s, fix the canary, or "+
 			"let all workloads that wait for the canary restart anyway: kubectl kick proceed -n %[3]s %[4]s",
 			name, source, input.Namespace, proceed)

@@ -9,10 +9,10 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // minIntervalPolicy is a policy with a minimum interval of half a minute.
@@ -37,7 +37,7 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 		last.BackoffLevel = streak
 		return last
 	}
-	changed, db := noon.Add(-time.Second), deps.Source{Kind: v1alpha1.Secret, Name: "db"}
+	changed, db := noon.Add(-time.Second), sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
 	for name, tc := range map[string]struct {
 		policy policy.Policy
 		input  gate.Input
@@ -56,7 +56,7 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 		},
 		"the interval doubles while sources flap": {
 			policy: minIntervalPolicy(), input: gate.Input{
-				LatestChangeAt: changed, LastRestart: flapping(100, 2), ChangesToDeliver: freshness.Changes{db: changed}, Writers: map[deps.Source]string{db: "cronjob"},
+				LatestChangeAt: changed, LastRestart: flapping(100, 2), ChangesToDeliver: freshness.Changes{db: changed}, Writers: map[sourceref.Source]string{db: "cronjob"},
 			},
 			reason: v1alpha1.ReasonMinInterval, until: 20 * time.Second, says: "written by cronjob (Secret db)",
 		},

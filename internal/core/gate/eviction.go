@@ -3,7 +3,7 @@ package gate
 import (
 	"cmp"
 
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // checkEviction blocks a Rollout whose controller would get stuck, or would leave no Pod that serves. An override changes neither.
@@ -14,9 +14,9 @@ func checkEviction(input Input) *Block {
 	block := &Block{RecheckAt: input.Now.Add(workloadRecheckInterval)}
 	switch blocked, downtime := input.Eviction.BlockedMessage(), input.Eviction.DowntimeMessage(); {
 	case blocked != "":
-		block.Wait, block.Message = stored.EvictionBlocked, blocked
+		block.Wait, block.Message = requeststatus.EvictionBlocked, blocked
 	case downtime != "" && !input.Scope.AcceptsDowntime():
-		block.Wait = stored.Downtime
+		block.Wait = requeststatus.Downtime
 		block.Message = downtime + "; add replicas, or allow the downtime with restart.downtime: Accept in the workload's policies"
 	default:
 		return nil
@@ -25,7 +25,7 @@ func checkEviction(input Input) *Block {
 }
 
 func whyEvictionAllows(input Input) string {
-	if !input.RestartsByEviction {
+	if !input.Traits.RestartsByEviction {
 		return notApplicable
 	}
 	return cmp.Or(input.Eviction.BlockedMessage(), input.Eviction.DowntimeMessage(), "Argo Rollouts can evict the Pods while other Pods keep serving")

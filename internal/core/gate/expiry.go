@@ -3,8 +3,8 @@ package gate
 import (
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // checkSchedule blocks a workload outside its schedules. Shortly before the running certificate ends, a policy may waive its own schedule,
@@ -20,13 +20,13 @@ func checkSchedule(input Input) *Block {
 		if then.Now = expiryBypassStart(p, input.CertificateExpiresAt); !then.Now.After(input.Now) {
 			continue
 		}
-		nextBypass = instant.Earliest(nextBypass, then.Now)
+		nextBypass = timeutil.Earliest(nextBypass, then.Now)
 		sooner := block.RecheckAt.IsZero() || then.Now.Before(block.RecheckAt)
 		if sooner && then.withoutExpiryBypasses().Scope.ScheduleOpen(then.Now) {
 			block.RecheckAt, block.OpensAt, block.ForCertificate = then.Now, then.Now.UTC().Format(time.RFC3339), true
 		}
 	}
-	block.RecheckAt = instant.Earliest(block.RecheckAt, nextBypass)
+	block.RecheckAt = timeutil.Earliest(block.RecheckAt, nextBypass)
 	return block
 }
 

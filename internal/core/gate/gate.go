@@ -12,13 +12,14 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/canary"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/helm"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Input is what the checks look at.
@@ -37,14 +38,14 @@ type Input struct {
 	// LastRestart is the restart before this one.
 	LastRestart LastRestart
 	// Writers names the field managers of each source.
-	Writers map[deps.Source]string
+	Writers map[sourceref.Source]string
 	// ChangesToDeliver are the changes that the restart would bring, and History the restarts before it, newest first.
 	ChangesToDeliver freshness.Changes
 	History          []v1alpha1.RestartRecord
 	// Urgent is true if Pods fail, since the restart may fix them.
 	Urgent bool
 	// Reverts holds the Secrets of the Secrets Store CSI driver whose content is unlikely to last.
-	Reverts map[deps.Source]observation.Revert
+	Reverts map[sourceref.Source]sourcerecord.Revert
 
 	// Stale is true once Pods are known to be stale. Some checks apply only then.
 	Stale bool
@@ -56,8 +57,10 @@ type Input struct {
 	Owners gitops.Facts
 	// HelmRelease is the Helm release that owns the workload.
 	HelmRelease helm.Release
-	// RestartsByEviction is true for an Argo Rollout, and HasBudget if a PodDisruptionBudget selects the Pods.
-	RestartsByEviction, HasBudget bool
+	// Traits are the properties of the workload's kind.
+	Traits rollout.Traits
+	// HasBudget is true if a PodDisruptionBudget selects the Pods.
+	HasBudget bool
 	// Eviction is what the restart of an Argo Rollout would meet, nil for other kinds.
 	Eviction *argo.Eviction
 	// ArgoRelease is the release of an Argo Rollout that has to deliver the changes, nil for none.
@@ -74,7 +77,7 @@ type Input struct {
 
 // Block says why a restart may not run now.
 type Block struct {
-	stored.Wait
+	requeststatus.Wait
 	Message string
 	// OpensAt is when the gate opens, RFC 3339 in the time zone of the window that decides it; empty if not known.
 	OpensAt string
@@ -215,7 +218,7 @@ func checkSuspended(input Input) *Block {
 		which = "a policy"
 	}
 	return &Block{
-		Wait: stored.PolicySuspended,
+		Wait: requeststatus.PolicySuspended,
 		Message: fmt.Sprintf("%s that selects the workload is suspended: %s; the restart waits until you set spec.suspend to false",
 			which, strings.Join(suspendedPolicies, ", ")),
 	}
@@ -229,7 +232,7 @@ func checkDryRun(input Input) *Block {
 		return nil
 	}
 	return &Block{
-		Wait: stored.DryRun,
+		Wait: requeststatus.DryRun,
 		Message: fmt.Sprintf("KICK would restart the workload, but every policy that selects it is in dry-run mode: %s",
 			strings.Join(input.Scope.Filter(func(p policy.Policy) bool { return p.DryRun }).Names(), ", ")),
 	}
@@ -248,7 +251,7 @@ func checkMissingSources(input Input) *Block {
 		return nil
 	}
 	return &Block{
-		Wait: stored.MissingSource,
+		Wait: requeststatus.MissingSource,
 		Message: fmt.Sprintf("new Pods would not start without %s; the restart waits until you add what is missing, or mark the reference "+
 			"as optional",
 			strings.Join(input.MissingSources, ", ")),
@@ -267,7 +270,7 @@ func checkConcurrency(input Input) *Block {
 	if !input.Stale || input.ConcurrencyMessage == "" {
 		return nil
 	}
-	return &Block{Wait: stored.ConcurrencyLimit, Message: input.ConcurrencyMessage}
+	return &Block{Wait: requeststatus.ConcurrencyLimit, Message: input.ConcurrencyMessage}
 }
 
 func whyLimitsAllow(Input) string { return "no concurrency limit is reached" }

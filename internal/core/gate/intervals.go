@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // LastRestart is a restart that was made.
@@ -46,25 +46,25 @@ func checkMinInterval(input Input) *Block {
 	if !input.Now.Before(until) {
 		return nil
 	}
-	block := blockUntil(stored.MinInterval, until,
+	block := blockUntil(requeststatus.MinInterval, until,
 		fmt.Sprintf("the last restart was at %s; waiting for the minimum interval of %s between restarts",
 			input.LastRestart.At.UTC().Format(time.RFC3339), interval))
 	if interval > shortest {
 		block.Message += fmt.Sprintf("; frequent changes have lengthened the interval, and it ends early if the changes stop for %s; they "+
 			"are written by %s",
 			shortest, DescribeWriters(input.Writers, input.ChangesToDeliver.NewestFirst()))
-		block.RecheckAt = instant.Earliest(until, input.LatestChangeAt.Add(shortest))
+		block.RecheckAt = timeutil.Earliest(until, input.LatestChangeAt.Add(shortest))
 	}
 	return block
 }
 
 // DescribeWriters says who writes some sources, given the field managers of each.
-func DescribeWriters(managers map[deps.Source]string, sources []deps.Source) string {
+func DescribeWriters(managers map[sourceref.Source]string, sources []sourceref.Source) string {
 	var writers []string
 	for _, source := range sources {
 		writers = append(writers, fmt.Sprintf("%s (%s %s)", cmp.Or(managers[source], "an unknown writer"), source.Kind, source.Name))
 	}
-	return words.JoinShort(writers)
+	return textutil.JoinShort(writers)
 }
 
 // checkQuietPeriod waits for a pause in the changes, so that related changes cause one restart. MaxQuiet bounds the wait. A manual
@@ -77,17 +77,17 @@ func checkQuietPeriod(input Input) *Block {
 	if period == 0 || input.LatestChangeAt.IsZero() || input.Manual {
 		return nil
 	}
-	until := instant.Earliest(input.LatestChangeAt.Add(period), input.RequestedAt.Add(most))
+	until := timeutil.Earliest(input.LatestChangeAt.Add(period), input.RequestedAt.Add(most))
 	if !input.Now.Before(until) {
 		return nil
 	}
-	return blockUntil(stored.QuietPeriod, until,
+	return blockUntil(requeststatus.QuietPeriod, until,
 		fmt.Sprintf("waiting until there has been no further change for %s (the quiet period), so that related changes cause one restart; "+
 			"the wait lasts at most %s", period, most))
 }
 
 // blockUntil is a wait that ends by itself.
-func blockUntil(why stored.Wait, until time.Time, message string) *Block {
+func blockUntil(why requeststatus.Wait, until time.Time, message string) *Block {
 	return &Block{Wait: why, Message: message, RecheckAt: until, EndsAt: until.UTC().Format(time.RFC3339)}
 }
 

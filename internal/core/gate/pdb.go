@@ -3,7 +3,7 @@ package gate
 import (
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // workloadRecheckInterval is the longest pause while a restart waits for other workloads. Not every change of theirs wakes it.
@@ -14,7 +14,7 @@ func checkBudgets(input Input) *Block {
 	if !input.Stale || input.BudgetMessage == "" || !input.Scope.RespectsBudgets() {
 		return nil
 	}
-	return &Block{Wait: stored.DisruptionBudget, Message: input.BudgetMessage, RecheckAt: input.Now.Add(workloadRecheckInterval)}
+	return &Block{Wait: requeststatus.DisruptionBudget, Message: input.BudgetMessage, RecheckAt: input.Now.Add(workloadRecheckInterval)}
 }
 
 func whyBudgetsAllow(input Input) string {

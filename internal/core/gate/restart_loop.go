@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 const (
@@ -32,11 +32,11 @@ type restartCycle struct {
 func (r restartCycle) changeInterval() time.Duration { return r.changeToRestart + r.restartToChange }
 
 // restartCycles returns the last restarts in a row that a source caused, newest first.
-func restartCycles(source deps.Source, input Input) (cycles []restartCycle) {
+func restartCycles(source sourceref.Source, input Input) (cycles []restartCycle) {
 	next, staleSince := input.ChangesToDeliver[source], input.RequestedAt
 	for i := range input.History {
 		record := &input.History[i]
-		cause := stored.Changes(record.Sources)[source]
+		cause := requeststatus.Changes(record.Sources)[source]
 		if cause.IsZero() || record.Result != v1alpha1.ReasonSucceeded || record.EndedAt == nil {
 			break
 		}
@@ -45,7 +45,7 @@ func restartCycles(source deps.Source, input Input) (cycles []restartCycle) {
 		}
 		cycles = append(cycles, restartCycle{record.StartedAt.Sub(cause), next.Sub(record.StartedAt.Time), staleSince.Sub(record.EndedAt.Time)})
 		if next, staleSince = cause, cause; record.Waited != nil {
-			staleSince = instant.Earliest(cause, record.Waited.Since.Time)
+			staleSince = timeutil.Earliest(cause, record.Waited.Since.Time)
 		}
 	}
 	return cycles
@@ -60,7 +60,7 @@ func takeWhile(cycles []restartCycle, matches func(restartCycle) bool) []restart
 }
 
 // checkRestartLoop stops the restarts for a source that makes the new Pods of each restart stale again. It reads only the history of the request.
-func checkRestartLoop(source deps.Source, input Input) *Block {
+func checkRestartLoop(source sourceref.Source, input Input) *Block {
 	cycles := restartCycles(source, input)
 	switch {
 	case source.Kind == v1alpha1.SecretProviderClass:
@@ -73,11 +73,11 @@ func checkRestartLoop(source deps.Source, input Input) *Block {
 }
 
 // checkPollLoop recognizes a class whose versions change at every poll of the driver.
-func checkPollLoop(class deps.Source, cycles []restartCycle, input Input) *Block {
+func checkPollLoop(class sourceref.Source, cycles []restartCycle, input Input) *Block {
 	if len(takeWhile(cycles, func(r restartCycle) bool { return r.freshFor <= versionsStablePeriod })) < 2 {
 		return nil
 	}
-	return blockUntil(stored.VersionsKeepChanging, input.ChangesToDeliver[class].Add(versionsStablePeriod), fmt.Sprintf("the secret versions of the "+
+	return blockUntil(requeststatus.VersionsKeepChanging, input.ChangesToDeliver[class].Add(versionsStablePeriod), fmt.Sprintf("the secret versions of the "+
 		"SecretProviderClass %s changed again right after two restarts, so KICK stops restarting until they stay the same for %s; "+
 		"if they change at every poll (dynamic secrets, or Vault objects without secretKey), fix the SecretProviderClass or remove "+
 		"secretsStoreCSI: Follow from the policy; kubectl kick restart still works", class.Name, versionsStablePeriod))
@@ -88,7 +88,7 @@ func checkPollLoop(class deps.Source, cycles []restartCycle, input Input) *Block
 // From timestamps alone, a steady loop looks like a regular rotation. So KICK restarts a little later, and sees whether the change moves
 // with the restart. It stops only after the source has also stayed unchanged for longer than the time between two of its changes, which
 // no regular rotation does.
-func checkWriteLoop(source deps.Source, cycles []restartCycle, input Input) *Block {
+func checkWriteLoop(source sourceref.Source, cycles []restartCycle, input Input) *Block {
 	shortest := input.Scope.MinInterval()
 	quiet, _ := input.Scope.QuietPeriod()
 	jitter := min(startJitter, shortest/6)
@@ -104,9 +104,9 @@ func checkWriteLoop(source deps.Source, cycles []restartCycle, input Input) *Blo
 	cycles = takeWhile(cycles, func(r restartCycle) bool { return (r.restartToChange - last.restartToChange).Abs() <= jitter })
 	shortestGap, _ := minMax(cycles, restartCycle.changeInterval)
 	_, longestDelay := minMax(cycles, func(r restartCycle) time.Duration { return r.changeToRestart })
-	writers := DescribeWriters(input.Writers, []deps.Source{source})
+	writers := DescribeWriters(input.Writers, []sourceref.Source{source})
 	test := func(delay time.Duration) *Block {
-		return blockUntil(stored.MinInterval, input.ChangesToDeliver[source].Add(delay+2*jitter), fmt.Sprintf("a Secret or ConfigMap changed right after "+
+		return blockUntil(requeststatus.MinInterval, input.ChangesToDeliver[source].Add(delay+2*jitter), fmt.Sprintf("a Secret or ConfigMap changed right after "+
 			"each of the last %d restarts, so KICK delays this restart a little to find out whether the restarts cause the changes; it is "+
 			"written by %s",
 			len(cycles), writers))
@@ -119,7 +119,7 @@ func checkWriteLoop(source deps.Source, cycles []restartCycle, input Input) *Blo
 	case longestDelay <= shortestGap+jitter:
 		return test(min(shortestGap, maxBackoffInterval))
 	}
-	return &Block{Wait: stored.RestartLoop, Message: fmt.Sprintf("the %s %s changed right after each of the last %d restarts and never "+
+	return &Block{Wait: requeststatus.RestartLoop, Message: fmt.Sprintf("the %s %s changed right after each of the last %d restarts and never "+
 		"while KICK waited, so the restarts cause the changes and KICK has stopped restarting; it is written by %s; stop the Pods from "+
 		"writing it at startup, or label it kick.dev/ignore=true; KICK restarts again after a later change to any of the workload's "+
 		"Secrets or ConfigMaps, or when you run kubectl kick restart",

@@ -7,12 +7,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestRestartsForAClassStopAfterTwoIneffectiveRestarts(t *testing.T) {
-	vault := deps.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}
+	vault := sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}
 	at := func(seconds int) metav1.MicroTime {
 		return metav1.NewMicroTime(time.Date(2026, 8, 6, 8, 0, seconds, 0, time.UTC))
 	}

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/schedule"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // outsideSchedule blocks a workload until the windows of all its policies are open.
@@ -18,7 +18,7 @@ func outsideSchedule(input Input) *Block {
 	for _, p := range input.Scope.Policies {
 		if p.Schedule.Invalid() {
 			return &Block{
-				Wait: stored.ScheduleInvalid,
+				Wait: requeststatus.ScheduleInvalid,
 				Message: fmt.Sprintf("the schedule of policy %s is invalid and blocks all restarts; see the policy's status for the error",
 					p.Name),
 			}
@@ -29,15 +29,15 @@ func outsideSchedule(input Input) *Block {
 	if len(closed.Policies) == 0 {
 		return nil
 	}
-	block := &Block{Wait: stored.OutsideSchedule}
+	block := &Block{Wait: requeststatus.OutsideSchedule}
 	names := strings.Join(closed.Names(), ", ")
 	opening := schedule.NextCommonOpening(schedules, input.Now)
 	switch {
 	case opening.Never:
-		block.Wait = stored.NeverOpens
+		block.Wait = requeststatus.NeverOpens
 		block.Message = whyNeverOpen(input) + " within the next 366 days; change the windows, or run kubectl kick restart --override"
 		for _, s := range schedules { // A window with dates may begin or end later than that.
-			block.RecheckAt = instant.Earliest(block.RecheckAt, s.NextDate(input.Now))
+			block.RecheckAt = timeutil.Earliest(block.RecheckAt, s.NextDate(input.Now))
 		}
 	case opening.Found:
 		block.OpensAt = opening.At.Format(time.RFC3339)

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // checkUnstableSources blocks a restart after which the Pods would soon be stale again: each change that it brings is part of a restart loop, or is
@@ -45,11 +45,11 @@ func (b *Block) endsBefore(other *Block) bool {
 
 // checkRevertedSource blocks the change of a synced Secret that has earlier content again. The rotation of a class waits for such a Secret too: new
 // Pods would start on its older content, and need a second restart.
-func checkRevertedSource(source deps.Source, input Input) *Block {
+func checkRevertedSource(source sourceref.Source, input Input) *Block {
 	if input.Urgent { // The older content may fix the Pods.
 		return nil
 	}
-	for _, secret := range slices.SortedFunc(maps.Keys(input.Reverts), deps.Source.Compare) {
+	for _, secret := range slices.SortedFunc(maps.Keys(input.Reverts), sourceref.Source.Compare) {
 		revert := input.Reverts[secret]
 		awaited := source.Kind == v1alpha1.SecretProviderClass && revert.ToOlderContent
 		affected := secret == source || awaited
@@ -61,17 +61,17 @@ func checkRevertedSource(source deps.Source, input Input) *Block {
 }
 
 // RevertBlock is the wait for a synced Secret that has earlier content again, nil for none.
-func RevertBlock(secret deps.Source, revert observation.Revert) *Block {
-	switch until := revert.At.Add(observation.CSIResyncPeriod); {
+func RevertBlock(secret sourceref.Source, revert sourcerecord.Revert) *Block {
+	switch until := revert.At.Add(sourcerecord.CSIResyncPeriod); {
 	case revert.Flapping:
-		return blockUntil(stored.PodsDisagree, until, fmt.Sprintf("the Secret %s keeps alternating between values, because the Pods that mount "+
+		return blockUntil(requeststatus.PodsDisagree, until, fmt.Sprintf("the Secret %s keeps alternating between values, because the Pods that mount "+
 			"its SecretProviderClass have different versions and the Secrets Store CSI driver syncs the Secret from each Pod; KICK does "+
 			"not restart for this Secret until one value has lasted %s; restart the workloads with the oldest of those Pods, or enable "+
-			"rotation in the driver", secret.Name, observation.CSIResyncPeriod))
+			"rotation in the driver", secret.Name, sourcerecord.CSIResyncPeriod))
 	case revert.ToOlderContent:
-		return blockUntil(stored.QuietPeriod, until, fmt.Sprintf("the Secret %s is back at an earlier value, which the Secrets Store CSI "+
+		return blockUntil(requeststatus.QuietPeriod, until, fmt.Sprintf("the Secret %s is back at an earlier value, which the Secrets Store CSI "+
 			"driver may have synced from a Pod that has not rotated yet; KICK restarts the workload if this value lasts %s",
-			secret.Name, observation.CSIResyncPeriod))
+			secret.Name, sourcerecord.CSIResyncPeriod))
 	default:
 		return nil
 	}

@@ -5,29 +5,29 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestARevertedSyncedSecretBlocksOnlyItsOwnChangeForALimitedTime(t *testing.T) {
 	changed := time.Date(2026, 8, 6, 8, 0, 0, 0, time.UTC)
-	synced, other := deps.Source{Kind: v1alpha1.Secret, Name: "synced"}, deps.Source{Kind: v1alpha1.Secret, Name: "other"}
-	class := deps.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}
+	synced, other := sourceref.Source{Kind: v1alpha1.Secret, Name: "synced"}, sourceref.Source{Kind: v1alpha1.Secret, Name: "other"}
+	class := sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}
 	for name, tc := range map[string]struct {
 		input Input
 		held  bool
 	}{
 		"alone":               {Input{ChangesToDeliver: freshness.Changes{synced: changed}, Now: changed.Add(5 * time.Minute)}, true},
-		"after every resync":  {Input{ChangesToDeliver: freshness.Changes{synced: changed}, Now: changed.Add(observation.CSIResyncPeriod)}, false},
+		"after every resync":  {Input{ChangesToDeliver: freshness.Changes{synced: changed}, Now: changed.Add(sourcerecord.CSIResyncPeriod)}, false},
 		"with another change": {Input{ChangesToDeliver: freshness.Changes{synced: changed, other: changed}, Now: changed}, false},
 		"with a person":       {Input{ChangesToDeliver: freshness.Changes{synced: changed}, Now: changed, Manual: true}, false},
 		"with failing Pods":   {Input{ChangesToDeliver: freshness.Changes{synced: changed}, Now: changed, Urgent: true}, false},
 		"with its class":      {Input{ChangesToDeliver: freshness.Changes{synced: changed, class: changed}, Now: changed}, true},
 		"only its class":      {Input{ChangesToDeliver: freshness.Changes{class: changed}, Now: changed}, true},
-		"its class, later":    {Input{ChangesToDeliver: freshness.Changes{class: changed}, Now: changed.Add(observation.CSIResyncPeriod)}, false},
+		"its class, later":    {Input{ChangesToDeliver: freshness.Changes{class: changed}, Now: changed.Add(sourcerecord.CSIResyncPeriod)}, false},
 	} {
-		tc.input.Reverts = map[deps.Source]observation.Revert{synced: {At: changed, ToOlderContent: true}}
+		tc.input.Reverts = map[sourceref.Source]sourcerecord.Revert{synced: {At: changed, ToOlderContent: true}}
 		if block := checkQuietPeriod(tc.input); (block != nil) != tc.held {
 			t.Errorf("%s: got %+v", name, block)
 		}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // CheckActive holds while the status of the Application means nothing: it is being deleted, or its reconciliation is
@@ -12,9 +12,9 @@ import (
 func (a *Application) CheckActive() *Block {
 	switch {
 	case a.Deleting:
-		return newBlock(stored.OwnerDeleting, a.String()+" is being deleted")
+		return newBlock(requeststatus.OwnerDeleting, a.String()+" is being deleted")
 	case a.SkipReconcile:
-		return newBlock(stored.OwnerSuspended, a.String()+" has the skip-reconcile annotation, so Argo CD does not reconcile it; remove the "+
+		return newBlock(requeststatus.OwnerSuspended, a.String()+" has the skip-reconcile annotation, so Argo CD does not reconcile it; remove the "+
 			"annotation to let the restart run")
 	default:
 		return nil
@@ -27,20 +27,20 @@ func (a *Application) CheckActive() *Block {
 func (a argoOwner) CheckSynced() *Block {
 	switch {
 	case a.Operation != nil:
-		return newBlock(stored.SyncInProgress, a.String()+" has an operation in progress"+a.Operation.progress(a.workload))
+		return newBlock(requeststatus.SyncInProgress, a.String()+" has an operation in progress"+a.Operation.progress(a.workload))
 	case a.RefreshRequested:
-		return newBlock(stored.SyncInProgress, a.String()+" is about to be refreshed by Argo CD")
+		return newBlock(requeststatus.SyncInProgress, a.String()+" is about to be refreshed by Argo CD")
 	case a.Sync.Status == "":
-		return newBlock(stored.SyncInProgress, a.String()+" has no sync status yet")
+		return newBlock(requeststatus.SyncInProgress, a.String()+" has no sync status yet")
 	case a.Sync.StatusTooLarge:
-		return newBlock(stored.OutOfSync, a.String()+" has an outdated status, because its current status is too large to store"+
+		return newBlock(requeststatus.OutOfSync, a.String()+" has an outdated status, because its current status is too large to store"+
 			a.conditions()+": lower its spec.revisionHistoryLimit, or split it")
 	case a.Sync.Status == statusUnknown:
-		return newBlock(stored.OutOfSync, a.String()+" has the sync status Unknown"+a.conditions())
+		return newBlock(requeststatus.OutOfSync, a.String()+" has the sync status Unknown"+a.conditions())
 	case a.Sync.SpecChanged:
-		return newBlock(stored.SyncInProgress, a.String()+" has changed, and Argo CD has not refreshed its sync status yet")
+		return newBlock(requeststatus.SyncInProgress, a.String()+" has changed, and Argo CD has not refreshed its sync status yet")
 	case a.Sync.Status != statusSynced && !a.onlyNeedsPruning():
-		return newBlock(stored.OutOfSync, a.String()+" is "+a.Sync.Status+a.conditions()+a.describeDiff(a.workload))
+		return newBlock(requeststatus.OutOfSync, a.String()+" is "+a.Sync.Status+a.conditions()+a.describeDiff(a.workload))
 	default:
 		return nil
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/robfig/cron/v3"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/schedule"
-	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // The kinds of sync windows. Any other value is neither and has no effect.
@@ -46,17 +46,17 @@ func (a argoOwner) CheckWindows(now time.Time, manual bool) (closed *Block) {
 	defer func() {
 		// Argo CD's parsers panic on some globs and schedules that its CRD admits.
 		if cause := recover(); cause != nil {
-			closed = newBlock(stored.ConfigurationError, fmt.Sprintf(
+			closed = newBlock(requeststatus.ConfigurationError, fmt.Sprintf(
 				"a glob or schedule of %s, or of a project that it inherits from, cannot be parsed for %s: %v", name, a, cause))
 		}
 	}()
 	switch {
 	case !known && len(a.argo.WatchedNamespaces) > 0:
-		return newBlock(stored.ProjectUnknown, fmt.Sprintf("%s of %s is %s", name, a, a.argo.describeNotFound()))
+		return newBlock(requeststatus.ProjectUnknown, fmt.Sprintf("%s of %s is %s", name, a, a.argo.describeNotFound()))
 	case !known:
-		return newBlock(stored.ProjectUnknown, fmt.Sprintf("%s of %s does not exist", name, a))
+		return newBlock(requeststatus.ProjectUnknown, fmt.Sprintf("%s of %s does not exist", name, a))
 	case !project.permits(a.Namespace, a.ControllerNamespace):
-		return newBlock(stored.ProjectUnknown, fmt.Sprintf("%s does not allow %s: add the Application's namespace to the project's "+
+		return newBlock(requeststatus.ProjectUnknown, fmt.Sprintf("%s does not allow %s: add the Application's namespace to the project's "+
 			"sourceNamespaces", name, a))
 	}
 	return plane.evaluate(&project, a.Application, now, manual)
@@ -72,7 +72,7 @@ func (p *ControlPlane) evaluate(project *Project, a *Application, now time.Time,
 			}
 			parsed, err := written.parse()
 			if err != nil {
-				return newBlock(stored.ConfigurationError, fmt.Sprintf("a sync window of AppProject %s/%s cannot be parsed: %s",
+				return newBlock(requeststatus.ConfigurationError, fmt.Sprintf("a sync window of AppProject %s/%s cannot be parsed: %s",
 					a.ControllerNamespace, source.Name, err))
 			}
 			matching = append(matching, parsed)
@@ -81,7 +81,7 @@ func (p *ControlPlane) evaluate(project *Project, a *Application, now time.Time,
 	if canSync(matching, now, manual) {
 		return nil
 	}
-	closed := newBlock(stored.OutsideSchedule, fmt.Sprintf("the sync windows of AppProject %s/%s are closed for %s",
+	closed := newBlock(requeststatus.OutsideSchedule, fmt.Sprintf("the sync windows of AppProject %s/%s are closed for %s",
 		a.ControllerNamespace, project.Name, a))
 	closed.OpensAt, closed.RecheckAt = nextOpening(matching, now, manual)
 	switch {

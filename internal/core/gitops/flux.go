@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // The kinds of Flux that own workloads.
@@ -119,9 +119,9 @@ func (*FluxObject) CheckWindows(time.Time, bool) *Block { return nil }
 func (o *FluxObject) CheckActive() *Block {
 	switch {
 	case o.Deleting:
-		return newBlock(stored.OwnerDeleting, o.String()+" is being deleted")
+		return newBlock(requeststatus.OwnerDeleting, o.String()+" is being deleted")
 	case o.Suspended:
-		return newBlock(stored.OwnerSuspended, o.String()+" is suspended (spec.suspend); resume it to let the restart run")
+		return newBlock(requeststatus.OwnerSuspended, o.String()+" is suspended (spec.suspend); resume it to let the restart run")
 	default:
 		return nil
 	}
@@ -132,22 +132,22 @@ func (o *FluxObject) CheckActive() *Block {
 func (o *FluxObject) CheckSynced() *Block {
 	switch {
 	case o.ReconcileRequested:
-		return newBlock(stored.SyncInProgress, o.String()+" has a pending reconcile request")
+		return newBlock(requeststatus.SyncInProgress, o.String()+" has a pending reconcile request")
 	case o.Stalled.isTrue():
-		return newBlock(stored.OutOfSync, o.String()+" is stalled: "+o.Stalled.Reason+o.retryHint())
+		return newBlock(requeststatus.OutOfSync, o.String()+" is stalled: "+o.Stalled.Reason+o.retryHint())
 	case o.applied():
 		return nil
 	case o.failed() && o.Ready.Reason == healthCheckCanceled:
-		return newBlock(stored.SyncInProgress, o.String()+" is about to be reconciled again")
+		return newBlock(requeststatus.SyncInProgress, o.String()+" is about to be reconciled again")
 	case o.failed():
-		return newBlock(stored.OutOfSync, o.String()+" is not ready: "+o.Ready.cause())
+		return newBlock(requeststatus.OutOfSync, o.String()+" is not ready: "+o.Ready.cause())
 	case o.ObservedGeneration != o.Generation,
 		o.Kind == HelmRelease && o.AttemptedGeneration != o.Generation:
-		return newBlock(stored.SyncInProgress, o.String()+" has changed and has not been reconciled since")
+		return newBlock(requeststatus.SyncInProgress, o.String()+" has changed and has not been reconciled since")
 	case o.Reconciling.isTrue(), o.Ready.Status == "", o.Ready.Status == "Unknown":
-		return newBlock(stored.SyncInProgress, o.String()+" is being reconciled")
+		return newBlock(requeststatus.SyncInProgress, o.String()+" is being reconciled")
 	case !o.Ready.isTrue():
-		return newBlock(stored.OutOfSync, o.String()+" is not ready: "+o.Ready.cause())
+		return newBlock(requeststatus.OutOfSync, o.String()+" is not ready: "+o.Ready.cause())
 	default:
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // Workload is the metadata of a workload.
@@ -69,7 +69,7 @@ func (a Availability) describeNotFound() string {
 
 // Block says why a restart has to wait for a tool.
 type Block struct {
-	stored.Wait
+	requeststatus.Wait
 	Message string
 	// OpensAt is when sync windows open, zero if not known.
 	OpensAt time.Time
@@ -77,4 +77,6 @@ type Block struct {
 	RecheckAt time.Time
 }
 
-func newBlock(wait stored.Wait, message string) *Block { return &Block{Wait: wait, Message: message} }
+func newBlock(wait requeststatus.Wait, message string) *Block {
+	return &Block{Wait: wait, Message: message}
+}

@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/displaced"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 // The field managers of the tools.
@@ -40,7 +40,7 @@ func (m Manifest) MayConflictOnApply() bool {
 	if m.writtenBy(argoManager, kustomizeManager, releaseManager) {
 		return false
 	}
-	return m.Annotations[displaced.OverwrittenKey] != "" || slices.ContainsFunc(m.Writers, func(w Writer) bool { return w.ServerSideApply })
+	return m.Annotations[restartannotation.OverwrittenKey] != "" || slices.ContainsFunc(m.Writers, func(w Writer) bool { return w.ServerSideApply })
 }
 
 func (m Manifest) writtenBy(managers ...string) bool {

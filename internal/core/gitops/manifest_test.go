@@ -7,8 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/displaced"
 	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
 func TestManifestConflictsWithTheRestartAnnotation(t *testing.T) {
@@ -42,7 +42,7 @@ func TestManifestConflictsWithTheRestartAnnotation(t *testing.T) {
 }
 
 func TestOnlyAnApplyWithoutForceMayConflict(t *testing.T) {
-	record := map[string]string{displaced.OverwrittenKey: "{}"}
+	record := map[string]string{restartannotation.OverwrittenKey: "{}"}
 	for name, tc := range map[string]struct {
 		writer      gitops.Writer
 		annotations map[string]string

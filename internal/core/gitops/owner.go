@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // Owner is the one object that deploys a workload.
@@ -34,14 +34,14 @@ func (f *Facts) Owner(provider v1alpha1.GitOpsProvider) (Owner, *Block) {
 	case 1:
 		return owners[0], nil
 	case 0:
-		return nil, newBlock(stored.OwnerUnknown, f.whyOwnerUnknown(provider))
+		return nil, newBlock(requeststatus.OwnerUnknown, f.whyOwnerUnknown(provider))
 	default:
 		names := make([]string, len(owners))
 		for i, owner := range owners {
 			names[i] = owner.String()
 		}
 		slices.Sort(names)
-		return nil, newBlock(stored.MultipleOwners,
+		return nil, newBlock(requeststatus.MultipleOwners,
 			"the restart waits until only one GitOps object manages the workload, but several list it: "+strings.Join(names, ", "))
 	}
 }
@@ -80,9 +80,9 @@ func (f *Facts) checkAvailable(provider v1alpha1.GitOpsProvider) *Block {
 		switch {
 		case !includesTool(provider, tool.provider):
 		case tool.Presence == Absent && provider == tool.provider:
-			return newBlock(stored.ProviderUnavailable, NotInstalled(tool.provider))
+			return newBlock(requeststatus.ProviderUnavailable, NotInstalled(tool.provider))
 		case tool.Presence == Unavailable:
-			return newBlock(stored.ProviderUnavailable,
+			return newBlock(requeststatus.ProviderUnavailable,
 				fmt.Sprintf("KICK cannot read the %s resources, so the restart waits: %s", tool.provider, tool.Message))
 		}
 	}

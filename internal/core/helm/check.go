@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 const (
@@ -32,7 +32,7 @@ type Input struct {
 
 // Block is a wait for Helm.
 type Block struct {
-	stored.Wait
+	requeststatus.Wait
 	Message   string
 	RecheckAt time.Time
 }
@@ -46,18 +46,18 @@ func (r Release) Check(input Input) *Block {
 	case r.FromRequestStatus:
 		return r.ReportedBlock
 	case !r.RecordsLoaded:
-		return &Block{Wait: stored.HelmInProgress, Message: "waiting until KICK has read the records of the Helm release " + r.String()}
+		return &Block{Wait: requeststatus.HelmInProgress, Message: "waiting until KICK has read the records of the Helm release " + r.String()}
 	}
 	if last := len(r.Revisions) - 1; r.running(last, input) && !r.applied(last) {
 		end := r.Newest().WrittenAt.Add(input.Deadline)
-		return &Block{stored.HelmInProgress, fmt.Sprintf(
+		return &Block{requeststatus.HelmInProgress, fmt.Sprintf(
 			"Helm is %s the release %s (revision %d) and has not applied its manifests yet, so the restart waits; if Helm hangs, KICK "+
 				"treats the revision as failed at %s",
 			pendingActions[r.Newest().Status], r.ID, r.Newest().Number, end.UTC().Format(time.RFC3339)), end}
 	}
 	for _, source := range input.ChangesToDeliver.NewestFirst() {
 		if failed := r.failedRevisionOf(source, input); failed != nil && !hasManualRestartSince(input.ChangesToDeliver, failed.WrittenAt) {
-			return &Block{Wait: stored.ReleaseFailed, Message: r.failedRevisionMessage(source, failed)}
+			return &Block{Wait: requeststatus.ReleaseFailed, Message: r.failedRevisionMessage(source, failed)}
 		}
 	}
 	return r.checkReadErrors(needed, input.Now)
@@ -104,7 +104,7 @@ func (r Release) latestChangeTime(i int, input Input) time.Time {
 		end = end.Add(input.Deadline)
 	}
 	if i+1 < len(r.Revisions) {
-		end = instant.Earliest(end, r.Revisions[i+1].CreatedAt)
+		end = timeutil.Earliest(end, r.Revisions[i+1].CreatedAt)
 	}
 	return end.Add(time.Second)
 }
@@ -138,7 +138,7 @@ func (r Release) startedApplying(i int) bool {
 	if i > 0 && r.Revisions[i-1].WrittenAt.Equal(start) { // A write in that second may be from the revision before.
 		start = start.Add(time.Second)
 	}
-	return !instant.Latest(r.WorkloadAppliedAt, r.OthersAppliedAt).Before(start)
+	return !timeutil.Latest(r.WorkloadAppliedAt, r.OthersAppliedAt).Before(start)
 }
 
 // applied reports whether the workload has the template of a revision, and no hook is left that should precede its Pods. A hook that
@@ -169,7 +169,7 @@ func (r Release) keepsTemplate(i int) bool {
 
 // failedRevisionOf returns the failed revision that has made the change of a source, or nil if there is none or the change has gone out since.
 // A change goes out with the next revision that is applied, unless that one passes it by.
-func (r Release) failedRevisionOf(source deps.Source, input Input) (failed *Revision) {
+func (r Release) failedRevisionOf(source sourceref.Source, input Input) (failed *Revision) {
 	at, object := input.ChangesToDeliver[source], Object{r.Workload.Namespace, string(source.Kind), source.Name}
 	pruned, skipped := r.pruned(at), false
 	for i, revision := range slices.Backward(r.Revisions) {
@@ -242,7 +242,7 @@ func hasManualRestartSince(changes freshness.Changes, since time.Time) bool {
 	return false
 }
 
-func (r Release) failedRevisionMessage(source deps.Source, failed *Revision) string {
+func (r Release) failedRevisionMessage(source sourceref.Source, failed *Revision) string {
 	outcome := "failed"
 	if failed.Pending() {
 		outcome = "was never finished"
@@ -259,9 +259,9 @@ func (r Release) checkReadErrors(needed []Revision, now time.Time) *Block {
 			continue
 		}
 		if end := revision.Record.ReadErrorSince.Add(readErrorTimeout); now.Before(end) {
-			return &Block{stored.HelmInProgress, fmt.Sprintf(
+			return &Block{requeststatus.HelmInProgress, fmt.Sprintf(
 				"KICK cannot read the record of revision %d of the Helm release %s: %s; the restart waits for that revision until %s",
-				revision.Number, r.ID, revision.Record.ReadError, end.UTC().Format(time.RFC3339)), instant.Earliest(end, now.Add(RetryAfter))}
+				revision.Number, r.ID, revision.Record.ReadError, end.UTC().Format(time.RFC3339)), timeutil.Earliest(end, now.Add(RetryAfter))}
 		}
 	}
 	return nil

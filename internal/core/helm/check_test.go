@@ -6,17 +6,17 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 var (
 	web = Object{"shop", "Deployment", "web"}
 	// Every revision writes the ConfigMap in a hook and has the Secret db among its manifests. The Secret tls is not in the chart.
-	hookSource   = deps.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}
-	applied      = deps.Source{Kind: v1alpha1.Secret, Name: "db"}
-	unrelated    = deps.Source{Kind: v1alpha1.Secret, Name: "tls"}
-	manualSource = deps.Source{Kind: v1alpha1.Manual, Name: "vera"}
+	hookSource   = sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}
+	applied      = sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
+	unrelated    = sourceref.Source{Kind: v1alpha1.Secret, Name: "tls"}
+	manualSource = sourceref.Source{Kind: v1alpha1.Manual, Name: "vera"}
 )
 
 func second(n int) time.Time { return time.Unix(int64(n), 0) }
@@ -42,7 +42,7 @@ type testCase struct {
 	// revisions follow a first one that succeeded with template 1.
 	revisions []Revision
 	// changes, workload, others and now are seconds. now defaults to shortly after the last write of a record.
-	changes               map[deps.Source]int
+	changes               map[sourceref.Source]int
 	workload, others, now int
 	want                  string
 }
@@ -91,8 +91,8 @@ func TestARestartWaitsUntilHelmHasAppliedTheManifests(t *testing.T) {
 		"a new template is to come":           {revisions: upgrade(Applying, 2), others: 212, want: waits},
 		"the new template is there":           {revisions: upgrade(Applying, 2), workload: 212},
 		"a hook after the manifests runs":     {revisions: upgrade(Applied, 2)},
-		"a hook waits for the restart":        {revisions: []Revision{hookWaits}, changes: map[deps.Source]int{hookSource: 201}},
-		"Helm was killed":                     {revisions: upgrade(MaybeApplying, 2), changes: map[deps.Source]int{unrelated: 205}, now: 810},
+		"a hook waits for the restart":        {revisions: []Revision{hookWaits}, changes: map[sourceref.Source]int{hookSource: 201}},
+		"Helm was killed":                     {revisions: upgrade(MaybeApplying, 2), changes: map[sourceref.Source]int{unrelated: 205}, now: 810},
 		"an older revision hangs":             {revisions: append(upgrade(MaybeApplying, 2), revision(3, "deployed", Applying, 2))},
 		"an uninstall":                        {revisions: []Revision{revision(2, "uninstalling", BeforeManifests, 1)}, want: waits},
 		"a retry of what was applied": {
@@ -109,7 +109,7 @@ func TestARestartWaitsUntilHelmHasAppliedTheManifests(t *testing.T) {
 
 func TestAChangeFromAFailedRevisionIsBlocked(t *testing.T) {
 	const stays = v1alpha1.ReasonReleaseFailed
-	type changes = map[deps.Source]int
+	type changes = map[sourceref.Source]int
 	migration := func(later ...Revision) []Revision { return append(later, revision(2, "failed", BeforeManifests, 2)) }
 	timeout := func(later ...Revision) []Revision { return append(later, revision(2, "failed", Applying, 2)) }
 	killed := []Revision{revision(2, "pending-upgrade", MaybeApplying, 2)}
@@ -151,7 +151,7 @@ func TestOnlyARevisionThatWritesTheSourceOrTheTemplateEndsTheWait(t *testing.T) 
 	noHooks := func(template uint64) Revision {
 		return with(revision(3, "deployed", MaybeApplying, template), func(r *Record) { r.HookSources = nil })
 	}
-	byManifest, byHook := map[deps.Source]int{applied: 205}, map[deps.Source]int{hookSource: 201}
+	byManifest, byHook := map[sourceref.Source]int{applied: 205}, map[sourceref.Source]int{hookSource: 201}
 	check(t, map[string]testCase{
 		"a rollback has yet to restore the source": {revisions: afterManifest(rollback(3, "pending-rollback")), changes: byManifest, want: stays},
 		"so has an upgrade to the old values": {
@@ -171,13 +171,13 @@ func TestARecordThatCannotBeReadBlocksBriefly(t *testing.T) {
 	unreadable := func(status string) []Revision {
 		return []Revision{with(revision(2, status, 0, 0), func(r *Record) { *r = Record{ReadError: "garbage", ReadErrorSince: second(212)} })}
 	}
-	byHook := map[deps.Source]int{hookSource: 201}
+	byHook := map[sourceref.Source]int{hookSource: 201}
 	check(t, map[string]testCase{
 		"pending, at first":       {revisions: unreadable("pending-upgrade"), want: v1alpha1.ReasonHelmInProgress},
 		"pending, later":          {revisions: unreadable("pending-upgrade"), now: 242},
 		"failed, at first":        {revisions: unreadable("failed"), changes: byHook, want: v1alpha1.ReasonHelmInProgress},
 		"failed, later":           {revisions: unreadable("failed"), changes: byHook, now: 242},
-		"failed, and not needed":  {revisions: unreadable("failed"), changes: map[deps.Source]int{hookSource: 214}},
+		"failed, and not needed":  {revisions: unreadable("failed"), changes: map[sourceref.Source]int{hookSource: 214}},
 		"deployed, so not needed": {revisions: unreadable("deployed"), changes: byHook},
 	})
 }

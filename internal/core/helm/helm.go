@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 const (
@@ -91,7 +91,7 @@ type Revision struct {
 	// Both are whole seconds of the API server's clock.
 	CreatedAt, WrittenAt time.Time
 	// Object is the Secret or ConfigMap that holds the record, and Version its resourceVersion.
-	Object  deps.Source
+	Object  sourceref.Source
 	Version string
 	// Record is nil until it is read.
 	Record *Record

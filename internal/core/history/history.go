@@ -13,8 +13,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Bounds of the history; the CRD states the first two as well.
@@ -66,7 +66,7 @@ func (t Transition) Apply(after *v1alpha1.KickRequestStatus) {
 		after.History[0].ReplacedRestartAt = t.ReplacedRestartAt
 	}
 	recordWait(after, after, t.Now)
-	if stored.StageOf(after).Ended() || executingNewest(after) {
+	if requeststatus.StageOf(after).Ended() || executingNewest(after) {
 		after.Waited = nil
 	}
 	if len(after.History) > 0 {
@@ -78,8 +78,8 @@ func (t Transition) Apply(after *v1alpha1.KickRequestStatus) {
 
 // recordWait adds the reason for which a state holds the restart back, if any, to the waits of a status.
 func recordWait(status, state *v1alpha1.KickRequestStatus, since time.Time) {
-	switch stage, reason := stored.StageOf(state), state.Ready().Reason; {
-	case !stage.Delayed() && stage != stored.RestartDenied:
+	switch stage, reason := requeststatus.StageOf(state), state.Ready().Reason; {
+	case !stage.Delayed() && stage != requeststatus.RestartDenied:
 	case status.Waited == nil:
 		status.Waited = &v1alpha1.Wait{Since: metav1.NewMicroTime(since), Reasons: []string{reason}}
 	case !slices.Contains(status.Waited.Reasons, reason):
@@ -103,8 +103,8 @@ func (t Transition) newRecord(status *v1alpha1.KickRequestStatus, at time.Time) 
 			record.SourcesOmitted++
 		}
 	}
-	listed := freshness.Coverage{Changes: stored.Changes(status.CurrentRollout.Covers)}
-	if status.CurrentRollout.Manual && t.Manual != nil && len(stored.ManualAsChange(t.Manual).Without(listed)) == 0 {
+	listed := freshness.Coverage{Changes: requeststatus.Changes(status.CurrentRollout.Covers)}
+	if status.CurrentRollout.Manual && t.Manual != nil && len(requeststatus.ManualAsChange(t.Manual).Without(listed)) == 0 {
 		record.Manual = t.Manual.DeepCopy()
 	}
 	record.AlsoAsked = earlierManualRestarts(status.Wishes, record.Manual)
@@ -123,8 +123,8 @@ func (t Transition) unrecordedRestart() *v1alpha1.RestartRecord {
 	}
 	// An older version of KICK made the restart. The status describes it until the request reopens.
 	record := t.newRecord(t.Before, current.StartedAt.Time)
-	switch stage := stored.StageOf(t.Before); {
-	case stage == stored.Succeeded, stage == stored.Failed:
+	switch stage := requeststatus.StageOf(t.Before); {
+	case stage == requeststatus.Succeeded, stage == requeststatus.Failed:
 		copyResult(record, t.Before)
 	case !stage.Executing():
 		return nil
@@ -134,7 +134,7 @@ func (t Transition) unrecordedRestart() *v1alpha1.RestartRecord {
 
 // executingNewest reports whether a request is carrying out the newest restart of its history.
 func executingNewest(status *v1alpha1.KickRequestStatus) bool {
-	return stored.StageOf(status).Executing() && status.CurrentRollout != nil && status.CurrentRollout.Draft == nil
+	return requeststatus.StageOf(status).Executing() && status.CurrentRollout != nil && status.CurrentRollout.Draft == nil
 }
 
 // keepFailure records what was wrong with the newest restart when its workload is scaled to zero. That completes the restart, and must not
@@ -143,19 +143,19 @@ func (t Transition) keepFailure(last *v1alpha1.RestartRecord) {
 	switch ready := t.Before.Ready(); {
 	case t.Assessment.Rollout.Replicas > 0, last.Failure != "":
 	case ready.Reason == v1alpha1.ReasonPodsCrashing:
-		last.Failure = words.Truncate(ready.Message, maxFailure)
-	case stored.HasFailed(last) && t.Assessment.Rollout.Complete:
+		last.Failure = textutil.Truncate(ready.Message, maxFailure)
+	case requeststatus.HasFailed(last) && t.Assessment.Rollout.Complete:
 		last.Failure = last.Result
 	}
 }
 
 // recordResult gives the newest restart its result. Only a success replaces an earlier result.
 func (t Transition) recordResult(last *v1alpha1.RestartRecord, after *v1alpha1.KickRequestStatus) {
-	switch result := t.result(stored.StageOf(after)); {
+	switch result := t.result(requeststatus.StageOf(after)); {
 	case last.Result == v1alpha1.ReasonSucceeded:
 	case executingNewest(after):
 		last.Result, last.EndedAt = "", nil
-	case stored.StageOf(after) == stored.Failed:
+	case requeststatus.StageOf(after) == requeststatus.Failed:
 		if last.Result == "" {
 			copyResult(last, after)
 		}
@@ -168,16 +168,16 @@ func (t Transition) recordResult(last *v1alpha1.RestartRecord, after *v1alpha1.K
 // copyResult gives a record the result of an ended request.
 func copyResult(record *v1alpha1.RestartRecord, ended *v1alpha1.KickRequestStatus) {
 	record.Result, record.EndedAt = ended.Ready().Reason, ended.CompletedAt.DeepCopy()
-	if stored.StageOf(ended) == stored.Failed {
-		record.Failure = words.Truncate(ended.Ready().Message, maxFailure)
+	if requeststatus.StageOf(ended) == requeststatus.Failed {
+		record.Failure = textutil.Truncate(ended.Ready().Message, maxFailure)
 	}
 }
 
 // result says what became of a restart that the request no longer follows. The phase cannot tell, since a newer change keeps the
 // request open. The result is empty while a stamp rolls out that arrived after the request had returned to waiting.
-func (t Transition) result(after stored.Stage) string {
+func (t Transition) result(after requeststatus.Stage) string {
 	switch a := t.Assessment; {
-	case a.Stamp == assess.Removed && after != stored.AwaitingRollout && after != stored.AwaitingResume && !after.Ended():
+	case a.Stamp == assess.Removed && after != requeststatus.AwaitingRollout && after != requeststatus.AwaitingResume && !after.Ended():
 		return v1alpha1.ReasonStampRemoved
 	case a.Stamp != assess.OnTemplate, a.Situation == assess.RestartDuringRollout:
 		return v1alpha1.ResultSuperseded
@@ -185,7 +185,7 @@ func (t Transition) result(after stored.Stage) string {
 		return v1alpha1.ReasonSucceeded
 	case a.Rollout.Failed:
 		return v1alpha1.ReasonRolloutFailed
-	case stored.StageOf(t.Before).Executing():
+	case requeststatus.StageOf(t.Before).Executing():
 		return v1alpha1.ReasonRolloutDeadlineExceeded
 	case after.Waiting():
 		return ""

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Bounds of what a record says of people and exceptions. The CRD states those of the lists too.
@@ -31,12 +31,12 @@ func (p GateBypasses) addTo(record *v1alpha1.RestartRecord) {
 // recordManualRestart remembers a waiting restart by hand, because the next person's wish replaces it in the spec. A withdrawal takes back all.
 func (t Transition) recordManualRestart(after *v1alpha1.KickRequestStatus) {
 	switch {
-	case t.Manual == nil, stored.StageOf(after).Ended():
+	case t.Manual == nil, requeststatus.StageOf(after).Ended():
 		after.Wishes = nil
 	case t.Assessment.Manual == nil, len(after.History) > 0 && coveredBy(&after.History[0])(*t.Manual):
 	default:
 		manual := *t.Manual
-		manual.Reason = words.Truncate(manual.Reason, maxReason)
+		manual.Reason = textutil.Truncate(manual.Reason, maxReason)
 		others := slices.DeleteFunc(after.Wishes, func(w v1alpha1.ManualRestart) bool {
 			return w.RequestedBy == manual.RequestedBy && (w.Reason == manual.Reason || w.RequestedAt.Equal(&manual.RequestedAt))
 		})

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // The defaults of --request-ttl and --history-ttl.
@@ -35,13 +35,13 @@ func (t Transition) Retain(ttl, historyTTL time.Duration) (Retention, time.Time)
 		return Keep, ended.Add(ttl)
 	case t.Assessment.Situation == assess.Failed:
 		return Keep, t.Now.Add(ttl)
-	case !t.Assessment.Adoption.At.IsZero() && stored.StageOf(t.Before) != stored.Failed:
+	case !t.Assessment.Adoption.At.IsZero() && requeststatus.StageOf(t.Before) != requeststatus.Failed:
 		return Keep, time.Time{} // Without it KICK would adopt the workload again, and trust sources that were created meanwhile.
 	case !t.Assessment.Adoption.At.IsZero():
 		return ClearFailure, time.Time{}
 	case len(t.Before.History) == 0 && t.unrecordedRestart() == nil, !t.Now.Before(ended.Add(historyTTL)):
 		return Delete, time.Time{}
-	case stored.StageOf(t.Before) == stored.Failed:
+	case requeststatus.StageOf(t.Before) == requeststatus.Failed:
 		return ClearFailure, time.Time{}
 	default:
 		return Keep, ended.Add(historyTTL)

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 var opened = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
@@ -17,7 +17,7 @@ var opened = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 // request returns a request in a phase. Its conditions last changed when it opened, and it ended a minute later.
 func request(phase v1alpha1.Phase, reason string) *v1alpha1.KickRequest {
 	ended := metav1.NewMicroTime(opened.Add(time.Minute + time.Microsecond))
-	conditions := stored.Conditions(phase, reason)
+	conditions := requeststatus.Conditions(phase, reason)
 	for i := range conditions {
 		conditions[i].Message, conditions[i].LastTransitionTime = "because", metav1.NewTime(opened)
 	}

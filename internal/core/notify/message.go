@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Message is an event, encoded for a receiver.
@@ -110,5 +110,5 @@ func causeNames(event Event) string {
 		}
 		names = append(names, fmt.Sprintf("%s %s", cause.Kind, cause.Name))
 	}
-	return words.JoinFirst(maxListedCauses, names, int(event.CausesOmitted))
+	return textutil.JoinFirst(maxListedCauses, names, int(event.CausesOmitted))
 }

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // maxRequestedPause caps the pause that a receiver can ask for. After a longer pause most messages would be outdated.
@@ -34,7 +34,7 @@ func PausedReceiver(pause *v1alpha1.NotificationPause) Receiver {
 
 // NextSendAt is when the next message may go out, unless the receiver is gone.
 func (r Receiver) NextSendAt() time.Time {
-	return instant.Latest(r.PausedUntil, r.sentAt.Add(Backoff(r.failures)))
+	return timeutil.Latest(r.PausedUntil, r.sentAt.Add(Backoff(r.failures)))
 }
 
 // Sending returns the state while a message is in flight.
@@ -52,7 +52,7 @@ func (r Receiver) AfterAttempt(outcome Outcome, now time.Time) Receiver {
 	case Unavailable:
 		after.Failure, after.failures = outcome.Failure, r.failures+1
 		if outcome.RetryAfter > 0 { // Rounded up, because the status stores whole seconds.
-			after.PausedUntil = instant.Latest(r.PausedUntil, now.Add(min(outcome.RetryAfter, maxRequestedPause)+time.Second-1).Truncate(time.Second))
+			after.PausedUntil = timeutil.Latest(r.PausedUntil, now.Add(min(outcome.RetryAfter, maxRequestedPause)+time.Second-1).Truncate(time.Second))
 		}
 	default: // The receiver is reachable, even if it refuses this message.
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // maxRejections bounds the attempts for a message that the receiver answers with Faulty.
@@ -54,7 +54,7 @@ func (r *Rejections) Next(events []Event) (int, time.Time) {
 			next = i
 		}
 	}
-	return next, instant.Latest(r.byID[events[next].ID].notBefore, r.notBefore)
+	return next, timeutil.Latest(r.byID[events[next].ID].notBefore, r.notBefore)
 }
 
 // Failure returns the failure of the first refused event, empty if none was refused.

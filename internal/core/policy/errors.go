@@ -6,7 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 const (
@@ -28,7 +28,7 @@ func TruncateErrors(errs field.ErrorList) field.ErrorList {
 	}
 	if more := len(errs) - len(truncated); more > 0 {
 		truncated = append(truncated, field.Invalid(field.NewPath("spec"), field.OmitValueType{},
-			"has "+words.Plural(more, "more error", "more errors")))
+			"has "+textutil.Plural(more, "more error", "more errors")))
 	}
 	return truncated
 }

@@ -6,8 +6,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/compat"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Workload is a workload as policies see it. It may share memory with a cache.
@@ -21,15 +21,15 @@ type Workload struct {
 }
 
 // Annotated is the workload as other tools see it.
-func (w Workload) Annotated() foreign.WorkloadAnnotations {
-	return foreign.WorkloadAnnotations{Namespace: w.Namespace, Workload: w.Annotations, PodTemplate: w.PodAnnotations}
+func (w Workload) Annotated() compat.WorkloadAnnotations {
+	return compat.WorkloadAnnotations{Namespace: w.Namespace, Workload: w.Annotations, PodTemplate: w.PodAnnotations}
 }
 
 // Source is a Secret or ConfigMap as policies see it.
 type Source struct {
-	deps.Source
+	sourceref.Source
 	// Origin says how the workload comes to the source.
-	Origin      deps.Origin
+	Origin      sourceref.Origin
 	Labels      labels.Set
 	Annotations map[string]string
 	// Controller is the UID of the owner that controls the source, empty for none.

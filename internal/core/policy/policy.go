@@ -13,9 +13,9 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/schedule"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Policy is a KickPolicy or a ClusterKickPolicy with its selectors parsed.
@@ -55,7 +55,7 @@ type Policy struct {
 	// CanarySoak is how long the new Pods of a canary have to stay ready.
 	CanarySoak time.Duration
 	// SharedSources are the sources whose copies in the namespaces of a cluster policy have their canaries in common.
-	SharedSources []deps.Source
+	SharedSources []sourceref.Source
 	// IgnoresBudgets is true if restarts need not wait for PodDisruptionBudgets.
 	IgnoresBudgets bool
 	// IgnoresHelm is true if restarts need not wait for Helm.
@@ -88,7 +88,7 @@ type Policy struct {
 	honoredTools     []v1alpha1.Tool
 	ignoresGenerated bool
 	// reloader is nil unless the policy honours Reloader. renames is true if the policy changes any of its names.
-	reloader                          *foreign.ReloaderAnnotations
+	reloader                          *compat.ReloaderAnnotations
 	renamesAnnotations, autoReloadAll bool
 	// sourceKinds is empty for both kinds.
 	sourceKinds []v1alpha1.SourceKind

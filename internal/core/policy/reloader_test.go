@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 type renames = map[string]v1alpha1.AnnotationName
@@ -25,11 +25,11 @@ func includedSources(own, pod annotations, policies ...policy.Policy) string {
 	}
 	var names []string
 	for _, source := range []policy.Source{
-		secretOf("db", deps.Template, nil), secretOf("far", deps.OtherTool, nil),
-		secretOf("usual", deps.Template, annotations{reloader.Ignore: "true", reloader.Match: "true"}),
-		secretOf("marked", deps.Template, annotations{"x.io/match": "true"}),
-		secretOf("hidden", deps.Template, annotations{"x.io/ignore": "true"}),
-		{Source: deps.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}},
+		secretOf("db", sourceref.Template, nil), secretOf("far", sourceref.OtherTool, nil),
+		secretOf("usual", sourceref.Template, annotations{reloader.Ignore: "true", reloader.Match: "true"}),
+		secretOf("marked", sourceref.Template, annotations{"x.io/match": "true"}),
+		secretOf("hidden", sourceref.Template, annotations{"x.io/ignore": "true"}),
+		{Source: sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}},
 	} {
 		if scope.IncludesSource(source) {
 			names = append(names, source.Name)
@@ -133,7 +133,7 @@ func TestSourceKindsLeaveOutTheOtherKindUnlessAnotherPolicyFollowsIt(t *testing.
 	}
 	freeze, _ := policy.Parse(&v1alpha1.ClusterKickPolicy{})
 	scope := policy.EffectiveFor([]policy.Policy{only(v1alpha1.ConfigMap), freeze}, annotated(nil))
-	if scope.Exclusion(secretOf("db", deps.Declared, nil)) != policy.KindNotFollowed || scope.IncludesSourceKind(v1alpha1.Secret) {
+	if scope.Exclusion(secretOf("db", sourceref.Declared, nil)) != policy.KindNotFollowed || scope.IncludesSourceKind(v1alpha1.Secret) {
 		t.Error("a declared Secret counts, or is left out for another reason")
 	}
 	if got := includedSources(nil, nil, only(v1alpha1.ConfigMap)); got != "settings" {

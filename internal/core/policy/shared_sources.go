@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 var (
@@ -22,7 +22,7 @@ func (p *Policy) parseSharedSources(restart *v1alpha1.Restart) (errs field.Error
 		return field.ErrorList{field.Forbidden(sharedSourcesPath, "has no effect without canaries; add spec.restart.canary: 1")}
 	}
 	for i, entry := range restart.SharedSources {
-		source, typo := deps.ParseEntry(strings.TrimSpace(entry))
+		source, typo := sourceref.ParseEntry(strings.TrimSpace(entry))
 		if strings.Contains(entry, ",") {
 			typo = "has a comma; write each source as an item of the list, such as [configmap/ca, secret/db]"
 		}
@@ -60,7 +60,7 @@ func forbidSharedSources(restart *v1alpha1.Restart) (errs field.ErrorList) {
 }
 
 // SharesSource reports whether the copies of a source have their canaries in common.
-func (p Policy) SharesSource(source deps.Source) bool {
+func (p Policy) SharesSource(source sourceref.Source) bool {
 	return slices.Contains(p.SharedSources, source)
 }
 

@@ -8,8 +8,8 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/compat"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // IgnoreLabel on a source, with the value "true", keeps its changes from counting, whatever the policies say.
@@ -21,8 +21,8 @@ const SecretsNotFollowed = "KICK does not follow Secrets (the chart value follow
 // toolTriggers is what the annotations of a workload ask of one honoured tool.
 type toolTriggers struct {
 	// reloader is nil for Wave.
-	reloader *foreign.ReloaderAnnotations
-	foreign.Triggers
+	reloader *compat.ReloaderAnnotations
+	compat.Triggers
 }
 
 // HonorsAnnotations reports whether the policy goes by the annotations of other tools.
@@ -34,7 +34,7 @@ func (p Policy) RenamesAnnotations() bool { return p.renamesAnnotations }
 func (p *Policy) parseReloader(given *v1alpha1.ReloaderSettings, path *field.Path) (errs field.ErrorList) {
 	if settings := ptr.Deref(given, v1alpha1.ReloaderSettings{}); slices.Contains(p.honoredTools, v1alpha1.Reloader) {
 		p.autoReloadAll, p.renamesAnnotations = settings.AutoReloadAll, len(settings.Annotations) > 0
-		p.reloader, errs = foreign.RenamedReloaderAnnotations(settings.Annotations, path.Child("annotations"))
+		p.reloader, errs = compat.RenamedReloaderAnnotations(settings.Annotations, path.Child("annotations"))
 	} else if given != nil {
 		errs = append(errs, field.Forbidden(path, "has no effect without Reloader in spec.discovery.honor; add it there"))
 	}
@@ -52,7 +52,7 @@ func (p Policy) For(workload Workload) Policy {
 		}
 	}
 	if slices.Contains(p.honoredTools, v1alpha1.Wave) {
-		if triggers := foreign.TriggersOf(v1alpha1.Wave, workload.Annotated()); triggers.Enabled() {
+		if triggers := compat.TriggersOf(v1alpha1.Wave, workload.Annotated()); triggers.Enabled() {
 			p.triggers = append(p.triggers, toolTriggers{Triggers: triggers})
 		}
 	}
@@ -120,7 +120,7 @@ func (p Policy) exclusion(source Source) Exclusion {
 		return NotSelected
 	}
 	exclusion := NotRequested
-	if !p.HonorsAnnotations() && source.Origin != deps.OtherTool {
+	if !p.HonorsAnnotations() && source.Origin != sourceref.OtherTool {
 		exclusion = Included
 	}
 	for _, asked := range p.triggers {
@@ -134,11 +134,11 @@ func (p Policy) exclusion(source Source) Exclusion {
 
 // exclusion takes a source that the workload declares to KICK as named.
 func (a toolTriggers) exclusion(source Source) Exclusion {
-	marked := a.reloader != nil && foreign.CanBeMark(source.Annotations[a.reloader.Match])
+	marked := a.reloader != nil && compat.CanBeMark(source.Annotations[a.reloader.Match])
 	switch {
-	case a.Excludes(source.Source), a.reloader != nil && foreign.CanBeMark(source.Annotations[a.reloader.Ignore]):
+	case a.Excludes(source.Source), a.reloader != nil && compat.CanBeMark(source.Annotations[a.reloader.Ignore]):
 		return ExcludedByAnnotation
-	case source.Origin == deps.Declared, source.Origin == deps.Template && a.RestartsOn(source.Source, marked), a.Lists(source.Source):
+	case source.Origin == sourceref.Declared, source.Origin == sourceref.Template && a.RestartsOn(source.Source, marked), a.Lists(source.Source):
 		return Included
 	default:
 		return NotRequested
@@ -165,7 +165,7 @@ func (s Effective) Exclusion(source Source) (closest Exclusion) {
 }
 
 // NamedSources returns the sources that the honoured annotations spell out, and the kinds of which they may match further ones.
-func (s Effective) NamedSources() (named []deps.Source, open []v1alpha1.SourceKind) {
+func (s Effective) NamedSources() (named []sourceref.Source, open []v1alpha1.SourceKind) {
 	for _, p := range s.Policies {
 		for _, asked := range p.triggers {
 			sources, kinds := asked.Listed()
@@ -177,14 +177,14 @@ func (s Effective) NamedSources() (named []deps.Source, open []v1alpha1.SourceKi
 }
 
 // NamesSource reports whether an honoured annotation names a source, in full or by a pattern.
-func (s Effective) NamesSource(source deps.Source) bool {
+func (s Effective) NamesSource(source sourceref.Source) bool {
 	return s.any(func(p Policy) bool {
 		return slices.ContainsFunc(p.triggers, func(a toolTriggers) bool { return a.Lists(source) })
 	})
 }
 
 // MatchesOnlyBySearch reports whether a source counts for Reloader's search alone. KICK does not read such a source before it is marked.
-func (s Effective) MatchesOnlyBySearch(source deps.Source) bool {
+func (s Effective) MatchesOnlyBySearch(source sourceref.Source) bool {
 	return s.any(func(p Policy) bool {
 		return slices.ContainsFunc(p.triggers, func(a toolTriggers) bool { return a.RestartsOn(source, true) && !a.RestartsOn(source, false) })
 	})
@@ -201,7 +201,7 @@ func (s Effective) FollowsCSI() bool {
 // FollowsClass is FollowsCSI for the volumes of one SecretProviderClass.
 func (s Effective) FollowsClass(name string) bool {
 	return s.followsCSI(func(a toolTriggers) bool {
-		return a.RestartsOn(deps.Source{Kind: v1alpha1.SecretProviderClass, Name: name}, false)
+		return a.RestartsOn(sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: name}, false)
 	})
 }
 
@@ -213,8 +213,8 @@ func (s Effective) followsCSI(asked func(toolTriggers) bool) bool {
 
 // AnnotationWarnings says which annotations of a workload do not have the effect that their writer wants, under these policies.
 func AnnotationWarnings(policies []Policy, workload Workload) []string {
-	warnings := deps.DeclarationProblems(workload.Annotations, workload.PodAnnotations)
-	var reloaders []*foreign.ReloaderAnnotations
+	warnings := sourceref.DeclarationProblems(workload.Annotations, workload.PodAnnotations)
+	var reloaders []*compat.ReloaderAnnotations
 	csi, wave := false, false
 	for _, p := range policies {
 		if p.reloader != nil && p.MatchesKindAndLabels(workload) {
@@ -229,7 +229,7 @@ func AnnotationWarnings(policies []Policy, workload Workload) []string {
 		warnings = append(warnings, slices.DeleteFunc(names.Warnings(workload.Annotated(), csi, reloaders...), known)...)
 	}
 	if wave {
-		warnings = append(warnings, foreign.WaveWarnings(workload.Annotated())...)
+		warnings = append(warnings, compat.WaveWarnings(workload.Annotated())...)
 	}
 	return warnings
 }

@@ -7,14 +7,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 type annotations = map[string]string
 
-var reloader = foreign.DefaultReloaderAnnotations()
+var reloader = compat.DefaultReloaderAnnotations()
 
 func policyWithDiscovery(discovery v1alpha1.Discovery) policy.Policy {
 	parsed, _ := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Discovery: discovery}})
@@ -29,16 +29,16 @@ func annotated(own annotations) policy.Workload {
 	return policy.Workload{Namespace: "shop", Kind: v1alpha1.Deployment, Annotations: own}
 }
 
-func secretOf(name string, origin deps.Origin, own annotations) policy.Source {
-	return policy.Source{Source: deps.Source{Kind: v1alpha1.Secret, Name: name}, Origin: origin, Annotations: own}
+func secretOf(name string, origin sourceref.Origin, own annotations) policy.Source {
+	return policy.Source{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: name}, Origin: origin, Annotations: own}
 }
 
 func TestHonorFollowsExactlyWhatTheAnnotationsName(t *testing.T) {
 	sources := []policy.Source{
-		secretOf("db", deps.Template, nil), secretOf("marked", deps.Template, annotations{reloader.Match: "true"}),
-		secretOf("ignored", deps.Template, annotations{reloader.Ignore: "true"}),
-		secretOf("far", deps.OtherTool, annotations{reloader.Match: "true"}), secretOf("declared", deps.Declared, nil),
-		{Source: deps.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}},
+		secretOf("db", sourceref.Template, nil), secretOf("marked", sourceref.Template, annotations{reloader.Match: "true"}),
+		secretOf("ignored", sourceref.Template, annotations{reloader.Ignore: "true"}),
+		secretOf("far", sourceref.OtherTool, annotations{reloader.Match: "true"}), secretOf("declared", sourceref.Declared, nil),
+		{Source: sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}},
 	}
 	for _, tc := range []struct {
 		own, pod annotations
@@ -46,14 +46,14 @@ func TestHonorFollowsExactlyWhatTheAnnotationsName(t *testing.T) {
 	}{
 		{nil, nil, "unmanaged"},
 		{annotations{reloader.Auto: "false"}, annotations{reloader.Auto: "true"}, "unmanaged"},
-		{annotations{reloader.SecretReload: " , ", reloader.SecretExclude: "db", foreign.WaveSecrets: "far"}, nil, "unmanaged"},
+		{annotations{reloader.SecretReload: " , ", reloader.SecretExclude: "db", compat.WaveSecrets: "far"}, nil, "unmanaged"},
 		{annotations{reloader.Auto: "true"}, nil, "db marked declared settings"},
 		{nil, annotations{reloader.ConfigMapAuto: "True"}, "declared settings"},
 		{annotations{reloader.SecretAuto: "true", reloader.SecretExclude: "db, declared"}, nil, "marked"},
 		{annotations{reloader.Search: "true"}, nil, "marked declared"},
 		{annotations{reloader.SecretReload: "f.*,ignored,settings"}, nil, "far declared"},
-		{annotations{foreign.WaveUpdate: "true", foreign.WaveSecrets: "shop/far"}, nil, "db marked ignored far declared settings"},
-		{annotations{foreign.WaveUpdate: "true", foreign.WaveSecrets: "bank/far,f.r"}, nil, "db marked ignored declared settings"},
+		{annotations{compat.WaveUpdate: "true", compat.WaveSecrets: "shop/far"}, nil, "db marked ignored far declared settings"},
+		{annotations{compat.WaveUpdate: "true", compat.WaveSecrets: "bank/far,f.r"}, nil, "db marked ignored declared settings"},
 	} {
 		w := annotated(tc.own)
 		w.PodAnnotations = tc.pod
@@ -74,12 +74,12 @@ func TestHonorFollowsExactlyWhatTheAnnotationsName(t *testing.T) {
 }
 
 func TestOnlyAPolicyThatHonorsAToolFollowsItsNames(t *testing.T) {
-	w := annotated(annotations{reloader.SecretReload: "far", foreign.WaveUpdate: "true"})
+	w := annotated(annotations{reloader.SecretReload: "far", compat.WaveUpdate: "true"})
 	narrow := policyWithDiscovery(v1alpha1.Discovery{
 		Honor: []v1alpha1.Tool{v1alpha1.Reloader}, DependencySelector: &metav1.LabelSelector{MatchLabels: map[string]string{"tier": "db"}},
 	})
 	scope := policy.EffectiveFor([]policy.Policy{policyHonoring(), policyHonoring(v1alpha1.Wave), narrow}, w)
-	if scope.IncludesSource(secretOf("far", deps.OtherTool, nil)) || !scope.IncludesSource(secretOf("db", deps.Template, nil)) {
+	if scope.IncludesSource(secretOf("far", sourceref.OtherTool, nil)) || !scope.IncludesSource(secretOf("db", sourceref.Template, nil)) {
 		t.Error("the other policies count a source that only Reloader's annotation names, or miss their own")
 	}
 }

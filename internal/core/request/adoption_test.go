@@ -4,10 +4,10 @@ import (
 	"testing"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func (w *fixture) trust(others ...v1alpha1.Policy) {
@@ -58,16 +58,16 @@ func TestTrustSkipsOnlyFirstReadChanges(t *testing.T) {
 		"a source that is written and marked later": {[]func(*fixture){met, honors("search"), changes, found}, restarted},
 		"a later source without a search":           {[]func(*fixture){met, honors("auto"), changes, found}, spared},
 		"a source that is created later": {[]func(*fixture){met, changes, found, func(w *fixture) {
-			w.facts.Creations = map[deps.Source]*observation.Creation{db: {Source: true}}
+			w.facts.Creations = map[sourceref.Source]*sourcerecord.Creation{db: {Source: true}}
 		}}, restarted},
 		"a change in a long downtime": {[]func(*fixture){met, func(w *fixture) { w.advance(1e8); w.decide() }, changes, func(w *fixture) { w.advance(1e8) }}, restarted},
 		"a change that is taken back": {[]func(*fixture){met, changes, func(w *fixture) {
 			w.pods[0].Starts = freshness.ContainerStarts{"app": {Current: at(2)}}
-			w.facts.SameContentPeriods = map[deps.Source][]observation.Span{db: {{Since: at(60), Until: at(100)}}}
+			w.facts.SameContentPeriods = map[sourceref.Source][]sourcerecord.Span{db: {{Since: at(60), Until: at(100)}}}
 		}}, spared},
 		"a return to content that KICK saw come": {[]func(*fixture){trusts, func(w *fixture) {
 			w.pods[0].Starts, w.facts.FirstReadAt = freshness.ContainerStarts{"app": {Current: at(2)}}, freshness.Changes{db: at(-10)}
-			w.facts.SameContentPeriods = map[deps.Source][]observation.Span{db: {{Since: at(20), Until: at(40)}}}
+			w.facts.SameContentPeriods = map[sourceref.Source][]sourcerecord.Span{db: {{Since: at(20), Until: at(40)}}}
 		}}, restarted},
 		"a change while no policy applied":     {[]func(*fixture){met, func(w *fixture) { w.facts.Policy = policy.Effective{}; w.decide() }, changes, trusts}, restarted},
 		"a first sight that already waits":     {[]func(*fixture){found, waits, trusts}, spared},

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/argo"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // pausedRelease makes the workload a Rollout of old Pods, with a paused release that began in a second.
@@ -52,7 +52,7 @@ func manualAt(seconds float64) *v1alpha1.ManualRestart {
 }
 
 func TestTheNewestChangeDecidesWhetherARestartWaitsForARelease(t *testing.T) {
-	other := deps.Source{Kind: v1alpha1.Secret, Name: "other"}
+	other := sourceref.Source{Kind: v1alpha1.Secret, Name: "other"}
 	for name, c := range map[string]struct {
 		also func(*fixture)
 		want string
@@ -63,7 +63,7 @@ func TestTheNewestChangeDecidesWhetherARestartWaitsForARelease(t *testing.T) {
 		"a manual restart at once":  {func(w *fixture) { w.facts.Manual = manualAt(600.5) }, v1alpha1.ReasonStamping},
 	} {
 		w := newFixture(t)
-		w.references = append(w.references, deps.Reference{Source: other})
+		w.references = append(w.references, sourceref.Reference{Source: other})
 		w.now, w.facts.Changes[db] = at(901), at(600)
 		w.pausedRelease(600)
 		c.also(w)

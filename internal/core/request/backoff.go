@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/gate"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // lastRestart is the later of the restart on record and the stamp on the template. A stamp may be older than its restart.
@@ -21,9 +21,9 @@ func (r restart) lastRestart() (last gate.LastRestart) {
 	case r.Stamp == assess.NoStamp: // The request ended without a restart.
 		last.BackoffLevel = record.Streak
 	default:
-		last = gate.LastRestart{At: instant.LatestNotInFuture(r.now, stored.StampTime(record.Stamp), record.StartedAt.Time), BackoffLevel: record.Streak}
+		last = gate.LastRestart{At: timeutil.LatestNotInFuture(r.now, requeststatus.StampTime(record.Stamp), record.StartedAt.Time), BackoffLevel: record.Streak}
 	}
-	last.At = instant.Latest(last.At, instant.LatestNotInFuture(r.now, stored.StampTime(r.facts.Stamp)))
+	last.At = timeutil.Latest(last.At, timeutil.LatestNotInFuture(r.now, requeststatus.StampTime(r.facts.Stamp)))
 	return last
 }
 
@@ -36,15 +36,15 @@ func (r restart) backoffLevel() (level int32, writers string) {
 	case len(flapping) == 0, r.lastRestart().At.IsZero():
 		return 0, ""
 	default:
-		return min(r.lastRestart().BackoffLevel, gate.MaxBackoffLevel-1) + 1, words.Truncate(gate.DescribeWriters(r.facts.Writers, flapping), maxMessage)
+		return min(r.lastRestart().BackoffLevel, gate.MaxBackoffLevel-1) + 1, textutil.Truncate(gate.DescribeWriters(r.facts.Writers, flapping), maxMessage)
 	}
 }
 
 // flappingSources returns the sources of the restart that have not paused for the minimum interval since the change that the Pods have. Only the
 // source's own changes count, and not the times of restarts. So no earlier wait can make a slower source look fast.
-func (r restart) flappingSources() []deps.Source {
-	interval, covered := r.facts.Policy.MinInterval(), stored.Coverage(r.Restart).Changes
-	return slices.DeleteFunc(r.ChangesToDeliver.NewestFirst(), func(source deps.Source) bool {
+func (r restart) flappingSources() []sourceref.Source {
+	interval, covered := r.facts.Policy.MinInterval(), requeststatus.Coverage(r.Restart).Changes
+	return slices.DeleteFunc(r.ChangesToDeliver.NewestFirst(), func(source sourceref.Source) bool {
 		changes := r.facts.LastChanges[source]
 		if len(changes) == 0 { // The ledger has no record of a class or a manual restart.
 			changes = []time.Time{r.ChangesToDeliver[source], covered[source]}

@@ -11,10 +11,10 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // manageBy puts the workload under one policy.
@@ -255,7 +255,7 @@ func TestAnotherStuckRolloutBlocksAChangeUntilTheRolloutDeadline(t *testing.T) {
 
 func TestCausesNameTheConsumedKeysThatChanged(t *testing.T) {
 	w := newFixture(t)
-	w.facts.Keys = map[deps.Source]map[string]time.Time{db: {"user": at(0), "password": at(60)}}
+	w.facts.Keys = map[sourceref.Source]map[string]time.Time{db: {"user": at(0), "password": at(60)}}
 	w.kick()
 	if diff := cmp.Diff([]string{"password"}, w.status.Causes[0].Keys); diff != "" {
 		t.Errorf("keys (-want +got):\n%s", diff)

@@ -8,9 +8,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 const (
@@ -27,18 +27,18 @@ func (d decision) withCertificateWarning(step Step) Step {
 		return step
 	}
 	if from := d.certificateWarningStart(status); d.now.Before(from) {
-		step.RecheckAt = instant.Earliest(step.RecheckAt, from)
+		step.RecheckAt = timeutil.Earliest(step.RecheckAt, from)
 		return step
 	}
 	status.Certificate = d.Certificate.DeepCopy()
 	from, risk := d.expiryWarning(cmp.Or(status.Gate, &v1alpha1.Gate{}))
 	if risk == "" || d.now.Before(from) {
-		step.RecheckAt = instant.Earliest(step.RecheckAt, from)
+		step.RecheckAt = timeutil.Earliest(step.RecheckAt, from)
 		return step
 	}
 	status.Certificate.WarnedAt = cmp.Or(status.Certificate.WarnedAt, new(metav1.NewMicroTime(d.now)))
 	ready, warning := status.Ready(), d.certificateMessage()+risk
-	message := words.Truncate(ready.Message, maxMessage-len(warning)) + warning
+	message := textutil.Truncate(ready.Message, maxMessage-len(warning)) + warning
 	if d.setState(status, status.Phase, ready.Reason, message); status.Gate != nil {
 		status.Gate.Message = message
 	}
@@ -47,8 +47,8 @@ func (d decision) withCertificateWarning(step Step) Step {
 
 // certificateWarningStart is when a wait is long enough to worry about, zero for at once.
 func (d decision) certificateWarningStart(status *v1alpha1.KickRequestStatus) time.Time {
-	switch stage, reason := stored.StageOf(status), status.Ready().Reason; {
-	case stage == stored.InQuietPeriod, stage == stored.Queued, stage == stored.WaitingForCanary, stage == stored.AwaitingRollout,
+	switch stage, reason := requeststatus.StageOf(status), status.Ready().Reason; {
+	case stage == requeststatus.InQuietPeriod, stage == requeststatus.Queued, stage == requeststatus.WaitingForCanary, stage == requeststatus.AwaitingRollout,
 		reason == v1alpha1.ReasonSyncInProgress, reason == v1alpha1.ReasonMinInterval:
 		return cmp.Or(d.OpenSince, d.now).Add(shortWait)
 	default:
@@ -59,7 +59,7 @@ func (d decision) certificateWarningStart(status *v1alpha1.KickRequestStatus) ti
 // expiryWarning says how a wait endangers the running certificate, and from when on. It is empty if the wait ends in time.
 func (d decision) expiryWarning(gate *v1alpha1.Gate) (from time.Time, risk string) {
 	const held = ", and they get the renewed certificate only with this restart"
-	endsAt, opensAt := d.Certificate.EndsAt.Time, stored.StampTime(cmp.Or(gate.RequeueAt, gate.EndsAt))
+	endsAt, opensAt := d.Certificate.EndsAt.Time, requeststatus.StampTime(cmp.Or(gate.RequeueAt, gate.EndsAt))
 	switch {
 	case !opensAt.IsZero() && opensAt.Before(endsAt):
 		return time.Time{}, ""

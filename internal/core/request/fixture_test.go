@@ -12,17 +12,17 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 var (
 	noon     = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	settings = request.Settings{TTL: time.Hour}
-	db       = deps.Source{Kind: v1alpha1.Secret, Name: "db"}
+	db       = sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
 )
 
 func at(seconds float64) time.Time { return noon.Add(time.Duration(seconds * float64(time.Second))) }
@@ -37,7 +37,7 @@ type fixture struct {
 	// revision is that of the template, without a name while the workload controller has not made it.
 	revision rollout.Revision
 	// references are what the Pods consume.
-	references []deps.Reference
+	references []sourceref.Reference
 	pods       []freshness.Pod
 	// podSummary are what a rollout that is not complete waits for.
 	podSummary rollout.PodSummary
@@ -54,7 +54,7 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	w := &fixture{t: t, now: at(61), settings: settings, revision: rollout.Revision{Name: "web-1", CreatedAt: at(0)}}
-	w.references = []deps.Reference{{Source: db, Readers: []deps.Reader{{Container: "app"}}}}
+	w.references = []sourceref.Reference{{Source: db, Readers: []sourceref.Reader{{Container: "app"}}}}
 	w.facts.Changes = freshness.Changes{db: at(60)}
 	w.facts.CreatedAt = at(-60)
 	w.facts.Rollout.Complete = true

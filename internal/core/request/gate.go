@@ -13,8 +13,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/history"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // maxRecheckInterval bounds the wait for an instant, because the clock may be set meanwhile.
@@ -36,7 +36,7 @@ func (r restart) gateInput() gate.Input {
 	if len(r.flappingSources()) < len(r.ChangesToDeliver) { // The longer interval is not for the changes of other sources.
 		input.LastRestart.BackoffLevel = 0
 	}
-	input.Eviction, input.RestartsByEviction, input.HasBudget = facts.Eviction, r.Rollout.RestartsByEviction, len(facts.Budgets.Matching) > 0
+	input.Eviction, input.Traits, input.HasBudget = facts.Eviction, r.Rollout.Traits, len(facts.Budgets.Matching) > 0
 	input.ArgoRelease = r.argoRelease()
 	input.Canaries = facts.Peers.Assign(r.canaryInput())
 	if input.Canaries.CopiesForbidden {
@@ -98,7 +98,7 @@ func (r restart) openedAt() time.Time { return cmp.Or(r.OpenSince, r.now) }
 // restart has that override already.
 func (r restart) emergencyAdvice(block *gate.Block) string {
 	freeze := r.effective.FreezeAt(r.now)
-	byFreeze := slices.Contains([]stored.Wait{stored.PolicySuspended, stored.OutsideSchedule, stored.NeverOpens}, block.Wait)
+	byFreeze := slices.Contains([]requeststatus.Wait{requeststatus.PolicySuspended, requeststatus.OutsideSchedule, requeststatus.NeverOpens}, block.Wait)
 	if freeze == nil || !byFreeze || r.settings.OverrideUnchecked {
 		return ""
 	}
@@ -135,10 +135,10 @@ func (r restart) waitAtGate(block *gate.Block, input gate.Input) Step {
 	}
 	step := Step{Status: r.status(block.Phase, block.Reason, message), RecheckAt: block.RecheckAt}
 	step.Status.Gate = &v1alpha1.Gate{
-		Reason: block.Reason, Message: words.Truncate(message, maxMessage), RequeueAt: block.OpensAt, EndsAt: block.EndsAt,
+		Reason: block.Reason, Message: textutil.Truncate(message, maxMessage), RequeueAt: block.OpensAt, EndsAt: block.EndsAt,
 		Policies: block.Policies, Canary: block.Canary, CanaryUID: block.CanaryUID, Overridable: block.Overridable,
 	}
-	if _, waits := stored.CanaryWait(step.Status.Gate); waits {
+	if _, waits := requeststatus.CanaryWait(step.Status.Gate); waits {
 		step.AwaitedCanaries = input.Canaries.WaitsFor
 	}
 	if latest := r.now.Add(maxRecheckInterval); block.Phase == v1alpha1.PhaseWaitingForGate && step.RecheckAt.After(latest) {

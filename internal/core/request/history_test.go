@@ -10,11 +10,11 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/history"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -105,8 +105,8 @@ func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 		},
 		"many sources": {scenario{func(w *fixture) {
 			for i := range 20 {
-				source := deps.Source{Kind: v1alpha1.Secret, Name: fmt.Sprint(i)}
-				w.references = append(w.references, deps.Reference{Source: source, Readers: w.references[0].Readers})
+				source := sourceref.Source{Kind: v1alpha1.Secret, Name: fmt.Sprint(i)}
+				w.references = append(w.references, sourceref.Reference{Source: source, Readers: w.references[0].Readers})
 				w.facts.Changes[source] = at(float64(50 - i))
 			}
 		}, reconcilesUntilDone}, []string{good + ", Secret/0, Secret/1, Secret/2 and 17 more"}},

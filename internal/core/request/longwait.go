@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // longWait is the length from which a wait is worth an event on the workload.
@@ -15,11 +15,11 @@ const longWait = 3 * time.Minute
 // long. The event follows the write that sets the mark, so no later leader repeats it. A short wait costs nothing.
 func (d decision) markLongWait(step Step) Step {
 	status := &step.Status
-	stage := stored.StageOf(status)
-	if stage >= stored.RollingOut {
+	stage := requeststatus.StageOf(status)
+	if stage >= requeststatus.RollingOut {
 		status.WaitReported = false
 	}
-	if waits := stage.Waiting() || stage == stored.RestartDenied; !waits {
+	if waits := stage.Waiting() || stage == requeststatus.RestartDenied; !waits {
 		return step
 	}
 	if status.WaitReported || status.Ready().Reason == v1alpha1.ReasonDryRun {
@@ -29,7 +29,7 @@ func (d decision) markLongWait(step Step) Step {
 	if status.Waited != nil { // It is nil during the quiet period.
 		longAt = status.Waited.Since.Add(longWait)
 	}
-	endsLate := status.Gate != nil && stored.StampTime(cmp.Or(status.Gate.RequeueAt, status.Gate.EndsAt)).After(longAt)
+	endsLate := status.Gate != nil && requeststatus.StampTime(cmp.Or(status.Gate.RequeueAt, status.Gate.EndsAt)).After(longAt)
 	switch {
 	case endsLate, !d.now.Before(longAt):
 		status.WaitReported = len(d.Review().StaleChanges) > 0 // A slow deploy of up-to-date Pods delays no restart.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Messages about a stamp that is gone. Each has a place for the likely remover.
@@ -84,7 +84,7 @@ func rolloutMessage(facts *assess.Facts) string {
 	if summary := facts.PodSummary; summary.NodesForbidden != "" {
 		parts = append(parts, "KICK cannot check whether the Pods' nodes are ready: "+summary.NodesForbidden)
 	} else if len(summary.NotReadyNodes) > 0 {
-		parts = append(parts, "nodes that are not ready: "+words.JoinShort(summary.NotReadyNodes))
+		parts = append(parts, "nodes that are not ready: "+textutil.JoinShort(summary.NotReadyNodes))
 	}
 	if facts.Diagnosis.Text != "" {
 		parts = append(parts, facts.Diagnosis.Text)
@@ -98,7 +98,7 @@ func withdrawnMessage(user string) string {
 
 // removerMessage names the likely remover of the stamp. managedFields do not show who removed a field, only who has set fields since.
 func removerMessage(writes []rollout.ManagerWrite, stamp string) string {
-	since := lastFieldManager(writes, stored.StampTime(stamp).Truncate(time.Second))
+	since := lastFieldManager(writes, requeststatus.StampTime(stamp).Truncate(time.Second))
 	if since != "" {
 		return "after the restart, the workload was modified by " + since
 	}

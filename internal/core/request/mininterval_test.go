@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // A restart that is decided anew, since its source changed once more before the stamp was written, is still one in a row.
@@ -71,7 +71,7 @@ func TestFlappingIsReportedFromTheThirdRestartInARow(t *testing.T) {
 			w.write(db)
 		}
 		if step := w.decide(); step.Stamp != "" {
-			reported = append(reported, stored.Flapping(w.status.CurrentRollout))
+			reported = append(reported, requeststatus.Flapping(w.status.CurrentRollout))
 			w.issue(step.Stamp)
 			w.decide()
 			w.complete()

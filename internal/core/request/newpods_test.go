@@ -9,11 +9,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // addNewPod adds an unready Pod of the current revision, scheduled now.
@@ -54,7 +54,7 @@ func TestACorrectionInterruptsARolloutWhoseNewPodFails(t *testing.T) {
 		"it crashes":               {func(w *fixture) { w.addNewPod(freshness.Health{StartedAt: w.now, Crashing: true, Failing: true}) }, 0},
 		"it pulls its image":       {func(w *fixture) { w.addNewPod(freshness.Health{}) }, -1},
 		"the correction restores the former content": {func(w *fixture) {
-			w.facts.SameContentPeriods = map[deps.Source][]observation.Span{db: {{Until: at(60)}}}
+			w.facts.SameContentPeriods = map[sourceref.Source][]sourcerecord.Span{db: {{Until: at(60)}}}
 			w.pods[0].Starts = freshness.ContainerStarts{"app": {First: at(1), Current: at(1)}}
 			running(w)
 		}, 30},
@@ -156,7 +156,7 @@ func TestCrashingNewPodsStallTheRequestWithinAMinuteAndNoLonger(t *testing.T) {
 	if w.decide(); w.reason() != v1alpha1.ReasonPodsCrashing || !w.stalled() || !strings.Contains(w.message(), w.diagnosis) {
 		t.Errorf("%s, stalled: %t: %s", w.reason(), w.stalled(), w.message())
 	}
-	if !stored.Restarting(&w.status) {
+	if !requeststatus.Restarting(&w.status) {
 		t.Error("the restart no longer counts against the concurrency limits")
 	}
 	w.pods[1].Crashing = false

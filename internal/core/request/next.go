@@ -16,9 +16,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/history"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // Settings apply to all requests.
@@ -84,7 +84,7 @@ func (d decision) step() Step {
 	if !step.Status.Phase.Terminal() {
 		step.Claim = restartOf(d).concurrencyClaim(step.RecheckAt)
 	}
-	step.RecheckAt = instant.Earliest(step.RecheckAt, d.Soak.EndsAt)
+	step.RecheckAt = timeutil.Earliest(step.RecheckAt, d.Soak.EndsAt)
 	changed := step.Status
 	if d.Progress.Minor {
 		changed.Progress = d.before.Progress
@@ -107,7 +107,7 @@ func (d decision) act() Step {
 	case assess.TemplateOnly:
 		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly, d.Message())
 	case assess.OwnPodsStale:
-		return d.wait(stored.OwnPodsStale.Phase, stored.OwnPodsStale.Reason, d.Message())
+		return d.wait(requeststatus.OwnPodsStale.Phase, requeststatus.OwnPodsStale.Reason, d.Message())
 	case assess.Unmanaged:
 		return d.endUnmanaged()
 	case assess.NoSources:
@@ -134,7 +134,7 @@ func (d decision) act() Step {
 		return d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress,
 			"waiting for the workload's current rollout to finish: "+rolloutMessage(d.facts))
 	case assess.OtherRolloutBlocked:
-		return d.wait(stored.RolloutBlocked.Phase, stored.RolloutBlocked.Reason, d.blockerMessage())
+		return d.wait(requeststatus.RolloutBlocked.Phase, requeststatus.RolloutBlocked.Reason, d.blockerMessage())
 	case assess.OwnRollout:
 		return d.followRollout()
 	case assess.PausedDuringRestart:
@@ -169,7 +169,7 @@ func (d decision) retain() Step {
 	for i := range status.Conditions {
 		status.Conditions[i].ObservedGeneration = d.facts.RequestGeneration
 		if d.TemplateUsedElsewhere { // The advice depends on the policies of the other workload.
-			status.Conditions[i].Message = words.Truncate(d.Message(), maxMessage)
+			status.Conditions[i].Message = textutil.Truncate(d.Message(), maxMessage)
 		}
 	}
 	return Step{Status: status, RecheckAt: recheckAt, Delete: retention == history.Delete}
@@ -206,7 +206,7 @@ func (d decision) interrupt() Step {
 	default:
 		step = d.followRollout()
 	}
-	step.RecheckAt = instant.Earliest(step.RecheckAt, attempt.RecheckAt)
+	step.RecheckAt = timeutil.Earliest(step.RecheckAt, attempt.RecheckAt)
 	return step
 }
 
@@ -245,7 +245,7 @@ func (d decision) soak() Step {
 
 // drain waits for old Pods that shut down.
 func (d decision) drain() (step Step) {
-	message := "waiting for " + words.Plural(len(d.Terminating.Pods), "old Pod", "old Pods") + " to finish shutting down"
+	message := "waiting for " + textutil.Plural(len(d.Terminating.Pods), "old Pod", "old Pods") + " to finish shutting down"
 	switch {
 	case !d.Completion.Restarted():
 		step = d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, message)

@@ -11,10 +11,10 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestAChangeLeadsToOneRestart(t *testing.T) {
@@ -110,7 +110,7 @@ func TestTerminalRequests(t *testing.T) {
 	t.Run("are opened by an older change of a source that came into scope, and find it fresh", func(t *testing.T) {
 		w := ended(t)
 		w.advance(60)
-		w.facts.Changes[deps.Source{Kind: v1alpha1.Secret, Name: "old"}] = at(-3600)
+		w.facts.Changes[sourceref.Source{Kind: v1alpha1.Secret, Name: "old"}] = at(-3600)
 		w.decide()
 		w.expect("NoLongerRequired/AlreadyFresh")
 	})

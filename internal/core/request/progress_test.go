@@ -7,8 +7,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // restarting is a workload whose restart has just begun.
@@ -35,7 +35,7 @@ func TestARestartMayTakeAsLongAsItMakesProgress(t *testing.T) {
 		w.decide()
 		w.advance(300)
 		w.facts.Rollout = rolloutProgress(pod+1, pod+1)
-		if w.decide(); !stored.Restarting(&w.status) {
+		if w.decide(); !requeststatus.Restarting(&w.status) {
 			t.Fatalf("at Pod %d: %s", pod, w.steps[len(w.steps)-1])
 		}
 	}

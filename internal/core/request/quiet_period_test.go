@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func withQuietPeriod() v1alpha1.Restart {
@@ -18,8 +18,8 @@ func withQuietPeriod() v1alpha1.Restart {
 func TestChangesThatComeTogetherLeadToOneRestart(t *testing.T) {
 	w := newFixture(t)
 	w.manage(false, withQuietPeriod())
-	cfg := deps.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
-	w.references = append(w.references, deps.Reference{Source: cfg, Readers: []deps.Reader{{Container: "app"}}})
+	cfg := sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
+	w.references = append(w.references, sourceref.Reference{Source: cfg, Readers: []sourceref.Reader{{Container: "app"}}})
 	if step := w.decide(); !step.RecheckAt.Equal(at(65)) {
 		t.Errorf("recheck at %s, want %s", step.RecheckAt, at(65))
 	}
@@ -70,8 +70,8 @@ func TestAChangeThatNeededNoRestartAtFirstStillHasItsQuietPeriod(t *testing.T) {
 	w.decide()
 
 	// The workload gets Pods and one more source, and the Pods start too early to prove anything.
-	cfg := deps.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
-	w.references = append(w.references, deps.Reference{Source: cfg, Readers: []deps.Reader{{Container: "app"}}})
+	cfg := sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
+	w.references = append(w.references, sourceref.Reference{Source: cfg, Readers: []sourceref.Reader{{Container: "app"}}})
 	w.facts.Changes[cfg] = at(10)
 	w.facts.Rollout = rollout.State{Message: "rolling"}
 	w.decide()

@@ -19,7 +19,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // readRecheckInterval is the longest pause while a restart waits for a source to be read.
@@ -148,7 +148,7 @@ func (r restart) mayBeCanary(assignment canary.Assignment) bool {
 		return len(assignment.Roles) > 0
 	}
 	takesPart := r.facts.Policy.Canaries() > 0 || r.facts.HasCanaryLabel
-	deliversSource := len(r.ChangesToDeliver.Without(freshness.Coverage{Changes: stored.ManualAsChange(r.facts.Manual)})) > 0
+	deliversSource := len(r.ChangesToDeliver.Without(freshness.Coverage{Changes: requeststatus.ManualAsChange(r.facts.Manual)})) > 0
 	return takesPart && deliversSource
 }
 
@@ -170,7 +170,7 @@ func (r restart) stampLocation() string {
 
 // scheduledRestartAt returns the future restartAt of an Argo Rollout that the restart overwrites, empty for none.
 func (r restart) scheduledRestartAt() string {
-	if r.Rollout.RestartsByEviction && argo.IsFutureRestart(r.facts.Stamp, r.now) {
+	if r.Rollout.SchedulesRestarts && argo.IsFutureRestart(r.facts.Stamp, r.now) {
 		return r.facts.Stamp
 	}
 	return ""

@@ -5,17 +5,17 @@ import (
 	"slices"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // reverts returns the synced Secrets that a restart waits for. Pods from before the newer content do not wait for it: they may be the
 // Pods that keep writing the older content, and only their restart would end that.
-func (r restart) reverts() map[deps.Source]observation.Revert {
+func (r restart) reverts() map[sourceref.Source]sourcerecord.Revert {
 	reverts := maps.Clone(r.facts.Reverts)
-	maps.DeleteFunc(reverts, func(secret deps.Source, revert observation.Revert) bool {
+	maps.DeleteFunc(reverts, func(secret sourceref.Source, revert sourcerecord.Revert) bool {
 		periods := r.facts.SameContentPeriods[secret]
 		if revert.ToOlderContent || len(periods) == 0 {
 			return false
@@ -28,7 +28,7 @@ func (r restart) reverts() map[deps.Source]observation.Revert {
 // endUnlessSecretAlternates ends a request whose Pods are fresh. While a synced Secret alternates, the Pods are fresh only half of the time.
 // The request then stays open, so that its warning lasts, and records the content that the Pods have.
 func (d decision) endUnlessSecretAlternates() Step {
-	for _, secret := range slices.SortedFunc(maps.Keys(d.facts.Reverts), deps.Source.Compare) {
+	for _, secret := range slices.SortedFunc(maps.Keys(d.facts.Reverts), sourceref.Source.Compare) {
 		revert := d.facts.Reverts[secret]
 		block := gate.RevertBlock(secret, revert)
 		if d.Completion.Restarted() || !revert.Flapping || !d.now.Before(block.RecheckAt) {

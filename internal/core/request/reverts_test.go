@@ -4,22 +4,22 @@ import (
 	"testing"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // syncer returns a function that writes contents to the synced Secret db, a minute apart.
 func (r *simulation) syncer() func(contents string) {
-	var record *observation.Record
+	var record *sourcerecord.Record
 	return func(contents string) {
 		for _, content := range []byte(contents) {
-			next, _ := observation.Observe(record, observation.SourceState{LastWrite: r.now.Add(-1), Fingerprint: []byte{content}}, r.now)
+			next, _ := sourcerecord.Observe(record, sourcerecord.SourceState{LastWrite: r.now.Add(-1), Fingerprint: []byte{content}}, r.now)
 			record = &next
 			r.facts.Changes[db], r.facts.Reverts = record.ChangedAt, nil
-			r.facts.SameContentPeriods = map[deps.Source][]observation.Span{db: record.SameContentPeriods(deps.Reference{AllKeys: true})}
+			r.facts.SameContentPeriods = map[sourceref.Source][]sourcerecord.Span{db: record.SameContentPeriods(sourceref.Reference{AllKeys: true})}
 			if revert, reverted := record.Revert(); reverted {
-				r.facts.Reverts = map[deps.Source]observation.Revert{db: revert}
+				r.facts.Reverts = map[sourceref.Source]sourcerecord.Revert{db: revert}
 			}
 			r.play(60, r.runContainers)
 		}

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // restartSlowly begins a restart that is still rolling out when people look.
@@ -73,8 +73,8 @@ func TestAFailureIsKeptUntilItRecovers(t *testing.T) {
 
 func TestARollbackOutlivesAnOldSourceThatComesIntoScope(t *testing.T) {
 	w := newFixture(t)
-	cfg := deps.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
-	w.references = append(w.references, deps.Reference{Source: cfg, Readers: []deps.Reader{{Container: "app"}}})
+	cfg := sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
+	w.references = append(w.references, sourceref.Reference{Source: cfg, Readers: []sourceref.Reader{{Container: "app"}}})
 	w.restartSlowly()
 	w.undo()
 	w.decide()
@@ -145,7 +145,7 @@ func TestANewTemplateOfAPausedDeploymentDoesNotReplaceARestart(t *testing.T) {
 	w.facts.Stamp, w.revision = "", rollout.Revision{}
 	w.facts.Rollout = rollout.State{Paused: true, Message: "0 of 1 replicas are updated"}
 	w.decide()
-	if stored.Restarting(&w.status) {
+	if requeststatus.Restarting(&w.status) {
 		t.Error("it counts against the limits until somebody resumes the Deployment")
 	}
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Paused", "WaitingForRollout/Paused")

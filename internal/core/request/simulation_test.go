@@ -6,16 +6,16 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-var settingsMap = deps.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}
+var settingsMap = sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}
 
 // write changes a source now, as the ledger records it.
-func (w *fixture) write(source deps.Source) {
+func (w *fixture) write(source sourceref.Source) {
 	if w.facts.LastChanges == nil {
-		w.facts.LastChanges = map[deps.Source][]time.Time{}
+		w.facts.LastChanges = map[sourceref.Source][]time.Time{}
 	}
 	last := slices.Insert(w.facts.LastChanges[source], 0, w.now)
 	w.facts.Changes[source], w.facts.LastChanges[source] = w.now, last[:min(len(last), 4)]
@@ -42,14 +42,14 @@ func newSimulation(t *testing.T, rolloutSeconds int) *simulation {
 		QuietPeriod: durationOf(5 * time.Second), MaxQuiet: durationOf(time.Minute), MinInterval: durationOf(30 * time.Second),
 		RolloutDeadline: durationOf(15 * time.Minute),
 	})
-	w.references = append(w.references, deps.Reference{Source: settingsMap, Readers: w.references[0].Readers})
+	w.references = append(w.references, sourceref.Reference{Source: settingsMap, Readers: w.references[0].Readers})
 	w.facts.Changes[db], w.facts.Changes[settingsMap] = at(-30), at(-30)
-	w.facts.Writers = map[deps.Source]string{db: "operator"}
+	w.facts.Writers = map[sourceref.Source]string{db: "operator"}
 	return &simulation{fixture: w, rollout: rolloutSeconds}
 }
 
 // every is a writer with its own schedule.
-func (r *simulation) every(period int, source deps.Source) func() {
+func (r *simulation) every(period int, source sourceref.Source) func() {
 	return func() {
 		if r.second%period == 0 {
 			r.write(source)

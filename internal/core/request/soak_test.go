@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // soaking is a labelled canary with a soak of 15 s, whose restart has just rolled out.
@@ -83,9 +83,9 @@ func TestPodsThatScalingAddsDoNotProlongTheSoak(t *testing.T) {
 }
 
 func TestWhichNewerChangeInterruptsASoak(t *testing.T) {
-	other := deps.Source{Kind: v1alpha1.ConfigMap, Name: "other"}
+	other := sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "other"}
 	for name, tc := range map[string]struct {
-		source   deps.Source
+		source   sourceref.Source
 		unsteady bool
 		want     string
 	}{
@@ -95,7 +95,7 @@ func TestWhichNewerChangeInterruptsASoak(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := soaking(t)
-			w.references = append(w.references, deps.Reference{Source: other, Readers: []deps.Reader{{Container: "app"}}})
+			w.references = append(w.references, sourceref.Reference{Source: other, Readers: []sourceref.Reader{{Container: "app"}}})
 			w.advance(3)
 			if w.facts.Changes[tc.source] = w.now; tc.unsteady {
 				w.restartContainer()

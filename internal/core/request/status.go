@@ -10,10 +10,10 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Bounds of a request's status. The CRD states those of the lists too.
@@ -64,7 +64,7 @@ func (d decision) finalRestart(phase v1alpha1.Phase, reason string) *v1alpha1.Ro
 	case !valid && !failed:
 		restart = &v1alpha1.Rollout{StartedAt: metav1.NewMicroTime(d.now), Streak: restartOf(d).lastRestart().BackoffLevel}
 	}
-	setCovers(restart, d.Changes.Merge(stored.Coverage(restart).Changes))
+	setCovers(restart, d.Changes.Merge(requeststatus.Coverage(restart).Changes))
 	restart.SilentNodes = d.Unverified.NotReadyNodes[:min(len(d.Unverified.NotReadyNodes), maxNotReadyNodes)]
 	if revision := d.facts.Revision; revision != nil && !failed {
 		restart.Revision = revision.Name
@@ -107,8 +107,8 @@ func (d decision) adoptedAt() *metav1.MicroTime {
 
 func (d decision) setState(status *v1alpha1.KickRequestStatus, phase v1alpha1.Phase, reason, message string) {
 	status.Phase = phase
-	for _, condition := range stored.Conditions(phase, reason) {
-		condition.Message, condition.ObservedGeneration = words.Truncate(message, maxMessage), d.facts.RequestGeneration
+	for _, condition := range requeststatus.Conditions(phase, reason) {
+		condition.Message, condition.ObservedGeneration = textutil.Truncate(message, maxMessage), d.facts.RequestGeneration
 		condition.LastTransitionTime = metav1.NewTime(d.now.Truncate(time.Second))
 		meta.SetStatusCondition(&status.Conditions, condition)
 	}
@@ -118,10 +118,10 @@ func (d decision) setState(status *v1alpha1.KickRequestStatus, phase v1alpha1.Ph
 // does not know the source.
 func (d decision) setCauses(status *v1alpha1.KickRequestStatus, changes freshness.Changes) {
 	status.Causes, status.CausesOmitted = newestChanges(changes, maxCauses), int32(max(0, len(changes)-maxCauses))
-	covered := stored.Coverage(d.Restart).Changes
+	covered := requeststatus.Coverage(d.Restart).Changes
 	for i := range status.Causes {
 		cause := &status.Causes[i]
-		source := deps.Source{Kind: cause.Kind, Name: cause.Name}
+		source := sourceref.Source{Kind: cause.Kind, Name: cause.Name}
 		since, known := covered[source]
 		for _, key := range slices.Sorted(maps.Keys(d.facts.Keys[source])) {
 			at := d.facts.Keys[source][key]

@@ -9,18 +9,18 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestStatusIsBounded(t *testing.T) {
 	w := newFixture(t)
 	for i := range 300 {
 		name := strings.Repeat("n", 200) + string(rune('a'+i%26)) + strings.Repeat("x", i/26)
-		w.facts.Changes[deps.Source{Kind: v1alpha1.Secret, Name: name}] = at(60 + float64(i)/1000)
-		w.references = append(w.references, deps.Reference{
-			Source: deps.Source{Kind: v1alpha1.Secret, Name: name}, Readers: []deps.Reader{{Container: "app"}},
+		w.facts.Changes[sourceref.Source{Kind: v1alpha1.Secret, Name: name}] = at(60 + float64(i)/1000)
+		w.references = append(w.references, sourceref.Reference{
+			Source: sourceref.Source{Kind: v1alpha1.Secret, Name: name}, Readers: []sourceref.Reader{{Container: "app"}},
 		})
 	}
 	w.kick()
@@ -40,15 +40,15 @@ func TestStatusIsBounded(t *testing.T) {
 func TestMoreSourcesThanTheListHoldsAreCovered(t *testing.T) {
 	w := newFixture(t)
 	for i := range 400 {
-		source := deps.Source{Kind: v1alpha1.ConfigMap, Name: fmt.Sprint("cfg-", i)}
+		source := sourceref.Source{Kind: v1alpha1.ConfigMap, Name: fmt.Sprint("cfg-", i)}
 		w.facts.Changes[source] = at(60)
-		w.references = append(w.references, deps.Reference{Source: source, Readers: []deps.Reader{{Container: "app"}}})
+		w.references = append(w.references, sourceref.Reference{Source: source, Readers: []sourceref.Reader{{Container: "app"}}})
 	}
 	w.facts.Rollout.Partitioned = true
 	w.kick()
 	w.facts.Rollout = rollout.State{Complete: true, Partitioned: true} // the Pod below the partition is still the old one
 	w.decide()
-	if open := stored.Uncovered(&w.status, w.facts.Changes); len(open) > 0 {
+	if open := requeststatus.Uncovered(&w.status, w.facts.Changes); len(open) > 0 {
 		t.Errorf("%d changes are not covered", len(open))
 	}
 	before := w.status.CompletedAt

@@ -8,10 +8,10 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // replaceOne ends a rollout while a Pod that started at a time still shuts down, with a grace of so many seconds.
@@ -34,8 +34,8 @@ func TestARestartHasNotSucceededWhileAnOldPodShutsDown(t *testing.T) {
 	w.advance(5)
 	w.replaceOne(1, 300)
 	step := w.decide()
-	if !strings.Contains(w.message(), "waiting for 1 old Pod to") || !stored.Restarting(&w.status) {
-		t.Errorf("says %q, and takes a place under the limits: %t", w.message(), stored.Restarting(&w.status))
+	if !strings.Contains(w.message(), "waiting for 1 old Pod to") || !requeststatus.Restarting(&w.status) {
+		t.Errorf("says %q, and takes a place under the limits: %t", w.message(), requeststatus.Restarting(&w.status))
 	}
 	for looks := 1; step.WatchPod == ""; looks++ {
 		if !step.RecheckAt.After(w.now) || looks > 3 {
@@ -104,7 +104,7 @@ func TestManualReplacementWaitsForTerminatingPods(t *testing.T) {
 
 func TestARecreatedImmutableSourceIsUnverified(t *testing.T) {
 	w := newFixture(t)
-	w.facts.ImmutableRecreated = []deps.Source{db}
+	w.facts.ImmutableRecreated = []sourceref.Source{db}
 	w.kick()
 	w.complete()
 	step := w.decide()

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
 
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // revisionAnnotation numbers the ReplicaSets of a Deployment; the Deployment carries the number of its current one.
@@ -34,7 +34,7 @@ func OfDeployment(deployment *appsv1.Deployment) State {
 	case status.UpdatedReplicas < desired:
 		state.Message = fmt.Sprintf("%d of %d replicas are updated", status.UpdatedReplicas, desired)
 	case status.Replicas > status.UpdatedReplicas:
-		state.Message = words.Plural(status.Replicas-status.UpdatedReplicas, "old replica is", "old replicas are") + " still running"
+		state.Message = textutil.Plural(status.Replicas-status.UpdatedReplicas, "old replica is", "old replicas are") + " still running"
 	case status.AvailableReplicas < status.UpdatedReplicas:
 		state.Message = fmt.Sprintf("%d of %d updated replicas are available", status.AvailableReplicas, status.UpdatedReplicas)
 	default:

@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // PodSummary is what the Pods of a workload and their nodes tell about a rollout that is not complete.
@@ -44,13 +44,13 @@ func (s State) SummarizePods(pods []corev1.Pod, current *Revision, notReadyNodes
 	keysOnNotReadyNodes := map[string]bool{}
 	for i := range pods {
 		pod := &pods[i]
-		found.ProgressedAt = instant.Latest(found.ProgressedAt, pod.CreationTimestamp.Time)
+		found.ProgressedAt = timeutil.Latest(found.ProgressedAt, pod.CreationTimestamp.Time)
 		if hasRevision(pod, current) && IsPodReady(pod) {
 			found.Ready++
-			found.ProgressedAt = instant.Latest(found.ProgressedAt, PodCondition(pod, corev1.PodReady).LastTransitionTime.Time)
+			found.ProgressedAt = timeutil.Latest(found.ProgressedAt, PodCondition(pod, corev1.PodReady).LastTransitionTime.Time)
 		}
 		if pod.DeletionTimestamp != nil && !hasRevision(pod, current) {
-			found.GracePeriodEnd = instant.Latest(found.GracePeriodEnd, pod.DeletionTimestamp.Time)
+			found.GracePeriodEnd = timeutil.Latest(found.GracePeriodEnd, pod.DeletionTimestamp.Time)
 		}
 		found.addPod(pod, current)
 		switch key := replicaKey(pod); {

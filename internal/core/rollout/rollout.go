@@ -9,6 +9,7 @@ import (
 
 // State is the progress of a workload's current rollout.
 type State struct {
+	Traits
 	// Complete: the controller has seen the present template and every Pod that should run runs it.
 	Complete bool
 	// Failed: the controller itself gave up on a template (a Deployment's progress deadline). See Concerning.
@@ -20,10 +21,8 @@ type State struct {
 	Paused bool
 	// OnDelete: Pods take a new template only when somebody deletes them.
 	OnDelete bool
-	// RestartsByEviction: a restart leaves the template alone and evicts the Pods that were created before EvictsBefore, which is zero for none.
-	// Only the Pods show how far that has come.
-	RestartsByEviction bool
-	EvictsBefore       time.Time
+	// EvictsBefore is the time before which a Pod was created if a restart by eviction replaces it, zero for none.
+	EvictsBefore time.Time
 	// ReleaseInProgress is true while the controller works on the spec, although it may replace no Pod just now.
 	ReleaseInProgress bool
 	// Partitioned: a complete rollout still leaves Pods of an older template running (a StatefulSet's partition).

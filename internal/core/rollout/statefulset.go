@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // OfStatefulSet returns the state of a StatefulSet's rollout.
@@ -34,7 +34,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 		state.Complete = true
 		return state
 	case state.Partitioned && status.Replicas > desired: // Surplus Pods are about to go and must not cause a restart.
-		state.Message = words.Plural(status.Replicas-desired, "surplus replica is", "surplus replicas are") + " still running"
+		state.Message = textutil.Plural(status.Replicas-desired, "surplus replica is", "surplus replicas are") + " still running"
 	case status.UpdatedReplicas < toUpdate:
 		state.Message = fmt.Sprintf("%d of %d replicas are updated", status.UpdatedReplicas, toUpdate) + orderedReadyHint(set)
 	case status.ReadyReplicas < desired:

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // cursor follows a window forward in time. It evaluates the window only at its edges, so a busy window makes no other window costly.
@@ -89,7 +89,7 @@ func (t scheduleCursor) open() state {
 	}
 	switch {
 	case allowed.value && !denied.value:
-		return state{value: true, until: instant.Earliest(allowed.until, denied.until)}
+		return state{value: true, until: timeutil.Earliest(allowed.until, denied.until)}
 	case allowed.value || denied.value && denied.endsAfter(allowed):
 		return state{until: denied.until, zone: denied.zone}
 	default:

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // dateRange is the time of a window that happens once. A zero From or To leaves that side open.
@@ -136,7 +136,7 @@ func (s Schedule) NextDate(after time.Time) time.Time {
 	var next time.Time
 	for _, w := range s.windows {
 		if w.once != nil {
-			next = instant.Earliest(next, instant.Earliest(ifAfter(w.once.From, after), ifAfter(w.once.To, after)))
+			next = timeutil.Earliest(next, timeutil.Earliest(ifAfter(w.once.From, after), ifAfter(w.once.To, after)))
 		}
 	}
 	return next

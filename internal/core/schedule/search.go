@@ -3,7 +3,7 @@ package schedule
 import (
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 const (
@@ -66,7 +66,7 @@ func newSearch(schedules []Schedule, from time.Time, budget int) *search {
 func (s *search) find(open bool, end time.Time) outcome {
 	searchedDays := dayPatterns{schedules: s.schedules}
 	for from := s.at; s.at.Before(end); from = from.Add(day) {
-		to := instant.Earliest(from.Add(day), end)
+		to := timeutil.Earliest(from.Add(day), end)
 		if s.at.Before(to) && searchedDays.contains(from) {
 			s.at = to.Add(-time.Nanosecond) // The next step finds the window that decides, and so its zone.
 		}
@@ -101,7 +101,7 @@ func (s *search) step() state {
 		evaluated += t.moveTo(s.at)
 		switch one := t.open(); {
 		case one.value && all.value:
-			all.until = instant.Earliest(all.until, one.until)
+			all.until = timeutil.Earliest(all.until, one.until)
 		case !one.value && (all.value || one.endsAfter(all)):
 			all = one
 		}

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // Window is a parsed window of a policy.
@@ -126,7 +126,7 @@ func (w Window) activeUntil(start time.Time) time.Time {
 		return end
 	}
 	last := zone.fromWallClock(wall.Truncate(day).Add(w.starts.last()))
-	return instant.Latest(end, instant.Earliest(last.Add(w.duration), zone.end))
+	return timeutil.Latest(end, timeutil.Earliest(last.Add(w.duration), zone.end))
 }
 
 // nextStart returns the first start of a recurring window after the given instant, the zero time if there is none. It goes through the

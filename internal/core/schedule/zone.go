@@ -3,7 +3,7 @@ package schedule
 import (
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // zonePeriod is a stretch of time in which the clocks of a zone are not changed.
@@ -39,7 +39,7 @@ func FromWallClock(wall time.Time, zone *time.Location) time.Time {
 	for at := wall.Add(-day); ; {
 		now := zonePeriodAt(at, zone)
 		if found := now.fromWallClock(wall); now.unbounded() || found.Before(now.end) {
-			return instant.Latest(found, at).In(zone)
+			return timeutil.Latest(found, at).In(zone)
 		}
 		at = now.end
 	}

@@ -10,10 +10,10 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/schedule"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // Calendar of one policy, over some days.
@@ -154,7 +154,7 @@ func notes(kickPolicy v1alpha1.Policy, parsed policy.Policy, c Calendar) []strin
 	case len(kickPolicy.Terms().Schedule.Windows) == 0:
 		notes = append(notes, "the policy has no windows, so its schedule is always open")
 	case len(c.Openings) == 0 && c.Complete:
-		notes = append(notes, "the schedule does not open in the "+words.Plural(len(c.Days), "day", "days")+" shown")
+		notes = append(notes, "the schedule does not open in the "+textutil.Plural(len(c.Days), "day", "days")+" shown")
 	}
 	if kickPolicy.Terms().Suspend {
 		notes = append(notes, "the policy is suspended, so restarts wait even while the schedule is open")
@@ -179,7 +179,7 @@ func (d Day) hasClockChange() bool {
 func (d Day) bars(spans []schedule.Span, zone *time.Location) []Bar {
 	var bars []Bar
 	for _, span := range spans {
-		from, to := instant.Latest(span.From, d.From), instant.Earliest(span.To, d.To)
+		from, to := timeutil.Latest(span.From, d.From), timeutil.Earliest(span.To, d.To)
 		if !from.Before(to) {
 			continue
 		}
@@ -199,7 +199,7 @@ func splitAtClockChanges(from, to time.Time) []schedule.Span {
 	var parts []schedule.Span
 	start := from
 	for at := from; at.Before(to); at = at.Add(time.Minute) {
-		next := instant.Earliest(at.Add(time.Minute), to)
+		next := timeutil.Earliest(at.Add(time.Minute), to)
 		_, offset := at.Zone()
 		_, nextOffset := next.Zone()
 		if offset != nextOffset {

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Namespaces are the namespaces that a command works in: those with some names or those with some labels. The zero value stands for all.
@@ -45,7 +45,7 @@ func (n Namespaces) String() string {
 	case n.Single() != "":
 		return "namespace " + n.Single()
 	default:
-		return "namespaces " + words.JoinFirst(5, n.Names, 0)
+		return "namespaces " + textutil.JoinFirst(5, n.Names, 0)
 	}
 }
 

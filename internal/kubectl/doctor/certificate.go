@@ -19,8 +19,8 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kick-dev/kick/internal/cluster/registration"
 	"github.com/kick-dev/kick/internal/core/selfsigned"
-	"github.com/kick-dev/kick/webhooks/registration"
 )
 
 // expiryWarningPeriod is when a certificate that will expire becomes a warning: cert-manager renews a third of 90 days before.

@@ -23,10 +23,10 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/kubectl/crdschema"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
-	"github.com/kick-dev/kick/internal/kubectl/shape"
 )
 
 // minServerVersion is the oldest version of Kubernetes that the chart installs on.
@@ -49,7 +49,7 @@ func checkServer(_ context.Context, e *checker) {
 const crdFix = "install the CRDs: run helm upgrade --install with your current chart, namespace and values"
 
 func checkCRDs(ctx context.Context, e *checker) {
-	for _, wanted := range shape.CRDs() {
+	for _, wanted := range crdschema.CRDs() {
 		switch served, err := e.serves(v1alpha1.GroupVersion.WithResource(wanted.Spec.Names.Plural)); {
 		case e.reportError(err, "which CRDs are installed"):
 			return
@@ -156,10 +156,10 @@ func checkLedger(ctx context.Context, e *checker) {
 	snapshot, err := ledger.Read(ctx, e.Client, e.Namespace, "")
 	if !e.reportError(err, "the KickLedgers, where KICK records changes") {
 		e.ok("KICK tracks %s in %s; changes that still need a KickRequest: %d",
-			words.Plural(snapshot.Size(), "Secret or ConfigMap", "Secrets and ConfigMaps"),
-			words.Plural(snapshot.Ledgers(), "KickLedger", "KickLedgers"), snapshot.Pending())
+			textutil.Plural(snapshot.Size(), "Secret or ConfigMap", "Secrets and ConfigMaps"),
+			textutil.Plural(snapshot.Ledgers(), "KickLedger", "KickLedgers"), snapshot.Pending())
 	}
-	key := source.Key{Namespace: e.Namespace, Source: deps.Source{Kind: v1alpha1.Secret, Name: ledger.KeySecret}}
+	key := source.Key{Namespace: e.Namespace, Source: sourceref.Source{Kind: v1alpha1.Secret, Name: ledger.KeySecret}}
 	metadata, err := (&source.Reader{Cache: e.Client}).Metadata(ctx, key)
 	switch {
 	case e.reportError(err, "the Secret with the key that KICK hashes content with"):
@@ -206,7 +206,7 @@ func checkGitOps(ctx context.Context, e *checker) {
 		}
 		switch policies := policiesByProvider[provider]; {
 		case len(policies) > 0 && served:
-			e.ok("the CRDs of %s are installed, as required by %s", provider, words.Plural(len(policies), "policy", "policies"))
+			e.ok("the CRDs of %s are installed, as required by %s", provider, textutil.Plural(len(policies), "policy", "policies"))
 		case len(policies) > 0:
 			e.report(Problem, fmt.Sprintf("install %s, or set spec.gitOps.provider of the policy to None", provider),
 				"the CRDs of %s are not installed, but spec.gitOps.provider requires them in %s", provider, strings.Join(policies, ", "))
@@ -216,6 +216,6 @@ func checkGitOps(ctx context.Context, e *checker) {
 		e.report(Problem, "install Argo CD or Flux, or set spec.gitOps.provider of the policy to None",
 			"neither Argo CD nor Flux is installed, but spec.gitOps.provider is Auto in %s", strings.Join(policies, ", "))
 	} else if len(policies) > 0 {
-		e.ok("found the CRDs of %s for the policies with spec.gitOps.provider: Auto", words.Plural(installedTools, "GitOps tool", "GitOps tools"))
+		e.ok("found the CRDs of %s for the policies with spec.gitOps.provider: Auto", textutil.Plural(installedTools, "GitOps tool", "GitOps tools"))
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -160,7 +160,7 @@ func WriteText(out io.Writer, results []Result) error {
 			}
 		}
 	})
-	w.Line("\n%s ok, %s, %s, %d skipped.", words.Plural(counts[OK], "check", "checks"),
-		words.Plural(counts[Problem], "problem", "problems"), words.Plural(counts[Warning], "warning", "warnings"), counts[Skipped])
+	w.Line("\n%s ok, %s, %s, %d skipped.", textutil.Plural(counts[OK], "check", "checks"),
+		textutil.Plural(counts[Problem], "problem", "problems"), textutil.Plural(counts[Warning], "warning", "warnings"), counts[Skipped])
 	return w.Err()
 }

@@ -35,10 +35,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/registration"
+	"github.com/kick-dev/kick/internal/kubectl/crdschema"
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
-	"github.com/kick-dev/kick/internal/kubectl/shape"
 	"github.com/kick-dev/kick/internal/testing/golden"
-	"github.com/kick-dev/kick/webhooks/registration"
 )
 
 var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
@@ -202,7 +202,7 @@ func (h *fakeCluster) get(
 		}
 		return nil
 	}
-	for _, crd := range shape.CRDs() {
+	for _, crd := range crdschema.CRDs() {
 		if crd.Name == key.Name {
 			var err error
 			found.Object, err = runtime.DefaultUnstructuredConverter.ToUnstructured(&crd)

@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/feature"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/integration"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // checkIntegrations looks for the CRDs and permissions that policies ask for. It says nothing in a cluster that uses none of them.
@@ -22,7 +22,7 @@ func checkIntegrations(ctx context.Context, e *checker) {
 	if err != nil {
 		return // The check of the policies says why.
 	}
-	for _, f := range feature.All {
+	for _, f := range integration.All {
 		requiringPolicies := slices.DeleteFunc(slices.Clone(stored), func(p v1alpha1.Policy) bool {
 			return !f.RequestedBy(&p.Terms().Discovery) || !e.watches(p.GetNamespace())
 		})
@@ -30,10 +30,10 @@ func checkIntegrations(ctx context.Context, e *checker) {
 		if len(requiringPolicies) > 0 && !e.reportError(err, "the CRDs of "+f.Name) {
 			checkIntegration(ctx, e, f, requiringPolicies, served)
 		}
-		if served && f == feature.SecretsStoreCSI && len(requiringPolicies) > 0 {
+		if served && f == integration.SecretsStoreCSI && len(requiringPolicies) > 0 {
 			checkRotation(ctx, e)
 		}
-		if served && f == feature.ArgoRollouts {
+		if served && f == integration.ArgoRollouts {
 			checkArgoRolloutPermissions(ctx, e)
 			reportUnmanagedArgoRollouts(ctx, e, requiringPolicies)
 		}
@@ -49,12 +49,12 @@ func (e *checker) serves(resource schema.GroupVersionResource) (bool, error) {
 	return err == nil && slices.ContainsFunc(list.APIResources, func(r metav1.APIResource) bool { return r.Name == resource.Resource }), err
 }
 
-func checkIntegration(ctx context.Context, e *checker, f *feature.Integration, requiringPolicies []v1alpha1.Policy, served bool) {
+func checkIntegration(ctx context.Context, e *checker, f *integration.Integration, requiringPolicies []v1alpha1.Policy, served bool) {
 	names := make([]string, len(requiringPolicies))
 	for i := range requiringPolicies {
 		names[i] = nameOf(requiringPolicies[i])
 	}
-	requiredBy := f.Name + ", required by " + words.JoinShort(names)
+	requiredBy := f.Name + ", required by " + textutil.JoinShort(names)
 	switch {
 	case !served:
 		e.report(Problem, f.InstallHint(), "%s: the CRD %s is not installed", requiredBy, f.Resource.GroupResource())
@@ -65,7 +65,7 @@ func checkIntegration(ctx context.Context, e *checker, f *feature.Integration, r
 
 // checkArgoRolloutPermissions matters even if no policy asks for Rollouts.
 func checkArgoRolloutPermissions(ctx context.Context, e *checker) {
-	argoRollouts := feature.ArgoRollouts.Resource
+	argoRollouts := integration.ArgoRollouts.Resource
 	e.checkGranted(ctx, permissionsOf(metav1.NamespaceAll, rbacv1.PolicyRule{
 		APIGroups: []string{argoRollouts.Group}, Resources: []string{argoRollouts.Resource}, Verbs: []string{"get", "list", "watch"},
 	}), "KICK cannot tell which Deployments an Argo Rollout references with workloadRef: ", rolesFix)
@@ -90,8 +90,8 @@ func reportUnmanagedArgoRollouts(ctx context.Context, e *checker, requiringPolic
 			}
 		}
 	}
-	if f := feature.ArgoRollouts; len(left) > 0 {
+	if f := integration.ArgoRollouts; len(left) > 0 {
 		e.report(OK, "if KICK should restart them, add Rollout to "+f.PolicyField+" of a policy, and "+f.PermissionHint(),
-			"KICK does not restart these Argo Rollouts, because no policy includes their kind: %s", words.JoinShort(left))
+			"KICK does not restart these Argo Rollouts, because no policy includes their kind: %s", textutil.JoinShort(left))
 	}
 }

@@ -12,13 +12,13 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/feature"
+	"github.com/kick-dev/kick/internal/core/integration"
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
 )
 
 func TestDoctorReportsMissingIntegrationCRDsAndPermissions(t *testing.T) {
 	type step func(*fakeCluster)
-	installed := func(f *feature.Integration) step {
+	installed := func(f *integration.Integration) step {
 		return func(h *fakeCluster) {
 			h.resources = append(h.resources, &metav1.APIResourceList{
 				GroupVersion: f.Resource.GroupVersion().String(), APIResources: []metav1.APIResource{{Name: f.Resource.Resource}},
@@ -44,7 +44,7 @@ func TestDoctorReportsMissingIntegrationCRDsAndPermissions(t *testing.T) {
 		h.objects = append(h.objects, named(object, "", "secrets-store.csi.k8s.io"))
 	}
 	const rotates = "--enable-secret-rotation"
-	argo, csi := installed(feature.ArgoRollouts), installed(feature.SecretsStoreCSI)
+	argo, csi := installed(integration.ArgoRollouts), installed(integration.SecretsStoreCSI)
 	asksRollouts := func(h *fakeCluster) {
 		get[*v1alpha1.KickPolicy](h).Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout}
 	}

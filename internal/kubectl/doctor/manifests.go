@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // checkManifests warns of managed workloads whose manifests conflict with KICK's restarts. It has one finding for each cause.
@@ -36,6 +36,6 @@ func checkManifests(ctx context.Context, e *checker) {
 	}
 	byCause := func(a, b gitops.ManifestConflict) int { return strings.Compare(a.Cause, b.Cause) }
 	for _, conflict := range slices.SortedFunc(maps.Keys(affected), byCause) {
-		e.report(Warning, conflict.Remedy, "%s: %s", words.JoinShort(affected[conflict]), conflict.Cause)
+		e.report(Warning, conflict.Remedy, "%s: %s", textutil.JoinShort(affected[conflict]), conflict.Cause)
 	}
 }

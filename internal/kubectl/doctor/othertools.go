@@ -11,9 +11,9 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 )
 
@@ -49,7 +49,7 @@ func checkOtherTools(ctx context.Context, e *checker) {
 			e.checkDoubleRestarts(ctx, v1alpha1.Wave, deployment, all, func(w *workload.Workload) bool { return migrate.WorkloadOf(w).RestartedByWave() })
 		}
 	}
-	e.checkPausedByReloader(all, append(reloaders, migrate.Reloader{ReloaderAnnotations: foreign.DefaultReloaderAnnotations()}))
+	e.checkPausedByReloader(all, append(reloaders, migrate.Reloader{ReloaderAnnotations: compat.DefaultReloaderAnnotations()}))
 }
 
 // checkPausedByReloader names the Deployments that only Reloader would resume.
@@ -64,7 +64,7 @@ func (e *checker) checkPausedByReloader(all []*workload.Workload, reloaders []mi
 	if slices.Sort(paused); len(paused) > 0 {
 		e.report(Warning, "run: kubectl rollout resume deployment/NAME -n NAMESPACE",
 			"Reloader has paused %s; KICK does not restart a paused Deployment, and only Reloader resumes it automatically",
-			words.JoinShort(paused))
+			textutil.JoinShort(paused))
 	}
 }
 
@@ -90,5 +90,5 @@ func (e *checker) checkDoubleRestarts(
 	}
 	e.report(Warning, "uninstall "+string(tool)+", or run: kubectl scale deployment/"+toolDeployment.Name+" -n "+toolDeployment.Namespace+" --replicas=0",
 		"%[1]s runs in namespace %[2]s, so both %[1]s and KICK restart %[3]s; %[1]s also bypasses KICK's maintenance windows",
-		tool, toolDeployment.Namespace, words.JoinShort(shared))
+		tool, toolDeployment.Namespace, textutil.JoinShort(shared))
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // policies lists the policies of both kinds. The check of the CRDs reports a missing kind of cluster policies.
@@ -75,7 +75,7 @@ func checkPolicies(ctx context.Context, e *checker) {
 	}
 	if len(outside) > 0 {
 		e.report(Warning, "add the namespace to the chart value watchNamespaces, unless another KICK installation watches it",
-			"this KICK installation ignores policies in namespaces that it does not watch: %s", words.JoinShort(outside))
+			"this KICK installation ignores policies in namespaces that it does not watch: %s", textutil.JoinShort(outside))
 	}
 	switch {
 	case len(stored) == 0 && !forbidden:
@@ -118,10 +118,10 @@ func reportBypasses(e *checker, object *v1alpha1.ClusterKickPolicy) {
 }
 
 func reportActivePolicies(e *checker, own, cluster int) {
-	active := words.Plural(own+cluster, "policy is", "policies are") + " in effect"
+	active := textutil.Plural(own+cluster, "policy is", "policies are") + " in effect"
 	switch {
 	case cluster > 0:
-		e.ok("%s, including %s", active, words.Plural(cluster, "ClusterKickPolicy", "ClusterKickPolicies"))
+		e.ok("%s, including %s", active, textutil.Plural(cluster, "ClusterKickPolicy", "ClusterKickPolicies"))
 	case !e.watches(metav1.NamespaceAll):
 		e.ok("%s; KICK is installed for some namespaces only, so ClusterKickPolicies do not apply", active)
 	default:

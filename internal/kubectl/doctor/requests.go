@@ -9,8 +9,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
@@ -42,10 +42,10 @@ func checkRequests(ctx context.Context, e *checker) {
 	}
 	if bad > maxReportedWorkloads {
 		e.report(Warning, "run kubectl kick status -A", "%s your attention",
-			words.Plural(bad-maxReportedWorkloads, "more restart needs", "more restarts need"))
+			textutil.Plural(bad-maxReportedWorkloads, "more restart needs", "more restarts need"))
 	}
 	if bad == 0 {
-		e.ok("no restart needs your attention; %s waiting", words.Plural(waiting, "restart is", "restarts are"))
+		e.ok("no restart needs your attention; %s waiting", textutil.Plural(waiting, "restart is", "restarts are"))
 	}
 }
 
@@ -56,8 +56,8 @@ func checkFlapping(e *checker, requests []v1alpha1.KickRequest) {
 	for i := range requests {
 		object := &requests[i]
 		last, gate := object.Status.CurrentRollout, object.Status.Gate
-		waiting := gate != nil && gate.Reason == v1alpha1.ReasonMinInterval && stored.StampTime(gate.EndsAt).After(e.Now())
-		if !waiting || !stored.Flapping(last) {
+		waiting := gate != nil && gate.Reason == v1alpha1.ReasonMinInterval && requeststatus.StampTime(gate.EndsAt).After(e.Now())
+		if !waiting || !requeststatus.Flapping(last) {
 			continue
 		}
 		if count++; count <= maxReportedWorkloads {
@@ -69,7 +69,7 @@ func checkFlapping(e *checker, requests []v1alpha1.KickRequest) {
 	}
 	if count > maxReportedWorkloads {
 		e.report(Warning, "run kubectl get events -A --field-selector reason=SourceFlapping",
-			"KICK also waits longer between restarts of %s", words.Plural(count-maxReportedWorkloads, "more workload", "more workloads"))
+			"KICK also waits longer between restarts of %s", textutil.Plural(count-maxReportedWorkloads, "more workload", "more workloads"))
 	}
 }
 

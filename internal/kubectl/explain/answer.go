@@ -9,8 +9,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Answer is the first three lines of the text. State follows the name of the workload. In ToDo, WORKLOAD stands for its name and -n.
@@ -69,7 +69,7 @@ func answerOf(in Input, r Report) Answer {
 		return Answer{"is about to restart", cmp.Or(cause, d.Message), wait}
 	case d.Reason == "", d.Reason == v1alpha1.ReasonProgressing:
 		return Answer{"is not verified yet", d.Message, "try again in a moment; if nothing changes, run: kubectl kick doctor"}
-	case meta.IsStatusConditionTrue(stored.Conditions(v1alpha1.Phase(d.Phase), d.Reason), v1alpha1.ConditionStalled):
+	case meta.IsStatusConditionTrue(requeststatus.Conditions(v1alpha1.Phase(d.Phase), d.Reason), v1alpha1.ConditionStalled):
 		return open("is stalled", "fix the cause; see https://github.com/kick-dev/kick/blob/main/docs/reasons.md for "+d.Reason)
 	case d.Reason == v1alpha1.ReasonDryRun:
 		return open("is stale, and KICK only reports it", "set spec.dryRun: false in the policy if you want the restart")
@@ -93,7 +93,7 @@ func answerWithoutRestart(in Input, r Report) Answer {
 	case r.Result.Outcome != Fresh:
 		return Answer{"cannot be verified", why, scan + r.Namespace}
 	case len(in.Facts.Missing) > 0:
-		return Answer{"cannot be verified", "new Pods cannot start without " + words.JoinShort(in.Facts.Missing), "restore what is missing"}
+		return Answer{"cannot be verified", "new Pods cannot start without " + textutil.JoinShort(in.Facts.Missing), "restore what is missing"}
 	case forbidden:
 		return Answer{"cannot be verified", `the sources with "?" below could not be checked`, "read their notes in the table of sources"}
 	case r.assumed:
@@ -118,7 +118,7 @@ func (r Report) cause() string {
 		}
 	}
 	if len(sources) > 0 {
-		causes = append(causes, "some Pods are older than the last change of "+words.JoinShort(sources))
+		causes = append(causes, "some Pods are older than the last change of "+textutil.JoinShort(sources))
 	}
 	return strings.Join(causes, ", and ")
 }

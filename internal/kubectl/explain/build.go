@@ -10,11 +10,11 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Input is the material of a report. Its facts should include the live workload, its revision, its Pods and the concurrency limits.
@@ -28,7 +28,7 @@ type Input struct {
 	Request *v1alpha1.KickRequest
 	Facts   assess.Facts
 	// SourceStates holds the sources that need an explanation. All others count.
-	SourceStates map[deps.Source]SourceState
+	SourceStates map[sourceref.Source]SourceState
 	// ForbiddenReads lists what the plugin could not read.
 	ForbiddenReads []string
 	// ForbiddenPolicyReads holds the entries of Unseen about policies, empty if the user may read them all.
@@ -60,7 +60,7 @@ func (in Input) ForbiddenPolicyMessage() string {
 }
 
 // ExcludedSources lists the sources of the workload whose changes do not count.
-func (in Input) ExcludedSources() (sources []deps.Source) {
+func (in Input) ExcludedSources() (sources []sourceref.Source) {
 	for _, reference := range in.Facts.References {
 		if status := in.SourceStates[reference.Source].Status; status == Ignored || status == NotCovered {
 			sources = append(sources, reference.Source)
@@ -121,7 +121,7 @@ func detailsOf(in Input) Report {
 	}
 	r.Evidence, r.Result, r.OnlyFirstReadChanges = evidenceOf(explanation.ChangeResults), explanation.Result(in.ExcludedSources()), explanation.OnlyFirstReadChanges()
 	for _, source := range slices.Concat(explanation.PodOnlySources, explanation.ServiceAccountSources) {
-		detail := "not in the Pod template; to follow it, annotate the workload with " + deps.ExtraSources + ": " + extraSourcesValue(in, source)
+		detail := "not in the Pod template; to follow it, annotate the workload with " + sourceref.ExtraSources + ": " + extraSourcesValue(in, source)
 		standard := assess.IsServiceAccountSource(source)
 		r.Sources = append(r.Sources, Source{Name: source.String(), Status: NotCovered, Detail: detail, OfServiceAccount: standard})
 	}
@@ -140,7 +140,7 @@ func detailsOf(in Input) Report {
 // mayFollowMore reports whether a policy that the user may not read could follow a change that the readable policies leave out.
 func (in Input) mayFollowMore() bool {
 	open := in.Request != nil && !in.Request.Status.Phase.Terminal()
-	uncovered := slices.ContainsFunc(in.ExcludedSources(), func(source deps.Source) bool { return in.SourceStates[source].Status == NotCovered })
+	uncovered := slices.ContainsFunc(in.ExcludedSources(), func(source sourceref.Source) bool { return in.SourceStates[source].Status == NotCovered })
 	hinted := open || uncovered
 	return len(in.ForbiddenPolicyReads) > 0 && hinted
 }
@@ -222,7 +222,7 @@ func sourcesOf(in Input) []Source {
 	return sources
 }
 
-func readBy(reference deps.Reference) []string {
+func readBy(reference sourceref.Reference) []string {
 	var readers []string
 	for _, reader := range reference.Readers {
 		readers = append(readers, cmp.Or(reader.Container, "every container")+" ("+channels[reader.Channel]+")")
@@ -230,13 +230,13 @@ func readBy(reference deps.Reference) []string {
 	return readers
 }
 
-var channels = map[deps.Channel]string{deps.Environment: "env", deps.Volume: "volume", deps.Unspecified: "annotation"}
+var channels = map[sourceref.Channel]string{sourceref.Environment: "env", sourceref.Volume: "volume", sourceref.Unspecified: "annotation"}
 
 // extraSourcesValue is the value of the annotation that declares one more source.
-func extraSourcesValue(in Input, source deps.Source) string {
+func extraSourcesValue(in Input, source sourceref.Source) string {
 	var entries []string
 	for _, reference := range in.Facts.References {
-		if reference.Origin == deps.Declared {
+		if reference.Origin == sourceref.Declared {
 			entries = append(entries, reference.AnnotationEntry())
 		}
 	}

@@ -11,21 +11,21 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/testing/golden"
 )
 
 var (
 	noon   = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	db     = deps.Source{Kind: v1alpha1.Secret, Name: "db"}
-	config = deps.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}
+	db     = sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
+	config = sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}
 )
 
 func at(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.Second) }
@@ -36,18 +36,18 @@ func situation(edits ...func(*explain.Input)) explain.Input {
 	in := explain.Input{
 		Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web", Now: at(600),
 		Settings:     request.Settings{TTL: time.Hour},
-		SourceStates: map[deps.Source]explain.SourceState{},
+		SourceStates: map[sourceref.Source]explain.SourceState{},
 	}
-	references := []deps.Reference{
-		{Source: config, AllKeys: true, Readers: []deps.Reader{{Container: "app", Channel: deps.Volume}}},
-		{Source: db, Keys: []string{"password"}, Readers: []deps.Reader{{Container: "app"}}},
+	references := []sourceref.Reference{
+		{Source: config, AllKeys: true, Readers: []sourceref.Reader{{Container: "app", Channel: sourceref.Volume}}},
+		{Source: db, Keys: []string{"password"}, Readers: []sourceref.Reader{{Container: "app"}}},
 	}
 	in.Facts = assess.Facts{
 		Namespace: "shop", Target: "deployment/web", References: references,
 		Observed: assess.Observed{
 			Changes: freshness.Changes{db: at(0), config: at(-7200)},
-			Keys:    map[deps.Source]map[string]time.Time{db: {"password": at(0)}},
-			Writers: map[deps.Source]string{db: "vault", config: "helm"},
+			Keys:    map[sourceref.Source]map[string]time.Time{db: {"password": at(0)}},
+			Writers: map[sourceref.Source]string{db: "vault", config: "helm"},
 		},
 		Live: true, Concurrency: assess.Concurrency{Checked: true}, Diagnosis: assess.Diagnosis{Checked: true}, PodSummary: rollout.PodSummary{OtherPodsMissing: true},
 		CreatedAt: at(-3600), Rollout: rollout.State{Complete: true},
@@ -115,7 +115,7 @@ var situations = map[string]struct {
 		in.Facts.Stamp, in.Facts.Revision.CreatedAt = stamp, at(1)
 		in.Facts.Rollout = rollout.State{Failed: true, Message: "0 of 1 replicas are updated"}
 		in.Request = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}, Status: v1alpha1.KickRequestStatus{
-			Phase: v1alpha1.PhaseFailed, Conditions: stored.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
+			Phase: v1alpha1.PhaseFailed, Conditions: requeststatus.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
 			CompletedAt: &metav1.MicroTime{Time: at(500)}, CurrentRollout: &v1alpha1.Rollout{
 				Stamp: stamp, Issued: true, Covers: []v1alpha1.SourceChange{
 					{Kind: db.Kind, Name: db.Name, ChangedAt: metav1.NewMicroTime(at(0))},
@@ -132,12 +132,12 @@ var situations = map[string]struct {
 		in.Facts.Revision.CreatedAt, in.Facts.Pods = at(5), in.Facts.Pods[1:]
 	}), explain.ActionNothing, "a revision"},
 	"recreated-immutable": {situation(func(in *explain.Input) {
-		in.Facts.ImmutableRecreated, in.Facts.Pods = []deps.Source{db}, in.Facts.Pods[1:]
+		in.Facts.ImmutableRecreated, in.Facts.Pods = []sourceref.Source{db}, in.Facts.Pods[1:]
 	}, withRequest), explain.ActionNothing, "the old value of Secret db"},
 	"injected": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
-		in.Facts.Pods[0].SourceRefs = append([]deps.Reference{
-			{Source: deps.Source{Kind: v1alpha1.Secret, Name: "mesh"}}, {Source: deps.Source{Kind: v1alpha1.ConfigMap, Name: "kube-root-ca.crt"}},
+		in.Facts.Pods[0].SourceRefs = append([]sourceref.Reference{
+			{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "mesh"}}, {Source: sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "kube-root-ca.crt"}},
 		}, in.Facts.References...)
 	}), explain.ActionNothing, "not in the Pod template"},
 	"trusted": {situation(manage(v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust}), firstRead, withRequest), explain.ActionNothing, "adoption: Trust"},
@@ -167,8 +167,8 @@ var situations = map[string]struct {
 	"two-policies": {situation(manage(nights(), gentle()), withRequest), explain.ActionWait, "a, b"},
 	"missing": {situation(func(in *explain.Input) {
 		in.Facts.Missing = []string{"the Secret tls"}
-		tls := deps.Source{Kind: v1alpha1.Secret, Name: "tls"}
-		in.Facts.References = append(in.Facts.References, deps.Reference{Source: tls, Required: true, Readers: []deps.Reader{{}}})
+		tls := sourceref.Source{Kind: v1alpha1.Secret, Name: "tls"}
+		in.Facts.References = append(in.Facts.References, sourceref.Reference{Source: tls, Required: true, Readers: []sourceref.Reader{{}}})
 		in.SourceStates[tls] = explain.SourceState{Status: explain.Missing, Detail: "does not exist, and new Pods cannot start without it"}
 	}, withRequest), explain.ActionWait, "MissingSource"},
 	"rolling-out": {situation(func(in *explain.Input) {
@@ -182,7 +182,7 @@ var situations = map[string]struct {
 		in.Facts.Pods = []freshness.Pod{{Name: "web-1-a", SourceRefs: in.Facts.References, CreatedAt: at(-1790), ScheduledAt: at(-1790)}}
 		in.Facts.Pods[0].Origin.Controller, in.Facts.Pods[0].StartedAt = "web-1", at(-1789)
 		in.Request = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}, Status: v1alpha1.KickRequestStatus{
-			Phase: v1alpha1.PhaseFailed, Conditions: stored.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
+			Phase: v1alpha1.PhaseFailed, Conditions: requeststatus.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
 			CurrentRollout: &v1alpha1.Rollout{Stamp: stamp, Covers: []v1alpha1.SourceChange{
 				{Kind: db.Kind, Name: db.Name, ChangedAt: metav1.NewMicroTime(at(-1801))},
 			}},
@@ -307,7 +307,7 @@ func TestOnlyFullyCheckedPodsAreCalledUpToDate(t *testing.T) {
 	fresh := func(in *explain.Input) { in.Facts.Pods = in.Facts.Pods[1:] }
 	for want, edit := range map[string]func(*explain.Input){
 		"is up to date": func(in *explain.Input) {
-			in.Facts.Pods[0].SourceRefs = []deps.Reference{{Source: deps.Source{Kind: v1alpha1.ConfigMap, Name: "kube-root-ca.crt"}}}
+			in.Facts.Pods[0].SourceRefs = []sourceref.Reference{{Source: sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "kube-root-ca.crt"}}}
 		},
 		"is up to date as far as you can see":             func(in *explain.Input) { in.ForbiddenReads = []string{"the ledger"} },
 		"is up to date for the sources that KICK follows": func(in *explain.Input) { in.Warnings = []string{"a typo"} },

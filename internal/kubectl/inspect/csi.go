@@ -6,13 +6,13 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/csi"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
 // noteMounts says for each class of the Secrets Store CSI driver what the statuses of the Pods show.
-func noteMounts(target *workload.Workload, gathered *assess.Facts, states map[deps.Source]explain.SourceState, podsForbidden bool) {
+func noteMounts(target *workload.Workload, gathered *assess.Facts, states map[sourceref.Source]explain.SourceState, podsForbidden bool) {
 	for _, class := range target.SecretProviderClasses() {
 		if !slices.ContainsFunc(gathered.Mounts, func(mount csi.Result) bool { return mount.Class.Source == class.Source }) {
 			gathered.References = append(slices.Clip(gathered.References), class)
@@ -25,7 +25,7 @@ func noteMounts(target *workload.Workload, gathered *assess.Facts, states map[de
 		state := explain.SourceState{Status: explain.Followed, Detail: "no Pod's files have changed since its containers started"}
 		switch {
 		case len(mount.Stale) > 0:
-			state.Detail = "the mounted files have changed in " + words.JoinShort(mount.Stale)
+			state.Detail = "the mounted files have changed in " + textutil.JoinShort(mount.Stale)
 		case mount.Unverifiable != "":
 			state = explain.SourceState{Status: explain.Forbidden, Detail: "KICK cannot check for a rotation: " + mount.Unverifiable}
 		case mount.Mismatch != "":

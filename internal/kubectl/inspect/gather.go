@@ -15,8 +15,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
@@ -27,8 +27,8 @@ func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (expl
 	if err != nil {
 		return explain.Input{}, err
 	}
-	known := &records{Inspector: i, request: kickRequest, written: map[deps.Source]*metav1.PartialObjectMetadata{}}
-	sources := &sourceStates{records: known, bySource: map[deps.Source]explain.SourceState{}}
+	known := &records{Inspector: i, request: kickRequest, written: map[sourceref.Source]*metav1.PartialObjectMetadata{}}
+	sources := &sourceStates{records: known, bySource: map[sourceref.Source]explain.SourceState{}}
 	resolver := i.Resolver()
 	resolver.Records, resolver.OnForbidden = known, sources.onForbidden
 	resolver.Sources = i.sources.Of(ctx, target.Key.Namespace, target.References())

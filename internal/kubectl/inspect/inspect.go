@@ -12,8 +12,8 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/gitopsreader"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
-	"github.com/kick-dev/kick/internal/cluster/owner"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/history"
@@ -35,7 +35,7 @@ type Inspector struct {
 	installed *installation.Manager
 	// ledger is nil if the user may not read it.
 	ledger       *ledger.Snapshot
-	owners       *owner.Reader
+	owners       *gitopsreader.Reader
 	policies     *policyReader
 	sources      *source.Snapshots
 	argoRollouts *workload.LiveArgoRollouts
@@ -108,12 +108,12 @@ func (i *Inspector) note(format string, args ...any) {
 }
 
 // ownerReader returns a reader of GitOps objects. The caller starts it if a policy names a provider.
-func ownerReader(config *rest.Config, options owner.Options) (*owner.Reader, error) {
+func ownerReader(config *rest.Config, options gitopsreader.Options) (*gitopsreader.Reader, error) {
 	transport, err := rest.HTTPClientFor(config)
 	if err != nil {
 		return nil, fmt.Errorf("connect to the API server: %w", err)
 	}
-	reader, err := owner.New(config, transport, options)
+	reader, err := gitopsreader.New(config, transport, options)
 	if err != nil {
 		return nil, err
 	}

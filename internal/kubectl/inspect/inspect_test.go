@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
@@ -92,7 +92,7 @@ func TestAnOldWriteOfContentIsUnreadUntilTheRecordShowsIt(t *testing.T) {
 	}}
 	written := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "2", CreationTimestamp: metav1.NewTime(epoch)}}
 	for recorded, want := range map[time.Time]string{epoch: "2", epoch.Add(-time.Second): "1"} {
-		if got := r.upToDate(&observation.Record{ResourceVersion: "1", LastWrite: recorded}, written).ResourceVersion; got != want {
+		if got := r.upToDate(&sourcerecord.Record{ResourceVersion: "1", LastWrite: recorded}, written).ResourceVersion; got != want {
 			t.Errorf("with a record of %s: version %s", recorded, got)
 		}
 	}

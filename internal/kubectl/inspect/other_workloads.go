@@ -15,7 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
@@ -27,11 +27,11 @@ func (r *factReader) readOtherWorkloads(ctx context.Context, g *facts.Gathering)
 	}
 	usage := &gate.Usage{}
 	for key, other := range others {
-		if key != r.target.Key && stored.Restarting(&other.Status) {
+		if key != r.target.Key && requeststatus.Restarting(&other.Status) {
 			usage.Add(claimOf(ctx, g, key))
 		}
 	}
-	overrides := r.request != nil && stored.ManualRestartPending(r.request) && r.request.Spec.Manual.Override && !r.installed.WithoutWebhooks()
+	overrides := r.request != nil && requeststatus.ManualRestartPending(r.request) && r.request.Spec.Manual.Override && !r.installed.WithoutWebhooks()
 	afterOverride := g.Facts.Policy.AfterOverride(overrides, overrides && r.request.Spec.Manual.ClusterOverride)
 	claim := gate.NewConcurrencyClaim(r.target.Key.Namespace, g.Facts.Policy, g.Facts.Budgets.Matching, !afterOverride.RespectsBudgets())
 	g.Facts.Concurrency = assess.Concurrency{Checked: true, LimitReached: usage.LimitMessage(claim, r.installed.MaxConcurrent())}

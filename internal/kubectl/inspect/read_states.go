@@ -11,10 +11,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/registration"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
-	"github.com/kick-dev/kick/webhooks/registration"
 )
 
 // ErrNoResponse means that KICK was asked and may answer later.
@@ -41,7 +41,7 @@ func QueryReadStates(ctx context.Context, writer client.Writer, target *workload
 
 // QueryReadState asks KICK's webhook for the reading of one source, with its record. It returns nil if KICK does not follow the source for
 // this workload.
-func QueryReadState(ctx context.Context, writer client.Writer, target *workload.Workload, source deps.Source) (*facts.SourceReadState, error) {
+func QueryReadState(ctx context.Context, writer client.Writer, target *workload.Workload, source sourceref.Source) (*facts.SourceReadState, error) {
 	readStates, err := queryWebhook(ctx, writer, target, source.AnnotationEntry())
 	for _, readState := range readStates {
 		if readState.Source == source && !readState.Forbidden {

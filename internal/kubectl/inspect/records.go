@@ -8,8 +8,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // AssumeReadAfter is the time after which a running KICK is assumed to have read a write that no owner of content has a timestamp for.
@@ -23,13 +23,13 @@ type records struct {
 	*Inspector
 	request *v1alpha1.KickRequest
 	// written is the metadata of the sources that exist and may be seen.
-	written map[deps.Source]*metav1.PartialObjectMetadata
+	written map[sourceref.Source]*metav1.PartialObjectMetadata
 	// fromRequest counts the change times that come from the request instead of the ledger.
 	fromRequest int
 }
 
 // Get implements facts.Records. It uses the ledger, or the request if the ledger cannot be read.
-func (r *records) Get(key source.Key) *observation.Record {
+func (r *records) Get(key source.Key) *sourcerecord.Record {
 	if r.ledger != nil {
 		if record := r.ledger.Get(key); record != nil || !r.isPreview() {
 			return r.upToDate(record, r.written[key.Source])
@@ -46,7 +46,7 @@ func (r *records) Get(key source.Key) *observation.Record {
 
 // upToDate estimates the record that KICK holds in memory. KICK does not store a write by a field manager that owns no content, so
 // the version in the ledger may stay behind for good. A running KICK is assumed to have read such a write once it is old enough.
-func (r *records) upToDate(record *observation.Record, metadata *metav1.PartialObjectMetadata) *observation.Record {
+func (r *records) upToDate(record *sourcerecord.Record, metadata *metav1.PartialObjectMetadata) *sourcerecord.Record {
 	if record == nil || metadata == nil || source.LastWrite(metadata).After(record.LastWrite) {
 		return record
 	}
@@ -70,7 +70,7 @@ func lastWritten(metadata *metav1.PartialObjectMetadata) time.Time {
 }
 
 // recordFromRequest builds a record from the status of the request. The status has no versions, so the current version is assumed.
-func (r *records) recordFromRequest(name source.Key) *observation.Record {
+func (r *records) recordFromRequest(name source.Key) *sourcerecord.Record {
 	if r.request == nil {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (r *records) recordFromRequest(name source.Key) *observation.Record {
 	if latest.IsZero() {
 		return nil
 	}
-	record := &observation.Record{ChangedAt: latest}
+	record := &sourcerecord.Record{ChangedAt: latest}
 	if latest.Nanosecond() == 0 { // Only first reads have whole seconds.
 		record.FirstReadAt = latest
 	}
@@ -99,14 +99,14 @@ func (r *records) recordFromRequest(name source.Key) *observation.Record {
 }
 
 // firstReadRecord returns the record that KICK would make of a new source, without the digests.
-func (r *records) firstReadRecord(key source.Key) *observation.Record {
+func (r *records) firstReadRecord(key source.Key) *sourcerecord.Record {
 	metadata := r.written[key.Source]
 	if metadata == nil {
 		return nil
 	}
-	record, _ := observation.Observe(nil, observation.SourceState{
+	record, _ := sourcerecord.Observe(nil, sourcerecord.SourceState{
 		ResourceVersion: metadata.ResourceVersion, LastWrite: source.LastWrite(metadata), CreatedAt: metadata.CreationTimestamp.Time,
-		SyncedByCSI: observation.IsSyncedByCSI(metadata.Labels),
+		SyncedByCSI: sourcerecord.IsSyncedByCSI(metadata.Labels),
 	}, r.cluster.Now())
 	return &record
 }

@@ -9,16 +9,16 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
 // sourceStates finds out why a source of a workload does not count.
 type sourceStates struct {
 	records  *records
-	bySource map[deps.Source]explain.SourceState
+	bySource map[sourceref.Source]explain.SourceState
 	// anyForbidden is true if the user may not read some source.
 	anyForbidden bool
 	owners       []metav1.OwnerReference
@@ -80,7 +80,7 @@ func (s *sourceStates) read(ctx context.Context, resolver *facts.Resolver, targe
 }
 
 func (s *sourceStates) stateOf(
-	reference deps.Reference, key source.Key, metadata *metav1.PartialObjectMetadata, effective policy.Effective,
+	reference sourceref.Reference, key source.Key, metadata *metav1.PartialObjectMetadata, effective policy.Effective,
 ) explain.SourceState {
 	switch {
 	case metadata == nil && reference.Required:
@@ -144,7 +144,7 @@ func (s *sourceStates) recorded(key source.Key, metadata *metav1.PartialObjectMe
 }
 
 // onForbidden notes that the user may not read a source, and returns its record if there is one.
-func (s *sourceStates) onForbidden(key source.Key, forbiddenErr error) *observation.Record {
+func (s *sourceStates) onForbidden(key source.Key, forbiddenErr error) *sourcerecord.Record {
 	s.bySource[key.Source] = explain.SourceState{Status: explain.Forbidden, Detail: reasonOf(forbiddenErr)}
 	s.anyForbidden = true
 	if key.Name == facts.AnySource {
@@ -161,7 +161,7 @@ func (s *sourceStates) onForbidden(key source.Key, forbiddenErr error) *observat
 // forbiddenKinds names the kinds of sources that a pattern may match, and that the user may not list.
 func (s *sourceStates) forbiddenKinds() (notes []string) {
 	for _, kind := range source.Kinds() {
-		if _, forbidden := s.bySource[deps.Source{Kind: kind, Name: facts.AnySource}]; forbidden {
+		if _, forbidden := s.bySource[sourceref.Source{Kind: kind, Name: facts.AnySource}]; forbidden {
 			notes = append(notes, "which "+string(kind)+"s the patterns in the annotations match: you may not list them")
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/kick-dev/kick/internal/cluster/owner"
+	"github.com/kick-dev/kick/internal/cluster/gitopsreader"
 	"github.com/kick-dev/kick/internal/core/gate"
 )
 
@@ -156,14 +156,14 @@ func (m *Manager) WithoutWebhooks() bool { return m.Argument("webhook") == "fals
 func (m *Manager) WithoutSecrets() bool { return m.Argument("follow-secrets") == "false" }
 
 // GitOps says where the objects of Argo CD and Flux are.
-func (m *Manager) GitOps() owner.Options {
-	argoCDNamespaces := []string{owner.DefaultArgoCDNamespace}
+func (m *Manager) GitOps() gitopsreader.Options {
+	argoCDNamespaces := []string{gitopsreader.DefaultArgoCDNamespace}
 	if m != nil {
 		if _, set := m.arguments["argocd-namespaces"]; set {
 			argoCDNamespaces = m.list("argocd-namespaces") // The chart may say that there are none.
 		}
 	}
-	return owner.Options{
+	return gitopsreader.Options{
 		Namespaces: m.Watched(), ArgoCDNamespaces: argoCDNamespaces, LocalDestinations: m.list("argocd-local-destinations"),
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -150,20 +150,20 @@ func (r *Reloader) ambiguous(w Workload) bool {
 		return !slices.Contains(plain, w.Annotations[name]) || !slices.Contains(plain, w.TemplateAnnotations[name])
 	}
 	excludes := has(w.Annotations, r.SecretExclude) || has(w.Annotations, r.ConfigMapExclude)
-	splitAnnotations := excludes && r.Triggers(foreign.WorkloadAnnotations{PodTemplate: w.TemplateAnnotations}, false).Enabled()
+	splitAnnotations := excludes && r.Triggers(compat.WorkloadAnnotations{PodTemplate: w.TemplateAnnotations}, false).Enabled()
 	return splitAnnotations || slices.ContainsFunc([]string{r.Auto, r.SecretAuto, r.ConfigMapAuto, r.ClassAuto}, nonBoolean)
 }
 
 func (m *Migration) compareWave(w Workload) {
-	for _, warning := range foreign.WaveWarnings(w.annotated()) {
+	for _, warning := range compat.WaveWarnings(w.annotated()) {
 		m.addDifference(w.qualifiedName(), warning)
 	}
-	m.addDifferenceIf(has(w.Annotations, foreign.WaveSchedulingDisabled), w,
+	m.addDifferenceIf(has(w.Annotations, compat.WaveSchedulingDisabled), w,
 		"Wave blocks the scheduling of new Pods, because a Secret or ConfigMap is missing. "+
 			"Before you uninstall Wave, create the missing object, or restore schedulerName in the Pod template.")
 	if w.RestartedByWave() && m.checkSupported(w) {
 		m.addDifference(w.qualifiedName(), deletionsMessage)
-		extras := strings.TrimSpace(w.Annotations[foreign.WaveSecrets] + w.Annotations[foreign.WaveConfigMaps])
+		extras := strings.TrimSpace(w.Annotations[compat.WaveSecrets] + w.Annotations[compat.WaveConfigMaps])
 		m.addDifferenceIf(extras != "" && !m.honors, w, uncoveredSourcesMessage)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -49,7 +49,7 @@ func (m *Migration) addHonorPolicies(spec v1alpha1.KickPolicySpec, namespaces me
 
 // specOf takes over the flags of a Reloader.
 func (m *Migration) specOf(r *Reloader) v1alpha1.KickPolicySpec {
-	spec, defaults := r.policyOptions().spec(), foreign.DefaultReloaderAnnotations()
+	spec, defaults := r.policyOptions().spec(), compat.DefaultReloaderAnnotations()
 	spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader}
 	if r.enabled("auto-reload-all") || r.ReloaderAnnotations != defaults {
 		spec.Discovery.Reloader = &v1alpha1.ReloaderSettings{

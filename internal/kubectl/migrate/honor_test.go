@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 	"github.com/kick-dev/kick/internal/testing/golden"
 )
@@ -18,7 +18,7 @@ func TestMigrationOutputWithHonor(t *testing.T) {
 	borrowing := func(name string) func(*migrate.Workload) {
 		return func(w *migrate.Workload) { w.ReferencedDeployment = name }
 	}
-	web, class := workload("Deployment", "web", set{auto: "true"}), deps.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}
+	web, class := workload("Deployment", "web", set{auto: "true"}), sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}
 	for name, c := range map[string]migrate.Cluster{
 		"honor-plain":         {ClusterWide: true, Workloads: []migrate.Workload{web, workload("Deployment", "api", set{secret: "licence,tls-.*"})}},
 		"honor-one-namespace": {Workloads: []migrate.Workload{web, workload("Deployment", "free", nil)}},

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 const uncoveredSourcesMessage = "the annotations name Secrets or ConfigMaps that these policies do not cover. Use --honor, " +
-	"or list them in the annotation " + deps.ExtraSources + "."
+	"or list them in the annotation " + sourceref.ExtraSources + "."
 
 // ByLabels makes policies that select by labels what the other tools restart.
 func ByLabels(c Cluster) *Migration {
@@ -83,7 +83,7 @@ func (m *Migration) policyOptionsOf(w Workload) (policyOptions, bool) {
 // followsTemplate reports whether Reloader restarts a workload for sources of its Pod template, and says where it goes by other sources.
 func (m *Migration) followsTemplate(r *Reloader, w Workload) bool {
 	triggers, sources := r.triggers(w), m.Sources[w.Namespace]
-	watched := func(source deps.Source) bool {
+	watched := func(source sourceref.Source) bool {
 		seen, known := sources[source]
 		skipped := seen.Annotations[r.Ignore] == "true" || !r.sources.Matches(seen.Labels)
 		skipped = skipped && known
@@ -105,7 +105,7 @@ func (m *Migration) followsTemplate(r *Reloader, w Workload) bool {
 			named = append(named, source)
 		}
 	}
-	m.addDifferenceIf(slices.ContainsFunc(named, func(s deps.Source) bool { return watched(s) && !slices.Contains(w.Consumes, s) }), w, uncoveredSourcesMessage)
+	m.addDifferenceIf(slices.ContainsFunc(named, func(s sourceref.Source) bool { return watched(s) && !slices.Contains(w.Consumes, s) }), w, uncoveredSourcesMessage)
 	m.addDifferenceIf(usesTrigger && usesNonTrigger, w, "these policies restart for every Secret and ConfigMap in the Pod template, but Reloader only for some. "+
 		"Use --honor.")
 	future := !usesNonTrigger && coversFutureSources(triggers)
@@ -125,7 +125,7 @@ func (r *Reloader) pausePeriod(w Workload) (time.Duration, bool) {
 
 // labelIgnoredSources makes KICK ignore the sources that Reloader ignores, unless Wave restarts a workload for them.
 func (m *Migration) labelIgnoredSources(namespace string, all []Workload) {
-	for _, key := range slices.SortedFunc(maps.Keys(m.Sources[namespace]), deps.Source.Compare) {
+	for _, key := range slices.SortedFunc(maps.Keys(m.Sources[namespace]), sourceref.Source.Compare) {
 		source, name := m.Sources[namespace][key], strings.ToLower(string(key.Kind))+"/"+key.Name
 		ignored := slices.ContainsFunc(m.Reloaders, func(r Reloader) bool {
 			reads := func(w Workload) bool { return r.Restarts(w, m.Namespaces[namespace]) }

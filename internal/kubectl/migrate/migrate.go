@@ -13,9 +13,9 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Cluster is the input of a migration.
@@ -23,7 +23,7 @@ type Cluster struct {
 	// Workloads holds every workload of the namespaces, so that no policy selects one by accident.
 	Workloads []Workload
 	// Sources are the Secrets and ConfigMaps whose metadata may be seen, by namespace.
-	Sources map[string]map[deps.Source]Source
+	Sources map[string]map[sourceref.Source]Source
 	// Reloaders are the installations of Reloader. Without any, its defaults are assumed.
 	Reloaders []Reloader
 	// Namespaces has the labels of the namespaces, as far as they may be seen.
@@ -56,7 +56,7 @@ type Workload struct {
 	// TemplateAnnotations are the annotations of the Pod template.
 	TemplateAnnotations map[string]string
 	// Consumes are the sources that the Pod template refers to, including SecretProviderClasses.
-	Consumes []deps.Source
+	Consumes []sourceref.Source
 	// Paused is true for a Deployment whose template is not rolled out.
 	Paused bool
 	// ReferencedDeployment names the Deployment of a Rollout's workloadRef. That Deployment has the Rollout in referencedBy.
@@ -87,11 +87,11 @@ func (w Workload) qualifiedName() string { return w.Namespace + "/" + w.String()
 
 // RestartedByWave reports whether Wave restarts the workload.
 func (w Workload) RestartedByWave() bool {
-	return w.restartable() && w.Annotations[foreign.WaveUpdate] == "true"
+	return w.restartable() && w.Annotations[compat.WaveUpdate] == "true"
 }
 
-func (w Workload) annotated() foreign.WorkloadAnnotations {
-	return foreign.WorkloadAnnotations{Namespace: w.Namespace, Workload: w.Annotations, PodTemplate: w.TemplateAnnotations}
+func (w Workload) annotated() compat.WorkloadAnnotations {
+	return compat.WorkloadAnnotations{Namespace: w.Namespace, Workload: w.Annotations, PodTemplate: w.TemplateAnnotations}
 }
 
 func has(annotations map[string]string, name string) bool {

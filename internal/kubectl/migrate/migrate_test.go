@@ -11,10 +11,10 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/kubectl/crdschema"
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
-	"github.com/kick-dev/kick/internal/kubectl/shape"
 	"github.com/kick-dev/kick/internal/testing/golden"
 )
 
@@ -33,7 +33,7 @@ const (
 func workload(kind, name string, annotations set, edits ...func(*migrate.Workload)) migrate.Workload {
 	w := migrate.Workload{
 		Namespace: "shop", Kind: kind, Name: name, Labels: set{"app": name}, Annotations: annotations,
-		Consumes: []deps.Source{{Kind: v1alpha1.Secret, Name: "db"}, {Kind: v1alpha1.ConfigMap, Name: "settings"}},
+		Consumes: []sourceref.Source{{Kind: v1alpha1.Secret, Name: "db"}, {Kind: v1alpha1.ConfigMap, Name: "settings"}},
 	}
 	for _, edit := range edits {
 		edit(&w)
@@ -51,7 +51,7 @@ func onTemplate(annotations set) func(*migrate.Workload) {
 	return func(w *migrate.Workload) { w.TemplateAnnotations = annotations }
 }
 
-func reads(sources ...deps.Source) func(*migrate.Workload) {
+func reads(sources ...sourceref.Source) func(*migrate.Workload) {
 	return func(w *migrate.Workload) { w.Consumes = sources }
 }
 
@@ -59,11 +59,13 @@ func inNamespace(namespace string) func(*migrate.Workload) {
 	return func(w *migrate.Workload) { w.Namespace = namespace }
 }
 
-type sources = map[string]map[deps.Source]migrate.Source
+type sources = map[string]map[sourceref.Source]migrate.Source
 
-func secretNamed(name string) deps.Source { return deps.Source{Kind: v1alpha1.Secret, Name: name} }
+func secretNamed(name string) sourceref.Source {
+	return sourceref.Source{Kind: v1alpha1.Secret, Name: name}
+}
 
-var settings = deps.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}
+var settings = sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}
 
 // reloaderFromMetaInfo is a running Reloader 1 that has published these options, as JSON.
 func reloaderFromMetaInfo(t *testing.T, options string) migrate.Reloader {
@@ -88,7 +90,7 @@ func yamlOf(t *testing.T, m *migrate.Migration) string {
 // unwrapComments returns the output with each comment on one line.
 func unwrapComments(written string) string { return strings.ReplaceAll(written, "\n#   ", " ") }
 
-var schema = sync.OnceValues(func() (*shape.Schema, error) { return shape.Of("KickPolicy") })
+var schema = sync.OnceValues(func() (*crdschema.Schema, error) { return crdschema.Of("KickPolicy") })
 
 // documents returns the printed policies, which may be the items of a List.
 func documents(t *testing.T, output string) []string {
@@ -173,7 +175,7 @@ func TestTheOutputOfAMigration(t *testing.T) {
 				auto: "true", "reloader.stakater.com/new-thing": "yes", "reloader.stakater.com/rollout-strategy": "restart", pause: "soon",
 				wave: "true", "wave.pusher.com/extra-secrets": "other/licence",
 			}, onTemplate(set{"wave.pusher.com/config-hash": "abc"}),
-				reads(deps.Source{Kind: v1alpha1.Secret, Name: "db"}, deps.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"})),
+				reads(sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}, sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"})),
 			workload("CronJob", "report", set{auto: "true"}), workload("CronJob", "stock", set{auto: "true"}),
 			workload("Job", "import", set{auto: "true"}), workload("Rollout", "front", set{auto: "true"}),
 		}},

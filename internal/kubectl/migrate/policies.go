@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/kubectl/shape"
+	"github.com/kick-dev/kick/internal/kubectl/crdschema"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -125,7 +125,7 @@ func (p generatedPolicy) matchesExisting(existing v1alpha1.Policy) bool {
 	if clusterPolicy, is := existing.(*v1alpha1.ClusterKickPolicy); is && !equality.Semantic.DeepEqual(&clusterPolicy.Spec.NamespaceSelector, p.namespaces) {
 		return false
 	}
-	schema, err := shape.Of("KickPolicy")
+	schema, err := crdschema.Of("KickPolicy")
 	if err != nil {
 		return false
 	}

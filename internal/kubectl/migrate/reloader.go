@@ -11,8 +11,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/compat"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Reloader is an installation of Stakater Reloader.
@@ -21,7 +21,7 @@ type Reloader struct {
 	Namespace string
 	// Deployment is nil if only the published settings were found.
 	Deployment *appsv1.Deployment
-	foreign.ReloaderAnnotations
+	compat.ReloaderAnnotations
 	// isV1 is true if it is known to be version 1.
 	isV1 bool
 	// flags holds the settings by the name of their flag, wherever they came from.
@@ -34,7 +34,7 @@ type Reloader struct {
 }
 
 func newReloader(namespace string) *Reloader {
-	return &Reloader{Namespace: namespace, ReloaderAnnotations: foreign.DefaultReloaderAnnotations(), flags: map[string]string{}}
+	return &Reloader{Namespace: namespace, ReloaderAnnotations: compat.DefaultReloaderAnnotations(), flags: map[string]string{}}
 }
 
 // defaultReloader stands in for a Reloader that was not found. It has the integrations that the annotations of the workloads ask for.
@@ -46,7 +46,7 @@ func defaultReloader(workloads []Workload) Reloader {
 		if w.Kind == string(v1alpha1.ArgoRollout) && triggers.Enabled() {
 			r.flags["is-Argo-Rollouts"] = "true"
 		}
-		class := func(s deps.Source) bool {
+		class := func(s sourceref.Source) bool {
 			return s.Kind == v1alpha1.SecretProviderClass && triggers.RestartsOn(s, false)
 		}
 		if slices.ContainsFunc(w.Consumes, class) {
@@ -116,14 +116,14 @@ func (r *Reloader) policyOptions() policyOptions {
 }
 
 // triggers are those of the kinds of sources that Reloader looks at.
-func (r *Reloader) triggers(w Workload) foreign.Triggers {
+func (r *Reloader) triggers(w Workload) compat.Triggers {
 	found := r.Triggers(w.annotated(), r.enabled("auto-reload-all"))
-	maps.DeleteFunc(found, func(kind v1alpha1.SourceKind, _ foreign.Trigger) bool { return !r.watches(kind) })
+	maps.DeleteFunc(found, func(kind v1alpha1.SourceKind, _ compat.Trigger) bool { return !r.watches(kind) })
 	return found
 }
 
 // coversFutureSources reports whether Reloader also restarts for sources that the Pod template consumes in the future.
-func coversFutureSources(triggers foreign.Triggers) bool {
+func coversFutureSources(triggers compat.Triggers) bool {
 	secrets, configMaps := triggers[v1alpha1.Secret], triggers[v1alpha1.ConfigMap]
 	return secrets.Auto || secrets.AutoReloadAll || configMaps.Auto || configMaps.AutoReloadAll
 }

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 )
 
@@ -41,7 +41,7 @@ func TestAWorkloadIsCoveredOrNamedByItsAnnotations(t *testing.T) {
 		exclude       = "secrets.exclude.reloader.stakater.com/reload"
 		unread        = "Reloader only for some"
 	)
-	onlySecret := reads(deps.Source{Kind: v1alpha1.Secret, Name: "db"})
+	onlySecret := reads(sourceref.Source{Kind: v1alpha1.Secret, Name: "db"})
 	for name, tc := range map[string]struct {
 		workload migrate.Workload
 		want     outcome
@@ -123,7 +123,7 @@ func TestNamedSourceThatReloaderIgnoresIsNotReported(t *testing.T) {
 
 func TestTheFlagsOfReloaderCount(t *testing.T) {
 	web, annotated := workload("Deployment", "web", nil), workload("Deployment", "web", set{auto: "true"})
-	volume := reads(deps.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}, deps.Source{Kind: v1alpha1.Secret, Name: "db"})
+	volume := reads(sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}, sourceref.Source{Kind: v1alpha1.Secret, Name: "db"})
 	for name, tc := range map[string]struct {
 		options  string
 		workload migrate.Workload

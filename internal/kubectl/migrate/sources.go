@@ -7,18 +7,18 @@ import (
 	operators "k8s.io/apimachinery/pkg/selection"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Consumed are the sources that a Pod template refers to, and the SecretProviderClasses of its volumes.
-func Consumed(spec *corev1.PodSpec) []deps.Source {
-	var consumed []deps.Source
-	for _, reference := range deps.Extract(spec) {
+func Consumed(spec *corev1.PodSpec) []sourceref.Source {
+	var consumed []sourceref.Source
+	for _, reference := range sourceref.Extract(spec) {
 		consumed = append(consumed, reference.Source)
 	}
 	for i := range spec.Volumes {
 		if driver := spec.Volumes[i].CSI; driver != nil && driver.VolumeAttributes["secretProviderClass"] != "" {
-			class := deps.Source{Kind: v1alpha1.SecretProviderClass, Name: driver.VolumeAttributes["secretProviderClass"]}
+			class := sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: driver.VolumeAttributes["secretProviderClass"]}
 			consumed = append(consumed, class)
 		}
 	}

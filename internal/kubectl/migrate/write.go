@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -47,16 +47,16 @@ func (m *Migration) WriteYAML(out io.Writer) error {
 	}
 	listed := len(m.policies) > maxDocuments
 	for _, d := range m.differences {
-		names := words.JoinFirst(maxNames, d.names, 0)
+		names := textutil.JoinFirst(maxNames, d.names, 0)
 		if d.text == downtimeMessage || d.text == skippedStepsMessage { // Each of these Rollouts needs a decision before the move.
 			names = strings.Join(d.names, ", ")
 		} else if listed {
-			names = words.JoinFirst(2, d.names, 0)
+			names = textutil.JoinFirst(2, d.names, 0)
 		}
 		comment(w, "- ", names+": "+d.text)
 	}
 	if others := m.otherPolicies(); len(others) > 0 && len(m.policies) > 0 {
-		comment(w, "- ", words.JoinFirst(maxNames, others, 0)+": these policies already exist. Where they select the same workloads, their "+
+		comment(w, "- ", textutil.JoinFirst(maxNames, others, 0)+": these policies already exist. Where they select the same workloads, their "+
 			"windows and stricter settings apply too. Delete any that an earlier migration created.")
 	}
 	if m.alerts {
@@ -112,7 +112,7 @@ func (p generatedPolicy) write(w *text.Writer, listed bool) error {
 		}
 	}
 	if len(covers) > 0 {
-		comment(w, "", "For "+words.JoinFirst(maxNames, covers, 0))
+		comment(w, "", "For "+textutil.JoinFirst(maxNames, covers, 0))
 	}
 	w.Lines(strings.TrimSuffix(lines.String(), "\n"))
 	return err

@@ -6,7 +6,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -43,11 +43,11 @@ func namesOf(peers []canary.Peer) (names []string) {
 }
 
 // SourcesOf lists the sources of a workload. For a workload of another policy it goes by the references.
-func (r Report) SourcesOf(workload string, references []deps.Reference) (sources []deps.Source) {
+func (r Report) SourcesOf(workload string, references []sourceref.Reference) (sources []sourceref.Source) {
 	if i := slices.IndexFunc(r.Workloads, func(w Workload) bool { return w.Name == workload }); i >= 0 {
 		for _, source := range r.Workloads[i].Sources {
 			if kind, name, _ := strings.Cut(source.Name, "/"); causesRestarts(source) && kind != string(v1alpha1.Manual) {
-				sources = append(sources, deps.Source{Kind: v1alpha1.SourceKind(kind), Name: name})
+				sources = append(sources, sourceref.Source{Kind: v1alpha1.SourceKind(kind), Name: name})
 			}
 		}
 		return sources

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -83,7 +83,7 @@ func (c Copies) write(w *text.Writer) {
 		return
 	}
 	w.Line("  %s: a bad change would reach %s without sharedSources, and %d with it",
-		c.Source, words.Plural(c.NamespacesIfUnshared, "namespace", "namespaces"), c.NamespacesIfShared)
+		c.Source, textutil.Plural(c.NamespacesIfUnshared, "namespace", "namespaces"), c.NamespacesIfShared)
 	switch {
 	case !c.Shared:
 		w.Line("    not shared: if these are copies, add %s to spec.restart.sharedSources, and set spec.restart.canary to 1 or more",
@@ -92,7 +92,7 @@ func (c Copies) write(w *text.Writer) {
 		w.Line("    Warning: no workload in canaryNamespaces can be the canary, so restarts for a change to these copies would wait " +
 			"forever")
 	default:
-		w.Line("    shared: KICK would restart %s first, because %s", words.JoinShort(c.First), c.Why)
+		w.Line("    shared: KICK would restart %s first, because %s", textutil.JoinShort(c.First), c.Why)
 	}
 	if c.CanariesFirst {
 		w.Line("    update the copies in canaryNamespaces first: a namespace that gets the new value before all others does not wait for " +

@@ -13,7 +13,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/schedule"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -88,7 +88,7 @@ func GeneratedSourceWarnings(sources []explain.Source) []string {
 	}
 	return []string{fmt.Sprintf("its owner %s generates %s, and may apply changes without KICK; if so, "+
 		"set spec.discovery.generatedSources: Ignore",
-		owner, words.JoinShort(names))}
+		owner, textutil.JoinShort(names))}
 }
 
 // ScheduleOf says when a schedule is open.
@@ -215,7 +215,7 @@ func (r Report) writeExcludedKinds(w *text.Writer) {
 		}
 	}
 	if slices.Sort(names); len(names) > 0 {
-		w.Line("Excluded by spec.discovery.sourceKinds: %s", words.JoinShort(slices.Compact(names)))
+		w.Line("Excluded by spec.discovery.sourceKinds: %s", textutil.JoinShort(slices.Compact(names)))
 	}
 }
 
@@ -233,7 +233,7 @@ func (r Report) writeRestarts(w *text.Writer) {
 	}
 	if stale > 0 {
 		w.Line("\nKICK would restart %s once, because the Pods may have old values of their Secrets or ConfigMaps.",
-			words.Plural(stale, "workload", "workloads"))
+			textutil.Plural(stale, "workload", "workloads"))
 	}
 	if len(firstRead) > 0 {
 		w.Line("For %s, KICK has not seen a change: the Pods are only older than the last write to a Secret or ConfigMap.",

@@ -10,11 +10,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/registration"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
-	"github.com/kick-dev/kick/webhooks/registration"
 )
 
 // recentRestartPeriod covers a monthly restart.
@@ -51,11 +51,11 @@ func ReloadSidecarWarnings(w *workload.Workload, sources []explain.Source) (warn
 	running := append(slices.DeleteFunc(slices.Clone(spec.InitContainers), once), spec.Containers...)
 	for _, reference := range w.References() {
 		sidecar := slices.IndexFunc(running, func(c corev1.Container) bool {
-			mounts := slices.Contains(reference.Readers, deps.Reader{Container: c.Name, Channel: deps.Volume})
+			mounts := slices.Contains(reference.Readers, sourceref.Reader{Container: c.Name, Channel: sourceref.Volume})
 			return mounts && len(running) > 1 && reloadSidecarPattern.MatchString(c.Name+" "+c.Image)
 		})
 		counted := slices.ContainsFunc(sources, func(s explain.Source) bool { return s.Name == reference.String() && causesRestarts(s) })
-		inEnvironment := slices.ContainsFunc(reference.Readers, func(r deps.Reader) bool { return r.Channel == deps.Environment })
+		inEnvironment := slices.ContainsFunc(reference.Readers, func(r sourceref.Reader) bool { return r.Channel == sourceref.Environment })
 		if sidecar >= 0 && counted && !inEnvironment {
 			warnings = append(warnings, fmt.Sprintf("the sidecar %s seems to reload %s, so restarts for its changes may be unnecessary%s; "+
 				"if no other workload needs these restarts, run: kubectl label %s -n %s %s=true", running[sidecar].Name, reference.Source,

@@ -11,10 +11,10 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 )
 
@@ -81,7 +81,7 @@ func (i *inventory) allNotes() []string {
 		notes = append(notes, policy.SecretsNotFollowed+": changes to Secrets restart nothing, and this check uses their timestamps")
 	}
 	if i.csiPods > 0 {
-		notes = append(notes, "The CSI volumes of "+words.Plural(i.csiPods, "Pod", "Pods")+" are not checked: "+
+		notes = append(notes, "The CSI volumes of "+textutil.Plural(i.csiPods, "Pod", "Pods")+" are not checked: "+
 			"to check them, run kubectl kick explain on the workloads")
 	}
 	return notes
@@ -90,8 +90,8 @@ func (i *inventory) allNotes() []string {
 func (i *inventory) kickAbsent() bool { return i.kick == nil && !i.kickForbidden }
 
 // followedReferences returns the references of an owner whose changes count for KICK.
-func (i *inventory) followedReferences(o *owner) []deps.Reference {
-	return slices.DeleteFunc(slices.Clone(o.references), func(reference deps.Reference) bool {
+func (i *inventory) followedReferences(o *owner) []sourceref.Reference {
+	return slices.DeleteFunc(slices.Clone(o.references), func(reference sourceref.Reference) bool {
 		metadata := i.metadata(source.Key{Namespace: o.namespace, Source: reference.Source})
 		if metadata != nil && i.fromWebhookOnly { // An answer has no labels to select by.
 			return !o.effective.IncludesSourceKind(reference.Kind)
@@ -100,7 +100,7 @@ func (i *inventory) followedReferences(o *owner) []deps.Reference {
 	})
 }
 
-func (c *checker) history(namespace string, name deps.Source) *sourceHistory {
+func (c *checker) history(namespace string, name sourceref.Source) *sourceHistory {
 	key := source.Key{Namespace: namespace, Source: name}
 	if c.histories[key] == nil {
 		c.histories[key] = c.historyOf(key, c.followed[key], c.requested[namespace][name])
@@ -185,7 +185,7 @@ func (c *checker) review(o *owner) assess.Review {
 // sourceUse is the use of one source by the Pods of one owner.
 type sourceUse struct {
 	owner     *owner
-	reference deps.Reference
+	reference sourceref.Reference
 	history   *sourceHistory
 	// changeResult is the result of the check. It is nil if there is none by KICK, until the use is narrowed to one Pod.
 	changeResult *freshness.ChangeResult
@@ -213,10 +213,10 @@ func stalePods(changeResult *freshness.ChangeResult) map[string]bool {
 }
 
 // checkPod checks the keys that one Pod reads, unless KICK's check covers them. KICK goes by the keys of the template.
-func (u sourceUse) checkPod(pod *freshness.Pod, refs []deps.Reference, stale bool) Result {
-	u.reference = deps.Merge(refs)[0]
+func (u sourceUse) checkPod(pod *freshness.Pod, refs []sourceref.Reference, stale bool) Result {
+	u.reference = sourceref.Merge(refs)[0]
 	name := u.reference.Source
-	checked, otherKeys := u.changeResult != nil && !u.trusted, u.reference.ReadsMoreThan(deps.Find(u.owner.references, name))
+	checked, otherKeys := u.changeResult != nil && !u.trusted, u.reference.ReadsMoreThan(sourceref.Find(u.owner.references, name))
 	covered := checked && !otherKeys
 	decided := covered || stale
 	narrowed := len(u.keys) > 0
@@ -249,7 +249,7 @@ func (u *sourceUse) consumer() Consumer {
 		}
 		result := Pod{Name: pod.Name, ScheduledAt: pod.ScheduledAt.UTC(), Terminating: pod.Terminating()}
 		result.Crashing = pod.Crashing && !pod.Terminating()
-		if _, reads := onlyKeys(deps.Merge(refs)[0], u.keys); len(u.keys) > 0 && !reads {
+		if _, reads := onlyKeys(sourceref.Merge(refs)[0], u.keys); len(u.keys) > 0 && !reads {
 			result.Unaffected = true
 			result.Result = Result{UpToDate, "the Pod reads none of the keys that you named"}
 		} else {
@@ -266,7 +266,7 @@ func (u *sourceUse) consumer() Consumer {
 func (u *sourceUse) result(pod *freshness.Pod, stale bool) Result {
 	h, kind := u.history, string(u.reference.Kind)
 	existed := u.reference.Required || h.record != nil
-	started := slices.ContainsFunc(u.reference.Readers, func(r deps.Reader) bool { return !pod.Starts[r.Container].First.IsZero() })
+	started := slices.ContainsFunc(u.reference.Readers, func(r sourceref.Reader) bool { return !pod.Starts[r.Container].First.IsZero() })
 	switch {
 	case pod.ScheduledAt.IsZero():
 		return Result{UpToDate, "the Pod is not scheduled yet, so it has not read any value"}
@@ -299,7 +299,7 @@ func (u *sourceUse) result(pod *freshness.Pod, stale bool) Result {
 func (u *sourceUse) startedWithSource(pod *freshness.Pod) bool {
 	h := u.history
 	return h.record == nil && u.review == nil && h.written.Equal(h.metadata.CreationTimestamp.Time) && !pod.ScheduledAt.After(h.written) &&
-		slices.ContainsFunc(u.reference.Readers, func(r deps.Reader) bool { return pod.Starts[r.Container].First.Equal(h.written) })
+		slices.ContainsFunc(u.reference.Readers, func(r sourceref.Reader) bool { return pod.Starts[r.Container].First.Equal(h.written) })
 }
 
 // staleResult distinguishes a Pod that must have the old value from one that may have read the source again.
@@ -308,18 +308,18 @@ func (u *sourceUse) staleResult(pod *freshness.Pod) Result {
 	if pod.ScheduledAt.Equal(second) {
 		return Result{PossiblyOld, "the Pod was scheduled in the same second as the last write"}
 	}
-	for _, reader := range deps.Find(deps.Merge(u.owner.staticRefs[pod.Name]), u.reference.Source).Readers {
+	for _, reader := range sourceref.Find(sourceref.Merge(u.owner.staticRefs[pod.Name]), u.reference.Source).Readers {
 		if start := pod.Starts[reader.Container].Current; !start.IsZero() && start.Before(second) {
-			how := map[deps.Channel]string{deps.Environment: "environment variables", deps.Volume: "subPath mounts"}[reader.Channel]
+			how := map[sourceref.Channel]string{sourceref.Environment: "environment variables", sourceref.Volume: "subPath mounts"}[reader.Channel]
 			return Result{Old, "container " + reader.Container + " reads the value through " + how + ", which Kubernetes never updates"}
 		}
 	}
 	for _, reader := range u.reference.Readers {
 		switch start := pod.Starts[reader.Container].Current; {
 		case start.IsZero() || !start.Before(second):
-		case reader.Channel == deps.Volume:
+		case reader.Channel == sourceref.Volume:
 			return Result{PossiblyOld, "the volume gets the new files, but container " + reader.Container + " might not have reloaded them"}
-		case reader.Channel == deps.Environment:
+		case reader.Channel == sourceref.Environment:
 			return Result{PossiblyOld, "init container " + reader.Container + " has read the old value"}
 		default:
 			return Result{PossiblyOld, "an annotation declares the dependency, and the Pod is older than the last write"}

@@ -13,8 +13,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestTheStateOfAPod(t *testing.T) {
@@ -93,7 +93,7 @@ func TestTheStateOfAPod(t *testing.T) {
 			s.secret.ManagedFields = []metav1.ManagedFieldsEntry{managedField("helm", 200, `{"f:immutable":{}}`)}
 		}}, Assumed, ""},
 		"a revert": {[]edit{managed, func(s *fixture) {
-			s.record.Previous = observation.PreviousVersions{{Span: observation.Span{Since: at(0), Until: at(150)}, Digest: []byte{1}}}
+			s.record.Previous = sourcerecord.PreviousVersions{{Span: sourcerecord.Span{Since: at(0), Until: at(150)}, Digest: []byte{1}}}
 		}}, UpToDate, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -157,7 +157,7 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 }
 
 func TestATypoInADeclarationIsNoSuccess(t *testing.T) {
-	report := newFixture(scheduled(300), func(s *fixture) { s.web.Annotations = map[string]string{deps.ExtraSources: "licence"} }).check()
+	report := newFixture(scheduled(300), func(s *fixture) { s.web.Annotations = map[string]string{sourceref.ExtraSources: "licence"} }).check()
 	if report.Verified() || len(report.Warnings) != 1 {
 		t.Errorf("%+v", report)
 	}

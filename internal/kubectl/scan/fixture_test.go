@@ -14,10 +14,10 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
@@ -36,7 +36,7 @@ type fixture struct {
 	web           *appsv1.Deployment
 	kick          *installation.Manager
 	policy        *v1alpha1.KickPolicy
-	record        *observation.Record
+	record        *sourcerecord.Record
 	request       *v1alpha1.KickRequest
 	query         Query
 	webhookStates map[source.Key]facts.SourceReadState
@@ -87,7 +87,7 @@ func newFixture(edits ...edit) *fixture {
 }
 
 // Get implements facts.Records.
-func (s *fixture) Get(source.Key) *observation.Record { return s.record }
+func (s *fixture) Get(source.Key) *sourcerecord.Record { return s.record }
 
 func (s *fixture) check() *Report {
 	w, _ := workload.Of(s.web)
@@ -167,7 +167,7 @@ func asSidecar(s *fixture) {
 }
 
 func declaredOnly(s *fixture) {
-	s.pod.Spec.Containers[0].EnvFrom, s.web.Annotations = nil, map[string]string{deps.ExtraSources: "secret/db"}
+	s.pod.Spec.Containers[0].EnvFrom, s.web.Annotations = nil, map[string]string{sourceref.ExtraSources: "secret/db"}
 }
 
 func deleted(s *fixture)     { s.secret = nil }
@@ -181,9 +181,9 @@ func trusting(s *fixture)    { s.policy.Spec.Adoption = "Trust" }
 func managed(s *fixture) {
 	s.kick = &installation.Manager{Deployment: &appsv1.Deployment{Status: appsv1.DeploymentStatus{ReadyReplicas: 1}}}
 	s.policy = &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
-	s.record = &observation.Record{
+	s.record = &sourcerecord.Record{
 		ResourceVersion: "20", ChangedAt: at(200.5), LastWrite: at(200), FirstReadAt: at(0), CreatedAt: at(0), Fingerprint: []byte{1},
-		Keys: observation.KeysOf(observation.KeyRecord{Name: "user", ChangedAt: at(0)}, observation.KeyRecord{Name: "password", ChangedAt: at(200.5)}),
+		Keys: sourcerecord.KeysOf(sourcerecord.KeyRecord{Name: "user", ChangedAt: at(0)}, sourcerecord.KeyRecord{Name: "password", ChangedAt: at(200.5)}),
 	}
 }
 
@@ -197,7 +197,7 @@ func recordedWrite(when float64) edit {
 	return func(s *fixture) { s.record.ResourceVersion, s.record.LastWrite = "25", at(when) }
 }
 
-var dbInShop = source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}}
+var dbInShop = source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}
 
 func waiting(s *fixture)  { s.query = Query{Source: dbInShop.Source, WrittenBy: at(995)} }
 func noLedger(s *fixture) { s.record = nil }
@@ -246,12 +246,12 @@ func crashing(s *fixture) {
 	container.RestartCount, container.LastTerminationState.Terminated = 3, &corev1.ContainerStateTerminated{ExitCode: 1, StartedAt: second(300)}
 	container.State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
 	s.request.Status.CurrentRollout.StartedAt = metav1.NewMicroTime(at(200.6))
-	s.request.Status.Conditions = stored.Conditions(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing)
+	s.request.Status.Conditions = requeststatus.Conditions(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing)
 }
 
 func corrected(s *fixture) {
 	s.record.ChangedAt, s.record.LastWrite, s.secret.ManagedFields[1].Time = at(998.5), at(998), new(second(998))
-	s.record.Keys = observation.KeysOf(observation.KeyRecord{Name: "password", ChangedAt: at(998.5)})
+	s.record.Keys = sourcerecord.KeysOf(sourcerecord.KeyRecord{Name: "password", ChangedAt: at(998.5)})
 }
 
 // restartedByKick adds a restart in the second of the change, whose request is yet to end.

@@ -25,7 +25,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
@@ -193,7 +193,7 @@ func (i *inventory) readSources(ctx context.Context, kind v1alpha1.SourceKind) (
 	found := metadataByName{}
 	keep := func(object client.Object) {
 		kept := *object.(*metav1.PartialObjectMetadata)
-		maps.DeleteFunc(kept.Annotations, func(_, value string) bool { return !foreign.CanBeMark(value) }) // Others may hold the content.
+		maps.DeleteFunc(kept.Annotations, func(_, value string) bool { return !compat.CanBeMark(value) }) // Others may hold the content.
 		found[client.ObjectKeyFromObject(object)] = &kept
 	}
 	list, named := metadataList(corev1.SchemeGroupVersion, string(kind)), source.Metadata(kind)

@@ -19,10 +19,10 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/csi"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // owner is a workload or any other controller of Pods, or a Pod without a controller.
@@ -31,11 +31,11 @@ type owner struct {
 	namespace string
 	pods      []freshness.Pod
 	// staticRefs holds, by Pod, the fetches that the kubelet never refreshes while their container runs.
-	staticRefs map[string][]deps.Reference
+	staticRefs map[string][]sourceref.Reference
 	// argoRolloutPods holds the Pods of an Argo Rollout, because only they show how far its restart has come.
 	argoRolloutPods []corev1.Pod
 	// references come from a workload's template and from annotations. typos are the faults in those annotations.
-	references []deps.Reference
+	references []sourceref.Reference
 	typos      []string
 
 	// The other fields are set for the kinds that KICK restarts.
@@ -47,7 +47,7 @@ type owner struct {
 }
 
 // String is KIND/NAME. Whoever creates a Pod can write any text there.
-func (o *owner) String() string { return words.Truncate(strings.ToLower(o.Kind)+"/"+o.Name, 320) }
+func (o *owner) String() string { return textutil.Truncate(strings.ToLower(o.Kind)+"/"+o.Name, 320) }
 
 func (i *inventory) readPods(ctx context.Context) error {
 	i.addWorkloads()
@@ -79,21 +79,21 @@ func (i *inventory) readJobs(ctx context.Context) error {
 func (i *inventory) readCronJobs(ctx context.Context) error {
 	return i.each(ctx, &batchv1.CronJobList{}, func(object client.Object) {
 		job := &object.(*batchv1.CronJob).Spec.JobTemplate
-		declared := slices.Concat(deps.DeclaredSources(job.Annotations), deps.DeclaredSources(job.Spec.Template.Annotations))
-		if usesSource(deps.Extract(&job.Spec.Template.Spec), i.query.Source) || slices.Contains(declared, i.query.Source) {
+		declared := slices.Concat(sourceref.DeclaredSources(job.Annotations), sourceref.DeclaredSources(job.Spec.Template.Annotations))
+		if usesSource(sourceref.Extract(&job.Spec.Template.Spec), i.query.Source) || slices.Contains(declared, i.query.Source) {
 			i.cronJobs = append(i.cronJobs, client.ObjectKeyFromObject(object))
 		}
 	})
 }
 
 // refersTo reports whether the template or the annotations of an owner name a source.
-func (o *owner) refersTo(name deps.Source) bool { return usesSource(o.references, name) }
+func (o *owner) refersTo(name sourceref.Source) bool { return usesSource(o.references, name) }
 
 // declare adds the sources that a Pod or Job declares. A workload has only its own declarations.
 func (o *owner) declare(object client.Object) {
 	if o != nil && o.workload == nil {
-		o.references = deps.WithAnnotated(o.references, deps.Declared, deps.DeclaredSources(object.GetAnnotations())...)
-		o.typos = append(o.typos, deps.DeclarationProblems(object.GetAnnotations(), nil)...)
+		o.references = sourceref.WithAnnotated(o.references, sourceref.Declared, sourceref.DeclaredSources(object.GetAnnotations())...)
+		o.typos = append(o.typos, sourceref.DeclarationProblems(object.GetAnnotations(), nil)...)
 	}
 }
 
@@ -118,7 +118,7 @@ func (i *inventory) addPod(pod *corev1.Pod) {
 	o := i.ownerOf(pod)
 	o.declare(pod)
 	o.pods, o.staticRefs[pod.Name] = append(o.pods, evidence), staticReferences(pod.Spec)
-	if o.workload != nil && o.workload.RolloutState().RestartsByEviction {
+	if o.workload != nil && o.workload.RolloutState().ProgressFromPods {
 		o.argoRolloutPods = append(o.argoRolloutPods, *pod)
 	}
 }
@@ -134,9 +134,9 @@ func (i *inventory) addWorkloads() {
 	for _, w := range i.workloads {
 		effective := policy.EffectiveFor(policiesIn(w.Key.Namespace), w.ForPolicy())
 		i.owners[w.UID()] = &owner{
-			OwnerReference: w.OwnerReference(), namespace: w.Key.Namespace, staticRefs: map[string][]deps.Reference{},
+			OwnerReference: w.OwnerReference(), namespace: w.Key.Namespace, staticRefs: map[string][]sourceref.Reference{},
 			workload: w, effective: effective, request: i.requests[w.UID()], templateUser: runsAs[w.Key],
-			typos: deps.DeclarationProblems(w.ForPolicy().Annotations, w.TemplateAnnotations()),
+			typos: sourceref.DeclarationProblems(w.ForPolicy().Annotations, w.TemplateAnnotations()),
 		}
 	}
 	i.addListedSources()
@@ -149,12 +149,12 @@ func (i *inventory) addListedSources() {
 		listed, patterns := o.effective.NamedSources()
 		for _, kind := range patterns {
 			for key := range i.sources[kind] {
-				if name := (deps.Source{Kind: kind, Name: key.Name}); key.Namespace == w.Key.Namespace && o.effective.NamesSource(name) {
+				if name := (sourceref.Source{Kind: kind, Name: key.Name}); key.Namespace == w.Key.Namespace && o.effective.NamesSource(name) {
 					listed = append(listed, name)
 				}
 			}
 		}
-		o.references = deps.WithAnnotated(w.References(), deps.OtherTool, slices.DeleteFunc(listed, w.ReadsCopyOf)...)
+		o.references = sourceref.WithAnnotated(w.References(), sourceref.OtherTool, slices.DeleteFunc(listed, w.ReadsCopyOf)...)
 	}
 }
 
@@ -167,13 +167,13 @@ func (i *inventory) ownerOf(pod *corev1.Pod) *owner {
 		reference = itself
 	}
 	if i.owners[reference.UID] == nil {
-		i.owners[reference.UID] = &owner{OwnerReference: *reference, namespace: pod.Namespace, staticRefs: map[string][]deps.Reference{}}
+		i.owners[reference.UID] = &owner{OwnerReference: *reference, namespace: pod.Namespace, staticRefs: map[string][]sourceref.Reference{}}
 	}
 	return i.owners[reference.UID]
 }
 
 // staticReferences returns the fetches for environments and subPaths, of the containers that last as long as the Pod.
-func staticReferences(spec corev1.PodSpec) []deps.Reference {
+func staticReferences(spec corev1.PodSpec) []sourceref.Reference {
 	ends := func(c corev1.Container) bool {
 		return ptr.Deref(c.RestartPolicy, "") != corev1.ContainerRestartPolicyAlways
 	}
@@ -183,16 +183,16 @@ func staticReferences(spec corev1.PodSpec) []deps.Reference {
 	for i := range spec.Containers {
 		spec.Containers[i].VolumeMounts = slices.DeleteFunc(slices.Clone(spec.Containers[i].VolumeMounts), whole)
 	}
-	return deps.ExtractUnmerged(&spec)
+	return sourceref.ExtractUnmerged(&spec)
 }
 
 // uses returns the sources that the Pods use, once the declarations of their workload are among their fetches.
-func (o *owner) uses() []deps.Reference {
-	var refs []deps.Reference
+func (o *owner) uses() []sourceref.Reference {
+	var refs []sourceref.Reference
 	for _, pod := range o.pods {
 		refs = append(refs, pod.SourceRefs...)
 	}
-	return deps.Merge(refs)
+	return sourceref.Merge(refs)
 }
 
 // withPods returns the owners that have Pods, in a stable order.

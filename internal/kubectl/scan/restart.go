@@ -12,10 +12,10 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
@@ -73,7 +73,7 @@ func (i *inventory) restartOf(u *sourceUse, consumer *Consumer) Restart {
 
 // waitingManual returns the manual restart that has not begun, nil for none.
 func (o *owner) waitingManual() *v1alpha1.ManualRestart {
-	if o.request == nil || !stored.ManualRestartPending(o.request) {
+	if o.request == nil || !requeststatus.ManualRestartPending(o.request) {
 		return nil
 	}
 	return o.request.Spec.Manual
@@ -163,7 +163,7 @@ func (u *sourceUse) restartByKick(target string) Restart {
 		return Restart{Automatic: true, Summary: "KICK (PodsCrashing; a newer change may fix the Pods)"}
 	case stalled:
 		return Restart{Summary: "KICK's restart is stalled (" + o.request.Status.Ready().Reason + ")", Remedy: explain}
-	case len(u.review.StaleChanges) == 0 && u.reference.ReadsMoreThan(deps.Find(o.references, u.reference.Source)):
+	case len(u.review.StaleChanges) == 0 && u.reference.ReadsMoreThan(sourceref.Find(o.references, u.reference.Source)):
 		return Restart{Summary: "KICK only tracks the keys that the current Pod template reads",
 			Remedy: "finish the rollout of " + o.String()}
 	case o.request != nil && !o.request.Status.Phase.Terminal():

@@ -6,15 +6,15 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Rotation says whether the old values are gone from one copy of the source that the query names.
 type Rotation struct {
-	observation.RotationResult
+	sourcerecord.RotationResult
 	// Compared is true if the result rests on KICK's record of the contents. Otherwise it rests on the timestamps of writes.
 	Compared bool
 	// Unread says why there is no result yet, and is empty if there is one.
@@ -25,7 +25,7 @@ type Rotation struct {
 	Unfinished []string
 }
 
-func (h *sourceHistory) checkRotation(rotation observation.Rotation) {
+func (h *sourceHistory) checkRotation(rotation sourcerecord.Rotation) {
 	if h.metadata == nil {
 		return
 	}
@@ -38,34 +38,34 @@ func (h *sourceHistory) checkRotation(rotation observation.Rotation) {
 		r.Compared = true
 	case h.recorded():
 		r.RotationResult = h.record.CheckRotation(rotation)
-		r.Compared = r.State != observation.FirstReadTooLate
+		r.Compared = r.State != sourcerecord.FirstReadTooLate
 	case onlyMetadataWritten:
 		r.RotationResult = h.record.CheckRotation(rotation)
 	default:
 		r.RotationResult = h.checkWrites(rotation)
 		// KICK has seen the rotation, but not the write after it.
 		sawRotation := h.record != nil && !rotation.Since.IsZero() && !h.record.ChangedAt.Before(rotation.Since)
-		if sawRotation && r.State == observation.Replaced {
-			r.State = observation.HistoryIncomplete
+		if sawRotation && r.State == sourcerecord.Replaced {
+			r.State = sourcerecord.HistoryIncomplete
 		}
 	}
 }
 
 // checkWrites takes a write for a change, because nothing can compare the contents.
-func (h *sourceHistory) checkWrites(rotation observation.Rotation) (result observation.RotationResult) {
+func (h *sourceHistory) checkWrites(rotation sourcerecord.Rotation) (result sourcerecord.RotationResult) {
 	unowned := func(key string) bool {
 		return source.HasWriteTimestamp(h.metadata) && len(ownersOf(h.metadata, key)) == 0
 	}
 	if n := slices.IndexFunc(rotation.Keys, unowned); n >= 0 {
-		return observation.RotationResult{State: observation.NoSuchKey, Keys: rotation.Keys[n : n+1]}
+		return sourcerecord.RotationResult{State: sourcerecord.NoSuchKey, Keys: rotation.Keys[n : n+1]}
 	}
 	for _, key := range rotation.Keys {
-		if written, _ := h.lastWrite(deps.Reference{Keys: []string{key}}); written.Before(rotation.Since) {
+		if written, _ := h.lastWrite(sourceref.Reference{Keys: []string{key}}); written.Before(rotation.Since) {
 			result.Keys = append(result.Keys, key)
 		}
 	}
 	if len(result.Keys) > 0 || h.Time().Before(rotation.Since) {
-		result.State = observation.NotReplaced
+		result.State = sourcerecord.NotReplaced
 	}
 	return result
 }
@@ -75,8 +75,8 @@ func (h *sourceHistory) noteUnfinished(o *owner, review *assess.Review) {
 	if o.request == nil || review.Rollout.Complete || !o.effective.Managed() {
 		return
 	}
-	status, name := &o.request.Status, deps.Source{Kind: h.Kind, Name: h.Name}
-	_, covers := stored.Coverage(status.CurrentRollout).Changes[name]
+	status, name := &o.request.Status, sourceref.Source{Kind: h.Kind, Name: h.Name}
+	_, covers := requeststatus.Coverage(status.CurrentRollout).Changes[name]
 	unfinished := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
 	if !covers || !unfinished {
 		return
@@ -99,12 +99,12 @@ func CrashingSuffix(pods []string) string {
 	case 1:
 		return "; Pod " + pods[0] + " is crashing"
 	default:
-		return "; the Pods " + words.JoinShort(pods) + " are crashing"
+		return "; the Pods " + textutil.JoinShort(pods) + " are crashing"
 	}
 }
 
 // onlyKeys narrows a reference to some keys. It reports false if the reference reads none of them.
-func onlyKeys(reference deps.Reference, keys []string) (deps.Reference, bool) {
+func onlyKeys(reference sourceref.Reference, keys []string) (sourceref.Reference, bool) {
 	reference.Keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !reference.Reads(key) })
 	reference.AllKeys = false
 	return reference, len(reference.Keys) > 0

@@ -14,8 +14,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
@@ -26,11 +26,11 @@ type Query struct {
 	Labels labels.Selector
 	Pod    string
 	// Source narrows the sources to those of one kind and name. The report then also lists the ones that no Pod uses.
-	Source deps.Source
+	Source sourceref.Source
 	// WithoutPods adds the CronJobs that use that source, and the workloads that have no Pod now.
 	WithoutPods bool
 	// Rotation says which values of that source are being replaced. Only its keys count for the Pods, if it names any.
-	Rotation observation.Rotation
+	Rotation sourcerecord.Rotation
 	// WrittenBy is the time up to which writes count, zero for the timestamp of each write. The removal of a key has no timestamp.
 	// If it is set and the user may not read the ledger or the source, the scan asks KICK's webhook in a dry run.
 	WrittenBy time.Time
@@ -203,7 +203,7 @@ func (s *Source) rank() int {
 	switch {
 	case s.Kind == v1alpha1.Secret:
 		return 0
-	case !assess.IsServiceAccountSource(deps.Source{Kind: s.Kind, Name: s.Name}):
+	case !assess.IsServiceAccountSource(sourceref.Source{Kind: s.Kind, Name: s.Name}):
 		return 1
 	default:
 		return 2
@@ -214,7 +214,9 @@ func (s *Source) rank() int {
 func (s *Source) Time() time.Time { return cmp.Or(s.ChangedAt, s.WrittenAt) }
 
 // Entry names the source as the commands accept it.
-func (s *Source) Entry() string { return deps.Source{Kind: s.Kind, Name: s.Name}.AnnotationEntry() }
+func (s *Source) Entry() string {
+	return sourceref.Source{Kind: s.Kind, Name: s.Name}.AnnotationEntry()
+}
 
 // Affected names the Pods that are not up to date.
 func (c *Consumer) Affected() (names []string) {

@@ -14,12 +14,12 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 )
 
@@ -29,7 +29,7 @@ type sourceHistory struct {
 	// metadata is nil if the source is missing or not seen.
 	metadata *metav1.PartialObjectMetadata
 	// record is nil if the ledger has none. It is outdated if the source was written since, and KICK is not going to read it.
-	record   *observation.Record
+	record   *sourcerecord.Record
 	outdated bool
 	// immutableRecreated is true if the source is known to have replaced an immutable one.
 	immutableRecreated bool
@@ -92,7 +92,7 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 		h.unknownReason = "KICK may not have read the last write yet, which takes up to " + inspect.AssumeReadAfter.String()
 	}
 	h.unread = h.unknownReason != ""
-	h.setTime(instant.Latest(requested, last.LastChange))
+	h.setTime(timeutil.Latest(requested, last.LastChange))
 	return h
 }
 
@@ -122,14 +122,14 @@ func (i *inventory) assumedReadAt(written time.Time) time.Time {
 	}
 	for _, condition := range i.kick.Deployment.Status.Conditions {
 		if condition.Type == appsv1.DeploymentAvailable {
-			written = instant.Latest(written, condition.LastTransitionTime.Time)
+			written = timeutil.Latest(written, condition.LastTransitionTime.Time)
 		}
 	}
 	return written.Add(inspect.AssumeReadAfter)
 }
 
 // readState returns the last change that concerns a consumer. Under the empty scope only the keys that it reads count.
-func (h *sourceHistory) readState(o *owner, effective policy.Effective, reference deps.Reference) (readState facts.SourceReadState) {
+func (h *sourceHistory) readState(o *owner, effective policy.Effective, reference sourceref.Reference) (readState facts.SourceReadState) {
 	if h.recorded() {
 		if readState, _ = facts.ReadStateOf(effective, reference, h.metadata, h.record); readState.FromFirstRead && !effective.Managed() {
 			readState.ChangedAt = h.endOfSecond(readState.ChangedAt)
@@ -141,11 +141,11 @@ func (h *sourceHistory) readState(o *owner, effective policy.Effective, referenc
 	readState = facts.SourceReadState{Source: reference.Source, ChangedAt: h.endOfSecond(written)}
 	if h.record != nil {
 		consumed, _ := h.record.ChangeTimesFor(reference)
-		known = instant.Latest(known, consumed)
+		known = timeutil.Latest(known, consumed)
 	}
 	if o.request != nil { // The request has exact times for a user who may not read the ledger.
 		status := &o.request.Status
-		known = instant.Latest(known, changesIn(status)[reference.Source])
+		known = timeutil.Latest(known, changesIn(status)[reference.Source])
 		readState.FromFirstRead = status.AdoptedAt != nil && written.Before(status.AdoptedAt.Truncate(time.Second))
 	}
 	if known.After(written) && known.Truncate(time.Second).Equal(h.metadata.CreationTimestamp.Time) { // KICK saw it being recreated.
@@ -155,13 +155,13 @@ func (h *sourceHistory) readState(o *owner, effective policy.Effective, referenc
 		readState.ChangedAt = known
 	}
 	if readState.ChangedAt.Equal(h.metadata.CreationTimestamp.Time) {
-		readState.Creation = &observation.Creation{Source: true}
+		readState.Creation = &sourcerecord.Creation{Source: true}
 	}
 	return readState
 }
 
 func changesIn(status *v1alpha1.KickRequestStatus) freshness.Changes {
-	return stored.Changes(status.Causes).Merge(stored.Coverage(status.CurrentRollout).Changes)
+	return requeststatus.Changes(status.Causes).Merge(requeststatus.Coverage(status.CurrentRollout).Changes)
 }
 
 // endOfSecond returns the end of the second of a write, because a Pod of that second may be older. The creation keeps its timestamp, as
@@ -170,12 +170,12 @@ func (h *sourceHistory) endOfSecond(written time.Time) time.Time {
 	if written.Equal(h.metadata.CreationTimestamp.Time) {
 		return written
 	}
-	return written.Add(time.Second - observation.Precision)
+	return written.Add(time.Second - sourcerecord.Precision)
 }
 
 // lastWrite leaves out the field managers that own none of the consumed keys. A key without an owner may have been removed by any of them,
 // or by the undated change.
-func (h *sourceHistory) lastWrite(reference deps.Reference) (written, untimedChange time.Time) {
+func (h *sourceHistory) lastWrite(reference sourceref.Reference) (written, untimedChange time.Time) {
 	var narrowed metav1.PartialObjectMetadata
 	narrowed.CreationTimestamp = h.metadata.CreationTimestamp
 	for _, key := range reference.Keys {

@@ -6,10 +6,10 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Target is a managed workload whose Pods lack a change.
@@ -19,7 +19,7 @@ type Target struct {
 	// PoliciesForbidden is true if further policies may apply, which the user may not read.
 	PoliciesForbidden bool
 
-	source    deps.Source
+	source    sourceref.Source
 	changedAt time.Time
 }
 
@@ -29,8 +29,8 @@ func (t *Target) Restarted(status *v1alpha1.KickRequestStatus) bool {
 	if last == nil || last.Stamp == "" {
 		return false
 	}
-	covered := len(stored.Uncovered(status, freshness.Changes{t.source: t.changedAt})) == 0
-	includes := covered || stored.StampTime(last.Stamp).After(t.changedAt)
+	covered := len(requeststatus.Uncovered(status, freshness.Changes{t.source: t.changedAt})) == 0
+	includes := covered || requeststatus.StampTime(last.Stamp).After(t.changedAt)
 	inEffect := last.Stamp == t.Workload.Stamp() || status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseSucceeded
 	return includes && inEffect
 }

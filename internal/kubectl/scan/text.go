@@ -10,7 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -50,7 +50,7 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 			rows = append(rows, []string{
 				source.Namespace, source.Entry(), source.Age(r.Now), c.Owner, fmt.Sprintf("%d/%d", len(c.Affected()), len(c.Pods)),
 				string(c.State), c.Restart.short(),
-				timestamp(source.Time()), c.Why, words.JoinShort(c.Affected()), cmp.Or(c.Restart.Remedy, "-"),
+				timestamp(source.Time()), c.Why, textutil.JoinShort(c.Affected()), cmp.Or(c.Restart.Remedy, "-"),
 			})
 		}
 	}
@@ -74,14 +74,14 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 	w.Line("%s", r.summary(len(stale)))
 	var unverified []string
 	for _, why := range slices.Sorted(maps.Keys(unverifiedByReason)) {
-		unverified = append(unverified, words.JoinShort(slices.Compact(unverifiedByReason[why]))+": "+why)
+		unverified = append(unverified, textutil.JoinShort(slices.Compact(unverifiedByReason[why]))+": "+why)
 	}
 	w.List("Not verified:", unverified)
 	return r.writeEnd(w)
 }
 
 func (r *Report) summary(stale int) string {
-	pods := words.Plural(r.Pods, "Pod", "Pods") + " in " + r.In.String()
+	pods := textutil.Plural(r.Pods, "Pod", "Pods") + " in " + r.In.String()
 	switch {
 	case r.Pods == 0:
 		return "Found no running Pod to check in " + r.In.Any() + "."
@@ -176,7 +176,7 @@ func (c *Consumer) Message() string {
 	case c.State == UpToDate:
 		return c.Owner + ": up to date" + CrashingSuffix(c.Crashing())
 	}
-	message := fmt.Sprintf("%s %s in %d of %s", c.Owner, statePhrases[c.State], len(c.Affected()), words.Plural(len(c.Pods), "Pod", "Pods"))
+	message := fmt.Sprintf("%s %s in %d of %s", c.Owner, statePhrases[c.State], len(c.Affected()), textutil.Plural(len(c.Pods), "Pod", "Pods"))
 	if !c.State.Stale() {
 		return message + ", because " + c.Why + CrashingSuffix(c.Crashing())
 	}

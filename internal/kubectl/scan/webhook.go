@@ -12,7 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 )
 
@@ -94,21 +94,21 @@ func (i *inventory) queryWebhook(ctx context.Context) (complete bool) {
 }
 
 // mayUse reports whether an owner refers to a source. Without the list of sources, a matching pattern in its annotations has to do.
-func (i *inventory) mayUse(o *owner, name deps.Source) bool {
+func (i *inventory) mayUse(o *owner, name sourceref.Source) bool {
 	unlisted := i.sources[name.Kind] == nil
 	return o.refersTo(name) || (unlisted && o.effective.NamesSource(name))
 }
 
 // follows reports whether the policies of an owner follow a source. Without the labels of the source, its kind has to do.
-func (i *inventory) follows(o *owner, name deps.Source) bool {
+func (i *inventory) follows(o *owner, name sourceref.Source) bool {
 	if i.sources[name.Kind] == nil {
 		return o.effective.IncludesSourceKind(name.Kind) && !o.effective.KindForbidden(name.Kind)
 	}
 	return usesSource(i.followedReferences(o), name)
 }
 
-func usesSource(references []deps.Reference, name deps.Source) bool {
-	return slices.ContainsFunc(references, func(reference deps.Reference) bool { return reference.Source == name })
+func usesSource(references []sourceref.Reference, name sourceref.Source) bool {
+	return slices.ContainsFunc(references, func(reference sourceref.Reference) bool { return reference.Source == name })
 }
 
 // sourcesFromWebhook makes the metadata of the sources from KICK's answers.

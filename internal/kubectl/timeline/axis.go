@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 	"k8s.io/utils/ptr"
 
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 	"github.com/kick-dev/kick/internal/kubectl/picture"
 )
 
@@ -46,7 +46,7 @@ func (t Timeline) timestamps() []time.Time {
 	timestamps := []time.Time{t.Now}
 	for _, lane := range t.Lanes {
 		for _, item := range lane.Items {
-			timestamps = append(timestamps, instant.Latest(t.From, item.From), instant.Latest(t.From, ptr.Deref(item.To, item.From)))
+			timestamps = append(timestamps, timeutil.Latest(t.From, item.From), timeutil.Latest(t.From, ptr.Deref(item.To, item.From)))
 		}
 	}
 	slices.SortFunc(timestamps, time.Time.Compare)

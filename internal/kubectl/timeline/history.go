@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -19,7 +19,7 @@ func EarliestStart(requests []v1alpha1.KickRequest, from time.Time) time.Time {
 			causes = append(causes, status.Causes...)
 		}
 		for _, cause := range causes {
-			from = instant.Earliest(from, cause.ChangedAt.Time)
+			from = timeutil.Earliest(from, cause.ChangedAt.Time)
 		}
 	}
 	return from
@@ -70,7 +70,7 @@ func (l *Lane) missingWait(record *v1alpha1.RestartRecord) []Item {
 	}
 	for _, item := range l.Items {
 		if item.Kind == Wait && item.From.After(from) {
-			to = instant.Earliest(to, item.From)
+			to = timeutil.Earliest(to, item.From)
 		}
 	}
 	return []Item{{Kind: Wait, From: from, To: &to, Text: strings.Join(record.Waited.Reasons, ", ")}}

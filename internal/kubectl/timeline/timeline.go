@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -231,7 +231,7 @@ func (l *Lane) addCurrentRestart(status *v1alpha1.KickRequestStatus, current *v1
 		rollout.To = &current.ReplacedAt.Time
 	case status.Phase.Terminal() && status.CompletedAt != nil:
 		rollout.To = &status.CompletedAt.Time
-	case stored.Restarting(status):
+	case requeststatus.Restarting(status):
 		rollout = ongoingRollout(at, now)
 	default:
 		return // The request does not record when the rollout ended.
@@ -253,7 +253,7 @@ func (l *Lane) addCompletion(status *v1alpha1.KickRequestStatus, text string) {
 func (l *Lane) closeEndedItems(status *v1alpha1.KickRequestStatus) {
 	var ends []time.Time // of waits and rollouts
 	if current := status.CurrentRollout; current != nil {
-		ends = append(ends, stored.StampTime(current.Stamp))
+		ends = append(ends, requeststatus.StampTime(current.Stamp))
 		if current.ReplacedAt != nil {
 			ends = append(ends, current.ReplacedAt.Time)
 		}
@@ -261,7 +261,7 @@ func (l *Lane) closeEndedItems(status *v1alpha1.KickRequestStatus) {
 	if status.CompletedAt != nil {
 		ends = append(ends, status.CompletedAt.Time)
 	}
-	replacing := stored.Restarting(status) && (status.CurrentRollout == nil || status.CurrentRollout.ReplacedAt == nil)
+	replacing := requeststatus.Restarting(status) && (status.CurrentRollout == nil || status.CurrentRollout.ReplacedAt == nil)
 	for i := range l.Items {
 		item := &l.Items[i]
 		ongoing := item.Kind == Wait && status.Phase.Waiting() || item.Kind == Rollout && replacing

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/kubectl/timeline"
 	"github.com/kick-dev/kick/internal/testing/golden"
 )
@@ -27,7 +27,7 @@ func at(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.S
 func micro(seconds int) metav1.MicroTime { return metav1.NewMicroTime(at(seconds)) }
 
 func requestOf(name string, status v1alpha1.KickRequestStatus, reason, message string) v1alpha1.KickRequest {
-	status.Conditions = stored.Conditions(status.Phase, reason)
+	status.Conditions = requeststatus.Conditions(status.Phase, reason)
 	for i := range status.Conditions {
 		status.Conditions[i].Message, status.Conditions[i].LastTransitionTime = message, metav1.NewTime(at(-300))
 	}

@@ -1,0 +1,214 @@
+package dynamiccache
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/tools/cache"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	"github.com/kick-dev/kick/internal/cluster/watchhealth"
+)
+
+// syncTimeout bounds how long a caller waits for the discovery and the first list of a kind.
+const syncTimeout = 5 * time.Second
+
+// State says whether the cache of a kind can be trusted.
+type State int
+
+// The states of a kind.
+const (
+	// Pending means that the discovery or the first list has not answered.
+	Pending State = iota
+	// Readable means that the cache is filled and follows the API server.
+	Readable
+	// Absent means that the API server does not serve the kind. The cache is empty.
+	Absent
+	// Forbidden means that KICK may not list or watch the kind. The cache keeps what it has read before.
+	Forbidden
+)
+
+// Availability is the state of a kind. The message explains every state but Readable.
+type Availability struct {
+	State   State
+	Message string
+}
+
+// Watch is the cache of one kind. It is safe for concurrent use.
+type Watch struct {
+	kind    Kind
+	watcher *Watcher
+	objects cache.Indexer
+
+	mu sync.Mutex
+	// reflectors fill the cache, one for each namespace or one for all. There are none while the kind is not known to be served.
+	reflectors []*namespaceReflector
+	// stop ends the feeds and waits for them.
+	stop func()
+	// discoveryRequested is true while Settle or a feed needs an answer of the discovery.
+	discoveryRequested bool
+	// discoveredAt is when the discovery last answered, and fault is its error.
+	discoveredAt time.Time
+	discoveryErr error
+	// stateChanged is closed and replaced whenever the fields above or those of a feed change.
+	stateChanged chan struct{}
+}
+
+func newWatch(watcher *Watcher, kind Kind) *Watch {
+	if len(kind.Namespaces) == 0 {
+		kind.Namespaces = []string{metav1.NamespaceAll}
+	}
+	kind.Namespaces = slices.Compact(slices.Sorted(slices.Values(kind.Namespaces)))
+	return &Watch{kind: kind, watcher: watcher, objects: newIndexer(kind.Indexes), stateChanged: make(chan struct{})}
+}
+
+// Availability returns the present state. It neither waits nor asks.
+func (w *Watch) Availability() Availability {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.availability()
+}
+
+func (w *Watch) availability() Availability {
+	name := w.kind.Resource.GroupResource().String()
+	switch {
+	case slices.ContainsFunc(w.reflectors, func(f *namespaceReflector) bool { return f.forbiddenErr != nil }):
+		return Availability{Forbidden, "KICK does not have permission to list or watch " + name}
+	case slices.ContainsFunc(w.reflectors, func(f *namespaceReflector) bool { return !f.listed || !f.watched }):
+		return Availability{Pending, name + " are being listed"}
+	case len(w.reflectors) > 0:
+		return Availability{State: Readable}
+	case w.discoveredAt.IsZero() || w.discoveryErr != nil:
+		return Availability{Pending, name + " are not watched yet"}
+	default:
+		return Availability{Absent, "the API server does not serve " + name}
+	}
+}
+
+// ForbiddenError returns the API server's error while the state is Forbidden. It tells a missing permission from rejected credentials.
+func (w *Watch) ForbiddenError() (err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, f := range w.reflectors {
+		err = cmp.Or(err, f.forbiddenErr)
+	}
+	return err
+}
+
+// WaitForSync waits a few seconds at most for the discovery and the first list. It looks for the kind even if that is not wanted,
+// unless the API server has lately said that it does not serve it.
+func (w *Watch) WaitForSync(ctx context.Context) Availability {
+	return w.WaitForSyncSince(ctx, time.Time{})
+}
+
+// WaitForSyncSince is Settle, but it also distrusts an answer from before an instant.
+func (w *Watch) WaitForSyncSince(ctx context.Context, since time.Time) Availability {
+	w.mu.Lock()
+	now, stateChanged := w.availability(), w.stateChanged
+	outdated := w.discoveredAt.Before(since) && w.watcher.clock.Since(since) >= 0
+	needsDiscovery := now.State == Pending || outdated || w.watcher.clock.Since(w.discoveredAt) >= discoveryPeriod
+	discover := needsDiscovery && len(w.reflectors) == 0
+	w.discoveryRequested = w.discoveryRequested || discover
+	w.mu.Unlock()
+	if discover {
+		w.watcher.TriggerDiscovery()
+	} else if now.State != Pending {
+		return now
+	}
+	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
+	defer cancel()
+	for {
+		select {
+		case <-stateChanged:
+		case <-ctx.Done():
+			return w.Availability()
+		}
+		w.mu.Lock()
+		now, stateChanged = w.availability(), w.stateChanged
+		listing := now.State == Pending && len(w.reflectors) > 0
+		w.mu.Unlock()
+		if !listing {
+			return now
+		}
+	}
+}
+
+// update changes the state under the lock, and tells those who wait for it.
+func (w *Watch) update(ctx context.Context, change func()) {
+	w.mu.Lock()
+	before := w.availability().State
+	change()
+	after := w.availability()
+	close(w.stateChanged)
+	w.stateChanged = make(chan struct{})
+	w.mu.Unlock()
+	if before == after.State {
+		return
+	}
+	log := ctrl.LoggerFrom(ctx).WithValues("resource", w.kind.Resource.GroupResource().String())
+	switch after.State {
+	case Readable:
+		log.Info("watching")
+	case Absent:
+		log.Info("not watching an optional resource", "reason", after.Message)
+	case Forbidden: // The API server's answer names the account and the exact permission.
+		log.Info("not watching an optional resource", "reason", after.Message, "error", w.ForbiddenError())
+	case Pending:
+	}
+	if w.kind.OnAvailabilityChange != nil {
+		w.kind.OnAvailabilityChange(ctx)
+	}
+}
+
+// needsDiscovery reports whether the discovery has to ask for the kind.
+func (w *Watch) needsDiscovery(ctx context.Context) (bool, error) {
+	w.mu.Lock()
+	requested, running := w.discoveryRequested, len(w.reflectors) > 0
+	w.mu.Unlock()
+	if requested || running || w.kind.Wanted == nil {
+		return requested, nil
+	}
+	wanted, err := w.kind.Wanted(ctx)
+	return wanted && err == nil, err
+}
+
+// handleDiscovery starts or stops the feeds after an answer of the discovery. Only the discovery calls it, so calls never overlap.
+func (w *Watch) handleDiscovery(ctx context.Context, served bool, discoveryErr error) {
+	gone := discoveryErr == nil && !served
+	if gone && w.stop != nil {
+		w.stop()
+		w.stop = nil
+		w.replace(ctx, metav1.NamespaceAll, nil)
+	}
+	w.update(ctx, func() {
+		w.discoveryRequested, w.discoveredAt, w.discoveryErr = discoveryErr != nil, w.watcher.clock.Now(), discoveryErr
+		switch {
+		case gone:
+			w.reflectors = nil
+		case served && w.stop == nil:
+			w.start(ctx)
+		}
+	})
+}
+
+// start runs the feeds. w.mu is held.
+func (w *Watch) start(ctx context.Context) {
+	if !w.kind.RequiredForReadiness {
+		ctx = watchhealth.WithOptional(ctx)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	for _, namespace := range w.kind.Namespaces {
+		f := &namespaceReflector{watch: w, namespace: namespace, client: w.watcher.dynamic.Resource(w.kind.Resource).Namespace(namespace)}
+		w.reflectors = append(w.reflectors, f)
+		running.Go(func() { f.run(ctx) })
+	}
+	w.stop = func() {
+		cancel()
+		running.Wait()
+	}
+}

@@ -1,0 +1,164 @@
+// Package policy explains why a selector misses. A selector with a typo is valid, so only the labels around it reveal the mistake.
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/agnivade/levenshtein"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// SelectorCandidate is a workload that a policy could select.
+type SelectorCandidate struct {
+	// Name is the kind and the name.
+	Name              string
+	Labels, PodLabels labels.Set
+}
+
+// SelectorResult is the reason and the message of the condition SelectorsMatch. The message starts with the path of the selector.
+type SelectorResult struct {
+	Reason, Message string
+}
+
+// NoNamespaceSelected is the finding for a cluster policy that applies nowhere.
+var NoNamespaceSelected = SelectorResult{
+	v1alpha1.ReasonNothingSelected,
+	"spec.namespaceSelector: selects no namespace; kubectl get namespaces --show-labels lists their labels",
+}
+
+// NoDiscoveryMessage says what a cluster policy without discovery does. AddDiscoveryHint says how to make it manage workloads.
+const (
+	NoDiscoveryMessage = "spec.discovery: not set, so this policy restarts nothing, and only restricts the workloads that other policies manage"
+	AddDiscoveryHint   = "to manage all workloads of its namespaces, add discovery: {workloadSelector: {}}"
+)
+
+// Matches reports whether the selector matches anything.
+func (f SelectorResult) Matches() bool {
+	return f.Reason == v1alpha1.ReasonMatched || f.Reason == v1alpha1.ReasonPodLabelsOnly
+}
+
+// Redacted returns the finding without the names and labels of objects, for readers who may have no permission to read those.
+func (f SelectorResult) Redacted() SelectorResult {
+	path, _, _ := strings.Cut(f.Message, ": ")
+	const hint = "; for details, run kubectl kick preview -f with the policy's file"
+	switch f.Reason {
+	case v1alpha1.ReasonNothingSelected:
+		f.Message = path + ": selects nothing" + hint
+	case v1alpha1.ReasonPodLabelsOnly:
+		f.Message = path + ": misses workloads whose Pod labels it matches, because KICK checks only a workload's own metadata.labels" + hint
+	}
+	return f
+}
+
+// CheckWorkloadSelector judges a workload selector by the workloads that it could select.
+func CheckWorkloadSelector(labelSelector *metav1.LabelSelector, candidates []SelectorCandidate) SelectorResult {
+	const path = "spec.discovery.workloadSelector: "
+	selector, err := metav1.LabelSelectorAsSelector(labelSelector)
+	if err != nil {
+		return SelectorResult{v1alpha1.ReasonSelectorInvalid, path + err.Error()}
+	}
+	var missed, matchedByPodLabels []SelectorCandidate
+	for _, candidate := range candidates {
+		if selector.Matches(candidate.Labels) {
+			continue
+		}
+		missed = append(missed, candidate)
+		// The workload's own labels stay in, because one of them may exclude it on purpose.
+		if selector.Matches(labels.Merge(candidate.Labels, candidate.PodLabels)) {
+			matchedByPodLabels = append(matchedByPodLabels, candidate)
+		}
+	}
+	switch {
+	case len(candidates) == 0:
+		return SelectorResult{v1alpha1.ReasonNoWorkloads, path + "selects nothing, because there is no Deployment, StatefulSet or DaemonSet yet"}
+	case len(matchedByPodLabels) > 0:
+		reason, result := v1alpha1.ReasonPodLabelsOnly, "misses workloads"
+		if len(missed) == len(candidates) {
+			reason, result = v1alpha1.ReasonNothingSelected, "selects no workload"
+		}
+		return SelectorResult{reason, fmt.Sprintf("%s%s %s: it matches the Pod labels of %s, but KICK checks only a workload's own "+
+			"metadata.labels; %s",
+			path, truncatedSelector(selector), result, FirstAndCount(candidateNames(matchedByPodLabels)), existingLabelsHint(selector, matchedByPodLabels))}
+	case len(missed) == len(candidates):
+		return SelectorResult{v1alpha1.ReasonNothingSelected, path + truncatedSelector(selector) + " selects no workload; " + existingLabelsHint(selector, missed)}
+	default:
+		return SelectorResult{v1alpha1.ReasonMatched, path + "selects at least one workload"}
+	}
+}
+
+// CheckDependencySelector reports whether a dependency selector misses all sources that the selected workloads consume. The finding names only the
+// keys of their labels: a value may be a checksum, and readers of a policy may have no permission to read Secrets.
+func CheckDependencySelector(labelSelector *metav1.LabelSelector, sources []labels.Set) (SelectorResult, bool) {
+	selector, err := metav1.LabelSelectorAsSelector(labelSelector)
+	if labelSelector == nil || err != nil || len(sources) == 0 {
+		return SelectorResult{}, false
+	}
+	var keys []string
+	for _, source := range sources {
+		if selector.Matches(source) {
+			return SelectorResult{}, false
+		}
+		keys = slices.AppendSeq(keys, maps.Keys(source))
+	}
+	return SelectorResult{v1alpha1.ReasonNothingSelected, fmt.Sprintf(
+		"spec.discovery.dependencySelector: %s selects none of the Secrets and ConfigMaps that the workloads use; their label keys: %s",
+		truncatedSelector(selector), mostSimilarLabels(selector, keys))}, true
+}
+
+// truncatedSelector bounds the text of a selector, which may be longer than a condition's message can be.
+func truncatedSelector(selector labels.Selector) string { return fmt.Sprintf("%.200s", selector) }
+
+func existingLabelsHint(selector labels.Selector, candidates []SelectorCandidate) string {
+	var pairs []string
+	for _, candidate := range candidates {
+		for key, value := range candidate.Labels {
+			pairs = append(pairs, key+"="+value)
+		}
+	}
+	return "labels that exist there: " + mostSimilarLabels(selector, pairs)
+}
+
+// maxListedLabels is how many labels a message lists.
+const maxListedLabels = 5
+
+// mostSimilarLabels lists the texts that are most like a term of the selector.
+func mostSimilarLabels(selector labels.Selector, texts []string) string {
+	terms := strings.Split(truncatedSelector(selector), ",")
+	texts = slices.Compact(slices.Sorted(slices.Values(texts)))
+	distance := map[string]float64{}
+	for _, text := range texts {
+		distance[text] = math.Inf(1)
+		for _, term := range terms { // The distance is relative, so that app.kubernetes.io/name=web counts as close to app=web.
+			distance[text] = min(distance[text], float64(levenshtein.ComputeDistance(term, text))/float64(max(len(term), len(text))))
+		}
+	}
+	slices.SortStableFunc(texts, func(a, b string) int { return cmp.Compare(distance[a], distance[b]) })
+	if len(texts) > maxListedLabels {
+		return strings.Join(texts[:maxListedLabels], ", ") + " and others"
+	}
+	return cmp.Or(strings.Join(texts, ", "), "none")
+}
+
+func candidateNames(candidates []SelectorCandidate) []string {
+	names := make([]string, len(candidates))
+	for i, candidate := range candidates {
+		names[i] = candidate.Name
+	}
+	return names
+}
+
+// FirstAndCount gives the first of some names in alphabetical order, and counts the others.
+func FirstAndCount(names []string) string {
+	if len(names) == 1 {
+		return names[0]
+	}
+	return fmt.Sprintf("%s (and %d more)", slices.Min(names), len(names)-1)
+}

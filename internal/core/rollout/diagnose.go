@@ -1,0 +1,179 @@
+// Package rollout explains why a rollout does not complete: its Pods are refused, or a Pod does not become ready. It quotes
+// Kubernetes and never the output of a container, which may hold a secret.
+package rollout
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// DiagnosisInput is what is known of the Pods of a rollout.
+type DiagnosisInput struct {
+	// CreateFailure is why the API server did not take a Pod of the workload, empty if it took all.
+	CreateFailure string
+	Pods          []corev1.Pod
+	// Events are the events of the Pods.
+	Events []corev1.Event
+}
+
+// Diagnose describes the main obstacle, empty if the evidence shows none.
+func Diagnose(input DiagnosisInput, now time.Time) string {
+	if input.CreateFailure != "" {
+		return "new Pods cannot be created: " + input.CreateFailure
+	}
+	first, others := input.blockingPod(now)
+	if first == nil {
+		return ""
+	}
+	message := fmt.Sprintf("Pod %s %s", first.Name, input.describePod(first))
+	if others > 0 {
+		message += fmt.Sprintf(" (and %d more)", others)
+	}
+	return message
+}
+
+// PodNeedingEvents is the Pod whose events are needed to name the obstacle, nil for none: its status only says that its containers are being created.
+func PodNeedingEvents(input DiagnosisInput, now time.Time) *corev1.Pod {
+	first, _ := input.blockingPod(now)
+	if input.CreateFailure != "" || first == nil || first.Spec.NodeName == "" || anyContainerStarted(first) {
+		return nil
+	}
+	return first
+}
+
+// blockingPod returns the newest Pod that blocks the rollout, and counts the other blocking Pods.
+func (e DiagnosisInput) blockingPod(now time.Time) (first *corev1.Pod, others int) {
+	var blocking []*corev1.Pod
+	for i := range e.Pods {
+		if pod := &e.Pods[i]; blocksRollout(pod, now) {
+			blocking = append(blocking, pod)
+		}
+	}
+	if len(blocking) == 0 {
+		return nil, 0
+	}
+	return slices.MinFunc(blocking, newestFirst), len(blocking) - 1
+}
+
+// newestFirst sorts the newest Pod first, because it comes from the current template.
+func newestFirst(a, b *corev1.Pod) int {
+	return cmp.Or(b.CreationTimestamp.Compare(a.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
+}
+
+// blocksRollout reports whether the Pod blocks the rollout: it is not ready, or does not terminate.
+func blocksRollout(pod *corev1.Pod, now time.Time) bool {
+	if pod.DeletionTimestamp != nil {
+		return pod.DeletionTimestamp.Time.Before(now) // Its grace period ends at the deletion timestamp.
+	}
+	return !IsPodReady(pod)
+}
+
+func (e DiagnosisInput) describePod(pod *corev1.Pod) string {
+	switch scheduled := PodCondition(pod, corev1.PodScheduled); {
+	case pod.DeletionTimestamp != nil && len(pod.Finalizers) > 0:
+		return fmt.Sprintf("is stuck terminating: it waits for the finalizer %s", pod.Finalizers[0])
+	case pod.DeletionTimestamp != nil:
+		return fmt.Sprintf("is still terminating after its grace period, on node %s", pod.Spec.NodeName)
+	case scheduled.Status == corev1.ConditionFalse:
+		return "cannot be scheduled: " + cmp.Or(scheduled.Message, scheduled.Reason)
+	}
+	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		if problem := containerProblem(&status); problem != "" {
+			return fmt.Sprintf("is not ready: container %s %s", status.Name, problem)
+		}
+	}
+	return e.describePodWithoutErrors(pod)
+}
+
+// describePodWithoutErrors explains a Pod none of whose containers is in trouble.
+func (e DiagnosisInput) describePodWithoutErrors(pod *corev1.Pod) string {
+	if !anyContainerStarted(pod) {
+		if event := e.lastSetupWarning(pod); event != nil {
+			return fmt.Sprintf("is waiting for its containers to be created: %s: %s", event.Reason, event.Message)
+		}
+		if claim, other := e.claimUsedOnOtherNode(pod); other != nil {
+			return fmt.Sprintf("is waiting for its containers to be created, possibly because Pod %[2]s uses the PersistentVolumeClaim "+
+				"%[1]s on node %[3]s: only one node can mount a ReadWriteOnce volume, so the Recreate strategy would help",
+				claim, other.Name, other.Spec.NodeName)
+		}
+		return "is waiting for its containers to be created"
+	}
+	for i := range pod.Status.InitContainerStatuses {
+		if status := &pod.Status.InitContainerStatuses[i]; status.State.Running != nil && !isSidecar(pod, status.Name) {
+			return fmt.Sprintf("is not ready: its init container %s is still running", status.Name)
+		}
+	}
+	if ready := PodCondition(pod, corev1.PodReady); ready.Message != "" {
+		return "is running but not ready: " + ready.Message
+	}
+	return "is running but not ready"
+}
+
+// startupReasons are the reasons to wait that every container has at its start.
+var startupReasons = []string{"", "ContainerCreating", "PodInitializing"}
+
+// safeMessageReasons lists the reasons whose messages only name images, Secrets and ConfigMaps. Messages of the container runtime may
+// quote a command, and with it the value of a Secret.
+var safeMessageReasons = []string{"CreateContainerConfigError", "ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"}
+
+// containerProblem says why a container does not run, empty if it runs or is starting. It leaves out the termination message.
+func containerProblem(status *corev1.ContainerStatus) string {
+	last := ""
+	if ended := cmp.Or(status.State.Terminated, status.LastTerminationState.Terminated); ended != nil && ended.ExitCode != 0 {
+		last = fmt.Sprintf("exited with code %d (%s)", ended.ExitCode, cmp.Or(ended.Reason, "Error"))
+	}
+	switch waiting := status.State.Waiting; {
+	case waiting == nil && status.State.Terminated != nil:
+		return last
+	case waiting == nil || slices.Contains(startupReasons, waiting.Reason):
+		return ""
+	case last != "":
+		return last + " and is waiting: " + waiting.Reason
+	case waiting.Message != "" && slices.Contains(safeMessageReasons, waiting.Reason):
+		return fmt.Sprintf("is waiting: %s: %s", waiting.Reason, waiting.Message)
+	default:
+		return "is waiting: " + waiting.Reason
+	}
+}
+
+// anyContainerStarted reports whether some container of the Pod has run.
+func anyContainerStarted(pod *corev1.Pod) bool {
+	started := func(status corev1.ContainerStatus) bool {
+		return status.State.Running != nil || status.State.Terminated != nil
+	}
+	return slices.ContainsFunc(pod.Status.InitContainerStatuses, started) || slices.ContainsFunc(pod.Status.ContainerStatuses, started)
+}
+
+func isSidecar(pod *corev1.Pod, container string) bool {
+	return slices.ContainsFunc(pod.Spec.InitContainers, func(c corev1.Container) bool {
+		return c.Name == container && c.RestartPolicy != nil && *c.RestartPolicy == corev1.ContainerRestartPolicyAlways
+	})
+}
+
+// claimUsedOnOtherNode finds another Pod that uses a volume claim of this one on another node.
+func (e DiagnosisInput) claimUsedOnOtherNode(pod *corev1.Pod) (claim string, other *corev1.Pod) {
+	for _, claim := range claimNames(pod) {
+		for i := range e.Pods {
+			other := &e.Pods[i]
+			onOtherNode := other.UID != pod.UID && other.Spec.NodeName != "" && other.Spec.NodeName != pod.Spec.NodeName
+			if onOtherNode && slices.Contains(claimNames(other), claim) {
+				return claim, other
+			}
+		}
+	}
+	return "", nil
+}
+
+func claimNames(pod *corev1.Pod) []string {
+	var claims []string
+	for i := range pod.Spec.Volumes {
+		if claim := pod.Spec.Volumes[i].PersistentVolumeClaim; claim != nil {
+			claims = append(claims, claim.ClaimName)
+		}
+	}
+	return claims
+}

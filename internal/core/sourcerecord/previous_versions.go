@@ -1,0 +1,113 @@
+package sourcerecord
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/timeutil"
+)
+
+// Span is a time in which a source or a key provably had one value.
+type Span struct {
+	// Since is no earlier than the value came. Until is no later than KICK knows it to have left, and zero while it lasts.
+	Since time.Time `json:"since"`
+	Until time.Time `json:"until,omitzero"`
+}
+
+// PreviousVersion is an earlier value of a source or a key. KICK keeps a few, and so recognizes a rollback, an edit that is taken back, or an
+// emptied Secret that is filled again.
+type PreviousVersion struct {
+	Span
+	// Digest is nil for a key that was absent.
+	Digest []byte
+}
+
+// PreviousVersions lists earlier values, oldest first.
+type PreviousVersions []PreviousVersion
+
+// The list holds maxPreviousVersions values, and the newest minPreviousVersions always stay. Content that returns from further back only costs a restart.
+const maxPreviousVersions, minPreviousVersions = 5, 3
+
+// add adds a value that has just been replaced. A value that keeps coming back keeps its first stint, which shows the order of the
+// values. The list grows by up to minPreviousVersions for that.
+func (s PreviousVersions) add(digest []byte, since, until time.Time) PreviousVersions {
+	next := slices.Concat(s, PreviousVersions{{Span{since, until}, digest}})
+	for len(next) > maxPreviousVersions {
+		dropped := 0
+		for i := len(next) - minPreviousVersions - 1; i > 0; i-- {
+			if len(next[:i].spansOf(next[i].Digest)) > 0 {
+				dropped = i
+			}
+		}
+		reverted := len(next.spansOf(next[0].Digest)) > 1
+		if dropped == 0 && reverted && len(next) <= maxPreviousVersions+minPreviousVersions {
+			break
+		}
+		next = slices.Delete(next, dropped, dropped+1)
+	}
+	return next
+}
+
+// newest returns the last values, between which none was dropped.
+func (s PreviousVersions) newest() PreviousVersions { return s[max(0, len(s)-minPreviousVersions):] }
+
+// spansOf returns the spans of one value.
+func (s PreviousVersions) spansOf(digest []byte) (spans []Span) {
+	for _, version := range s {
+		if bytes.Equal(version.Digest, digest) {
+			spans = append(spans, version.Span)
+		}
+	}
+	return spans
+}
+
+// LastPeriodWith returns the last time in which the source had some content before its last change, and false if none is on record.
+func (r Record) LastPeriodWith(fingerprint []byte) (Span, bool) {
+	spans := r.Previous.spansOf(fingerprint)
+	if len(spans) == 0 {
+		return Span{}, false
+	}
+	return spans[len(spans)-1], true
+}
+
+// WithNewDigest keeps only the stints of one value, under another digest.
+func (s PreviousVersions) WithNewDigest(old, next []byte) (kept PreviousVersions) {
+	for _, span := range s.spansOf(old) {
+		kept = append(kept, PreviousVersion{span, next})
+	}
+	return kept
+}
+
+// Redacted replaces the digests by numbers, which only show which values are equal. The value with the digest old gets next, an
+// absent key keeps no digest, and the others get numbers from 2 on.
+func (s PreviousVersions) Redacted(old, next []byte) PreviousVersions {
+	redacted := slices.Clone(s)
+	for i, version := range s {
+		switch {
+		case bytes.Equal(version.Digest, old):
+			redacted[i].Digest = next
+		case version.Digest != nil:
+			redacted[i].Digest = []byte{byte(2 + s.indexOf(version.Digest))}
+		}
+	}
+	return redacted
+}
+
+// indexOf returns the index of the first stint of a value, -1 for none.
+func (s PreviousVersions) indexOf(digest []byte) int {
+	return slices.IndexFunc(s, func(version PreviousVersion) bool { return bytes.Equal(version.Digest, digest) })
+}
+
+// intersect returns the times that lie in a span of both lists.
+func intersect(a, b []Span) (both []Span) {
+	for _, x := range a {
+		for _, y := range b {
+			common := Span{timeutil.Latest(x.Since, y.Since), timeutil.Earliest(x.Until, y.Until)}
+			if common.Until.IsZero() || common.Since.Before(common.Until) {
+				both = append(both, common)
+			}
+		}
+	}
+	return both
+}

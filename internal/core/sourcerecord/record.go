@@ -1,0 +1,230 @@
+// Package sourcerecord compares a source with its record. It decides whether the content changed, and when.
+package sourcerecord
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/fingerprint"
+	"github.com/kick-dev/kick/internal/core/timeutil"
+)
+
+// Precision is the resolution of change times. The ledger and the status of requests both carry it in full, so no
+// hop between them rounds a change time.
+const Precision = time.Microsecond
+
+// Record is the stored state of a source.
+type Record struct {
+	// ResourceVersion last seen.
+	ResourceVersion string
+	// ChangedAt is when the content last changed, in whole units of Precision.
+	ChangedAt time.Time
+	// LastWrite is the latest Sight.LastWrite, even of a write that kept the content. It shows whether the API server has
+	// dated a later write.
+	LastWrite time.Time
+	// CreatedAt is the creation time of the source at first sight. It is zero in records from older versions of KICK.
+	CreatedAt time.Time
+	// Fingerprint is the digest of the content, made under KeyID and Encoding.
+	Fingerprint []byte
+	KeyID       string
+	Encoding    int32
+	// Keys holds the record of each key, nil if the source has too many.
+	Keys Keys
+	// Pending is true while the change may not have reached every consumer.
+	Pending bool
+	// Previous are the last contents before the present one.
+	Previous PreviousVersions
+	// Emptied is true while a Secret that had content has none.
+	Emptied bool
+	// FirstReadAt is the date that KICK gave the content at its first read. It is zero in records from older versions of KICK.
+	FirstReadAt time.Time
+	// CreationObserved is true if KICK saw the source being created, and did not merely find it.
+	CreationObserved bool
+	// Certificates are the last values of the key tls.crt, oldest first.
+	Certificates []Certificate
+	// Immutable is true while the source is immutable.
+	Immutable bool
+	// ImmutableRecreated is true once an immutable source has been replaced under its name. A kubelet stops watching an immutable source, and
+	// serves its copy while any Pod of its node uses the name. KICK cannot see when the last such copy is gone.
+	ImmutableRecreated bool
+}
+
+// SourceState is a source as the API server returned it.
+type SourceState struct {
+	ResourceVersion string
+	// LastWrite is the latest of the creation and the writes that the API server dates in managedFields.
+	LastWrite time.Time
+	// CreatedAt is when the API server created the source.
+	CreatedAt time.Time
+	// PolicyExisted is true if a policy applied to the namespace by then. Only a first read needs it.
+	PolicyExisted bool
+	Fingerprint   []byte
+	KeyID         string
+	// Keys holds the digest of each value, nil if the source has too many keys.
+	Keys map[string][]byte
+	// Empty is true for a Secret without content. An empty ConfigMap is content like any other.
+	Empty bool
+	// RequiredKeys names the keys that make the content of such a Secret, nil for all.
+	RequiredKeys []string
+	Immutable    bool
+	// SyncedByCSI is true for a Secret of the Secrets Store CSI driver, whose writes mostly keep the content.
+	SyncedByCSI bool
+	// CertificateExpiresAt is the end of the certificate under tls.crt, zero for none.
+	CertificateExpiresAt time.Time
+}
+
+// Result classifies a sight.
+type Result string
+
+// The results.
+const (
+	// Baseline: the source was not known. Its content may be new to the consumers.
+	Baseline Result = "Baseline"
+	// Rebased: the record has another key or encoding, so the digests cannot be compared.
+	Rebased Result = "Rebased"
+	// NoChange: the source has the recorded version and content.
+	NoChange Result = "NoChange"
+	// MetaOnly: the version changed and the content did not.
+	MetaOnly Result = "MetaOnly"
+	// ContentChanged: the content changed.
+	ContentChanged Result = "Relevant"
+)
+
+// maxFutureWrite is how far in the future a recorded write may lie. A later date comes from a damaged record. Observe ignores
+// it, because it would hide the dates of all further writes.
+const maxFutureWrite = time.Hour
+
+// Observe compares a sight with the record of the source, which may be nil, and returns the record to keep. For NoChange and
+// MetaOnly that is the old record with the new version. The time now must come from the API server's clock.
+func Observe(record *Record, state SourceState, now time.Time) (Record, Result) {
+	next, result := compare(record, state, now)
+	if next.Emptied = state.Empty && record != nil && (record.Emptied || record.hadContent(state, result)); !next.Emptied {
+		next.recordCertificate(state.CertificateExpiresAt)
+	}
+	next.Immutable = state.Immutable
+	next.ImmutableRecreated = record != nil && (record.ImmutableRecreated || record.replacedImmutable(state, next, result))
+	return next, result
+}
+
+// hadContent reports whether a void Secret had content before. A Secret may have blank keys for good, to hold only a CA.
+func (r *Record) hadContent(empty SourceState, result Result) bool {
+	return result == ContentChanged && (r.Keys == nil || slices.ContainsFunc(r.Keys, func(key KeyRecord) bool {
+		return (empty.RequiredKeys == nil || slices.Contains(empty.RequiredKeys, key.Name)) && !bytes.Equal(key.Digest, empty.Keys[key.Name])
+	}))
+}
+
+// replacedImmutable reports whether an immutable source has got other content. The record may not know that the source was immutable:
+// an older release wrote it, or the source was sealed and replaced between two reads. An immutable successor then counts as a sign.
+func (r *Record) replacedImmutable(state SourceState, next Record, result Result) bool {
+	recreated := state.CreatedAt.After(r.LastWrite) && next.ChangedAt.After(r.ChangedAt)
+	return r.Immutable && (result == ContentChanged || recreated) || state.Immutable && recreated
+}
+
+func compare(record *Record, state SourceState, now time.Time) (Record, Result) {
+	if record == nil {
+		return firstRead(state, now), Baseline
+	}
+	if known := *record; known.LastWrite.After(now.Add(maxFutureWrite)) {
+		known.LastWrite = time.Time{}
+		record = &known
+	}
+	if record.KeyID != state.KeyID || record.Encoding != fingerprint.Encoding {
+		return rebase(*record, state, now), Rebased
+	}
+	next, changedAt := *record, changeTime(*record, state.LastWrite, now)
+	next.ResourceVersion, next.LastWrite = state.ResourceVersion, timeutil.Latest(record.LastWrite, state.LastWrite)
+	stillEmpty := len(record.Fingerprint) == 0 && record.Emptied && state.Empty // An older release has no fingerprint of the void.
+	if !stillEmpty && !bytes.Equal(record.Fingerprint, state.Fingerprint) {
+		replacedAt := now.Truncate(Precision)
+		if state.LastWrite.After(record.LastWrite) {
+			replacedAt = state.LastWrite
+		}
+		next.Previous = record.Previous.add(record.Fingerprint, record.ChangedAt, replacedAt)
+		next.Keys = record.Keys.observe(state.Keys, Span{record.ChangedAt, replacedAt}, changedAt)
+		next.ChangedAt, next.Fingerprint, next.Pending = changedAt, state.Fingerprint, true
+	}
+	switch {
+	case next.ChangedAt.Equal(changedAt):
+		return next, ContentChanged
+	case record.ResourceVersion == state.ResourceVersion:
+		return next, NoChange
+	default:
+		return next, MetaOnly
+	}
+}
+
+// creationObservedWithin is how soon after its creation KICK has to read a source to have seen that creation. It allows for a change of leader.
+const creationObservedWithin = time.Minute
+
+// firstRead dates a synced Secret by its creation. Its last write is never older than minutes, and would restart every consumer. The
+// driver creates it for a Pod that is yet to start, so that creation is no change to witness.
+func firstRead(state SourceState, now time.Time) Record {
+	written := state.LastWrite
+	if state.SyncedByCSI {
+		state.LastWrite = state.CreatedAt
+	}
+	record := baseline(state)
+	record.LastWrite = written
+	record.CreationObserved = state.PolicyExisted && !state.SyncedByCSI && written.Equal(state.CreatedAt) && now.Before(written.Add(creationObservedWithin))
+	return record
+}
+
+func baseline(state SourceState) Record {
+	return Record{
+		ResourceVersion: state.ResourceVersion,
+		ChangedAt:       state.LastWrite.Truncate(Precision),
+		FirstReadAt:     state.LastWrite.Truncate(Precision),
+		LastWrite:       state.LastWrite,
+		CreatedAt:       state.CreatedAt,
+		Fingerprint:     state.Fingerprint,
+		KeyID:           state.KeyID,
+		Encoding:        fingerprint.Encoding,
+		Keys:            Keys{}.rebase(state.Keys, state.LastWrite.Truncate(Precision), true),
+		Pending:         true,
+	}
+}
+
+// rebase records the content under the current key. The digests cannot be compared, so the server's dates decide: the source has changed
+// if its last write is later than the recorded one. A missing key also proves a change, although the server does not date the removal.
+func rebase(record Record, state SourceState, now time.Time) Record {
+	next, written := baseline(state), state.LastWrite.After(record.LastWrite)
+	next.Pending = record.Pending || written
+	next.ChangedAt = timeutil.Latest(next.ChangedAt, record.ChangedAt)
+	switch {
+	case written:
+	case record.Keys.anyRemoved(state.Keys):
+		next.ChangedAt, next.Pending = changeTime(record, state.LastWrite, now), true
+	default:
+		next.ChangedAt = record.ChangedAt
+	}
+	next.Keys = record.Keys.rebase(state.Keys, next.ChangedAt, written)
+	next.LastWrite, next.CreatedAt = timeutil.Latest(next.LastWrite, record.LastWrite), record.CreatedAt
+	next.Certificates, next.FirstReadAt, next.CreationObserved = record.Certificates, record.FirstReadAt, record.CreationObserved
+	if next.ChangedAt.Equal(record.ChangedAt) {
+		next.Previous = record.Previous.WithNewDigest(record.Fingerprint, state.Fingerprint)
+	}
+	return next
+}
+
+// changeTime dates a change of content.
+//
+// The API server dates most writes, in whole seconds. If now lies within that second, it is the more exact date. Otherwise the
+// change is dated to the end of the second. An earlier date would make a Pod that arrived in that second, but before the
+// change, count as fresh.
+//
+// The server does not date a write that only removes a key, a second write in one second, or a write that strips managedFields.
+// These are dated now.
+//
+// The change times of a source never go back, so a comparison shows whether a stamp covers a change.
+func changeTime(record Record, lastWrite, now time.Time) time.Time {
+	now = now.Truncate(Precision)
+	changed := timeutil.Latest(now, lastWrite)
+	if lastWrite.After(record.LastWrite) {
+		endOfSecond := lastWrite.Add(time.Second - Precision)
+		if changed.After(endOfSecond) || !now.After(lastWrite) {
+			changed = endOfSecond
+		}
+	}
+	return timeutil.Latest(changed, record.ChangedAt.Add(Precision))
+}

@@ -1,0 +1,188 @@
+package sourcerecord
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/timeutil"
+)
+
+// Rotation says which values of a source a user is replacing, and is going to revoke.
+type Rotation struct {
+	// Keys are the keys that are being rotated. Without them, any key may be one.
+	Keys []string
+	// Since is a whole second in which the source still had the old values. If it is zero, every earlier value may be an old value.
+	Since time.Time
+	// WaitStartedAt is when the user began to wait.
+	WaitStartedAt time.Time
+}
+
+// RotationState says whether the old values are gone from a source.
+type RotationState int
+
+// The states. If keys differ, the state that comes last in this list holds for the source.
+const (
+	// Replaced: the old values are gone.
+	Replaced RotationState = iota
+	// FirstReadTooLate: the record begins after Since, or shows no change at all, so the old values are not known.
+	FirstReadTooLate
+	// RevertedEarlier: a key returned to an earlier value before the last change, and nothing says whether the rotation includes that key.
+	RevertedEarlier
+	// HistoryIncomplete: the record no longer has every value since Since.
+	HistoryIncomplete
+	// NotReplaced: the source still has the old values.
+	NotReplaced
+	// RolledBack: an old value has returned.
+	RolledBack
+	// NoSuchKey: the source has never had one of the named keys.
+	NoSuchKey
+	// KeysNotRecorded: keys are named, and the source has too many keys for the ledger.
+	KeysNotRecorded
+)
+
+// RotationResult is a state, with the keys that are in that state and their last change. Keys is empty if the state is that of the source.
+type RotationResult struct {
+	State RotationState
+	Keys  []string
+	At    time.Time
+}
+
+func (r *RotationResult) add(state RotationState, key string, at time.Time) {
+	if state > r.State {
+		*r = RotationResult{State: state}
+	}
+	if state == r.State {
+		r.Keys = append(r.Keys, key)
+		r.At = timeutil.Latest(r.At, at)
+	}
+}
+
+// CheckRotation reports whether the old values of a rotation are gone from the source. It only asks which digests are equal.
+func (r Record) CheckRotation(rotation Rotation) RotationResult {
+	switch {
+	case len(rotation.Keys) > 0:
+		return r.checkNamedKeys(rotation)
+	case r.ChangedAt.Before(rotation.Since):
+		return RotationResult{State: NotReplaced, At: r.ChangedAt}
+	default:
+		return r.checkAllKeys(rotation)
+	}
+}
+
+// checkNamedKeys requires a new value in each of the keys.
+func (r Record) checkNamedKeys(rotation Rotation) (result RotationResult) {
+	if r.Keys == nil {
+		return RotationResult{State: KeysNotRecorded}
+	}
+	for _, name := range rotation.Keys {
+		state := NoSuchKey
+		key, known := r.Keys.Get(name)
+		if known {
+			state = r.stateOf(key, rotation.Since)
+		}
+		result.add(state, name, key.ChangedAt)
+	}
+	return result
+}
+
+// checkAllKeys requires a change of some key, and that no key has returned to an old value.
+func (r Record) checkAllKeys(rotation Rotation) (result RotationResult) {
+	for _, key := range r.Keys {
+		state := r.stateOf(key, rotation.Since)
+		beforeLastChange := key.ChangedAt.Before(r.ChangedAt) && key.ChangedAt.Before(rotation.WaitStartedAt)
+		if state == RolledBack && rotation.Since.IsZero() && beforeLastChange {
+			state = RevertedEarlier
+		}
+		if state != NotReplaced && key.Name != unlistedKeys {
+			result.add(state, key.Name, key.ChangedAt)
+		}
+	}
+	content := KeyRecord{Digest: r.Fingerprint, ChangedAt: r.ChangedAt, Previous: r.Previous}
+	// If only the content as a whole has returned, a key was added and removed again. Before a wait without a time, that is a cleanup.
+	duringRotation := !rotation.Since.IsZero() || !r.ChangedAt.Before(rotation.WaitStartedAt)
+	switch {
+	case result.State == RolledBack:
+		return result
+	case r.Keys == nil:
+		return RotationResult{State: r.stateWithoutKeys(content, rotation.Since), At: r.ChangedAt}
+	case duringRotation && content.hasOldValue(rotation.Since):
+		return RotationResult{State: RolledBack, At: r.ChangedAt}
+	case len(result.Keys) == 0 && !rotation.Since.IsZero(): // Only the type of the source has changed, or its immutability.
+		return RotationResult{State: NotReplaced, At: r.ChangedAt}
+	default:
+		return result
+	}
+}
+
+// stateWithoutKeys is for a source with too many keys to record. After a second change, a single key may have returned unnoticed.
+func (r Record) stateWithoutKeys(content KeyRecord, since time.Time) RotationState {
+	state := r.stateOf(content, since)
+	if state == Replaced && len(content.valuesFrom(since)) > 1 {
+		return HistoryIncomplete
+	}
+	return state
+}
+
+func (r Record) stateOf(key KeyRecord, since time.Time) RotationState {
+	switch {
+	case key.ChangedAt.Before(since):
+		return NotReplaced
+	case key.Digest == nil:
+		return Replaced
+	case key.hasOldValue(since), key.revertedAfterNewer(since):
+		return RolledBack
+	case since.IsZero() && len(r.Previous) == 0 && !r.CreationObserved:
+		return FirstReadTooLate
+	case since.IsZero(), key.knownAt(since):
+		return Replaced
+	case r.FirstReadAt.Before(since):
+		return HistoryIncomplete
+	case r.CreationObserved:
+		return Replaced // The source is younger than the rotation.
+	default:
+		return FirstReadTooLate
+	}
+}
+
+// valuesFrom returns the earlier values, beginning with the last one that came before an instant.
+func (k KeyRecord) valuesFrom(since time.Time) PreviousVersions {
+	first := 0
+	for i, value := range k.Previous {
+		if value.Since.Before(since) {
+			first = i
+		}
+	}
+	return k.Previous[first:]
+}
+
+// hasOldValue reports whether the present value is the one that the rotation replaced. Without its time, any earlier value may be.
+func (k KeyRecord) hasOldValue(since time.Time) bool {
+	first := k.valuesFrom(since).indexOf(k.Digest)
+	if since.IsZero() {
+		return first >= 0
+	}
+	return first == 0
+}
+
+// revertedAfterNewer reports whether the present value has returned after a newer one. A user may have given too early a time, so that the value to
+// revoke is not the first. A second attempt with the same new value does not go back.
+func (k KeyRecord) revertedAfterNewer(since time.Time) bool {
+	values := k.valuesFrom(since)
+	present := values.indexOf(k.Digest)
+	return present >= 0 && slices.ContainsFunc(values, func(other PreviousVersion) bool {
+		return other.Digest != nil && values.indexOf(other.Digest) > present
+	})
+}
+
+// knownAt reports whether the record shows the value at an instant, or that the key was added later.
+func (k KeyRecord) knownAt(at time.Time) bool {
+	values := k.valuesFrom(at)
+	if len(values) == 0 {
+		return false
+	}
+	first := values[0]
+	if first.Since.Before(at) {
+		return !first.Until.Before(at)
+	}
+	return first.Digest == nil && len(k.Previous) < maxPreviousVersions
+}

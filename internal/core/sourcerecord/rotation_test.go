@@ -1,0 +1,106 @@
+package sourcerecord
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+func rotationSecond(n int) time.Time { return time.Date(2026, 11, 30, 4, 0, n, 0, time.UTC) }
+
+// recordAfter observes one content every ten seconds. In a content, each letter is the value of a key, and a dash is an absent key.
+func recordAfter(contents string, withKeys bool) Record {
+	var record *Record
+	for i, content := range strings.Fields(contents) {
+		state := SourceState{ResourceVersion: strconv.Itoa(i), LastWrite: rotationSecond(10 * i), Fingerprint: []byte(content)}
+		if withKeys {
+			state.Keys = map[string][]byte{}
+		}
+		for k, value := range []byte(content) {
+			if withKeys && value != '-' {
+				state.Keys[[]string{"password", "user"}[k]] = []byte{value}
+			}
+		}
+		next, _ := Observe(record, state, state.LastWrite.Add(time.Millisecond))
+		record = &next
+	}
+	return *record
+}
+
+func TestWhetherTheOldValuesAreGone(t *testing.T) {
+	const noSince = -100
+	password, both := []string{"password"}, []string{"password", "user"}
+	for name, tc := range map[string]struct {
+		contents string
+		since    int
+		keys     []string
+		want     RotationState
+		wantKeys []string
+	}{
+		"a rotation":                              {"Ax Bx", 5, nil, Replaced, password},
+		"no change yet":                           {"Ax Bx", 15, nil, NotReplaced, nil},
+		"a change in the second of the time":      {"Ax Bx", 10, nil, Replaced, password},
+		"a corrected typo":                        {"Ax Bx Cx", 5, nil, Replaced, password},
+		"a rollback":                              {"Ax Bx Ax", 5, nil, RolledBack, password},
+		"a rollback of one key":                   {"Ax By Ay", 5, nil, RolledBack, password},
+		"a rollback, and then another change":     {"Ax Bx Ax Ay", 5, nil, RolledBack, password},
+		"a rollback, and too early a time":        {"Zx Ax Bx Ax", 5, nil, RolledBack, password},
+		"a rollback before the rotation":          {"Ax Bx Ax Cx", 25, nil, Replaced, password},
+		"a second attempt with the same value":    {"Ax Bx Ax Bx", 5, nil, Replaced, password},
+		"two users that take turns":               {"Ax By Cx", 15, nil, Replaced, both},
+		"a key that is removed and restored":      {"Ax -x Ax", 5, nil, RolledBack, password},
+		"a new value that is briefly missing":     {"Ax Bx -x Bx", 5, nil, Replaced, password},
+		"a key that is removed":                   {"Ax -x", 5, password, Replaced, password},
+		"a key that is added":                     {"A- B- By", 5, nil, Replaced, both},
+		"a key that is added and removed":         {"A- Ay A-", 5, nil, RolledBack, nil},
+		"a key that only served the rotation":     {"A- AB B-", 5, nil, Replaced, both},
+		"an old value that the record has lost":   {"Ax Bx Cx Dx Ex Fx Gx Ax", 5, nil, HistoryIncomplete, password},
+		"an old value lost before a removal":      {"Ax -x Cx Dx Ex Fx Ax", 5, nil, HistoryIncomplete, password},
+		"a first read after the time":             {"Bx", -5, nil, FirstReadTooLate, both},
+		"a rollback after such a first read":      {"Ax Bx Ax", -5, nil, RolledBack, password},
+		"only another key has changed":            {"Ax Ay", 5, password, NotReplaced, password},
+		"one of two named keys has changed":       {"Ax Ay", 5, both, NotReplaced, password},
+		"another key has returned":                {"Ax By Bx", 5, password, Replaced, password},
+		"a misspelt key":                          {"Ax Bx", 5, []string{"pasword"}, NoSuchKey, []string{"pasword"}},
+		"no time, and a rotation":                 {"Ax Bx", noSince, nil, Replaced, both},
+		"no time, and a key that came and went":   {"A- Ay A-", noSince, nil, Replaced, both},
+		"no time, and no change on record":        {"Bx", noSince, nil, FirstReadTooLate, both},
+		"no time, and a rollback":                 {"Ax Bx Ax", noSince, nil, RolledBack, password},
+		"no time, and a rollback of one key":      {"Ax By Ay", noSince, nil, RolledBack, password},
+		"no time, and a rotation after that":      {"Ax Bx Ax Cx", noSince, nil, Replaced, both},
+		"no time, and a key that returned before": {"Ax Ay Ax Bx", noSince, nil, RevertedEarlier, []string{"user"}},
+		"no time, and that key is not named":      {"Ax Ay Ax Bx", noSince, password, Replaced, password},
+		"no time, and that key is named":          {"Ax Bx Ax Ay", noSince, password, RolledBack, password},
+	} {
+		t.Run(name, func(t *testing.T) {
+			rotation := Rotation{Keys: tc.keys, WaitStartedAt: rotationSecond(1000)}
+			if tc.since != noSince {
+				rotation.Since = rotationSecond(tc.since)
+			}
+			record := recordAfter(tc.contents, true)
+			if got := record.CheckRotation(rotation); got.State != tc.want || !slices.Equal(got.Keys, tc.wantKeys) {
+				t.Errorf("got %+v, want state %d of %v", got, tc.want, tc.wantKeys)
+			}
+		})
+	}
+}
+
+func TestARollbackDuringTheWaitIsNotHiddenByALaterChange(t *testing.T) {
+	if got := recordAfter("Ax Bx Ax Ay", true).CheckRotation(Rotation{WaitStartedAt: rotationSecond(15)}); got.State != RolledBack {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestARotationOfASourceWithTooManyKeys(t *testing.T) {
+	rotation := Rotation{Since: rotationSecond(5)}
+	for contents, want := range map[string]RotationState{"Ax Bx": Replaced, "Ax Bx Ax": RolledBack, "Ax By Ay": HistoryIncomplete} {
+		if got := recordAfter(contents, false).CheckRotation(rotation); got.State != want {
+			t.Errorf("%s: got %+v, want %d", contents, got, want)
+		}
+	}
+	if got := recordAfter("Ax Bx", false).CheckRotation(Rotation{Keys: []string{"password"}}); got.State != KeysNotRecorded {
+		t.Errorf("with a key: got %+v", got)
+	}
+}
