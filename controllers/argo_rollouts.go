@@ -13,7 +13,8 @@ import (
 // connectArgoRollouts has the controllers follow Argo Rollouts as they follow the built-in kinds.
 func (c *Controllers) connectArgoRollouts(cache *argocache.Cache) {
 	feed := &queue.Feed{Replay: cache.Replay}
-	cache.OnChange, cache.OnWorkloadRefChange = feed.Publish, c.restarts.Enqueue
+	cache.OnChange = feed.Publish
+	cache.OnWorkloadRefChange = c.restarts.Enqueue
 	cache.OnAvailabilityChange = c.policies.AddIntegration(integration.ArgoRollouts, cache.Availability)
 	cache.Needed = func(ctx context.Context, namespace string) (bool, error) {
 		return c.policies.IntegrationRequested(ctx, namespace, integration.ArgoRollouts)

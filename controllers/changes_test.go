@@ -121,7 +121,10 @@ func TestTheConsumersOfAChangeThatAFormerLeaderRecordedAreQueued(t *testing.T) {
 	s := newFixture(t, 0, "web")
 	s.change()
 	woken := queueOf(s, s.Restarts)
-	s.formerLeaderWrites(func(r *sourcerecord.Record) { r.ResourceVersion, r.ChangedAt = "2000", r.ChangedAt.Add(time.Minute) })
+	s.formerLeaderWrites(func(r *sourcerecord.Record) {
+		r.ResourceVersion = "2000"
+		r.ChangedAt = r.ChangedAt.Add(time.Minute)
+	})
 	if woken.Len() != 1 {
 		t.Errorf("%d workloads are queued, want the consumer", woken.Len())
 	}
@@ -141,7 +144,8 @@ func TestAFloodOfMetadataCostsAboutAReadASecond(t *testing.T) {
 			s.must(s.observe(db))
 			pass(time.Minute)
 			clear(s.calls)
-			first, unnoticed := s.Ledger.Get(db).ChangedAt, time.Duration(0)
+			first := s.Ledger.Get(db).ChangedAt
+			unnoticed := time.Duration(0)
 			for i := range 200 {
 				if i == 110 {
 					s.write("helm", content("2"))

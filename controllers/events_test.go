@@ -42,7 +42,8 @@ func TestEachRestartIsReportedWhenStampsAreRemovedAtOnce(t *testing.T) {
 	s := newFixture(t, 0, "web")
 	s.change()
 	s.advance(time.Minute)
-	written, kicked := 0, 0
+	written := 0
+	kicked := 0
 	for range 12 {
 		s.decide("web")
 		if present := s.deployment("web"); present.Spec.Template.Annotations[v1alpha1.RestartedAtAnnotation] != "" {

@@ -73,7 +73,8 @@ var startTime = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 func newFixture(t *testing.T, limit int, names ...string) *fixture {
 	t.Helper()
 	s := &fixture{t: t, clock: testingclock.NewFakeClock(startTime.Add(time.Hour)), calls: map[string]int{}}
-	s.failBefore, s.failAfter = noError, noError
+	s.failBefore = noError
+	s.failAfter = noError
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		corev1.AddToScheme, appsv1.AddToScheme, coordinationv1.AddToScheme, policyv1.AddToScheme, v1alpha1.AddToScheme,
@@ -146,7 +147,8 @@ func (s *fixture) becomeLeader(limit int) {
 			}
 		},
 	})
-	s.registry, s.recorder = prometheus.NewRegistry(), events.NewFakeRecorder(100)
+	s.registry = prometheus.NewRegistry()
+	s.recorder = events.NewFakeRecorder(100)
 	cluster := Cluster{Client: c, Live: c, Budgets: budget.Reader{Client: c}, Recorder: s.recorder, Registry: s.registry, Clock: s.clock}
 	s.Controllers = New(cluster, Options{
 		Namespace: "kick-system", Sources: c, RequestTTL: time.Hour, Workers: 1, MaxConcurrentRestarts: limit, Clock: servertime.New(s.clock),
@@ -278,7 +280,9 @@ func (s *fixture) rollOut(name string) {
 	pod := get(s, name+"-1-x", &corev1.Pod{})
 	s.must(s.client.Delete(s.t.Context(), pod))
 	started := metav1.NewTime(s.clock.Now().Truncate(time.Second).Add(time.Second))
-	pod.ResourceVersion, pod.CreationTimestamp, pod.Status.StartTime = "", started, &started
+	pod.ResourceVersion = ""
+	pod.CreationTimestamp = started
+	pod.Status.StartTime = &started
 	pod.Status.ContainerStatuses[0].State.Running.StartedAt = started
 	s.must(s.client.Create(s.t.Context(), pod))
 }

@@ -56,7 +56,9 @@ func TestEachEventHasItsPriority(t *testing.T) {
 	manual.after.(*v1alpha1.KickRequest).Spec.Manual = &v1alpha1.ManualRestart{}
 	redirected := s.deployment("web")
 	redirected.Annotations = map[string]string{restartannotation.RedirectKey: "signed"}
-	normal, low, background := []int{queue.Normal}, []int{queue.Low}, []int{queue.Background}
+	normal := []int{queue.Normal}
+	low := []int{queue.Low}
+	background := []int{queue.Background}
 	for name, tc := range map[string]struct {
 		watchEvent
 		sources, workloads []int
@@ -75,7 +77,8 @@ func TestEachEventHasItsPriority(t *testing.T) {
 		"a listed manual restart":       {manual, nil, normal},
 	} {
 		t.Run(name, func(t *testing.T) {
-			sources, workloads := priorityQueueOf(s, s.Changes), priorityQueueOf(s, s.Restarts)
+			sources := priorityQueueOf(s, s.Changes)
+			workloads := priorityQueueOf(s, s.Restarts)
 			handle(s, s.Changes, tc.watchEvent, sources)
 			handle(s, s.Restarts, tc.watchEvent, workloads)
 			expectPriorities(t, sources, tc.sources...)
@@ -125,7 +128,8 @@ func TestAFirstReadGoesToTheBackgroundUnlessTheSourceWasJustWritten(t *testing.T
 		t.Run(name, func(t *testing.T) {
 			s := newFixture(t, 0, "has-request", "web")
 			s.must(s.client.Delete(t.Context(), get(s, "deployment-web", &v1alpha1.KickRequest{})))
-			at, version := s.clock.Now().Add(tc.written), get(s, "db", &corev1.Secret{}).ResourceVersion
+			at := s.clock.Now().Add(tc.written)
+			version := get(s, "db", &corev1.Secret{}).ResourceVersion
 			s.advance(tc.read)
 			first, _ := sourcerecord.Observe(nil, sourcerecord.SourceState{ResourceVersion: version, LastWrite: at, KeyID: s.Ledger.Key().ID}, s.clock.Now())
 			s.must(s.Ledger.Put(t.Context(), db, nil, first))
@@ -157,7 +161,8 @@ func TestANewLeaderBeginsWithWhatHasChanged(t *testing.T) {
 			s.change()
 			tc.since(s)
 			s.becomeLeader(0)
-			sources, workloads := priorityQueueOf(s, s.Changes), priorityQueueOf(s, s.Restarts)
+			sources := priorityQueueOf(s, s.Changes)
+			workloads := priorityQueueOf(s, s.Restarts)
 			s.must(s.observe(secretKey("any")))
 			expectPriorities(t, sources, tc.source)
 			expectPriorities(t, workloads, tc.workloads...)
@@ -188,7 +193,8 @@ func TestARestartPrioritizesItsCanary(t *testing.T) {
 
 func TestAMetricCountsTheBackgroundChecks(t *testing.T) {
 	s := newFixture(t, 0, "a", "b", "c")
-	sources, workloads := priorityQueueOf(s, s.Changes), priorityQueueOf(s, s.Restarts)
+	sources := priorityQueueOf(s, s.Changes)
+	workloads := priorityQueueOf(s, s.Restarts)
 	created := watchEvent{after: get(s, "all", &v1alpha1.KickPolicy{})}
 	handle(s, s.Changes, created, sources)
 	handle(s, s.Restarts, created, workloads)
@@ -210,9 +216,11 @@ func TestAMetricCountsTheBackgroundChecks(t *testing.T) {
 
 func TestProgressIsReportedUntilTheBackgroundIsEmpty(t *testing.T) {
 	s := newFixture(t, 0, "web")
-	sources, workloads := priorityQueueOf(s, s.Changes), priorityQueueOf(s, s.Restarts)
+	sources := priorityQueueOf(s, s.Changes)
+	workloads := priorityQueueOf(s, s.Restarts)
 	ctx, stop := context.WithCancel(t.Context())
-	ticks, stopped := make(chan time.Time), make(chan error)
+	ticks := make(chan time.Time)
+	stopped := make(chan error)
 	go func() { stopped <- s.reportProgress(ctx, ticks) }()
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: v1alpha1.ProgressLease}}
 	expect := func(want string) {

@@ -26,7 +26,8 @@ func (c *Controllers) progress() (done, waiting int) {
 // reportProgress writes to the log and to the Lease that doctor reads: at each tick while background checks wait, and once at their end.
 // It counts from the last tick at which none waited, so that the checks for a new policy do not begin at 99%.
 func (c *Controllers) reportProgress(ctx context.Context, ticks <-chan time.Time) error {
-	log, resolver := ctrl.LoggerFrom(ctx), c.restarts.Gatherer.Resolver
+	log := ctrl.LoggerFrom(ctx)
+	resolver := c.restarts.Gatherer.Resolver
 	for busy, earlier := false, 0; ; {
 		select {
 		case <-ctx.Done():

@@ -34,10 +34,12 @@ func TestARedirectedRestartSurvivesACrashAtEachWrite(t *testing.T) {
 			if s.try("web") == nil {
 				t.Fatalf("%s was not written", written)
 			}
-			s.failBefore, s.failAfter = noError, noError
+			s.failBefore = noError
+			s.failAfter = noError
 			s.becomeLeader(0)
 			s.must(s.try("web"), s.try("web"))
-			manual, left := get(s, "deployment-web", &v1alpha1.KickRequest{}).Spec.Manual, s.deployment("web").Annotations
+			manual := get(s, "deployment-web", &v1alpha1.KickRequest{}).Spec.Manual
+			left := s.deployment("web").Annotations
 			if manual == nil || manual.RequestedBy != "alice" || len(left) > 0 || len(s.stamped("web")) != 1 {
 				t.Errorf("a crash at %s, stored %t: asked %+v, annotations %v, stamped %v", written, stored, manual, left, s.stamped("web"))
 			}

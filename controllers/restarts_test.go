@@ -89,7 +89,9 @@ func TestAChangeIsNotLostWhenARecreatedWorkloadAdoptsItsPods(t *testing.T) {
 
 	d := s.deployment("web")
 	s.must(s.client.Delete(t.Context(), d))
-	d.UID, d.ResourceVersion, d.CreationTimestamp = "anew", "", metav1.NewTime(s.clock.Now())
+	d.UID = "anew"
+	d.ResourceVersion = ""
+	d.CreationTimestamp = metav1.NewTime(s.clock.Now())
 	s.must(s.client.Create(t.Context(), d))
 	set := get(s, "web-1", &appsv1.ReplicaSet{})
 	owned := client.MergeFrom(set.DeepCopy())
@@ -130,8 +132,12 @@ func TestARestartWaitsForTheFirstReadOfASource(t *testing.T) {
 
 func TestAWorkloadThatIsOrphaningItsPodsIsNotCalledFresh(t *testing.T) {
 	s := newFixture(t, 0, "web")
-	all, web, pod := get(s, "all", &v1alpha1.KickPolicy{}), s.deployment("web"), get(s, "web-1-x", &corev1.Pod{})
-	all.Spec.Suspend, web.Finalizers, pod.OwnerReferences = true, []string{metav1.FinalizerOrphanDependents}, nil
+	all := get(s, "all", &v1alpha1.KickPolicy{})
+	web := s.deployment("web")
+	pod := get(s, "web-1-x", &corev1.Pod{})
+	all.Spec.Suspend = true
+	web.Finalizers = []string{metav1.FinalizerOrphanDependents}
+	pod.OwnerReferences = nil
 	s.must(s.client.Update(t.Context(), all))
 	s.change()
 	s.decide("web")

@@ -172,7 +172,8 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 // New connects the controllers to a cluster and to each other. It starts nothing.
 func New(cluster Cluster, options Options) *Controllers {
 	counters := report.NewMetrics(cluster.Registry)
-	now, recorder := options.Clock.Now, &report.Events{Recorder: cluster.Recorder}
+	now := options.Clock.Now
+	recorder := &report.Events{Recorder: cluster.Recorder}
 	store := ledger.NewStore(cluster.Live, cluster.Client, options.Namespace)
 	resolver := &facts.Resolver{
 		Cache: cluster.Client, Records: store, Budgets: cluster.Budgets, OwnNamespace: options.Namespace, WatchedNamespaces: options.WatchNamespaces,
@@ -206,8 +207,13 @@ func New(cluster Cluster, options Options) *Controllers {
 	notifier := notifications.New(notifications.Config{
 		Client: cluster.Client, Sources: resolver.Sources, Options: options.Notifications, Metrics: counters, Events: recorder, Now: now,
 	})
-	c.Changes, c.Restarts, c.Policies, c.Notifications = observer.Loop(), c.restarts.Loop(), c.policies.Loop(), notifier.Loop()
-	store.OnWrite, store.OnWriteError, store.OnConflict = counters.LedgerWrites.Inc, counters.LedgerErrors.Inc, observer.OnLedgerConflict
+	c.Changes = observer.Loop()
+	c.Restarts = c.restarts.Loop()
+	c.Policies = c.policies.Loop()
+	c.Notifications = notifier.Loop()
+	store.OnWrite = counters.LedgerWrites.Inc
+	store.OnWriteError = counters.LedgerErrors.Inc
+	store.OnConflict = observer.OnLedgerConflict
 	report.RegisterStateCounts(cluster.Registry, func() (report.StateCounts, error) { return c.collectStateMetrics(resolver, now()) })
 	return c
 }

@@ -41,7 +41,8 @@ func countByState(requests []v1alpha1.KickRequest, policies []v1alpha1.Policy, n
 		Namespaces: map[string]report.NamespaceCounts{},
 	}
 	for i := range requests {
-		namespace, status := requests[i].Namespace, &requests[i].Status
+		namespace := requests[i].Namespace
+		status := &requests[i].Status
 		phase := phaseOf(status)
 		counts.Requests[phase]++
 		if phase.Waiting() {

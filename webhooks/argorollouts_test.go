@@ -39,13 +39,16 @@ func argoRolloutAt(restartAt, restartedAt string) *unstructured.Unstructured {
 
 func argoRolloutPolicy(mode v1alpha1.GuardMode) *v1alpha1.KickPolicy {
 	policy := managingPolicy()
-	policy.Spec.Guard, policy.Spec.Discovery.Kinds = mode, []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout}
+	policy.Spec.Guard = mode
+	policy.Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout}
 	return policy
 }
 
 func TestTheGuardChecksTheRestartAtOfAnArgoRollout(t *testing.T) {
 	at := func(offset time.Duration) string { return noon.Add(offset).UTC().Format(time.RFC3339) }
-	now, past, tonight := at(0), at(-time.Hour), at(8*time.Hour)
+	now := at(0)
+	past := at(-time.Hour)
+	tonight := at(8 * time.Hour)
 	elsewhere := noon.Add(900 * time.Millisecond).In(time.FixedZone("", 7200)).Format(time.RFC3339Nano)
 	for name, tc := range map[string]struct {
 		mode               v1alpha1.GuardMode
@@ -102,7 +105,8 @@ func TestARedirectRestoresOnlyTheRestartAt(t *testing.T) {
 
 func primaryOfWeb(id string, stamp *string) *appsv1.Deployment {
 	primary := deploymentWithStamp(stamp)
-	primary.Name, primary.UID = "web-primary", "u-2"
+	primary.Name = "web-primary"
+	primary.UID = "u-2"
 	primary.OwnerReferences = []metav1.OwnerReference{{APIVersion: "flagger.app/v1beta1", Kind: "Canary", Name: "web", Controller: new(true)}}
 	metav1.SetMetaDataAnnotation(&primary.Spec.Template.ObjectMeta, string(flaggerID), id)
 	return primary
@@ -139,8 +143,11 @@ func TestAReferencedDeploymentIsGuardedByThePolicyOfItsArgoRollout(t *testing.T)
 	} {
 		primary := primaryOfWeb("1", nil)
 		primary.Labels = map[string]string{"app": "web-primary"}
-		ofPrimary, ofTarget := policySelecting("primary", metav1.LabelSelector{MatchLabels: primary.Labels}), managingPolicy()
-		ofPrimary.Namespace, ofPrimary.Spec.Guard, ofTarget.Spec.Guard = "shop", mode, v1alpha1.GuardRedirect
+		ofPrimary := policySelecting("primary", metav1.LabelSelector{MatchLabels: primary.Labels})
+		ofTarget := managingPolicy()
+		ofPrimary.Namespace = "shop"
+		ofPrimary.Spec.Guard = mode
+		ofTarget.Spec.Guard = v1alpha1.GuardRedirect
 		g := newGuard(t, interceptor.Funcs{}, primary, ofPrimary, ofTarget)
 		if redirected := (&redirector{guard: g}).Handle(t.Context(), restart(t)); !redirected.Allowed || len(redirected.Patches) > 0 {
 			t.Errorf("%s: redirected: %+v", mode, redirected)
@@ -154,7 +161,8 @@ func TestAReferencedDeploymentIsGuardedByThePolicyOfItsArgoRollout(t *testing.T)
 }
 
 func TestAMissingArgoRolloutKindIsCached(t *testing.T) {
-	asked, clock := 0, testingclock.NewFakePassiveClock(noon)
+	asked := 0
+	clock := testingclock.NewFakePassiveClock(noon)
 	reader := &noMatchCachingReader{clock: clock, Reader: fake.NewClientBuilder().WithInterceptorFuncs(interceptor.Funcs{
 		List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
 			asked++

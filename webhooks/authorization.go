@@ -104,7 +104,8 @@ func accessReviewSpec(
 	for key, values := range writer.Extra {
 		extra[key] = authorizationv1.ExtraValue(values)
 	}
-	attributes.Group, attributes.Version = api.Group, api.Version
+	attributes.Group = api.Group
+	attributes.Version = api.Version
 	return authorizationv1.SubjectAccessReviewSpec{
 		User: writer.Username, UID: writer.UID, Groups: writer.Groups, Extra: extra, ResourceAttributes: &attributes,
 	}

@@ -31,7 +31,8 @@ func BenchmarkTheGuard(b *testing.B) {
 		return nil
 	}}
 	now := noon.Format(time.RFC3339)
-	g, request := newGuard(b, cached), update(b, withContainers(deploymentWithStamp(nil)), withContainers(deploymentWithStamp(&now)))
+	g := newGuard(b, cached)
+	request := update(b, withContainers(deploymentWithStamp(nil)), withContainers(deploymentWithStamp(&now)))
 	for b.Loop() {
 		g.Handle(b.Context(), request)
 	}

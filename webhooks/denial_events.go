@@ -41,7 +41,8 @@ func (r *denialRecorder) record(ctx context.Context, request admission.Request, 
 	if ptr.Deref(request.DryRun, false) || !r.allow(request) || json.Unmarshal(request.OldObject.Raw, &old) != nil {
 		return
 	}
-	user, message := request.UserInfo.Username, strings.ReplaceAll(message, "\n ", "")
+	user := request.UserInfo.Username
+	message = strings.ReplaceAll(message, "\n ", "")
 	logf.FromContext(ctx).Info("restart refused", "workload", workloadKey(request).String(), "by", user, "refusal", message)
 	r.events.RestartRefused(&corev1.ObjectReference{
 		APIVersion: old.APIVersion, Kind: old.Kind, Namespace: request.Namespace, Name: request.Name, UID: old.UID,

@@ -27,7 +27,9 @@ func TestOnlyARealDenialRecordsAnEvent(t *testing.T) {
 		"an exempt user":     {func(r *admission.Request) { r.UserInfo.Username = "root" }, nil, ""},
 		"KICK fails to read": {func(*admission.Request) {}, errors.New("blind"), ""},
 	} {
-		g, recorder, request := newGuard(t, interceptor.Funcs{}, managingPolicy()), events.NewFakeRecorder(1), restart(t)
+		g := newGuard(t, interceptor.Funcs{}, managingPolicy())
+		recorder := events.NewFakeRecorder(1)
+		request := restart(t)
 		tc.edit(&request)
 		handler := failurePolicyHandler{next: g, checkWatches: func() error { return tc.sight }, onDenied: newDenialRecorder(recorder, g.clock).record}
 		handler.Handle(context.WithValue(t.Context(), writerKey{}, httptest.NewRecorder()), request)
@@ -39,7 +41,9 @@ func TestOnlyARealDenialRecordsAnEvent(t *testing.T) {
 }
 
 func TestDenialEventsAreRateLimited(t *testing.T) {
-	recorder, clock, request := events.NewFakeRecorder(5000), testingclock.NewFakePassiveClock(noon), restart(t)
+	recorder := events.NewFakeRecorder(5000)
+	clock := testingclock.NewFakePassiveClock(noon)
+	request := restart(t)
 	r := newDenialRecorder(recorder, clock)
 	expect := func(what string, want int) {
 		t.Helper()

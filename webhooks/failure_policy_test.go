@@ -47,7 +47,8 @@ func TestTheGuardDeniesOnlyWhatItHasChecked(t *testing.T) {
 			hook := withResponseWriter(&admission.Webhook{Handler: failurePolicyHandler{
 				next: newGuard(t, tc.cluster, managingPolicy()), checkWatches: func() error { return tc.blind },
 			}})
-			answer, post := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, guardPath, bytes.NewReader(question))
+			answer := httptest.NewRecorder()
+			post := httptest.NewRequest(http.MethodPost, guardPath, bytes.NewReader(question))
 			post.Header.Set("Content-Type", "application/json")
 			hook.ServeHTTP(answer, post)
 			if answer.Code != tc.status {

@@ -13,7 +13,8 @@ import (
 // freezeUntil is a cluster policy without discovery whose Deny window ends in a year.
 func freezeUntil(year string, scheduleOnly bool) (*v1alpha1.ClusterKickPolicy, policy.Policy) {
 	freeze := &v1alpha1.ClusterKickPolicy{Spec: v1alpha1.ClusterKickPolicySpec{Guard: v1alpha1.GuardEnforce, ScheduleOnly: scheduleOnly}}
-	freeze.Name, freeze.Spec.Schedule.Windows = "ice", []v1alpha1.Window{{Kind: v1alpha1.WindowDeny, Until: year + "-01-01"}}
+	freeze.Name = "ice"
+	freeze.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowDeny, Until: year + "-01-01"}}
 	parsed, _ := policy.Parse(freeze)
 	return freeze, parsed
 }

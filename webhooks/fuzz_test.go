@@ -105,7 +105,8 @@ func FuzzGuardHandler(f *testing.F) {
 	g := newGuard(f, interceptor.Funcs{}, managingPolicy())
 	f.Fuzz(func(t *testing.T, old, updated []byte, user string) {
 		request := restart(t)
-		request.OldObject, request.Object = runtime.RawExtension{Raw: old}, runtime.RawExtension{Raw: updated}
+		request.OldObject = runtime.RawExtension{Raw: old}
+		request.Object = runtime.RawExtension{Raw: updated}
 		request.UserInfo.Username = user
 		response := g.Handle(t.Context(), request)
 		if response.Result == nil || response.Result.Code == 0 {

@@ -97,7 +97,8 @@ func (g *guard) review(ctx context.Context, request admission.Request, respond f
 	if err != nil {
 		return admission.Errored(http.StatusBadRequest, err)
 	}
-	checked.templateChanged, checked.fromManifest = change.templateChanged(), change.fromManifest()
+	checked.templateChanged = change.templateChanged()
+	checked.fromManifest = change.fromManifest()
 	if decision.action == readHistory {
 		if checked.stampHistory, err = g.readStampHistory(ctx, request, change); err != nil {
 			return admission.Errored(http.StatusInternalServerError, err)
@@ -122,7 +123,8 @@ func (g *guard) collectFacts(ctx context.Context, request admission.Request, old
 		stampIsNow:       isCurrentSecond(updated.stamp(in), g.clock.Now()),
 	}
 	if !in.InTemplate() { // No revision has it.
-		checked.restartAtTiming, checked.historyRead = restartAtTimingOf(old, updated, g.clock.Now()), true
+		checked.restartAtTiming = restartAtTimingOf(old, updated, g.clock.Now())
+		checked.historyRead = true
 	}
 	policies, err := g.resolver.Policies(ctx, request.Namespace)
 	if err == nil && old.isFlaggerPrimary() { // A primary opts out by the annotations of its target, which the write lacks.
@@ -142,7 +144,8 @@ func toResponse(decision guardResult, request admission.Request) admission.Respo
 		decision.action = deny
 	}
 	response := admission.Allowed("")
-	message, target := denialMessage(decision), workloadKey(request)
+	message := denialMessage(decision)
+	target := workloadKey(request)
 	if decision.templateUser.Name != "" {
 		message = fmt.Sprintf("%s uses this Pod template, so this restart would start a new release of %[1]s; %s",
 			decision.templateUser.ID(), message)

@@ -71,23 +71,32 @@ func TestTheGuardDeniesDirectRestartsAndNothingElse(t *testing.T) {
 		rule   rule
 		policy string
 	}{
-		"a foreign restart":                         {func(*workloadUpdate) {}, deny, ruleForeignRestart, "web"},
-		"a first value":                             {func(w *workloadUpdate) { w.old = nil }, deny, ruleForeignRestart, "web"},
-		"a value from an empty one":                 {func(w *workloadUpdate) { w.old = new("") }, deny, ruleForeignRestart, "web"},
-		"an empty value":                            {func(w *workloadUpdate) { w.updated = new("") }, deny, ruleForeignRestart, "web"},
-		"a value from the year 2100":                {func(w *workloadUpdate) { w.updated = new("2100-01-01T00:00:00Z") }, deny, ruleForeignRestart, "web"},
-		"no time at all":                            {func(w *workloadUpdate) { w.updated = new("garbage\x00") }, deny, ruleForeignRestart, "web"},
-		"the same value":                            {func(w *workloadUpdate) { w.updated = new("1") }, allow, ruleUnchanged, ""},
-		"no value before and after":                 {func(w *workloadUpdate) { w.old, w.updated = nil, nil }, allow, ruleUnchanged, ""},
-		"the value removed":                         {func(w *workloadUpdate) { w.updated = nil }, allow, ruleRemoved, ""},
-		"an earlier value":                          {func(w *workloadUpdate) { w.updated = new("0") }, allow, ruleKnownRevision, "web"},
-		"history not read yet":                      {func(w *workloadUpdate) { w.historyRead = false }, readHistory, "", ""},
-		"a value of this moment":                    {func(w *workloadUpdate) { w.historyRead, w.stampIsNow = false, true }, deny, ruleForeignRestart, "web"},
-		"no history":                                {func(w *workloadUpdate) { w.revisionStamps = nil }, deny, ruleForeignRestart, "web"},
-		"KICK":                                      {func(w *workloadUpdate) { w.byKICK = true }, allow, ruleOwnAccount, ""},
-		"an exempt writer":                          {func(w *workloadUpdate) { w.exempt = true }, allow, ruleExempt, ""},
-		"no policy":                                 {guards(), allow, ruleNotGuarded, ""},
-		"no policy and no history read":             {func(w *workloadUpdate) { w.guards, w.historyRead = nil, false }, allow, ruleNotGuarded, ""},
+		"a foreign restart":          {func(*workloadUpdate) {}, deny, ruleForeignRestart, "web"},
+		"a first value":              {func(w *workloadUpdate) { w.old = nil }, deny, ruleForeignRestart, "web"},
+		"a value from an empty one":  {func(w *workloadUpdate) { w.old = new("") }, deny, ruleForeignRestart, "web"},
+		"an empty value":             {func(w *workloadUpdate) { w.updated = new("") }, deny, ruleForeignRestart, "web"},
+		"a value from the year 2100": {func(w *workloadUpdate) { w.updated = new("2100-01-01T00:00:00Z") }, deny, ruleForeignRestart, "web"},
+		"no time at all":             {func(w *workloadUpdate) { w.updated = new("garbage\x00") }, deny, ruleForeignRestart, "web"},
+		"the same value":             {func(w *workloadUpdate) { w.updated = new("1") }, allow, ruleUnchanged, ""},
+		"no value before and after": {func(w *workloadUpdate) {
+			w.old = nil
+			w.updated = nil
+		}, allow, ruleUnchanged, ""},
+		"the value removed":    {func(w *workloadUpdate) { w.updated = nil }, allow, ruleRemoved, ""},
+		"an earlier value":     {func(w *workloadUpdate) { w.updated = new("0") }, allow, ruleKnownRevision, "web"},
+		"history not read yet": {func(w *workloadUpdate) { w.historyRead = false }, readHistory, "", ""},
+		"a value of this moment": {func(w *workloadUpdate) {
+			w.historyRead = false
+			w.stampIsNow = true
+		}, deny, ruleForeignRestart, "web"},
+		"no history":       {func(w *workloadUpdate) { w.revisionStamps = nil }, deny, ruleForeignRestart, "web"},
+		"KICK":             {func(w *workloadUpdate) { w.byKICK = true }, allow, ruleOwnAccount, ""},
+		"an exempt writer": {func(w *workloadUpdate) { w.exempt = true }, allow, ruleExempt, ""},
+		"no policy":        {guards(), allow, ruleNotGuarded, ""},
+		"no policy and no history read": {func(w *workloadUpdate) {
+			w.guards = nil
+			w.historyRead = false
+		}, allow, ruleNotGuarded, ""},
 		"a guard that is off":                       {guards(with(enforcingPolicy("web"), mode(v1alpha1.GuardOff))), allow, ruleNotGuarded, "web"},
 		"a guard that warns":                        {guards(with(enforcingPolicy("web"), mode(v1alpha1.GuardWarn))), warn, ruleForeignRestart, "web"},
 		"a guard without a mode":                    {guards(with(enforcingPolicy("web"), mode(""))), deny, ruleForeignRestart, "web"},

@@ -63,9 +63,11 @@ func (v *policyValidator[P]) validatePolicyCount(ctx context.Context, created P)
 	if count < v1alpha1.MaxPolicies {
 		return nil
 	}
-	path, holder := field.NewPath("metadata", "namespace"), "namespace"
+	path := field.NewPath("metadata", "namespace")
+	holder := "namespace"
 	if created.PolicyKind() == v1alpha1.KindClusterPolicy {
-		path, holder = field.NewPath("metadata", "name"), "cluster"
+		path = field.NewPath("metadata", "name")
+		holder = "cluster"
 	}
 	return field.ErrorList{field.Forbidden(path, fmt.Sprintf(
 		"the %s has %d policies, and the limit is %d; delete a policy, or extend an existing policy to select these workloads",

@@ -204,7 +204,9 @@ func TestAnUpdateIsDeniedOnlyForNewErrors(t *testing.T) {
 	worse := policyOf(metav1.LabelSelector{MatchLabels: map[string]string{"app": "a b", "tier": "c d"}})
 	labelled := bad.DeepCopy()
 	labelled.Labels = map[string]string{"team": "x"}
-	fine, broken, other := open("0 2 * * *", "1h", ""), open("0 2 * * 8", "1h", ""), open("0 0 30 2 *", "1h", "")
+	fine := open("0 2 * * *", "1h", "")
+	broken := open("0 2 * * 8", "1h", "")
+	other := open("0 0 30 2 *", "1h", "")
 	for name, tc := range map[string]struct {
 		old, updated *v1alpha1.KickPolicy
 		faults       int

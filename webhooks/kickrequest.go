@@ -96,7 +96,8 @@ func (w *requestWrite) result(errs field.ErrorList) error {
 
 // validateRestart checks the target and the manual restart.
 func (w *requestWrite) validateRestart(ctx context.Context) field.ErrorList {
-	errs, asked := w.validateTarget(ctx), w.updated.Spec.Manual
+	errs := w.validateTarget(ctx)
+	asked := w.updated.Spec.Manual
 	if len(errs) > 0 && w.updated.Labels[restoredLabel] != "" {
 		return nil // KICK discards a request of an earlier workload unread.
 	}

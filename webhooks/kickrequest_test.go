@@ -74,7 +74,8 @@ func kickRequestWrite(t testing.TB, old, updated *v1alpha1.KickRequest) admissio
 		Object:   encode(t, updated),
 	}}
 	if old != nil {
-		r.Operation, r.OldObject = admissionv1.Update, encode(t, old)
+		r.Operation = admissionv1.Update
+		r.OldObject = encode(t, old)
 	}
 	return r
 }
@@ -88,12 +89,18 @@ func TestKickRequestValidation(t *testing.T) {
 		edit         func(*admission.Request)
 		want         []string // fields of the faults
 	}{
-		"a wish":                          {nil, manualRequest(nil), nil, nil},
-		"a request without a wish":        {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), nil, nil},
-		"of another name":                 {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Name = "web" }), nil, []string{"metadata.name"}},
-		"of a workload that is gone":      {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.Name, r.Name = "db", "deployment-db" }), nil, []string{"spec.targetRef.name"}},
-		"of an earlier workload":          {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), nil, []string{"spec.targetRef.uid"}},
-		"of a kind that is no workload":   {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.Kind, r.Name = "Job", "job-web" }), nil, []string{"spec.targetRef.kind"}},
+		"a wish":                   {nil, manualRequest(nil), nil, nil},
+		"a request without a wish": {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), nil, nil},
+		"of another name":          {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Name = "web" }), nil, []string{"metadata.name"}},
+		"of a workload that is gone": {nil, manualRequest(func(r *v1alpha1.KickRequest) {
+			r.Spec.TargetRef.Name = "db"
+			r.Name = "deployment-db"
+		}), nil, []string{"spec.targetRef.name"}},
+		"of an earlier workload": {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), nil, []string{"spec.targetRef.uid"}},
+		"of a kind that is no workload": {nil, manualRequest(func(r *v1alpha1.KickRequest) {
+			r.Spec.TargetRef.Kind = "Job"
+			r.Name = "job-web"
+		}), nil, []string{"spec.targetRef.kind"}},
 		"of a kind in another API":        {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.APIVersion = "argoproj.io/v1alpha1" }), nil, []string{"spec.targetRef.apiVersion"}},
 		"in another's name":               {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), nil, []string{"spec.manual.requestedBy"}},
 		"of last year":                    {nil, manualRequest(long), nil, []string{"spec.manual.requestedAt"}},
@@ -106,10 +113,13 @@ func TestKickRequestValidation(t *testing.T) {
 			r.Spec.Manual.RequestedBy = "bob"
 			override(r)
 		}), nil, nil},
-		"labelled, of a workload that is gone":      {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0"; r.Finalizers = []string{"example.com/x"} }), nil, nil},
-		"the wish withdrawn":                        {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), nil, nil},
-		"a wish added":                              {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), manualRequest(nil), nil, nil},
-		"a wish added for an earlier workload":      {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual, r.Spec.TargetRef.UID = nil, "u-0" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), nil, []string{"spec.targetRef.uid"}},
+		"labelled, of a workload that is gone": {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0"; r.Finalizers = []string{"example.com/x"} }), nil, nil},
+		"the wish withdrawn":                   {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), nil, nil},
+		"a wish added":                         {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), manualRequest(nil), nil, nil},
+		"a wish added for an earlier workload": {manualRequest(func(r *v1alpha1.KickRequest) {
+			r.Spec.Manual = nil
+			r.Spec.TargetRef.UID = "u-0"
+		}), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), nil, []string{"spec.targetRef.uid"}},
 		"the reason of another's wish changed":      {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob"; r.Spec.Manual.Reason = "x" }), nil, []string{"spec.manual.requestedBy"}},
 		"an override switched on":                   {manualRequest(nil), manualRequest(override), nil, []string{"spec.manual.override"}},
 		"back in time":                              {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedAt = micro(noon.Add(1e9)) }), manualRequest(nil), nil, []string{"spec.manual.requestedAt"}},

@@ -29,12 +29,14 @@ func guardWithManyPolicies(t *testing.T, policies, values int) *guard {
 	var items []v1alpha1.KickPolicy
 	for i := range policies {
 		p := policySelecting(fmt.Sprint("p", i), metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{term}})
-		p.Namespace, p.UID = "shop", types.UID(fmt.Sprint(policies, "-", values, "-", i))
+		p.Namespace = "shop"
+		p.UID = types.UID(fmt.Sprint(policies, "-", values, "-", i))
 		p.Spec.Schedule.Windows = []v1alpha1.Window{open("0 2 * * *", "1h", "Europe/Berlin")}
 		if _, err := arrive(p); err != nil {
 			t.Fatal(err)
 		}
-		cached, items = append(cached, p), append(items, *p)
+		cached = append(cached, p)
+		items = append(items, *p)
 	}
 	t.Cleanup(func() { runtime.KeepAlive(cached) })
 	return newGuard(t, interceptor.Funcs{List: func(_ context.Context, _ client.WithWatch, list client.ObjectList, _ ...client.ListOption) error {

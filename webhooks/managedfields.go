@@ -20,7 +20,8 @@ func restoreFieldManagers(path []string, old, updated []metav1.ManagedFieldsEntr
 		if managerIn(restored, entry).FieldsV1 != nil {
 			continue
 		}
-		before, after := fieldsOf(managerIn(old, entry)), fieldsOf(managerIn(updated, entry))
+		before := fieldsOf(managerIn(old, entry))
+		after := fieldsOf(managerIn(updated, entry))
 		owned := after.RecursiveDifference(under).Union(before.Difference(before.RecursiveDifference(under)))
 		if owned.Empty() {
 			continue

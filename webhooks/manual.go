@@ -38,7 +38,8 @@ func validateManual(w manualInput) field.ErrorList {
 		errs = append(errs, field.Invalid(manualPath.Child("requestedBy"), w.requested.RequestedBy,
 			fmt.Sprintf("must be your own user name: write %q", w.writer)))
 	}
-	at, atPath := w.requested.RequestedAt, manualPath.Child("requestedAt")
+	at := w.requested.RequestedAt
+	atPath := manualPath.Child("requestedAt")
 	formatted := at.UTC().Format(metav1.RFC3339Micro)
 	switch {
 	case at.Sub(w.now).Abs() > requestedAtTolerance:

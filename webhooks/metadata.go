@@ -21,7 +21,8 @@ func (w *requestWrite) validateMetadata(ctx context.Context) (errs field.ErrorLi
 	if w.byKICK {
 		return nil
 	}
-	old, checked := w.old, w.updated
+	old := w.old
+	checked := w.updated
 	for _, part := range []struct {
 		name, verb string
 		harmless   bool
@@ -63,7 +64,8 @@ func isSafeAnnotationChange(old, updated map[string]string, dryRun bool) bool {
 }
 
 func equalExcept(a, b map[string]string, keys ...string) bool {
-	a, b = maps.Clone(a), maps.Clone(b)
+	a = maps.Clone(a)
+	b = maps.Clone(b)
 	for _, key := range keys {
 		delete(a, key)
 		delete(b, key)

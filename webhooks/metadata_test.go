@@ -32,7 +32,8 @@ func TestTheRestartRoleWritesNoMetadataThatHasAnEffect(t *testing.T) {
 		"that question, stored":        {metav1.ObjectMeta{Annotations: one(registration.SourcesAnnotation)}, false, "annotations"},
 	} {
 		marked := manualRequest(func(r *v1alpha1.KickRequest) {
-			tc.metadata.Namespace, tc.metadata.Name = r.Namespace, r.Name
+			tc.metadata.Namespace = r.Namespace
+			tc.metadata.Name = r.Name
 			r.ObjectMeta = tc.metadata
 		})
 		for _, old := range []*v1alpha1.KickRequest{nil, manualRequest(nil)} {

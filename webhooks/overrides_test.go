@@ -88,8 +88,10 @@ func TestAClusterPolicyWithoutAPurposeGetsAWarning(t *testing.T) {
 }
 
 func TestPoliciesForDifferentKindsOfSourcesKeepTheirOwnDiscovery(t *testing.T) {
-	secrets, configMaps := managingPolicy(), managingPolicy()
-	secrets.Name, secrets.Spec.Discovery.SourceKinds = "secrets", []v1alpha1.SourceKind{v1alpha1.Secret}
+	secrets := managingPolicy()
+	configMaps := managingPolicy()
+	secrets.Name = "secrets"
+	secrets.Spec.Discovery.SourceKinds = []v1alpha1.SourceKind{v1alpha1.Secret}
 	configMaps.Spec.Discovery.SourceKinds = []v1alpha1.SourceKind{v1alpha1.ConfigMap}
 	configMaps.Spec.Discovery.Granularity = v1alpha1.GranularityKey
 	if got := overridesOfWeb(parse(t, secrets), parse(t, configMaps)); got != nil {

@@ -12,7 +12,8 @@ import (
 
 // validateProceed checks a new or changed spec.proceed: the writer uses their own name, and overrides only with permission.
 func (w *requestWrite) validateProceed(ctx context.Context) field.ErrorList {
-	proceed, path := w.updated.Spec.Proceed, field.NewPath("spec", "proceed")
+	proceed := w.updated.Spec.Proceed
+	path := field.NewPath("spec", "proceed")
 	if proceed == nil || ptr.Equal(w.old.Spec.Proceed, proceed) {
 		return nil
 	}

@@ -62,7 +62,8 @@ func keepStamp(written admission.Request, change *stampChange) admission.Respons
 }
 
 func (r *redirector) redirect(ctx context.Context, written admission.Request, change *stampChange) (admission.Response, error) {
-	present, uid := &v1alpha1.KickRequest{}, change.old.GetUID()
+	present := &v1alpha1.KickRequest{}
+	uid := change.old.GetUID()
 	name := client.ObjectKey{Namespace: written.Namespace, Name: request.Name(v1alpha1.WorkloadKind(written.Kind.Kind), written.Name)}
 	if err := client.IgnoreNotFound(r.guard.resolver.Workloads.Live.Get(ctx, name, present)); err != nil {
 		return admission.Response{}, fmt.Errorf("get request %s: %w", name, err)

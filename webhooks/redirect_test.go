@@ -31,17 +31,20 @@ func TestRedirectTakesOnlyPlainRestarts(t *testing.T) {
 		effect action
 		rule   rule
 	}{
-		"a restart":                   {func(*workloadUpdate) {}, redirect, ruleForeignRestart},
-		"a rollback":                  {func(w *workloadUpdate) { w.updated = new("0") }, allow, ruleKnownRevision},
-		"an exempt user":              {func(w *workloadUpdate) { w.exempt = true }, allow, ruleExempt},
-		"a new image":                 {func(w *workloadUpdate) { w.templateChanged = true }, allow, ruleNewTemplate},
-		"a manifest":                  {func(w *workloadUpdate) { w.fromManifest = true }, deny, ruleDeclared},
-		"a manifest with a new image": {func(w *workloadUpdate) { w.fromManifest, w.templateChanged = true, true }, allow, ruleNewTemplate},
-		"a suspended policy":          {func(w *workloadUpdate) { suspended(&w.guards[0]) }, redirect, ruleForeignRestart},
-		"a dry policy":                {func(w *workloadUpdate) { dry(&w.guards[0]) }, warn, ruleForeignRestart},
-		"beside Enforce":              {beside(v1alpha1.GuardEnforce), deny, ruleForeignRestart},
-		"beside Warn":                 {beside(v1alpha1.GuardWarn), redirect, ruleForeignRestart},
-		"beside Off":                  {beside(v1alpha1.GuardOff), redirect, ruleForeignRestart},
+		"a restart":      {func(*workloadUpdate) {}, redirect, ruleForeignRestart},
+		"a rollback":     {func(w *workloadUpdate) { w.updated = new("0") }, allow, ruleKnownRevision},
+		"an exempt user": {func(w *workloadUpdate) { w.exempt = true }, allow, ruleExempt},
+		"a new image":    {func(w *workloadUpdate) { w.templateChanged = true }, allow, ruleNewTemplate},
+		"a manifest":     {func(w *workloadUpdate) { w.fromManifest = true }, deny, ruleDeclared},
+		"a manifest with a new image": {func(w *workloadUpdate) {
+			w.fromManifest = true
+			w.templateChanged = true
+		}, allow, ruleNewTemplate},
+		"a suspended policy": {func(w *workloadUpdate) { suspended(&w.guards[0]) }, redirect, ruleForeignRestart},
+		"a dry policy":       {func(w *workloadUpdate) { dry(&w.guards[0]) }, warn, ruleForeignRestart},
+		"beside Enforce":     {beside(v1alpha1.GuardEnforce), deny, ruleForeignRestart},
+		"beside Warn":        {beside(v1alpha1.GuardWarn), redirect, ruleForeignRestart},
+		"beside Off":         {beside(v1alpha1.GuardOff), redirect, ruleForeignRestart},
 	} {
 		w := directRestart(func(w *workloadUpdate) { w.guards = []policy.Policy{redirecting} })
 		tc.edit(&w)
@@ -66,8 +69,11 @@ func TestARedirectedWriteKeepsItsOtherChangesAndPassesASecondCall(t *testing.T) 
 	}
 	key := make([]byte, fingerprint.KeySize)
 	r := newRedirector(t, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: ledger.KeySecret}, Data: map[string][]byte{"key": key}})
-	old, updated, want := deploymentWithStamp(new("KICK's")), deploymentWithStamp(new("now")), deploymentWithStamp(new("KICK's"))
-	updated.Spec.Replicas, want.Spec.Replicas = new(int32(3)), new(int32(3))
+	old := deploymentWithStamp(new("KICK's"))
+	updated := deploymentWithStamp(new("now"))
+	want := deploymentWithStamp(new("KICK's"))
+	updated.Spec.Replicas = new(int32(3))
+	want.Spec.Replicas = new(int32(3))
 	old.ManagedFields = []metav1.ManagedFieldsEntry{owner("kick", stamp), owner("helm", `"f:replicas":{}`)}
 	updated.ManagedFields = []metav1.ManagedFieldsEntry{owner("kubectl", `"f:replicas":{},`+stamp)}
 	want.ManagedFields = []metav1.ManagedFieldsEntry{owner("kick", stamp), owner("kubectl", `"f:replicas":{}`)}
@@ -98,7 +104,8 @@ func TestARedirectedWriteKeepsItsOtherChangesAndPassesASecondCall(t *testing.T) 
 
 func TestARestartThatCannotBeSignedPassesWithAWarning(t *testing.T) {
 	r := newRedirector(t)
-	first, second := admissionResultOf(r.Handle(t.Context(), restart(t))), admissionResultOf(r.guard.Handle(t.Context(), restart(t)))
+	first := admissionResultOf(r.Handle(t.Context(), restart(t)))
+	second := admissionResultOf(r.guard.Handle(t.Context(), restart(t)))
 	if first != report.AdmissionFailed || second != report.AdmissionWarned {
 		t.Errorf("the redirector has %s, and the guard has %s", first, second)
 	}
@@ -143,9 +150,11 @@ func TestAnUnchangedManifestKeepsTheStampOfKICK(t *testing.T) {
 		"kubectl rollout undo":               {"kubectl", "Update", true, false},
 		"Argo CD, which would see drift":     {"argocd-controller", "Apply", true, false},
 	} {
-		old, updated := deploymentWithStamp(new(own)), deploymentWithStamp(new("git"))
+		old := deploymentWithStamp(new(own))
+		updated := deploymentWithStamp(new("git"))
 		old.Annotations = map[string]string{restartannotation.OverwrittenKey: record}
-		old.Spec.Replicas, updated.Spec.Replicas = new(int32(1)), new(int32(1))
+		old.Spec.Replicas = new(int32(1))
+		updated.Spec.Replicas = new(int32(1))
 		if tc.complete {
 			old.Status = appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1, ReadyReplicas: 1, AvailableReplicas: 1}
 		}

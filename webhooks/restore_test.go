@@ -13,7 +13,9 @@ func TestARestoredRequestPassesUncheckedOnlyIfItsWorkloadIsAnEarlierOne(t *testi
 	velero := requestHandler(t, func(authorizationv1.SubjectAccessReviewSpec) bool { return true }, nil)
 	for uid, want := range map[types.UID]bool{"u-0": true, target.UID: false} {
 		restored := manualRequest(func(r *v1alpha1.KickRequest) {
-			r.Labels, r.Spec.TargetRef.UID, r.Spec.Manual.RequestedBy = map[string]string{restoredLabel: "monday"}, uid, "bob"
+			r.Labels = map[string]string{restoredLabel: "monday"}
+			r.Spec.TargetRef.UID = uid
+			r.Spec.Manual.RequestedBy = "bob"
 		})
 		if got := velero.Handle(t.Context(), kickRequestWrite(t, nil, restored)); got.Allowed != want {
 			t.Errorf("for the workload %s it is allowed: %v, %v", uid, got.Allowed, got.Result)

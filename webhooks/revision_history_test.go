@@ -21,7 +21,8 @@ func TestAnOldStampIsAllowedButCannotBeReusedToRestart(t *testing.T) {
 	key := make([]byte, fingerprint.KeySize)
 	carrying := func(name, stamp, manager string) *appsv1.Deployment {
 		w := deploymentWithStamp(&stamp)
-		w.Namespace, w.Name = "staging", name
+		w.Namespace = "staging"
+		w.Name = name
 		w.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: manager}
 		return w
 	}
@@ -54,7 +55,8 @@ func TestAnOldStampIsAllowedButCannotBeReusedToRestart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		old, updated := deploymentWithStamp(&tc.old), deploymentWithStamp(&tc.value)
+		old := deploymentWithStamp(&tc.old)
+		updated := deploymentWithStamp(&tc.value)
 		old.Annotations = map[string]string{restartannotation.OverwrittenKey: record}
 		if tc.deploys {
 			updated.Spec.Template.Spec.Containers = []corev1.Container{{Image: "app:2"}}

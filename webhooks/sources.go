@@ -34,7 +34,8 @@ type sourceStateHandler struct {
 
 // Handle implements admission.Handler.
 func (t *sourceStateHandler) Handle(ctx context.Context, request admission.Request) admission.Response {
-	asked, answered := &v1alpha1.KickRequest{}, &unstructured.Unstructured{}
+	asked := &v1alpha1.KickRequest{}
+	answered := &unstructured.Unstructured{}
 	if err := errors.Join(json.Unmarshal(request.Object.Raw, asked), answered.UnmarshalJSON(request.Object.Raw)); err != nil {
 		return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the object: %w", err))
 	}
@@ -59,8 +60,10 @@ func (t *sourceStateHandler) readStates(ctx context.Context, key workload.Key, n
 	if err != nil {
 		return nil, err
 	}
-	live, resolver := t.resolver.Workloads.Live, *t.resolver
-	resolver.Cache, resolver.Records = live, records
+	live := t.resolver.Workloads.Live
+	resolver := *t.resolver
+	resolver.Cache = live
+	resolver.Records = records
 	unreadable := func(reference sourceref.Reference) bool {
 		return resolver.WithoutSecrets && reference.Kind == v1alpha1.Secret
 	}

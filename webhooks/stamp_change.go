@@ -90,7 +90,8 @@ func (e *stampChange) reappliesManifest(complete bool) bool {
 
 // withoutStamp returns the written object with the old stamp and its old owners.
 func (e *stampChange) withoutStamp() (*unstructured.Unstructured, error) {
-	changed, path := e.updated.DeepCopy(), e.field.Path()
+	changed := e.updated.DeepCopy()
+	path := e.field.Path()
 	if e.field.InTemplate() {
 		path = path[:len(path)-1] // The API server may have added the map of annotations for the stamp alone.
 	}

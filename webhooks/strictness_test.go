@@ -37,7 +37,8 @@ func allUpdates(t *testing.T) (writes []workloadUpdate) {
 				w.revisionStamps = []string{"2"}
 			}
 			if bit(3) {
-				w.overwrittenBy, w.reappliesManifest = "1", true
+				w.overwrittenBy = "1"
+				w.reappliesManifest = true
 			}
 			writes = append(writes, w)
 		}
@@ -47,7 +48,8 @@ func allUpdates(t *testing.T) (writes []workloadUpdate) {
 
 func TestAStricterSetOfPoliciesNeverLetsMoreThrough(t *testing.T) {
 	modes := []v1alpha1.GuardMode{v1alpha1.GuardOff, v1alpha1.GuardWarn, v1alpha1.GuardRedirect, v1alpha1.GuardEnforce}
-	team, writes := parse(t, policyOf(*selector)), allUpdates(t)
+	team := parse(t, policyOf(*selector))
+	writes := allUpdates(t)
 	_, plain := freezeUntil("2999", true)
 	_, full := freezeUntil("2999", false)
 	_, over := freezeUntil("2000", false)
@@ -91,7 +93,10 @@ func TestAStricterSetOfPoliciesNeverLetsMoreThrough(t *testing.T) {
 
 func TestEnforceRefusesRanchersRedeployAndAllowsItsEdits(t *testing.T) {
 	for rolls, want := range map[bool]action{false: deny, true: allow} {
-		if got := checkUpdate(directRestart(func(w *workloadUpdate) { w.field, w.templateChanged = registration.RancherAnnotation, rolls })); got.action != want {
+		if got := checkUpdate(directRestart(func(w *workloadUpdate) {
+			w.field = registration.RancherAnnotation
+			w.templateChanged = rolls
+		})); got.action != want {
 			t.Errorf("with a new template %t: %+v", rolls, got)
 		}
 	}
@@ -100,7 +105,9 @@ func TestEnforceRefusesRanchersRedeployAndAllowsItsEdits(t *testing.T) {
 func TestAManifestWithRanchersAnnotationIsNotSentToRedirect(t *testing.T) {
 	for _, guard := range []v1alpha1.GuardMode{v1alpha1.GuardEnforce, v1alpha1.GuardRedirect} {
 		decision := checkUpdate(directRestart(func(w *workloadUpdate) {
-			w.field, w.fromManifest, w.guards = registration.RancherAnnotation, true, []policy.Policy{with(parse(t, managingPolicy()), mode(guard))}
+			w.field = registration.RancherAnnotation
+			w.fromManifest = true
+			w.guards = []policy.Policy{with(parse(t, managingPolicy()), mode(guard))}
 		}))
 		if got := denialMessage(decision); !strings.Contains(got, "cattle.io/timestamp. Remove that annotation from the manifest") {
 			t.Errorf("%s: %s", guard, got)

@@ -103,7 +103,8 @@ var selectorPath = field.NewPath("spec", "discovery", "workloadSelector")
 
 // warnEmptySelector says what the selector {} selects. It is empty for any other selector.
 func warnEmptySelector(spec *v1alpha1.KickPolicySpec, parsed policy.Policy) string {
-	selector, where := &spec.Discovery.WorkloadSelector, "the namespace"
+	selector := &spec.Discovery.WorkloadSelector
+	where := "the namespace"
 	switch {
 	case len(selector.MatchLabels)+len(selector.MatchExpressions) > 0, parsed.HonorsAnnotations(), parsed.RestrictOnly:
 		return ""
@@ -228,7 +229,8 @@ func warnUnquotedDates(a warningInput) []string {
 }
 
 func warnMaxQuiet(a warningInput) []string {
-	quiet, most := a.spec.Restart.QuietPeriod, a.spec.Restart.MaxQuiet
+	quiet := a.spec.Restart.QuietPeriod
+	most := a.spec.Restart.MaxQuiet
 	if quiet == nil || most == nil || quiet.Duration <= most.Duration {
 		return nil
 	}

@@ -81,7 +81,8 @@ func warnOverriddenSettings(own policy.Policy, others []policy.Policy, workloads
 		if i < 0 {
 			continue
 		}
-		name, shared := other.DisplayName(), selected[i].ForPolicy()
+		name := other.DisplayName()
+		shared := selected[i].ForPolicy()
 		if own.Cluster && !other.Cluster {
 			name += " in namespace " + selected[i].Key.Namespace
 		}

@@ -31,7 +31,8 @@ func warnCanariesWithoutProbe(ctx context.Context, resolver *facts.Resolver, che
 	if checked.Canaries == 0 {
 		return nil
 	}
-	forecast, withoutProbe := &canary.Forecast{Policy: checked}, map[canary.ID]bool{}
+	forecast := &canary.Forecast{Policy: checked}
+	withoutProbe := map[canary.ID]bool{}
 	for _, namespace := range namespaces {
 		workloads, err := resolver.Workloads.InNamespace(ctx, namespace)
 		if err != nil || resolver.AddToForecast(ctx, forecast, workloads, likelySources) != nil {

@@ -53,7 +53,8 @@ func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 	}
 	restart := func(quiet, most time.Duration) *v1alpha1.KickPolicy {
 		return web(func(s *v1alpha1.KickPolicySpec) {
-			s.Restart.QuietPeriod, s.Restart.MaxQuiet = &v1alpha1.Duration{Duration: quiet}, &v1alpha1.Duration{Duration: most}
+			s.Restart.QuietPeriod = &v1alpha1.Duration{Duration: quiet}
+			s.Restart.MaxQuiet = &v1alpha1.Duration{Duration: most}
 		})
 	}
 	workloads := func(workloads ...nearbyWorkload) clusterState {

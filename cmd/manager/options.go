@@ -183,7 +183,8 @@ func (o options) validate() error {
 			errs = append(errs, fmt.Errorf(format, values...))
 		}
 	}
-	selfSigned, hasWebhookNames := o.webhookCertSecret != "", o.webhookService != "" && o.webhookConfiguration != ""
+	selfSigned := o.webhookCertSecret != ""
+	hasWebhookNames := o.webhookService != "" && o.webhookConfiguration != ""
 	failIf(selfSigned && !hasWebhookNames,
 		"--webhook-cert-secret needs --webhook-service and --webhook-configuration: name the webhooks' Service and their "+
 			"ValidatingWebhookConfiguration")

@@ -28,10 +28,12 @@ func (s *nonStreamingServer) list(_ context.Context, options metav1.ListOptions)
 		return nil, apierrors.NewResourceExpired("the token is too old")
 	}
 	from, _ := strconv.Atoi(options.Continue)
-	list, until := &corev1.ConfigMapList{ListMeta: metav1.ListMeta{ResourceVersion: "7"}}, s.objects
+	list := &corev1.ConfigMapList{ListMeta: metav1.ListMeta{ResourceVersion: "7"}}
+	until := s.objects
 	limited := options.Limit > 0 && options.ResourceVersion != "0"
 	if end := from + int(options.Limit); limited && end < until {
-		list.Continue, until = strconv.Itoa(end), end
+		list.Continue = strconv.Itoa(end)
+		until = end
 	}
 	for i := from; i < until; i++ {
 		list.Items = append(list.Items, corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: strconv.Itoa(i)}})

@@ -75,7 +75,8 @@ func startProcess(t *testing.T, config *rest.Config) *child {
 	p.command = exec.Command(os.Args[0], "--namespace=kick-system", "--webhook=false", "--metrics-bind-address=0",
 		"--health-probe-bind-address="+p.probes)
 	p.command.Env = []string{role + "=manager", "KUBECONFIG=" + kubeconfig, "HOME=" + t.TempDir()}
-	p.command.Stdout, p.command.Stderr = p.output, p.output
+	p.command.Stdout = p.output
+	p.command.Stderr = p.output
 	if err := p.command.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -59,7 +59,8 @@ func newReplica(o options, traces *report.Traces) (*replica, error) {
 		options: o, config: config, sources: &source.Cache{}, traces: traces, ready: readiness.Checks{},
 		clock: servertime.New(process.LocalClock()), watches: watchhealth.New(clock.RealClock{}),
 	}
-	config.QPS, config.Burst = float32(o.kubeAPIQPS), o.kubeAPIBurst
+	config.QPS = float32(o.kubeAPIQPS)
+	config.Burst = o.kubeAPIBurst
 	config.UserAgent = "kick/" + version
 	config.Wrap(r.clock.Wrap)
 	config.Wrap(r.watches.Wrap)

@@ -99,7 +99,8 @@ func (c *Controller) reconcile(ctx context.Context, key source.Key) (ctrl.Result
 // go first, and so do the changes that the last leader may have left unfinished.
 func (c *Controller) enqueueRecorded(ctx context.Context) {
 	for _, key := range c.Resolver.FilterWatched(c.Ledger.Keys()) {
-		record, priority := c.Ledger.Get(key), queue.Background
+		record := c.Ledger.Get(key)
+		priority := queue.Background
 		metadata, _ := c.Resolver.Sources.Metadata(ctx, key) // The reconcile of the source reports an error.
 		switch {
 		case record == nil, metadata == nil:

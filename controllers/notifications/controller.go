@@ -122,7 +122,9 @@ var readyResult = statusResult{reason: v1alpha1.ReasonSucceeded, message: "KICK 
 // updateStatus stores a changed status, and then emits an event if the reason changed.
 func (r *Controller) updateStatus(ctx context.Context, current *v1alpha1.KickNotification, v statusResult, lastTest *v1alpha1.NotificationTest) error {
 	changed := current.DeepCopy()
-	changed.Status.ObservedGeneration, changed.Status.Pause, changed.Status.LastTest = current.Generation, v.pause, lastTest
+	changed.Status.ObservedGeneration = current.Generation
+	changed.Status.Pause = v.pause
+	changed.Status.LastTest = lastTest
 	is := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}
 	for _, c := range []struct {
 		kind   string

@@ -151,7 +151,8 @@ func (d *delivery) nextAt() (time.Time, bool) {
 // send makes one attempt to deliver the next message.
 func (d *delivery) send(ctx context.Context, endpoint notify.Endpoint) error {
 	next, _ := d.state.rejections.Next(d.unsent)
-	event, format := d.unsent[next], d.notification.Spec.Format
+	event := d.unsent[next]
+	format := d.notification.Spec.Format
 	outcome, err := d.attempt(ctx, endpoint, event)
 	if err != nil {
 		return err

@@ -32,7 +32,8 @@ func (d *delivery) endpoint(ctx context.Context) (notify.Endpoint, error) {
 		return notify.Endpoint{}, err
 	}
 	if configErr := d.checkSecret(name, metadata, d.Sources.Forbidden(key)); configErr != nil {
-		d.state.configError, d.state.lastRead = configErr, secretRead{}
+		d.state.configError = configErr
+		d.state.lastRead = secretRead{}
 		return notify.Endpoint{}, nil
 	}
 	current := secretRead{generation: d.notification.Generation, version: metadata.ResourceVersion}
@@ -93,9 +94,11 @@ func (d *delivery) setAddress(to address, secretVersion string) {
 	if to == before {
 		return // The URL and the headers are unchanged.
 	}
-	d.state.address, d.state.secretVersion = to, secretVersion
+	d.state.address = to
+	d.state.secretVersion = secretVersion
 	d.state.receiver = d.receivers.of(to.endpoint)
-	d.state.rejections, d.state.failure = notify.Rejections{}, ""
+	d.state.rejections = notify.Rejections{}
+	d.state.failure = ""
 	status := d.notification.Status
 	changed := before != address{} || status.ObservedGeneration != d.notification.Generation
 	if before == (address{}) && status.Pause != nil && status.Pause.SecretVersion == secretVersion {
@@ -108,7 +111,8 @@ func (d *delivery) setAddress(to address, secretVersion string) {
 
 // result sums up the latest delivery attempts.
 func (d *delivery) result() statusResult {
-	receiver, failure := d.state.receiver.current(), d.state.failure
+	receiver := d.state.receiver.current()
+	failure := d.state.failure
 	if len(d.unsent) > 0 && receiver.Failure != "" {
 		failure = receiver.Failure // Another notification may have met this failure, but these messages wait too.
 	}

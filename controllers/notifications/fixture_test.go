@@ -110,7 +110,8 @@ func (s *fixture) receive(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	id := r.Header.Get("Idempotency-Key")
-	s.ids, s.at = append(s.ids, id), append(s.at, s.now)
+	s.ids = append(s.ids, id)
+	s.at = append(s.at, s.now)
 	s.lastBody, _ = io.ReadAll(r.Body)
 	if s.onReceive != nil {
 		s.onReceive()
@@ -132,7 +133,8 @@ func (s *fixture) respondWith(status int) { s.respondWithRetryAfter(status, "") 
 func (s *fixture) respondWithRetryAfter(status int, retryAfter string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.status, s.retryAfter = status, retryAfter
+	s.status = status
+	s.retryAfter = retryAfter
 }
 
 // attempts are the ids that came in so far.

@@ -45,7 +45,8 @@ func TestABurstIsSentAtOneMessageASecond(t *testing.T) {
 	var want []string
 	for i := range 80 {
 		name := fmt.Sprintf("w%02d", i)
-		requests, want = append(requests, succeededRequest(name, time.Duration(i)*time.Millisecond)), append(want, name)
+		requests = append(requests, succeededRequest(name, time.Duration(i)*time.Millisecond))
+		want = append(want, name)
 	}
 	s := newFixture(t, requests...)
 	for range 10 {
@@ -148,7 +149,8 @@ func TestNothingIsSentToAReceiverThatIsGone(t *testing.T) {
 				s.t.Fatal(err)
 			}
 			s.mustReconcile()
-			n.ResourceVersion, n.Status = "", v1alpha1.KickNotificationStatus{}
+			n.ResourceVersion = ""
+			n.Status = v1alpha1.KickNotificationStatus{}
 			if err := s.client.Create(s.t.Context(), n); err != nil {
 				s.t.Fatal(err)
 			}

@@ -30,7 +30,8 @@ func (d *delivery) lastTest() *v1alpha1.NotificationTest {
 
 // testPending reports whether a test message is asked for and has no result.
 func (d *delivery) testPending() bool {
-	id, last := testID(d.notification), d.lastTest()
+	id := testID(d.notification)
+	last := d.lastTest()
 	return id != "" && (last == nil || last.ID != id)
 }
 

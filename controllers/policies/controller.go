@@ -100,16 +100,21 @@ func (r *Controller) recordReasonChange(old, stored v1alpha1.Policy) {
 func (r *Controller) setReadyConditions(
 	ctx context.Context, status *v1alpha1.KickPolicyStatus, current v1alpha1.Policy, parsed policy.Policy, errs field.ErrorList,
 ) {
-	stalled, reason, message := false, v1alpha1.ReasonSucceeded, "the policy is in effect"
+	stalled := false
+	reason := v1alpha1.ReasonSucceeded
+	message := "the policy is in effect"
 	if freeze := parsed.Schedule.DescribeFreeze(r.Now()); freeze != "" {
 		message += ", and restarts are " + freeze
 	}
 	switch {
 	case current.GetNamespace() == r.Resolver.OwnNamespace:
-		stalled, reason = true, v1alpha1.ReasonReservedNamespace
+		stalled = true
+		reason = v1alpha1.ReasonReservedNamespace
 		message = "KICK does not manage its own namespace; move the policy to the namespace of your workloads"
 	case len(errs) > 0:
-		stalled, reason, message = true, v1alpha1.ReasonSelectorInvalid, policy.TruncateErrors(errs).ToAggregate().Error()
+		stalled = true
+		reason = v1alpha1.ReasonSelectorInvalid
+		message = policy.TruncateErrors(errs).ToAggregate().Error()
 		switch {
 		case !parsed.SelectorsValid:
 		case parsed.Schedule.Invalid():
@@ -124,13 +129,16 @@ func (r *Controller) setReadyConditions(
 	case parsed.DryRun && !parsed.Suspended:
 		message = "the policy is a dry run: KICK reports which workloads it would restart, but this policy restarts nothing"
 	case parsed.Suspended:
-		reason, message = v1alpha1.ReasonSuspended, "the policy is suspended: KICK records changes, but restarts wait until you set "+
+		reason = v1alpha1.ReasonSuspended
+		message = "the policy is suspended: KICK records changes, but restarts wait until you set " +
 			"spec.suspend to false"
 		if !parsed.Cluster {
 			message += ", except for workloads that an active policy also manages"
 		}
 	case r.providerMissing(ctx, parsed):
-		stalled, reason, message = true, v1alpha1.ReasonProviderUnavailable, gitops.NotInstalled(parsed.Provider)
+		stalled = true
+		reason = v1alpha1.ReasonProviderUnavailable
+		message = gitops.NotInstalled(parsed.Provider)
 	}
 	status.ObservedGeneration = current.GetGeneration()
 	r.setCondition(status, current, newCondition(v1alpha1.ConditionReady, !stalled, reason, message))
@@ -196,7 +204,8 @@ func (r *Controller) updateCounts(
 		r.countedAt = map[types.NamespacedName]time.Time{}
 	}
 	r.countedAt[name] = r.Now()
-	status.MatchedWorkloads, status.ObservedSources = &found.workloads, &found.sources
+	status.MatchedWorkloads = &found.workloads
+	status.ObservedSources = &found.sources
 	r.setCondition(status, current, scopeExclusive(found.shared))
 	r.setCondition(status, current, newCondition(v1alpha1.ConditionSelectorsMatch, found.match.Matches(), found.match.Reason, found.match.Message))
 	return ctrl.Result{}, nil

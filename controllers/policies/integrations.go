@@ -46,7 +46,8 @@ func (r *Controller) setIntegrationsCondition(ctx context.Context, status *v1alp
 	r.setCondition(status, current, condition)
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
 	if ready.Reason == v1alpha1.ReasonSucceeded && condition.Status == metav1.ConditionFalse {
-		ready.Reason, ready.Message = condition.Reason, condition.Message
+		ready.Reason = condition.Reason
+		ready.Message = condition.Message
 	}
 }
 
@@ -58,14 +59,17 @@ func integrationsAvailable(ctx context.Context, requested []watchedIntegration) 
 		case dynamiccache.Readable:
 			messages[i] = "KICK follows " + w.Name
 		case dynamiccache.Absent:
-			condition.Status, condition.Reason = metav1.ConditionFalse, v1alpha1.ReasonNotInstalled
+			condition.Status = metav1.ConditionFalse
+			condition.Reason = v1alpha1.ReasonNotInstalled
 			messages[i] = now.Message + ": " + w.InstallHint()
 		case dynamiccache.Forbidden:
-			condition.Status, condition.Reason = metav1.ConditionFalse, v1alpha1.ReasonRightsMissing
+			condition.Status = metav1.ConditionFalse
+			condition.Reason = v1alpha1.ReasonRightsMissing
 			messages[i] = now.Message + ", which it needs for " + w.Name + ": " + w.PermissionHint()
 		case dynamiccache.Pending:
 			if condition.Status == metav1.ConditionTrue {
-				condition.Status, condition.Reason = metav1.ConditionUnknown, v1alpha1.ReasonDiscovering
+				condition.Status = metav1.ConditionUnknown
+				condition.Reason = v1alpha1.ReasonDiscovering
 			}
 			messages[i] = now.Message
 		}

@@ -9,7 +9,8 @@ import (
 
 func prioritized(t *testing.T) (*Prioritized[string], *Enqueuer[string]) {
 	t.Helper()
-	q, enqueuer := &Prioritized[string]{PriorityQueue: priorityqueue.New[string]("")}, &Enqueuer[string]{}
+	q := &Prioritized[string]{PriorityQueue: priorityqueue.New[string]("")}
+	enqueuer := &Enqueuer[string]{}
 	t.Cleanup(q.ShutDown)
 	if err := enqueuer.Start(t.Context(), q); err != nil {
 		t.Fatal(err)

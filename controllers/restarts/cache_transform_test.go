@@ -46,7 +46,8 @@ func slimmed(t *testing.T, object any) any {
 // KICK updates a request from the cached object, so the update would delete whatever else the cache drops.
 func TestACachedRequestLacksOnlyItsManagedFields(t *testing.T) {
 	arrived := restartedOnce(t, 1)
-	arrived.Annotations, arrived.Finalizers = map[string]string{"example.com/note": "kept"}, []string{"example.com/keep"}
+	arrived.Annotations = map[string]string{"example.com/note": "kept"}
+	arrived.Finalizers = []string{"example.com/keep"}
 	want := arrived.DeepCopy()
 	want.ManagedFields = nil
 	if diff := cmp.Diff(want, slimmed(t, slimmed(t, arrived))); diff != "" {

@@ -35,7 +35,8 @@ func (f *canaryWaiters) set(key workload.Key, canaries []canary.Peer) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.awaited == nil {
-		f.awaited, f.clusterWide = map[workload.Key][]canary.Peer{}, map[workload.Key]bool{}
+		f.awaited = map[workload.Key][]canary.Peer{}
+		f.clusterWide = map[workload.Key]bool{}
 	}
 	f.awaited[key] = canaries
 }

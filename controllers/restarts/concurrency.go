@@ -113,7 +113,8 @@ func (s *concurrencyLimiter) enqueue(key workload.Key, claim gate.ConcurrencyCla
 		s.waiting = append(s.waiting, waiter{key, claim})
 		return false
 	}
-	changed, s.waiting[i].claim = !s.waiting[i].claim.Equal(claim), claim
+	changed = !s.waiting[i].claim.Equal(claim)
+	s.waiting[i].claim = claim
 	return changed
 }
 
@@ -134,7 +135,8 @@ func (s *concurrencyLimiter) update(key workload.Key, claim gate.ConcurrencyClai
 	before, freed := s.active[key]
 	delete(s.active, key)
 	if requeststatus.Restarting(status) {
-		s.active[key], freed = claim, freed && !before.Equal(claim)
+		s.active[key] = claim
+		freed = freed && !before.Equal(claim)
 	}
 	switch stage := requeststatus.StageOf(status); {
 	case stage == requeststatus.InQuietPeriod && claim.Urgent:
@@ -198,7 +200,8 @@ func leastBusyNamespace(use *gate.Usage, queues map[string][]*waiter) (found str
 	fewest := math.MaxInt
 	for namespace := range queues {
 		if active := use.InNamespace(namespace); active < fewest || active == fewest && namespace < found {
-			found, fewest = namespace, active
+			found = namespace
+			fewest = active
 		}
 	}
 	return found

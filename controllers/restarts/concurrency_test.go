@@ -31,7 +31,8 @@ func statusWith(phase v1alpha1.Phase, reason string) *v1alpha1.KickRequestStatus
 func TestSlotsAreHandedOutFairlyAcrossNamespaces(t *testing.T) {
 	var woken []workload.Key
 	s := newConcurrencyLimiter(2, func(keys ...workload.Key) { woken = append(woken, keys...) })
-	rolling, done := statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut), statusWith(v1alpha1.PhaseSucceeded, "")
+	rolling := statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut)
+	done := statusWith(v1alpha1.PhaseSucceeded, "")
 	var order []workload.Key
 	take := func(key workload.Key) {
 		if s.acquire(key, gate.ConcurrencyClaim{Namespace: key.Namespace}) == "" {
@@ -72,7 +73,8 @@ func TestSlotsAreLimitedByPolicyAndCluster(t *testing.T) {
 		"the lower of both": {3, 4, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, granted := newConcurrencyLimiter(tc.cluster, func(...workload.Key) {}), 0
+			s := newConcurrencyLimiter(tc.cluster, func(...workload.Key) {})
+			granted := 0
 			for n := range 5 {
 				if full := s.acquire(deploymentKey("shop", n), claimWithLimit(tc.policy)); full == "" {
 					granted++
@@ -86,7 +88,8 @@ func TestSlotsAreLimitedByPolicyAndCluster(t *testing.T) {
 }
 
 func TestAWorkloadKeepsItsSlotWhileItRestarts(t *testing.T) {
-	active, other := deploymentKey("shop", 1), deploymentKey("shop", 2)
+	active := deploymentKey("shop", 1)
+	other := deploymentKey("shop", 2)
 	for name, tc := range map[string]struct {
 		status *v1alpha1.KickRequestStatus
 		free   bool
@@ -150,7 +153,10 @@ func TestAWaiterThatLeavesAPolicyFreesItsSlot(t *testing.T) {
 }
 
 func TestAnUrgentRestartKeepsASlotThroughItsQuietPeriod(t *testing.T) {
-	s, healthy, failing, urgent := newConcurrencyLimiter(0, func(...workload.Key) {}), deploymentKey("shop", 0), deploymentKey("shop", 1), claimWithLimit(1)
+	s := newConcurrencyLimiter(0, func(...workload.Key) {})
+	healthy := deploymentKey("shop", 0)
+	failing := deploymentKey("shop", 1)
+	urgent := claimWithLimit(1)
 	urgent.Urgent = true
 	s.update(failing, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod))
 	if s.acquire(healthy, claimWithLimit(1)) == "" || s.acquire(failing, urgent) != "" {
@@ -160,7 +166,8 @@ func TestAnUrgentRestartKeepsASlotThroughItsQuietPeriod(t *testing.T) {
 
 func TestTheLimitOfAClusterPolicySpansNamespaces(t *testing.T) {
 	for _, cluster := range []bool{false, true} {
-		s, effective := newConcurrencyLimiter(0, func(...workload.Key) {}), policy.Effective{Policies: []policy.Policy{{Name: "p", MaxConcurrent: 1, Cluster: cluster}}}
+		s := newConcurrencyLimiter(0, func(...workload.Key) {})
+		effective := policy.Effective{Policies: []policy.Policy{{Name: "p", MaxConcurrent: 1, Cluster: cluster}}}
 		s.acquire(deploymentKey("shop", 0), gate.NewConcurrencyClaim("shop", effective, nil, false))
 		if full := s.acquire(deploymentKey("bank", 0), gate.NewConcurrencyClaim("bank", effective, nil, false)); (full != "") != cluster {
 			t.Errorf("cluster policy: %v, and the second namespace hears %q", cluster, full)

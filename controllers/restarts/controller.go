@@ -135,7 +135,8 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 
 	known := c.state.get(key)
 	p := &reconciliation{Controller: c, gathering: c.Gatherer.Begin(target), attempts: ptr.Deref(known.lastReconcile.attempts, attempts{})}
-	p.gathering.WatchState, p.gathering.ReconcileCache = known.watchState, known.lastReconcile.cache
+	p.gathering.WatchState = known.watchState
+	p.gathering.ReconcileCache = known.lastReconcile.cache
 	defer c.state.update(key, func(r *workloadState) { r.lastReconcile = newReconcileState(p.gathering.ReconcileCache, p.attempts) })
 	defer p.warnAboutAnnotations(known.warningChecksum)
 	if kickRequest == nil {
@@ -233,7 +234,9 @@ func (p *reconciliation) fail(kickRequest *v1alpha1.KickRequest, err error) (ctr
 
 func (p *reconciliation) gather(ctx context.Context, kickRequest *v1alpha1.KickRequest) error {
 	g := p.gathering
-	g.Facts.IssuedStamp, g.Facts.IssuedAt, g.Facts.Denial = p.attempts.issued, p.attempts.issuedAt, p.attempts.denied
+	g.Facts.IssuedStamp = p.attempts.issued
+	g.Facts.IssuedAt = p.attempts.issuedAt
+	g.Facts.Denial = p.attempts.denied
 	if err := p.Clock.Sync(ctx); err != nil {
 		return fmt.Errorf("ask the API server for the time: %w", err)
 	}
@@ -292,7 +295,9 @@ func (p *reconciliation) stamp(ctx context.Context, saved *v1alpha1.KickRequest,
 	switch err := p.workloads.Stamp(ctx, target, step.Stamp); {
 	case err == nil:
 		now := p.Clock.Now()
-		p.attempts.issued, p.attempts.issuedAt, p.attempts.denied = step.Stamp, now, assess.Denial{}
+		p.attempts.issued = step.Stamp
+		p.attempts.issuedAt = now
+		p.attempts.denied = assess.Denial{}
 		if latest := step.Status.LatestObservedDependencyChange; latest != nil {
 			p.Metrics.RecordRestartDelay(now.Sub(latest.Time))
 		}

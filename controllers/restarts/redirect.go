@@ -45,7 +45,8 @@ func (c *Controller) acceptRedirectedRestart(ctx context.Context, target *worklo
 
 // recordRedirectedRestart writes the wish of a workload to its request, and creates the request if there is none.
 func (c *Controller) recordRedirectedRestart(ctx context.Context, target *workload.Workload, kickRequest *v1alpha1.KickRequest) (err error) {
-	annotations, changed := target.Object().GetAnnotations(), kickRequest.DeepCopy()
+	annotations := target.Object().GetAnnotations()
+	changed := kickRequest.DeepCopy()
 	if kickRequest == nil {
 		changed = newRequest(target)
 	}

@@ -69,7 +69,8 @@ func newRequest(target *workload.Workload) *v1alpha1.KickRequest {
 // them leaves alone.
 func SlimRequest(object any) (any, error) {
 	r := object.(*v1alpha1.KickRequest).DeepCopy() // The decoder leaves spare capacity in each list.
-	r.ManagedFields, r.Labels = nil, intern.Map(r.Labels)
+	r.ManagedFields = nil
+	r.Labels = intern.Map(r.Labels)
 	target := &r.Spec.TargetRef
 	intern.Each(&r.APIVersion, &r.Kind, &r.Namespace, &target.APIVersion, (*string)(&target.Kind), (*string)(&r.Status.Phase))
 	owner := metav1.OwnerReference{APIVersion: target.APIVersion, Kind: string(target.Kind), Name: target.Name, UID: target.UID}
@@ -102,7 +103,8 @@ func (c *Controller) requestOf(ctx context.Context, target *workload.Workload) (
 
 // latestRequest returns the newer of the cached request and KICK's last write, nil for none. The result must not be modified.
 func (c *Controller) latestRequest(ctx context.Context, key workload.Key) (*v1alpha1.KickRequest, error) {
-	written, cached := c.state.get(key).written, &v1alpha1.KickRequest{}
+	written := c.state.get(key).written
+	cached := &v1alpha1.KickRequest{}
 	switch err := c.Client.Get(ctx, nameOf(key), cached); {
 	case client.IgnoreNotFound(err) != nil:
 		return nil, fmt.Errorf("get the request of workload %s: %w", key, err)
@@ -155,7 +157,8 @@ func (c *Controller) saveStatus(
 	err := c.Client.Status().Update(ctx, changed, client.FieldOwner(v1alpha1.FieldManager))
 	if isOutcomeUnknown(err) {
 		if stored := c.readBackStatus(ctx, old, status); stored != nil {
-			changed, err = stored, nil
+			changed = stored
+			err = nil
 		}
 	}
 	if err != nil {

@@ -20,7 +20,8 @@ func TestAnIssuedStampIsForgottenWhenAnotherProcessOrRequestTakesOver(t *testing
 		"the request was recreated":                   {"2", "", ""},
 	} {
 		kickRequest := &v1alpha1.KickRequest{}
-		kickRequest.UID, kickRequest.Status.CurrentRollout = tc.request, &v1alpha1.Rollout{Stamp: tc.onRecord}
+		kickRequest.UID = tc.request
+		kickRequest.Status.CurrentRollout = &v1alpha1.Rollout{Stamp: tc.onRecord}
 		if got := (attempts{request: "1", issued: "first", decided: "second"}).of(kickRequest).issued; got != tc.want {
 			t.Errorf("%s: issued %q, want %q", name, got, tc.want)
 		}

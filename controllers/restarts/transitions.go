@@ -16,7 +16,8 @@ import (
 
 // reportTransition reports a stored change of status in traces, metrics, events and the log.
 func (p *reconciliation) reportTransition(ctx context.Context, old, stored *v1alpha1.KickRequest, now time.Time) {
-	target, phase := p.gathering.Workload, stored.Status.Phase
+	target := p.gathering.Workload
+	phase := stored.Status.Phase
 	p.Traces.RecordStatus(&p.attempts.waits, old, stored, now)
 	if restarted := startedRestart(old, stored, p.attempts.issued, target.Stamp()); restarted != nil {
 		p.Metrics.RecordRestart(target.Key.Kind, report.OutcomeStamped)
@@ -68,7 +69,8 @@ func logEnd(ctx context.Context, old, stored []v1alpha1.RestartRecord) {
 // startedRestart returns the version of the request that holds a restart to announce, nil for none. The issued stamps are known to have been
 // written. A restart is announced when the status records it as issued, so a successor announces it if this process dies first.
 func startedRestart(old, stored *v1alpha1.KickRequest, issued ...string) *v1alpha1.KickRequest {
-	before, after := old.Status.CurrentRollout, stored.Status.CurrentRollout
+	before := old.Status.CurrentRollout
+	after := stored.Status.CurrentRollout
 	same := before != nil && after != nil && before.Stamp == after.Stamp
 	switch {
 	case !same && stampRestored(before, after):

@@ -7,8 +7,10 @@ import (
 )
 
 func TestEachRestartIsReportedOnce(t *testing.T) {
-	decided, issued := &v1alpha1.Rollout{Stamp: "1"}, &v1alpha1.Rollout{Stamp: "1", Issued: true}
-	next, nextIssued := &v1alpha1.Rollout{Stamp: "2"}, &v1alpha1.Rollout{Stamp: "2", Issued: true}
+	decided := &v1alpha1.Rollout{Stamp: "1"}
+	issued := &v1alpha1.Rollout{Stamp: "1", Issued: true}
+	next := &v1alpha1.Rollout{Stamp: "2"}
+	nextIssued := &v1alpha1.Rollout{Stamp: "2", Issued: true}
 	for name, tc := range map[string]struct {
 		before, after *v1alpha1.Rollout
 		written       string
@@ -29,8 +31,10 @@ func TestEachRestartIsReportedOnce(t *testing.T) {
 		"ended at first sight":                   {decided, nil, "1", decided},
 	} {
 		t.Run(name, func(t *testing.T) {
-			old, stored := &v1alpha1.KickRequest{}, &v1alpha1.KickRequest{}
-			old.Status.CurrentRollout, stored.Status.CurrentRollout = tc.before, tc.after
+			old := &v1alpha1.KickRequest{}
+			stored := &v1alpha1.KickRequest{}
+			old.Status.CurrentRollout = tc.before
+			stored.Status.CurrentRollout = tc.after
 			var told *v1alpha1.Rollout
 			if restarted := startedRestart(old, stored, tc.written); restarted != nil {
 				told = restarted.Status.CurrentRollout

@@ -12,7 +12,8 @@ import (
 
 // warn emits the events about dangers that do not change the state of a request.
 func (p *reconciliation) warn(old, written *v1alpha1.KickRequest, step request.Step) {
-	target, known := p.gathering.Workload.Object(), &p.gathering.Facts
+	target := p.gathering.Workload.Object()
+	known := &p.gathering.Facts
 	if at := written.Status.CertificateWarnedAt(); at != nil && !at.Equal(old.Status.CertificateWarnedAt()) {
 		p.Events.CertificateExpiresFirst(target, written)
 	}
@@ -29,7 +30,8 @@ func (p *reconciliation) warn(old, written *v1alpha1.KickRequest, step request.S
 
 // warnAboutAnnotations tells the writer of a managed workload which annotations have no effect. It says the same thing only once.
 func (p *reconciliation) warnAboutAnnotations(warned uint32) {
-	target, effective := p.gathering.Workload, p.gathering.Facts.Policy
+	target := p.gathering.Workload
+	effective := p.gathering.Facts.Policy
 	if !effective.Managed() {
 		return
 	}

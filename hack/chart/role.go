@@ -44,7 +44,8 @@ const (
 // the release's; a ClusterRole of the markers becomes one, or with watchNamespaces a Role in each of them.
 func role(o object) (string, []document, error) {
 	const file = "rbac.yaml"
-	kind, name := nested[string](o, "kind"), nested[string](o, "metadata", "name")
+	kind := nested[string](o, "kind")
+	name := nested[string](o, "metadata", "name")
 	if name != roleName {
 		return "", nil, fmt.Errorf("%s %q: want every role to be called %q", kind, name, roleName)
 	}
@@ -100,8 +101,10 @@ func managerRoles(o object) ([]document, error) {
 		body:       "rules:\n" + watchedRules + acrossText,
 	}
 	each := cluster
-	each.kind, each.when = "Role", ""
-	each.namespace, each.each = `{{ $each | quote }}`, ".Values.watchNamespaces"
+	each.kind = "Role"
+	each.when = ""
+	each.namespace = `{{ $each | quote }}`
+	each.each = ".Values.watchNamespaces"
 	each.body = "rules:\n" + watchedRules
 	return []document{
 		{define: gitOpsRulesName, body: gitOpsText},

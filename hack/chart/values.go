@@ -86,7 +86,8 @@ func valuesOf(schema *yaml.Node, path string) ([]value, error) {
 		return nil, fmt.Errorf("%s has neither a default nor properties", cmp.Or(strings.TrimSuffix(path, "."), "the schema"))
 	}
 	for i := 0; i+1 < len(properties.Content); i += 2 {
-		key, described := properties.Content[i].Value, properties.Content[i+1]
+		key := properties.Content[i].Value
+		described := properties.Content[i+1]
 		if path == "" && key == "global" {
 			continue // Helm's own.
 		}

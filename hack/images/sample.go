@@ -34,11 +34,13 @@ func sampleCalendar() calendar.Calendar {
 // sampleTimeline shows a bad Secret that stops at the canary, its correction, and a later change that waits out the freeze.
 func sampleTimeline() timeline.Timeline {
 	night := func(minute int) time.Time { return december(22, 1, minute) }
-	rotated, corrected := december(21, 15, 30), night(14)
+	rotated := december(21, 15, 30)
+	corrected := night(14)
 	password := func(at time.Time) []v1alpha1.SourceChange { return change("Secret", "db", at) }
 
 	failed := restart(password(rotated), night(0), night(10))
-	failed.Result, failed.Failure = v1alpha1.ReasonRolloutFailed, "the Deployment exceeded its progress deadline"
+	failed.Result = v1alpha1.ReasonRolloutFailed
+	failed.Failure = "the Deployment exceeded its progress deadline"
 	failed.Waited = &v1alpha1.Wait{Since: metav1.NewMicroTime(rotated), Reasons: []string{v1alpha1.ReasonOutsideSchedule}}
 	canary := request("Deployment", "api", restart(password(corrected), corrected.Add(5*time.Second), night(18)), failed)
 
@@ -71,14 +73,17 @@ func restart(sources []v1alpha1.SourceChange, from, to time.Time) v1alpha1.Resta
 // request has ended well. Its history begins with the newest restart.
 func request(kind v1alpha1.WorkloadKind, name string, history ...v1alpha1.RestartRecord) v1alpha1.KickRequest {
 	r := v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop"}}
-	r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name = kind, name
-	r.Status.Phase, r.Status.History = v1alpha1.PhaseSucceeded, history
+	r.Spec.TargetRef.Kind = kind
+	r.Spec.TargetRef.Name = name
+	r.Status.Phase = v1alpha1.PhaseSucceeded
+	r.Status.History = history
 	return r
 }
 
 // waitForWindow opens a request again, for changes that a closed window holds.
 func waitForWindow(status *v1alpha1.KickRequestStatus, causes []v1alpha1.SourceChange, opens time.Time) {
-	status.Phase, status.Causes = v1alpha1.PhaseWaitingForGate, causes
+	status.Phase = v1alpha1.PhaseWaitingForGate
+	status.Causes = causes
 	status.Gate = &v1alpha1.Gate{Reason: v1alpha1.ReasonOutsideSchedule, RequeueAt: opens.Format(time.RFC3339)}
 	status.Conditions = requeststatus.Conditions(status.Phase, status.Gate.Reason)
 	for i := range status.Conditions {

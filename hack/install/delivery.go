@@ -50,7 +50,8 @@ func chooseDelivery(target cluster, nodes []corev1.Node, image string) (delivery
 	if image != "" {
 		return plan, checkRepository(image)
 	}
-	plan.repository, plan.loader = loadedRepository, loaderOf(target, nodes)
+	plan.repository = loadedRepository
+	plan.loader = loaderOf(target, nodes)
 	if plan.loader == nil {
 		return delivery{}, fmt.Errorf("context %s does not look like kind, k3d or minikube, so %s", target.context, setImageHint)
 	}

@@ -9,7 +9,8 @@ import (
 
 func node(name, providerID, platform string) corev1.Node {
 	var n corev1.Node
-	n.Name, n.Spec.ProviderID = name, providerID
+	n.Name = name
+	n.Spec.ProviderID = providerID
 	n.Status.NodeInfo.OperatingSystem, n.Status.NodeInfo.Architecture, _ = strings.Cut(platform, "/")
 	return n
 }

@@ -52,7 +52,8 @@ func kindLoader(cluster, providerID string, nodes []corev1.Node) *loader {
 	kind := &loader{program: "kind", arguments: []string{"load", "image-archive", "--name", cluster}}
 	for _, engine := range []string{"docker", "podman"} {
 		if strings.HasPrefix(providerID, "kind://"+engine+"/") {
-			kind.env, kind.listCommands = []string{"KIND_EXPERIMENTAL_PROVIDER=" + engine}, listCommandsFor(engine, nodes)
+			kind.env = []string{"KIND_EXPERIMENTAL_PROVIDER=" + engine}
+			kind.listCommands = listCommandsFor(engine, nodes)
 		}
 	}
 	return kind
@@ -88,7 +89,8 @@ func (in installer) load(ctx context.Context, tool *loader, tag name.Tag, image 
 func (in installer) checkLoaded(ctx context.Context, tool *loader, tag name.Tag) error {
 	for _, listCommand := range tool.listCommands {
 		listed, err := exec.CommandContext(ctx, listCommand[0], listCommand[1:]...).Output()
-		images, command := strings.Fields(string(listed)), strings.Join(listCommand, " ")
+		images := strings.Fields(string(listed))
+		command := strings.Join(listCommand, " ")
 		switch {
 		case err != nil || len(images) == 0: // A running node has some image.
 			in.printf("Warning: cannot check that the image was loaded, because `%s` lists no images.", command)

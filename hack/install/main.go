@@ -179,7 +179,8 @@ func (in installer) run(ctx context.Context, program string, arguments ...string
 	// These variables would send Helm to another cluster than the announced one.
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "HELM_KUBE") })
 	cmd.Env = append(cmd.Env, in.env...)
-	cmd.Stdout, cmd.Stderr = in.out, os.Stderr
+	cmd.Stdout = in.out
+	cmd.Stderr = os.Stderr
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("%s %s: %w", program, arguments[0], err)
 	}

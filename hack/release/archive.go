@@ -76,7 +76,8 @@ func entriesOf(folder fs.FS) (entries []entry, err error) {
 
 // unpack reads the entries of a tar archive, by name.
 func unpack(archive io.Reader) (map[string]entry, error) {
-	entries, files := map[string]entry{}, tar.NewReader(archive)
+	entries := map[string]entry{}
+	files := tar.NewReader(archive)
 	for {
 		header, err := files.Next()
 		if errors.Is(err, io.EOF) {

@@ -213,7 +213,8 @@ func checkManifest(r *release) error {
 	if err != nil {
 		return err
 	}
-	kinds, image := map[string]int{}, ""
+	kinds := map[string]int{}
+	image := ""
 	for i, document := range strings.Split("\n"+string(text), "\n---") {
 		var object struct {
 			Kind string

@@ -131,7 +131,8 @@ func (r *release) plan() error {
 		return err
 	}
 	r.chartArchive = fmt.Sprintf("%s-%s.tgz", filepath.Base(r.chart), chartVersion(r.version))
-	r.manifest, r.checksum = "install.yaml", "SHA256SUMS"
+	r.manifest = "install.yaml"
+	r.checksum = "SHA256SUMS"
 	return nil
 }
 

@@ -176,7 +176,8 @@ func (r *release) chartUpload() (u upload, err error) {
 	}
 	var values chartValues
 	var chart struct{ Home string }
-	defaults, metadata := files[releaseName+"/values.yaml"].content, files[releaseName+"/Chart.yaml"].content
+	defaults := files[releaseName+"/values.yaml"].content
+	metadata := files[releaseName+"/Chart.yaml"].content
 	if err := errors.Join(yaml.Unmarshal(defaults, &values), yaml.Unmarshal(metadata, &chart)); err != nil {
 		return u, wrapError(r.chartArchive, err)
 	}
@@ -197,7 +198,8 @@ func (r *release) chartUpload() (u upload, err error) {
 		Config: describe(config, helmConfig), Layers: []v1.Descriptor{describe(archive, helmChart)},
 	})
 	u.blobs = []v1.Layer{static.NewLayer(config, helmConfig), static.NewLayer(archive, helmChart)}
-	u.manifest, u.digest = ociManifest(manifest), describe(manifest, types.OCIManifestSchema1).Digest
+	u.manifest = ociManifest(manifest)
+	u.digest = describe(manifest, types.OCIManifestSchema1).Digest
 	return u, err
 }
 

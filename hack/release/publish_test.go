@@ -36,7 +36,8 @@ type loopback struct {
 
 func newRegistry(t *testing.T) *loopback {
 	t.Helper()
-	l, store := &loopback{}, registry.New(registry.Logger(log.New(io.Discard, "", 0)))
+	l := &loopback{}
+	store := registry.New(registry.Logger(log.New(io.Discard, "", 0)))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 		if _, given, _ := request.BasicAuth(); given != password {
 			w.Header().Set("WWW-Authenticate", `Basic realm="test"`)
@@ -66,7 +67,9 @@ func logIn(t *testing.T, host, secret string) {
 func forked(t *testing.T, image string) *release {
 	t.Helper()
 	r := sample(t, here.String())
-	r.binaries, r.chart, r.addresses = nil, filepath.Join(checkout, "charts", "kick"), addresses{repository: "Some-One/Fork", image: image}
+	r.binaries = nil
+	r.chart = filepath.Join(checkout, "charts", "kick")
+	r.addresses = addresses{repository: "Some-One/Fork", image: image}
 	if err := r.plan(); err != nil {
 		t.Fatal(err)
 	}

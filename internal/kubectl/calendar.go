@@ -88,7 +88,8 @@ func calendarPolicy(ctx context.Context, p *plugin, files *policyFiles, name str
 // getPolicy reads a policy by KIND/NAME or by its name. Of two policies with that name it takes the one in the namespace.
 func getPolicy(ctx context.Context, cluster *connection.Cluster, typed string) (v1alpha1.Policy, error) {
 	kind, name := path.Split(strings.ToLower(typed))
-	own, clusterWide := &v1alpha1.KickPolicy{}, &v1alpha1.ClusterKickPolicy{}
+	own := &v1alpha1.KickPolicy{}
+	clusterWide := &v1alpha1.ClusterKickPolicy{}
 	clusterErr := cluster.Client.Get(ctx, types.NamespacedName{Name: name}, clusterWide)
 	if apierrors.IsForbidden(clusterErr) {
 		installed, _ := cluster.Manager(ctx)

@@ -69,7 +69,8 @@ func addCompletion(p *plugin, root *cobra.Command) {
 			utilruntime.Must(cmd.MarkFlagFilename("filename", "yaml", "yml", "json"))
 		}
 		if cmd.Name() == "completion" {
-			cmd.Short, cmd.Long = "Set up completion in the shell", completionHelp
+			cmd.Short = "Set up completion in the shell"
+			cmd.Long = completionHelp
 		}
 	}
 }

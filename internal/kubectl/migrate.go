@@ -78,7 +78,8 @@ func (m migrationReader) readCluster(ctx context.Context) (migrate.Cluster, erro
 // readPolicies lists the existing policies, whose names are taken.
 func (m migrationReader) readPolicies(ctx context.Context, into *migrate.Cluster) error {
 	installed, _ := m.Manager(ctx) // KICK may not be installed yet.
-	into.Watches, into.ClusterWide = installed.Watches, m.allNamespaces && installed.Watches(metav1.NamespaceAll)
+	into.Watches = installed.Watches
+	into.ClusterWide = m.allNamespaces && installed.Watches(metav1.NamespaceAll)
 	into.WithoutSecrets = installed.WithoutSecrets()
 	if installed != nil {
 		into.Release = installed.Deployment.Annotations["meta.helm.sh/release-name"]
@@ -201,7 +202,8 @@ func workloadFromUnstructured(object *unstructured.Unstructured, path []string) 
 	}
 	if owner := metav1.GetControllerOfNoCopy(object); owner != nil && owner.Kind == "CronJob" {
 		// Report a Job under its CronJob, whose name people know.
-		found.Kind, found.Name = owner.Kind, owner.Name
+		found.Kind = owner.Kind
+		found.Name = owner.Name
 	}
 	if kind, _, _ := unstructured.NestedString(object.Object, "spec", "workloadRef", "kind"); kind == string(v1alpha1.Deployment) {
 		found.ReferencedDeployment, _, _ = unstructured.NestedString(object.Object, "spec", "workloadRef", "name")
@@ -221,6 +223,7 @@ func workloadFromUnstructured(object *unstructured.Unstructured, path []string) 
 	if err != nil {
 		return found, fmt.Errorf("read the Pod template of %s in namespace %s: %w", found, found.Namespace, err)
 	}
-	found.TemplateAnnotations, found.Consumes = parsed.Annotations, migrate.Consumed(&parsed.Spec)
+	found.TemplateAnnotations = parsed.Annotations
+	found.Consumes = migrate.Consumed(&parsed.Spec)
 	return found, nil
 }

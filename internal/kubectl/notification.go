@@ -54,7 +54,8 @@ func newTestNotification(p *plugin) *cobra.Command {
 
 // testNotification asks for a test message and waits for the result.
 func testNotification(ctx context.Context, s *session, name string, timeout time.Duration) (*v1alpha1.NotificationTest, error) {
-	id, key := rand.Text(), types.NamespacedName{Namespace: s.Namespace, Name: name}
+	id := rand.Text()
+	key := types.NamespacedName{Namespace: s.Namespace, Name: name}
 	asked := &v1alpha1.KickNotification{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.NotificationTestAnnotation, id)
 	if err := s.Client.Patch(ctx, asked, client.RawPatch(types.MergePatchType, patch)); err != nil {

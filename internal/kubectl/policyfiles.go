@@ -155,7 +155,8 @@ func objectsOf(content any) []*unstructured.Unstructured {
 
 // parsePolicy checks an object of KICK's group as the API server and the webhook would. It returns nil for an object that is no policy.
 func parsePolicy(ctx context.Context, object *unstructured.Unstructured) (v1alpha1.Policy, error) {
-	kind, version := object.GetKind(), object.GetAPIVersion()
+	kind := object.GetKind()
+	version := object.GetAPIVersion()
 	checker, err := crdschema.Of(kind)
 	switch group, _, _ := strings.Cut(version, "/"); {
 	case err != nil && !strings.EqualFold(group, v1alpha1.GroupVersion.Group):

@@ -52,13 +52,15 @@ func newPreview(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			cluster, now := &connection.Cluster{}, time.Now()
+			cluster := &connection.Cluster{}
+			now := time.Now()
 			if !offline {
 				s, err := p.connect(cmd.Context())
 				if err != nil {
 					return err
 				}
-				cluster, now = s.Cluster, s.Now()
+				cluster = s.Cluster
+				now = s.Now()
 			}
 			var reports []preview.Report
 			for _, each := range policies {
@@ -104,7 +106,8 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 		Mode: explain.PolicyModeOf(policy.Effective{Policies: []policy.Policy{parsed}}),
 	}
 	if offline {
-		baseReport.Schedule, baseReport.Warnings = preview.ScheduleOf(parsed.Schedule, time.Now()), webhooks.SpecWarnings(p.Terms(), parsed, time.Now())
+		baseReport.Schedule = preview.ScheduleOf(parsed.Schedule, time.Now())
+		baseReport.Warnings = webhooks.SpecWarnings(p.Terms(), parsed, time.Now())
 		return []preview.Report{baseReport}, nil
 	}
 	installed, _ := cluster.Manager(ctx) // The inspector notes a failure.
@@ -120,7 +123,8 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 	forecast := &canary.Forecast{Policy: parsed}
 	for _, namespace := range namespaces {
 		report := baseReport
-		report.Namespace, report.Continued = namespace, len(reports) > 0
+		report.Namespace = namespace
+		report.Continued = len(reports) > 0
 		if err := previewWorkloads(ctx, cluster, p, forecast, &report); err != nil {
 			return nil, err
 		}

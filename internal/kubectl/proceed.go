@@ -126,7 +126,8 @@ func findCanaryGroup(
 // checkProceedWithoutFollowers says why a workload cannot proceed for which the user sees neither a canary nor a follower. An override passes a
 // canary all the same: its followers may be in namespaces that the user cannot see, or their copies may come later.
 func checkProceedWithoutFollowers(status *v1alpha1.KickRequestStatus, name string, override bool) error {
-	gate, last := ptr.Deref(status.Gate, v1alpha1.Gate{}), ptr.Deref(status.CurrentRollout, v1alpha1.Rollout{})
+	gate := ptr.Deref(status.Gate, v1alpha1.Gate{})
+	last := ptr.Deref(status.CurrentRollout, v1alpha1.Rollout{})
 	notSucceeded := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
 	restartHint := fmt.Sprintf("restart only this workload (with the same -n): kubectl kick restart %s --override", name)
 	switch {

@@ -173,12 +173,14 @@ func (r *consumerRestart) requestRestarts(ctx context.Context, targets []consume
 	if err != nil {
 		return nil, err
 	}
-	results, requestErrs := make([]requestedRestart, len(targets)), make([]error, len(targets))
+	results := make([]requestedRestart, len(targets))
+	requestErrs := make([]error, len(targets))
 	workqueue.ParallelizeUntil(ctx, parallelRequests, len(targets), func(i int) {
 		target := targets[i].Target
 		results[i], requestErrs[i] = writer.requestRestart(ctx, target.Workload, target.Policy, alreadyRestarting(target))
 	})
-	forecasts, deadline := make([]restartForecast, len(targets)), r.Now().Add(decisionTimeout)
+	forecasts := make([]restartForecast, len(targets))
+	deadline := r.Now().Add(decisionTimeout)
 	workqueue.ParallelizeUntil(ctx, parallelRequests, len(targets), func(i int) {
 		if requestErrs[i] == nil {
 			forecasts[i] = results[i].waitForForecast(ctx, r.session, r.options.dryRun, deadline)

@@ -83,7 +83,9 @@ func (a requestedRestart) print(out console, forecast restartForecast) {
 
 // forecastFromStatus reads the answer from a later version of the request.
 func (a requestedRestart) forecastFromStatus(r *v1alpha1.KickRequest, now time.Time) restartForecast {
-	status, manual, ready := &r.Status, a.request.Spec.Manual, r.Status.Ready()
+	status := &r.Status
+	manual := a.request.Spec.Manual
+	ready := r.Status.Ready()
 	overrides := manual != nil && manual.Override
 	switch {
 	case !observedGeneration(r, a.request.Generation):

@@ -47,7 +47,8 @@ func waitForRestarts(ctx context.Context, s *session, restarts []requestedRestar
 }
 
 func waitForRestartsInNamespace(ctx context.Context, s *session, restarts []requestedRestart, multiple bool) (failures error) {
-	open, last := slices.Clone(restarts), map[string]string{}
+	open := slices.Clone(restarts)
+	last := map[string]string{}
 	changes := &requestWatcher{session: s}
 	changes.handle = func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
 		open = slices.DeleteFunc(open, func(a requestedRestart) bool {

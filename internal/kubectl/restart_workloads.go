@@ -39,7 +39,8 @@ func restartWorkloads(ctx context.Context, s *session, options restartOptions, s
 	if len(restarts) == 0 && failures == nil {
 		return errors.New("KICK manages none of these workloads; use `kubectl rollout restart`")
 	}
-	deadline, hint := s.Now().Add(decisionTimeout), options.override && apierrors.IsInvalid(failures)
+	deadline := s.Now().Add(decisionTimeout)
+	hint := options.override && apierrors.IsInvalid(failures)
 	for _, a := range restarts {
 		forecast := a.waitForForecast(ctx, s, options.dryRun, deadline)
 		a.print(s.console, forecast)
@@ -69,7 +70,8 @@ func requestRestartsInNamespace(
 	workloads.ArgoRollouts = &workload.LiveArgoRollouts{Live: s.Client}
 	for _, target := range targets {
 		templateUser, _ := workloads.TemplateUser(ctx, target) // The request tells a user who may not look.
-		scope, name := policy.EffectiveFor(policies, target.ForPolicy()), displayName(selected.namespaces, target.Key)
+		scope := policy.EffectiveFor(policies, target.ForPolicy())
+		name := displayName(selected.namespaces, target.Key)
 		unknown := forbidden && !scope.Managed()
 		switch {
 		case templateUser != nil && len(selected.named) > 0:

@@ -29,7 +29,8 @@ var errSilentExit = errors.New("")
 // Run runs the plugin and returns its exit code.
 func Run(ctx context.Context, version string, streams genericiooptions.IOStreams, arguments []string) int {
 	ctrl.SetLogger(logr.Discard())
-	streams.Out, streams.ErrOut = escapingWriter{streams.Out}, escapingWriter{streams.ErrOut}
+	streams.Out = escapingWriter{streams.Out}
+	streams.ErrOut = escapingWriter{streams.ErrOut}
 	root := newRoot(version, streams)
 	root.SetArgs(arguments)
 	err := root.ExecuteContext(logr.NewContext(ctx, logr.Discard())) // client-go would log a response that a timeout cuts off.

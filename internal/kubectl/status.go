@@ -212,7 +212,9 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, now time.Time) {
 		}
 		t.row("NAMESPACE", head...)
 	}
-	status, ready, changed := &r.Status, r.Status.Ready(), "-"
+	status := &r.Status
+	ready := r.Status.Ready()
+	changed := "-"
 	if latest := status.LatestObservedDependencyChange; latest != nil {
 		changed = duration.HumanDuration(now.Sub(latest.Time)) + " ago"
 	}

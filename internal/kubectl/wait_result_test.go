@@ -61,7 +61,8 @@ func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 			}
 			seen.typos = tc.typos
 			var out bytes.Buffer
-			s, key := newTestSession(nil, noon, &out, &out), "deployment/web"
+			s := newTestSession(nil, noon, &out, &out)
+			key := "deployment/web"
 			err = seen.printSummary(s, key, noon, false)
 			if message := out.String(); err != nil || !strings.Contains(message, tc.says) || strings.Contains(message, claim) != tc.claims {
 				t.Errorf("it says\n%s%v", message, err)
@@ -74,7 +75,8 @@ func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 }
 
 func TestWaitCannotVerifyPodThatReadsOtherKeysThanItsTemplate(t *testing.T) {
-	noon, db := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC), sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
+	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+	db := sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
 	for name, tc := range map[string]struct {
 		key     string
 		reading facts.SourceReadState

@@ -84,7 +84,8 @@ func (p *sourceProgress) count(consumer *scan.Consumer, notReplaced bool) {
 
 // addRotation sorts what is known of the contents of one copy.
 func (p *sourceProgress) addRotation(source *scan.Source, query scan.Query) {
-	rotation, since := source.Rotation, query.Rotation.Since
+	rotation := source.Rotation
+	since := query.Rotation.Since
 	name := source.Entry() + " in namespace " + source.Namespace
 	subject := name
 	if len(rotation.Keys) > 0 {

@@ -37,7 +37,8 @@ func TestWhatEndsAWaitForASource(t *testing.T) {
 		}}}
 		for strict, want := range map[bool]string{false: tc.lax, true: tc.strict} {
 			streams, _, out, _ := genericiooptions.NewTestIOStreams()
-			progress, got := progressOf(report, scan.Query{}, strict), waits
+			progress := progressOf(report, scan.Query{}, strict)
+			got := waits
 			if progress.done() {
 				got = fails
 				if progress.printSummary(console{streams}, report, scan.Query{}, strict) == nil {

@@ -75,7 +75,8 @@ func (w *waiter) start(ctx context.Context) error {
 		return err
 	}
 	if templateUser, _ := w.cluster.Workloads().ReplacingArgoRollout(ctx, target); templateUser != nil { // The first check meets the same error.
-		target, w.key = templateUser, templateUser.Key
+		target = templateUser
+		w.key = templateUser.Key
 	}
 	w.uid = target.UID()
 	existing, err := w.cluster.Request(ctx, target)
@@ -156,7 +157,8 @@ func (w *waiter) checkForbiddenSecrets(ctx context.Context, pods []freshness.Pod
 		if !readState.Forbidden {
 			continue
 		}
-		name, metadata := readState.Source.AnnotationEntry(), source.Metadata(readState.Source.Kind)
+		name := readState.Source.AnnotationEntry()
+		metadata := source.Metadata(readState.Source.Kind)
 		err := w.cluster.Client.Get(ctx, types.NamespacedName{Namespace: w.key.Namespace, Name: readState.Source.Name}, metadata)
 		switch {
 		case apierrors.IsNotFound(err):
@@ -226,7 +228,8 @@ func (w *waiter) loadRequiredChanges(ctx context.Context, target *workload.Workl
 		return "", nil
 	}
 	if w.writtenVersions == nil {
-		w.writtenVersions, w.writtenAt = map[sourceref.Source]string{}, w.cluster.Now()
+		w.writtenVersions = map[sourceref.Source]string{}
+		w.writtenAt = w.cluster.Now()
 		for _, readState := range readStates {
 			w.writtenVersions[readState.Source] = readState.CurrentVersion
 		}
@@ -236,13 +239,15 @@ func (w *waiter) loadRequiredChanges(ctx context.Context, target *workload.Workl
 			return fmt.Sprintf("waiting for KICK to read the %s %s%s", readState.Source.Kind, readState.Source.Name, inspect.UnreadHint), nil
 		}
 	}
-	w.requiredChanges, w.readStates = facts.ObservedIn(readStates), readStates
+	w.requiredChanges = facts.ObservedIn(readStates)
+	w.readStates = readStates
 	return "", nil
 }
 
 // resetForMissingSource forgets the awaited versions while a required source is missing, since it may return with other content.
 func (w *waiter) resetForMissingSource(missing string) (line string) {
-	w.writtenVersions, w.requiredChanges = nil, nil
+	w.writtenVersions = nil
+	w.requiredChanges = nil
 	return v1alpha1.ReasonMissingSource + ": new Pods cannot start without " + missing
 }
 
@@ -261,7 +266,8 @@ func (w *waiter) versionRead(readState facts.SourceReadState, managerReady bool)
 
 // evaluate prints the assessment of the awaited changes. Later changes do not count.
 func (w *waiter) evaluate(input explain.Input) (checkResult, error) {
-	status, manual := input.Status(), w.manual
+	status := input.Status()
+	manual := w.manual
 	if status != nil { // A later manual restart may have replaced the awaited one.
 		manual = cmp.Or(requeststatus.CoveringManualRestart(status, manual), manual)
 	}

@@ -71,7 +71,8 @@ type requestWatcher struct {
 
 // run begins after a list, and goes on until the handler or the context ends the watch.
 func (f *requestWatcher) run(ctx context.Context, from *v1alpha1.KickRequestList) error {
-	f.resourceVersion, f.known = from.ResourceVersion, byUID(from)
+	f.resourceVersion = from.ResourceVersion
+	f.known = byUID(from)
 	for {
 		done, err := retryWhileUnavailable(ctx, f.console, f.watchOnce)
 		if err != nil && ctx.Err() == nil {
@@ -116,7 +117,8 @@ func (f *requestWatcher) relist(ctx context.Context) (done bool, err error) {
 		return false, err
 	}
 	earlier := f.known
-	f.resourceVersion, f.known = list.ResourceVersion, byUID(list)
+	f.resourceVersion = list.ResourceVersion
+	f.known = byUID(list)
 	for uid, r := range earlier {
 		if f.known[uid] == nil && !done && err == nil {
 			done, err = f.handle(watch.Deleted, r)

@@ -89,7 +89,8 @@ func blockedRestartObjects() []client.Object {
 		{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "db"}}},
 	}}}}
 	web := &appsv1.Deployment{ObjectMeta: in("web")}
-	web.Spec.Selector, web.Spec.Template.Spec = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}, pods
+	web.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
+	web.Spec.Template.Spec = pods
 	db := &corev1.Secret{ObjectMeta: in("db")}
 	db.ManagedFields = []metav1.ManagedFieldsEntry{{
 		Manager: "kubectl", Operation: metav1.ManagedFieldsOperationUpdate, APIVersion: "v1", Time: new(metav1.Unix(200, 0)),

@@ -44,7 +44,9 @@ func (*lease) Describe() string   { return "lease" }
 
 // IsLeaderElectionLost depends on the text of controller-runtime's error.
 func TestLostLeadershipIsRecognized(t *testing.T) {
-	long, short, pause := 400*time.Millisecond, 200*time.Millisecond, 50*time.Millisecond
+	long := 400 * time.Millisecond
+	short := 200 * time.Millisecond
+	pause := 50 * time.Millisecond
 	held := &lease{}
 	mgr, err := ctrl.NewManager(&rest.Config{}, ctrl.Options{
 		LeaderElection: true, LeaderElectionResourceLockInterface: held, LeaseDuration: &long, RenewDeadline: &short, RetryPeriod: &pause,

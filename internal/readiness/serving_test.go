@@ -116,7 +116,9 @@ func TestReadyMeansThatTheWebhookAnswersWithAValidCertificate(t *testing.T) {
 // controller-runtime watches the files. This test pins the behaviour that KICK relies on.
 func TestARenewedCertificateIsServedAndABadPairIsNot(t *testing.T) {
 	s := newServer(t)
-	first, second, third := newKeyPair(t, "kick"), newKeyPair(t, "kick"), newKeyPair(t, "kick")
+	first := newKeyPair(t, "kick")
+	second := newKeyPair(t, "kick")
+	third := newKeyPair(t, "kick")
 	store(t, s.CertDir, first)
 	s.start(t)
 	if !s.presents(t, first) {
@@ -154,7 +156,8 @@ func TestEachNewReasonForNotBeingReadyIsLogged(t *testing.T) {
 	log := funcr.New(func(_, line string) { logged = append(logged, line) }, funcr.Options{})
 	var fault error
 	check := withLog(log, "trust", func(*http.Request) error { return fault })
-	unknown, late := errors.New("it contains no CA certificate yet"), errors.New("connection refused")
+	unknown := errors.New("it contains no CA certificate yet")
+	late := errors.New("connection refused")
 	for _, fault = range []error{nil, unknown, unknown, late, nil, nil, late} {
 		if err := check(httptest.NewRequest(http.MethodGet, "/readyz", nil)); !errors.Is(err, fault) {
 			t.Errorf("the check says %v, want %v", err, fault)

@@ -96,14 +96,16 @@ func (e *Events) RequestStatusChanged(workload runtime.Object, request *v1alpha1
 
 // Delayed says why the restart of a workload waits long, and until when.
 func (e *Events) Delayed(workload runtime.Object, request *v1alpha1.KickRequest) {
-	status, end := &request.Status, "with no known end"
+	status := &request.Status
+	end := "with no known end"
 	if gate := status.Gate; gate != nil && gate.RequeueAt+gate.EndsAt != "" {
 		end = "until " + cmp.Or(gate.RequeueAt, gate.EndsAt)
 		if gate.Reason == v1alpha1.ReasonMinInterval { // A grown interval ends early once the sources stop changing.
 			end += " at the latest"
 		}
 	}
-	stalled, ready := meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled), status.Ready()
+	stalled := meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)
+	ready := status.Ready()
 	target := strings.ToLower(string(request.Spec.TargetRef.Kind)) + "/" + request.Spec.TargetRef.Name
 	advice := fmt.Sprintf("; see kubectl kick explain -n %s %s", request.Namespace, target)
 	e.emit(workload, request, stalled, EventKickDelayed,

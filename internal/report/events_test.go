@@ -21,7 +21,8 @@ func (n *notes) Eventf(_, _ runtime.Object, _, _, _, note string, arguments ...a
 
 func TestEventNotesAreTruncatedToTheAPILimit(t *testing.T) {
 	const limit = 1024 // NoteLengthLimit of the API server, in bytes
-	object, long := &v1alpha1.KickRequest{}, strings.Repeat("é", limit/2)
+	object := &v1alpha1.KickRequest{}
+	long := strings.Repeat("é", limit/2)
 	for range 4 {
 		object.Status.Causes = append(object.Status.Causes, v1alpha1.SourceChange{Kind: v1alpha1.ConfigMap, Name: strings.Repeat("n", 253)})
 	}
@@ -58,7 +59,8 @@ func TestAFailedReleaseAndABlockedRolloutWarnOnTheWorkload(t *testing.T) {
 		v1alpha1.PhaseWaitingForRollout: v1alpha1.ReasonRolloutBlocked,
 		v1alpha1.PhaseExecuting:         v1alpha1.ReasonRolloutBlocked,
 	} {
-		recorded, request := &headers{}, &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: phase}}
+		recorded := &headers{}
+		request := &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: phase}}
 		(&Events{Recorder: recorded}).RequestStatusChanged(&appsv1.Deployment{}, request, reason, "why", true)
 		if got := strings.Join(*recorded, ", "); got != "*v1.Deployment Warning KickBlocked" {
 			t.Errorf("%s/%s: the events are %q", phase, reason, got)
@@ -72,7 +74,8 @@ func TestKickDelayedSaysWhetherTheWaitCanEndEarlier(t *testing.T) {
 		"is delayed until T:":               {Reason: v1alpha1.ReasonOutsideSchedule, RequeueAt: "T"},
 		"is delayed with no known end:":     {Reason: v1alpha1.ReasonPolicySuspended},
 	} {
-		recorded, request := &notes{}, &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Gate: gate}}
+		recorded := &notes{}
+		request := &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Gate: gate}}
 		(&Events{Recorder: recorded}).Delayed(request, request)
 		if !strings.Contains((*recorded)[0], want) {
 			t.Errorf("got %q, want %q", *recorded, want)

@@ -9,7 +9,8 @@ import (
 )
 
 func TestTheLeaderGaugeIsSetAfterTheElection(t *testing.T) {
-	registry, elected := prometheus.NewPedanticRegistry(), make(chan struct{})
+	registry := prometheus.NewPedanticRegistry()
+	elected := make(chan struct{})
 	RegisterLeader(registry, elected)
 	expect(t, registry, "kick_leader", 0)
 	close(elected)
@@ -18,7 +19,8 @@ func TestTheLeaderGaugeIsSetAfterTheElection(t *testing.T) {
 
 func TestACertificateThatCannotBeReadHasNoExpiry(t *testing.T) {
 	registry := prometheus.NewPedanticRegistry()
-	expiry, err := time.Unix(1_800_000_000, 0), error(nil)
+	expiry := time.Unix(1_800_000_000, 0)
+	err := error(nil)
 	RegisterCertificate(registry, func() (time.Time, error) { return expiry, err })
 	expect(t, registry, "kick_webhook_certificate_expiry_timestamp_seconds", 1.8e9)
 	err = errors.New("no file")

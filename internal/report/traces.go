@@ -117,7 +117,8 @@ func wasBlocked(before v1alpha1.Phase, states []state) bool {
 
 // attributesOf names what the trace is about and how it ended.
 func attributesOf(request *v1alpha1.KickRequest, reason string, restart *v1alpha1.Rollout) []attribute.KeyValue {
-	status, target := &request.Status, request.Spec.TargetRef
+	status := &request.Status
+	target := request.Spec.TargetRef
 	attributes := []attribute.KeyValue{
 		semconv.K8SNamespaceName(request.Namespace),
 		// The convention has such a name for each of the kinds, such as k8s.deployment.name.
@@ -147,7 +148,8 @@ func attributesOf(request *v1alpha1.KickRequest, reason string, restart *v1alpha
 // order, although a manual restart may be dated ahead.
 func (t *Traces) export(request *v1alpha1.KickRequest, ready *metav1.Condition, passed TraceHistory) {
 	status := &request.Status
-	restart, ended := status.CurrentRollout, status.CompletedAt.Time
+	restart := status.CurrentRollout
+	ended := status.CompletedAt.Time
 	if status.Phase == v1alpha1.PhaseNoLongerRequired { // In that phase, any rollout belongs to an earlier restart.
 		restart = nil
 	}
@@ -186,7 +188,8 @@ func (t *Traces) export(request *v1alpha1.KickRequest, ready *metav1.Condition, 
 // waitSpans makes a span of each state, as far as it lies between two instants.
 func (t *Traces) waitSpans(ctx context.Context, states []state, from, to time.Time) {
 	for _, s := range states {
-		begin, end := timeutil.Latest(from, s.since), timeutil.Earliest(to, s.until)
+		begin := timeutil.Latest(from, s.since)
+		end := timeutil.Earliest(to, s.until)
 		if begin.Before(end) {
 			t.span(ctx, s.reason, begin, end, attributePhase.String(string(s.phase)), attributeReason.String(s.reason))
 		}

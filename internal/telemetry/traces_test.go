@@ -131,7 +131,8 @@ func TestTheEnvironmentConfiguresTheSDK(t *testing.T) {
 			"authorization=Bearer%20t0k3n%2": "escape header value", "t0k3n": "parse headers", "authorization t0k3n=x": "parse headers",
 		} {
 			t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", headers)
-			c, log := startCollector(t), &lines{}
+			c := startCollector(t)
+			log := &lines{}
 			sendTraces(t, "http://"+c.Address(), log.logger(), 1)
 			if text := strings.Join(log.all(), "\n"); !strings.Contains(text, want) || strings.Contains(text, "t0k3n") {
 				t.Errorf("%s: the log says %q, want %q and no value", headers, text, want)
@@ -156,7 +157,8 @@ func TestTheEnvironmentConfiguresTheSDK(t *testing.T) {
 		}
 	})
 	t.Run("certificates", func(t *testing.T) {
-		ours, client := newKeyPair(t, "localhost"), newKeyPair(t, "kick")
+		ours := newKeyPair(t, "localhost")
+		client := newKeyPair(t, "kick")
 		clients := x509.NewCertPool()
 		clients.AppendCertsFromPEM([]byte(client.authority))
 		c := startCollector(t, grpc.Creds(credentials.NewTLS(&tls.Config{

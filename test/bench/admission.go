@@ -83,7 +83,8 @@ func admission(ctx context.Context, b *bench) error {
 		return err
 	}
 	name := fmt.Sprintf("%d calls of the guard, %d a second, during a fan-out", len(guard.latencies), callsPerSecond)
-	guarded, least := latenciesOf(guard.latencies), latenciesOf(reference.latencies)
+	guarded := latenciesOf(guard.latencies)
+	least := latenciesOf(reference.latencies)
 	b.report.add(name, "p50", milliseconds(guarded.P50), "ms")
 	b.report.add(bareWebhook, "p50", milliseconds(least.P50), "ms")
 	b.report.add(bareWebhook, "p99", milliseconds(least.P99), "ms")
@@ -258,7 +259,8 @@ func (a *reviewSender) sendAtFixedRate(ctx context.Context, perSecond int) {
 			took := time.Since(began)
 			a.mu.Lock()
 			defer a.mu.Unlock()
-			a.latencies, a.failed = append(a.latencies, took), errors.Join(a.failed, err)
+			a.latencies = append(a.latencies, took)
+			a.failed = errors.Join(a.failed, err)
 		})
 	}
 }

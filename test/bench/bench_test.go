@@ -35,7 +35,8 @@ func TestKickAsksLittleOfTheAPIServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	shape := report.Shape
-	workloads, namespaces := shape.Workloads(), shape.Namespaces+1
+	workloads := shape.Workloads()
+	namespaces := shape.Namespaces + 1
 	for _, tc := range []struct {
 		what        string
 		got, atMost int

@@ -82,7 +82,9 @@ func (b *bench) record(ctx context.Context, name string, run experiment) (outcom
 	}
 	after, err := b.kick.usage()
 	cost := Cost{CPU: after.CPU - before.CPU, RequestsPerRestart: float64(traffic.Total()) / float64(len(latencies))}
-	b.report.Traffic[name], b.report.Stamps[name], b.report.Costs[name] = traffic, latenciesOf(latencies), cost
+	b.report.Traffic[name] = traffic
+	b.report.Stamps[name] = latenciesOf(latencies)
+	b.report.Costs[name] = cost
 	fmt.Fprintf(b.out, "  %s: last stamp %s, CPU %s; %s\n", name, b.report.Stamps[name].Max.Round(time.Millisecond), cost.CPU, traffic)
 	return outcome{b.report.Stamps[name], cost}, err
 }
@@ -142,7 +144,8 @@ func outage(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	name, traffic := fmt.Sprintf("%d changes while down", len(keys)), b.report.Traffic["outage"]
+	name := fmt.Sprintf("%d changes while down", len(keys))
+	traffic := b.report.Traffic["outage"]
 	sourceReads := traffic.SourceReads() - keyReads
 	otherReads := traffic.Reads() - sourceReads - readsPerRestart*len(keys)
 	b.report.add(name, "last stamp after the start of the process", got.Max.Seconds(), "s").within(5, PercentileMedian)
@@ -161,7 +164,8 @@ func capped(ctx context.Context, b *bench) error {
 	if err := b.k8s.patch(ctx, policy(sharedNamespace), setLimit, limit); err != nil {
 		return err
 	}
-	most, began := b.watcher.watchIncomplete(b.shape.sharedConsumers()), time.Now()
+	most := b.watcher.watchIncomplete(b.shape.sharedConsumers())
+	began := time.Now()
 	if _, err := b.restartSharedConsumers(ctx); err != nil {
 		return err
 	}

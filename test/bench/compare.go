@@ -96,13 +96,17 @@ func (c Comparison) Markdown(out io.Writer) {
 	fmt.Fprintf(out, "\n%d workloads, median of %d\n\n", c.This[0].Shape.Workloads(), min(len(c.Other), len(c.This)))
 	fmt.Fprintf(out, "| measure | %s | %s | ratio | target | met |\n|---|---|---|---|---|---|\n", c.Other[0].Version, c.This[0].Version)
 	for _, f := range comparedMetrics {
-		other, this := f.median(c.Other), f.median(c.This)
-		target, met := "", ""
+		other := f.median(c.Other)
+		this := f.median(c.This)
+		target := ""
+		met := ""
 		switch {
 		case f.ratio > 0:
-			target, met = "ratio ≤ "+quantity(f.ratio, ""), yesIf(this <= f.ratio*other)
+			target = "ratio ≤ " + quantity(f.ratio, "")
+			met = yesIf(this <= f.ratio*other)
 		case f.most > 0:
-			target, met = "≤ "+quantity(f.most, f.unit), yesIf(this <= f.most)
+			target = "≤ " + quantity(f.most, f.unit)
+			met = yesIf(this <= f.most)
 		}
 		fmt.Fprintf(out, "| %s | %s | %s | %.2f | %s | %s |\n",
 			f.name, quantity(other, f.unit), quantity(this, f.unit), this/other, target, met)

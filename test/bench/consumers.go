@@ -26,7 +26,8 @@ type checkpoint struct {
 // manyConsumers changes the shared ConfigMap, and stops KICK after a sample of the restarts. Thousands would take a quarter of an hour.
 func manyConsumers(ctx context.Context, b *bench) error {
 	const name = "many consumers"
-	keys, mark := b.shape.sharedConsumers(), b.bed.Audit().Mark()
+	keys := b.shape.sharedConsumers()
+	mark := b.bed.Audit().Mark()
 	first, err := b.checkpointWhen(ctx, func() bool { return true })
 	if err != nil {
 		return err
@@ -80,7 +81,8 @@ func (b *bench) countRequests(mark testbed.AuditMark, checkpoints ...*checkpoint
 		if err != nil {
 			return err
 		}
-		c.requests, b.report.Traffic["fan-out"] = traffic.Total(), traffic
+		c.requests = traffic.Total()
+		b.report.Traffic["fan-out"] = traffic
 	}
 	fmt.Fprintf(b.out, "  fan-out: %s\n", b.report.Traffic["fan-out"])
 	return nil
@@ -123,7 +125,8 @@ func manyConsumersWithoutKick(ctx context.Context, b *bench) (err error) {
 	}
 	keys := b.shape.sharedConsumers()[:min(b.shape.Sharers, b.options.sample)]
 	b.out.begin("restarting %d consumers without KICK", len(keys))
-	from, to := checkpoint{at: time.Now()}, checkpoint{}
+	from := checkpoint{at: time.Now()}
+	to := checkpoint{}
 	if from.plane, err = b.controlPlane(nil); err != nil {
 		return err
 	}

@@ -53,7 +53,8 @@ func withDefaults(ctx context.Context, b *bench) error {
 
 // useSettings gives the policies and the release the defaults, or takes all delays away. It starts a new process.
 func (b *bench) useSettings(ctx context.Context, defaults bool) error {
-	restart, namespaces := `{"quietPeriod":"0s","minInterval":"0s"}`, b.shape.namespaces()
+	restart := `{"quietPeriod":"0s","minInterval":"0s"}`
+	namespaces := b.shape.namespaces()
 	if defaults {
 		restart = "null"
 	}
@@ -95,7 +96,8 @@ func (b *bench) staggered() []client.ObjectKey {
 
 // restartStaggered changes one Secret after the other without waiting for the rollouts in between.
 func (b *bench) restartStaggered(ctx context.Context) ([]time.Duration, error) {
-	keys, began := b.staggered(), time.Now()
+	keys := b.staggered()
+	began := time.Now()
 	latencies := make([][]time.Duration, len(keys))
 	err := parallel(ctx, len(keys), func(i int) (err error) {
 		if err := sleep(ctx, time.Duration(i)*stagger-time.Since(began)); err != nil {

@@ -38,14 +38,16 @@ func (e etcd) put(ctx context.Context, entries []entry) error {
 	var batch []map[string]entry
 	size := 0
 	for i, next := range entries {
-		batch, size = append(batch, map[string]entry{"request_put": next}), size+len(next.Value)
+		batch = append(batch, map[string]entry{"request_put": next})
+		size = size + len(next.Value)
 		if i+1 < len(entries) && len(batch) < batchEntries && size+len(entries[i+1].Value) <= batchBytes {
 			continue
 		}
 		if err := e.call(ctx, "txn", map[string]any{"success": batch}, &struct{}{}); err != nil {
 			return err
 		}
-		batch, size = nil, 0
+		batch = nil
+		size = 0
 	}
 	return nil
 }

@@ -14,7 +14,8 @@ func TestQueueingIsNotExtrapolated(t *testing.T) {
 }
 
 func TestACostThatGrowsMissesItsTarget(t *testing.T) {
-	small, large := newReport(scaled(1), ""), newReport(scaled(10), "")
+	small := newReport(scaled(1), "")
+	large := newReport(scaled(10), "")
 	small.addCost("first start", "workload", resourceUse{time.Second, 600}, 100)
 	large.addCost("first start", "workload", resourceUse{13 * time.Second, 7000}, 1000)
 	large.addGrowth(small)

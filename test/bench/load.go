@@ -52,7 +52,8 @@ func (b *bench) loaded(ctx context.Context, clusters string, defaults bool) (dat
 
 // clusterName differs whenever the contents of a loaded cluster do. The manager is no part of them.
 func (b *bench) clusterName(defaults bool) (string, error) {
-	chart, files := os.DirFS(b.options.chart), map[string][]byte{}
+	chart := os.DirFS(b.options.chart)
+	files := map[string][]byte{}
 	err := fs.WalkDir(chart, ".", func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {
 			files[path], err = fs.ReadFile(chart, path)

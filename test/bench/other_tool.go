@@ -35,7 +35,8 @@ func peers(ctx context.Context, b *bench) (err error) {
 	began := time.Now()
 	command := strings.Fields(b.options.peer)
 	process := exec.CommandContext(ctx, command[0], command[1:]...)
-	process.Stdout, process.Stderr = log, log
+	process.Stdout = log
+	process.Stderr = log
 	process.Env = append(os.Environ(), "KUBECONFIG="+b.bed.Kubeconfig(), "GOMAXPROCS="+b.options.environment["GOMAXPROCS"])
 	process.Cancel = func() error { return process.Process.Signal(syscall.SIGTERM) }
 	process.WaitDelay = 10 * time.Second

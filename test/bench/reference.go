@@ -78,7 +78,8 @@ func measureOther(ctx context.Context, b *bench, tool string) error {
 		if err != nil {
 			return fmt.Errorf("%s of %s: %w", e.name, tool, err)
 		}
-		name, other := tool+", "+e.name, latenciesOf(latencies)
+		name := tool + ", " + e.name
+		other := latenciesOf(latencies)
 		b.report.Others[tool][e.name] = other
 		b.report.addLatencies(name, other)
 		b.report.add(name, "KICK against it, p50", float64(kick.P50)/float64(other.P50), "times")

@@ -100,7 +100,10 @@ func (r *Report) addLatencies(phase string, latencies Latencies) {
 func (r *Row) atMost(limit float64) { r.Limit = &limit }
 
 // within sets a target of time, which grows on a slower machine.
-func (r *Row) within(limit float64, pace Percentile) { r.Limit, r.ScaledBy = &limit, pace }
+func (r *Row) within(limit float64, pace Percentile) {
+	r.Limit = &limit
+	r.ScaledBy = pace
+}
 
 // scaleTargets raises the targets of time by the factor by which the reference is slower than the quickest tool on the budget's machine.
 func (r *Report) scaleTargets(reference Latencies) {
@@ -127,9 +130,12 @@ func (r *Report) Markdown(out io.Writer) {
 	fmt.Fprintln(out, "| phase | measure | target | at this machine's pace | measured | met |")
 	fmt.Fprintln(out, "|---|---|---|---|---|---|")
 	for _, row := range r.Rows {
-		target, here, met := "", "", ""
+		target := ""
+		here := ""
+		met := ""
 		if row.Limit != nil {
-			target, met = "≤ "+quantity(*row.Limit, row.Unit), yesIf(row.Met())
+			target = "≤ " + quantity(*row.Limit, row.Unit)
+			met = yesIf(row.Met())
 		}
 		if row.LimitHere != nil {
 			here = "≤ " + quantity(*row.LimitHere, row.Unit)

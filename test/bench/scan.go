@@ -24,14 +24,16 @@ func scanCluster(ctx context.Context, b *bench) error {
 	for range runs {
 		command := exec.CommandContext(ctx, b.options.plugin, "scan", "-A", "-o", "json", "--kubeconfig", b.bed.Kubeconfig())
 		var out bytes.Buffer
-		command.Stdout, command.Stderr = &out, b.out
+		command.Stdout = &out
+		command.Stderr = b.out
 		began := time.Now()
 		resident, err := runForPeak(command)
 		if err != nil {
 			return fmt.Errorf("run the plugin: %w", err)
 		}
 		state := command.ProcessState
-		took, cpu = max(took, time.Since(began)), max(cpu, state.UserTime()+state.SystemTime())
+		took = max(took, time.Since(began))
+		cpu = max(cpu, state.UserTime()+state.SystemTime())
 		var report struct{ Pods int }
 		if err := json.Unmarshal(out.Bytes(), &report); err != nil || report.Pods < b.shape.Workloads() {
 			return fmt.Errorf("the scan has not checked all Pods: %.200s", &out)

@@ -62,8 +62,10 @@ func scaled(factor float64) Shape {
 		Missed: times(missedOfS), Waiting: times(waitingOfS), ReleaseBytes: int(releaseBytesOfS / max(1, factor)),
 	}
 	workloads := shape.Namespaces * workloadsPerNamespace
-	shape.Burst, shape.Touches = min(shape.Burst, workloads), min(shape.Touches, workloads)
-	shape.Missed, shape.Waiting = min(shape.Missed, workloads), min(shape.Waiting, workloads)
+	shape.Burst = min(shape.Burst, workloads)
+	shape.Touches = min(shape.Touches, workloads)
+	shape.Missed = min(shape.Missed, workloads)
+	shape.Waiting = min(shape.Waiting, workloads)
 	return shape
 }
 

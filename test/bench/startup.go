@@ -90,7 +90,8 @@ func (b *bench) startProbed(ctx context.Context, name string, probes []probe) er
 // firstStart is the adoption with the defaults, and with a few changes while it lasts.
 func firstStart(ctx context.Context, b *bench) error {
 	const name = "first start"
-	mark, began := b.bed.Audit().Mark(), time.Now()
+	mark := b.bed.Audit().Mark()
+	began := time.Now()
 	if err := b.startProbed(ctx, name, firstStartProbes); err != nil {
 		return err
 	}

@@ -16,7 +16,8 @@ const constantReads = 40
 
 // adoption starts KICK on a cluster it has never seen and in which nothing is stale.
 func adoption(ctx context.Context, b *bench) error {
-	mark, began := b.bed.Audit().Mark(), time.Now()
+	mark := b.bed.Audit().Mark()
+	began := time.Now()
 	if err := b.kick.start(ctx); err != nil {
 		return err
 	}
@@ -28,7 +29,8 @@ func adoption(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	b.report.Traffic["adoption"], b.report.Adoption = traffic, took
+	b.report.Traffic["adoption"] = traffic
+	b.report.Adoption = took
 	b.report.add("adoption", "until every workload is settled", took.Seconds(), "s").within(20, PercentileMedian)
 	snapshots := 2 * b.shape.Workloads() // The Pods and the revisions of each.
 	b.report.add("adoption", "reads", float64(traffic.Reads()), "").atMost(float64(b.shape.Sources() + snapshots + constantReads))
@@ -41,7 +43,8 @@ func plainRestart(ctx context.Context, b *bench) error {
 	if err := b.kick.stop(ctx); err != nil {
 		return err
 	}
-	mark, began := b.bed.Audit().Mark(), time.Now()
+	mark := b.bed.Audit().Mark()
+	began := time.Now()
 	if err := b.kick.start(ctx); err != nil {
 		return err
 	}

@@ -117,14 +117,16 @@ func reads(verb string) bool { return verb == "get" || verb == "list" }
 // waitForIdleTraffic waits until KICK has stopped sending requests, and returns the traffic since the mark.
 func (m *manager) waitForIdleTraffic(ctx context.Context, mark testbed.AuditMark) (Traffic, error) {
 	var traffic Traffic
-	last, since := -1, time.Now()
+	last := -1
+	since := time.Now()
 	err := poll(ctx, idleAfter/10, "KICK to have nothing to do", func() (bool, error) {
 		var err error
 		if traffic, err = m.trafficSince(mark); err != nil {
 			return false, err
 		}
 		if total := traffic.sum(func(_, _ string) bool { return true }); total != last {
-			last, since = total, time.Now()
+			last = total
+			since = time.Now()
 		}
 		return time.Since(since) >= idleAfter, nil
 	})

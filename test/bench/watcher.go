@@ -92,7 +92,9 @@ func (s *watcher) deployment(object any) {
 func (s *watcher) watchIncomplete(keys []client.ObjectKey) func() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.watched, s.incomplete, s.most = map[client.ObjectKey]bool{}, map[client.ObjectKey]bool{}, 0
+	s.watched = map[client.ObjectKey]bool{}
+	s.incomplete = map[client.ObjectKey]bool{}
+	s.most = 0
 	for _, key := range keys {
 		s.watched[key] = true
 		s.countIncomplete(key)

@@ -41,7 +41,8 @@ func callOf(request *http.Request) Call {
 	path = path[skip:]
 	call := Call{}
 	if path[0] == "namespaces" && len(path) > 2 {
-		call.AboutNamespace, path = path[1], path[2:]
+		call.AboutNamespace = path[1]
+		path = path[2:]
 	}
 	call.Resource = path[0]
 	named := len(path) > 1

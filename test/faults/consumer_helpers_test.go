@@ -44,7 +44,8 @@ var kindsOf = []struct {
 
 // mixed is the i-th of consumers of several kinds, with a source of its own.
 func mixed(namespace string, i int) consumer {
-	name, kinds := fmt.Sprint("w", i), kindsOf[i%len(kindsOf)]
+	name := fmt.Sprint("w", i)
+	kinds := kindsOf[i%len(kindsOf)]
 	return consumer{namespace: namespace, kind: kinds.workload, name: name, sourceKind: kinds.source, source: name}
 }
 
@@ -73,7 +74,8 @@ func (c consumer) template(configMaps ...string) corev1.PodTemplateSpec {
 
 // workload is the workload as it is to be created.
 func (c consumer) workload(configMaps ...string) client.Object {
-	meta, selector := named(c.namespace, c.name), &metav1.LabelSelector{MatchLabels: map[string]string{"app": c.name}}
+	meta := named(c.namespace, c.name)
+	selector := &metav1.LabelSelector{MatchLabels: map[string]string{"app": c.name}}
 	switch c.kind {
 	case v1alpha1.StatefulSet:
 		return &appsv1.StatefulSet{ObjectMeta: meta, Spec: appsv1.StatefulSetSpec{Selector: selector, Template: c.template(configMaps...)}}

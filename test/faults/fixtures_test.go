@@ -164,7 +164,8 @@ func startFleet(t *testing.T, namespace string, size int, member func(int) consu
 	f := &fleet{namespace: namespace, of: map[string]consumer{}, stamps: map[string]int64{}}
 	for i := range size {
 		c := member(i)
-		f.names, f.of[c.name] = append(f.names, c.name), c
+		f.names = append(f.names, c.name)
+		f.of[c.name] = c
 		must(t, create(t.Context(), c.sourceObject("before"), c.workload()))
 	}
 	for _, name := range f.names {

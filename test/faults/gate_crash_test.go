@@ -70,7 +70,8 @@ func blocked(ctx context.Context, namespace, reason string) error {
 // failing is the Deployment web, whose new Pods never get ready.
 func failing(namespace string) *appsv1.Deployment {
 	web := deployment(namespace, "web", "db")
-	web.Spec.Template.Labels[testbed.LabelNeverReady], web.Spec.ProgressDeadlineSeconds = "true", new(int32(1))
+	web.Spec.Template.Labels[testbed.LabelNeverReady] = "true"
+	web.Spec.ProgressDeadlineSeconds = new(int32(1))
 	return web
 }
 
@@ -81,8 +82,10 @@ func TestKillAtEachWriteOfAFailingCanary(t *testing.T) {
 			if round > 1 {
 				return nil
 			}
-			policy, other := selectAllPolicy(namespace), deployment(namespace, "other", "db")
-			policy.Spec.Restart.Canary, other.Spec.Replicas = 1, new(int32(2))
+			policy := selectAllPolicy(namespace)
+			other := deployment(namespace, "other", "db")
+			policy.Spec.Restart.Canary = 1
+			other.Spec.Replicas = new(int32(2))
 			return adoptAll(ctx, policy, failing(namespace), other)
 		},
 		settled: func(ctx context.Context, namespace string) error {
@@ -104,7 +107,8 @@ func TestKillAtEachWriteUnderAPDBWithNoAllowedDisruptions(t *testing.T) {
 			if round > 1 {
 				return nil
 			}
-			web, other := failing(namespace), deployment(namespace, "other", "db")
+			web := failing(namespace)
+			other := deployment(namespace, "other", "db")
 			other.Spec.Strategy.Type = appsv1.RecreateDeploymentStrategyType
 			budget := &policyv1.PodDisruptionBudget{ObjectMeta: named(namespace, "all"), Spec: policyv1.PodDisruptionBudgetSpec{
 				Selector: &metav1.LabelSelector{}, MaxUnavailable: new(intstr.FromInt32(1)),
@@ -179,7 +183,8 @@ func TestForbiddenPDBsAreReportedAndDoNotBlock(t *testing.T) {
 		permissions[slices.IndexFunc(permissions, func(r permission) bool { return r.verb == verb && r.resource == "poddisruptionbudgets" })].revoke(t)
 	}
 	startSingleManager(t)
-	ctx, namespace := t.Context(), newNamespace(t)
+	ctx := t.Context()
+	namespace := newNamespace(t)
 	must(t, errors.Join(adopt(ctx, namespace), changeSource(ctx, namespace, 1)))
 	eventually(t, func() error {
 		var warnings corev1.EventList

@@ -74,7 +74,8 @@ func NewManager(options ManagerOptions) (*Manager, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.probes, m.metrics = loopback.Address(ports[0]), loopback.Address(ports[1])
+	m.probes = loopback.Address(ports[0])
+	m.metrics = loopback.Address(ports[1])
 	m.arguments = append([]string{
 		"--namespace=" + ownNamespace, "--zap-log-level=debug", "--kube-api-qps=500", "--kube-api-burst=1000",
 		"--health-probe-bind-address=" + m.probes, "--metrics-bind-address=" + m.metrics,

@@ -86,7 +86,8 @@ func NewProxy(config *rest.Config) (*Proxy, error) {
 	server := httptest.NewUnstartedServer(p)
 	server.Config.ErrorLog = log.New(io.Discard, "", 0) // Connections break on purpose.
 	server.StartTLS()
-	p.server, p.URL = server.Config, server.URL
+	p.server = server.Config
+	p.URL = server.URL
 	p.Certificate = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
 	return p, nil
 }
@@ -174,7 +175,8 @@ func (p *Proxy) CutWatches() {
 func (p *Proxy) Record() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.record, p.calls = true, nil
+	p.record = true
+	p.calls = nil
 }
 
 // Recorded returns the calls that were forwarded and answered since Record.

@@ -86,7 +86,8 @@ func rulesWithout(rules []rbacv1.PolicyRule, drop func(rule int, group, resource
 		for _, group := range rule.APIGroups {
 			for _, resource := range rule.Resources {
 				left := rule
-				left.APIGroups, left.Resources = []string{group}, []string{resource}
+				left.APIGroups = []string{group}
+				left.Resources = []string{resource}
 				left.Verbs = slices.DeleteFunc(slices.Clone(rule.Verbs), func(verb string) bool { return drop(i, group, resource, verb) })
 				if len(left.Verbs) > 0 {
 					rest = append(rest, left)
@@ -111,7 +112,10 @@ func (r permission) revoke(t *testing.T) (restore func()) {
 			return k8s.Update(ctx, r.role)
 		}), poll.Until(ctx, pollTimeout, func() error { return r.checkAllowed(ctx, allowed) }))
 	}
-	must(t, write(func(rules *[]rbacv1.PolicyRule) { whole, *rules = *rules, r.without(*rules) }, false))
+	must(t, write(func(rules *[]rbacv1.PolicyRule) {
+		whole = *rules
+		*rules = r.without(*rules)
+	}, false))
 	given := false
 	restore = func() {
 		if given {

@@ -80,7 +80,8 @@ func TestAPermissionIsMissing(t *testing.T) {
 			m.Stop()
 			restore := missing.revoke(t)
 			w.change(t)
-			since, log := bed.Audit().Mark(), m.LogSize()
+			since := bed.Audit().Mark()
+			log := m.LogSize()
 			must(t, m.Start())
 			if !missing.waitUntilDoneOrReported(t, m, since, log, w.fleets...) {
 				unused = append(unused, missing.String())
@@ -192,7 +193,8 @@ func (w *namespacedFixture) revokeAndRestore(t *testing.T, missing []permission)
 	for _, r := range missing {
 		restore = append(restore, r.revoke(t))
 	}
-	since, log := bed.Audit().Mark(), w.m.LogSize()
+	since := bed.Audit().Mark()
+	log := w.m.LogSize()
 	w.m.Proxy.CutWatches()
 	forbiddenFleets := w.forbidden[:len(missing)]
 	for _, f := range append(slices.Clone(forbiddenFleets), w.others) {

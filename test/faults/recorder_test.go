@@ -40,7 +40,9 @@ func newRecorder(t *testing.T) *recorder {
 	clients, err := kubernetes.NewForConfig(bed.RESTConfig())
 	must(t, err)
 	w := &recorder{stamps: map[string][]string{}, creationVersions: map[types.UID]string{}}
-	apps, all, one := clients.AppsV1(), metav1.NamespaceAll, metav1.ListOptions{Limit: 1}
+	apps := clients.AppsV1()
+	all := metav1.NamespaceAll
+	one := metav1.ListOptions{Limit: 1}
 	ctx, cancel := context.WithCancel(t.Context())
 	var watching sync.WaitGroup
 	t.Cleanup(func() { cancel(); watching.Wait() })

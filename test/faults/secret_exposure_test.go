@@ -33,8 +33,10 @@ const (
 func newHashes(values []string) hashes {
 	known := hashes{}
 	for _, value := range values {
-		md5Sum, sha1Sum := md5.Sum([]byte(value)), sha1.Sum([]byte(value))
-		sha256Sum, sha512Sum := sha256.Sum256([]byte(value)), sha512.Sum512([]byte(value))
+		md5Sum := md5.Sum([]byte(value))
+		sha1Sum := sha1.Sum([]byte(value))
+		sha256Sum := sha256.Sum256([]byte(value))
+		sha512Sum := sha512.Sum512([]byte(value))
 		for _, sum := range [][]byte{md5Sum[:], sha1Sum[:], sha256Sum[:], sha512Sum[:]} {
 			known[hex.EncodeToString(sum)[:hexLength]] = value
 			known[base64.StdEncoding.EncodeToString(sum)[:base64Length]] = value

@@ -25,7 +25,8 @@ type copies struct{ first, second string }
 // adopt makes the namespaces, and a cluster policy that has settled on them.
 func (c copies) adopt(t *testing.T, web *appsv1.Deployment) error {
 	t.Helper()
-	ctx, names := t.Context(), []string{c.first, c.second}
+	ctx := t.Context()
+	names := []string{c.first, c.second}
 	policy := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{Name: c.first}, Spec: v1alpha1.ClusterKickPolicySpec{
 		NamespaceSelector: metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{
 			{Key: corev1.LabelMetadataName, Operator: metav1.LabelSelectorOpIn, Values: names},
@@ -81,7 +82,8 @@ func (c copies) passed(ctx context.Context) error {
 	if err := errors.Join(err, otherErr); err != nil {
 		return err
 	}
-	passed, began := canary.Status.History[0].EndedAt, requeststatus.StampTime(follower.Status.CurrentRollout.Stamp)
+	passed := canary.Status.History[0].EndedAt
+	began := requeststatus.StampTime(follower.Status.CurrentRollout.Stamp)
 	if began.Before(passed.Truncate(time.Second)) {
 		return fmt.Errorf("the follower began at %s, and its canary passed at %s", began, passed)
 	}
@@ -131,8 +133,10 @@ func TestKillAtEachWriteOfASharedCanary(t *testing.T) {
 }
 
 func TestANewLeaderKnowsASharedCanaryThatHasFailed(t *testing.T) {
-	ctx, q := t.Context(), newReplicaGroup(t, 2)
-	old, c := q.leader(t, nil), copies{newNamespace(t), newNamespace(t)}
+	ctx := t.Context()
+	q := newReplicaGroup(t, 2)
+	old := q.leader(t, nil)
+	c := copies{newNamespace(t), newNamespace(t)}
 	web := failing(c.first)
 	must(t, errors.Join(c.adopt(t, web), changeSource(ctx, c.first, 1)))
 	eventually(t, func() error { return c.failed(ctx) })

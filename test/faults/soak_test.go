@@ -170,7 +170,8 @@ func (s *sizes) check(t *testing.T) {
 			return
 		}
 		quarter := len(values) / 4
-		early, late := median(values[quarter:2*quarter]), median(values[len(values)-quarter:])
+		early := median(values[quarter : 2*quarter])
+		late := median(values[len(values)-quarter:])
 		t.Logf("%s: %.0f, later %.0f (%d samples)", name, early, late, len(values))
 		if late > early*1.2+20 {
 			t.Errorf("the manager has grown from %.0f to %.0f %s", early, late, name)

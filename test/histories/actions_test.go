@@ -61,7 +61,8 @@ func (m *actor) edit(t *rapid.T) func() {
 }
 
 func (m *actor) annotate(t *rapid.T) func() {
-	name, byOwner := rapid.SampledFrom(allSources).Draw(t, "source"), rapid.Bool().Draw(t, "by the owner")
+	name := rapid.SampledFrom(allSources).Draw(t, "source")
+	byOwner := rapid.Bool().Draw(t, "by the owner")
 	return func() {
 		if m.c.sources[name] != nil {
 			m.c.annotate(name, byOwner)
@@ -71,7 +72,8 @@ func (m *actor) annotate(t *rapid.T) func() {
 
 // removeSource deletes a source, or creates it again as it was.
 func (m *actor) removeSource(t *rapid.T) func() {
-	name, again := rapid.SampledFrom(allSources).Draw(t, "source"), rapid.Bool().Draw(t, "at once again")
+	name := rapid.SampledFrom(allSources).Draw(t, "source")
+	again := rapid.Bool().Draw(t, "at once again")
 	return func() {
 		if m.c.sources[name] != nil {
 			m.c.remove(name)
@@ -112,7 +114,8 @@ func (m *actor) nativeRollout(t *rapid.T) func() {
 }
 
 func (m *actor) rollback(t *rapid.T) func() {
-	w, back := m.workload(t), rapid.IntRange(1, 3).Draw(t, "revisions")
+	w := m.workload(t)
+	back := rapid.IntRange(1, 3).Draw(t, "revisions")
 	return func() {
 		if len(w.revisions) < back {
 			return
@@ -128,12 +131,14 @@ func (m *actor) rollback(t *rapid.T) func() {
 }
 
 func (m *actor) scale(t *rapid.T) func() {
-	w, replicas := m.workload(t), oneOf[int32](t, "replicas", 0, 1, 2, 2, 3, 3)
+	w := m.workload(t)
+	replicas := oneOf[int32](t, "replicas", 0, 1, 2, 2, 3, 3)
 	return func() { w.updateSpec(func(s *workloadSpec) { s.replicas = replicas }); w.resync() }
 }
 
 func (m *actor) deletePod(t *rapid.T) func() {
-	w, i := m.workload(t), rapid.IntRange(0, 2).Draw(t, "Pod")
+	w := m.workload(t)
+	i := rapid.IntRange(0, 2).Draw(t, "Pod")
 	return func() {
 		if live := w.live(); i < len(live) {
 			w.deletePod(live[i])
@@ -148,7 +153,9 @@ func (m *actor) hang(t *rapid.T) func() { return m.onContainer(t, (*pod).hang) }
 
 // onContainer lets something happen to one container.
 func (m *actor) onContainer(t *rapid.T, fault func(*pod, *container)) func() {
-	w, i, j := m.workload(t), rapid.IntRange(0, 2).Draw(t, "Pod"), rapid.IntRange(0, 1).Draw(t, "container")
+	w := m.workload(t)
+	i := rapid.IntRange(0, 2).Draw(t, "Pod")
+	j := rapid.IntRange(0, 1).Draw(t, "container")
 	return func() {
 		if live := w.live(); i < len(live) && j < len(live[i].containers) {
 			fault(live[i], live[i].containers[j])
@@ -159,7 +166,8 @@ func (m *actor) onContainer(t *rapid.T, fault func(*pod, *container)) func() {
 // editDuringStart lets all containers of a workload start anew, and changes a source of theirs meanwhile. Independent actions would
 // seldom come so close.
 func (m *actor) editDuringStart(t *rapid.T) func() {
-	w, which := m.workload(t), rapid.IntRange(0, 2).Draw(t, "use")
+	w := m.workload(t)
+	which := rapid.IntRange(0, 2).Draw(t, "use")
 	fault := oneOf(t, "blow", (*pod).crash, (*pod).hang, func(p *pod, _ *container) { p.w.deletePod(p); p.w.resync() })
 	delay := millis(t, "delay", 300, 1100, 2300, 10000)
 	return func() {
@@ -188,7 +196,10 @@ func (m *actor) changeStrategy(t *rapid.T) func() {
 	w := m.workload(t)
 	spec := drawSpec(t, w.key.kind)
 	return func() {
-		w.updateSpec(func(s *workloadSpec) { s.onDelete, s.partition = spec.onDelete, spec.partition })
+		w.updateSpec(func(s *workloadSpec) {
+			s.onDelete = spec.onDelete
+			s.partition = spec.partition
+		})
 	}
 }
 
@@ -223,7 +234,8 @@ func (m *actor) externalRestart(t *rapid.T) func() {
 }
 
 func (m *actor) writePolicy(t *rapid.T) func() {
-	name, spec := oneOf(t, "name", "first", "first", "second"), drawPolicy(t)
+	name := oneOf(t, "name", "first", "first", "second")
+	spec := drawPolicy(t)
 	return func() { m.c.editPolicy(name, func(p *v1alpha1.KickPolicySpec) { *p = spec }) }
 }
 
@@ -236,14 +248,17 @@ func (m *actor) relabelWorkload(t *rapid.T) func() {
 	w := m.workload(t)
 	labels := map[string]string{"app": oneOf(t, "app", "web", "web", "other")}
 	return func() {
-		w.labels, w.expectNoRequest, w.scopeChangedAt = labels, false, m.c.now
+		w.labels = labels
+		w.expectNoRequest = false
+		w.scopeChangedAt = m.c.now
 		w.store()
 	}
 }
 
 func (m *actor) replaceWorkload(t *rapid.T) func() {
 	w := m.workload(t)
-	spec, timing := drawSpec(t, w.key.kind), drawTiming(t)
+	spec := drawSpec(t, w.key.kind)
+	timing := drawTiming(t)
 	return func() {
 		m.c.deleteWorkload(w)
 		m.c.create(w.key, spec, timing)

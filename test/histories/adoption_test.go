@@ -11,8 +11,10 @@ import (
 func TestWorkloadAdoptedAfterAChangeIsNotItsCanary(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
-		p.Adoption, p.Restart.Canary = v1alpha1.AdoptionTrust, 1
-		p.Restart.QuietPeriod, p.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}, &v1alpha1.Duration{Duration: time.Hour}
+		p.Adoption = v1alpha1.AdoptionTrust
+		p.Restart.Canary = 1
+		p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: time.Minute}
+		p.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Hour}
 	})
 	s.startLeader()
 	s.c.advance(time.Minute)
@@ -50,7 +52,10 @@ func TestTrustKeepsAPendingRestart(t *testing.T) {
 			t.Run(fmt.Sprint(name, ", new leader: ", newLeader), func(t *testing.T) {
 				s := newScenario(t, v1alpha1.StatefulSet, 1)
 				s.w.updateSpec(func(spec *workloadSpec) { spec.extraSource = mail })
-				s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Adoption, p.Suspend = v1alpha1.AdoptionTrust, true })
+				s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+					p.Adoption = v1alpha1.AdoptionTrust
+					p.Suspend = true
+				})
 				m := s.startLeader()
 				s.c.advance(time.Minute)
 				tc.change(s)

@@ -39,7 +39,8 @@ func (w *workload) syncArgoRollout(current *revision) {
 		s.stable = current
 	}
 	if s.current != current {
-		s.current, s.phase = current, startingCanary
+		s.current = current
+		s.phase = startingCanary
 		s.starts = append(s.starts, releaseStart{current, w.c.now})
 	}
 	if current == s.stable {
@@ -87,7 +88,8 @@ func (w *workload) evict() (evicted bool) {
 	for _, p := range w.live() {
 		if p.outdated() && allowed > 0 {
 			w.deletePod(p)
-			allowed, evicted = allowed-1, true
+			allowed = allowed - 1
+			evicted = true
 		}
 	}
 	return evicted
@@ -110,14 +112,16 @@ func (w *workload) totalSetReplicas() (sum int32) {
 
 // targetReplicas is how many Pods a revision has at the end of the present step.
 func (w *workload) targetReplicas(r *revision) int32 {
-	s, canary := w.argo, w.spec.replicas
+	s := w.argo
+	canary := w.spec.replicas
 	stable := int32(0)
 	switch s.phase {
 	case startingCanary, pausedAtCanary:
 		canary = min(1, w.spec.replicas)
 		stable = max(canary, w.spec.replicas-1)
 	case aborted:
-		canary, stable = 0, w.spec.replicas
+		canary = 0
+		stable = w.spec.replicas
 	case released, promoted:
 	}
 	switch r {
@@ -165,14 +169,16 @@ func (w *workload) stepRelease() bool {
 	if s.phase == startingCanary {
 		s.phase = pausedAtCanary
 	} else {
-		s.stable, s.phase = s.current, released
+		s.stable = s.current
+		s.phase = released
 	}
 	return true
 }
 
 // changeRelease promotes or aborts a release, or retries an aborted one.
 func (m *actor) changeRelease(t *rapid.T) func() {
-	w, next := m.workload(t), oneOf(t, "release", promoted, promoted, aborted, startingCanary)
+	w := m.workload(t)
+	next := oneOf(t, "release", promoted, promoted, aborted, startingCanary)
 	return func() { w.setReleasePhase(next) }
 }
 
@@ -180,7 +186,9 @@ func (w *workload) setReleasePhase(next releasePhase) {
 	if w.argo.phase == released || w.argo.phase == next {
 		return
 	}
-	w.argo.phase, w.completed, w.expectNoRequest = next, false, false
+	w.argo.phase = next
+	w.completed = false
+	w.expectNoRequest = false
 	w.c.oracle.logf("%s: a person sets the release to %s", w.key, next)
 	w.store()
 	w.resync()

@@ -15,10 +15,13 @@ import (
 
 // argoRollout is the Rollout with its ReplicaSets. One watch of the model brings both.
 func (w *workload) argoRollout(meta metav1.ObjectMeta) *workloads.Rollout {
-	r, s := &workloads.Rollout{}, w.argo
-	r.ObjectMeta, r.ReplicaSets = meta, w.replicaSets()
+	r := &workloads.Rollout{}
+	s := w.argo
+	r.ObjectMeta = meta
+	r.ReplicaSets = w.replicaSets()
 	r.Spec = argo.Spec{Replicas: new(w.spec.replicas), Selector: w.selector(), RestartAt: w.spec.id.stamp}
-	r.Spec.Template.PodTemplateSpec, r.Spec.Strategy.Canary = w.template(), &argo.Strategy{}
+	r.Spec.Template.PodTemplateSpec = w.template()
+	r.Spec.Strategy.Canary = &argo.Strategy{}
 	if s.current == nil {
 		return r
 	}
@@ -34,7 +37,8 @@ func (w *workload) argoRollout(meta metav1.ObjectMeta) *workloads.Rollout {
 
 // describeReplicaSet adds what the ReplicaSet of a Rollout has.
 func (w *workload) describeReplicaSet(set *appsv1.ReplicaSet, r *revision) {
-	set.Namespace, set.Labels = w.key.namespace(), map[string]string{argo.HashLabel: r.name}
+	set.Namespace = w.key.namespace()
+	set.Labels = map[string]string{argo.HashLabel: r.name}
 	set.Spec.Replicas = new(r.replicas)
 	set.Status = appsv1.ReplicaSetStatus{Replicas: r.replicas, ReadyReplicas: r.ready, AvailableReplicas: r.ready}
 }
@@ -44,7 +48,8 @@ func (w *workload) updateReplicaSetStatus() string {
 	if !w.isArgoRollout() {
 		return ""
 	}
-	summary, live := fmt.Sprintf("; %s, restarted at %q", w.argo.phase, w.argo.restartedAt), w.live()
+	summary := fmt.Sprintf("; %s, restarted at %q", w.argo.phase, w.argo.restartedAt)
+	live := w.live()
 	for _, r := range w.revisions {
 		if r.ready = int32(countReady(podsOf(live, r))); r.replicas > 0 {
 			summary += fmt.Sprintf(", %s %d/%d", r.name, r.ready, r.replicas)

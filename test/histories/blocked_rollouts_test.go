@@ -21,7 +21,10 @@ func (s *scenario) expectStalled(reason, text string) {
 
 func (s *scenario) deployImage(missing bool) {
 	s.w.expectNoRequest = false
-	s.w.updateSpec(func(spec *workloadSpec) { spec.id.image, spec.id.imageMissing = spec.id.image+2, missing })
+	s.w.updateSpec(func(spec *workloadSpec) {
+		spec.id.image = spec.id.image + 2
+		spec.id.imageMissing = missing
+	})
 }
 
 func TestACorrectionThatTheControllerCannotDeliverNamesThePodToDelete(t *testing.T) {

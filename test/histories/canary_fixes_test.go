@@ -19,7 +19,8 @@ func withCopies(t *testing.T, seed uint64, quiet time.Duration) (s *scenario, fi
 		c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in}})
 		c.write(copyIn(in, db), map[string]string{"a": "1", "b": "1"})
 		c.advance(time.Minute)
-		first, s.w = s.w, c.create(workloadKey{v1alpha1.Deployment, qualified("web", in)}, workloadSpec{replicas: 1}, fastTiming)
+		first = s.w
+		s.w = c.create(workloadKey{v1alpha1.Deployment, qualified("web", in)}, workloadSpec{replicas: 1}, fastTiming)
 	}
 	restart := v1alpha1.Restart{
 		Canary: 1, CanarySoak: &v1alpha1.Duration{Duration: 15 * time.Second}, SharedSources: []string{"secret/db"},

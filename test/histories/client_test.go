@@ -118,7 +118,8 @@ func (w writer) Update(_ context.Context, object client.Object, _ ...client.Upda
 
 // save stores an object by way of JSON, which rounds its times. A write that changes nothing keeps the resourceVersion.
 func (w writer) save(object client.Object) {
-	c, stored := w.m.c, decode(encode(object), object)
+	c := w.m.c
+	stored := decode(encode(object), object)
 	if !reflect.DeepEqual(stored, c.objects[addressOf(object)]) {
 		c.put(stored)
 		c.oracle.checkStored(w.m, stored)

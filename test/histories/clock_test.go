@@ -45,7 +45,8 @@ func (c *cluster) setTime(later time.Time) {
 		c.oracle.audit()
 		c.oracle.report()
 	}
-	c.now, c.reconciles = later, 0
+	c.now = later
+	c.reconciles = 0
 }
 
 // latest returns the latest of some times.

@@ -54,23 +54,30 @@ func drawGuard(t *rapid.T) v1alpha1.GuardMode {
 }
 
 func (m *actor) writePolicyWithGuard(t *rapid.T) func() {
-	name, spec := oneOf(t, "name", "first", "first", "second"), drawPolicy(t)
-	spec.Guard, spec.DryRun = drawGuard(t), oneIn(t, "dry run", 4)
+	name := oneOf(t, "name", "first", "first", "second")
+	spec := drawPolicy(t)
+	spec.Guard = drawGuard(t)
+	spec.DryRun = oneIn(t, "dry run", 4)
 	return func() { m.c.editPolicy(name, func(p *v1alpha1.KickPolicySpec) { *p = spec }) }
 }
 
 // writeClusterPolicy writes one of two cluster policies.
 func (m *actor) writeClusterPolicy(t *rapid.T) func() {
-	name, terms := oneOf(t, "name", "ice", "ice", "rule"), drawPolicy(t)
+	name := oneOf(t, "name", "ice", "ice", "rule")
+	terms := drawPolicy(t)
 	spec := v1alpha1.ClusterKickPolicySpec{
 		Suspend: terms.Suspend, DryRun: terms.DryRun, Schedule: terms.Schedule, Restart: terms.Restart, Guard: drawGuard(t),
 		OverrideRight: oneOf(t, "right", "", v1alpha1.OverrideInCluster),
 	}
 	switch oneOf(t, "reach", "manages", "restrains", "freezes") {
 	case "manages":
-		spec.Discovery, spec.GitOps, spec.Adoption = &terms.Discovery, terms.GitOps, terms.Adoption
+		spec.Discovery = &terms.Discovery
+		spec.GitOps = terms.GitOps
+		spec.Adoption = terms.Adoption
 	case "freezes":
-		spec.ScheduleOnly, spec.Restart.Canary, spec.Restart.MaxConcurrent = true, 0, nil
+		spec.ScheduleOnly = true
+		spec.Restart.Canary = 0
+		spec.Restart.MaxConcurrent = nil
 	}
 	return func() { m.c.setClusterPolicy(name, spec) }
 }
@@ -80,7 +87,8 @@ func (c *cluster) setClusterPolicy(name string, spec v1alpha1.ClusterKickPolicyS
 	if current := c.objects[addressOf(p)]; current != nil {
 		copyInto(p, current)
 	}
-	p.Spec, c.policyChangedAt = spec, c.now
+	p.Spec = spec
+	c.policyChangedAt = c.now
 	p.Generation++
 	c.noteEvent(0)
 	c.oracle.logf("cluster policy %s is %s", name, encode(spec))

@@ -67,7 +67,8 @@ func (m *actor) removeBlockers() {
 	c.unblockClusterPolicies()
 	for _, object := range c.objects.all("KickPolicy") {
 		spec := object.(*v1alpha1.KickPolicy).Spec
-		closed, refuses := slices.Contains(spec.Schedule.Windows, invalidWindow), spec.Restart.Downtime != v1alpha1.DowntimeAccept
+		closed := slices.Contains(spec.Schedule.Windows, invalidWindow)
+		refuses := spec.Restart.Downtime != v1alpha1.DowntimeAccept
 		if closed || refuses || spec.Suspend || spec.DryRun {
 			spec.Restart.Downtime = v1alpha1.DowntimeAccept
 			if spec.Suspend, spec.DryRun = false, false; closed {
@@ -87,7 +88,10 @@ func (m *actor) removeBlockers() {
 		if w.timing.stuck = false; c.owners[w.key] != inSync {
 			c.setFluxState(w.key, inSync)
 		}
-		w.updateSpec(func(s *workloadSpec) { s.paused, s.partition = false, 0 })
+		w.updateSpec(func(s *workloadSpec) {
+			s.paused = false
+			s.partition = 0
+		})
 	}
 }
 

@@ -18,7 +18,8 @@ import (
 // A tool copies good and bad content to the Secret db of several namespaces, each at its own time, while tenants write content of their
 // own and leaders die. Bad content stops at the canaries, content that has passed needs no new canary, and in the end all Pods are fresh.
 func TestRandomHistoriesOfCopies(t *testing.T) {
-	seen, all := map[string]bool{}, newLimitCounts()
+	seen := map[string]bool{}
+	all := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
 		m := newReplicator(t)
 		actions := []action{
@@ -89,7 +90,8 @@ func drawSoak(t *rapid.T) *v1alpha1.Duration {
 func (m *replicator) addNamespace(t *rapid.T, in string, isCanaryNamespace bool) {
 	labels := map[string]string{}
 	if m.namespaces = append(m.namespaces, in); isCanaryNamespace {
-		m.canaryNamespaces, labels["stage"] = append(m.canaryNamespaces, in), "staging"
+		m.canaryNamespaces = append(m.canaryNamespaces, in)
+		labels["stage"] = "staging"
 	}
 	m.c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in, Labels: labels}})
 	m.c.write(copyIn(in, db), m.originals[0])
@@ -97,7 +99,8 @@ func (m *replicator) addNamespace(t *rapid.T, in string, isCanaryNamespace bool)
 	m.c.advance(time.Minute)
 	for i := range oneOf(t, "workloads", 1, 1, 2) {
 		key := workloadKey{oneOf(t, "kind", allKinds...), qualified(fmt.Sprint("web", i), in)}
-		spec, timing := workloadSpec{replicas: oneOf[int32](t, "replicas", 1, 2), id: templateID{layout: oneOf(t, "shape", 0, 0, 1, 2)}}, fastTiming
+		spec := workloadSpec{replicas: oneOf[int32](t, "replicas", 1, 2), id: templateID{layout: oneOf(t, "shape", 0, 0, 1, 2)}}
+		timing := fastTiming
 		timing.startup = millis(t, "boot", 0, 1000) // Without a readiness probe a Pod is ready at once.
 		w := m.c.create(key, spec, timing)
 		if w.parallel = true; oneIn(t, "label", 6) {
@@ -155,7 +158,8 @@ func (m *replicator) update(name sourceref.Source) {
 }
 
 func (m *replicator) writeLocalContent(t *rapid.T) func() {
-	name, data := oneOf(t, "copy", m.copies()...), m.drawContent(t)
+	name := oneOf(t, "copy", m.copies()...)
+	data := m.drawContent(t)
 	return func() { m.c.write(name, data) }
 }
 

@@ -64,7 +64,8 @@ func (m *team) add(t *rapid.T, kind v1alpha1.WorkloadKind) *workload {
 
 // addPair creates two workloads. The second may be a client of the first.
 func (m *team) addPair(t *rapid.T) (first, second *workload) {
-	first, second = m.add(t, oneOf(t, "kind", builtinKinds...)), m.add(t, oneOf(t, "kind", builtinKinds...))
+	first = m.add(t, oneOf(t, "kind", builtinKinds...))
+	second = m.add(t, oneOf(t, "kind", builtinKinds...))
 	if !oneIn(t, "no client", 3) {
 		second.server = first
 	}
@@ -151,8 +152,10 @@ func (m *team) edit(t *rapid.T) func() {
 
 // writeBadContent writes bad content, and corrects it later. The correction may restore the former content.
 func (m *team) writeBadContent(t *rapid.T) func() {
-	name, f := oneOf(t, "source", db, db, cfg), oneOf(t, "flaw", crashes, unready)
-	fixAfter, restores := millis(t, "noticed", 3000, 30000, 30000, 200000), rapid.Bool().Draw(t, "restores")
+	name := oneOf(t, "source", db, db, cfg)
+	f := oneOf(t, "flaw", crashes, unready)
+	fixAfter := millis(t, "noticed", 3000, 30000, 30000, 200000)
+	restores := rapid.Bool().Draw(t, "restores")
 	return func() {
 		correction := m.c.previousContent(name, 0)
 		if !restores || hasDefect(correction) {
@@ -191,8 +194,10 @@ func (m *team) renew(t *rapid.T) func() {
 
 // autoscale moves the replicas of a workload up and down.
 func (m *team) autoscale(t *rapid.T) func() {
-	w, period := m.workload(t), millis(t, "period", 15000, 60000, 150000)
-	steps, i := oneOf(t, "replicas", []int32{3, 4, 3, 2}, []int32{4, 2}, []int32{2, 1}), 0
+	w := m.workload(t)
+	period := millis(t, "period", 15000, 60000, 150000)
+	steps := oneOf(t, "replicas", []int32{3, 4, 3, 2}, []int32{4, 2}, []int32{2, 1})
+	i := 0
 	return func() {
 		m.every(period, &m.scaling, func() {
 			w.updateSpec(func(s *workloadSpec) { s.replicas = steps[i%len(steps)] })
@@ -203,14 +208,18 @@ func (m *team) autoscale(t *rapid.T) func() {
 
 // deploy applies a new image, which may not exist. The same apply may change a source, just before or after the workload.
 func (m *team) deploy(t *rapid.T) func() {
-	w, missing := m.workload(t), oneIn(t, "image is missing", 5)
-	name, f := oneOf(t, "source", db, db, cfg, sourceref.Source{}), oneOf(t, "flaw", noDefect, noDefect, noDefect, noDefect, crashes, unready)
-	sourceFirst, apart := rapid.Bool().Draw(t, "source first"), millis(t, "apart", 20, 300, 2000)
+	w := m.workload(t)
+	missing := oneIn(t, "image is missing", 5)
+	name := oneOf(t, "source", db, db, cfg, sourceref.Source{})
+	f := oneOf(t, "flaw", noDefect, noDefect, noDefect, noDefect, crashes, unready)
+	sourceFirst := rapid.Bool().Draw(t, "source first")
+	apart := millis(t, "apart", 20, 300, 2000)
 	image := func() { m.setImage(w, missing) }
 	if name == (sourceref.Source{}) {
 		return image
 	}
-	first, second := image, func() { m.write(name, m.content(f)) }
+	first := image
+	second := func() { m.write(name, m.content(f)) }
 	if sourceFirst {
 		first, second = second, first
 	}
@@ -226,14 +235,19 @@ func (m *team) deploy(t *rapid.T) func() {
 
 func (m *team) setImage(w *workload, missing bool) {
 	m.valueCount++
-	w.expectNoRequest, w.deployedAt = false, m.c.now
-	w.updateSpec(func(s *workloadSpec) { s.id.image, s.id.imageMissing = m.valueCount, missing })
+	w.expectNoRequest = false
+	w.deployedAt = m.c.now
+	w.updateSpec(func(s *workloadSpec) {
+		s.id.image = m.valueCount
+		s.id.imageMissing = missing
+	})
 	m.oracle.noteActivity()
 }
 
 // promoteOrAbort promotes or aborts the release of a Rollout.
 func (m *team) promoteOrAbort(t *rapid.T) func() {
-	w, next := m.workload(t), oneOf(t, "release", promoted, aborted)
+	w := m.workload(t)
+	next := oneOf(t, "release", promoted, aborted)
 	return func() {
 		w.setReleasePhase(next)
 		m.oracle.noteActivity()
@@ -242,7 +256,8 @@ func (m *team) promoteOrAbort(t *rapid.T) func() {
 
 // upgrade runs helm upgrade with new content, new images or both. A client has a checksum of the password, for which a new image stands.
 func (m *team) upgrade(t *rapid.T) func() {
-	ch, duration := m.c.chart, millis(t, "hook", 2000, 20000, 100000)
+	ch := m.c.chart
+	duration := millis(t, "hook", 2000, 20000, 100000)
 	u := upgrade{
 		values: ch.currentValues(), applyDelay: millis(t, "between", 0, 0, 1500, 8000),
 		pre:  oneOf(t, "pre-hook", job{}, job{}, job{duration: duration}, job{duration: duration}, job{duration: duration, fails: true}),

@@ -53,13 +53,16 @@ func drawExtraSource(t *rapid.T) sourceref.Source {
 
 // setExtraSource sets or removes the annotation of a workload. No Pod is replaced for that.
 func (m *actor) setExtraSource(t *rapid.T) func() {
-	w, name := m.workload(t), drawExtraSource(t)
+	w := m.workload(t)
+	name := drawExtraSource(t)
 	return func() {
 		if w.spec.extraSource == name {
 			return
 		}
 		m.oracle.logf("%s declares %v", w.key, name)
-		w.spec.extraSource, w.expectNoRequest, w.scopeChangedAt = name, false, m.c.now
+		w.spec.extraSource = name
+		w.expectNoRequest = false
+		w.scopeChangedAt = m.c.now
 		if w.key.kind == v1alpha1.Deployment { // Only its annotations count as a part of the spec.
 			w.generation++
 			w.resync()

@@ -17,7 +17,8 @@ func atCall(n int, do func()) func() {
 
 // delayWrite delays one of the next writes of a manager on its way to the API server.
 func (m *actor) delayWrite(t *rapid.T) func() {
-	writes, delay := rapid.IntRange(1, 4).Draw(t, "writes"), millis(t, "delay", 30, 1500, 25000)
+	writes := rapid.IntRange(1, 4).Draw(t, "writes")
+	delay := millis(t, "delay", 30, 1500, 25000)
 	return func() {
 		if len(m.c.managers) > 0 {
 			leader := m.c.managers[0]
@@ -44,7 +45,8 @@ func (m *actor) betweenWrites(t *rapid.T) func() {
 func (m *actor) kill(t *rapid.T) func() {
 	writes := rapid.IntRange(0, 5).Draw(t, "writes")
 	down := time.Duration(oneOf(t, "down", 0, 3, 45, 1200)) * time.Second
-	latency, skew := drawLatency(t), drawSkew(t)
+	latency := drawLatency(t)
+	skew := drawSkew(t)
 	loss := oneIn(t, "ledger is lost", 10)
 	return func() {
 		if len(m.c.managers) == 0 {
@@ -70,7 +72,8 @@ func (m *actor) kill(t *rapid.T) func() {
 
 // secondLeader starts a second leader, or stops the older of two.
 func (m *actor) secondLeader(t *rapid.T) func() {
-	latency, skew := drawLatency(t), drawSkew(t)
+	latency := drawLatency(t)
+	skew := drawSkew(t)
 	return func() {
 		switch {
 		case len(m.c.managers) == 1:
@@ -83,11 +86,13 @@ func (m *actor) secondLeader(t *rapid.T) func() {
 
 // skewClock sets the local clock of a manager, and how late its watches are.
 func (m *actor) skewClock(t *rapid.T) func() {
-	latency, skew := drawLatency(t), drawSkew(t)
+	latency := drawLatency(t)
+	skew := drawSkew(t)
 	return func() {
 		for _, leader := range m.c.managers {
 			m.c.noteEvent(leader.stepTimeout() + time.Minute) // A waiting request checks the time once a minute.
-			leader.latency, leader.skew = latency, skew
+			leader.latency = latency
+			leader.skew = skew
 			m.oracle.logf("%s has latency %s, skew %s", leader, latency, skew)
 		}
 	}

@@ -67,7 +67,8 @@ func (p *pod) crashOnBadContent(k *container) {
 		p.terminate(k)
 		if restarts > 0 {
 			pause := min(backOff<<min(restarts-1, 5), maxBackOff)
-			k.backOffUntil, k.waitingReason = p.w.c.now.Add(pause), "CrashLoopBackOff"
+			k.backOffUntil = p.w.c.now.Add(pause)
+			k.waitingReason = "CrashLoopBackOff"
 			p.after(pause, p.sync)
 		}
 		p.sync()

@@ -88,7 +88,9 @@ type upgrade struct {
 // installChart makes Helm the owner of workloads and sources that exist.
 func (c *cluster) installChart(hookSources map[sourceref.Source]bool, workloads ...*workload) *chart {
 	ch := &chart{c: c, name: "shop", workloads: workloads, hookSources: hookSources, appliedAt: map[*workload]time.Time{}}
-	c.chart, ch.written, ch.editedVersions = ch, ch.currentValues().content, map[sourceref.Source]int{}
+	c.chart = ch
+	ch.written = ch.currentValues().content
+	ch.editedVersions = map[sourceref.Source]int{}
 	r := ch.begin(&chartRevision{values: ch.currentValues(), status: "deployed", hooks: ch.hooksOf(upgrade{})})
 	for i := range r.hooks {
 		r.hooks[i].phase, r.hooks[i].started, r.hooks[i].ended = "Succeeded", c.now, c.now
@@ -140,8 +142,11 @@ func (ch *chart) hooksOf(u upgrade) (hooks []hook) {
 }
 
 func (ch *chart) begin(r *chartRevision) *chartRevision {
-	r.number, r.startedAt = len(ch.revisions)+1, ch.c.now
-	ch.revisions, ch.busy, ch.applied = append(ch.revisions, r), true, false
+	r.number = len(ch.revisions) + 1
+	r.startedAt = ch.c.now
+	ch.revisions = append(ch.revisions, r)
+	ch.busy = true
+	ch.applied = false
 	ch.store(r)
 	return r
 }
@@ -151,7 +156,9 @@ func (ch *chart) end(r *chartRevision, status, description string) {
 		previous.status = "superseded"
 		ch.store(previous)
 	}
-	r.status, r.description, ch.busy = status, description, false
+	r.status = status
+	r.description = description
+	ch.busy = false
 	ch.store(r)
 }
 
@@ -207,17 +214,20 @@ func (ch *chart) runHooks(r *chartRevision, event string, fail, then func()) {
 	}
 	h := &r.hooks[i]
 	failed := func() {
-		h.phase, h.ended = "Failed", ch.c.now
+		h.phase = "Failed"
+		h.ended = ch.c.now
 		fail()
 	}
 	succeeded := func() {
-		h.phase, h.ended = "Succeeded", ch.c.now
+		h.phase = "Succeeded"
+		h.ended = ch.c.now
 		ch.runHooks(r, event, fail, then)
 	}
 	if h.source != (sourceref.Source{}) {
 		ch.c.remove(h.source) // The default policy of a hook is before-hook-creation.
 	}
-	h.phase, h.started = "Running", ch.c.now
+	h.phase = "Running"
+	h.started = ch.c.now
 	ch.store(r)
 	ch.c.after(roundTrip+h.duration, func() {
 		switch {
@@ -246,7 +256,9 @@ func (ch *chart) apply(r *chartRevision, u upgrade, fail, then func()) {
 	c.after(roundTrip+u.applyDelay, func() {
 		for _, w := range ch.workloads {
 			if id := r.templates[w]; id != w.spec.id.unstamped() {
-				id.stamp, ch.appliedAt[w], w.expectNoRequest = w.spec.id.stamp, c.second(), false
+				id.stamp = w.spec.id.stamp
+				ch.appliedAt[w] = c.second()
+				w.expectNoRequest = false
 				w.updateSpec(func(s *workloadSpec) { s.id = id })
 			}
 			ch.markReleased(w, r)

@@ -27,12 +27,15 @@ type fields = map[string]any
 func (ch *chart) store(r *chartRevision) {
 	c := ch.c
 	record := &corev1.Secret{Type: "helm.sh/release.v1", Data: map[string][]byte{"release": encodeRelease(ch.record(r))}}
-	record.Namespace, record.Name = namespace, fmt.Sprintf("sh.helm.release.v1.%s.v%d", ch.name, r.number)
+	record.Namespace = namespace
+	record.Name = fmt.Sprintf("sh.helm.release.v1.%s.v%d", ch.name, r.number)
 	record.Labels = map[string]string{"owner": "helm", "name": ch.name, "status": r.status, "version": strconv.Itoa(r.number)}
 	record.ManagedFields = helmManagedFields(metav1.ManagedFieldsOperationUpdate, c.second(), `{"f:data":{".":{},"f:release":{}},"f:type":{}}`)
 	when := "createdAt"
 	if current := c.objects[addressOf(record)]; current != nil {
-		when, record.UID, record.CreationTimestamp = "modifiedAt", current.GetUID(), current.GetCreationTimestamp()
+		when = "modifiedAt"
+		record.UID = current.GetUID()
+		record.CreationTimestamp = current.GetCreationTimestamp()
 	}
 	record.Labels[when] = strconv.FormatInt(c.now.Unix(), 10)
 	var phases []string

@@ -24,6 +24,7 @@ func (p *pod) fetch(name sourceref.Source) content {
 
 // fromKubeletCache reports whether a container got content that was outdated when its Pod came to the node. No restart helps then.
 func (o comparison) fromKubeletCache() bool {
-	history, next := o.p.w.c.history[o.source], o.r.version+1
+	history := o.p.w.c.history[o.source]
+	next := o.r.version + 1
 	return o.r.version >= 0 && next < len(history) && !history[next].at.After(o.p.scheduledAt)
 }

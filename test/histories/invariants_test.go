@@ -146,7 +146,10 @@ func TestEveryChangeIsEventuallyDelivered(t *testing.T) {
 			s.c.relabel(db, nil)
 		},
 		"while the only Pod pulls its image for longer than the deadline": func(s *scenario, _ *manager) {
-			s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout, spec.replicas = 2, 1 })
+			s.w.updateSpec(func(spec *workloadSpec) {
+				spec.id.layout = 2
+				spec.replicas = 1
+			})
 			s.c.advance(time.Minute)
 			s.w.timing.pull = 20 * time.Minute
 			s.w.deletePod(s.w.live()[0])
@@ -318,7 +321,8 @@ func TestOnlyTheAnnotationIsWrittenAndNoValueLeaks(t *testing.T) {
 		s.rotate("2")
 		s.c.advance(time.Minute)
 		s.expectRestarts(1)
-		shown, record := encode(s.c.objects.request(s.w.key)), m.ledger.Get(sourceKey(db))
+		shown := encode(s.c.objects.request(s.w.key))
+		record := m.ledger.Get(sourceKey(db))
 		key, known := record.Keys.Get("a")
 		if !known {
 			s.Error("the key is not on record")

@@ -72,7 +72,8 @@ func (all *limitCounts) add(j *oracle) {
 func (all *limitCounts) check(t *testing.T) {
 	t.Logf("%d histories, %d restarts", all.histories, all.restarts)
 	for _, limit := range slices.Sorted(maps.Keys(all.cases)) {
-		n, most := all.cases[limit], maxCasesPerThousand[limit]*all.restarts/1000+extraCases
+		n := all.cases[limit]
+		most := maxCasesPerThousand[limit]*all.restarts/1000 + extraCases
 		if t.Logf("%4d of at most %4d: %s", n, most, limit); n > most {
 			t.Errorf("%q excuses %d cases, more than its cap of %d", limit, n, most)
 		}
@@ -114,7 +115,8 @@ func (j *oracle) sameRemovalBefore(o comparison) (comparison, bool) {
 	history := j.c.history[o.source]
 	for version := o.r.version + 1; version < o.version; version++ {
 		if history[version].noTimestamp && !o.differs(history[version].data, o.data) {
-			o.version, o.change = version, history[version]
+			o.version = version
+			o.change = history[version]
 			return o, true
 		}
 	}
@@ -167,7 +169,8 @@ func (j *oracle) startedBeforeRevert(o comparison) bool {
 
 // limitOfDeploy names the limit that makes the workload or the revision of a Pod look younger than a change, if any.
 func (j *oracle) limitOfDeploy(o comparison) knownLimit {
-	w, revision := o.p.w, o.p.revision
+	w := o.p.w
+	revision := o.p.revision
 	switch {
 	case o.p.created.Before(w.created) && o.at.Before(w.created.Add(time.Second)) && j.c.managerStartedAfter(w.created):
 		return limitAdoptedPods

@@ -102,7 +102,8 @@ func (p *pod) finishSync() {
 	case p.periodicSyncDue:
 		p.after(p.w.timing.refresh, p.periodicSync)
 	}
-	p.syncPending, p.periodicSyncDue = false, false
+	p.syncPending = false
+	p.periodicSyncDue = false
 }
 
 // toStart lists the containers that are down or hung: an init container or a sidecar by itself, since the next one waits for it.
@@ -135,7 +136,8 @@ func (p *pod) startEach(down []*container) {
 		p.failPull(down)
 		return
 	}
-	k, next := down[0], func() { p.startEach(down[1:]) }
+	k := down[0]
+	next := func() { p.startEach(down[1:]) }
 	p.kill(k, func() { p.pull(k, func() { p.create(k, next) }) })
 }
 
@@ -223,8 +225,12 @@ func (p *pod) files(k *container) []containerRead {
 
 // start runs a container.
 func (p *pod) start(k *container, reads []containerRead) {
-	c, restarts := p.w.c, k.restarts
-	k.started, k.running, k.waitingReason, k.reads = c.now, true, "", reads
+	c := p.w.c
+	restarts := k.restarts
+	k.started = c.now
+	k.running = true
+	k.waitingReason = ""
+	k.reads = reads
 	p.noteChange()
 	c.oracle.logf("%s: container %s of %s starts, revision %s", p.w.key, k.name, p.name, p.revision.name)
 	c.oracle.checkContainerStart(p, k)
@@ -233,7 +239,9 @@ func (p *pod) start(k *container, reads []containerRead) {
 	if k.isInit {
 		p.after(p.w.timing.initContainer, func() {
 			if k.running && k.restarts == restarts {
-				k.running, k.completed, k.finished = false, true, c.now
+				k.running = false
+				k.completed = true
+				k.finished = c.now
 				p.sync()
 			}
 		})

@@ -83,7 +83,8 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	if len(c.managers) > 0 {
 		c.oracle.scopeChanged()
 	}
-	c.managers, c.managerStarts = append(c.managers, m), append(c.managerStarts, c.now)
+	c.managers = append(c.managers, m)
+	c.managerStarts = append(c.managerStarts, c.now)
 	c.noteEvent(0)
 	m.clock = servertime.New(virtualClock{now: func() time.Time { return c.now.Add(m.skew) }})
 	m.clock.SetProbe(func(context.Context) error { return m.send(nil, func() error { return nil }) })
@@ -181,7 +182,8 @@ func slim(object client.Object) client.Object {
 	switch object.(type) {
 	case *corev1.Secret, *corev1.ConfigMap:
 		metadata := meta.AsPartialObjectMetadata(object)
-		metadata.APIVersion, metadata.Kind = "v1", kindOf(object)
+		metadata.APIVersion = "v1"
+		metadata.Kind = kindOf(object)
 		return metadata
 	case *v1alpha1.KickRequest:
 		return must(restarts.SlimRequest(object)).(client.Object)

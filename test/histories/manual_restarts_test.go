@@ -21,7 +21,8 @@ func (m *actor) deleteRequest(t *rapid.T) func() {
 
 // manualRestart requests a restart by hand.
 func (m *actor) manualRestart(t *rapid.T) func() {
-	w, override := m.workload(t), rapid.Bool().Draw(t, "override")
+	w := m.workload(t)
+	override := rapid.Bool().Draw(t, "override")
 	by := oneOf(t, "by", "alice", "alice", "bob")
 	ahead := millis(t, "ahead", 0, 0, 0, 1300, -1300, 1900)
 	return func() {
@@ -31,11 +32,13 @@ func (m *actor) manualRestart(t *rapid.T) func() {
 
 // requestManualRestart puts a wish into the request of the workload. The wish is dated by the person's clock.
 func (w *workload) requestManualRestart(manual v1alpha1.ManualRestart) {
-	c, r := w.c, &v1alpha1.KickRequest{}
+	c := w.c
+	r := &v1alpha1.KickRequest{}
 	if current := c.objects.request(w.key); current != nil {
 		r = current.DeepCopy()
 	} else {
-		r.Namespace, r.Name = namespace, requestAddress(w.key).name
+		r.Namespace = namespace
+		r.Name = requestAddress(w.key).name
 		r.Spec.TargetRef = v1alpha1.TargetRef{APIVersion: w.key.kind.GroupVersion().String(), Kind: w.key.kind, Name: w.key.name, UID: w.uid}
 	}
 	if last := r.Spec.Manual; last != nil && manual.RequestedAt.Before(&last.RequestedAt) {
@@ -46,7 +49,8 @@ func (w *workload) requestManualRestart(manual v1alpha1.ManualRestart) {
 	r.Spec.Manual = &manual
 	c.noteEvent(0)
 	c.put(r)
-	w.expectNoRequest, w.manual = false, &manualRestart{manual, c.now, r.UID}
+	w.expectNoRequest = false
+	w.manual = &manualRestart{manual, c.now, r.UID}
 }
 
 // withdrawManualRestarts takes back every restart by hand that has not begun.

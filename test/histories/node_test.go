@@ -14,7 +14,10 @@ import (
 
 // runSinglePod lets the workload of a scene run one Pod of a shape, under a leader.
 func (s *scenario) runSinglePod(layout int) {
-	s.w.updateSpec(func(spec *workloadSpec) { spec.replicas, spec.id.layout = 1, layout })
+	s.w.updateSpec(func(spec *workloadSpec) {
+		spec.replicas = 1
+		spec.id.layout = layout
+	})
 	s.startLeader()
 	s.c.advance(time.Hour)
 }

@@ -71,19 +71,22 @@ func (w *workload) deployment(meta metav1.ObjectMeta) *appsv1.Deployment {
 	}
 	progress := appsv1.DeploymentCondition{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionTrue, Reason: "ReplicaSetUpdated"}
 	if failedAt := w.status.failedAt; !failedAt.IsZero() {
-		progress.Status, progress.Reason = corev1.ConditionFalse, "ProgressDeadlineExceeded"
+		progress.Status = corev1.ConditionFalse
+		progress.Reason = "ProgressDeadlineExceeded"
 		progress.LastUpdateTime = inSeconds(failedAt)
 		progress.Message = fmt.Sprintf("ReplicaSet %q has timed out progressing.", w.status.failedRevision)
 	}
 	if w.completed {
-		progress.Reason, progress.LastUpdateTime = "NewReplicaSetAvailable", inSeconds(w.completedAt)
+		progress.Reason = "NewReplicaSetAvailable"
+		progress.LastUpdateTime = inSeconds(w.completedAt)
 	}
 	d.Status.Conditions = []appsv1.DeploymentCondition{progress}
 	return d
 }
 
 func (w *workload) statefulSet(meta metav1.ObjectMeta) *appsv1.StatefulSet {
-	replicas, partition := w.spec.replicas, w.spec.partition
+	replicas := w.spec.replicas
+	partition := w.spec.partition
 	s := &appsv1.StatefulSet{
 		ObjectMeta: meta,
 		Spec:       appsv1.StatefulSetSpec{Replicas: &replicas, Selector: w.selector(), Template: w.template()},

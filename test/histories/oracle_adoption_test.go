@@ -65,7 +65,8 @@ func (w *workload) adoptionIn(v view, r *v1alpha1.KickRequest) *adoption {
 	if r == nil {
 		return a
 	}
-	a.request, a.requestWasOpen = r.UID, r.Status.Phase != "" && !r.Status.Phase.Terminal()
+	a.request = r.UID
+	a.requestWasOpen = r.Status.Phase != "" && !r.Status.Phase.Terminal()
 	causes := requeststatus.Uncovered(&r.Status, requeststatus.Changes(r.Status.Causes))
 	for _, t := range w.c.targets(v) {
 		if a.requestWasOpen && !causes[t.source].IsZero() && w.c.oracle.observedChange(t) {

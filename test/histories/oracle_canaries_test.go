@@ -73,7 +73,8 @@ func (all *canaryRuns) noteAttempt(d *decision) {
 	if all == nil || !d.causedBySecret() {
 		return
 	}
-	c, name := d.w.c, d.w.localSource(db)
+	c := d.w.c
+	name := d.w.localSource(db)
 	if version := d.known(name); version >= 0 && version == c.content(name).version {
 		all.attempts = append(all.attempts, &attempt{w: d.w, version: version, value: c.valueOf(name, version)})
 	}
@@ -161,7 +162,8 @@ func (j *oracle) checkFollower(d *decision, attempts []*attempt, canaries int, p
 
 // checkSoak checks the success of a canary under any policies: a Pod has stayed ready for the soak.
 func (j *oracle) checkSoak(d *decision) {
-	last, soak := d.Request.Status.CurrentRollout, d.policies.soak()
+	last := d.Request.Status.CurrentRollout
+	soak := d.policies.soak()
 	if last == nil || !last.Soaking || soak == 0 || d.spec.replicas == 0 || d.spec.partition > 0 || d.spec.onDelete {
 		return
 	}

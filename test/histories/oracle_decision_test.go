@@ -95,7 +95,8 @@ func (d *decision) duringOwnRollout() bool {
 // checkStatus checks what holds for every status.
 func (j *oracle) checkStatus(s *v1alpha1.KickRequestStatus) {
 	j.checkHistory(s)
-	trueConditions, all := 0, map[string]metav1.ConditionStatus{}
+	trueConditions := 0
+	all := map[string]metav1.ConditionStatus{}
 	for _, condition := range s.Conditions {
 		all[condition.Type] = condition.Status
 		if condition.Type != v1alpha1.ConditionRestarted && condition.Status == metav1.ConditionTrue {

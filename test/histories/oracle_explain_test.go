@@ -19,7 +19,8 @@ func (j *oracle) checkExplanation(d *decision) {
 		return
 	}
 	explanation := request.Explain(&d.Request.Status, facts, d.Settings, d.Now)
-	decided, shown := d.Step, explanation.Step
+	decided := d.Step
+	shown := explanation.Step
 	if shown.Status.Phase != decided.Status.Phase || reasonOf(&shown.Status) != reasonOf(&decided.Status) || shown.Stamp != decided.Stamp {
 		if d.idle() && d.w.hasAdoptedPods() && j.c.managerStartedAfter(d.w.created) {
 			j.noteLimit(limitAdoptedPods, d.w, d.w.created)
@@ -44,7 +45,8 @@ func (j *oracle) checkWaitCommand(d *decision, facts assess.Facts) {
 		return // The command refuses, or waits for the first read.
 	}
 	review := assess.Of(status, &facts, d.Settings.TTL, d.Now).Review()
-	delivery, endsNow := review.Delivery(), !status.CompletedAt.Equal(d.Request.Status.CompletedAt)
+	delivery := review.Delivery()
+	endsNow := !status.CompletedAt.Equal(d.Request.Status.CompletedAt)
 	switch stage := requeststatus.StageOf(status); {
 	case !stage.Ended() && delivery != assess.InProgress:
 		j.fail("the wait for %s ends (%d), and its request is %s/%s", d.w.key, delivery, status.Phase, reasonOf(status))
@@ -63,7 +65,8 @@ func (d *decision) idle() bool { return assess.Idle(&d.Request.Status, &d.Facts,
 
 // completeFacts adds the snapshot of an idle workload, which only the plugin reads. It returns false if the workload has changed.
 func (d *decision) completeFacts() (assess.Facts, bool) {
-	facts, inspection := d.Facts, (&workloads.Client{Live: d.m.c}).Inspect(d.Workload)
+	facts := d.Facts
+	inspection := (&workloads.Client{Live: d.m.c}).Inspect(d.Workload)
 	if d.w.generation != d.Workload.Generation() {
 		return facts, false
 	}
@@ -72,7 +75,9 @@ func (d *decision) completeFacts() (assess.Facts, bool) {
 		facts.Pods = freshness.WithDeclaredSources(freshness.PodsOf(inspection.Pods), facts.References)
 		if d.w.isArgoRollout() {
 			evicted := must(inspection.EvictionProgress(quietCtx, d.Now))
-			facts.Rollout, facts.Revision, facts.Eviction = evicted.State, evicted.Revision, &evicted.Eviction
+			facts.Rollout = evicted.State
+			facts.Revision = evicted.Revision
+			facts.Eviction = &evicted.Eviction
 		} else {
 			facts.Revision = must(inspection.Revision(quietCtx))
 		}

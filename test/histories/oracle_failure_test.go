@@ -27,7 +27,8 @@ func (f *failure) covers(t target) bool {
 
 // checkFailure checks that a request fails for what has really happened, and no sooner than it may.
 func (j *oracle) checkFailure(d *decision, reason string) {
-	w, violation := d.w, ""
+	w := d.w
+	violation := ""
 	switch reason {
 	case v1alpha1.ReasonRolloutDeadlineExceeded:
 		violation = j.deadlineViolation(d)

@@ -98,12 +98,14 @@ func (w *workload) oldestProblem() (text string, since time.Time) {
 	since = w.c.now
 	for _, o := range w.staleReads() {
 		if at := w.c.history[o.source][o.r.version+1].at; at.Before(since) && w.c.oracle.missed(o) {
-			text, since = o.String(), at
+			text = o.String()
+			since = at
 		}
 	}
 	for _, p := range w.live() {
 		if at := latest(p.created, p.readyAt); !p.ready && !p.revision.id.imageMissing && at.Before(since) {
-			text, since = fmt.Sprintf("Pod %s is not ready", p.name), at
+			text = fmt.Sprintf("Pod %s is not ready", p.name)
+			since = at
 		}
 	}
 	return text, since
@@ -155,7 +157,8 @@ func (w *workload) belongsToRelease(o comparison) bool {
 // awaitsPromotion reports whether a Rollout is paused, and its promotion is going to deliver all that its Pods lack. That pause is the
 // wait of whoever wrote the Rollout's steps.
 func (w *workload) awaitsPromotion() bool {
-	r, later := w.c.objects.request(w.key), func(o comparison) bool { return !w.belongsToRelease(o) }
+	r := w.c.objects.request(w.key)
+	later := func(o comparison) bool { return !w.belongsToRelease(o) }
 	reported := r != nil && reasonOf(&r.Status) == v1alpha1.ReasonReleaseInProgress
 	return reported && w.argo.phase == pausedAtCanary && !slices.ContainsFunc(w.staleReads(), later)
 }

@@ -7,7 +7,8 @@ import (
 
 // checkRestartNeeded checks I1 and I6: a staying Pod is older than a wish, or came to its node before a change that it cannot be shown to carry.
 func (j *oracle) checkRestartNeeded(d *decision) {
-	w, targets := d.w, j.c.targets(d.view)
+	w := d.w
+	targets := j.c.targets(d.view)
 	wanted := func(pods []*pod, older func(target) func(*pod) bool) bool {
 		if d.isManual() && slices.ContainsFunc(pods, createdBy(d.Facts.Manual.RequestedAt.Time)) {
 			return true

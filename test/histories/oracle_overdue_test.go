@@ -59,7 +59,8 @@ func (c *cluster) describeRequest(w *workload) string {
 
 // dueStep names the step that KICK has to take for a workload, and since when. The name is empty if KICK may wait.
 func (j *oracle) dueStep(w *workload, quietSince time.Time, lacks func(comparison) bool) (step string, since time.Time) {
-	v, r := j.c.actualView(w), j.c.objects.request(w.key)
+	v := j.c.actualView(w)
+	r := j.c.objects.request(w.key)
 	open := r != nil && !r.Status.Phase.Terminal()
 	need := j.neededRestart(w, v, lacks)
 	switch {

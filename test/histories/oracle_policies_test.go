@@ -22,15 +22,19 @@ var (
 // scheduleOpen is the truth about a schedule of the model.
 func scheduleOpen(s v1alpha1.Schedule, at time.Time) bool {
 	minute := at.UTC().Minute()
-	allowing, allowed, denied := false, false, false
+	allowing := false
+	allowed := false
+	denied := false
 	for _, w := range s.Windows {
 		switch {
 		case w == invalidWindow:
 			return false
 		case w == nightlyWindow:
-			allowing, allowed = true, at.UTC().Hour() == 3
+			allowing = true
+			allowed = at.UTC().Hour() == 3
 		case w.Kind == v1alpha1.WindowAllow:
-			allowing, allowed = true, minute%10 < 4
+			allowing = true
+			allowed = minute%10 < 4
 		default:
 			denied = minute%15 < 5
 		}

@@ -38,7 +38,8 @@ func (d *decision) violate(format string, args ...any) {
 
 // isManual reports whether a person's wish for a restart is open. Removing the stamp that answered a wish opens the wish again.
 func (d *decision) isManual() bool {
-	last, manual := d.w.lastRestart, d.Facts.Manual
+	last := d.w.lastRestart
+	manual := d.Facts.Manual
 	return manual != nil && (!equality.Semantic.DeepEqual(manual, last.manual) || last.removed() || last.request != d.Request.UID)
 }
 
@@ -104,7 +105,8 @@ func (j *oracle) checkConcurrency(d *decision) {
 
 // countsAgainst reports whether a workload is restarting under a policy, and the manager knows it.
 func (m *manager) countsAgainst(w *workload, p *v1alpha1.KickPolicy) bool {
-	r, last := m.c.objects.request(w.key), m.decisions[w.key]
+	r := m.c.objects.request(w.key)
+	last := m.decisions[w.key]
 	switch {
 	case r == nil || r.Spec.TargetRef.UID != w.uid || !usesSlot(&r.Status):
 		return false
@@ -152,7 +154,8 @@ func (w *workload) anyNewStarted() bool {
 
 // checkRolloutNotInterrupted checks that no stamp interrupts a rollout that has made progress within the deadline.
 func (j *oracle) checkRolloutNotInterrupted(d *decision) {
-	w, revision := d.w, d.w.revisionOf(d.w.spec.id)
+	w := d.w
+	revision := d.w.revisionOf(d.w.spec.id)
 	shrinks := w.status.updated == w.status.replicas && w.status.replicas > w.spec.replicas // Only surplus Pods are left.
 	// Progress shows only when the workload controller writes the status. A clock may be late then, and ahead now.
 	recent := j.c.now.Add(2*tolerance + w.timing.controller - d.policies.deadline())
@@ -240,7 +243,8 @@ func (j *oracle) checkNoRepeat(d *decision) {
 
 // checkCauses checks that every named cause has changed since the last restart.
 func (j *oracle) checkCauses(d *decision) {
-	last, known := d.w.lastRestart, d.w.lastRestart.request == d.Request.UID && d.w.lastRestart.stamp == d.w.spec.id.stamp
+	last := d.w.lastRestart
+	known := d.w.lastRestart.request == d.Request.UID && d.w.lastRestart.stamp == d.w.spec.id.stamp
 	if len(d.Step.Status.Causes) == 0 {
 		d.violate("%s is stamped, and no cause is named", d.w.key)
 	}

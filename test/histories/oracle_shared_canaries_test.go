@@ -88,7 +88,8 @@ func (j *oracle) anyCanaryCandidate(d *decision, meets func(w *workload, version
 
 // checkCanaryNamespacesFirst checks the stamp of a workload outside the canary namespaces, for content that no workload inside has tried.
 func (j *oracle) checkCanaryNamespacesFirst(d *decision, returned bool) {
-	name, value := d.w.localSource(db), j.knownValue(d, d.w)
+	name := d.w.localSource(db)
+	value := j.knownValue(d, d.w)
 	if j.anyCanaryCandidate(d, func(w *workload, _ int) bool { return j.canaryRuns.soaked[soakKey{w, value}] }) {
 		return
 	}
@@ -108,7 +109,8 @@ func (j *oracle) checkCanaryNamespacesFirst(d *decision, returned bool) {
 
 // checkCanaryWait checks whom a decision waits for, and that content which has passed gets no new canary.
 func (j *oracle) checkCanaryWait(d *decision) {
-	name, status := d.w.localSource(db), &d.Step.Status
+	name := d.w.localSource(db)
+	status := &d.Step.Status
 	if !j.sharesCopies() || d.known(name) < 0 {
 		return
 	}
@@ -175,7 +177,8 @@ func (j *oracle) checkNoNamespaceLeak(reader, text string) {
 
 // possibleBlockers lists the workloads that a restart may have to wait for. Content that only one copy has waits for no other namespace.
 func (j *oracle) possibleBlockers(w *workload) []*workload {
-	all, name := j.c.sortedWorkloads(), w.localSource(db)
+	all := j.c.sortedWorkloads()
+	name := w.localSource(db)
 	if !j.sharesCopies() {
 		return all
 	}

@@ -60,7 +60,8 @@ type target struct {
 func (c *cluster) targets(v view) []target {
 	var all []target
 	for _, name := range v.uses.sources() {
-		object, upTo := v.objects[sourceAddress(name)], v.known(name)
+		object := v.objects[sourceAddress(name)]
+		upTo := v.known(name)
 		if object == nil || upTo < 0 || c.forbidden(name) || !v.policies.admits(name.Kind, object.GetLabels()) {
 			continue
 		}
@@ -101,7 +102,8 @@ func compareContainer(p *pod, k *container, targets []target) []comparison {
 	var all []comparison
 	for _, t := range targets {
 		for _, r := range k.reads {
-			counts, started := t.isExtraSource || r.use.mode != byAPI, k.running || k.completed
+			counts := t.isExtraSource || r.use.mode != byAPI
+			started := k.running || k.completed
 			if r.use.source == t.source && counts && started {
 				all = append(all, comparison{t, p, k, r})
 			}
@@ -125,7 +127,8 @@ func (o comparison) differs(a, b map[string]string) bool {
 }
 
 func (o comparison) String() string {
-	what, status := "environment", "shown"
+	what := "environment"
+	status := "shown"
 	if o.r.use.files() {
 		what = "files"
 	} else if o.r.use.mode == byAPI {

@@ -37,7 +37,8 @@ func (w *workload) trackRequest(r *v1alpha1.KickRequest) {
 	case r.Status.Phase.Terminal():
 		w.openedAt = time.Time{}
 	case w.openedAt.IsZero() || w.request != r.UID:
-		w.openedAt, w.request = w.c.now, r.UID
+		w.openedAt = w.c.now
+		w.request = r.UID
 	}
 }
 

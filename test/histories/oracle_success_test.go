@@ -29,7 +29,8 @@ func (c *successReport) covers(p *pod) bool {
 // checkSuccess checks a request that ends well.
 func (j *oracle) checkSuccess(d *decision) {
 	j.checkForbiddenReported(d)
-	w, manual := d.w, d.w.manualRestartIn(d.Request)
+	w := d.w
+	manual := d.w.manualRestartIn(d.Request)
 	w.success = &successReport{j.c.now, readyOf(&d.Step.Status).Message, j.c.targets(d.view), d.spec.partition}
 	for _, p := range w.pods {
 		if !w.success.covers(p) {

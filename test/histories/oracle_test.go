@@ -98,7 +98,8 @@ func (j *oracle) sourceChanged(name sourceref.Source) {
 // scopeChanged notes that any workload may now get a request.
 func (j *oracle) scopeChanged() {
 	for _, w := range j.c.workloads {
-		w.expectNoRequest, w.scopeChangedAt = false, j.c.now
+		w.expectNoRequest = false
+		w.scopeChangedAt = j.c.now
 	}
 }
 

@@ -9,8 +9,10 @@ import (
 
 // unblockedSince returns since when nothing about a workload itself has held its restart back. It returns false if something still does.
 func (j *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSince time.Time) (time.Time, bool) {
-	c, since := j.c, quietSince
-	resumed, binding := v.policies, v.policies
+	c := j.c
+	since := quietSince
+	resumed := v.policies
+	binding := v.policies
 	if need.manual != nil {
 		resumed = v.policies.resumedFor(&need.manual.ManualRestart)
 		binding = resumed.afterOverride(&need.manual.ManualRestart)
@@ -78,7 +80,8 @@ func (w *workload) minIntervalEnd(r policySet) time.Time {
 // have run. The restarts may cause such changes.
 func (w *workload) mayLoop(changedAt time.Time, r policySet) bool {
 	const jitter = 5*time.Second + 2*tolerance
-	lag, interval := changedAt.Sub(w.lastRestart.writtenAt), r.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
+	lag := changedAt.Sub(w.lastRestart.writtenAt)
+	interval := r.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
 	tooSoon := lag < interval || changedAt.Before(w.storedAt.Add(jitter))
 	return tooSoon && slices.ContainsFunc(w.lastRestart.changeDelays, func(before time.Duration) bool { return (lag - before).Abs() <= jitter+lag/16 })
 }

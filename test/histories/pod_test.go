@@ -107,7 +107,9 @@ func (w *workload) deletePod(p *pod) {
 		return
 	}
 	w.c.oracle.canaryRuns.noteSoaked(w)
-	p.deleted, p.deletedAt, p.ready = true, w.c.now, false
+	p.deleted = true
+	p.deletedAt = w.c.now
+	p.ready = false
 	p.noteChange()
 	w.c.oracle.logf("%s: Pod %s is deleted", w.key, p.name)
 	w.deletedPods = append(w.deletedPods, p)
@@ -150,7 +152,8 @@ func (p *pod) consumes(t target) bool { return t.isExtraSource || len(p.layout()
 func (p *pod) setReady(ready bool) {
 	if p.ready != ready {
 		p.w.c.oracle.canaryRuns.noteSoaked(p.w)
-		p.ready, p.readyAt = ready, p.w.c.now
+		p.ready = ready
+		p.readyAt = p.w.c.now
 		p.noteChange()
 		p.w.resync()
 	}
@@ -163,7 +166,8 @@ func (p *pod) crash(k *container) {
 	}
 	p.terminate(k)
 	if k.restarts > 1 {
-		k.backOffUntil, k.waitingReason = p.w.c.now.Add(backOff), "CrashLoopBackOff"
+		k.backOffUntil = p.w.c.now.Add(backOff)
+		k.waitingReason = "CrashLoopBackOff"
 		p.after(backOff, p.sync)
 	}
 	p.sync()
@@ -182,7 +186,10 @@ func (p *pod) hang(k *container) {
 
 func (p *pod) terminate(k *container) {
 	p.w.c.oracle.logf("%s: container %s of %s dies", p.w.key, k.name, p.name)
-	k.running, k.serving, k.hung, k.lastRun = false, false, false, [2]time.Time{k.started, p.w.c.now}
+	k.running = false
+	k.serving = false
+	k.hung = false
+	k.lastRun = [2]time.Time{k.started, p.w.c.now}
 	k.restarts++
 	p.noteChange()
 	p.setReady(false)

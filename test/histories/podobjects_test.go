@@ -30,7 +30,9 @@ func (p *pod) object() corev1.Pod {
 	object.OwnerReferences[0].Kind = string(p.w.key.kind)
 	if p.w.key.kind == v1alpha1.Deployment || p.w.isArgoRollout() {
 		owner := &object.OwnerReferences[0]
-		owner.Kind, owner.Name, owner.UID = "ReplicaSet", p.revision.name, types.UID(p.revision.name)
+		owner.Kind = "ReplicaSet"
+		owner.Name = p.revision.name
+		owner.UID = types.UID(p.revision.name)
 		object.Labels = map[string]string{appsv1.DefaultDeploymentUniqueLabelKey: strings.TrimPrefix(owner.Name, p.w.key.name+"-")}
 	}
 	if p.w.isArgoRollout() {
@@ -38,12 +40,14 @@ func (p *pod) object() corev1.Pod {
 	}
 	if p.deleted {
 		end := inSeconds(p.deletedAt.Add(gracePeriod))
-		object.DeletionTimestamp, object.DeletionGracePeriodSeconds = &end, new(int64(gracePeriod/time.Second))
+		object.DeletionTimestamp = &end
+		object.DeletionGracePeriodSeconds = new(int64(gracePeriod / time.Second))
 	}
 	if !p.scheduledAt.IsZero() {
 		object.Spec.NodeName = fmt.Sprintf("node-%d", p.ordinal)
 	}
-	object.ManagedFields, object.Status = p.managedFields(), p.status()
+	object.ManagedFields = p.managedFields()
+	object.Status = p.status()
 	return object
 }
 

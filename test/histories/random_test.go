@@ -127,7 +127,8 @@ func drawSkew(t *rapid.T) time.Duration {
 }
 
 func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
-	p.Suspend, p.DryRun = oneIn(t, "suspend", 10), oneIn(t, "dry run", 10)
+	p.Suspend = oneIn(t, "suspend", 10)
+	p.DryRun = oneIn(t, "dry run", 10)
 	p.Discovery.Kinds = allKinds
 	if oneIn(t, "trust", 3) {
 		p.Adoption = v1alpha1.AdoptionTrust
@@ -142,7 +143,8 @@ func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
 		p.Discovery.SourceKinds = []v1alpha1.SourceKind{oneOf(t, "source kind", v1alpha1.Secret, v1alpha1.ConfigMap)}
 	}
 	if oneIn(t, "auto reload all", 5) { // No workload opts out, so the policy has to act like any other.
-		p.Discovery.Honor, p.Discovery.Reloader = []v1alpha1.Tool{v1alpha1.Reloader}, &v1alpha1.ReloaderSettings{AutoReloadAll: true}
+		p.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader}
+		p.Discovery.Reloader = &v1alpha1.ReloaderSettings{AutoReloadAll: true}
 	}
 	if oneIn(t, "by key", 4) {
 		p.Discovery.Granularity = v1alpha1.GranularityKey
@@ -166,7 +168,8 @@ func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
 		one := int32(1)
 		p.Restart.MaxConcurrent = &one
 	}
-	p.Restart.Canary, p.Restart.CanarySoak = oneOf[int32](t, "canaries", 0, 0, 0, 1, 2), drawSoak(t)
+	p.Restart.Canary = oneOf[int32](t, "canaries", 0, 0, 0, 1, 2)
+	p.Restart.CanarySoak = drawSoak(t)
 	return p
 }
 

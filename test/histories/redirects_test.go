@@ -16,12 +16,15 @@ import (
 
 // rolloutRestart writes a foreign stamp through the real rules of the guard, and notes in met what became of it.
 func (m *actor) rolloutRestart(t *rapid.T, seen map[string]bool) func() {
-	c, w, by := m.c, m.workload(t), oneOf(t, "by", "alice", "bob")
+	c := m.c
+	w := m.workload(t)
+	by := oneOf(t, "by", "alice", "bob")
 	return func() {
 		policies := must((&facts.Resolver{Cache: c.objects}).Policies(quietCtx, namespace))
 		described := policy.Workload{Kind: v1alpha1.Deployment, Labels: w.labels}
 		deciding, guarded := policy.StrictestGuard(policy.GuardPolicies(policies, described, described, c.now))
-		stamp, freeze := c.second().Format(time.RFC3339), c.enforcedFreeze(w)
+		stamp := c.second().Format(time.RFC3339)
+		freeze := c.enforcedFreeze(w)
 		switch {
 		case guarded && deciding.Guard == v1alpha1.GuardRedirect:
 			seen["redirect"] = w.redirect(restartannotation.NewRedirect(by, stamp, c.now)) || seen["redirect"]
@@ -54,7 +57,8 @@ func (w *workload) redirect(manual restartannotation.Redirect) bool {
 		return false
 	}
 	c.oracle.logf("the restart of %s by %s is redirected", w.key, manual.By)
-	w.expectNoRequest, w.redirected = false, must(manual.Sign(c.managers[0].ledger.Key().Secret, w.uid))
+	w.expectNoRequest = false
+	w.redirected = must(manual.Sign(c.managers[0].ledger.Key().Secret, w.uid))
 	c.noteEvent(0)
 	w.store()
 	return true
@@ -81,7 +85,8 @@ func (w writer) moveRedirect(object, patched client.Object) {
 // noteRedirectAccepted tells the judge that a request holds a redirected restart. The guard grants no override, but the former wish of
 // the request may stay with its own.
 func (c *cluster) noteRedirectAccepted(r *v1alpha1.KickRequest, previous *v1alpha1.ManualRestart) {
-	w, manual := c.workloads[workloadKey{r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name}], *r.Spec.Manual
+	w := c.workloads[workloadKey{r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name}]
+	manual := *r.Spec.Manual
 	if w.manual != nil && w.manual.RequestedBy == manual.RequestedBy && w.manual.RequestedAt.Equal(&manual.RequestedAt) {
 		w.manual = &manualRestart{manual, w.manual.createdAt, r.UID}
 		return

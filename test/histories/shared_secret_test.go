@@ -17,7 +17,8 @@ import (
 // Workloads share a Secret that is rotated and emptied, while Pods fail and leaders die. No stamp follows a canary that has not
 // lasted, no stamp takes a budget below its demand, and in the end all Pods are fresh.
 func TestRandomHistoriesOfWorkloadsThatRestartTogether(t *testing.T) {
-	seen, all := map[string]bool{}, newLimitCounts()
+	seen := map[string]bool{}
+	all := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
 		m := newActorWithSharedSecret(t)
 		actions := []action{m.rotate, m.rotate, m.emptyTemporarily, m.wait, m.wait, m.wait, m.changeTiming, m.breakReadiness, m.deletePod, m.crash, m.kill}
@@ -53,7 +54,8 @@ func newActorWithSharedSecret(t *rapid.T) *actor {
 	}
 	c.advance(time.Minute)
 	for i := range 3 {
-		key, timing := workloadKey{oneOf(t, "kind", builtinKinds...), fmt.Sprintf("web%d", i)}, fastTiming
+		key := workloadKey{oneOf(t, "kind", builtinKinds...), fmt.Sprintf("web%d", i)}
+		timing := fastTiming
 		timing.startup = millis(t, "boot", 0, 1000) // Without a readiness probe a Pod is ready at once.
 		c.create(key, workloadSpec{replicas: oneOf[int32](t, "replicas", 1, 2, 3)}, timing)
 	}
@@ -61,8 +63,10 @@ func newActorWithSharedSecret(t *rapid.T) *actor {
 	rules := oneOf(t, "rules", "canary", "budget", "both")
 	c.editPolicy("all", func(p *v1alpha1.KickPolicySpec) {
 		if c.hasPDB = rules != "canary"; rules != "budget" {
-			p.Restart.Canary, p.Restart.CanarySoak = 1, drawSoak(t)
-			c.oracle.canaries, c.oracle.canaryRuns = map[int64]*workload{}, newCanaryRuns(p.Restart)
+			p.Restart.Canary = 1
+			p.Restart.CanarySoak = drawSoak(t)
+			c.oracle.canaries = map[int64]*workload{}
+			c.oracle.canaryRuns = newCanaryRuns(p.Restart)
 		}
 	})
 	c.startManager(drawLatency(t), 0)

@@ -114,7 +114,8 @@ func (w *workload) watchProgress(r *revision) {
 	number := r.number
 	w.c.after(progressDeadline, func() {
 		if w.c.workloads[w.key] == w && w.status.progressingRevision == number && !w.completed && !w.spec.paused {
-			w.status.failedAt, w.status.failedRevision = w.c.now, r.name
+			w.status.failedAt = w.c.now
+			w.status.failedRevision = r.name
 			w.store()
 		}
 	})

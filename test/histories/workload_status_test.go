@@ -13,13 +13,16 @@ func (w *workload) writeStatus(current *revision) {
 	live := w.live()
 	status := w.status
 	status.observedGeneration = w.generation
-	status.desired, status.replicas = w.desired(), int32(len(live))
+	status.desired = w.desired()
+	status.replicas = int32(len(live))
 	if w.key.kind == v1alpha1.StatefulSet {
 		status.replicas = int32(len(w.pods)) // Those that are being deleted count, too.
 	}
 	fresh := podsOf(live, current)
-	status.updated, status.ready = int32(len(fresh)), int32(countReady(live))
-	status.terminating, status.misscheduled = 0, 0
+	status.updated = int32(len(fresh))
+	status.ready = int32(countReady(live))
+	status.terminating = 0
+	status.misscheduled = 0
 	for _, p := range w.pods {
 		if p.deleted && w.key.kind == v1alpha1.Deployment && w.c.countsTerminating {
 			status.terminating++
@@ -28,7 +31,8 @@ func (w *workload) writeStatus(current *revision) {
 			status.misscheduled++
 		}
 	}
-	status.currentReplicas, status.replicaSets = 0, w.updateReplicaSetStatus()
+	status.currentReplicas = 0
+	status.replicaSets = w.updateReplicaSetStatus()
 	for _, p := range live {
 		if p.revision.name == status.currentRevision {
 			status.currentReplicas++
@@ -43,7 +47,8 @@ func (w *workload) writeStatus(current *revision) {
 		if !w.completed {
 			w.completedAt = w.c.now
 		}
-		w.completed, status.failedAt = true, time.Time{}
+		w.completed = true
+		status.failedAt = time.Time{}
 	}
 	if status != w.status {
 		w.status = status
@@ -94,7 +99,8 @@ func (w *workload) rolledOut(live, fresh []*pod) bool {
 
 // fullyAvailable reports whether the present template is rolled out, all Pods are ready, and the status shows both.
 func (w *workload) fullyAvailable() bool {
-	live, s := w.live(), w.status
+	live := w.live()
+	s := w.status
 	counted := s.observedGeneration == w.generation && s.desired == w.desired() && s.replicas == s.desired && s.ready == s.desired
 	return counted && w.completed && w.rolledOut(live, podsOf(live, w.revisionOf(w.spec.id)))
 }

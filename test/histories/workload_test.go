@@ -163,7 +163,8 @@ func (c *cluster) create(key workloadKey, spec workloadSpec, timing timing) *wor
 // deleteWorkload deletes a workload; its Pods, revisions and request go with it.
 func (c *cluster) deleteWorkload(w *workload) {
 	for _, p := range w.pods {
-		p.deleted, p.gone = true, true
+		p.deleted = true
+		p.gone = true
 	}
 	c.orphan(w)
 }
@@ -178,7 +179,8 @@ func (c *cluster) orphan(w *workload) {
 
 // adoptPods adopts the Pods and revisions of a deleted workload.
 func (w *workload) adoptPods(previous *workload) {
-	w.pods, w.revisions = previous.pods, previous.revisions
+	w.pods = previous.pods
+	w.revisions = previous.revisions
 	for _, p := range w.pods {
 		p.w = w
 	}
@@ -204,7 +206,8 @@ func (w *workload) updateSpec(change func(*workloadSpec)) {
 		w.generation++
 	}
 	if before.id != w.spec.id {
-		w.templateChangedAt, w.completed = w.c.now, false
+		w.templateChangedAt = w.c.now
+		w.completed = false
 		if !w.isArgoRollout() || before.id.stamp != w.spec.id.stamp { // A release is no step of a restart by eviction.
 			w.progressedAt, w.bestProgress = w.c.now, w.progress()
 		}
@@ -219,6 +222,7 @@ func (w *workload) updateSpec(change func(*workloadSpec)) {
 // store stores the present state of the workload, unless it was deleted.
 func (w *workload) store() {
 	if w.c.workloads[w.key] == w {
-		w.c.stateAt[w.c.put(w.object())], w.storedAt = w.snapshot(), w.c.now
+		w.c.stateAt[w.c.put(w.object())] = w.snapshot()
+		w.storedAt = w.c.now
 	}
 }

@@ -42,7 +42,8 @@ func deniedForChanging(field string) OmegaMatcher {
 var _ = Describe("KICK's service account", func() {
 	It("can restart workloads and change no other field", onEveryVersion, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		d, s := deployment(namespace, "web"), statefulSet(namespace, "db")
+		d := deployment(namespace, "web")
+		s := statefulSet(namespace, "db")
 		workloads := []client.Object{d, s, daemonSet(namespace, "agent")}
 		create(ctx, workloads...)
 		for _, w := range workloads {
@@ -72,7 +73,8 @@ var _ = Describe("KICK's service account", func() {
 
 	It("can restart a huge workload, and remove none of its annotations", onEveryVersion, func(ctx SpecContext) {
 		w := deployment(newNamespace(ctx), "huge")
-		w.Spec.Replicas, w.Annotations = new(int32(0)), map[string]string{"long": strings.Repeat("x", 100_000)}
+		w.Spec.Replicas = new(int32(0))
+		w.Annotations = map[string]string{"long": strings.Repeat("x", 100_000)}
 		for i := range 2000 {
 			w.Annotations[fmt.Sprint("example.com/key-", i)] = "value"
 		}
@@ -134,10 +136,12 @@ var _ = Describe("KICK's service account", func() {
 	}, NodeTimeout(pollTimeout))
 
 	It("can create only its own Secrets", onEveryVersion, func(ctx SpecContext) {
-		account, certificate := client.NewDryRunClient(clientOf(bed.As(kickUser))), secret(kickNamespace, "kick-webhook-tls", "1")
+		account := client.NewDryRunClient(clientOf(bed.As(kickUser)))
+		certificate := secret(kickNamespace, "kick-webhook-tls", "1")
 		Expect(account.Create(ctx, certificate.DeepCopy())).To(Succeed())
 		token := secret(kickNamespace, ledger.KeySecret, "1")
-		token.Type, token.Annotations = corev1.SecretTypeServiceAccountToken, map[string]string{corev1.ServiceAccountNameKey: "default"}
+		token.Type = corev1.SecretTypeServiceAccountToken
+		token.Annotations = map[string]string{corev1.ServiceAccountNameKey: "default"}
 		for _, other := range []*corev1.Secret{token, secret(kickNamespace, "other", "1")} {
 			Expect(account.Create(ctx, other)).To(MatchError(ContainSubstring("may only write the Secrets")))
 		}

@@ -29,7 +29,8 @@ const fakeTemplateHash = "5d8f7c6b9"
 func newFakeArgoRollout(ctx context.Context, r *argo.Rollout, from *appsv1.Deployment) fakeArgoRollout {
 	GinkgoHelper()
 	create(ctx, r)
-	replicas, pod := argo.Spec(r)["replicas"].(int64), from.Spec.Template.DeepCopy()
+	replicas := argo.Spec(r)["replicas"].(int64)
+	pod := from.Spec.Template.DeepCopy()
 	pod.Labels[argo.HashLabel] = fakeTemplateHash
 	create(ctx, &appsv1.ReplicaSet{
 		ObjectMeta: metav1.ObjectMeta{
@@ -64,7 +65,8 @@ func argoRolloutPolicy(namespace string) *v1alpha1.KickPolicy {
 func adoptedArgoRollout(ctx context.Context, replicas int64) (fakeArgoRollout, *corev1.Secret) {
 	GinkgoHelper()
 	namespace := newNamespace(ctx)
-	source, d := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+	source := secret(namespace, "db", "1")
+	d := deployment(namespace, "web", envFromSecret("db"))
 	create(ctx, source)
 	r := newFakeArgoRollout(ctx, argo.Like(d, replicas), d)
 	create(ctx, argoRolloutPolicy(namespace))

@@ -54,7 +54,8 @@ var _ = Describe("A policy that asks for Rollouts", func() {
 	It("redirects a restartAt, and leaves the Rollout as it was", func(ctx SpecContext) {
 		installGitOps(ctx, "rollouts")
 		namespace := newNamespace(ctx)
-		d, policy := deployment(namespace, "web"), argoRolloutPolicy(namespace)
+		d := deployment(namespace, "web")
+		policy := argoRolloutPolicy(namespace)
 		policy.Spec.Guard = v1alpha1.GuardRedirect
 		policy.Spec.Schedule, _ = nextNight()
 		r := newFakeArgoRollout(ctx, argo.Referring(d, 2), d)

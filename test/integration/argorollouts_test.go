@@ -27,8 +27,10 @@ var _ = Describe("An Argo Rollout", Ordered, ContinueOnFailure, func() {
 
 	It("is restarted although its CRD came after the policy", func(ctx SpecContext) {
 		removeGitOps(ctx, "rollouts")
-		managers, namespace := kickPods(kickNamespace), newNamespace(ctx)
-		source, d := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		managers := kickPods(kickNamespace)
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "db", "1")
+		d := deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, argoRolloutPolicy(namespace))
 		barrier(ctx, namespace)
 		installGitOps(ctx, "rollouts")
@@ -127,7 +129,8 @@ func itBlocksArgoRollouts() {
 			}
 		}
 		held := func() string { return blocked(ctx, v1alpha1.ReasonEvictionBlocked, r.Rollout).Status.Gate.Message }
-		kept, second := budget("budget-one", 1), budget("budget-two", 1)
+		kept := budget("budget-one", 1)
+		second := budget("budget-two", 1)
 		create(ctx, kept, second)
 		barrier(ctx, r.GetNamespace())
 		rewrite(ctx, source, "2")
@@ -145,7 +148,8 @@ func itBlocksArgoRollouts() {
 func itSkipsTheReferencedDeployment() {
 	It("with a workloadRef is restarted in place of its Deployment", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, d := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		d := deployment(namespace, "web", envFromSecret("db"))
 		d.Spec.Replicas = new(int32(0))
 		create(ctx, source, d)
 		r := newFakeArgoRollout(ctx, argo.Referring(d, 2), d)
@@ -160,7 +164,8 @@ func itSkipsTheReferencedDeployment() {
 
 	It("with a workloadRef needs attention while its Deployment has stale Pods", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, d := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		d := deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, d)
 		waitForRollouts(ctx, d)
 		r := newFakeArgoRollout(ctx, argo.Referring(d, 2), d)
@@ -187,10 +192,12 @@ func itSkipsTheReferencedDeployment() {
 	It("is left alone by a policy that names no kinds, and so is the Deployment of its workloadRef", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
-		d, own := deployment(namespace, "web", envFromSecret("db")), deployment(namespace, "own", envFromSecret("db"))
+		d := deployment(namespace, "web", envFromSecret("db"))
+		own := deployment(namespace, "own", envFromSecret("db"))
 		d.Spec.Replicas = new(int32(2))
 		create(ctx, source, d)
-		referring, plain := newFakeArgoRollout(ctx, argo.Referring(d, 2), d), newFakeArgoRollout(ctx, argo.Like(own, 2), own)
+		referring := newFakeArgoRollout(ctx, argo.Referring(d, 2), d)
+		plain := newFakeArgoRollout(ctx, argo.Like(own, 2), own)
 		create(ctx, selectAllPolicy(namespace))
 		pointsToTheRollout := func(g Gomega) {
 			found, err := requestOf(ctx, d)

@@ -73,14 +73,17 @@ var _ = Describe("Scalers that write all the time", func() {
 		const workloads, rounds = 5, 4
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "0")
-		objects, targets := []client.Object{source}, []client.Object{}
+		objects := []client.Object{source}
+		targets := []client.Object{}
 		for i := range workloads {
 			w := deployment(namespace, fmt.Sprintf("web-%d", i), envFromSecret("db"))
-			objects, targets = append(objects, w), append(targets, w)
+			objects = append(objects, w)
+			targets = append(targets, w)
 		}
 		adopted(ctx, namespace, objects...)
 		mark := bed.Audit().Mark()
-		fields, last := watchFields(ctx, namespace), make([]int, workloads)
+		fields := watchFields(ctx, namespace)
+		last := make([]int, workloads)
 		for round := range rounds {
 			before := map[string]string{}
 			var scalers []*scaler

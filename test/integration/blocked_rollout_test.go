@@ -36,8 +36,10 @@ var _ = Describe("A restart whose Pods are refused", func() {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		// A Deployment needs one Pod more, a StatefulSet gets its own back only if there is room.
-		surging, replacing := deployment(namespace, "web", envFromSecret("db")), statefulSet(namespace, "db", envFromSecret("db"))
-		surging.Spec.Replicas, surging.Spec.ProgressDeadlineSeconds = ptr.To[int32](2), ptr.To[int32](12)
+		surging := deployment(namespace, "web", envFromSecret("db"))
+		replacing := statefulSet(namespace, "db", envFromSecret("db"))
+		surging.Spec.Replicas = ptr.To[int32](2)
+		surging.Spec.ProgressDeadlineSeconds = ptr.To[int32](12)
 		surging.Spec.Strategy = appsv1.DeploymentStrategy{Type: appsv1.RollingUpdateDeploymentStrategyType}
 		create(ctx, source, surging, replacing)
 		waitForRollouts(ctx, surging, replacing)

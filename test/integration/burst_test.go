@@ -51,7 +51,9 @@ var _ = Describe("A burst of changes", func() {
 
 	BeforeEach(func(ctx SpecContext) {
 		namespace = newNamespace(ctx)
-		shared, own, consumers = configMap(namespace, "shared", "1"), nil, nil
+		shared = configMap(namespace, "shared", "1")
+		own = nil
+		consumers = nil
 		for i := range workloads {
 			name := fmt.Sprintf("own-%02d", i)
 			own = append(own, configMap(namespace, name, "1"))

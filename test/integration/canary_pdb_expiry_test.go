@@ -57,8 +57,10 @@ func makeOnePodUnready(ctx context.Context, w client.Object) *corev1.Pod {
 var _ = Describe("A canary", func() {
 	It("keeps a bad change from the others until it is corrected, the canary recovers or a person goes on", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		ca, router := secret(namespace, "cluster-ca", "good"), deployment(namespace, "router", unready, envFromSecret("cluster-ca"))
-		a, b := statefulSet(namespace, "a", envFromSecret("cluster-ca")), statefulSet(namespace, "b", envFromSecret("cluster-ca"))
+		ca := secret(namespace, "cluster-ca", "good")
+		router := deployment(namespace, "router", unready, envFromSecret("cluster-ca"))
+		a := statefulSet(namespace, "a", envFromSecret("cluster-ca"))
+		b := statefulSet(namespace, "b", envFromSecret("cluster-ca"))
 		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 }, ca, router, a, b)
 		Expect(pluginOutput(ctx, "preview", "-f", manifest(policyWith(namespace, func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })))).To(
 			ContainSubstring("Secret/cluster-ca: deployment/router restarts first"))
@@ -102,8 +104,10 @@ var _ = Describe("A canary", func() {
 
 	It("gives way to another if it is scaled to zero during its restart", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		ca, c := secret(namespace, "ca", "1"), deployment(namespace, "c", envFromSecret("ca"))
-		a, b := deployment(namespace, "a", unready, envFromSecret("ca")), deployment(namespace, "b", unready, envFromSecret("ca"))
+		ca := secret(namespace, "ca", "1")
+		c := deployment(namespace, "c", envFromSecret("ca"))
+		a := deployment(namespace, "a", unready, envFromSecret("ca"))
+		b := deployment(namespace, "b", unready, envFromSecret("ca"))
 		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 }, ca, a, b, c)
 		rewrite(ctx, ca, "2")
 		stampedAgain(ctx, a, "")
@@ -119,7 +123,8 @@ var _ = Describe("A canary", func() {
 var _ = Describe("A PodDisruptionBudget", func() {
 	quorum := func(ctx context.Context) (*corev1.Secret, client.Object, *corev1.Pod) {
 		namespace := newNamespace(ctx)
-		source, ledger := secret(namespace, "db", "1"), statefulSet(namespace, "ledger", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		ledger := statefulSet(namespace, "ledger", envFromSecret("db"))
 		ledger.Spec.Replicas = new(int32(3))
 		adoptConsumers(ctx, asIs, source, ledger)
 		createPDB(ctx, namespace, 1)
@@ -169,7 +174,8 @@ var _ = Describe("A PodDisruptionBudget", func() {
 var _ = Describe("Under a limit", func() {
 	It("the workload whose Pods fail restarts first", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, healthy := secret(namespace, "db", "1"), deployment(namespace, "a", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		healthy := deployment(namespace, "a", envFromSecret("db"))
 		failing := deployment(namespace, "z", unready, envFromSecret("db"))
 		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Restart.MaxConcurrent = new(int32(1)) }, source, healthy, failing)
 		makeOnePodUnready(ctx, failing)
@@ -184,8 +190,10 @@ var _ = Describe("Under a limit", func() {
 var _ = Describe("An emptied source", func() {
 	It("counts as missing if it is a Secret, and as a change if it is a ConfigMap", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		smtp, flags := secret(namespace, "smtp", "1"), configMap(namespace, "flags", "1")
-		mailer, web := deployment(namespace, "mailer", envFromSecret("smtp")), deployment(namespace, "web", envFromConfigMap("flags"))
+		smtp := secret(namespace, "smtp", "1")
+		flags := configMap(namespace, "flags", "1")
+		mailer := deployment(namespace, "mailer", envFromSecret("smtp"))
+		web := deployment(namespace, "web", envFromConfigMap("flags"))
 		create(ctx, flags)
 		adoptConsumers(ctx, asIs, smtp, mailer, web)
 		change(ctx, smtp, func(s *corev1.Secret) { s.Data = nil })
@@ -203,8 +211,10 @@ var _ = Describe("An emptied source", func() {
 func renewedTooLate(ctx context.Context, namespace string) (gateway client.Object, endsAt time.Time) {
 	GinkgoHelper()
 	ca := newTestCA()
-	running, source := ca.issue(namespace, 2*time.Hour), secret(namespace, "gateway-tls", "1")
-	source.Data[corev1.TLSCertKey], gateway = running.certificate, deployment(namespace, "gateway", secretVolume("gateway-tls"))
+	running := ca.issue(namespace, 2*time.Hour)
+	source := secret(namespace, "gateway-tls", "1")
+	source.Data[corev1.TLSCertKey] = running.certificate
+	gateway = deployment(namespace, "gateway", secretVolume("gateway-tls"))
 	adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Schedule, _ = nextNight() }, source, gateway)
 	for n := range 10 {
 		valid := time.Duration(10+n) * time.Hour

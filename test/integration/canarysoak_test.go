@@ -20,9 +20,11 @@ import (
 // expectSoak changes the Secret of a canary, whose restart roll carries out.
 func expectSoak(ctx context.Context, source *corev1.Secret, first client.Object, roll func()) {
 	namespace := source.Namespace
-	follower, policy := deployment(namespace, "follower", envFromSecret("db")), selectAllPolicy(namespace)
+	follower := deployment(namespace, "follower", envFromSecret("db"))
+	policy := selectAllPolicy(namespace)
 	policy.Spec.Discovery.Kinds = slices.Compact([]v1alpha1.WorkloadKind{v1alpha1.Deployment, kindOf(first)})
-	policy.Spec.Restart.Canary, policy.Spec.Restart.CanarySoak = 1, lasts(time.Hour)
+	policy.Spec.Restart.Canary = 1
+	policy.Spec.Restart.CanarySoak = lasts(time.Hour)
 	change(ctx, first, func(w client.Object) { w.SetLabels(map[string]string{v1alpha1.CanaryLabel: "true"}) })
 	create(ctx, follower)
 	waitForRollouts(ctx, follower)

@@ -52,7 +52,8 @@ func timestampCases(namespace, suffix string) (rows []timestampCase, objects []c
 		source := secret(namespace, name, "1")
 		source.Data["spare"] = []byte("1")
 		row := timestampCase{write: write, source: source, w: deployment(namespace, name, envFromSecret(name))}
-		rows, objects = append(rows, row), append(objects, source, row.w)
+		rows = append(rows, row)
+		objects = append(objects, source, row.w)
 	}
 	return rows, objects
 }

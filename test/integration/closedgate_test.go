@@ -31,16 +31,23 @@ var _ = Describe("A gate that was shut for hours", func() {
 	DescribeTable("restarts only the workloads that are still stale when it opens",
 		func(ctx SpecContext, reason string) {
 			namespace := newNamespace(ctx)
-			source, other := secret(namespace, "db", "1"), configMap(namespace, "other", "1")
+			source := secret(namespace, "db", "1")
+			other := configMap(namespace, "other", "1")
 			on := func(name string, replicas int32, uses ...templateOption) *appsv1.Deployment {
 				d := deployment(namespace, name, append(uses, envFromSecret("db"))...)
 				d.Spec.Replicas = &replicas
 				return d
 			}
-			untouched, scaledUp, scaledDown := on("untouched", 1), on("scaled-up", 1), on("scaled-down", 3)
-			losesOne, losesAll, stopped := on("loses-one", 2), on("loses-all", 2), on("stopped", 2)
-			rolled, replaced := on("rolled", 1), on("replaced", 1)
-			unused, lessUsed := on("unused", 1), on("less-used", 1, envFromConfigMap("other"))
+			untouched := on("untouched", 1)
+			scaledUp := on("scaled-up", 1)
+			scaledDown := on("scaled-down", 3)
+			losesOne := on("loses-one", 2)
+			losesAll := on("loses-all", 2)
+			stopped := on("stopped", 2)
+			rolled := on("rolled", 1)
+			replaced := on("replaced", 1)
+			unused := on("unused", 1)
+			lessUsed := on("less-used", 1, envFromConfigMap("other"))
 			ordinal := statefulSet(namespace, "ordinal", envFromSecret("db"))
 			ordinal.Spec.Replicas = ptr.To[int32](2)
 			all := []client.Object{
@@ -82,7 +89,8 @@ var _ = Describe("A gate that was shut for hours", func() {
 			waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, losesAll, stopped, rolled, unused, lessUsed) // They need no restart any more.
 
 			change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) {
-				p.Spec.Suspend, p.Spec.Schedule = false, v1alpha1.Schedule{}
+				p.Spec.Suspend = false
+				p.Spec.Schedule = v1alpha1.Schedule{}
 			})
 			waitForPhase(ctx, v1alpha1.PhaseSucceeded, untouched, scaledUp, scaledDown, losesOne, ordinal)
 			waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, losesAll, stopped, rolled, unused, lessUsed)

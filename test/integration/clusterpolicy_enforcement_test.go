@@ -31,13 +31,18 @@ var _ = Describe("The word of the cluster", func() {
 		namespace := labelStage(ctx, newNamespace(ctx), "word")
 		w := deployment(namespace, "web", envFromSecret("db"))
 		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.DryRun = true }, secret(namespace, "db", "1"), w)
-		Expect(k8s.Create(ctx, clusterPolicy("word", func(p *v1alpha1.ClusterKickPolicySpec) { p.ScheduleOnly, p.Restart.Canary = true, 1 }))).To(
+		Expect(k8s.Create(ctx, clusterPolicy("word", func(p *v1alpha1.ClusterKickPolicySpec) {
+			p.ScheduleOnly = true
+			p.Restart.Canary = 1
+		}))).To(
 			MatchError(ContainSubstring("move them to another policy")))
 		applyClusterPolicy(ctx, clusterPolicy("word", func(p *v1alpha1.ClusterKickPolicySpec) {
 			frozen(p)
-			p.ScheduleOnly, p.OverrideRight = true, v1alpha1.OverrideInCluster
+			p.ScheduleOnly = true
+			p.OverrideRight = v1alpha1.OverrideInCluster
 		}))
-		owner, ci := bindUserRole(ctx, namespace, "olga", "cluster-admin"), bindUserRole(ctx, namespace, "ci", "kick-restart")
+		owner := bindUserRole(ctx, namespace, "olga", "cluster-admin")
+		ci := bindUserRole(ctx, namespace, "ci", "kick-restart")
 		olga := clientOf(bed.As("olga"))
 		Expect(olga.Patch(ctx, copyOf(w), restartPatch("now"))).To(MatchError(ContainSubstring("ClusterKickPolicy")))
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.DryRun = false })
@@ -70,11 +75,13 @@ var _ = Describe("The word of the cluster", func() {
 
 	It("holds behind a failed canary, and the history says who went on", func(ctx SpecContext) {
 		namespace := labelStage(ctx, newNamespace(ctx), "trial")
-		source, router := secret(namespace, "db", "1"), deployment(namespace, "router", unready, envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		router := deployment(namespace, "router", unready, envFromSecret("db"))
 		follower := statefulSet(namespace, "a", envFromSecret("db"))
 		adoptConsumers(ctx, asIs, source, router, follower)
 		applyClusterPolicy(ctx, clusterPolicy("trial", func(p *v1alpha1.ClusterKickPolicySpec) {
-			p.Restart.Canary, p.OverrideRight = 1, v1alpha1.OverrideInCluster
+			p.Restart.Canary = 1
+			p.OverrideRight = v1alpha1.OverrideInCluster
 		}))
 		change(ctx, router, func(d *appsv1.Deployment) { d.Spec.ProgressDeadlineSeconds = new(int32(2)) })
 		rewrite(ctx, source, "bad")
@@ -108,8 +115,10 @@ var _ = Describe("The word of the cluster", func() {
 
 var _ = Describe("A certificate that ends while its renewal waits", func() {
 	DescribeTable("is announced", func(ctx SpecContext, hold func(*v1alpha1.KickPolicySpec), paused bool) {
-		namespace, ca := newNamespace(ctx), newTestCA()
-		source, gateway := secret(namespace, "tls", "1"), deployment(namespace, "gateway", secretVolume("tls"))
+		namespace := newNamespace(ctx)
+		ca := newTestCA()
+		source := secret(namespace, "tls", "1")
+		gateway := deployment(namespace, "gateway", secretVolume("tls"))
 		source.Data[corev1.TLSCertKey] = ca.issue(namespace, 24*time.Hour).certificate
 		adoptConsumers(ctx, hold, source, gateway)
 		change(ctx, gateway, func(d *appsv1.Deployment) { d.Spec.Paused = paused })

@@ -52,14 +52,16 @@ func frozen(spec *v1alpha1.ClusterKickPolicySpec) {
 var _ = Describe("A ClusterKickPolicy", func() {
 	It("freezes a namespace whose administrator cannot lift it, until the namespace leaves its selector", func(ctx SpecContext) {
 		namespace := labelStage(ctx, newNamespace(ctx), "freeze")
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Guard = v1alpha1.GuardOff }, source, w)
 		freeze := applyClusterPolicy(ctx, clusterPolicy("freeze", frozen))
 		Expect(freeze.Status.MatchedWorkloads).To(HaveValue(BeEquivalentTo(1)))
 		rewrite(ctx, source, "2")
 		Expect(blocked(ctx, v1alpha1.ReasonOutsideSchedule, w).Status.Gate.Policies).To(ConsistOf("ClusterKickPolicy/freeze"))
 
-		as, adam := bindUserRole(ctx, namespace, "adam", "admin"), clientOf(bed.As("adam"))
+		as := bindUserRole(ctx, namespace, "adam", "admin")
+		adam := clientOf(bed.As("adam"))
 		patch := func(text string) client.Patch { return client.RawPatch(types.MergePatchType, []byte(text)) }
 		Expect(adam.Delete(ctx, freeze)).To(Satisfy(apierrors.IsForbidden))
 		Expect(adam.Patch(ctx, freeze, patch(`{"spec":{"dryRun":true}}`))).To(Satisfy(apierrors.IsForbidden))
@@ -93,7 +95,8 @@ var _ = Describe("A ClusterKickPolicy", func() {
 		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "it-", Labels: map[string]string{"stage": "all"}}}
 		create(ctx, namespace)
 		DeferCleanup(func(ctx context.Context) { Expect(k8s.Delete(ctx, namespace)).To(Succeed()) })
-		source, w := secret(namespace.Name, "db", "1"), deployment(namespace.Name, "web", envFromSecret("db"))
+		source := secret(namespace.Name, "db", "1")
+		w := deployment(namespace.Name, "web", envFromSecret("db"))
 		create(ctx, source, w)
 		waitForRollouts(ctx, w)
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
@@ -118,10 +121,12 @@ var _ = Describe("A ClusterKickPolicy", func() {
 
 	DescribeTable("beside a KickPolicy", func(ctx SpecContext, cluster v1alpha1.ClusterKickPolicySpec, own v1alpha1.KickPolicySpec, reason, holder string) {
 		namespace := labelStage(ctx, newNamespace(ctx), "both")
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { own.Restart = p.Restart; *p = own }, source, w)
 		applyClusterPolicy(ctx, clusterPolicy("both", func(p *v1alpha1.ClusterKickPolicySpec) {
-			cluster.NamespaceSelector, cluster.Restart = p.NamespaceSelector, p.Restart
+			cluster.NamespaceSelector = p.NamespaceSelector
+			cluster.Restart = p.Restart
 			*p = cluster
 		}))
 		rewrite(ctx, source, "2")
@@ -147,7 +152,8 @@ var _ = Describe("A ClusterKickPolicy", func() {
 	)
 
 	It("limits the restarts of all its namespaces together", func(ctx SpecContext) {
-		a, b := secret(labelStage(ctx, newNamespace(ctx), "limit"), "db", "1"), secret(labelStage(ctx, newNamespace(ctx), "limit"), "db", "1")
+		a := secret(labelStage(ctx, newNamespace(ctx), "limit"), "db", "1")
+		b := secret(labelStage(ctx, newNamespace(ctx), "limit"), "db", "1")
 		all := append(consumersOfOneSource(ctx, a, 1), consumersOfOneSource(ctx, b, 2)...)
 		applyClusterPolicy(ctx, clusterPolicy("limit", func(p *v1alpha1.ClusterKickPolicySpec) { managing(p); p.Restart.MaxConcurrent = new(int32(1)) }))
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, all...)

@@ -40,7 +40,8 @@ func expectConcurrencyLimit(ctx context.Context, limit int, all []client.Object,
 	Eventually(func(g Gomega) {
 		var list v1alpha1.KickRequestList
 		g.Expect(k8s.List(ctx, &list)).To(Succeed())
-		rolling, done := 0, 0
+		rolling := 0
+		done := 0
 		for i := range list.Items {
 			if !names[client.ObjectKeyFromObject(&list.Items[i])] {
 				continue
@@ -94,7 +95,8 @@ var _ = Describe("The limit on concurrent restarts", func() {
 			source := secret(newNamespace(ctx), "copied", "1")
 			all = append(all, consumersOfOneSource(ctx, source, workloads)...)
 			create(ctx, selectAllPolicy(source.Namespace))
-			namespaces, sources = append(namespaces, source.Namespace), append(sources, source)
+			namespaces = append(namespaces, source.Namespace)
+			sources = append(sources, source)
 		}
 		barrier(ctx, namespaces...)
 		for _, source := range sources {

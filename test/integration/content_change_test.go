@@ -67,10 +67,13 @@ var _ = Describe("A change of content", func() {
 	}, NodeTimeout(pollTimeout*2))
 
 	It("of a Secret is not taken for one of the ConfigMap of that name, nor for one in another namespace", func(ctx SpecContext) {
-		a, b := newNamespace(ctx), newNamespace(ctx)
-		secretA, secretB := secret(a, "db", "1"), secret(b, "db", "1")
+		a := newNamespace(ctx)
+		b := newNamespace(ctx)
+		secretA := secret(a, "db", "1")
+		secretB := secret(b, "db", "1")
 		configB := configMap(b, "db", "1")
-		inA, inB := deployment(a, "web", envFromSecret("db")), deployment(b, "web", envFromSecret("db"))
+		inA := deployment(a, "web", envFromSecret("db"))
+		inB := deployment(b, "web", envFromSecret("db"))
 		ofConfig := deployment(b, "config", envFromConfigMap("db"))
 		adopted(ctx, a, secretA, inA)
 		adopted(ctx, b, secretB, configB, inB, ofConfig)
@@ -88,15 +91,18 @@ var _ = Describe("A change of content", func() {
 	It("restarts the right one of three workloads of one name, also if the name is as long as names get", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		sources := []*corev1.Secret{secret(namespace, "d", "1"), secret(namespace, "s", "1"), secret(namespace, "l", "1")}
-		d, s, l := deployment(namespace, "web", envFromSecret("d")), statefulSet(namespace, "web", envFromSecret("s")),
-			daemonSet(namespace, "web", envFromSecret("l"))
+		d := deployment(namespace, "web", envFromSecret("d"))
+		s := statefulSet(namespace, "web", envFromSecret("s"))
+		l := daemonSet(namespace, "web", envFromSecret("l"))
 		for _, w := range []client.Object{d, s, l} { // one name, so their Pods are told apart by the kind
 			templateOf(w).Labels["app"] = string(kindOf(w))
 		}
-		d.Spec.Selector.MatchLabels["app"], s.Spec.Selector.MatchLabels["app"], l.Spec.Selector.MatchLabels["app"] =
-			string(v1alpha1.Deployment), string(v1alpha1.StatefulSet), string(v1alpha1.DaemonSet)
+		d.Spec.Selector.MatchLabels["app"] = string(v1alpha1.Deployment)
+		s.Spec.Selector.MatchLabels["app"] = string(v1alpha1.StatefulSet)
+		l.Spec.Selector.MatchLabels["app"] = string(v1alpha1.DaemonSet)
 		// The DaemonSet controller can name revisions for up to 242 characters. No name has more than 253.
-		long, longSource := daemonSet(namespace, longName(242), envFromSecret("long")), secret(namespace, "long", "1")
+		long := daemonSet(namespace, longName(242), envFromSecret("long"))
+		longSource := secret(namespace, "long", "1")
 		longest := deployment(namespace, longName(253), envFromSecret("long"))
 		adopted(ctx, namespace, sources[0], sources[1], sources[2], longSource, d, s, l, long, longest)
 		rewrite(ctx, sources[1], "2")
@@ -120,7 +126,8 @@ func longName(length int) string {
 var _ = Describe("A write that changes no content", func() {
 	It("leaves everything alone: metadata, equal values, owner references", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "same"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "same")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		adopted(ctx, namespace, source, w)
 		var before v1alpha1.KickRequestList
 		Expect(k8s.List(ctx, &before, client.InNamespace(namespace))).To(Succeed())

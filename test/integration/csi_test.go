@@ -90,7 +90,8 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 	}, NodeTimeout(pollTimeout*3))
 
 	It("takes no other write of a status for a rotation", func(ctx SpecContext) {
-		db, twice := statefulSet(namespace, "db", vaultVolume("secrets")), deployment(namespace, "twice", vaultVolume("secrets"), vaultVolume("b"))
+		db := statefulSet(namespace, "db", vaultVolume("secrets"))
+		twice := deployment(namespace, "twice", vaultVolume("secrets"), vaultVolume("b"))
 		create(ctx, csiPolicy(namespace))
 		createCSIConsumers(ctx, "1", db, twice)
 		createCSIConsumers(ctx, "", web)
@@ -143,7 +144,8 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		rotate(ctx, "2", web, first)
 		nextSecond()
 		policy := csiPolicy(namespace)
-		policy.Spec.Adoption, policy.Spec.Restart.Canary = v1alpha1.AdoptionTrust, 1
+		policy.Spec.Adoption = v1alpha1.AdoptionTrust
+		policy.Spec.Restart.Canary = 1
 		create(ctx, policy)
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, web, first)
 		rotate(ctx, "3", web)
@@ -200,7 +202,8 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 	}, NodeTimeout(pollTimeout*5))
 
 	It("restarts nothing at the first sight of a synced Secret, and once when it flaps", func(ctx SpecContext) {
-		synced, w := secret(namespace, "db", "A"), deployment(namespace, "env", envFromSecret("db"))
+		synced := secret(namespace, "db", "A")
+		w := deployment(namespace, "env", envFromSecret("db"))
 		synced.Labels["secrets-store.csi.k8s.io/managed"] = "true"
 		create(ctx, synced, w)
 		waitForRollouts(ctx, w)
@@ -236,7 +239,8 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 	}, NodeTimeout(pollTimeout*3))
 
 	It("restarts once for a rotation although another Pod writes the synced Secret back", func(ctx SpecContext) {
-		synced, w := secret(namespace, "db", "A"), deployment(namespace, "both", vaultVolume("secrets"), envFromSecret("db"))
+		synced := secret(namespace, "db", "A")
+		w := deployment(namespace, "both", vaultVolume("secrets"), envFromSecret("db"))
 		synced.Labels["secrets-store.csi.k8s.io/managed"] = "true"
 		policy := csiPolicy(namespace)
 		policy.Spec.Suspend = true // KICK sees each write, as during a quiet period.

@@ -19,7 +19,8 @@ import (
 var _ = Describe("An unwell or busy workload", func() {
 	It("passes a budget without room if its rollout surges", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, web := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		web := deployment(namespace, "web", envFromSecret("db"))
 		web.Spec.Replicas = new(int32(3))
 		adoptConsumers(ctx, asIs, source, web)
 		createPDB(ctx, namespace, 1)
@@ -30,7 +31,8 @@ var _ = Describe("An unwell or busy workload", func() {
 
 	It("restarts while it is scaled up", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, web := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"), podLabel(testbed.LabelHold, "true"))
+		source := secret(namespace, "db", "1")
+		web := deployment(namespace, "web", envFromSecret("db"), podLabel(testbed.LabelHold, "true"))
 		adoptConsumers(ctx, asIs, source, web)
 		scaleTo(ctx, web, 2)
 		Eventually(func() []corev1.Pod { return podsOf(ctx, web) }).WithContext(ctx).Should(HaveLen(2))
@@ -44,7 +46,8 @@ var _ = Describe("An unwell or busy workload", func() {
 	It("is not blamed for a Pod that was Pending before the restart", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		full := nodes(ctx, namespace, 3)[0]
-		source, agent := secret(namespace, "db", "1"), daemonSet(namespace, "agent", envFromSecret("db"), onAllNodes(namespace))
+		source := secret(namespace, "db", "1")
+		agent := daemonSet(namespace, "agent", envFromSecret("db"), onAllNodes(namespace))
 		agent.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateDaemonSet{MaxUnavailable: new(intstr.FromInt32(2))}
 		port := []corev1.ContainerPort{{ContainerPort: 80, HostPort: 80}}
 		app(&agent.Spec.Template).Ports = port
@@ -67,7 +70,8 @@ var _ = Describe("An unwell or busy workload", func() {
 
 	It("waits for a required key of a source with very many keys", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, web := secret(namespace, "db", "1"), deployment(namespace, "web", envOfKey("db", "key7"))
+		source := secret(namespace, "db", "1")
+		web := deployment(namespace, "web", envOfKey("db", "key7"))
 		for i := range 300 {
 			source.Data[fmt.Sprintf("key%d", i)] = []byte("1")
 		}

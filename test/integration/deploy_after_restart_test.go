@@ -59,7 +59,8 @@ func rotated(ctx context.Context, source client.Object, value string, consumers 
 var _ = Describe("A deploy after a restart by KICK", func() {
 	It("passes with Helm where the guard permits it, and keeps a stamp that the chart does not hold", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, timed := secret(namespace, "db", "1"), deployment(namespace, "timed")
+		source := secret(namespace, "db", "1")
+		timed := deployment(namespace, "timed")
 		others := []client.Object{deployment(namespace, "plain"), deployment(namespace, "blank")}
 		shop := chartWithRestartedAt(namespace, map[string]string{
 			"timed": `annotations: {` + v1alpha1.RestartedAtAnnotation + `: {{ now | quote }} }`, "plain": "", "blank": "annotations:",
@@ -89,9 +90,12 @@ var _ = Describe("A deploy after a restart by KICK", func() {
 	It("restarts nothing for the stamp of its manifest, and may copy KICK's with a new template", func(ctx SpecContext) {
 		const inGit = "2020-01-01T00:00:00Z"
 		namespace := newNamespace(ctx)
-		source, primary := secret(namespace, "db", "1"), deployment(namespace, "primary")
-		web, set := deployment(namespace, "web", envFromSecret("db")), statefulSet(namespace, "set", envFromSecret("db"))
-		web.Spec.RevisionHistoryLimit, set.Spec.RevisionHistoryLimit = new(int32(0)), new(int32(0))
+		source := secret(namespace, "db", "1")
+		primary := deployment(namespace, "primary")
+		web := deployment(namespace, "web", envFromSecret("db"))
+		set := statefulSet(namespace, "set", envFromSecret("db"))
+		web.Spec.RevisionHistoryLimit = new(int32(0))
+		set.Spec.RevisionHistoryLimit = new(int32(0))
 		create(ctx, source)
 		var manifests []string
 		for _, w := range []client.Object{web, set} {

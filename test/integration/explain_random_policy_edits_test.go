@@ -43,7 +43,8 @@ func (d generator) policyEdits() []policyEdit {
 	provider := func(tool v1alpha1.GitOpsProvider) func(*v1alpha1.KickPolicySpec) {
 		return func(p *v1alpha1.KickPolicySpec) { p.GitOps.Provider = tool }
 	}
-	flux, argo := provider(v1alpha1.ProviderFlux), provider(v1alpha1.ProviderArgoCD)
+	flux := provider(v1alpha1.ProviderFlux)
+	argo := provider(v1alpha1.ProviderArgoCD)
 	return []policyEdit{
 		{"a window that is open", window(v1alpha1.WindowAllow, -4*time.Hour), nil},
 		{"a window that opens later", window(v1alpha1.WindowAllow, 4*time.Hour), nil},
@@ -54,7 +55,8 @@ func (d generator) policyEdits() []policyEdit {
 		{"a dry run", func(p *v1alpha1.KickPolicySpec) { p.DryRun = true }, nil},
 		{"suspended", func(p *v1alpha1.KickPolicySpec) { p.Suspend = true }, nil},
 		{"a long quiet period", func(p *v1alpha1.KickPolicySpec) {
-			p.Restart.QuietPeriod, p.Restart.MaxQuiet = lasts(time.Hour), lasts(2*time.Hour)
+			p.Restart.QuietPeriod = lasts(time.Hour)
+			p.Restart.MaxQuiet = lasts(2 * time.Hour)
 		}, nil},
 		{"a long interval", func(p *v1alpha1.KickPolicySpec) { p.Restart.MinInterval = lasts(time.Hour) }, nil},
 		{"keys", func(p *v1alpha1.KickPolicySpec) { p.Discovery.Granularity = v1alpha1.GranularityKey }, nil},

@@ -101,9 +101,11 @@ func (d generator) randomWorkload() {
 	mounted := false
 	for i := range 1 + d.IntN(3) {
 		name := fmt.Sprintf("%s-%d", d.name, i)
-		ways, source := secretRefKinds, client.Object(secret(d.namespace, name, "1"))
+		ways := secretRefKinds
+		source := client.Object(secret(d.namespace, name, "1"))
 		if d.chance(2) {
-			ways, source = configMapRefKinds, configMap(d.namespace, name, "1")
+			ways = configMapRefKinds
+			source = configMap(d.namespace, name, "1")
 		}
 		way := pick(d, []string{"env", "envFrom", "envFrom", "volume"})
 		switch {
@@ -171,7 +173,8 @@ func (d generator) randomSetup() {
 
 // steps that may be taken while KICK watches and while it is away. A step of which nothing can come is not offered.
 func (d generator) steps() []step {
-	s, source := d.scenario, pick(d, d.sources)
+	s := d.scenario
+	source := pick(d, d.sources)
 	steps := []step{
 		{"touched", func(ctx context.Context) { label(ctx, source, "touched", "yes") }},
 		{"deleted and made again", func(ctx context.Context) { recreateSource(ctx, source) }},

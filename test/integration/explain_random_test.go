@@ -224,7 +224,8 @@ func (f *predictionRun) predict(ctx context.Context) {
 	GinkgoHelper()
 	f.runExplain(ctx, f.all, func(s *scenario, told explain.Report) { s.predicted = told })
 	for _, s := range f.all {
-		s.revisions, s.stamp = revisions(ctx, s.workload), stampOf(ctx, s.workload)
+		s.revisions = revisions(ctx, s.workload)
+		s.stamp = stampOf(ctx, s.workload)
 	}
 }
 

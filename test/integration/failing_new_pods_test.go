@@ -31,7 +31,8 @@ func newPodOf(ctx SpecContext, w client.Object, stamp string) *corev1.Pod {
 func deploymentWithBadValue(ctx SpecContext) (source *corev1.Secret, w *appsv1.Deployment, stamp string) {
 	GinkgoHelper()
 	namespace := newNamespace(ctx)
-	source, w = secret(namespace, "db", "good"), deployment(namespace, "web", envFromSecret("db"), unready)
+	source = secret(namespace, "db", "good")
+	w = deployment(namespace, "web", envFromSecret("db"), unready)
 	w.Spec.Replicas = new(int32(2))
 	create(ctx, source, w)
 	finishRollouts(ctx, w)
@@ -78,13 +79,15 @@ var _ = Describe("A rollout whose new Pods fail", startsFirst, func() {
 
 	It("is left alone if they cannot start, so that one undo is enough", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)
 		waitForRollouts(ctx, w)
 		create(ctx, policyWithShortDeadline(namespace))
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
 		change(ctx, w, func(w *appsv1.Deployment) {
-			w.Spec.ProgressDeadlineSeconds, w.Spec.Template.Spec.NodeSelector = new(int32(5)), map[string]string{"no": "such-node"}
+			w.Spec.ProgressDeadlineSeconds = new(int32(5))
+			w.Spec.Template.Spec.NodeSelector = map[string]string{"no": "such-node"}
 		})
 		Eventually(func() []corev1.Pod { return podsOf(ctx, w) }).WithContext(ctx).Should(HaveLen(2))
 		nextSecond()
@@ -96,7 +99,8 @@ var _ = Describe("A rollout whose new Pods fail", startsFirst, func() {
 		Expect(stampOf(ctx, w)).To(BeEmpty())
 
 		change(ctx, w, func(w *appsv1.Deployment) {
-			w.Spec.ProgressDeadlineSeconds, w.Spec.Template.Spec.NodeSelector = nil, nil
+			w.Spec.ProgressDeadlineSeconds = nil
+			w.Spec.Template.Spec.NodeSelector = nil
 		})
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 		Expect(podsOf(ctx, w)).To(ConsistOf(HaveField("ObjectMeta.Annotations", HaveKey(v1alpha1.RestartedAtAnnotation))))

@@ -28,11 +28,13 @@ func waitForPolicyCondition(ctx SpecContext, p *v1alpha1.KickPolicy, condition, 
 var _ = Describe("The first policy", func() {
 	It("is told that its selectors miss, when it is applied, in its status and by the doctor", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		w, p := deployment(namespace, "web", envFromSecret("db")), policyForLabel(namespace, "web")
+		w := deployment(namespace, "web", envFromSecret("db"))
+		p := policyForLabel(namespace, "web")
 		w.Labels = map[string]string{"team": "shop"}
 		create(ctx, secret(namespace, "db", "1"), w)
 		const hint = "it matches the Pod labels of Deployment web, but KICK checks only a workload's own metadata.labels; labels that exist there: team=shop"
-		warned, config := &warnings{}, bed.RESTConfig()
+		warned := &warnings{}
+		config := bed.RESTConfig()
 		config.WarningHandler = warned
 		Eventually(func(g Gomega) {
 			g.Expect(clientOf(config).Create(ctx, p.DeepCopy(), client.DryRunAll)).To(Succeed())

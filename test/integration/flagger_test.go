@@ -127,7 +127,8 @@ var _ = Describe("A Flagger Canary", func() {
 		namespace := newNamespace(ctx)
 		target, primary := flaggerPair(ctx, namespace)
 		create(ctx, target, primary)
-		warned, config := &warnings{}, bed.RESTConfig()
+		warned := &warnings{}
+		config := bed.RESTConfig()
 		config.WarningHandler = warned
 		user := clientOf(config)
 		Eventually(func(g Gomega) {

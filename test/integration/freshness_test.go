@@ -98,7 +98,8 @@ var _ = Describe("A template that carries a stamp already", func() {
 var _ = Describe("A partitioned StatefulSet", func() {
 	It("is restarted down to its partition once per change, and follows when the partition goes", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), partitioned(namespace)
+		source := secret(namespace, "db", "1")
+		w := partitioned(namespace)
 		adopted(ctx, namespace, source, w)
 		stamps := func() map[string]string {
 			on := map[string]string{}
@@ -127,7 +128,8 @@ var _ = Describe("A partitioned StatefulSet", func() {
 	// The Pods below the partition stay older than the change, and only the request records which change the stamp covers.
 	It("is not restarted again when the end of its request is forgotten", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), partitioned(namespace)
+		source := secret(namespace, "db", "1")
+		w := partitioned(namespace)
 		adopted(ctx, namespace, source, w)
 		rewrite(ctx, source, "2")
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
@@ -150,11 +152,15 @@ var _ = Describe("Pods that come later", func() {
 	It("carry the present content: after a rollback, from zero, by an autoscaler, in place of lost ones", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
-		undone, scaled := deployment(namespace, "undone", envFromSecret("db")), deployment(namespace, "scaled", envFromSecret("db"))
+		undone := deployment(namespace, "undone", envFromSecret("db"))
+		scaled := deployment(namespace, "scaled", envFromSecret("db"))
 		undoneSet := statefulSet(namespace, "undone", envFromSecret("db"))
-		undoneSet.Spec.Selector.MatchLabels["app"], undoneSet.Spec.Template.Labels["app"] = "undone-set", "undone-set"
-		zero, zeroSet := deployment(namespace, "zero", envFromSecret("db")), statefulSet(namespace, "zero-set", envFromSecret("db"))
-		zero.Spec.Replicas, zeroSet.Spec.Replicas = ptr.To[int32](0), ptr.To[int32](0)
+		undoneSet.Spec.Selector.MatchLabels["app"] = "undone-set"
+		undoneSet.Spec.Template.Labels["app"] = "undone-set"
+		zero := deployment(namespace, "zero", envFromSecret("db"))
+		zeroSet := statefulSet(namespace, "zero-set", envFromSecret("db"))
+		zero.Spec.Replicas = ptr.To[int32](0)
+		zeroSet.Spec.Replicas = ptr.To[int32](0)
 		adopted(ctx, namespace, source, undone, undoneSet, scaled, zero, zeroSet)
 		rewrite(ctx, source, "2")
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, undone, undoneSet, scaled)
@@ -193,7 +199,8 @@ var _ = Describe("Pods that come later", func() {
 var _ = Describe("A Pod that pulls its image for long", func() {
 	It("is restarted for a change after its files were written, even during KICK's own restart", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", secretVolume("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", secretVolume("db"))
 		adopted(ctx, namespace, source, w)
 		pulling := func() {
 			GinkgoHelper()

@@ -102,7 +102,8 @@ var _ = Describe("A required source that is missing", func() {
 
 	It("holds the restart for another source back", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, required := secret(namespace, "db", "1"), configMap(namespace, "cfg", "1")
+		source := secret(namespace, "db", "1")
+		required := configMap(namespace, "cfg", "1")
 		w := deployment(namespace, "web", envFromSecret("db"), configMapVolume("cfg", ""))
 		adopted(ctx, namespace, source, required, w)
 		Expect(k8s.Delete(ctx, required)).To(Succeed())
@@ -150,11 +151,13 @@ var _ = Describe("Granularity Key", func() {
 var _ = Describe("A dry run", func() {
 	It("says what it would restart, and restarts it once it acts", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)
 		waitForRollouts(ctx, w)
 		plan := policyWith(namespace, func(s *v1alpha1.KickPolicySpec) {
-			s.DryRun, s.Restart.QuietPeriod = true, &v1alpha1.Duration{Duration: time.Second}
+			s.DryRun = true
+			s.Restart.QuietPeriod = &v1alpha1.Duration{Duration: time.Second}
 		})
 		create(ctx, plan)
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
@@ -179,7 +182,8 @@ var _ = Describe("A dry run", func() {
 var _ = Describe("A source that is fought over", func() {
 	It("restarts its consumers less and less often, and says who writes it", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "0"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "0")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)
 		waitForRollouts(ctx, w)
 		create(ctx, policyWith(namespace, func(s *v1alpha1.KickPolicySpec) {
@@ -244,7 +248,8 @@ var _ = Describe("A source that is fought over", func() {
 var _ = Describe("A workload that writes its own source", func() {
 	It("stops restarting, until another source changes", longSpec, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, settings := secret(namespace, "db", "0"), configMap(namespace, "settings", "0")
+		source := secret(namespace, "db", "0")
+		settings := configMap(namespace, "settings", "0")
 		w := deployment(namespace, "web", envFromSecret("db"), envFromConfigMap("settings"), podLabel(testbed.LabelStartDelay, "3s"))
 		create(ctx, source, settings, w)
 		waitForRollouts(ctx, w)
@@ -281,7 +286,9 @@ var _ = Describe("A person who asks for a restart", func() {
 	}
 	It("gets one, through closed windows only by override", onEveryVersion, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w, other := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db")), deployment(namespace, "other", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
+		other := deployment(namespace, "other", envFromSecret("db"))
 		create(ctx, source, w, other)
 		waitForRollouts(ctx, w, other)
 		plan := policyWith(namespace, func(s *v1alpha1.KickPolicySpec) { s.Restart.MinInterval = &v1alpha1.Duration{Duration: time.Hour} })
@@ -311,8 +318,10 @@ var _ = Describe("A person who asks for a restart", func() {
 var _ = Describe("Policies that share workloads", func() {
 	It("name each other", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		w, own := deployment(namespace, "web", envFromSecret("db")), deployment(namespace, "own", envFromSecret("db"))
-		first, second := selectAllPolicy(namespace), selectAllPolicy(namespace)
+		w := deployment(namespace, "web", envFromSecret("db"))
+		own := deployment(namespace, "own", envFromSecret("db"))
+		first := selectAllPolicy(namespace)
+		second := selectAllPolicy(namespace)
 		second.Name = "second"
 		second.Spec.Discovery.WorkloadSelector.MatchLabels = map[string]string{"app": "web"}
 		create(ctx, w, own, first)
@@ -336,7 +345,8 @@ var _ = Describe("Policies that share workloads", func() {
 var _ = Describe("A rollout that does not end", func() {
 	It("fails the request after the deadline of the policy, and names the Pod that blocks a fix", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), statefulSet(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := statefulSet(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)
 		waitForRollouts(ctx, w)
 		create(ctx, policyWith(namespace, func(s *v1alpha1.KickPolicySpec) {

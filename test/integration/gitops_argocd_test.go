@@ -125,7 +125,8 @@ var _ = Describe("A workload of Argo CD", func() {
 		Expect(waitForGitOpsReason(ctx, s.web, forOwner, v1alpha1.ReasonOwnerUnknown).Status.Gate.Message).
 			To(ContainSubstring("Application nowhere, which is not in this cluster"))
 		rewrite(ctx, s.source, "2")
-		one, two := application(s.plane, "shop", s.web), application(s.plane, "two", s.web)
+		one := application(s.plane, "shop", s.web)
+		two := application(s.plane, "two", s.web)
 		put(one, "OutOfSync", "status", "sync", "status")
 		create(ctx, one)
 		waitForGitOpsReason(ctx, s.web, forSync, v1alpha1.ReasonOutOfSync)
@@ -154,7 +155,8 @@ var _ = Describe("A workload of Argo CD", func() {
 
 	It("waits for a freeze that only its AppProject shows, and goes on when that is lifted", func(ctx SpecContext) {
 		s := newGitOpsFixture(ctx)
-		app, frozen := application(s.plane, "shop", s.web), project(s.plane, "default")
+		app := application(s.plane, "shop", s.web)
+		frozen := project(s.plane, "default")
 		create(ctx, app)
 		s.adopt(ctx, v1alpha1.ProviderArgoCD)
 		freeze := object{"kind": "deny", "schedule": "* * * * *", "duration": "24h", "applications": []any{"*"}}
@@ -171,7 +173,8 @@ var _ = Describe("A workload of Argo CD", func() {
 
 	It("waits for a freeze that its AppProject inherits by the settings of Argo CD", func(ctx SpecContext) {
 		s := newGitOpsFixture(ctx)
-		app, global := application(s.plane, "shop", s.web), project(s.plane, "freeze")
+		app := application(s.plane, "shop", s.web)
+		global := project(s.plane, "freeze")
 		freeze := object{"kind": "deny", "schedule": "* * * * *", "duration": "24h", "namespaces": []any{"def*"}}
 		put(global, []any{freeze}, "spec", "syncWindows")
 		create(ctx, app, global)
@@ -188,9 +191,11 @@ var _ = Describe("A workload of Argo CD", func() {
 
 	It("waits for windows and not for its sync state where the policy says so", func(ctx SpecContext) {
 		s := newGitOpsFixture(ctx)
-		app, frozen := application(s.plane, "shop", s.web), project(s.plane, "default")
+		app := application(s.plane, "shop", s.web)
+		frozen := project(s.plane, "default")
 		put(app, "OutOfSync", "status", "sync", "status")
-		policy, no := gitOpsPolicy(s.namespace, v1alpha1.ProviderArgoCD), false
+		policy := gitOpsPolicy(s.namespace, v1alpha1.ProviderArgoCD)
+		no := false
 		policy.Spec.GitOps.RequireReconciled = &no
 		create(ctx, app, policy)
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, s.web)

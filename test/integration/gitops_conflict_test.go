@@ -50,7 +50,8 @@ var _ = Describe("A sync of Argo CD", func() {
 		web := s.web.(*appsv1.Deployment)
 		// Nothing is rolled out while there is no room for another Pod, so that each removal comes in time.
 		create(ctx, podQuota(s.namespace, "1"))
-		app, stamps := application(s.plane, "shop", web), map[string]bool{}
+		app := application(s.plane, "shop", web)
+		stamps := map[string]bool{}
 		create(ctx, app)
 		s.adopt(ctx, v1alpha1.ProviderArgoCD)
 		nextSecond()

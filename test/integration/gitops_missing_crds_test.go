@@ -41,9 +41,11 @@ var _ = Describe("KICK without the kinds of a GitOps tool", func() {
 		before := kickPods(kickNamespace)
 
 		free := newNamespace(ctx)
-		ungated, db := deployment(free, "web", envFromSecret("db")), secret(free, "db", "1")
+		ungated := deployment(free, "web", envFromSecret("db"))
+		db := secret(free, "db", "1")
 		adopted(ctx, free, db, ungated)
-		namespace, plane := newNamespace(ctx), newNamespace(ctx)
+		namespace := newNamespace(ctx)
+		plane := newNamespace(ctx)
 		s := gitOpsFixture{namespace: namespace, plane: plane, source: secret(namespace, "db", "1")}
 		s.web = tracked(deployment(namespace, "web", envFromSecret("db")), "shop")
 		create(ctx, s.source, s.web, gitOpsPolicy(namespace, v1alpha1.ProviderArgoCD))
@@ -55,7 +57,8 @@ var _ = Describe("KICK without the kinds of a GitOps tool", func() {
 		waitForGitOpsReason(ctx, s.web, forOwner, v1alpha1.ReasonProviderUnavailable)
 
 		auto := newNamespace(ctx)
-		withoutOwner, changed := deployment(auto, "web", envFromSecret("db")), secret(auto, "db", "1")
+		withoutOwner := deployment(auto, "web", envFromSecret("db"))
+		changed := secret(auto, "db", "1")
 		create(ctx, changed, withoutOwner)
 		waitForRollouts(ctx, withoutOwner)
 		nextSecond()
@@ -86,7 +89,8 @@ const waiting = 100
 var _ = Describe("Requests that wait for their owner", func() {
 	It("ask nothing of the API server, and go on together when it is in sync", longSpec, func(ctx SpecContext) {
 		installGitOps(ctx, append(argoKinds, fluxKinds...)...)
-		namespace, plane := newNamespace(ctx), newNamespace(ctx)
+		namespace := newNamespace(ctx)
+		plane := newNamespace(ctx)
 		app := application(plane, "many")
 		var workloads []*appsv1.Deployment
 		resources := []any{}

@@ -14,7 +14,8 @@ import (
 var _ = Describe("A refused restart", func() {
 	It("is foreseen by preview, and leaves an event for each user", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		w, policy := deployment(namespace, "web"), policyForLabel(namespace, "web")
+		w := deployment(namespace, "web")
+		policy := policyForLabel(namespace, "web")
 		create(ctx, w)
 		rolloutRestart(ctx, w)
 		Expect(pluginOutput(ctx, "preview", "-f", manifest(policy.DeepCopy()))).To(ContainSubstring("set spec.guard: Redirect"))

@@ -46,7 +46,8 @@ var _ = Describe("The guard", func() {
 	DescribeTable("refuses every foreign restart of a managed workload and none of another", onEveryVersion,
 		func(ctx SpecContext, build func(namespace, name string) client.Object) {
 			namespace := newNamespace(ctx)
-			managed, free := build(namespace, "managed"), build(namespace, "free")
+			managed := build(namespace, "managed")
+			free := build(namespace, "free")
 			create(ctx, policyForLabel(namespace, "managed"), managed, free)
 			waitForRollouts(ctx, managed, free)
 			applyGuardPolicy(ctx, managed)
@@ -70,7 +71,8 @@ var _ = Describe("The guard", func() {
 	DescribeTable("lets a managed workload roll back",
 		func(ctx SpecContext, build func(namespace, name string) client.Object) {
 			namespace := newNamespace(ctx)
-			w, source := build(namespace, "web"), secret(namespace, "db", "1")
+			w := build(namespace, "web")
+			source := secret(namespace, "db", "1")
 			envFromSecret("db")(templateOf(w))
 			adopted(ctx, namespace, source, w)
 			rewrite(ctx, source, "2")
@@ -122,7 +124,8 @@ var _ = Describe("The guard", func() {
 
 	It("warns or is silent where the policy says so", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		w, policy := deployment(namespace, "web"), selectAllPolicy(namespace)
+		w := deployment(namespace, "web")
+		policy := selectAllPolicy(namespace)
 		policy.Spec.Guard = v1alpha1.GuardWarn
 		create(ctx, policy, w)
 		warned := &warnings{}
@@ -159,7 +162,8 @@ var _ = Describe("The guard", func() {
 
 	It("blocks no write of a workload while KICK is down", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		managed, free := deployment(namespace, "managed"), deployment(newNamespace(ctx), "free")
+		managed := deployment(namespace, "managed")
+		free := deployment(newNamespace(ctx), "free")
 		policy := policyForLabel(namespace, "managed")
 		create(ctx, policy, managed, free)
 		waitForRollouts(ctx, managed, free)

@@ -219,7 +219,8 @@ var _ = Describe("A Helm release in progress", func() {
 	DescribeTable("restarts a workload while helm --wait waits for its client", func(ctx SpecContext, values string, flags ...string) {
 		s := helmFixtureIn(ctx, "checksum=true,"+values)
 		change(ctx, selectAllPolicy(s.namespace), func(p *v1alpha1.KickPolicy) {
-			p.Spec.Restart.Canary, p.Spec.Restart.MaxConcurrent = 1, new(int32(1))
+			p.Spec.Restart.Canary = 1
+			p.Spec.Restart.MaxConcurrent = new(int32(1))
 		})
 		done := s.upgrade(ctx, "value=two", append(flags, "--wait")...)
 		if values == "hooked=true" {
@@ -237,7 +238,8 @@ var _ = Describe("A Helm release in progress", func() {
 	)
 
 	It("blocks nothing that a hook may be waiting for, and nothing if the policy says so", func(ctx SpecContext) {
-		s, stamp := helmFixtureIn(ctx, "webs=1"), ""
+		s := helmFixtureIn(ctx, "webs=1")
+		stamp := ""
 		for i, values := range []string{"value=two,phase=post-upgrade", "value=three,phase=pre-upgrade,command=kubectl kick wait deploy/web-0"} {
 			done := s.upgrade(ctx, values)
 			stamp = stampedAgain(ctx, s.web, stamp)
@@ -323,11 +325,13 @@ var _ = Describe("A Helm release that has failed", func() {
 
 	It("includes one whose Helm was killed, and one that Flux stores in another namespace", func(ctx SpecContext) {
 		GinkgoT().Setenv("HELM_DRIVER", "configmap")
-		storage, target := newNamespace(ctx), newNamespace(ctx)
+		storage := newNamespace(ctx)
+		target := newNamespace(ctx)
 		s := newHelmFixture(ctx, storage, target, "webs=1")
 		refresh(ctx, &corev1.ConfigMap{ObjectMeta: metadata(storage, "sh.helm.release.v1.shop.v1")})
 		change(ctx, s.web, func(d *appsv1.Deployment) { // As helm-controller marks it.
-			d.Annotations["meta.helm.sh/release-namespace"], d.Labels["helm.toolkit.fluxcd.io/namespace"] = target, storage
+			d.Annotations["meta.helm.sh/release-namespace"] = target
+			d.Labels["helm.toolkit.fluxcd.io/namespace"] = storage
 		})
 		running, kill := context.WithCancel(ctx)
 		defer kill()

@@ -172,7 +172,8 @@ func adopted(ctx context.Context, namespace string, objects ...client.Object) {
 func adoptedWeb(ctx context.Context) (namespace string, source *corev1.Secret, w *appsv1.Deployment) {
 	GinkgoHelper()
 	namespace = newNamespace(ctx)
-	source, w = secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+	source = secret(namespace, "db", "1")
+	w = deployment(namespace, "web", envFromSecret("db"))
 	adopted(ctx, namespace, source, w)
 	return namespace, source, w
 }

@@ -26,7 +26,8 @@ var _ = Describe("The history of a request", func() {
 			nextSecond()
 			pluginOutput(ctx, append([]string{"restart", "deployment/web", "-n", namespace, "--wait", "--timeout", pollTimeout.String()}, flags...)...)
 		}
-		metrics, team := func() string { return scrapeAll(ctx) }, `workload_namespace="`+namespace+`"`
+		metrics := func() string { return scrapeAll(ctx) }
+		team := `workload_namespace="` + namespace + `"`
 		night, _ := nextNight()
 		schedule(night)
 		rewrite(ctx, source, "2")

@@ -78,7 +78,8 @@ func touch(ctx context.Context, value int, objects ...client.Object) {
 var _ = Describe("KICK with nothing to do", func() {
 	It("writes nothing in a hundred passes over settled workloads, nor for metadata of their sources and policies", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		db, cfg := secret(namespace, "db", "1"), configMap(namespace, "cfg", "1")
+		db := secret(namespace, "db", "1")
+		cfg := configMap(namespace, "cfg", "1")
 		fresh := []client.Object{
 			deployment(namespace, "fresh-d", envFromConfigMap("cfg")), statefulSet(namespace, "fresh-s", envFromConfigMap("cfg")),
 		}
@@ -96,7 +97,8 @@ var _ = Describe("KICK with nothing to do", func() {
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, restartedByKick...)
 		settled(ctx, selectAllPolicy(namespace), 5, 2)
 
-		mark, before := bed.Audit().Mark(), reconcileCount(ctx)
+		mark := bed.Audit().Mark()
+		before := reconcileCount(ctx)
 		round := 0
 		Eventually(func() int {
 			round++

@@ -29,17 +29,20 @@ import (
 // cert-manager come last, because they remove it for good.
 var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, func() {
 	BeforeAll(func(ctx SpecContext) {
-		shared, sharedClient := bed, k8s
+		shared := bed
+		sharedClient := k8s
 		startTestbed(ctx)
 		DeferCleanup(func(ctx context.Context) {
 			stopTestbed(ctx)
-			bed, k8s = shared, sharedClient
+			bed = shared
+			k8s = sharedClient
 		})
 	}, NodeTimeout(pollTimeout*3))
 
 	for attempt := range shortOrFull(1, 10) {
 		It(fmt.Sprintf("takes the first policy as soon as Helm is done, time %d", attempt+1), func(ctx SpecContext) {
-			home, namespace := newNamespace(ctx), newNamespace(ctx)
+			home := newNamespace(ctx)
+			namespace := newNamespace(ctx)
 			first := manifest(selectAllPolicy(namespace))
 			install(ctx, home, chart, "")
 			output := kubectl(ctx, "apply", "-f", first)
@@ -48,12 +51,14 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 	}
 
 	It("brings the CRDs up to date and keeps the stored objects", onEveryVersion, func(ctx SpecContext) {
-		home, namespace := newNamespace(ctx), newNamespace(ctx)
+		home := newNamespace(ctx)
+		namespace := newNamespace(ctx)
 		uninstallCRDs(ctx)
 		install(ctx, home, previousChart(), "")
 		Expect(k8s.Create(ctx, selectAllPolicy(namespace))).To(Succeed())
 		dry := selectAllPolicy(namespace)
-		dry.Name, dry.Spec.DryRun = "dry", true
+		dry.Name = "dry"
+		dry.Spec.DryRun = true
 		strict := client.WithFieldValidation(k8s, metav1.FieldValidationStrict)
 		Expect(strict.Create(ctx, dry)).To(MatchError(ContainSubstring(`unknown field "spec.dryRun"`)))
 
@@ -63,7 +68,8 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 	}, NodeTimeout(pollTimeout*4))
 
 	It("renews its certificate without failing a call", func(ctx SpecContext) {
-		home, namespace := newNamespace(ctx), newNamespace(ctx)
+		home := newNamespace(ctx)
+		namespace := newNamespace(ctx)
 		install(ctx, home, chart, "")
 		trusted := trustedCAs(ctx)
 		calls := startCalling(ctx, home, namespace)
@@ -94,7 +100,8 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 	}, NodeTimeout(pollTimeout*4))
 
 	It("leaves nothing behind that blocks anything", func(ctx SpecContext) {
-		home, namespace := newNamespace(ctx), newNamespace(ctx)
+		home := newNamespace(ctx)
+		namespace := newNamespace(ctx)
 		install(ctx, home, chart, "")
 		source := secret(namespace, "db", "1")
 		var workloads []client.Object
@@ -130,7 +137,8 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 	It("for some namespaces shares the cluster with one for others", longSpec, func(ctx SpecContext) {
 		const other = "other"
 		homes := map[string]string{} // of the release that works in a namespace
-		first, second := newNamespace(ctx), newNamespace(ctx)
+		first := newNamespace(ctx)
+		second := newNamespace(ctx)
 		homes[first], homes[second] = newNamespace(ctx), newNamespace(ctx)
 		install(ctx, homes[first], chart, "watchNamespaces: ["+first+"]\n")
 		values := rawManifest("watchNamespaces: [" + second + "]\ncrds: {enabled: false}\n")
@@ -142,7 +150,8 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 
 		workloads := map[string]*appsv1.Deployment{}
 		for namespace, home := range homes {
-			source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+			source := secret(namespace, "db", "1")
+			w := deployment(namespace, "web", envFromSecret("db"))
 			workloads[namespace] = w
 			adopted(ctx, namespace, source, w)
 			rewrite(ctx, source, "2")
@@ -168,9 +177,11 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 	itWorksWithoutCertManager()
 
 	It("works with a certificate from elsewhere", func(ctx SpecContext) {
-		home, namespace := newNamespace(ctx), newNamespace(ctx)
+		home := newNamespace(ctx)
+		namespace := newNamespace(ctx)
 		install(ctx, home, chart, ownCertificate(ctx, home))
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		adopted(ctx, namespace, source, w)
 		rewrite(ctx, source, "2")
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
@@ -179,7 +190,8 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 	}, NodeTimeout(pollTimeout*4))
 
 	It("serves the last good certificate while the stored key does not match", longSpec, func(ctx SpecContext) {
-		home, namespace := newNamespace(ctx), newNamespace(ctx)
+		home := newNamespace(ctx)
+		namespace := newNamespace(ctx)
 		ca := newTestCA()
 		serving := ca.issue(home, shortOrFull(time.Hour, 5*time.Minute))
 		stored := serving.secret(home)
@@ -214,9 +226,11 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 	}, NodeTimeout(shortOrFull(pollTimeout*4, 15*time.Minute)))
 
 	It("works without the webhook", func(ctx SpecContext) {
-		home, namespace := newNamespace(ctx), newNamespace(ctx)
+		home := newNamespace(ctx)
+		namespace := newNamespace(ctx)
 		install(ctx, home, chart, "webhook: {enabled: false}")
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		adopted(ctx, namespace, source, w)
 		rewrite(ctx, source, "2")
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
@@ -250,15 +264,20 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 	}, NodeTimeout(pollTimeout*4))
 
 	It("for some namespaces asks for nothing beyond them", func(ctx SpecContext) {
-		home, a, b, c := newNamespace(ctx), newNamespace(ctx), newNamespace(ctx), newNamespace(ctx)
+		home := newNamespace(ctx)
+		a := newNamespace(ctx)
+		b := newNamespace(ctx)
+		c := newNamespace(ctx)
 		began := bed.Audit().Mark()
 		install(ctx, home, chart, ownCertificate(ctx, home)+"\nwatchNamespaces: ["+a+", "+b+"]\n")
 
-		stranger, ignored := secret(c, "db", "1"), deployment(c, "web", envFromSecret("db"))
+		stranger := secret(c, "db", "1")
+		ignored := deployment(c, "web", envFromSecret("db"))
 		create(ctx, stranger, ignored, selectAllPolicy(c))
 		waitForRollouts(ctx, ignored)
 		for _, namespace := range []string{a, b} {
-			source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+			source := secret(namespace, "db", "1")
+			w := deployment(namespace, "web", envFromSecret("db"))
 			adopted(ctx, namespace, source, w)
 			rewrite(ctx, stranger, "2 after "+namespace)
 			rewrite(ctx, source, "2")
@@ -283,9 +302,11 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 	}, NodeTimeout(pollTimeout*6))
 
 	It("for some namespaces keeps the key of the fingerprints, which is in none of them", func(ctx SpecContext) {
-		home, namespace := newNamespace(ctx), newNamespace(ctx)
+		home := newNamespace(ctx)
+		namespace := newNamespace(ctx)
 		install(ctx, home, chart, "webhook: {enabled: false}\nwatchNamespaces: ["+namespace+"]\n")
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		adopted(ctx, namespace, source, w)
 		before, err := fingerprintKeyOf(ctx, home)
 		Expect(err).NotTo(HaveOccurred())

@@ -21,7 +21,8 @@ import (
 // itSwitchesIssuerOrInstaller declares the specs of "An installation" in which the issuer or the installing tool changes. They need cert-manager.
 func itSwitchesIssuerOrInstaller() {
 	It("moves to cert-manager and back, and the old replicas stay trusted", longSpec, func(ctx SpecContext) {
-		home, namespace := newNamespace(ctx), newNamespace(ctx)
+		home := newNamespace(ctx)
+		namespace := newNamespace(ctx)
 		install(ctx, home, chart, "certManager: {use: Never}")
 		for _, step := range []struct{ use, secret string }{{"Auto", "kick-webhook-cert"}, {"Never", "kick-webhook-tls"}} {
 			former, err := servedBy(ctx, kickPods(home)[0], trustedCAs(ctx))
@@ -38,7 +39,8 @@ func itSwitchesIssuerOrInstaller() {
 	}, NodeTimeout(pollTimeout*5))
 
 	It("upgrades as documented although others own fields of the registrations", func(ctx SpecContext) {
-		home, namespace := newNamespace(ctx), newNamespace(ctx)
+		home := newNamespace(ctx)
+		namespace := newNamespace(ctx)
 		install(ctx, home, chart, "replicas: 1")
 		plain := []string{"upgrade", release, chart, "--namespace", home, "--reset-then-reuse-values", "--wait", "--timeout", "3m"}
 		for _, kind := range []string{"mutating", "validating"} {
@@ -49,7 +51,9 @@ func itSwitchesIssuerOrInstaller() {
 		}
 		helm(ctx, plain...)
 
-		own, managers, issued := ownCertificate(ctx, home), "certManager: {use: Never}\n", "certManager: {use: Always}\n"
+		own := ownCertificate(ctx, home)
+		managers := "certManager: {use: Never}\n"
+		issued := "certManager: {use: Always}\n"
 		const noSecret = "webhook: {existingSecret: '', caBundle: '', guard: {excludedNamespaces: [other]}}"
 		for _, values := range []string{own, managers + noSecret, issued + noSecret, managers + noSecret, own, issued + noSecret} {
 			helm(ctx, append(plain, "--server-side=true", "--force-conflicts", "--values", rawManifest(values))...)
@@ -62,7 +66,8 @@ func itSwitchesIssuerOrInstaller() {
 		uninstallCRDs(ctx)
 		applyKick(ctx, from)
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		adopted(ctx, namespace, source, w)
 
 		running := kickPods(kickNamespace)
@@ -91,7 +96,8 @@ func itWorksWithoutCertManager() {
 	It("without cert-manager works at once, and the plugin finds it", func(ctx SpecContext) {
 		removeCertManager(ctx)
 		uninstallCRDs(ctx) // The doctor would report the policies of earlier specs.
-		home, namespace := newNamespace(ctx), newNamespace(ctx)
+		home := newNamespace(ctx)
+		namespace := newNamespace(ctx)
 		install(ctx, home, chart, "")
 		Expect(k8s.Create(ctx, invalidPolicy(namespace))).To(MatchError(ContainSubstring("spec.schedule.windows[0].cron")))
 		expectServed(ctx, Default, home, "kick-webhook-tls")
@@ -99,7 +105,8 @@ func itWorksWithoutCertManager() {
 		refresh(ctx, mutating)
 		Expect(mutating.Webhooks).To(HaveEach(HaveField("ClientConfig.CABundle", BeEquivalentTo(trustedCAs(ctx)[0]))))
 
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		adopted(ctx, namespace, source, w)
 		rewrite(ctx, source, "2")
 		pluginOutput(ctx, "wait", "deployment/web", "-n", namespace)
@@ -116,7 +123,8 @@ func itWorksWithoutCertManager() {
 	}, NodeTimeout(pollTimeout*4))
 
 	It("without cert-manager renews and repairs its certificate, and keeps it in an upgrade", longSpec, func(ctx SpecContext) {
-		home, namespace := newNamespace(ctx), newNamespace(ctx)
+		home := newNamespace(ctx)
+		namespace := newNamespace(ctx)
 		install(ctx, home, chart, "certManager: {use: Never}\nwatchNamespaces: ["+namespace+"]\n")
 		stored := &corev1.Secret{ObjectMeta: metadata(home, "kick-webhook-tls")}
 		served := func(g Gomega) { expectServed(ctx, g, home, stored.Name) }

@@ -133,9 +133,11 @@ func TestKstatusReadsEveryStateOfARequest(t *testing.T) {
 }
 
 func TestTheTableOfStatesIsComplete(t *testing.T) {
-	phases, reasons := map[string]bool{}, map[string]bool{}
+	phases := map[string]bool{}
+	reasons := map[string]bool{}
 	for state := range requestStates {
-		phases[string(state.phase)], reasons[state.reason] = true, true
+		phases[string(state.phase)] = true
+		reasons[state.reason] = true
 	}
 	for _, reason := range otherReasons {
 		reasons[reason] = true

@@ -50,9 +50,11 @@ var _ = Describe("Several replicas", func() {
 	DescribeTable("restart each workload once, even if the leader dies meanwhile", func(ctx SpecContext, replicas int32) {
 		DeferCleanup(configureKick, "replicas=2")
 		configureKick(ctx, fmt.Sprintf("replicas=%d", replicas))
-		namespace, number := newNamespace(ctx), shortOrFull(10, 50)
+		namespace := newNamespace(ctx)
+		number := shortOrFull(10, 50)
 		source := secret(namespace, "db", "1")
-		objects, workloads := []client.Object{source}, []client.Object{}
+		objects := []client.Object{source}
+		workloads := []client.Object{}
 		for i := range number {
 			workloads = append(workloads, deployment(namespace, fmt.Sprintf("web-%d", i), envFromSecret("db")))
 		}

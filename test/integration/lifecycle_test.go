@@ -48,7 +48,8 @@ func awaitSecondAfter(at time.Time) {
 var _ = Describe("Adopting a running cluster", func() {
 	It("restarts nothing that is fresh and each stale workload once", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		freshSource, staleSource := secret(namespace, "fresh", "1"), secret(namespace, "stale", "1")
+		freshSource := secret(namespace, "fresh", "1")
+		staleSource := secret(namespace, "stale", "1")
 		fresh := []client.Object{
 			deployment(namespace, "fresh-d", envFromSecret("fresh")),
 			statefulSet(namespace, "fresh-s", envFromSecret("fresh")),
@@ -78,7 +79,8 @@ var _ = Describe("Adopting a running cluster", func() {
 	It("finds the stale workload of a source that was observed before for another", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "shared", "1")
-		known, unknown := deployment(namespace, "known", envFromSecret("shared")), deployment(namespace, "unknown", envFromSecret("shared"))
+		known := deployment(namespace, "known", envFromSecret("shared"))
+		unknown := deployment(namespace, "unknown", envFromSecret("shared"))
 		policy := selectAllPolicy(namespace)
 		policy.Spec.Discovery.WorkloadSelector = metav1.LabelSelector{MatchLabels: map[string]string{"app": "known"}}
 		create(ctx, source, known, unknown)
@@ -98,7 +100,8 @@ var _ = Describe("Adopting a running cluster", func() {
 
 	It("makes no request for a workload that came after its sources were observed (I8)", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, first := secret(namespace, "db", "1"), deployment(namespace, "first", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		first := deployment(namespace, "first", envFromSecret("db"))
 		adopted(ctx, namespace, source, first)
 		nextSecond()
 		second := deployment(namespace, "second", envFromSecret("db"))
@@ -204,7 +207,8 @@ var _ = Describe("The manager", func() {
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, workloads...)
 		settled(ctx, selectAllPolicy(namespace), int32(len(workloads)), int32(len(workloads)))
 
-		mark, other := bed.Audit().Mark(), newNamespace(ctx)
+		mark := bed.Audit().Mark()
+		other := newNamespace(ctx)
 		create(ctx, selectAllPolicy(other))
 		for range shortOrFull(1, 5) {
 			running := kickPods(kickNamespace)
@@ -223,7 +227,9 @@ var _ = Describe("The manager", func() {
 
 	It("restarts once for the changes made while it was down", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		changed, replaced, rolled := secret(namespace, "changed", "1"), secret(namespace, "replaced", "1"), secret(namespace, "rolled", "1")
+		changed := secret(namespace, "changed", "1")
+		replaced := secret(namespace, "replaced", "1")
+		rolled := secret(namespace, "rolled", "1")
 		ofChanged := deployment(namespace, "of-changed", envFromSecret("changed"))
 		ofReplaced := deployment(namespace, "of-replaced", envFromSecret("replaced"))
 		ofMissing := deployment(namespace, "of-missing", optionalSecret("missing"))

@@ -127,10 +127,12 @@ var _ = Describe("After a wait", Ordered, func() {
 func waitingRequests(ctx SpecContext, namespace string, count int) (waiting, manual []client.Object, paused *appsv1.Deployment) {
 	GinkgoHelper()
 	source := secret(namespace, "db", "1")
-	stateful, daemons := statefulSet(namespace, "stateful", envFromSecret("db")), daemonSet(namespace, "daemons", envFromSecret("db"))
+	stateful := statefulSet(namespace, "stateful", envFromSecret("db"))
+	daemons := daemonSet(namespace, "daemons", envFromSecret("db"))
 	stateful.Spec.UpdateStrategy.Type = appsv1.OnDeleteStatefulSetStrategyType
 	daemons.Spec.UpdateStrategy.Type = appsv1.OnDeleteDaemonSetStrategyType
-	stateful.Labels["gate"], daemons.Labels["gate"] = "open", "open"
+	stateful.Labels["gate"] = "open"
+	daemons.Labels["gate"] = "open"
 	manual = []client.Object{stateful, daemons}
 	paused = deployment(namespace, "paused", envFromSecret("db"))
 	paused.Labels["gate"] = "open"
@@ -138,12 +140,14 @@ func waitingRequests(ctx SpecContext, namespace string, count int) (waiting, man
 	for i := range count {
 		w := deployment(namespace, fmt.Sprintf("waiting-%d", i), envFromSecret("db"))
 		w.Labels["gate"] = "closed"
-		objects, waiting = append(objects, w), append(waiting, w)
+		objects = append(objects, w)
+		waiting = append(waiting, w)
 	}
 	create(ctx, objects...)
 	workloads := append([]client.Object{paused}, append(manual, waiting...)...)
 	waitForRollouts(ctx, workloads...)
-	closed, open := selectAllPolicy(namespace), selectAllPolicy(namespace)
+	closed := selectAllPolicy(namespace)
+	open := selectAllPolicy(namespace)
 	closed.Spec.Discovery.WorkloadSelector.MatchLabels = map[string]string{"gate": "closed"}
 	gateClosers[v1alpha1.ReasonOutsideSchedule](&closed.Spec)
 	open.Name = "open"
@@ -216,7 +220,8 @@ func deploymentWithResetTemplate(ctx SpecContext, namespace string) (*appsv1.Dep
 func stuckRestart(ctx SpecContext) *appsv1.Deployment {
 	GinkgoHelper()
 	namespace := newNamespace(ctx)
-	source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+	source := secret(namespace, "db", "1")
+	w := deployment(namespace, "web", envFromSecret("db"))
 	create(ctx, source, w)
 	waitForRollouts(ctx, w)
 	create(ctx, selectAllPolicy(namespace))
@@ -232,7 +237,8 @@ func stuckRestart(ctx SpecContext) *appsv1.Deployment {
 func losingNode(ctx SpecContext, namespace string) (*appsv1.Deployment, *corev1.Node) {
 	GinkgoHelper()
 	added := nodes(ctx, namespace, 2)
-	source, w := secret(namespace, "bereft", "1"), deployment(namespace, "bereft", envFromSecret("bereft"))
+	source := secret(namespace, "bereft", "1")
+	w := deployment(namespace, "bereft", envFromSecret("bereft"))
 	w.Spec.Replicas = ptr.To[int32](4)
 	w.Spec.Template.Spec.NodeSelector = map[string]string{nodeLabel: namespace}
 	create(ctx, source, w)

@@ -22,7 +22,8 @@ func itBacksOffForItsReceiver() {
 			w.Header().Set("Retry-After", "30")
 			w.WriteHeader(http.StatusTooManyRequests)
 		})
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		adopted(ctx, namespace, source, w)
 		n := notification(namespace, "ops")
 		applyNotification(ctx, hook, n)
@@ -41,7 +42,8 @@ func itBacksOffForItsReceiver() {
 
 	It("sends nothing once the receiver is gone, until the Secret changes", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
-		archived, hook := newReceiver(), newReceiver()
+		archived := newReceiver()
+		hook := newReceiver()
 		archived.answers(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusGone) })
 		n := notification(namespace, "ops")
 		applyNotification(ctx, archived, n)

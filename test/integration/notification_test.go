@@ -75,7 +75,8 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 	AfterAll(func(ctx SpecContext) { permitHosts(ctx) }, NodeTimeout(pollTimeout*2))
 
 	It("reports at once that a certificate ends before the schedule opens", func(ctx SpecContext) {
-		namespace, chat := newNamespace(ctx), newReceiver()
+		namespace := newNamespace(ctx)
+		chat := newReceiver()
 		applyNotification(ctx, chat, notification(namespace, "chat"))
 		renewedTooLate(ctx, namespace)
 		Eventually(func() []string { return chat.about("gateway") }).WithContext(ctx).Should(ConsistOf(string(v1alpha1.NotifyWaitingTooLong)))
@@ -83,9 +84,13 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 
 	It("reports how restarts end, in each format", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		plain, cloudEvents, slack := newReceiver(), newReceiver(), newReceiver()
-		good, bad := secret(namespace, "good", "1"), secret(namespace, "bad", "1")
-		w, stuck := deployment(namespace, "web", envFromSecret("good")), deployment(namespace, "stuck", unready, envFromSecret("bad"))
+		plain := newReceiver()
+		cloudEvents := newReceiver()
+		slack := newReceiver()
+		good := secret(namespace, "good", "1")
+		bad := secret(namespace, "bad", "1")
+		w := deployment(namespace, "web", envFromSecret("good"))
+		stuck := deployment(namespace, "stuck", unready, envFromSecret("bad"))
 		create(ctx, good, bad, w, stuck)
 		waitForRollouts(ctx, w)
 		finishRollouts(ctx, stuck)
@@ -122,7 +127,8 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 
 	It("sends a test message for a user who may not read its Secret", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		hook, n := newReceiver(), notification(namespace, "ops")
+		hook := newReceiver()
+		n := notification(namespace, "ops")
 		create(ctx, n)
 		kubectl(ctx, "create", "role", "tester", "-n", namespace, "--verb=get,patch", "--resource=kicknotifications")
 		kubectl(ctx, "create", "rolebinding", "tester", "-n", namespace, "--role=tester", "--user=tess")
@@ -156,7 +162,8 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 
 	It("reports a request that waits too long", longSpec, func(ctx SpecContext) {
 		namespace, source, _ := adoptedWeb(ctx)
-		hook, n := newReceiver(), notification(namespace, "ops")
+		hook := newReceiver()
+		n := notification(namespace, "ops")
 		n.Spec.WaitingThreshold = lasts(time.Minute)
 		applyNotification(ctx, hook, n)
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
@@ -192,7 +199,8 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 
 	It("does not let the others wait for a receiver that does not answer", longSpec, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		slow, hook := newReceiver(), newReceiver()
+		slow := newReceiver()
+		hook := newReceiver()
 		release := make(chan struct{})
 		DeferCleanup(func() { close(release) })
 		slow.answers(func(_ http.ResponseWriter, r *http.Request) {
@@ -201,7 +209,8 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 			case <-r.Context().Done():
 			}
 		})
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		adopted(ctx, namespace, source, w)
 		applyNotification(ctx, slow, notification(namespace, "slow"))
 		applyNotification(ctx, hook, notification(namespace, "ops"))
@@ -265,7 +274,8 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 
 		target := hook.hook(namespace, "ops")
 		url := target.Data["url"]
-		target.Labels, target.Data["url"] = nil, []byte("https://elsewhere.example.com/"+hookToken)
+		target.Labels = nil
+		target.Data["url"] = []byte("https://elsewhere.example.com/" + hookToken)
 		create(ctx, target)
 		Expect(waitForNotificationReason(ctx, n, v1alpha1.ReasonSecretNotPermitted).Message).To(ContainSubstring(`kick.dev/notification: "true"`))
 		change(ctx, target, func(s *corev1.Secret) { s.Labels = map[string]string{v1alpha1.NotificationSecretLabel: "true"} })

@@ -45,7 +45,8 @@ var _ = Describe("The metrics of a running KICK", func() {
 		namespace := newNamespace(ctx)
 		create(ctx, selectAllPolicy(namespace))
 		barrier(ctx, namespace)
-		source, held := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		held := deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, held)
 		waitForRollouts(ctx, held)
 		change(ctx, held, func(d *appsv1.Deployment) { d.Spec.Paused = true })
@@ -109,7 +110,8 @@ var _ = Describe("The cause of a restart", func() {
 		var uses []templateOption
 		var sources []client.Object
 		for _, name := range []string{"a", "b", "c", "d", "e"} {
-			sources, uses = append(sources, secret(namespace, name, before)), append(uses, envOfKey(name, "key"))
+			sources = append(sources, secret(namespace, name, before))
+			uses = append(uses, envOfKey(name, "key"))
 		}
 		w := deployment(namespace, "web", uses...)
 		create(ctx, sources...)
@@ -126,7 +128,8 @@ var _ = Describe("The cause of a restart", func() {
 		Expect(found.Status.Causes).To(ConsistOf(And(
 			HaveField("Kind", v1alpha1.Secret), HaveField("Name", "c"), HaveField("Keys", []string{"key"}),
 			HaveField("ChangedAt.Time", Not(BeZero())))))
-		changed, stamped := found.Status.Causes[0].ChangedAt, found.Status.CurrentRollout.StartedAt
+		changed := found.Status.Causes[0].ChangedAt
+		stamped := found.Status.CurrentRollout.StartedAt
 		Expect(stamped.Time).To(BeTemporally(">=", changed.Time))
 		Expect(found.Status.CompletedAt.Time).To(BeTemporally(">=", stamped.Time))
 		Expect(found.Status.CurrentRollout.Stamp).To(Equal(stampOf(ctx, w)))
@@ -155,7 +158,9 @@ var _ = Describe("The reason for no restart", func() {
 			return p
 		}
 		as := func(*v1alpha1.KickPolicySpec) {}
-		nothing, excluded, unused := only("nothing", as), only("excluded", as), only("unused", as)
+		nothing := only("nothing", as)
+		excluded := only("excluded", as)
+		unused := only("unused", as)
 		suspended := only("suspended", func(s *v1alpha1.KickPolicySpec) { s.Suspend = true })
 		closed := only("closed", func(s *v1alpha1.KickPolicySpec) {
 			later := at(time.Now().UTC().Add(6 * time.Hour))
@@ -164,9 +169,12 @@ var _ = Describe("The reason for no restart", func() {
 
 		platform := secret(namespace, "platform", "1")
 		platform.Labels[policy.IgnoreLabel] = "true"
-		other, shared := secret(namespace, "other", "1"), secret(namespace, "shared", "1")
-		left, reads := deployment(namespace, "excluded", envFromSecret("platform")), deployment(namespace, "unused", envFromSecret("other"))
-		held, late := deployment(namespace, "suspended", envFromSecret("shared")), deployment(namespace, "closed", envFromSecret("shared"))
+		other := secret(namespace, "other", "1")
+		shared := secret(namespace, "shared", "1")
+		left := deployment(namespace, "excluded", envFromSecret("platform"))
+		reads := deployment(namespace, "unused", envFromSecret("other"))
+		held := deployment(namespace, "suspended", envFromSecret("shared"))
+		late := deployment(namespace, "closed", envFromSecret("shared"))
 		create(ctx, platform, other, shared, left, reads, held, late)
 		waitForRollouts(ctx, left, reads, held, late)
 		create(ctx, nothing, excluded, unused, suspended, closed)

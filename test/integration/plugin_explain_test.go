@@ -60,7 +60,8 @@ func explainCases(namespace string) map[string]*explainCase {
 		"free":      {unasked: true, action: explain.ActionNothing},
 	}
 	all["gathering"].edit = func(s *v1alpha1.KickPolicySpec) {
-		s.Restart.QuietPeriod, s.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Hour}, &v1alpha1.Duration{Duration: 2 * time.Hour}
+		s.Restart.QuietPeriod = &v1alpha1.Duration{Duration: time.Hour}
+		s.Restart.MaxQuiet = &v1alpha1.Duration{Duration: 2 * time.Hour}
 	}
 	all["missing"].workload = deployment(namespace, "missing", envFromSecret("missing"), envFromSecret("missing-too"))
 	for name, situation := range all {
@@ -187,7 +188,8 @@ var _ = Describe("kubectl kick explain", func() {
 
 	It("is not led astray by a write that changes no content", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		w, db := deployment(namespace, "web", envFromSecret("db")), secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
+		db := secret(namespace, "db", "1")
 		adopted(ctx, namespace, db, w)
 		version := settledLedger(ctx, namespace)
 		labelAsAnother(ctx, db)

@@ -33,7 +33,8 @@ func editorWithoutClusterPolicies(ctx context.Context, namespace string) []strin
 var _ = Describe("A user who may not read ClusterKickPolicies", func() {
 	It("is told the role by every command, and can restart a workload that only such a policy manages", func(ctx SpecContext) {
 		namespace := labelStage(ctx, newNamespace(ctx), "unreadable")
-		source, web := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		web := deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source)
 		nextSecond() // A workload that is younger than its source gets no request.
 		create(ctx, web, deployment(namespace, "free", envFromSecret("db")))
@@ -67,7 +68,8 @@ var _ = Describe("A user who may not read ClusterKickPolicies", func() {
 
 	It("is not told that a workload is fresh while such a policy follows more sources than the user's own", func(ctx SpecContext) {
 		namespace := labelStage(ctx, newNamespace(ctx), "wider")
-		source, own := secret(namespace, "db", "1"), secret(namespace, "own", "1")
+		source := secret(namespace, "db", "1")
+		own := secret(namespace, "own", "1")
 		own.Labels = map[string]string{"followed": "true"}
 		web := deployment(namespace, "web", envFromSecret("db"), envFromSecret("own"))
 		create(ctx, source)

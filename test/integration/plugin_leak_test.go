@@ -24,11 +24,15 @@ var _ = Describe("A credential that leaks", func() {
 		var namespaces []string
 		for range 3 {
 			source, web := withCopy(ctx, duringFreeze)
-			sources, webs, namespaces = append(sources, source), append(webs, web), append(namespaces, source.Namespace)
+			sources = append(sources, source)
+			webs = append(webs, web)
+			namespaces = append(namespaces, source.Namespace)
 		}
-		first, list := namespaces[0], "--namespaces="+strings.Join(namespaces, ",")
+		first := namespaces[0]
+		list := "--namespaces=" + strings.Join(namespaces, ",")
 		export := job(first, "export", envFromSecret("db"), podLabel(testbed.LabelNeverReady, "true"))
-		unrelated, otherSource := deployment(first, "unrelated", envFromSecret("other")), secret(first, "other", "1")
+		unrelated := deployment(first, "unrelated", envFromSecret("other"))
+		otherSource := secret(first, "other", "1")
 		create(ctx, export, otherSource, unrelated)
 		podsStarted(ctx, first, 3)
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, unrelated)
@@ -84,7 +88,10 @@ var _ = Describe("A credential that leaks", func() {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "old")
 		all := []client.Object{deployment(namespace, "a", envFromSecret("db"), unready), deployment(namespace, "b", envFromSecret("db"), unready)}
-		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Schedule, p.Restart.MaxConcurrent = closedNow(), new(int32(1)) }, source, all...)
+		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) {
+			p.Schedule = closedNow()
+			p.Restart.MaxConcurrent = new(int32(1))
+		}, source, all...)
 		nextSecond()
 		rewrite(ctx, source, "new")
 		restart := []string{"restart", "secret/db", "-n", namespace, "--override"}
@@ -103,8 +110,10 @@ var _ = Describe("A credential that leaks", func() {
 
 	It("is replaced under a suspension only by a user who may edit the suspending policy", func(ctx SpecContext) {
 		namespace := labelStage(ctx, newNamespace(ctx), "leak")
-		source, otherSource := secret(namespace, "db", "old"), secret(namespace, "other", "1")
-		web, unrelated := deployment(namespace, "web", envFromSecret("db")), deployment(namespace, "unrelated", envFromSecret("other"))
+		source := secret(namespace, "db", "old")
+		otherSource := secret(namespace, "other", "1")
+		web := deployment(namespace, "web", envFromSecret("db"))
+		unrelated := deployment(namespace, "unrelated", envFromSecret("other"))
 		create(ctx, otherSource)
 		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Suspend = true }, source, web, unrelated)
 		nextSecond()

@@ -16,8 +16,9 @@ import (
 var _ = Describe("kubectl kick migrate", func() {
 	It("prints valid policies that restart the same workloads as Reloader", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w, free := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db")),
-			deployment(namespace, "free", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
+		free := deployment(namespace, "free", envFromSecret("db"))
 		w.Annotations = map[string]string{"secret.reloader.stakater.com/reload": "d.* , licence"}
 		create(ctx, source, w, free)
 		waitForRollouts(ctx, w, free)
@@ -37,7 +38,8 @@ var _ = Describe("kubectl kick migrate", func() {
 
 	It("follows Reloader's flags, and names the Rollout that KICK does not restart", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		all, out := deployment(namespace, "all", envFromSecret("db")), deployment(namespace, "out", envFromSecret("db"))
+		all := deployment(namespace, "all", envFromSecret("db"))
+		out := deployment(namespace, "out", envFromSecret("db"))
 		out.Annotations = map[string]string{"example.com/auto": "false"}
 		info := &corev1.ConfigMap{
 			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "reloader-meta-info"},
@@ -69,8 +71,10 @@ var _ = Describe("kubectl kick migrate", func() {
 func itTakesOverFromReloader() {
 	It("with one Pod restarts under the policy of migrate --honor, as does every workload that has not opted out", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, template := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		shared, plain := secret(namespace, "shared", "1"), deployment(namespace, "plain", envFromSecret("shared"))
+		source := secret(namespace, "db", "1")
+		template := deployment(namespace, "web", envFromSecret("db"))
+		shared := secret(namespace, "shared", "1")
+		plain := deployment(namespace, "plain", envFromSecret("shared"))
 		out := withAnnotations(deployment(namespace, "out", envFromSecret("shared")), "example.com/auto", "false")
 		waveWorkload := withAnnotations(deployment(namespace, "waved"), "wave.pusher.com/update-on-config-change", "true")
 		reloader := withAnnotations(deployment(namespace, "reloader"), "example.com/auto", "false")

@@ -19,7 +19,10 @@ import (
 var _ = Describe("The restart role", func() {
 	It("restarts several workloads, hears when each runs, and withdraws", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		web, db, late, free := deployment(namespace, "web"), statefulSet(namespace, "db"), deployment(namespace, "late"), deployment(namespace, "free")
+		web := deployment(namespace, "web")
+		db := statefulSet(namespace, "db")
+		late := deployment(namespace, "late")
+		free := deployment(namespace, "free")
 		nightly := policyForLabel(namespace, "late")
 		var opens string
 		nightly.Spec.Schedule, opens = nextNight()

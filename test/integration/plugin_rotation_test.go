@@ -67,7 +67,8 @@ func rotationBegins() string {
 func withCopy(ctx context.Context, edit func(*v1alpha1.KickPolicySpec)) (*corev1.Secret, client.Object) {
 	GinkgoHelper()
 	namespace := newNamespace(ctx)
-	source, web := secret(namespace, "db", "old"), deployment(namespace, "web", envFromSecret("db"))
+	source := secret(namespace, "db", "old")
+	web := deployment(namespace, "web", envFromSecret("db"))
 	source.Data["user"] = []byte("first")
 	adoptConsumers(ctx, edit, source, web)
 	nextSecond()
@@ -154,7 +155,8 @@ var _ = Describe("A rotation that goes wrong", func() {
 
 	It("fails at a further write if no policy lets KICK compare the contents, and qualifies a success", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, web := secret(namespace, "db", "old"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "old")
+		web := deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, web)
 		podsStarted(ctx, namespace, 1)
 		arguments := []string{"wait", "secret/db", "-n", namespace, "--strict", rotationBegins()}
@@ -176,7 +178,8 @@ var _ = Describe("A rotation that goes wrong", func() {
 		expectRestarts(ctx, 1, web)
 		nextSecond()
 		change(ctx, source, func(s *corev1.Secret) {
-			s.Labels, s.Data["key"] = map[string]string{"kick.dev/ignore": "true"}, []byte("old")
+			s.Labels = map[string]string{"kick.dev/ignore": "true"}
+			s.Data["key"] = []byte("old")
 		})
 		pluginOutput(ctx, "restart", "secret/db", "-n", source.Namespace, "--wait")
 		Expect(pluginOutput(ctx, "restart", "secret/db", "-n", source.Namespace)).To(ContainSubstring("nothing to restart"))
@@ -185,7 +188,8 @@ var _ = Describe("A rotation that goes wrong", func() {
 	}, NodeTimeout(pollTimeout*2))
 
 	It("does not overlook the copy of a CronJob in all namespaces, for a pipeline with only the restart role", func(ctx SpecContext) {
-		first, second := newNamespace(ctx), newNamespace(ctx)
+		first := newNamespace(ctx)
+		second := newNamespace(ctx)
 		name := "copy-of-" + first
 		source := secret(first, name, "old")
 		adoptConsumers(ctx, asIs, source, deployment(first, "web", envFromSecret(name)))
@@ -200,7 +204,8 @@ var _ = Describe("A rotation that goes wrong", func() {
 
 	It("lets a ConfigMap return to earlier content, unless that undoes the awaited change", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		settings, web := configMap(namespace, "settings", "off"), deployment(namespace, "web", envFromConfigMap("settings"))
+		settings := configMap(namespace, "settings", "off")
+		web := deployment(namespace, "web", envFromConfigMap("settings"))
 		adoptConsumers(ctx, asIs, settings, web)
 		since := rotationBegins()
 		rewrite(ctx, settings, "on")
@@ -248,9 +253,11 @@ var _ = Describe("A rotation that goes wrong", func() {
 
 	It("does not end a strict wait while the only Pod has the new value and is not ready", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, store := secret(namespace, "db", "old"), statefulSet(namespace, "store", envFromSecret("db"), unready)
+		source := secret(namespace, "db", "old")
+		store := statefulSet(namespace, "store", envFromSecret("db"), unready)
 		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { // The new Pod is then younger than the change by its timestamp.
-			p.Restart.QuietPeriod, p.Restart.MaxQuiet = lasts(2*time.Second), lasts(time.Minute)
+			p.Restart.QuietPeriod = lasts(2 * time.Second)
+			p.Restart.MaxQuiet = lasts(time.Minute)
 		}, source, store)
 		since := rotationBegins()
 		rewrite(ctx, source, "typo")
@@ -261,11 +268,13 @@ var _ = Describe("A rotation that goes wrong", func() {
 	}, NodeTimeout(pollTimeout*2))
 
 	It("can be prepared with a list of all consumers", func(ctx SpecContext) {
-		first, second := newNamespace(ctx), newNamespace(ctx)
+		first := newNamespace(ctx)
+		second := newNamespace(ctx)
 		name := "copy-of-" + first
 		idle := deployment(second, "idle", envFromSecret(name))
 		idle.Spec.Replicas = new(int32(0))
-		nightly, unrelated := cronJob(second, "nightly", secretVolume(name)), cronJob(second, "unrelated")
+		nightly := cronJob(second, "nightly", secretVolume(name))
+		unrelated := cronJob(second, "unrelated")
 		create(ctx, secret(first, name, "1"), secret(second, name, "1"), deployment(first, "web", envFromSecret(name)), idle, nightly, unrelated)
 		podsStarted(ctx, first, 1)
 		for _, namespaces := range []string{"-A", "--namespaces=" + first + "," + second} {

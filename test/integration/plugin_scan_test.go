@@ -84,16 +84,20 @@ var _ = Describe("kubectl kick scan", func() {
 	It("works on a cluster that has never seen KICK, and only reads metadata of sources", func(ctx SpecContext) {
 		binaries, err := testbed.Build(ctx, testbed.BuildOptions{Out: GinkgoWriter})
 		Expect(err).NotTo(HaveOccurred())
-		sharedBed, sharedClient := bed, k8s
+		sharedBed := bed
+		sharedClient := k8s
 		plain, err := testbed.Start(ctx, testbed.Options{Dir: GinkgoT().TempDir(), Binaries: binaries, Out: GinkgoWriter})
 		Expect(err).NotTo(HaveOccurred())
 		DeferCleanup(func(ctx SpecContext) {
-			bed, k8s = sharedBed, sharedClient
+			bed = sharedBed
+			k8s = sharedClient
 			Expect(plain.Stop(ctx)).To(Succeed())
 		})
-		bed, k8s = plain, clientOf(plain.RESTConfig())
+		bed = plain
+		k8s = clientOf(plain.RESTConfig())
 		namespace := newNamespace(ctx)
-		db, settings := secret(namespace, "db", "1"), secret(namespace, "settings", "1")
+		db := secret(namespace, "db", "1")
+		settings := secret(namespace, "settings", "1")
 		db.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: secretValue}
 		create(ctx, db, settings, deployment(namespace, "web", envFromSecret("db"), envFromSecret("settings")))
 		podsStarted(ctx, namespace, 1)
@@ -138,7 +142,9 @@ var _ = Describe("kubectl kick scan", func() {
 
 	It("names every running Pod with its owner, and tells a viewer what is not seen", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		db, settings, reads := secret(namespace, "db", "1"), configMap(namespace, "settings", "1"), envFromSecret("db")
+		db := secret(namespace, "db", "1")
+		settings := configMap(namespace, "settings", "1")
+		reads := envFromSecret("db")
 		foreign := barePod(namespace, "cache-0", reads, envFromConfigMap("settings"))
 		foreign.OwnerReferences = []metav1.OwnerReference{{APIVersion: "example.com/v1", Kind: "Cache", Name: "hot", UID: "1", Controller: new(true)}}
 		finished := job(namespace, "finished", reads)
@@ -221,7 +227,8 @@ func forwarder() http.Handler {
 // formatsOfSources runs the plugin through a proxy, and returns the preferred format of each request for sources. The audit log has none.
 func formatsOfSources(ctx context.Context, arguments []string) (formats []string) {
 	GinkgoHelper()
-	forward, asked := forwarder(), make(chan string, 100)
+	forward := forwarder()
+	asked := make(chan string, 100)
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, "/secrets") || path.Base(r.URL.Path) == "configmaps" {
 			preferred, _, _ := strings.Cut(r.Header.Get("Accept"), ",")
@@ -240,8 +247,10 @@ func formatsOfSources(ctx context.Context, arguments []string) (formats []string
 var _ = Describe("kubectl kick wait for a source", func() {
 	It("names the Pods that nothing will restart, and succeeds once they are gone", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		db, reads := secret(namespace, "db", "1"), envFromSecret("db")
-		web, legacy := deployment(namespace, "web", reads), deployment(namespace, "legacy", secretVolume("db"))
+		db := secret(namespace, "db", "1")
+		reads := envFromSecret("db")
+		web := deployment(namespace, "web", reads)
+		legacy := deployment(namespace, "legacy", secretVolume("db"))
 		export := job(namespace, "export", reads, podLabel(testbed.LabelNeverReady, "true"))
 		policy := selectAllPolicy(namespace)
 		policy.Spec.Discovery.WorkloadSelector = *selecting("web")
@@ -301,7 +310,8 @@ var _ = Describe("kubectl kick wait for a source", func() {
 
 	It("ends when the source and its last consumer are deleted", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		db, bare := secret(namespace, "db", "1"), barePod(namespace, "bare", envFromSecret("db"))
+		db := secret(namespace, "db", "1")
+		bare := barePod(namespace, "bare", envFromSecret("db"))
 		create(ctx, db, bare)
 		podsStarted(ctx, namespace, 1)
 		rewrite(ctx, db, "2")
@@ -320,7 +330,8 @@ var _ = Describe("kubectl kick wait for a source", func() {
 
 	It("counts what a Job declares, and takes no empty scan for a success", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		db, export := secret(namespace, "db", "1"), job(namespace, "export", podLabel(testbed.LabelNeverReady, "true"))
+		db := secret(namespace, "db", "1")
+		export := job(namespace, "export", podLabel(testbed.LabelNeverReady, "true"))
 		export.Annotations = map[string]string{"kick.dev/extra-sources": "secret/db"}
 		create(ctx, db, export)
 		podsStarted(ctx, namespace, 1)
@@ -331,7 +342,9 @@ var _ = Describe("kubectl kick wait for a source", func() {
 	}, NodeTimeout(pollTimeout))
 
 	It("waits for every copy, and tells a mistake from a success", func(ctx SpecContext) {
-		first, second, third := newNamespace(ctx), newNamespace(ctx), newNamespace(ctx)
+		first := newNamespace(ctx)
+		second := newNamespace(ctx)
+		third := newNamespace(ctx)
 		name := "copy-of-" + first
 		copies := []client.Object{secret(first, name, "1"), secret(second, name, "1"), secret(third, name, "1")}
 		create(ctx, copies...)

@@ -39,7 +39,8 @@ func kick(ctx context.Context, arguments ...string) (stdout, stderr string, err 
 	command := exec.CommandContext(ctx, plugin, arguments...)
 	command.Env = []string{"KUBECONFIG=" + bed.Kubeconfig(), "HOME=" + GinkgoT().TempDir(), "PATH=" + os.Getenv("PATH")}
 	var out, complaints bytes.Buffer
-	command.Stdout, command.Stderr = &out, &complaints
+	command.Stdout = &out
+	command.Stderr = &complaints
 	err = command.Run()
 	return out.String(), complaints.String(), err
 }
@@ -95,14 +96,16 @@ var _ = Describe("kubectl kick status", func() {
 		By("telling when a quiet period is over")
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) {
 			p.Spec.Schedule = v1alpha1.Schedule{}
-			p.Spec.Restart.QuietPeriod, p.Spec.Restart.MaxQuiet = lasts(time.Hour), lasts(2*time.Hour)
+			p.Spec.Restart.QuietPeriod = lasts(time.Hour)
+			p.Spec.Restart.MaxQuiet = lasts(2 * time.Hour)
 		})
 		over := blocked(ctx, v1alpha1.ReasonQuietPeriod, w).Status.Causes[0].ChangedAt.Add(time.Hour).UTC().Format(time.RFC3339)
 		Expect(pluginOutput(ctx, append([]string{"status", "-n", namespace}, viewer...)...)).
 			To(MatchRegexp(`deployment/web .*QuietPeriod +` + over + ` \(in`))
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) {
 			p.Spec.Schedule = night
-			p.Spec.Restart.QuietPeriod, p.Spec.Restart.MaxQuiet = lasts(0), lasts(0)
+			p.Spec.Restart.QuietPeriod = lasts(0)
+			p.Spec.Restart.MaxQuiet = lasts(0)
 		})
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
 
@@ -113,7 +116,8 @@ var _ = Describe("kubectl kick status", func() {
 		command.Env = []string{"KUBECONFIG=" + bed.Kubeconfig(), "HOME=" + GinkgoT().TempDir()}
 		output := gbytes.NewBuffer()
 		printed := func() string { return string(output.Contents()) }
-		command.Stdout, command.Stderr = output, output
+		command.Stdout = output
+		command.Stderr = output
 		Expect(command.Start()).To(Succeed())
 		Eventually(printed).WithContext(ctx).Should(ContainSubstring("OutsideSchedule"))
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = v1alpha1.Schedule{} })
@@ -126,8 +130,8 @@ var _ = Describe("kubectl kick status", func() {
 var _ = Describe("kubectl kick restart", func() {
 	It("asks in the user's own name, and waits until the restart is live", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"),
-			deployment(namespace, "web", envFromSecret("db"), podLabel(testbed.LabelStartDelay, "2s"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"), podLabel(testbed.LabelStartDelay, "2s"))
 		w.Spec.Replicas = ptr.To[int32](2)
 		adopted(ctx, namespace, source, w)
 		editor := bindUserRole(ctx, namespace, "edith", "edit")
@@ -193,7 +197,8 @@ var _ = Describe("kubectl kick restart", func() {
 var _ = Describe("kubectl kick preview", func() {
 	It("lists workloads, overlaps and verdicts, and stores nothing", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		stale, fresh := deployment(namespace, "stale", envFromSecret("stale")), deployment(namespace, "fresh", envFromSecret("fresh"))
+		stale := deployment(namespace, "stale", envFromSecret("stale"))
+		fresh := deployment(namespace, "fresh", envFromSecret("fresh"))
 		other := deployment(namespace, "other")
 		create(ctx, secret(namespace, "stale", "1"), secret(namespace, "fresh", "1"), policyForLabel(namespace, "fresh"))
 		nextSecond()

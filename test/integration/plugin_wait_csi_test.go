@@ -64,7 +64,8 @@ var _ = Describe("kubectl kick wait with the CSI driver", func() {
 		Expect(pluginOutput(ctx, append(strict, "--changed-since", since)...)).To(ContainSubstring("SecretProviderClass/vault; every Pod mounted"))
 
 		By("accepting a manual restart, for a driver without rotation")
-		since, before := thisSecond(), stampOf(ctx, web)
+		since = thisSecond()
+		before := stampOf(ctx, web)
 		requestManualRestart(ctx, web, false)
 		Eventually(func() string { return stampOf(ctx, web) }).WithContext(ctx).ShouldNot(Equal(before))
 		startWith(ctx, "3", web)

@@ -33,7 +33,8 @@ func waitFails(ctx context.Context, w client.Object, arguments ...string) string
 var _ = Describe("kubectl kick wait", func() {
 	It("returns when the changes made before it are live, right after they were made", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"), podLabel(testbed.LabelStartDelay, "3s"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"), podLabel(testbed.LabelStartDelay, "3s"))
 		w.Spec.Replicas = ptr.To[int32](2)
 		adopted(ctx, namespace, source, w)
 		waitSucceeds(ctx, w) // Nothing has changed.
@@ -100,7 +101,8 @@ var _ = Describe("kubectl kick wait", func() {
 
 	It("fails where the change does not become live, and says why", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)
 		waitForRollouts(ctx, w)
 		Expect(waitFails(ctx, w)).To(ContainSubstring("deployment/web is not managed"))
@@ -125,7 +127,8 @@ var _ = Describe("kubectl kick wait", func() {
 			p.Spec.Schedule = v1alpha1.Schedule{}
 			p.Spec.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: 10 * time.Second}
 		})
-		broken, degraded := secret(namespace, "ill", "1"), deployment(namespace, "ill", envFromSecret("ill"), unready)
+		broken := secret(namespace, "ill", "1")
+		degraded := deployment(namespace, "ill", envFromSecret("ill"), unready)
 		create(ctx, broken, degraded)
 		finishRollouts(ctx, degraded)
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, degraded)

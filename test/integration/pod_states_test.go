@@ -92,7 +92,8 @@ var _ = Describe("A restart by hand", func() {
 var _ = Describe("An immutable source that is recreated", func() {
 	It("is restarted for, and the request, an event and wait claim nothing", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		source.Immutable = new(true)
 		adopted(ctx, namespace, source, w)
 		nextSecond()
@@ -113,7 +114,8 @@ var _ = Describe("An immutable source that is recreated", func() {
 var _ = Describe("The end of an old Pod", func() {
 	It("ends the restart by itself, long before the Pod's grace period does", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), slowToTerminate(namespace, "web", 3600)
+		source := secret(namespace, "db", "1")
+		w := slowToTerminate(namespace, "web", 3600)
 		w.Spec.Template.Labels[testbed.LabelStopDelay] = "10s"
 		w.Spec.RevisionHistoryLimit = new(int32(0)) // The status of such a Deployment does not show the end.
 		adopted(ctx, namespace, source, w)

@@ -40,7 +40,8 @@ var _ = Describe("A Secret whose annotations change all the time", func() {
 			return events
 		}
 		Eventually(func() int { return len(about("", "patch")) }).WithContext(ctx).Should(BeNumerically(">=", 300))
-		writes, reads := about("", "patch"), about(kickUser, "get")
+		writes := about("", "patch")
+		reads := about(kickUser, "get")
 		lasted := writes[len(writes)-1].Time.Sub(writes[0].Time)
 		Expect(len(reads)).To(BeNumerically("<=", 3+2*int(lasted/time.Second)), "%d writes in %s", len(writes), lasted)
 

@@ -22,11 +22,13 @@ func applyRedirectPolicy(ctx context.Context, schedule v1alpha1.Schedule, worklo
 	GinkgoHelper()
 	w := workloads[0]
 	policy := policyForLabel(w.GetNamespace(), "web")
-	policy.Spec.Guard, policy.Spec.Schedule = v1alpha1.GuardRedirect, schedule
+	policy.Spec.Guard = v1alpha1.GuardRedirect
+	policy.Spec.Schedule = schedule
 	create(ctx, policy)
 	create(ctx, workloads...)
 	waitForRollouts(ctx, workloads...)
-	warned, config := &warnings{}, bed.RESTConfig()
+	warned := &warnings{}
+	config := bed.RESTConfig()
 	config.WarningHandler = warned
 	Eventually(func(g Gomega) {
 		warned.texts = nil

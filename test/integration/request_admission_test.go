@@ -73,7 +73,10 @@ var _ = Describe("A request for a restart by hand", func() {
 		refused(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedAt = ago(-time.Hour) }, "spec.manual.requestedAt",
 			"within 5 minutes")
 		refused(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "another" }, "spec.targetRef.uid", string(w.UID))
-		refused(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.Name, r.Name = "none", "deployment-none" }, "spec.targetRef.name",
+		refused(func(r *v1alpha1.KickRequest) {
+			r.Spec.TargetRef.Name = "none"
+			r.Name = "deployment-none"
+		}, "spec.targetRef.name",
 			"no Deployment")
 
 		asked := manualRequest(w, "alice")
@@ -102,10 +105,12 @@ var _ = Describe("A request for a restart by hand", func() {
 		Expect(alice.Create(ctx, asked)).To(MatchError(And(ContainSubstring("spec.manual.override"),
 			ContainSubstring("no permission to override kickrequests.kick.dev"))))
 		asked = manualRequest(w, "olga")
-		asked.Spec.Manual.Override, asked.Spec.Manual.Reason = true, "incident 42"
+		asked.Spec.Manual.Override = true
+		asked.Spec.Manual.Reason = "incident 42"
 		Expect(olga.Create(ctx, asked)).To(Succeed())
 		again := asked.DeepCopy()
-		again.Spec.Manual.RequestedAt, again.Spec.Manual.RequestedBy = metav1.NewMicroTime(time.Now().Truncate(time.Microsecond)), "alice"
+		again.Spec.Manual.RequestedAt = metav1.NewMicroTime(time.Now().Truncate(time.Microsecond))
+		again.Spec.Manual.RequestedBy = "alice"
 		Expect(alice.Patch(ctx, again, client.MergeFrom(asked))).
 			To(MatchError(ContainSubstring("spec.manual.override")), "not even where it stands already")
 		again.Spec.Manual.Override = false

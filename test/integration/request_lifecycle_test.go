@@ -104,15 +104,17 @@ var _ = Describe("A request", func() {
 
 	It("that waits is made again for a workload that takes over the Pods", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w, set := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db")),
-			statefulSet(namespace, "db", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
+		set := statefulSet(namespace, "db", envFromSecret("db"))
 		adopted(ctx, namespace, source, w, set)
 		policy := selectAllPolicy(namespace)
 		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 		rewrite(ctx, source, "2")
 		waitForPhase(ctx, v1alpha1.PhaseWaitingForGate, w, set)
 		nextSecond() // They are younger than the change then.
-		again, setAgain := deployment(namespace, "web", envFromSecret("db")), statefulSet(namespace, "db", envFromSecret("db"))
+		again := deployment(namespace, "web", envFromSecret("db"))
+		setAgain := statefulSet(namespace, "db", envFromSecret("db"))
 		recreateOrphaningPods(ctx, w, again)
 		recreateOrphaningPods(ctx, set, setAgain)
 		waitForPhase(ctx, v1alpha1.PhaseWaitingForGate, again, setAgain)
@@ -178,11 +180,14 @@ var _ = Describe("A scaler that writes the workload all the time", func() {
 		_, source, w := adoptedWeb(ctx)
 		keep(ctx, w)
 		rewrite(ctx, source, "2")
-		replicas, polls, next := int32(1), 0, 0
+		replicas := int32(1)
+		polls := 0
+		next := 0
 		Eventually(func(g Gomega) {
 			// The scaler slows down by degrees, because a restart waits for a moment in which all Pods are available.
 			if polls++; polls > next {
-				replicas, next = replicas%4+1, polls+polls/8
+				replicas = replicas%4 + 1
+				next = polls + polls/8
 				change(ctx, w, func(d *appsv1.Deployment) { d.Spec.Replicas = &replicas })
 			}
 			found, err := requestOf(ctx, w)

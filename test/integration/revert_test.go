@@ -22,7 +22,8 @@ var _ = Describe("Content that returns", func() {
 	It("restarts only the Pods that saw the interlude", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "one")
-		untouched, scaledUp := deployment(namespace, "calm", envFromSecret("db")), deployment(namespace, "grown", envFromSecret("db"))
+		untouched := deployment(namespace, "calm", envFromSecret("db"))
+		scaledUp := deployment(namespace, "grown", envFromSecret("db"))
 		adopted(ctx, namespace, source, untouched, scaledUp)
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 		nextSecond()
@@ -56,7 +57,8 @@ var _ = Describe("Content that returns", func() {
 	}, NodeTimeout(pollTimeout*2))
 
 	It("leaves the old Pods alone when real Helm rolls a failed upgrade back", func(ctx SpecContext) {
-		namespace, chart := newNamespace(ctx), GinkgoT().TempDir()
+		namespace := newNamespace(ctx)
+		chart := GinkgoT().TempDir()
 		w := deployment(namespace, "web", envFromConfigMap("settings"), podLabel(testbed.LabelNeverReady, "BROKEN"))
 		Expect(os.Mkdir(filepath.Join(chart, "templates"), 0o700)).To(Succeed())
 		for name, text := range map[string]string{
@@ -90,7 +92,8 @@ var _ = Describe("Content that returns", func() {
 func templated(w *appsv1.Deployment) string {
 	GinkgoHelper()
 	typed := w.DeepCopy()
-	typed.APIVersion, typed.Kind = "apps/v1", "Deployment"
+	typed.APIVersion = "apps/v1"
+	typed.Kind = "Deployment"
 	text, err := json.Marshal(typed)
 	Expect(err).NotTo(HaveOccurred())
 	return string(text)
@@ -99,7 +102,8 @@ func templated(w *appsv1.Deployment) string {
 var _ = Describe("Adoption on trust", func() {
 	It("spares what runs, as the preview advises, and acts on the next change", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "one"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "one")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)
 		waitForRollouts(ctx, w)
 		nextSecond()
@@ -119,9 +123,13 @@ var _ = Describe("Adoption on trust", func() {
 
 	It("keeps a waiting restart when the workload is recreated around its Pods", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "one"), statefulSet(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "one")
+		w := statefulSet(namespace, "web", envFromSecret("db"))
 		again := w.DeepCopy()
-		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Adoption, p.Schedule = v1alpha1.AdoptionTrust, closedNow() }, source, w)
+		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) {
+			p.Adoption = v1alpha1.AdoptionTrust
+			p.Schedule = closedNow()
+		}, source, w)
 		rewrite(ctx, source, "two")
 		blocked(ctx, v1alpha1.ReasonNeverOpens, w)
 		kubectl(ctx, "delete", kubectlName(w), "-n", namespace, "--cascade=orphan")

@@ -55,7 +55,10 @@ var _ = Describe("A schedule", startsFirst, func() {
 		rewrite(ctx, source, "3")
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 		blocked(ctx, v1alpha1.ReasonPolicySuspended, w)
-		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend, p.Spec.Schedule = false, v1alpha1.Schedule{} })
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) {
+			p.Spec.Suspend = false
+			p.Spec.Schedule = v1alpha1.Schedule{}
+		})
 		Eventually(func() []string { return eventsOn(ctx, namespace, "KickSucceeded") }).WithContext(ctx).ShouldNot(BeEmpty())
 		Expect(eventsOn(ctx, namespace, "KickDelayed")).To(HaveLen(1))
 	}, NodeTimeout(pollTimeout*2))
@@ -165,7 +168,9 @@ func policyWithQuietPeriod(namespace string) *v1alpha1.KickPolicy {
 var _ = Describe("The quiet period", func() {
 	It("makes one restart of changes that come together", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		cfg, db, tls := configMap(namespace, "cfg", "1"), secret(namespace, "db", "1"), secret(namespace, "tls", "1")
+		cfg := configMap(namespace, "cfg", "1")
+		db := secret(namespace, "db", "1")
+		tls := secret(namespace, "tls", "1")
 		w := deployment(namespace, "web", envFromConfigMap("cfg"), envFromSecret("db"), secretVolume("tls"))
 		create(ctx, cfg, db, tls, w)
 		waitForRollouts(ctx, w)
@@ -185,7 +190,8 @@ var _ = Describe("The quiet period", func() {
 
 	It("adds no restart when source and template change together", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := configMap(namespace, "cfg", "1"), deployment(namespace, "web", envFromConfigMap("cfg"))
+		source := configMap(namespace, "cfg", "1")
+		w := deployment(namespace, "web", envFromConfigMap("cfg"))
 		create(ctx, source, w)
 		waitForRollouts(ctx, w)
 		create(ctx, policyWithQuietPeriod(namespace))
@@ -205,7 +211,8 @@ var _ = Describe("The quiet period", func() {
 var _ = Describe("A source that is to be ignored", func() {
 	It("never triggers, whatever a policy says", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		ignored, counted := configMap(namespace, "platform", "1"), secret(namespace, "db", "1")
+		ignored := configMap(namespace, "platform", "1")
+		counted := secret(namespace, "db", "1")
 		ignored.Labels[policy.IgnoreLabel] = "true"
 		w := deployment(namespace, "web", envFromConfigMap("platform"), envFromSecret("db"))
 		adopted(ctx, namespace, ignored, counted, w)

@@ -49,7 +49,8 @@ func tenants(ctx context.Context, stage string, count, failingCount int) (all []
 
 func sharingBundle(p *v1alpha1.ClusterKickPolicySpec) {
 	managing(p)
-	p.Restart.Canary, p.Restart.SharedSources = 1, []string{"configmap/ca-bundle"}
+	p.Restart.Canary = 1
+	p.Restart.SharedSources = []string{"configmap/ca-bundle"}
 }
 
 func canariesFrom(namespace string) *metav1.LabelSelector {
@@ -86,7 +87,10 @@ func pluginError(ctx context.Context, arguments []string) string {
 var _ = Describe("A canary for copies", func() {
 	It("keeps a bad bundle in one of eight namespaces, whenever the copies and their correction come", func(ctx SpecContext) {
 		all := tenants(ctx, "bundle", 8, 1)
-		first, followers, own, late := all[0], all[1:6], all[6], all[7]
+		first := all[0]
+		followers := all[1:6]
+		own := all[6]
+		late := all[7]
 		adoptTenants(ctx, clusterPolicy("bundle", sharingBundle), all)
 		first.failsSoon(ctx)
 		for _, t := range all[:7] {
@@ -142,7 +146,9 @@ var _ = Describe("A canary for copies", func() {
 
 	It("comes from canaryNamespaces: another tenant neither passes a change nor blocks it", func(ctx SpecContext) {
 		all := tenants(ctx, "outside", 3, 2)
-		outsider, staging, follower := all[0], all[1], all[2]
+		outsider := all[0]
+		staging := all[1]
+		follower := all[2]
 		change(ctx, outsider.web, func(d *appsv1.Deployment) { d.Labels[v1alpha1.CanaryLabel] = "true" })
 		adoptTenants(ctx, clusterPolicy("outside", func(p *v1alpha1.ClusterKickPolicySpec) {
 			sharingBundle(p)
@@ -179,10 +185,12 @@ var _ = Describe("A canary for copies", func() {
 
 	It("releases nothing when the failed canary is removed, and soaks a canary that was deployed with the content", func(ctx SpecContext) {
 		all := tenants(ctx, "evidence", 3, 1)
-		staging, followers := all[0], all[1:]
+		staging := all[0]
+		followers := all[1:]
 		adoptTenants(ctx, clusterPolicy("evidence", func(p *v1alpha1.ClusterKickPolicySpec) {
 			sharingBundle(p)
-			p.Restart.CanaryNamespaces, p.Restart.CanarySoak = canariesFrom(staging.namespace), lasts(time.Hour)
+			p.Restart.CanaryNamespaces = canariesFrom(staging.namespace)
+			p.Restart.CanarySoak = lasts(time.Hour)
 		}), all)
 		staging.failsSoon(ctx)
 		allWait := func(reason string) {
@@ -215,7 +223,8 @@ var _ = Describe("A canary for copies", func() {
 
 	It("is passed by a user who may override in the canary's namespace, by the name of either workload", func(ctx SpecContext) {
 		all := tenants(ctx, "proceed", 2, 1)
-		first, follower := all[0], all[1]
+		first := all[0]
+		follower := all[1]
 		adoptTenants(ctx, clusterPolicy("proceed", sharingBundle), all)
 		first.failsSoon(ctx)
 		stamp := ""
@@ -265,7 +274,8 @@ var _ = Describe("A canary for copies", func() {
 		Expect(previewed(func(r *v1alpha1.Restart) { r.SharedSources = nil })).To(
 			And(ContainSubstring(reach, 1), ContainSubstring("add configmap/ca-bundle to spec.restart.sharedSources")))
 		Expect(previewed(func(r *v1alpha1.Restart) {
-			r.CanaryNamespaces, r.SharedSources = canariesFrom(all[2].namespace), append(r.SharedSources, "secret/ca-bundle")
+			r.CanaryNamespaces = canariesFrom(all[2].namespace)
+			r.SharedSources = append(r.SharedSources, "secret/ca-bundle")
 		})).To(And(
 			ContainSubstring(reach, 1), ContainSubstring("restart deployment/web in namespace "+all[2].namespace+" first"),
 			ContainSubstring("add a probe to deployment/web in namespace "+all[2].namespace),
@@ -279,11 +289,14 @@ var _ = Describe("A canary for copies", func() {
 	It("is refused where it is malformed, with what to write", func(ctx SpecContext) {
 		for remedy, edit := range map[string]func(*v1alpha1.Restart){
 			"write secret/ca-bundle or configmap/ca-bundle": func(r *v1alpha1.Restart) { r.SharedSources = []string{"ca-bundle"} },
-			"has a namespace":               func(r *v1alpha1.Restart) { r.SharedSources = []string{"shop/secret/db"} },
-			"without a pattern":             func(r *v1alpha1.Restart) { r.SharedSources = []string{"secret/*"} },
-			"add spec.restart.canary: 1":    func(r *v1alpha1.Restart) { r.Canary = 0 },
-			"must have at most 64 items":    func(r *v1alpha1.Restart) { r.SharedSources = slices.Repeat(r.SharedSources, 65) },
-			"such as [configmap/ca-bundle]": func(r *v1alpha1.Restart) { r.SharedSources, r.CanaryNamespaces = nil, canariesFrom("a") },
+			"has a namespace":            func(r *v1alpha1.Restart) { r.SharedSources = []string{"shop/secret/db"} },
+			"without a pattern":          func(r *v1alpha1.Restart) { r.SharedSources = []string{"secret/*"} },
+			"add spec.restart.canary: 1": func(r *v1alpha1.Restart) { r.Canary = 0 },
+			"must have at most 64 items": func(r *v1alpha1.Restart) { r.SharedSources = slices.Repeat(r.SharedSources, 65) },
+			"such as [configmap/ca-bundle]": func(r *v1alpha1.Restart) {
+				r.SharedSources = nil
+				r.CanaryNamespaces = canariesFrom("a")
+			},
 			"spec.restart.canaryNamespaces": func(r *v1alpha1.Restart) { r.CanaryNamespaces = canariesFrom("no name") },
 		} {
 			p := clusterPolicy("malformed", sharingBundle)
@@ -291,7 +304,9 @@ var _ = Describe("A canary for copies", func() {
 			Expect(k8s.Create(ctx, p, client.DryRunAll)).To(MatchError(ContainSubstring(remedy)))
 		}
 		own := selectAllPolicy(newNamespace(ctx))
-		own.Spec.Restart.Canary, own.Spec.Restart.SharedSources, own.Spec.Restart.CanaryNamespaces = 1, []string{"secret/db"}, canariesFrom("a")
+		own.Spec.Restart.Canary = 1
+		own.Spec.Restart.SharedSources = []string{"secret/db"}
+		own.Spec.Restart.CanaryNamespaces = canariesFrom("a")
 		Expect(k8s.Create(ctx, own, client.DryRunAll)).To(MatchError(And(
 			ContainSubstring("spec.restart.sharedSources: Forbidden"), ContainSubstring("spec.restart.canaryNamespaces: Forbidden"),
 			ContainSubstring("move it to a ClusterKickPolicy"))))

@@ -24,7 +24,8 @@ func limitValues(ctx context.Context, most int) {
 var _ = Describe("The limits", func() {
 	It("refuse an oversized policy, and let one work that was stored before them", onEveryVersion, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)
 		waitForRollouts(ctx, w)
 		values := make([]string, 20000)
@@ -44,7 +45,10 @@ var _ = Describe("The limits", func() {
 			ContainSubstring("spec.discovery.workloadSelector.matchExpressions[0].values"), ContainSubstring("at most 1000"))))
 
 		By("taking edits of other fields, and a status")
-		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Restart.Canary, p.Labels = 1, map[string]string{"team": "x"} })
+		change(ctx, policy, func(p *v1alpha1.KickPolicy) {
+			p.Spec.Restart.Canary = 1
+			p.Labels = map[string]string{"team": "x"}
+		})
 		Eventually(func() int64 {
 			refresh(ctx, policy)
 			return policy.Status.ObservedGeneration
@@ -68,7 +72,8 @@ var _ = Describe("The limits", func() {
 		var objects []client.Object
 		for i := range shortOrFull(40, 1000) {
 			name := fmt.Sprint("s", i)
-			uses, objects = append(uses, envFromSecret(name)), append(objects, secret(namespace, name, "1"))
+			uses = append(uses, envFromSecret(name))
+			objects = append(objects, secret(namespace, name, "1"))
 		}
 		w := deployment(namespace, "web", uses...)
 		adopted(ctx, namespace, append(objects, w)...)

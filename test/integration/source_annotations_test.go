@@ -40,7 +40,8 @@ func annotateManually(ctx context.Context, object client.Object, resource, annot
 // compatPolicy goes by the annotations of both tools. It leaves the workloads of a barrier to their own policies.
 func compatPolicy(namespace string) *v1alpha1.KickPolicy {
 	p := selectAllPolicy(namespace)
-	p.Spec.Discovery.Honor, p.Spec.Adoption = []v1alpha1.Tool{v1alpha1.Reloader, v1alpha1.Wave}, v1alpha1.AdoptionTrust
+	p.Spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader, v1alpha1.Wave}
+	p.Spec.Adoption = v1alpha1.AdoptionTrust
 	p.Spec.Discovery.WorkloadSelector.MatchExpressions = []metav1.LabelSelectorRequirement{
 		{Key: "annotated", Operator: metav1.LabelSelectorOpExists},
 	}
@@ -50,7 +51,9 @@ func compatPolicy(namespace string) *v1alpha1.KickPolicy {
 var _ = Describe("Sources that annotations name", func() {
 	It("restart a workload that declares them once for a change, and never close its gate", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		licence, flags, db := secret(namespace, "licence", "1"), configMap(namespace, "flags", "1"), secret(namespace, "db", "1")
+		licence := secret(namespace, "licence", "1")
+		flags := configMap(namespace, "flags", "1")
+		db := secret(namespace, "db", "1")
 		w := statefulSet(namespace, "web", envFromSecret("db")) // Its annotations do not raise its generation.
 		w.Spec.Template.Annotations = map[string]string{sourceref.ExtraSources: "licence"}
 		adopted(ctx, namespace, licence, flags, db, w)
@@ -94,7 +97,8 @@ var _ = Describe("Sources that annotations name", func() {
 
 	It("include one that only the Pods name, once it is declared", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		mesh, w := configMap(namespace, "mesh", "1"), statefulSet(namespace, "web", configMapVolume("mesh", ""))
+		mesh := configMap(namespace, "mesh", "1")
+		w := statefulSet(namespace, "web", configMapVolume("mesh", ""))
 		w.Spec.UpdateStrategy.Type = appsv1.OnDeleteStatefulSetStrategyType
 		create(ctx, mesh, w)
 		Eventually(func() []corev1.Pod { return podsOf(ctx, w) }).WithContext(ctx).ShouldNot(BeEmpty())
@@ -125,16 +129,21 @@ var _ = Describe("Sources that annotations name", func() {
 
 	It("count exactly as Reloader and Wave take them, under a policy that honours those", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		db, far, marked := secret(namespace, "db", "1"), secret(namespace, "tls-a", "1"), secret(namespace, "marked", "1")
+		db := secret(namespace, "db", "1")
+		far := secret(namespace, "tls-a", "1")
+		marked := secret(namespace, "marked", "1")
 		ignored := withAnnotations(secret(namespace, "ignored", "1"), "reloader.stakater.com/ignore", "true")
 		reads := func(name, source string, pairs ...string) *appsv1.Deployment {
 			return withAnnotations(deployment(namespace, name, envFromSecret(source)), pairs...)
 		}
-		auto, onPods := reads("auto", "db", reloaderAuto, "true"), reads("on-pods", "db")
+		auto := reads("auto", "db", reloaderAuto, "true")
+		onPods := reads("on-pods", "db")
 		onPods.Spec.Template.Annotations = map[string]string{"secret.reloader.stakater.com/auto": "true"}
-		pattern, search := reads("pattern", "db", reloaderSecrets, "tls-.*"), reads("search", "marked", "reloader.stakater.com/search", "true")
+		pattern := reads("pattern", "db", reloaderSecrets, "tls-.*")
+		search := reads("search", "marked", "reloader.stakater.com/search", "true")
 		wave := reads("wave", "marked", "wave.pusher.com/update-on-config-change", "true", "wave.pusher.com/extra-secrets", "ignored,other/db")
-		free, ignoring := reads("free", "db"), reads("deaf", "ignored", reloaderAuto, "true")
+		free := reads("free", "db")
+		ignoring := reads("deaf", "ignored", reloaderAuto, "true")
 		excluding := reads("excluding", "db", reloaderAuto, "true", "secrets.exclude.reloader.stakater.com/reload", "db")
 		all := []client.Object{auto, onPods, pattern, search, wave, free, ignoring, excluding}
 		for _, w := range all {
@@ -187,12 +196,15 @@ var _ = Describe("Sources that annotations name", func() {
 
 	It("count on the Pod template too, for a policy of one kind of source", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		flags, db, w := configMap(namespace, "flags", "1"), secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		flags := configMap(namespace, "flags", "1")
+		db := secret(namespace, "db", "1")
+		w := deployment(namespace, "web", envFromSecret("db"))
 		w.Spec.Template.Annotations = map[string]string{sourceref.ExtraSources: "configmap/flags"}
 		create(ctx, flags, db, w)
 		waitForRollouts(ctx, w)
 		p := selectAllPolicy(namespace)
-		p.Spec.Discovery.SourceKinds, p.Spec.Adoption = []v1alpha1.SourceKind{v1alpha1.ConfigMap}, v1alpha1.AdoptionTrust
+		p.Spec.Discovery.SourceKinds = []v1alpha1.SourceKind{v1alpha1.ConfigMap}
+		p.Spec.Adoption = v1alpha1.AdoptionTrust
 		create(ctx, p)
 		settled(ctx, p, 1, 1)
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
@@ -205,10 +217,12 @@ var _ = Describe("Sources that annotations name", func() {
 
 	It("count under the names and the autoReloadAll of a policy that arrives later", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		db, far := secret(namespace, "db", "1"), secret(namespace, "tls-a", "1")
+		db := secret(namespace, "db", "1")
+		far := secret(namespace, "tls-a", "1")
 		hidden := withAnnotations(secret(namespace, "hidden", "1"), "example.com/ignore", "true")
 		plain := deployment(namespace, "plain", envFromSecret("db"), envFromSecret("hidden"))
-		out, listing := deployment(namespace, "out", envFromSecret("db")), deployment(namespace, "listing")
+		out := deployment(namespace, "out", envFromSecret("db"))
+		listing := deployment(namespace, "listing")
 		out.Spec.Template.Annotations = map[string]string{"example.com/auto": "false"}
 		listing.Spec.Template.Annotations = map[string]string{"example.com/secrets": "tls-.*"}
 		all := []client.Object{plain, out, listing}
@@ -240,7 +254,8 @@ var _ = Describe("Sources that annotations name", func() {
 
 	It("are taken over by the one policy that migrate prints", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		licence, w := secret(namespace, "licence", "1"), withAnnotations(deployment(namespace, "web"), reloaderSecrets, "licence")
+		licence := secret(namespace, "licence", "1")
+		w := withAnnotations(deployment(namespace, "web"), reloaderSecrets, "licence")
 		create(ctx, licence, w)
 		waitForRollouts(ctx, w)
 		whole := pluginOutput(ctx, "migrate", "--honor")
@@ -261,7 +276,8 @@ var _ = Describe("A source that the owner of a workload generates", func() {
 		operated := configMap(namespace, "operated", "the resource of an operator")
 		create(ctx, operated)
 		owner := metav1.OwnerReference{APIVersion: "v1", Kind: "ConfigMap", Name: operated.Name, UID: operated.UID}
-		generated, own := secret(namespace, "generated", "1"), secret(namespace, "own", "1")
+		generated := secret(namespace, "generated", "1")
+		own := secret(namespace, "own", "1")
 		w := deployment(namespace, "web", envFromSecret("generated"), envFromSecret("own"))
 		w.OwnerReferences = []metav1.OwnerReference{owner}
 		owner.Controller = new(true)

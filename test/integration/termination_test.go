@@ -71,7 +71,8 @@ var _ = Describe("An old Pod that shuts down", func() {
 
 	It("keeps a request open that waits for nothing else", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), slowToTerminate(namespace, "web", 3600)
+		source := secret(namespace, "db", "1")
+		w := slowToTerminate(namespace, "web", 3600)
 		adopted(ctx, namespace, source, w)
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = closedNow() })
 		nextSecond()

@@ -52,7 +52,8 @@ var _ = Describe("Traces", startsFirst, func() {
 		c := startCollector(collector.Loopback)
 		namespace := newNamespace(ctx)
 		const before, after, quiet = "value-of-yesterday", "value-of-tonight", 5 * time.Second
-		source, w := secret(namespace, "db", before), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", before)
+		w := deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)
 		waitForRollouts(ctx, w)
 		create(ctx, policyWith(namespace, func(s *v1alpha1.KickPolicySpec) { s.Restart.QuietPeriod = lasts(quiet) }))
@@ -95,12 +96,16 @@ var _ = Describe("Traces", startsFirst, func() {
 func checkTrace(ctx context.Context, spans map[string]collector.Span, found *v1alpha1.KickRequest, period time.Duration) {
 	GinkgoHelper()
 	Expect(spans).To(And(HaveKey("kick restart"), HaveKey("held back"), HaveKey("QuietPeriod"), HaveKey("rollout")))
-	root, held, quiet, rollout := spans["kick restart"], spans["held back"], spans["QuietPeriod"], spans["rollout"]
+	root := spans["kick restart"]
+	held := spans["held back"]
+	quiet := spans["QuietPeriod"]
+	rollout := spans["rollout"]
 	Expect(held.ParentSpanId).To(Equal(root.SpanId))
 	Expect(rollout.ParentSpanId).To(Equal(root.SpanId))
 	Expect(quiet.ParentSpanId).To(Equal(held.SpanId))
 
-	changed, current := found.Status.Causes[0].ChangedAt.Time, found.Status.CurrentRollout
+	changed := found.Status.Causes[0].ChangedAt.Time
+	current := found.Status.CurrentRollout
 	Expect(root.Start()).To(BeTemporally("==", changed))
 	Expect(held.Start()).To(BeTemporally("==", changed))
 	Expect(quiet.Start()).To(BeTemporally(">=", changed))

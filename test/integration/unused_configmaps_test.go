@@ -31,7 +31,8 @@ var _ = Describe("ConfigMaps that nobody consumes and that change every second",
 		adopted(ctx, namespace, slices.Concat(consumed, workloads, unconsumed)...)
 
 		mark := bed.Audit().Mark()
-		seconds, between := shortOrFull(16, 600), shortOrFull(8, 60)
+		seconds := shortOrFull(16, 600)
+		between := shortOrFull(8, 60)
 		changes := 0
 		for second := range seconds {
 			nextSecond()

@@ -42,15 +42,20 @@ func buildPrevious(ctx context.Context) (chart, manager string) {
 var _ = Describe("An upgrade from an earlier commit", longSpec, func() {
 	It("keeps the values, restarts nothing, and finishes a waiting restart", func(ctx SpecContext) {
 		formerChart, formerManager := buildPrevious(ctx)
-		shared, sharedClient := bed, k8s
+		shared := bed
+		sharedClient := k8s
 		startTestbedWith(ctx, map[string]string{previousImage: formerManager})
 		DeferCleanup(func(ctx context.Context) {
 			stopTestbed(ctx)
-			bed, k8s = shared, sharedClient
+			bed = shared
+			k8s = sharedClient
 		})
-		home, quiet, waiting := newNamespace(ctx), newNamespace(ctx), newNamespace(ctx)
+		home := newNamespace(ctx)
+		quiet := newNamespace(ctx)
+		waiting := newNamespace(ctx)
 		install(ctx, home, formerChart, "workers: 7")
-		fresh, stale := deployment(quiet, "web", envFromSecret("db")), deployment(waiting, "web", envFromSecret("db"))
+		fresh := deployment(quiet, "web", envFromSecret("db"))
+		stale := deployment(waiting, "web", envFromSecret("db"))
 		adopted(ctx, quiet, secret(quiet, "db", "1"), fresh)
 		source := secret(waiting, "db", "1")
 		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Schedule = closedNow() }, source, stale)

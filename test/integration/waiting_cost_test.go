@@ -16,7 +16,8 @@ import (
 var _ = Describe("A request that waits at a closed window", func() {
 	It("asks nothing of the API server, also when it is reconciled again", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, web := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source := secret(namespace, "db", "1")
+		web := deployment(namespace, "web", envFromSecret("db"))
 		adopted(ctx, namespace, source, web)
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { gateClosers[v1alpha1.ReasonOutsideSchedule](&p.Spec) })
 		nextSecond()

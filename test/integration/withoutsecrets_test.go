@@ -31,13 +31,15 @@ var _ = Describe("KICK without Secrets", func() {
 
 	It("restarts for ConfigMaps, verifies no Secret, and catches up when Secrets are followed again", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		password, settings := secret(namespace, "db", "1"), configMap(namespace, "settings", "1")
+		password := secret(namespace, "db", "1")
+		settings := configMap(namespace, "settings", "1")
 		only := deployment(namespace, "only", envFromSecret("db"))
 		both := deployment(namespace, "both", envFromSecret("db"), envFromConfigMap("settings"))
 		both.Annotations = map[string]string{"meta.helm.sh/release-name": "shop", "meta.helm.sh/release-namespace": namespace}
 		create(ctx, settings)
 		adoptConsumers(ctx, asIs, password, only, both)
-		pipeline, policy := bindUserRole(ctx, namespace, "pipeline", "kick-restart"), selectAllPolicy(namespace)
+		pipeline := bindUserRole(ctx, namespace, "pipeline", "kick-restart")
+		policy := selectAllPolicy(namespace)
 
 		following := false
 		DeferCleanup(func(ctx SpecContext) {
@@ -99,7 +101,8 @@ var _ = Describe("KICK without Secrets", func() {
 		}, NodeTimeout(pollTimeout*2))
 		configureKick(ctx, "followSecrets=false,watchNamespaces={"+namespace+"}")
 		since := bed.Audit().Mark()
-		settings, w := configMap(namespace, "settings", "1"), deployment(namespace, "web", envFromSecret("db"), envFromConfigMap("settings"))
+		settings := configMap(namespace, "settings", "1")
+		w := deployment(namespace, "web", envFromSecret("db"), envFromConfigMap("settings"))
 		create(ctx, secret(namespace, "db", "1"))
 		adoptConsumers(ctx, asIs, settings, w)
 		Expect(existingRequest(ctx, w).Status.Ready().Reason).To(Equal(v1alpha1.ReasonSecretsNotFollowed))

@@ -25,7 +25,8 @@ var _ = Describe("A canary", func() {
 		for range 8 {
 			s := newScenario(ctx)
 			s.remove(s.policy)
-			tenants, selected.Values = append(tenants, tenant{s, configMap("old"), s.deployment(envFromConfigMap)}), append(selected.Values, s.namespace)
+			tenants = append(tenants, tenant{s, configMap("old"), s.deployment(envFromConfigMap)})
+			selected.Values = append(selected.Values, s.namespace)
 		}
 		policy := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{GenerateName: "bundle-"}, Spec: v1alpha1.ClusterKickPolicySpec{
 			NamespaceSelector: metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{selected}},
@@ -41,7 +42,8 @@ var _ = Describe("A canary", func() {
 			t.awaitRunning("old", t.web)
 		}
 
-		first, others := tenants[0], tenants[1:]
+		first := tenants[0]
+		others := tenants[1:]
 		first.rewrite(first.bundle, truth.Typo)
 		first.awaitRequest(first.web, HaveField("Phase", v1alpha1.PhaseExecuting))
 		for _, t := range others {
@@ -64,7 +66,10 @@ var _ = Describe("A canary", func() {
 	It("does not pass if it has no readiness probe and exits after two seconds", startsFirst, func(ctx SpecContext) {
 		s := newScenario(ctx)
 		s.patch(s.policy, `{"spec": {"restart": {"canary": 1, "rolloutDeadline": "30s"}}}`)
-		source, web, store, agent := secret("old"), s.deployment(secretKeyRef), s.statefulSet(secretKeyRef), s.daemonSet(secretKeyRef)
+		source := secret("old")
+		web := s.deployment(secretKeyRef)
+		store := s.statefulSet(secretKeyRef)
+		agent := s.daemonSet(secretKeyRef)
 		s.deploy(source, web, store, agent)
 		s.awaitRunning("old", web, store, agent)
 

@@ -52,10 +52,12 @@ func newPipelineFixture(ctx SpecContext) *pipelineFixture {
 	c := &pipelineFixture{folder: GinkgoT().TempDir()}
 	for range 2 {
 		s := newScenario(ctx)
-		source, web := secret(""), s.deployment(passwordKeyRef)
+		source := secret("")
+		web := s.deployment(passwordKeyRef)
 		source.Data = map[string][]byte{"password": []byte("old"), "user": []byte("shop")}
 		s.deploy(source, web)
-		c.scenarios, c.webs = append(c.scenarios, s), append(c.webs, web)
+		c.scenarios = append(c.scenarios, s)
+		c.webs = append(c.webs, web)
 	}
 	for i, s := range c.scenarios {
 		s.awaitRunning("old", c.webs[i])

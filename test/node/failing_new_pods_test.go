@@ -18,7 +18,8 @@ import (
 var _ = Describe("A rollout that cannot finish", func() {
 	It("is reported while its Pod crashes, and the correction goes out", func(ctx SpecContext) {
 		s := newScenario(ctx)
-		source, web := secret("old"), s.deployment(secretKeyRef, livenessProbe)
+		source := secret("old")
+		web := s.deployment(secretKeyRef, livenessProbe)
 		s.deploy(source, web)
 		s.awaitRunning("old", web)
 
@@ -38,7 +39,8 @@ var _ = Describe("A rollout that cannot finish", func() {
 		const image = `{"spec": {"template": {"spec": {"containers": [{"name": "app", "image": %q}]}}}}`
 		s := newScenario(ctx)
 		s.patch(s.policy, `{"spec": {"restart": {"rolloutDeadline": "1m"}}}`)
-		source, web := secret("old"), s.deployment(secretKeyRef, func(pod *corev1.PodSpec) { app(pod).ImagePullPolicy = corev1.PullNever })
+		source := secret("old")
+		web := s.deployment(secretKeyRef, func(pod *corev1.PodSpec) { app(pod).ImagePullPolicy = corev1.PullNever })
 		s.deploy(source, web)
 		s.awaitRunning("old", web)
 		deploy := func(name string) {

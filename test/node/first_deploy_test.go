@@ -56,7 +56,8 @@ var _ = Describe("A first deploy stays at one rollout", func() {
 	DescribeTable("if a key that it requires comes late",
 		func(ctx SpecContext, reads podOption) {
 			s := newScenario(ctx)
-			source, web := secret(""), s.deployment(reads)
+			source := secret("")
+			web := s.deployment(reads)
 			source.Data = map[string][]byte{"other": []byte("same")}
 			s.deploy(source, web)
 			s.awaitStartError(web)
@@ -70,7 +71,8 @@ var _ = Describe("A first deploy stays at one rollout", func() {
 
 	It("if its Pod is unschedulable during a change, and is bound afterwards", func(ctx SpecContext) {
 		s := newScenario(ctx)
-		source, web := secret("old"), s.deployment(secretKeyRef)
+		source := secret("old")
+		web := s.deployment(secretKeyRef)
 		web.Spec.Template.Spec.NodeSelector = map[string]string{s.namespace: "welcome"}
 		s.deploy(source, web)
 		s.awaitPod(web, HaveField("Status.Conditions", ContainElement(HaveField("Reason", corev1.PodReasonUnschedulable))))

@@ -32,7 +32,8 @@ var _ = Describe("A password", func() {
 		export := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: "export"}}
 		export.Spec.Template = s.template(export.Name, []podOption{secretKeyRef})
 		export.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
-		source, all := secret("old"), append([]client.Object{legacy, export}, managed...)
+		source := secret("old")
+		all := append([]client.Object{legacy, export}, managed...)
 		s.deploy(source, all...)
 		s.awaitRunning("old", all...)
 		Expect(s.kick("scan", "--exit-code")).To(ContainSubstring("is up to date"))

@@ -34,7 +34,8 @@ var _ = Describe("A change", func() {
 	It("is reported as carried when the old Pod has ended, long before its grace period would", func(ctx SpecContext) {
 		const aDay = 24 * 60 * 60
 		s := newScenario(ctx)
-		source, web := secret("old"), s.deployment(secretKeyRef, preStopHook, gracePeriod(aDay))
+		source := secret("old")
+		web := s.deployment(secretKeyRef, preStopHook, gracePeriod(aDay))
 		s.deploy(source, web)
 		s.awaitRunning("old", web)
 

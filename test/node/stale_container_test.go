@@ -50,7 +50,8 @@ var _ = Describe("A container that starts after a change, but with the old value
 		hold, err := node.HoldContainers(s.namespace)
 		Expect(err).NotTo(HaveOccurred())
 		DeferCleanup(hold.Release)
-		source, web := secret("old"), s.deployment(secretKeyRef)
+		source := secret("old")
+		web := s.deployment(secretKeyRef)
 		web.Spec.Template.Spec.RuntimeClassName = new(testbed.HoldingRuntime)
 		s.deploy(source, web)
 		Eventually(hold.Caught).WithContext(ctx).Should(BeTrue())
@@ -63,7 +64,8 @@ var _ = Describe("A container that starts after a change, but with the old value
 
 	It("is replaced if the kubelet refreshed no volume while it waited for a hung container", func(ctx SpecContext) {
 		s := newScenario(ctx)
-		source, web := secret("old"), s.deployment(secretVolume, livenessProbe, gracePeriod(int64(beyondRefresh.Seconds())+10))
+		source := secret("old")
+		web := s.deployment(secretVolume, livenessProbe, gracePeriod(int64(beyondRefresh.Seconds())+10))
 		s.closeWindow()
 		s.deploy(source, web)
 		s.awaitRunning("old", web)
@@ -98,7 +100,8 @@ var _ = Describe("A container that starts after a change, but with the old value
 		other := func() *corev1.Secret {
 			return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "other"}, StringData: map[string]string{"other": "same"}}
 		}
-		source, web := secret("old"), s.deployment(projectedSecrets(sourceName, "other"))
+		source := secret("old")
+		web := s.deployment(projectedSecrets(sourceName, "other"))
 		s.create(other())
 		s.deploy(source, web)
 		s.awaitRunning("old", web)
@@ -114,7 +117,8 @@ var _ = Describe("A container that starts after a change, but with the old value
 
 	It("is replaced if a kubelet that was cut off started it from its cache", Serial, func(ctx SpecContext) {
 		s := newScenario(ctx)
-		source, web := secret("old"), s.deployment(secretKeyRef)
+		source := secret("old")
+		web := s.deployment(secretKeyRef)
 		s.closeWindow()
 		s.deploy(source, web)
 		s.awaitRunning("old", web)
@@ -141,7 +145,8 @@ func cutOff(ctx context.Context, meanwhile func()) {
 var _ = Describe("A container that runs before the kubelet reports it", func() {
 	It("keeps the request of an OnDelete workload open until its Pod is deleted", func(ctx SpecContext) {
 		s := newScenario(ctx)
-		source, store := secret("old"), s.statefulSet(secretKeyRef, postStartHook)
+		source := secret("old")
+		store := s.statefulSet(secretKeyRef, postStartHook)
 		store.Spec.UpdateStrategy.Type = appsv1.OnDeleteStatefulSetStrategyType
 		s.deploy(source, store)
 		s.awaitReads(store, "old")

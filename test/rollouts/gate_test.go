@@ -70,7 +70,8 @@ func TestArgoWaitsForAWindowAndRestartsOnceForAllChanges(t *testing.T) {
 	s := newScenario(t)
 	r, old := s.adoptedWeb(2)
 	closed := s.policy()
-	closed.Name, closed.Spec.Discovery.Kinds = "closed", []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout}
+	closed.Name = "closed"
+	closed.Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout}
 	later := fmt.Sprintf("0 %d * * *", time.Now().UTC().Add(6*time.Hour).Hour())
 	closed.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: later, Duration: "1h"}}
 	s.create(closed)
@@ -88,7 +89,8 @@ func TestArgoWaitsForAWindowAndRestartsOnceForAllChanges(t *testing.T) {
 // consumersOfOneSource is the Rollout web and the Deployment api, which read db under a policy with a canary. Their Pods start when the test says so.
 func (s *scenario) consumersOfOneSource() (*argo.Rollout, *appsv1.Deployment) {
 	s.t.Helper()
-	r, d := argo.Like(holdPods(s.deployment("web", "db")), 2), holdPods(s.deployment("api", "db"))
+	r := argo.Like(holdPods(s.deployment("web", "db")), 2)
+	d := holdPods(s.deployment("api", "db"))
 	s.create(r, d)
 	s.started(r, 2)
 	s.started(d, 2)

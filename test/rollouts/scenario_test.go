@@ -158,7 +158,8 @@ func (s *scenario) barrier() {
 	s.values++
 	name := fmt.Sprint("barrier-", s.values)
 	d := s.deployment(name, name)
-	d.Spec.Replicas, d.Spec.Template.Annotations = nil, nil
+	d.Spec.Replicas = nil
+	d.Spec.Template.Annotations = nil
 	s.create(s.secret(name), d)
 	s.serving(d, 1)
 	s.waitForPhase("deployment/"+name, v1alpha1.PhaseNoLongerRequired, "")

@@ -37,7 +37,8 @@ func BuildArgoRollouts(ctx context.Context, options BuildOptions) (Binaries, err
 	if err != nil {
 		return Binaries{}, fmt.Errorf("build Argo Rollouts: %w", err)
 	}
-	binaries.ArgoRollouts, binaries.ArgoRolloutsCRDs = filepath.Join(folder, "rollouts-controller"), filepath.Join(folder, crdFolder)
+	binaries.ArgoRollouts = filepath.Join(folder, "rollouts-controller")
+	binaries.ArgoRolloutsCRDs = filepath.Join(folder, crdFolder)
 	return binaries, nil
 }
 

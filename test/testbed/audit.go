@@ -207,7 +207,8 @@ func (r auditRecord) event() AuditEvent {
 		Annotations: r.Annotations,
 	}
 	if r.ImpersonatedUser != nil {
-		event.User, event.Impersonator = r.ImpersonatedUser.Username, r.User.Username
+		event.User = r.ImpersonatedUser.Username
+		event.Impersonator = r.User.Username
 	}
 	return event
 }

@@ -34,7 +34,8 @@ type servers struct {
 
 func (s *servers) startEtcd(ctx context.Context) error {
 	return s.boot(ctx, Etcd, 2, func(ports []int) launch {
-		client, peer := "http://"+local(ports[0]), "http://"+local(ports[1])
+		client := "http://" + local(ports[0])
+		peer := "http://" + local(ports[1])
 		s.etcdURL = client
 		return launch{
 			path: s.options.Binaries.Etcd,

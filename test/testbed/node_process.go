@@ -51,7 +51,8 @@ func runNodeProcess() error {
 	r := nodeProcess{newTestbed(Options{
 		Dir: options.Dir, Binaries: options.Binaries, CertManager: options.CertManager, Nodes: 1, Out: os.Stdout,
 	})}
-	r.spawner, r.servers.enclosed = process.NewSpawner(), true
+	r.spawner = process.NewSpawner()
+	r.servers.enclosed = true
 	if err := r.startEnclosed(context.Background()); err != nil {
 		return err
 	}

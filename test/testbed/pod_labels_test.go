@@ -69,7 +69,8 @@ func TestOrdinaryPodRunsInitContainersAndSidecars(t *testing.T) {
 	createLabeledPod(t, ns, "", "")
 	pod := awaitPod(t, ns, "special", isReady)
 
-	init, sidecar := pod.Status.InitContainerStatuses[0], pod.Status.InitContainerStatuses[1]
+	init := pod.Status.InitContainerStatuses[0]
+	sidecar := pod.Status.InitContainerStatuses[1]
 	if init.State.Terminated == nil || init.State.Terminated.StartedAt.IsZero() || init.State.Terminated.FinishedAt.IsZero() {
 		t.Errorf("the init container should have ended: %+v", init.State)
 	}

@@ -23,7 +23,9 @@ const progressInterval = 15 * time.Second
 // reportEvery writes a line of progress at an interval, until the returned
 // function is called.
 func (r reporter) reportEvery(part, activity string) (stop func()) {
-	began, done, ended := time.Now(), make(chan struct{}), make(chan struct{})
+	began := time.Now()
+	done := make(chan struct{})
+	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		ticker := time.NewTicker(progressInterval)

@@ -176,7 +176,8 @@ func (n *RealNode) RESTConfig() (*rest.Config, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the kubeconfig: %w", err)
 	}
-	config.QPS, config.Burst = clientQPS, clientBurst
+	config.QPS = clientQPS
+	config.Burst = clientBurst
 	return config, nil
 }
 

@@ -117,7 +117,8 @@ func TestWaitingForTheAPIServerLogsFewLines(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var logged []string
-				logger, begin := funcr.New(func(_, line string) { logged = append(logged, line) }, funcr.Options{}), time.Now()
+				logger := funcr.New(func(_, line string) { logged = append(logged, line) }, funcr.Options{})
+				begin := time.Now()
 				got := WaitFor(t.Context(), logger, func(context.Context) error {
 					if time.Since(begin) < 10*time.Minute {
 						return apierrors.NewServiceUnavailable("it is being upgraded")

@@ -35,7 +35,8 @@ func TestArgoRolloutsAreListedOnceAPolicySelectsTheKind(t *testing.T) {
 	cache := argocache.NewCache(watcher, nil)
 	var asks atomic.Bool
 	cache.Needed = func(context.Context, string) (bool, error) { return asks.Load(), nil }
-	cache.OnChange, cache.OnWorkloadRefChange = func(context.Context, client.Object, bool) {}, func(...workload.Key) {}
+	cache.OnChange = func(context.Context, client.Object, bool) {}
+	cache.OnWorkloadRefChange = func(...workload.Key) {}
 	cache.OnAvailabilityChange = func(context.Context) {}
 
 	if found, err := cache.List(t.Context(), "shop"); len(found) > 0 || err != nil {

@@ -36,7 +36,8 @@ func TestOnlyAMissingPermissionTurnsOffTheBudgetsOfItsNamespace(t *testing.T) {
 		watcher := dynamiccache.NewWithClients(objects, &discoveryfake.FakeDiscovery{Fake: &clienttesting.Fake{
 			Resources: []*metav1.APIResourceList{{GroupVersion: "policy/v1", APIResources: []metav1.APIResource{{Name: resource.Resource}}}},
 		}})
-		budgets, changed := budget.NewWatch(watcher, []string{"shop", "forbidden", "unauthorized"}), make(chan string, 1)
+		budgets := budget.NewWatch(watcher, []string{"shop", "forbidden", "unauthorized"})
+		changed := make(chan string, 1)
 		budgets.OnChange = func(namespace string, before disruption.Budget) { changed <- namespace + "/" + before.Name }
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()

@@ -165,7 +165,8 @@ func (k *Rotator) injectCABundle(ctx context.Context, kind string, certificates 
 			return err
 		}
 		if after := base64.StdEncoding.EncodeToString(selfsigned.AddToBundle(bundle, k.Now(), certificates...)); after != before {
-			config["caBundle"], changed = after, true
+			config["caBundle"] = after
+			changed = true
 		}
 	}
 	if !changed {

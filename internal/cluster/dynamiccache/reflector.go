@@ -55,7 +55,8 @@ func (f *namespaceReflector) run(ctx context.Context) {
 }
 
 func (f *namespaceReflector) withSelectors(options metav1.ListOptions) metav1.ListOptions {
-	options.LabelSelector, options.FieldSelector = f.watch.kind.LabelSelector, f.watch.kind.FieldSelector
+	options.LabelSelector = f.watch.kind.LabelSelector
+	options.FieldSelector = f.watch.kind.FieldSelector
 	return options
 }
 
@@ -86,7 +87,11 @@ func (f *namespaceReflector) startWatch(ctx context.Context, options metav1.List
 // recordError notes a refusal, and returns the error.
 func (f *namespaceReflector) recordError(ctx context.Context, err error) error {
 	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) {
-		f.watch.update(ctx, func() { f.forbiddenErr, f.listed, f.watched = err, false, false })
+		f.watch.update(ctx, func() {
+			f.forbiddenErr = err
+			f.listed = false
+			f.watched = false
+		})
 	}
 	return err
 }

@@ -108,7 +108,8 @@ func (w *Watch) WaitForSync(ctx context.Context) Availability {
 // WaitForSyncSince is Settle, but it also distrusts an answer from before an instant.
 func (w *Watch) WaitForSyncSince(ctx context.Context, since time.Time) Availability {
 	w.mu.Lock()
-	now, stateChanged := w.availability(), w.stateChanged
+	now := w.availability()
+	stateChanged := w.stateChanged
 	outdated := w.discoveredAt.Before(since) && w.watcher.clock.Since(since) >= 0
 	needsDiscovery := now.State == Pending || outdated || w.watcher.clock.Since(w.discoveredAt) >= discoveryPeriod
 	discover := needsDiscovery && len(w.reflectors) == 0
@@ -128,7 +129,8 @@ func (w *Watch) WaitForSyncSince(ctx context.Context, since time.Time) Availabil
 			return w.Availability()
 		}
 		w.mu.Lock()
-		now, stateChanged = w.availability(), w.stateChanged
+		now = w.availability()
+		stateChanged = w.stateChanged
 		listing := now.State == Pending && len(w.reflectors) > 0
 		w.mu.Unlock()
 		if !listing {
@@ -167,7 +169,8 @@ func (w *Watch) update(ctx context.Context, change func()) {
 // needsDiscovery reports whether the discovery has to ask for the kind.
 func (w *Watch) needsDiscovery(ctx context.Context) (bool, error) {
 	w.mu.Lock()
-	requested, running := w.discoveryRequested, len(w.reflectors) > 0
+	requested := w.discoveryRequested
+	running := len(w.reflectors) > 0
 	w.mu.Unlock()
 	if requested || running || w.kind.Wanted == nil {
 		return requested, nil
@@ -185,7 +188,9 @@ func (w *Watch) handleDiscovery(ctx context.Context, served bool, discoveryErr e
 		w.replace(ctx, metav1.NamespaceAll, nil)
 	}
 	w.update(ctx, func() {
-		w.discoveryRequested, w.discoveredAt, w.discoveryErr = discoveryErr != nil, w.watcher.clock.Now(), discoveryErr
+		w.discoveryRequested = discoveryErr != nil
+		w.discoveredAt = w.watcher.clock.Now()
+		w.discoveryErr = discoveryErr
 		switch {
 		case gone:
 			w.reflectors = nil

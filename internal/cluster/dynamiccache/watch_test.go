@@ -96,7 +96,8 @@ func (b *fixture) locked(do func()) {
 // setResponses sets what the API server says from now on, and ends the open watches.
 func (b *fixture) setResponses(served bool, errByVerb map[string]error) {
 	b.locked(func() {
-		b.served, b.errByVerb = served, errByVerb
+		b.served = served
+		b.errByVerb = errByVerb
 		for _, events := range b.open {
 			events.Stop()
 		}

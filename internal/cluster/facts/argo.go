@@ -45,7 +45,9 @@ func (g *Gathering) readEviction(ctx context.Context) error {
 		return err
 	}
 	slices.SortFunc(evicted.Eviction.Budgets, func(a, b disruption.Budget) int { return strings.Compare(a.Name, b.Name) })
-	g.Facts.Rollout, g.Facts.Revision, g.Facts.Eviction = evicted.State, evicted.Revision, &evicted.Eviction
+	g.Facts.Rollout = evicted.State
+	g.Facts.Revision = evicted.Revision
+	g.Facts.Eviction = &evicted.Eviction
 	return nil
 }
 
@@ -68,7 +70,8 @@ func (g *Gathering) readReferenced(ctx context.Context) error {
 	pods := freshness.WithDeclaredSources(freshness.PodsOf(inspection.Pods), g.Facts.References)
 	for i, found := range g.Facts.Mounts {
 		own := csi.Check(found.Class, csi.Workload{Pods: inspection.Pods}, g.csiState.report)
-		pods, g.Facts.Mounts[i].MountedSince = found.AddAsSource(pods, inspection.Pods), timeutil.Earliest(found.MountedSince, own.MountedSince)
+		pods = found.AddAsSource(pods, inspection.Pods)
+		g.Facts.Mounts[i].MountedSince = timeutil.Earliest(found.MountedSince, own.MountedSince)
 	}
 	g.Facts.Referenced = assess.ReferencedDeployment{Name: key.Name, Pods: pods}
 	return nil

@@ -44,7 +44,8 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name s
 		return fmt.Errorf("list the namespaces: %w", err)
 	}
 	for i := range namespaces.Items {
-		key, set := source.Key{Namespace: namespaces.Items[i].Name, Source: name}, labels.Set(namespaces.Items[i].Labels)
+		key := source.Key{Namespace: namespaces.Items[i].Name, Source: name}
+		set := labels.Set(namespaces.Items[i].Labels)
 		found := canary.Copy{Record: g.Resolver.Records.Get(key), InCanaryNamespace: copies.Policy.IsCanaryNamespace(set)}
 		if found.Record == nil || !copies.Policy.SelectsNamespace(set) {
 			continue

@@ -60,11 +60,13 @@ func (g *Gathering) rotationsNeedPods() bool {
 
 // checkMounts enters the rotations among the changes, and marks the Pods that they concern.
 func (g *Gathering) checkMounts() {
-	m, pods := &g.csiState, g.inspection.Pods
+	m := &g.csiState
+	pods := g.inspection.Pods
 	g.Facts.Mounts = nil
 	for _, class := range m.classes {
 		found := csi.Check(class, csiWorkload(g.Workload, pods, g.Request), m.report)
-		g.Facts.Mounts, g.Facts.Pods = append(g.Facts.Mounts, found), found.AddAsSource(g.Facts.Pods, pods)
+		g.Facts.Mounts = append(g.Facts.Mounts, found)
+		g.Facts.Pods = found.AddAsSource(g.Facts.Pods, pods)
 		if delete(g.Facts.Changes, class.Source); !found.ChangedAt.IsZero() {
 			g.Facts.Changes[class.Source] = found.ChangedAt
 		}
@@ -113,7 +115,8 @@ func (g *Gathering) sharedClass(ctx context.Context, own csi.Result, lookup *pee
 			continue
 		}
 		peer := consumer.Peer()
-		peer.Reference, peer.ChangedAt = own.Class, own.ChangedAt
+		peer.Reference = own.Class
+		peer.ChangedAt = own.ChangedAt
 		if peer.Request, err = lookup.requests(ctx, w.Key); err != nil {
 			return shared, err
 		}

@@ -20,7 +20,8 @@ func (s *Resolver) AddToForecast(
 	if len(workloads) == 0 || workloads[0].Key.Namespace == s.OwnNamespace {
 		return nil
 	}
-	namespace, assumed := workloads[0].Key.Namespace, forecast.Policy
+	namespace := workloads[0].Key.Namespace
+	assumed := forecast.Policy
 	policies, err := s.Policies(ctx, namespace)
 	var own labels.Set
 	if err == nil && assumed.Cluster {

@@ -81,12 +81,16 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 	if g.Facts.Policy, err = g.Resolver.EffectivePolicy(ctx, g.Workload); err != nil {
 		return err
 	}
-	g.Facts.Namespace, g.Facts.Name = g.Workload.Key.Namespace, g.Workload.Key.Name
+	g.Facts.Namespace = g.Workload.Key.Namespace
+	g.Facts.Name = g.Workload.Key.Name
 	g.Facts.Target = g.Workload.Key.ID().String()
-	g.Facts.Stamp, g.Facts.Owner = g.Workload.Stamp(), g.Workload.Owner()
-	g.Facts.CreatedAt, g.Facts.Rollout = g.Workload.Object().GetCreationTimestamp().Time, g.Workload.RolloutState()
+	g.Facts.Stamp = g.Workload.Stamp()
+	g.Facts.Owner = g.Workload.Owner()
+	g.Facts.CreatedAt = g.Workload.Object().GetCreationTimestamp().Time
+	g.Facts.Rollout = g.Workload.RolloutState()
 	g.Facts.HasCanaryLabel = g.Workload.HasCanaryLabel()
-	g.Facts.WrittenBeforeTemplate, g.Facts.Checked = freshness.Changes{}, freshness.Coverage{Changes: g.ReconcileCache.checked}
+	g.Facts.WrittenBeforeTemplate = freshness.Changes{}
+	g.Facts.Checked = freshness.Coverage{Changes: g.ReconcileCache.checked}
 	if g.Facts.CreatedAt.Before(g.StartedAt) {
 		g.Facts.Checked.Through = g.Facts.CreatedAt
 	}
@@ -103,7 +107,8 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 // Gather takes the facts that every decision starts from. The request is nil if the workload has none.
 func (g *Gathering) Gather(ctx context.Context, kickRequest *v1alpha1.KickRequest) error {
 	if kickRequest != nil {
-		g.Request, g.Facts.RequestGeneration = &kickRequest.Status, kickRequest.Generation
+		g.Request = &kickRequest.Status
+		g.Facts.RequestGeneration = kickRequest.Generation
 		g.Facts.Manual = kickRequest.Spec.Manual
 		g.Facts.Proceed = kickRequest.Spec.Proceed
 	}
@@ -168,7 +173,8 @@ func (g *Gathering) supplyLive(ctx context.Context) error {
 			return err
 		}
 	}
-	g.Facts.Writes, g.Facts.ManifestConflict = live.Writes(), live.Manifest().Conflict()
+	g.Facts.Writes = live.Writes()
+	g.Facts.ManifestConflict = live.Manifest().Conflict()
 	if len(g.Facts.Policy.Providers()) > 0 {
 		g.Facts.Owners, err = g.Owners.ReadLive(ctx, g.Facts.Owners)
 	}
@@ -177,8 +183,11 @@ func (g *Gathering) supplyLive(ctx context.Context) error {
 
 // gatherAgain gathers the facts again for a newer version of the workload.
 func (g *Gathering) gatherAgain(ctx context.Context) error {
-	g.Facts.Peers, g.Facts.Budgets.PodsListed, g.Facts.Diagnosis = nil, false, assess.Diagnosis{}
-	g.Facts.PodSummary, g.Facts.ProgressedAt = rollout.PodSummary{}, time.Time{}
+	g.Facts.Peers = nil
+	g.Facts.Budgets.PodsListed = false
+	g.Facts.Diagnosis = assess.Diagnosis{}
+	g.Facts.PodSummary = rollout.PodSummary{}
+	g.Facts.ProgressedAt = time.Time{}
 	if err := g.Refresh(ctx); err != nil {
 		return err
 	}

@@ -41,7 +41,9 @@ func (g *Gatherer) releaseOf(ctx context.Context, w *workload.Workload, effectiv
 		}
 	}
 	release.Workload = helm.Object{Namespace: w.Key.Namespace, Kind: string(w.Key.Kind), Name: w.Key.Name}
-	release.WorkloadAppliedAt, release.Forbidden, release.FromRequestStatus = w.AppliedByHelm(), forbidden, g.Releases == nil
+	release.WorkloadAppliedAt = w.AppliedByHelm()
+	release.Forbidden = forbidden
+	release.FromRequestStatus = g.Releases == nil
 	if wait, waits := requeststatus.ReleaseWait(status); waits && release.FromRequestStatus {
 		release.ReportedBlock = &helm.Block{Wait: wait, Message: status.Ready().Message}
 	}

@@ -19,7 +19,8 @@ import (
 // observeSources takes the records of the sources in the workload's scope.
 func (g *Gathering) observeSources(ctx context.Context) error {
 	references, err := g.Resolver.References(ctx, g.Workload, g.Facts.Policy)
-	g.Facts.Observed, g.Facts.References = newObserved(), references
+	g.Facts.Observed = newObserved()
+	g.Facts.References = references
 	if err != nil || !g.Facts.Policy.Managed() {
 		return err
 	}
@@ -61,7 +62,8 @@ func (g *Gathering) keepCause(name sourceref.Source) {
 }
 
 func (g *Gathering) observe(reference sourceref.Reference, metadata *metav1.PartialObjectMetadata, record *sourcerecord.Record) {
-	observed, name := &g.Facts.Observed, reference.Source
+	observed := &g.Facts.Observed
+	name := reference.Source
 	if record == nil {
 		observed.NeverRead = append(observed.NeverRead, fmt.Sprintf("the %s %s", name.Kind, name.Name))
 		g.keepCause(name)
@@ -80,7 +82,9 @@ func (g *Gathering) observe(reference sourceref.Reference, metadata *metav1.Part
 	}
 	readState, keys := ReadStateOf(g.Facts.Policy, reference, metadata, record)
 	readState.addTo(observed)
-	observed.Keys[name], observed.Writers[name], observed.Renewals[name] = keys, source.Writers(metadata), record.CertificatesFor(reference)
+	observed.Keys[name] = keys
+	observed.Writers[name] = source.Writers(metadata)
+	observed.Renewals[name] = record.CertificatesFor(reference)
 	reference.AllKeys = keys == nil
 	observed.LastChanges[name] = record.LastChanges(reference)
 	if g.WatchState.templateWrittenAfter(record.ResourceVersion, g.Workload) {

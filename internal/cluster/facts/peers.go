@@ -70,7 +70,9 @@ func (g *Gathering) sharedSource(ctx context.Context, key source.Key, lookup *pe
 	record := g.Resolver.Records.Get(key)
 	metadata, err := g.Resolver.Sources.Metadata(ctx, key)
 	if apierrors.IsForbidden(err) && g.Resolver.OnForbidden != nil {
-		metadata, err = source.Metadata(key.Kind), nil // It counts as unlabelled.
+		// It counts as unlabelled.
+		metadata = source.Metadata(key.Kind)
+		err = nil
 	}
 	if err != nil {
 		return shared, err

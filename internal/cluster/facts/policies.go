@@ -50,7 +50,8 @@ func (s *Resolver) Policies(ctx context.Context, namespace string) ([]policy.Pol
 	if err != nil {
 		return nil, err
 	}
-	policies, withoutSecrets := make([]policy.Policy, 0, len(stored)), s.RunsWithoutSecrets(stored)
+	policies := make([]policy.Policy, 0, len(stored))
+	withoutSecrets := s.RunsWithoutSecrets(stored)
 	for _, object := range stored {
 		if parsed := Parsed(object); !parsed.Cluster || parsed.SelectsNamespace(own) {
 			parsed.WithoutSecrets = withoutSecrets

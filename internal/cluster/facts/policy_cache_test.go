@@ -10,7 +10,8 @@ import (
 func TestAParsedPolicyFollowsItsGenerationAndGoesWithItsLastObject(t *testing.T) {
 	arrive := func(generation int64, suspend bool) *v1alpha1.KickPolicy {
 		p := &v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Suspend: suspend}}
-		p.UID, p.Generation = "u", generation
+		p.UID = "u"
+		p.Generation = generation
 		parsedPolicies.add(p)
 		return p
 	}
@@ -19,7 +20,9 @@ func TestAParsedPolicyFollowsItsGenerationAndGoesWithItsLastObject(t *testing.T)
 		defer parsedPolicies.mutex.RUnlock()
 		return parsedPolicies.byVersion[specVersion{"u", generation}].objects
 	}
-	old, _, kickRequest := arrive(1, false), arrive(2, true), arrive(2, true)
+	old := arrive(1, false)
+	_ = arrive(2, true)
+	kickRequest := arrive(2, true)
 	if Parsed(old).Suspended || !Parsed(kickRequest).Suspended {
 		t.Error("a generation has the spec of another")
 	}

@@ -79,7 +79,9 @@ func (s *Resolver) ReadStates(ctx context.Context, w *workload.Workload) ([]Sour
 		readState := SourceReadState{Source: key.Source, CurrentVersion: metadata.ResourceVersion}
 		if record := s.Records.Get(key); record != nil {
 			readState, _ = ReadStateOf(effective, reference, metadata, record)
-			readState.WrittenAt, readState.ReadAt, readState.LastChange = source.LastWrite(metadata), record.LastWrite, record.ChangedAt
+			readState.WrittenAt = source.LastWrite(metadata)
+			readState.ReadAt = record.LastWrite
+			readState.LastChange = record.ChangedAt
 		}
 		readStates = append(readStates, readState)
 	}
@@ -93,10 +95,12 @@ func ReadStateOf(
 	readState = SourceReadState{Source: reference.Source, CurrentVersion: metadata.ResourceVersion, ReadVersion: record.ResourceVersion, ImmutableRecreated: record.ImmutableRecreated}
 	readState.ChangedAt, keys = ChangeFor(effective, reference, metadata, record)
 	reference.AllKeys = keys == nil
-	readState.SameContentPeriods, readState.Creation = record.SameContentPeriods(reference), record.CreationAt(readState.ChangedAt)
+	readState.SameContentPeriods = record.SameContentPeriods(reference)
+	readState.Creation = record.CreationAt(readState.ChangedAt)
 	readState.Created = readState.Creation != nil && readState.Creation.Source
 	if !record.CreationObserved {
-		readState.FromFirstRead, readState.FirstReadAt = readState.ChangedAt.Equal(record.FirstReadAt), record.FirstReadAt
+		readState.FromFirstRead = readState.ChangedAt.Equal(record.FirstReadAt)
+		readState.FirstReadAt = record.FirstReadAt
 	}
 	return readState, keys
 }
@@ -109,7 +113,9 @@ func (r SourceReadState) addTo(observed *assess.Observed) {
 	if r.ChangedAt.IsZero() {
 		return
 	}
-	observed.Changes[r.Source], observed.Creations[r.Source], observed.SameContentPeriods[r.Source] = r.ChangedAt, r.Creation, r.SameContentPeriods
+	observed.Changes[r.Source] = r.ChangedAt
+	observed.Creations[r.Source] = r.Creation
+	observed.SameContentPeriods[r.Source] = r.SameContentPeriods
 	if r.FromFirstRead {
 		observed.FirstReadChanges[r.Source] = r.ChangedAt
 	}

@@ -56,10 +56,14 @@ func TestARenamedListOnAFlaggerTargetCountsForItsPrimary(t *testing.T) {
 }
 
 func TestARenamedListOnAReferencedTemplateCountsForACachedRollout(t *testing.T) {
-	rollout, set := &workload.Rollout{}, &workload.ReplicaSet{}
-	rollout.UID, rollout.Spec.WorkloadRef.Name, rollout.Status.CurrentPodHash = "web", "template", "1"
+	rollout := &workload.Rollout{}
+	set := &workload.ReplicaSet{}
+	rollout.UID = "web"
+	rollout.Spec.WorkloadRef.Name = "template"
+	rollout.Status.CurrentPodHash = "1"
 	set.OwnerReferences = []metav1.OwnerReference{{UID: "web", Controller: new(true)}}
-	set.Labels, set.Spec.Replicas = map[string]string{"rollouts-pod-template-hash": "1"}, new(int32(1))
+	set.Labels = map[string]string{"rollouts-pod-template-hash": "1"}
+	set.Spec.Replicas = new(int32(1))
 	set.Spec.Template.Annotations = map[string]string{"example.com/secrets": "licence"}
 	workload.SlimArgoRollout(rollout)
 	workload.SlimReplicaSet(set)

@@ -9,7 +9,8 @@ import (
 )
 
 func TestFilterWatched(t *testing.T) {
-	a, b := source.Key{Namespace: "a"}, source.Key{Namespace: "b"}
+	a := source.Key{Namespace: "a"}
+	b := source.Key{Namespace: "b"}
 	for name, tc := range map[string]struct {
 		watched []string
 		want    []source.Key

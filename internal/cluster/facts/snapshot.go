@@ -32,7 +32,8 @@ func (g *Gathering) takeSnapshot(ctx context.Context) error {
 		return nil
 	case cached != nil && cached.version == g.Workload.ResourceVersion() && maps.EqualFunc(cached.changes, g.Facts.Changes, time.Time.Equal):
 		g.Facts.Snapshot = freshness.Snapshot{Pods: freshness.WithDeclaredSources(cached.pods, g.Facts.References), Revision: g.ReconcileCache.revision}
-		g.listedAt, g.reused = cached.listedAt, true
+		g.listedAt = cached.listedAt
+		g.reused = true
 		return nil
 	default:
 		return g.ReadSnapshot(ctx)
@@ -41,7 +42,8 @@ func (g *Gathering) takeSnapshot(ctx context.Context) error {
 
 // ReadSnapshot lists the Pods of the workload and finds its current revision.
 func (g *Gathering) ReadSnapshot(ctx context.Context) error {
-	g.listedAt, g.reused = g.Now(), false
+	g.listedAt = g.Now()
+	g.reused = false
 	if err := g.inspection.ListPods(ctx); err != nil {
 		return err
 	}
@@ -96,7 +98,8 @@ func (g *Gathering) Remember(step request.Step) {
 
 // RecordRestart brings the facts up to date after KICK has written a stamp.
 func (g *Gathering) RecordRestart(stamp string, now time.Time) {
-	g.Facts, g.reused = g.Facts.AfterRestart(stamp, now), false
+	g.Facts = g.Facts.AfterRestart(stamp, now)
+	g.reused = false
 }
 
 // PodsVersion is the version of the list of Pods, from which a watch can go on.

@@ -58,7 +58,8 @@ func TestALateRevisionIsReadAgainUntilItExists(t *testing.T) {
 
 func TestOnlyCheckedChangesAfterTheCreationOfAnOlderWorkloadAreRemembered(t *testing.T) {
 	created := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	earlier, later := sourceref.Source{Name: "earlier"}, sourceref.Source{Name: "later"}
+	earlier := sourceref.Source{Name: "earlier"}
+	later := sourceref.Source{Name: "later"}
 	checked := freshness.Changes{earlier: created, later: created.Add(time.Microsecond)}
 	for through, want := range map[time.Time]freshness.Changes{created: {later: checked[later]}, {}: checked} {
 		g := &Gathering{}

@@ -35,7 +35,8 @@ func (s WatchState) Next(w *workload.Workload, now time.Time) WatchState {
 		next.notObservedVersion = s.notObservedVersion
 	}
 	state := w.RolloutState()
-	next.maxProgress, next.progressedAt = state.Progress, now
+	next.maxProgress = state.Progress
+	next.progressedAt = now
 	if !w.GenerationNotObserved() && !state.Complete && !state.ProgressFromPods { // Only then the status counts the steps of a rollout.
 		next.generation = w.Generation()
 	}

@@ -18,7 +18,9 @@ func TestASourceIsWrittenBeforeANotObservedTemplate(t *testing.T) {
 	at := func(version, image string, generation, observed int64) *workload.Workload {
 		w := deployment(t, "web", "1", generation)
 		object := w.Object().(*appsv1.Deployment)
-		object.ResourceVersion, object.Spec.Template, object.Status.ObservedGeneration = version, running(image), observed
+		object.ResourceVersion = version
+		object.Spec.Template = running(image)
+		object.Status.ObservedGeneration = observed
 		w, _ = workload.Of(object)
 		return w
 	}
@@ -77,7 +79,8 @@ func TestWatchStateRecordsTheLastProgressOfARollout(t *testing.T) {
 	} {
 		w := deployment(t, "web", "1", step.generation)
 		object := w.Object().(*appsv1.Deployment)
-		object.ResourceVersion, object.Spec.Replicas = strconv.Itoa(second+1), new(int32(3))
+		object.ResourceVersion = strconv.Itoa(second + 1)
+		object.Spec.Replicas = new(int32(3))
 		object.Status = appsv1.DeploymentStatus{
 			ObservedGeneration: step.generation, Replicas: step.updated, UpdatedReplicas: step.updated, AvailableReplicas: step.available,
 		}

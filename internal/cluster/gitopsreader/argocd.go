@@ -82,7 +82,8 @@ func parseApplication(options Options, object *unstructured.Unstructured) any {
 	}
 	if automated := read.Spec.SyncPolicy.Automated; automated != nil {
 		a.AutoSync = automated.Enabled == nil || *automated.Enabled
-		a.Prune, a.SelfHeal = automated.Prune, automated.SelfHeal
+		a.Prune = automated.Prune
+		a.SelfHeal = automated.SelfHeal
 	}
 	// Only this field says that there is an operation. A phase in status.operationState may be left over.
 	if nestedField(object.Object, "operation") != nil {

@@ -59,7 +59,8 @@ func hydrationPending(spec map[string]any, operation any) bool {
 // lastSyncPhase returns the final phase of the last operation if it synced the compared revision, and is empty otherwise. Argo CD
 // does not repeat such a sync by itself.
 func lastSyncPhase(application map[string]any) string {
-	compared, state := nestedField(application, "status", "sync"), nestedField(application, "status", "operationState")
+	compared := nestedField(application, "status", "sync")
+	state := nestedField(application, "status", "operationState")
 	result := nestedField(state, "syncResult")
 	if result == nil || nestedField(application, "operation") != nil {
 		return ""
@@ -92,7 +93,8 @@ func rolledBack(application map[string]any) bool {
 		steps = append(steps, syncIdentity(entry, entry))
 	}
 	steps = slices.CompactFunc(steps, equal)
-	last, before := steps[len(steps)-1], steps[:len(steps)-1]
+	last := steps[len(steps)-1]
+	before := steps[:len(steps)-1]
 	return !equal(last, compared) && slices.ContainsFunc(before, func(step any) bool { return equal(step, compared) || equal(step, last) })
 }
 

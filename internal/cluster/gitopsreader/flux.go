@@ -72,7 +72,8 @@ func parseFlux(_ Options, object *unstructured.Unstructured) any {
 		!(o.CheckingHealth && isNoLater(requestedAt, conditions[v1alpha1.ConditionReconciling].LastTransitionTime))
 
 	if len(read.Status.History) > 0 {
-		o.ReleaseName, o.ReleaseNamespace = read.Status.History[0].Name, read.Status.History[0].Namespace
+		o.ReleaseName = read.Status.History[0].Name
+		o.ReleaseNamespace = read.Status.History[0].Namespace
 	}
 	o.Inventory = read.workloads(cmp.Or(o.ReleaseNamespace, read.Spec.TargetNamespace, o.Namespace))
 	return o
@@ -115,7 +116,8 @@ func (c fluxCondition) facts() gitops.Condition {
 // checksHealth reports whether a Kustomization is running its health checks. Only then do the conditions Reconciling and
 // Healthy have the same message (fluxcd/kustomize-controller, checkHealth).
 func checksHealth(generation int64, conditions map[string]fluxCondition) bool {
-	reconciling, healthy := conditions[v1alpha1.ConditionReconciling], conditions["Healthy"]
+	reconciling := conditions[v1alpha1.ConditionReconciling]
+	healthy := conditions["Healthy"]
 	return reconciling.Status == "True" && reconciling.Reason == "Progressing" &&
 		healthy.Status == "Unknown" && healthy.Message == reconciling.Message && healthy.ObservedGeneration == generation
 }

@@ -132,7 +132,9 @@ func (r *Reader) ReadLive(ctx context.Context, facts gitops.Facts) (gitops.Facts
 
 // withLiveOwner returns the facts with the live object in the place of an owner. The object is nil for an owner that is gone.
 func withLiveOwner(facts gitops.Facts, owner gitops.Owner, live any) gitops.Facts {
-	name, argo, flux := owner.String(), &facts.ArgoCD, &facts.Flux
+	name := owner.String()
+	argo := &facts.ArgoCD
+	flux := &facts.Flux
 	argo.Applications = slices.DeleteFunc(slices.Clone(argo.Applications), func(a gitops.Application) bool { return a.String() == name })
 	flux.Objects = slices.DeleteFunc(slices.Clone(flux.Objects), func(o gitops.FluxObject) bool { return o.String() == name })
 	switch o := live.(type) {

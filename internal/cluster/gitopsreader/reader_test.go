@@ -128,7 +128,8 @@ func TestAnObjectAppearsWithTheFirstListAndNotWithAnUpdate(t *testing.T) {
 }
 
 func TestEventsNotifyTheAffectedWorkloads(t *testing.T) {
-	shop, team := newApplication("argocd", "shop", "", "web"), newApplication("team", "team", "p", "api", "db")
+	shop := newApplication("argocd", "shop", "", "web")
+	team := newApplication("team", "team", "p", "api", "db")
 	project := newProject("p")
 	b := newFixture(t, Options{}, shop, team, project, newProject("default"), newProject("global"))
 	b.serve(applicationKind, projectKind, gitops.HelmRelease)

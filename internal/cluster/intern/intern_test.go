@@ -17,7 +17,8 @@ func address(text string) *byte { return unsafe.StringData(text) }
 
 func TestEqualStringsShareOneCopy(t *testing.T) {
 	whole := strings.Repeat("x", 100) + "shop"
-	first, second := intern.String(whole[100:]), intern.String(strings.Clone("shop"))
+	first := intern.String(whole[100:])
+	second := intern.String(strings.Clone("shop"))
 	if first != "shop" || address(first) != address(second) {
 		t.Errorf("%q and %q are two copies", first, second)
 	}

@@ -37,7 +37,8 @@ func TestAFormerLeaderCannotOverwriteTheNewLeader(t *testing.T) {
 // A leader may stall for longer than its lease. Changes queued behind its failed write rest on the same old records, so they
 // must not be written with the reloaded version.
 func TestChangesQueuedBehindAConflictFailToo(t *testing.T) {
-	writing, goOn := make(chan struct{}), make(chan struct{})
+	writing := make(chan struct{})
+	goOn := make(chan struct{})
 	slow := false
 	c := newClient(t, interceptor.Funcs{
 		Update: func(ctx context.Context, c client.WithWatch, object client.Object, options ...client.UpdateOption) error {
@@ -55,7 +56,8 @@ func TestChangesQueuedBehindAConflictFailToo(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	before, errs := old.Get(key("b")), make(chan error, 2)
+	before := old.Get(key("b"))
+	errs := make(chan error, 2)
 	all := loaded(t, c)
 	slow = true
 	go func() { errs <- put(t, old, key("a"), record("2", true)) }()

@@ -23,7 +23,8 @@ func TestDeliveredChangesAreFlushedTogether(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f, began := NewFlusher(nil, clock.RealClock{}), time.Now()
+				f := NewFlusher(nil, clock.RealClock{})
+				began := time.Now()
 				f.Schedule()
 				go func() {
 					for range tc.changes {

@@ -13,7 +13,8 @@ import (
 
 func keySecret(value string) *corev1.Secret {
 	secret := &corev1.Secret{Data: map[string][]byte{"key": []byte(value)}}
-	secret.Namespace, secret.Name = "kick-system", ledger.KeySecret
+	secret.Namespace = "kick-system"
+	secret.Name = ledger.KeySecret
 	return secret
 }
 

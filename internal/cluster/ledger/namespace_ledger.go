@@ -218,7 +218,8 @@ func (b *namespaceLedger) plan(group *batch) map[*shard]*shardContent {
 			delete(group.changes, source)
 			continue
 		}
-		shard, record := b.shardOf(source), change.after
+		shard := b.shardOf(source)
+		record := change.after
 		switch {
 		case record == nil && shard == nil:
 		case record == nil:

@@ -58,7 +58,8 @@ func (s *shard) dirty() bool { return s.updates != s.storedUpdates }
 func (s *shard) load(ctx context.Context, object *v1alpha1.KickLedger) {
 	s.resourceVersion = object.ResourceVersion
 	s.records = make(map[sourceref.Source]sourcerecord.Record, len(object.Records))
-	s.storedUpdates, s.storedMinorUpdates = s.updates, s.minorUpdates
+	s.storedUpdates = s.updates
+	s.storedMinorUpdates = s.minorUpdates
 	unreadable := 0
 	for i := range object.Records {
 		source, record, readable := decode(&object.Records[i])
@@ -82,7 +83,8 @@ func (s *shard) snapshot() *shardContent {
 // applyWrite applies a successful write to memory. It keeps the notes that were made during the write.
 func (s *shard) applyWrite(resourceVersion string, written *shardContent, changes map[sourceref.Source]change) {
 	s.resourceVersion = resourceVersion
-	s.storedUpdates, s.storedMinorUpdates = written.updates, written.minorUpdates
+	s.storedUpdates = written.updates
+	s.storedMinorUpdates = written.minorUpdates
 	for source, change := range changes {
 		if record, kept := written.records[source]; kept {
 			s.records[source] = record
@@ -115,7 +117,8 @@ func (s *Store) save(
 		if !apierrors.IsNotFound(err) {
 			return object.ResourceVersion, err
 		}
-		object.ResourceVersion, object.UID = "", ""
+		object.ResourceVersion = ""
+		object.UID = ""
 	}
 	err := s.writer.Create(ctx, object)
 	return object.ResourceVersion, err

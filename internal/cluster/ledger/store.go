@@ -78,7 +78,9 @@ func (s *Store) Load(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("load the ledgers: %w", err)
 	}
-	s.key, s.ledgers, s.loaded = key, ledgers, true
+	s.key = key
+	s.ledgers = ledgers
+	s.loaded = true
 	return nil
 }
 

@@ -87,7 +87,8 @@ func TestTheKeysOfARecordSurviveTheProcess(t *testing.T) {
 		"one and a gone": {{Name: "a", Digest: []byte{1}, ChangedAt: at}, {Name: "b", ChangedAt: at}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, want := newClient(t, interceptor.Funcs{}), record("7", false)
+			c := newClient(t, interceptor.Funcs{})
+			want := record("7", false)
 			want.Keys = keys
 			if err := put(t, loaded(t, c), key("db"), want); err != nil {
 				t.Fatal(err)
@@ -102,7 +103,8 @@ func TestTheKeysOfARecordSurviveTheProcess(t *testing.T) {
 // A ledger object has to stay below what etcd admits, however many keys the sources have.
 func TestSourcesOfManyKeysAreSpreadOverLedgers(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
-	store, big := loaded(t, c), record("7", false)
+	store := loaded(t, c)
+	big := record("7", false)
 	big.Keys = sourcerecord.Keys{}
 	for i := range 250 {
 		big.Keys = append(big.Keys, sourcerecord.KeyRecord{
@@ -155,7 +157,8 @@ func TestARecordIsNotSeenBeforeItIsDurable(t *testing.T) {
 }
 
 func TestWritesOfOneNamespaceAreGrouped(t *testing.T) {
-	release, writes := make(chan struct{}), 0
+	release := make(chan struct{})
+	writes := 0
 	c := newClient(t, interceptor.Funcs{
 		Create: func(ctx context.Context, c client.WithWatch, object client.Object, options ...client.CreateOption) error {
 			if _, ok := object.(*v1alpha1.KickLedger); ok {
@@ -332,7 +335,8 @@ func TestALedgerIsShardedAndDeletedWithItsLastRecord(t *testing.T) {
 
 func TestRecordsThatComeTogetherAreWrittenTogether(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
-	store, writes := loaded(t, c), 0
+	store := loaded(t, c)
+	writes := 0
 	store.OnWrite = func() { writes++ }
 	records := map[sourceref.Source]sourcerecord.Record{}
 	for i := range 20 {

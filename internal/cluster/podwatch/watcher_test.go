@@ -20,7 +20,8 @@ func TestAForbiddenWatchCallsBackAfterTheRetryDelay(t *testing.T) {
 		return true, nil, errors.New("forbidden")
 	})
 	began := time.Now()
-	clock, notified := clocktesting.NewFakeClock(began), make(chan time.Time)
+	clock := clocktesting.NewFakeClock(began)
+	notified := make(chan time.Time)
 	watcher := podwatch.NewWatcher(client, clock)
 	for range 2 {
 		watcher.Watch(t.Context(), types.NamespacedName{Namespace: "shop", Name: "web-a"}, "7", func() { notified <- clock.Now() })

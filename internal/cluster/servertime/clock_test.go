@@ -126,7 +126,8 @@ func respond(clock *servertime.Clock, date time.Time) error {
 }
 
 func TestNoChangeTimeIsBeforeTheResponseThatContainedIt(t *testing.T) {
-	clock, date := servertime.New(clocktesting.NewFakePassiveClock(noon)), noon.Add(2*time.Second).Truncate(time.Second)
+	clock := servertime.New(clocktesting.NewFakePassiveClock(noon))
+	date := noon.Add(2 * time.Second).Truncate(time.Second)
 	if err := respond(clock, date); err != nil || !clock.AfterLastResponse().After(date) {
 		t.Errorf("dated %s after an answer of %s (%v)", clock.AfterLastResponse(), date, err)
 	}

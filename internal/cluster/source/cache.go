@@ -121,7 +121,10 @@ func (e *entry) DeepCopyObject() runtime.Object {
 // metadata of the source as the API server would return it, as far as it is kept.
 func (e *entry) metadata() metav1.ObjectMeta {
 	full := *e.ObjectMeta
-	full.Name, full.ResourceVersion, full.Labels, full.OwnerReferences = e.name, e.version, e.labels, e.GetOwnerReferences()
+	full.Name = e.name
+	full.ResourceVersion = e.version
+	full.Labels = e.labels
+	full.OwnerReferences = e.GetOwnerReferences()
 	if e.created != 0 {
 		full.CreationTimestamp = metav1.Unix(int64(e.created), 0)
 	}

@@ -79,7 +79,8 @@ func secretKey(namespace, name string) source.Key {
 
 func TestTheCacheKeepsWhatDecisionsLookAtAndNoMore(t *testing.T) {
 	reader := &source.Reader{Cache: watched(t, []*metav1.PartialObjectMetadata{stored("shop", "db")}).Reader(listed{})}
-	want, written := source.Metadata(v1alpha1.Secret), source.LastWrite(stored("shop", "db"))
+	want := source.Metadata(v1alpha1.Secret)
+	written := source.LastWrite(stored("shop", "db"))
 	want.ObjectMeta = metav1.ObjectMeta{
 		Name: "db", Namespace: "shop", ResourceVersion: "7", Labels: map[string]string{"tier": "db"},
 		Annotations:   map[string]string{"example.com/match": "true"},
@@ -159,7 +160,8 @@ func TestASlimSourceKeepsItsIdentityForEventHandlers(t *testing.T) {
 }
 
 func TestSlimSourcesShareEqualValues(t *testing.T) {
-	first, second := slim(t, stored("shop", "db")), slim(t, stored("shop", "cache"))
+	first := slim(t, stored("shop", "db"))
+	second := slim(t, stored("shop", "cache"))
 	if &first.GetManagedFields()[0] != &second.GetManagedFields()[0] {
 		t.Error("each has writers of its own")
 	}

@@ -66,7 +66,8 @@ func parseRelease(encoded []byte, namespace string) (helm.Record, error) {
 	if err != nil {
 		return helm.Record{}, err
 	}
-	reader, operation := &manifestReader{namespace: cmp.Or(release.Namespace, namespace)}, release.operation()
+	reader := &manifestReader{namespace: cmp.Or(release.Namespace, namespace)}
+	operation := release.operation()
 	var hooks []helm.Hook
 	for _, stored := range &release.Hooks {
 		if stored != nil {

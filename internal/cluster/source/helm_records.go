@@ -56,10 +56,12 @@ func (r *ReleaseRecords) Get(ctx context.Context, namespace string, revision hel
 	record, version, err := r.read(ctx, key)
 	known := cachedRecord{record: &record, version: version}
 	if version == "" {
-		known.version, known.retryAt = revision.Version, now.Add(helm.RetryAfter)
+		known.version = revision.Version
+		known.retryAt = now.Add(helm.RetryAfter)
 	}
 	if err != nil {
-		record.ReadError, record.ReadErrorSince = err.Error(), now
+		record.ReadError = err.Error()
+		record.ReadErrorSince = now
 		if found && before.record.ReadError != "" {
 			record.ReadErrorSince = before.record.ReadErrorSince
 		}

@@ -149,8 +149,10 @@ func TestARecordThatCannotBeReadSaysWhyAndQuotesNothing(t *testing.T) {
 }
 
 func TestEachVersionOfARecordIsReadOnce(t *testing.T) {
-	server, began := &recordServer{content: packed("{}")}, time.Unix(1000, 0)
-	records, down := server.records(), errors.New("down")
+	server := &recordServer{content: packed("{}")}
+	began := time.Unix(1000, 0)
+	records := server.records()
+	down := errors.New("down")
 	for _, step := range []struct {
 		name, shown, served string
 		err                 error
@@ -166,7 +168,8 @@ func TestEachVersionOfARecordIsReadOnce(t *testing.T) {
 		{"it fails again", "4", "4", down, 2*time.Hour + helm.RetryAfter, 4},
 		{"the fault has passed", "4", "4", nil, 3 * time.Hour, 5},
 	} {
-		server.version, server.err = step.served, step.err
+		server.version = step.served
+		server.err = step.err
 		got := records.Get(t.Context(), "shop", storedIn(v1alpha1.Secret, step.shown), began.Add(step.after))
 		if faulty := got.ReadErrorSince.Equal(began.Add(2 * time.Hour)); server.reads != step.reads || faulty != (step.err != nil) {
 			t.Errorf("%s: %d reads, %+v", step.name, server.reads, got)

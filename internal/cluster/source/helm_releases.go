@@ -57,11 +57,13 @@ func (r *cacheReader) List(ctx context.Context, list client.ObjectList, options 
 	if err != nil {
 		return err
 	}
-	index, value := toolscache.NamespaceIndex, asked.Namespace
+	index := toolscache.NamespaceIndex
+	value := asked.Namespace
 	if asked.LabelSelector != nil {
 		id := helm.ID{Namespace: asked.Namespace}
 		id.Name, _ = asked.LabelSelector.RequiresExactMatch("name")
-		index, value = releaseIndex, id.String()
+		index = releaseIndex
+		value = id.String()
 	} else if err := r.indexNamespaces(kind); err != nil {
 		return err
 	}

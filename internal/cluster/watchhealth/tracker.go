@@ -141,7 +141,8 @@ func (s *state) recordResponse(request *http.Request, response *http.Response, e
 
 func (s *state) recordClose(request *http.Request, now time.Time) {
 	if s.open--; s.open == 0 {
-		s.missingSince, s.lastAttemptAt = now, now
+		s.missingSince = now
+		s.lastAttemptAt = now
 	}
 	if request.Context().Err() != nil { // KICK itself has ended it.
 		s.ignore()

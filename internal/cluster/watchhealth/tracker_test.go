@@ -61,7 +61,8 @@ func TestAMissingWatchIsNamedOnceItIsMissingForAWhile(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			clock := testclock.NewFakePassiveClock(time.Unix(1e9, 0))
-			watches, server := watchhealth.New(clock), &statusCodes{}
+			watches := watchhealth.New(clock)
+			server := &statusCodes{}
 			transport := watches.Wrap(server)
 			for _, s := range tc.steps {
 				*server = append(*server, s.code)

@@ -77,11 +77,14 @@ func (r *Rollout) podTemplate() PodTemplate {
 	running := r.ActiveReplicaSets()
 	for _, set := range running {
 		template := read(r.ReplicaSetTemplates[set.Name], &set.Spec.Template)
-		references, classes = append(references, template.references...), append(classes, template.classes...)
+		references = append(references, template.references...)
+		classes = append(classes, template.classes...)
 		declared = append(declared, template.declared...)
 	}
 	if len(running) > 0 {
-		newest.references, newest.classes, newest.declared = sourceref.Merge(references), sourceref.Merge(classes), declared
+		newest.references = sourceref.Merge(references)
+		newest.classes = sourceref.Merge(classes)
+		newest.declared = declared
 	}
 	return newest
 }
@@ -100,9 +103,11 @@ func (r *Rollout) WithReplicaSets(sets []appsv1.ReplicaSet) *Rollout {
 
 // WithCachedReplicaSets is With for a Rollout and ReplicaSets from a cache.
 func (r *Rollout) WithCachedReplicaSets(cached []*ReplicaSet) *Rollout {
-	sets, templates := make([]appsv1.ReplicaSet, len(cached)), map[string]*PodTemplate{}
+	sets := make([]appsv1.ReplicaSet, len(cached))
+	templates := map[string]*PodTemplate{}
 	for i, set := range cached {
-		sets[i], templates[set.Name] = set.ReplicaSet, set.Template
+		sets[i] = set.ReplicaSet
+		templates[set.Name] = set.Template
 	}
 	joined := r.WithReplicaSets(sets)
 	joined.ReplicaSetTemplates = templates

@@ -33,10 +33,14 @@ func Slim(object any) (any, error) {
 		return object, nil
 	}
 	slim := &cacheEntry{workload: *w}
-	slim.APIVersion, slim.Kind = intern.String(w.Key.Kind.GroupVersion().String()), string(w.Key.Kind)
+	slim.APIVersion = intern.String(w.Key.Kind.GroupVersion().String())
+	slim.Kind = string(w.Key.Kind)
 	slim.ObjectMeta = slimMetadata(full)
 	w = &slim.workload
-	w.Key.Namespace, w.object, w.template, w.cached = slim.Namespace, &slim.PartialObjectMetadata, w.template.slim(), true
+	w.Key.Namespace = slim.Namespace
+	w.object = &slim.PartialObjectMetadata
+	w.template = w.template.slim()
+	w.cached = true
 	if w.selector != nil {
 		w.selector.MatchLabels = intern.Map(w.selector.MatchLabels)
 	}

@@ -102,7 +102,8 @@ func consumer(namespace, name, secret string) *appsv1.Deployment {
 }
 
 func TestCachedWorkloadsShareEqualValues(t *testing.T) {
-	first, second := cached(t, consumer("shop", "web", "db")), cached(t, consumer("shop", "api", "db"))
+	first := cached(t, consumer("shop", "web", "db"))
+	second := cached(t, consumer("shop", "api", "db"))
 	if reflect.ValueOf(first.Labels()).Pointer() != reflect.ValueOf(second.PodLabels()).Pointer() {
 		t.Error("two copies of the labels")
 	}
@@ -126,13 +127,16 @@ func TestACachedWorkloadKnowsWhoOwnsItsStamp(t *testing.T) {
 
 func TestACachedArgoRolloutConsumesTheSourcesOfItsActiveReplicaSets(t *testing.T) {
 	web := &workload.Rollout{}
-	web.UID, web.Spec.Template.PodTemplateSpec = "web", templateWithSecretKey("next", "password")
+	web.UID = "web"
+	web.Spec.Template.PodTemplateSpec = templateWithSecretKey("next", "password")
 	workload.SlimArgoRollout(web)
 	var sets []*workload.ReplicaSet
 	for key, replicas := range map[string]int32{"stable": 2, "canary": 1, "retired": 0} {
 		set := &workload.ReplicaSet{}
-		set.Name, set.OwnerReferences = key, []metav1.OwnerReference{{UID: "web", Controller: new(true)}}
-		set.Spec.Replicas, set.Spec.Template = &replicas, templateWithSecretKey("db", key)
+		set.Name = key
+		set.OwnerReferences = []metav1.OwnerReference{{UID: "web", Controller: new(true)}}
+		set.Spec.Replicas = &replicas
+		set.Spec.Template = templateWithSecretKey("db", key)
 		workload.SlimReplicaSet(set)
 		sets = append(sets, set)
 	}
@@ -158,9 +162,12 @@ func TestTheDeclarationsOfAWorkloadAndOfItsPodTemplateCountTogether(t *testing.T
 	if got := names(cached(t, web.DeepCopy())); !slices.Equal(got, []string{"db", "own", "pod"}) {
 		t.Errorf("a Deployment has the sources %q", got)
 	}
-	rollout, set := &workload.Rollout{}, &workload.ReplicaSet{}
-	rollout.UID, set.OwnerReferences = "web", []metav1.OwnerReference{{UID: "web", Controller: new(true)}}
-	set.Spec.Replicas, set.Spec.Template = new(int32(1)), web.Spec.Template
+	rollout := &workload.Rollout{}
+	set := &workload.ReplicaSet{}
+	rollout.UID = "web"
+	set.OwnerReferences = []metav1.OwnerReference{{UID: "web", Controller: new(true)}}
+	set.Spec.Replicas = new(int32(1))
+	set.Spec.Template = web.Spec.Template
 	workload.SlimArgoRollout(rollout)
 	workload.SlimReplicaSet(set)
 	if w, _ := workload.Of(rollout.WithCachedReplicaSets([]*workload.ReplicaSet{set})); !slices.Equal(names(w), []string{"db", "pod"}) {

@@ -75,7 +75,8 @@ func (i *Inspection) ListPods(ctx context.Context) error {
 	if err := i.list(ctx, &list); err != nil {
 		return err
 	}
-	i.PodsVersion, i.Pods = list.ResourceVersion, list.Items[:0]
+	i.PodsVersion = list.ResourceVersion
+	i.Pods = list.Items[:0]
 	for j := range list.Items {
 		owned, err := i.owns(ctx, &list.Items[j])
 		if err != nil {
@@ -139,7 +140,8 @@ func (i *Inspection) listReplicaSets(ctx context.Context) error {
 		return err
 	}
 	foreign := func(set appsv1.ReplicaSet) bool { return !metav1.IsControlledBy(&set, i.workload.object) }
-	i.replicaSets, i.replicaSetsListed = slices.DeleteFunc(list.Items, foreign), true
+	i.replicaSets = slices.DeleteFunc(list.Items, foreign)
+	i.replicaSetsListed = true
 	return nil
 }
 

@@ -66,23 +66,29 @@ func Of(object client.Object) (*Workload, bool) {
 		return &o.workload, true
 	case *appsv1.Deployment:
 		w = newWorkload(v1alpha1.Deployment, o, o.Spec.Selector, readTemplate(&o.Spec.Template))
-		w.state, w.observedGeneration = rollout.OfDeployment(o), o.Status.ObservedGeneration
+		w.state = rollout.OfDeployment(o)
+		w.observedGeneration = o.Status.ObservedGeneration
 		w.hasUpdatedPods = o.Status.UpdatedReplicas > 0
 	case *appsv1.StatefulSet:
 		w = newWorkload(v1alpha1.StatefulSet, o, o.Spec.Selector, readTemplate(&o.Spec.Template))
-		w.state, w.observedGeneration = rollout.OfStatefulSet(o), o.Status.ObservedGeneration
+		w.state = rollout.OfStatefulSet(o)
+		w.observedGeneration = o.Status.ObservedGeneration
 		w.updateRevision = o.Status.UpdateRevision
 	case *appsv1.DaemonSet:
 		w = newWorkload(v1alpha1.DaemonSet, o, o.Spec.Selector, readTemplate(&o.Spec.Template))
-		w.state, w.observedGeneration = rollout.OfDaemonSet(o), o.Status.ObservedGeneration
+		w.state = rollout.OfDaemonSet(o)
+		w.observedGeneration = o.Status.ObservedGeneration
 	case *Rollout:
 		w = newWorkload(v1alpha1.ArgoRollout, o, o.Selector(), o.podTemplate())
-		w.state, w.observedGeneration = o.State(), o.ObservedGeneration()
-		w.stamp, w.workloadRef = o.Stamp(), o.ReferencedDeployment()
+		w.state = o.State()
+		w.observedGeneration = o.ObservedGeneration()
+		w.stamp = o.Stamp()
+		w.workloadRef = o.ReferencedDeployment()
 	default:
 		return nil, false
 	}
-	w.stampOwnedByOther, w.appliedByHelm = stampOwnedByOther(object, w.stamp), helm.LastApply(object).Unix()
+	w.stampOwnedByOther = stampOwnedByOther(object, w.stamp)
+	w.appliedByHelm = helm.LastApply(object).Unix()
 	return w, true
 }
 

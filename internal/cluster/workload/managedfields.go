@@ -71,7 +71,8 @@ func (c *Client) overwrittenRecord(w *Workload, stamp string) (string, error) {
 	if c.SigningKey == nil || !w.kind.restartField.InTemplate() {
 		return "", nil
 	}
-	key, record := c.SigningKey(), restartannotation.OverwrittenFrom(w.object.GetAnnotations())
+	key := c.SigningKey()
+	record := restartannotation.OverwrittenFrom(w.object.GetAnnotations())
 	if !record.Verify(key, w.Key.String()) {
 		record = restartannotation.Overwritten{}
 	}

@@ -85,8 +85,11 @@ func sameForDecision(checked, current *Workload) bool {
 	if !checked.cached && checked.kind.restartField.InTemplate() {
 		return checked.state.Paused == current.state.Paused && checked.template.digest == current.template.digest
 	}
-	before, now := checked.state, current.state
-	before.Message, now.Message = "", "" // The message only describes the progress.
+	before := checked.state
+	now := current.state
+	// The message only describes the progress.
+	before.Message = ""
+	now.Message = ""
 	return checked.Generation() == current.Generation() && maps.Equal(checked.Labels(), current.Labels()) && before == now
 }
 

@@ -56,7 +56,8 @@ func TestAnOutdatedCachedWorkloadIsStampedIfNoCheckedFieldChanged(t *testing.T) 
 			if err := live.Get(t.Context(), client.ObjectKeyFromObject(object), stored); err != nil {
 				t.Fatal(err)
 			}
-			c, checked := &workload.Client{Live: live, Writer: live}, cached(t, stored.DeepCopy())
+			c := &workload.Client{Live: live, Writer: live}
+			checked := cached(t, stored.DeepCopy())
 
 			tc.change(stored)
 			status := stored.Status

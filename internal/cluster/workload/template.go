@@ -41,7 +41,9 @@ func readTemplate(template *corev1.PodTemplateSpec) PodTemplate {
 // tells which annotations can go.
 func (t PodTemplate) slim() PodTemplate {
 	all := t.annotations
-	t.spec, t.labels, t.annotations = nil, intern.Map(t.labels), nil
+	t.spec = nil
+	t.labels = intern.Map(t.labels)
+	t.annotations = nil
 	for name, value := range all {
 		if name == v1alpha1.RestartedAtAnnotation || compat.IsReloaderAnnotation(name) || sourceref.ResemblesExtraSources(name) || !compat.IsOpaqueValue(value) {
 			if t.annotations == nil {

@@ -33,7 +33,10 @@ func rolloutOf(t *testing.T, changed string, sets ...int32) *argo.Rollout {
 	for i, pods := range sets {
 		hash := string(rune('a' + i))
 		set := appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Name: "web-" + hash, Labels: labels.Set{argo.HashLabel: hash}}}
-		set.Spec.Replicas, set.Status.Replicas, set.Status.AvailableReplicas, set.Spec.Template.Spec.Hostname = &pods, pods, pods, hash
+		set.Spec.Replicas = &pods
+		set.Status.Replicas = pods
+		set.Status.AvailableReplicas = pods
+		set.Spec.Template.Spec.Hostname = hash
 		set.Spec.Selector = &metav1.LabelSelector{MatchLabels: labels.Set{"app": "web", argo.HashLabel: hash}}
 		r.ReplicaSets = append(r.ReplicaSets, set)
 	}

@@ -41,7 +41,8 @@ func TestReleaseOf(t *testing.T) {
 			{"type":"Completed","status":"False","lastTransitionTime":"2026-08-06T12:00:00Z"}]}}`
 	)
 	stable := revision{hash: "a", created: -3000, pods: []int{-3000}}.withRevision("2", "")
-	canary, gone := revision{hash: "b", pods: []int{0}}, revision{hash: "b"}
+	canary := revision{hash: "b", pods: []int{0}}
+	gone := revision{hash: "b"}
 	older := revision{hash: "b", created: -9000, pods: []int{1}}
 	known := &v1alpha1.ArgoRelease{PodTemplateHash: "b", StartedAt: metav1.NewTime(noon), ChangesFrom: metav1.NewTime(afterNoon(-60))}
 	type sets = []revision

@@ -36,9 +36,11 @@ func (r *Rollout) State() rollout.State {
 	state.Complete = state.Missing == 0 && (r.Stamp() == "" || r.restartFinished())
 	switch {
 	case r.ObservedGeneration() < r.Generation:
-		state.ReleaseInProgress, state.Message = true, notObservedMessage
+		state.ReleaseInProgress = true
+		state.Message = notObservedMessage
 	case r.releaseInProgress():
-		state.ReleaseInProgress, state.Message = true, "a release of the Rollout is in progress, and has to finish or pause first"
+		state.ReleaseInProgress = true
+		state.Message = "a release of the Rollout is in progress, and has to finish or pause first"
 	}
 	return state
 }
@@ -46,12 +48,14 @@ func (r *Rollout) State() rollout.State {
 // StateFromPods is the state that the Pods of the Rollout prove. It is complete once no Pod stays that is older than restartAt, and all
 // Pods are available.
 func (r *Rollout) StateFromPods(pods []corev1.Pod, now time.Time) rollout.State {
-	state, cutoff := r.State(), parseSeconds(r.Spec.RestartAt)
+	state := r.State()
+	cutoff := parseSeconds(r.Spec.RestartAt)
 	if IsFutureRestart(r.Spec.RestartAt, now) {
 		cutoff = time.Time{} // That restart delivers nothing yet.
 	}
 	var old []string
-	state.EvictsBefore, state.Progress = cutoff, rollout.Progress{}
+	state.EvictsBefore = cutoff
+	state.Progress = rollout.Progress{}
 	ready := int32(0)
 	for _, pod := range activePods(pods) {
 		up := int32(0)
@@ -61,14 +65,17 @@ func (r *Rollout) StateFromPods(pods []corev1.Pod, now time.Time) rollout.State 
 		if ready += up; pod.CreationTimestamp.Time.Before(cutoff) {
 			old = append(old, pod.Name)
 		} else {
-			state.Progress.Updated, state.Progress.Available = state.Progress.Updated+1, state.Progress.Available+up
+			state.Progress.Updated = state.Progress.Updated + 1
+			state.Progress.Available = state.Progress.Available + up
 		}
 	}
 	desired, _ := r.replicaCounts()
-	state.Progress.Remaining, state.Missing = int32(len(old)), max(state.Missing, desired-state.Progress.Available)
+	state.Progress.Remaining = int32(len(old))
+	state.Missing = max(state.Missing, desired-state.Progress.Available)
 	switch state.Complete = len(old) == 0 && state.Missing == 0; {
 	case len(old) > 0 && r.restartFinished():
-		state.Failed, state.EvictsBefore = true, time.Time{}
+		state.Failed = true
+		state.EvictsBefore = time.Time{}
 		state.Message = "Argo Rollouts reports the restart as done, but has not replaced " + textutil.JoinShort(old)
 	case state.Complete, r.ObservedGeneration() < r.Generation:
 	case len(old) > 0:
@@ -123,7 +130,8 @@ func (r *Rollout) releaseInProgress() bool {
 // replicaCounts says how many Pods should run in all ReplicaSets together, and how many are available.
 func (r *Rollout) replicaCounts() (desired, available int32) {
 	for i := range r.ReplicaSets {
-		desired, available = desired+desiredReplicas(&r.ReplicaSets[i]), available+r.ReplicaSets[i].Status.AvailableReplicas
+		desired = desired + desiredReplicas(&r.ReplicaSets[i])
+		available = available + r.ReplicaSets[i].Status.AvailableReplicas
 	}
 	return max(desired, ptr.Deref(r.Spec.Replicas, 1)), available
 }

@@ -58,7 +58,8 @@ func unlessBlocked(a Assessment) Assessment {
 		return a
 	}
 	if a = withBlocker(a); a.Blocker != (RolloutBlocker{}) {
-		a.Situation, a.RecheckAt = OtherRolloutBlocked, timeutil.Earliest(a.RecheckAt, s.now.Add(maxDiagnoseAfter))
+		a.Situation = OtherRolloutBlocked
+		a.RecheckAt = timeutil.Earliest(a.RecheckAt, s.now.Add(maxDiagnoseAfter))
 	}
 	return a
 }

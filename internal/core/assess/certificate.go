@@ -24,7 +24,8 @@ func withCertificate(a Assessment, stale freshness.ChangeResults) Assessment {
 			continue
 		}
 		if !a.RenewsCertificate || running.EndsAt.Before(&a.Certificate.EndsAt) {
-			a.Certificate, a.RenewsCertificate = running, renews
+			a.Certificate = running
+			a.RenewsCertificate = renews
 		}
 	}
 	return a
@@ -32,7 +33,8 @@ func withCertificate(a Assessment, stale freshness.ChangeResults) Assessment {
 
 // runningCertificate returns the oldest certificate of a changed source that a Pod may run on, nil for none.
 func runningCertificate(s *input, change *freshness.ChangeResult) *v1alpha1.RunningCertificate {
-	source, pods := change.Source, s.facts.Pods
+	source := change.Source
+	pods := s.facts.Pods
 	certificates := s.facts.Renewals[source]
 	if len(certificates) == 0 {
 		return nil

@@ -40,7 +40,8 @@ func TestStalePodUsesCertificateFromBeforeRenewal(t *testing.T) {
 		facts.Changes = freshness.Changes{tls.Source: tc.changed}
 		facts.Renewals = map[sourceref.Source][]sourcerecord.Certificate{tls.Source: certificates}
 		got := Of(&v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}, &facts, time.Hour, noon.Add(time.Hour))
-		want, renews := certificates[tc.runsOn].ExpiresAt, tc.runsOn < len(certificates)-1
+		want := certificates[tc.runsOn].ExpiresAt
+		renews := tc.runsOn < len(certificates)-1
 		if got.Certificate == nil || !got.Certificate.EndsAt.Time.Equal(want) || got.RenewsCertificate != renews {
 			t.Errorf("a Pod from %s: runs on %+v, renews %t; want the end %s, renews %t", name, got.Certificate, got.RenewsCertificate, want, renews)
 		}

@@ -97,15 +97,20 @@ type Facts struct {
 
 // WithChanges returns the facts as they would be if only some changes had been made.
 func (f Facts) WithChanges(observed Observed, manual *v1alpha1.ManualRestart) Facts {
-	f.Observed, f.Manual = observed, manual
+	f.Observed = observed
+	f.Manual = manual
 	return f
 }
 
 // AfterRestart returns the facts right after KICK has written a stamp. The workload's controller has not seen it, so the Pods are the same.
 func (f Facts) AfterRestart(stamp string, now time.Time) Facts {
-	f.Stamp, f.IssuedStamp, f.IssuedAt, f.Denial = stamp, stamp, now, Denial{}
+	f.Stamp = stamp
+	f.IssuedStamp = stamp
+	f.IssuedAt = now
+	f.Denial = Denial{}
 	f.Rollout = rollout.State{Traits: f.Rollout.Traits, OnDelete: f.Rollout.OnDelete, Message: "the restart has just begun"}
-	f.Revision, f.PodSummary = nil, rollout.PodSummary{}
+	f.Revision = nil
+	f.PodSummary = rollout.PodSummary{}
 	return f
 }
 

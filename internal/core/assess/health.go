@@ -25,7 +25,8 @@ func healthOf(s *input) *v1alpha1.Health {
 	case state.Missing == 0, state.Progress.Remaining > 0: // During a rollout, a Pod that is down may just be starting.
 		return &v1alpha1.Health{Replicas: state.Replicas}
 	}
-	identities, absent := []string{}, int(state.Replicas)
+	identities := []string{}
+	absent := int(state.Replicas)
 	for _, pod := range s.facts.Pods {
 		if !pod.Terminating() {
 			absent--
@@ -41,7 +42,8 @@ func healthOf(s *input) *v1alpha1.Health {
 
 // replacedAllPods reports whether the request concerns KICK's own restart, and that restart has replaced every Pod although some are missing.
 func replacedAllPods(s *input) bool {
-	state, pods := s.facts.Rollout, s.facts.PodSummary
+	state := s.facts.Rollout
+	pods := s.facts.PodSummary
 	switch {
 	case s.Stamp != OnTemplate, s.Restart.Before == nil:
 		return false
@@ -60,7 +62,8 @@ func unrelatedUnreadyPods(s *input) (names []string) {
 	if !replacedAllPods(s) {
 		return nil
 	}
-	pods, before := s.facts.PodSummary, s.Restart.Before
+	pods := s.facts.PodSummary
+	before := s.Restart.Before
 	added := int(max(0, s.Rollout.Replicas-before.Replicas))
 	if int(s.Rollout.Missing) > added+len(before.Unready) {
 		return nil
@@ -72,7 +75,8 @@ func unrelatedUnreadyPods(s *input) (names []string) {
 	absent := max(0, int(s.Rollout.Replicas-pods.Ready)-len(pods.Unready))
 	identities := make([]string, absent)
 	for _, pod := range pods.Unready {
-		identities, names = append(identities, pod.Identity), append(names, pod.Pod)
+		identities = append(identities, pod.Identity)
+		names = append(names, pod.Pod)
 	}
 	if absent > 0 {
 		names = append(names, fmt.Sprintf("%d not created", absent))
@@ -80,7 +84,8 @@ func unrelatedUnreadyPods(s *input) (names []string) {
 	newlyDown := len(identities)
 	for _, identity := range identities {
 		if i := slices.Index(downBefore, identity); i >= 0 {
-			downBefore, newlyDown = slices.Delete(downBefore, i, i+1), newlyDown-1
+			downBefore = slices.Delete(downBefore, i, i+1)
+			newlyDown = newlyDown - 1
 		}
 	}
 	if newlyDown > added {

@@ -31,9 +31,12 @@ var noRequest = &v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseNoLongerRequire
 func newInput(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) *input {
 	status = cmp.Or(status, noRequest)
 	s := &input{status: status, facts: facts, now: now}
-	s.Stage, s.OpenSince, s.Progress.Record = requeststatus.StageOf(status), status.OpenSince(), status.Progress
+	s.Stage = requeststatus.StageOf(status)
+	s.OpenSince = status.OpenSince()
+	s.Progress.Record = status.Progress
 	s.Restart, s.Stamp = restartOf(status, facts, now)
-	s.Rollout, s.Changes = facts.Rollout.ForRevision(facts.Revision), facts.Changes
+	s.Rollout = facts.Rollout.ForRevision(facts.Revision)
+	s.Changes = facts.Changes
 	s.TemplateUsedElsewhere = templateUsedElsewhere(status, facts)
 	if s.Adoption = adoptionOf(s); len(s.Adoption.Trusted) > 0 {
 		s.Changes = s.Changes.Without(freshness.Coverage{Changes: s.Adoption.Trusted})
@@ -61,7 +64,8 @@ func restartOf(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) 
 		return record, state
 	}
 	back := *record
-	back.Stamp, back.Issued = facts.Stamp, true
+	back.Stamp = facts.Stamp
+	back.Issued = true
 	return &back, OnTemplate
 }
 
@@ -125,7 +129,8 @@ func (s *input) startsAdoption() bool { return s.status == noRequest && !s.Adopt
 // is concludes the assessment.
 func (s *input) is(situation Situation) Assessment {
 	a := s.Assessment
-	a.Situation, a.input = situation, s
+	a.Situation = situation
+	a.input = s
 	return a
 }
 
@@ -144,7 +149,10 @@ func (s *input) needs(need Need) Assessment {
 
 // reopened returns the subject of an ended request that opens again.
 func (s input) reopened(changes freshness.Changes) *input {
-	s.Stage, s.ReopenedBy, s.OpenSince, s.WithdrawnBy = requeststatus.AwaitingSourceRead, changes, s.now.Truncate(time.Second), ""
+	s.Stage = requeststatus.AwaitingSourceRead
+	s.ReopenedBy = changes
+	s.OpenSince = s.now.Truncate(time.Second)
+	s.WithdrawnBy = ""
 	return &s
 }
 
@@ -162,8 +170,10 @@ func (s input) withRestartStarted() *input {
 		start = timeutil.Earliest(s.now, s.facts.IssuedAt)
 	}
 	restart := *s.Restart
-	restart.Issued, restart.StartedAt = true, metav1.NewMicroTime(start)
-	s.Restart, s.Progress = &restart, Progress{}
+	restart.Issued = true
+	restart.StartedAt = metav1.NewMicroTime(start)
+	s.Restart = &restart
+	s.Progress = Progress{}
 	return &s
 }
 

@@ -33,14 +33,16 @@ func assessOwnRollout(s *input) Assessment {
 	case s.Rollout.Paused:
 		return s.is(PausedDuringRestart)
 	}
-	a, stale := assessInProgress(s), s.results.Of(s.Changes).NotInTemplate()
+	a := assessInProgress(s)
+	stale := s.results.Of(s.Changes).NotInTemplate()
 	if a.Situation != OwnRollout {
 		return a
 	}
 	mayFix, recheckAt := mayFixNewPods(s, stale)
 	if mayFix || manualRestartInterrupts(s) {
 		a = needsRestart(a, stale)
-		a.Situation, a.MayFixPods = RestartDuringRollout, mayFix
+		a.Situation = RestartDuringRollout
+		a.MayFixPods = mayFix
 		return a
 	}
 	a.RecheckAt = timeutil.Earliest(a.RecheckAt, recheckAt)
@@ -52,7 +54,8 @@ func assessInProgress(s *input) Assessment {
 	if slow := s.Restart.StartedAt.Add(min(trackProgressAfter, s.facts.Policy.RolloutDeadline()/2)); s.now.Before(slow) {
 		return s.until(OwnRollout, slow)
 	}
-	check, crashes := checkProgress(s, ownProgressTime), s.anyNew(isCrashing)
+	check := checkProgress(s, ownProgressTime)
+	crashes := s.anyNew(isCrashing)
 	switch {
 	case check.needsDiagnosis, crashes && !s.facts.Diagnosis.Checked:
 		return s.needs(NeedDiagnosis)

@@ -82,7 +82,8 @@ func permanentlyChecked(s *input) freshness.Changes {
 func withRemainingPods(a Assessment, changes freshness.Changes, completion Completion) Assessment {
 	s := a.input
 	results := s.results.Of(changes)
-	a.Completion, a.Unverified = completion, Unverified{
+	a.Completion = completion
+	a.Unverified = Unverified{
 		ImmutableRecreated: s.facts.ImmutableRecreated, NotReadyNodes: s.notReadyNodes, Unready: s.unready, ForbiddenSecrets: s.facts.ForbiddenSecrets,
 		Caveats:   slices.Concat(csi.UnverifiedMessages(s.facts.Mounts), templateUserCaveats(s), referencedDeploymentCaveats(s)),
 		Partition: s.Rollout.Partitioned && len(results.NotInPods()) > 0,
@@ -99,9 +100,11 @@ func withRemainingPods(a Assessment, changes freshness.Changes, completion Compl
 	case !s.now.Before(last.GracePeriodEnd.Add(GracePeriodMargin)):
 		a.Unverified.PastGracePeriod = names
 	case s.now.Sub(last.GracePeriodStart) > 2*terminatingRecheckDelay: // The timestamp of a deletion has whole seconds.
-		a.Terminating, a.RecheckAt = TerminatingPods{Pods: names, Slowest: last.Name}, last.GracePeriodEnd.Add(GracePeriodMargin)
+		a.Terminating = TerminatingPods{Pods: names, Slowest: last.Name}
+		a.RecheckAt = last.GracePeriodEnd.Add(GracePeriodMargin)
 	default:
-		a.Terminating, a.RecheckAt = TerminatingPods{Pods: names}, s.now.Add(terminatingRecheckDelay)
+		a.Terminating = TerminatingPods{Pods: names}
+		a.RecheckAt = s.now.Add(terminatingRecheckDelay)
 	}
 	return a
 }

@@ -44,7 +44,8 @@ type progressCheck struct {
 
 // checkProgress measures the current rollout. If no progress is on record, firstStep estimates the time of the last step.
 func checkProgress(s *input, estimateLastProgress func(*input) time.Time) progressCheck {
-	known, revision := s.Progress.Record, s.facts.Revision
+	known := s.Progress.Record
+	revision := s.facts.Revision
 	p := progressCheck{Progress: Progress{Record: known, Tracked: true}}
 	if revision == nil {
 		p.recheckAt = s.now.Add(notObservedRecheckInterval)
@@ -77,20 +78,27 @@ func checkStalledProgress(s *input, p progressCheck) progressCheck {
 	if !s.facts.Diagnosis.Checked {
 		return progressCheck{needsDiagnosis: true}
 	}
-	pods, deadline, record := s.facts.PodSummary, s.facts.Policy.RolloutDeadline(), *p.Record
+	pods := s.facts.PodSummary
+	deadline := s.facts.Policy.RolloutDeadline()
+	record := *p.Record
 	p.Record = &record
 	if pods.Ready > record.Available {
-		record.Available, record.MadeAt = pods.Ready, metav1.NewMicroTime(timeutil.LatestNotInFuture(s.now, record.MadeAt.Time, pods.ProgressedAt))
+		record.Available = pods.Ready
+		record.MadeAt = metav1.NewMicroTime(timeutil.LatestNotInFuture(s.now, record.MadeAt.Time, pods.ProgressedAt))
 	}
 	if s.now.Before(pods.GracePeriodEnd) { // An old Pod shuts down. The next look comes well before the deadline, which begins anew.
-		record.MadeAt, p.Minor, p.recheckAt = metav1.NewMicroTime(s.now), true, s.now.Add(deadline/2)
+		record.MadeAt = metav1.NewMicroTime(s.now)
+		p.Minor = true
+		p.recheckAt = s.now.Add(deadline / 2)
 		return p
 	}
 	if pods.GracePeriodEnd.After(record.MadeAt.Time) { // The Pod takes this timestamp along when it goes.
 		record.MadeAt = metav1.NewMicroTime(pods.GracePeriodEnd)
 	}
 	end := timeutil.LatestNotInFuture(s.now, record.MadeAt.Time).Add(deadline)
-	p.stuck, p.recheckAt = !s.now.Before(end), s.now.Add(deadline/3) // What stands in the way may change.
+	// What stands in the way may change.
+	p.stuck = !s.now.Before(end)
+	p.recheckAt = s.now.Add(deadline / 3)
 	if end.Before(p.recheckAt) {
 		p.recheckAt = end
 	}

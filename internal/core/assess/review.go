@@ -31,7 +31,8 @@ func (a Assessment) Review() Review {
 	if a.TemplateUsedElsewhere {
 		return Review{Assessment: a}
 	}
-	results, trusted := s.results.Of(a.Changes), s.results.Of(a.Adoption.Trusted)
+	results := s.results.Of(a.Changes)
+	trusted := s.results.Of(a.Adoption.Trusted)
 	r := Review{Assessment: a, ChangeResults: slices.Clone(results), StaleChanges: results.Unproven().Changes()}
 	r.Assumed = trusted.Unproven().Changes().NewestFirst()
 	for _, result := range trusted {
@@ -49,7 +50,8 @@ func (a Assessment) Review() Review {
 	}
 	if later := nextRestartChanges(s); len(a.ChangesToDeliver) == 0 && len(later) > 0 {
 		expected := needsRestart(a, later)
-		r.Due, r.Manual = expected.Due, expected.Manual
+		r.Due = expected.Due
+		r.Manual = expected.Manual
 	}
 	return r
 }

@@ -27,7 +27,8 @@ func (s input) withSoak() *input {
 	if !s.Stamp.Written() || !s.Restart.Soaking || !s.Rollout.Complete {
 		return &s
 	}
-	length, pods := s.facts.Policy.CanarySoak(), s.soakingPods()
+	length := s.facts.Policy.CanarySoak()
+	pods := s.soakingPods()
 	since := s.now // The Pods may be newer than the status of the workload.
 	if len(pods) > 0 {
 		since = pods[len(pods)-1].StableSince
@@ -73,14 +74,16 @@ func (s *input) soakingPods() (pods []freshness.Pod) {
 // assessSoak assesses KICK's own restart during its soak. A newer change waits for the soak, which the other workloads need, unless that
 // change may fix the Pods or replaces the content that they try.
 func assessSoak(s *input) Assessment {
-	a, stale := s.is(Soaking), s.undelivered(s.Changes)
+	a := s.is(Soaking)
+	stale := s.undelivered(s.Changes)
 	containerRestarted := s.Soak.RestartedPod != ""
 	underTest := requeststatus.Changes(s.status.Causes)
 	replaced := slices.ContainsFunc(stale, func(result *freshness.ChangeResult) bool { return !underTest[result.Source].IsZero() })
 	shouldInterrupt := containerRestarted || replaced || manualRestartInterrupts(s)
 	if len(stale) > 0 && shouldInterrupt && !s.Rollout.ReleaseInProgress {
 		a = needsRestart(a, stale)
-		a.Situation, a.MayFixPods = RestartDuringRollout, containerRestarted
+		a.Situation = RestartDuringRollout
+		a.MayFixPods = containerRestarted
 		return a
 	}
 	lastProgress := s.Restart.StartedAt.Time

@@ -31,7 +31,8 @@ func stampStateOf(record *v1alpha1.Rollout, facts *Facts, now time.Time) StampSt
 	if record == nil || record.Stamp == "" {
 		return NoStamp
 	}
-	ours, present := requeststatus.StampTime(record.Stamp), requeststatus.StampTime(facts.Stamp)
+	ours := requeststatus.StampTime(record.Stamp)
+	present := requeststatus.StampTime(facts.Stamp)
 	plausible := !ours.IsZero() && !present.After(now)
 	later := plausible && present.After(ours)
 	issued := record.Issued || record.Stamp == facts.IssuedStamp

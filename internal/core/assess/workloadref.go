@@ -128,11 +128,12 @@ func templateUserCaveats(s *input) []string {
 func templateUserMessage(s *input) string {
 	const never = "; a restart here would start a release, so KICK does not restart this workload or report whether its Pods are up to date"
 	user := s.facts.TemplateUser
-	message, remedy := fmt.Sprintf("Flagger runs this workload's Pod template as %s, and rolls out changes to the Secrets and ConfigMaps "+
-		"that it tracks", user.ID), "labels"
+	message := fmt.Sprintf("Flagger runs this workload's Pod template as %s, and rolls out changes to the Secrets and ConfigMaps "+
+		"that it tracks", user.ID)
+	remedy := "labels"
 	if user.Kind == v1alpha1.ArgoRollout {
-		message, remedy = fmt.Sprintf("the Rollout %s uses this Deployment's Pod template", user.Name),
-			"labels, and discovery.kinds has to list Rollout"
+		message = fmt.Sprintf("the Rollout %s uses this Deployment's Pod template", user.Name)
+		remedy = "labels, and discovery.kinds has to list Rollout"
 		if keepsOwnPods(s) {
 			message += " (the Deployment has Pods too: scale it to zero, or delete them after each change)"
 		}

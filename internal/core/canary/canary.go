@@ -129,7 +129,8 @@ type Group struct {
 
 // canaries returns the canaries whose turn has come.
 func (t Group) canaries() []Peer {
-	chosen, notPassed := Choose(t.Peers, t.Required), 0
+	chosen := Choose(t.Peers, t.Required)
+	notPassed := 0
 	for i, peer := range chosen {
 		if t.MaxConcurrent > 0 && notPassed >= t.MaxConcurrent && !peer.restarted() {
 			return chosen[:i]
@@ -208,7 +209,8 @@ func (v *Assignment) waitFor(canary Peer, source sourceref.Source) {
 	switch {
 	case canary.State == Passed:
 	case len(v.WaitsFor) == 0 || canary.State == Failed && !v.Failed():
-		v.WaitsFor, v.Source = slices.Insert(v.WaitsFor, 0, canary), source
+		v.WaitsFor = slices.Insert(v.WaitsFor, 0, canary)
+		v.Source = source
 	default:
 		v.WaitsFor = append(v.WaitsFor, canary)
 	}

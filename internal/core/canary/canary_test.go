@@ -54,7 +54,8 @@ func TestWhichCanariesAWorkloadWaitsFor(t *testing.T) {
 }
 
 func TestTheCanaryOfOneChangeWaitsForTheCanaryOfAnother(t *testing.T) {
-	self, ca := peer("self", AboutToRestart, 3), sourceref.Source{Kind: "Secret", Name: "ca"}
+	self := peer("self", AboutToRestart, 3)
+	ca := sourceref.Source{Kind: "Secret", Name: "ca"}
 	assignment := Assign(self.ID, []Group{
 		{Source: sourceref.Source{Kind: "Secret", Name: "db"}, Peers: []Peer{self, peer("big", AboutToRestart, 9)}, Required: 1},
 		{Source: ca, Peers: []Peer{self, peer("small", Failed, 1)}, Required: 1},

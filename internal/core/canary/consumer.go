@@ -50,11 +50,13 @@ func (c *Consumer) peer(change freshness.Changes, self bool, input Input) Peer {
 	switch attempt := c.attemptOf(change); {
 	case attempt != nil && attempt.inconclusive() && !input.hasProceed(c.Request): // It stays aside, so that it never displaces the next canary.
 	case attempt != nil:
-		peer.State, peer.RestartedAt = c.outcomeOf(attempt, input), attempt.at
+		peer.State = c.outcomeOf(attempt, input)
+		peer.RestartedAt = attempt.at
 		peer.Crashing = c.Request.Status.Ready().Reason == v1alpha1.ReasonPodsCrashing
 	case c.Rollout.Replicas == 0, !self && c.isReferenced():
 	case !self && c.restartingWithoutRecord(change, input):
-		peer.State, peer.RestartedAt = Restarting, requeststatus.StampTime(c.Stamp)
+		peer.State = Restarting
+		peer.RestartedAt = requeststatus.StampTime(c.Stamp)
 	case self && !c.Rollout.OnDelete:
 		peer.State = AboutToRestart // Its stored status is older than this decision.
 	case c.needsRestart(change) && !c.cannotRestartSoon(input.Now):
@@ -105,7 +107,8 @@ func attemptIn(records []v1alpha1.RestartRecord) (found *restartAttempt) {
 		if found == nil || found.inconclusive() {
 			found = &restartAttempt{at: record.StartedAt.Time}
 		}
-		found.succeeded, found.served = record.Result == v1alpha1.ReasonSucceeded, record.Served
+		found.succeeded = record.Result == v1alpha1.ReasonSucceeded
+		found.served = record.Served
 		if found.failed = found.failed || requeststatus.HasFailed(&record); found.served {
 			break
 		}
@@ -130,7 +133,8 @@ func (c *Consumer) attemptOf(change freshness.Changes) *restartAttempt {
 	case c.restartIssued() && inHistory: // A record names only some of its sources.
 		return attemptIn(status.History[:1])
 	case c.restartIssued():
-		at, succeeded := requeststatus.StampTime(status.CurrentRollout.Stamp), c.stage() == requeststatus.Succeeded
+		at := requeststatus.StampTime(status.CurrentRollout.Stamp)
+		succeeded := c.stage() == requeststatus.Succeeded
 		if draft := status.CurrentRollout.Draft; draft != nil { // The restartAt of an Argo Rollout may lie long before its restart.
 			at = draft.StartedAt.Time
 		}

@@ -54,8 +54,11 @@ func TestACanaryThatIsScaledToZeroDuringItsRestartIsReplaced(t *testing.T) {
 	emptied := v1alpha1.RestartRecord{Sources: named, Result: v1alpha1.ReasonSucceeded}
 	failed := v1alpha1.RestartRecord{Sources: named, Result: v1alpha1.ReasonSucceeded, Failure: "no progress"}
 	stuck := v1alpha1.RestartRecord{Sources: named, Result: v1alpha1.ReasonRolloutDeadlineExceeded}
-	unnamed, served := v1alpha1.RestartRecord{Result: v1alpha1.ReasonSucceeded}, v1alpha1.RestartRecord{Result: v1alpha1.ReasonSucceeded, Served: true}
-	zero, starting, serving := rollout.State{Complete: true}, rollout.State{Replicas: 1}, rollout.State{Replicas: 1, Complete: true, Available: true}
+	unnamed := v1alpha1.RestartRecord{Result: v1alpha1.ReasonSucceeded}
+	served := v1alpha1.RestartRecord{Result: v1alpha1.ReasonSucceeded, Served: true}
+	zero := rollout.State{Complete: true}
+	starting := rollout.State{Replicas: 1}
+	serving := rollout.State{Replicas: 1, Complete: true, Available: true}
 	for name, tc := range map[string]struct {
 		history history
 		rollout rollout.State

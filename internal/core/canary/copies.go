@@ -150,7 +150,9 @@ func (c *Consumer) outcomeWithin(span sourcerecord.Span, source sourceref.Source
 		if counts := within && !withoutSoak; !named && !counts {
 			continue
 		}
-		peer.State, peer.RestartedAt, peer.CopyChangedAgain = Failed, cmp.Or(peer.RestartedAt, began), true
+		peer.State = Failed
+		peer.RestartedAt = cmp.Or(peer.RestartedAt, began)
+		peer.CopyChangedAgain = true
 		passed := record.Served && record.EndedAt.Time.Before(span.Until)
 		if passed || input.hasProceed(c.Request) {
 			peer.State = Passed

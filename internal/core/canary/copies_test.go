@@ -30,14 +30,16 @@ type tenant struct {
 }
 
 func (n tenant) copy(p policy.Policy) Copy {
-	record, request := &sourcerecord.Record{}, &v1alpha1.KickRequest{}
+	record := &sourcerecord.Record{}
+	request := &v1alpha1.KickRequest{}
 	for i := range len(n.contents) {
 		since := minute(60*i + len(n.name)) // Each copy has its own dates.
 		if i > 0 {
 			span := sourcerecord.Span{Since: record.ChangedAt, Until: since}
 			record.Previous = append(record.Previous, sourcerecord.PreviousVersion{Span: span, Digest: record.Fingerprint})
 		}
-		record.ChangedAt, record.Fingerprint = since, []byte{n.contents[i]}
+		record.ChangedAt = since
+		record.Fingerprint = []byte{n.contents[i]}
 		if n.contents[i] != n.restartedWith {
 			continue
 		}
@@ -45,7 +47,9 @@ func (n tenant) copy(p policy.Policy) Copy {
 		sources := []v1alpha1.SourceChange{{Kind: bundle.Kind, Name: bundle.Name, ChangedAt: metav1.NewMicroTime(since)}}
 		restart := v1alpha1.RestartRecord{StartedAt: began, EndedAt: &began, Sources: sources, Result: v1alpha1.ReasonRolloutFailed}
 		if request.Status.Phase = v1alpha1.PhaseFailed; n.passes {
-			request.Status.Phase, restart.Result, restart.Served = v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded, true
+			request.Status.Phase = v1alpha1.PhaseSucceeded
+			restart.Result = v1alpha1.ReasonSucceeded
+			restart.Served = true
 		}
 		request.Status.History = []v1alpha1.RestartRecord{restart}
 		request.Status.CurrentRollout = &v1alpha1.Rollout{Stamp: began.Format(time.RFC3339), Issued: true, Covers: sources}

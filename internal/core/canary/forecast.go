@@ -91,10 +91,13 @@ func (f *Forecast) Orders() (local, shared []Order) {
 			shared = append(shared, f.AcrossNamespaces(source))
 		}
 		isLocal := func(p policy.Policy) bool { return !p.SharesSource(source) }
-		peers, canaryCounts, affected := map[string][]Peer{}, map[string]int{}, map[string]bool{}
+		peers := map[string][]Peer{}
+		canaryCounts := map[string]int{}
+		affected := map[string]bool{}
 		for _, p := range f.consumers[source] {
 			if in := p.Namespace; p.participates {
-				peers[in], canaryCounts[in] = append(peers[in], p.Peer), max(canaryCounts[in], p.scope.Filter(isLocal).Canaries())
+				peers[in] = append(peers[in], p.Peer)
+				canaryCounts[in] = max(canaryCounts[in], p.scope.Filter(isLocal).Canaries())
 				affected[in] = affected[in] || p.selected
 			}
 		}

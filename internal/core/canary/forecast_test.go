@@ -34,7 +34,8 @@ func TestAForecastNamesTheCanaries(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			forecast, scope := &Forecast{Policy: tc.policy}, policy.Effective{Policies: append(tc.beside, tc.policy)}
+			forecast := &Forecast{Policy: tc.policy}
+			scope := policy.Effective{Policies: append(tc.beside, tc.policy)}
 			for _, namespace := range []string{"a", "b"} {
 				for replicas := range int32(3) { // The first runs no Pod.
 					id := ID{Namespace: namespace, Kind: v1alpha1.Deployment, Name: fmt.Sprint("web-", replicas)}

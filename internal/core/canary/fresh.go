@@ -19,7 +19,8 @@ func (p *Peers) freshPeers(candidates []candidate, peers []Peer, source sourcere
 		}
 		peer := c.asPeer(Restarting)
 		pods, listed := p.Pods[c.ID]
-		peer.NeedsPodList, peer.SoakEndsAt = !listed, soakEnd(c.withContent(pods, source), soak)
+		peer.NeedsPodList = !listed
+		peer.SoakEndsAt = soakEnd(c.withContent(pods, source), soak)
 		peer.Crashing = slices.ContainsFunc(pods, func(pod freshness.Pod) bool { return pod.Crashing })
 		if soaked := !peer.SoakEndsAt.IsZero() && !now.Before(peer.SoakEndsAt); soaked && !peer.Crashing {
 			peer.State = Passed

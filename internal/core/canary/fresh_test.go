@@ -31,7 +31,8 @@ func TestOnlyPodsWithTheContentSoakForADeployedCanary(t *testing.T) {
 	} {
 		staging := tenant{name: "staging", contents: tc.contents}.copy(policy.Policy{})
 		web := &staging.Consumers[0]
-		web.Request, web.TrustedByAdoption = &v1alpha1.KickRequest{}, tc.trusts
+		web.Request = &v1alpha1.KickRequest{}
+		web.TrustedByAdoption = tc.trusts
 		candidates := Copies{Own: staging, All: []Copy{staging}}.candidates(staging.Record.ChangedAt)
 		peers := &Peers{Pods: map[ID][]freshness.Pod{web.ID: tc.pods}}
 		if got := peers.freshPeers(candidates, []Peer{{ID: web.ID}}, bundle, 5*time.Minute, minute(200)); got[0].State != tc.want {

@@ -64,7 +64,8 @@ func (p *Peers) Assign(input Input) Assignment {
 				if len(group.canaries()) == 0 && !copies.Forbidden {
 					continue // The namespace chooses its own canaries.
 				}
-				groups, forbidden = append(groups, group), forbidden || copies.Forbidden
+				groups = append(groups, group)
+				forbidden = forbidden || copies.Forbidden
 				local.Scope = local.Scope.Filter(func(other policy.Policy) bool { return !isSharingPolicy(other) })
 			}
 			for _, consumers := range shared.consumerSets(local) {

@@ -46,7 +46,8 @@ func isName(text string) bool { return len(validation.IsDNS1123Subdomain(text)) 
 // a|b means "begins with a or ends with b".
 func parsePatterns(list string) (patterns []Pattern, problem string) {
 	var invalid, large []string
-	all, remaining := textutil.SplitList(list), maxPatternSize
+	all := textutil.SplitList(list)
+	remaining := maxPatternSize
 	for _, text := range all[:min(len(all), sourceref.MaxAnnotationEntries)] {
 		if isName(text) {
 			patterns = append(patterns, Pattern{Text: text, literal: true, wildcard: strings.Contains(text, ".")})

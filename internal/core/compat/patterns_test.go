@@ -44,7 +44,8 @@ func TestAHugeOrInvalidListIsTruncatedWithAWarning(t *testing.T) {
 		{strings.Repeat("name,", 50000), "only the first 500", 500},
 	} {
 		w := listing("d.*," + tc.list)
-		triggers, warnings := compat.TriggersOf(v1alpha1.Reloader, w), strings.Join(new(compat.DefaultReloaderAnnotations()).Warnings(w, false), "\n")
+		triggers := compat.TriggersOf(v1alpha1.Reloader, w)
+		warnings := strings.Join(new(compat.DefaultReloaderAnnotations()).Warnings(w, false), "\n")
 		if kept := len(triggers[v1alpha1.Secret].Patterns()); kept > tc.most || !triggers.Lists(secret("db")) {
 			t.Errorf("%.40q: keeps %d entries, want the first and at most %d", tc.list, kept, tc.most)
 		}

@@ -17,7 +17,8 @@ func (n *ReloaderAnnotations) Mistakes(w WorkloadAnnotations, others ...*Reloade
 	all := map[string]string{}
 	maps.Copy(all, w.PodTemplate)
 	maps.Copy(all, w.Workload)
-	known, renamed := n.validators(), n.byDefaultName()
+	known := n.validators()
+	renamed := n.byDefaultName()
 	var problems []string
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		problem := ""

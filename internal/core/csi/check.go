@@ -74,11 +74,14 @@ func Check(class sourceref.Reference, w Workload, report Report) Result {
 			f.podVersions = append(f.podVersions, m.status.Versions)
 		}
 		stale, unverifiable := m.check(report.Watched)
-		f.Unverifiable, f.Mismatch = cmp.Or(f.Unverifiable, unverifiable), cmp.Or(f.Mismatch, m.mismatch(f.podVersions))
+		f.Unverifiable = cmp.Or(f.Unverifiable, unverifiable)
+		f.Mismatch = cmp.Or(f.Mismatch, m.mismatch(f.podVersions))
 		switch {
 		case stale:
-			f.Stale, f.rotatedVersions = append(f.Stale, m.Name), append(f.rotatedVersions, m.status.Versions)
-			f.ChangedAt, f.oldestStaleScheduledAt = timeutil.Latest(f.ChangedAt, m.rotationTime(w, request)), timeutil.Earliest(f.oldestStaleScheduledAt, m.ScheduledAt)
+			f.Stale = append(f.Stale, m.Name)
+			f.rotatedVersions = append(f.rotatedVersions, m.status.Versions)
+			f.ChangedAt = timeutil.Latest(f.ChangedAt, m.rotationTime(w, request))
+			f.oldestStaleScheduledAt = timeutil.Earliest(f.oldestStaleScheduledAt, m.ScheduledAt)
 		case requeststatus.StageOf(request).Ended(), unverifiable == "" && m.hasRotation(pendingRotation): // Otherwise an open request goes by the age of the Pod.
 			fresh = append(fresh, m.Pod)
 		}
@@ -202,7 +205,8 @@ func (m mount) hasRotation(rotation time.Time) bool {
 // rotationTime dates the rotation of a stale Pod. The date lies after the second of the Pod's arrival, so neither the age of the Pod nor that
 // of its revision dismisses it.
 func (m mount) rotationTime(w Workload, request *v1alpha1.KickRequestStatus) time.Time {
-	earliest, last := m.ScheduledAt.Add(time.Second), request.CurrentRollout
+	earliest := m.ScheduledAt.Add(time.Second)
+	last := request.CurrentRollout
 	at := timeutil.Latest(m.status.RotatedAt, earliest)
 	covered := requeststatus.Coverage(last).Changes[m.class.Source]
 	switch stage := requeststatus.StageOf(request); {

@@ -23,7 +23,8 @@ func at(seconds int) time.Time { return time.Date(2026, 8, 6, 8, 0, seconds, 0, 
 // pod mounts the class in each of the volumes. It came to its node at a second, and its container started at another.
 func pod(name string, scheduled, started int, volumes ...string) corev1.Pod {
 	p := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(at(scheduled))}}
-	p.Spec.NodeName, p.Spec.Containers = "node", []corev1.Container{{Name: "app"}}
+	p.Spec.NodeName = "node"
+	p.Spec.Containers = []corev1.Container{{Name: "app"}}
 	for _, volume := range append(volumes, "secrets") {
 		source := &corev1.CSIVolumeSource{VolumeAttributes: map[string]string{"secretProviderClass": vault.Name}}
 		p.Spec.Volumes = append(p.Spec.Volumes, corev1.Volume{Name: volume, VolumeSource: corev1.VolumeSource{CSI: source}})
@@ -40,7 +41,8 @@ func mounted(pod string, versions uint64) csi.Status {
 
 func rotated(pod string, versions uint64, second int) csi.Status {
 	status := mounted(pod, versions)
-	status.Generation, status.RotatedAt = 2, at(second)
+	status.Generation = 2
+	status.RotatedAt = at(second)
 	return status
 }
 
@@ -54,7 +56,8 @@ func workloadOf(pods ...corev1.Pod) csi.Workload {
 
 // restartedAt gives a workload a restart that covers the rotation of a second.
 func restartedAt(w csi.Workload, phase v1alpha1.Phase, stamped, covers int) csi.Workload {
-	w.Stamp, w.RolloutComplete = at(stamped).Format(time.RFC3339Nano), phase == v1alpha1.PhaseSucceeded
+	w.Stamp = at(stamped).Format(time.RFC3339Nano)
+	w.RolloutComplete = phase == v1alpha1.PhaseSucceeded
 	w.Request = &v1alpha1.KickRequestStatus{Phase: phase, CurrentRollout: &v1alpha1.Rollout{Stamp: w.Stamp, Covers: cause(covers)}}
 	return w
 }
@@ -83,8 +86,10 @@ func stalePods(f csi.Result, objects []corev1.Pod) (names []string) {
 }
 
 func TestEachPodIsCheckedAgainstItsOwnStatus(t *testing.T) {
-	terminating, blank := pod("a", 0, 1), mounted("a", 0)
-	terminating.DeletionTimestamp, blank.Unversioned = new(metav1.NewTime(at(200))), true
+	terminating := pod("a", 0, 1)
+	blank := mounted("a", 0)
+	terminating.DeletionTimestamp = new(metav1.NewTime(at(200)))
+	blank.Unversioned = true
 	for name, tc := range map[string]struct {
 		w        csi.Workload
 		statuses []csi.Status
@@ -146,7 +151,8 @@ func TestEachPodIsCheckedAgainstItsOwnStatus(t *testing.T) {
 }
 
 func TestOnlyAWatchCanCheckAClassThatIsMountedTwice(t *testing.T) {
-	w, status := workloadOf(pod("a", 0, 1, "again")), rotated("a", 2, 60)
+	w := workloadOf(pod("a", 0, 1, "again"))
+	status := rotated("a", 2, 60)
 	if f := check(w, status); len(f.Stale) != 1 {
 		t.Errorf("with a watch: %+v", f)
 	}
@@ -190,7 +196,9 @@ func TestWhichWritesAreRotations(t *testing.T) {
 }
 
 func TestPeerRotation(t *testing.T) {
-	own, old, newer := check(workloadOf(pod("own", 10, 11)), rotated("own", 2, 100)), workloadOf(pod("a", 0, 1)), workloadOf(pod("a", 70, 71))
+	own := check(workloadOf(pod("own", 10, 11)), rotated("own", 2, 100))
+	old := workloadOf(pod("a", 0, 1))
+	newer := workloadOf(pod("a", 70, 71))
 	restarted := func(covers int) csi.Workload { return restartedAt(newer, v1alpha1.PhaseSucceeded, 65, covers) }
 	for name, tc := range map[string]struct {
 		peer csi.Result

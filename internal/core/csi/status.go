@@ -38,7 +38,8 @@ func NextStatus(before *Status, next Status, writtenAt time.Time) Status {
 	case next.Generation <= 1:
 	case known && before.Pod != next.Pod && next.Generation <= before.Generation+1: // The only write is the mount of the new Pod.
 	case known && before.Pod == next.Pod && (next.Versions == before.Versions || next.Versions == 0):
-		next.RotatedAt, next.Versions = before.RotatedAt, before.Versions
+		next.RotatedAt = before.RotatedAt
+		next.Versions = before.Versions
 	case next.Versions != 0:
 		next.RotatedAt = writtenAt
 	}
@@ -81,7 +82,8 @@ func classOf(volume *corev1.Volume) string {
 func Classes(spec *corev1.PodSpec) []sourceref.Reference {
 	var uses []sourceref.Reference
 	for i := range spec.Volumes {
-		volume, class := spec.Volumes[i].Name, classOf(&spec.Volumes[i])
+		volume := spec.Volumes[i].Name
+		class := classOf(&spec.Volumes[i])
 		if class == "" {
 			continue
 		}

@@ -40,9 +40,12 @@ func BudgetOf(object *policyv1.PodDisruptionBudget) Budget {
 		selector = labels.Nothing()
 	}
 	budget := Budget{Name: object.Name, Selector: selector, Desired: unknownDesired}
-	budget.MinAvailable, budget.MaxUnavailable = object.Spec.MinAvailable, object.Spec.MaxUnavailable
+	budget.MinAvailable = object.Spec.MinAvailable
+	budget.MaxUnavailable = object.Spec.MaxUnavailable
 	if status := &object.Status; status.ObservedGeneration >= object.Generation {
-		budget.Expected, budget.Healthy, budget.Desired = int(status.ExpectedPods), int(status.CurrentHealthy), int(status.DesiredHealthy)
+		budget.Expected = int(status.ExpectedPods)
+		budget.Healthy = int(status.CurrentHealthy)
+		budget.Desired = int(status.DesiredHealthy)
 	}
 	return budget
 }
@@ -129,7 +132,8 @@ func (b Budget) mayLoseReadyPods(workload rollout.State) bool {
 func (b Budget) withoutJobPods(workload rollout.State) Budget {
 	all := len(b.Pods)
 	b.Pods = slices.DeleteFunc(slices.Clone(b.Pods), func(pod Pod) bool { return pod.RunsToCompletion })
-	jobPods, expected := all-len(b.Pods), max(len(b.Pods), int(workload.Replicas))
+	jobPods := all - len(b.Pods)
+	expected := max(len(b.Pods), int(workload.Replicas))
 	switch {
 	case jobPods == 0:
 	case b.MinAvailable != nil && b.MinAvailable.Type == intstr.Int:

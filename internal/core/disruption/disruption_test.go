@@ -13,12 +13,15 @@ import (
 var db = sourceref.Source{Kind: "Secret", Name: "db"}
 
 func TestWhenABudgetBlocksARestart(t *testing.T) {
-	up, down, foreign := Pod{Ready: true}, Pod{Name: "own", OfWorkload: true}, Pod{Name: "foreign"}
+	up := Pod{Ready: true}
+	down := Pod{Name: "own", OfWorkload: true}
+	foreign := Pod{Name: "foreign"}
 	awaiting := func(pod Pod, source sourceref.Source) Pod {
 		pod.MissingSources = []sourceref.Source{source}
 		return pod
 	}
-	healthy, degraded := rollout.State{Available: true}, rollout.State{Available: true, Missing: 1}
+	healthy := rollout.State{Available: true}
+	degraded := rollout.State{Available: true, Missing: 1}
 	partlyRolledOut := rollout.State{Available: true, Missing: 2, Progress: rollout.Progress{Updated: 1, Remaining: 2}}
 	for name, tc := range map[string]struct {
 		demanded int
@@ -63,8 +66,11 @@ func TestKubeletMessagesNameASourceByKindAndName(t *testing.T) {
 }
 
 func TestABudgetProtectsOnlyReadyPodsThatARestartCouldRemove(t *testing.T) {
-	own, down, foreign := Pod{OfWorkload: true, Ready: true}, Pod{Name: "own", OfWorkload: true}, Pod{Name: "foreign"}
-	job, readyJob := Pod{Name: "job", RunsToCompletion: true}, Pod{RunsToCompletion: true, Ready: true}
+	own := Pod{OfWorkload: true, Ready: true}
+	down := Pod{Name: "own", OfWorkload: true}
+	foreign := Pod{Name: "foreign"}
+	job := Pod{Name: "job", RunsToCompletion: true}
+	readyJob := Pod{RunsToCompletion: true, Ready: true}
 	withMinAvailable := func(keeps, missing int32) rollout.State {
 		return rollout.State{Available: true, Replicas: 3, MinAvailable: keeps, Missing: missing}
 	}

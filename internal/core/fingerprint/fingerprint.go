@@ -83,7 +83,8 @@ func (k Key) KeyDigests(content Content) map[string][]byte {
 		return nil
 	}
 	digests := map[string][]byte{}
-	mac, sum := hmac.New(sha256.New, k.Secret), make([]byte, 0, sha256.Size)
+	mac := hmac.New(sha256.New, k.Secret)
+	sum := make([]byte, 0, sha256.Size)
 	for _, part := range []struct {
 		tag     byte
 		entries map[string][]byte

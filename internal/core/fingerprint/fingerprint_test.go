@@ -61,7 +61,8 @@ func TestAnotherKeyGivesAnotherDigest(t *testing.T) {
 func TestDigestsAreEqualExactlyWhenContentIs(t *testing.T) {
 	values := rapid.MapOfN(rapid.StringMatching(`[ab]{0,2}`), rapid.SliceOfN(rapid.SampledFrom([]byte("ab")), 0, 2), 0, 3)
 	rapid.Check(t, func(t *rapid.T) {
-		a, b := values.Draw(t, "a"), values.Draw(t, "b")
+		a := values.Draw(t, "a")
+		b := values.Draw(t, "b")
 		equal := maps.EqualFunc(a, b, bytes.Equal)
 		if got := bytes.Equal(key.Digest(secretOf(a)), key.Digest(secretOf(b))); got != equal {
 			t.Fatalf("digests equal: %v, contents equal: %v", got, equal)
@@ -72,7 +73,8 @@ func TestDigestsAreEqualExactlyWhenContentIs(t *testing.T) {
 func TestKeyDigestsTellWhichKeyChanged(t *testing.T) {
 	before := fingerprint.Content{Data: entries{"a": []byte("1"), "b": []byte("1")}, BinaryData: entries{"c": []byte("1")}}
 	after := fingerprint.Content{Data: entries{"a": []byte("1"), "b": []byte("2")}, BinaryData: entries{"c": []byte("1"), "d": nil}}
-	old, changed := key.KeyDigests(before), key.KeyDigests(after)
+	old := key.KeyDigests(before)
+	changed := key.KeyDigests(after)
 	if len(changed) != 4 || !bytes.Equal(old["a"], changed["a"]) || bytes.Equal(old["b"], changed["b"]) || !bytes.Equal(old["c"], changed["c"]) {
 		t.Errorf("digests %x, then %x", old, changed)
 	}

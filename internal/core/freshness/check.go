@@ -79,10 +79,12 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 	// The end of a request and the template say nothing about a terminating Pod.
 	forTerminating := change{source: source, at: at, creation: e.Creations[source], sameContentPeriods: e.SameContentPeriods[source]}
 	forOthers := forTerminating
-	forOthers.confirmed, forOthers.sameContentPeriods = e.Confirmed.covers(source, at), e.sameContentPeriods(source)
+	forOthers.confirmed = e.Confirmed.covers(source, at)
+	forOthers.sameContentPeriods = e.sameContentPeriods(source)
 	forOthers.alreadyChecked = e.AlreadyChecked && !e.Rollout.Partitioned // A request also ends with stale Pods below a partition.
 
-	coveredByRestart, newerRevision := e.CoveredByRestart.covers(source, at), e.revisionCreatedAfter(source, at)
+	coveredByRestart := e.CoveredByRestart.covers(source, at)
+	newerRevision := e.revisionCreatedAfter(source, at)
 	result := &ChangeResult{Source: source, ChangedAt: at, InTemplate: coveredByRestart || newerRevision, InPods: true}
 	for i := range e.Pods {
 		pod := &e.Pods[i]
@@ -104,9 +106,11 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 	rolledOut := e.Rollout.Complete && !e.Rollout.Partitioned
 	switch {
 	case coveredByRestart && rolledOut:
-		result.Proof, result.CoveredUntil = ByRestart, e.CoveredByRestart.coveredUntil(source)
+		result.Proof = ByRestart
+		result.CoveredUntil = e.CoveredByRestart.coveredUntil(source)
 	case newerRevision && e.allPodsOfCurrentRevision():
-		result.Proof, result.CoveredUntil = ByRevision, e.Revision.CreatedAt
+		result.Proof = ByRevision
+		result.CoveredUntil = e.Revision.CreatedAt
 		if e.Revision.ByEviction {
 			result.Proof = ByEviction
 		}

@@ -100,7 +100,8 @@ func TestTheProofOfAChange(t *testing.T) {
 }
 
 func TestOneCheckServesSeveralChangesOfASource(t *testing.T) {
-	earlier, later := freshness.Changes{db: at(15), manual: at(25)}, freshness.Changes{db: at(25)}
+	earlier := freshness.Changes{db: at(15), manual: at(25)}
+	later := freshness.Changes{db: at(25)}
 	results := freshness.Check(evidence(pods(pod(20))), earlier, later)
 	if diff := cmp.Diff(freshness.Changes{manual: at(25)}, results.Of(earlier).Unproven().Changes()); diff != "" {
 		t.Errorf("unproven among the earlier changes (-want +got):\n%s", diff)

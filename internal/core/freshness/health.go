@@ -52,7 +52,8 @@ func healthOf(pod *corev1.Pod, runs ContainerStarts, lag time.Duration) Health {
 			health.CannotStart = true
 		case condition.Type != corev1.PodReady, lastStart.IsZero():
 		case condition.Status == corev1.ConditionTrue:
-			health.ReadyAfter, health.Crashing = max(time.Second, since.Sub(health.StartedAt)), false
+			health.ReadyAfter = max(time.Second, since.Sub(health.StartedAt))
+			health.Crashing = false
 			health.StableSince = timeutil.Latest(since, lastStart).Add(lag)
 		case since.After(lastStart):
 			health.Failing = true

@@ -21,7 +21,8 @@ func TestTheHealthOfAPod(t *testing.T) {
 	ready := func(status corev1.ConditionStatus, since float64) corev1.PodCondition {
 		return corev1.PodCondition{Type: corev1.PodReady, Status: status, LastTransitionTime: metav1.NewTime(at(since))}
 	}
-	starting, crashing := ready(corev1.ConditionFalse, 0), freshness.Health{StartedAt: at(5), Crashing: true, Failing: true}
+	starting := ready(corev1.ConditionFalse, 0)
+	crashing := freshness.Health{StartedAt: at(5), Crashing: true, Failing: true}
 	type containers = []corev1.ContainerStatus
 	for name, tc := range map[string]struct {
 		containers containers

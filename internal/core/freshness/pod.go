@@ -52,7 +52,8 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 		Name: pod.Name, CreatedAt: pod.CreationTimestamp.Time, ScheduledAt: scheduledAt(pod),
 		SourceRefs: sourceref.ExtractUnmerged(&pod.Spec), Origin: rollout.OriginOf(pod),
 	}
-	evidence.NotReady, evidence.StableIdentity = pod.DeletionTimestamp == nil && !rollout.IsPodReady(pod), rollout.StableIdentity(pod)
+	evidence.NotReady = pod.DeletionTimestamp == nil && !rollout.IsPodReady(pod)
+	evidence.StableIdentity = rollout.StableIdentity(pod)
 	lag := nodeClockLag(pod, evidence.ScheduledAt)
 	evidence.Starts = containerStartsOf(pod, lag)
 	evidence.Health = healthOf(pod, evidence.Starts, lag)
@@ -87,7 +88,8 @@ const (
 
 // reasonFor checks one Pod against one change.
 func (p *Pod) reasonFor(change change) PodReason {
-	since, refs := p.ScheduledAt, p.RefsTo(change.source)
+	since := p.ScheduledAt
+	refs := p.RefsTo(change.source)
 	switch {
 	case change.source.Kind == v1alpha1.Manual:
 		since = p.CreatedAt

@@ -16,7 +16,8 @@ func TestARecreatedWorkloadMayHaveAdoptedOlderPods(t *testing.T) {
 		"kept by a partition":         {Complete: true, Partitioned: true},
 	} {
 		e := evidence(pods(pod(20)))
-		e.CreatedAt, e.Rollout = at(100), state
+		e.CreatedAt = at(100)
+		e.Rollout = state
 		if got := check(freshness.Changes{db: at(50)}, e)[0]; got.Proof != freshness.Unproven || got.InTemplate {
 			t.Errorf("%s: proof %s, in the template: %t", name, got.Proof, got.InTemplate)
 		}
@@ -27,7 +28,8 @@ func TestTheOrderOfWritesSaysNothingAboutAnAdoptedRevision(t *testing.T) {
 	changes := freshness.Changes{db: at(10.8)}
 	for created, want := range map[float64]freshness.Proof{10: freshness.ByRevision, 11: freshness.Unproven} {
 		e := evidence(pods(pod(10)))
-		e.CreatedAt, e.WrittenBeforeTemplate = at(created), changes
+		e.CreatedAt = at(created)
+		e.WrittenBeforeTemplate = changes
 		if got := check(changes, e)[0].Proof; got != want {
 			t.Errorf("workload created at %v s: proof %s, want %s", created, got, want)
 		}

@@ -13,7 +13,8 @@ import (
 )
 
 func terminating(p freshness.Pod) freshness.Pod {
-	p.Name, p.GracePeriodEnd = "leaving", at(60)
+	p.Name = "leaving"
+	p.GracePeriodEnd = at(60)
 	return p
 }
 

@@ -21,12 +21,18 @@ func checkCanaries(input Input) *Block {
 	if len(assignment.WaitsFor) == 0 {
 		return nil
 	}
-	first, source := assignment.WaitsFor[0], fmt.Sprintf("%s %s", assignment.Source.Kind, assignment.Source.Name)
+	first := assignment.WaitsFor[0]
+	source := fmt.Sprintf("%s %s", assignment.Source.Kind, assignment.Source.Name)
 	block := &Block{Wait: requeststatus.AwaitingCanary, RecheckAt: input.Now.Add(workloadRecheckInterval), Canary: first.String()}
-	name, why, proceed := "the canary "+first.String(), "; it is the canary because "+first.Why(), first.String()
+	name := "the canary " + first.String()
+	why := "; it is the canary because " + first.Why()
+	proceed := first.String()
 	if first.Namespace != input.Namespace { // The readers of this request may have no access to that namespace.
-		block.Canary, block.CanaryUID = "", first.UID
-		name, why, proceed = canary.InOtherNamespace, ", which is copied between namespaces", assignment.Self.String()
+		block.Canary = ""
+		block.CanaryUID = first.UID
+		name = canary.InOtherNamespace
+		why = ", which is copied between namespaces"
+		proceed = assignment.Self.String()
 	}
 	if first.SoakEndsAt.After(input.Now) {
 		block.RecheckAt = timeutil.Earliest(block.RecheckAt, first.SoakEndsAt)

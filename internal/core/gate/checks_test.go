@@ -37,7 +37,8 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 		last.BackoffLevel = streak
 		return last
 	}
-	changed, db := noon.Add(-time.Second), sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
+	changed := noon.Add(-time.Second)
+	db := sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
 	for name, tc := range map[string]struct {
 		policy policy.Policy
 		input  gate.Input
@@ -98,7 +99,8 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			tc.input.Scope, tc.input.Now = policy.Effective{Policies: []policy.Policy{tc.policy}}, noon
+			tc.input.Scope = policy.Effective{Policies: []policy.Policy{tc.policy}}
+			tc.input.Now = noon
 			block := gate.Evaluate(tc.input)
 			if block == nil {
 				block = &gate.Block{}

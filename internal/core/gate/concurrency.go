@@ -83,7 +83,8 @@ type Usage struct {
 // Add counts a restart.
 func (u *Usage) Add(claim ConcurrencyClaim) {
 	if u.namespaces == nil {
-		u.namespaces, u.pools = map[string]int{}, map[Pool]int{}
+		u.namespaces = map[string]int{}
+		u.pools = map[Pool]int{}
 	}
 	u.total++
 	u.namespaces[claim.Namespace]++

@@ -14,7 +14,8 @@ func checkEviction(input Input) *Block {
 	block := &Block{RecheckAt: input.Now.Add(workloadRecheckInterval)}
 	switch blocked, downtime := input.Eviction.BlockedMessage(), input.Eviction.DowntimeMessage(); {
 	case blocked != "":
-		block.Wait, block.Message = requeststatus.EvictionBlocked, blocked
+		block.Wait = requeststatus.EvictionBlocked
+		block.Message = blocked
 	case downtime != "" && !input.Scope.AcceptsDowntime():
 		block.Wait = requeststatus.Downtime
 		block.Message = downtime + "; add replicas, or allow the downtime with restart.downtime: Accept in the workload's policies"

@@ -23,7 +23,9 @@ func checkSchedule(input Input) *Block {
 		nextBypass = timeutil.Earliest(nextBypass, then.Now)
 		sooner := block.RecheckAt.IsZero() || then.Now.Before(block.RecheckAt)
 		if sooner && then.withoutExpiryBypasses().Scope.ScheduleOpen(then.Now) {
-			block.RecheckAt, block.OpensAt, block.ForCertificate = then.Now, then.Now.UTC().Format(time.RFC3339), true
+			block.RecheckAt = then.Now
+			block.OpensAt = then.Now.UTC().Format(time.RFC3339)
+			block.ForCertificate = true
 		}
 	}
 	block.RecheckAt = timeutil.Earliest(block.RecheckAt, nextBypass)

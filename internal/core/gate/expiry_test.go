@@ -15,7 +15,8 @@ func TestExpiryBypassesOnlyTheScheduleOfItsOwnPolicy(t *testing.T) {
 		parsed, _ := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{
 			Schedule: v1alpha1.Schedule{Windows: []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "0 0 * * 6", Duration: "2h"}}},
 		}})
-		parsed.Name, parsed.Expiry = name, expiry
+		parsed.Name = name
+		parsed.Expiry = expiry
 		return parsed
 	}
 	const day = 24 * time.Hour

@@ -165,7 +165,8 @@ func RunChecks(input Input) []CheckResult {
 			results[i].Overridden = block == nil
 		}
 		if block != nil {
-			results[i].Block, block.Overridable = block, gateCheck.passable
+			results[i].Block = block
+			block.Overridable = gateCheck.passable
 		}
 	}
 	return results
@@ -196,7 +197,8 @@ func Evaluate(input Input) *Block {
 		case first == nil && block.Policies != nil:
 			first = block
 		case first == nil:
-			first, block.Policies = block, blockingPolicies(checks[i].check, input)
+			first = block
+			block.Policies = blockingPolicies(checks[i].check, input)
 		case !block.EndsSoon():
 			others = append(others, block.Reason)
 		}

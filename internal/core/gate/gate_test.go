@@ -32,11 +32,14 @@ func policyOf(name string, suspend bool, windows ...v1alpha1.Window) policy.Poli
 
 func TestQuietPeriod(t *testing.T) {
 	shortQuiet := policyOf("a", false)
-	shortQuiet.QuietPeriod, shortQuiet.MaxQuiet = 5*time.Second, time.Minute
+	shortQuiet.QuietPeriod = 5 * time.Second
+	shortQuiet.MaxQuiet = time.Minute
 	longQuiet := policyOf("b", false)
-	longQuiet.QuietPeriod, longQuiet.MaxQuiet = 10*time.Second, 2*time.Minute
+	longQuiet.QuietPeriod = 10 * time.Second
+	longQuiet.MaxQuiet = 2 * time.Minute
 	pause := policyOf("c", false)
-	pause.QuietPeriod, pause.MaxQuiet = 5*time.Minute, 5*time.Minute
+	pause.QuietPeriod = 5 * time.Minute
+	pause.MaxQuiet = 5 * time.Minute
 	at := func(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.Second) }
 	for name, tc := range map[string]struct {
 		policies      []policy.Policy

@@ -39,7 +39,8 @@ func ownedFacts(edits ...func(*gitops.Application, *gitops.Project)) gitops.Fact
 // gitOpsPolicy is a policy that waits for a provider.
 func gitOpsPolicy(name string, provider v1alpha1.GitOpsProvider, requireReconciled bool) policy.Policy {
 	p := policyOf(name, false)
-	p.Provider, p.RequireReconciled = provider, requireReconciled
+	p.Provider = provider
+	p.RequireReconciled = requireReconciled
 	return p
 }
 
@@ -59,7 +60,9 @@ func TestGitOpsOwnersBlockRestarts(t *testing.T) {
 	strict := gitOpsPolicy("a", argoCD, true)
 	windowsOnly := gitOpsPolicy("b", argoCD, false)
 
-	gateWait, ownerWait, syncWait := v1alpha1.PhaseWaitingForGate, v1alpha1.PhaseWaitingForOwner, v1alpha1.PhaseWaitingForApplicationSync
+	gateWait := v1alpha1.PhaseWaitingForGate
+	ownerWait := v1alpha1.PhaseWaitingForOwner
+	syncWait := v1alpha1.PhaseWaitingForApplicationSync
 	for name, tc := range map[string]struct {
 		edits            []edit
 		policies         []policy.Policy

@@ -26,7 +26,8 @@ func (input Input) helmInput() helm.Input {
 }
 
 func whyHelmReleaseAllows(input Input) string {
-	release, newest := input.HelmRelease, input.HelmRelease.Newest()
+	release := input.HelmRelease
+	newest := input.HelmRelease.Newest()
 	state := fmt.Sprintf("revision %d of the release %s is %s", newest.Number, release.ID, newest.Status)
 	switch {
 	case release.Name == "":

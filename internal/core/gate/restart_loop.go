@@ -33,7 +33,8 @@ func (r restartCycle) changeInterval() time.Duration { return r.changeToRestart 
 
 // restartCycles returns the last restarts in a row that a source caused, newest first.
 func restartCycles(source sourceref.Source, input Input) (cycles []restartCycle) {
-	next, staleSince := input.ChangesToDeliver[source], input.RequestedAt
+	next := input.ChangesToDeliver[source]
+	staleSince := input.RequestedAt
 	for i := range input.History {
 		record := &input.History[i]
 		cause := requeststatus.Changes(record.Sources)[source]

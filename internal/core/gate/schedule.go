@@ -73,7 +73,9 @@ func whyNeverOpen(input Input) string {
 
 func whyScheduleAllows(input Input) string {
 	horizon := input.Now.Add(schedule.Horizon)
-	until, closes, windows := horizon, false, 0
+	until := horizon
+	closes := false
+	windows := 0
 	for _, p := range input.Scope.Policies {
 		windows += len(p.Schedule.Windows())
 		if !p.Schedule.Open(input.Now) {
@@ -81,7 +83,8 @@ func whyScheduleAllows(input Input) string {
 				input.CertificateExpiresAt.UTC().Format(time.RFC3339)
 		}
 		if closing, found := p.Schedule.NextClosing(input.Now, until); closing.Before(until) {
-			until, closes = closing, found
+			until = closing
+			closes = found
 		}
 	}
 	switch {

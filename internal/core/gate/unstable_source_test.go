@@ -12,7 +12,8 @@ import (
 
 func TestARevertedSyncedSecretBlocksOnlyItsOwnChangeForALimitedTime(t *testing.T) {
 	changed := time.Date(2026, 8, 6, 8, 0, 0, 0, time.UTC)
-	synced, other := sourceref.Source{Kind: v1alpha1.Secret, Name: "synced"}, sourceref.Source{Kind: v1alpha1.Secret, Name: "other"}
+	synced := sourceref.Source{Kind: v1alpha1.Secret, Name: "synced"}
+	other := sourceref.Source{Kind: v1alpha1.Secret, Name: "other"}
 	class := sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}
 	for name, tc := range map[string]struct {
 		input Input

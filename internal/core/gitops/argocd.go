@@ -151,7 +151,8 @@ func (a *Application) inventoryEntry(id ID) *ListedWorkload {
 
 // deploysLocally reports whether the Application deploys to its own cluster. Like Argo CD, it ignores trailing slashes in URLs.
 func (a *Application) deploysLocally(registered []string) bool {
-	server, name := strings.TrimRight(a.Destination.Server, "/"), a.Destination.Name
+	server := strings.TrimRight(a.Destination.Server, "/")
+	name := a.Destination.Name
 	return server == localServer || name == localName || name != "" && slices.Contains(registered, name) ||
 		server != "" && slices.ContainsFunc(registered, func(url string) bool { return strings.TrimRight(url, "/") == server })
 }
@@ -258,7 +259,8 @@ func ParseTrackingID(value string) (TrackingID, bool) {
 	if len(parts) != 3 {
 		return TrackingID{}, false
 	}
-	kind, object := strings.Split(parts[1], "/"), strings.Split(parts[2], "/")
+	kind := strings.Split(parts[1], "/")
+	object := strings.Split(parts[2], "/")
 	if len(kind) != 2 || len(object) != 2 {
 		return TrackingID{}, false
 	}
@@ -266,7 +268,8 @@ func ParseTrackingID(value string) (TrackingID, bool) {
 		App: parts[0], Group: kind[0], Kind: kind[1], ObjectNamespace: object[0], ObjectName: object[1],
 	}
 	if namespace, name, found := strings.Cut(parts[0], "_"); found {
-		id.AppNamespace, id.App = namespace, name
+		id.AppNamespace = namespace
+		id.App = name
 	}
 	return id, true
 }

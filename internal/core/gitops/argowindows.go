@@ -120,7 +120,8 @@ func (p *ControlPlane) inheritedProjects(project *Project) []Project {
 // has it, or to its destination namespace.
 func (w *SyncWindow) matches(a *Application) bool {
 	clusters := slices.DeleteFunc([]string{a.Destination.Name, a.Destination.Server}, func(text string) bool { return text == "" })
-	some, every := false, true
+	some := false
+	every := true
 	for _, list := range []struct{ patterns, texts []string }{
 		{w.Applications, []string{a.Name}},
 		{w.Clusters, clusters},
@@ -187,16 +188,19 @@ func (w window) activeAt(at time.Time) bool {
 // with neither it is permitted unless there is an allow window.
 func canSync(windows []window, at time.Time, manual bool) bool {
 	var denied, allowed, closed bool
-	deniedManual, closedManual := true, true
+	deniedManual := true
+	closedManual := true
 	for _, w := range windows {
 		active := w.activeAt(at)
 		switch {
 		case w.kind == windowDeny && active:
-			denied, deniedManual = true, deniedManual && w.manual
+			denied = true
+			deniedManual = deniedManual && w.manual
 		case w.kind == windowAllow && active:
 			allowed = true
 		case w.kind == windowAllow:
-			closed, closedManual = true, closedManual && w.manual
+			closed = true
+			closedManual = closedManual && w.manual
 		}
 	}
 	switch {
@@ -251,7 +255,8 @@ func (w window) edges(at time.Time) []time.Time {
 	if _, change := at.In(w.zone).ZoneBounds(); !change.IsZero() {
 		edges = append(edges, change)
 	}
-	wall, offset := w.wallClock(at), w.offset(at)
+	wall := w.wallClock(at)
+	offset := w.offset(at)
 	next := w.starts.Next(wall)
 	if next.IsZero() {
 		return nil // It is always active.

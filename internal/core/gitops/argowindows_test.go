@@ -141,7 +141,9 @@ func TestASyncWindowMatches(t *testing.T) {
 		"all three lists, and all have to match": {syncWindow{Applications: list("*"), Namespaces: list("*"), Clusters: list("in-cluster"), AndOperator: true}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			tc.window.Kind, tc.window.Schedule, tc.window.Duration = "deny", "0 12 * * *", "1h"
+			tc.window.Kind = "deny"
+			tc.window.Schedule = "0 12 * * *"
+			tc.window.Duration = "1h"
 			block := checkWindows(application(), day("12:30:00"), false, tc.window)
 			if (block != nil) != tc.matches {
 				t.Errorf("held: %t, want %t", block != nil, tc.matches)
@@ -171,7 +173,10 @@ func TestWindowsOfProjects(t *testing.T) {
 		return parsed
 	}
 	in := func(project, namespace string) gitops.Application {
-		return application(func(a *gitops.Application) { a.Project, a.Namespace = project, namespace })
+		return application(func(a *gitops.Application) {
+			a.Project = project
+			a.Namespace = namespace
+		})
 	}
 	projects := map[string]gitops.Project{"frozen": freeze, "team": team, "default": {Name: "default"}}
 	for name, tc := range map[string]struct {
@@ -356,7 +361,8 @@ func drawTime(t *rapid.T) time.Time {
 func TestSyncWindowsAgreeWithTheAlgorithmOfArgoCD(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		windows := rapid.SliceOfN(rapid.Custom(drawWindow), 0, 4).Draw(t, "windows")
-		now, manual := drawTime(t), rapid.Bool().Draw(t, "manual")
+		now := drawTime(t)
+		manual := rapid.Bool().Draw(t, "manual")
 		open := checkWindows(application(), now, manual, windows...) == nil
 		if want := argoCanSync(windows, now, manual); open != want {
 			t.Fatalf("open: %t, Argo CD: %t", open, want)
@@ -367,7 +373,8 @@ func TestSyncWindowsAgreeWithTheAlgorithmOfArgoCD(t *testing.T) {
 func TestSyncWindowsOpenAtTheFirstAllowedTime(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		windows := rapid.SliceOfN(rapid.Custom(drawWindow), 1, 3).Draw(t, "windows")
-		now, manual := drawTime(t), rapid.Bool().Draw(t, "manual")
+		now := drawTime(t)
+		manual := rapid.Bool().Draw(t, "manual")
 		block := checkWindows(application(), now, manual, windows...)
 		if block == nil || block.RecheckAt.IsZero() {
 			return

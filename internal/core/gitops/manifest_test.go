@@ -13,7 +13,8 @@ import (
 
 func TestManifestConflictsWithTheRestartAnnotation(t *testing.T) {
 	const stamped = `"annotations":{"` + v1alpha1.RestartedAtAnnotation + `":"old"}`
-	argoCD, kubectl := gitops.Writer{Manager: "argocd-controller"}, gitops.Writer{Manager: "kubectl-client-side-apply"}
+	argoCD := gitops.Writer{Manager: "argocd-controller"}
+	kubectl := gitops.Writer{Manager: "kubectl-client-side-apply"}
 	for name, tc := range map[string]struct {
 		metadata string
 		writer   gitops.Writer
@@ -62,7 +63,9 @@ func TestOnlyAnApplyWithoutForceMayConflict(t *testing.T) {
 
 func TestARollbackIsNotAdvisedToSync(t *testing.T) {
 	facts := argo(application(func(a *gitops.Application) {
-		a.AutoSync, a.OutOfSyncCount, a.Sync = false, 1, gitops.Sync{Status: "OutOfSync", RolledBack: true}
+		a.AutoSync = false
+		a.OutOfSyncCount = 1
+		a.Sync = gitops.Sync{Status: "OutOfSync", RolledBack: true}
 	}))
 	checkSync(t, &facts, v1alpha1.ProviderArgoCD, "", v1alpha1.ReasonOutOfSync, "a sync would undo that")
 }

@@ -22,7 +22,8 @@ func annotated(pairs ...string) gitops.Workload {
 
 func labelled(pairs ...string) gitops.Workload {
 	w := annotated(pairs...)
-	w.Labels, w.Annotations = w.Annotations, nil
+	w.Labels = w.Annotations
+	w.Annotations = nil
 	return w
 }
 
@@ -176,8 +177,10 @@ func TestAFluxObjectOwnsWhatItsInventoryHasInThisCluster(t *testing.T) {
 	empty := func(o *gitops.FluxObject) { o.Inventory = nil }
 	remote := func(o *gitops.FluxObject) { o.Remote = true }
 	old := func(o *gitops.FluxObject) {
-		o.Inventory, o.HasInventory = nil, false
-		o.ReleaseName, o.ReleaseNamespace = "web", "shop"
+		o.Inventory = nil
+		o.HasInventory = false
+		o.ReleaseName = "web"
+		o.ReleaseNamespace = "shop"
 	}
 	helm := labelled("helm.toolkit.fluxcd.io/name", "shop", "helm.toolkit.fluxcd.io/namespace", "flux-system")
 	released := helm
@@ -231,7 +234,8 @@ func TestAutoChecksBothToolsAndPrefersNeither(t *testing.T) {
 	is := func(p gitops.Presence) gitops.Availability {
 		return gitops.Availability{Presence: p, Message: "forbidden"}
 	}
-	applications, objects := []gitops.Application{application()}, []gitops.FluxObject{fluxObject("Kustomization")}
+	applications := []gitops.Application{application()}
+	objects := []gitops.FluxObject{fluxObject("Kustomization")}
 	for name, tc := range map[string]struct {
 		argo, flux   gitops.Presence
 		applications []gitops.Application

@@ -46,7 +46,10 @@ func TestAnApplicationIsInSyncWhen(t *testing.T) {
 			func(a *gitops.Application) { a.Sync.SpecChanged = true }, "", v1alpha1.ReasonSyncInProgress, "has changed, and Argo CD has not refreshed",
 		},
 		"its status is Unknown": {
-			func(a *gitops.Application) { a.Sync.Status, a.ConditionTypes = "Unknown", []string{"ComparisonError"} },
+			func(a *gitops.Application) {
+				a.Sync.Status = "Unknown"
+				a.ConditionTypes = []string{"ComparisonError"}
+			},
 			"", v1alpha1.ReasonOutOfSync, "has the sync status Unknown (ComparisonError)",
 		},
 		"its spec was changed so that it cannot be compared": {
@@ -56,7 +59,10 @@ func TestAnApplicationIsInSyncWhen(t *testing.T) {
 			}, "", v1alpha1.ReasonOutOfSync, "has the sync status Unknown (InvalidSpecError)",
 		},
 		"its present status could not be stored": {
-			func(a *gitops.Application) { a.Sync.StatusTooLarge, a.ConditionTypes = true, []string{"UnknownError"} },
+			func(a *gitops.Application) {
+				a.Sync.StatusTooLarge = true
+				a.ConditionTypes = []string{"UnknownError"}
+			},
 			"", v1alpha1.ReasonOutOfSync, "has an outdated status, because its current status is too large to store (UnknownError)",
 		},
 	} {
@@ -76,7 +82,10 @@ func TestAnOutOfSyncApplicationBlocksUnlessItOnlyNeedsPruning(t *testing.T) {
 	}{
 		"the workload itself is in sync": {func(*gitops.Application) {}, holds, "is OutOfSync; the workload itself is Synced"},
 		"some objects differ":            {func(a *gitops.Application) { a.OutOfSyncCount = 3 }, holds, "objects that differ: 3"},
-		"some have to be pruned, too":    {func(a *gitops.Application) { a.OutOfSyncCount, a.PrunableCount = 3, 1 }, holds, "objects to be pruned: 1"},
+		"some have to be pruned, too": {func(a *gitops.Application) {
+			a.OutOfSyncCount = 3
+			a.PrunableCount = 1
+		}, holds, "objects to be pruned: 1"},
 		"nothing syncs it by itself": {
 			func(a *gitops.Application) { a.AutoSync = false }, holds, "automated sync is off, so you or its ApplicationSet have to sync the Application",
 		},
@@ -84,17 +93,31 @@ func TestAnOutOfSyncApplicationBlocksUnlessItOnlyNeedsPruning(t *testing.T) {
 			func(a *gitops.Application) { a.Sync.LastSyncPhase = "Succeeded" }, holds, "selfHeal is off",
 		},
 		"its last sync failed": {
-			func(a *gitops.Application) { a.Sync.LastSyncPhase, a.SelfHeal = "Failed", true }, holds, "the last sync of this revision failed",
+			func(a *gitops.Application) {
+				a.Sync.LastSyncPhase = "Failed"
+				a.SelfHeal = true
+			}, holds, "the last sync of this revision failed",
 		},
 		"only pruning is left, which is off": {func(a *gitops.Application) { a.PrunableCount = 1 }, "", ""},
 		"only pruning is left, which is due": {
-			func(a *gitops.Application) { a.PrunableCount, a.Prune = 1, true }, holds, "objects to be pruned: 1",
+			func(a *gitops.Application) {
+				a.PrunableCount = 1
+				a.Prune = true
+			}, holds, "objects to be pruned: 1",
 		},
 		"only pruning is left, and a sync has left it": {
-			func(a *gitops.Application) { a.PrunableCount, a.Prune, a.Sync.LastSyncPhase = 1, true, "Succeeded" }, "", "",
+			func(a *gitops.Application) {
+				a.PrunableCount = 1
+				a.Prune = true
+				a.Sync.LastSyncPhase = "Succeeded"
+			}, "", "",
 		},
 		"only pruning is left, and nothing syncs it by itself": {
-			func(a *gitops.Application) { a.PrunableCount, a.Prune, a.AutoSync = 1, true, false }, "", "",
+			func(a *gitops.Application) {
+				a.PrunableCount = 1
+				a.Prune = true
+				a.AutoSync = false
+			}, "", "",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -139,7 +162,8 @@ func TestAFluxObjectIsInSyncWhen(t *testing.T) {
 	const kustomization, helmRelease = gitops.Kustomization, gitops.HelmRelease
 	failed := func(reason string) func(*gitops.FluxObject) {
 		return func(o *gitops.FluxObject) {
-			o.ObservedGeneration, o.AttemptedGeneration = 1, 1
+			o.ObservedGeneration = 1
+			o.AttemptedGeneration = 1
 			o.Ready = gitops.Condition{Status: "False", Reason: reason, ObservedGeneration: 2}
 			o.Reconciling = gitops.Condition{Status: "True", Reason: "ProgressingWithRetry"}
 		}

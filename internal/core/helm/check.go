@@ -144,7 +144,8 @@ func (r Release) startedApplying(i int) bool {
 // applied reports whether the workload has the template of a revision, and no hook is left that should precede its Pods. A hook that
 // waits for the restart counts too, because Helm would never get further.
 func (r Release) applied(i int) bool {
-	revision, record := r.Revisions[i], r.record(i)
+	revision := r.Revisions[i]
+	record := r.record(i)
 	hookWaits := record.HookWaitsForRestart && revision.Pending()
 	switch {
 	case revision.succeeded(), record.Progress == Applied, hookWaits:
@@ -170,8 +171,10 @@ func (r Release) keepsTemplate(i int) bool {
 // failedRevisionOf returns the failed revision that has made the change of a source, or nil if there is none or the change has gone out since.
 // A change goes out with the next revision that is applied, unless that one passes it by.
 func (r Release) failedRevisionOf(source sourceref.Source, input Input) (failed *Revision) {
-	at, object := input.ChangesToDeliver[source], Object{r.Workload.Namespace, string(source.Kind), source.Name}
-	pruned, skipped := r.pruned(at), false
+	at := input.ChangesToDeliver[source]
+	object := Object{r.Workload.Namespace, string(source.Kind), source.Name}
+	pruned := r.pruned(at)
+	skipped := false
 	for i, revision := range slices.Backward(r.Revisions) {
 		started := !at.Before(revision.CreatedAt)
 		prunedSince := pruned && started
@@ -223,7 +226,8 @@ func (r Release) mayStillWrite(i int, source Object, input Input) bool {
 // wrote reports whether a revision has given a source the content that dates from a time before its end. An earlier date counts if the
 // revision of that time is pruned: a hook that writes the same content again makes no new change.
 func (r Release) wrote(i int, source Object, at time.Time) bool {
-	revision, record := r.Revisions[i], r.record(i)
+	revision := r.Revisions[i]
+	record := r.record(i)
 	started := !at.Before(revision.CreatedAt)
 	if slices.Contains(record.HookSources, source) {
 		afterStart := started || r.pruned(at)

@@ -35,7 +35,10 @@ func with(r Revision, edit func(*Record)) Revision {
 }
 
 func rollback(n int, status string) Revision {
-	return with(revision(n, status, Applying, 1), func(r *Record) { r.Rollback, r.HookSources = true, nil })
+	return with(revision(n, status, Applying, 1), func(r *Record) {
+		r.Rollback = true
+		r.HookSources = nil
+	})
 }
 
 type testCase struct {
@@ -151,7 +154,8 @@ func TestOnlyARevisionThatWritesTheSourceOrTheTemplateEndsTheWait(t *testing.T) 
 	noHooks := func(template uint64) Revision {
 		return with(revision(3, "deployed", MaybeApplying, template), func(r *Record) { r.HookSources = nil })
 	}
-	byManifest, byHook := map[sourceref.Source]int{applied: 205}, map[sourceref.Source]int{hookSource: 201}
+	byManifest := map[sourceref.Source]int{applied: 205}
+	byHook := map[sourceref.Source]int{hookSource: 201}
 	check(t, map[string]testCase{
 		"a rollback has yet to restore the source": {revisions: afterManifest(rollback(3, "pending-rollback")), changes: byManifest, want: stays},
 		"so has an upgrade to the old values": {

@@ -40,7 +40,8 @@ func ReleaseOf(object metav1.Object) ID {
 
 // StorageLocations lists where the records of an object's release may be. By default, Flux stores them in the namespace of the HelmRelease.
 func StorageLocations(object metav1.Object) []ID {
-	id, flux := ReleaseOf(object), object.GetLabels()[fluxLabel]
+	id := ReleaseOf(object)
+	flux := object.GetLabels()[fluxLabel]
 	switch {
 	case id == ID{}:
 		return nil

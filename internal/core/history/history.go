@@ -49,7 +49,8 @@ func (t Transition) Apply(after *v1alpha1.KickRequestStatus) {
 	recordWait(after, t.Before, t.Before.OpenSince()) // An older version of KICK may have begun the wait.
 	if restart := t.unrecordedRestart(); restart != nil {
 		after.History = slices.Insert(after.History[:min(len(after.History), maxRecords-1)], 0, *restart)
-		after.Waited, after.Wishes = nil, slices.DeleteFunc(after.Wishes, coveredBy(restart))
+		after.Waited = nil
+		after.Wishes = slices.DeleteFunc(after.Wishes, coveredBy(restart))
 		if after.CurrentRollout != nil {
 			after.CurrentRollout.Draft = nil
 		}
@@ -154,20 +155,23 @@ func (t Transition) recordResult(last *v1alpha1.RestartRecord, after *v1alpha1.K
 	switch result := t.result(requeststatus.StageOf(after)); {
 	case last.Result == v1alpha1.ReasonSucceeded:
 	case executingNewest(after):
-		last.Result, last.EndedAt = "", nil
+		last.Result = ""
+		last.EndedAt = nil
 	case requeststatus.StageOf(after) == requeststatus.Failed:
 		if last.Result == "" {
 			copyResult(last, after)
 		}
 	case result == v1alpha1.ReasonSucceeded, result != "" && last.Result == "":
-		last.Result, last.EndedAt = result, new(metav1.NewMicroTime(t.Now))
+		last.Result = result
+		last.EndedAt = new(metav1.NewMicroTime(t.Now))
 		last.Served = result == v1alpha1.ReasonSucceeded && t.Assessment.Rollout.Available
 	}
 }
 
 // copyResult gives a record the result of an ended request.
 func copyResult(record *v1alpha1.RestartRecord, ended *v1alpha1.KickRequestStatus) {
-	record.Result, record.EndedAt = ended.Ready().Reason, ended.CompletedAt.DeepCopy()
+	record.Result = ended.Ready().Reason
+	record.EndedAt = ended.CompletedAt.DeepCopy()
 	if requeststatus.StageOf(ended) == requeststatus.Failed {
 		record.Failure = textutil.Truncate(ended.Ready().Message, maxFailure)
 	}

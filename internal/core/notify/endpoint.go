@@ -109,7 +109,8 @@ func ParseHosts(texts []string) (Hosts, error) {
 	for _, text := range texts {
 		scheme, rest, found := strings.Cut(text, "://")
 		if !found {
-			scheme, rest = "https", text
+			scheme = "https"
+			rest = text
 		}
 		name, port, _ := strings.Cut(rest, ":")
 		if address, ipv6 := strings.CutPrefix(rest, "["); ipv6 {

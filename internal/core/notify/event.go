@@ -92,7 +92,8 @@ func newEvent(request *v1alpha1.KickRequest, kind v1alpha1.NotificationEvent, at
 		Phase:     status.Phase,
 		Causes:    slices.Clone(status.Causes), CausesOmitted: status.CausesOmitted,
 	}
-	event.Reason, event.Message = status.Ready().Reason, status.Ready().Message
+	event.Reason = status.Ready().Reason
+	event.Message = status.Ready().Message
 	return event
 }
 

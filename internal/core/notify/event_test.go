@@ -55,7 +55,8 @@ func TestOnlySuccessAndFailureAreCompletionEvents(t *testing.T) {
 }
 
 func TestEventsAreDeterministic(t *testing.T) {
-	first, again := CompletionEvent(request(v1alpha1.PhaseSucceeded, "R")), CompletionEvent(request(v1alpha1.PhaseSucceeded, "R"))
+	first := CompletionEvent(request(v1alpha1.PhaseSucceeded, "R"))
+	again := CompletionEvent(request(v1alpha1.PhaseSucceeded, "R"))
 	if diff := cmp.Diff(first, again); diff != "" {
 		t.Error(diff)
 	}
@@ -93,7 +94,8 @@ func TestARequestWaitsTooLongFromTheThresholdOn(t *testing.T) {
 }
 
 func TestADeliveredEventIsNotSentAgain(t *testing.T) {
-	end, failure := *CompletionEvent(request(v1alpha1.PhaseSucceeded, "R")), *CompletionEvent(request(v1alpha1.PhaseFailed, "R"))
+	end := *CompletionEvent(request(v1alpha1.PhaseSucceeded, "R"))
+	failure := *CompletionEvent(request(v1alpha1.PhaseFailed, "R"))
 	record, changed := Record{}.AddPending(end)
 	if !changed || len(record.Pending) != 1 || !record.Unsent(end) {
 		t.Fatalf("%v %+v", changed, record)
@@ -147,7 +149,8 @@ func TestARequestKeepsItsNewestEventsPending(t *testing.T) {
 	record := Record{}
 	for i := range 3 * maxPending {
 		event := *CompletionEvent(request(v1alpha1.PhaseSucceeded, "R"))
-		event.ID, event.Time = strings.Repeat("x", i+1), metav1.NewMicroTime(opened.Add(time.Duration(i)*time.Minute))
+		event.ID = strings.Repeat("x", i+1)
+		event.Time = metav1.NewMicroTime(opened.Add(time.Duration(i) * time.Minute))
 		record, _ = record.AddPending(event)
 	}
 	if len(record.Pending) != maxPending || len(record.Pending[maxPending-1].ID) != 3*maxPending {
@@ -156,7 +159,8 @@ func TestARequestKeepsItsNewestEventsPending(t *testing.T) {
 }
 
 func TestEventsAreSentInOrderAndOnce(t *testing.T) {
-	early, late := Event{ID: "b", Time: metav1.NewMicroTime(opened)}, Event{ID: "a", Time: metav1.NewMicroTime(opened.Add(1000))}
+	early := Event{ID: "b", Time: metav1.NewMicroTime(opened)}
+	late := Event{ID: "a", Time: metav1.NewMicroTime(opened.Add(1000))}
 	if diff := cmp.Diff([]Event{early, late}, SortUnique([]Event{late, early, late})); diff != "" {
 		t.Error(diff)
 	}

@@ -76,22 +76,29 @@ func TestEventText(t *testing.T) {
 	for want, edit := range map[string]func(*Event){
 		"Deployment web in namespace shop was restarted\nTriggered by Secret db": func(e *Event) { e.Type = v1alpha1.NotifySucceeded },
 		"Deployment web in namespace shop is still waiting for its restart (R): because\nTriggered by Secret db": func(e *Event) {
-			e.Type, e.Reason = v1alpha1.NotifyWaitingTooLong, "R"
+			e.Type = v1alpha1.NotifyWaitingTooLong
+			e.Reason = "R"
 		},
 		"Deployment web in namespace shop failed to restart (R): &lt;!channel&gt; &amp; more\nTriggered by Secret db": func(e *Event) {
-			e.Reason, e.Message = "R", "<!channel> & more"
+			e.Reason = "R"
+			e.Message = "<!channel> & more"
 		},
 		"Deployment web in namespace shop was restarted\nTriggered by a manual restart by alice": func(e *Event) {
-			e.Type, e.Causes = v1alpha1.NotifySucceeded, []v1alpha1.SourceChange{{Kind: v1alpha1.Manual, Name: "alice"}}
+			e.Type = v1alpha1.NotifySucceeded
+			e.Causes = []v1alpha1.SourceChange{{Kind: v1alpha1.Manual, Name: "alice"}}
 		},
 		"Deployment web in namespace shop was restarted\nTriggered by ConfigMap a, ConfigMap a, ConfigMap a, ConfigMap a and 5 more": func(e *Event) {
-			e.Type, e.CausesOmitted = v1alpha1.NotifySucceeded, 3
+			e.Type = v1alpha1.NotifySucceeded
+			e.CausesOmitted = 3
 			e.Causes = nil
 			for range 6 {
 				e.Causes = append(e.Causes, v1alpha1.SourceChange{Kind: v1alpha1.ConfigMap, Name: "a"})
 			}
 		},
-		"Deployment web in namespace shop was restarted": func(e *Event) { e.Type, e.Causes = v1alpha1.NotifySucceeded, nil },
+		"Deployment web in namespace shop was restarted": func(e *Event) {
+			e.Type = v1alpha1.NotifySucceeded
+			e.Causes = nil
+		},
 	} {
 		event := *CompletionEvent(request(v1alpha1.PhaseFailed, "R"))
 		edit(&event)

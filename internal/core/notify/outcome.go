@@ -51,7 +51,8 @@ func OutcomeOfStatus(status int, pause time.Duration) Outcome {
 		return outcome
 	}
 	// A receiver that names a time for the retry has not rejected the message, whatever the status.
-	outcome.Class, outcome.RetryAfter = Unavailable, pause
+	outcome.Class = Unavailable
+	outcome.RetryAfter = pause
 	outcome.Failure += fmt.Sprintf(" and asked KICK to retry after %s", duration.HumanDuration(pause))
 	if pause > maxRequestedPause {
 		outcome.Failure += fmt.Sprintf(", but KICK waits at most %s", duration.HumanDuration(maxRequestedPause))

@@ -48,9 +48,11 @@ func (r Receiver) AfterAttempt(outcome Outcome, now time.Time) Receiver {
 	after := Receiver{sentAt: now, PausedUntil: r.PausedUntil} // A concurrent message may have received a pause.
 	switch outcome.Class {
 	case Gone:
-		after.Failure, after.Gone = outcome.Failure, true
+		after.Failure = outcome.Failure
+		after.Gone = true
 	case Unavailable:
-		after.Failure, after.failures = outcome.Failure, r.failures+1
+		after.Failure = outcome.Failure
+		after.failures = r.failures + 1
 		if outcome.RetryAfter > 0 { // Rounded up, because the status stores whole seconds.
 			after.PausedUntil = timeutil.Latest(r.PausedUntil, now.Add(min(outcome.RetryAfter, maxRequestedPause)+time.Second-1).Truncate(time.Second))
 		}

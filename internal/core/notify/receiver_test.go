@@ -12,7 +12,9 @@ import (
 var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 
 func TestNextSendAt(t *testing.T) {
-	taken, broken, rejected := OutcomeOfStatus(200, 0), OutcomeOfStatus(500, 0), OutcomeOfStatus(404, 0)
+	taken := OutcomeOfStatus(200, 0)
+	broken := OutcomeOfStatus(500, 0)
+	rejected := OutcomeOfStatus(404, 0)
 	for name, tc := range map[string]struct {
 		answers []Outcome
 		want    time.Duration

@@ -33,7 +33,8 @@ func (r *Rejections) Add(id string, outcome Outcome, now time.Time) bool {
 		r.consecutive++
 	}
 	rejected.count++
-	rejected.notBefore, rejected.failure = now.Add(Backoff(rejected.count)), outcome.Failure
+	rejected.notBefore = now.Add(Backoff(rejected.count))
+	rejected.failure = outcome.Failure
 	if r.byID == nil {
 		r.byID = map[string]rejection{}
 	}
@@ -43,7 +44,10 @@ func (r *Rejections) Add(id string, outcome Outcome, now time.Time) bool {
 }
 
 // ResetBackoff notes that the receiver takes messages.
-func (r *Rejections) ResetBackoff() { r.consecutive, r.notBefore = 0, time.Time{} }
+func (r *Rejections) ResetBackoff() {
+	r.consecutive = 0
+	r.notBefore = time.Time{}
+}
 
 // Next returns the index of the next message and the time to send it. It picks the first message that was never refused, or
 // else the message whose pause ends first.

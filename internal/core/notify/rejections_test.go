@@ -6,7 +6,9 @@ import (
 )
 
 func TestRejectedMessagesAreRetriedLast(t *testing.T) {
-	a, b, c := Event{ID: "a"}, Event{ID: "b"}, Event{ID: "c"}
+	a := Event{ID: "a"}
+	b := Event{ID: "b"}
+	c := Event{ID: "c"}
 	denied := OutcomeOfStatus(403, 0)
 	var r Rejections
 	expect := func(events []Event, want string, after time.Duration) {

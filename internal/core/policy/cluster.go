@@ -13,7 +13,8 @@ import (
 
 func parseCluster(object *v1alpha1.ClusterKickPolicy) (Policy, field.ErrorList) {
 	parsed, errs := parseSpec(v1alpha1.KindClusterPolicy+"/"+object.Name, object.Terms())
-	parsed.Cluster, parsed.RestrictOnly = true, object.Spec.Discovery == nil
+	parsed.Cluster = true
+	parsed.RestrictOnly = object.Spec.Discovery == nil
 	if parsed.RestrictOnly {
 		parsed.kinds = nil
 	}
@@ -24,7 +25,8 @@ func parseCluster(object *v1alpha1.ClusterKickPolicy) (Policy, field.ErrorList) 
 	errs = append(errs, parsed.parseSharedSources(&object.Spec.Restart)...)
 	var more field.ErrorList
 	if parsed.namespaces, more = parseSelector(&object.Spec.NamespaceSelector, field.NewPath("spec", "namespaceSelector")); len(more) > 0 {
-		parsed.SelectorsValid, parsed.namespaces = false, labels.Nothing()
+		parsed.SelectorsValid = false
+		parsed.namespaces = labels.Nothing()
 	}
 	return parsed, append(more, errs...)
 }

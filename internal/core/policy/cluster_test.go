@@ -62,7 +62,8 @@ func TestHowBothKindsOfPolicyCombine(t *testing.T) {
 
 func TestAFreezeIncludesNoAdditionalSources(t *testing.T) {
 	own := policyFromWords("own")
-	own.ByKey, own.dependencies = true, labels.SelectorFromSet(labels.Set{"tier": "db"})
+	own.ByKey = true
+	own.dependencies = labels.SelectorFromSet(labels.Set{"tier": "db"})
 	scope := EffectiveFor([]Policy{policyFromWords("freeze"), own}, Workload{Kind: v1alpha1.Deployment})
 	if scope.IncludesSource(Source{Labels: labels.Set{}}) || !scope.ByKey(Source{Labels: labels.Set{"tier": "db"}}) {
 		t.Error("the freeze widens what the policy of the namespace covers")
@@ -75,7 +76,10 @@ func TestAScheduleOnlyFreezeLeavesRestartLimitsToOtherPolicies(t *testing.T) {
 		ScheduleOnly: true, Restart: v1alpha1.Restart{QuietPeriod: hour, MaxQuiet: hour, MinInterval: hour, RolloutDeadline: hour},
 	}})
 	own := policyFromWords("own")
-	own.IgnoresBudgets, own.IgnoresHelm, own.TrustsExistingPods, own.RolloutDeadline = true, true, true, time.Minute
+	own.IgnoresBudgets = true
+	own.IgnoresHelm = true
+	own.TrustsExistingPods = true
+	own.RolloutDeadline = time.Minute
 	scope := EffectiveFor([]Policy{freeze, own}, Workload{Kind: v1alpha1.Deployment})
 	quiet, most := scope.QuietPeriod()
 	if len(scope.Policies) != 2 || quiet+most+scope.MinInterval() != 0 || scope.RolloutDeadline() != time.Minute || scope.RespectsBudgets() ||
@@ -112,7 +116,8 @@ func TestKinds(t *testing.T) {
 	}
 	freeze, _ := Parse(&v1alpha1.ClusterKickPolicy{})
 	for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet, v1alpha1.ArgoRollout} {
-		w, rollout := Workload{Kind: kind}, kind == v1alpha1.ArgoRollout
+		w := Workload{Kind: kind}
+		rollout := kind == v1alpha1.ArgoRollout
 		if asking().SelectsWorkload(w) == rollout || asking(v1alpha1.ArgoRollout).SelectsWorkload(w) != rollout {
 			t.Errorf("%s: only a policy that asks for Rollouts selects them, and it selects nothing else", kind)
 		}

@@ -161,7 +161,8 @@ func (s Effective) ByKey(source Source) bool {
 // QuietPeriod is the longest quiet period of the policies in scope, with the longest wait for it.
 func (s Effective) QuietPeriod() (quiet, most time.Duration) {
 	for _, policy := range s.Policies {
-		quiet, most = max(quiet, policy.QuietPeriod), max(most, policy.MaxQuiet)
+		quiet = max(quiet, policy.QuietPeriod)
+		most = max(most, policy.MaxQuiet)
 	}
 	return quiet, most
 }

@@ -7,7 +7,8 @@ import (
 )
 
 func TestAnOverriddenSuspensionLeavesWhatElseBlocks(t *testing.T) {
-	suspended, dryRun := Policy{Name: "a", Suspended: true}, Policy{Name: "b", DryRun: true}
+	suspended := Policy{Name: "a", Suspended: true}
+	dryRun := Policy{Name: "b", DryRun: true}
 	cluster := Policy{Name: "ClusterKickPolicy/ice", Cluster: true, RestrictOnly: true, Suspended: true}
 	for name, tc := range map[string]struct {
 		policies          []Policy

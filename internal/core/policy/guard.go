@@ -61,7 +61,8 @@ func StrictestGuard(guards []Policy) (strictest Policy, found bool) {
 			cmp.Compare(strictness(p.Guard), strictness(strictest.Guard)),
 			cmp.Compare(strictest.Name, p.Name))
 		if !found || order > 0 {
-			strictest, found = p, true
+			strictest = p
+			found = true
 		}
 	}
 	return strictest, found

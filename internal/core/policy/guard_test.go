@@ -19,7 +19,8 @@ func TestRankComesBeforeTheStrictnessOfAGuard(t *testing.T) {
 		"a suspended cluster policy":           {policy.Policy{Cluster: true, Suspended: true}, true},
 		"a suspended cluster policy, dry also": {policy.Policy{Cluster: true, Suspended: true, DryRun: true}, false},
 	} {
-		tc.strict.Name, tc.strict.Guard = "strict", v1alpha1.GuardEnforce
+		tc.strict.Name = "strict"
+		tc.strict.Guard = v1alpha1.GuardEnforce
 		for _, guards := range [][]policy.Policy{{lax, tc.strict}, {tc.strict, lax}} {
 			if got, _ := policy.StrictestGuard(guards); (got.Name == "strict") != tc.wins {
 				t.Errorf("%s beside a guard that is off: %q decides", name, got.Name)

@@ -22,7 +22,8 @@ func (p Policy) Overrides(lenient Policy, workload Workload, now time.Time) (ove
 	stricter := strictest.Name == p.Name && strictness(strictest.Guard) > strictness(lenient.Guard)
 	// The lenient settings of a policy that only restricts leave the choice to other policies.
 	chooses := !lenient.RestrictOnly
-	manage, choosesGuard := chooses && !p.RestrictOnly, chooses || lenient.Guard == v1alpha1.GuardRedirect
+	manage := chooses && !p.RestrictOnly
+	choosesGuard := chooses || lenient.Guard == v1alpha1.GuardRedirect
 	// A policy's settings for sources concern only the kinds that it follows.
 	both := func(kind v1alpha1.SourceKind) bool {
 		return p.IncludesSourceKind(kind) && lenient.IncludesSourceKind(kind)

@@ -124,11 +124,13 @@ func parseSpec(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.ErrorL
 		workloads:          labels.Nothing(),
 		dependencies:       labels.Nothing(),
 	}
-	parsed.honoredTools, parsed.ignoresGenerated = spec.Discovery.Honor, spec.Discovery.GeneratedSources == v1alpha1.SourcesIgnore
+	parsed.honoredTools = spec.Discovery.Honor
+	parsed.ignoresGenerated = spec.Discovery.GeneratedSources == v1alpha1.SourcesIgnore
 	parsed.Provider = cmp.Or(spec.GitOps.Provider, v1alpha1.ProviderNone)
 	parsed.RequireReconciled = ptr.Deref(spec.GitOps.RequireReconciled, true)
 	windows, scheduleErrs := schedule.Parse(spec.Schedule.Windows, field.NewPath("spec", "schedule", "windows"))
-	parsed.Schedule, parsed.Expiry = windows, durationOrZero(spec.Schedule.Expiry)
+	parsed.Schedule = windows
+	parsed.Expiry = durationOrZero(spec.Schedule.Expiry)
 	parsed.setLimits(&spec.Restart)
 	discovery := &spec.Discovery
 	path := field.NewPath("spec", "discovery")
@@ -141,17 +143,23 @@ func parseSpec(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.ErrorL
 	}
 	if errs = append(errs, parsed.parseReloader(discovery.Reloader, path.Child("reloader"))...); len(errs) == 0 {
 		parsed.SelectorsValid = true
-		parsed.workloads, parsed.dependencies = workloads, dependencies
+		parsed.workloads = workloads
+		parsed.dependencies = dependencies
 	}
 	return parsed, append(errs, scheduleErrs...)
 }
 
 func (p *Policy) setLimits(restart *v1alpha1.Restart) {
-	p.QuietPeriod, p.MaxQuiet = durationOrZero(restart.QuietPeriod), durationOrZero(restart.MaxQuiet)
-	p.MinInterval, p.RolloutDeadline = durationOrZero(restart.MinInterval), durationOrZero(restart.RolloutDeadline)
-	p.MaxConcurrent, p.CanarySoak = int(ptr.Deref(restart.MaxConcurrent, 0)), durationOrZero(restart.CanarySoak)
-	p.Canaries, p.IgnoresBudgets = int(restart.Canary), restart.DisruptionBudgets == v1alpha1.BudgetsIgnore
-	p.IgnoresHelm, p.AcceptsDowntime = restart.Helm == v1alpha1.HelmIgnore, restart.Downtime == v1alpha1.DowntimeAccept
+	p.QuietPeriod = durationOrZero(restart.QuietPeriod)
+	p.MaxQuiet = durationOrZero(restart.MaxQuiet)
+	p.MinInterval = durationOrZero(restart.MinInterval)
+	p.RolloutDeadline = durationOrZero(restart.RolloutDeadline)
+	p.MaxConcurrent = int(ptr.Deref(restart.MaxConcurrent, 0))
+	p.CanarySoak = durationOrZero(restart.CanarySoak)
+	p.Canaries = int(restart.Canary)
+	p.IgnoresBudgets = restart.DisruptionBudgets == v1alpha1.BudgetsIgnore
+	p.IgnoresHelm = restart.Helm == v1alpha1.HelmIgnore
+	p.AcceptsDowntime = restart.Downtime == v1alpha1.DowntimeAccept
 }
 
 // durationOrZero reads a duration that the API server defaults; absent means none.

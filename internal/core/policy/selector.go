@@ -59,7 +59,8 @@ func (s *selector) add(key string, operator metav1.LabelSelectorOperator, values
 	case metav1.LabelSelectorOpIn:
 		only := slices.DeleteFunc(slices.Clone(values), func(value string) bool { return d.in != nil && !containsSorted(d.in, value) })
 		slices.Sort(only)
-		d.required, d.in = true, only
+		d.required = true
+		d.in = only
 	case metav1.LabelSelectorOpNotIn:
 		d.notIn = append(d.notIn, values...)
 	case metav1.LabelSelectorOpExists:

@@ -80,9 +80,11 @@ func CheckWorkloadSelector(labelSelector *metav1.LabelSelector, candidates []Sel
 	case len(candidates) == 0:
 		return SelectorResult{v1alpha1.ReasonNoWorkloads, path + "selects nothing, because there is no Deployment, StatefulSet or DaemonSet yet"}
 	case len(matchedByPodLabels) > 0:
-		reason, result := v1alpha1.ReasonPodLabelsOnly, "misses workloads"
+		reason := v1alpha1.ReasonPodLabelsOnly
+		result := "misses workloads"
 		if len(missed) == len(candidates) {
-			reason, result = v1alpha1.ReasonNothingSelected, "selects no workload"
+			reason = v1alpha1.ReasonNothingSelected
+			result = "selects no workload"
 		}
 		return SelectorResult{reason, fmt.Sprintf("%s%s %s: it matches the Pod labels of %s, but KICK checks only a workload's own "+
 			"metadata.labels; %s",

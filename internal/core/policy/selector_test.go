@@ -10,7 +10,8 @@ import (
 )
 
 func TestASelectorMatchesAsKubernetesDoes(t *testing.T) {
-	keys, values := rapid.SampledFrom([]string{"a", "b", "c"}), rapid.SampledFrom([]string{"", "1", "2"})
+	keys := rapid.SampledFrom([]string{"a", "b", "c"})
+	values := rapid.SampledFrom([]string{"", "1", "2"})
 	term := rapid.Custom(func(t *rapid.T) metav1.LabelSelectorRequirement {
 		random := metav1.LabelSelectorRequirement{Key: keys.Draw(t, "key")}
 		random.Operator = rapid.SampledFrom([]metav1.LabelSelectorOperator{"In", "NotIn", "Exists", "DoesNotExist"}).Draw(t, "operator")

@@ -47,7 +47,8 @@ func TestAKickPolicySharesNothing(t *testing.T) {
 }
 
 func TestCanarySoakUsesOnlyPoliciesWithCanaries(t *testing.T) {
-	byDefault, short := policy.Policy{CanarySoak: 15 * time.Second}, policy.Policy{Canaries: 1, CanarySoak: time.Second}
+	byDefault := policy.Policy{CanarySoak: 15 * time.Second}
+	short := policy.Policy{Canaries: 1, CanarySoak: time.Second}
 	long := policy.Policy{Canaries: 1, CanarySoak: time.Minute}
 	for want, policies := range map[time.Duration][]policy.Policy{
 		15 * time.Second: {byDefault}, time.Second: {byDefault, short}, time.Minute: {short, long},

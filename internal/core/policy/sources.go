@@ -33,7 +33,8 @@ func (p Policy) RenamesAnnotations() bool { return p.renamesAnnotations }
 
 func (p *Policy) parseReloader(given *v1alpha1.ReloaderSettings, path *field.Path) (errs field.ErrorList) {
 	if settings := ptr.Deref(given, v1alpha1.ReloaderSettings{}); slices.Contains(p.honoredTools, v1alpha1.Reloader) {
-		p.autoReloadAll, p.renamesAnnotations = settings.AutoReloadAll, len(settings.Annotations) > 0
+		p.autoReloadAll = settings.AutoReloadAll
+		p.renamesAnnotations = len(settings.Annotations) > 0
 		p.reloader, errs = compat.RenamedReloaderAnnotations(settings.Annotations, path.Child("annotations"))
 	} else if given != nil {
 		errs = append(errs, field.Forbidden(path, "has no effect without Reloader in spec.discovery.honor; add it there"))
@@ -43,7 +44,8 @@ func (p *Policy) parseReloader(given *v1alpha1.ReloaderSettings, path *field.Pat
 
 // For returns the policy as it applies to one workload. Only such a policy can judge sources.
 func (p Policy) For(workload Workload) Policy {
-	p.triggers, p.owners = nil, workload.Owners
+	p.triggers = nil
+	p.owners = workload.Owners
 	if p.reloader != nil {
 		triggers := p.reloader.Triggers(workload.Annotated(), p.autoReloadAll)
 		classes := p.FollowsCSI && triggers[v1alpha1.SecretProviderClass].AutoReloadAll
@@ -169,7 +171,8 @@ func (s Effective) NamedSources() (named []sourceref.Source, open []v1alpha1.Sou
 	for _, p := range s.Policies {
 		for _, asked := range p.triggers {
 			sources, kinds := asked.Listed()
-			named, open = append(named, sources...), append(open, kinds...)
+			named = append(named, sources...)
+			open = append(open, kinds...)
 		}
 	}
 	slices.Sort(open)
@@ -215,10 +218,12 @@ func (s Effective) followsCSI(asked func(toolTriggers) bool) bool {
 func AnnotationWarnings(policies []Policy, workload Workload) []string {
 	warnings := sourceref.DeclarationProblems(workload.Annotations, workload.PodAnnotations)
 	var reloaders []*compat.ReloaderAnnotations
-	csi, wave := false, false
+	csi := false
+	wave := false
 	for _, p := range policies {
 		if p.reloader != nil && p.MatchesKindAndLabels(workload) {
-			reloaders, csi = append(reloaders, p.reloader), csi || p.FollowsCSI
+			reloaders = append(reloaders, p.reloader)
+			csi = csi || p.FollowsCSI
 		}
 		if slices.Contains(p.honoredTools, v1alpha1.Wave) && p.MatchesKindAndLabels(workload) {
 			wave = true

@@ -86,7 +86,8 @@ func TestOnlyAPolicyThatHonorsAToolFollowsItsNames(t *testing.T) {
 
 func TestReloadersClassesCountOnlyIfThePolicyFollowsCSI(t *testing.T) {
 	following := policyWithDiscovery(v1alpha1.Discovery{Honor: []v1alpha1.Tool{v1alpha1.Reloader}, SecretsStoreCSI: v1alpha1.SourcesFollow})
-	asking, plain := annotated(annotations{reloader.ClassReload: "vault"}), policyHonoring(v1alpha1.Reloader)
+	asking := annotated(annotations{reloader.ClassReload: "vault"})
+	plain := policyHonoring(v1alpha1.Reloader)
 	if scope := policy.EffectiveFor([]policy.Policy{following}, asking); !scope.FollowsCSI() || !scope.FollowsClass("vault") ||
 		scope.FollowsClass("other") || policy.AnnotationWarnings(scope.Policies, asking) != nil {
 		t.Error("the named class alone has to count, without a warning")
@@ -101,7 +102,8 @@ func TestReloadersClassesCountOnlyIfThePolicyFollowsCSI(t *testing.T) {
 }
 
 func TestGeneratedSourcesCountUnlessEveryPolicyIgnoresThem(t *testing.T) {
-	w, ignoring := annotated(nil), policyWithDiscovery(v1alpha1.Discovery{GeneratedSources: v1alpha1.SourcesIgnore})
+	w := annotated(nil)
+	ignoring := policyWithDiscovery(v1alpha1.Discovery{GeneratedSources: v1alpha1.SourcesIgnore})
 	w.Owners = []metav1.OwnerReference{{UID: "first", Controller: new(true)}, {UID: "second"}}
 	scope := policy.EffectiveFor([]policy.Policy{ignoring}, w)
 	if scope.Exclusion(policy.Source{Controller: "second"}) != policy.GeneratedByOwner {

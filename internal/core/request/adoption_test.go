@@ -22,14 +22,20 @@ func (w *fixture) trust(others ...v1alpha1.Policy) {
 // Each story begins with a Pod that is older than the date of its Secret.
 func TestTrustSkipsOnlyFirstReadChanges(t *testing.T) {
 	const spared, restarted = "NoLongerRequired/AlreadyFresh", "Executing/Stamping"
-	found := func(w *fixture) { w.facts.FirstReadChanges, w.facts.FirstReadAt = w.facts.Changes, w.facts.Changes }
+	found := func(w *fixture) {
+		w.facts.FirstReadChanges = w.facts.Changes
+		w.facts.FirstReadAt = w.facts.Changes
+	}
 	met := func(w *fixture) {
 		found(w)
 		w.trust()
 		w.decide()
 		w.advance(60)
 	}
-	changes := func(w *fixture) { w.facts.Changes, w.facts.FirstReadChanges = freshness.Changes{db: w.now}, nil }
+	changes := func(w *fixture) {
+		w.facts.Changes = freshness.Changes{db: w.now}
+		w.facts.FirstReadChanges = nil
+	}
 	deleted := func(w *fixture) { w.status = v1alpha1.KickRequestStatus{}; w.advance(60) }
 	waits := func(w *fixture) {
 		w.manage(true)
@@ -66,7 +72,8 @@ func TestTrustSkipsOnlyFirstReadChanges(t *testing.T) {
 			w.facts.SameContentPeriods = map[sourceref.Source][]sourcerecord.Span{db: {{Since: at(60), Until: at(100)}}}
 		}}, spared},
 		"a return to content that KICK saw come": {[]func(*fixture){trusts, func(w *fixture) {
-			w.pods[0].Starts, w.facts.FirstReadAt = freshness.ContainerStarts{"app": {Current: at(2)}}, freshness.Changes{db: at(-10)}
+			w.pods[0].Starts = freshness.ContainerStarts{"app": {Current: at(2)}}
+			w.facts.FirstReadAt = freshness.Changes{db: at(-10)}
 			w.facts.SameContentPeriods = map[sourceref.Source][]sourcerecord.Span{db: {{Since: at(20), Until: at(40)}}}
 		}}, restarted},
 		"a change while no policy applied":     {[]func(*fixture){met, func(w *fixture) { w.facts.Policy = policy.Effective{}; w.decide() }, changes, trusts}, restarted},

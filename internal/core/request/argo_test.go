@@ -34,13 +34,17 @@ func (w *fixture) asArgoRollout(restartAt string, seconds ...float64) *argo.Evic
 		})
 	}
 	state := e.Rollout.StateFromPods(e.Pods, w.now)
-	w.facts.Stamp, w.facts.Eviction, w.facts.Rollout, w.revision = restartAt, e, state, *e.Rollout.Revision(state)
+	w.facts.Stamp = restartAt
+	w.facts.Eviction = e
+	w.facts.Rollout = state
+	w.revision = *e.Rollout.Revision(state)
 	return e
 }
 
 func TestAnArgoRolloutIsRestartedOnceAndCheckedByItsPods(t *testing.T) {
 	w := newFixture(t)
-	w.now, w.facts.Changes[db] = at(70), at(60.5)
+	w.now = at(70)
+	w.facts.Changes[db] = at(60.5)
 	w.asArgoRollout("", 1, 60, 65)
 	stamp := w.decide().Stamp
 	if stamp != "2026-08-06T12:01:01Z" {
@@ -55,7 +59,8 @@ func TestAnArgoRolloutIsRestartedOnceAndCheckedByItsPods(t *testing.T) {
 
 func TestAnExternalRestartOfAnArgoRolloutIsFollowed(t *testing.T) {
 	w := newFixture(t)
-	w.now, w.podSummary.ProgressedAt = at(70), at(69)
+	w.now = at(70)
+	w.podSummary.ProgressedAt = at(69)
 	w.asArgoRollout("2026-08-06T12:01:05Z", 1, 69)
 	w.decide()
 	w.asArgoRollout("2026-08-06T12:01:05Z", 70, 69)
@@ -149,7 +154,9 @@ func TestAReferencedDeploymentIsNeitherRestartedNorReportedFresh(t *testing.T) {
 
 func TestStalePodsBehindAWorkloadRefNeedUserAction(t *testing.T) {
 	w := newFixture(t)
-	w.facts.Name, w.facts.Rollout.Replicas, w.pods[0].Name = "web", 1, "web-1-a"
+	w.facts.Name = "web"
+	w.facts.Rollout.Replicas = 1
+	w.pods[0].Name = "web-1-a"
 	w.facts.TemplateUser = assess.TemplateUser{ID: canary.ID{Kind: v1alpha1.ArgoRollout, Name: "shop"}}
 	if w.decide(); !strings.Contains(w.status.Ready().Message, "(web-1-a): delete them, or run kubectl scale deployment/web") {
 		t.Errorf("got %+v", w.status)

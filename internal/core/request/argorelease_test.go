@@ -64,7 +64,8 @@ func TestTheNewestChangeDecidesWhetherARestartWaitsForARelease(t *testing.T) {
 	} {
 		w := newFixture(t)
 		w.references = append(w.references, sourceref.Reference{Source: other})
-		w.now, w.facts.Changes[db] = at(901), at(600)
+		w.now = at(901)
+		w.facts.Changes[db] = at(600)
 		w.pausedRelease(600)
 		c.also(w)
 		if w.decide(); w.reason() != c.want {
@@ -79,7 +80,8 @@ func TestAnEarlyChangeBelongsToAReleaseOnlyIfItHasWaitedForTheDeploy(t *testing.
 		v1alpha1.ReasonStamping:          {v1alpha1.ReasonHelmInProgress, v1alpha1.ReasonOutsideSchedule},
 	} {
 		w := newFixture(t)
-		w.now, w.status.Waited = at(610), &v1alpha1.Wait{Since: metav1.NewMicroTime(at(61)), Reasons: slices.Clone(reasons)}
+		w.now = at(610)
+		w.status.Waited = &v1alpha1.Wait{Since: metav1.NewMicroTime(at(61)), Reasons: slices.Clone(reasons)}
 		w.pausedRelease(600)
 		if w.decide(); w.reason() != want {
 			t.Errorf("after %v: got %s, want %s", reasons, w.reason(), want)

@@ -43,7 +43,8 @@ func (r restart) backoffLevel() (level int32, writers string) {
 // flappingSources returns the sources of the restart that have not paused for the minimum interval since the change that the Pods have. Only the
 // source's own changes count, and not the times of restarts. So no earlier wait can make a slower source look fast.
 func (r restart) flappingSources() []sourceref.Source {
-	interval, covered := r.facts.Policy.MinInterval(), requeststatus.Coverage(r.Restart).Changes
+	interval := r.facts.Policy.MinInterval()
+	covered := requeststatus.Coverage(r.Restart).Changes
 	return slices.DeleteFunc(r.ChangesToDeliver.NewestFirst(), func(source sourceref.Source) bool {
 		changes := r.facts.LastChanges[source]
 		if len(changes) == 0 { // The ledger has no record of a class or a manual restart.

@@ -277,7 +277,8 @@ func TestARemovedStampIsWrittenAgainWithoutRegardToTheInterval(t *testing.T) {
 	w.manage(false, v1alpha1.Restart{MinInterval: durationOf(time.Hour)})
 	w.kick()
 	w.decide()
-	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	w.facts.Stamp = ""
+	w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 	w.facts.Rollout = rollout.State{Complete: true}
 	w.decide()
 	w.advance(10)

@@ -37,7 +37,8 @@ func (d decision) withCertificateWarning(step Step) Step {
 		return step
 	}
 	status.Certificate.WarnedAt = cmp.Or(status.Certificate.WarnedAt, new(metav1.NewMicroTime(d.now)))
-	ready, warning := status.Ready(), d.certificateMessage()+risk
+	ready := status.Ready()
+	warning := d.certificateMessage() + risk
 	message := textutil.Truncate(ready.Message, maxMessage-len(warning)) + warning
 	if d.setState(status, status.Phase, ready.Reason, message); status.Gate != nil {
 		status.Gate.Message = message
@@ -59,7 +60,8 @@ func (d decision) certificateWarningStart(status *v1alpha1.KickRequestStatus) ti
 // expiryWarning says how a wait endangers the running certificate, and from when on. It is empty if the wait ends in time.
 func (d decision) expiryWarning(gate *v1alpha1.Gate) (from time.Time, risk string) {
 	const held = ", and they get the renewed certificate only with this restart"
-	endsAt, opensAt := d.Certificate.EndsAt.Time, requeststatus.StampTime(cmp.Or(gate.RequeueAt, gate.EndsAt))
+	endsAt := d.Certificate.EndsAt.Time
+	opensAt := requeststatus.StampTime(cmp.Or(gate.RequeueAt, gate.EndsAt))
 	switch {
 	case !opensAt.IsZero() && opensAt.Before(endsAt):
 		return time.Time{}, ""

@@ -102,7 +102,8 @@ func TestTheFailureOfAnOldTemplateDoesNotFailTheFix(t *testing.T) {
 	w.facts.Changes[db] = w.now
 	w.advance(1)
 	w.kick()
-	w.facts.Rollout, w.revision = former, rollout.Revision{}
+	w.facts.Rollout = former
+	w.revision = rollout.Revision{}
 	w.decide()
 	w.revision = rollout.Revision{Name: "web-3", CreatedAt: w.now}
 	w.decide()

@@ -90,7 +90,8 @@ func (w *fixture) readPods() []freshness.Pod {
 	for i := range pods {
 		pods[i].SourceRefs = w.references
 		if pod := &pods[i]; pod.Origin.Controller == "" {
-			pod.Origin.Controller, pod.StartedAt = w.revision.Name, pod.ScheduledAt
+			pod.Origin.Controller = w.revision.Name
+			pod.StartedAt = pod.ScheduledAt
 		}
 	}
 	return pods
@@ -102,7 +103,9 @@ func (w *fixture) gathered() assess.Facts {
 	facts.Snapshot = freshness.Snapshot{Pods: w.readPods(), Revision: w.readRevision()}
 	if !facts.Rollout.Complete {
 		facts.PodSummary = w.podSummary
-		facts.PodSummary.NotReadyNodes, facts.PodSummary.NodesForbidden = nil, "" // The nodes come with the obstacle.
+		// The nodes come with the obstacle.
+		facts.PodSummary.NotReadyNodes = nil
+		facts.PodSummary.NodesForbidden = ""
 	}
 	return facts
 }
@@ -124,7 +127,8 @@ func (w *fixture) decide() request.Step {
 		case assess.NeedConcurrency:
 			facts.Concurrency = assess.Concurrency{Checked: true, LimitReached: w.limitReached}
 		case assess.NeedDiagnosis:
-			facts.Diagnosis, facts.PodSummary = assess.Diagnosis{Checked: true, Text: w.diagnosis}, w.podSummary
+			facts.Diagnosis = assess.Diagnosis{Checked: true, Text: w.diagnosis}
+			facts.PodSummary = w.podSummary
 		case assess.NeedNothing:
 			w.checkRepeatable(facts, step)
 			w.status = step.Status
@@ -166,7 +170,8 @@ func (w *fixture) kick() {
 
 func (w *fixture) issue(stamp string) {
 	w.stamps = append(w.stamps, stamp)
-	w.facts.Stamp, w.facts.IssuedStamp = stamp, stamp
+	w.facts.Stamp = stamp
+	w.facts.IssuedStamp = stamp
 	w.facts.Rollout = rollout.State{Message: "rolling"}
 	w.revision = rollout.Revision{Name: "web-2", CreatedAt: w.now.Truncate(time.Second)}
 }

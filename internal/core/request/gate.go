@@ -22,7 +22,8 @@ const maxRecheckInterval = time.Minute
 
 // gateInput is what the gate looks at.
 func (r restart) gateInput() gate.Input {
-	facts, collected := r.facts, r.UncoveredChanges
+	facts := r.facts
+	collected := r.UncoveredChanges
 	if r.Stamp == assess.NoStamp { // A request that ended without a restart has not waited for the changes that it covers.
 		collected = collected.Merge(r.ChangesToDeliver)
 	}
@@ -32,11 +33,16 @@ func (r restart) gateInput() gate.Input {
 		Manual: r.Manual != nil, Override: r.override, ClusterOverride: r.override && r.Manual.ClusterOverride, Stale: len(r.ChangesToDeliver) > 0,
 		MissingSources: facts.Missing, ConcurrencyMessage: facts.Concurrency.LimitReached, Owners: facts.Owners, HelmRelease: facts.Release,
 	}
-	input.ChangesToDeliver, input.History, input.Urgent, input.Reverts = r.ChangesToDeliver, r.pastRestarts(), r.Urgent, r.reverts()
+	input.ChangesToDeliver = r.ChangesToDeliver
+	input.History = r.pastRestarts()
+	input.Urgent = r.Urgent
+	input.Reverts = r.reverts()
 	if len(r.flappingSources()) < len(r.ChangesToDeliver) { // The longer interval is not for the changes of other sources.
 		input.LastRestart.BackoffLevel = 0
 	}
-	input.Eviction, input.Traits, input.HasBudget = facts.Eviction, r.Rollout.Traits, len(facts.Budgets.Matching) > 0
+	input.Eviction = facts.Eviction
+	input.Traits = r.Rollout.Traits
+	input.HasBudget = len(facts.Budgets.Matching) > 0
 	input.ArgoRelease = r.argoRelease()
 	input.Canaries = facts.Peers.Assign(r.canaryInput())
 	if input.Canaries.CopiesForbidden {

@@ -52,7 +52,8 @@ func overrides(w *fixture) {
 }
 
 func resets(w *fixture) {
-	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	w.facts.Stamp = ""
+	w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 	w.facts.Rollout = rollout.State{Complete: true}
 	w.decide()
 	w.advance(10)
@@ -60,7 +61,8 @@ func resets(w *fixture) {
 
 // upgrades leaves the status as a version without a history wrote it.
 func upgrades(w *fixture) {
-	w.status.History, w.status.Waited = nil, nil
+	w.status.History = nil
+	w.status.Waited = nil
 	if current := w.status.CurrentRollout; current != nil {
 		current.Draft = nil
 	}

@@ -37,7 +37,8 @@ func TestAWaitWithoutAKnownEndIsReportedOnceItIsLong(t *testing.T) {
 
 func TestAWaitThatEndsLateIsReportedAtOnce(t *testing.T) {
 	for quiet, want := range map[time.Duration]bool{time.Minute: false, time.Hour: true} {
-		w, length := newFixture(t), &v1alpha1.Duration{Duration: quiet}
+		w := newFixture(t)
+		length := &v1alpha1.Duration{Duration: quiet}
 		w.manage(false, v1alpha1.Restart{QuietPeriod: length, MaxQuiet: length})
 		w.expectReported(want)
 	}

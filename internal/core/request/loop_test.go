@@ -46,7 +46,8 @@ func TestAWorkloadThatWritesItsOwnSourceStopsRestarting(t *testing.T) {
 }
 
 func TestALoopWithUnevenStartsStopsToo(t *testing.T) {
-	r, lags := newSimulation(t, 15), []int{4, 7, 3, 12, 5, 8, 6}
+	r := newSimulation(t, 15)
+	lags := []int{4, 7, 3, 12, 5, 8, 6}
 	r.write(db)
 	r.play(1000, func() { r.podsWrite(lags[len(r.restarts)%len(lags)])() })
 	if r.reason() != v1alpha1.ReasonRestartLoop {

@@ -97,7 +97,8 @@ func TestAnOverrideAppliesToAStampThatIsWrittenAgain(t *testing.T) {
 	w := overriding(t)
 	w.kick()
 	w.decide()
-	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	w.facts.Stamp = ""
+	w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 	w.facts.Rollout = rollout.State{Complete: true}
 	w.decide()
 	w.advance(10)
@@ -123,7 +124,8 @@ func TestAManualRestartDoesNotWaitForARolloutThatLeavesOlderPods(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := overriding(t)
-			w.facts.Rollout, w.podSummary.ProgressedAt = state, w.now
+			w.facts.Rollout = state
+			w.podSummary.ProgressedAt = w.now
 			w.pods = []freshness.Pod{{CreatedAt: at(61)}}
 			w.decide()
 			w.expect("Executing/Stamping")

@@ -70,7 +70,8 @@ func removalCause(facts *assess.Facts, stamp string) string {
 	advice := cmp.Or(facts.ManifestConflict.String(), deployToolAdvice)
 	writer := removerMessage(facts.Writes, stamp)
 	if facts.Rollout.RestartsByEviction { // Its controller writes the Rollout after the remover, so the last writer proves nothing.
-		writer, advice = "the API server does not record who removed it", restartAtAdvice
+		writer = "the API server does not record who removed it"
+		advice = restartAtAdvice
 	}
 	if facts.Owner != "" {
 		advice = fmt.Sprintf(operatorAdviceFormat, facts.Owner)

@@ -28,7 +28,8 @@ func (w *fixture) addNewPod(health freshness.Health) {
 func (w *fixture) deploy() {
 	w.facts.Rollout = rollout.State{Message: "rolling", Progress: rollout.Progress{Updated: 1, Remaining: 1}}
 	w.revision = rollout.Revision{Name: "web-2", CreatedAt: w.now}
-	w.podSummary.ProgressedAt, w.pods[0].Origin.Controller = w.now, "web-1"
+	w.podSummary.ProgressedAt = w.now
+	w.pods[0].Origin.Controller = "web-1"
 }
 
 // secondsUntilRestart follows the timers of the request, and returns -1 if no restart comes within five minutes.
@@ -120,14 +121,17 @@ func TestARolloutWhosePodsCannotStartIsLeftAloneUntilItIsUndone(t *testing.T) {
 				t.Errorf("after a minute: %s", w.reason())
 			}
 			w.advance(3600)
-			w.facts.Rollout.Failed, w.diagnosis = true, name
+			w.facts.Rollout.Failed = true
+			w.diagnosis = name
 			if step := w.decide(); step.Stamp != "" || w.reason() != v1alpha1.ReasonRolloutBlocked || !w.stalled() {
 				t.Fatalf("after the deadline: %v, stalled: %t", w.steps, w.stalled())
 			}
 			if !strings.Contains(w.message(), name) {
 				t.Errorf("the message lacks the cause: %s", w.message())
 			}
-			w.facts.Rollout, w.revision, w.pods = rollout.State{Complete: true}, good, w.pods[:1]
+			w.facts.Rollout = rollout.State{Complete: true}
+			w.revision = good
+			w.pods = w.pods[:1]
 			w.kick()
 		})
 	}
@@ -148,7 +152,8 @@ func TestCrashingNewPodsStallTheRequestWithinAMinuteAndNoLonger(t *testing.T) {
 	w.addNewPod(freshness.Health{})
 	w.now = w.decide().RecheckAt
 	next := w.decide().RecheckAt
-	w.pods[1].Crashing, w.diagnosis = true, "Pod new exited with code 1"
+	w.pods[1].Crashing = true
+	w.diagnosis = "Pod new exited with code 1"
 	if next.Sub(w.now) > 30*time.Second {
 		t.Errorf("the next look comes after %s", next.Sub(w.now))
 	}

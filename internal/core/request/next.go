@@ -165,7 +165,8 @@ func (d decision) retain() Step {
 		return d.endUnmanaged()
 	}
 	status := *d.before.DeepCopy()
-	status.ObservedGeneration, status.AdoptedAt = d.facts.RequestGeneration, d.adoptedAt()
+	status.ObservedGeneration = d.facts.RequestGeneration
+	status.AdoptedAt = d.adoptedAt()
 	for i := range status.Conditions {
 		status.Conditions[i].ObservedGeneration = d.facts.RequestGeneration
 		if d.TemplateUsedElsewhere { // The advice depends on the policies of the other workload.
@@ -180,9 +181,11 @@ func (d decision) endUnmanaged() Step {
 }
 
 func (d decision) endUpToDate() Step {
-	phase, reason := v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh
+	phase := v1alpha1.PhaseNoLongerRequired
+	reason := v1alpha1.ReasonAlreadyFresh
 	if d.Completion.Restarted() {
-		phase, reason = v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded
+		phase = v1alpha1.PhaseSucceeded
+		reason = v1alpha1.ReasonSucceeded
 	} else if len(d.Unverified.ForbiddenSecrets) > 0 {
 		reason = v1alpha1.ReasonSecretsNotFollowed
 	}
@@ -314,7 +317,8 @@ func (d decision) transition(stamps bool) history.Transition {
 		}
 	}
 	if stamps {
-		transition.Bypasses, transition.ReplacedRestartAt = restartOf(d).gateBypasses(), restartOf(d).scheduledRestartAt()
+		transition.Bypasses = restartOf(d).gateBypasses()
+		transition.ReplacedRestartAt = restartOf(d).scheduledRestartAt()
 	}
 	return transition
 }

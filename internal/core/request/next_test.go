@@ -178,7 +178,10 @@ func TestWaiting(t *testing.T) {
 			func(w *fixture) { w.facts.Policy = policy.Effective{} }, "NoLongerRequired/NotManaged",
 		},
 		"the sources are not observed yet": {
-			func(w *fixture) { w.facts.Changes, w.facts.NeverRead = nil, []string{"the Secret db"} }, "Pending/Progressing",
+			func(w *fixture) {
+				w.facts.Changes = nil
+				w.facts.NeverRead = []string{"the Secret db"}
+			}, "Pending/Progressing",
 		},
 		"no source is in scope": {
 			func(w *fixture) { w.facts.Changes = nil }, "NoLongerRequired/NotManaged",
@@ -282,7 +285,9 @@ func TestManualReplacementIsAwaitedWithoutAPolicy(t *testing.T) {
 	w.kick()
 	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
-	w.facts.Policy, w.facts.Changes = policy.Effective{}, nil // the policy is deleted
+	// the policy is deleted
+	w.facts.Policy = policy.Effective{}
+	w.facts.Changes = nil
 	w.advance(10)
 	w.decide()
 	w.startPods(w.now.Sub(noon).Seconds())
@@ -418,7 +423,8 @@ func TestARolledBackRestartAboveAPartitionIsNotRepeated(t *testing.T) {
 	w.facts.Rollout = rollout.State{Complete: true, Partitioned: true}
 	w.advance(60)
 	w.decide()
-	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	w.facts.Stamp = ""
+	w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 	w.advance(60)
 	w.decide()
 	w.expect("Executing/Stamping", "Succeeded/Succeeded", "Succeeded/Succeeded")
@@ -430,7 +436,8 @@ func TestARestartThatHasWaitedIsNotDismissedForTheAgeOfTheWorkload(t *testing.T)
 	w := newFixture(t)
 	w.manageBy(frozen())
 	w.decide()
-	w.facts.CreatedAt, w.facts.Checked.Through = at(70), at(70)
+	w.facts.CreatedAt = at(70)
+	w.facts.Checked.Through = at(70)
 	w.advance(600)
 	w.manage(false)
 	w.decide()
@@ -445,7 +452,8 @@ func TestARestartThatHasWaitedForARolloutIsNotDismissedForTheAgeOfTheWorkload(t 
 	w.facts.Rollout.Paused = true
 	w.decide()
 	w.facts.Rollout.Paused = false
-	w.facts.CreatedAt, w.facts.Checked.Through = at(70), at(70)
+	w.facts.CreatedAt = at(70)
+	w.facts.Checked.Through = at(70)
 	w.advance(600)
 	w.decide()
 	w.advance(1)
@@ -476,7 +484,8 @@ func TestARestartThatHasEndedDoesNotSucceedOnceMore(t *testing.T) {
 	w.manageBy(frozen())
 	w.decide()
 	w.advance(60)
-	w.facts.Policy, w.facts.Changes = policy.Effective{}, nil
+	w.facts.Policy = policy.Effective{}
+	w.facts.Changes = nil
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement", "Succeeded/Succeeded", "WaitingForGate/OutsideSchedule",
 		"NoLongerRequired/NotManaged")

@@ -89,7 +89,8 @@ func decideLive(t rapid.TB, w *fixture, live gitops.Facts) request.Step {
 		case assess.NeedBudgetPods, assess.NeedPeers, assess.NeedCanaryPods, assess.NeedHelmRecords, assess.NeedKeys:
 			panic("these tests have no budgets and no canaries")
 		case assess.NeedLive:
-			facts.Live, facts.Owners = true, live
+			facts.Live = true
+			facts.Owners = live
 		case assess.NeedConcurrency:
 			facts.Concurrency = assess.Concurrency{Checked: true}
 		case assess.NeedDiagnosis:
@@ -123,12 +124,14 @@ func (d dailyWindow) active(at time.Time) bool {
 
 // open reports whether windows permit a restart.
 func open(windows []dailyWindow, at time.Time) bool {
-	allowing, allowed := false, false
+	allowing := false
+	allowed := false
 	for _, d := range windows {
 		if !d.allow && d.active(at) {
 			return false
 		}
-		allowing, allowed = allowing || d.allow, allowed || d.allow && d.active(at)
+		allowing = allowing || d.allow
+		allowed = allowed || d.allow && d.active(at)
 	}
 	return allowed || !allowing
 }
@@ -168,7 +171,8 @@ func drawCluster(t *rapid.T) cluster {
 func (c cluster) facts(t *rapid.T) gitops.Facts {
 	facts := ownedBy()
 	id := facts.Workload.ID()
-	facts.ArgoCD.Presence, facts.Flux.Presence = c.argo, c.flux
+	facts.ArgoCD.Presence = c.argo
+	facts.Flux.Presence = c.flux
 	facts.ArgoCD.Applications = nil
 	for i, claim := range c.applications {
 		a := ownedBy().ArgoCD.Applications[0]
@@ -221,7 +225,8 @@ func (c cluster) permits(gitOps v1alpha1.GitOps, at time.Time) bool {
 	if asksArgo && c.argo == gitops.Available {
 		for _, claim := range c.applications {
 			if claim.owns {
-				owners, windows = append(owners, claim), c.project && open(c.windows, at)
+				owners = append(owners, claim)
+				windows = c.project && open(c.windows, at)
 			}
 		}
 	}
@@ -250,8 +255,10 @@ func TestAStampIsIssuedExactlyWhenEveryCheckPasses(t *testing.T) {
 		w := newFixture(t)
 		// On no boundary of any window.
 		w.now = noon.Add(time.Duration(rapid.IntRange(1, 3*24*60).Draw(rt, "minutes"))*time.Minute + 30*time.Second)
-		allowed, count := true, rapid.IntRange(1, 2).Draw(rt, "policies")
-		cached, live := drawCluster(rt), drawCluster(rt)
+		allowed := true
+		count := rapid.IntRange(1, 2).Draw(rt, "policies")
+		cached := drawCluster(rt)
+		live := drawCluster(rt)
 		if rapid.Bool().Draw(rt, "the cache is up to date") {
 			live = cached
 		}

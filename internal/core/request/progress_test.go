@@ -79,13 +79,15 @@ func TestMinorProgressCostsFewWrites(t *testing.T) {
 	w.advance(60)
 	w.facts.Rollout = rolloutProgress(60, 0)
 	w.decide()
-	writes, before := 0, w.status.DeepCopy()
+	writes := 0
+	before := w.status.DeepCopy()
 	for pod := range int32(60) {
 		w.advance(15)
 		w.facts.Rollout = rolloutProgress(60, pod+1)
 		w.decide()
 		if *w.status.Progress != *before.Progress {
-			writes, before = writes+1, w.status.DeepCopy()
+			writes = writes + 1
+			before = w.status.DeepCopy()
 		}
 	}
 	if writes < 3 || writes > 4 {
@@ -178,7 +180,8 @@ func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 	})
 	t.Run("for one that is due", func(t *testing.T) {
 		w := newFixture(t)
-		w.facts.Rollout, w.podSummary = rolloutProgress(56, 56), down
+		w.facts.Rollout = rolloutProgress(56, 56)
+		w.podSummary = down
 		w.kick()
 	})
 	t.Run("while others are missing, too, which the message tells", func(t *testing.T) {
@@ -293,7 +296,8 @@ func TestTheDeadlineCountsFromTheLastProgressNotTheFirstReconcile(t *testing.T) 
 	w := newFixture(t)
 	w.manage(false, v1alpha1.Restart{RolloutDeadline: &v1alpha1.Duration{Duration: time.Minute}, QuietPeriod: &v1alpha1.Duration{}})
 	w.kick()
-	w.facts.Rollout.Progress, w.facts.ProgressedAt = rollout.Progress{Updated: 1, Remaining: 1}, at(62)
+	w.facts.Rollout.Progress = rollout.Progress{Updated: 1, Remaining: 1}
+	w.facts.ProgressedAt = at(62)
 	for step := w.decide(); !w.status.Phase.Terminal(); step = w.decide() {
 		w.now = step.RecheckAt
 	}

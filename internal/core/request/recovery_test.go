@@ -51,14 +51,16 @@ func TestAFailureRecoversOnceEveryPodIsUpToDate(t *testing.T) {
 		"by another deploy": {
 			func(w *fixture) {
 				w.complete()
-				w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-3", CreatedAt: w.now.Truncate(time.Second)}
+				w.facts.Stamp = ""
+				w.revision = rollout.Revision{Name: "web-3", CreatedAt: w.now.Truncate(time.Second)}
 			}, []string{"NoLongerRequired/AlreadyFresh", "NoLongerRequired/AlreadyFresh"},
 		},
 		"and not where it was rolled back": {
 			func(w *fixture) {
 				w.complete()
 				w.startPods(1)
-				w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+				w.facts.Stamp = ""
+				w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 			}, []string{"Failed/RolloutFailed", "Failed/RolloutFailed"},
 		},
 		"and not where somebody else is to replace the Pods": {

@@ -31,7 +31,8 @@ func TestARemovedStampNamesWhoWroteTheWorkloadSince(t *testing.T) {
 			w.kick()
 			w.decide()
 			w.facts.Writes = test.writes
-			w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+			w.facts.Stamp = ""
+			w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 			w.facts.Rollout = rollout.State{Complete: true}
 			w.decide()
 			if message := w.status.Conditions[0].Message; !strings.Contains(message, test.want) {
@@ -46,7 +47,8 @@ func TestARemovedStampNamesTheCauseThatTheManifestShows(t *testing.T) {
 	w.kick()
 	w.decide()
 	w.facts.ManifestConflict = gitops.ManifestConflict{Cause: "the cause", Remedy: "its remedy"}
-	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	w.facts.Stamp = ""
+	w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 	w.facts.Rollout = rollout.State{Complete: true}
 	w.decide()
 	if message := w.status.Conditions[0].Message; !strings.Contains(message, "the cause: its remedy") || strings.Contains(message, "exclude") {
@@ -58,7 +60,9 @@ func TestARemovedStampNamesTheOwnerOfTheWorkload(t *testing.T) {
 	w := newFixture(t)
 	w.kick()
 	w.decide()
-	w.facts.Owner, w.facts.Stamp, w.revision = "Keycloak sso", "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	w.facts.Owner = "Keycloak sso"
+	w.facts.Stamp = ""
+	w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 	w.facts.Rollout = rollout.State{Complete: true}
 	w.decide()
 	if message := w.status.Conditions[0].Message; !strings.Contains(message, "Keycloak sso owns the workload") {

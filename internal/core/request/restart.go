@@ -83,7 +83,8 @@ func (r restart) nextNeed(block *gate.Block, assignment canary.Assignment) asses
 
 // checkGate takes a restart through the gate.
 func (r restart) checkGate(input gate.Input) Step {
-	facts, block := r.facts, gate.Evaluate(input)
+	facts := r.facts
+	block := gate.Evaluate(input)
 	switch need := r.nextNeed(block, input.Canaries); {
 	case need != assess.NeedNothing:
 		return Step{Need: need, AwaitedCanaries: input.Canaries.WaitsFor}
@@ -183,7 +184,8 @@ func (r restart) retry() Step {
 		return r.withCertificateWarning(Step{Status: status, RecheckAt: denial.Until})
 	}
 	status := *r.before.DeepCopy()
-	status.Progress, status.Certificate = r.Progress.Record.DeepCopy(), r.Certificate.DeepCopy()
+	status.Progress = r.Progress.Record.DeepCopy()
+	status.Certificate = r.Certificate.DeepCopy()
 	return Step{Status: status, Stamp: r.Restart.Stamp}
 }
 

@@ -16,7 +16,8 @@ func (r *simulation) syncer() func(contents string) {
 		for _, content := range []byte(contents) {
 			next, _ := sourcerecord.Observe(record, sourcerecord.SourceState{LastWrite: r.now.Add(-1), Fingerprint: []byte{content}}, r.now)
 			record = &next
-			r.facts.Changes[db], r.facts.Reverts = record.ChangedAt, nil
+			r.facts.Changes[db] = record.ChangedAt
+			r.facts.Reverts = nil
 			r.facts.SameContentPeriods = map[sourceref.Source][]sourcerecord.Span{db: record.SameContentPeriods(sourceref.Reference{AllKeys: true})}
 			if revert, reverted := record.Revert(); reverted {
 				r.facts.Reverts = map[sourceref.Source]sourcerecord.Revert{db: revert}
@@ -55,7 +56,8 @@ func TestASyncedSecretThatAlternatesRestartsNothingAndWarns(t *testing.T) {
 
 func TestPodsFromBeforeTheNewerContentRestartAlthoughTheSecretAlternates(t *testing.T) {
 	r := newSimulation(t, 3)
-	sync, effective := r.syncer(), r.facts.Policy
+	sync := r.syncer()
+	effective := r.facts.Policy
 	sync("A")
 	before := len(r.restarts)
 	r.manage(true)

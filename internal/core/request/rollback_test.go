@@ -20,7 +20,8 @@ func (w *fixture) restartSlowly() {
 
 // undo is kubectl rollout undo.
 func (w *fixture) undo() {
-	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	w.facts.Stamp = ""
+	w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 	w.startPods(1)
 }
 
@@ -121,7 +122,8 @@ func TestARollbackDuringAPauseIsOneToo(t *testing.T) {
 func TestANewTemplateDuringARestartIsNoRollback(t *testing.T) {
 	w := newFixture(t)
 	w.restartSlowly()
-	w.facts.Stamp, w.revision = "", rollout.Revision{}
+	w.facts.Stamp = ""
+	w.revision = rollout.Revision{}
 	w.facts.Rollout = rollout.State{Message: "the Deployment controller has not seen the present spec yet"}
 	w.decide()
 	w.advance(1)
@@ -142,7 +144,8 @@ func TestANewTemplateOfAPausedDeploymentDoesNotReplaceARestart(t *testing.T) {
 	w.facts.Rollout.Paused = true
 	w.decide()
 	w.advance(45)
-	w.facts.Stamp, w.revision = "", rollout.Revision{}
+	w.facts.Stamp = ""
+	w.revision = rollout.Revision{}
 	w.facts.Rollout = rollout.State{Paused: true, Message: "0 of 1 replicas are updated"}
 	w.decide()
 	if requeststatus.Restarting(&w.status) {
@@ -157,7 +160,8 @@ func TestANewTemplateAboveAPartitionIsNoRollback(t *testing.T) {
 	w.facts.Rollout.Partitioned = true
 	w.decide()
 	w.advance(45)
-	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-3", CreatedAt: w.now.Truncate(time.Second)}
+	w.facts.Stamp = ""
+	w.revision = rollout.Revision{Name: "web-3", CreatedAt: w.now.Truncate(time.Second)}
 	w.advance(1)
 	w.decide() // The Pods below the partition run on as they are.
 	w.expect("Executing/Stamping", "Executing/RollingOut", "WaitingForRollout/RolloutInProgress")

@@ -18,7 +18,8 @@ func (w *fixture) write(source sourceref.Source) {
 		w.facts.LastChanges = map[sourceref.Source][]time.Time{}
 	}
 	last := slices.Insert(w.facts.LastChanges[source], 0, w.now)
-	w.facts.Changes[source], w.facts.LastChanges[source] = w.now, last[:min(len(last), 4)]
+	w.facts.Changes[source] = w.now
+	w.facts.LastChanges[source] = last[:min(len(last), 4)]
 }
 
 // simulation plays a world with the default policy, second by second. KICK remembers nothing from one second to the next, like a new leader.
@@ -98,7 +99,8 @@ func (r *simulation) reconcile() {
 		r.startPods(r.now.Sub(noon).Seconds())
 		step = r.decide()
 		if r.restarts = append(r.restarts, r.second); !r.staleSince.IsZero() {
-			r.longestWait, r.staleSince = max(r.longestWait, int(r.now.Sub(r.staleSince).Seconds())), time.Time{}
+			r.longestWait = max(r.longestWait, int(r.now.Sub(r.staleSince).Seconds()))
+			r.staleSince = time.Time{}
 		}
 	}
 	if r.recheckAt = step.RecheckAt; r.reason() == v1alpha1.ReasonMinInterval {

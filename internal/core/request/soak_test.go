@@ -15,7 +15,8 @@ func soaking(t *testing.T) *fixture {
 	t.Helper()
 	w := newFixture(t)
 	w.manage(false, v1alpha1.Restart{CanarySoak: &v1alpha1.Duration{Duration: 15 * time.Second}})
-	w.facts.HasCanaryLabel, w.facts.Rollout.Replicas = true, 1
+	w.facts.HasCanaryLabel = true
+	w.facts.Rollout.Replicas = 1
 	w.kick()
 	w.decide()
 	w.advance(2)
@@ -111,7 +112,8 @@ func TestWhichNewerChangeInterruptsASoak(t *testing.T) {
 func TestARestartThatInterruptsASoakInheritsIt(t *testing.T) {
 	w := soaking(t)
 	w.advance(3)
-	w.facts.HasCanaryLabel, w.facts.Changes[db] = false, w.now
+	w.facts.HasCanaryLabel = false
+	w.facts.Changes[db] = w.now
 	if w.expectAfter(1, v1alpha1.ReasonStamping); !w.status.CurrentRollout.Soaking {
 		t.Error("the next restart needs no soak")
 	}

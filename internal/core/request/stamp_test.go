@@ -178,7 +178,8 @@ func TestARemovedStampThatIsBackIsNotWrittenAgain(t *testing.T) {
 	w.kick()
 	first := w.facts.Stamp
 	w.decide()
-	w.facts.Stamp, w.facts.IssuedStamp = "", first
+	w.facts.Stamp = ""
+	w.facts.IssuedStamp = first
 	w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 	w.complete()
 	w.startPods(1)
@@ -336,7 +337,8 @@ func TestADecidedRestartNeedsALiveRead(t *testing.T) {
 	w := newFixture(t)
 	w.kick()
 	late := w.facts
-	late.Stamp, late.IssuedStamp = "", ""
+	late.Stamp = ""
+	late.IssuedStamp = ""
 	if step := request.Next(w.status, late, settings, w.now); step.Need != assess.NeedLive {
 		t.Errorf("decides on a cache: need %v, stamp %q", step.Need, step.Stamp)
 	}

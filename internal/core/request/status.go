@@ -35,10 +35,13 @@ func (d decision) end(phase v1alpha1.Phase, reason, message string) Step {
 	restart := d.finalRestart(phase, reason)
 	wasWithdrawn := d.WithdrawnBy != "" && !d.TemplateUsedElsewhere
 	if phase == v1alpha1.PhaseNoLongerRequired && wasWithdrawn {
-		reason, message = v1alpha1.ReasonWithdrawn, withdrawnMessage(d.WithdrawnBy)
+		reason = v1alpha1.ReasonWithdrawn
+		message = withdrawnMessage(d.WithdrawnBy)
 	}
 	status := d.status(phase, reason, message)
-	status.CurrentRollout, status.CompletedAt, status.Certificate = restart, new(metav1.NewMicroTime(d.now)), nil
+	status.CurrentRollout = restart
+	status.CompletedAt = new(metav1.NewMicroTime(d.now))
+	status.Certificate = nil
 	if phase != v1alpha1.PhaseFailed {
 		status.Progress = nil
 	}
@@ -48,7 +51,8 @@ func (d decision) end(phase v1alpha1.Phase, reason, message string) Step {
 // finalRestart records which changes the Pods have at the end. A failed restart covers all changes, since a newer change would have
 // led to another restart.
 func (d decision) finalRestart(phase v1alpha1.Phase, reason string) *v1alpha1.Rollout {
-	restart, failed := d.Restart.DeepCopy(), phase == v1alpha1.PhaseFailed
+	restart := d.Restart.DeepCopy()
+	failed := phase == v1alpha1.PhaseFailed
 	if restart != nil && !failed {
 		restart.Soaking = false
 	}
@@ -75,12 +79,16 @@ func (d decision) finalRestart(phase v1alpha1.Phase, reason string) *v1alpha1.Ro
 // status returns the stored status with what the assessment has learnt, in a new state.
 func (d decision) status(phase v1alpha1.Phase, reason, message string) v1alpha1.KickRequestStatus {
 	status := *d.before.DeepCopy()
-	status.CurrentRollout, status.Progress = d.Restart.DeepCopy(), d.Progress.Record.DeepCopy()
-	status.Gate, status.CompletedAt, status.ObservedGeneration = nil, nil, d.facts.RequestGeneration
+	status.CurrentRollout = d.Restart.DeepCopy()
+	status.Progress = d.Progress.Record.DeepCopy()
+	status.Gate = nil
+	status.CompletedAt = nil
+	status.ObservedGeneration = d.facts.RequestGeneration
 	if d.Situation == assess.Stale {
 		status.Certificate = d.Certificate.DeepCopy()
 	}
-	status.AdoptedAt, status.ArgoRelease = d.adoptedAt(), d.releaseToRecord(phase)
+	status.AdoptedAt = d.adoptedAt()
+	status.ArgoRelease = d.releaseToRecord(phase)
 	if latest := d.Changes.Latest(); !latest.IsZero() {
 		status.LatestObservedDependencyChange = new(metav1.NewMicroTime(latest))
 	}
@@ -108,7 +116,8 @@ func (d decision) adoptedAt() *metav1.MicroTime {
 func (d decision) setState(status *v1alpha1.KickRequestStatus, phase v1alpha1.Phase, reason, message string) {
 	status.Phase = phase
 	for _, condition := range requeststatus.Conditions(phase, reason) {
-		condition.Message, condition.ObservedGeneration = textutil.Truncate(message, maxMessage), d.facts.RequestGeneration
+		condition.Message = textutil.Truncate(message, maxMessage)
+		condition.ObservedGeneration = d.facts.RequestGeneration
 		condition.LastTransitionTime = metav1.NewTime(d.now.Truncate(time.Second))
 		meta.SetStatusCondition(&status.Conditions, condition)
 	}
@@ -117,7 +126,8 @@ func (d decision) setState(status *v1alpha1.KickRequestStatus, phase v1alpha1.Ph
 // setCauses lists changes with their consumed keys: those that changed since the last rollout, or with the last change if that rollout
 // does not know the source.
 func (d decision) setCauses(status *v1alpha1.KickRequestStatus, changes freshness.Changes) {
-	status.Causes, status.CausesOmitted = newestChanges(changes, maxCauses), int32(max(0, len(changes)-maxCauses))
+	status.Causes = newestChanges(changes, maxCauses)
+	status.CausesOmitted = int32(max(0, len(changes)-maxCauses))
 	covered := requeststatus.Coverage(d.Restart).Changes
 	for i := range status.Causes {
 		cause := &status.Causes[i]
@@ -138,7 +148,8 @@ func (d decision) setCauses(status *v1alpha1.KickRequestStatus, changes freshnes
 
 // setCovers records the changes that a rollout covers. It lists the newest by name and sums up the rest by their latest time.
 func setCovers(restartRecord *v1alpha1.Rollout, changes freshness.Changes) {
-	restartRecord.Covers, restartRecord.CoversThrough = newestChanges(changes, maxCovers), nil
+	restartRecord.Covers = newestChanges(changes, maxCovers)
+	restartRecord.CoversThrough = nil
 	if len(changes) > maxCovers {
 		restartRecord.CoversThrough = new(metav1.NewMicroTime(changes[changes.NewestFirst()[maxCovers]]))
 	}

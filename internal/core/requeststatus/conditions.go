@@ -10,7 +10,8 @@ import (
 func Conditions(phase v1alpha1.Phase, reason string) []metav1.Condition {
 	statusOf := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}
 	needsUser := reason == v1alpha1.ReasonRestartDenied || reason == v1alpha1.ReasonPodsCrashing || waits[reason].kind == needsUserAction
-	stalled, restarted := needsUser || phase == v1alpha1.PhaseFailed, metav1.ConditionUnknown
+	stalled := needsUser || phase == v1alpha1.PhaseFailed
+	restarted := metav1.ConditionUnknown
 	if phase.Terminal() {
 		restarted = statusOf[phase == v1alpha1.PhaseSucceeded]
 	}

@@ -63,7 +63,8 @@ func ManualAsChange(manual *v1alpha1.ManualRestart) freshness.Changes {
 
 // ManualRestartPending reports whether a request has a manual restart that has not begun. Removing spec.manual withdraws such a restart.
 func ManualRestartPending(r *v1alpha1.KickRequest) bool {
-	stage, last := StageOf(&r.Status), r.Status.CurrentRollout
+	stage := StageOf(&r.Status)
+	last := r.Status.CurrentRollout
 	answered := stage.Ended() && r.Status.ObservedGeneration >= r.Generation
 	switch {
 	case r.Spec.Manual == nil, answered:

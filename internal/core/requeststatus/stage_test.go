@@ -26,7 +26,8 @@ func TestStageAndStalledFollowFromPhaseAndReason(t *testing.T) {
 		"a refused restart":           {v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied, requeststatus.RestartDenied, true},
 	} {
 		status := &v1alpha1.KickRequestStatus{Phase: tc.phase, Conditions: requeststatus.Conditions(tc.phase, tc.reason)}
-		stage, stalled := requeststatus.StageOf(status), meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)
+		stage := requeststatus.StageOf(status)
+		stalled := meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)
 		if stage != tc.stage || stalled != tc.stalled {
 			t.Errorf("%s: stage %d and stalled %t, want %d and %t", name, stage, stalled, tc.stage, tc.stalled)
 		}

@@ -23,7 +23,8 @@ func OfDeployment(deployment *appsv1.Deployment) State {
 	status := &deployment.Status
 	state := State{Paused: deployment.Spec.Paused, Available: status.AvailableReplicas > 0}
 	desired := ptr.Deref(deployment.Spec.Replicas, 1)
-	state.Replicas, state.Surges = desired, deployment.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType
+	state.Replicas = desired
+	state.Surges = deployment.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType
 	state.MinAvailable = deploymentMinAvailable(&deployment.Spec.Strategy, desired)
 	if status.ObservedGeneration < deployment.Generation {
 		state.Message = "the Deployment controller has not observed the current spec yet"
@@ -52,7 +53,8 @@ func deploymentMinAvailable(strategy *appsv1.DeploymentStrategy, desired int32) 
 	if strategy.Type == appsv1.RecreateDeploymentStrategyType {
 		return 0
 	}
-	rolling, quarter := ptr.Deref(strategy.RollingUpdate, appsv1.RollingUpdateDeployment{}), intstr.FromString("25%")
+	rolling := ptr.Deref(strategy.RollingUpdate, appsv1.RollingUpdateDeployment{})
+	quarter := intstr.FromString("25%")
 	unavailable := scaledValue(rolling.MaxUnavailable, quarter, desired, false)
 	if scaledValue(rolling.MaxSurge, quarter, desired, true) == 0 {
 		unavailable = max(1, unavailable)
@@ -70,7 +72,8 @@ func (s *State) recordFailure(conditions []appsv1.DeploymentCondition) {
 		if condition.Type != appsv1.DeploymentProgressing || condition.Reason != progressDeadlineExceeded {
 			continue
 		}
-		s.Failed, s.FailedAt = true, condition.LastUpdateTime.Time
+		s.Failed = true
+		s.FailedAt = condition.LastUpdateTime.Time
 		if match := failedReplicaSetPattern.FindStringSubmatch(condition.Message); match != nil {
 			s.FailedRevision = match[1]
 		}

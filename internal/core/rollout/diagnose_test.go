@@ -63,7 +63,8 @@ func withClaim(claim string) func(*corev1.Pod) {
 
 func terminatingSince(ago time.Duration, finalizers ...string) func(*corev1.Pod) {
 	return func(p *corev1.Pod) {
-		p.DeletionTimestamp, p.Finalizers = new(metav1.NewTime(diagnosedAt.Add(-ago))), finalizers
+		p.DeletionTimestamp = new(metav1.NewTime(diagnosedAt.Add(-ago)))
+		p.Finalizers = finalizers
 	}
 }
 
@@ -76,7 +77,8 @@ func eventFor(about, reason, message string, ago time.Duration) corev1.Event {
 
 func TestDiagnose(t *testing.T) {
 	unscheduled := func(p *corev1.Pod) {
-		p.Spec.NodeName, p.Status.ContainerStatuses = "", nil
+		p.Spec.NodeName = ""
+		p.Status.ContainerStatuses = nil
 		p.Status.Conditions = []corev1.PodCondition{{
 			Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "Unschedulable", Message: "0/3 nodes are available",
 		}}
@@ -153,7 +155,8 @@ func TestDiagnose(t *testing.T) {
 }
 
 func TestPodCreateFailureUsesTheNewestEvent(t *testing.T) {
-	refused, created := eventFor("w", "FailedCreate", "exceeded quota", time.Minute), eventFor("w", "SuccessfulCreate", "created Pod", 0)
+	refused := eventFor("w", "FailedCreate", "exceeded quota", time.Minute)
+	created := eventFor("w", "SuccessfulCreate", "created Pod", 0)
 	for want, events := range map[string][]corev1.Event{
 		"exceeded quota": {eventFor("w", "SuccessfulCreate", "created Pod", time.Hour), refused}, "": {refused, created},
 	} {

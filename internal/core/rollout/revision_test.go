@@ -110,7 +110,8 @@ func TestForRevisionIgnoresFailuresOfOtherRevisions(t *testing.T) {
 }
 
 func TestStatefulSetAndDaemonSetRevisions(t *testing.T) {
-	set, daemons := statefulSet(func(*appsv1.StatefulSet) {}), daemonSet(func(*appsv1.DaemonSet) {})
+	set := statefulSet(func(*appsv1.StatefulSet) {})
+	daemons := daemonSet(func(*appsv1.DaemonSet) {})
 	revision := func(name string, number int64, owner metav1.Object) appsv1.ControllerRevision {
 		return appsv1.ControllerRevision{
 			ObjectMeta: metav1.ObjectMeta{Name: name, CreationTimestamp: metav1.NewTime(created), OwnerReferences: ownedBy(owner, "X")},

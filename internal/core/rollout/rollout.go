@@ -63,7 +63,9 @@ func (s State) ForRevision(current *Revision) State {
 	outdated := current == nil || s.FailedRevision != "" && s.FailedRevision != current.Name ||
 		!s.FailedAt.IsZero() && s.FailedAt.Before(current.CreatedAt)
 	if outdated {
-		s.Failed, s.FailedAt, s.FailedRevision = false, time.Time{}, ""
+		s.Failed = false
+		s.FailedAt = time.Time{}
+		s.FailedRevision = ""
 	}
 	return s
 }

@@ -155,7 +155,10 @@ func TestOfStatefulSet(t *testing.T) {
 			rollout.State{Available: true, Message: "the StatefulSet controller has not observed the current spec yet"},
 		},
 		"updating": {
-			func(s *appsv1.StatefulSet) { s.Status.UpdatedReplicas, s.Status.CurrentRevision = 1, "db-1" },
+			func(s *appsv1.StatefulSet) {
+				s.Status.UpdatedReplicas = 1
+				s.Status.CurrentRevision = "db-1"
+			},
 			rollout.State{
 				Available: true, Progress: rollout.Progress{Updated: 1, Available: 1, Remaining: 2},
 				Missing: 2, Message: "1 of 3 replicas are updated",
@@ -170,7 +173,9 @@ func TestOfStatefulSet(t *testing.T) {
 		},
 		"an updated replica is not ready": {
 			func(s *appsv1.StatefulSet) {
-				s.Status.UpdatedReplicas, s.Status.ReadyReplicas, s.Status.CurrentRevision = 1, 2, "db-1"
+				s.Status.UpdatedReplicas = 1
+				s.Status.ReadyReplicas = 2
+				s.Status.CurrentRevision = "db-1"
 			},
 			rollout.State{
 				Available: true, Progress: rollout.Progress{Updated: 1, Remaining: 2},
@@ -197,14 +202,16 @@ func TestOfStatefulSet(t *testing.T) {
 		"above the partition all are updated": {
 			func(s *appsv1.StatefulSet) {
 				s.Spec.UpdateStrategy = partitioned(2)
-				s.Status.UpdatedReplicas, s.Status.CurrentRevision = 1, "db-1"
+				s.Status.UpdatedReplicas = 1
+				s.Status.CurrentRevision = "db-1"
 			},
 			rollout.State{Available: true, Complete: true, Partitioned: true},
 		},
 		"above the partition one is missing": {
 			func(s *appsv1.StatefulSet) {
 				s.Spec.UpdateStrategy = partitioned(1)
-				s.Status.UpdatedReplicas, s.Status.CurrentRevision = 1, "db-1"
+				s.Status.UpdatedReplicas = 1
+				s.Status.CurrentRevision = "db-1"
 			},
 			rollout.State{
 				Available: true, Partitioned: true, Progress: rollout.Progress{Updated: 1, Available: 1, Remaining: 2},
@@ -213,8 +220,10 @@ func TestOfStatefulSet(t *testing.T) {
 		},
 		"scaled down to below the partition, the others are still there": {
 			func(s *appsv1.StatefulSet) {
-				s.Spec.UpdateStrategy, s.Spec.Replicas = partitioned(1), new(int32(1))
-				s.Status.UpdatedReplicas, s.Status.CurrentRevision = 0, "db-1"
+				s.Spec.UpdateStrategy = partitioned(1)
+				s.Spec.Replicas = new(int32(1))
+				s.Status.UpdatedReplicas = 0
+				s.Status.CurrentRevision = "db-1"
 			},
 			rollout.State{
 				Available: true, Partitioned: true, Progress: rollout.Progress{Remaining: 3},
@@ -224,14 +233,17 @@ func TestOfStatefulSet(t *testing.T) {
 		"OnDelete waits for nobody": {
 			func(s *appsv1.StatefulSet) {
 				s.Spec.UpdateStrategy.Type = appsv1.OnDeleteStatefulSetStrategyType
-				s.Status.UpdatedReplicas, s.Status.CurrentRevision = 0, "db-1"
+				s.Status.UpdatedReplicas = 0
+				s.Status.CurrentRevision = "db-1"
 			},
 			rollout.State{Available: true, Complete: true, OnDelete: true},
 		},
 		"scaled to zero": {
 			func(s *appsv1.StatefulSet) {
 				s.Spec.Replicas = new(int32(0))
-				s.Status.Replicas, s.Status.UpdatedReplicas, s.Status.ReadyReplicas = 0, 0, 0
+				s.Status.Replicas = 0
+				s.Status.UpdatedReplicas = 0
+				s.Status.ReadyReplicas = 0
 			},
 			rollout.State{Complete: true},
 		},

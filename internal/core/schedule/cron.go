@@ -98,7 +98,9 @@ func weekdays(field string) string {
 			days = append(days, item)
 			continue
 		}
-		first, last, step := digit(parts[1]), digit(cmp.Or(parts[2], parts[1])), digit(cmp.Or(parts[3], "1"))
+		first := digit(parts[1])
+		last := digit(cmp.Or(parts[2], parts[1]))
+		step := digit(cmp.Or(parts[3], "1"))
 		if last < first {
 			last += week
 		}

@@ -50,7 +50,8 @@ func (s cronSpec) next(after time.Time) time.Time {
 // matchesDate reports whether there are starts on a date.
 func (s cronSpec) matchesDate(date time.Time) bool {
 	_, month, dayOfMonth := date.Date()
-	byMonth, byWeek := hasBit(s.days, dayOfMonth), hasBit(s.weekdays, int(date.Weekday()))
+	byMonth := hasBit(s.days, dayOfMonth)
+	byWeek := hasBit(s.weekdays, int(date.Weekday()))
 	return hasBit(s.months, int(month)) && (byMonth && byWeek || s.eitherDay && (byMonth || byWeek))
 }
 
@@ -61,7 +62,8 @@ func (s cronSpec) matchesTime(wall time.Time) bool {
 
 // firstFrom returns the first start of a day from a whole minute on, as a time of day.
 func (s cronSpec) firstFrom(from time.Duration) (time.Duration, bool) {
-	hour, minute := int(from/time.Hour), int(from%time.Hour/time.Minute)
+	hour := int(from / time.Hour)
+	minute := int(from % time.Hour / time.Minute)
 	if later := s.minutes >> minute << minute; hasBit(s.hours, hour) && later != 0 {
 		return clock(hour, bits.TrailingZeros64(later)), true
 	}
@@ -82,7 +84,8 @@ func (s cronSpec) longestGap() time.Duration {
 func longestStep(field uint64) (longest int) {
 	for field >>= bits.TrailingZeros64(field); field > 1; {
 		step := bits.TrailingZeros64(field>>1) + 1
-		longest, field = max(longest, step), field>>step
+		longest = max(longest, step)
+		field = field >> step
 	}
 	return longest
 }

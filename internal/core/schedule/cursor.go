@@ -83,7 +83,8 @@ func (t scheduleCursor) anyActive(kind v1alpha1.WindowKind) (found state) {
 
 // open says whether the schedule is open, and until when that cannot change.
 func (t scheduleCursor) open() state {
-	allowed, denied := state{value: true}, t.anyActive(v1alpha1.WindowDeny)
+	allowed := state{value: true}
+	denied := t.anyActive(v1alpha1.WindowDeny)
 	if t.hasAllowWindow {
 		allowed = t.anyActive(v1alpha1.WindowAllow)
 	}

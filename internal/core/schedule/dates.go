@@ -80,7 +80,8 @@ func (w Window) DescribeDates() string {
 }
 
 func (w Window) describeEnd() string {
-	end, last := formatWallClock(w.once.To), w.once.To.Add(-time.Nanosecond)
+	end := formatWallClock(w.once.To)
+	last := w.once.To.Add(-time.Nanosecond)
 	switch {
 	case w.once.To.IsZero():
 		end = "further notice"
@@ -119,7 +120,8 @@ func (s Schedule) EndedWindowWarnings(at time.Time) []string {
 		if !over(w) {
 			continue
 		}
-		name, remedy := "freeze", "you can remove it"
+		name := "freeze"
+		remedy := "you can remove it"
 		if w.kind == v1alpha1.WindowAllow {
 			name = "Allow window"
 			if !allows { // Removing the last Allow window would permit restarts at any time.

@@ -31,7 +31,9 @@ func TestAWindowWithDatesHappensOnce(t *testing.T) {
 		"a duration":                    {v1alpha1.Window{Kind: v1alpha1.WindowDeny, From: "2026-12-20", Duration: "1w"}, "2026-12-20 00:00 +0000", "2026-12-27 00:00 +0000"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, from, to := parse(t, tc.window), in(t, tc.from), in(t, tc.to)
+			s := parse(t, tc.window)
+			from := in(t, tc.from)
+			to := in(t, tc.to)
 			got, _ := s.DenyPeriods().Openings(in(t, first), in(t, last))
 			if diff := cmp.Diff([]schedule.Span{{From: from, To: to}}, got); diff != "" {
 				t.Errorf("(-want +got)\n%s", diff)
@@ -68,7 +70,8 @@ func TestAFreezeExtendsThroughAdjacentFreezes(t *testing.T) {
 
 // Without its last Allow window a schedule is always open.
 func TestWarningsNeverSuggestRemovingTheLastAllowWindow(t *testing.T) {
-	once, end := v1alpha1.Window{Kind: v1alpha1.WindowAllow, Until: "2026-12-20"}, in(t, "2026-12-21 00:00 +0000")
+	once := v1alpha1.Window{Kind: v1alpha1.WindowAllow, Until: "2026-12-20"}
+	end := in(t, "2026-12-21 00:00 +0000")
 	const over = "the Allow window until the end of 2026-12-20 (UTC) has ended; "
 	got := [][]string{parse(t, once).EndedWindowWarnings(end.Add(-time.Second)), parse(t, once).EndedWindowWarnings(end), parse(t, allow("@daily", "1h", ""), once).EndedWindowWarnings(end)}
 	want := [][]string{nil, {"spec.schedule.windows[0]: " + over + "restarts wait until you add another Allow window"}, {"spec.schedule.windows[1]: " + over + "you can remove it"}}

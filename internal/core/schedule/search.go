@@ -96,7 +96,8 @@ func (s *search) step() state {
 	if s.invalid {
 		return state{}
 	}
-	all, evaluated := state{value: true}, 0
+	all := state{value: true}
+	evaluated := 0
 	for _, t := range s.cursors {
 		evaluated += t.moveTo(s.at)
 		switch one := t.open(); {

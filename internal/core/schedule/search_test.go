@@ -126,7 +126,8 @@ func wallClockOf(at time.Time, zone *time.Location) time.Time {
 }
 
 func (n referenceSchedule) open(at time.Time) bool {
-	allowing, allowed := false, false
+	allowing := false
+	allowed := false
 	for i, w := range n.windows {
 		duration, _ := time.ParseDuration(w.Duration)
 		active := false
@@ -180,7 +181,8 @@ func BenchmarkNextOpening(b *testing.B) {
 // Some users write "always" as a window that begins each minute. They still learn when a freeze ends.
 func TestTheEndOfAFreezeIsFoundHoweverOftenAnAllowWindowBegins(t *testing.T) {
 	s := parse(t, allow("* * * * *", "1h", ""), deny("0 0 24 12 *", "72h", ""))
-	now, want := in(t, "2025-12-24 08:00 +0000"), in(t, "2025-12-27 00:00 +0000")
+	now := in(t, "2025-12-24 08:00 +0000")
+	want := in(t, "2025-12-27 00:00 +0000")
 	if got := s.NextOpening(now); !got.Found || !got.At.Equal(want) {
 		t.Errorf("%+v, want an opening at %s", got, want)
 	}
@@ -188,7 +190,8 @@ func TestTheEndOfAFreezeIsFoundHoweverOftenAnAllowWindowBegins(t *testing.T) {
 
 func TestTheEndOfAFreezeIsFoundHoweverOftenAnotherDenyWindowEnds(t *testing.T) {
 	s := parse(t, deny("*/10 * * * *", "2m", ""), deny("0 0 20 12 *", "384h", ""))
-	now, want := in(t, "2025-12-20 08:00 +0000"), in(t, "2026-01-05 00:02 +0000")
+	now := in(t, "2025-12-20 08:00 +0000")
+	want := in(t, "2026-01-05 00:02 +0000")
 	if got := s.NextOpening(now); !got.Found || !got.At.Equal(want) {
 		t.Errorf("%+v, want an opening at %s", got, want)
 	}

@@ -45,7 +45,8 @@ func (s Schedule) Upcoming(after time.Time, limit int) []Span {
 			return append(spans, span)
 		}
 		span.To = closing.In(opening.At.Location())
-		spans, at = append(spans, span), closing
+		spans = append(spans, span)
+		at = closing
 	}
 	return spans
 }

@@ -45,7 +45,9 @@ func TestACertificateNeedsRenewalAfter60DaysOrIfItIsInvalid(t *testing.T) {
 }
 
 func TestABundleKeepsEveryValidCertificateOnce(t *testing.T) {
-	current, previous, expired := issued(t, host, 0), issued(t, host, 89*day), issued(t, host, 91*day)
+	current := issued(t, host, 0)
+	previous := issued(t, host, 89*day)
+	expired := issued(t, host, 91*day)
 	for name, tc := range map[string]struct{ bundle, want []byte }{
 		"empty":            {nil, current},
 		"unreadable":       {[]byte("placeholder"), current},

@@ -26,7 +26,9 @@ func (l sourceHistory) write(immutable bool, keys map[string]string) sourceHisto
 		l.created = now
 	}
 	seen := sourceState(fmt.Sprint(l.writes), fmt.Sprint(immutable, keys), now)
-	seen.CreatedAt, seen.Immutable, seen.Keys = l.created, immutable, map[string][]byte{}
+	seen.CreatedAt = l.created
+	seen.Immutable = immutable
+	seen.Keys = map[string][]byte{}
 	for name, value := range keys {
 		seen.Keys[name] = []byte(value)
 	}
@@ -125,7 +127,9 @@ func TestOnlyASecretThatHadItsRequiredKeysIsEmptied(t *testing.T) {
 	for before, want := range map[string]bool{"cert": true, "blank": false} {
 		record := sourceHistory{}.with(map[string]string{"tls.crt": before, "ca.crt": "1"}).record
 		empty := sourceState("9", "void", at(time.Hour))
-		empty.Empty, empty.RequiredKeys, empty.Keys = true, []string{"tls.crt"}, map[string][]byte{"tls.crt": []byte("blank"), "ca.crt": []byte("2")}
+		empty.Empty = true
+		empty.RequiredKeys = []string{"tls.crt"}
+		empty.Keys = map[string][]byte{"tls.crt": []byte("blank"), "ca.crt": []byte("2")}
 		if next, _ := sourcerecord.Observe(record, empty, at(time.Hour)); next.Emptied != want {
 			t.Errorf("after %s: emptied %t", before, next.Emptied)
 		}

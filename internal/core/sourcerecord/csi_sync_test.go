@@ -14,7 +14,8 @@ func TestASyncedSecretUsesItsCreationTimeUntilItChanges(t *testing.T) {
 	if !record.ChangedAt.Equal(created) || !record.LastWrite.Equal(state.LastWrite) {
 		t.Errorf("the first sight is %+v", record)
 	}
-	state.Fingerprint, state.LastWrite = []byte("B"), state.LastWrite.Add(time.Minute)
+	state.Fingerprint = []byte("B")
+	state.LastWrite = state.LastWrite.Add(time.Minute)
 	if record, _ = sourcerecord.Observe(&record, state, state.LastWrite); record.ChangedAt.Before(state.LastWrite) {
 		t.Errorf("the change is dated %s", record.ChangedAt)
 	}

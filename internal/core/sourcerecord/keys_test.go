@@ -183,7 +183,8 @@ func TestAKeyRemovedWhileThereWereTooManyCountsAsChanged(t *testing.T) {
 // Digests cannot be compared across encodings, but the name of a removed key is missing.
 func TestARebaseDetectsARemovedKey(t *testing.T) {
 	record := recordOf(content(t, "1", 0, "a1", "b1"))
-	record.KeyID, record.Pending = "lost", false
+	record.KeyID = "lost"
+	record.Pending = false
 	removed, _ := sourcerecord.Observe(&record, content(t, "2", 0, "a1"), at(time.Hour)) // The API server does not date that.
 	if !removed.Pending || !removed.ChangedAt.Equal(at(time.Hour)) {
 		t.Errorf("pending %v, changed at %s", removed.Pending, removed.ChangedAt)

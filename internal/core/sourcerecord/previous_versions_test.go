@@ -14,7 +14,8 @@ func recordOfValues(values ...string) (record *Record) {
 		now := time.Unix(int64(60*(i+1)), 0)
 		state := SourceState{ResourceVersion: now.String(), LastWrite: now, Fingerprint: []byte(value), Keys: map[string][]byte{}, Empty: value == ""}
 		if value != "" {
-			state.Keys["tls.crt"], state.CertificateExpiresAt = []byte(value), time.Unix(int64(value[0]), 0)
+			state.Keys["tls.crt"] = []byte(value)
+			state.CertificateExpiresAt = time.Unix(int64(value[0]), 0)
 		}
 		next, _ := Observe(record, state, now)
 		record = &next
@@ -52,7 +53,8 @@ func TestARecordDetectsRevertedContent(t *testing.T) {
 
 func TestAnOlderRecordGetsItsCertificateWithoutAChange(t *testing.T) {
 	record := recordOfValues("a")
-	record.Certificates, record.Pending = nil, false
+	record.Certificates = nil
+	record.Pending = false
 	if !record.CertificateNotRecorded() {
 		t.Fatal("the record asks for no read")
 	}

@@ -132,8 +132,10 @@ func compare(record *Record, state SourceState, now time.Time) (Record, Result) 
 	if record.KeyID != state.KeyID || record.Encoding != fingerprint.Encoding {
 		return rebase(*record, state, now), Rebased
 	}
-	next, changedAt := *record, changeTime(*record, state.LastWrite, now)
-	next.ResourceVersion, next.LastWrite = state.ResourceVersion, timeutil.Latest(record.LastWrite, state.LastWrite)
+	next := *record
+	changedAt := changeTime(*record, state.LastWrite, now)
+	next.ResourceVersion = state.ResourceVersion
+	next.LastWrite = timeutil.Latest(record.LastWrite, state.LastWrite)
 	stillEmpty := len(record.Fingerprint) == 0 && record.Emptied && state.Empty // An older release has no fingerprint of the void.
 	if !stillEmpty && !bytes.Equal(record.Fingerprint, state.Fingerprint) {
 		replacedAt := now.Truncate(Precision)
@@ -142,7 +144,9 @@ func compare(record *Record, state SourceState, now time.Time) (Record, Result) 
 		}
 		next.Previous = record.Previous.add(record.Fingerprint, record.ChangedAt, replacedAt)
 		next.Keys = record.Keys.observe(state.Keys, Span{record.ChangedAt, replacedAt}, changedAt)
-		next.ChangedAt, next.Fingerprint, next.Pending = changedAt, state.Fingerprint, true
+		next.ChangedAt = changedAt
+		next.Fingerprint = state.Fingerprint
+		next.Pending = true
 	}
 	switch {
 	case next.ChangedAt.Equal(changedAt):
@@ -188,19 +192,24 @@ func baseline(state SourceState) Record {
 // rebase records the content under the current key. The digests cannot be compared, so the server's dates decide: the source has changed
 // if its last write is later than the recorded one. A missing key also proves a change, although the server does not date the removal.
 func rebase(record Record, state SourceState, now time.Time) Record {
-	next, written := baseline(state), state.LastWrite.After(record.LastWrite)
+	next := baseline(state)
+	written := state.LastWrite.After(record.LastWrite)
 	next.Pending = record.Pending || written
 	next.ChangedAt = timeutil.Latest(next.ChangedAt, record.ChangedAt)
 	switch {
 	case written:
 	case record.Keys.anyRemoved(state.Keys):
-		next.ChangedAt, next.Pending = changeTime(record, state.LastWrite, now), true
+		next.ChangedAt = changeTime(record, state.LastWrite, now)
+		next.Pending = true
 	default:
 		next.ChangedAt = record.ChangedAt
 	}
 	next.Keys = record.Keys.rebase(state.Keys, next.ChangedAt, written)
-	next.LastWrite, next.CreatedAt = timeutil.Latest(next.LastWrite, record.LastWrite), record.CreatedAt
-	next.Certificates, next.FirstReadAt, next.CreationObserved = record.Certificates, record.FirstReadAt, record.CreationObserved
+	next.LastWrite = timeutil.Latest(next.LastWrite, record.LastWrite)
+	next.CreatedAt = record.CreatedAt
+	next.Certificates = record.Certificates
+	next.FirstReadAt = record.FirstReadAt
+	next.CreationObserved = record.CreationObserved
 	if next.ChangedAt.Equal(record.ChangedAt) {
 		next.Previous = record.Previous.WithNewDigest(record.Fingerprint, state.Fingerprint)
 	}

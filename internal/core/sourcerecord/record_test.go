@@ -32,7 +32,8 @@ func TestObserve(t *testing.T) {
 	otherKey := existingRecord()
 	otherKey.KeyID = "lost"
 	spoilt := existingRecord()
-	spoilt.KeyID, spoilt.LastWrite = "lost", at(24*365*time.Hour)
+	spoilt.KeyID = "lost"
+	spoilt.LastWrite = at(24 * 365 * time.Hour)
 	otherEncoding := existingRecord()
 	otherEncoding.Encoding = fingerprint.Encoding - 1
 	cases := map[string]struct {
@@ -172,8 +173,10 @@ func TestASourceCountsAsCreatedOnce(t *testing.T) {
 	written := sourceState("1", "old", at(time.Minute))
 	written.CreatedAt = noon
 	late, _ := sourcerecord.Observe(nil, written, at(time.Hour))
-	previous, changed := first, recreated
-	previous.CreatedAt, changed.CreatedAt = time.Time{}, time.Time{}
+	previous := first
+	changed := recreated
+	previous.CreatedAt = time.Time{}
+	changed.CreatedAt = time.Time{}
 	for name, tc := range map[string]struct {
 		record sourcerecord.Record
 		want   bool

@@ -31,7 +31,8 @@ func recordAfter(contents string, withKeys bool) Record {
 
 func TestWhetherTheOldValuesAreGone(t *testing.T) {
 	const noSince = -100
-	password, both := []string{"password"}, []string{"password", "user"}
+	password := []string{"password"}
+	both := []string{"password", "user"}
 	for name, tc := range map[string]struct {
 		contents string
 		since    int

@@ -72,7 +72,8 @@ func parseDeclarations(list string) (sources []Source, problems []string) {
 	list = strings.NewReplacer(" / ", "/", " /", "/", "/ ", "/").Replace(strings.Join(strings.Fields(list), " "))
 	entries := strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
 	if len(entries) > MaxAnnotationEntries {
-		entries, problems = entries[:MaxAnnotationEntries], []string{fmt.Sprintf("only the first %d entries are used", MaxAnnotationEntries)}
+		entries = entries[:MaxAnnotationEntries]
+		problems = []string{fmt.Sprintf("only the first %d entries are used", MaxAnnotationEntries)}
 	}
 	for _, entry := range entries {
 		if source, problem := ParseEntry(entry); problem != "" {
@@ -87,8 +88,10 @@ func parseDeclarations(list string) (sources []Source, problems []string) {
 // ParseEntry reads a source as kubectl names it, such as secret/db. The typo says what is wrong and what to write, empty for nothing.
 func ParseEntry(entry string) (source Source, problem string) {
 	parts := strings.Split(entry, "/")
-	kind, name := ParseKind(parts[0]), parts[len(parts)-1]
-	valid, example := len(validation.IsDNS1123Subdomain(name)) == 0, "NAME"
+	kind := ParseKind(parts[0])
+	name := parts[len(parts)-1]
+	valid := len(validation.IsDNS1123Subdomain(name)) == 0
+	example := "NAME"
 	if valid {
 		example = name
 	}

@@ -50,8 +50,10 @@ func TestATypoInADeclarationSaysWhatToWrite(t *testing.T) {
 }
 
 func TestAnAnnotationAddsOptionalSourcesAsAWhole(t *testing.T) {
-	db, licence := sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}, sourceref.Source{Kind: v1alpha1.Secret, Name: "licence"}
-	app, anyContainer := sourceref.Reader{Container: "app"}, sourceref.Reader{Channel: sourceref.Unspecified}
+	db := sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
+	licence := sourceref.Source{Kind: v1alpha1.Secret, Name: "licence"}
+	app := sourceref.Reader{Container: "app"}
+	anyContainer := sourceref.Reader{Channel: sourceref.Unspecified}
 	read := sourceref.Reference{Source: db, Readers: []sourceref.Reader{app}, Keys: []string{"k"}, Required: true}
 	for origin, first := range map[sourceref.Origin]sourceref.Reference{
 		sourceref.OtherTool: read,

@@ -26,7 +26,8 @@ func envReferences(variables ...corev1.EnvVar) corev1.PodSpec {
 }
 
 func optionalKey(name string) corev1.EnvVar {
-	variable, isTrue := secretKey(name), true
+	variable := secretKey(name)
+	isTrue := true
 	variable.ValueFrom.SecretKeyRef.Optional = &isTrue
 	return variable
 }

@@ -50,7 +50,8 @@ func mounts(volumes ...string) func(*corev1.Container) {
 }
 
 func TestExtractFindsEveryWayToConsumeASource(t *testing.T) {
-	always, isTrue := corev1.ContainerRestartPolicyAlways, true
+	always := corev1.ContainerRestartPolicyAlways
+	isTrue := true
 	cases := map[string]struct {
 		spec corev1.PodSpec
 		want []sourceref.Reference

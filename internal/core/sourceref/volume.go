@@ -43,7 +43,9 @@ func volumeSourcesOf(volume *corev1.Volume) []volumeSource {
 // references lists the use of the part by each mount of its volume. The kubelet requires all items, whichever a mount shows.
 func (p volumeSource) references(mounts []mount) (uses []Reference) {
 	if len(mounts) == 0 {
-		mounts, p.optional = []mount{{}}, true // The kubelet leaves such a volume out, so that no Pod waits for it.
+		// The kubelet leaves such a volume out, so that no Pod waits for it.
+		mounts = []mount{{}}
+		p.optional = true
 	}
 	for _, m := range mounts {
 		reference := newReference(p.source, Reader{Container: m.container, Channel: Volume}, p.optional, p.keysAt(m.subPath)...)

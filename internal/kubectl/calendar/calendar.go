@@ -82,7 +82,8 @@ func Of(kickPolicy v1alpha1.Policy, now time.Time, days int, zone *time.Location
 	for _, w := range kickPolicy.Terms().Schedule.Windows {
 		c.Windows = append(c.Windows, windowText(w))
 	}
-	c.Notes, c.Summary = notes(kickPolicy, parsed, c), summary(parsed.Schedule, c.Now)
+	c.Notes = notes(kickPolicy, parsed, c)
+	c.Summary = summary(parsed.Schedule, c.Now)
 	return c
 }
 
@@ -96,7 +97,8 @@ func summary(s schedule.Schedule, now time.Time) string {
 	when := func(at time.Time) string {
 		return fmt.Sprintf("on %s, in %s", at.In(now.Location()).Format("Monday, 2006-01-02 at 15:04"), duration.HumanDuration(at.Sub(now)))
 	}
-	state, from := "The schedule is closed now, so restarts wait.", now
+	state := "The schedule is closed now, so restarts wait."
+	from := now
 	switch freeze := s.DescribeFreeze(now); {
 	case s.Invalid() || len(s.Windows()) == 0:
 		return "" // A note says why.
@@ -108,7 +110,8 @@ func summary(s schedule.Schedule, now time.Time) string {
 		if !closes {
 			return "The schedule is open now, and does not close within 366 days."
 		}
-		state, from = "The schedule is open now, and closes "+when(closing)+".", closing
+		state = "The schedule is open now, and closes " + when(closing) + "."
+		from = closing
 	case freeze != "":
 		state = "The schedule is " + freeze + "."
 	case s.DenyPeriods().Open(now):
@@ -179,7 +182,8 @@ func (d Day) hasClockChange() bool {
 func (d Day) bars(spans []schedule.Span, zone *time.Location) []Bar {
 	var bars []Bar
 	for _, span := range spans {
-		from, to := timeutil.Latest(span.From, d.From), timeutil.Earliest(span.To, d.To)
+		from := timeutil.Latest(span.From, d.From)
+		to := timeutil.Earliest(span.To, d.To)
 		if !from.Before(to) {
 			continue
 		}

@@ -117,7 +117,8 @@ func TestDaysShowEveryMinuteOfTheOpenings(t *testing.T) {
 					for _, span := range c.Openings {
 						open = open || !at.Before(span.From) && at.Before(span.To)
 					}
-					minute, drawn := at.In(c.Zone).Hour()*60+at.In(c.Zone).Minute(), false
+					minute := at.In(c.Zone).Hour()*60 + at.In(c.Zone).Minute()
+					drawn := false
 					for _, bar := range day.Open {
 						drawn = drawn || bar.From <= minute && minute < bar.To
 					}

@@ -63,7 +63,8 @@ func (c Calendar) WriteText(out io.Writer) error {
 		w.Line("\nRestarts may run")
 		w.Table(func(row func(cells ...string)) {
 			for _, span := range c.Openings {
-				from, to := span.From.In(c.Zone), span.To.In(c.Zone)
+				from := span.From.In(c.Zone)
+				to := span.To.In(c.Zone)
 				row("  "+from.Format(spanFormat), "to "+to.Format(spanFormat), text.Duration(to.Sub(from)))
 			}
 		})
@@ -126,7 +127,8 @@ const (
 )
 
 func (c Calendar) drawing() *picture.Drawing {
-	width, bottom := left+24*hour+right, top+float64(len(c.Days))*row
+	width := left + 24*hour + right
+	bottom := top + float64(len(c.Days))*row
 	d := picture.New(int(width), int(bottom+legend), c.title())
 	if c.Summary != "" {
 		d.Text(16, 48, "", c.Summary)
@@ -141,11 +143,13 @@ func (c Calendar) drawing() *picture.Drawing {
 		d.Text(left-12, y+16, "end", day.From.Format(dayFormat))
 		d.Bar(picture.Box{X: left, Y: y + 3, Width: 24 * hour, Height: row - 6}, "plain", "")
 		for _, bar := range day.Open {
-			from, to := minuteX(bar.From), minuteX(bar.To)
+			from := minuteX(bar.From)
+			to := minuteX(bar.To)
 			d.Bar(picture.Box{X: from, Y: y + 3, Width: to - from, Height: row - 6}, "open", c.spanText(bar.Span))
 		}
 		for _, bar := range day.Frozen { // A freeze is a thin bar, so that it differs from an opening by more than its colour.
-			from, to := minuteX(bar.From), minuteX(bar.To)
+			from := minuteX(bar.From)
+			to := minuteX(bar.To)
 			d.Bar(picture.Box{X: from, Y: y + 9, Width: to - from, Height: 6}, "deny", frozenLegend)
 		}
 		if note := day.note(); note != "" {

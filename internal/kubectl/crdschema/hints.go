@@ -22,10 +22,12 @@ var synonyms = map[string]string{
 
 // ClosestName returns the known name that a name misspells, empty if none is close.
 func ClosestName(name string, known []string) string {
-	closest, minDistance := "", len([]rune(name))/3+1
+	closest := ""
+	minDistance := len([]rune(name))/3 + 1
 	for _, candidate := range known {
 		if distance := levenshtein.ComputeDistance(strings.ToLower(name), strings.ToLower(candidate)); distance < minDistance {
-			closest, minDistance = candidate, distance
+			closest = candidate
+			minDistance = distance
 		}
 	}
 	return closest
@@ -36,14 +38,16 @@ var index = regexp.MustCompile(`\[\d+\]`)
 
 // lookup descends along a path as far as the schema knows it, and returns the rest of the path.
 func (s *Schema) lookup(path string) (reached *structuralschema.Structural, rest string) {
-	reached, rest = s.structural, index.ReplaceAllString(path, "")
+	reached = s.structural
+	rest = index.ReplaceAllString(path, "")
 	for {
 		name, below, _ := strings.Cut(rest, ".")
 		child, known := reached.Properties[name]
 		if !known {
 			return reached, rest
 		}
-		reached, rest = cmp.Or(child.Items, &child), below
+		reached = cmp.Or(child.Items, &child)
+		rest = below
 	}
 }
 
@@ -74,7 +78,8 @@ func (s *Schema) UnknownFieldHint(path string) string {
 // collectPaths adds the paths of all fields below a schema, by the name of the field.
 func collectPaths(paths map[string][]string, path string, node *structuralschema.Structural) {
 	if node.Items != nil {
-		path, node = path+"[]", node.Items
+		path = path + "[]"
+		node = node.Items
 	}
 	for name, child := range node.Properties {
 		paths[name] = append(paths[name], path+"."+name)

@@ -97,7 +97,8 @@ func checkExpiry(e *checker, what string, notAfter time.Time) {
 
 // checkRenewal checks that a manager that makes its own certificate may renew it.
 func checkRenewal(ctx context.Context, e *checker) {
-	secret, configuration := e.manager.Argument(selfSignedFlag), e.manager.Argument("webhook-configuration")
+	secret := e.manager.Argument(selfSignedFlag)
+	configuration := e.manager.Argument("webhook-configuration")
 	for _, p := range []permission{
 		{Verb: "update", Resource: "secrets", Name: secret, Namespace: e.Namespace},
 		{Verb: "update", Group: admissionregistrationv1.GroupName, Resource: "mutatingwebhookconfigurations", Name: configuration},

@@ -63,7 +63,8 @@ func checkCRDs(ctx context.Context, e *checker) {
 
 // checkCRD compares an installed CRD with the plugin's copy.
 func checkCRD(ctx context.Context, e *checker, wanted *apiextensionsv1.CustomResourceDefinition) {
-	read, installed := &unstructured.Unstructured{}, &apiextensionsv1.CustomResourceDefinition{}
+	read := &unstructured.Unstructured{}
+	installed := &apiextensionsv1.CustomResourceDefinition{}
 	read.SetGroupVersionKind(wanted.GroupVersionKind())
 	err := e.Client.Get(ctx, types.NamespacedName{Name: wanted.Name}, read)
 	if err == nil {

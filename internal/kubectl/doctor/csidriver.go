@@ -77,7 +77,8 @@ func checkDriver(ctx context.Context, e *checker, name string, container *corev1
 func flagOf(container *corev1.Container, name string) (value string, set bool) {
 	for _, argument := range slices.Concat(container.Command, container.Args) {
 		if flag, given, _ := strings.Cut(argument, "="); flag == "--"+name || flag == "-"+name {
-			value, set = given, true
+			value = given
+			set = true
 		}
 	}
 	return value, set

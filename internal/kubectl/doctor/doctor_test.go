@@ -96,7 +96,8 @@ func healthy(t *testing.T) *fakeCluster {
 		Name: "manager", Image: "ghcr.io/kick-dev/kick:1.2.3", Args: []string{"--leader-elect=true", "--webhook=true"},
 	}}
 	manager.Status.ReadyReplicas = 2
-	holder, renewed := "kick-7d4b_uid", metav1.NewMicroTime(noon.Add(-2*time.Second))
+	holder := "kick-7d4b_uid"
+	renewed := metav1.NewMicroTime(noon.Add(-2 * time.Second))
 	lease := named(&coordinationv1.Lease{}, kickNamespace, "kick")
 	lease.Spec = coordinationv1.LeaseSpec{HolderIdentity: &holder, RenewTime: &renewed}
 	registration := named(&admissionregistrationv1.ValidatingWebhookConfiguration{}, "", "kick")
@@ -108,7 +109,8 @@ func healthy(t *testing.T) *fakeCluster {
 			},
 		})
 	}
-	mutating, trusting := named(&admissionregistrationv1.MutatingWebhookConfiguration{}, "", "kick"), registration.Webhooks[0].ClientConfig
+	mutating := named(&admissionregistrationv1.MutatingWebhookConfiguration{}, "", "kick")
+	trusting := registration.Webhooks[0].ClientConfig
 	mutating.Webhooks = []admissionregistrationv1.MutatingWebhook{{Name: "redirect.kick.dev", ClientConfig: trusting}, {Name: "sources.kick.dev", ClientConfig: trusting}}
 	ledger := named(&v1alpha1.KickLedger{SourceNamespace: "shop"}, kickNamespace, "shop")
 	ledger.Records = []v1alpha1.SourceRecord{{Kind: v1alpha1.Secret, Name: "db", Fingerprint: []byte("secret-digest")}}
@@ -304,14 +306,16 @@ var cases = map[string]struct {
 	}, false, []string{"expires soon, on 2026-08-10"}},
 	"a certificate not ready": {func(_ *testing.T, h *fakeCluster) {
 		ready := &get[*certmanagerv1.Certificate](h).Status.Conditions[0]
-		ready.Status, ready.Message = "False", "the Issuer is missing"
+		ready.Status = "False"
+		ready.Message = "the Issuer is missing"
 	}, true, []string{"not ready: the Issuer is missing", "describe certificate kick-webhook"}},
 	"an own certificate": {func(_ *testing.T, h *fakeCluster) { h.noCertManager = true }, false, []string{"you provide the webhook certificate"}},
 	"a webhook that blocks cert-manager": {func(_ *testing.T, h *fakeCluster) {
 		fail := admissionregistrationv1.Fail
 		for i := range get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks {
 			hook := &get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks[i]
-			hook.FailurePolicy, hook.NamespaceSelector = &fail, registration.NamespaceSelector(hook.Name, kickNamespace)
+			hook.FailurePolicy = &fail
+			hook.NamespaceSelector = registration.NamespaceSelector(hook.Name, kickNamespace)
 		}
 	}, false, []string{"rollout restart in namespace cert-manager", "webhook.guard.excludedNamespaces"}},
 	"no webhooks": {func(_ *testing.T, h *fakeCluster) {

@@ -26,7 +26,8 @@ func TestDoctorReportsWritersOfFlappingSources(t *testing.T) {
 		"no further change":              {streak: 2},
 	} {
 		h := healthy(t)
-		request, now := named(&v1alpha1.KickRequest{}, "shop", "deployment-busy"), h.input(t).Now()
+		request := named(&v1alpha1.KickRequest{}, "shop", "deployment-busy")
+		now := h.input(t).Now()
 		request.Status.CurrentRollout = &v1alpha1.Rollout{
 			StartedAt: metav1.NewMicroTime(now.Add(-8 * time.Minute)), Streak: tc.streak, StreakWriters: "operator (Secret db)",
 		}

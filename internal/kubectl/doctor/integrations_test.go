@@ -44,7 +44,8 @@ func TestDoctorReportsMissingIntegrationCRDsAndPermissions(t *testing.T) {
 		h.objects = append(h.objects, named(object, "", "secrets-store.csi.k8s.io"))
 	}
 	const rotates = "--enable-secret-rotation"
-	argo, csi := installed(integration.ArgoRollouts), installed(integration.SecretsStoreCSI)
+	argo := installed(integration.ArgoRollouts)
+	csi := installed(integration.SecretsStoreCSI)
 	asksRollouts := func(h *fakeCluster) {
 		get[*v1alpha1.KickPolicy](h).Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout}
 	}
@@ -84,7 +85,8 @@ func TestDoctorReportsMissingIntegrationCRDsAndPermissions(t *testing.T) {
 			for _, do := range tc.steps {
 				do(h)
 			}
-			results, said := doctor.Run(t.Context(), h.input(t)), ""
+			results := doctor.Run(t.Context(), h.input(t))
+			said := ""
 			for _, result := range results {
 				if result.Check == "Integrations" {
 					said += fmt.Sprintln(result.Detail, result.Fix)

@@ -42,7 +42,8 @@ func TestTheDoctorWarnsOfTooLittleMemory(t *testing.T) {
 			"kick", "0", "", "OOMKilled", killed + "raise the chart value resources.requests.memory: the Pod has no memory limit, so its node ran out of memory",
 		},
 	} {
-		h, pod := healthy(t), named(&corev1.Pod{}, kickNamespace, "kick-a")
+		h := healthy(t)
+		pod := named(&corev1.Pod{}, kickNamespace, "kick-a")
 		get[*appsv1.Deployment](h).Spec.Template.Labels, pod.Labels = map[string]string{"app": "kick"}, map[string]string{"app": tc.app}
 		pod.Spec.Containers = []corev1.Container{{Name: "proxy"}, {Name: "manager", Resources: corev1.ResourceRequirements{
 			Limits: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(tc.limit)},
@@ -50,7 +51,8 @@ func TestTheDoctorWarnsOfTooLittleMemory(t *testing.T) {
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "manager", RestartCount: 3, LastTerminationState: corev1.ContainerState{
 			Terminated: &corev1.ContainerStateTerminated{Reason: tc.lastEnd, FinishedAt: metav1.NewTime(noon)},
 		}}}
-		h.objects, h.memory = append(h.objects, pod), tc.used
+		h.objects = append(h.objects, pod)
+		h.memory = tc.used
 		if diff := cmp.Diff(tc.want, linesOf(t, h, "Memory")); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
@@ -62,7 +64,8 @@ func TestTheDoctorShowsRecentProgress(t *testing.T) {
 		10 * time.Second: "ok: 10 of 40 background checks of Secrets, ConfigMaps and workloads are done; KICK handles new changes first → ",
 		time.Hour:        "",
 	} {
-		h, lease := healthy(t), named(&coordinationv1.Lease{}, kickNamespace, v1alpha1.ProgressLease)
+		h := healthy(t)
+		lease := named(&coordinationv1.Lease{}, kickNamespace, v1alpha1.ProgressLease)
 		lease.Annotations = map[string]string{v1alpha1.ProgressAnnotation: "10 of 40"}
 		lease.Spec.RenewTime = &metav1.MicroTime{Time: noon.Add(-age)}
 		h.objects = append(h.objects, lease)

@@ -28,12 +28,15 @@ func TestTheDoctorSaysWhenBothToolsRun(t *testing.T) {
 		"scaled to zero":      {image: reloader, annotation: auto, stopped: true},
 		"another wave":        {image: "example.com/wave", annotation: wave},
 	} {
-		h, tool, web := healthy(t), named(&appsv1.Deployment{}, "tools", "tool"), named(&appsv1.Deployment{}, "shop", "web")
+		h := healthy(t)
+		tool := named(&appsv1.Deployment{}, "tools", "tool")
+		web := named(&appsv1.Deployment{}, "shop", "web")
 		tool.Spec.Template.Spec.Containers = []corev1.Container{{Image: tc.image, Args: []string{tc.flag}}}
 		if !tc.stopped {
 			tool.Status.Replicas = 1
 		}
-		web.Annotations, get[*v1alpha1.KickPolicy](h).Spec.DryRun = map[string]string{tc.annotation: "true"}, tc.dryRun
+		web.Annotations = map[string]string{tc.annotation: "true"}
+		get[*v1alpha1.KickPolicy](h).Spec.DryRun = tc.dryRun
 		h.objects = append(h.objects, tool, web)
 		said := ""
 		for _, result := range doctor.Run(t.Context(), h.input(t)) {
@@ -50,8 +53,10 @@ func TestTheDoctorSaysWhenBothToolsRun(t *testing.T) {
 
 func TestTheDoctorNamesADeploymentThatReloaderLeftPaused(t *testing.T) {
 	for annotation, want := range map[string]bool{"deployment.reloader.stakater.com/paused-at": true, "other": false} {
-		h, web := healthy(t), named(&appsv1.Deployment{}, "shop", "web")
-		web.Annotations, web.Spec.Paused = map[string]string{annotation: "2026-01-01T00:00:00Z"}, true
+		h := healthy(t)
+		web := named(&appsv1.Deployment{}, "shop", "web")
+		web.Annotations = map[string]string{annotation: "2026-01-01T00:00:00Z"}
+		web.Spec.Paused = true
 		h.objects = append(h.objects, web)
 		said := fmt.Sprint(doctor.Run(t.Context(), h.input(t)))
 		if strings.Contains(said, "Reloader has paused deployment/web in namespace shop") != want {

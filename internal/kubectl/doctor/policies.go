@@ -52,7 +52,9 @@ func checkPolicies(ctx context.Context, e *checker) {
 	if e.reportError(err, "the policies of all namespaces") {
 		return
 	}
-	bad, outside, activeByKind := 0, []string{}, map[string]int{}
+	bad := 0
+	outside := []string{}
+	activeByKind := map[string]int{}
 	for _, object := range stored {
 		switch stalled := meta.FindStatusCondition(object.State().Conditions, v1alpha1.ConditionStalled); {
 		case object.GetNamespace() == "" && !e.watches(metav1.NamespaceAll):

@@ -20,8 +20,11 @@ func TestDoctorReportsBlockingClusterPolicy(t *testing.T) {
 		"is suspended, so restarts of the workloads that it selects wait": {suspend: true},
 		"has no effect: KICK is installed for some namespaces only":       {arguments: []string{"--watch-namespaces=shop"}},
 	} {
-		h, freeze := healthy(t), named(&v1alpha1.ClusterKickPolicy{}, "", "ice")
-		freeze.Spec.Suspend, freeze.Spec.DryRun = tc.suspend, tc.suspend // A suspension holds even in a dry run.
+		h := healthy(t)
+		freeze := named(&v1alpha1.ClusterKickPolicy{}, "", "ice")
+		// A suspension holds even in a dry run.
+		freeze.Spec.Suspend = tc.suspend
+		freeze.Spec.DryRun = tc.suspend
 		freeze.Spec.Schedule = v1alpha1.Schedule{
 			Windows: []v1alpha1.Window{{Kind: v1alpha1.WindowDeny, From: "2020-12-20", Until: "2099-01-04", TimeZone: "UTC"}},
 		}
@@ -37,8 +40,10 @@ func TestDoctorReportsBlockingClusterPolicy(t *testing.T) {
 
 func TestDoctorReportsHowANamespaceBypassesAFreeze(t *testing.T) {
 	for right, want := range map[v1alpha1.OverrideRight]doctor.Status{"": doctor.Warning, "Namespace": doctor.OK, "Cluster": ""} {
-		h, freeze := healthy(t), named(&v1alpha1.ClusterKickPolicy{}, "", "ice")
-		freeze.Spec.OverrideRight, freeze.Spec.Schedule.Windows = right, []v1alpha1.Window{{Kind: v1alpha1.WindowDeny, Until: "2099-01-04"}}
+		h := healthy(t)
+		freeze := named(&v1alpha1.ClusterKickPolicy{}, "", "ice")
+		freeze.Spec.OverrideRight = right
+		freeze.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowDeny, Until: "2099-01-04"}}
 		h.objects = append(h.objects, freeze)
 		results := doctor.Run(t.Context(), h.input(t))
 		said := func(text string) doctor.Status {

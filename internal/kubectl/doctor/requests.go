@@ -24,7 +24,8 @@ func checkRequests(ctx context.Context, e *checker) {
 		return
 	}
 	checkFlapping(e, list.Items)
-	bad, waiting := 0, 0
+	bad := 0
+	waiting := 0
 	for i := range list.Items {
 		object := &list.Items[i]
 		if object.Status.Phase.Waiting() {
@@ -55,7 +56,8 @@ func checkFlapping(e *checker, requests []v1alpha1.KickRequest) {
 	count := 0
 	for i := range requests {
 		object := &requests[i]
-		last, gate := object.Status.CurrentRollout, object.Status.Gate
+		last := object.Status.CurrentRollout
+		gate := object.Status.Gate
 		waiting := gate != nil && gate.Reason == v1alpha1.ReasonMinInterval && requeststatus.StampTime(gate.EndsAt).After(e.Now())
 		if !waiting || !requeststatus.Flapping(last) {
 			continue

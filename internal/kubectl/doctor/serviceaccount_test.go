@@ -53,7 +53,8 @@ func TestDoctorReportsServiceAccountWrites(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := healthy(t)
-			h.serviceAccountErr, h.noImpersonation = tc.answer, tc.noImpersonation
+			h.serviceAccountErr = tc.answer
+			h.noImpersonation = tc.noImpersonation
 			manager := &get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0]
 			manager.Args = append(manager.Args, tc.flag)
 			results := slices.DeleteFunc(doctor.Run(t.Context(), h.input(t)), func(f doctor.Result) bool { return f.Check != "Account" })

@@ -33,7 +33,8 @@ var adviceByReason = map[string]string{
 
 // answerOf names the state of a workload. Only a workload for which KICK has nothing left to do can be up to date.
 func answerOf(in Input, r Report) Answer {
-	d, cause := r.Decision, r.cause()
+	d := r.Decision
+	cause := r.cause()
 	why := strings.TrimPrefix(cause+"; "+d.Message, "; ")
 	if i := slices.IndexFunc(r.Gate, func(check GateCheck) bool { return check.Reason == d.Reason }); i >= 0 {
 		why = r.Gate[i].until(why)

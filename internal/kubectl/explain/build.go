@@ -97,10 +97,12 @@ func detailsOf(in Input) Report {
 		r.Policies = nil
 	}
 	if in.Request != nil {
-		r.Request, r.History = requestOf(in.Request), in.Request.Status.History
+		r.Request = requestOf(in.Request)
+		r.History = in.Request.Status.History
 	}
 	if r.PoliciesForbidden = len(in.ForbiddenPolicyReads) > 0; r.PoliciesForbidden && !in.Facts.Policy.Managed() {
-		r.Result, r.Decision = Result{Outcome: Undecided, Text: in.ForbiddenPolicyMessage()}, unknownDecision(in)
+		r.Result = Result{Outcome: Undecided, Text: in.ForbiddenPolicyMessage()}
+		r.Decision = unknownDecision(in)
 		return r
 	}
 	if !in.Facts.Policy.Managed() && in.Request == nil {
@@ -115,11 +117,14 @@ func detailsOf(in Input) Report {
 	r.Gate = gateChecksOf(in, explanation)
 	r.emergencyAdvice = explanation.EmergencyAdvice
 	if unknown := in.cannotCheckReason(); unknown != "" && !explanation.TemplateUsedElsewhere {
-		r.Evidence, r.Result = unchecked(explanation.Changes), Result{Outcome: Undecided, Text: unknown}
+		r.Evidence = unchecked(explanation.Changes)
+		r.Result = Result{Outcome: Undecided, Text: unknown}
 		r.Decision = unknownDecision(in)
 		return r
 	}
-	r.Evidence, r.Result, r.OnlyFirstReadChanges = evidenceOf(explanation.ChangeResults), explanation.Result(in.ExcludedSources()), explanation.OnlyFirstReadChanges()
+	r.Evidence = evidenceOf(explanation.ChangeResults)
+	r.Result = explanation.Result(in.ExcludedSources())
+	r.OnlyFirstReadChanges = explanation.OnlyFirstReadChanges()
 	for _, source := range slices.Concat(explanation.PodOnlySources, explanation.ServiceAccountSources) {
 		detail := "not in the Pod template; to follow it, annotate the workload with " + sourceref.ExtraSources + ": " + extraSourcesValue(in, source)
 		standard := assess.IsServiceAccountSource(source)
@@ -172,7 +177,8 @@ func PolicyModeOf(effective policy.Effective) string {
 }
 
 func requestOf(object *v1alpha1.KickRequest) *Request {
-	phase, ready := cmp.Or(object.Status.Phase, v1alpha1.PhasePending), object.Status.Ready()
+	phase := cmp.Or(object.Status.Phase, v1alpha1.PhasePending)
+	ready := object.Status.Ready()
 	return &Request{Name: object.Name, Phase: string(phase), Reason: ready.Reason, Message: ready.Message}
 }
 
@@ -198,7 +204,9 @@ func sourcesOf(in Input) []Source {
 			Name: reference.String(), Status: Followed, ReadBy: readBy(reference), Writers: in.Facts.Writers[reference.Source],
 		}
 		if state, found := in.SourceStates[reference.Source]; found {
-			source.Status, source.Detail, source.GeneratedBy = state.Status, state.Detail, state.GeneratedBy
+			source.Status = state.Status
+			source.Detail = state.Detail
+			source.GeneratedBy = state.GeneratedBy
 		}
 		if at, known := in.Facts.Changes[reference.Source]; known {
 			source.ChangedAt = &at
@@ -298,9 +306,11 @@ func podLines(line *freshness.ChangeResult) []string {
 	}
 	var lines []string
 	for _, podResult := range line.Pods {
-		did, at := "was scheduled", podResult.ScheduledAt
+		did := "was scheduled"
+		at := podResult.ScheduledAt
 		if line.Kind == v1alpha1.Manual {
-			did, at = "was created", podResult.CreatedAt
+			did = "was created"
+			at = podResult.CreatedAt
 		}
 		text := fmt.Sprintf("Pod %s %s at %s, %s", podResult.Name, did, at.UTC().Format(time.RFC3339), podReasonText[podResult.Reason])
 		if podResult.Reason == freshness.Unscheduled {

@@ -112,7 +112,8 @@ var situations = map[string]struct {
 	"fresh":           {situation(func(in *explain.Input) { in.Facts.Pods = in.Facts.Pods[1:] }), explain.ActionNothing, "is up to date\n"},
 	"stuck": {situation(func(in *explain.Input) {
 		stamp := "2026-08-06T12:00:01Z"
-		in.Facts.Stamp, in.Facts.Revision.CreatedAt = stamp, at(1)
+		in.Facts.Stamp = stamp
+		in.Facts.Revision.CreatedAt = at(1)
 		in.Facts.Rollout = rollout.State{Failed: true, Message: "0 of 1 replicas are updated"}
 		in.Request = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}, Status: v1alpha1.KickRequestStatus{
 			Phase: v1alpha1.PhaseFailed, Conditions: requeststatus.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
@@ -129,10 +130,12 @@ var situations = map[string]struct {
 		in.Facts.Pods[0].GracePeriodStart, in.Facts.Pods[0].GracePeriodEnd = at(590), at(620)
 	}, withRequest), explain.ActionWait, "shutting down"},
 	"by-revision": {situation(func(in *explain.Input) {
-		in.Facts.Revision.CreatedAt, in.Facts.Pods = at(5), in.Facts.Pods[1:]
+		in.Facts.Revision.CreatedAt = at(5)
+		in.Facts.Pods = in.Facts.Pods[1:]
 	}), explain.ActionNothing, "a revision"},
 	"recreated-immutable": {situation(func(in *explain.Input) {
-		in.Facts.ImmutableRecreated, in.Facts.Pods = []sourceref.Source{db}, in.Facts.Pods[1:]
+		in.Facts.ImmutableRecreated = []sourceref.Source{db}
+		in.Facts.Pods = in.Facts.Pods[1:]
 	}, withRequest), explain.ActionNothing, "the old value of Secret db"},
 	"injected": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
@@ -154,7 +157,8 @@ var situations = map[string]struct {
 		in.SourceStates[config] = explain.SourceState{Status: explain.NewerVersionUnread, Detail: "written since KICK last read it"}
 	}, withRequest), explain.ActionWait, "the latest version of the ConfigMap settings"},
 	"missing-and-unread": {situation(func(in *explain.Input) {
-		in.Facts.Missing, in.Facts.NewerVersionUnread = []string{"the key password of the Secret db"}, []string{"the Secret db"}
+		in.Facts.Missing = []string{"the key password of the Secret db"}
+		in.Facts.NewerVersionUnread = []string{"the Secret db"}
 		in.SourceStates[db] = explain.SourceState{Status: explain.NewerVersionUnread, Detail: "written since KICK last read it"}
 	}, withRequest), explain.ActionWait, "the latest version of the Secret db"},
 	"fresh-and-unobserved": {situation(func(in *explain.Input) {
@@ -214,18 +218,23 @@ var situations = map[string]struct {
 		}}
 	}), explain.ActionRestart, `a request by anna and a change to Secret/db; waited 3d (OutsideSchedule); with override; reason: "leaked\npassword"`},
 	"restarting": {situation(withRequest, func(in *explain.Input) {
-		in.Facts.Stamp, in.Facts.Revision.CreatedAt = in.Request.Status.CurrentRollout.Stamp, at(600)
+		in.Facts.Stamp = in.Request.Status.CurrentRollout.Stamp
+		in.Facts.Revision.CreatedAt = at(600)
 		in.Facts.Rollout = rollout.State{Message: "1 of 2 Pods are updated"}
 		in.Request.Status = request.Next(in.Request.Status, in.Facts, in.Settings, in.Now).Status
 	}), explain.ActionFollow, "is restarting"},
 	"no-sources": {situation(func(in *explain.Input) {
-		in.Facts.References, in.Facts.Changes, in.Facts.Pods = nil, nil, nil
+		in.Facts.References = nil
+		in.Facts.Changes = nil
+		in.Facts.Pods = nil
 	}), explain.ActionNothing, "needs no restart"},
 	"stale-during-a-rollout": {situation(func(in *explain.Input) {
-		in.Facts.Rollout, in.Facts.CreatedAt = rollout.State{Message: "1 of 2 Pods are updated"}, at(5)
+		in.Facts.Rollout = rollout.State{Message: "1 of 2 Pods are updated"}
+		in.Facts.CreatedAt = at(5)
 	}), explain.ActionNothing, "plans no restart"},
 	"without-the-ledger": {situation(func(in *explain.Input) {
-		in.Facts.Changes, in.LedgerForbidden = freshness.Changes{}, true
+		in.Facts.Changes = freshness.Changes{}
+		in.LedgerForbidden = true
 		in.SourceStates[db] = explain.SourceState{Status: explain.Forbidden, Detail: "its change time is in the ledger"}
 		in.ForbiddenReads = []string{"the ledger, which records when sources changed: you may not list kickledgers in namespace kick-system"}
 	}), explain.ActionUnknown, "Not seen"},
@@ -234,7 +243,8 @@ var situations = map[string]struct {
 		in.SourceStates[db] = explain.SourceState{Status: explain.Followed, Detail: "you cannot read it; KICK recorded this time"}
 	}, withRequest), explain.ActionUnknown, "you cannot check"},
 	"without-the-pods": {situation(withRequest, func(in *explain.Input) {
-		in.PodsForbidden, in.Facts.Pods = true, nil
+		in.PodsForbidden = true
+		in.Facts.Pods = nil
 		in.ForbiddenReads = []string{"the Pods and revisions of the workload: pods is forbidden"}
 	}), explain.ActionUnknown, "you cannot list the Pods"},
 }
@@ -332,7 +342,8 @@ func TestOnlyFullyCheckedPodsAreCalledUpToDate(t *testing.T) {
 
 func TestTheTextGivesTheReasonOnceAndNoAdviceAboutTheClusterCA(t *testing.T) {
 	for name, tc := range situations {
-		text, message := textOf(t, tc.in), explain.Of(tc.in).Decision.Message
+		text := textOf(t, tc.in)
+		message := explain.Of(tc.in).Decision.Message
 		if strings.Count(text, message) > 1 || strings.Contains(text, "kube-root-ca.crt") {
 			t.Errorf("%s:\n%s", name, text)
 		}

@@ -19,7 +19,8 @@ func gateChecksOf(in Input, explanation request.Explanation) []GateCheck {
 		check := GateCheck{Name: string(answer.Name), Passed: answer.Block == nil, ShowDetail: answer.Overridden || answer.Name == gate.CheckCanary}
 		switch {
 		case answer.Block != nil:
-			check.Reason, check.Detail = answer.Block.Reason, answer.Block.Message
+			check.Reason = answer.Block.Reason
+			check.Detail = answer.Block.Message
 			check.OpensAt = cmp.Or(answer.Block.OpensAt, answer.Block.EndsAt)
 		case answer.Overridden:
 			check.Detail = "bypassed with an override by " + in.Facts.Manual.RequestedBy

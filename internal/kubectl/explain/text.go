@@ -61,9 +61,11 @@ func (r Report) writeHistory(w *text.Writer) {
 	w.Table(func(row func(cells ...string)) {
 		row("  STARTED", "TOOK", "RESULT", "BECAUSE OF")
 		for _, record := range r.History {
-			took, result := "-", "running"
+			took := "-"
+			result := "running"
 			if record.EndedAt != nil {
-				took, result = text.Duration(record.EndedAt.Sub(record.StartedAt.Time).Round(time.Second)), record.Result
+				took = text.Duration(record.EndedAt.Sub(record.StartedAt.Time).Round(time.Second))
+				result = record.Result
 			}
 			row("  "+record.StartedAt.UTC().Format(time.RFC3339), took, result, report.DescribeRestart(&record))
 			if record.Failure != "" {
@@ -86,7 +88,8 @@ func (r Report) writeSources(w *text.Writer) {
 	w.Table(func(row func(cells ...string)) {
 		row("  NAME", "CHANGED", "FOLLOWED", "READ BY", "KEYS", "NOTE")
 		for _, source := range sources {
-			changed, keys := "-", "all"
+			changed := "-"
+			keys := "all"
 			if source.ChangedAt != nil {
 				changed = formatTime(*source.ChangedAt)
 			}

@@ -30,7 +30,8 @@ func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (expl
 	known := &records{Inspector: i, request: kickRequest, written: map[sourceref.Source]*metav1.PartialObjectMetadata{}}
 	sources := &sourceStates{records: known, bySource: map[sourceref.Source]explain.SourceState{}}
 	resolver := i.Resolver()
-	resolver.Records, resolver.OnForbidden = known, sources.onForbidden
+	resolver.Records = known
+	resolver.OnForbidden = sources.onForbidden
 	resolver.Sources = i.sources.Of(ctx, target.Key.Namespace, target.References())
 	if err := sources.read(ctx, resolver, target); err != nil {
 		return explain.Input{}, err
@@ -69,13 +70,17 @@ func (r *factReader) read(ctx context.Context, resolver *facts.Resolver) (assess
 	gatherer.Mounts = csi.Reader{Client: r.cluster.Client, Now: r.cluster.Now}
 	g := gatherer.Begin(r.target)
 	if r.request != nil {
-		g.Facts.RequestGeneration, g.Facts.Manual = r.request.Generation, r.request.Spec.Manual
-		g.Facts.Denial, g.Request = r.denial(), &r.request.Status
+		g.Facts.RequestGeneration = r.request.Generation
+		g.Facts.Manual = r.request.Spec.Manual
+		g.Facts.Denial = r.denial()
+		g.Request = &r.request.Status
 	}
 	if err := cmp.Or(g.Refresh(ctx), g.ReadBudgets(ctx), r.readRelease(ctx, g), r.readKeys(ctx, g)); err != nil {
 		return assess.Facts{}, err
 	}
-	g.Facts.Live, g.Facts.Writes, g.Facts.ManifestConflict = true, r.target.Writes(), r.target.Manifest().Conflict()
+	g.Facts.Live = true
+	g.Facts.Writes = r.target.Writes()
+	g.Facts.ManifestConflict = r.target.Manifest().Conflict()
 	if !r.HasLedger() {
 		g.Facts.NeverRead = nil // Only the ledger shows whether KICK has read a source.
 	}

@@ -48,7 +48,8 @@ type Inspector struct {
 // New reads the installation and the ledger of a namespace.
 func New(ctx context.Context, cluster *connection.Cluster, namespace string) (*Inspector, error) {
 	i := &Inspector{cluster: cluster, namespace: namespace, policies: &policyReader{Reader: cluster.Client}}
-	i.sources, i.argoRollouts = &source.Snapshots{Live: cluster.Client}, &workload.LiveArgoRollouts{Live: cluster.Client}
+	i.sources = &source.Snapshots{Live: cluster.Client}
+	i.argoRollouts = &workload.LiveArgoRollouts{Live: cluster.Client}
 	installed, err := cluster.Manager(ctx)
 	switch {
 	case apierrors.IsForbidden(err):
@@ -61,7 +62,8 @@ func New(ctx context.Context, cluster *connection.Cluster, namespace string) (*I
 	case !installed.Watches(namespace):
 		i.note("%v", installation.NotWatched(namespace))
 	}
-	i.installed, i.policies.installed = installed, installed
+	i.installed = installed
+	i.policies.installed = installed
 	i.ledger, err = ledger.Read(ctx, cluster.Client, cluster.KickNamespace, namespace)
 	switch {
 	case apierrors.IsForbidden(err):

@@ -41,7 +41,8 @@ func (r *factReader) readOtherWorkloads(ctx context.Context, g *facts.Gathering)
 	err = g.ReadPeers(ctx, func(_ context.Context, key workload.Key) (*v1alpha1.KickRequest, error) { return others[key], nil })
 	if apierrors.IsForbidden(err) {
 		r.note("the other workloads that use the sources, including the canaries: %s", reasonOf(err))
-		g.Facts.Peers, err = &canary.Peers{}, nil
+		g.Facts.Peers = &canary.Peers{}
+		err = nil
 	}
 	return err
 }

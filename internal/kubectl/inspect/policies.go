@@ -93,7 +93,8 @@ func (r *policyReader) List(ctx context.Context, list client.ObjectList, options
 			list.Items = append(list.Items, *assumed)
 		}
 		if apierrors.IsForbidden(err) {
-			r.forbiddenReads, err = []string{"ClusterKickPolicies: you may not list them; " + r.installed.PolicyReaderHint()}, nil
+			r.forbiddenReads = []string{"ClusterKickPolicies: you may not list them; " + r.installed.PolicyReaderHint()}
+			err = nil
 		}
 		if meta.IsNoMatchError(err) { // The installed KICK is older than the plugin.
 			err = nil

@@ -24,7 +24,8 @@ var ErrNoResponse = errors.New("KICK does not answer")
 func (i *Inspector) ReadStates(ctx context.Context, target *workload.Workload) (readStates []facts.SourceReadState, runs bool, err error) {
 	if i.ledger != nil && i.installed != nil {
 		resolver := NewResolver(i.cluster, i.installed)
-		resolver.Records, resolver.Sources = i.ledger, i.sources.Of(ctx, target.Key.Namespace, target.References())
+		resolver.Records = i.ledger
+		resolver.Sources = i.sources.Of(ctx, target.Key.Namespace, target.References())
 		readStates, err = resolver.ReadStates(ctx, target)
 		if !apierrors.IsForbidden(err) && len(ForbiddenPolicyReads(resolver)) == 0 { // An unseen policy may follow further sources.
 			return readStates, i.installed.Ready(), err

@@ -40,7 +40,8 @@ func (s *sourceStates) read(ctx context.Context, resolver *facts.Resolver, targe
 	if err != nil {
 		return err
 	}
-	s.owners, s.warnings = target.ForPolicy().Owners, policy.AnnotationWarnings(policies, target.ForPolicy())
+	s.owners = target.ForPolicy().Owners
+	s.warnings = policy.AnnotationWarnings(policies, target.ForPolicy())
 	for _, p := range policies {
 		if !effective.Managed() && p.HonorsAnnotations() && p.MatchesKindAndLabels(target.ForPolicy()) {
 			s.warnings = append(s.warnings,

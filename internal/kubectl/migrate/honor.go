@@ -49,7 +49,8 @@ func (m *Migration) addHonorPolicies(spec v1alpha1.KickPolicySpec, namespaces me
 
 // specOf takes over the flags of a Reloader.
 func (m *Migration) specOf(r *Reloader) v1alpha1.KickPolicySpec {
-	spec, defaults := r.policyOptions().spec(), compat.DefaultReloaderAnnotations()
+	spec := r.policyOptions().spec()
+	defaults := compat.DefaultReloaderAnnotations()
 	spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader}
 	if r.enabled("auto-reload-all") || r.ReloaderAnnotations != defaults {
 		spec.Discovery.Reloader = &v1alpha1.ReloaderSettings{

@@ -18,7 +18,8 @@ func TestMigrationOutputWithHonor(t *testing.T) {
 	borrowing := func(name string) func(*migrate.Workload) {
 		return func(w *migrate.Workload) { w.ReferencedDeployment = name }
 	}
-	web, class := workload("Deployment", "web", set{auto: "true"}), sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}
+	web := workload("Deployment", "web", set{auto: "true"})
+	class := sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}
 	for name, c := range map[string]migrate.Cluster{
 		"honor-plain":         {ClusterWide: true, Workloads: []migrate.Workload{web, workload("Deployment", "api", set{secret: "licence,tls-.*"})}},
 		"honor-one-namespace": {Workloads: []migrate.Workload{web, workload("Deployment", "free", nil)}},
@@ -51,7 +52,11 @@ func TestMigrationOutputWithHonor(t *testing.T) {
 }
 
 func argoRollout(replicas int64, staged bool) func(*migrate.Workload) {
-	return func(w *migrate.Workload) { w.Kind, w.Downtime, w.Progressive = "Rollout", replicas == 1, staged }
+	return func(w *migrate.Workload) {
+		w.Kind = "Rollout"
+		w.Downtime = replicas == 1
+		w.Progressive = staged
+	}
 }
 
 func TestEachDifferenceNamesOnlyTheWorkloadsThatItConcerns(t *testing.T) {
@@ -118,7 +123,8 @@ func TestFiftyAnnotatedWorkloadsFitOnTwoScreens(t *testing.T) {
 	}.find(t)}
 	for i := range 50 {
 		w := mix[i%len(mix)]
-		w.Namespace, w.Name = fmt.Sprintf("team-%02d", i%17), fmt.Sprintf("checkout-api-%02d", i)
+		w.Namespace = fmt.Sprintf("team-%02d", i%17)
+		w.Name = fmt.Sprintf("checkout-api-%02d", i)
 		w.Labels = set{"app": w.Name}
 		c.Workloads = append(c.Workloads, w)
 	}

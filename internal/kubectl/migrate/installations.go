@@ -39,7 +39,8 @@ func containerOf(deployment *appsv1.Deployment, image *regexp.Regexp) int {
 func Find(ctx context.Context, reader client.Reader, infos []corev1.ConfigMap, deployments []*appsv1.Deployment, complete bool) []Reloader {
 	var found []Reloader
 	for _, deployment := range deployments {
-		index, r := containerOf(deployment, reloaderImage), newReloader(deployment.Namespace)
+		index := containerOf(deployment, reloaderImage)
+		r := newReloader(deployment.Namespace)
 		info := slices.IndexFunc(infos, func(info corev1.ConfigMap) bool {
 			var named struct{ Name string }
 			_ = json.Unmarshal([]byte(info.Data["deploymentInfo"]), &named) // Reloader does not have to know its Deployment.
@@ -52,7 +53,8 @@ func Find(ctx context.Context, reader client.Reader, infos []corev1.ConfigMap, d
 			continue
 		}
 		container := &deployment.Spec.Template.Spec.Containers[max(index, 0)]
-		r.Deployment, r.isV1 = deployment, v1TagPattern.MatchString(container.Image)
+		r.Deployment = deployment
+		r.isV1 = v1TagPattern.MatchString(container.Image)
 		if ptr.Deref(deployment.Spec.Replicas, 1) == 0 {
 			r.addNote("is scaled to zero. The policies restart the workloads that Reloader would restart if it were running.")
 		}
@@ -107,16 +109,20 @@ func (r *Reloader) environment(ctx context.Context, reader client.Reader, contai
 		}
 	}
 	for _, variable := range container.Env {
-		data, key := map[string]string(nil), ""
+		data := map[string]string(nil)
+		key := ""
 		switch from := variable.ValueFrom; {
 		case from == nil:
 			data = map[string]string{key: expand(variable.Value, env)}
 		case from.SecretKeyRef != nil:
-			data, key = read("Secret", from.SecretKeyRef.Name, from.SecretKeyRef.Optional), from.SecretKeyRef.Key
+			data = read("Secret", from.SecretKeyRef.Name, from.SecretKeyRef.Optional)
+			key = from.SecretKeyRef.Key
 		case from.ConfigMapKeyRef != nil:
-			data, key = read("ConfigMap", from.ConfigMapKeyRef.Name, from.ConfigMapKeyRef.Optional), from.ConfigMapKeyRef.Key
+			data = read("ConfigMap", from.ConfigMapKeyRef.Name, from.ConfigMapKeyRef.Optional)
+			key = from.ConfigMapKeyRef.Key
 		case from.FieldRef != nil:
-			data, key = map[string]string{from.FieldRef.FieldPath: redacted, "metadata.namespace": r.Namespace}, from.FieldRef.FieldPath
+			data = map[string]string{from.FieldRef.FieldPath: redacted, "metadata.namespace": r.Namespace}
+			key = from.FieldRef.FieldPath
 		}
 		if value, set := data[key]; set {
 			env[variable.Name] = value
@@ -129,7 +135,9 @@ func (r *Reloader) environment(ctx context.Context, reader client.Reader, contai
 
 // readSource returns the data of a source. Of a Secret it keeps only whether a switch is on.
 func readSource(ctx context.Context, reader client.Reader, kind string, key client.ObjectKey) (map[string]string, error) {
-	data, configMap, secret := map[string]string{}, &corev1.ConfigMap{}, &corev1.Secret{}
+	data := map[string]string{}
+	configMap := &corev1.ConfigMap{}
+	secret := &corev1.Secret{}
 	err := reader.Get(ctx, key, map[string]client.Object{"ConfigMap": configMap, "Secret": secret}[kind])
 	maps.Copy(data, configMap.Data)
 	for name, value := range secret.Data {

@@ -42,7 +42,8 @@ func (i installation) find(t *testing.T) []migrate.Reloader {
 func TestReloaderIsReadAsItRuns(t *testing.T) {
 	const all = "autoReloadAll: true"
 	type args = []string
-	own, missing := corev1.LocalObjectReference{Name: "reloader"}, corev1.LocalObjectReference{Name: "missing"}
+	own := corev1.LocalObjectReference{Name: "reloader"}
+	missing := corev1.LocalObjectReference{Name: "missing"}
 	everything := []corev1.EnvVar{{Name: "AUTO_RELOAD_ALL", Value: "true"}}
 	variable := func(name string, from corev1.EnvVarSource) []corev1.EnvVar {
 		return []corev1.EnvVar{{Name: name, ValueFrom: &from}}

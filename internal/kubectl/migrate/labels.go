@@ -53,7 +53,8 @@ func ByLabels(c Cluster) *Migration {
 func (m *Migration) addLabelPolicies(namespace string, groups map[policyOptions][]Workload, all []Workload) {
 	selectors := selectorBuilder{namespace: namespace, plannedLabels: map[string]string{}}
 	for _, options := range slices.SortedFunc(maps.Keys(groups), policyOptions.compare) {
-		chosen, spec := groups[options], options.spec()
+		chosen := groups[options]
+		spec := options.spec()
 		others := slices.DeleteFunc(slices.Clone(all), func(w Workload) bool {
 			return slices.ContainsFunc(chosen, func(c Workload) bool { return c.Kind == w.Kind && c.Name == w.Name })
 		})
@@ -82,7 +83,8 @@ func (m *Migration) policyOptionsOf(w Workload) (policyOptions, bool) {
 
 // followsTemplate reports whether Reloader restarts a workload for sources of its Pod template, and says where it goes by other sources.
 func (m *Migration) followsTemplate(r *Reloader, w Workload) bool {
-	triggers, sources := r.triggers(w), m.Sources[w.Namespace]
+	triggers := r.triggers(w)
+	sources := m.Sources[w.Namespace]
 	watched := func(source sourceref.Source) bool {
 		seen, known := sources[source]
 		skipped := seen.Annotations[r.Ignore] == "true" || !r.sources.Matches(seen.Labels)
@@ -96,7 +98,8 @@ func (m *Migration) followsTemplate(r *Reloader, w Workload) bool {
 		if source.Kind == v1alpha1.SecretProviderClass {
 			m.addDifferenceIf(fires, w, "these policies do not restart for changes of a SecretProviderClass. Use --honor.")
 		} else if watched(source) {
-			usesTrigger, usesNonTrigger = usesTrigger || fires, usesNonTrigger || !fires
+			usesTrigger = usesTrigger || fires
+			usesNonTrigger = usesNonTrigger || !fires
 		}
 	}
 	named, _ := triggers.Listed()
@@ -126,7 +129,8 @@ func (r *Reloader) pausePeriod(w Workload) (time.Duration, bool) {
 // labelIgnoredSources makes KICK ignore the sources that Reloader ignores, unless Wave restarts a workload for them.
 func (m *Migration) labelIgnoredSources(namespace string, all []Workload) {
 	for _, key := range slices.SortedFunc(maps.Keys(m.Sources[namespace]), sourceref.Source.Compare) {
-		source, name := m.Sources[namespace][key], strings.ToLower(string(key.Kind))+"/"+key.Name
+		source := m.Sources[namespace][key]
+		name := strings.ToLower(string(key.Kind)) + "/" + key.Name
 		ignored := slices.ContainsFunc(m.Reloaders, func(r Reloader) bool {
 			reads := func(w Workload) bool { return r.Restarts(w, m.Namespaces[namespace]) }
 			return source.Annotations[r.Ignore] == "true" && slices.ContainsFunc(all, reads)

@@ -128,7 +128,8 @@ func newMigration(c Cluster, honors bool) *Migration {
 		}
 		name := argoRollout.Namespace + "/deployment/" + argoRollout.ReferencedDeployment
 		if j := slices.IndexFunc(c.Workloads, func(w Workload) bool { return w.qualifiedName() == name }); j >= 0 {
-			argoRollout.TemplateAnnotations, argoRollout.Consumes = c.Workloads[j].TemplateAnnotations, c.Workloads[j].Consumes
+			argoRollout.TemplateAnnotations = c.Workloads[j].TemplateAnnotations
+			argoRollout.Consumes = c.Workloads[j].Consumes
 			c.Workloads[j].referencedBy = argoRollout
 		}
 	}

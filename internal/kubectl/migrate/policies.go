@@ -49,7 +49,8 @@ func (t policyOptions) compare(other policyOptions) int {
 func (t policyOptions) spec() v1alpha1.KickPolicySpec {
 	spec := v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust, Guard: v1alpha1.GuardWarn}
 	if t.pausePeriod > 0 { // The wait ends one pause after the first change, whatever comes in between.
-		spec.Restart.QuietPeriod, spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: t.pausePeriod}, &v1alpha1.Duration{Duration: t.pausePeriod}
+		spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: t.pausePeriod}
+		spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: t.pausePeriod}
 	}
 	if selector, err := labels.Parse(t.dependencySelector); err == nil {
 		spec.Discovery.DependencySelector, _ = labelSelector(selector)

@@ -14,7 +14,9 @@ import (
 )
 
 func TestThePoliciesSelectExactlyWhatIsCovered(t *testing.T) {
-	on, off, slow := set{auto: "true"}, set{auto: "false"}, set{auto: "true", pause: "10s"}
+	on := set{auto: "true"}
+	off := set{auto: "false"}
+	slow := set{auto: "true", pause: "10s"}
 	managed := func(value string) func(*migrate.Workload) { return labelled(migrate.ManagedLabel, value) }
 	for name, tc := range map[string]struct {
 		workloads []migrate.Workload
@@ -100,11 +102,17 @@ func TestAPolicyThatExistsIsNotReplacedByAnother(t *testing.T) {
 		edit func(*v1alpha1.KickPolicy)
 		want string
 	}{
-		"the same":                          {func(*v1alpha1.KickPolicy) {}, "reload"},
-		"one with a window":                 {func(p *v1alpha1.KickPolicy) { p.Spec.Schedule.Windows = make([]v1alpha1.Window, 1) }, "reload-2"},
-		"one that selects others":           {func(p *v1alpha1.KickPolicy) { p.Spec.Discovery.WorkloadSelector.MatchLabels = set{"a": "b"} }, "reload-2"},
-		"another of another namespace":      {func(p *v1alpha1.KickPolicy) { p.Spec.Suspend, p.Namespace = true, "office" }, "reload"},
-		"another under a name that is free": {func(p *v1alpha1.KickPolicy) { p.Spec.Suspend, p.Name = true, "nights" }, "reload"},
+		"the same":                {func(*v1alpha1.KickPolicy) {}, "reload"},
+		"one with a window":       {func(p *v1alpha1.KickPolicy) { p.Spec.Schedule.Windows = make([]v1alpha1.Window, 1) }, "reload-2"},
+		"one that selects others": {func(p *v1alpha1.KickPolicy) { p.Spec.Discovery.WorkloadSelector.MatchLabels = set{"a": "b"} }, "reload-2"},
+		"another of another namespace": {func(p *v1alpha1.KickPolicy) {
+			p.Spec.Suspend = true
+			p.Namespace = "office"
+		}, "reload"},
+		"another under a name that is free": {func(p *v1alpha1.KickPolicy) {
+			p.Spec.Suspend = true
+			p.Name = "nights"
+		}, "reload"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			existing := stored(tc.edit)
@@ -142,7 +150,9 @@ func TestKicksOwnNamespaceGetsNoPolicy(t *testing.T) {
 }
 
 func TestAWorkloadBelongsToTheReloaderThatRestartsIt(t *testing.T) {
-	elsewhere, renamed, defaults := reloaderFromMetaInfo(t, `{"namespacesToIgnore": ["shop"]}`), reloaderFromMetaInfo(t, `{"reloaderAutoAnnotation": "acme.com/auto"}`), reloaderFromMetaInfo(t, `{}`)
+	elsewhere := reloaderFromMetaInfo(t, `{"namespacesToIgnore": ["shop"]}`)
+	renamed := reloaderFromMetaInfo(t, `{"reloaderAutoAnnotation": "acme.com/auto"}`)
+	defaults := reloaderFromMetaInfo(t, `{}`)
 	web := workload("Deployment", "web", set{auto: "true"})
 	for name, reloaders := range map[string][]migrate.Reloader{
 		"first": {defaults, renamed, elsewhere}, "in the middle": {elsewhere, defaults, renamed}, "last": {renamed, elsewhere, defaults},

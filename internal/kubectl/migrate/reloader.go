@@ -124,6 +124,7 @@ func (r *Reloader) triggers(w Workload) compat.Triggers {
 
 // coversFutureSources reports whether Reloader also restarts for sources that the Pod template consumes in the future.
 func coversFutureSources(triggers compat.Triggers) bool {
-	secrets, configMaps := triggers[v1alpha1.Secret], triggers[v1alpha1.ConfigMap]
+	secrets := triggers[v1alpha1.Secret]
+	configMaps := triggers[v1alpha1.ConfigMap]
 	return secrets.Auto || secrets.AutoReloadAll || configMaps.Auto || configMaps.AutoReloadAll
 }

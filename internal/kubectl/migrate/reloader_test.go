@@ -99,7 +99,8 @@ func TestAWorkloadIsCoveredOrNamedByItsAnnotations(t *testing.T) {
 }
 
 func TestSearchFindsSourcesThatAreMarked(t *testing.T) {
-	marked, plain := set{"reloader.stakater.com/match": "true"}, set{"reloader.stakater.com/match": "yes"}
+	marked := set{"reloader.stakater.com/match": "true"}
+	plain := set{"reloader.stakater.com/match": "yes"}
 	for name, tc := range map[string]struct {
 		sources sources
 		want    outcome
@@ -122,7 +123,8 @@ func TestNamedSourceThatReloaderIgnoresIsNotReported(t *testing.T) {
 }
 
 func TestTheFlagsOfReloaderCount(t *testing.T) {
-	web, annotated := workload("Deployment", "web", nil), workload("Deployment", "web", set{auto: "true"})
+	web := workload("Deployment", "web", nil)
+	annotated := workload("Deployment", "web", set{auto: "true"})
 	volume := reads(sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}, sourceref.Source{Kind: v1alpha1.Secret, Name: "db"})
 	for name, tc := range map[string]struct {
 		options  string

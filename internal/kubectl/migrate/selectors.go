@@ -31,7 +31,8 @@ func (s *selectorBuilder) selectOnly(labelValue string, chosen, others []Workloa
 	}
 	key, values := distinguishingLabel(chosen, others)
 	if key == "" {
-		key, values = ManagedLabel, s.planLabels(s.unusedLabelValue(labelValue, others), chosen)
+		key = ManagedLabel
+		values = s.planLabels(s.unusedLabelValue(labelValue, others), chosen)
 	}
 	if len(values) == 1 {
 		return metav1.LabelSelector{MatchLabels: map[string]string{key: values[0]}}
@@ -46,7 +47,8 @@ func (s *selectorBuilder) selectAllExcept(others, chosen []Workload) metav1.Labe
 	}
 	key, values := distinguishingLabel(others, chosen)
 	if key == "" {
-		key, values = ManagedLabel, s.planLabels(s.unusedLabelValue("false", chosen), others)
+		key = ManagedLabel
+		values = s.planLabels(s.unusedLabelValue("false", chosen), others)
 	}
 	return requirement(key, metav1.LabelSelectorOpNotIn, values)
 }

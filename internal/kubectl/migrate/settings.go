@@ -74,7 +74,8 @@ var ignoredSettingsPattern = regexp.MustCompile(`(?i)^(log-?(format|level)|enabl
 func (r *Reloader) readMetaInfo(data map[string]string) {
 	published, first := data["reloaderOptions"]
 	if config, second := data["config"]; second {
-		published, first = config, false
+		published = config
+		first = false
 	}
 	var tree map[string]any
 	if json.Unmarshal([]byte(published), &tree) != nil {

@@ -74,7 +74,8 @@ func (m *Migration) WriteYAML(out io.Writer) error {
 }
 
 func (p generatedPolicy) write(w *text.Writer, listed bool) error {
-	kind, spec := "KickPolicy", struct {
+	kind := "KickPolicy"
+	spec := struct {
 		v1alpha1.KickPolicySpec
 		Namespaces *metav1.LabelSelector `json:"namespaceSelector,omitempty"`
 	}{p.spec, p.namespaces}

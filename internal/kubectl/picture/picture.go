@@ -77,7 +77,8 @@ func (d *Drawing) Line(x1, y1, x2, y2 float64, class string) {
 func (d *Drawing) Arrow(x1, y1, x2, y2 float64) {
 	const head = 5
 	length := math.Hypot(x2-x1, y2-y1)
-	dx, dy := (x2-x1)/length*head, (y2-y1)/length*head
+	dx := (x2 - x1) / length * head
+	dy := (y2 - y1) / length * head
 	fmt.Fprintf(&d.body, "<path d=\"M%.1f %.1f L%.1f %.1f M%.1f %.1f L%.1f %.1f L%.1f %.1f\" style=\"%s\"/>\n",
 		x1, y1, x2, y2, x2-dx-dy, y2-dy+dx, x2, y2, x2-dx+dy, y2-dy-dx, "fill: none; stroke: var(--muted); stroke-width: 1.5")
 }

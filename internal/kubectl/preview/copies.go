@@ -36,7 +36,8 @@ func copiesOf(forecast *canary.Forecast) []Copies {
 		copies.NamespacesIfShared = countNamespaces(order.First)
 		copies.CanariesFirst = copies.Shared && forecast.Policy.HasCanaryNamespaces()
 		for _, peer := range order.First {
-			copies.First, copies.Why = append(copies.First, peer.Qualified()), order.First[0].Why()
+			copies.First = append(copies.First, peer.Qualified())
+			copies.Why = order.First[0].Why()
 		}
 		if copies.Shared {
 			shared = append(shared, copies)

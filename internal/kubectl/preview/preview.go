@@ -80,7 +80,8 @@ func GeneratedSourceWarnings(sources []explain.Source) []string {
 	owner := ""
 	for _, source := range sources {
 		if source.GeneratedBy != "" && causesRestarts(source) {
-			names, owner = append(names, source.Name), source.GeneratedBy
+			names = append(names, source.Name)
+			owner = source.GeneratedBy
 		}
 	}
 	if len(names) == 0 {
@@ -168,7 +169,8 @@ func (s Schedule) text(now time.Time) string {
 }
 
 func (r Report) writeWorkloads(w *text.Writer) {
-	verb, where := "manage", ""
+	verb := "manage"
+	where := ""
 	if r.RestrictOnly {
 		verb = "restrict"
 	}

@@ -43,7 +43,8 @@ var reloadSidecarPattern = regexp.MustCompile(`(^|[^p])reload|k8s-sidecar`)
 
 // ReloadSidecarWarnings warns of the sources that count although a sidecar reloads them. The workload must not come from a cache.
 func ReloadSidecarWarnings(w *workload.Workload, sources []explain.Source) (warnings []string) {
-	spec, downtimeNote := w.PodSpec(), ""
+	spec := w.PodSpec()
+	downtimeNote := ""
 	if w.Key.Kind == v1alpha1.Deployment && !w.RolloutState().Surges {
 		downtimeNote = ", and with the Recreate strategy each restart causes downtime"
 	}

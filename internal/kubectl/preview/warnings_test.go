@@ -60,8 +60,10 @@ func TestAReloadingSidecarPointsToTheIgnoreLabel(t *testing.T) {
 			s.Template.Spec.Containers[0].EnvFrom = []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: rules}}}
 		}, explain.Followed, ""},
 	} {
-		d, mounts := &appsv1.Deployment{}, []corev1.VolumeMount{{Name: "rules"}}
-		d.Namespace, d.Spec.Template.Spec = "shop", corev1.PodSpec{
+		d := &appsv1.Deployment{}
+		mounts := []corev1.VolumeMount{{Name: "rules"}}
+		d.Namespace = "shop"
+		d.Spec.Template.Spec = corev1.PodSpec{
 			Containers: []corev1.Container{{Name: "app", VolumeMounts: mounts}, {Name: "side", Image: "configmap-reload", VolumeMounts: mounts}},
 			Volumes:    []corev1.Volume{{Name: "rules", VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: rules}}}},
 		}

@@ -30,7 +30,8 @@ type checker struct {
 func (i *inventory) check() *Report {
 	c := checker{inventory: i, followed: map[source.Key]bool{}, histories: map[source.Key]*sourceHistory{}}
 	report := &Report{Now: i.now.UTC(), Namespace: i.namespace, In: i.query.In, Pods: i.pods, Sources: []Source{}, ForbiddenReads: i.forbiddenReads}
-	report.Notes, c.requested = i.allNotes(), map[string]freshness.Changes{}
+	report.Notes = i.allNotes()
+	c.requested = map[string]freshness.Changes{}
 	for _, request := range i.requests {
 		c.requested[request.Namespace] = c.requested[request.Namespace].Merge(changesIn(&request.Status))
 	}
@@ -60,7 +61,8 @@ func (i *inventory) check() *Report {
 		if i.query.Source.Name != "" {
 			h.checkRotation(i.query.Rotation)
 		}
-		h.ChangedAt, h.WrittenAt = h.ChangedAt.UTC(), h.WrittenAt.UTC()
+		h.ChangedAt = h.ChangedAt.UTC()
+		h.WrittenAt = h.WrittenAt.UTC()
 		report.Sources = append(report.Sources, h.Source)
 	}
 	report.sort()
@@ -119,7 +121,8 @@ func (c *checker) checkOwner(o *owner) {
 		u := sourceUse{owner: o, reference: reference, history: c.history(o.namespace, reference.Source), named: c.query.Source.Name != ""}
 		u.keys = c.query.Rotation.Keys
 		if n := slices.IndexFunc(review.ChangeResults, func(changeResult *freshness.ChangeResult) bool { return changeResult.Source == reference.Source }); n >= 0 {
-			u.changeResult, u.review = review.ChangeResults[n], &review
+			u.changeResult = review.ChangeResults[n]
+			u.review = &review
 			u.trusted = u.changeResult.Proof == freshness.ByTrust
 		}
 		consumer := u.consumer()
@@ -130,7 +133,8 @@ func (c *checker) checkOwner(o *owner) {
 			u.history.noteUnfinished(o, &review)
 		}
 		h := u.history
-		h.Consumers, h.State = append(h.Consumers, consumer), slices.MinFunc([]State{h.State, consumer.State}, State.compare)
+		h.Consumers = append(h.Consumers, consumer)
+		h.State = slices.MinFunc([]State{h.State, consumer.State}, State.compare)
 	}
 }
 
@@ -173,11 +177,14 @@ func (c *checker) review(o *owner) assess.Review {
 		Snapshot: freshness.Snapshot{Pods: o.pods},
 	}
 	if r, is := w.Object().(*workload.Rollout); is {
-		known.Rollout, known.Eviction = r.StateFromPods(o.argoRolloutPods, c.now), &argo.Eviction{Rollout: &r.Rollout, Pods: o.argoRolloutPods}
+		known.Rollout = r.StateFromPods(o.argoRolloutPods, c.now)
+		known.Eviction = &argo.Eviction{Rollout: &r.Rollout, Pods: o.argoRolloutPods}
 	}
 	var status *v1alpha1.KickRequestStatus
 	if o.request != nil {
-		status, known.Manual, known.RequestGeneration = &o.request.Status, o.request.Spec.Manual, o.request.Generation
+		status = &o.request.Status
+		known.Manual = o.request.Spec.Manual
+		known.RequestGeneration = o.request.Generation
 	}
 	return assess.Of(status, &known, inspect.Settings(c.kick).TTL, c.now).Review()
 }
@@ -216,7 +223,8 @@ func stalePods(changeResult *freshness.ChangeResult) map[string]bool {
 func (u sourceUse) checkPod(pod *freshness.Pod, refs []sourceref.Reference, stale bool) Result {
 	u.reference = sourceref.Merge(refs)[0]
 	name := u.reference.Source
-	checked, otherKeys := u.changeResult != nil && !u.trusted, u.reference.ReadsMoreThan(sourceref.Find(u.owner.references, name))
+	checked := u.changeResult != nil && !u.trusted
+	otherKeys := u.reference.ReadsMoreThan(sourceref.Find(u.owner.references, name))
 	covered := checked && !otherKeys
 	decided := covered || stale
 	narrowed := len(u.keys) > 0
@@ -233,14 +241,16 @@ func (u sourceUse) checkPod(pod *freshness.Pod, refs []sourceref.Reference, stal
 	if later || !checked || narrowed {
 		evidence := freshness.Evidence{Creations: observed.Creations, SameContentPeriods: observed.SameContentPeriods}
 		evidence.Pods = []freshness.Pod{*pod}
-		u.changeResult, u.trusted = freshness.Check(evidence, changes).Of(changes)[0], u.trusted && !later
+		u.changeResult = freshness.Check(evidence, changes).Of(changes)[0]
+		u.trusted = u.trusted && !later
 		stale = stalePods(u.changeResult)[pod.Name]
 	}
 	return u.result(pod, stale)
 }
 
 func (u *sourceUse) consumer() Consumer {
-	consumer, stale := Consumer{Owner: u.owner.String()}, stalePods(u.changeResult)
+	consumer := Consumer{Owner: u.owner.String()}
+	stale := stalePods(u.changeResult)
 	for n := range u.owner.pods {
 		pod := &u.owner.pods[n]
 		refs := pod.RefsTo(u.reference.Source)
@@ -264,7 +274,8 @@ func (u *sourceUse) consumer() Consumer {
 
 // result puts the result of the check into words.
 func (u *sourceUse) result(pod *freshness.Pod, stale bool) Result {
-	h, kind := u.history, string(u.reference.Kind)
+	h := u.history
+	kind := string(u.reference.Kind)
 	existed := u.reference.Required || h.record != nil
 	started := slices.ContainsFunc(u.reference.Readers, func(r sourceref.Reader) bool { return !pod.Starts[r.Container].First.IsZero() })
 	switch {

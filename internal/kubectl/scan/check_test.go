@@ -76,20 +76,24 @@ func TestTheStateOfAPod(t *testing.T) {
 		"a start after that second, for a wait":             {[]edit{scheduled(200), startedAt(201), waiting, func(s *fixture) { s.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
 		"an ephemeral container":                            {[]edit{ephemeral(corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: second(150)}})}, Old, ""},
 		"an ephemeral container that has ended":             {[]edit{waiting, ephemeral(corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}})}, UpToDate, ""},
-		"a source that a bare Pod declares":                 {[]edit{declaredOnly, func(s *fixture) { s.pod.OwnerReferences, s.pod.Annotations = nil, s.web.Annotations }}, PossiblyOld, ""},
-		"a write that KICK may not have read":               {[]edit{managed, scheduled(300), writtenAgain(995)}, Unknown, ""},
-		"a write without a timestamp, for a wait":           {[]edit{managed, scheduled(300), writtenAgain(200), func(s *fixture) { s.query.WrittenBy = at(995) }}, Unknown, ""},
-		"a write while KICK is stopped":                     {[]edit{managed, scheduled(300), writtenAgain(400), stopped}, Old, "written"},
-		"a write that KICK no longer follows":               {[]edit{managed, scheduled(300), writtenAgain(400), unselected}, Old, "written"},
-		"a write of an ignored source":                      {[]edit{managed, scheduled(300), writtenAgain(400), ignored}, Old, "written"},
-		"KICK's restart in the second of a change":          {[]edit{managed, restartedByKick}, UpToDate, ""},
-		"that restart, without the ledger":                  {[]edit{managed, restartedByKick, func(s *fixture) { s.record = nil }}, UpToDate, "written"},
-		"that restart, and a terminating Pod":               {[]edit{managed, restartedByKick, scheduled(100), terminating}, Old, ""},
+		"a source that a bare Pod declares": {[]edit{declaredOnly, func(s *fixture) {
+			s.pod.OwnerReferences = nil
+			s.pod.Annotations = s.web.Annotations
+		}}, PossiblyOld, ""},
+		"a write that KICK may not have read":      {[]edit{managed, scheduled(300), writtenAgain(995)}, Unknown, ""},
+		"a write without a timestamp, for a wait":  {[]edit{managed, scheduled(300), writtenAgain(200), func(s *fixture) { s.query.WrittenBy = at(995) }}, Unknown, ""},
+		"a write while KICK is stopped":            {[]edit{managed, scheduled(300), writtenAgain(400), stopped}, Old, "written"},
+		"a write that KICK no longer follows":      {[]edit{managed, scheduled(300), writtenAgain(400), unselected}, Old, "written"},
+		"a write of an ignored source":             {[]edit{managed, scheduled(300), writtenAgain(400), ignored}, Old, "written"},
+		"KICK's restart in the second of a change": {[]edit{managed, restartedByKick}, UpToDate, ""},
+		"that restart, without the ledger":         {[]edit{managed, restartedByKick, func(s *fixture) { s.record = nil }}, UpToDate, "written"},
+		"that restart, and a terminating Pod":      {[]edit{managed, restartedByKick, scheduled(100), terminating}, Old, ""},
 		"a write before KICK came back": {[]edit{managed, scheduled(300), writtenAgain(200), func(s *fixture) {
 			s.kick.Deployment.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentAvailable, LastTransitionTime: second(995)}}
 		}}, Unknown, ""},
 		"a recreated immutable source, without the ledger": {[]edit{managed, restartedByKick, func(s *fixture) {
-			s.record, s.secret.CreationTimestamp = nil, second(200)
+			s.record = nil
+			s.secret.CreationTimestamp = second(200)
 			s.secret.ManagedFields = []metav1.ManagedFieldsEntry{managedField("helm", 200, `{"f:immutable":{}}`)}
 		}}, Assumed, ""},
 		"a revert": {[]edit{managed, func(s *fixture) {
@@ -137,7 +141,10 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 			"nothing: KICK's restart is stalled (PodsCrashing)", "kubectl kick explain deployment/web -n shop",
 		},
 		"a Secret that no policy can follow, readable or not": {
-			[]edit{managed, func(s *fixture) { s.forbiddenPolicyReads, s.withoutSecrets = []string{"ClusterKickPolicies"}, true }},
+			[]edit{managed, func(s *fixture) {
+				s.forbiddenPolicyReads = []string{"ClusterKickPolicies"}
+				s.withoutSecrets = true
+			}},
 			"nothing: KICK does not follow Secrets", "kubectl kick restart deployment/web -n shop",
 		},
 		"a Pod past its grace period": {[]edit{func(s *fixture) { s.pod.DeletionTimestamp = new(second(500)) }}, "nothing: a Pod is still terminating after its grace period",

@@ -112,7 +112,8 @@ func (s *fixture) check() *Report {
 		i.policies = []v1alpha1.Policy{s.policy}
 	}
 	if s.cluster != nil {
-		i.policies, i.namespaceLabels = append(i.policies, s.cluster), map[string]labels.Set{"shop": {"stage": "prod"}}
+		i.policies = append(i.policies, s.cluster)
+		i.namespaceLabels = map[string]labels.Set{"shop": {"stage": "prod"}}
 	}
 	for _, object := range s.others {
 		other, _ := workload.Of(object)
@@ -158,8 +159,10 @@ func readsKey(key string) edit {
 }
 
 func inInitContainer(s *fixture) {
-	s.pod.Spec.InitContainers, s.pod.Spec.Containers = s.pod.Spec.Containers, []corev1.Container{{Name: "main"}}
-	s.pod.Status.InitContainerStatuses, s.pod.Status.ContainerStatuses = s.pod.Status.ContainerStatuses, nil
+	s.pod.Spec.InitContainers = s.pod.Spec.Containers
+	s.pod.Spec.Containers = []corev1.Container{{Name: "main"}}
+	s.pod.Status.InitContainerStatuses = s.pod.Status.ContainerStatuses
+	s.pod.Status.ContainerStatuses = nil
 }
 
 func asSidecar(s *fixture) {
@@ -167,7 +170,8 @@ func asSidecar(s *fixture) {
 }
 
 func declaredOnly(s *fixture) {
-	s.pod.Spec.Containers[0].EnvFrom, s.web.Annotations = nil, map[string]string{sourceref.ExtraSources: "secret/db"}
+	s.pod.Spec.Containers[0].EnvFrom = nil
+	s.web.Annotations = map[string]string{sourceref.ExtraSources: "secret/db"}
 }
 
 func deleted(s *fixture)     { s.secret = nil }
@@ -187,14 +191,23 @@ func managed(s *fixture) {
 	}
 }
 
-func firstRead(s *fixture) { s.record.ChangedAt, s.record.FirstReadAt = at(200), at(200) }
+func firstRead(s *fixture) {
+	s.record.ChangedAt = at(200)
+	s.record.FirstReadAt = at(200)
+}
 
 func writtenAgain(when float64) edit {
-	return func(s *fixture) { s.secret.ResourceVersion, s.secret.ManagedFields[1].Time = "30", new(second(when)) }
+	return func(s *fixture) {
+		s.secret.ResourceVersion = "30"
+		s.secret.ManagedFields[1].Time = new(second(when))
+	}
 }
 
 func recordedWrite(when float64) edit {
-	return func(s *fixture) { s.record.ResourceVersion, s.record.LastWrite = "25", at(when) }
+	return func(s *fixture) {
+		s.record.ResourceVersion = "25"
+		s.record.LastWrite = at(when)
+	}
 }
 
 var dbInShop = source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}
@@ -206,7 +219,9 @@ func noLedger(s *fixture) { s.record = nil }
 func webhookReturns(readState facts.SourceReadState) edit {
 	return func(s *fixture) {
 		waiting(s)
-		s.kick, s.record, s.webhookStates = nil, nil, map[source.Key]facts.SourceReadState{dbInShop: readState}
+		s.kick = nil
+		s.record = nil
+		s.webhookStates = map[source.Key]facts.SourceReadState{dbInShop: readState}
 	}
 }
 
@@ -218,14 +233,16 @@ func removalRequested(s *fixture) {
 // movedKey leaves the Pod with the password, in a rollout to a template that reads only the user.
 func movedKey(s *fixture) {
 	readsKey("password")(s)
-	s.policy.Spec.Discovery.Granularity, s.web.Status.UpdatedReplicas = v1alpha1.GranularityKey, 0
+	s.policy.Spec.Discovery.Granularity = v1alpha1.GranularityKey
+	s.web.Status.UpdatedReplicas = 0
 	s.template = func(spec *corev1.PodSpec) { spec.Containers[0].Env[0].ValueFrom.SecretKeyRef.Key = "user" }
 }
 
 func ephemeral(state corev1.ContainerState) edit {
 	return func(s *fixture) {
 		debug := corev1.EphemeralContainerCommon{Name: "debug", EnvFrom: s.pod.Spec.Containers[0].EnvFrom}
-		s.pod.Spec.Containers[0].EnvFrom, s.pod.Spec.EphemeralContainers = nil, []corev1.EphemeralContainer{{EphemeralContainerCommon: debug}}
+		s.pod.Spec.Containers[0].EnvFrom = nil
+		s.pod.Spec.EphemeralContainers = []corev1.EphemeralContainer{{EphemeralContainerCommon: debug}}
 		s.pod.Status.EphemeralContainerStatuses = []corev1.ContainerStatus{{Name: "debug", State: state}}
 	}
 }
@@ -243,14 +260,17 @@ func crashing(s *fixture) {
 	s.web.Status = appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1}
 	s.pod.Annotations = s.web.Spec.Template.Annotations
 	container := &s.pod.Status.ContainerStatuses[0]
-	container.RestartCount, container.LastTerminationState.Terminated = 3, &corev1.ContainerStateTerminated{ExitCode: 1, StartedAt: second(300)}
+	container.RestartCount = 3
+	container.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 1, StartedAt: second(300)}
 	container.State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
 	s.request.Status.CurrentRollout.StartedAt = metav1.NewMicroTime(at(200.6))
 	s.request.Status.Conditions = requeststatus.Conditions(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing)
 }
 
 func corrected(s *fixture) {
-	s.record.ChangedAt, s.record.LastWrite, s.secret.ManagedFields[1].Time = at(998.5), at(998), new(second(998))
+	s.record.ChangedAt = at(998.5)
+	s.record.LastWrite = at(998)
+	s.secret.ManagedFields[1].Time = new(second(998))
 	s.record.Keys = sourcerecord.KeysOf(sourcerecord.KeyRecord{Name: "password", ChangedAt: at(998.5)})
 }
 

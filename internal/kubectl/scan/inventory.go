@@ -196,7 +196,8 @@ func (i *inventory) readSources(ctx context.Context, kind v1alpha1.SourceKind) (
 		maps.DeleteFunc(kept.Annotations, func(_, value string) bool { return !compat.CanBeMark(value) }) // Others may hold the content.
 		found[client.ObjectKeyFromObject(object)] = &kept
 	}
-	list, named := metadataList(corev1.SchemeGroupVersion, string(kind)), source.Metadata(kind)
+	list := metadataList(corev1.SchemeGroupVersion, string(kind))
+	named := source.Metadata(kind)
 	switch name := i.query.Source.Name; {
 	case name == "":
 		err = i.each(ctx, list, keep)
@@ -265,7 +266,8 @@ func (i *inventory) readRequests(ctx context.Context) error {
 func (i *inventory) readPolicies(ctx context.Context) (err error) {
 	resolver := inspect.NewResolver(i.Cluster, i.kick)
 	i.policies, err = resolver.ListPolicies(ctx, i.namespace)
-	i.forbiddenPolicyReads, i.withoutSecrets = inspect.ForbiddenPolicyReads(resolver), resolver.RunsWithoutSecrets(i.policies)
+	i.forbiddenPolicyReads = inspect.ForbiddenPolicyReads(resolver)
+	i.withoutSecrets = resolver.RunsWithoutSecrets(i.policies)
 	if err != nil || !slices.ContainsFunc(i.policies, func(p v1alpha1.Policy) bool { return p.GetNamespace() == "" }) {
 		return err
 	}

@@ -28,7 +28,8 @@ func asStatefulSet(strategy appsv1.StatefulSetUpdateStrategy) edit {
 func asArgoRollout(s *fixture) {
 	s.target = func(d *appsv1.Deployment) client.Object {
 		r := &workload.Rollout{}
-		r.ObjectMeta, r.Spec.Template.PodTemplateSpec = d.ObjectMeta, d.Spec.Template
+		r.ObjectMeta = d.ObjectMeta
+		r.Spec.Template.PodTemplateSpec = d.Spec.Template
 		return r
 	}
 }
@@ -36,13 +37,15 @@ func asArgoRollout(s *fixture) {
 func behindWorkloadRef(s *fixture) {
 	r := &workload.Rollout{}
 	r.ObjectMeta = metav1.ObjectMeta{Namespace: "shop", Name: "front", UID: "front"}
-	r.Spec.WorkloadRef.Kind, r.Spec.WorkloadRef.Name = "Deployment", "web"
+	r.Spec.WorkloadRef.Kind = "Deployment"
+	r.Spec.WorkloadRef.Name = "web"
 	s.others = append(s.others, r)
 }
 
 func underClusterPolicy(stage string) edit {
 	return func(s *fixture) {
-		s.policy, s.cluster = nil, &v1alpha1.ClusterKickPolicy{Spec: v1alpha1.ClusterKickPolicySpec{
+		s.policy = nil
+		s.cluster = &v1alpha1.ClusterKickPolicy{Spec: v1alpha1.ClusterKickPolicySpec{
 			NamespaceSelector: metav1.LabelSelector{MatchLabels: map[string]string{"stage": stage}}, Discovery: &v1alpha1.Discovery{},
 		}}
 	}

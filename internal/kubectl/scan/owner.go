@@ -70,7 +70,8 @@ func (i *inventory) readJobs(ctx context.Context) error {
 		i.owners[job.GetUID()].declare(job)
 	})
 	if apierrors.IsForbidden(err) {
-		i.forbiddenReads, err = append(i.forbiddenReads, "Dependencies in the annotations of Jobs: you do not have permission to list Jobs"), nil
+		i.forbiddenReads = append(i.forbiddenReads, "Dependencies in the annotations of Jobs: you do not have permission to list Jobs")
+		err = nil
 	}
 	return err
 }
@@ -117,7 +118,8 @@ func (i *inventory) addPod(pod *corev1.Pod) {
 	}
 	o := i.ownerOf(pod)
 	o.declare(pod)
-	o.pods, o.staticRefs[pod.Name] = append(o.pods, evidence), staticReferences(pod.Spec)
+	o.pods = append(o.pods, evidence)
+	o.staticRefs[pod.Name] = staticReferences(pod.Spec)
 	if o.workload != nil && o.workload.RolloutState().ProgressFromPods {
 		o.argoRolloutPods = append(o.argoRolloutPods, *pod)
 	}
@@ -125,7 +127,8 @@ func (i *inventory) addPod(pod *corev1.Pod) {
 
 func (i *inventory) addWorkloads() {
 	i.owners = map[types.UID]*owner{}
-	runsAs, policiesIn := map[workload.Key]string{}, i.policiesIn()
+	runsAs := map[workload.Key]string{}
+	policiesIn := i.policiesIn()
 	for _, w := range i.workloads {
 		if referenced, found := w.ReferencedWorkload(); found {
 			runsAs[referenced] = w.Key.ID().String()
@@ -178,7 +181,8 @@ func staticReferences(spec corev1.PodSpec) []sourceref.Reference {
 		return ptr.Deref(c.RestartPolicy, "") != corev1.ContainerRestartPolicyAlways
 	}
 	sidecars := slices.DeleteFunc(slices.Clone(spec.InitContainers), ends)
-	spec.InitContainers, spec.Containers = nil, slices.Concat(sidecars, spec.Containers)
+	spec.InitContainers = nil
+	spec.Containers = slices.Concat(sidecars, spec.Containers)
 	whole := func(mount corev1.VolumeMount) bool { return mount.SubPath == "" && mount.SubPathExpr == "" }
 	for i := range spec.Containers {
 		spec.Containers[i].VolumeMounts = slices.DeleteFunc(slices.Clone(spec.Containers[i].VolumeMounts), whole)

@@ -143,7 +143,9 @@ func (i *inventory) defaultRestart(u *sourceUse, pods []Pod) Restart {
 }
 
 func (u *sourceUse) restartByKick(target string) Restart {
-	o, state, explain := u.owner, u.review.Rollout, "kubectl kick explain "+target
+	o := u.owner
+	state := u.review.Rollout
+	explain := "kubectl kick explain " + target
 	stalled := o.request != nil && meta.IsStatusConditionTrue(o.request.Status.Conditions, v1alpha1.ConditionStalled)
 	overridden := o.request != nil && !o.effective.AfterSuspendOverride(o.request.Spec.Manual).Suspended() && len(u.review.ChangesToDeliver) == 0
 	// The request reports the crashes until the restart for a correction has begun.

@@ -75,7 +75,8 @@ func (h *sourceHistory) noteUnfinished(o *owner, review *assess.Review) {
 	if o.request == nil || review.Rollout.Complete || !o.effective.Managed() {
 		return
 	}
-	status, name := &o.request.Status, sourceref.Source{Kind: h.Kind, Name: h.Name}
+	status := &o.request.Status
+	name := sourceref.Source{Kind: h.Kind, Name: h.Name}
 	_, covers := requeststatus.Coverage(status.CurrentRollout).Changes[name]
 	unfinished := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
 	if !covers || !unfinished {

@@ -141,7 +141,8 @@ func Run(ctx context.Context, cluster *connection.Cluster, query Query) (*Report
 	if err != nil {
 		return nil, err
 	}
-	parts, failures := make([]*Report, len(namespaces)), make([]error, len(namespaces))
+	parts := make([]*Report, len(namespaces))
+	failures := make([]error, len(namespaces))
 	workqueue.ParallelizeUntil(ctx, parallelNamespaces, len(namespaces), func(n int) {
 		i := &inventory{Cluster: cluster, installed: kick, query: query, namespace: namespaces[n], now: cluster.Now()}
 		if failures[n] = i.read(ctx); failures[n] == nil {

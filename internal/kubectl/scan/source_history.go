@@ -71,7 +71,9 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	h.written = source.LastWrite(h.metadata)
 	followed = followed || last.ReadVersion != ""
 	if h.record != nil {
-		h.immutableRecreated, last.ReadVersion, last.ReadAt = h.record.ImmutableRecreated, h.record.ResourceVersion, h.record.LastWrite
+		h.immutableRecreated = h.record.ImmutableRecreated
+		last.ReadVersion = h.record.ResourceVersion
+		last.ReadAt = h.record.LastWrite
 	}
 	runs := asked || i.kick.Ready()
 	readSinceTheCall := !i.query.WrittenBy.IsZero() && last.ReadAt.After(i.query.WrittenBy)
@@ -100,11 +102,15 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 func (h *sourceHistory) setTime(reported time.Time) {
 	switch h.WrittenAt = h.written; {
 	case h.recorded() && !h.record.ChangedAt.Equal(h.record.FirstReadAt):
-		h.ChangedAt, h.WrittenAt = h.record.ChangedAt, time.Time{}
+		h.ChangedAt = h.record.ChangedAt
+		h.WrittenAt = time.Time{}
 	case reported.Truncate(time.Second).After(h.written):
-		h.ChangedAt, h.WrittenAt, h.untimedChange = reported, time.Time{}, reported
+		h.ChangedAt = reported
+		h.WrittenAt = time.Time{}
+		h.untimedChange = reported
 	case !source.HasWriteTimestamp(h.metadata):
-		h.WrittenAt, h.unknownReason = time.Time{}, "the "+string(h.Kind)+" has no timestamp in managedFields"
+		h.WrittenAt = time.Time{}
+		h.unknownReason = "the " + string(h.Kind) + " has no timestamp in managedFields"
 	case h.recorded():
 		h.WrittenAt = h.record.ChangedAt
 	}

@@ -31,7 +31,9 @@ const maxRows, maxRowsPerSource, maxPods, maxListItems = 50, 10, 20, 10
 func (r *Report) WriteTable(out io.Writer, wide bool) error {
 	w := text.NewWriter(out)
 	rows := [][]string{{"NAMESPACE", "SOURCE", "LAST", "WORKLOAD", "PODS", "STATE", "RESTARTED BY", "TIME", "WHY", "POD NAMES", "REMEDY"}}
-	stale, unverifiedByReason, omitted := map[string]bool{}, map[string][]string{}, map[string]int{}
+	stale := map[string]bool{}
+	unverifiedByReason := map[string][]string{}
+	omitted := map[string]int{}
 	for _, source := range r.Sources {
 		for n, c := range source.Consumers {
 			if !c.State.Stale() {
@@ -54,7 +56,8 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 			})
 		}
 	}
-	first, last := min(len(r.Namespace), 1), slices.Index(rows[0], "TIME")
+	first := min(len(r.Namespace), 1)
+	last := slices.Index(rows[0], "TIME")
 	if wide {
 		last = len(rows[0])
 	}

@@ -55,7 +55,8 @@ func (t Timeline) timestamps() []time.Time {
 
 // newAxis spreads sorted instants over the drawing. Many breaks make the drawing wider.
 func newAxis(timestamps []time.Time, left float64) axis {
-	a, longest := axis{left: left}, longestKeptGap(timestamps)
+	a := axis{left: left}
+	longest := longestKeptGap(timestamps)
 	for i, at := range timestamps {
 		if i == 0 || at.Sub(timestamps[i-1]) > longest {
 			a.segments = append(a.segments, segment{from: at})
@@ -89,7 +90,8 @@ func longestKeptGap(timestamps []time.Time) time.Duration {
 		if gap >= shortestBreak && gap > kept && len(gaps)-i <= maxBreaks {
 			break
 		}
-		kept, longest = kept+gap, gap
+		kept = kept + gap
+		longest = gap
 	}
 	return longest
 }
@@ -144,9 +146,12 @@ func (a axis) drawTicks(d *picture.Drawing, bottom float64) {
 		date  string
 	)
 	for _, at := range a.ticks() {
-		x, label, half := a.x(at), at.Format("15:04"), 21.5
+		x := a.x(at)
+		label := at.Format("15:04")
+		half := 21.5
 		if step := a.step(); step < time.Minute && at.Second() != 0 && at.Truncate(step).Equal(at) {
-			label, half = at.Format(time.TimeOnly), 29
+			label = at.Format(time.TimeOnly)
+			half = 29
 		}
 		if x-half < taken {
 			continue

@@ -25,7 +25,8 @@ func TestTheAxisBreaksWhereNothingHappensForLong(t *testing.T) {
 			for i, gap := range tc.pauses {
 				timestamps = append(timestamps, timestamps[i].Add(gap))
 			}
-			a, last := newAxis(timestamps, 0), 0.0
+			a := newAxis(timestamps, 0)
+			last := 0.0
 			if got := len(a.segments) - 1; got != tc.breaks {
 				t.Errorf("%d breaks, want %d", got, tc.breaks)
 			}

@@ -54,7 +54,8 @@ func (l *Lane) addHistory(history []v1alpha1.RestartRecord, now time.Time) {
 func restartOf(record *v1alpha1.RestartRecord, now time.Time) []Item {
 	rollout := ongoingRollout(record.StartedAt.Time, now)
 	if record.EndedAt != nil {
-		rollout.To, rollout.Ongoing = &record.EndedAt.Time, false
+		rollout.To = &record.EndedAt.Time
+		rollout.Ongoing = false
 	}
 	return []Item{{Kind: Restart, From: record.StartedAt.Time, Text: "restarting because of " + report.DescribeRestart(record)}, rollout}
 }
@@ -64,7 +65,8 @@ func (l *Lane) missingWait(record *v1alpha1.RestartRecord) []Item {
 	if record.Waited == nil {
 		return nil
 	}
-	from, to := record.Waited.Since.Time, record.StartedAt.Time
+	from := record.Waited.Since.Time
+	to := record.StartedAt.Time
 	if l.has(Wait, from) {
 		return nil
 	}

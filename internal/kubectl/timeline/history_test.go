@@ -30,11 +30,13 @@ func fullTimeline(events []corev1.Event, requests ...v1alpha1.KickRequest) timel
 
 // freeze holds a change back for weeks. Somebody overrode it for one workload a week ago, and all events have expired.
 func freeze() timeline.Timeline {
-	emergency, failed := restartAt(-7*days+5000), restartAt(-12*days-9000)
+	emergency := restartAt(-7*days + 5000)
+	failed := restartAt(-12*days - 9000)
 	emergency.Sources = secretAt(-9 * days)
 	emergency.Waited = &v1alpha1.Wait{Since: micro(-9 * days), Reasons: []string{v1alpha1.ReasonOutsideSchedule}}
 	emergency.Manual = &v1alpha1.ManualRestart{RequestedAt: micro(-7*days + 4999), RequestedBy: "anna", Reason: "leak <db>", Override: true}
-	failed.Result, failed.Failure = v1alpha1.ReasonRolledBack, "the restart was rolled back"
+	failed.Result = v1alpha1.ReasonRolledBack
+	failed.Failure = "the restart was rolled back"
 	held := requestOf("orders", v1alpha1.KickRequestStatus{
 		Phase: v1alpha1.PhaseWaitingForGate, Causes: secretAt(-9 * days), History: []v1alpha1.RestartRecord{restartAt(-12*days - 9000)},
 		Gate: &v1alpha1.Gate{Reason: v1alpha1.ReasonOutsideSchedule, RequeueAt: "2026-08-17T00:00:00Z"},

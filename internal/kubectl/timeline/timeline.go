@@ -90,7 +90,8 @@ func Of(requests []v1alpha1.KickRequest, events []corev1.Event, from, now time.T
 // eventsOf finds the events that regard a request or its workload, in order.
 func eventsOf(r *v1alpha1.KickRequest, events []corev1.Event) (found []corev1.Event) {
 	for _, event := range events {
-		regarding, target := event.InvolvedObject, r.Spec.TargetRef
+		regarding := event.InvolvedObject
+		target := r.Spec.TargetRef
 		ofRequest := regarding.Kind == "KickRequest" && regarding.Name == r.Name && regarding.UID == r.UID
 		ofWorkload := regarding.Kind == string(target.Kind) && regarding.Name == target.Name && regarding.UID == target.UID
 		matches := ofRequest || ofWorkload
@@ -128,7 +129,8 @@ func (l *Lane) addEvents(events []corev1.Event, now time.Time) {
 			l.Items[last].To, l.Items[last].Ongoing = &item.From, false
 		}
 		if item.Kind == Wait {
-			item.To, item.Ongoing = &now, true
+			item.To = &now
+			item.Ongoing = true
 		}
 		l.Items = append(l.Items, item)
 		if item.Kind == Restart {
@@ -268,7 +270,9 @@ func (l *Lane) closeEndedItems(status *v1alpha1.KickRequestStatus) {
 		if !item.Ongoing || ongoing {
 			continue
 		}
-		item.Ongoing, item.To = false, &item.From // The end is unknown, unless one of the recorded ends fits.
+		// The end is unknown, unless one of the recorded ends fits.
+		item.Ongoing = false
+		item.To = &item.From
 		if fits := slices.IndexFunc(ends, item.From.Add(timestampTolerance).Before); fits >= 0 {
 			item.To = &ends[fits]
 		}

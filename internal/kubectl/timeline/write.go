@@ -90,7 +90,8 @@ func (t Timeline) drawing() *picture.Drawing {
 	timestamps := t.timestamps()
 	a := newAxis(timestamps, t.left())
 	d := picture.New(int(a.left+a.width+right), int(bottom+legend), title)
-	first, last := timestamps[0].UTC(), timestamps[len(timestamps)-1].UTC()
+	first := timestamps[0].UTC()
+	last := timestamps[len(timestamps)-1].UTC()
 	d.Text(a.left+a.width, 26, "muted end", fmt.Sprintf("%s to %s UTC", first.Format(timeFormat), last.Format(timeFormat)))
 	a.drawTicks(d, bottom)
 	for i, lane := range t.Lanes {

@@ -62,11 +62,13 @@ func (s *Spawner) Start(spec Spec) (*Process, error) {
 	}
 	defer func() { _ = log.Close() }()
 	cmd := exec.Command(spec.Path, spec.Args...)
-	cmd.Env, cmd.Dir = spec.Env, spec.Dir
+	cmd.Env = spec.Env
+	cmd.Dir = spec.Dir
 	if cmd.Env == nil {
 		cmd.Env = []string{}
 	}
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	cmd.ExtraFiles = s.inherit
 	cmd.SysProcAttr = attributes()
 	return s.start(cmd)

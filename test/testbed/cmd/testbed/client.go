@@ -35,6 +35,8 @@ func runClient(ctx context.Context, name string, arguments []string, path func(t
 		return err
 	}
 	cmd := client.Command(ctx, dir, path(s.Binaries), flags.Args()...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	cmd.Stdin = os.Stdin
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
 	return cmd.Run()
 }

@@ -104,7 +104,8 @@ func supervisorCommand(s *settings, progress *os.File) (*exec.Cmd, error) {
 		return nil, err
 	}
 	cmd := exec.Command(self, append([]string{"supervise"}, s.arguments()...)...)
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	cmd.ExtraFiles = []*os.File{progress}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	return cmd, nil

@@ -56,7 +56,8 @@ func Start(spec Spec) (*Enclosure, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start the enclosure: %w", err)
 	}
-	keeper.Stdout, keeper.Stderr = spec.Log, spec.Log
+	keeper.Stdout = spec.Log
+	keeper.Stderr = spec.Log
 	// A signal to the owner's process group must not reach the keeper before it has cleaned up.
 	keeper.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	e := &Enclosure{done: make(chan struct{})}

@@ -164,7 +164,8 @@ func TestNothingOutlivesAnOwnerThatIsKilled(t *testing.T) {
 }
 
 func TestTheNextStartRemovesTheCgroupsOfAKilledKeeperAndNoOthers(t *testing.T) {
-	abandoned, living := start(t), start(t)
+	abandoned := start(t)
+	living := start(t)
 	stat, err := abandoned.init.Stat()
 	must(t, err)
 	must(t, syscall.Kill(stat.PPID, syscall.SIGKILL))

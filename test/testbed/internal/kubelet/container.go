@@ -61,7 +61,8 @@ func (c *container) run(ctx context.Context) {
 			if time.Since(began) > healthyAfter {
 				backoff = firstBackoff
 			}
-			delay, backoff = backoff, min(2*backoff, longestBackoff)
+			delay = backoff
+			backoff = min(2*backoff, longestBackoff)
 		}
 		select {
 		case <-c.worker.ending:
@@ -75,7 +76,8 @@ func (c *container) run(ctx context.Context) {
 func (c *container) simulate() {
 	c.change(func() {
 		c.state = corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}}
-		c.started, c.ready = true, true
+		c.started = true
+		c.ready = true
 	})
 	<-c.worker.ending
 	c.change(func() {
@@ -83,7 +85,8 @@ func (c *container) simulate() {
 		c.state = corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{
 			Reason: "Completed", StartedAt: c.state.Running.StartedAt, FinishedAt: now,
 		}}
-		c.started, c.ready = false, false
+		c.started = false
+		c.ready = false
 	})
 }
 
@@ -146,7 +149,8 @@ func (c *container) exited(exit process.Exit) {
 	}
 	restarts := c.restartsAfter(exit.Code)
 	c.change(func() {
-		c.started, c.ready = false, false
+		c.started = false
+		c.ready = false
 		c.state = terminated
 		if restarts {
 			c.last = terminated

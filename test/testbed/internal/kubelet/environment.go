@@ -41,7 +41,8 @@ func (p *placement) environment(place func(string) string) (map[string]string, e
 }
 
 func (p *placement) importAll(all map[string]string, source corev1.EnvFromSource) error {
-	volumes, namespace := p.worker.volumes, p.worker.pod.Load().Namespace
+	volumes := p.worker.volumes
+	namespace := p.worker.pod.Load().Namespace
 	var content payload
 	var err error
 	switch {

@@ -130,11 +130,13 @@ func (p *placement) localPort(port string) (int, bool) {
 
 // pathOf translates a path at or below a mount.
 func (p *placement) pathOf(path string) (string, bool) {
-	best, found := corev1.VolumeMount{}, false
+	best := corev1.VolumeMount{}
+	found := false
 	for _, mount := range p.spec.VolumeMounts {
 		under := path == mount.MountPath || strings.HasPrefix(path, strings.TrimSuffix(mount.MountPath, "/")+"/")
 		if under && len(mount.MountPath) > len(best.MountPath) {
-			best, found = mount, true
+			best = mount
+			found = true
 		}
 	}
 	if !found {

@@ -89,12 +89,16 @@ func (c *container) follow(ctx context.Context, probe *corev1.Probe, result func
 	if !pause(ctx, time.Duration(probe.InitialDelaySeconds)*time.Second) {
 		return
 	}
-	successes, failures, passing := int32(0), int32(0), false
+	successes := int32(0)
+	failures := int32(0)
+	passing := false
 	for {
 		if c.check(ctx, probe) == nil {
-			successes, failures = successes+1, 0
+			successes = successes + 1
+			failures = 0
 		} else {
-			successes, failures = 0, failures+1
+			successes = 0
+			failures = failures + 1
 		}
 		if ctx.Err() != nil {
 			return

@@ -119,7 +119,8 @@ func (w *worker) observed(before *corev1.PodStatus, problem string) *corev1.PodS
 	status.InitContainerStatuses = w.initContainers()
 	status.Phase = phaseOf(status.ContainerStatuses)
 	if w.mounted.Load() {
-		status.PodIP, status.PodIPs = w.ip, []corev1.PodIP{{IP: w.ip}}
+		status.PodIP = w.ip
+		status.PodIPs = []corev1.PodIP{{IP: w.ip}}
 		problem = ""
 	}
 	ready := allReady(status.ContainerStatuses)
@@ -144,7 +145,8 @@ func (w *worker) initContainers() []corev1.ContainerStatus {
 			status.State.Waiting = &corev1.ContainerStateWaiting{Reason: w.waitingReason()}
 		case sidecar:
 			status.State.Running = &corev1.ContainerStateRunning{StartedAt: began}
-			status.Ready, status.Started = true, new(true)
+			status.Ready = true
+			status.Started = new(true)
 		default:
 			status.State.Terminated = &corev1.ContainerStateTerminated{
 				Reason: "Completed", StartedAt: began, FinishedAt: began,
@@ -159,7 +161,8 @@ func (w *worker) initContainers() []corev1.ContainerStatus {
 // phaseOf follows the kubelet: Pending until all containers have started once,
 // over when all have ended for good.
 func phaseOf(statuses []corev1.ContainerStatus) corev1.PodPhase {
-	ended, failed := 0, false
+	ended := 0
+	failed := false
 	for _, status := range statuses {
 		if status.State.Waiting != nil && status.LastTerminationState.Terminated == nil {
 			return corev1.PodPending
@@ -207,7 +210,9 @@ func gatesOpen(pod *corev1.Pod) bool {
 func setCondition(status *corev1.PodStatus, kind corev1.PodConditionType, ok bool, reason, message string) {
 	wanted := corev1.PodCondition{Type: kind, Status: corev1.ConditionTrue}
 	if !ok {
-		wanted.Status, wanted.Reason, wanted.Message = corev1.ConditionFalse, reason, message
+		wanted.Status = corev1.ConditionFalse
+		wanted.Reason = reason
+		wanted.Message = message
 	}
 	wanted.LastTransitionTime = metav1.NewTime(time.Now().Truncate(time.Second))
 	for i := range status.Conditions {

@@ -42,7 +42,8 @@ func (v *volumes) token(ctx context.Context, pod *corev1.Pod, projection *corev1
 			return nil, err
 		}
 		if err == nil {
-			v.tokens[key], current = fresh, fresh
+			v.tokens[key] = fresh
+			current = fresh
 		}
 	}
 	return payload{projection.Path: []byte(current.value)}, nil
