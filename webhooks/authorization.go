@@ -13,8 +13,12 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/policywarning"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
 // allowedOnRequest asks the API server whether the writer has a permission on this request.
@@ -108,5 +112,19 @@ func accessReviewSpec(
 	attributes.Version = api.Version
 	return authorizationv1.SubjectAccessReviewSpec{
 		User: writer.Username, UID: writer.UID, Groups: writer.Groups, Extra: extra, ResourceAttributes: &attributes,
+	}
+}
+
+// requesterCanRead asks the API server about the writer of the admitted object. A failed review counts as a refusal.
+func requesterCanRead(ctx context.Context, reviews client.Writer) policywarning.CanReadFunc {
+	request, err := admission.RequestFromContext(ctx)
+	return func(key workload.Key) bool {
+		review := &authorizationv1.LocalSubjectAccessReview{
+			ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace},
+			Spec: accessReviewSpec(request.UserInfo, key.Kind.GroupVersion(), authorizationv1.ResourceAttributes{
+				Resource: strings.ToLower(string(key.Kind)) + "s", Verb: "get", Namespace: key.Namespace, Name: key.Name,
+			}),
+		}
+		return err == nil && reviews.Create(ctx, review) == nil && review.Status.Allowed
 	}
 }

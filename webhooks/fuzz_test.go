@@ -11,31 +11,35 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/policywarning"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 // No policy causes a panic. Every fault has a path and a message, and the core can parse every admitted policy.
 func FuzzKickPolicyValidator(f *testing.F) {
 	f.Add([]byte(`{"spec": {"discovery": {"workloadSelector": {"matchLabels": {"app": "web"}}}}}`))
+	resolver := newGuard(f, interceptor.Funcs{}, deploymentWithStamp(nil)).resolver
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var checked v1alpha1.KickPolicy
 		if json.Unmarshal(text, &checked) != nil || len(checked.Spec.Schedule.Windows) > 32 {
 			return // the API server's own business
 		}
-		errs := ValidateKickPolicy(&checked)
+		checked.Namespace = "shop"
+		errs := validatePolicy(&checked)
 		for _, fieldErr := range errs {
 			if fieldErr.Field == "" || fieldErr.Error() == "" {
 				t.Errorf("a fault without a place or a sentence: %#v", fieldErr)
 			}
 		}
-		if added := addedErrors(errs, ValidateKickPolicy(checked.DeepCopy())); len(added) > 0 {
+		if added := addedErrors(errs, validatePolicy(checked.DeepCopy())); len(added) > 0 {
 			t.Errorf("an update that changes nothing brings %v", added)
 		}
 		parsed, _ := policy.Parse(&checked)
 		if admitted := len(errs) == 0; admitted && (!parsed.SelectorsValid || parsed.Schedule.Invalid()) {
 			t.Errorf("admitted, and not understood: %+v", parsed)
 		}
-		for _, line := range collectWarnings(&checked, parsed, clusterState{now: noon, workloads: []nearbyWorkload{app("web")}}) {
+		for _, line := range policywarning.InCluster(t.Context(), resolver, &checked, noon, func(workload.Key) bool { return true }) {
 			if line == "" || strings.Contains(line, "\n") {
 				t.Errorf("advice %q", line)
 			}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/policywarning"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -45,10 +46,10 @@ func policyHandler(scheme *runtime.Scheme, resolver *facts.Resolver, clock Clock
 
 // ValidateCreate implements admission.Validator.
 func (v *policyValidator[P]) ValidateCreate(ctx context.Context, created P) (admission.Warnings, error) {
-	if errs := append(ValidateKickPolicy(created), v.validatePolicyCount(ctx, created)...); len(errs) > 0 {
+	if errs := append(validatePolicy(created), v.validatePolicyCount(ctx, created)...); len(errs) > 0 {
 		return nil, invalidError(created.PolicyKind(), created.GetName(), errs)
 	}
-	return PolicyWarnings(ctx, v.resolver, v.clock, created, requesterCanRead(ctx, v.reviews)), nil
+	return policywarning.InCluster(ctx, v.resolver, created, v.clock.Now(), requesterCanRead(ctx, v.reviews)), nil
 }
 
 // validatePolicyCount refuses a policy for which there is no room. The guard asks each policy of a namespace, so their number bounds its time.
@@ -77,12 +78,12 @@ func (v *policyValidator[P]) validatePolicyCount(ctx context.Context, created P)
 // ValidateUpdate implements admission.Validator. It refuses only new faults, so that a fault stored while the webhook was
 // down does not block labels, finalizers or corrections.
 func (v *policyValidator[P]) ValidateUpdate(ctx context.Context, old, updated P) (admission.Warnings, error) {
-	if errs := ValidateKickPolicy(updated); len(errs) > 0 {
-		return nil, invalidError(updated.PolicyKind(), updated.GetName(), addedErrors(ValidateKickPolicy(old), errs))
+	if errs := validatePolicy(updated); len(errs) > 0 {
+		return nil, invalidError(updated.PolicyKind(), updated.GetName(), addedErrors(validatePolicy(old), errs))
 	}
 	before, _ := policy.Parse(old)
-	alreadyWarned := warnEmptySelector(old.Terms(), before) // {} is often meant, so one warning is enough.
-	warnings := PolicyWarnings(ctx, v.resolver, v.clock, updated, requesterCanRead(ctx, v.reviews))
+	alreadyWarned := policywarning.EmptySelector(old.Terms(), before) // {} is often meant, so one warning is enough.
+	warnings := policywarning.InCluster(ctx, v.resolver, updated, v.clock.Now(), requesterCanRead(ctx, v.reviews))
 	return slices.DeleteFunc(warnings, func(warning string) bool { return warning == alreadyWarned }), nil
 }
 
@@ -91,8 +92,8 @@ func (*policyValidator[P]) ValidateDelete(context.Context, P) (admission.Warning
 	return nil, nil
 }
 
-// ValidateKickPolicy returns every fault of a policy, with the path of its field.
-func ValidateKickPolicy(created v1alpha1.Policy) field.ErrorList {
+// validatePolicy returns every fault of a policy, with the path of its field.
+func validatePolicy(created v1alpha1.Policy) field.ErrorList {
 	_, errs := policy.Parse(created)
 	return errs
 }

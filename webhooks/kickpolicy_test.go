@@ -1,13 +1,16 @@
 package webhooks
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 func policyOf(selector metav1.LabelSelector) *v1alpha1.KickPolicy {
@@ -76,12 +79,12 @@ func expectErrorsAt(t *testing.T, errs field.ErrorList, want wantedError) {
 func TestMalformedSelectorsAreDeniedWithTheirFieldPath(t *testing.T) {
 	for name, tc := range malformedSelectors {
 		t.Run(name+", of workloads", func(t *testing.T) {
-			expectErrorsAt(t, ValidateKickPolicy(policyOf(tc.selector)), wantedError{"spec.discovery.workloadSelector" + tc.path, tc.text})
+			expectErrorsAt(t, validatePolicy(policyOf(tc.selector)), wantedError{"spec.discovery.workloadSelector" + tc.path, tc.text})
 		})
 		t.Run(name+", of dependencies", func(t *testing.T) {
 			policy := policyOf(matching("app", "web"))
 			policy.Spec.Discovery.DependencySelector = &tc.selector
-			expectErrorsAt(t, ValidateKickPolicy(policy), wantedError{"spec.discovery.dependencySelector" + tc.path, tc.text})
+			expectErrorsAt(t, validatePolicy(policy), wantedError{"spec.discovery.dependencySelector" + tc.path, tc.text})
 		})
 	}
 }
@@ -144,7 +147,7 @@ func TestMalformedWindowsAreDeniedWithTheirFieldPath(t *testing.T) {
 	good := open("0 2 * * *", "1h", "")
 	for name, tc := range malformedWindows {
 		t.Run(name, func(t *testing.T) {
-			expectErrors(t, ValidateKickPolicy(policyWithWindows(good, tc.window, good)), []wantedError{{"spec.schedule.windows[1]." + tc.field, tc.text}})
+			expectErrors(t, validatePolicy(policyWithWindows(good, tc.window, good)), []wantedError{{"spec.schedule.windows[1]." + tc.field, tc.text}})
 		})
 	}
 }
@@ -154,7 +157,7 @@ func TestAllErrorsAreReportedAtOnce(t *testing.T) {
 	policy.Spec.Discovery.WorkloadSelector = matching("a b", "c d")
 	dependencies := expression("app", "In")
 	policy.Spec.Discovery.DependencySelector = &dependencies
-	expectErrors(t, ValidateKickPolicy(policy), []wantedError{
+	expectErrors(t, validatePolicy(policy), []wantedError{
 		{"spec.discovery.workloadSelector.matchLabels", "name part"},
 		{"spec.discovery.workloadSelector.matchLabels", "c d"},
 		{"spec.discovery.dependencySelector.matchExpressions[0].values", "must be specified"},
@@ -193,7 +196,7 @@ func TestWellFormedPoliciesPass(t *testing.T) {
 		"a zone of fixed offset":     policyWithWindows(open("0 2 * * *", "1h", "Etc/GMT-2")),
 		"Allow and Deny in one list": policyWithWindows(open("0 2 * * *", "4h", ""), window(v1alpha1.WindowDeny, "0 3 * * *", "1h", "")),
 	} {
-		t.Run(name, func(t *testing.T) { expectErrors(t, ValidateKickPolicy(policy), nil) })
+		t.Run(name, func(t *testing.T) { expectErrors(t, validatePolicy(policy), nil) })
 	}
 }
 
@@ -225,9 +228,31 @@ func TestAnUpdateIsDeniedOnlyForNewErrors(t *testing.T) {
 		"a second fault in a bad window":      {policyWithWindows(broken), policyWithWindows(open("0 2 * * 8", "3", "")), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := addedErrors(ValidateKickPolicy(tc.old), ValidateKickPolicy(tc.updated)); len(got) != tc.faults {
+			if got := addedErrors(validatePolicy(tc.old), validatePolicy(tc.updated)); len(got) != tc.faults {
 				t.Errorf("faults %v, want %d", got, tc.faults)
 			}
 		})
 	}
+}
+
+func TestTheEmptySelectorGetsOneWarning(t *testing.T) {
+	g := newGuard(t, interceptor.Funcs{})
+	validator := &policyValidator[*v1alpha1.KickPolicy]{resolver: g.resolver, clock: g.clock}
+	all := managingPolicy()
+	all.Spec.Discovery.WorkloadSelector = metav1.LabelSelector{}
+	for old, want := range map[*v1alpha1.KickPolicy]bool{managingPolicy(): true, all: false} {
+		got, err := validator.ValidateUpdate(t.Context(), old, all)
+		if err != nil || slices.ContainsFunc(got, func(text string) bool { return strings.Contains(text, "{} selects every") }) != want {
+			t.Errorf("after %v: %q, %v", old.Spec.Discovery.WorkloadSelector, got, err)
+		}
+	}
+}
+
+func parse(t testing.TB, p *v1alpha1.KickPolicy) policy.Policy {
+	t.Helper()
+	parsed, errs := policy.Parse(p)
+	if len(errs) > 0 {
+		t.Fatal(errs.ToAggregate())
+	}
+	return parsed
 }

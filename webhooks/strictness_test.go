@@ -50,9 +50,9 @@ func TestAStricterSetOfPoliciesNeverLetsMoreThrough(t *testing.T) {
 	modes := []v1alpha1.GuardMode{v1alpha1.GuardOff, v1alpha1.GuardWarn, v1alpha1.GuardRedirect, v1alpha1.GuardEnforce}
 	team := parse(t, policyOf(*selector))
 	writes := allUpdates(t)
-	_, plain := freezeUntil("2999", true)
-	_, full := freezeUntil("2999", false)
-	_, over := freezeUntil("2000", false)
+	plain := freezeUntil("2999", true)
+	full := freezeUntil("2999", false)
+	over := freezeUntil("2000", false)
 	// passing says for each write whether its stamp is stored: as usual, and when the redirector has failed.
 	passing := func(policies []policy.Policy, after policy.Workload) (passes []bool) {
 		guards := policy.GuardPolicies(policies, deploymentWith(selector.MatchLabels), after, noon)

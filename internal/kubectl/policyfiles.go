@@ -26,7 +26,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/kubectl/crdschema"
-	"github.com/kick-dev/kick/webhooks"
 )
 
 // policyFiles are the files and folders that -f names.
@@ -199,7 +198,8 @@ func decodePolicy(object *unstructured.Unstructured, parsed v1alpha1.Policy, sch
 	case err != nil:
 		return nil, fmt.Errorf("%s %q: %w", object.GetKind(), object.GetName(), err)
 	}
-	more := slices.DeleteFunc(webhooks.ValidateKickPolicy(parsed), func(fieldErr *field.Error) bool {
+	_, parseErrs := policy.Parse(parsed)
+	more := slices.DeleteFunc(parseErrs, func(fieldErr *field.Error) bool {
 		return slices.ContainsFunc(schemaErrs, func(known *field.Error) bool { return strings.HasPrefix(fieldErr.Field, known.Field) })
 	})
 	return parsed, errors.Join(invalidObject(object, schemaErrs), invalidObject(object, more))

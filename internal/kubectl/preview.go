@@ -20,6 +20,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/policywarning"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/integration"
@@ -30,7 +31,6 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/preview"
-	"github.com/kick-dev/kick/webhooks"
 )
 
 func newPreview(p *plugin) *cobra.Command {
@@ -107,13 +107,14 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 	}
 	if offline {
 		baseReport.Schedule = preview.ScheduleOf(parsed.Schedule, time.Now())
-		baseReport.Warnings = webhooks.SpecWarnings(p.Terms(), parsed, time.Now())
+		baseReport.Warnings = policywarning.FromSpec(p.Terms(), parsed, time.Now())
 		return []preview.Report{baseReport}, nil
 	}
 	installed, _ := cluster.Manager(ctx) // The inspector notes a failure.
 	resolver := inspect.NewResolver(cluster, installed)
 	baseReport.Schedule = preview.ScheduleOf(parsed.Schedule, cluster.Now())
-	baseReport.Warnings = webhooks.PolicyWarnings(ctx, resolver, cluster.Clock, p, func(workload.Key) bool { return true }) // The user lists them.
+	canRead := func(workload.Key) bool { return true } // The user's own permissions list the workloads.
+	baseReport.Warnings = policywarning.InCluster(ctx, resolver, p, cluster.Now(), canRead)
 	baseReport.Warnings = append(baseReport.Warnings, missingCRDWarnings(cluster.Client.RESTMapper(), &p.Terms().Discovery)...)
 	var namespaces []string
 	if namespaces, baseReport.Replaces, err = affectedNamespaces(ctx, resolver, p); err != nil {

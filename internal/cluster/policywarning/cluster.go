@@ -1,4 +1,4 @@
-package webhooks
+package policywarning
 
 import (
 	"cmp"
@@ -17,18 +17,18 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// PolicyWarnings returns the warnings for a valid policy. A failed read costs some warnings and never refuses the policy.
-func PolicyWarnings(ctx context.Context, resolver *facts.Resolver, clock Clock, checked v1alpha1.Policy, may CanReadFunc) []string {
+// InCluster returns the warnings for a valid policy. A failed read costs some warnings and never refuses the policy.
+func InCluster(ctx context.Context, resolver *facts.Resolver, checked v1alpha1.Policy, now time.Time, may CanReadFunc) []string {
 	parsed, _ := policy.Parse(checked)
 	parsed.WithoutSecrets = resolver.WithoutSecrets
 	if parsed.Cluster && !resolver.ClusterWide() {
 		return []string{"KICK is installed for some namespaces only (the chart value watchNamespaces), and ignores every " +
 			"ClusterKickPolicy; create a KickPolicy in each namespace instead"}
 	}
-	state := clusterState{now: clock.Now(), reserved: checked.GetNamespace() == resolver.OwnNamespace}
+	state := clusterState{now: now, reserved: checked.GetNamespace() == resolver.OwnNamespace}
 	namespaces, err := resolver.NamespacesOf(ctx, checked)
 	if err == nil && len(namespaces) == 0 {
-		return append(SpecWarnings(checked.Terms(), parsed, state.now), policy.NoNamespaceSelected.Message)
+		return append(FromSpec(checked.Terms(), parsed, state.now), policy.NoNamespaceSelected.Message)
 	}
 	listing := *resolver
 	listing.Workloads = withArgoRolloutsFor(ctx, resolver.Workloads, checked)

@@ -1,4 +1,4 @@
-package webhooks
+package policywarning
 
 import (
 	"testing"
@@ -13,18 +13,12 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-func parse(t testing.TB, p *v1alpha1.KickPolicy) policy.Policy {
-	t.Helper()
-	parsed, errs := policy.Parse(p)
-	if len(errs) > 0 {
-		t.Fatal(errs.ToAggregate())
-	}
-	return parsed
-}
-
 func app(name string) nearbyWorkload {
 	own := labels.Set{"app": name}
-	return nearbyWorkload{SelectorCandidate: policy.SelectorCandidate{Name: "Deployment " + name, Labels: own}, policyWorkload: deploymentWith(own)}
+	return nearbyWorkload{
+		SelectorCandidate: policy.SelectorCandidate{Name: "Deployment " + name, Labels: own},
+		policyWorkload:    policy.Workload{Kind: v1alpha1.Deployment, Labels: own},
+	}
 }
 
 // marked is a workload with a label, and an annotation, of which one may be empty.
@@ -131,7 +125,7 @@ func TestWithoutSecretsTheSettingsForSecretsGetAWarning(t *testing.T) {
 	parsed := policy.Policy{
 		Expiry: time.Hour, SharedSources: []sourceref.Source{{Kind: v1alpha1.ConfigMap, Name: "ca"}, {Kind: v1alpha1.Secret, Name: "db"}},
 	}
-	if got := SpecWarnings(&v1alpha1.KickPolicySpec{}, parsed, noon); len(got) > 0 {
+	if got := FromSpec(&v1alpha1.KickPolicySpec{}, parsed, noon); len(got) > 0 {
 		t.Errorf("with Secrets: %q", got)
 	}
 	parsed.WithoutSecrets = true
@@ -139,7 +133,7 @@ func TestWithoutSecretsTheSettingsForSecretsGetAWarning(t *testing.T) {
 		"spec.schedule.expiry: has no effect on certificates in Secrets, because " + policy.SecretsNotFollowed,
 		"spec.restart.sharedSources: secret/db has no effect, because " + policy.SecretsNotFollowed,
 	}
-	if diff := cmp.Diff(want, SpecWarnings(&v1alpha1.KickPolicySpec{}, parsed, noon)); diff != "" {
+	if diff := cmp.Diff(want, FromSpec(&v1alpha1.KickPolicySpec{}, parsed, noon)); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 }

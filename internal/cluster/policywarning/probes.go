@@ -1,15 +1,11 @@
-package webhooks
+package policywarning
 
 import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
-	authorizationv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
@@ -81,18 +77,4 @@ func likelySources(c facts.Consumer) (sources []sourceref.Source) {
 		}
 	}
 	return sources
-}
-
-// requesterCanRead asks the API server about the writer of the admitted object. A failed review counts as a refusal.
-func requesterCanRead(ctx context.Context, reviews client.Writer) CanReadFunc {
-	request, err := admission.RequestFromContext(ctx)
-	return func(key workload.Key) bool {
-		review := &authorizationv1.LocalSubjectAccessReview{
-			ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace},
-			Spec: accessReviewSpec(request.UserInfo, key.Kind.GroupVersion(), authorizationv1.ResourceAttributes{
-				Resource: strings.ToLower(string(key.Kind)) + "s", Verb: "get", Namespace: key.Namespace, Name: key.Name,
-			}),
-		}
-		return err == nil && reviews.Create(ctx, review) == nil && review.Status.Allowed
-	}
 }

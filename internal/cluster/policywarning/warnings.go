@@ -1,4 +1,6 @@
-package webhooks
+// Package policywarning finds the settings of a policy that are valid but probably unintended. The admission webhook and
+// kubectl kick preview show the same warnings.
+package policywarning
 
 import (
 	"cmp"
@@ -60,13 +62,13 @@ func collectWarnings(checked v1alpha1.Policy, parsed policy.Policy, state cluste
 		warnSelectorMismatch(a),       // a typo, or {} written for "nothing"
 		warnOverlap(a),                // a change here may not have the effect it would have alone
 		truncateWarnings(a.overrides), // a setting that another policy voids, or a default that voids one
-		SpecWarnings(a.spec, parsed, a.now),
+		FromSpec(a.spec, parsed, a.now),
 		warnGitOpsProvider(a), // a restart that the tool may undo half way
 	)
 }
 
-// SpecWarnings returns the warnings for a valid policy that need nothing but its spec.
-func SpecWarnings(spec *v1alpha1.KickPolicySpec, parsed policy.Policy, now time.Time) []string {
+// FromSpec returns the warnings for a valid policy that need nothing but its spec.
+func FromSpec(spec *v1alpha1.KickPolicySpec, parsed policy.Policy, now time.Time) []string {
 	a := warningInput{clusterState: clusterState{now: now}, spec: spec, parsed: parsed}
 	return slices.Concat(
 		warnNeverOpens(a),                        // a schedule that waits for ever
@@ -101,8 +103,8 @@ func warnKindNotFollowed(a warningInput) (warnings []string) {
 
 var selectorPath = field.NewPath("spec", "discovery", "workloadSelector")
 
-// warnEmptySelector says what the selector {} selects. It is empty for any other selector.
-func warnEmptySelector(spec *v1alpha1.KickPolicySpec, parsed policy.Policy) string {
+// EmptySelector says what the selector {} selects. It is empty for any other selector.
+func EmptySelector(spec *v1alpha1.KickPolicySpec, parsed policy.Policy) string {
 	selector := &spec.Discovery.WorkloadSelector
 	where := "the namespace"
 	switch {
@@ -120,7 +122,7 @@ func warnSelectorMismatch(a warningInput) []string {
 	if a.parsed.RestrictOnly {
 		return nil
 	}
-	if warning := warnEmptySelector(a.spec, a.parsed); warning != "" {
+	if warning := EmptySelector(a.spec, a.parsed); warning != "" {
 		return []string{warning}
 	}
 	if !a.workloadsListed || a.reserved {

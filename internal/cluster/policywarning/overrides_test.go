@@ -1,13 +1,12 @@
-package webhooks
+package policywarning
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -15,9 +14,10 @@ import (
 )
 
 func overridesOfWeb(own, other policy.Policy) []string {
-	web := deploymentWithStamp(nil)
-	web.Annotations = map[string]string{"reloader.stakater.com/auto": "true"}
-	w, _ := workload.Of(web)
+	w, _ := workload.Of(&appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
+		Namespace: "shop", Name: "web", Labels: map[string]string{"app": "web"},
+		Annotations: map[string]string{"reloader.stakater.com/auto": "true"},
+	}})
 	return warnOverriddenSettings(own, []policy.Policy{other}, []*workload.Workload{w}, noon)
 }
 
@@ -50,39 +50,10 @@ func TestBothPoliciesAreWarnedThatADefaultOverridesASetting(t *testing.T) {
 		if diff := cmp.Diff(want, append(overridesOfWeb(team, cluster), overridesOfWeb(cluster, team)...)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", setting, diff)
 		}
-		if got := overridesOfWeb(with(team, dry), cluster); got != nil {
+		dryRun := team
+		dryRun.DryRun = true
+		if got := overridesOfWeb(dryRun, cluster); got != nil {
 			t.Errorf("%s: a dry run is told %q", setting, got)
-		}
-	}
-}
-
-func TestTheEmptySelectorGetsOneWarning(t *testing.T) {
-	g := newGuard(t, interceptor.Funcs{})
-	validator := &policyValidator[*v1alpha1.KickPolicy]{resolver: g.resolver, clock: g.clock}
-	all := managingPolicy()
-	all.Spec.Discovery.WorkloadSelector = metav1.LabelSelector{}
-	for old, want := range map[*v1alpha1.KickPolicy]bool{managingPolicy(): true, all: false} {
-		got, err := validator.ValidateUpdate(t.Context(), old, all)
-		if err != nil || slices.ContainsFunc(got, func(text string) bool { return strings.Contains(text, "{} selects every") }) != want {
-			t.Errorf("after %v: %q, %v", old.Spec.Discovery.WorkloadSelector, got, err)
-		}
-	}
-}
-
-func TestAClusterPolicyWithoutAPurposeGetsAWarning(t *testing.T) {
-	for name, tc := range map[string]struct {
-		spec v1alpha1.ClusterKickPolicySpec
-		want bool
-	}{
-		"only a namespaceSelector":     {v1alpha1.ClusterKickPolicySpec{}, true},
-		"scheduleOnly without windows": {v1alpha1.ClusterKickPolicySpec{ScheduleOnly: true}, true},
-		"with discovery":               {v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}}, false},
-		"with a limit":                 {v1alpha1.ClusterKickPolicySpec{Restart: v1alpha1.Restart{MaxConcurrent: new(int32(3))}}, false},
-	} {
-		object := &v1alpha1.ClusterKickPolicy{Spec: tc.spec}
-		parsed, _ := policy.Parse(object)
-		if got := strings.Join(SpecWarnings(object.Terms(), parsed, noon), "\n"); strings.Contains(got, "add discovery") != tc.want {
-			t.Errorf("%s: %q", name, got)
 		}
 	}
 }
