@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
 
 func TestCalendarReportsMisspeltPolicyToTenant(t *testing.T) {
@@ -26,7 +27,7 @@ func TestCalendarReportsMisspeltPolicyToTenant(t *testing.T) {
 			return c.Get(ctx, key, object, options...)
 		},
 	})
-	_, err := getPolicy(t.Context(), newTestSession(cluster, time.Unix(0, 0), io.Discard, io.Discard).Cluster, "nihgts")
+	_, err := getPolicy(t.Context(), plugintest.NewSession(cluster, time.Unix(0, 0), io.Discard, io.Discard).Cluster, "nihgts")
 	if !apierrors.IsForbidden(err) || !strings.HasPrefix(err.Error(), "there is no KickPolicy nihgts in namespace shop") {
 		t.Errorf("got %v", err)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
 )
 
 // completionTimeout keeps an unreachable cluster from freezing the shell.
@@ -116,7 +117,7 @@ func completeWorkloads(ctx context.Context, p completionInput) []string {
 		p.scanKinds = nil // A source or Pod is the only argument.
 	}
 	switch {
-	case len(p.scanKinds) == 0 && namesSourceOrPod(p.args):
+	case len(p.scanKinds) == 0 && selection.NamesSourceOrPod(p.args):
 		return nil
 	case kindFirst && (p.multipleArgs || len(p.args) == 1):
 		return p.workloadNames(ctx, p.args[0], "")
@@ -128,14 +129,14 @@ func completeWorkloads(ctx context.Context, p completionInput) []string {
 	}
 	kinds := p.scanKinds
 	for _, kind := range workload.Kinds() {
-		kinds = append(kinds, kindAndName(workload.Key{Kind: kind}))
+		kinds = append(kinds, workload.Key{Kind: kind}.ID().String())
 	}
 	return kinds
 }
 
 // workloadNames lists the workloads of a kind that the command line does not name yet.
 func (p completionInput) workloadNames(ctx context.Context, typed, prefix string) []string {
-	if kind := scanKind(typed); slices.Contains(p.scanKinds, strings.ToLower(kind)+"/") {
+	if kind := selection.SourceOrPodKind(typed); slices.Contains(p.scanKinds, strings.ToLower(kind)+"/") {
 		return p.listNames(ctx, corev1.SchemeGroupVersion.WithKind(kind), prefix)
 	}
 	bare, _, _ := strings.Cut(typed, ".")

@@ -9,6 +9,7 @@ import (
 	"k8s.io/client-go/discovery"
 
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
 func newDoctor(p *plugin) *cobra.Command {
@@ -20,7 +21,7 @@ func newDoctor(p *plugin) *cobra.Command {
 			"the GitOps tools, policies, KickRequests and notifications, and suggests a fix for each problem. It changes nothing,\n" +
 			"because its test writes are dry runs. It exits with 1 if it finds a problem.",
 		Args: cobra.NoArgs,
-		RunE: p.withSession(func(ctx context.Context, s *session, _ []string) error {
+		RunE: p.withSession(func(ctx context.Context, s *session.Session, _ []string) error {
 			kinds, err := discovery.NewDiscoveryClientForConfig(s.Config)
 			if err != nil {
 				return fmt.Errorf("connect to the API server: %w", err)

@@ -8,6 +8,9 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
 func newExplain(p *plugin) *cobra.Command {
@@ -24,7 +27,7 @@ func newExplain(p *plugin) *cobra.Command {
 		Example: "  kubectl kick explain deployment/web -n shop\n  kubectl kick explain sts/orders -o json\n" +
 			"  kubectl kick explain secret/db -A",
 		Args: cobra.RangeArgs(1, 2),
-		RunE: p.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
+		RunE: p.withWorkload(func(ctx context.Context, s *session.Session, key workload.Key) error {
 			inspector, err := inspect.New(ctx, s.Cluster, key.Namespace)
 			if err != nil {
 				return err
@@ -42,7 +45,7 @@ func newExplain(p *plugin) *cobra.Command {
 	}
 	ofWorkload := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, arguments []string) error {
-		if namesSourceOrPod(arguments) {
+		if selection.NamesSourceOrPod(arguments) {
 			return explainSourceOrPod(cmd.Context(), p, arguments, namespaces, format)
 		}
 		if namespaces.isSet() {
@@ -53,4 +56,26 @@ func newExplain(p *plugin) *cobra.Command {
 	namespaces.addTo(cmd, "With a Secret, ConfigMap or Pod, check all namespaces")
 	formatFlag(cmd, &format, formatText, formatJSON, formatYAML)
 	return cmd
+}
+
+// explainSourceOrPod explains a source or a Pod. A deleted source is worth an explanation while Pods refer to it.
+func explainSourceOrPod(ctx context.Context, p *plugin, arguments []string, namespaces namespaceFlags, format string) error {
+	query, err := selection.ParseQuery("explain", arguments)
+	if err != nil {
+		return err
+	}
+	s, err := p.connect(ctx)
+	if err != nil {
+		return err
+	}
+	query.In = namespaces.selected(s.Namespace)
+	query.WithoutPods = query.Pod == ""
+	report, err := scan.Run(ctx, s.Cluster, query)
+	if err != nil {
+		return err
+	}
+	if err := selection.CheckExists(query, report); err != nil && len(report.Sources) == 0 {
+		return err
+	}
+	return write(s.Out, format, report, report.WriteDetails)
 }

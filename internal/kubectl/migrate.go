@@ -22,6 +22,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
 func newMigrate(p *plugin) *cobra.Command {
@@ -37,7 +38,7 @@ func newMigrate(p *plugin) *cobra.Command {
 		Example: "  kubectl kick migrate --honor > policy.yaml\n  kubectl kick migrate -n shop > policies.yaml\n  kubectl kick migrate -A",
 		Args:    cobra.NoArgs,
 	}
-	cmd.RunE = p.withSession(func(ctx context.Context, s *session, _ []string) error {
+	cmd.RunE = p.withSession(func(ctx context.Context, s *session.Session, _ []string) error {
 		cluster, err := migrationReader{s, allNamespaces || honor && !cmd.Flags().Changed("namespace")}.readCluster(ctx)
 		if apierrors.IsForbidden(err) && !cmd.Flags().Changed("namespace") {
 			return fmt.Errorf("%w; to migrate one namespace, add -n NAMESPACE", err)
@@ -56,7 +57,7 @@ func newMigrate(p *plugin) *cobra.Command {
 
 // migrationReader reads the input of a migration. It reports forbidden reads and continues.
 type migrationReader struct {
-	*session
+	*session.Session
 	allNamespaces bool
 }
 
@@ -106,7 +107,7 @@ func (m migrationReader) listIfAllowed(ctx context.Context, what string, list cl
 	err := m.Client.List(ctx, list, m.In(m.allNamespaces))
 	switch {
 	case apierrors.IsForbidden(err):
-		m.printErrLine("Not seen: %s, which you may not list.", what)
+		m.PrintErrLine("Not seen: %s, which you may not list.", what)
 	case err != nil && !meta.IsNoMatchError(err):
 		return fmt.Errorf("list %s: %w", what, err)
 	}

@@ -30,10 +30,10 @@ func (m migrationReader) readReloaders(ctx context.Context, into *migrate.Cluste
 	into.Reloaders = migrate.Find(ctx, m.Client, infos.Items, deployments, all)
 	switch {
 	case !all:
-		m.printErrLine("Not seen: the flags of Reloader, because you may not search all namespaces. The output may miss workloads that " +
+		m.PrintErrLine("Not seen: the flags of Reloader, because you may not search all namespaces. The output may miss workloads that " +
 			"Reloader restarts because of --auto-reload-all or renamed annotations.")
 	case len(into.Reloaders) == 0:
-		m.printErrLine("No flags of Reloader were found, so its defaults are assumed.")
+		m.PrintErrLine("No flags of Reloader were found, so its defaults are assumed.")
 	}
 	return nil
 }

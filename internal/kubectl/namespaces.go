@@ -98,10 +98,3 @@ func keysFlag(cmd *cobra.Command, keys *[]string, usage string) {
 		return nil
 	})
 }
-
-// inNamespace returns a session for another namespace.
-func (s *session) inNamespace(namespace string) *session {
-	cluster := *s.Cluster
-	cluster.Namespace = namespace
-	return &session{&cluster, s.console}
-}

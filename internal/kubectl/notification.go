@@ -16,6 +16,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -33,7 +34,7 @@ func newTestNotification(p *plugin) *cobra.Command {
 			"get and patch the KickNotification, but not to read its Secret. It exits with 1 unless the receiver accepts the message.",
 		Example: "  kubectl kick test-notification team-chat -n shop",
 		Args:    cobra.ExactArgs(1),
-		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
+		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
 			if timeout <= 0 {
 				return errors.New("--timeout must be greater than zero, such as 30s")
 			}
@@ -44,7 +45,7 @@ func newTestNotification(p *plugin) *cobra.Command {
 			if !result.Delivered {
 				return fmt.Errorf("kicknotification/%s: the test message was not delivered: %s", arguments[0], text.OneLine(result.Failure))
 			}
-			p.printLine("kicknotification/%s: the receiver accepted the test message", arguments[0])
+			p.PrintLine("kicknotification/%s: the receiver accepted the test message", arguments[0])
 			return nil
 		}),
 	}
@@ -53,7 +54,7 @@ func newTestNotification(p *plugin) *cobra.Command {
 }
 
 // testNotification asks for a test message and waits for the result.
-func testNotification(ctx context.Context, s *session, name string, timeout time.Duration) (*v1alpha1.NotificationTest, error) {
+func testNotification(ctx context.Context, s *session.Session, name string, timeout time.Duration) (*v1alpha1.NotificationTest, error) {
 	id := rand.Text()
 	key := types.NamespacedName{Namespace: s.Namespace, Name: name}
 	asked := &v1alpha1.KickNotification{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
@@ -79,7 +80,7 @@ func testNotification(ctx context.Context, s *session, name string, timeout time
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err := wait.PollUntilContextCancel(ctx, testPollInterval, false, func(ctx context.Context) (bool, error) {
-		return retryWhileUnavailable(ctx, s.console, reported)
+		return session.RetryWhileUnavailable(ctx, s.Console, reported)
 	})
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, fmt.Errorf("KICK reported no result within %s; `kubectl kick doctor` shows KICK's health and version", timeout)

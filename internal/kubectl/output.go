@@ -8,12 +8,10 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
 	yamlnodes "go.yaml.in/yaml/v3"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
-	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"sigs.k8s.io/yaml"
 
 	"github.com/kick-dev/kick/internal/kubectl/text"
@@ -127,46 +125,4 @@ func (p escapingWriter) Write(written []byte) (int, error) {
 		return 0, err
 	}
 	return len(written), nil
-}
-
-// console is the user's terminal. It ignores write errors, because there is nowhere to complain.
-type console struct{ genericiooptions.IOStreams }
-
-// printLine writes a line to standard output, and remark to standard error.
-func (c console) printLine(format string, args ...any) { text.NewWriter(c.Out).Line(format, args...) }
-
-func (c console) printErrLine(format string, args ...any) {
-	text.NewWriter(c.ErrOut).Line(format, args...)
-}
-
-// listError returns an error with a line for each item.
-func listError(heading string, items []string) error {
-	lines := []string{heading}
-	for _, item := range items[:min(len(items), maxReportedFailures)] {
-		lines = append(lines, "  "+text.OneLine(item))
-	}
-	if more := len(items) - maxReportedFailures; more > 0 {
-		lines = append(lines, fmt.Sprintf("  and %d more", more))
-	}
-	return errors.New(strings.Join(lines, "\n"))
-}
-
-// synchronized returns a console that several goroutines may write to.
-func (c console) synchronized() console {
-	var mutex sync.Mutex
-	c.Out = lockedWriter{c.Out, &mutex}
-	c.ErrOut = lockedWriter{c.ErrOut, &mutex}
-	return c
-}
-
-type lockedWriter struct {
-	out   io.Writer
-	mutex *sync.Mutex
-}
-
-// Write implements io.Writer.
-func (w lockedWriter) Write(written []byte) (int, error) {
-	w.mutex.Lock()
-	defer w.mutex.Unlock()
-	return w.out.Write(written)
 }

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // pastTime is a flag that takes a time, or a duration that counts back from now. It implements pflag.Value.
@@ -39,10 +41,8 @@ func (p *pastTime) resolve(now time.Time) (time.Time, error) {
 	case p.at.IsZero():
 		return now.Add(-time.Duration(p.ago)), nil
 	case p.at.After(now.Add(clockTolerance)):
-		return time.Time{}, fmt.Errorf("--changed-since %s is in the future: the cluster's time is %s", p.text, utc(now))
+		return time.Time{}, fmt.Errorf("--changed-since %s is in the future: the cluster's time is %s", p.text, text.UTC(now))
 	default:
 		return p.at, nil
 	}
 }
-
-func utc(at time.Time) string { return at.UTC().Format(time.RFC3339) }

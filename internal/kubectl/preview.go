@@ -207,7 +207,7 @@ func previewWorkloads(
 		policyNames := applicablePolicyNames(after, w)
 		if !slices.Contains(policyNames, name) {
 			if slices.Contains(applicablePolicyNames(before, w), name) {
-				report.Released = append(report.Released, kindAndName(w.Key))
+				report.Released = append(report.Released, w.Key.ID().String())
 			}
 			continue
 		}
@@ -216,19 +216,19 @@ func previewWorkloads(
 			return err
 		}
 		report.Workloads = append(report.Workloads, preview.Workload{
-			Name: kindAndName(w.Key), Sources: of.Sources, Result: of.Result, FirstRead: of.OnlyFirstReadChanges, Decision: of.Decision,
+			Name: w.Key.ID().String(), Sources: of.Sources, Result: of.Result, FirstRead: of.OnlyFirstReadChanges, Decision: of.Decision,
 			OtherPolicies: slices.DeleteFunc(policyNames, func(other string) bool { return other == name }), Warning: held[w.Key],
 			Advice: slices.Concat(of.Warnings, preview.GeneratedSourceWarnings(of.Sources), preview.ReloadSidecarWarnings(w, of.Sources),
 				preview.ExternalRestartWarnings(w, before, after, cluster.Now())),
 		})
 		if conflict := w.Manifest().Conflict(); conflict.Cause != "" {
-			report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("%s: %s", kindAndName(w.Key), conflict))
+			report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("%s: %s", w.Key.ID().String(), conflict))
 		}
 		report.Forbidden = union(report.Forbidden, of.ForbiddenReads)
 	}
 	report.Forbidden = union(inspector.ForbiddenReads, report.Forbidden)
 	return resolver.AddToForecast(ctx, forecast, workloads, func(c facts.Consumer) []sourceref.Source {
-		return report.SourcesOf(kindAndName(c.Workload.Key), c.Workload.References())
+		return report.SourcesOf(c.Workload.Key.ID().String(), c.Workload.References())
 	})
 }
 

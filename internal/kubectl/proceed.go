@@ -2,17 +2,12 @@ package kubectl
 
 import (
 	"context"
-	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/restart"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
 func newProceed(p *plugin) *cobra.Command {
@@ -24,129 +19,10 @@ func newProceed(p *plugin) *cobra.Command {
 			"canary or any waiting workload. Windows and concurrency limits still apply, and the next change gets a canary again.",
 		Example: "  kubectl kick proceed deployment/router -n shop",
 		Args:    cobra.RangeArgs(1, 2),
-		RunE: p.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
-			return proceed(ctx, s, key, override)
+		RunE: p.withWorkload(func(ctx context.Context, s *session.Session, key workload.Key) error {
+			return restart.Proceed(ctx, s, key, override)
 		}),
 	}
 	cmd.Flags().BoolVar(&override, "override", false, "Also skip a canary that a ClusterKickPolicy requires; needs the override role")
 	return cmd
-}
-
-func proceed(ctx context.Context, s *session, key workload.Key, override bool) error {
-	requests, err := s.VisibleRequests(ctx)
-	if err != nil {
-		return err
-	}
-	canary, followers, err := findCanaryGroup(requests, key, override)
-	if err != nil {
-		return err
-	}
-	user, err := s.User(ctx)
-	if err != nil {
-		return err
-	}
-	clusterOverride, err := s.useClusterOverrideForCanary(ctx, followers)
-	if err != nil {
-		return err
-	}
-	written := canary.DeepCopy()
-	written.Spec.Proceed = &v1alpha1.Proceed{
-		Stamp: canary.Status.CurrentRollout.ID(), RequestedBy: user, Override: override, ClusterOverride: clusterOverride,
-	}
-	err = s.Client.Patch(ctx, written, client.MergeFrom(canary))
-	refused := apierrors.IsForbidden(err) || apierrors.IsInvalid(err)
-	if refused && canary.Namespace != key.Namespace {
-		return fmt.Errorf("the canary is %s, and you need KICK's override role in that namespace: %w", relativeName(key, canary), err)
-	} else if err != nil {
-		return fmt.Errorf("release the workloads that wait for %s: %w", relativeName(key, canary), err)
-	}
-	for _, follower := range followers {
-		s.printLine("%s: no longer waits for %s", relativeName(key, follower), relativeName(key, canary))
-	}
-	if len(followers) == 0 {
-		s.printLine("%s: now counts as a successful canary; no workload that you can see was waiting for it", kindAndName(key))
-	}
-	return nil
-}
-
-// relativeName names the workload of a request, with its namespace if that is not the named workload's.
-func relativeName(named workload.Key, r *v1alpha1.KickRequest) string {
-	if r.Namespace == named.Namespace {
-		return targetName(r)
-	}
-	return connection.TargetOf(r).ID().Qualified()
-}
-
-// waitsForCanary reports whether a request waits for the restart of a canary.
-func waitsForCanary(r, canary *v1alpha1.KickRequest) bool {
-	switch gate := r.Status.Gate; {
-	case gate == nil || gate.Reason == v1alpha1.ReasonAwaitingCopy:
-		return false
-	case gate.CanaryUID != "":
-		return gate.CanaryUID == canary.Spec.TargetRef.UID
-	default:
-		return r.Namespace == canary.Namespace && gate.Canary == targetName(canary)
-	}
-}
-
-// findCanaryGroup finds a canary and its followers by the name of either. It fails if the user's word would not let them go on.
-func findCanaryGroup(
-	requests []v1alpha1.KickRequest, key workload.Key, override bool,
-) (canary *v1alpha1.KickRequest, followers []*v1alpha1.KickRequest, err error) {
-	matching := func(matches func(*v1alpha1.KickRequest) bool) (found []*v1alpha1.KickRequest) {
-		for i := range requests {
-			if matches(&requests[i]) {
-				found = append(found, &requests[i])
-			}
-		}
-		return found
-	}
-	named := &v1alpha1.KickRequest{}
-	if found := matching(func(r *v1alpha1.KickRequest) bool { return connection.TargetOf(r) == key }); len(found) > 0 {
-		named = found[0]
-	}
-	for _, canary = range slices.Insert(matching(func(r *v1alpha1.KickRequest) bool { return waitsForCanary(named, r) }), 0, named) {
-		if followers = matching(func(r *v1alpha1.KickRequest) bool { return waitsForCanary(r, canary) }); len(followers) > 0 {
-			break
-		}
-	}
-	switch {
-	case len(followers) == 0:
-		err = checkProceedWithoutFollowers(&named.Status, kindAndName(key), override)
-	case !canaryRestartStarted(&canary.Status, followers[0].Status.Gate):
-		err = fmt.Errorf("the canary %s has not started its restart (%s); to choose another canary, move the label %s=true",
-			relativeName(key, canary), statusLine(canary), v1alpha1.CanaryLabel)
-	case !override && slices.ContainsFunc(followers, func(r *v1alpha1.KickRequest) bool { return blockingClusterPolicy(r.Status.Gate) != "" }):
-		err = fmt.Errorf("a ClusterKickPolicy requires the canary %s: add --override, which needs KICK's override role",
-			relativeName(key, canary))
-	}
-	return canary, followers, err
-}
-
-// checkProceedWithoutFollowers says why a workload cannot proceed for which the user sees neither a canary nor a follower. An override passes a
-// canary all the same: its followers may be in namespaces that the user cannot see, or their copies may come later.
-func checkProceedWithoutFollowers(status *v1alpha1.KickRequestStatus, name string, override bool) error {
-	gate := ptr.Deref(status.Gate, v1alpha1.Gate{})
-	last := ptr.Deref(status.CurrentRollout, v1alpha1.Rollout{})
-	notSucceeded := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
-	restartHint := fmt.Sprintf("restart only this workload (with the same -n): kubectl kick restart %s --override", name)
-	switch {
-	case gate.Reason == v1alpha1.ReasonAwaitingCopy:
-		return fmt.Errorf("%s waits until the canary's copy of the source changes; update that copy, or %s", name, restartHint)
-	case gate.CanaryUID != "":
-		return fmt.Errorf("%s waits for a canary in a namespace whose KickRequests you cannot read; ask someone who has KICK's "+
-			"override role there, or %s", name, restartHint)
-	case last.Canary == "" || !notSucceeded:
-		return fmt.Errorf("no workload waits for %s, and it does not wait for a canary; see `kubectl kick status`", name)
-	case !override:
-		return fmt.Errorf("no workload that you can see waits for the canary %s; to release other namespaces, add --override", name)
-	default:
-		return nil
-	}
-}
-
-// canaryRestartStarted reports whether the restart on record is the one that a follower waits for.
-func canaryRestartStarted(canary *v1alpha1.KickRequestStatus, follower *v1alpha1.Gate) bool {
-	restarted := canary.Phase == v1alpha1.PhaseExecuting || canary.Phase == v1alpha1.PhaseSucceeded
-	return canary.CurrentRollout != nil && (restarted || follower.Reason == v1alpha1.ReasonCanaryFailed)
 }

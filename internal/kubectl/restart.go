@@ -3,22 +3,22 @@ package kubectl
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/kick-dev/kick/internal/kubectl/restart"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
 // restartOptions are the flags of the command restart.
 type restartOptions struct {
-	reason, selector          string
-	namespaces                namespaceFlags
-	keys                      []string
-	override, overrideSuspend bool
-	all, wait, withdraw       bool
-	dryRun                    bool
-	timeout                   time.Duration
+	restart.Options
+	selector      string
+	namespaces    namespaceFlags
+	keys          []string
+	all, withdraw bool
 }
 
 const restartHelp = `Requests manual restarts in your name, and shows when each restart will run. A kind without names selects
@@ -43,24 +43,24 @@ func newRestart(p *plugin) *cobra.Command {
 			"  kubectl kick restart deploy,sts -l team=shop\n" +
 			"  kubectl kick restart --all --withdraw",
 		Args: func(_ *cobra.Command, arguments []string) (err error) {
-			if namesSourceOrPod(arguments) {
+			if selection.NamesSourceOrPod(arguments) {
 				_, err = options.source(arguments)
 			} else {
 				_, err = options.workloads("", arguments)
 			}
 			return errors.Join(options.validate(), err)
 		},
-		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
-			if namesSourceOrPod(arguments) {
+		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
+			if selection.NamesSourceOrPod(arguments) {
 				return restartConsumers(ctx, s, options, arguments)
 			}
 			switch selected, err := options.workloads(s.Namespace, arguments); {
 			case err != nil:
 				return err
 			case options.withdraw:
-				return withdraw(ctx, s, selected)
+				return restart.Withdraw(ctx, s, selected)
 			default:
-				return restartWorkloads(ctx, s, options, selected)
+				return restart.Workloads(ctx, s, options.Options, selected)
 			}
 		}),
 	}
@@ -69,13 +69,13 @@ func newRestart(p *plugin) *cobra.Command {
 	flags.BoolVar(&options.all, "all", false, "Select all managed workloads in the namespace")
 	options.namespaces.addTo(cmd, "With -l, secret/NAME or configmap/NAME, use all namespaces")
 	keysFlag(cmd, &options.keys, "With secret/NAME or configmap/NAME, restart only for old values of these `keys`")
-	flags.StringVar(&options.reason, "reason", "", "The reason to record with the restart")
-	flags.BoolVar(&options.override, "override", false, "Bypass windows, GitOps, Helm, disruption budgets and canaries")
-	flags.BoolVar(&options.overrideSuspend, "override-suspend", false, "With --override, also bypass suspended policies that you may edit")
+	flags.StringVar(&options.Reason, "reason", "", "The reason to record with the restart")
+	flags.BoolVar(&options.Override, "override", false, "Bypass windows, GitOps, Helm, disruption budgets and canaries")
+	flags.BoolVar(&options.OverrideSuspend, "override-suspend", false, "With --override, also bypass suspended policies that you may edit")
 	flags.BoolVar(&options.withdraw, "withdraw", false, "Cancel manual restarts that have not started")
-	dryRunFlag(cmd, &options.dryRun)
-	flags.BoolVar(&options.wait, "wait", false, "Wait until the restarts are complete, and fail if a restart fails")
-	durationFlag(cmd, &options.timeout, "timeout", 0, "With --wait, how long to wait; 0 means no limit")
+	dryRunFlag(cmd, &options.DryRun)
+	flags.BoolVar(&options.Wait, "wait", false, "Wait until the restarts are complete, and fail if a restart fails")
+	durationFlag(cmd, &options.Timeout, "timeout", 0, "With --wait, how long to wait; 0 means no limit")
 	return cmd
 }
 
@@ -97,11 +97,11 @@ func dryRunFlag(cmd *cobra.Command, dryRun *bool) {
 
 // validate refuses flags that contradict each other.
 func (o restartOptions) validate() error {
-	asks := o.override || o.wait || o.dryRun || o.reason != ""
+	asks := o.Override || o.Wait || o.DryRun || o.Reason != ""
 	switch {
 	case o.withdraw && asks:
 		return errors.New("--withdraw cannot be combined with --override, --reason, --dry-run or --wait")
-	case o.overrideSuspend && !o.override:
+	case o.OverrideSuspend && !o.Override:
 		return errors.New("--override-suspend works only together with --override: add --override")
 	default:
 		return nil
@@ -109,24 +109,24 @@ func (o restartOptions) validate() error {
 }
 
 // workloads reads the arguments that choose workloads.
-func (o restartOptions) workloads(namespace string, arguments []string) (selection, error) {
-	selected, err := parseSelection(namespace, arguments, o.selector, o.all)
+func (o restartOptions) workloads(namespace string, arguments []string) (selection.Workloads, error) {
+	selected, err := selection.Parse(namespace, arguments, o.selector, o.all)
 	in := o.namespaces.selected(namespace)
 	switch {
 	case err != nil:
 		return selected, err
 	case len(o.keys) > 0:
 		return selected, errors.New("--key needs a Secret or ConfigMap: write secret/NAME in place of the workloads, or remove the flag")
-	case in.All() && len(selected.named) == 0 && selected.labels.Empty():
+	case in.All() && len(selected.Named) == 0 && selected.Labels.Empty():
 		return selected, errors.New("-A would select workloads in the whole cluster: add -l SELECTOR, or choose namespaces with --namespaces")
 	default:
-		return selected.inNamespaces(in)
+		return selected.InNamespaces(in)
 	}
 }
 
 // source reads the arguments that name a Secret or ConfigMap.
 func (o restartOptions) source(arguments []string) (scan.Query, error) {
-	query, err := parseQuery("restart", arguments)
+	query, err := selection.ParseQuery("restart", arguments)
 	switch {
 	case query.Pod != "":
 		return query, errors.New("KICK does not restart single Pods: name the Pod's workload, Secret or ConfigMap")
@@ -139,4 +139,14 @@ func (o restartOptions) source(arguments []string) (scan.Query, error) {
 	default:
 		return query, nil
 	}
+}
+
+func restartConsumers(ctx context.Context, s *session.Session, options restartOptions, arguments []string) error {
+	query, err := options.source(arguments)
+	if err != nil {
+		return err
+	}
+	query.In = options.namespaces.selected(s.Namespace)
+	query.Rotation.Keys = options.keys
+	return restart.Consumers(ctx, s, options.Options, query)
 }

@@ -20,6 +20,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -46,20 +48,14 @@ func Run(ctx context.Context, version string, streams genericiooptions.IOStreams
 
 // plugin holds what all commands have before they connect.
 type plugin struct {
-	console
+	session.Console
 	flags         *genericclioptions.ConfigFlags
 	version       string
 	kickNamespace string
 }
 
-// session is what a command works with: the cluster and the user's terminal.
-type session struct {
-	*connection.Cluster
-	console
-}
-
 // connect opens a connection and finds KICK's namespace, unless --kick-namespace names it.
-func (p *plugin) connect(ctx context.Context) (*session, error) {
+func (p *plugin) connect(ctx context.Context) (*session.Session, error) {
 	cluster, err := connection.Open(p.flags, p.version)
 	if err != nil {
 		return nil, err
@@ -67,11 +63,11 @@ func (p *plugin) connect(ctx context.Context) (*session, error) {
 	if cluster.KickNamespace = p.kickNamespace; p.kickNamespace == "" {
 		cluster.KickNamespace = installation.FindNamespace(ctx, cluster.Client, cluster.Namespace)
 	}
-	return &session{cluster, p.console}, nil
+	return &session.Session{Cluster: cluster, Console: p.Console}, nil
 }
 
 // withSession makes the RunE of a command that needs the cluster.
-func (p *plugin) withSession(run func(context.Context, *session, []string) error) func(*cobra.Command, []string) error {
+func (p *plugin) withSession(run func(context.Context, *session.Session, []string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, arguments []string) error {
 		s, err := p.connect(cmd.Context())
 		if err != nil {
@@ -82,13 +78,13 @@ func (p *plugin) withSession(run func(context.Context, *session, []string) error
 }
 
 // withWorkload makes the RunE of a command whose arguments name a workload.
-func (p *plugin) withWorkload(run func(context.Context, *session, workload.Key) error) func(*cobra.Command, []string) error {
+func (p *plugin) withWorkload(run func(context.Context, *session.Session, workload.Key) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, arguments []string) error {
-		key, err := parseWorkload("", arguments) // A usage error does not wait for the cluster.
+		key, err := selection.ParseWorkload("", arguments) // A usage error does not wait for the cluster.
 		if err != nil {
 			return err
 		}
-		return p.withSession(func(ctx context.Context, s *session, _ []string) error {
+		return p.withSession(func(ctx context.Context, s *session.Session, _ []string) error {
 			key.Namespace = s.Namespace
 			return run(ctx, s, key)
 		})(cmd, arguments)
@@ -101,12 +97,12 @@ func newVersion(p *plugin) *cobra.Command {
 		Short: "Show the version of the plugin",
 		Long:  "Shows the version of the plugin. `kubectl kick doctor` also shows the version of KICK in the cluster.",
 		Args:  cobra.NoArgs,
-		Run:   func(*cobra.Command, []string) { p.printLine("kubectl kick version %s", p.version) },
+		Run:   func(*cobra.Command, []string) { p.PrintLine("kubectl kick version %s", p.version) },
 	}
 }
 
 func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command {
-	p := &plugin{console: console{streams}, flags: genericclioptions.NewConfigFlags(true), version: version}
+	p := &plugin{Console: session.Console{IOStreams: streams}, flags: genericclioptions.NewConfigFlags(true), version: version}
 	root := &cobra.Command{
 		Use:   "kubectl-kick",
 		Short: "Inspect and request restarts by KICK",

@@ -7,6 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
 func newScan(p *plugin) *cobra.Command {
@@ -21,8 +23,8 @@ func newScan(p *plugin) *cobra.Command {
 			"the metadata of Secrets and ConfigMaps, but that needs the permission to list them.",
 		Example: "  kubectl kick scan -A\n  kubectl kick scan -n shop -l team=payments -o wide --exit-code",
 		Args:    cobra.NoArgs,
-		RunE: p.withSession(func(ctx context.Context, s *session, _ []string) error {
-			labels, err := parseSelector(selector)
+		RunE: p.withSession(func(ctx context.Context, s *session.Session, _ []string) error {
+			labels, err := selection.ParseSelector(selector)
 			if err != nil {
 				return err
 			}

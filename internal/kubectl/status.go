@@ -24,7 +24,10 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
+	"github.com/kick-dev/kick/internal/kubectl/requestview"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -43,8 +46,8 @@ func newStatus(p *plugin) *cobra.Command {
 			"changes that caused them. -o json and -o yaml include failed restarts only with --ended or KIND/NAME.",
 		Example: "  kubectl kick status -A\n  kubectl kick status -n shop -w\n  kubectl kick status deployment/web -o wide",
 		Args:    cobra.MaximumNArgs(2),
-		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
-			_, _, _ = s.readablePolicies(ctx) // For its remark: a request may name a policy that the user cannot look up.
+		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
+			_, _, _ = s.ReadablePolicies(ctx) // For its remark: a request may name a policy that the user cannot look up.
 			return showStatus(ctx, s, options, arguments)
 		}),
 	}
@@ -56,7 +59,7 @@ func newStatus(p *plugin) *cobra.Command {
 	return cmd
 }
 
-func showStatus(ctx context.Context, s *session, options statusOptions, arguments []string) error {
+func showStatus(ctx context.Context, s *session.Session, options statusOptions, arguments []string) error {
 	encoded := options.format == formatJSON || options.format == formatYAML
 	if options.watch && encoded {
 		return fmt.Errorf("-w only supports text output: remove -o %s", options.format)
@@ -94,12 +97,12 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 		return err
 	}
 	if len(found) == 0 {
-		s.printErrLine("%s", emptyListMessage(ctx, s, options, arguments))
+		s.PrintErrLine("%s", emptyListMessage(ctx, s, options, arguments))
 	}
 	if len(found) == 0 || options.ended || len(arguments) > 0 { // A table of waits calls nothing up to date, and costs one list.
 		resolver := inspect.NewResolver(s.Cluster, nil)
 		if policies, _ := resolver.ListPolicies(ctx, string(s.In(options.allNamespaces))); resolver.RunsWithoutSecrets(policies) {
-			s.printErrLine("%s, so changes of Secrets are not listed.", policy.SecretsNotFollowed)
+			s.PrintErrLine("%s, so changes of Secrets are not listed.", policy.SecretsNotFollowed)
 		}
 	}
 	if !options.watch {
@@ -109,14 +112,15 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 		switch {
 		case len(arguments) > 0 && !wanted(r):
 		case kind == watch.Deleted:
-			s.printErrLine("The KickRequest of %s in namespace %s was deleted.", targetName(r), r.Namespace)
+			s.PrintErrLine("The KickRequest of %s in namespace %s was deleted.", requestview.TargetName(r), r.Namespace)
 		default:
 			s.ResolveCanaryName(ctx, r)
 			table.add(r, s.Now()) // A change shows even if it ends the request.
 		}
 		return false, table.Flush()
 	}
-	return (&requestWatcher{session: s, allNamespaces: options.allNamespaces, handle: show}).run(ctx, list)
+	watcher := &session.RequestWatcher{Session: s, AllNamespaces: options.allNamespaces, Handle: show}
+	return watcher.Run(ctx, list)
 }
 
 // requestFilter admits the request of the named workload. Without a name it admits the open requests, and the others as asked.
@@ -127,19 +131,19 @@ func requestFilter(arguments []string, ended, failed bool) (func(*v1alpha1.KickR
 			return ended || shownFailure || !r.Status.Phase.Terminal()
 		}, nil
 	}
-	key, err := parseWorkload("", arguments)
-	return func(r *v1alpha1.KickRequest) bool { return targetName(r) == kindAndName(key) }, err
+	key, err := selection.ParseWorkload("", arguments)
+	return func(r *v1alpha1.KickRequest) bool { return requestview.TargetName(r) == key.ID().String() }, err
 }
 
-func emptyListMessage(ctx context.Context, s *session, options statusOptions, arguments []string) string {
+func emptyListMessage(ctx context.Context, s *session.Session, options statusOptions, arguments []string) string {
 	where := "in namespace " + s.Namespace
 	if options.allNamespaces {
 		where = "in any namespace"
 	} else if installed, _ := s.Manager(ctx); !installed.Watches(s.Namespace) { // The user may not be allowed to read KICK's settings.
 		return installation.NotWatched(s.Namespace).Error() + "."
 	}
-	if key, err := parseWorkload(s.Namespace, arguments); err == nil {
-		return fmt.Sprintf("There is no KickRequest for %s %s.", kindAndName(key), where)
+	if key, err := selection.ParseWorkload(s.Namespace, arguments); err == nil {
+		return fmt.Sprintf("There is no KickRequest for %s %s.", key.ID().String(), where)
 	}
 	if options.ended {
 		return "There are no KickRequests " + where + "."
@@ -151,7 +155,7 @@ func emptyListMessage(ctx context.Context, s *session, options statusOptions, ar
 }
 
 // noOpenRequestsMessage checks the Pods, because a KickRequest is also absent or finished if KICK has failed to process a change.
-func noOpenRequestsMessage(ctx context.Context, s *session, in connection.Namespaces) string {
+func noOpenRequestsMessage(ctx context.Context, s *session.Session, in connection.Namespaces) string {
 	report, err := scan.Run(ctx, s.Cluster, scan.Query{In: in})
 	caveat := "No KickRequest in " + in.Any() + " is open or failed, but "
 	switch {
@@ -164,7 +168,7 @@ func noOpenRequestsMessage(ctx context.Context, s *session, in connection.Namesp
 	for _, source := range report.Sources {
 		for _, consumer := range source.Consumers {
 			if consumer.Target != nil && consumer.Restart.Automatic {
-				unprocessed = append(unprocessed, displayName(in, consumer.Target.Workload.Key))
+				unprocessed = append(unprocessed, selection.DisplayName(in, consumer.Target.Workload.Key))
 			}
 		}
 	}
@@ -219,23 +223,13 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, now time.Time) {
 		changed = duration.HumanDuration(now.Sub(latest.Time)) + " ago"
 	}
 	cells := []string{
-		targetName(r), string(cmp.Or(status.Phase, v1alpha1.PhasePending)), cmp.Or(ready.Reason, "-"),
-		untilColumn(status, now), changed, formatCauses(status),
+		requestview.TargetName(r), string(cmp.Or(status.Phase, v1alpha1.PhasePending)), cmp.Or(ready.Reason, "-"),
+		untilColumn(status, now), changed, requestview.Causes(status),
 	}
 	if t.wide {
 		cells = append(cells, cmp.Or(strings.Join(strings.Fields(ready.Message), " "), "-"))
 	}
 	t.row(r.Namespace, cells...)
-}
-
-// blockingClusterPolicy names the first cluster policy that blocks a restart, empty for none.
-func blockingClusterPolicy(held *v1alpha1.Gate) string {
-	for _, name := range held.Policies {
-		if strings.HasPrefix(name, v1alpha1.KindClusterPolicy) {
-			return name
-		}
-	}
-	return ""
 }
 
 // untilColumn says when a wait ends. It adds what the reader cannot find among the policies of the namespace: a canary or a cluster policy.
@@ -251,7 +245,7 @@ func untilColumn(status *v1alpha1.KickRequestStatus, now time.Time) string {
 	if at := requeststatus.StampTime(end); at.After(now) {
 		end += " (in " + duration.HumanDuration(at.Sub(now)) + ")"
 	}
-	switch clusterPolicy, awaited := blockingClusterPolicy(gate), cmp.Or(gate.Canary, canary.InOtherNamespace); {
+	switch clusterPolicy, awaited := requestview.BlockingClusterPolicy(gate), cmp.Or(gate.Canary, canary.InOtherNamespace); {
 	case gate.Reason == v1alpha1.ReasonCanaryFailed:
 		return awaited + " recovers, or the change is fixed"
 	case gate.Reason == v1alpha1.ReasonAwaitingCopy:
@@ -265,13 +259,4 @@ func untilColumn(status *v1alpha1.KickRequestStatus, now time.Time) string {
 	default:
 		return end + ", by " + clusterPolicy
 	}
-}
-
-// formatCauses names the changes that a request is about.
-func formatCauses(status *v1alpha1.KickRequestStatus) string {
-	var names []string
-	for _, cause := range status.Causes {
-		names = append(names, string(cause.Kind)+"/"+cause.Name)
-	}
-	return cmp.Or(textutil.JoinFirst(3, names, int(status.CausesOmitted)), "-")
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
 
 // A watch of one workload hides the others and shows the end of its request.
@@ -45,7 +47,7 @@ func TestWatchingOneWorkloadShowsNoOther(t *testing.T) {
 		},
 	})
 	var out bytes.Buffer
-	s := newTestSession(cluster, time.Unix(0, 0), &out, &bytes.Buffer{})
+	s := plugintest.NewSession(cluster, time.Unix(0, 0), &out, &bytes.Buffer{})
 	if err := showStatus(t.Context(), s, statusOptions{watch: true, format: formatText}, []string{"deployment/web"}); !errors.Is(err, end) {
 		t.Fatal(err)
 	}
@@ -74,7 +76,7 @@ func TestWatchDoesNotShowDeletedRequestAsWaiting(t *testing.T) {
 		},
 	})
 	var out, stderr bytes.Buffer
-	s := newTestSession(cluster, time.Unix(0, 0), &out, &stderr)
+	s := plugintest.NewSession(cluster, time.Unix(0, 0), &out, &stderr)
 	if err := showStatus(t.Context(), s, statusOptions{watch: true, format: formatText}, nil); !errors.Is(err, end) {
 		t.Fatal(err)
 	}
@@ -101,7 +103,7 @@ func TestStatusOmitsUnrequestedWorkloads(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out, stderr bytes.Buffer
-			s := newTestSession(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(waiting).Build(), time.Unix(0, 0), &out, &stderr)
+			s := plugintest.NewSession(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(waiting).Build(), time.Unix(0, 0), &out, &stderr)
 			if err := showStatus(t.Context(), s, tc.options, tc.arguments); err != nil {
 				t.Fatal(err)
 			}
@@ -128,7 +130,7 @@ func TestStatusListsFailedRestartsWithoutAFlagOnlyInTables(t *testing.T) {
 		{format: formatJSON}: {false, false}, {format: formatYAML}: {false, false}, {format: formatJSON, ended: true}: {true, true},
 	} {
 		var out bytes.Buffer
-		if err := showStatus(t.Context(), newTestSession(cluster, time.Unix(0, 0), &out, &out), options, nil); err != nil {
+		if err := showStatus(t.Context(), plugintest.NewSession(cluster, time.Unix(0, 0), &out, &out), options, nil); err != nil {
 			t.Fatal(err)
 		}
 		if got := [2]bool{strings.Contains(out.String(), "broken"), strings.Contains(out.String(), "fine")}; got != want {
@@ -140,8 +142,8 @@ func TestStatusListsFailedRestartsWithoutAFlagOnlyInTables(t *testing.T) {
 func TestStatusSaysWhenKICKDoesNotWatchTheNamespace(t *testing.T) {
 	for watched, want := range map[string]string{"bank": "--watch-namespaces", "bank,shop": "no waiting, running or failed restarts"} {
 		var out bytes.Buffer
-		cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}, managerDeployment("--watch-namespaces="+watched)).Build()
-		err := showStatus(t.Context(), newTestSession(cluster, time.Unix(0, 0), &out, &out), statusOptions{format: formatText}, nil)
+		cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}, plugintest.ManagerDeployment("--watch-namespaces="+watched)).Build()
+		err := showStatus(t.Context(), plugintest.NewSession(cluster, time.Unix(0, 0), &out, &out), statusOptions{format: formatText}, nil)
 		if err != nil || !strings.Contains(out.String(), want) {
 			t.Errorf("KICK watches %s: error %v, output %q", watched, err, &out)
 		}
@@ -176,11 +178,33 @@ func TestManyWaitingWorkloadsCostFewAPIRequests(t *testing.T) {
 		},
 	})
 	var out bytes.Buffer
-	s := newTestSession(cluster, time.Unix(10, 0), &out, &out)
+	s := plugintest.NewSession(cluster, time.Unix(10, 0), &out, &out)
 	if err := showStatus(t.Context(), s, statusOptions{format: formatText}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if told := strings.Count(out.String(), "1970-01-01T00:01:00Z (in 50s)"); told != many || questions > 1 {
 		t.Errorf("%d questions for %d requests, of which %d are told until when they wait", questions, many, told)
+	}
+}
+
+func TestWatchRelistsAfterExpiredResourceVersion(t *testing.T) {
+	for _, inStream := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			waiting := v1alpha1.PhaseWaitingForGate
+			cluster := plugintest.ExpiringWatchClient(inStream, func(c client.Client) error {
+				return errors.Join(c.Update(ctx, plugintest.Request("api", v1alpha1.PhaseSucceeded)), c.Delete(ctx, plugintest.Request("web", waiting)))
+			}, plugintest.Request("api", waiting), plugintest.Request("web", waiting), plugintest.Request("idle", waiting))
+			var out bytes.Buffer
+			if err := showStatus(ctx, plugintest.NewSession(cluster, time.Unix(0, 0), &out, &out), statusOptions{watch: true, format: formatText}, nil); err != nil {
+				t.Fatal(err)
+			}
+			for _, once := range []string{"Succeeded", "deployment/web in namespace shop was deleted", "deployment/idle"} {
+				if strings.Count(out.String(), once) != 1 {
+					t.Errorf("want %q once in\n%s", once, &out)
+				}
+			}
+		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/timeline"
 )
 
@@ -28,7 +29,7 @@ func newTimeline(p *plugin) *cobra.Command {
 			"the last hour.",
 		Example: "  kubectl kick timeline deployment/web\n  kubectl kick timeline -A --since 2h -o html > kick.html",
 		Args:    cobra.MaximumNArgs(2),
-		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
+		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
 			wanted, err := requestFilter(arguments, true, true)
 			if err != nil {
 				return err
@@ -37,14 +38,14 @@ func newTimeline(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, _, _ = s.readablePolicies(ctx) // For its remark, as in status.
+			_, _, _ = s.ReadablePolicies(ctx) // For its remark, as in status.
 			requests := slices.DeleteFunc(list.Items, func(r v1alpha1.KickRequest) bool { return !wanted(&r) })
 			for i := range requests {
 				s.ResolveCanaryName(ctx, &requests[i])
 			}
 			var events corev1.EventList // The roles view and edit do not cover events.k8s.io.
 			if err := s.Client.List(ctx, &events, s.In(allNamespaces)); apierrors.IsForbidden(err) {
-				s.printErrLine("Not seen: events, which you may not list; the timeline only uses KickRequests.")
+				s.PrintErrLine("Not seen: events, which you may not list; the timeline only uses KickRequests.")
 			} else if err != nil {
 				return fmt.Errorf("list the events: %w", err)
 			}

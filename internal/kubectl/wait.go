@@ -3,16 +3,15 @@ package kubectl
 import (
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 	watchtools "k8s.io/client-go/tools/watch"
 
-	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/kubectl/connection"
-	"github.com/kick-dev/kick/internal/kubectl/inspect"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
+	"github.com/kick-dev/kick/internal/kubectl/wait"
 )
 
 // waitOptions are the flags of the command wait.
@@ -50,7 +49,7 @@ func newWait(p *plugin) *cobra.Command {
 			"  kubectl kick wait -A -l team=shop --strict --changed-since 2026-11-30T04:12:00Z",
 		Args: func(cmd *cobra.Command, arguments []string) error {
 			_, err := options.workloads("", arguments)
-			if namesSourceOrPod(arguments) {
+			if selection.NamesSourceOrPod(arguments) {
 				_, err = options.source(arguments)
 			}
 			if err != nil {
@@ -58,10 +57,10 @@ func newWait(p *plugin) *cobra.Command {
 			}
 			return nil
 		},
-		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
+		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
 			ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(options.timeout, 0))
 			defer cancel()
-			if namesSourceOrPod(arguments) {
+			if selection.NamesSourceOrPod(arguments) {
 				return waitForSource(ctx, s, options, arguments)
 			}
 			return waitForWorkloads(ctx, s, options, arguments)
@@ -78,12 +77,12 @@ func newWait(p *plugin) *cobra.Command {
 }
 
 // workloads reads the arguments. A kind alone is refused, because an empty variable in a script would otherwise change the question.
-func (o waitOptions) workloads(namespace string, arguments []string) (selection, error) {
+func (o waitOptions) workloads(namespace string, arguments []string) (selection.Workloads, error) {
 	if len(arguments) == 0 && o.selector == "" {
-		return selection{}, errors.New("wait needs a workload, such as deployment/web, or -l SELECTOR")
+		return selection.Workloads{}, errors.New("wait needs a workload, such as deployment/web, or -l SELECTOR")
 	}
-	selected, err := parseSelection(namespace, arguments, "", len(arguments) == 0)
-	switch named := len(selected.named) > 0; {
+	selected, err := selection.Parse(namespace, arguments, "", len(arguments) == 0)
+	switch named := len(selected.Named) > 0; {
 	case err != nil:
 		return selected, err
 	case named && o.selector != "":
@@ -91,136 +90,59 @@ func (o waitOptions) workloads(namespace string, arguments []string) (selection,
 	case len(o.keys) > 0:
 		return selected, errors.New("--key needs a Secret or ConfigMap: write secret/NAME in place of the workloads, or remove the flag")
 	case named:
-		return selected.inNamespaces(o.namespaces.selected(namespace))
+		return selected.InNamespaces(o.namespaces.selected(namespace))
 	}
-	if selected.labels, err = parseSelector(o.selector); err == nil && selected.labels.Empty() {
+	if selected.Labels, err = selection.ParseSelector(o.selector); err == nil && selected.Labels.Empty() {
 		err = errors.New("the names of the workloads are missing: write KIND/NAME, such as deployment/web, or -l SELECTOR")
 	}
-	selected.namespaces = o.namespaces.selected(namespace)
+	selected.Namespaces = o.namespaces.selected(namespace)
 	return selected, err
 }
 
-// pollInterval is the time between two rounds of checks.
-const pollInterval = time.Second
-
-// maxReportedFailures limits the failures that the error of a wait repeats.
-const maxReportedFailures = 20
-
-// workloadsWait waits for several workloads. The failure of one does not end the wait for the others.
-type workloadsWait struct {
-	*session
-	options    waitOptions
-	namespaces connection.Namespaces
-	// startedAt is the moment of the call. since is the time of --changed-since, zero without that flag.
-	startedAt, since  time.Time
-	multipleWorkloads bool
-	inspectors        map[string]*inspect.Inspector
-	pending           []*waiter
-	failures          []error
+// source reads the arguments of a wait for a Secret or ConfigMap.
+func (o waitOptions) source(arguments []string) (scan.Query, error) {
+	query, err := selection.ParseQuery("wait", arguments)
+	switch {
+	case query.Pod != "":
+		return query, errors.New("a Pod is never updated: wait for its workload, Secret or ConfigMap, or use kubectl kick explain pod/NAME")
+	case err == nil && o.selector != "":
+		return query, errors.New("a wait for a Secret or ConfigMap checks every Pod that uses it: remove -l")
+	default:
+		return query, err
+	}
 }
 
-func waitForWorkloads(ctx context.Context, s *session, options waitOptions, arguments []string) error {
+// resolve returns the options of a wait that starts now.
+func (o waitOptions) resolve(now time.Time) (wait.Options, error) {
+	since, err := o.changedSince.resolve(now)
+	return wait.Options{StartedAt: now, Since: since, Keys: o.keys, Strict: o.strict}, err
+}
+
+func waitForWorkloads(ctx context.Context, s *session.Session, options waitOptions, arguments []string) error {
 	selected, err := options.workloads(s.Namespace, arguments)
 	if err != nil {
 		return err
 	}
-	keys, err := selected.keys(ctx, s.Cluster)
+	keys, err := selected.Keys(ctx, s.Cluster)
 	if err != nil {
 		return err
 	}
-	g := &workloadsWait{session: s, options: options, startedAt: s.Now(), multipleWorkloads: len(keys) > 1, inspectors: map[string]*inspect.Inspector{}}
-	g.namespaces = selected.namespaces
-	if g.since, err = options.changedSince.resolve(g.startedAt); err != nil {
+	resolved, err := options.resolve(s.Now())
+	if err != nil {
 		return err
 	}
-	for _, key := range keys {
-		g.fail(key, g.add(ctx, key))
-	}
-	for g.poll(ctx); len(g.pending) > 0 && sleep(ctx, pollInterval); {
-		g.poll(ctx)
-	}
-	for _, w := range g.pending {
-		g.failures = append(g.failures, waitStoppedError(ctx, g.name(w.key), w.lastLine))
-	}
-	if more := len(g.failures) - maxReportedFailures; more > 0 {
-		g.failures = append(g.failures[:maxReportedFailures], fmt.Errorf("and %d more", more))
-	}
-	return errors.Join(g.failures...)
+	return wait.ForWorkloads(ctx, s, keys, selected.Namespaces, resolved)
 }
 
-// add begins the wait for a workload, or for the Rollout that has all its Pods.
-func (g *workloadsWait) add(ctx context.Context, key workload.Key) error {
-	if g.inspectors[key.Namespace] == nil {
-		if err := checkWatched(ctx, g.Cluster, key.Namespace); err != nil {
-			return err
-		}
-		inspector, err := inspect.New(ctx, g.Cluster, key.Namespace)
-		if err != nil {
-			return err
-		}
-		g.inspectors[key.Namespace] = inspector
-	}
-	w := &waiter{cluster: g.Cluster, inspector: g.inspectors[key.Namespace], key: key, startedAt: g.startedAt, since: g.since}
-	if err := w.start(ctx); err != nil {
+func waitForSource(ctx context.Context, s *session.Session, options waitOptions, arguments []string) error {
+	query, err := options.source(arguments)
+	if err != nil {
 		return err
 	}
-	if key != w.key {
-		g.printLine("%s only supplies the Pod template of %s, so this command waits for %[2]s", g.name(key), kindAndName(w.key))
+	query.In = options.namespaces.selected(s.Namespace)
+	resolved, err := options.resolve(s.Now())
+	if err != nil {
+		return err
 	}
-	if !slices.ContainsFunc(g.pending, func(other *waiter) bool { return other.key == w.key }) {
-		g.pending = append(g.pending, w)
-	}
-	return nil
-}
-
-// poll checks each open workload once, and prints what is new.
-func (g *workloadsWait) poll(ctx context.Context) {
-	g.pending = slices.DeleteFunc(g.pending, func(w *waiter) bool {
-		seen, err := retryWhileUnavailable(ctx, g.console, w.check)
-		switch {
-		case ctx.Err() != nil:
-			return false
-		case err != nil:
-			g.fail(w.key, err)
-		case seen.done:
-			g.fail(w.key, seen.printSummary(g.session, g.name(w.key), g.startedAt, g.options.strict))
-		case seen.line != w.lastLine && g.multipleWorkloads:
-			g.printLine("%s: %s", g.name(w.key), seen.line)
-		case seen.line != w.lastLine:
-			g.printLine("%s", seen.line)
-		}
-		w.lastLine = seen.line
-		return seen.done || err != nil
-	})
-}
-
-// fail records the error of a workload, if there is one. It shows at once, since the wait for the others may be long.
-func (g *workloadsWait) fail(key workload.Key, err error) {
-	if err == nil {
-		return
-	}
-	if g.multipleWorkloads {
-		g.printLine("%s: failed: %v", g.name(key), err)
-	}
-	if g.namespaces.Single() == "" {
-		err = fmt.Errorf("namespace %s: %w", key.Namespace, err)
-	}
-	g.failures = append(g.failures, err)
-}
-
-func (g *workloadsWait) name(key workload.Key) string { return displayName(g.namespaces, key) }
-
-func waitStoppedError(ctx context.Context, name, last string) error {
-	if last == "" {
-		return fmt.Errorf("%s waiting for %s before the first check finished", stopReason(ctx), name)
-	}
-	return fmt.Errorf("%s waiting for %s; this does not cancel any restart; last state: %s", stopReason(ctx), name, last)
-}
-
-// stopReason tells the end of --timeout from an interrupt.
-func stopReason(ctx context.Context) string {
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return "timed out"
-	}
-	return "interrupted while"
+	return wait.ForSource(ctx, s, query, resolved)
 }

@@ -1,139 +1,16 @@
 package kubectl
 
 import (
-	"bytes"
-	"context"
 	"io"
 	"strings"
 	"testing"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/cli-runtime/pkg/genericiooptions"
-	"k8s.io/client-go/rest"
-	testingclock "k8s.io/utils/clock/testing"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/servertime"
-	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
-	"github.com/kick-dev/kick/internal/kubectl/explain"
-	"github.com/kick-dev/kick/internal/kubectl/inspect"
+	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
-
-// runWait checks the Deployment web, which reads eight Secrets, three times and returns the output.
-func runWait(t *testing.T, objects ...client.Object) (string, error) {
-	t.Helper()
-	web := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"}}
-	app := corev1.Container{Name: "app"}
-	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
-		app.EnvFrom = append(app.EnvFrom, corev1.EnvFromSource{
-			SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: name}},
-		})
-		objects = append(objects, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}})
-	}
-	web.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
-	web.Spec.Template.Spec.Containers = []corev1.Container{app}
-	objects = append(objects, web, &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}})
-	var out bytes.Buffer
-	s := newTestSession(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).Build(), time.Unix(0, 0), &out, &out)
-	ctx, cancel := context.WithTimeout(t.Context(), 5*pollInterval/2)
-	defer cancel()
-	err := waitForWorkloads(ctx, s, waitOptions{}, []string{"deployment/web"})
-	return out.String(), err
-}
-
-// newTestSession is a session in the namespace shop, with a clock that stands still.
-func newTestSession(cluster client.WithWatch, now time.Time, out, stderr io.Writer) *session {
-	return &session{
-		Cluster: &connection.Cluster{
-			Config: &rest.Config{Host: "https://127.0.0.1:1"}, Client: cluster, Clock: servertime.New(testingclock.NewFakePassiveClock(now)),
-			Namespace: "shop", KickNamespace: "kick-system",
-		},
-		console: console{genericiooptions.IOStreams{Out: out, ErrOut: stderr}},
-	}
-}
-
-// managerDeployment is the Deployment of KICK.
-func managerDeployment(arguments ...string) *appsv1.Deployment {
-	deployment := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
-		Namespace: "kick-system", Name: "kick", Labels: map[string]string{"helm.sh/chart": "kick-0.1.0"},
-	}}
-	deployment.Spec.Template.Spec.Containers = []corev1.Container{{Args: arguments}}
-	return deployment
-}
-
-func TestWaitingSaysOnceWhatItWaitsFor(t *testing.T) {
-	out, err := runWait(t, managerDeployment("--watch-namespaces=bank,shop"))
-	if err == nil || out != "waiting for KICK to read the Secret a"+inspect.UnreadHint+"\n" {
-		t.Errorf("it says\n%s%v", out, err)
-	}
-}
-
-func TestWaitFailsWithoutKICK(t *testing.T) {
-	for want, objects := range map[string][]client.Object{
-		"KICK was not found in namespace kick-system": nil,
-		"--watch-namespaces":                          {managerDeployment("--watch-namespaces=bank")},
-	} {
-		t.Run(want, func(t *testing.T) {
-			if out, err := runWait(t, objects...); err == nil || !strings.Contains(err.Error(), want) {
-				t.Errorf("it says\n%s%v", out, err)
-			}
-		})
-	}
-}
-
-// Several people may ask for one restart, and the request keeps only the last of them.
-func TestWaitFailsIfALaterManualRestartFails(t *testing.T) {
-	asked := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	w := &waiter{
-		cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(asked.Add(time.Hour)))},
-		manual:          &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(asked), RequestedBy: "alice"},
-		requiredChanges: &assess.Observed{},
-	}
-	managed := assess.Facts{Policy: policy.Effective{Policies: []policy.Policy{{Name: "all"}}}}
-	failed := &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
-		Phase: v1alpha1.PhaseFailed, CurrentRollout: &v1alpha1.Rollout{Covers: []v1alpha1.SourceChange{
-			{Kind: v1alpha1.Manual, Name: "bob", ChangedAt: metav1.NewMicroTime(asked.Add(time.Minute))},
-		}},
-	}}
-	if seen, err := w.evaluate(explain.Input{Request: failed, Facts: managed}); err == nil {
-		t.Errorf("it waits on: %+v", seen)
-	}
-}
-
-// A user who changed a password waits before revoking the old one.
-func TestWaitContinuesWhileOldPodTerminates(t *testing.T) {
-	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	db := sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
-	w := &waiter{
-		cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon.Add(10 * time.Second)))},
-		requiredChanges: &assess.Observed{Changes: freshness.Changes{db: noon}},
-	}
-	old := freshness.Pod{
-		Name: "web-1-a", GracePeriodStart: noon.Add(5 * time.Second), ScheduledAt: noon.Add(-time.Hour),
-		SourceRefs: []sourceref.Reference{{Source: db, Readers: []sourceref.Reader{{Container: "app"}}}},
-	}
-	for leavesBy, done := range map[time.Time]bool{noon.Add(35 * time.Second): false, noon.Add(-time.Hour): true} {
-		old.GracePeriodEnd = leavesBy
-		facts := assess.Facts{
-			Policy:  policy.Effective{Policies: []policy.Policy{{Name: "all"}}},
-			Rollout: rollout.State{Complete: true}, Snapshot: freshness.Snapshot{Pods: []freshness.Pod{old}},
-		}
-		seen, err := w.evaluate(explain.Input{Facts: facts})
-		if err != nil || seen.done != done || !done && !strings.Contains(seen.line, "1 old Pod is still shutting down") {
-			t.Errorf("to be gone by %s: %+v, %v", leavesBy, seen, err)
-		}
-	}
-}
 
 func TestWaitRejectsArgumentsWithoutWorkloads(t *testing.T) {
 	for want, tc := range map[string]struct {
@@ -148,7 +25,7 @@ func TestWaitRejectsArgumentsWithoutWorkloads(t *testing.T) {
 		"-A cannot be combined":                {waitOptions{namespaces: namespaceFlags{all: true}}, []string{"deployment/web"}},
 		"no workload matches in any namespace": {waitOptions{namespaces: namespaceFlags{all: true}, selector: "a=b"}, nil},
 	} {
-		s := newTestSession(fake.NewClientBuilder().WithScheme(connection.Scheme()).Build(), time.Unix(0, 0), io.Discard, io.Discard)
+		s := plugintest.NewSession(fake.NewClientBuilder().WithScheme(connection.Scheme()).Build(), time.Unix(0, 0), io.Discard, io.Discard)
 		if err := waitForWorkloads(t.Context(), s, tc.options, tc.arguments); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}

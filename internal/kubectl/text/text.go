@@ -76,3 +76,6 @@ func Duration(d time.Duration) string {
 	}
 	return written
 }
+
+// UTC formats a time in RFC 3339, in UTC.
+func UTC(at time.Time) string { return at.UTC().Format(time.RFC3339) }

@@ -1,4 +1,4 @@
-package kubectl
+package restart
 
 import (
 	"context"
@@ -13,15 +13,17 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
-// restartWorkloads asks for the restart of each chosen workload, and reports how the restarts go. A failure does not stop the others.
-func restartWorkloads(ctx context.Context, s *session, options restartOptions, selected selection) error {
+// Workloads asks for the restart of each chosen workload, and reports how the restarts go. A failure does not stop the others.
+func Workloads(ctx context.Context, s *session.Session, options Options, selected selection.Workloads) error {
 	installed, _ := s.Manager(ctx) // A user who may not read KICK's Deployment may still ask for a restart.
-	if namespace := selected.namespaces.Single(); namespace != "" && !installed.Watches(namespace) {
+	if namespace := selected.Namespaces.Single(); namespace != "" && !installed.Watches(namespace) {
 		return installation.NotWatched(namespace)
 	}
-	targets, failures := selected.read(ctx, s.Cluster)
+	targets, failures := selected.Read(ctx, s.Cluster)
 	byNamespace := map[string][]*workload.Workload{}
 	for _, target := range targets {
 		byNamespace[target.Key.Namespace] = append(byNamespace[target.Key.Namespace], target)
@@ -32,7 +34,7 @@ func restartWorkloads(ctx context.Context, s *session, options restartOptions, s
 			failures = errors.Join(failures, installation.NotWatched(namespace))
 			continue
 		}
-		requested, err := requestRestartsInNamespace(ctx, s.inNamespace(namespace), options, selected, byNamespace[namespace])
+		requested, err := requestRestartsInNamespace(ctx, s.InNamespace(namespace), options, selected, byNamespace[namespace])
 		restarts = append(restarts, requested...)
 		failures = errors.Join(failures, err)
 	}
@@ -40,25 +42,25 @@ func restartWorkloads(ctx context.Context, s *session, options restartOptions, s
 		return errors.New("KICK manages none of these workloads; use `kubectl rollout restart`")
 	}
 	deadline := s.Now().Add(decisionTimeout)
-	hint := options.override && apierrors.IsInvalid(failures)
+	hint := options.Override && apierrors.IsInvalid(failures)
 	for _, a := range restarts {
-		forecast := a.waitForForecast(ctx, s, options.dryRun, deadline)
-		a.print(s.console, forecast)
+		forecast := a.waitForForecast(ctx, s, options.DryRun, deadline)
+		a.print(s.Console, forecast)
 		hint = hint || forecast.overridable
 	}
 	if hint && !installed.WithoutWebhooks() {
-		s.printLine("%s", overrideHint(installed))
+		s.PrintLine("%s", overrideHint(installed))
 	}
-	if options.wait && !options.dryRun {
-		return errors.Join(failures, waitForRestarts(ctx, s, restarts, options.timeout))
+	if options.Wait && !options.DryRun {
+		return errors.Join(failures, waitForRestarts(ctx, s, restarts, options.Timeout))
 	}
 	return failures
 }
 
 func requestRestartsInNamespace(
-	ctx context.Context, s *session, options restartOptions, selected selection, targets []*workload.Workload,
+	ctx context.Context, s *session.Session, options Options, selected selection.Workloads, targets []*workload.Workload,
 ) (restarts []requestedRestart, failures error) {
-	policies, forbidden, err := s.readablePolicies(ctx)
+	policies, forbidden, err := s.ReadablePolicies(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -71,13 +73,13 @@ func requestRestartsInNamespace(
 	for _, target := range targets {
 		templateUser, _ := workloads.TemplateUser(ctx, target) // The request tells a user who may not look.
 		scope := policy.EffectiveFor(policies, target.ForPolicy())
-		name := displayName(selected.namespaces, target.Key)
+		name := selection.DisplayName(selected.Namespaces, target.Key)
 		unknown := forbidden && !scope.Managed()
 		switch {
-		case templateUser != nil && len(selected.named) > 0:
-			failures = errors.Join(failures, fmt.Errorf("%s is only the template of %s: restart that instead", name, kindAndName(templateUser.Key)))
+		case templateUser != nil && len(selected.Named) > 0:
+			failures = errors.Join(failures, fmt.Errorf("%s is only the template of %s: restart that instead", name, templateUser.Key.ID().String()))
 		case templateUser != nil:
-			s.printLine("%s: skipped, because it is only the template of %s", name, kindAndName(templateUser.Key))
+			s.PrintLine("%s: skipped, because it is only the template of %s", name, templateUser.Key.ID().String())
 		case unknown && !inspect.IsKnownManaged(ctx, s.Cluster, target):
 			failures = errors.Join(failures, fmt.Errorf("%s: cannot check whether KICK manages it, because you lack permission to "+
 				"read the policies that could select it; no restart is requested", name))
@@ -89,11 +91,11 @@ func requestRestartsInNamespace(
 			}
 			restart.name = name
 			restarts = append(restarts, restart)
-		case len(selected.named) > 0:
+		case len(selected.Named) > 0:
 			failures = errors.Join(failures,
-				fmt.Errorf("%s, so KICK does not restart it; use `%s`", notManagedMessage(target.Key), workload.RestartCommand(target.Key.Kind)))
+				fmt.Errorf("%s, so KICK does not restart it; use `%s`", selection.NotManagedMessage(target.Key), workload.RestartCommand(target.Key.Kind)))
 		default:
-			s.printLine("%s: skipped, because no policy selects it", name)
+			s.PrintLine("%s: skipped, because no policy selects it", name)
 		}
 	}
 	return restarts, failures

@@ -1,4 +1,4 @@
-package kubectl
+package restart
 
 import (
 	"context"
@@ -17,25 +17,26 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
 // requester writes manual restarts in the user's name.
 type requester struct {
-	*session
-	options restartOptions
+	*session.Session
+	options Options
 	user    string
 	// clusterOverride is true if the override extends to the cluster policies that need a permission of their own.
 	clusterOverride bool
 }
 
 // newRequester takes the policies that may block the restarts. unseen is true if the user may not read all of them.
-func newRequester(ctx context.Context, s *session, options restartOptions, policies []policy.Policy, forbidden bool) (*requester, error) {
+func newRequester(ctx context.Context, s *session.Session, options Options, policies []policy.Policy, forbidden bool) (*requester, error) {
 	user, err := s.User(ctx)
 	if err != nil {
 		return nil, err
 	}
-	clusterOverride, err := s.useClusterOverride(ctx, options.override, forbidden, policies)
-	return &requester{session: s, options: options, user: user, clusterOverride: clusterOverride}, err
+	clusterOverride, err := useClusterOverride(ctx, s, options.Override, forbidden, policies)
+	return &requester{Session: s, options: options, user: user, clusterOverride: clusterOverride}, err
 }
 
 // alreadyRequestedFunc reports whether a stored request makes a manual restart unnecessary.
@@ -45,7 +46,7 @@ type alreadyRequestedFunc func(existing *v1alpha1.KickRequest, wanted *v1alpha1.
 // suffices, which may be nil. The write fails if KICK has changed the request meanwhile, and is then decided again.
 func (r *requester) requestRestart(ctx context.Context, target *workload.Workload, scope policy.Effective, alreadyRequested alreadyRequestedFunc) (requestedRestart, error) {
 	writer := client.Client(r.Client)
-	if r.options.dryRun {
+	if r.options.DryRun {
 		writer = client.NewDryRunClient(writer)
 	}
 	var old *v1alpha1.KickRequest
@@ -86,9 +87,9 @@ func (r *requester) requestRestart(ctx context.Context, target *workload.Workloa
 func (r *requester) manualFor(scope policy.Effective, existing *v1alpha1.KickRequest) *v1alpha1.ManualRestart {
 	manual := &v1alpha1.ManualRestart{
 		RequestedAt: metav1.NewMicroTime(r.Now().UTC().Truncate(time.Microsecond)), RequestedBy: r.user,
-		Reason: r.options.reason, Override: r.options.override, ClusterOverride: r.clusterOverride,
+		Reason: r.options.Reason, Override: r.options.Override, ClusterOverride: r.clusterOverride,
 	}
-	if !r.options.overrideSuspend {
+	if !r.options.OverrideSuspend {
 		return manual
 	}
 	suspended := scope.SuspendedPolicies()

@@ -1,4 +1,4 @@
-package kubectl
+package wait
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // sinceResult says how far a workload meets --changed-since. The zero value stands for a wait without that flag.
@@ -27,13 +28,13 @@ func (w *waiter) checkSince(gathered *assess.Facts) (result sinceResult) {
 	}
 	changed := slices.DeleteFunc(w.requiredChanges.Changes.NewestFirst(), func(s sourceref.Source) bool { return w.requiredChanges.Changes[s].Before(w.since) })
 	if len(changed) > 0 {
-		result = sinceResult{changed: true, messages: []string{fmt.Sprintf("changed since %s: %s", utc(w.since), formatSources(changed))}}
+		result = sinceResult{changed: true, messages: []string{fmt.Sprintf("changed since %s: %s", text.UTC(w.since), formatSources(changed))}}
 	}
 	switch {
 	case len(gathered.Mounts) > 0:
 		return w.checkMounts(gathered, result)
 	case !result.changed:
-		result.pending = "no source that KICK follows has changed since " + utc(w.since)
+		result.pending = "no source that KICK follows has changed since " + text.UTC(w.since)
 		if len(w.requiredChanges.ForbiddenSecrets) > 0 {
 			result.pending += "; " + policy.SecretsNotFollowed
 		}
@@ -49,16 +50,16 @@ func (w *waiter) checkMounts(gathered *assess.Facts, result sinceResult) sinceRe
 	if result.changed = result.changed || !requeststatus.StampTime(gathered.Stamp).Before(w.since); result.changed {
 		bound = w.since.Truncate(time.Second)
 	}
-	hint := fmt.Sprintf("kubectl kick restart %s -n %s", kindAndName(w.key), w.key.Namespace)
+	hint := fmt.Sprintf("kubectl kick restart %s -n %s", w.key.ID().String(), w.key.Namespace)
 	if len(gathered.Referenced.Pods) > 0 {
 		hint += ", and delete the Pods of deployment/" + gathered.Referenced.Name
 	}
 	for _, mount := range gathered.Mounts {
 		if !mount.MountedSince.IsZero() && mount.MountedSince.Before(bound) {
 			result.pending = fmt.Sprintf("cannot verify that every Pod got new files of %s since %s; if the CSI driver's rotation is off, "+
-				"only new Pods get the files, so run: %s", mount.Class.Source, utc(w.since), hint)
+				"only new Pods get the files, so run: %s", mount.Class.Source, text.UTC(w.since), hint)
 		}
 	}
-	result.messages = append(result.messages, "every Pod mounted its CSI volumes after "+utc(bound)+", so it has the changes made until then")
+	result.messages = append(result.messages, "every Pod mounted its CSI volumes after "+text.UTC(bound)+", so it has the changes made until then")
 	return result
 }

@@ -1,4 +1,4 @@
-package kubectl
+package restart
 
 import (
 	"cmp"
@@ -20,6 +20,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -29,10 +31,13 @@ const parallelRequests = 16
 // sourceReadTimeout is how long a restart waits for KICK to read the last write of the source.
 const sourceReadTimeout = inspect.AssumeReadAfter + 5*time.Second
 
+// maxListedCopies limits the copies of a source that the summary lists.
+const maxListedCopies = 20
+
 // consumerRestart restarts the workloads that have an old value of a source.
 type consumerRestart struct {
-	*session
-	options restartOptions
+	*session.Session
+	options Options
 	query   scan.Query
 	// notRestarted says, by namespace and consumer, why the command could not restart the consumer.
 	notRestarted map[string]string
@@ -51,15 +56,10 @@ func (c consumer) key() string { return c.namespace + ": " + c.Owner }
 // onlyTerminatingPods reports whether the only stale Pods are shutting down within their grace period.
 func (c consumer) onlyTerminatingPods() bool { return c.Target == nil && c.Restart.Automatic }
 
-func restartConsumers(ctx context.Context, s *session, options restartOptions, arguments []string) error {
-	query, err := options.source(arguments)
-	if err != nil {
-		return err
-	}
-	query.In = options.namespaces.selected(s.Namespace)
+// Consumers restarts the workloads that have an old value of the Secret or ConfigMap that the query names.
+func Consumers(ctx context.Context, s *session.Session, options Options, query scan.Query) error {
 	query.WrittenBy = s.Now()
-	query.Rotation.Keys = options.keys
-	r := &consumerRestart{session: s, options: options, query: query, notRestarted: map[string]string{}}
+	r := &consumerRestart{Session: s, options: options, query: query, notRestarted: map[string]string{}}
 	return r.run(ctx)
 }
 
@@ -77,12 +77,12 @@ func (r *consumerRestart) run(ctx context.Context) error {
 		case c.Target != nil:
 			targets = append(targets, c)
 		case c.Restart.Automatic:
-			r.printLine("%s: %s", c.namespace, c.Message())
+			r.PrintLine("%s: %s", c.namespace, c.Message())
 		default:
 			r.notRestarted[c.key()] = c.namespace + ": " + c.Message()
 		}
 	}
-	if len(targets) > 0 && !r.options.dryRun {
+	if len(targets) > 0 && !r.options.DryRun {
 		r.waitForNextSecond(ctx, report)
 	}
 	restarts, err := r.requestRestarts(ctx, targets)
@@ -90,12 +90,12 @@ func (r *consumerRestart) run(ctx context.Context) error {
 		return err
 	}
 	var failures error
-	if r.options.wait && !r.options.dryRun {
-		limited, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(r.options.timeout, 0))
+	if r.options.Wait && !r.options.DryRun {
+		limited, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(r.options.Timeout, 0))
 		defer cancel()
-		failures = waitForRestarts(limited, r.session, restarts, 0)
+		failures = waitForRestarts(limited, r.Session, restarts, 0)
 		report, err = r.rescan(ctx)
-		for err == nil && slices.ContainsFunc(notUpToDate(report), consumer.onlyTerminatingPods) && sleep(limited, pollInterval) {
+		for err == nil && slices.ContainsFunc(notUpToDate(report), consumer.onlyTerminatingPods) && session.Sleep(limited, session.PollInterval) {
 			report, err = r.rescan(ctx)
 		}
 		if err != nil {
@@ -115,9 +115,9 @@ func (r *consumerRestart) scanAfterSourceRead(ctx context.Context) (*scan.Report
 			return report, err
 		}
 		if !announced {
-			r.printErrLine("Waiting for KICK to read the last write to %s.", r.query.Source.AnnotationEntry())
+			r.PrintErrLine("Waiting for KICK to read the last write to %s.", r.query.Source.AnnotationEntry())
 		}
-		sleep(ctx, pollInterval)
+		session.Sleep(ctx, session.PollInterval)
 	}
 }
 
@@ -127,7 +127,7 @@ func (r *consumerRestart) waitForNextSecond(ctx context.Context, report *scan.Re
 	for _, source := range report.Sources {
 		last = timeutil.Latest(last, source.Time())
 	}
-	sleep(ctx, min(time.Second, last.Truncate(time.Second).Add(time.Second).Sub(r.Now())))
+	session.Sleep(ctx, min(time.Second, last.Truncate(time.Second).Add(time.Second).Sub(r.Now())))
 }
 
 // validateQuery fails for a misspelt source or key. If only some copies lack the source or the key, the others are still restarted.
@@ -135,13 +135,13 @@ func (r *consumerRestart) validateQuery(report *scan.Report) error {
 	usable := false
 	var inputErrs []error
 	for _, source := range report.Sources {
-		if inputErr := invalidKeyMessage(&source); inputErr != "" {
+		if inputErr := selection.InvalidKeyMessage(&source); inputErr != "" {
 			inputErrs = append(inputErrs, errors.New(inputErr))
 		} else if !source.Missing {
 			usable = true
 		}
 	}
-	inputErr := errors.Join(append(inputErrs, checkExists(r.query, report))...)
+	inputErr := errors.Join(append(inputErrs, selection.CheckExists(r.query, report))...)
 	if inputErr != nil && usable {
 		r.inputErr = inputErr
 		return nil
@@ -169,7 +169,7 @@ func (r *consumerRestart) requestRestarts(ctx context.Context, targets []consume
 		policies = append(policies, c.Target.Policy.Policies...)
 		forbidden = forbidden || c.Target.PoliciesForbidden
 	}
-	writer, err := newRequester(ctx, r.session, r.options, policies, forbidden)
+	writer, err := newRequester(ctx, r.Session, r.options, policies, forbidden)
 	if err != nil {
 		return nil, err
 	}
@@ -183,7 +183,7 @@ func (r *consumerRestart) requestRestarts(ctx context.Context, targets []consume
 	deadline := r.Now().Add(decisionTimeout)
 	workqueue.ParallelizeUntil(ctx, parallelRequests, len(targets), func(i int) {
 		if requestErrs[i] == nil {
-			forecasts[i] = results[i].waitForForecast(ctx, r.session, r.options.dryRun, deadline)
+			forecasts[i] = results[i].waitForForecast(ctx, r.Session, r.options.DryRun, deadline)
 		}
 	})
 	if ctx.Err() != nil {
@@ -196,20 +196,20 @@ func (r *consumerRestart) requestRestarts(ctx context.Context, targets []consume
 			continue
 		}
 		a := results[i]
-		a.name = displayName(r.query.In, c.Target.Workload.Key)
+		a.name = selection.DisplayName(r.query.In, c.Target.Workload.Key)
 		hint = hint || forecasts[i].overridable
 		if why := r.blockedMessage(c, a, forecasts[i]); why != "" {
 			r.notRestarted[c.key()] = why
 			continue
 		}
-		a.print(r.console, forecasts[i])
+		a.print(r.Console, forecasts[i])
 		restarts = append(restarts, a)
 		if c.Target.Workload.RolloutState().Partitioned {
 			r.notRestarted[c.key()] = c.key() + ": its rolling update partition keeps old Pods; to fix: lower the partition"
 		}
 	}
 	if installed, _ := r.Manager(ctx); hint && !installed.WithoutWebhooks() {
-		r.printLine("%s", overrideHint(installed))
+		r.PrintLine("%s", overrideHint(installed))
 	}
 	return restarts, nil
 }
@@ -224,7 +224,7 @@ func (r *consumerRestart) blockedMessage(c consumer, a requestedRestart, forecas
 	case c.Target.Workload.RolloutState().Paused:
 		return fmt.Sprintf("%s: the restart waits, because the Deployment is paused; to fix: kubectl rollout resume %s -n %s",
 			c.key(), c.Owner, c.namespace)
-	case forecast.needsAction && r.options.override:
+	case forecast.needsAction && r.options.Override:
 		return c.key() + ": " + forecast.text
 	default:
 		return ""
@@ -242,7 +242,7 @@ func alreadyRestarting(target *scan.Target) alreadyRequestedFunc {
 }
 
 func (r *consumerRestart) rescan(ctx context.Context) (*scan.Report, error) {
-	return retryWhileUnavailable(ctx, r.console, func(ctx context.Context) (*scan.Report, error) { return scan.Run(ctx, r.Cluster, r.query) })
+	return session.RetryWhileUnavailable(ctx, r.Console, func(ctx context.Context) (*scan.Report, error) { return scan.Run(ctx, r.Cluster, r.query) })
 }
 
 // updateNotRestarted replaces the forecast by the consumers that still have an old value after the restarts.
@@ -265,18 +265,18 @@ func (r *consumerRestart) printSummary(report *scan.Report, targets, restarts in
 	workloads := textutil.Plural(restarts, "workload", "workloads")
 	switch {
 	case targets == 0 && len(left) == 0:
-		r.printLine("%s: nothing to restart: no workload in %s has an old value", name, report.In.Any())
-		for _, source := range report.Sources[:min(len(report.Sources), maxReportedFailures)] {
-			r.printLine("%s in namespace %s: %s", name, source.Namespace, source.Age(report.Now))
+		r.PrintLine("%s: nothing to restart: no workload in %s has an old value", name, report.In.Any())
+		for _, source := range report.Sources[:min(len(report.Sources), maxListedCopies)] {
+			r.PrintLine("%s in namespace %s: %s", name, source.Namespace, source.Age(report.Now))
 		}
-		r.printLine("If the new value is not in the %s yet, run this command again once it is.", r.query.Source.Kind)
+		r.PrintLine("If the new value is not in the %s yet, run this command again once it is.", r.query.Source.Kind)
 	case restarts == 0:
-	case r.options.dryRun:
-		r.printLine("%s: %s would restart (dry run)", name, workloads)
-	case r.options.wait && len(left) == 0:
-		r.printLine("%s: %s restarted", name, workloads)
-	case !r.options.wait:
-		r.printLine("%s: %s will restart; to follow, run: kubectl kick wait %[1]s %[3]s --strict", name, workloads, report.In.Flags())
+	case r.options.DryRun:
+		r.PrintLine("%s: %s would restart (dry run)", name, workloads)
+	case r.options.Wait && len(left) == 0:
+		r.PrintLine("%s: %s restarted", name, workloads)
+	case !r.options.Wait:
+		r.PrintLine("%s: %s will restart; to follow, run: kubectl kick wait %[1]s %[3]s --strict", name, workloads, report.In.Flags())
 	}
 	if len(left) == 0 {
 		return nil

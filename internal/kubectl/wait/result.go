@@ -1,4 +1,4 @@
-package kubectl
+package wait
 
 import (
 	"fmt"
@@ -11,6 +11,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/internal/kubectl/session"
+	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // checkResult says whether the wait is over, and if so whether with exceptions. It holds the line to print.
@@ -47,42 +49,42 @@ func deliveredResult(input explain.Input, review assess.Review, readStates []fac
 }
 
 // printSummary ends a wait that began at some time. It says nothing of a source that KICK has not checked.
-func (r checkResult) printSummary(s *session, name string, startedAt time.Time, strict bool) error {
+func (r checkResult) printSummary(s *session.Session, name string, startedAt time.Time, strict bool) error {
 	caveat := r.unverifiedMessage()
 	if strict && caveat != "" {
 		return fmt.Errorf("some Pods of %s may still have old values: %s", name, caveat)
 	}
 	for _, warning := range r.warnings {
-		s.printLine("%s: warning: %s", name, warning)
+		s.PrintLine("%s: warning: %s", name, warning)
 	}
 	if len(r.assumed) > 0 {
-		s.printLine("%s: %s", name, r.trustedAdoptionMessage())
+		s.PrintLine("%s: %s", name, r.trustedAdoptionMessage())
 		if !r.unverified {
 			r.line = "nothing is left to wait for" // The request's sentence is about its own changes, and would read as a proof.
 		}
 	}
-	claim := "the Pods have every change made before " + utc(startedAt)
+	claim := "the Pods have every change made before " + text.UTC(startedAt)
 	if r.mountsCSI {
-		claim = "the Pods have the files that the CSI driver last fetched, and their Secrets and ConfigMaps as of " + utc(startedAt)
+		claim = "the Pods have the files that the CSI driver last fetched, and their Secrets and ConfigMaps as of " + text.UTC(startedAt)
 	}
 	switch {
 	case len(r.notInTemplate) > 0:
-		s.printLine("%s: KICK does not follow these sources, because they are not in the Pod template: %s", name, formatSources(r.notInTemplate))
+		s.PrintLine("%s: KICK does not follow these sources, because they are not in the Pod template: %s", name, formatSources(r.notInTemplate))
 	case caveat != "":
 	case len(r.excluded) > 0:
-		s.printLine("%s: %s, except in the sources that KICK does not follow: %s", name, claim, formatSources(r.excluded))
+		s.PrintLine("%s: %s, except in the sources that KICK does not follow: %s", name, claim, formatSources(r.excluded))
 	case len(r.warnings) > 0:
-		s.printLine("%s: %s, in the sources that KICK follows", name, claim)
+		s.PrintLine("%s: %s, in the sources that KICK follows", name, claim)
 	default:
-		s.printLine("%s: %s", name, claim)
+		s.PrintLine("%s: %s", name, claim)
 	}
 	if r.sinceMessage != "" {
-		s.printLine("%s: %s", name, r.sinceMessage)
+		s.PrintLine("%s: %s", name, r.sinceMessage)
 	} else if r.mountsCSI {
-		s.printLine("%s: note that KICK cannot see a change that the CSI driver has not fetched yet; to wait for such a change, add "+
+		s.PrintLine("%s: note that KICK cannot see a change that the CSI driver has not fetched yet; to wait for such a change, add "+
 			"--changed-since with a time just after you changed the store", name)
 	}
-	s.printLine("%s: %s", name, r.line)
+	s.PrintLine("%s: %s", name, r.line)
 	return nil
 }
 

@@ -1,7 +1,6 @@
-package kubectl
+package selection
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -18,8 +18,8 @@ import (
 // podKind names a Pod among the kinds that wait and explain take besides workloads.
 const podKind = "Pod"
 
-// scanKind returns the kind that begins an argument if it is that of a source or a Pod. It is empty for any other.
-func scanKind(argument string) string {
+// SourceOrPodKind returns the kind that begins an argument if it is that of a source or a Pod. It is empty for any other.
+func SourceOrPodKind(argument string) string {
 	word, _, _ := strings.Cut(strings.ToLower(argument), "/")
 	switch word, _, _ = strings.Cut(word, "."); word {
 	case "pod", "pods", "po":
@@ -31,17 +31,17 @@ func scanKind(argument string) string {
 	}
 }
 
-// namesSourceOrPod reports whether the arguments name a source or a Pod. In KIND NAME, a name may look like a kind.
-func namesSourceOrPod(arguments []string) bool {
+// NamesSourceOrPod reports whether the arguments name a source or a Pod. In KIND NAME, a name may look like a kind.
+func NamesSourceOrPod(arguments []string) bool {
 	if len(arguments) > 0 && !strings.Contains(arguments[0], "/") {
 		arguments = arguments[:1]
 	}
-	return slices.ContainsFunc(arguments, func(argument string) bool { return scanKind(argument) != "" })
+	return slices.ContainsFunc(arguments, func(argument string) bool { return SourceOrPodKind(argument) != "" })
 }
 
-// parseQuery reads KIND/NAME or KIND NAME of one source or Pod.
-func parseQuery(command string, arguments []string) (query scan.Query, err error) {
-	kind := scanKind(arguments[0])
+// ParseQuery reads KIND/NAME or KIND NAME of one source or Pod.
+func ParseQuery(command string, arguments []string) (query scan.Query, err error) {
+	kind := SourceOrPodKind(arguments[0])
 	_, name, _ := strings.Cut(strings.Join(arguments, "/"), "/")
 	entry := strings.ToLower(kind)
 	switch kindOnly := !strings.Contains(arguments[0], "/"); {
@@ -60,8 +60,8 @@ func parseQuery(command string, arguments []string) (query scan.Query, err error
 	}
 }
 
-// checkExists fails for a name that is probably misspelt.
-func checkExists(query scan.Query, report *scan.Report) error {
+// CheckExists fails for a name that is probably misspelt.
+func CheckExists(query scan.Query, report *scan.Report) error {
 	switch {
 	case query.Pod != "" && report.Pods == 0:
 		return fmt.Errorf("pod/%s was not found in %s, or has finished", query.Pod, query.In.Any())
@@ -95,24 +95,23 @@ func checkExists(query scan.Query, report *scan.Report) error {
 	return fmt.Errorf("%s was not found in %s: check the name and the namespace", query.Source.AnnotationEntry(), query.In.Any())
 }
 
-// explainSourceOrPod explains a source or a Pod. A deleted source is worth an explanation while Pods refer to it.
-func explainSourceOrPod(ctx context.Context, p *plugin, arguments []string, namespaces namespaceFlags, format string) error {
-	query, err := parseQuery("explain", arguments)
-	if err != nil {
-		return err
+// InvalidKeyMessage says why --key does not fit a copy, and is empty if it does.
+func InvalidKeyMessage(source *scan.Source) string {
+	name := source.Entry() + " in namespace " + source.Namespace
+	switch source.Rotation.State {
+	case sourcerecord.NoSuchKey:
+		return name + " does not have " + KeyList(source.Rotation.Keys) + ": check --key and the namespaces"
+	case sourcerecord.KeysNotRecorded:
+		return name + " has too many keys for KICK to record them one by one: remove --key"
+	default:
+		return ""
 	}
-	s, err := p.connect(ctx)
-	if err != nil {
-		return err
+}
+
+// KeyList formats keys of a source for a message.
+func KeyList(keys []string) string {
+	if len(keys) == 1 {
+		return "the key " + keys[0]
 	}
-	query.In = namespaces.selected(s.Namespace)
-	query.WithoutPods = query.Pod == ""
-	report, err := scan.Run(ctx, s.Cluster, query)
-	if err != nil {
-		return err
-	}
-	if err := checkExists(query, report); err != nil && len(report.Sources) == 0 {
-		return err
-	}
-	return write(s.Out, format, report, report.WriteDetails)
+	return "the keys " + textutil.JoinShort(keys)
 }

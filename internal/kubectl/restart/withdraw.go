@@ -1,4 +1,4 @@
-package kubectl
+package restart
 
 import (
 	"context"
@@ -11,15 +11,17 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
-	"github.com/kick-dev/kick/internal/core/restartannotation"
+	"github.com/kick-dev/kick/internal/kubectl/requestview"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
-// withdraw cancels the manual restarts that have not started.
-func withdraw(ctx context.Context, s *session, selected selection) error {
-	targets, failures := selected.read(ctx, s.Cluster)
+// Withdraw cancels the manual restarts that have not started.
+func Withdraw(ctx context.Context, s *session.Session, selected selection.Workloads) error {
+	targets, failures := selected.Read(ctx, s.Cluster)
 	deadline := s.Now().Add(decisionTimeout)
 	for _, target := range targets {
-		name := displayName(selected.namespaces, target.Key)
+		name := selection.DisplayName(selected.Namespaces, target.Key)
 		var before, after *v1alpha1.KickRequest
 		err := retry.RetryOnConflict(retry.DefaultBackoff, func() (err error) {
 			before, after, err = removeManual(ctx, s, target)
@@ -29,13 +31,13 @@ func withdraw(ctx context.Context, s *session, selected selection) error {
 		case err != nil:
 			failures = errors.Join(failures, fmt.Errorf("withdraw the restart of %s: %w", name, err))
 		case after == nil:
-			s.printLine("%s: no manual restart is waiting", name)
+			s.PrintLine("%s: no manual restart is waiting", name)
 		default:
 			rest := ""
 			if left := waitForDecision(ctx, s.Cluster, after, deadline); observedGeneration(left, after.Generation) && !left.Status.Phase.Terminal() {
-				rest = "; the KickRequest stays open because of " + formatCauses(&left.Status)
+				rest = "; the KickRequest stays open because of " + requestview.Causes(&left.Status)
 			}
-			s.printLine("%s: withdrew the restart that %s requested%s", name, before.Spec.Manual.RequestedBy, rest)
+			s.PrintLine("%s: withdrew the restart that %s requested%s", name, before.Spec.Manual.RequestedBy, rest)
 		}
 	}
 	return failures
@@ -43,12 +45,12 @@ func withdraw(ctx context.Context, s *session, selected selection) error {
 
 // removeManual returns the request before and after the removal, or nil if no manual restart waits. The write fails if KICK decides
 // on the restart meanwhile.
-func removeManual(ctx context.Context, s *session, target *workload.Workload) (before, after *v1alpha1.KickRequest, err error) {
+func removeManual(ctx context.Context, s *session.Session, target *workload.Workload) (before, after *v1alpha1.KickRequest, err error) {
 	before, err = s.Request(ctx, target)
 	switch {
 	case err != nil:
 		return nil, nil, err
-	case redirectPending(target, before):
+	case requestview.RedirectPending(target, before):
 		return nil, nil, errors.New("KICK has not yet processed a restart that its webhook redirected; try again in a moment")
 	case before == nil:
 		return nil, nil, nil
@@ -61,10 +63,4 @@ func removeManual(ctx context.Context, s *session, target *workload.Workload) (b
 	default:
 		return nil, nil, nil
 	}
-}
-
-// redirectPending reports whether a workload has a redirected restart that has not reached its request, which may be nil.
-func redirectPending(target *workload.Workload, existing *v1alpha1.KickRequest) bool {
-	redirect := restartannotation.RedirectFrom(target.Object().GetAnnotations())
-	return !redirect.At.IsZero() && (existing == nil || !redirect.AcceptedBy(existing))
 }

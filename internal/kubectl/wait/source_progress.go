@@ -1,4 +1,4 @@
-package kubectl
+package wait
 
 import (
 	"fmt"
@@ -8,6 +8,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
+	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // sourceProgress sorts the results of one scan for a source.
@@ -89,14 +92,14 @@ func (p *sourceProgress) addRotation(source *scan.Source, query scan.Query) {
 	name := source.Entry() + " in namespace " + source.Namespace
 	subject := name
 	if len(rotation.Keys) > 0 {
-		subject = keyList(rotation.Keys) + " of " + name
+		subject = selection.KeyList(rotation.Keys) + " of " + name
 	}
 	switch {
 	case source.Missing:
 	case rotation.Unread != "":
 		p.unread = append(p.unread, name+" cannot be verified yet, because "+rotation.Unread)
-	case invalidKeyMessage(source) != "":
-		p.failures = append(p.failures, invalidKeyMessage(source))
+	case selection.InvalidKeyMessage(source) != "":
+		p.failures = append(p.failures, selection.InvalidKeyMessage(source))
 	case source.Time().IsZero():
 		if len(source.Consumers) > 0 || !since.IsZero() {
 			p.withoutTimestamp = append(p.withoutTimestamp, name+" has no timestamp in managedFields, and KICK has not seen it change")
@@ -104,10 +107,10 @@ func (p *sourceProgress) addRotation(source *scan.Source, query scan.Query) {
 	case !failsOnRevert(query):
 	case rotation.State == sourcerecord.RolledBack:
 		p.failures = append(p.failures, fmt.Sprintf("%s went back to an earlier value at %s: do not revoke that value, because it is in "+
-			"use again. %s", subject, utc(rotation.At), revertHint(query)))
+			"use again. %s", subject, text.UTC(rotation.At), revertHint(query)))
 	case rotation.State == sourcerecord.RevertedEarlier:
 		p.unverified = append(p.unverified, fmt.Sprintf("%s went back to an earlier value at %s: do not revoke that value; if you are rotating "+
-			"other keys, name them with --key, or set --changed-since", subject, utc(rotation.At)))
+			"other keys, name them with --key, or set --changed-since", subject, text.UTC(rotation.At)))
 	case rotation.State == sourcerecord.HistoryIncomplete:
 		line := "KICK's record of " + subject + " lacks some of its values, so a rollback cannot be ruled out: check the value"
 		if len(rotation.Keys) > 0 && len(query.Rotation.Keys) == 0 {
@@ -119,31 +122,11 @@ func (p *sourceProgress) addRotation(source *scan.Source, query scan.Query) {
 	}
 }
 
-// invalidKeyMessage says why --key does not fit a copy, and is empty if it does.
-func invalidKeyMessage(source *scan.Source) string {
-	name := source.Entry() + " in namespace " + source.Namespace
-	switch source.Rotation.State {
-	case sourcerecord.NoSuchKey:
-		return name + " does not have " + keyList(source.Rotation.Keys) + ": check --key and the namespaces"
-	case sourcerecord.KeysNotRecorded:
-		return name + " has too many keys for KICK to record them one by one: remove --key"
-	default:
-		return ""
-	}
-}
-
 func revertHint(query scan.Query) string {
 	if query.Rotation.Since.IsZero() {
 		return "If the return is intended, name the rotated keys with --key, or set --changed-since to a time just before the return."
 	}
 	return "For the next attempt, take a new time for --changed-since."
-}
-
-func keyList(keys []string) string {
-	if len(keys) == 1 {
-		return "the key " + keys[0]
-	}
-	return "the keys " + textutil.JoinShort(keys)
 }
 
 // unchangedLines names the namespaces whose copies still have the old values.
@@ -153,9 +136,9 @@ func unchangedLines(report *scan.Report, query scan.Query, namespaces []string) 
 	}
 	slices.Sort(namespaces)
 	line := fmt.Sprintf("not changed since %s in %s: %s",
-		utc(query.Rotation.Since), textutil.Plural(len(namespaces), "namespace", "namespaces"), textutil.JoinFirst(20, namespaces, 0))
+		text.UTC(query.Rotation.Since), textutil.Plural(len(namespaces), "namespace", "namespaces"), textutil.JoinFirst(20, namespaces, 0))
 	if keys := query.Rotation.Keys; len(keys) > 0 {
-		line += " (waiting for " + keyList(keys) + ")"
+		line += " (waiting for " + selection.KeyList(keys) + ")"
 	}
 	if len(query.In.Names) > 0 || len(report.Sources) == 1 {
 		return []string{line}
@@ -175,7 +158,7 @@ func (p *sourceProgress) lines(query scan.Query) []string {
 }
 
 // printSummary ends the wait, and says what the result rests on.
-func (p *sourceProgress) printSummary(out console, report *scan.Report, query scan.Query, strict bool) error {
+func (p *sourceProgress) printSummary(out session.Console, report *scan.Report, query scan.Query, strict bool) error {
 	name := query.Source.AnnotationEntry()
 	switch {
 	case len(p.withoutTimestamp) > 0:
@@ -188,7 +171,7 @@ func (p *sourceProgress) printSummary(out console, report *scan.Report, query sc
 		line := fmt.Sprintf("%s in namespace %s: %s", name, source.Namespace, source.Age(report.Now))
 		sawChange := !source.ChangedAt.IsZero() && !query.Rotation.Since.IsZero()
 		if rotation := source.Rotation; sawChange && rotation.Compared && len(rotation.Keys) > 0 {
-			line += ", in " + keyList(rotation.Keys)
+			line += ", in " + selection.KeyList(rotation.Keys)
 		}
 		copies = append(copies, line)
 	}
@@ -201,15 +184,15 @@ func (p *sourceProgress) printSummary(out console, report *scan.Report, query sc
 			"check that it has the new value before you revoke the old one.", name, connection.Namespaces{Names: p.notCompared}))
 	}
 	for _, line := range slices.Concat(scan.TruncateList(copies), notes, scan.TruncateList(p.unverified)) {
-		out.printLine("%s", line)
+		out.PrintLine("%s", line)
 	}
 	switch {
 	case len(p.unverified) > 0:
-		out.printLine("%s: nothing is left to wait for, but some Pods could not be verified; --strict makes this an error", name)
+		out.PrintLine("%s: nothing is left to wait for, but some Pods could not be verified; --strict makes this an error", name)
 	case p.pods == 0:
-		out.printLine("%s: nothing to wait for: no running Pod in %s refers to it", name, report.In.Any())
+		out.PrintLine("%s: nothing to wait for: no running Pod in %s refers to it", name, report.In.Any())
 	default:
-		out.printLine("%s: no Pod in %s has an old value (%s checked)", name, report.In.Any(), textutil.Plural(p.pods, "Pod", "Pods"))
+		out.PrintLine("%s: no Pod in %s has an old value (%s checked)", name, report.In.Any(), textutil.Plural(p.pods, "Pod", "Pods"))
 	}
 	return nil
 }

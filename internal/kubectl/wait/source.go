@@ -1,4 +1,4 @@
-package kubectl
+package wait
 
 import (
 	"context"
@@ -12,24 +12,13 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 )
-
-// source reads the arguments of a wait for a Secret or ConfigMap.
-func (o waitOptions) source(arguments []string) (scan.Query, error) {
-	query, err := parseQuery("wait", arguments)
-	switch {
-	case query.Pod != "":
-		return query, errors.New("a Pod is never updated: wait for its workload, Secret or ConfigMap, or use kubectl kick explain pod/NAME")
-	case err == nil && o.selector != "":
-		return query, errors.New("a wait for a Secret or ConfigMap checks every Pod that uses it: remove -l")
-	default:
-		return query, err
-	}
-}
 
 // sourceWait waits until the old values are gone from a source, from its copies and from every Pod.
 type sourceWait struct {
-	*session
+	*session.Session
 	query  scan.Query
 	strict bool
 	// rotated holds, by namespace, each copy as it was last seen with the new values.
@@ -42,30 +31,22 @@ type sourceWait struct {
 	scanDuration time.Duration
 }
 
-func waitForSource(ctx context.Context, s *session, options waitOptions, arguments []string) error {
-	query, err := options.source(arguments)
-	if err != nil {
-		return err
-	}
-	query.In = options.namespaces.selected(s.Namespace)
-	query.WrittenBy = s.Now()
-	since, err := options.changedSince.resolve(query.WrittenBy)
-	if err != nil {
-		return err
-	}
-	query.Rotation = sourcerecord.Rotation{Keys: options.keys, Since: since.Truncate(time.Second), WaitStartedAt: query.WrittenBy}
-	w := &sourceWait{session: s, query: query, strict: options.strict, rotated: map[string]scan.Rotation{}}
+// ForSource waits until no Pod has an old value of the Secret or ConfigMap that the query names, in the query's namespaces.
+func ForSource(ctx context.Context, s *session.Session, query scan.Query, options Options) error {
+	query.WrittenBy = options.StartedAt
+	query.Rotation = sourcerecord.Rotation{Keys: options.Keys, Since: options.Since.Truncate(time.Second), WaitStartedAt: options.StartedAt}
+	w := &sourceWait{Session: s, query: query, strict: options.Strict, rotated: map[string]scan.Rotation{}}
 	return w.run(ctx)
 }
 
 func (w *sourceWait) run(ctx context.Context) error {
 	// The first scan is not repeated, so that a wrong address fails at once.
-	for report, err := w.scan(ctx); ctx.Err() == nil; report, err = retryWhileUnavailable(ctx, w.console, w.scan) {
+	for report, err := w.scan(ctx); ctx.Err() == nil; report, err = session.RetryWhileUnavailable(ctx, w.Console, w.scan) {
 		if err != nil {
 			return err
 		}
 		progress := progressOf(report, w.query, w.strict)
-		switch missing := checkExists(w.query, report); {
+		switch missing := selection.CheckExists(w.query, report); {
 		case missing == nil:
 		case w.lastLines == nil:
 			return missing
@@ -79,12 +60,12 @@ func (w *sourceWait) run(ctx context.Context) error {
 			continue
 		}
 		if progress.done() {
-			return progress.printSummary(w.console, report, w.query, w.strict)
+			return progress.printSummary(w.Console, report, w.query, w.strict)
 		}
 		w.printNewLines(progress.lines(w.query))
-		sleep(ctx, max(pollInterval, 3*w.scanDuration)) // A large cluster gets time to rest.
+		session.Sleep(ctx, max(session.PollInterval, 3*w.scanDuration)) // A large cluster gets time to rest.
 	}
-	return listError(stopReason(ctx)+" waiting for "+w.query.Source.AnnotationEntry(), w.lastLines)
+	return listError(session.StopReason(ctx)+" waiting for "+w.query.Source.AnnotationEntry(), w.lastLines)
 }
 
 func (w *sourceWait) scan(ctx context.Context) (*scan.Report, error) {
@@ -101,7 +82,7 @@ func (w *sourceWait) scan(ctx context.Context) (*scan.Report, error) {
 func (w *sourceWait) printNewLines(lines []string) {
 	for _, line := range lines {
 		if !slices.Contains(w.lastLines, line) {
-			w.printLine("%s", line)
+			w.PrintLine("%s", line)
 		}
 	}
 	w.lastLines = lines

@@ -1,4 +1,4 @@
-package kubectl
+package wait
 
 import (
 	"io"
@@ -12,6 +12,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/session"
+	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
 
 func TestWhatEndsAWaitForASource(t *testing.T) {
@@ -41,7 +43,7 @@ func TestWhatEndsAWaitForASource(t *testing.T) {
 			got := waits
 			if progress.done() {
 				got = fails
-				if progress.printSummary(console{streams}, report, scan.Query{}, strict) == nil {
+				if progress.printSummary(session.Console{IOStreams: streams}, report, scan.Query{}, strict) == nil {
 					got = out.String()
 				}
 			}
@@ -88,7 +90,7 @@ func TestAFurtherWriteFailsAWaitUnlessKickComparesTheContents(t *testing.T) {
 // The write that makes the Pods look up to date may be a rollback that KICK has yet to read.
 func TestAWriteDuringTheWaitForPodsCountsAndALaterOneDoesNot(t *testing.T) {
 	now := time.Date(2026, 11, 30, 4, 0, 0, 0, time.UTC)
-	w := &sourceWait{session: newTestSession(nil, now, io.Discard, io.Discard)}
+	w := &sourceWait{Session: plugintest.NewSession(nil, now, io.Discard, io.Discard)}
 	for i, step := range []struct {
 		version                string
 		nothingPending, repeat bool

@@ -1,4 +1,4 @@
-package kubectl
+package wait
 
 import (
 	"cmp"
@@ -27,7 +27,9 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
+	"github.com/kick-dev/kick/internal/kubectl/requestview"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
 )
 
 // waiter waits for the changes that were made before it was created.
@@ -83,7 +85,7 @@ func (w *waiter) start(ctx context.Context) error {
 	if existing != nil {
 		w.manual = existing.Spec.Manual
 	}
-	w.redirected = redirectPending(target, existing)
+	w.redirected = requestview.RedirectPending(target, existing)
 	return err
 }
 
@@ -97,7 +99,7 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 		return checkResult{}, err
 	}
 	if target.UID() != w.uid {
-		return checkResult{}, fmt.Errorf("%s was deleted and recreated during the wait", kindAndName(w.key))
+		return checkResult{}, fmt.Errorf("%s was deleted and recreated during the wait", w.key.ID().String())
 	}
 	input, err := w.inspector.Gather(ctx, target)
 	if err != nil {
@@ -106,15 +108,15 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 	gathered := input.Facts
 	for _, forbidden := range input.ForbiddenPolicyReads {
 		if !gathered.Policy.Managed() {
-			return checkResult{}, fmt.Errorf("cannot wait for %s: %s. Not seen: %s", kindAndName(w.key), input.ForbiddenPolicyMessage(), forbidden)
+			return checkResult{}, fmt.Errorf("cannot wait for %s: %s. Not seen: %s", w.key.ID().String(), input.ForbiddenPolicyMessage(), forbidden)
 		}
 		input.Warnings = append(input.Warnings, "not seen: "+forbidden)
 	}
 	if !gathered.Policy.Managed() {
-		return checkResult{}, fmt.Errorf("%s, so KICK will not restart it", notManagedMessage(w.key))
+		return checkResult{}, fmt.Errorf("%s, so KICK will not restart it", selection.NotManagedMessage(w.key))
 	}
 	if found := assess.Of(input.Status(), &gathered, input.Settings.TTL, w.cluster.Now()); found.TemplateUsedElsewhere {
-		return checkResult{}, fmt.Errorf("cannot wait for %s: %s", kindAndName(w.key), found.Message())
+		return checkResult{}, fmt.Errorf("cannot wait for %s: %s", w.key.ID().String(), found.Message())
 	}
 	if input.PodsForbidden {
 		return checkResult{}, fmt.Errorf("cannot check whether the Pods have the changes: %s", strings.Join(input.ForbiddenReads, "; "))
@@ -164,12 +166,12 @@ func (w *waiter) checkForbiddenSecrets(ctx context.Context, pods []freshness.Pod
 		case apierrors.IsNotFound(err):
 		case apierrors.IsForbidden(err):
 			return fmt.Errorf("cannot verify %s for %s: %s, and you may not read it either; if Secrets should not count, set "+
-				"discovery.sourceKinds: [ConfigMap] in the policy", readState.Source, kindAndName(w.key), policy.SecretsNotFollowed)
+				"discovery.sourceKinds: [ConfigMap] in the policy", readState.Source, w.key.ID().String(), policy.SecretsNotFollowed)
 		case err != nil:
 			return fmt.Errorf("read the metadata of %s: %w", name, err)
 		case freshness.ReadBefore(readState.Source, source.LastWrite(metadata), pods):
 			return fmt.Errorf("cannot verify %s for %s: some Pods are older than its last write, and %s; "+
-				"run: kubectl kick restart %s -n %s", readState.Source, kindAndName(w.key), policy.SecretsNotFollowed, name, w.key.Namespace)
+				"run: kubectl kick restart %s -n %s", readState.Source, w.key.ID().String(), policy.SecretsNotFollowed, name, w.key.Namespace)
 		}
 	}
 	return nil
@@ -200,7 +202,7 @@ func (w *waiter) updateManualRestart(target *workload.Workload, input explain.In
 	if w.redirected || input.Facts.Manual == nil {
 		w.manual = input.Facts.Manual
 	}
-	w.redirected = w.redirected && redirectPending(target, input.Request)
+	w.redirected = w.redirected && requestview.RedirectPending(target, input.Request)
 }
 
 // loadRequiredChanges sets the awaited changes once KICK has read the awaited versions. Until then it says what is missing.
@@ -277,9 +279,9 @@ func (w *waiter) evaluate(input explain.Input) (checkResult, error) {
 	case delivery == assess.Delivered:
 		return deliveredResult(input, review, w.readStates), nil
 	case delivery == assess.Undeliverable:
-		return checkResult{}, fmt.Errorf("the restart of %s failed: %s", kindAndName(w.key), statusLine(input.Request))
+		return checkResult{}, fmt.Errorf("the restart of %s failed: %s", w.key.ID().String(), requestview.StatusLine(input.Request))
 	case status != nil && !status.Phase.Terminal():
-		return checkResult{line: statusLine(input.Request)}, nil
+		return checkResult{line: requestview.StatusLine(input.Request)}, nil
 	case len(review.StaleChanges) == 0 && len(review.Terminating.Pods) > 0:
 		return checkResult{line: textutil.Plural(len(review.Terminating.Pods), "old Pod is", "old Pods are") + " still shutting down"}, nil
 	default:

@@ -1,4 +1,4 @@
-package kubectl
+package restart
 
 import (
 	"cmp"
@@ -6,11 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"k8s.io/apimachinery/pkg/watch"
@@ -18,11 +16,12 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
-	"github.com/kick-dev/kick/internal/kubectl/text"
+	"github.com/kick-dev/kick/internal/kubectl/requestview"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
 // waitForRestarts follows the requests until all restarts have ended. It watches each namespace, because the user may not be allowed more.
-func waitForRestarts(ctx context.Context, s *session, restarts []requestedRestart, timeout time.Duration) error {
+func waitForRestarts(ctx context.Context, s *session.Session, restarts []requestedRestart, timeout time.Duration) error {
 	ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(timeout, 0))
 	defer cancel()
 	var namespaces []string
@@ -34,33 +33,33 @@ func waitForRestarts(ctx context.Context, s *session, restarts []requestedRestar
 		}
 		byNamespace[namespace] = append(byNamespace[namespace], a)
 	}
-	shared := &session{s.Cluster, s.synchronized()}
+	shared := &session.Session{Cluster: s.Cluster, Console: s.Synchronized()}
 	failures := make([]error, len(namespaces))
 	var watches sync.WaitGroup
 	for i, namespace := range namespaces {
 		watches.Go(func() {
-			failures[i] = waitForRestartsInNamespace(ctx, shared.inNamespace(namespace), byNamespace[namespace], len(restarts) > 1)
+			failures[i] = waitForRestartsInNamespace(ctx, shared.InNamespace(namespace), byNamespace[namespace], len(restarts) > 1)
 		})
 	}
 	watches.Wait()
 	return errors.Join(failures...)
 }
 
-func waitForRestartsInNamespace(ctx context.Context, s *session, restarts []requestedRestart, multiple bool) (failures error) {
+func waitForRestartsInNamespace(ctx context.Context, s *session.Session, restarts []requestedRestart, multiple bool) (failures error) {
 	open := slices.Clone(restarts)
 	last := map[string]string{}
-	changes := &requestWatcher{session: s}
-	changes.handle = func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
+	changes := &session.RequestWatcher{Session: s}
+	changes.Handle = func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
 		open = slices.DeleteFunc(open, func(a requestedRestart) bool {
 			if r.Name != a.request.Name || r.CreationTimestamp.Before(&a.request.CreationTimestamp) {
 				return false
 			}
-			if line := statusLine(r); line != last[r.Name] && observedGeneration(r, a.request.Generation) {
+			if line := requestview.StatusLine(r); line != last[r.Name] && observedGeneration(r, a.request.Generation) {
 				last[r.Name] = line
 				if multiple {
 					line = a.name + ": " + line
 				}
-				s.printLine("%s", line)
+				s.PrintLine("%s", line)
 			}
 			done, failure := a.resultAfterEvent(kind, r)
 			if failure != nil {
@@ -77,17 +76,17 @@ func waitForRestartsInNamespace(ctx context.Context, s *session, restarts []requ
 			known.ResourceVersion = a.request.ResourceVersion
 		}
 		if a.existed { // No further change of the request may come.
-			_, _ = changes.handle(watch.Modified, a.request)
+			_, _ = changes.Handle(watch.Modified, a.request)
 		}
 	}
 	if len(open) > 0 {
-		if err := changes.run(ctx, known); err != nil {
+		if err := changes.Run(ctx, known); err != nil {
 			return errors.Join(failures, err)
 		}
 	}
 	for _, a := range open {
 		failures = errors.Join(failures, fmt.Errorf("%s waiting for %s; the restart is still requested; last state: %s",
-			stopReason(ctx), a.name, cmp.Or(last[a.request.Name], "no answer from KICK")))
+			session.StopReason(ctx), a.name, cmp.Or(last[a.request.Name], "no answer from KICK")))
 	}
 	return failures
 }
@@ -109,14 +108,6 @@ func observedGeneration(r *v1alpha1.KickRequest, generation int64) bool {
 	return r.Status.ObservedGeneration >= generation
 }
 
-func statusLine(r *v1alpha1.KickRequest) string {
-	line := string(r.Status.Phase)
-	if ready := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
-		line = strings.Join(slices.Compact([]string{line, ready.Reason}), ", ") + ": " + text.OneLine(ready.Message)
-	}
-	return line
-}
-
 // manualRestartResult reports whether the manual restart has ended, and why it failed if it did.
 func manualRestartResult(r *v1alpha1.KickRequest, generation int64, manual *v1alpha1.ManualRestart) (done bool, failure error) {
 	settled := r.Status.Phase.Terminal() || unmanagedOrTemplateOnly(r)
@@ -124,10 +115,10 @@ func manualRestartResult(r *v1alpha1.KickRequest, generation int64, manual *v1al
 		return false, nil
 	}
 	if r.Status.Phase == v1alpha1.PhaseFailed {
-		return true, fmt.Errorf("the restart failed: %s", statusLine(r))
+		return true, fmt.Errorf("the restart failed: %s", requestview.StatusLine(r))
 	}
 	if unmanagedOrTemplateOnly(r) {
-		return true, fmt.Errorf("nothing was restarted: %s", statusLine(r))
+		return true, fmt.Errorf("nothing was restarted: %s", requestview.StatusLine(r))
 	}
 	return true, nil
 }

@@ -1,4 +1,4 @@
-package kubectl
+package selection
 
 import (
 	"fmt"
@@ -26,8 +26,8 @@ func TestWorkloadsAreChosenAsInKubectl(t *testing.T) {
 		{"deploy/a b", "", false, "KIND/NAME"},
 		{"pods", "", true, "not a kind that KICK restarts"},
 	} {
-		selected, err := parseSelection("shop", strings.Fields(tc.arguments), tc.selector, tc.all)
-		got := fmt.Sprint(selected.named, selected.kinds, selected.labels)
+		selected, err := Parse("shop", strings.Fields(tc.arguments), tc.selector, tc.all)
+		got := fmt.Sprint(selected.Named, selected.Kinds, selected.Labels)
 		if err != nil {
 			got = err.Error()
 		}

@@ -1,4 +1,4 @@
-package kubectl
+package restart
 
 import (
 	"context"
@@ -17,6 +17,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
 // decisionTimeout is how long a command waits for KICK's first decisions, and decisionPollInterval how often it looks.
@@ -58,7 +59,7 @@ type restartForecast struct {
 }
 
 // waitForForecast waits until the deadline for KICK's first decision. In a dry run, only the policies can be asked.
-func (a requestedRestart) waitForForecast(ctx context.Context, s *session, dryRun bool, deadline time.Time) restartForecast {
+func (a requestedRestart) waitForForecast(ctx context.Context, s *session.Session, dryRun bool, deadline time.Time) restartForecast {
 	if dryRun && !a.existed {
 		forecast := a.forecastFromPolicies("", s.Now())
 		forecast.dryRun = true
@@ -67,17 +68,17 @@ func (a requestedRestart) waitForForecast(ctx context.Context, s *session, dryRu
 	return a.forecastFromStatus(waitForDecision(ctx, s.Cluster, a.request, deadline), s.Now())
 }
 
-func (a requestedRestart) print(out console, forecast restartForecast) {
+func (a requestedRestart) print(out session.Console, forecast restartForecast) {
 	if a.dropsOverrideOf != "" {
-		out.printErrLine("Warning: %s: this replaces %s's waiting restart, and drops its override", a.name, a.dropsOverrideOf)
+		out.PrintErrLine("Warning: %s: this replaces %s's waiting restart, and drops its override", a.name, a.dropsOverrideOf)
 	}
 	switch {
 	case forecast.dryRun:
-		out.printLine("%s", strings.TrimSuffix(a.name+": restart requested (dry run); "+forecast.text, "; "))
+		out.PrintLine("%s", strings.TrimSuffix(a.name+": restart requested (dry run); "+forecast.text, "; "))
 	case a.existed:
-		out.printLine("%s: already has its restart (kickrequest/%s); %s", a.name, a.request.Name, forecast.text)
+		out.PrintLine("%s: already has its restart (kickrequest/%s); %s", a.name, a.request.Name, forecast.text)
 	default:
-		out.printLine("%s: restart requested (kickrequest/%s); %s", a.name, a.request.Name, forecast.text)
+		out.PrintLine("%s: restart requested (kickrequest/%s); %s", a.name, a.request.Name, forecast.text)
 	}
 }
 

@@ -1,4 +1,4 @@
-package kubectl
+package restart
 
 import (
 	"context"
@@ -9,11 +9,13 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/kubectl/requestview"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
 // useClusterOverride reports whether a policy needs the override of cluster policies, and the user has that permission. An unseen policy
 // may need it. Without the permission an override still bypasses the other policies.
-func (s *session) useClusterOverride(ctx context.Context, override, forbidden bool, policies []policy.Policy) (bool, error) {
+func useClusterOverride(ctx context.Context, s *session.Session, override, forbidden bool, policies []policy.Policy) (bool, error) {
 	needed := forbidden || slices.ContainsFunc(policies, func(p policy.Policy) bool { return p.NeedsClusterOverride })
 	if !override || !needed {
 		return false, nil
@@ -30,12 +32,12 @@ func (s *session) useClusterOverride(ctx context.Context, override, forbidden bo
 
 // useClusterOverrideForCanary reports whether the followers of a canary need the override of cluster policies. It fails without that permission.
 // If the user sees no follower, the policies with shared sources count.
-func (s *session) useClusterOverrideForCanary(ctx context.Context, followers []*v1alpha1.KickRequest) (bool, error) {
+func useClusterOverrideForCanary(ctx context.Context, s *session.Session, followers []*v1alpha1.KickRequest) (bool, error) {
 	forbidden := len(followers) == 0
-	if !forbidden && !slices.ContainsFunc(followers, func(r *v1alpha1.KickRequest) bool { return blockingClusterPolicy(r.Status.Gate) != "" }) {
+	if !forbidden && !slices.ContainsFunc(followers, func(r *v1alpha1.KickRequest) bool { return requestview.BlockingClusterPolicy(r.Status.Gate) != "" }) {
 		return false, nil
 	}
-	policies, policiesForbidden, err := s.readablePolicies(ctx)
+	policies, policiesForbidden, err := s.ReadablePolicies(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -45,7 +47,7 @@ func (s *session) useClusterOverrideForCanary(ctx context.Context, followers []*
 		asks := mayBlockOtherNamespaces || slices.ContainsFunc(followers, blocks)
 		return !p.NeedsClusterOverride || !asks
 	})
-	may, err := s.useClusterOverride(ctx, true, policiesForbidden, policies)
+	may, err := useClusterOverride(ctx, s, true, policiesForbidden, policies)
 	if err == nil && !may && len(policies) > 0 {
 		err = fmt.Errorf("%s requires the canary and sets overrideRight: Cluster, so you need the permission to override "+
 			"clusterkickpolicies, which only a ClusterRoleBinding grants", policies[0].DisplayName())

@@ -1,4 +1,4 @@
-package kubectl
+package wait
 
 import (
 	"bytes"
@@ -19,6 +19,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
 
 func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
@@ -61,7 +62,7 @@ func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 			}
 			seen.typos = tc.typos
 			var out bytes.Buffer
-			s := newTestSession(nil, noon, &out, &out)
+			s := plugintest.NewSession(nil, noon, &out, &out)
 			key := "deployment/web"
 			err = seen.printSummary(s, key, noon, false)
 			if message := out.String(); err != nil || !strings.Contains(message, tc.says) || strings.Contains(message, claim) != tc.claims {

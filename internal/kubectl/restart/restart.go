@@ -1,0 +1,20 @@
+// Package restart requests, follows and withdraws manual restarts, and releases the workloads that wait for a canary. It writes only
+// KickRequests, in the user's name. KICK decides when each restart runs.
+package restart
+
+import (
+	"time"
+)
+
+// Options are the settings of manual restarts.
+type Options struct {
+	// Reason is recorded with each restart.
+	Reason string
+	// Override bypasses the checks of the gate that allow it. OverrideSuspend also bypasses suspended policies.
+	Override, OverrideSuspend bool
+	// DryRun sends every write as a dry run.
+	DryRun bool
+	// Wait follows the restarts until they end, for at most Timeout. A zero Timeout means no limit.
+	Wait    bool
+	Timeout time.Duration
+}

@@ -1,0 +1,39 @@
+// Package wait implements `kubectl kick wait`. It waits until the Pods of some workloads are up to date, or until no Pod has an
+// old value of a Secret or ConfigMap. It only reads.
+package wait
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/internal/kubectl/text"
+)
+
+// Options are the settings of a wait.
+type Options struct {
+	// StartedAt is when the user ran the command, on the API server's clock. The wait is for the changes made before then.
+	StartedAt time.Time
+	// Since is the time of --changed-since, zero without that flag.
+	Since time.Time
+	// Keys are the keys of a source that are being rotated, empty for all keys.
+	Keys []string
+	// Strict makes a Pod that cannot be verified an error.
+	Strict bool
+}
+
+// maxReportedFailures limits the failures that the error of a wait repeats.
+const maxReportedFailures = 20
+
+// listError returns an error with a line for each item.
+func listError(heading string, items []string) error {
+	lines := []string{heading}
+	for _, item := range items[:min(len(items), maxReportedFailures)] {
+		lines = append(lines, "  "+text.OneLine(item))
+	}
+	if more := len(items) - maxReportedFailures; more > 0 {
+		lines = append(lines, fmt.Sprintf("  and %d more", more))
+	}
+	return errors.New(strings.Join(lines, "\n"))
+}
