@@ -19,7 +19,7 @@ const maxPatternSize = 2000
 // Pattern is an entry of a list of sources.
 type Pattern struct {
 	Text string
-	// literal is true if the text is a valid name. open is true if other names may match. To Reloader, a dot is any character.
+	// literal is true if the text is a valid name. wildcard is true if other names may match. To Reloader, a dot is any character.
 	literal, wildcard bool
 	expression        *regexp.Regexp
 }
@@ -33,7 +33,8 @@ func (p Pattern) Matches(name string) bool {
 		return false
 	}
 	for i := range len(name) {
-		if name[i] != p.Text[i] && (!p.wildcard || p.Text[i] != '.') {
+		matchesAny := p.wildcard && p.Text[i] == '.'
+		if name[i] != p.Text[i] && !matchesAny {
 			return false
 		}
 	}
@@ -42,8 +43,8 @@ func (p Pattern) Matches(name string) bool {
 
 func isName(text string) bool { return len(validation.IsDNS1123Subdomain(text)) == 0 }
 
-// parsePatterns reads a list of Reloader, and says which entries it skips. Like Reloader, it anchors an entry without brackets, so that
-// a|b means "begins with a or ends with b".
+// parsePatterns reads the list in a Reloader annotation, and says which entries it skips. Like Reloader, it anchors an entry without
+// brackets, so that a|b means "begins with a or ends with b".
 func parsePatterns(list string) (patterns []Pattern, problem string) {
 	var invalid, large []string
 	all := textutil.SplitList(list)
@@ -73,15 +74,17 @@ func parsePatterns(list string) (patterns []Pattern, problem string) {
 		warnings = append(warnings, textutil.JoinShort(invalid)+" is not a regular expression, and Reloader skips it")
 	}
 	if len(large) > 0 {
-		warnings = append(warnings, "KICK skips "+textutil.JoinShort(large)+", because the patterns are too large; write fewer or simpler ones")
+		warnings = append(warnings,
+			"KICK skips "+textutil.JoinShort(large)+", because the patterns are too large; write fewer or simpler ones")
 	}
 	if len(all) > sourceref.MaxAnnotationEntries {
-		warnings = append(warnings, fmt.Sprintf("KICK reads only the first %d entries; match the others with a regular expression", sourceref.MaxAnnotationEntries))
+		warnings = append(warnings, fmt.Sprintf("KICK reads only the first %d entries; match the others with a regular expression",
+			sourceref.MaxAnnotationEntries))
 	}
 	return patterns, strings.Join(warnings, "; ")
 }
 
-// compile returns nil for an expression of more than most steps.
+// compile returns nil for an expression whose size exceeds the limit.
 func compile(text string, limit int) (expression *regexp.Regexp, size int, err error) {
 	parsed, err := syntax.Parse(text, syntax.Perl)
 	if err != nil {

@@ -17,7 +17,7 @@ func listing(list string) compat.WorkloadAnnotations {
 func secret(name string) sourceref.Source { return sourceref.Source{Kind: v1alpha1.Secret, Name: name} }
 
 func TestAListNamesWhatReloaderWouldMatch(t *testing.T) {
-	for _, tc := range []struct{ list, names, spares, listed string }{
+	for _, tc := range []struct{ list, names, skips, listed string }{
 		{" db ,\ncache,", "cache", "db2", "[Secret/db Secret/cache] []"},
 		{"tls.example", "tls-example", "tls.example.com", "[Secret/tls.example] [Secret]"},
 		{"tls-.*", "tls-a", "my-tls-a", "[] [Secret]"},
@@ -25,8 +25,8 @@ func TestAListNamesWhatReloaderWouldMatch(t *testing.T) {
 		{"(,db", "db", "(", "[Secret/db] []"},
 	} {
 		triggers := compat.TriggersOf(v1alpha1.Reloader, listing(tc.list))
-		if !triggers.Lists(secret(tc.names)) || triggers.Lists(secret(tc.spares)) || fmt.Sprint(triggers.Listed()) != tc.listed {
-			t.Errorf("%q has to name %s, spare %s and list %s", tc.list, tc.names, tc.spares, tc.listed)
+		if !triggers.Lists(secret(tc.names)) || triggers.Lists(secret(tc.skips)) || fmt.Sprint(triggers.Listed()) != tc.listed {
+			t.Errorf("%q has to name %s, skip %s and list %s", tc.list, tc.names, tc.skips, tc.listed)
 		}
 	}
 }
@@ -34,7 +34,7 @@ func TestAListNamesWhatReloaderWouldMatch(t *testing.T) {
 func TestAHugeOrInvalidListIsTruncatedWithAWarning(t *testing.T) {
 	for _, tc := range []struct {
 		list, says string
-		most       int
+		limit      int
 	}{
 		{"[", "is not a regular expression", 1},
 		{"(a{1000}){1000}", "is not a regular expression", 1},
@@ -46,8 +46,8 @@ func TestAHugeOrInvalidListIsTruncatedWithAWarning(t *testing.T) {
 		w := listing("d.*," + tc.list)
 		triggers := compat.TriggersOf(v1alpha1.Reloader, w)
 		warnings := strings.Join(new(compat.DefaultReloaderAnnotations()).Warnings(w, false), "\n")
-		if kept := len(triggers[v1alpha1.Secret].Patterns()); kept > tc.most || !triggers.Lists(secret("db")) {
-			t.Errorf("%.40q: keeps %d entries, want the first and at most %d", tc.list, kept, tc.most)
+		if kept := len(triggers[v1alpha1.Secret].Patterns()); kept > tc.limit || !triggers.Lists(secret("db")) {
+			t.Errorf("%.40q: keeps %d entries, want the first and at most %d", tc.list, kept, tc.limit)
 		}
 		if !strings.Contains(warnings, tc.says) || len(warnings) > 600 {
 			t.Errorf("%.40q: says %.700q, want %q in few words", tc.list, warnings, tc.says)

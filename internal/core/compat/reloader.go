@@ -11,7 +11,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// ReloaderAnnotations are the names of Reloader's annotations, which its flags can change. The tags are those under which Reloader publishes them.
+// ReloaderAnnotations are the names of Reloader's annotations, which its flags can change. The JSON tags are the keys under which Reloader
+// publishes its options.
 //
 // Source: ReloaderOptions in pkg/common/common.go of stakater/Reloader.
 type ReloaderAnnotations struct {
@@ -36,7 +37,7 @@ type ReloaderAnnotations struct {
 const (
 	// reloaderDomain is part of the name of every annotation of Reloader that no flag has renamed.
 	reloaderDomain = "reloader.stakater.com"
-	// lastReloaded begins the mark that Reloader leaves on a Pod template.
+	// lastReloaded is the prefix of the annotation that Reloader sets on a Pod template.
 	lastReloaded = reloaderDomain + "/last-reloaded-from"
 )
 
@@ -70,7 +71,8 @@ func IsReloaderAnnotation(annotation string) bool {
 // CanBeMark reports whether an annotation of a source can be its match or ignore annotation, under whatever name.
 func CanBeMark(value string) bool { return value == "true" }
 
-// IsOpaqueValue reports whether the value of an annotation is a checksum or has quotes, as JSON does. It is then no switch or list of sources.
+// IsOpaqueValue reports whether the value of an annotation is a checksum or has quotes, as JSON does. Such a value is neither a boolean nor
+// a list of sources.
 func IsOpaqueValue(value string) bool {
 	return strings.Contains(value, `"`) || checksum.MatchString(value)
 }
@@ -83,7 +85,7 @@ type kindAnnotations struct {
 	reload, auto, exclude string
 }
 
-// Triggers reads Reloader's annotations. All stands for its flag --auto-reload-all.
+// Triggers reads Reloader's annotations. all stands for Reloader's flag --auto-reload-all.
 //
 // Source: ShouldReload in pkg/common/common.go of stakater/Reloader.
 func (n *ReloaderAnnotations) Triggers(w WorkloadAnnotations, all bool) (found Triggers) {

@@ -14,19 +14,32 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// byDefaultName maps the usual name of each annotation to its field.
+// byDefaultName maps the default name of each annotation to its field.
 func (n *ReloaderAnnotations) byDefaultName() map[string]*string {
 	return map[string]*string{
-		defaultAnnotations.Auto: &n.Auto, defaultAnnotations.Search: &n.Search, defaultAnnotations.Match: &n.Match, defaultAnnotations.Ignore: &n.Ignore,
-		defaultAnnotations.PausePeriod: &n.PausePeriod, defaultAnnotations.PausedAt: &n.PausedAt, defaultAnnotations.RolloutStrategy: &n.RolloutStrategy,
-		defaultAnnotations.SecretAuto: &n.SecretAuto, defaultAnnotations.SecretReload: &n.SecretReload, defaultAnnotations.SecretExclude: &n.SecretExclude,
-		defaultAnnotations.ConfigMapAuto: &n.ConfigMapAuto, defaultAnnotations.ConfigMapReload: &n.ConfigMapReload, defaultAnnotations.ConfigMapExclude: &n.ConfigMapExclude,
-		defaultAnnotations.ClassAuto: &n.ClassAuto, defaultAnnotations.ClassReload: &n.ClassReload, defaultAnnotations.ClassExclude: &n.ClassExclude,
+		defaultAnnotations.Auto:             &n.Auto,
+		defaultAnnotations.Search:           &n.Search,
+		defaultAnnotations.Match:            &n.Match,
+		defaultAnnotations.Ignore:           &n.Ignore,
+		defaultAnnotations.PausePeriod:      &n.PausePeriod,
+		defaultAnnotations.PausedAt:         &n.PausedAt,
+		defaultAnnotations.RolloutStrategy:  &n.RolloutStrategy,
+		defaultAnnotations.SecretAuto:       &n.SecretAuto,
+		defaultAnnotations.SecretReload:     &n.SecretReload,
+		defaultAnnotations.SecretExclude:    &n.SecretExclude,
+		defaultAnnotations.ConfigMapAuto:    &n.ConfigMapAuto,
+		defaultAnnotations.ConfigMapReload:  &n.ConfigMapReload,
+		defaultAnnotations.ConfigMapExclude: &n.ConfigMapExclude,
+		defaultAnnotations.ClassAuto:        &n.ClassAuto,
+		defaultAnnotations.ClassReload:      &n.ClassReload,
+		defaultAnnotations.ClassExclude:     &n.ClassExclude,
 	}
 }
 
-// RenamedReloaderAnnotations returns the names of a Reloader whose flags replace some of the usual ones. The result is read-only.
-func RenamedReloaderAnnotations(renames map[string]v1alpha1.AnnotationName, path *field.Path) (names *ReloaderAnnotations, errs field.ErrorList) {
+// RenamedReloaderAnnotations returns the names of a Reloader whose flags replace some of the default names. The result is read-only.
+func RenamedReloaderAnnotations(
+	renames map[string]v1alpha1.AnnotationName, path *field.Path,
+) (names *ReloaderAnnotations, errs field.ErrorList) {
 	if len(renames) == 0 {
 		return &defaultAnnotations, nil
 	}

@@ -1,5 +1,5 @@
-// Package compat reads the annotations by which Stakater Reloader and Wave are told what to restart. The manager honours them, and
-// kubectl kick migrate translates them.
+// Package compat reads the annotations by which Stakater Reloader and Wave are told what to restart. The manager follows these annotations,
+// and kubectl kick migrate translates them.
 package compat
 
 import (
@@ -12,7 +12,7 @@ import (
 // WorkloadAnnotations is a workload as the other tools see it.
 type WorkloadAnnotations struct {
 	Namespace string
-	// Workload are the annotations of the workload itself. Pod are those of its Pod template.
+	// Workload are the annotations of the workload itself. PodTemplate are those of its Pod template.
 	Workload, PodTemplate map[string]string
 }
 
@@ -25,7 +25,7 @@ type Trigger struct {
 	// Excluded are left out.
 	Excluded []string
 
-	// patterns is nil without a list. It parses the list at the first call, because the guard only asks whether there is one.
+	// patterns is nil without a list. It parses the list at the first call, because the webhook only checks whether there is a list.
 	patterns func() []Pattern
 }
 
@@ -43,7 +43,7 @@ func (t Trigger) Enabled() bool { return t.Auto || t.Search || t.patterns != nil
 // Triggers are those of one tool for one workload, by the kind of source.
 type Triggers map[v1alpha1.SourceKind]Trigger
 
-// TriggersOf reads the annotations of a tool under their usual names.
+// TriggersOf reads the annotations of a tool under their default names.
 func TriggersOf(tool v1alpha1.Tool, w WorkloadAnnotations) Triggers {
 	switch tool {
 	case v1alpha1.Reloader:
@@ -78,10 +78,15 @@ func (t Triggers) Lists(source sourceref.Source) bool {
 // RestartsOn reports whether the tool restarts the workload when a consumed source changes. A marked source has the match annotation.
 func (t Triggers) RestartsOn(source sourceref.Source, marked bool) bool {
 	trigger := t[source.Kind]
-	return (trigger.Auto || trigger.AutoReloadAll || trigger.Search && marked) && !t.Excludes(source) || t.Lists(source)
+	foundBySearch := trigger.Search && marked
+	covered := trigger.Auto || trigger.AutoReloadAll || foundBySearch
+	if covered && !t.Excludes(source) {
+		return true
+	}
+	return t.Lists(source)
 }
 
-// Listed returns the Secrets and ConfigMaps that the lists spell out, and the kinds of which they may match further ones.
+// Listed returns the Secrets and ConfigMaps that the lists name literally, and the kinds for which a pattern may match other names.
 func (t Triggers) Listed() (literal []sourceref.Source, wildcardKinds []v1alpha1.SourceKind) {
 	for _, kind := range []v1alpha1.SourceKind{v1alpha1.ConfigMap, v1alpha1.Secret} {
 		for _, pattern := range t[kind].Patterns() {

@@ -12,7 +12,7 @@ import (
 )
 
 // Mistakes lists the annotations of a workload or its Pod template that probably do not have the intended effect on Reloader. An
-// annotation that only one of the other Reloaders reads is left to that one.
+// annotation that only one of the other Reloaders reads is not a mistake.
 func (n *ReloaderAnnotations) Mistakes(w WorkloadAnnotations, others ...*ReloaderAnnotations) []string {
 	all := map[string]string{}
 	maps.Copy(all, w.PodTemplate)
@@ -72,23 +72,25 @@ func checkPatterns(value string) string {
 	return problem
 }
 
-// Warnings is Misread, and adds the annotations that KICK does not follow. CSI is true if a policy follows the Secrets Store CSI driver.
+// Warnings returns the Mistakes, and the annotations that KICK does not follow. csi is true if a policy follows the Secrets Store CSI
+// driver.
 func (n *ReloaderAnnotations) Warnings(w WorkloadAnnotations, csi bool, others ...*ReloaderAnnotations) []string {
 	warnings := n.Mistakes(w, others...)
 	if period, pauses := w.Workload[n.PausePeriod]; pauses {
-		warnings = append(warnings, fmt.Sprintf("%s: KICK ignores this annotation; set restart.quietPeriod and restart.maxQuiet of a policy to "+
-			"%s instead",
+		warnings = append(warnings, fmt.Sprintf(
+			"%s: KICK ignores this annotation; set restart.quietPeriod and restart.maxQuiet of a policy to %s instead",
 			n.PausePeriod, sourceref.Quoted(period)))
 	}
 	for _, name := range []string{n.ClassAuto, n.ClassReload} {
-		if !csi && (has(w.Workload, name) || has(w.PodTemplate, name)) && n.Triggers(w, false)[v1alpha1.SecretProviderClass].Enabled() {
+		annotated := has(w.Workload, name) || has(w.PodTemplate, name)
+		if !csi && annotated && n.Triggers(w, false)[v1alpha1.SecretProviderClass].Enabled() {
 			warnings = append(warnings, name+": KICK ignores this annotation until you set discovery.secretsStoreCSI: Follow in the policy")
 		}
 	}
 	return warnings
 }
 
-// WaveWarnings lists the annotations of Wave that KICK does not follow, or that Wave itself would misread.
+// WaveWarnings lists the annotations of Wave that KICK does not follow, or that Wave itself would not read as intended.
 func WaveWarnings(w WorkloadAnnotations) (warnings []string) {
 	if problem := CheckLiteralTrue(w.Workload[WaveUpdate]); problem != "" {
 		warnings = append(warnings, WaveUpdate+": "+problem)
@@ -99,8 +101,8 @@ func WaveWarnings(w WorkloadAnnotations) (warnings []string) {
 			skipped[i] = sourceref.Quoted(skipped[i])
 		}
 		if len(skipped) > 0 && w.Workload[WaveUpdate] == "true" {
-			warnings = append(warnings, fmt.Sprintf("%s: KICK ignores %s, because it follows at most %d names, and only in the workload's own "+
-				"namespace",
+			warnings = append(warnings, fmt.Sprintf(
+				"%s: KICK ignores %s, because it follows at most %d names, and only in the workload's own namespace",
 				name, textutil.JoinShort(skipped), sourceref.MaxAnnotationEntries))
 		}
 	}

@@ -15,23 +15,23 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// Workload is what the judgement of a class looks at.
+// Workload is the input of Check.
 type Workload struct {
 	Pods []corev1.Pod
 	// Request is the status of its request, nil for none.
 	Request *v1alpha1.KickRequestStatus
-	// Stamp is the annotation on its Pod template.
+	// Stamp is the restartedAt annotation on its Pod template.
 	Stamp string
 	// RolloutComplete is true if its rollout is complete and has left no Pod of another template.
 	RolloutComplete bool
 }
 
-// Result is the judgement of a workload's Pods for one class.
+// Result is the result of checking a workload's Pods for one SecretProviderClass.
 type Result struct {
 	Class sourceref.Reference
-	// ChangedAt dates the last rotation for this workload, zero for none. Every stale Pod came to its node before it.
+	// ChangedAt is the time of the last rotation for this workload, zero for none. Every stale Pod was scheduled before that time.
 	ChangedAt time.Time
-	// Stale names the staying Pods whose files have changed under a running container.
+	// Stale names the Pods that are not terminating, and whose files have changed under a running container.
 	Stale []string
 	// Unverifiable says why a rotation could go unnoticed, empty if it cannot.
 	Unverifiable string
@@ -40,20 +40,20 @@ type Result struct {
 	// MountedSince is when the oldest Pod that mounts the class was scheduled, even a terminating one. It is zero for none.
 	MountedSince time.Time
 
-	// freshOlderPods names the Pods that came before ChangedAt, and run on the files that their own status shows.
+	// freshOlderPods names the Pods that were scheduled before ChangedAt, and run on the files that their own status shows.
 	freshOlderPods []string
-	// rotatedVersions holds the versions that the stale Pods lack, and held those of all staying Pods.
+	// rotatedVersions holds the versions that the stale Pods lack, and podVersions the versions of all Pods that are not terminating.
 	rotatedVersions, podVersions []uint64
-	// oldestStaleScheduledAt is when the oldest stale Pod came to its node.
+	// oldestStaleScheduledAt is when the oldest stale Pod was scheduled.
 	oldestStaleScheduledAt time.Time
 }
 
-// Check judges each Pod against its own status.
+// Check compares each Pod with its own SecretProviderClassPodStatus.
 func Check(class sourceref.Reference, w Workload, report Report) Result {
 	request := cmp.Or(w.Request, &v1alpha1.KickRequestStatus{})
 	// A rotation has no other record than the request once its Pods are gone.
 	recorded := requeststatus.Changes(request.Causes).Merge(requeststatus.Coverage(request.CurrentRollout).Changes)
-	f := Result{Class: class, ChangedAt: recorded[class.Source], Unverifiable: report.Unavailable}
+	r := Result{Class: class, ChangedAt: recorded[class.Source], Unverifiable: report.Unavailable}
 	statuses := map[types.UID]*Status{}
 	for i := range report.Statuses {
 		if status := &report.Statuses[i]; status.Class == class.Name {
@@ -65,63 +65,66 @@ func Check(class sourceref.Reference, w Workload, report Report) Result {
 	for i := range w.Pods {
 		m, mounts := mountOf(&w.Pods[i], class.Source, statuses[w.Pods[i].UID])
 		if mounts {
-			f.MountedSince = timeutil.Earliest(f.MountedSince, m.ScheduledAt)
+			r.MountedSince = timeutil.Earliest(r.MountedSince, m.ScheduledAt)
 		}
-		if !mounts || m.Terminating() { // A Pod that shuts down is judged by its age, since it may never rotate.
+		if !mounts || m.Terminating() { // A terminating Pod is checked by its age, since it may never rotate.
 			continue
 		}
 		if m.status != nil {
-			f.podVersions = append(f.podVersions, m.status.Versions)
+			r.podVersions = append(r.podVersions, m.status.Versions)
 		}
 		stale, unverifiable := m.check(report.Watched)
-		f.Unverifiable = cmp.Or(f.Unverifiable, unverifiable)
-		f.Mismatch = cmp.Or(f.Mismatch, m.mismatch(f.podVersions))
+		r.Unverifiable = cmp.Or(r.Unverifiable, unverifiable)
+		r.Mismatch = cmp.Or(r.Mismatch, m.mismatch(r.podVersions))
 		switch {
 		case stale:
-			f.Stale = append(f.Stale, m.Name)
-			f.rotatedVersions = append(f.rotatedVersions, m.status.Versions)
-			f.ChangedAt = timeutil.Latest(f.ChangedAt, m.rotationTime(w, request))
-			f.oldestStaleScheduledAt = timeutil.Earliest(f.oldestStaleScheduledAt, m.ScheduledAt)
-		case requeststatus.StageOf(request).Ended(), unverifiable == "" && m.hasRotation(pendingRotation): // Otherwise an open request goes by the age of the Pod.
+			r.Stale = append(r.Stale, m.Name)
+			r.rotatedVersions = append(r.rotatedVersions, m.status.Versions)
+			r.ChangedAt = timeutil.Latest(r.ChangedAt, m.rotationTime(w, request))
+			r.oldestStaleScheduledAt = timeutil.Earliest(r.oldestStaleScheduledAt, m.ScheduledAt)
+		case requeststatus.StageOf(request).Ended(), unverifiable == "" && m.hasRotation(pendingRotation):
+			// In any other case, an open request checks the Pod by its age.
 			fresh = append(fresh, m.Pod)
 		}
 	}
 	for _, pod := range fresh {
-		if !pod.ScheduledAt.IsZero() && pod.ScheduledAt.Before(f.ChangedAt) {
-			f.freshOlderPods = append(f.freshOlderPods, pod.Name)
+		if !pod.ScheduledAt.IsZero() && pod.ScheduledAt.Before(r.ChangedAt) {
+			r.freshOlderPods = append(r.freshOlderPods, pod.Name)
 		}
 	}
-	return f
+	return r
 }
 
-// UnverifiedMessages says of which classes nothing can be claimed.
+// UnverifiedMessages returns a message for each class that KICK cannot verify.
 func UnverifiedMessages(results []Result) (messages []string) {
-	for _, f := range results {
-		if f.Unverifiable != "" {
-			messages = append(messages, "KICK cannot verify whether the SecretProviderClass "+f.Class.Name+" has rotated: "+f.Unverifiable)
-		} else if f.Mismatch != "" {
-			messages = append(messages, "Pods may still have old values from the SecretProviderClass "+f.Class.Name+": "+f.Mismatch)
+	for _, r := range results {
+		if r.Unverifiable != "" {
+			messages = append(messages, "KICK cannot verify whether the SecretProviderClass "+r.Class.Name+" has rotated: "+r.Unverifiable)
+		} else if r.Mismatch != "" {
+			messages = append(messages, "Pods may still have old values from the SecretProviderClass "+r.Class.Name+": "+r.Mismatch)
 		}
 	}
 	return messages
 }
 
-// AddAsSource makes the class a source of each Pod, except for the spared ones. The rules of freshness then find the stale Pods, and those that
-// the rotation of an open request has yet to reach. It returns a copy.
-func (f Result) AddAsSource(pods []freshness.Pod, specs []corev1.Pod) []freshness.Pod {
+// AddAsSource makes the class a source of each Pod, except for the freshOlderPods. Package freshness then finds the stale Pods, and those
+// that the rotation of an open request has yet to reach. It returns a copy.
+func (r Result) AddAsSource(pods []freshness.Pod, specs []corev1.Pod) []freshness.Pod {
 	usesClass := map[string]bool{}
 	for i := range specs {
-		_, usesClass[specs[i].Name] = referenceIn(&specs[i].Spec, f.Class.Source)
+		_, usesClass[specs[i].Name] = referenceIn(&specs[i].Spec, r.Class.Source)
 	}
-	for _, name := range f.freshOlderPods {
+	for _, name := range r.freshOlderPods {
 		usesClass[name] = false
 	}
 	pods = slices.Clone(pods)
 	for i := range pods {
 		pod := &pods[i]
-		pod.SourceRefs = slices.DeleteFunc(slices.Clone(pod.SourceRefs), func(r sourceref.Reference) bool { return r.Source == f.Class.Source })
+		pod.SourceRefs = slices.DeleteFunc(slices.Clone(pod.SourceRefs), func(ref sourceref.Reference) bool {
+			return ref.Source == r.Class.Source
+		})
 		if usesClass[pod.Name] {
-			pod.SourceRefs = append(pod.SourceRefs, f.Class)
+			pod.SourceRefs = append(pod.SourceRefs, r.Class)
 		}
 	}
 	return pods
@@ -140,7 +143,7 @@ type mount struct {
 	freshness.Pod
 	class        sourceref.Reference
 	mountedTwice bool
-	// status is nil if the driver has written none for this very Pod.
+	// status is nil if the driver has written none for this Pod's UID.
 	status *Status
 }
 
@@ -165,7 +168,8 @@ func (m mount) check(watched bool) (stale bool, unverifiable string) {
 		unverifiable = "its provider reports no versions"
 	}
 	at := m.status.RotatedAt
-	stale = at.After(started) || at.Equal(started) && !m.status.CreatedAt.Before(m.CreatedAt)
+	rotatedAtStart := at.Equal(started) && !m.status.CreatedAt.Before(m.CreatedAt)
+	stale = at.After(started) || rotatedAtStart
 	if stale && m.mountedTwice && !watched {
 		return false, "the Pods mount it twice, so only the KICK controller can detect a rotation; see the KickRequest"
 	}
@@ -196,26 +200,31 @@ func (m mount) mismatch(podVersions []uint64) string {
 	}
 }
 
-// hasRotation reports whether the rotation of an instant has come to the Pod. The zero instant stands for no rotation. The Pod that showed
-// it first may be gone, while the others still have the old files.
+// hasRotation reports whether the rotation at the given time has reached the Pod. The zero time stands for no rotation. The Pod that showed
+// the rotation first may be gone, while the other Pods still have the old files.
 func (m mount) hasRotation(rotation time.Time) bool {
-	return rotation.IsZero() || m.status != nil && !m.status.RotatedAt.Before(rotation)
+	if rotation.IsZero() {
+		return true
+	}
+	return m.status != nil && !m.status.RotatedAt.Before(rotation)
 }
 
-// rotationTime dates the rotation of a stale Pod. The date lies after the second of the Pod's arrival, so neither the age of the Pod nor that
-// of its revision dismisses it.
+// rotationTime returns the change time for the rotation of a stale Pod. This time lies after the second in which the Pod was scheduled, so
+// that neither the age of the Pod nor the age of its revision makes the Pod count as up to date.
 func (m mount) rotationTime(w Workload, request *v1alpha1.KickRequestStatus) time.Time {
 	earliest := m.ScheduledAt.Add(time.Second)
 	last := request.CurrentRollout
 	at := timeutil.Latest(m.status.RotatedAt, earliest)
 	covered := requeststatus.Coverage(last).Changes[m.class.Source]
-	switch stage := requeststatus.StageOf(request); {
+	stage := requeststatus.StageOf(request)
+	endedFresh := stage == requeststatus.Succeeded || stage == requeststatus.NoLongerRequired
+	switch {
 	case covered.IsZero() || last.Stamp == "" || last.Stamp != w.Stamp:
 		return at
 	case !w.RolloutComplete && m.CreatedAt.Before(requeststatus.StampTime(last.Stamp).Truncate(time.Second)):
 		return timeutil.Latest(covered, earliest) // The restart on record replaces this Pod, whatever else reaches it meanwhile.
-	case w.RolloutComplete && (stage == requeststatus.Succeeded || stage == requeststatus.NoLongerRequired):
-		return timeutil.Latest(at, covered.Add(time.Microsecond)) // The stamp cannot cover a Pod that it has made itself.
+	case w.RolloutComplete && endedFresh:
+		return timeutil.Latest(at, covered.Add(time.Microsecond)) // A restart cannot cover the rotation of a Pod that it created.
 	default:
 		return at
 	}

@@ -17,10 +17,10 @@ import (
 
 var vault = csi.Source("vault")
 
-// at is an instant of the stories below, in seconds.
+// at is a time in the tests below, in seconds.
 func at(seconds int) time.Time { return time.Date(2026, 8, 6, 8, 0, seconds, 0, time.UTC) }
 
-// pod mounts the class in each of the volumes. It came to its node at a second, and its container started at another.
+// pod mounts the class in each of the volumes. The times at which it was scheduled and its container started are in seconds.
 func pod(name string, scheduled, started int, volumes ...string) corev1.Pod {
 	p := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(at(scheduled))}}
 	p.Spec.NodeName = "node"
@@ -72,13 +72,13 @@ func cause(second int) []v1alpha1.SourceChange {
 	return []v1alpha1.SourceChange{{Kind: vault.Kind, Name: vault.Name, ChangedAt: metav1.NewMicroTime(at(second))}}
 }
 
-// stalePods names the Pods that the rules of freshness find without the change, including those that shut down.
-func stalePods(f csi.Result, objects []corev1.Pod) (names []string) {
+// stalePods names the Pods that package freshness finds without the change, including terminating Pods.
+func stalePods(result csi.Result, objects []corev1.Pod) (names []string) {
 	for i := range objects {
 		evidence, _ := freshness.PodOf(&objects[i])
-		one := freshness.Evidence{Snapshot: freshness.Snapshot{Pods: f.AddAsSource([]freshness.Pod{evidence}, objects)}, AlreadyChecked: true}
-		changes := freshness.Changes{vault: f.ChangedAt}
-		if lines := freshness.Check(one, changes).Of(changes); len(lines.NotInPods())+len(lines.Terminating()) > 0 {
+		one := freshness.Evidence{Snapshot: freshness.Snapshot{Pods: result.AddAsSource([]freshness.Pod{evidence}, objects)}, AlreadyChecked: true}
+		changes := freshness.Changes{vault: result.ChangedAt}
+		if results := freshness.Check(one, changes).Of(changes); len(results.NotInPods())+len(results.Terminating()) > 0 {
 			names = append(names, evidence.Name)
 		}
 	}
@@ -91,60 +91,61 @@ func TestEachPodIsCheckedAgainstItsOwnStatus(t *testing.T) {
 	terminating.DeletionTimestamp = new(metav1.NewTime(at(200)))
 	blank.Unversioned = true
 	for name, tc := range map[string]struct {
-		w        csi.Workload
-		statuses []csi.Status
-		date     time.Time
-		lacking  []string
-		doubt    string
+		w            csi.Workload
+		statuses     []csi.Status
+		changedAt    time.Time
+		stale        []string
+		unverifiable string
 	}{
 		"versions that differ between Pods": {w: workloadOf(pod("a", 0, 1), pod("b", 0, 1)), statuses: []csi.Status{mounted("a", 1), mounted("b", 2)}},
 		"a rotation of one Pod": {
 			w: workloadOf(pod("a", 0, 1), pod("b", 0, 1)), statuses: []csi.Status{rotated("a", 2, 60), mounted("b", 1)},
-			date: at(60), lacking: []string{"a"},
+			changedAt: at(60), stale: []string{"a"},
 		},
-		"a rotation in the second of the arrival": {
-			w: workloadOf(pod("a", 0, 0)), statuses: []csi.Status{rotated("a", 2, 0)}, date: at(1), lacking: []string{"a"},
+		"a rotation in the second in which the Pod was scheduled": {
+			w: workloadOf(pod("a", 0, 0)), statuses: []csi.Status{rotated("a", 2, 0)}, changedAt: at(1), stale: []string{"a"},
 		},
 		"a container that started after the rotation":    {w: workloadOf(pod("a", 0, 61)), statuses: []csi.Status{rotated("a", 2, 60)}},
 		"a status taken over in the second of the start": {w: workloadOf(pod("a", 60, 60)), statuses: []csi.Status{rotated("a", 2, 60)}},
 		"the status of a predecessor": {
-			w: workloadOf(pod("a", 0, 1)), statuses: []csi.Status{rotated("former", 2, 60)}, doubt: "the Pod a has no",
+			w: workloadOf(pod("a", 0, 1)), statuses: []csi.Status{rotated("former", 2, 60)}, unverifiable: "the Pod a has no",
 		},
-		"empty versions": {w: workloadOf(pod("a", 0, 1)), statuses: []csi.Status{blank}, doubt: "no versions"},
+		"empty versions": {w: workloadOf(pod("a", 0, 1)), statuses: []csi.Status{blank}, unverifiable: "no versions"},
 		"an old Pod that rotates during the restart": {
 			w:        restartedAt(workloadOf(pod("a", 0, 1), pod("b", 70, 71)), v1alpha1.PhaseExecuting, 65, 60),
-			statuses: []csi.Status{rotated("a", 2, 120), mounted("b", 2)}, date: at(60), lacking: []string{"a"},
+			statuses: []csi.Status{rotated("a", 2, 120), mounted("b", 2)}, changedAt: at(60), stale: []string{"a"},
 		},
 		"a new Pod that rotates during the restart": {
 			w:        restartedAt(workloadOf(pod("b", 70, 71), pod("c", 80, 81)), v1alpha1.PhaseExecuting, 65, 60),
-			statuses: []csi.Status{rotated("b", 3, 120), mounted("c", 2)}, date: at(120), lacking: []string{"b"},
+			statuses: []csi.Status{rotated("b", 3, 120), mounted("c", 2)}, changedAt: at(120), stale: []string{"b"},
 		},
-		"an old Pod that shuts down and has not rotated": {
+		"an old Pod that is terminating and has not rotated": {
 			w:        restartedAt(workloadOf(terminating, pod("b", 70, 71)), v1alpha1.PhaseExecuting, 65, 60),
-			statuses: []csi.Status{mounted("a", 1), mounted("b", 2)}, date: at(60), lacking: []string{"a"},
+			statuses: []csi.Status{mounted("a", 1), mounted("b", 2)}, changedAt: at(60), stale: []string{"a"},
 		},
 		"a rotation that the ended request seems to cover": {
 			w:        restartedAt(workloadOf(pod("b", 70, 71)), v1alpha1.PhaseSucceeded, 65, 120),
-			statuses: []csi.Status{rotated("b", 3, 120)}, date: at(120).Add(time.Microsecond), lacking: []string{"b"},
+			statuses: []csi.Status{rotated("b", 3, 120)}, changedAt: at(120).Add(time.Microsecond), stale: []string{"b"},
 		},
 		"a Pod that has yet to rotate, after the stale one has gone": {
-			w: waitingFor(workloadOf(pod("b", 0, 1)), 60), statuses: []csi.Status{mounted("b", 1)}, date: at(60), lacking: []string{"b"},
+			w: waitingFor(workloadOf(pod("b", 0, 1)), 60), statuses: []csi.Status{mounted("b", 1)}, changedAt: at(60), stale: []string{"b"},
 		},
 		"a Pod that has yet to rotate, after the container of the stale one has restarted": {
 			w:        waitingFor(workloadOf(pod("a", 0, 70), pod("b", 0, 1)), 60),
-			statuses: []csi.Status{rotated("a", 2, 60), mounted("b", 1)}, date: at(60), lacking: []string{"b"},
+			statuses: []csi.Status{rotated("a", 2, 60), mounted("b", 1)}, changedAt: at(60), stale: []string{"b"},
 		},
 		"an open request without statuses": {
-			w: restartedAt(workloadOf(pod("a", 0, 1)), v1alpha1.PhaseExecuting, 65, 60), date: at(60), lacking: []string{"a"}, doubt: "has no",
+			w: restartedAt(workloadOf(pod("a", 0, 1)), v1alpha1.PhaseExecuting, 65, 60), changedAt: at(60), stale: []string{"a"}, unverifiable: "has no",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := check(tc.w, tc.statuses...)
-			if got := stalePods(f, tc.w.Pods); !f.ChangedAt.Equal(tc.date) || !slices.Equal(got, tc.lacking) {
-				t.Errorf("%v lack the change of %s, want %v and %s", got, f.ChangedAt, tc.lacking, tc.date)
+			result := check(tc.w, tc.statuses...)
+			if got := stalePods(result, tc.w.Pods); !result.ChangedAt.Equal(tc.changedAt) || !slices.Equal(got, tc.stale) {
+				t.Errorf("%v lack the change of %s, want %v and %s", got, result.ChangedAt, tc.stale, tc.changedAt)
 			}
-			if !strings.Contains(f.Unverifiable, tc.doubt) || tc.doubt == "" && f.Unverifiable != "" {
-				t.Errorf("the doubt is %q, want %q", f.Unverifiable, tc.doubt)
+			unexpected := tc.unverifiable == "" && result.Unverifiable != ""
+			if unexpected || !strings.Contains(result.Unverifiable, tc.unverifiable) {
+				t.Errorf("Unverifiable is %q, want %q", result.Unverifiable, tc.unverifiable)
 			}
 		})
 	}
@@ -153,11 +154,11 @@ func TestEachPodIsCheckedAgainstItsOwnStatus(t *testing.T) {
 func TestOnlyAWatchCanCheckAClassThatIsMountedTwice(t *testing.T) {
 	w := workloadOf(pod("a", 0, 1, "again"))
 	status := rotated("a", 2, 60)
-	if f := check(w, status); len(f.Stale) != 1 {
-		t.Errorf("with a watch: %+v", f)
+	if result := check(w, status); len(result.Stale) != 1 {
+		t.Errorf("with a watch: %+v", result)
 	}
-	if f := csi.Check(csi.Classes(&w.Pods[0].Spec)[0], w, csi.Report{Statuses: []csi.Status{status}}); len(f.Stale) > 0 || f.Unverifiable == "" {
-		t.Errorf("without a watch: %+v", f)
+	if result := csi.Check(csi.Classes(&w.Pods[0].Spec)[0], w, csi.Report{Statuses: []csi.Status{status}}); len(result.Stale) > 0 || result.Unverifiable == "" {
+		t.Errorf("without a watch: %+v", result)
 	}
 }
 
@@ -177,15 +178,15 @@ func TestWhichWritesAreRotations(t *testing.T) {
 		versions   uint64
 		want       time.Time
 	}{
-		"the mount":                        {nil, "a", 1, 1, time.Time{}},
-		"an unseen write":                  {nil, "a", 2, 1, at(90)},
-		"an unseen write without versions": {nil, "a", 2, 0, time.Time{}},
-		"other versions":                   {new(mounted("a", 1)), "a", 2, 2, at(90)},
-		"the same versions":                {new(mounted("a", 1)), "a", 2, 1, time.Time{}},
-		"the same after a rotation":        {new(rotated("a", 2, 60)), "a", 3, 2, at(60)},
-		"versions that vanish":             {new(rotated("a", 2, 60)), "a", 3, 0, at(60)},
-		"the mount of a successor":         {new(rotated("a", 2, 60)), "b", 3, 3, time.Time{}},
-		"a successor and one more write":   {new(rotated("a", 2, 60)), "b", 4, 2, at(90)},
+		"the mount":                     {nil, "a", 1, 1, time.Time{}},
+		"a write before the first read": {nil, "a", 2, 1, at(90)},
+		"a write before the first read without versions": {nil, "a", 2, 0, time.Time{}},
+		"other versions":                 {new(mounted("a", 1)), "a", 2, 2, at(90)},
+		"the same versions":              {new(mounted("a", 1)), "a", 2, 1, time.Time{}},
+		"the same after a rotation":      {new(rotated("a", 2, 60)), "a", 3, 2, at(60)},
+		"versions that vanish":           {new(rotated("a", 2, 60)), "a", 3, 0, at(60)},
+		"the mount of a successor":       {new(rotated("a", 2, 60)), "b", 3, 3, time.Time{}},
+		"a successor and one more write": {new(rotated("a", 2, 60)), "b", 4, 2, at(90)},
 	} {
 		next := mounted(tc.pod, tc.versions)
 		next.Generation = tc.generation
@@ -205,11 +206,11 @@ func TestPeerRotation(t *testing.T) {
 		now  int
 		want csi.PeerRotation
 	}{
-		"it is stale":             {check(old, rotated("a", 2, 60)), 110, csi.PeerRotation{RotatedAt: at(60), NeedsRestart: true}},
-		"it has restarted":        {check(restarted(60), mounted("a", 2)), 110, csi.PeerRotation{RotatedAt: at(60)}},
-		"it has yet to rotate":    {check(restarted(60), mounted("a", 1)), 110, csi.PeerRotation{RotatedAt: at(110), NeedsRestart: true, ExpectedUntil: at(400)}},
-		"it never rotates":        {check(old, mounted("a", 1)), 400, csi.PeerRotation{}},
-		"it came with the change": {check(restarted(5), mounted("a", 2)), 110, csi.PeerRotation{}},
+		"it is stale":                {check(old, rotated("a", 2, 60)), 110, csi.PeerRotation{RotatedAt: at(60), NeedsRestart: true}},
+		"it has restarted":           {check(restarted(60), mounted("a", 2)), 110, csi.PeerRotation{RotatedAt: at(60)}},
+		"it has yet to rotate":       {check(restarted(60), mounted("a", 1)), 110, csi.PeerRotation{RotatedAt: at(110), NeedsRestart: true, ExpectedUntil: at(400)}},
+		"it never rotates":           {check(old, mounted("a", 1)), 400, csi.PeerRotation{}},
+		"it started with the change": {check(restarted(5), mounted("a", 2)), 110, csi.PeerRotation{}},
 	} {
 		if got := own.PeerRotation(tc.peer, at(tc.now)); got != tc.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, tc.want)

@@ -1,4 +1,4 @@
-// Package csi judges Pods against what the Secrets Store CSI driver reports of their mounts.
+// Package csi checks Pods against what the Secrets Store CSI driver reports of their mounts.
 //
 // Each Pod fetches its own files, at its own time. So only its own status makes a Pod stale, and never another Pod's.
 package csi
@@ -21,7 +21,7 @@ type Status struct {
 	UID, Pod   types.UID
 	Generation int64
 	CreatedAt  time.Time
-	// RotatedAt dates the last write that may have brought other versions. It is zero if the Pod has had no others.
+	// RotatedAt is the time of the last write that may have changed the versions. It is zero if the Pod has had no other versions.
 	RotatedAt time.Time
 	// Versions is a keyed digest of the versions, zero if the provider has given none. A version may be a hash of the content.
 	Versions uint64
@@ -29,15 +29,16 @@ type Status struct {
 	Unversioned bool
 }
 
-// NextStatus completes a status that was last written at an instant. The status before it is nil at a first sight.
+// NextStatus completes a status that was last written at writtenAt. before is the previous status, nil at the first read.
 //
-// The object has no history. Its generation counts its changes, so a first sight shows that it has changed, but not how.
+// The object has no history. Its generation counts its changes, so a first read shows that the object has changed, but not how.
 func NextStatus(before *Status, next Status, writtenAt time.Time) Status {
 	known := before != nil && before.UID == next.UID
+	samePod := known && before.Pod == next.Pod
 	switch {
 	case next.Generation <= 1:
 	case known && before.Pod != next.Pod && next.Generation <= before.Generation+1: // The only write is the mount of the new Pod.
-	case known && before.Pod == next.Pod && (next.Versions == before.Versions || next.Versions == 0):
+	case samePod && next.Versions == before.Versions, samePod && next.Versions == 0:
 		next.RotatedAt = before.RotatedAt
 		next.Versions = before.Versions
 	case next.Versions != 0:
@@ -51,13 +52,15 @@ type Report struct {
 	Statuses []Status
 	// Unavailable says why the statuses are not known, empty if they are.
 	Unavailable string
-	// Watched is true if the reader has followed the statuses, and so can tell a new version from another write.
+	// Watched is true if the reader has watched the statuses, and so can tell a new version from another write.
 	Watched bool
 }
 
 // Rotated reports whether the files of some Pod may have changed, for one of the classes.
 func (r Report) Rotated(classes []sourceref.Reference) bool {
-	return slices.ContainsFunc(r.Statuses, func(status Status) bool { return !status.RotatedAt.IsZero() && ContainsClass(classes, status.Class) })
+	return slices.ContainsFunc(r.Statuses, func(status Status) bool {
+		return !status.RotatedAt.IsZero() && ContainsClass(classes, status.Class)
+	})
 }
 
 // ContainsClass reports whether a class is one of the classes.

@@ -75,7 +75,9 @@ func TestKeyDigestsTellWhichKeyChanged(t *testing.T) {
 	after := fingerprint.Content{Data: entries{"a": []byte("1"), "b": []byte("2")}, BinaryData: entries{"c": []byte("1"), "d": nil}}
 	old := key.KeyDigests(before)
 	changed := key.KeyDigests(after)
-	if len(changed) != 4 || !bytes.Equal(old["a"], changed["a"]) || bytes.Equal(old["b"], changed["b"]) || !bytes.Equal(old["c"], changed["c"]) {
+	same := func(name string) bool { return bytes.Equal(old[name], changed[name]) }
+	onlyBChanged := same("a") && !same("b") && same("c")
+	if len(changed) != 4 || !onlyBChanged {
 		t.Errorf("digests %x, then %x", old, changed)
 	}
 	moved := key.KeyDigests(fingerprint.Content{Data: entries{"c": []byte("1")}})

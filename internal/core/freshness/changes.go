@@ -10,7 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// Changes holds the time of the last relevant change of each source in scope.
+// Changes holds the time of the last relevant change of each source that a policy covers.
 type Changes map[sourceref.Source]time.Time
 
 // Latest returns the time of the latest change, zero for none.
@@ -62,7 +62,7 @@ func (c Changes) NewestFirst() []sourceref.Source {
 // Coverage is a set of changes that some Pods are known to have, with all older changes of the same sources.
 type Coverage struct {
 	Changes Changes
-	// Through covers the sources that Changes had no room for: their changes up to this time are covered. It is the
+	// Through covers the sources that did not fit into Changes: their changes up to this time are covered. It is the
 	// zero time where nothing was left out.
 	Through time.Time
 }

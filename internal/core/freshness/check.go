@@ -1,6 +1,6 @@
-// Package freshness checks whether the Pods of a workload provably have the last change of each source.
+// Package freshness checks whether the Pods of a workload are provably up to date with the last change of each source.
 //
-// A Pod has a change if it was scheduled after that change. No rule depends on how long a kubelet takes. A change with exactly the
+// A Pod has the new value if it was scheduled after that change. No rule depends on how long a kubelet takes. A change with exactly the
 // timestamp of a Pod or revision counts as earlier.
 package freshness
 
@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Snapshot is what runs under a workload.
+// Snapshot holds the Pods and the current revision of a workload.
 type Snapshot struct {
 	// Pods are all Pods of the workload that have not finished, including the terminating ones.
 	Pods []Pod
@@ -31,16 +31,19 @@ type Evidence struct {
 	Creations map[sourceref.Source]*sourcerecord.Creation
 	// SameContentPeriods holds the earlier periods in which each source had its current content.
 	SameContentPeriods map[sourceref.Source][]sourcerecord.Span
-	// WrittenBeforeTemplate are the changes that were written before the current template. Timestamps do not tell the order within a second.
+	// WrittenBeforeTemplate are the changes that were written before the current template. Timestamps do not tell the order within a
+	// second.
 	WrittenBeforeTemplate Changes
 	// CoveredByRestart are the changes that KICK's own restart covers, if that restart is on the template. Other restarts prove nothing.
 	CoveredByRestart Coverage
-	// Confirmed are the changes for which a request has ended well. A container that has started since read no other content.
+	// Confirmed are the changes for which a request has finished without a failure. A container that has started since read no other
+	// content.
 	Confirmed Coverage
-	// AlreadyChecked is true if KICK checked the changes when they came and no restart is open for them. The order within a second is no longer
-	// known, so a Pod that was scheduled in the second of a change counts as up to date.
+	// AlreadyChecked is true if KICK checked the changes when they happened, and no restart is open for them. The order within a second is
+	// no longer known, so a Pod that was scheduled in the second of a change counts as up to date.
 	AlreadyChecked bool
-	// Trusted holds the timestamps of the content that KICK found in sources, where the policies assume that the Pods have it.
+	// Trusted holds the timestamps of the content that KICK found at the first read of each source, if the policies assume that the Pods
+	// have this content (adoption: Trust).
 	Trusted Changes
 }
 
@@ -66,8 +69,8 @@ type change struct {
 	sameContentPeriods        []sourcerecord.Span
 }
 
-// latestPossibleTime is the last instant at which a change may have happened. For content that KICK only found, that is its timestamp: a doubt would
-// restart the fresh Pods of most deploys when KICK first starts.
+// latestPossibleTime is the last time at which a change may have happened. If KICK did not observe the creation, that time is the timestamp
+// itself: rounding up would restart the up-to-date Pods of most deploys when KICK first starts.
 func latestPossibleTime(at time.Time, creation *sourcerecord.Creation) time.Time {
 	if creation != nil && creation.Observed && at.Nanosecond() == 0 {
 		return at.Add(time.Second - sourcerecord.Precision)
@@ -76,7 +79,7 @@ func latestPossibleTime(at time.Time, creation *sourcerecord.Creation) time.Time
 }
 
 func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
-	// The end of a request and the template say nothing about a terminating Pod.
+	// A finished request and the template say nothing about a terminating Pod.
 	forTerminating := change{source: source, at: at, creation: e.Creations[source], sameContentPeriods: e.SameContentPeriods[source]}
 	forOthers := forTerminating
 	forOthers.confirmed = e.Confirmed.covers(source, at)
@@ -144,16 +147,17 @@ func (e *Evidence) revisionCreatedAfter(source sourceref.Source, at time.Time) b
 	}
 }
 
-// revisionRecreated reports whether the current revision is younger than one of its Pods (kubectl delete replicaset --cascade=orphan).
+// revisionRecreated reports whether the current revision is newer than one of its Pods (kubectl delete replicaset --cascade=orphan).
 func (e *Evidence) revisionRecreated() bool {
 	return e.allPodsOfCurrentRevision() && slices.ContainsFunc(e.Pods, func(pod Pod) bool {
 		return !pod.Terminating() && pod.CreatedAt.Before(e.Revision.CreatedAt)
 	})
 }
 
-// sameContentPeriods lists the earlier periods in which a source had its current content. A period includes the whole second of its start if the
-// Pods of that second are known to have had the content: by KICK's restart, by their revision, or by the end of a request. The period of
-// the last change on record reaches back to all older Pods, so content can return any number of times although the ledger forgets.
+// sameContentPeriods lists the earlier periods in which a source had its current content. A period includes the whole second of its start
+// if the Pods of that second are known to have had the content: by KICK's restart, by their revision, or by a finished request. The period
+// of the last change on record reaches back to all older Pods, so content can be reverted any number of times although the ledger keeps few
+// versions.
 func (e *Evidence) sameContentPeriods(source sourceref.Source) []sourcerecord.Span {
 	spans := slices.Clone(e.SameContentPeriods[source])
 	found, hasTrusted := e.Trusted[source]

@@ -55,28 +55,28 @@ func TestTheProofOfAChange(t *testing.T) {
 	coveredByRestart := func(source sourceref.Source, seconds float64) func(*freshness.Evidence) {
 		return func(e *freshness.Evidence) { e.CoveredByRestart.Changes = freshness.Changes{source: at(seconds)} }
 	}
-	preceding := func(seconds float64) func(*freshness.Evidence) {
+	beforeTemplate := func(seconds float64) func(*freshness.Evidence) {
 		return func(e *freshness.Evidence) { e.WrittenBeforeTemplate = freshness.Changes{db: at(seconds)} }
 	}
 	cutAt400 := func(e *freshness.Evidence) { e.CoveredByRestart.Through = at(400) }
 	partition := func(e *freshness.Evidence) { e.Rollout.Partitioned = true }
 	onDelete := func(e *freshness.Evidence) { e.Rollout.OnDelete = true }
 	rolling := func(e *freshness.Evidence) { e.Rollout.Complete = false }
-	settled := func(e *freshness.Evidence) { e.AlreadyChecked = true }
+	alreadyChecked := func(e *freshness.Evidence) { e.AlreadyChecked = true }
 	for name, tc := range map[string]struct {
 		changedAt  float64
 		evidence   freshness.Evidence
 		want       freshness.Proof
 		inTemplate bool
 	}{
-		"KICK's stamp covers it, whatever the clocks say":               {500, evidence(pods(pod(20)), coveredByRestart(db, 500)), freshness.ByRestart, true},
-		"the stamp covers it in the part that was cut":                  {400, evidence(pods(pod(20)), coveredByRestart(cfg, 500), cutAt400), freshness.ByRestart, true},
-		"it is newer than what the stamp covers":                        {500.000001, evidence(pods(pod(20)), coveredByRestart(db, 500)), freshness.Unproven, false},
-		"the stamp has not reached all Pods":                            {500, evidence(pods(pod(20)), coveredByRestart(db, 500), rolling), freshness.Unproven, true},
+		"KICK's restart covers it, whatever the clocks say":             {500, evidence(pods(pod(20)), coveredByRestart(db, 500)), freshness.ByRestart, true},
+		"the restart covers it in the part that was cut":                {400, evidence(pods(pod(20)), coveredByRestart(cfg, 500), cutAt400), freshness.ByRestart, true},
+		"it is newer than what the restart covers":                      {500.000001, evidence(pods(pod(20)), coveredByRestart(db, 500)), freshness.Unproven, false},
+		"the restart has not reached all Pods":                          {500, evidence(pods(pod(20)), coveredByRestart(db, 500), rolling), freshness.Unproven, true},
 		"it is no newer than the revision":                              {10, evidence(pods(pod(10))), freshness.ByRevision, true},
 		"it is newer than the revision by less than a second":           {10.3, evidence(pods(pod(10))), freshness.Unproven, false},
-		"it is in the second of the revision, and before the template":  {10.4, evidence(pods(pod(10)), preceding(10.4)), freshness.ByRevision, true},
-		"it is before a template whose revision is older":               {11.4, evidence(pods(pod(11)), preceding(11.4)), freshness.Unproven, false},
+		"it is in the second of the revision, and before the template":  {10.4, evidence(pods(pod(10)), beforeTemplate(10.4)), freshness.ByRevision, true},
+		"it is before a template whose revision is older":               {11.4, evidence(pods(pod(11)), beforeTemplate(11.4)), freshness.Unproven, false},
 		"a partition keeps a Pod from before the revision":              {5, evidence(pods(pod(1)), partition), freshness.Unproven, true},
 		"OnDelete keeps a Pod from before the revision":                 {5, evidence(pods(pod(1)), onDelete), freshness.Unproven, true},
 		"a rollout keeps a Pod from before the revision":                {5, evidence(pods(pod(1)), rolling), freshness.Unproven, true},
@@ -85,8 +85,8 @@ func TestTheProofOfAChange(t *testing.T) {
 		"every Pod was scheduled after it":                              {20, evidence(pods(pod(20), pod(30))), freshness.ByPods, false},
 		"one Pod was scheduled before it":                               {25, evidence(pods(pod(20), pod(30))), freshness.Unproven, false},
 		"a Pod was scheduled in its second":                             {20.7, evidence(pods(pod(20))), freshness.Unproven, false},
-		"a Pod was scheduled in its second, and KICK checked it then":   {20.9, evidence(pods(pod(20)), settled), freshness.ByPods, false},
-		"a Pod was scheduled a second before, and KICK checked it then": {21, evidence(pods(pod(20)), settled), freshness.Unproven, false},
+		"a Pod was scheduled in its second, and KICK checked it then":   {20.9, evidence(pods(pod(20)), alreadyChecked), freshness.ByPods, false},
+		"a Pod was scheduled a second before, and KICK checked it then": {21, evidence(pods(pod(20)), alreadyChecked), freshness.Unproven, false},
 		"the older Pod does not read the source":                        {25, evidence(pods(pod(30), freshness.Pod{CreatedAt: at(20), ScheduledAt: at(20)})), freshness.ByPods, false},
 		"no Pod runs":                                                   {500, evidence(), freshness.ByPods, false},
 	} {

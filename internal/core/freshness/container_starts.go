@@ -10,15 +10,16 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// ContainerStarts holds what the kubelet reports of each container, by name. A late start never proves that a container has new content: the
-// kubelet may have fetched the content long before.
+// ContainerStarts holds what the kubelet reports of each container, by name. A late start never proves that a container has new content:
+// the kubelet may have fetched the content long before.
 type ContainerStarts map[string]ContainerStart
 
 // ContainerStart holds the starts of one container.
 type ContainerStart struct {
 	// First is the earliest start on record, zero for none.
 	First time.Time
-	// Current is the start of the run that the Pod lives on, zero if the container has yet to start, or to start again.
+	// Current is the start of the running container, or of an init container that has succeeded. It is zero if the container has yet to
+	// start, or to start again.
 	Current time.Time
 }
 
@@ -31,45 +32,45 @@ func nodeClockLag(pod *corev1.Pod, scheduled time.Time) time.Duration {
 }
 
 func containerStartsOf(pod *corev1.Pod, lag time.Duration) ContainerStarts {
-	runs := ContainerStarts{}
+	starts := ContainerStarts{}
 	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
 		for i := range containers {
-			runs[containers[i].Name] = ContainerStart{} // The kubelet may have reported nothing yet.
+			starts[containers[i].Name] = ContainerStart{} // The kubelet may have reported nothing yet.
 		}
 	}
 	for i, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-		var run ContainerStart
+		var start ContainerStart
 		for _, ended := range []*corev1.ContainerStateTerminated{status.State.Terminated, status.LastTerminationState.Terminated} {
 			if ended != nil && !ended.StartedAt.IsZero() {
-				run.First = ended.StartedAt.Add(lag)
+				start.First = ended.StartedAt.Add(lag)
 			}
 		}
 		initContainer := i < len(pod.Status.InitContainerStatuses)
 		switch state := status.State; {
 		case state.Running != nil:
-			run.Current = state.Running.StartedAt.Add(lag)
+			start.Current = state.Running.StartedAt.Add(lag)
 		case state.Terminated == nil:
 		case initContainer && state.Terminated.ExitCode == 0:
-			run.Current = state.Terminated.StartedAt.Add(lag) // The other containers use its output.
+			start.Current = state.Terminated.StartedAt.Add(lag) // The other containers use its output.
 		}
-		run.First = timeutil.Earliest(run.First, run.Current)
-		runs[status.Name] = run
+		start.First = timeutil.Earliest(start.First, start.Current)
+		starts[status.Name] = start
 	}
-	return runs
+	return starts
 }
 
-// anyBefore reports whether one of the readers is known to have started before an instant.
-func (r ContainerStarts) anyBefore(readers []sourceref.Reader, at time.Time) bool {
+// anyBefore reports whether one of the readers is known to have started before the given time.
+func (s ContainerStarts) anyBefore(readers []sourceref.Reader, at time.Time) bool {
 	return slices.ContainsFunc(readers, func(reader sourceref.Reader) bool {
-		first := r[reader.Container].First
+		first := s[reader.Container].First
 		return !first.IsZero() && first.Before(at)
 	})
 }
 
-// lastStart returns the latest start among the present runs of the readers. It returns false if a reader has no such run.
-func (r ContainerStarts) lastStart(readers []sourceref.Reader) (last time.Time, running bool) {
+// lastStart returns the latest start among the current starts of the readers. It returns false if a reader has no current start.
+func (s ContainerStarts) lastStart(readers []sourceref.Reader) (last time.Time, running bool) {
 	for _, reader := range readers {
-		current := r[reader.Container].Current
+		current := s[reader.Container].Current
 		if current.IsZero() && reader.Container != "" { // A volume without a mount has no reader that could run.
 			return last, false
 		}

@@ -9,7 +9,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// Health says how far a Pod has come since it was created. It proves no change: it shows whether new content could help the Pod.
+// Health describes the startup and the failures of a Pod. It never proves that the Pod is up to date: it shows whether new content could
+// help the Pod.
 type Health struct {
 	// StartedAt is when the first container started, zero if none has or if the Pod CannotStart.
 	StartedAt time.Time
@@ -29,11 +30,11 @@ type Health struct {
 
 var imageErrors = []string{"ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"}
 
-func healthOf(pod *corev1.Pod, runs ContainerStarts, lag time.Duration) Health {
+func healthOf(pod *corev1.Pod, starts ContainerStarts, lag time.Duration) Health {
 	var health Health
 	var lastStart time.Time
 	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-		health.StartedAt = timeutil.Earliest(health.StartedAt, runs[status.Name].First)
+		health.StartedAt = timeutil.Earliest(health.StartedAt, starts[status.Name].First)
 		health.Crashing = health.Crashing || isCrashing(status)
 		health.Restarted = health.Restarted || status.RestartCount > 0
 		switch state := status.State; {
@@ -69,7 +70,9 @@ func healthOf(pod *corev1.Pod, runs ContainerStarts, lag time.Duration) Health {
 // isCrashing reports whether a container has failed and not recovered. Between two pauses of CrashLoopBackOff it is shown as running or
 // as terminated.
 func isCrashing(status corev1.ContainerStatus) bool {
-	switch state, last := status.State, status.LastTerminationState.Terminated; {
+	state := status.State
+	last := status.LastTerminationState.Terminated
+	switch {
 	case status.Ready:
 		return false
 	case state.Terminated != nil:

@@ -27,8 +27,9 @@ type Pod struct {
 	SourceRefs []sourceref.Reference
 	Starts     ContainerStarts
 	Health
-	// NotReady is true for a Pod that stays and is not ready. Place is what it shares with its replacement.
-	NotReady       bool
+	// NotReady is true for a Pod that is neither terminating nor ready.
+	NotReady bool
+	// StableIdentity is what the Pod shares with its replacement, such as the node of a DaemonSet's Pod.
 	StableIdentity string
 }
 
@@ -67,12 +68,12 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 // Terminating reports whether the Pod is shutting down. A restart does nothing for it.
 func (p *Pod) Terminating() bool { return !p.GracePeriodEnd.IsZero() }
 
-// PodReason says why a Pod has a change.
+// PodReason says why a Pod is, or is not, up to date with a change.
 type PodReason int
 
-// The grounds.
+// The reasons.
 const (
-	// ScheduledBeforeChange: nothing proves that the Pod has the change.
+	// ScheduledBeforeChange: nothing proves that the Pod has the new value.
 	ScheduledBeforeChange PodReason = iota
 	// ScheduledAfterChange: the Pod was scheduled after the change. For a manual restart, it was created after the request.
 	ScheduledAfterChange
@@ -82,7 +83,7 @@ const (
 	NotAConsumer
 	// WaitedForSource: the Pod could not start without this content.
 	WaitedForSource
-	// ChangeReverted: the content has returned, and the Pod's readers have run since before it left.
+	// ChangeReverted: the change was reverted, and the containers that use the source have been running since before that change.
 	ChangeReverted
 )
 
@@ -113,14 +114,14 @@ func (p *Pod) reasonFor(change change) PodReason {
 	}
 }
 
-// RefsTo returns the fetches of one source.
+// RefsTo returns the Pod's references to one source.
 func (p *Pod) RefsTo(source sourceref.Source) []sourceref.Reference {
 	return slices.DeleteFunc(slices.Clone(p.SourceRefs), func(ref sourceref.Reference) bool { return ref.Source != source })
 }
 
-// waitedForSource reports whether each fetch of the source requires something that the change created. A container that waits for such a fetch
-// cannot read a declared source earlier either. A reader that ran before the change disproves that: the source existed earlier, and KICK
-// did not see it.
+// waitedForSource reports whether the Pod could not start without the change: each reference to the source requires something that the
+// change created. A container that waits for such a reference cannot read a declared source earlier either. A container that ran before the
+// change disproves the wait: the source existed earlier, and KICK did not see it.
 func (p *Pod) waitedForSource(change change, refs []sourceref.Reference) bool {
 	if change.creation == nil {
 		return false
@@ -143,8 +144,8 @@ func (p *Pod) waitedForSource(change change, refs []sourceref.Reference) bool {
 	})
 }
 
-// unaffectedByRevert reports whether the Pod was scheduled while the source had this content before, and none of its readers has started since
-// that content was replaced.
+// unaffectedByRevert reports whether the Pod was scheduled while the source had this content before, and none of its readers has started
+// since that content was replaced.
 func (p *Pod) unaffectedByRevert(change change, scheduled time.Time, refs []sourceref.Reference) bool {
 	for _, span := range change.sameContentPeriods {
 		if span.Since.After(scheduled) || !p.ScheduledAt.Before(span.Until) {

@@ -80,9 +80,9 @@ func (p podBuilder) scheduled(second float64, owned ...string) podBuilder {
 }
 
 const (
-	ownsStart   = `"f:startTime":{}`
-	ownsDate    = `"f:conditions":{".":{},"k:{\"type\":\"PodScheduled\"}":{"f:lastTransitionTime":{}}}`
-	ownsCounter = `"f:conditions":{"k:{\"type\":\"PodScheduled\"}":{"f:observedGeneration":{}}}`
+	ownsStart     = `"f:startTime":{}`
+	ownsTimestamp = `"f:conditions":{".":{},"k:{\"type\":\"PodScheduled\"}":{"f:lastTransitionTime":{}}}`
+	ownsCounter   = `"f:conditions":{"k:{\"type\":\"PodScheduled\"}":{"f:observedGeneration":{}}}`
 )
 
 type reasonCase struct {
@@ -90,7 +90,7 @@ type reasonCase struct {
 	want freshness.PodReason
 }
 
-// checkReasons judges each Pod against a change of a source at 20 s.
+// checkReasons checks each Pod against a change of a source at 20 s.
 func checkReasons(t *testing.T, source sourceref.Source, known freshness.Evidence, cases map[string]reasonCase) {
 	t.Helper()
 	for name, tc := range cases {
@@ -99,7 +99,7 @@ func checkReasons(t *testing.T, source sourceref.Source, known freshness.Evidenc
 			known.Pods = []freshness.Pod{read}
 			changes := freshness.Changes{source: at(20)}
 			if got := check(changes, known)[0].Pods[0].Reason; got != tc.want {
-				t.Errorf("ground %d, want %d", got, tc.want)
+				t.Errorf("reason %d, want %d", got, tc.want)
 			}
 			if stale := len(check(changes, known).Unproven()) > 0; stale != (tc.want == freshness.ScheduledBeforeChange) {
 				t.Errorf("stale: %t", stale)
@@ -116,17 +116,17 @@ func TestAPodIsUpToDateOnlyIfItWasScheduledAfterTheChange(t *testing.T) {
 		"it has no node":                              {podRequiringSource().unscheduled(), freshness.Unscheduled},
 		"it was bound before the change":              {podRequiringSource().scheduled(19, ownsStart), freshness.ScheduledBeforeChange},
 		"it was bound after the change":               {podRequiringSource().scheduled(20, ownsStart+","+ownsCounter), freshness.ScheduledAfterChange},
-		"it was bound after the scheduler had failed": {podRequiringSource().scheduled(20, ownsDate, ownsStart), freshness.ScheduledAfterChange},
-		"the kubelet has dated the condition":         {podRequiringSource().scheduled(20, ownsStart+","+ownsDate), freshness.ScheduledBeforeChange},
-		"nothing shows who has dated the condition":   {podRequiringSource().scheduled(20), freshness.ScheduledBeforeChange},
+		"it was bound after the scheduler had failed": {podRequiringSource().scheduled(20, ownsTimestamp, ownsStart), freshness.ScheduledAfterChange},
+		"the kubelet set the timestamp":               {podRequiringSource().scheduled(20, ownsStart+","+ownsTimestamp), freshness.ScheduledBeforeChange},
+		"nothing shows who set the timestamp":         {podRequiringSource().scheduled(20), freshness.ScheduledBeforeChange},
 	})
 }
 
 func TestAManualRestartAppliesToEveryPodThatWasCreatedBefore(t *testing.T) {
 	checkReasons(t, manual, freshness.Evidence{}, map[string]reasonCase{
-		"it has no node":              {podRequiringSource().unscheduled(), freshness.ScheduledBeforeChange},
-		"it was bound after the wish": {podRequiringSource().scheduled(30, ownsStart), freshness.ScheduledBeforeChange},
-		"it does not run":             {podRequiringSource(), freshness.ScheduledBeforeChange},
+		"it has no node":                        {podRequiringSource().unscheduled(), freshness.ScheduledBeforeChange},
+		"it was bound after the manual restart": {podRequiringSource().scheduled(30, ownsStart), freshness.ScheduledBeforeChange},
+		"it does not run":                       {podRequiringSource(), freshness.ScheduledBeforeChange},
 	})
 }
 

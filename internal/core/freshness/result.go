@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Proof names the evidence that the Pods have a change.
+// Proof names the evidence that the Pods are up to date with a change.
 type Proof string
 
 // The proofs.
@@ -21,7 +21,7 @@ const (
 	ByRevision Proof = "Revision"
 	// ByEviction: no Pod is older than the restartAt of its Argo Rollout, which is no older than the change.
 	ByEviction Proof = "Eviction"
-	// ByPods: no Pod has the ground Older.
+	// ByPods: no Pod has the reason ScheduledBeforeChange.
 	ByPods Proof = "Pods"
 	// ByTrust: the policies assume that the Pods have the change, because KICK did not see it happen.
 	ByTrust Proof = "Trust"
@@ -36,7 +36,7 @@ type ChangeResult struct {
 	CoveredUntil time.Time
 	// InTemplate is true if every Pod of the current template has the change. Pods of older templates may still run.
 	InTemplate bool
-	// InPods is true if each of the Readings proves the change by itself.
+	// InPods is true if the result of each Pod shows that the Pod is up to date, without the template.
 	InPods bool
 	// Pods are the Pods that consume the source and are not terminating.
 	Pods []PodResult
@@ -50,7 +50,7 @@ type PodResult struct {
 	Reason PodReason
 }
 
-// Results holds the line of each checked change.
+// Results holds the result of each checked change.
 type Results map[changeKey]*ChangeResult
 
 type changeKey struct {
@@ -62,7 +62,7 @@ func keyOf(source sourceref.Source, at time.Time) changeKey {
 	return changeKey{source, at.UTC().Round(0)}
 }
 
-// Of returns the lines of some of the checked changes, newest first.
+// Of returns the results of some of the checked changes, newest first.
 func (r Results) Of(changes Changes) ChangeResults {
 	changeResults := make(ChangeResults, 0, len(changes))
 	for _, source := range changes.NewestFirst() {
@@ -75,22 +75,22 @@ func (r Results) Of(changes Changes) ChangeResults {
 type ChangeResults []*ChangeResult
 
 // Unproven keeps the changes that some Pod may not have.
-func (l ChangeResults) Unproven() ChangeResults {
-	return l.filter(func(result *ChangeResult) bool { return result.Proof == Unproven })
+func (r ChangeResults) Unproven() ChangeResults {
+	return r.filter(func(result *ChangeResult) bool { return result.Proof == Unproven })
 }
 
 // NotInPods keeps the changes that are newer than some Pod, whatever the template proves.
-func (l ChangeResults) NotInPods() ChangeResults {
-	return l.filter(func(result *ChangeResult) bool { return !result.InPods })
+func (r ChangeResults) NotInPods() ChangeResults {
+	return r.filter(func(result *ChangeResult) bool { return !result.InPods })
 }
 
 // NotInTemplate keeps the changes that are newer than the current template. No rollout of that template is sure to deliver them.
-func (l ChangeResults) NotInTemplate() ChangeResults {
-	return l.filter(func(result *ChangeResult) bool { return !result.InTemplate })
+func (r ChangeResults) NotInTemplate() ChangeResults {
+	return r.filter(func(result *ChangeResult) bool { return !result.InTemplate })
 }
 
-func (l ChangeResults) filter(keep func(*ChangeResult) bool) (kept ChangeResults) {
-	for _, result := range l {
+func (r ChangeResults) filter(keep func(*ChangeResult) bool) (kept ChangeResults) {
+	for _, result := range r {
 		if keep(result) {
 			kept = append(kept, result)
 		}
@@ -99,22 +99,22 @@ func (l ChangeResults) filter(keep func(*ChangeResult) bool) (kept ChangeResults
 }
 
 // Changes returns the changes in the view.
-func (l ChangeResults) Changes() Changes {
-	changes := make(Changes, len(l))
-	for _, result := range l {
+func (r ChangeResults) Changes() Changes {
+	changes := make(Changes, len(r))
+	for _, result := range r {
 		changes[result.Source] = result.ChangedAt
 	}
 	return changes
 }
 
 // AnyPod reports whether the result for some Pod and change matches.
-func (l ChangeResults) AnyPod(matches func(PodResult) bool) bool {
-	return slices.ContainsFunc(l, func(result *ChangeResult) bool { return slices.ContainsFunc(result.Pods, matches) })
+func (r ChangeResults) AnyPod(matches func(PodResult) bool) bool {
+	return slices.ContainsFunc(r, func(result *ChangeResult) bool { return slices.ContainsFunc(result.Pods, matches) })
 }
 
 // Terminating returns the terminating Pods that may not have one of the changes, by name.
-func (l ChangeResults) Terminating() (pods []*Pod) {
-	for _, result := range l {
+func (r ChangeResults) Terminating() (pods []*Pod) {
+	for _, result := range r {
 		pods = append(pods, result.Terminating...)
 	}
 	slices.SortFunc(pods, func(a, b *Pod) int { return strings.Compare(a.Name, b.Name) })

@@ -25,7 +25,7 @@ func scheduledAt(pod *corev1.Pod) time.Time {
 }
 
 // setByServer reports whether the timestamp of PodScheduled is that of a binding. Without a binding the kubelet adds the condition, by its
-// own clock. The kubelet is the manager that owns startTime.
+// own clock. The kubelet is the field manager that owns startTime.
 func setByServer(pod *corev1.Pod) bool {
 	return len(pod.ManagedFields) > 0 && !slices.ContainsFunc(pod.ManagedFields, func(entry metav1.ManagedFieldsEntry) bool {
 		if entry.Subresource != "status" || entry.FieldsV1 == nil {

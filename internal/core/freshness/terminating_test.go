@@ -13,7 +13,7 @@ import (
 )
 
 func terminating(p freshness.Pod) freshness.Pod {
-	p.Name = "leaving"
+	p.Name = "terminating"
 	p.GracePeriodEnd = at(60)
 	return p
 }
@@ -34,12 +34,12 @@ func TestATerminatingPodIsReportedWhileItMayBeStale(t *testing.T) {
 		pod     freshness.Pod
 		want    bool
 	}{
-		"it arrived before the change":           {freshness.Changes{db: at(25)}, terminating(pod(20)), true},
-		"it arrived before one of the changes":   {freshness.Changes{db: at(25), cfg: at(10)}, terminating(pod(20)), true},
-		"it arrived after the changes":           {freshness.Changes{db: at(15), cfg: at(20)}, terminating(pod(20)), false},
-		"it reads nothing that has changed":      {freshness.Changes{db: at(25)}, terminating(freshness.Pod{ScheduledAt: at(20)}), false},
-		"it arrived before a person's wish":      {freshness.Changes{manual: at(25)}, terminating(pod(20)), true},
-		"it stays, and is the verdict's concern": {freshness.Changes{db: at(25)}, pod(20), false},
+		"it was scheduled before the change":         {freshness.Changes{db: at(25)}, terminating(pod(20)), true},
+		"it was scheduled before one of the changes": {freshness.Changes{db: at(25), cfg: at(10)}, terminating(pod(20)), true},
+		"it was scheduled after the changes":         {freshness.Changes{db: at(15), cfg: at(20)}, terminating(pod(20)), false},
+		"it reads nothing that has changed":          {freshness.Changes{db: at(25)}, terminating(freshness.Pod{ScheduledAt: at(20)}), false},
+		"it was scheduled before a manual restart":   {freshness.Changes{manual: at(25)}, terminating(pod(20)), true},
+		"it is not terminating":                      {freshness.Changes{db: at(25)}, pod(20), false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var want []*freshness.Pod
@@ -47,7 +47,7 @@ func TestATerminatingPodIsReportedWhileItMayBeStale(t *testing.T) {
 				want = []*freshness.Pod{&tc.pod}
 			}
 			if diff := cmp.Diff(want, check(tc.changes, evidence(pods(pod(30), tc.pod))).Terminating(), cmpopts.EquateEmpty()); diff != "" {
-				t.Errorf("lingering Pods (-want +got):\n%s", diff)
+				t.Errorf("terminating Pods (-want +got):\n%s", diff)
 			}
 		})
 	}
@@ -62,7 +62,7 @@ func TestPodOfATerminatingPodHasTheEndOfItsGracePeriod(t *testing.T) {
 	if !runs || !got.GracePeriodEnd.Equal(at(60)) || !got.GracePeriodStart.Equal(at(30)) {
 		t.Errorf("runs %v, evidence %+v", runs, got)
 	}
-	if staying, _ := freshness.PodOf(&corev1.Pod{}); staying.GracePeriodEnd != (time.Time{}) {
-		t.Errorf("a Pod that stays leaves by %s", staying.GracePeriodEnd)
+	if running, _ := freshness.PodOf(&corev1.Pod{}); running.GracePeriodEnd != (time.Time{}) {
+		t.Errorf("the grace period of a running Pod ends at %s", running.GracePeriodEnd)
 	}
 }

@@ -1,4 +1,5 @@
-// Package integration lists what KICK only does after a chart value has granted the rights. The chart's rules are generated from it.
+// Package integration lists the optional integrations, for which a chart value has to grant RBAC permissions. The chart's RBAC rules are
+// generated from this list.
 package integration
 
 import (
@@ -16,46 +17,57 @@ import (
 
 // Integration is the support of another project's kind.
 type Integration struct {
-	// Name is the project's.
+	// Name is the name of the project.
 	Name string
 	// ChartKey is the group of chart values whose key "enabled" grants the rules.
 	ChartKey string
-	// PolicyField is the part of a policy that asks for the feature, and Asked reports whether it does.
+	// PolicyField is the part of a policy that enables the integration, and RequestedBy reports whether a policy does so.
 	PolicyField string
 	RequestedBy func(*v1alpha1.Discovery) bool
 	// Resource is served where the project is installed.
 	Resource schema.GroupVersionResource
-	// Rules are needed in every namespace that KICK works in, beside those of the markers.
+	// Rules are needed in every namespace that KICK works in, in addition to the rules of the kubebuilder markers.
 	Rules []rbacv1.PolicyRule
 }
 
 // ChartValue is the chart value that grants the rules.
-func (f *Integration) ChartValue() string { return f.ChartKey + ".enabled" }
+func (i *Integration) ChartValue() string { return i.ChartKey + ".enabled" }
 
-// PermissionHint is the remedy for a missing right.
-func (f *Integration) PermissionHint() string {
-	return "set the chart value " + f.ChartValue() + " to true"
+// PermissionHint is the remedy for a missing permission.
+func (i *Integration) PermissionHint() string {
+	return "set the chart value " + i.ChartValue() + " to true"
 }
 
 // InstallHint is the remedy for a missing CRD.
-func (f *Integration) InstallHint() string {
-	return "install " + f.Name + " and " + f.PermissionHint() + ", or edit " + f.PolicyField
+func (i *Integration) InstallHint() string {
+	return "install " + i.Name + " and " + i.PermissionHint() + ", or edit " + i.PolicyField
 }
 
 var (
 	argoRolloutResource = v1alpha1.ArgoRollout.GroupVersion().WithResource("rollouts")
-	podStatusResource   = schema.GroupVersionResource{Group: "secrets-store.csi.x-k8s.io", Version: "v1", Resource: "secretproviderclasspodstatuses"}
+	podStatusResource   = schema.GroupVersionResource{
+		Group: "secrets-store.csi.x-k8s.io", Version: "v1", Resource: "secretproviderclasspodstatuses",
+	}
 )
 
-// The features.
+// The integrations.
 var (
 	ArgoRollouts = &Integration{
-		Name: "Argo Rollouts", ChartKey: "argoRollouts", Resource: argoRolloutResource, PolicyField: "spec.discovery.kinds",
+		Name:        "Argo Rollouts",
+		ChartKey:    "argoRollouts",
+		Resource:    argoRolloutResource,
+		PolicyField: "spec.discovery.kinds",
 		RequestedBy: func(d *v1alpha1.Discovery) bool { return slices.Contains(d.Kinds, v1alpha1.ArgoRollout) },
-		Rules:       []rbacv1.PolicyRule{rule(argoRolloutResource.Group, argoRolloutResource.Resource, "patch"), rule("apps", "replicasets", "watch")},
+		Rules: []rbacv1.PolicyRule{
+			rule(argoRolloutResource.Group, argoRolloutResource.Resource, "patch"),
+			rule("apps", "replicasets", "watch"),
+		},
 	}
 	SecretsStoreCSI = &Integration{
-		Name: "the Secrets Store CSI driver", ChartKey: "secretsStoreCSI", Resource: podStatusResource, PolicyField: "spec.discovery.secretsStoreCSI",
+		Name:        "the Secrets Store CSI driver",
+		ChartKey:    "secretsStoreCSI",
+		Resource:    podStatusResource,
+		PolicyField: "spec.discovery.secretsStoreCSI",
 		RequestedBy: func(d *v1alpha1.Discovery) bool { return d.SecretsStoreCSI == v1alpha1.SourcesFollow },
 		Rules:       []rbacv1.PolicyRule{rule(podStatusResource.Group, podStatusResource.Resource, "get", "list", "watch")},
 	}

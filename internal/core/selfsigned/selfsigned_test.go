@@ -39,7 +39,7 @@ func TestACertificateNeedsRenewalAfter60DaysOrIfItIsInvalid(t *testing.T) {
 		"for another namespace":       {"kick-webhook.tools.svc", 0, true},
 	} {
 		if got := NeedsRenewal(Parse(issued(t, tc.host, tc.age))[0], host, noon); got != tc.want {
-			t.Errorf("%s: due is %t, want %t", name, got, tc.want)
+			t.Errorf("%s: NeedsRenewal is %t, want %t", name, got, tc.want)
 		}
 	}
 }

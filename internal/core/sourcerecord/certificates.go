@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Certificate is one value of the key tls.crt. KICK keeps only its end, which every client of a server can see.
+// Certificate is one value of the key tls.crt. KICK keeps only its expiry time, which every client of a server can see.
 type Certificate struct {
 	// Since is when the source got the certificate.
 	Since time.Time
@@ -19,17 +19,17 @@ type Certificate struct {
 	ExpiresAt time.Time
 }
 
-// maxCertificates is how many certificates a record keeps. Pods that wait through several renewals run on an early one.
+// maxCertificates is how many certificates a record keeps. Pods that wait through several renewals still use an early certificate.
 const maxCertificates = 8
 
-// CertificateExpiry returns the end of the first certificate in a PEM text, zero for none.
+// CertificateExpiry returns the expiry time of the first certificate in a PEM text, zero for none.
 func CertificateExpiry(text []byte) time.Time {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if certificate, err := x509.ParseCertificate(block.Bytes); err == nil {
 			return certificate.NotAfter
 		}
 		if block.Type == "CERTIFICATE" {
-			break // The next one is its issuer's, which ends much later.
+			break // The next certificate is the issuer's, which expires much later.
 		}
 	}
 	return time.Time{}
@@ -41,11 +41,13 @@ func (r Record) CertificateNotRecorded() bool {
 	return key.Digest != nil && len(r.Certificates) == 0 && !r.Emptied
 }
 
-// recordCertificate records the present certificate if it is new.
+// recordCertificate records the current certificate if it is new.
 func (r *Record) recordCertificate(expiresAt time.Time) {
 	known := r.Certificates
-	if r.CertificateNotRecorded() || len(known) > 0 && !known[len(known)-1].ExpiresAt.Equal(expiresAt) {
-		r.Certificates = slices.Concat(known[max(0, len(known)+1-maxCertificates):], []Certificate{{Since: r.ChangedAt, ExpiresAt: expiresAt}})
+	renewed := len(known) > 0 && !known[len(known)-1].ExpiresAt.Equal(expiresAt)
+	if renewed || r.CertificateNotRecorded() {
+		kept := known[max(0, len(known)+1-maxCertificates):]
+		r.Certificates = slices.Concat(kept, []Certificate{{Since: r.ChangedAt, ExpiresAt: expiresAt}})
 	}
 }
 

@@ -19,59 +19,59 @@ type sourceHistory struct {
 	writes  int
 }
 
-func (l sourceHistory) write(immutable bool, keys map[string]string) sourceHistory {
-	l.writes++
-	now := at(time.Duration(l.writes) * time.Minute)
-	if l.created.IsZero() {
-		l.created = now
+func (h sourceHistory) write(immutable bool, keys map[string]string) sourceHistory {
+	h.writes++
+	now := at(time.Duration(h.writes) * time.Minute)
+	if h.created.IsZero() {
+		h.created = now
 	}
-	seen := sourceState(fmt.Sprint(l.writes), fmt.Sprint(immutable, keys), now)
-	seen.CreatedAt = l.created
+	seen := sourceState(fmt.Sprint(h.writes), fmt.Sprint(immutable, keys), now)
+	seen.CreatedAt = h.created
 	seen.Immutable = immutable
 	seen.Keys = map[string][]byte{}
 	for name, value := range keys {
 		seen.Keys[name] = []byte(value)
 	}
-	next, _ := sourcerecord.Observe(l.record, seen, now.Add(time.Millisecond))
-	l.record = &next
-	return l
+	next, _ := sourcerecord.Observe(h.record, seen, now.Add(time.Millisecond))
+	h.record = &next
+	return h
 }
 
-func (l sourceHistory) with(keys map[string]string) sourceHistory { return l.write(false, keys) }
+func (h sourceHistory) with(keys map[string]string) sourceHistory { return h.write(false, keys) }
 
-func (l sourceHistory) immutable(value string) sourceHistory {
-	return l.write(true, map[string]string{"a": value})
+func (h sourceHistory) immutable(value string) sourceHistory {
+	return h.write(true, map[string]string{"a": value})
 }
 
-func (l sourceHistory) mutable(value string) sourceHistory {
-	return l.with(map[string]string{"a": value})
+func (h sourceHistory) mutable(value string) sourceHistory {
+	return h.with(map[string]string{"a": value})
 }
 
-func (l sourceHistory) deleted() sourceHistory {
-	l.created = time.Time{}
-	return l
+func (h sourceHistory) deleted() sourceHistory {
+	h.created = time.Time{}
+	return h
 }
 
 // fromOlderRelease drops the field that older releases did not record.
-func (l sourceHistory) fromOlderRelease() sourceHistory {
-	l.record.Immutable = false
-	return l
+func (h sourceHistory) fromOlderRelease() sourceHistory {
+	h.record.Immutable = false
+	return h
 }
 
 func TestAKeyCountsAsCreatedOnlyWithItsFirstValue(t *testing.T) {
 	both := map[string]string{"a": "1", "b": "1"}
 	for name, tc := range map[string]struct {
-		life sourceHistory
-		want *sourcerecord.Creation
+		history sourceHistory
+		want    *sourcerecord.Creation
 	}{
-		"it came with its source":  {sourceHistory{}.with(both), &sourcerecord.Creation{Source: true}},
-		"it was added":             {sourceHistory{}.mutable("1").with(both), &sourcerecord.Creation{Keys: []string{"b"}}},
-		"it filled an empty one":   {sourceHistory{}.with(nil).mutable("1"), &sourcerecord.Creation{Keys: []string{"a"}}},
-		"it was added and changed": {sourceHistory{}.with(nil).mutable("1").mutable("2"), nil},
-		"another key changed then": {sourceHistory{}.mutable("0").with(map[string]string{"a": "0", "b": "1"}).with(both), nil},
-		"it was removed, and back": {sourceHistory{}.with(both).mutable("1").with(both), nil},
+		"it was created with its source": {sourceHistory{}.with(both), &sourcerecord.Creation{Source: true}},
+		"it was added":                   {sourceHistory{}.mutable("1").with(both), &sourcerecord.Creation{Keys: []string{"b"}}},
+		"it filled an empty one":         {sourceHistory{}.with(nil).mutable("1"), &sourcerecord.Creation{Keys: []string{"a"}}},
+		"it was added and changed":       {sourceHistory{}.with(nil).mutable("1").mutable("2"), nil},
+		"another key changed then":       {sourceHistory{}.mutable("0").with(map[string]string{"a": "0", "b": "1"}).with(both), nil},
+		"it was removed, and back":       {sourceHistory{}.with(both).mutable("1").with(both), nil},
 	} {
-		if diff := cmp.Diff(tc.want, tc.life.record.CreationAt(tc.life.record.ChangedAt)); diff != "" {
+		if diff := cmp.Diff(tc.want, tc.history.record.CreationAt(tc.history.record.ChangedAt)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
@@ -79,12 +79,12 @@ func TestAKeyCountsAsCreatedOnlyWithItsFirstValue(t *testing.T) {
 
 func TestARecreatedImmutableSourceIsDetected(t *testing.T) {
 	for name, tc := range map[string]struct {
-		life sourceHistory
-		want bool
+		history sourceHistory
+		want    bool
 	}{
 		"immutable from the start":         {sourceHistory{}.immutable("1"), false},
 		"labelled":                         {sourceHistory{}.immutable("1").immutable("1"), false},
-		"sealed later":                     {sourceHistory{}.mutable("1").immutable("1"), false},
+		"made immutable later":             {sourceHistory{}.mutable("1").immutable("1"), false},
 		"mutable, and recreated":           {sourceHistory{}.mutable("1").deleted().mutable("2"), false},
 		"recreated as it was":              {sourceHistory{}.immutable("1").deleted().immutable("1"), false},
 		"recreated with another value":     {sourceHistory{}.immutable("1").deleted().immutable("2"), true},
@@ -92,8 +92,8 @@ func TestARecreatedImmutableSourceIsDetected(t *testing.T) {
 		"recreated mutable, then changed":  {sourceHistory{}.immutable("1").deleted().mutable("2").mutable("3"), true},
 		"recorded before that was tracked": {sourceHistory{}.immutable("1").fromOlderRelease().deleted().immutable("2"), true},
 	} {
-		if got := tc.life.record.ImmutableRecreated; got != tc.want {
-			t.Errorf("%s: reborn %t, want %t", name, got, tc.want)
+		if got := tc.history.record.ImmutableRecreated; got != tc.want {
+			t.Errorf("%s: recreated %t, want %t", name, got, tc.want)
 		}
 	}
 }
@@ -106,18 +106,18 @@ func TestAKeyIsRevertedIndependentlyOfOtherKeys(t *testing.T) {
 	added := sourceHistory{}.mutable("1").with(values("1", "1")).mutable("1")
 	second := minute(2).Add(time.Millisecond)
 	for name, tc := range map[string]struct {
-		life sourceHistory
-		keys []string
-		want []sourcerecord.Span
+		history sourceHistory
+		keys    []string
+		want    []sourcerecord.Span
 	}{
-		"one key":                      {source, []string{"a"}, []sourcerecord.Span{{Since: minute(1), Until: minute(3)}}},
-		"two keys":                     {source, []string{"a", "b"}, []sourcerecord.Span{{Since: second, Until: minute(3)}}},
-		"beside a key that moved on":   {rotated, []string{"a"}, []sourcerecord.Span{{Since: minute(1), Until: minute(2)}}},
-		"with the key that moved on":   {rotated, []string{"a", "b"}, nil},
-		"a key that came and went":     {added, []string{"b"}, []sourcerecord.Span{{Since: minute(1), Until: minute(2)}}},
-		"beside a key that never came": {rotated, []string{"a", "c"}, []sourcerecord.Span{{Since: minute(1), Until: minute(2)}}},
+		"one key":                          {source, []string{"a"}, []sourcerecord.Span{{Since: minute(1), Until: minute(3)}}},
+		"two keys":                         {source, []string{"a", "b"}, []sourcerecord.Span{{Since: second, Until: minute(3)}}},
+		"beside a key that changed again":  {rotated, []string{"a"}, []sourcerecord.Span{{Since: minute(1), Until: minute(2)}}},
+		"with the key that changed again":  {rotated, []string{"a", "b"}, nil},
+		"a key that was added and removed": {added, []string{"b"}, []sourcerecord.Span{{Since: minute(1), Until: minute(2)}}},
+		"beside a key that never existed":  {rotated, []string{"a", "c"}, []sourcerecord.Span{{Since: minute(1), Until: minute(2)}}},
 	} {
-		if diff := cmp.Diff(tc.want, tc.life.record.SameContentPeriods(sourceref.Reference{Keys: tc.keys}), cmpopts.EquateEmpty()); diff != "" {
+		if diff := cmp.Diff(tc.want, tc.history.record.SameContentPeriods(sourceref.Reference{Keys: tc.keys}), cmpopts.EquateEmpty()); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
@@ -126,7 +126,7 @@ func TestAKeyIsRevertedIndependentlyOfOtherKeys(t *testing.T) {
 func TestOnlyASecretThatHadItsRequiredKeysIsEmptied(t *testing.T) {
 	for before, want := range map[string]bool{"cert": true, "blank": false} {
 		record := sourceHistory{}.with(map[string]string{"tls.crt": before, "ca.crt": "1"}).record
-		empty := sourceState("9", "void", at(time.Hour))
+		empty := sourceState("9", "empty", at(time.Hour))
 		empty.Empty = true
 		empty.RequiredKeys = []string{"tls.crt"}
 		empty.Keys = map[string][]byte{"tls.crt": []byte("blank"), "ca.crt": []byte("2")}

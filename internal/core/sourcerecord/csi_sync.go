@@ -5,11 +5,12 @@ import (
 	"time"
 )
 
-// CSIResyncPeriod is the time within which every node of the Secrets Store CSI driver rewrites a synced Secret. Each does so every five minutes.
+// CSIResyncPeriod is the time within which every node of the Secrets Store CSI driver rewrites a synced Secret. Each node does so every
+// five minutes.
 const CSIResyncPeriod = 6 * time.Minute
 
-// IsSyncedByCSI reports whether the labels are those of a Secret that the Secrets Store CSI driver fills from the files of Pods. Each node writes
-// the files of its own Pods.
+// IsSyncedByCSI reports whether the labels are those of a Secret that the Secrets Store CSI driver fills from the files of Pods. Each node
+// writes the files of its own Pods.
 func IsSyncedByCSI(labels map[string]string) bool {
 	return labels["secrets-store.csi.k8s.io/managed"] == "true"
 }
@@ -17,16 +18,16 @@ func IsSyncedByCSI(labels map[string]string) bool {
 // Revert is a change that brought back earlier content.
 type Revert struct {
 	At time.Time
-	// ToOlderContent is true if KICK knew that content before the content that it replaced.
+	// ToOlderContent is true if KICK had seen the restored content before it saw the replaced content.
 	ToOlderContent bool
-	// Flapping is true if content has come back three times, and none of the last contents has lasted for Resync.
+	// Flapping is true if the content was reverted three times, and none of the last versions has lasted for CSIResyncPeriod.
 	Flapping bool
 }
 
 // Revert describes the last change. It returns false if that change brought new content.
 func (r Record) Revert() (Revert, bool) {
-	present := r.Previous.indexOf(r.Fingerprint)
-	if present < 0 {
+	current := r.Previous.indexOf(r.Fingerprint)
+	if current < 0 {
 		return Revert{}, false
 	}
 	reverts := 1
@@ -35,7 +36,9 @@ func (r Record) Revert() (Revert, bool) {
 			reverts++
 		}
 	}
-	stable := slices.ContainsFunc(r.Previous.newest(), func(version PreviousVersion) bool { return version.Until.Sub(version.Since) >= CSIResyncPeriod })
+	stable := slices.ContainsFunc(r.Previous.newest(), func(version PreviousVersion) bool {
+		return version.Until.Sub(version.Since) >= CSIResyncPeriod
+	})
 	replaced := r.Previous.indexOf(r.Previous[len(r.Previous)-1].Digest)
-	return Revert{At: r.ChangedAt, ToOlderContent: present < replaced, Flapping: reverts >= 3 && !stable}, true
+	return Revert{At: r.ChangedAt, ToOlderContent: current < replaced, Flapping: reverts >= 3 && !stable}, true
 }

@@ -22,11 +22,11 @@ type KeyRecord struct {
 	Name string
 	// Digest of the value, nil for a key that was removed.
 	Digest []byte
-	// ChangedAt is when the value last changed, appeared or went.
+	// ChangedAt is when the value was last changed, added or removed.
 	ChangedAt time.Time
 	// Added is true while the key has its first value, and KICK has seen the source without the key.
 	Added bool
-	// Previous are the last values before the present one.
+	// Previous are the last values before the current one.
 	Previous PreviousVersions
 }
 
@@ -47,10 +47,12 @@ func (k Keys) Get(name string) (KeyRecord, bool) {
 	return k[i], true
 }
 
-// AffectedByChange reports whether a reference reads a key that changed at some time. Without a record of the keys, it is assumed to.
+// AffectedByChange reports whether a reference reads a key that changed at the given time. If the keys are not recorded, every reference
+// counts as affected.
 func (k Keys) AffectedByChange(reference sourceref.Reference, change time.Time) bool {
 	return k == nil || slices.ContainsFunc(k, func(key KeyRecord) bool {
-		changedThen := key.ChangedAt.Equal(change) || slices.ContainsFunc(key.Previous, func(s PreviousVersion) bool { return s.Since.Equal(change) })
+		beganThen := func(version PreviousVersion) bool { return version.Since.Equal(change) }
+		changedThen := key.ChangedAt.Equal(change) || slices.ContainsFunc(key.Previous, beganThen)
 		return changedThen && reference.Reads(key.Name)
 	})
 }
@@ -58,7 +60,7 @@ func (k Keys) AffectedByChange(reference sourceref.Reference, change time.Time) 
 // unlistedKeys stands for all keys that may have been removed while the source had too many to record. No real key has this name.
 const unlistedKeys = ""
 
-// observe returns the keys after a change of the source. The former content lasted for the span before.
+// observe returns the keys after a change of the source. before is the period in which the source had its previous content.
 func (k Keys) observe(seen map[string][]byte, before Span, changedAt time.Time) Keys {
 	if seen == nil {
 		return nil
@@ -73,7 +75,7 @@ func (k Keys) observe(seen map[string][]byte, before Span, changedAt time.Time) 
 			known = known.withValue(digest, before.Until, changedAt)
 			known.Added = !ok && k.complete()
 		}
-		if k == nil { // The source had too many keys, so their former values are unknown.
+		if k == nil { // The source had too many keys, so their previous values are unknown.
 			known.Previous = nil
 		}
 		next = append(next, known)
@@ -92,7 +94,7 @@ func (k Keys) complete() bool {
 	return k != nil && !truncated
 }
 
-// newList starts a new list of records. It adds the record unlisted if the source had too many keys before.
+// newList starts a new list of records. It adds a record named unlistedKeys if the source had too many keys before.
 func (k Keys) newList(seen int, changedAt time.Time) []KeyRecord {
 	next := make([]KeyRecord, 0, seen)
 	if k == nil {
@@ -101,8 +103,8 @@ func (k Keys) newList(seen int, changedAt time.Time) []KeyRecord {
 	return next
 }
 
-// removedKeys returns the records of up to maxRemovedKeys keys that are missing from seen, the most recently removed first. Newly removed keys
-// get the timestamp changedAt.
+// removedKeys returns the records of up to maxRemovedKeys keys that are missing from seen, the most recently removed first. Newly removed
+// keys get the timestamp changedAt.
 func (k Keys) removedKeys(seen map[string][]byte, replacedAt, changedAt time.Time) (removed []KeyRecord) {
 	for _, known := range k {
 		if _, present := seen[known.Name]; !present {
@@ -141,7 +143,8 @@ func (k Keys) rebase(seen map[string][]byte, changedAt time.Time, written bool) 
 		if written || known.ChangedAt.IsZero() {
 			known = KeyRecord{Name: name, ChangedAt: changedAt}
 		}
-		known.Digest, known.Previous = digest, known.Previous.WithNewDigest(known.Digest, digest)
+		known.Previous = known.Previous.WithNewDigest(known.Digest, digest)
+		known.Digest = digest
 		next = append(next, known)
 	}
 	for _, removed := range k.removedKeys(seen, changedAt, changedAt) {
@@ -171,7 +174,7 @@ func (r Record) ChangeTimesFor(reference sourceref.Reference) (changedAt time.Ti
 	return changedAt, keys
 }
 
-// SameContentPeriods lists the earlier spans in which a reference consumed the present content.
+// SameContentPeriods lists the earlier spans in which a reference consumed the current content.
 func (r Record) SameContentPeriods(reference sourceref.Reference) []Span {
 	if reference.AllKeys || r.Keys == nil {
 		return r.Previous.spansOf(r.Fingerprint)
@@ -221,12 +224,12 @@ func (r Record) MissingKey(reference sourceref.Reference) string {
 	return ""
 }
 
-// CreationAt describes the change at changedAt. It is nil if all that the change wrote had an earlier value on record. So a source that
-// was deleted and recreated with other content has no debut.
+// CreationAt returns what the change at changedAt created. It is nil if the change only replaced values that are on record. So a source
+// that was deleted and recreated with other content does not count as created.
 func (r Record) CreationAt(changedAt time.Time) *Creation {
 	creation := Creation{Source: changedAt.Equal(r.CreatedAt)}
 	if r.CreatedAt.IsZero() {
-		creation.Source = changedAt.Equal(changedAt.Truncate(time.Second)) // Only first sights are dated in whole seconds.
+		creation.Source = changedAt.Equal(changedAt.Truncate(time.Second)) // Only a first read records whole seconds.
 	}
 	creation.Observed = creation.Source && r.CreationObserved
 	for _, key := range r.Keys {

@@ -32,7 +32,7 @@ func consuming(keys ...string) sourceref.Reference {
 // delay is from a write to its observation.
 const delay = time.Millisecond
 
-// recordOf observes sights one after the other.
+// recordOf observes states one after the other.
 func recordOf(states ...sourcerecord.SourceState) sourcerecord.Record {
 	var record *sourcerecord.Record
 	for _, s := range states {
@@ -46,8 +46,8 @@ func TestAConsumerOfSomeKeysSeesTheirChangesAlone(t *testing.T) {
 	record := recordOf(
 		content(t, "1", 0, "a1", "b1", "c1"),
 		content(t, "2", 10, "a1", "b2", "c1"), // b changes
-		content(t, "3", 20, "a1", "b2"),       // c goes
-		content(t, "4", 30, "a1", "b2", "d1"), // d comes
+		content(t, "3", 20, "a1", "b2"),       // c is removed
+		content(t, "4", 30, "a1", "b2", "d1"), // d is added
 	)
 	for name, tc := range map[string]struct {
 		reference sourceref.Reference
@@ -84,11 +84,11 @@ func TestMissingKeyNamesTheFirstRequiredKeyThatIsMissing(t *testing.T) {
 		"never": consuming("never"),
 	} {
 		if got := record.MissingKey(reference); got != want {
-			t.Errorf("lacks %q, want %q", got, want)
+			t.Errorf("missing key %q, want %q", got, want)
 		}
 	}
 	if got := record.MissingKey(sourceref.Reference{Keys: []string{"b"}}); got != "" {
-		t.Errorf("lacks %q, which is optional", got)
+		t.Errorf("missing key %q, which is optional", got)
 	}
 }
 
@@ -100,8 +100,8 @@ func TestEveryChangeOfASourceOfVeryManyKeysCounts(t *testing.T) {
 	if changedAt, keys := record.ChangeTimesFor(consuming("a")); !changedAt.Equal(at(10*time.Second+delay)) || keys != nil {
 		t.Errorf("changed at %s, keys %v", changedAt, keys)
 	}
-	if lacks := record.MissingKey(consuming("b")); lacks != "" {
-		t.Errorf("lacks %q, which cannot be told", lacks)
+	if missing := record.MissingKey(consuming("b")); missing != "" {
+		t.Errorf("missing key %q, which cannot be known", missing)
 	}
 }
 
@@ -159,7 +159,7 @@ func TestARebasedRecordRemembersRemovedKeys(t *testing.T) {
 	optional := sourceref.Reference{Keys: []string{"b"}}
 	rebased, _ := sourcerecord.Observe(&record, content(t, "2", 10, "a1"), at(time.Hour))
 	if changedAt, _ := rebased.ChangeTimesFor(optional); !changedAt.Equal(at(10*time.Second + delay)) {
-		t.Errorf("b, which went, changed at %s", changedAt)
+		t.Errorf("b, which was removed, changed at %s", changedAt)
 	}
 	written, _ := sourcerecord.Observe(&record, content(t, "3", 60, "a2"), at(time.Hour))
 	if changedAt, _ := written.ChangeTimesFor(optional); !changedAt.Equal(at(10*time.Second + delay)) {
@@ -176,7 +176,7 @@ func TestAKeyRemovedWhileThereWereTooManyCountsAsChanged(t *testing.T) {
 	many.Keys = nil // There were too many to be recorded.
 	record := recordOf(many, content(t, "2", 10, "a1"))
 	if changedAt, _ := record.ChangeTimesFor(sourceref.Reference{Keys: []string{"b"}}); !changedAt.Equal(at(10*time.Second + delay)) {
-		t.Errorf("b, which went, changed at %s", changedAt)
+		t.Errorf("b, which was removed, changed at %s", changedAt)
 	}
 }
 
@@ -185,7 +185,7 @@ func TestARebaseDetectsARemovedKey(t *testing.T) {
 	record := recordOf(content(t, "1", 0, "a1", "b1"))
 	record.KeyID = "lost"
 	record.Pending = false
-	removed, _ := sourcerecord.Observe(&record, content(t, "2", 0, "a1"), at(time.Hour)) // The API server does not date that.
+	removed, _ := sourcerecord.Observe(&record, content(t, "2", 0, "a1"), at(time.Hour)) // The removal updates no timestamp.
 	if !removed.Pending || !removed.ChangedAt.Equal(at(time.Hour)) {
 		t.Errorf("pending %v, changed at %s", removed.Pending, removed.ChangedAt)
 	}

@@ -8,15 +8,16 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// Span is a time in which a source or a key provably had one value.
+// Span is a period in which a source or a key provably had one value.
 type Span struct {
-	// Since is no earlier than the value came. Until is no later than KICK knows it to have left, and zero while it lasts.
+	// Since is no earlier than the write of the value. Until is no later than the time at which KICK knows that the value was replaced, and
+	// zero for the current value.
 	Since time.Time `json:"since"`
 	Until time.Time `json:"until,omitzero"`
 }
 
-// PreviousVersion is an earlier value of a source or a key. KICK keeps a few, and so recognizes a rollback, an edit that is taken back, or an
-// emptied Secret that is filled again.
+// PreviousVersion is an earlier value of a source or a key. KICK keeps a few, and so recognizes a revert: a rollback, an edit that is
+// undone, or an emptied Secret that is filled again.
 type PreviousVersion struct {
 	Span
 	// Digest is nil for a key that was absent.
@@ -26,13 +27,14 @@ type PreviousVersion struct {
 // PreviousVersions lists earlier values, oldest first.
 type PreviousVersions []PreviousVersion
 
-// The list holds maxPreviousVersions values, and the newest minPreviousVersions always stay. Content that returns from further back only costs a restart.
+// The list holds maxPreviousVersions values, and the newest minPreviousVersions always stay. A revert to older content only costs a
+// restart.
 const maxPreviousVersions, minPreviousVersions = 5, 3
 
-// add adds a value that has just been replaced. A value that keeps coming back keeps its first stint, which shows the order of the
-// values. The list grows by up to minPreviousVersions for that.
-func (s PreviousVersions) add(digest []byte, since, until time.Time) PreviousVersions {
-	next := slices.Concat(s, PreviousVersions{{Span{since, until}, digest}})
+// add appends a value that has just been replaced. If a value is restored repeatedly, its first entry stays, because that entry shows the
+// order of the values. The list grows by up to minPreviousVersions for such entries.
+func (p PreviousVersions) add(digest []byte, since, until time.Time) PreviousVersions {
+	next := slices.Concat(p, PreviousVersions{{Span{since, until}, digest}})
 	for len(next) > maxPreviousVersions {
 		dropped := 0
 		for i := len(next) - minPreviousVersions - 1; i > 0; i-- {
@@ -50,11 +52,11 @@ func (s PreviousVersions) add(digest []byte, since, until time.Time) PreviousVer
 }
 
 // newest returns the last values, between which none was dropped.
-func (s PreviousVersions) newest() PreviousVersions { return s[max(0, len(s)-minPreviousVersions):] }
+func (p PreviousVersions) newest() PreviousVersions { return p[max(0, len(p)-minPreviousVersions):] }
 
 // spansOf returns the spans of one value.
-func (s PreviousVersions) spansOf(digest []byte) (spans []Span) {
-	for _, version := range s {
+func (p PreviousVersions) spansOf(digest []byte) (spans []Span) {
+	for _, version := range p {
 		if bytes.Equal(version.Digest, digest) {
 			spans = append(spans, version.Span)
 		}
@@ -62,7 +64,7 @@ func (s PreviousVersions) spansOf(digest []byte) (spans []Span) {
 	return spans
 }
 
-// LastPeriodWith returns the last time in which the source had some content before its last change, and false if none is on record.
+// LastPeriodWith returns the last period in which the source had the given content before its last change, and false if none is on record.
 func (r Record) LastPeriodWith(fingerprint []byte) (Span, bool) {
 	spans := r.Previous.spansOf(fingerprint)
 	if len(spans) == 0 {
@@ -71,9 +73,9 @@ func (r Record) LastPeriodWith(fingerprint []byte) (Span, bool) {
 	return spans[len(spans)-1], true
 }
 
-// WithNewDigest keeps only the stints of one value, under another digest.
-func (s PreviousVersions) WithNewDigest(old, next []byte) (kept PreviousVersions) {
-	for _, span := range s.spansOf(old) {
+// WithNewDigest keeps only the entries with the digest old, and gives them the digest next.
+func (p PreviousVersions) WithNewDigest(old, next []byte) (kept PreviousVersions) {
+	for _, span := range p.spansOf(old) {
 		kept = append(kept, PreviousVersion{span, next})
 	}
 	return kept
@@ -81,25 +83,25 @@ func (s PreviousVersions) WithNewDigest(old, next []byte) (kept PreviousVersions
 
 // Redacted replaces the digests by numbers, which only show which values are equal. The value with the digest old gets next, an
 // absent key keeps no digest, and the others get numbers from 2 on.
-func (s PreviousVersions) Redacted(old, next []byte) PreviousVersions {
-	redacted := slices.Clone(s)
-	for i, version := range s {
+func (p PreviousVersions) Redacted(old, next []byte) PreviousVersions {
+	redacted := slices.Clone(p)
+	for i, version := range p {
 		switch {
 		case bytes.Equal(version.Digest, old):
 			redacted[i].Digest = next
 		case version.Digest != nil:
-			redacted[i].Digest = []byte{byte(2 + s.indexOf(version.Digest))}
+			redacted[i].Digest = []byte{byte(2 + p.indexOf(version.Digest))}
 		}
 	}
 	return redacted
 }
 
-// indexOf returns the index of the first stint of a value, -1 for none.
-func (s PreviousVersions) indexOf(digest []byte) int {
-	return slices.IndexFunc(s, func(version PreviousVersion) bool { return bytes.Equal(version.Digest, digest) })
+// indexOf returns the index of the first entry of a value, -1 for none.
+func (p PreviousVersions) indexOf(digest []byte) int {
+	return slices.IndexFunc(p, func(version PreviousVersion) bool { return bytes.Equal(version.Digest, digest) })
 }
 
-// intersect returns the times that lie in a span of both lists.
+// intersect returns the periods that both lists cover.
 func intersect(a, b []Span) (both []Span) {
 	for _, x := range a {
 		for _, y := range b {

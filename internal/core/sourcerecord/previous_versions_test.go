@@ -26,7 +26,7 @@ func recordOfValues(values ...string) (record *Record) {
 func TestARecordDetectsRevertedContent(t *testing.T) {
 	for name, tc := range map[string]struct {
 		values            []string
-		emptied, returned bool
+		emptied, reverted bool
 		certificates      int
 	}{
 		"empty from the start":      {[]string{"", ""}, false, false, 0},
@@ -35,7 +35,7 @@ func TestARecordDetectsRevertedContent(t *testing.T) {
 		"equal content returns":     {[]string{"a", "", "a"}, false, true, 1},
 		"other content returns":     {[]string{"a", "", "b"}, false, false, 2},
 		"changed after the return":  {[]string{"a", "", "a", "b"}, false, false, 2},
-		"an edit taken back":        {[]string{"a", "b", "a"}, false, true, 3},
+		"an edit undone":            {[]string{"a", "b", "a"}, false, true, 3},
 		"rolled back over three":    {[]string{"a", "b", "c", "d", "a"}, false, true, 5},
 		"from too far back":         {[]string{"a", "b", "c", "d", "e", "f", "g", "a"}, false, false, 8},
 		"renewed many times":        {[]string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"}, false, false, maxCertificates},
@@ -43,7 +43,8 @@ func TestARecordDetectsRevertedContent(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			record := recordOfValues(tc.values...)
 			for _, reference := range []sourceref.Reference{{AllKeys: true}, {Keys: []string{"tls.crt"}}} {
-				if record.Emptied != tc.emptied || (len(record.SameContentPeriods(reference)) > 0) != tc.returned || len(record.Certificates) != tc.certificates {
+				reverted := len(record.SameContentPeriods(reference)) > 0
+				if record.Emptied != tc.emptied || reverted != tc.reverted || len(record.Certificates) != tc.certificates {
 					t.Errorf("for %+v the record is %+v", reference, record)
 				}
 			}

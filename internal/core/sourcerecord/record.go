@@ -10,8 +10,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// Precision is the resolution of change times. The ledger and the status of requests both carry it in full, so no
-// hop between them rounds a change time.
+// Precision is the resolution of change times. The ledger and the status of requests both store this resolution, so copying a change time
+// between them never rounds it.
 const Precision = time.Microsecond
 
 // Record is the stored state of a source.
@@ -20,10 +20,10 @@ type Record struct {
 	ResourceVersion string
 	// ChangedAt is when the content last changed, in whole units of Precision.
 	ChangedAt time.Time
-	// LastWrite is the latest Sight.LastWrite, even of a write that kept the content. It shows whether the API server has
-	// dated a later write.
+	// LastWrite is the latest SourceState.LastWrite, even of a write that kept the content. It shows whether a later write has updated a
+	// timestamp in managedFields.
 	LastWrite time.Time
-	// CreatedAt is the creation time of the source at first sight. It is zero in records from older versions of KICK.
+	// CreatedAt is the creation time of the source at the first read. It is zero in records from older versions of KICK.
 	CreatedAt time.Time
 	// Fingerprint is the digest of the content, made under KeyID and Encoding.
 	Fingerprint []byte
@@ -33,11 +33,11 @@ type Record struct {
 	Keys Keys
 	// Pending is true while the change may not have reached every consumer.
 	Pending bool
-	// Previous are the last contents before the present one.
+	// Previous are the last versions of the content before the current version.
 	Previous PreviousVersions
 	// Emptied is true while a Secret that had content has none.
 	Emptied bool
-	// FirstReadAt is the date that KICK gave the content at its first read. It is zero in records from older versions of KICK.
+	// FirstReadAt is the change time that KICK recorded at the first read. It is zero in records from older versions of KICK.
 	FirstReadAt time.Time
 	// CreationObserved is true if KICK saw the source being created, and did not merely find it.
 	CreationObserved bool
@@ -45,19 +45,19 @@ type Record struct {
 	Certificates []Certificate
 	// Immutable is true while the source is immutable.
 	Immutable bool
-	// ImmutableRecreated is true once an immutable source has been replaced under its name. A kubelet stops watching an immutable source, and
-	// serves its copy while any Pod of its node uses the name. KICK cannot see when the last such copy is gone.
+	// ImmutableRecreated is true once an immutable source has been recreated with the same name. A kubelet stops watching an immutable
+	// source, and serves its cached copy while any Pod on its node uses the name. KICK cannot see when the last such copy is gone.
 	ImmutableRecreated bool
 }
 
 // SourceState is a source as the API server returned it.
 type SourceState struct {
 	ResourceVersion string
-	// LastWrite is the latest of the creation and the writes that the API server dates in managedFields.
+	// LastWrite is the latest of the creation and the writes that have a timestamp in managedFields.
 	LastWrite time.Time
 	// CreatedAt is when the API server created the source.
 	CreatedAt time.Time
-	// PolicyExisted is true if a policy applied to the namespace by then. Only a first read needs it.
+	// PolicyExisted is true if a policy applied to the namespace at CreatedAt. Only a first read needs this field.
 	PolicyExisted bool
 	Fingerprint   []byte
 	KeyID         string
@@ -65,21 +65,21 @@ type SourceState struct {
 	Keys map[string][]byte
 	// Empty is true for a Secret without content. An empty ConfigMap is content like any other.
 	Empty bool
-	// RequiredKeys names the keys that make the content of such a Secret, nil for all.
+	// RequiredKeys names the keys that the type of the Secret requires. The Secret is empty if they are blank. Nil stands for all keys.
 	RequiredKeys []string
 	Immutable    bool
 	// SyncedByCSI is true for a Secret of the Secrets Store CSI driver, whose writes mostly keep the content.
 	SyncedByCSI bool
-	// CertificateExpiresAt is the end of the certificate under tls.crt, zero for none.
+	// CertificateExpiresAt is the expiry time of the certificate in tls.crt, zero for none.
 	CertificateExpiresAt time.Time
 }
 
-// Result classifies a sight.
+// Result says how a source differs from its record.
 type Result string
 
 // The results.
 const (
-	// Baseline: the source was not known. Its content may be new to the consumers.
+	// Baseline: this is the first read of the source. Its content may be new to the consumers.
 	Baseline Result = "Baseline"
 	// Rebased: the record has another key or encoding, so the digests cannot be compared.
 	Rebased Result = "Rebased"
@@ -91,34 +91,49 @@ const (
 	ContentChanged Result = "Relevant"
 )
 
-// maxFutureWrite is how far in the future a recorded write may lie. A later date comes from a damaged record. Observe ignores
-// it, because it would hide the dates of all further writes.
+// maxFutureWrite is how far in the future a recorded write may lie. A later timestamp comes from a damaged record. Observe ignores such a
+// timestamp, because it would hide the timestamps of all further writes.
 const maxFutureWrite = time.Hour
 
-// Observe compares a sight with the record of the source, which may be nil, and returns the record to keep. For NoChange and
+// Observe compares the state of a source with its record, which may be nil, and returns the record to keep. For NoChange and
 // MetaOnly that is the old record with the new version. The time now must come from the API server's clock.
 func Observe(record *Record, state SourceState, now time.Time) (Record, Result) {
 	next, result := compare(record, state, now)
-	if next.Emptied = state.Empty && record != nil && (record.Emptied || record.hadContent(state, result)); !next.Emptied {
+	next.Emptied = false
+	if state.Empty && record != nil {
+		next.Emptied = record.Emptied || record.hadContent(state, result)
+	}
+	if !next.Emptied {
 		next.recordCertificate(state.CertificateExpiresAt)
 	}
 	next.Immutable = state.Immutable
-	next.ImmutableRecreated = record != nil && (record.ImmutableRecreated || record.replacedImmutable(state, next, result))
+	if record != nil {
+		next.ImmutableRecreated = record.ImmutableRecreated || record.replacedImmutable(state, next, result)
+	}
 	return next, result
 }
 
-// hadContent reports whether a void Secret had content before. A Secret may have blank keys for good, to hold only a CA.
+// hadContent reports whether an empty Secret had content before. A Secret may have blank keys permanently, for example if it only holds a
+// CA.
 func (r *Record) hadContent(empty SourceState, result Result) bool {
-	return result == ContentChanged && (r.Keys == nil || slices.ContainsFunc(r.Keys, func(key KeyRecord) bool {
-		return (empty.RequiredKeys == nil || slices.Contains(empty.RequiredKeys, key.Name)) && !bytes.Equal(key.Digest, empty.Keys[key.Name])
-	}))
+	if result != ContentChanged {
+		return false
+	}
+	return r.Keys == nil || slices.ContainsFunc(r.Keys, func(key KeyRecord) bool {
+		required := empty.RequiredKeys == nil || slices.Contains(empty.RequiredKeys, key.Name)
+		return required && !bytes.Equal(key.Digest, empty.Keys[key.Name])
+	})
 }
 
-// replacedImmutable reports whether an immutable source has got other content. The record may not know that the source was immutable:
-// an older release wrote it, or the source was sealed and replaced between two reads. An immutable successor then counts as a sign.
+// replacedImmutable reports whether an immutable source has got other content. The record may not know that the source was immutable: an
+// older release wrote the record, or the source was made immutable and replaced between two reads. So a recreated source also counts if it
+// is immutable now.
 func (r *Record) replacedImmutable(state SourceState, next Record, result Result) bool {
 	recreated := state.CreatedAt.After(r.LastWrite) && next.ChangedAt.After(r.ChangedAt)
-	return r.Immutable && (result == ContentChanged || recreated) || state.Immutable && recreated
+	if r.Immutable {
+		return result == ContentChanged || recreated
+	}
+	return state.Immutable && recreated
 }
 
 func compare(record *Record, state SourceState, now time.Time) (Record, Result) {
@@ -136,7 +151,8 @@ func compare(record *Record, state SourceState, now time.Time) (Record, Result) 
 	changedAt := changeTime(*record, state.LastWrite, now)
 	next.ResourceVersion = state.ResourceVersion
 	next.LastWrite = timeutil.Latest(record.LastWrite, state.LastWrite)
-	stillEmpty := len(record.Fingerprint) == 0 && record.Emptied && state.Empty // An older release has no fingerprint of the void.
+	// Older releases recorded no fingerprint for an emptied Secret.
+	stillEmpty := len(record.Fingerprint) == 0 && record.Emptied && state.Empty
 	if !stillEmpty && !bytes.Equal(record.Fingerprint, state.Fingerprint) {
 		replacedAt := now.Truncate(Precision)
 		if state.LastWrite.After(record.LastWrite) {
@@ -158,11 +174,13 @@ func compare(record *Record, state SourceState, now time.Time) (Record, Result) 
 	}
 }
 
-// creationObservedWithin is how soon after its creation KICK has to read a source to have seen that creation. It allows for a change of leader.
+// creationObservedWithin is how soon after its creation KICK has to read a source to have seen that creation. It allows for a change of
+// leader.
 const creationObservedWithin = time.Minute
 
-// firstRead dates a synced Secret by its creation. Its last write is never older than minutes, and would restart every consumer. The
-// driver creates it for a Pod that is yet to start, so that creation is no change to witness.
+// firstRead returns the first record of a source. For a Secret that the CSI driver syncs, the creation time is the change time: the last
+// write is never more than minutes old, and would restart every consumer. The driver creates the Secret for a Pod that has yet to start, so
+// that creation never counts as observed.
 func firstRead(state SourceState, now time.Time) Record {
 	written := state.LastWrite
 	if state.SyncedByCSI {
@@ -170,7 +188,8 @@ func firstRead(state SourceState, now time.Time) Record {
 	}
 	record := baseline(state)
 	record.LastWrite = written
-	record.CreationObserved = state.PolicyExisted && !state.SyncedByCSI && written.Equal(state.CreatedAt) && now.Before(written.Add(creationObservedWithin))
+	justCreated := written.Equal(state.CreatedAt) && now.Before(written.Add(creationObservedWithin))
+	record.CreationObserved = justCreated && state.PolicyExisted && !state.SyncedByCSI
 	return record
 }
 
@@ -189,8 +208,9 @@ func baseline(state SourceState) Record {
 	}
 }
 
-// rebase records the content under the current key. The digests cannot be compared, so the server's dates decide: the source has changed
-// if its last write is later than the recorded one. A missing key also proves a change, although the server does not date the removal.
+// rebase records the content under the current key. The digests cannot be compared, so the API server's timestamps decide: the source has
+// changed if its last write is later than the recorded one. A missing key also proves a change, although the removal of a key updates no
+// timestamp.
 func rebase(record Record, state SourceState, now time.Time) Record {
 	next := baseline(state)
 	written := state.LastWrite.After(record.LastWrite)
@@ -216,16 +236,16 @@ func rebase(record Record, state SourceState, now time.Time) Record {
 	return next
 }
 
-// changeTime dates a change of content.
+// changeTime returns the time to record for a change of content.
 //
-// The API server dates most writes, in whole seconds. If now lies within that second, it is the more exact date. Otherwise the
-// change is dated to the end of the second. An earlier date would make a Pod that arrived in that second, but before the
-// change, count as fresh.
+// The API server records a timestamp for most writes, in whole seconds. If now lies within that second, now is more exact. Otherwise the
+// change time is the end of the second. With an earlier time, a Pod that was scheduled in that second, but before the change, would count
+// as up to date.
 //
-// The server does not date a write that only removes a key, a second write in one second, or a write that strips managedFields.
-// These are dated now.
+// The API server updates no timestamp for a write that only removes a key, a second write in one second, or a write that strips
+// managedFields. The change time of these writes is now.
 //
-// The change times of a source never go back, so a comparison shows whether a stamp covers a change.
+// The change times of a source never go back, so a comparison shows whether a restart covers a change.
 func changeTime(record Record, lastWrite, now time.Time) time.Time {
 	now = now.Truncate(Precision)
 	changed := timeutil.Latest(now, lastWrite)

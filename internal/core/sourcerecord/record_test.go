@@ -31,83 +31,83 @@ func sourceState(version, content string, lastWrite time.Time) sourcerecord.Sour
 func TestObserve(t *testing.T) {
 	otherKey := existingRecord()
 	otherKey.KeyID = "lost"
-	spoilt := existingRecord()
-	spoilt.KeyID = "lost"
-	spoilt.LastWrite = at(24 * 365 * time.Hour)
+	damaged := existingRecord()
+	damaged.KeyID = "lost"
+	damaged.LastWrite = at(24 * 365 * time.Hour)
 	otherEncoding := existingRecord()
 	otherEncoding.Encoding = fingerprint.Encoding - 1
 	cases := map[string]struct {
 		record    *sourcerecord.Record
-		sight     sourcerecord.SourceState
+		state     sourcerecord.SourceState
 		now       time.Time
 		want      sourcerecord.Result
 		changedAt time.Time
 		pending   bool
 	}{
-		"a first sight is dated by the server's last write, however long ago": {
-			record: nil, sight: sourceState("1", "old", noon), now: at(time.Hour),
+		"a first read uses the server's last write, however long ago": {
+			record: nil, state: sourceState("1", "old", noon), now: at(time.Hour),
 			want: sourcerecord.Baseline, changedAt: noon, pending: true,
 		},
-		"nothing moved": {
-			record: existingRecord(), sight: sourceState("1", "old", noon), now: at(time.Hour),
+		"nothing changed": {
+			record: existingRecord(), state: sourceState("1", "old", noon), now: at(time.Hour),
 			want: sourcerecord.NoChange, changedAt: noon,
 		},
-		"only metadata moved": {
-			record: existingRecord(), sight: sourceState("2", "old", at(time.Minute)), now: at(time.Minute),
+		"only metadata changed": {
+			record: existingRecord(), state: sourceState("2", "old", at(time.Minute)), now: at(time.Minute),
 			want: sourcerecord.MetaOnly, changedAt: noon,
 		},
-		"a change seen at once is dated by the observation": {
-			record: existingRecord(), sight: sourceState("2", "new", at(time.Minute)), now: at(time.Minute + 300*time.Millisecond),
+		"a change seen at once gets the time of the observation": {
+			record: existingRecord(), state: sourceState("2", "new", at(time.Minute)), now: at(time.Minute + 300*time.Millisecond),
 			want: sourcerecord.ContentChanged, changedAt: at(time.Minute + 300*time.Millisecond), pending: true,
 		},
-		"a change seen late is dated within the server's second": {
-			record: existingRecord(), sight: sourceState("2", "new", at(time.Minute)), now: at(time.Hour),
+		"a change seen late gets the end of the server's second": {
+			record: existingRecord(), state: sourceState("2", "new", at(time.Minute)), now: at(time.Hour),
 			want: sourcerecord.ContentChanged, changedAt: at(time.Minute + time.Second - time.Microsecond), pending: true,
 		},
 		"a clock that has not reached the server's second does not tell when in it the change came": {
-			record: existingRecord(), sight: sourceState("2", "new", at(time.Minute)), now: at(time.Minute - 300*time.Millisecond),
+			record: existingRecord(), state: sourceState("2", "new", at(time.Minute)), now: at(time.Minute - 300*time.Millisecond),
 			want: sourcerecord.ContentChanged, changedAt: at(time.Minute + time.Second - time.Microsecond), pending: true,
 		},
 		"nor does one that stands at the beginning of that second": {
-			record: existingRecord(), sight: sourceState("2", "new", at(time.Minute)), now: at(time.Minute),
+			record: existingRecord(), state: sourceState("2", "new", at(time.Minute)), now: at(time.Minute),
 			want: sourcerecord.ContentChanged, changedAt: at(time.Minute + time.Second - time.Microsecond), pending: true,
 		},
-		"a removed key, which the server does not date, is dated by the observation": {
-			record: existingRecord(), sight: sourceState("2", "less", noon), now: at(time.Hour),
+		"a removed key, which updates no timestamp, gets the time of the observation": {
+			record: existingRecord(), state: sourceState("2", "less", noon), now: at(time.Hour),
 			want: sourcerecord.ContentChanged, changedAt: at(time.Hour), pending: true,
 		},
 		"a second write within one second comes after the first": {
-			record: existingRecord(), sight: sourceState("2", "new", noon), now: at(-time.Second),
+			record: existingRecord(), state: sourceState("2", "new", noon), now: at(-time.Second),
 			want: sourcerecord.ContentChanged, changedAt: at(time.Microsecond), pending: true,
 		},
-		"stripped managedFields do not date a change back": {
-			record: existingRecord(), sight: sourceState("2", "new", at(-24*time.Hour)), now: at(time.Hour),
+		"stripped managedFields do not make a change older": {
+			record: existingRecord(), state: sourceState("2", "new", at(-24*time.Hour)), now: at(time.Hour),
 			want: sourcerecord.ContentChanged, changedAt: at(time.Hour), pending: true,
 		},
-		"change times are cut to what the API carries": {
-			record: existingRecord(), sight: sourceState("2", "less", noon), now: at(time.Hour + 1234*time.Nanosecond),
+		"change times are truncated to what the API stores": {
+			record: existingRecord(), state: sourceState("2", "less", noon), now: at(time.Hour + 1234*time.Nanosecond),
 			want: sourcerecord.ContentChanged, changedAt: at(time.Hour + time.Microsecond), pending: true,
 		},
-		"a record under a lost key is taken anew without telling the consumers": {
-			record: otherKey, sight: sourceState("1", "x", noon), now: at(time.Hour),
+		"a record under a lost key is rebased without telling the consumers": {
+			record: otherKey, state: sourceState("1", "x", noon), now: at(time.Hour),
 			want: sourcerecord.Rebased, changedAt: noon,
 		},
-		"a record under a lost key of a source written since is delivered at the server's date": {
-			record: otherKey, sight: sourceState("2", "x", at(time.Minute)), now: at(time.Hour),
+		"a record under a lost key of a source written since is delivered at the server's timestamp": {
+			record: otherKey, state: sourceState("2", "x", at(time.Minute)), now: at(time.Hour),
 			want: sourcerecord.Rebased, changedAt: at(time.Minute), pending: true,
 		},
-		"a record of a write that is yet to come, under a lost key, tells of no write before": {
-			record: spoilt, sight: sourceState("2", "x", at(time.Minute)), now: at(time.Hour),
+		"a last write in the future, under a lost key, does not hide a real write": {
+			record: damaged, state: sourceState("2", "x", at(time.Minute)), now: at(time.Hour),
 			want: sourcerecord.Rebased, changedAt: at(time.Minute), pending: true,
 		},
-		"a record of another encoding is taken anew": {
-			record: otherEncoding, sight: sourceState("1", "x", noon), now: at(time.Hour),
+		"a record of another encoding is rebased": {
+			record: otherEncoding, state: sourceState("1", "x", noon), now: at(time.Hour),
 			want: sourcerecord.Rebased, changedAt: noon,
 		},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			got, result := sourcerecord.Observe(tc.record, tc.sight, tc.now)
+			got, result := sourcerecord.Observe(tc.record, tc.state, tc.now)
 			if result != tc.want {
 				t.Errorf("result %s, want %s", result, tc.want)
 			}
@@ -117,25 +117,25 @@ func TestObserve(t *testing.T) {
 			if got.Pending != tc.pending {
 				t.Errorf("pending %v, want %v", got.Pending, tc.pending)
 			}
-			if got.ResourceVersion != tc.sight.ResourceVersion || !bytes.Equal(got.Fingerprint, tc.sight.Fingerprint) {
+			if got.ResourceVersion != tc.state.ResourceVersion || !bytes.Equal(got.Fingerprint, tc.state.Fingerprint) {
 				t.Errorf("the record does not hold what was seen: %+v", got)
 			}
 		})
 	}
 }
 
-// A metadata-only write moves the server's date. If the record did not follow it, a key removed after that would be
-// taken for a dated write and get that too early date: a lost change.
+// A metadata-only write updates the server's timestamp. If the record did not follow, a later removal of a key would get that timestamp,
+// which is too early, and the change would be lost.
 func TestAKeyRemovedAfterAMetadataWriteDoesNotUseItsTimestamp(t *testing.T) {
 	touched, _ := sourcerecord.Observe(existingRecord(), sourceState("2", "old", at(time.Minute)), at(time.Minute))
 	removed, result := sourcerecord.Observe(&touched, sourceState("3", "less", at(time.Minute)), at(time.Hour))
 	if result != sourcerecord.ContentChanged || !removed.ChangedAt.Equal(at(time.Hour)) {
-		t.Errorf("%s at %s, want Relevant at %s", result, removed.ChangedAt, at(time.Hour))
+		t.Errorf("%s at %s, want ContentChanged at %s", result, removed.ChangedAt, at(time.Hour))
 	}
 }
 
-// Whatever the clocks do, change times of one source only go forward, and a dated change lies in the server's second
-// unless an earlier one lies behind it.
+// Whatever the clocks do, change times of one source only go forward, and a change with a timestamp lies in that second unless the previous
+// change time is later.
 func TestChangeTimesNeverGoBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		record := *existingRecord()
@@ -158,7 +158,7 @@ func TestChangeTimesNeverGoBack(t *testing.T) {
 	})
 }
 
-// A Pod waits for a source that does not exist. One that is deleted and recreated may have changed while a Pod was on its way.
+// A Pod waits for a source that does not exist. One that is deleted and recreated may have changed while a Pod was starting.
 func TestASourceCountsAsCreatedOnce(t *testing.T) {
 	created := func(version, content string, at time.Time) sourcerecord.SourceState {
 		s := sourceState(version, content, at)
@@ -183,13 +183,13 @@ func TestASourceCountsAsCreatedOnce(t *testing.T) {
 	}{
 		"seen for the first time":                  {first, true},
 		"seen again, with another label":           {same, true},
-		"deleted and made anew with other content": {recreated, false},
+		"deleted and recreated with other content": {recreated, false},
 		"seen for the first time after a write":    {late, false},
 		"on record since before that was kept":     {previous, true},
 		"changed on such a record":                 {changed, false},
 	} {
 		if got := tc.record.CreationAt(tc.record.ChangedAt) != nil; got != tc.want {
-			t.Errorf("%s: it appeared %v, want %v", name, got, tc.want)
+			t.Errorf("%s: counts as created: %v, want %v", name, got, tc.want)
 		}
 	}
 }

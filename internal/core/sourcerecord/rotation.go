@@ -9,7 +9,7 @@ import (
 
 // Rotation says which values of a source a user is replacing, and is going to revoke.
 type Rotation struct {
-	// Keys are the keys that are being rotated. Without them, any key may be one.
+	// Keys are the keys that are being rotated. Without them, any key may be part of the rotation.
 	Keys []string
 	// Since is a whole second in which the source still had the old values. If it is zero, every earlier value may be an old value.
 	Since time.Time
@@ -20,7 +20,7 @@ type Rotation struct {
 // RotationState says whether the old values are gone from a source.
 type RotationState int
 
-// The states. If keys differ, the state that comes last in this list holds for the source.
+// The states. If keys differ, the state that comes last in this list applies to the source.
 const (
 	// Replaced: the old values are gone.
 	Replaced RotationState = iota
@@ -57,7 +57,7 @@ func (r *RotationResult) add(state RotationState, key string, at time.Time) {
 	}
 }
 
-// CheckRotation reports whether the old values of a rotation are gone from the source. It only asks which digests are equal.
+// CheckRotation reports whether the old values of a rotation are gone from the source. It only checks which digests are equal.
 func (r Record) CheckRotation(rotation Rotation) RotationResult {
 	switch {
 	case len(rotation.Keys) > 0:
@@ -98,7 +98,8 @@ func (r Record) checkAllKeys(rotation Rotation) (result RotationResult) {
 		}
 	}
 	content := KeyRecord{Digest: r.Fingerprint, ChangedAt: r.ChangedAt, Previous: r.Previous}
-	// If only the content as a whole has returned, a key was added and removed again. Before a wait without a time, that is a cleanup.
+	// If only the content as a whole has returned, a key was added and removed again. If that happened before the wait began, and Since is
+	// not set, it was a cleanup.
 	duringRotation := !rotation.Since.IsZero() || !r.ChangedAt.Before(rotation.WaitStartedAt)
 	switch {
 	case result.State == RolledBack:
@@ -138,13 +139,13 @@ func (r Record) stateOf(key KeyRecord, since time.Time) RotationState {
 	case r.FirstReadAt.Before(since):
 		return HistoryIncomplete
 	case r.CreationObserved:
-		return Replaced // The source is younger than the rotation.
+		return Replaced // The source was created after the rotation began.
 	default:
 		return FirstReadTooLate
 	}
 }
 
-// valuesFrom returns the earlier values, beginning with the last one that came before an instant.
+// valuesFrom returns the earlier values, beginning with the last one that was written before since.
 func (k KeyRecord) valuesFrom(since time.Time) PreviousVersions {
 	first := 0
 	for i, value := range k.Previous {
@@ -155,7 +156,8 @@ func (k KeyRecord) valuesFrom(since time.Time) PreviousVersions {
 	return k.Previous[first:]
 }
 
-// hasOldValue reports whether the present value is the one that the rotation replaced. Without its time, any earlier value may be.
+// hasOldValue reports whether the current value is the one that the rotation replaced. If since is zero, any earlier value counts as
+// replaced.
 func (k KeyRecord) hasOldValue(since time.Time) bool {
 	first := k.valuesFrom(since).indexOf(k.Digest)
 	if since.IsZero() {
@@ -164,17 +166,17 @@ func (k KeyRecord) hasOldValue(since time.Time) bool {
 	return first == 0
 }
 
-// revertedAfterNewer reports whether the present value has returned after a newer one. A user may have given too early a time, so that the value to
-// revoke is not the first. A second attempt with the same new value does not go back.
+// revertedAfterNewer reports whether the current value has returned after a newer one. A user may have given too early a time, so that the
+// value to revoke is not the first. A second attempt with the same new value does not count as a revert.
 func (k KeyRecord) revertedAfterNewer(since time.Time) bool {
 	values := k.valuesFrom(since)
-	present := values.indexOf(k.Digest)
-	return present >= 0 && slices.ContainsFunc(values, func(other PreviousVersion) bool {
-		return other.Digest != nil && values.indexOf(other.Digest) > present
+	current := values.indexOf(k.Digest)
+	return current >= 0 && slices.ContainsFunc(values, func(other PreviousVersion) bool {
+		return other.Digest != nil && values.indexOf(other.Digest) > current
 	})
 }
 
-// knownAt reports whether the record shows the value at an instant, or that the key was added later.
+// knownAt reports whether the record shows the value at the given time, or that the key was added later.
 func (k KeyRecord) knownAt(at time.Time) bool {
 	values := k.valuesFrom(at)
 	if len(values) == 0 {

@@ -19,7 +19,7 @@ const ExtraSources = "kick.dev/extra-sources"
 // MaxAnnotationEntries is how many entries of one annotation count.
 const MaxAnnotationEntries = 500
 
-// Origin says what names a source.
+// Origin says where a workload refers to a source.
 type Origin int
 
 // The origins.
@@ -32,8 +32,8 @@ const (
 	OtherTool
 )
 
-// WithAnnotated adds sources that an annotation names to sorted references. Such a source is optional and read as a whole. The annotation of
-// another tool leaves a reference as it is, because Reloader's lists usually choose among the sources of the template.
+// WithAnnotated adds sources that an annotation names to sorted references. Such a source is optional and read as a whole. The annotation
+// of another tool leaves a reference as it is, because Reloader's lists usually choose among the sources of the template.
 func WithAnnotated(references []Reference, origin Origin, sources ...Source) []Reference {
 	if len(sources) == 0 {
 		return references
@@ -47,7 +47,8 @@ func WithAnnotated(references []Reference, origin Origin, sources ...Source) []R
 	return Merge(append(named, references...))
 }
 
-// DeclaredSources returns the sources that the annotations of a workload or Pod template declare. It skips the entries that Typos names.
+// DeclaredSources returns the sources that the annotations of a workload or Pod template declare. It skips the entries that
+// DeclarationProblems reports.
 func DeclaredSources(annotations map[string]string) []Source {
 	sources, _ := parseDeclarations(annotations[ExtraSources])
 	return sources
@@ -85,7 +86,8 @@ func parseDeclarations(list string) (sources []Source, problems []string) {
 	return sources, problems
 }
 
-// ParseEntry reads a source as kubectl names it, such as secret/db. The typo says what is wrong and what to write, empty for nothing.
+// ParseEntry reads a source as kubectl names it, such as secret/db. The problem says what is wrong and what to write, and is empty for a
+// valid entry.
 func ParseEntry(entry string) (source Source, problem string) {
 	parts := strings.Split(entry, "/")
 	kind := ParseKind(parts[0])
@@ -110,9 +112,10 @@ func ParseEntry(entry string) (source Source, problem string) {
 	}
 }
 
-// DeclarationProblems says what is wrong with the declarations among the annotations of a workload and of its Pod template, and what to write.
-func DeclarationProblems(workloadAnnotations, pod map[string]string) []string {
-	return append(problemsIn(workloadAnnotations, ""), problemsIn(pod, " on the Pod template")...)
+// DeclarationProblems says what is wrong with the declarations among the annotations of a workload and of its Pod template, and what to
+// write.
+func DeclarationProblems(workload, podTemplate map[string]string) []string {
+	return append(problemsIn(workload, ""), problemsIn(podTemplate, " on the Pod template")...)
 }
 
 func problemsIn(annotations map[string]string, where string) (problems []string) {
@@ -137,10 +140,11 @@ func ResemblesExtraSources(key string) bool {
 		return prefix == "extra-sources"
 	}
 	kickPrefix := prefix == "kick" || strings.HasPrefix(prefix, "kick.")
-	return kickPrefix && (strings.Contains(name, "extra") || strings.Contains(name, "sources"))
+	similarName := strings.Contains(name, "extra") || strings.Contains(name, "sources")
+	return kickPrefix && similarName
 }
 
-// Quoted repeats a part of an annotation in a message.
+// Quoted truncates and quotes a part of an annotation for a message.
 func Quoted(text string) string {
 	const maxLength = 120
 	return strconv.Quote(textutil.Truncate(text, maxLength))

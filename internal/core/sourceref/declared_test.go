@@ -25,9 +25,9 @@ func TestDeclarationsAsPeopleTypeThem(t *testing.T) {
 func TestATypoInADeclarationSaysWhatToWrite(t *testing.T) {
 	type set = map[string]string
 	for _, tc := range []struct {
-		own, pod set
-		says     string
-		counts   int
+		workload, pod set
+		says          string
+		counts        int
 	}{
 		{set{sourceref.ExtraSources: "licence, cm/flags"}, nil, `"licence" has no kind; write secret/licence or configmap/licence`, 1},
 		{set{sourceref.ExtraSources: "secert/licence"}, nil, "write secret/licence or", 0},
@@ -42,9 +42,9 @@ func TestATypoInADeclarationSaysWhatToWrite(t *testing.T) {
 		{set{"wave.pusher.com/extra-secrets": "a"}, set{sourceref.ExtraSources: "cm/a, b"}, `on the Pod template: "b" has no kind`, 0},
 		{nil, set{"kick.dev/extra-source": "cm/a"}, "on the Pod template: KICK does not read this annotation", 0},
 	} {
-		problems := sourceref.DeclarationProblems(tc.own, tc.pod)
-		if len(problems) != 1 || !strings.Contains(problems[0], tc.says) || len(sourceref.DeclaredSources(tc.own)) != tc.counts {
-			t.Errorf("%.80v: %q, want %q and %d sources", tc.own, problems, tc.says, tc.counts)
+		problems := sourceref.DeclarationProblems(tc.workload, tc.pod)
+		if len(problems) != 1 || !strings.Contains(problems[0], tc.says) || len(sourceref.DeclaredSources(tc.workload)) != tc.counts {
+			t.Errorf("%.80v: %q, want %q and %d sources", tc.workload, problems, tc.says, tc.counts)
 		}
 	}
 }

@@ -21,7 +21,7 @@ func keysOfDB(t *testing.T, spec corev1.PodSpec) sourceref.Reference {
 	return references[0]
 }
 
-func envReferences(variables ...corev1.EnvVar) corev1.PodSpec {
+func podWithEnv(variables ...corev1.EnvVar) corev1.PodSpec {
 	return corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Env: variables}}}
 }
 
@@ -58,15 +58,15 @@ func TestExtractListsConsumedAndRequiredKeys(t *testing.T) {
 		want sourceref.Reference
 	}{
 		"a variable": {
-			envReferences(secretKey("db"), secretKey("db")),
+			podWithEnv(secretKey("db"), secretKey("db")),
 			sourceref.Reference{Keys: []string{"k"}, Required: true, RequiredKeys: []string{"k"}},
 		},
 		"an optional variable": {
-			envReferences(optionalKey("db")),
+			podWithEnv(optionalKey("db")),
 			sourceref.Reference{Keys: []string{"k"}},
 		},
 		"a key that is optional here and required there": {
-			envReferences(optionalKey("db"), secretKey("db")),
+			podWithEnv(optionalKey("db"), secretKey("db")),
 			sourceref.Reference{Keys: []string{"k"}, Required: true, RequiredKeys: []string{"k"}},
 		},
 		"envFrom":                 {envFrom, sourceref.Reference{AllKeys: true, Required: true}},

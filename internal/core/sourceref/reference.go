@@ -67,7 +67,7 @@ func (r Reference) ReadsMoreThan(other Reference) bool {
 	return r.Source == other.Source && !other.AllKeys && more
 }
 
-// Find returns the reference to a source among sorted references. A source that they lack has the origin Foreign.
+// Find returns the reference to a source among sorted references. A source that is not among them has the origin OtherTool.
 func Find(references []Reference, source Source) Reference {
 	if i, found := slices.BinarySearchFunc(references, source, Reference.Compare); found {
 		return references[i]
@@ -86,7 +86,7 @@ func Merge(references []Reference) []Reference {
 	bySource := map[Source]Reference{}
 	for _, reference := range references {
 		if reference.Name == "" {
-			continue // The API server admits an empty name in some references; it refers to nothing.
+			continue // The API server accepts an empty name in some references; it refers to nothing.
 		}
 		merged, known := bySource[reference.Source]
 		if !known {
@@ -116,8 +116,8 @@ func Merge(references []Reference) []Reference {
 	return result
 }
 
-// ExtractUnmerged is Extract without merging. It has one reference for each time that the kubelet fetches a source: for the environment of a
-// container, or for a volume. A fetch succeeds only once all that it requires exists.
+// ExtractUnmerged is Extract without merging. It has one reference for each time that the kubelet fetches a source: for the environment of
+// a container, or for a volume. A fetch succeeds only once all that it requires exists.
 func ExtractUnmerged(spec *corev1.PodSpec) (refs []Reference) {
 	mounts := map[string][]mount{}
 	for _, containers := range [][]corev1.Container{spec.InitContainers, spec.Containers} {
@@ -131,8 +131,8 @@ func ExtractUnmerged(spec *corev1.PodSpec) (refs []Reference) {
 	}
 	for i := range spec.Volumes {
 		volume := &spec.Volumes[i]
-		for _, part := range volumeSourcesOf(volume) {
-			refs = append(refs, Merge(part.references(mounts[volume.Name]))...)
+		for _, from := range volumeSourcesOf(volume) {
+			refs = append(refs, Merge(from.references(mounts[volume.Name]))...)
 		}
 	}
 	return refs

@@ -19,38 +19,38 @@ type volumeSource struct {
 
 // volumeSourcesOf lists the Secrets and ConfigMaps whose content a volume holds.
 func volumeSourcesOf(volume *corev1.Volume) []volumeSource {
-	var parts []volumeSource
+	var sources []volumeSource
 	if from := volume.Secret; from != nil {
-		parts = append(parts, volumeSource{Source{v1alpha1.Secret, from.SecretName}, from.Items, isTrue(from.Optional)})
+		sources = append(sources, volumeSource{Source{v1alpha1.Secret, from.SecretName}, from.Items, isTrue(from.Optional)})
 	}
 	if from := volume.ConfigMap; from != nil {
-		parts = append(parts, volumeSource{Source{v1alpha1.ConfigMap, from.Name}, from.Items, isTrue(from.Optional)})
+		sources = append(sources, volumeSource{Source{v1alpha1.ConfigMap, from.Name}, from.Items, isTrue(from.Optional)})
 	}
 	if volume.Projected == nil {
-		return parts
+		return sources
 	}
 	for _, projection := range volume.Projected.Sources {
 		if from := projection.Secret; from != nil {
-			parts = append(parts, volumeSource{Source{v1alpha1.Secret, from.Name}, from.Items, isTrue(from.Optional)})
+			sources = append(sources, volumeSource{Source{v1alpha1.Secret, from.Name}, from.Items, isTrue(from.Optional)})
 		}
 		if from := projection.ConfigMap; from != nil {
-			parts = append(parts, volumeSource{Source{v1alpha1.ConfigMap, from.Name}, from.Items, isTrue(from.Optional)})
+			sources = append(sources, volumeSource{Source{v1alpha1.ConfigMap, from.Name}, from.Items, isTrue(from.Optional)})
 		}
 	}
-	return parts
+	return sources
 }
 
-// references lists the use of the part by each mount of its volume. The kubelet requires all items, whichever a mount shows.
-func (p volumeSource) references(mounts []mount) (uses []Reference) {
+// references lists a reference to the source for each mount of its volume. The kubelet requires all items, whichever a mount shows.
+func (v volumeSource) references(mounts []mount) (uses []Reference) {
 	if len(mounts) == 0 {
 		// The kubelet leaves such a volume out, so that no Pod waits for it.
 		mounts = []mount{{}}
-		p.optional = true
+		v.optional = true
 	}
 	for _, m := range mounts {
-		reference := newReference(p.source, Reader{Container: m.container, Channel: Volume}, p.optional, p.keysAt(m.subPath)...)
-		if !p.optional {
-			reference.RequiredKeys = p.keysAt("")
+		reference := newReference(v.source, Reader{Container: m.container, Channel: Volume}, v.optional, v.keysAt(m.subPath)...)
+		if !v.optional {
+			reference.RequiredKeys = v.keysAt("")
 		}
 		uses = append(uses, reference)
 	}
@@ -58,8 +58,8 @@ func (p volumeSource) references(mounts []mount) (uses []Reference) {
 }
 
 // keysAt lists the keys that a mount with this subPath shows. Nil means all keys.
-func (p volumeSource) keysAt(subPath string) []string {
-	if len(p.items) == 0 {
+func (v volumeSource) keysAt(subPath string) []string {
+	if len(v.items) == 0 {
 		if subPath == "" {
 			return nil
 		}
@@ -67,7 +67,7 @@ func (p volumeSource) keysAt(subPath string) []string {
 		return []string{key}
 	}
 	var all, visible []string
-	for _, item := range p.items {
+	for _, item := range v.items {
 		all = append(all, item.Key)
 		if itemPath := cleanPath(item.Path); isWithin(itemPath, subPath) || isWithin(subPath, itemPath) {
 			visible = append(visible, item.Key)
@@ -79,8 +79,9 @@ func (p volumeSource) keysAt(subPath string) []string {
 	return visible
 }
 
-// cleanPath writes a path in a volume in its shortest form, empty for all of the volume. The API server admits "./app.conf" and "app.conf/".
-func cleanPath(visible string) string { return strings.Trim(path.Clean("/"+visible), "/") }
+// cleanPath writes a path in a volume in its shortest form, empty for all of the volume. The API server accepts "./app.conf" and
+// "app.conf/".
+func cleanPath(name string) string { return strings.Trim(path.Clean("/"+name), "/") }
 
 // withoutDataDir strips the kubelet's own directory from a subPath. The kubelet writes the files of a volume into a directory
 // whose name begins with two dots, and links ..data to it. No key can begin with two dots.

@@ -20,7 +20,7 @@ func Truncate(text string, limit int) string {
 	return text[:end] + ellipsis
 }
 
-// JoinFirst lists up to most names, and counts the other names together with those that the caller has omitted.
+// JoinFirst lists up to limit names, and counts the other names together with those that the caller has omitted.
 func JoinFirst(limit int, names []string, omitted int) string {
 	joined := strings.Join(names[:min(len(names), limit)], ", ")
 	if more := max(0, len(names)-limit) + omitted; more > 0 {

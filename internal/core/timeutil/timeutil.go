@@ -11,7 +11,8 @@ func Latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Ti
 
 // Earliest returns the earlier of two times. If one is zero, it returns the other.
 func Earliest(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
+	bIsEarlier := !b.IsZero() && b.Before(a)
+	if a.IsZero() || bIsEarlier {
 		return b
 	}
 	return a
