@@ -24,8 +24,8 @@ const (
 	baselineNamespaces = 64
 )
 
-// recordBaselines makes the first record of a source, and of all others in its namespace that lack one. New sources arrive together,
-// with a policy or a release. One by one, each would cost a ledger write and a judgement of its consumers.
+// recordBaselines makes the first record of a source, and of all others in its namespace that have no record (their first read). New
+// sources appear together, with a policy or a release. One by one, each would cost a ledger write and a check of its consumers.
 func (c *Controller) recordBaselines(ctx context.Context, key source.Key) (err error) {
 	c.baselineLock.LockKey(key.Namespace)
 	defer func() { err = errors.Join(err, c.baselineLock.UnlockKey(key.Namespace)) }()
@@ -42,7 +42,7 @@ func (c *Controller) recordBaselines(ctx context.Context, key source.Key) (err e
 	}
 	read := make([]*sourcerecord.Record, len(others))
 	workqueue.ParallelizeUntil(ctx, min(baselineReads, c.Workers), len(others), func(i int) {
-		read[i], _, _ = c.read(ctx, others[i], nil) // An unreadable source reports its error in its own turn.
+		read[i], _, _ = c.read(ctx, others[i], nil) // An unreadable source reports its error in its own reconcile.
 	})
 	records := map[sourceref.Source]sourcerecord.Record{key.Source: *first}
 	for i, record := range read {
@@ -54,7 +54,7 @@ func (c *Controller) recordBaselines(ctx context.Context, key source.Key) (err e
 		return err
 	}
 	ctrl.LoggerFrom(ctx).Info("observed sources for the first time", "sources", len(records))
-	c.EnqueueWith(queue.Background, 0, others...) // Each is delivered in its own turn.
+	c.EnqueueWith(queue.Background, 0, others...) // Each is delivered in its own reconcile.
 	return nil
 }
 
@@ -70,11 +70,11 @@ func (c *Controller) otherUnrecordedSources(ctx context.Context, first source.Ke
 	}
 	var keys []source.Key
 	for _, w := range workloads {
-		scope := policy.EffectiveFor(policies, w.ForPolicy())
-		if !scope.Managed() || len(keys) >= maxBaselines {
+		effective := policy.EffectiveFor(policies, w.ForPolicy())
+		if !effective.Managed() || len(keys) >= maxBaselines {
 			continue
 		}
-		references, err := c.Resolver.References(ctx, w, scope)
+		references, err := c.Resolver.References(ctx, w, effective)
 		if err != nil {
 			return nil, err
 		}
@@ -87,7 +87,7 @@ func (c *Controller) otherUnrecordedSources(ctx context.Context, first source.Ke
 			if err != nil {
 				return nil, err
 			}
-			if metadata != nil && scope.IncludesSource(source.ForPolicy(reference, metadata)) {
+			if metadata != nil && effective.IncludesSource(source.ForPolicy(reference, metadata)) {
 				keys = append(keys, key)
 			}
 		}

@@ -1,5 +1,5 @@
-// Package changes turns writes to Secrets and ConfigMaps into dated changes. It records a change, marked as pending until every
-// consumer has its request. A crash at any point repeats the delivery with the same date.
+// Package changes turns writes to Secrets and ConfigMaps into changes with a timestamp. It records a change, marked as pending until every
+// consumer has its request. A crash at any point repeats the delivery with the same timestamp.
 package changes
 
 import (
@@ -95,8 +95,8 @@ func (c *Controller) reconcile(ctx context.Context, key source.Key) (ctrl.Result
 	return ctrl.Result{}, c.deliver(ctx, key, metadata, record, consumers)
 }
 
-// enqueueRecorded queues every source on record, since it may have been deleted while no replica led. Sources that were written meanwhile
-// go first, and so do the changes that the last leader may have left unfinished.
+// enqueueRecorded queues every source on record, since it may have been deleted while there was no leader. Sources that were written
+// meanwhile go first, and so do the changes that the last leader may have left unfinished.
 func (c *Controller) enqueueRecorded(ctx context.Context) {
 	for _, key := range c.Resolver.FilterWatched(c.Ledger.Keys()) {
 		record := c.Ledger.Get(key)
@@ -115,7 +115,7 @@ func (c *Controller) enqueueRecorded(ctx context.Context) {
 	}
 }
 
-// priorityOf tells a change from the first read of old content. A source may also be rotated just before its first read.
+// priorityOf gives a change a higher priority than the first read of old content. A source may also be rotated just before its first read.
 func (c *Controller) priorityOf(record *sourcerecord.Record) int {
 	old := record.ChangedAt.Before(c.Restarts.Gatherer.StartedAt.Truncate(time.Second)) || c.Now().Sub(record.ChangedAt) > recentChangeAge
 	if old && record.ChangedAt.Equal(record.FirstReadAt) {
@@ -148,7 +148,7 @@ func (c *Controller) reconcileKey(ctx context.Context, metadata *metav1.PartialO
 	return nil
 }
 
-// deleteRecordIfUnused keeps the record of a deleted source while any workload refers to it. The source may return, and so may a
+// deleteRecordIfUnused keeps the record of a deleted source while any workload refers to it. The source may be recreated, and so may a
 // deleted policy.
 func (c *Controller) deleteRecordIfUnused(ctx context.Context, key source.Key) error {
 	consumed, err := c.Resolver.Workloads.HasConsumers(ctx, key.Namespace, key.Source)
@@ -159,17 +159,18 @@ func (c *Controller) deleteRecordIfUnused(ctx context.Context, key source.Key) e
 	if literal, err := c.Resolver.Workloads.NamedInAnnotation(ctx, key.Namespace, key.Source); err != nil || literal {
 		return err
 	}
-	listers, err := c.Resolver.AnnotationConsumers(ctx, key) // Only the policies know renamed annotations.
-	if err != nil || slices.ContainsFunc(listers, func(lister facts.Consumer) bool {
-		literal, _ := lister.Policy.NamedSources()
+	consumers, err := c.Resolver.AnnotationConsumers(ctx, key) // Only the policies know renamed annotations.
+	namesSource := func(consumer facts.Consumer) bool {
+		literal, _ := consumer.Policy.NamedSources()
 		return slices.Contains(literal, key.Source)
-	}) {
+	}
+	if err != nil || slices.ContainsFunc(consumers, namesSource) {
 		return err
 	}
 	return c.Ledger.Delete(ctx, key)
 }
 
-// canSkipRead reports whether a source has nothing to deliver and needs no read now; again is the pause before a postponed read. Each
+// canSkipRead reports whether a source has nothing to deliver and needs no read now. requeueAfter is the delay of a postponed read. Each
 // consumer queues its sources at the start, so this check must not list the consumers.
 func (c *Controller) canSkipRead(key source.Key, metadata *metav1.PartialObjectMetadata) (requeueAfter time.Duration, skip bool) {
 	record := c.Ledger.Get(key)
@@ -183,9 +184,12 @@ func (c *Controller) canSkipRead(key source.Key, metadata *metav1.PartialObjectM
 	return requeueAfter, requeueAfter > 0
 }
 
-// canCompare reports whether a record exists, is complete, and was made with the present key and encoding.
+// canCompare reports whether a record exists, is complete, and was made with the current key and encoding.
 func (c *Controller) canCompare(record *sourcerecord.Record) bool {
-	return record != nil && record.KeyID == c.Ledger.Key().ID && record.Encoding == fingerprint.Encoding && !record.CertificateNotRecorded()
+	if record == nil || record.CertificateNotRecorded() {
+		return false
+	}
+	return record.KeyID == c.Ledger.Key().ID && record.Encoding == fingerprint.Encoding
 }
 
 // observe brings the record of a source up to date. It returns nil if the source is gone.
@@ -278,7 +282,7 @@ func (c *Controller) deliver(
 			c.Restarts.Enqueue(target.Key) // It reads other keys. An earlier change of those may still be undelivered.
 		}
 	})
-	failures := slices.DeleteFunc(slices.Clone(errs), queue.IsWriteConflict) // A lost race must not hide a failure from the log.
+	failures := slices.DeleteFunc(slices.Clone(errs), queue.IsWriteConflict) // A conflict must not hide a failure from the log.
 	if err := cmp.Or(errors.Join(failures...), errors.Join(errs...), ctx.Err()); err != nil {
 		return fmt.Errorf("deliver the change of %s: %w", key, err)
 	}

@@ -11,14 +11,14 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
-// minReadInterval is the time between two reads of a restless source.
+// minReadInterval is the time between two reads of a source that is written without a change of content.
 const minReadInterval = time.Second
 
 // readThrottle knows the sources that were just read and had unchanged content. Some sources are written many times a second, because
 // their annotations hold a leader's lock or a heartbeat.
 type readThrottle struct {
 	clock clock.Clock
-	// nextRead is when each of them is to be read again.
+	// nextRead is when each of these sources may be read again.
 	nextRead *cache.Expiring
 }
 

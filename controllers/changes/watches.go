@@ -39,8 +39,8 @@ func (c *Controller) watchSources(kind v1alpha1.SourceKind) queue.Watch[source.K
 		key := source.KeyOf(kind, object)
 		consumed, err := c.Resolver.Workloads.HasConsumers(ctx, key.Namespace, key.Source)
 		if err == nil && !consumed && key != c.keySecret() {
-			var listers []facts.Consumer
-			if listers, err = c.Resolver.AnnotationConsumers(ctx, key); err == nil && len(listers) == 0 {
+			var consumers []facts.Consumer
+			if consumers, err = c.Resolver.AnnotationConsumers(ctx, key); err == nil && len(consumers) == 0 {
 				return nil, nil
 			}
 		}
@@ -54,7 +54,7 @@ func (c *Controller) watchSources(kind v1alpha1.SourceKind) queue.Watch[source.K
 		}
 	}
 	handle.DeleteFunc = func(_ context.Context, e event.TypedDeleteEvent[client.Object], q queue.Queue[source.Key]) {
-		q.Add(source.KeyOf(kind, e.Object)) // Even a source without consumers may have a record to forget.
+		q.Add(source.KeyOf(kind, e.Object)) // Even a source without consumers may have a record to delete.
 	}
 	return queue.Watch[source.Key]{Object: source.Metadata(kind), Handler: handle}
 }
@@ -81,9 +81,10 @@ func (c *Controller) sourcesForPolicy(ctx context.Context, object client.Object)
 
 func (c *Controller) sourcesOf(ctx context.Context, workloads ...*workload.Workload) (keys []source.Key, err error) {
 	for _, w := range workloads {
-		scope, lookupErr := c.Resolver.EffectivePolicy(ctx, w) // Without its policies, the workload still has the sources of its template.
+		// Without its policies, the workload still has the sources of its template.
+		effective, lookupErr := c.Resolver.EffectivePolicy(ctx, w)
 		err = errors.Join(err, lookupErr)
-		references, lookupErr := c.Resolver.References(ctx, w, scope)
+		references, lookupErr := c.Resolver.References(ctx, w, effective)
 		if lookupErr != nil {
 			return keys, lookupErr
 		}

@@ -20,8 +20,8 @@ import (
 // onlyMetadata asks for the metadata of an object. A server that cannot convert the object may answer with all of it.
 const onlyMetadata = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json"
 
-// WithMetadataOnlyUpdates returns a client that does not read back what it has written to a ledger or to the status of a request. Such an update
-// changes only the resourceVersion of the caller's object. Decoding the answers would take a tenth of KICK's CPU time in a burst.
+// WithMetadataOnlyUpdates returns a client that does not read back what it has written to a ledger or to the status of a request. Such an
+// update changes only the resourceVersion of the caller's object. Decoding the responses would take a tenth of KICK's CPU time in a burst.
 func WithMetadataOnlyUpdates(base client.Client, config *rest.Config, httpClient *http.Client) (client.Client, error) {
 	config = rest.CopyConfig(config)
 	config.WarningHandlerWithContext = log.NewKubeAPIWarningLogger(log.KubeAPIWarningLoggerOptions{})
@@ -76,12 +76,12 @@ func put(ctx context.Context, request *rest.Request, object client.Object, optio
 	if err != nil {
 		return result.Error() // It has the reason and the message of the API server.
 	}
-	var answer struct {
+	var response struct {
 		Metadata struct{ ResourceVersion string }
 	}
-	if err := json.Unmarshal(body, &answer); err != nil {
+	if err := json.Unmarshal(body, &response); err != nil {
 		return fmt.Errorf("decode the answer of the API server: %w", err)
 	}
-	object.SetResourceVersion(answer.Metadata.ResourceVersion)
+	object.SetResourceVersion(response.Metadata.ResourceVersion)
 	return nil
 }

@@ -1,4 +1,4 @@
-// Package apiserver waits for an API server that is unreachable or not ready yet, and asks it for brief answers to updates.
+// Package apiserver waits for an API server that is unreachable or not ready yet, and provides a client whose updates return only metadata.
 package apiserver
 
 import (
@@ -25,22 +25,22 @@ const (
 	logInterval = time.Minute
 )
 
-// WaitFor calls ask until the API server answers or ctx ends. It returns any error that a retry cannot fix.
+// WaitFor calls probe until the API server answers or ctx ends. It returns any error that a retry cannot fix.
 func WaitFor(ctx context.Context, log logr.Logger, probe func(context.Context) error) error {
 	sometimes := &rate.Sometimes{First: 1, Interval: logInterval}
-	var answer error
+	var lastErr error
 	_ = wait.PollUntilContextCancel(ctx, retryInterval, true, func(ctx context.Context) (bool, error) {
-		answer = probe(ctx)
-		if !isTransient(answer) {
+		lastErr = probe(ctx)
+		if !isTransient(lastErr) {
 			return true, nil
 		}
-		sometimes.Do(func() { log.Info("waiting for the API server", "reason", answer.Error()) })
+		sometimes.Do(func() { log.Info("waiting for the API server", "reason", lastErr.Error()) })
 		return false, nil
 	})
 	if ctx.Err() != nil {
 		return nil //nolint:nilerr // A shutdown is not a failure.
 	}
-	return answer
+	return lastErr
 }
 
 // Unavailable returns an error if the API server is not ready and a retry may help. A server that has just started refuses requests
@@ -52,7 +52,7 @@ func Unavailable(ctx context.Context, server rest.Interface) error {
 	if !isTransient(err) {
 		return nil
 	}
-	if _, isStatus := errors.AsType[*apierrors.StatusError](err); isStatus { // The answer lists every check, which is too long to log.
+	if _, isStatus := errors.AsType[*apierrors.StatusError](err); isStatus { // The response lists every check, which is too long to log.
 		return apierrors.NewServiceUnavailable("it is not ready yet")
 	}
 	return err
@@ -71,6 +71,6 @@ func isTransient(err error) bool {
 	if connection, ok := errors.AsType[*net.OpError](err); ok {
 		return connection.Op != "remote error" // A TLS alert, such as a rejected client certificate.
 	}
-	return errors.Is(err, context.DeadlineExceeded) || utilnet.IsTimeout(err) ||
-		utilnet.IsProbableEOF(err) || utilnet.IsHTTP2ConnectionLost(err)
+	timedOut := errors.Is(err, context.DeadlineExceeded) || utilnet.IsTimeout(err)
+	return timedOut || utilnet.IsProbableEOF(err) || utilnet.IsHTTP2ConnectionLost(err)
 }

@@ -36,7 +36,7 @@ func apiServer(t *testing.T, answer http.HandlerFunc) (*httptest.Server, *rest.C
 }
 
 func TestOnlyAnUnavailableAPIServerIsRetried(t *testing.T) {
-	says := func(code int) http.HandlerFunc {
+	responds := func(code int) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(code) }
 	}
 	hanging := func(_ http.ResponseWriter, r *http.Request) {
@@ -48,33 +48,33 @@ func TestOnlyAnUnavailableAPIServerIsRetried(t *testing.T) {
 		answer http.HandlerFunc
 		edit   edit
 		waits  bool
-		// patience is how long the client waits, a minute by default.
-		patience time.Duration
+		// timeout is how long the client waits, a minute by default.
+		timeout time.Duration
 	}{
-		"an answer": {answer: says(http.StatusOK)},
+		"an answer": {answer: responds(http.StatusOK)},
 		"no server": {
-			answer: says(http.StatusOK), edit: func(s *httptest.Server, _ *rest.Config) { s.Close() }, waits: true,
+			answer: responds(http.StatusOK), edit: func(s *httptest.Server, _ *rest.Config) { s.Close() }, waits: true,
 		},
-		"a connection that breaks off":   {answer: func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, waits: true},
-		"no answer in time":              {answer: hanging, waits: true, patience: time.Second},
-		"an error of the server":         {answer: says(http.StatusInternalServerError), waits: true},
-		"a balancer without a server":    {answer: says(http.StatusServiceUnavailable), waits: true},
-		"too many requests":              {answer: says(http.StatusTooManyRequests), waits: true},
-		"a client that is not known":     {answer: says(http.StatusUnauthorized)},
-		"a client without the right":     {answer: says(http.StatusForbidden)},
-		"a server other than Kubernetes": {answer: says(http.StatusNotFound)},
+		"a connection that breaks off":    {answer: func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, waits: true},
+		"no answer in time":               {answer: hanging, waits: true, timeout: time.Second},
+		"an error of the server":          {answer: responds(http.StatusInternalServerError), waits: true},
+		"a balancer without a server":     {answer: responds(http.StatusServiceUnavailable), waits: true},
+		"too many requests":               {answer: responds(http.StatusTooManyRequests), waits: true},
+		"a client that is not known":      {answer: responds(http.StatusUnauthorized)},
+		"a client without the permission": {answer: responds(http.StatusForbidden)},
+		"a server other than Kubernetes":  {answer: responds(http.StatusNotFound)},
 		"an untrusted certificate": {
-			answer: says(http.StatusOK), edit: func(_ *httptest.Server, c *rest.Config) { c.CAData = nil },
+			answer: responds(http.StatusOK), edit: func(_ *httptest.Server, c *rest.Config) { c.CAData = nil },
 		},
 		"a certificate of another name": {
-			answer: says(http.StatusOK), edit: func(_ *httptest.Server, c *rest.Config) { c.ServerName = "elsewhere.test" },
+			answer: responds(http.StatusOK), edit: func(_ *httptest.Server, c *rest.Config) { c.ServerName = "elsewhere.test" },
 		},
 		"a server that rejects the client certificate": {
-			answer: says(http.StatusOK), edit: func(s *httptest.Server, _ *rest.Config) { s.TLS.ClientAuth = tls.RequireAnyClientCert },
+			answer: responds(http.StatusOK), edit: func(s *httptest.Server, _ *rest.Config) { s.TLS.ClientAuth = tls.RequireAnyClientCert },
 		},
 		"a server without TLS": {
-			answer: says(http.StatusOK), edit: func(_ *httptest.Server, c *rest.Config) {
-				plain := httptest.NewServer(says(http.StatusOK))
+			answer: responds(http.StatusOK), edit: func(_ *httptest.Server, c *rest.Config) {
+				plain := httptest.NewServer(responds(http.StatusOK))
 				t.Cleanup(plain.Close)
 				c.Host = strings.Replace(plain.URL, "http:", "https:", 1)
 			},
@@ -89,7 +89,7 @@ func TestOnlyAnUnavailableAPIServerIsRetried(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), cmp.Or(tc.patience, time.Minute))
+			ctx, cancel := context.WithTimeout(t.Context(), cmp.Or(tc.timeout, time.Minute))
 			defer cancel()
 			err = client.RESTClient().Get().AbsPath("/readyz").Do(ctx).Error()
 			if got := isTransient(err); got != tc.waits {

@@ -1,6 +1,6 @@
 // Package certificate keeps the webhooks' certificate in clusters without cert-manager.
 //
-// The usual library, open-policy-agent/cert-controller, does not fit. It lists every webhook registration of the cluster. It also
+// The usual library, open-policy-agent/cert-controller, does not fit. It lists every webhook configuration of the cluster. It also
 // replaces the trusted CA while replicas still serve the old certificate, so calls fail after a lost Secret or a change of issuer.
 package certificate
 
@@ -31,14 +31,14 @@ import (
 )
 
 const (
-	// reconcileInterval is the time between two passes.
+	// reconcileInterval is the time between two reconciles.
 	reconcileInterval = 10 * time.Second
 	// reconcileTimeout keeps a request that hangs from ending all renewals.
 	reconcileTimeout = time.Minute
 )
 
 // Rotator makes the certificate, renews it, and has the API server trust it. Every replica runs one, because a new replica has to become
-// ready while an old one leads. The replicas agree through the Secret: the first write wins.
+// ready while an old replica is the leader. The replicas agree through the Secret: the first write wins.
 type Rotator struct {
 	// Client must not read from a cache.
 	Client client.Client
@@ -51,28 +51,28 @@ type Rotator struct {
 	Log  logr.Logger
 
 	served atomic.Pointer[tls.Certificate]
-	// trusted is the stored certificate of the last pass that succeeded.
+	// trusted is the stored certificate of the last reconcile that succeeded.
 	trusted *x509.Certificate
 }
 
 // GetCertificate is a tls.Config's GetCertificate.
-func (k *Rotator) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-	if served := k.served.Load(); served != nil {
+func (r *Rotator) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+	if served := r.served.Load(); served != nil {
 		return served, nil
 	}
 	return nil, errors.New("the webhook certificate has not been issued yet")
 }
 
 // Expiry returns when the served certificate expires.
-func (k *Rotator) Expiry() (time.Time, error) {
-	served, err := k.GetCertificate(nil)
+func (r *Rotator) Expiry() (time.Time, error) {
+	served, err := r.GetCertificate(nil)
 	if err != nil {
 		return time.Time{}, err
 	}
 	return served.Leaf.NotAfter, nil
 }
 
-// ExpiryIn returns a function that reads when the certificate in a folder expires. Each call reads the file, so a
+// ExpiryIn returns a function that reads when the certificate in a directory expires. Each call reads the file, so a
 // renewal shows at once.
 func ExpiryIn(dir string) func() (time.Time, error) {
 	return func() (time.Time, error) {
@@ -88,10 +88,11 @@ func ExpiryIn(dir string) func() (time.Time, error) {
 func (*Rotator) NeedLeaderElection() bool { return false }
 
 // Start implements manager.Runnable.
-func (k *Rotator) Start(ctx context.Context) error {
+func (r *Rotator) Start(ctx context.Context) error {
 	wait.UntilWithContext(ctx, func(ctx context.Context) {
-		if err := retry.OnError(retry.DefaultBackoff, isConflict, func() error { return k.reconcile(ctx) }); err != nil && ctx.Err() == nil {
-			k.Log.Error(err, "cannot issue or renew the webhook certificate")
+		err := retry.OnError(retry.DefaultBackoff, isConflict, func() error { return r.reconcile(ctx) })
+		if err != nil && ctx.Err() == nil {
+			r.Log.Error(err, "cannot issue or renew the webhook certificate")
 		}
 	}, reconcileInterval)
 	return nil
@@ -99,60 +100,61 @@ func (k *Rotator) Start(ctx context.Context) error {
 
 func isConflict(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }
 
-// reconcile serves a renewed certificate one pass after registering it. By then every API server has seen the registration.
-func (k *Rotator) reconcile(ctx context.Context) error {
+// reconcile serves a renewed certificate one reconcile after adding it to the caBundle. By then every API server has seen the new caBundle.
+func (r *Rotator) reconcile(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
 	defer cancel()
-	stored, err := k.ensureSecret(ctx)
+	stored, err := r.ensureSecret(ctx)
 	if err != nil {
-		return fmt.Errorf("maintain the webhook certificate in Secret %s: %w", k.Secret, err)
+		return fmt.Errorf("maintain the webhook certificate in Secret %s: %w", r.Secret, err)
 	}
-	k.served.CompareAndSwap(nil, &stored)
-	// Readiness looks at the validating registration, so that one comes last.
+	r.served.CompareAndSwap(nil, &stored)
+	// Readiness checks the ValidatingWebhookConfiguration, so that configuration is written last.
 	for _, kind := range []string{"MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"} {
-		if err := k.injectCABundle(ctx, kind, k.served.Load().Leaf, stored.Leaf); err != nil {
-			return fmt.Errorf("write the caBundle of %s %s: %w", kind, k.WebhookConfigName, err)
+		if err := r.injectCABundle(ctx, kind, r.served.Load().Leaf, stored.Leaf); err != nil {
+			return fmt.Errorf("write the caBundle of %s %s: %w", kind, r.WebhookConfigName, err)
 		}
 	}
-	if stored.Leaf.Equal(k.trusted) {
-		k.served.Store(&stored)
+	if stored.Leaf.Equal(r.trusted) {
+		r.served.Store(&stored)
 	}
-	k.trusted = stored.Leaf
+	r.trusted = stored.Leaf
 	return nil
 }
 
-// ensureSecret returns the certificate of the Secret. It first replaces one that is missing, damaged or due.
-func (k *Rotator) ensureSecret(ctx context.Context) (tls.Certificate, error) {
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: k.Secret.Namespace, Name: k.Secret.Name}, Type: corev1.SecretTypeTLS}
-	if err := client.IgnoreNotFound(k.Client.Get(ctx, k.Secret, secret)); err != nil {
+// ensureSecret returns the certificate of the Secret. It first replaces a certificate that is missing, damaged or due for renewal.
+func (r *Rotator) ensureSecret(ctx context.Context) (tls.Certificate, error) {
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: r.Secret.Namespace, Name: r.Secret.Name}, Type: corev1.SecretTypeTLS}
+	if err := client.IgnoreNotFound(r.Client.Get(ctx, r.Secret, secret)); err != nil {
 		return tls.Certificate{}, err
 	}
 	pair, err := tls.X509KeyPair(secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey])
-	if err == nil && !selfsigned.NeedsRenewal(pair.Leaf, k.Host, k.Now()) {
+	if err == nil && !selfsigned.NeedsRenewal(pair.Leaf, r.Host, r.Now()) {
 		return pair, nil
 	}
-	certificate, key, err := selfsigned.Issue(k.Host, k.Now(), rand.Reader)
+	certificate, key, err := selfsigned.Issue(r.Host, r.Now(), rand.Reader)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
 	secret.Data = map[string][]byte{corev1.TLSCertKey: certificate, corev1.TLSPrivateKeyKey: key}
 	if secret.ResourceVersion == "" {
-		err = k.Client.Create(ctx, secret)
+		err = r.Client.Create(ctx, secret)
 	} else {
-		err = k.Client.Update(ctx, secret)
+		err = r.Client.Update(ctx, secret)
 	}
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	k.Log.Info("issued a certificate for the webhooks", "secret", k.Secret.Name)
+	r.Log.Info("issued a certificate for the webhooks", "secret", r.Secret.Name)
 	return tls.X509KeyPair(certificate, key)
 }
 
-// injectCABundle adds certificates to every webhook of a registration. A missing registration calls nobody, so it holds up no renewal.
-func (k *Rotator) injectCABundle(ctx context.Context, kind string, certificates ...*x509.Certificate) error {
+// injectCABundle adds certificates to the caBundle of every webhook in a configuration. A missing configuration causes no calls, so it does
+// not block a renewal.
+func (r *Rotator) injectCABundle(ctx context.Context, kind string, certificates ...*x509.Certificate) error {
 	webhookConfig := &unstructured.Unstructured{}
 	webhookConfig.SetGroupVersionKind(admissionv1.SchemeGroupVersion.WithKind(kind))
-	if err := k.Client.Get(ctx, client.ObjectKey{Name: k.WebhookConfigName}, webhookConfig); err != nil {
+	if err := r.Client.Get(ctx, client.ObjectKey{Name: r.WebhookConfigName}, webhookConfig); err != nil {
 		return client.IgnoreNotFound(err)
 	}
 	changed := false
@@ -164,7 +166,7 @@ func (k *Rotator) injectCABundle(ctx context.Context, kind string, certificates 
 		if err != nil {
 			return err
 		}
-		if after := base64.StdEncoding.EncodeToString(selfsigned.AddToBundle(bundle, k.Now(), certificates...)); after != before {
+		if after := base64.StdEncoding.EncodeToString(selfsigned.AddToBundle(bundle, r.Now(), certificates...)); after != before {
 			config["caBundle"] = after
 			changed = true
 		}
@@ -172,5 +174,5 @@ func (k *Rotator) injectCABundle(ctx context.Context, kind string, certificates 
 	if !changed {
 		return nil
 	}
-	return k.Client.Update(ctx, webhookConfig)
+	return r.Client.Update(ctx, webhookConfig)
 }

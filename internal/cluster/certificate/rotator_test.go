@@ -32,24 +32,24 @@ func TestARenewedCertificateIsServedOnlyAfterItIsRegistered(t *testing.T) {
 	}).Build()
 	rotator := &Rotator{Client: cluster, Secret: client.ObjectKey{Namespace: "a", Name: "tls"}, WebhookConfigName: "kick", Host: "b.a.svc", Now: clock.Now}
 	if _, err := rotator.Expiry(); err == nil {
-		t.Error("a certificate is served before the first pass")
+		t.Error("a certificate is served before the first reconcile")
 	}
 
 	refused := errors.New("refused")
 	for _, step := range []struct {
-		name             string
-		at, expiry       time.Duration
-		refusal, failure error
+		name               string
+		at, expiry         time.Duration
+		updateErr, failure error
 	}{
 		{"the first certificate is served at once", 0, 90 * day, nil, nil},
-		{"an idle pass writes no registration", 59 * day, 90 * day, refused, nil},
+		{"an idle reconcile writes no registration", 59 * day, 90 * day, refused, nil},
 		{"the renewal cannot be registered", 61 * day, 90 * day, refused, refused},
-		{"nor at the next pass", 62 * day, 90 * day, refused, refused},
+		{"nor at the next reconcile", 62 * day, 90 * day, refused, refused},
 		{"it is registered", 63 * day, 90 * day, nil, nil},
 		{"it is served", 63 * day, 151 * day, nil, nil},
 	} {
 		clock.SetTime(began.Add(step.at))
-		updateErr = step.refusal
+		updateErr = step.updateErr
 		if err := rotator.reconcile(t.Context()); !errors.Is(err, step.failure) {
 			t.Fatalf("%s: error %v, want %v", step.name, err, step.failure)
 		}

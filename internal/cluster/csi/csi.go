@@ -27,11 +27,11 @@ var (
 	seed = maphash.MakeSeed()
 )
 
-// Cache follows the statuses for the manager. Its functions have to be set before the watcher starts.
+// Cache watches the statuses for the manager. Its functions have to be set before the watcher starts.
 type Cache struct {
 	// Wanted reports whether some policy follows the driver.
 	Wanted func(context.Context) (bool, error)
-	// OnChange is called when Pods of a class have to be judged again. Empty names stand for all namespaces and classes.
+	// OnChange is called when Pods of a class have to be checked again. Empty names stand for all namespaces and classes.
 	OnChange func(ctx context.Context, namespace, class string)
 	// OnAvailabilityChange is called when the Availability has changed.
 	OnAvailabilityChange func(context.Context)
@@ -39,7 +39,7 @@ type Cache struct {
 	watch *dynamiccache.Watch
 }
 
-// NewCache returns a cache that asks for nothing until it is wanted. Nil namespaces stand for all. Now is the API server's time.
+// NewCache returns a cache that sends no request until Wanted returns true. Nil namespaces stand for all. Now is the API server's time.
 func NewCache(watcher *dynamiccache.Watcher, namespaces []string, now func() time.Time) *Cache {
 	c := &Cache{}
 	c.watch = watcher.Add(dynamiccache.Kind{
@@ -57,11 +57,14 @@ func NewCache(watcher *dynamiccache.Watcher, namespaces []string, now func() tim
 	return c
 }
 
-// handleChange passes on rotations. The other writes come and go with Pods, which the status of their workload shows.
+// handleChange passes on rotations. The other writes happen when Pods are created or deleted, and the status of their workload shows that.
 func (c *Cache) handleChange(ctx context.Context, before, after any) {
 	old, _ := before.(*csi.Status)
-	if next, exists := after.(*csi.Status); exists && !next.RotatedAt.IsZero() &&
-		(old == nil || old.Versions != next.Versions || old.Pod != next.Pod) {
+	next, exists := after.(*csi.Status)
+	if !exists || next.RotatedAt.IsZero() {
+		return
+	}
+	if old == nil || old.Versions != next.Versions || old.Pod != next.Pod {
 		c.OnChange(ctx, next.Namespace, next.Class)
 	}
 }
@@ -84,7 +87,7 @@ func (c *Cache) In(ctx context.Context, namespace string) (csi.Report, error) {
 	return report, nil
 }
 
-// Reader lists the statuses with the rights of a user.
+// Reader lists the statuses with the permissions of a user.
 type Reader struct {
 	Client client.Reader
 	// Now is the API server's time.
@@ -109,7 +112,7 @@ func (r Reader) In(ctx context.Context, namespace string) (report csi.Report, er
 	return report, nil
 }
 
-// statusOf reduces an object. A malformed one belongs to no Pod, or has no versions.
+// statusOf extracts the status from an object. A malformed object belongs to no Pod, or has no versions.
 func statusOf(before *csi.Status, object *unstructured.Unstructured, now time.Time) csi.Status {
 	class, _, _ := unstructured.NestedString(object.Object, "status", "secretProviderClassName")
 	status := csi.Status{
@@ -135,7 +138,7 @@ func statusOf(before *csi.Status, object *unstructured.Unstructured, now time.Ti
 	return csi.NextStatus(before, status, writtenAt(object, now))
 }
 
-// writtenAt returns when the field status was last written: now, if the API server has not dated that.
+// writtenAt returns when the field status was last written, or now if managedFields has no timestamp for it.
 func writtenAt(object *unstructured.Unstructured, now time.Time) (at time.Time) {
 	for _, entry := range object.GetManagedFields() {
 		var owned struct {

@@ -21,8 +21,8 @@ type Pool[V any] struct {
 	values map[string]V
 }
 
-// GetOrAdd returns the value stored under the key. If there is none, it calls value and stores the result. A long key is not stored, because
-// a pool outlives the objects: anybody could fill it by updating one large object.
+// GetOrAdd returns the value stored under the key. If there is none, it calls value and stores the result. A long key is not stored,
+// because a pool outlives the objects: anybody could fill it by updating one large object.
 func (p *Pool[V]) GetOrAdd(key string, value func(key string) V) V {
 	if len(key) > maxLength {
 		return value(key)

@@ -81,8 +81,10 @@ func TestValuesSurviveWhenManyOthersCome(t *testing.T) {
 func TestAPoolDoesNotKeepTheValueOfALongKey(t *testing.T) {
 	var pool intern.Pool[*int]
 	for key, shared := range map[string]bool{"short": true, strings.Repeat("example.com/mark,", 1000): false} {
-		created := func(string) *int { return new(int) }
-		if first, second := pool.GetOrAdd(key, created), pool.GetOrAdd(key, created); (first == second) != shared {
+		create := func(string) *int { return new(int) }
+		first := pool.GetOrAdd(key, create)
+		second := pool.GetOrAdd(key, create)
+		if (first == second) != shared {
 			t.Errorf("a key of %d bytes: shared is %t", len(key), !shared)
 		}
 	}

@@ -22,15 +22,15 @@ func TestAFormerLeaderCannotOverwriteTheNewLeader(t *testing.T) {
 	if err := put(t, old, key("db"), record("1", false)); err != nil {
 		t.Fatal(err)
 	}
-	all := loaded(t, c)
-	if err := put(t, all, key("db"), record("2", true)); err != nil {
+	newLeader := loaded(t, c)
+	if err := put(t, newLeader, key("db"), record("2", true)); err != nil {
 		t.Fatal(err)
 	}
 	if err := put(t, old, key("db"), record("3", true)); !apierrors.IsConflict(err) {
 		t.Fatalf("the old leader's write: %v, want a conflict", err)
 	}
 	if got := old.Get(key("db")); got == nil || got.ResourceVersion != "2" {
-		t.Errorf("the old leader believes %+v, want what its successor stored", got)
+		t.Errorf("the old leader believes %+v, want what the new leader stored", got)
 	}
 }
 
@@ -58,12 +58,12 @@ func TestChangesQueuedBehindAConflictFailToo(t *testing.T) {
 	}
 	before := old.Get(key("b"))
 	errs := make(chan error, 2)
-	all := loaded(t, c)
+	newLeader := loaded(t, c)
 	slow = true
 	go func() { errs <- put(t, old, key("a"), record("2", true)) }()
 	<-writing
 	for _, name := range []string{"a", "b"} {
-		if err := put(t, all, key(name), record("3", true)); err != nil {
+		if err := put(t, newLeader, key(name), record("3", true)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -77,15 +77,15 @@ func TestChangesQueuedBehindAConflictFailToo(t *testing.T) {
 	old.UpdateInMemory(key("b"), *before, record("2", false))
 	for _, name := range []string{"a", "b"} {
 		if got := loaded(t, c).Get(key(name)).ResourceVersion; got != "3" {
-			t.Errorf("the record of %s is at %s, want that of the successor", name, got)
+			t.Errorf("the record of %s is at %s, want that of the new leader", name, got)
 		}
 		if got := old.Get(key(name)).ResourceVersion; got != "3" {
-			t.Errorf("the former leader remembers %s at %s, want what the successor wrote", name, got)
+			t.Errorf("the former leader remembers %s at %s, want what the new leader wrote", name, got)
 		}
 	}
 }
 
-// A conflict discards the note that a change was delivered.
+// A conflict discards the in-memory update that says that a change was delivered.
 func TestAPendingChangeFoundAfterAConflictIsDeliveredAgain(t *testing.T) {
 	conflicts := false
 	c := newClient(t, interceptor.Funcs{
@@ -141,7 +141,7 @@ func TestASourceWhoseRecordWasRemovedIsObservedAgain(t *testing.T) {
 	}
 }
 
-// A restart waits until every source of the workload was read in its present version.
+// A restart waits until every source of the workload was read in its current version.
 func TestASourceWhoseVersionWasOnlyInMemoryIsObservedAgain(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store := loaded(t, c)
@@ -196,12 +196,12 @@ func TestAFailingLedgerDoesNotBlockTheOthersAtShutdown(t *testing.T) {
 	}
 	shuttingDown = true
 	if err := store.FlushAll(t.Context()); !errors.Is(err, refused) {
-		t.Errorf("left with: %v", err)
+		t.Errorf("FlushAll returned: %v", err)
 	}
-	all := loaded(t, c)
+	newLeader := loaded(t, c)
 	for n := 1; n < namespaces; n++ {
-		if got := all.Get(in(n)).ResourceVersion; got != "2" {
-			t.Fatalf("the successor knows namespace %d at version %s", n, got)
+		if got := newLeader.Get(in(n)).ResourceVersion; got != "2" {
+			t.Fatalf("the new leader knows namespace %d at version %s", n, got)
 		}
 	}
 }

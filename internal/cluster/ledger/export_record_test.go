@@ -14,7 +14,7 @@ import (
 )
 
 func TestAnExportedRecordShowsARollbackAndNoDigest(t *testing.T) {
-	began := time.Date(2026, 11, 30, 4, 0, 0, 0, time.UTC)
+	start := time.Date(2026, 11, 30, 4, 0, 0, 0, time.UTC)
 	key := source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}
 	for want, digests := range map[sourcerecord.RotationState][]string{
 		sourcerecord.RolledBack: {"digest-old", "digest-new", "digest-old"},
@@ -22,11 +22,12 @@ func TestAnExportedRecordShowsARollbackAndNoDigest(t *testing.T) {
 	} {
 		var record *sourcerecord.Record
 		for i, digest := range digests {
-			sight := sourcerecord.SourceState{LastWrite: began.Add(time.Duration(i) * time.Minute), KeyID: "digest-key", Keys: map[string][]byte{}}
-			if sight.Fingerprint = []byte(digest + "."); digest != "" {
-				sight.Keys["password"] = []byte(digest)
+			state := sourcerecord.SourceState{LastWrite: start.Add(time.Duration(i) * time.Minute), KeyID: "digest-key", Keys: map[string][]byte{}}
+			state.Fingerprint = []byte(digest + ".")
+			if digest != "" {
+				state.Keys["password"] = []byte(digest)
 			}
-			next, _ := sourcerecord.Observe(record, sight, sight.LastWrite)
+			next, _ := sourcerecord.Observe(record, state, state.LastWrite)
 			record = &next
 		}
 		snapshot := &Snapshot{records: map[source.Key]sourcerecord.Record{}}
@@ -39,7 +40,7 @@ func TestAnExportedRecordShowsARollbackAndNoDigest(t *testing.T) {
 		if err := json.Unmarshal(text, &received); err != nil {
 			t.Fatal(err)
 		}
-		if got := Import(&received).CheckRotation(sourcerecord.Rotation{Since: began.Add(time.Second)}); got.State != want {
+		if got := Import(&received).CheckRotation(sourcerecord.Rotation{Since: start.Add(time.Second)}); got.State != want {
 			t.Errorf("%q: got %+v, want %d", digests, got, want)
 		}
 	}

@@ -19,7 +19,7 @@ const (
 // shutdownFlushTimeout bounds the last flush.
 const shutdownFlushTimeout = 3 * time.Second
 
-// Flusher writes notes to the ledger, many at a time.
+// Flusher writes in-memory updates to the ledger, many at a time.
 type Flusher struct {
 	ledger    *Store
 	clock     clock.Clock
@@ -35,7 +35,7 @@ func NewFlusher(store *Store, clock clock.Clock) *Flusher {
 func (f *Flusher) Schedule() {
 	select {
 	case f.scheduled <- struct{}{}:
-	default: // One is due already.
+	default: // A flush is already scheduled.
 	}
 }
 
@@ -47,7 +47,7 @@ func (f *Flusher) Start(ctx context.Context) error {
 			f.Schedule()
 		}
 	}
-	// The successor needs the last notes, and this replica still leads.
+	// The next leader needs the last in-memory updates, and this replica is still the leader.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownFlushTimeout)
 	defer cancel()
 	return f.ledger.FlushAll(ctx)
@@ -61,7 +61,8 @@ func (f *Flusher) debounce(ctx context.Context) bool {
 		case <-ctx.Done():
 			return false
 		case <-f.scheduled:
-			if quiet = f.clock.After(flushDelay); deadline == nil {
+			quiet = f.clock.After(flushDelay)
+			if deadline == nil {
 				deadline = f.clock.After(maxFlushDelay)
 			}
 		case <-quiet:

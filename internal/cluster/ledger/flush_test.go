@@ -24,7 +24,7 @@ func TestDeliveredChangesAreFlushedTogether(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := NewFlusher(nil, clock.RealClock{})
-				began := time.Now()
+				start := time.Now()
 				f.Schedule()
 				go func() {
 					for range tc.changes {
@@ -35,7 +35,7 @@ func TestDeliveredChangesAreFlushedTogether(t *testing.T) {
 				if !f.debounce(t.Context()) {
 					t.Error("the end of the changes was taken for the shutdown")
 				}
-				if waited := time.Since(began); waited != tc.want {
+				if waited := time.Since(start); waited != tc.want {
 					t.Errorf("flushed after %s, want %s", waited, tc.want)
 				}
 				time.Sleep(2 * maxFlushDelay) // All changes have come then.

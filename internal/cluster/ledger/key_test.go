@@ -50,7 +50,7 @@ func TestTheKeyIsReconciledWithItsSecret(t *testing.T) {
 			s.Data["key"] = []byte(other)
 			return c.Update(ctx, s)
 		}, ledger.KeyReplaced, true, false},
-		"the key was spoilt": {func(ctx context.Context, c client.Client, s *corev1.Secret) error {
+		"the key was damaged": {func(ctx context.Context, c client.Client, s *corev1.Secret) error {
 			s.Data["key"] = []byte("short")
 			return c.Update(ctx, s)
 		}, ledger.KeyUnchanged, false, true},
@@ -77,9 +77,9 @@ func TestTheKeyIsReconciledWithItsSecret(t *testing.T) {
 			if replaced := store.Key().ID != before.ID; replaced != tc.replaced {
 				t.Errorf("another key is in use: %t, want %t", replaced, tc.replaced)
 			}
-			if all := ledger.NewStore(c, c, "kick-system"); !tc.fails {
-				if err := all.Load(t.Context()); err != nil || all.Key().ID != store.Key().ID {
-					t.Errorf("a successor uses key %q, want %q, error %v", all.Key().ID, store.Key().ID, err)
+			if newLeader := ledger.NewStore(c, c, "kick-system"); !tc.fails {
+				if err := newLeader.Load(t.Context()); err != nil || newLeader.Key().ID != store.Key().ID {
+					t.Errorf("a new leader uses key %q, want %q, error %v", newLeader.Key().ID, store.Key().ID, err)
 				}
 			}
 		})

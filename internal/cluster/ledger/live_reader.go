@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
-// LiveReader reads the stored ledger for the webhooks. They also answer on replicas that do not lead, and so have no Store.
+// LiveReader reads the stored ledger for the webhooks. The webhooks also run on replicas that are not the leader, and these have no Store.
 type LiveReader struct {
 	Live client.Reader
 	// Namespace is KICK's own.
@@ -22,25 +22,25 @@ type LiveReader struct {
 }
 
 // Key reads the key of the fingerprints.
-func (f LiveReader) Key(ctx context.Context) (fingerprint.Key, error) {
-	key, _, err := NewStore(f.Live, nil, f.Namespace).readKey(ctx)
+func (r LiveReader) Key(ctx context.Context) (fingerprint.Key, error) {
+	key, _, err := NewStore(r.Live, nil, r.Namespace).readKey(ctx)
 	return key, err
 }
 
 // Snapshot reads the records of one namespace. Unlike Read, it loads no ledgers of other namespaces.
-func (f LiveReader) Snapshot(ctx context.Context, namespace string) (*Snapshot, error) {
+func (r LiveReader) Snapshot(ctx context.Context, namespace string) (*Snapshot, error) {
 	var names metav1.PartialObjectMetadataList
 	names.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("KickLedgerList"))
-	if err := f.Live.List(ctx, &names, client.InNamespace(f.Namespace)); err != nil {
+	if err := r.Live.List(ctx, &names, client.InNamespace(r.Namespace)); err != nil {
 		return nil, fmt.Errorf("list the ledgers: %w", err)
 	}
 	snapshot := &Snapshot{records: map[source.Key]sourcerecord.Record{}}
 	for _, named := range names.Items {
-		if of, _, _ := strings.Cut(named.Name, "."); of != namespace {
+		if prefix, _, _ := strings.Cut(named.Name, "."); prefix != namespace {
 			continue
 		}
 		object := &v1alpha1.KickLedger{}
-		if err := f.Live.Get(ctx, client.ObjectKeyFromObject(&named), object); err != nil {
+		if err := r.Live.Get(ctx, client.ObjectKeyFromObject(&named), object); err != nil {
 			return nil, fmt.Errorf("read ledger %s: %w", named.Name, err)
 		}
 		snapshot.add(object)

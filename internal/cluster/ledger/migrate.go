@@ -7,8 +7,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
-// migrateGaps reads the record of an emptied Secret from an older release. Such a record kept the digests of the last content through
-// each gap. The times between the gaps become stints of that content.
+// migrateGaps reads the record of an emptied Secret from an older release. Such a record kept the digests of the last content through each
+// gap, which is a period in which the Secret was empty. The periods between the gaps become previous versions of that content.
 func migrateGaps(old *v1alpha1.SourceRecord, record *sourcerecord.Record) {
 	if len(old.Gaps) == 0 {
 		return
@@ -20,21 +20,27 @@ func migrateGaps(old *v1alpha1.SourceRecord, record *sourcerecord.Record) {
 	}
 	for i := range record.Keys {
 		if key := &record.Keys[i]; key.Digest != nil {
-			if key.Previous, key.ChangedAt = versionsBetweenGaps(old.Gaps, key.ChangedAt, key.Digest); record.Emptied {
+			key.Previous, key.ChangedAt = versionsBetweenGaps(old.Gaps, key.ChangedAt, key.Digest)
+			if record.Emptied {
 				key.Digest = nil
 			}
 		}
 	}
 }
 
-// versionsBetweenGaps returns the stints of a value from its arrival on, and the last time at which it came or went.
-func versionsBetweenGaps(gaps []v1alpha1.RecordedSpan, since time.Time, digest []byte) (versions sourcerecord.PreviousVersions, last time.Time) {
+// versionsBetweenGaps returns the periods of a value that was written at since, and the last time at which the value was written or
+// removed.
+func versionsBetweenGaps(
+	gaps []v1alpha1.RecordedSpan, since time.Time, digest []byte,
+) (versions sourcerecord.PreviousVersions, last time.Time) {
 	for _, gap := range gaps {
 		if !since.Before(gap.From.Time) {
 			continue
 		}
-		versions = append(versions, sourcerecord.PreviousVersion{Span: sourcerecord.Span{Since: since, Until: gap.From.Time}, Digest: digest})
-		if since = gap.Until.Time; since.IsZero() {
+		period := sourcerecord.Span{Since: since, Until: gap.From.Time}
+		versions = append(versions, sourcerecord.PreviousVersion{Span: period, Digest: digest})
+		since = gap.Until.Time
+		if since.IsZero() {
 			since = gap.From.Time
 		}
 	}

@@ -28,8 +28,8 @@ func TestARecordWithGapsFromAnOlderReleaseStillKnowsItsContent(t *testing.T) {
 		if record.Emptied != refilled.IsZero() {
 			t.Errorf("%s: emptied %t", name, record.Emptied)
 		}
-		void := sourcerecord.SourceState{ResourceVersion: "8", Fingerprint: []byte("none"), Keys: map[string][]byte{}, Empty: true}
-		if _, result := sourcerecord.Observe(&record, void, second(45)); record.Emptied && result != sourcerecord.MetaOnly {
+		empty := sourcerecord.SourceState{ResourceVersion: "8", Fingerprint: []byte("none"), Keys: map[string][]byte{}, Empty: true}
+		if _, result := sourcerecord.Observe(&record, empty, second(45)); record.Emptied && result != sourcerecord.MetaOnly {
 			t.Errorf("%s: a label on the empty Secret is %s", name, result)
 		}
 		stored := encode(sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}, record)

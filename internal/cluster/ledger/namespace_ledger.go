@@ -19,10 +19,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// writeTimeout bounds one group of writes. If a write succeeds after the timeout, the next write detects it by a conflict.
+// writeTimeout bounds one batch of writes. If a write succeeds after the timeout, the next write detects it by a conflict.
 const writeTimeout = 30 * time.Second
 
-// namespaceLedger holds the records of one source namespace, spread over shards, and commits changes to them in groups.
+// namespaceLedger holds the records of one source namespace, spread over shards, and commits changes to them in batches.
 type namespaceLedger struct {
 	store     *Store
 	namespace string
@@ -42,7 +42,7 @@ type change struct {
 	before, after *sourcerecord.Record
 }
 
-// batch is a group of changes that becomes durable, or fails, together.
+// batch is a set of changes that becomes durable, or fails, together.
 type batch struct {
 	changes map[sourceref.Source]change
 	// outdated marks the changes that were based on an outdated record.
@@ -51,34 +51,34 @@ type batch struct {
 	err      error
 }
 
-func (b *namespaceLedger) get(source sourceref.Source) *sourcerecord.Record {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if shard := b.shardOf(source); shard != nil {
+func (l *namespaceLedger) get(source sourceref.Source) *sourcerecord.Record {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if shard := l.shardOf(source); shard != nil {
 		record := shard.records[source]
 		return &record
 	}
 	return nil
 }
 
-func (b *namespaceLedger) keys() []source.Key {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+func (l *namespaceLedger) keys() []source.Key {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	var keys []source.Key
-	for _, shard := range b.shards {
+	for _, shard := range l.shards {
 		for name := range shard.records {
-			keys = append(keys, source.Key{Namespace: b.namespace, Source: name})
+			keys = append(keys, source.Key{Namespace: l.namespace, Source: name})
 		}
 	}
 	return keys
 }
 
 // updateInMemory changes a record in memory. It reports false if another replica has replaced the record.
-func (b *namespaceLedger) updateInMemory(source sourceref.Source, before, record sourcerecord.Record) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	shard := b.shardOf(source)
-	if shard == nil || !b.recordEquals(source, &before) {
+func (l *namespaceLedger) updateInMemory(source sourceref.Source, before, record sourcerecord.Record) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	shard := l.shardOf(source)
+	if shard == nil || !l.recordEquals(source, &before) {
 		return false
 	}
 	if before.Pending != record.Pending || !before.LastWrite.Equal(record.LastWrite) {
@@ -91,120 +91,121 @@ func (b *namespaceLedger) updateInMemory(source sourceref.Source, before, record
 }
 
 // recordEquals reports whether the record of a source still equals before. The caller holds the lock.
-func (b *namespaceLedger) recordEquals(source sourceref.Source, before *sourcerecord.Record) bool {
-	shard := b.shardOf(source)
+func (l *namespaceLedger) recordEquals(source sourceref.Source, before *sourcerecord.Record) bool {
+	shard := l.shardOf(source)
 	if shard == nil || before == nil {
 		return shard == nil && before == nil
 	}
 	return reflect.DeepEqual(shard.records[source], *before)
 }
 
-// commit joins the next group and waits until it is written.
-func (b *namespaceLedger) commit(ctx context.Context, changes map[sourceref.Source]change) error {
-	b.mu.Lock()
-	group := b.nextBatch()
-	maps.Copy(group.changes, changes)
-	b.mu.Unlock()
-	if err := b.waitFor(ctx, group); err != nil {
+// commit joins the next batch and waits until it is written.
+func (l *namespaceLedger) commit(ctx context.Context, changes map[sourceref.Source]change) error {
+	l.mu.Lock()
+	b := l.nextBatch()
+	maps.Copy(b.changes, changes)
+	l.mu.Unlock()
+	if err := l.waitFor(ctx, b); err != nil {
 		return err
 	}
 	for source := range changes {
-		if group.outdated[source] {
-			return fmt.Errorf("change the record of %s/%s: %w", b.namespace, source, errRecordChanged)
+		if b.outdated[source] {
+			return fmt.Errorf("change the record of %s/%s: %w", l.namespace, source, errRecordChanged)
 		}
 	}
 	return nil
 }
 
-// flush writes the dirty shards. For a successor it also writes the shards with any other note.
-func (b *namespaceLedger) flush(ctx context.Context, all bool) error {
-	b.mu.Lock()
+// flush writes the dirty shards. If all is true, it also writes the shards that only have minor updates.
+func (l *namespaceLedger) flush(ctx context.Context, all bool) error {
+	l.mu.Lock()
 	dirty := false
-	for _, shard := range b.shards {
+	for _, shard := range l.shards {
 		if all && shard.minorUpdates != shard.storedMinorUpdates {
 			shard.updates++
 		}
 		dirty = dirty || shard.dirty()
 	}
 	if !dirty {
-		b.mu.Unlock()
+		l.mu.Unlock()
 		return nil
 	}
-	group := b.nextBatch()
-	b.mu.Unlock()
-	return b.waitFor(ctx, group)
+	b := l.nextBatch()
+	l.mu.Unlock()
+	return l.waitFor(ctx, b)
 }
 
-// nextBatch returns the next group and starts the writer if needed. The caller holds the lock.
-func (b *namespaceLedger) nextBatch() *batch {
-	if b.next == nil {
-		b.next = &batch{changes: map[sourceref.Source]change{}, outdated: map[sourceref.Source]bool{}, done: make(chan struct{})}
+// nextBatch returns the next batch and starts the writer if needed. The caller holds the lock.
+func (l *namespaceLedger) nextBatch() *batch {
+	if l.next == nil {
+		l.next = &batch{changes: map[sourceref.Source]change{}, outdated: map[sourceref.Source]bool{}, done: make(chan struct{})}
 	}
-	if !b.writing {
-		b.writing = true
-		go b.writeBatches()
+	if !l.writing {
+		l.writing = true
+		go l.writeBatches()
 	}
-	return b.next
+	return l.next
 }
 
-func (b *namespaceLedger) waitFor(ctx context.Context, group *batch) error {
+func (l *namespaceLedger) waitFor(ctx context.Context, b *batch) error {
 	select {
-	case <-group.done:
-		return group.err
+	case <-b.done:
+		return b.err
 	case <-ctx.Done():
-		return fmt.Errorf("wait for the ledger of namespace %s: %w", b.namespace, ctx.Err())
+		return fmt.Errorf("wait for the ledger of namespace %s: %w", l.namespace, ctx.Err())
 	}
 }
 
-// writeBatches writes groups until none is left. It uses no caller's context, because other callers may wait for the same write.
-func (b *namespaceLedger) writeBatches() {
+// writeBatches writes batches until none is left. It uses no caller's context, because other callers may wait for the same write.
+func (l *namespaceLedger) writeBatches() {
 	for {
-		b.mu.Lock()
-		group := b.next
-		b.next = nil
-		if group == nil {
-			b.writing = false
-			b.mu.Unlock()
+		l.mu.Lock()
+		b := l.next
+		l.next = nil
+		if b == nil {
+			l.writing = false
+			l.mu.Unlock()
 			return
 		}
-		b.mu.Unlock()
+		l.mu.Unlock()
 		ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
-		group.err = b.write(ctx, group)
+		b.err = l.write(ctx, b)
 		cancel()
-		close(group.done)
+		close(b.done)
 	}
 }
 
-// write stores the shards that a group touches, and all dirty shards.
-func (b *namespaceLedger) write(ctx context.Context, group *batch) error {
-	b.mu.Lock()
-	pending := b.plan(group)
-	b.mu.Unlock()
-	// A moving record leaves its old shard first. A crash in between then costs only a new baseline. The other order would
+// write stores the shards that a batch touches, and all dirty shards.
+func (l *namespaceLedger) write(ctx context.Context, b *batch) error {
+	l.mu.Lock()
+	pending := l.plan(b)
+	l.mu.Unlock()
+	// A moving record leaves its old shard first. A crash in between then costs only a new first read. The other order would
 	// leave two records, and the outdated one might win.
-	for _, shard := range slices.SortedFunc(maps.Keys(pending), func(x, y *shard) int { return pending[y].movedOut - pending[x].movedOut }) {
+	movedOutFirst := func(x, y *shard) int { return pending[y].movedOut - pending[x].movedOut }
+	for _, shard := range slices.SortedFunc(maps.Keys(pending), movedOutFirst) {
 		content := pending[shard]
-		stored, err := b.store.save(ctx, b.namespace, shard, content.records)
+		stored, err := l.store.save(ctx, l.namespace, shard, content.records)
 		switch {
 		case apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err):
-			b.reload(ctx, shard)
+			l.reload(ctx, shard)
 		case err != nil:
-			b.store.OnWriteError()
+			l.store.OnWriteError()
 		}
 		if err != nil {
 			return fmt.Errorf("write the ledger %s: %w", shard.name, err)
 		}
-		b.mu.Lock()
-		shard.applyWrite(stored, content, group.changes)
-		b.removeDuplicates(shard, content, group.changes)
-		b.mu.Unlock()
+		l.mu.Lock()
+		shard.applyWrite(stored, content, b.changes)
+		l.removeDuplicates(shard, content, b.changes)
+		l.mu.Unlock()
 	}
 	return nil
 }
 
-// plan distributes a group over the shards and returns their new content. It removes outdated changes from the group. The
+// plan distributes a batch over the shards and returns their new content. It removes outdated changes from the batch. The
 // caller holds the lock.
-func (b *namespaceLedger) plan(group *batch) map[*shard]*shardContent {
+func (l *namespaceLedger) plan(b *batch) map[*shard]*shardContent {
 	planned := map[*shard]*shardContent{}
 	contentOf := func(shard *shard) *shardContent {
 		if planned[shard] == nil {
@@ -212,13 +213,13 @@ func (b *namespaceLedger) plan(group *batch) map[*shard]*shardContent {
 		}
 		return planned[shard]
 	}
-	for source, change := range group.changes {
-		if !b.recordEquals(source, change.before) {
-			group.outdated[source] = true
-			delete(group.changes, source)
+	for source, change := range b.changes {
+		if !l.recordEquals(source, change.before) {
+			b.outdated[source] = true
+			delete(b.changes, source)
 			continue
 		}
-		shard := b.shardOf(source)
+		shard := l.shardOf(source)
 		record := change.after
 		switch {
 		case record == nil && shard == nil:
@@ -232,12 +233,12 @@ func (b *namespaceLedger) plan(group *batch) map[*shard]*shardContent {
 				shard = nil
 			}
 			if shard == nil {
-				shard = b.shardWithCapacity(planned)
+				shard = l.shardWithCapacity(planned)
 			}
 			contentOf(shard).records[source] = *record
 		}
 	}
-	for _, shard := range b.shards {
+	for _, shard := range l.shards {
 		if shard.dirty() {
 			contentOf(shard)
 		}
@@ -245,13 +246,13 @@ func (b *namespaceLedger) plan(group *batch) map[*shard]*shardContent {
 	return planned
 }
 
-// removeDuplicates removes the records that moved to holder from all other shards. The caller holds the lock.
-func (b *namespaceLedger) removeDuplicates(target *shard, written *shardContent, changes map[sourceref.Source]change) {
+// removeDuplicates removes the records that moved to target from all other shards. The caller holds the lock.
+func (l *namespaceLedger) removeDuplicates(target *shard, written *shardContent, changes map[sourceref.Source]change) {
 	for source := range changes {
 		if _, taken := written.records[source]; !taken {
 			continue
 		}
-		for _, other := range b.shards {
+		for _, other := range l.shards {
 			if other != target {
 				delete(other.records, source)
 			}
@@ -260,8 +261,8 @@ func (b *namespaceLedger) removeDuplicates(target *shard, written *shardContent,
 }
 
 // shardOf is the shard that holds the record of a source, nil for none. The caller holds the lock.
-func (b *namespaceLedger) shardOf(source sourceref.Source) *shard {
-	for _, shard := range b.shards {
+func (l *namespaceLedger) shardOf(source sourceref.Source) *shard {
+	for _, shard := range l.shards {
 		if _, stored := shard.records[source]; stored {
 			return shard
 		}
@@ -269,10 +270,10 @@ func (b *namespaceLedger) shardOf(source sourceref.Source) *shard {
 	return nil
 }
 
-// shardWithCapacity is the first shard with room for another record, a new one if all are full. The caller holds the lock.
-func (b *namespaceLedger) shardWithCapacity(planned map[*shard]*shardContent) *shard {
+// shardWithCapacity is the first shard with capacity for another record, a new one if all are full. The caller holds the lock.
+func (l *namespaceLedger) shardWithCapacity(planned map[*shard]*shardContent) *shard {
 	taken := map[string]bool{}
-	for _, shard := range b.shards {
+	for _, shard := range l.shards {
 		taken[shard.name] = true
 		records := shard.records
 		if content := planned[shard]; content != nil {
@@ -282,38 +283,38 @@ func (b *namespaceLedger) shardWithCapacity(planned map[*shard]*shardContent) *s
 			return shard
 		}
 	}
-	name := b.namespace
+	name := l.namespace
 	for n := 1; taken[name]; n++ {
-		name = fmt.Sprintf("%s.%d", b.namespace, n)
+		name = fmt.Sprintf("%s.%d", l.namespace, n)
 	}
 	shard := &shard{name: name, records: map[sourceref.Source]sourcerecord.Record{}}
-	b.shards = append(b.shards, shard)
+	l.shards = append(l.shards, shard)
 	return shard
 }
 
-// reload rereads a shard after another replica or a person wrote it. It has three kinds of sources observed again: pending
+// reload rereads a shard after another replica or a person wrote it. It passes three kinds of sources to OnConflict: pending
 // sources, which the other writer may never deliver; sources whose record is gone; and sources whose record has another
-// version, because a version that was only noted in memory is lost here.
-func (b *namespaceLedger) reload(ctx context.Context, shard *shard) {
+// version, because a version that was only updated in memory is lost here.
+func (l *namespaceLedger) reload(ctx context.Context, shard *shard) {
 	object := &v1alpha1.KickLedger{}
-	err := b.store.reader.Get(ctx, types.NamespacedName{Namespace: b.store.namespace, Name: shard.name}, object)
+	err := l.store.reader.Get(ctx, types.NamespacedName{Namespace: l.store.namespace, Name: shard.name}, object)
 	if err != nil {
 		return // The next write finds out.
 	}
-	b.mu.Lock()
+	l.mu.Lock()
 	before := shard.records
 	shard.load(ctx, object)
 	var outdated []source.Key
 	for name, record := range shard.records {
 		if record.Pending || record.ResourceVersion != before[name].ResourceVersion {
-			outdated = append(outdated, source.Key{Namespace: b.namespace, Source: name})
+			outdated = append(outdated, source.Key{Namespace: l.namespace, Source: name})
 		}
 	}
 	for name := range before {
-		if b.shardOf(name) == nil {
-			outdated = append(outdated, source.Key{Namespace: b.namespace, Source: name})
+		if l.shardOf(name) == nil {
+			outdated = append(outdated, source.Key{Namespace: l.namespace, Source: name})
 		}
 	}
-	b.mu.Unlock()
-	b.store.OnConflict(outdated...)
+	l.mu.Unlock()
+	l.store.OnConflict(outdated...)
 }

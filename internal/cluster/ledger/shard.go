@@ -14,8 +14,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// A shard takes further records while it is below these bounds: well below what etcd admits (1.5 MiB), with room for its
-// records to grow by many keys.
+// A shard takes further records while it is below these bounds: well below what etcd accepts (1.5 MiB), so that its records can grow by
+// many keys.
 const (
 	maxRecords    = 1000
 	softSizeLimit = 512 << 10
@@ -28,9 +28,10 @@ type shard struct {
 	name            string
 	resourceVersion string
 	records         map[sourceref.Source]sourcerecord.Record
-	// updates counts the deliveries and the writes by owners of content that are noted in memory. stored counts how many of them are durable.
+	// updates counts the deliveries and the writes by owners of content that were applied in memory. storedUpdates counts how many of them
+	// are durable.
 	updates, storedUpdates int
-	// minorUpdates and kept count the same for notes of other writes.
+	// minorUpdates and storedMinorUpdates count the same for all other writes to sources.
 	minorUpdates, storedMinorUpdates int
 }
 
@@ -51,10 +52,10 @@ func totalSize(records map[sourceref.Source]sourcerecord.Record) int {
 	return size
 }
 
-// dirty reports whether a note that is to be flushed is in memory alone.
+// dirty reports whether an update that has to be flushed exists only in memory.
 func (s *shard) dirty() bool { return s.updates != s.storedUpdates }
 
-// load takes over an object read from the API server. It skips unreadable records, so their sources get a new baseline.
+// load takes over an object read from the API server. It skips unreadable records, so their sources get a new first read.
 func (s *shard) load(ctx context.Context, object *v1alpha1.KickLedger) {
 	s.resourceVersion = object.ResourceVersion
 	s.records = make(map[sourceref.Source]sourcerecord.Record, len(object.Records))
@@ -75,12 +76,12 @@ func (s *shard) load(ctx context.Context, object *v1alpha1.KickLedger) {
 	}
 }
 
-// snapshot copies the present content for a write.
+// snapshot copies the current content for a write.
 func (s *shard) snapshot() *shardContent {
 	return &shardContent{records: maps.Clone(s.records), updates: s.updates, minorUpdates: s.minorUpdates}
 }
 
-// applyWrite applies a successful write to memory. It keeps the notes that were made during the write.
+// applyWrite applies a successful write to memory. It keeps the in-memory updates that were made during the write.
 func (s *shard) applyWrite(resourceVersion string, written *shardContent, changes map[sourceref.Source]change) {
 	s.resourceVersion = resourceVersion
 	s.storedUpdates = written.updates

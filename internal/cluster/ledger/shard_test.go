@@ -17,11 +17,11 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
-// maxRequest is what etcd admits by default (--max-request-bytes).
+// maxRequest is what etcd accepts by default (--max-request-bytes).
 const maxRequest = 3 << 19
 
 // Each release of an application replaces a file in its ConfigMap by one of another name: app.<hash>.js. The ledger remembers
-// removed keys, and has to stay below what etcd admits all the same.
+// removed keys, and has to stay below what etcd accepts all the same.
 func TestSourcesWhoseKeysComeAndGoCanBeRecordedForEver(t *testing.T) {
 	largest := 0
 	limited := func(object client.Object) error {
@@ -77,12 +77,12 @@ func TestSourcesWhoseKeysComeAndGoCanBeRecordedForEver(t *testing.T) {
 			t.Fatalf("the largest ledger would have %d bytes", largest)
 		}
 	}
-	all := loaded(t, c)
-	if all.Size() != applications || store.Size() != applications {
-		t.Errorf("%d records in memory, %d in the ledgers, want %d", store.Size(), all.Size(), applications)
+	newLeader := loaded(t, c)
+	if newLeader.Size() != applications || store.Size() != applications {
+		t.Errorf("%d records in memory, %d in the ledgers, want %d", store.Size(), newLeader.Size(), applications)
 	}
 	for name, want := range records {
-		for who, s := range map[string]*ledger.Store{"memory": store, "the ledgers": all} {
+		for who, s := range map[string]*ledger.Store{"memory": store, "the ledgers": newLeader} {
 			if got := s.Get(key(name)); got == nil || got.ResourceVersion != want.ResourceVersion || len(got.Keys) != len(want.Keys) {
 				t.Fatalf("%s of %s is not the last one", who, name)
 			}
@@ -114,7 +114,8 @@ func TestARecordThatMovesToAnotherLedgerSurvivesAFailedWrite(t *testing.T) {
 	for _, keys := range []int{100, 500} {
 		for i := range sources {
 			name := key(fmt.Sprintf("s%d", i))
-			if refuse = keys == 500; refuse {
+			refuse = keys == 500
+			if refuse {
 				if put(t, store, name, with(keys)) != nil && store.Get(name).ResourceVersion != "100" {
 					t.Errorf("%s is lost after a failed write", name)
 				}
@@ -125,12 +126,12 @@ func TestARecordThatMovesToAnotherLedgerSurvivesAFailedWrite(t *testing.T) {
 			}
 		}
 	}
-	all := loaded(t, c)
-	if all.Size() != sources || store.Size() != sources {
-		t.Errorf("%d records in memory, %d in the ledgers, want %d", store.Size(), all.Size(), sources)
+	newLeader := loaded(t, c)
+	if newLeader.Size() != sources || store.Size() != sources {
+		t.Errorf("%d records in memory, %d in the ledgers, want %d", store.Size(), newLeader.Size(), sources)
 	}
 	for i := range sources {
-		if got := all.Get(key(fmt.Sprintf("s%d", i))); got == nil || got.ResourceVersion != "500" {
+		if got := newLeader.Get(key(fmt.Sprintf("s%d", i))); got == nil || got.ResourceVersion != "500" {
 			t.Errorf("s%d: %+v", i, got != nil)
 		}
 	}

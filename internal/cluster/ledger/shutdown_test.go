@@ -16,8 +16,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// The writer of a source's content has changed a label. The next leader has to know that write, or it would mistake its date
-// for the date of a change.
+// The writer of a source's content has changed a label. The next leader has to know that write, or it would mistake its timestamp for the
+// time of a change.
 func TestANewLeaderKnowsTheWritesThatWereSeen(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	at := func(minutes int) time.Time { return noon.Add(time.Duration(minutes) * time.Minute) }
@@ -36,17 +36,17 @@ func TestANewLeaderKnowsTheWritesThatWereSeen(t *testing.T) {
 		return store
 	}
 	key := source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}
-	sight := func(version, content, under string, lastWrite time.Time) sourcerecord.SourceState {
-		return sourcerecord.SourceState{ResourceVersion: version, Fingerprint: []byte(content), KeyID: under, LastWrite: lastWrite}
+	state := func(version, content, keyID string, lastWrite time.Time) sourcerecord.SourceState {
+		return sourcerecord.SourceState{ResourceVersion: version, Fingerprint: []byte(content), KeyID: keyID, LastWrite: lastWrite}
 	}
 
 	store := lead()
-	first, _ := sourcerecord.Observe(nil, sight("1", "both", "k", at(0)), at(0))
+	first, _ := sourcerecord.Observe(nil, state("1", "both", "k", at(0)), at(0))
 	first.Pending = false // delivered
 	if err := store.Put(t.Context(), key, nil, first); err != nil {
 		t.Fatal(err)
 	}
-	labelled, result := sourcerecord.Observe(store.Get(key), sight("2", "both", "k", at(60)), at(60))
+	labelled, result := sourcerecord.Observe(store.Get(key), state("2", "both", "k", at(60)), at(60))
 	if result != sourcerecord.MetaOnly {
 		t.Fatal(result)
 	}
@@ -60,14 +60,14 @@ func TestANewLeaderKnowsTheWritesThatWereSeen(t *testing.T) {
 	// The Pods were started after that, at 90 minutes.
 	known := lead().Get(key)
 	t.Run("a key removed meanwhile is no older than the Pods", func(t *testing.T) {
-		// The API server does not date such a write.
-		removed, _ := sourcerecord.Observe(known, sight("3", "one", "k", at(60)), at(120))
+		// The API server updates no timestamp for such a write.
+		removed, _ := sourcerecord.Observe(known, state("3", "one", "k", at(60)), at(120))
 		if !removed.ChangedAt.Equal(at(120)) {
-			t.Errorf("dated %s: the change is lost", removed.ChangedAt)
+			t.Errorf("changed at %s: the change is lost", removed.ChangedAt)
 		}
 	})
 	t.Run("an upgrade to another encoding restarts nothing", func(t *testing.T) {
-		same, _ := sourcerecord.Observe(known, sight("2", "as another digest", "another", at(60)), at(120))
+		same, _ := sourcerecord.Observe(known, state("2", "as another digest", "another", at(60)), at(120))
 		if same.Pending || !same.ChangedAt.Equal(at(0)) {
 			t.Errorf("delivered as a change of %s", same.ChangedAt)
 		}

@@ -47,11 +47,12 @@ func (s *Snapshot) add(object *v1alpha1.KickLedger) {
 	}
 }
 
-// currentDigest stands for the digest of the present content, and of a key that exists.
+// currentDigest stands for the digest of the current content, and of a key that exists.
 var currentDigest = []byte{1}
 
 func withoutDigests(record sourcerecord.Record) sourcerecord.Record {
-	record.Fingerprint, record.Previous = currentDigest, record.Previous.Redacted(record.Fingerprint, currentDigest)
+	record.Previous = record.Previous.Redacted(record.Fingerprint, currentDigest)
+	record.Fingerprint = currentDigest
 	for i, key := range record.Keys {
 		if key.Digest != nil {
 			record.Keys[i].Digest = currentDigest

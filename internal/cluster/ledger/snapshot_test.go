@@ -35,12 +35,12 @@ func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 		t.Fatalf("read %+v", read)
 	}
 	reference := sourceref.Reference{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}, RequiredKeys: []string{"user"}}
-	if lacks := read.MissingKey(reference); lacks != "" {
-		t.Errorf("lacks %q, which exists", lacks)
+	if missing := read.MissingKey(reference); missing != "" {
+		t.Errorf("missing key %q, which exists", missing)
 	}
 	reference.RequiredKeys = []string{"gone"}
-	if lacks := read.MissingKey(reference); lacks != "gone" {
-		t.Errorf("lacks %q, want the removed key", lacks)
+	if missing := read.MissingKey(reference); missing != "gone" {
+		t.Errorf("missing key %q, want the removed key", missing)
 	}
 	if spans := read.SameContentPeriods(sourceref.Reference{AllKeys: true}); len(spans) != 1 {
 		t.Fatalf("the content was there before in %v, of %v", spans, read.Previous)
@@ -49,7 +49,7 @@ func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 		t.Errorf("the order of the contents is lost: %v", read.Previous)
 	}
 	if text := fmt.Sprintf("%s %+v %s %s", read.Fingerprint, read.Keys, read.Previous[0].Digest, read.Previous[1].Digest); strings.Contains(text, "digest") {
-		t.Errorf("a digest is told: %s", text)
+		t.Errorf("a digest is leaked: %s", text)
 	}
 	if snapshot.Size() != 1 || snapshot.Pending() != 1 || snapshot.Ledgers() != 1 {
 		t.Errorf("%d records, %d pending, in %d ledgers", snapshot.Size(), snapshot.Pending(), snapshot.Ledgers())

@@ -1,5 +1,5 @@
-// Package ledger stores the records of the sources durably. The leader loads it once and then owns it. Every write carries
-// the version that was read, so a former leader cannot overwrite its successor.
+// Package ledger stores the records of the sources durably. The leader loads it once and then owns it. Every write includes the
+// resourceVersion that was read, so a former leader cannot overwrite the records of the next leader.
 package ledger
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// pageSize bounds one answer while the ledgers are loaded.
+// pageSize bounds one response while the ledgers are loaded.
 const pageSize = 50
 
 // Store keeps the records of all namespaces. Load has to succeed before anything else is called. It is safe for
@@ -31,7 +31,7 @@ type Store struct {
 
 	// OnWrite counts the writes of ledger objects.
 	OnWrite func()
-	// OnWriteError counts the writes that failed, other than by a lost race.
+	// OnWriteError counts the writes that failed, other than by a conflict.
 	OnWriteError func()
 	// OnConflict receives the sources to observe again after another writer changed their records.
 	OnConflict func(...source.Key)
@@ -94,7 +94,8 @@ func eachLedger(ctx context.Context, reader client.Reader, namespace string, vis
 		for i := range page.Items {
 			visit(&page.Items[i])
 		}
-		if next = page.Continue; next == "" {
+		next = page.Continue
+		if next == "" {
 			return nil
 		}
 	}
@@ -107,7 +108,7 @@ func (s *Store) Key() fingerprint.Key {
 	return s.key
 }
 
-// Get returns the record of a source, nil if there is none. The record is durable, except for changes by Note.
+// Get returns the record of a source, nil if there is none. The record is durable, except for changes by UpdateInMemory.
 func (s *Store) Get(key source.Key) *sourcerecord.Record {
 	nsLedger := s.ledgerFor(key.Namespace, false)
 	if nsLedger == nil {
@@ -134,15 +135,15 @@ func (s *Store) PutAll(ctx context.Context, namespace string, records map[source
 
 // Delete removes the record of a source and returns when that is durable.
 func (s *Store) Delete(ctx context.Context, key source.Key) error {
-	present := s.Get(key)
-	if present == nil {
+	current := s.Get(key)
+	if current == nil {
 		return nil
 	}
-	return s.ledgerFor(key.Namespace, true).commit(ctx, map[sourceref.Source]change{key.Source: {before: present}})
+	return s.ledgerFor(key.Namespace, true).commit(ctx, map[sourceref.Source]change{key.Source: {before: current}})
 }
 
 // UpdateInMemory changes a record in memory, and a later write makes it durable. Use it only for facts that may be lost, such as a
-// seen version or a delivered change. If the current record is not before, the note is dropped and the source is observed again.
+// seen version or a delivered change. If the current record is not before, the update is dropped and the source is observed again.
 func (s *Store) UpdateInMemory(key source.Key, before, record sourcerecord.Record) {
 	if !s.ledgerFor(key.Namespace, true).updateInMemory(key.Source, before, record) {
 		s.OnConflict(key)
@@ -163,10 +164,11 @@ func (s *Store) Keys() []source.Key {
 // Size is the number of sources on record, zero before Load.
 func (s *Store) Size() int { return len(s.Keys()) }
 
-// Flush stores the noted deliveries, and the noted writes by owners of content.
+// Flush stores the in-memory updates that record a delivery, or a write by owners of content.
 func (s *Store) Flush(ctx context.Context) error { return s.flush(ctx, false) }
 
-// FlushAll stores all notes. A version that stays behind costs the next leader a read, and leaves the plugin in doubt meanwhile.
+// FlushAll stores all in-memory updates. A resourceVersion that is not stored costs the next leader a read, and until then the plugin
+// cannot verify the source.
 func (s *Store) FlushAll(ctx context.Context) error { return s.flush(ctx, true) }
 
 func (s *Store) flush(ctx context.Context, all bool) error {
@@ -183,7 +185,7 @@ func (s *Store) flush(ctx context.Context, all bool) error {
 	return errors.Join(append(errs, ctx.Err())...)
 }
 
-// ledgerFor returns the book of a namespace. A missing book is created if open is true, and nil otherwise.
+// ledgerFor returns the ledger of a namespace. A missing ledger is created if create is true, and nil otherwise.
 func (s *Store) ledgerFor(namespace string, create bool) *namespaceLedger {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -69,22 +69,24 @@ func TestARecordSurvivesTheProcess(t *testing.T) {
 	if err := put(t, loaded(t, c), key("db"), record("7", true)); err != nil {
 		t.Fatal(err)
 	}
-	all := loaded(t, c)
-	got := all.Get(key("db"))
+	newLeader := loaded(t, c)
+	got := newLeader.Get(key("db"))
 	if got == nil || got.ResourceVersion != "7" || !got.Pending || !got.ChangedAt.Equal(record("7", true).ChangedAt) {
-		t.Fatalf("the successor finds %+v", got)
+		t.Fatalf("the new leader finds %+v", got)
 	}
-	if first, second := loaded(t, c).Key(), all.Key(); first.ID != second.ID {
-		t.Errorf("the fingerprint key was made anew: %s, %s", first.ID, second.ID)
+	first := loaded(t, c).Key()
+	second := newLeader.Key()
+	if first.ID != second.ID {
+		t.Errorf("the fingerprint key was recreated: %s, %s", first.ID, second.ID)
 	}
 }
 
 func TestTheKeysOfARecordSurviveTheProcess(t *testing.T) {
 	at := time.Date(2026, 8, 6, 12, 0, 0, 123456000, time.UTC)
 	for name, keys := range map[string]sourcerecord.Keys{
-		"none":           {},
-		"too many":       nil,
-		"one and a gone": {{Name: "a", Digest: []byte{1}, ChangedAt: at}, {Name: "b", ChangedAt: at}},
+		"none":                   {},
+		"too many":               nil,
+		"one, and a removed one": {{Name: "a", Digest: []byte{1}, ChangedAt: at}, {Name: "b", ChangedAt: at}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newClient(t, interceptor.Funcs{})
@@ -94,13 +96,13 @@ func TestTheKeysOfARecordSurviveTheProcess(t *testing.T) {
 				t.Fatal(err)
 			}
 			if diff := cmp.Diff(&want, loaded(t, c).Get(key("db"))); diff != "" {
-				t.Errorf("the successor finds (-want +got):\n%s", diff)
+				t.Errorf("the new leader finds (-want +got):\n%s", diff)
 			}
 		})
 	}
 }
 
-// A ledger object has to stay below what etcd admits, however many keys the sources have.
+// A ledger object has to stay below what etcd accepts, however many keys the sources have.
 func TestSourcesOfManyKeysAreSpreadOverLedgers(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store := loaded(t, c)
@@ -209,7 +211,7 @@ func TestADeletedLedgerIsRecreatedFromMemory(t *testing.T) {
 	if err := put(t, store, key("a"), record("2", true)); err != nil {
 		t.Fatal(err)
 	}
-	if all := loaded(t, c); all.Get(key("a")) == nil || all.Get(key("b")) == nil {
+	if newLeader := loaded(t, c); newLeader.Get(key("a")) == nil || newLeader.Get(key("b")) == nil {
 		t.Error("records were lost with the object")
 	}
 }
@@ -248,7 +250,7 @@ func TestAnUnreadableRecordIsIgnored(t *testing.T) {
 				t.Errorf("a snapshot holds %d records (%v), want that of the other source", snapshot.Size(), err)
 			}
 			if err := put(t, store, key("db"), record("8", false)); err != nil {
-				t.Errorf("the source cannot be taken anew: %v", err)
+				t.Errorf("the source cannot be recorded again: %v", err)
 			}
 		})
 	}
@@ -319,10 +321,10 @@ func TestALedgerIsShardedAndDeletedWithItsLastRecord(t *testing.T) {
 	if objects, records := count(); objects != 2 || records != sources {
 		t.Errorf("%d objects hold %d records, want 2 and %d", objects, records, sources)
 	}
-	all := loaded(t, c)
+	newLeader := loaded(t, c)
 	for i := range sources {
 		group.Go(func() {
-			if err := all.Delete(t.Context(), key(fmt.Sprint(i))); err != nil {
+			if err := newLeader.Delete(t.Context(), key(fmt.Sprint(i))); err != nil {
 				t.Error(err)
 			}
 		})

@@ -1,5 +1,5 @@
 // Package servertime follows the API server's clock. KICK compares change times with times that the API server wrote, so it
-// must not date changes by a local clock that may be wrong.
+// must not take change times from a local clock that may be wrong.
 package servertime
 
 import (
@@ -14,39 +14,39 @@ import (
 )
 
 // tolerance is the difference below which the local clock is taken as it is. The Date header has whole seconds and
-// the answer takes its time, so a smaller difference means nothing.
+// the response takes time to arrive, so a smaller difference means nothing.
 const tolerance = 2 * time.Second
 
 // offsetTTL is how long a measured offset stays valid. Responses arrive more often than that while KICK works or renews a Lease.
 const offsetTTL = 10 * time.Second
 
-// Clock is the local clock corrected by the Date headers of the API server's answers. It is safe for concurrent use.
+// Clock is the local clock corrected by the Date headers of the API server's responses. It is safe for concurrent use.
 type Clock struct {
 	local  clock.PassiveClock
 	offset atomic.Int64
-	// lastResponseAt is what the local clock showed at the last answer, in nanoseconds of Unix time.
+	// lastResponseAt is what the local clock showed at the last response, in nanoseconds of Unix time.
 	lastResponseAt atomic.Int64
-	// lastDateHeader is the Date header of the last answer, in seconds of Unix time.
+	// lastDateHeader is the Date header of the last response, in seconds of Unix time.
 	lastDateHeader atomic.Int64
 	probe          func(context.Context) error
 }
 
-// New returns a clock that runs like local until it has seen an answer of the API server.
+// New returns a clock that runs like local until it has seen a response of the API server.
 func New(local clock.PassiveClock) *Clock { return &Clock{local: local} }
 
-// Now is the present time on the API server's clock, to about a second when the clocks disagree and as exact as the
+// Now is the current time on the API server's clock, to about a second when the clocks disagree and as exact as the
 // local clock when they agree. It has whole microseconds, as the API stores them.
 func (c *Clock) Now() time.Time {
 	return c.local.Now().Add(time.Duration(c.offset.Load())).Truncate(time.Microsecond)
 }
 
-// AfterLastResponse is Now, but later than the date of the last answer. A write that an answer has shown is then never dated before a Pod
-// that was created earlier, even if the local clock is a little behind.
+// AfterLastResponse is Now, but later than the Date header of the last response. So a write that KICK saw in a response never gets a change
+// time before the creation of an older Pod, even if the local clock is a little behind.
 func (c *Clock) AfterLastResponse() time.Time {
 	return timeutil.Latest(c.Now(), time.Unix(c.lastDateHeader.Load(), int64(time.Microsecond)))
 }
 
-// SetProbe sets the request that Confirm sends. The request must use a transport from Wrap. Call SetProbe before using the clock.
+// SetProbe sets the request that Sync sends. The request must use a transport from Wrap. Call SetProbe before using the clock.
 func (c *Clock) SetProbe(probe func(context.Context) error) { c.probe = probe }
 
 // Sync asks the API server for the time if the last response is old or the local clock has jumped. Without it, a jump in
@@ -66,7 +66,7 @@ func (c *Clock) synced() bool {
 	return c.local.Now().Round(0).Sub(time.Unix(0, c.lastResponseAt.Load())).Abs() < offsetTTL
 }
 
-// Wrap returns a transport that learns the offset from the answers passing through. It fits rest.Config.Wrap.
+// Wrap returns a transport that learns the offset from the responses passing through. It fits rest.Config.Wrap.
 func (c *Clock) Wrap(next http.RoundTripper) http.RoundTripper {
 	return &observer{clock: c, next: next}
 }

@@ -14,11 +14,11 @@ import (
 
 var noon = time.Date(2026, 8, 6, 12, 0, 0, 500_000_000, time.UTC)
 
-// dateTransport is a transport whose answers carry a date.
+// dateTransport is a transport whose responses have a Date header.
 type dateTransport string
 
-func (a dateTransport) RoundTrip(*http.Request) (*http.Response, error) {
-	return &http.Response{Header: http.Header{"Date": []string{string(a)}}, Body: http.NoBody}, nil
+func (d dateTransport) RoundTrip(*http.Request) (*http.Response, error) {
+	return &http.Response{Header: http.Header{"Date": []string{string(d)}}, Body: http.NoBody}, nil
 }
 
 func TestClockFollowsTheServerOnlyWhenTheyDisagree(t *testing.T) {
@@ -72,8 +72,8 @@ func TestClockDoesNotJumpWhileTheClocksDifferBySomeFixedTime(t *testing.T) {
 
 func TestSyncProbesWhenTheLocalClockHasMovedSinceTheLastResponse(t *testing.T) {
 	for name, tc := range map[string]struct {
-		moves time.Duration
-		asks  int
+		moves  time.Duration
+		probes int
 	}{
 		"not at all":              {0, 0},
 		"by a few seconds":        {9 * time.Second, 0},
@@ -90,13 +90,13 @@ func TestSyncProbesWhenTheLocalClockHasMovedSinceTheLastResponse(t *testing.T) {
 				return respond(clock, noon)
 			})
 			if err := errors.Join(clock.Sync(t.Context()), clock.Sync(t.Context())); err != nil || probes != 1 {
-				t.Fatalf("asked %d times before the first answer, want once (%v)", probes, err)
+				t.Fatalf("probed %d times before the first response, want once (%v)", probes, err)
 			}
 			local.SetTime(noon.Add(tc.moves))
-			if err := clock.Sync(t.Context()); err != nil || probes != 1+tc.asks {
-				t.Errorf("asked %d times, want %d (%v)", probes-1, tc.asks, err)
+			if err := clock.Sync(t.Context()); err != nil || probes != 1+tc.probes {
+				t.Errorf("probed %d times, want %d (%v)", probes-1, tc.probes, err)
 			}
-			if got := clock.Now().Sub(noon).Abs(); tc.asks > 0 && got > time.Second {
+			if got := clock.Now().Sub(noon).Abs(); tc.probes > 0 && got > time.Second {
 				t.Errorf("the clock is wrong by %s", got)
 			}
 		})
@@ -112,11 +112,11 @@ func TestSyncFailsOnlyWithoutAResponse(t *testing.T) {
 	}
 	clock.SetProbe(func(context.Context) error { return errors.Join(respond(clock, noon), errors.New("403 with a date")) })
 	if err := clock.Sync(t.Context()); err != nil {
-		t.Errorf("an answer that refuses has a date all the same: %v", err)
+		t.Errorf("a 403 response has a Date header too: %v", err)
 	}
 }
 
-// respond lets a clock see an answer of a date.
+// respond lets a clock see a response with the given Date header.
 func respond(clock *servertime.Clock, date time.Time) error {
 	response, err := clock.Wrap(dateTransport(date.Format(http.TimeFormat))).RoundTrip(nil)
 	if err != nil {
@@ -129,6 +129,6 @@ func TestNoChangeTimeIsBeforeTheResponseThatContainedIt(t *testing.T) {
 	clock := servertime.New(clocktesting.NewFakePassiveClock(noon))
 	date := noon.Add(2 * time.Second).Truncate(time.Second)
 	if err := respond(clock, date); err != nil || !clock.AfterLastResponse().After(date) {
-		t.Errorf("dated %s after an answer of %s (%v)", clock.AfterLastResponse(), date, err)
+		t.Errorf("time %s after a response of %s (%v)", clock.AfterLastResponse(), date, err)
 	}
 }

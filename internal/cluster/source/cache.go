@@ -39,7 +39,7 @@ type entry struct {
 }
 
 // Slim is a cache transform. It keeps the name, version and labels of a source, its writers and their last write, the UID of
-// its controller, and Reloader's marks. Only a Cache can read the result.
+// its controller, and its marks (see marksOf). Only a Cache can read the result.
 func Slim(object any) (any, error) {
 	metadata, ok := object.(*metav1.PartialObjectMetadata)
 	if !ok {
@@ -64,7 +64,8 @@ func Slim(object any) (any, error) {
 
 func seconds(at time.Time) uint32 { return uint32(min(max(at.Unix(), 0), math.MaxUint32)) }
 
-// marksOf lists the annotations of a source that a policy, also a later one, can take for Reloader's marks.
+// marksOf lists the annotations of a source that may be Reloader's match or ignore annotation. A policy, even one that is created later,
+// can give these annotations any name.
 func marksOf(metadata *metav1.PartialObjectMetadata) (marks []string) {
 	for name, value := range metadata.Annotations {
 		if compat.CanBeMark(value) {

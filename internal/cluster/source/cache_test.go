@@ -33,7 +33,7 @@ func stored(namespace, name string) *metav1.PartialObjectMetadata {
 		OwnerReferences: []metav1.OwnerReference{{Name: "owner"}},
 		Finalizers:      []string{"finalizer"},
 		ManagedFields: []metav1.ManagedFieldsEntry{
-			{Manager: "undated"}, {Manager: "a", Time: &written}, {Manager: "b", Time: &created},
+			{Manager: "no-time"}, {Manager: "a", Time: &written}, {Manager: "b", Time: &created},
 		},
 	}
 	return metadata
@@ -84,7 +84,7 @@ func TestTheCacheKeepsWhatDecisionsLookAtAndNoMore(t *testing.T) {
 	want.ObjectMeta = metav1.ObjectMeta{
 		Name: "db", Namespace: "shop", ResourceVersion: "7", Labels: map[string]string{"tier": "db"},
 		Annotations:   map[string]string{"example.com/match": "true"},
-		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "a, b, undated", Time: &metav1.Time{Time: written}}},
+		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "a, b, no-time", Time: &metav1.Time{Time: written}}},
 	}
 	got, err := reader.Metadata(t.Context(), secretKey("shop", "db"))
 	if err != nil {
@@ -96,7 +96,7 @@ func TestTheCacheKeepsWhatDecisionsLookAtAndNoMore(t *testing.T) {
 	if last := source.LastWrite(got); !last.Equal(written) {
 		t.Errorf("last written at %s, want %s", last, written)
 	}
-	if writers := source.Writers(got); writers != "a, b, undated" {
+	if writers := source.Writers(got); writers != "a, b, no-time" {
 		t.Errorf("writers %q", writers)
 	}
 }

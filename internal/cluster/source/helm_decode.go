@@ -20,7 +20,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/helm"
 )
 
-// Whoever may write a Secret can write a record, so every step from its bytes to the answers has a limit.
+// Whoever may write a Secret can write a Helm release record, so every step of decoding it has a limit.
 const (
 	maxReleaseSize = 16 << 20
 	maxHooks       = 1000
@@ -29,7 +29,7 @@ const (
 	maxDocumentSize = 256 << 10
 )
 
-// The errors of decoders quote their input. These two replace them.
+// The errors of decoders quote their input. These two errors replace them.
 var (
 	errTooLarge  = errors.New("it exceeds KICK's limits of 16 MiB unpacked, 1000 hooks and 5000 objects")
 	errMalformed = errors.New("it is not in Helm's format")
@@ -60,7 +60,7 @@ type storedHook struct {
 	} `json:"last_run"`
 }
 
-// parseRelease turns the key "release" of a record into answers. The namespace is that of the record.
+// parseRelease turns the key "release" of a record into a helm.Record. The namespace is that of the record.
 func parseRelease(encoded []byte, namespace string) (helm.Record, error) {
 	release, err := decode(encoded)
 	if err != nil {
@@ -131,8 +131,8 @@ func (r *storedRelease) operation() helm.Operation {
 // phaseOf returns the phase of a hook in this revision. A rollback copies the hooks of its target, with their last runs.
 func (r *storedRelease) phaseOf(hook *storedHook, operation helm.Operation) string {
 	started, _ := time.Parse(time.RFC3339Nano, hook.LastRun.StartedAt)
-	began, _ := time.Parse(time.RFC3339Nano, r.Info.LastDeployed)
-	if operation == helm.Rollback && started.Before(began) {
+	deployed, _ := time.Parse(time.RFC3339Nano, r.Info.LastDeployed)
+	if operation == helm.Rollback && started.Before(deployed) {
 		return ""
 	}
 	return hook.LastRun.Phase
@@ -192,7 +192,8 @@ var contentBlock = regexp.MustCompile(`(?m)^(data|stringData|binaryData):.*(\n([
 // documents leaves out what it cannot parse, and what is too large even without content, as a CustomResourceDefinition may be.
 func (r *manifestReader) documents(manifest string) (documents []document) {
 	for text := range strings.SplitSeq(manifest, "\n---") {
-		if r.read++; r.read > maxObjects {
+		r.read++
+		if r.read > maxObjects {
 			break
 		}
 		if len(text) > maxDocumentSize {
@@ -207,14 +208,16 @@ func (r *manifestReader) documents(manifest string) (documents []document) {
 	return documents
 }
 
-// hook reads the manifest of a hook that has begun. An ExternalSecret, a SealedSecret and their like stand for the Secret of their name.
+// hook reads the manifest of a hook that has begun. An ExternalSecret, a SealedSecret and similar kinds stand for the Secret with the same
+// name.
 func (r *manifestReader) hook(stored *storedHook, phase string) helm.Hook {
 	hook := helm.Hook{Events: stored.Events[:], Phase: phase}
 	if phase == "" {
 		return hook
 	}
 	for _, d := range r.documents(stored.Manifest) {
-		if hook.Kind = d.Kind; strings.HasSuffix(d.Kind, string(v1alpha1.Secret)) {
+		hook.Kind = d.Kind
+		if strings.HasSuffix(d.Kind, string(v1alpha1.Secret)) {
 			d.Kind = string(v1alpha1.Secret)
 		}
 		if IsKind(v1alpha1.SourceKind(d.Kind)) {

@@ -15,7 +15,8 @@ import (
 // recordTimeout bounds the read of a record, for which all other readers of records wait.
 const recordTimeout = 10 * time.Second
 
-// ReleaseRecords reads the records of Helm releases, each version once for all workloads. It keeps the answers and never the content.
+// ReleaseRecords reads the records of Helm releases, each version once for all workloads. It keeps the parsed helm.Record and never the
+// content.
 type ReleaseRecords struct {
 	Sources *Reader
 
@@ -27,21 +28,21 @@ type ReleaseRecords struct {
 type cachedRecord struct {
 	record  *helm.Record
 	version string
-	// retryAt is set if the API server did not hand the record out.
+	// retryAt is set if the API server did not return the record.
 	retryAt time.Time
 }
 
-// isCurrent reports whether what is known is as new as the version that the cache of metadata shows.
-func (k cachedRecord) isCurrent(version string, now time.Time) bool {
-	if !k.retryAt.IsZero() {
-		return k.version == version && now.Before(k.retryAt)
+// isCurrent reports whether the cached record is as new as the version that the cache of metadata shows.
+func (c cachedRecord) isCurrent(version string, now time.Time) bool {
+	if !c.retryAt.IsZero() {
+		return c.version == version && now.Before(c.retryAt)
 	}
-	order, err := resourceversion.CompareResourceVersion(k.version, version)
+	order, err := resourceversion.CompareResourceVersion(c.version, version)
 	newer := err == nil && order > 0
-	return k.version == version || newer
+	return c.version == version || newer
 }
 
-// Get returns the answers of a revision's record, which must not be modified. If the record cannot be read, they say why.
+// Get returns the parsed record of a revision, which must not be modified. If the record cannot be read, its ReadError says why.
 func (r *ReleaseRecords) Get(ctx context.Context, namespace string, revision helm.Revision, now time.Time) *helm.Record {
 	key := Key{Namespace: namespace, Source: revision.Object}
 	r.mu.Lock()
@@ -54,10 +55,10 @@ func (r *ReleaseRecords) Get(ctx context.Context, namespace string, revision hel
 		r.forgetDeleted(ctx)
 	}
 	record, version, err := r.read(ctx, key)
-	known := cachedRecord{record: &record, version: version}
+	cached := cachedRecord{record: &record, version: version}
 	if version == "" {
-		known.version = revision.Version
-		known.retryAt = now.Add(helm.RetryAfter)
+		cached.version = revision.Version
+		cached.retryAt = now.Add(helm.RetryAfter)
 	}
 	if err != nil {
 		record.ReadError = err.Error()
@@ -69,11 +70,11 @@ func (r *ReleaseRecords) Get(ctx context.Context, namespace string, revision hel
 	if r.cached == nil {
 		r.cached = map[Key]cachedRecord{}
 	}
-	r.cached[key] = known
-	return known.record
+	r.cached[key] = cached
+	return cached.record
 }
 
-// read returns an empty version if the API server does not hand the record out. Its errors are fixed texts.
+// read returns an empty version if the API server does not return the record. Its errors are fixed texts.
 func (r *ReleaseRecords) read(ctx context.Context, key Key) (record helm.Record, version string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
@@ -88,7 +89,7 @@ func (r *ReleaseRecords) read(ctx context.Context, key Key) (record helm.Record,
 	return record, object.GetResourceVersion(), err
 }
 
-// forgetDeleted drops the answers of the records that Helm has deleted.
+// forgetDeleted drops the cached records that Helm has deleted.
 func (r *ReleaseRecords) forgetDeleted(ctx context.Context) {
 	for key := range r.cached {
 		if metadata, err := r.Sources.Metadata(ctx, key); err == nil && metadata == nil {

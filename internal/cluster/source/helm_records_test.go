@@ -150,14 +150,14 @@ func TestARecordThatCannotBeReadSaysWhyAndQuotesNothing(t *testing.T) {
 
 func TestEachVersionOfARecordIsReadOnce(t *testing.T) {
 	server := &recordServer{content: packed("{}")}
-	began := time.Unix(1000, 0)
+	start := time.Unix(1000, 0)
 	records := server.records()
 	down := errors.New("down")
 	for _, step := range []struct {
-		name, shown, served string
-		err                 error
-		after               time.Duration
-		reads               int
+		name, cached, served string
+		err                  error
+		after                time.Duration
+		reads                int
 	}{
 		{"the first workload asks", "1", "1", nil, 0, 1},
 		{"another asks", "1", "1", nil, time.Hour, 1},
@@ -166,12 +166,12 @@ func TestEachVersionOfARecordIsReadOnce(t *testing.T) {
 		{"a read fails", "4", "4", down, 2 * time.Hour, 3},
 		{"another asks at once", "4", "4", down, 2 * time.Hour, 3},
 		{"it fails again", "4", "4", down, 2*time.Hour + helm.RetryAfter, 4},
-		{"the fault has passed", "4", "4", nil, 3 * time.Hour, 5},
+		{"the error is gone", "4", "4", nil, 3 * time.Hour, 5},
 	} {
 		server.version = step.served
 		server.err = step.err
-		got := records.Get(t.Context(), "shop", storedIn(v1alpha1.Secret, step.shown), began.Add(step.after))
-		if faulty := got.ReadErrorSince.Equal(began.Add(2 * time.Hour)); server.reads != step.reads || faulty != (step.err != nil) {
+		got := records.Get(t.Context(), "shop", storedIn(v1alpha1.Secret, step.cached), start.Add(step.after))
+		if failing := got.ReadErrorSince.Equal(start.Add(2 * time.Hour)); server.reads != step.reads || failing != (step.err != nil) {
 			t.Errorf("%s: %d reads, %+v", step.name, server.reads, got)
 		}
 	}

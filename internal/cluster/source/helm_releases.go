@@ -37,7 +37,7 @@ func (r *Reader) Release(ctx context.Context, id helm.ID) (helm.Release, error) 
 const releaseIndex = "release"
 
 func recordedRelease(object any) ([]string, error) {
-	if record, is := object.(*entry); is {
+	if record, ok := object.(*entry); ok {
 		if id := helm.ReleaseOfRecord(record.Namespace, record.labels); id != (helm.ID{}) {
 			return []string{id.String()}, nil
 		}
@@ -47,9 +47,9 @@ func recordedRelease(object any) ([]string, error) {
 
 // List implements client.Reader for the lists that Release and InNamespace make.
 func (r *cacheReader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	records, is := list.(*metav1.PartialObjectMetadataList)
-	asked := (&client.ListOptions{}).ApplyOptions(options)
-	if !is || asked.Namespace == "" {
+	records, ok := list.(*metav1.PartialObjectMetadataList)
+	listOptions := (&client.ListOptions{}).ApplyOptions(options)
+	if !ok || listOptions.Namespace == "" {
 		return errors.New("list the cache of sources: it lists metadata within one namespace alone")
 	}
 	kind := v1alpha1.SourceKind(strings.TrimSuffix(records.Kind, "List"))
@@ -58,10 +58,10 @@ func (r *cacheReader) List(ctx context.Context, list client.ObjectList, options 
 		return err
 	}
 	index := toolscache.NamespaceIndex
-	value := asked.Namespace
-	if asked.LabelSelector != nil {
-		id := helm.ID{Namespace: asked.Namespace}
-		id.Name, _ = asked.LabelSelector.RequiresExactMatch("name")
+	value := listOptions.Namespace
+	if listOptions.LabelSelector != nil {
+		id := helm.ID{Namespace: listOptions.Namespace}
+		id.Name, _ = listOptions.LabelSelector.RequiresExactMatch("name")
 		index = releaseIndex
 		value = id.String()
 	} else if err := r.indexNamespaces(kind); err != nil {

@@ -60,7 +60,7 @@ var requiredKeys = map[string][]string{
 	string(corev1.SecretTypeBasicAuth): {corev1.BasicAuthUsernameKey, corev1.BasicAuthPasswordKey},
 }
 
-// isEmptySecret reports whether a Secret has no content. An opaque Secret may mean its blank values.
+// isEmptySecret reports whether a Secret has no content. In an opaque Secret, blank values may be intended.
 func isEmptySecret(content fingerprint.Content) bool {
 	if keys := requiredKeys[content.Type]; keys != nil {
 		return !slices.ContainsFunc(keys, func(key string) bool { return len(content.Data[key]) > 0 })

@@ -23,8 +23,8 @@ const (
 	maxParallelGets = 16
 )
 
-// Snapshots reads the metadata of many sources from the API server, for a caller that has no cache. It remembers what the caller may
-// not read, and does not ask again.
+// Snapshots reads the metadata of many sources from the API server, for a caller that has no cache. It remembers which reads RBAC forbids,
+// and does not repeat them.
 type Snapshots struct {
 	Live client.Reader
 
@@ -54,19 +54,24 @@ func (s *Snapshots) list(ctx context.Context, keys []Key, known map[Key]getResul
 		return false
 	}
 	listed := map[string]*metav1.PartialObjectMetadata{}
-	for next, more := "", true; more; more = next != "" {
+	for next := ""; ; {
 		page := metadataList(all.Kind)
 		if err := s.Live.List(ctx, page, client.InNamespace(all.Namespace), client.Limit(pageSize), client.Continue(next)); err != nil {
 			s.recordForbidden(all, err)
-			return false // The single requests show the error, if they meet it too.
+			return false // The single requests show the error, if they fail too.
 		}
 		for i := range page.Items {
 			listed[page.Items[i].Name] = &page.Items[i]
 		}
 		next = page.Continue
+		if next == "" {
+			break
+		}
 	}
 	for _, key := range keys {
-		if known[key] = (getResult{metadata: listed[key.Name]}); listed[key.Name] == nil {
+		if metadata := listed[key.Name]; metadata != nil {
+			known[key] = getResult{metadata: metadata}
+		} else {
 			known[key] = getResult{err: apierrors.NewNotFound(schema.GroupResource{Resource: string(key.Kind)}, key.Name)}
 		}
 	}
@@ -99,7 +104,7 @@ func (s *Snapshots) recordForbidden(key Key, err error) {
 	}
 }
 
-// getResult is what the API server has said about a source.
+// getResult is what the API server has returned for a source.
 type getResult struct {
 	metadata *metav1.PartialObjectMetadata
 	err      error

@@ -61,7 +61,7 @@ func ForPolicy(reference sourceref.Reference, metadata metav1.Object) policy.Sou
 	return result
 }
 
-// LastWrite returns the latest date, in whole seconds, among the creation of an object and the writes in its managedFields.
+// LastWrite returns the latest timestamp, in whole seconds, among the creation of an object and the writes in its managedFields.
 // It skips managers that own no content, because an annotation changes nothing that consumers read.
 func LastWrite(object client.Object) time.Time {
 	latest := object.GetCreationTimestamp().Time
@@ -116,7 +116,8 @@ type Reader struct {
 	SecretsOnlyIn string
 }
 
-// Forbidden reports whether a source is a Secret that the cache cannot hold. Metadata finds no such source, even if it exists.
+// Forbidden reports whether a source is a Secret that KICK may not read, so that the cache cannot hold it. Metadata finds no such source,
+// even if it exists.
 func (r *Reader) Forbidden(key Key) bool {
 	return key.Kind == v1alpha1.Secret && r.SecretsOnlyIn != "" && key.Namespace != r.SecretsOnlyIn
 }
@@ -135,7 +136,9 @@ func (r *Reader) Metadata(ctx context.Context, key Key) (*metav1.PartialObjectMe
 
 // ReadState reads a source from the API server and digests its content. It returns false if the source does not exist. The
 // result may lag a moment, but is no older than the cached metadata or the recorded version, which may be empty.
-func (r *Reader) ReadState(ctx context.Context, key Key, fingerprintKey fingerprint.Key, recorded string) (sourcerecord.SourceState, bool, error) {
+func (r *Reader) ReadState(
+	ctx context.Context, key Key, fingerprintKey fingerprint.Key, recorded string,
+) (sourcerecord.SourceState, bool, error) {
 	cached, err := r.Metadata(ctx, key)
 	if err != nil {
 		return sourcerecord.SourceState{}, false, err

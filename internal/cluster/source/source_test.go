@@ -41,7 +41,7 @@ func TestLastWriteIgnoresManagersThatOwnNoContent(t *testing.T) {
 		"immutable":          {entry(12, `{"f:immutable":{}}`), 12},
 		"metadata":           {entry(12, `{"f:metadata":{"f:annotations":{"f:data":{}}}}`), 10},
 		"metadata with data": {entry(12, `{"f:metadata":{},"f:data":{}}`), 12},
-		"not said":           {metav1.ManagedFieldsEntry{Time: at(12)}, 12},
+		"no fields":          {metav1.ManagedFieldsEntry{Time: at(12)}, 12},
 		"not readable":       {entry(12, `?`), 12},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -74,18 +74,18 @@ func tooLargeVersion() error {
 func TestASourceIsReadNoOlderThanItsMetadata(t *testing.T) {
 	stored := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db"}, Data: map[string][]byte{"password": []byte("x")}}
 	for name, tc := range map[string]struct {
-		cached   *corev1.Secret
-		recorded string
-		fails    func(version string) error
-		asked    []string
-		found    bool
+		cached    *corev1.Secret
+		recorded  string
+		fails     func(version string) error
+		requested []string
+		found     bool
 	}{
 		"its metadata is known":          {stored, "", nil, []string{"999"}, true},
 		"nothing is known of it":         {nil, "", nil, []string{""}, true},
 		"an older version is on record":  {stored, "998", nil, []string{"999"}, true},
 		"a newer version is on record":   {stored, "1000", nil, []string{""}, true},
 		"the same version is on record":  {stored, "999", nil, []string{""}, true},
-		"a record that was spoilt":       {stored, "new", nil, []string{""}, true},
+		"a record that was damaged":      {stored, "new", nil, []string{""}, true},
 		"etcd was set back":              {stored, "", failsAt("999", tooLargeVersion()), []string{"999", ""}, true},
 		"the API server does not answer": {stored, "", failsAt("999", apierrors.NewServiceUnavailable("away")), []string{"999"}, false},
 	} {
@@ -94,14 +94,14 @@ func TestASourceIsReadNoOlderThanItsMetadata(t *testing.T) {
 			if tc.cached != nil {
 				cached = cached.WithObjects(tc.cached.DeepCopy())
 			}
-			var asked []string
+			var requested []string
 			live := interceptor.NewClient(
 				fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(stored.DeepCopy()).Build(),
 				interceptor.Funcs{Get: func(
 					ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption,
 				) error {
 					version := (&client.GetOptions{}).ApplyOptions(options).AsGetOptions().ResourceVersion
-					asked = append(asked, version)
+					requested = append(requested, version)
 					if tc.fails != nil {
 						if err := tc.fails(version); err != nil {
 							return err
@@ -116,16 +116,16 @@ func TestASourceIsReadNoOlderThanItsMetadata(t *testing.T) {
 			if found != tc.found || (err == nil) != tc.found {
 				t.Errorf("found %v, %v", found, err)
 			}
-			if !slices.Equal(asked, tc.asked) {
-				t.Errorf("asked for versions %q, want %q", asked, tc.asked)
+			if !slices.Equal(requested, tc.requested) {
+				t.Errorf("asked for versions %q, want %q", requested, tc.requested)
 			}
 		})
 	}
 }
 
 func failsAt(version string, err error) func(string) error {
-	return func(asked string) error {
-		if asked == version {
+	return func(requested string) error {
+		if requested == version {
 			return err
 		}
 		return nil
