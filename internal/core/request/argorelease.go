@@ -8,7 +8,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/argo"
 )
 
-// deployWaitReasons are the reasons that show a deploy at work. It may write the Pod template long after a source, as after a migration.
+// deployWaitReasons are the reasons that show a deploy in progress. A deploy may write the Pod template long after a source, for example
+// after a migration.
 var deployWaitReasons = []string{
 	v1alpha1.ReasonHelmInProgress, v1alpha1.ReasonSyncInProgress, v1alpha1.ReasonOutOfSync, v1alpha1.ReasonRolloutInProgress,
 }
@@ -40,7 +41,7 @@ func deployedSince(waited *v1alpha1.Wait) time.Time {
 	return waited.Since.Time
 }
 
-// releaseToRecord is the release that a request in a phase has to know after a change of leader, nil for none.
+// releaseToRecord is the release that the status keeps in a phase, so that it survives a change of leader, nil for none.
 func (d decision) releaseToRecord(phase v1alpha1.Phase) *v1alpha1.ArgoRelease {
 	if phase.Terminal() {
 		return nil

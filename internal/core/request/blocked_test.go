@@ -18,9 +18,9 @@ import (
 )
 
 // manageBy puts the workload under one policy.
-func (w *fixture) manageBy(spec v1alpha1.KickPolicySpec) {
+func (f *fixture) manageBy(spec v1alpha1.KickPolicySpec) {
 	parsed, _ := policy.Parse(&v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}, Spec: spec})
-	w.facts.Policy = policy.EffectiveFor([]policy.Policy{parsed}, policy.Workload{Kind: v1alpha1.Deployment})
+	f.facts.Policy = policy.EffectiveFor([]policy.Policy{parsed}, policy.Workload{Kind: v1alpha1.Deployment})
 }
 
 func durationOf(d time.Duration) *v1alpha1.Duration { return &v1alpha1.Duration{Duration: d} }
@@ -32,291 +32,291 @@ func frozen() v1alpha1.KickPolicySpec {
 	}}}
 }
 
-func (w *fixture) requestManualRestart(by string, override bool) {
-	w.facts.Manual = &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(w.now), RequestedBy: by, Override: override}
+func (f *fixture) requestManualRestart(by string, override bool) {
+	f.facts.Manual = &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(f.now), RequestedBy: by, Override: override}
 }
 
 func TestARestartWaitsForTheConcurrencyLimit(t *testing.T) {
-	w := newFixture(t)
-	w.limitReached = "as many as permitted"
-	w.decide()
-	w.limitReached = ""
-	w.kick()
-	w.expect("WaitingForGate/ConcurrencyLimit", "Executing/Stamping")
+	f := newFixture(t)
+	f.limitReached = "as many as permitted"
+	f.decide()
+	f.limitReached = ""
+	f.kick()
+	f.expect("WaitingForGate/ConcurrencyLimit", "Executing/Stamping")
 }
 
 func TestStaleAndFreshPodsUnderADryRun(t *testing.T) {
 	t.Run("stale ones would be restarted", func(t *testing.T) {
-		w := newFixture(t)
-		w.manageBy(v1alpha1.KickPolicySpec{DryRun: true})
-		w.decide()
-		w.facts.Changes[db] = at(100)
-		w.decide()
-		w.manage(false)
-		w.kick()
-		w.expect("WaitingForGate/DryRun", "WaitingForGate/DryRun", "Executing/Stamping")
+		f := newFixture(t)
+		f.manageBy(v1alpha1.KickPolicySpec{DryRun: true})
+		f.decide()
+		f.facts.Changes[db] = at(100)
+		f.decide()
+		f.manage(false)
+		f.kick()
+		f.expect("WaitingForGate/DryRun", "WaitingForGate/DryRun", "Executing/Stamping")
 	})
 	t.Run("fresh ones need no restart", func(t *testing.T) {
-		w := newFixture(t)
-		w.manageBy(v1alpha1.KickPolicySpec{DryRun: true})
-		w.startPods(61)
-		w.decide()
-		w.expect("NoLongerRequired/AlreadyFresh")
+		f := newFixture(t)
+		f.manageBy(v1alpha1.KickPolicySpec{DryRun: true})
+		f.startPods(61)
+		f.decide()
+		f.expect("NoLongerRequired/AlreadyFresh")
 	})
 }
 
 func TestAChangeDuringARolloutUnderAClosedDryRunNamesTheWindows(t *testing.T) {
-	w := newFixture(t)
-	w.kick()
-	w.facts.Changes[db] = at(70)
-	w.advance(10)
-	w.complete()
-	w.startPods(61)
+	f := newFixture(t)
+	f.kick()
+	f.facts.Changes[db] = at(70)
+	f.advance(10)
+	f.complete()
+	f.startPods(61)
 	spec := frozen()
 	spec.DryRun = true
-	w.manageBy(spec)
-	w.decide()
-	w.expect("Executing/Stamping", "WaitingForGate/DryRun")
-	if got := w.status.Gate.Message; !strings.Contains(got, "OutsideSchedule") {
+	f.manageBy(spec)
+	f.decide()
+	f.expect("Executing/Stamping", "WaitingForGate/DryRun")
+	if got := f.status.Gate.Message; !strings.Contains(got, "OutsideSchedule") {
 		t.Errorf("says %q", got)
 	}
 }
 
 func TestStalePodsAreKeptWhileARequiredSourceIsMissing(t *testing.T) {
-	w := newFixture(t)
-	w.facts.Missing = []string{"the key password of the Secret db"}
-	w.decide()
-	w.facts.Missing = nil
-	w.kick()
-	w.expect("WaitingForGate/MissingSource", "Executing/Stamping")
+	f := newFixture(t)
+	f.facts.Missing = []string{"the key password of the Secret db"}
+	f.decide()
+	f.facts.Missing = nil
+	f.kick()
+	f.expect("WaitingForGate/MissingSource", "Executing/Stamping")
 }
 
 func TestManualRestart(t *testing.T) {
-	// settled is a workload whose last change is dealt with.
-	settled := func(t *testing.T, spec v1alpha1.KickPolicySpec) *fixture {
-		w := newFixture(t)
-		w.startPods(61)
-		w.decide()
-		w.manageBy(spec)
-		w.steps = nil
-		w.advance(60)
-		return w
+	// upToDate is a workload whose Pods have the last change.
+	upToDate := func(t *testing.T, spec v1alpha1.KickPolicySpec) *fixture {
+		f := newFixture(t)
+		f.startPods(61)
+		f.decide()
+		f.manageBy(spec)
+		f.steps = nil
+		f.advance(60)
+		return f
 	}
-	t.Run("gets one", func(t *testing.T) {
-		w := settled(t, v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{QuietPeriod: durationOf(time.Minute), MaxQuiet: durationOf(time.Hour)}})
-		w.requestManualRestart("alice", false)
-		w.kick()
-		if cause := w.status.Causes[0]; cause.Kind != v1alpha1.Manual || cause.Name != "alice" || len(w.status.Causes) != 1 {
-			t.Errorf("causes %v", w.status.Causes)
+	t.Run("restarts the workload", func(t *testing.T) {
+		f := upToDate(t, v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{QuietPeriod: durationOf(time.Minute), MaxQuiet: durationOf(time.Hour)}})
+		f.requestManualRestart("alice", false)
+		f.kick()
+		if cause := f.status.Causes[0]; cause.Kind != v1alpha1.Manual || cause.Name != "alice" || len(f.status.Causes) != 1 {
+			t.Errorf("causes %v", f.status.Causes)
 		}
-		w.advance(5)
-		w.complete()
-		w.decide()
-		w.decide()
-		w.expect("Executing/Stamping", "Succeeded/Succeeded", "Succeeded/Succeeded")
+		f.advance(5)
+		f.complete()
+		f.decide()
+		f.decide()
+		f.expect("Executing/Stamping", "Succeeded/Succeeded", "Succeeded/Succeeded")
 	})
-	t.Run("needs none when the Pods started later", func(t *testing.T) {
-		w := settled(t, v1alpha1.KickPolicySpec{})
-		w.requestManualRestart("alice", false)
-		w.advance(10)
-		w.complete()
-		w.decide()
-		w.expect("NoLongerRequired/AlreadyFresh")
+	t.Run("is not needed when the Pods started later", func(t *testing.T) {
+		f := upToDate(t, v1alpha1.KickPolicySpec{})
+		f.requestManualRestart("alice", false)
+		f.advance(10)
+		f.complete()
+		f.decide()
+		f.expect("NoLongerRequired/AlreadyFresh")
 	})
-	t.Run("asks again", func(t *testing.T) {
-		w := settled(t, v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{MinInterval: durationOf(time.Hour)}})
+	t.Run("can be requested again", func(t *testing.T) {
+		f := upToDate(t, v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{MinInterval: durationOf(time.Hour)}})
 		for range 2 {
-			w.requestManualRestart("alice", false)
-			w.kick()
-			w.advance(5)
-			w.complete()
-			w.decide()
-			w.advance(5)
+			f.requestManualRestart("alice", false)
+			f.kick()
+			f.advance(5)
+			f.complete()
+			f.decide()
+			f.advance(5)
 		}
-		w.expect("Executing/Stamping", "Succeeded/Succeeded", "Executing/Stamping", "Succeeded/Succeeded")
+		f.expect("Executing/Stamping", "Succeeded/Succeeded", "Executing/Stamping", "Succeeded/Succeeded")
 	})
 	t.Run("waits for windows", func(t *testing.T) {
-		w := settled(t, frozen())
-		w.requestManualRestart("alice", false)
-		w.decide()
-		w.expect("WaitingForGate/OutsideSchedule")
+		f := upToDate(t, frozen())
+		f.requestManualRestart("alice", false)
+		f.decide()
+		f.expect("WaitingForGate/OutsideSchedule")
 	})
-	t.Run("passes windows by override, and only once", func(t *testing.T) {
-		w := settled(t, frozen())
-		w.requestManualRestart("alice", true)
-		w.kick()
-		w.advance(5)
-		w.complete()
-		w.decide()
-		w.advance(5)
-		w.facts.Changes[db] = w.now
-		w.decide()
-		w.expect("Executing/Stamping", "Succeeded/Succeeded", "WaitingForGate/OutsideSchedule")
+	t.Run("bypasses windows by override, and only once", func(t *testing.T) {
+		f := upToDate(t, frozen())
+		f.requestManualRestart("alice", true)
+		f.kick()
+		f.advance(5)
+		f.complete()
+		f.decide()
+		f.advance(5)
+		f.facts.Changes[db] = f.now
+		f.decide()
+		f.expect("Executing/Stamping", "Succeeded/Succeeded", "WaitingForGate/OutsideSchedule")
 	})
-	t.Run("passes windows by override after a kill between decision and stamp", func(t *testing.T) {
-		w := settled(t, frozen())
-		w.requestManualRestart("alice", true)
-		w.decide()
-		w.advance(5)
-		w.kick()
-		w.expect("Executing/Stamping", "Executing/Stamping")
+	t.Run("bypasses windows by override after a kill between decision and stamp", func(t *testing.T) {
+		f := upToDate(t, frozen())
+		f.requestManualRestart("alice", true)
+		f.decide()
+		f.advance(5)
+		f.kick()
+		f.expect("Executing/Stamping", "Executing/Stamping")
 	})
-	t.Run("once made, overrides nothing for a later change whose restart is decided and refused", func(t *testing.T) {
-		w := settled(t, v1alpha1.KickPolicySpec{})
-		w.requestManualRestart("alice", true)
-		w.kick()
-		w.decide()
-		w.complete()
-		w.startPods(w.now.Sub(at(0)).Seconds() + 1)
-		w.advance(10)
-		w.decide()
-		w.facts.Changes = freshness.Changes{db: w.now}
-		w.advance(1)
-		refused := w.decide()
-		w.facts.Denial = assess.Denial{Stamp: refused.Stamp, Message: "forbidden", Until: w.now.Add(time.Minute)}
-		w.decide()
-		w.manageBy(frozen())
-		w.decide()
-		w.expect("Executing/Stamping", "Executing/RollingOut", "Succeeded/Succeeded", "Executing/Stamping", "Executing/RestartDenied",
+	t.Run("once made, overrides nothing for a later change whose restart is decided and denied", func(t *testing.T) {
+		f := upToDate(t, v1alpha1.KickPolicySpec{})
+		f.requestManualRestart("alice", true)
+		f.kick()
+		f.decide()
+		f.complete()
+		f.startPods(f.now.Sub(at(0)).Seconds() + 1)
+		f.advance(10)
+		f.decide()
+		f.facts.Changes = freshness.Changes{db: f.now}
+		f.advance(1)
+		denied := f.decide()
+		f.facts.Denial = assess.Denial{Stamp: denied.Stamp, Message: "forbidden", Until: f.now.Add(time.Minute)}
+		f.decide()
+		f.manageBy(frozen())
+		f.decide()
+		f.expect("Executing/Stamping", "Executing/RollingOut", "Succeeded/Succeeded", "Executing/Stamping", "Executing/RestartDenied",
 			"WaitingForGate/OutsideSchedule")
 	})
-	t.Run("overrides nothing where nobody checks who may, and says so", func(t *testing.T) {
-		w := settled(t, frozen())
-		w.settings.OverrideUnchecked = true
-		w.requestManualRestart("alice", true)
-		w.decide()
-		w.expect("WaitingForGate/OutsideSchedule")
-		if !strings.Contains(w.status.Gate.Message, "override is ignored") {
-			t.Errorf("message %q", w.status.Gate.Message)
+	t.Run("overrides nothing without the webhook, and says so", func(t *testing.T) {
+		f := upToDate(t, frozen())
+		f.settings.OverrideUnchecked = true
+		f.requestManualRestart("alice", true)
+		f.decide()
+		f.expect("WaitingForGate/OutsideSchedule")
+		if !strings.Contains(f.status.Gate.Message, "override is ignored") {
+			t.Errorf("message %q", f.status.Gate.Message)
 		}
 	})
-	t.Run("is made where nobody checks who may override, once nothing holds it back", func(t *testing.T) {
-		w := settled(t, v1alpha1.KickPolicySpec{})
-		w.settings.OverrideUnchecked = true
-		w.requestManualRestart("alice", true)
-		w.kick()
-		w.expect("Executing/Stamping")
+	t.Run("is made without the webhook, once nothing blocks it", func(t *testing.T) {
+		f := upToDate(t, v1alpha1.KickPolicySpec{})
+		f.settings.OverrideUnchecked = true
+		f.requestManualRestart("alice", true)
+		f.kick()
+		f.expect("Executing/Stamping")
 	})
-	t.Run("does not blame the override for what it would not pass", func(t *testing.T) {
-		w := settled(t, v1alpha1.KickPolicySpec{Suspend: true})
-		w.settings.OverrideUnchecked = true
-		w.requestManualRestart("alice", true)
-		w.decide()
-		w.expect("WaitingForGate/PolicySuspended")
-		if strings.Contains(w.status.Gate.Message, "override") {
-			t.Errorf("message %q", w.status.Gate.Message)
+	t.Run("does not blame the override for what it would not bypass", func(t *testing.T) {
+		f := upToDate(t, v1alpha1.KickPolicySpec{Suspend: true})
+		f.settings.OverrideUnchecked = true
+		f.requestManualRestart("alice", true)
+		f.decide()
+		f.expect("WaitingForGate/PolicySuspended")
+		if strings.Contains(f.status.Gate.Message, "override") {
+			t.Errorf("message %q", f.status.Gate.Message)
 		}
 	})
-	t.Run("has no say over a workload that no policy manages", func(t *testing.T) {
-		w := settled(t, v1alpha1.KickPolicySpec{})
-		w.facts.Policy = policy.Effective{}
-		w.status = v1alpha1.KickRequestStatus{}
-		w.requestManualRestart("alice", true)
-		w.decide()
-		w.expect("NoLongerRequired/NotManaged")
+	t.Run("does not restart a workload that no policy manages", func(t *testing.T) {
+		f := upToDate(t, v1alpha1.KickPolicySpec{})
+		f.facts.Policy = policy.Effective{}
+		f.status = v1alpha1.KickRequestStatus{}
+		f.requestManualRestart("alice", true)
+		f.decide()
+		f.expect("NoLongerRequired/NotManaged")
 	})
 }
 
 func TestThePolicySaysHowLongARolloutMayTake(t *testing.T) {
-	w := newFixture(t)
-	w.manageBy(v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{RolloutDeadline: durationOf(time.Minute)}})
-	w.kick()
-	w.decide()
-	w.advance(60)
-	w.decide()
-	w.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
+	f := newFixture(t)
+	f.manageBy(v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{RolloutDeadline: durationOf(time.Minute)}})
+	f.kick()
+	f.decide()
+	f.advance(60)
+	f.decide()
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
 }
 
 func TestARolloutThatHasNotBegunIsNotOverdue(t *testing.T) {
-	w := newFixture(t)
-	w.manageBy(v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{RolloutDeadline: durationOf(time.Minute)}})
-	w.kick()
-	w.decide()
-	w.advance(60)
-	begun := w.revision
-	w.revision = rollout.Revision{} // somebody has just changed the template again
-	if step := w.decide(); !step.RecheckAt.After(w.now) {
-		t.Errorf("looks again at %s, want later than %s", step.RecheckAt, w.now)
+	f := newFixture(t)
+	f.manageBy(v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{RolloutDeadline: durationOf(time.Minute)}})
+	f.kick()
+	f.decide()
+	f.advance(60)
+	started := f.revision
+	f.revision = rollout.Revision{} // somebody has just changed the template again
+	if step := f.decide(); !step.RecheckAt.After(f.now) {
+		t.Errorf("rechecks at %s, want later than %s", step.RecheckAt, f.now)
 	}
-	w.revision = begun
-	w.decide()
-	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
+	f.revision = started
+	f.decide()
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
 }
 
 func TestAnotherStuckRolloutBlocksAChangeUntilTheRolloutDeadline(t *testing.T) {
-	w := newFixture(t)
-	w.manageBy(v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{RolloutDeadline: durationOf(2 * time.Minute)}})
-	w.facts.Rollout = rollout.State{Message: "stuck"}
-	w.decide()
-	w.advance(60)
-	w.kick()
-	w.expect("WaitingForRollout/RolloutInProgress", "Executing/Stamping")
+	f := newFixture(t)
+	f.manageBy(v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{RolloutDeadline: durationOf(2 * time.Minute)}})
+	f.facts.Rollout = rollout.State{Message: "stuck"}
+	f.decide()
+	f.advance(60)
+	f.kick()
+	f.expect("WaitingForRollout/RolloutInProgress", "Executing/Stamping")
 }
 
 func TestCausesNameTheConsumedKeysThatChanged(t *testing.T) {
-	w := newFixture(t)
-	w.facts.Keys = map[sourceref.Source]map[string]time.Time{db: {"user": at(0), "password": at(60)}}
-	w.kick()
-	if diff := cmp.Diff([]string{"password"}, w.status.Causes[0].Keys); diff != "" {
+	f := newFixture(t)
+	f.facts.Keys = map[sourceref.Source]map[string]time.Time{db: {"user": at(0), "password": at(60)}}
+	f.kick()
+	if diff := cmp.Diff([]string{"password"}, f.status.Causes[0].Keys); diff != "" {
 		t.Errorf("keys (-want +got):\n%s", diff)
 	}
-	w.advance(5)
-	w.complete()
-	w.decide()
-	w.advance(5)
-	w.facts.Keys[db] = map[string]time.Time{"user": at(70), "password": at(71), "host": at(0)}
-	w.facts.Changes[db] = at(71)
-	w.kick()
-	if diff := cmp.Diff([]string{"password", "user"}, w.status.Causes[0].Keys); diff != "" {
+	f.advance(5)
+	f.complete()
+	f.decide()
+	f.advance(5)
+	f.facts.Keys[db] = map[string]time.Time{"user": at(70), "password": at(71), "host": at(0)}
+	f.facts.Changes[db] = at(71)
+	f.kick()
+	if diff := cmp.Diff([]string{"password", "user"}, f.status.Causes[0].Keys); diff != "" {
 		t.Errorf("keys since the last restart (-want +got):\n%s", diff)
 	}
 }
 
 func TestARemovedStampIsWrittenAgainWithoutRegardToTheInterval(t *testing.T) {
-	w := newFixture(t)
-	w.manage(false, v1alpha1.Restart{MinInterval: durationOf(time.Hour)})
-	w.kick()
-	w.decide()
-	w.facts.Stamp = ""
-	w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-	w.facts.Rollout = rollout.State{Complete: true}
-	w.decide()
-	w.advance(10)
-	w.kick()
-	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Stamping", "Executing/Stamping")
+	f := newFixture(t)
+	f.manage(false, v1alpha1.Restart{MinInterval: durationOf(time.Hour)})
+	f.kick()
+	f.decide()
+	f.facts.Stamp = ""
+	f.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	f.facts.Rollout = rollout.State{Complete: true}
+	f.decide()
+	f.advance(10)
+	f.kick()
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Stamping", "Executing/Stamping")
 }
 
-// The clock that stamped the last restart may be ahead of this one, by what clocks differ.
+// The clock that wrote the last stamp may be slightly ahead of this clock.
 func TestTheIntervalIsKeptAcrossClocksThatDiffer(t *testing.T) {
 	for ahead, restarted := range map[int]bool{5: false, 3600: true} {
 		t.Run(fmt.Sprintf("by %d seconds", ahead), func(t *testing.T) {
-			w := newFixture(t)
-			w.manage(false, v1alpha1.Restart{MinInterval: durationOf(time.Hour)})
-			w.facts.Stamp = w.now.Add(time.Duration(ahead) * time.Second).Format(time.RFC3339Nano)
-			if step := w.decide(); (step.Stamp != "") != restarted {
-				t.Errorf("stamps %q, and says %s", step.Stamp, w.reason())
+			f := newFixture(t)
+			f.manage(false, v1alpha1.Restart{MinInterval: durationOf(time.Hour)})
+			f.facts.Stamp = f.now.Add(time.Duration(ahead) * time.Second).Format(time.RFC3339Nano)
+			if step := f.decide(); (step.Stamp != "") != restarted {
+				t.Errorf("stamps %q, and says %s", step.Stamp, f.reason())
 			}
 		})
 	}
 }
 
-// A restart that was refused for a time is written with the date of its decision.
+// A restart that was denied for a while is written with the timestamp of its decision.
 func TestTheMinimumIntervalCountsFromWhenTheStampWasWritten(t *testing.T) {
-	w := newFixture(t)
-	w.manage(false, v1alpha1.Restart{MinInterval: durationOf(time.Minute)})
-	refused := w.decide()
-	w.facts.Denial = assess.Denial{Stamp: refused.Stamp, Message: "forbidden", Until: w.now.Add(time.Minute)}
-	w.decide()
-	w.advance(61)
-	w.kick()
-	w.decide()
-	w.complete()
-	w.decide()
-	w.advance(2)
-	w.facts.Changes[db] = w.now
-	w.decide()
-	w.advance(60)
-	w.kick()
-	w.expect("Executing/Stamping", "Executing/RestartDenied", "Executing/RestartDenied", "Executing/RollingOut", "Succeeded/Succeeded",
+	f := newFixture(t)
+	f.manage(false, v1alpha1.Restart{MinInterval: durationOf(time.Minute)})
+	denied := f.decide()
+	f.facts.Denial = assess.Denial{Stamp: denied.Stamp, Message: "forbidden", Until: f.now.Add(time.Minute)}
+	f.decide()
+	f.advance(61)
+	f.kick()
+	f.decide()
+	f.complete()
+	f.decide()
+	f.advance(2)
+	f.facts.Changes[db] = f.now
+	f.decide()
+	f.advance(60)
+	f.kick()
+	f.expect("Executing/Stamping", "Executing/RestartDenied", "Executing/RestartDenied", "Executing/RollingOut", "Succeeded/Succeeded",
 		"WaitingForGate/MinInterval", "Executing/Stamping")
 }

@@ -14,13 +14,14 @@ import (
 )
 
 const (
-	// certificateWarningPeriod is how long before a running certificate expires KICK warns of a wait whose end nobody knows.
+	// certificateWarningPeriod is how long before a running certificate expires KICK warns about a wait with no known end.
 	certificateWarningPeriod = 7 * 24 * time.Hour
 	// shortWait is how long a wait that usually ends by itself may last without that warning.
 	shortWait = 5 * time.Minute
 )
 
-// withCertificateWarning adds a warning to a waiting step if the running certificate may expire before the restart brings its renewal.
+// withCertificateWarning adds a warning to a waiting step if the running certificate may expire before the restart delivers the renewed
+// certificate.
 func (d decision) withCertificateWarning(step Step) Step {
 	status := &step.Status
 	if !d.RenewsCertificate {
@@ -40,16 +41,20 @@ func (d decision) withCertificateWarning(step Step) Step {
 	ready := status.Ready()
 	warning := d.certificateMessage() + risk
 	message := textutil.Truncate(ready.Message, maxMessage-len(warning)) + warning
-	if d.setState(status, status.Phase, ready.Reason, message); status.Gate != nil {
+	d.setState(status, status.Phase, ready.Reason, message)
+	if status.Gate != nil {
 		status.Gate.Message = message
 	}
 	return step
 }
 
-// certificateWarningStart is when a wait is long enough to worry about, zero for at once.
+// certificateWarningStart is when a wait has lasted long enough for a warning, zero for at once.
 func (d decision) certificateWarningStart(status *v1alpha1.KickRequestStatus) time.Time {
-	switch stage, reason := requeststatus.StageOf(status), status.Ready().Reason; {
-	case stage == requeststatus.InQuietPeriod, stage == requeststatus.Queued, stage == requeststatus.WaitingForCanary, stage == requeststatus.AwaitingRollout,
+	stage := requeststatus.StageOf(status)
+	reason := status.Ready().Reason
+	switch {
+	case stage == requeststatus.InQuietPeriod, stage == requeststatus.Queued,
+		stage == requeststatus.WaitingForCanary, stage == requeststatus.AwaitingRollout,
 		reason == v1alpha1.ReasonSyncInProgress, reason == v1alpha1.ReasonMinInterval:
 		return cmp.Or(d.OpenSince, d.now).Add(shortWait)
 	default:
@@ -57,20 +62,21 @@ func (d decision) certificateWarningStart(status *v1alpha1.KickRequestStatus) ti
 	}
 }
 
-// expiryWarning says how a wait endangers the running certificate, and from when on. It is empty if the wait ends in time.
+// expiryWarning says why the running certificate may expire during a wait, and from when KICK warns. The text is empty if the wait ends
+// before the certificate expires.
 func (d decision) expiryWarning(gate *v1alpha1.Gate) (from time.Time, risk string) {
-	const held = ", and they get the renewed certificate only with this restart"
-	endsAt := d.Certificate.EndsAt.Time
+	const needsRestart = ", and they get the renewed certificate only with this restart"
+	expiresAt := d.Certificate.EndsAt.Time
 	opensAt := requeststatus.StampTime(cmp.Or(gate.RequeueAt, gate.EndsAt))
 	switch {
-	case !opensAt.IsZero() && opensAt.Before(endsAt):
+	case !opensAt.IsZero() && opensAt.Before(expiresAt):
 		return time.Time{}, ""
 	case gate.Reason == v1alpha1.ReasonOutsideSchedule, gate.Reason == v1alpha1.ReasonNeverOpens:
 		return time.Time{}, ", before the schedule opens; set schedule.expiry in the policy, or run kubectl kick restart --override"
 	case !opensAt.IsZero():
-		return time.Time{}, held
+		return time.Time{}, needsRestart
 	default:
-		return endsAt.Add(-certificateWarningPeriod), held
+		return expiresAt.Add(-certificateWarningPeriod), needsRestart
 	}
 }
 

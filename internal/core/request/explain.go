@@ -14,7 +14,7 @@ type Explanation struct {
 	assess.Review
 	// Step is what Next decides on the same facts.
 	Step Step
-	// Gate holds the answer of each link, and Asked the input that the links saw.
+	// Gate holds the result of each check, and GateInput the input of the checks.
 	Gate      []gate.CheckResult
 	GateInput gate.Input
 	// EmergencyAdvice names the command that bypasses the freeze which blocks the restart, empty for none.
@@ -22,7 +22,7 @@ type Explanation struct {
 }
 
 // Explain decides as Next does, and says why. The status is nil for a workload without a request. The facts have to be complete: live
-// workload, snapshot and room, whether or not the decision asks for them.
+// workload, snapshot and concurrency, whether or not the decision asks for them.
 func Explain(status *v1alpha1.KickRequestStatus, facts assess.Facts, settings Settings, now time.Time) Explanation {
 	a := assess.Of(status, &facts, settings.TTL, now)
 	d := decision{&a, cmp.Or(status, &v1alpha1.KickRequestStatus{}), &facts, settings, now}

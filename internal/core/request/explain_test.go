@@ -11,36 +11,37 @@ import (
 )
 
 func TestExplainAsksTheGateAboutARestartOverAStuckRollout(t *testing.T) {
-	w := newFixture(t)
-	w.kick()
-	w.facts.Rollout = rollout.State{Message: "stuck"}
-	w.decide()
-	w.advance(10)
-	w.facts.Changes = freshness.Changes{db: w.now}
-	w.facts.Missing = []string{"Secret mail"}
-	w.advance(w.facts.Policy.RolloutDeadline().Seconds() + 1)
-	w.decide()
-	w.expect("Executing/Stamping", "Executing/RollingOut", "WaitingForGate/MissingSource")
+	f := newFixture(t)
+	f.kick()
+	f.facts.Rollout = rollout.State{Message: "stuck"}
+	f.decide()
+	f.advance(10)
+	f.facts.Changes = freshness.Changes{db: f.now}
+	f.facts.Missing = []string{"Secret mail"}
+	f.advance(f.facts.Policy.RolloutDeadline().Seconds() + 1)
+	f.decide()
+	f.expect("Executing/Stamping", "Executing/RollingOut", "WaitingForGate/MissingSource")
 
-	facts := w.gathered()
-	for _, link := range request.Explain(&w.status, facts, w.settings, w.now).Gate {
-		if link.Name == gate.CheckMissingSources && (link.Block == nil || link.Block.Reason != v1alpha1.ReasonMissingSource) {
-			t.Errorf("the link is shown as %+v", link.Block)
+	facts := f.gathered()
+	for _, check := range request.Explain(&f.status, facts, f.settings, f.now).Gate {
+		missingSource := check.Block != nil && check.Block.Reason == v1alpha1.ReasonMissingSource
+		if check.Name == gate.CheckMissingSources && !missingSource {
+			t.Errorf("the check is shown as %+v", check.Block)
 		}
 	}
 }
 
 // No restart can help Pods that have yet to be scheduled, since they will read the newest content.
 func TestAStuckRolloutWhosePodsLackNoChangeIsNotRestarted(t *testing.T) {
-	w := newFixture(t)
-	w.kick()
-	w.decide()
-	w.pods = []freshness.Pod{{CreatedAt: w.now}}
-	w.advance(600)
-	w.facts.Changes = freshness.Changes{db: w.now}
-	w.advance(400)
-	w.decide()
-	w.advance(600)
-	w.decide()
-	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
+	f := newFixture(t)
+	f.kick()
+	f.decide()
+	f.pods = []freshness.Pod{{CreatedAt: f.now}}
+	f.advance(600)
+	f.facts.Changes = freshness.Changes{db: f.now}
+	f.advance(400)
+	f.decide()
+	f.advance(600)
+	f.decide()
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
 }

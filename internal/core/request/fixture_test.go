@@ -39,12 +39,12 @@ type fixture struct {
 	// references are what the Pods consume.
 	references []sourceref.Reference
 	pods       []freshness.Pod
-	// podSummary are what a rollout that is not complete waits for.
+	// podSummary describes the Pods of an incomplete rollout.
 	podSummary rollout.PodSummary
 	settings   request.Settings
 	// limitReached is the limit on concurrent restarts that is reached.
 	limitReached string
-	// diagnosis is what stands in the way of the rollout.
+	// diagnosis says what blocks the rollout.
 	diagnosis string
 	steps     []string
 	stamps    []string
@@ -53,44 +53,44 @@ type fixture struct {
 // newFixture is a managed workload, rolled out at noon, whose source db changed a minute later.
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	w := &fixture{t: t, now: at(61), settings: settings, revision: rollout.Revision{Name: "web-1", CreatedAt: at(0)}}
-	w.references = []sourceref.Reference{{Source: db, Readers: []sourceref.Reader{{Container: "app"}}}}
-	w.facts.Changes = freshness.Changes{db: at(60)}
-	w.facts.CreatedAt = at(-60)
-	w.facts.Rollout.Complete = true
-	w.startPods(1)
-	w.podSummary = rollout.PodSummary{ProgressedAt: at(1), OtherPodsMissing: true}
-	w.manage(false)
-	return w
+	f := &fixture{t: t, now: at(61), settings: settings, revision: rollout.Revision{Name: "web-1", CreatedAt: at(0)}}
+	f.references = []sourceref.Reference{{Source: db, Readers: []sourceref.Reader{{Container: "app"}}}}
+	f.facts.Changes = freshness.Changes{db: at(60)}
+	f.facts.CreatedAt = at(-60)
+	f.facts.Rollout.Complete = true
+	f.startPods(1)
+	f.podSummary = rollout.PodSummary{ProgressedAt: at(1), OtherPodsMissing: true}
+	f.manage(false)
+	return f
 }
 
-func (w *fixture) manage(suspended bool, restart ...v1alpha1.Restart) {
+func (f *fixture) manage(suspended bool, restart ...v1alpha1.Restart) {
 	spec := v1alpha1.KickPolicySpec{Suspend: suspended}
 	for _, r := range restart {
 		spec.Restart = r
 	}
 	parsed, _ := policy.Parse(&v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}, Spec: spec})
-	w.facts.Policy = policy.EffectiveFor([]policy.Policy{parsed}, policy.Workload{Kind: v1alpha1.Deployment})
+	f.facts.Policy = policy.EffectiveFor([]policy.Policy{parsed}, policy.Workload{Kind: v1alpha1.Deployment})
 }
 
-func (w *fixture) startPods(seconds float64) {
-	w.pods = []freshness.Pod{{CreatedAt: at(seconds), ScheduledAt: at(seconds)}}
+func (f *fixture) startPods(seconds float64) {
+	f.pods = []freshness.Pod{{CreatedAt: at(seconds), ScheduledAt: at(seconds)}}
 }
 
-func (w *fixture) readRevision() *rollout.Revision {
-	if w.revision.Name == "" {
+func (f *fixture) readRevision() *rollout.Revision {
+	if f.revision.Name == "" {
 		return nil
 	}
-	return &w.revision
+	return &f.revision
 }
 
-// readPods returns the Pods. A Pod without an origin runs, and is of the present template.
-func (w *fixture) readPods() []freshness.Pod {
-	pods := slices.Clone(w.pods)
+// readPods returns the Pods. A Pod without an origin runs, and is of the current template.
+func (f *fixture) readPods() []freshness.Pod {
+	pods := slices.Clone(f.pods)
 	for i := range pods {
-		pods[i].SourceRefs = w.references
+		pods[i].SourceRefs = f.references
 		if pod := &pods[i]; pod.Origin.Controller == "" {
-			pod.Origin.Controller = w.revision.Name
+			pod.Origin.Controller = f.revision.Name
 			pod.StartedAt = pod.ScheduledAt
 		}
 	}
@@ -98,12 +98,12 @@ func (w *fixture) readPods() []freshness.Pod {
 }
 
 // gathered returns the facts with the snapshot, which the controller leaves out for an idle workload.
-func (w *fixture) gathered() assess.Facts {
-	facts := w.facts
-	facts.Snapshot = freshness.Snapshot{Pods: w.readPods(), Revision: w.readRevision()}
+func (f *fixture) gathered() assess.Facts {
+	facts := f.facts
+	facts.Snapshot = freshness.Snapshot{Pods: f.readPods(), Revision: f.readRevision()}
 	if !facts.Rollout.Complete {
-		facts.PodSummary = w.podSummary
-		// The nodes come with the obstacle.
+		facts.PodSummary = f.podSummary
+		// The nodes come with the diagnosis.
 		facts.PodSummary.NotReadyNodes = nil
 		facts.PodSummary.NodesForbidden = ""
 	}
@@ -111,88 +111,88 @@ func (w *fixture) gathered() assess.Facts {
 }
 
 // decide runs Next until it needs nothing more, and stores its status.
-func (w *fixture) decide() request.Step {
-	w.t.Helper()
-	facts := w.facts
-	if !assess.Idle(&w.status, &facts, w.now) {
-		facts = w.gathered()
+func (f *fixture) decide() request.Step {
+	f.t.Helper()
+	facts := f.facts
+	if !assess.Idle(&f.status, &facts, f.now) {
+		facts = f.gathered()
 	}
 	for range 7 {
-		step := request.Next(w.status, facts, w.settings, w.now)
+		step := request.Next(f.status, facts, f.settings, f.now)
 		switch step.Need {
 		case assess.NeedBudgetPods, assess.NeedPeers, assess.NeedCanaryPods, assess.NeedHelmRecords, assess.NeedKeys:
 			panic("these tests have no budgets, canaries, releases or large sources")
 		case assess.NeedLive:
 			facts.Live = true
 		case assess.NeedConcurrency:
-			facts.Concurrency = assess.Concurrency{Checked: true, LimitReached: w.limitReached}
+			facts.Concurrency = assess.Concurrency{Checked: true, LimitReached: f.limitReached}
 		case assess.NeedDiagnosis:
-			facts.Diagnosis = assess.Diagnosis{Checked: true, Text: w.diagnosis}
-			facts.PodSummary = w.podSummary
+			facts.Diagnosis = assess.Diagnosis{Checked: true, Text: f.diagnosis}
+			facts.PodSummary = f.podSummary
 		case assess.NeedNothing:
-			w.checkRepeatable(facts, step)
-			w.status = step.Status
-			w.steps = append(w.steps, string(w.status.Phase)+"/"+w.reason())
+			f.checkRepeatable(facts, step)
+			f.status = step.Status
+			f.steps = append(f.steps, string(f.status.Phase)+"/"+f.reason())
 			return step
 		}
 	}
-	w.t.Fatal("Next keeps asking for facts")
+	f.t.Fatal("Next keeps asking for facts")
 	return request.Step{}
 }
 
 // checkRepeatable: with the same facts, a step that was stored decides the same again.
-func (w *fixture) checkRepeatable(facts assess.Facts, step request.Step) {
-	w.t.Helper()
+func (f *fixture) checkRepeatable(facts assess.Facts, step request.Step) {
+	f.t.Helper()
 	if step.Delete {
 		return
 	}
-	recheckAt := request.Next(step.Status, facts, w.settings, w.now)
+	repeated := request.Next(step.Status, facts, f.settings, f.now)
 	if step.Stamp != "" {
-		recheckAt.Status.Progress = step.Status.Progress // The facts still show the rollout that the stamp interrupts.
+		repeated.Status.Progress = step.Status.Progress // The facts still show the rollout that the stamp interrupts.
 	}
-	if recheckAt.Need == assess.NeedNothing && !equality.Semantic.DeepEqual(step.Status, recheckAt.Status) {
-		w.t.Errorf("a repeated step decides otherwise (-first +second):\n%s", cmp.Diff(step.Status, recheckAt.Status))
+	if repeated.Need == assess.NeedNothing && !equality.Semantic.DeepEqual(step.Status, repeated.Status) {
+		f.t.Errorf("a repeated step decides otherwise (-first +second):\n%s", cmp.Diff(step.Status, repeated.Status))
 	}
-	if step.Stamp != "" && recheckAt.Need == assess.NeedNothing && recheckAt.Stamp != step.Stamp {
-		w.t.Errorf("a repeated step stamps %q after %q", recheckAt.Stamp, step.Stamp)
+	if step.Stamp != "" && repeated.Need == assess.NeedNothing && repeated.Stamp != step.Stamp {
+		f.t.Errorf("a repeated step stamps %q after %q", repeated.Stamp, step.Stamp)
 	}
 }
 
 // kick decides, and issues the stamp that is due.
-func (w *fixture) kick() {
-	w.t.Helper()
-	step := w.decide()
+func (f *fixture) kick() {
+	f.t.Helper()
+	step := f.decide()
 	if step.Stamp == "" {
-		w.t.Fatalf("no stamp in %s", w.steps[len(w.steps)-1])
+		f.t.Fatalf("no stamp in %s", f.steps[len(f.steps)-1])
 	}
-	w.issue(step.Stamp)
+	f.issue(step.Stamp)
 }
 
-func (w *fixture) issue(stamp string) {
-	w.stamps = append(w.stamps, stamp)
-	w.facts.Stamp = stamp
-	w.facts.IssuedStamp = stamp
-	w.facts.Rollout = rollout.State{Message: "rolling"}
-	w.revision = rollout.Revision{Name: "web-2", CreatedAt: w.now.Truncate(time.Second)}
+func (f *fixture) issue(stamp string) {
+	f.stamps = append(f.stamps, stamp)
+	f.facts.Stamp = stamp
+	f.facts.IssuedStamp = stamp
+	f.facts.Rollout = rollout.State{Message: "rolling"}
+	f.revision = rollout.Revision{Name: "web-2", CreatedAt: f.now.Truncate(time.Second)}
 }
 
 // complete ends the rollout, with Pods that start now.
-func (w *fixture) complete() {
-	w.facts.Rollout = rollout.State{Complete: true}
-	w.startPods(w.now.Sub(noon).Truncate(time.Second).Seconds())
+func (f *fixture) complete() {
+	f.facts.Rollout = rollout.State{Complete: true}
+	f.startPods(f.now.Sub(noon).Truncate(time.Second).Seconds())
 }
 
-func (w *fixture) advance(seconds float64) {
-	w.now = w.now.Add(time.Duration(seconds * float64(time.Second)))
+func (f *fixture) advance(seconds float64) {
+	f.now = f.now.Add(time.Duration(seconds * float64(time.Second)))
 }
 
-func (w *fixture) reason() string {
-	return meta.FindStatusCondition(w.status.Conditions, v1alpha1.ConditionReady).Reason
+func (f *fixture) reason() string {
+	return meta.FindStatusCondition(f.status.Conditions, v1alpha1.ConditionReady).Reason
 }
 
-func (w *fixture) expect(steps ...string) {
-	w.t.Helper()
-	if diff := cmp.Diff(steps, w.steps); diff != "" {
-		w.t.Errorf("steps (-want +got):\n%s", diff)
+func (f *fixture) expect(steps ...string) {
+	f.t.Helper()
+	if diff := cmp.Diff(steps, f.steps); diff != "" {
+		f.t.Errorf("steps (-want +got):\n%s", diff)
 	}
 }

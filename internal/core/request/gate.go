@@ -17,10 +17,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// maxRecheckInterval bounds the wait for an instant, because the clock may be set meanwhile.
+// maxRecheckInterval bounds the wait for a fixed time, because the clock may be adjusted meanwhile.
 const maxRecheckInterval = time.Minute
 
-// gateInput is what the gate looks at.
+// gateInput builds the input of the gate's checks.
 func (r restart) gateInput() gate.Input {
 	facts := r.facts
 	collected := r.UncoveredChanges
@@ -30,7 +30,8 @@ func (r restart) gateInput() gate.Input {
 	input := gate.Input{
 		Namespace: facts.Namespace, Scope: r.effective, Now: r.now,
 		LatestChangeAt: collected.Latest(), RequestedAt: r.openedAt(), LastRestart: r.lastRestart(), Writers: facts.Writers,
-		Manual: r.Manual != nil, Override: r.override, ClusterOverride: r.override && r.Manual.ClusterOverride, Stale: len(r.ChangesToDeliver) > 0,
+		Manual: r.Manual != nil, Override: r.override, ClusterOverride: r.override && r.Manual.ClusterOverride,
+		Stale:          len(r.ChangesToDeliver) > 0,
 		MissingSources: facts.Missing, ConcurrencyMessage: facts.Concurrency.LimitReached, Owners: facts.Owners, HelmRelease: facts.Release,
 	}
 	input.ChangesToDeliver = r.ChangesToDeliver
@@ -66,22 +67,24 @@ func (r restart) pastRestarts() []v1alpha1.RestartRecord {
 		return past
 	}
 	past = slices.Clone(past)
-	past[0].Result, past[0].EndedAt = v1alpha1.ReasonSucceeded, new(metav1.NewMicroTime(r.now))
+	past[0].Result = v1alpha1.ReasonSucceeded
+	past[0].EndedAt = new(metav1.NewMicroTime(r.now))
 	return past
 }
 
-// canaryInput is what the restart brings to the trials of its changes.
+// canaryInput describes the restart for the choice of its canaries.
 func (r restart) canaryInput() canary.Input {
 	effective := r.facts.Policy
 	if r.afterOverride.Canaries() > 0 {
 		effective = r.afterOverride
 	}
 	return canary.Input{
-		Scope: effective, ChangesToDeliver: r.ChangesToDeliver, Available: r.Rollout.Available, OverrideUnchecked: r.settings.OverrideUnchecked, Now: r.now,
+		Scope: effective, ChangesToDeliver: r.ChangesToDeliver, Available: r.Rollout.Available,
+		OverrideUnchecked: r.settings.OverrideUnchecked, Now: r.now,
 	}
 }
 
-// gateBypasses says by which exceptions a restart bypasses the gate, for its record.
+// gateBypasses lists the checks that a restart bypasses because of schedule.expiry or kubectl kick proceed, for the history.
 func (r restart) gateBypasses() (bypasses history.GateBypasses) {
 	if names := r.gateInput().BypassedForExpiry(); len(names) > 0 {
 		bypasses.Expiry = &v1alpha1.ExpiryPassage{Policies: names, Certificate: *r.Certificate.DeepCopy()}
@@ -90,7 +93,8 @@ func (r restart) gateBypasses() (bypasses history.GateBypasses) {
 	return bypasses
 }
 
-// concurrencyClaim is what the restart counts against. An urgent restart keeps a slot free, but not through a long quiet period.
+// concurrencyClaim lists the limits that the restart counts against. An urgent restart reserves a slot, but not through a long quiet
+// period.
 func (r restart) concurrencyClaim(recheckAt time.Time) gate.ConcurrencyClaim {
 	claim := gate.NewConcurrencyClaim(r.facts.Namespace, r.facts.Policy, r.facts.Budgets.Matching, !r.afterOverride.RespectsBudgets())
 	claim.Urgent = r.Urgent && recheckAt.Before(r.now.Add(maxRecheckInterval))
@@ -104,7 +108,8 @@ func (r restart) openedAt() time.Time { return cmp.Or(r.OpenSince, r.now) }
 // restart has that override already.
 func (r restart) emergencyAdvice(block *gate.Block) string {
 	freeze := r.effective.FreezeAt(r.now)
-	byFreeze := slices.Contains([]requeststatus.Wait{requeststatus.PolicySuspended, requeststatus.OutsideSchedule, requeststatus.NeverOpens}, block.Wait)
+	freezeWaits := []requeststatus.Wait{requeststatus.PolicySuspended, requeststatus.OutsideSchedule, requeststatus.NeverOpens}
+	byFreeze := slices.Contains(freezeWaits, block.Wait)
 	if freeze == nil || !byFreeze || r.settings.OverrideUnchecked {
 		return ""
 	}
@@ -126,7 +131,7 @@ func (r restart) emergencyTarget() string {
 	return r.facts.Target
 }
 
-// waitAtGate waits at the gate.
+// waitAtGate returns the step for a restart that a check of the gate blocks.
 func (r restart) waitAtGate(block *gate.Block, input gate.Input) Step {
 	message := block.Message
 	overrideIgnored := r.requestsOverride() && !r.override

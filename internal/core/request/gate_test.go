@@ -14,12 +14,12 @@ func TestTheStatusSaysWhenATimedWaitEnds(t *testing.T) {
 		"2026-08-06T12:02:01Z": {QuietPeriod: length(time.Hour), MaxQuiet: length(time.Minute)},
 		"2026-08-06T12:05:00Z": {QuietPeriod: length(0), MinInterval: length(5 * time.Minute)},
 	} {
-		w := newFixture(t)
-		w.facts.Stamp = noon.Format(time.RFC3339)
-		w.manage(false, restart)
-		w.decide()
-		if held := w.status.Gate; held == nil || held.EndsAt != want || held.Overridable {
-			t.Errorf("it waits at %+v, want until %s", held, want)
+		f := newFixture(t)
+		f.facts.Stamp = noon.Format(time.RFC3339)
+		f.manage(false, restart)
+		f.decide()
+		if gate := f.status.Gate; gate == nil || gate.EndsAt != want || gate.Overridable {
+			t.Errorf("it waits at %+v, want until %s", gate, want)
 		}
 	}
 }

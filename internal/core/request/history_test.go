@@ -18,19 +18,19 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// scenario is a sequence of things that happen to a world.
+// scenario is a sequence of events that happen to a fixture.
 type scenario []func(*fixture)
 
 // play lets the steps happen, five seconds apart.
 func (s scenario) play(t *testing.T) *fixture {
 	t.Helper()
-	w := newFixture(t)
-	w.settings.HistoryTTL = history.DefaultTTL
+	f := newFixture(t)
+	f.settings.HistoryTTL = history.DefaultTTL
 	for _, step := range s {
-		step(w)
-		w.advance(5)
+		step(f)
+		f.advance(5)
 	}
-	return w
+	return f
 }
 
 var (
@@ -39,31 +39,31 @@ var (
 	completes           = (*fixture).complete
 )
 
-func decides(w *fixture)   { w.decide() }
-func crashes(w *fixture)   { w.facts.IssuedStamp = "" }
-func rotates(w *fixture)   { w.facts.Changes = freshness.Changes{db: w.now} }
-func freezes(w *fixture)   { w.manageBy(frozen()) }
-func unfreezes(w *fixture) { w.manage(false) }
-func getsStuck(w *fixture) { w.facts.Rollout.Failed = true }
+func decides(f *fixture)   { f.decide() }
+func crashes(f *fixture)   { f.facts.IssuedStamp = "" }
+func rotates(f *fixture)   { f.facts.Changes = freshness.Changes{db: f.now} }
+func freezes(f *fixture)   { f.manageBy(frozen()) }
+func unfreezes(f *fixture) { f.manage(false) }
+func getsStuck(f *fixture) { f.facts.Rollout.Failed = true }
 
-func overrides(w *fixture) {
-	w.requestManualRestart("alice", true)
-	w.facts.Manual.Reason = "leak"
+func overrides(f *fixture) {
+	f.requestManualRestart("alice", true)
+	f.facts.Manual.Reason = "leak"
 }
 
-func resets(w *fixture) {
-	w.facts.Stamp = ""
-	w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-	w.facts.Rollout = rollout.State{Complete: true}
-	w.decide()
-	w.advance(10)
+func resets(f *fixture) {
+	f.facts.Stamp = ""
+	f.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	f.facts.Rollout = rollout.State{Complete: true}
+	f.decide()
+	f.advance(10)
 }
 
 // upgrades leaves the status as a version without a history wrote it.
-func upgrades(w *fixture) {
-	w.status.History = nil
-	w.status.Waited = nil
-	if current := w.status.CurrentRollout; current != nil {
+func upgrades(f *fixture) {
+	f.status.History = nil
+	f.status.Waited = nil
+	if current := f.status.CurrentRollout; current != nil {
 		current.Draft = nil
 	}
 }
@@ -71,45 +71,45 @@ func upgrades(w *fixture) {
 func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 	const good, failed = "Succeeded: a change to Secret/db", "RolloutFailed: a change to Secret/db"
 	for name, tc := range map[string]struct {
-		story scenario
-		want  []string
+		scenario scenario
+		want     []string
 	}{
 		"decided only":                {scenario{decides}, nil},
-		"decided, and then held back": {scenario{decides, freezes, decides}, nil},
+		"decided, and then blocked":   {scenario{decides, freezes, decides}, nil},
 		"preempted":                   {scenario{decides, (*fixture).restartWithKubectl, completes, reconcilesUntilDone}, nil},
-		"under way":                   {scenario{kicks, decides}, []string{": a change to Secret/db"}},
+		"in progress":                 {scenario{kicks, decides}, []string{": a change to Secret/db"}},
 		"complete":                    {scenario{reconcilesUntilDone}, []string{good}},
 		"a crash after each step":     {scenario{decides, crashes, kicks, crashes, decides, crashes, completes, reconcilesUntilDone}, []string{good}},
 		"a change during the rollout": {scenario{kicks, completes, crashes, rotates, reconcilesUntilDone}, []string{good, good}},
 		"failed":                      {scenario{kicks, getsStuck, decides}, []string{failed}},
 		"failed, and complete later":  {scenario{kicks, getsStuck, decides, completes, decides}, []string{good}},
-		"failed, and cured":           {scenario{kicks, getsStuck, decides, rotates, reconcilesUntilDone}, []string{good, failed}},
-		"cured before it failed":      {scenario{kicks, rotates, getsStuck, reconcilesUntilDone}, []string{good, failed}},
+		"failed, and fixed":           {scenario{kicks, getsStuck, decides, rotates, reconcilesUntilDone}, []string{good, failed}},
+		"fixed before it failed":      {scenario{kicks, rotates, getsStuck, reconcilesUntilDone}, []string{good, failed}},
 		"a stamp written again":       {scenario{kicks, resets, reconcilesUntilDone}, []string{good}},
 		"a stamp removed in a freeze": {scenario{kicks, freezes, resets, decides}, []string{"StampRemoved: a change to Secret/db"}},
 		"written again after that":    {scenario{kicks, freezes, resets, decides, unfreezes, reconcilesUntilDone}, []string{good}},
 		"restarted over":              {scenario{kicks, decides, (*fixture).restartWithKubectl, completes, reconcilesUntilDone}, []string{"Superseded: a change to Secret/db"}},
 		"two waits, and none for the next restart": {
-			scenario{freezes, decides, unfreezes, func(w *fixture) { w.limitReached = "full"; w.decide(); w.limitReached = "" }, reconcilesUntilDone, rotates, reconcilesUntilDone},
+			scenario{freezes, decides, unfreezes, func(f *fixture) { f.limitReached = "full"; f.decide(); f.limitReached = "" }, reconcilesUntilDone, rotates, reconcilesUntilDone},
 			[]string{good, good + "; waited 15s (OutsideSchedule, ConcurrencyLimit)"},
 		},
 		"a wait that needed no restart": {scenario{freezes, decides, completes, decides, unfreezes, rotates, reconcilesUntilDone}, []string{good}},
-		"a refused stamp": {scenario{func(w *fixture) {
-			w.facts.Denial = assess.Denial{Stamp: w.decide().Stamp, Until: w.now.Add(time.Minute)}
+		"a denied stamp": {scenario{func(f *fixture) {
+			f.facts.Denial = assess.Denial{Stamp: f.decide().Stamp, Until: f.now.Add(time.Minute)}
 		}, reconcilesUntilDone}, []string{good + "; waited 55s (RestartDenied)"}},
-		"an override whose wish is gone": {
-			scenario{freezes, decides, overrides, kicks, func(w *fixture) { w.facts.Manual = nil }, completes, decides},
+		"an override whose spec.manual is gone": {
+			scenario{freezes, decides, overrides, kicks, func(f *fixture) { f.facts.Manual = nil }, completes, decides},
 			[]string{`Succeeded: a request by alice and a change to Secret/db; waited 10s (OutsideSchedule); with override; reason: "leak"`},
 		},
 		"an ignored override, and a later change": {
-			scenario{func(w *fixture) { w.settings.OverrideUnchecked = true }, overrides, reconcilesUntilDone, rotates, reconcilesUntilDone},
+			scenario{func(f *fixture) { f.settings.OverrideUnchecked = true }, overrides, reconcilesUntilDone, rotates, reconcilesUntilDone},
 			[]string{good, `Succeeded: a request by alice and a change to Secret/db; reason: "leak"`},
 		},
-		"many sources": {scenario{func(w *fixture) {
+		"many sources": {scenario{func(f *fixture) {
 			for i := range 20 {
 				source := sourceref.Source{Kind: v1alpha1.Secret, Name: fmt.Sprint(i)}
-				w.references = append(w.references, sourceref.Reference{Source: source, Readers: w.references[0].Readers})
-				w.facts.Changes[source] = at(float64(50 - i))
+				f.references = append(f.references, sourceref.Reference{Source: source, Readers: f.references[0].Readers})
+				f.facts.Changes[source] = at(float64(50 - i))
 			}
 		}, reconcilesUntilDone}, []string{good + ", Secret/0, Secret/1, Secret/2 and 17 more"}},
 		"an upgrade during a wait":    {scenario{freezes, decides, upgrades, unfreezes, reconcilesUntilDone}, []string{good + "; waited 15s (OutsideSchedule)"}},
@@ -119,16 +119,16 @@ func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 		"an upgrade after a failure":  {scenario{kicks, getsStuck, decides, upgrades, rotates, reconcilesUntilDone}, []string{good, failed}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := tc.story.play(t)
+			f := tc.scenario.play(t)
 			var got []string
-			for _, record := range w.status.History {
+			for _, record := range f.status.History {
 				got = append(got, record.Result+": "+report.DescribeRestart(&record))
 				if (record.Result == "") != (record.EndedAt == nil) || len(record.Sources) > 4 {
 					t.Errorf("malformed: %+v", record)
 				}
 			}
 			if diff := cmp.Diff(tc.want, got); diff != "" {
-				t.Errorf("after %v (-want +got):\n%s", w.steps, diff)
+				t.Errorf("after %v (-want +got):\n%s", f.steps, diff)
 			}
 		})
 	}
@@ -139,14 +139,15 @@ func TestTheHistoryKeepsTheLastTenRestartsInTwoKilobytes(t *testing.T) {
 	for range 12 {
 		twelve = append(twelve, reconcilesUntilDone, rotates)
 	}
-	w := append(twelve, decides).play(t) // A restart that is only decided displaces nothing.
-	encoded, err := json.Marshal(w.status.History)
-	if err != nil || len(w.status.History) != 10 || len(encoded) > 2048 {
-		t.Fatalf("%d restarts in %d bytes, error %v", len(w.status.History), len(encoded), err)
+	f := append(twelve, decides).play(t) // A restart that is only decided displaces nothing.
+	encoded, err := json.Marshal(f.status.History)
+	if err != nil || len(f.status.History) != 10 || len(encoded) > 2048 {
+		t.Fatalf("%d restarts in %d bytes, error %v", len(f.status.History), len(encoded), err)
 	}
-	for i, record := range w.status.History {
-		stamped, _ := time.Parse(time.RFC3339Nano, w.stamps[11-i])
-		if got, want := record.StartedAt.Time, stamped.Truncate(time.Microsecond); !got.Equal(want) {
+	for i, record := range f.status.History {
+		stamped, _ := time.Parse(time.RFC3339Nano, f.stamps[11-i])
+		want := stamped.Truncate(time.Microsecond)
+		if got := record.StartedAt.Time; !got.Equal(want) {
 			t.Errorf("restart %d is of %s, want %s", i, got, want)
 		}
 	}
@@ -154,23 +155,26 @@ func TestTheHistoryKeepsTheLastTenRestartsInTwoKilobytes(t *testing.T) {
 
 func TestARequestStaysForItsHistory(t *testing.T) {
 	for name, tc := range map[string]struct {
-		story scenario
-		stays bool
+		scenario scenario
+		stays    bool
 	}{
 		"no restart":                    {scenario{completes, decides}, false},
 		"a restart":                     {scenario{reconcilesUntilDone}, true},
 		"a restart by an older version": {scenario{reconcilesUntilDone, upgrades}, true},
 		"a restart, and then none":      {scenario{reconcilesUntilDone, rotates, completes, decides}, true},
-		"no time for a history":         {scenario{reconcilesUntilDone, func(w *fixture) { w.settings.HistoryTTL = 0 }}, false},
+		"no time for a history":         {scenario{reconcilesUntilDone, func(f *fixture) { f.settings.HistoryTTL = 0 }}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := tc.story.play(t)
-			end := w.status.CompletedAt.Add(30 * 24 * time.Hour)
-			w.now = end.Add(-time.Second)
-			if step := w.decide(); step.Delete == tc.stays || tc.stays && !step.RecheckAt.Equal(end) {
-				t.Errorf("just before 30 days: delete %t, next look at %s", step.Delete, step.RecheckAt)
+			f := tc.scenario.play(t)
+			end := f.status.CompletedAt.Add(30 * 24 * time.Hour)
+			f.now = end.Add(-time.Second)
+			step := f.decide()
+			wrongRecheck := tc.stays && !step.RecheckAt.Equal(end)
+			if step.Delete == tc.stays || wrongRecheck {
+				t.Errorf("just before 30 days: delete %t, next check at %s", step.Delete, step.RecheckAt)
 			}
-			if w.now = end; !w.decide().Delete {
+			f.now = end
+			if !f.decide().Delete {
 				t.Error("the request stays beyond 30 days")
 			}
 		})
@@ -179,15 +183,15 @@ func TestARequestStaysForItsHistory(t *testing.T) {
 
 // The alert about a failure must not last as long as the history.
 func TestAnObsoleteFailureStaysOnlyInTheHistory(t *testing.T) {
-	for reason, mend := range map[string]func(*fixture){
-		v1alpha1.ReasonNotManaged:   func(w *fixture) { w.facts.Policy = policy.Effective{} },
-		v1alpha1.ReasonAlreadyFresh: func(w *fixture) { resets(w); w.complete() },
+	for reason, fix := range map[string]func(*fixture){
+		v1alpha1.ReasonNotManaged:   func(f *fixture) { f.facts.Policy = policy.Effective{} },
+		v1alpha1.ReasonAlreadyFresh: func(f *fixture) { resets(f); f.complete() },
 	} {
-		w := scenario{kicks, getsStuck, decides, mend}.play(t)
-		w.now = w.now.Add(w.settings.TTL)
-		step := w.decide()
-		if last := w.status.History[0]; step.Delete || w.reason() != reason || last.Result != v1alpha1.ReasonRolloutFailed || last.Failure == "" {
-			t.Errorf("%s: delete %t after %v, with %+v", reason, step.Delete, w.steps, last)
+		f := scenario{kicks, getsStuck, decides, fix}.play(t)
+		f.now = f.now.Add(f.settings.TTL)
+		step := f.decide()
+		if last := f.status.History[0]; step.Delete || f.reason() != reason || last.Result != v1alpha1.ReasonRolloutFailed || last.Failure == "" {
+			t.Errorf("%s: delete %t after %v, with %+v", reason, step.Delete, f.steps, last)
 		}
 	}
 }
@@ -205,14 +209,14 @@ func TestScalingToZeroKeepsWhatWasWrongWithARestart(t *testing.T) {
 			status.History[0].Result = v1alpha1.ReasonRolloutDeadlineExceeded
 		}, true},
 	} {
-		w := newFixture(t)
-		w.kick()
-		w.decide()
-		tc.before(&w.status)
-		w.complete()
-		w.pods = nil
-		w.decide()
-		if last := w.status.History[0]; last.Result != v1alpha1.ReasonSucceeded || (last.Failure != "") != tc.failed {
+		f := newFixture(t)
+		f.kick()
+		f.decide()
+		tc.before(&f.status)
+		f.complete()
+		f.pods = nil
+		f.decide()
+		if last := f.status.History[0]; last.Result != v1alpha1.ReasonSucceeded || (last.Failure != "") != tc.failed {
 			t.Errorf("%s: %+v", name, last)
 		}
 	}

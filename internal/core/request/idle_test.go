@@ -10,27 +10,27 @@ import (
 )
 
 func TestAWorkloadIsIdleIfItsRequestHasEndedAndNoChangeIsNew(t *testing.T) {
-	restart := func(w *fixture) { w.kick(); w.complete(); w.decide() }
-	findFresh := func(w *fixture) { w.startPods(61); w.facts.Checked.Changes = w.decide().Checked }
+	restart := func(f *fixture) { f.kick(); f.complete(); f.decide() }
+	findFresh := func(f *fixture) { f.startPods(61); f.facts.Checked.Changes = f.decide().Checked }
 	for name, tc := range map[string]struct {
-		story func(*fixture)
-		want  bool
+		scenario func(*fixture)
+		want     bool
 	}{
 		"the request is new":                        {func(*fixture) {}, false},
 		"its restart runs":                          {(*fixture).kick, false},
 		"its restart has succeeded":                 {restart, true},
-		"a change follows the restart":              {func(w *fixture) { restart(w); w.facts.Changes = freshness.Changes{db: at(90)} }, false},
-		"its restart has failed":                    {func(w *fixture) { w.kick(); w.facts.Rollout = rollout.State{Failed: true}; w.decide() }, false},
+		"a change follows the restart":              {func(f *fixture) { restart(f); f.facts.Changes = freshness.Changes{db: at(90)} }, false},
+		"its restart has failed":                    {func(f *fixture) { f.kick(); f.facts.Rollout = rollout.State{Failed: true}; f.decide() }, false},
 		"the Pods were fresh":                       {findFresh, true},
-		"the Pods were fresh for an earlier leader": {func(w *fixture) { findFresh(w); w.facts.Checked.Changes = nil }, false},
-		"the Pods were fresh above a partition":     {func(w *fixture) { w.facts.Rollout.Partitioned = true; findFresh(w) }, false},
-		"no policy selects it any more":             {func(w *fixture) { w.facts.Policy = policy.Effective{}; w.decide() }, true},
+		"the Pods were fresh for an earlier leader": {func(f *fixture) { findFresh(f); f.facts.Checked.Changes = nil }, false},
+		"the Pods were fresh above a partition":     {func(f *fixture) { f.facts.Rollout.Partitioned = true; findFresh(f) }, false},
+		"no policy selects it any more":             {func(f *fixture) { f.facts.Policy = policy.Effective{}; f.decide() }, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newFixture(t)
-			tc.story(w)
-			if got := assess.Idle(&w.status, &w.facts, w.now); got != tc.want {
-				t.Errorf("idle: %t after %v", got, w.steps)
+			f := newFixture(t)
+			tc.scenario(f)
+			if got := assess.Idle(&f.status, &f.facts, f.now); got != tc.want {
+				t.Errorf("idle: %t after %v", got, f.steps)
 			}
 		})
 	}

@@ -8,11 +8,11 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// longWait is the length from which a wait is worth an event on the workload.
+// longWait is how long a wait lasts before KICK emits an event on the workload.
 const longWait = 3 * time.Minute
 
 // markLongWait sets waitReported once in the wait for a restart: at once if the wait is known to end late, and otherwise when it has become
-// long. The event follows the write that sets the mark, so no later leader repeats it. A short wait costs nothing.
+// long. The event follows the write that sets waitReported, so no later leader repeats it. A short wait costs nothing.
 func (d decision) markLongWait(step Step) Step {
 	status := &step.Status
 	stage := requeststatus.StageOf(status)

@@ -8,49 +8,49 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-func (w *fixture) expectReported(want bool) {
-	w.t.Helper()
-	if w.decide(); w.status.WaitReported != want {
-		w.t.Errorf("waitReported is %v after %v", !want, w.steps)
+func (f *fixture) expectReported(want bool) {
+	f.t.Helper()
+	if f.decide(); f.status.WaitReported != want {
+		f.t.Errorf("waitReported is %v after %v", !want, f.steps)
 	}
 }
 
 func TestAWaitWithoutAKnownEndIsReportedOnceItIsLong(t *testing.T) {
-	w := newFixture(t)
-	w.manage(true)
-	if step := w.decide(); !step.ReportAt.Equal(w.now.Add(3 * time.Minute)) {
+	f := newFixture(t)
+	f.manage(true)
+	if step := f.decide(); !step.ReportAt.Equal(f.now.Add(3 * time.Minute)) {
 		t.Errorf("the next check is at %s", step.ReportAt)
 	}
-	w.advance(179)
-	w.expectReported(false)
-	w.advance(1)
-	w.expectReported(true)
+	f.advance(179)
+	f.expectReported(false)
+	f.advance(1)
+	f.expectReported(true)
 
-	w.manage(false)
-	w.facts.Missing = []string{"the Secret tls"}
-	w.expectReported(true) // Another reason is the same wait.
+	f.manage(false)
+	f.facts.Missing = []string{"the Secret tls"}
+	f.expectReported(true) // Another reason is the same wait.
 
-	w.facts.Missing = nil
-	w.kick()
-	w.expectReported(false)
+	f.facts.Missing = nil
+	f.kick()
+	f.expectReported(false)
 }
 
 func TestAWaitThatEndsLateIsReportedAtOnce(t *testing.T) {
 	for quiet, want := range map[time.Duration]bool{time.Minute: false, time.Hour: true} {
-		w := newFixture(t)
+		f := newFixture(t)
 		length := &v1alpha1.Duration{Duration: quiet}
-		w.manage(false, v1alpha1.Restart{QuietPeriod: length, MaxQuiet: length})
-		w.expectReported(want)
+		f.manage(false, v1alpha1.Restart{QuietPeriod: length, MaxQuiet: length})
+		f.expectReported(want)
 	}
 }
 
 func TestAWaitForARolloutIsReportedOnlyIfAPodIsStale(t *testing.T) {
 	for scheduled, want := range map[float64]bool{1: true, 61: false} {
-		w := newFixture(t)
-		w.facts.Rollout = rollout.State{Message: "rolling"}
-		w.startPods(scheduled)
-		w.expectReported(false)
-		w.advance(200)
-		w.expectReported(want)
+		f := newFixture(t)
+		f.facts.Rollout = rollout.State{Message: "rolling"}
+		f.startPods(scheduled)
+		f.expectReported(false)
+		f.advance(200)
+		f.expectReported(want)
 	}
 }

@@ -11,10 +11,10 @@ import (
 )
 
 // podsWrite is a workload that writes db some seconds after each restart.
-func (r *simulation) podsWrite(lags ...int) func() {
+func (s *simulation) podsWrite(lags ...int) func() {
 	return func() {
-		if slices.Contains(lags, r.sinceRestart()) {
-			r.write(db)
+		if slices.Contains(lags, s.sinceRestart()) {
+			s.write(db)
 		}
 	}
 }
@@ -33,47 +33,47 @@ func TestAWorkloadThatWritesItsOwnSourceStopsRestarting(t *testing.T) {
 		"in each of many very slow Pods": {200, []int{2, 42, 82, 122, 162}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newSimulation(t, tc.rollout)
-			r.write(db)
-			r.play(2000, r.podsWrite(tc.lags...))
-			stalled := meta.IsStatusConditionTrue(r.status.Conditions, v1alpha1.ConditionStalled)
-			if len(r.restarts) > 4 || !stalled || r.reason() != v1alpha1.ReasonRestartLoop ||
-				!strings.Contains(r.status.Ready().Message, "operator (Secret db)") {
-				t.Errorf("restarts at %v, and then %+v", r.restarts, r.status.Ready())
+			s := newSimulation(t, tc.rollout)
+			s.write(db)
+			s.play(2000, s.podsWrite(tc.lags...))
+			stalled := meta.IsStatusConditionTrue(s.status.Conditions, v1alpha1.ConditionStalled)
+			if len(s.restarts) > 4 || !stalled || s.reason() != v1alpha1.ReasonRestartLoop ||
+				!strings.Contains(s.status.Ready().Message, "operator (Secret db)") {
+				t.Errorf("restarts at %v, and then %+v", s.restarts, s.status.Ready())
 			}
 		})
 	}
 }
 
 func TestALoopWithUnevenStartsStopsToo(t *testing.T) {
-	r := newSimulation(t, 15)
+	s := newSimulation(t, 15)
 	lags := []int{4, 7, 3, 12, 5, 8, 6}
-	r.write(db)
-	r.play(1000, func() { r.podsWrite(lags[len(r.restarts)%len(lags)])() })
-	if r.reason() != v1alpha1.ReasonRestartLoop {
-		t.Errorf("restarts at %v", r.restarts)
+	s.write(db)
+	s.play(1000, func() { s.podsWrite(lags[len(s.restarts)%len(lags)])() })
+	if s.reason() != v1alpha1.ReasonRestartLoop {
+		t.Errorf("restarts at %v", s.restarts)
 	}
 }
 
 func TestAStoppedLoopBlocksNoOtherRestart(t *testing.T) {
 	for name, tc := range map[string]struct {
-		act  func(*simulation)
-		most int
+		act         func(*simulation)
+		maxRestarts int
 	}{
-		"a change of another source":   {func(r *simulation) { r.write(settingsMap) }, 1},
-		"a manual restart":             {func(r *simulation) { r.requestManualRestart("alice", false) }, 1},
-		"a later change of the source": {func(r *simulation) { r.write(db) }, 4},
+		"a change of another source":   {func(s *simulation) { s.write(settingsMap) }, 1},
+		"a manual restart":             {func(s *simulation) { s.requestManualRestart("alice", false) }, 1},
+		"a later change of the source": {func(s *simulation) { s.write(db) }, 4},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newSimulation(t, 3)
-			r.write(db)
-			r.play(600, r.podsWrite(2))
-			before := len(r.restarts)
-			tc.act(r)
-			r.play(600, r.podsWrite(2))
-			more := r.restarts[before:]
-			if len(more) == 0 || more[0] > 605 || len(more) > tc.most || r.reason() != v1alpha1.ReasonRestartLoop {
-				t.Errorf("restarts at %v, and then %s", r.restarts, r.reason())
+			s := newSimulation(t, 3)
+			s.write(db)
+			s.play(600, s.podsWrite(2))
+			before := len(s.restarts)
+			tc.act(s)
+			s.play(600, s.podsWrite(2))
+			more := s.restarts[before:]
+			if len(more) == 0 || more[0] > 605 || len(more) > tc.maxRestarts || s.reason() != v1alpha1.ReasonRestartLoop {
+				t.Errorf("restarts at %v, and then %s", s.restarts, s.reason())
 			}
 		})
 	}
@@ -81,28 +81,28 @@ func TestAStoppedLoopBlocksNoOtherRestart(t *testing.T) {
 
 func TestARegularRotationIsNoLoopHoweverLongTheRolloutTakes(t *testing.T) {
 	for _, period := range []int{20, 30, 31, 40, 60} {
-		for _, restartRecord := range []int{3, 20, 33, 35, 40, 45, 80} {
-			r := newSimulation(t, restartRecord)
-			r.play(900, r.every(period, db))
-			if slices.Contains(r.steps, "WaitingForGate/"+v1alpha1.ReasonRestartLoop) {
-				t.Errorf("every %d s, with rollouts of %d s: stopped after restarts at %v", period, restartRecord, r.restarts)
+		for _, rolloutSeconds := range []int{3, 20, 33, 35, 40, 45, 80} {
+			s := newSimulation(t, rolloutSeconds)
+			s.play(900, s.every(period, db))
+			if slices.Contains(s.steps, "WaitingForGate/"+v1alpha1.ReasonRestartLoop) {
+				t.Errorf("every %d s, with rollouts of %d s: stopped after restarts at %v", period, rolloutSeconds, s.restarts)
 			}
-			if period > 30 && r.longestWait > max(restartRecord, 5)+20 {
-				t.Errorf("every %d s, with rollouts of %d s: a change waited %d s; restarts at %v", period, restartRecord, r.longestWait, r.restarts)
+			if period > 30 && s.longestWait > max(rolloutSeconds, 5)+20 {
+				t.Errorf("every %d s, with rollouts of %d s: a change waited %d s; restarts at %v", period, rolloutSeconds, s.longestWait, s.restarts)
 			}
 		}
 	}
 }
 
 func TestThreeEditsThatEachFollowARestartAreAllDelivered(t *testing.T) {
-	r := newSimulation(t, 3)
-	r.write(db)
-	r.play(300, func() {
-		if len(r.restarts) < 3 {
-			r.podsWrite(10)()
+	s := newSimulation(t, 3)
+	s.write(db)
+	s.play(300, func() {
+		if len(s.restarts) < 3 {
+			s.podsWrite(10)()
 		}
 	})
-	if len(r.restarts) != 3 || r.status.Phase != v1alpha1.PhaseSucceeded {
-		t.Errorf("restarts at %v, and then %s", r.restarts, r.reason())
+	if len(s.restarts) != 3 || s.status.Phase != v1alpha1.PhaseSucceeded {
+		t.Errorf("restarts at %v, and then %s", s.restarts, s.reason())
 	}
 }

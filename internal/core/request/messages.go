@@ -13,31 +13,31 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// Messages about a stamp that is gone. Each has a place for the likely remover.
+// Messages about a stamp that was removed. Each has a placeholder for the likely remover.
 const (
 	stampRemovedFormat         = "%s, and KICK sets it again if Pods are still stale; %s"
 	stampRemovedTooOftenFormat = "%s %d times, so KICK has stopped trying; %s"
-	rolledBackFormat           = "the restart was rolled back before it finished, so some Pods are still stale; KICK tries again at the next change, " +
-		"or when you run kubectl kick restart; %s"
+	rolledBackFormat           = "the restart was rolled back before it finished, so some Pods are still stale; " +
+		"KICK tries again at the next change, or when you run kubectl kick restart; %s"
 )
 
-// Messages about the Pods of an incomplete rollout. Each has a place for the state of that rollout.
+// Messages about the Pods of an incomplete rollout. Each has a placeholder for the state of that rollout.
 const (
-	rolloutBlockedFormat = "no Pod of the current rollout has started, and a restart cannot fix that; fix the workload or run kubectl rollout " +
-		"undo, and KICK then restarts the Pods that are still stale: %s"
-	podsCrashingFormat = "the new Pods are crashing after the restart; if the new value is the cause, fix the Secret or ConfigMap and KICK " +
-		"restarts the workload again: %s"
-	blockedByPodFormat = "the workload's controller does not replace any Pod while Pod %s is not ready; delete that Pod to let the rollout " +
-		"continue: %s"
+	rolloutBlockedFormat = "no Pod of the current rollout has started, and a restart cannot fix that; " +
+		"fix the workload or run kubectl rollout undo, and KICK then restarts the Pods that are still stale: %s"
+	podsCrashingFormat = "the new Pods are crashing after the restart; if the new value is the cause, " +
+		"fix the Secret or ConfigMap and KICK restarts the workload again: %s"
+	blockedByPodFormat = "the workload's controller does not replace any Pod while Pod %s is not ready; " +
+		"delete that Pod to let the rollout continue: %s"
 )
 
-// Messages about a change that may fix the new Pods. Each has a place for the message of the gate.
+// Messages about a change that may fix the new Pods. Each has a placeholder for the message of the gate.
 const (
 	fixWaitingFormat = "the new Pods are crashing after the restart; a newer change may fix them, but its restart has to wait: %s"
 	fixBlockedFormat = "a new Pod is not becoming ready; a newer change may fix it, but its restart is blocked: %s"
 )
 
-// blockerMessage says why the rollout cannot go on, and what to do.
+// blockerMessage says why the rollout cannot continue, and what to do.
 func (d decision) blockerMessage() string {
 	if pod := d.Blocker.Pod; pod != "" {
 		return fmt.Sprintf(blockedByPodFormat, pod, rolloutMessage(d.facts))
@@ -45,19 +45,21 @@ func (d decision) blockerMessage() string {
 	return fmt.Sprintf(rolloutBlockedFormat, rolloutMessage(d.facts))
 }
 
-// deployToolAdvice is for a tool whose manifest shows no cause. An exclusion alone does not help against a tool that replaces the workload.
+// deployToolAdvice is for a tool whose manifest shows no cause. Ignoring the annotation does not help against a tool that replaces the
+// workload.
 const deployToolAdvice = "if a deployment tool removed the restartedAt annotation, stop the tool from replacing the workload " +
 	"(Replace=true, force) and remove any empty annotations: key from the Pod template in the manifest; if that does not help, " +
 	"configure the tool to ignore the annotation (Argo CD: ignoreDifferences)"
 
 // operatorAdviceFormat is for a workload whose manifest an operator writes.
-const operatorAdviceFormat = "%s owns the workload, and its operator may reset the Pod template; restart the workload through that operator " +
-	"and exclude it from the policy, or set discovery.generatedSources: Ignore if the operator reloads its own Secrets and ConfigMaps"
+const operatorAdviceFormat = "%s owns the workload, and its operator may reset the Pod template; " +
+	"restart the workload through that operator and exclude it from the policy, " +
+	"or set discovery.generatedSources: Ignore if the operator reloads its own Secrets and ConfigMaps"
 
 // restartAtAdvice is for an Argo Rollout.
 const restartAtAdvice = "if a deployment tool did, remove spec.restartAt from the manifest, and stop the tool from replacing the Rollout"
 
-// removalMessage says what is gone.
+// removalMessage says which field was removed.
 func removalMessage(facts *assess.Facts) string {
 	if facts.Rollout.RestartsByEviction {
 		return "KICK's restart time was removed from the Rollout's spec.restartAt"
@@ -65,7 +67,7 @@ func removalMessage(facts *assess.Facts) string {
 	return "the annotation " + v1alpha1.RestartedAtAnnotation + " was removed from the Pod template"
 }
 
-// removalCause names the likely remover of the stamp, with the cause and the remedy as far as the manifest shows them.
+// removalCause names the likely remover of the stamp, with the cause and the fix as far as the manifest shows them.
 func removalCause(facts *assess.Facts, stamp string) string {
 	advice := cmp.Or(facts.ManifestConflict.String(), deployToolAdvice)
 	writer := removerMessage(facts.Writes, stamp)
@@ -79,7 +81,7 @@ func removalCause(facts *assess.Facts, stamp string) string {
 	return writer + "; " + advice
 }
 
-// rolloutMessage describes the progress of a rollout and its known obstacles.
+// rolloutMessage describes the progress of a rollout and what is known to block it.
 func rolloutMessage(facts *assess.Facts) string {
 	parts := []string{facts.Rollout.Message}
 	if summary := facts.PodSummary; summary.NodesForbidden != "" {
@@ -110,7 +112,7 @@ func removerMessage(writes []rollout.ManagerWrite, stamp string) string {
 	return unknown
 }
 
-// lastFieldManager returns the last field manager after an instant, empty for none. It prefers managers of the Pod template.
+// lastFieldManager returns the last field manager that wrote at or after a time, empty for none. It prefers managers of the Pod template.
 func lastFieldManager(writes []rollout.ManagerWrite, after time.Time) string {
 	var last rollout.ManagerWrite
 	for _, write := range writes {

@@ -8,14 +8,14 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// maxNameLength is what the API server admits for the name of an object, in bytes.
+// maxNameLength is the longest object name that the API server accepts, in bytes.
 const maxNameLength = 253
 
-// hashLength is the number of hexadecimal digits that make a cut name unique.
+// hashLength is the number of hexadecimal digits that make a truncated name unique.
 const hashLength = 16
 
 // Name is the name of the one request of a workload: its kind in lower case, a hyphen and its name. A name too long
-// for an object is cut and ends in a hash of the whole.
+// for an object is truncated and ends in a hash of the full name.
 func Name(kind v1alpha1.WorkloadKind, workload string) string {
 	name := strings.ToLower(string(kind)) + "-" + workload
 	if len(name) <= maxNameLength {
@@ -26,5 +26,5 @@ func Name(kind v1alpha1.WorkloadKind, workload string) string {
 	return kept + "-" + hex.EncodeToString(sum[:])[:hashLength]
 }
 
-// Labels are the labels of a new request. Velero leaves it out of backups, because a restore gives its workload another UID.
+// Labels are the labels of a new request. They exclude the request from Velero's backups, because a restore gives the workload another UID.
 func Labels() map[string]string { return map[string]string{"velero.io/exclude-from-backup": "true"} }

@@ -27,35 +27,35 @@ type Settings struct {
 	TTL time.Duration
 	// HistoryTTL is how long a terminal request that has restarted its workload is kept, if that is longer.
 	HistoryTTL time.Duration
-	// OverrideUnchecked is true where nothing checks who may override. Then nobody may.
+	// OverrideUnchecked is true if no webhook checks the permission to override. Overrides are then ignored.
 	OverrideUnchecked bool
 }
 
 // Step is the outcome of one decision.
 type Step struct {
-	// Need is the missing fact. The other fields are void unless it is NeedNothing.
+	// Need is the missing fact. The other fields are valid only if Need is NeedNothing.
 	Need assess.Need
-	// Status to store, where it differs from the present one.
+	// Status to store, if it differs from the current status.
 	Status v1alpha1.KickRequestStatus
 	// Stamp is to be written to the Pod template once Status is stored; empty for no action.
 	Stamp string
 	// CancelRestart is true if KICK's stamp is to be removed from an Argo Rollout once Status is stored.
 	CancelRestart bool
-	// Delete is true if the request has outlived its time.
+	// Delete is true if the request has outlived its TTL.
 	Delete bool
 	// RecheckAt is when to decide again if nothing happens before; zero for no need.
 	RecheckAt time.Time
 	// ReportAt is when the wait becomes long enough for an event, zero for never.
 	ReportAt time.Time
-	// Checked are the changes that the Pods have for good, for Facts.Checked of later decisions.
+	// Checked are the changes that no later Pod can lack, for Facts.Checked of later decisions.
 	Checked freshness.Changes
-	// Claim is what the restart counts against. It is valid for NeedConcurrency too.
+	// Claim lists the concurrency limits that the restart counts against. It is valid for NeedConcurrency too.
 	Claim gate.ConcurrencyClaim
 	// AwaitedCanaries are the canaries that the request waits for. It is valid for NeedCanaryPods too.
 	AwaitedCanaries []canary.Peer
-	// WatchPod names the terminating Pod whose end calls for the next decision, empty for none.
+	// WatchPod names the terminating Pod whose termination triggers the next decision, empty for none.
 	WatchPod string
-	// ImmutableWarning is set when the request ends with a source that the kubelets may not have read again.
+	// ImmutableWarning is set when the request ends with a recreated immutable source, which kubelets may still have cached.
 	ImmutableWarning string
 }
 
@@ -116,8 +116,9 @@ func (d decision) act() Step {
 	case assess.AwaitingFirstRead:
 		return d.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing,
 			"KICK is reading the workload's Secrets and ConfigMaps for the first time")
-	case assess.WithdrawnAfterFailure: // It fails again, or KICK would repeat a restart that was rolled back.
-		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonWithdrawn, withdrawnMessage(d.WithdrawnBy)+", and the previous restart had failed")
+	case assess.WithdrawnAfterFailure: // The request fails again, or KICK would repeat a restart that was rolled back.
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonWithdrawn,
+			withdrawnMessage(d.WithdrawnBy)+", and the previous restart had failed")
 	case assess.Stale:
 		return restartOf(d).try()
 	case assess.RestartDuringRollout:
@@ -155,7 +156,7 @@ func (d decision) act() Step {
 	panic(fmt.Sprintf("the situation %d has no action", d.Situation))
 }
 
-// retain keeps an ended request for its time. It keeps observedGeneration current, because tools wait for that field.
+// retain keeps an ended request until its TTL expires. It keeps observedGeneration current, because tools wait for that field.
 func (d decision) retain() Step {
 	retention, recheckAt := d.transition(false).Retain(d.settings.TTL, d.settings.HistoryTTL)
 	switch {
@@ -201,11 +202,11 @@ func (d decision) interrupt() Step {
 		return attempt
 	}
 	var step Step
-	switch gate := attempt.Status.Ready().Message; {
+	switch gateMessage := attempt.Status.Ready().Message; {
 	case d.MayFixPods && d.Crashing:
-		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, fmt.Sprintf(fixWaitingFormat, gate))
+		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, fmt.Sprintf(fixWaitingFormat, gateMessage))
 	case d.MayFixPods && meta.IsStatusConditionTrue(attempt.Status.Conditions, v1alpha1.ConditionStalled):
-		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(fixBlockedFormat, gate))
+		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(fixBlockedFormat, gateMessage))
 	default:
 		step = d.followRollout()
 	}
@@ -229,7 +230,8 @@ func (d decision) followRollout() Step {
 	}
 }
 
-// soak waits for the new Pods of a canary to last. Pods in a crash loop are ready for moments, which does not end the warning.
+// soak waits while the new Pods of a canary have to stay ready. Pods in a crash loop are ready for moments, which does not clear the reason
+// PodsCrashing.
 func (d decision) soak() Step {
 	message := fmt.Sprintf("this workload is a canary, so its new Pods have to stay ready for %s (the soak time) before other "+
 		"workloads restart", d.facts.Policy.CanarySoak())
@@ -246,7 +248,7 @@ func (d decision) soak() Step {
 	}
 }
 
-// drain waits for old Pods that shut down.
+// drain waits for terminating old Pods.
 func (d decision) drain() (step Step) {
 	message := "waiting for " + textutil.Plural(len(d.Terminating.Pods), "old Pod", "old Pods") + " to finish shutting down"
 	switch {
@@ -255,7 +257,8 @@ func (d decision) drain() (step Step) {
 	case d.Rollout.OnDelete:
 		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement, message)
 	default:
-		if step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, message); d.Restart.ReplacedAt == nil {
+		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, message)
+		if d.Restart.ReplacedAt == nil {
 			step.Status.CurrentRollout.ReplacedAt = new(metav1.NewMicroTime(d.now))
 		}
 	}
@@ -263,7 +266,7 @@ func (d decision) drain() (step Step) {
 	return step
 }
 
-// awaitResume waits for somebody to resume a paused Deployment, which is never stamped.
+// awaitResume waits for somebody to resume a paused Deployment. KICK never restarts a paused Deployment.
 func (d decision) awaitResume() Step {
 	step := d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonPaused,
 		"the Deployment is paused; after kubectl rollout resume, KICK restarts it if its Pods are still stale")
@@ -279,7 +282,7 @@ func (d decision) awaitReplacement() Step {
 	return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement, message)
 }
 
-// cancelRestart stops a restart that stalls the controller of Argo Rollouts. The gate holds the next one for the same reason.
+// cancelRestart stops a restart that stalls the controller of Argo Rollouts. The gate blocks the next restart for the same reason.
 func (d decision) cancelRestart() Step {
 	step := d.wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked,
 		"KICK is cancelling its restart by removing spec.restartAt: "+d.facts.Eviction.OverlappingBudgetsMessage())
@@ -297,26 +300,29 @@ func (d decision) failStuckRollout() Step {
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Rollout has not replaced its Pods: "+rolloutMessage(d.facts))
 	}
 	if d.Rollout.Failed {
-		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Deployment exceeded its progress deadline: "+rolloutMessage(d.facts))
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed,
+			"the Deployment exceeded its progress deadline: "+rolloutMessage(d.facts))
 	}
 	return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutDeadlineExceeded,
 		fmt.Sprintf("the rollout has made no progress for %s (the policy's rolloutDeadline): %s",
 			d.facts.Policy.RolloutDeadline(), rolloutMessage(d.facts)))
 }
 
-// transition describes the decision to the history.
-func (d decision) transition(stamps bool) history.Transition {
+// transition describes the decision for the restart history.
+func (d decision) transition(restarts bool) history.Transition {
 	manual := d.facts.Manual.DeepCopy()
 	if manual != nil && d.settings.OverrideUnchecked {
 		manual.DropOverrides()
 	}
-	transition := history.Transition{Before: d.before, Assessment: d.Assessment, Restarts: stamps, Manual: manual, Now: d.now}
-	if proceed, current := d.facts.Proceed, d.before.CurrentRollout; proceed != nil && current != nil && proceed.Stamp == current.ID() {
+	transition := history.Transition{Before: d.before, Assessment: d.Assessment, Restarts: restarts, Manual: manual, Now: d.now}
+	proceed := d.facts.Proceed
+	current := d.before.CurrentRollout
+	if proceed != nil && current != nil && proceed.Stamp == current.ID() {
 		transition.Proceed = &v1alpha1.CanaryPassage{
 			Canary: d.facts.Target, RequestedBy: proceed.RequestedBy, Override: proceed.Override && !d.settings.OverrideUnchecked,
 		}
 	}
-	if stamps {
+	if restarts {
 		transition.Bypasses = restartOf(d).gateBypasses()
 		transition.ReplacedRestartAt = restartOf(d).scheduledRestartAt()
 	}

@@ -18,18 +18,18 @@ import (
 
 // ownedBy are facts in which the Application argocd/shop of this cluster lists the workload.
 func ownedBy(edits ...func(*gitops.Application)) gitops.Facts {
-	w := gitops.Workload{Kind: v1alpha1.Deployment, Namespace: "shop", Name: "web"}
+	web := gitops.Workload{Kind: v1alpha1.Deployment, Namespace: "shop", Name: "web"}
 	here := gitops.Destination{Name: "in-cluster"}
 	a := gitops.Application{
 		Namespace: "argocd", Name: "shop", ControllerNamespace: "argocd", Destination: here,
 		Sync:      gitops.Sync{Status: "Synced"},
-		Workloads: []gitops.ListedWorkload{{ID: w.ID(), Status: "Synced"}},
+		Workloads: []gitops.ListedWorkload{{ID: web.ID(), Status: "Synced"}},
 	}
 	for _, edit := range edits {
 		edit(&a)
 	}
 	return gitops.Facts{
-		Workload: w,
+		Workload: web,
 		ArgoCD: gitops.ArgoCD{
 			Availability:  gitops.Availability{Presence: gitops.Available},
 			Applications:  []gitops.Application{a},
@@ -44,47 +44,47 @@ func waitsForArgoCD() v1alpha1.KickPolicySpec {
 }
 
 func TestARestartWaitsForItsOwnerAndShowsIt(t *testing.T) {
-	w := newFixture(t)
-	w.manageBy(waitsForArgoCD())
-	w.facts.Owners = ownedBy(func(a *gitops.Application) { a.Destination = gitops.Destination{} })
-	w.decide()
-	if w.status.Owner != nil {
-		t.Errorf("owner %+v", w.status.Owner)
+	f := newFixture(t)
+	f.manageBy(waitsForArgoCD())
+	f.facts.Owners = ownedBy(func(a *gitops.Application) { a.Destination = gitops.Destination{} })
+	f.decide()
+	if f.status.Owner != nil {
+		t.Errorf("owner %+v", f.status.Owner)
 	}
-	w.facts.Owners = ownedBy(func(a *gitops.Application) { a.Sync.Status = "OutOfSync" })
-	step := w.decide()
+	f.facts.Owners = ownedBy(func(a *gitops.Application) { a.Sync.Status = "OutOfSync" })
+	step := f.decide()
 	want := &v1alpha1.Owner{Provider: v1alpha1.ProviderArgoCD, Kind: "Application", Namespace: "argocd", Name: "shop", Project: "default"}
-	if diff := cmp.Diff(want, w.status.Owner); diff != "" {
+	if diff := cmp.Diff(want, f.status.Owner); diff != "" {
 		t.Errorf("owner (-want +got):\n%s", diff)
 	}
-	if w.status.Gate == nil || w.status.Gate.Reason != v1alpha1.ReasonOutOfSync {
-		t.Errorf("gate %+v", w.status.Gate)
+	if f.status.Gate == nil || f.status.Gate.Reason != v1alpha1.ReasonOutOfSync {
+		t.Errorf("gate %+v", f.status.Gate)
 	}
-	if wait := step.RecheckAt.Sub(w.now); wait < 5*time.Minute {
-		t.Errorf("rechecked after %s: its owner wakes it", wait)
+	if wait := step.RecheckAt.Sub(f.now); wait < 5*time.Minute {
+		t.Errorf("rechecked after %s: an event of its owner enqueues it", wait)
 	}
-	w.facts.Owners = ownedBy()
-	w.kick()
-	w.expect("WaitingForOwner/OwnerUnknown", "WaitingForApplicationSync/OutOfSync", "Executing/Stamping")
+	f.facts.Owners = ownedBy()
+	f.kick()
+	f.expect("WaitingForOwner/OwnerUnknown", "WaitingForApplicationSync/OutOfSync", "Executing/Stamping")
 }
 
-// A cached owner may be in sync when the owner itself is at work already.
+// A cached owner may be in sync when the owner itself is already syncing.
 func TestTheOwnerIsCheckedAgainWithALiveRead(t *testing.T) {
-	w := newFixture(t)
-	w.manageBy(waitsForArgoCD())
-	w.facts.Owners = ownedBy()
+	f := newFixture(t)
+	f.manageBy(waitsForArgoCD())
+	f.facts.Owners = ownedBy()
 	live := ownedBy(func(a *gitops.Application) { a.Operation = &gitops.Operation{} })
-	step := decideLive(t, w, live)
+	step := decideLive(t, f, live)
 	if step.Stamp != "" || step.Status.Phase != v1alpha1.PhaseWaitingForApplicationSync {
 		t.Errorf("stamp %q in phase %s", step.Stamp, step.Status.Phase)
 	}
 }
 
-// decideLive runs Next, with other facts about the owner once a live look was asked for.
-func decideLive(t rapid.TB, w *fixture, live gitops.Facts) request.Step {
-	facts := w.gathered()
+// decideLive runs Next, with other facts about the owner once it needs a live read.
+func decideLive(t rapid.TB, f *fixture, live gitops.Facts) request.Step {
+	facts := f.gathered()
 	for range 6 {
-		step := request.Next(w.status, facts, settings, w.now)
+		step := request.Next(f.status, facts, settings, f.now)
 		switch step.Need {
 		case assess.NeedBudgetPods, assess.NeedPeers, assess.NeedCanaryPods, assess.NeedHelmRecords, assess.NeedKeys:
 			panic("these tests have no budgets and no canaries")
@@ -113,7 +113,7 @@ func drawDailyWindow(t *rapid.T) dailyWindow {
 	return dailyWindow{rapid.Bool().Draw(t, "allow"), rapid.IntRange(0, 23).Draw(t, "hour"), rapid.IntRange(1, 23).Draw(t, "hours")}
 }
 
-// active reports whether the window is active; instants on a boundary are not asked.
+// active reports whether the window is active; the test avoids times on a boundary.
 func (d dailyWindow) active(at time.Time) bool {
 	since := at.UTC().Hour() - d.hour
 	if since < 0 {
@@ -131,7 +131,8 @@ func open(windows []dailyWindow, at time.Time) bool {
 			return false
 		}
 		allowing = allowing || d.allow
-		allowed = allowed || d.allow && d.active(at)
+		allowsNow := d.allow && d.active(at)
+		allowed = allowed || allowsNow
 	}
 	return allowed || !allowing
 }
@@ -174,23 +175,23 @@ func (c cluster) facts(t *rapid.T) gitops.Facts {
 	facts.ArgoCD.Presence = c.argo
 	facts.Flux.Presence = c.flux
 	facts.ArgoCD.Applications = nil
-	for i, claim := range c.applications {
+	for i, owner := range c.applications {
 		a := ownedBy().ArgoCD.Applications[0]
 		a.Name = fmt.Sprint("a", i)
-		breakUnless(t, claim.owns, func() { a.Workloads = nil }, func() { a.Destination = gitops.Destination{Name: "far"} })
-		breakUnless(t, claim.active, func() { a.Deleting = true }, func() { a.SkipReconcile = true })
-		breakUnless(t, claim.synced, func() { a.Operation = &gitops.Operation{} }, func() { a.Sync.Status = "OutOfSync" },
+		breakUnless(t, owner.owns, func() { a.Workloads = nil }, func() { a.Destination = gitops.Destination{Name: "far"} })
+		breakUnless(t, owner.active, func() { a.Deleting = true }, func() { a.SkipReconcile = true })
+		breakUnless(t, owner.synced, func() { a.Operation = &gitops.Operation{} }, func() { a.Sync.Status = "OutOfSync" },
 			func() { a.RefreshRequested = true }, func() { a.Sync.SpecChanged = true })
 		facts.ArgoCD.Applications = append(facts.ArgoCD.Applications, a)
 	}
-	for i, claim := range c.fluxes {
+	for i, owner := range c.fluxes {
 		o := gitops.FluxObject{
 			Kind: gitops.Kustomization, Namespace: "flux-system", Name: fmt.Sprint("k", i), Inventory: []gitops.ID{id}, HasInventory: true,
 			Ready: gitops.Condition{Status: "True"},
 		}
-		breakUnless(t, claim.owns, func() { o.Inventory = nil }, func() { o.Remote = true })
-		breakUnless(t, claim.active, func() { o.Deleting = true }, func() { o.Suspended = true })
-		breakUnless(t, claim.synced, func() { o.Generation = 2 }, func() { o.Reconciling.Status = "True" }, func() { o.Ready.Status = "Unknown" })
+		breakUnless(t, owner.owns, func() { o.Inventory = nil }, func() { o.Remote = true })
+		breakUnless(t, owner.active, func() { o.Deleting = true }, func() { o.Suspended = true })
+		breakUnless(t, owner.synced, func() { o.Generation = 2 }, func() { o.Reconciling.Status = "True" }, func() { o.Ready.Status = "Unknown" })
 		facts.Flux.Objects = append(facts.Flux.Objects, o)
 	}
 	project := gitops.Project{Name: "default"}
@@ -217,23 +218,25 @@ func breakUnless(t *rapid.T, good bool, ways ...func()) {
 func (c cluster) permits(gitOps v1alpha1.GitOps, at time.Time) bool {
 	asksArgo := gitOps.Provider == v1alpha1.ProviderArgoCD || gitOps.Provider == v1alpha1.ProviderAuto
 	asksFlux := gitOps.Provider == v1alpha1.ProviderFlux || gitOps.Provider == v1alpha1.ProviderAuto
-	if asksArgo && c.argo == gitops.Unavailable || asksFlux && c.flux == gitops.Unavailable {
+	argoUnavailable := asksArgo && c.argo == gitops.Unavailable
+	fluxUnavailable := asksFlux && c.flux == gitops.Unavailable
+	if argoUnavailable || fluxUnavailable {
 		return false
 	}
 	var owners []ownerState
 	windows := true
 	if asksArgo && c.argo == gitops.Available {
-		for _, claim := range c.applications {
-			if claim.owns {
-				owners = append(owners, claim)
+		for _, owner := range c.applications {
+			if owner.owns {
+				owners = append(owners, owner)
 				windows = c.project && open(c.windows, at)
 			}
 		}
 	}
 	if asksFlux && c.flux == gitops.Available {
-		for _, claim := range c.fluxes {
-			if claim.owns {
-				owners = append(owners, claim)
+		for _, owner := range c.fluxes {
+			if owner.owns {
+				owners = append(owners, owner)
 			}
 		}
 	}
@@ -243,18 +246,18 @@ func (c cluster) permits(gitOps v1alpha1.GitOps, at time.Time) bool {
 	case len(owners) != 1 || !windows:
 		return false
 	default:
-		return !*gitOps.RequireReconciled || owners[0].active && owners[0].synced
+		reconciled := owners[0].active && owners[0].synced
+		return !*gitOps.RequireReconciled || reconciled
 	}
 }
 
-// I5: a stamp is issued only at instants when every link of the gate allows, by what the API server says just before, and
-// then it is issued.
+// I5: a stamp is issued exactly when every check of the gate passes, according to a live read just before.
 func TestAStampIsIssuedExactlyWhenEveryCheckPasses(t *testing.T) {
 	stamped := 0
 	rapid.Check(t, func(rt *rapid.T) {
-		w := newFixture(t)
+		f := newFixture(t)
 		// On no boundary of any window.
-		w.now = noon.Add(time.Duration(rapid.IntRange(1, 3*24*60).Draw(rt, "minutes"))*time.Minute + 30*time.Second)
+		f.now = noon.Add(time.Duration(rapid.IntRange(1, 3*24*60).Draw(rt, "minutes"))*time.Minute + 30*time.Second)
 		allowed := true
 		count := rapid.IntRange(1, 2).Draw(rt, "policies")
 		cached := drawCluster(rt)
@@ -277,11 +280,11 @@ func TestAStampIsIssuedExactlyWhenEveryCheckPasses(t *testing.T) {
 			}
 			parsed, _ := policy.Parse(&v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint(i)}, Spec: spec})
 			policies = append(policies, parsed)
-			allowed = allowed && open(windows, w.now) && cached.permits(spec.GitOps, w.now) && live.permits(spec.GitOps, w.now)
+			allowed = allowed && open(windows, f.now) && cached.permits(spec.GitOps, f.now) && live.permits(spec.GitOps, f.now)
 		}
-		w.facts.Policy = policy.EffectiveFor(policies, policy.Workload{Kind: v1alpha1.Deployment})
-		w.facts.Owners = cached.facts(rt)
-		step := decideLive(rt, w, live.facts(rt))
+		f.facts.Policy = policy.EffectiveFor(policies, policy.Workload{Kind: v1alpha1.Deployment})
+		f.facts.Owners = cached.facts(rt)
+		step := decideLive(rt, f, live.facts(rt))
 		if (step.Stamp != "") != allowed {
 			rt.Fatalf("stamp %q in phase %s, allowed: %t; gate %+v", step.Stamp, step.Status.Phase, allowed, step.Status.Gate)
 		}

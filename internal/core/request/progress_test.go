@@ -13,12 +13,12 @@ import (
 
 // restarting is a workload whose restart has just begun.
 func restarting(t *testing.T) *fixture {
-	w := newFixture(t)
-	w.kick()
-	w.decide()
-	w.expect("Executing/Stamping", "Executing/RollingOut")
-	w.steps = nil
-	return w
+	f := newFixture(t)
+	f.kick()
+	f.decide()
+	f.expect("Executing/Stamping", "Executing/RollingOut")
+	f.steps = nil
+	return f
 }
 
 // rolloutProgress is a rollout of sixty Pods that is not complete.
@@ -28,21 +28,21 @@ func rolloutProgress(replaced, available int32) rollout.State {
 
 // A DaemonSet on sixty nodes, whose Pods are replaced one after the other.
 func TestARestartMayTakeAsLongAsItMakesProgress(t *testing.T) {
-	w := restarting(t)
+	f := restarting(t)
 	for pod := range int32(60) {
-		w.advance(300)
-		w.facts.Rollout = rolloutProgress(pod+1, pod)
-		w.decide()
-		w.advance(300)
-		w.facts.Rollout = rolloutProgress(pod+1, pod+1)
-		if w.decide(); !requeststatus.Restarting(&w.status) {
-			t.Fatalf("at Pod %d: %s", pod, w.steps[len(w.steps)-1])
+		f.advance(300)
+		f.facts.Rollout = rolloutProgress(pod+1, pod)
+		f.decide()
+		f.advance(300)
+		f.facts.Rollout = rolloutProgress(pod+1, pod+1)
+		if f.decide(); !requeststatus.Restarting(&f.status) {
+			t.Fatalf("at Pod %d: %s", pod, f.steps[len(f.steps)-1])
 		}
 	}
-	w.complete()
-	w.decide()
-	if w.status.Phase != v1alpha1.PhaseSucceeded || w.status.Progress != nil {
-		t.Errorf("ended in %+v", w.status)
+	f.complete()
+	f.decide()
+	if f.status.Phase != v1alpha1.PhaseSucceeded || f.status.Progress != nil {
+		t.Errorf("ended in %+v", f.status)
 	}
 }
 
@@ -53,21 +53,21 @@ func TestARestartFailsAfterADeadlineWithoutProgress(t *testing.T) {
 		"a Pod gets ready no more than another": rolloutProgress(4, 4),
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := restarting(t)
-			w.advance(600)
-			w.facts.Rollout = rolloutProgress(5, 4)
-			w.decide()
-			w.advance(600)
-			w.facts.Rollout = rolloutProgress(4, 3)
-			w.decide()
-			w.advance(299)
-			w.facts.Rollout = later
-			w.decide()
-			w.advance(1)
-			w.decide()
-			w.expect("Executing/RollingOut", "Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
-			if !strings.Contains(w.message(), "no progress for 15m0s (the policy's rolloutDeadline): rolling") {
-				t.Errorf("message %q", w.message())
+			f := restarting(t)
+			f.advance(600)
+			f.facts.Rollout = rolloutProgress(5, 4)
+			f.decide()
+			f.advance(600)
+			f.facts.Rollout = rolloutProgress(4, 3)
+			f.decide()
+			f.advance(299)
+			f.facts.Rollout = later
+			f.decide()
+			f.advance(1)
+			f.decide()
+			f.expect("Executing/RollingOut", "Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
+			if !strings.Contains(f.message(), "no progress for 15m0s (the policy's rolloutDeadline): rolling") {
+				t.Errorf("message %q", f.message())
 			}
 		})
 	}
@@ -75,19 +75,19 @@ func TestARestartFailsAfterADeadlineWithoutProgress(t *testing.T) {
 
 // A Pod more is available, and the message says only how many are replaced.
 func TestMinorProgressCostsFewWrites(t *testing.T) {
-	w := restarting(t)
-	w.advance(60)
-	w.facts.Rollout = rolloutProgress(60, 0)
-	w.decide()
+	f := restarting(t)
+	f.advance(60)
+	f.facts.Rollout = rolloutProgress(60, 0)
+	f.decide()
 	writes := 0
-	before := w.status.DeepCopy()
+	before := f.status.DeepCopy()
 	for pod := range int32(60) {
-		w.advance(15)
-		w.facts.Rollout = rolloutProgress(60, pod+1)
-		w.decide()
-		if *w.status.Progress != *before.Progress {
-			writes = writes + 1
-			before = w.status.DeepCopy()
+		f.advance(15)
+		f.facts.Rollout = rolloutProgress(60, pod+1)
+		f.decide()
+		if *f.status.Progress != *before.Progress {
+			writes++
+			before = f.status.DeepCopy()
 		}
 	}
 	if writes < 3 || writes > 4 {
@@ -97,39 +97,39 @@ func TestMinorProgressCostsFewWrites(t *testing.T) {
 
 // Pods that serve long connections take an hour to end them.
 func TestAPodThatShutsDownWithinItsGraceIsProgress(t *testing.T) {
-	w := restarting(t)
-	w.facts.Rollout = rolloutProgress(0, 0)
-	w.podSummary = rollout.PodSummary{OtherPodsMissing: true, GracePeriodEnd: w.now.Add(time.Hour)}
-	end := w.podSummary.GracePeriodEnd
-	for w.now.Before(end) {
-		step := w.decide()
-		if w.status.Phase != v1alpha1.PhaseExecuting {
-			t.Fatalf("%s before the end: %s", end.Sub(w.now), w.steps[len(w.steps)-1])
+	f := restarting(t)
+	f.facts.Rollout = rolloutProgress(0, 0)
+	f.podSummary = rollout.PodSummary{OtherPodsMissing: true, GracePeriodEnd: f.now.Add(time.Hour)}
+	end := f.podSummary.GracePeriodEnd
+	for f.now.Before(end) {
+		step := f.decide()
+		if f.status.Phase != v1alpha1.PhaseExecuting {
+			t.Fatalf("%s before the end: %s", end.Sub(f.now), f.steps[len(f.steps)-1])
 		}
-		w.now = step.RecheckAt
+		f.now = step.RecheckAt
 	}
-	w.podSummary.GracePeriodEnd = time.Time{} // It is gone, and the next one is yet to come.
-	if w.decide(); w.status.Phase != v1alpha1.PhaseExecuting {
-		t.Errorf("%s as soon as it is gone", w.steps[len(w.steps)-1])
+	f.podSummary.GracePeriodEnd = time.Time{} // It is gone, and the next one is yet to come.
+	if f.decide(); f.status.Phase != v1alpha1.PhaseExecuting {
+		t.Errorf("%s as soon as it is gone", f.steps[len(f.steps)-1])
 	}
-	w.advance(15 * 60)
-	if w.decide(); w.status.Phase != v1alpha1.PhaseFailed {
-		t.Errorf("%s a deadline later", w.steps[len(w.steps)-1])
+	f.advance(15 * 60)
+	if f.decide(); f.status.Phase != v1alpha1.PhaseFailed {
+		t.Errorf("%s a deadline later", f.steps[len(f.steps)-1])
 	}
 }
 
 func TestTheGraceOfAPodStillCountsWhenThePodIsGone(t *testing.T) {
-	w := restarting(t)
-	w.facts.Rollout = rolloutProgress(0, 0)
-	w.podSummary = rollout.PodSummary{OtherPodsMissing: true, GracePeriodEnd: w.now.Add(50 * time.Second)}
-	w.advance(60)
-	w.decide()
-	w.podSummary.GracePeriodEnd = time.Time{}
-	w.advance(15*60 - 11)
-	w.decide()
-	w.advance(1)
-	w.decide()
-	w.expect("Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
+	f := restarting(t)
+	f.facts.Rollout = rolloutProgress(0, 0)
+	f.podSummary = rollout.PodSummary{OtherPodsMissing: true, GracePeriodEnd: f.now.Add(50 * time.Second)}
+	f.advance(60)
+	f.decide()
+	f.podSummary.GracePeriodEnd = time.Time{}
+	f.advance(15*60 - 11)
+	f.decide()
+	f.advance(1)
+	f.decide()
+	f.expect("Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
 }
 
 // Ten minutes into a rollout something happens that adds no new Pod. The deadline of fifteen minutes counts from there if it is progress.
@@ -143,19 +143,19 @@ func TestProgressWithoutANewPod(t *testing.T) {
 		"an old Pod more is no progress":                     {4, 0, 5 * time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := restarting(t)
-			w.advance(60)
-			w.facts.Rollout = rolloutProgress(2, 0)
-			w.facts.Rollout.Progress.Remaining = 3
-			w.decide()
-			w.advance(600)
-			happened := w.now
-			w.facts.Rollout.Progress.Remaining = tc.remaining
-			w.podSummary = rollout.PodSummary{OtherPodsMissing: true, Ready: tc.ready, ProgressedAt: happened}
-			for step := w.decide(); w.status.Phase != v1alpha1.PhaseFailed && w.now.Sub(happened) < time.Hour; step = w.decide() {
-				w.now = step.RecheckAt
+			f := restarting(t)
+			f.advance(60)
+			f.facts.Rollout = rolloutProgress(2, 0)
+			f.facts.Rollout.Progress.Remaining = 3
+			f.decide()
+			f.advance(600)
+			happened := f.now
+			f.facts.Rollout.Progress.Remaining = tc.remaining
+			f.podSummary = rollout.PodSummary{OtherPodsMissing: true, Ready: tc.ready, ProgressedAt: happened}
+			for step := f.decide(); f.status.Phase != v1alpha1.PhaseFailed && f.now.Sub(happened) < time.Hour; step = f.decide() {
+				f.now = step.RecheckAt
 			}
-			if got := w.now.Sub(happened); got != tc.failsAfter {
+			if got := f.now.Sub(happened); got != tc.failsAfter {
 				t.Errorf("the restart fails after %s, want %s", got, tc.failsAfter)
 			}
 		})
@@ -166,126 +166,126 @@ func TestProgressWithoutANewPod(t *testing.T) {
 func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 	down := rollout.PodSummary{NotReadyNodes: []string{"n1", "n2", "n3", "n4"}}
 	t.Run("for a restart", func(t *testing.T) {
-		w := restarting(t)
-		w.advance(60)
-		w.facts.Rollout = rolloutProgress(56, 56)
-		w.decide()
-		w.podSummary = down
-		w.advance(60)
-		w.decide()
-		w.expect("Executing/RollingOut", "Succeeded/Succeeded")
-		if want := "every Pod except on nodes that are not ready (n1, n2, n3 and 1 more) is up to date"; !strings.Contains(w.message(), want) {
-			t.Errorf("message %q", w.message())
+		f := restarting(t)
+		f.advance(60)
+		f.facts.Rollout = rolloutProgress(56, 56)
+		f.decide()
+		f.podSummary = down
+		f.advance(60)
+		f.decide()
+		f.expect("Executing/RollingOut", "Succeeded/Succeeded")
+		if want := "every Pod except on nodes that are not ready (n1, n2, n3 and 1 more) is up to date"; !strings.Contains(f.message(), want) {
+			t.Errorf("message %q", f.message())
 		}
 	})
 	t.Run("for one that is due", func(t *testing.T) {
-		w := newFixture(t)
-		w.facts.Rollout = rolloutProgress(56, 56)
-		w.podSummary = down
-		w.kick()
+		f := newFixture(t)
+		f.facts.Rollout = rolloutProgress(56, 56)
+		f.podSummary = down
+		f.kick()
 	})
-	t.Run("while others are missing, too, which the message tells", func(t *testing.T) {
-		w := restarting(t)
-		w.advance(60)
-		w.facts.Rollout = rolloutProgress(5, 5)
-		w.decide()
-		w.podSummary = rollout.PodSummary{NotReadyNodes: []string{"n1"}, OtherPodsMissing: true}
-		w.advance(60)
-		w.decide()
-		w.expect("Executing/RollingOut", "Executing/RollingOut")
-		if want := "the Pods are being replaced: rolling; nodes that are not ready: n1"; w.message() != want {
-			t.Errorf("message %q, want %q", w.message(), want)
+	t.Run("while others are missing, too, which the message says", func(t *testing.T) {
+		f := restarting(t)
+		f.advance(60)
+		f.facts.Rollout = rolloutProgress(5, 5)
+		f.decide()
+		f.podSummary = rollout.PodSummary{NotReadyNodes: []string{"n1"}, OtherPodsMissing: true}
+		f.advance(60)
+		f.decide()
+		f.expect("Executing/RollingOut", "Executing/RollingOut")
+		if want := "the Pods are being replaced: rolling; nodes that are not ready: n1"; f.message() != want {
+			t.Errorf("message %q, want %q", f.message(), want)
 		}
 	})
-	t.Run("as far as KICK may look at nodes", func(t *testing.T) {
-		w := restarting(t)
-		w.podSummary = rollout.PodSummary{OtherPodsMissing: true, NodesForbidden: "no right to get nodes"}
-		w.advance(15 * 60)
-		w.decide()
-		w.expect("Failed/RolloutDeadlineExceeded")
-		if want := "nodes are ready: no right to get nodes"; !strings.Contains(w.message(), want) {
-			t.Errorf("message %q", w.message())
+	t.Run("as far as KICK may read nodes", func(t *testing.T) {
+		f := restarting(t)
+		f.podSummary = rollout.PodSummary{OtherPodsMissing: true, NodesForbidden: "no permission to get nodes"}
+		f.advance(15 * 60)
+		f.decide()
+		f.expect("Failed/RolloutDeadlineExceeded")
+		if want := "nodes are ready: no permission to get nodes"; !strings.Contains(f.message(), want) {
+			t.Errorf("message %q", f.message())
 		}
 	})
 }
 
 func TestSomebodyElsesRolloutIsWaitedForAsLongAsItMakesProgress(t *testing.T) {
 	begin := func(t *testing.T) *fixture {
-		w := newFixture(t)
-		w.advance(24 * 3600)
-		w.facts.Changes = freshness.Changes{db: w.now}
-		w.facts.Rollout = rolloutProgress(30, 29)
-		return w
+		f := newFixture(t)
+		f.advance(24 * 3600)
+		f.facts.Changes = freshness.Changes{db: f.now}
+		f.facts.Rollout = rolloutProgress(30, 29)
+		return f
 	}
 	t.Run("whenever it has begun", func(t *testing.T) {
-		w := begin(t)
-		w.podSummary.ProgressedAt = w.now.Add(-10 * time.Minute)
+		f := begin(t)
+		f.podSummary.ProgressedAt = f.now.Add(-10 * time.Minute)
 		for pod := range int32(29) {
-			w.decide()
-			w.advance(290)
-			w.facts.Rollout = rolloutProgress(31+pod, 30+pod)
-			w.podSummary.ProgressedAt = w.now
+			f.decide()
+			f.advance(290)
+			f.facts.Rollout = rolloutProgress(31+pod, 30+pod)
+			f.podSummary.ProgressedAt = f.now
 		}
-		if got := w.steps[len(w.steps)-1]; got != "WaitingForRollout/RolloutInProgress" || len(w.stamps) > 0 {
-			t.Errorf("%s, stamps %v", got, w.stamps)
+		if got := f.steps[len(f.steps)-1]; got != "WaitingForRollout/RolloutInProgress" || len(f.stamps) > 0 {
+			t.Errorf("%s, stamps %v", got, f.stamps)
 		}
-		w.complete()
-		w.decide()
-		w.expectLast("NoLongerRequired/AlreadyFresh")
+		f.complete()
+		f.decide()
+		f.expectLast("NoLongerRequired/AlreadyFresh")
 	})
-	t.Run("and overtaken soon if it has long been stuck", func(t *testing.T) {
-		w := begin(t)
-		w.decide()
-		w.advance(10)
-		w.kick()
-		w.expect("WaitingForRollout/RolloutInProgress", "Executing/Stamping")
+	t.Run("and interrupted soon if it has long been stuck", func(t *testing.T) {
+		f := begin(t)
+		f.decide()
+		f.advance(10)
+		f.kick()
+		f.expect("WaitingForRollout/RolloutInProgress", "Executing/Stamping")
 	})
 	t.Run("also one that goes back to an old template, and begins just now", func(t *testing.T) {
-		w := begin(t)
-		w.decide()
-		w.advance(5)
-		w.facts.Rollout = rolloutProgress(31, 29)
-		w.decide()
-		w.advance(600)
-		w.decide()
-		w.expect("WaitingForRollout/RolloutInProgress", "WaitingForRollout/RolloutInProgress", "WaitingForRollout/RolloutInProgress")
+		f := begin(t)
+		f.decide()
+		f.advance(5)
+		f.facts.Rollout = rolloutProgress(31, 29)
+		f.decide()
+		f.advance(600)
+		f.decide()
+		f.expect("WaitingForRollout/RolloutInProgress", "WaitingForRollout/RolloutInProgress", "WaitingForRollout/RolloutInProgress")
 	})
 	t.Run("also one that was paused for long", func(t *testing.T) {
-		w := begin(t)
-		w.facts.Rollout.Paused = true
-		w.decide()
-		w.facts.Rollout.Paused = false
-		w.advance(3600)
-		w.decide()
-		w.advance(600)
-		w.decide()
-		w.expect("WaitingForRollout/Paused", "WaitingForRollout/RolloutInProgress", "WaitingForRollout/RolloutInProgress")
+		f := begin(t)
+		f.facts.Rollout.Paused = true
+		f.decide()
+		f.facts.Rollout.Paused = false
+		f.advance(3600)
+		f.decide()
+		f.advance(600)
+		f.decide()
+		f.expect("WaitingForRollout/Paused", "WaitingForRollout/RolloutInProgress", "WaitingForRollout/RolloutInProgress")
 	})
 }
 
-func (w *fixture) expectLast(step string) {
-	w.t.Helper()
-	if got := w.steps[len(w.steps)-1]; got != step {
-		w.t.Errorf("%s, want %s", got, step)
+func (f *fixture) expectLast(step string) {
+	f.t.Helper()
+	if got := f.steps[len(f.steps)-1]; got != step {
+		f.t.Errorf("%s, want %s", got, step)
 	}
 }
 
 func TestAStalledRolloutIsDiagnosed(t *testing.T) {
 	for name, own := range map[string]bool{"KICK's own": true, "somebody else's": false} {
 		t.Run(name, func(t *testing.T) {
-			w := newFixture(t)
-			w.diagnosis = "Pod web-1 waits for a node"
+			f := newFixture(t)
+			f.diagnosis = "Pod web-1 waits for a node"
 			if own {
-				w.kick()
-				w.decide()
+				f.kick()
+				f.decide()
 			}
-			w.facts.Rollout = rolloutProgress(1, 0)
-			w.advance(40)
-			w.decide()
-			w.advance(70)
-			w.decide()
-			if want := ": rolling; " + w.diagnosis; !strings.HasSuffix(w.message(), want) {
-				t.Errorf("it says %q, want %q", w.message(), want)
+			f.facts.Rollout = rolloutProgress(1, 0)
+			f.advance(40)
+			f.decide()
+			f.advance(70)
+			f.decide()
+			if want := ": rolling; " + f.diagnosis; !strings.HasSuffix(f.message(), want) {
+				t.Errorf("it says %q, want %q", f.message(), want)
 			}
 		})
 	}
@@ -293,15 +293,15 @@ func TestAStalledRolloutIsDiagnosed(t *testing.T) {
 
 // The status hides the first half minute of a rollout. That time counts all the same.
 func TestTheDeadlineCountsFromTheLastProgressNotTheFirstReconcile(t *testing.T) {
-	w := newFixture(t)
-	w.manage(false, v1alpha1.Restart{RolloutDeadline: &v1alpha1.Duration{Duration: time.Minute}, QuietPeriod: &v1alpha1.Duration{}})
-	w.kick()
-	w.facts.Rollout.Progress = rollout.Progress{Updated: 1, Remaining: 1}
-	w.facts.ProgressedAt = at(62)
-	for step := w.decide(); !w.status.Phase.Terminal(); step = w.decide() {
-		w.now = step.RecheckAt
+	f := newFixture(t)
+	f.manage(false, v1alpha1.Restart{RolloutDeadline: &v1alpha1.Duration{Duration: time.Minute}, QuietPeriod: &v1alpha1.Duration{}})
+	f.kick()
+	f.facts.Rollout.Progress = rollout.Progress{Updated: 1, Remaining: 1}
+	f.facts.ProgressedAt = at(62)
+	for step := f.decide(); !f.status.Phase.Terminal(); step = f.decide() {
+		f.now = step.RecheckAt
 	}
-	if w.reason() != v1alpha1.ReasonRolloutDeadlineExceeded || !w.now.Equal(at(122)) {
-		t.Errorf("%s at %s, want a failure at %s", w.reason(), w.now, at(122))
+	if f.reason() != v1alpha1.ReasonRolloutDeadlineExceeded || !f.now.Equal(at(122)) {
+		t.Errorf("%s at %s, want a failure at %s", f.reason(), f.now, at(122))
 	}
 }

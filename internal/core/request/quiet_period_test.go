@@ -16,70 +16,70 @@ func withQuietPeriod() v1alpha1.Restart {
 }
 
 func TestChangesThatComeTogetherLeadToOneRestart(t *testing.T) {
-	w := newFixture(t)
-	w.manage(false, withQuietPeriod())
+	f := newFixture(t)
+	f.manage(false, withQuietPeriod())
 	cfg := sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
-	w.references = append(w.references, sourceref.Reference{Source: cfg, Readers: []sourceref.Reader{{Container: "app"}}})
-	if step := w.decide(); !step.RecheckAt.Equal(at(65)) {
+	f.references = append(f.references, sourceref.Reference{Source: cfg, Readers: []sourceref.Reader{{Container: "app"}}})
+	if step := f.decide(); !step.RecheckAt.Equal(at(65)) {
 		t.Errorf("recheck at %s, want %s", step.RecheckAt, at(65))
 	}
-	w.now = at(64)
-	w.facts.Changes[cfg] = at(63)
-	w.decide()
-	w.now = at(68)
-	w.kick()
-	if got := len(w.status.Causes); got != 2 {
+	f.now = at(64)
+	f.facts.Changes[cfg] = at(63)
+	f.decide()
+	f.now = at(68)
+	f.kick()
+	if got := len(f.status.Causes); got != 2 {
 		t.Errorf("%d causes, want both", got)
 	}
-	w.advance(5)
-	w.complete()
-	w.decide()
-	w.expect("WaitingForGate/QuietPeriod", "WaitingForGate/QuietPeriod", "Executing/Stamping", "Succeeded/Succeeded")
+	f.advance(5)
+	f.complete()
+	f.decide()
+	f.expect("WaitingForGate/QuietPeriod", "WaitingForGate/QuietPeriod", "Executing/Stamping", "Succeeded/Succeeded")
 }
 
 func TestAConstantlyChangingSourceStillCausesARestart(t *testing.T) {
-	w := newFixture(t)
-	w.manage(false, withQuietPeriod())
-	for w.now.Before(at(61 + 60)) {
-		w.facts.Changes[db] = w.now
-		if step := w.decide(); step.Stamp != "" {
-			t.Fatalf("stamped at %s", w.now)
+	f := newFixture(t)
+	f.manage(false, withQuietPeriod())
+	for f.now.Before(at(61 + 60)) {
+		f.facts.Changes[db] = f.now
+		if step := f.decide(); step.Stamp != "" {
+			t.Fatalf("stamped at %s", f.now)
 		}
-		w.advance(1)
+		f.advance(1)
 	}
-	w.facts.Changes[db] = w.now
-	w.kick()
+	f.facts.Changes[db] = f.now
+	f.kick()
 }
 
 func TestANativeRolloutDuringTheQuietPeriodIsEnough(t *testing.T) {
-	w := newFixture(t)
-	w.manage(false, withQuietPeriod())
-	w.decide()
-	w.advance(2)
-	w.complete()
-	w.revision = rollout.Revision{Name: "web-2", CreatedAt: at(62)}
-	w.advance(5)
-	w.decide()
-	w.expect("WaitingForGate/QuietPeriod", "NoLongerRequired/AlreadyFresh")
+	f := newFixture(t)
+	f.manage(false, withQuietPeriod())
+	f.decide()
+	f.advance(2)
+	f.complete()
+	f.revision = rollout.Revision{Name: "web-2", CreatedAt: at(62)}
+	f.advance(5)
+	f.decide()
+	f.expect("WaitingForGate/QuietPeriod", "NoLongerRequired/AlreadyFresh")
 }
 
 func TestAChangeThatNeededNoRestartAtFirstStillHasItsQuietPeriod(t *testing.T) {
-	w := newFixture(t)
-	w.manage(false, withQuietPeriod())
-	w.pods = nil
-	w.decide()
+	f := newFixture(t)
+	f.manage(false, withQuietPeriod())
+	f.pods = nil
+	f.decide()
 
 	// The workload gets Pods and one more source, and the Pods start too early to prove anything.
 	cfg := sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
-	w.references = append(w.references, sourceref.Reference{Source: cfg, Readers: []sourceref.Reader{{Container: "app"}}})
-	w.facts.Changes[cfg] = at(10)
-	w.facts.Rollout = rollout.State{Message: "rolling"}
-	w.decide()
-	w.facts.Rollout = rollout.State{Complete: true}
-	w.startPods(59)
-	w.advance(1)
-	w.decide()
-	w.now = at(65)
-	w.kick()
-	w.expect("NoLongerRequired/AlreadyFresh", "WaitingForRollout/RolloutInProgress", "WaitingForGate/QuietPeriod", "Executing/Stamping")
+	f.references = append(f.references, sourceref.Reference{Source: cfg, Readers: []sourceref.Reader{{Container: "app"}}})
+	f.facts.Changes[cfg] = at(10)
+	f.facts.Rollout = rollout.State{Message: "rolling"}
+	f.decide()
+	f.facts.Rollout = rollout.State{Complete: true}
+	f.startPods(59)
+	f.advance(1)
+	f.decide()
+	f.now = at(65)
+	f.kick()
+	f.expect("NoLongerRequired/AlreadyFresh", "WaitingForRollout/RolloutInProgress", "WaitingForGate/QuietPeriod", "Executing/Stamping")
 }

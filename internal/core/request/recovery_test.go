@@ -8,21 +8,21 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// failed is a workload whose restart was given up ten minutes after it began.
+// failed is a workload whose restart failed ten minutes after it began.
 func failed(t *testing.T) *fixture {
-	w := restarting(t)
-	w.advance(600)
-	w.facts.Rollout = rollout.State{Failed: true, Message: "0 of 2 replicas are updated"}
-	w.decide()
-	w.expect("Failed/RolloutFailed")
-	w.advance(3600)
-	return w
+	f := restarting(t)
+	f.advance(600)
+	f.facts.Rollout = rollout.State{Failed: true, Message: "0 of 2 replicas are updated"}
+	f.decide()
+	f.expect("Failed/RolloutFailed")
+	f.advance(3600)
+	return f
 }
 
 // terminatingPod is a Pod from before the change that has just begun to shut down.
-func terminatingPod(w *fixture) freshness.Pod {
+func terminatingPod(f *fixture) freshness.Pod {
 	return freshness.Pod{
-		Name: "old", GracePeriodEnd: w.now.Add(time.Minute), GracePeriodStart: w.now,
+		Name: "old", GracePeriodEnd: f.now.Add(time.Minute), GracePeriodStart: f.now,
 		CreatedAt: at(1), ScheduledAt: at(1),
 	}
 }
@@ -33,52 +33,52 @@ func TestAFailureRecoversOnceEveryPodIsUpToDate(t *testing.T) {
 		steps   []string
 	}{
 		"by the restart itself, when a quota was raised": {
-			func(w *fixture) { w.complete() }, []string{"Succeeded/Succeeded", "Succeeded/Succeeded"},
+			func(f *fixture) { f.complete() }, []string{"Succeeded/Succeeded", "Succeeded/Succeeded"},
 		},
 		"with a Pod that still shuts down": {
-			func(w *fixture) {
-				w.complete()
-				w.pods = append(w.pods, terminatingPod(w))
+			func(f *fixture) {
+				f.complete()
+				f.pods = append(f.pods, terminatingPod(f))
 			}, []string{"Executing/RollingOut", "Succeeded/Succeeded"},
 		},
 		"without a wait for a Pod that lacks only a source which is gone": {
-			func(w *fixture) {
-				w.complete()
-				w.facts.Changes = freshness.Changes{}
-				w.pods = append(w.pods, terminatingPod(w))
+			func(f *fixture) {
+				f.complete()
+				f.facts.Changes = freshness.Changes{}
+				f.pods = append(f.pods, terminatingPod(f))
 			}, []string{"Succeeded/Succeeded", "Succeeded/Succeeded"},
 		},
 		"by another deploy": {
-			func(w *fixture) {
-				w.complete()
-				w.facts.Stamp = ""
-				w.revision = rollout.Revision{Name: "web-3", CreatedAt: w.now.Truncate(time.Second)}
+			func(f *fixture) {
+				f.complete()
+				f.facts.Stamp = ""
+				f.revision = rollout.Revision{Name: "web-3", CreatedAt: f.now.Truncate(time.Second)}
 			}, []string{"NoLongerRequired/AlreadyFresh", "NoLongerRequired/AlreadyFresh"},
 		},
 		"and not where it was rolled back": {
-			func(w *fixture) {
-				w.complete()
-				w.startPods(1)
-				w.facts.Stamp = ""
-				w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+			func(f *fixture) {
+				f.complete()
+				f.startPods(1)
+				f.facts.Stamp = ""
+				f.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 			}, []string{"Failed/RolloutFailed", "Failed/RolloutFailed"},
 		},
 		"and not where somebody else is to replace the Pods": {
-			func(w *fixture) { w.facts.Rollout = rollout.State{Complete: true, OnDelete: true} },
+			func(f *fixture) { f.facts.Rollout = rollout.State{Complete: true, OnDelete: true} },
 			[]string{"Failed/RolloutFailed", "Failed/RolloutFailed"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := failed(t)
-			w.steps = nil
-			tc.happens(w)
-			w.decide()
-			w.pods = w.pods[:1]
-			w.advance(60)
-			if step := w.decide(); step.Stamp != "" {
+			f := failed(t)
+			f.steps = nil
+			tc.happens(f)
+			f.decide()
+			f.pods = f.pods[:1]
+			f.advance(60)
+			if step := f.decide(); step.Stamp != "" {
 				t.Errorf("the end costs another restart")
 			}
-			w.expect(tc.steps...)
+			f.expect(tc.steps...)
 		})
 	}
 }

@@ -27,15 +27,15 @@ func TestARemovedStampNamesWhoWroteTheWorkloadSince(t *testing.T) {
 		"nobody where nothing is known": {nil, "does not record who modified the workload after the restart;"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newFixture(t)
-			w.kick()
-			w.decide()
-			w.facts.Writes = test.writes
-			w.facts.Stamp = ""
-			w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-			w.facts.Rollout = rollout.State{Complete: true}
-			w.decide()
-			if message := w.status.Conditions[0].Message; !strings.Contains(message, test.want) {
+			f := newFixture(t)
+			f.kick()
+			f.decide()
+			f.facts.Writes = test.writes
+			f.facts.Stamp = ""
+			f.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+			f.facts.Rollout = rollout.State{Complete: true}
+			f.decide()
+			if message := f.status.Conditions[0].Message; !strings.Contains(message, test.want) {
 				t.Errorf("message %q, want %q in it", message, test.want)
 			}
 		})
@@ -43,29 +43,29 @@ func TestARemovedStampNamesWhoWroteTheWorkloadSince(t *testing.T) {
 }
 
 func TestARemovedStampNamesTheCauseThatTheManifestShows(t *testing.T) {
-	w := newFixture(t)
-	w.kick()
-	w.decide()
-	w.facts.ManifestConflict = gitops.ManifestConflict{Cause: "the cause", Remedy: "its remedy"}
-	w.facts.Stamp = ""
-	w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-	w.facts.Rollout = rollout.State{Complete: true}
-	w.decide()
-	if message := w.status.Conditions[0].Message; !strings.Contains(message, "the cause: its remedy") || strings.Contains(message, "exclude") {
+	f := newFixture(t)
+	f.kick()
+	f.decide()
+	f.facts.ManifestConflict = gitops.ManifestConflict{Cause: "the cause", Remedy: "its fix"}
+	f.facts.Stamp = ""
+	f.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	f.facts.Rollout = rollout.State{Complete: true}
+	f.decide()
+	if message := f.status.Conditions[0].Message; !strings.Contains(message, "the cause: its fix") || strings.Contains(message, "exclude") {
 		t.Errorf("the message is %q", message)
 	}
 }
 
 func TestARemovedStampNamesTheOwnerOfTheWorkload(t *testing.T) {
-	w := newFixture(t)
-	w.kick()
-	w.decide()
-	w.facts.Owner = "Keycloak sso"
-	w.facts.Stamp = ""
-	w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-	w.facts.Rollout = rollout.State{Complete: true}
-	w.decide()
-	if message := w.status.Conditions[0].Message; !strings.Contains(message, "Keycloak sso owns the workload") {
+	f := newFixture(t)
+	f.kick()
+	f.decide()
+	f.facts.Owner = "Keycloak sso"
+	f.facts.Stamp = ""
+	f.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	f.facts.Rollout = rollout.State{Complete: true}
+	f.decide()
+	if message := f.status.Conditions[0].Message; !strings.Contains(message, "Keycloak sso owns the workload") {
 		t.Errorf("message %q", message)
 	}
 }

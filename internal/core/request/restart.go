@@ -22,17 +22,17 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// readRecheckInterval is the longest pause while a restart waits for a source to be read.
+// readRecheckInterval is the time between two checks while a restart waits for a source to be read.
 const readRecheckInterval = time.Second
 
-// restart is a restart that the assessment calls for.
+// restart is a restart that the assessment has found necessary.
 type restart struct {
 	decision
 	// override is true if the manual restart bypasses windows and GitOps. Without the webhook, every editor could set it.
 	override bool
-	// effective are the policies that the gate asks. A manual restart may override the suspension of some.
+	// effective holds the policies that the gate checks. A manual restart may override the suspension of some policies.
 	effective policy.Effective
-	// afterOverride are the policies whose budgets and canaries block the restart in spite of that.
+	// afterOverride holds the policies whose PodDisruptionBudgets and canaries block the restart even with an override.
 	afterOverride policy.Effective
 }
 
@@ -48,7 +48,7 @@ func restartOf(d decision) restart {
 
 func (d decision) requestsOverride() bool { return d.Manual != nil && d.Manual.Override }
 
-// try asks the gate and decides a new stamp. It is the only way to a stamp.
+// try checks the gate and, if it is open, decides on a new stamp. No other code path leads to a restart.
 func (r restart) try() Step {
 	step := r.checkGate(r.gateInput())
 	if step.Need == assess.NeedNothing {
@@ -57,8 +57,8 @@ func (r restart) try() Step {
 	return step
 }
 
-// nextNeed names the next fact that the gate needs, given its answer so far. Facts that cost requests or concern other workloads are
-// gathered only for a restart that nothing else holds.
+// nextNeed names the next fact that the gate needs, given its result so far. Facts that cost API calls or concern other workloads are
+// gathered only for a restart that nothing else blocks.
 func (r restart) nextNeed(block *gate.Block, assignment canary.Assignment) assess.Need {
 	facts := r.facts
 	mayBlock := func(budget disruption.Budget) bool { return budget.NeedsPodList(r.Rollout) }
@@ -81,7 +81,7 @@ func (r restart) nextNeed(block *gate.Block, assignment canary.Assignment) asses
 	}
 }
 
-// checkGate takes a restart through the gate.
+// checkGate returns the next step of a restart: a missing fact, a wait, or the stamp.
 func (r restart) checkGate(input gate.Input) Step {
 	facts := r.facts
 	block := gate.Evaluate(input)
@@ -92,21 +92,22 @@ func (r restart) checkGate(input gate.Input) Step {
 		return r.waitAtGate(block, input)
 	case r.Rollout.Paused:
 		return r.awaitResume()
-	case len(facts.NewerVersionUnread)+len(facts.NeverRead) > 0: // Another source may have changed too, or lack a key that new Pods need.
+	case len(facts.NewerVersionUnread)+len(facts.NeverRead) > 0:
+		// Another source may have changed too, or lack a key that new Pods need.
 		unread := cmp.Or(strings.Join(facts.NewerVersionUnread, ", "), "the Secrets and ConfigMaps that are new to KICK")
 		step := r.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "the restart waits until KICK has read "+unread)
 		step.RecheckAt = r.now.Add(readRecheckInterval)
 		return step
 	case !facts.Live:
 		return Step{Need: assess.NeedLive}
-	case !facts.Concurrency.Checked: // A canary needs its place only until its request shows that it has begun.
+	case !facts.Concurrency.Checked: // A canary needs its slot only until its request shows that the restart has started.
 		return Step{Need: assess.NeedConcurrency, Claim: r.concurrencyClaim(time.Time{}).WithCanaryLimits(input.Canaries.Roles)}
 	default:
 		return r.stamp(input.Canaries)
 	}
 }
 
-// stamp puts the restart on record.
+// stamp records the restart in the status.
 func (r restart) stamp(assignment canary.Assignment) Step {
 	restartRecord := &v1alpha1.Rollout{
 		Stamp: r.newStamp(), StartedAt: metav1.NewMicroTime(r.now), Manual: r.Manual != nil, Before: r.Health,
@@ -126,7 +127,8 @@ func (r restart) stamp(assignment canary.Assignment) Step {
 	}
 	if restartRecord.Attempts > assess.MaxAttempts {
 		return r.end(v1alpha1.PhaseFailed, v1alpha1.ReasonStampRemoved,
-			fmt.Sprintf(stampRemovedTooOftenFormat, removalMessage(r.facts), restartRecord.Attempts, removalCause(r.facts, r.Restart.Stamp)))
+			fmt.Sprintf(stampRemovedTooOftenFormat, removalMessage(r.facts), restartRecord.Attempts,
+				removalCause(r.facts, r.Restart.Stamp)))
 	}
 	if r.Stage.Delayed() {
 		restartRecord.WaitedFor = r.before.Ready().Reason
@@ -139,8 +141,8 @@ func (r restart) stamp(assignment canary.Assignment) Step {
 	return Step{Status: status, Stamp: restartRecord.Stamp}
 }
 
-// mayBeCanary reports whether other workloads may follow this restart. That includes a restart that no canary has gone before, because
-// of an override or a label, and one that replaces a canary's restart before the end of its soak.
+// mayBeCanary reports whether other workloads may use this restart as their canary. That includes a restart that waited for no canary
+// because of an override or a label, and a restart that replaces a canary's restart before the end of its soak.
 func (r restart) mayBeCanary(assignment canary.Assignment) bool {
 	if r.Restart != nil && r.Restart.Soaking {
 		return true
@@ -157,7 +159,7 @@ func coversSameChanges(last, next *v1alpha1.Rollout) bool {
 	return last != nil && equality.Semantic.DeepEqual(last.Covers, next.Covers) && last.CoversThrough.Equal(next.CoversThrough)
 }
 
-// stampLocation says where the stamp goes.
+// stampLocation names the field that the stamp is written to.
 func (r restart) stampLocation() string {
 	switch {
 	case !r.Rollout.RestartsByEviction:
@@ -177,7 +179,7 @@ func (r restart) scheduledRestartAt() string {
 	return ""
 }
 
-// retry writes the decided stamp again, so that a repeated step cannot make two revisions. It pauses after a refusal.
+// retry writes the decided stamp again, so that a repeated step cannot make two revisions. It waits after a denial.
 func (r restart) retry() Step {
 	if denial := r.facts.Denial; denial.Stamp == r.Restart.Stamp && r.now.Before(denial.Until) {
 		status := r.status(v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied, denial.Message)
@@ -189,8 +191,8 @@ func (r restart) retry() Step {
 	return Step{Status: status, Stamp: r.Restart.Stamp}
 }
 
-// newStamp is the present time, except for an Argo Rollout. It differs from the present stamp, which would roll nothing. It has a
-// fraction of a second, which tells it from the stamps of kubectl.
+// newStamp returns the current time, except for an Argo Rollout. The result differs from the current stamp, because the same value would
+// start no rollout. It has fractional seconds, which distinguishes it from the stamps of kubectl.
 func (r restart) newStamp() string {
 	if r.Rollout.RestartsByEviction {
 		return argo.NextStamp(r.Changes.Latest(), r.now, r.facts.Stamp, ptr.Deref(r.Restart, v1alpha1.Rollout{}).Stamp)

@@ -11,8 +11,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// reverts returns the synced Secrets that a restart waits for. Pods from before the newer content do not wait for it: they may be the
-// Pods that keep writing the older content, and only their restart would end that.
+// reverts returns the synced Secrets whose revert blocks the restart. A revert does not block the restart of Pods that are older than the
+// newer content: these Pods may be the ones that keep writing the older content, and only their restart would stop that.
 func (r restart) reverts() map[sourceref.Source]sourcerecord.Revert {
 	reverts := maps.Clone(r.facts.Reverts)
 	maps.DeleteFunc(reverts, func(secret sourceref.Source, revert sourcerecord.Revert) bool {
@@ -25,8 +25,8 @@ func (r restart) reverts() map[sourceref.Source]sourcerecord.Revert {
 	return reverts
 }
 
-// endUnlessSecretAlternates ends a request whose Pods are fresh. While a synced Secret alternates, the Pods are fresh only half of the time.
-// The request then stays open, so that its warning lasts, and records the content that the Pods have.
+// endUnlessSecretAlternates ends a request whose Pods are fresh. While a synced Secret alternates, the Pods are fresh only half of the
+// time. The request then stays open, so that its warning lasts, and records the content that the Pods have.
 func (d decision) endUnlessSecretAlternates() Step {
 	for _, secret := range slices.SortedFunc(maps.Keys(d.facts.Reverts), sourceref.Source.Compare) {
 		revert := d.facts.Reverts[secret]

@@ -10,159 +10,159 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// restartSlowly begins a restart that is still rolling out when people look.
-func (w *fixture) restartSlowly() {
-	w.t.Helper()
-	w.kick()
-	w.decide()
-	w.advance(45)
+// restartSlowly begins a restart that is still rolling out when a user checks it.
+func (f *fixture) restartSlowly() {
+	f.t.Helper()
+	f.kick()
+	f.decide()
+	f.advance(45)
 }
 
 // undo is kubectl rollout undo.
-func (w *fixture) undo() {
-	w.facts.Stamp = ""
-	w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-	w.startPods(1)
+func (f *fixture) undo() {
+	f.facts.Stamp = ""
+	f.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	f.startPods(1)
 }
 
 // The new Pods fail, and somebody runs kubectl rollout undo.
 func TestARestartThatIsRolledBackIsNotRepeated(t *testing.T) {
-	w := newFixture(t)
-	w.restartSlowly()
-	w.undo()
-	w.decide()
-	w.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolledBack")
+	f := newFixture(t)
+	f.restartSlowly()
+	f.undo()
+	f.decide()
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolledBack")
 
-	w.facts.Rollout = rollout.State{Complete: true}
+	f.facts.Rollout = rollout.State{Complete: true}
 	for range 3 {
-		w.advance(2 * settings.TTL.Seconds())
-		if step := w.decide(); step.Delete || step.Stamp != "" {
+		f.advance(2 * settings.TTL.Seconds())
+		if step := f.decide(); step.Delete || step.Stamp != "" {
 			t.Fatalf("deleted %t, stamp %q: without the request the change would be rolled out again", step.Delete, step.Stamp)
 		}
 	}
-	w.facts.Changes[db] = w.now
-	w.advance(1)
-	w.kick() // The mended content.
-	w.decide()
-	w.advance(60)
-	w.complete()
-	w.decide()
-	if got := w.steps[len(w.steps)-1]; got != "Succeeded/Succeeded" {
+	f.facts.Changes[db] = f.now
+	f.advance(1)
+	f.kick() // The fixed content.
+	f.decide()
+	f.advance(60)
+	f.complete()
+	f.decide()
+	if got := f.steps[len(f.steps)-1]; got != "Succeeded/Succeeded" {
 		t.Errorf("the next change ends in %s", got)
 	}
 }
 
 func TestAFailureIsKeptUntilItRecovers(t *testing.T) {
-	w := newFixture(t)
-	w.kick()
-	w.decide()
-	w.facts.Rollout = rollout.State{Failed: true, Message: "0 of 1 replicas are available"}
-	w.decide()
-	w.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolloutFailed")
-	w.advance(2 * settings.TTL.Seconds())
-	if step := w.decide(); step.Delete {
+	f := newFixture(t)
+	f.kick()
+	f.decide()
+	f.facts.Rollout = rollout.State{Failed: true, Message: "0 of 1 replicas are available"}
+	f.decide()
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolloutFailed")
+	f.advance(2 * settings.TTL.Seconds())
+	if step := f.decide(); step.Delete {
 		t.Error("deleted while new Pods still fail")
 	}
-	w.complete() // Somebody has mended the workload.
-	w.decide()
-	w.expectLast("Succeeded/Succeeded")
-	w.advance(settings.TTL.Seconds())
-	if step := w.decide(); !step.Delete {
+	f.complete() // Somebody has fixed the workload.
+	f.decide()
+	f.expectLast("Succeeded/Succeeded")
+	f.advance(settings.TTL.Seconds())
+	if step := f.decide(); !step.Delete {
 		t.Errorf("kept until %s", step.RecheckAt)
 	}
 }
 
 func TestARollbackOutlivesAnOldSourceThatComesIntoScope(t *testing.T) {
-	w := newFixture(t)
+	f := newFixture(t)
 	cfg := sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
-	w.references = append(w.references, sourceref.Reference{Source: cfg, Readers: []sourceref.Reader{{Container: "app"}}})
-	w.restartSlowly()
-	w.undo()
-	w.decide()
-	w.facts.Rollout = rollout.State{Complete: true}
-	w.advance(600)
-	w.facts.Changes[cfg] = at(-3600) // The dependencySelector was widened.
-	w.decide()
-	w.advance(60)
-	w.facts.Changes[cfg] = w.now
-	w.advance(1)
-	w.kick()
-	w.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolledBack", "Failed/RolledBack", "Executing/Stamping")
+	f.references = append(f.references, sourceref.Reference{Source: cfg, Readers: []sourceref.Reader{{Container: "app"}}})
+	f.restartSlowly()
+	f.undo()
+	f.decide()
+	f.facts.Rollout = rollout.State{Complete: true}
+	f.advance(600)
+	f.facts.Changes[cfg] = at(-3600) // The dependencySelector was widened.
+	f.decide()
+	f.advance(60)
+	f.facts.Changes[cfg] = f.now
+	f.advance(1)
+	f.kick()
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolledBack", "Failed/RolledBack", "Executing/Stamping")
 }
 
 // Long after the rollback the Secret is replaced as it was: kubectl replace --force deletes it first.
 func TestARollbackOutlivesASourceThatIsGoneForAMoment(t *testing.T) {
-	w := newFixture(t)
-	w.restartSlowly()
-	w.undo()
-	w.decide()
-	w.facts.Rollout = rollout.State{Complete: true}
-	w.advance(2 * settings.TTL.Seconds())
-	delete(w.facts.Changes, db)
-	if step := w.decide(); step.Delete {
+	f := newFixture(t)
+	f.restartSlowly()
+	f.undo()
+	f.decide()
+	f.facts.Rollout = rollout.State{Complete: true}
+	f.advance(2 * settings.TTL.Seconds())
+	delete(f.facts.Changes, db)
+	if step := f.decide(); step.Delete {
 		t.Error("without the request the change is rolled out again as soon as the Secret is back")
 	}
-	w.facts.Changes[db] = at(60)
-	w.decide()
-	w.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolledBack", "Failed/RolledBack", "Failed/RolledBack")
+	f.facts.Changes[db] = at(60)
+	f.decide()
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolledBack", "Failed/RolledBack", "Failed/RolledBack")
 }
 
 func TestARollbackDuringAPauseIsOneToo(t *testing.T) {
-	w := newFixture(t)
-	w.restartSlowly()
-	w.facts.Rollout.Paused = true
-	w.decide()
-	w.advance(45)
-	w.undo()
-	w.facts.Rollout = rollout.State{Complete: true} // The template was edited back, and the Deployment resumed.
-	w.decide()
-	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Paused", "Failed/RolledBack")
+	f := newFixture(t)
+	f.restartSlowly()
+	f.facts.Rollout.Paused = true
+	f.decide()
+	f.advance(45)
+	f.undo()
+	f.facts.Rollout = rollout.State{Complete: true} // The template was edited back, and the Deployment resumed.
+	f.decide()
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Paused", "Failed/RolledBack")
 }
 
 func TestANewTemplateDuringARestartIsNoRollback(t *testing.T) {
-	w := newFixture(t)
-	w.restartSlowly()
-	w.facts.Stamp = ""
-	w.revision = rollout.Revision{}
-	w.facts.Rollout = rollout.State{Message: "the Deployment controller has not seen the present spec yet"}
-	w.decide()
-	w.advance(1)
-	w.revision = rollout.Revision{Name: "web-3", CreatedAt: w.now.Truncate(time.Second)}
-	w.facts.Rollout = rollout.State{Message: "0 of 1 replicas are updated"}
-	w.decide()
-	w.advance(30)
-	w.complete()
-	w.decide()
-	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/RollingOut", "WaitingForRollout/RolloutInProgress",
+	f := newFixture(t)
+	f.restartSlowly()
+	f.facts.Stamp = ""
+	f.revision = rollout.Revision{}
+	f.facts.Rollout = rollout.State{Message: "the Deployment controller has not seen the present spec yet"}
+	f.decide()
+	f.advance(1)
+	f.revision = rollout.Revision{Name: "web-3", CreatedAt: f.now.Truncate(time.Second)}
+	f.facts.Rollout = rollout.State{Message: "0 of 1 replicas are updated"}
+	f.decide()
+	f.advance(30)
+	f.complete()
+	f.decide()
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Executing/RollingOut", "WaitingForRollout/RolloutInProgress",
 		"NoLongerRequired/AlreadyFresh")
 }
 
 // A paused Deployment makes no ReplicaSet of a new template before it is resumed.
 func TestANewTemplateOfAPausedDeploymentDoesNotReplaceARestart(t *testing.T) {
-	w := newFixture(t)
-	w.restartSlowly()
-	w.facts.Rollout.Paused = true
-	w.decide()
-	w.advance(45)
-	w.facts.Stamp = ""
-	w.revision = rollout.Revision{}
-	w.facts.Rollout = rollout.State{Paused: true, Message: "0 of 1 replicas are updated"}
-	w.decide()
-	if requeststatus.Restarting(&w.status) {
+	f := newFixture(t)
+	f.restartSlowly()
+	f.facts.Rollout.Paused = true
+	f.decide()
+	f.advance(45)
+	f.facts.Stamp = ""
+	f.revision = rollout.Revision{}
+	f.facts.Rollout = rollout.State{Paused: true, Message: "0 of 1 replicas are updated"}
+	f.decide()
+	if requeststatus.Restarting(&f.status) {
 		t.Error("it counts against the limits until somebody resumes the Deployment")
 	}
-	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Paused", "WaitingForRollout/Paused")
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Paused", "WaitingForRollout/Paused")
 }
 
 func TestANewTemplateAboveAPartitionIsNoRollback(t *testing.T) {
-	w := newFixture(t)
-	w.kick()
-	w.facts.Rollout.Partitioned = true
-	w.decide()
-	w.advance(45)
-	w.facts.Stamp = ""
-	w.revision = rollout.Revision{Name: "web-3", CreatedAt: w.now.Truncate(time.Second)}
-	w.advance(1)
-	w.decide() // The Pods below the partition run on as they are.
-	w.expect("Executing/Stamping", "Executing/RollingOut", "WaitingForRollout/RolloutInProgress")
+	f := newFixture(t)
+	f.kick()
+	f.facts.Rollout.Partitioned = true
+	f.decide()
+	f.advance(45)
+	f.facts.Stamp = ""
+	f.revision = rollout.Revision{Name: "web-3", CreatedAt: f.now.Truncate(time.Second)}
+	f.advance(1)
+	f.decide() // The Pods below the partition run on as they are.
+	f.expect("Executing/Stamping", "Executing/RollingOut", "WaitingForRollout/RolloutInProgress")
 }

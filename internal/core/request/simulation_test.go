@@ -13,23 +13,23 @@ import (
 var settingsMap = sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}
 
 // write changes a source now, as the ledger records it.
-func (w *fixture) write(source sourceref.Source) {
-	if w.facts.LastChanges == nil {
-		w.facts.LastChanges = map[sourceref.Source][]time.Time{}
+func (f *fixture) write(source sourceref.Source) {
+	if f.facts.LastChanges == nil {
+		f.facts.LastChanges = map[sourceref.Source][]time.Time{}
 	}
-	last := slices.Insert(w.facts.LastChanges[source], 0, w.now)
-	w.facts.Changes[source] = w.now
-	w.facts.LastChanges[source] = last[:min(len(last), 4)]
+	last := slices.Insert(f.facts.LastChanges[source], 0, f.now)
+	f.facts.Changes[source] = f.now
+	f.facts.LastChanges[source] = last[:min(len(last), 4)]
 }
 
-// simulation plays a world with the default policy, second by second. KICK remembers nothing from one second to the next, like a new leader.
+// simulation runs a fixture with the default policy, second by second. KICK keeps no memory from one second to the next, like a new leader.
 type simulation struct {
 	*fixture
 	second int
 	// rollout is how many seconds a rollout takes.
 	rollout  int
 	restarts []int
-	// longestWait is the longest time from a change to its restart, and said the last message of the minimum interval.
+	// longestWait is the longest time from a change to its restart, and lastMessage the last message of the minimum interval.
 	longestWait           int
 	lastMessage           string
 	staleSince, recheckAt time.Time
@@ -37,73 +37,76 @@ type simulation struct {
 
 func newSimulation(t *testing.T, rolloutSeconds int) *simulation {
 	t.Helper()
-	w := newFixture(t)
-	w.now = w.now.Add(time.Millisecond) // On a full second, a stamp is a nanosecond later, and its interval ends after a tick.
-	w.manage(false, v1alpha1.Restart{
+	f := newFixture(t)
+	f.now = f.now.Add(time.Millisecond) // On a full second, a stamp is a nanosecond later, and its interval ends after a tick.
+	f.manage(false, v1alpha1.Restart{
 		QuietPeriod: durationOf(5 * time.Second), MaxQuiet: durationOf(time.Minute), MinInterval: durationOf(30 * time.Second),
 		RolloutDeadline: durationOf(15 * time.Minute),
 	})
-	w.references = append(w.references, sourceref.Reference{Source: settingsMap, Readers: w.references[0].Readers})
-	w.facts.Changes[db], w.facts.Changes[settingsMap] = at(-30), at(-30)
-	w.facts.Writers = map[sourceref.Source]string{db: "operator"}
-	return &simulation{fixture: w, rollout: rolloutSeconds}
+	f.references = append(f.references, sourceref.Reference{Source: settingsMap, Readers: f.references[0].Readers})
+	f.facts.Changes[db] = at(-30)
+	f.facts.Changes[settingsMap] = at(-30)
+	f.facts.Writers = map[sourceref.Source]string{db: "operator"}
+	return &simulation{fixture: f, rollout: rolloutSeconds}
 }
 
 // every is a writer with its own schedule.
-func (r *simulation) every(period int, source sourceref.Source) func() {
+func (s *simulation) every(period int, source sourceref.Source) func() {
 	return func() {
-		if r.second%period == 0 {
-			r.write(source)
+		if s.second%period == 0 {
+			s.write(source)
 		}
 	}
 }
 
 // sinceRestart is the age of the last restart in seconds, negative for none.
-func (r *simulation) sinceRestart() int {
-	if len(r.restarts) == 0 {
+func (s *simulation) sinceRestart() int {
+	if len(s.restarts) == 0 {
 		return -1
 	}
-	return r.second - r.restarts[len(r.restarts)-1]
+	return s.second - s.restarts[len(s.restarts)-1]
 }
 
-// play calls the writers in each of some seconds. KICK decides after an event, and when it has asked to.
-func (r *simulation) play(seconds int, writers ...func()) {
-	r.t.Helper()
+// play calls the writers in each of some seconds. KICK decides after an event, and at its RecheckAt.
+func (s *simulation) play(seconds int, writers ...func()) {
+	s.t.Helper()
 	for i := range seconds {
-		rolledOut := r.sinceRestart() == r.rollout
+		rolledOut := s.sinceRestart() == s.rollout
 		if rolledOut {
-			r.facts.Rollout = rollout.State{Complete: true}
+			s.facts.Rollout = rollout.State{Complete: true}
 		}
 		for _, writer := range writers {
 			writer()
 		}
-		changed := r.facts.Changes.Latest().Equal(r.now)
-		if changed && r.staleSince.IsZero() {
-			r.staleSince = r.now
+		changed := s.facts.Changes.Latest().Equal(s.now)
+		if changed && s.staleSince.IsZero() {
+			s.staleSince = s.now
 		}
-		restartRecord := !r.recheckAt.IsZero() && !r.now.Before(r.recheckAt)
-		if i == 0 || rolledOut || changed || restartRecord {
-			r.reconcile()
+		recheckDue := !s.recheckAt.IsZero() && !s.now.Before(s.recheckAt)
+		if i == 0 || rolledOut || changed || recheckDue {
+			s.reconcile()
 		}
-		r.second++
-		r.advance(1)
+		s.second++
+		s.advance(1)
 	}
 }
 
-func (r *simulation) reconcile() {
-	r.t.Helper()
-	r.facts.IssuedStamp = ""
-	step := r.decide()
+func (s *simulation) reconcile() {
+	s.t.Helper()
+	s.facts.IssuedStamp = ""
+	step := s.decide()
 	if step.Stamp != "" {
-		r.issue(step.Stamp)
-		r.startPods(r.now.Sub(noon).Seconds())
-		step = r.decide()
-		if r.restarts = append(r.restarts, r.second); !r.staleSince.IsZero() {
-			r.longestWait = max(r.longestWait, int(r.now.Sub(r.staleSince).Seconds()))
-			r.staleSince = time.Time{}
+		s.issue(step.Stamp)
+		s.startPods(s.now.Sub(noon).Seconds())
+		step = s.decide()
+		s.restarts = append(s.restarts, s.second)
+		if !s.staleSince.IsZero() {
+			s.longestWait = max(s.longestWait, int(s.now.Sub(s.staleSince).Seconds()))
+			s.staleSince = time.Time{}
 		}
 	}
-	if r.recheckAt = step.RecheckAt; r.reason() == v1alpha1.ReasonMinInterval {
-		r.lastMessage = r.status.Gate.Message
+	s.recheckAt = step.RecheckAt
+	if s.reason() == v1alpha1.ReasonMinInterval {
+		s.lastMessage = s.status.Gate.Message
 	}
 }

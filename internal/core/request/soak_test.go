@@ -13,96 +13,102 @@ import (
 // soaking is a labelled canary with a soak of 15 s, whose restart has just rolled out.
 func soaking(t *testing.T) *fixture {
 	t.Helper()
-	w := newFixture(t)
-	w.manage(false, v1alpha1.Restart{CanarySoak: &v1alpha1.Duration{Duration: 15 * time.Second}})
-	w.facts.HasCanaryLabel = true
-	w.facts.Rollout.Replicas = 1
-	w.kick()
-	w.decide()
-	w.advance(2)
-	w.complete()
-	w.facts.Rollout = rollout.State{Complete: true, Available: true, Replicas: 1}
-	w.pods[0].Name, w.pods[0].StableSince = "web-a", w.now
-	w.expectAfter(0, v1alpha1.ReasonSoaking)
-	return w
+	f := newFixture(t)
+	f.manage(false, v1alpha1.Restart{CanarySoak: &v1alpha1.Duration{Duration: 15 * time.Second}})
+	f.facts.HasCanaryLabel = true
+	f.facts.Rollout.Replicas = 1
+	f.kick()
+	f.decide()
+	f.advance(2)
+	f.complete()
+	f.facts.Rollout = rollout.State{Complete: true, Available: true, Replicas: 1}
+	f.pods[0].Name = "web-a"
+	f.pods[0].StableSince = f.now
+	f.expectAfter(0, v1alpha1.ReasonSoaking)
+	return f
 }
 
-func (w *fixture) expectAfter(seconds float64, reason string) {
-	w.t.Helper()
-	w.advance(seconds)
-	if w.decide(); w.reason() != reason {
-		w.t.Fatalf("the steps are %v, want %s last", w.steps, reason)
+func (f *fixture) expectAfter(seconds float64, reason string) {
+	f.t.Helper()
+	f.advance(seconds)
+	if f.decide(); f.reason() != reason {
+		f.t.Fatalf("the steps are %v, want %s last", f.steps, reason)
 	}
 }
 
-func (w *fixture) restartContainer() { w.pods[0].StableSince, w.pods[0].Restarted = w.now, true }
+func (f *fixture) restartContainer() {
+	f.pods[0].StableSince = f.now
+	f.pods[0].Restarted = true
+}
 
 func TestACanarySucceedsOnlyAfterItsSoak(t *testing.T) {
-	w := soaking(t)
-	if step := w.decide(); !step.RecheckAt.Equal(w.now.Add(16 * time.Second)) {
-		t.Errorf("it looks again at %s, want the end of the soak", step.RecheckAt)
+	f := soaking(t)
+	if step := f.decide(); !step.RecheckAt.Equal(f.now.Add(16 * time.Second)) {
+		t.Errorf("it rechecks at %s, want the end of the soak", step.RecheckAt)
 	}
-	w.expectAfter(15, v1alpha1.ReasonSoaking) // The Pod may have become ready at the end of its second.
-	if w.status.History[0].Served {
+	f.expectAfter(15, v1alpha1.ReasonSoaking) // The Pod may have become ready at the end of its second.
+	if f.status.History[0].Served {
 		t.Error("the history says that the canary has passed")
 	}
-	w.expectAfter(1, v1alpha1.ReasonSucceeded)
-	if !w.status.History[0].Served || w.status.CurrentRollout.Soaking {
-		t.Errorf("the soak is not over in %+v", w.status)
+	f.expectAfter(1, v1alpha1.ReasonSucceeded)
+	if !f.status.History[0].Served || f.status.CurrentRollout.Soaking {
+		t.Errorf("the soak is not over in %+v", f.status)
 	}
 }
 
 func TestAContainerRestartBeginsTheSoakAgain(t *testing.T) {
-	w := soaking(t)
-	w.advance(10)
-	w.restartContainer()
-	w.expectAfter(10, v1alpha1.ReasonSoaking)
-	w.expectAfter(6, v1alpha1.ReasonSucceeded)
+	f := soaking(t)
+	f.advance(10)
+	f.restartContainer()
+	f.expectAfter(10, v1alpha1.ReasonSoaking)
+	f.expectAfter(6, v1alpha1.ReasonSucceeded)
 }
 
 func TestACanaryThatNeverStaysReadyFailsAndRecoversOnlyByASoak(t *testing.T) {
-	w := soaking(t)
-	w.advance((16 * time.Minute).Seconds())
-	w.restartContainer()
-	w.expectAfter(1, v1alpha1.ReasonRolloutDeadlineExceeded)
-	w.expectAfter(5, v1alpha1.ReasonRolloutDeadlineExceeded)
-	w.expectAfter(10, v1alpha1.ReasonSucceeded)
+	f := soaking(t)
+	f.advance((16 * time.Minute).Seconds())
+	f.restartContainer()
+	f.expectAfter(1, v1alpha1.ReasonRolloutDeadlineExceeded)
+	f.expectAfter(5, v1alpha1.ReasonRolloutDeadlineExceeded)
+	f.expectAfter(10, v1alpha1.ReasonSucceeded)
 }
 
-func TestAnUnreadyPodDoesNotSoak(t *testing.T) {
-	w := soaking(t)
-	w.pods[0].NotReady, w.pods[0].StableSince = true, time.Time{} // The status of the workload does not show it yet.
-	w.expectAfter(20, v1alpha1.ReasonSoaking)
+func TestANotReadyPodDoesNotSoak(t *testing.T) {
+	f := soaking(t)
+	f.pods[0].NotReady = true // The status of the workload does not show it yet.
+	f.pods[0].StableSince = time.Time{}
+	f.expectAfter(20, v1alpha1.ReasonSoaking)
 }
 
 func TestPodsThatScalingAddsDoNotProlongTheSoak(t *testing.T) {
-	w := soaking(t)
-	w.advance(16)
-	w.facts.Rollout.Replicas = 2
-	w.pods = append(w.pods, freshness.Pod{CreatedAt: w.now, ScheduledAt: w.now, Health: freshness.Health{StableSince: w.now}})
-	w.expectAfter(0, v1alpha1.ReasonSucceeded)
+	f := soaking(t)
+	f.advance(16)
+	f.facts.Rollout.Replicas = 2
+	f.pods = append(f.pods, freshness.Pod{CreatedAt: f.now, ScheduledAt: f.now, Health: freshness.Health{StableSince: f.now}})
+	f.expectAfter(0, v1alpha1.ReasonSucceeded)
 }
 
 func TestWhichNewerChangeInterruptsASoak(t *testing.T) {
 	other := sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "other"}
 	for name, tc := range map[string]struct {
-		source   sourceref.Source
-		unsteady bool
-		want     string
+		source             sourceref.Source
+		containerRestarted bool
+		want               string
 	}{
-		"another source waits":                {other, false, v1alpha1.ReasonSoaking},
-		"another source may fix the Pods":     {other, true, v1alpha1.ReasonStamping},
-		"the tried content has been replaced": {db, false, v1alpha1.ReasonStamping},
+		"another source waits":                     {other, false, v1alpha1.ReasonSoaking},
+		"another source may fix the Pods":          {other, true, v1alpha1.ReasonStamping},
+		"the content under test has been replaced": {db, false, v1alpha1.ReasonStamping},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := soaking(t)
-			w.references = append(w.references, sourceref.Reference{Source: other, Readers: []sourceref.Reader{{Container: "app"}}})
-			w.advance(3)
-			if w.facts.Changes[tc.source] = w.now; tc.unsteady {
-				w.restartContainer()
+			f := soaking(t)
+			f.references = append(f.references, sourceref.Reference{Source: other, Readers: []sourceref.Reader{{Container: "app"}}})
+			f.advance(3)
+			f.facts.Changes[tc.source] = f.now
+			if tc.containerRestarted {
+				f.restartContainer()
 			}
-			w.expectAfter(1, tc.want)
-			if w.status.History[0].Served {
+			f.expectAfter(1, tc.want)
+			if f.status.History[0].Served {
 				t.Error("the history says that the canary has passed")
 			}
 		})
@@ -110,28 +116,28 @@ func TestWhichNewerChangeInterruptsASoak(t *testing.T) {
 }
 
 func TestARestartThatInterruptsASoakInheritsIt(t *testing.T) {
-	w := soaking(t)
-	w.advance(3)
-	w.facts.HasCanaryLabel = false
-	w.facts.Changes[db] = w.now
-	if w.expectAfter(1, v1alpha1.ReasonStamping); !w.status.CurrentRollout.Soaking {
+	f := soaking(t)
+	f.advance(3)
+	f.facts.HasCanaryLabel = false
+	f.facts.Changes[db] = f.now
+	if f.expectAfter(1, v1alpha1.ReasonStamping); !f.status.CurrentRollout.Soaking {
 		t.Error("the next restart needs no soak")
 	}
 }
 
 func TestAPausedCanaryHasNoDeadline(t *testing.T) {
-	w := soaking(t)
-	w.facts.Rollout.Paused = true
-	w.advance(time.Hour.Seconds())
-	w.restartContainer()
-	w.expectAfter(1, v1alpha1.ReasonSoaking)
+	f := soaking(t)
+	f.facts.Rollout.Paused = true
+	f.advance(time.Hour.Seconds())
+	f.restartContainer()
+	f.expectAfter(1, v1alpha1.ReasonSoaking)
 }
 
 func TestAWorkloadThatIsNoCanaryDoesNotSoak(t *testing.T) {
-	w := newFixture(t)
-	w.manage(false, v1alpha1.Restart{CanarySoak: &v1alpha1.Duration{Duration: time.Hour}})
-	w.kick()
-	w.complete()
-	w.facts.Rollout.Replicas = 1
-	w.expectAfter(0, v1alpha1.ReasonSucceeded)
+	f := newFixture(t)
+	f.manage(false, v1alpha1.Restart{CanarySoak: &v1alpha1.Duration{Duration: time.Hour}})
+	f.kick()
+	f.complete()
+	f.facts.Rollout.Replicas = 1
+	f.expectAfter(0, v1alpha1.ReasonSucceeded)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// Bounds of a request's status. The CRD states those of the lists too.
+// Bounds of a request's status. The CRD has the same bounds for the lists.
 const (
 	maxCovers        = 256
 	maxCauses        = 16
@@ -76,7 +76,7 @@ func (d decision) finalRestart(phase v1alpha1.Phase, reason string) *v1alpha1.Ro
 	return restart
 }
 
-// status returns the stored status with what the assessment has learnt, in a new state.
+// status returns the stored status updated from the assessment, with a new phase and reason.
 func (d decision) status(phase v1alpha1.Phase, reason, message string) v1alpha1.KickRequestStatus {
 	status := *d.before.DeepCopy()
 	status.CurrentRollout = d.Restart.DeepCopy()
@@ -92,7 +92,7 @@ func (d decision) status(phase v1alpha1.Phase, reason, message string) v1alpha1.
 	if latest := d.Changes.Latest(); !latest.IsZero() {
 		status.LatestObservedDependencyChange = new(metav1.NewMicroTime(latest))
 	}
-	if len(d.ReopenedBy) > 0 { // The conditions record the opening, even if the request ends again at once.
+	if len(d.ReopenedBy) > 0 { // The conditions record that the request opened, even if it ends again at once.
 		d.setCauses(&status, d.ReopenedBy)
 		d.setState(&status, v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "")
 	}
@@ -123,8 +123,8 @@ func (d decision) setState(status *v1alpha1.KickRequestStatus, phase v1alpha1.Ph
 	}
 }
 
-// setCauses lists changes with their consumed keys: those that changed since the last rollout, or with the last change if that rollout
-// does not know the source.
+// setCauses lists changes with their consumed keys: those that changed since the last restart. If that restart does not cover the source,
+// it lists the keys of the last change.
 func (d decision) setCauses(status *v1alpha1.KickRequestStatus, changes freshness.Changes) {
 	status.Causes = newestChanges(changes, maxCauses)
 	status.CausesOmitted = int32(max(0, len(changes)-maxCauses))
@@ -146,7 +146,7 @@ func (d decision) setCauses(status *v1alpha1.KickRequestStatus, changes freshnes
 	}
 }
 
-// setCovers records the changes that a rollout covers. It lists the newest by name and sums up the rest by their latest time.
+// setCovers records the changes that a restart covers. It lists the newest by name and sums up the rest by their latest time.
 func setCovers(restartRecord *v1alpha1.Rollout, changes freshness.Changes) {
 	restartRecord.Covers = newestChanges(changes, maxCovers)
 	restartRecord.CoversThrough = nil

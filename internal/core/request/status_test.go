@@ -15,76 +15,76 @@ import (
 )
 
 func TestStatusIsBounded(t *testing.T) {
-	w := newFixture(t)
+	f := newFixture(t)
 	for i := range 300 {
 		name := strings.Repeat("n", 200) + string(rune('a'+i%26)) + strings.Repeat("x", i/26)
-		w.facts.Changes[sourceref.Source{Kind: v1alpha1.Secret, Name: name}] = at(60 + float64(i)/1000)
-		w.references = append(w.references, sourceref.Reference{
+		f.facts.Changes[sourceref.Source{Kind: v1alpha1.Secret, Name: name}] = at(60 + float64(i)/1000)
+		f.references = append(f.references, sourceref.Reference{
 			Source: sourceref.Source{Kind: v1alpha1.Secret, Name: name}, Readers: []sourceref.Reader{{Container: "app"}},
 		})
 	}
-	w.kick()
-	if got := len(w.status.Causes); got != 16 || w.status.CausesOmitted != 285 {
-		t.Errorf("%d causes, %d omitted, want 16 and 285", got, w.status.CausesOmitted)
+	f.kick()
+	if got := len(f.status.Causes); got != 16 || f.status.CausesOmitted != 285 {
+		t.Errorf("%d causes, %d omitted, want 16 and 285", got, f.status.CausesOmitted)
 	}
-	if got := len(w.status.CurrentRollout.Covers); got != 256 {
+	if got := len(f.status.CurrentRollout.Covers); got != 256 {
 		t.Errorf("%d covers, want 256", got)
 	}
-	w.advance(10)
-	w.complete()
-	w.decide()
-	w.decide()
-	w.expect("Executing/Stamping", "Succeeded/Succeeded", "Succeeded/Succeeded")
+	f.advance(10)
+	f.complete()
+	f.decide()
+	f.decide()
+	f.expect("Executing/Stamping", "Succeeded/Succeeded", "Succeeded/Succeeded")
 }
 
 func TestMoreSourcesThanTheListHoldsAreCovered(t *testing.T) {
-	w := newFixture(t)
+	f := newFixture(t)
 	for i := range 400 {
 		source := sourceref.Source{Kind: v1alpha1.ConfigMap, Name: fmt.Sprint("cfg-", i)}
-		w.facts.Changes[source] = at(60)
-		w.references = append(w.references, sourceref.Reference{Source: source, Readers: []sourceref.Reader{{Container: "app"}}})
+		f.facts.Changes[source] = at(60)
+		f.references = append(f.references, sourceref.Reference{Source: source, Readers: []sourceref.Reader{{Container: "app"}}})
 	}
-	w.facts.Rollout.Partitioned = true
-	w.kick()
-	w.facts.Rollout = rollout.State{Complete: true, Partitioned: true} // the Pod below the partition is still the old one
-	w.decide()
-	if open := requeststatus.Uncovered(&w.status, w.facts.Changes); len(open) > 0 {
+	f.facts.Rollout.Partitioned = true
+	f.kick()
+	f.facts.Rollout = rollout.State{Complete: true, Partitioned: true} // the Pod below the partition is still the old one
+	f.decide()
+	if open := requeststatus.Uncovered(&f.status, f.facts.Changes); len(open) > 0 {
 		t.Errorf("%d changes are not covered", len(open))
 	}
-	before := w.status.CompletedAt
-	w.advance(10)
-	w.decide()
-	if !w.status.CompletedAt.Equal(before) {
+	before := f.status.CompletedAt
+	f.advance(10)
+	f.decide()
+	if !f.status.CompletedAt.Equal(before) {
 		t.Error("the request was opened and ended again")
 	}
-	w.expect("Executing/Stamping", "Succeeded/Succeeded", "Succeeded/Succeeded")
+	f.expect("Executing/Stamping", "Succeeded/Succeeded", "Succeeded/Succeeded")
 }
 
 func TestConditionsAreAlwaysPresentAndOneOfTheTrioIsTrue(t *testing.T) {
-	w := newFixture(t)
+	f := newFixture(t)
 	check := func() {
 		t.Helper()
 		var truths []string
 		for _, kind := range []string{v1alpha1.ConditionReady, v1alpha1.ConditionReconciling, v1alpha1.ConditionStalled} {
-			condition := meta.FindStatusCondition(w.status.Conditions, kind)
+			condition := meta.FindStatusCondition(f.status.Conditions, kind)
 			if condition == nil {
-				t.Fatalf("%s: no condition %s", w.status.Phase, kind)
+				t.Fatalf("%s: no condition %s", f.status.Phase, kind)
 			}
 			if condition.Status == metav1.ConditionTrue {
 				truths = append(truths, kind)
 			}
 		}
-		if len(truths) != 1 || meta.FindStatusCondition(w.status.Conditions, v1alpha1.ConditionRestarted) == nil {
-			t.Errorf("%s: true conditions %v", w.status.Phase, truths)
+		if len(truths) != 1 || meta.FindStatusCondition(f.status.Conditions, v1alpha1.ConditionRestarted) == nil {
+			t.Errorf("%s: true conditions %v", f.status.Phase, truths)
 		}
 	}
-	w.manage(true)
-	w.decide()
+	f.manage(true)
+	f.decide()
 	check()
-	w.manage(false)
-	w.kick()
+	f.manage(false)
+	f.kick()
 	check()
-	w.complete()
-	w.decide()
+	f.complete()
+	f.decide()
 	check()
 }

@@ -15,42 +15,42 @@ import (
 )
 
 // replaceOne ends a rollout while a Pod that started at a time still shuts down, with a grace of so many seconds.
-func (w *fixture) replaceOne(started, grace float64) {
-	w.complete()
+func (f *fixture) replaceOne(started, grace float64) {
+	f.complete()
 	old := freshness.Pod{
 		Name: "web-1-x", CreatedAt: at(started), ScheduledAt: at(started),
-		GracePeriodStart: w.now, GracePeriodEnd: w.now.Add(time.Duration(grace) * time.Second),
+		GracePeriodStart: f.now, GracePeriodEnd: f.now.Add(time.Duration(grace) * time.Second),
 	}
-	w.pods = append(w.pods, old)
+	f.pods = append(f.pods, old)
 }
 
-func (w *fixture) message() string {
-	return meta.FindStatusCondition(w.status.Conditions, v1alpha1.ConditionReady).Message
+func (f *fixture) message() string {
+	return meta.FindStatusCondition(f.status.Conditions, v1alpha1.ConditionReady).Message
 }
 
 func TestARestartHasNotSucceededWhileAnOldPodShutsDown(t *testing.T) {
-	w := newFixture(t)
-	w.kick()
-	w.advance(5)
-	w.replaceOne(1, 300)
-	step := w.decide()
-	if !strings.Contains(w.message(), "waiting for 1 old Pod to") || !requeststatus.Restarting(&w.status) {
-		t.Errorf("says %q, and takes a place under the limits: %t", w.message(), requeststatus.Restarting(&w.status))
+	f := newFixture(t)
+	f.kick()
+	f.advance(5)
+	f.replaceOne(1, 300)
+	step := f.decide()
+	if !strings.Contains(f.message(), "waiting for 1 old Pod to") || !requeststatus.Restarting(&f.status) {
+		t.Errorf("says %q, and has a slot under the limits: %t", f.message(), requeststatus.Restarting(&f.status))
 	}
-	for looks := 1; step.WatchPod == ""; looks++ {
-		if !step.RecheckAt.After(w.now) || looks > 3 {
-			t.Fatalf("look %d awaits no Pod, and is followed by one at %s", looks, step.RecheckAt)
+	for checks := 1; step.WatchPod == ""; checks++ {
+		if !step.RecheckAt.After(f.now) || checks > 3 {
+			t.Fatalf("check %d awaits no Pod, and is followed by one at %s", checks, step.RecheckAt)
 		}
-		w.now = step.RecheckAt
-		step = w.decide()
+		f.now = step.RecheckAt
+		step = f.decide()
 	}
 	if step.WatchPod != "web-1-x" || step.RecheckAt.Before(at(366)) {
 		t.Errorf("awaits the end of Pod %q, and lists the Pods again at %s", step.WatchPod, step.RecheckAt)
 	}
-	w.pods = w.pods[:1]
-	w.steps = nil
-	w.decide()
-	w.expect("Succeeded/Succeeded")
+	f.pods = f.pods[:1]
+	f.steps = nil
+	f.decide()
+	f.expect("Succeeded/Succeeded")
 }
 
 func TestMessagesAboutTerminatingPods(t *testing.T) {
@@ -60,59 +60,59 @@ func TestMessagesAboutTerminatingPods(t *testing.T) {
 		says   string
 	}{
 		"an old one, after a rollout of somebody else": {
-			func(w *fixture) { w.replaceOne(1, 30) }, "WaitingForRollout/RolloutInProgress", "waiting for 1 old Pod to",
+			func(f *fixture) { f.replaceOne(1, 30) }, "WaitingForRollout/RolloutInProgress", "waiting for 1 old Pod to",
 		},
 		"an old one whose grace is over, since a moment": {
-			func(w *fixture) { w.replaceOne(1, 30); w.advance(60) }, "WaitingForRollout/RolloutInProgress", "waiting for 1 old Pod to",
+			func(f *fixture) { f.replaceOne(1, 30); f.advance(60) }, "WaitingForRollout/RolloutInProgress", "waiting for 1 old Pod to",
 		},
 		"an old one whose node does not answer": {
-			func(w *fixture) { w.replaceOne(1, 30); w.advance(90) }, "NoLongerRequired/AlreadyFresh", "except for web-1-x",
+			func(f *fixture) { f.replaceOne(1, 30); f.advance(90) }, "NoLongerRequired/AlreadyFresh", "except for web-1-x",
 		},
-		"one that carries the change": {
-			func(w *fixture) { w.replaceOne(61, 30) }, "NoLongerRequired/AlreadyFresh", "every running Pod is up to date",
+		"one that is up to date": {
+			func(f *fixture) { f.replaceOne(61, 30) }, "NoLongerRequired/AlreadyFresh", "every running Pod is up to date",
 		},
 		"an old one beside one that stays": {
-			func(w *fixture) { w.replaceOne(1, 30); w.pods[0].ScheduledAt = at(1) }, "Executing/Stamping", "",
+			func(f *fixture) { f.replaceOne(1, 30); f.pods[0].ScheduledAt = at(1) }, "Executing/Stamping", "",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newFixture(t)
-			w.advance(10)
-			tc.change(w)
-			w.decide()
-			w.expect(tc.want)
-			if !strings.Contains(w.message(), tc.says) {
-				t.Errorf("says %q", w.message())
+			f := newFixture(t)
+			f.advance(10)
+			tc.change(f)
+			f.decide()
+			f.expect(tc.want)
+			if !strings.Contains(f.message(), tc.says) {
+				t.Errorf("says %q", f.message())
 			}
 		})
 	}
 }
 
 func TestManualReplacementWaitsForTerminatingPods(t *testing.T) {
-	w := newFixture(t)
-	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
-	w.kick()
-	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
-	w.advance(10)
-	w.replaceOne(1, 30)
-	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
-	w.decide()
-	w.pods = w.pods[:1]
-	w.decide()
-	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement", "Succeeded/Succeeded")
+	f := newFixture(t)
+	f.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
+	f.kick()
+	f.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
+	f.advance(10)
+	f.replaceOne(1, 30)
+	f.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
+	f.decide()
+	f.pods = f.pods[:1]
+	f.decide()
+	f.expect("Executing/Stamping", "Executing/AwaitingManualReplacement", "Succeeded/Succeeded")
 }
 
 func TestARecreatedImmutableSourceIsUnverified(t *testing.T) {
-	w := newFixture(t)
-	w.facts.ImmutableRecreated = []sourceref.Source{db}
-	w.kick()
-	w.complete()
-	step := w.decide()
-	w.expect("Executing/Stamping", "Succeeded/Succeeded")
-	if parts := w.message(); strings.Contains(parts, "carries") || !strings.Contains(step.ImmutableWarning, "Secret db") || !strings.HasSuffix(parts, step.ImmutableWarning) {
-		t.Errorf("says %q, and warns %q", parts, step.ImmutableWarning)
+	f := newFixture(t)
+	f.facts.ImmutableRecreated = []sourceref.Source{db}
+	f.kick()
+	f.complete()
+	step := f.decide()
+	f.expect("Executing/Stamping", "Succeeded/Succeeded")
+	if message := f.message(); strings.Contains(message, "carries") || !strings.Contains(step.ImmutableWarning, "Secret db") || !strings.HasSuffix(message, step.ImmutableWarning) {
+		t.Errorf("says %q, and warns %q", message, step.ImmutableWarning)
 	}
-	if recheckAt := w.decide().ImmutableWarning; recheckAt != "" {
-		t.Errorf("warns again: %q", recheckAt)
+	if warning := f.decide().ImmutableWarning; warning != "" {
+		t.Errorf("warns again: %q", warning)
 	}
 }

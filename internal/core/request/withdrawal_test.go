@@ -11,33 +11,33 @@ func TestAWithdrawalLeavesOnlyTheRestartsThatWereDueAnyway(t *testing.T) {
 		before func(*fixture)
 		want   string
 	}{
-		"fresh Pods":       {func(w *fixture) { w.startPods(61) }, "NoLongerRequired/Withdrawn"},
-		"no sources":       {func(w *fixture) { w.facts.Changes = nil }, "NoLongerRequired/Withdrawn"},
+		"fresh Pods":       {func(f *fixture) { f.startPods(61) }, "NoLongerRequired/Withdrawn"},
+		"no sources":       {func(f *fixture) { f.facts.Changes = nil }, "NoLongerRequired/Withdrawn"},
 		"a changed source": {func(*fixture) {}, "Executing/Stamping"},
-		"a completed restart": {func(w *fixture) {
-			w.restartSlowly()
-			w.complete()
-			w.decide()
+		"a completed restart": {func(f *fixture) {
+			f.restartSlowly()
+			f.complete()
+			f.decide()
 		}, "NoLongerRequired/Withdrawn"},
-		"a restart that was rolled back": {func(w *fixture) {
-			w.restartSlowly()
-			w.undo()
-			w.decide()
-			w.facts.Rollout = rollout.State{Complete: true}
+		"a restart that was rolled back": {func(f *fixture) {
+			f.restartSlowly()
+			f.undo()
+			f.decide()
+			f.facts.Rollout = rollout.State{Complete: true}
 		}, "Failed/Withdrawn"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newFixture(t)
-			tc.before(w)
-			w.manageBy(frozen())
-			w.advance(60)
-			w.requestManualRestart("alice", false)
-			w.decide()
-			w.expectLast("WaitingForGate/OutsideSchedule")
-			w.facts.Manual = nil
-			w.manage(false)
-			w.decide()
-			w.expectLast(tc.want)
+			f := newFixture(t)
+			tc.before(f)
+			f.manageBy(frozen())
+			f.advance(60)
+			f.requestManualRestart("alice", false)
+			f.decide()
+			f.expectLast("WaitingForGate/OutsideSchedule")
+			f.facts.Manual = nil
+			f.manage(false)
+			f.decide()
+			f.expectLast(tc.want)
 		})
 	}
 }
