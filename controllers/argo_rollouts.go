@@ -10,7 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/integration"
 )
 
-// connectArgoRollouts has the controllers follow Argo Rollouts as they follow the built-in kinds.
+// connectArgoRollouts makes the controllers watch Argo Rollouts as they watch the built-in kinds.
 func (c *Controllers) connectArgoRollouts(cache *argocache.Cache) {
 	feed := &queue.Feed{Replay: cache.Replay}
 	cache.OnChange = feed.Publish

@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/csi"
 )
 
-// enqueueClassConsumers queues the workloads that mount a class. Empty names stand for all namespaces and classes.
+// enqueueClassConsumers enqueues the workloads that mount a SecretProviderClass. An empty namespace or class matches all.
 func (c *Controllers) enqueueClassConsumers(ctx context.Context, namespace, class string) {
 	workloads, err := c.restarts.Gatherer.Resolver.Workloads.InNamespace(ctx, namespace)
 	if err != nil {

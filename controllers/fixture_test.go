@@ -38,22 +38,22 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// fixture is a namespace with Deployments that consume one Secret, on an API server that refuses calls and loses answers.
+// fixture is a namespace with Deployments that consume one Secret, on an API server that can reject calls and lose responses.
 type fixture struct {
 	*Controllers
 	t     *testing.T
 	clock *testingclock.FakeClock
-	// failBefore is asked before each call of KICK, and lose after it. Both get the call and the name of the Deployment or Secret.
+	// failBefore runs before each call of KICK, and failAfter after it. Both get the call and the name of the Deployment or Secret.
 	failBefore, failAfter func(call, name string) error
 	// calls counts the calls of KICK.
 	calls map[string]int
-	// client is the test's own. Its calls are neither counted nor refused.
+	// client is the test's own. Its calls are neither counted nor rejected.
 	client   client.WithWatch
 	recorder *events.FakeRecorder
 	registry *prometheus.Registry
 }
 
-// The calls that a shop knows.
+// The calls that the fixture counts.
 const (
 	toStamp         = "stamp"
 	toRecord        = "record"
@@ -72,9 +72,9 @@ var startTime = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 
 func newFixture(t *testing.T, limit int, names ...string) *fixture {
 	t.Helper()
-	s := &fixture{t: t, clock: testingclock.NewFakeClock(startTime.Add(time.Hour)), calls: map[string]int{}}
-	s.failBefore = noError
-	s.failAfter = noError
+	f := &fixture{t: t, clock: testingclock.NewFakeClock(startTime.Add(time.Hour)), calls: map[string]int{}}
+	f.failBefore = noError
+	f.failAfter = noError
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		corev1.AddToScheme, appsv1.AddToScheme, coordinationv1.AddToScheme, policyv1.AddToScheme, v1alpha1.AddToScheme,
@@ -92,9 +92,9 @@ func newFixture(t *testing.T, limit int, names ...string) *fixture {
 	}
 	builder := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1alpha1.KickRequest{}, &v1alpha1.KickPolicy{}).
 		WithReturnManagedFields()
-	s.client = builder.Build()
-	s.becomeLeader(limit)
-	return s
+	f.client = builder.Build()
+	f.becomeLeader(limit)
+	return f
 }
 
 func noError(string, string) error { return nil }
@@ -109,58 +109,58 @@ func failEach(failing string, err error) func(string, string) error {
 	}
 }
 
-func (s *fixture) call(call, name string, do func() error) error {
-	s.calls[call]++
-	if err := s.failBefore(call, name); err != nil {
+func (f *fixture) call(call, name string, do func() error) error {
+	f.calls[call]++
+	if err := f.failBefore(call, name); err != nil {
 		return err
 	}
-	return cmp.Or(do(), s.failAfter(call, name))
+	return cmp.Or(do(), f.failAfter(call, name))
 }
 
-// becomeLeader has a process take over that remembers nothing.
-func (s *fixture) becomeLeader(limit int) {
-	s.t.Helper()
-	c := interceptor.NewClient(s.client, interceptor.Funcs{
+// becomeLeader starts a new leader with empty in-memory state.
+func (f *fixture) becomeLeader(limit int) {
+	f.t.Helper()
+	c := interceptor.NewClient(f.client, interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
 			do := func() error { return c.Get(ctx, key, object, options...) }
 			if _, secret := object.(*corev1.Secret); secret && key.Namespace == "shop" {
-				return s.call(toRead, key.Name, do)
+				return f.call(toRead, key.Name, do)
 			}
 			return do()
 		},
 		Patch: func(ctx context.Context, c client.WithWatch, object client.Object, patch client.Patch, options ...client.PatchOption) error {
-			return s.call(toStamp, object.GetName(), func() error { return c.Patch(ctx, object, patch, options...) })
+			return f.call(toStamp, object.GetName(), func() error { return c.Patch(ctx, object, patch, options...) })
 		},
 		SubResourceUpdate: func(ctx context.Context, c client.Client, _ string, object client.Object, options ...client.SubResourceUpdateOption) error {
-			return s.call(toRecord, object.(*v1alpha1.KickRequest).Spec.TargetRef.Name, func() error { return c.Status().Update(ctx, object, options...) })
+			return f.call(toRecord, object.(*v1alpha1.KickRequest).Spec.TargetRef.Name, func() error { return c.Status().Update(ctx, object, options...) })
 		},
 		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
 			do := func() error { return c.List(ctx, list, options...) }
 			switch list.(type) {
 			case *corev1.PodList:
 				name, _ := (&client.ListOptions{}).ApplyOptions(options).LabelSelector.RequiresExactMatch("app")
-				return s.call(toListPods, name, do)
+				return f.call(toListPods, name, do)
 			case *appsv1.DeploymentList:
-				return s.call(toListWorkloads, "", do)
+				return f.call(toListWorkloads, "", do)
 			default:
 				return do()
 			}
 		},
 	})
-	s.registry = prometheus.NewRegistry()
-	s.recorder = events.NewFakeRecorder(100)
-	cluster := Cluster{Client: c, Live: c, Budgets: budget.Reader{Client: c}, Recorder: s.recorder, Registry: s.registry, Clock: s.clock}
-	s.Controllers = New(cluster, Options{
-		Namespace: "kick-system", Sources: c, RequestTTL: time.Hour, Workers: 1, MaxConcurrentRestarts: limit, Clock: servertime.New(s.clock),
+	f.registry = prometheus.NewRegistry()
+	f.recorder = events.NewFakeRecorder(100)
+	cluster := Cluster{Client: c, Live: c, Budgets: budget.Reader{Client: c}, Recorder: f.recorder, Registry: f.registry, Clock: f.clock}
+	f.Controllers = New(cluster, Options{
+		Namespace: "kick-system", Sources: c, RequestTTL: time.Hour, Workers: 1, MaxConcurrentRestarts: limit, Clock: servertime.New(f.clock),
 	})
-	s.must(s.Ledger.Load(s.t.Context()))
+	f.must(f.Ledger.Load(f.t.Context()))
 }
 
-// change puts a change of the Secret on record, as of now.
-func (s *fixture) change() {
-	s.t.Helper()
-	record := sourcerecord.Record{ResourceVersion: get(s, "db", &corev1.Secret{}).ResourceVersion, ChangedAt: s.clock.Now(), CreatedAt: startTime, Fingerprint: []byte{1}}
-	s.must(s.Ledger.Put(s.t.Context(), db, s.Ledger.Get(db), record))
+// change records a change of the Secret at the current time.
+func (f *fixture) change() {
+	f.t.Helper()
+	record := sourcerecord.Record{ResourceVersion: get(f, "db", &corev1.Secret{}).ResourceVersion, ChangedAt: f.clock.Now(), CreatedAt: startTime, Fingerprint: []byte{1}}
+	f.must(f.Ledger.Put(f.t.Context(), db, f.Ledger.Get(db), record))
 }
 
 func consumerWithPod(name string) []client.Object {
@@ -208,81 +208,81 @@ func readerOfDB() corev1.PodSpec {
 	}}}}}
 }
 
-// try runs one pass over a workload.
-func (s *fixture) try(name string) error {
-	_, err := s.Restarts.Reconciler.Reconcile(s.t.Context(), workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: name})
+// try reconciles a workload.
+func (f *fixture) try(name string) error {
+	_, err := f.Restarts.Reconciler.Reconcile(f.t.Context(), workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: name})
 	return err
 }
 
-// decide runs one pass over a workload and returns the reason that its request shows then.
-func (s *fixture) decide(name string) string {
-	s.t.Helper()
-	s.must(s.try(name))
-	present := get(s, request.Name(v1alpha1.Deployment, name), &v1alpha1.KickRequest{})
-	return meta.FindStatusCondition(present.Status.Conditions, v1alpha1.ConditionReady).Reason
+// decide reconciles a workload and returns the reason that its request shows then.
+func (f *fixture) decide(name string) string {
+	f.t.Helper()
+	f.must(f.try(name))
+	kickRequest := get(f, request.Name(v1alpha1.Deployment, name), &v1alpha1.KickRequest{})
+	return meta.FindStatusCondition(kickRequest.Status.Conditions, v1alpha1.ConditionReady).Reason
 }
 
-func (s *fixture) deployment(name string) *appsv1.Deployment {
-	return get(s, name, &appsv1.Deployment{})
+func (f *fixture) deployment(name string) *appsv1.Deployment {
+	return get(f, name, &appsv1.Deployment{})
 }
 
-func get[T client.Object](s *fixture, name string, object T) T {
-	s.t.Helper()
-	s.must(s.client.Get(s.t.Context(), types.NamespacedName{Namespace: "shop", Name: name}, object))
+func get[T client.Object](f *fixture, name string, object T) T {
+	f.t.Helper()
+	f.must(f.client.Get(f.t.Context(), types.NamespacedName{Namespace: "shop", Name: name}, object))
 	return object
 }
 
-func (s *fixture) must(errs ...error) {
-	s.t.Helper()
+func (f *fixture) must(errs ...error) {
+	f.t.Helper()
 	if err := errors.Join(errs...); err != nil {
-		s.t.Fatal(err) // The story cannot go on.
+		f.t.Fatal(err) // The test cannot continue.
 	}
 }
 
-// observe runs one pass over a source.
-func (s *fixture) observe(key source.Key) error {
-	_, err := s.Changes.Reconciler.Reconcile(s.t.Context(), key)
+// observe reconciles a source.
+func (f *fixture) observe(key source.Key) error {
+	_, err := f.Changes.Reconciler.Reconcile(f.t.Context(), key)
 	return err
 }
 
-// queueOf returns an empty queue that the waker of a controller feeds.
-func queueOf[K comparable](s *fixture, loop queue.Loop[K]) queue.Queue[K] {
+// queueOf returns an empty queue that the Enqueuer of a controller feeds.
+func queueOf[K comparable](f *fixture, loop queue.Loop[K]) queue.Queue[K] {
 	q := workqueue.NewTypedRateLimitingQueue(queue.RateLimiter[K]())
-	s.t.Cleanup(q.ShutDown)
+	f.t.Cleanup(q.ShutDown)
 	if loop.Enqueuer != nil {
-		s.must(loop.Enqueuer.Start(s.t.Context(), q))
+		f.must(loop.Enqueuer.Start(f.t.Context(), q))
 	}
 	return q
 }
 
-// stamped lists the Deployments that carry a stamp.
-func (s *fixture) stamped(names ...string) []string {
-	s.t.Helper()
+// stamped lists the Deployments that have a stamp.
+func (f *fixture) stamped(names ...string) []string {
+	f.t.Helper()
 	return slices.DeleteFunc(names, func(name string) bool {
-		return s.deployment(name).Spec.Template.Annotations[v1alpha1.RestartedAtAnnotation] == ""
+		return f.deployment(name).Spec.Template.Annotations[v1alpha1.RestartedAtAnnotation] == ""
 	})
 }
 
-func (s *fixture) advance(d time.Duration) { s.clock.SetTime(s.clock.Now().Add(d)) }
+func (f *fixture) advance(d time.Duration) { f.clock.SetTime(f.clock.Now().Add(d)) }
 
 var errForbidden = apierrors.NewForbidden(schema.GroupResource{Group: "apps", Resource: "deployments"}, "web", errors.New("no"))
 
 // rollOut has the Pods of a workload replaced at once.
-func (s *fixture) rollOut(name string) {
-	s.t.Helper()
-	d := s.deployment(name)
-	set := get(s, name+"-1", &appsv1.ReplicaSet{})
+func (f *fixture) rollOut(name string) {
+	f.t.Helper()
+	d := f.deployment(name)
+	set := get(f, name+"-1", &appsv1.ReplicaSet{})
 	set.ResourceVersion = ""
-	s.must(s.client.Delete(s.t.Context(), set))
+	f.must(f.client.Delete(f.t.Context(), set))
 	set.Spec.Template.Annotations = d.Spec.Template.Annotations
-	set.CreationTimestamp = metav1.NewTime(s.clock.Now().Truncate(time.Second))
-	s.must(s.client.Create(s.t.Context(), set))
-	pod := get(s, name+"-1-x", &corev1.Pod{})
-	s.must(s.client.Delete(s.t.Context(), pod))
-	started := metav1.NewTime(s.clock.Now().Truncate(time.Second).Add(time.Second))
+	set.CreationTimestamp = metav1.NewTime(f.clock.Now().Truncate(time.Second))
+	f.must(f.client.Create(f.t.Context(), set))
+	pod := get(f, name+"-1-x", &corev1.Pod{})
+	f.must(f.client.Delete(f.t.Context(), pod))
+	started := metav1.NewTime(f.clock.Now().Truncate(time.Second).Add(time.Second))
 	pod.ResourceVersion = ""
 	pod.CreationTimestamp = started
 	pod.Status.StartTime = &started
 	pod.Status.ContainerStatuses[0].State.Running.StartedAt = started
-	s.must(s.client.Create(s.t.Context(), pod))
+	f.must(f.client.Create(f.t.Context(), pod))
 }

@@ -22,10 +22,10 @@ import (
 )
 
 // priorityQueueOf gives a controller the queue that it has in a cluster.
-func priorityQueueOf[K comparable](s *fixture, loop queue.Loop[K]) *queue.Prioritized[K] {
+func priorityQueueOf[K comparable](f *fixture, loop queue.Loop[K]) *queue.Prioritized[K] {
 	q := &queue.Prioritized[K]{PriorityQueue: priorityqueue.New[K]("")}
-	s.t.Cleanup(q.ShutDown)
-	s.must(loop.Enqueuer.Start(s.t.Context(), q))
+	f.t.Cleanup(q.ShutDown)
+	f.must(loop.Enqueuer.Start(f.t.Context(), q))
 	return q
 }
 
@@ -44,17 +44,17 @@ func expectPriorities[K comparable](t *testing.T, q *queue.Prioritized[K], want 
 }
 
 func TestEachEventHasItsPriority(t *testing.T) {
-	s := newFixture(t, 0, "web")
-	policy := get(s, "all", &v1alpha1.KickPolicy{})
+	f := newFixture(t, 0, "web")
+	policy := get(f, "all", &v1alpha1.KickPolicy{})
 	listed := func(phase v1alpha1.Phase, reason string) watchEvent {
-		present := get(s, "deployment-web", &v1alpha1.KickRequest{})
-		present.Status = v1alpha1.KickRequestStatus{Phase: phase, Conditions: requeststatus.Conditions(phase, reason)}
-		return watchEvent{after: present, initial: true}
+		kickRequest := get(f, "deployment-web", &v1alpha1.KickRequest{})
+		kickRequest.Status = v1alpha1.KickRequestStatus{Phase: phase, Conditions: requeststatus.Conditions(phase, reason)}
+		return watchEvent{after: kickRequest, initial: true}
 	}
 	manual := listed(v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded)
 	manual.after.SetGeneration(2)
 	manual.after.(*v1alpha1.KickRequest).Spec.Manual = &v1alpha1.ManualRestart{}
-	redirected := s.deployment("web")
+	redirected := f.deployment("web")
 	redirected.Annotations = map[string]string{restartannotation.RedirectKey: "signed"}
 	normal := []int{queue.Normal}
 	low := []int{queue.Low}
@@ -63,9 +63,9 @@ func TestEachEventHasItsPriority(t *testing.T) {
 		watchEvent
 		sources, workloads []int
 	}{
-		"a listed workload":             {watchEvent{after: s.deployment("web"), initial: true}, background, background},
+		"a listed workload":             {watchEvent{after: f.deployment("web"), initial: true}, background, background},
 		"a listed redirected restart":   {watchEvent{after: redirected, initial: true}, background, normal},
-		"a new workload":                {watchEvent{after: s.deployment("web")}, normal, normal},
+		"a new workload":                {watchEvent{after: f.deployment("web")}, normal, normal},
 		"a new policy":                  {watchEvent{after: policy}, background, background},
 		"an edited policy":              {updated(policy, func(p *v1alpha1.KickPolicy) { p.Generation++ }), low, low},
 		"a deleted policy":              {watchEvent{before: policy}, low, low},
@@ -77,10 +77,10 @@ func TestEachEventHasItsPriority(t *testing.T) {
 		"a listed manual restart":       {manual, nil, normal},
 	} {
 		t.Run(name, func(t *testing.T) {
-			sources := priorityQueueOf(s, s.Changes)
-			workloads := priorityQueueOf(s, s.Restarts)
-			handle(s, s.Changes, tc.watchEvent, sources)
-			handle(s, s.Restarts, tc.watchEvent, workloads)
+			sources := priorityQueueOf(f, f.Changes)
+			workloads := priorityQueueOf(f, f.Restarts)
+			handle(f, f.Changes, tc.watchEvent, sources)
+			handle(f, f.Restarts, tc.watchEvent, workloads)
 			expectPriorities(t, sources, tc.sources...)
 			expectPriorities(t, workloads, tc.workloads...)
 		})
@@ -88,30 +88,30 @@ func TestEachEventHasItsPriority(t *testing.T) {
 }
 
 func TestEachStepOfARedirectedRestartGoesFirst(t *testing.T) {
-	s := redirected(t)
-	workloads := priorityQueueOf(s, s.Restarts)
+	f := redirected(t)
+	workloads := priorityQueueOf(f, f.Restarts)
 	written := func(want int) {
 		t.Helper()
-		handle(s, s.Restarts, updated(s.deployment("web"), func(d *appsv1.Deployment) { d.ResourceVersion = "2000" }), workloads)
+		handle(f, f.Restarts, updated(f.deployment("web"), func(d *appsv1.Deployment) { d.ResourceVersion = "2000" }), workloads)
 		expectPriorities(t, workloads, want)
 	}
 	written(queue.Normal)
 
-	s.must(s.try("web"))
-	present := get(s, "deployment-web", &v1alpha1.KickRequest{})
-	present.Generation++ // The fake API server counts no generations.
-	s.must(s.client.Update(t.Context(), present))
+	f.must(f.try("web"))
+	kickRequest := get(f, "deployment-web", &v1alpha1.KickRequest{})
+	kickRequest.Generation++ // The fake API server counts no generations.
+	f.must(f.client.Update(t.Context(), kickRequest))
 	written(queue.Normal)
 
-	s.must(s.try("web"))
+	f.must(f.try("web"))
 	written(queue.Low)
 }
 
 func TestTheFirstListOfGitOpsObjectsGoesToTheBackground(t *testing.T) {
-	s := newFixture(t, 0, "web")
-	workloads := priorityQueueOf(s, s.Restarts)
+	f := newFixture(t, 0, "web")
+	workloads := priorityQueueOf(f, f.Restarts)
 	for appeared, want := range map[bool]int{true: queue.Background, false: queue.Normal} {
-		s.Controllers.restarts.EnqueueOwned(t.Context(), []workload.Key{{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}}, appeared)
+		f.Controllers.restarts.EnqueueOwned(t.Context(), []workload.Key{{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}}, appeared)
 		expectPriorities(t, workloads, want)
 	}
 }
@@ -126,16 +126,16 @@ func TestAFirstReadGoesToTheBackgroundUnlessTheSourceWasJustWritten(t *testing.T
 		"written long before a new policy": {time.Second, time.Hour, queue.Background},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newFixture(t, 0, "has-request", "web")
-			s.must(s.client.Delete(t.Context(), get(s, "deployment-web", &v1alpha1.KickRequest{})))
-			at := s.clock.Now().Add(tc.written)
-			version := get(s, "db", &corev1.Secret{}).ResourceVersion
-			s.advance(tc.read)
-			first, _ := sourcerecord.Observe(nil, sourcerecord.SourceState{ResourceVersion: version, LastWrite: at, KeyID: s.Ledger.Key().ID}, s.clock.Now())
-			s.must(s.Ledger.Put(t.Context(), db, nil, first))
-			workloads := priorityQueueOf(s, s.Restarts)
-			s.must(s.observe(db))
-			handle(s, s.Restarts, watchEvent{after: get(s, "deployment-web", &v1alpha1.KickRequest{})}, workloads)
+			f := newFixture(t, 0, "has-request", "web")
+			f.must(f.client.Delete(t.Context(), get(f, "deployment-web", &v1alpha1.KickRequest{})))
+			at := f.clock.Now().Add(tc.written)
+			version := get(f, "db", &corev1.Secret{}).ResourceVersion
+			f.advance(tc.read)
+			first, _ := sourcerecord.Observe(nil, sourcerecord.SourceState{ResourceVersion: version, LastWrite: at, KeyID: f.Ledger.Key().ID}, f.clock.Now())
+			f.must(f.Ledger.Put(t.Context(), db, nil, first))
+			workloads := priorityQueueOf(f, f.Restarts)
+			f.must(f.observe(db))
+			handle(f, f.Restarts, watchEvent{after: get(f, "deployment-web", &v1alpha1.KickRequest{})}, workloads)
 			expectPriorities(t, workloads, tc.want, tc.want)
 		})
 	}
@@ -147,23 +147,23 @@ func TestANewLeaderBeginsWithWhatHasChanged(t *testing.T) {
 		source    int
 		workloads []int
 	}{
-		"nothing": {func(s *fixture) { s.advance(time.Hour) }, queue.Background, nil},
-		"a write while no replica led": {func(s *fixture) {
-			secret := get(s, "db", &corev1.Secret{})
+		"nothing": {func(f *fixture) { f.advance(time.Hour) }, queue.Background, nil},
+		"a write while no replica led": {func(f *fixture) {
+			secret := get(f, "db", &corev1.Secret{})
 			secret.Data = map[string][]byte{"password": {1}}
-			s.must(s.client.Update(s.t.Context(), secret))
+			f.must(f.client.Update(f.t.Context(), secret))
 		}, queue.Normal, nil},
 		"a change that the last leader has only recorded": {func(*fixture) {}, queue.Background, []int{queue.Normal}},
-		"a change that the request shows already":         {func(s *fixture) { s.decide("web") }, queue.Background, nil},
+		"a change that the request shows already":         {func(f *fixture) { f.decide("web") }, queue.Background, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newFixture(t, 0, "web")
-			s.change()
-			tc.since(s)
-			s.becomeLeader(0)
-			sources := priorityQueueOf(s, s.Changes)
-			workloads := priorityQueueOf(s, s.Restarts)
-			s.must(s.observe(secretKey("any")))
+			f := newFixture(t, 0, "web")
+			f.change()
+			tc.since(f)
+			f.becomeLeader(0)
+			sources := priorityQueueOf(f, f.Changes)
+			workloads := priorityQueueOf(f, f.Restarts)
+			f.must(f.observe(secretKey("any")))
 			expectPriorities(t, sources, tc.source)
 			expectPriorities(t, workloads, tc.workloads...)
 		})
@@ -171,36 +171,36 @@ func TestANewLeaderBeginsWithWhatHasChanged(t *testing.T) {
 }
 
 func TestARestartPrioritizesTheSourcesThatItWaitsFor(t *testing.T) {
-	s := newFixture(t, 0, "web")
-	sources := priorityQueueOf(s, s.Changes)
-	s.Changes.Enqueuer.EnqueueWith(queue.Background, 0, secretKey("other"), db)
-	s.decide("web")
+	f := newFixture(t, 0, "web")
+	sources := priorityQueueOf(f, f.Changes)
+	f.Changes.Enqueuer.EnqueueWith(queue.Background, 0, secretKey("other"), db)
+	f.decide("web")
 	expectPriorities(t, sources, queue.Normal, queue.Background)
 }
 
 func TestARestartPrioritizesItsCanary(t *testing.T) {
-	s := newFixture(t, 0, "a", "b")
-	policy := get(s, "all", &v1alpha1.KickPolicy{})
+	f := newFixture(t, 0, "a", "b")
+	policy := get(f, "all", &v1alpha1.KickPolicy{})
 	policy.Spec.Restart.Canary = 1
-	s.must(s.client.Update(t.Context(), policy))
-	s.change()
-	s.advance(time.Minute)
-	workloads := priorityQueueOf(s, s.Restarts)
-	handle(s, s.Restarts, watchEvent{after: s.deployment("a"), initial: true}, workloads)
-	s.decide("b")
+	f.must(f.client.Update(t.Context(), policy))
+	f.change()
+	f.advance(time.Minute)
+	workloads := priorityQueueOf(f, f.Restarts)
+	handle(f, f.Restarts, watchEvent{after: f.deployment("a"), initial: true}, workloads)
+	f.decide("b")
 	expectPriorities(t, workloads, queue.Normal)
 }
 
 func TestAMetricCountsTheBackgroundChecks(t *testing.T) {
-	s := newFixture(t, 0, "a", "b", "c")
-	sources := priorityQueueOf(s, s.Changes)
-	workloads := priorityQueueOf(s, s.Restarts)
-	created := watchEvent{after: get(s, "all", &v1alpha1.KickPolicy{})}
-	handle(s, s.Changes, created, sources)
-	handle(s, s.Restarts, created, workloads)
+	f := newFixture(t, 0, "a", "b", "c")
+	sources := priorityQueueOf(f, f.Changes)
+	workloads := priorityQueueOf(f, f.Restarts)
+	created := watchEvent{after: get(f, "all", &v1alpha1.KickPolicy{})}
+	handle(f, f.Changes, created, sources)
+	handle(f, f.Restarts, created, workloads)
 	workloads.GetWithPriority()
-	families, err := s.registry.Gather()
-	s.must(err)
+	families, err := f.registry.Gather()
+	f.must(err)
 	got := map[string]float64{}
 	for _, family := range families {
 		for _, metric := range family.GetMetric() {
@@ -215,34 +215,34 @@ func TestAMetricCountsTheBackgroundChecks(t *testing.T) {
 }
 
 func TestProgressIsReportedUntilTheBackgroundIsEmpty(t *testing.T) {
-	s := newFixture(t, 0, "web")
-	sources := priorityQueueOf(s, s.Changes)
-	workloads := priorityQueueOf(s, s.Restarts)
+	f := newFixture(t, 0, "web")
+	sources := priorityQueueOf(f, f.Changes)
+	workloads := priorityQueueOf(f, f.Restarts)
 	ctx, stop := context.WithCancel(t.Context())
 	ticks := make(chan time.Time)
 	stopped := make(chan error)
-	go func() { stopped <- s.reportProgress(ctx, ticks) }()
+	go func() { stopped <- f.reportProgress(ctx, ticks) }()
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: v1alpha1.ProgressLease}}
 	expect := func(want string) {
 		t.Helper()
 		ticks <- time.Time{}
 		ticks <- time.Time{} // The report of the first tick is complete.
-		s.must(client.IgnoreNotFound(s.client.Get(ctx, client.ObjectKeyFromObject(lease), lease)))
+		f.must(client.IgnoreNotFound(f.client.Get(ctx, client.ObjectKeyFromObject(lease), lease)))
 		if got := lease.Annotations[v1alpha1.ProgressAnnotation]; got != want {
 			t.Errorf("the progress is %q, want %q", got, want)
 		}
 	}
 	expect("")
-	listed := watchEvent{after: get(s, "web", &appsv1.Deployment{}), initial: true}
-	handle(s, s.Changes, listed, sources)
-	handle(s, s.Restarts, listed, workloads)
+	listed := watchEvent{after: get(f, "web", &appsv1.Deployment{}), initial: true}
+	handle(f, f.Changes, listed, sources)
+	handle(f, f.Restarts, listed, workloads)
 	expect("0 of 2")
 	sources.GetWithPriority()
 	expect("1 of 2")
 	workloads.GetWithPriority()
 	expect("2 of 2")
-	s.Restarts.Enqueuer.EnqueueWith(queue.Background, 0, workload.Key{Name: "under a new policy"})
+	f.Restarts.Enqueuer.EnqueueWith(queue.Background, 0, workload.Key{Name: "under a new policy"})
 	expect("0 of 1")
 	stop()
-	s.must(<-stopped)
+	f.must(<-stopped)
 }

@@ -16,28 +16,31 @@ import (
 // progressPeriod is the time between two reports of progress.
 const progressPeriod = 10 * time.Second
 
-// progress counts the background checks of sources and workloads since this replica came to lead.
+// progress counts the background checks of sources and workloads since this replica became the leader.
 func (c *Controllers) progress() (done, waiting int) {
 	sourcesDone, sourcesWaiting := c.Changes.Enqueuer.BackgroundProgress()
 	done, waiting = c.Restarts.Enqueuer.BackgroundProgress()
 	return done + sourcesDone, waiting + sourcesWaiting
 }
 
-// reportProgress writes to the log and to the Lease that doctor reads: at each tick while background checks wait, and once at their end.
-// It counts from the last tick at which none waited, so that the checks for a new policy do not begin at 99%.
+// reportProgress writes the progress of the background checks to the log and to the Lease that kubectl kick doctor reads. It writes at each
+// tick while checks are waiting, and once when they are done. It counts from the last tick at which no check was waiting, so that the
+// checks for a new policy do not start at 99%.
 func (c *Controllers) reportProgress(ctx context.Context, ticks <-chan time.Time) error {
 	log := ctrl.LoggerFrom(ctx)
 	resolver := c.restarts.Gatherer.Resolver
-	for busy, earlier := false, 0; ; {
+	busy := false
+	doneBefore := 0
+	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-ticks:
 		}
 		all, waiting := c.progress()
-		done := all - earlier
+		done := all - doneBefore
 		if waiting == 0 {
-			earlier = all
+			doneBefore = all
 		}
 		if !busy && waiting == 0 {
 			continue

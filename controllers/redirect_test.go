@@ -11,61 +11,62 @@ import (
 	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
-// redirected is a shop in which admission has just stored a wish of alice on the Deployment web.
+// redirected is a fixture in which the webhook has just stored a redirected restart by alice on the Deployment web.
 func redirected(t *testing.T) *fixture {
 	t.Helper()
-	s := newFixture(t, 0, "web")
-	s.must(s.observe(db))
-	web := s.deployment("web")
-	text, err := restartannotation.NewRedirect("alice", "now", s.clock.Now()).Sign(s.Ledger.Key().Secret, web.UID)
+	f := newFixture(t, 0, "web")
+	f.must(f.observe(db))
+	web := f.deployment("web")
+	text, err := restartannotation.NewRedirect("alice", "now", f.clock.Now()).Sign(f.Ledger.Key().Secret, web.UID)
 	web.Annotations = map[string]string{restartannotation.RedirectKey: text}
-	s.must(err, s.client.Update(t.Context(), web))
-	return s
+	f.must(err, f.client.Update(t.Context(), web))
+	return f
 }
 
 func TestARedirectedRestartSurvivesACrashAtEachWrite(t *testing.T) {
 	for _, written := range []string{"deployment-web", "web"} {
 		for _, stored := range []bool{false, true} {
-			s := redirected(t)
-			s.failBefore = func(_, name string) error { return map[string]error{written: errors.New("crashed")}[name] }
+			f := redirected(t)
+			f.failBefore = func(_, name string) error { return map[string]error{written: errors.New("crashed")}[name] }
 			if stored {
-				s.failBefore, s.failAfter = noError, s.failBefore
+				f.failAfter = f.failBefore
+				f.failBefore = noError
 			}
-			if s.try("web") == nil {
+			if f.try("web") == nil {
 				t.Fatalf("%s was not written", written)
 			}
-			s.failBefore = noError
-			s.failAfter = noError
-			s.becomeLeader(0)
-			s.must(s.try("web"), s.try("web"))
-			manual := get(s, "deployment-web", &v1alpha1.KickRequest{}).Spec.Manual
-			left := s.deployment("web").Annotations
-			if manual == nil || manual.RequestedBy != "alice" || len(left) > 0 || len(s.stamped("web")) != 1 {
-				t.Errorf("a crash at %s, stored %t: asked %+v, annotations %v, stamped %v", written, stored, manual, left, s.stamped("web"))
+			f.failBefore = noError
+			f.failAfter = noError
+			f.becomeLeader(0)
+			f.must(f.try("web"), f.try("web"))
+			manual := get(f, "deployment-web", &v1alpha1.KickRequest{}).Spec.Manual
+			left := f.deployment("web").Annotations
+			if manual == nil || manual.RequestedBy != "alice" || len(left) > 0 || len(f.stamped("web")) != 1 {
+				t.Errorf("a crash at %s, stored %t: manual restart %+v, annotations %v, stamped %v", written, stored, manual, left, f.stamped("web"))
 			}
 		}
 	}
 }
 
 func TestARedirectAnnotationThatCannotBeRemovedDoesNotBlockItsRequest(t *testing.T) {
-	s := redirected(t)
-	s.failBefore = func(call, name string) error {
+	f := redirected(t)
+	f.failBefore = func(call, name string) error {
 		if call == toStamp && name == "web" {
 			return apierrors.NewBadRequest("no writes today")
 		}
 		return nil
 	}
-	s.must(s.try("web"), s.try("web"))
-	if got := s.decide("web"); got != v1alpha1.ReasonRestartDenied {
+	f.must(f.try("web"), f.try("web"))
+	if got := f.decide("web"); got != v1alpha1.ReasonRestartDenied {
 		t.Errorf("the request shows %s", got)
 	}
 }
 
 func TestAnExpiredRedirectRestoredByARollbackIsDropped(t *testing.T) {
-	s := redirected(t)
-	s.clock.Step(48 * time.Hour)
-	s.must(s.try("web"))
-	if manual := get(s, "deployment-web", &v1alpha1.KickRequest{}).Spec.Manual; manual != nil || len(s.deployment("web").Annotations) > 0 {
-		t.Errorf("asked %+v, annotations %v", manual, s.deployment("web").Annotations)
+	f := redirected(t)
+	f.clock.Step(48 * time.Hour)
+	f.must(f.try("web"))
+	if manual := get(f, "deployment-web", &v1alpha1.KickRequest{}).Spec.Manual; manual != nil || len(f.deployment("web").Annotations) > 0 {
+		t.Errorf("manual restart %+v, annotations %v", manual, f.deployment("web").Annotations)
 	}
 }

@@ -38,8 +38,8 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// What KICK reads and writes. The Role of its own namespace is apart, so that rights on ledgers and on the key of the
-// fingerprints stay there.
+// The permissions of KICK. Its own namespace has a separate Role, so that the permissions on ledgers and on the fingerprint key are limited
+// to that namespace.
 //
 // +kubebuilder:rbac:groups="",resources=secrets;configmaps,verbs=get;list;watch
 // +kubebuilder:rbac:groups="",resources=pods,verbs=list;watch
@@ -59,7 +59,7 @@ import (
 
 // Options of the controllers.
 type Options struct {
-	// Namespace is KICK's own: ledgers live there, and no policy manages it.
+	// Namespace is KICK's own namespace. It holds the ledgers, and no policy manages it.
 	Namespace string
 	// WatchNamespaces are the namespaces whose objects are cached; nil stands for all.
 	WatchNamespaces []string
@@ -77,11 +77,11 @@ type Options struct {
 	Workers int
 	// MaxConcurrentRestarts is how many workloads of the cluster may be restarting at the same time, zero for any number.
 	MaxConcurrentRestarts int
-	// OverrideUnchecked is true where no webhook checks who may override; then override is ignored.
+	// OverrideUnchecked is true if no webhook checks the permission to override. Overrides are then ignored.
 	OverrideUnchecked bool
 	// GitOps says where the objects of Argo CD and Flux are.
 	GitOps gitopsreader.Options
-	// Notifications is what notifications may do.
+	// Notifications restricts what a KickNotification may do.
 	Notifications notifications.Options
 	// Traces exports a trace for each request that ends; nil exports none.
 	Traces *report.Traces
@@ -89,7 +89,7 @@ type Options struct {
 	Clock *servertime.Clock
 }
 
-// Cluster is the world outside the controllers.
+// Cluster holds the external dependencies of the controllers.
 type Cluster struct {
 	// Client reads from the cache and writes to the API server. Live reads from the API server.
 	Client client.Client
@@ -101,13 +101,13 @@ type Cluster struct {
 	Budgets      facts.Budgets
 	Mounts       facts.Mounts
 	ArgoRollouts workload.ArgoRolloutStore
-	// PodWatcher wakes a workload when an old Pod is gone.
+	// PodWatcher reports when a terminating Pod is gone.
 	PodWatcher restarts.PodWatcher
 	Recorder   events.EventRecorder
 	Registry   prometheus.Registerer
-	// Clock is the local clock. It measures pauses and dates nothing.
+	// Clock is the local clock. It measures durations, and is never used for timestamps.
 	Clock clock.Clock
-	// OnDecision, if set, is shown every decision about a request. The random histories judge each one.
+	// OnDecision, if set, is called with every decision about a request. The tests in test/histories check each decision.
 	OnDecision func(restarts.Decision)
 }
 
@@ -176,7 +176,8 @@ func New(cluster Cluster, options Options) *Controllers {
 	recorder := &report.Events{Recorder: cluster.Recorder}
 	store := ledger.NewStore(cluster.Live, cluster.Client, options.Namespace)
 	resolver := &facts.Resolver{
-		Cache: cluster.Client, Records: store, Budgets: cluster.Budgets, OwnNamespace: options.Namespace, WatchedNamespaces: options.WatchNamespaces,
+		Cache: cluster.Client, Records: store, Budgets: cluster.Budgets,
+		OwnNamespace: options.Namespace, WatchedNamespaces: options.WatchNamespaces,
 		Sources: &source.Reader{Cache: options.Sources, Live: cluster.Live}, WithoutSecrets: options.WithoutSecrets,
 		Workloads: &workload.Client{
 			Cache: options.Workloads, Live: cluster.Live, Writer: cluster.Client, Namespaced: options.WatchNamespaces != nil,
@@ -198,22 +199,22 @@ func New(cluster Cluster, options Options) *Controllers {
 		},
 		Events: recorder, Metrics: counters, Traces: options.Traces, OnDecision: cluster.OnDecision, PodWatcher: cluster.PodWatcher,
 	})
-	observer := changes.New(changes.Config{
+	changeController := changes.New(changes.Config{
 		Resolver: resolver, Ledger: store, Flusher: c.Flusher, Restarts: c.restarts, Metrics: counters,
 		Now: options.Clock.AfterLastResponse, Local: cluster.Clock, Workers: options.Workers,
 	})
-	c.restarts.PrioritizeSources = observer.Prioritize
+	c.restarts.PrioritizeSources = changeController.Prioritize
 	c.policies = &policies.Controller{Client: cluster.Client, Resolver: resolver, Tools: cluster.Owners, Events: recorder, Now: now}
 	notifier := notifications.New(notifications.Config{
 		Client: cluster.Client, Sources: resolver.Sources, Options: options.Notifications, Metrics: counters, Events: recorder, Now: now,
 	})
-	c.Changes = observer.Loop()
+	c.Changes = changeController.Loop()
 	c.Restarts = c.restarts.Loop()
 	c.Policies = c.policies.Loop()
 	c.Notifications = notifier.Loop()
 	store.OnWrite = counters.LedgerWrites.Inc
 	store.OnWriteError = counters.LedgerErrors.Inc
-	store.OnConflict = observer.OnLedgerConflict
+	store.OnConflict = changeController.OnLedgerConflict
 	report.RegisterStateCounts(cluster.Registry, func() (report.StateCounts, error) { return c.collectStateMetrics(resolver, now()) })
 	return c
 }

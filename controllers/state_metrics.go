@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// stateMetricsTimeout bounds the reads of a census, which are from the cache.
+// stateMetricsTimeout bounds the cache reads of one scrape of the state metrics.
 const stateMetricsTimeout = 5 * time.Second
 
 // collectStateMetrics counts requests and policies in the cache.
@@ -29,10 +29,10 @@ func (c *Controllers) collectStateMetrics(resolver *facts.Resolver, now time.Tim
 	if err != nil {
 		return report.StateCounts{}, err
 	}
-	counted := countByState(requests.Items, policies, now)
-	counted.LedgerRecords = c.Ledger.Size()
-	counted.ChecksDone, counted.ChecksWaiting = c.progress()
-	return counted, nil
+	counts := countByState(requests.Items, policies, now)
+	counts.LedgerRecords = c.Ledger.Size()
+	counts.ChecksDone, counts.ChecksWaiting = c.progress()
+	return counts, nil
 }
 
 func countByState(requests []v1alpha1.KickRequest, policies []v1alpha1.Policy, now time.Time) report.StateCounts {
@@ -52,9 +52,9 @@ func countByState(requests []v1alpha1.KickRequest, policies []v1alpha1.Policy, n
 			counts.Namespaces[namespace] = withRequest(counts.Namespaces[namespace], status, now)
 		}
 	}
-	for _, backlog := range counts.Namespaces {
-		counts.Stalled += backlog.Stalled
-		counts.OldestWaiting = max(counts.OldestWaiting, backlog.OldestWaiting)
+	for _, inNamespace := range counts.Namespaces {
+		counts.Stalled += inNamespace.Stalled
+		counts.OldestWaiting = max(counts.OldestWaiting, inNamespace.OldestWaiting)
 	}
 	for i := range policies {
 		status := "Unknown"
@@ -71,20 +71,20 @@ func phaseOf(status *v1alpha1.KickRequestStatus) v1alpha1.Phase {
 	return cmp.Or(status.Phase, v1alpha1.PhasePending)
 }
 
-// withRequest adds an open or failed request to the backlog of its namespace.
-func withRequest(backlog report.NamespaceCounts, status *v1alpha1.KickRequestStatus, now time.Time) report.NamespaceCounts {
-	if backlog.Requests == nil {
-		backlog.Requests = map[v1alpha1.Phase]int{}
+// withRequest adds an open or failed request to the counts of its namespace.
+func withRequest(counts report.NamespaceCounts, status *v1alpha1.KickRequestStatus, now time.Time) report.NamespaceCounts {
+	if counts.Requests == nil {
+		counts.Requests = map[v1alpha1.Phase]int{}
 	}
-	backlog.Requests[phaseOf(status)]++
+	counts.Requests[phaseOf(status)]++
 	if status.Ready().Reason == v1alpha1.ReasonPodsCrashing {
-		backlog.Crashing++
+		counts.Crashing++
 	}
 	if since := status.OpenSince(); !since.IsZero() {
-		backlog.OldestWaiting = max(backlog.OldestWaiting, now.Sub(since))
+		counts.OldestWaiting = max(counts.OldestWaiting, now.Sub(since))
 		if meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled) {
-			backlog.Stalled++
+			counts.Stalled++
 		}
 	}
-	return backlog
+	return counts
 }

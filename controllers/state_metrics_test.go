@@ -53,6 +53,6 @@ func TestStateMetricsCountRequestsAndPolicies(t *testing.T) {
 		},
 	}
 	if diff := cmp.Diff(want, countByState(requests, policies, now)); diff != "" {
-		t.Errorf("census (-want +got):\n%s", diff)
+		t.Errorf("counts (-want +got):\n%s", diff)
 	}
 }

@@ -45,18 +45,18 @@ func slimmed(t *testing.T, object any) any {
 
 // KICK updates a request from the cached object, so the update would delete whatever else the cache drops.
 func TestACachedRequestLacksOnlyItsManagedFields(t *testing.T) {
-	arrived := restartedOnce(t, 1)
-	arrived.Annotations = map[string]string{"example.com/note": "kept"}
-	arrived.Finalizers = []string{"example.com/keep"}
-	want := arrived.DeepCopy()
+	received := restartedOnce(t, 1)
+	received.Annotations = map[string]string{"example.com/note": "kept"}
+	received.Finalizers = []string{"example.com/keep"}
+	want := received.DeepCopy()
 	want.ManagedFields = nil
-	if diff := cmp.Diff(want, slimmed(t, slimmed(t, arrived))); diff != "" {
+	if diff := cmp.Diff(want, slimmed(t, slimmed(t, received))); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
 func TestACachedRequestTakesLittleMemory(t *testing.T) {
-	const requests, mostBytes = 5000, 2000
+	const requests, maxBytes = 5000, 2000
 	live := func() int {
 		var stats runtime.MemStats
 		runtime.GC()
@@ -68,8 +68,8 @@ func TestACachedRequestTakesLittleMemory(t *testing.T) {
 	for n := range cached {
 		cached[n] = slimmed(t, restartedOnce(t, n))
 	}
-	if each := (live() - before) / requests; each > mostBytes {
-		t.Errorf("a request takes %d bytes, want at most %d", each, mostBytes)
+	if each := (live() - before) / requests; each > maxBytes {
+		t.Errorf("a request takes %d bytes, want at most %d", each, maxBytes)
 	}
 	runtime.KeepAlive(cached)
 }

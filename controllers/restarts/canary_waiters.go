@@ -10,63 +10,65 @@ import (
 	"github.com/kick-dev/kick/internal/core/canary"
 )
 
-// canaryWaiterDelay collects the steps of a canary, since each follower looks at all its peers.
+// canaryWaiterDelay batches the status changes of a canary, because each waiting workload reads all its peers when it is reconciled.
 const canaryWaiterDelay = 500 * time.Millisecond
 
-// canaryWaiters knows which workloads to wake when a canary moves. No decision rests on it. The zero value is ready for use.
+// canaryWaiters tracks which workloads to enqueue when the state of a canary changes. No decision depends on it. The zero value is ready
+// for use.
 type canaryWaiters struct {
 	mu sync.Mutex
-	// awaited holds the canaries of each waiting workload. It holds nil while the workload decides, when any peer may turn out to be one.
+	// awaited holds the canaries of each waiting workload. The value is nil while the workload is choosing its canaries, because any peer
+	// may then turn out to be a canary.
 	awaited map[workload.Key][]canary.Peer
-	// clusterWide holds the deciding workloads whose canary may be in any namespace.
+	// clusterWide holds the workloads that are choosing their canaries, and may find them in any namespace.
 	clusterWide map[workload.Key]bool
 }
 
-// expect notes that a workload is about to choose its canaries.
-func (f *canaryWaiters) expect(key workload.Key, clusterWide bool) {
-	f.set(key, nil)
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.clusterWide[key] = clusterWide
+// expect records that a workload is about to choose its canaries.
+func (w *canaryWaiters) expect(key workload.Key, clusterWide bool) {
+	w.set(key, nil)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.clusterWide[key] = clusterWide
 }
 
-// set notes the canaries of a workload.
-func (f *canaryWaiters) set(key workload.Key, canaries []canary.Peer) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.awaited == nil {
-		f.awaited = map[workload.Key][]canary.Peer{}
-		f.clusterWide = map[workload.Key]bool{}
+// set records the canaries of a workload.
+func (w *canaryWaiters) set(key workload.Key, canaries []canary.Peer) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.awaited == nil {
+		w.awaited = map[workload.Key][]canary.Peer{}
+		w.clusterWide = map[workload.Key]bool{}
 	}
-	f.awaited[key] = canaries
+	w.awaited[key] = canaries
 }
 
 // remove forgets the canaries of a workload and returns them.
-func (f *canaryWaiters) remove(key workload.Key) []canary.Peer {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	canaries := f.awaited[key]
-	delete(f.awaited, key)
+func (w *canaryWaiters) remove(key workload.Key) []canary.Peer {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	canaries := w.awaited[key]
+	delete(w.awaited, key)
 	return canaries
 }
 
-// waitersToEnqueue ends the pass over a workload, and lists the workloads that may be waiting for it. A workload that still waits for the same
-// canaries as before has no news for anybody.
-func (f *canaryWaiters) waitersToEnqueue(key workload.Key, before []canary.Peer) (waiting []workload.Key) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	delete(f.clusterWide, key)
-	if f.awaited[key] == nil {
-		delete(f.awaited, key)
-	} else if slices.Equal(before, f.awaited[key]) {
+// waitersToEnqueue is called at the end of a workload's reconcile, and lists the workloads that may be waiting for that workload. It lists
+// none if the workload still waits for the same canaries as before, because nothing has changed for the others.
+func (w *canaryWaiters) waitersToEnqueue(key workload.Key, before []canary.Peer) (waiting []workload.Key) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	delete(w.clusterWide, key)
+	if w.awaited[key] == nil {
+		delete(w.awaited, key)
+	} else if slices.Equal(before, w.awaited[key]) {
 		return nil
 	}
 	isThisWorkload := func(c canary.Peer) bool { return c.ID == key.ID() }
-	for follower, canaries := range f.awaited {
-		mayBePeer := follower.Namespace == key.Namespace || f.clusterWide[follower]
+	for waiterKey, canaries := range w.awaited {
+		mayBePeer := waiterKey.Namespace == key.Namespace || w.clusterWide[waiterKey]
 		choosing := canaries == nil && mayBePeer
 		if choosing || slices.ContainsFunc(canaries, isThisWorkload) {
-			waiting = append(waiting, follower)
+			waiting = append(waiting, waiterKey)
 		}
 	}
 	slices.SortFunc(waiting, func(a, b workload.Key) int { return strings.Compare(a.String(), b.String()) })

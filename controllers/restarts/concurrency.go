@@ -14,8 +14,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// concurrencyLimiter counts restarting workloads against the limits of the cluster, of the policies and of the budgets. A free slot goes to an urgent
-// restart, otherwise to the namespace that holds the fewest, and there to the workload that has waited longest.
+// concurrencyLimiter counts restarting workloads against the concurrency limits of the cluster, the policies and the PodDisruptionBudgets.
+// A free slot goes to an urgent restart first. Otherwise it goes to the namespace with the fewest slots, and within that namespace to the
+// workload that has waited longest.
 type concurrencyLimiter struct {
 	// limit for the whole cluster, zero for none.
 	limit            int
@@ -27,7 +28,7 @@ type concurrencyLimiter struct {
 	waiting []waiter
 }
 
-// waiter is a workload that would restart if there were room.
+// waiter is a workload that is blocked only by a concurrency limit.
 type waiter struct {
 	key   workload.Key
 	claim gate.ConcurrencyClaim
@@ -37,11 +38,11 @@ func newConcurrencyLimiter(limit int, enqueue func(...workload.Key)) *concurrenc
 	return &concurrencyLimiter{limit: limit, enqueueWorkloads: enqueue, active: map[workload.Key]gate.ConcurrencyClaim{}}
 }
 
-// load counts, once, the restarts that were under way when this replica came to lead.
-func (s *concurrencyLimiter) load(ctx context.Context, resolver *facts.Resolver) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.loaded {
+// load counts, once, the restarts that were in progress when this replica became the leader.
+func (l *concurrencyLimiter) load(ctx context.Context, resolver *facts.Resolver) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.loaded {
 		return nil
 	}
 	var list v1alpha1.KickRequestList
@@ -60,146 +61,154 @@ func (s *concurrencyLimiter) load(ctx context.Context, resolver *facts.Resolver)
 		if target == nil {
 			continue
 		}
-		if s.active[key], err = resolver.ConcurrencyClaimOf(ctx, target); err != nil {
+		if l.active[key], err = resolver.ConcurrencyClaimOf(ctx, target); err != nil {
 			return err
 		}
 	}
-	s.loaded = true
+	l.loaded = true
 	return nil
 }
 
 // acquire gives a workload a slot and returns the empty string, or says which limit is reached and remembers that the
 // workload waits.
-func (s *concurrencyLimiter) acquire(key workload.Key, claim gate.ConcurrencyClaim) string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	before, active := s.active[key]
+func (l *concurrencyLimiter) acquire(key workload.Key, claim gate.ConcurrencyClaim) string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	before, active := l.active[key]
 	if active && before.Equal(claim) {
 		return ""
 	}
 	changed := active
-	if active { // It restarts once more under other limits, and is first in line for them.
-		delete(s.active, key)
-		s.waiting = slices.Insert(s.waiting, 0, waiter{key, claim})
+	if active { // The workload restarts again under other limits, and goes to the front of the waiting list.
+		delete(l.active, key)
+		l.waiting = slices.Insert(l.waiting, 0, waiter{key, claim})
 	} else {
-		changed = s.enqueue(key, claim)
+		changed = l.enqueue(key, claim)
 	}
-	chosen, use := s.next()
+	chosen, usage := l.next()
 	granted := slices.Contains(chosen, key)
 	if changed {
-		s.enqueueWorkloads(slices.DeleteFunc(chosen, func(other workload.Key) bool { return other == key })...)
+		l.enqueueWorkloads(slices.DeleteFunc(chosen, func(other workload.Key) bool { return other == key })...)
 	}
 	if !granted {
-		return use.LimitMessage(claim, s.limit)
+		return usage.LimitMessage(claim, l.limit)
 	}
-	s.dequeue(key)
-	s.active[key] = claim
+	l.dequeue(key)
+	l.active[key] = claim
 	return ""
 }
 
-// reserve puts a workload in line before its pass, which confirms or ends the reservation.
-func (s *concurrencyLimiter) reserve(key workload.Key, claim gate.ConcurrencyClaim) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if _, active := s.active[key]; !active && s.position(key) < 0 {
-		s.enqueue(key, claim)
+// reserve puts a workload on the waiting list before its reconcile, which confirms or ends the reservation.
+func (l *concurrencyLimiter) reserve(key workload.Key, claim gate.ConcurrencyClaim) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if _, active := l.active[key]; !active && l.position(key) < 0 {
+		l.enqueue(key, claim)
 	}
 }
 
-// enqueue keeps a workload in line, and reports whether it waited with another claim before. The caller holds the lock.
-func (s *concurrencyLimiter) enqueue(key workload.Key, claim gate.ConcurrencyClaim) (changed bool) {
-	i := s.position(key)
+// enqueue keeps a workload on the waiting list, and reports whether it waited with another claim before. The caller holds the lock.
+func (l *concurrencyLimiter) enqueue(key workload.Key, claim gate.ConcurrencyClaim) (changed bool) {
+	i := l.position(key)
 	if i < 0 {
-		s.waiting = append(s.waiting, waiter{key, claim})
+		l.waiting = append(l.waiting, waiter{key, claim})
 		return false
 	}
-	changed = !s.waiting[i].claim.Equal(claim)
-	s.waiting[i].claim = claim
+	changed = !l.waiting[i].claim.Equal(claim)
+	l.waiting[i].claim = claim
 	return changed
 }
 
-// dequeue takes a workload out of the line, and reports whether it was there. The caller holds the lock.
-func (s *concurrencyLimiter) dequeue(key workload.Key) bool {
-	i := s.position(key)
+// dequeue removes a workload from the waiting list, and reports whether it was there. The caller holds the lock.
+func (l *concurrencyLimiter) dequeue(key workload.Key) bool {
+	i := l.position(key)
 	if i >= 0 {
-		s.waiting = slices.Delete(s.waiting, i, i+1)
+		l.waiting = slices.Delete(l.waiting, i, i+1)
 	}
 	return i >= 0
 }
 
-// update follows a stored status. A workload keeps its slot while it restarts, and its place in the line while it waits for a slot.
-// An urgent restart is in line during its quiet period already, which ends for all consumers of a source at the same time.
-func (s *concurrencyLimiter) update(key workload.Key, claim gate.ConcurrencyClaim, status *v1alpha1.KickRequestStatus) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	before, freed := s.active[key]
-	delete(s.active, key)
+// update applies a stored status. A workload keeps its slot while it restarts, and its position on the waiting list while it waits for a
+// slot. An urgent restart joins the list during its quiet period, because that period ends for all consumers of a source at the same time.
+func (l *concurrencyLimiter) update(key workload.Key, claim gate.ConcurrencyClaim, status *v1alpha1.KickRequestStatus) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	before, freed := l.active[key]
+	delete(l.active, key)
 	if requeststatus.Restarting(status) {
-		s.active[key] = claim
+		l.active[key] = claim
 		freed = freed && !before.Equal(claim)
 	}
 	switch stage := requeststatus.StageOf(status); {
 	case stage == requeststatus.InQuietPeriod && claim.Urgent:
-		freed = s.enqueue(key, claim) || freed
+		freed = l.enqueue(key, claim) || freed
 	case stage != requeststatus.Queued:
-		freed = s.dequeue(key) || freed
+		freed = l.dequeue(key) || freed
 	}
 	if freed {
-		chosen, _ := s.next()
-		s.enqueueWorkloads(chosen...)
+		chosen, _ := l.next()
+		l.enqueueWorkloads(chosen...)
 	}
 }
 
-// release frees a workload's slot and its place in the line.
-func (s *concurrencyLimiter) release(key workload.Key) {
-	s.update(key, gate.ConcurrencyClaim{}, &v1alpha1.KickRequestStatus{})
+// release frees a workload's slot and removes the workload from the waiting list.
+func (l *concurrencyLimiter) release(key workload.Key) {
+	l.update(key, gate.ConcurrencyClaim{}, &v1alpha1.KickRequestStatus{})
 }
 
-func (s *concurrencyLimiter) position(key workload.Key) int {
-	return slices.IndexFunc(s.waiting, func(w waiter) bool { return w.key == key })
+func (l *concurrencyLimiter) position(key workload.Key) int {
+	return slices.IndexFunc(l.waiting, func(w waiter) bool { return w.key == key })
 }
 
 // next lists the waiting workloads that may have a slot now, and the usage once they have it. The caller holds the lock.
-func (s *concurrencyLimiter) next() (chosen []workload.Key, use *gate.Usage) {
-	if use = s.usage(); s.limit > 0 && use.Total() >= s.limit {
-		return nil, use
+func (l *concurrencyLimiter) next() (chosen []workload.Key, usage *gate.Usage) {
+	usage = l.usage()
+	if l.clusterLimitReached(usage) {
+		return nil, usage
 	}
 	for _, urgent := range []bool{true, false} {
 		queues := map[string][]*waiter{}
-		for i := range s.waiting {
-			if w := &s.waiting[i]; w.claim.Urgent == urgent {
+		for i := range l.waiting {
+			if w := &l.waiting[i]; w.claim.Urgent == urgent {
 				queues[w.key.Namespace] = append(queues[w.key.Namespace], w)
 			}
 		}
-		for len(queues) > 0 && (s.limit == 0 || use.Total() < s.limit) {
-			namespace := leastBusyNamespace(use, queues)
+		for len(queues) > 0 && !l.clusterLimitReached(usage) {
+			namespace := leastBusyNamespace(usage, queues)
 			first := queues[namespace][0]
-			if queues[namespace] = queues[namespace][1:]; len(queues[namespace]) == 0 {
+			queues[namespace] = queues[namespace][1:]
+			if len(queues[namespace]) == 0 {
 				delete(queues, namespace)
 			}
-			if use.FullPool(first.claim) == "" {
-				use.Add(first.claim)
+			if usage.FullPool(first.claim) == "" {
+				usage.Add(first.claim)
 				chosen = append(chosen, first.key)
 			}
 		}
 	}
-	return chosen, use
+	return chosen, usage
 }
 
-// usage counts the slots that are held. The caller holds the lock.
-func (s *concurrencyLimiter) usage() *gate.Usage {
-	use := &gate.Usage{}
-	for _, claim := range s.active {
-		use.Add(claim)
+func (l *concurrencyLimiter) clusterLimitReached(usage *gate.Usage) bool {
+	return l.limit > 0 && usage.Total() >= l.limit
+}
+
+// usage counts the slots in use. The caller holds the lock.
+func (l *concurrencyLimiter) usage() *gate.Usage {
+	usage := &gate.Usage{}
+	for _, claim := range l.active {
+		usage.Add(claim)
 	}
-	return use
+	return usage
 }
 
 // leastBusyNamespace is the namespace that has the fewest slots.
-func leastBusyNamespace(use *gate.Usage, queues map[string][]*waiter) (found string) {
+func leastBusyNamespace(usage *gate.Usage, queues map[string][]*waiter) (found string) {
 	fewest := math.MaxInt
 	for namespace := range queues {
-		if active := use.InNamespace(namespace); active < fewest || active == fewest && namespace < found {
+		active := usage.InNamespace(namespace)
+		winsTie := active == fewest && namespace < found
+		if active < fewest || winsTie {
 			found = namespace
 			fewest = active
 		}

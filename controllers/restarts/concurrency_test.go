@@ -29,15 +29,15 @@ func statusWith(phase v1alpha1.Phase, reason string) *v1alpha1.KickRequestStatus
 }
 
 func TestSlotsAreHandedOutFairlyAcrossNamespaces(t *testing.T) {
-	var woken []workload.Key
-	s := newConcurrencyLimiter(2, func(keys ...workload.Key) { woken = append(woken, keys...) })
+	var enqueued []workload.Key
+	limiter := newConcurrencyLimiter(2, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
 	rolling := statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut)
 	done := statusWith(v1alpha1.PhaseSucceeded, "")
 	var order []workload.Key
 	take := func(key workload.Key) {
-		if s.acquire(key, gate.ConcurrencyClaim{Namespace: key.Namespace}) == "" {
+		if limiter.acquire(key, gate.ConcurrencyClaim{Namespace: key.Namespace}) == "" {
 			order = append(order, key)
-			s.update(key, gate.ConcurrencyClaim{Namespace: key.Namespace}, rolling)
+			limiter.update(key, gate.ConcurrencyClaim{Namespace: key.Namespace}, rolling)
 		}
 	}
 	// A namespace asks for ten restarts before another asks for two.
@@ -48,9 +48,9 @@ func TestSlotsAreHandedOutFairlyAcrossNamespaces(t *testing.T) {
 		take(deploymentKey("small", n))
 	}
 	for i := 0; i < len(order); i++ {
-		woken = nil
-		s.update(order[i], claimWithLimit(0), done)
-		for _, key := range slices.Clone(woken) {
+		enqueued = nil
+		limiter.update(order[i], claimWithLimit(0), done)
+		for _, key := range slices.Clone(enqueued) {
 			take(key)
 		}
 	}
@@ -73,10 +73,10 @@ func TestSlotsAreLimitedByPolicyAndCluster(t *testing.T) {
 		"the lower of both": {3, 4, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newConcurrencyLimiter(tc.cluster, func(...workload.Key) {})
+			limiter := newConcurrencyLimiter(tc.cluster, func(...workload.Key) {})
 			granted := 0
 			for n := range 5 {
-				if full := s.acquire(deploymentKey("shop", n), claimWithLimit(tc.policy)); full == "" {
+				if full := limiter.acquire(deploymentKey("shop", n), claimWithLimit(tc.policy)); full == "" {
 					granted++
 				}
 			}
@@ -97,16 +97,16 @@ func TestAWorkloadKeepsItsSlotWhileItRestarts(t *testing.T) {
 		"its stamp is being written": {statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping), false},
 		"it rolls out":               {statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut), false},
 		"its stamp is refused":       {statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied), true},
-		"it waits for a person":      {statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement), true},
+		"it waits for a user":        {statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement), true},
 		"it is done":                 {statusWith(v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded), true},
 		"it is gone":                 {&v1alpha1.KickRequestStatus{}, true},
 		"its gate closed in between": {statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule), true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newConcurrencyLimiter(1, func(...workload.Key) {})
-			s.acquire(active, claimWithLimit(0))
-			s.update(active, claimWithLimit(0), tc.status)
-			if free := s.acquire(other, claimWithLimit(0)) == ""; free != tc.free {
+			limiter := newConcurrencyLimiter(1, func(...workload.Key) {})
+			limiter.acquire(active, claimWithLimit(0))
+			limiter.update(active, claimWithLimit(0), tc.status)
+			if free := limiter.acquire(other, claimWithLimit(0)) == ""; free != tc.free {
 				t.Errorf("free: %v, want %v", free, tc.free)
 			}
 		})
@@ -115,62 +115,63 @@ func TestAWorkloadKeepsItsSlotWhileItRestarts(t *testing.T) {
 
 // A waiter whose own gate closed must not keep the slot that was meant for it from the next one.
 func TestARemovedWaiterFreesItsSlot(t *testing.T) {
-	var woken []workload.Key
-	s := newConcurrencyLimiter(1, func(keys ...workload.Key) { woken = append(woken, keys...) })
+	var enqueued []workload.Key
+	limiter := newConcurrencyLimiter(1, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
 	for n := range 3 {
-		s.acquire(deploymentKey("shop", n), claimWithLimit(0))
+		limiter.acquire(deploymentKey("shop", n), claimWithLimit(0))
 	}
-	s.release(deploymentKey("shop", 0))
-	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 1)}, woken); diff != "" {
-		t.Fatalf("woken (-want +got):\n%s", diff)
+	limiter.release(deploymentKey("shop", 0))
+	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 1)}, enqueued); diff != "" {
+		t.Fatalf("enqueued (-want +got):\n%s", diff)
 	}
-	if full := s.acquire(deploymentKey("shop", 2), claimWithLimit(0)); full == "" {
-		t.Error("the slot is given to who came later")
+	if full := limiter.acquire(deploymentKey("shop", 2), claimWithLimit(0)); full == "" {
+		t.Error("the slot is given to a later waiter")
 	}
-	woken = nil
-	s.update(deploymentKey("shop", 1), claimWithLimit(0), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule))
-	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 2)}, woken); diff != "" {
-		t.Errorf("woken (-want +got):\n%s", diff)
+	enqueued = nil
+	limiter.update(deploymentKey("shop", 1), claimWithLimit(0), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule))
+	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 2)}, enqueued); diff != "" {
+		t.Errorf("enqueued (-want +got):\n%s", diff)
 	}
 }
 
-// The selector of a policy is narrowed, so that it is left by who restarts and by who waits next. The place is then for the one after.
+// The selector of a policy is narrowed, so that the restarting workload and the first waiter leave the policy. The slot then goes to the
+// second waiter.
 func TestAWaiterThatLeavesAPolicyFreesItsSlot(t *testing.T) {
-	var woken []workload.Key
-	s := newConcurrencyLimiter(0, func(keys ...workload.Key) { woken = append(woken, keys...) })
+	var enqueued []workload.Key
+	limiter := newConcurrencyLimiter(0, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
 	for n := range 3 {
-		s.acquire(deploymentKey("shop", n), claimWithLimit(1))
+		limiter.acquire(deploymentKey("shop", n), claimWithLimit(1))
 	}
 	other := gate.ConcurrencyClaim{Namespace: "shop"}
-	s.update(deploymentKey("shop", 0), other, statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut))
-	woken = nil
-	if full := s.acquire(deploymentKey("shop", 1), other); full != "" {
+	limiter.update(deploymentKey("shop", 0), other, statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut))
+	enqueued = nil
+	if full := limiter.acquire(deploymentKey("shop", 1), other); full != "" {
 		t.Fatal(full)
 	}
-	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 2)}, woken); diff != "" {
-		t.Errorf("woken (-want +got):\n%s", diff)
+	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 2)}, enqueued); diff != "" {
+		t.Errorf("enqueued (-want +got):\n%s", diff)
 	}
 }
 
 func TestAnUrgentRestartKeepsASlotThroughItsQuietPeriod(t *testing.T) {
-	s := newConcurrencyLimiter(0, func(...workload.Key) {})
+	limiter := newConcurrencyLimiter(0, func(...workload.Key) {})
 	healthy := deploymentKey("shop", 0)
 	failing := deploymentKey("shop", 1)
 	urgent := claimWithLimit(1)
 	urgent.Urgent = true
-	s.update(failing, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod))
-	if s.acquire(healthy, claimWithLimit(1)) == "" || s.acquire(failing, urgent) != "" {
+	limiter.update(failing, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod))
+	if limiter.acquire(healthy, claimWithLimit(1)) == "" || limiter.acquire(failing, urgent) != "" {
 		t.Error("the slot went to the healthy workload")
 	}
 }
 
 func TestTheLimitOfAClusterPolicySpansNamespaces(t *testing.T) {
 	for _, cluster := range []bool{false, true} {
-		s := newConcurrencyLimiter(0, func(...workload.Key) {})
+		limiter := newConcurrencyLimiter(0, func(...workload.Key) {})
 		effective := policy.Effective{Policies: []policy.Policy{{Name: "p", MaxConcurrent: 1, Cluster: cluster}}}
-		s.acquire(deploymentKey("shop", 0), gate.NewConcurrencyClaim("shop", effective, nil, false))
-		if full := s.acquire(deploymentKey("bank", 0), gate.NewConcurrencyClaim("bank", effective, nil, false)); (full != "") != cluster {
-			t.Errorf("cluster policy: %v, and the second namespace hears %q", cluster, full)
+		limiter.acquire(deploymentKey("shop", 0), gate.NewConcurrencyClaim("shop", effective, nil, false))
+		if full := limiter.acquire(deploymentKey("bank", 0), gate.NewConcurrencyClaim("bank", effective, nil, false)); (full != "") != cluster {
+			t.Errorf("cluster policy: %v, and the second namespace gets %q", cluster, full)
 		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package restarts drives the KickRequest of each workload. One pass gathers facts, asks the core for a decision, stores the status
-// and writes at most one stamp. The queue keeps two passes over one workload apart.
+// Package restarts reconciles the KickRequest of each workload. A reconcile gathers facts, asks the core for a decision, stores the status
+// and restarts the workload at most once. The queue never runs two reconciles of one workload at the same time.
 package restarts
 
 import (
@@ -33,16 +33,17 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// denialRetryInterval is the time between two tries of a stamp that the API server refuses.
+// denialRetryInterval is the time between two attempts at a restart that the API server denies.
 const denialRetryInterval = time.Minute
 
-// PodWatcher notices the end of Pods.
+// PodWatcher reports when terminating Pods are gone.
 type PodWatcher interface {
-	// Watch returns at once, and calls gone when the Pod has finished or may have. The version is that of a list that showed the Pod.
+	// Watch returns at once, and calls gone when the Pod has terminated or may have. The version is the resourceVersion of a list that
+	// contained the Pod.
 	Watch(ctx context.Context, pod types.NamespacedName, version string, gone func())
 }
 
-// Config is what the controller works with.
+// Config holds the dependencies and settings of the controller.
 type Config struct {
 	Client     client.Client
 	Gatherer   *facts.Gatherer
@@ -50,7 +51,7 @@ type Config struct {
 	Clock      *servertime.Clock
 	Settings   request.Settings
 	PodWatcher PodWatcher
-	// PrioritizeSources moves sources out of the background of their queue.
+	// PrioritizeSources raises the priority of sources that are queued for a background check.
 	PrioritizeSources func(...source.Key)
 	// MaxConcurrent is how many workloads of the cluster may restart at the same time, zero for any number.
 	MaxConcurrent int
@@ -59,7 +60,7 @@ type Config struct {
 	Events  *report.Events
 	Metrics *report.Metrics
 	Traces  *report.Traces
-	// OnDecision, if set, is shown every decision before it is carried out.
+	// OnDecision, if set, is called with every decision before it is carried out.
 	OnDecision func(Decision)
 }
 
@@ -82,18 +83,18 @@ type Controller struct {
 	state         stateCache
 	limiter       *concurrencyLimiter
 	canaryWaiters canaryWaiters
-	// creating saves a refused write when two sources of a workload change together.
+	// creating avoids a failed second create when two sources of a workload change together.
 	creating keymutex.KeyMutex
 }
 
-// New returns a controller that remembers nothing yet.
+// New returns a controller with empty in-memory state.
 func New(config Config) *Controller {
 	c := &Controller{Config: config, workloads: config.Gatherer.Resolver.Workloads, creating: keymutex.NewHashed(concurrentCreations)}
 	c.limiter = newConcurrencyLimiter(config.MaxConcurrent, c.Enqueue)
 	return c
 }
 
-// reconciliation is one look at a workload.
+// reconciliation holds the state of one reconcile of a workload.
 type reconciliation struct {
 	*Controller
 	gathering *facts.Gathering
@@ -121,7 +122,7 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 		return ctrl.Result{}, c.removeOrphan(ctx, key)
 	}
 	if target.Object().GetDeletionTimestamp() != nil {
-		// It rolls nothing out any more. It may be orphaning stale Pods, and would look fresh without them.
+		// A workload that is being deleted starts no rollout. It may be orphaning stale Pods, and would look fresh without them.
 		c.limiter.release(key)
 		return ctrl.Result{}, nil
 	}
@@ -134,72 +135,74 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	}
 
 	known := c.state.get(key)
-	p := &reconciliation{Controller: c, gathering: c.Gatherer.Begin(target), attempts: ptr.Deref(known.lastReconcile.attempts, attempts{})}
-	p.gathering.WatchState = known.watchState
-	p.gathering.ReconcileCache = known.lastReconcile.cache
-	defer c.state.update(key, func(r *workloadState) { r.lastReconcile = newReconcileState(p.gathering.ReconcileCache, p.attempts) })
-	defer p.warnAboutAnnotations(known.warningChecksum)
+	r := &reconciliation{Controller: c, gathering: c.Gatherer.Begin(target), attempts: ptr.Deref(known.lastReconcile.attempts, attempts{})}
+	r.gathering.WatchState = known.watchState
+	r.gathering.ReconcileCache = known.lastReconcile.cache
+	defer c.state.update(key, func(state *workloadState) {
+		state.lastReconcile = newReconcileState(r.gathering.ReconcileCache, r.attempts)
+	})
+	defer r.warnAboutAnnotations(known.warningChecksum)
 	if kickRequest == nil {
 		result, err := c.releaseSlotWithoutRequest(ctx, target)
-		return result, errors.Join(err, p.requestIfStale(ctx))
+		return result, errors.Join(err, r.requestIfStale(ctx))
 	}
-	p.attempts = p.attempts.of(kickRequest)
-	if err := p.gather(ctx, kickRequest); err != nil {
-		return p.fail(kickRequest, err)
+	r.attempts = r.attempts.of(kickRequest)
+	if err := r.gather(ctx, kickRequest); err != nil {
+		return r.fail(kickRequest, err)
 	}
-	return p.advance(ctx, kickRequest)
+	return r.advance(ctx, kickRequest)
 }
 
-// requestIfStale gives a workload its request if its Pods are stale. The workload may have come into scope after a change.
-func (p *reconciliation) requestIfStale(ctx context.Context) error {
-	g := p.gathering
+// requestIfStale creates the request of a workload if its Pods are stale. A policy may have selected the workload only after a change.
+func (r *reconciliation) requestIfStale(ctx context.Context) error {
+	g := r.gathering
 	if err := g.Gather(ctx, nil); err != nil {
 		return err
 	}
-	found := assess.Of(nil, &g.Facts, p.Settings.TTL, p.Clock.Now())
-	if !found.Stage.Ended() || rotatedDuringRollout(&g.Facts) {
-		return p.Ensure(ctx, g.Workload, queue.Normal)
+	assessment := assess.Of(nil, &g.Facts, r.Settings.TTL, r.Clock.Now())
+	if !assessment.Stage.Ended() || rotatedDuringRollout(&g.Facts) {
+		return r.Ensure(ctx, g.Workload, queue.Normal)
 	}
-	g.Remember(request.Step{Checked: found.Checked})
+	g.Remember(request.Step{Checked: assessment.Checked})
 	return nil
 }
 
-// rotatedDuringRollout reports whether the Secrets Store CSI driver has made Pods stale during a rollout. Nothing else gives the workload its
-// request before that rollout is complete, which may be never.
+// rotatedDuringRollout reports whether the Secrets Store CSI driver has made Pods stale during a rollout. Nothing else creates the
+// workload's request before that rollout is complete, which may be never.
 func rotatedDuringRollout(gathered *assess.Facts) bool {
 	return !gathered.Rollout.Complete && slices.ContainsFunc(gathered.Mounts, func(f csi.Result) bool { return len(f.Stale) > 0 })
 }
 
 // advance takes a request one step further: decide, store, act.
-func (p *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.KickRequest) (ctrl.Result, error) {
-	key := p.gathering.Workload.Key
-	step, now, err := p.decide(ctx, kickRequest)
+func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.KickRequest) (ctrl.Result, error) {
+	key := r.gathering.Workload.Key
+	step, now, err := r.decide(ctx, kickRequest)
 	if err != nil {
-		return p.fail(kickRequest, err)
+		return r.fail(kickRequest, err)
 	}
 	if step.Delete {
-		return ctrl.Result{}, p.remove(ctx, kickRequest)
+		return ctrl.Result{}, r.remove(ctx, kickRequest)
 	}
-	saved, err := p.store(ctx, kickRequest, step, now)
+	saved, err := r.store(ctx, kickRequest, step, now)
 	switch {
 	case err != nil:
-		return p.fail(kickRequest, err)
+		return r.fail(kickRequest, err)
 	case step.Stamp != "":
-		return p.stamp(ctx, saved, step)
+		return r.stamp(ctx, saved, step)
 	case step.CancelRestart:
-		p.limiter.release(key)
-		return ctrl.Result{}, p.workloads.CancelRestart(ctx, p.gathering.Workload)
+		r.limiter.release(key)
+		return ctrl.Result{}, r.workloads.CancelRestart(ctx, r.gathering.Workload)
 	}
-	// The slot is passed on only after the end of the restart is stored. The requests then never show more restarts than permitted.
-	p.limiter.update(key, step.Claim, &step.Status)
-	p.prioritizeDependencies(step)
+	// The slot is released only after the end of the restart is stored, so the requests never show more restarts than the limit allows.
+	r.limiter.update(key, step.Claim, &step.Status)
+	r.prioritizeDependencies(step)
 	if len(step.AwaitedCanaries) > 0 {
-		p.canaryWaiters.set(key, step.AwaitedCanaries)
-		step.RecheckAt = timeutil.Earliest(step.RecheckAt, p.gathering.PeerRotationDeadline)
+		r.canaryWaiters.set(key, step.AwaitedCanaries)
+		step.RecheckAt = timeutil.Earliest(step.RecheckAt, r.gathering.PeerRotationDeadline)
 	}
 	if step.WatchPod != "" {
 		pod := types.NamespacedName{Namespace: key.Namespace, Name: step.WatchPod}
-		p.PodWatcher.Watch(ctx, pod, p.gathering.PodsVersion(), func() { p.Enqueue(key) })
+		r.PodWatcher.Watch(ctx, pod, r.gathering.PodsVersion(), func() { r.Enqueue(key) })
 	}
 	step.RecheckAt = timeutil.Earliest(step.RecheckAt, step.ReportAt)
 	switch requeueAfter := max(step.RecheckAt.Sub(now), time.Millisecond); {
@@ -212,58 +215,59 @@ func (p *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 	}
 }
 
-// prioritizeDependencies moves the work that a restart waits for out of the background: its canaries, and the first reads of its other sources.
-func (p *reconciliation) prioritizeDependencies(step request.Step) {
+// prioritizeDependencies raises the priority of the background work that a restart waits for: the reconciles of its canaries, and the first
+// reads of its other sources.
+func (r *reconciliation) prioritizeDependencies(step request.Step) {
 	for _, peer := range step.AwaitedCanaries {
-		p.Prioritize(workload.Key{Namespace: peer.Namespace, Kind: peer.Kind, Name: peer.Name})
+		r.Prioritize(workload.Key{Namespace: peer.Namespace, Kind: peer.Kind, Name: peer.Name})
 	}
-	if gathered := &p.gathering.Facts; len(gathered.NeverRead) > 0 && !step.Status.Phase.Terminal() {
+	if gathered := &r.gathering.Facts; len(gathered.NeverRead) > 0 && !step.Status.Phase.Terminal() {
 		for _, reference := range gathered.References {
-			p.PrioritizeSources(source.Key{Namespace: gathered.Namespace, Source: reference.Source})
+			r.PrioritizeSources(source.Key{Namespace: gathered.Namespace, Source: reference.Source})
 		}
 	}
 }
 
-// fail ends a pass with an error. An error can last, as a missing permission does, and must not block other workloads.
-func (p *reconciliation) fail(kickRequest *v1alpha1.KickRequest, err error) (ctrl.Result, error) {
+// fail ends a reconcile with an error. An error such as a missing permission can persist, and must not block other workloads.
+func (r *reconciliation) fail(kickRequest *v1alpha1.KickRequest, err error) (ctrl.Result, error) {
 	if !queue.IsWriteConflict(err) && !requeststatus.Restarting(&kickRequest.Status) {
-		p.limiter.release(p.gathering.Workload.Key)
+		r.limiter.release(r.gathering.Workload.Key)
 	}
 	return ctrl.Result{}, err
 }
 
-func (p *reconciliation) gather(ctx context.Context, kickRequest *v1alpha1.KickRequest) error {
-	g := p.gathering
-	g.Facts.IssuedStamp = p.attempts.issued
-	g.Facts.IssuedAt = p.attempts.issuedAt
-	g.Facts.Denial = p.attempts.denied
-	if err := p.Clock.Sync(ctx); err != nil {
+func (r *reconciliation) gather(ctx context.Context, kickRequest *v1alpha1.KickRequest) error {
+	g := r.gathering
+	g.Facts.IssuedStamp = r.attempts.issued
+	g.Facts.IssuedAt = r.attempts.issuedAt
+	g.Facts.Denial = r.attempts.denied
+	if err := r.Clock.Sync(ctx); err != nil {
 		return fmt.Errorf("ask the API server for the time: %w", err)
 	}
 	return g.Gather(ctx, kickRequest)
 }
 
 // decide asks the core for the next step and supplies the facts that the core asks for. It also returns the time of the decision.
-func (p *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickRequest) (step request.Step, now time.Time, err error) {
-	g := p.gathering
+func (r *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickRequest) (step request.Step, now time.Time, err error) {
+	g := r.gathering
 	for err == nil {
-		now = p.Clock.Now()
-		switch step = request.Next(kickRequest.Status, g.Facts, p.Settings, now); step.Need {
+		now = r.Clock.Now()
+		switch step = request.Next(kickRequest.Status, g.Facts, r.Settings, now); step.Need {
 		case assess.NeedNothing:
 			if g.PodListTooOldFor(step) {
 				err = g.ReadSnapshot(ctx)
 				continue
 			}
 			g.Remember(step)
-			if p.OnDecision != nil {
-				p.OnDecision(Decision{kickRequest, g.Workload, g.Facts, p.Settings, now, step})
+			if r.OnDecision != nil {
+				r.OnDecision(Decision{kickRequest, g.Workload, g.Facts, r.Settings, now, step})
 			}
 			return step, now, nil
 		case assess.NeedConcurrency:
-			g.Facts.Concurrency = assess.Concurrency{Checked: true, LimitReached: p.limiter.acquire(g.Workload.Key, step.Claim)}
+			g.Facts.Concurrency = assess.Concurrency{Checked: true, LimitReached: r.limiter.acquire(g.Workload.Key, step.Claim)}
 		case assess.NeedPeers:
-			p.canaryWaiters.expect(g.Workload.Key, g.Facts.Policy.SharesSources())
-			err = g.ReadPeers(ctx, p.latestRequest)
+			r.canaryWaiters.expect(g.Workload.Key, g.Facts.Policy.SharesSources())
+			err = g.ReadPeers(ctx, r.latestRequest)
 		case assess.NeedCanaryPods:
 			err = g.ListCanaryPods(ctx, step.AwaitedCanaries)
 		default:
@@ -273,62 +277,72 @@ func (p *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickR
 	return step, now, err
 }
 
-// store puts the status of a step on record and announces the change. Before a stamp it writes even an unchanged status: the write
-// fails if another replica has moved the request on.
-func (p *reconciliation) store(ctx context.Context, kickRequest *v1alpha1.KickRequest, step request.Step, now time.Time) (*v1alpha1.KickRequest, error) {
+// store writes the status of a step and reports the transition. Before a restart it writes even an unchanged status, because that write
+// fails if another replica has updated the request.
+func (r *reconciliation) store(
+	ctx context.Context, kickRequest *v1alpha1.KickRequest, step request.Step, now time.Time,
+) (*v1alpha1.KickRequest, error) {
 	changed := !equality.Semantic.DeepEqual(kickRequest.Status, step.Status)
 	if !changed && step.Stamp == "" {
 		return kickRequest, nil
 	}
-	saved, err := p.saveStatus(ctx, kickRequest, step.Status)
+	saved, err := r.saveStatus(ctx, kickRequest, step.Status)
 	if err == nil && changed {
-		p.reportTransition(ctx, kickRequest, saved, now)
-		p.warn(kickRequest, saved, step)
+		r.reportTransition(ctx, kickRequest, saved, now)
+		r.warn(kickRequest, saved, step)
 	}
 	return saved, err
 }
 
-// stamp writes the stamp of a stored step to the workload, and records that the rollout has begun.
-func (p *reconciliation) stamp(ctx context.Context, saved *v1alpha1.KickRequest, step request.Step) (ctrl.Result, error) {
-	target := p.gathering.Workload
-	p.attempts.decided = step.Stamp
-	switch err := p.workloads.Stamp(ctx, target, step.Stamp); {
+// stamp restarts the workload by writing the stamp of a stored step, and records that the rollout has started.
+func (r *reconciliation) stamp(ctx context.Context, saved *v1alpha1.KickRequest, step request.Step) (ctrl.Result, error) {
+	target := r.gathering.Workload
+	r.attempts.decided = step.Stamp
+	switch err := r.workloads.Stamp(ctx, target, step.Stamp); {
 	case err == nil:
-		now := p.Clock.Now()
-		p.attempts.issued = step.Stamp
-		p.attempts.issuedAt = now
-		p.attempts.denied = assess.Denial{}
+		now := r.Clock.Now()
+		r.attempts.issued = step.Stamp
+		r.attempts.issuedAt = now
+		r.attempts.denied = assess.Denial{}
 		if latest := step.Status.LatestObservedDependencyChange; latest != nil {
-			p.Metrics.RecordRestartDelay(now.Sub(latest.Time))
+			r.Metrics.RecordRestartDelay(now.Sub(latest.Time))
 		}
 		ctrl.LoggerFrom(ctx).Info("restarted the workload", "stamp", step.Stamp)
-		p.gathering.RecordRestart(step.Stamp, now)
-		return p.advance(ctx, saved)
+		r.gathering.RecordRestart(step.Stamp, now)
+		return r.advance(ctx, saved)
 	case isDenied(err):
 		message := "the restart was rejected, and KICK retries it every minute: " + err.Error()
-		p.attempts.denied = assess.Denial{Stamp: step.Stamp, Message: message, Until: p.Clock.Now().Add(denialRetryInterval)}
-		p.Metrics.RecordRestart(target.Key.Kind, report.OutcomeDenied)
+		r.attempts.denied = assess.Denial{Stamp: step.Stamp, Message: message, Until: r.Clock.Now().Add(denialRetryInterval)}
+		r.Metrics.RecordRestart(target.Key.Kind, report.OutcomeDenied)
 		return ctrl.Result{RequeueAfter: time.Millisecond}, nil
 	default:
 		return ctrl.Result{}, err
 	}
 }
 
-// followRollout looks at a running restart again, behind all restarts that are due. The queue keeps the higher of two priorities,
-// so a timer of normal priority would promote the updates of the rollout too.
+// followRollout requeues a running restart, behind all restarts that are due. The queue keeps the higher of two priorities, so a timer of
+// normal priority would promote the updates of the rollout too.
 func followRollout(after time.Duration) ctrl.Result {
 	return ctrl.Result{RequeueAfter: after, Priority: new(queue.Low)}
 }
 
-// isDenied reports whether an immediate retry of a stamp would fail too: a right is missing, or admission denies it.
+// isDenied reports whether an immediate retry of a write would fail too: a permission is missing, or admission denies the write.
 func isDenied(err error) bool {
-	return errors.Is(err, workload.ErrStampDropped) || apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) ||
-		apierrors.IsMethodNotSupported(err) || isAdmissionError(err)
+	switch {
+	case errors.Is(err, workload.ErrStampDropped), apierrors.IsForbidden(err), apierrors.IsMethodNotSupported(err):
+		return true
+	case apierrors.IsInvalid(err), apierrors.IsBadRequest(err):
+		return true
+	default:
+		return isAdmissionError(err)
+	}
 }
 
 // isAdmissionError recognizes the errors of webhooks and admission policies by their text (k8s.io/apiserver, ToStatusErr and
 // ErrCallingWebhook). A denial may have any code, and an unreachable webhook has no reason of its own.
 func isAdmissionError(err error) bool {
-	return strings.Contains(err.Error(), "denied the request") || strings.Contains(err.Error(), "denied request") ||
-		apierrors.IsInternalError(err) && strings.Contains(err.Error(), "failed calling webhook")
+	message := err.Error()
+	denied := strings.Contains(message, "denied the request") || strings.Contains(message, "denied request")
+	unreachable := apierrors.IsInternalError(err) && strings.Contains(message, "failed calling webhook")
+	return denied || unreachable
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// deletedRequestRecheckInterval is how often KICK looks at a rollout that holds a slot and has lost its request.
+// deletedRequestRecheckInterval is how often KICK rechecks a rollout that has a slot and whose request was deleted.
 const deletedRequestRecheckInterval = time.Second
 
 // releaseSlotWithoutRequest frees the slot of a workload without a request. The editors of a namespace may delete requests, so a slot of a
@@ -31,9 +31,9 @@ func (c *Controller) releaseSlotWithoutRequest(ctx context.Context, target *work
 	return ctrl.Result{}, nil
 }
 
-// activeUnderClusterPolicy reports whether a workload holds a slot that a cluster policy limits.
-func (s *concurrencyLimiter) activeUnderClusterPolicy(key workload.Key) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.ContainsFunc(s.active[key].Limits, func(p gate.PoolLimit) bool { return p.Namespace == "" && p.Limit > 0 })
+// activeUnderClusterPolicy reports whether a workload has a slot under the concurrency limit of a ClusterKickPolicy.
+func (l *concurrencyLimiter) activeUnderClusterPolicy(key workload.Key) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.ContainsFunc(l.active[key].Limits, func(p gate.PoolLimit) bool { return p.Namespace == "" && p.Limit > 0 })
 }

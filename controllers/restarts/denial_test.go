@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// denial is what the API server makes of the answer of a webhook: code and reason are the webhook's.
+// denial is what the API server makes of the response of a webhook: code and reason are the webhook's.
 func denial(code int32, reason metav1.StatusReason) error {
 	return &apierrors.StatusError{ErrStatus: metav1.Status{
 		Status: metav1.StatusFailure, Code: code, Reason: reason, Message: `admission webhook "other.example" denied the request: no team`,
@@ -24,11 +24,11 @@ func TestIsDenied(t *testing.T) {
 		err  error
 		want bool
 	}{
-		"a missing right": {apierrors.NewForbidden(deployments, "web", errors.New("no")), true},
-		"a webhook of somebody else that is away": {
+		"a missing permission": {apierrors.NewForbidden(deployments, "web", errors.New("no")), true},
+		"a webhook of somebody else that is unreachable": {
 			apierrors.NewInternalError(errors.New(`failed calling webhook "other.example": connection refused`)), true,
 		},
-		// Webhooks made with controller-runtime answer so when they cannot look up what they judge by.
+		// Webhooks made with controller-runtime respond like this when they cannot read an object that they need.
 		"a webhook that denies because of an error of its own":     {denial(http.StatusInternalServerError, ""), true},
 		"a webhook that denies because it does not find something": {denial(http.StatusNotFound, metav1.StatusReasonNotFound), true},
 		"an admission policy that denies with a reason of its own": {
@@ -42,7 +42,7 @@ func TestIsDenied(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := isDenied(fmt.Errorf("stamp the workload: %w", tc.err)); got != tc.want {
-				t.Errorf("refused: %t", got)
+				t.Errorf("denied: %t", got)
 			}
 		})
 	}

@@ -24,8 +24,8 @@ import (
 // concurrentCreations is how many workloads can get their request at the same time.
 const concurrentCreations = 64
 
-// Ensure gives a workload its request. If the request exists, it queues the workload. That needs no write: the ledger holds the change,
-// and every new leader looks at all workloads. A new request is queued by its own event, with the same priority.
+// Ensure creates the request of a workload. If the request exists, Ensure enqueues the workload. That needs no write: the ledger holds the
+// change, and every new leader reconciles all workloads. A new request is enqueued by its own watch event, with the same priority.
 func (c *Controller) Ensure(ctx context.Context, target *workload.Workload, priority int) (err error) {
 	c.creating.LockKey(target.Key.String())
 	defer func() { err = errors.Join(err, c.creating.UnlockKey(target.Key.String())) }()
@@ -37,7 +37,7 @@ func (c *Controller) Ensure(ctx context.Context, target *workload.Workload, prio
 		c.EnqueueWith(priority, 0, target.Key)
 		return nil
 	}
-	c.state.update(target.Key, func(r *workloadState) { r.createPriority = int16(priority) })
+	c.state.update(target.Key, func(state *workloadState) { state.createPriority = int16(priority) })
 	created := newRequest(target)
 	if err := c.Client.Create(ctx, created); err != nil {
 		return fmt.Errorf("create the request of workload %s: %w", target.Key, err)
@@ -65,8 +65,8 @@ func newRequest(target *workload.Workload) *v1alpha1.KickRequest {
 	}
 }
 
-// SlimRequest is a cache transform that shares what requests have in common. It drops only managedFields, which an update without
-// them leaves alone.
+// SlimRequest is a cache transform that saves memory by interning the values that requests have in common. It drops only managedFields,
+// which the API server keeps when an update omits them.
 func SlimRequest(object any) (any, error) {
 	r := object.(*v1alpha1.KickRequest).DeepCopy() // The decoder leaves spare capacity in each list.
 	r.ManagedFields = nil
@@ -108,37 +108,42 @@ func (c *Controller) latestRequest(ctx context.Context, key workload.Key) (*v1al
 	switch err := c.Client.Get(ctx, nameOf(key), cached); {
 	case client.IgnoreNotFound(err) != nil:
 		return nil, fmt.Errorf("get the request of workload %s: %w", key, err)
-	case apierrors.IsNotFound(err) || written != nil && newer(written, cached):
+	case apierrors.IsNotFound(err), written != nil && newer(written, cached):
 		return written, nil
 	default:
-		c.observeRequest(cached, false) // The watch may have been quicker than the answer to the write.
+		c.observeRequest(cached, false) // The watch may have been faster than the response to the write.
 		return cached, nil
 	}
 }
 
-// rememberWrite remembers a request until the cache shows it. No decision then rests on a status that KICK itself has replaced.
+// rememberWrite remembers a request until the cache shows it. No decision is then based on a status that KICK itself has replaced.
 func (c *Controller) rememberWrite(ctx context.Context, object *v1alpha1.KickRequest) {
-	c.state.update(keyOf(object), func(r *workloadState) {
-		if r.written == nil || !newer(r.written, object) {
-			r.written = object
+	c.state.update(keyOf(object), func(state *workloadState) {
+		if state.written == nil || !newer(state.written, object) {
+			state.written = object
 		}
 	})
-	_, _ = c.latestRequest(ctx, keyOf(object)) // This drops the copy if the watch was quicker. No later event would.
+	_, _ = c.latestRequest(ctx, keyOf(object)) // This drops the copy if the watch was faster. No later event would.
 }
 
 // observeRequest drops KICK's last write once the cache has caught up or the request is deleted.
 func (c *Controller) observeRequest(object client.Object, deleted bool) {
 	seen := object.(*v1alpha1.KickRequest)
-	c.state.update(keyOf(seen), func(r *workloadState) {
-		if r.written != nil && (deleted && r.written.UID == seen.UID || !deleted && !newer(r.written, seen)) {
-			r.written = nil
+	c.state.update(keyOf(seen), func(state *workloadState) {
+		if state.written == nil {
+			return
+		}
+		requestDeleted := deleted && state.written.UID == seen.UID
+		cacheCaughtUp := !deleted && !newer(state.written, seen)
+		if requestDeleted || cacheCaughtUp {
+			state.written = nil
 		}
 	})
 }
 
 // forgetWrite drops KICK's last write of a request, which may be gone or overwritten.
 func (c *Controller) forgetWrite(object *v1alpha1.KickRequest) {
-	c.state.update(keyOf(object), func(r *workloadState) { r.written = nil })
+	c.state.update(keyOf(object), func(state *workloadState) { state.written = nil })
 }
 
 // newer reports whether a is known to be written after b.
@@ -147,8 +152,8 @@ func newer(a, b *v1alpha1.KickRequest) bool {
 	return err == nil && order > 0
 }
 
-// saveStatus stores a status, unless the request changed since the decision. This is the fence between two replicas that both
-// believe they lead.
+// saveStatus stores a status, unless the request changed since the decision. This protects against two replicas that both
+// believe they are the leader.
 func (c *Controller) saveStatus(
 	ctx context.Context, old *v1alpha1.KickRequest, status v1alpha1.KickRequestStatus,
 ) (*v1alpha1.KickRequest, error) {
@@ -169,15 +174,20 @@ func (c *Controller) saveStatus(
 	return changed, nil
 }
 
-// isOutcomeUnknown reports whether an error leaves open if the API server stored the write.
+// isOutcomeUnknown reports whether an error leaves it unknown whether the API server stored the write.
 func isOutcomeUnknown(err error) bool {
-	return err != nil && (apierrors.ReasonForError(err) == metav1.StatusReasonUnknown || apierrors.IsTimeout(err) ||
-		apierrors.IsServerTimeout(err) || apierrors.IsInternalError(err))
+	if err == nil {
+		return false
+	}
+	timedOut := apierrors.IsTimeout(err) || apierrors.IsServerTimeout(err)
+	return timedOut || apierrors.IsInternalError(err) || apierrors.ReasonForError(err) == metav1.StatusReasonUnknown
 }
 
-// readBackStatus returns the request if only the answer to a status write was lost, and nil otherwise. The next pass would find the
-// status on record and never announce it.
-func (c *Controller) readBackStatus(ctx context.Context, old *v1alpha1.KickRequest, status v1alpha1.KickRequestStatus) *v1alpha1.KickRequest {
+// readBackStatus returns the request if a status write succeeded and only its response was lost, and nil otherwise. The next reconcile
+// would find the status already stored, and would never report the transition.
+func (c *Controller) readBackStatus(
+	ctx context.Context, old *v1alpha1.KickRequest, status v1alpha1.KickRequestStatus,
+) *v1alpha1.KickRequest {
 	live := &v1alpha1.KickRequest{}
 	err := c.workloads.Live.Get(ctx, client.ObjectKeyFromObject(old), live)
 	if err != nil || live.UID != old.UID || live.ResourceVersion == old.ResourceVersion {
@@ -200,7 +210,7 @@ func (c *Controller) removeOrphan(ctx context.Context, key workload.Key) error {
 	return c.discard(ctx, kickRequest)
 }
 
-// discard removes a request once the API server confirms that its workload is gone. The cache may only be behind.
+// discard removes a request once the API server confirms that its workload is gone. The cache alone could be lagging.
 func (c *Controller) discard(ctx context.Context, old *v1alpha1.KickRequest) error {
 	live, err := c.workloads.GetLive(ctx, keyOf(old))
 	if err != nil {

@@ -39,13 +39,13 @@ func TestAWrittenRequestIsRememberedUntilTheCacheShowsIt(t *testing.T) {
 		"a later version":       {"8", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			answerFirst := showing("6")
-			answerFirst.rememberWrite(t.Context(), at("7"))
-			answerFirst.observeRequest(at(tc.shown), false)
+			responseFirst := showing("6")
+			responseFirst.rememberWrite(t.Context(), at("7"))
+			responseFirst.observeRequest(at(tc.shown), false)
 			watchFirst := showing(tc.shown)
 			watchFirst.observeRequest(at(tc.shown), false)
 			watchFirst.rememberWrite(t.Context(), at("7"))
-			for first, c := range map[string]*Controller{"answer": answerFirst, "watch": watchFirst} {
+			for first, c := range map[string]*Controller{"response": responseFirst, "watch": watchFirst} {
 				if got := c.state.get(keyOf(at("7"))).written != nil; got != tc.want {
 					t.Errorf("the %s comes first: remembered: %t, want %t", first, got, tc.want)
 				}
@@ -54,7 +54,7 @@ func TestAWrittenRequestIsRememberedUntilTheCacheShowsIt(t *testing.T) {
 	}
 }
 
-// While the cache shows the workload before, its successor's request looks like that of a stranger.
+// While the cache still shows a deleted workload, the request of the recreated workload seems to belong to another workload.
 func TestOnlyTheRequestOfAWorkloadThatIsGoneIsDiscarded(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := appsv1.AddToScheme(scheme); err != nil {
@@ -83,7 +83,8 @@ func TestOnlyTheRequestOfAWorkloadThatIsGoneIsDiscarded(t *testing.T) {
 				t.Fatal(err)
 			}
 			err := (&Controller{Config: Config{Client: server}, workloads: &workload.Client{Live: server}}).discard(t.Context(), request)
-			if queue.IsWriteConflict(err) != tc.kept || !tc.kept && err != nil {
+			unexpected := !tc.kept && err != nil
+			if queue.IsWriteConflict(err) != tc.kept || unexpected {
 				t.Errorf("discarded with: %v", err)
 			}
 			err = server.Get(t.Context(), client.ObjectKeyFromObject(request), request)

@@ -14,14 +14,14 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// stateCache holds all that this process remembers about each workload. Every restart is on record in its request, so a new leader can
-// begin with an empty memory. The zero value is ready for use.
+// stateCache holds the in-memory state of each workload. Every restart is recorded in its request, so a new leader can start with an empty
+// cache. The zero value is ready for use.
 type stateCache struct {
 	mu        sync.Mutex
 	workloads map[workload.Key]*workloadState
 }
 
-// workloadState is the memory of one workload.
+// workloadState is the in-memory state of one workload.
 type workloadState struct {
 	// watchState comes from the watch of workloads.
 	watchState facts.WatchState
@@ -34,24 +34,24 @@ type workloadState struct {
 	createPriority int16
 }
 
-// reconcileState are handed from one pass to the next. Nothing but a pass changes them.
+// reconcileState is passed from one reconcile to the next. Only a reconcile changes it.
 type reconcileState struct {
 	cache facts.ReconcileCache
 	// attempts is nil if there is nothing to remember, as for most workloads of a cluster.
 	attempts *attempts
 }
 
-func newReconcileState(gathered facts.ReconcileCache, restartAttempts attempts) reconcileState {
+func newReconcileState(cache facts.ReconcileCache, restartAttempts attempts) reconcileState {
 	if reflect.DeepEqual(restartAttempts, attempts{request: restartAttempts.request}) {
-		return reconcileState{cache: gathered}
+		return reconcileState{cache: cache}
 	}
-	return reconcileState{cache: gathered, attempts: &restartAttempts}
+	return reconcileState{cache: cache, attempts: &restartAttempts}
 }
 
-// attempts holds what became of the restarts of one request.
+// attempts tracks the restart attempts of one request.
 type attempts struct {
 	request types.UID
-	// decided is the last stamp that this process put on record, and issued the last one that it wrote to the template.
+	// decided is the last stamp that this process recorded in the status, and issued the last one that it wrote to the template.
 	decided, issued string
 	// issuedAt is the time of that write.
 	issuedAt time.Time
@@ -59,40 +59,44 @@ type attempts struct {
 	waits    report.TraceHistory
 }
 
-func (m *stateCache) get(key workload.Key) workloadState {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if known := m.workloads[key]; known != nil {
+func (c *stateCache) get(key workload.Key) workloadState {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if known := c.workloads[key]; known != nil {
 		return *known
 	}
 	return workloadState{}
 }
 
-func (m *stateCache) update(key workload.Key, change func(*workloadState)) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.workloads == nil {
-		m.workloads = map[workload.Key]*workloadState{}
+func (c *stateCache) update(key workload.Key, change func(*workloadState)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.workloads == nil {
+		c.workloads = map[workload.Key]*workloadState{}
 	}
-	if m.workloads[key] == nil {
-		m.workloads[key] = &workloadState{}
+	if c.workloads[key] == nil {
+		c.workloads[key] = &workloadState{}
 	}
-	change(m.workloads[key])
+	change(c.workloads[key])
 }
 
-func (m *stateCache) forget(key workload.Key) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	delete(m.workloads, key)
+func (c *stateCache) forget(key workload.Key) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.workloads, key)
 }
 
 // of returns the attempts that still apply to a request. A new request has none. The issued stamp is obsolete once another process
-// has put a restart on record.
+// has recorded a restart.
 func (a attempts) of(kickRequest *v1alpha1.KickRequest) attempts {
 	if a.request != kickRequest.UID {
 		return attempts{request: kickRequest.UID}
 	}
-	if last := kickRequest.Status.CurrentRollout; last != nil && last.Stamp != "" && last.Stamp != a.decided && last.Stamp != a.issued {
+	last := kickRequest.Status.CurrentRollout
+	if last == nil || last.Stamp == "" {
+		return a
+	}
+	if last.Stamp != a.decided && last.Stamp != a.issued {
 		a.issued = ""
 	}
 	return a

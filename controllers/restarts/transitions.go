@@ -15,26 +15,28 @@ import (
 )
 
 // reportTransition reports a stored change of status in traces, metrics, events and the log.
-func (p *reconciliation) reportTransition(ctx context.Context, old, stored *v1alpha1.KickRequest, now time.Time) {
-	target := p.gathering.Workload
+func (r *reconciliation) reportTransition(ctx context.Context, old, stored *v1alpha1.KickRequest, now time.Time) {
+	target := r.gathering.Workload
 	phase := stored.Status.Phase
-	p.Traces.RecordStatus(&p.attempts.waits, old, stored, now)
-	if restarted := startedRestart(old, stored, p.attempts.issued, target.Stamp()); restarted != nil {
-		p.Metrics.RecordRestart(target.Key.Kind, report.OutcomeStamped)
-		p.Events.Kicked(target.Object(), restarted)
+	r.Traces.RecordStatus(&r.attempts.waits, old, stored, now)
+	if restarted := startedRestart(old, stored, r.attempts.issued, target.Stamp()); restarted != nil {
+		r.Metrics.RecordRestart(target.Key.Kind, report.OutcomeStamped)
+		r.Events.Kicked(target.Object(), restarted)
 	}
 	if stored.Status.WaitReported && !old.Status.WaitReported {
-		p.Events.Delayed(target.Object(), stored)
+		r.Events.Delayed(target.Object(), stored)
 	}
 	logEnd(ctx, old.Status.History, stored.Status.History)
 	before := meta.FindStatusCondition(old.Status.Conditions, v1alpha1.ConditionReady)
 	after := meta.FindStatusCondition(stored.Status.Conditions, v1alpha1.ConditionReady)
-	moved := before == nil || before.Reason != after.Reason || old.Status.Phase != phase
+	transitioned := before == nil || before.Reason != after.Reason || old.Status.Phase != phase
 	dryRun := after.Reason == v1alpha1.ReasonDryRun
-	if dryRun && (moved || !equality.Semantic.DeepEqual(old.Status.Causes, stored.Status.Causes)) {
-		p.Events.DryRun(target.Object(), stored)
+	causesChanged := dryRun && !equality.Semantic.DeepEqual(old.Status.Causes, stored.Status.Causes)
+	enteredDryRun := dryRun && transitioned
+	if enteredDryRun || causesChanged {
+		r.Events.DryRun(target.Object(), stored)
 	}
-	if !moved {
+	if !transitioned {
 		return
 	}
 	log := ctrl.LoggerFrom(ctx)
@@ -45,48 +47,56 @@ func (p *reconciliation) reportTransition(ctx context.Context, old, stored *v1al
 	log.Info("request moved", "from", string(old.Status.Phase), "to", string(phase), "reason", after.Reason, "message", after.Message)
 	switch phase {
 	case v1alpha1.PhaseSucceeded:
-		p.Metrics.RecordRestart(target.Key.Kind, report.OutcomeSucceeded)
+		r.Metrics.RecordRestart(target.Key.Kind, report.OutcomeSucceeded)
 		if current := stored.Status.CurrentRollout; current != nil {
-			p.Metrics.RecordRolloutDuration(now.Sub(current.StartedAt.Time))
+			r.Metrics.RecordRolloutDuration(now.Sub(current.StartedAt.Time))
 		}
 	case v1alpha1.PhaseFailed:
-		p.Metrics.RecordRestart(target.Key.Kind, report.OutcomeFailed)
+		r.Metrics.RecordRestart(target.Key.Kind, report.OutcomeFailed)
 	default:
 	}
 	if !dryRun && shouldEmitEvent(phase, before, after) {
 		stalled := meta.IsStatusConditionTrue(stored.Status.Conditions, v1alpha1.ConditionStalled)
-		p.Events.RequestStatusChanged(target.Object(), stored, after.Reason, after.Message, stalled)
+		r.Events.RequestStatusChanged(target.Object(), stored, after.Reason, after.Message, stalled)
 	}
 }
 
 // logEnd writes one line about a restart that has just got its result. Only the newest restart of a history changes.
 func logEnd(ctx context.Context, old, stored []v1alpha1.RestartRecord) {
-	if len(stored) > 0 && stored[0].EndedAt != nil && (len(old) == 0 || !equality.Semantic.DeepEqual(old[0], stored[0])) {
+	if len(stored) == 0 || stored[0].EndedAt == nil {
+		return
+	}
+	if len(old) == 0 || !equality.Semantic.DeepEqual(old[0], stored[0]) {
 		ctrl.LoggerFrom(ctx).Info("restart ended", report.LogValues(&stored[0])...)
 	}
 }
 
-// startedRestart returns the version of the request that holds a restart to announce, nil for none. The issued stamps are known to have been
-// written. A restart is announced when the status records it as issued, so a successor announces it if this process dies first.
+// startedRestart returns the version of the request that has a restart to report, nil for none. The issued stamps are known to have been
+// written. A restart is reported when the status records it as issued, so the next leader reports it if this process dies first.
 func startedRestart(old, stored *v1alpha1.KickRequest, issued ...string) *v1alpha1.KickRequest {
 	before := old.Status.CurrentRollout
 	after := stored.Status.CurrentRollout
 	same := before != nil && after != nil && before.Stamp == after.Stamp
+	alreadyReported := same && before.Issued
+	wasUnreported := before != nil && !before.Issued && before.Stamp != ""
 	switch {
 	case !same && stampRestored(before, after):
 		return nil
-	case after != nil && after.Issued && !(same && before.Issued):
+	case after != nil && after.Issued && !alreadyReported:
 		return stored
-	case before != nil && !before.Issued && before.Stamp != "" && slices.Contains(issued, before.Stamp) && !same:
-		return old // The next restart, or the end, took its place on record before it was looked at.
+	case wasUnreported && slices.Contains(issued, before.Stamp) && !same:
+		return old // The next restart, or the end of the request, replaced the record before a reconcile saw the stamp.
 	default:
 		return nil
 	}
 }
 
-// stampRestored reports whether a removed stamp came back before KICK wrote its replacement. That restart is announced already.
+// stampRestored reports whether a removed stamp came back before KICK wrote its replacement. That restart is already reported.
 func stampRestored(before, after *v1alpha1.Rollout) bool {
-	return before != nil && before.Attempts > 0 && !before.Issued && after != nil && after.Issued
+	if before == nil || after == nil {
+		return false
+	}
+	return before.Attempts > 0 && !before.Issued && after.Issued
 }
 
 // shouldEmitEvent leaves out the transitions that would only clutter the events of a workload.
@@ -95,11 +105,11 @@ func shouldEmitEvent(phase v1alpha1.Phase, before, after *metav1.Condition) bool
 	case v1alpha1.PhasePending:
 		return false
 	case v1alpha1.PhaseNoLongerRequired:
-		return before != nil // Found fresh at first sight: nothing has happened.
+		return before != nil // If the first check finds the workload fresh, nothing has happened.
 	case v1alpha1.PhaseWaitingForGate:
-		return after.Reason != v1alpha1.ReasonQuietPeriod // Seconds before every restart.
+		return after.Reason != v1alpha1.ReasonQuietPeriod // Every restart waits a few seconds for the quiet period.
 	case v1alpha1.PhaseExecuting:
-		// The event of the restart says it.
+		// The event for the restart already covers these reasons.
 		return !slices.Contains([]string{v1alpha1.ReasonStamping, v1alpha1.ReasonRollingOut, v1alpha1.ReasonSoaking}, after.Reason)
 	default:
 		return true

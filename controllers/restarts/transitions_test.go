@@ -16,31 +16,31 @@ func TestEachRestartIsReportedOnce(t *testing.T) {
 		written       string
 		want          *v1alpha1.Rollout
 	}{
-		"nothing to restart":                     {},
-		"decided":                                {after: decided},
-		"written, and not looked at yet":         {before: decided, after: decided, written: "1"},
-		"begun":                                  {decided, issued, "1", issued},
-		"begun, and written by another process":  {decided, issued, "", issued},
-		"followed":                               {before: issued, after: issued, written: "1"},
-		"the next is decided":                    {before: issued, after: next, written: "1"},
-		"the next has begun":                     {next, nextIssued, "2", nextIssued},
-		"the next is on record only when begun":  {issued, nextIssued, "2", nextIssued},
-		"the first is on record only when begun": {nil, issued, "1", issued},
-		"overtaken by a change at first sight":   {decided, next, "1", decided},
-		"decided anew, and never written":        {before: decided, after: next},
-		"ended at first sight":                   {decided, nil, "1", decided},
+		"nothing to restart":              {},
+		"decided":                         {after: decided},
+		"written, and not reconciled yet": {before: decided, after: decided, written: "1"},
+		"started":                         {decided, issued, "1", issued},
+		"started, and written by another process": {decided, issued, "", issued},
+		"followed":                                       {before: issued, after: issued, written: "1"},
+		"the next is decided":                            {before: issued, after: next, written: "1"},
+		"the next has started":                           {next, nextIssued, "2", nextIssued},
+		"the next is on record only when started":        {issued, nextIssued, "2", nextIssued},
+		"the first is on record only when started":       {nil, issued, "1", issued},
+		"replaced by the next before a reconcile saw it": {decided, next, "1", decided},
+		"decided again, and never written":               {before: decided, after: next},
+		"ended before a reconcile saw it":                {decided, nil, "1", decided},
 	} {
 		t.Run(name, func(t *testing.T) {
 			old := &v1alpha1.KickRequest{}
 			stored := &v1alpha1.KickRequest{}
 			old.Status.CurrentRollout = tc.before
 			stored.Status.CurrentRollout = tc.after
-			var told *v1alpha1.Rollout
+			var reported *v1alpha1.Rollout
 			if restarted := startedRestart(old, stored, tc.written); restarted != nil {
-				told = restarted.Status.CurrentRollout
+				reported = restarted.Status.CurrentRollout
 			}
-			if told != tc.want {
-				t.Errorf("told: %+v, want %+v", told, tc.want)
+			if reported != tc.want {
+				t.Errorf("reported: %+v, want %+v", reported, tc.want)
 			}
 		})
 	}

@@ -30,7 +30,9 @@ func (c *Controller) Loop() queue.Loop[workload.Key] {
 	watches := slices.Concat(
 		c.workloadRule().On(workload.Objects()...),
 		rule{Keys: c.waitingForReleaseOf, UpdateFilter: appliedByHelm, SkipInitial: true}.On(workload.Objects()...),
-		rule{Keys: targetOf, UpdateFilter: requestUpdateRelevant, OnEvent: c.observeRequest, CreatePriority: c.priorityOf}.On(&v1alpha1.KickRequest{}),
+		rule{
+			Keys: targetOf, UpdateFilter: requestUpdateRelevant, OnEvent: c.observeRequest, CreatePriority: c.priorityOf,
+		}.On(&v1alpha1.KickRequest{}),
 		queue.ForPolicies(c.keysForPolicy).On(c.Gatherer.Resolver.PolicyObjects()...),
 	)
 	for _, kind := range source.Kinds() {
@@ -47,7 +49,7 @@ func (c *Controller) Loop() queue.Loop[workload.Key] {
 	}
 }
 
-// sourceUpdateRelevant selects what policies tell sources by, and every write to a record of Helm.
+// sourceUpdateRelevant accepts changes to the metadata that policies select sources by, and every write to a Helm release record.
 func sourceUpdateRelevant(before, after client.Object) bool {
 	if helm.ReleaseOfRecord(after.GetNamespace(), after.GetLabels()) != (helm.ID{}) {
 		return queue.ResourceVersionChanged(before, after)
@@ -55,10 +57,11 @@ func sourceUpdateRelevant(before, after client.Object) bool {
 	return queue.SpecOrMetadataChanged(before, after)
 }
 
-// progressBatchDelay is how long the steps of a rollout are collected. Each decision lists the Pods, and a rollout has several steps for each Pod.
+// progressBatchDelay is how long updates of a rollout's progress are batched. Each decision lists the Pods, and a rollout has several
+// updates for each Pod.
 const progressBatchDelay = 10 * time.Second
 
-// workloadRule queues a workload when it changes. Most updates concern a rollout, which can wait for the restarts that are due.
+// workloadRule enqueues a workload when it changes. Most updates concern a rollout, which can wait for the restarts that are due.
 func (c *Controller) workloadRule() rule {
 	updateOptions := func(before, after client.Object) priorityqueue.AddOpts {
 		switch {
@@ -76,10 +79,13 @@ func (c *Controller) workloadRule() rule {
 		}
 		return queue.Normal
 	}
-	return rule{Keys: c.keysForWorkload, UpdateFilter: queue.ResourceVersionChanged, OnEvent: c.observeWorkload, CreatePriority: priority, UpdateOptions: updateOptions}
+	return rule{
+		Keys: c.keysForWorkload, UpdateFilter: queue.ResourceVersionChanged, OnEvent: c.observeWorkload,
+		CreatePriority: priority, UpdateOptions: updateOptions,
+	}
 }
 
-// redirecting reports whether a manual restart is moving from a workload to its request. Each step is an update of the workload.
+// redirecting reports whether a redirected restart is moving from a workload to its request. Each step is an update of the workload.
 func (c *Controller) redirecting(object client.Object) bool {
 	w, _ := workload.Of(object)
 	kickRequest, _ := c.latestRequest(context.Background(), w.Key)
@@ -91,11 +97,13 @@ func manualJustRequested(kickRequest *v1alpha1.KickRequest) bool {
 	return kickRequest.Spec.Manual != nil && kickRequest.Status.ObservedGeneration < kickRequest.Generation
 }
 
-// priorityOf ranks a request that the watch shows for the first time. Thousands may be waiting for a window when the leader changes.
+// priorityOf returns the queue priority of a request that the watch shows for the first time. Thousands may be waiting for a window when
+// the leader changes.
 func (c *Controller) priorityOf(object client.Object, initial bool) int {
 	seen := object.(*v1alpha1.KickRequest)
 	switch phase := seen.Status.Phase; {
-	case manualJustRequested(seen), requeststatus.Restarting(&seen.Status), requeststatus.StageOf(&seen.Status) == requeststatus.InQuietPeriod:
+	case manualJustRequested(seen), requeststatus.Restarting(&seen.Status),
+		requeststatus.StageOf(&seen.Status) == requeststatus.InQuietPeriod:
 		return queue.Normal
 	case !initial:
 		return int(c.state.get(keyOf(seen)).createPriority)
@@ -106,8 +114,9 @@ func (c *Controller) priorityOf(object client.Object, initial bool) int {
 	}
 }
 
-// isProgressUpdate reports whether an update only takes a rollout further without completing it. KICK's own stamp is the first such step.
-// The controller's first answer to somebody else's change is no step: an autoscaler could otherwise keep KICK from ever seeing that answer.
+// isProgressUpdate reports whether an update only advances a rollout without completing it. KICK's own stamp is the first such update. The
+// update in which the workload's controller first observes somebody else's change does not count: if it were delayed, an autoscaler could
+// keep KICK from ever seeing an observed generation.
 func (c *Controller) isProgressUpdate(before, after client.Object) bool {
 	old, _ := workload.Of(before)
 	current, _ := workload.Of(after)
@@ -125,7 +134,8 @@ func (c *Controller) isProgressUpdate(before, after client.Object) bool {
 	}
 }
 
-// keysForWorkload includes the workload whose template this one runs, which KICK must not restart meanwhile, and its own Flagger primary.
+// keysForWorkload returns the key of a workload, with either its referenced workload or its Flagger primary. KICK must not restart a
+// referenced workload while another workload runs its template.
 func (c *Controller) keysForWorkload(ctx context.Context, object client.Object) ([]workload.Key, error) {
 	w, _ := workload.Of(object)
 	if referenced, has := w.ReferencedWorkload(); has {
@@ -134,7 +144,8 @@ func (c *Controller) keysForWorkload(ctx context.Context, object client.Object) 
 	return c.withFlaggerPrimaries(ctx, w.Key)
 }
 
-// withFlaggerPrimaries adds the Flagger primaries of some workloads, because a primary has the declarations and the owner of its target.
+// withFlaggerPrimaries adds the Flagger primaries of some workloads, because a primary inherits the declared sources and the GitOps owner
+// of its target.
 func (c *Controller) withFlaggerPrimaries(ctx context.Context, targets ...workload.Key) ([]workload.Key, error) {
 	keys := slices.Clone(targets)
 	for _, target := range targets {
@@ -149,7 +160,8 @@ func (c *Controller) withFlaggerPrimaries(ctx context.Context, targets ...worklo
 	return keys, nil
 }
 
-// EnqueueOwned queues the workloads that an object of Argo CD or Flux lists. At a start all objects appear, and may list every workload.
+// EnqueueOwned enqueues the workloads that an object of Argo CD or Flux lists. At startup all objects appear at once, and they may list
+// every workload.
 func (c *Controller) EnqueueOwned(ctx context.Context, listed []workload.Key, appeared bool) {
 	keys, err := c.withFlaggerPrimaries(ctx, listed...)
 	if err != nil {
@@ -180,15 +192,17 @@ func keysOf(workloads []*workload.Workload, err error) ([]workload.Key, error) {
 
 func (c *Controller) observeWorkload(object client.Object, _ bool) {
 	w, _ := workload.Of(object)
-	c.state.update(w.Key, func(r *workloadState) { r.watchState = r.watchState.Next(w, c.Gatherer.LocalClock.Now()) })
+	c.state.update(w.Key, func(state *workloadState) { state.watchState = state.watchState.Next(w, c.Gatherer.LocalClock.Now()) })
 }
 
-// requestUpdateRelevant ignores KICK's own status writes, with one exception. The news of an owner or a release misses a request until the
-// cache shows it waiting, so the start of such a wait counts.
+// requestUpdateRelevant ignores KICK's own status writes, except the start of a wait for a GitOps owner or a Helm release. An event of the
+// owner or release enqueues only the requests that the cache shows as waiting, so an earlier event would be missed.
 func requestUpdateRelevant(before, after client.Object) bool {
 	orphaned := len(before.GetOwnerReferences()) != len(after.GetOwnerReferences())
-	return queue.SpecOrLabelsChanged(before, after) || orphaned || !awaitsOwner(before) && awaitsOwner(after) ||
-		!awaitsHelm(before) && awaitsHelm(after)
+	startsOwnerWait := !awaitsOwner(before) && awaitsOwner(after)
+	startsHelmWait := !awaitsHelm(before) && awaitsHelm(after)
+	startsWait := startsOwnerWait || startsHelmWait
+	return queue.SpecOrLabelsChanged(before, after) || orphaned || startsWait
 }
 
 func awaitsHelm(object client.Object) bool {
@@ -236,7 +250,7 @@ func awaitsOwner(object client.Object) bool {
 	return phase == v1alpha1.PhaseWaitingForOwner || phase == v1alpha1.PhaseWaitingForApplicationSync
 }
 
-// EnqueueWaitingForOwners queues every workload that waits for Argo CD or Flux.
+// EnqueueWaitingForOwners enqueues every workload that waits for Argo CD or Flux.
 func (c *Controller) EnqueueWaitingForOwners(ctx context.Context) {
 	var list v1alpha1.KickRequestList
 	if err := c.Client.List(ctx, &list); err != nil {
@@ -249,7 +263,7 @@ func (c *Controller) EnqueueWaitingForOwners(ctx context.Context) {
 	}
 }
 
-// consumersOf lists the workloads that consume a source, and those whose honoured annotations name it.
+// consumersOf lists the workloads that consume a source, and those whose Reloader or Wave annotations name it and count under a policy.
 func (c *Controller) consumersOf(ctx context.Context, key source.Key) ([]workload.Key, error) {
 	consumers, err := c.workloads.Consumers(ctx, key.Namespace, key.Source)
 	annotated, listErr := c.Gatherer.Resolver.AnnotationConsumers(ctx, key)
@@ -259,7 +273,7 @@ func (c *Controller) consumersOf(ctx context.Context, key source.Key) ([]workloa
 	return keysOf(consumers, errors.Join(err, listErr))
 }
 
-// EnqueueConsumers queues every workload that consumes a source.
+// EnqueueConsumers enqueues every workload that consumes a source.
 func (c *Controller) EnqueueConsumers(ctx context.Context, key source.Key) {
 	keys, err := c.consumersOf(ctx, key)
 	if err != nil {
@@ -268,7 +282,8 @@ func (c *Controller) EnqueueConsumers(ctx context.Context, key source.Key) {
 	c.Enqueue(keys...)
 }
 
-// EnqueueOutdatedConsumers queues the consumers of a source whose request does not show its change yet. Thousands of others may wait for a window.
+// EnqueueOutdatedConsumers enqueues the consumers of a source whose request does not show its change yet. Thousands of others may wait for
+// a window.
 func (c *Controller) EnqueueOutdatedConsumers(ctx context.Context, key source.Key, changedAt time.Time) {
 	keys, _ := c.consumersOf(ctx, key) // Each consumer has its background check too.
 	c.Enqueue(slices.DeleteFunc(keys, func(consumer workload.Key) bool {
@@ -278,7 +293,7 @@ func (c *Controller) EnqueueOutdatedConsumers(ctx context.Context, key source.Ke
 	})...)
 }
 
-// EnqueueForBudget queues every workload whose Pods a budget selects.
+// EnqueueForBudget enqueues every workload whose Pods a budget selects.
 func (c *Controller) EnqueueForBudget(namespace string, budget disruption.Budget) {
 	workloads, err := c.workloads.InNamespace(context.Background(), namespace)
 	if err != nil {
@@ -291,8 +306,8 @@ func (c *Controller) EnqueueForBudget(namespace string, budget disruption.Budget
 	}
 }
 
-// ReserveForDegraded puts the consumers of a change in line that have lost Pods. Judging them takes longer, and healthy consumers
-// would take the slots meanwhile. The caller has to wake the returned workloads.
+// ReserveForDegraded puts the consumers of a change that have lost Pods on the waiting list for a slot. Checking these consumers takes
+// longer, and healthy consumers would take the slots meanwhile. The caller has to enqueue the returned workloads.
 func (c *Controller) ReserveForDegraded(consumers []facts.Consumer) (reserved []workload.Key) {
 	for _, consumer := range consumers {
 		if key := consumer.Workload.Key; consumer.Workload.RolloutState().Degraded() {

@@ -39,7 +39,7 @@ func answerOf(in Input, r Report) Answer {
 	if i := slices.IndexFunc(r.Gate, func(check GateCheck) bool { return check.Reason == d.Reason }); i >= 0 {
 		why = r.Gate[i].until(why)
 	}
-	open := func(state, toDo string) Answer {
+	withReason := func(state, toDo string) Answer {
 		toDo = cmp.Or(adviceByReason[d.Reason], toDo)
 		if r.emergencyAdvice != "" && strings.Contains(why, r.emergencyAdvice) {
 			why = strings.Replace(why, "; "+r.emergencyAdvice, "", 1)
@@ -61,9 +61,10 @@ func answerOf(in Input, r Report) Answer {
 	case len(r.Policies) == 0 && d.Action == ActionNothing:
 		return Answer{"is not managed by KICK", notSelected, "to have KICK restart the workload, select it in a KickPolicy"}
 	case d.Phase == string(v1alpha1.PhaseFailed):
-		return open("failed to restart", "fix the cause; KICK tries again only after a new change, or after: kubectl kick restart WORKLOAD")
+		return withReason("failed to restart",
+			"fix the cause; KICK tries again only after a new change, or after: kubectl kick restart WORKLOAD")
 	case d.Reason == v1alpha1.ReasonTemplateOnly:
-		return open("is not restarted by KICK", "run kubectl kick explain for the workload that runs this Pod template")
+		return withReason("is not restarted by KICK", "run kubectl kick explain for the workload that runs this Pod template")
 	case d.Action == ActionNothing:
 		return answerWithoutRestart(in, r)
 	case d.Action == ActionRestart:
@@ -71,13 +72,13 @@ func answerOf(in Input, r Report) Answer {
 	case d.Reason == "", d.Reason == v1alpha1.ReasonProgressing:
 		return Answer{"is not verified yet", d.Message, "try again in a moment; if nothing changes, run: kubectl kick doctor"}
 	case meta.IsStatusConditionTrue(requeststatus.Conditions(v1alpha1.Phase(d.Phase), d.Reason), v1alpha1.ConditionStalled):
-		return open("is stalled", "fix the cause; see https://github.com/kick-dev/kick/blob/main/docs/reasons.md for "+d.Reason)
+		return withReason("is stalled", "fix the cause; see https://github.com/kick-dev/kick/blob/main/docs/reasons.md for "+d.Reason)
 	case d.Reason == v1alpha1.ReasonDryRun:
-		return open("is stale, and KICK only reports it", "set spec.dryRun: false in the policy if you want the restart")
+		return withReason("is stale, and KICK only reports it", "set spec.dryRun: false in the policy if you want the restart")
 	case d.Action == ActionFollow:
-		return open("is restarting", wait)
+		return withReason("is restarting", wait)
 	default:
-		return open("is waiting", wait)
+		return withReason("is waiting", wait)
 	}
 }
 
@@ -94,7 +95,8 @@ func answerWithoutRestart(in Input, r Report) Answer {
 	case r.Result.Outcome != Fresh:
 		return Answer{"cannot be verified", why, scan + r.Namespace}
 	case len(in.Facts.Missing) > 0:
-		return Answer{"cannot be verified", "new Pods cannot start without " + textutil.JoinShort(in.Facts.Missing), "restore what is missing"}
+		missing := textutil.JoinShort(in.Facts.Missing)
+		return Answer{"cannot be verified", "new Pods cannot start without " + missing, "restore what is missing"}
 	case forbidden:
 		return Answer{"cannot be verified", `the sources with "?" below could not be checked`, "read their notes in the table of sources"}
 	case r.assumed:

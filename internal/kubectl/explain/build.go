@@ -17,7 +17,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Input is the material of a report. Its facts should include the live workload, its revision, its Pods and the concurrency limits.
+// Input is what a report is built from. Its facts should include the live workload, its revision, its Pods and the concurrency limits.
 type Input struct {
 	Namespace string
 	Kind      v1alpha1.WorkloadKind
@@ -31,7 +31,7 @@ type Input struct {
 	SourceStates map[sourceref.Source]SourceState
 	// ForbiddenReads lists what the plugin could not read.
 	ForbiddenReads []string
-	// ForbiddenPolicyReads holds the entries of Unseen about policies, empty if the user may read them all.
+	// ForbiddenPolicyReads holds the entries of ForbiddenReads about policies, empty if the user may read them all.
 	ForbiddenPolicyReads []string
 	// Warnings name the annotations of the workload that have no effect.
 	Warnings []string
@@ -69,7 +69,7 @@ func (in Input) ExcludedSources() (sources []sourceref.Source) {
 	return sources
 }
 
-// SourceState is the standing of a source with its reason.
+// SourceState is the status of a source with its reason.
 type SourceState struct {
 	Status SourceStatus
 	Detail string
@@ -100,7 +100,8 @@ func detailsOf(in Input) Report {
 		r.Request = requestOf(in.Request)
 		r.History = in.Request.Status.History
 	}
-	if r.PoliciesForbidden = len(in.ForbiddenPolicyReads) > 0; r.PoliciesForbidden && !in.Facts.Policy.Managed() {
+	r.PoliciesForbidden = len(in.ForbiddenPolicyReads) > 0
+	if r.PoliciesForbidden && !in.Facts.Policy.Managed() {
 		r.Result = Result{Outcome: Undecided, Text: in.ForbiddenPolicyMessage()}
 		r.Decision = unknownDecision(in)
 		return r
@@ -126,9 +127,10 @@ func detailsOf(in Input) Report {
 	r.Result = explanation.Result(in.ExcludedSources())
 	r.OnlyFirstReadChanges = explanation.OnlyFirstReadChanges()
 	for _, source := range slices.Concat(explanation.PodOnlySources, explanation.ServiceAccountSources) {
-		detail := "not in the Pod template; to follow it, annotate the workload with " + sourceref.ExtraSources + ": " + extraSourcesValue(in, source)
-		standard := assess.IsServiceAccountSource(source)
-		r.Sources = append(r.Sources, Source{Name: source.String(), Status: NotCovered, Detail: detail, OfServiceAccount: standard})
+		detail := "not in the Pod template; to follow it, annotate the workload with " + sourceref.ExtraSources + ": " +
+			extraSourcesValue(in, source)
+		isDefault := assess.IsServiceAccountSource(source)
+		r.Sources = append(r.Sources, Source{Name: source.String(), Status: NotCovered, Detail: detail, OfServiceAccount: isDefault})
 	}
 	r.assumed = len(explanation.Assumed) > 0 || len(explanation.Changes) == 0
 	r.Decision = decisionOf(in, explanation)
@@ -145,9 +147,11 @@ func detailsOf(in Input) Report {
 // mayFollowMore reports whether a policy that the user may not read could follow a change that the readable policies leave out.
 func (in Input) mayFollowMore() bool {
 	open := in.Request != nil && !in.Request.Status.Phase.Terminal()
-	uncovered := slices.ContainsFunc(in.ExcludedSources(), func(source sourceref.Source) bool { return in.SourceStates[source].Status == NotCovered })
-	hinted := open || uncovered
-	return len(in.ForbiddenPolicyReads) > 0 && hinted
+	uncovered := slices.ContainsFunc(in.ExcludedSources(), func(source sourceref.Source) bool {
+		return in.SourceStates[source].Status == NotCovered
+	})
+	plausible := open || uncovered
+	return len(in.ForbiddenPolicyReads) > 0 && plausible
 }
 
 // cannotCheckReason says why the Pods cannot be checked with the user's permissions, empty if they can.
@@ -162,7 +166,7 @@ func (in Input) cannotCheckReason() string {
 	}
 }
 
-// PolicyModeOf says whether the policies in scope are Acting, DryRun or Suspended. It is empty for an unmanaged workload.
+// PolicyModeOf says whether the policies of a workload are Acting, DryRun or Suspended. It is empty for an unmanaged workload.
 func PolicyModeOf(effective policy.Effective) string {
 	switch {
 	case !effective.Managed():
@@ -240,7 +244,7 @@ func readBy(reference sourceref.Reference) []string {
 
 var channels = map[sourceref.Channel]string{sourceref.Environment: "env", sourceref.Volume: "volume", sourceref.Unspecified: "annotation"}
 
-// extraSourcesValue is the value of the annotation that declares one more source.
+// extraSourcesValue is the value of the annotation that adds one more source to the declared sources.
 func extraSourcesValue(in Input, source sourceref.Source) string {
 	var entries []string
 	for _, reference := range in.Facts.References {
@@ -251,11 +255,11 @@ func extraSourcesValue(in Input, source sourceref.Source) string {
 	return strings.Join(append(entries, source.AnnotationEntry()), ", ")
 }
 
-func evidenceOf(lines freshness.ChangeResults) []Evidence {
+func evidenceOf(results freshness.ChangeResults) []Evidence {
 	var evidence []Evidence
-	for _, line := range lines {
+	for _, result := range results {
 		evidence = append(evidence, Evidence{
-			Source: line.String(), ChangedAt: line.ChangedAt, Proof: line.Proof, Text: proofText(line), Lines: podLines(line),
+			Source: result.String(), ChangedAt: result.ChangedAt, Proof: result.Proof, Text: proofText(result), Lines: podLines(result),
 		})
 	}
 	return evidence
@@ -270,21 +274,21 @@ func unchecked(changes freshness.Changes) (evidence []Evidence) {
 	return evidence
 }
 
-func proofText(line *freshness.ChangeResult) string {
-	switch line.Proof {
+func proofText(result *freshness.ChangeResult) string {
+	switch result.Proof {
 	case freshness.ByRestart:
-		return "up to date, because KICK's last restart covers the changes up to " + formatTime(line.CoveredUntil)
+		return "up to date, because KICK's last restart covers the changes up to " + formatTime(result.CoveredUntil)
 	case freshness.ByRevision:
-		return "up to date, because all Pods belong to a revision that was created at " + formatTime(line.CoveredUntil)
+		return "up to date, because all Pods belong to a revision that was created at " + formatTime(result.CoveredUntil)
 	case freshness.ByEviction:
-		return "up to date, because no Pod is older than spec.restartAt, " + formatTime(line.CoveredUntil)
+		return "up to date, because no Pod is older than spec.restartAt, " + formatTime(result.CoveredUntil)
 	case freshness.ByTrust:
 		return "assumed up to date, because the policies set adoption: Trust and KICK has not seen the content change"
 	case freshness.ByPods:
-		if line.Kind == v1alpha1.SecretProviderClass {
+		if result.Kind == v1alpha1.SecretProviderClass {
 			return "up to date, because no Pod's status shows a rotation since its containers started"
 		}
-		if len(line.Pods) == 0 {
+		if len(result.Pods) == 0 {
 			return "not used by any Pod"
 		}
 		return "up to date"
@@ -300,19 +304,19 @@ var podReasonText = map[freshness.PodReason]string{
 	freshness.ChangeReverted:        "with the same content as now, and has kept running since before the reverted change",
 }
 
-func podLines(line *freshness.ChangeResult) []string {
-	if line.Proof != freshness.ByPods && line.Proof != freshness.Unproven {
+func podLines(result *freshness.ChangeResult) []string {
+	if result.Proof != freshness.ByPods && result.Proof != freshness.Unproven {
 		return nil
 	}
 	var lines []string
-	for _, podResult := range line.Pods {
-		did := "was scheduled"
+	for _, podResult := range result.Pods {
+		event := "was scheduled"
 		at := podResult.ScheduledAt
-		if line.Kind == v1alpha1.Manual {
-			did = "was created"
+		if result.Kind == v1alpha1.Manual {
+			event = "was created"
 			at = podResult.CreatedAt
 		}
-		text := fmt.Sprintf("Pod %s %s at %s, %s", podResult.Name, did, at.UTC().Format(time.RFC3339), podReasonText[podResult.Reason])
+		text := fmt.Sprintf("Pod %s %s at %s, %s", podResult.Name, event, at.UTC().Format(time.RFC3339), podReasonText[podResult.Reason])
 		if podResult.Reason == freshness.Unscheduled {
 			text = fmt.Sprintf("Pod %s is not scheduled yet, so it will read the current content", podResult.Name)
 		}

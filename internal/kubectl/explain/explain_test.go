@@ -92,7 +92,7 @@ func nights() v1alpha1.KickPolicySpec {
 	}}}
 }
 
-func gentle() v1alpha1.KickPolicySpec {
+func longQuietPeriod() v1alpha1.KickPolicySpec {
 	length := func(d time.Duration) *v1alpha1.Duration { return &v1alpha1.Duration{Duration: d} }
 	return v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{
 		QuietPeriod: length(30 * time.Minute), MaxQuiet: length(time.Hour), MinInterval: length(time.Minute),
@@ -108,7 +108,7 @@ var situations = map[string]struct {
 	"stale":           {situation(withRequest), explain.ActionRestart, "older than the last change of Secret/db"},
 	"no-request":      {situation(), explain.ActionRestart, "is about to restart"},
 	"outside-windows": {situation(manage(nights()), withRequest), explain.ActionWait, "2026-08-07T02:00:00+02:00"},
-	"quiet":           {situation(manage(gentle()), withRequest), explain.ActionWait, "(until 2026-08-06T12:30:00Z)"},
+	"quiet":           {situation(manage(longQuietPeriod()), withRequest), explain.ActionWait, "(until 2026-08-06T12:30:00Z)"},
 	"fresh":           {situation(func(in *explain.Input) { in.Facts.Pods = in.Facts.Pods[1:] }), explain.ActionNothing, "is up to date\n"},
 	"stuck": {situation(func(in *explain.Input) {
 		stamp := "2026-08-06T12:00:01Z"
@@ -127,7 +127,8 @@ var situations = map[string]struct {
 		in.Request.Status.Conditions[0].Message = "the Deployment exceeded its progress deadline"
 	}), explain.ActionNothing, "Pod web-1-a was scheduled at 2026-08-06T11:30:10Z, before the change"},
 	"shutting-down": {situation(func(in *explain.Input) {
-		in.Facts.Pods[0].GracePeriodStart, in.Facts.Pods[0].GracePeriodEnd = at(590), at(620)
+		in.Facts.Pods[0].GracePeriodStart = at(590)
+		in.Facts.Pods[0].GracePeriodEnd = at(620)
 	}, withRequest), explain.ActionWait, "shutting down"},
 	"by-revision": {situation(func(in *explain.Input) {
 		in.Facts.Revision.CreatedAt = at(5)
@@ -168,7 +169,7 @@ var situations = map[string]struct {
 		in.SourceStates[config] = explain.SourceState{Status: explain.NeverRead, Detail: "KICK has not read it yet"}
 	}, withRequest), explain.ActionWait, "KICK has not read the ConfigMap settings yet"},
 	"dry-run":      {situation(manage(v1alpha1.KickPolicySpec{DryRun: true}), withRequest), explain.ActionWait, "DryRun"},
-	"two-policies": {situation(manage(nights(), gentle()), withRequest), explain.ActionWait, "a, b"},
+	"two-policies": {situation(manage(nights(), longQuietPeriod()), withRequest), explain.ActionWait, "a, b"},
 	"missing": {situation(func(in *explain.Input) {
 		in.Facts.Missing = []string{"the Secret tls"}
 		tls := sourceref.Source{Kind: v1alpha1.Secret, Name: "tls"}
@@ -184,7 +185,8 @@ var situations = map[string]struct {
 		in.Facts.Stamp = stamp
 		in.Facts.Rollout = rollout.State{Failed: true, Message: "0 of 1 updated replicas are available"}
 		in.Facts.Pods = []freshness.Pod{{Name: "web-1-a", SourceRefs: in.Facts.References, CreatedAt: at(-1790), ScheduledAt: at(-1790)}}
-		in.Facts.Pods[0].Origin.Controller, in.Facts.Pods[0].StartedAt = "web-1", at(-1789)
+		in.Facts.Pods[0].Origin.Controller = "web-1"
+		in.Facts.Pods[0].StartedAt = at(-1789)
 		in.Request = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}, Status: v1alpha1.KickRequestStatus{
 			Phase: v1alpha1.PhaseFailed, Conditions: requeststatus.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
 			CurrentRollout: &v1alpha1.Rollout{Stamp: stamp, Covers: []v1alpha1.SourceChange{
@@ -275,7 +277,7 @@ func TestReportsSayWhatTheCoreDecides(t *testing.T) {
 			step := request.Next(tc.in.Request.Status, tc.in.Facts, tc.in.Settings, tc.in.Now)
 			report := explain.Of(tc.in)
 			if reads := tc.in.Facts.UnreadMessage() != ""; reads && report.Decision.Phase == "" {
-				return // What is decided for now does not last.
+				return // The decision is provisional until KICK has read the source.
 			}
 			if string(step.Status.Phase) != report.Decision.Phase || (step.Stamp != "") != (report.Decision.Action == explain.ActionRestart) {
 				t.Errorf("shown %+v, decided %s with stamp %q", report.Decision, step.Status.Phase, step.Stamp)
@@ -289,7 +291,7 @@ func TestReportsSayWhatTheCoreDecides(t *testing.T) {
 					closed = closed || check.Reason == gate.Reason
 				}
 				if !closed {
-					t.Errorf("held by %s, shown %+v", gate.Reason, report.Gate)
+					t.Errorf("blocked by %s, shown %+v", gate.Reason, report.Gate)
 				}
 			}
 		})
@@ -333,8 +335,8 @@ func TestOnlyFullyCheckedPodsAreCalledUpToDate(t *testing.T) {
 	}
 	for name, tc := range situations {
 		report := explain.Of(tc.in)
-		settled := report.Result.Outcome == explain.Fresh && report.Decision.Action == explain.ActionNothing
-		if strings.Contains(report.Answer.State, "up to date") && !settled {
+		done := report.Result.Outcome == explain.Fresh && report.Decision.Action == explain.ActionNothing
+		if strings.Contains(report.Answer.State, "up to date") && !done {
 			t.Errorf("%s: the workload %s, with %+v and %+v", name, report.Answer.State, report.Result, report.Decision)
 		}
 	}

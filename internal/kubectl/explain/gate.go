@@ -15,22 +15,24 @@ func gateChecksOf(in Input, explanation request.Explanation) []GateCheck {
 		return nil
 	}
 	var checks []GateCheck
-	for _, answer := range explanation.Gate {
-		check := GateCheck{Name: string(answer.Name), Passed: answer.Block == nil, ShowDetail: answer.Overridden || answer.Name == gate.CheckCanary}
+	for _, result := range explanation.Gate {
+		check := GateCheck{
+			Name: string(result.Name), Passed: result.Block == nil, ShowDetail: result.Overridden || result.Name == gate.CheckCanary,
+		}
 		switch {
-		case answer.Block != nil:
-			check.Reason = answer.Block.Reason
-			check.Detail = answer.Block.Message
-			check.OpensAt = cmp.Or(answer.Block.OpensAt, answer.Block.EndsAt)
-		case answer.Overridden:
+		case result.Block != nil:
+			check.Reason = result.Block.Reason
+			check.Detail = result.Block.Message
+			check.OpensAt = cmp.Or(result.Block.OpensAt, result.Block.EndsAt)
+		case result.Overridden:
 			check.Detail = "bypassed with an override by " + in.Facts.Manual.RequestedBy
 		default:
-			check.Detail = answer.WhyOpen(explanation.GateInput)
+			check.Detail = result.WhyOpen(explanation.GateInput)
 		}
 		if check.Detail == "" {
 			continue
 		}
-		if answer.Name == gate.CheckCanary && check.Passed && !answer.Overridden {
+		if result.Name == gate.CheckCanary && check.Passed && !result.Overridden {
 			check.Detail = cmp.Or(explanation.GateInput.Canaries.DescribeRole(), recordedRole(in.Request), check.Detail)
 		}
 		checks = append(checks, check)
@@ -38,7 +40,7 @@ func gateChecksOf(in Input, explanation request.Explanation) []GateCheck {
 	return checks
 }
 
-// recordedRole describes the part of a running or failed restart as a canary, empty for none.
+// recordedRole describes the canary role of a running or failed restart, empty for none.
 func recordedRole(r *v1alpha1.KickRequest) string {
 	if r == nil || r.Status.CurrentRollout == nil {
 		return ""

@@ -16,7 +16,7 @@ type Report struct {
 	Workload  string `json:"workload"`
 	// Now is the time of the API server at which the decision was made.
 	Now time.Time `json:"now"`
-	// Policies names the policies that apply. Force says whether they are Acting, DryRun or Suspended.
+	// Policies names the policies that apply. PolicyMode says whether they are Acting, DryRun or Suspended.
 	Policies   []string `json:"policies,omitempty"`
 	PolicyMode string   `json:"force,omitempty"`
 	// PoliciesForbidden is true if further policies may apply, which the user may not read.
@@ -29,7 +29,8 @@ type Report struct {
 	// LatestChange of any source that counts.
 	LatestChange *time.Time `json:"latestChange,omitempty"`
 	Result       Result     `json:"verdict"`
-	// OnlyFirstReadChanges is true if the Pods are stale only by the dates of content that KICK found, and did not see change.
+	// OnlyFirstReadChanges is true if the Pods are stale only by timestamps from KICK's first read of a source, and not by a change that
+	// KICK saw.
 	OnlyFirstReadChanges bool        `json:"firstSight,omitempty"`
 	Gate                 []GateCheck `json:"gate,omitempty"`
 	Decision             Decision    `json:"decision"`
@@ -57,7 +58,7 @@ type Request struct {
 // SourceStatus says whether the changes of a source count.
 type SourceStatus string
 
-// The standings.
+// The statuses of a source.
 const (
 	Followed           SourceStatus = "Counts"
 	Ignored            SourceStatus = "Ignored"
@@ -71,7 +72,7 @@ const (
 // KindExcluded begins the Detail of a source whose kind no policy follows.
 const KindExcluded = "discovery.sourceKinds of the policies leaves out this kind"
 
-// Source is one Secret or ConfigMap that the workload consumes, or a person who asked for a restart.
+// Source is one Secret or ConfigMap that the workload consumes, or a manual restart.
 type Source struct {
 	Name   string       `json:"name"`
 	Status SourceStatus `json:"standing"`
@@ -98,7 +99,7 @@ type Evidence struct {
 	Lines     []string        `json:"lines,omitempty"`
 }
 
-// The outcomes of a verdict.
+// The outcomes of a Result.
 const (
 	Fresh     = assess.OutcomeFresh
 	Stale     = assess.OutcomeStale
@@ -114,7 +115,7 @@ type GateCheck struct {
 	Passed bool   `json:"open"`
 	Reason string `json:"reason,omitempty"`
 	Detail string `json:"detail"`
-	// OpensAt is when it opens, if that is known.
+	// OpensAt is when the check will pass, if that is known.
 	OpensAt string `json:"opensAt,omitempty"`
 	// ShowDetail is true if the text shows the Detail even though the check passes.
 	ShowDetail bool `json:"-"`

@@ -140,10 +140,10 @@ func (r Report) checks() (lines []string) {
 	return lines
 }
 
-// until adds the end of the block to a message that lacks it.
-func (l GateCheck) until(message string) string {
-	if strings.Contains(message, l.OpensAt) {
+// until adds the time at which the check will pass to a message that lacks that time.
+func (c GateCheck) until(message string) string {
+	if strings.Contains(message, c.OpensAt) {
 		return message
 	}
-	return message + " (until " + l.OpensAt + ")"
+	return message + " (until " + c.OpensAt + ")"
 }
