@@ -14,89 +14,89 @@ import (
 type action func(*rapid.T) func()
 
 // actions lists all that may happen. An action that is listed twice happens twice as often.
-func (m *actor) actions() []action {
-	repair := func(*rapid.T) func() { return m.removeBlockers }
-	return slices.Concat(m.concurrentActions(), []action{
-		m.wait, m.wait, m.wait, m.kill, m.betweenWrites, m.delayWrite, m.secondLeader, m.skewClock, m.writePolicy, m.writePolicy, m.removePolicy, m.denyRestarts,
-		m.deleteRequest, m.manualRestart, m.manualRestart, m.replaceWorkload, m.relabelWorkload, m.changeStrategy, m.changeTiming, m.changeFluxState, m.orphan, repair,
-		m.withdrawManualRestarts, m.setExtraSource, m.changeRelease, m.editDuringStart, m.editDuringStart,
+func (a *actor) actions() []action {
+	repair := func(*rapid.T) func() { return a.removeBlockers }
+	return slices.Concat(a.concurrentActions(), []action{
+		a.wait, a.wait, a.wait, a.kill, a.betweenWrites, a.delayWrite, a.secondLeader, a.skewClock, a.writePolicy, a.writePolicy, a.removePolicy, a.denyRestarts,
+		a.deleteRequest, a.manualRestart, a.manualRestart, a.replaceWorkload, a.relabelWorkload, a.changeStrategy, a.changeTiming, a.changeFluxState, a.orphan, repair,
+		a.withdrawManualRestarts, a.setExtraSource, a.changeRelease, a.editDuringStart, a.editDuringStart,
 	})
 }
 
 // concurrentActions lists the actions that may also happen between two writes of a manager.
-func (m *actor) concurrentActions() []action {
+func (a *actor) concurrentActions() []action {
 	return []action{
-		m.edit, m.edit, m.edit, m.edit, m.edit, m.annotate, m.removeSource, m.relabelSource,
-		m.nativeRollout, m.rollback, m.scale, m.deletePod, m.crash, m.hang, m.pauseOrResume, m.changeRelease, m.removeStamp, m.externalRestart,
+		a.edit, a.edit, a.edit, a.edit, a.edit, a.annotate, a.removeSource, a.relabelSource,
+		a.nativeRollout, a.rollback, a.scale, a.deletePod, a.crash, a.hang, a.pauseOrResume, a.changeRelease, a.removeStamp, a.externalRestart,
 	}
 }
 
-func (m *actor) workload(t *rapid.T) *workload {
-	all := m.c.sortedWorkloads()
+func (a *actor) workload(t *rapid.T) *workload {
+	all := a.c.sortedWorkloads()
 	return all[rapid.IntRange(0, len(all)-1).Draw(t, "workload")]
 }
 
-func (m *actor) wait(t *rapid.T) func() {
+func (a *actor) wait(t *rapid.T) func() {
 	seconds := oneOf(t, "seconds", 1, 10, 65, 130, 900, 4000)
-	return func() { m.c.advance(time.Duration(seconds) * time.Second) }
+	return func() { a.c.advance(time.Duration(seconds) * time.Second) }
 }
 
 // edit changes the content of a source: a key anew, a key less, or all as it was before.
-func (m *actor) edit(t *rapid.T) func() {
+func (a *actor) edit(t *rapid.T) func() {
 	name := rapid.SampledFrom(allSources).Draw(t, "source")
 	key := oneOf(t, "key", "a", "b", "c")
 	how := oneOf(t, "how", "set", "set", "set", "remove", "back")
 	return func() {
-		data := m.c.previousContent(name, 0)
+		data := a.c.previousContent(name, 0)
 		switch how {
 		case "set":
-			maps.Copy(data, m.newContent(key))
+			maps.Copy(data, a.newContent(key))
 		case "remove":
 			delete(data, key)
 		case "back":
-			data = m.c.previousContent(name, 1)
+			data = a.c.previousContent(name, 1)
 		}
-		m.c.write(name, data)
+		a.c.write(name, data)
 	}
 }
 
-func (m *actor) annotate(t *rapid.T) func() {
+func (a *actor) annotate(t *rapid.T) func() {
 	name := rapid.SampledFrom(allSources).Draw(t, "source")
 	byOwner := rapid.Bool().Draw(t, "by the owner")
 	return func() {
-		if m.c.sources[name] != nil {
-			m.c.annotate(name, byOwner)
+		if a.c.sources[name] != nil {
+			a.c.annotate(name, byOwner)
 		}
 	}
 }
 
 // removeSource deletes a source, or creates it again as it was.
-func (m *actor) removeSource(t *rapid.T) func() {
+func (a *actor) removeSource(t *rapid.T) func() {
 	name := rapid.SampledFrom(allSources).Draw(t, "source")
 	again := rapid.Bool().Draw(t, "at once again")
 	return func() {
-		if m.c.sources[name] != nil {
-			m.c.remove(name)
+		if a.c.sources[name] != nil {
+			a.c.remove(name)
 			if !again {
 				return
 			}
 		}
-		m.c.write(name, m.c.previousContent(name, 0))
+		a.c.write(name, a.c.previousContent(name, 0))
 	}
 }
 
-func (m *actor) relabelSource(t *rapid.T) func() {
+func (a *actor) relabelSource(t *rapid.T) func() {
 	name := rapid.SampledFrom(allSources).Draw(t, "source")
 	labels := rapid.SampledFrom([]map[string]string{{"tier": "db"}, {"tier": "db"}, {}, {"kick.dev/ignore": "true"}}).Draw(t, "labels")
 	return func() {
-		if m.c.sources[name] != nil {
-			m.c.relabel(name, labels)
+		if a.c.sources[name] != nil {
+			a.c.relabel(name, labels)
 		}
 	}
 }
 
-func (m *actor) nativeRollout(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) nativeRollout(t *rapid.T) func() {
+	w := a.workload(t)
 	layout := rapid.IntRange(-len(podLayouts), len(podLayouts)-1).Draw(t, "shape")
 	replicas := oneOf[int32](t, "replicas", -1, -1, -1, -1, 0, 1, 2, 3)
 	return func() {
@@ -113,8 +113,8 @@ func (m *actor) nativeRollout(t *rapid.T) func() {
 	}
 }
 
-func (m *actor) rollback(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) rollback(t *rapid.T) func() {
+	w := a.workload(t)
 	back := rapid.IntRange(1, 3).Draw(t, "revisions")
 	return func() {
 		if len(w.revisions) < back {
@@ -123,21 +123,22 @@ func (m *actor) rollback(t *rapid.T) func() {
 		w.expectNoRequest = false
 		w.updateSpec(func(s *workloadSpec) {
 			restartAt := s.id.stamp
-			if s.id = w.revisions[len(w.revisions)-back].id; w.isArgoRollout() {
+			s.id = w.revisions[len(w.revisions)-back].id
+			if w.isArgoRollout() {
 				s.id.stamp = restartAt
 			}
 		})
 	}
 }
 
-func (m *actor) scale(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) scale(t *rapid.T) func() {
+	w := a.workload(t)
 	replicas := oneOf[int32](t, "replicas", 0, 1, 2, 2, 3, 3)
 	return func() { w.updateSpec(func(s *workloadSpec) { s.replicas = replicas }); w.resync() }
 }
 
-func (m *actor) deletePod(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) deletePod(t *rapid.T) func() {
+	w := a.workload(t)
 	i := rapid.IntRange(0, 2).Draw(t, "Pod")
 	return func() {
 		if live := w.live(); i < len(live) {
@@ -147,13 +148,13 @@ func (m *actor) deletePod(t *rapid.T) func() {
 	}
 }
 
-func (m *actor) crash(t *rapid.T) func() { return m.onContainer(t, (*pod).crash) }
+func (a *actor) crash(t *rapid.T) func() { return a.onContainer(t, (*pod).crash) }
 
-func (m *actor) hang(t *rapid.T) func() { return m.onContainer(t, (*pod).hang) }
+func (a *actor) hang(t *rapid.T) func() { return a.onContainer(t, (*pod).hang) }
 
 // onContainer lets something happen to one container.
-func (m *actor) onContainer(t *rapid.T, fault func(*pod, *container)) func() {
-	w := m.workload(t)
+func (a *actor) onContainer(t *rapid.T, fault func(*pod, *container)) func() {
+	w := a.workload(t)
 	i := rapid.IntRange(0, 2).Draw(t, "Pod")
 	j := rapid.IntRange(0, 1).Draw(t, "container")
 	return func() {
@@ -165,8 +166,8 @@ func (m *actor) onContainer(t *rapid.T, fault func(*pod, *container)) func() {
 
 // editDuringStart lets all containers of a workload start anew, and changes a source of theirs meanwhile. Independent actions would
 // seldom come so close.
-func (m *actor) editDuringStart(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) editDuringStart(t *rapid.T) func() {
+	w := a.workload(t)
 	which := rapid.IntRange(0, 2).Draw(t, "use")
 	fault := oneOf(t, "blow", (*pod).crash, (*pod).hang, func(p *pod, _ *container) { p.w.deletePod(p); p.w.resync() })
 	delay := millis(t, "delay", 300, 1100, 2300, 10000)
@@ -176,15 +177,15 @@ func (m *actor) editDuringStart(t *rapid.T) func() {
 				fault(p, k)
 			}
 		}
-		m.c.advance(delay)
+		a.c.advance(delay)
 		if uses := w.uses(); len(uses) > 0 {
-			m.c.write(uses[which%len(uses)].source, m.newContent("a", "b"))
+			a.c.write(uses[which%len(uses)].source, a.newContent("a", "b"))
 		}
 	}
 }
 
-func (m *actor) pauseOrResume(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) pauseOrResume(t *rapid.T) func() {
+	w := a.workload(t)
 	return func() {
 		w.updateSpec(func(s *workloadSpec) {
 			s.paused = !s.paused && w.key.kind == v1alpha1.Deployment && len(w.revisions) > 0
@@ -192,8 +193,8 @@ func (m *actor) pauseOrResume(t *rapid.T) func() {
 	}
 }
 
-func (m *actor) changeStrategy(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) changeStrategy(t *rapid.T) func() {
+	w := a.workload(t)
 	spec := drawSpec(t, w.key.kind)
 	return func() {
 		w.updateSpec(func(s *workloadSpec) {
@@ -203,90 +204,90 @@ func (m *actor) changeStrategy(t *rapid.T) func() {
 	}
 }
 
-func (m *actor) changeTiming(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) changeTiming(t *rapid.T) func() {
+	w := a.workload(t)
 	timing := drawTiming(t)
 	return func() { w.timing = timing }
 }
 
-func (m *actor) removeStamp(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) removeStamp(t *rapid.T) func() {
+	w := a.workload(t)
 	return func() {
 		w.expectNoRequest = false
 		w.updateSpec(func(s *workloadSpec) { s.id.stamp = "" })
 	}
 }
 
-func (m *actor) externalRestart(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) externalRestart(t *rapid.T) func() {
+	w := a.workload(t)
 	how := oneOf(t, "stamp", "kubectl", "2100-01-01T00:00:00Z", "yesterday")
 	return func() {
 		stamp := how
 		if how == "kubectl" {
-			stamp = m.c.second().Format(time.RFC3339)
+			stamp = a.c.second().Format(time.RFC3339)
 		}
 		if how == "yesterday" && w.isArgoRollout() { // Its CRD admits only times.
-			stamp = m.c.second().AddDate(0, 0, -1).Format(time.RFC3339)
+			stamp = a.c.second().AddDate(0, 0, -1).Format(time.RFC3339)
 		}
 		w.expectNoRequest = false
 		w.updateSpec(func(s *workloadSpec) { s.id.stamp = stamp })
 	}
 }
 
-func (m *actor) writePolicy(t *rapid.T) func() {
+func (a *actor) writePolicy(t *rapid.T) func() {
 	name := oneOf(t, "name", "first", "first", "second")
 	spec := drawPolicy(t)
-	return func() { m.c.editPolicy(name, func(p *v1alpha1.KickPolicySpec) { *p = spec }) }
+	return func() { a.c.editPolicy(name, func(p *v1alpha1.KickPolicySpec) { *p = spec }) }
 }
 
-func (m *actor) removePolicy(t *rapid.T) func() {
+func (a *actor) removePolicy(t *rapid.T) func() {
 	name := oneOf(t, "name", "first", "second", "second")
-	return func() { m.c.deletePolicy(name) }
+	return func() { a.c.deletePolicy(name) }
 }
 
-func (m *actor) relabelWorkload(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) relabelWorkload(t *rapid.T) func() {
+	w := a.workload(t)
 	labels := map[string]string{"app": oneOf(t, "app", "web", "web", "other")}
 	return func() {
 		w.labels = labels
 		w.expectNoRequest = false
-		w.scopeChangedAt = m.c.now
+		w.scopeChangedAt = a.c.now
 		w.store()
 	}
 }
 
-func (m *actor) replaceWorkload(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) replaceWorkload(t *rapid.T) func() {
+	w := a.workload(t)
 	spec := drawSpec(t, w.key.kind)
 	timing := drawTiming(t)
 	return func() {
-		m.c.deleteWorkload(w)
-		m.c.create(w.key, spec, timing)
+		a.c.deleteWorkload(w)
+		a.c.create(w.key, spec, timing)
 	}
 }
 
 // orphan recreates a workload around its Pods, sometimes with another template.
-func (m *actor) orphan(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) orphan(t *rapid.T) func() {
+	w := a.workload(t)
 	image := rapid.IntRange(0, 3).Draw(t, "image")
 	away := millis(t, "away", 0, 400, 3000)
 	return func() {
-		if m.c.workloads[w.key] != w {
+		if a.c.workloads[w.key] != w {
 			return
 		}
-		m.c.orphan(w)
-		m.c.advance(away)
+		a.c.orphan(w)
+		a.c.advance(away)
 		spec := w.spec
 		if image == 0 {
 			spec.id.image++
 		}
-		successor := m.c.create(w.key, spec, w.timing)
+		successor := a.c.create(w.key, spec, w.timing)
 		successor.expectNoRequest = false
 		successor.adoptPods(w)
 	}
 }
 
-func (m *actor) denyRestarts(t *rapid.T) func() {
+func (a *actor) denyRestarts(t *rapid.T) func() {
 	denies := oneIn(t, "deny", 4)
-	return func() { m.c.setDenyRestarts(denies) }
+	return func() { a.c.setDenyRestarts(denies) }
 }

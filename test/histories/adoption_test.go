@@ -59,11 +59,13 @@ func TestTrustKeepsAPendingRestart(t *testing.T) {
 				m := s.startLeader()
 				s.c.advance(time.Minute)
 				tc.change(s)
-				if s.c.advance(10 * time.Minute); newLeader {
+				s.c.advance(10 * time.Minute)
+				if newLeader {
 					m.stop()
 				}
 				tc.then(s)
-				if s.c.advance(time.Minute); newLeader {
+				s.c.advance(time.Minute)
+				if newLeader {
 					s.startLeader()
 				}
 				s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = false })

@@ -24,7 +24,7 @@ const (
 )
 
 // inProgress reports whether the release goes on without a person.
-func (r releasePhase) inProgress() bool { return r == startingCanary || r == promoted }
+func (p releasePhase) inProgress() bool { return p == startingCanary || p == promoted }
 
 func (w *workload) isArgoRollout() bool { return w.key.kind == v1alpha1.ArgoRollout }
 
@@ -88,7 +88,7 @@ func (w *workload) evict() (evicted bool) {
 	for _, p := range w.live() {
 		if p.outdated() && allowed > 0 {
 			w.deletePod(p)
-			allowed = allowed - 1
+			allowed--
 			evicted = true
 		}
 	}
@@ -176,8 +176,8 @@ func (w *workload) stepRelease() bool {
 }
 
 // changeRelease promotes or aborts a release, or retries an aborted one.
-func (m *actor) changeRelease(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) changeRelease(t *rapid.T) func() {
+	w := a.workload(t)
 	next := oneOf(t, "release", promoted, promoted, aborted, startingCanary)
 	return func() { w.setReleasePhase(next) }
 }
@@ -194,8 +194,8 @@ func (w *workload) setReleasePhase(next releasePhase) {
 	w.resync()
 }
 
-func (r releasePhase) String() string {
-	return [...]string{"released", "starting its canary", "paused at its canary", "promoted", "aborted"}[r]
+func (p releasePhase) String() string {
+	return [...]string{"released", "starting its canary", "paused at its canary", "promoted", "aborted"}[p]
 }
 
 // argoStatus is the state of the controller of Argo Rollouts.

@@ -51,7 +51,8 @@ func (w *workload) updateReplicaSetStatus() string {
 	summary := fmt.Sprintf("; %s, restarted at %q", w.argo.phase, w.argo.restartedAt)
 	live := w.live()
 	for _, r := range w.revisions {
-		if r.ready = int32(countReady(podsOf(live, r))); r.replicas > 0 {
+		r.ready = int32(countReady(podsOf(live, r)))
+		if r.replicas > 0 {
 			summary += fmt.Sprintf(", %s %d/%d", r.name, r.ready, r.replicas)
 		}
 	}

@@ -22,7 +22,7 @@ func (s *scenario) expectStalled(reason, text string) {
 func (s *scenario) deployImage(missing bool) {
 	s.w.expectNoRequest = false
 	s.w.updateSpec(func(spec *workloadSpec) {
-		spec.id.image = spec.id.image + 2
+		spec.id.image += 2
 		spec.id.imageMissing = missing
 	})
 }
@@ -54,7 +54,8 @@ func TestAMissingImageStallsTheChangeThatCameWithIt(t *testing.T) {
 			s.startLeader()
 			s.c.advance(time.Minute)
 			s.w.timing.startup = 10 * time.Second
-			if s.rotate("2"); after > 0 {
+			s.rotate("2")
+			if after > 0 {
 				s.c.advance(after)
 			}
 			s.deployImage(true)

@@ -87,7 +87,8 @@ func (w writer) Create(_ context.Context, object client.Object, _ ...client.Crea
 			return apierrors.NewAlreadyExists(schema.GroupResource{}, object.GetName())
 		}
 		object.SetGeneration(1)
-		if w.save(object); object.GetAnnotations()[restartannotation.RedirectKey] != "" {
+		w.save(object)
+		if object.GetAnnotations()[restartannotation.RedirectKey] != "" {
 			c.noteRedirectAccepted(object.(*v1alpha1.KickRequest), nil)
 		}
 		c.after(300*time.Millisecond, c.collectGarbage) // The owner may be gone already.

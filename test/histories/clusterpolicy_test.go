@@ -16,20 +16,20 @@ import (
 func TestRandomHistoriesUnderClusterPolicies(t *testing.T) {
 	seen := map[string]bool{}
 	rapid.Check(t, func(t *rapid.T) {
-		m := newActor(t)
-		m.c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
-		m.writeClusterPolicy(t)()
-		restart := func(t *rapid.T) func() { return m.rolloutRestart(t, seen) }
+		a := newActor(t)
+		a.c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
+		a.writeClusterPolicy(t)()
+		restart := func(t *rapid.T) func() { return a.rolloutRestart(t, seen) }
 		actions := []action{
-			m.writeClusterPolicy, m.writeClusterPolicy, m.writePolicyWithGuard, m.writePolicyWithGuard, m.writePolicyWithGuard, m.removePolicy, m.relabelWorkload, m.deleteRequest,
-			restart, restart, restart, m.manualRestart, m.manualRestart, m.manualRestartAsAdmin, m.manualRestartOverrideSuspend, m.withdrawManualRestarts,
-			m.edit, m.edit, m.edit, m.wait, m.wait, m.kill,
+			a.writeClusterPolicy, a.writeClusterPolicy, a.writePolicyWithGuard, a.writePolicyWithGuard, a.writePolicyWithGuard, a.removePolicy, a.relabelWorkload, a.deleteRequest,
+			restart, restart, restart, a.manualRestart, a.manualRestart, a.manualRestartAsAdmin, a.manualRestartOverrideSuspend, a.withdrawManualRestarts,
+			a.edit, a.edit, a.edit, a.wait, a.wait, a.kill,
 		}
 		for range 40 {
 			oneOf(t, "action", actions...)(t)()
-			m.c.advance(millis(t, "pause", 0, 90, 1300, 7000, 45000))
-			m.oracle.report()
-			for _, object := range m.c.objects.all("KickRequest") {
+			a.c.advance(millis(t, "pause", 0, 90, 1300, 7000, 45000))
+			a.oracle.report()
+			for _, object := range a.c.objects.all("KickRequest") {
 				r := object.(*v1alpha1.KickRequest)
 				if history := r.Status.History; len(history) > 0 && history[0].Manual != nil && history[0].Waited != nil {
 					wasSuspended := slices.Contains(history[0].Waited.Reasons, v1alpha1.ReasonPolicySuspended)
@@ -40,7 +40,7 @@ func TestRandomHistoriesUnderClusterPolicies(t *testing.T) {
 				}
 			}
 		}
-		m.converge()
+		a.converge()
 	})
 	for _, event := range []string{"held override", "overridden suspension", "redirect", "refusal in a freeze"} {
 		if !seen[event] {
@@ -53,16 +53,16 @@ func drawGuard(t *rapid.T) v1alpha1.GuardMode {
 	return oneOf(t, "guard", v1alpha1.GuardEnforce, v1alpha1.GuardRedirect, v1alpha1.GuardRedirect, v1alpha1.GuardWarn, v1alpha1.GuardOff)
 }
 
-func (m *actor) writePolicyWithGuard(t *rapid.T) func() {
+func (a *actor) writePolicyWithGuard(t *rapid.T) func() {
 	name := oneOf(t, "name", "first", "first", "second")
 	spec := drawPolicy(t)
 	spec.Guard = drawGuard(t)
 	spec.DryRun = oneIn(t, "dry run", 4)
-	return func() { m.c.editPolicy(name, func(p *v1alpha1.KickPolicySpec) { *p = spec }) }
+	return func() { a.c.editPolicy(name, func(p *v1alpha1.KickPolicySpec) { *p = spec }) }
 }
 
 // writeClusterPolicy writes one of two cluster policies.
-func (m *actor) writeClusterPolicy(t *rapid.T) func() {
+func (a *actor) writeClusterPolicy(t *rapid.T) func() {
 	name := oneOf(t, "name", "ice", "ice", "rule")
 	terms := drawPolicy(t)
 	spec := v1alpha1.ClusterKickPolicySpec{
@@ -79,7 +79,7 @@ func (m *actor) writeClusterPolicy(t *rapid.T) func() {
 		spec.Restart.Canary = 0
 		spec.Restart.MaxConcurrent = nil
 	}
-	return func() { m.c.setClusterPolicy(name, spec) }
+	return func() { a.c.setClusterPolicy(name, spec) }
 }
 
 func (c *cluster) setClusterPolicy(name string, spec v1alpha1.ClusterKickPolicySpec) {
@@ -101,7 +101,8 @@ func (c *cluster) unblockClusterPolicies() {
 	for _, object := range c.objects.all("ClusterKickPolicy") {
 		spec := object.(*v1alpha1.ClusterKickPolicy).Spec
 		spec.Restart.Downtime = v1alpha1.DowntimeAccept
-		if spec.Suspend, spec.DryRun = false, false; slices.Contains(spec.Schedule.Windows, invalidWindow) {
+		spec.Suspend, spec.DryRun = false, false
+		if slices.Contains(spec.Schedule.Windows, invalidWindow) {
 			spec.Schedule.Windows = nil
 		}
 		c.setClusterPolicy(object.GetName(), spec)
@@ -109,16 +110,16 @@ func (c *cluster) unblockClusterPolicies() {
 }
 
 // manualRestartAsAdmin asks for a restart with the override of cluster policies.
-func (m *actor) manualRestartAsAdmin(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) manualRestartAsAdmin(t *rapid.T) func() {
+	w := a.workload(t)
 	return func() {
-		w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(m.c.now), RequestedBy: "root", Override: true, ClusterOverride: true})
+		w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(a.c.now), RequestedBy: "root", Override: true, ClusterOverride: true})
 	}
 }
 
 // manualRestartOverrideSuspend asks for a restart that overrides the suspension of some policies, whether they are suspended or not.
-func (m *actor) manualRestartOverrideSuspend(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) manualRestartOverrideSuspend(t *rapid.T) func() {
+	w := a.workload(t)
 	all := []string{"ClusterKickPolicy/ice", "ClusterKickPolicy/rule", "KickPolicy/first", "KickPolicy/second"}
 	manual := v1alpha1.ManualRestart{RequestedBy: "root", Override: true, ClusterOverride: rapid.Bool().Draw(t, "cluster override")}
 	for _, name := range all {
@@ -127,19 +128,19 @@ func (m *actor) manualRestartOverrideSuspend(t *rapid.T) func() {
 		}
 	}
 	return func() {
-		manual.RequestedAt = metav1.NewMicroTime(m.c.now)
+		manual.RequestedAt = metav1.NewMicroTime(a.c.now)
 		w.requestManualRestart(manual)
 	}
 }
 
 // resumedFor returns the rules as if the policies that a manual restart lists were not suspended. The manual restart may be nil. As in
 // policiesFor, a dry run or a suspended KickPolicy then yields to a policy that acts.
-func (r policySet) resumedFor(manual *v1alpha1.ManualRestart) policySet {
+func (policies policySet) resumedFor(manual *v1alpha1.ManualRestart) policySet {
 	if manual == nil || len(manual.OverrideSuspend) == 0 {
-		return r
+		return policies
 	}
 	var resumed policySet
-	for _, p := range r {
+	for _, p := range policies {
 		kind := v1alpha1.KindPolicy
 		if p.Namespace == "" {
 			kind = v1alpha1.KindClusterPolicy
@@ -194,8 +195,8 @@ func clusterPoliciesFor(objects store, labels map[string]string) (found policySe
 }
 
 // afterOverride returns the rules whose windows and owners hold a restart by hand.
-func (r policySet) afterOverride(manual *v1alpha1.ManualRestart) policySet {
-	return slices.DeleteFunc(slices.Clone(r), func(p *v1alpha1.KickPolicy) bool {
+func (policies policySet) afterOverride(manual *v1alpha1.ManualRestart) policySet {
+	return slices.DeleteFunc(slices.Clone(policies), func(p *v1alpha1.KickPolicy) bool {
 		return manual.Override && (manual.ClusterOverride || p.Labels[labelClusterOverride] == "")
 	})
 }
@@ -206,14 +207,14 @@ func frozenBy(p *v1alpha1.KickPolicy, at time.Time) bool {
 }
 
 // checkClusterPolicies checks a stamp against each cluster policy alone. It does not look at the policies of the namespace.
-func (j *oracle) checkClusterPolicies(d *decision) {
+func (o *oracle) checkClusterPolicies(d *decision) {
 	for _, p := range clusterPoliciesFor(d.objects, d.Workload.Labels()) {
 		alone := policySet{p}.resumedFor(d.openManual())
 		p = alone[0]
 		if d.isManual() && !p.Spec.Suspend {
 			alone = alone.afterOverride(d.Facts.Manual)
 		}
-		if len(alone) > 0 && (frozenBy(p, d.Now) || !p.Spec.DryRun && !alone.reconciled(j.c.owners[d.w.key])) {
+		if len(alone) > 0 && (frozenBy(p, d.Now) || !p.Spec.DryRun && !alone.reconciled(o.c.owners[d.w.key])) {
 			d.violate("I9: %s is stamped, and the cluster policy %s holds it", d.w.key, p.Name)
 		}
 	}

@@ -11,42 +11,42 @@ import (
 )
 
 // converge ends a history. The judge checks the cluster as the history left it, and again after all obstacles are gone.
-func (m *actor) converge() {
-	c := m.c
-	m.leaveOneManager()
+func (a *actor) converge() {
+	c := a.c
+	a.leaveOneManager()
 	c.advance(time.Hour) // A repair would wake KICK, and so hide a lost wake-up.
-	m.oracle.audit()
-	m.oracle.report()
-	m.removeBlockers()
+	a.oracle.audit()
+	a.oracle.report()
+	a.removeBlockers()
 	repaired := c.now
-	for i := 0; i < 24 && (i < 2 || m.unfinished() != ""); i++ {
+	for i := 0; i < 24 && (i < 2 || a.unfinished() != ""); i++ {
 		c.advance(30 * time.Minute)
-		m.proceed()
-		m.endReleases()
-		m.deleteOldPods(repaired.Add(3 * time.Minute)) // A manager may date a change as late as it hears of it.
+		a.proceed()
+		a.endReleases()
+		a.deleteOldPods(repaired.Add(3 * time.Minute)) // A manager may date a change as late as it hears of it.
 	}
-	m.checkConverged()
+	a.checkConverged()
 }
 
 // checkConverged checks that all requests have ended, all Pods are fresh, and KICK rests.
-func (m *actor) checkConverged() {
-	c := m.c
-	if open := m.unfinished(); open != "" {
-		m.oracle.fail("I2: still open after hours: %s", open)
+func (a *actor) checkConverged() {
+	c := a.c
+	if open := a.unfinished(); open != "" {
+		a.oracle.fail("I2: still open after hours: %s", open)
 	}
 	for _, w := range c.sortedWorkloads() {
-		if need := m.oracle.neededRestart(w, c.actualView(w), m.oracle.missed); need.description != "" {
-			m.oracle.fail("I2: %s has settled, and %s", w.key, need.description)
+		if need := a.oracle.neededRestart(w, c.actualView(w), a.oracle.missed); need.description != "" {
+			a.oracle.fail("I2: %s has settled, and %s", w.key, need.description)
 		}
 	}
-	m.oracle.report()
-	m.checkIdle(c.managers[0])
-	m.oracle.report()
+	a.oracle.report()
+	a.checkIdle(c.managers[0])
+	a.oracle.report()
 }
 
 // leaveOneManager leaves one healthy manager.
-func (m *actor) leaveOneManager() {
-	c := m.c
+func (a *actor) leaveOneManager() {
+	c := a.c
 	for len(c.managers) > 1 {
 		c.managers[1].stop()
 	}
@@ -61,8 +61,8 @@ func (m *actor) leaveOneManager() {
 }
 
 // removeBlockers removes all that holds restarts back for good. It writes no other object.
-func (m *actor) removeBlockers() {
-	c := m.c
+func (a *actor) removeBlockers() {
+	c := a.c
 	c.setDenyRestarts(false)
 	c.unblockClusterPolicies()
 	for _, object := range c.objects.all("KickPolicy") {
@@ -71,21 +71,23 @@ func (m *actor) removeBlockers() {
 		refuses := spec.Restart.Downtime != v1alpha1.DowntimeAccept
 		if closed || refuses || spec.Suspend || spec.DryRun {
 			spec.Restart.Downtime = v1alpha1.DowntimeAccept
-			if spec.Suspend, spec.DryRun = false, false; closed {
+			spec.Suspend, spec.DryRun = false, false
+			if closed {
 				spec.Schedule.Windows = nil
 			}
 			c.editPolicy(object.GetName(), func(p *v1alpha1.KickPolicySpec) { *p = spec })
 		}
 	}
 	for _, name := range allSources {
-		data := m.newContent("a", "b")
+		data := a.newContent("a", "b")
 		if current := c.content(name).data; !hasDefect(current) {
 			maps.Copy(data, current)
 		}
 		c.write(name, data)
 	}
 	for _, w := range c.sortedWorkloads() {
-		if w.timing.stuck = false; c.owners[w.key] != inSync {
+		w.timing.stuck = false
+		if c.owners[w.key] != inSync {
 			c.setFluxState(w.key, inSync)
 		}
 		w.updateSpec(func(s *workloadSpec) {
@@ -96,10 +98,10 @@ func (m *actor) removeBlockers() {
 }
 
 // unfinished names the requests and rollouts that have not ended.
-func (m *actor) unfinished() string {
+func (a *actor) unfinished() string {
 	var open []string
-	for _, w := range m.c.sortedWorkloads() {
-		if r := m.c.objects.request(w.key); r != nil && !r.Status.Phase.Terminal() {
+	for _, w := range a.c.sortedWorkloads() {
+		if r := a.c.objects.request(w.key); r != nil && !r.Status.Phase.Terminal() {
 			open = append(open, fmt.Sprintf("%s %s/%s", r.Name, r.Status.Phase, reasonOf(&r.Status)))
 		}
 		if !w.completed {
@@ -111,9 +113,9 @@ func (m *actor) unfinished() string {
 
 // deleteOldPods deletes the old Pods of workloads with the strategy OnDelete: the Pods of a former template, and the Pods from before
 // the given time while a request is open.
-func (m *actor) deleteOldPods(lastChange time.Time) {
-	for _, w := range m.c.sortedWorkloads() {
-		r := m.c.objects.request(w.key)
+func (a *actor) deleteOldPods(lastChange time.Time) {
+	for _, w := range a.c.sortedWorkloads() {
+		r := a.c.objects.request(w.key)
 		for _, p := range w.live() {
 			awaited := r != nil && !r.Status.Phase.Terminal() && p.created.Before(lastChange)
 			if w.spec.onDelete && (p.revision.id != w.spec.id || awaited) {
@@ -124,22 +126,22 @@ func (m *actor) deleteOldPods(lastChange time.Time) {
 }
 
 // checkIdle checks that KICK writes nothing while nothing happens, however often it reconciles.
-func (m *actor) checkIdle(leader *manager) {
+func (a *actor) checkIdle(leader *manager) {
 	reconcileAll := func(then time.Duration) {
-		for _, name := range slices.SortedFunc(maps.Keys(m.c.history), byName) {
+		for _, name := range slices.SortedFunc(maps.Keys(a.c.history), byName) {
 			leader.changes.Add(sourceKey(name))
 		}
-		for key := range m.c.workloads {
+		for key := range a.c.workloads {
 			leader.restarts.Add(key.queueKey())
 		}
-		m.c.advance(then)
+		a.c.advance(then)
 	}
 	reconcileAll(9 * time.Hour) // Every request that expires is gone by then.
-	before := m.oracle.writes
+	before := a.oracle.writes
 	for range 5 {
 		reconcileAll(time.Minute)
 	}
-	if n := m.oracle.writes - before; n > 0 {
-		m.oracle.fail("%d writes, and nothing has happened", n)
+	if n := a.oracle.writes - before; n > 0 {
+		a.oracle.fail("%d writes, and nothing has happened", n)
 	}
 }

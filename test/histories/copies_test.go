@@ -19,25 +19,25 @@ import (
 // own and leaders die. Bad content stops at the canaries, content that has passed needs no new canary, and in the end all Pods are fresh.
 func TestRandomHistoriesOfCopies(t *testing.T) {
 	seen := map[string]bool{}
-	all := newLimitCounts()
+	counts := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
-		m := newReplicator(t)
+		a := newReplicator(t)
 		actions := []action{
-			m.publish, m.publish, m.publish, m.revert, m.writeLocalContent, m.editConfigMap, m.editConfigMap, m.wait, m.wait, m.deletePod, m.deletePod, m.pauseDeployment,
-			m.kill, m.kill, m.delayWrite,
+			a.publish, a.publish, a.publish, a.revert, a.writeLocalContent, a.editConfigMap, a.editConfigMap, a.wait, a.wait, a.deletePod, a.deletePod, a.pauseDeployment,
+			a.kill, a.kill, a.delayWrite,
 		}
-		m.publish(t)()
+		a.publish(t)()
 		for range 12 {
-			m.c.advance(millis(t, "pause", 90, 1300, 7000, 20000, 45000, 200000))
-			for _, r := range m.c.objects.all("KickRequest") {
+			a.c.advance(millis(t, "pause", 90, 1300, 7000, 20000, 45000, 200000))
+			for _, r := range a.c.objects.all("KickRequest") {
 				seen[reasonOf(&r.(*v1alpha1.KickRequest).Status)] = true
 			}
 			oneOf(t, "action", actions...)(t)()
 		}
-		m.finish(t)
-		all.add(m.oracle)
+		a.finish(t)
+		counts.add(a.oracle)
 	})
-	all.check(t)
+	counts.check(t)
 	for _, reason := range []string{
 		v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonAwaitingCopy, v1alpha1.ReasonCanaryFailed, v1alpha1.ReasonSoaking,
 	} {
@@ -57,10 +57,10 @@ type replicator struct {
 
 func newReplicator(t *rapid.T) *replicator {
 	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
-	m := &replicator{actor: &actor{oracle: c.oracle, c: c}, sharedSource: &sharedSource{}}
+	a := &replicator{actor: &actor{oracle: c.oracle, c: c}, sharedSource: &sharedSource{}}
 	c.ttl = 1000 * time.Hour          // Only the request of a canary remembers its restarts.
 	c.advance(500 * time.Microsecond) // No date could order a start and a change that both fall on a full second.
-	m.originals = append(m.originals, m.newContent("a", "b"))
+	a.originals = append(a.originals, a.newContent("a", "b"))
 	restart := v1alpha1.Restart{
 		Canary: oneOf[int32](t, "canaries", 1, 1, 2), CanarySoak: drawSoak(t), SharedSources: []string{"secret/db"},
 		QuietPeriod: &v1alpha1.Duration{Duration: millis(t, "quiet", 0, 5000)}, MaxQuiet: &v1alpha1.Duration{Duration: time.Minute},
@@ -71,15 +71,15 @@ func newReplicator(t *rapid.T) *replicator {
 		restart.CanaryNamespaces = &metav1.LabelSelector{MatchLabels: map[string]string{"stage": "staging"}}
 	}
 	for i, in := range rapid.Permutation([]string{"team1", "team2", "team3", "team4", "team5"}).Draw(t, "names")[:oneOf(t, "teams", 3, 3, 4, 5)] {
-		m.addNamespace(t, in, i < staging || staging == 0)
+		a.addNamespace(t, in, i < staging || staging == 0)
 	}
 	c.advance(time.Hour)
 	c.setClusterPolicy("copies", v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{Kinds: allKinds}, Restart: restart})
 	c.oracle.canaryRuns = newCanaryRuns(restart)
-	c.oracle.canaryRuns.shared = m.sharedSource
+	c.oracle.canaryRuns.shared = a.sharedSource
 	c.startManager(drawShortLatency(t), 0)
 	c.advance(time.Minute)
-	return m
+	return a
 }
 
 func drawSoak(t *rapid.T) *v1alpha1.Duration {
@@ -87,29 +87,31 @@ func drawSoak(t *rapid.T) *v1alpha1.Duration {
 }
 
 // addNamespace makes a namespace with its copy, up to two workloads, and perhaps a policy with a canary of its own.
-func (m *replicator) addNamespace(t *rapid.T, in string, isCanaryNamespace bool) {
+func (a *replicator) addNamespace(t *rapid.T, in string, isCanaryNamespace bool) {
 	labels := map[string]string{}
-	if m.namespaces = append(m.namespaces, in); isCanaryNamespace {
-		m.canaryNamespaces = append(m.canaryNamespaces, in)
+	a.namespaces = append(a.namespaces, in)
+	if isCanaryNamespace {
+		a.canaryNamespaces = append(a.canaryNamespaces, in)
 		labels["stage"] = "staging"
 	}
-	m.c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in, Labels: labels}})
-	m.c.write(copyIn(in, db), m.originals[0])
-	m.c.write(copyIn(in, cfg), m.newContent("a"))
-	m.c.advance(time.Minute)
+	a.c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in, Labels: labels}})
+	a.c.write(copyIn(in, db), a.originals[0])
+	a.c.write(copyIn(in, cfg), a.newContent("a"))
+	a.c.advance(time.Minute)
 	for i := range oneOf(t, "workloads", 1, 1, 2) {
 		key := workloadKey{oneOf(t, "kind", allKinds...), qualified(fmt.Sprint("web", i), in)}
 		spec := workloadSpec{replicas: oneOf[int32](t, "replicas", 1, 2), id: templateID{layout: oneOf(t, "shape", 0, 0, 1, 2)}}
 		timing := fastTiming
 		timing.startup = millis(t, "boot", 0, 1000) // Without a readiness probe a Pod is ready at once.
-		w := m.c.create(key, spec, timing)
-		if w.parallel = true; oneIn(t, "label", 6) {
+		w := a.c.create(key, spec, timing)
+		w.parallel = true
+		if oneIn(t, "label", 6) {
 			w.labels[v1alpha1.CanaryLabel] = "true"
 			w.store()
 		}
 	}
 	if oneIn(t, "policy of the team", 4) {
-		m.c.editPolicy(qualified("own", in), func(p *v1alpha1.KickPolicySpec) {
+		a.c.editPolicy(qualified("own", in), func(p *v1alpha1.KickPolicySpec) {
 			p.Discovery.Kinds = allKinds
 			p.Restart = v1alpha1.Restart{Canary: 1, RolloutDeadline: &v1alpha1.Duration{Duration: 2 * time.Minute}, Downtime: v1alpha1.DowntimeAccept}
 		})
@@ -117,93 +119,93 @@ func (m *replicator) addNamespace(t *rapid.T, in string, isCanaryNamespace bool)
 }
 
 // drawContent returns new content, which may be bad. Its key b may stay as it is.
-func (m *replicator) drawContent(t *rapid.T) map[string]string {
-	data := maps.Clone(m.originals[len(m.originals)-1])
-	maps.Copy(data, m.newContent([]string{"a", "b"}[:oneOf(t, "keys", 1, 2)]...))
+func (a *replicator) drawContent(t *rapid.T) map[string]string {
+	data := maps.Clone(a.originals[len(a.originals)-1])
+	maps.Copy(data, a.newContent([]string{"a", "b"}[:oneOf(t, "keys", 1, 2)]...))
 	data["a"] += string(oneOf(t, "flaw", noDefect, noDefect, noDefect, crashes, unready, exits))
 	return data
 }
 
-func (m *replicator) publish(t *rapid.T) func() { return m.replicate(t, m.drawContent(t)) }
+func (a *replicator) publish(t *rapid.T) func() { return a.replicate(t, a.drawContent(t)) }
 
 // revert brings back the content before the present one.
-func (m *replicator) revert(t *rapid.T) func() {
-	return m.replicate(t, m.originals[max(0, len(m.originals)-2)])
+func (a *replicator) revert(t *rapid.T) func() {
+	return a.replicate(t, a.originals[max(0, len(a.originals)-2)])
 }
 
 // replicate gives the tool new content. The tool looks at each copy after a delay, and writes the content that it has by then.
-func (m *replicator) replicate(t *rapid.T, data map[string]string) func() {
+func (a *replicator) replicate(t *rapid.T, data map[string]string) func() {
 	delays := oneOf(t, "tool", []int{0, 30, 1200, 3000}, []int{0, 2000, 20000, 100000}, []int{0, 0, 40000, 600000, 3600000})
 	var after []time.Duration
-	for range m.namespaces {
+	for range a.namespaces {
 		after = append(after, millis(t, "delay", delays...))
 	}
 	return func() {
-		m.originals = append(m.originals, data)
-		for i, name := range m.copies() {
-			m.c.after(after[i], func() { m.update(name) })
+		a.originals = append(a.originals, data)
+		for i, name := range a.copies() {
+			a.c.after(after[i], func() { a.update(name) })
 		}
 	}
 }
 
 // update writes the present content to a copy. It makes no change that is taken back unseen, which is a known limit without canaries too.
-func (m *replicator) update(name sourceref.Source) {
-	data := m.originals[len(m.originals)-1]
-	recorded := m.c.contentAt[m.c.records().Get(sourceKey(name)).ResourceVersion]
-	if unseen := m.c.history[name][recorded:]; len(unseen) > 1 && maps.Equal(unseen[0].data, data) {
-		m.c.after(5*time.Second, func() { m.update(name) })
+func (a *replicator) update(name sourceref.Source) {
+	data := a.originals[len(a.originals)-1]
+	recorded := a.c.contentAt[a.c.records().Get(sourceKey(name)).ResourceVersion]
+	if unseen := a.c.history[name][recorded:]; len(unseen) > 1 && maps.Equal(unseen[0].data, data) {
+		a.c.after(5*time.Second, func() { a.update(name) })
 		return
 	}
-	m.c.write(name, data)
+	a.c.write(name, data)
 }
 
-func (m *replicator) writeLocalContent(t *rapid.T) func() {
-	name := oneOf(t, "copy", m.copies()...)
-	data := m.drawContent(t)
-	return func() { m.c.write(name, data) }
+func (a *replicator) writeLocalContent(t *rapid.T) func() {
+	name := oneOf(t, "copy", a.copies()...)
+	data := a.drawContent(t)
+	return func() { a.c.write(name, data) }
 }
 
 // editConfigMap changes a ConfigMap that is not shared.
-func (m *replicator) editConfigMap(t *rapid.T) func() {
-	name := m.workload(t).localSource(cfg)
-	return func() { m.c.write(name, m.newContent("a")) }
+func (a *replicator) editConfigMap(t *rapid.T) func() {
+	name := a.workload(t).localSource(cfg)
+	return func() { a.c.write(name, a.newContent("a")) }
 }
 
-func (m *replicator) wait(t *rapid.T) func() {
-	return func() { m.c.advance(millis(t, "wait", 65000, 400000)) }
+func (a *replicator) wait(t *rapid.T) func() {
+	return func() { a.c.advance(millis(t, "wait", 65000, 400000)) }
 }
 
 // pauseDeployment pauses a Deployment for some minutes.
-func (m *replicator) pauseDeployment(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *replicator) pauseDeployment(t *rapid.T) func() {
+	w := a.workload(t)
 	return func() {
 		w.updateSpec(func(s *workloadSpec) { s.paused = w.key.kind == v1alpha1.Deployment })
-		m.c.after(4*time.Minute, func() { w.updateSpec(func(s *workloadSpec) { s.paused = false }) })
+		a.c.after(4*time.Minute, func() { w.updateSpec(func(s *workloadSpec) { s.paused = false }) })
 	}
 }
 
 // kill ends the manager at one of its next writes. Copies may change before the next leader starts.
-func (m *replicator) kill(t *rapid.T) func() {
-	return m.killAt(rapid.IntRange(1, 12).Draw(t, "writes"), millis(t, "down", 0, 3000, 17000, 200000), drawShortLatency(t))
+func (a *replicator) kill(t *rapid.T) func() {
+	return a.killAt(rapid.IntRange(1, 12).Draw(t, "writes"), millis(t, "down", 0, 3000, 17000, 200000), drawShortLatency(t))
 }
 
 // finish gives all copies the same good content, old or new. Nobody lets a workload proceed.
-func (m *replicator) finish(t *rapid.T) {
-	good := slices.DeleteFunc(slices.Clone(m.originals), hasDefect)
-	corrected := m.newContent("a")
-	corrected["b"] = m.originals[len(m.originals)-1]["b"]
-	m.replicate(t, oneOf(t, "last content", good[len(good)-1], corrected, corrected, m.newContent("a", "b")))()
-	m.leaveOneManager()
-	for i := 0; i < 12 && (i < 1 || m.unfinished() != ""); i++ {
-		m.deleteBrokenPods()
-		m.c.advance(10 * time.Minute)
+func (a *replicator) finish(t *rapid.T) {
+	good := slices.DeleteFunc(slices.Clone(a.originals), hasDefect)
+	corrected := a.newContent("a")
+	corrected["b"] = a.originals[len(a.originals)-1]["b"]
+	a.replicate(t, oneOf(t, "last content", good[len(good)-1], corrected, corrected, a.newContent("a", "b")))()
+	a.leaveOneManager()
+	for i := 0; i < 12 && (i < 1 || a.unfinished() != ""); i++ {
+		a.deleteBrokenPods()
+		a.c.advance(10 * time.Minute)
 	}
-	m.checkConverged()
+	a.checkConverged()
 }
 
 // deleteBrokenPods does what a person has to do where a Pod that never gets ready blocks its controller.
-func (m *actor) deleteBrokenPods() {
-	for _, w := range m.c.sortedWorkloads() {
+func (a *actor) deleteBrokenPods() {
+	for _, w := range a.c.sortedWorkloads() {
 		for _, p := range w.live() {
 			if p.blocksStatefulSet() || w.isArgoRollout() && p.misconfigured() {
 				w.deletePod(p)

@@ -14,21 +14,21 @@ import (
 // People deploy and make mistakes under the default policy, while a Secret is renewed and an autoscaler works. Besides all other promises,
 // KICK's own waits end (I10), and no change goes out before its release (I11).
 func TestRandomHistoriesOfDeploys(t *testing.T) {
-	all := newLimitCounts()
+	counts := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
-		m := newTeam(t)
-		tools := []func(*rapid.T) []action{m.withKubectl, m.withArgoRollouts, m.withHelm, m.withHelm}
-		common := []action{m.edit, m.writeBadContent, m.renew, m.autoscale, m.deletePod, m.kill, m.waitMinutes, m.waitMinutes}
+		a := newTeam(t)
+		tools := []func(*rapid.T) []action{a.withKubectl, a.withArgoRollouts, a.withHelm, a.withHelm}
+		common := []action{a.edit, a.writeBadContent, a.renew, a.autoscale, a.deletePod, a.kill, a.waitMinutes, a.waitMinutes}
 		actions := append(oneOf(t, "tool", tools...)(t), common...)
-		m.start(t)
+		a.start(t)
 		for range 12 {
 			oneOf(t, "action", actions...)(t)()
-			m.c.advance(millis(t, "pause", 90, 1300, 7000, 20000, 45000, 100000))
+			a.c.advance(millis(t, "pause", 90, 1300, 7000, 20000, 45000, 100000))
 		}
-		m.finish()
-		all.add(m.oracle)
+		a.finish()
+		counts.add(a.oracle)
 	})
-	all.check(t)
+	counts.check(t)
 }
 
 // team acts on a cluster as its developers do.
@@ -40,166 +40,167 @@ type team struct {
 
 func newTeam(t *rapid.T) *team {
 	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
-	m := &team{actor: &actor{oracle: c.oracle, c: c}}
+	a := &team{actor: &actor{oracle: c.oracle, c: c}}
 	c.advance(500 * time.Microsecond) // No date could order a start and a change that both fall on a full second.
 	for _, name := range allSources {
-		c.write(name, m.newContent("a", "b"))
+		c.write(name, a.newContent("a", "b"))
 	}
 	c.advance(time.Minute)
-	return m
+	return a
 }
 
 // add creates a workload that reads the Secret db, and whose Pods start within seconds.
-func (m *team) add(t *rapid.T, kind v1alpha1.WorkloadKind) *workload {
+func (a *team) add(t *rapid.T, kind v1alpha1.WorkloadKind) *workload {
 	spec := workloadSpec{replicas: oneOf[int32](t, "replicas", 1, 2, 2, 3), id: templateID{layout: oneOf(t, "shape", 0, 1, 2, 3, 4, 5)}}
 	if kind == v1alpha1.ArgoRollout {
 		spec.replicas++
 	}
 	timing := fastTiming
 	timing.startup = millis(t, "boot", 1000, 1000, 6000)
-	w := m.c.create(workloadKey{kind, fmt.Sprintf("web%d", len(m.c.workloads))}, spec, timing)
+	w := a.c.create(workloadKey{kind, fmt.Sprintf("web%d", len(a.c.workloads))}, spec, timing)
 	w.parallel = rapid.Bool().Draw(t, "parallel")
 	return w
 }
 
 // addPair creates two workloads. The second may be a client of the first.
-func (m *team) addPair(t *rapid.T) (first, second *workload) {
-	first = m.add(t, oneOf(t, "kind", builtinKinds...))
-	second = m.add(t, oneOf(t, "kind", builtinKinds...))
+func (a *team) addPair(t *rapid.T) (first, second *workload) {
+	first = a.add(t, oneOf(t, "kind", builtinKinds...))
+	second = a.add(t, oneOf(t, "kind", builtinKinds...))
 	if !oneIn(t, "no client", 3) {
 		second.server = first
 	}
 	return first, second
 }
 
-func (m *team) withKubectl(t *rapid.T) []action {
-	m.addPair(t)
-	return []action{m.deploy, m.deploy, m.edit, m.writeBadContent}
+func (a *team) withKubectl(t *rapid.T) []action {
+	a.addPair(t)
+	return []action{a.deploy, a.deploy, a.edit, a.writeBadContent}
 }
 
-func (m *team) withHelm(t *rapid.T) []action {
-	first, second := m.addPair(t)
-	m.c.installChart(map[sourceref.Source]bool{db: oneIn(t, "Secret is a hook", 4), cfg: oneIn(t, "ConfigMap is a hook", 2)}, first, second)
-	return []action{m.upgrade, m.upgrade, m.upgrade, m.upgrade, m.waitMinutes}
+func (a *team) withHelm(t *rapid.T) []action {
+	first, second := a.addPair(t)
+	a.c.installChart(map[sourceref.Source]bool{db: oneIn(t, "Secret is a hook", 4), cfg: oneIn(t, "ConfigMap is a hook", 2)}, first, second)
+	return []action{a.upgrade, a.upgrade, a.upgrade, a.upgrade, a.waitMinutes}
 }
 
-func (m *team) withArgoRollouts(t *rapid.T) []action {
-	m.add(t, v1alpha1.ArgoRollout)
-	return []action{m.deploy, m.deploy, m.deploy, m.promoteOrAbort, m.promoteOrAbort}
+func (a *team) withArgoRollouts(t *rapid.T) []action {
+	a.add(t, v1alpha1.ArgoRollout)
+	return []action{a.deploy, a.deploy, a.deploy, a.promoteOrAbort, a.promoteOrAbort}
 }
 
 // start installs KICK, with the values that the API server gives an empty policy.
-func (m *team) start(t *rapid.T) {
-	m.c.advance(time.Hour)
-	m.c.editPolicy("all", func(p *v1alpha1.KickPolicySpec) {
+func (a *team) start(t *rapid.T) {
+	a.c.advance(time.Hour)
+	a.c.editPolicy("all", func(p *v1alpha1.KickPolicySpec) {
 		p.Discovery.Kinds = allKinds
 		p.Restart = v1alpha1.Restart{
 			QuietPeriod: &v1alpha1.Duration{Duration: defaultQuiet}, MaxQuiet: &v1alpha1.Duration{Duration: time.Minute},
 			MinInterval: &v1alpha1.Duration{Duration: defaultInterval}, RolloutDeadline: &v1alpha1.Duration{Duration: 15 * time.Minute},
 		}
 	})
-	m.c.startManager(drawShortLatency(t), 0)
-	m.c.advance(time.Minute)
-	m.oracle.watchWaits(func() bool { return !m.finished })
+	a.c.startManager(drawShortLatency(t), 0)
+	a.c.advance(time.Minute)
+	a.oracle.watchWaits(func() bool { return !a.finished })
 }
 
 func drawShortLatency(t *rapid.T) time.Duration { return millis(t, "latency", 0, 40, 900) }
 
 // waitMinutes lets nobody act for some minutes.
-func (m *team) waitMinutes(t *rapid.T) func() {
+func (a *team) waitMinutes(t *rapid.T) func() {
 	minutes := oneOf(t, "minutes", 2, 6, 9)
-	return func() { m.c.advance(time.Duration(minutes) * time.Minute) }
+	return func() { a.c.advance(time.Duration(minutes) * time.Minute) }
 }
 
 // kill ends the manager at one of its next writes. Its successor takes over within seconds.
-func (m *team) kill(t *rapid.T) func() {
-	return m.killAt(rapid.IntRange(1, 5).Draw(t, "writes"), millis(t, "down", 0, 3000, 17000), drawShortLatency(t))
+func (a *team) kill(t *rapid.T) func() {
+	return a.killAt(rapid.IntRange(1, 5).Draw(t, "writes"), millis(t, "down", 0, 3000, 17000), drawShortLatency(t))
 }
 
-func (m *actor) killAt(writes int, down, latency time.Duration) func() {
+func (a *actor) killAt(writes int, down, latency time.Duration) func() {
 	return func() {
-		for _, leader := range m.c.managers {
+		for _, leader := range a.c.managers {
 			leader.beforeWrite = atCall(writes, func() {
 				leader.stop()
-				m.c.after(down, func() { m.c.startManager(latency, 0) })
+				a.c.after(down, func() { a.c.startManager(latency, 0) })
 			})
 		}
 	}
 }
 
 // content is new content, which may have a flaw.
-func (m *team) content(f defect) map[string]string {
-	data := m.newContent("a", "b")
-	data["a"] += string(f)
+func (a *team) content(d defect) map[string]string {
+	data := a.newContent("a", "b")
+	data["a"] += string(d)
 	return data
 }
 
-func (m *team) write(name sourceref.Source, data map[string]string) {
-	if m.c.sources[name] == nil {
+func (a *team) write(name sourceref.Source, data map[string]string) {
+	if a.c.sources[name] == nil {
 		return // Helm is replacing a hook.
 	}
-	m.c.write(name, data)
-	m.oracle.noteEdit()
-	if ch := m.c.chart; ch != nil && ch.busy {
-		ch.editedVersions[name] = m.c.content(name).version
+	a.c.write(name, data)
+	a.oracle.noteEdit()
+	if ch := a.c.chart; ch != nil && ch.busy {
+		ch.editedVersions[name] = a.c.content(name).version
 	}
 }
 
-func (m *team) edit(t *rapid.T) func() {
+func (a *team) edit(t *rapid.T) func() {
 	name := oneOf(t, "source", chartSources...)
-	return func() { m.write(name, m.content(noDefect)) }
+	return func() { a.write(name, a.content(noDefect)) }
 }
 
 // writeBadContent writes bad content, and corrects it later. The correction may restore the former content.
-func (m *team) writeBadContent(t *rapid.T) func() {
+func (a *team) writeBadContent(t *rapid.T) func() {
 	name := oneOf(t, "source", db, db, cfg)
-	f := oneOf(t, "flaw", crashes, unready)
+	d := oneOf(t, "flaw", crashes, unready)
 	fixAfter := millis(t, "noticed", 3000, 30000, 30000, 200000)
 	restores := rapid.Bool().Draw(t, "restores")
 	return func() {
-		correction := m.c.previousContent(name, 0)
+		correction := a.c.previousContent(name, 0)
 		if !restores || hasDefect(correction) {
-			correction = m.content(noDefect)
+			correction = a.content(noDefect)
 		}
-		m.write(name, m.content(f))
-		m.c.after(fixAfter, func() {
-			if hasDefect(m.c.previousContent(name, 0)) {
-				m.write(name, correction)
+		a.write(name, a.content(d))
+		a.c.after(fixAfter, func() {
+			if hasDefect(a.c.previousContent(name, 0)) {
+				a.write(name, correction)
 			}
 		})
 	}
 }
 
 // every repeats an event for twenty minutes, unless it is being repeated already.
-func (m *team) every(period time.Duration, running *bool, do func()) {
+func (a *team) every(period time.Duration, running *bool, do func()) {
 	if *running {
 		return
 	}
-	end := m.c.now.Add(20 * time.Minute)
+	end := a.c.now.Add(20 * time.Minute)
 	var repeat func()
 	repeat = func() {
-		if *running = !m.finished && m.c.now.Before(end); *running {
+		*running = !a.finished && a.c.now.Before(end)
+		if *running {
 			do()
-			m.c.after(period, repeat)
+			a.c.after(period, repeat)
 		}
 	}
 	repeat()
 }
 
 // renew replaces the Secret mail regularly, more slowly than the minimum interval.
-func (m *team) renew(t *rapid.T) func() {
+func (a *team) renew(t *rapid.T) func() {
 	period := millis(t, "period", 40000, 40000, 70000, 240000)
-	return func() { m.every(period, &m.renewing, func() { m.c.write(mail, m.newContent("a", "b")) }) }
+	return func() { a.every(period, &a.renewing, func() { a.c.write(mail, a.newContent("a", "b")) }) }
 }
 
 // autoscale moves the replicas of a workload up and down.
-func (m *team) autoscale(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *team) autoscale(t *rapid.T) func() {
+	w := a.workload(t)
 	period := millis(t, "period", 15000, 60000, 150000)
 	steps := oneOf(t, "replicas", []int32{3, 4, 3, 2}, []int32{4, 2}, []int32{2, 1})
 	i := 0
 	return func() {
-		m.every(period, &m.scaling, func() {
+		a.every(period, &a.scaling, func() {
 			w.updateSpec(func(s *workloadSpec) { s.replicas = steps[i%len(steps)] })
 			i++
 		})
@@ -207,25 +208,25 @@ func (m *team) autoscale(t *rapid.T) func() {
 }
 
 // deploy applies a new image, which may not exist. The same apply may change a source, just before or after the workload.
-func (m *team) deploy(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *team) deploy(t *rapid.T) func() {
+	w := a.workload(t)
 	missing := oneIn(t, "image is missing", 5)
 	name := oneOf(t, "source", db, db, cfg, sourceref.Source{})
-	f := oneOf(t, "flaw", noDefect, noDefect, noDefect, noDefect, crashes, unready)
+	d := oneOf(t, "flaw", noDefect, noDefect, noDefect, noDefect, crashes, unready)
 	sourceFirst := rapid.Bool().Draw(t, "source first")
 	apart := millis(t, "apart", 20, 300, 2000)
-	image := func() { m.setImage(w, missing) }
+	image := func() { a.setImage(w, missing) }
 	if name == (sourceref.Source{}) {
 		return image
 	}
 	first := image
-	second := func() { m.write(name, m.content(f)) }
+	second := func() { a.write(name, a.content(d)) }
 	if sourceFirst {
 		first, second = second, first
 	}
 	return func() {
 		first()
-		m.c.advance(apart)
+		a.c.advance(apart)
 		second()
 		if w.isArgoRollout() {
 			w.markUnreleased(name)
@@ -233,30 +234,30 @@ func (m *team) deploy(t *rapid.T) func() {
 	}
 }
 
-func (m *team) setImage(w *workload, missing bool) {
-	m.valueCount++
+func (a *team) setImage(w *workload, missing bool) {
+	a.valueCount++
 	w.expectNoRequest = false
-	w.deployedAt = m.c.now
+	w.deployedAt = a.c.now
 	w.updateSpec(func(s *workloadSpec) {
-		s.id.image = m.valueCount
+		s.id.image = a.valueCount
 		s.id.imageMissing = missing
 	})
-	m.oracle.noteActivity()
+	a.oracle.noteActivity()
 }
 
 // promoteOrAbort promotes or aborts the release of a Rollout.
-func (m *team) promoteOrAbort(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *team) promoteOrAbort(t *rapid.T) func() {
+	w := a.workload(t)
 	next := oneOf(t, "release", promoted, aborted)
 	return func() {
 		w.setReleasePhase(next)
-		m.oracle.noteActivity()
+		a.oracle.noteActivity()
 	}
 }
 
 // upgrade runs helm upgrade with new content, new images or both. A client has a checksum of the password, for which a new image stands.
-func (m *team) upgrade(t *rapid.T) func() {
-	ch := m.c.chart
+func (a *team) upgrade(t *rapid.T) func() {
+	ch := a.c.chart
 	duration := millis(t, "hook", 2000, 20000, 100000)
 	u := upgrade{
 		values: ch.currentValues(), applyDelay: millis(t, "between", 0, 0, 1500, 8000),
@@ -267,51 +268,53 @@ func (m *team) upgrade(t *rapid.T) func() {
 	u.wait = u.rollBack || rapid.Bool().Draw(t, "wait")
 	for _, name := range chartSources {
 		if !oneIn(t, "same content", 3) {
-			u.content[name] = m.content(oneOf(t, "flaw", noDefect, noDefect, noDefect, noDefect, noDefect, noDefect, crashes, unready))
+			u.content[name] = a.content(oneOf(t, "flaw", noDefect, noDefect, noDefect, noDefect, noDefect, noDefect, crashes, unready))
 		}
 	}
 	for _, w := range ch.workloads {
-		checksum := w.server != nil && u.content[db]["a"] != m.c.previousContent(db, 0)["a"]
-		if m.valueCount++; oneIn(t, "new image", 3) || checksum {
-			u.templates[w] = templateID{layout: w.spec.id.layout, image: m.valueCount, imageMissing: oneIn(t, "image is missing", 8)}
+		checksum := w.server != nil && u.content[db]["a"] != a.c.previousContent(db, 0)["a"]
+		a.valueCount++
+		if oneIn(t, "new image", 3) || checksum {
+			u.templates[w] = templateID{layout: w.spec.id.layout, image: a.valueCount, imageMissing: oneIn(t, "image is missing", 8)}
 		}
 	}
 	waitForHelm := rapid.Bool().Draw(t, "nobody acts meanwhile")
 	return func() {
-		if ch.upgrade(u); waitForHelm {
-			m.awaitHelm()
+		ch.upgrade(u)
+		if waitForHelm {
+			a.awaitHelm()
 		}
 	}
 }
 
-func (m *team) awaitHelm() {
-	for m.c.chart != nil && m.c.chart.busy {
-		m.c.advance(10 * time.Second)
+func (a *team) awaitHelm() {
+	for a.c.chart != nil && a.c.chart.busy {
+		a.c.advance(10 * time.Second)
 	}
 }
 
 // finish corrects the content and leaves KICK alone. Then a good release fixes what only people can fix, and the history settles.
-func (m *team) finish() {
-	c := m.c
-	m.awaitHelm()
+func (a *team) finish() {
+	c := a.c
+	a.awaitHelm()
 	for _, name := range chartSources {
 		if hasDefect(c.previousContent(name, 0)) {
-			m.write(name, m.content(noDefect))
+			a.write(name, a.content(noDefect))
 		}
 	}
 	c.advance(deliveryTime + maxInterval + time.Minute)
-	m.finished = true
-	m.releaseGoodImages()
+	a.finished = true
+	a.releaseGoodImages()
 	for range 4 { // A client may wait for a server whose Pod is deleted in the same round.
 		c.advance(3 * time.Minute)
-		m.deleteUnreadyPods()
+		a.deleteUnreadyPods()
 	}
-	m.converge()
+	a.converge()
 }
 
 // deleteUnreadyPods helps StatefulSets and Rollouts, whose controllers do not replace such Pods.
-func (m *team) deleteUnreadyPods() {
-	for _, w := range m.c.sortedWorkloads() {
+func (a *team) deleteUnreadyPods() {
+	for _, w := range a.c.sortedWorkloads() {
 		for _, p := range w.live() {
 			if stays := p.blocksStatefulSet() || w.isArgoRollout(); stays && !p.ready {
 				w.deletePod(p)
@@ -321,8 +324,8 @@ func (m *team) deleteUnreadyPods() {
 	}
 }
 
-func (m *team) releaseGoodImages() {
-	if ch := m.c.chart; ch != nil {
+func (a *team) releaseGoodImages() {
+	if ch := a.c.chart; ch != nil {
 		u := upgrade{values: ch.currentValues()}
 		for w, id := range u.templates {
 			u.templates[w] = templateID{layout: id.layout, image: id.image}
@@ -330,10 +333,10 @@ func (m *team) releaseGoodImages() {
 		ch.upgrade(u)
 		return
 	}
-	for _, w := range m.c.sortedWorkloads() {
+	for _, w := range a.c.sortedWorkloads() {
 		if w.spec.id.imageMissing || w.isArgoRollout() {
-			m.setImage(w, false)
-			m.c.advance(time.Minute)
+			a.setImage(w, false)
+			a.c.advance(time.Minute)
 			w.setReleasePhase(promoted)
 		}
 	}

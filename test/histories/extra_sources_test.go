@@ -52,22 +52,22 @@ func drawExtraSource(t *rapid.T) sourceref.Source {
 }
 
 // setExtraSource sets or removes the annotation of a workload. No Pod is replaced for that.
-func (m *actor) setExtraSource(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) setExtraSource(t *rapid.T) func() {
+	w := a.workload(t)
 	name := drawExtraSource(t)
 	return func() {
 		if w.spec.extraSource == name {
 			return
 		}
-		m.oracle.logf("%s declares %v", w.key, name)
+		a.oracle.logf("%s declares %v", w.key, name)
 		w.spec.extraSource = name
 		w.expectNoRequest = false
-		w.scopeChangedAt = m.c.now
+		w.scopeChangedAt = a.c.now
 		if w.key.kind == v1alpha1.Deployment { // Only its annotations count as a part of the spec.
 			w.generation++
 			w.resync()
 		}
-		m.c.noteEvent(0)
+		a.c.noteEvent(0)
 		w.store()
 	}
 }

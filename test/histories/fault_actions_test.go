@@ -9,21 +9,22 @@ import (
 // atCall returns a hook that acts at its nth call.
 func atCall(n int, do func()) func() {
 	return func() {
-		if n--; n == 0 {
+		n--
+		if n == 0 {
 			do()
 		}
 	}
 }
 
 // delayWrite delays one of the next writes of a manager on its way to the API server.
-func (m *actor) delayWrite(t *rapid.T) func() {
+func (a *actor) delayWrite(t *rapid.T) func() {
 	writes := rapid.IntRange(1, 4).Draw(t, "writes")
 	delay := millis(t, "delay", 30, 1500, 25000)
 	return func() {
-		if len(m.c.managers) > 0 {
-			leader := m.c.managers[0]
+		if len(a.c.managers) > 0 {
+			leader := a.c.managers[0]
 			leader.beforeWrite = atCall(writes, func() {
-				m.oracle.logf("a write of %s takes %s", leader, delay)
+				a.oracle.logf("a write of %s takes %s", leader, delay)
 				leader.stall(delay)
 			})
 		}
@@ -31,35 +32,35 @@ func (m *actor) delayWrite(t *rapid.T) func() {
 }
 
 // betweenWrites lets something happen between two writes of the manager.
-func (m *actor) betweenWrites(t *rapid.T) func() {
+func (a *actor) betweenWrites(t *rapid.T) func() {
 	writes := rapid.IntRange(1, 4).Draw(t, "writes")
-	event := oneOf(t, "event", m.concurrentActions()...)(t)
+	event := oneOf(t, "event", a.concurrentActions()...)(t)
 	return func() {
-		for _, leader := range m.c.managers {
+		for _, leader := range a.c.managers {
 			leader.beforeWrite = atCall(writes, event)
 		}
 	}
 }
 
 // kill ends a manager now or before one of its next writes, and starts a successor. The ledger may be lost in between.
-func (m *actor) kill(t *rapid.T) func() {
+func (a *actor) kill(t *rapid.T) func() {
 	writes := rapid.IntRange(0, 5).Draw(t, "writes")
 	down := time.Duration(oneOf(t, "down", 0, 3, 45, 1200)) * time.Second
 	latency := drawLatency(t)
 	skew := drawSkew(t)
 	loss := oneIn(t, "ledger is lost", 10)
 	return func() {
-		if len(m.c.managers) == 0 {
+		if len(a.c.managers) == 0 {
 			return
 		}
-		leader := m.c.managers[0]
+		leader := a.c.managers[0]
 		die := func() {
 			leader.stop()
-			m.c.after(down, func() {
-				if loss && len(m.c.managers) == 0 {
-					m.c.loseLedger()
+			a.c.after(down, func() {
+				if loss && len(a.c.managers) == 0 {
+					a.c.loseLedger()
 				}
-				m.c.startManager(latency, skew)
+				a.c.startManager(latency, skew)
 			})
 		}
 		if writes > 0 {
@@ -71,29 +72,29 @@ func (m *actor) kill(t *rapid.T) func() {
 }
 
 // secondLeader starts a second leader, or stops the older of two.
-func (m *actor) secondLeader(t *rapid.T) func() {
+func (a *actor) secondLeader(t *rapid.T) func() {
 	latency := drawLatency(t)
 	skew := drawSkew(t)
 	return func() {
 		switch {
-		case len(m.c.managers) == 1:
-			m.c.startManager(latency, skew)
-		case len(m.c.managers) > 1:
-			m.c.managers[0].stop()
+		case len(a.c.managers) == 1:
+			a.c.startManager(latency, skew)
+		case len(a.c.managers) > 1:
+			a.c.managers[0].stop()
 		}
 	}
 }
 
 // skewClock sets the local clock of a manager, and how late its watches are.
-func (m *actor) skewClock(t *rapid.T) func() {
+func (a *actor) skewClock(t *rapid.T) func() {
 	latency := drawLatency(t)
 	skew := drawSkew(t)
 	return func() {
-		for _, leader := range m.c.managers {
-			m.c.noteEvent(leader.stepTimeout() + time.Minute) // A waiting request checks the time once a minute.
+		for _, leader := range a.c.managers {
+			a.c.noteEvent(leader.stepTimeout() + time.Minute) // A waiting request checks the time once a minute.
 			leader.latency = latency
 			leader.skew = skew
-			m.oracle.logf("%s has latency %s, skew %s", leader, latency, skew)
+			a.oracle.logf("%s has latency %s, skew %s", leader, latency, skew)
 		}
 	}
 }

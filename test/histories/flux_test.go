@@ -66,26 +66,26 @@ func (flux) Presence(context.Context, v1alpha1.GitOpsProvider) gitops.Presence {
 }
 
 // changeFluxState lets Flux work, fail, rest or go.
-func (m *actor) changeFluxState(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) changeFluxState(t *rapid.T) func() {
+	w := a.workload(t)
 	state := rapid.SampledFrom([]fluxState{
 		inSync, inSync, {ready: "Unknown"}, {ready: "False"}, {ready: "True", suspended: true},
 		{absent: true}, {ready: "True", remote: true},
 	}).Draw(t, "state")
 	duration := time.Duration(oneOf(t, "lasts", 1, 40, 4000)) * time.Second
 	return func() {
-		m.c.setFluxState(w.key, state)
-		m.c.after(duration, func() {
-			if m.c.owners[w.key] == state {
-				m.c.setFluxState(w.key, inSync)
+		a.c.setFluxState(w.key, state)
+		a.c.after(duration, func() {
+			if a.c.owners[w.key] == state {
+				a.c.setFluxState(w.key, inSync)
 			}
 		})
 	}
 }
 
 // reconciled is the truth about the owner, as far as the policies care.
-func (r policySet) reconciled(state fluxState) bool {
-	for _, p := range r {
+func (policies policySet) reconciled(state fluxState) bool {
+	for _, p := range policies {
 		if p.Spec.GitOps.Provider != v1alpha1.ProviderFlux {
 			continue
 		}

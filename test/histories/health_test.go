@@ -32,9 +32,9 @@ const (
 	reconnectInterval = 5 * time.Second
 )
 
-func (f defect) in(data map[string]string) bool {
+func (d defect) in(data map[string]string) bool {
 	for _, value := range data {
-		if strings.HasSuffix(value, string(f)) {
+		if strings.HasSuffix(value, string(d)) {
 			return true
 		}
 	}
@@ -47,8 +47,8 @@ func hasDefect(data map[string]string) bool {
 }
 
 // hasRead reports whether the container has started on a value with a flaw.
-func (k *container) hasRead(f defect) bool {
-	return slices.ContainsFunc(k.reads, func(r containerRead) bool { return r.use.mode != byAPI && f.in(selectKeys(r.data, r.use.keys())) })
+func (k *container) hasRead(d defect) bool {
+	return slices.ContainsFunc(k.reads, func(r containerRead) bool { return r.use.mode != byAPI && d.in(selectKeys(r.data, r.use.keys())) })
 }
 
 // crashOnBadContent lets a container that has just started crash on bad content. Each further run reads the sources again.

@@ -175,7 +175,8 @@ func (ch *chart) upgrade(u upgrade) {
 	r := ch.begin(&chartRevision{values: u.values, status: "pending-upgrade", description: "Preparing upgrade", hooks: ch.hooksOf(u)})
 	fail := func() {
 		ch.end(r, "failed", `Upgrade "shop" failed`)
-		if ch.upgradeFailed = true; u.rollBack {
+		ch.upgradeFailed = true
+		if u.rollBack {
 			ch.busy = true
 			ch.c.after(5*roundTrip, func() { ch.rollBack(r, u) })
 		}
@@ -302,5 +303,5 @@ func (ch *chart) await(holds func(*workload) bool, fail, then func()) {
 
 // delivered reports whether all Pods are ready, and have the present content of the chart's sources.
 func (w *workload) delivered() bool {
-	return w.fullyAvailable() && !slices.ContainsFunc(w.staleReads(), func(o comparison) bool { return slices.Contains(chartSources, o.source) })
+	return w.fullyAvailable() && !slices.ContainsFunc(w.staleReads(), func(comp comparison) bool { return slices.Contains(chartSources, comp.source) })
 }

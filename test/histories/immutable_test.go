@@ -23,8 +23,8 @@ func (p *pod) fetch(name sourceref.Source) content {
 }
 
 // fromKubeletCache reports whether a container got content that was outdated when its Pod came to the node. No restart helps then.
-func (o comparison) fromKubeletCache() bool {
-	history := o.p.w.c.history[o.source]
-	next := o.r.version + 1
-	return o.r.version >= 0 && next < len(history) && !history[next].at.After(o.p.scheduledAt)
+func (comp comparison) fromKubeletCache() bool {
+	history := comp.p.w.c.history[comp.source]
+	next := comp.r.version + 1
+	return comp.r.version >= 0 && next < len(history) && !history[next].at.After(comp.p.scheduledAt)
 }

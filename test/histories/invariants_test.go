@@ -68,9 +68,9 @@ func (s *scenario) expectPhase(want ...v1alpha1.Phase) {
 // expectFresh: every Pod carries what the sources hold.
 func (s *scenario) expectFresh() {
 	s.Helper()
-	for _, o := range s.c.compare(s.w.live(), s.c.actualView(s.w)) {
-		if o.stale() {
-			s.Errorf("container %s of Pod %s reads change %d of %s", o.k.name, o.p.name, o.r.version, o.r.use.source)
+	for _, comp := range s.c.compare(s.w.live(), s.c.actualView(s.w)) {
+		if comp.stale() {
+			s.Errorf("container %s of Pod %s reads change %d of %s", comp.k.name, comp.p.name, comp.r.version, comp.r.use.source)
 		}
 	}
 }
@@ -193,7 +193,8 @@ func TestAKillBeforeAnyWriteNeitherLosesNorRepeatsARestart(t *testing.T) {
 			s.c.advance(s.c.ttl + time.Hour) // The request of the first sight expires.
 			m.beforeWrite = atCall(write, m.stop)
 			s.rotate("2")
-			if s.c.advance(time.Minute); !m.stopped {
+			s.c.advance(time.Minute)
+			if !m.stopped {
 				s.Fatalf("the restart has no write %d", write)
 			}
 			s.startLeader()

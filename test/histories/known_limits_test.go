@@ -45,10 +45,10 @@ type limitCase struct {
 	at    time.Time
 }
 
-func (j *oracle) noteLimit(limit knownLimit, w *workload, at time.Time) {
-	if found := (limitCase{limit, w, at}); !j.limitCases[found] {
-		j.limitCases[found] = true
-		j.logf("%s is excused by %q", w.key, limit)
+func (o *oracle) noteLimit(limit knownLimit, w *workload, at time.Time) {
+	if found := (limitCase{limit, w, at}); !o.limitCases[found] {
+		o.limitCases[found] = true
+		o.logf("%s is excused by %q", w.key, limit)
 	}
 }
 
@@ -60,91 +60,92 @@ type limitCounts struct {
 
 func newLimitCounts() *limitCounts { return &limitCounts{cases: map[knownLimit]int{}} }
 
-func (all *limitCounts) add(j *oracle) {
-	all.histories++
-	all.restarts += j.restarts
-	for found := range j.limitCases {
-		all.cases[found.limit]++
+func (counts *limitCounts) add(o *oracle) {
+	counts.histories++
+	counts.restarts += o.restarts
+	for found := range o.limitCases {
+		counts.cases[found.limit]++
 	}
 }
 
 // check holds each limit to its cap.
-func (all *limitCounts) check(t *testing.T) {
-	t.Logf("%d histories, %d restarts", all.histories, all.restarts)
-	for _, limit := range slices.Sorted(maps.Keys(all.cases)) {
-		n := all.cases[limit]
-		most := maxCasesPerThousand[limit]*all.restarts/1000 + extraCases
-		if t.Logf("%4d of at most %4d: %s", n, most, limit); n > most {
+func (counts *limitCounts) check(t *testing.T) {
+	t.Logf("%d histories, %d restarts", counts.histories, counts.restarts)
+	for _, limit := range slices.Sorted(maps.Keys(counts.cases)) {
+		n := counts.cases[limit]
+		most := maxCasesPerThousand[limit]*counts.restarts/1000 + extraCases
+		t.Logf("%4d of at most %4d: %s", n, most, limit)
+		if n > most {
 			t.Errorf("%q excuses %d cases, more than its cap of %d", limit, n, most)
 		}
 	}
 }
 
 // missed reports whether a container lacks a change that KICK had the means to notice.
-func (j *oracle) missed(o comparison) bool {
-	if !o.stale() {
+func (o *oracle) missed(comp comparison) bool {
+	if !comp.stale() {
 		return false
 	}
-	limit := j.limitOfDeploy(o)
-	if o.r.version < 0 && !o.at.After(o.r.readAt) {
+	limit := o.limitOfDeploy(comp)
+	if comp.r.version < 0 && !comp.at.After(comp.r.readAt) {
 		limit = limitOptionalRecreated
 	}
-	for _, s := range j.readsOfChange(o.source, o.version) {
+	for _, s := range o.readsOfChange(comp.source, comp.version) {
 		if limit == "" {
-			limit = j.limitOfRead(o, s)
+			limit = o.limitOfRead(comp, s)
 		}
-		if limit == "" && j.readSameContent(o, s) { // The read showed nothing new, so an earlier one had to notice the content.
-			o.version = j.c.lastRelevantChange(o.source, o.keys, s.previous)
-			o.change = j.c.history[o.source][o.version]
-			return !o.stale() || j.missed(o)
+		if limit == "" && o.readSameContent(comp, s) { // The read showed nothing new, so an earlier one had to notice the content.
+			comp.version = o.c.lastRelevantChange(comp.source, comp.keys, s.previous)
+			comp.change = o.c.history[comp.source][comp.version]
+			return !comp.stale() || o.missed(comp)
 		}
 	}
 	if limit != "" {
-		j.noteLimit(limit, o.p.w, o.at)
+		o.noteLimit(limit, comp.p.w, comp.at)
 		return false
 	}
-	if removal, found := j.sameRemovalBefore(o); found {
-		return j.missed(removal)
+	if removal, found := o.sameRemovalBefore(comp); found {
+		return o.missed(removal)
 	}
 	return true
 }
 
 // sameRemovalBefore finds an earlier removal of keys that left the same content, and that the container lacks too. If KICK had the wrong
 // time for that removal, it takes the container to have this content.
-func (j *oracle) sameRemovalBefore(o comparison) (comparison, bool) {
-	history := j.c.history[o.source]
-	for version := o.r.version + 1; version < o.version; version++ {
-		if history[version].noTimestamp && !o.differs(history[version].data, o.data) {
-			o.version = version
-			o.change = history[version]
-			return o, true
+func (o *oracle) sameRemovalBefore(comp comparison) (comparison, bool) {
+	history := o.c.history[comp.source]
+	for version := comp.r.version + 1; version < comp.version; version++ {
+		if history[version].noTimestamp && !comp.differs(history[version].data, comp.data) {
+			comp.version = version
+			comp.change = history[version]
+			return comp, true
 		}
 	}
-	return o, false
+	return comp, false
 }
 
 // readSameContent reports whether a read found the content that the manager knew already.
-func (j *oracle) readSameContent(o comparison, s sourceRead) bool {
-	history := j.c.history[o.source]
-	return !s.first() && !o.differs(history[s.previous].data, history[s.version].data)
+func (o *oracle) readSameContent(comp comparison, s sourceRead) bool {
+	history := o.c.history[comp.source]
+	return !s.first() && !comp.differs(history[s.previous].data, history[s.version].data)
 }
 
 // limitOfRead names the limit that hides a change from the read which should have shown it, if any.
-func (j *oracle) limitOfRead(o comparison, s sourceRead) knownLimit {
-	history := j.c.history[o.source]
-	writtenBefore := !s.written.After(o.p.scheduledAt)
-	gone := slices.ContainsFunc(o.keys, func(key string) bool { return history[s.version].data[key] == "" })
-	returned := j.readSameContent(o, s)
+func (o *oracle) limitOfRead(comp comparison, s sourceRead) knownLimit {
+	history := o.c.history[comp.source]
+	writtenBefore := !s.written.After(comp.p.scheduledAt)
+	gone := slices.ContainsFunc(comp.keys, func(key string) bool { return history[s.version].data[key] == "" })
+	returned := o.readSameContent(comp, s)
 	switch {
-	case returned && o.r.version < 0:
+	case returned && comp.r.version < 0:
 		return limitOptionalRecreated
-	case returned && o.r.version > s.previous:
+	case returned && comp.r.version > s.previous:
 		return limitMissedRevert
-	case j.startedBeforeRevert(o):
+	case o.startedBeforeRevert(comp):
 		return limitStartBeforeRevert
-	case s.first() && !s.seesCreation && writtenBefore && o.at.Before(s.written.Add(time.Second)):
+	case s.first() && !s.seesCreation && writtenBefore && comp.at.Before(s.written.Add(time.Second)):
 		return limitWholeSeconds
-	case s.first() && gone, o.noTimestamp && writtenBefore && (s.first() || s.written.After(history[s.previous].at)):
+	case s.first() && gone, comp.noTimestamp && writtenBefore && (s.first() || s.written.After(history[s.previous].at)):
 		return limitKeyRemoval
 	default:
 		return ""
@@ -153,14 +154,14 @@ func (j *oracle) limitOfRead(o comparison, s sourceRead) knownLimit {
 
 // startedBeforeRevert reports whether a container started on an interlude before the date that a manager could give it, and the former content
 // returned.
-func (j *oracle) startedBeforeRevert(o comparison) bool {
-	history := j.c.history[o.source]
-	for left := 1; left <= o.r.version; left++ {
+func (o *oracle) startedBeforeRevert(comp comparison) bool {
+	history := o.c.history[comp.source]
+	for left := 1; left <= comp.r.version; left++ {
 		late := func(s sourceRead) bool {
 			wrongTimestamp := history[left].noTimestamp || s.written.After(history[left].at)
-			return !s.first() && wrongTimestamp && o.k.started.Before(s.at.Add(tolerance))
+			return !s.first() && wrongTimestamp && comp.k.started.Before(s.at.Add(tolerance))
 		}
-		if !o.differs(history[left-1].data, o.data) && slices.ContainsFunc(j.readsOfChange(o.source, left), late) {
+		if !comp.differs(history[left-1].data, comp.data) && slices.ContainsFunc(o.readsOfChange(comp.source, left), late) {
 			return true
 		}
 	}
@@ -168,13 +169,13 @@ func (j *oracle) startedBeforeRevert(o comparison) bool {
 }
 
 // limitOfDeploy names the limit that makes the workload or the revision of a Pod look younger than a change, if any.
-func (j *oracle) limitOfDeploy(o comparison) knownLimit {
-	w := o.p.w
-	revision := o.p.revision
+func (o *oracle) limitOfDeploy(comp comparison) knownLimit {
+	w := comp.p.w
+	revision := comp.p.revision
 	switch {
-	case o.p.created.Before(w.created) && o.at.Before(w.created.Add(time.Second)) && j.c.managerStartedAfter(w.created):
+	case comp.p.created.Before(w.created) && comp.at.Before(w.created.Add(time.Second)) && o.c.managerStartedAfter(w.created):
 		return limitAdoptedPods
-	case !w.isArgoRollout() && o.at.Unix() == revision.createdAt.Unix() && w.templateChangedAt.After(o.at):
+	case !w.isArgoRollout() && comp.at.Unix() == revision.createdAt.Unix() && w.templateChangedAt.After(comp.at):
 		return limitSameSecondRollback
 	default:
 		return ""

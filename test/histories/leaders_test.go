@@ -36,7 +36,8 @@ func TestTwoLeadersInAnyOrderRestartOnce(t *testing.T) {
 				crash := atCall(1+s.c.random.IntN(10), func() { first.stop(); s.startLeader() })
 				for _, m := range s.c.managers {
 					m.beforeWrite = func() {
-						if m.stall(delay()); tc.crash && m == first {
+						m.stall(delay())
+						if tc.crash && m == first {
 							crash()
 						}
 					}

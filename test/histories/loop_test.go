@@ -42,7 +42,8 @@ const argoRolloutKind = string(v1alpha1.ArgoRollout)
 // handle passes on an event. As in queue.Feed, Rollouts go to the handlers of Deployments, and their changes count as creations.
 func (l *loop[K]) handle(kind string, before, after client.Object) {
 	if kind == argoRolloutKind {
-		if kind = string(v1alpha1.Deployment); after != nil {
+		kind = string(v1alpha1.Deployment)
+		if after != nil {
 			before = nil
 		}
 	}

@@ -166,7 +166,8 @@ func (m *manager) deliverEvent(watch string, deliver func()) {
 func (m *manager) watch(at address, object client.Object) {
 	m.deliverEvent(at.kind, func() {
 		before := m.cache[at]
-		if delete(m.cache, at); object != nil {
+		delete(m.cache, at)
+		if object != nil {
 			m.cache[at] = slim(object)
 		}
 		m.changes.handle(at.kind, before, m.cache[at])
@@ -226,7 +227,8 @@ func (m *manager) queueAfter(d time.Duration, name string, job func()) {
 // work runs the due jobs in random order. It has a goroutine of its own so that a request can stall.
 func (m *manager) work() {
 	for len(m.due) > 0 && !m.stopped {
-		if m.c.reconciles++; m.c.reconciles > maxReconciles {
+		m.c.reconciles++
+		if m.c.reconciles > maxReconciles {
 			m.c.oracle.fail("%s reconciles without a pause", m)
 			break
 		}

@@ -9,24 +9,24 @@ import (
 )
 
 // deleteRequest deletes a request.
-func (m *actor) deleteRequest(t *rapid.T) func() {
-	key := m.workload(t).key
+func (a *actor) deleteRequest(t *rapid.T) func() {
+	key := a.workload(t).key
 	return func() {
-		m.oracle.logf("the request of %s is deleted", key)
-		m.c.noteEvent(0)
-		m.c.deleteObject(requestAddress(key))
-		m.c.workloads[key].scopeChangedAt = m.c.now
+		a.oracle.logf("the request of %s is deleted", key)
+		a.c.noteEvent(0)
+		a.c.deleteObject(requestAddress(key))
+		a.c.workloads[key].scopeChangedAt = a.c.now
 	}
 }
 
 // manualRestart requests a restart by hand.
-func (m *actor) manualRestart(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) manualRestart(t *rapid.T) func() {
+	w := a.workload(t)
 	override := rapid.Bool().Draw(t, "override")
 	by := oneOf(t, "by", "alice", "alice", "bob")
 	ahead := millis(t, "ahead", 0, 0, 0, 1300, -1300, 1900)
 	return func() {
-		w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(m.c.now.Add(ahead)), RequestedBy: by, Override: override})
+		w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(a.c.now.Add(ahead)), RequestedBy: by, Override: override})
 	}
 }
 
@@ -54,15 +54,15 @@ func (w *workload) requestManualRestart(manual v1alpha1.ManualRestart) {
 }
 
 // withdrawManualRestarts takes back every restart by hand that has not begun.
-func (m *actor) withdrawManualRestarts(*rapid.T) func() {
+func (a *actor) withdrawManualRestarts(*rapid.T) func() {
 	return func() {
-		for _, w := range m.c.sortedWorkloads() {
-			if r := m.c.objects.request(w.key).DeepCopy(); r != nil && requeststatus.ManualRestartPending(r) {
-				m.oracle.logf("the restart of %s is withdrawn", w.key)
+		for _, w := range a.c.sortedWorkloads() {
+			if r := a.c.objects.request(w.key).DeepCopy(); r != nil && requeststatus.ManualRestartPending(r) {
+				a.oracle.logf("the restart of %s is withdrawn", w.key)
 				r.Generation++
 				r.Spec.Manual = nil
-				m.c.noteEvent(0)
-				m.c.put(r)
+				a.c.noteEvent(0)
+				a.c.put(r)
 			}
 		}
 	}

@@ -29,11 +29,11 @@ type adoption struct {
 }
 
 // trust reports whether every policy that manages the workload has adoption: Trust.
-func (r policySet) trust() bool {
+func (policies policySet) trust() bool {
 	notTrust := func(p *v1alpha1.KickPolicy) bool {
 		return !restrictOnly(p) && p.Spec.Adoption != v1alpha1.AdoptionTrust
 	}
-	return len(r) > 0 && !slices.ContainsFunc(r, notTrust)
+	return len(policies) > 0 && !slices.ContainsFunc(policies, notTrust)
 }
 
 // adopted reports whether the present request of the workload has to remember an adoption.
@@ -48,7 +48,8 @@ func (w *workload) noteAdoption(r *v1alpha1.KickRequest, d *decision) {
 	if d == nil || d.Workload.UID() != w.uid || d.Request.UID != r.UID || w.adoption == d.adoption {
 		return
 	}
-	if w.adoption = d.adoption; w.adoption != nil {
+	w.adoption = d.adoption
+	if w.adoption != nil {
 		w.adoption.since = must(strconv.Atoi(r.ResourceVersion))
 	}
 }
@@ -77,20 +78,20 @@ func (w *workload) adoptionIn(v view, r *v1alpha1.KickRequest) *adoption {
 }
 
 // observedChange reports whether a change was dated by comparison with earlier content, and no manager has lost that record.
-func (j *oracle) observedChange(t target) bool {
-	reads := j.readsOfChange(t.source, t.version)
+func (o *oracle) observedChange(t target) bool {
+	reads := o.readsOfChange(t.source, t.version)
 	return len(reads) > 0 && !slices.ContainsFunc(reads, sourceRead.first)
 }
 
 // noteFirstRead lets the adopted workloads trust the first read of a source, unless the source is new or their request knew it.
-func (j *oracle) noteFirstRead(s sourceRead) {
-	for _, w := range j.c.workloads {
+func (o *oracle) noteFirstRead(s sourceRead) {
+	for _, w := range o.c.workloads {
 		if !w.adopted() {
 			continue
 		}
-		status := &j.c.objects.request(w.key).Status
+		status := &o.c.objects.request(w.key).Status
 		known := requeststatus.Coverage(status.CurrentRollout).Changes.Merge(requeststatus.Changes(status.Causes))
-		isNew := j.c.sources[s.name].created.After(w.adoption.at.Add(tolerance))
+		isNew := o.c.sources[s.name].created.After(w.adoption.at.Add(tolerance))
 		if known[s.name].IsZero() && !isNew {
 			w.adoption.firstRead[s.name] = s.version
 		}
@@ -116,22 +117,22 @@ func (a *adoption) assumedVersions(name sourceref.Source, history []change, read
 }
 
 // assumedFresh reports whether the trust lets a container count as having the content that it lacks.
-func (o comparison) assumedFresh() bool {
-	history := o.p.w.c.history[o.source]
-	return slices.ContainsFunc(o.assumedVersions, func(version int) bool {
-		returned := version > o.r.version && !o.differs(history[version].data, o.data)
-		return version >= o.version || returned
+func (comp comparison) assumedFresh() bool {
+	history := comp.p.w.c.history[comp.source]
+	return slices.ContainsFunc(comp.assumedVersions, func(version int) bool {
+		returned := version > comp.r.version && !comp.differs(history[version].data, comp.data)
+		return version >= comp.version || returned
 	})
 }
 
 // trusted reports whether a change is older than the adoption beyond doubt and no manager saw it happen, so that it must not cause a
 // restart. A restart that KICK has begun for the change may go on.
-func (j *oracle) trusted(w *workload, t target) bool {
+func (o *oracle) trusted(w *workload, t target) bool {
 	a := t.adoption
 	saw := func(s sourceRead) bool { return !s.first() || s.maySeeCreation }
-	if a == nil || a.requestWasOpen || slices.ContainsFunc(j.readsOfChange(t.source, t.version), saw) {
+	if a == nil || a.requestWasOpen || slices.ContainsFunc(o.readsOfChange(t.source, t.version), saw) {
 		return false
 	}
 	begun := w.lastRestart.request == a.request && w.lastRestart.writtenAt.After(t.at) && !w.lastRestart.changeTimes[t.source].IsZero()
-	return !begun && j.latestTimestamp(t).Add(tolerance).Before(a.at)
+	return !begun && o.latestTimestamp(t).Add(tolerance).Before(a.at)
 }

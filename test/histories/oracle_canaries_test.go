@@ -54,29 +54,30 @@ func (p *pod) readyFor(d time.Duration) bool {
 }
 
 // noteSoaked has to be called before a Pod of the workload stops being ready, and before the judge asks what has lasted.
-func (all *canaryRuns) noteSoaked(w *workload) {
-	if all == nil {
+func (runs *canaryRuns) noteSoaked(w *workload) {
+	if runs == nil {
 		return
 	}
 	steady := map[string]int32{}
 	for _, p := range w.pods {
-		if value := p.password(); p.readyFor(all.soak) {
-			if steady[value]++; steady[value] >= w.spec.replicas {
-				all.soaked[soakKey{w, value}] = true
+		if value := p.password(); p.readyFor(runs.soak) {
+			steady[value]++
+			if steady[value] >= w.spec.replicas {
+				runs.soaked[soakKey{w, value}] = true
 			}
 		}
 	}
 }
 
 // noteAttempt records a stamp. The Pods do not get the content that the manager knows if the Secret has changed again.
-func (all *canaryRuns) noteAttempt(d *decision) {
-	if all == nil || !d.causedBySecret() {
+func (runs *canaryRuns) noteAttempt(d *decision) {
+	if runs == nil || !d.causedBySecret() {
 		return
 	}
 	c := d.w.c
 	name := d.w.localSource(db)
 	if version := d.known(name); version >= 0 && version == c.content(name).version {
-		all.attempts = append(all.attempts, &attempt{w: d.w, version: version, value: c.valueOf(name, version)})
+		runs.attempts = append(runs.attempts, &attempt{w: d.w, version: version, value: c.valueOf(name, version)})
 	}
 }
 
@@ -86,11 +87,11 @@ func (d *decision) causedBySecret() bool {
 }
 
 // noteSuccess records that the last restart of a workload has succeeded.
-func (all *canaryRuns) noteSuccess(w *workload, status *v1alpha1.KickRequestStatus) {
-	if all == nil || status.Phase != v1alpha1.PhaseSucceeded {
+func (runs *canaryRuns) noteSuccess(w *workload, status *v1alpha1.KickRequestStatus) {
+	if runs == nil || status.Phase != v1alpha1.PhaseSucceeded {
 		return
 	}
-	for _, t := range all.attempts {
+	for _, t := range runs.attempts {
 		if t.w == w && t.succeededAt.IsZero() {
 			t.succeededAt = w.c.now
 		}
@@ -98,8 +99,8 @@ func (all *canaryRuns) noteSuccess(w *workload, status *v1alpha1.KickRequestStat
 }
 
 // firstAttempts lists the first try of each workload among those that count.
-func (all *canaryRuns) firstAttempts(counts func(*attempt) bool) (found []*attempt) {
-	for _, t := range all.attempts {
+func (runs *canaryRuns) firstAttempts(counts func(*attempt) bool) (found []*attempt) {
+	for _, t := range runs.attempts {
 		if counts(t) && !slices.ContainsFunc(found, func(earlier *attempt) bool { return earlier.w == t.w }) {
 			found = append(found, t)
 		}
@@ -108,14 +109,14 @@ func (all *canaryRuns) firstAttempts(counts func(*attempt) bool) (found []*attem
 }
 
 // pendingCanary names a canary for which a follower would have to wait, nil for none. The pool says whose Pods may prove the value.
-func (all *canaryRuns) pendingCanary(c *cluster, attempts []*attempt, canaries int, pool func(*workload) bool) *attempt {
+func (runs *canaryRuns) pendingCanary(c *cluster, attempts []*attempt, canaries int, pool func(*workload) bool) *attempt {
 	for _, w := range c.sortedWorkloads() {
-		if len(attempts) > 0 && pool(w) && all.soaked[soakKey{w, attempts[0].value}] {
+		if len(attempts) > 0 && pool(w) && runs.soaked[soakKey{w, attempts[0].value}] {
 			canaries--
 		}
 	}
 	for _, t := range attempts {
-		if canaries > 0 && !all.soaked[soakKey{t.w, t.value}] {
+		if canaries > 0 && !runs.soaked[soakKey{t.w, t.value}] {
 			return t
 		}
 	}
@@ -123,58 +124,58 @@ func (all *canaryRuns) pendingCanary(c *cluster, attempts []*attempt, canaries i
 }
 
 // checkCanaries checks that a stamp goes to a canary, or comes after the Pods of the canaries have lasted.
-func (j *oracle) checkCanaries(d *decision) {
+func (o *oracle) checkCanaries(d *decision) {
 	name := d.w.localSource(db)
 	version := d.known(name)
-	if j.canaryRuns == nil || j.c.valueOf(name, version) == "" || version != j.c.content(name).version {
+	if o.canaryRuns == nil || o.c.valueOf(name, version) == "" || version != o.c.content(name).version {
 		return
 	}
-	if !slices.ContainsFunc(d.w.live(), func(p *pod) bool { return p.password() != j.c.valueOf(name, version) }) {
+	if !slices.ContainsFunc(d.w.live(), func(p *pod) bool { return p.password() != o.c.valueOf(name, version) }) {
 		return // All Pods have the value already.
 	}
-	for _, w := range j.c.workloads {
-		j.canaryRuns.noteSoaked(w)
+	for _, w := range o.c.workloads {
+		o.canaryRuns.noteSoaked(w)
 	}
 	inNamespace := func(w *workload) bool { return w.localSource(db) == name }
-	attempts := j.canaryRuns.firstAttempts(func(t *attempt) bool { return inNamespace(t.w) && t.version == version })
+	attempts := o.canaryRuns.firstAttempts(func(t *attempt) bool { return inNamespace(t.w) && t.version == version })
 	if slices.ContainsFunc(attempts, func(t *attempt) bool { return t.w == d.w }) {
 		return // It was restarted for this content before, perhaps when no other copy had it.
 	}
 	canaries := d.policies.canaries()
-	if j.sharesCopies() && j.checkSharedCanaries(d) {
+	if o.sharesCopies() && o.checkSharedCanaries(d) {
 		canaries = d.policies.namespaced().canaries()
 	}
-	j.checkCanaryOrFollower(d, attempts, canaries, inNamespace)
+	o.checkCanaryOrFollower(d, attempts, canaries, inNamespace)
 }
 
 // checkCanaryOrFollower checks a stamp against one pool of workloads, which the stamped workload belongs to.
-func (j *oracle) checkCanaryOrFollower(d *decision, attempts []*attempt, canaries int, pool func(*workload) bool) {
+func (o *oracle) checkCanaryOrFollower(d *decision, attempts []*attempt, canaries int, pool func(*workload) bool) {
 	if len(attempts) >= canaries && !slices.ContainsFunc(attempts, func(t *attempt) bool { return t.w == d.w }) {
-		j.checkFollower(d, attempts, canaries, pool)
+		o.checkFollower(d, attempts, canaries, pool)
 	}
 }
 
-func (j *oracle) checkFollower(d *decision, attempts []*attempt, canaries int, pool func(*workload) bool) {
-	if t := j.canaryRuns.pendingCanary(j.c, attempts, canaries, pool); t != nil {
-		d.violate("%s is stamped, and the Pods of its canary %s have not stayed ready with %s for %s", d.w.key, t.w.key, t.value, j.canaryRuns.soak)
+func (o *oracle) checkFollower(d *decision, attempts []*attempt, canaries int, pool func(*workload) bool) {
+	if t := o.canaryRuns.pendingCanary(o.c, attempts, canaries, pool); t != nil {
+		d.violate("%s is stamped, and the Pods of its canary %s have not stayed ready with %s for %s", d.w.key, t.w.key, t.value, o.canaryRuns.soak)
 	}
 }
 
 // checkSoak checks the success of a canary under any policies: a Pod has stayed ready for the soak.
-func (j *oracle) checkSoak(d *decision) {
+func (o *oracle) checkSoak(d *decision) {
 	last := d.Request.Status.CurrentRollout
 	soak := d.policies.soak()
 	if last == nil || !last.Soaking || soak == 0 || d.spec.replicas == 0 || d.spec.partition > 0 || d.spec.onDelete {
 		return
 	}
 	if !slices.ContainsFunc(d.w.pods, func(p *pod) bool { return p.readyFor(soak) }) {
-		j.fail("the canary %s succeeds, and none of its Pods has stayed ready for %s", d.w.key, soak)
+		o.fail("the canary %s succeeds, and none of its Pods has stayed ready for %s", d.w.key, soak)
 	}
 }
 
 // soakEnd is the latest time at which the Pods of a workload that KICK has restarted may still be soaking.
-func (w *workload) soakEnd(r policySet) (end time.Time) {
-	if soak := r.soak(); soak > 0 && w.lastRestart.stamp != "" {
+func (w *workload) soakEnd(policies policySet) (end time.Time) {
+	if soak := policies.soak(); soak > 0 && w.lastRestart.stamp != "" {
 		for _, p := range w.live() {
 			end = latest(end, p.readyAt.Add(soak+tolerance))
 		}
@@ -182,22 +183,22 @@ func (w *workload) soakEnd(r policySet) (end time.Time) {
 	return end
 }
 
-func (r policySet) canaries() (most int) {
-	for _, p := range r {
+func (policies policySet) canaries() (most int) {
+	for _, p := range policies {
 		most = max(most, int(p.Spec.Restart.Canary))
 	}
 	return most
 }
 
 // namespaced leaves out the cluster policies.
-func (r policySet) namespaced() policySet {
-	return slices.DeleteFunc(slices.Clone(r), func(p *v1alpha1.KickPolicy) bool { return p.Namespace == "" })
+func (policies policySet) namespaced() policySet {
+	return slices.DeleteFunc(slices.Clone(policies), func(p *v1alpha1.KickPolicy) bool { return p.Namespace == "" })
 }
 
 // soak is the longest soak of the policies that ask for canaries, or of all policies if none does.
-func (r policySet) soak() time.Duration {
-	if r.canaries() > 0 {
-		r = slices.DeleteFunc(slices.Clone(r), func(p *v1alpha1.KickPolicy) bool { return p.Spec.Restart.Canary == 0 })
+func (policies policySet) soak() time.Duration {
+	if policies.canaries() > 0 {
+		policies = slices.DeleteFunc(slices.Clone(policies), func(p *v1alpha1.KickPolicy) bool { return p.Spec.Restart.Canary == 0 })
 	}
-	return r.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.CanarySoak })
+	return policies.longest(func(restart v1alpha1.Restart) *v1alpha1.Duration { return restart.CanarySoak })
 }

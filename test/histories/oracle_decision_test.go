@@ -34,41 +34,41 @@ type decision struct {
 }
 
 // checkDecision checks a decision before the manager carries it out.
-func (j *oracle) checkDecision(m *manager, made restarts.Decision) {
+func (o *oracle) checkDecision(m *manager, made restarts.Decision) {
 	key := keyOf(made.Workload.Key)
-	d := &decision{Decision: made, view: m.view(made.Workload, made.Request), m: m, w: j.c.workloads[key]}
+	d := &decision{Decision: made, view: m.view(made.Workload, made.Request), m: m, w: o.c.workloads[key]}
 	defer func() { m.decisions[key] = d }()
 	switch before, after := d.Request.Status.Phase, d.Step.Status.Phase; {
 	case d.Step.Delete && !before.Terminal():
-		j.fail("a request that is %s is deleted", before)
+		o.fail("a request that is %s is deleted", before)
 	case d.Step.Delete, m.stopped, d.w == nil, d.w.uid != d.Workload.UID():
 		return
 	case d.Step.Stamp != "":
-		j.checkRestartDecision(d)
+		o.checkRestartDecision(d)
 	case after.Terminal() && after != before:
-		j.checkCompletion(d)
+		o.checkCompletion(d)
 	}
-	j.checkCanaryWait(d)
-	j.checkIdempotent(d)
-	j.checkRoundTrip(d)
-	j.checkExplanation(d)
+	o.checkCanaryWait(d)
+	o.checkIdempotent(d)
+	o.checkRoundTrip(d)
+	o.checkExplanation(d)
 }
 
 // checkRoundTrip checks that storing a status changes nothing in it, such as a fraction of a second. KICK goes on with the status that it has
 // sent, and another replica with the stored one.
-func (j *oracle) checkRoundTrip(d *decision) {
+func (o *oracle) checkRoundTrip(d *decision) {
 	var stored v1alpha1.KickRequestStatus
 	encoded, err := json.Marshal(d.Step.Status)
 	if err == nil {
 		err = json.Unmarshal(encoded, &stored)
 	}
 	if err != nil || !equality.Semantic.DeepEqual(d.Step.Status, stored) {
-		j.fail("storing the status of %s changes it: %v (-sent +stored):\n%s", d.w.key, err, cmp.Diff(d.Step.Status, stored))
+		o.fail("storing the status of %s changes it: %v (-sent +stored):\n%s", d.w.key, err, cmp.Diff(d.Step.Status, stored))
 	}
 }
 
 // checkIdempotent checks that the same facts lead to the same step once its status is stored.
-func (j *oracle) checkIdempotent(d *decision) {
+func (o *oracle) checkIdempotent(d *decision) {
 	again := request.Next(d.Step.Status, d.Facts, d.Settings, d.Now)
 	sameInstant := d.Step.Stamp != "" && d.Facts.Denial.Stamp == d.Step.Stamp
 	// What the age of a workload proves depends on whether its request waits. That makes a difference where it has taken over Pods.
@@ -80,10 +80,10 @@ func (j *oracle) checkIdempotent(d *decision) {
 		again.Status.Progress = d.Step.Status.Progress // A new message hides the progress, so the next step may record it.
 	}
 	if !equality.Semantic.DeepEqual(d.Step.Status, again.Status) {
-		j.fail("a repeated step of %s decides otherwise (-first +second):\n%s", d.w.key, cmp.Diff(d.Step.Status, again.Status))
+		o.fail("a repeated step of %s decides otherwise (-first +second):\n%s", d.w.key, cmp.Diff(d.Step.Status, again.Status))
 	}
 	if d.Step.Stamp != "" && again.Stamp != d.Step.Stamp {
-		j.fail("I6: a repeated step stamps %s after %s", again.Stamp, d.Step.Stamp)
+		o.fail("I6: a repeated step stamps %s after %s", again.Stamp, d.Step.Stamp)
 	}
 }
 
@@ -93,8 +93,8 @@ func (d *decision) duringOwnRollout() bool {
 }
 
 // checkStatus checks what holds for every status.
-func (j *oracle) checkStatus(s *v1alpha1.KickRequestStatus) {
-	j.checkHistory(s)
+func (o *oracle) checkStatus(s *v1alpha1.KickRequestStatus) {
+	o.checkHistory(s)
 	trueConditions := 0
 	all := map[string]metav1.ConditionStatus{}
 	for _, condition := range s.Conditions {
@@ -103,60 +103,60 @@ func (j *oracle) checkStatus(s *v1alpha1.KickRequestStatus) {
 			trueConditions++
 		}
 		if len(condition.Message) > maxMessage || condition.Reason == "" {
-			j.fail("condition %s: reason %q, %d bytes of message", condition.Type, condition.Reason, len(condition.Message))
+			o.fail("condition %s: reason %q, %d bytes of message", condition.Type, condition.Reason, len(condition.Message))
 		}
 	}
 	if trueConditions != 1 || len(all) != 4 {
-		j.fail("of Ready, Reconciling and Stalled %d are True: %v", trueConditions, all)
+		o.fail("of Ready, Reconciling and Stalled %d are True: %v", trueConditions, all)
 	}
 	endedWell := s.Phase == v1alpha1.PhaseSucceeded || s.Phase == v1alpha1.PhaseNoLongerRequired
 	if (all[v1alpha1.ConditionReady] == metav1.ConditionTrue) != endedWell {
-		j.fail("Ready is %s in %s", all[v1alpha1.ConditionReady], s.Phase)
+		o.fail("Ready is %s in %s", all[v1alpha1.ConditionReady], s.Phase)
 	}
 	if s.Phase.Terminal() != (s.CompletedAt != nil) {
-		j.fail("%s, completed at %v", s.Phase, s.CompletedAt)
+		o.fail("%s, completed at %v", s.Phase, s.CompletedAt)
 	}
 	encoded, err := json.Marshal(s)
 	if err != nil || len(encoded) > maxStatus {
-		j.fail("a status of %d bytes: %v", len(encoded), err)
+		o.fail("a status of %d bytes: %v", len(encoded), err)
 	}
 	if strings.Contains(string(encoded), contentMark) {
-		j.fail("I7: content of a source in the status: %s", encoded)
+		o.fail("I7: content of a source in the status: %s", encoded)
 	}
 }
 
 // checkHistory checks that the history holds each restart once, with its cause and its end.
-func (j *oracle) checkHistory(s *v1alpha1.KickRequestStatus) {
+func (o *oracle) checkHistory(s *v1alpha1.KickRequestStatus) {
 	for i, r := range s.History {
 		switch newer := s.History[max(0, i-1)]; {
 		case r.Result == "" && (i > 0 || s.Phase.Terminal()):
-			j.fail("restart %d of the history has no end", i)
+			o.fail("restart %d of the history has no end", i)
 		case len(r.Sources) == 0 && r.Manual == nil:
-			j.fail("restart %d of the history has no cause", i)
+			o.fail("restart %d of the history has no cause", i)
 		case i > 0 && equality.Semantic.DeepEqual([]any{r.StartedAt, r.Sources, r.Manual}, []any{newer.StartedAt, newer.Sources, newer.Manual}):
-			j.fail("restart %d is in the history twice", i)
+			o.fail("restart %d is in the history twice", i)
 		}
 	}
 	if s.Phase == v1alpha1.PhaseSucceeded && (len(s.History) == 0 || s.History[0].Result != v1alpha1.ReasonSucceeded) {
-		j.fail("the history lacks the success of the request")
+		o.fail("the history lacks the success of the request")
 	}
 }
 
 // checkCompletion checks that a request ends for a true reason.
-func (j *oracle) checkCompletion(d *decision) {
+func (o *oracle) checkCompletion(d *decision) {
 	switch reason := reasonOf(&d.Step.Status); {
 	case reason == v1alpha1.ReasonNotManaged:
 		// A key that is absent may have no date.
-		if slices.ContainsFunc(j.c.targets(d.view), func(t target) bool { return t.keys == nil || len(selectKeys(t.data, t.keys)) > 0 }) {
-			j.fail("%s is managed and ends in %s", d.w.key, reason)
+		if slices.ContainsFunc(o.c.targets(d.view), func(t target) bool { return t.keys == nil || len(selectKeys(t.data, t.keys)) > 0 }) {
+			o.fail("%s is managed and ends in %s", d.w.key, reason)
 		}
 		d.w.manual = nil
 	case d.Step.Status.Phase == v1alpha1.PhaseFailed:
-		j.checkFailure(d, reason)
+		o.checkFailure(d, reason)
 	case reason == v1alpha1.ReasonSucceeded:
-		j.checkSoak(d)
-		j.checkSuccess(d)
+		o.checkSoak(d)
+		o.checkSuccess(d)
 	default:
-		j.checkSuccess(d)
+		o.checkSuccess(d)
 	}
 }

@@ -8,18 +8,18 @@ import (
 )
 
 // acceptDowntime reports whether every policy that manages the workload lets the only Pod of a Rollout be evicted.
-func (r policySet) acceptDowntime() bool {
-	return !slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool {
+func (policies policySet) acceptDowntime() bool {
+	return !slices.ContainsFunc(policies, func(p *v1alpha1.KickPolicy) bool {
 		return !restrictOnly(p) && p.Spec.Restart.Downtime != v1alpha1.DowntimeAccept
 	})
 }
 
 // evictionBlocker says why a Rollout may not be restarted now, even with an override. It is empty if it may, and for other kinds.
-func (w *workload) evictionBlocker(r policySet) string {
+func (w *workload) evictionBlocker(policies policySet) string {
 	switch {
 	case !w.isArgoRollout():
 		return ""
-	case w.desired() == 1 && !r.acceptDowntime():
+	case w.desired() == 1 && !policies.acceptDowntime():
 		return "its only Pod would be evicted before another starts"
 	case w.evictionsAllowed() <= 0:
 		return "its controller could evict no Pod"
@@ -47,9 +47,9 @@ func (w *workload) leftToRelease(v view, need restartNeed) bool {
 }
 
 // endReleases promotes each release that a request waits for. A new release has to follow one that was reverted.
-func (m *actor) endReleases() {
-	for _, w := range m.c.sortedWorkloads() {
-		r := m.c.objects.request(w.key)
+func (a *actor) endReleases() {
+	for _, w := range a.c.sortedWorkloads() {
+		r := a.c.objects.request(w.key)
 		switch {
 		case r == nil, !w.isArgoRollout():
 		case reasonOf(&r.Status) != v1alpha1.ReasonReleaseInProgress && reasonOf(&r.Status) != v1alpha1.ReasonReleaseFailed:
@@ -63,9 +63,9 @@ func (m *actor) endReleases() {
 }
 
 // checkEviction checks I5 for a Rollout, and that KICK lets a healthy release go on. It skips a decision on an outdated Rollout.
-func (j *oracle) checkEviction(d *decision) {
+func (o *oracle) checkEviction(d *decision) {
 	w := d.w
-	if !w.isArgoRollout() || d.Workload.ResourceVersion() != j.c.objects[address{string(w.key.kind), w.key.name}].GetResourceVersion() {
+	if !w.isArgoRollout() || d.Workload.ResourceVersion() != o.c.objects[address{string(w.key.kind), w.key.name}].GetResourceVersion() {
 		return
 	}
 	if blocker := w.evictionBlocker(d.policies); blocker != "" {

@@ -13,7 +13,7 @@ import (
 )
 
 // checkExplanation checks that the explanation of the plugin agrees with the decision. The explanation reads all evidence.
-func (j *oracle) checkExplanation(d *decision) {
+func (o *oracle) checkExplanation(d *decision) {
 	facts, complete := d.completeFacts()
 	if !complete {
 		return
@@ -22,21 +22,21 @@ func (j *oracle) checkExplanation(d *decision) {
 	decided := d.Step
 	shown := explanation.Step
 	if shown.Status.Phase != decided.Status.Phase || reasonOf(&shown.Status) != reasonOf(&decided.Status) || shown.Stamp != decided.Stamp {
-		if d.idle() && d.w.hasAdoptedPods() && j.c.managerStartedAfter(d.w.created) {
-			j.noteLimit(limitAdoptedPods, d.w, d.w.created)
+		if d.idle() && d.w.hasAdoptedPods() && o.c.managerStartedAfter(d.w.created) {
+			o.noteLimit(limitAdoptedPods, d.w, d.w.created)
 			return
 		}
-		j.fail("%s is explained as %s/%s (stamp %q) and decided as %s/%s (stamp %q)", d.w.key, shown.Status.Phase,
+		o.fail("%s is explained as %s/%s (stamp %q) and decided as %s/%s (stamp %q)", d.w.key, shown.Status.Phase,
 			reasonOf(&shown.Status), shown.Stamp, decided.Status.Phase, reasonOf(&decided.Status), decided.Stamp)
 	}
-	j.checkExplainedGate(d, explanation)
-	j.checkExplainedEvidence(d, explanation)
-	j.checkWaitCommand(d, facts)
+	o.checkExplainedGate(d, explanation)
+	o.checkExplainedEvidence(d, explanation)
+	o.checkWaitCommand(d, facts)
 }
 
 // checkWaitCommand checks that kubectl kick wait, called after the decision, agrees with the request: it ends when the request does, and with
 // the same sentence.
-func (j *oracle) checkWaitCommand(d *decision, facts assess.Facts) {
+func (o *oracle) checkWaitCommand(d *decision, facts assess.Facts) {
 	status := &d.Step.Status
 	if d.Step.Stamp != "" || d.duringOwnRollout() && d.Step.Status.Phase != v1alpha1.PhaseExecuting {
 		return // The facts do not show the stamp yet, or only the template was judged.
@@ -49,15 +49,15 @@ func (j *oracle) checkWaitCommand(d *decision, facts assess.Facts) {
 	endsNow := !status.CompletedAt.Equal(d.Request.Status.CompletedAt)
 	switch stage := requeststatus.StageOf(status); {
 	case !stage.Ended() && delivery != assess.InProgress:
-		j.fail("the wait for %s ends (%d), and its request is %s/%s", d.w.key, delivery, status.Phase, reasonOf(status))
+		o.fail("the wait for %s ends (%d), and its request is %s/%s", d.w.key, delivery, status.Phase, reasonOf(status))
 	case stage == requeststatus.Failed && delivery == assess.InProgress && len(review.Terminating.Pods) == 0:
-		j.fail("the wait for %s goes on, and its restart has failed", d.w.key)
+		o.fail("the wait for %s goes on, and its restart has failed", d.w.key)
 	case !stage.Ended(), stage == requeststatus.Failed, !endsNow:
 	case delivery != assess.Delivered:
-		j.fail("the wait for %s goes on (%d), and its request says: %s", d.w.key, delivery, status.Ready().Message)
+		o.fail("the wait for %s goes on (%d), and its request says: %s", d.w.key, delivery, status.Ready().Message)
 	case d.adoption != nil && d.adoption.requestWasOpen: // The request has checked a change that later counts as trusted.
 	case reasonOf(status) != v1alpha1.ReasonWithdrawn && review.Message() != status.Ready().Message:
-		j.fail("the wait for %s ends with %q, and its request with %q", d.w.key, review.Message(), status.Ready().Message)
+		o.fail("the wait for %s ends with %q, and its request with %q", d.w.key, review.Message(), status.Ready().Message)
 	}
 }
 
@@ -87,7 +87,7 @@ func (d *decision) completeFacts() (assess.Facts, bool) {
 }
 
 // checkExplainedGate checks that the explanation shows the status's reason as a closed link, and no closed link beside a stamp.
-func (j *oracle) checkExplainedGate(d *decision, explanation request.Explanation) {
+func (o *oracle) checkExplainedGate(d *decision, explanation request.Explanation) {
 	var closed []string
 	for _, link := range explanation.Gate {
 		if link.Block != nil {
@@ -97,12 +97,12 @@ func (j *oracle) checkExplainedGate(d *decision, explanation request.Explanation
 	gateStatus := d.Step.Status.Gate
 	switch {
 	case gateStatus != nil && !slices.Contains(closed, gateStatus.Reason):
-		j.fail("%s is held by %s, and %v are shown as closed", d.w.key, gateStatus.Reason, closed)
+		o.fail("%s is held by %s, and %v are shown as closed", d.w.key, gateStatus.Reason, closed)
 	case d.Step.Stamp != "" && len(closed) > 0 && !d.decidedBefore():
-		j.fail("%s is restarted, and %v are shown as closed", d.w.key, closed)
+		o.fail("%s is restarted, and %v are shown as closed", d.w.key, closed)
 	}
 	if len(explanation.Gate) != len(gate.RunChecks(gate.Input{})) {
-		j.fail("%d links are shown", len(explanation.Gate))
+		o.fail("%d links are shown", len(explanation.Gate))
 	}
 }
 
@@ -113,7 +113,7 @@ func (d *decision) decidedBefore() bool {
 }
 
 // checkExplainedEvidence checks that the verdict follows from the evidence shown.
-func (j *oracle) checkExplainedEvidence(d *decision, explanation request.Explanation) {
+func (o *oracle) checkExplainedEvidence(d *decision, explanation request.Explanation) {
 	if !d.Facts.Rollout.Complete {
 		return // Over a rollout that is stuck the template is judged, not the Pods.
 	}
@@ -121,14 +121,14 @@ func (j *oracle) checkExplainedEvidence(d *decision, explanation request.Explana
 	fresh := reason == v1alpha1.ReasonAlreadyFresh || reason == v1alpha1.ReasonSucceeded
 	switch justEnded := !d.Request.Status.Phase.Terminal() && d.Step.Status.Phase.Terminal(); {
 	case justEnded && fresh && len(explanation.ChangesToDeliver) > 0:
-		j.fail("%s ends in %s, and is shown as stale: %+v", d.w.key, reason, explanation.ChangeResults)
+		o.fail("%s ends in %s, and is shown as stale: %+v", d.w.key, reason, explanation.ChangeResults)
 	case d.Step.Stamp != "" && len(explanation.ChangesToDeliver) == 0:
-		j.fail("%s is restarted, and is shown as fresh: %+v", d.w.key, explanation.ChangeResults)
+		o.fail("%s is restarted, and is shown as fresh: %+v", d.w.key, explanation.ChangeResults)
 	}
 	for _, line := range explanation.ChangeResults {
 		older := slices.ContainsFunc(line.Pods, func(r freshness.PodResult) bool { return r.Reason == freshness.ScheduledBeforeChange })
 		if byTemplate := !line.CoveredUntil.IsZero(); !byTemplate && older != (line.Proof == freshness.Unproven) {
-			j.fail("%s: %s is %s, with the readings %+v", d.w.key, line.Source, line.Proof, line.Pods)
+			o.fail("%s: %s is %s, with the readings %+v", d.w.key, line.Source, line.Proof, line.Pods)
 		}
 	}
 }

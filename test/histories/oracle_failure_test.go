@@ -26,18 +26,18 @@ func (f *failure) covers(t target) bool {
 }
 
 // checkFailure checks that a request fails for what has really happened, and no sooner than it may.
-func (j *oracle) checkFailure(d *decision, reason string) {
+func (o *oracle) checkFailure(d *decision, reason string) {
 	w := d.w
 	violation := ""
 	switch reason {
 	case v1alpha1.ReasonRolloutDeadlineExceeded:
-		violation = j.deadlineViolation(d)
+		violation = o.deadlineViolation(d)
 	case v1alpha1.ReasonRolloutFailed:
 		if !d.deadlineExceeded {
 			violation = "its controller has not given up"
 		}
 	case v1alpha1.ReasonRolledBack:
-		violation = j.rollbackViolation(d)
+		violation = o.rollbackViolation(d)
 	case v1alpha1.ReasonStampRemoved:
 		if !w.lastRestart.removed() || w.lastRestart.removals < stampRetries {
 			violation = "its stamp was not removed often enough"
@@ -50,23 +50,23 @@ func (j *oracle) checkFailure(d *decision, reason string) {
 		violation = "that is no reason to fail"
 	}
 	if violation != "" {
-		j.fail("%s fails with %s, and %s", w.key, reason, violation)
+		o.fail("%s fails with %s, and %s", w.key, reason, violation)
 	}
-	w.failure = &failure{j.c.targets(d.view), w.manualRestartIn(d.Request)}
+	w.failure = &failure{o.c.targets(d.view), w.manualRestartIn(d.Request)}
 }
 
 // deadlineViolation says why a rollout may not count as stuck, empty if it may.
-func (j *oracle) deadlineViolation(d *decision) string {
-	recent := j.c.now.Add(2*tolerance - d.policies.deadline()) // A clock may be late at the last progress, and ahead now.
+func (o *oracle) deadlineViolation(d *decision) string {
+	recent := o.c.now.Add(2*tolerance - d.policies.deadline()) // A clock may be late at the last progress, and ahead now.
 	switch {
 	case d.lastRestart.stamp == "" || d.spec.id.stamp != d.lastRestart.stamp:
 		return "the rollout is not KICK's"
 	case d.fullyAvailable && !d.recentlyCrashed(), d.spec.paused || d.spec.onDelete:
 		return "no rollout is under way"
 	case d.lastRestart.writtenAt.After(recent):
-		return "it was stamped only " + j.c.now.Sub(d.lastRestart.writtenAt).String() + " ago"
+		return "it was stamped only " + o.c.now.Sub(d.lastRestart.writtenAt).String() + " ago"
 	case d.progressedAt.After(recent.Add(d.w.timing.controller)):
-		return "its rollout made progress " + j.c.now.Sub(d.progressedAt).String() + " ago"
+		return "its rollout made progress " + o.c.now.Sub(d.progressedAt).String() + " ago"
 	case d.spec.id == d.w.spec.id && d.w.terminatingAfter(recent):
 		return "an old Pod shuts down"
 	default:
@@ -82,15 +82,15 @@ func (d *decision) recentlyCrashed() bool {
 }
 
 // rollbackViolation says why a restart may not count as rolled back, empty if it may.
-func (j *oracle) rollbackViolation(d *decision) string {
+func (o *oracle) rollbackViolation(d *decision) string {
 	last := d.lastRestart
 	switch {
 	case !last.removed() || d.spec.id.stamp == last.stamp:
 		return "it carries its stamp"
-	case j.c.now.Sub(last.writtenAt) < toolReactionTime-2*tolerance:
+	case o.c.now.Sub(last.writtenAt) < toolReactionTime-2*tolerance:
 		return "only a tool is that quick"
 	case last.removedAt.Sub(last.writtenAt) < toolReactionTime-2*tolerance:
-		j.noteLimit(limitLateStampRemoval, d.w, last.removedAt)
+		o.noteLimit(limitLateStampRemoval, d.w, last.removedAt)
 	}
 	return ""
 }

@@ -42,30 +42,31 @@ func (c *cluster) records() facts.Records {
 }
 
 // noteRead takes note if a manager reads a source.
-func (j *oracle) noteRead(m *manager, at address) {
+func (o *oracle) noteRead(m *manager, at address) {
 	if at.kind == "KickLedger" {
 		clear(m.sourceReads) // The manager has lost a race and takes over the records of the winner.
 	}
 	name := sourceref.Source{Kind: v1alpha1.SourceKind(at.kind), Name: at.name}
-	current := j.c.sources[name]
+	current := o.c.sources[name]
 	if current == nil {
 		return
 	}
 	s := sourceRead{
-		name: name, resourceVersion: j.c.objects[at].GetResourceVersion(), old: m.ledger.Get(sourceKey(name)),
-		written: current.written, at: j.c.now, clock: latest(m.clock.Now(), j.c.second().Add(time.Microsecond)), version: j.c.content(name).version, previous: -1,
+		name: name, resourceVersion: o.c.objects[at].GetResourceVersion(), old: m.ledger.Get(sourceKey(name)),
+		written: current.written, at: o.c.now, clock: latest(m.clock.Now(), o.c.second().Add(time.Microsecond)), version: o.c.content(name).version, previous: -1,
 	}
 	s.maySeeCreation = !current.written.After(current.created) && s.at.Sub(current.created) < time.Minute+tolerance
 	older := func(p client.Object) bool { return p.GetCreationTimestamp().Time.Before(current.created) }
 	s.seesCreation = s.maySeeCreation && s.at.Sub(current.written) < time.Minute-tolerance && slices.ContainsFunc(m.cache.all("KickPolicy"), older)
 	if s.old != nil {
-		s.previous = j.c.contentAt[s.old.ResourceVersion]
+		s.previous = o.c.contentAt[s.old.ResourceVersion]
 	}
 	if s.first() {
-		j.noteFirstRead(s)
+		o.noteFirstRead(s)
 	}
-	if m.sourceReads[name] = s; s.previous < s.version {
-		j.changeReads[name] = append(j.changeReads[name], s)
+	m.sourceReads[name] = s
+	if s.previous < s.version {
+		o.changeReads[name] = append(o.changeReads[name], s)
 	}
 }
 
@@ -73,9 +74,9 @@ func (j *oracle) noteRead(m *manager, at address) {
 func (s sourceRead) first() bool { return s.previous < 0 }
 
 // readsOfChange returns the reads that were the first of their manager to show a change.
-func (j *oracle) readsOfChange(name sourceref.Source, change int) []sourceRead {
+func (o *oracle) readsOfChange(name sourceref.Source, change int) []sourceRead {
 	var found []sourceRead
-	for _, s := range j.changeReads[name] {
+	for _, s := range o.changeReads[name] {
 		if s.previous < change && change <= s.version {
 			found = append(found, s)
 		}
@@ -84,67 +85,67 @@ func (j *oracle) readsOfChange(name sourceref.Source, change int) []sourceRead {
 }
 
 // checkRecords checks the records that a manager has made of its last reads.
-func (j *oracle) checkRecords(m *manager, records facts.Records) {
+func (o *oracle) checkRecords(m *manager, records facts.Records) {
 	for _, name := range slices.SortedFunc(maps.Keys(m.sourceReads), byName) {
 		s := m.sourceReads[name]
 		if record := records.Get(sourceKey(name)); record != nil && record.ResourceVersion == s.resourceVersion {
-			j.logf("%s: change %d of %s is dated %s", m, j.c.contentAt[s.resourceVersion], name, record.ChangedAt.UTC().Format(clockFormat))
-			j.checkTimestamp(s, record.ChangedAt)
+			o.logf("%s: change %d of %s is dated %s", m, o.c.contentAt[s.resourceVersion], name, record.ChangedAt.UTC().Format(clockFormat))
+			o.checkTimestamp(s, record.ChangedAt)
 		}
 	}
 	clear(m.sourceReads)
 }
 
 // checkTimestamp checks the date on record against the history. A date may be too early only within the known limits.
-func (j *oracle) checkTimestamp(s sourceRead, date time.Time) {
-	history := j.c.history[s.name]
+func (o *oracle) checkTimestamp(s sourceRead, date time.Time) {
+	history := o.c.history[s.name]
 	if s.first() {
-		j.checkFirstReadTimestamp(s, history[s.version], date)
+		o.checkFirstReadTimestamp(s, history[s.version], date)
 		return
 	}
 	switch same := maps.Equal(history[s.previous].data, history[s.version].data); {
 	case same && !date.Equal(s.old.ChangedAt):
-		j.fail("I6: %s is the same, and its date moves from %s to %s", s.name, s.old.ChangedAt, date)
+		o.fail("I6: %s is the same, and its date moves from %s to %s", s.name, s.old.ChangedAt, date)
 	case !same && !date.After(s.old.ChangedAt):
-		j.fail("I2: %s has changed, and its date stays %s", s.name, date)
+		o.fail("I2: %s has changed, and its date stays %s", s.name, date)
 	case !same:
-		j.checkChangeTimestamp(s, history[s.version], date)
+		o.checkChangeTimestamp(s, history[s.version], date)
 	}
 }
 
-func (j *oracle) checkFirstReadTimestamp(s sourceRead, last change, date time.Time) {
+func (o *oracle) checkFirstReadTimestamp(s sourceRead, last change, date time.Time) {
 	switch early := last.at.Sub(date); {
 	case !date.Equal(s.written):
-		j.fail("I1: the first sight of %s is dated %s, and the API server says %s", s.name, date, s.written)
+		o.fail("I1: the first sight of %s is dated %s, and the API server says %s", s.name, date, s.written)
 	case early >= time.Second && !last.noTimestamp:
-		j.fail("I1: the first sight of %s is dated %s before its change", s.name, early)
+		o.fail("I1: the first sight of %s is dated %s before its change", s.name, early)
 	}
 }
 
-func (j *oracle) checkChangeTimestamp(s sourceRead, last change, date time.Time) {
+func (o *oracle) checkChangeTimestamp(s sourceRead, last change, date time.Time) {
 	byServer := s.written.After(s.old.LastWrite)
 	ahead := date.After(s.clock) && date.After(s.old.ChangedAt.Add(sourcerecord.Precision))
 	switch {
 	case ahead && byServer && !date.Before(s.written.Add(time.Second)), ahead && !byServer && !date.Equal(s.written):
-		j.fail("I6: a change of %s, written in the second %s and read at %s, is dated %s", s.name, s.written, s.clock, date)
+		o.fail("I6: a change of %s, written in the second %s and read at %s, is dated %s", s.name, s.written, s.clock, date)
 	case date.After(last.at.Truncate(time.Second)): // That is later than every earlier arrival, which has whole seconds.
 	case byServer && last.noTimestamp: // A key was removed after another write.
 	default:
-		j.fail("I2: the change of %s at %s is dated %s (clock %s)", s.name, last.at, date, s.clock)
+		o.fail("I2: the change of %s at %s is dated %s (clock %s)", s.name, last.at, date, s.clock)
 	}
 }
 
 // sourcesRecordedBefore reports whether all sources of a new workload are on record, delivered, and older than the workload.
-func (j *oracle) sourcesRecordedBefore(w *workload) bool {
+func (o *oracle) sourcesRecordedBefore(w *workload) bool {
 	names := w.uses().sources()
-	if len(j.c.managers) != 1 || j.c.managers[0].working {
+	if len(o.c.managers) != 1 || o.c.managers[0].working {
 		return false // Two leaders may deliver a change twice, and a stalled leader late.
 	}
 	for _, name := range names {
 		// The manager may not know yet that a second leader has delivered a change.
-		for _, records := range []facts.Records{j.c.records(), j.c.managers[0].ledger} {
+		for _, records := range []facts.Records{o.c.records(), o.c.managers[0].ledger} {
 			record := records.Get(sourceKey(name))
-			if record == nil || record.Pending || j.c.contentAt[record.ResourceVersion] != j.c.content(name).version ||
+			if record == nil || record.Pending || o.c.contentAt[record.ResourceVersion] != o.c.content(name).version ||
 				record.ChangedAt.After(w.created) {
 				return false
 			}

@@ -36,44 +36,45 @@ type activity struct {
 }
 
 // noteActivity lets the time for I10 begin anew.
-func (j *oracle) noteActivity() { j.lastActivityAt = j.c.now }
+func (o *oracle) noteActivity() { o.lastActivityAt = o.c.now }
 
 // noteEdit notes a change of a source. Changes that come within a second count as one.
-func (j *oracle) noteEdit() {
-	if j.noteActivity(); len(j.edits) == 0 || j.c.now.Sub(j.edits[len(j.edits)-1]) > time.Second {
-		j.edits = append(j.edits, j.c.now)
+func (o *oracle) noteEdit() {
+	o.noteActivity()
+	if len(o.edits) == 0 || o.c.now.Sub(o.edits[len(o.edits)-1]) > time.Second {
+		o.edits = append(o.edits, o.c.now)
 	}
 }
 
 // maxWait is how long a workload may stay stale or unhealthy. Each recent edit may double the minimum interval once.
-func (j *oracle) maxWait(since time.Time) time.Duration {
-	old, _ := slices.BinarySearchFunc(j.edits, since.Add(-editWindow), time.Time.Compare)
-	return deliveryTime + min(defaultInterval<<min(len(j.edits)-old, 4), maxInterval)
+func (o *oracle) maxWait(since time.Time) time.Duration {
+	old, _ := slices.BinarySearchFunc(o.edits, since.Add(-editWindow), time.Time.Compare)
+	return deliveryTime + min(defaultInterval<<min(len(o.edits)-old, 4), maxInterval)
 }
 
 // watchWaits checks I10 from now on, for as long as the condition holds.
-func (j *oracle) watchWaits(while func() bool) {
+func (o *oracle) watchWaits(while func() bool) {
 	if !while() {
 		return
 	}
-	for _, w := range j.c.sortedWorkloads() {
-		j.checkWaitEnds(w)
+	for _, w := range o.c.sortedWorkloads() {
+		o.checkWaitEnds(w)
 	}
-	j.c.after(10*time.Second, func() { j.watchWaits(while) })
+	o.c.after(10*time.Second, func() { o.watchWaits(while) })
 }
 
-func (j *oracle) checkWaitEnds(w *workload) {
-	c := j.c
+func (o *oracle) checkWaitEnds(w *workload) {
+	c := o.c
 	if w.stalledExternally() || w.awaitsPromotion() {
 		w.waitExplainedAt = c.now
 	}
-	if len(c.managers) == 0 || c.now.Sub(j.lastActivityAt) < deliveryTime || w.hasBadContent() || c.chart.releasing(w) {
+	if len(c.managers) == 0 || c.now.Sub(o.lastActivityAt) < deliveryTime || w.hasBadContent() || c.chart.releasing(w) {
 		return
 	}
 	problem, since := w.oldestProblem()
-	since = latest(since, j.lastActivityAt, c.managers[0].startedAt)
-	if problem != "" && c.now.Sub(since) > j.maxWait(since) && c.now.Sub(w.waitExplainedAt) > scalingTolerance {
-		j.fail("I10: nobody has acted for %s, and in %s %s; its request is %s",
+	since = latest(since, o.lastActivityAt, c.managers[0].startedAt)
+	if problem != "" && c.now.Sub(since) > o.maxWait(since) && c.now.Sub(w.waitExplainedAt) > scalingTolerance {
+		o.fail("I10: nobody has acted for %s, and in %s %s; its request is %s",
 			c.now.Sub(since).Round(time.Second), w.key, problem, c.describeRequest(w))
 	}
 }
@@ -89,16 +90,16 @@ func (w *workload) hasBadContent() bool {
 
 // staleReads lists what the Pods that stay have read before a change.
 func (w *workload) staleReads() []comparison {
-	return slices.DeleteFunc(w.c.compare(w.live(), w.c.actualView(w)), func(o comparison) bool { return !o.stale() })
+	return slices.DeleteFunc(w.c.compare(w.live(), w.c.actualView(w)), func(comp comparison) bool { return !comp.stale() })
 }
 
 // oldestProblem describes the Pod that has been stale or unready for the longest time. It is empty if there is none. A Pod without an image is
 // nothing that KICK could fix.
 func (w *workload) oldestProblem() (text string, since time.Time) {
 	since = w.c.now
-	for _, o := range w.staleReads() {
-		if at := w.c.history[o.source][o.r.version+1].at; at.Before(since) && w.c.oracle.missed(o) {
-			text = o.String()
+	for _, comp := range w.staleReads() {
+		if at := w.c.history[comp.source][comp.r.version+1].at; at.Before(since) && w.c.oracle.missed(comp) {
+			text = comp.String()
 			since = at
 		}
 	}
@@ -142,7 +143,9 @@ func (w *workload) needsUserAction() bool {
 // lacksChangeOfFailedRelease reports whether a Pod lacks a change of a release that has failed.
 func (w *workload) lacksChangeOfFailedRelease() bool {
 	if ch := w.c.chart; ch.owns(w) {
-		ofRelease := func(o comparison) bool { return ch.wrote(o.source) || ch.editedVersions[o.source] == o.version }
+		ofRelease := func(comp comparison) bool {
+			return ch.wrote(comp.source) || ch.editedVersions[comp.source] == comp.version
+		}
 		return ch.upgradeFailed && slices.ContainsFunc(w.staleReads(), ofRelease)
 	}
 	failed := w.argo.phase == aborted || w.spec.id.imageMissing
@@ -150,15 +153,15 @@ func (w *workload) lacksChangeOfFailedRelease() bool {
 }
 
 // belongsToRelease reports whether a change came no later than the quiet period after the release of a Rollout began.
-func (w *workload) belongsToRelease(o comparison) bool {
-	return !o.at.After(w.deployedAt.Add(defaultQuiet + tolerance))
+func (w *workload) belongsToRelease(comp comparison) bool {
+	return !comp.at.After(w.deployedAt.Add(defaultQuiet + tolerance))
 }
 
 // awaitsPromotion reports whether a Rollout is paused, and its promotion is going to deliver all that its Pods lack. That pause is the
 // wait of whoever wrote the Rollout's steps.
 func (w *workload) awaitsPromotion() bool {
 	r := w.c.objects.request(w.key)
-	later := func(o comparison) bool { return !w.belongsToRelease(o) }
+	later := func(comp comparison) bool { return !w.belongsToRelease(comp) }
 	reported := r != nil && reasonOf(&r.Status) == v1alpha1.ReasonReleaseInProgress
 	return reported && w.argo.phase == pausedAtCanary && !slices.ContainsFunc(w.staleReads(), later)
 }

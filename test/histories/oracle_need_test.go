@@ -6,9 +6,9 @@ import (
 )
 
 // checkRestartNeeded checks I1 and I6: a staying Pod is older than a wish, or came to its node before a change that it cannot be shown to carry.
-func (j *oracle) checkRestartNeeded(d *decision) {
+func (o *oracle) checkRestartNeeded(d *decision) {
 	w := d.w
-	targets := j.c.targets(d.view)
+	targets := o.c.targets(d.view)
 	wanted := func(pods []*pod, older func(target) func(*pod) bool) bool {
 		if d.isManual() && slices.ContainsFunc(pods, createdBy(d.Facts.Manual.RequestedAt.Time)) {
 			return true
@@ -16,10 +16,10 @@ func (j *oracle) checkRestartNeeded(d *decision) {
 		return slices.ContainsFunc(targets, func(t target) bool { return slices.ContainsFunc(pods, older(t)) })
 	}
 	switch {
-	case wanted(w.live(), j.older):
-	case wanted(w.live(), j.mayLookOlder):
+	case wanted(w.live(), o.older):
+	case wanted(w.live(), o.mayLookOlder):
 		d.limit = limitLateTimestamp
-	case wanted(w.deletedSinceSync(), j.mayLookOlder):
+	case wanted(w.deletedSinceSync(), o.mayLookOlder):
 		d.limit = limitPodJustDeleted
 	default:
 		d.violate("I1, I6: %s is stamped, and no Pod needs a restart", w.key)
@@ -27,22 +27,22 @@ func (j *oracle) checkRestartNeeded(d *decision) {
 }
 
 // older matches the Pods that need a restart for a change.
-func (j *oracle) older(t target) func(*pod) bool {
-	return func(p *pod) bool { return p.consumes(t) && p.scheduledBy(t.at) && !j.freshDespiteAge(p, t) }
+func (o *oracle) older(t target) func(*pod) bool {
+	return func(p *pod) bool { return p.consumes(t) && p.scheduledBy(t.at) && !o.freshDespiteAge(p, t) }
 }
 
 // mayLookOlder also matches the Pods that came between a change and the latest date that a manager may have given it.
-func (j *oracle) mayLookOlder(t target) func(*pod) bool {
-	date := j.latestTimestamp(t)
-	return func(p *pod) bool { return p.consumes(t) && p.scheduledBy(date) && !j.freshDespiteAge(p, t) }
+func (o *oracle) mayLookOlder(t target) func(*pod) bool {
+	date := o.latestTimestamp(t)
+	return func(p *pod) bool { return p.consumes(t) && p.scheduledBy(date) && !o.freshDespiteAge(p, t) }
 }
 
 // latestTimestamp is the latest date that a manager may have given a change: the API server's, or the time of the read if the server gave none.
-func (j *oracle) latestTimestamp(t target) time.Time {
+func (o *oracle) latestTimestamp(t target) time.Time {
 	date := t.at
-	for _, s := range j.readsOfChange(t.source, t.version) {
+	for _, s := range o.readsOfChange(t.source, t.version) {
 		date = latest(date, s.written)
-		if !s.first() && slices.ContainsFunc(j.c.history[t.source][t.version:s.version+1], func(c change) bool { return c.noTimestamp }) {
+		if !s.first() && slices.ContainsFunc(o.c.history[t.source][t.version:s.version+1], func(c change) bool { return c.noTimestamp }) {
 			date = latest(date, s.clock)
 		}
 	}

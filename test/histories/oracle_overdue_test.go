@@ -23,14 +23,14 @@ const (
 // stepTimeout is how long a manager may take for a step. A step may need several writes to come back through the watches.
 func (m *manager) stepTimeout() time.Duration { return stepTime + 4*m.latency }
 
-func (j *oracle) nextAudit() time.Time {
-	return j.auditedAt.Add(min(max(j.auditedAt.Sub(j.c.quietSince)/4, minAuditInterval), maxAuditInterval))
+func (o *oracle) nextAudit() time.Time {
+	return o.auditedAt.Add(min(max(o.auditedAt.Sub(o.c.quietSince)/4, minAuditInterval), maxAuditInterval))
 }
 
 // audit checks that no step is overdue.
-func (j *oracle) audit() {
-	c := j.c
-	j.auditedAt = c.now
+func (o *oracle) audit() {
+	c := o.c
+	o.auditedAt = c.now
 	if len(c.managers) != 1 {
 		return
 	}
@@ -40,11 +40,11 @@ func (j *oracle) audit() {
 		if !quietSince.Before(limit) {
 			continue
 		}
-		if step, since := j.dueStep(w, quietSince, comparison.stale); step == "" || !since.Before(limit) {
+		if step, since := o.dueStep(w, quietSince, comparison.stale); step == "" || !since.Before(limit) {
 			continue // An excuse counts only where KICK needs it.
 		}
-		if step, since := j.dueStep(w, quietSince, j.missed); step != "" && since.Before(limit) {
-			j.fail("I2: %s has been due for %s since %s; its request is %s", w.key, step, since.Format(clockFormat), c.describeRequest(w))
+		if step, since := o.dueStep(w, quietSince, o.missed); step != "" && since.Before(limit) {
+			o.fail("I2: %s has been due for %s since %s; its request is %s", w.key, step, since.Format(clockFormat), c.describeRequest(w))
 		}
 	}
 }
@@ -58,13 +58,13 @@ func (c *cluster) describeRequest(w *workload) string {
 }
 
 // dueStep names the step that KICK has to take for a workload, and since when. The name is empty if KICK may wait.
-func (j *oracle) dueStep(w *workload, quietSince time.Time, lacks func(comparison) bool) (step string, since time.Time) {
-	v := j.c.actualView(w)
-	r := j.c.objects.request(w.key)
+func (o *oracle) dueStep(w *workload, quietSince time.Time, lacks func(comparison) bool) (step string, since time.Time) {
+	v := o.c.actualView(w)
+	r := o.c.objects.request(w.key)
 	open := r != nil && !r.Status.Phase.Terminal()
-	need := j.neededRestart(w, v, lacks)
+	need := o.neededRestart(w, v, lacks)
 	switch {
-	case open && v.fullyAvailable && !j.anyOlder(w, v) && !j.c.waitsForDeletedSource(w, r):
+	case open && v.fullyAvailable && !o.anyOlder(w, v) && !o.c.waitsForDeletedSource(w, r):
 		return "the end of its request, since all old Pods are gone,", latest(quietSince, w.soakEnd(v.policies))
 	case open && rollingOut(&r.Status) && !v.fullyAvailable:
 		return "a failure, since its rollout is stuck,", w.stuckAt(quietSince, v.policies)
@@ -74,14 +74,14 @@ func (j *oracle) dueStep(w *workload, quietSince time.Time, lacks func(compariso
 		return "", quietSince
 	case !open && !v.fullyAvailable && !need.newerThan(w):
 		return "", quietSince // The rollout is going to bring the change.
-	case !open && !v.fullyAvailable && w.scopeChangedAt.Add(j.c.managers[0].stepTimeout()).After(need.at):
-		j.noteLimit(limitNoRequest, w, w.scopeChangedAt)
+	case !open && !v.fullyAvailable && w.scopeChangedAt.Add(o.c.managers[0].stepTimeout()).After(need.at):
+		o.noteLimit(limitNoRequest, w, w.scopeChangedAt)
 		return "", quietSince
 	case !open:
 		return "a request, since " + need.description + ",", quietSince
 	}
-	if since, permitted := j.unblockedSince(w, v, need, quietSince); permitted && j.notBlockedByOthers(w, v) {
-		return "a stamp, since " + need.description + ",", latest(since, j.othersQuietSince(w, v))
+	if since, permitted := o.unblockedSince(w, v, need, quietSince); permitted && o.notBlockedByOthers(w, v) {
+		return "a stamp, since " + need.description + ",", latest(since, o.othersQuietSince(w, v))
 	}
 	return "", quietSince
 }
@@ -104,19 +104,19 @@ type restartNeed struct {
 }
 
 // newerThan reports whether the present template is too old to settle the debt.
-func (d restartNeed) newerThan(w *workload) bool {
-	return d.at.After(w.templateChangedAt.Add(tolerance)) && w.revisionOlderThan(d.at)
+func (need restartNeed) newerThan(w *workload) bool {
+	return need.at.After(w.templateChangedAt.Add(tolerance)) && w.revisionOlderThan(need.at)
 }
 
 // asRead moves a debt back to the change that KICK knows, if the content has since changed and changed back unseen.
-func (j *oracle) asRead(d restartNeed) restartNeed {
-	history := j.c.history[d.target.source]
-	for _, s := range j.readsOfChange(d.target.source, d.target.version) {
-		if !s.first() && maps.Equal(selectKeys(history[s.previous].data, d.target.keys), selectKeys(d.target.data, d.target.keys)) {
-			d.at = history[s.previous].at
+func (o *oracle) asRead(need restartNeed) restartNeed {
+	history := o.c.history[need.target.source]
+	for _, s := range o.readsOfChange(need.target.source, need.target.version) {
+		if !s.first() && maps.Equal(selectKeys(history[s.previous].data, need.target.keys), selectKeys(need.target.data, need.target.keys)) {
+			need.at = history[s.previous].at
 		}
 	}
-	return d
+	return need
 }
 
 // revisionOlderThan reports whether the present template had its revision before an instant.
@@ -126,14 +126,14 @@ func (w *workload) revisionOlderThan(at time.Time) bool {
 }
 
 // neededRestart finds the debt of a workload. KICK owes nothing to Pods below a partition, or for a restart that has failed and was taken back.
-func (j *oracle) neededRestart(w *workload, v view, lacks func(comparison) bool) restartNeed {
+func (o *oracle) neededRestart(w *workload, v view, lacks func(comparison) bool) restartNeed {
 	var need restartNeed
-	r := j.c.objects.request(w.key)
+	r := o.c.objects.request(w.key)
 	pods := slices.DeleteFunc(w.live(), func(p *pod) bool { return int32(p.ordinal) < w.spec.partition })
 	failed := r != nil && r.Status.Phase == v1alpha1.PhaseFailed && w.failure != nil && (w.lastRestart.removed() || !v.fullyAvailable)
-	for _, o := range j.c.compare(pods, v) {
-		if !(failed && w.failure.covers(o.target)) && o.at.After(need.at) && !o.fromKubeletCache() && lacks(o) {
-			need = restartNeed{description: o.String(), at: o.at, target: o.target}
+	for _, comp := range o.c.compare(pods, v) {
+		if !(failed && w.failure.covers(comp.target)) && comp.at.After(need.at) && !comp.fromKubeletCache() && lacks(comp) {
+			need = restartNeed{description: comp.String(), at: comp.at, target: comp.target}
 		}
 	}
 	manual := w.manualRestartIn(r)
@@ -144,23 +144,23 @@ func (j *oracle) neededRestart(w *workload, v view, lacks func(comparison) bool)
 }
 
 // anyOlder reports whether a Pod that KICK has to restart or wait for may look older than a change or a wish.
-func (j *oracle) anyOlder(w *workload, v view) bool {
-	r := j.c.objects.request(w.key)
+func (o *oracle) anyOlder(w *workload, v view) bool {
+	r := o.c.objects.request(w.key)
 	if r != nil && r.Spec.Manual != nil && slices.ContainsFunc(w.pods, createdBy(r.Spec.Manual.RequestedAt.Time)) {
 		return true
 	}
 	if w.spec.onDelete && slices.ContainsFunc(w.pods, createdBy(w.lastRestart.writtenAt.Add(tolerance))) {
 		return true // The changes of that stamp count even if no policy covers them any more.
 	}
-	return slices.ContainsFunc(j.c.targets(v), func(t target) bool { return slices.ContainsFunc(w.pods, j.mayLookOlder(t)) })
+	return slices.ContainsFunc(o.c.targets(v), func(t target) bool { return slices.ContainsFunc(w.pods, o.mayLookOlder(t)) })
 }
 
 // stuckAt is when a rollout that has been calm since an instant is stuck.
-func (w *workload) stuckAt(quietSince time.Time, r policySet) time.Time {
+func (w *workload) stuckAt(quietSince time.Time, policies policySet) time.Time {
 	for _, p := range w.pods {
 		if p.deleted {
 			quietSince = latest(quietSince, p.deletedAt.Add(gracePeriod))
 		}
 	}
-	return quietSince.Add(r.deadline())
+	return quietSince.Add(policies.deadline())
 }

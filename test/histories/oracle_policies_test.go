@@ -68,8 +68,8 @@ func policiesFor(objects store, key workloadKey, labels map[string]string) polic
 }
 
 // has reports whether the rules hold this version of a policy.
-func (r policySet) has(p *v1alpha1.KickPolicy) bool {
-	return slices.ContainsFunc(r, func(q *v1alpha1.KickPolicy) bool { return q.ResourceVersion == p.ResourceVersion })
+func (policies policySet) has(p *v1alpha1.KickPolicy) bool {
+	return slices.ContainsFunc(policies, func(q *v1alpha1.KickPolicy) bool { return q.ResourceVersion == p.ResourceVersion })
 }
 
 // managingPolicies picks the acting policies, else the dry runs, else the suspended policies.
@@ -103,12 +103,12 @@ func managingPolicies(objects store, key workloadKey, labels map[string]string) 
 }
 
 // active reports whether the rules restart anything at all.
-func (r policySet) active() bool {
-	return len(r) > 0 && !slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool { return p.Spec.Suspend || p.Spec.DryRun })
+func (policies policySet) active() bool {
+	return len(policies) > 0 && !slices.ContainsFunc(policies, func(p *v1alpha1.KickPolicy) bool { return p.Spec.Suspend || p.Spec.DryRun })
 }
 
-func (r policySet) open(at time.Time) bool {
-	return !slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool { return !scheduleOpen(p.Spec.Schedule, at) })
+func (policies policySet) open(at time.Time) bool {
+	return !slices.ContainsFunc(policies, func(p *v1alpha1.KickPolicy) bool { return !scheduleOpen(p.Spec.Schedule, at) })
 }
 
 func followsKind(p *v1alpha1.KickPolicy, kind v1alpha1.SourceKind) bool {
@@ -121,20 +121,20 @@ func admits(p *v1alpha1.KickPolicy, kind v1alpha1.SourceKind, labels map[string]
 	return followsKind(p, kind) && labels["kick.dev/ignore"] != "true" && (selector == nil || matches(selector, labels))
 }
 
-func (r policySet) admits(kind v1alpha1.SourceKind, labels map[string]string) bool {
-	return slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool { return admits(p, kind, labels) })
+func (policies policySet) admits(kind v1alpha1.SourceKind, labels map[string]string) bool {
+	return slices.ContainsFunc(policies, func(p *v1alpha1.KickPolicy) bool { return admits(p, kind, labels) })
 }
 
 // byKey reports whether only the keys that are read count.
-func (r policySet) byKey(kind v1alpha1.SourceKind, labels map[string]string) bool {
-	return !slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool {
+func (policies policySet) byKey(kind v1alpha1.SourceKind, labels map[string]string) bool {
+	return !slices.ContainsFunc(policies, func(p *v1alpha1.KickPolicy) bool {
 		return admits(p, kind, labels) && p.Spec.Discovery.Granularity != v1alpha1.GranularityKey
 	})
 }
 
-func (r policySet) longest(of func(v1alpha1.Restart) *v1alpha1.Duration) time.Duration {
+func (policies policySet) longest(of func(v1alpha1.Restart) *v1alpha1.Duration) time.Duration {
 	var longest time.Duration
-	for _, p := range r {
+	for _, p := range policies {
 		if d := of(p.Spec.Restart); d != nil {
 			longest = max(longest, d.Duration)
 		}
@@ -142,8 +142,8 @@ func (r policySet) longest(of func(v1alpha1.Restart) *v1alpha1.Duration) time.Du
 	return longest
 }
 
-func (r policySet) deadline() time.Duration {
-	if d := r.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.RolloutDeadline }); d > 0 {
+func (policies policySet) deadline() time.Duration {
+	if d := policies.longest(func(restart v1alpha1.Restart) *v1alpha1.Duration { return restart.RolloutDeadline }); d > 0 {
 		return d
 	}
 	return 15 * time.Minute

@@ -60,7 +60,7 @@ func (w *workload) isUnreleased(t target) bool {
 
 // checkNotBeforeRelease checks that a restart starts no old code on a change that belongs to a release. A manual restart may do that, and so may a
 // later change, unless Helm is still about to apply its manifest.
-func (j *oracle) checkNotBeforeRelease(d *decision) {
+func (o *oracle) checkNotBeforeRelease(d *decision) {
 	w := d.w
 	if len(w.unreleased) == 0 || d.isManual() {
 		return
@@ -72,13 +72,13 @@ func (j *oracle) checkNotBeforeRelease(d *decision) {
 		}
 		old = podsOf(old, w.argo.stable)
 	}
-	targets := j.c.targets(d.view)
-	for _, o := range j.c.compare(old, d.view) {
-		later := func(t target) bool { return t.at.After(o.at) && !w.isUnreleased(t) }
-		known := w.unreleased[o.source].since.Add(d.m.latency).Before(j.c.now)
-		superseded := slices.ContainsFunc(targets, later) && !j.c.chart.releasing(w)
-		if w.isUnreleased(o.target) && o.stale() && known && !superseded {
-			d.violate("I11: %s is stamped, and change %d of %s belongs to a release that is %s", w.key, o.version, o.source, w.releaseState())
+	targets := o.c.targets(d.view)
+	for _, comp := range o.c.compare(old, d.view) {
+		later := func(t target) bool { return t.at.After(comp.at) && !w.isUnreleased(t) }
+		known := w.unreleased[comp.source].since.Add(d.m.latency).Before(o.c.now)
+		superseded := slices.ContainsFunc(targets, later) && !o.c.chart.releasing(w)
+		if w.isUnreleased(comp.target) && comp.stale() && known && !superseded {
+			d.violate("I11: %s is stamped, and change %d of %s belongs to a release that is %s", w.key, comp.version, comp.source, w.releaseState())
 		}
 	}
 }

@@ -14,19 +14,19 @@ import (
 )
 
 // checkRestartDecision checks a stamp when it is decided. A manager may decide on an outdated cache, so a broken promise is only an objection so far.
-func (j *oracle) checkRestartDecision(d *decision) {
-	j.checkGate(d)
-	j.checkNotBeforeRelease(d)
-	j.checkEviction(d)
-	j.checkClusterPolicies(d)
-	j.checkConcurrency(d)
-	j.checkRolloutNotInterrupted(d)
-	j.checkCauses(d)
-	j.checkCanaries(d)
+func (o *oracle) checkRestartDecision(d *decision) {
+	o.checkGate(d)
+	o.checkNotBeforeRelease(d)
+	o.checkEviction(d)
+	o.checkClusterPolicies(d)
+	o.checkConcurrency(d)
+	o.checkRolloutNotInterrupted(d)
+	o.checkCauses(d)
+	o.checkCanaries(d)
 	if !d.isManual() {
-		j.checkDelays(d)
+		o.checkDelays(d)
 	}
-	j.checkRestartNeeded(d)
+	o.checkRestartNeeded(d)
 }
 
 // violate keeps the first objection.
@@ -44,53 +44,53 @@ func (d *decision) isManual() bool {
 }
 
 // checkStamp checks a stamp when the API server accepts it.
-func (j *oracle) checkStamp(m *manager, w *workload, value string) {
-	j.restarts++
-	j.logf("%s stamps %s with %s", m, w.key, value)
+func (o *oracle) checkStamp(m *manager, w *workload, value string) {
+	o.restarts++
+	o.logf("%s stamps %s with %s", m, w.key, value)
 	d := m.decisions[w.key]
 	switch {
-	case d.Step.Stamp != value || !j.storedStamps[value]:
-		j.fail("%s gets a stamp that was not decided and stored first", w.key)
+	case d.Step.Stamp != value || !o.storedStamps[value]:
+		o.fail("%s gets a stamp that was not decided and stored first", w.key)
 	case d.Workload.UID() != w.uid || d.spec.id != w.spec.id:
-		j.fail("I6: %s is stamped, and another template was judged", w.key)
+		o.fail("I6: %s is stamped, and another template was judged", w.key)
 	case w.spec.paused:
-		j.fail("I5: %s is stamped while it is paused", w.key)
+		o.fail("I5: %s is stamped while it is paused", w.key)
 	case w.spec.id.stamp == value:
-		j.fail("%s is stamped with the value it carries", w.key)
+		o.fail("%s is stamped with the value it carries", w.key)
 	case d.violation != "":
-		j.fail("%s", d.violation)
+		o.fail("%s", d.violation)
 	default:
-		j.checkNoRepeat(d)
+		o.checkNoRepeat(d)
 	}
 	if d.limit != "" {
-		j.noteLimit(d.limit, w, j.c.now)
+		o.noteLimit(d.limit, w, o.c.now)
 	}
-	j.canaryRuns.noteAttempt(d)
+	o.canaryRuns.noteAttempt(d)
 	w.lastRestart = w.lastRestart.next(d)
 }
 
 // checkGate is I5: every link of the gate allows the stamp, as far as the manager knows.
-func (j *oracle) checkGate(d *decision) {
+func (o *oracle) checkGate(d *decision) {
 	switch {
 	case !d.policies.resumedFor(d.openManual()).active():
 		d.violate("I5: %s is stamped, and no policy that acts selects it", d.w.key)
 	case !d.policies.open(d.Now) && !(d.isManual() && d.Facts.Manual.Override):
 		d.violate("I5: %s is stamped outside its windows", d.w.key)
-	case !d.policies.reconciled(j.c.owners[d.w.key]) && !(d.isManual() && d.Facts.Manual.Override):
-		d.violate("I5: %s is stamped, and its owner is %+v", d.w.key, j.c.owners[d.w.key])
+	case !d.policies.reconciled(o.c.owners[d.w.key]) && !(d.isManual() && d.Facts.Manual.Override):
+		d.violate("I5: %s is stamped, and its owner is %+v", d.w.key, o.c.owners[d.w.key])
 	}
 	for _, u := range d.uses {
-		if d.objects[sourceAddress(u.source)] == nil && u.required() && !j.c.forbidden(u.source) {
+		if d.objects[sourceAddress(u.source)] == nil && u.required() && !o.c.forbidden(u.source) {
 			d.violate("I5: %s is stamped, and new Pods would not start without %s", d.w.key, u.source)
 		}
 	}
 }
 
 // checkConcurrency checks I5 for maxConcurrent. A manager need not count restarts that a second leader began beside it.
-func (j *oracle) checkConcurrency(d *decision) {
+func (o *oracle) checkConcurrency(d *decision) {
 	for _, p := range d.policies {
 		others := 0
-		for _, w := range j.c.workloads {
+		for _, w := range o.c.workloads {
 			if w != d.w && d.m.countsAgainst(w, p) {
 				others++
 			}
@@ -130,12 +130,12 @@ func rollingOut(s *v1alpha1.KickRequestStatus) bool {
 }
 
 // mayFix reports whether a Pod of the present template has crashed or has been starting for a minute, and may lack a change.
-func (j *oracle) mayFix(d *decision) bool {
+func (o *oracle) mayFix(d *decision) bool {
 	return slices.ContainsFunc(d.w.recentlyLive(), func(p *pod) bool {
 		troubled := func(k *container) bool {
-			return k.restarts > 0 || !k.started.IsZero() && j.c.now.Sub(k.started) > time.Minute-2*tolerance
+			return k.restarts > 0 || !k.started.IsZero() && o.c.now.Sub(k.started) > time.Minute-2*tolerance
 		}
-		lacks := slices.ContainsFunc(j.c.targets(d.view), func(t target) bool { return j.mayLookOlder(t)(p) })
+		lacks := slices.ContainsFunc(o.c.targets(d.view), func(t target) bool { return o.mayLookOlder(t)(p) })
 		return d.w.isNew(p) && !p.ready && lacks && slices.ContainsFunc(p.containers, troubled)
 	})
 }
@@ -153,12 +153,12 @@ func (w *workload) anyNewStarted() bool {
 }
 
 // checkRolloutNotInterrupted checks that no stamp interrupts a rollout that has made progress within the deadline.
-func (j *oracle) checkRolloutNotInterrupted(d *decision) {
+func (o *oracle) checkRolloutNotInterrupted(d *decision) {
 	w := d.w
 	revision := d.w.revisionOf(d.w.spec.id)
 	shrinks := w.status.updated == w.status.replicas && w.status.replicas > w.spec.replicas // Only surplus Pods are left.
 	// Progress shows only when the workload controller writes the status. A clock may be late then, and ahead now.
-	recent := j.c.now.Add(2*tolerance + w.timing.controller - d.policies.deadline())
+	recent := o.c.now.Add(2*tolerance + w.timing.controller - d.policies.deadline())
 	rollback := !w.isArgoRollout() && revision != nil && !revision.createdAt.After(w.templateChangedAt)
 	// KICK counts old Pods while a request is open, and for its own restart only after half a minute.
 	watched := w.openedAt.Add(tolerance).Before(w.oldPodRemovedAt) && w.oldPodRemovedAt.Sub(w.lastRestart.decidedAt) > 30*time.Second+tolerance
@@ -171,14 +171,14 @@ func (j *oracle) checkRolloutNotInterrupted(d *decision) {
 	case unhealthy && w.progress().Remaining == 0: // No rollout is going to cure these Pods.
 	case d.isManual() && d.templateOlder() && slices.ContainsFunc(w.recentlyLive(), createdBy(d.Facts.Manual.RequestedAt.Time)):
 		// Only time would tell a Pod that hangs from one that starts.
-	case j.mayFix(d):
+	case o.mayFix(d):
 	case w.terminatingAfter(recent):
 		d.violate("%s is stamped while an old Pod shuts down", w.key)
 	case w.progressedAt.After(recent) && rollback:
 		d.limit = limitDuringRollback
 	case w.progressedAt.After(recent), w.oldPodRemovedAt.After(recent) && watched && !oldPodsAdded:
 		d.violate("%s is stamped %s after the last new Pod and %s after the last old Pod",
-			w.key, j.c.now.Sub(w.progressedAt), j.c.now.Sub(w.oldPodRemovedAt))
+			w.key, o.c.now.Sub(w.progressedAt), o.c.now.Sub(w.oldPodRemovedAt))
 	case w.terminatingAt.After(recent):
 		d.limit = limitMissedTermination
 	}
@@ -188,7 +188,7 @@ func (j *oracle) checkRolloutNotInterrupted(d *decision) {
 const clockDifference = time.Minute
 
 // checkDelays checks quiet period and minimum interval.
-func (j *oracle) checkDelays(d *decision) {
+func (o *oracle) checkDelays(d *decision) {
 	still := d.w.spec.id.stamp == d.w.lastRestart.stamp && d.w.lastRestart.by == d.m
 	interval := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
 	last := d.w.lastRestart.decidedAt
@@ -209,7 +209,7 @@ func (j *oracle) checkDelays(d *decision) {
 	quiet := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })
 	most := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MaxQuiet })
 	open := requeststatus.Uncovered(&d.Request.Status, d.Facts.Changes)
-	ruledAt := timeutil.Latest(j.c.policyChangedAt, d.m.lastEventAt["KickPolicy"], d.m.lastEventAt["ClusterKickPolicy"])
+	ruledAt := timeutil.Latest(o.c.policyChangedAt, d.m.lastEventAt["KickPolicy"], d.m.lastEventAt["ClusterKickPolicy"])
 	if record := d.Request.Status.CurrentRollout; record != nil && len(open) == 0 && !ruledAt.Before(record.StartedAt.Add(-tolerance)) {
 		return // These changes have had their quiet period under other policies.
 	}
@@ -228,7 +228,7 @@ func (j *oracle) checkDelays(d *decision) {
 }
 
 // checkNoRepeat checks I6: while a stamp and its request remain, only a later change brings another stamp.
-func (j *oracle) checkNoRepeat(d *decision) {
+func (o *oracle) checkNoRepeat(d *decision) {
 	last := d.w.lastRestart
 	if d.isManual() || last.stamp == "" || last.stamp != d.w.spec.id.stamp || last.request != d.Request.UID {
 		return
@@ -238,19 +238,19 @@ func (j *oracle) checkNoRepeat(d *decision) {
 			return
 		}
 	}
-	j.fail("I6: %s is stamped again for changes that its stamp %s covers", d.w.key, last.stamp)
+	o.fail("I6: %s is stamped again for changes that its stamp %s covers", d.w.key, last.stamp)
 }
 
 // checkCauses checks that every named cause has changed since the last restart.
-func (j *oracle) checkCauses(d *decision) {
+func (o *oracle) checkCauses(d *decision) {
 	last := d.w.lastRestart
 	known := d.w.lastRestart.request == d.Request.UID && d.w.lastRestart.stamp == d.w.spec.id.stamp
 	if len(d.Step.Status.Causes) == 0 {
 		d.violate("%s is stamped, and no cause is named", d.w.key)
 	}
 	lacked := map[sourceref.Source]bool{} // by Pods that a partition or their strategy has kept
-	for _, t := range j.c.targets(d.view) {
-		lacked[t.source] = slices.ContainsFunc(d.w.recentlyLive(), j.mayLookOlder(t))
+	for _, t := range o.c.targets(d.view) {
+		lacked[t.source] = slices.ContainsFunc(d.w.recentlyLive(), o.mayLookOlder(t))
 	}
 	for _, cause := range d.Step.Status.Causes {
 		name := sourceref.Source{Kind: cause.Kind, Name: cause.Name}

@@ -113,32 +113,32 @@ func compareContainer(p *pod, k *container, targets []target) []comparison {
 }
 
 // stale reports whether the container has read the source before the change, and other content than it should carry.
-func (o comparison) stale() bool {
-	return o.r.version < o.version && o.differs(o.r.data, o.data) && !o.assumedFresh()
+func (comp comparison) stale() bool {
+	return comp.r.version < comp.version && comp.differs(comp.r.data, comp.data) && !comp.assumedFresh()
 }
 
 // differs reports whether two contents differ in the keys that count for the container.
-func (o comparison) differs(a, b map[string]string) bool {
-	keys := o.keys
-	if read := o.r.use.keys(); keys != nil && read != nil {
+func (comp comparison) differs(a, b map[string]string) bool {
+	keys := comp.keys
+	if read := comp.r.use.keys(); keys != nil && read != nil {
 		keys = slices.DeleteFunc(read, func(key string) bool { return !slices.Contains(keys, key) })
 	}
 	return !maps.Equal(selectKeys(a, keys), selectKeys(b, keys))
 }
 
-func (o comparison) String() string {
+func (comp comparison) String() string {
 	what := "environment"
 	status := "shown"
-	if o.r.use.files() {
+	if comp.r.use.files() {
 		what = "files"
-	} else if o.r.use.mode == byAPI {
+	} else if comp.r.use.mode == byAPI {
 		what = "API server's answer"
 	}
-	if !slices.Contains(o.p.published, o.k.containerState) {
+	if !slices.Contains(comp.p.published, comp.k.containerState) {
 		status = "not shown"
 	}
 	return fmt.Sprintf("container %s of Pod %s lacks change %d of %s, made at %s: it has the %s of %s, and started at %s "+
 		"(run %d, %s in the status; the Pod came to its node at %s, deleted: %v)",
-		o.k.name, o.p.name, o.version, o.source, o.at.Format(clockFormat), what, o.r.readAt.Format(clockFormat),
-		o.k.started.Format(clockFormat), o.k.restarts+1, status, o.p.scheduledAt.Format(clockFormat), o.p.deleted)
+		comp.k.name, comp.p.name, comp.version, comp.source, comp.at.Format(clockFormat), what, comp.r.readAt.Format(clockFormat),
+		comp.k.started.Format(clockFormat), comp.k.restarts+1, status, comp.p.scheduledAt.Format(clockFormat), comp.p.deleted)
 }

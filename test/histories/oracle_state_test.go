@@ -61,21 +61,21 @@ type restartRecord struct {
 	changeDelays []time.Duration
 }
 
-func (k restartRecord) removed() bool { return !k.removedAt.IsZero() }
+func (r restartRecord) removed() bool { return !r.removedAt.IsZero() }
 
 // next describes the restart that a decision makes after this one.
-func (k restartRecord) next(d *decision) restartRecord {
+func (r restartRecord) next(d *decision) restartRecord {
 	next := restartRecord{
 		stamp: d.Step.Stamp, decidedAt: d.Now, writtenAt: d.m.c.now, by: d.m, request: d.Request.UID, changeTimes: maps.Clone(d.Facts.Changes),
-		manual: d.Facts.Manual, count: k.count + 1,
+		manual: d.Facts.Manual, count: r.count + 1,
 	}
 	for source, at := range next.changeTimes {
-		if before, known := k.changeTimes[source]; known && at.After(before) {
-			next.changeDelays = append(next.changeDelays, at.Sub(k.decidedAt))
+		if before, known := r.changeTimes[source]; known && at.After(before) {
+			next.changeDelays = append(next.changeDelays, at.Sub(r.decidedAt))
 		}
 	}
-	if k.removed() {
-		next.removals = k.removals + 1
+	if r.removed() {
+		next.removals = r.removals + 1
 	}
 	return next
 }
@@ -96,8 +96,8 @@ func (w *workload) manualRestartIn(r *v1alpha1.KickRequest) *manualRestart {
 }
 
 // appliesTo reports whether a Pod is older than the wish, by the true time and by the person's clock.
-func (w *manualRestart) appliesTo(p *pod) bool {
-	return w != nil && p.created.Before(w.createdAt) && p.created.Before(w.RequestedAt.Time)
+func (m *manualRestart) appliesTo(p *pod) bool {
+	return m != nil && p.created.Before(m.createdAt) && p.created.Before(m.RequestedAt.Time)
 }
 
 // createdBy matches the Pods that were created before an instant or in its second.

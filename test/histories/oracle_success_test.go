@@ -22,31 +22,31 @@ type successReport struct {
 }
 
 // covers reports whether the claim speaks of a Pod. KICK gives up on a deleted Pod whose node does not answer.
-func (c *successReport) covers(p *pod) bool {
-	return int32(p.ordinal) >= c.partition && (!p.deleted || !c.at.After(p.deletedAt.Add(gracePeriod+terminationTimeout-tolerance)))
+func (r *successReport) covers(p *pod) bool {
+	return int32(p.ordinal) >= r.partition && (!p.deleted || !r.at.After(p.deletedAt.Add(gracePeriod+terminationTimeout-tolerance)))
 }
 
 // checkSuccess checks a request that ends well.
-func (j *oracle) checkSuccess(d *decision) {
-	j.checkForbiddenReported(d)
+func (o *oracle) checkSuccess(d *decision) {
+	o.checkForbiddenReported(d)
 	w := d.w
 	manual := d.w.manualRestartIn(d.Request)
-	w.success = &successReport{j.c.now, readyOf(&d.Step.Status).Message, j.c.targets(d.view), d.spec.partition}
+	w.success = &successReport{o.c.now, readyOf(&d.Step.Status).Message, o.c.targets(d.view), d.spec.partition}
 	for _, p := range w.pods {
 		if !w.success.covers(p) {
 			continue
 		}
 		switch {
 		case !manual.appliesTo(p) || len(d.policies) == 0: // Without a policy KICK grants no wish.
-		case p.created.Before(w.created) && manual.RequestedAt.Time.Before(w.created.Add(time.Second)) && j.c.managerStartedAfter(w.created):
-			j.noteLimit(limitAdoptedPods, w, manual.createdAt)
+		case p.created.Before(w.created) && manual.RequestedAt.Time.Before(w.created.Add(time.Second)) && o.c.managerStartedAfter(w.created):
+			o.noteLimit(limitAdoptedPods, w, manual.createdAt)
 		default:
-			j.fail("%s ends with %q, and Pod %s is older than the restart by hand", w.key, w.success.message, p.name)
+			o.fail("%s ends with %q, and Pod %s is older than the restart by hand", w.key, w.success.message, p.name)
 		}
 		for _, k := range p.containers {
-			for _, o := range compareContainer(p, k, w.success.targets) {
-				if j.disproves(w.success, o) {
-					j.fail("I2: %s ends with %q, and %s", w.key, w.success.message, o)
+			for _, comp := range compareContainer(p, k, w.success.targets) {
+				if o.disproves(w.success, comp) {
+					o.fail("I2: %s ends with %q, and %s", w.key, w.success.message, comp)
 				}
 			}
 		}
@@ -54,27 +54,27 @@ func (j *oracle) checkSuccess(d *decision) {
 }
 
 // checkContainerStart checks a container that starts after a claim. A source that has vanished since is no part of the claim.
-func (j *oracle) checkContainerStart(p *pod, k *container) {
-	made := p.w.success
-	if made == nil || !made.covers(p) {
+func (o *oracle) checkContainerStart(p *pod, k *container) {
+	report := p.w.success
+	if report == nil || !report.covers(p) {
 		return
 	}
-	for _, o := range compareContainer(p, k, made.targets) {
-		if (o.r.version >= 0 || o.r.readAt.Before(o.at)) && j.disproves(made, o) {
-			j.fail("I2: %s ended at %s with %q, and now %s", p.w.key, made.at.Format(clockFormat), made.message, o)
+	for _, comp := range compareContainer(p, k, report.targets) {
+		if (comp.r.version >= 0 || comp.r.readAt.Before(comp.at)) && o.disproves(report, comp) {
+			o.fail("I2: %s ended at %s with %q, and now %s", p.w.key, report.at.Format(clockFormat), report.message, comp)
 		}
 	}
 }
 
 // disproves reports whether a container disproves a claim. A claim has to name a kubelet's copy of an immutable source as its exception.
-func (j *oracle) disproves(made *successReport, o comparison) bool {
+func (o *oracle) disproves(report *successReport, comp comparison) bool {
 	switch {
-	case !o.stale() || !o.fromKubeletCache():
-	case strings.Contains(made.message, "immutable"):
+	case !comp.stale() || !comp.fromKubeletCache():
+	case strings.Contains(report.message, "immutable"):
 		return false
-	case slices.ContainsFunc(j.readsOfChange(o.source, o.r.version+1), sourceRead.first):
-		j.noteLimit(limitImmutableRecreated, o.p.w, o.at)
+	case slices.ContainsFunc(o.readsOfChange(comp.source, comp.r.version+1), sourceRead.first):
+		o.noteLimit(limitImmutableRecreated, comp.p.w, comp.at)
 		return false
 	}
-	return j.missed(o)
+	return o.missed(comp)
 }

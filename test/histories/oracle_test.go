@@ -51,16 +51,16 @@ func newOracle(t reporter, c *cluster) *oracle {
 }
 
 // fail notes a broken promise. It may run on a manager's goroutine, which cannot end the test.
-func (j *oracle) fail(format string, args ...any) {
-	if j.failure == "" {
-		j.failure = j.c.now.Format(clockFormat) + ": " + fmt.Sprintf(format, args...)
+func (o *oracle) fail(format string, args ...any) {
+	if o.failure == "" {
+		o.failure = o.c.now.Format(clockFormat) + ": " + fmt.Sprintf(format, args...)
 	}
 }
 
 // report ends the test if a promise is broken.
-func (j *oracle) report() {
-	if j.failure != "" {
-		j.t.Fatalf("%s\n%s", j.recentLog(), j.failure)
+func (o *oracle) report() {
+	if o.failure != "" {
+		o.t.Fatalf("%s\n%s", o.recentLog(), o.failure)
 	}
 }
 
@@ -69,15 +69,15 @@ const clockFormat = "15:04:05.000"
 var logLines = flag.Int("story", 150, "how many events to print before a failure")
 
 // logf adds an event to the tale. The arguments are formatted later and must not change.
-func (j *oracle) logf(format string, args ...any) {
-	at := j.c.now
-	j.log = append(j.log, func() string { return at.Format(clockFormat) + " " + fmt.Sprintf(format, args...) })
+func (o *oracle) logf(format string, args ...any) {
+	at := o.c.now
+	o.log = append(o.log, func() string { return at.Format(clockFormat) + " " + fmt.Sprintf(format, args...) })
 }
 
 // recentLog returns the end of the tale.
-func (j *oracle) recentLog() string {
+func (o *oracle) recentLog() string {
 	var lines []string
-	for _, line := range j.log[max(0, len(j.log)-*logLines):] {
+	for _, line := range o.log[max(0, len(o.log)-*logLines):] {
 		lines = append(lines, line())
 	}
 	return strings.Join(lines, "\n")
@@ -87,8 +87,8 @@ func (j *oracle) recentLog() string {
 const tolerance = 3 * time.Second
 
 // sourceChanged notes that the consumers of a source may now get a request.
-func (j *oracle) sourceChanged(name sourceref.Source) {
-	for _, w := range j.c.workloads {
+func (o *oracle) sourceChanged(name sourceref.Source) {
+	for _, w := range o.c.workloads {
 		if len(w.uses().usesOf(name)) > 0 {
 			w.expectNoRequest = false
 		}
@@ -96,62 +96,62 @@ func (j *oracle) sourceChanged(name sourceref.Source) {
 }
 
 // scopeChanged notes that any workload may now get a request.
-func (j *oracle) scopeChanged() {
-	for _, w := range j.c.workloads {
+func (o *oracle) scopeChanged() {
+	for _, w := range o.c.workloads {
 		w.expectNoRequest = false
-		w.scopeChangedAt = j.c.now
+		w.scopeChangedAt = o.c.now
 	}
 }
 
 // checkStored checks an object that a manager has written.
-func (j *oracle) checkStored(m *manager, object client.Object) {
+func (o *oracle) checkStored(m *manager, object client.Object) {
 	switch object := object.(type) {
 	case *v1alpha1.KickLedger:
-		j.checkRecords(m, j.c.records())
+		o.checkRecords(m, o.c.records())
 	case *v1alpha1.KickRequest:
 		target := object.Spec.TargetRef
 		key := workloadKey{target.Kind, target.Name}
-		j.logf("%s: %s is %s/%s: %s", m, key, object.Status.Phase, reasonOf(&object.Status), readyOf(&object.Status).Message)
+		o.logf("%s: %s is %s/%s: %s", m, key, object.Status.Phase, reasonOf(&object.Status), readyOf(&object.Status).Message)
 		if addressOf(object) != requestAddress(key) {
-			j.fail("I4: %s gets a second request, %s", key, object.Name)
+			o.fail("I4: %s gets a second request, %s", key, object.Name)
 		}
-		if w := j.c.workloads[key]; w != nil && policiesFor(m.cache, w.key, w.labels).trust() {
+		if w := o.c.workloads[key]; w != nil && policiesFor(m.cache, w.key, w.labels).trust() {
 			w.expectNoRequest = false // The request records the adoption, also without a change.
 		}
-		if w := j.c.workloads[key]; w != nil && w.uid == target.UID && w.expectNoRequest {
-			j.fail("I8: %s came after all its sources were observed, and has a request", key)
+		if w := o.c.workloads[key]; w != nil && w.uid == target.UID && w.expectNoRequest {
+			o.fail("I8: %s came after all its sources were observed, and has a request", key)
 		}
-		if w := j.c.workloads[key]; w != nil {
+		if w := o.c.workloads[key]; w != nil {
 			w.trackRequest(object)
-			j.canaryRuns.noteSuccess(w, &object.Status)
+			o.canaryRuns.noteSuccess(w, &object.Status)
 			w.noteAdoption(object, m.decisions[key])
 		}
 		if current := object.Status.CurrentRollout; current != nil {
-			j.storedStamps[current.Stamp] = true
+			o.storedStamps[current.Stamp] = true
 		}
 		if object.Status.Phase != "" {
-			j.checkStatus(&object.Status)
+			o.checkStatus(&object.Status)
 		}
 	}
 }
 
 // checkDelete checks that a manager may delete the request of a workload.
-func (j *oracle) checkDelete(m *manager, w *workload) {
+func (o *oracle) checkDelete(m *manager, w *workload) {
 	if d := m.decisions[w.key]; w.adopted() && d != nil && d.policies.trust() {
-		j.fail("I2: the request of %s is deleted, so a source that KICK finds later would be trusted too", w.key)
+		o.fail("I2: the request of %s is deleted, so a source that KICK finds later would be trusted too", w.key)
 	}
-	w.scopeChangedAt = j.c.now
+	w.scopeChangedAt = o.c.now
 }
 
 // Eventf implements events.EventRecorder.
-func (j *oracle) Eventf(about, _ runtime.Object, _, reason, _, note string, args ...any) {
-	j.events = append(j.events, reason)
+func (o *oracle) Eventf(about, _ runtime.Object, _, reason, _, note string, args ...any) {
+	o.events = append(o.events, reason)
 	text := fmt.Sprintf(note, args...)
 	if strings.Contains(text, contentMark) {
-		j.fail("I7: an event shows content of a source: %s", text)
+		o.fail("I7: an event shows content of a source: %s", text)
 	}
-	if j.sharesCopies() {
-		j.checkNoNamespaceLeak(must(meta.Accessor(about)).GetNamespace(), text)
+	if o.sharesCopies() {
+		o.checkNoNamespaceLeak(must(meta.Accessor(about)).GetNamespace(), text)
 	}
 }
 

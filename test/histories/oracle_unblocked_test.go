@@ -8,8 +8,8 @@ import (
 )
 
 // unblockedSince returns since when nothing about a workload itself has held its restart back. It returns false if something still does.
-func (j *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSince time.Time) (time.Time, bool) {
-	c := j.c
+func (o *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSince time.Time) (time.Time, bool) {
+	c := o.c
 	since := quietSince
 	resumed := v.policies
 	binding := v.policies
@@ -28,8 +28,8 @@ func (j *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSinc
 		return since, false // The stamp is there, and a person replaces the Pods.
 	case w.leftToRelease(v, need):
 		return since, false
-	case w.leftToRelease(v, j.asRead(need)):
-		j.noteLimit(limitMissedRevert, w, need.at)
+	case w.leftToRelease(v, o.asRead(need)):
+		o.noteLimit(limitMissedRevert, w, need.at)
 		return since, false
 	case need.manual == nil && w.mayLoop(need.at, v.policies):
 		return since, false
@@ -71,66 +71,66 @@ func (c *cluster) hasMissingSource(w *workload) bool {
 
 // minIntervalEnd is the latest end of the minimum interval. The interval doubles at most once for each restart, up to tenfold. It may
 // count from any change of the spec, because a rollout can begin long after its stamp.
-func (w *workload) minIntervalEnd(r policySet) time.Time {
-	interval := r.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
+func (w *workload) minIntervalEnd(policies policySet) time.Time {
+	interval := policies.longest(func(restart v1alpha1.Restart) *v1alpha1.Duration { return restart.MinInterval })
 	return w.specChangedAt.Add(min(interval<<min(w.lastRestart.count, 8), 10*interval, time.Hour))
 }
 
 // mayLoop reports whether a change follows the last restart as a change followed the restart before, and before the next restart could
 // have run. The restarts may cause such changes.
-func (w *workload) mayLoop(changedAt time.Time, r policySet) bool {
+func (w *workload) mayLoop(changedAt time.Time, policies policySet) bool {
 	const jitter = 5*time.Second + 2*tolerance
 	lag := changedAt.Sub(w.lastRestart.writtenAt)
-	interval := r.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
+	interval := policies.longest(func(restart v1alpha1.Restart) *v1alpha1.Duration { return restart.MinInterval })
 	tooSoon := lag < interval || changedAt.Before(w.storedAt.Add(jitter))
 	return tooSoon && slices.ContainsFunc(w.lastRestart.changeDelays, func(before time.Duration) bool { return (lag - before).Abs() <= jitter+lag/16 })
 }
 
 // openSince returns when the windows that are open now last opened. It looks no further back than the given time.
-func (r policySet) openSince(now, earliest time.Time) time.Time {
+func (policies policySet) openSince(now, earliest time.Time) time.Time {
 	since := now.Truncate(time.Minute)
-	for since.After(earliest) && now.Sub(since) < 15*time.Minute && r.open(since.Add(-time.Minute)) {
+	for since.After(earliest) && now.Sub(since) < 15*time.Minute && policies.open(since.Add(-time.Minute)) {
 		since = since.Add(-time.Minute)
 	}
 	return since
 }
 
 // dependsOnOthers reports whether a workload may have to wait for others: for a slot, a budget or a canary.
-func (c *cluster) dependsOnOthers(r policySet) bool {
-	return c.hasPDB || slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool {
+func (c *cluster) dependsOnOthers(policies policySet) bool {
+	return c.hasPDB || slices.ContainsFunc(policies, func(p *v1alpha1.KickPolicy) bool {
 		return p.Spec.Restart.MaxConcurrent != nil || p.Spec.Restart.Canary > 0
 	})
 }
 
 // notBlockedByOthers reports whether no other workload can hold a restart back. The others have to be at rest and fresh.
-func (j *oracle) notBlockedByOthers(w *workload, v view) bool {
-	if !j.c.dependsOnOthers(v.policies) {
+func (o *oracle) notBlockedByOthers(w *workload, v view) bool {
+	if !o.c.dependsOnOthers(v.policies) {
 		return true
 	}
-	if j.mayAwaitCopy(w) {
+	if o.mayAwaitCopy(w) {
 		return false
 	}
-	return (v.fullyAvailable || !j.c.hasPDB) && !slices.ContainsFunc(j.possibleBlockers(w), func(other *workload) bool {
+	return (v.fullyAvailable || !o.c.hasPDB) && !slices.ContainsFunc(o.possibleBlockers(w), func(other *workload) bool {
 		if other == w {
 			return false
 		}
 		unproven := other.lastRestart.stamp != "" && (other.failure != nil || other.crashed) // as a canary
-		return unproven || !other.fullyAvailable() || j.anyOlder(other, j.c.actualView(other))
+		return unproven || !other.fullyAvailable() || o.anyOlder(other, o.c.actualView(other))
 	})
 }
 
 // othersQuietSince is when KICK knows of the last event of the workloads that a restart may have waited for.
-func (j *oracle) othersQuietSince(w *workload, v view) time.Time {
+func (o *oracle) othersQuietSince(w *workload, v view) time.Time {
 	var quietSince time.Time
-	if j.c.dependsOnOthers(v.policies) {
-		for _, other := range j.possibleBlockers(w) {
-			quietSince = latest(quietSince, other.storedAt, other.podChangedAt, other.soakEnd(j.c.actualView(other).policies))
+	if o.c.dependsOnOthers(v.policies) {
+		for _, other := range o.possibleBlockers(w) {
+			quietSince = latest(quietSince, other.storedAt, other.podChangedAt, other.soakEnd(o.c.actualView(other).policies))
 		}
 	}
-	if j.sharesCopies() {
-		quietSince = latest(quietSince, j.c.quietSince.Add(copiesRecheck))
+	if o.sharesCopies() {
+		quietSince = latest(quietSince, o.c.quietSince.Add(copiesRecheck))
 	}
-	if j.c.hasPDB {
+	if o.c.hasPDB {
 		return quietSince.Add(time.Minute) // KICK lists the Pods under a budget once a minute.
 	}
 	return quietSince

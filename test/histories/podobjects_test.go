@@ -91,19 +91,19 @@ func condition(kind corev1.PodConditionType, holds bool, since time.Time) corev1
 	return corev1.PodCondition{Type: kind, Status: status, LastTransitionTime: inSeconds(since)}
 }
 
-func (r containerState) status() corev1.ContainerStatus {
-	status := corev1.ContainerStatus{Name: r.name, RestartCount: r.restarts}
+func (s containerState) status() corev1.ContainerStatus {
+	status := corev1.ContainerStatus{Name: s.name, RestartCount: s.restarts}
 	switch {
-	case r.running:
-		status.State.Running = &corev1.ContainerStateRunning{StartedAt: inSeconds(r.started)}
-	case r.completed:
-		status.State.Terminated = &corev1.ContainerStateTerminated{StartedAt: inSeconds(r.started), FinishedAt: inSeconds(r.finished)}
+	case s.running:
+		status.State.Running = &corev1.ContainerStateRunning{StartedAt: inSeconds(s.started)}
+	case s.completed:
+		status.State.Terminated = &corev1.ContainerStateTerminated{StartedAt: inSeconds(s.started), FinishedAt: inSeconds(s.finished)}
 	default:
-		status.State.Waiting = &corev1.ContainerStateWaiting{Reason: r.waitingReason}
+		status.State.Waiting = &corev1.ContainerStateWaiting{Reason: s.waitingReason}
 	}
-	if r.restarts > 0 {
+	if s.restarts > 0 {
 		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{
-			ExitCode: 1, StartedAt: inSeconds(r.lastRun[0]), FinishedAt: inSeconds(r.lastRun[1]),
+			ExitCode: 1, StartedAt: inSeconds(s.lastRun[0]), FinishedAt: inSeconds(s.lastRun[1]),
 		}
 	}
 	return status

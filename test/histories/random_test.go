@@ -32,19 +32,19 @@ func TestMain(m *testing.M) {
 
 // KICK keeps its promises at every step. Once the cluster is repaired and calm, every request ends and every Pod is fresh.
 func TestRandomHistories(t *testing.T) {
-	all := newLimitCounts()
+	counts := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
-		m := newActor(t)
-		actions := m.actions()
+		a := newActor(t)
+		actions := a.actions()
 		t.Repeat(map[string]func(*rapid.T){"step": func(t *rapid.T) {
 			oneOf(t, "action", actions...)(t)()
-			m.c.advance(millis(t, "pause", 0, 0, 7, 90, 450, 800, 1300, 2500, 7000, 45000))
-			m.oracle.report()
+			a.c.advance(millis(t, "pause", 0, 0, 7, 90, 450, 800, 1300, 2500, 7000, 45000))
+			a.oracle.report()
 		}})
-		m.converge()
-		all.add(m.oracle)
+		a.converge()
+		counts.add(a.oracle)
 	})
-	all.check(t)
+	counts.check(t)
 }
 
 // allKinds are the kinds of the random histories. Their policies select all of them.
@@ -63,33 +63,33 @@ type actor struct {
 
 func newActor(t *rapid.T) *actor {
 	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
-	m := &actor{oracle: c.oracle, c: c}
-	m.c.countsTerminating = rapid.Bool().Draw(t, "Pods that shut down are counted")
-	m.c.now = startTime.Add(time.Duration(rapid.IntRange(0, 999).Draw(t, "start")) * time.Millisecond)
+	a := &actor{oracle: c.oracle, c: c}
+	a.c.countsTerminating = rapid.Bool().Draw(t, "Pods that shut down are counted")
+	a.c.now = startTime.Add(time.Duration(rapid.IntRange(0, 999).Draw(t, "start")) * time.Millisecond)
 	c.immutable[mail] = oneIn(t, "immutable", 5)
 	for _, name := range allSources {
 		if keys := oneOf(t, "first keys", "ab", "ab", "ab", "ab", "ab", "ab", "b", ""); keys != "" { // A source or a key may come late.
-			m.c.write(name, m.newContent(strings.Split(keys, "")...))
+			a.c.write(name, a.newContent(strings.Split(keys, "")...))
 		}
-		m.c.advance(millis(t, "apart", 0, 300, 2000, 60000))
+		a.c.advance(millis(t, "apart", 0, 300, 2000, 60000))
 	}
 	for i := range rapid.IntRange(1, 3).Draw(t, "workloads") {
 		kind := oneOf(t, "kind", allKinds...)
-		m.c.create(workloadKey{kind, fmt.Sprintf("web%d", i)}, drawSpec(t, kind), drawTiming(t))
+		a.c.create(workloadKey{kind, fmt.Sprintf("web%d", i)}, drawSpec(t, kind), drawTiming(t))
 	}
-	m.c.editPolicy("first", func(p *v1alpha1.KickPolicySpec) { *p = drawPolicy(t) })
-	m.c.advance(millis(t, "before", 0, 500, 5000, 3600000))
-	m.c.ttl = time.Duration(oneOf(t, "TTL", 180, 180, 1)) * time.Minute
-	m.c.startManager(drawLatency(t), drawSkew(t))
-	return m
+	a.c.editPolicy("first", func(p *v1alpha1.KickPolicySpec) { *p = drawPolicy(t) })
+	a.c.advance(millis(t, "before", 0, 500, 5000, 3600000))
+	a.c.ttl = time.Duration(oneOf(t, "TTL", 180, 180, 1)) * time.Minute
+	a.c.startManager(drawLatency(t), drawSkew(t))
+	return a
 }
 
 // newContent is a content that was never there before.
-func (m *actor) newContent(keys ...string) map[string]string {
+func (a *actor) newContent(keys ...string) map[string]string {
 	data := map[string]string{}
 	for _, key := range keys {
-		m.valueCount++
-		data[key] = fmt.Sprintf("%s-%d", contentMark, m.valueCount)
+		a.valueCount++
+		data[key] = fmt.Sprintf("%s-%d", contentMark, a.valueCount)
 	}
 	return data
 }

@@ -15,9 +15,9 @@ import (
 )
 
 // rolloutRestart writes a foreign stamp through the real rules of the guard, and notes in met what became of it.
-func (m *actor) rolloutRestart(t *rapid.T, seen map[string]bool) func() {
-	c := m.c
-	w := m.workload(t)
+func (a *actor) rolloutRestart(t *rapid.T, seen map[string]bool) func() {
+	c := a.c
+	w := a.workload(t)
 	by := oneOf(t, "by", "alice", "bob")
 	return func() {
 		policies := must((&facts.Resolver{Cache: c.objects}).Policies(quietCtx, namespace))

@@ -18,22 +18,22 @@ import (
 // lasted, no stamp takes a budget below its demand, and in the end all Pods are fresh.
 func TestRandomHistoriesOfWorkloadsThatRestartTogether(t *testing.T) {
 	seen := map[string]bool{}
-	all := newLimitCounts()
+	counts := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
-		m := newActorWithSharedSecret(t)
-		actions := []action{m.rotate, m.rotate, m.emptyTemporarily, m.wait, m.wait, m.wait, m.changeTiming, m.breakReadiness, m.deletePod, m.crash, m.kill}
+		a := newActorWithSharedSecret(t)
+		actions := []action{a.rotate, a.rotate, a.emptyTemporarily, a.wait, a.wait, a.wait, a.changeTiming, a.breakReadiness, a.deletePod, a.crash, a.kill}
 		for range 24 {
 			oneOf(t, "action", actions...)(t)()
-			m.c.advance(millis(t, "pause", 0, 90, 1300, 7000, 45000))
-			m.oracle.report()
-			for _, r := range m.c.objects.all("KickRequest") {
+			a.c.advance(millis(t, "pause", 0, 90, 1300, 7000, 45000))
+			a.oracle.report()
+			for _, r := range a.c.objects.all("KickRequest") {
 				seen[reasonOf(&r.(*v1alpha1.KickRequest).Status)] = true
 			}
 		}
-		m.converge()
-		all.add(m.oracle)
+		a.converge()
+		counts.add(a.oracle)
 	})
-	all.check(t)
+	counts.check(t)
 	for _, reason := range []string{
 		v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonCanaryFailed, v1alpha1.ReasonDisruptionBudget, v1alpha1.ReasonMissingSource,
 		v1alpha1.ReasonSoaking,
@@ -47,10 +47,10 @@ func TestRandomHistoriesOfWorkloadsThatRestartTogether(t *testing.T) {
 // newActorWithSharedSecret makes three consumers of the Secret db, with a canary, under one budget, or both.
 func newActorWithSharedSecret(t *rapid.T) *actor {
 	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
-	m := &actor{oracle: c.oracle, c: c}
+	a := &actor{oracle: c.oracle, c: c}
 	c.advance(500 * time.Microsecond) // No date could order a start and a change that both fall on a full second.
 	for _, name := range allSources {
-		c.write(name, m.newContent("a", "b"))
+		c.write(name, a.newContent("a", "b"))
 	}
 	c.advance(time.Minute)
 	for i := range 3 {
@@ -62,7 +62,8 @@ func newActorWithSharedSecret(t *rapid.T) *actor {
 	c.advance(time.Hour)
 	rules := oneOf(t, "rules", "canary", "budget", "both")
 	c.editPolicy("all", func(p *v1alpha1.KickPolicySpec) {
-		if c.hasPDB = rules != "canary"; rules != "budget" {
+		c.hasPDB = rules != "canary"
+		if rules != "budget" {
 			p.Restart.Canary = 1
 			p.Restart.CanarySoak = drawSoak(t)
 			c.oracle.canaries = map[int64]*workload{}
@@ -71,31 +72,31 @@ func newActorWithSharedSecret(t *rapid.T) *actor {
 	})
 	c.startManager(drawLatency(t), 0)
 	c.advance(time.Second) // A first sight cannot date the emptying of a Secret.
-	return m
+	return a
 }
 
 // rotate writes new content. Containers may exit on it some seconds after their start.
-func (m *actor) rotate(t *rapid.T) func() {
-	data := m.newContent("a", "b")
+func (a *actor) rotate(t *rapid.T) func() {
+	data := a.newContent("a", "b")
 	data["a"] += string(oneOf(t, "flaw", noDefect, noDefect, noDefect, exits))
-	return func() { m.c.write(db, data) }
+	return func() { a.c.write(db, data) }
 }
 
 // emptyTemporarily removes all keys of the Secret, and gives them back. A Pod may start in between.
-func (m *actor) emptyTemporarily(t *rapid.T) func() {
-	meanwhile := oneOf(t, "meanwhile", m.deletePod, m.wait)(t)
+func (a *actor) emptyTemporarily(t *rapid.T) func() {
+	meanwhile := oneOf(t, "meanwhile", a.deletePod, a.wait)(t)
 	return func() {
-		content := m.c.sources[db].data
-		m.c.write(db, map[string]string{})
-		m.c.after(4*time.Minute, func() { m.c.write(db, content) })
-		m.c.advance(2 * time.Minute)
+		content := a.c.sources[db].data
+		a.c.write(db, map[string]string{})
+		a.c.after(4*time.Minute, func() { a.c.write(db, content) })
+		a.c.advance(2 * time.Minute)
 		meanwhile()
 	}
 }
 
 // breakReadiness keeps the new Pods of a workload from getting ready.
-func (m *actor) breakReadiness(t *rapid.T) func() {
-	w := m.workload(t)
+func (a *actor) breakReadiness(t *rapid.T) func() {
+	w := a.workload(t)
 	return func() { w.timing.stuck = true }
 }
 
@@ -122,52 +123,52 @@ func (c *cluster) countPods() (expected, ready int) {
 
 // checkPDB checks a stamp against the budget. A workload that serves nothing, or is stuck halfway, has nothing more to lose.
 // A Deployment of the model surges, and a DaemonSet with a Pod down waits for that Pod, so neither takes a ready Pod.
-func (j *oracle) checkPDB(w *workload) {
-	if !j.c.hasPDB {
+func (o *oracle) checkPDB(w *workload) {
+	if !o.c.hasPDB {
 		return
 	}
 	halfway := w.status.updated > 0 && w.status.updated < max(w.status.replicas, w.spec.replicas)
 	own := int32(countReady(w.live()))
 	keepsReadyPods := w.key.kind == v1alpha1.Deployment && own <= w.spec.replicas || w.key.kind == v1alpha1.DaemonSet && own < w.spec.replicas
-	if expected, ready := j.c.countPods(); ready < expected && w.status.ready > 0 && !halfway && !keepsReadyPods {
-		j.fail("%s is stamped with %d of %d Pods of its budget ready", w.key, ready, expected)
+	if expected, ready := o.c.countPods(); ready < expected && w.status.ready > 0 && !halfway && !keepsReadyPods {
+		o.fail("%s is stamped with %d of %d Pods of its budget ready", w.key, ready, expected)
 	}
-	for key := range j.c.workloads {
-		if r := j.c.objects.request(key); key != w.key && r != nil && requeststatus.Restarting(&r.Status) {
-			j.fail("%s is stamped while %s restarts under the same budget", w.key, key)
+	for key := range o.c.workloads {
+		if r := o.c.objects.request(key); key != w.key && r != nil && requeststatus.Restarting(&r.Status) {
+			o.fail("%s is stamped while %s restarts under the same budget", w.key, key)
 		}
 	}
 }
 
 // checkCanaryFirst checks that the first workload to be restarted with a change of db has ended well before any other is stamped with it.
-func (j *oracle) checkCanaryFirst(w *workload) {
-	if j.canaries == nil || len(j.c.sources[db].data) == 0 { // After a lost ledger, an emptied Secret has the date of its former content.
+func (o *oracle) checkCanaryFirst(w *workload) {
+	if o.canaries == nil || len(o.c.sources[db].data) == 0 { // After a lost ledger, an emptied Secret has the date of its former content.
 		return
 	}
 	changeOf := func(r *v1alpha1.KickRequest) int64 { return r.Status.CurrentRollout.Covers[0].ChangedAt.UnixMicro() }
-	change := changeOf(j.c.objects.request(w.key))
-	for key := range j.c.workloads {
+	change := changeOf(o.c.objects.request(w.key))
+	for key := range o.c.workloads {
 		// The Pods of an earlier restart may have started with this change, and a lost ledger dates a change earlier.
-		if r := j.c.objects.request(key); r != nil && r.Status.Phase == v1alpha1.PhaseSucceeded && changeOf(r) >= change {
+		if r := o.c.objects.request(key); r != nil && r.Status.Phase == v1alpha1.PhaseSucceeded && changeOf(r) >= change {
 			return
 		}
 	}
-	first := j.canaries[change]
+	first := o.canaries[change]
 	if first == nil || first == w {
-		j.canaries[change] = w
-	} else if r := j.c.objects.request(first.key); r != nil && readyOf(&r.Status).Status != "True" {
-		j.fail("%s is stamped while its canary %s is %s", w.key, first.key, r.Status.Phase)
+		o.canaries[change] = w
+	} else if r := o.c.objects.request(first.key); r != nil && readyOf(&r.Status).Status != "True" {
+		o.fail("%s is stamped while its canary %s is %s", w.key, first.key, r.Status.Phase)
 	}
 }
 
 // proceed lets everybody go on who waits for a failed canary.
-func (m *actor) proceed() {
-	for _, object := range m.c.objects.all("KickRequest") {
-		if r := object.(*v1alpha1.KickRequest).DeepCopy(); m.oracle.canaries == nil && r.Status.Phase == v1alpha1.PhaseFailed {
+func (a *actor) proceed() {
+	for _, object := range a.c.objects.all("KickRequest") {
+		if r := object.(*v1alpha1.KickRequest).DeepCopy(); a.oracle.canaries == nil && r.Status.Phase == v1alpha1.PhaseFailed {
 			r.Generation++
 			r.Spec.Proceed = &v1alpha1.Proceed{Stamp: r.Status.CurrentRollout.Stamp, RequestedBy: "alice", Override: true, ClusterOverride: true}
-			m.c.noteEvent(0)
-			m.c.put(r)
+			a.c.noteEvent(0)
+			a.c.put(r)
 		}
 	}
 }

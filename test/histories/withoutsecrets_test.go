@@ -29,32 +29,32 @@ func (c *cluster) forbidden(name sourceref.Source) bool {
 }
 
 // checkForbiddenReported checks that a request that ends well claims nothing for the Secrets that KICK cannot read.
-func (j *oracle) checkForbiddenReported(d *decision) {
+func (o *oracle) checkForbiddenReported(d *decision) {
 	ready := readyOf(&d.Step.Status)
 	wanted := slices.ContainsFunc(d.policies, func(p *v1alpha1.KickPolicy) bool { return followsKind(p, v1alpha1.Secret) })
 	if !wanted && ready.Reason == v1alpha1.ReasonSecretsNotFollowed {
-		j.fail("no policy of %s follows Secrets, and its request complains of them: %s", d.w.key, ready.Message)
+		o.fail("no policy of %s follows Secrets, and its request complains of them: %s", d.w.key, ready.Message)
 	}
-	if !slices.ContainsFunc(d.uses.sources(), j.c.forbidden) || !wanted || ready.Reason == v1alpha1.ReasonWithdrawn {
+	if !slices.ContainsFunc(d.uses.sources(), o.c.forbidden) || !wanted || ready.Reason == v1alpha1.ReasonWithdrawn {
 		return
 	}
 	if ready.Reason == v1alpha1.ReasonAlreadyFresh || !strings.Contains(ready.Message, "cannot verify Secret/") {
-		j.fail("%s uses Secrets that KICK cannot read, and ends in %s: %s", d.w.key, ready.Reason, ready.Message)
+		o.fail("%s uses Secrets that KICK cannot read, and ends in %s: %s", d.w.key, ready.Reason, ready.Message)
 	}
 }
 
 // KICK keeps its promises for ConfigMaps while Secrets are switched off, and catches up with the Secrets afterwards.
 func TestRandomHistoriesWithoutSecrets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := newActor(t)
-		toggle := func(*rapid.T) func() { return func() { m.c.followSecrets(m.c.withoutSecrets) } }
-		actions := append(m.concurrentActions(), m.wait, m.writePolicy, m.manualRestart, m.setExtraSource, m.deleteRequest, toggle)
+		a := newActor(t)
+		toggle := func(*rapid.T) func() { return func() { a.c.followSecrets(a.c.withoutSecrets) } }
+		actions := append(a.concurrentActions(), a.wait, a.writePolicy, a.manualRestart, a.setExtraSource, a.deleteRequest, toggle)
 		for range 40 {
 			oneOf(t, "action", actions...)(t)()
-			m.c.advance(millis(t, "pause", 0, 7, 450, 1300, 7000, 45000))
-			m.oracle.report()
+			a.c.advance(millis(t, "pause", 0, 7, 450, 1300, 7000, 45000))
+			a.oracle.report()
 		}
-		m.converge()
+		a.converge()
 	})
 }
 
