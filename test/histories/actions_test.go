@@ -13,12 +13,14 @@ import (
 // action draws an event. The event runs at once or between two writes of a manager.
 type action func(*rapid.T) func()
 
-// actions lists all that may happen. An action that is listed twice happens twice as often.
+// actions lists everything that may happen in a history. An action that is listed twice happens twice as often.
 func (a *actor) actions() []action {
 	repair := func(*rapid.T) func() { return a.removeBlockers }
 	return slices.Concat(a.concurrentActions(), []action{
-		a.wait, a.wait, a.wait, a.kill, a.betweenWrites, a.delayWrite, a.secondLeader, a.skewClock, a.writePolicy, a.writePolicy, a.removePolicy, a.denyRestarts,
-		a.deleteRequest, a.manualRestart, a.manualRestart, a.replaceWorkload, a.relabelWorkload, a.changeStrategy, a.changeTiming, a.changeFluxState, a.orphan, repair,
+		a.wait, a.wait, a.wait, a.kill, a.betweenWrites, a.delayWrite, a.secondLeader, a.skewClock,
+		a.writePolicy, a.writePolicy, a.removePolicy, a.denyRestarts,
+		a.deleteRequest, a.manualRestart, a.manualRestart,
+		a.replaceWorkload, a.relabelWorkload, a.changeStrategy, a.changeTiming, a.changeFluxState, a.orphan, repair,
 		a.withdrawManualRestarts, a.setExtraSource, a.changeRelease, a.editDuringStart, a.editDuringStart,
 	})
 }
@@ -41,7 +43,7 @@ func (a *actor) wait(t *rapid.T) func() {
 	return func() { a.c.advance(time.Duration(seconds) * time.Second) }
 }
 
-// edit changes the content of a source: a key anew, a key less, or all as it was before.
+// edit changes the content of a source: it sets a key, removes a key, or reverts the last change.
 func (a *actor) edit(t *rapid.T) func() {
 	name := rapid.SampledFrom(allSources).Draw(t, "source")
 	key := oneOf(t, "key", "a", "b", "c")
@@ -152,7 +154,7 @@ func (a *actor) crash(t *rapid.T) func() { return a.onContainer(t, (*pod).crash)
 
 func (a *actor) hang(t *rapid.T) func() { return a.onContainer(t, (*pod).hang) }
 
-// onContainer lets something happen to one container.
+// onContainer applies a fault to one container.
 func (a *actor) onContainer(t *rapid.T, fault func(*pod, *container)) func() {
 	w := a.workload(t)
 	i := rapid.IntRange(0, 2).Draw(t, "Pod")
@@ -164,8 +166,8 @@ func (a *actor) onContainer(t *rapid.T, fault func(*pod, *container)) func() {
 	}
 }
 
-// editDuringStart lets all containers of a workload start anew, and changes a source of theirs meanwhile. Independent actions would
-// seldom come so close.
+// editDuringStart restarts all containers of a workload, and changes one of their sources while they start. Independent actions would
+// seldom happen so close together.
 func (a *actor) editDuringStart(t *rapid.T) func() {
 	w := a.workload(t)
 	which := rapid.IntRange(0, 2).Draw(t, "use")
@@ -226,7 +228,7 @@ func (a *actor) externalRestart(t *rapid.T) func() {
 		if how == "kubectl" {
 			stamp = a.c.second().Format(time.RFC3339)
 		}
-		if how == "yesterday" && w.isArgoRollout() { // Its CRD admits only times.
+		if how == "yesterday" && w.isArgoRollout() { // The CRD of a Rollout accepts only timestamps.
 			stamp = a.c.second().AddDate(0, 0, -1).Format(time.RFC3339)
 		}
 		w.expectNoRequest = false
@@ -266,7 +268,7 @@ func (a *actor) replaceWorkload(t *rapid.T) func() {
 	}
 }
 
-// orphan recreates a workload around its Pods, sometimes with another template.
+// orphan deletes a workload without its Pods and creates it again, sometimes with another template.
 func (a *actor) orphan(t *rapid.T) func() {
 	w := a.workload(t)
 	image := rapid.IntRange(0, 3).Draw(t, "image")

@@ -35,7 +35,7 @@ func TestAPausedReleaseIsRestartedForTheSourcesOfBothRevisions(t *testing.T) {
 
 func TestScheduledRestartDoesNotHideAStaleArgoRollout(t *testing.T) {
 	s := newArgoScenario(t)
-	s.c.create(workloadKey{v1alpha1.Deployment, "neighbour"}, workloadSpec{}, fastTiming) // KICK reads the Secret for this one.
+	s.c.create(workloadKey{v1alpha1.Deployment, "neighbour"}, workloadSpec{}, fastTiming) // KICK reads the Secret for this Deployment.
 	s.w.labels = nil
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
 		p.Discovery.WorkloadSelector.MatchLabels = map[string]string{"app": "web"}
@@ -51,7 +51,7 @@ func TestScheduledRestartDoesNotHideAStaleArgoRollout(t *testing.T) {
 	s.expectFresh()
 }
 
-// The request still waits for the old Pods to shut down when the release and the next change come.
+// The request is still waiting for the old Pods to terminate when the release and the next change happen.
 func TestSecondRestartOfAnArgoRolloutWaitsForItsRelease(t *testing.T) {
 	s := newArgoScenario(t)
 	s.startLeader()
@@ -99,7 +99,7 @@ func TestEachEvictionCountsAsProgress(t *testing.T) {
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
 
-// All stable Pods are lost and replaced between the new image and its Secret.
+// All stable Pods are deleted and replaced after the new image is applied, and before its Secret is.
 func TestStablePodsFromTheFirstSecondsOfAReleaseStay(t *testing.T) {
 	s := newArgoScenario(t)
 	s.startLeader()

@@ -9,10 +9,10 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// The controller of Argo Rollouts. A Rollout of the model has the canary strategy with two steps: one Pod of the new template, and a pause
-// that lasts until a person promotes or aborts the release. spec.restartAt is the stamp of its templateID, and makes no revision.
+// This file simulates the controller of Argo Rollouts. Every Rollout has the canary strategy with two steps: one Pod of the new template,
+// and a pause that lasts until a user promotes or aborts the release. spec.restartAt is kept in templateID.stamp, and creates no revision.
 
-// releasePhase is how far the present template of a Rollout has come.
+// releasePhase is how far the release of a Rollout's current template has progressed.
 type releasePhase int
 
 const (
@@ -23,7 +23,7 @@ const (
 	aborted
 )
 
-// inProgress reports whether the release goes on without a person.
+// inProgress reports whether the release continues without a user's action.
 func (p releasePhase) inProgress() bool { return p == startingCanary || p == promoted }
 
 func (w *workload) isArgoRollout() bool { return w.key.kind == v1alpha1.ArgoRollout }
@@ -49,7 +49,7 @@ func (w *workload) syncArgoRollout(current *revision) {
 	if w.evict() || w.scaleReplicaSets() || w.stepRelease() {
 		w.resync()
 	}
-	for _, r := range w.revisions { // The controller of ReplicaSets.
+	for _, r := range w.revisions { // This loop is the ReplicaSet controller.
 		pods := podsOf(w.live(), r)
 		for range int(r.replicas) - len(pods) {
 			w.createPod(r, 0)
@@ -60,7 +60,7 @@ func (w *workload) syncArgoRollout(current *revision) {
 	}
 }
 
-// restartAt is the second before which Pods are evicted. It is zero while no restart is asked for, or its time has not come.
+// restartAt returns spec.restartAt: older Pods are evicted. It is zero if the field is unset or in the future.
 func (w *workload) restartAt() time.Time {
 	at, _ := time.Parse(time.RFC3339, w.spec.id.stamp)
 	if at.After(w.c.now) {
@@ -69,7 +69,8 @@ func (w *workload) restartAt() time.Time {
 	return at
 }
 
-// evict works off spec.restartAt. It takes old Pods by name, ready or not, as far as enough Pods stay available. It starts none ahead.
+// evict carries out spec.restartAt. It evicts old Pods in order of name, ready or not, as long as enough Pods stay available. It does not
+// start a new Pod first.
 func (w *workload) evict() (evicted bool) {
 	at, err := time.Parse(time.RFC3339, w.spec.id.stamp)
 	switch {
@@ -95,12 +96,12 @@ func (w *workload) evict() (evicted bool) {
 	return evicted
 }
 
-// evictionsAllowed is what the unready Pods leave of maxUnavailable. That is a quarter of the replicas, and at least one.
+// evictionsAllowed is maxUnavailable minus the Pods that are not ready. maxUnavailable is a quarter of the replicas, and at least one.
 func (w *workload) evictionsAllowed() int32 {
 	return int32(countReady(w.live())) - w.desired() + max(1, w.spec.replicas/4)
 }
 
-// desired is how many Pods the workload should have. A release can add one.
+// desired is how many Pods the workload should have. A release can add one Pod.
 func (w *workload) desired() int32 { return max(w.spec.replicas, w.totalSetReplicas()) }
 
 func (w *workload) totalSetReplicas() (sum int32) {
@@ -110,7 +111,7 @@ func (w *workload) totalSetReplicas() (sum int32) {
 	return sum
 }
 
-// targetReplicas is how many Pods a revision has at the end of the present step.
+// targetReplicas is how many Pods a revision has at the end of the current step.
 func (w *workload) targetReplicas(r *revision) int32 {
 	s := w.argo
 	canary := w.spec.replicas
@@ -134,7 +135,8 @@ func (w *workload) targetReplicas(r *revision) int32 {
 	}
 }
 
-// scaleReplicaSets moves one ReplicaSet towards its share. It surges by one Pod, and gives up a ready Pod only if enough others are ready.
+// scaleReplicaSets moves one ReplicaSet towards its target. It surges by one Pod, and removes a ready Pod only if enough other Pods are
+// ready.
 func (w *workload) scaleReplicaSets() bool {
 	live := w.live()
 	for _, r := range w.revisions {
@@ -153,7 +155,7 @@ func (w *workload) scaleReplicaSets() bool {
 	return false
 }
 
-// scaled reports whether every ReplicaSet has its share of ready Pods.
+// scaled reports whether every ReplicaSet has its target number of ready Pods.
 func (w *workload) scaled() bool {
 	live := w.live()
 	return !slices.ContainsFunc(w.revisions, func(r *revision) bool {
@@ -189,7 +191,7 @@ func (w *workload) setReleasePhase(next releasePhase) {
 	w.argo.phase = next
 	w.completed = false
 	w.expectNoRequest = false
-	w.c.oracle.logf("%s: a person sets the release to %s", w.key, next)
+	w.c.oracle.logf("%s: a user sets the release to %s", w.key, next)
 	w.store()
 	w.resync()
 }
@@ -211,7 +213,7 @@ type releaseStart struct {
 	at       time.Time
 }
 
-// activeRevisions returns the revisions from which an evicted Pod of a Rollout would return.
+// activeRevisions returns the revisions from which an evicted Pod of a Rollout could be recreated.
 func (w *workload) activeRevisions() []*revision {
 	return slices.DeleteFunc(slices.Clone(w.revisions), func(r *revision) bool { return r.replicas == 0 })
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/argo"
 )
 
-// argoRollout is the Rollout with its ReplicaSets. One watch of the model brings both.
+// argoRollout returns the Argo Rollout with its ReplicaSets. In the model, one watch delivers both.
 func (w *workload) argoRollout(meta metav1.ObjectMeta) *workloads.Rollout {
 	r := &workloads.Rollout{}
 	s := w.argo
@@ -35,7 +35,7 @@ func (w *workload) argoRollout(meta metav1.ObjectMeta) *workloads.Rollout {
 	return r
 }
 
-// describeReplicaSet adds what the ReplicaSet of a Rollout has.
+// describeReplicaSet sets the fields that only the ReplicaSet of an Argo Rollout needs.
 func (w *workload) describeReplicaSet(set *appsv1.ReplicaSet, r *revision) {
 	set.Namespace = w.key.namespace()
 	set.Labels = map[string]string{argo.HashLabel: r.name}
@@ -43,7 +43,8 @@ func (w *workload) describeReplicaSet(set *appsv1.ReplicaSet, r *revision) {
 	set.Status = appsv1.ReplicaSetStatus{Replicas: r.replicas, ReadyReplicas: r.ready, AvailableReplicas: r.ready}
 }
 
-// updateReplicaSetStatus writes the status of the ReplicaSets of a Rollout, and sums up all that the Rollout's watch shows.
+// updateReplicaSetStatus writes the status of the ReplicaSets of a Rollout, and returns a summary of everything that the Rollout's watch
+// shows.
 func (w *workload) updateReplicaSetStatus() string {
 	if !w.isArgoRollout() {
 		return ""

@@ -27,12 +27,12 @@ func (s *scenario) deployImage(missing bool) {
 	})
 }
 
-func TestACorrectionThatTheControllerCannotDeliverNamesThePodToDelete(t *testing.T) {
+func TestFixThatTheControllerCannotDeliverNamesThePodToDelete(t *testing.T) {
 	for name, s := range map[string]*scenario{"StatefulSet": newScenario(t, v1alpha1.StatefulSet, 1), "Rollout": newArgoScenario(t)} {
 		t.Run(name, func(t *testing.T) {
 			s.T = t
 			s.startLeader()
-			s.rotate("2" + string(unready))
+			s.rotate("2" + string(staysNotReady))
 			s.c.advance(30 * time.Second)
 			s.rotate("3")
 			s.c.advance(3 * time.Minute)
@@ -86,7 +86,7 @@ func TestACanaryThatCannotStartFailsItsRelease(t *testing.T) {
 func TestARollbackDuringARestartGetsAWholeDeadline(t *testing.T) {
 	s := newScenario(t, v1alpha1.StatefulSet, 1)
 	s.startLeader()
-	s.rotate("2" + string(unready))
+	s.rotate("2" + string(staysNotReady))
 	s.c.advance(time.Minute)
 	restarted := s.w.spec.id
 	s.deployImage(false)

@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// withCanary adds a smaller workload to a scene. It reads the key a of the Secret db, and the ConfigMap.
+// withCanary returns a scenario with a second, smaller workload, which reads the key a of the Secret db, and the ConfigMap.
 func withCanary(t *testing.T) (*scenario, *workload) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.c.write(cfg, map[string]string{"a": contentMark})
@@ -20,7 +20,7 @@ func withCanary(t *testing.T) (*scenario, *workload) {
 	return s, small
 }
 
-// changeKey changes one key of the Secret db, and lets the consequences unfold.
+// changeKey changes one key of the Secret db, and advances the clock by an hour.
 func (s *scenario) changeKey(key string) {
 	data := maps.Clone(s.c.sources[db].data)
 	data[key] += contentMark
@@ -31,7 +31,7 @@ func (s *scenario) changeKey(key string) {
 func (s *scenario) expectCanaryFailed(w *workload) {
 	s.Helper()
 	if reason := reasonOf(&s.c.objects.request(w.key).Status); reason != v1alpha1.ReasonCanaryFailed || w.spec.id.stamp != "" {
-		s.Fatalf("%s\n%s is %s, with the stamp %q", s.oracle.recentLog(), w.key, reason, w.spec.id.stamp)
+		s.Fatalf("%s\n%s is %s, with restartedAt %q", s.oracle.recentLog(), w.key, reason, w.spec.id.stamp)
 	}
 }
 
@@ -87,7 +87,7 @@ func TestACanaryThatHasPassedMayFailWithAnotherChange(t *testing.T) {
 
 func TestTheCanariesOfTwoChangesDoNotWaitForEachOther(t *testing.T) {
 	s, small := withCanary(t)
-	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 3 }) // It reads all of the Secret, and the key a of the ConfigMap.
+	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 3 }) // This layout reads the whole Secret, and key a of the ConfigMap.
 	s.c.advance(time.Hour)
 	s.c.write(cfg, map[string]string{"a": contentMark, "b": contentMark})
 	s.changeKey("b")
@@ -129,7 +129,7 @@ func TestAnotherWorkloadReplacesACanaryThatLosesItsPodsMidway(t *testing.T) {
 			s.c.advance(20 * time.Second)
 			then(s, all[0])
 			s.c.advance(time.Hour)
-			s.expectRestarts(2) // The second canary fails, and the first does not clear it by serving again.
+			s.expectRestarts(2) // The second canary fails, and the recovery of the first does not clear that failure.
 			s.expectCanaryFailed(s.w)
 		})
 	}

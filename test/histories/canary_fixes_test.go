@@ -10,7 +10,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// withCopies has two namespaces that share one canary for the Secret db, each with a Deployment. The scene's workload is in the second.
+// withCopies creates two namespaces that share one canary for the Secret db, each with a Deployment. The scenario's workload is in the
+// second namespace.
 func withCopies(t *testing.T, seed uint64, quiet time.Duration) (s *scenario, first *workload) {
 	c := newCluster(t, seed)
 	s = &scenario{T: t, c: c, oracle: c.oracle}
@@ -43,13 +44,13 @@ func (s *scenario) copyTo(a, b string, workloads ...*workload) {
 	s.c.advance(10 * time.Second)
 }
 
-// The label asks for the second workload to try the correction, and that workload waits for the first to pass with the key b.
+// The label selects the second workload as the canary for the fix, but that workload waits for the first to pass with the key b.
 func TestLabeledFollowerLetsItsFailedCanaryTryTheFix(t *testing.T) {
 	s, first := withCopies(t, 1, defaultQuiet)
 	s.w.labels[v1alpha1.CanaryLabel] = "true"
 	s.w.store()
-	s.copyTo("2"+string(unready), "2", first)
-	s.copyTo("2"+string(unready), "2", s.w)
+	s.copyTo("2"+string(staysNotReady), "2", first)
+	s.copyTo("2"+string(staysNotReady), "2", s.w)
 	s.c.advance(time.Hour)
 	s.expectCanaryFailed(s.w)
 	s.copyTo("3", "2", s.w, first)
@@ -57,8 +58,9 @@ func TestLabeledFollowerLetsItsFailedCanaryTryTheFix(t *testing.T) {
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
 
-// The crashing Pod of the canary reads the correction by itself. The next leader may see it ready before it has read the correction.
-func TestACanaryThatACorrectionHasFixedDoesNotPassTheBadContent(t *testing.T) {
+// The crashing Pod of the canary reads the fixed content by itself. The next leader may see the Pod ready before the leader has read the
+// fix.
+func TestCanaryThatRecoversWithAFixDoesNotPassTheBadContent(t *testing.T) {
 	for seed := range uint64(12) {
 		s, first := withCopies(t, seed, 0)
 		s.copyTo("2"+string(crashes), "2", first)

@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	errStopped  = errors.New("the manager is dead")
+	errStopped  = errors.New("the manager has stopped")
 	errConflict = apierrors.NewConflict(schema.GroupResource{}, "", errors.New("the object has been modified"))
 )
 
@@ -52,7 +52,7 @@ func (r reader) List(ctx context.Context, list client.ObjectList, options ...cli
 	return r.m.send(r.m.beforeRead, func() error { return r.m.c.List(ctx, list, options...) })
 }
 
-// Watch implements restarts.PodWatcher. A watch from an older version also shows a Pod that has gone since.
+// Watch implements restarts.PodWatcher. A watch from an older version also shows a Pod that was deleted since.
 func (m *manager) Watch(_ context.Context, name types.NamespacedName, _ string, gone func()) {
 	for _, w := range m.c.workloads {
 		for _, p := range w.pods {
@@ -96,7 +96,7 @@ func (w writer) Create(_ context.Context, object client.Object, _ ...client.Crea
 	})
 }
 
-// change writes to an object that has to exist.
+// change writes to an object, and fails if the object does not exist.
 func (w writer) change(object client.Object, serve func(current client.Object) error) error {
 	return w.m.send(w.m.beforeWrite, func() error {
 		w.m.c.oracle.writes++
@@ -117,7 +117,7 @@ func (w writer) Update(_ context.Context, object client.Object, _ ...client.Upda
 	})
 }
 
-// save stores an object by way of JSON, which rounds its times. A write that changes nothing keeps the resourceVersion.
+// save stores an object after a JSON round trip, which rounds its timestamps. A write that changes nothing keeps the resourceVersion.
 func (w writer) save(object client.Object) {
 	c := w.m.c
 	stored := decode(encode(object), object)
@@ -145,7 +145,7 @@ func (w writer) Delete(_ context.Context, object client.Object, options ...clien
 	})
 }
 
-// Patch applies a patch. Only the preconditions in the patch keep it from an object that has changed.
+// Patch applies a patch. Only the preconditions in the patch protect an object that has changed.
 func (w writer) Patch(_ context.Context, object client.Object, patch client.Patch, _ ...client.PatchOption) error {
 	c := w.m.c
 	return w.change(object, func(current client.Object) error {
@@ -169,7 +169,7 @@ func (w writer) Patch(_ context.Context, object client.Object, patch client.Patc
 		target.updateSpec(func(s *workloadSpec) { s.id.stamp = stamped.Stamp() })
 		copyInto(object, c.objects[addressOf(object)])
 		if rest := withoutStamp(patched); !bytes.Equal(rest, withoutStamp(current)) {
-			c.oracle.fail("I7: the patch changes more than the stamp: %s", rest)
+			c.oracle.fail("I7: the patch changes more than restartedAt: %s", rest)
 		}
 		return nil
 	})
@@ -186,7 +186,7 @@ func apply(patch client.Patch, data []byte, object client.Object) (client.Object
 	return decode(patched, object), nil
 }
 
-// withoutStamp encodes a workload without its stamp and the record of the values that it displaced.
+// withoutStamp encodes a workload without its restartedAt annotation, and without the record of the values that KICK overwrote.
 func withoutStamp(object client.Object) []byte {
 	if r, is := object.DeepCopyObject().(*workloads.Rollout); is {
 		r.Spec.RestartAt = ""

@@ -9,20 +9,20 @@ import (
 // startTime is when all histories begin.
 var startTime = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 
-// scheduledEvent is a future event on the agenda.
+// scheduledEvent is a future event of the simulation.
 type scheduledEvent struct {
 	at time.Time
 	do func()
 }
 
-// after puts an event on the agenda, behind all events that are due no later.
+// after schedules an event. Events that are due at the same time run in the order in which they were scheduled.
 func (c *cluster) after(d time.Duration, do func()) {
 	at := c.now.Add(d)
 	i := sort.Search(len(c.eventQueue), func(i int) bool { return c.eventQueue[i].at.After(at) })
 	c.eventQueue = slices.Insert(c.eventQueue, i, scheduledEvent{at, do})
 }
 
-// advance lets time pass and runs the events that fall due.
+// advance moves the clock forward and runs the events that become due.
 func (c *cluster) advance(d time.Duration) {
 	end := c.now.Add(d)
 	for len(c.eventQueue) > 0 && !c.eventQueue[0].at.After(end) {
@@ -35,7 +35,7 @@ func (c *cluster) advance(d time.Duration) {
 	c.setTime(end)
 }
 
-// setTime moves the clock on. It lets the judge look for omissions on the way.
+// setTime moves the clock forward. On the way, the oracle checks for overdue steps.
 func (c *cluster) setTime(later time.Time) {
 	if !later.After(c.now) {
 		return
@@ -52,5 +52,5 @@ func (c *cluster) setTime(later time.Time) {
 // latest returns the latest of some times.
 func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
 
-// second is the present time as the API server writes it.
+// second is the current time in whole seconds, as the API server writes it.
 func (c *cluster) second() time.Time { return c.now.Truncate(time.Second) }

@@ -12,7 +12,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// withClusterPolicy has five consumers of the Secret db under a cluster policy. They rank in their order, and their new Pods stick.
+// withClusterPolicy creates five consumers of the Secret db under a cluster policy. They are chosen as canaries in the order returned, and
+// their new Pods never become ready.
 func withClusterPolicy(t *testing.T, own int32, restart v1alpha1.Restart) (*scenario, []*workload) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	var all []*workload
@@ -55,7 +56,8 @@ func TestDeletingARequestDoesNotBypassAClusterPolicy(t *testing.T) {
 
 func TestCanaryOutsideAClusterPolicyDoesNotCountForIt(t *testing.T) {
 	s, all := withClusterPolicy(t, 1, v1alpha1.Restart{})
-	all[0].timing.stuck, all[0].labels = false, map[string]string{"app": "decoy", v1alpha1.CanaryLabel: "true"}
+	all[0].timing.stuck = false
+	all[0].labels = map[string]string{"app": "decoy", v1alpha1.CanaryLabel: "true"}
 	all[0].store()
 	s.c.setClusterPolicy("rule", v1alpha1.ClusterKickPolicySpec{
 		Restart:   v1alpha1.Restart{Canary: 1},

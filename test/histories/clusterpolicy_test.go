@@ -12,7 +12,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// The namespace writes policies, guards, overrides and stamps at random. No restart passes that a cluster policy alone would hold.
+// Users of the namespace write policies, guard modes, overrides and restartedAt annotations at random. No restart happens that a cluster
+// policy alone would block.
 func TestRandomHistoriesUnderClusterPolicies(t *testing.T) {
 	seen := map[string]bool{}
 	rapid.Check(t, func(t *rapid.T) {
@@ -21,8 +22,9 @@ func TestRandomHistoriesUnderClusterPolicies(t *testing.T) {
 		a.writeClusterPolicy(t)()
 		restart := func(t *rapid.T) func() { return a.rolloutRestart(t, seen) }
 		actions := []action{
-			a.writeClusterPolicy, a.writeClusterPolicy, a.writePolicyWithGuard, a.writePolicyWithGuard, a.writePolicyWithGuard, a.removePolicy, a.relabelWorkload, a.deleteRequest,
-			restart, restart, restart, a.manualRestart, a.manualRestart, a.manualRestartAsAdmin, a.manualRestartOverrideSuspend, a.withdrawManualRestarts,
+			a.writeClusterPolicy, a.writeClusterPolicy, a.writePolicyWithGuard, a.writePolicyWithGuard, a.writePolicyWithGuard,
+			a.removePolicy, a.relabelWorkload, a.deleteRequest, restart, restart, restart,
+			a.manualRestart, a.manualRestart, a.manualRestartAsAdmin, a.manualRestartOverrideSuspend, a.withdrawManualRestarts,
 			a.edit, a.edit, a.edit, a.wait, a.wait, a.kill,
 		}
 		for range 40 {
@@ -33,7 +35,9 @@ func TestRandomHistoriesUnderClusterPolicies(t *testing.T) {
 				r := object.(*v1alpha1.KickRequest)
 				if history := r.Status.History; len(history) > 0 && history[0].Manual != nil && history[0].Waited != nil {
 					wasSuspended := slices.Contains(history[0].Waited.Reasons, v1alpha1.ReasonPolicySuspended)
-					seen["overridden suspension"] = seen["overridden suspension"] || wasSuspended && len(history[0].Manual.OverrideSuspend) > 0
+					if wasSuspended && len(history[0].Manual.OverrideSuspend) > 0 {
+						seen["overridden suspension"] = true
+					}
 				}
 				if r.Spec.Manual != nil && r.Spec.Manual.Override && r.Status.Gate != nil {
 					seen["held override"] = seen["held override"] || r.Status.Gate.Reason == v1alpha1.ReasonOutsideSchedule
@@ -96,12 +100,13 @@ func (c *cluster) setClusterPolicy(name string, spec v1alpha1.ClusterKickPolicyS
 	c.put(p)
 }
 
-// unblockClusterPolicies takes from the cluster policies all that holds restarts back for good.
+// unblockClusterPolicies removes the settings of the cluster policies that block restarts permanently.
 func (c *cluster) unblockClusterPolicies() {
 	for _, object := range c.objects.all("ClusterKickPolicy") {
 		spec := object.(*v1alpha1.ClusterKickPolicy).Spec
 		spec.Restart.Downtime = v1alpha1.DowntimeAccept
-		spec.Suspend, spec.DryRun = false, false
+		spec.Suspend = false
+		spec.DryRun = false
 		if slices.Contains(spec.Schedule.Windows, invalidWindow) {
 			spec.Schedule.Windows = nil
 		}
@@ -109,15 +114,17 @@ func (c *cluster) unblockClusterPolicies() {
 	}
 }
 
-// manualRestartAsAdmin asks for a restart with the override of cluster policies.
+// manualRestartAsAdmin requests a manual restart that also overrides cluster policies.
 func (a *actor) manualRestartAsAdmin(t *rapid.T) func() {
 	w := a.workload(t)
 	return func() {
-		w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(a.c.now), RequestedBy: "root", Override: true, ClusterOverride: true})
+		w.requestManualRestart(v1alpha1.ManualRestart{
+			RequestedAt: metav1.NewMicroTime(a.c.now), RequestedBy: "root", Override: true, ClusterOverride: true,
+		})
 	}
 }
 
-// manualRestartOverrideSuspend asks for a restart that overrides the suspension of some policies, whether they are suspended or not.
+// manualRestartOverrideSuspend requests a manual restart that overrides the suspension of some policies, whether they are suspended or not.
 func (a *actor) manualRestartOverrideSuspend(t *rapid.T) func() {
 	w := a.workload(t)
 	all := []string{"ClusterKickPolicy/ice", "ClusterKickPolicy/rule", "KickPolicy/first", "KickPolicy/second"}
@@ -133,8 +140,8 @@ func (a *actor) manualRestartOverrideSuspend(t *rapid.T) func() {
 	}
 }
 
-// resumedFor returns the rules as if the policies that a manual restart lists were not suspended. The manual restart may be nil. As in
-// policiesFor, a dry run or a suspended KickPolicy then yields to a policy that acts.
+// resumedFor returns the policies as if those in OverrideSuspend were not suspended. The manual restart may be nil. As in policiesFor, an
+// active policy then takes precedence over a dry run or a suspended KickPolicy.
 func (policies policySet) resumedFor(manual *v1alpha1.ManualRestart) policySet {
 	if manual == nil || len(manual.OverrideSuspend) == 0 {
 		return policies
@@ -159,7 +166,7 @@ func (policies policySet) resumedFor(manual *v1alpha1.ManualRestart) policySet {
 	})
 }
 
-// openManual returns the manual restart that a decision serves, nil for none.
+// openManual returns the manual restart that a decision carries out, or nil.
 func (d *decision) openManual() *v1alpha1.ManualRestart {
 	if d.isManual() {
 		return d.Facts.Manual
@@ -167,8 +174,8 @@ func (d *decision) openManual() *v1alpha1.ManualRestart {
 	return nil
 }
 
-// The judge reads a cluster policy as a KickPolicy, whose labels hold what only cluster policies can say.
-const labelRestrictOnly, labelClusterOverride = "restrains only", "needs the override of the cluster"
+// The oracle represents a cluster policy as a KickPolicy. These labels hold the settings that only cluster policies have.
+const labelRestrictOnly, labelClusterOverride = "restricts only", "needs the override of the cluster"
 
 func restrictOnly(p *v1alpha1.KickPolicy) bool { return p.Labels[labelRestrictOnly] != "" }
 
@@ -194,19 +201,23 @@ func clusterPoliciesFor(objects store, labels map[string]string) (found policySe
 	return found
 }
 
-// afterOverride returns the rules whose windows and owners hold a restart by hand.
+// afterOverride returns the policies whose windows and GitOps checks a manual restart does not bypass.
 func (policies policySet) afterOverride(manual *v1alpha1.ManualRestart) policySet {
 	return slices.DeleteFunc(slices.Clone(policies), func(p *v1alpha1.KickPolicy) bool {
-		return manual.Override && (manual.ClusterOverride || p.Labels[labelClusterOverride] == "")
+		permitted := manual.ClusterOverride || p.Labels[labelClusterOverride] == ""
+		return manual.Override && permitted
 	})
 }
 
-// frozenBy reports whether a cluster policy holds all restarts at an instant, whatever other policies there are.
+// frozenBy reports whether a cluster policy blocks all restarts at the given time (a freeze), regardless of other policies.
 func frozenBy(p *v1alpha1.KickPolicy, at time.Time) bool {
-	return p.Spec.Suspend || !p.Spec.DryRun && !scheduleOpen(p.Spec.Schedule, at)
+	if p.Spec.Suspend {
+		return true
+	}
+	return !p.Spec.DryRun && !scheduleOpen(p.Spec.Schedule, at)
 }
 
-// checkClusterPolicies checks a stamp against each cluster policy alone. It does not look at the policies of the namespace.
+// checkClusterPolicies checks a restart against each cluster policy by itself. It ignores the policies of the namespace.
 func (o *oracle) checkClusterPolicies(d *decision) {
 	for _, p := range clusterPoliciesFor(d.objects, d.Workload.Labels()) {
 		alone := policySet{p}.resumedFor(d.openManual())
@@ -214,8 +225,12 @@ func (o *oracle) checkClusterPolicies(d *decision) {
 		if d.isManual() && !p.Spec.Suspend {
 			alone = alone.afterOverride(d.Facts.Manual)
 		}
-		if len(alone) > 0 && (frozenBy(p, d.Now) || !p.Spec.DryRun && !alone.reconciled(o.c.owners[d.w.key])) {
-			d.violate("I9: %s is stamped, and the cluster policy %s holds it", d.w.key, p.Name)
+		if len(alone) == 0 {
+			continue
+		}
+		blockedByGitOps := !p.Spec.DryRun && !alone.reconciled(o.c.owners[d.w.key])
+		if frozenBy(p, d.Now) || blockedByGitOps {
+			d.violate("I9: %s is restarted, and the cluster policy %s blocks it", d.w.key, p.Name)
 		}
 	}
 }

@@ -10,25 +10,29 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// converge ends a history. The judge checks the cluster as the history left it, and again after all obstacles are gone.
+// converge ends a history. The oracle checks the cluster as the history left it, and again after everything that blocks restarts is
+// removed.
 func (a *actor) converge() {
 	c := a.c
 	a.leaveOneManager()
-	c.advance(time.Hour) // A repair would wake KICK, and so hide a lost wake-up.
+	c.advance(time.Hour) // removeBlockers would trigger a reconcile, and so hide a missing requeue.
 	a.oracle.audit()
 	a.oracle.report()
 	a.removeBlockers()
 	repaired := c.now
-	for i := 0; i < 24 && (i < 2 || a.unfinished() != ""); i++ {
+	for i := range 24 {
+		if i >= 2 && a.unfinished() == "" {
+			break
+		}
 		c.advance(30 * time.Minute)
 		a.proceed()
 		a.endReleases()
-		a.deleteOldPods(repaired.Add(3 * time.Minute)) // A manager may date a change as late as it hears of it.
+		a.deleteOldPods(repaired.Add(3 * time.Minute)) // A change's timestamp may be as late as its watch event.
 	}
 	a.checkConverged()
 }
 
-// checkConverged checks that all requests have ended, all Pods are fresh, and KICK rests.
+// checkConverged checks that all requests have finished, all Pods are fresh, and KICK is idle.
 func (a *actor) checkConverged() {
 	c := a.c
 	if open := a.unfinished(); open != "" {
@@ -36,7 +40,7 @@ func (a *actor) checkConverged() {
 	}
 	for _, w := range c.sortedWorkloads() {
 		if need := a.oracle.neededRestart(w, c.actualView(w), a.oracle.missed); need.description != "" {
-			a.oracle.fail("I2: %s has settled, and %s", w.key, need.description)
+			a.oracle.fail("I2: %s has converged, and %s", w.key, need.description)
 		}
 	}
 	a.oracle.report()
@@ -50,17 +54,17 @@ func (a *actor) leaveOneManager() {
 	for len(c.managers) > 1 {
 		c.managers[1].stop()
 	}
-	c.advance(time.Hour) // Killed managers get their successors.
+	c.advance(time.Hour) // Killed managers are replaced.
 	for len(c.managers) > 1 {
 		c.managers[1].stop()
 	}
-	if len(c.managers) == 0 { // The last one was killed at a write of that hour.
+	if len(c.managers) == 0 { // The last manager was killed at a write during that hour.
 		c.startManager(0, 0)
 	}
 	c.managers[0].beforeWrite = nil
 }
 
-// removeBlockers removes all that holds restarts back for good. It writes no other object.
+// removeBlockers removes everything that blocks restarts permanently. It writes no other object.
 func (a *actor) removeBlockers() {
 	c := a.c
 	c.setDenyRestarts(false)
@@ -71,7 +75,8 @@ func (a *actor) removeBlockers() {
 		refuses := spec.Restart.Downtime != v1alpha1.DowntimeAccept
 		if closed || refuses || spec.Suspend || spec.DryRun {
 			spec.Restart.Downtime = v1alpha1.DowntimeAccept
-			spec.Suspend, spec.DryRun = false, false
+			spec.Suspend = false
+			spec.DryRun = false
 			if closed {
 				spec.Schedule.Windows = nil
 			}
@@ -111,14 +116,15 @@ func (a *actor) unfinished() string {
 	return strings.Join(open, ", ")
 }
 
-// deleteOldPods deletes the old Pods of workloads with the strategy OnDelete: the Pods of a former template, and the Pods from before
-// the given time while a request is open.
+// deleteOldPods deletes the old Pods of workloads with the strategy OnDelete: the Pods of an older template, and the Pods from before the
+// given time while a request is open.
 func (a *actor) deleteOldPods(lastChange time.Time) {
 	for _, w := range a.c.sortedWorkloads() {
 		r := a.c.objects.request(w.key)
 		for _, p := range w.live() {
 			awaited := r != nil && !r.Status.Phase.Terminal() && p.created.Before(lastChange)
-			if w.spec.onDelete && (p.revision.id != w.spec.id || awaited) {
+			old := p.revision.id != w.spec.id || awaited
+			if w.spec.onDelete && old {
 				w.deletePod(p)
 			}
 		}

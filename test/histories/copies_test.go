@@ -15,15 +15,16 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// A tool copies good and bad content to the Secret db of several namespaces, each at its own time, while tenants write content of their
-// own and leaders die. Bad content stops at the canaries, content that has passed needs no new canary, and in the end all Pods are fresh.
+// A tool copies good and bad content to the Secret db of several namespaces, each with its own delay, while tenants write content of their
+// own and leaders crash. Bad content stops at the canaries, content that has passed needs no new canary, and in the end all Pods are fresh.
 func TestRandomHistoriesOfCopies(t *testing.T) {
 	seen := map[string]bool{}
 	counts := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
 		a := newReplicator(t)
 		actions := []action{
-			a.publish, a.publish, a.publish, a.revert, a.writeLocalContent, a.editConfigMap, a.editConfigMap, a.wait, a.wait, a.deletePod, a.deletePod, a.pauseDeployment,
+			a.publish, a.publish, a.publish, a.revert, a.writeLocalContent, a.editConfigMap, a.editConfigMap,
+			a.wait, a.wait, a.deletePod, a.deletePod, a.pauseDeployment,
 			a.kill, a.kill, a.delayWrite,
 		}
 		a.publish(t)()
@@ -51,7 +52,7 @@ func TestRandomHistoriesOfCopies(t *testing.T) {
 type replicator struct {
 	*actor
 	*sharedSource
-	// originals holds each content that the tool was given. The last one is the present one.
+	// originals holds each content that the tool was given. The last entry is the current content.
 	originals []map[string]string
 }
 
@@ -59,7 +60,7 @@ func newReplicator(t *rapid.T) *replicator {
 	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
 	a := &replicator{actor: &actor{oracle: c.oracle, c: c}, sharedSource: &sharedSource{}}
 	c.ttl = 1000 * time.Hour          // Only the request of a canary remembers its restarts.
-	c.advance(500 * time.Microsecond) // No date could order a start and a change that both fall on a full second.
+	c.advance(500 * time.Microsecond) // Timestamps cannot order a start and a change that both fall on a full second.
 	a.originals = append(a.originals, a.newContent("a", "b"))
 	restart := v1alpha1.Restart{
 		Canary: oneOf[int32](t, "canaries", 1, 1, 2), CanarySoak: drawSoak(t), SharedSources: []string{"secret/db"},
@@ -70,7 +71,8 @@ func newReplicator(t *rapid.T) *replicator {
 	if staging > 0 {
 		restart.CanaryNamespaces = &metav1.LabelSelector{MatchLabels: map[string]string{"stage": "staging"}}
 	}
-	for i, in := range rapid.Permutation([]string{"team1", "team2", "team3", "team4", "team5"}).Draw(t, "names")[:oneOf(t, "teams", 3, 3, 4, 5)] {
+	names := rapid.Permutation([]string{"team1", "team2", "team3", "team4", "team5"}).Draw(t, "names")
+	for i, in := range names[:oneOf(t, "teams", 3, 3, 4, 5)] {
 		a.addNamespace(t, in, i < staging || staging == 0)
 	}
 	c.advance(time.Hour)
@@ -86,7 +88,7 @@ func drawSoak(t *rapid.T) *v1alpha1.Duration {
 	return &v1alpha1.Duration{Duration: millis(t, "soak", 0, 15000, 15000, 150000)}
 }
 
-// addNamespace makes a namespace with its copy, up to two workloads, and perhaps a policy with a canary of its own.
+// addNamespace creates a namespace with its copy, up to two workloads, and perhaps a policy with a canary of its own.
 func (a *replicator) addNamespace(t *rapid.T, in string, isCanaryNamespace bool) {
 	labels := map[string]string{}
 	a.namespaces = append(a.namespaces, in)
@@ -113,7 +115,9 @@ func (a *replicator) addNamespace(t *rapid.T, in string, isCanaryNamespace bool)
 	if oneIn(t, "policy of the team", 4) {
 		a.c.editPolicy(qualified("own", in), func(p *v1alpha1.KickPolicySpec) {
 			p.Discovery.Kinds = allKinds
-			p.Restart = v1alpha1.Restart{Canary: 1, RolloutDeadline: &v1alpha1.Duration{Duration: 2 * time.Minute}, Downtime: v1alpha1.DowntimeAccept}
+			p.Restart = v1alpha1.Restart{
+				Canary: 1, RolloutDeadline: &v1alpha1.Duration{Duration: 2 * time.Minute}, Downtime: v1alpha1.DowntimeAccept,
+			}
 		})
 	}
 }
@@ -122,18 +126,18 @@ func (a *replicator) addNamespace(t *rapid.T, in string, isCanaryNamespace bool)
 func (a *replicator) drawContent(t *rapid.T) map[string]string {
 	data := maps.Clone(a.originals[len(a.originals)-1])
 	maps.Copy(data, a.newContent([]string{"a", "b"}[:oneOf(t, "keys", 1, 2)]...))
-	data["a"] += string(oneOf(t, "flaw", noDefect, noDefect, noDefect, crashes, unready, exits))
+	data["a"] += string(oneOf(t, "flaw", noDefect, noDefect, noDefect, crashes, staysNotReady, exits))
 	return data
 }
 
 func (a *replicator) publish(t *rapid.T) func() { return a.replicate(t, a.drawContent(t)) }
 
-// revert brings back the content before the present one.
+// revert returns to the previous content.
 func (a *replicator) revert(t *rapid.T) func() {
 	return a.replicate(t, a.originals[max(0, len(a.originals)-2)])
 }
 
-// replicate gives the tool new content. The tool looks at each copy after a delay, and writes the content that it has by then.
+// replicate gives the tool new content. The tool updates each copy after a delay, with the content that is current by then.
 func (a *replicator) replicate(t *rapid.T, data map[string]string) func() {
 	delays := oneOf(t, "tool", []int{0, 30, 1200, 3000}, []int{0, 2000, 20000, 100000}, []int{0, 0, 40000, 600000, 3600000})
 	var after []time.Duration
@@ -148,11 +152,12 @@ func (a *replicator) replicate(t *rapid.T, data map[string]string) func() {
 	}
 }
 
-// update writes the present content to a copy. It makes no change that is taken back unseen, which is a known limit without canaries too.
+// update writes the current content to a copy. It avoids reverting a change before KICK has read it, which is a known limit even without
+// canaries.
 func (a *replicator) update(name sourceref.Source) {
 	data := a.originals[len(a.originals)-1]
 	recorded := a.c.contentAt[a.c.records().Get(sourceKey(name)).ResourceVersion]
-	if unseen := a.c.history[name][recorded:]; len(unseen) > 1 && maps.Equal(unseen[0].data, data) {
+	if unread := a.c.history[name][recorded:]; len(unread) > 1 && maps.Equal(unread[0].data, data) {
 		a.c.after(5*time.Second, func() { a.update(name) })
 		return
 	}
@@ -184,30 +189,34 @@ func (a *replicator) pauseDeployment(t *rapid.T) func() {
 	}
 }
 
-// kill ends the manager at one of its next writes. Copies may change before the next leader starts.
+// kill stops the manager at one of its next writes. Copies may change before the next leader starts.
 func (a *replicator) kill(t *rapid.T) func() {
 	return a.killAt(rapid.IntRange(1, 12).Draw(t, "writes"), millis(t, "down", 0, 3000, 17000, 200000), drawShortLatency(t))
 }
 
-// finish gives all copies the same good content, old or new. Nobody lets a workload proceed.
+// finish gives all copies the same good content, old or new. No user lets a workload proceed past a failed canary.
 func (a *replicator) finish(t *rapid.T) {
 	good := slices.DeleteFunc(slices.Clone(a.originals), hasDefect)
-	corrected := a.newContent("a")
-	corrected["b"] = a.originals[len(a.originals)-1]["b"]
-	a.replicate(t, oneOf(t, "last content", good[len(good)-1], corrected, corrected, a.newContent("a", "b")))()
+	fixed := a.newContent("a")
+	fixed["b"] = a.originals[len(a.originals)-1]["b"]
+	a.replicate(t, oneOf(t, "last content", good[len(good)-1], fixed, fixed, a.newContent("a", "b")))()
 	a.leaveOneManager()
-	for i := 0; i < 12 && (i < 1 || a.unfinished() != ""); i++ {
+	for i := range 12 {
+		if i >= 1 && a.unfinished() == "" {
+			break
+		}
 		a.deleteBrokenPods()
 		a.c.advance(10 * time.Minute)
 	}
 	a.checkConverged()
 }
 
-// deleteBrokenPods does what a person has to do where a Pod that never gets ready blocks its controller.
+// deleteBrokenPods deletes the Pods that never become ready and block their controller, as a user would have to.
 func (a *actor) deleteBrokenPods() {
 	for _, w := range a.c.sortedWorkloads() {
 		for _, p := range w.live() {
-			if p.blocksStatefulSet() || w.isArgoRollout() && p.misconfigured() {
+			blocksEvictions := w.isArgoRollout() && p.misconfigured()
+			if p.blocksStatefulSet() || blocksEvictions {
 				w.deletePod(p)
 				w.resync()
 			}

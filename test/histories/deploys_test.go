@@ -11,8 +11,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// People deploy and make mistakes under the default policy, while a Secret is renewed and an autoscaler works. Besides all other promises,
-// KICK's own waits end (I10), and no change goes out before its release (I11).
+// Developers deploy and make mistakes under the default policy, while a Secret is renewed and an autoscaler runs. In addition to the other
+// invariants, KICK causes no endless wait (I10), and rolls out no change before its release (I11).
 func TestRandomHistoriesOfDeploys(t *testing.T) {
 	counts := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
@@ -34,14 +34,14 @@ func TestRandomHistoriesOfDeploys(t *testing.T) {
 // team acts on a cluster as its developers do.
 type team struct {
 	*actor
-	// renewing and scaling are true while the Secret mail is renewed and an autoscaler works. Both stop once the team has finished.
+	// renewing is true while the Secret mail is being renewed, and scaling while an autoscaler runs. Both stop once the team has finished.
 	renewing, scaling, finished bool
 }
 
 func newTeam(t *rapid.T) *team {
 	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
 	a := &team{actor: &actor{oracle: c.oracle, c: c}}
-	c.advance(500 * time.Microsecond) // No date could order a start and a change that both fall on a full second.
+	c.advance(500 * time.Microsecond) // Timestamps cannot order a start and a change that both fall on a full second.
 	for _, name := range allSources {
 		c.write(name, a.newContent("a", "b"))
 	}
@@ -105,13 +105,13 @@ func (a *team) start(t *rapid.T) {
 
 func drawShortLatency(t *rapid.T) time.Duration { return millis(t, "latency", 0, 40, 900) }
 
-// waitMinutes lets nobody act for some minutes.
+// waitMinutes advances the clock by some minutes, in which no user acts.
 func (a *team) waitMinutes(t *rapid.T) func() {
 	minutes := oneOf(t, "minutes", 2, 6, 9)
 	return func() { a.c.advance(time.Duration(minutes) * time.Minute) }
 }
 
-// kill ends the manager at one of its next writes. Its successor takes over within seconds.
+// kill stops the manager at one of its next writes. Its successor takes over within seconds.
 func (a *team) kill(t *rapid.T) func() {
 	return a.killAt(rapid.IntRange(1, 5).Draw(t, "writes"), millis(t, "down", 0, 3000, 17000), drawShortLatency(t))
 }
@@ -127,7 +127,7 @@ func (a *actor) killAt(writes int, down, latency time.Duration) func() {
 	}
 }
 
-// content is new content, which may have a flaw.
+// content returns new content, which may have a defect.
 func (a *team) content(d defect) map[string]string {
 	data := a.newContent("a", "b")
 	data["a"] += string(d)
@@ -150,21 +150,21 @@ func (a *team) edit(t *rapid.T) func() {
 	return func() { a.write(name, a.content(noDefect)) }
 }
 
-// writeBadContent writes bad content, and corrects it later. The correction may restore the former content.
+// writeBadContent writes bad content, and fixes it later. The fix may be a revert.
 func (a *team) writeBadContent(t *rapid.T) func() {
 	name := oneOf(t, "source", db, db, cfg)
-	d := oneOf(t, "flaw", crashes, unready)
+	d := oneOf(t, "flaw", crashes, staysNotReady)
 	fixAfter := millis(t, "noticed", 3000, 30000, 30000, 200000)
 	restores := rapid.Bool().Draw(t, "restores")
 	return func() {
-		correction := a.c.previousContent(name, 0)
-		if !restores || hasDefect(correction) {
-			correction = a.content(noDefect)
+		fixed := a.c.previousContent(name, 0)
+		if !restores || hasDefect(fixed) {
+			fixed = a.content(noDefect)
 		}
 		a.write(name, a.content(d))
 		a.c.after(fixAfter, func() {
 			if hasDefect(a.c.previousContent(name, 0)) {
-				a.write(name, correction)
+				a.write(name, fixed)
 			}
 		})
 	}
@@ -212,7 +212,7 @@ func (a *team) deploy(t *rapid.T) func() {
 	w := a.workload(t)
 	missing := oneIn(t, "image is missing", 5)
 	name := oneOf(t, "source", db, db, cfg, sourceref.Source{})
-	d := oneOf(t, "flaw", noDefect, noDefect, noDefect, noDefect, crashes, unready)
+	d := oneOf(t, "flaw", noDefect, noDefect, noDefect, noDefect, crashes, staysNotReady)
 	sourceFirst := rapid.Bool().Draw(t, "source first")
 	apart := millis(t, "apart", 20, 300, 2000)
 	image := func() { a.setImage(w, missing) }
@@ -255,7 +255,8 @@ func (a *team) promoteOrAbort(t *rapid.T) func() {
 	}
 }
 
-// upgrade runs helm upgrade with new content, new images or both. A client has a checksum of the password, for which a new image stands.
+// upgrade runs helm upgrade with new content, new images or both. The template of a client has a checksum of the password, which the model
+// represents by a new image.
 func (a *team) upgrade(t *rapid.T) func() {
 	ch := a.c.chart
 	duration := millis(t, "hook", 2000, 20000, 100000)
@@ -268,7 +269,7 @@ func (a *team) upgrade(t *rapid.T) func() {
 	u.wait = u.rollBack || rapid.Bool().Draw(t, "wait")
 	for _, name := range chartSources {
 		if !oneIn(t, "same content", 3) {
-			u.content[name] = a.content(oneOf(t, "flaw", noDefect, noDefect, noDefect, noDefect, noDefect, noDefect, crashes, unready))
+			u.content[name] = a.content(oneOf(t, "flaw", noDefect, noDefect, noDefect, noDefect, noDefect, noDefect, crashes, staysNotReady))
 		}
 	}
 	for _, w := range ch.workloads {
@@ -293,7 +294,7 @@ func (a *team) awaitHelm() {
 	}
 }
 
-// finish corrects the content and leaves KICK alone. Then a good release fixes what only people can fix, and the history settles.
+// finish fixes the content and gives KICK time to act. Then a good release fixes what only users can fix, and the history converges.
 func (a *team) finish() {
 	c := a.c
 	a.awaitHelm()
@@ -307,13 +308,13 @@ func (a *team) finish() {
 	a.releaseGoodImages()
 	for range 4 { // A client may wait for a server whose Pod is deleted in the same round.
 		c.advance(3 * time.Minute)
-		a.deleteUnreadyPods()
+		a.deleteNotReadyPods()
 	}
 	a.converge()
 }
 
-// deleteUnreadyPods helps StatefulSets and Rollouts, whose controllers do not replace such Pods.
-func (a *team) deleteUnreadyPods() {
+// deleteNotReadyPods deletes the Pods that are not ready where their controller does not replace them: in StatefulSets and Argo Rollouts.
+func (a *team) deleteNotReadyPods() {
 	for _, w := range a.c.sortedWorkloads() {
 		for _, p := range w.live() {
 			if stays := p.blocksStatefulSet() || w.isArgoRollout(); stays && !p.ready {

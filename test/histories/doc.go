@@ -1,60 +1,74 @@
-// Package histories holds only tests. They run the real reconcilers and watch handlers of changes and restarts against a model cluster,
-// in virtual time. The model knows what every container has really read, so the promises I1 to I11 are checked against the truth and not
-// against KICK's own evidence. One goroutine runs at a time, and a seed always gives the same history.
+// Package histories contains only tests. They run the real reconcilers and watch handlers of the controllers for changes and restarts
+// against a simulated cluster, the model, in virtual time. A history is one sequence of events in that cluster. The model knows what every
+// container has actually read, so the invariants I1 to I11 of docs/model.md are checked against that, and not against KICK's own evidence.
+// One goroutine runs at a time, and a seed always gives the same history.
 //
-// The cluster:
+// The lists below name the files without _test.go. A "stamp" is a value of the restartedAt annotation.
 //
-//	agenda      virtual time
-//	server      the API server: stored objects, versions, watches
-//	namespaces  the names of what lies in other namespaces than the first
-//	sources     Secrets and ConfigMaps, with all their past content
-//	workload    workloads; rolling has their controllers, progress their status, objects their API form
-//	argo        the controller of Argo Rollouts, with releases and evictions; argoobjects has their API form
-//	pod         Pods, from their binding to their end; podobjects has their API form
-//	kubelet     syncs, and what containers read; immutable has the kubelet's copy of an immutable source
-//	health      bad content, missing images, and clients that need their server's password
-//	helm        Helm, with hooks, --wait and rollbacks; helmobjects has its release records and what it leaves on objects
-//	shape       Pod templates
-//	declared    sources that containers read from the API server, and the annotation that names them
-//	owner       Flux
+// The simulated cluster:
+//
+//	clock          virtual time and the event queue
+//	server         the API server: stored objects, versions, watches
+//	namespaces     the names of objects in other namespaces than the first
+//	sources        Secrets and ConfigMaps, with all their past content
+//	workload       workloads; also workload_controllers, workload_status, and objects for their API objects
+//	argo           the controller of Argo Rollouts, with releases and evictions; argoobjects has the API objects
+//	pod            Pods, from scheduling to termination; podobjects has the API objects
+//	kubelet        syncs, and what containers read; immutable has the kubelet's cache of immutable sources
+//	health         bad content, missing images, and clients that need their server's password
+//	helm           Helm, with hooks, --wait and rollbacks; helmobjects has its release records and the metadata it sets
+//	pod_templates  Pod templates
+//	extra_sources  sources that containers read from the API server, and the annotation that names them
+//	flux           Flux
 //
 // KICK:
 //
-//	manager     one process: caches, queues and clocks around the real controllers; loop runs one of them
-//	client      its requests, before each of which it may stall or die
+//	manager  one process: caches, queues and clocks around the real controllers
+//	loop     the work queue of one controller
+//	client   the manager's API calls, before each of which the manager may stall or crash
 //
-// The judge reads policies by rules and containers by staleness. It remembers KICK's work in dealings.
+// The oracle checks the invariants:
 //
-//	records     checks the ledger
-//	trust       says what the Pods count as having under adoption: Trust
-//	outcome     checks every decision; explain compares it with what the plugin shows
-//	stamping    checks every stamp; need and exempt say whether a Pod called for it
-//	tries       checks that a follower waits until the Pods of its canaries have lasted; sharing has the rules for copies
-//	evictions   checks that a Rollout can be restarted
-//	claims      checks that every Pod carries a change when KICK says so, and afterwards
-//	failures    checks every failure by its reason
-//	lateness    checks that no step is overdue; permission says since when a restart may run
-//	waits       checks that every workload gets healthy and fresh within minutes, or is Stalled for a true cause
-//	earliness   checks that no change goes out before its release
-//	excuses     lists the known limits, each with a cap
+//	oracle                  the log of a history, and the checks of stored objects and events
+//	oracle_state            what the oracle remembers of KICK's restarts
+//	oracle_policies         evaluates policies without the code under test
+//	oracle_staleness        compares what containers have read with the changes
+//	oracle_adoption         says what KICK may assume under adoption: Trust
+//	oracle_ledger           checks the timestamps in the ledger
+//	oracle_decision         checks every decision and status
+//	oracle_explain          checks that the plugin shows the same result
+//	oracle_restart          checks every restart against the gate
+//	oracle_need             checks that a Pod needed the restart; oracle_older_pods has the older Pods that are up to date
+//	oracle_canaries         checks that followers wait for the soak of their canaries; oracle_shared_canaries does so for copies
+//	oracle_eviction         checks that an Argo Rollout can be restarted
+//	oracle_release          checks that no change is rolled out before its release
+//	oracle_success          checks that every Pod is up to date when KICK reports success, and afterwards
+//	oracle_failure          checks every failure against its reason
+//	oracle_overdue          checks that no step is overdue; oracle_unblocked says since when a restart may run
+//	oracle_liveness         checks that every workload is healthy and fresh within minutes, or is Stalled for a true cause
+//	known_limits            lists the known limits, each with a cap on its cases
 //
-// The tests:
+// Scenarios, which are tests with a fixed sequence of events:
 //
-//	promises    a story for each promise
-//	node        stories that were seen on a real node
-//	canaries    stories of canaries; clustercanaries has those under a cluster policy
-//	corrections stories of a shared canary whose bad content is corrected
-//	adoption    stories of adoption: Trust
-//	releases    stories of Argo Rollouts
-//	impasses    stories of rollouts that need a person
-//	partition   a story of Pods below a partition
-//	leaders     two leaders whose requests overtake each other
-//	random      random histories, made of actions, wishes and mishaps; settle ends them
-//	word        random histories under cluster policies, which nothing in the namespace lifts; redirects has their guard
-//	together    random histories of workloads that share a canary or a budget
-//	copies      random histories of a Secret that is copied between namespaces, with one canary for all
-//	withoutsecrets  random histories in which followSecrets is switched off and on
-//	deploys     random histories of deploys, typos, renewals and autoscalers under the default policy
+//	invariants        scenarios for I1 to I8, and the helpers of all scenarios
+//	node              cases that were seen on a real node
+//	canaries          canaries; clustercanaries has the canaries of a cluster policy
+//	canary_fixes      a shared canary whose bad content is fixed
+//	adoption          adoption: Trust
+//	argo_releases     Argo Rollouts
+//	blocked_rollouts  rollouts that need a user's action
+//	partition         Pods below a partition
+//	scaling           a change while an autoscaler adds Pods
+//	leaders           two leaders whose API calls interleave
+//
+// Random histories:
+//
+//	random          any sequence of actions, manual_restarts and fault_actions; converge ends each history
+//	clusterpolicy   cluster policies, which nothing in the namespace can loosen; redirects simulates kubectl rollout restart
+//	shared_secret   workloads that share a canary or a PodDisruptionBudget
+//	copies          a Secret that is copied between namespaces, with one canary for all copies
+//	withoutsecrets  followSecrets is switched off and on
+//	deploys         deploys, bad content, renewals and autoscalers under the default policy
 //
 // `make soak-model` runs many more histories. The flags -rapid.checks, -rapid.steps and -rapid.seed set how many, how long and which.
 package histories

@@ -14,7 +14,7 @@ import (
 // Every container of the model reads all sources from the API server when it starts. No template shows that, so such a read counts only
 // while the annotation kick.dev/extra-sources of the workload declares the source.
 
-// fromAPI is the use of a source that a container reads from the API server.
+// fromAPI returns the use of a source that a container reads from the API server.
 func fromAPI(container string, name sourceref.Source) use {
 	return use{container: container, source: name, mode: byAPI, optional: true}
 }
@@ -43,7 +43,7 @@ func (w *workload) uses() uses {
 	return append(slices.Clone(all), fromAPI("", w.spec.extraSource))
 }
 
-// drawExtraSource draws the source that a workload declares, which is mostly none.
+// drawExtraSource draws the source for the annotation kick.dev/extra-sources. It mostly returns the zero value.
 func drawExtraSource(t *rapid.T) sourceref.Source {
 	if oneIn(t, "declares", 3) {
 		return oneOf(t, "declared", allSources...)
@@ -51,7 +51,7 @@ func drawExtraSource(t *rapid.T) sourceref.Source {
 	return sourceref.Source{}
 }
 
-// setExtraSource sets or removes the annotation of a workload. No Pod is replaced for that.
+// setExtraSource sets or removes the annotation of a workload. This replaces no Pod.
 func (a *actor) setExtraSource(t *rapid.T) func() {
 	w := a.workload(t)
 	name := drawExtraSource(t)
@@ -63,7 +63,7 @@ func (a *actor) setExtraSource(t *rapid.T) func() {
 		w.spec.extraSource = name
 		w.expectNoRequest = false
 		w.scopeChangedAt = a.c.now
-		if w.key.kind == v1alpha1.Deployment { // Only its annotations count as a part of the spec.
+		if w.key.kind == v1alpha1.Deployment { // Only for a Deployment do annotations raise the generation.
 			w.generation++
 			w.resync()
 		}
@@ -74,7 +74,7 @@ func (a *actor) setExtraSource(t *rapid.T) func() {
 
 // The Pods are scheduled a tenth of a second after their workload is created, and all of this happens within one second.
 func TestASourceThatIsCreatedInTheSecondOfItsPods(t *testing.T) {
-	declaring := workloadSpec{replicas: 1, extraSource: mail}
+	withExtraSource := workloadSpec{replicas: 1, extraSource: mail}
 	deploy := func(s *scenario, spec workloadSpec) {
 		s.w = s.c.create(workloadKey{v1alpha1.Deployment, "new"}, spec, fastTiming)
 	}
@@ -86,17 +86,17 @@ func TestASourceThatIsCreatedInTheSecondOfItsPods(t *testing.T) {
 	early := func(s *scenario) {
 		s.c.write(mail, map[string]string{"a": contentMark})
 		s.c.advance(10 * time.Millisecond)
-		deploy(s, declaring)
+		deploy(s, withExtraSource)
 	}
 	for name, tc := range map[string]struct {
-		story    func(*scenario, *manager)
+		events   func(*scenario, *manager)
 		restarts int
 	}{
-		"after them":  {func(s *scenario, _ *manager) { late(s, declaring) }, 1},
+		"after them":  {func(s *scenario, _ *manager) { late(s, withExtraSource) }, 1},
 		"before them": {func(s *scenario, _ *manager) { early(s) }, 0},
 		"after them, during a change of leader": {func(s *scenario, m *manager) {
 			m.stop()
-			late(s, declaring)
+			late(s, withExtraSource)
 			s.c.advance(20 * time.Second)
 			s.startLeader()
 		}, 1},
@@ -113,7 +113,7 @@ func TestASourceThatIsCreatedInTheSecondOfItsPods(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 1)
 			m := s.startLeader()
 			s.c.advance(time.Minute + 100*time.Millisecond)
-			tc.story(s, m)
+			tc.events(s, m)
 			s.c.advance(time.Hour)
 			s.expectRestarts(tc.restarts)
 			s.expectFresh()

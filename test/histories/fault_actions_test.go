@@ -31,7 +31,7 @@ func (a *actor) delayWrite(t *rapid.T) func() {
 	}
 }
 
-// betweenWrites lets something happen between two writes of the manager.
+// betweenWrites runs another action between two writes of the manager.
 func (a *actor) betweenWrites(t *rapid.T) func() {
 	writes := rapid.IntRange(1, 4).Draw(t, "writes")
 	event := oneOf(t, "event", a.concurrentActions()...)(t)
@@ -42,7 +42,7 @@ func (a *actor) betweenWrites(t *rapid.T) func() {
 	}
 }
 
-// kill ends a manager now or before one of its next writes, and starts a successor. The ledger may be lost in between.
+// kill stops a manager now or before one of its next writes, and starts a successor. The ledger may be lost in between.
 func (a *actor) kill(t *rapid.T) func() {
 	writes := rapid.IntRange(0, 5).Draw(t, "writes")
 	down := time.Duration(oneOf(t, "down", 0, 3, 45, 1200)) * time.Second
@@ -85,7 +85,7 @@ func (a *actor) secondLeader(t *rapid.T) func() {
 	}
 }
 
-// skewClock sets the local clock of a manager, and how late its watches are.
+// skewClock sets the clock skew of the managers, and the latency of their watches.
 func (a *actor) skewClock(t *rapid.T) func() {
 	latency := drawLatency(t)
 	skew := drawSkew(t)

@@ -14,14 +14,14 @@ import (
 // fluxState is the state of the Kustomization that deploys a workload.
 type fluxState struct {
 	absent, suspended, remote bool
-	// ready is the status of its condition.
+	// ready is the status of the Ready condition.
 	ready string
 }
 
-// inSync is the state in which restarts may be made.
+// inSync is the state that allows restarts.
 var inSync = fluxState{ready: "True"}
 
-// fluxFacts is what Flux says about a workload whose Kustomization is in a state.
+// fluxFacts returns the GitOps facts of a workload whose Kustomization is in the given state.
 func fluxFacts(key workloadKey, state fluxState) gitops.Facts {
 	target := gitops.Workload{Kind: key.kind, Namespace: namespace, Name: key.name}
 	facts := gitops.Facts{Workload: target, Flux: gitops.Flux{Availability: gitops.Availability{Presence: gitops.Available}}}
@@ -65,7 +65,7 @@ func (flux) Presence(context.Context, v1alpha1.GitOpsProvider) gitops.Presence {
 	return gitops.Available
 }
 
-// changeFluxState lets Flux work, fail, rest or go.
+// changeFluxState puts the Kustomization into a random state for a while: reconciling, failed, suspended, absent or remote.
 func (a *actor) changeFluxState(t *rapid.T) func() {
 	w := a.workload(t)
 	state := rapid.SampledFrom([]fluxState{
@@ -83,14 +83,15 @@ func (a *actor) changeFluxState(t *rapid.T) func() {
 	}
 }
 
-// reconciled is the truth about the owner, as far as the policies care.
+// reconciled reports whether the state of the Kustomization allows a restart under all policies.
 func (policies policySet) reconciled(state fluxState) bool {
 	for _, p := range policies {
 		if p.Spec.GitOps.Provider != v1alpha1.ProviderFlux {
 			continue
 		}
-		rests := p.Spec.GitOps.RequireReconciled != nil && !*p.Spec.GitOps.RequireReconciled || state == inSync
-		if state.absent || state.remote || !rests {
+		windowsOnly := p.Spec.GitOps.RequireReconciled != nil && !*p.Spec.GitOps.RequireReconciled
+		synced := windowsOnly || state == inSync
+		if state.absent || state.remote || !synced {
 			return false
 		}
 	}

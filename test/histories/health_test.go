@@ -8,27 +8,27 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// What keeps a Pod from getting ready: bad content, an image that does not exist, or a server with another password.
+// This file simulates what keeps a Pod from becoming ready: bad content, an image that does not exist, or a server with another password.
 
 // defect is the suffix of a value that containers cannot work with.
 type defect string
 
 const (
-	noDefect defect = ""
-	crashes  defect = "-crashes"
-	unready  defect = "-unready"
-	// exits lets a container get ready before it crashes.
+	noDefect      defect = ""
+	crashes       defect = "-crashes"
+	staysNotReady defect = "-unready"
+	// exits lets a container become ready before it crashes.
 	exits defect = "-exits"
 )
 
 const (
 	// crashDelay is how long a container runs before it crashes on bad content.
 	crashDelay = 300 * time.Millisecond
-	// exitDelay is how long it runs before it exits.
+	// exitDelay is how long a container with the defect exits runs before it crashes.
 	exitDelay = 8 * time.Second
-	// maxBackOff is where the kubelet stops doubling its pause.
+	// maxBackOff is the kubelet's longest back-off for a crashing container.
 	maxBackOff = 5 * time.Minute
-	// reconnectInterval is how often a client tries its server.
+	// reconnectInterval is how often a client tries to connect to its server.
 	reconnectInterval = 5 * time.Second
 )
 
@@ -43,10 +43,10 @@ func (d defect) in(data map[string]string) bool {
 
 // hasDefect reports whether containers cannot work with some content.
 func hasDefect(data map[string]string) bool {
-	return crashes.in(data) || unready.in(data) || exits.in(data)
+	return crashes.in(data) || staysNotReady.in(data) || exits.in(data)
 }
 
-// hasRead reports whether the container has started on a value with a flaw.
+// hasRead reports whether the container has started with a value that has the defect.
 func (k *container) hasRead(d defect) bool {
 	return slices.ContainsFunc(k.reads, func(r containerRead) bool { return r.use.mode != byAPI && d.in(selectKeys(r.data, r.use.keys())) })
 }
@@ -84,9 +84,9 @@ func (p *pod) failPull(down []*container) {
 	p.finishSync()
 }
 
-// misconfigured reports whether the Pod runs on content with which it never gets ready.
+// misconfigured reports whether the Pod runs with content with which it never becomes ready.
 func (p *pod) misconfigured() bool {
-	return slices.ContainsFunc(p.containers, func(k *container) bool { return k.hasRead(unready) })
+	return slices.ContainsFunc(p.containers, func(k *container) bool { return k.hasRead(staysNotReady) })
 }
 
 // password is the key "a" of the Secret db, as the Pod has read it.
@@ -101,15 +101,15 @@ func (p *pod) password() string {
 	return ""
 }
 
-// rejectedByServer reports whether the Pod needs a server, and no ready Pod of that server has the same password. It counts only before the Pod is
-// ready, because an open connection stays open.
+// rejectedByServer reports whether the Pod needs a server, and no ready Pod of that server has the same password. This matters only before
+// the Pod is ready, because an open connection stays open.
 func (p *pod) rejectedByServer() bool {
 	accepts := func(other *pod) bool { return other.ready && other.password() == p.password() }
 	return p.w.server != nil && !slices.ContainsFunc(p.w.server.pods, accepts)
 }
 
-// blocksStatefulSet reports whether a broken Pod stops all updates of its StatefulSet, also its own. Kubernetes does that under the default
-// podManagementPolicy, until the Pod gets ready or somebody deletes it.
+// blocksStatefulSet reports whether a broken Pod stops all updates of its StatefulSet, including the update of that Pod. Kubernetes does
+// that under the default podManagementPolicy, until the Pod becomes ready or somebody deletes it.
 func (p *pod) blocksStatefulSet() bool {
 	if p.w.key.kind != v1alpha1.StatefulSet || p.w.parallel || p.ready {
 		return false

@@ -9,12 +9,13 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Helm, in the order of its upgrade and rollback actions. It stores a revision at the start, before each hook and at the end.
+// This file simulates Helm's upgrade and rollback actions, in the order of their steps. Helm stores a revision at the start, before each
+// hook and at the end.
 
 const (
 	// roundTrip is how long one request of Helm takes.
 	roundTrip = 40 * time.Millisecond
-	// helmTimeout is the default of --timeout, and helmPoll how often Helm looks at what it waits for.
+	// helmTimeout is the default of --timeout, and helmPoll how often Helm polls while it waits.
 	helmTimeout, helmPoll = 5 * time.Minute, 2 * time.Second
 )
 
@@ -23,7 +24,7 @@ type chart struct {
 	c         *cluster
 	name      string
 	workloads []*workload
-	// hookSources holds the sources that are pre-upgrade hooks. The manifest has the others.
+	// hookSources holds the sources that are pre-upgrade hooks. The other sources are in the manifest.
 	hookSources map[sourceref.Source]bool
 	revisions   []*chartRevision
 	// written is what Helm has last written to each source, and appliedAt when an apply has last changed each workload.
@@ -31,7 +32,7 @@ type chart struct {
 	appliedAt map[*workload]time.Time
 	// editedVersions is the last version of each source that somebody wrote while Helm ran. Such an edit builds on the revision's content.
 	editedVersions map[sourceref.Source]int
-	// busy is true while the command runs, and applied once it has applied the manifest.
+	// busy is true while the command runs. applied is true once the command has applied the manifest.
 	busy, applied bool
 	// upgradeFailed is true if the last upgrade has failed.
 	upgradeFailed bool
@@ -66,7 +67,7 @@ type hook struct {
 	started, ended time.Time
 }
 
-// job is the work of a hook. The zero value stands for no hook.
+// job is the work of a hook. The zero value means no hook.
 type job struct {
 	duration time.Duration
 	fails    bool
@@ -93,7 +94,9 @@ func (c *cluster) installChart(hookSources map[sourceref.Source]bool, workloads 
 	ch.editedVersions = map[sourceref.Source]int{}
 	r := ch.begin(&chartRevision{values: ch.currentValues(), status: "deployed", hooks: ch.hooksOf(upgrade{})})
 	for i := range r.hooks {
-		r.hooks[i].phase, r.hooks[i].started, r.hooks[i].ended = "Succeeded", c.now, c.now
+		r.hooks[i].phase = "Succeeded"
+		r.hooks[i].started = c.now
+		r.hooks[i].ended = c.now
 	}
 	for _, name := range chartSources {
 		c.storeSource(name, c.sources[name])
@@ -106,10 +109,10 @@ func (c *cluster) installChart(hookSources map[sourceref.Source]bool, workloads 
 	return ch
 }
 
-// owns reports whether there is a chart, and it has the workload.
+// owns reports whether the chart contains the workload. The chart may be nil.
 func (ch *chart) owns(w *workload) bool { return ch != nil && slices.Contains(ch.workloads, w) }
 
-// currentValues returns values that change nothing.
+// currentValues returns values that would change nothing.
 func (ch *chart) currentValues() values {
 	v := values{map[sourceref.Source]map[string]string{}, map[*workload]templateID{}}
 	for _, name := range chartSources {
@@ -190,7 +193,8 @@ func (ch *chart) upgrade(u upgrade) {
 	})
 }
 
-// rollBack applies the manifest of the last good revision. Its record has that revision's hooks with their old results. None of them runs.
+// rollBack applies the manifest of the last good revision. Its record has that revision's hooks with their old results. None of those hooks
+// runs.
 func (ch *chart) rollBack(failed *chartRevision, u upgrade) {
 	good := ch.deployed()
 	description := fmt.Sprintf("Rollback to %d", good.number)
@@ -284,7 +288,7 @@ func (ch *chart) write(name sourceref.Source, data map[string]string) {
 	}
 }
 
-// await waits until something holds for all workloads, or Helm gives up.
+// await waits until a condition is true for all workloads, or Helm times out.
 func (ch *chart) await(holds func(*workload) bool, fail, then func()) {
 	end := ch.c.now.Add(helmTimeout)
 	var poll func()
@@ -301,7 +305,8 @@ func (ch *chart) await(holds func(*workload) bool, fail, then func()) {
 	poll()
 }
 
-// delivered reports whether all Pods are ready, and have the present content of the chart's sources.
+// delivered reports whether all Pods are ready, and have the current content of the chart's sources.
 func (w *workload) delivered() bool {
-	return w.fullyAvailable() && !slices.ContainsFunc(w.staleReads(), func(comp comparison) bool { return slices.Contains(chartSources, comp.source) })
+	ofChart := func(comp comparison) bool { return slices.Contains(chartSources, comp.source) }
+	return w.fullyAvailable() && !slices.ContainsFunc(w.staleReads(), ofChart)
 }

@@ -19,7 +19,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// The objects that Helm 4 writes, with server-side apply. The model spells them out, so that they do not depend on how KICK reads them.
+// This file renders the objects that Helm 4 writes with server-side apply. It builds them field by field, so that they do not depend on how
+// KICK reads them.
 
 type fields = map[string]any
 
@@ -51,7 +52,7 @@ func (ch *chart) store(r *chartRevision) {
 // rollbackPause is how long KICK may expect a rollback after a failure.
 const rollbackPause = 10 * time.Second
 
-// gzipWriter is shared, because a new one allocates a megabyte.
+// gzipWriter is shared, because a new writer allocates a megabyte.
 var gzipWriter = must(gzip.NewWriterLevel(nil, gzip.BestSpeed))
 
 func encodeRelease(record fields) []byte {
@@ -161,7 +162,7 @@ func helmManagedFields(operation metav1.ManagedFieldsOperationType, at time.Time
 	return []metav1.ManagedFieldsEntry{{Manager: "helm", Operation: operation, Time: new(inSeconds(at)), FieldsV1: metav1.NewFieldsV1(owned)}}
 }
 
-// setOwnership marks an object of the manifest.
+// setOwnership adds Helm's ownership label and annotations to an object of the manifest.
 func (ch *chart) setOwnership(meta *metav1.ObjectMeta) {
 	meta.Labels = maps.Clone(meta.Labels)
 	metav1.SetMetaDataLabel(meta, "app.kubernetes.io/managed-by", "Helm")
@@ -169,7 +170,7 @@ func (ch *chart) setOwnership(meta *metav1.ObjectMeta) {
 	metav1.SetMetaDataAnnotation(meta, "meta.helm.sh/release-namespace", namespace)
 }
 
-// describeWorkload adds what Helm leaves on a workload. There may be no chart.
+// describeWorkload adds the metadata that Helm leaves on a workload. The chart may be nil.
 func (ch *chart) describeWorkload(w *workload, meta *metav1.ObjectMeta) {
 	if ch.owns(w) {
 		ch.setOwnership(meta)
@@ -178,7 +179,7 @@ func (ch *chart) describeWorkload(w *workload, meta *metav1.ObjectMeta) {
 	}
 }
 
-// describeSource adds what Helm leaves on a source. Nothing on a hook names its release. There may be no chart.
+// describeSource adds the metadata that Helm leaves on a source. Nothing on a hook names its release. The chart may be nil.
 func (ch *chart) describeSource(name sourceref.Source, s *source, meta *metav1.ObjectMeta) {
 	switch {
 	case ch == nil || !slices.Contains(chartSources, name):
@@ -193,7 +194,7 @@ func (ch *chart) describeSource(name sourceref.Source, s *source, meta *metav1.O
 	}
 }
 
-// wrote reports whether the present content of a source is Helm's.
+// wrote reports whether Helm wrote the current content of a source.
 func (ch *chart) wrote(name sourceref.Source) bool {
 	return maps.Equal(ch.written[name], ch.c.previousContent(name, 0))
 }

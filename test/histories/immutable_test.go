@@ -22,7 +22,7 @@ func (p *pod) fetch(name sourceref.Source) content {
 	return found
 }
 
-// fromKubeletCache reports whether a container got content that was outdated when its Pod came to the node. No restart helps then.
+// fromKubeletCache reports whether a container got content that was already outdated when its Pod was scheduled. No restart fixes that.
 func (comp comparison) fromKubeletCache() bool {
 	history := comp.p.w.c.history[comp.source]
 	next := comp.r.version + 1

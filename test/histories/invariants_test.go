@@ -9,7 +9,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// fastTiming is a pace at which everything happens within two seconds.
+// fastTiming lets every step of a Pod happen within two seconds.
 var fastTiming = timing{
 	controller: 20 * time.Millisecond, pull: 50 * time.Millisecond, initContainer: 400 * time.Millisecond, startup: time.Second,
 	schedule: 110 * time.Millisecond, refresh: time.Minute, stop: 700 * time.Millisecond,
@@ -17,7 +17,8 @@ var fastTiming = timing{
 
 var builtinKinds = []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet}
 
-// scenario is a workload of three replicas that reads the Secret db, made at noon, under a policy without restraint.
+// scenario is a test with a fixed sequence of events. It starts with a workload of three replicas that reads the Secret db, under a policy
+// without restrictions.
 type scenario struct {
 	*testing.T
 	c      *cluster
@@ -36,7 +37,7 @@ func newScenario(t *testing.T, kind v1alpha1.WorkloadKind, seed uint64) *scenari
 	return s
 }
 
-// forEachKind runs a scene once for each kind of workload.
+// forEachKind runs a scenario once for each kind of workload.
 func forEachKind(t *testing.T, run func(*scenario)) {
 	for _, kind := range builtinKinds {
 		t.Run(string(kind), func(t *testing.T) { run(newScenario(t, kind, 1)) })
@@ -65,7 +66,7 @@ func (s *scenario) expectPhase(want ...v1alpha1.Phase) {
 	}
 }
 
-// expectFresh: every Pod carries what the sources hold.
+// expectFresh checks that every Pod has the current content of its sources.
 func (s *scenario) expectFresh() {
 	s.Helper()
 	for _, comp := range s.c.compare(s.w.live(), s.c.actualView(s.w)) {
@@ -77,7 +78,7 @@ func (s *scenario) expectFresh() {
 
 func (s *scenario) editPolicy(edit func(*v1alpha1.KickPolicySpec)) { s.c.editPolicy("all", edit) }
 
-// I1: what was written before the Pods started restarts nothing at first sight, however late that is.
+// I1: the first read of content that is older than the Pods restarts nothing, however late that read is.
 func TestFirstReadDoesNotRestartFreshPods(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.c.advance(time.Hour)
@@ -88,7 +89,7 @@ func TestFirstReadDoesNotRestartFreshPods(t *testing.T) {
 	})
 }
 
-// I1, the converse: what was written after the Pods had started restarts them once, though nobody saw it being written.
+// I1, the converse: content that is newer than the Pods restarts them once, although KICK did not see the write.
 func TestFirstReadRestartsStalePodsOnce(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.rotate("2")
@@ -100,8 +101,8 @@ func TestFirstReadRestartsStalePodsOnce(t *testing.T) {
 	})
 }
 
-// I2: every change is acted on in the end: also one that comes during a rollout, after a request has ended, while the gate
-// is closed, while nobody leads, or right before the manager dies.
+// I2: KICK eventually acts on every change, including a change during a rollout, after a request has finished, while the gate blocks, while
+// there is no leader, or just before the manager crashes.
 func TestEveryChangeIsEventuallyDelivered(t *testing.T) {
 	cases := map[string]func(*scenario, *manager){
 		"after a request has ended": func(s *scenario, _ *manager) {
@@ -114,7 +115,7 @@ func TestEveryChangeIsEventuallyDelivered(t *testing.T) {
 			s.c.advance(300 * time.Millisecond)
 			s.rotate("3")
 		},
-		"while the gate is closed": func(s *scenario, _ *manager) {
+		"while the gate blocks": func(s *scenario, _ *manager) {
 			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = true })
 			s.rotate("2")
 			s.c.advance(time.Hour)
@@ -124,13 +125,13 @@ func TestEveryChangeIsEventuallyDelivered(t *testing.T) {
 			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Schedule.Windows = []v1alpha1.Window{denyWindow} })
 			s.rotate("2")
 		},
-		"while nobody leads": func(s *scenario, m *manager) {
+		"while there is no leader": func(s *scenario, m *manager) {
 			m.stop()
 			s.rotate("2")
 			s.c.advance(time.Hour)
 			s.startLeader()
 		},
-		"by a removed key, which the server does not date": func(s *scenario, _ *manager) {
+		"by a removed key, which gets no timestamp": func(s *scenario, _ *manager) {
 			s.c.write(db, map[string]string{"a": contentMark, "b": contentMark})
 			s.c.advance(time.Minute)
 			s.c.write(db, map[string]string{"a": contentMark})
@@ -182,15 +183,16 @@ func TestEveryChangeIsEventuallyDelivered(t *testing.T) {
 	}
 }
 
-// writesPerRestart are: the change, the request, the decision, the stamp, the rollout, the flush of the ledger, and the success.
+// writesPerRestart counts the writes for one restart: the change, the request, the decision, the restartedAt annotation, the rollout, the
+// flush of the ledger, and the success.
 const writesPerRestart = 7
 
-// I2, I6: a manager may die before any of its writes. Its successor goes on, and the workload restarts once in all.
+// I2, I6: a manager may crash before any of its writes. Its successor continues, and the workload restarts exactly once.
 func TestAKillBeforeAnyWriteNeitherLosesNorRepeatsARestart(t *testing.T) {
 	for write := 1; write <= writesPerRestart; write++ {
 		forEachKind(t, func(s *scenario) {
 			m := s.startLeader()
-			s.c.advance(s.c.ttl + time.Hour) // The request of the first sight expires.
+			s.c.advance(s.c.ttl + time.Hour) // The request of the first read expires.
 			m.beforeWrite = atCall(write, m.stop)
 			s.rotate("2")
 			s.c.advance(time.Minute)
@@ -218,7 +220,7 @@ func TestAChangeRestartsEveryKindOnce(t *testing.T) {
 	})
 }
 
-// I4: two leaders, two sources and two references make one request.
+// I4: two leaders, two sources and two references lead to one request.
 func TestTwoLeadersMakeOneRequest(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 5 })
@@ -237,7 +239,7 @@ func TestTwoLeadersMakeOneRequest(t *testing.T) {
 	})
 }
 
-// I5: no closed gate is passed, whichever it is, until it opens.
+// I5: no restart happens while any check of the gate blocks.
 func TestNoRestartWhileTheGateBlocks(t *testing.T) {
 	policy := func(change func(*v1alpha1.KickPolicySpec)) func(*scenario) {
 		return func(s *scenario) { s.editPolicy(change) }
@@ -248,8 +250,8 @@ func TestNoRestartWhileTheGateBlocks(t *testing.T) {
 		"closed windows": policy(func(p *v1alpha1.KickPolicySpec) {
 			p.Schedule.Windows = []v1alpha1.Window{nightlyWindow}
 		}),
-		"unreadable windows": policy(func(p *v1alpha1.KickPolicySpec) { p.Schedule.Windows = []v1alpha1.Window{invalidWindow} }),
-		"paused":             func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.paused = true }) },
+		"invalid windows": policy(func(p *v1alpha1.KickPolicySpec) { p.Schedule.Windows = []v1alpha1.Window{invalidWindow} }),
+		"paused":          func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.paused = true }) },
 		"missing source": func(s *scenario) {
 			s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 4 })
 			s.c.remove(mail)
@@ -274,14 +276,14 @@ func TestNoRestartWhileTheGateBlocks(t *testing.T) {
 				s.c.advance(2 * time.Hour)
 				s.expectRestarts(0)
 				if r := s.c.objects.request(s.w.key); r.Status.Phase.Terminal() {
-					s.Errorf("%s/%s while the gate is closed", r.Status.Phase, reasonOf(&r.Status))
+					s.Errorf("%s/%s while the gate blocks", r.Status.Phase, reasonOf(&r.Status))
 				}
 			})
 		})
 	}
 }
 
-// I6: one change, one restart: however often it is delivered, whatever is written beside it, with the request gone or not.
+// I6: one change causes one restart, however often the change is delivered, whatever else is written, and even if the request is deleted.
 func TestOneChangeIsOneRestart(t *testing.T) {
 	noise := map[string]func(*scenario){
 		"annotations":            func(s *scenario) { s.c.annotate(db, true) },
@@ -314,7 +316,7 @@ func TestOneChangeIsOneRestart(t *testing.T) {
 	}
 }
 
-// I7: the request shows no digest of a value. The judge also checks each patch, and searches each status and event for values.
+// I7: the request shows no digest of a value. The oracle also checks each patch, and searches each status and event for values.
 func TestOnlyTheAnnotationIsWrittenAndNoValueLeaks(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		m := s.startLeader()
@@ -326,7 +328,7 @@ func TestOnlyTheAnnotationIsWrittenAndNoValueLeaks(t *testing.T) {
 		record := m.ledger.Get(sourceKey(db))
 		key, known := record.Keys.Get("a")
 		if !known {
-			s.Error("the key is not on record")
+			s.Error("the key is not in the ledger")
 		}
 		for _, digest := range [][]byte{record.Fingerprint, key.Digest} {
 			if bytes.Contains(shown, bytes.Trim(encode(digest), `"`)) {
@@ -336,7 +338,7 @@ func TestOnlyTheAnnotationIsWrittenAndNoValueLeaks(t *testing.T) {
 	})
 }
 
-// I8: a workload that comes after all its sources were observed has no request, until one of them changes.
+// I8: a workload that is created after KICK has read all its sources has no request, until one of those sources changes.
 func TestAWorkloadAfterItsSourcesHasNoRequest(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.startLeader()

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// knownLimit names a limit of docs/limits.md. Only what really happened in the model can earn an excuse, never what KICK concluded from it.
+// knownLimit names a limit of docs/limits.md. A case counts as a known limit only by what actually happened in the model, never by what
+// KICK concluded.
 type knownLimit string
 
 const (
@@ -28,17 +29,29 @@ const (
 	limitLateStampRemoval  knownLimit = "failure: a stamp that a tool removed was missed for half a minute"
 )
 
-// maxCasesPerThousand says how many cases each limit may excuse for a thousand restarts, about twice as many as long runs show. A limit that excuses more
-// has begun to hide a fault.
+// maxCasesPerThousand caps the cases of each known limit per thousand restarts, at about twice what long runs show. A limit with more cases
+// has begun to hide a bug.
 var maxCasesPerThousand = map[knownLimit]int{
-	limitWholeSeconds: 2, limitKeyRemoval: 5, limitMissedRevert: 10, limitStartBeforeRevert: 5, limitOptionalRecreated: 12, limitSameSecondRollback: 2, limitImmutableRecreated: 5, limitAdoptedPods: 15,
-	limitLateTimestamp: 15, limitPodJustDeleted: 5, limitMissedTermination: 3, limitDuringRollback: 6, limitNoRequest: 20, limitLateStampRemoval: 2,
+	limitWholeSeconds:       2,
+	limitKeyRemoval:         5,
+	limitMissedRevert:       10,
+	limitStartBeforeRevert:  5,
+	limitOptionalRecreated:  12,
+	limitSameSecondRollback: 2,
+	limitImmutableRecreated: 5,
+	limitAdoptedPods:        15,
+	limitLateTimestamp:      15,
+	limitPodJustDeleted:     5,
+	limitMissedTermination:  3,
+	limitDuringRollback:     6,
+	limitNoRequest:          20,
+	limitLateStampRemoval:   2,
 }
 
-// extraCases is how many cases a limit may excuse beyond its cap, so that a short run does not fail by bad luck.
+// extraCases is how many cases a limit may have beyond its cap, so that a short run does not fail by bad luck.
 const extraCases = 5
 
-// limitCase counts once, however many containers it concerns and however often the judge meets it.
+// limitCase is one case of a known limit. It counts once, however many containers it affects and however often the oracle finds it.
 type limitCase struct {
 	limit knownLimit
 	w     *workload
@@ -48,11 +61,11 @@ type limitCase struct {
 func (o *oracle) noteLimit(limit knownLimit, w *workload, at time.Time) {
 	if found := (limitCase{limit, w, at}); !o.limitCases[found] {
 		o.limitCases[found] = true
-		o.logf("%s is excused by %q", w.key, limit)
+		o.logf("%s meets the known limit %q", w.key, limit)
 	}
 }
 
-// limitCounts sums up the histories of a test.
+// limitCounts sums the restarts and the cases of known limits over all histories of a test.
 type limitCounts struct {
 	histories, restarts int
 	cases               map[knownLimit]int
@@ -68,7 +81,7 @@ func (counts *limitCounts) add(o *oracle) {
 	}
 }
 
-// check holds each limit to its cap.
+// check fails the test if a known limit has more cases than its cap.
 func (counts *limitCounts) check(t *testing.T) {
 	t.Logf("%d histories, %d restarts", counts.histories, counts.restarts)
 	for _, limit := range slices.Sorted(maps.Keys(counts.cases)) {
@@ -76,12 +89,12 @@ func (counts *limitCounts) check(t *testing.T) {
 		most := maxCasesPerThousand[limit]*counts.restarts/1000 + extraCases
 		t.Logf("%4d of at most %4d: %s", n, most, limit)
 		if n > most {
-			t.Errorf("%q excuses %d cases, more than its cap of %d", limit, n, most)
+			t.Errorf("%q has %d cases, more than its cap of %d", limit, n, most)
 		}
 	}
 }
 
-// missed reports whether a container lacks a change that KICK had the means to notice.
+// missed reports whether a container lacks a change that KICK could have detected.
 func (o *oracle) missed(comp comparison) bool {
 	if !comp.stale() {
 		return false
@@ -94,7 +107,7 @@ func (o *oracle) missed(comp comparison) bool {
 		if limit == "" {
 			limit = o.limitOfRead(comp, s)
 		}
-		if limit == "" && o.readSameContent(comp, s) { // The read showed nothing new, so an earlier one had to notice the content.
+		if limit == "" && o.readSameContent(comp, s) { // The read showed nothing new, so an earlier read had to detect the content.
 			comp.version = o.c.lastRelevantChange(comp.source, comp.keys, s.previous)
 			comp.change = o.c.history[comp.source][comp.version]
 			return !comp.stale() || o.missed(comp)
@@ -110,8 +123,8 @@ func (o *oracle) missed(comp comparison) bool {
 	return true
 }
 
-// sameRemovalBefore finds an earlier removal of keys that left the same content, and that the container lacks too. If KICK had the wrong
-// time for that removal, it takes the container to have this content.
+// sameRemovalBefore finds an earlier removal of keys that left the same content, and that the container lacks too. If KICK recorded the
+// wrong time for that removal, it assumes that the container has this content.
 func (o *oracle) sameRemovalBefore(comp comparison) (comparison, bool) {
 	history := o.c.history[comp.source]
 	for version := comp.r.version + 1; version < comp.version; version++ {
@@ -135,40 +148,41 @@ func (o *oracle) limitOfRead(comp comparison, s sourceRead) knownLimit {
 	history := o.c.history[comp.source]
 	writtenBefore := !s.written.After(comp.p.scheduledAt)
 	gone := slices.ContainsFunc(comp.keys, func(key string) bool { return history[s.version].data[key] == "" })
-	returned := o.readSameContent(comp, s)
+	reverted := o.readSameContent(comp, s)
+	timestampIsNew := s.first() || s.written.After(history[s.previous].at)
 	switch {
-	case returned && comp.r.version < 0:
+	case reverted && comp.r.version < 0:
 		return limitOptionalRecreated
-	case returned && comp.r.version > s.previous:
+	case reverted && comp.r.version > s.previous:
 		return limitMissedRevert
 	case o.startedBeforeRevert(comp):
 		return limitStartBeforeRevert
 	case s.first() && !s.seesCreation && writtenBefore && comp.at.Before(s.written.Add(time.Second)):
 		return limitWholeSeconds
-	case s.first() && gone, comp.noTimestamp && writtenBefore && (s.first() || s.written.After(history[s.previous].at)):
+	case s.first() && gone, comp.noTimestamp && writtenBefore && timestampIsNew:
 		return limitKeyRemoval
 	default:
 		return ""
 	}
 }
 
-// startedBeforeRevert reports whether a container started on an interlude before the date that a manager could give it, and the former content
-// returned.
+// startedBeforeRevert reports whether a container started between a change and its revert, and before the timestamp that a manager could
+// give the change.
 func (o *oracle) startedBeforeRevert(comp comparison) bool {
 	history := o.c.history[comp.source]
-	for left := 1; left <= comp.r.version; left++ {
+	for replaced := 1; replaced <= comp.r.version; replaced++ {
 		late := func(s sourceRead) bool {
-			wrongTimestamp := history[left].noTimestamp || s.written.After(history[left].at)
+			wrongTimestamp := history[replaced].noTimestamp || s.written.After(history[replaced].at)
 			return !s.first() && wrongTimestamp && comp.k.started.Before(s.at.Add(tolerance))
 		}
-		if !comp.differs(history[left-1].data, comp.data) && slices.ContainsFunc(o.readsOfChange(comp.source, left), late) {
+		if !comp.differs(history[replaced-1].data, comp.data) && slices.ContainsFunc(o.readsOfChange(comp.source, replaced), late) {
 			return true
 		}
 	}
 	return false
 }
 
-// limitOfDeploy names the limit that makes the workload or the revision of a Pod look younger than a change, if any.
+// limitOfDeploy names the limit that makes the workload or the revision of a Pod look newer than a change, if any.
 func (o *oracle) limitOfDeploy(comp comparison) knownLimit {
 	w := comp.p.w
 	revision := comp.p.revision
@@ -185,7 +199,7 @@ func (o *oracle) limitOfDeploy(comp comparison) knownLimit {
 // maxManagerDowntime is the longest time without a manager.
 const maxManagerDowntime = 30 * time.Minute
 
-// managerStartedAfter reports whether a manager has started soon after an instant, and so may not have seen what happened then.
+// managerStartedAfter reports whether a manager has started soon after the given time, and so may not have seen what happened then.
 func (c *cluster) managerStartedAfter(at time.Time) bool {
 	return slices.ContainsFunc(c.managerStarts, func(start time.Time) bool {
 		return start.After(at.Add(-tolerance)) && start.Before(at.Add(maxManagerDowntime))

@@ -7,23 +7,23 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// The kubelet works on a Pod in syncs. It publishes the status and refreshes the volumes only at the beginning of a sync. The sync then
-// lasts as long as its grace periods, pulls and hooks do.
+// This file simulates the kubelet, which works on a Pod in syncs. It publishes the status and refreshes the volumes only at the beginning
+// of a sync. The sync then lasts as long as its grace periods, pulls and hooks do.
 
 // Delays that are the same for all Pods.
 const (
 	// kubeletDelay is how long the kubelet takes to learn of a Pod.
 	kubeletDelay       = 20 * time.Millisecond
 	mountRetryInterval = 2 * time.Second
-	// volumeRefreshDelay is how long it takes to bring files up to date. Containers are started beside that.
+	// volumeRefreshDelay is how long the kubelet takes to update mounted files. Containers start in parallel with that.
 	volumeRefreshDelay = 150 * time.Millisecond
 	// statusDelay is how long the kubelet takes to see that a container has started.
 	statusDelay = 200 * time.Millisecond
-	// backOff is the pause before a container that goes on crashing is started again.
+	// backOff is the delay before a container that keeps crashing is started again.
 	backOff = 10 * time.Second
 )
 
-// admit is the kubelet seeing the Pod for the first time.
+// admit runs when the kubelet first sees the Pod.
 func (p *pod) admit() {
 	s := p.layout()
 	for _, name := range s.containers() {
@@ -40,7 +40,7 @@ func (p *pod) admit() {
 	p.mount()
 }
 
-// mount writes the volumes, as soon as all that they need exists.
+// mount writes the volumes, as soon as all sources and keys that they require exist.
 func (p *pod) mount() {
 	if slices.ContainsFunc(p.layout().uses, func(u use) bool { return u.files() && !p.fetch(u.source).satisfies(u) }) {
 		p.after(mountRetryInterval, p.mount)
@@ -51,7 +51,7 @@ func (p *pod) mount() {
 	p.sync()
 }
 
-// refreshVolumes brings the files up to date. A required source that is gone leaves the old ones.
+// refreshVolumes updates the mounted files. If a required source was deleted, its old files stay.
 func (p *pod) refreshVolumes() {
 	for _, u := range p.layout().uses {
 		if current := p.fetch(u.source); u.files() && current.satisfies(u) {
@@ -84,7 +84,7 @@ func (p *pod) sync() {
 	p.startEach(p.toStart())
 }
 
-// periodicSync is the periodic sync.
+// periodicSync runs a sync, or marks one as due if a sync is running.
 func (p *pod) periodicSync() {
 	if p.syncing {
 		p.periodicSyncDue = true
@@ -93,7 +93,7 @@ func (p *pod) periodicSync() {
 	p.sync()
 }
 
-// finishSync ends a sync.
+// finishSync ends a sync, and schedules the next sync if one is pending.
 func (p *pod) finishSync() {
 	p.syncing = false
 	switch {
@@ -106,7 +106,8 @@ func (p *pod) finishSync() {
 	p.periodicSyncDue = false
 }
 
-// toStart lists the containers that are down or hung: an init container or a sidecar by itself, since the next one waits for it.
+// toStart lists the containers that are down or hung. The list ends at an init container or a sidecar, because the next container waits for
+// it.
 func (p *pod) toStart() []*container {
 	var down []*container
 	for _, k := range p.containers {
@@ -256,7 +257,9 @@ func (p *pod) start(k *container, reads []containerRead) {
 // probe makes the Pod ready once all containers serve and the status shows them.
 func (p *pod) probe() {
 	serves := func(k *container, shown containerState) bool {
-		return k.containerState == shown && (k.completed || k.serving && !k.hung)
+		up := k.serving && !k.hung
+		working := k.completed || up
+		return k.containerState == shown && working
 	}
 	switch {
 	case p.ready || p.probing || !slices.EqualFunc(p.containers, p.published, serves):

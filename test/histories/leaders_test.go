@@ -9,8 +9,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// I2, I4, I6: two managers both believe they lead. Each of their requests takes a random time, so the requests overtake each other, the
-// watches and the rollout.
+// I2, I4, I6: two managers both believe that they are the leader. Each of their API calls takes a random time, so the calls interleave with
+// each other, with the watches and with the rollout in any order.
 func TestTwoLeadersInAnyOrderRestartOnce(t *testing.T) {
 	delays := []time.Duration{0, 0, time.Millisecond, 30 * time.Millisecond, 700 * time.Millisecond, 11 * time.Second}
 	for name, tc := range map[string]struct {
@@ -28,7 +28,7 @@ func TestTwoLeadersInAnyOrderRestartOnce(t *testing.T) {
 				delay := func() time.Duration { return delays[s.c.random.IntN(len(delays))] }
 				first := s.c.startManager(delay(), 0)
 				s.c.startManager(delay(), 0)
-				s.c.advance(s.c.ttl + time.Hour) // The request of the first sight expires.
+				s.c.advance(s.c.ttl + time.Hour) // The request of the first read expires.
 				if tc.restarted {
 					s.rotate("before")
 					s.c.advance(time.Hour)

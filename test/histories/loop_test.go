@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/controllers/queue"
 )
 
-// loop runs one controller and is its work queue. Handlers and wakers only add keys.
+// loop runs one controller and is its work queue. Handlers and other sources of work only add keys.
 type loop[K comparable] struct {
 	workqueue.TypedRateLimitingInterface[K]
 	queue.Loop[K]
@@ -23,7 +23,7 @@ type loop[K comparable] struct {
 	done func()
 }
 
-// startLoop connects a controller and shows it the first list of each watch.
+// startLoop connects a controller and delivers the initial list of each watch.
 func startLoop[K comparable](m *manager, controller queue.Loop[K]) *loop[K] {
 	l := &loop[K]{Loop: controller, m: m, retries: queue.RateLimiter[K](), done: func() {}}
 	for _, watch := range l.Watches {
@@ -72,7 +72,7 @@ func (l *loop[K]) AddAfter(key K, d time.Duration) {
 func (l *loop[K]) reconcile(key K) {
 	defer l.done()
 	defer func() {
-		if cause := recover(); cause != nil { // On this goroutine a panic would end the run without its seed and story.
+		if cause := recover(); cause != nil { // A panic on this goroutine would end the run without its seed and log.
 			l.m.c.oracle.fail("%s panics over %v: %v\n%s", l.m, key, cause, debug.Stack())
 		}
 	}()

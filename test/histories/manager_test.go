@@ -28,7 +28,7 @@ import (
 const (
 	// flushDelay is the time from a reconcile of a source to the flush of the ledger.
 	flushDelay = 3 * time.Second
-	// maxReconciles is how many reconciles one instant may hold. More are a busy loop.
+	// maxReconciles is how many reconciles may run at one point in virtual time. More mean a busy loop.
 	maxReconciles = 500
 )
 
@@ -41,10 +41,10 @@ type manager struct {
 	name      string
 	startedAt time.Time
 	stopped   bool
-	// latency is how late its watches are. heard is when each watch delivers its last event.
+	// latency is the delay of the manager's watches. lastEventAt is when each watch delivers its last event.
 	latency     time.Duration
 	lastEventAt map[string]time.Time
-	// skew is how wrong its wall clock is. clock corrects that by the answers of the API server.
+	// skew is the error of the manager's wall clock. clock corrects it from the responses of the API server.
 	skew  time.Duration
 	clock *servertime.Clock
 
@@ -57,15 +57,15 @@ type manager struct {
 	// due holds the queued jobs by name, and timers the time at which others will be queued.
 	due    map[string]func()
 	timers map[string]time.Time
-	// working is true until no job is due. The worker hands control back to the agenda through yield.
+	// working is true until no job is due. The worker hands control back to the event queue through yield.
 	working bool
 	yield   chan struct{}
 
-	// sendMutex serializes the reads that one reconcile makes side by side.
+	// sendMutex serializes the reads that one reconcile makes concurrently.
 	sendMutex               sync.Mutex
 	beforeRead, beforeWrite func()
 
-	// The judge notes here the last decision for each workload, and the reads of sources that it has yet to check.
+	// decisions holds the last decision for each workload, and sourceReads the reads that are not checked yet. The oracle writes both.
 	decisions   map[workloadKey]*decision
 	sourceReads map[sourceref.Source]sourceRead
 }
@@ -101,7 +101,9 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	for at, object := range c.objects {
 		m.cache[at] = slim(object)
 	}
-	m.ledger, m.changes, m.restarts = kick.Ledger, startLoop(m, kick.Changes), startLoop(m, kick.Restarts)
+	m.ledger = kick.Ledger
+	m.changes = startLoop(m, kick.Changes)
+	m.restarts = startLoop(m, kick.Restarts)
 	m.changes.done = func() {
 		c.oracle.checkRecords(m, m.ledger)
 		m.queueAfter(flushDelay, "flush", m.flush)
@@ -137,7 +139,7 @@ func (v virtualClock) Now() time.Time {
 
 func (v virtualClock) Since(t time.Time) time.Duration { return v.Now().Sub(t) }
 
-// RoundTrip answers with the date of the API server.
+// RoundTrip responds with the Date header of the API server.
 func (c *cluster) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{Header: http.Header{"Date": {c.now.Format(http.TimeFormat)}}}, nil
 }
@@ -146,7 +148,7 @@ func (m *manager) syncClock() {
 	must(m.clock.Wrap(m.c).RoundTrip(nil)) //nolint:bodyclose // the answer has no body
 }
 
-// after runs an event later, unless the manager is dead by then.
+// after runs an event later, unless the manager has stopped by then.
 func (m *manager) after(d time.Duration, do func()) {
 	m.c.after(d, func() {
 		if !m.stopped {
@@ -162,7 +164,7 @@ func (m *manager) deliverEvent(watch string, deliver func()) {
 	m.after(delay, deliver)
 }
 
-// watch brings a write to the cache and to the handlers. The object is nil if it was deleted.
+// watch delivers a write to the cache and to the handlers. The object is nil if it was deleted.
 func (m *manager) watch(at address, object client.Object) {
 	m.deliverEvent(at.kind, func() {
 		before := m.cache[at]
@@ -213,7 +215,9 @@ func (m *manager) queueAfter(d time.Duration, name string, job func()) {
 		return
 	}
 	at := m.c.now.Add(d)
-	if earlier, waits := m.timers[name]; m.due[name] != nil || waits && !earlier.After(at) {
+	earlier, waits := m.timers[name]
+	dueEarlier := waits && !earlier.After(at)
+	if m.due[name] != nil || dueEarlier {
 		return
 	}
 	m.timers[name] = at
@@ -241,7 +245,7 @@ func (m *manager) work() {
 	m.yield <- struct{}{}
 }
 
-// stall holds up the present request of the manager. The rest of the cluster goes on, and so do the manager's watches.
+// stall delays the manager's current API call. The rest of the cluster continues, and so do the manager's watches.
 func (m *manager) stall(d time.Duration) {
 	resume := make(chan struct{})
 	m.c.noteEvent(d)

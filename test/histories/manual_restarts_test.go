@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// deleteRequest deletes a request.
+// deleteRequest deletes the KickRequest of a workload.
 func (a *actor) deleteRequest(t *rapid.T) func() {
 	key := a.workload(t).key
 	return func() {
@@ -19,7 +19,7 @@ func (a *actor) deleteRequest(t *rapid.T) func() {
 	}
 }
 
-// manualRestart requests a restart by hand.
+// manualRestart requests a manual restart, sometimes from a client whose clock is wrong.
 func (a *actor) manualRestart(t *rapid.T) func() {
 	w := a.workload(t)
 	override := rapid.Bool().Draw(t, "override")
@@ -30,7 +30,7 @@ func (a *actor) manualRestart(t *rapid.T) func() {
 	}
 }
 
-// requestManualRestart puts a wish into the request of the workload. The wish is dated by the person's clock.
+// requestManualRestart writes a manual restart into the request of the workload. Its timestamp comes from the user's clock.
 func (w *workload) requestManualRestart(manual v1alpha1.ManualRestart) {
 	c := w.c
 	r := &v1alpha1.KickRequest{}
@@ -44,7 +44,8 @@ func (w *workload) requestManualRestart(manual v1alpha1.ManualRestart) {
 	if last := r.Spec.Manual; last != nil && manual.RequestedAt.Before(&last.RequestedAt) {
 		return // The webhook refuses that.
 	}
-	c.oracle.logf("%s asks for a restart of %s, as of %s, override %v", manual.RequestedBy, w.key, manual.RequestedAt.Format(clockFormat), manual.Override)
+	c.oracle.logf("%s requests a restart of %s, as of %s, override %v",
+		manual.RequestedBy, w.key, manual.RequestedAt.Format(clockFormat), manual.Override)
 	r.Generation++
 	r.Spec.Manual = &manual
 	c.noteEvent(0)
@@ -53,7 +54,7 @@ func (w *workload) requestManualRestart(manual v1alpha1.ManualRestart) {
 	w.manual = &manualRestart{manual, c.now, r.UID}
 }
 
-// withdrawManualRestarts takes back every restart by hand that has not begun.
+// withdrawManualRestarts withdraws every manual restart that has not started.
 func (a *actor) withdrawManualRestarts(*rapid.T) func() {
 	return func() {
 		for _, w := range a.c.sortedWorkloads() {

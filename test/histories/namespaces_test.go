@@ -7,8 +7,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Most histories have the namespace shop alone. Whatever lies in another namespace has it in its name, as in web.team1, so the model and
-// the judge need no second key. Only the API server shows a source as "db" in each namespace.
+// Most histories have only the namespace shop. An object in another namespace has that namespace in its name, as in web.team1, so the model
+// and the oracle need no second key. Only the API server shows a source as "db" in each namespace.
 
 // qualified returns the model's name for an object of a namespace.
 func qualified(name, in string) string {
@@ -43,7 +43,7 @@ func (w *workload) localSource(name sourceref.Source) sourceref.Source {
 	return copyIn(w.key.namespace(), name)
 }
 
-// layoutOf returns a shape with the sources of the workload's namespace.
+// layoutOf returns the layout of a template, with the sources of the workload's namespace.
 func (w *workload) layoutOf(id templateID) podLayout {
 	s := podLayouts[id.layout]
 	if w.key.namespace() != namespace {

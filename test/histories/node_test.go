@@ -10,9 +10,9 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// These stories were seen on a real node. The judge checks each claim in them against what the containers have read.
+// These scenarios were seen on a real node. The oracle checks each reported success against what the containers have read.
 
-// runSinglePod lets the workload of a scene run one Pod of a shape, under a leader.
+// runSinglePod scales the scenario's workload to one Pod with the given layout, and starts a leader.
 func (s *scenario) runSinglePod(layout int) {
 	s.w.updateSpec(func(spec *workloadSpec) {
 		spec.replicas = 1
@@ -33,7 +33,7 @@ func (s *scenario) suspend(suspended bool) {
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = suspended })
 }
 
-// expectOneRestartFixes lets an hour pass, in which one restart has to bring all changes.
+// expectOneRestartFixes advances the clock by an hour, in which one restart has to deliver all changes.
 func (s *scenario) expectOneRestartFixes() {
 	s.Helper()
 	s.c.advance(time.Hour)

@@ -12,19 +12,20 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Under adoption: Trust, the Pods count as having the content that KICK found at its first read of a source, and no change that it saw
-// happen. The judge keeps its own record of the adoption, and never reads status.adoptedAt.
+// Under adoption: Trust, KICK assumes that the Pods have the content that it found at its first read of a source. That never applies to a
+// change that KICK saw happen. The oracle keeps its own record of the adoption, and never reads status.adoptedAt.
 
-// adoption is KICK's first look at a workload under policies with adoption: Trust. It lasts as long as the request and the trust do.
+// adoption records when KICK first saw a workload under policies with adoption: Trust. It lasts as long as the request exists and the
+// policies keep that setting.
 type adoption struct {
 	at      time.Time
 	request types.UID
-	// since is the first version of the request that has to remember the adoption.
+	// since is the first resourceVersion of the request that has to record the adoption.
 	since int
-	// requestWasOpen is true if the request was open. awaited holds the changes that it has to deliver all the same.
+	// requestWasOpen is true if the request was open at the adoption. pending holds the changes that the request still has to deliver.
 	requestWasOpen bool
 	pending        map[sourceref.Source]int
-	// firstRead holds the content of the sources that KICK first read after the adoption.
+	// firstRead holds the content version of each source that KICK first read after the adoption.
 	firstRead map[sourceref.Source]int
 }
 
@@ -36,14 +37,14 @@ func (policies policySet) trust() bool {
 	return len(policies) > 0 && !slices.ContainsFunc(policies, notTrust)
 }
 
-// adopted reports whether the present request of the workload has to remember an adoption.
+// adopted reports whether the current request of the workload has to record an adoption.
 func (w *workload) adopted() bool { return w.adoption.recordedIn(w.c.objects.request(w.key)) }
 
 func (a *adoption) recordedIn(r *v1alpha1.KickRequest) bool {
 	return a != nil && r != nil && r.UID == a.request && must(strconv.Atoi(r.ResourceVersion)) >= a.since
 }
 
-// noteAdoption takes over the adoption from the decision that wrote a status.
+// noteAdoption copies the adoption from the decision that wrote a status.
 func (w *workload) noteAdoption(r *v1alpha1.KickRequest, d *decision) {
 	if d == nil || d.Workload.UID() != w.uid || d.Request.UID != r.UID || w.adoption == d.adoption {
 		return
@@ -54,7 +55,8 @@ func (w *workload) noteAdoption(r *v1alpha1.KickRequest, d *decision) {
 	}
 }
 
-// adoptionIn returns the adoption that holds in a view: the recorded one, or else one that happens now. It is nil without trust.
+// adoptionIn returns the adoption that applies in a view: the recorded adoption, or else a new adoption at the current time. It returns nil
+// without adoption: Trust.
 func (w *workload) adoptionIn(v view, r *v1alpha1.KickRequest) *adoption {
 	switch {
 	case w == nil || !v.policies.trust():
@@ -77,7 +79,7 @@ func (w *workload) adoptionIn(v view, r *v1alpha1.KickRequest) *adoption {
 	return a
 }
 
-// observedChange reports whether a change was dated by comparison with earlier content, and no manager has lost that record.
+// observedChange reports whether KICK detected a change by comparison with earlier content, and no manager has lost that record.
 func (o *oracle) observedChange(t target) bool {
 	reads := o.readsOfChange(t.source, t.version)
 	return len(reads) > 0 && !slices.ContainsFunc(reads, sourceRead.first)
@@ -98,7 +100,8 @@ func (o *oracle) noteFirstRead(s sourceRead) {
 	}
 }
 
-// assumedVersions returns the versions of a source that older Pods may be taken to have. A manager's clock may be wrong, so there can be several.
+// assumedVersions returns the versions of a source that older Pods may be assumed to have. A manager's clock may be wrong, so there can be
+// several.
 func (a *adoption) assumedVersions(name sourceref.Source, history []change, reads []sourceRead) (versions []int) {
 	if a == nil {
 		return nil
@@ -116,17 +119,17 @@ func (a *adoption) assumedVersions(name sourceref.Source, history []change, read
 	return versions
 }
 
-// assumedFresh reports whether the trust lets a container count as having the content that it lacks.
+// assumedFresh reports whether adoption: Trust lets KICK assume that a container has content that it actually lacks.
 func (comp comparison) assumedFresh() bool {
 	history := comp.p.w.c.history[comp.source]
 	return slices.ContainsFunc(comp.assumedVersions, func(version int) bool {
-		returned := version > comp.r.version && !comp.differs(history[version].data, comp.data)
-		return version >= comp.version || returned
+		reverted := version > comp.r.version && !comp.differs(history[version].data, comp.data)
+		return version >= comp.version || reverted
 	})
 }
 
-// trusted reports whether a change is older than the adoption beyond doubt and no manager saw it happen, so that it must not cause a
-// restart. A restart that KICK has begun for the change may go on.
+// trusted reports whether a change is certainly older than the adoption and no manager saw it happen, so that it must not cause a restart.
+// A restart that KICK has already started for the change may continue.
 func (o *oracle) trusted(w *workload, t target) bool {
 	a := t.adoption
 	saw := func(s sourceRead) bool { return !s.first() || s.maySeeCreation }

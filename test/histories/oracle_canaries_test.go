@@ -8,10 +8,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// The judge follows the key a of the Secret db from workload to workload. It knows who was restarted for a value, and whose Pods have
-// truly stayed ready with it. It asks no request who is a canary.
+// The oracle tracks the key a of the Secret db across workloads. It knows which workloads were restarted for a value, and whose Pods have
+// actually stayed ready with that value. It never reads from a request which workload is a canary.
 
-// canaryRuns holds what the judge knows of canaries, in histories whose policy does not change.
+// canaryRuns holds what the oracle knows of canaries, in histories whose policy does not change.
 type canaryRuns struct {
 	canaries int
 	soak     time.Duration
@@ -21,7 +21,7 @@ type canaryRuns struct {
 	soaked   map[soakKey]bool
 }
 
-// attempt is a restart for one change of a workload's own Secret.
+// attempt is a restart for one change of the Secret db in the workload's namespace.
 type attempt struct {
 	w       *workload
 	version int
@@ -30,7 +30,7 @@ type attempt struct {
 	succeededAt time.Time
 }
 
-// soakKey says that all Pods of a workload have stayed ready with a value for the soak.
+// soakKey names a workload whose Pods have all stayed ready with a value for the soak time.
 type soakKey struct {
 	w     *workload
 	value string
@@ -40,7 +40,7 @@ func newCanaryRuns(restart v1alpha1.Restart) *canaryRuns {
 	return &canaryRuns{canaries: int(restart.Canary), soak: restart.CanarySoak.Duration, soaked: map[soakKey]bool{}}
 }
 
-// valueOf returns the key a of a Secret after some change, empty for version -1.
+// valueOf returns the key a of a Secret at a version, or "" for version -1.
 func (c *cluster) valueOf(name sourceref.Source, version int) string {
 	if version < 0 {
 		return ""
@@ -48,12 +48,14 @@ func (c *cluster) valueOf(name sourceref.Source, version int) string {
 	return c.history[name][version].data["a"]
 }
 
-// readyFor reports whether the Pod has been ready for some time, as far as a manager's clock can tell. No container has died meanwhile.
+// readyFor reports whether the Pod has been ready for some time, as far as a manager's clock can tell. None of its containers has crashed
+// in that time.
 func (p *pod) readyFor(d time.Duration) bool {
 	return p.ready && !p.readyAt.Add(d-tolerance).After(p.w.c.now)
 }
 
-// noteSoaked has to be called before a Pod of the workload stops being ready, and before the judge asks what has lasted.
+// noteSoaked records the values with which the workload has completed its soak. Call it before a Pod of the workload stops being ready, and
+// before reading soaked.
 func (runs *canaryRuns) noteSoaked(w *workload) {
 	if runs == nil {
 		return
@@ -69,7 +71,8 @@ func (runs *canaryRuns) noteSoaked(w *workload) {
 	}
 }
 
-// noteAttempt records a stamp. The Pods do not get the content that the manager knows if the Secret has changed again.
+// noteAttempt records a restart. It skips a restart after which the Pods get other content than the manager knows, because the Secret has
+// changed again.
 func (runs *canaryRuns) noteAttempt(d *decision) {
 	if runs == nil || !d.causedBySecret() {
 		return
@@ -98,7 +101,7 @@ func (runs *canaryRuns) noteSuccess(w *workload, status *v1alpha1.KickRequestSta
 	}
 }
 
-// firstAttempts lists the first try of each workload among those that count.
+// firstAttempts lists the first matching attempt of each workload.
 func (runs *canaryRuns) firstAttempts(counts func(*attempt) bool) (found []*attempt) {
 	for _, t := range runs.attempts {
 		if counts(t) && !slices.ContainsFunc(found, func(earlier *attempt) bool { return earlier.w == t.w }) {
@@ -108,7 +111,7 @@ func (runs *canaryRuns) firstAttempts(counts func(*attempt) bool) (found []*atte
 	return found
 }
 
-// pendingCanary names a canary for which a follower would have to wait, nil for none. The pool says whose Pods may prove the value.
+// pendingCanary returns a canary for which a follower has to wait, or nil. pool selects the workloads whose soak counts for the value.
 func (runs *canaryRuns) pendingCanary(c *cluster, attempts []*attempt, canaries int, pool func(*workload) bool) *attempt {
 	for _, w := range c.sortedWorkloads() {
 		if len(attempts) > 0 && pool(w) && runs.soaked[soakKey{w, attempts[0].value}] {
@@ -123,7 +126,7 @@ func (runs *canaryRuns) pendingCanary(c *cluster, attempts []*attempt, canaries 
 	return nil
 }
 
-// checkCanaries checks that a stamp goes to a canary, or comes after the Pods of the canaries have lasted.
+// checkCanaries checks that a restarted workload is a canary, or that the canaries have completed their soak.
 func (o *oracle) checkCanaries(d *decision) {
 	name := d.w.localSource(db)
 	version := d.known(name)
@@ -139,7 +142,7 @@ func (o *oracle) checkCanaries(d *decision) {
 	inNamespace := func(w *workload) bool { return w.localSource(db) == name }
 	attempts := o.canaryRuns.firstAttempts(func(t *attempt) bool { return inNamespace(t.w) && t.version == version })
 	if slices.ContainsFunc(attempts, func(t *attempt) bool { return t.w == d.w }) {
-		return // It was restarted for this content before, perhaps when no other copy had it.
+		return // The workload was restarted for this content before, perhaps when no other copy had it.
 	}
 	canaries := d.policies.canaries()
 	if o.sharesCopies() && o.checkSharedCanaries(d) {
@@ -148,7 +151,7 @@ func (o *oracle) checkCanaries(d *decision) {
 	o.checkCanaryOrFollower(d, attempts, canaries, inNamespace)
 }
 
-// checkCanaryOrFollower checks a stamp against one pool of workloads, which the stamped workload belongs to.
+// checkCanaryOrFollower checks a restart against one pool of workloads, which includes the restarted workload.
 func (o *oracle) checkCanaryOrFollower(d *decision, attempts []*attempt, canaries int, pool func(*workload) bool) {
 	if len(attempts) >= canaries && !slices.ContainsFunc(attempts, func(t *attempt) bool { return t.w == d.w }) {
 		o.checkFollower(d, attempts, canaries, pool)
@@ -157,11 +160,11 @@ func (o *oracle) checkCanaryOrFollower(d *decision, attempts []*attempt, canarie
 
 func (o *oracle) checkFollower(d *decision, attempts []*attempt, canaries int, pool func(*workload) bool) {
 	if t := o.canaryRuns.pendingCanary(o.c, attempts, canaries, pool); t != nil {
-		d.violate("%s is stamped, and the Pods of its canary %s have not stayed ready with %s for %s", d.w.key, t.w.key, t.value, o.canaryRuns.soak)
+		d.violate("%s is restarted, and the Pods of its canary %s have not stayed ready with %s for %s", d.w.key, t.w.key, t.value, o.canaryRuns.soak)
 	}
 }
 
-// checkSoak checks the success of a canary under any policies: a Pod has stayed ready for the soak.
+// checkSoak checks the success of a canary under any policies: a Pod has stayed ready for the soak time.
 func (o *oracle) checkSoak(d *decision) {
 	last := d.Request.Status.CurrentRollout
 	soak := d.policies.soak()
@@ -195,7 +198,7 @@ func (policies policySet) namespaced() policySet {
 	return slices.DeleteFunc(slices.Clone(policies), func(p *v1alpha1.KickPolicy) bool { return p.Namespace == "" })
 }
 
-// soak is the longest soak of the policies that ask for canaries, or of all policies if none does.
+// soak is the longest soak time of the policies that ask for canaries, or of all policies if none does.
 func (policies policySet) soak() time.Duration {
 	if policies.canaries() > 0 {
 		policies = slices.DeleteFunc(slices.Clone(policies), func(p *v1alpha1.KickPolicy) bool { return p.Spec.Restart.Canary == 0 })

@@ -27,9 +27,9 @@ type decision struct {
 	view
 	m *manager
 	w *workload
-	// violation says which promise the stamp of the step would break. It counts only if the API server accepts the stamp.
+	// violation describes the invariant that the restart would violate. It counts only if the API server accepts the restart.
 	violation string
-	// limit names the known limit that excuses the stamp, if it needs an excuse.
+	// limit names the known limit that explains the restart, if the restart would otherwise be a violation.
 	limit knownLimit
 }
 
@@ -38,7 +38,9 @@ func (o *oracle) checkDecision(m *manager, made restarts.Decision) {
 	key := keyOf(made.Workload.Key)
 	d := &decision{Decision: made, view: m.view(made.Workload, made.Request), m: m, w: o.c.workloads[key]}
 	defer func() { m.decisions[key] = d }()
-	switch before, after := d.Request.Status.Phase, d.Step.Status.Phase; {
+	before := d.Request.Status.Phase
+	after := d.Step.Status.Phase
+	switch {
 	case d.Step.Delete && !before.Terminal():
 		o.fail("a request that is %s is deleted", before)
 	case d.Step.Delete, m.stopped, d.w == nil, d.w.uid != d.Workload.UID():
@@ -54,8 +56,8 @@ func (o *oracle) checkDecision(m *manager, made restarts.Decision) {
 	o.checkExplanation(d)
 }
 
-// checkRoundTrip checks that storing a status changes nothing in it, such as a fraction of a second. KICK goes on with the status that it has
-// sent, and another replica with the stored one.
+// checkRoundTrip checks that storing a status changes nothing in it, such as a fraction of a second. KICK continues with the status that it
+// has sent, and another replica with the stored status.
 func (o *oracle) checkRoundTrip(d *decision) {
 	var stored v1alpha1.KickRequestStatus
 	encoded, err := json.Marshal(d.Step.Status)
@@ -71,10 +73,10 @@ func (o *oracle) checkRoundTrip(d *decision) {
 func (o *oracle) checkIdempotent(d *decision) {
 	again := request.Next(d.Step.Status, d.Facts, d.Settings, d.Now)
 	sameInstant := d.Step.Stamp != "" && d.Facts.Denial.Stamp == d.Step.Stamp
-	// What the age of a workload proves depends on whether its request waits. That makes a difference where it has taken over Pods.
+	// What the age of a workload proves depends on whether its request waits. That matters if the workload has adopted Pods.
 	inherits := d.w.hasAdoptedPods()
 	if again.Need != assess.NeedNothing || d.duringOwnRollout() || sameInstant || inherits {
-		return // Over a rollout that is stuck the start of KICK's own counts first, and the age of the revision afterwards.
+		return // For a stuck rollout, KICK uses the start of its own restart at first, and the age of the revision afterwards.
 	}
 	if reasonOf(&d.Step.Status) != reasonOf(&d.Request.Status) {
 		again.Status.Progress = d.Step.Status.Progress // A new message hides the progress, so the next step may record it.
@@ -83,16 +85,16 @@ func (o *oracle) checkIdempotent(d *decision) {
 		o.fail("a repeated step of %s decides otherwise (-first +second):\n%s", d.w.key, cmp.Diff(d.Step.Status, again.Status))
 	}
 	if d.Step.Stamp != "" && again.Stamp != d.Step.Stamp {
-		o.fail("I6: a repeated step stamps %s after %s", again.Stamp, d.Step.Stamp)
+		o.fail("I6: a repeated step sets restartedAt to %s after %s", again.Stamp, d.Step.Stamp)
 	}
 }
 
-// duringOwnRollout reports whether the decision began with an incomplete rollout of KICK's own, and leaves the request open.
+// duringOwnRollout reports whether the decision began during an incomplete rollout that KICK started, and leaves the request open.
 func (d *decision) duringOwnRollout() bool {
 	return d.Request.Status.Phase == v1alpha1.PhaseExecuting && !d.Facts.Rollout.Complete && !d.Step.Status.Phase.Terminal()
 }
 
-// checkStatus checks what holds for every status.
+// checkStatus checks the properties that every status has to have.
 func (o *oracle) checkStatus(s *v1alpha1.KickRequestStatus) {
 	o.checkHistory(s)
 	trueConditions := 0
@@ -125,11 +127,12 @@ func (o *oracle) checkStatus(s *v1alpha1.KickRequestStatus) {
 	}
 }
 
-// checkHistory checks that the history holds each restart once, with its cause and its end.
+// checkHistory checks that status.history lists each restart once, with its cause and its result.
 func (o *oracle) checkHistory(s *v1alpha1.KickRequestStatus) {
 	for i, r := range s.History {
+		finished := i > 0 || s.Phase.Terminal()
 		switch newer := s.History[max(0, i-1)]; {
-		case r.Result == "" && (i > 0 || s.Phase.Terminal()):
+		case r.Result == "" && finished:
 			o.fail("restart %d of the history has no end", i)
 		case len(r.Sources) == 0 && r.Manual == nil:
 			o.fail("restart %d of the history has no cause", i)
@@ -137,16 +140,17 @@ func (o *oracle) checkHistory(s *v1alpha1.KickRequestStatus) {
 			o.fail("restart %d is in the history twice", i)
 		}
 	}
-	if s.Phase == v1alpha1.PhaseSucceeded && (len(s.History) == 0 || s.History[0].Result != v1alpha1.ReasonSucceeded) {
+	listsSuccess := len(s.History) > 0 && s.History[0].Result == v1alpha1.ReasonSucceeded
+	if s.Phase == v1alpha1.PhaseSucceeded && !listsSuccess {
 		o.fail("the history lacks the success of the request")
 	}
 }
 
-// checkCompletion checks that a request ends for a true reason.
+// checkCompletion checks that a request finishes for a reason that is true.
 func (o *oracle) checkCompletion(d *decision) {
 	switch reason := reasonOf(&d.Step.Status); {
 	case reason == v1alpha1.ReasonNotManaged:
-		// A key that is absent may have no date.
+		// A key that is absent may have no timestamp.
 		if slices.ContainsFunc(o.c.targets(d.view), func(t target) bool { return t.keys == nil || len(selectKeys(t.data, t.keys)) > 0 }) {
 			o.fail("%s is managed and ends in %s", d.w.key, reason)
 		}

@@ -14,7 +14,8 @@ func (policies policySet) acceptDowntime() bool {
 	})
 }
 
-// evictionBlocker says why a Rollout may not be restarted now, even with an override. It is empty if it may, and for other kinds.
+// evictionBlocker says why an Argo Rollout may not be restarted now, even with an override. It returns "" if nothing blocks, and for other
+// kinds.
 func (w *workload) evictionBlocker(policies policySet) string {
 	switch {
 	case !w.isArgoRollout():
@@ -28,8 +29,8 @@ func (w *workload) evictionBlocker(policies policySet) string {
 	}
 }
 
-// leftToRelease reports whether a Rollout's debt is from no later than the quiet period after a release began, and Pods from before that
-// release still run. A manual restart has to be made, unless a change has followed it.
+// leftToRelease reports whether KICK may leave a change to the release of a Rollout: the change is no later than the quiet period after the
+// release began, and Pods from before that release still run. A manual restart is never left to a release, unless a change has followed it.
 func (w *workload) leftToRelease(v view, need restartNeed) bool {
 	follows := func(t target) bool { return t.at.Add(tolerance).After(need.manual.RequestedAt.Time) }
 	if need.manual != nil && !slices.ContainsFunc(w.c.targets(v), follows) {
@@ -46,7 +47,7 @@ func (w *workload) leftToRelease(v view, need restartNeed) bool {
 	})
 }
 
-// endReleases promotes each release that a request waits for. A new release has to follow one that was reverted.
+// endReleases promotes each release that a request waits for. After a reverted release, it starts a new release.
 func (a *actor) endReleases() {
 	for _, w := range a.c.sortedWorkloads() {
 		r := a.c.objects.request(w.key)
@@ -62,16 +63,16 @@ func (a *actor) endReleases() {
 	}
 }
 
-// checkEviction checks I5 for a Rollout, and that KICK lets a healthy release go on. It skips a decision on an outdated Rollout.
+// checkEviction checks I5 for a Rollout, and that KICK does not interrupt a healthy release. It skips a decision on an outdated Rollout.
 func (o *oracle) checkEviction(d *decision) {
 	w := d.w
 	if !w.isArgoRollout() || d.Workload.ResourceVersion() != o.c.objects[address{string(w.key.kind), w.key.name}].GetResourceVersion() {
 		return
 	}
 	if blocker := w.evictionBlocker(d.policies); blocker != "" {
-		d.violate("I5: %s is stamped, and %s", w.key, blocker)
+		d.violate("I5: %s is restarted, and %s", w.key, blocker)
 	}
 	if w.argo.phase.inProgress() && w.status.ready >= w.desired() && w.progress().Remaining == 0 && !d.isManual() {
-		d.violate("%s is stamped while its release is %s", w.key, w.argo.phase)
+		d.violate("%s is restarted while its release is %s", w.key, w.argo.phase)
 	}
 }

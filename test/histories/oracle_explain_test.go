@@ -26,7 +26,7 @@ func (o *oracle) checkExplanation(d *decision) {
 			o.noteLimit(limitAdoptedPods, d.w, d.w.created)
 			return
 		}
-		o.fail("%s is explained as %s/%s (stamp %q) and decided as %s/%s (stamp %q)", d.w.key, shown.Status.Phase,
+		o.fail("%s is explained as %s/%s (restartedAt %q) and decided as %s/%s (restartedAt %q)", d.w.key, shown.Status.Phase,
 			reasonOf(&shown.Status), shown.Stamp, decided.Status.Phase, reasonOf(&decided.Status), decided.Stamp)
 	}
 	o.checkExplainedGate(d, explanation)
@@ -34,12 +34,13 @@ func (o *oracle) checkExplanation(d *decision) {
 	o.checkWaitCommand(d, facts)
 }
 
-// checkWaitCommand checks that kubectl kick wait, called after the decision, agrees with the request: it ends when the request does, and with
-// the same sentence.
+// checkWaitCommand checks that kubectl kick wait, called after the decision, agrees with the request: it ends when the request does, and
+// with the same message.
 func (o *oracle) checkWaitCommand(d *decision, facts assess.Facts) {
 	status := &d.Step.Status
-	if d.Step.Stamp != "" || d.duringOwnRollout() && d.Step.Status.Phase != v1alpha1.PhaseExecuting {
-		return // The facts do not show the stamp yet, or only the template was judged.
+	templateOnly := d.duringOwnRollout() && d.Step.Status.Phase != v1alpha1.PhaseExecuting
+	if d.Step.Stamp != "" || templateOnly {
+		return // The facts do not show the restart yet, or only the template was checked.
 	}
 	if !facts.Policy.Managed() || reasonOf(status) == v1alpha1.ReasonNotManaged || len(facts.NeverRead) > 0 {
 		return // The command refuses, or waits for the first read.
@@ -63,7 +64,7 @@ func (o *oracle) checkWaitCommand(d *decision, facts assess.Facts) {
 
 func (d *decision) idle() bool { return assess.Idle(&d.Request.Status, &d.Facts, d.Now) }
 
-// completeFacts adds the snapshot of an idle workload, which only the plugin reads. It returns false if the workload has changed.
+// completeFacts adds the Pods and revision of an idle workload, which only the plugin reads. It returns false if the workload has changed.
 func (d *decision) completeFacts() (assess.Facts, bool) {
 	facts := d.Facts
 	inspection := (&workloads.Client{Live: d.m.c}).Inspect(d.Workload)
@@ -86,36 +87,37 @@ func (d *decision) completeFacts() (assess.Facts, bool) {
 	return facts, true
 }
 
-// checkExplainedGate checks that the explanation shows the status's reason as a closed link, and no closed link beside a stamp.
+// checkExplainedGate checks that the explanation shows the reason of the status as a blocking check, and shows no blocking check for a
+// restart.
 func (o *oracle) checkExplainedGate(d *decision, explanation request.Explanation) {
-	var closed []string
-	for _, link := range explanation.Gate {
-		if link.Block != nil {
-			closed = append(closed, link.Block.Reason)
+	var blocking []string
+	for _, check := range explanation.Gate {
+		if check.Block != nil {
+			blocking = append(blocking, check.Block.Reason)
 		}
 	}
 	gateStatus := d.Step.Status.Gate
 	switch {
-	case gateStatus != nil && !slices.Contains(closed, gateStatus.Reason):
-		o.fail("%s is held by %s, and %v are shown as closed", d.w.key, gateStatus.Reason, closed)
-	case d.Step.Stamp != "" && len(closed) > 0 && !d.decidedBefore():
-		o.fail("%s is restarted, and %v are shown as closed", d.w.key, closed)
+	case gateStatus != nil && !slices.Contains(blocking, gateStatus.Reason):
+		o.fail("%s is blocked by %s, and %v are shown as blocking", d.w.key, gateStatus.Reason, blocking)
+	case d.Step.Stamp != "" && len(blocking) > 0 && !d.decidedBefore():
+		o.fail("%s is restarted, and %v are shown as blocking", d.w.key, blocking)
 	}
 	if len(explanation.Gate) != len(gate.RunChecks(gate.Input{})) {
-		o.fail("%d links are shown", len(explanation.Gate))
+		o.fail("%d checks are shown", len(explanation.Gate))
 	}
 }
 
-// decidedBefore reports whether the stamp of a decision was on record already: it is written whatever the gate has become.
+// decidedBefore reports whether the request had already recorded the restart. KICK then sets the annotation even if the gate blocks by now.
 func (d *decision) decidedBefore() bool {
 	current := d.Request.Status.CurrentRollout
 	return d.Request.Status.Phase == v1alpha1.PhaseExecuting && current != nil && current.Stamp == d.Step.Stamp
 }
 
-// checkExplainedEvidence checks that the verdict follows from the evidence shown.
+// checkExplainedEvidence checks that the result follows from the evidence shown.
 func (o *oracle) checkExplainedEvidence(d *decision, explanation request.Explanation) {
 	if !d.Facts.Rollout.Complete {
-		return // Over a rollout that is stuck the template is judged, not the Pods.
+		return // For a stuck rollout, KICK checks the template and not the Pods.
 	}
 	reason := reasonOf(&d.Step.Status)
 	fresh := reason == v1alpha1.ReasonAlreadyFresh || reason == v1alpha1.ReasonSucceeded
@@ -125,10 +127,10 @@ func (o *oracle) checkExplainedEvidence(d *decision, explanation request.Explana
 	case d.Step.Stamp != "" && len(explanation.ChangesToDeliver) == 0:
 		o.fail("%s is restarted, and is shown as fresh: %+v", d.w.key, explanation.ChangeResults)
 	}
-	for _, line := range explanation.ChangeResults {
-		older := slices.ContainsFunc(line.Pods, func(r freshness.PodResult) bool { return r.Reason == freshness.ScheduledBeforeChange })
-		if byTemplate := !line.CoveredUntil.IsZero(); !byTemplate && older != (line.Proof == freshness.Unproven) {
-			o.fail("%s: %s is %s, with the readings %+v", d.w.key, line.Source, line.Proof, line.Pods)
+	for _, result := range explanation.ChangeResults {
+		older := slices.ContainsFunc(result.Pods, func(r freshness.PodResult) bool { return r.Reason == freshness.ScheduledBeforeChange })
+		if byTemplate := !result.CoveredUntil.IsZero(); !byTemplate && older != (result.Proof == freshness.Unproven) {
+			o.fail("%s: %s is %s, with the readings %+v", d.w.key, result.Source, result.Proof, result.Pods)
 		}
 	}
 }

@@ -8,24 +8,24 @@ import (
 )
 
 const (
-	// toolReactionTime is the time after a stamp within which only a tool removes it.
+	// toolReactionTime is the time after a restart within which only a tool, and no user, removes the restartedAt annotation.
 	toolReactionTime = 30 * time.Second
-	// stampRetries is how often KICK has to write a removed stamp again.
+	// stampRetries is how often KICK has to set a removed restartedAt annotation again.
 	stampRetries = 3
 )
 
-// failure is a restart that KICK has given up for a true reason.
+// failure is a restart that KICK has correctly reported as failed.
 type failure struct {
 	targets []target
 	manual  *manualRestart
 }
 
-// covers reports whether the failed restart was to bring a change.
+// covers reports whether the failed restart was to deliver a change.
 func (f *failure) covers(t target) bool {
 	return f != nil && slices.ContainsFunc(f.targets, func(tried target) bool { return tried.source == t.source && tried.version >= t.version })
 }
 
-// checkFailure checks that a request fails for what has really happened, and no sooner than it may.
+// checkFailure checks that a request fails for what has actually happened, and no sooner than it may.
 func (o *oracle) checkFailure(d *decision, reason string) {
 	w := d.w
 	violation := ""
@@ -40,7 +40,7 @@ func (o *oracle) checkFailure(d *decision, reason string) {
 		violation = o.rollbackViolation(d)
 	case v1alpha1.ReasonStampRemoved:
 		if !w.lastRestart.removed() || w.lastRestart.removals < stampRetries {
-			violation = "its stamp was not removed often enough"
+			violation = "its restartedAt annotation was not removed often enough"
 		}
 	case v1alpha1.ReasonWithdrawn:
 		if w.failure == nil && w.lastRestart.removals < stampRetries {
@@ -55,7 +55,7 @@ func (o *oracle) checkFailure(d *decision, reason string) {
 	w.failure = &failure{o.c.targets(d.view), w.manualRestartIn(d.Request)}
 }
 
-// deadlineViolation says why a rollout may not count as stuck, empty if it may.
+// deadlineViolation says why a rollout must not count as stuck. It returns "" if the rollout may count as stuck.
 func (o *oracle) deadlineViolation(d *decision) string {
 	recent := o.c.now.Add(2*tolerance - d.policies.deadline()) // A clock may be late at the last progress, and ahead now.
 	switch {
@@ -64,29 +64,29 @@ func (o *oracle) deadlineViolation(d *decision) string {
 	case d.fullyAvailable && !d.recentlyCrashed(), d.spec.paused || d.spec.onDelete:
 		return "no rollout is under way"
 	case d.lastRestart.writtenAt.After(recent):
-		return "it was stamped only " + o.c.now.Sub(d.lastRestart.writtenAt).String() + " ago"
+		return "it was restarted only " + o.c.now.Sub(d.lastRestart.writtenAt).String() + " ago"
 	case d.progressedAt.After(recent.Add(d.w.timing.controller)):
 		return "its rollout made progress " + o.c.now.Sub(d.progressedAt).String() + " ago"
 	case d.spec.id == d.w.spec.id && d.w.terminatingAfter(recent):
-		return "an old Pod shuts down"
+		return "an old Pod is terminating"
 	default:
 		return ""
 	}
 }
 
-// recentlyCrashed reports whether a container has restarted, and its Pod has not stayed ready for the soak since.
+// recentlyCrashed reports whether a container has restarted, and its Pod has not stayed ready for the soak time since.
 func (d *decision) recentlyCrashed() bool {
 	return d.policies.soak() > 0 && slices.ContainsFunc(d.w.live(), func(p *pod) bool {
 		return !p.readyFor(d.policies.soak()+2*tolerance) && slices.ContainsFunc(p.containers, func(k *container) bool { return k.restarts > 0 })
 	})
 }
 
-// rollbackViolation says why a restart may not count as rolled back, empty if it may.
+// rollbackViolation says why a restart must not count as rolled back. It returns "" if the restart may count as rolled back.
 func (o *oracle) rollbackViolation(d *decision) string {
 	last := d.lastRestart
 	switch {
 	case !last.removed() || d.spec.id.stamp == last.stamp:
-		return "it carries its stamp"
+		return "it still has its restartedAt annotation"
 	case o.c.now.Sub(last.writtenAt) < toolReactionTime-2*tolerance:
 		return "only a tool is that quick"
 	case last.removedAt.Sub(last.writtenAt) < toolReactionTime-2*tolerance:

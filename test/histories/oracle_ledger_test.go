@@ -21,13 +21,13 @@ type sourceRead struct {
 	resourceVersion string
 	// old is the manager's record before the read, or nil.
 	old *sourcerecord.Record
-	// written is the date that the API server shows. at is the true time of the read, and clock the manager's.
-	// A manager knows that the time is no earlier than the date of the answer.
+	// written is the timestamp in managedFields. at is the actual time of the read, and clock is that time by the manager's clock. A manager
+	// knows that the time is no earlier than the Date header of the response.
 	written, at, clock time.Time
 	// version is the content that was read, and previous the content that the manager knew before, -1 for none.
 	version, previous int
-	// maySeeCreation is true if the source was created within the last minute, and not written since that second.
-	// witnesses is true if that holds by any clock, and a policy is older than the source.
+	// maySeeCreation is true if the source was created within the last minute, and not written since that second. seesCreation is true if
+	// that is so by any clock, and a policy is older than the source.
 	maySeeCreation, seesCreation bool
 }
 
@@ -41,7 +41,7 @@ func (c *cluster) records() facts.Records {
 	return must(ledger.Read(quietCtx, c, kickNamespace, ""))
 }
 
-// noteRead takes note if a manager reads a source.
+// noteRead records that a manager reads a source. It ignores most other kinds.
 func (o *oracle) noteRead(m *manager, at address) {
 	if at.kind == "KickLedger" {
 		clear(m.sourceReads) // The manager has lost a race and takes over the records of the winner.
@@ -53,11 +53,13 @@ func (o *oracle) noteRead(m *manager, at address) {
 	}
 	s := sourceRead{
 		name: name, resourceVersion: o.c.objects[at].GetResourceVersion(), old: m.ledger.Get(sourceKey(name)),
-		written: current.written, at: o.c.now, clock: latest(m.clock.Now(), o.c.second().Add(time.Microsecond)), version: o.c.content(name).version, previous: -1,
+		written: current.written, at: o.c.now, clock: latest(m.clock.Now(), o.c.second().Add(time.Microsecond)),
+		version: o.c.content(name).version, previous: -1,
 	}
 	s.maySeeCreation = !current.written.After(current.created) && s.at.Sub(current.created) < time.Minute+tolerance
 	older := func(p client.Object) bool { return p.GetCreationTimestamp().Time.Before(current.created) }
-	s.seesCreation = s.maySeeCreation && s.at.Sub(current.written) < time.Minute-tolerance && slices.ContainsFunc(m.cache.all("KickPolicy"), older)
+	certainlyRecent := s.at.Sub(current.written) < time.Minute-tolerance
+	s.seesCreation = s.maySeeCreation && certainlyRecent && slices.ContainsFunc(m.cache.all("KickPolicy"), older)
 	if s.old != nil {
 		s.previous = o.c.contentAt[s.old.ResourceVersion]
 	}
@@ -70,10 +72,10 @@ func (o *oracle) noteRead(m *manager, at address) {
 	}
 }
 
-// first reports whether the read is a first sight.
+// first reports whether this is the first read of the source.
 func (s sourceRead) first() bool { return s.previous < 0 }
 
-// readsOfChange returns the reads that were the first of their manager to show a change.
+// readsOfChange returns, for each manager, the first read that showed a change.
 func (o *oracle) readsOfChange(name sourceref.Source, change int) []sourceRead {
 	var found []sourceRead
 	for _, s := range o.changeReads[name] {
@@ -84,58 +86,58 @@ func (o *oracle) readsOfChange(name sourceref.Source, change int) []sourceRead {
 	return found
 }
 
-// checkRecords checks the records that a manager has made of its last reads.
+// checkRecords checks the ledger records that a manager has made from its last reads.
 func (o *oracle) checkRecords(m *manager, records facts.Records) {
 	for _, name := range slices.SortedFunc(maps.Keys(m.sourceReads), byName) {
 		s := m.sourceReads[name]
 		if record := records.Get(sourceKey(name)); record != nil && record.ResourceVersion == s.resourceVersion {
-			o.logf("%s: change %d of %s is dated %s", m, o.c.contentAt[s.resourceVersion], name, record.ChangedAt.UTC().Format(clockFormat))
+			o.logf("%s: change %d of %s has the timestamp %s", m, o.c.contentAt[s.resourceVersion], name, record.ChangedAt.UTC().Format(clockFormat))
 			o.checkTimestamp(s, record.ChangedAt)
 		}
 	}
 	clear(m.sourceReads)
 }
 
-// checkTimestamp checks the date on record against the history. A date may be too early only within the known limits.
-func (o *oracle) checkTimestamp(s sourceRead, date time.Time) {
+// checkTimestamp checks the recorded timestamp against the history. A timestamp may be too early only within the known limits.
+func (o *oracle) checkTimestamp(s sourceRead, timestamp time.Time) {
 	history := o.c.history[s.name]
 	if s.first() {
-		o.checkFirstReadTimestamp(s, history[s.version], date)
+		o.checkFirstReadTimestamp(s, history[s.version], timestamp)
 		return
 	}
 	switch same := maps.Equal(history[s.previous].data, history[s.version].data); {
-	case same && !date.Equal(s.old.ChangedAt):
-		o.fail("I6: %s is the same, and its date moves from %s to %s", s.name, s.old.ChangedAt, date)
-	case !same && !date.After(s.old.ChangedAt):
-		o.fail("I2: %s has changed, and its date stays %s", s.name, date)
+	case same && !timestamp.Equal(s.old.ChangedAt):
+		o.fail("I6: %s is the same, and its timestamp moves from %s to %s", s.name, s.old.ChangedAt, timestamp)
+	case !same && !timestamp.After(s.old.ChangedAt):
+		o.fail("I2: %s has changed, and its timestamp stays %s", s.name, timestamp)
 	case !same:
-		o.checkChangeTimestamp(s, history[s.version], date)
+		o.checkChangeTimestamp(s, history[s.version], timestamp)
 	}
 }
 
-func (o *oracle) checkFirstReadTimestamp(s sourceRead, last change, date time.Time) {
-	switch early := last.at.Sub(date); {
-	case !date.Equal(s.written):
-		o.fail("I1: the first sight of %s is dated %s, and the API server says %s", s.name, date, s.written)
+func (o *oracle) checkFirstReadTimestamp(s sourceRead, last change, timestamp time.Time) {
+	switch early := last.at.Sub(timestamp); {
+	case !timestamp.Equal(s.written):
+		o.fail("I1: the first read of %s has the timestamp %s, and the API server says %s", s.name, timestamp, s.written)
 	case early >= time.Second && !last.noTimestamp:
-		o.fail("I1: the first sight of %s is dated %s before its change", s.name, early)
+		o.fail("I1: the first read of %s has a timestamp %s before its change", s.name, early)
 	}
 }
 
-func (o *oracle) checkChangeTimestamp(s sourceRead, last change, date time.Time) {
+func (o *oracle) checkChangeTimestamp(s sourceRead, last change, timestamp time.Time) {
 	byServer := s.written.After(s.old.LastWrite)
-	ahead := date.After(s.clock) && date.After(s.old.ChangedAt.Add(sourcerecord.Precision))
+	ahead := timestamp.After(s.clock) && timestamp.After(s.old.ChangedAt.Add(sourcerecord.Precision))
 	switch {
-	case ahead && byServer && !date.Before(s.written.Add(time.Second)), ahead && !byServer && !date.Equal(s.written):
-		o.fail("I6: a change of %s, written in the second %s and read at %s, is dated %s", s.name, s.written, s.clock, date)
-	case date.After(last.at.Truncate(time.Second)): // That is later than every earlier arrival, which has whole seconds.
+	case ahead && byServer && !timestamp.Before(s.written.Add(time.Second)), ahead && !byServer && !timestamp.Equal(s.written):
+		o.fail("I6: a change of %s, written in the second %s and read at %s, has the timestamp %s", s.name, s.written, s.clock, timestamp)
+	case timestamp.After(last.at.Truncate(time.Second)): // Later than any Pod that was scheduled before, which has whole seconds.
 	case byServer && last.noTimestamp: // A key was removed after another write.
 	default:
-		o.fail("I2: the change of %s at %s is dated %s (clock %s)", s.name, last.at, date, s.clock)
+		o.fail("I2: the change of %s at %s has the timestamp %s (clock %s)", s.name, last.at, timestamp, s.clock)
 	}
 }
 
-// sourcesRecordedBefore reports whether all sources of a new workload are on record, delivered, and older than the workload.
+// sourcesRecordedBefore reports whether all sources of a new workload are in the ledger, delivered, and older than the workload.
 func (o *oracle) sourcesRecordedBefore(w *workload) bool {
 	names := w.uses().sources()
 	if len(o.c.managers) != 1 || o.c.managers[0].working {

@@ -10,8 +10,9 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// I10: KICK's own waits end. The audit of lateness asks whether a step is due by KICK's rules. This one asks only for the result, so it
-// also finds a rule that waits for itself. It holds under the default policy, for Pods that start within seconds.
+// I10: KICK causes no endless waits. The audit in oracle_overdue_test.go checks whether a step is due by KICK's rules. This file checks
+// only the result, so it also finds a rule that waits for itself. The check applies under the default policy, to Pods that start within
+// seconds.
 
 // The defaults of a policy.
 const (
@@ -25,17 +26,18 @@ const (
 	deliveryTime = 3 * time.Minute
 	// editWindow is how long an edit may prolong the minimum interval.
 	editWindow = 2 * maxInterval
-	// scalingTolerance is how long a request may lose its cause. A Pod that an autoscaler adds counts as progress for a minute.
+	// scalingTolerance is how long a request may stop naming the cause of its wait. A Pod that an autoscaler adds counts as progress for a
+	// minute.
 	scalingTolerance = 90 * time.Second
 )
 
-// activity is what people and their tools have done. Renewals and autoscalers do not count, because they never stop.
+// activity is what users and their tools have done. Renewals and autoscalers do not count, because they never stop.
 type activity struct {
 	lastActivityAt time.Time
 	edits          []time.Time
 }
 
-// noteActivity lets the time for I10 begin anew.
+// noteActivity resets the timer for I10.
 func (o *oracle) noteActivity() { o.lastActivityAt = o.c.now }
 
 // noteEdit notes a change of a source. Changes that come within a second count as one.
@@ -52,7 +54,7 @@ func (o *oracle) maxWait(since time.Time) time.Duration {
 	return deliveryTime + min(defaultInterval<<min(len(o.edits)-old, 4), maxInterval)
 }
 
-// watchWaits checks I10 from now on, for as long as the condition holds.
+// watchWaits checks I10 from now on, for as long as the condition is true.
 func (o *oracle) watchWaits(while func() bool) {
 	if !while() {
 		return
@@ -79,22 +81,23 @@ func (o *oracle) checkWaitEnds(w *workload) {
 	}
 }
 
-// hasBadContent reports whether new Pods of the workload could not get ready, whatever KICK does: they or their server would read bad
+// hasBadContent reports whether new Pods of the workload could not become ready, whatever KICK does: they or their server would read bad
 // content, or the server's own Pods cannot be replaced.
 func (w *workload) hasBadContent() bool {
-	if s := w.server; s != nil && (s.hasBadContent() || s.spec.id.imageMissing || s.stalledExternally()) {
+	broken := func(s *workload) bool { return s.hasBadContent() || s.spec.id.imageMissing || s.stalledExternally() }
+	if w.server != nil && broken(w.server) {
 		return true
 	}
 	return slices.ContainsFunc(w.uses(), func(u use) bool { return hasDefect(w.c.content(u.source).data) })
 }
 
-// staleReads lists what the Pods that stay have read before a change.
+// staleReads lists the reads of non-terminating Pods that lack a change.
 func (w *workload) staleReads() []comparison {
 	return slices.DeleteFunc(w.c.compare(w.live(), w.c.actualView(w)), func(comp comparison) bool { return !comp.stale() })
 }
 
-// oldestProblem describes the Pod that has been stale or unready for the longest time. It is empty if there is none. A Pod without an image is
-// nothing that KICK could fix.
+// oldestProblem describes the Pod that has been stale or not ready for the longest time. It is empty if there is none. It skips a Pod whose
+// image does not exist, because KICK cannot fix that.
 func (w *workload) oldestProblem() (text string, since time.Time) {
 	since = w.c.now
 	for _, comp := range w.staleReads() {
@@ -157,8 +160,8 @@ func (w *workload) belongsToRelease(comp comparison) bool {
 	return !comp.at.After(w.deployedAt.Add(defaultQuiet + tolerance))
 }
 
-// awaitsPromotion reports whether a Rollout is paused, and its promotion is going to deliver all that its Pods lack. That pause is the
-// wait of whoever wrote the Rollout's steps.
+// awaitsPromotion reports whether a Rollout is paused, and its promotion is going to deliver all that its Pods lack. That wait comes from
+// the Rollout's own steps, and not from KICK.
 func (w *workload) awaitsPromotion() bool {
 	r := w.c.objects.request(w.key)
 	later := func(comp comparison) bool { return !w.belongsToRelease(comp) }

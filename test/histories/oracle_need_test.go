@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// checkRestartNeeded checks I1 and I6: a staying Pod is older than a wish, or came to its node before a change that it cannot be shown to carry.
+// checkRestartNeeded checks I1 and I6: a non-terminating Pod is older than a manual restart, or was scheduled before a change and cannot be
+// shown to be up to date.
 func (o *oracle) checkRestartNeeded(d *decision) {
 	w := d.w
 	targets := o.c.targets(d.view)
@@ -22,7 +23,7 @@ func (o *oracle) checkRestartNeeded(d *decision) {
 	case wanted(w.deletedSinceSync(), o.mayLookOlder):
 		d.limit = limitPodJustDeleted
 	default:
-		d.violate("I1, I6: %s is stamped, and no Pod needs a restart", w.key)
+		d.violate("I1, I6: %s is restarted, and no Pod needs a restart", w.key)
 	}
 }
 
@@ -31,25 +32,26 @@ func (o *oracle) older(t target) func(*pod) bool {
 	return func(p *pod) bool { return p.consumes(t) && p.scheduledBy(t.at) && !o.freshDespiteAge(p, t) }
 }
 
-// mayLookOlder also matches the Pods that came between a change and the latest date that a manager may have given it.
+// mayLookOlder also matches the Pods that were scheduled between a change and the latest timestamp that a manager may have given it.
 func (o *oracle) mayLookOlder(t target) func(*pod) bool {
-	date := o.latestTimestamp(t)
-	return func(p *pod) bool { return p.consumes(t) && p.scheduledBy(date) && !o.freshDespiteAge(p, t) }
+	timestamp := o.latestTimestamp(t)
+	return func(p *pod) bool { return p.consumes(t) && p.scheduledBy(timestamp) && !o.freshDespiteAge(p, t) }
 }
 
-// latestTimestamp is the latest date that a manager may have given a change: the API server's, or the time of the read if the server gave none.
+// latestTimestamp is the latest timestamp that a manager may have given a change: the API server's, or the time of the read if the server
+// gave none.
 func (o *oracle) latestTimestamp(t target) time.Time {
-	date := t.at
+	timestamp := t.at
 	for _, s := range o.readsOfChange(t.source, t.version) {
-		date = latest(date, s.written)
+		timestamp = latest(timestamp, s.written)
 		if !s.first() && slices.ContainsFunc(o.c.history[t.source][t.version:s.version+1], func(c change) bool { return c.noTimestamp }) {
-			date = latest(date, s.clock)
+			timestamp = latest(timestamp, s.clock)
 		}
 	}
-	return date
+	return timestamp
 }
 
-// templateOlder reports whether the present template may look older than the manual restart. For a Rollout, spec.restartAt counts.
+// templateOlder reports whether the current template may look older than the manual restart. For a Rollout, spec.restartAt counts.
 func (d *decision) templateOlder() bool {
 	if d.w.isArgoRollout() {
 		return !d.w.restartAt().After(d.Facts.Manual.RequestedAt.Time)
@@ -66,5 +68,5 @@ func (w *workload) deletedSince(at time.Time) []*pod {
 	return w.deletedPods[first:]
 }
 
-// recentlyLive returns the Pods that may count as staying.
+// recentlyLive returns the Pods that KICK may still count as non-terminating.
 func (w *workload) recentlyLive() []*pod { return append(w.live(), w.deletedSinceSync()...) }

@@ -6,18 +6,19 @@ import (
 	"time"
 )
 
-// freshDespiteAge reports whether the trust or logic says that a Pod carries a change although it came to its node before. KICK has to follow the
-// logic only if it has read each of the contents concerned.
+// freshDespiteAge reports whether a Pod that was scheduled before a change is still up to date: by adoption, because it waited for the
+// source, or after a revert. KICK has to recognize the last two cases only if it has read each version involved.
 func (o *oracle) freshDespiteAge(p *pod, t target) bool {
 	return o.trusted(p.w, t) || o.waitedForSource(p, t) || o.unaffectedByRevert(p, t)
 }
 
-// readEveryVersion reports whether every manager that learned of a change had read the content before it, and read no later one.
+// readEveryVersion reports whether every manager that learned of a change had read the content before it, and read no later content.
 func (o *oracle) readEveryVersion(t target, version int) bool {
-	return !slices.ContainsFunc(o.readsOfChange(t.source, version), func(s sourceRead) bool { return s.previous != version-1 || s.version != version })
+	skips := func(s sourceRead) bool { return s.previous != version-1 || s.version != version }
+	return !slices.ContainsFunc(o.readsOfChange(t.source, version), skips)
 }
 
-// waitedForSource reports whether each reader of the Pod requires a source or key that did not exist before the change.
+// waitedForSource reports whether each of the Pod's uses of the source requires a source or key that did not exist before the change.
 func (o *oracle) waitedForSource(p *pod, t target) bool {
 	if t.isExtraSource || !o.readEveryVersion(t, t.version) || !o.c.removedAt[t.source].IsZero() {
 		return false
@@ -28,21 +29,26 @@ func (o *oracle) waitedForSource(p *pod, t target) bool {
 	return !slices.ContainsFunc(p.layout().usesOf(t.source), func(u use) bool {
 		key := u.requiredKey()
 		existed := slices.ContainsFunc(o.c.history[t.source][:t.version], func(c change) bool { return key == "" || c.data[key] != "" })
-		return !u.required() || existed || key != "" && t.data[key] == ""
+		stillMissing := key != "" && t.data[key] == ""
+		return !u.required() || existed || stillMissing
 	})
 }
 
-// previousVersionsKept is how many changes back KICK has to recognize content.
+// previousVersionsKept is the number of changes after which KICK still has to recognize a revert.
 const previousVersionsKept = 3
 
-// unaffectedByRevert reports whether the change brings back the content with which the Pod came, and its containers have run since before that
-// content left.
+// unaffectedByRevert reports whether the change reverts to the content with which the Pod was scheduled, and the Pod's containers have been
+// running since before that content was replaced.
 func (o *oracle) unaffectedByRevert(p *pod, t target) bool {
 	history := o.c.history[t.source]
-	for left := t.version - 1; left >= max(1, t.version+1-previousVersionsKept) && o.readEveryVersion(t, left) && o.readEveryVersion(t, t.version); left-- {
-		previous := target{source: t.source, version: left - 1, change: history[left-1]}
-		startedLater := func(k *container) bool { return k.started.Add(tolerance + 2*time.Second).After(history[left].at) }
-		if maps.Equal(previous.data, t.data) && !p.scheduledBy(o.latestTimestamp(previous)) && p.ready && !slices.ContainsFunc(p.containers, startedLater) {
+	for replaced := t.version - 1; replaced >= max(1, t.version+1-previousVersionsKept); replaced-- {
+		if !o.readEveryVersion(t, replaced) || !o.readEveryVersion(t, t.version) {
+			break
+		}
+		previous := target{source: t.source, version: replaced - 1, change: history[replaced-1]}
+		startedLater := func(k *container) bool { return k.started.Add(tolerance + 2*time.Second).After(history[replaced].at) }
+		scheduledWithIt := maps.Equal(previous.data, t.data) && !p.scheduledBy(o.latestTimestamp(previous))
+		if scheduledWithIt && p.ready && !slices.ContainsFunc(p.containers, startedLater) {
 			return !o.c.immutable[t.source]
 		}
 	}

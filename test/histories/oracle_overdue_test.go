@@ -10,13 +10,13 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// An omission leaves no event behind, so the judge audits the cluster as time passes. It asks since when a step has been due, by the truth
-// alone. Any event that might delay the step lets the time begin anew.
+// A step that KICK omits causes no event, so the oracle audits the cluster as time passes. It works out since when a step has been due,
+// from the actual state alone. Any event that might delay the step resets that time.
 
 const (
-	// stepTime is how long a manager with prompt watches may take for a step that is due.
+	// stepTime is how long a manager whose watches have no latency may take for a step that is due.
 	stepTime = 15 * time.Second
-	// The pause between two audits grows with the calm. The longest pause is shorter than any window.
+	// The interval between two audits grows while nothing happens. The longest interval is shorter than any window.
 	minAuditInterval, maxAuditInterval = 5 * time.Second, 150 * time.Second
 )
 
@@ -41,7 +41,7 @@ func (o *oracle) audit() {
 			continue
 		}
 		if step, since := o.dueStep(w, quietSince, comparison.stale); step == "" || !since.Before(limit) {
-			continue // An excuse counts only where KICK needs it.
+			continue // A known limit is counted only where KICK would otherwise be late.
 		}
 		if step, since := o.dueStep(w, quietSince, o.missed); step != "" && since.Before(limit) {
 			o.fail("I2: %s has been due for %s since %s; its request is %s", w.key, step, since.Format(clockFormat), c.describeRequest(w))
@@ -73,7 +73,7 @@ func (o *oracle) dueStep(w *workload, quietSince time.Time, lacks func(compariso
 	case need.description == "":
 		return "", quietSince
 	case !open && !v.fullyAvailable && !need.newerThan(w):
-		return "", quietSince // The rollout is going to bring the change.
+		return "", quietSince // The rollout is going to deliver the change.
 	case !open && !v.fullyAvailable && w.scopeChangedAt.Add(o.c.managers[0].stepTimeout()).After(need.at):
 		o.noteLimit(limitNoRequest, w, w.scopeChangedAt)
 		return "", quietSince
@@ -81,34 +81,35 @@ func (o *oracle) dueStep(w *workload, quietSince time.Time, lacks func(compariso
 		return "a request, since " + need.description + ",", quietSince
 	}
 	if since, permitted := o.unblockedSince(w, v, need, quietSince); permitted && o.notBlockedByOthers(w, v) {
-		return "a stamp, since " + need.description + ",", latest(since, o.othersQuietSince(w, v))
+		return "a restart, since " + need.description + ",", latest(since, o.othersQuietSince(w, v))
 	}
 	return "", quietSince
 }
 
-// waitsForDeletedSource reports whether a request waits with the change of a required source that was deleted since. Its Pods are still stale.
+// waitsForDeletedSource reports whether a request waits with the change of a required source that was deleted since. Its Pods are still
+// stale.
 func (c *cluster) waitsForDeletedSource(w *workload, r *v1alpha1.KickRequest) bool {
 	causes := requeststatus.Changes(r.Status.Causes)
 	return slices.ContainsFunc(w.uses(), func(u use) bool { return u.required() && c.sources[u.source] == nil && !causes[u.source].IsZero() })
 }
 
-// restartNeed is what the staying Pods of a workload lack.
+// restartNeed is why the non-terminating Pods of a workload need a restart.
 type restartNeed struct {
-	// description describe one Pod that needs a restart. They are empty if none does.
+	// description describes one Pod that needs a restart. It is empty if no Pod does.
 	description string
-	// at is the time of the last change or wish that a Pod lacks.
+	// at is the time of the last change or manual restart that a Pod lacks.
 	at     time.Time
 	manual *manualRestart
-	// target is that change, if no wish is owed.
+	// target is that change, unless a manual restart is pending.
 	target target
 }
 
-// newerThan reports whether the present template is too old to settle the debt.
+// newerThan reports whether the need arose after the current template, so that its rollout does not deliver the change.
 func (need restartNeed) newerThan(w *workload) bool {
 	return need.at.After(w.templateChangedAt.Add(tolerance)) && w.revisionOlderThan(need.at)
 }
 
-// asRead moves a debt back to the change that KICK knows, if the content has since changed and changed back unseen.
+// asRead moves a need back to the change that KICK knows, if a later change was reverted before KICK read it.
 func (o *oracle) asRead(need restartNeed) restartNeed {
 	history := o.c.history[need.target.source]
 	for _, s := range o.readsOfChange(need.target.source, need.target.version) {
@@ -119,43 +120,51 @@ func (o *oracle) asRead(need restartNeed) restartNeed {
 	return need
 }
 
-// revisionOlderThan reports whether the present template had its revision before an instant.
+// revisionOlderThan reports whether the revision of the current template was created before the given time.
 func (w *workload) revisionOlderThan(at time.Time) bool {
 	revision := w.revisionOf(w.spec.id)
 	return revision != nil && revision.createdAt.Add(tolerance).Before(at)
 }
 
-// neededRestart finds the debt of a workload. KICK owes nothing to Pods below a partition, or for a restart that has failed and was taken back.
+// neededRestart finds out why a workload needs a restart. KICK does not have to restart Pods below a partition, or to repeat a restart that
+// has failed and was rolled back.
 func (o *oracle) neededRestart(w *workload, v view, lacks func(comparison) bool) restartNeed {
 	var need restartNeed
 	r := o.c.objects.request(w.key)
 	pods := slices.DeleteFunc(w.live(), func(p *pod) bool { return int32(p.ordinal) < w.spec.partition })
-	failed := r != nil && r.Status.Phase == v1alpha1.PhaseFailed && w.failure != nil && (w.lastRestart.removed() || !v.fullyAvailable)
+	reportedFailed := r != nil && r.Status.Phase == v1alpha1.PhaseFailed && w.failure != nil
+	notRecovered := w.lastRestart.removed() || !v.fullyAvailable
+	failed := reportedFailed && notRecovered
 	for _, comp := range o.c.compare(pods, v) {
-		if !(failed && w.failure.covers(comp.target)) && comp.at.After(need.at) && !comp.fromKubeletCache() && lacks(comp) {
+		if failed && w.failure.covers(comp.target) {
+			continue
+		}
+		if comp.at.After(need.at) && !comp.fromKubeletCache() && lacks(comp) {
 			need = restartNeed{description: comp.String(), at: comp.at, target: comp.target}
 		}
 	}
 	manual := w.manualRestartIn(r)
-	if i := slices.IndexFunc(pods, manual.appliesTo); i >= 0 && len(v.policies) > 0 && !(failed && w.failure.manual == manual) {
-		need = restartNeed{description: fmt.Sprintf("Pod %s is older than the restart by hand", pods[i].name), at: latest(need.at, manual.createdAt), manual: manual}
+	manualFailed := failed && w.failure.manual == manual
+	if i := slices.IndexFunc(pods, manual.appliesTo); i >= 0 && len(v.policies) > 0 && !manualFailed {
+		description := fmt.Sprintf("Pod %s is older than the manual restart", pods[i].name)
+		need = restartNeed{description: description, at: latest(need.at, manual.createdAt), manual: manual}
 	}
 	return need
 }
 
-// anyOlder reports whether a Pod that KICK has to restart or wait for may look older than a change or a wish.
+// anyOlder reports whether a Pod that KICK has to restart or wait for may look older than a change or a manual restart.
 func (o *oracle) anyOlder(w *workload, v view) bool {
 	r := o.c.objects.request(w.key)
 	if r != nil && r.Spec.Manual != nil && slices.ContainsFunc(w.pods, createdBy(r.Spec.Manual.RequestedAt.Time)) {
 		return true
 	}
 	if w.spec.onDelete && slices.ContainsFunc(w.pods, createdBy(w.lastRestart.writtenAt.Add(tolerance))) {
-		return true // The changes of that stamp count even if no policy covers them any more.
+		return true // The changes of that restart count even if no policy covers them any more.
 	}
 	return slices.ContainsFunc(o.c.targets(v), func(t target) bool { return slices.ContainsFunc(w.pods, o.mayLookOlder(t)) })
 }
 
-// stuckAt is when a rollout that has been calm since an instant is stuck.
+// stuckAt is when a rollout counts as stuck if nothing has happened since the given time.
 func (w *workload) stuckAt(quietSince time.Time, policies policySet) time.Time {
 	for _, p := range w.pods {
 		if p.deleted {

@@ -19,7 +19,7 @@ var (
 	invalidWindow = v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "always", Duration: "1h"}
 )
 
-// scheduleOpen is the truth about a schedule of the model.
+// scheduleOpen reports whether the windows of a schedule allow a restart at the given time.
 func scheduleOpen(s v1alpha1.Schedule, at time.Time) bool {
 	minute := at.UTC().Minute()
 	allowing := false
@@ -39,10 +39,13 @@ func scheduleOpen(s v1alpha1.Schedule, at time.Time) bool {
 			denied = minute%15 < 5
 		}
 	}
-	return (!allowing || allowed) && !denied
+	if denied {
+		return false
+	}
+	return !allowing || allowed
 }
 
-// policySet are the policies that govern a workload, read without the core's help.
+// policySet holds the policies that apply to a workload. The oracle evaluates them without the code under test.
 type policySet []*v1alpha1.KickPolicy
 
 func matches(selector *metav1.LabelSelector, labels map[string]string) bool {
@@ -54,12 +57,13 @@ func matches(selector *metav1.LabelSelector, labels map[string]string) bool {
 	return true
 }
 
-// policiesFor adds the word of the cluster to the policies that manage a workload.
+// policiesFor returns the policies that manage a workload, and the cluster policies that suspend or restrict it.
 func policiesFor(objects store, key workloadKey, labels map[string]string) policySet {
 	managers := managingPolicies(objects, key, labels)
 	all := managers
 	for _, p := range clusterPoliciesFor(objects, labels) {
-		binds := p.Spec.Suspend || restrictOnly(p) && !p.Spec.DryRun
+		restricts := restrictOnly(p) && !p.Spec.DryRun
+		binds := p.Spec.Suspend || restricts
 		if len(managers) > 0 && binds && !all.has(p) {
 			all = append(all, p)
 		}
@@ -67,14 +71,14 @@ func policiesFor(objects store, key workloadKey, labels map[string]string) polic
 	return all
 }
 
-// has reports whether the rules hold this version of a policy.
+// has reports whether the set contains this version of a policy.
 func (policies policySet) has(p *v1alpha1.KickPolicy) bool {
 	return slices.ContainsFunc(policies, func(q *v1alpha1.KickPolicy) bool { return q.ResourceVersion == p.ResourceVersion })
 }
 
-// managingPolicies picks the acting policies, else the dry runs, else the suspended policies.
+// managingPolicies returns the active policies, or else the dry runs, or else the suspended policies.
 func managingPolicies(objects store, key workloadKey, labels map[string]string) policySet {
-	var acting, dry, suspended policySet
+	var active, dry, suspended policySet
 	all := slices.DeleteFunc(clusterPoliciesFor(objects, labels), restrictOnly)
 	for _, object := range objects.all("KickPolicy") {
 		if object.GetNamespace() == key.namespace() {
@@ -89,12 +93,12 @@ func managingPolicies(objects store, key workloadKey, labels map[string]string) 
 		case p.Spec.DryRun:
 			dry = append(dry, p)
 		default:
-			acting = append(acting, p)
+			active = append(active, p)
 		}
 	}
 	switch {
-	case len(acting) > 0:
-		return acting
+	case len(active) > 0:
+		return active
 	case len(dry) > 0:
 		return dry
 	default:
@@ -102,7 +106,7 @@ func managingPolicies(objects store, key workloadKey, labels map[string]string) 
 	}
 }
 
-// active reports whether the rules restart anything at all.
+// active reports whether the policies restart anything at all.
 func (policies policySet) active() bool {
 	return len(policies) > 0 && !slices.ContainsFunc(policies, func(p *v1alpha1.KickPolicy) bool { return p.Spec.Suspend || p.Spec.DryRun })
 }
@@ -113,19 +117,21 @@ func (policies policySet) open(at time.Time) bool {
 
 func followsKind(p *v1alpha1.KickPolicy, kind v1alpha1.SourceKind) bool {
 	kinds := p.Spec.Discovery.SourceKinds
-	return !restrictOnly(p) && (len(kinds) == 0 || slices.Contains(kinds, kind))
+	listed := len(kinds) == 0 || slices.Contains(kinds, kind)
+	return !restrictOnly(p) && listed
 }
 
 func admits(p *v1alpha1.KickPolicy, kind v1alpha1.SourceKind, labels map[string]string) bool {
 	selector := p.Spec.Discovery.DependencySelector
-	return followsKind(p, kind) && labels["kick.dev/ignore"] != "true" && (selector == nil || matches(selector, labels))
+	selected := selector == nil || matches(selector, labels)
+	return followsKind(p, kind) && labels["kick.dev/ignore"] != "true" && selected
 }
 
 func (policies policySet) admits(kind v1alpha1.SourceKind, labels map[string]string) bool {
 	return slices.ContainsFunc(policies, func(p *v1alpha1.KickPolicy) bool { return admits(p, kind, labels) })
 }
 
-// byKey reports whether only the keys that are read count.
+// byKey reports whether only the keys that the workload reads count (granularity: Key).
 func (policies policySet) byKey(kind v1alpha1.SourceKind, labels map[string]string) bool {
 	return !slices.ContainsFunc(policies, func(p *v1alpha1.KickPolicy) bool {
 		return admits(p, kind, labels) && p.Spec.Discovery.Granularity != v1alpha1.GranularityKey
@@ -163,7 +169,7 @@ func selectKeys(data map[string]string, keys []string) map[string]string {
 	return some
 }
 
-// lastRelevantChange is the last change, up to a version, of the part that counts; -1 for none.
+// lastRelevantChange returns the last version, up to the given one, that changed the given keys. It returns -1 if there is none.
 func (c *cluster) lastRelevantChange(name sourceref.Source, keys []string, upTo int) int {
 	history := c.history[name]
 	for i := upTo; i > 0; i-- {

@@ -8,9 +8,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// I11: a change that belongs to a release goes out with that release, and not before. The model knows which release made a change.
+// I11: a change that belongs to a release is rolled out with that release, and not earlier. The model knows which release made a change.
 
-// unreleasedChange is a change whose release has not gone out to a workload, or was taken back.
+// unreleasedChange is a change whose release has not been rolled out to a workload, or was rolled back.
 type unreleasedChange struct {
 	version int
 	// since is when the release made the change, or when its rollback began.
@@ -19,7 +19,7 @@ type unreleasedChange struct {
 	stable *revision
 }
 
-// markUnreleased notes that the present content of a source belongs to a release that is not out.
+// markUnreleased notes that the current content of a source belongs to a release that is not rolled out yet.
 func (w *workload) markUnreleased(name sourceref.Source) {
 	if w.unreleased == nil {
 		w.unreleased = map[sourceref.Source]unreleasedChange{}
@@ -40,7 +40,8 @@ func (ch *chart) markReleased(w *workload, r *chartRevision) {
 	})
 }
 
-// markUnchangedReleased releases the workloads whose template a revision keeps. Once its hooks have run, Helm has nothing more to give them.
+// markUnchangedReleased marks the workloads whose template a revision does not change. Once its hooks have run, Helm has nothing more to
+// apply to them.
 func (ch *chart) markUnchangedReleased(r *chartRevision) {
 	for _, w := range ch.workloads {
 		if r.templates[w] == w.spec.id.unstamped() {
@@ -52,14 +53,14 @@ func (ch *chart) markUnchangedReleased(r *chartRevision) {
 // releasing reports whether Helm has begun a revision of the workload, and has yet to apply it.
 func (ch *chart) releasing(w *workload) bool { return ch.owns(w) && ch.busy && !ch.applied }
 
-// isUnreleased reports whether a change belongs to a release that has not gone out to the workload.
+// isUnreleased reports whether a change belongs to a release that has not been rolled out to the workload.
 func (w *workload) isUnreleased(t target) bool {
 	u, found := w.unreleased[t.source]
 	return found && u.version == t.version && u.stable == w.argo.stable
 }
 
-// checkNotBeforeRelease checks that a restart starts no old code on a change that belongs to a release. A manual restart may do that, and so may a
-// later change, unless Helm is still about to apply its manifest.
+// checkNotBeforeRelease checks that a restart starts no old code with a change that belongs to a release. A manual restart may do that, and
+// so may a later change, unless Helm is still about to apply its manifest.
 func (o *oracle) checkNotBeforeRelease(d *decision) {
 	w := d.w
 	if len(w.unreleased) == 0 || d.isManual() {
@@ -78,7 +79,7 @@ func (o *oracle) checkNotBeforeRelease(d *decision) {
 		known := w.unreleased[comp.source].since.Add(d.m.latency).Before(o.c.now)
 		superseded := slices.ContainsFunc(targets, later) && !o.c.chart.releasing(w)
 		if w.isUnreleased(comp.target) && comp.stale() && known && !superseded {
-			d.violate("I11: %s is stamped, and change %d of %s belongs to a release that is %s", w.key, comp.version, comp.source, w.releaseState())
+			d.violate("I11: %s is restarted, and change %d of %s belongs to a release that is %s", w.key, comp.version, comp.source, w.releaseState())
 		}
 	}
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// checkRestartDecision checks a stamp when it is decided. A manager may decide on an outdated cache, so a broken promise is only an objection so far.
+// checkRestartDecision checks a restart when it is decided. A manager may decide from an outdated cache, so a violation is only recorded
+// here, and checkStamp reports it.
 func (o *oracle) checkRestartDecision(d *decision) {
 	o.checkGate(d)
 	o.checkNotBeforeRelease(d)
@@ -29,34 +30,38 @@ func (o *oracle) checkRestartDecision(d *decision) {
 	o.checkRestartNeeded(d)
 }
 
-// violate keeps the first objection.
+// violate records a violation, unless the decision already has one.
 func (d *decision) violate(format string, args ...any) {
 	if d.violation == "" {
 		d.violation = fmt.Sprintf(format, args...)
 	}
 }
 
-// isManual reports whether a person's wish for a restart is open. Removing the stamp that answered a wish opens the wish again.
+// isManual reports whether a manual restart is pending. Removing the restartedAt annotation that carried out a manual restart makes it
+// pending again.
 func (d *decision) isManual() bool {
 	last := d.w.lastRestart
 	manual := d.Facts.Manual
-	return manual != nil && (!equality.Semantic.DeepEqual(manual, last.manual) || last.removed() || last.request != d.Request.UID)
+	if manual == nil {
+		return false
+	}
+	return !equality.Semantic.DeepEqual(manual, last.manual) || last.removed() || last.request != d.Request.UID
 }
 
-// checkStamp checks a stamp when the API server accepts it.
+// checkStamp checks a restart when the API server accepts its restartedAt annotation.
 func (o *oracle) checkStamp(m *manager, w *workload, value string) {
 	o.restarts++
-	o.logf("%s stamps %s with %s", m, w.key, value)
+	o.logf("%s restarts %s with restartedAt %s", m, w.key, value)
 	d := m.decisions[w.key]
 	switch {
 	case d.Step.Stamp != value || !o.storedStamps[value]:
-		o.fail("%s gets a stamp that was not decided and stored first", w.key)
+		o.fail("%s gets a restartedAt value that was not decided and stored first", w.key)
 	case d.Workload.UID() != w.uid || d.spec.id != w.spec.id:
-		o.fail("I6: %s is stamped, and another template was judged", w.key)
+		o.fail("I6: %s is restarted, and another template was checked", w.key)
 	case w.spec.paused:
-		o.fail("I5: %s is stamped while it is paused", w.key)
+		o.fail("I5: %s is restarted while it is paused", w.key)
 	case w.spec.id.stamp == value:
-		o.fail("%s is stamped with the value it carries", w.key)
+		o.fail("%s gets the restartedAt value that it already has", w.key)
 	case d.violation != "":
 		o.fail("%s", d.violation)
 	default:
@@ -69,24 +74,24 @@ func (o *oracle) checkStamp(m *manager, w *workload, value string) {
 	w.lastRestart = w.lastRestart.next(d)
 }
 
-// checkGate is I5: every link of the gate allows the stamp, as far as the manager knows.
+// checkGate checks I5: every check of the gate allows the restart, as far as the manager knows.
 func (o *oracle) checkGate(d *decision) {
 	switch {
 	case !d.policies.resumedFor(d.openManual()).active():
-		d.violate("I5: %s is stamped, and no policy that acts selects it", d.w.key)
+		d.violate("I5: %s is restarted, and no active policy selects it", d.w.key)
 	case !d.policies.open(d.Now) && !(d.isManual() && d.Facts.Manual.Override):
-		d.violate("I5: %s is stamped outside its windows", d.w.key)
+		d.violate("I5: %s is restarted outside its windows", d.w.key)
 	case !d.policies.reconciled(o.c.owners[d.w.key]) && !(d.isManual() && d.Facts.Manual.Override):
-		d.violate("I5: %s is stamped, and its owner is %+v", d.w.key, o.c.owners[d.w.key])
+		d.violate("I5: %s is restarted, and its owner is %+v", d.w.key, o.c.owners[d.w.key])
 	}
 	for _, u := range d.uses {
 		if d.objects[sourceAddress(u.source)] == nil && u.required() && !o.c.forbidden(u.source) {
-			d.violate("I5: %s is stamped, and new Pods would not start without %s", d.w.key, u.source)
+			d.violate("I5: %s is restarted, and new Pods would not start without %s", d.w.key, u.source)
 		}
 	}
 }
 
-// checkConcurrency checks I5 for maxConcurrent. A manager need not count restarts that a second leader began beside it.
+// checkConcurrency checks I5 for maxConcurrent. A manager need not count restarts that a second leader started concurrently.
 func (o *oracle) checkConcurrency(d *decision) {
 	for _, p := range d.policies {
 		others := 0
@@ -96,9 +101,12 @@ func (o *oracle) checkConcurrency(d *decision) {
 			}
 		}
 		last := d.m.decisions[d.w.key]
-		hasSlot := usesSlot(&d.Request.Status) || last != nil && (last.Step.Stamp != "" || usesSlot(&last.Step.Status))
+		hasSlot := usesSlot(&d.Request.Status)
+		if last != nil {
+			hasSlot = hasSlot || last.Step.Stamp != "" || usesSlot(&last.Step.Status)
+		}
 		if limit := p.Spec.Restart.MaxConcurrent; limit != nil && others >= int(*limit) && !hasSlot {
-			d.violate("I5: %s is stamped, and %d are restarting under policy %s", d.w.key, others, p.Name)
+			d.violate("I5: %s is restarted, and %d are restarting under policy %s", d.w.key, others, p.Name)
 		}
 	}
 }
@@ -121,7 +129,8 @@ func (m *manager) countsAgainst(w *workload, p *v1alpha1.KickPolicy) bool {
 }
 
 func usesSlot(s *v1alpha1.KickRequestStatus) bool {
-	return s.Phase == v1alpha1.PhaseExecuting && reasonOf(s) == v1alpha1.ReasonStamping || rollingOut(s)
+	stamping := s.Phase == v1alpha1.PhaseExecuting && reasonOf(s) == v1alpha1.ReasonStamping
+	return stamping || rollingOut(s)
 }
 
 func rollingOut(s *v1alpha1.KickRequestStatus) bool {
@@ -129,30 +138,31 @@ func rollingOut(s *v1alpha1.KickRequestStatus) bool {
 	return s.Phase == v1alpha1.PhaseExecuting && slices.Contains(reasons, reasonOf(s))
 }
 
-// mayFix reports whether a Pod of the present template has crashed or has been starting for a minute, and may lack a change.
+// mayFix reports whether a Pod of the current template has crashed or has been starting for a minute, and may lack a change.
 func (o *oracle) mayFix(d *decision) bool {
 	return slices.ContainsFunc(d.w.recentlyLive(), func(p *pod) bool {
 		troubled := func(k *container) bool {
-			return k.restarts > 0 || !k.started.IsZero() && o.c.now.Sub(k.started) > time.Minute-2*tolerance
+			slow := !k.started.IsZero() && o.c.now.Sub(k.started) > time.Minute-2*tolerance
+			return k.restarts > 0 || slow
 		}
 		lacks := slices.ContainsFunc(o.c.targets(d.view), func(t target) bool { return o.mayLookOlder(t)(p) })
 		return d.w.isNew(p) && !p.ready && lacks && slices.ContainsFunc(p.containers, troubled)
 	})
 }
 
-// isNew reports whether a Pod belongs to the present rollout. Every Pod of an Argo Rollout may do so.
+// isNew reports whether a Pod belongs to the current rollout. Any Pod of an Argo Rollout may belong to it.
 func (w *workload) isNew(p *pod) bool {
 	return p.revision.id == w.spec.id || w.key.kind == v1alpha1.ArgoRollout
 }
 
-// anyNewStarted reports whether a Pod of the present rollout shows that it has come as far as reading its sources.
+// anyNewStarted reports whether a Pod of the current rollout reports a started container, and so has read its sources.
 func (w *workload) anyNewStarted() bool {
 	return slices.ContainsFunc(w.live(), func(p *pod) bool {
 		return w.isNew(p) && slices.ContainsFunc(p.published, func(shown containerState) bool { return !shown.started.IsZero() })
 	})
 }
 
-// checkRolloutNotInterrupted checks that no stamp interrupts a rollout that has made progress within the deadline.
+// checkRolloutNotInterrupted checks that no restart interrupts a rollout that has made progress within the deadline.
 func (o *oracle) checkRolloutNotInterrupted(d *decision) {
 	w := d.w
 	revision := d.w.revisionOf(d.w.spec.id)
@@ -163,45 +173,47 @@ func (o *oracle) checkRolloutNotInterrupted(d *decision) {
 	// KICK counts old Pods while a request is open, and for its own restart only after half a minute.
 	watched := w.openedAt.Add(tolerance).Before(w.oldPodRemovedAt) && w.oldPodRemovedAt.Sub(w.lastRestart.decidedAt) > 30*time.Second+tolerance
 	oldPodsAdded := w.progress().Remaining > w.bestProgress.Remaining // A StatefulSet replaces a lost Pod by one of the old template.
-	// The status may still count a Pod as unready.
+	// The status may still count a Pod as not ready.
 	unhealthy := countReady(w.live()) < len(w.live()) || w.status.ready < w.status.updated
 	switch {
 	case w.completed || shrinks || w.deadlineExceeded():
 	case w.isArgoRollout() && w.progress().Remaining == 0 && !w.argo.phase.inProgress(): // Its ReplicaSets are only being scaled.
-	case unhealthy && w.progress().Remaining == 0: // No rollout is going to cure these Pods.
+	case unhealthy && w.progress().Remaining == 0: // No rollout is going to fix these Pods.
 	case d.isManual() && d.templateOlder() && slices.ContainsFunc(w.recentlyLive(), createdBy(d.Facts.Manual.RequestedAt.Time)):
-		// Only time would tell a Pod that hangs from one that starts.
+		// Only waiting would distinguish a Pod that hangs from a Pod that is starting.
 	case o.mayFix(d):
 	case w.terminatingAfter(recent):
-		d.violate("%s is stamped while an old Pod shuts down", w.key)
+		d.violate("%s is restarted while an old Pod is terminating", w.key)
 	case w.progressedAt.After(recent) && rollback:
 		d.limit = limitDuringRollback
 	case w.progressedAt.After(recent), w.oldPodRemovedAt.After(recent) && watched && !oldPodsAdded:
-		d.violate("%s is stamped %s after the last new Pod and %s after the last old Pod",
+		d.violate("%s is restarted %s after the last new Pod and %s after the last old Pod",
 			w.key, o.c.now.Sub(w.progressedAt), o.c.now.Sub(w.oldPodRemovedAt))
 	case w.terminatingAt.After(recent):
 		d.limit = limitMissedTermination
 	}
 }
 
-// clockDifference is how far ahead the clock that made a restart may have been for it to count.
+// clockDifference is how far in the future the time of the last restart may be and still count for the minimum interval.
 const clockDifference = time.Minute
 
-// checkDelays checks quiet period and minimum interval.
+// checkDelays checks the quiet period and the minimum interval.
 func (o *oracle) checkDelays(d *decision) {
 	still := d.w.spec.id.stamp == d.w.lastRestart.stamp && d.w.lastRestart.by == d.m
 	interval := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
 	last := d.w.lastRestart.decidedAt
 	if d.w.lastRestart.request != d.Request.UID {
-		last, _ = time.Parse(time.RFC3339Nano, d.w.lastRestart.stamp) // All that is left of a restart whose request was deleted.
+		last, _ = time.Parse(time.RFC3339Nano, d.w.lastRestart.stamp) // Only the annotation remains if the request was deleted.
 	}
 	ahead := last.Sub(d.Now)
-	repeated := d.Step.Status.CurrentRollout.Attempts > 0 // A removed stamp, even one that has come back since.
-	// A stamp by itself replaces no Pod where that is done by hand.
-	if still && !d.w.spec.onDelete && !repeated && interval > 0 && ahead > tolerance-interval && ahead <= clockDifference {
-		d.violate("I5: %s is stamped at %s after %s", d.w.key, d.Now, last)
+	repeated := d.Step.Status.CurrentRollout.Attempts > 0 // The annotation was removed, even if it is back by now.
+	// With OnDelete, the annotation by itself replaces no Pod.
+	intervalApplies := still && !d.w.spec.onDelete && !repeated
+	tooSoon := interval > 0 && ahead > tolerance-interval && ahead <= clockDifference
+	if intervalApplies && tooSoon {
+		d.violate("I5: %s is restarted at %s after %s", d.w.key, d.Now, last)
 	}
-	// A successor whose clock is a little behind carries out what was decided before it.
+	// A successor whose clock is a little behind carries out the decision of the previous leader.
 	decidedAt := d.Now
 	if at, err := time.Parse(time.RFC3339Nano, d.Step.Stamp); err == nil && at.After(decidedAt) {
 		decidedAt = at
@@ -209,25 +221,25 @@ func (o *oracle) checkDelays(d *decision) {
 	quiet := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })
 	most := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MaxQuiet })
 	open := requeststatus.Uncovered(&d.Request.Status, d.Facts.Changes)
-	ruledAt := timeutil.Latest(o.c.policyChangedAt, d.m.lastEventAt["KickPolicy"], d.m.lastEventAt["ClusterKickPolicy"])
-	if record := d.Request.Status.CurrentRollout; record != nil && len(open) == 0 && !ruledAt.Before(record.StartedAt.Add(-tolerance)) {
+	policyChangedAt := timeutil.Latest(o.c.policyChangedAt, d.m.lastEventAt["KickPolicy"], d.m.lastEventAt["ClusterKickPolicy"])
+	if record := d.Request.Status.CurrentRollout; record != nil && len(open) == 0 && !policyChangedAt.Before(record.StartedAt.Add(-tolerance)) {
 		return // These changes have had their quiet period under other policies.
 	}
 	opened := d.Step.Status.OpenSince()
 	for name, at := range d.Facts.Changes {
 		covered := !at.After(d.w.lastRestart.changeTimes[name])
 		decidedAt := decidedAt
-		// The same, where the ledger was lost with the leader and the successor decides anew.
+		// The same applies if the ledger was lost with the leader, and the successor decides again.
 		if record := d.Request.Status.CurrentRollout; record != nil && open[name].IsZero() && record.StartedAt.After(decidedAt) {
 			decidedAt = record.StartedAt.Time
 		}
 		if quiet > 0 && !covered && decidedAt.Before(at.Add(min(quiet, most))) && decidedAt.Before(opened.Add(most)) {
-			d.violate("I5: %s is stamped %s after a change of %s", d.w.key, decidedAt.Sub(at), name)
+			d.violate("I5: %s is restarted %s after a change of %s", d.w.key, decidedAt.Sub(at), name)
 		}
 	}
 }
 
-// checkNoRepeat checks I6: while a stamp and its request remain, only a later change brings another stamp.
+// checkNoRepeat checks I6: while the restartedAt annotation and its request remain, only a later change causes another restart.
 func (o *oracle) checkNoRepeat(d *decision) {
 	last := d.w.lastRestart
 	if d.isManual() || last.stamp == "" || last.stamp != d.w.spec.id.stamp || last.request != d.Request.UID {
@@ -238,7 +250,7 @@ func (o *oracle) checkNoRepeat(d *decision) {
 			return
 		}
 	}
-	o.fail("I6: %s is stamped again for changes that its stamp %s covers", d.w.key, last.stamp)
+	o.fail("I6: %s is restarted again for changes that its restart at %s covers", d.w.key, last.stamp)
 }
 
 // checkCauses checks that every named cause has changed since the last restart.
@@ -246,7 +258,7 @@ func (o *oracle) checkCauses(d *decision) {
 	last := d.w.lastRestart
 	known := d.w.lastRestart.request == d.Request.UID && d.w.lastRestart.stamp == d.w.spec.id.stamp
 	if len(d.Step.Status.Causes) == 0 {
-		d.violate("%s is stamped, and no cause is named", d.w.key)
+		d.violate("%s is restarted, and no cause is named", d.w.key)
 	}
 	lacked := map[sourceref.Source]bool{} // by Pods that a partition or their strategy has kept
 	for _, t := range o.c.targets(d.view) {
@@ -254,9 +266,10 @@ func (o *oracle) checkCauses(d *decision) {
 	}
 	for _, cause := range d.Step.Status.Causes {
 		name := sourceref.Source{Kind: cause.Kind, Name: cause.Name}
+		carriedOut := !d.isManual() && !cause.ChangedAt.After(last.decidedAt)
 		switch {
-		case cause.Kind == v1alpha1.Manual && !d.isManual() && !cause.ChangedAt.After(last.decidedAt) && !slices.ContainsFunc(d.w.recentlyLive(), createdBy(cause.ChangedAt.Time)):
-			d.violate("%s is said to be restarted for %s, whose wish was fulfilled", d.w.key, cause.Name)
+		case cause.Kind == v1alpha1.Manual && carriedOut && !slices.ContainsFunc(d.w.recentlyLive(), createdBy(cause.ChangedAt.Time)):
+			d.violate("%s is said to be restarted for %s, whose manual restart was already carried out", d.w.key, cause.Name)
 		case cause.Kind == v1alpha1.Manual:
 		case !d.Facts.Changes[name].Equal(cause.ChangedAt.Time):
 			d.violate("%s is said to be restarted for the change of %s at %s, the last is of %s",

@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// What the judge demands of one canary for the copies of the Secret db. Each content has its own value of the key a.
+// This file checks shared canaries: one canary for all copies of the Secret db. Each content has its own value of the key a.
 
 // sharedSource describes the cluster policy that shares the Secret.
 type sharedSource struct {
@@ -45,23 +45,24 @@ func (o *oracle) isLocalContent(name sourceref.Source, version int) bool {
 	})
 }
 
-// sharedAttempts lists the tries that speak for the content of a workload's copy. A copy that has moved on still speaks for its last few
-// contents, except to a copy to which that content has returned.
-func (o *oracle) sharedAttempts(d *decision) (attempts []*attempt, returned bool) {
+// sharedAttempts lists the attempts that count for the content of a workload's copy. The attempts of a copy that has changed since still
+// count for its last few versions, except for a copy that was reverted to that content.
+func (o *oracle) sharedAttempts(d *decision) (attempts []*attempt, reverted bool) {
 	name := d.w.localSource(db)
 	value := o.c.valueOf(name, d.known(name))
-	returned = o.c.lastVersionWith(name, value, d.known(name)-1) >= 0
+	reverted = o.c.lastVersionWith(name, value, d.known(name)-1) >= 0
 	return o.canaryRuns.firstAttempts(func(t *attempt) bool {
 		known := d.known(t.w.localSource(db))
-		stillCounts := !returned && known-t.version <= previousVersionsKept && t.version == o.c.lastVersionWith(t.w.localSource(db), value, known)
-		return o.canaryRuns.shared.inCanaryNamespace(t.w) && t.value == value && (t.version == known || stillCounts)
-	}), returned
+		stillCounts := !reverted && known-t.version <= previousVersionsKept && t.version == o.c.lastVersionWith(t.w.localSource(db), value, known)
+		counts := t.version == known || stillCounts
+		return o.canaryRuns.shared.inCanaryNamespace(t.w) && t.value == value && counts
+	}), reverted
 }
 
-// checkSharedCanaries checks a stamp against the canaries of all copies. It returns false if the namespace may have its own canaries.
+// checkSharedCanaries checks a restart against the canaries of all copies. It returns false if the namespace may have its own canaries.
 func (o *oracle) checkSharedCanaries(d *decision) bool {
 	s := o.canaryRuns.shared
-	attempts, returned := o.sharedAttempts(d)
+	attempts, reverted := o.sharedAttempts(d)
 	switch {
 	case s.inCanaryNamespace(d.w):
 		o.checkCanaryOrFollower(d, attempts, o.canaryRuns.canaries, s.inCanaryNamespace)
@@ -70,7 +71,7 @@ func (o *oracle) checkSharedCanaries(d *decision) bool {
 		o.checkFollower(d, attempts, o.canaryRuns.canaries, s.inCanaryNamespace)
 		return true
 	case d.Workload.RolloutState().Available: // A workload that is down has nothing to lose.
-		o.checkCanaryNamespacesFirst(d, returned)
+		o.checkCanaryNamespacesFirst(d, reverted)
 	}
 	return o.anyCanaryCandidate(d, func(w *workload, _ int) bool { return o.canaryRuns.soaked[soakKey{w, o.knownValue(d, d.w)}] })
 }
@@ -79,15 +80,16 @@ func (o *oracle) knownValue(d *decision, w *workload) string {
 	return o.c.valueOf(w.localSource(db), d.known(w.localSource(db)))
 }
 
-// anyCanaryCandidate reports whether a workload in the canary namespaces meets a condition, with the version of its copy that the manager knows.
+// anyCanaryCandidate reports whether a workload in the canary namespaces meets a condition, with the version of its copy that the manager
+// knows.
 func (o *oracle) anyCanaryCandidate(d *decision, meets func(w *workload, version int) bool) bool {
 	return slices.ContainsFunc(o.c.sortedWorkloads(), func(w *workload) bool {
 		return o.canaryRuns.shared.inCanaryNamespace(w) && meets(w, d.known(w.localSource(db)))
 	})
 }
 
-// checkCanaryNamespacesFirst checks the stamp of a workload outside the canary namespaces, for content that no workload inside has tried.
-func (o *oracle) checkCanaryNamespacesFirst(d *decision, returned bool) {
+// checkCanaryNamespacesFirst checks the restart of a workload outside the canary namespaces, for content that no workload inside has tried.
+func (o *oracle) checkCanaryNamespacesFirst(d *decision, reverted bool) {
 	name := d.w.localSource(db)
 	value := o.knownValue(d, d.w)
 	if o.anyCanaryCandidate(d, func(w *workload, _ int) bool { return o.canaryRuns.soaked[soakKey{w, value}] }) {
@@ -97,17 +99,17 @@ func (o *oracle) checkCanaryNamespacesFirst(d *decision, returned bool) {
 		return o.knownValue(d, w) == value && !slices.ContainsFunc(w.pods, func(p *pod) bool { return p.password() == value || !p.ready })
 	}
 	if o.anyCanaryCandidate(d, stale) {
-		d.violate("%s is stamped, and a workload in the canary namespaces has yet to try %s", d.w.key, value)
+		d.violate("%s is restarted, and a workload in the canary namespaces has yet to try %s", d.w.key, value)
 	}
 	copied := slices.ContainsFunc(o.canaryRuns.shared.copies(), func(other sourceref.Source) bool {
 		return other != name && o.c.valueOf(other, d.known(other)) == value
 	})
-	if copied && !returned {
-		d.violate("%s is stamped, and no Pod in the canary namespaces has lasted with %s", d.w.key, value)
+	if copied && !reverted {
+		d.violate("%s is restarted, and no Pod in the canary namespaces has completed its soak with %s", d.w.key, value)
 	}
 }
 
-// checkCanaryWait checks whom a decision waits for, and that content which has passed gets no new canary.
+// checkCanaryWait checks which canary a decision waits for, and that content which has passed gets no new canary.
 func (o *oracle) checkCanaryWait(d *decision) {
 	name := d.w.localSource(db)
 	status := &d.Step.Status
@@ -127,8 +129,10 @@ func (o *oracle) checkCanaryWait(d *decision) {
 	}
 	waitsHere := status.Gate != nil && status.Gate.Canary != "" && strings.Contains(status.Gate.Message, "Secret db")
 	leads := d.Step.Stamp != "" && !d.decidedBefore() && strings.Contains(status.CurrentRollout.Canary, "Secret db")
-	newCanary := (waitsHere || leads) && d.policies.namespaced().canaries() == 0
-	if (elsewhere || newCanary) && o.hasPassed(d) {
+	canaryHere := waitsHere || leads
+	newCanary := canaryHere && d.policies.namespaced().canaries() == 0
+	usesCanary := elsewhere || newCanary
+	if usesCanary && o.hasPassed(d) {
 		o.fail("%s has passed, and %s is %s: %s", o.knownValue(d, d.w), d.w.key, reasonOf(status), readyOf(status).Message)
 	}
 }
@@ -138,7 +142,10 @@ func (o *oracle) hasPassed(d *decision) bool {
 	value := o.knownValue(d, d.w)
 	for _, name := range o.canaryRuns.shared.copies() {
 		last := o.c.lastVersionWith(name, value, o.c.content(name).version)
-		if last >= 0 && (o.c.lastVersionWith(name, value, last-1) >= 0 || d.known(name)-last > previousVersionsKept) {
+		if last < 0 {
+			continue
+		}
+		if o.c.lastVersionWith(name, value, last-1) >= 0 || d.known(name)-last > previousVersionsKept {
 			return false
 		}
 	}
@@ -155,22 +162,23 @@ func (o *oracle) hasPassed(d *decision) bool {
 	return len(attempts) >= o.canaryRuns.canaries && !slices.ContainsFunc(attempts[:o.canaryRuns.canaries], uncertain)
 }
 
-// lacksKeyOfOtherAttempt reports whether a Pod lacks the key b, and a canary has tried that key with other content. The key waits for that canary.
+// lacksKeyOfOtherAttempt reports whether a Pod lacks the key b, and a canary has tried that key with other content. The key waits for that
+// canary.
 func (o *oracle) lacksKeyOfOtherAttempt(d *decision) bool {
 	name := d.w.localSource(db)
 	content := o.c.history[name][d.known(name)].data
 	tried := slices.ContainsFunc(o.canaryRuns.attempts, func(t *attempt) bool {
 		return t.value != content["a"] && o.c.history[t.w.localSource(db)][t.version].data["b"] == content["b"]
 	})
-	arrival := o.c.lastRelevantChange(name, []string{"b"}, d.known(name))
-	return tried && arrival > 0 && d.w.lastRestart.changeTimes[db].Before(o.c.history[name][arrival].at)
+	keyVersion := o.c.lastRelevantChange(name, []string{"b"}, d.known(name))
+	return tried && keyVersion > 0 && d.w.lastRestart.changeTimes[db].Before(o.c.history[name][keyVersion].at)
 }
 
-// checkNoNamespaceLeak checks a text that the users of a namespace can read. The name of each workload holds its namespace.
+// checkNoNamespaceLeak checks a text that the users of a namespace can read. The name of each workload contains its namespace.
 func (o *oracle) checkNoNamespaceLeak(reader, text string) {
 	for _, other := range o.canaryRuns.shared.namespaces {
 		if other != reader && strings.Contains(text, other) {
-			o.fail("the namespace %s is told of %s: %s", reader, other, text)
+			o.fail("the namespace %s can read the name of %s: %s", reader, other, text)
 		}
 	}
 }
@@ -184,7 +192,10 @@ func (o *oracle) possibleBlockers(w *workload) []*workload {
 	}
 	own := o.isLocalContent(name, o.c.content(name).version)
 	return slices.DeleteFunc(all, func(other *workload) bool {
-		return other.localSource(db) != name && (own || !o.canaryRuns.shared.inCanaryNamespace(other))
+		if other.localSource(db) == name {
+			return false
+		}
+		return own || !o.canaryRuns.shared.inCanaryNamespace(other)
 	})
 }
 

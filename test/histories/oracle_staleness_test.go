@@ -17,7 +17,7 @@ type view struct {
 	objects  store
 	// known returns the latest version of a source's content in this view, -1 for none.
 	known func(sourceref.Source) int
-	// adoption is nil unless the rules have adoption: Trust.
+	// adoption is nil unless the policies have adoption: Trust.
 	adoption *adoption
 }
 
@@ -41,17 +41,18 @@ func (m *manager) view(w *workloads.Workload, r *v1alpha1.KickRequest) view {
 	return v
 }
 
-// target is a change that the Pods of a workload have to carry.
+// target is a change that the Pods of a workload must have.
 type target struct {
 	source sourceref.Source
-	// keys are the keys that count, nil for all. The present template decides that, also for older Pods.
+	// keys are the keys that count, nil for all. The current template determines them, also for older Pods.
 	keys []string
 	// version is the last change of those keys.
 	version int
 	change
 	// isExtraSource is true if the annotation of the workload names the source.
 	isExtraSource bool
-	// assumes lists the versions that older Pods may be taken to have because of the adoption. Both are nil without trust.
+	// assumedVersions lists the versions that older Pods may be assumed to have because of the adoption. Both fields are nil without
+	// adoption: Trust.
 	adoption        *adoption
 	assumedVersions []int
 }
@@ -77,7 +78,7 @@ func (c *cluster) targets(v view) []target {
 	return all
 }
 
-// comparison sets what a container has read beside the last change of the source.
+// comparison pairs what a container has read with the last change of the source.
 type comparison struct {
 	target
 	p *pod
@@ -85,7 +86,7 @@ type comparison struct {
 	r containerRead
 }
 
-// compare lists all that the containers of some Pods have read of the sources that a view covers.
+// compare lists everything that the containers of some Pods have read of the sources that a view covers.
 func (c *cluster) compare(pods []*pod, v view) []comparison {
 	var all []comparison
 	targets := c.targets(v)
@@ -97,7 +98,7 @@ func (c *cluster) compare(pods []*pod, v view) []comparison {
 	return all
 }
 
-// compareContainer lists what one container has read. A finished init container counts, because the others use its output.
+// compareContainer lists what one container has read. A finished init container counts, because the other containers use its output.
 func compareContainer(p *pod, k *container, targets []target) []comparison {
 	var all []comparison
 	for _, t := range targets {
@@ -112,7 +113,7 @@ func compareContainer(p *pod, k *container, targets []target) []comparison {
 	return all
 }
 
-// stale reports whether the container has read the source before the change, and other content than it should carry.
+// stale reports whether the container read the source before the change, and has other content than it should have.
 func (comp comparison) stale() bool {
 	return comp.r.version < comp.version && comp.differs(comp.r.data, comp.data) && !comp.assumedFresh()
 }
@@ -138,7 +139,7 @@ func (comp comparison) String() string {
 		status = "not shown"
 	}
 	return fmt.Sprintf("container %s of Pod %s lacks change %d of %s, made at %s: it has the %s of %s, and started at %s "+
-		"(run %d, %s in the status; the Pod came to its node at %s, deleted: %v)",
+		"(run %d, %s in the status; the Pod was scheduled at %s, deleted: %v)",
 		comp.k.name, comp.p.name, comp.version, comp.source, comp.at.Format(clockFormat), what, comp.r.readAt.Format(clockFormat),
 		comp.k.started.Format(clockFormat), comp.k.restarts+1, status, comp.p.scheduledAt.Format(clockFormat), comp.p.deleted)
 }

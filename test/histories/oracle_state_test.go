@@ -11,12 +11,12 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// restartState is what the judge remembers of KICK's work on a workload.
+// restartState is what the oracle remembers of KICK's work on a workload.
 type restartState struct {
 	lastRestart restartRecord
-	// manual is the last restart that a person asked for, or nil.
+	// manual is the last manual restart that a user requested, or nil.
 	manual *manualRestart
-	// success is the last report that all Pods carry the changes, and failure the last report that a restart has failed. Both may be nil.
+	// success is the last report that all Pods have the changes, and failure the last report that a restart has failed. Both may be nil.
 	success *successReport
 	failure *failure
 	// crashed is true once KICK has reported that the Pods of a restart crash.
@@ -45,19 +45,20 @@ func (w *workload) trackRequest(r *v1alpha1.KickRequest) {
 // restartRecord describes the last restart of a workload by KICK.
 type restartRecord struct {
 	stamp string
-	// decidedAt is the time of the decision by the manager's clock, and writtenAt the true time of the stamp.
+	// decidedAt is the time of the decision by the manager's clock, and writtenAt the actual time of the patch.
 	decidedAt, writtenAt time.Time
 	by                   *manager
 	request              types.UID
 	changeTimes          map[sourceref.Source]time.Time
-	// manual is the manual restart that it fulfilled, or nil.
+	// manual is the manual restart that this restart carried out, or nil.
 	manual *v1alpha1.ManualRestart
-	// removedAt is when somebody first removed the stamp, even if it is back. removals counts the stamps in a row before it that were removed.
+	// removedAt is when somebody first removed the restartedAt annotation, even if it is back. removals counts the consecutive restarts
+	// before this one whose annotation was removed.
 	removedAt time.Time
 	removals  int
 	// count is the number of restarts so far.
 	count int
-	// changeDelays holds how long after the restart before it each source changed again.
+	// changeDelays holds, for each source that changed again, how long after the previous restart it changed.
 	changeDelays []time.Duration
 }
 
@@ -80,27 +81,31 @@ func (r restartRecord) next(d *decision) restartRecord {
 	return next
 }
 
-// manualRestart is a restart that a person asked for.
+// manualRestart is a restart that a user requested.
 type manualRestart struct {
 	v1alpha1.ManualRestart
 	createdAt time.Time
 	request   types.UID
 }
 
-// manualRestartIn returns the last wish if a request holds it, or nil.
+// manualRestartIn returns the last manual restart if the request contains it, or nil.
 func (w *workload) manualRestartIn(r *v1alpha1.KickRequest) *manualRestart {
-	if w.manual == nil || r == nil || r.UID != w.manual.request || r.Spec.TargetRef.UID != w.uid || r.Spec.Manual == nil || !equality.Semantic.DeepEqual(*r.Spec.Manual, w.manual.ManualRestart) {
+	if w.manual == nil || r == nil || r.Spec.Manual == nil {
+		return nil
+	}
+	sameRequest := r.UID == w.manual.request && r.Spec.TargetRef.UID == w.uid
+	if !sameRequest || !equality.Semantic.DeepEqual(*r.Spec.Manual, w.manual.ManualRestart) {
 		return nil
 	}
 	return w.manual
 }
 
-// appliesTo reports whether a Pod is older than the wish, by the true time and by the person's clock.
+// appliesTo reports whether a Pod is older than the manual restart, both by the actual time and by the user's clock.
 func (m *manualRestart) appliesTo(p *pod) bool {
 	return m != nil && p.created.Before(m.createdAt) && p.created.Before(m.RequestedAt.Time)
 }
 
-// createdBy matches the Pods that were created before an instant or in its second.
+// createdBy matches the Pods that were created before the given time or in the same second.
 func createdBy(at time.Time) func(*pod) bool {
 	return func(p *pod) bool { return !p.created.Truncate(time.Second).After(at) }
 }

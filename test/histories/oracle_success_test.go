@@ -6,27 +6,28 @@ import (
 	"time"
 )
 
-// People revoke credentials when a request says that every Pod carries a change. The claim has to hold for all that runs then, whatever
-// the status of a Pod shows, and for every container that starts later.
+// Users revoke credentials when a request reports that every Pod is up to date. The report has to be true for every container that runs at
+// that time, whatever the status of its Pod shows, and for every container that starts later.
 
 // terminationTimeout is how long KICK has to wait for a Pod after the Pod's grace period.
 const terminationTimeout = time.Minute
 
-// successReport is the report that the Pods of a workload carry some changes.
+// successReport is the report that the Pods of a workload have some changes.
 type successReport struct {
 	at      time.Time
 	message string
 	targets []target
-	// partition is the ordinal below which nothing is claimed.
+	// partition is the ordinal below which the report does not apply.
 	partition int32
 }
 
-// covers reports whether the claim speaks of a Pod. KICK gives up on a deleted Pod whose node does not answer.
+// covers reports whether the report applies to a Pod. KICK stops waiting for a terminating Pod whose node does not respond.
 func (r *successReport) covers(p *pod) bool {
-	return int32(p.ordinal) >= r.partition && (!p.deleted || !r.at.After(p.deletedAt.Add(gracePeriod+terminationTimeout-tolerance)))
+	timedOut := p.deleted && r.at.After(p.deletedAt.Add(gracePeriod+terminationTimeout-tolerance))
+	return int32(p.ordinal) >= r.partition && !timedOut
 }
 
-// checkSuccess checks a request that ends well.
+// checkSuccess checks a request that finishes without a failure.
 func (o *oracle) checkSuccess(d *decision) {
 	o.checkForbiddenReported(d)
 	w := d.w
@@ -37,11 +38,11 @@ func (o *oracle) checkSuccess(d *decision) {
 			continue
 		}
 		switch {
-		case !manual.appliesTo(p) || len(d.policies) == 0: // Without a policy KICK grants no wish.
+		case !manual.appliesTo(p) || len(d.policies) == 0: // Without a policy, KICK runs no manual restart.
 		case p.created.Before(w.created) && manual.RequestedAt.Time.Before(w.created.Add(time.Second)) && o.c.managerStartedAfter(w.created):
 			o.noteLimit(limitAdoptedPods, w, manual.createdAt)
 		default:
-			o.fail("%s ends with %q, and Pod %s is older than the restart by hand", w.key, w.success.message, p.name)
+			o.fail("%s ends with %q, and Pod %s is older than the manual restart", w.key, w.success.message, p.name)
 		}
 		for _, k := range p.containers {
 			for _, comp := range compareContainer(p, k, w.success.targets) {
@@ -53,20 +54,22 @@ func (o *oracle) checkSuccess(d *decision) {
 	}
 }
 
-// checkContainerStart checks a container that starts after a claim. A source that has vanished since is no part of the claim.
+// checkContainerStart checks a container that starts after a reported success. The report does not cover a source that was deleted since.
 func (o *oracle) checkContainerStart(p *pod, k *container) {
 	report := p.w.success
 	if report == nil || !report.covers(p) {
 		return
 	}
 	for _, comp := range compareContainer(p, k, report.targets) {
-		if (comp.r.version >= 0 || comp.r.readAt.Before(comp.at)) && o.disproves(report, comp) {
+		covered := comp.r.version >= 0 || comp.r.readAt.Before(comp.at)
+		if covered && o.disproves(report, comp) {
 			o.fail("I2: %s ended at %s with %q, and now %s", p.w.key, report.at.Format(clockFormat), report.message, comp)
 		}
 	}
 }
 
-// disproves reports whether a container disproves a claim. A claim has to name a kubelet's copy of an immutable source as its exception.
+// disproves reports whether a container disproves a reported success. If a kubelet serves its cached copy of an immutable source, the
+// report has to name that source as not verified.
 func (o *oracle) disproves(report *successReport, comp comparison) bool {
 	switch {
 	case !comp.stale() || !comp.fromKubeletCache():

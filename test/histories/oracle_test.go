@@ -15,49 +15,52 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// reporter is a test.
+// reporter is what the oracle needs of testing.T or rapid.T.
 type reporter interface {
 	Fatalf(format string, args ...any)
 }
 
-// oracle holds KICK to its promises. It lets the known limits pass, and counts them.
+// oracle checks KICK against the invariants of docs/model.md. It tolerates the known limits, and counts their cases.
 type oracle struct {
 	t        reporter
 	c        *cluster
 	writes   int
 	restarts int
-	// limitCases holds each case that a known limit has excused.
+	// limitCases holds each case of a known limit.
 	limitCases map[limitCase]bool
-	// changeReads holds the reads at which a manager had to date a change.
+	// changeReads holds the reads at which a manager had to give a change its timestamp.
 	changeReads map[sourceref.Source][]sourceRead
-	// auditedAt is when the judge last looked for omissions.
+	// auditedAt is when the oracle last checked for overdue steps.
 	auditedAt time.Time
-	// storedStamps holds every stamp that a request has stored.
+	// storedStamps holds every restartedAt value that a request has stored.
 	storedStamps map[string]bool
-	// canaries holds the first workload to be stamped with each change. It is nil in histories that do not check canaries.
+	// canaries holds the first workload to be restarted with each change. It is nil in histories that do not check canaries.
 	canaries map[int64]*workload
 	// canaryRuns is nil in those histories too.
 	canaryRuns *canaryRuns
 	// events holds the reason of each event.
 	events []string
-	// log is what has happened, and failure the first broken promise.
+	// log is what has happened, and failure the first violation of an invariant.
 	log     []func() string
 	failure string
 	activity
 }
 
 func newOracle(t reporter, c *cluster) *oracle {
-	return &oracle{t: t, c: c, limitCases: map[limitCase]bool{}, changeReads: map[sourceref.Source][]sourceRead{}, storedStamps: map[string]bool{}, auditedAt: c.now}
+	return &oracle{
+		t: t, c: c, auditedAt: c.now,
+		limitCases: map[limitCase]bool{}, changeReads: map[sourceref.Source][]sourceRead{}, storedStamps: map[string]bool{},
+	}
 }
 
-// fail notes a broken promise. It may run on a manager's goroutine, which cannot end the test.
+// fail records the violation of an invariant. It may run on a manager's goroutine, which cannot end the test.
 func (o *oracle) fail(format string, args ...any) {
 	if o.failure == "" {
 		o.failure = o.c.now.Format(clockFormat) + ": " + fmt.Sprintf(format, args...)
 	}
 }
 
-// report ends the test if a promise is broken.
+// report ends the test if an invariant was violated.
 func (o *oracle) report() {
 	if o.failure != "" {
 		o.t.Fatalf("%s\n%s", o.recentLog(), o.failure)
@@ -68,13 +71,13 @@ const clockFormat = "15:04:05.000"
 
 var logLines = flag.Int("story", 150, "how many events to print before a failure")
 
-// logf adds an event to the tale. The arguments are formatted later and must not change.
+// logf adds an event to the log. The arguments are formatted later and must not change.
 func (o *oracle) logf(format string, args ...any) {
 	at := o.c.now
 	o.log = append(o.log, func() string { return at.Format(clockFormat) + " " + fmt.Sprintf(format, args...) })
 }
 
-// recentLog returns the end of the tale.
+// recentLog returns the end of the log.
 func (o *oracle) recentLog() string {
 	var lines []string
 	for _, line := range o.log[max(0, len(o.log)-*logLines):] {

@@ -7,7 +7,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// unblockedSince returns since when nothing about a workload itself has held its restart back. It returns false if something still does.
+// unblockedSince returns since when nothing about the workload itself has blocked its restart. It returns false if something still does.
 func (o *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSince time.Time) (time.Time, bool) {
 	c := o.c
 	since := quietSince
@@ -20,12 +20,12 @@ func (o *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSinc
 	switch {
 	case !resumed.active(), c.deniesRestarts, w.spec.paused, c.hasMissingSource(w), w.evictionBlocker(v.policies) != "":
 		return since, false
-	case c.chart.owns(w) && (c.chart.busy || w.lacksChangeOfFailedRelease()):
+	case c.chart.owns(w) && c.chart.busy, c.chart.owns(w) && w.lacksChangeOfFailedRelease():
 		return since, false // I10 says when the wait for Helm has to end.
 	case !binding.open(c.now), !binding.reconciled(c.owners[w.key]):
 		return since, false
 	case w.spec.onDelete && w.lastRestart.stamp != "" && w.spec.id.stamp == w.lastRestart.stamp:
-		return since, false // The stamp is there, and a person replaces the Pods.
+		return since, false // The annotation is set, and a user has to replace the Pods.
 	case w.leftToRelease(v, need):
 		return since, false
 	case w.leftToRelease(v, o.asRead(need)):
@@ -35,7 +35,7 @@ func (o *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSinc
 		return since, false
 	case v.fullyAvailable:
 	case !need.newerThan(w):
-		return since, false // The rollout is going to bring the change.
+		return since, false // The rollout is going to deliver the change.
 	case need.manual == nil && !w.anyNewStarted():
 		return since, false // No change can fix this rollout.
 	default:
@@ -55,7 +55,7 @@ func (o *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSinc
 	return since, true
 }
 
-// stampRetryDelays are the pauses before KICK writes a removed stamp again.
+// stampRetryDelays are the delays before KICK sets a removed restartedAt annotation again.
 var stampRetryDelays = []time.Duration{10 * time.Second, 30 * time.Second, 90 * time.Second}
 
 // hasMissingSource reports whether new Pods of a workload would lack a required source or key, or start on an empty Secret.
@@ -65,25 +65,27 @@ func (c *cluster) hasMissingSource(w *workload) bool {
 			return false
 		}
 		current := c.content(u.source)
-		return !current.satisfies(u) || u.required() && u.source.Kind == v1alpha1.Secret && len(current.data) == 0
+		emptied := u.required() && u.source.Kind == v1alpha1.Secret && len(current.data) == 0
+		return !current.satisfies(u) || emptied
 	})
 }
 
-// minIntervalEnd is the latest end of the minimum interval. The interval doubles at most once for each restart, up to tenfold. It may
-// count from any change of the spec, because a rollout can begin long after its stamp.
+// minIntervalEnd is the latest end of the minimum interval. The interval doubles at most once for each restart, up to tenfold. It may count
+// from any change of the spec, because a rollout can begin long after its annotation was set.
 func (w *workload) minIntervalEnd(policies policySet) time.Time {
 	interval := policies.longest(func(restart v1alpha1.Restart) *v1alpha1.Duration { return restart.MinInterval })
 	return w.specChangedAt.Add(min(interval<<min(w.lastRestart.count, 8), 10*interval, time.Hour))
 }
 
-// mayLoop reports whether a change follows the last restart as a change followed the restart before, and before the next restart could
-// have run. The restarts may cause such changes.
+// mayLoop reports whether KICK may suspect a restart loop: a change follows the last restart with the same delay as a change followed the
+// restart before, and before the next restart could have run. The restarts may cause such changes.
 func (w *workload) mayLoop(changedAt time.Time, policies policySet) bool {
 	const jitter = 5*time.Second + 2*tolerance
 	lag := changedAt.Sub(w.lastRestart.writtenAt)
 	interval := policies.longest(func(restart v1alpha1.Restart) *v1alpha1.Duration { return restart.MinInterval })
 	tooSoon := lag < interval || changedAt.Before(w.storedAt.Add(jitter))
-	return tooSoon && slices.ContainsFunc(w.lastRestart.changeDelays, func(before time.Duration) bool { return (lag - before).Abs() <= jitter+lag/16 })
+	sameDelay := func(before time.Duration) bool { return (lag - before).Abs() <= jitter+lag/16 }
+	return tooSoon && slices.ContainsFunc(w.lastRestart.changeDelays, sameDelay)
 }
 
 // openSince returns when the windows that are open now last opened. It looks no further back than the given time.
@@ -95,14 +97,14 @@ func (policies policySet) openSince(now, earliest time.Time) time.Time {
 	return since
 }
 
-// dependsOnOthers reports whether a workload may have to wait for others: for a slot, a budget or a canary.
+// dependsOnOthers reports whether a workload may have to wait for others: for a concurrency limit, a PodDisruptionBudget or a canary.
 func (c *cluster) dependsOnOthers(policies policySet) bool {
 	return c.hasPDB || slices.ContainsFunc(policies, func(p *v1alpha1.KickPolicy) bool {
 		return p.Spec.Restart.MaxConcurrent != nil || p.Spec.Restart.Canary > 0
 	})
 }
 
-// notBlockedByOthers reports whether no other workload can hold a restart back. The others have to be at rest and fresh.
+// notBlockedByOthers reports whether no other workload can block a restart. The other workloads have to be fully available and fresh.
 func (o *oracle) notBlockedByOthers(w *workload, v view) bool {
 	if !o.c.dependsOnOthers(v.policies) {
 		return true
@@ -110,16 +112,20 @@ func (o *oracle) notBlockedByOthers(w *workload, v view) bool {
 	if o.mayAwaitCopy(w) {
 		return false
 	}
-	return (v.fullyAvailable || !o.c.hasPDB) && !slices.ContainsFunc(o.possibleBlockers(w), func(other *workload) bool {
+	if o.c.hasPDB && !v.fullyAvailable {
+		return false
+	}
+	return !slices.ContainsFunc(o.possibleBlockers(w), func(other *workload) bool {
 		if other == w {
 			return false
 		}
-		unproven := other.lastRestart.stamp != "" && (other.failure != nil || other.crashed) // as a canary
+		failed := other.failure != nil || other.crashed
+		unproven := other.lastRestart.stamp != "" && failed // It may be a canary that has failed.
 		return unproven || !other.fullyAvailable() || o.anyOlder(other, o.c.actualView(other))
 	})
 }
 
-// othersQuietSince is when KICK knows of the last event of the workloads that a restart may have waited for.
+// othersQuietSince is when KICK has learned of the last event of the workloads that a restart may have waited for.
 func (o *oracle) othersQuietSince(w *workload, v view) time.Time {
 	var quietSince time.Time
 	if o.c.dependsOnOthers(v.policies) {

@@ -7,8 +7,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// The Pod below the partition is scheduled just before the change, in the same second. The judge compares kubectl kick wait with the
-// request, which leaves that Pod out of its claim.
+// The Pod below the partition is scheduled just before the change, in the same second. The oracle compares kubectl kick wait with the
+// request, which leaves that Pod out of its report.
 func TestTheEndOfARequestProvesNothingBelowAPartition(t *testing.T) {
 	s := newScenario(t, v1alpha1.StatefulSet, 1)
 	s.startLeader()

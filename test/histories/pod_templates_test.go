@@ -13,7 +13,7 @@ import (
 
 var (
 	db   = sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
-	cfg  = sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "db"} // the same name: another source all the same
+	cfg  = sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "db"} // The name is the same, but the source is different.
 	mail = sourceref.Source{Kind: v1alpha1.Secret, Name: "mail"}
 )
 
@@ -35,8 +35,8 @@ const (
 	byAPI
 )
 
-// use is one thing that a container reads. Templates are made from uses, so that what a container is to carry does not
-// depend on how the core reads templates.
+// use is one reference from a container to a source. Templates are built from uses, so that the expected content of a container does not
+// depend on how the code under test reads templates.
 type use struct {
 	container string
 	source    sourceref.Source
@@ -48,7 +48,7 @@ type use struct {
 // environment reports whether the container reads the source into its environment.
 func (u use) environment() bool { return u.mode == envFrom || u.mode == envKey }
 
-// files reports whether it is read from files that the kubelet has written.
+// files reports whether the container reads the source from files that the kubelet has written.
 func (u use) files() bool { return !u.environment() && u.mode != unmounted && u.mode != byAPI }
 
 // keys returns the keys that the container reads, nil for all.
@@ -78,7 +78,7 @@ type podLayout struct {
 	uses
 }
 
-// uses is all that some containers read.
+// uses lists everything that some containers read.
 type uses []use
 
 var podLayouts = []podLayout{
@@ -113,7 +113,7 @@ func (s uses) usesOf(source sourceref.Source) []use {
 	return found
 }
 
-// sources that the containers read, in the order of their names.
+// sources returns the sources that the containers read, sorted by name.
 func (s uses) sources() []sourceref.Source {
 	var found []sourceref.Source
 	for _, u := range s {
@@ -139,7 +139,7 @@ func (s uses) mergedKeys(source sourceref.Source) []string {
 	return keys
 }
 
-// templateID names a template: a shape, an image and a stamp.
+// templateID names a template: a layout, an image and a restartedAt value.
 type templateID struct {
 	layout int
 	image  int
@@ -235,7 +235,7 @@ func (u use) volume() corev1.VolumeSource {
 	name := corev1.LocalObjectReference{Name: u.source.Name}
 	secret := u.source.Kind == v1alpha1.Secret
 	switch {
-	case u.mode == projected: // No shape projects a ConfigMap.
+	case u.mode == projected: // No layout projects a ConfigMap.
 		return corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{Sources: []corev1.VolumeProjection{
 			{Secret: &corev1.SecretProjection{LocalObjectReference: name, Items: items, Optional: &u.optional}},
 		}}}

@@ -10,15 +10,15 @@ import (
 // gracePeriod is the grace period of every Pod that is deleted.
 const gracePeriod = 30 * time.Second
 
-// pod is a Pod, with what its containers have really read.
+// pod is a Pod, with what its containers have actually read.
 type pod struct {
 	w        *workload
 	name     string
 	revision *revision
 	ordinal  int
-	// scheduledAt is when the Pod came to its node, and startedAt when the kubelet took it up. Both are zero before.
+	// scheduledAt is when the Pod was scheduled, and startedAt when the kubelet admitted it. Both are zero until then.
 	created, scheduledAt, startedAt time.Time
-	// deleted Pods run on until they are gone.
+	// A deleted Pod is terminating, and keeps running until it is gone.
 	deleted, gone bool
 	deletedAt     time.Time
 	// watches holds what each manager does when the Pod is gone.
@@ -44,7 +44,7 @@ type pod struct {
 // containerState is the part of a container that a status shows.
 type containerState struct {
 	name string
-	// started and finished bound the last run, formerly the one before.
+	// started and finished are the times of the last run, and lastRun holds the times of the run before.
 	started, finished  time.Time
 	lastRun            [2]time.Time
 	running, completed bool
@@ -53,7 +53,7 @@ type containerState struct {
 	waitingReason string
 }
 
-// container is the truth about a container.
+// container is the actual state of a container.
 type container struct {
 	containerState
 	isInit  bool // an init container that ends
@@ -61,12 +61,12 @@ type container struct {
 	pulled  bool
 	// serving is true once the process can serve. A hung process has failed its liveness probe.
 	serving, hung bool
-	// backOffUntil is when it may be started again.
+	// backOffUntil is when the container may be started again.
 	backOffUntil time.Time
 	reads        []containerRead
 }
 
-// containerRead is what a container has read by one use.
+// containerRead is what a container has read through one use.
 type containerRead struct {
 	use use
 	content
@@ -87,21 +87,24 @@ func (p *pod) after(d time.Duration, do func()) {
 func (p *pod) noteChange() { p.w.podChangedAt = p.w.c.now }
 
 func (w *workload) createPod(r *revision, ordinal int) {
-	p := &pod{w: w, name: w.key.name + "-" + w.c.id(), revision: r, ordinal: ordinal, created: w.c.now, cached: map[sourceref.Source]content{}, watches: map[*manager]func(){}}
+	p := &pod{
+		w: w, name: w.key.name + "-" + w.c.id(), revision: r, ordinal: ordinal, created: w.c.now,
+		cached: map[sourceref.Source]content{}, watches: map[*manager]func(){},
+	}
 	w.pods = append(w.pods, p)
 	p.noteChange()
 	p.after(w.timing.schedule, p.bind)
 }
 
-// bind gives the Pod its node.
+// bind schedules the Pod to its node.
 func (p *pod) bind() {
 	p.scheduledAt = p.w.c.now
 	p.noteChange()
-	p.w.c.oracle.logf("%s: Pod %s comes to its node", p.w.key, p.name)
+	p.w.c.oracle.logf("%s: Pod %s is scheduled", p.w.key, p.name)
 	p.after(kubeletDelay, p.admit)
 }
 
-// deletePod begins the end of a Pod. The API server removes a Pod without a node at once.
+// deletePod starts the termination of a Pod. The API server removes a Pod without a node at once.
 func (w *workload) deletePod(p *pod) {
 	if p.deleted {
 		return
@@ -122,7 +125,8 @@ func (w *workload) deletePod(p *pod) {
 
 func (p *pod) remove() {
 	w := p.w
-	p.gone, w.pods = true, slices.DeleteFunc(w.pods, func(other *pod) bool { return other == p })
+	p.gone = true
+	w.pods = slices.DeleteFunc(w.pods, func(other *pod) bool { return other == p })
 	p.noteChange()
 	w.resync()
 	for _, m := range w.c.managers {
@@ -132,7 +136,7 @@ func (p *pod) remove() {
 	}
 }
 
-// outdated reports whether the present spec of the workload replaces the Pod. For a Rollout, only spec.restartAt counts.
+// outdated reports whether the current spec of the workload replaces the Pod. For a Rollout, only spec.restartAt counts.
 func (p *pod) outdated() bool {
 	if p.w.isArgoRollout() {
 		return p.created.Truncate(time.Second).Before(p.w.restartAt())
@@ -140,7 +144,7 @@ func (p *pod) outdated() bool {
 	return p.revision.id != p.w.spec.id
 }
 
-// scheduledBy reports whether the Pod came to its node before an instant or in its second.
+// scheduledBy reports whether the Pod was scheduled before the given time or in the same second.
 func (p *pod) scheduledBy(at time.Time) bool {
 	return !p.scheduledAt.IsZero() && !p.scheduledAt.Truncate(time.Second).After(at)
 }
@@ -159,7 +163,7 @@ func (p *pod) setReady(ready bool) {
 	}
 }
 
-// crash lets a container die. It runs again in its Pod, at once for the first time.
+// crash terminates a container. The kubelet restarts the container, without a back-off after its first crash.
 func (p *pod) crash(k *container) {
 	if !k.running || p.deleted {
 		return

@@ -51,7 +51,8 @@ func (p *pod) object() corev1.Pod {
 	return object
 }
 
-// The fields that the creator of a Pod and its kubelet own. The API server dates the binding, and no field manager owns that date.
+// The fields that the creator of a Pod and its kubelet own. The API server sets the timestamp of the binding, and no field manager owns
+// that timestamp.
 var (
 	creatorFields = metav1.NewFieldsV1(`{"f:spec":{"f:containers":{}}}`)
 	kubeletFields = metav1.NewFieldsV1(`{"f:status":{"f:conditions":{"k:{\"type\":\"Ready\"}":{"f:lastTransitionTime":{}}},"f:startTime":{}}}`)
@@ -66,7 +67,8 @@ func (p *pod) managedFields() []metav1.ManagedFieldsEntry {
 }
 
 func (p *pod) status() corev1.PodStatus {
-	status := corev1.PodStatus{Conditions: []corev1.PodCondition{condition(corev1.PodScheduled, !p.scheduledAt.IsZero(), latest(p.created, p.scheduledAt))}}
+	scheduled := condition(corev1.PodScheduled, !p.scheduledAt.IsZero(), latest(p.created, p.scheduledAt))
+	status := corev1.PodStatus{Conditions: []corev1.PodCondition{scheduled}}
 	if p.startedAt.IsZero() {
 		return status
 	}

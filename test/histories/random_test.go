@@ -17,7 +17,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// defaults of rapid's flags. The seed is fixed, so only a change of the code can make a run fail. The soak draws new seeds.
+// defaults holds the defaults of rapid's flags. The seed is fixed, so only a change of the code can make a run fail. The soak test draws
+// new seeds.
 var defaults = map[string]string{
 	"rapid.checks": "60", "rapid.steps": "180", "rapid.seed": "1", "rapid.nofailfile": "true",
 }
@@ -30,7 +31,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// KICK keeps its promises at every step. Once the cluster is repaired and calm, every request ends and every Pod is fresh.
+// The invariants hold at every step. Once nothing blocks restarts and nothing else happens, every request finishes and every Pod is fresh.
 func TestRandomHistories(t *testing.T) {
 	counts := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
@@ -84,7 +85,7 @@ func newActor(t *rapid.T) *actor {
 	return a
 }
 
-// newContent is a content that was never there before.
+// newContent returns content that no source has had before.
 func (a *actor) newContent(keys ...string) map[string]string {
 	data := map[string]string{}
 	for _, key := range keys {

@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
-// rolloutRestart writes a foreign stamp through the real rules of the guard, and notes in met what became of it.
+// rolloutRestart simulates kubectl rollout restart under the webhook's real rules, and records the outcome in seen.
 func (a *actor) rolloutRestart(t *rapid.T, seen map[string]bool) func() {
 	c := a.c
 	w := a.workload(t)
@@ -31,7 +31,7 @@ func (a *actor) rolloutRestart(t *rapid.T, seen map[string]bool) func() {
 		case guarded && deciding.Guard != v1alpha1.GuardWarn && deciding.Guard != v1alpha1.GuardOff:
 			seen["refusal in a freeze"] = seen["refusal in a freeze"] || freeze != ""
 		case freeze != "":
-			c.oracle.fail("I9: the guard lets a restart of %s pass the cluster policy %s", w.key, freeze)
+			c.oracle.fail("I9: the webhook lets a restart of %s bypass the cluster policy %s", w.key, freeze)
 		default:
 			w.expectNoRequest = false
 			w.updateSpec(func(s *workloadSpec) { s.id.stamp = stamp })
@@ -39,7 +39,8 @@ func (a *actor) rolloutRestart(t *rapid.T, seen map[string]bool) func() {
 	}
 }
 
-// enforcedFreeze names a cluster policy that holds a managed workload and lets no foreign stamp pass, empty for none.
+// enforcedFreeze names a cluster policy that blocks the restarts of a managed workload, including kubectl rollout restart. It returns "" if
+// there is none.
 func (c *cluster) enforcedFreeze(w *workload) string {
 	for _, p := range clusterPoliciesFor(c.objects, w.labels) {
 		strict := p.Spec.Guard == v1alpha1.GuardEnforce || p.Spec.Guard == v1alpha1.GuardRedirect
@@ -50,7 +51,7 @@ func (c *cluster) enforcedFreeze(w *workload) string {
 	return ""
 }
 
-// redirect puts a signed wish on the workload. It reports false if no manager has the key yet.
+// redirect puts the signed annotation of a redirected restart on the workload. It returns false if no manager has the key yet.
 func (w *workload) redirect(manual restartannotation.Redirect) bool {
 	c := w.c
 	if len(c.managers) == 0 || len(c.managers[0].ledger.Key().Secret) == 0 {
@@ -64,7 +65,7 @@ func (w *workload) redirect(manual restartannotation.Redirect) bool {
 	return true
 }
 
-// moveRedirect stores one of the two patches by which a manager moves a wish from a workload to its request.
+// moveRedirect stores one of the two patches by which a manager moves a redirected restart from a workload to its request.
 func (w writer) moveRedirect(object, patched client.Object) {
 	c := w.m.c
 	if r, is := patched.(*v1alpha1.KickRequest); is {
@@ -82,8 +83,8 @@ func (w writer) moveRedirect(object, patched client.Object) {
 	copyInto(object, c.objects[addressOf(object)])
 }
 
-// noteRedirectAccepted tells the judge that a request holds a redirected restart. The guard grants no override, but the former wish of
-// the request may stay with its own.
+// noteRedirectAccepted tells the oracle that a request contains a redirected restart. A redirect grants no override, but the request may
+// keep its previous manual restart with that restart's override.
 func (c *cluster) noteRedirectAccepted(r *v1alpha1.KickRequest, previous *v1alpha1.ManualRestart) {
 	w := c.workloads[workloadKey{r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name}]
 	manual := *r.Spec.Manual

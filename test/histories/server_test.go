@@ -32,12 +32,12 @@ import (
 // The namespace of most workloads, and KICK's own.
 const namespace, kickNamespace = "shop", "kick-system"
 
-// cluster is the model. Its clock is the truth.
+// cluster is the simulated cluster. Its clock is the actual time.
 type cluster struct {
 	now        time.Time
 	eventQueue []scheduledEvent
 	counter    int
-	// reconciles counts the jobs of all managers at the present instant.
+	// reconciles counts the jobs of all managers at the current point in virtual time.
 	reconciles int
 	// random picks the order in which managers work on their queues.
 	random *rand.Rand
@@ -58,19 +58,20 @@ type cluster struct {
 	removedAt map[sourceref.Source]time.Time
 	// immutable holds the sources that are immutable.
 	immutable map[sourceref.Source]bool
-	// policyChangedAt is when a policy was last written. From quietSince on, nothing has given the managers new work or kept them from it.
+	// policyChangedAt is when a policy was last written. From quietSince on, nothing has given the managers new work or kept them from
+	// working.
 	policyChangedAt, quietSince time.Time
 
-	// deniesRestarts makes the API server refuse stamps.
+	// deniesRestarts makes the API server deny the patch of a restart.
 	deniesRestarts bool
 	// hasPDB is true if a PodDisruptionBudget selects all Pods.
 	hasPDB bool
-	// countsTerminating is true if the status of a Deployment counts the Pods that shut down.
+	// countsTerminating is true if the status of a Deployment counts terminating Pods.
 	countsTerminating bool
 	// ttl is how long managers keep a request that has ended.
 	ttl      time.Duration
 	managers []*manager
-	// managerStarts holds when each manager started, also a dead one.
+	// managerStarts holds when each manager started, including the managers that have stopped.
 	managerStarts []time.Time
 	oracle        *oracle
 }
@@ -271,10 +272,10 @@ func (c *cluster) collectGarbage() {
 	}
 }
 
-// setDenyRestarts makes the API server refuse stamps, or accept them again.
+// setDenyRestarts makes the API server deny the patch of a restart, or accept it again.
 func (c *cluster) setDenyRestarts(denies bool) {
 	if c.deniesRestarts && !denies {
-		c.noteEvent(time.Minute) // KICK tries a refused stamp again once a minute.
+		c.noteEvent(time.Minute) // KICK retries a denied patch once a minute.
 	}
 	c.deniesRestarts = denies
 }

@@ -14,14 +14,16 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// Workloads share a Secret that is rotated and emptied, while Pods fail and leaders die. No stamp follows a canary that has not
-// lasted, no stamp takes a budget below its demand, and in the end all Pods are fresh.
+// Workloads share a Secret that is rotated and emptied, while Pods fail and leaders crash. No restart follows a canary that has not
+// completed its soak, no restart violates the PodDisruptionBudget, and in the end all Pods are fresh.
 func TestRandomHistoriesOfWorkloadsThatRestartTogether(t *testing.T) {
 	seen := map[string]bool{}
 	counts := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
 		a := newActorWithSharedSecret(t)
-		actions := []action{a.rotate, a.rotate, a.emptyTemporarily, a.wait, a.wait, a.wait, a.changeTiming, a.breakReadiness, a.deletePod, a.crash, a.kill}
+		actions := []action{
+			a.rotate, a.rotate, a.emptyTemporarily, a.wait, a.wait, a.wait, a.changeTiming, a.breakReadiness, a.deletePod, a.crash, a.kill,
+		}
 		for range 24 {
 			oneOf(t, "action", actions...)(t)()
 			a.c.advance(millis(t, "pause", 0, 90, 1300, 7000, 45000))
@@ -44,11 +46,11 @@ func TestRandomHistoriesOfWorkloadsThatRestartTogether(t *testing.T) {
 	}
 }
 
-// newActorWithSharedSecret makes three consumers of the Secret db, with a canary, under one budget, or both.
+// newActorWithSharedSecret creates three consumers of the Secret db, with a canary, under one PodDisruptionBudget, or both.
 func newActorWithSharedSecret(t *rapid.T) *actor {
 	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
 	a := &actor{oracle: c.oracle, c: c}
-	c.advance(500 * time.Microsecond) // No date could order a start and a change that both fall on a full second.
+	c.advance(500 * time.Microsecond) // Timestamps cannot order a start and a change that both fall on a full second.
 	for _, name := range allSources {
 		c.write(name, a.newContent("a", "b"))
 	}
@@ -71,18 +73,18 @@ func newActorWithSharedSecret(t *rapid.T) *actor {
 		}
 	})
 	c.startManager(drawLatency(t), 0)
-	c.advance(time.Second) // A first sight cannot date the emptying of a Secret.
+	c.advance(time.Second) // A first read cannot tell when a Secret was emptied.
 	return a
 }
 
-// rotate writes new content. Containers may exit on it some seconds after their start.
+// rotate writes new content. Containers may exit with that content some seconds after their start.
 func (a *actor) rotate(t *rapid.T) func() {
 	data := a.newContent("a", "b")
 	data["a"] += string(oneOf(t, "flaw", noDefect, noDefect, noDefect, exits))
 	return func() { a.c.write(db, data) }
 }
 
-// emptyTemporarily removes all keys of the Secret, and gives them back. A Pod may start in between.
+// emptyTemporarily removes all keys of the Secret, and restores them later. A Pod may start in between.
 func (a *actor) emptyTemporarily(t *rapid.T) func() {
 	meanwhile := oneOf(t, "meanwhile", a.deletePod, a.wait)(t)
 	return func() {
@@ -94,13 +96,13 @@ func (a *actor) emptyTemporarily(t *rapid.T) func() {
 	}
 }
 
-// breakReadiness keeps the new Pods of a workload from getting ready.
+// breakReadiness keeps the new Pods of a workload from becoming ready.
 func (a *actor) breakReadiness(t *rapid.T) func() {
 	w := a.workload(t)
 	return func() { w.timing.stuck = true }
 }
 
-// In serves the budget of the model, if there is one. It selects all Pods and lets one be unavailable.
+// In serves the PodDisruptionBudget of the model, if there is one. The budget selects all Pods and lets one be unavailable.
 func (c *cluster) In(context.Context, string) ([]disruption.Budget, error) {
 	if !c.hasPDB {
 		return nil, nil
@@ -121,34 +123,37 @@ func (c *cluster) countPods() (expected, ready int) {
 	return expected, ready
 }
 
-// checkPDB checks a stamp against the budget. A workload that serves nothing, or is stuck halfway, has nothing more to lose.
-// A Deployment of the model surges, and a DaemonSet with a Pod down waits for that Pod, so neither takes a ready Pod.
+// checkPDB checks a restart against the PodDisruptionBudget. A workload that serves nothing, or is stuck halfway, has nothing more to lose.
+// A Deployment of the model surges, and a DaemonSet with a Pod down waits for that Pod, so neither removes a ready Pod.
 func (o *oracle) checkPDB(w *workload) {
 	if !o.c.hasPDB {
 		return
 	}
 	halfway := w.status.updated > 0 && w.status.updated < max(w.status.replicas, w.spec.replicas)
 	own := int32(countReady(w.live()))
-	keepsReadyPods := w.key.kind == v1alpha1.Deployment && own <= w.spec.replicas || w.key.kind == v1alpha1.DaemonSet && own < w.spec.replicas
+	surges := w.key.kind == v1alpha1.Deployment && own <= w.spec.replicas
+	waitsForPod := w.key.kind == v1alpha1.DaemonSet && own < w.spec.replicas
+	keepsReadyPods := surges || waitsForPod
 	if expected, ready := o.c.countPods(); ready < expected && w.status.ready > 0 && !halfway && !keepsReadyPods {
-		o.fail("%s is stamped with %d of %d Pods of its budget ready", w.key, ready, expected)
+		o.fail("%s is restarted with %d of %d Pods of its budget ready", w.key, ready, expected)
 	}
 	for key := range o.c.workloads {
 		if r := o.c.objects.request(key); key != w.key && r != nil && requeststatus.Restarting(&r.Status) {
-			o.fail("%s is stamped while %s restarts under the same budget", w.key, key)
+			o.fail("%s is restarted while %s restarts under the same budget", w.key, key)
 		}
 	}
 }
 
-// checkCanaryFirst checks that the first workload to be restarted with a change of db has ended well before any other is stamped with it.
+// checkCanaryFirst checks that the first workload to be restarted with a change of db has succeeded before any other workload is restarted
+// with that change.
 func (o *oracle) checkCanaryFirst(w *workload) {
-	if o.canaries == nil || len(o.c.sources[db].data) == 0 { // After a lost ledger, an emptied Secret has the date of its former content.
+	if o.canaries == nil || len(o.c.sources[db].data) == 0 { // After a lost ledger, an emptied Secret has its previous timestamp.
 		return
 	}
 	changeOf := func(r *v1alpha1.KickRequest) int64 { return r.Status.CurrentRollout.Covers[0].ChangedAt.UnixMicro() }
 	change := changeOf(o.c.objects.request(w.key))
 	for key := range o.c.workloads {
-		// The Pods of an earlier restart may have started with this change, and a lost ledger dates a change earlier.
+		// The Pods of an earlier restart may have started with this change, and after a lost ledger a change has an earlier timestamp.
 		if r := o.c.objects.request(key); r != nil && r.Status.Phase == v1alpha1.PhaseSucceeded && changeOf(r) >= change {
 			return
 		}
@@ -157,11 +162,11 @@ func (o *oracle) checkCanaryFirst(w *workload) {
 	if first == nil || first == w {
 		o.canaries[change] = w
 	} else if r := o.c.objects.request(first.key); r != nil && readyOf(&r.Status).Status != "True" {
-		o.fail("%s is stamped while its canary %s is %s", w.key, first.key, r.Status.Phase)
+		o.fail("%s is restarted while its canary %s is %s", w.key, first.key, r.Status.Phase)
 	}
 }
 
-// proceed lets everybody go on who waits for a failed canary.
+// proceed lets all workloads proceed that wait for a failed canary.
 func (a *actor) proceed() {
 	for _, object := range a.c.objects.all("KickRequest") {
 		if r := object.(*v1alpha1.KickRequest).DeepCopy(); a.oracle.canaries == nil && r.Status.Phase == v1alpha1.PhaseFailed {

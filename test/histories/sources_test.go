@@ -18,7 +18,7 @@ type source struct {
 	uid     types.UID
 	labels  map[string]string
 	created time.Time
-	// written is the date the API server keeps for the managers that own content.
+	// written is the timestamp that the API server keeps for the field managers that own content.
 	written time.Time
 	data    map[string]string
 }
@@ -27,7 +27,7 @@ type source struct {
 type change struct {
 	at   time.Time
 	data map[string]string
-	// noTimestamp changes leave no trace in managedFields.
+	// noTimestamp is true if the change left no trace in managedFields.
 	noTimestamp bool
 }
 
@@ -66,7 +66,7 @@ func (c content) satisfies(u use) bool {
 	return key == "" || c.data[key] != ""
 }
 
-// write gives a source new content. Whoever writes it owns its content. An immutable source has to be made anew.
+// write gives a source new content. Whoever writes it owns its content. An immutable source has to be recreated.
 func (c *cluster) write(name sourceref.Source, data map[string]string) {
 	if c.immutable[name] && c.sources[name] != nil && !maps.Equal(c.sources[name].data, data) {
 		c.remove(name)
@@ -76,7 +76,7 @@ func (c *cluster) write(name sourceref.Source, data map[string]string) {
 		current = &source{uid: types.UID(c.id()), created: c.second(), written: c.second(), labels: map[string]string{"tier": "db"}}
 		c.sources[name] = current
 		if history := c.history[name]; len(history) == 0 || !maps.Equal(history[len(history)-1].data, data) {
-			// A source that was deleted in the same second may have had the same date.
+			// A source that was deleted in the same second may have had the same timestamp.
 			c.history[name] = append(history, change{at: c.now, data: data, noTimestamp: c.removedAt[name].After(c.second())})
 		}
 		current.data = data
@@ -88,7 +88,7 @@ func (c *cluster) write(name sourceref.Source, data map[string]string) {
 	if maps.Equal(current.data, data) {
 		return
 	}
-	// The API server does not date a write that only removes keys, nor a second write in one second.
+	// The API server updates no timestamp for a write that only removes keys, or for a second write within one second.
 	undated := onlyRemoves(current.data, data) || !c.second().After(current.written)
 	if !onlyRemoves(current.data, data) {
 		current.written = c.second()
@@ -134,7 +134,7 @@ func (c *cluster) remove(name sourceref.Source) {
 	c.scheduleRefresh()
 }
 
-// storeSource stores the present state of a source.
+// storeSource stores the current state of a source.
 func (c *cluster) storeSource(name sourceref.Source, s *source) {
 	local, in := split(name.Name)
 	meta := metav1.ObjectMeta{

@@ -23,12 +23,12 @@ func (c *cluster) followSecrets(follow bool) {
 	c.startManager(0, 0)
 }
 
-// forbidden reports whether KICK has no permission on a source.
+// forbidden reports whether RBAC denies KICK the read of a source.
 func (c *cluster) forbidden(name sourceref.Source) bool {
 	return c.withoutSecrets && name.Kind == v1alpha1.Secret
 }
 
-// checkForbiddenReported checks that a request that ends well claims nothing for the Secrets that KICK cannot read.
+// checkForbiddenReported checks that a request that finishes without a failure reports the Secrets that KICK cannot read as not verified.
 func (o *oracle) checkForbiddenReported(d *decision) {
 	ready := readyOf(&d.Step.Status)
 	wanted := slices.ContainsFunc(d.policies, func(p *v1alpha1.KickPolicy) bool { return followsKind(p, v1alpha1.Secret) })
@@ -43,7 +43,7 @@ func (o *oracle) checkForbiddenReported(d *decision) {
 	}
 }
 
-// KICK keeps its promises for ConfigMaps while Secrets are switched off, and catches up with the Secrets afterwards.
+// The invariants hold for ConfigMaps while followSecrets is false, and KICK catches up with the Secrets afterwards.
 func TestRandomHistoriesWithoutSecrets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := newActor(t)

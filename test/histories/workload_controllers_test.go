@@ -7,7 +7,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// resync lets the workload controller act after its time.
+// resync schedules a sync of the workload controller, after the controller's delay.
 func (w *workload) resync() {
 	if w.syncing {
 		return
@@ -21,7 +21,7 @@ func (w *workload) resync() {
 	})
 }
 
-// sync is one pass of the workload controller.
+// sync is one reconcile of the workload controller.
 func (w *workload) sync() {
 	if w.scalesFirst() {
 		w.scale()
@@ -43,8 +43,8 @@ func (w *workload) sync() {
 	w.writeStatus(current)
 }
 
-// scalesFirst reports whether a Deployment was scaled together with a new template. Its controller then scales what runs, and notes the new
-// generation, before it makes the ReplicaSet of the template.
+// scalesFirst reports whether a Deployment was scaled together with a new template. Its controller then scales what runs, and observes the
+// new generation, before it creates the ReplicaSet of the template.
 func (w *workload) scalesFirst() bool {
 	scaled := w.scaledReplicas != w.spec.replicas
 	w.scaledReplicas = w.spec.replicas
@@ -77,7 +77,7 @@ func (w *workload) revisionOf(id templateID) *revision {
 	return nil
 }
 
-// ensureRevision finds or creates the revision of the present template. A paused Deployment gets no new revision.
+// ensureRevision finds or creates the revision of the current template. A paused Deployment gets no new revision.
 func (w *workload) ensureRevision() *revision {
 	var newest int64
 	found := w.revisionOf(w.spec.id)
@@ -106,7 +106,7 @@ func (w *workload) ensureRevision() *revision {
 	return found
 }
 
-// watchProgress gives up a Deployment's rollout after its deadline.
+// watchProgress fails a Deployment's rollout after its progress deadline.
 func (w *workload) watchProgress(r *revision) {
 	if w.key.kind != v1alpha1.Deployment {
 		return
@@ -121,7 +121,7 @@ func (w *workload) watchProgress(r *revision) {
 	})
 }
 
-// deadlineExceeded reports whether the controller gave up on the present template.
+// deadlineExceeded reports whether the rollout of the current template has exceeded its progress deadline.
 func (w *workload) deadlineExceeded() bool {
 	current := w.revisionOf(w.spec.id)
 	return !w.status.failedAt.IsZero() && current != nil && current.name == w.status.failedRevision
@@ -141,7 +141,7 @@ func (w *workload) syncDeployment(current *revision) {
 		w.createPod(current, 0)
 	case len(fresh) > int(w.spec.replicas):
 		w.deletePod(fresh[len(fresh)-1])
-	case old > 0 && (countReady(fresh)+old > int(w.spec.replicas) || !w.oldestOther(live, current).ready):
+	case old > 0 && countReady(fresh)+old > int(w.spec.replicas), old > 0 && !w.oldestOther(live, current).ready:
 		w.deletePod(w.oldestOther(live, current))
 	default:
 		return
@@ -167,7 +167,9 @@ func (w *workload) deleteSurplus(live []*pod) {
 func (w *workload) oldestOther(live []*pod, current *revision) *pod {
 	var found *pod
 	for _, p := range live {
-		if p.revision != current && (found == nil || (found.ready && !p.ready)) {
+		lessReady := found != nil && found.ready && !p.ready
+		preferred := found == nil || lessReady
+		if p.revision != current && preferred {
 			found = p
 		}
 	}
@@ -182,7 +184,7 @@ func (w *workload) syncStatefulSet(update *revision) {
 	byOrdinal := map[int]*pod{}
 	for _, p := range w.pods {
 		if p.deleted && p.ordinal < int(w.spec.replicas) {
-			return // Its name is taken until it is gone.
+			return // The Pod's name is taken until the Pod is gone.
 		}
 	}
 	for _, p := range w.live() {
@@ -198,7 +200,7 @@ func (w *workload) syncStatefulSet(update *revision) {
 			return
 		}
 		if !p.ready {
-			// Pods are made in order; an old one that is not ready is still replaced below, unless it is broken.
+			// Pods are created in order. An old Pod that is not ready is still replaced below, unless it is broken.
 			if p.revision == update || w.spec.onDelete || p.blocksStatefulSet() {
 				return
 			}
@@ -224,7 +226,7 @@ func (w *workload) syncStatefulSet(update *revision) {
 	}
 }
 
-// statefulRevision is the revision that a Pod to be made gets.
+// statefulRevision returns the revision for a new Pod with the given ordinal.
 func (w *workload) statefulRevision(ordinal int, update *revision) *revision {
 	old := ordinal < int(w.spec.partition) || int64(ordinal) < w.status.currentReplicas
 	if w.spec.onDelete || !old || w.status.currentRevision == update.name {
@@ -256,7 +258,10 @@ func (w *workload) syncDaemonSet(update *revision) {
 		return
 	}
 	other := w.oldestOther(live, update)
-	if other != nil && (countReady(live) == len(live) || !other.ready) {
+	if other == nil {
+		return
+	}
+	if countReady(live) == len(live) || !other.ready {
 		w.deletePod(other)
 		w.resync()
 	}

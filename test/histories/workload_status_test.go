@@ -16,7 +16,7 @@ func (w *workload) writeStatus(current *revision) {
 	status.desired = w.desired()
 	status.replicas = int32(len(live))
 	if w.key.kind == v1alpha1.StatefulSet {
-		status.replicas = int32(len(w.pods)) // Those that are being deleted count, too.
+		status.replicas = int32(len(w.pods)) // Terminating Pods count too.
 	}
 	fresh := podsOf(live, current)
 	status.updated = int32(len(fresh))
@@ -79,14 +79,14 @@ func (w *workload) noteProgress() {
 	w.bestProgress = w.bestProgress.Max(now)
 }
 
-// terminatingAfter reports whether an old Pod is shutting down, with a grace period that ends after the given time.
+// terminatingAfter reports whether an old Pod is terminating, with a grace period that ends after the given time.
 func (w *workload) terminatingAfter(at time.Time) bool {
 	return slices.ContainsFunc(w.pods, func(p *pod) bool {
 		return p.deleted && p.outdated() && p.deletedAt.Add(gracePeriod).After(at)
 	})
 }
 
-// rolledOut is the truth about the rollout of the present template.
+// rolledOut reports whether the rollout of the current template is actually complete.
 func (w *workload) rolledOut(live, fresh []*pod) bool {
 	if w.spec.onDelete {
 		return true
@@ -97,7 +97,7 @@ func (w *workload) rolledOut(live, fresh []*pod) bool {
 	return len(live) == int(w.spec.replicas) && len(fresh) >= int(w.spec.replicas-w.spec.partition) && countReady(fresh) == len(fresh)
 }
 
-// fullyAvailable reports whether the present template is rolled out, all Pods are ready, and the status shows both.
+// fullyAvailable reports whether the current template is rolled out, all Pods are ready, and the status shows both.
 func (w *workload) fullyAvailable() bool {
 	live := w.live()
 	s := w.status
@@ -105,7 +105,7 @@ func (w *workload) fullyAvailable() bool {
 	return counted && w.completed && w.rolledOut(live, podsOf(live, w.revisionOf(w.spec.id)))
 }
 
-// live are the Pods that are not being deleted.
+// live returns the Pods that are not terminating.
 func (w *workload) live() []*pod {
 	var live []*pod
 	for _, p := range w.pods {

@@ -29,7 +29,7 @@ func (k workloadKey) queueKey() workloads.Key {
 	return workloads.Key{Namespace: k.namespace(), Kind: k.kind, Name: k.name}
 }
 
-// workload is a Deployment, StatefulSet, DaemonSet or Argo Rollout with all that belongs to it.
+// workload is a Deployment, StatefulSet, DaemonSet or Argo Rollout with everything that belongs to it.
 type workload struct {
 	c          *cluster
 	key        workloadKey
@@ -44,7 +44,7 @@ type workload struct {
 	revisions  []*revision
 	pods       []*pod
 	syncing    bool
-	// redirected is the annotation that carries a redirected restart, empty for none.
+	// redirected is the value of the annotation of a redirected restart, or "".
 	redirected string
 	// scaledReplicas are the replicas that the controller of a Deployment has scaled its ReplicaSets for.
 	scaledReplicas int32
@@ -53,20 +53,20 @@ type workload struct {
 	// parallel is the podManagementPolicy of a StatefulSet.
 	parallel bool
 
-	// What only the truth knows.
-	templateChangedAt time.Time // of the template
+	// The actual state, which the API does not show.
+	templateChangedAt time.Time // when the template last changed
 	specChangedAt     time.Time
 	storedAt          time.Time
-	completed         bool // the present template was rolled out once
+	completed         bool // the current template was rolled out once
 	completedAt       time.Time
 	podChangedAt      time.Time // when something last happened to a Pod
 	syncedAt          time.Time // when the controller last counted the Pods
 	deletedPods       []*pod    // all Pods that were deleted
-	// bestProgress holds the best counts of the present rollout. At progressedAt a new Pod last improved them, and at oldPodRemovedAt an old Pod.
-	// terminatingAt is when an old Pod was last shutting down within its grace period.
+	// bestProgress holds the best counts of the current rollout. At progressedAt a new Pod last improved them, and at oldPodRemovedAt an old
+	// Pod. terminatingAt is when an old Pod was last terminating within its grace period.
 	bestProgress                                 rollout.Progress
 	progressedAt, oldPodRemovedAt, terminatingAt time.Time
-	expectNoRequest                              bool // after all its sources were observed, and nothing has happened since
+	expectNoRequest                              bool // created after KICK read all its sources, and nothing has happened since
 	// deployedAt is when a team last gave the workload a new image.
 	deployedAt time.Time
 	// waitExplainedAt is when the request last named a true cause for a long wait.
@@ -75,7 +75,7 @@ type workload struct {
 	restartState
 }
 
-// snapshot is the truth about a workload at one of its versions. A manager that has read the version can know no more.
+// snapshot is the actual state of a workload at one of its versions. A manager that has read the version can know no more.
 type snapshot struct {
 	spec        workloadSpec
 	uses        uses
@@ -99,20 +99,20 @@ type workloadSpec struct {
 	extraSource sourceref.Source
 }
 
-// timing is how fast things go.
+// timing says how long each step of a workload and its Pods takes.
 type timing struct {
-	// controller is the delay of the workload controller, pull the time for an image, and initial the run of an init container.
-	// boot is the time from start to readiness.
+	// controller is the delay of the workload controller, pull the time for an image, and initContainer the run of an init container. startup
+	// is the time from start to readiness.
 	controller, pull, initContainer, startup time.Duration
 	// schedule is how long a Pod has no node. create is the time from resolving the environment to the start of the container.
 	schedule, create time.Duration
 	// postStart is how long a postStart hook runs, and kill the grace period of a hung container.
 	postStart, kill time.Duration
-	// refresh is how long the kubelet takes to look after a Pod again for which it has nothing else to do.
+	// refresh is the interval of the kubelet's periodic sync.
 	refresh time.Duration
-	// stop is how long a Pod shuts down. It is more than its grace on a node that does not answer.
+	// stop is how long a Pod takes to terminate. It exceeds the grace period on a node that does not respond.
 	stop time.Duration
-	// stuck Pods do not get ready.
+	// stuck keeps Pods from becoming ready.
 	stuck bool
 }
 
@@ -125,10 +125,10 @@ type workloadStatus struct {
 	revisionNumber                       int64
 	currentRevision, updateRevision      string
 	currentReplicas, progressingRevision int64
-	// failedAt is when the controller gave up on failedRevision. Both stay until another rollout makes progress.
+	// failedAt is when the controller reported failedRevision as failed. Both stay until another rollout makes progress.
 	failedAt       time.Time
 	failedRevision string
-	// replicaSets sums up the release and the ReplicaSets of a Rollout.
+	// replicaSets summarizes the release and the ReplicaSets of a Rollout.
 	replicaSets string
 }
 
@@ -143,7 +143,7 @@ type revision struct {
 	replicas, ready int32
 }
 
-// create makes a workload.
+// create creates a workload.
 func (c *cluster) create(key workloadKey, spec workloadSpec, timing timing) *workload {
 	w := &workload{
 		c: c, key: key, uid: types.UID(c.id()), generation: 1, created: c.second(), labels: map[string]string{"app": "web"},
@@ -208,8 +208,9 @@ func (w *workload) updateSpec(change func(*workloadSpec)) {
 	if before.id != w.spec.id {
 		w.templateChangedAt = w.c.now
 		w.completed = false
-		if !w.isArgoRollout() || before.id.stamp != w.spec.id.stamp { // A release is no step of a restart by eviction.
-			w.progressedAt, w.bestProgress = w.c.now, w.progress()
+		if !w.isArgoRollout() || before.id.stamp != w.spec.id.stamp { // A release is not progress of a restart by eviction.
+			w.progressedAt = w.c.now
+			w.bestProgress = w.progress()
 		}
 		if w.lastRestart.stamp != "" && !w.lastRestart.removed() && w.spec.id.stamp != w.lastRestart.stamp {
 			w.lastRestart.removedAt = w.c.now
@@ -219,7 +220,7 @@ func (w *workload) updateSpec(change func(*workloadSpec)) {
 	w.resync()
 }
 
-// store stores the present state of the workload, unless it was deleted.
+// store writes the current state of the workload to the API server, unless the workload was deleted.
 func (w *workload) store() {
 	if w.c.workloads[w.key] == w {
 		w.c.stateAt[w.c.put(w.object())] = w.snapshot()
