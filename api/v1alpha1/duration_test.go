@@ -54,7 +54,8 @@ func TestTheCRDsAdmitTheSyntaxOfDurationsAndNoOther(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, found := range rule.FindAllStringSubmatch(string(encoded), -1) {
-			if rules++; found[1] != "self.matches('"+durationSyntax.String()+"')" {
+			rules++
+			if found[1] != "self.matches('"+durationSyntax.String()+"')" {
 				t.Errorf("%s has the rule %s", file, found[1])
 			}
 		}

@@ -1,4 +1,4 @@
-// Command kubectl-kick is the plugin for kubectl that shows and asks for restarts: `kubectl kick`.
+// Command kubectl-kick is the kubectl plugin that shows and requests restarts: `kubectl kick`.
 package main
 
 import (

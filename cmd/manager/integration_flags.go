@@ -31,7 +31,8 @@ func (o *options) bindNotifications(flags *flag.FlagSet) {
 		func(text string) error {
 			for _, item := range textutil.SplitList(text) {
 				namespace, name, found := strings.Cut(item, "/")
-				if !found || namespace == "" || name == "" || strings.Contains(name, "/") {
+				validName := name != "" && !strings.Contains(name, "/")
+				if !found || namespace == "" || !validName {
 					return fmt.Errorf("%q is not of the form namespace/name", item)
 				}
 				if o.notifications.Secrets == nil {

@@ -22,8 +22,8 @@ import (
 	"github.com/kick-dev/kick/internal/telemetry"
 )
 
-// cacheSyncTimeout lets the controllers wait for their first lists practically forever. The log names a missing right or kind, and a restart
-// would not fix either.
+// cacheSyncTimeout lets the controllers wait for their caches practically forever. The log names a missing permission or kind, and a
+// restart of the manager would fix neither.
 const cacheSyncTimeout = 10 * 365 * 24 * time.Hour
 
 func managerOptions(o options, sources *source.Cache) ctrl.Options {
@@ -94,5 +94,5 @@ func metricsOptions(o options) metricsserver.Options {
 }
 
 // continueOnError serves the other metrics when one collector fails. A replica that cannot list requests then still reports its
-// errors and whether it leads.
+// errors and whether it is the leader.
 func continueOnError(served *promhttp.HandlerOpts) { served.ErrorHandling = promhttp.ContinueOnError }

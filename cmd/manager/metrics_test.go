@@ -36,7 +36,7 @@ func TestMetricsAreRefusedWhenTheTokenReviewFails(t *testing.T) {
 	response := httptest.NewRecorder()
 	guarded.ServeHTTP(response, request)
 	if response.Code != http.StatusInternalServerError {
-		t.Errorf("the answer is %d, want %d", response.Code, http.StatusInternalServerError)
+		t.Errorf("the status is %d, want %d", response.Code, http.StatusInternalServerError)
 	}
 }
 
@@ -53,6 +53,6 @@ func TestMetricsAreServedWhileRequestsCannotBeListed(t *testing.T) {
 	response := httptest.NewRecorder()
 	promhttp.HandlerFor(registry, served).ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	if response.Code != http.StatusOK || !strings.Contains(response.Body.String(), "kick_source_reads_total") {
-		t.Errorf("the answer is %d: %s", response.Code, response.Body)
+		t.Errorf("the status is %d: %s", response.Code, response.Body)
 	}
 }

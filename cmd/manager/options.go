@@ -142,7 +142,7 @@ func (o *options) bindServers(flags *flag.FlagSet) {
 		"Service of the webhooks in KICK's namespace, for which the certificate in --webhook-cert-secret is issued.")
 }
 
-// bindGuard binds the flags that exempt users from the guard.
+// bindGuard binds the flags that name the users whose restarts the webhook always allows.
 func (o *options) bindGuard(flags *flag.FlagSet) {
 	flags.StringVar(&o.serviceAccount, "service-account-name", os.Getenv("SERVICE_ACCOUNT_NAME"),
 		"Name of KICK's own service account, whose restarts the webhook always allows; the default is the environment variable "+

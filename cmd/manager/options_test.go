@@ -39,7 +39,7 @@ func TestParseOptions(t *testing.T) {
 		},
 		"reviews for metrics":   {[]string{"--namespace=n", "--watch-namespaces=a"}, "--metrics-auth needs cluster-wide permissions"},
 		"metrics for everybody": {[]string{"--namespace=n", "--watch-namespaces=a", "--metrics-auth=false"}, ""},
-		"a look at the registration": {
+		"a webhook configuration": {
 			[]string{"--namespace=n", "--metrics-bind-address=0", "--watch-namespaces=a", "--webhook-configuration=kick"},
 			"--webhook-configuration needs cluster-wide permissions",
 		},
@@ -54,7 +54,8 @@ func TestParseOptions(t *testing.T) {
 			if tc.want == "" && err != nil {
 				t.Errorf("error %v", err)
 			}
-			if tc.want != "" && (err == nil || !strings.Contains(err.Error(), tc.want)) {
+			matches := err != nil && strings.Contains(err.Error(), tc.want)
+			if tc.want != "" && !matches {
 				t.Errorf("error %v, want %q", err, tc.want)
 			}
 		})
@@ -151,7 +152,11 @@ func TestTheEndpointOfTheCollector(t *testing.T) {
 		case o.collector != nil:
 			got = o.collector.String()
 		}
-		if err == nil && got != want || err != nil && (want == "" || !strings.Contains(got, want)) {
+		matches := got == want
+		if err != nil {
+			matches = want != "" && strings.Contains(got, want)
+		}
+		if !matches {
 			t.Errorf("%q is %q, want %q", text, got, want)
 		}
 	}

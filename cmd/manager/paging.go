@@ -14,10 +14,11 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-// withPagination makes informers list in pages, and transform each page before they read the next. Where the API server cannot stream a list,
-// client-go would decode all objects first. Each informer needs a transform that returns a runtime.Object and accepts its own result.
+// withPagination makes informers list in pages, and transform each page before they read the next. Where the API server cannot stream a
+// list, client-go would decode all objects first. Each informer needs a transform that returns a runtime.Object and accepts its own result.
 func withPagination(next workload.NewInformer) workload.NewInformer {
-	return func(delegate cache.ListerWatcher, example runtime.Object, resync time.Duration, indexes cache.Indexers) cache.SharedIndexInformer {
+	return func(delegate cache.ListerWatcher, example runtime.Object, resync time.Duration, indexes cache.Indexers,
+	) cache.SharedIndexInformer {
 		i := &pagedInformer{delegate: cache.ToListerWatcherWithContext(delegate)}
 		paged := &cache.ListWatch{ListWithContextFunc: i.list, WatchFuncWithContext: i.delegate.WatchWithContext}
 		i.SharedIndexInformer = next(paged, example, resync, indexes)

@@ -39,7 +39,7 @@ type replica struct {
 	clock     *servertime.Clock
 	watches   *watchhealth.Tracker
 	traces    *report.Traces
-	// restClient requests non-resource paths such as /readyz. kinds maps the kinds that the API server serves.
+	// restClient requests non-resource paths such as /readyz.
 	restClient rest.Interface
 	restMapper meta.RESTMapper
 	// mgr and ready are set once the API server has answered.
@@ -182,9 +182,9 @@ func cachedNamespaces(o options) []string {
 	return append(slices.Clone(o.watchNamespaces), o.namespace)
 }
 
-// serveSelfSigned makes the webhook server take its certificate from a keeper. The certificate stays in memory: a mounted Secret
-// lags by a minute, and an emptyDir holds up `kubectl drain`. The chart's selfsigned.yaml grants the keeper's rights. They have no
-// markers, because other installations must not get them.
+// serveSelfSigned makes the webhook server use the self-signed certificate that the manager creates and renews. The certificate stays in
+// memory: a mounted Secret lags by a minute, and an emptyDir blocks `kubectl drain`. The chart's selfsigned.yaml grants the permissions for
+// this. They have no RBAC markers, because other installations must not get them.
 func (r *replica) serveSelfSigned(settings *ctrl.Options) error {
 	o := r.options
 	if o.webhookCertSecret == "" {
@@ -203,7 +203,8 @@ func (r *replica) serveSelfSigned(settings *ctrl.Options) error {
 		Log:               ctrl.Log.WithName("certificate"),
 	}
 	settings.WebhookServer = webhook.NewServer(webhook.Options{
-		Port: o.webhookPort, TLSOpts: []func(*tls.Config){func(config *tls.Config) { config.GetCertificate = r.certificates.GetCertificate }},
+		Port:    o.webhookPort,
+		TLSOpts: []func(*tls.Config){func(config *tls.Config) { config.GetCertificate = r.certificates.GetCertificate }},
 	})
 	return nil
 }

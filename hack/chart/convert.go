@@ -76,8 +76,8 @@ const (
 	excludedPlaceholder = "EXCLUDED"
 )
 
-// renderWebhook writes a webhook with the settings that markers cannot express: match conditions, namespaces, and the
-// guard's failure policy.
+// renderWebhook writes a webhook with the settings that markers cannot express: match conditions, namespaces, and the failure policy of the
+// webhook for workloads.
 func renderWebhook(kind string, hook object) (string, error) {
 	name := nested[string](hook, "name")
 	if conditions := registration.MatchConditions(name, accountPlaceholder); conditions != nil {
@@ -98,11 +98,12 @@ func renderWebhook(kind string, hook object) (string, error) {
 	return strings.NewReplacer(
 		accountPlaceholder, `system:serviceaccount:{{ include "kick.namespace" . }}:{{ include "kick.serviceAccountName" . }}`,
 		namespacePlaceholder, `{{ include "kick.namespace" . | quote }}`,
-		"    - "+excludedPlaceholder+"\n", "    {{- range .Values.webhook.guard.excludedNamespaces }}\n    - {{ . | quote }}\n    {{- end }}\n",
+		"    - "+excludedPlaceholder+"\n",
+		"    {{- range .Values.webhook.guard.excludedNamespaces }}\n    - {{ . | quote }}\n    {{- end }}\n",
 	).Replace(text), err
 }
 
-// withArgoRolloutRule writes a webhook. If it judges workloads, a value adds the rule for Argo Rollouts.
+// withArgoRolloutRule writes a webhook. If the webhook checks workloads, a chart value adds the rule for Argo Rollouts.
 func withArgoRolloutRule(name string, hook object) (string, error) {
 	text, err := marshal(hook)
 	rule := registration.ArgoRolloutRule(name)
@@ -111,7 +112,8 @@ func withArgoRolloutRule(name string, hook object) (string, error) {
 	}
 	const key = "rules:\n"
 	rules, err := marshal(object{"rules": []any{rule}})
-	return strings.Replace(text, "\n"+key, "\n"+key+ifEnabled(integration.ArgoRollouts)+strings.TrimPrefix(rules, key)+"{{- end }}\n", 1), err
+	conditionalRule := ifEnabled(integration.ArgoRollouts) + strings.TrimPrefix(rules, key) + "{{- end }}\n"
+	return strings.Replace(text, "\n"+key, "\n"+key+conditionalRule, 1), err
 }
 
 // watchedOnly limits a webhook to the namespaces in watchNamespaces.

@@ -1,7 +1,7 @@
 // Command chart turns controller-gen's output in config/ into templates of the Helm chart.
 //
 // The markers in the Go code are the only source of the CRDs, the manager's rules and the webhook registration, but for
-// what package feature lists. The chart adds the parts that depend on a release: names, namespace, labels and the CA
+// what package integration lists. The chart adds the parts that depend on a release: names, namespace, labels and the CA
 // annotation. The chart's _helpers.tpl defines the names.
 //
 // The command also derives values.yaml and the table in the chart's README from values.schema.json.

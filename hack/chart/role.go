@@ -68,7 +68,7 @@ func role(o object) (string, []document, error) {
 	return file, []document{own, bindingOf(own)}, err
 }
 
-// managerRoles is the rights in the namespaces that KICK works in.
+// managerRoles returns the roles and bindings for the namespaces that KICK works in.
 func managerRoles(o object) ([]document, error) {
 	across, namespaced := splitRules(rulesOf(o), clusterScoped)
 	owners, inside := splitRules(namespaced, gitOps)
@@ -77,7 +77,7 @@ func managerRoles(o object) ([]document, error) {
 	if err != nil {
 		return nil, err
 	}
-	featureText, err := featureRules()
+	integrationText, err := integrationRules()
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func managerRoles(o object) ([]document, error) {
 	each.body = "rules:\n" + watchedRules
 	return []document{
 		{define: gitOpsRulesName, body: gitOpsText},
-		{define: watchedRulesName, body: insideText + ifSecrets + secretsText + "{{- end }}\n" + featureText + gitOpsRules},
+		{define: watchedRulesName, body: insideText + ifSecrets + secretsText + "{{- end }}\n" + integrationText + gitOpsRules},
 		cluster, bindingOf(cluster),
 		each, bindingOf(each),
 	}, nil
@@ -151,8 +151,8 @@ func splitRules(rules []object, resources map[string]bool) (about, rest []object
 	return about, rest
 }
 
-// featureRules writes the rules that a value grants.
-func featureRules() (string, error) {
+// integrationRules writes the rules of the integrations, each under the value that enables it.
+func integrationRules() (string, error) {
 	var text strings.Builder
 	for _, f := range integration.All {
 		rules, err := marshal(object{"rules": f.Rules})
@@ -164,7 +164,7 @@ func featureRules() (string, error) {
 	return text.String(), nil
 }
 
-// ifEnabled opens the part of a template that belongs to a feature. An upgrade with --reuse-values may lack the whole group.
+// ifEnabled opens the part of a template that belongs to an integration. An upgrade with --reuse-values may lack the whole group.
 func ifEnabled(f *integration.Integration) string {
 	return "{{- if (.Values." + f.ChartKey + ").enabled }}\n"
 }

@@ -91,7 +91,9 @@ func valuesOf(schema *yaml.Node, path string) ([]value, error) {
 		if path == "" && key == "global" {
 			continue // Helm's own.
 		}
-		v := value{key: key, description: text(described, "description"), kind: kindOf(described), defaultValue: member(described, "default")}
+		v := value{
+			key: key, description: text(described, "description"), kind: kindOf(described), defaultValue: member(described, "default"),
+		}
 		if v.description == "" {
 			return nil, fmt.Errorf("%s%s has no description", path, key)
 		}

@@ -78,7 +78,8 @@ func TestValuesAndTheirTableFollowTheSchema(t *testing.T) {
 }
 
 func TestALongDescriptionIsWrapped(t *testing.T) {
-	if got, want := wrap("one two three", len("# one two")), "# one two\n# three\n"; got != want {
+	const want = "# one two\n# three\n"
+	if got := wrap("one two three", len("# one two")); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

@@ -2,12 +2,12 @@ package main
 
 import "github.com/kick-dev/kick/internal/kubectl/picture"
 
-// step is a box on the way from a change to a restart.
+// step is a box in the diagram of the flow from a change to a restart.
 type step struct {
 	// class is the colour that the timeline has for the same thing.
 	class, title string
 	lines        []string
-	// otherwise is what happens if the way does not go on from here.
+	// otherwise is what happens if the flow stops at this step.
 	otherwise []string
 }
 

@@ -70,7 +70,7 @@ func restart(sources []v1alpha1.SourceChange, from, to time.Time) v1alpha1.Resta
 	}
 }
 
-// request has ended well. Its history begins with the newest restart.
+// request returns a KickRequest that has succeeded. Its history begins with the newest restart.
 func request(kind v1alpha1.WorkloadKind, name string, history ...v1alpha1.RestartRecord) v1alpha1.KickRequest {
 	r := v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop"}}
 	r.Spec.TargetRef.Kind = kind
@@ -80,7 +80,7 @@ func request(kind v1alpha1.WorkloadKind, name string, history ...v1alpha1.Restar
 	return r
 }
 
-// waitForWindow opens a request again, for changes that a closed window holds.
+// waitForWindow reopens a request for changes that a closed window blocks.
 func waitForWindow(status *v1alpha1.KickRequestStatus, causes []v1alpha1.SourceChange, opens time.Time) {
 	status.Phase = v1alpha1.PhaseWaitingForGate
 	status.Causes = causes

@@ -15,10 +15,10 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 )
 
-// cluster is where the present context leads.
+// cluster is the cluster of the current context.
 type cluster struct {
 	context string
-	// name is that of the cluster in the kubeconfig. It stays when a user renames the context.
+	// name is the name of the cluster in the kubeconfig. It stays when a user renames the context.
 	name       string
 	restConfig *rest.Config
 }

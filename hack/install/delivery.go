@@ -15,7 +15,8 @@ import (
 // supportedArchitectures are the architectures of Linux for which hack/release builds an image.
 var supportedArchitectures = []string{"amd64", "arm64"}
 
-// loadedRepository names an image that a loader delivers. The domain is reserved, so a node that lacks the image pulls no stranger's.
+// loadedRepository names an image that a loader delivers. The domain is reserved, so a node that lacks the image cannot pull somebody
+// else's.
 const loadedRepository = "kick.invalid/kick"
 
 const setImageHint = "name a repository that you can push to and the nodes can pull from: make install IMAGE=registry.example.com/you/kick"
@@ -30,13 +31,13 @@ type delivery struct {
 	loader *loader
 }
 
-func (r delivery) platforms() string { return "linux/" + strings.Join(r.architectures, ",linux/") }
+func (d delivery) platforms() string { return "linux/" + strings.Join(d.architectures, ",linux/") }
 
-func (r delivery) String() string {
-	if r.loader != nil {
-		return fmt.Sprintf("for %s, loaded by %s", r.platforms(), r.loader.program)
+func (d delivery) String() string {
+	if d.loader != nil {
+		return fmt.Sprintf("for %s, loaded by %s", d.platforms(), d.loader.program)
 	}
-	return fmt.Sprintf("for %s, pushed to %s", r.platforms(), r.repository)
+	return fmt.Sprintf("for %s, pushed to %s", d.platforms(), d.repository)
 }
 
 // chooseDelivery pushes if the user has named a repository, and only then.
@@ -62,7 +63,7 @@ func chooseDelivery(target cluster, nodes []corev1.Node, image string) (delivery
 	return plan, nil
 }
 
-// architecturesOf returns all supported ones if there is no node to tell.
+// architecturesOf sorts the nodes' architectures into supported and unsupported. If no node reports one, it returns all supported ones.
 func architecturesOf(nodes []corev1.Node) (architectures, unsupported []string) {
 	if len(nodes) == 0 {
 		return supportedArchitectures, nil
@@ -70,7 +71,7 @@ func architecturesOf(nodes []corev1.Node) (architectures, unsupported []string) 
 	for _, node := range nodes {
 		if info := node.Status.NodeInfo; info.OperatingSystem == "linux" && slices.Contains(supportedArchitectures, info.Architecture) {
 			architectures = append(architectures, info.Architecture)
-		} else if info.Architecture != "" { // A node that has just joined has not said it yet.
+		} else if info.Architecture != "" { // A node that has just joined has not reported it yet.
 			unsupported = append(unsupported, info.OperatingSystem+"/"+info.Architecture)
 		}
 	}
@@ -96,20 +97,20 @@ func checkRepository(image string) error {
 	return nil
 }
 
-func (r delivery) checkLoader() error {
-	if r.loader == nil {
+func (d delivery) checkLoader() error {
+	if d.loader == nil {
 		return nil
 	}
-	if _, err := exec.LookPath(r.loader.program); err != nil {
-		return fmt.Errorf("%s is not on the PATH: put it there, or %s", r.loader.program, setImageHint)
+	if _, err := exec.LookPath(d.loader.program); err != nil {
+		return fmt.Errorf("%s is not on the PATH: put it there, or %s", d.loader.program, setImageHint)
 	}
 	return nil
 }
 
 // pullHint says what to do if a node cannot get the image.
-func (r delivery) pullHint() string {
-	if r.loader != nil {
-		return fmt.Sprintf("If they cannot pull the image, %s has not loaded it: %s", r.loader.program, setImageHint)
+func (d delivery) pullHint() string {
+	if d.loader != nil {
+		return fmt.Sprintf("If they cannot pull the image, %s has not loaded it: %s", d.loader.program, setImageHint)
 	}
 	return "A private registry needs a pull secret in that namespace, and HELM_FLAGS='--set imagePullSecrets[0].name=NAME'"
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// checkHelmFlags refuses flags that would install somewhere else than announced.
+// checkHelmFlags refuses flags that would install into another cluster or namespace than printTarget names.
 func checkHelmFlags(flags []string) error {
 	for _, flag := range flags {
 		switch name, _, _ := strings.Cut(flag, "="); {

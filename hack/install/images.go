@@ -20,7 +20,8 @@ import (
 func (in installer) deliverImages(ctx context.Context, plan delivery) (string, error) {
 	var images []v1.Image
 	for _, architecture := range plan.architectures {
-		image, err := tarball.ImageFromPath(filepath.Join(buildDir, fmt.Sprintf("kick-image_%s_linux_%s.tar", in.version, architecture)), nil)
+		archive := fmt.Sprintf("kick-image_%s_linux_%s.tar", in.version, architecture)
+		image, err := tarball.ImageFromPath(filepath.Join(buildDir, archive), nil)
 		if err != nil {
 			return "", fmt.Errorf("read the image for %s: %w", architecture, err)
 		}

@@ -23,7 +23,8 @@ type loader struct {
 	listCommands [][]string
 }
 
-// loaderOf wants the kubeconfig and a node to agree. Anybody can choose the name of a context, and Docker Desktop has nodes of kind.
+// loaderOf detects a local cluster only if the kubeconfig and a node agree. Anybody can choose the name of a context, and Docker Desktop
+// has kind nodes too.
 func loaderOf(target cluster, nodes []corev1.Node) *loader {
 	for _, candidate := range []string{target.context, target.name} {
 		kind, isKind := strings.CutPrefix(candidate, "kind-")
@@ -34,7 +35,8 @@ func loaderOf(target cluster, nodes []corev1.Node) *loader {
 				return kindLoader(kind, id, nodes)
 			case isK3d && strings.HasPrefix(node.Name, candidate+"-"):
 				return &loader{
-					program: "k3d", arguments: []string{"image", "import", "--cluster", k3d}, listCommands: listCommandsFor("docker", nodes),
+					program: "k3d", arguments: []string{"image", "import", "--cluster", k3d},
+					listCommands: listCommandsFor("docker", nodes),
 				}
 			case candidate != "" && node.Labels["minikube.k8s.io/name"] == candidate:
 				return &loader{

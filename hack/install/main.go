@@ -1,4 +1,4 @@
-// Command install takes KICK from a checkout to the cluster of the present context, and removes it again. It runs in the root of the
+// Command install takes KICK from a checkout to the cluster of the current context, and removes it again. It runs in the root of the
 // checkout, for `make install` and `make uninstall`. Arguments after the flags go to `helm upgrade`.
 package main
 
@@ -50,7 +50,7 @@ type installer struct {
 	version, image, namespace string
 	helmFlags                 []string
 	out                       io.Writer
-	// retryDelay parts two runs of the doctor.
+	// retryDelay is the time between two runs of the doctor.
 	retryDelay time.Duration
 	// env is added to the environment of the programs that run.
 	env []string
@@ -176,7 +176,7 @@ func (in installer) run(ctx context.Context, program string, arguments ...string
 	cmd := exec.CommandContext(ctx, program, arguments...)
 	// A killed Helm would leave its release pending, and refuse the next run.
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
-	// These variables would send Helm to another cluster than the announced one.
+	// These variables would send Helm to another cluster than the one that printTarget named.
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "HELM_KUBE") })
 	cmd.Env = append(cmd.Env, in.env...)
 	cmd.Stdout = in.out

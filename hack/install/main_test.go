@@ -25,7 +25,7 @@ import (
 	"github.com/kick-dev/kick/internal/testing/oidc"
 )
 
-// checkout is a folder with stand-ins for all programs, and a kubeconfig whose server knows only nodes.
+// checkout is a folder with fakes of all programs, and a kubeconfig whose server knows only nodes.
 type checkout struct {
 	*testing.T
 	installer
@@ -87,7 +87,7 @@ func (c *checkout) changeCode() {
 	}
 }
 
-// calls returns the programs that ran since the last look.
+// calls returns the programs that ran since the last call.
 func (c *checkout) calls() string {
 	calls, err := os.ReadFile("calls")
 	c.must(err)

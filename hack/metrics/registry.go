@@ -25,7 +25,7 @@ type recordingRegistry struct {
 }
 
 // Register implements prometheus.Registerer.
-func (c *recordingRegistry) Register(collector prometheus.Collector) error {
+func (r *recordingRegistry) Register(collector prometheus.Collector) error {
 	descriptions := make(chan *prometheus.Desc, 32)
 	collector.Describe(descriptions)
 	close(descriptions)
@@ -35,28 +35,29 @@ func (c *recordingRegistry) Register(collector prometheus.Collector) error {
 		if err != nil {
 			return err
 		}
-		if m.kind = kinds[description.String()]; m.kind == "" {
+		m.kind = kinds[description.String()]
+		if m.kind == "" {
 			return fmt.Errorf("metric %s has no type that this program knows", m.name)
 		}
-		c.metrics = append(c.metrics, m)
+		r.metrics = append(r.metrics, m)
 	}
 	return nil
 }
 
 // MustRegister implements prometheus.Registerer.
-func (c *recordingRegistry) MustRegister(collectors ...prometheus.Collector) {
+func (r *recordingRegistry) MustRegister(collectors ...prometheus.Collector) {
 	for _, collector := range collectors {
-		c.err = cmp.Or(c.err, c.Register(collector))
+		r.err = cmp.Or(r.err, r.Register(collector))
 	}
 }
 
 // Unregister implements prometheus.Registerer.
-func (c *recordingRegistry) Unregister(prometheus.Collector) bool { return false }
+func (r *recordingRegistry) Unregister(prometheus.Collector) bool { return false }
 
 // sorted are all metrics by name.
-func (c *recordingRegistry) sorted() ([]metric, error) {
-	slices.SortFunc(c.metrics, func(a, b metric) int { return cmp.Compare(a.name, b.name) })
-	return c.metrics, c.err
+func (r *recordingRegistry) sorted() ([]metric, error) {
+	slices.SortFunc(r.metrics, func(a, b metric) int { return cmp.Compare(a.name, b.name) })
+	return r.metrics, r.err
 }
 
 // kindsOf returns the type of each metric of a collector, by description. A vector has no series yet, so its Go type decides.

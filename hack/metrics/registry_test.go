@@ -27,7 +27,7 @@ func TestEveryKindOfMetricIsRecorded(t *testing.T) {
 		{name: "d", kind: "gauge", help: "help, with a comma", labels: []string{"x", "y"}},
 	}
 	if diff := cmp.Diff(want, got, cmp.AllowUnexported(metric{})); diff != "" {
-		t.Errorf("catalogue (-want +got):\n%s", diff)
+		t.Errorf("metrics (-want +got):\n%s", diff)
 	}
 }
 

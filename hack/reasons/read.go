@@ -19,7 +19,7 @@ type entry struct {
 	meaning, ends, advice string
 }
 
-// read returns the entries of a package in the order of its source, or every fault of its comments.
+// read returns the entries of a package in the order of its source, or every error in its comments.
 func read(folder string) ([]entry, error) {
 	paths, err := filepath.Glob(filepath.Join(folder, "*.go"))
 	if err != nil {

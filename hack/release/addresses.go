@@ -15,7 +15,7 @@ import (
 // upstream is the home that the sources name. The release of a fork replaces it.
 const upstream = "https://github.com/kick-dev/kick"
 
-// addresses are the places that the user has named. Each may be empty.
+// addresses are the destinations that the user has named. Each may be empty.
 type addresses struct {
 	repository string // OWNER/NAME on GitHub
 	image      string // without a tag

@@ -47,7 +47,10 @@ func (r *release) compile(build *exec.Cmd) error {
 	for packages := 0; lines.Scan(); {
 		if strings.ContainsAny(lines.Text(), " \t") {
 			r.progress("  %s", lines.Text())
-		} else if packages++; packages%packagesPerLine == 0 {
+			continue
+		}
+		packages++
+		if packages%packagesPerLine == 0 {
 			r.progress("  %d packages compiled", packages)
 		}
 	}

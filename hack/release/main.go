@@ -32,7 +32,8 @@ func main() {
 	flag.StringVar(&r.out, "out", "dist", "output folder, which is emptied first")
 	flag.BoolVar(&r.installOnly, "trial", false, "build only the binaries, the images and the chart, which suffice to install KICK")
 	flag.StringVar(&r.addresses.repository, "repository", "", "OWNER/NAME on GitHub, from which the links and the name of the image follow")
-	flag.StringVar(&r.addresses.image, "image", "", "the image without a tag; by default it follows from -repository, or else from the chart")
+	flag.StringVar(&r.addresses.image, "image", "",
+		"the image without a tag; by default it follows from -repository, or else from the chart")
 	flag.StringVar(&r.addresses.charts, "charts", "", "where -publish puts the chart; IMAGE/charts by default")
 	publish := flag.Bool("publish", false, "build nothing, and push the release in -out to the address that -repository or -image names")
 	flag.Parse()
@@ -63,7 +64,7 @@ type release struct {
 	chartArchive, manifest, checksum string // names of files in out
 }
 
-// step is a part of the work. A trial takes only the steps that an installation needs.
+// step is a part of the work. With -trial, only the steps that an installation needs run.
 type step struct {
 	name             string
 	do               func(context.Context) error
@@ -173,7 +174,7 @@ func (r *release) checkTag(ctx context.Context) error {
 	return nil
 }
 
-// check reads the release back and reports all faults at once.
+// check reads the release back and reports all errors at once.
 func (r *release) check(ctx context.Context) error {
 	errs := []error{checkFiles(r), checkSums(r), checkChart(r), checkManifest(r)}
 	for _, b := range r.binaries {

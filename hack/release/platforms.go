@@ -52,7 +52,7 @@ const (
 	pluginCommand  = kubectlPlugin + "kick"
 )
 
-// kubectlPlugin is how the names of commands for people begin.
+// kubectlPlugin is the prefix of the names of kubectl plugins.
 const kubectlPlugin = "kubectl-"
 
 // binary is a command for a platform.

@@ -238,7 +238,7 @@ func (u upload) send(options []remote.Option) error {
 	return remote.Push(u.tag, u.manifest, options...)
 }
 
-// hasStatus reports whether an error is a registry's answer with one of these statuses.
+// hasStatus reports whether an error is a registry's response with one of these statuses.
 func hasStatus(err error, statuses ...int) bool {
 	answer, ok := errors.AsType[*transport.Error](err)
 	return ok && slices.Contains(statuses, answer.StatusCode)

@@ -19,7 +19,7 @@ func TestRetryAfter(t *testing.T) {
 		"more than a duration holds":     {"9999999999999", "", 9223372036 * time.Second},
 		"a date":                         {"Thu, 06 Aug 2026 12:01:00 GMT", "", time.Minute},
 		"a date of a clock that differs": {"Thu, 06 Aug 2026 13:01:00 GMT", "Thu, 06 Aug 2026 13:00:00 GMT", time.Minute},
-		"a date that has passed":         {"Thu, 06 Aug 2026 11:59:00 GMT", "", 0},
+		"a date in the past":             {"Thu, 06 Aug 2026 11:59:00 GMT", "", 0},
 		"less than nothing":              {"-5", "", 0},
 		"nonsense":                       {"soon", "", 0},
 	} {

@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// sendTimeout bounds one attempt, from the name look-up to the end of the answer.
+	// sendTimeout limits one attempt, from the DNS lookup to the end of the response.
 	sendTimeout = 10 * time.Second
-	// maxResponseBytes is how much of an answer is read, so that the connection can be used again.
+	// maxResponseBytes is how much of a response is read, so that the connection can be reused.
 	maxResponseBytes = 64 << 10
 )
 

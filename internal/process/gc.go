@@ -6,12 +6,12 @@ import (
 	"runtime/debug"
 )
 
-// gcPercent is by how many percent the heap grows between two collections. The manager idles most of the time and holds its memory all
-// the time, so it spends more CPU time on collections than Go's default of 100 does.
+// gcPercent is the default for GOGC. The manager is idle most of the time but holds its memory all the time, so it trades CPU time for a
+// smaller heap than Go's default of 100 gives.
 const gcPercent = 20
 
-// TuneGC sets the pace of the garbage collector, unless GOGC does. It also ends the sampling of allocations if no profile is served,
-// because the samples stay for good.
+// TuneGC sets the garbage collector's target percentage, unless GOGC is set. It also turns off memory profiling if no profile is served,
+// because the samples are never freed.
 func TuneGC(profiling bool) {
 	if !profiling {
 		runtime.MemProfileRate = 0

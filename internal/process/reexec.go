@@ -1,5 +1,5 @@
-// Package process holds what the manager asks of its operating system and of Go: the node's clock, the pace of garbage collection, and
-// a new start after a lost lead.
+// Package process holds the manager's process-wide settings: the node's clock, the tuning of the garbage collector, and the restart of the
+// process after it loses the leader election.
 package process
 
 import (
@@ -9,14 +9,14 @@ import (
 	"syscall"
 )
 
-// IsLeaderElectionLost reports whether the manager stopped because it could not renew its Lease. controller-runtime signals that only by this
-// text.
+// IsLeaderElectionLost reports whether the manager stopped because it could not renew its Lease. controller-runtime signals that only by
+// this text.
 func IsLeaderElectionLost(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "leader election lost")
 }
 
 // Reexec executes the program again in this process, with the same arguments and environment. The kernel first ends every thread
-// and connection, so none of the former leader's work continues. The container does not exit, which avoids the kubelet's back-off.
+// and connection, so none of the previous leader's work continues. The container does not exit, which avoids the kubelet's back-off.
 // Reexec returns only on failure.
 func Reexec() error {
 	program, err := os.Executable()

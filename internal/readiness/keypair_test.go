@@ -54,10 +54,10 @@ func newKeyPair(t *testing.T, name string) keyPair {
 }
 
 // serve answers TLS with the certificate and returns the port.
-func (i keyPair) serve(t *testing.T) int {
+func (p keyPair) serve(t *testing.T) int {
 	t.Helper()
 	server := httptest.NewUnstartedServer(http.NotFoundHandler())
-	server.TLS = &tls.Config{Certificates: []tls.Certificate{i.certificate}}
+	server.TLS = &tls.Config{Certificates: []tls.Certificate{p.certificate}}
 	server.StartTLS()
 	t.Cleanup(server.Close)
 	return server.Listener.Addr().(*net.TCPAddr).Port

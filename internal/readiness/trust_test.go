@@ -54,7 +54,8 @@ func TestAReplicaIsReadyOnceItsCertificateIsTrusted(t *testing.T) {
 			if tc.want == "" && err != nil {
 				t.Errorf("error %v", err)
 			}
-			if tc.want != "" && (err == nil || !strings.Contains(err.Error(), tc.want)) {
+			matches := err != nil && strings.Contains(err.Error(), tc.want)
+			if tc.want != "" && !matches {
 				t.Errorf("error %v, want %q", err, tc.want)
 			}
 		})

@@ -57,12 +57,12 @@ func (s WebhookServing) servedCertificate(ctx context.Context) (*x509.Certificat
 	return connection.(*tls.Conn).ConnectionState().PeerCertificates[0], nil
 }
 
-// A replica reads the registration that its readiness depends on, and no other.
+// A replica reads only the ValidatingWebhookConfiguration that its readiness depends on.
 //
 // +kubebuilder:rbac:groups=admissionregistration.k8s.io,resources=validatingwebhookconfigurations,verbs=get,resourceNames=kick
 
-// WebhookTrust checks that the webhooks' registration holds the CA of the served certificate. If a replica were ready earlier, the API server
-// would refuse the first policy with "unknown authority".
+// WebhookTrust checks that the ValidatingWebhookConfiguration has the CA of the served certificate. If a replica were ready earlier, the
+// API server would refuse the first policy with "unknown authority".
 type WebhookTrust struct {
 	Live          client.Reader
 	Configuration string

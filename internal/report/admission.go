@@ -7,22 +7,22 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// AdmissionResult is an answer of a webhook, the value of the label verdict.
+// AdmissionResult is the result of an admission request, and the value of the label "verdict".
 type AdmissionResult string
 
-// The verdicts.
+// The results of admission requests.
 const (
-	// AdmissionAllowed: the write may pass.
+	// AdmissionAllowed: the webhook allows the write.
 	AdmissionAllowed AdmissionResult = "allowed"
-	// AdmissionWarned: the write passes with a warning.
+	// AdmissionWarned: the webhook allows the write with a warning.
 	AdmissionWarned AdmissionResult = "warned"
 	// AdmissionDenied: the webhook refuses the write.
 	AdmissionDenied AdmissionResult = "denied"
-	// AdmissionFailed: the webhook could not judge the write.
+	// AdmissionFailed: the webhook could not check the write.
 	AdmissionFailed AdmissionResult = "failed"
 )
 
-// Admission counts the answers of the webhooks.
+// Admission counts the responses of the webhooks.
 type Admission struct {
 	responses *prometheus.CounterVec
 	seconds   *prometheus.HistogramVec
@@ -51,7 +51,7 @@ func (a *Admission) InitWebhook(webhook string) {
 	a.seconds.WithLabelValues(webhook)
 }
 
-// RecordResponse counts one answer of a webhook and the time it took.
+// RecordResponse counts one response of a webhook and the time it took.
 func (a *Admission) RecordResponse(webhook string, result AdmissionResult, elapsed time.Duration) {
 	a.responses.WithLabelValues(webhook, string(result)).Inc()
 	a.seconds.WithLabelValues(webhook).Observe(elapsed.Seconds())

@@ -41,7 +41,8 @@ type Events struct {
 // maxNote is the API server's limit for a note, in bytes. The message of a condition can reach it, for example by quoting a refusal.
 const maxNote = 1024
 
-// emit emits an event, as a Warning if a person has to act. It joins the parts of the note by colons, and cuts a note that is too long.
+// emit emits an event, as a Warning if a user has to act. It joins the parts of the note with colons, and truncates a note that is too
+// long.
 func (e *Events) emit(regarding, related runtime.Object, warning bool, reason string, parts ...string) {
 	severity := corev1.EventTypeNormal
 	if warning {
@@ -71,7 +72,7 @@ func (e *Events) Kicked(workload runtime.Object, request *v1alpha1.KickRequest) 
 	e.emit(workload, request, false, EventKicked, "restarting because of "+DescribeRestart(record))
 }
 
-// RequestStatusChanged says what a stored status changed, if it is worth an event.
+// RequestStatusChanged emits the event for a change of a request's stored status.
 func (e *Events) RequestStatusChanged(workload runtime.Object, request *v1alpha1.KickRequest, reason, message string, stalled bool) {
 	switch phase := request.Status.Phase; {
 	case phase == v1alpha1.PhaseSucceeded:

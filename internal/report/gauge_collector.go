@@ -17,7 +17,7 @@ func (s *gaugeCollector) gauge(name, help string, labels ...string) func(value f
 	}
 }
 
-// Describe implements prometheus.Collector. That of CollectorFunc would collect, and nothing can be read yet at the registration.
+// Describe implements prometheus.Collector. CollectorFunc.Describe would collect the gauges, which cannot be read yet at registration.
 func (s *gaugeCollector) Describe(descriptions chan<- *prometheus.Desc) {
 	for _, description := range s.descriptions {
 		descriptions <- description

@@ -14,7 +14,7 @@ import (
 const (
 	// OutcomeStamped: the stamp was written.
 	OutcomeStamped = "stamped"
-	// OutcomeSucceeded: the rollout completed and every Pod carries the change.
+	// OutcomeSucceeded: the rollout completed and every Pod is up to date.
 	OutcomeSucceeded = "succeeded"
 	// OutcomeFailed: the rollout did not complete.
 	OutcomeFailed = "failed"
@@ -76,7 +76,8 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 			Buckets: []float64{1, 5, 10, 30, 60, 120, 300, 600, 900, 1800, 3600, 6 * 3600},
 		}),
 	}
-	startAtZero(m.observations, sourcerecord.Baseline, sourcerecord.Rebased, sourcerecord.NoChange, sourcerecord.MetaOnly, sourcerecord.ContentChanged)
+	startAtZero(m.observations,
+		sourcerecord.Baseline, sourcerecord.Rebased, sourcerecord.NoChange, sourcerecord.MetaOnly, sourcerecord.ContentChanged)
 	for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet, v1alpha1.ArgoRollout} {
 		ofKind := m.restarts.MustCurryWith(prometheus.Labels{"kind": string(kind)})
 		startAtZero(ofKind, OutcomeStamped, OutcomeSucceeded, OutcomeFailed, OutcomeDenied)
@@ -118,11 +119,11 @@ func observe(times prometheus.Histogram, elapsed time.Duration) {
 
 // Outcomes of a message, the values of the label outcome.
 const (
-	// MessageDelivered: the receiver took it.
+	// MessageDelivered: the receiver accepted the message.
 	MessageDelivered = "delivered"
-	// MessageFailed: the receiver did not, and it is sent again.
+	// MessageFailed: the attempt failed, and will be retried.
 	MessageFailed = "failed"
-	// MessageDropped: it is too old, or the receiver finds fault with it, and it is not sent again.
+	// MessageDropped: the message is too old or the receiver rejected it, and it will not be retried.
 	MessageDropped = "dropped"
 )
 

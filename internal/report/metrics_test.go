@@ -11,7 +11,7 @@ import (
 func TestNegativeDurationsCountAsZero(t *testing.T) {
 	registry := prometheus.NewPedanticRegistry()
 	metrics := NewMetrics(registry)
-	metrics.RecordRestartDelay(-4 * time.Minute) // Asked for by a person whose clock is ahead.
+	metrics.RecordRestartDelay(-4 * time.Minute) // Requested by a user whose clock is ahead.
 	metrics.RecordRolloutDuration(-time.Second)
 	families, err := registry.Gather()
 	if err != nil {

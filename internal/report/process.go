@@ -17,7 +17,7 @@ func RegisterBuild(registry prometheus.Registerer, version string) {
 	}).Set(1)
 }
 
-// RegisterLeader exports whether this replica leads, which it does once elected is closed.
+// RegisterLeader exports whether this replica is the leader, which it is once elected is closed.
 func RegisterLeader(registry prometheus.Registerer, elected <-chan struct{}) {
 	promauto.With(registry).NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "kick_leader",

@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// Causes lists the person and the changes that led to a restart.
+// Causes lists the manual restart, if any, and the changes that led to a restart.
 func Causes(record *v1alpha1.RestartRecord) []v1alpha1.SourceChange {
 	if record.Manual == nil {
 		return record.Sources
@@ -20,7 +20,8 @@ func Causes(record *v1alpha1.RestartRecord) []v1alpha1.SourceChange {
 	return slices.Concat([]v1alpha1.SourceChange{requester}, record.Sources)
 }
 
-// DescribeRestart says in one line what led to a restart and what it waited for. The person's reason comes last, because an event may cut it.
+// DescribeRestart says in one line what led to a restart and what it waited for. The user's reason comes last, because an event may
+// truncate it.
 func DescribeRestart(record *v1alpha1.RestartRecord) string {
 	parts := []string{sourceList(Causes(record), record.SourcesOmitted)}
 	if waited := record.Waited; waited != nil {
@@ -48,7 +49,7 @@ func DescribeRestart(record *v1alpha1.RestartRecord) string {
 	return strings.Join(parts, "; ")
 }
 
-// describeBypasses describes the exceptions by which a restart passed the gate, or let others pass.
+// describeBypasses lists the checks of the gate that a restart bypassed: windows before a certificate expires, and the wait for a canary.
 func describeBypasses(record *v1alpha1.RestartRecord) (parts []string) {
 	if expiry := record.Expiry; expiry != nil {
 		running := expiry.Certificate
@@ -99,8 +100,8 @@ func LogValues(record *v1alpha1.RestartRecord) []any {
 	if len(record.AlsoAsked) > 0 {
 		values = append(values, "alsoAskedBy", otherRequesters(record))
 	}
-	if passed := describeBypasses(record); len(passed) > 0 {
-		values = append(values, "exceptions", passed)
+	if bypasses := describeBypasses(record); len(bypasses) > 0 {
+		values = append(values, "exceptions", bypasses)
 	}
 	if record.ReplacedRestartAt != "" {
 		values = append(values, "replacedRestartAt", record.ReplacedRestartAt)

@@ -11,23 +11,23 @@ import (
 // StateCounts is how many requests and policies there are, by state.
 type StateCounts struct {
 	Requests map[v1alpha1.Phase]int
-	// Blocked counts the requests that wait, by the reason that holds them back.
+	// Blocked counts the waiting requests by the reason that blocks them.
 	Blocked map[string]int
-	// Stalled counts the requests that have not ended and that a person has to help.
+	// Stalled counts the open requests that cannot continue until a user fixes something.
 	Stalled int
-	// OldestWaiting is how long the oldest request that has not ended has been open, zero for none.
+	// OldestWaiting is the age of the oldest open request, zero for none.
 	OldestWaiting time.Duration
 	// Namespaces holds the namespaces that have an open or failed request.
 	Namespaces map[string]NamespaceCounts
 	// Policies counts policies by the status of their condition Ready.
 	Policies map[string]int
-	// LedgerRecords is the number of sources on record, of the leader alone.
+	// LedgerRecords is the number of sources in the ledger. Only the leader reports it.
 	LedgerRecords int
 	// ChecksDone and ChecksWaiting count the background checks of the leader.
 	ChecksDone, ChecksWaiting int
 }
 
-// NamespaceCounts counts the open and failed requests of one namespace. Its fields mean the same as those of Census.
+// NamespaceCounts counts the open and failed requests of one namespace. Its fields mean the same as in StateCounts.
 type NamespaceCounts struct {
 	Requests      map[v1alpha1.Phase]int
 	Stalled       int
@@ -46,7 +46,7 @@ var phases = []v1alpha1.Phase{
 	v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired, v1alpha1.PhaseFailed,
 }
 
-// RegisterStateCounts has a census taken whenever the metrics are read.
+// RegisterStateCounts registers gauges that call getCounts at each scrape.
 func RegisterStateCounts(registry prometheus.Registerer, getCounts func() (StateCounts, error)) {
 	s := &gaugeCollector{}
 	requests := s.gauge("kick_requests", "KickRequests by phase; the same on every replica.", "phase")

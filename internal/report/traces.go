@@ -46,7 +46,7 @@ const (
 // maxStates bounds the history of one request. The latest states are kept.
 const maxStates = 64
 
-// Traces exports one trace each time a request ends, dated by its status. A nil Traces exports nothing.
+// Traces exports one trace each time a request ends, with the timestamps of its status. A nil Traces exports nothing.
 type Traces struct{ tracer trace.Tracer }
 
 // NewTraces exports traces through a provider, which must not block.
@@ -78,12 +78,12 @@ func (t *Traces) RecordStatus(history *TraceHistory, old, stored *v1alpha1.KickR
 		history.add(state{phase: phase, reason: ready.Reason, since: now.Truncate(time.Microsecond)}) // The precision of the status.
 		return
 	}
-	passed := history.withEndTimes(stored.Status.CompletedAt.Time)
+	visited := history.withEndTimes(stored.Status.CompletedAt.Time)
 	*history = TraceHistory{}
-	if phase == v1alpha1.PhaseNoLongerRequired && !wasBlocked(old.Status.Phase, passed.states) {
-		return // Found fresh at first sight: nothing has happened.
+	if phase == v1alpha1.PhaseNoLongerRequired && !wasBlocked(old.Status.Phase, visited.states) {
+		return // The workload was fresh at the first check, so nothing has happened.
 	}
-	t.export(stored, ready, passed)
+	t.export(stored, ready, visited)
 }
 
 // add appends a state, unless the request is in that state already.
@@ -98,10 +98,11 @@ func (h *TraceHistory) add(now state) {
 	}
 }
 
-// withEndTimes says when each state ended.
+// withEndTimes sets the end of each state to the start of the next one. The last state lasts until end.
 func (h TraceHistory) withEndTimes(end time.Time) TraceHistory {
 	for i := len(h.states) - 1; i >= 0; i-- {
-		h.states[i].until, end = end, h.states[i].since
+		h.states[i].until = end
+		end = h.states[i].since
 	}
 	return h
 }
@@ -144,13 +145,13 @@ func attributesOf(request *v1alpha1.KickRequest, reason string, restart *v1alpha
 	return attributes
 }
 
-// export exports the spans of an ended request, from the first change by way of the restart to the end. It keeps these three times in
-// order, although a manual restart may be dated ahead.
-func (t *Traces) export(request *v1alpha1.KickRequest, ready *metav1.Condition, passed TraceHistory) {
+// export exports the spans of an ended request: from the first change, through the restart, to the end. It keeps these three times in
+// order, although the timestamp of a manual restart may be in the future.
+func (t *Traces) export(request *v1alpha1.KickRequest, ready *metav1.Condition, visited TraceHistory) {
 	status := &request.Status
 	restart := status.CurrentRollout
 	ended := status.CompletedAt.Time
-	if status.Phase == v1alpha1.PhaseNoLongerRequired { // In that phase, any rollout belongs to an earlier restart.
+	if status.Phase == v1alpha1.PhaseNoLongerRequired { // In that phase, the record belongs to an earlier restart.
 		restart = nil
 	}
 	stamped := ended
@@ -162,8 +163,8 @@ func (t *Traces) export(request *v1alpha1.KickRequest, ready *metav1.Condition, 
 		changed = timeutil.Earliest(changed, cause.ChangedAt.Time)
 	}
 	attributes := attributesOf(request, ready.Reason, restart)
-	if passed.omitted > 0 {
-		attributes = append(attributes, attributeWaitsOmitted.Int(passed.omitted))
+	if visited.omitted > 0 {
+		attributes = append(attributes, attributeWaitsOmitted.Int(visited.omitted))
 	}
 	ctx, root := t.tracer.Start(context.Background(), spanRestart, withTimestamp(changed), trace.WithAttributes(attributes...))
 	for _, cause := range status.Causes {
@@ -173,10 +174,10 @@ func (t *Traces) export(request *v1alpha1.KickRequest, ready *metav1.Condition, 
 		}
 		root.AddEvent(eventSourceChanged, withTimestamp(cause.ChangedAt.Time), trace.WithAttributes(attributes...))
 	}
-	t.waitSpans(t.span(ctx, spanBlocked, changed, stamped), passed.states, changed, stamped)
+	t.waitSpans(t.span(ctx, spanBlocked, changed, stamped), visited.states, changed, stamped)
 	if restart != nil {
 		// The rollout's own span already covers the state RollingOut.
-		others := slices.DeleteFunc(passed.states, func(s state) bool { return s.reason == v1alpha1.ReasonRollingOut })
+		others := slices.DeleteFunc(visited.states, func(s state) bool { return s.reason == v1alpha1.ReasonRollingOut })
 		t.waitSpans(t.span(ctx, spanRollout, stamped, ended), others, stamped, ended)
 	}
 	if status.Phase == v1alpha1.PhaseFailed {
@@ -185,7 +186,7 @@ func (t *Traces) export(request *v1alpha1.KickRequest, ready *metav1.Condition, 
 	root.End(withTimestamp(ended))
 }
 
-// waitSpans makes a span of each state, as far as it lies between two instants.
+// waitSpans creates a span for each state, clipped to the time between from and to.
 func (t *Traces) waitSpans(ctx context.Context, states []state, from, to time.Time) {
 	for _, s := range states {
 		begin := timeutil.Latest(from, s.since)
@@ -196,14 +197,15 @@ func (t *Traces) waitSpans(ctx context.Context, states []state, from, to time.Ti
 	}
 }
 
-// span makes a span that is over, and returns the context of its children.
+// span creates a finished span, and returns the context for its children.
 func (t *Traces) span(ctx context.Context, name string, from, to time.Time, attributes ...attribute.KeyValue) context.Context {
 	ctx, span := t.tracer.Start(ctx, name, withTimestamp(from), trace.WithAttributes(attributes...))
 	span.End(withTimestamp(to))
 	return ctx
 }
 
-// withTimestamp dates a span or an event as a stored request would. The version of the request that KICK has just written is more precise.
+// withTimestamp sets the time of a span or an event, truncated to the precision of a stored request. A request that KICK has just written
+// still has more precise times in memory.
 func withTimestamp(timestamp time.Time) trace.SpanEventOption {
 	return trace.WithTimestamp(timestamp.Truncate(time.Microsecond))
 }

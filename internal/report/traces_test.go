@@ -25,7 +25,7 @@ var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 // at is so many seconds after noon.
 func at(seconds float64) time.Time { return noon.Add(time.Duration(seconds * float64(time.Second))) }
 
-// micro is what a status holds of an instant.
+// micro truncates a time to the precision of a status.
 func micro(seconds float64) metav1.MicroTime {
 	return metav1.NewMicroTime(at(seconds).Truncate(time.Microsecond))
 }
@@ -77,7 +77,7 @@ func (s *traceFixture) setStatus(seconds float64, phase v1alpha1.Phase, reason s
 	return s
 }
 
-// stamped decides a restart.
+// stamped records the decision to restart.
 func (s *traceFixture) stamped(seconds float64) *traceFixture {
 	s.request.Status.CurrentRollout = &v1alpha1.Rollout{Stamp: fmt.Sprintf("stamp of %g", seconds), StartedAt: micro(seconds)}
 	return s.setStatus(seconds, v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping)
@@ -169,7 +169,7 @@ func TestEachEndOfARequestHasATrace(t *testing.T) {
 			},
 			[]string{"kick restart 0-10", "  held back 0-9", "    DryRun 1-9", "  rollout 9-10"},
 		},
-		"what holds up a rollout is part of it": {
+		"a wait during the rollout is part of its span": {
 			func(s *traceFixture) {
 				s.withCauses(map[string]float64{"db": 0}).stamped(1).rollingOut(1).setStatus(5, running, v1alpha1.ReasonPaused).
 					setStatus(8, running, v1alpha1.ReasonRollingOut).succeeded(10)
@@ -213,7 +213,7 @@ func TestEachEndOfARequestHasATrace(t *testing.T) {
 			},
 			[]string{"kick restart 20-30", "  held back 20-30", "    MinInterval 21-30"},
 		},
-		"Pods found fresh at first sight": {
+		"Pods that are fresh at the first check": {
 			func(s *traceFixture) {
 				s.withCauses(map[string]float64{"db": -3600}).setStatus(1, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
 			}, nil,
@@ -231,14 +231,14 @@ func TestEachEndOfARequestHasATrace(t *testing.T) {
 				s.withCauses(map[string]float64{"old": -3600}).setStatus(30, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
 			}, nil,
 		},
-		"a person who asks for a restart, by a clock that is ahead": {
+		"a manual restart from a clock that is ahead": {
 			func(s *traceFixture) {
 				s.request.Status.Causes = []v1alpha1.SourceChange{{Kind: v1alpha1.Manual, Name: "alice", ChangedAt: micro(60)}}
 				s.stamped(1).rollingOut(2).succeeded(5)
 			},
 			[]string{"kick restart 2-5", "  held back 2-2", "  rollout 2-5"},
 		},
-		"a person who asks by a clock that is ahead, and Pods that became fresh": {
+		"a manual restart from a clock that is ahead, and Pods that became fresh": {
 			func(s *traceFixture) {
 				s.request.Status.Causes = []v1alpha1.SourceChange{{Kind: v1alpha1.Manual, Name: "alice", ChangedAt: micro(60)}}
 				s.setStatus(1, gate, v1alpha1.ReasonOutsideSchedule).setStatus(5, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
@@ -251,13 +251,13 @@ func TestEachEndOfARequestHasATrace(t *testing.T) {
 			},
 			[]string{"kick restart 0-10", "  held back 0-10", "    Stamping 1-10", "  rollout 10-10"},
 		},
-		"waits end where the dates of the status begin": {
+		"waits end where the timestamps of the status begin": {
 			func(s *traceFixture) {
 				s.withCauses(map[string]float64{"db": 0}).stamped(1.0000004).rollingOut(1.5000006).succeeded(10)
 			},
 			[]string{"kick restart 0-10", "  held back 0-1.5", "    Stamping 1-1.5", "  rollout 1.5-10"},
 		},
-		"a request whose waits nobody remembers": {
+		"a request whose history was lost": {
 			func(s *traceFixture) {
 				s.withCauses(map[string]float64{"db": 0}).setStatus(1, gate, v1alpha1.ReasonOutsideSchedule)
 				s.history = TraceHistory{} // As after a restart of KICK.
@@ -351,7 +351,7 @@ func TestATraceKeepsTheLatestWaits(t *testing.T) {
 		t.Errorf("%d spans, want one for each state, and two", got)
 	}
 	if first := spans[1]; !first.StartTime.Equal(at(10)) {
-		t.Errorf("the first wait that is told began at %s", first.StartTime)
+		t.Errorf("the first exported wait began at %s", first.StartTime)
 	}
 	if root := spans[len(spans)-1]; !slices.Contains(root.Attributes, attributeWaitsOmitted.Int(10)) {
 		t.Errorf("nothing says that waits are missing: %v", root.Attributes)

@@ -23,7 +23,7 @@ func (e *Events) CertificateExpiresFirst(workload runtime.Object, request *v1alp
 	e.emit(workload, request, true, EventCertificateExpiresFirst, request.Status.Ready().Message)
 }
 
-// BudgetsForbidden says that a restart could not ask its PodDisruptionBudgets.
+// BudgetsForbidden says that KICK restarts without checking PodDisruptionBudgets, because RBAC denies reading them.
 func (e *Events) BudgetsForbidden(workload runtime.Object, request *v1alpha1.KickRequest) {
 	e.emit(workload, request, true, EventBudgetsForbidden,
 		"restarting without checking PodDisruptionBudgets, because KICK has no permission to list and watch poddisruptionbudgets.policy; "+

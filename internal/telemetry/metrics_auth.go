@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// allowCacheTTL and denyCacheTTL are how long the verdict on a token holds.
+	// allowCacheTTL and denyCacheTTL are how long the result for a token is cached.
 	allowCacheTTL = time.Minute
 	denyCacheTTL  = 30 * time.Second
 	// maxCachedResults bounds the memory that clients with random tokens can take.
@@ -28,15 +28,15 @@ const (
 	reviewTimeout    = 10 * time.Second
 )
 
-// metricsAuthorizer asks the API server who may read the metrics. The filter of controller-runtime does the same, but links much of an API server
-// into the manager, and takes a bad token for a failure of its own.
+// metricsAuthorizer asks the API server who may read the metrics. The filter of controller-runtime does the same, but links much of an API
+// server into the manager, and treats an invalid token as an internal error.
 type metricsAuthorizer struct {
 	tokenReviews  authentication.TokenReviewInterface
 	accessReviews authorization.SubjectAccessReviewInterface
 	results       *cache.LRUExpireCache
 }
 
-// MetricsAuthFilter is a FilterProvider. Its filter admits bearer tokens with the right to the path.
+// MetricsAuthFilter is a FilterProvider. Its filter allows bearer tokens that have the RBAC permission for the path.
 func MetricsAuthFilter(config *rest.Config, httpClient *http.Client) (metricsserver.Filter, error) {
 	authenticationClient, err := authentication.NewForConfigAndClient(config, httpClient)
 	if err != nil {
@@ -46,10 +46,14 @@ func MetricsAuthFilter(config *rest.Config, httpClient *http.Client) (metricsser
 	if err != nil {
 		return nil, fmt.Errorf("set up the SubjectAccessReview client: %w", err)
 	}
-	s := metricsAuthorizer{authenticationClient.TokenReviews(), authorizationClient.SubjectAccessReviews(), cache.NewLRUExpireCache(maxCachedResults)}
+	a := metricsAuthorizer{
+		tokenReviews:  authenticationClient.TokenReviews(),
+		accessReviews: authorizationClient.SubjectAccessReviews(),
+		results:       cache.NewLRUExpireCache(maxCachedResults),
+	}
 	return func(log logr.Logger, next http.Handler) (http.Handler, error) {
 		return http.HandlerFunc(func(response http.ResponseWriter, request *http.Request) {
-			status, err := s.authorize(request)
+			status, err := a.authorize(request)
 			if err != nil {
 				log.Error(err, "could not check whether a client has permission to read the metrics")
 			}
@@ -62,34 +66,35 @@ func MetricsAuthFilter(config *rest.Config, httpClient *http.Client) (metricsser
 	}, nil
 }
 
-// authorize returns the HTTP status that a request deserves.
-func (s metricsAuthorizer) authorize(request *http.Request) (int, error) {
+// authorize returns the HTTP status for a request: 200 if the request is allowed.
+func (a metricsAuthorizer) authorize(request *http.Request) (int, error) {
 	credentials := strings.Fields(request.Header.Get("Authorization"))
 	if len(credentials) != 2 || !strings.EqualFold(credentials[0], "Bearer") {
 		return http.StatusUnauthorized, nil
 	}
 	attributes := authorizationv1.NonResourceAttributes{Path: request.URL.Path, Verb: strings.ToLower(request.Method)}
 	key := sha256.Sum256([]byte(credentials[1] + " " + attributes.Verb + " " + attributes.Path))
-	if status, known := s.results.Get(key); known {
+	if status, known := a.results.Get(key); known {
 		return status.(int), nil
 	}
 	ctx, cancel := context.WithTimeout(request.Context(), reviewTimeout)
 	defer cancel()
-	status, err := s.review(ctx, credentials[1], &attributes)
+	status, err := a.review(ctx, credentials[1], &attributes)
 	switch {
 	case err != nil:
 		return http.StatusInternalServerError, err
 	case status == http.StatusOK:
-		s.results.Add(key, status, allowCacheTTL)
+		a.results.Add(key, status, allowCacheTTL)
 	default:
-		s.results.Add(key, status, denyCacheTTL)
+		a.results.Add(key, status, denyCacheTTL)
 	}
 	return status, nil
 }
 
-func (s metricsAuthorizer) review(ctx context.Context, token string, attributes *authorizationv1.NonResourceAttributes) (status int, err error) {
+func (a metricsAuthorizer) review(ctx context.Context, token string, attributes *authorizationv1.NonResourceAttributes,
+) (status int, err error) {
 	tokenReview := &authenticationv1.TokenReview{Spec: authenticationv1.TokenReviewSpec{Token: token}}
-	if tokenReview, err = s.tokenReviews.Create(ctx, tokenReview, metav1.CreateOptions{}); err != nil {
+	if tokenReview, err = a.tokenReviews.Create(ctx, tokenReview, metav1.CreateOptions{}); err != nil {
 		return 0, fmt.Errorf("review the token: %w", err)
 	}
 	if !tokenReview.Status.Authenticated {
@@ -103,7 +108,7 @@ func (s metricsAuthorizer) review(ctx context.Context, token string, attributes 
 	for name, values := range user.Extra {
 		accessReview.Spec.Extra[name] = authorizationv1.ExtraValue(values)
 	}
-	if accessReview, err = s.accessReviews.Create(ctx, accessReview, metav1.CreateOptions{}); err != nil {
+	if accessReview, err = a.accessReviews.Create(ctx, accessReview, metav1.CreateOptions{}); err != nil {
 		return 0, fmt.Errorf("check the permissions of %s: %w", user.Username, err)
 	}
 	if !accessReview.Status.Allowed {

@@ -1,4 +1,5 @@
-// Package telemetry sets up the manager's exporter of traces, and who may read its metrics. Package report decides what they say.
+// Package telemetry sets up the manager's trace exporter and the authorization of its metrics endpoint. Package report defines the traces
+// and metrics.
 package telemetry
 
 import (

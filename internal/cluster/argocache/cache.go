@@ -1,5 +1,5 @@
-// Package argocache watches the Rollouts of Argo Rollouts with their ReplicaSets. It watches nothing in a cluster without their CRD, and
-// no ReplicaSet until a policy asks for the kind.
+// Package argocache caches the Rollouts of Argo Rollouts with their ReplicaSets. It watches nothing in a cluster without their CRD, and no
+// ReplicaSets until a policy selects the kind.
 package argocache
 
 import (
@@ -29,11 +29,12 @@ const (
 
 // Cache implements workload.ArgoRolloutStore. Its functions have to be set before the watcher starts.
 type Cache struct {
-	// Needed reports whether a policy may ask for the kind in a namespace. The empty name stands for all namespaces.
+	// Needed reports whether a policy may select the kind in a namespace. The empty name stands for all namespaces.
 	Needed func(ctx context.Context, namespace string) (bool, error)
-	// OnChange is told of a Rollout whose ReplicaSets can be read, whenever it or one of them has changed.
+	// OnChange is called when a Rollout or one of its ReplicaSets changes, provided that the ReplicaSets can be read.
 	OnChange func(ctx context.Context, object client.Object, deleted bool)
-	// OnWorkloadRefChange is told of a Deployment that has got or lost its Rollout, and Turned of each change of the Availability.
+	// OnWorkloadRefChange is called for a Deployment that a Rollout starts or stops referencing. OnAvailabilityChange is called whenever
+	// the Availability changes.
 	OnWorkloadRefChange  func(...workload.Key)
 	OnAvailabilityChange func(context.Context)
 
@@ -47,7 +48,7 @@ func NewCache(watcher *dynamiccache.Watcher, namespaces []string) *Cache {
 		Resource: integration.ArgoRollouts.Resource, Namespaces: namespaces, Transform: decodeAndSlim(workload.SlimArgoRollout),
 		Indexes: map[string]func(any) []string{byWorkloadRef: workloadRefOf}, Wanted: c.neededAnywhere, OnChange: c.rolloutChanged,
 		OnAvailabilityChange: func(ctx context.Context) {
-			watcher.TriggerDiscovery() // The ReplicaSets may be wanted now.
+			watcher.TriggerDiscovery() // The ReplicaSets may be needed now.
 			c.availabilityChanged(ctx)
 		},
 	})
@@ -100,7 +101,8 @@ func (c *Cache) Availability(ctx context.Context) dynamiccache.Availability {
 	return c.replicaSets.WaitForSync(ctx)
 }
 
-// readable fails while a list is under way. Going on without Rollouts could pass a canary among them.
+// readable reports whether Rollouts can be read, and fails while a list is in progress. Continuing without the Rollouts could skip a canary
+// that is a Rollout.
 func (c *Cache) readable(ctx context.Context) (bool, error) {
 	found := c.Availability(ctx)
 	if found.State == dynamiccache.Pending {
@@ -117,7 +119,7 @@ func (c *Cache) Get(ctx context.Context, key workload.Key) (*workload.Rollout, e
 	return c.withReplicaSets(c.rollouts.Get(key.Namespace, key.Name)), nil
 }
 
-// List implements workload.ArgoRolloutStore. It has none for a cluster whose policies have never asked for the kind.
+// List implements workload.ArgoRolloutStore. The list is empty if no policy of the cluster has ever selected the kind.
 func (c *Cache) List(ctx context.Context, namespace string) (rollouts []*workload.Rollout, err error) {
 	if c.replicaSets.Availability().State != dynamiccache.Readable {
 		if needed, err := c.Needed(ctx, namespace); !needed {
@@ -134,7 +136,8 @@ func (c *Cache) List(ctx context.Context, namespace string) (rollouts []*workloa
 	return rollouts, nil
 }
 
-// Referencing implements workload.ArgoRolloutStore. A new Deployment may have come together with the CRD.
+// Referencing implements workload.ArgoRolloutStore. It repeats a discovery that is older than the Deployment, because the CRD may have been
+// installed together with the Deployment.
 func (c *Cache) Referencing(ctx context.Context, deployment *workload.Workload) (*workload.Rollout, error) {
 	found := c.rollouts.WaitForSyncSince(ctx, deployment.Object().GetCreationTimestamp().Time)
 	referencing := c.rollouts.ByIndex(byWorkloadRef, deployment.Key.Namespace+"/"+deployment.Key.Name)
@@ -152,7 +155,7 @@ func (c *Cache) Referencing(ctx context.Context, deployment *workload.Workload) 
 	}
 }
 
-// withReplicaSets gives a cached Rollout its ReplicaSets. It returns nil for nil.
+// withReplicaSets returns a cached Rollout with its ReplicaSets. It returns nil for nil.
 func (c *Cache) withReplicaSets(object any) *workload.Rollout {
 	r, found := object.(*workload.Rollout)
 	if !found {

@@ -28,13 +28,13 @@ func (c *Cache) replicaSetChanged(ctx context.Context, before, after any) {
 	}
 }
 
-// availabilityChanged makes up for the news that was held back while the ReplicaSets could not be read.
+// availabilityChanged replays the changes that were not reported while the ReplicaSets could not be read.
 func (c *Cache) availabilityChanged(ctx context.Context) {
 	c.Replay(ctx)
 	c.OnAvailabilityChange(ctx)
 }
 
-// Replay tells Changed of every Rollout, for a listener that comes late.
+// Replay calls OnChange for every Rollout, for a handler that is added late.
 func (c *Cache) Replay(ctx context.Context) {
 	for _, object := range c.rollouts.In(metav1.NamespaceAll) {
 		c.notify(ctx, object, false)

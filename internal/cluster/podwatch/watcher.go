@@ -1,5 +1,5 @@
-// Package podwatch notices the end of single Pods. KICK has no cache of Pods, and before Kubernetes 1.35 the status of a Deployment
-// does not change when a terminating Pod is gone.
+// Package podwatch watches single Pods until they have terminated. KICK has no cache of Pods, and before Kubernetes 1.35 the status of a
+// Deployment does not change when a terminating Pod is gone.
 package podwatch
 
 import (
@@ -18,13 +18,14 @@ import (
 )
 
 const (
-	// retryDelay follows a watch that fails or breaks. Without the right to watch, the caller so lists the Pods at this pace.
+	// retryDelay delays the callback after a watch fails or breaks. Without the permission to watch, the caller lists the Pods at this
+	// interval.
 	retryDelay = 5 * time.Second
-	// watchTimeout ends the watch of a Pod that never goes. A caller that still waits asks again.
+	// watchTimeout ends the watch of a Pod that never terminates. A caller that still waits calls Watch again.
 	watchTimeout = 10 * time.Minute
 )
 
-// Watcher watches one Pod for each call of Await.
+// Watcher watches one Pod for each call of Watch.
 type Watcher struct {
 	pods  metadata.Getter
 	clock clock.Clock
@@ -37,8 +38,8 @@ func NewWatcher(client metadata.Interface, clock clock.Clock) *Watcher {
 	return &Watcher{pods: client.Resource(corev1.SchemeGroupVersion.WithResource("pods")), clock: clock}
 }
 
-// Watch returns at once, and calls gone when the Pod has finished or may have. The version is that of a list that showed the Pod. A
-// Pod that is awaited already keeps its first callback.
+// Watch returns at once, and calls onTerminated when the Pod has terminated or may have. version is the resourceVersion of a list that
+// included the Pod. A Pod that is already watched keeps its first callback.
 func (w *Watcher) Watch(ctx context.Context, pod types.NamespacedName, version string, onTerminated func()) {
 	if _, alreadyWatched := w.watched.LoadOrStore(pod, nil); alreadyWatched {
 		return
@@ -54,7 +55,8 @@ func (w *Watcher) Watch(ctx context.Context, pod types.NamespacedName, version s
 	}()
 }
 
-// waitForTermination follows a Pod until it ends or the watch does. A finished Pod leaves the selector, so a finalizer does not hide its end.
+// waitForTermination watches a Pod, and reports whether the Pod terminated before the watch ended. A finished Pod no longer matches the
+// field selector, so a finalizer does not hide its termination.
 func (w *Watcher) waitForTermination(ctx context.Context, pod types.NamespacedName, version string) bool {
 	unfinished := fields.AndSelectors(fields.OneTermEqualSelector("metadata.name", pod.Name),
 		fields.OneTermNotEqualSelector("status.phase", string(corev1.PodSucceeded)),

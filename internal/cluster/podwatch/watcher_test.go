@@ -27,7 +27,7 @@ func TestAForbiddenWatchCallsBackAfterTheRetryDelay(t *testing.T) {
 		watcher.Watch(t.Context(), types.NamespacedName{Namespace: "shop", Name: "web-a"}, "7", func() { notified <- clock.Now() })
 		now := <-notified
 		if !now.After(began) {
-			t.Error("the caller looks again without a pause")
+			t.Error("the callback ran without a delay")
 		}
 		began = now
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Rollout makes an Argo Rollout an object for clients, which may read and patch it.
+// Rollout is an Argo Rollout as a client.Object, which clients may read and patch. The scheme derives the kind from the name of this type.
 type Rollout struct {
 	metav1.TypeMeta `json:",inline"`
 	argo.Rollout    `json:",inline"`
@@ -53,14 +53,14 @@ func (l *RolloutList) DeepCopyObject() runtime.Object {
 	return copied
 }
 
-// AddToScheme registers the kinds of workloads that are no part of Kubernetes.
+// AddToScheme registers the workload kinds that are not built into Kubernetes.
 func AddToScheme(scheme *runtime.Scheme) error {
 	scheme.AddKnownTypes(v1alpha1.ArgoRollout.GroupVersion(), &Rollout{}, &RolloutList{})
 	metav1.AddToGroupVersion(scheme, v1alpha1.ArgoRollout.GroupVersion())
 	return nil
 }
 
-// podTemplate returns the newest Pod template, with the sources of all templates from which evicted Pods would return.
+// podTemplate returns the newest Pod template, with the sources of all active ReplicaSets, because any of them may replace an evicted Pod.
 func (r *Rollout) podTemplate() PodTemplate {
 	read := func(cached *PodTemplate, template *corev1.PodTemplateSpec) PodTemplate {
 		if cached != nil {
@@ -89,7 +89,7 @@ func (r *Rollout) podTemplate() PodTemplate {
 	return newest
 }
 
-// WithReplicaSets returns the Rollout with those of the ReplicaSets that it controls. It shares memory with both.
+// WithReplicaSets returns a shallow copy of the Rollout with the ReplicaSets that it controls. The copy shares memory with the arguments.
 func (r *Rollout) WithReplicaSets(sets []appsv1.ReplicaSet) *Rollout {
 	joined := *r
 	joined.ReplicaSets = nil
@@ -101,7 +101,7 @@ func (r *Rollout) WithReplicaSets(sets []appsv1.ReplicaSet) *Rollout {
 	return &joined
 }
 
-// WithCachedReplicaSets is With for a Rollout and ReplicaSets from a cache.
+// WithCachedReplicaSets is WithReplicaSets for a Rollout and ReplicaSets from a cache.
 func (r *Rollout) WithCachedReplicaSets(cached []*ReplicaSet) *Rollout {
 	sets := make([]appsv1.ReplicaSet, len(cached))
 	templates := map[string]*PodTemplate{}
@@ -132,15 +132,15 @@ func SlimReplicaSet(set *ReplicaSet) {
 	set.Spec.Template = corev1.PodTemplateSpec{}
 }
 
-// EvictionProgress is what the Pods of an Argo Rollout show.
+// EvictionProgress is the state of an Argo Rollout according to its Pods.
 type EvictionProgress struct {
 	State    rollout.State
 	Revision *rollout.Revision
 	Eviction argo.Eviction
 }
 
-// EvictionProgress judges an Argo Rollout by the Pods that were last listed. It takes the ReplicaSets of the same inspection, because those of a
-// cache may be behind.
+// EvictionProgress derives the state of an Argo Rollout from the last list of Pods. It uses the ReplicaSets of the same inspection, because
+// cached ReplicaSets may be outdated.
 func (i *Inspection) EvictionProgress(ctx context.Context, now time.Time) (EvictionProgress, error) {
 	if err := i.listReplicaSets(ctx); err != nil {
 		return EvictionProgress{}, err

@@ -14,20 +14,20 @@ import (
 	"github.com/kick-dev/kick/internal/core/argo"
 )
 
-// ErrArgoRolloutsForbidden means that Rollouts may exist, and may not be listed.
+// ErrArgoRolloutsForbidden means that Argo Rollouts may exist, but RBAC denies listing them.
 var ErrArgoRolloutsForbidden = errors.New("the permission to list rollouts.argoproj.io is missing")
 
 // ArgoRolloutStore serves the Rollouts of Argo Rollouts. A cluster without their CRD has none.
 type ArgoRolloutStore interface {
 	// Get returns a Rollout with its ReplicaSets, nil if there is none.
 	Get(ctx context.Context, key Key) (*Rollout, error)
-	// List returns the Rollouts of a namespace, or of all, with their ReplicaSets. It leaves out those that may not be read.
+	// List returns the Rollouts of one namespace or of all namespaces, with their ReplicaSets. It omits Rollouts that RBAC forbids reading.
 	List(ctx context.Context, namespace string) ([]*Rollout, error)
 	// Referencing returns the Rollout that refers to a Deployment, nil for none. The result may lack its ReplicaSets.
 	Referencing(ctx context.Context, deployment *Workload) (*Rollout, error)
 }
 
-// LiveArgoRollouts reads Rollouts from the API server. It lists a namespace only once, so it serves one question on one goroutine.
+// LiveArgoRollouts reads Rollouts from the API server. It lists a namespace only once, so use it for one operation on one goroutine.
 type LiveArgoRollouts struct {
 	Live client.Reader
 
@@ -44,7 +44,7 @@ func isNotFoundOrNoKind(err error) bool {
 	return apierrors.IsNotFound(err) || meta.IsNoMatchError(err) || runtime.IsNotRegisteredError(err)
 }
 
-// Get implements Rollouts.
+// Get implements ArgoRolloutStore.
 func (l *LiveArgoRollouts) Get(ctx context.Context, key Key) (*Rollout, error) {
 	found := &Rollout{}
 	switch err := l.Live.Get(ctx, key.objectKey(), found); {
@@ -57,7 +57,7 @@ func (l *LiveArgoRollouts) Get(ctx context.Context, key Key) (*Rollout, error) {
 	return found.WithReplicaSets(sets), err
 }
 
-// List implements Rollouts.
+// List implements ArgoRolloutStore.
 func (l *LiveArgoRollouts) List(ctx context.Context, namespace string) ([]*Rollout, error) {
 	argoRollouts, err := l.listOnce(ctx, namespace)
 	if errors.Is(err, ErrArgoRolloutsForbidden) {
@@ -74,7 +74,7 @@ func (l *LiveArgoRollouts) List(ctx context.Context, namespace string) ([]*Rollo
 	return joined, err
 }
 
-// Referencing implements Rollouts.
+// Referencing implements ArgoRolloutStore.
 func (l *LiveArgoRollouts) Referencing(ctx context.Context, deployment *Workload) (*Rollout, error) {
 	argoRollouts, err := l.listOnce(ctx, deployment.Key.Namespace)
 	for _, r := range argoRollouts {
@@ -107,7 +107,7 @@ func (l *LiveArgoRollouts) listOnce(ctx context.Context, namespace string) ([]*R
 	return read.rollouts, read.err
 }
 
-// replicaSets lists those of Rollouts. A user who may not list them gets none, and later no list of Pods either.
+// replicaSets lists the ReplicaSets of Rollouts. A forbidden list counts as empty. The same user then fails to get the Pods too.
 func (l *LiveArgoRollouts) replicaSets(ctx context.Context, namespace string) ([]appsv1.ReplicaSet, error) {
 	var sets appsv1.ReplicaSetList
 	err := l.Live.List(ctx, &sets, client.InNamespace(namespace), client.HasLabels{argo.HashLabel})
@@ -117,7 +117,7 @@ func (l *LiveArgoRollouts) replicaSets(ctx context.Context, namespace string) ([
 	return sets.Items, nil
 }
 
-// argoRollouts returns where the client reads Rollouts.
+// argoRollouts returns the store from which the client reads Argo Rollouts.
 func (c *Client) argoRollouts() ArgoRolloutStore {
 	if c.ArgoRollouts != nil {
 		return c.ArgoRollouts
@@ -125,7 +125,7 @@ func (c *Client) argoRollouts() ArgoRolloutStore {
 	return &LiveArgoRollouts{Live: c.Live}
 }
 
-// ofArgoRollout wraps the answer of Rollouts.
+// ofArgoRollout converts the result of an ArgoRolloutStore to a Workload.
 func ofArgoRollout(found *Rollout, err error) (*Workload, error) {
 	if found == nil || err != nil {
 		return nil, err

@@ -15,7 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/intern"
 )
 
-// cacheEntry is what an informer holds in place of a workload's object. The metadata makes it an object for event handlers.
+// cacheEntry is stored in an informer instead of a workload's object. The metadata lets event handlers treat it as an object.
 type cacheEntry struct {
 	metav1.PartialObjectMetadata
 	workload Workload
@@ -61,7 +61,7 @@ func slimMetadata(object metav1.Object) metav1.ObjectMeta {
 	}
 }
 
-// sourceIndex finds workloads by "namespace/term".
+// sourceIndex finds workloads by "namespace/indexKey".
 const sourceIndex = "terms"
 
 // Cache is the Store of the manager. It reads informers whose transform is Slim, all of which have to exist before the first read.
@@ -78,7 +78,7 @@ type informer struct {
 // NewInformer is the type of the option by which controller-runtime creates informers.
 type NewInformer = func(toolscache.ListerWatcher, runtime.Object, time.Duration, toolscache.Indexers) toolscache.SharedIndexInformer
 
-// WrapNewInformer creates the informers of workloads, and leaves other kinds to next.
+// WrapNewInformer returns a NewInformer that creates the informers of workloads, and passes other kinds to next.
 func (c *Cache) WrapNewInformer(next NewInformer) NewInformer {
 	return func(lists toolscache.ListerWatcher, example runtime.Object, resync time.Duration, indexers toolscache.Indexers,
 	) toolscache.SharedIndexInformer {

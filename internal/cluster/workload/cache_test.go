@@ -120,7 +120,7 @@ func TestACachedWorkloadKnowsWhoOwnsItsStamp(t *testing.T) {
 			{Manager: manager, FieldsV1: metav1.NewFieldsV1(`{"f:` + v1alpha1.RestartedAtAnnotation + `":{}}`)},
 		}
 		if got := cached(t, web).HasOwnStamp(); got != own {
-			t.Errorf("written by %s: OwnStamp is %v", manager, got)
+			t.Errorf("written by %s: HasOwnStamp is %v", manager, got)
 		}
 	}
 }
@@ -144,7 +144,8 @@ func TestACachedArgoRolloutConsumesTheSourcesOfItsActiveReplicaSets(t *testing.T
 	if got := w.References(); len(got) != 1 || !slices.Equal(got[0].Keys, []string{"canary", "stable"}) {
 		t.Errorf("references %+v, want the keys canary and stable of one Secret", got)
 	}
-	if w, _ = workload.Of(web.WithCachedReplicaSets(nil)); w.References()[0].Name != "next" {
+	w, _ = workload.Of(web.WithCachedReplicaSets(nil))
+	if w.References()[0].Name != "next" {
 		t.Errorf("without ReplicaSets: references %+v, want those of its own template", w.References())
 	}
 }

@@ -16,29 +16,29 @@ import (
 type Store interface {
 	// Get returns a workload, nil if there is none.
 	Get(ctx context.Context, key Key) (*Workload, error)
-	// List returns the workloads of a namespace that have the term among their Terms. The empty term stands for all workloads, and may be
-	// combined with the empty name for all namespaces.
+	// List returns the workloads of a namespace whose IndexKeys include indexKey. The empty key matches all workloads, and may be combined
+	// with the empty namespace to list all namespaces.
 	List(ctx context.Context, namespace, indexKey string) ([]*Workload, error)
 }
 
 // Client reads and restarts workloads.
 type Client struct {
-	// Cache serves the built-in kinds, and Rollouts the Argo Rollouts. Live stands in for either if it is nil.
+	// Cache serves the built-in kinds, and ArgoRollouts the Argo Rollouts. If either is nil, the client uses Live for it.
 	Cache        Store
 	ArgoRollouts ArgoRolloutStore
 	// Live reads from the API server.
 	Live client.Reader
 	// Writer writes stamps.
 	Writer client.Writer
-	// SigningKey returns the key that signs the record of displaced stamps. Without it no record is kept.
+	// SigningKey returns the key that signs the record of overwritten stamps. If SigningKey is nil, no record is kept.
 	SigningKey func() []byte
 	// Namespaced is true if KICK may make no cluster-wide request. It then does not read nodes.
 	Namespaced bool
-	// IndexLocally makes up for the index that the API server lacks: a namespace is listed only once to find the workloads of sources. Such a
-	// client serves one question on one goroutine.
+	// IndexLocally makes the client list each namespace once and index the workloads by source, which the API server cannot do. Use such a
+	// client for one operation on one goroutine.
 	IndexLocally bool
 
-	// localIndex holds the workloads of an Unindexed client, by namespace and term.
+	// localIndex holds the workloads by namespace and index key, if IndexLocally is set.
 	localIndex map[string]map[string][]*Workload
 }
 
@@ -83,7 +83,7 @@ func (c *Client) InNamespace(ctx context.Context, namespace string) ([]*Workload
 	return c.list(ctx, namespace, "")
 }
 
-// find returns the workloads of a namespace that have a term.
+// find returns the workloads of a namespace that have an index key.
 func (c *Client) find(ctx context.Context, namespace, indexKey string) ([]*Workload, error) {
 	if !c.IndexLocally {
 		return c.list(ctx, namespace, indexKey)

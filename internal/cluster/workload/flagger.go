@@ -14,8 +14,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Flagger serves from a copy of its target, the primary, and replaces that copy's metadata at each promotion. People and GitOps tools
-// write only the target. So a Client returns each primary joined with its target, whose declarations and owner then count for it.
+// Flagger serves from a copy of its target, the primary, and replaces the primary's metadata at each promotion. Users and GitOps tools
+// write only the target. So a Client attaches the target to each primary, and the target's declarations and owner then apply to the
+// primary.
 
 // primarySuffix ends the names of the copies that Flagger makes of its target and of the sources that it tracks.
 const primarySuffix = "-primary"
@@ -44,12 +45,12 @@ func (c *Client) FlaggerPrimary(ctx context.Context, target Key) (*Workload, err
 	return primary, nil
 }
 
-// WithFlaggerTarget returns a workload from a watch as the client would return it.
+// WithFlaggerTarget attaches the Flagger target to a workload from a watch event, as the client's reads do.
 func (c *Client) WithFlaggerTarget(ctx context.Context, w *Workload) (*Workload, error) {
 	return attachFlaggerTarget(ctx, c.store(), w)
 }
 
-// attachFlaggerTarget gives a primary its target. It returns any other workload as it is, also nil.
+// attachFlaggerTarget returns a copy of a primary with its target. It returns any other workload unchanged, including nil.
 func attachFlaggerTarget(ctx context.Context, store Store, w *Workload) (*Workload, error) {
 	if w == nil {
 		return nil, nil
@@ -67,7 +68,8 @@ func attachFlaggerTarget(ctx context.Context, store Store, w *Workload) (*Worklo
 	return &joined, nil
 }
 
-// withPrimaries joins the workloads that a store has found for a term, and adds the primaries that have the term only by their targets.
+// withPrimaries attaches the Flagger targets to the workloads that a store has found for an index key. It adds the primaries that have the
+// key only through their targets.
 func (c *Client) withPrimaries(ctx context.Context, found []*Workload, indexKey string) (workloads []*Workload, err error) {
 	var primaries []*Workload
 	for i, w := range found {
@@ -91,15 +93,17 @@ func (c *Client) withPrimaries(ctx context.Context, found []*Workload, indexKey 
 // GitOpsWorkload is the workload that a GitOps tool knows: the target of a Flagger primary, or else the workload itself.
 func (w *Workload) GitOpsWorkload() *Workload { return cmp.Or(w.flaggerTarget, w) }
 
-// ReadsCopyOf reports whether a primary reads Flagger's copy in the place of a source. Changes of that source arrive by a promotion.
+// ReadsCopyOf reports whether a primary reads Flagger's copy instead of a source. Changes of that source reach it by a promotion.
 func (w *Workload) ReadsCopyOf(source sourceref.Source) bool {
 	consumes := func(name string) bool {
-		return slices.ContainsFunc(w.template.references, func(r sourceref.Reference) bool { return r.Kind == source.Kind && r.Name == name })
+		return slices.ContainsFunc(w.template.references, func(r sourceref.Reference) bool {
+			return r.Kind == source.Kind && r.Name == name
+		})
 	}
 	return w.flaggerTarget != nil && consumes(source.Name+primarySuffix) && !consumes(source.Name)
 }
 
-// declaresSources reports whether an annotation of the workload can add to the Terms of its primary.
+// declaresSources reports whether an annotation of the workload can add to the IndexKeys of its primary.
 func (w *Workload) declaresSources() bool {
 	for name := range w.object.GetAnnotations() {
 		if name == sourceref.ExtraSources || compat.IsReloaderAnnotation(name) || strings.HasPrefix(name, compat.WavePrefix) {
@@ -109,7 +113,7 @@ func (w *Workload) declaresSources() bool {
 	return false
 }
 
-// annotations returns those of the workload. A primary also has those of its target, and the declarations of both.
+// annotations returns the annotations of the workload. A primary also has the annotations of its target, and the declarations of both.
 func (w *Workload) annotations() map[string]string {
 	own := w.object.GetAnnotations()
 	if w.flaggerTarget == nil {

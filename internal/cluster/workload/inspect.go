@@ -15,14 +15,14 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// Inspection reads, from the API server, what runs under one workload. Each list is made at most once.
+// Inspection reads the revisions and Pods of one workload from the API server. Each list is made at most once.
 type Inspection struct {
 	live              client.Reader
 	namespaced        bool
 	workload          *Workload
 	replicaSets       []appsv1.ReplicaSet
 	replicaSetsListed bool
-	// PodsVersion is the version of the last list of the workload's Pods.
+	// PodsVersion is the resourceVersion of the last list of the workload's Pods.
 	PodsVersion string
 	// Pods are the Pods of the workload, as ListPods has found them.
 	Pods []corev1.Pod
@@ -33,11 +33,11 @@ func (c *Client) Inspect(workload *Workload) *Inspection {
 	return &Inspection{live: c.Live, namespaced: c.Namespaced, workload: workload}
 }
 
-// Revision returns the current revision of the workload, nil if there is none yet. That of an Argo Rollout comes from Evicted.
+// Revision returns the current revision of the workload, nil if there is none yet. For an Argo Rollout, use EvictionProgress.
 func (i *Inspection) Revision(ctx context.Context) (*rollout.Revision, error) {
 	w := i.workload
 	if w.GenerationNotObserved() {
-		return nil, nil // The status and the revisions still belong to the former spec.
+		return nil, nil // The status and the revisions still belong to the previous spec.
 	}
 	if w.kind.usesReplicaSets {
 		if err := i.listReplicaSets(ctx); err != nil {
@@ -69,7 +69,7 @@ func (i *Inspection) specUnchanged(ctx context.Context) (bool, error) {
 	return err == nil && current.GetUID() == i.workload.UID() && current.GetGeneration() == i.workload.Generation(), nil
 }
 
-// ListPods lists the Pods that belong to the workload. Stragglers, Obstacle and Evicted go by that list.
+// ListPods lists the Pods that belong to the workload. SummarizePods, Diagnose and EvictionProgress use that list.
 func (i *Inspection) ListPods(ctx context.Context) error {
 	var list corev1.PodList
 	if err := i.list(ctx, &list); err != nil {
@@ -89,7 +89,7 @@ func (i *Inspection) ListPods(ctx context.Context) error {
 	return nil
 }
 
-// PodsOfBudget lists the Pods that a budget selects, except those that are shutting down.
+// PodsOfBudget lists the Pods that a budget selects, except terminating Pods.
 func (i *Inspection) PodsOfBudget(ctx context.Context, budget disruption.Budget) ([]disruption.Pod, error) {
 	var list corev1.PodList
 	err := i.live.List(ctx, &list, client.InNamespace(i.workload.Key.Namespace), client.MatchingLabelsSelector{Selector: budget.Selector})

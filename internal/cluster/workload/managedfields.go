@@ -20,7 +20,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
-// stampField is the stamp as managedFields name it.
+// stampField is the key of the restartedAt annotation in managedFields.
 const stampField = `"f:` + v1alpha1.RestartedAtAnnotation + `"`
 
 // ownsField reports whether a field manager owns a field. Searching the text is enough, and much cheaper than parsing it.
@@ -40,7 +40,7 @@ func stampOwnedByOther(object metav1.Object, stamp string) bool {
 	return inManifest || slices.ContainsFunc(object.GetManagedFields(), another)
 }
 
-// HasOwnStamp reports whether the template has a stamp of KICK's on which no other writer has a claim.
+// HasOwnStamp reports whether the template has a stamp that KICK wrote, and that no other writer owns or has in a manifest.
 func (w *Workload) HasOwnStamp() bool {
 	_, hasOwnFormat := StampTime(w.Stamp())
 	return hasOwnFormat && !w.stampOwnedByOther
@@ -52,7 +52,7 @@ func StampTime(value string) (time.Time, bool) {
 	return at, err == nil && at.Nanosecond() != 0 && at.UTC().Format(time.RFC3339Nano) == value
 }
 
-// Manifest collects the traces of the manifest from which a workload is deployed. They are missing from a cached workload.
+// Manifest returns what the workload's metadata shows of the manifest from which it is deployed. A cached workload lacks that metadata.
 func (w *Workload) Manifest() gitops.Manifest {
 	manifest := gitops.Manifest{Labels: w.Labels(), Annotations: w.object.GetAnnotations()}
 	for _, entry := range w.object.GetManagedFields() {
@@ -66,7 +66,8 @@ func (w *Workload) Manifest() gitops.Manifest {
 	return manifest
 }
 
-// overwrittenRecord returns the record that goes with a new stamp. It is empty if KICK has only ever overwritten its own stamps.
+// overwrittenRecord returns the signed record of overwritten values to write with a new stamp. The record is empty if KICK has only ever
+// overwritten its own stamps.
 func (c *Client) overwrittenRecord(w *Workload, stamp string) (string, error) {
 	if c.SigningKey == nil || !w.kind.restartField.InTemplate() {
 		return "", nil
@@ -82,18 +83,19 @@ func (c *Client) overwrittenRecord(w *Workload, stamp string) (string, error) {
 	return record.Sign(key, w.Key.String(), stamp)
 }
 
-// maxReleaseAttempts bounds the tries of disown. Each write of the workload's status can reorder managedFields.
+// maxReleaseAttempts limits the attempts of releaseOwnership. Each write of the workload's status can reorder managedFields.
 const maxReleaseAttempts = 5
 
-// releaseOwnership gives up the ownership of the stamp where it could fail a server-side apply. The API server reports such a conflict before
-// the guard is asked. No write can set a field without owning it, so this takes a second write.
+// releaseOwnership removes KICK as a field manager of the stamp if that ownership could make a server-side apply conflict. The API server
+// reports such a conflict before it calls the webhook. No write can set a field without owning it, so this takes a second write.
 func (c *Client) releaseOwnership(ctx context.Context, stamped *Workload) (err error) {
 	if !stamped.Manifest().MayConflictOnApply() {
 		return nil
 	}
 	for range maxReleaseAttempts {
 		var patch []byte
-		if patch, err = releaseOwnershipPatch(stamped.object.GetManagedFields()); patch == nil {
+		patch, err = releaseOwnershipPatch(stamped.object.GetManagedFields())
+		if patch == nil {
 			return err
 		}
 		if err = c.Writer.Patch(ctx, stamped.EmptyObject(), client.RawPatch(types.JSONPatchType, patch),

@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// A rollout that stands still may wait for a node that is down.
+// A rollout that makes no progress may be waiting for a node that is not ready.
 // +kubebuilder:rbac:groups="",resources=nodes,verbs=get
 
 // SummarizePods finds out what the rollout of the current revision waits for. It reads the nodes of the Pods that are not ready.
@@ -24,14 +24,15 @@ func (i *Inspection) SummarizePods(ctx context.Context, current *rollout.Revisio
 	return found, err
 }
 
-// notReadyNodes reports which of the nodes are not ready. If KICK may not read nodes, unseen says why.
+// notReadyNodes reports which of the nodes are not ready. If KICK has no permission to read nodes, forbidden says why.
 func (i *Inspection) notReadyNodes(ctx context.Context, names []string) (notReady map[string]bool, forbidden string, err error) {
 	notReady = map[string]bool{}
 	for _, name := range names {
 		if i.namespaced {
 			return nil, "KICK is limited to some namespaces and does not read nodes", nil
 		}
-		if notReady[name], err = i.isNodeNotReady(ctx, name); apierrors.IsForbidden(err) {
+		notReady[name], err = i.isNodeNotReady(ctx, name)
+		if apierrors.IsForbidden(err) {
 			return nil, "the permission to get nodes is missing", nil
 		}
 		if err != nil {

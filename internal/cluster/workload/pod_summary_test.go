@@ -45,9 +45,9 @@ func TestNodesAreReadOnlyIfPermitted(t *testing.T) {
 		forbidden, namespaced bool
 		down, unseen          string
 	}{
-		"in the whole cluster":       {down: "gone silent"},
-		"without the right to do so": {forbidden: true, unseen: "permission to get nodes"},
-		"in some namespaces":         {namespaced: true, unseen: "limited to some namespaces"},
+		"in the whole cluster":   {down: "gone silent"},
+		"without the permission": {forbidden: true, unseen: "permission to get nodes"},
+		"in some namespaces":     {namespaced: true, unseen: "limited to some namespaces"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			requests := 0
@@ -57,7 +57,8 @@ func TestNodesAreReadOnlyIfPermitted(t *testing.T) {
 				interceptor.Funcs{Get: func(
 					ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption,
 				) error {
-					if requests++; tc.forbidden {
+					requests++
+					if tc.forbidden {
 						return apierrors.NewForbidden(schema.GroupResource{Resource: "nodes"}, key.Name, nil)
 					}
 					return c.Get(ctx, key, object, options...)

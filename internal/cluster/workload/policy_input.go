@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
-// ForPolicy is the workload as policies see it.
+// ForPolicy returns the fields of the workload that policies select by.
 func (w *Workload) ForPolicy() policy.Workload {
 	return policy.Workload{
 		Namespace: w.Key.Namespace, Kind: w.Key.Kind, Labels: w.Labels(), Owners: w.object.GetOwnerReferences(),
@@ -32,21 +32,27 @@ func (w *Workload) Owner() (name string) {
 	return name
 }
 
-// PolicyInputChanged reports whether an update of a cached workload matters to the policies that select it, or changes its sources. A stamp
-// does neither, and nor do scaling and the annotations that a controller keeps about its rollouts.
+// PolicyInputChanged reports whether an update of a cached workload changes its sources, or a field that policies select by. A restart does
+// neither, and nor do scaling and the revision annotation of a Deployment.
 func PolicyInputChanged(before, after client.Object) bool {
 	old, _ := Of(before)
 	now, _ := Of(after)
 	sameOwner := func(a, b metav1.OwnerReference) bool { return a.UID == b.UID }
-	return old.UID() != now.UID() || !maps.Equal(old.Labels(), now.Labels()) ||
-		!sameAnnotations(before.GetAnnotations(), after.GetAnnotations()) || !sameTemplate(&old.template, &now.template) ||
-		!slices.EqualFunc(before.GetOwnerReferences(), after.GetOwnerReferences(), sameOwner)
+	if old.UID() != now.UID() || !maps.Equal(old.Labels(), now.Labels()) {
+		return true
+	}
+	if !sameAnnotations(before.GetAnnotations(), after.GetAnnotations()) || !sameTemplate(&old.template, &now.template) {
+		return true
+	}
+	return !slices.EqualFunc(before.GetOwnerReferences(), after.GetOwnerReferences(), sameOwner)
 }
 
 // sameTemplate compares what policies select by, and the sources.
 func sameTemplate(old, now *PodTemplate) bool {
-	return maps.Equal(old.labels, now.labels) && sameAnnotations(old.annotations, now.annotations) &&
-		reflect.DeepEqual(old.references, now.references) && reflect.DeepEqual(old.classes, now.classes) &&
+	if !maps.Equal(old.labels, now.labels) || !sameAnnotations(old.annotations, now.annotations) {
+		return false
+	}
+	return reflect.DeepEqual(old.references, now.references) && reflect.DeepEqual(old.classes, now.classes) &&
 		slices.Equal(old.declared, now.declared)
 }
 

@@ -20,7 +20,7 @@ func (w *Workload) SecretProviderClasses() []sourceref.Reference {
 	return slices.Clone(w.template.classes)
 }
 
-// IndexKeys are the values by which a Store finds the workload: one for each source that it consumes or lists.
+// IndexKeys are the keys by which a Store finds the workload: one for each source that it consumes, or that its annotations list.
 func (w *Workload) IndexKeys() []string {
 	indexKeys := w.annotationIndexKeys()
 	for _, reference := range w.References() {
@@ -30,17 +30,18 @@ func (w *Workload) IndexKeys() []string {
 	return slices.Compact(indexKeys)
 }
 
-// Reference is the use that the workload makes of a source. If it consumes no such source, only another tool's annotation can name it.
+// Reference returns how the workload uses a source. If the workload does not consume the source, only another tool's annotation can name
+// it.
 func (w *Workload) Reference(source sourceref.Source) sourceref.Reference {
 	return sourceref.Find(w.References(), source)
 }
 
-// anyName stands for the patterns of a workload among its Terms. No source has this name.
+// anyName is the source name in the index key of a workload whose annotations have patterns. No source has this name.
 const anyName = "*"
 
 func annotationIndexKey(source sourceref.Source) string { return "listed/" + source.String() }
 
-// annotationIndexKeys returns the Terms for the sources that the annotations of other tools list.
+// annotationIndexKeys returns the index keys for the sources that the annotations of other tools list.
 func (w *Workload) annotationIndexKeys() (values []string) {
 	for _, tool := range []v1alpha1.Tool{v1alpha1.Reloader, v1alpha1.Wave} {
 		named, open := compat.TriggersOf(tool, w.ForPolicy().Annotated()).Listed()
@@ -54,8 +55,8 @@ func (w *Workload) annotationIndexKeys() (values []string) {
 	return values
 }
 
-// AnnotatedFor returns the workloads whose annotations for other tools may name a source, from the cache. The policies say whether that counts.
-// The index knows only the usual annotations, so if a policy has renamed some, any workload may name the source.
+// AnnotatedFor returns the cached workloads whose annotations for other tools may name a source. The policies decide whether those
+// annotations apply. The index knows only the default annotation names, so if a policy has renamed some, any workload may name the source.
 func (c *Client) AnnotatedFor(ctx context.Context, namespace string, source sourceref.Source, renamed bool) ([]*Workload, error) {
 	readsCopy := func(w *Workload) bool { return w.ReadsCopyOf(source) }
 	if renamed {
@@ -70,7 +71,7 @@ func (c *Client) AnnotatedFor(ctx context.Context, namespace string, source sour
 	return slices.DeleteFunc(Union(byName, byPattern), readsCopy), err
 }
 
-// NamedInAnnotation reports whether the annotation of another tool spells out the name of a source, from the cache.
+// NamedInAnnotation reports whether another tool's annotation on a cached workload names a source literally, and not by a pattern.
 func (c *Client) NamedInAnnotation(ctx context.Context, namespace string, source sourceref.Source) (bool, error) {
 	byName, err := c.find(ctx, namespace, annotationIndexKey(source))
 	return len(byName) > 0, err

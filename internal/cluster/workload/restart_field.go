@@ -23,7 +23,7 @@ const (
 // of the workload evicts the Pods.
 func (f Field) InTemplate() bool { return f != RestartAt }
 
-// Path leads from the top of a workload to the field.
+// Path is the path of the field in the workload's object.
 func (f Field) Path() []string {
 	if f.InTemplate() {
 		return []string{"spec", "template", "metadata", "annotations", string(f)}

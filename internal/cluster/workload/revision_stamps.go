@@ -8,7 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// RevisionStamps returns the values of a template annotation in the workload's own revisions, from any writer. It skips unreadable revisions.
+// RevisionStamps returns the values of a template annotation in the workload's own revisions, from any writer. It skips unreadable
+// revisions.
 func (i *Inspection) RevisionStamps(ctx context.Context, annotation string) (stamps []string, err error) {
 	add := func(annotations map[string]string) {
 		if stamp, stamped := annotations[annotation]; stamped {

@@ -17,14 +17,14 @@ import (
 	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
-// ErrWorkloadChanged means that the workload changed after it was judged, so nothing was written.
+// ErrWorkloadChanged means that the workload changed after KICK checked it, so nothing was written.
 var ErrWorkloadChanged = errors.New("the workload changed after KICK checked it")
 
 // ErrStampDropped says that the API server accepted the stamp and stored the workload without it.
 var ErrStampDropped = errors.New("the API server stored the workload without the annotation " + v1alpha1.RestartedAtAnnotation +
 	", or a Rollout without spec.restartAt; look for a mutating webhook or policy that removes it")
 
-// maxStampAttempts bounds how often a stamp is tried against a workload that is being changed elsewhere (scaled, say).
+// maxStampAttempts limits the attempts to stamp a workload that another writer keeps changing, for example by scaling it.
 const maxStampAttempts = 10
 
 // Stamp writes value to the restart field of the workload's kind. Preconditions bind the patch to one version of the workload. If there
@@ -36,7 +36,8 @@ func (c *Client) Stamp(ctx context.Context, checked *Workload, value string) err
 		if err != nil {
 			return err
 		}
-		if err = c.patch(ctx, current, value, record); !apierrors.IsConflict(err) {
+		err = c.patch(ctx, current, value, record)
+		if !apierrors.IsConflict(err) {
 			return err
 		}
 		if current, err = c.GetLive(ctx, checked.Key); err != nil {
@@ -49,7 +50,8 @@ func (c *Client) Stamp(ctx context.Context, checked *Workload, value string) err
 	return ErrWorkloadChanged
 }
 
-// CancelRestart removes the stamp from exactly this version of a workload whose Pods are evicted. That stops its restart, and rolls nothing.
+// CancelRestart removes the stamp from exactly this version of a workload that restarts by eviction. That stops the evictions, and starts
+// no rollout.
 func (c *Client) CancelRestart(ctx context.Context, checked *Workload) error {
 	return c.patch(ctx, checked, "", "")
 }
@@ -69,7 +71,7 @@ func (c *Client) patch(ctx context.Context, checked *Workload, value, record str
 	if !ok || stored.Stamp() != value {
 		return ErrStampDropped
 	}
-	if err := c.releaseOwnership(ctx, stored); err != nil { // The restart has begun all the same.
+	if err := c.releaseOwnership(ctx, stored); err != nil { // The restart has started despite the error.
 		logr.FromContextOrDiscard(ctx).Error(err, "KICK still owns the restartedAt annotation, so a server-side apply of another value "+
 			"needs --force-conflicts")
 	}
@@ -81,7 +83,8 @@ func sameForDecision(checked, current *Workload) bool {
 	if current == nil || checked.UID() != current.UID() {
 		return false
 	}
-	// A rollout that was decided on a live read tolerates scaling. A cache may be far behind, and evictions start no Pod ahead.
+	// A decision about a live read tolerates scaling. A cached workload may be far behind, and a restart by eviction starts no Pod before
+	// it evicts one, so these need a stricter comparison.
 	if !checked.cached && checked.kind.restartField.InTemplate() {
 		return checked.state.Paused == current.state.Paused && checked.template.digest == current.template.digest
 	}

@@ -16,8 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
-// A cache that lags behind does not come about on demand, so what the API server has is changed here after the cache was
-// filled.
+// A test cannot make a cache lag, so it changes the object in the API server after the cache was filled.
 func TestAnOutdatedCachedWorkloadIsStampedIfNoCheckedFieldChanged(t *testing.T) {
 	const stamp = "2026-08-06T12:00:00.123456789Z"
 	for name, tc := range map[string]struct {
@@ -25,7 +24,7 @@ func TestAnOutdatedCachedWorkloadIsStampedIfNoCheckedFieldChanged(t *testing.T) 
 		want   error
 	}{
 		"nothing": {change: func(*appsv1.Deployment) {}},
-		"a count in the status that changes no verdict": {
+		"a count in the status that changes no decision": {
 			change: func(d *appsv1.Deployment) { d.Status.Conditions = []appsv1.DeploymentCondition{{Type: "Available"}} },
 		},
 		"an annotation": {change: func(d *appsv1.Deployment) { d.Annotations = map[string]string{"team": "web"} }},

@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// PodTemplate is what KICK reads of a Pod template.
+// PodTemplate holds the fields of a Pod template that KICK reads.
 type PodTemplate struct {
 	labels, annotations map[string]string
 	// digest identifies the whole template.
@@ -37,15 +37,14 @@ func readTemplate(template *corev1.PodTemplateSpec) PodTemplate {
 	}
 }
 
-// slim returns the template for a cache. It has no spec. A later policy may give Reloader's annotations any name, so only the value
-// tells which annotations can go.
+// slim returns the template for a cache, without the spec and without annotations that KICK never reads.
 func (t PodTemplate) slim() PodTemplate {
 	all := t.annotations
 	t.spec = nil
 	t.labels = intern.Map(t.labels)
 	t.annotations = nil
 	for name, value := range all {
-		if name == v1alpha1.RestartedAtAnnotation || compat.IsReloaderAnnotation(name) || sourceref.ResemblesExtraSources(name) || !compat.IsOpaqueValue(value) {
+		if keepInCache(name, value) {
 			if t.annotations == nil {
 				t.annotations = map[string]string{}
 			}
@@ -54,4 +53,11 @@ func (t PodTemplate) slim() PodTemplate {
 	}
 	t.annotations = intern.Map(t.annotations)
 	return t
+}
+
+// keepInCache reports whether KICK may need an annotation of a Pod template. A later policy may give Reloader's annotations any name, so
+// only the value shows that an annotation can be dropped.
+func keepInCache(name, value string) bool {
+	knownName := name == v1alpha1.RestartedAtAnnotation || compat.IsReloaderAnnotation(name) || sourceref.ResemblesExtraSources(name)
+	return knownName || !compat.IsOpaqueValue(value)
 }

@@ -1,5 +1,5 @@
-// Package workload is the one seam over the kinds of workloads: it reads them, their revisions and their Pods, and writes the
-// stamp. It decides nothing.
+// Package workload hides the differences between the workload kinds. It reads workloads, their revisions and their Pods, and writes the
+// stamp: the restartedAt annotation, or spec.restartAt of an Argo Rollout. It decides nothing.
 package workload
 
 import (
@@ -43,7 +43,7 @@ type Workload struct {
 	selector *metav1.LabelSelector
 	template PodTemplate
 	state    rollout.State
-	// observedGeneration is the generation that the controller of the workload has seen.
+	// observedGeneration is the generation that the workload's controller has observed.
 	observedGeneration int64
 	// appliedByHelm is the result of helm.LastApply, in seconds since 1970.
 	appliedByHelm int64
@@ -53,7 +53,7 @@ type Workload struct {
 	updateRevision string
 	// workloadRef names the Deployment whose template an Argo Rollout runs.
 	workloadRef string
-	// flaggerTarget is the workload of which this one is the Flagger primary, nil for none. Only a Client sets it.
+	// flaggerTarget is the Flagger target if this workload is its primary, and nil otherwise. Only a Client sets it.
 	flaggerTarget *Workload
 	// hasUpdatedPods is true if a Deployment counts Pods of its current template.
 	hasUpdatedPods bool
@@ -66,7 +66,7 @@ type Workload struct {
 // Object is the object from which the workload was read. For a cached workload it has only the metadata, without managedFields.
 func (w *Workload) Object() client.Object { return w.object }
 
-// EmptyObject returns an object with only the name of the workload, to receive the answer to a patch.
+// EmptyObject returns an object with only the namespace and name of the workload, to receive the response to a patch.
 func (w *Workload) EmptyObject() client.Object {
 	object := w.kind.object()
 	object.SetNamespace(w.Key.Namespace)
@@ -86,7 +86,7 @@ func (w *Workload) ResourceVersion() string { return w.object.GetResourceVersion
 // Labels of the workload itself.
 func (w *Workload) Labels() labels.Set { return w.object.GetLabels() }
 
-// Candidate is the workload as a selector sees it.
+// Candidate returns the name and the labels that selectors are matched against.
 func (w *Workload) Candidate() policy.SelectorCandidate {
 	return policy.SelectorCandidate{Name: string(w.Key.Kind) + " " + w.Key.Name, Labels: w.Labels(), PodLabels: w.PodLabels()}
 }
@@ -110,7 +110,9 @@ func (w *Workload) Writes() []rollout.ManagerWrite {
 		if entry.Manager == v1alpha1.FieldManager || entry.Subresource != "" || entry.Time == nil {
 			continue
 		}
-		writes = append(writes, rollout.ManagerWrite{Manager: entry.Manager, At: entry.Time.Time, OwnsTemplate: ownsField(entry, `"f:template"`)})
+		writes = append(writes, rollout.ManagerWrite{
+			Manager: entry.Manager, At: entry.Time.Time, OwnsTemplate: ownsField(entry, `"f:template"`),
+		})
 	}
 	return writes
 }
@@ -124,10 +126,10 @@ func (w *Workload) Stamp() string { return w.stamp }
 // TemplateAnnotations are the annotations of the Pod template. A cached workload lacks checksums and JSON.
 func (w *Workload) TemplateAnnotations() map[string]string { return w.template.annotations }
 
-// RolloutState is the state of the present rollout.
+// RolloutState is the state of the current rollout.
 func (w *Workload) RolloutState() rollout.State { return w.state }
 
-// GenerationNotObserved reports whether the controller of the workload has yet to see its present spec.
+// GenerationNotObserved reports whether the workload's controller has not yet observed the current generation.
 func (w *Workload) GenerationNotObserved() bool { return w.observedGeneration < w.Generation() }
 
 // TemplateID identifies the current Pod template of this workload.

@@ -7,8 +7,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// TemplateUser returns the workload that runs the template of another, nil for none: the primary of a Flagger target, or the Argo Rollout
-// with a workloadRef to it. Nothing on the workload itself shows either. The error may be ErrArgoRolloutsForbidden.
+// TemplateUser returns the workload that runs the template of w, nil for none. That is the primary of a Flagger target, or the Argo Rollout
+// with a workloadRef to w. No field of w shows either relation. The error may be ErrArgoRolloutsForbidden.
 func (c *Client) TemplateUser(ctx context.Context, w *Workload) (*Workload, error) {
 	primary, err := c.FlaggerPrimary(ctx, w.Key)
 	if primary != nil || err != nil || w.Key.Kind != v1alpha1.Deployment {
@@ -17,20 +17,22 @@ func (c *Client) TemplateUser(ctx context.Context, w *Workload) (*Workload, erro
 	return ofArgoRollout(c.argoRollouts().Referencing(ctx, w))
 }
 
-// ReplacingArgoRollout returns the Argo Rollout that has all Pods of a Deployment's template, nil for none. A Deployment may keep Pods of its own, or
-// lend to several Rollouts. Flagger's primary reads copies of the sources, so it cannot stand in either.
+// ReplacingArgoRollout returns the Argo Rollout that runs all Pods of a Deployment's template. It returns nil if the Deployment has Pods of
+// its own, or unless exactly one Rollout references it. Flagger's primary does not replace its target, because it reads copies of the
+// sources.
 func (c *Client) ReplacingArgoRollout(ctx context.Context, w *Workload) (*Workload, error) {
 	if state := w.RolloutState(); w.Key.Kind != v1alpha1.Deployment || state.Replicas > 0 || !state.Complete {
 		return nil, nil
 	}
 	argoRollouts, err := c.argoRollouts().List(ctx, w.Key.Namespace)
-	if argoRollouts = slices.DeleteFunc(argoRollouts, func(r *Rollout) bool { return r.ReferencedDeployment() != w.Key.Name }); len(argoRollouts) != 1 {
+	argoRollouts = slices.DeleteFunc(argoRollouts, func(r *Rollout) bool { return r.ReferencedDeployment() != w.Key.Name })
+	if len(argoRollouts) != 1 {
 		return nil, err
 	}
 	return ofArgoRollout(argoRollouts[0], err)
 }
 
-// ReferencedWorkload names the workload whose template this one runs. It reports false if there is none.
+// ReferencedWorkload names the workload whose template w runs: the target of a workloadRef or of Flagger. It reports false for none.
 func (w *Workload) ReferencedWorkload() (Key, bool) {
 	if w.workloadRef != "" {
 		return Key{Namespace: w.Key.Namespace, Kind: v1alpha1.Deployment, Name: w.workloadRef}, true

@@ -47,7 +47,8 @@ func rolloutOf(t *testing.T, changed string, sets ...int32) *argo.Rollout {
 func podsOf(letters string) (pods []corev1.Pod) {
 	for i, letter := range letters {
 		pod := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("web-", i), Labels: labels.Set{"app": "web"}}}
-		if pod.CreationTimestamp = metav1.NewTime(noon); !strings.ContainsRune("nN", letter) {
+		pod.CreationTimestamp = metav1.NewTime(noon)
+		if !strings.ContainsRune("nN", letter) {
 			pod.CreationTimestamp = metav1.NewTime(noon.Add(-time.Second))
 		}
 		if letter == 'x' {
@@ -65,15 +66,15 @@ func TestOnlyPodsShowTheEndOfARestart(t *testing.T) {
 	const due, done = `{"spec":{"restartAt":"2026-08-06T14:00:00.9+02:00"}}`, `{"spec":{"restartAt":"2026-08-06T12:00:00Z"},
 		"status":{"restartedAt":"2026-08-06T12:00:00Z"}}`
 	for name, tc := range map[string]struct {
-		rollout, pods            string
-		complete, failed, proves bool
+		rollout, pods               string
+		complete, failed, hasCutoff bool
 	}{
 		"no restart":                       {rollout: `{}`, pods: "oooo", complete: true},
-		"an old Pod stays":                 {rollout: due, pods: "onnn", proves: true},
-		"the status is late":               {rollout: due, pods: "nnnn", complete: true, proves: true},
-		"a new Pod is not ready":           {rollout: done, pods: "nnnN", proves: true},
-		"a replacement does not exist yet": {rollout: done, pods: "xnnn", proves: true},
-		"an old Pod shuts down":            {rollout: done, pods: "xnnnn", complete: true, proves: true},
+		"an old Pod stays":                 {rollout: due, pods: "onnn", hasCutoff: true},
+		"the status is late":               {rollout: due, pods: "nnnn", complete: true, hasCutoff: true},
+		"a new Pod is not ready":           {rollout: done, pods: "nnnN", hasCutoff: true},
+		"a replacement does not exist yet": {rollout: done, pods: "xnnn", hasCutoff: true},
+		"an old Pod shuts down":            {rollout: done, pods: "xnnnn", complete: true, hasCutoff: true},
 		"the controller has left a Pod":    {rollout: done, pods: "onnn", failed: true},
 		"a restart is scheduled":           {rollout: `{"spec":{"restartAt":"2026-08-06T13:00:00Z"}}`, pods: "oooo", complete: true},
 	} {
@@ -81,7 +82,8 @@ func TestOnlyPodsShowTheEndOfARestart(t *testing.T) {
 			r := rolloutOf(t, tc.rollout, 4)
 			state := r.StateFromPods(podsOf(tc.pods), noon.Add(time.Minute))
 			cutoff := r.Revision(state).CreatedAt
-			if state.Complete != tc.complete || state.Failed != tc.failed || cutoff.Equal(noon) != tc.proves || cutoff.IsZero() == tc.proves {
+			wrongCutoff := cutoff.Equal(noon) != tc.hasCutoff || cutoff.IsZero() == tc.hasCutoff
+			if state.Complete != tc.complete || state.Failed != tc.failed || wrongCutoff {
 				t.Errorf("got %+v with Pods since %v", state, cutoff)
 			}
 		})
@@ -99,25 +101,25 @@ func TestOnlyAProgressingReleaseBlocksARestart(t *testing.T) {
 		`{"status":{"currentPodHash":"b"},"spec":{"paused":true}}`:                           false,
 	} {
 		if got := rolloutOf(t, changed, 3, 1).State().ReleaseInProgress; got != want {
-			t.Errorf("%s: releasing is %t", changed, got)
+			t.Errorf("%s: ReleaseInProgress is %t", changed, got)
 		}
 	}
 }
 
 func TestTheStampIsTheSecondAfterTheChange(t *testing.T) {
 	for name, tc := range map[string]struct {
-		change time.Duration
-		former string
-		want   string
+		change   time.Duration
+		previous string
+		want     string
 	}{
 		"a change within a second":     {change: -5500 * time.Millisecond, want: "11:59:55"},
 		"a change on the second":       {change: -6 * time.Second, want: "11:59:55"},
 		"a change of this moment":      {want: "12:00:01"},
-		"a wish from a wrong clock":    {change: time.Minute, want: "12:00:01"},
-		"the value was worked off":     {change: -time.Minute, former: "2026-08-06T11:59:30Z", want: "11:59:31"},
-		"another restart is scheduled": {change: -time.Minute, former: "2026-08-06T13:00:00Z", want: "11:59:01"},
+		"a requester's clock is ahead": {change: time.Minute, want: "12:00:01"},
+		"the value was handled":        {change: -time.Minute, previous: "2026-08-06T11:59:30Z", want: "11:59:31"},
+		"another restart is scheduled": {change: -time.Minute, previous: "2026-08-06T13:00:00Z", want: "11:59:01"},
 	} {
-		if got := argo.NextStamp(noon.Add(tc.change), noon, tc.former); got != "2026-08-06T"+tc.want+"Z" {
+		if got := argo.NextStamp(noon.Add(tc.change), noon, tc.previous); got != "2026-08-06T"+tc.want+"Z" {
 			t.Errorf("%s: got %s, want %s", name, got, tc.want)
 		}
 	}
@@ -130,7 +132,7 @@ func TestEvictedPodsReturnFromTheirReplicaSets(t *testing.T) {
 		got += set.Spec.Template.Spec.Hostname
 	}
 	if got != "ab" || r.ReferencedReplicaSet().Spec.Template.Spec.Hostname != "c" || r.ReferencedDeployment() != "model" {
-		t.Errorf("Pods return from %q, the template is %q, the lender %q", got, r.ReferencedReplicaSet().Spec.Template.Spec.Hostname, r.ReferencedDeployment())
+		t.Errorf("Pods return from %q, the template is %q, the referenced Deployment %q", got, r.ReferencedReplicaSet().Spec.Template.Spec.Hostname, r.ReferencedDeployment())
 	}
 	if got := metav1.FormatLabelSelector(r.Selector()); got != "app=web,"+argo.HashLabel {
 		t.Errorf("the selector is %s", got)
@@ -153,14 +155,14 @@ func TestEvictionBlockedMessage(t *testing.T) {
 		budgets       []disruption.Budget
 		want          string
 	}{
-		"nothing":         {`{}`, "oooo", []disruption.Budget{budget("one", "web", 3), budget("other", "api", 4)}, ""},
-		"two budgets":     {`{}`, "oooo", []disruption.Budget{budget("two", "web", 1), budget("one", "web", 1)}, "one, two select the same"},
-		"never any room":  {`{}`, "oooo", []disruption.Budget{budget("one", "web", 4)}, "one allows no disruptions"},
-		"a crashing Pod":  {`{}`, "ooOo", nil, "do not recover: web-2"},
-		"room beside it":  {`{"spec":{"strategy":{"canary":{"maxUnavailable":"50%"}}}}`, "ooOo", nil, ""},
-		"a missing Pod":   {`{}`, "ooo", nil, "do not exist"},
-		"an invalid spec": {`{"status":{"conditions":[{"type":"InvalidSpec","status":"True"}]}}`, "oooo", nil, "InvalidSpec"},
-		"no controller":   {`{"metadata":{"generation":3}}`, "oooo", nil, "has not observed"},
+		"nothing":          {`{}`, "oooo", []disruption.Budget{budget("one", "web", 3), budget("other", "api", 4)}, ""},
+		"two budgets":      {`{}`, "oooo", []disruption.Budget{budget("two", "web", 1), budget("one", "web", 1)}, "one, two select the same"},
+		"no disruptions":   {`{}`, "oooo", []disruption.Budget{budget("one", "web", 4)}, "one allows no disruptions"},
+		"a crashing Pod":   {`{}`, "ooOo", nil, "do not recover: web-2"},
+		"maxUnavailable 2": {`{"spec":{"strategy":{"canary":{"maxUnavailable":"50%"}}}}`, "ooOo", nil, ""},
+		"a missing Pod":    {`{}`, "ooo", nil, "do not exist"},
+		"an invalid spec":  {`{"status":{"conditions":[{"type":"InvalidSpec","status":"True"}]}}`, "oooo", nil, "InvalidSpec"},
+		"no controller":    {`{"metadata":{"generation":3}}`, "oooo", nil, "has not observed"},
 	} {
 		got := (&argo.Eviction{Rollout: rolloutOf(t, tc.rollout, 4), Pods: podsOf(tc.pods), Budgets: tc.budgets}).BlockedMessage()
 		if !strings.Contains(got, tc.want) || (got == "") != (tc.want == "") {

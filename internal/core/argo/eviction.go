@@ -14,15 +14,16 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// Eviction is what the controller would meet in a restart. Nil stands for a workload of another kind, which meets nothing.
+// Eviction holds the objects that decide whether the Argo Rollouts controller can evict the Pods in a restart. It is nil for a workload of
+// another kind, and its exported methods then report nothing.
 type Eviction struct {
 	Rollout *Rollout
-	// Pods are those of the Rollout, and Budgets all of its namespace.
+	// Pods are the Pods of the Rollout, and Budgets are all PodDisruptionBudgets of its namespace.
 	Pods    []corev1.Pod
 	Budgets []disruption.Budget
 }
 
-// BlockedMessage says why the controller could not evict the Pods, and what to do. It is empty if nothing is in the way.
+// BlockedMessage says why the controller could not evict the Pods, and what to do. It is empty if nothing blocks the evictions.
 func (e *Eviction) BlockedMessage() string {
 	switch {
 	case e == nil:
@@ -36,8 +37,8 @@ func (e *Eviction) BlockedMessage() string {
 	}
 }
 
-// OverlappingBudgetsMessage names budgets that select the same Pod. The API server fails such an eviction, and the controller then gives up its whole
-// pass over the Rollout.
+// OverlappingBudgetsMessage names budgets that select the same Pod. The API server fails the eviction of that Pod, and the controller then
+// aborts its whole reconcile of the Rollout.
 func (e *Eviction) OverlappingBudgetsMessage() string {
 	if e == nil {
 		return ""
@@ -49,7 +50,8 @@ func (e *Eviction) OverlappingBudgetsMessage() string {
 				names = append(names, budget.Name)
 			}
 		}
-		if slices.Sort(names); len(names) > 1 {
+		if len(names) > 1 {
+			slices.Sort(names)
 			return fmt.Sprintf("the PodDisruptionBudgets %s select the same Pod, so its eviction would fail and stall the Argo Rollouts "+
 				"controller, even for an abort; make sure that only one budget selects the Pods", textutil.JoinShort(names))
 		}
@@ -57,7 +59,7 @@ func (e *Eviction) OverlappingBudgetsMessage() string {
 	return ""
 }
 
-// zeroDisruptionBudgetMessage names a budget for which the controller would wait without end.
+// zeroDisruptionBudgetMessage names a budget that never allows a disruption, so that the controller would wait forever.
 func (e *Eviction) zeroDisruptionBudgetMessage() string {
 	for _, budget := range e.Budgets {
 		selected := func(pod *corev1.Pod) bool { return budget.Selector.Matches(labels.Set(pod.Labels)) }
@@ -70,7 +72,7 @@ func (e *Eviction) zeroDisruptionBudgetMessage() string {
 	return ""
 }
 
-// unreadyPodsMessage reports Pods that use up the allowance. The controller does not evict them either.
+// unreadyPodsMessage reports unready or missing Pods that use up maxUnavailable. The controller does not evict unready Pods either.
 func (e *Eviction) unreadyPodsMessage() string {
 	desired, _ := e.Rollout.replicaCounts()
 	var unready []string
@@ -82,18 +84,18 @@ func (e *Eviction) unreadyPodsMessage() string {
 			unready = append(unready, pod.Name)
 		}
 	}
-	const none = "Argo Rollouts does not evict Pods while only %d of %d Pods are ready"
+	const notEvicting = "Argo Rollouts does not evict Pods while only %d of %d Pods are ready"
 	switch {
 	case desired-ready < e.Rollout.maxUnavailable():
 		return ""
 	case len(unready) == 0:
-		return fmt.Sprintf(none+"; the other Pods do not exist", ready, desired)
+		return fmt.Sprintf(notEvicting+"; the other Pods do not exist", ready, desired)
 	default:
-		return fmt.Sprintf(none+"; delete the Pods that do not recover: %s", ready, desired, textutil.JoinShort(unready))
+		return fmt.Sprintf(notEvicting+"; delete the Pods that do not recover: %s", ready, desired, textutil.JoinShort(unready))
 	}
 }
 
-// DowntimeMessage says which Pods could all be gone at once although they serve, empty if some always stay.
+// DowntimeMessage says which serving Pods a restart could evict all at once. It is empty if some Pods always keep serving.
 func (e *Eviction) DowntimeMessage() string {
 	if e == nil {
 		return ""
@@ -118,7 +120,8 @@ type trafficGroup struct {
 	pods int32
 }
 
-// trafficGroups lists the groups that take traffic. One Service spreads it over all Pods, unless a selector or a router picks a revision.
+// trafficGroups lists the groups of Pods that take traffic. One Service spreads traffic over all Pods, unless a selector or a router picks
+// a revision.
 func (r *Rollout) trafficGroups() (groups []trafficGroup) {
 	var hashes []string
 	switch strategy := r.Spec.Strategy; {

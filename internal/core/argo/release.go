@@ -23,7 +23,7 @@ const (
 )
 
 const (
-	// maxApplyDuration is how long before the Pod template a deploy may write a source.
+	// maxApplyDuration is how much earlier than the Pod template a deploy may write a source.
 	maxApplyDuration = time.Minute
 	// defaultScaleDownDelay is the controller's default for scaleDownDelaySeconds.
 	defaultScaleDownDelay = 30
@@ -38,12 +38,12 @@ type Change struct {
 	AwaitingDeploySince time.Time
 }
 
-// Release is a release with a change of its own that a restart would deliver to the Pods of an earlier release.
+// Release is a release that includes a change. A restart would deliver that change to the Pods of an earlier release too.
 type Release struct {
 	v1alpha1.ArgoRelease
-	// Standby is true if none of those Pods is stable. They go without a promotion.
+	// Standby is true if none of the earlier Pods is stable. The controller scales them down without a promotion.
 	Standby bool
-	// Failed is true if some are stable, and no release is going to replace them.
+	// Failed is true if some of the earlier Pods are stable, and no release is going to replace them.
 	Failed bool
 }
 
@@ -74,8 +74,8 @@ func (e *Eviction) ReleaseOf(change Change, known *v1alpha1.ArgoRelease) *Releas
 	return nil
 }
 
-// earlierReleaseHashes returns the template hash of each Pod that an earlier release has left. Its ReplicaSet may have made the Pod between the
-// start of the release and the change.
+// earlierReleaseHashes returns the template hash of each Pod that remains from an earlier release. An older ReplicaSet may have created
+// such a Pod between the start of the release and the change.
 func (e *Eviction) earlierReleaseHashes(release v1alpha1.ArgoRelease, change time.Time) (hashes []string) {
 	for _, pod := range activePods(e.Pods) {
 		hash := pod.Labels[HashLabel]
@@ -89,7 +89,7 @@ func (e *Eviction) earlierReleaseHashes(release v1alpha1.ArgoRelease, change tim
 	return hashes
 }
 
-// promotable reports whether a release moves or pauses.
+// promotable reports whether a release is progressing or paused.
 func (r *Rollout) promotable() bool {
 	return r.Status.CurrentPodHash != r.Status.StableRS && !r.Status.Abort && r.Status.Phase != "Degraded"
 }
@@ -118,7 +118,7 @@ func (e *Eviction) releaseStarts() (starts []releaseStart) {
 func (e *Eviction) reuseTimes(current *appsv1.ReplicaSet) (times []time.Time) {
 	r := e.Rollout
 	stable := r.replicaSet(r.Status.StableRS)
-	if stable == current { // A quick rollback is promoted at once, which puts the former Pods on standby.
+	if stable == current { // A quick rollback is promoted at once, which puts the previous Pods on standby.
 		strategy := cmp.Or(r.Spec.Strategy.Canary, r.Spec.Strategy.BlueGreen, &Strategy{})
 		delay := time.Duration(ptr.Deref(strategy.ScaleDownDelaySeconds, defaultScaleDownDelay)) * time.Second
 		for _, set := range r.ActiveReplicaSets() {
@@ -132,7 +132,7 @@ func (e *Eviction) reuseTimes(current *appsv1.ReplicaSet) (times []time.Time) {
 		times = append(times, completed.LastTransitionTime.Time)
 	}
 	own := slices.DeleteFunc(activePods(e.Pods), func(pod *corev1.Pod) bool { return pod.Labels[HashLabel] != r.Status.CurrentPodHash })
-	supersedes := stable != nil && revisionOf(current) > revisionOf(stable)+1 // The condition then dates the superseded release.
+	supersedes := stable != nil && revisionOf(current) > revisionOf(stable)+1 // The condition then has the time of the superseded release.
 	if supersedes && len(own) > 0 {
 		first := slices.MinFunc(own, func(a, b *corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 		times = append(times, first.CreationTimestamp.Time)

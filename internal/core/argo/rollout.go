@@ -1,5 +1,5 @@
 // Package argo holds the rules for the Rollouts of Argo Rollouts. A new Pod template would start a release, so a Rollout restarts by
-// spec.restartAt: its controller evicts each Pod that was created before that second, and starts none ahead.
+// spec.restartAt. Its controller evicts each Pod that was created before that second, and starts no replacement before an eviction.
 //
 // Source: https://argo-rollouts.readthedocs.io/en/stable/features/restart/
 package argo
@@ -26,11 +26,11 @@ type Rollout struct {
 
 	Spec   Spec   `json:"spec"`
 	Status Status `json:"status"`
-	// ReplicaSets are those that the Rollout controls.
+	// ReplicaSets are the ReplicaSets that the Rollout controls.
 	ReplicaSets []appsv1.ReplicaSet `json:"-"`
 }
 
-// Spec is a part of the spec.
+// Spec holds the fields of the spec that KICK reads.
 type Spec struct {
 	Replicas    *int32                `json:"replicas"`
 	Selector    *metav1.LabelSelector `json:"selector"`
@@ -47,19 +47,20 @@ type Spec struct {
 // Template is a Pod template that may be malformed, because the CRD checks neither volumes nor resources.
 type Template struct{ corev1.PodTemplateSpec }
 
-// UnmarshalJSON keeps what it can read. One bad Rollout must not hide the others of a list, and it gets no ReplicaSet anyway.
+// UnmarshalJSON ignores errors and keeps the fields that it can read. One malformed Rollout must not fail a whole list, and such a Rollout
+// gets no ReplicaSet anyway.
 func (t *Template) UnmarshalJSON(text []byte) error {
 	_ = json.Unmarshal(text, &t.PodTemplateSpec)
 	return nil
 }
 
-// WorkloadRef names the object that lends its template.
+// WorkloadRef names the object from which the Rollout takes its Pod template.
 type WorkloadRef struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
 }
 
-// Strategy is a part of either strategy.
+// Strategy holds the fields of the canary or blue-green strategy that KICK reads.
 type Strategy struct {
 	MaxUnavailable *intstr.IntOrString `json:"maxUnavailable"`
 	TrafficRouting *struct{}           `json:"trafficRouting"`
@@ -68,7 +69,7 @@ type Strategy struct {
 	ScaleDownDelaySeconds *int32 `json:"scaleDownDelaySeconds"`
 }
 
-// Status is a part of the status.
+// Status holds the fields of the status that KICK reads.
 type Status struct {
 	ObservedGeneration string      `json:"observedGeneration"`
 	CurrentPodHash     string      `json:"currentPodHash"`
@@ -83,7 +84,7 @@ type Status struct {
 	} `json:"blueGreen"`
 }
 
-// Condition is a part of a condition.
+// Condition holds the fields of a condition that KICK reads.
 type Condition struct {
 	Type   string                 `json:"type"`
 	Status metav1.ConditionStatus `json:"status"`
@@ -98,7 +99,7 @@ func (r *Rollout) Clone() *Rollout {
 	return &copied
 }
 
-// ObservedGeneration is the generation that the controller has seen.
+// ObservedGeneration parses status.observedGeneration, which Argo Rollouts stores as a string.
 func (r *Rollout) ObservedGeneration() int64 {
 	generation, _ := strconv.ParseInt(r.Status.ObservedGeneration, 10, 64)
 	return generation
@@ -126,7 +127,7 @@ func (r *Rollout) ReferencedDeployment() string {
 	return r.Spec.WorkloadRef.Name
 }
 
-// ReferencedReplicaSet returns the ReplicaSet that was made of the newest template, if the Rollout only refers to that template. It is nil otherwise.
+// ReferencedReplicaSet returns the ReplicaSet of the newest template if the Rollout has a workloadRef, and nil otherwise.
 func (r *Rollout) ReferencedReplicaSet() *appsv1.ReplicaSet {
 	if r.Spec.WorkloadRef.Name == "" {
 		return nil
@@ -134,7 +135,7 @@ func (r *Rollout) ReferencedReplicaSet() *appsv1.ReplicaSet {
 	return r.replicaSet(r.Status.CurrentPodHash)
 }
 
-// ActiveReplicaSets returns the ReplicaSets from which evicted Pods would return. Several revisions can run side by side for days.
+// ActiveReplicaSets returns the ReplicaSets that would replace evicted Pods. Several revisions can run side by side for days.
 func (r *Rollout) ActiveReplicaSets() (sets []*appsv1.ReplicaSet) {
 	for i := range r.ReplicaSets {
 		if set := &r.ReplicaSets[i]; desiredReplicas(set) > 0 || set.Status.Replicas > 0 {
@@ -144,14 +145,14 @@ func (r *Rollout) ActiveReplicaSets() (sets []*appsv1.ReplicaSet) {
 	return sets
 }
 
-// Selector selects at least the ReplicaSets and Pods of the Rollout. A Rollout that refers to its template may have no selector of its
-// own.
+// Selector selects at least the ReplicaSets and Pods of the Rollout. A Rollout with a workloadRef may have no selector of its own.
 func (r *Rollout) Selector() *metav1.LabelSelector {
 	selector := r.Spec.Selector
 	if selector == nil && len(r.ReplicaSets) > 0 {
 		selector = r.ReplicaSets[0].Spec.Selector
 	}
-	if selector = selector.DeepCopy(); selector == nil {
+	selector = selector.DeepCopy()
+	if selector == nil {
 		selector = &metav1.LabelSelector{}
 	}
 	delete(selector.MatchLabels, HashLabel)

@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// maxClockSkew is how far ahead restartAt may lie to count as begun. KICK's own value can be a little ahead of any clock.
+// maxClockSkew is how far in the future restartAt may be and still count as started. KICK's own value can be a little ahead of any clock.
 const maxClockSkew = 5 * time.Second
 
 const notObservedMessage = "the Argo Rollouts controller has not observed the current spec yet; if it is running, check whether two " +
@@ -24,8 +24,8 @@ var Traits = rollout.Traits{
 	RestartsByEviction: true, SchedulesRestarts: true, ProgressFromPods: true, HasReleases: true, SupportsWorkloadRef: true,
 }
 
-// State is the state as far as the status shows it. That proves nothing about Pods: status.restartedAt may come before the last old Pod
-// is gone, or long after.
+// State returns the state according to the status. The status hasCutoff nothing about Pods: status.restartedAt may be set before the last
+// old Pod is gone, or long after.
 func (r *Rollout) State() rollout.State {
 	desired, available := r.replicaCounts()
 	state := rollout.State{
@@ -33,7 +33,8 @@ func (r *Rollout) State() rollout.State {
 		MinAvailable: max(0, desired-r.maxUnavailable()), Missing: max(0, desired-available),
 	}
 	state.Progress = rollout.Progress{Updated: desired, Available: available}
-	state.Complete = state.Missing == 0 && (r.Stamp() == "" || r.restartFinished())
+	restartPending := r.Stamp() != "" && !r.restartFinished()
+	state.Complete = state.Missing == 0 && !restartPending
 	switch {
 	case r.ObservedGeneration() < r.Generation:
 		state.ReleaseInProgress = true
@@ -45,13 +46,13 @@ func (r *Rollout) State() rollout.State {
 	return state
 }
 
-// StateFromPods is the state that the Pods of the Rollout prove. It is complete once no Pod stays that is older than restartAt, and all
-// Pods are available.
+// StateFromPods returns the state according to the Pods. The state is complete once no active Pod is older than restartAt, and all Pods are
+// available.
 func (r *Rollout) StateFromPods(pods []corev1.Pod, now time.Time) rollout.State {
 	state := r.State()
 	cutoff := parseSeconds(r.Spec.RestartAt)
 	if IsFutureRestart(r.Spec.RestartAt, now) {
-		cutoff = time.Time{} // That restart delivers nothing yet.
+		cutoff = time.Time{} // A future restart replaces no Pod yet.
 	}
 	var old []string
 	state.EvictsBefore = cutoff
@@ -62,17 +63,19 @@ func (r *Rollout) StateFromPods(pods []corev1.Pod, now time.Time) rollout.State 
 		if rollout.IsPodReady(pod) {
 			up = 1
 		}
-		if ready += up; pod.CreationTimestamp.Time.Before(cutoff) {
+		ready += up
+		if pod.CreationTimestamp.Time.Before(cutoff) {
 			old = append(old, pod.Name)
 		} else {
-			state.Progress.Updated = state.Progress.Updated + 1
-			state.Progress.Available = state.Progress.Available + up
+			state.Progress.Updated++
+			state.Progress.Available += up
 		}
 	}
 	desired, _ := r.replicaCounts()
 	state.Progress.Remaining = int32(len(old))
 	state.Missing = max(state.Missing, desired-state.Progress.Available)
-	switch state.Complete = len(old) == 0 && state.Missing == 0; {
+	state.Complete = len(old) == 0 && state.Missing == 0
+	switch {
 	case len(old) > 0 && r.restartFinished():
 		state.Failed = true
 		state.EvictsBefore = time.Time{}
@@ -87,7 +90,7 @@ func (r *Rollout) StateFromPods(pods []corev1.Pod, now time.Time) rollout.State 
 	return state
 }
 
-// Revision stands for the Pods that the restart in a state leaves. All of them are as young as the restart.
+// Revision returns the revision of the Pods that remain after the restart in a state. None of these Pods is older than the restart.
 func (r *Rollout) Revision(state rollout.State) *rollout.Revision {
 	revision := &rollout.Revision{Name: r.Name + "-" + r.Status.CurrentPodHash, CreatedAt: state.EvictsBefore, ByEviction: true}
 	if !state.EvictsBefore.IsZero() {
@@ -101,12 +104,13 @@ func IsFutureRestart(restartAt string, now time.Time) bool {
 	return parseSeconds(restartAt).After(now.Add(maxClockSkew))
 }
 
-// NextStamp is the value of restartAt that replaces every Pod from before a change. The controller spares the Pods of that very second,
-// so the present time would not do. It also ignores a value that it has worked off, so the result is later than the former stamps.
+// NextStamp returns the value of restartAt that replaces every Pod from before a change. The controller keeps the Pods that were created in
+// that same second, so the current time would not be enough. The controller also ignores a value that it has already handled, so the result
+// is later than the previous stamps.
 func NextStamp(change, now time.Time, previous ...string) string {
 	limit := now.Add(maxClockSkew / 2)
 	if change.After(limit) {
-		change = now // The person who asked has a clock that is ahead.
+		change = now // The clock of the user who requested the restart is ahead.
 	}
 	for _, stamp := range previous {
 		if at := parseSeconds(stamp); at.After(change) && !at.After(now.Add(maxClockSkew)) {
@@ -121,17 +125,17 @@ func (r *Rollout) restartFinished() bool {
 	return parseSeconds(r.Spec.RestartAt).Equal(parseSeconds(r.Status.RestartedAt))
 }
 
-// releaseInProgress reports whether a release moves by itself. A pause or an abort can last for days.
+// releaseInProgress reports whether a release is progressing, and neither paused nor aborted. A pause or an abort can last for days.
 func (r *Rollout) releaseInProgress() bool {
-	halted := r.Spec.Paused || len(r.Status.PauseConditions) > 0 || r.Status.Abort || r.Status.Phase == "Degraded"
-	return !halted && r.Status.CurrentPodHash != r.Status.StableRS
+	paused := r.Spec.Paused || len(r.Status.PauseConditions) > 0
+	return !paused && r.promotable()
 }
 
 // replicaCounts says how many Pods should run in all ReplicaSets together, and how many are available.
 func (r *Rollout) replicaCounts() (desired, available int32) {
 	for i := range r.ReplicaSets {
-		desired = desired + desiredReplicas(&r.ReplicaSets[i])
-		available = available + r.ReplicaSets[i].Status.AvailableReplicas
+		desired += desiredReplicas(&r.ReplicaSets[i])
+		available += r.ReplicaSets[i].Status.AvailableReplicas
 	}
 	return max(desired, ptr.Deref(r.Spec.Replicas, 1)), available
 }
@@ -144,7 +148,7 @@ func (r *Rollout) maxUnavailable() int32 {
 	return max(1, int32(pods))
 }
 
-// activePods returns the Pods that have neither ended nor begun to shut down.
+// activePods returns the Pods that are neither finished nor terminating.
 func activePods(pods []corev1.Pod) (active []*corev1.Pod) {
 	for i := range pods {
 		if pod := &pods[i]; pod.DeletionTimestamp == nil && !rollout.IsPodFinished(pod) {

@@ -9,7 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// OfDaemonSet returns the state of a DaemonSet's rollout. One that matches no node is complete.
+// OfDaemonSet returns the state of a DaemonSet's rollout. The rollout of a DaemonSet that matches no node is complete.
 func OfDaemonSet(set *appsv1.DaemonSet) State {
 	state := State{
 		OnDelete:  set.Spec.UpdateStrategy.Type == appsv1.OnDeleteDaemonSetStrategyType,
@@ -43,8 +43,8 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 	return state
 }
 
-// DaemonSetRevision finds the current revision of a DaemonSet: the newest, since the controller renumbers an older one
-// that it goes back to. The controller must have seen the spec.
+// DaemonSetRevision finds the current revision of a DaemonSet. This is the revision with the highest number, because the controller
+// renumbers an older revision when it rolls back. The controller must have observed the spec.
 func DaemonSetRevision(set metav1.Object, revisions []appsv1.ControllerRevision) *Revision {
 	var newest *appsv1.ControllerRevision
 	for i := range revisions {

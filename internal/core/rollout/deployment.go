@@ -12,10 +12,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// revisionAnnotation numbers the ReplicaSets of a Deployment; the Deployment carries the number of its current one.
+// revisionAnnotation numbers the ReplicaSets of a Deployment. On the Deployment, it is the number of the current ReplicaSet.
 const revisionAnnotation = "deployment.kubernetes.io/revision"
 
-// progressDeadlineExceeded is the reason of a Progressing condition on a rollout the Deployment controller gave up.
+// progressDeadlineExceeded is the reason of the Progressing condition when a Deployment has exceeded its progress deadline.
 const progressDeadlineExceeded = "ProgressDeadlineExceeded"
 
 // OfDeployment returns the state of a Deployment's rollout.
@@ -48,7 +48,7 @@ func OfDeployment(deployment *appsv1.Deployment) State {
 	return state
 }
 
-// deploymentMinAvailable resolves maxUnavailable as the Deployment controller does: rounded down, and one if no Pod may surge either.
+// deploymentMinAvailable resolves maxUnavailable as the Deployment controller does: rounded down, and at least 1 if maxSurge is 0.
 func deploymentMinAvailable(strategy *appsv1.DeploymentStrategy, desired int32) int32 {
 	if strategy.Type == appsv1.RecreateDeploymentStrategyType {
 		return 0
@@ -62,10 +62,10 @@ func deploymentMinAvailable(strategy *appsv1.DeploymentStrategy, desired int32) 
 	return max(0, desired-unavailable)
 }
 
-// failedReplicaSetPattern finds the ReplicaSet in the message of a rollout that the Deployment controller gave up.
+// failedReplicaSetPattern finds the name of the ReplicaSet in the message of a ProgressDeadlineExceeded condition.
 var failedReplicaSetPattern = regexp.MustCompile(`^ReplicaSet "([^"]+)"`)
 
-// recordFailure takes note of a rollout that the Deployment controller gave up.
+// recordFailure marks the state as failed if the Deployment has exceeded its progress deadline.
 func (s *State) recordFailure(conditions []appsv1.DeploymentCondition) {
 	for i := range conditions {
 		condition := &conditions[i]
@@ -80,9 +80,10 @@ func (s *State) recordFailure(conditions []appsv1.DeploymentCondition) {
 	}
 }
 
-// DeploymentRevision finds the ReplicaSet with the Deployment's template, as the controller does. The revision number can mislead:
-// a controller that also has to scale notes the new generation while number and conditions still belong to the former template.
-// digest is the Digest of the template, and updated is true if the status counts Pods of it. The controller must have seen the spec.
+// DeploymentRevision finds the ReplicaSet with the Deployment's template, as the controller does. The revision number can mislead: a
+// controller that also has to scale sets observedGeneration while the number and the conditions still belong to the previous template.
+// digest is the TemplateDigest of the template, and updated is true if the status counts updated Pods. The controller must have observed
+// the spec.
 func DeploymentRevision(deployment metav1.Object, digest string, updated bool, replicaSets []appsv1.ReplicaSet) *Revision {
 	number := deployment.GetAnnotations()[revisionAnnotation]
 	var same, byNumber *appsv1.ReplicaSet
@@ -100,7 +101,7 @@ func DeploymentRevision(deployment metav1.Object, digest string, updated bool, r
 		}
 	}
 	if same == nil && updated {
-		same = byNumber // The controller has found it. To KICK the templates differ where one says 1024 and the other 1Ki.
+		same = byNumber // The controller has matched the template. Digests differ for equal quantities, such as 1024 and 1Ki.
 	}
 	if same == nil {
 		return nil

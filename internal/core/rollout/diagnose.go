@@ -1,5 +1,3 @@
-// Package rollout explains why a rollout does not complete: its Pods are refused, or a Pod does not become ready. It quotes
-// Kubernetes and never the output of a container, which may hold a secret.
 package rollout
 
 import (
@@ -11,16 +9,18 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// DiagnosisInput is what is known of the Pods of a rollout.
+// DiagnosisInput is the input of Diagnose: the Pods of a rollout and their events.
 type DiagnosisInput struct {
-	// CreateFailure is why the API server did not take a Pod of the workload, empty if it took all.
+	// CreateFailure is why the API server rejected a Pod of the workload, empty if it rejected none.
 	CreateFailure string
 	Pods          []corev1.Pod
 	// Events are the events of the Pods.
 	Events []corev1.Event
 }
 
-// Diagnose describes the main obstacle, empty if the evidence shows none.
+// Diagnose describes the main reason why a rollout does not complete: Pods cannot be created, or a Pod does not become ready or terminate.
+// The result is empty if the input shows no reason. Diagnose quotes Kubernetes, and never the output of a container, which may contain a
+// secret.
 func Diagnose(input DiagnosisInput, now time.Time) string {
 	if input.CreateFailure != "" {
 		return "new Pods cannot be created: " + input.CreateFailure
@@ -36,20 +36,24 @@ func Diagnose(input DiagnosisInput, now time.Time) string {
 	return message
 }
 
-// PodNeedingEvents is the Pod whose events are needed to name the obstacle, nil for none: its status only says that its containers are being created.
+// PodNeedingEvents returns the Pod whose events Diagnose needs, nil for none. The status of that Pod only says that its containers are
+// being created.
 func PodNeedingEvents(input DiagnosisInput, now time.Time) *corev1.Pod {
+	if input.CreateFailure != "" {
+		return nil
+	}
 	first, _ := input.blockingPod(now)
-	if input.CreateFailure != "" || first == nil || first.Spec.NodeName == "" || anyContainerStarted(first) {
+	if first == nil || first.Spec.NodeName == "" || anyContainerStarted(first) {
 		return nil
 	}
 	return first
 }
 
 // blockingPod returns the newest Pod that blocks the rollout, and counts the other blocking Pods.
-func (e DiagnosisInput) blockingPod(now time.Time) (first *corev1.Pod, others int) {
+func (in DiagnosisInput) blockingPod(now time.Time) (first *corev1.Pod, others int) {
 	var blocking []*corev1.Pod
-	for i := range e.Pods {
-		if pod := &e.Pods[i]; blocksRollout(pod, now) {
+	for i := range in.Pods {
+		if pod := &in.Pods[i]; blocksRollout(pod, now) {
 			blocking = append(blocking, pod)
 		}
 	}
@@ -72,7 +76,7 @@ func blocksRollout(pod *corev1.Pod, now time.Time) bool {
 	return !IsPodReady(pod)
 }
 
-func (e DiagnosisInput) describePod(pod *corev1.Pod) string {
+func (in DiagnosisInput) describePod(pod *corev1.Pod) string {
 	switch scheduled := PodCondition(pod, corev1.PodScheduled); {
 	case pod.DeletionTimestamp != nil && len(pod.Finalizers) > 0:
 		return fmt.Sprintf("is stuck terminating: it waits for the finalizer %s", pod.Finalizers[0])
@@ -86,16 +90,16 @@ func (e DiagnosisInput) describePod(pod *corev1.Pod) string {
 			return fmt.Sprintf("is not ready: container %s %s", status.Name, problem)
 		}
 	}
-	return e.describePodWithoutErrors(pod)
+	return in.describePodWithoutErrors(pod)
 }
 
-// describePodWithoutErrors explains a Pod none of whose containers is in trouble.
-func (e DiagnosisInput) describePodWithoutErrors(pod *corev1.Pod) string {
+// describePodWithoutErrors explains why a Pod is not ready although none of its containers reports an error.
+func (in DiagnosisInput) describePodWithoutErrors(pod *corev1.Pod) string {
 	if !anyContainerStarted(pod) {
-		if event := e.lastSetupWarning(pod); event != nil {
+		if event := in.lastSetupWarning(pod); event != nil {
 			return fmt.Sprintf("is waiting for its containers to be created: %s: %s", event.Reason, event.Message)
 		}
-		if claim, other := e.claimUsedOnOtherNode(pod); other != nil {
+		if claim, other := in.claimUsedOnOtherNode(pod); other != nil {
 			return fmt.Sprintf("is waiting for its containers to be created, possibly because Pod %[2]s uses the PersistentVolumeClaim "+
 				"%[1]s on node %[3]s: only one node can mount a ReadWriteOnce volume, so the Recreate strategy would help",
 				claim, other.Name, other.Spec.NodeName)
@@ -113,7 +117,7 @@ func (e DiagnosisInput) describePodWithoutErrors(pod *corev1.Pod) string {
 	return "is running but not ready"
 }
 
-// startupReasons are the reasons to wait that every container has at its start.
+// startupReasons are the waiting reasons of a container that is starting normally.
 var startupReasons = []string{"", "ContainerCreating", "PodInitializing"}
 
 // safeMessageReasons lists the reasons whose messages only name images, Secrets and ConfigMaps. Messages of the container runtime may
@@ -154,11 +158,11 @@ func isSidecar(pod *corev1.Pod, container string) bool {
 	})
 }
 
-// claimUsedOnOtherNode finds another Pod that uses a volume claim of this one on another node.
-func (e DiagnosisInput) claimUsedOnOtherNode(pod *corev1.Pod) (claim string, other *corev1.Pod) {
+// claimUsedOnOtherNode finds a Pod on another node that uses one of the given Pod's PersistentVolumeClaims.
+func (in DiagnosisInput) claimUsedOnOtherNode(pod *corev1.Pod) (claim string, other *corev1.Pod) {
 	for _, claim := range claimNames(pod) {
-		for i := range e.Pods {
-			other := &e.Pods[i]
+		for i := range in.Pods {
+			other := &in.Pods[i]
 			onOtherNode := other.UID != pod.UID && other.Spec.NodeName != "" && other.Spec.NodeName != pod.Spec.NodeName
 			if onOtherNode && slices.Contains(claimNames(other), claim) {
 				return claim, other

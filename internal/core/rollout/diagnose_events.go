@@ -10,13 +10,13 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// setupWarningReasons are the warnings by which the kubelet and the volume controllers say why a Pod's containers are not created. Other warnings may
-// repeat what a container has said.
+// setupWarningReasons are the reasons of the events in which the kubelet and the volume controllers report why a Pod's containers are not
+// created. Other warnings may quote the output of a container.
 var setupWarningReasons = []string{"FailedMount", "FailedAttachVolume", "FailedMapVolume", "FailedCreatePodSandBox"}
 
 // lastSetupWarning is the newest event that says why the containers of a Pod are not created.
-func (e DiagnosisInput) lastSetupWarning(pod *corev1.Pod) *corev1.Event {
-	return newestEvent(slices.DeleteFunc(slices.Clone(e.Events), func(event corev1.Event) bool {
+func (in DiagnosisInput) lastSetupWarning(pod *corev1.Pod) *corev1.Event {
+	return newestEvent(slices.DeleteFunc(slices.Clone(in.Events), func(event corev1.Event) bool {
 		return event.InvolvedObject.UID != pod.UID || !slices.Contains(setupWarningReasons, event.Reason)
 	}))
 }

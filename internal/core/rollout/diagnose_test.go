@@ -91,20 +91,20 @@ func TestDiagnose(t *testing.T) {
 	}
 	creating := containerWaiting("ContainerCreating", "")
 	for name, test := range map[string]struct {
-		pods    []corev1.Pod
-		events  []corev1.Event
-		refusal string
-		want    string
+		pods          []corev1.Pod
+		events        []corev1.Event
+		createFailure string
+		want          string
 	}{
 		"none where all Pods are ready": {pods: []corev1.Pod{runningPod("a", 0)}, want: ""},
-		"a refusal before all else": {
-			pods: []corev1.Pod{runningPod("a", 0, crashLooping)}, refusal: `pods "b" is forbidden: exceeded quota: small`,
+		"a rejected Pod comes first": {
+			pods: []corev1.Pod{runningPod("a", 0, crashLooping)}, createFailure: `pods "b" is forbidden: exceeded quota: small`,
 			want: `new Pods cannot be created: pods "b" is forbidden: exceeded quota: small`,
 		},
 		"the lack of a node": {
 			pods: []corev1.Pod{runningPod("a", 0, unscheduled)}, want: "Pod a cannot be scheduled: 0/3 nodes are available",
 		},
-		"the end of a container, without what it said": {
+		"a crashed container, without its termination message": {
 			pods: []corev1.Pod{runningPod("a", 0, crashLooping)},
 			want: "Pod a is not ready: container app exited with code 1 (Error) and is waiting: CrashLoopBackOff",
 		},
@@ -137,7 +137,7 @@ func TestDiagnose(t *testing.T) {
 			want: "Pod b is running but not ready: containers with unready status: [app] (and 1 more)",
 		},
 		"not a Pod that is shutting down in time": {pods: []corev1.Pod{runningPod("a", 0, terminatingSince(-time.Second))}, want: ""},
-		"a Pod that does not go": {
+		"a Pod that is stuck terminating": {
 			pods: []corev1.Pod{runningPod("a", 0, terminatingSince(time.Minute))}, want: "Pod a is still terminating after its grace period, on node n-a",
 		},
 		"a finalizer": {
@@ -146,7 +146,7 @@ func TestDiagnose(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := rollout.Diagnose(rollout.DiagnosisInput{CreateFailure: test.refusal, Pods: test.pods, Events: test.events}, diagnosedAt)
+			got := rollout.Diagnose(rollout.DiagnosisInput{CreateFailure: test.createFailure, Pods: test.pods, Events: test.events}, diagnosedAt)
 			if got != test.want {
 				t.Errorf("got  %q\nwant %q", got, test.want)
 			}

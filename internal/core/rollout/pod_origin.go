@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// PodOrigin is what ties a Pod to a revision.
+// PodOrigin holds the fields that tie a Pod to a revision.
 type PodOrigin struct {
 	// Controller names the ReplicaSet or workload that controls the Pod, and Hash identifies its ControllerRevision.
 	Controller, Hash string

@@ -11,26 +11,27 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// PodSummary is what the Pods of a workload and their nodes tell about a rollout that is not complete.
+// PodSummary summarizes the Pods of an incomplete rollout, and their nodes.
 type PodSummary struct {
-	// ProgressedAt is the last time at which an existing Pod was created, or became ready with the present template.
+	// ProgressedAt is the last time at which an existing Pod was created, or became ready with the current template.
 	ProgressedAt time.Time
-	// Ready is the number of ready Pods of the present template. The status of the workload hides them behind old Pods that are not ready.
+	// Ready is the number of ready Pods of the current template. The status of the workload hides them behind old Pods that are not ready.
 	Ready int32
 	// GracePeriodEnd is the latest end of a grace period among the old Pods, zero for none.
 	GracePeriodEnd time.Time
-	// NotReadyNodes are the nodes that are not ready and keep the rollout from being complete, in order.
+	// NotReadyNodes are the sorted names of the nodes that are not ready and block the rollout.
 	NotReadyNodes []string
-	// OtherPodsMissing is true where Pods are missing for other reasons, too.
+	// OtherPodsMissing is true if some Pods are missing for another reason than a node that is not ready.
 	OtherPodsMissing bool
-	// Unready are the Pods of the present template that are not ready. Old is true if a Pod of another template has to be replaced yet.
-	Unready    []UnreadyPod
+	// Unready are the Pods of the current template that are not ready.
+	Unready []UnreadyPod
+	// HasOldPods is true if a Pod of another template still has to be replaced.
 	HasOldPods bool
-	// NodesForbidden says why nodes could not be looked at, empty if they were.
+	// NodesForbidden says why KICK has no permission to read nodes. It is empty if KICK read them.
 	NodesForbidden string
 }
 
-// UnreadyPod is a Pod that is not ready.
+// UnreadyPod is the name and the StableIdentity of a Pod that is not ready.
 type UnreadyPod struct{ Pod, Identity string }
 
 // BlockedOnlyByNodes reports whether the rollout would be complete if all nodes were ready.
@@ -38,14 +39,15 @@ func (s *PodSummary) BlockedOnlyByNodes() bool {
 	return len(s.NotReadyNodes) > 0 && !s.OtherPodsMissing
 }
 
-// SummarizePods finds the cause of an incomplete rollout among all Pods of the workload. The nodes in down are not ready.
+// SummarizePods finds the cause of an incomplete rollout among all Pods of the workload.
 func (s State) SummarizePods(pods []corev1.Pod, current *Revision, notReadyNodes map[string]bool) PodSummary {
 	var found PodSummary
 	keysOnNotReadyNodes := map[string]bool{}
 	for i := range pods {
 		pod := &pods[i]
 		found.ProgressedAt = timeutil.Latest(found.ProgressedAt, pod.CreationTimestamp.Time)
-		if hasRevision(pod, current) && IsPodReady(pod) {
+		updatedAndReady := hasRevision(pod, current) && IsPodReady(pod)
+		if updatedAndReady {
 			found.Ready++
 			found.ProgressedAt = timeutil.Latest(found.ProgressedAt, PodCondition(pod, corev1.PodReady).LastTransitionTime.Time)
 		}
@@ -54,7 +56,7 @@ func (s State) SummarizePods(pods []corev1.Pod, current *Revision, notReadyNodes
 		}
 		found.addPod(pod, current)
 		switch key := replicaKey(pod); {
-		case key == "" || IsPodReady(pod) && hasRevision(pod, current):
+		case key == "" || updatedAndReady:
 		case notReadyNodes[pod.Spec.NodeName]:
 			keysOnNotReadyNodes[key] = true
 			found.NotReadyNodes = append(found.NotReadyNodes, pod.Spec.NodeName)
@@ -68,7 +70,7 @@ func (s State) SummarizePods(pods []corev1.Pod, current *Revision, notReadyNodes
 	return found
 }
 
-// addPod sorts a Pod that stays into the old and the unready ones.
+// addPod updates HasOldPods and Unready for a Pod. It ignores terminating Pods, and finished Pods of a ReplicaSet.
 func (s *PodSummary) addPod(pod *corev1.Pod, current *Revision) {
 	switch {
 	case replicaKey(pod) == "" || pod.DeletionTimestamp != nil:
@@ -92,7 +94,7 @@ func StableIdentity(pod *corev1.Pod) string {
 	}
 }
 
-// targetNode is the node for which the DaemonSet controller has made a Pod.
+// targetNode is the node for which the DaemonSet controller created a Pod.
 func targetNode(affinity *corev1.Affinity) string {
 	if affinity == nil || affinity.NodeAffinity == nil || affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution == nil {
 		return ""
@@ -107,7 +109,7 @@ func targetNode(affinity *corev1.Affinity) string {
 	return ""
 }
 
-// NodesWithUnreadyPods returns the nodes with a Pod that is not ready. These nodes may hold up a rollout.
+// NodesWithUnreadyPods returns the nodes with a Pod that is not ready. These nodes may block a rollout.
 func NodesWithUnreadyPods(pods []corev1.Pod) []string {
 	var nodes []string
 	for i := range pods {
@@ -119,8 +121,8 @@ func NodesWithUnreadyPods(pods []corev1.Pod) []string {
 	return slices.Compact(nodes)
 }
 
-// replicaKey names the place that a Pod occupies: its node in a DaemonSet, and otherwise its name. A ReplicaSet replaces a finished or
-// terminating Pod at once, so that Pod occupies no place.
+// replicaKey identifies the replica that a Pod counts as: its node in a DaemonSet, and otherwise its name. The key is empty for a finished
+// or terminating Pod of a ReplicaSet, because the ReplicaSet replaces such a Pod at once.
 func replicaKey(pod *corev1.Pod) string {
 	controller := metav1.GetControllerOfNoCopy(pod)
 	replaceable := IsPodFinished(pod) || pod.DeletionTimestamp != nil
@@ -134,12 +136,12 @@ func replicaKey(pod *corev1.Pod) string {
 	}
 }
 
-// IsPodReady reports whether a Pod is ready and stays.
+// IsPodReady reports whether a Pod is ready and not terminating.
 func IsPodReady(pod *corev1.Pod) bool {
 	return pod.DeletionTimestamp == nil && PodCondition(pod, corev1.PodReady).Status == corev1.ConditionTrue
 }
 
-// IsPodFinished reports whether a Pod has ended for good.
+// IsPodFinished reports whether a Pod is in a terminal phase.
 func IsPodFinished(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// podOnNode is a Pod of a DaemonSet that is ready on its node, of the revision log-2, but for what is changed.
+// podOnNode returns a ready Pod of a DaemonSet with the revision log-2, and applies the changes.
 func podOnNode(node string, changes ...func(*corev1.Pod)) corev1.Pod {
 	pod := corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
@@ -36,7 +36,7 @@ func terminating(pod *corev1.Pod) {
 	pod.DeletionTimestamp = new(metav1.NewTime(noon.Add(time.Minute)))
 }
 
-// controlledBy makes the Pod that of a ReplicaSet.
+// controlledBy makes a ReplicaSet the controller of the Pod.
 func controlledBy(set string) func(*corev1.Pod) {
 	return func(pod *corev1.Pod) {
 		pod.Labels = nil
@@ -47,44 +47,44 @@ func controlledBy(set string) func(*corev1.Pod) {
 func TestSummarizePods(t *testing.T) {
 	current := &rollout.Revision{Name: "log-2"}
 	for name, tc := range map[string]struct {
-		missing  int32
-		pods     []corev1.Pod
-		want     rollout.PodSummary
-		onlyDown bool
+		missing   int32
+		pods      []corev1.Pod
+		want      rollout.PodSummary
+		onlyNodes bool
 	}{
-		"one on a node that is down": {
+		"a Pod on a node that is not ready": {
 			missing: 1, pods: []corev1.Pod{podOnNode("a"), podOnNode("down", unready)},
-			want: rollout.PodSummary{ProgressedAt: noon, Ready: 1, NotReadyNodes: []string{"down"}}, onlyDown: true,
+			want: rollout.PodSummary{ProgressedAt: noon, Ready: 1, NotReadyNodes: []string{"down"}}, onlyNodes: true,
 		},
-		"a former one there, which does not go": {
+		"an old Pod that is stuck terminating on such a node": {
 			missing: 1, pods: []corev1.Pod{podOnNode("a"), podOnNode("down", unready, oldRevision, terminating)},
-			want: rollout.PodSummary{ProgressedAt: noon, Ready: 1, GracePeriodEnd: noon.Add(time.Minute), NotReadyNodes: []string{"down"}}, onlyDown: true,
+			want: rollout.PodSummary{ProgressedAt: noon, Ready: 1, GracePeriodEnd: noon.Add(time.Minute), NotReadyNodes: []string{"down"}}, onlyNodes: true,
 		},
-		"one on a node that is up, too": {
+		"another unready Pod on a ready node": {
 			missing: 2, pods: []corev1.Pod{podOnNode("a", unready), podOnNode("down", unready)},
 			want: rollout.PodSummary{ProgressedAt: noon, NotReadyNodes: []string{"down"}, OtherPodsMissing: true},
 		},
-		"a former one that waits for its turn": {
+		"an old Pod that is not replaced yet": {
 			missing: 2, pods: []corev1.Pod{podOnNode("a", oldRevision), podOnNode("down", unready)},
 			want: rollout.PodSummary{ProgressedAt: noon, NotReadyNodes: []string{"down"}, OtherPodsMissing: true},
 		},
-		"one that nobody has made": {
+		"a Pod that was not created": {
 			missing: 2, pods: []corev1.Pod{podOnNode("a"), podOnNode("down", unready)},
 			want: rollout.PodSummary{ProgressedAt: noon, Ready: 1, NotReadyNodes: []string{"down"}, OtherPodsMissing: true},
 		},
-		"one of the present template that is being replaced is no progress": {
+		"a terminating Pod of the current template is no progress": {
 			missing: 1, pods: []corev1.Pod{podOnNode("a", terminating)}, want: rollout.PodSummary{ProgressedAt: noon, OtherPodsMissing: true},
 		},
-		"those of a ReplicaSet, which waits for none that shuts down": {
+		"a ReplicaSet does not wait for a terminating Pod": {
 			missing: 1,
 			pods:    []corev1.Pod{podOnNode("a", controlledBy("log-2")), podOnNode("b", controlledBy("log-1"), terminating), podOnNode("down", controlledBy("log-2"), unready)},
-			want:    rollout.PodSummary{ProgressedAt: noon, Ready: 1, GracePeriodEnd: noon.Add(time.Minute), NotReadyNodes: []string{"down"}}, onlyDown: true,
+			want:    rollout.PodSummary{ProgressedAt: noon, Ready: 1, GracePeriodEnd: noon.Add(time.Minute), NotReadyNodes: []string{"down"}}, onlyNodes: true,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := rollout.State{Missing: tc.missing}.SummarizePods(tc.pods, current, map[string]bool{"down": true})
-			if diff := cmp.Diff(tc.want, got, cmpopts.IgnoreFields(got, "Unready", "HasOldPods")); diff != "" || got.BlockedOnlyByNodes() != tc.onlyDown {
-				t.Errorf("only nodes that are down: %v, want %v (-want +got):\n%s", got.BlockedOnlyByNodes(), tc.onlyDown, diff)
+			if diff := cmp.Diff(tc.want, got, cmpopts.IgnoreFields(got, "Unready", "HasOldPods")); diff != "" || got.BlockedOnlyByNodes() != tc.onlyNodes {
+				t.Errorf("blocked only by nodes: %v, want %v (-want +got):\n%s", got.BlockedOnlyByNodes(), tc.onlyNodes, diff)
 			}
 		})
 	}

@@ -2,11 +2,11 @@ package rollout
 
 // Progress counts what a rollout has done.
 type Progress struct {
-	// Updated is the number of Pods of the present template.
+	// Updated is the number of Pods of the current template.
 	Updated int32
-	// Available is how many of them are available at least. The status of a workload counts them together with the old Pods.
+	// Available is a lower bound of the updated Pods that are available. The status of a workload counts them together with the old Pods.
 	Available int32
-	// Remaining is the number of Pods of former templates.
+	// Remaining is the number of Pods of previous templates.
 	Remaining int32
 }
 

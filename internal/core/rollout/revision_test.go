@@ -49,14 +49,14 @@ func TestDeploymentRevisionIsTheOwnedReplicaSetOfTheSameTemplate(t *testing.T) {
 		change func(*appsv1.Deployment)
 		want   string // empty for none
 	}{
-		"at rest":                     {has("app:2", "2"), "web-2"},
+		"rolled out":                  {has("app:2", "2"), "web-2"},
 		"back at an earlier template": {has("app:1", "2"), "web-1"},
-		"one that another Deployment has": {func(d *appsv1.Deployment) {
+		"the template of another Deployment": {func(d *appsv1.Deployment) {
 			has("app:3", "2")(d)
 			d.Status.UpdatedReplicas = 0
 		}, ""},
-		"two that KICK cannot tell apart":  {has("app:4", "5"), "web-5"},
-		"the same to its controller alone": {has("app:2, in other words", "2"), "web-2"},
+		"two ReplicaSets with one digest": {has("app:4", "5"), "web-5"},
+		"equal only to the controller":    {has("app:2, in other words", "2"), "web-2"},
 		"scaled before the ReplicaSet is made": {func(d *appsv1.Deployment) {
 			has("app:new", "2")(d)
 			d.Status.UpdatedReplicas = 0
@@ -81,28 +81,28 @@ func TestForRevisionIgnoresFailuresOfOtherRevisions(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		state   rollout.State
-		present *rollout.Revision
+		current *rollout.Revision
 		want    bool
 	}{
-		"its own": {
+		"a failure of the current revision": {
 			failed("web-2", noon.Add(time.Minute)), &rollout.Revision{Name: "web-2", CreatedAt: noon}, true,
 		},
-		"one that is not told": {
+		"a failure that names no revision": {
 			failed("", noon.Add(time.Minute)), &rollout.Revision{Name: "web-2", CreatedAt: noon}, true,
 		},
-		"not told, from before it was made": {
+		"a failure that names no revision and predates the current one": {
 			failed("", noon.Add(-1)), &rollout.Revision{Name: "web-2", CreatedAt: noon}, false,
 		},
-		"that of another, which was rolled back": {
+		"a failure of a revision that was rolled back": {
 			failed("web-3", noon.Add(time.Minute)), &rollout.Revision{Name: "web-2", CreatedAt: noon}, false,
 		},
-		"that of the former, and there is no new one": {
+		"a failure of the previous revision, before the current one exists": {
 			failed("web-1", noon), nil, false,
 		},
 		"none": {rollout.State{}, &rollout.Revision{Name: "web-2", CreatedAt: noon}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := tc.state.ForRevision(tc.present); got.Failed != tc.want {
+			if got := tc.state.ForRevision(tc.current); got.Failed != tc.want {
 				t.Errorf("failed is %v, want %v", got.Failed, tc.want)
 			}
 		})

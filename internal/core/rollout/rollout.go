@@ -1,4 +1,5 @@
-// Package rollout measures the progress of a Deployment, StatefulSet or DaemonSet, by the rules of `kubectl rollout status`.
+// Package rollout measures the progress of a Deployment, StatefulSet or DaemonSet, by the rules of `kubectl rollout status`, and diagnoses
+// why a rollout does not complete.
 package rollout
 
 import (
@@ -10,18 +11,18 @@ import (
 // State is the progress of a workload's current rollout.
 type State struct {
 	Traits
-	// Complete: the controller has seen the present template and every Pod that should run runs it.
+	// Complete: the controller has observed the current template, and every desired Pod runs that template.
 	Complete bool
-	// Failed: the controller itself gave up on a template (a Deployment's progress deadline). See Concerning.
+	// Failed: the workload's controller reports that the rollout failed (a Deployment's progress deadline). See ForRevision.
 	Failed bool
-	// FailedAt and FailedRevision say when, in whole seconds, and on which revision the controller gave up, if known.
+	// FailedAt and FailedRevision say when, in whole seconds, and on which revision the rollout failed, if known.
 	FailedAt       time.Time
 	FailedRevision string
 	// Paused: the template may change but nothing is rolled out (Deployment).
 	Paused bool
 	// OnDelete: Pods take a new template only when somebody deletes them.
 	OnDelete bool
-	// EvictsBefore is the time before which a Pod was created if a restart by eviction replaces it, zero for none.
+	// EvictsBefore is the cutoff of a restart by eviction, which replaces the Pods that were created earlier. It is zero for none.
 	EvictsBefore time.Time
 	// ReleaseInProgress is true while the controller works on the spec, although it may replace no Pod just now.
 	ReleaseInProgress bool
@@ -33,41 +34,45 @@ type State struct {
 	// Replicas is how many Pods should run. Surges is true if old Pods keep serving until new Pods are ready.
 	Replicas int32
 	Surges   bool
-	// MinAvailable is how many ready Pods a rollout leaves alone. It takes a ready Pod only from those above this number.
+	// MinAvailable is how many ready Pods a rollout keeps. The rollout deletes a ready Pod only while more than this number are ready.
 	MinAvailable int32
-	// OnlyMissingPods is true if an incomplete workload serves and replaces no Pod. It only lacks some, as after scaling up.
+	// OnlyMissingPods is true if an incomplete workload has available Pods and no Pod to replace. It only lacks Pods, as after scaling up.
 	OnlyMissingPods bool
-	// ParallelPods is true if a rollout takes the last Pod even while earlier ones are down (a StatefulSet with parallel Pods).
+	// ParallelPods is true for a StatefulSet with the Parallel policy. Its rollout replaces the last Pod even while others are not ready.
 	ParallelPods bool
-	// OrderedReady is true if a rollout replaces no Pod while one is not ready, not even that Pod (any other StatefulSet).
+	// OrderedReady is true for any other StatefulSet. While one Pod is not ready, its rollout replaces no Pod, not even that Pod.
 	OrderedReady bool
 	// Available: some Pod is available, so all its containers run.
 	Available bool
-	// Message says in words what an incomplete rollout waits for.
+	// Message says what an incomplete rollout waits for.
 	Message string
 }
 
-// Revision is the ReplicaSet or ControllerRevision that holds the present template.
+// Revision is the ReplicaSet or ControllerRevision that holds the current template.
 type Revision struct {
 	Name string
-	// CreatedAt bounds the start of the Pods of this revision from below, in whole seconds. After a rollback it is
-	// old: a weaker bound, and still a true one.
+	// CreatedAt is a lower bound for the start of the revision's Pods, in whole seconds. After a rollback it is old, so the bound is weaker
+	// but still true.
 	CreatedAt time.Time
-	// ByEviction is true if the revision is no object. It then stands for all Pods that are no older than CreatedAt.
+	// ByEviction is true if no object represents the revision. The revision then consists of all Pods created at or after CreatedAt.
 	ByEviction bool
 }
 
-// ForRevision returns the state as far as it concerns the present revision, nil for none yet. A Deployment shows the failure of a former
-// template until the ReplicaSet of the present one is made or, where an old one is taken up again, has made progress.
+// ForRevision clears a failure that does not belong to the current revision, which is nil if it does not exist yet. A Deployment shows the
+// failure of a previous template until the current ReplicaSet is created or, after a rollback, has made progress.
 func (s State) ForRevision(current *Revision) State {
-	outdated := current == nil || s.FailedRevision != "" && s.FailedRevision != current.Name ||
-		!s.FailedAt.IsZero() && s.FailedAt.Before(current.CreatedAt)
-	if outdated {
+	if current == nil || s.failureIsOutdated(current) {
 		s.Failed = false
 		s.FailedAt = time.Time{}
 		s.FailedRevision = ""
 	}
 	return s
+}
+
+func (s State) failureIsOutdated(current *Revision) bool {
+	namesOtherRevision := s.FailedRevision != "" && s.FailedRevision != current.Name
+	predatesRevision := !s.FailedAt.IsZero() && s.FailedAt.Before(current.CreatedAt)
+	return namesOtherRevision || predatesRevision
 }
 
 // Degraded reports whether Pods are missing although none is left to replace.
@@ -84,8 +89,8 @@ func scaledValue(value *intstr.IntOrString, fallback intstr.IntOrString, total i
 // ManagerWrite is the last write of a field manager to a workload.
 type ManagerWrite struct {
 	Manager string
-	// At is in whole seconds. The API server does not move it for a write that only removes fields.
+	// At is in whole seconds. The API server does not update it for a write that only removes fields.
 	At time.Time
-	// OwnsTemplate is true where the manager owns fields of the Pod template.
+	// OwnsTemplate is true if the manager owns fields of the Pod template.
 	OwnsTemplate bool
 }

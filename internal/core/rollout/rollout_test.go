@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// deployment is one that has rolled out three replicas.
+// deployment returns a Deployment that has rolled out three replicas, and applies the change.
 func deployment(change func(*appsv1.Deployment)) *appsv1.Deployment {
 	d := &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{
@@ -137,7 +137,7 @@ func partitioned(ordinal int32) appsv1.StatefulSetUpdateStrategy {
 	}
 }
 
-// orderedReadyHint is what a person is told about a replica that is not ready.
+// orderedReadyHint is the advice about a replica that is not ready.
 const orderedReadyHint = "; a Pod that never becomes ready blocks the update of all Pods, including itself, until you delete it"
 
 func TestOfStatefulSet(t *testing.T) {

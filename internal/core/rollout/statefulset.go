@@ -51,8 +51,8 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	return state
 }
 
-// orderedReadyHint adds advice for a StatefulSet with ordered Pods. Its controller waits for an unready Pod even after the faulty template is
-// replaced (kubernetes/kubernetes#67250).
+// orderedReadyHint returns advice for a StatefulSet with the OrderedReady policy. Its controller waits for an unready Pod even after the
+// faulty template is replaced (kubernetes/kubernetes#67250).
 func orderedReadyHint(set *appsv1.StatefulSet) string {
 	if set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement || set.Status.ReadyReplicas >= ptr.Deref(set.Spec.Replicas, 1) {
 		return ""
@@ -69,7 +69,7 @@ func partition(set *appsv1.StatefulSet) int32 {
 	return ptr.Deref(rolling.Partition, 0)
 }
 
-// StatefulSetRevision finds the revision a StatefulSet is updating its Pods to. The controller must have seen the spec.
+// StatefulSetRevision finds the revision a StatefulSet is updating its Pods to. The controller must have observed the spec.
 func StatefulSetRevision(set metav1.Object, updateRevision string, revisions []appsv1.ControllerRevision) *Revision {
 	for i := range revisions {
 		revision := &revisions[i]

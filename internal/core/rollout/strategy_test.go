@@ -52,7 +52,7 @@ func TestMinAvailable(t *testing.T) {
 		"a StatefulSet":              {rollout.OfStatefulSet(&appsv1.StatefulSet{}).MinAvailable, 0},
 	} {
 		if tc.got != tc.want {
-			t.Errorf("%s: keeps %d, want %d", name, tc.got, tc.want)
+			t.Errorf("%s: MinAvailable is %d, want %d", name, tc.got, tc.want)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func VolumeDeadlockWarning(deployment *appsv1.Deployment, claims []corev1.Persis
 	return ""
 }
 
-// isReadWriteOnce reports whether a volume is for one node or Pod alone.
+// isReadWriteOnce reports whether only one node or one Pod can mount a volume.
 func isReadWriteOnce(modes []corev1.PersistentVolumeAccessMode) bool {
 	return len(modes) > 0 && !slices.ContainsFunc(modes, func(mode corev1.PersistentVolumeAccessMode) bool {
 		return mode == corev1.ReadWriteMany || mode == corev1.ReadOnlyMany

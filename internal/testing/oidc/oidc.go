@@ -1,4 +1,4 @@
-// Package oidc plays a cluster whose user logs in with the auth provider oidc, and has an expired token.
+// Package oidc fakes a cluster whose user logs in with the oidc auth provider, and has an expired token.
 package oidc
 
 import (
