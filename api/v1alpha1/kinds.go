@@ -16,13 +16,15 @@ const (
 	ArgoRollout WorkloadKind = "Rollout"
 )
 
-// GroupVersion is the API that serves the kind.
-func (k WorkloadKind) GroupVersion() schema.GroupVersion {
-	if k == ArgoRollout {
-		return schema.GroupVersion{Group: "argoproj.io", Version: "v1alpha1"}
-	}
-	return schema.GroupVersion{Group: "apps", Version: "v1"}
+var workloadGroupVersions = map[WorkloadKind]schema.GroupVersion{
+	Deployment:  {Group: "apps", Version: "v1"},
+	StatefulSet: {Group: "apps", Version: "v1"},
+	DaemonSet:   {Group: "apps", Version: "v1"},
+	ArgoRollout: {Group: "argoproj.io", Version: "v1alpha1"},
 }
+
+// GroupVersion is the API that serves the kind. It is empty for an unknown kind.
+func (k WorkloadKind) GroupVersion() schema.GroupVersion { return workloadGroupVersions[k] }
 
 // SourceKind is a kind of source: an object, such as a Secret or ConfigMap, whose changes trigger restarts.
 type SourceKind string

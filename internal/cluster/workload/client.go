@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -54,18 +55,20 @@ func (c *Client) GetLive(ctx context.Context, key Key) (*Workload, error) {
 
 func get(ctx context.Context, store Store, argoRollouts ArgoRolloutStore, key Key) (*Workload, error) {
 	switch {
-	case !Known(key.Kind):
-		return nil, fmt.Errorf("get workload %s: unknown kind", key)
 	case BuiltIn(key.Kind):
 		w, err := store.Get(ctx, key)
 		if err != nil {
 			return nil, err
 		}
 		return attachFlaggerTarget(ctx, store, w)
-	default:
+	case key.Kind == v1alpha1.ArgoRollout:
 		return ofArgoRollout(argoRollouts.Get(ctx, key))
+	default:
+		return nil, unknownKindError(key)
 	}
 }
+
+func unknownKindError(key Key) error { return fmt.Errorf("get workload %s: unknown kind", key) }
 
 // Consumers returns the workloads of the namespace that consume the source, from the cache.
 func (c *Client) Consumers(ctx context.Context, namespace string, source sourceref.Source) ([]*Workload, error) {
@@ -141,7 +144,10 @@ func (c *Client) store() Store {
 type liveStore struct{ live client.Reader }
 
 func (s liveStore) Get(ctx context.Context, key Key) (*Workload, error) {
-	object := kinds[key.Kind].object()
+	object, known := NewObject(key.Kind)
+	if !known {
+		return nil, unknownKindError(key)
+	}
 	if err := s.live.Get(ctx, key.objectKey(), object); err != nil {
 		return nil, client.IgnoreNotFound(fmt.Errorf("get workload %s: %w", key, err))
 	}

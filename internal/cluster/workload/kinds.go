@@ -32,6 +32,7 @@ type kind struct {
 
 const rolloutRestart = "kubectl rollout restart"
 
+// kinds has a row for each value of v1alpha1.WorkloadKind.
 var kinds = map[v1alpha1.WorkloadKind]*kind{
 	v1alpha1.Deployment: {
 		short:        "deploy",
@@ -99,11 +100,21 @@ func newWorkload(name v1alpha1.WorkloadKind, object client.Object, selector *met
 	}
 }
 
-// RestartField says where the restart time of a known kind is written.
-func RestartField(name v1alpha1.WorkloadKind) Field { return kinds[name].restartField }
+// RestartField says where the restart time of a kind is written. It is empty for an unknown kind.
+func RestartField(name v1alpha1.WorkloadKind) Field {
+	if !Known(name) {
+		return ""
+	}
+	return kinds[name].restartField
+}
 
-// RestartCommand restarts a workload of a known kind without KICK.
-func RestartCommand(name v1alpha1.WorkloadKind) string { return kinds[name].restartCommand }
+// RestartCommand is the command that restarts a workload of a kind without KICK. It is empty for an unknown kind.
+func RestartCommand(name v1alpha1.WorkloadKind) string {
+	if !Known(name) {
+		return ""
+	}
+	return kinds[name].restartCommand
+}
 
 // Kinds lists the kinds of workloads in alphabetical order.
 func Kinds() []v1alpha1.WorkloadKind { return slices.Sorted(maps.Keys(kinds)) }

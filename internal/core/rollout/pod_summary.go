@@ -82,15 +82,19 @@ func (s *PodSummary) addPod(pod *corev1.Pod, current *Revision) {
 }
 
 // StableIdentity names what a Pod shares with its replacement: its node in a DaemonSet, and its name in a StatefulSet. It is empty for the
-// Pod of a ReplicaSet.
+// Pod of a ReplicaSet, of an unknown controller, or of no controller.
 func StableIdentity(pod *corev1.Pod) string {
-	switch controller := metav1.GetControllerOfNoCopy(pod); {
-	case controller == nil || controller.Kind == "ReplicaSet":
+	controller := metav1.GetControllerOfNoCopy(pod)
+	if controller == nil {
 		return ""
-	case controller.Kind != "DaemonSet":
+	}
+	switch controller.Kind {
+	case "StatefulSet":
 		return pod.Name
-	default:
+	case "DaemonSet":
 		return cmp.Or(pod.Spec.NodeName, targetNode(pod.Spec.Affinity))
+	default:
+		return ""
 	}
 }
 

@@ -110,3 +110,15 @@ func TestNodesWithUnreadyPods(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
+
+func TestStableIdentity(t *testing.T) {
+	for controller, want := range map[string]string{"DaemonSet": "a", "StatefulSet": "log-a", "ReplicaSet": "", "Job": ""} {
+		pod := podOnNode("a", func(p *corev1.Pod) { p.OwnerReferences[0].Kind = controller })
+		if got := rollout.StableIdentity(&pod); got != want {
+			t.Errorf("a Pod of a %s: got %q, want %q", controller, got, want)
+		}
+	}
+	if got := rollout.StableIdentity(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "bare"}}); got != "" {
+		t.Errorf("a Pod without a controller: got %q", got)
+	}
+}
