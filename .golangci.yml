@@ -106,6 +106,7 @@ linters:
           - k8s.io/apimachinery/pkg/types
           - k8s.io/apimachinery/pkg/util/duration
           - k8s.io/apimachinery/pkg/util/intstr
+          - k8s.io/apimachinery/pkg/util/resourceversion
           - k8s.io/apimachinery/pkg/util/sets
           - k8s.io/apimachinery/pkg/util/validation
           - k8s.io/utils/ptr

@@ -250,6 +250,8 @@ func (r *reconciliation) gather(ctx context.Context, kickRequest *v1alpha1.KickR
 // decide asks the core for the next step and supplies the facts that the core asks for. It also returns the time of the decision.
 func (r *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickRequest) (step request.Step, now time.Time, err error) {
 	g := r.gathering
+	g.Requests = r.latestRequest
+	g.CheckConcurrency = func(context.Context) (string, error) { return r.limiter.acquire(g.Workload.Key, step.Claim), nil }
 	for err == nil {
 		now = r.Clock.Now()
 		switch step = request.Next(kickRequest.Status, g.Facts, r.Settings, now); step.Need {
@@ -263,15 +265,11 @@ func (r *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickR
 				r.OnDecision(Decision{kickRequest, g.Workload, g.Facts, r.Settings, now, step})
 			}
 			return step, now, nil
-		case assess.NeedConcurrency:
-			g.Facts.Concurrency = assess.Concurrency{Checked: true, LimitReached: r.limiter.acquire(g.Workload.Key, step.Claim)}
 		case assess.NeedPeers:
 			r.canaryWaiters.expect(g.Workload.Key, g.Facts.Policy.SharesSources())
-			err = g.ReadPeers(ctx, r.latestRequest)
-		case assess.NeedCanaryPods:
-			err = g.ListCanaryPods(ctx, step.AwaitedCanaries)
+			err = g.Supply(ctx, step)
 		default:
-			err = g.Supply(ctx, step.Need)
+			err = g.Supply(ctx, step)
 		}
 	}
 	return step, now, err

@@ -10,6 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/review"
 )
 
 // checkExplanation checks that the explanation of the plugin agrees with the decision. The explanation reads all evidence.
@@ -45,20 +46,20 @@ func (o *oracle) checkWaitCommand(d *decision, facts assess.Facts) {
 	if !facts.Policy.Managed() || reasonOf(status) == v1alpha1.ReasonNotManaged || len(facts.NeverRead) > 0 {
 		return // The command refuses, or waits for the first read.
 	}
-	review := assess.Of(status, &facts, d.Settings.TTL, d.Now).Review()
-	delivery := review.Delivery()
+	reviewed := review.Of(status, &facts, d.Settings.TTL, d.Now)
+	delivery := reviewed.Delivery()
 	endsNow := !status.CompletedAt.Equal(d.Request.Status.CompletedAt)
 	switch stage := requeststatus.StageOf(status); {
-	case !stage.Ended() && delivery != assess.InProgress:
+	case !stage.Ended() && delivery != review.InProgress:
 		o.fail("the wait for %s ends (%d), and its request is %s/%s", d.w.key, delivery, status.Phase, reasonOf(status))
-	case stage == requeststatus.Failed && delivery == assess.InProgress && len(review.Terminating.Pods) == 0:
+	case stage == requeststatus.Failed && delivery == review.InProgress && len(reviewed.Terminating.Pods) == 0:
 		o.fail("the wait for %s goes on, and its restart has failed", d.w.key)
 	case !stage.Ended(), stage == requeststatus.Failed, !endsNow:
-	case delivery != assess.Delivered:
+	case delivery != review.Delivered:
 		o.fail("the wait for %s goes on (%d), and its request says: %s", d.w.key, delivery, status.Ready().Message)
 	case d.adoption != nil && d.adoption.requestWasOpen: // The request has checked a change that later counts as trusted.
-	case reasonOf(status) != v1alpha1.ReasonWithdrawn && review.Message() != status.Ready().Message:
-		o.fail("the wait for %s ends with %q, and its request with %q", d.w.key, review.Message(), status.Ready().Message)
+	case reasonOf(status) != v1alpha1.ReasonWithdrawn && reviewed.Message() != status.Ready().Message:
+		o.fail("the wait for %s ends with %q, and its request with %q", d.w.key, reviewed.Message(), status.Ready().Message)
 	}
 }
 

@@ -16,8 +16,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// ReadTemplateUser looks for a workload that runs the template of a managed one.
-func (g *Gathering) ReadTemplateUser(ctx context.Context) error {
+// readTemplateUser looks for a workload that runs the template of a managed one.
+func (g *Gathering) readTemplateUser(ctx context.Context) error {
 	if g.Facts.TemplateUser = (assess.TemplateUser{}); !g.Facts.Policy.Managed() {
 		return nil
 	}

@@ -39,14 +39,14 @@ func (s *Resolver) ConcurrencyClaimOf(ctx context.Context, w *workload.Workload)
 	return gate.NewConcurrencyClaim(w.Key.Namespace, effective, budgets.Matching, false), err
 }
 
-// ReadBudgets takes the budgets of the workload, without their Pods.
-func (g *Gathering) ReadBudgets(ctx context.Context) (err error) {
+// readBudgets takes the budgets of the workload, without their Pods.
+func (g *Gathering) readBudgets(ctx context.Context) (err error) {
 	g.Facts.Budgets, err = g.Resolver.BudgetsOf(ctx, g.Workload)
 	return err
 }
 
-// supplyBudgetPods lists the Pods of each budget that may have no room.
-func (g *Gathering) supplyBudgetPods(ctx context.Context) (err error) {
+// readBudgetPods lists the Pods of each budget that may have no room.
+func (g *Gathering) readBudgetPods(ctx context.Context) (err error) {
 	for i := range g.Facts.Budgets.Matching {
 		if budget := &g.Facts.Budgets.Matching[i]; budget.NeedsPodList(g.Facts.Rollout) {
 			if budget.Pods, err = g.inspection.PodsOfBudget(ctx, *budget); err != nil {

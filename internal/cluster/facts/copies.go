@@ -96,9 +96,9 @@ func (g *Gathering) consumersOfCopy(ctx context.Context, key source.Key, p polic
 	return slices.DeleteFunc(shared.Consumers, func(c canary.Consumer) bool { return !slices.Contains(c.Scope.Names(), p.Name) }), err
 }
 
-// ListCanaryPods answers assess.NeedCanaryPods.
-func (g *Gathering) ListCanaryPods(ctx context.Context, awaited []canary.Peer) error {
-	for _, peer := range awaited {
+// readCanaryPods lists the Pods of the canaries that the last step waits for. The plugin takes no step, and relies on their requests.
+func (g *Gathering) readCanaryPods(ctx context.Context) error {
+	for _, peer := range g.awaitedCanaries {
 		if !peer.NeedsPodList {
 			continue
 		}

@@ -12,10 +12,9 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gitops"
-	"github.com/kick-dev/kick/internal/core/helm"
-	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // Owners knows what Argo CD and Flux say about workloads.
@@ -58,42 +57,52 @@ type Gathering struct {
 	ReconcileCache ReconcileCache
 	// Request is the status of the workload's request, nil for none.
 	Request *v1alpha1.KickRequestStatus
-	// PeerRotationDeadline is when ReadPeers stops expecting a rotation to reach a peer, zero if it expects none.
+	// PeerRotationDeadline is when readPeers stops expecting a rotation to reach a peer, zero if it expects none.
 	PeerRotationDeadline time.Time
+	// Requests serves the requests of other workloads, for NeedPeers.
+	Requests Requests
+	// CheckConcurrency answers NeedConcurrency with the limit that is reached, empty for none. The manager takes a slot, and the plugin
+	// only counts.
+	CheckConcurrency func(context.Context) (limitReached string, err error)
 
-	inspection *workload.Inspection
-	csiState   csiState
+	// workloadIsLive is true if the facts are those of a workload that came from the API server and not from a cache.
+	workloadIsLive bool
+	// awaitedCanaries are the canaries that the last step waits for.
+	awaitedCanaries []canary.Peer
+	inspection      *workload.Inspection
+	csiState        csiState
 	// listedAt is when the Pods were listed. reused is true if an earlier gathering did that.
 	listedAt time.Time
 	reused   bool
 }
 
-// Begin starts a gathering. Gather or Refresh has to follow.
+// Begin starts a gathering. Gather or GatherAll has to follow.
 func (g *Gatherer) Begin(target *workload.Workload) *Gathering {
 	return &Gathering{Gatherer: g, Workload: target}
 }
 
-// Refresh takes the facts about the workload that cost no call to the API server.
-func (g *Gathering) Refresh(ctx context.Context) (err error) {
+func (g *Gathering) setRequest(kickRequest *v1alpha1.KickRequest) {
+	if kickRequest != nil {
+		g.Request = &kickRequest.Status
+	}
+	SetRequest(&g.Facts, kickRequest)
+}
+
+// readWorkload takes the facts about the workload, its policies and its sources. In the manager they cost no call to the API server.
+func (g *Gathering) readWorkload(ctx context.Context) (err error) {
 	if g.ReconcileCache.workload != g.Workload.UID() {
 		g.ReconcileCache = ReconcileCache{workload: g.Workload.UID()}
 	}
 	if g.Facts.Policy, err = g.Resolver.EffectivePolicy(ctx, g.Workload); err != nil {
 		return err
 	}
-	g.Facts.Namespace = g.Workload.Key.Namespace
-	g.Facts.Name = g.Workload.Key.Name
-	g.Facts.Target = g.Workload.Key.ID().String()
-	g.Facts.Stamp = g.Workload.Stamp()
-	g.Facts.Owner = g.Workload.Owner()
-	g.Facts.CreatedAt = g.Workload.Object().GetCreationTimestamp().Time
-	g.Facts.Rollout = g.Workload.RolloutState()
-	g.Facts.HasCanaryLabel = g.Workload.HasCanaryLabel()
+	SetWorkload(&g.Facts, g.Workload)
 	g.Facts.WrittenBeforeTemplate = freshness.Changes{}
 	g.Facts.Checked = freshness.Coverage{Changes: g.ReconcileCache.checked}
 	if g.Facts.CreatedAt.Before(g.StartedAt) {
 		g.Facts.Checked.Through = g.Facts.CreatedAt
 	}
+	g.Facts.ProgressedAt = time.Time{}
 	if g.WatchState.isFor(g.Workload) {
 		g.Facts.ProgressedAt = g.Now().Add(-g.LocalClock.Since(g.WatchState.progressedAt).Round(time.Microsecond))
 	}
@@ -101,61 +110,26 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 	if err := g.observeSources(ctx); err != nil {
 		return err
 	}
-	return cmp.Or(g.observeSynced(ctx), g.observeMounts(ctx), g.ReadTemplateUser(ctx))
+	return cmp.Or(g.observeSynced(ctx), g.observeMounts(ctx), g.readTemplateUser(ctx))
 }
 
-// Gather takes the facts that every decision starts from. The request is nil if the workload has none.
-func (g *Gathering) Gather(ctx context.Context, kickRequest *v1alpha1.KickRequest) error {
-	if kickRequest != nil {
-		g.Request = &kickRequest.Status
-		g.Facts.RequestGeneration = kickRequest.Generation
-		g.Facts.Manual = kickRequest.Spec.Manual
-		g.Facts.Proceed = kickRequest.Spec.Proceed
-	}
-	if err := g.Refresh(ctx); err != nil {
-		return err
-	}
-	if kickRequest != nil {
-		g.ReadOwners(ctx)
-		if err := cmp.Or(g.ReadRelease(ctx), g.ReadBudgets(ctx)); err != nil {
-			return err
-		}
-	}
-	return g.takeSnapshot(ctx)
-}
-
-// Supply reads a fact that the decision lacks. The caller answers NeedConcurrency and the needs about canaries itself.
-func (g *Gathering) Supply(ctx context.Context, need assess.Need) error {
-	switch need {
-	case assess.NeedLive:
-		return g.supplyLive(ctx)
-	case assess.NeedDiagnosis:
-		return g.supplyDiagnosis(ctx)
-	case assess.NeedBudgetPods:
-		return g.supplyBudgetPods(ctx)
-	case assess.NeedHelmRecords:
-		q := helm.Input{ChangesToDeliver: g.Facts.Changes, Deadline: g.Facts.Policy.RolloutDeadline(), Now: g.Now()}
-		return g.supplyRecords(ctx, &g.Facts.Release, g.Workload, q)
-	case assess.NeedKeys:
-		return g.supplyKeys(ctx)
-	case assess.NeedNothing, assess.NeedConcurrency, assess.NeedPeers, assess.NeedCanaryPods:
+// readOwners takes the facts from the caches of GitOps objects, if a policy asks for them.
+func (g *Gathering) readOwners(ctx context.Context) error {
+	g.Facts.Owners = gitops.Facts{}
+	if providers := g.Facts.Policy.Providers(); len(providers) > 0 {
+		g.Facts.Owners = g.Owners.Facts(ctx, g.Workload, providers)
 	}
 	return nil
 }
 
-func (g *Gathering) supplyDiagnosis(ctx context.Context) (err error) {
-	if g.Facts.PodSummary, err = g.inspection.SummarizePods(ctx, g.Facts.Revision); err != nil {
-		return err
-	}
-	g.Facts.Diagnosis.Text, err = g.inspection.Diagnose(ctx, g.Now())
-	g.Facts.Diagnosis.Checked = err == nil
-	return err
-}
-
-// supplyLive reads the workload and its GitOps owner from the API server. The cache will do for a first stamp, which is bound to the
+// readLive reads the workload and its GitOps owner from the API server. The cache will do for a first stamp, which is bound to the
 // cached version, unless the decision also depends on GitOps objects: their caches are not in step with that of workloads.
-func (g *Gathering) supplyLive(ctx context.Context) error {
+func (g *Gathering) readLive(ctx context.Context) error {
 	g.Facts.Live = true
+	if g.workloadIsLive {
+		setWriters(&g.Facts, g.Workload)
+		return nil
+	}
 	needsOwner := len(g.Facts.Policy.Providers()) > 0
 	if !needsOwner && !assess.NeedsLiveRead(g.Request, g.Workload.Stamp()) {
 		return nil
@@ -168,37 +142,31 @@ func (g *Gathering) supplyLive(ctx context.Context) error {
 		return fmt.Errorf("read workload %s: %w", g.Workload.Key, workload.ErrWorkloadChanged)
 	}
 	changed := live.ResourceVersion() != g.Workload.ResourceVersion()
-	if g.Workload = live; changed {
+	g.Workload = live
+	if changed {
+		g.workloadIsLive = true
 		if err := g.gatherAgain(ctx); err != nil {
 			return err
 		}
 	}
-	g.Facts.Writes = live.Writes()
-	g.Facts.ManifestConflict = live.Manifest().Conflict()
+	setWriters(&g.Facts, live)
 	if len(g.Facts.Policy.Providers()) > 0 {
 		g.Facts.Owners, err = g.Owners.ReadLive(ctx, g.Facts.Owners)
 	}
 	return err
 }
 
-// gatherAgain gathers the facts again for a newer version of the workload.
-func (g *Gathering) gatherAgain(ctx context.Context) error {
-	g.Facts.Peers = nil
-	g.Facts.Budgets.PodsListed = false
-	g.Facts.Diagnosis = assess.Diagnosis{}
-	g.Facts.PodSummary = rollout.PodSummary{}
-	g.Facts.ProgressedAt = time.Time{}
-	if err := g.Refresh(ctx); err != nil {
+func (g *Gathering) readDiagnosis(ctx context.Context) (err error) {
+	if g.Facts.PodSummary, err = g.inspection.SummarizePods(ctx, g.Facts.Revision); err != nil {
 		return err
 	}
-	g.ReadOwners(ctx)
-	return cmp.Or(g.ReadRelease(ctx), g.ReadSnapshot(ctx))
+	g.Facts.Diagnosis.Text, err = g.inspection.Diagnose(ctx, g.Now())
+	g.Facts.Diagnosis.Checked = err == nil
+	return err
 }
 
-// ReadOwners takes the facts from the caches of GitOps objects, if a policy asks for them.
-func (g *Gathering) ReadOwners(ctx context.Context) {
-	g.Facts.Owners = gitops.Facts{}
-	if providers := g.Facts.Policy.Providers(); len(providers) > 0 {
-		g.Facts.Owners = g.Owners.Facts(ctx, g.Workload, providers)
-	}
+func (g *Gathering) readConcurrency(ctx context.Context) error {
+	limitReached, err := g.CheckConcurrency(ctx)
+	g.Facts.Concurrency = assess.Concurrency{Checked: err == nil, LimitReached: limitReached}
+	return err
 }

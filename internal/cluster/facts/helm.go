@@ -50,14 +50,20 @@ func (g *Gatherer) releaseOf(ctx context.Context, w *workload.Workload, effectiv
 	return release, nil
 }
 
-// ReadRelease takes the Helm release of the workload, without its records.
-func (g *Gathering) ReadRelease(ctx context.Context) (err error) {
+// readRelease takes the Helm release of the workload, without its records.
+func (g *Gathering) readRelease(ctx context.Context) (err error) {
 	g.Facts.Release, err = g.releaseOf(ctx, g.Workload, g.Facts.Policy, g.Request)
 	return err
 }
 
-// supplyRecords adds the records that a question needs to a release, and what Helm has written since.
-func (g *Gatherer) supplyRecords(ctx context.Context, release *helm.Release, w *workload.Workload, q helm.Input) error {
+// readHelmRecords adds the records of the workload's Helm release.
+func (g *Gathering) readHelmRecords(ctx context.Context) error {
+	input := helm.Input{ChangesToDeliver: g.Facts.Changes, Deadline: g.Facts.Policy.RolloutDeadline(), Now: g.Now()}
+	return g.loadRecords(ctx, &g.Facts.Release, g.Workload, input)
+}
+
+// loadRecords adds the records that a question needs to a release, and what Helm has written since.
+func (g *Gatherer) loadRecords(ctx context.Context, release *helm.Release, w *workload.Workload, q helm.Input) error {
 	if release.RecordsLoaded = true; release.FromRequestStatus {
 		return nil
 	}
@@ -117,6 +123,6 @@ func (g *Gathering) waitsForHelm(ctx context.Context, consumer Consumer, peerReq
 		return false, err
 	}
 	q := helm.Input{Deadline: consumer.Policy.RolloutDeadline(), Now: g.Now()}
-	err = g.supplyRecords(ctx, &release, consumer.Workload, q)
+	err = g.loadRecords(ctx, &release, consumer.Workload, q)
 	return release.Check(q) != nil, err
 }

@@ -92,8 +92,8 @@ func (g *Gathering) observe(reference sourceref.Reference, metadata *metav1.Part
 	}
 }
 
-// supplyKeys looks for required keys in the sources whose keys the ledger does not list.
-func (g *Gathering) supplyKeys(ctx context.Context) error {
+// readKeys looks for required keys in the sources whose keys the ledger does not list.
+func (g *Gathering) readKeys(ctx context.Context) error {
 	for _, reference := range g.Facts.UncheckedKeys {
 		key := source.Key{Namespace: g.Facts.Namespace, Source: reference.Source}
 		absentKey, err := g.Resolver.Sources.MissingKey(ctx, key, reference.RequiredKeys)

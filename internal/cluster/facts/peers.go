@@ -18,8 +18,9 @@ import (
 // Requests returns the request of a workload, nil for none.
 type Requests func(context.Context, workload.Key) (*v1alpha1.KickRequest, error)
 
-// ReadPeers takes the workloads that share a source with this one. It answers assess.NeedPeers.
-func (g *Gathering) ReadPeers(ctx context.Context, requests Requests) (err error) {
+// readPeers takes the workloads that share a source with this one. It answers assess.NeedPeers.
+func (g *Gathering) readPeers(ctx context.Context) (err error) {
+	requests := g.Requests
 	self := g.Workload.Key
 	peers := &canary.Peers{
 		Self: self.ID(), BySource: map[sourceref.Source]canary.SourceConsumers{}, Copies: map[sourceref.Source][]canary.Copies{},

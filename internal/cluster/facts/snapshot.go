@@ -22,11 +22,11 @@ type cachedPodList struct {
 	changes freshness.Changes
 }
 
-// takeSnapshot gives the facts their Pods and revision, unless the workload is idle.
-func (g *Gathering) takeSnapshot(ctx context.Context) error {
+// readPods gives the facts their Pods and revision, unless the workload is idle.
+func (g *Gathering) readPods(ctx context.Context) error {
 	cached := g.ReconcileCache.podList
 	switch {
-	case g.rotationsNeedPods():
+	case g.workloadIsLive, g.rotationsNeedPods():
 		return g.ReadSnapshot(ctx)
 	case assess.Idle(g.Request, &g.Facts, g.Now()):
 		return nil

@@ -46,7 +46,7 @@ func TestALateRevisionIsReadAgainUntilItExists(t *testing.T) {
 		}
 		g := gatherer.Begin(target)
 		g.ReconcileCache = notes
-		if err := cmp.Or(g.Refresh(t.Context()), g.ReadSnapshot(t.Context())); err != nil {
+		if err := cmp.Or(g.readWorkload(t.Context()), g.ReadSnapshot(t.Context())); err != nil {
 			t.Fatal(err)
 		}
 		if got := cmp.Or(g.Facts.Revision, &rollout.Revision{}).Name; got != step.want {

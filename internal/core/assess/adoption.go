@@ -29,7 +29,7 @@ func adoptionOf(s *input) Adoption {
 	}
 	adoption := Adoption{At: adoptedAt(s), Trusted: freshness.Changes{}}
 	covered := requeststatus.Coverage(s.Restart).Changes
-	for source, at := range s.Changes {
+	for source, at := range s.facts.Changes {
 		if s.Stamp != NoStamp && !at.After(covered[source]) {
 			continue // A restart delivers this change.
 		}
@@ -69,7 +69,7 @@ func adoptedAt(s *input) time.Time {
 	if s.Stage == requeststatus.New || s.Stage.Ended() {
 		return at
 	}
-	for _, changed := range requeststatus.Uncovered(s.status, s.Changes).Without(freshness.Coverage{Changes: s.facts.FirstReadChanges}) {
+	for _, changed := range requeststatus.Uncovered(s.status, s.facts.Changes).Without(freshness.Coverage{Changes: s.facts.FirstReadChanges}) {
 		if !changed.After(at) {
 			at = changed.Add(-time.Microsecond)
 		}

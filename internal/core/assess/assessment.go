@@ -1,5 +1,6 @@
-// Package assess names the situation of a workload and its request, for the manager and the plugin alike. It checks the Pods once, and
-// all its answers are views of that result. It modifies neither status nor facts.
+// Package assess decides which situation a workload and its request are in, for the manager and the plugin alike. It checks the Pods
+// once, and modifies neither the status nor the facts. Package progress tells it whether a rollout moves. Package request maps the
+// situation to an action, and package review puts the result into words.
 package assess
 
 import (
@@ -7,8 +8,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/progress"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
-	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // Situation names what is the case. Each situation has one action.
@@ -71,47 +72,27 @@ const (
 // Assessment describes a workload at one moment. It must not be modified.
 type Assessment struct {
 	Situation Situation
-	// Need is the missing fact in the situation Unknown.
+	// Need is the missing fact in the situation FactMissing.
 	Need Need
 	// RecheckAt is when the situation may change although nothing happens, zero for never.
 	RecheckAt time.Time
+	State
 
-	// Stage is that of the request. A request that has ended or is absent, and has to open, counts as Reading. Reopens says for
-	// which changes, if any.
-	Stage      requeststatus.Stage
-	ReopenedBy freshness.Changes
-	// OpenSince is when the request was opened.
-	OpenSince time.Time
-	// Restart is the restart on record, corrected by what the template shows. Stamp says where its stamp is.
-	Restart *v1alpha1.Rollout
-	Stamp   StampState
-	// Rollout is the state of the current revision. It counts as complete if the only missing Pods are on nodes that are not ready, or
-	// were not taken down by the restart.
-	Rollout  rollout.State
-	Progress Progress
 	// Crashing is true if Pods of KICK's own restart crash.
 	Crashing bool
-	Blocker  RolloutBlocker
-	Soak     Soak
-	// TemplateUsedElsewhere is true if another workload runs the template. Sentence then names that workload.
-	TemplateUsedElsewhere bool
-
-	// Changes are those of the sources and the manual restart, except the trusted ones. Restart does not cover the Open changes.
-	Changes, UncoveredChanges freshness.Changes
-	Adoption                  Adoption
-	// Manual is the manual restart that is still to be made, nil for none. WithdrawnBy names the person who withdrew one.
-	Manual      *v1alpha1.ManualRestart
-	WithdrawnBy string
-	// Due describes the restart that is needed, in the situations Stale and Overtaking.
+	Blocker  progress.Blocker
+	// Manual is the manual restart that the next restart performs, nil for none. It is PendingManual, unless the Pods are newer.
+	Manual *v1alpha1.ManualRestart
+	// Due describes the restart that is needed, in the situations Stale and RestartDuringRollout.
 	Due
-	// Completion, Except and Leaving describe the Pods in the situations Draining and Fresh, and wherever a request is over.
+	// Completion, Unverified and Terminating describe the Pods in the situations Draining and Fresh, and wherever a request has ended.
 	Completion  Completion
 	Unverified  Unverified
 	Terminating TerminatingPods
+	// OwnPods describes the Pods of a workload whose template is used elsewhere.
+	OwnPods OwnPods
 	// Checked are the changes that the Pods have for good, for Facts.Checked of later assessments.
 	Checked freshness.Changes
-
-	input *input
 }
 
 // Due is a restart that is needed.
@@ -124,8 +105,8 @@ type Due struct {
 	MayFixPods bool
 	// Health is the state of the workload before the restart. It is nil if the restart is responsible for every Pod.
 	Health *v1alpha1.Health
-	// Certificate is the certificate that the stale Pods run on, nil if no renewal waits. Renews is true if the restart would deliver
-	// a certificate that expires later.
+	// Certificate is the certificate that the stale Pods use, nil if no renewal waits. RenewsCertificate is true if the restart would
+	// deliver a certificate that expires later.
 	Certificate       *v1alpha1.RunningCertificate
 	RenewsCertificate bool
 }
@@ -139,7 +120,8 @@ func Idle(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) bool 
 // Idle. A failure older than ttl ends once the Pods have its changes.
 func Of(status *v1alpha1.KickRequestStatus, facts *Facts, ttl time.Duration, now time.Time) Assessment {
 	s := newInput(status, facts, now)
-	s.results = freshness.Check(s.evidence(), s.Changes, s.changesWithCovered(), s.Adoption.Trusted, requeststatus.ManualAsChange(s.Manual))
+	manual := requeststatus.ManualAsChange(s.PendingManual)
+	s.Results = freshness.Check(s.evidence(), s.RequiredChanges, s.changesWithCovered(), s.Adoption.Trusted, manual)
 	switch {
 	case s.TemplateUsedElsewhere:
 		return assessTemplateOnly(s)
@@ -152,7 +134,7 @@ func Of(status *v1alpha1.KickRequestStatus, facts *Facts, ttl time.Duration, now
 
 // assessOpen assesses a request that has not ended.
 func assessOpen(s *input) Assessment {
-	evicting := s.Stamp == OnTemplate && s.Rollout.Progress.Remaining > 0
+	evicting := s.Stamp == OnTemplate && s.facts.Rollout.Progress.Remaining > 0
 	onlyWithdrawn := s.WithdrawnBy != "" && len(s.UncoveredChanges) == 0
 	switch {
 	case evicting && s.facts.Eviction.OverlappingBudgetsMessage() != "":
@@ -177,16 +159,16 @@ func assessWithoutOwnRollout(s *input) Assessment {
 	switch {
 	case !s.facts.Policy.Managed():
 		return s.is(Unmanaged)
-	case len(s.Changes) == 0:
+	case len(s.RequiredChanges) == 0:
 		return assessWithoutChanges(s)
-	case s.Rollout.Complete && s.Rollout.ReleaseInProgress:
+	case s.RolloutDone && s.facts.Rollout.ReleaseInProgress:
 		return unlessFresh(s, OtherRollout)
-	case s.Rollout.Complete:
+	case s.RolloutDone:
 		return assessCompleteRollout(s, NoRestartNeeded)
-	case s.Rollout.Paused:
+	case s.facts.Rollout.Paused:
 		return unlessFresh(s, Paused)
 	default:
-		return unlessBlocked(assessOtherRollout(s))
+		return unlessBlocked(s, assessOtherRollout(s))
 	}
 }
 

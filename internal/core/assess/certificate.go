@@ -10,8 +10,7 @@ import (
 )
 
 // withCertificate adds the certificate that the stale Pods run on.
-func withCertificate(a Assessment, stale freshness.ChangeResults) Assessment {
-	s := a.input
+func withCertificate(s *input, a Assessment, stale freshness.ChangeResults) Assessment {
 	renewals := s.facts.Renewals
 	for _, result := range stale {
 		running := runningCertificate(s, result)

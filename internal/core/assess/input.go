@@ -8,21 +8,18 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/progress"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// input is what an assessment starts from: its input, and the fields of the result that hold in every situation. It is never
-// modified. A method that learns something returns a new subject.
+// input is what the rules look at. It is never modified: a method that learns something returns a new input.
 type input struct {
-	Assessment
-	status        *v1alpha1.KickRequestStatus
-	facts         *Facts
-	results       freshness.Results
-	now           time.Time
-	notReadyNodes []string
-	// unready names the missing Pods that the restart did not take down.
-	unready []string
+	State
+	status *v1alpha1.KickRequestStatus
+	facts  *Facts
+	now    time.Time
 }
 
 // noRequest stands for the status of a workload without a request. Each change was checked when it came, as after a request's end.
@@ -33,25 +30,55 @@ func newInput(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) *
 	s := &input{status: status, facts: facts, now: now}
 	s.Stage = requeststatus.StageOf(status)
 	s.OpenSince = status.OpenSince()
-	s.Progress.Record = status.Progress
 	s.Restart, s.Stamp = restartOf(status, facts, now)
-	s.Rollout = facts.Rollout.ForRevision(facts.Revision)
-	s.Changes = facts.Changes
 	s.TemplateUsedElsewhere = templateUsedElsewhere(status, facts)
-	if s.Adoption = adoptionOf(s); len(s.Adoption.Trusted) > 0 {
-		s.Changes = s.Changes.Without(freshness.Coverage{Changes: s.Adoption.Trusted})
+
+	s.Adoption = adoptionOf(s)
+	s.RequiredChanges = requiredChanges(facts, s.Adoption)
+	s.UncoveredChanges = requeststatus.Uncovered(status, s.RequiredChanges)
+	s.PendingManual = s.pendingManual()
+	s.WithdrawnBy = s.withdrawnBy()
+
+	s.Progress.Record = status.Progress
+	s.RolloutFailed = facts.Rollout.FailedOn(facts.Revision)
+	s.NotReadyNodes = s.nodesWithMissingPods()
+	if len(s.NotReadyNodes) == 0 && s.concernsOwnRestart() {
+		s.UnrelatedNotReady = s.rollout().UnrelatedNotReadyPods(s.Restart.Before)
+	}
+	s.RolloutDone = facts.Rollout.Complete || len(s.NotReadyNodes) > 0 || len(s.UnrelatedNotReady) > 0
+	return s.withSoak()
+}
+
+// rollout returns the facts about the rollout, for the questions of package progress.
+func (s *input) rollout() *progress.Rollout {
+	facts := s.facts
+	return &progress.Rollout{
+		State: facts.Rollout, Snapshot: facts.Snapshot, PodSummary: facts.PodSummary, Diagnosed: facts.Diagnosis.Checked,
+		WorkloadCreatedAt: facts.CreatedAt, ProgressedAt: facts.ProgressedAt, Deadline: facts.Policy.RolloutDeadline(), Now: s.now,
+	}
+}
+
+func requiredChanges(facts *Facts, adoption Adoption) freshness.Changes {
+	changes := facts.Changes
+	if len(adoption.Trusted) > 0 {
+		changes = changes.Without(freshness.Coverage{Changes: adoption.Trusted})
 	}
 	if facts.Manual != nil && facts.Policy.Managed() {
-		s.Changes = s.Changes.Merge(requeststatus.ManualAsChange(facts.Manual))
+		changes = changes.Merge(requeststatus.ManualAsChange(facts.Manual))
 	}
-	if s.notReadyNodes = s.nodesWithMissingPods(); len(s.notReadyNodes) > 0 {
-		s.Rollout.Complete = true
-	} else if s.unready = unrelatedUnreadyPods(s); len(s.unready) > 0 {
-		s.Rollout.Complete = true
+	return changes
+}
+
+// concernsOwnRestart reports whether the request is about the restart on the template: it follows that restart, or has ended with it.
+func (s *input) concernsOwnRestart() bool {
+	switch {
+	case s.Stamp != OnTemplate:
+		return false
+	case s.Stage.Ended():
+		return len(s.reopeningChanges()) == 0
+	default:
+		return s.Stage.Executing()
 	}
-	s.UncoveredChanges = requeststatus.Uncovered(status, s.Changes)
-	s.Manual, s.WithdrawnBy = s.pendingManual(), s.withdrawnBy()
-	return s.withSoak()
 }
 
 // restartOf returns the restart on record. A removed stamp counts again if it is back before KICK has written its replacement.
@@ -77,7 +104,7 @@ func (s *input) nodesWithMissingPods() []string {
 		return pods.NotReadyNodes
 	case pods.NodesForbidden == "", !s.Stage.Ended(), s.Restart == nil:
 		return nil
-	case len(s.Restart.SilentNodes) < int(s.Rollout.Missing):
+	case len(s.Restart.SilentNodes) < int(s.facts.Rollout.Missing):
 		return nil
 	default:
 		return s.Restart.SilentNodes
@@ -88,14 +115,15 @@ func (s *input) nodesWithMissingPods() []string {
 func (s *input) evidence() freshness.Evidence {
 	facts := s.facts
 	evidence := freshness.Evidence{
-		Snapshot: facts.Snapshot, CreatedAt: facts.CreatedAt, Rollout: s.Rollout, Creations: facts.Creations, SameContentPeriods: facts.SameContentPeriods,
+		Snapshot: facts.Snapshot, CreatedAt: facts.CreatedAt, Creations: facts.Creations, SameContentPeriods: facts.SameContentPeriods,
+		Rollout: rollout.State{Complete: s.RolloutDone, Partitioned: facts.Rollout.Partitioned, OnDelete: facts.Rollout.OnDelete},
 		Trusted: s.facts.FirstReadAt.Until(s.Adoption.At), AlreadyChecked: s.Stage.Ended() && len(s.reopeningChanges()) == 0,
 	}
-	if !s.Rollout.HasReleases { // The order concerns a write of the template, and a Rollout may run Pods of other templates.
+	if !s.facts.Rollout.HasReleases { // The order concerns a write of the template, and a Rollout may run Pods of other templates.
 		evidence.WrittenBeforeTemplate = facts.WrittenBeforeTemplate
 	}
 	endedWithoutFailure := s.Stage.Ended() && s.Stage != requeststatus.Failed
-	replacesPods := !s.Rollout.OnDelete || endedWithoutFailure
+	replacesPods := !s.facts.Rollout.OnDelete || endedWithoutFailure
 	if s.Stamp == OnTemplate && replacesPods {
 		evidence.CoveredByRestart = requeststatus.Coverage(s.Restart)
 	}
@@ -108,8 +136,8 @@ func (s *input) evidence() freshness.Evidence {
 // undelivered returns the changes that the Pods of a complete rollout lack and that a restart would deliver. No restart reaches the Pods
 // below a partition.
 func (s *input) undelivered(changes freshness.Changes) freshness.ChangeResults {
-	stale := s.results.Of(changes).Unproven()
-	if s.Rollout.Partitioned {
+	stale := s.Results.Of(changes).Unproven()
+	if s.facts.Rollout.Partitioned {
 		return stale.NotInTemplate()
 	}
 	return stale
@@ -120,7 +148,7 @@ func (s *input) reopeningChanges() freshness.Changes {
 	if s.status == noRequest {
 		return nil
 	}
-	return requeststatus.ReopeningChanges(s.status, s.Changes)
+	return requeststatus.ReopeningChanges(s.status, s.RequiredChanges)
 }
 
 // startsAdoption reports whether the workload needs a request only to record when KICK first saw it.
@@ -128,10 +156,7 @@ func (s *input) startsAdoption() bool { return s.status == noRequest && !s.Adopt
 
 // is concludes the assessment.
 func (s *input) is(situation Situation) Assessment {
-	a := s.Assessment
-	a.Situation = situation
-	a.input = s
-	return a
+	return Assessment{Situation: situation, State: s.State, Manual: s.PendingManual}
 }
 
 // until is for a situation that time may change.
@@ -159,8 +184,8 @@ func (s input) reopened(changes freshness.Changes) *input {
 // withRestartStarted sets the start of KICK's own rollout. That can be long after the decision: the stamp was refused or left to the next leader, the
 // Deployment was paused, or the strategy was OnDelete.
 func (s input) withRestartStarted() *input {
-	leftOnDelete := !s.Rollout.OnDelete && s.Stage == requeststatus.AwaitingReplacement
-	resumed := !s.Rollout.Paused && s.wasPaused()
+	leftOnDelete := !s.facts.Rollout.OnDelete && s.Stage == requeststatus.AwaitingReplacement
+	resumed := !s.facts.Rollout.Paused && s.wasPaused()
 	start := s.now
 	switch {
 	case leftOnDelete, resumed:
@@ -173,7 +198,7 @@ func (s input) withRestartStarted() *input {
 	restart.Issued = true
 	restart.StartedAt = metav1.NewMicroTime(start)
 	s.Restart = &restart
-	s.Progress = Progress{}
+	s.Progress = progress.Update{}
 	return &s
 }
 
@@ -186,8 +211,8 @@ func (s input) withStampIssued() *input {
 }
 
 // withProgress returns the subject with the progress of its rollout.
-func (s input) withProgress(p progressCheck) *input {
-	s.Progress = p.Progress
+func (s input) withProgress(update progress.Update) *input {
+	s.Progress = update
 	return &s
 }
 
@@ -203,7 +228,7 @@ func (s *input) followsOwnStamp() bool {
 	case s.Stage.Executing():
 		return true
 	default: // With OnDelete, a foreign stamp that came and went may have ended the execution while old Pods still run.
-		return s.Rollout.OnDelete && s.decidedSinceOpened() && len(s.UncoveredChanges) == 0
+		return s.facts.Rollout.OnDelete && s.decidedSinceOpened() && len(s.UncoveredChanges) == 0
 	}
 }
 
@@ -215,7 +240,7 @@ func (s *input) decidedSinceOpened() bool {
 // lastFailed reports whether the restart on record has failed and not recovered.
 func (s *input) lastFailed() bool {
 	history := s.status.History
-	recovered := s.Stamp == OnTemplate && s.Rollout.Complete && !s.Rollout.OnDelete
+	recovered := s.Stamp == OnTemplate && s.RolloutDone && !s.facts.Rollout.OnDelete
 	switch {
 	case !s.Stamp.Written(), recovered, len(history) == 0:
 		return false
@@ -259,5 +284,5 @@ func (s *input) withdrawnBy() string {
 // changesWithCovered adds the changes of the restart on record. They count even if their source is deleted or no policy covers it any more,
 // and if this replica's ledger is behind.
 func (s *input) changesWithCovered() freshness.Changes {
-	return s.Changes.Merge(requeststatus.Coverage(s.Restart).Changes)
+	return s.RequiredChanges.Merge(requeststatus.Coverage(s.Restart).Changes)
 }

@@ -2,6 +2,7 @@ package assess
 
 import (
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/progress"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
@@ -10,56 +11,54 @@ import (
 // unless it may fix the new Pods. A manual restart does not wait: people ask for one when Pods hang, and only time tells a Pod that hangs
 // from one that starts.
 func assessOtherRollout(s *input) Assessment {
-	if s.Rollout.Failed {
+	if s.RolloutFailed {
 		return assessOtherStuck(s)
 	}
-	check := checkProgress(s, otherProgressTime)
-	if check.needsDiagnosis {
+	check := s.rollout().CheckOther(s.Progress.Record, s.wasPaused())
+	if check.NeedsDiagnosis {
 		return s.needs(NeedDiagnosis)
 	}
-	s = s.withProgress(check)
-	if check.stuck || manualRestartInterrupts(s) {
+	s = s.withProgress(check.Update)
+	if check.Stuck || manualRestartInterrupts(s) {
 		return assessOtherStuck(s)
 	}
-	stale := s.results.Of(s.Changes).NotInTemplate().NotInPods()
+	stale := s.RequiredResults().NotInTemplate().NotInPods()
 	if len(stale) == 0 || s.facts.Revision == nil {
-		return s.until(OtherRollout, check.recheckAt)
+		return s.until(OtherRollout, check.RecheckAt)
 	}
-	mayFix, recheckAt := mayFixNewPods(s, stale)
+	mayFix, recheckAt := s.rollout().MayFixNewPods(stale)
 	if mayFix || replacesNoPod(s, stale) {
-		return needsRestart(s.is(Stale), stale)
+		return needsRestart(s, s.is(Stale), stale)
 	}
-	return s.until(OtherRollout, timeutil.Earliest(check.recheckAt, recheckAt))
+	return s.until(OtherRollout, timeutil.Earliest(check.RecheckAt, recheckAt))
 }
 
 // replacesNoPod reports whether a workload is incomplete only because it is scaling up or has failing Pods. No rollout is then going to
 // replace the Pods that lack a change.
 func replacesNoPod(s *input, stale freshness.ChangeResults) bool {
-	if !s.Rollout.Degraded() {
+	if !s.facts.Rollout.Degraded() {
 		return false
 	}
-	inOrder := !s.Rollout.ParallelPods || onlyHighestOrdinalsUnready(s.facts.Pods)
-	scalingUp := s.Rollout.OnlyMissingPods && inOrder
-	return scalingUp || stale.AnyPod(isFailing)
+	return s.rollout().OnlyScalingUp() || stale.AnyPod(isFailing)
 }
 
 // restartOverStuckRollout restarts over a stuck rollout, unless none of its Pods has come as far as reading the sources. A person may do so anyway.
 func restartOverStuckRollout(s *input, stale freshness.ChangeResults) Assessment {
-	if s.anyNew(hasReadSources) || manualRestartInterrupts(s) {
-		return withBlocker(needsRestart(s.is(Stale), stale))
+	if s.rollout().NewPodHasReadSources() || manualRestartInterrupts(s) {
+		return withBlocker(s, needsRestart(s, s.is(Stale), stale))
 	}
 	if !s.facts.Diagnosis.Checked { // The message names what keeps the Pods from starting.
 		return s.needs(NeedDiagnosis)
 	}
-	return withBlocker(s.until(OtherRolloutBlocked, s.now.Add(maxDiagnoseAfter)))
+	return withBlocker(s, s.until(OtherRolloutBlocked, s.now.Add(progress.MaxDiagnoseAfter)))
 }
 
 // assessOtherStuck restarts over a stuck rollout if a change is newer than its template and a Pod lacks that change. The age of the template is
 // not enough, because a lost Pod or a moved partition makes an old rollout incomplete again.
 func assessOtherStuck(s *input) Assessment {
-	newer := s.results.Of(s.Changes).NotInTemplate()
-	deadline := s.Changes.Latest().Add(s.facts.Policy.RolloutDeadline())
-	ownFailed := s.Stamp == OnTemplate && s.Rollout.Failed
+	newer := s.RequiredResults().NotInTemplate()
+	deadline := s.RequiredChanges.Latest().Add(s.facts.Policy.RolloutDeadline())
+	ownFailed := s.Stamp == OnTemplate && s.RolloutFailed
 	switch stale := newer.NotInPods(); {
 	case len(stale) > 0:
 		return restartOverStuckRollout(s, stale)
@@ -79,5 +78,27 @@ func manualRestartInterrupts(s *input) bool {
 	if !s.facts.Policy.Managed() || s.facts.Revision == nil {
 		return false
 	}
-	return len(s.results.Of(requeststatus.ManualAsChange(s.Manual)).NotInTemplate().NotInPods()) > 0
+	return len(s.Results.Of(requeststatus.ManualAsChange(s.PendingManual)).NotInTemplate().NotInPods()) > 0
+}
+
+// withBlocker adds what blocks an incomplete rollout.
+func withBlocker(s *input, a Assessment) Assessment {
+	evictionsBlocked := s.facts.Eviction.BlockedMessage() != ""
+	blocker, recheckAt := s.rollout().Blocker(s.RequiredResults(), evictionsBlocked)
+	a.Blocker = blocker
+	a.RecheckAt = timeutil.Earliest(a.RecheckAt, recheckAt)
+	return a
+}
+
+// unlessBlocked does not let stale Pods wait in silence for somebody else's rollout that cannot continue.
+func unlessBlocked(s *input, a Assessment) Assessment {
+	if a.Situation != OtherRollout || len(s.RequiredResults().NotInPods()) == 0 {
+		return a
+	}
+	a = withBlocker(s, a)
+	if a.Blocker != (progress.Blocker{}) {
+		a.Situation = OtherRolloutBlocked
+		a.RecheckAt = timeutil.Earliest(a.RecheckAt, s.now.Add(progress.MaxDiagnoseAfter))
+	}
+	return a
 }

@@ -10,7 +10,7 @@ import (
 // came into scope after a change, or its template went back to that of the Pods below a partition.
 func idle(s *input) bool {
 	// The restartAt of an Argo Rollout may lie far ahead, and its status stays incomplete until then.
-	mayBeScheduled := s.Rollout.SchedulesRestarts && s.Rollout.Missing == 0
+	mayBeScheduled := s.facts.Rollout.SchedulesRestarts && s.facts.Rollout.Missing == 0
 	switch {
 	case !s.Stage.Ended():
 		return false
@@ -22,16 +22,16 @@ func idle(s *input) bool {
 		return false
 	case s.Stamp != NoStamp:
 		return true // The restart covers all changes. If somebody has rolled it back, KICK respects that.
-	case !s.Rollout.Complete && !mayBeScheduled:
+	case !s.RolloutDone && !mayBeScheduled:
 		return true
 	default:
-		return len(s.Changes.Without(s.facts.Checked)) == 0
+		return len(s.RequiredChanges.Without(s.facts.Checked)) == 0
 	}
 }
 
 // assessEnded assesses a workload whose request has ended, or that has none.
 func assessEnded(s *input, ttl time.Duration) Assessment {
-	justRequested := s.Manual != nil && s.status.ObservedGeneration < s.facts.RequestGeneration
+	justRequested := s.PendingManual != nil && s.status.ObservedGeneration < s.facts.RequestGeneration
 	switch reopenedBy := s.reopeningChanges(); {
 	case !s.facts.Policy.Managed() && justRequested:
 		return s.is(Unmanaged) // The person deserves an answer.
@@ -46,11 +46,11 @@ func assessEnded(s *input, ttl time.Duration) Assessment {
 	if s.Stage == requeststatus.Succeeded {
 		completion = ownCompletion(s)
 	}
-	a := withRemainingPods(s.is(NothingToDo), s.Changes, completion)
+	a := withRemainingPods(s, s.is(NothingToDo), s.RequiredChanges, completion)
 	if idle(s) {
 		return a
 	}
-	if stale := s.undelivered(s.Changes); len(stale) > 0 {
+	if stale := s.undelivered(s.RequiredChanges); len(stale) > 0 {
 		return assessOpen(s.reopened(stale.Changes()))
 	}
 	a.Checked = permanentlyChecked(s)
@@ -60,15 +60,15 @@ func assessEnded(s *input, ttl time.Duration) Assessment {
 // assessFailed assesses a failed request. It ends well once the restart completes after all, or another rollout delivers the change.
 func assessFailed(s *input, ttl time.Duration) Assessment {
 	changes := s.changesWithCovered()
-	failure := withRemainingPods(s.is(Failed), changes, NoRestartNeeded)
-	if !s.Rollout.Complete || s.Soak.Pending() {
+	failure := withRemainingPods(s, s.is(Failed), changes, NoRestartNeeded)
+	if !s.RolloutDone || s.Soak.Pending() {
 		return failure
 	}
-	if !s.Rollout.OnDelete && len(s.results.Of(changes).NotInTemplate()) == 0 {
+	if !s.facts.Rollout.OnDelete && len(s.Results.Of(changes).NotInTemplate()) == 0 {
 		if s.Stamp == OnTemplate {
-			return upToDate(s, s.Changes, ownCompletion(s))
+			return upToDate(s, s.RequiredChanges, ownCompletion(s))
 		}
-		return upToDate(s, s.Changes, NoRestartNeeded)
+		return upToDate(s, s.RequiredChanges, NoRestartNeeded)
 	}
 	expired := s.status.CompletedAt != nil && !s.now.Before(s.status.CompletedAt.Add(ttl))
 	if expired && len(s.undelivered(changes)) == 0 {

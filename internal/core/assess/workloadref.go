@@ -1,8 +1,6 @@
 package assess
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -12,7 +10,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourceref"
-	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // TemplateUser is a workload that runs the template of another: an Argo Rollout with a workloadRef, or the primary of a Flagger target. A
@@ -29,6 +26,14 @@ type TemplateUser struct {
 type ReferencedDeployment struct {
 	Name string
 	Pods []freshness.Pod
+}
+
+// OwnPods describes the Pods of a Deployment behind a workloadRef. KICK does not restart them. The zero value is none.
+type OwnPods struct {
+	// Kept is true if the Deployment has replicas.
+	Kept bool
+	// Stale names the Pods that may lack a change.
+	Stale []string
 }
 
 // templateUsedElsewhere reports whether another workload runs the template. Without the permission to list Rollouts, the request's reason counts.
@@ -49,25 +54,29 @@ func assessTemplateOnly(s *input) Assessment {
 	if latest := s.status.LatestObservedDependencyChange; latest != nil {
 		lastObserved = latest.Time
 	}
-	changed := s.status.ObservedGeneration < s.facts.RequestGeneration || s.Changes.Latest().After(lastObserved)
-	switch stale := staleOwnPods(s); {
+	changed := s.status.ObservedGeneration < s.facts.RequestGeneration || s.RequiredChanges.Latest().After(lastObserved)
+	stale := staleOwnPods(s)
+	var a Assessment
+	switch {
 	case len(stale) > 0 && s.Stage.Ended():
-		return s.reopened(stale.Changes()).is(OwnPodsStale)
+		a = s.reopened(stale.Changes()).is(OwnPodsStale)
 	case len(stale) > 0:
-		return s.is(OwnPodsStale)
+		a = s.is(OwnPodsStale)
 	case s.status == noRequest, s.Stage.Ended() && requeststatus.TemplateOnly(s.status) && !changed:
-		return s.is(NothingToDo)
+		a = s.is(NothingToDo)
 	case s.Stage.Ended():
-		return s.reopened(s.Changes).is(TemplateOnly)
+		a = s.reopened(s.RequiredChanges).is(TemplateOnly)
 	default:
-		return s.is(TemplateOnly)
+		a = s.is(TemplateOnly)
 	}
+	a.OwnPods = OwnPods{Kept: keepsOwnPods(s), Stale: stalePodNames(stale)}
+	return a
 }
 
 // keepsOwnPods reports whether a Deployment behind a workloadRef has Pods. Flagger replaces those of its target by itself.
 func keepsOwnPods(s *input) bool {
 	user := s.facts.TemplateUser
-	return s.Rollout.Replicas > 0 && slices.Contains([]v1alpha1.WorkloadKind{v1alpha1.ArgoRollout, ""}, user.Kind)
+	return s.facts.Rollout.Replicas > 0 && slices.Contains([]v1alpha1.WorkloadKind{v1alpha1.ArgoRollout, ""}, user.Kind)
 }
 
 // staleOwnPods returns the changes of sources that those Pods lack, and that no current rollout delivers.
@@ -78,76 +87,39 @@ func staleOwnPods(s *input) freshness.ChangeResults {
 	return slices.DeleteFunc(nextRestartChanges(s), func(result *freshness.ChangeResult) bool { return result.Kind == v1alpha1.Manual })
 }
 
-// ownPodsAdvice names the stale Pods of a Deployment behind a workloadRef, and the fix. It is empty if there is no such Pod.
-func ownPodsAdvice(namespace, deployment string, results freshness.ChangeResults) string {
-	var pods []string
+// stalePodNames returns the sorted names of the Pods that may lack one of the changes, including terminating Pods.
+func stalePodNames(results freshness.ChangeResults) (names []string) {
 	for _, result := range results {
-		for _, podResult := range result.Pods {
-			if podResult.Reason == freshness.ScheduledBeforeChange {
-				pods = append(pods, podResult.Name)
+		for _, pod := range result.Pods {
+			if pod.Reason == freshness.ScheduledBeforeChange {
+				names = append(names, pod.Name)
 			}
 		}
 	}
 	for _, pod := range results.Terminating() {
-		pods = append(pods, pod.Name)
+		names = append(names, pod.Name)
 	}
-	if slices.Sort(pods); len(pods) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("the Deployment %s has stale Pods of its own, which KICK does not restart (%s): delete them, or run "+
-		"kubectl scale deployment/%[1]s -n %[3]s --replicas=0 if the Rollout can serve alone (workloadRef.scaleDown: never, the default, "+
-		"keeps them running)", deployment, textutil.JoinShort(slices.Compact(pods)), namespace)
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
-// referencedDeploymentCaveats qualifies the result for a Rollout whose referenced Deployment has stale Pods. They usually serve the same traffic.
-func referencedDeploymentCaveats(s *input) []string {
-	referenced := s.facts.Referenced
-	if len(referenced.Pods) == 0 {
+// staleReferencedPods names the stale Pods of the Deployment behind the workloadRef of an Argo Rollout. They usually serve the same
+// traffic as the Pods of the Rollout.
+func staleReferencedPods(s *input) []string {
+	pods := s.facts.Referenced.Pods
+	if len(pods) == 0 {
 		return nil
 	}
-	changes := maps.Clone(s.Changes)
+	changes := maps.Clone(s.RequiredChanges)
 	maps.DeleteFunc(changes, func(source sourceref.Source, _ time.Time) bool { return source.Kind == v1alpha1.Manual })
-	evidence := freshness.Evidence{Snapshot: freshness.Snapshot{Pods: referenced.Pods}, Creations: s.facts.Creations, SameContentPeriods: s.facts.SameContentPeriods}
-	if advice := ownPodsAdvice(s.facts.Namespace, referenced.Name, freshness.Check(evidence, changes).Of(changes)); advice != "" {
-		return []string{advice}
+	evidence := freshness.Evidence{
+		Snapshot: freshness.Snapshot{Pods: pods}, Creations: s.facts.Creations, SameContentPeriods: s.facts.SameContentPeriods,
 	}
-	return nil
+	return stalePodNames(freshness.Check(evidence, changes).Of(changes))
 }
 
-// templateUserCaveats qualifies the result for a workload without Pods, which a Rollout may refer to. The request that named the Rollout may
-// have expired.
-func templateUserCaveats(s *input) []string {
-	if !s.facts.TemplateUser.Forbidden || s.Rollout.Replicas > 0 {
-		return nil
-	}
-	return []string{"the workload has no replicas, and without permission to list rollouts.argoproj.io KICK cannot verify whether an " +
-		"Argo Rollout uses its Pod template"}
-}
-
-// templateUserMessage says who runs the template, and what follows from that.
-func templateUserMessage(s *input) string {
-	const never = "; a restart here would start a release, so KICK does not restart this workload or report whether its Pods are up to date"
-	user := s.facts.TemplateUser
-	message := fmt.Sprintf("Flagger runs this workload's Pod template as %s, and rolls out changes to the Secrets and ConfigMaps "+
-		"that it tracks", user.ID)
-	remedy := "labels"
-	if user.Kind == v1alpha1.ArgoRollout {
-		message = fmt.Sprintf("the Rollout %s uses this Deployment's Pod template", user.Name)
-		remedy = "labels, and discovery.kinds has to list Rollout"
-		if keepsOwnPods(s) {
-			message += " (the Deployment has Pods too: scale it to zero, or delete them after each change)"
-		}
-	}
-	switch advice := ownPodsAdvice(s.facts.Namespace, s.facts.Name, staleOwnPods(s)); {
-	case advice != "":
-		return fmt.Sprintf("a restart would start a release of the Rollout %s, so %s",
-			cmp.Or(user.Name, "that uses this Pod template"), advice)
-	case user.Name == "":
-		return "another workload used this Pod template at the last check, and the permission to list rollouts.argoproj.io is " +
-			"missing" + never
-	case user.Managed:
-		return fmt.Sprintf("%s%s; see kubectl kick explain -n %s %s", message, never, s.facts.Namespace, user.ID)
-	default:
-		return fmt.Sprintf("%s%s; no policy manages %s: a policy has to select it by its own %s", message, never, user.ID, remedy)
-	}
+// mayBeReferenced reports whether an Argo Rollout that KICK may not list could refer to a workload without Pods. The request that named
+// the Rollout may have expired.
+func mayBeReferenced(s *input) bool {
+	return s.facts.TemplateUser.Forbidden && s.facts.Rollout.Replicas == 0
 }

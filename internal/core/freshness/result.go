@@ -120,3 +120,18 @@ func (r ChangeResults) Terminating() (pods []*Pod) {
 	slices.SortFunc(pods, func(a, b *Pod) int { return strings.Compare(a.Name, b.Name) })
 	return slices.Compact(pods)
 }
+
+// StalePods names the Pods that may not have the change, including terminating Pods. A nil result has none.
+func (r *ChangeResult) StalePods() map[string]bool {
+	names := map[string]bool{}
+	if r == nil {
+		return names
+	}
+	for _, pod := range r.Pods {
+		names[pod.Name] = pod.Reason == ScheduledBeforeChange && r.Proof == Unproven
+	}
+	for _, pod := range r.Terminating {
+		names[pod.Name] = true
+	}
+	return names
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
@@ -31,6 +32,8 @@ const draftMaxAge = 30 * time.Second
 type Transition struct {
 	Before     *v1alpha1.KickRequestStatus
 	Assessment *assess.Assessment
+	// Rollout is what the workload's status reports.
+	Rollout rollout.State
 	// Restarts is true if a stamp follows the decision.
 	Restarts bool
 	// Manual is the restart by hand in the spec. Its override is set only if KICK honors it.
@@ -142,10 +145,10 @@ func executingNewest(status *v1alpha1.KickRequestStatus) bool {
 // clear a canary that had failed or whose Pods crashed.
 func (t Transition) keepFailure(last *v1alpha1.RestartRecord) {
 	switch ready := t.Before.Ready(); {
-	case t.Assessment.Rollout.Replicas > 0, last.Failure != "":
+	case t.Rollout.Replicas > 0, last.Failure != "":
 	case ready.Reason == v1alpha1.ReasonPodsCrashing:
 		last.Failure = textutil.Truncate(ready.Message, maxFailure)
-	case requeststatus.HasFailed(last) && t.Assessment.Rollout.Complete:
+	case requeststatus.HasFailed(last) && t.Assessment.RolloutDone:
 		last.Failure = last.Result
 	}
 }
@@ -164,7 +167,7 @@ func (t Transition) recordResult(last *v1alpha1.RestartRecord, after *v1alpha1.K
 	case result == v1alpha1.ReasonSucceeded, result != "" && last.Result == "":
 		last.Result = result
 		last.EndedAt = new(metav1.NewMicroTime(t.Now))
-		last.Served = result == v1alpha1.ReasonSucceeded && t.Assessment.Rollout.Available
+		last.Served = result == v1alpha1.ReasonSucceeded && t.Rollout.Available
 	}
 }
 
@@ -185,9 +188,9 @@ func (t Transition) result(after requeststatus.Stage) string {
 		return v1alpha1.ReasonStampRemoved
 	case a.Stamp != assess.OnTemplate, a.Situation == assess.RestartDuringRollout:
 		return v1alpha1.ResultSuperseded
-	case a.Rollout.Complete && !a.Soak.Pending():
+	case a.RolloutDone && !a.Soak.Pending():
 		return v1alpha1.ReasonSucceeded
-	case a.Rollout.Failed:
+	case a.RolloutFailed:
 		return v1alpha1.ReasonRolloutFailed
 	case requeststatus.StageOf(t.Before).Executing():
 		return v1alpha1.ReasonRolloutDeadlineExceeded

@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -180,9 +181,9 @@ func TestADeploymentWithoutPodsIsUnverifiedIfArgoRolloutsAreForbidden(t *testing
 	f.facts.TemplateUser.Forbidden = true
 	for replicas, unverified := range map[int32]bool{0: true, 2: false} {
 		f.facts.Rollout.Replicas = replicas
-		review := assess.Of(nil, &f.facts, settings.TTL, f.now).Review()
-		if review.Unverified.Any() != unverified || strings.Contains(review.Message(), "rollouts.argoproj.io") != unverified {
-			t.Errorf("%d replicas: got %q", replicas, review.Message())
+		reviewed := review.Of(nil, &f.facts, settings.TTL, f.now)
+		if reviewed.Unverified.Any() != unverified || strings.Contains(reviewed.Message(), "rollouts.argoproj.io") != unverified {
+			t.Errorf("%d replicas: got %q", replicas, reviewed.Message())
 		}
 	}
 }

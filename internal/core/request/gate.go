@@ -42,7 +42,7 @@ func (r restart) gateInput() gate.Input {
 		input.LastRestart.BackoffLevel = 0
 	}
 	input.Eviction = facts.Eviction
-	input.Traits = r.Rollout.Traits
+	input.Traits = r.facts.Rollout.Traits
 	input.HasBudget = len(facts.Budgets.Matching) > 0
 	input.ArgoRelease = r.argoRelease()
 	input.Canaries = facts.Peers.Assign(r.canaryInput())
@@ -50,7 +50,7 @@ func (r restart) gateInput() gate.Input {
 		input.ReportedGate = r.before.Gate
 	}
 	if facts.Budgets.PodsListed {
-		input.BudgetMessage = disruption.Check(facts.Budgets.Matching, r.Rollout, r.ChangesToDeliver.NewestFirst())
+		input.BudgetMessage = disruption.Check(facts.Budgets.Matching, r.facts.Rollout, r.ChangesToDeliver.NewestFirst())
 	}
 	if r.RenewsCertificate {
 		input.CertificateExpiresAt = r.Certificate.EndsAt.Time
@@ -62,7 +62,7 @@ func (r restart) gateInput() gate.Input {
 func (r restart) pastRestarts() []v1alpha1.RestartRecord {
 	past := r.before.History
 	running := len(past) > 0 && past[0].Result == ""
-	rolledOut := r.Stamp == assess.OnTemplate && r.Rollout.Complete
+	rolledOut := r.Stamp == assess.OnTemplate && r.RolloutDone
 	if !running || !rolledOut {
 		return past
 	}
@@ -79,7 +79,7 @@ func (r restart) canaryInput() canary.Input {
 		effective = r.afterOverride
 	}
 	return canary.Input{
-		Scope: effective, ChangesToDeliver: r.ChangesToDeliver, Available: r.Rollout.Available,
+		Scope: effective, ChangesToDeliver: r.ChangesToDeliver, Available: r.facts.Rollout.Available,
 		OverrideUnchecked: r.settings.OverrideUnchecked, Now: r.now,
 	}
 }

@@ -32,7 +32,7 @@ func (d decision) markLongWait(step Step) Step {
 	endsLate := status.Gate != nil && requeststatus.StampTime(cmp.Or(status.Gate.RequeueAt, status.Gate.EndsAt)).After(longAt)
 	switch {
 	case endsLate, !d.now.Before(longAt):
-		status.WaitReported = len(d.Review().StaleChanges) > 0 // A slow deploy of up-to-date Pods delays no restart.
+		status.WaitReported = len(d.StaleChanges()) > 0 // A slow deploy of up-to-date Pods delays no restart.
 	case status.Waited != nil:
 		step.ReportAt = longAt
 	}

@@ -16,7 +16,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/history"
+	"github.com/kick-dev/kick/internal/core/progress"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
@@ -105,9 +107,9 @@ func (d decision) act() Step {
 	case assess.NothingToDo, assess.Failed, assess.FailureObsolete:
 		return d.retain()
 	case assess.TemplateOnly:
-		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly, d.Message())
+		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly, d.message())
 	case assess.OwnPodsStale:
-		return d.wait(requeststatus.OwnPodsStale.Phase, requeststatus.OwnPodsStale.Reason, d.Message())
+		return d.wait(requeststatus.OwnPodsStale.Phase, requeststatus.OwnPodsStale.Reason, d.message())
 	case assess.Unmanaged:
 		return d.endUnmanaged()
 	case assess.NoSources:
@@ -171,11 +173,14 @@ func (d decision) retain() Step {
 	for i := range status.Conditions {
 		status.Conditions[i].ObservedGeneration = d.facts.RequestGeneration
 		if d.TemplateUsedElsewhere { // The advice depends on the policies of the other workload.
-			status.Conditions[i].Message = textutil.Truncate(d.Message(), maxMessage)
+			status.Conditions[i].Message = textutil.Truncate(d.message(), maxMessage)
 		}
 	}
 	return Step{Status: status, RecheckAt: recheckAt, Delete: retention == history.Delete}
 }
+
+// message says which changes the Pods have.
+func (d decision) message() string { return review.Message(d.Assessment, d.facts) }
 
 func (d decision) endUnmanaged() Step {
 	return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged, "no policy selects the workload, so KICK will not restart it")
@@ -190,8 +195,8 @@ func (d decision) endUpToDate() Step {
 	} else if len(d.Unverified.ForbiddenSecrets) > 0 {
 		reason = v1alpha1.ReasonSecretsNotFollowed
 	}
-	step := d.end(phase, reason, d.Message())
-	step.ImmutableWarning = d.Unverified.ImmutableWarning()
+	step := d.end(phase, reason, d.message())
+	step.ImmutableWarning = review.ImmutableWarning(d.Unverified)
 	return step
 }
 
@@ -221,7 +226,7 @@ func (d decision) followRollout() Step {
 		return d.soak()
 	case d.Crashing:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, fmt.Sprintf(podsCrashingFormat, rolloutMessage(d.facts)))
-	case d.Blocker != assess.RolloutBlocker{}:
+	case d.Blocker != progress.Blocker{}:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, d.blockerMessage())
 	case d.Progress.Tracked:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, "the Pods are being replaced: "+rolloutMessage(d.facts))
@@ -254,7 +259,7 @@ func (d decision) drain() (step Step) {
 	switch {
 	case !d.Completion.Restarted():
 		step = d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, message)
-	case d.Rollout.OnDelete:
+	case d.facts.Rollout.OnDelete:
 		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement, message)
 	default:
 		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, message)
@@ -276,8 +281,8 @@ func (d decision) awaitResume() Step {
 
 func (d decision) awaitReplacement() Step {
 	message := "KICK has set the restartedAt annotation, but the update strategy is OnDelete: delete the old Pods to finish the restart"
-	if !d.Rollout.Complete {
-		message = "the update strategy is OnDelete, so the restart finishes when you have deleted all old Pods: " + d.Rollout.Message
+	if !d.RolloutDone {
+		message = "the update strategy is OnDelete, so the restart finishes when you have deleted all old Pods: " + d.facts.Rollout.Message
 	}
 	return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement, message)
 }
@@ -296,10 +301,10 @@ func (d decision) failStuckRollout() Step {
 			"the new Pods of this canary never stayed ready for the soak time of %s: a container of Pod %s keeps restarting",
 			d.facts.Policy.CanarySoak(), pod))
 	}
-	if d.Rollout.Failed && d.Rollout.RestartsByEviction {
+	if d.RolloutFailed && d.facts.Rollout.RestartsByEviction {
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Rollout has not replaced its Pods: "+rolloutMessage(d.facts))
 	}
-	if d.Rollout.Failed {
+	if d.RolloutFailed {
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed,
 			"the Deployment exceeded its progress deadline: "+rolloutMessage(d.facts))
 	}
@@ -314,7 +319,9 @@ func (d decision) transition(restarts bool) history.Transition {
 	if manual != nil && d.settings.OverrideUnchecked {
 		manual.DropOverrides()
 	}
-	transition := history.Transition{Before: d.before, Assessment: d.Assessment, Restarts: restarts, Manual: manual, Now: d.now}
+	transition := history.Transition{
+		Before: d.before, Assessment: d.Assessment, Rollout: d.facts.Rollout, Restarts: restarts, Manual: manual, Now: d.now,
+	}
 	proceed := d.facts.Proceed
 	current := d.before.CurrentRollout
 	if proceed != nil && current != nil && proceed.Stamp == current.ID() {

@@ -61,7 +61,7 @@ func (r restart) try() Step {
 // gathered only for a restart that nothing else blocks.
 func (r restart) nextNeed(block *gate.Block, assignment canary.Assignment) assess.Need {
 	facts := r.facts
-	mayBlock := func(budget disruption.Budget) bool { return budget.NeedsPodList(r.Rollout) }
+	mayBlock := func(budget disruption.Budget) bool { return budget.NeedsPodList(r.facts.Rollout) }
 	recordsUnread := !facts.Release.RecordsLoaded && !facts.Release.FromRequestStatus
 	switch {
 	case block != nil && block.Reason == v1alpha1.ReasonHelmInProgress && recordsUnread:
@@ -90,7 +90,7 @@ func (r restart) checkGate(input gate.Input) Step {
 		return Step{Need: need, AwaitedCanaries: input.Canaries.WaitsFor}
 	case block != nil:
 		return r.waitAtGate(block, input)
-	case r.Rollout.Paused:
+	case r.facts.Rollout.Paused:
 		return r.awaitResume()
 	case len(facts.NewerVersionUnread)+len(facts.NeverRead) > 0:
 		// Another source may have changed too, or lack a key that new Pods need.
@@ -114,7 +114,7 @@ func (r restart) stamp(assignment canary.Assignment) Step {
 		Canary: assignment.DescribeRole(), Soaking: r.mayBeCanary(assignment) && r.facts.Policy.CanarySoak() > 0,
 	}
 	restartRecord.Streak, restartRecord.StreakWriters = r.backoffLevel()
-	setCovers(restartRecord, r.Changes)
+	setCovers(restartRecord, r.RequiredChanges)
 	if coversSameChanges(r.Restart, restartRecord) {
 		switch {
 		case r.Stamp == assess.Decided && r.Stage.Executing():
@@ -162,7 +162,7 @@ func coversSameChanges(last, next *v1alpha1.Rollout) bool {
 // stampLocation names the field that the stamp is written to.
 func (r restart) stampLocation() string {
 	switch {
-	case !r.Rollout.RestartsByEviction:
+	case !r.facts.Rollout.RestartsByEviction:
 		return "the restartedAt annotation"
 	case r.scheduledRestartAt() != "":
 		return "spec.restartAt, in place of the restart that was scheduled for " + r.scheduledRestartAt()
@@ -173,7 +173,7 @@ func (r restart) stampLocation() string {
 
 // scheduledRestartAt returns the future restartAt of an Argo Rollout that the restart overwrites, empty for none.
 func (r restart) scheduledRestartAt() string {
-	if r.Rollout.SchedulesRestarts && argo.IsFutureRestart(r.facts.Stamp, r.now) {
+	if r.facts.Rollout.SchedulesRestarts && argo.IsFutureRestart(r.facts.Stamp, r.now) {
 		return r.facts.Stamp
 	}
 	return ""
@@ -194,8 +194,8 @@ func (r restart) retry() Step {
 // newStamp returns the current time, except for an Argo Rollout. The result differs from the current stamp, because the same value would
 // start no rollout. It has fractional seconds, which distinguishes it from the stamps of kubectl.
 func (r restart) newStamp() string {
-	if r.Rollout.RestartsByEviction {
-		return argo.NextStamp(r.Changes.Latest(), r.now, r.facts.Stamp, ptr.Deref(r.Restart, v1alpha1.Rollout{}).Stamp)
+	if r.facts.Rollout.RestartsByEviction {
+		return argo.NextStamp(r.RequiredChanges.Latest(), r.now, r.facts.Stamp, ptr.Deref(r.Restart, v1alpha1.Rollout{}).Stamp)
 	}
 	at := r.now.UTC()
 	for at.Nanosecond() == 0 || at.Format(time.RFC3339Nano) == r.facts.Stamp {

@@ -68,7 +68,7 @@ func (d decision) finalRestart(phase v1alpha1.Phase, reason string) *v1alpha1.Ro
 	case !valid && !failed:
 		restart = &v1alpha1.Rollout{StartedAt: metav1.NewMicroTime(d.now), Streak: restartOf(d).lastRestart().BackoffLevel}
 	}
-	setCovers(restart, d.Changes.Merge(requeststatus.Coverage(restart).Changes))
+	setCovers(restart, d.RequiredChanges.Merge(requeststatus.Coverage(restart).Changes))
 	restart.SilentNodes = d.Unverified.NotReadyNodes[:min(len(d.Unverified.NotReadyNodes), maxNotReadyNodes)]
 	if revision := d.facts.Revision; revision != nil && !failed {
 		restart.Revision = revision.Name
@@ -89,7 +89,7 @@ func (d decision) status(phase v1alpha1.Phase, reason, message string) v1alpha1.
 	}
 	status.AdoptedAt = d.adoptedAt()
 	status.ArgoRelease = d.releaseToRecord(phase)
-	if latest := d.Changes.Latest(); !latest.IsZero() {
+	if latest := d.RequiredChanges.Latest(); !latest.IsZero() {
 		status.LatestObservedDependencyChange = new(metav1.NewMicroTime(latest))
 	}
 	if len(d.ReopenedBy) > 0 { // The conditions record that the request opened, even if it ends again at once.

@@ -75,7 +75,7 @@ func TestDeploymentRevisionIsTheOwnedReplicaSetOfTheSameTemplate(t *testing.T) {
 	}
 }
 
-func TestForRevisionIgnoresFailuresOfOtherRevisions(t *testing.T) {
+func TestFailedOnIgnoresFailuresOfOtherRevisions(t *testing.T) {
 	failed := func(revision string, at time.Time) rollout.State {
 		return rollout.State{Failed: true, FailedAt: at, FailedRevision: revision}
 	}
@@ -102,8 +102,8 @@ func TestForRevisionIgnoresFailuresOfOtherRevisions(t *testing.T) {
 		"none": {rollout.State{}, &rollout.Revision{Name: "web-2", CreatedAt: noon}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := tc.state.ForRevision(tc.current); got.Failed != tc.want {
-				t.Errorf("failed is %v, want %v", got.Failed, tc.want)
+			if got := tc.state.FailedOn(tc.current); got != tc.want {
+				t.Errorf("failed is %v, want %v", got, tc.want)
 			}
 		})
 	}

@@ -58,21 +58,15 @@ type Revision struct {
 	ByEviction bool
 }
 
-// ForRevision clears a failure that does not belong to the current revision, which is nil if it does not exist yet. A Deployment shows the
-// failure of a previous template until the current ReplicaSet is created or, after a rollback, has made progress.
-func (s State) ForRevision(current *Revision) State {
-	if current == nil || s.failureIsOutdated(current) {
-		s.Failed = false
-		s.FailedAt = time.Time{}
-		s.FailedRevision = ""
+// FailedOn reports whether the controller has given up on the current revision, which is nil if there is none yet. A Deployment shows the
+// failure of an earlier template until the ReplicaSet of the current one is created or, if an old one is reused, has made progress.
+func (s State) FailedOn(current *Revision) bool {
+	if !s.Failed || current == nil {
+		return false
 	}
-	return s
-}
-
-func (s State) failureIsOutdated(current *Revision) bool {
-	namesOtherRevision := s.FailedRevision != "" && s.FailedRevision != current.Name
-	predatesRevision := !s.FailedAt.IsZero() && s.FailedAt.Before(current.CreatedAt)
-	return namesOtherRevision || predatesRevision
+	otherRevision := s.FailedRevision != "" && s.FailedRevision != current.Name
+	beforeRevision := !s.FailedAt.IsZero() && s.FailedAt.Before(current.CreatedAt)
+	return !otherRevision && !beforeRevision
 }
 
 // Degraded reports whether Pods are missing although none is left to replace.

@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
@@ -90,7 +91,7 @@ func detailsOf(in Input) Report {
 	r := Report{
 		Namespace: in.Namespace, Workload: strings.ToLower(string(in.Kind)) + "/" + in.Name, Now: in.Now, ForbiddenReads: in.ForbiddenReads,
 		Policies: in.Facts.Policy.Names(), PolicyMode: PolicyModeOf(in.Facts.Policy),
-		Rollout: rolloutOf(in.Facts.Rollout.ForRevision(in.Facts.Revision)),
+		Rollout: rolloutOf(in.Facts.Rollout, in.Facts.Revision),
 		Sources: sourcesOf(in), Warnings: in.Warnings,
 	}
 	if !in.Facts.Policy.Managed() {
@@ -112,13 +113,13 @@ func detailsOf(in Input) Report {
 		return r
 	}
 	explanation := request.Explain(in.Status(), in.Facts, in.Settings, in.Now)
-	if latest := explanation.Changes.Latest(); !latest.IsZero() {
+	if latest := explanation.RequiredChanges.Latest(); !latest.IsZero() {
 		r.LatestChange = &latest
 	}
 	r.Gate = gateChecksOf(in, explanation)
 	r.emergencyAdvice = explanation.EmergencyAdvice
 	if unknown := in.cannotCheckReason(); unknown != "" && !explanation.TemplateUsedElsewhere {
-		r.Evidence = unchecked(explanation.Changes)
+		r.Evidence = unchecked(explanation.RequiredChanges)
 		r.Result = Result{Outcome: Undecided, Text: unknown}
 		r.Decision = unknownDecision(in)
 		return r
@@ -129,12 +130,12 @@ func detailsOf(in Input) Report {
 	for _, source := range slices.Concat(explanation.PodOnlySources, explanation.ServiceAccountSources) {
 		detail := "not in the Pod template; to follow it, annotate the workload with " + sourceref.ExtraSources + ": " +
 			extraSourcesValue(in, source)
-		isDefault := assess.IsServiceAccountSource(source)
+		isDefault := review.IsServiceAccountSource(source)
 		r.Sources = append(r.Sources, Source{Name: source.String(), Status: NotCovered, Detail: detail, OfServiceAccount: isDefault})
 	}
-	r.assumed = len(explanation.Assumed) > 0 || len(explanation.Changes) == 0
+	r.assumed = len(explanation.Assumed) > 0 || len(explanation.RequiredChanges) == 0
 	r.Decision = decisionOf(in, explanation)
-	if r.Result.Outcome == assess.OutcomeFresh && in.mayFollowMore() {
+	if r.Result.Outcome == review.OutcomeFresh && in.mayFollowMore() {
 		r.Result = Result{Outcome: Undecided, Text: "the Pods have the changes that your policies follow, " +
 			"but a policy that you cannot read may follow other changes"}
 		if r.Decision.Action == ActionNothing {
@@ -186,7 +187,7 @@ func requestOf(object *v1alpha1.KickRequest) *Request {
 	return &Request{Name: object.Name, Phase: string(phase), Reason: ready.Reason, Message: ready.Message}
 }
 
-func rolloutOf(state rollout.State) string {
+func rolloutOf(state rollout.State, current *rollout.Revision) string {
 	switch {
 	case state.Paused:
 		return "paused"
@@ -194,7 +195,7 @@ func rolloutOf(state rollout.State) string {
 		return "complete, except for Pods that a partition keeps on an older template"
 	case state.Complete:
 		return "complete"
-	case state.Failed:
+	case state.FailedOn(current):
 		return "failed: " + state.Message
 	default:
 		return "in progress: " + state.Message

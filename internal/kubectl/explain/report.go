@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/review"
 )
 
 // Report explains the decision for one workload.
@@ -101,13 +101,13 @@ type Evidence struct {
 
 // The outcomes of a Result.
 const (
-	Fresh     = assess.OutcomeFresh
-	Stale     = assess.OutcomeStale
-	Undecided = assess.OutcomeUndecided
+	Fresh     = review.OutcomeFresh
+	Stale     = review.OutcomeStale
+	Undecided = review.OutcomeUndecided
 )
 
 // Result is the core's result for the Pods.
-type Result = assess.Result
+type Result = review.Result
 
 // GateCheck is one check of the gate.
 type GateCheck struct {

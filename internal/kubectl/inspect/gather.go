@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
@@ -57,6 +58,8 @@ type factReader struct {
 	target  *workload.Workload
 	request *v1alpha1.KickRequest
 	notes   []string
+	// others are the requests that the user may see, once they are listed.
+	others map[workload.Key]*v1alpha1.KickRequest
 	// podsForbidden is true if the user may not list the Pods or the revisions.
 	podsForbidden bool
 }
@@ -69,65 +72,89 @@ func (r *factReader) read(ctx context.Context, resolver *facts.Resolver) (assess
 	gatherer := &facts.Gatherer{Resolver: resolver, Owners: r.owners, Now: r.cluster.Now}
 	gatherer.Mounts = csi.Reader{Client: r.cluster.Client, Now: r.cluster.Now}
 	g := gatherer.Begin(r.target)
+	g.Requests = r.otherRequest
+	g.CheckConcurrency = func(ctx context.Context) (string, error) { return r.checkConcurrency(ctx, g) }
 	if r.request != nil {
-		g.Facts.RequestGeneration = r.request.Generation
-		g.Facts.Manual = r.request.Spec.Manual
 		g.Facts.Denial = r.denial()
-		g.Request = &r.request.Status
 	}
-	if err := cmp.Or(g.Refresh(ctx), g.ReadBudgets(ctx), r.readRelease(ctx, g), r.readKeys(ctx, g)); err != nil {
-		return assess.Facts{}, err
-	}
-	g.Facts.Live = true
-	g.Facts.Writes = r.target.Writes()
-	g.Facts.ManifestConflict = r.target.Manifest().Conflict()
+	err := g.GatherAll(ctx, r.request, func(name facts.Read, fetch func() error) error { return r.intercept(ctx, g, name, fetch) })
 	if !r.HasLedger() {
 		g.Facts.NeverRead = nil // Only the ledger shows whether KICK has read a source.
 	}
-	r.readOwners(ctx, g)
-	snapshotErr := g.ReadSnapshot(ctx)
-	r.podsForbidden = snapshotErr != nil
-	failures := []error{snapshotErr, g.Supply(ctx, assess.NeedBudgetPods)}
-	if !g.Facts.Rollout.Complete && !r.podsForbidden {
-		failures = append(failures, g.Supply(ctx, assess.NeedDiagnosis))
-	}
-	for _, err := range failures {
-		switch {
-		case apierrors.IsForbidden(err):
-			r.note("the Pods and revisions of the workload: %s", reasonOf(err))
-		case err != nil:
-			return assess.Facts{}, err
-		}
-	}
-	if g.Facts.Budgets.Forbidden {
-		r.note("PodDisruptionBudgets: you may not list them")
-	}
-	r.notes = append(r.notes, r.policies.forbiddenReads...)
-	err := r.readOtherWorkloads(ctx, g)
 	return g.Facts, err
 }
 
+// intercept makes one read with the user's permissions. A read without a case of its own is noted if it is forbidden.
+func (r *factReader) intercept(ctx context.Context, g *facts.Gathering, name facts.Read, fetch func() error) error {
+	switch name {
+	case facts.ReadWorkload:
+		err := fetch()
+		r.notes = append(r.notes, r.policies.forbiddenReads...)
+		return err
+	case facts.ReadOwners:
+		return r.readOwners(ctx, &g.Facts, fetch)
+	case facts.ReadRelease:
+		return r.readRelease(&g.Facts, fetch)
+	case facts.ReadBudgets:
+		err := fetch()
+		if g.Facts.Budgets.Forbidden {
+			r.note("%s: you may not list them", name)
+		}
+		return err
+	case facts.ReadPods:
+		err := fetch()
+		r.podsForbidden = err != nil
+		return r.noteIfForbidden(name, err)
+	case facts.ReadKeys:
+		return r.readKeys(&g.Facts, fetch)
+	case facts.ReadBudgetPods:
+		return r.noteIfForbidden(facts.ReadPods, fetch())
+	case facts.ReadDiagnosis:
+		if r.podsForbidden {
+			return nil
+		}
+		return r.noteIfForbidden(facts.ReadPods, fetch())
+	case facts.ReadConcurrency:
+		return fetch()
+	case facts.ReadPeers:
+		err := fetch()
+		if apierrors.IsForbidden(err) {
+			g.Facts.Peers = &canary.Peers{}
+		}
+		return r.noteIfForbidden(name, err)
+	default:
+		return r.noteIfForbidden(name, fetch())
+	}
+}
+
+// noteIfForbidden turns the error of a forbidden read into a note, and returns any other error.
+func (r *factReader) noteIfForbidden(name facts.Read, err error) error {
+	if !apierrors.IsForbidden(err) {
+		return err
+	}
+	r.note("%s: %s", name, reasonOf(err))
+	return nil
+}
+
 // readRelease reads the metadata of the Helm release. The request says what its records show. A preview leaves out this wait.
-func (r *factReader) readRelease(ctx context.Context, g *facts.Gathering) error {
+func (r *factReader) readRelease(gathered *assess.Facts, fetch func() error) error {
 	if r.isPreview() {
 		return nil
 	}
-	err := g.ReadRelease(ctx)
-	if release := &g.Facts.Release; release.Forbidden {
+	err := fetch()
+	if release := &gathered.Release; release.Forbidden {
 		r.note("the Helm release %s: you may not list its records, so only the KickRequest can show a wait for Helm", release.ID)
 	}
 	return err
 }
 
-// readKeys looks for required keys in sources with too many keys for the ledger. That reads their content, so it needs a restart in sight.
-func (r *factReader) readKeys(ctx context.Context, g *facts.Gathering) (err error) {
-	if r.isPreview() || r.request != nil && !r.request.Status.Phase.Terminal() {
-		if err = g.Supply(ctx, assess.NeedKeys); apierrors.IsForbidden(err) {
-			r.note("whether large sources have the required keys: %s", reasonOf(err))
-			err = nil
-		}
+// readKeys looks for required keys in sources with too many keys for the ledger. That reads their content, so a restart has to be likely.
+func (r *factReader) readKeys(gathered *assess.Facts, fetch func() error) (err error) {
+	requestIsOpen := r.request != nil && !r.request.Status.Phase.Terminal()
+	if r.isPreview() || requestIsOpen {
+		err = r.noteIfForbidden(facts.ReadKeys, fetch())
 	}
-	g.Facts.UncheckedKeys = nil
+	gathered.UncheckedKeys = nil
 	return err
 }
 
@@ -141,17 +168,17 @@ func (r *factReader) denial() assess.Denial {
 }
 
 // readOwners reads the GitOps objects if a policy names a provider.
-func (r *factReader) readOwners(ctx context.Context, g *facts.Gathering) {
-	providers := g.Facts.Policy.Providers()
+func (r *factReader) readOwners(ctx context.Context, gathered *assess.Facts, fetch func() error) error {
+	providers := gathered.Policy.Providers()
 	if len(providers) == 0 {
-		return
+		return nil
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	go r.owners.Start(ctx) //nolint:errcheck // It returns none.
-	g.ReadOwners(ctx)
+	err := fetch()
 	for provider, availability := range map[v1alpha1.GitOpsProvider]gitops.Availability{
-		v1alpha1.ProviderArgoCD: g.Facts.Owners.ArgoCD.Availability, v1alpha1.ProviderFlux: g.Facts.Owners.Flux.Availability,
+		v1alpha1.ProviderArgoCD: gathered.Owners.ArgoCD.Availability, v1alpha1.ProviderFlux: gathered.Owners.Flux.Availability,
 	} {
 		for _, asked := range providers {
 			if (asked == provider || asked == v1alpha1.ProviderAuto) && availability.Presence == gitops.Unavailable {
@@ -160,6 +187,7 @@ func (r *factReader) readOwners(ctx context.Context, g *facts.Gathering) {
 			}
 		}
 	}
+	return err
 }
 
 // noteMissingLedger notes how an unreadable ledger limits the report. It returns true if no change time is known.

@@ -11,40 +11,33 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
-// readOtherWorkloads gathers the facts that depend on other workloads: limits and canaries.
-func (r *factReader) readOtherWorkloads(ctx context.Context, g *facts.Gathering) error {
-	others, err := r.otherRequests(ctx)
-	if err != nil {
-		return err
+// checkConcurrency counts the restarts of other workloads, and says which limit is reached.
+func (r *factReader) checkConcurrency(ctx context.Context, g *facts.Gathering) (limitReached string, err error) {
+	if r.others, err = r.otherRequests(ctx); err != nil {
+		return "", err
 	}
 	usage := &gate.Usage{}
-	for key, other := range others {
+	for key, other := range r.others {
 		if key != r.target.Key && requeststatus.Restarting(&other.Status) {
 			usage.Add(claimOf(ctx, g, key))
 		}
 	}
-	overrides := r.request != nil && requeststatus.ManualRestartPending(r.request) && r.request.Spec.Manual.Override && !r.installed.WithoutWebhooks()
+	manualPending := r.request != nil && requeststatus.ManualRestartPending(r.request)
+	overrides := manualPending && r.request.Spec.Manual.Override && !r.installed.WithoutWebhooks()
 	afterOverride := g.Facts.Policy.AfterOverride(overrides, overrides && r.request.Spec.Manual.ClusterOverride)
 	claim := gate.NewConcurrencyClaim(r.target.Key.Namespace, g.Facts.Policy, g.Facts.Budgets.Matching, !afterOverride.RespectsBudgets())
-	g.Facts.Concurrency = assess.Concurrency{Checked: true, LimitReached: usage.LimitMessage(claim, r.installed.MaxConcurrent())}
-	if g.Facts.Policy.Canaries() == 0 {
-		return nil
-	}
-	err = g.ReadPeers(ctx, func(_ context.Context, key workload.Key) (*v1alpha1.KickRequest, error) { return others[key], nil })
-	if apierrors.IsForbidden(err) {
-		r.note("the other workloads that use the sources, including the canaries: %s", reasonOf(err))
-		g.Facts.Peers = &canary.Peers{}
-		err = nil
-	}
-	return err
+	return usage.LimitMessage(claim, r.installed.MaxConcurrent()), nil
+}
+
+// otherRequest implements facts.Requests with the list that checkConcurrency has made.
+func (r *factReader) otherRequest(_ context.Context, key workload.Key) (*v1alpha1.KickRequest, error) {
+	return r.others[key], nil
 }
 
 // otherRequests returns the requests that the user may see. A preview looks at many workloads, and lists them once.

@@ -12,9 +12,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// AssumeReadAfter is the time after which a running KICK is assumed to have read a write that no owner of content has a timestamp for.
-const AssumeReadAfter = 15 * time.Second
-
 // UnreadHint ends a sentence about a write that the ledger lacks.
 const UnreadHint = " (if this takes more than a minute, KICK cannot write its ledger or is older than this plugin)"
 
@@ -44,13 +41,17 @@ func (r *records) Get(key source.Key) *sourcerecord.Record {
 	return nil
 }
 
-// upToDate estimates the record that KICK holds in memory. KICK does not store a write by a field manager that owns no content, so
-// the version in the ledger may stay behind for good. A running KICK is assumed to have read such a write once it is old enough.
+// upToDate estimates the record that KICK holds in memory. The version in the ledger may stay behind for good.
 func (r *records) upToDate(record *sourcerecord.Record, metadata *metav1.PartialObjectMetadata) *sourcerecord.Record {
-	if record == nil || metadata == nil || source.LastWrite(metadata).After(record.LastWrite) {
+	if record == nil || metadata == nil {
 		return record
 	}
-	if !r.installed.Ready() || r.cluster.Now().Before(lastWritten(metadata).Add(AssumeReadAfter)) {
+	status := sourcerecord.CheckRead(sourcerecord.ReadInput{
+		Written:   sourcerecord.SourceVersion{ResourceVersion: metadata.ResourceVersion, LastWrite: source.LastWrite(metadata)},
+		Recorded:  sourcerecord.SourceVersion{ResourceVersion: record.ResourceVersion, LastWrite: record.LastWrite},
+		WrittenBy: lastWritten(metadata), Watched: r.installed.Ready(), ReadySince: r.installed.ReadySince(), Now: r.cluster.Now(),
+	})
+	if !status.Read() {
 		return record
 	}
 	read := *record

@@ -16,9 +16,9 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/core/timeutil"
-	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/selection"
 	"github.com/kick-dev/kick/internal/kubectl/session"
@@ -29,7 +29,7 @@ import (
 const parallelRequests = 16
 
 // sourceReadTimeout is how long a restart waits for KICK to read the last write of the source.
-const sourceReadTimeout = inspect.AssumeReadAfter + 5*time.Second
+const sourceReadTimeout = sourcerecord.AssumeReadAfter + 5*time.Second
 
 // maxListedCopies limits the copies of a source that the summary lists.
 const maxListedCopies = 20

@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
@@ -33,7 +34,7 @@ func (i *inventory) check() *Report {
 	report.Notes = i.allNotes()
 	c.requested = map[string]freshness.Changes{}
 	for _, request := range i.requests {
-		c.requested[request.Namespace] = c.requested[request.Namespace].Merge(changesIn(&request.Status))
+		c.requested[request.Namespace] = c.requested[request.Namespace].Merge(facts.ChangesIn(&request.Status))
 	}
 	for _, o := range i.owners {
 		for _, reference := range i.followedReferences(o) {
@@ -113,16 +114,16 @@ func (c *checker) history(namespace string, name sourceref.Source) *sourceHistor
 // checkOwner adds an owner to each source that its Pods use. KICK's own assessment answers for the sources that KICK follows.
 func (c *checker) checkOwner(o *owner) {
 	o.pods = freshness.WithDeclaredSources(o.pods, o.references)
-	review := c.review(o)
+	reviewed := c.review(o)
 	for _, reference := range o.uses() {
 		if named := c.query.Source; named.Name != "" && named != reference.Source {
 			continue
 		}
 		u := sourceUse{owner: o, reference: reference, history: c.history(o.namespace, reference.Source), named: c.query.Source.Name != ""}
 		u.keys = c.query.Rotation.Keys
-		if n := slices.IndexFunc(review.ChangeResults, func(changeResult *freshness.ChangeResult) bool { return changeResult.Source == reference.Source }); n >= 0 {
-			u.changeResult = review.ChangeResults[n]
-			u.review = &review
+		if n := slices.IndexFunc(reviewed.ChangeResults, func(changeResult *freshness.ChangeResult) bool { return changeResult.Source == reference.Source }); n >= 0 {
+			u.changeResult = reviewed.ChangeResults[n]
+			u.review = &reviewed
 			u.trusted = u.changeResult.Proof == freshness.ByTrust
 		}
 		consumer := u.consumer()
@@ -130,11 +131,11 @@ func (c *checker) checkOwner(o *owner) {
 			consumer.Target = c.targetOf(&u, consumer.Pods)
 			consumer.Restart = c.restartOf(&u, &consumer)
 		} else if u.named {
-			u.history.noteUnfinished(o, &review)
+			u.history.noteUnfinished(o, &reviewed)
 		}
 		h := u.history
 		h.Consumers = append(h.Consumers, consumer)
-		h.State = slices.MinFunc([]State{h.State, consumer.State}, State.compare)
+		h.State = slices.MinFunc([]State{h.State, consumer.State}, State.Compare)
 	}
 }
 
@@ -143,7 +144,7 @@ func (c *checker) checkWithoutPods() {
 	name := c.query.Source
 	add := func(namespace, consumer, why string) {
 		h := c.history(namespace, name)
-		h.Consumers = append(h.Consumers, Consumer{Owner: consumer, Result: Result{UpToDate, why}, Pods: []Pod{}})
+		h.Consumers = append(h.Consumers, Consumer{Owner: consumer, Result: Result{State: UpToDate, Why: why}, Pods: []Pod{}})
 	}
 	for _, o := range c.owners {
 		if o.templateUser != "" || !o.refersTo(name) || usesSource(o.uses(), name) {
@@ -162,9 +163,9 @@ func (c *checker) checkWithoutPods() {
 }
 
 // review assesses a managed workload. It needs no revision: the Pods of a revision that proves a change are younger than the change too.
-func (c *checker) review(o *owner) assess.Review {
+func (c *checker) review(o *owner) review.Review {
 	if !o.effective.Managed() || o.templateUser != "" {
-		return assess.Review{}
+		return review.Review{}
 	}
 	var readStates []facts.SourceReadState
 	for _, reference := range c.followedReferences(o) {
@@ -172,10 +173,11 @@ func (c *checker) review(o *owner) assess.Review {
 	}
 	w := o.workload
 	known := assess.Facts{
-		Namespace: o.namespace, Policy: o.effective, References: o.references, Observed: *facts.ObservedIn(readStates), Live: true,
-		Stamp: w.Stamp(), CreatedAt: w.Object().GetCreationTimestamp().Time, Rollout: w.RolloutState(),
+		Policy: o.effective, References: o.references, Observed: *facts.ObservedIn(readStates), Live: true,
 		Snapshot: freshness.Snapshot{Pods: o.pods},
 	}
+	facts.SetWorkload(&known, w)
+	facts.SetRequest(&known, o.request)
 	if r, is := w.Object().(*workload.Rollout); is {
 		known.Rollout = r.StateFromPods(o.argoRolloutPods, c.now)
 		known.Eviction = &argo.Eviction{Rollout: &r.Rollout, Pods: o.argoRolloutPods}
@@ -183,10 +185,8 @@ func (c *checker) review(o *owner) assess.Review {
 	var status *v1alpha1.KickRequestStatus
 	if o.request != nil {
 		status = &o.request.Status
-		known.Manual = o.request.Spec.Manual
-		known.RequestGeneration = o.request.Generation
 	}
-	return assess.Of(status, &known, inspect.Settings(c.kick).TTL, c.now).Review()
+	return review.Of(status, &known, inspect.Settings(c.kick).TTL, c.now)
 }
 
 // sourceUse is the use of one source by the Pods of one owner.
@@ -197,26 +197,12 @@ type sourceUse struct {
 	// changeResult is the result of the check. It is nil if there is none by KICK, until the use is narrowed to one Pod.
 	changeResult *freshness.ChangeResult
 	// review is nil unless KICK restarts the owner for this source. trusted is true if adoption: Trust covers the last change.
-	review  *assess.Review
+	review  *review.Review
 	trusted bool
 	// named is true if the query names the source. Doubts then count that would be noise in a scan of all sources.
 	named bool
 	// keys are the only keys that count, empty for all.
 	keys []string
-}
-
-// stalePods names the Pods that may not have the change.
-func stalePods(changeResult *freshness.ChangeResult) map[string]bool {
-	names := map[string]bool{}
-	if changeResult != nil {
-		for _, readState := range changeResult.Pods {
-			names[readState.Name] = readState.Reason == freshness.ScheduledBeforeChange && changeResult.Proof == freshness.Unproven
-		}
-		for _, pod := range changeResult.Terminating {
-			names[pod.Name] = true
-		}
-	}
-	return names
 }
 
 // checkPod checks the keys that one Pod reads, unless KICK's check covers them. KICK goes by the keys of the template.
@@ -243,14 +229,14 @@ func (u sourceUse) checkPod(pod *freshness.Pod, refs []sourceref.Reference, stal
 		evidence.Pods = []freshness.Pod{*pod}
 		u.changeResult = freshness.Check(evidence, changes).Of(changes)[0]
 		u.trusted = u.trusted && !later
-		stale = stalePods(u.changeResult)[pod.Name]
+		stale = u.changeResult.StalePods()[pod.Name]
 	}
 	return u.result(pod, stale)
 }
 
 func (u *sourceUse) consumer() Consumer {
 	consumer := Consumer{Owner: u.owner.String()}
-	stale := stalePods(u.changeResult)
+	stale := u.changeResult.StalePods()
 	for n := range u.owner.pods {
 		pod := &u.owner.pods[n]
 		refs := pod.RefsTo(u.reference.Source)
@@ -261,80 +247,31 @@ func (u *sourceUse) consumer() Consumer {
 		result.Crashing = pod.Crashing && !pod.Terminating()
 		if _, reads := onlyKeys(sourceref.Merge(refs)[0], u.keys); len(u.keys) > 0 && !reads {
 			result.Unaffected = true
-			result.Result = Result{UpToDate, "the Pod reads none of the keys that you named"}
+			result.Result = Result{State: UpToDate, Why: "the Pod reads none of the keys that you named"}
 		} else {
 			result.Result = u.checkPod(pod, refs, stale[pod.Name])
 		}
 		consumer.Pods = append(consumer.Pods, result)
 	}
-	slices.SortFunc(consumer.Pods, func(a, b Pod) int { return cmp.Or(a.State.compare(b.State), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(consumer.Pods, func(a, b Pod) int { return cmp.Or(a.State.Compare(b.State), cmp.Compare(a.Name, b.Name)) })
 	consumer.Result = consumer.Pods[0].Result
 	return consumer
 }
 
-// result puts the result of the check into words.
+// result describes a Pod to the core, which has the rules.
 func (u *sourceUse) result(pod *freshness.Pod, stale bool) Result {
 	h := u.history
-	kind := string(u.reference.Kind)
-	existed := u.reference.Required || h.record != nil
-	started := slices.ContainsFunc(u.reference.Readers, func(r sourceref.Reader) bool { return !pod.Starts[r.Container].First.IsZero() })
-	switch {
-	case pod.ScheduledAt.IsZero():
-		return Result{UpToDate, "the Pod is not scheduled yet, so it has not read any value"}
-	case h.Missing && existed && started:
-		return Result{Deleted, "the Pod started with a " + kind + " that no longer exists"}
-	case h.Missing && u.named:
-		return Result{Assumed, "the " + kind + " does not exist, and the Pod may have read it before it was deleted"}
-	case h.Missing:
-		return Result{UpToDate, "the " + kind + " does not exist"}
-	case stale && !u.trusted:
-		return u.staleResult(pod)
-	case h.unknownReason != "":
-		return Result{Unknown, h.unknownReason}
-	case stale:
-		return Result{Assumed, "the Pod is older than the last write to the " + kind + ", but the policy has adoption: Trust"}
-	case h.assumedReason != "":
-		return Result{Assumed, h.assumedReason}
-	case u.named && u.startedWithSource(pod):
-		return Result{Assumed, "the Pod started in the same second as the " + kind + " was created, " +
-			"and may have read an earlier " + kind + " with the same name"}
-	case h.immutableRecreated:
-		return Result{Assumed, "an immutable " + kind + " was recreated with the same name, " +
-			"and a kubelet may still serve its cached old copy: use a new name"}
-	default:
-		return Result{UpToDate, "the Pod started with the current values of the keys that it reads"}
+	use := review.PodUse{
+		Pod: pod, Reference: u.reference, StaticRefs: u.owner.staticRefs[pod.Name], Stale: stale, Trusted: u.trusted, Strict: u.named,
+		Missing: h.Missing, Recorded: h.record != nil, ImmutableRecreated: h.immutableRecreated,
+		UnknownReason: h.unknownReason, AssumedReason: h.assumedReason,
 	}
-}
-
-// startedWithSource reports whether only timestamps of the same second speak for a Pod. A first deploy and a recreated source look alike.
-func (u *sourceUse) startedWithSource(pod *freshness.Pod) bool {
-	h := u.history
-	return h.record == nil && u.review == nil && h.written.Equal(h.metadata.CreationTimestamp.Time) && !pod.ScheduledAt.After(h.written) &&
-		slices.ContainsFunc(u.reference.Readers, func(r sourceref.Reader) bool { return pod.Starts[r.Container].First.Equal(h.written) })
-}
-
-// staleResult distinguishes a Pod that must have the old value from one that may have read the source again.
-func (u *sourceUse) staleResult(pod *freshness.Pod) Result {
-	second := u.changeResult.ChangedAt.Truncate(time.Second)
-	if pod.ScheduledAt.Equal(second) {
-		return Result{PossiblyOld, "the Pod was scheduled in the same second as the last write"}
+	if stale {
+		use.ChangedAt = u.changeResult.ChangedAt
 	}
-	for _, reader := range sourceref.Find(sourceref.Merge(u.owner.staticRefs[pod.Name]), u.reference.Source).Readers {
-		if start := pod.Starts[reader.Container].Current; !start.IsZero() && start.Before(second) {
-			how := map[sourceref.Channel]string{sourceref.Environment: "environment variables", sourceref.Volume: "subPath mounts"}[reader.Channel]
-			return Result{Old, "container " + reader.Container + " reads the value through " + how + ", which Kubernetes never updates"}
-		}
+	knownOnlyByMetadata := h.metadata != nil && h.record == nil && u.review == nil
+	if knownOnlyByMetadata && h.written.Equal(h.metadata.CreationTimestamp.Time) {
+		use.UnchangedSince = h.written
 	}
-	for _, reader := range u.reference.Readers {
-		switch start := pod.Starts[reader.Container].Current; {
-		case start.IsZero() || !start.Before(second):
-		case reader.Channel == sourceref.Volume:
-			return Result{PossiblyOld, "the volume gets the new files, but container " + reader.Container + " might not have reloaded them"}
-		case reader.Channel == sourceref.Environment:
-			return Result{PossiblyOld, "init container " + reader.Container + " has read the old value"}
-		default:
-			return Result{PossiblyOld, "an annotation declares the dependency, and the Pod is older than the last write"}
-		}
-	}
-	return Result{PossiblyOld, "the Pod was scheduled before the last write, but its containers started later or have not started yet"}
+	return use.Result()
 }

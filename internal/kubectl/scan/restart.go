@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
@@ -144,7 +145,7 @@ func (i *inventory) defaultRestart(u *sourceUse, pods []Pod) Restart {
 
 func (u *sourceUse) restartByKick(target string) Restart {
 	o := u.owner
-	state := u.review.Rollout
+	state := u.review.Rollout()
 	explain := "kubectl kick explain " + target
 	stalled := o.request != nil && meta.IsStatusConditionTrue(o.request.Status.Conditions, v1alpha1.ConditionStalled)
 	overridden := o.request != nil && !o.effective.AfterSuspendOverride(o.request.Spec.Manual).Suspended() && len(u.review.ChangesToDeliver) == 0
@@ -155,17 +156,17 @@ func (u *sourceUse) restartByKick(target string) Restart {
 		return Restart{Summary: "its policy is suspended", Remedy: explain}
 	case o.effective.DryRun():
 		return Restart{Summary: "its policy is in dry-run mode", Remedy: explain}
-	case u.review.Delivery() == assess.Undeliverable:
+	case u.review.Delivery() == review.Undeliverable:
 		return Restart{Summary: "KICK's restart has failed", Remedy: explain}
 	case state.Paused:
 		return Restart{Summary: "it is paused", Remedy: "kubectl rollout resume " + target}
-	case state.Complete && state.Partitioned && len(u.review.ChangesToDeliver) == 0:
+	case u.review.RolloutDone && state.Partitioned && len(u.review.ChangesToDeliver) == 0:
 		return Restart{Summary: "its rolling update partition excludes the old Pods", Remedy: "lower the partition of " + o.String()}
 	case fixWaiting:
 		return Restart{Automatic: true, Summary: "KICK (PodsCrashing; a newer change may fix the Pods)"}
 	case stalled:
 		return Restart{Summary: "KICK's restart is stalled (" + o.request.Status.Ready().Reason + ")", Remedy: explain}
-	case len(u.review.StaleChanges) == 0 && u.reference.ReadsMoreThan(sourceref.Find(o.references, u.reference.Source)):
+	case len(u.review.StaleChanges()) == 0 && u.reference.ReadsMoreThan(sourceref.Find(o.references, u.reference.Source)):
 		return Restart{Summary: "KICK only tracks the keys that the current Pod template reads",
 			Remedy: "finish the rollout of " + o.String()}
 	case o.request != nil && !o.request.Status.Phase.Terminal():

@@ -5,8 +5,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -42,37 +42,13 @@ func (h *sourceHistory) checkRotation(rotation sourcerecord.Rotation) {
 	case onlyMetadataWritten:
 		r.RotationResult = h.record.CheckRotation(rotation)
 	default:
-		r.RotationResult = h.checkWrites(rotation)
-		// KICK has seen the rotation, but not the write after it.
-		sawRotation := h.record != nil && !rotation.Since.IsZero() && !h.record.ChangedAt.Before(rotation.Since)
-		if sawRotation && r.State == sourcerecord.Replaced {
-			r.State = sourcerecord.HistoryIncomplete
-		}
+		r.RotationResult = source.WritesOf(h.metadata, rotation.Keys).CheckRotation(rotation, h.Time(), h.record)
 	}
-}
-
-// checkWrites takes a write for a change, because nothing can compare the contents.
-func (h *sourceHistory) checkWrites(rotation sourcerecord.Rotation) (result sourcerecord.RotationResult) {
-	unowned := func(key string) bool {
-		return source.HasWriteTimestamp(h.metadata) && len(ownersOf(h.metadata, key)) == 0
-	}
-	if n := slices.IndexFunc(rotation.Keys, unowned); n >= 0 {
-		return sourcerecord.RotationResult{State: sourcerecord.NoSuchKey, Keys: rotation.Keys[n : n+1]}
-	}
-	for _, key := range rotation.Keys {
-		if written, _ := h.lastWrite(sourceref.Reference{Keys: []string{key}}); written.Before(rotation.Since) {
-			result.Keys = append(result.Keys, key)
-		}
-	}
-	if len(result.Keys) > 0 || h.Time().Before(rotation.Since) {
-		result.State = sourcerecord.NotReplaced
-	}
-	return result
 }
 
 // noteUnfinished notes a restart for the source whose rollout is not complete. If its new Pods fail, the old value is the way back.
-func (h *sourceHistory) noteUnfinished(o *owner, review *assess.Review) {
-	if o.request == nil || review.Rollout.Complete || !o.effective.Managed() {
+func (h *sourceHistory) noteUnfinished(o *owner, reviewed *review.Review) {
+	if o.request == nil || reviewed.RolloutDone || !o.effective.Managed() {
 		return
 	}
 	status := &o.request.Status

@@ -13,7 +13,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -37,32 +37,17 @@ type Query struct {
 }
 
 // State says whether a Pod has the current value of a source.
-type State string
+type State = review.PodState
 
 // The states.
 const (
-	// Old: a running container has a copy that the kubelet never refreshes.
-	Old State = "old"
-	// PossiblyOld: the Pod is older than the change, and may have read the source again since.
-	PossiblyOld State = "perhaps old"
-	// Deleted: the Pod runs on a source that no longer exists.
-	Deleted State = "source deleted"
-	// Unknown: the time of the source's last change is not known.
-	Unknown State = "unknown"
-	// Assumed: the Pod is treated as up to date, and no wait can verify that.
-	Assumed State = "assumed"
-	// UpToDate: the Pod provably has the current value, or has yet to read one.
-	UpToDate State = "up to date"
+	Old         = review.Old
+	PossiblyOld = review.PossiblyOld
+	Deleted     = review.Deleted
+	Unknown     = review.Unknown
+	Assumed     = review.Assumed
+	UpToDate    = review.UpToDate
 )
-
-var worstFirst = []State{Old, PossiblyOld, Deleted, Unknown, Assumed, UpToDate}
-
-func (s State) compare(other State) int {
-	return slices.Index(worstFirst, s) - slices.Index(worstFirst, other)
-}
-
-// Stale reports whether the evidence speaks against the Pod. For Unknown and Assumed there is none.
-func (s State) Stale() bool { return s.compare(Unknown) < 0 }
 
 // Report is the result of a scan. The plugin prints it as JSON, so it holds no label or annotation of any source.
 type Report struct {
@@ -123,10 +108,7 @@ type Pod struct {
 }
 
 // Result is a state with its reason.
-type Result struct {
-	State State  `json:"state"`
-	Why   string `json:"why"`
-}
+type Result = review.PodResult
 
 // parallelNamespaces is how many of the chosen namespaces are read at the same time.
 const parallelNamespaces = 8
@@ -190,11 +172,11 @@ func (r *Report) add(part *Report, namespace string) {
 func (r *Report) sort() {
 	for _, source := range r.Sources {
 		slices.SortFunc(source.Consumers, func(a, b Consumer) int {
-			return cmp.Or(a.State.compare(b.State), cmp.Compare(a.Owner, b.Owner))
+			return cmp.Or(a.State.Compare(b.State), cmp.Compare(a.Owner, b.Owner))
 		})
 	}
 	slices.SortFunc(r.Sources, func(a, b Source) int {
-		return cmp.Or(a.State.compare(b.State), a.rank()-b.rank(), a.Time().Compare(b.Time()),
+		return cmp.Or(a.State.Compare(b.State), a.rank()-b.rank(), a.Time().Compare(b.Time()),
 			cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
 }
@@ -204,7 +186,7 @@ func (s *Source) rank() int {
 	switch {
 	case s.Kind == v1alpha1.Secret:
 		return 0
-	case !assess.IsServiceAccountSource(sourceref.Source{Kind: s.Kind, Name: s.Name}):
+	case !review.IsServiceAccountSource(sourceref.Source{Kind: s.Kind, Name: s.Name}):
 		return 1
 	default:
 		return 2

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
-	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
@@ -29,17 +29,17 @@ type checkResult struct {
 	sinceMessage, line string
 }
 
-func deliveredResult(input explain.Input, review assess.Review, readStates []facts.SourceReadState) checkResult {
+func deliveredResult(input explain.Input, reviewed review.Review, readStates []facts.SourceReadState) checkResult {
 	result := checkResult{
-		done: true, unverified: review.Unverified.Any(), assumed: review.Assumed, excluded: input.ExcludedSources(), notInTemplate: review.PodOnlySources,
-		warnings: input.Warnings, mountsCSI: len(input.Facts.Mounts) > 0, line: review.Message(),
+		done: true, unverified: reviewed.Unverified.Any(), assumed: reviewed.Assumed, excluded: input.ExcludedSources(), notInTemplate: reviewed.PodOnlySources,
+		warnings: input.Warnings, mountsCSI: len(input.Facts.Mounts) > 0, line: reviewed.Message(),
 	}
 	for _, readState := range readStates {
 		if !readState.Forbidden { // KICK may follow the source by a policy that the user may not read.
 			result.excluded = slices.DeleteFunc(result.excluded, func(source sourceref.Source) bool { return source == readState.Source })
 		}
 		otherKeysChanged := readState.LastChange.After(readState.ChangedAt)
-		if !result.unverified && otherKeysChanged && review.StaleForOtherKeys(readState.Source, readState.LastChange) {
+		if !result.unverified && otherKeysChanged && reviewed.StaleForOtherKeys(readState.Source, readState.LastChange) {
 			result.unverified = true
 			result.line = "KICK only follows the keys that the Pod template uses, but a Pod from before the last change uses other keys: " +
 				"check it with kubectl kick wait " + readState.Source.AnnotationEntry()

@@ -19,6 +19,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
 
@@ -107,6 +108,7 @@ func TestTimeDoesNotProveThatKICKHasReadAWriteOfContent(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	w := &waiter{
 		cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon.Add(time.Hour)))},
+		inspector:       &inspect.Inspector{},
 		writtenVersions: map[sourceref.Source]string{{}: "30"}, writtenAt: noon,
 	}
 	for readAt, want := range map[time.Time]bool{noon: true, noon.Add(-time.Second): false} {

@@ -2,12 +2,10 @@ package wait
 
 import (
 	"fmt"
-	"slices"
-	"time"
 
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -21,19 +19,24 @@ type sinceResult struct {
 	messages []string
 }
 
-// checkSince looks for a change since the time of --changed-since.
+// checkSince puts the check for --changed-since into words.
 func (w *waiter) checkSince(gathered *assess.Facts) (result sinceResult) {
 	if w.since.IsZero() {
 		return result
 	}
-	changed := slices.DeleteFunc(w.requiredChanges.Changes.NewestFirst(), func(s sourceref.Source) bool { return w.requiredChanges.Changes[s].Before(w.since) })
-	if len(changed) > 0 {
-		result = sinceResult{changed: true, messages: []string{fmt.Sprintf("changed since %s: %s", text.UTC(w.since), formatSources(changed))}}
+	checked := review.CheckChangedSince(w.requiredChanges.Changes, gathered, w.since, w.startedAt)
+	result.changed = checked.Changed
+	if len(checked.Sources) > 0 {
+		result.messages = []string{fmt.Sprintf("changed since %s: %s", text.UTC(w.since), formatSources(checked.Sources))}
 	}
 	switch {
 	case len(gathered.Mounts) > 0:
-		return w.checkMounts(gathered, result)
-	case !result.changed:
+		result.messages = append(result.messages,
+			"every Pod mounted its CSI volumes after "+text.UTC(checked.MountsAfter)+", so it has the changes made until then")
+		if older := checked.OlderMounts; len(older) > 0 {
+			result.pending = w.olderMountMessage(older[len(older)-1], gathered.Referenced)
+		}
+	case !checked.Changed:
 		result.pending = "no source that KICK follows has changed since " + text.UTC(w.since)
 		if len(w.requiredChanges.ForbiddenSecrets) > 0 {
 			result.pending += "; " + policy.SecretsNotFollowed
@@ -42,24 +45,11 @@ func (w *waiter) checkSince(gathered *assess.Facts) (result sinceResult) {
 	return result
 }
 
-// checkMounts adds the proof for the Secrets Store CSI driver. The cluster does not show when a store changed, but a new Pod mounts what
-// the store holds. The user's time may be earlier than the change, so it only counts once a change or a restart has followed it. Until
-// then the Pods have to be younger than the call.
-func (w *waiter) checkMounts(gathered *assess.Facts, result sinceResult) sinceResult {
-	bound := w.startedAt
-	if result.changed = result.changed || !requeststatus.StampTime(gathered.Stamp).Before(w.since); result.changed {
-		bound = w.since.Truncate(time.Second)
-	}
+func (w *waiter) olderMountMessage(class sourceref.Source, referenced assess.ReferencedDeployment) string {
 	hint := fmt.Sprintf("kubectl kick restart %s -n %s", w.key.ID().String(), w.key.Namespace)
-	if len(gathered.Referenced.Pods) > 0 {
-		hint += ", and delete the Pods of deployment/" + gathered.Referenced.Name
+	if len(referenced.Pods) > 0 {
+		hint += ", and delete the Pods of deployment/" + referenced.Name
 	}
-	for _, mount := range gathered.Mounts {
-		if !mount.MountedSince.IsZero() && mount.MountedSince.Before(bound) {
-			result.pending = fmt.Sprintf("cannot verify that every Pod got new files of %s since %s; if the CSI driver's rotation is off, "+
-				"only new Pods get the files, so run: %s", mount.Class.Source, text.UTC(w.since), hint)
-		}
-	}
-	result.messages = append(result.messages, "every Pod mounted its CSI volumes after "+text.UTC(bound)+", so it has the changes made until then")
-	return result
+	return fmt.Sprintf("cannot verify that every Pod got new files of %s since %s; if the CSI driver's rotation is off, "+
+		"only new Pods get the files, so run: %s", class, text.UTC(w.since), hint)
 }

@@ -11,7 +11,6 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/resourceversion"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
@@ -21,6 +20,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -116,7 +117,7 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 		return checkResult{}, fmt.Errorf("%s, so KICK will not restart it", selection.NotManagedMessage(w.key))
 	}
 	if found := assess.Of(input.Status(), &gathered, input.Settings.TTL, w.cluster.Now()); found.TemplateUsedElsewhere {
-		return checkResult{}, fmt.Errorf("cannot wait for %s: %s", w.key.ID().String(), found.Message())
+		return checkResult{}, fmt.Errorf("cannot wait for %s: %s", w.key.ID().String(), review.Message(&found, &gathered))
 	}
 	if input.PodsForbidden {
 		return checkResult{}, fmt.Errorf("cannot check whether the Pods have the changes: %s", strings.Join(input.ForbiddenReads, "; "))
@@ -253,17 +254,17 @@ func (w *waiter) resetForMissingSource(missing string) (line string) {
 	return v1alpha1.ReasonMissingSource + ": new Pods cannot start without " + missing
 }
 
-// versionRead reports whether KICK has read the awaited version of a source or a later one. KICK records each write by an owner of content.
-// It does not record the labels and annotations of others, so the record may keep an older version for good.
+// versionRead reports whether KICK has read the awaited version of a source or a later one.
 func (w *waiter) versionRead(readState facts.SourceReadState, managerReady bool) bool {
 	version, awaited := w.writtenVersions[readState.Source]
-	order, err := resourceversion.CompareResourceVersion(readState.ReadVersion, version)
-	isRead := err == nil && order >= 0
-	if !awaited || isRead || readState.Forbidden {
+	if !awaited || readState.Forbidden {
 		return true
 	}
-	recorded := readState.ReadVersion != "" && !readState.WrittenAt.After(readState.ReadAt)
-	return recorded && managerReady && w.cluster.Now().After(w.writtenAt.Add(inspect.AssumeReadAfter))
+	return sourcerecord.CheckRead(sourcerecord.ReadInput{
+		Written:   sourcerecord.SourceVersion{ResourceVersion: version, LastWrite: readState.WrittenAt},
+		Recorded:  sourcerecord.SourceVersion{ResourceVersion: readState.ReadVersion, LastWrite: readState.ReadAt},
+		WrittenBy: w.writtenAt, Watched: managerReady, ReadySince: w.inspector.ManagerReadySince(), Now: w.cluster.Now(),
+	}).Read()
 }
 
 // evaluate prints the assessment of the awaited changes. Later changes do not count.
@@ -274,16 +275,16 @@ func (w *waiter) evaluate(input explain.Input) (checkResult, error) {
 		manual = cmp.Or(requeststatus.CoveringManualRestart(status, manual), manual)
 	}
 	awaited := input.Facts.WithChanges(*w.requiredChanges, manual)
-	review := assess.Of(status, &awaited, input.Settings.TTL, w.cluster.Now()).Review()
-	switch delivery := review.Delivery(); {
-	case delivery == assess.Delivered:
-		return deliveredResult(input, review, w.readStates), nil
-	case delivery == assess.Undeliverable:
+	reviewed := review.Of(status, &awaited, input.Settings.TTL, w.cluster.Now())
+	switch delivery := reviewed.Delivery(); {
+	case delivery == review.Delivered:
+		return deliveredResult(input, reviewed, w.readStates), nil
+	case delivery == review.Undeliverable:
 		return checkResult{}, fmt.Errorf("the restart of %s failed: %s", w.key.ID().String(), requestview.StatusLine(input.Request))
 	case status != nil && !status.Phase.Terminal():
 		return checkResult{line: requestview.StatusLine(input.Request)}, nil
-	case len(review.StaleChanges) == 0 && len(review.Terminating.Pods) > 0:
-		return checkResult{line: textutil.Plural(len(review.Terminating.Pods), "old Pod is", "old Pods are") + " still shutting down"}, nil
+	case len(reviewed.StaleChanges()) == 0 && len(reviewed.Terminating.Pods) > 0:
+		return checkResult{line: textutil.Plural(len(reviewed.Terminating.Pods), "old Pod is", "old Pods are") + " still shutting down"}, nil
 	default:
 		return checkResult{line: "some Pods are stale: KICK has not processed the change yet, or waits for a rollout to finish"}, nil
 	}

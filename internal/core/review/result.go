@@ -1,8 +1,9 @@
-package assess
+package review
 
 import (
 	"strings"
 
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -26,17 +27,17 @@ type Result struct {
 func (r Review) Result(excluded []sourceref.Source) Result {
 	const lacks = "at least one Pod may still have the old value of a Secret or ConfigMap"
 	switch {
-	case !r.input.facts.Policy.Managed():
+	case !r.facts.Policy.Managed():
 		return Result{OutcomeUndecided, "no policy selects this workload, so KICK does not check or restart it"}
-	case r.Situation == OwnPodsStale:
+	case r.Situation == assess.OwnPodsStale:
 		return Result{OutcomeStale, r.Message()}
 	case len(r.ChangeResults) == 0 && r.Unverified.Any():
 		return Result{OutcomeUndecided, r.Message()}
 	case len(r.ChangeResults) == 0:
 		return Result{OutcomeUndecided, "KICK has not recorded a change to any Secret or ConfigMap that it follows for this workload"}
-	case len(r.StaleChanges) == 0:
+	case len(r.StaleChanges()) == 0:
 		return r.resultWithoutStalePods(excluded)
-	case !r.Rollout.Complete:
+	case !r.RolloutDone:
 		return Result{OutcomeStale, lacks + ", and the rollout is not complete"}
 	case len(r.ChangesToDeliver) == 0:
 		return Result{OutcomeStale, "the Pods below the StatefulSet's partition do not have the latest change, and a restart does not " +
@@ -48,64 +49,26 @@ func (r Review) Result(excluded []sourceref.Source) Result {
 
 func (r Review) resultWithoutStalePods(excluded []sourceref.Source) Result {
 	const staying = "the Pods that keep running are up to date, but "
-	switch unreadMessage := r.input.facts.UnreadMessage(); {
+	switch unreadMessage := r.facts.UnreadMessage(); {
 	case len(r.Terminating.Pods) > 0:
 		return Result{OutcomeStale, staying + "old Pods are still shutting down: " + strings.Join(r.Terminating.Pods, ", ")}
 	case len(r.Unverified.PastGracePeriod) > 0:
 		return Result{OutcomeStale,
 			staying + "KICK cannot verify that these old Pods have stopped: " + strings.Join(r.Unverified.PastGracePeriod, ", ")}
-	case len(r.Changes) == 0 && len(r.Unverified.ForbiddenSecrets) == 0:
+	case len(r.RequiredChanges) == 0 && len(r.Unverified.ForbiddenSecrets) == 0:
 		return Result{OutcomeFresh, r.Message()}
 	case r.Unverified.Any():
 		return Result{OutcomeUndecided, r.Message()}
 	case unreadMessage != "":
 		return Result{OutcomeUndecided, "the Pods have every change that KICK has read so far, but " + unreadMessage}
-	case len(r.Unverified.Unready) > 0:
+	case len(r.Unverified.NotReadyPods) > 0:
 		return Result{OutcomeFresh, r.Message()}
 	case len(r.Assumed) > 0:
 		return Result{OutcomeFresh, "KICK assumes that the Pods have the values it found on first read (adoption: Trust), and every " +
 			"running Pod has all other changes"}
 	case len(r.PodOnlySources)+len(excluded) > 0:
-		return Result{OutcomeFresh, "for the Secrets and ConfigMaps that KICK follows, every running Pod is up to date" + r.csiQualifier()}
+		return Result{OutcomeFresh, "for the Secrets and ConfigMaps that KICK follows, every running Pod is up to date" + csiQualifier(r.facts)}
 	default:
-		return Result{OutcomeFresh, "every running Pod is up to date" + r.csiQualifier()}
+		return Result{OutcomeFresh, "every running Pod is up to date" + csiQualifier(r.facts)}
 	}
-}
-
-// Delivery says whether somebody who waits for the changes can stop.
-type Delivery int
-
-// The deliveries.
-const (
-	// InProgress means that the changes may yet reach the Pods.
-	InProgress Delivery = iota
-	// Delivered means that Sentence holds.
-	Delivered
-	// Undeliverable means that the restart has failed, and KICK makes no other one for these changes.
-	Undeliverable
-)
-
-// Delivery concludes the review for somebody who waits.
-func (r Review) Delivery() Delivery {
-	drained := len(r.Terminating.Pods) == 0
-	switch r.Situation {
-	case Fresh, NoSources:
-		return Delivered
-	case NothingToDo:
-		if r.TemplateUsedElsewhere {
-			return InProgress
-		}
-		belowPartition := r.Rollout.Complete && r.Rollout.Partitioned // The situation is Stale if a restart could reach these Pods.
-		reached := len(r.StaleChanges) == 0 || belowPartition
-		if reached && drained {
-			return Delivered
-		}
-	case Failed, FailureObsolete:
-		if len(r.StaleChanges) == 0 && drained && r.Rollout.Complete {
-			return Delivered
-		}
-		return Undeliverable
-	default:
-	}
-	return InProgress
 }

@@ -1,71 +1,80 @@
-package assess
+// Package review puts an assessment into words and evidence: the message that ends a request, and the results that explain, scan and
+// wait print. It decides nothing about restarts.
+package review
 
 import (
 	"slices"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Review is an assessment with its proofs, for people. It needs the snapshot even of an Idle workload. Due describes the restart that
-// may follow, even where a rollout has to end first.
+// Review is an assessment with all details and its evidence. Its Due describes the next restart even where a rollout has to end first.
 type Review struct {
-	Assessment
+	assess.Assessment
 	// ChangeResults holds the result for each change, newest first.
 	ChangeResults freshness.ChangeResults
-	// StaleChanges are the changes that some Pod may lack, apart from terminating Pods.
-	StaleChanges freshness.Changes
-	// Assumed are the trusted changes that have no proof.
+	// Assumed are the sources whose change adoption trusts, and that have no proof.
 	Assumed []sourceref.Source
 	// PodOnlySources are the sources that only Pods name, such as those of a volume that a mesh injects.
 	PodOnlySources []sourceref.Source
-	// ServiceAccountSources are the sources of that sort that clusters add to every Pod. They are not among Unfollowed, and weaken no result.
+	// ServiceAccountSources are the sources that clusters add to every Pod. They are not among PodOnlySources, and weaken no result.
 	ServiceAccountSources []sourceref.Source
+
+	facts *assess.Facts
+	// nextRestart are the changes that the next restart would deliver.
+	nextRestart freshness.ChangeResults
 }
 
-// Review adds the proofs.
-func (a Assessment) Review() Review {
-	s := a.input
+// Of assesses and reviews a workload. The arguments are those of assess.Of, but the facts need the snapshot even of an idle workload.
+func Of(status *v1alpha1.KickRequestStatus, facts *assess.Facts, ttl time.Duration, now time.Time) Review {
+	return From(assess.Of(status, facts, ttl, now), status, facts, now)
+}
+
+// From reviews an assessment that was made from the other arguments.
+func From(a assess.Assessment, status *v1alpha1.KickRequestStatus, facts *assess.Facts, now time.Time) Review {
+	r := Review{facts: facts}
+	r.Assessment, r.nextRestart = a.WithAllDetails(status, facts, now)
 	if a.TemplateUsedElsewhere {
-		return Review{Assessment: a}
+		return r
 	}
-	results := s.results.Of(a.Changes)
-	trusted := s.results.Of(a.Adoption.Trusted)
-	r := Review{Assessment: a, ChangeResults: slices.Clone(results), StaleChanges: results.Unproven().Changes()}
+	r.ChangeResults = a.RequiredResults()
+	trusted := a.Results.Of(a.Adoption.Trusted)
 	r.Assumed = trusted.Unproven().Changes().NewestFirst()
 	for _, result := range trusted {
-		r.ChangeResults = append(r.ChangeResults, &freshness.ChangeResult{Source: result.Source, ChangedAt: result.ChangedAt, Proof: freshness.ByTrust})
+		byTrust := &freshness.ChangeResult{Source: result.Source, ChangedAt: result.ChangedAt, Proof: freshness.ByTrust}
+		r.ChangeResults = append(r.ChangeResults, byTrust)
 	}
-	for _, source := range onlyInPods(s) {
+	for _, source := range onlyInPods(facts) {
 		if IsServiceAccountSource(source) {
 			r.ServiceAccountSources = append(r.ServiceAccountSources, source)
 		} else {
 			r.PodOnlySources = append(r.PodOnlySources, source)
 		}
 	}
-	if a.Situation != Fresh && a.Situation != Draining {
-		r.Assessment = withRemainingPods(a, a.Changes, a.Completion)
-	}
-	if later := nextRestartChanges(s); len(a.ChangesToDeliver) == 0 && len(later) > 0 {
-		expected := needsRestart(a, later)
-		r.Due = expected.Due
-		r.Manual = expected.Manual
-	}
 	return r
 }
+
+// Rollout is what the workload's status reports.
+func (r Review) Rollout() rollout.State { return r.facts.Rollout }
+
+// Message is the Message of the reviewed assessment.
+func (r Review) Message() string { return Message(&r.Assessment, r.facts) }
 
 // IsServiceAccountSource reports whether clusters add a source to every Pod with its token. Clients read such a source again by themselves.
 func IsServiceAccountSource(source sourceref.Source) bool {
 	return source.Kind == v1alpha1.ConfigMap && slices.Contains([]string{"kube-root-ca.crt", "openshift-service-ca.crt"}, source.Name)
 }
 
-func onlyInPods(s *input) (sources []sourceref.Source) {
-	for _, pod := range s.facts.Pods {
+func onlyInPods(facts *assess.Facts) (sources []sourceref.Source) {
+	for _, pod := range facts.Pods {
 		for _, ref := range pod.SourceRefs {
 			named := func(reference sourceref.Reference) bool { return reference.Source == ref.Source }
-			if !pod.Terminating() && !slices.ContainsFunc(s.facts.References, named) {
+			if !pod.Terminating() && !slices.ContainsFunc(facts.References, named) {
 				sources = append(sources, ref.Source)
 			}
 		}
@@ -77,8 +86,8 @@ func onlyInPods(s *input) (sources []sourceref.Source) {
 // StaleForOtherKeys reports whether a Pod may lack a change of keys that it reads and the template does not. Under granularity Key such a
 // change is not among those of the workload.
 func (r Review) StaleForOtherKeys(source sourceref.Source, changedAt time.Time) bool {
-	template := sourceref.Find(r.input.facts.References, source)
-	pods := slices.DeleteFunc(slices.Clone(r.input.facts.Pods), func(pod freshness.Pod) bool {
+	template := sourceref.Find(r.facts.References, source)
+	pods := slices.DeleteFunc(slices.Clone(r.facts.Pods), func(pod freshness.Pod) bool {
 		return !slices.ContainsFunc(pod.SourceRefs, func(ref sourceref.Reference) bool { return ref.ReadsMoreThan(template) })
 	})
 	// The workload's own evidence, such as content that has returned, is about the keys of the template.
@@ -92,20 +101,12 @@ func (r Review) MayFixCrashingPods() bool {
 	staleAndCrashing := func(pod freshness.PodResult) bool {
 		return pod.Reason == freshness.ScheduledBeforeChange && pod.Crashing
 	}
-	return slices.ContainsFunc(nextRestartChanges(r.input), func(result *freshness.ChangeResult) bool {
+	return slices.ContainsFunc(r.nextRestart, func(result *freshness.ChangeResult) bool {
 		return slices.ContainsFunc(result.Pods, staleAndCrashing)
 	})
 }
 
 // OnlyFirstReadChanges reports whether a restart is due only for content that KICK found, and did not see change.
 func (r Review) OnlyFirstReadChanges() bool {
-	return len(r.ChangesToDeliver) > 0 && len(r.ChangesToDeliver.Without(freshness.Coverage{Changes: r.input.facts.FirstReadChanges})) == 0
-}
-
-// nextRestartChanges returns the changes that a restart would deliver once the current rollout has ended.
-func nextRestartChanges(s *input) freshness.ChangeResults {
-	if s.Rollout.Complete {
-		return s.undelivered(s.Changes)
-	}
-	return s.results.Of(s.Changes).NotInTemplate().NotInPods()
+	return len(r.ChangesToDeliver) > 0 && len(r.ChangesToDeliver.Without(freshness.Coverage{Changes: r.facts.FirstReadChanges})) == 0
 }

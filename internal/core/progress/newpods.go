@@ -1,0 +1,82 @@
+package progress
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/timeutil"
+)
+
+// The Pods of the current revision, the new Pods, show whether a change could fix an incomplete rollout. Pods that run and fail may have
+// read bad content. Pods that never started have read nothing, so a restart would only bury the revision that `kubectl rollout undo`
+// returns to.
+
+const (
+	// minStartupTime is how long a stale new Pod may run without becoming ready.
+	minStartupTime = time.Minute
+	// fixRecheckInterval applies while a change waits that could fix a new Pod. The workload's status does not show that a Pod crashes.
+	fixRecheckInterval = 10 * time.Second
+)
+
+func (r *Rollout) isNew(pod *freshness.Pod) bool {
+	return !pod.Terminating() && r.Revision.Has(pod.Origin)
+}
+
+func (r *Rollout) anyNew(matches func(*freshness.Pod) bool) bool {
+	return slices.ContainsFunc(r.Pods, func(pod freshness.Pod) bool { return r.isNew(&pod) && matches(&pod) })
+}
+
+// NewPodCrashing reports whether a new Pod is crashing.
+func (r *Rollout) NewPodCrashing() bool {
+	return r.anyNew(func(pod *freshness.Pod) bool { return pod.Crashing })
+}
+
+// NewPodNotReady reports whether a new Pod is not ready.
+func (r *Rollout) NewPodNotReady() bool {
+	return r.anyNew(func(pod *freshness.Pod) bool { return pod.NotReady })
+}
+
+// NewPodHasReadSources reports whether a new Pod has come as far as reading its sources.
+func (r *Rollout) NewPodHasReadSources() bool {
+	return r.anyNew(func(pod *freshness.Pod) bool { return !pod.StartedAt.IsZero() || pod.Failing })
+}
+
+// MayFixNewPods reports whether a restart for the stale changes may interrupt the rollout, because a new Pod that lacks one of these
+// changes crashes or takes too long to become ready. It also returns when to check again, zero if all such Pods are ready.
+func (r *Rollout) MayFixNewPods(stale freshness.ChangeResults) (mayFix bool, recheckAt time.Time) {
+	for _, change := range stale {
+		for _, pod := range change.Pods {
+			if pod.Reason != freshness.ScheduledBeforeChange || !pod.NotReady || !r.isNew(pod.Pod) {
+				continue
+			}
+			recheckAt = timeutil.Earliest(recheckAt, r.Now.Add(fixRecheckInterval))
+			if pod.Crashing {
+				return true, recheckAt
+			}
+			if pod.StartedAt.IsZero() {
+				continue
+			}
+			readyBy := timeutil.LatestNotInFuture(r.Now, pod.ScheduledAt, pod.StartedAt).Add(r.startupTime())
+			if !r.Now.Before(readyBy) {
+				return true, recheckAt
+			}
+			recheckAt = timeutil.Earliest(recheckAt, readyBy)
+		}
+	}
+	return false, recheckAt
+}
+
+// startupTime is how long a new Pod may need to become ready. If even the fastest ready Pod needed longer than minStartupTime, the
+// application is slow, and frequent changes must not interrupt each of its rollouts.
+func (r *Rollout) startupTime() time.Duration {
+	var fastest time.Duration
+	for _, pod := range r.Pods {
+		// A Pod that has lost its readiness and recovered shows the time of the recovery.
+		if took := pod.ReadyAfter; took > 0 && took < r.Deadline {
+			fastest = min(cmp.Or(fastest, took), took)
+		}
+	}
+	return max(minStartupTime, fastest*3/2)
+}

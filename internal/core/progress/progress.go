@@ -1,0 +1,151 @@
+package progress
+
+import (
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/timeutil"
+)
+
+// A long rollout is not a failed rollout: a DaemonSet takes longer in a larger cluster. A rollout is stuck only after a whole rollout
+// deadline without progress.
+
+const (
+	// minObservationTime is how long KICK watches an unknown rollout before calling it stuck. The rollout may have just begun.
+	minObservationTime = 10 * time.Second
+	// notObservedRecheckInterval applies while the workload's controller has not observed the template.
+	notObservedRecheckInterval = time.Minute
+)
+
+// Update is the progress that a request is to store.
+type Update struct {
+	// Record is the new status.progress, nil for none.
+	Record *v1alpha1.Progress
+	// Tracked is true once the steps of the rollout count.
+	Tracked bool
+	// Minor is true if Record is not worth a status write of its own, because the stored record is less than a quarter of the deadline old.
+	Minor bool
+}
+
+// Result says whether an incomplete rollout moves.
+type Result struct {
+	Update
+	// NeedsDiagnosis is true if the counts have stopped moving, and the rollout is not Diagnosed. The other fields are empty then.
+	NeedsDiagnosis bool
+	// Stuck is true after a whole deadline without progress.
+	Stuck bool
+	// RecheckAt is when the result may change although nothing happens.
+	RecheckAt time.Time
+}
+
+// CheckOwn checks the rollout of KICK's own restart, which began at startedAt. The stored record is nil if there is none.
+func (r *Rollout) CheckOwn(stored *v1alpha1.Progress, startedAt time.Time) Result {
+	return r.check(stored, func() time.Time {
+		if stored != nil && !stored.MadeAt.Time.Before(startedAt) {
+			// Somebody has changed the template since the last check. After a rollback, the age of the revision does not show that.
+			return r.Now
+		}
+		began := timeutil.LatestNotInFuture(r.Now, startedAt, r.Revision.CreatedAt)
+		if r.State.Progress.Updated > 0 {
+			return r.progressTimeAfter(began)
+		}
+		return began
+	})
+}
+
+// CheckOther checks somebody else's rollout, which may have been stuck for days when KICK first sees it.
+func (r *Rollout) CheckOther(stored *v1alpha1.Progress, justResumed bool) Result {
+	return r.check(stored, func() time.Time {
+		if justResumed {
+			return r.Now
+		}
+		leavesTimeToObserve := r.Now.Add(min(minObservationTime, r.Deadline/2) - r.Deadline)
+		createdAt := timeutil.LatestNotInFuture(r.Now, r.WorkloadCreatedAt, r.Revision.CreatedAt)
+		return timeutil.LatestNotInFuture(r.Now, createdAt, r.PodSummary.ProgressedAt, leavesTimeToObserve)
+	})
+}
+
+// check compares the rollout with the stored record. It calls estimateLastProgress if that record is not of the current revision.
+func (r *Rollout) check(stored *v1alpha1.Progress, estimateLastProgress func() time.Time) Result {
+	result := Result{Update: Update{Record: stored, Tracked: true}}
+	if r.Revision == nil {
+		result.RecheckAt = r.Now.Add(notObservedRecheckInterval)
+		return result
+	}
+	counts := r.State.Progress
+	sameRevision := stored != nil && stored.Revision == r.Revision.Name
+	switch {
+	case !sameRevision:
+		result.Record = newRecord(r.Revision.Name, counts, estimateLastProgress())
+	case counts.AdvancedSince(countsOf(stored)): // A Pod that is lost or not ready and then comes back is no progress.
+		result.Record = newRecord(r.Revision.Name, counts.Max(countsOf(stored)), r.progressTimeAfter(stored.MadeAt.Time))
+		result.Minor = true
+	}
+	result.RecheckAt = result.Record.MadeAt.Add(r.diagnoseAfter())
+	if !r.Now.Before(result.RecheckAt) {
+		result = r.checkStalled(result)
+	}
+	storedRecently := sameRevision && r.Now.Before(stored.MadeAt.Add(r.Deadline/4))
+	if !storedRecently {
+		result.Minor = false
+	}
+	return result
+}
+
+// checkStalled checks a rollout whose counts have not moved for a while. Its Pods may show steps that the counts hide.
+func (r *Rollout) checkStalled(result Result) Result {
+	if !r.Diagnosed {
+		return Result{NeedsDiagnosis: true}
+	}
+	pods := r.PodSummary
+	record := *result.Record
+	result.Record = &record
+	if pods.Ready > record.Available {
+		record.Available = pods.Ready
+		record.MadeAt = metav1.NewMicroTime(timeutil.LatestNotInFuture(r.Now, record.MadeAt.Time, pods.ProgressedAt))
+	}
+	if r.Now.Before(pods.GracePeriodEnd) {
+		// An old Pod is terminating, so the deadline starts again. The next check comes well before it.
+		record.MadeAt = metav1.NewMicroTime(r.Now)
+		result.Minor = true
+		result.RecheckAt = r.Now.Add(r.Deadline / 2)
+		return result
+	}
+	if pods.GracePeriodEnd.After(record.MadeAt.Time) { // This timestamp is lost when the Pod is gone.
+		record.MadeAt = metav1.NewMicroTime(pods.GracePeriodEnd)
+	}
+	deadline := timeutil.LatestNotInFuture(r.Now, record.MadeAt.Time).Add(r.Deadline)
+	result.Stuck = !r.Now.Before(deadline)
+	result.RecheckAt = r.Now.Add(r.Deadline / 3) // The diagnosis may change.
+	if deadline.Before(result.RecheckAt) {
+		result.RecheckAt = deadline
+	}
+	return result
+}
+
+// progressTimeAfter returns the time of a step that followed an earlier step and is not stored. A check may come long after the step.
+func (r *Rollout) progressTimeAfter(earlier time.Time) time.Time {
+	if r.ProgressedAt.IsZero() {
+		return r.Now
+	}
+	if r.State.ProgressFromPods { // The Pods may be ahead of the workload's status.
+		for _, pod := range r.Pods {
+			earlier = timeutil.Latest(earlier, pod.CreatedAt)
+		}
+	}
+	return timeutil.LatestNotInFuture(r.Now, earlier, r.ProgressedAt)
+}
+
+func newRecord(revision string, counts rollout.Progress, at time.Time) *v1alpha1.Progress {
+	return &v1alpha1.Progress{
+		Revision: revision, MadeAt: metav1.NewMicroTime(at),
+		Replaced: counts.Updated, Available: counts.Available, Remaining: counts.Remaining,
+	}
+}
+
+func countsOf(record *v1alpha1.Progress) rollout.Progress {
+	return rollout.Progress{Updated: record.Replaced, Available: record.Available, Remaining: record.Remaining}
+}

@@ -1,0 +1,66 @@
+package progress
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/timeutil"
+)
+
+// A Pod without a readiness probe is ready as soon as it starts, so a complete rollout says little about a canary. Its new Pods have to
+// stay ready for the soak time, without a container restart.
+
+// Soak is the time for which the new Pods of a canary still have to stay ready. The zero value stands for none.
+type Soak struct {
+	EndsAt time.Time
+	// RestartedPod names a new Pod with a container that has restarted, empty for none.
+	RestartedPod string
+}
+
+// Pending reports whether the soak is still running.
+func (s Soak) Pending() bool { return !s.EndsAt.IsZero() }
+
+// Soak returns the rest of the soak of a canary whose rollout is done. before describes the workload before the restart, nil if unknown.
+// With ignoreNotReady, the restart is known not to be responsible for the Pods that are not ready.
+func (r *Rollout) Soak(length time.Duration, before *v1alpha1.Health, ignoreNotReady bool) Soak {
+	pods := r.soakingPods(before, ignoreNotReady)
+	since := r.Now // The Pods may be newer than the status of the workload.
+	if len(pods) > 0 {
+		since = pods[len(pods)-1].StableSince
+	}
+	endsAt := since.Add(length + time.Second) // The timestamps of Pods have whole seconds.
+	allBelowPartition := len(pods) == 0 && r.State.Partitioned
+	nothingToSoak := length == 0 || r.State.Replicas == 0 || allBelowPartition
+	if nothingToSoak || !r.Now.Before(endsAt) {
+		return Soak{}
+	}
+	soak := Soak{EndsAt: endsAt}
+	if i := slices.IndexFunc(pods, func(pod freshness.Pod) bool { return pod.Restarted }); i >= 0 {
+		soak.RestartedPod = pods[i].Name
+	}
+	return soak
+}
+
+// soakingPods returns the Pods that have to stay ready, the longest stable first. It leaves out as many Pods as scaling has added since
+// the restart, or a busy autoscaler would start the soak again for ever.
+func (r *Rollout) soakingPods(before *v1alpha1.Health, ignoreNotReady bool) (pods []freshness.Pod) {
+	for _, pod := range r.Pods {
+		belowPartition := r.State.Partitioned && !r.isNew(&pod)
+		ignored := pod.NotReady && ignoreNotReady
+		if pod.Terminating() || belowPartition || ignored {
+			continue
+		}
+		if pod.NotReady {
+			pod.StableSince = r.Now
+		}
+		pod.StableSince = timeutil.Latest(pod.StableSince, pod.ScheduledAt)
+		pods = append(pods, pod)
+	}
+	slices.SortStableFunc(pods, func(a, b freshness.Pod) int { return a.StableSince.Compare(b.StableSince) })
+	if before != nil {
+		return pods[:min(len(pods), max(1, int(before.Replicas)))]
+	}
+	return pods
+}

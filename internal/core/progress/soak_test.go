@@ -1,0 +1,33 @@
+package progress
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/freshness"
+)
+
+func TestTheSoakCountsFromTheLastPodThatBecameStable(t *testing.T) {
+	const length = 59 * time.Second // With the second that timestamps lack, a minute.
+	stableFor := func(d time.Duration) freshness.Pod {
+		return freshness.Pod{Health: freshness.Health{StableSince: ago(d)}}
+	}
+	crashed := notReadyPod("web-b", "web-2", freshness.Health{Restarted: true})
+	for name, tc := range map[string]struct {
+		second         freshness.Pod
+		before         *v1alpha1.Health
+		ignoreNotReady bool
+		want           Soak
+	}{
+		"both Pods have lasted":      {second: stableFor(time.Minute)},
+		"one has not":                {second: stableFor(20 * time.Second), want: Soak{EndsAt: noon.Add(40 * time.Second)}},
+		"scaling has added that Pod": {second: stableFor(20 * time.Second), before: &v1alpha1.Health{Replicas: 1}},
+		"a container has restarted":  {second: crashed, want: Soak{EndsAt: noon.Add(time.Minute), RestartedPod: "web-b"}},
+		"that Pod was down before":   {second: crashed, ignoreNotReady: true},
+	} {
+		if got := newRollout(tc.second, stableFor(time.Hour)).Soak(length, tc.before, tc.ignoreNotReady); got != tc.want {
+			t.Errorf("%s: got %+v, want %+v", name, got, tc.want)
+		}
+	}
+}

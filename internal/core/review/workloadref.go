@@ -1,0 +1,57 @@
+package review
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/textutil"
+)
+
+// templateUserMessage says which workload runs the template, and what follows from that.
+func templateUserMessage(own assess.OwnPods, facts *assess.Facts) string {
+	const never = "; a restart here would start a release, so KICK does not restart this workload or report whether its Pods are up to date"
+	user := facts.TemplateUser
+	message := fmt.Sprintf("Flagger runs this workload's Pod template as %s, and rolls out changes to the Secrets and ConfigMaps "+
+		"that it tracks", user.ID)
+	remedy := "labels"
+	if user.Kind == v1alpha1.ArgoRollout {
+		message = fmt.Sprintf("the Rollout %s uses this Deployment's Pod template", user.Name)
+		remedy = "labels, and discovery.kinds has to list Rollout"
+		if own.Kept {
+			message += " (the Deployment has Pods too: scale it to zero, or delete them after each change)"
+		}
+	}
+	switch {
+	case len(own.Stale) > 0:
+		return fmt.Sprintf("a restart would start a release of the Rollout %s, so %s",
+			cmp.Or(user.Name, "that uses this Pod template"), ownPodsAdvice(facts.Namespace, facts.Name, own.Stale))
+	case user.Name == "":
+		return "another workload used this Pod template at the last check, and the permission to list rollouts.argoproj.io is " +
+			"missing" + never
+	case user.Managed:
+		return fmt.Sprintf("%s%s; see kubectl kick explain -n %s %s", message, never, facts.Namespace, user.ID)
+	default:
+		return fmt.Sprintf("%s%s; no policy manages %s: a policy has to select it by its own %s", message, never, user.ID, remedy)
+	}
+}
+
+// workloadRefCaveats qualifies a result with the Pods on the other side of a workloadRef.
+func workloadRefCaveats(unverified assess.Unverified, facts *assess.Facts) (caveats []string) {
+	if unverified.MayBeReferenced {
+		caveats = append(caveats, "the workload has no replicas, and without permission to list rollouts.argoproj.io KICK cannot verify "+
+			"whether an Argo Rollout uses its Pod template")
+	}
+	if pods := unverified.ReferencedPods; len(pods) > 0 {
+		caveats = append(caveats, ownPodsAdvice(facts.Namespace, facts.Referenced.Name, pods))
+	}
+	return caveats
+}
+
+// ownPodsAdvice names the stale Pods of a Deployment behind a workloadRef, and the fix.
+func ownPodsAdvice(namespace, deployment string, pods []string) string {
+	return fmt.Sprintf("the Deployment %s has stale Pods of its own, which KICK does not restart (%s): delete them, or run "+
+		"kubectl scale deployment/%[1]s -n %[3]s --replicas=0 if the Rollout can serve alone (workloadRef.scaleDown: never, the default, "+
+		"keeps them running)", deployment, textutil.JoinShort(pods), namespace)
+}

@@ -1,0 +1,44 @@
+package sourcerecord_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+)
+
+func TestWhetherKICKHasReadAWrite(t *testing.T) {
+	written := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+	type input = sourcerecord.ReadInput
+	for name, tc := range map[string]struct {
+		edit func(*input)
+		want sourcerecord.ReadStatus
+	}{
+		"an old write that changed no timestamp": {func(*input) {}, sourcerecord.AssumedRead},
+		"no record":                              {func(in *input) { in.Recorded = sourcerecord.SourceVersion{} }, sourcerecord.NeverRead},
+		"the record has that version":            {func(in *input) { in.Recorded.ResourceVersion = "30" }, sourcerecord.WriteRead},
+		"the record has a later version":         {func(in *input) { in.Recorded.ResourceVersion = "100" }, sourcerecord.WriteRead},
+		"KICK does not watch the source":         {func(in *input) { in.Watched = false }, sourcerecord.NotWatched},
+		"an owner of content wrote":              {func(in *input) { in.Written.LastWrite = written }, sourcerecord.NotRecorded},
+		"the write is recent":                    {func(in *input) { in.Now = in.Now.Add(-time.Millisecond) }, sourcerecord.MayBeUnread},
+		"KICK has just become ready":             {func(in *input) { in.ReadySince = written.Add(time.Second) }, sourcerecord.MayBeUnread},
+		"the record is newer than the question": {
+			func(in *input) {
+				in.LaterWritesIgnored = true
+				in.Recorded.LastWrite = written.Add(time.Second)
+				in.Written.LastWrite = written.Add(2 * time.Second)
+			},
+			sourcerecord.WriteRead,
+		},
+	} {
+		in := input{
+			Written:   sourcerecord.SourceVersion{ResourceVersion: "30", LastWrite: written.Add(-time.Hour)},
+			Recorded:  sourcerecord.SourceVersion{ResourceVersion: "20", LastWrite: written.Add(-time.Hour)},
+			WrittenBy: written, Watched: true, Now: written.Add(sourcerecord.AssumeReadAfter),
+		}
+		tc.edit(&in)
+		if got := sourcerecord.CheckRead(in); got != tc.want {
+			t.Errorf("%s: got %d, want %d", name, got, tc.want)
+		}
+	}
+}
