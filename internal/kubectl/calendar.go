@@ -40,20 +40,20 @@ func newCalendar(p *plugin) *cobra.Command {
 			if days < 1 || days > maxDays {
 				return fmt.Errorf("--days must be between 1 and %d", maxDays)
 			}
-			var in *time.Location
+			var location *time.Location
 			if strings.EqualFold(zone, "Local") {
-				in = time.Local
+				location = time.Local
 			} else if zone != "" {
 				var err error
-				if in, err = schedule.ParseZone(zone); err != nil {
+				if location, err = schedule.ParseZone(zone); err != nil {
 					return fmt.Errorf("--time-zone: %q %w", zone, err)
 				}
 			}
-			of, now, err := calendarPolicy(cmd.Context(), p, &files, strings.Join(arguments, ""))
+			kickPolicy, now, err := calendarPolicy(cmd.Context(), p, &files, strings.Join(arguments, ""))
 			if err != nil {
 				return err
 			}
-			result := calendar.Of(of, now, days, in)
+			result := calendar.Of(kickPolicy, now, days, location)
 			return write(p.Out, format, result, result.WriteText)
 		},
 	}
@@ -64,15 +64,16 @@ func newCalendar(p *plugin) *cobra.Command {
 	return cmd
 }
 
-// calendarPolicy reads a policy and the time from the cluster. With files it needs no cluster, and no name if they hold one policy.
+// calendarPolicy reads a policy and the current time from the cluster. With -f it needs no cluster, and no name if the files contain only
+// one policy.
 func calendarPolicy(ctx context.Context, p *plugin, files *policyFiles, name string) (v1alpha1.Policy, time.Time, error) {
 	if len(files.names) > 0 {
 		policies, err := files.read(ctx, p.In)
 		if err != nil {
 			return nil, time.Time{}, err
 		}
-		of, err := pickPolicy(policies, *p.flags.Namespace, name)
-		return of, time.Now(), err
+		kickPolicy, err := pickPolicy(policies, *p.flags.Namespace, name)
+		return kickPolicy, time.Now(), err
 	}
 	if name == "" {
 		return nil, time.Time{}, errors.New("name a policy, as in kubectl kick calendar web, or a file with -f")
@@ -81,14 +82,14 @@ func calendarPolicy(ctx context.Context, p *plugin, files *policyFiles, name str
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	of, err := getPolicy(ctx, cluster, name)
-	return of, cluster.Now(), err
+	kickPolicy, err := getPolicy(ctx, cluster, name)
+	return kickPolicy, cluster.Now(), err
 }
 
-// getPolicy reads a policy by KIND/NAME or by its name. Of two policies with that name it takes the one in the namespace.
-func getPolicy(ctx context.Context, cluster *connection.Cluster, typed string) (v1alpha1.Policy, error) {
-	kind, name := path.Split(strings.ToLower(typed))
-	own := &v1alpha1.KickPolicy{}
+// getPolicy reads a policy by KIND/NAME or by its name. If a KickPolicy and a ClusterKickPolicy have that name, it returns the KickPolicy.
+func getPolicy(ctx context.Context, cluster *connection.Cluster, argument string) (v1alpha1.Policy, error) {
+	kind, name := path.Split(strings.ToLower(argument))
+	namespaced := &v1alpha1.KickPolicy{}
 	clusterWide := &v1alpha1.ClusterKickPolicy{}
 	clusterErr := cluster.Client.Get(ctx, types.NamespacedName{Name: name}, clusterWide)
 	if apierrors.IsForbidden(clusterErr) {
@@ -98,9 +99,9 @@ func getPolicy(ctx context.Context, cluster *connection.Cluster, typed string) (
 	if kind == "ckp/" || strings.HasPrefix(kind, "clusterkickpolic") {
 		return clusterWide, clusterErr
 	}
-	switch err := cluster.Client.Get(ctx, types.NamespacedName{Namespace: cluster.Namespace, Name: name}, own); {
+	switch err := cluster.Client.Get(ctx, types.NamespacedName{Namespace: cluster.Namespace, Name: name}, namespaced); {
 	case err == nil:
-		return own, nil
+		return namespaced, nil
 	case kind == "" && apierrors.IsNotFound(err) && clusterErr == nil:
 		return clusterWide, nil
 	case kind == "" && apierrors.IsNotFound(err) && !apierrors.IsNotFound(clusterErr):
@@ -111,14 +112,16 @@ func getPolicy(ctx context.Context, cluster *connection.Cluster, typed string) (
 	}
 }
 
-// pickPolicy finds the one policy with a namespace and a name. An empty namespace or name fits any.
+// pickPolicy finds the only policy with a namespace and a name. An empty namespace or name matches every policy.
 func pickPolicy(policies []v1alpha1.Policy, namespace, name string) (v1alpha1.Policy, error) {
 	var choices []string
 	for _, p := range policies {
 		choices = append(choices, strings.TrimSuffix(p.GetName()+" -n "+p.GetNamespace(), " -n "))
 	}
 	policies = slices.DeleteFunc(policies, func(p v1alpha1.Policy) bool {
-		return name != "" && p.GetName() != path.Base(name) || namespace != "" && p.GetNamespace() != "" && p.GetNamespace() != namespace
+		otherName := name != "" && p.GetName() != path.Base(name)
+		otherNamespace := namespace != "" && p.GetNamespace() != "" && p.GetNamespace() != namespace
+		return otherName || otherNamespace
 	})
 	if len(policies) != 1 {
 		return nil, fmt.Errorf("name one of the policies in the files: %s", strings.Join(choices, ", "))

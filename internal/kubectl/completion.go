@@ -28,10 +28,10 @@ const completionHelp = `kubectl completes "kubectl kick" if it finds kubectl_com
 
 The commands below print scripts that complete "kubectl-kick", for calls without kubectl.`
 
-// completionInput is a command line at the moment of a Tab.
+// completionInput is the command line at the moment when the user presses Tab.
 type completionInput struct {
 	*plugin
-	// args holds the finished arguments, and word the beginning of the next.
+	// args holds the complete arguments, and toComplete the beginning of the next argument.
 	args         []string
 	toComplete   string
 	multipleArgs bool
@@ -39,7 +39,7 @@ type completionInput struct {
 	scanKinds []string
 }
 
-// completer lists the words that may come next. It lists none after an error, because a shell has no place to show one.
+// completer lists the words that may come next. After an error it lists nothing, because a shell cannot show the error.
 type completer func(context.Context, completionInput) []string
 
 // addCompletion completes the arguments and flags of all commands.
@@ -77,14 +77,16 @@ func addCompletion(p *plugin, root *cobra.Command) {
 }
 
 func completionFunc(p *plugin, list completer) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, before []string, word string) ([]string, cobra.ShellCompDirective) {
+	return func(cmd *cobra.Command, args []string, toComplete string) ([]string, cobra.ShellCompDirective) {
 		if !cmd.Flags().Changed("request-timeout") {
 			*p.flags.Timeout = completionTimeout
 		}
 		notTaken := func(kind string) bool { return !strings.Contains(cmd.Use, kind) }
 		scanKinds := slices.DeleteFunc([]string{"configmap/", "pod/", "secret/"}, notTaken)
-		words := list(cmd.Context(), completionInput{plugin: p, args: before, toComplete: word, multipleArgs: takesMultipleArgs(cmd), scanKinds: scanKinds})
-		words = slices.DeleteFunc(words, func(choice string) bool { return !strings.HasPrefix(choice, word) })
+		words := list(cmd.Context(), completionInput{
+			plugin: p, args: args, toComplete: toComplete, multipleArgs: takesMultipleArgs(cmd), scanKinds: scanKinds,
+		})
+		words = slices.DeleteFunc(words, func(choice string) bool { return !strings.HasPrefix(choice, toComplete) })
 		if len(words) > 0 && strings.HasSuffix(words[0], "/") {
 			return words, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace // The name follows the kind.
 		}
@@ -92,7 +94,7 @@ func completionFunc(p *plugin, list completer) cobra.CompletionFunc {
 	}
 }
 
-// listNames lists the objects of a kind, each after the prefix.
+// listNames lists the objects of a kind, with the prefix before each name.
 func (p completionInput) listNames(ctx context.Context, kind schema.GroupVersionKind, prefix string) []string {
 	cluster, err := connection.Open(p.flags, p.version)
 	if err != nil {
@@ -113,13 +115,14 @@ func (p completionInput) listNames(ctx context.Context, kind schema.GroupVersion
 // completeWorkloads completes KIND/NAME and KIND NAME.
 func completeWorkloads(ctx context.Context, p completionInput) []string {
 	kindFirst := len(p.args) > 0 && !strings.Contains(p.args[0], "/")
-	if onlyKind := kindFirst && len(p.args) == 1; len(p.args) > 0 && !onlyKind {
+	onlyKind := kindFirst && len(p.args) == 1
+	if len(p.args) > 0 && !onlyKind {
 		p.scanKinds = nil // A source or Pod is the only argument.
 	}
 	switch {
 	case len(p.scanKinds) == 0 && selection.NamesSourceOrPod(p.args):
 		return nil
-	case kindFirst && (p.multipleArgs || len(p.args) == 1):
+	case onlyKind, kindFirst && p.multipleArgs:
 		return p.workloadNames(ctx, p.args[0], "")
 	case len(p.args) > 0 && !p.multipleArgs:
 		return nil
@@ -139,8 +142,8 @@ func (p completionInput) workloadNames(ctx context.Context, typed, prefix string
 	if kind := selection.SourceOrPodKind(typed); slices.Contains(p.scanKinds, strings.ToLower(kind)+"/") {
 		return p.listNames(ctx, corev1.SchemeGroupVersion.WithKind(kind), prefix)
 	}
-	bare, _, _ := strings.Cut(typed, ".")
-	kind, known := workload.ParseKind(bare)
+	withoutGroup, _, _ := strings.Cut(typed, ".")
+	kind, known := workload.ParseKind(withoutGroup)
 	if !known {
 		return nil
 	}

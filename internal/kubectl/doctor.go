@@ -28,9 +28,9 @@ func newDoctor(p *plugin) *cobra.Command {
 			}
 			in := doctor.Input{Client: s.Client, Discovery: kinds, Namespace: s.KickNamespace, Version: p.version, Now: s.Now}
 			in.Impersonate = s.Impersonate
-			findings := doctor.Run(ctx, in)
-			err = write(p.Out, format, findings, func(out io.Writer) error { return doctor.WriteText(out, findings) })
-			if err == nil && doctor.HasProblem(findings) {
+			results := doctor.Run(ctx, in)
+			err = write(p.Out, format, results, func(out io.Writer) error { return doctor.WriteText(out, results) })
+			if err == nil && doctor.HasProblem(results) {
 				return errSilentExit
 			}
 			return err

@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// durationFlag adds a flag that takes durations as Go and as policies write them, such as 90s or 1d.
+// durationFlag adds a flag that accepts durations in Go's syntax and in the syntax of policies, such as 90s or 1d.
 func durationFlag(cmd *cobra.Command, value *time.Duration, name string, initial time.Duration, usage string) {
 	*value = initial
 	cmd.Flags().Var((*durationValue)(value), name, usage)
@@ -21,7 +21,7 @@ func (d *durationValue) Type() string { return "duration" }
 
 func (d *durationValue) String() string {
 	if *d == 0 {
-		return "0" // The help then names no default.
+		return "0" // The help then shows no default.
 	}
 	return time.Duration(*d).String()
 }

@@ -43,7 +43,7 @@ func newExplain(p *plugin) *cobra.Command {
 			return write(p.Out, format, report, report.WriteText)
 		}),
 	}
-	ofWorkload := cmd.RunE
+	explainWorkload := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, arguments []string) error {
 		if selection.NamesSourceOrPod(arguments) {
 			return explainSourceOrPod(cmd.Context(), p, arguments, namespaces, format)
@@ -51,14 +51,14 @@ func newExplain(p *plugin) *cobra.Command {
 		if namespaces.isSet() {
 			return errors.New("a workload is explained in one namespace: use -n NAMESPACE, or name a Secret or ConfigMap")
 		}
-		return ofWorkload(cmd, arguments)
+		return explainWorkload(cmd, arguments)
 	}
 	namespaces.addTo(cmd, "With a Secret, ConfigMap or Pod, check all namespaces")
 	formatFlag(cmd, &format, formatText, formatJSON, formatYAML)
 	return cmd
 }
 
-// explainSourceOrPod explains a source or a Pod. A deleted source is worth an explanation while Pods refer to it.
+// explainSourceOrPod explains a source or a Pod. It also explains a deleted source while Pods refer to that source.
 func explainSourceOrPod(ctx context.Context, p *plugin, arguments []string, namespaces namespaceFlags, format string) error {
 	query, err := selection.ParseQuery("explain", arguments)
 	if err != nil {

@@ -39,7 +39,8 @@ func newMigrate(p *plugin) *cobra.Command {
 		Args:    cobra.NoArgs,
 	}
 	cmd.RunE = p.withSession(func(ctx context.Context, s *session.Session, _ []string) error {
-		cluster, err := migrationReader{s, allNamespaces || honor && !cmd.Flags().Changed("namespace")}.readCluster(ctx)
+		honorAll := honor && !cmd.Flags().Changed("namespace")
+		cluster, err := migrationReader{s, allNamespaces || honorAll}.readCluster(ctx)
 		if apierrors.IsForbidden(err) && !cmd.Flags().Changed("namespace") {
 			return fmt.Errorf("%w; to migrate one namespace, add -n NAMESPACE", err)
 		} else if err != nil {
@@ -76,7 +77,7 @@ func (m migrationReader) readCluster(ctx context.Context) (migrate.Cluster, erro
 	return cluster, nil
 }
 
-// readPolicies lists the existing policies, whose names are taken.
+// readPolicies lists the existing policies, so that the generated policies get other names.
 func (m migrationReader) readPolicies(ctx context.Context, into *migrate.Cluster) error {
 	installed, _ := m.Manager(ctx) // KICK may not be installed yet.
 	into.Watches = installed.Watches
@@ -102,7 +103,7 @@ func (m migrationReader) readPolicies(ctx context.Context, into *migrate.Cluster
 	return err
 }
 
-// listIfAllowed lists objects. A forbidden list causes a remark, and an unknown kind gives an empty list.
+// listIfAllowed lists objects. A forbidden list prints a warning, and an unknown kind gives an empty list.
 func (m migrationReader) listIfAllowed(ctx context.Context, what string, list client.ObjectList) error {
 	err := m.Client.List(ctx, list, m.In(m.allNamespaces))
 	switch {
@@ -118,7 +119,7 @@ func (m migrationReader) listIfAllowed(ctx context.Context, what string, list cl
 func (m migrationReader) readBuiltInWorkloads(ctx context.Context, into *migrate.Cluster) error {
 	list, err := m.Workloads().InNamespace(ctx, string(m.In(m.allNamespaces)))
 	for _, w := range list {
-		if workload.BuiltIn(w.Key.Kind) { // Rollouts count whether KICK is set up for them or not.
+		if workload.BuiltIn(w.Key.Kind) { // readOtherWorkloads lists Argo Rollouts, whether KICK manages them or not.
 			into.Workloads = append(into.Workloads, migrate.WorkloadOf(w))
 		}
 	}
@@ -145,8 +146,8 @@ func (m migrationReader) readSourceMetadata(ctx context.Context, into *migrate.C
 	return nil
 }
 
-// readNamespaceLabels reads the labels of the namespaces if a Reloader selects by them. It uses Get for a single namespace, since its
-// users often may not list.
+// readNamespaceLabels reads the labels of the namespaces if a Reloader selects namespaces by label. It uses Get for a single namespace,
+// because the users of a namespace often may not list namespaces.
 func (m migrationReader) readNamespaceLabels(ctx context.Context, into *migrate.Cluster) error {
 	if !slices.ContainsFunc(into.Reloaders, func(r migrate.Reloader) bool { return r.SelectsNamespaces() }) {
 		return nil
@@ -167,7 +168,7 @@ func (m migrationReader) readNamespaceLabels(ctx context.Context, into *migrate.
 	return err
 }
 
-// otherWorkloadKinds are the kinds of workloads that Reloader restarts and no policy selects by default, with the place of their templates.
+// otherWorkloadKinds are the kinds that Reloader restarts and that no policy selects by default, with the path of their Pod templates.
 var otherWorkloadKinds = []struct {
 	schema.GroupVersionKind
 	template []string
@@ -178,7 +179,7 @@ var otherWorkloadKinds = []struct {
 	{schema.GroupVersionKind{Group: "apps.openshift.io", Version: "v1", Kind: "DeploymentConfig"}, []string{"spec", "template"}},
 }
 
-// readOtherWorkloads lists the workloads of those kinds.
+// readOtherWorkloads lists the workloads of otherWorkloadKinds.
 func (m migrationReader) readOtherWorkloads(ctx context.Context, into *migrate.Cluster) error {
 	for _, kind := range otherWorkloadKinds {
 		list := &unstructured.UnstructuredList{}
@@ -212,7 +213,8 @@ func workloadFromUnstructured(object *unstructured.Unstructured, path []string) 
 	steps, _, _ := unstructured.NestedSlice(object.Object, "spec", "strategy", "canary", "steps")
 	_, blueGreen, _ := unstructured.NestedMap(object.Object, "spec", "strategy", "blueGreen")
 	found.Progressive = len(steps) > 0 || blueGreen
-	if eviction := (argo.Eviction{Rollout: &argo.Rollout{}}); object.GetKind() == string(v1alpha1.ArgoRollout) {
+	if object.GetKind() == string(v1alpha1.ArgoRollout) {
+		eviction := argo.Eviction{Rollout: &argo.Rollout{}}
 		err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, eviction.Rollout)
 		found.Downtime = err != nil || eviction.DowntimeMessage() != ""
 	}

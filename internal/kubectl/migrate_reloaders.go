@@ -39,7 +39,9 @@ func (m migrationReader) readReloaders(ctx context.Context, into *migrate.Cluste
 }
 
 // listAllOrCurrentNamespace lists objects in all namespaces. If that is forbidden, it lists the current namespace and returns false.
-func (m migrationReader) listAllOrCurrentNamespace(ctx context.Context, list client.ObjectList, options ...client.ListOption) (all bool, err error) {
+func (m migrationReader) listAllOrCurrentNamespace(
+	ctx context.Context, list client.ObjectList, options ...client.ListOption,
+) (all bool, err error) {
 	if err = m.Client.List(ctx, list, options...); !apierrors.IsForbidden(err) {
 		return true, err
 	}

@@ -22,7 +22,8 @@ type namespaceFlags struct {
 	selector labels.Selector
 }
 
-// addTo adds the flags to a command. An empty value is an error, because an unset variable in a script would change the question.
+// addTo adds the flags to a command. An empty value is an error, because otherwise an unset variable in a script would select other
+// namespaces.
 func (f *namespaceFlags) addTo(cmd *cobra.Command, allUsage string) {
 	flags := cmd.Flags()
 	flags.BoolVarP(&f.all, "all-namespaces", "A", false, allUsage)
@@ -74,12 +75,12 @@ func (f *namespaceFlags) validate(namespace *pflag.Flag) error {
 
 func (f namespaceFlags) isSet() bool { return f.all || len(f.names) > 0 || f.selector != nil }
 
-// selected returns the namespaces, which are the user's own one unless a flag is set.
-func (f namespaceFlags) selected(own string) connection.Namespaces {
+// selected returns the namespaces that the flags select, or the current namespace if no flag is set.
+func (f namespaceFlags) selected(current string) connection.Namespaces {
 	if f.isSet() {
 		return connection.Namespaces{Names: f.names, Selector: f.selector}
 	}
-	return connection.SingleNamespace(own)
+	return connection.SingleNamespace(current)
 }
 
 // keysFlag adds --key.

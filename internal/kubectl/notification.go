@@ -57,19 +57,20 @@ func newTestNotification(p *plugin) *cobra.Command {
 func testNotification(ctx context.Context, s *session.Session, name string, timeout time.Duration) (*v1alpha1.NotificationTest, error) {
 	id := rand.Text()
 	key := types.NamespacedName{Namespace: s.Namespace, Name: name}
-	asked := &v1alpha1.KickNotification{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+	notification := &v1alpha1.KickNotification{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.NotificationTestAnnotation, id)
-	if err := s.Client.Patch(ctx, asked, client.RawPatch(types.MergePatchType, patch)); err != nil {
+	if err := s.Client.Patch(ctx, notification, client.RawPatch(types.MergePatchType, patch)); err != nil {
 		return nil, err
 	}
-	defer removeTestAnnotation(ctx, s.Cluster, asked, id)
+	defer removeTestAnnotation(ctx, s.Cluster, notification, id)
 	var result *v1alpha1.NotificationTest
 	reported := func(ctx context.Context) (bool, error) {
 		var existing v1alpha1.KickNotification
 		if err := s.Client.Get(ctx, key, &existing); err != nil {
 			return false, err
 		}
-		if result = existing.Status.LastTest; result != nil && result.ID == id {
+		result = existing.Status.LastTest
+		if result != nil && result.ID == id {
 			return true, nil
 		}
 		if existing.Annotations[v1alpha1.NotificationTestAnnotation] != id {
@@ -88,12 +89,13 @@ func testNotification(ctx context.Context, s *session.Session, name string, time
 	return result, err
 }
 
-// removeTestAnnotation removes the annotation, unless it belongs to another test by now. A manager that returns later then sends no stray message.
-func removeTestAnnotation(ctx context.Context, cluster *connection.Cluster, asked *v1alpha1.KickNotification, id string) {
+// removeTestAnnotation removes the annotation, unless a later test has replaced it. A manager that is down now then does not send the test
+// message when it is back.
+func removeTestAnnotation(ctx context.Context, cluster *connection.Cluster, notification *v1alpha1.KickNotification, id string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), testCleanupTimeout)
 	defer cancel()
 	path := "/metadata/annotations/" + strings.ReplaceAll(v1alpha1.NotificationTestAnnotation, "/", "~1")
 	patch := fmt.Appendf(nil, `[{"op":"test","path":%[1]q,"value":%[2]q},{"op":"remove","path":%[1]q}]`, path, id)
 	// A leftover annotation causes one message at most.
-	_ = cluster.Client.Patch(ctx, asked, client.RawPatch(types.JSONPatchType, patch))
+	_ = cluster.Client.Patch(ctx, notification, client.RawPatch(types.JSONPatchType, patch))
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
 
-// blockedRestartObjects is a namespace in which no wait ends.
+// blockedRestartObjects returns the objects of a namespace in which no wait ends.
 func blockedRestartObjects() []client.Object {
 	in := func(name string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{Namespace: "shop", Name: name, UID: types.UID(name), CreationTimestamp: metav1.Unix(100, 0)}
@@ -40,7 +40,7 @@ func blockedRestartObjects() []client.Object {
 	}
 }
 
-// waits each return an error with "timed out" if they last until their timeout.
+// waits each return an error with "timed out" if they run until their timeout.
 var waits = map[string]func(context.Context, *session.Session) error{
 	"wait for a workload": func(ctx context.Context, s *session.Session) error {
 		return waitForWorkloads(ctx, s, waitOptions{}, []string{"deployment/web"})

@@ -27,7 +27,7 @@ const (
 	formatHTML = "html"
 )
 
-// formatFlag adds -o with the formats that a command knows; the first is the default.
+// formatFlag adds -o with the formats that a command supports; the first is the default.
 func formatFlag(cmd *cobra.Command, into *string, known ...string) {
 	*into = known[0]
 	cmd.Flags().VarP(&formatValue{into, known}, "output", "o", "Output format")
@@ -84,7 +84,8 @@ func write(out io.Writer, format string, object any, asText func(io.Writer) erro
 	}
 }
 
-// asYAML puts each text with a character that acts on a terminal into double quotes. The escapes of plain keep its value there.
+// asYAML encodes an object, and puts each string with a control character in double quotes. Inside double quotes, the escapes of
+// escapingWriter do not change the value.
 func asYAML(object any) ([]byte, error) {
 	encoded, err := json.Marshal(object)
 	if err != nil {
@@ -116,12 +117,12 @@ func quoteControlChars(node *yamlnodes.Node) {
 	}
 }
 
-// escapingWriter escapes what a terminal would act on. Other users write much of the output, such as the reason of a restart.
+// escapingWriter escapes the control characters of terminals. Other users write much of the output, such as the reason of a restart.
 type escapingWriter struct{ out io.Writer }
 
 // Write implements io.Writer.
-func (p escapingWriter) Write(written []byte) (int, error) {
-	if _, err := io.WriteString(p.out, text.Escape(string(written))); err != nil {
+func (w escapingWriter) Write(written []byte) (int, error) {
+	if _, err := io.WriteString(w.out, text.Escape(string(written))); err != nil {
 		return 0, err
 	}
 	return len(written), nil

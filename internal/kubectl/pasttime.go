@@ -30,10 +30,11 @@ func (p *pastTime) Set(text string) (err error) {
 	return nil
 }
 
-// clockTolerance is how far the user's clock may be ahead. The plugin only follows the API server's clock beyond that difference.
+// clockTolerance is how far the user's clock may be ahead. The plugin corrects its clock only if it differs from the API server's clock by
+// more than that.
 const clockTolerance = 2 * time.Second
 
-// resolve returns the time, zero if the flag is not set. Now is the API server's time.
+// resolve returns the time, zero if the flag is not set. now is the API server's time.
 func (p *pastTime) resolve(now time.Time) (time.Time, error) {
 	switch {
 	case p.text == "":

@@ -41,7 +41,7 @@ func (f *policyFiles) addFlags(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&f.recursive, "recursive", "R", false, "Also read subfolders")
 }
 
-// read reads and checks every policy of the files. All faults of all of them are reported together.
+// read reads and validates every policy in the files. It reports the errors of all policies together.
 func (f *policyFiles) read(ctx context.Context, in io.Reader) ([]v1alpha1.Policy, error) {
 	files, err := f.list()
 	if err != nil {
@@ -74,14 +74,16 @@ func (f *policyFiles) read(ctx context.Context, in io.Reader) ([]v1alpha1.Policy
 	return nil, fmt.Errorf("no KickPolicy in %s%s", strings.Join(f.names, ", "), hint)
 }
 
-// warnOfManifestConflict warns if an object is a workload whose manifest works against the stamp. Some tools leave no trace of that in the cluster.
+// warnOfManifestConflict warns if an object is a workload whose manifest conflicts with the restartedAt annotation. With some tools, the
+// object in the cluster does not show the conflict.
 func (f *policyFiles) warnOfManifestConflict(object *unstructured.Unstructured) {
 	manifest, err := object.MarshalJSON()
 	if err != nil || !workload.Known(v1alpha1.WorkloadKind(object.GetKind())) {
 		return
 	}
 	if conflict := gitops.ConflictIn(manifest); conflict.Cause != "" {
-		f.warnings = append(f.warnings, fmt.Sprintf("%s/%s in the files: %s", strings.ToLower(object.GetKind()), object.GetName(), conflict))
+		name := strings.ToLower(object.GetKind()) + "/" + object.GetName()
+		f.warnings = append(f.warnings, fmt.Sprintf("%s in the files: %s", name, conflict))
 	}
 }
 
@@ -152,7 +154,8 @@ func objectsOf(content any) []*unstructured.Unstructured {
 	return objects
 }
 
-// parsePolicy checks an object of KICK's group as the API server and the webhook would. It returns nil for an object that is no policy.
+// parsePolicy validates an object of KICK's API group as the API server and the webhook would. It returns nil for an object that is not a
+// policy.
 func parsePolicy(ctx context.Context, object *unstructured.Unstructured) (v1alpha1.Policy, error) {
 	kind := object.GetKind()
 	version := object.GetAPIVersion()
@@ -186,7 +189,7 @@ func parsePolicy(ctx context.Context, object *unstructured.Unstructured) (v1alph
 	}
 }
 
-// decodePolicy adds the faults that the webhook finds to those of the shape. A field that both refuse is named once.
+// decodePolicy adds the errors that the webhook would report to the errors of the schema. A field that both reject is reported once.
 func decodePolicy(object *unstructured.Unstructured, parsed v1alpha1.Policy, schemaErrs field.ErrorList) (v1alpha1.Policy, error) {
 	encoded, err := json.Marshal(object.Object)
 	if err == nil {

@@ -63,8 +63,8 @@ func newPreview(p *plugin) *cobra.Command {
 				now = s.Now()
 			}
 			var reports []preview.Report
-			for _, each := range policies {
-				more, err := previewOf(cmd.Context(), cluster, each, offline)
+			for _, kickPolicy := range policies {
+				more, err := previewOf(cmd.Context(), cluster, kickPolicy, offline)
 				if err != nil {
 					return err
 				}
@@ -93,8 +93,8 @@ func writeReports(out io.Writer, reports []preview.Report, now time.Time) error 
 	return nil
 }
 
-// previewOf makes a report for each namespace in which a policy would meet workloads, and at least one. Offline, the
-// cluster is empty.
+// previewOf makes a report for each namespace in which a policy would select workloads, and at least one report. Offline, cluster is the
+// zero value.
 func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Policy, offline bool) (reports []preview.Report, err error) {
 	parsed, _ := policy.Parse(p)
 	if !parsed.Cluster {
@@ -110,7 +110,7 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 		baseReport.Warnings = policywarning.FromSpec(p.Terms(), parsed, time.Now())
 		return []preview.Report{baseReport}, nil
 	}
-	installed, _ := cluster.Manager(ctx) // The inspector notes a failure.
+	installed, _ := cluster.Manager(ctx) // The inspector reports a failure.
 	resolver := inspect.NewResolver(cluster, installed)
 	baseReport.Schedule = preview.ScheduleOf(parsed.Schedule, cluster.Now())
 	canRead := func(workload.Key) bool { return true } // The user's own permissions list the workloads.
@@ -140,7 +140,7 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 	return reports, nil
 }
 
-// missingCRDWarnings warns of the integrations that a policy asks for, and whose CRD the cluster lacks.
+// missingCRDWarnings warns of the integrations that a policy enables, and whose CRD is not installed.
 func missingCRDWarnings(mapper meta.RESTMapper, discovery *v1alpha1.Discovery) (warnings []string) {
 	for _, f := range integration.All {
 		if !f.RequestedBy(discovery) {
@@ -172,7 +172,7 @@ func affectedNamespaces(ctx context.Context, resolver *facts.Resolver, p v1alpha
 	return namespaces, len(versions) > 0, nil
 }
 
-// previewWorkloads looks at the workloads as if the policy were stored.
+// previewWorkloads checks the workloads as if the policy were stored.
 func previewWorkloads(
 	ctx context.Context, cluster *connection.Cluster, p v1alpha1.Policy, forecast *canary.Forecast, report *preview.Report,
 ) error {
@@ -199,7 +199,7 @@ func previewWorkloads(
 		return err
 	}
 	slices.SortFunc(workloads, func(a, b *workload.Workload) int { return strings.Compare(a.Key.String(), b.Key.String()) })
-	held, err := volumeClaimWarnings(ctx, cluster.Client, report.Namespace, workloads)
+	claimWarnings, err := volumeClaimWarnings(ctx, cluster.Client, report.Namespace, workloads)
 	if err != nil {
 		return err
 	}
@@ -211,20 +211,23 @@ func previewWorkloads(
 			}
 			continue
 		}
-		of, err := inspector.Report(ctx, w)
+		explanation, err := inspector.Report(ctx, w)
 		if err != nil {
 			return err
 		}
 		report.Workloads = append(report.Workloads, preview.Workload{
-			Name: w.Key.ID().String(), Sources: of.Sources, Result: of.Result, FirstRead: of.OnlyFirstReadChanges, Decision: of.Decision,
-			OtherPolicies: slices.DeleteFunc(policyNames, func(other string) bool { return other == name }), Warning: held[w.Key],
-			Advice: slices.Concat(of.Warnings, preview.GeneratedSourceWarnings(of.Sources), preview.ReloadSidecarWarnings(w, of.Sources),
+			Name: w.Key.ID().String(), Sources: explanation.Sources, Result: explanation.Result,
+			FirstRead: explanation.OnlyFirstReadChanges, Decision: explanation.Decision,
+			OtherPolicies: slices.DeleteFunc(policyNames, func(other string) bool { return other == name }),
+			Warning:       claimWarnings[w.Key],
+			Advice: slices.Concat(explanation.Warnings, preview.GeneratedSourceWarnings(explanation.Sources),
+				preview.ReloadSidecarWarnings(w, explanation.Sources),
 				preview.ExternalRestartWarnings(w, before, after, cluster.Now())),
 		})
 		if conflict := w.Manifest().Conflict(); conflict.Cause != "" {
 			report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("%s: %s", w.Key.ID().String(), conflict))
 		}
-		report.Forbidden = union(report.Forbidden, of.ForbiddenReads)
+		report.Forbidden = union(report.Forbidden, explanation.ForbiddenReads)
 	}
 	report.Forbidden = union(inspector.ForbiddenReads, report.Forbidden)
 	return resolver.AddToForecast(ctx, forecast, workloads, func(c facts.Consumer) []sourceref.Source {
@@ -232,7 +235,7 @@ func previewWorkloads(
 	})
 }
 
-// applicablePolicyNames names the policies that manage or restrain a workload.
+// applicablePolicyNames names the policies that manage or restrict a workload.
 func applicablePolicyNames(policies []policy.Policy, w *workload.Workload) (names []string) {
 	for _, p := range policies {
 		if p.AppliesTo(w.ForPolicy(), policies) {
@@ -254,7 +257,9 @@ func union(lists ...[]string) []string {
 }
 
 // volumeClaimWarnings warns of volume claims that would block the restart of a workload. A user who may not list claims gets no warnings.
-func volumeClaimWarnings(ctx context.Context, reader client.Reader, namespace string, all []*workload.Workload) (map[workload.Key]string, error) {
+func volumeClaimWarnings(
+	ctx context.Context, reader client.Reader, namespace string, all []*workload.Workload,
+) (map[workload.Key]string, error) {
 	var claims corev1.PersistentVolumeClaimList
 	switch err := reader.List(ctx, &claims, client.InNamespace(namespace)); {
 	case apierrors.IsForbidden(err):

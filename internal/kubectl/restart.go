@@ -79,7 +79,7 @@ func newRestart(p *plugin) *cobra.Command {
 	return cmd
 }
 
-// dryRunFlag adds --dry-run. It takes kubectl's values too, and always asks the API server, so that it also checks permissions.
+// dryRunFlag adds --dry-run. It also accepts kubectl's values. The dry run is always on the server, so that it also checks permissions.
 func dryRunFlag(cmd *cobra.Command, dryRun *bool) {
 	const usage = "Show what would be restarted and check your permissions, but change nothing"
 	cmd.Flags().BoolFunc("dry-run", usage, func(value string) error {
@@ -97,9 +97,10 @@ func dryRunFlag(cmd *cobra.Command, dryRun *bool) {
 
 // validate refuses flags that contradict each other.
 func (o restartOptions) validate() error {
-	asks := o.Override || o.Wait || o.DryRun || o.Reason != ""
+	changesRequest := o.Override || o.Reason != ""
+	requestsRestart := changesRequest || o.Wait || o.DryRun
 	switch {
-	case o.withdraw && asks:
+	case o.withdraw && requestsRestart:
 		return errors.New("--withdraw cannot be combined with --override, --reason, --dry-run or --wait")
 	case o.OverrideSuspend && !o.Override:
 		return errors.New("--override-suspend works only together with --override: add --override")
@@ -111,16 +112,17 @@ func (o restartOptions) validate() error {
 // workloads reads the arguments that choose workloads.
 func (o restartOptions) workloads(namespace string, arguments []string) (selection.Workloads, error) {
 	selected, err := selection.Parse(namespace, arguments, o.selector, o.all)
-	in := o.namespaces.selected(namespace)
+	namespaces := o.namespaces.selected(namespace)
 	switch {
 	case err != nil:
 		return selected, err
 	case len(o.keys) > 0:
 		return selected, errors.New("--key needs a Secret or ConfigMap: write secret/NAME in place of the workloads, or remove the flag")
-	case in.All() && len(selected.Named) == 0 && selected.Labels.Empty():
-		return selected, errors.New("-A would select workloads in the whole cluster: add -l SELECTOR, or choose namespaces with --namespaces")
+	case namespaces.All() && len(selected.Named) == 0 && selected.Labels.Empty():
+		return selected, errors.New("-A would select workloads in the whole cluster: " +
+			"add -l SELECTOR, or choose namespaces with --namespaces")
 	default:
-		return selected.InNamespaces(in)
+		return selected.InNamespaces(namespaces)
 	}
 }
 

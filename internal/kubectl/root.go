@@ -1,5 +1,5 @@
-// Package kubectl is the plugin `kubectl kick`. It shows what KICK waits for and why, and asks for restarts. It gathers
-// facts and decides with the same code as the controllers. It writes only KickRequests and the annotation that asks for a
+// Package kubectl is the plugin `kubectl kick`. It shows what KICK waits for and why, and requests restarts. It gathers
+// facts and decides with the same code as the controllers. It writes only KickRequests and the annotation that requests a
 // test message. It never reads the content of a Secret or ConfigMap, except for the options that Reloader publishes.
 package kubectl
 
@@ -60,7 +60,8 @@ func (p *plugin) connect(ctx context.Context) (*session.Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	if cluster.KickNamespace = p.kickNamespace; p.kickNamespace == "" {
+	cluster.KickNamespace = p.kickNamespace
+	if cluster.KickNamespace == "" {
 		cluster.KickNamespace = installation.FindNamespace(ctx, cluster.Client, cluster.Namespace)
 	}
 	return &session.Session{Cluster: cluster, Console: p.Console}, nil
@@ -131,7 +132,7 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 	return root
 }
 
-// errorWithHint adds a remedy to the text of an error, if it knows one.
+// errorWithHint returns the text of an error, with a hint for the errors that have a known fix.
 func errorWithHint(err error) string {
 	message := err.Error()
 	switch {

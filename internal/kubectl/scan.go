@@ -33,7 +33,8 @@ func newScan(p *plugin) *cobra.Command {
 				return err
 			}
 			report.DropUpToDate()
-			if err := write(s.Out, format, report, func(out io.Writer) error { return report.WriteTable(out, format == formatWide) }); err != nil {
+			writeTable := func(out io.Writer) error { return report.WriteTable(out, format == formatWide) }
+			if err := write(s.Out, format, report, writeTable); err != nil {
 				return err
 			}
 			if passed := report.Verified() && report.Pods > 0; exitCode && !passed {

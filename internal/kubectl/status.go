@@ -47,7 +47,7 @@ func newStatus(p *plugin) *cobra.Command {
 		Example: "  kubectl kick status -A\n  kubectl kick status -n shop -w\n  kubectl kick status deployment/web -o wide",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
-			_, _, _ = s.ReadablePolicies(ctx) // For its remark: a request may name a policy that the user cannot look up.
+			_, _, _ = s.ReadablePolicies(ctx) // Only for its warning: a request may name a policy that the user may not read.
 			return showStatus(ctx, s, options, arguments)
 		}),
 	}
@@ -83,12 +83,15 @@ func showStatus(ctx context.Context, s *session.Session, options statusOptions, 
 	})
 	if encoded {
 		for i := range found {
-			found[i].TypeMeta, found[i].ManagedFields = connection.RequestType, nil
+			found[i].TypeMeta = connection.RequestType
+			found[i].ManagedFields = nil
 		}
 		listType := metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequestList"}
 		return write(s.Out, options.format, &v1alpha1.KickRequestList{TypeMeta: listType, Items: found}, nil)
 	}
-	table := &statusTable{tabWriter: printers.GetNewTabWriter(s.Out), allNamespaces: options.allNamespaces, wide: options.format == formatWide}
+	table := &statusTable{
+		tabWriter: printers.GetNewTabWriter(s.Out), allNamespaces: options.allNamespaces, wide: options.format == formatWide,
+	}
 	for i := range found {
 		s.ResolveCanaryName(ctx, &found[i])
 		table.add(&found[i], s.Now())
@@ -99,7 +102,8 @@ func showStatus(ctx context.Context, s *session.Session, options statusOptions, 
 	if len(found) == 0 {
 		s.PrintErrLine("%s", emptyListMessage(ctx, s, options, arguments))
 	}
-	if len(found) == 0 || options.ended || len(arguments) > 0 { // A table of waits calls nothing up to date, and costs one list.
+	// A table of only open or failed restarts does not suggest that a workload is up to date, so it saves the list of policies.
+	if len(found) == 0 || options.ended || len(arguments) > 0 {
 		resolver := inspect.NewResolver(s.Cluster, nil)
 		if policies, _ := resolver.ListPolicies(ctx, string(s.In(options.allNamespaces))); resolver.RunsWithoutSecrets(policies) {
 			s.PrintErrLine("%s, so changes of Secrets are not listed.", policy.SecretsNotFollowed)
@@ -115,7 +119,7 @@ func showStatus(ctx context.Context, s *session.Session, options statusOptions, 
 			s.PrintErrLine("The KickRequest of %s in namespace %s was deleted.", requestview.TargetName(r), r.Namespace)
 		default:
 			s.ResolveCanaryName(ctx, r)
-			table.add(r, s.Now()) // A change shows even if it ends the request.
+			table.add(r, s.Now()) // A change is printed even if it ends the request.
 		}
 		return false, table.Flush()
 	}
@@ -123,7 +127,8 @@ func showStatus(ctx context.Context, s *session.Session, options statusOptions, 
 	return watcher.Run(ctx, list)
 }
 
-// requestFilter admits the request of the named workload. Without a name it admits the open requests, and the others as asked.
+// requestFilter matches the request of the named workload. Without a name it matches the open requests, and also the ended or the failed
+// requests if that argument is true.
 func requestFilter(arguments []string, ended, failed bool) (func(*v1alpha1.KickRequest) bool, error) {
 	if len(arguments) == 0 {
 		return func(r *v1alpha1.KickRequest) bool {
@@ -172,7 +177,8 @@ func noOpenRequestsMessage(ctx context.Context, s *session.Session, in connectio
 			}
 		}
 	}
-	if slices.Sort(unprocessed); len(unprocessed) > 0 {
+	slices.Sort(unprocessed)
+	if len(unprocessed) > 0 {
 		return caveat + "KICK has not processed a change for " + textutil.JoinShort(slices.Compact(unprocessed)) +
 			". If this lasts, run: kubectl kick doctor"
 	}
@@ -183,7 +189,7 @@ func noOpenRequestsMessage(ctx context.Context, s *session.Session, in connectio
 	return message
 }
 
-// statusTable shows requests, one a line.
+// statusTable prints one line for each request.
 type statusTable struct {
 	tabWriter
 	allNamespaces bool
@@ -232,7 +238,8 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, now time.Time) {
 	t.row(r.Namespace, cells...)
 }
 
-// untilColumn says when a wait ends. It adds what the reader cannot find among the policies of the namespace: a canary or a cluster policy.
+// untilColumn says when a wait ends. It also names what the user cannot find in the policies of the namespace: a canary or a cluster
+// policy.
 func untilColumn(status *v1alpha1.KickRequestStatus, now time.Time) string {
 	if status.Ready().Reason == v1alpha1.ReasonSoaking {
 		return "its new Pods have stayed ready"
@@ -245,13 +252,15 @@ func untilColumn(status *v1alpha1.KickRequestStatus, now time.Time) string {
 	if at := requeststatus.StampTime(end); at.After(now) {
 		end += " (in " + duration.HumanDuration(at.Sub(now)) + ")"
 	}
-	switch clusterPolicy, awaited := requestview.BlockingClusterPolicy(gate), cmp.Or(gate.Canary, canary.InOtherNamespace); {
+	clusterPolicy := requestview.BlockingClusterPolicy(gate)
+	canaryName := cmp.Or(gate.Canary, canary.InOtherNamespace)
+	switch {
 	case gate.Reason == v1alpha1.ReasonCanaryFailed:
-		return awaited + " recovers, or the change is fixed"
+		return canaryName + " recovers, or the change is fixed"
 	case gate.Reason == v1alpha1.ReasonAwaitingCopy:
-		return awaited + " gets the change"
+		return canaryName + " gets the change"
 	case gate.Reason == v1alpha1.ReasonAwaitingCanary:
-		return awaited + " has passed"
+		return canaryName + " has passed"
 	case clusterPolicy == "":
 		return cmp.Or(end, "-")
 	case end == "":

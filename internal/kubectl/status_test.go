@@ -81,7 +81,7 @@ func TestWatchDoesNotShowDeletedRequestAsWaiting(t *testing.T) {
 		t.Fatal(err)
 	}
 	if strings.Contains(out.String(), "WaitingForGate") || !strings.Contains(stderr.String(), "deployment/web") {
-		t.Errorf("it shows\n%s\nand remarks\n%s", &out, &stderr)
+		t.Errorf("it shows\n%s\nand on standard error\n%s", &out, &stderr)
 	}
 }
 
@@ -97,9 +97,9 @@ func TestStatusOmitsUnrequestedWorkloads(t *testing.T) {
 		arguments []string
 		want      string
 	}{
-		"one workload":             {statusOptions{}, []string{"deployment/web"}, "There is no KickRequest for deployment/web in namespace shop.\n"},
-		"one workload, everywhere": {statusOptions{allNamespaces: true}, []string{"deploy", "web"}, "There is no KickRequest for deployment/web in any namespace.\n"},
-		"all of the namespace":     {statusOptions{}, nil, ""},
+		"one workload":                 {statusOptions{}, []string{"deployment/web"}, "There is no KickRequest for deployment/web in namespace shop.\n"},
+		"one workload, all namespaces": {statusOptions{allNamespaces: true}, []string{"deploy", "web"}, "There is no KickRequest for deployment/web in any namespace.\n"},
+		"all of the namespace":         {statusOptions{}, nil, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out, stderr bytes.Buffer
@@ -166,14 +166,14 @@ func TestManyWaitingWorkloadsCostFewAPIRequests(t *testing.T) {
 			},
 		})
 	}
-	questions := 0
+	apiCalls := 0
 	cluster := interceptor.NewClient(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).Build(), interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
-			questions++
+			apiCalls++
 			return c.Get(ctx, key, object, options...)
 		},
 		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
-			questions++
+			apiCalls++
 			return c.List(ctx, list, options...)
 		},
 	})
@@ -182,8 +182,8 @@ func TestManyWaitingWorkloadsCostFewAPIRequests(t *testing.T) {
 	if err := showStatus(t.Context(), s, statusOptions{format: formatText}, nil); err != nil {
 		t.Fatal(err)
 	}
-	if told := strings.Count(out.String(), "1970-01-01T00:01:00Z (in 50s)"); told != many || questions > 1 {
-		t.Errorf("%d questions for %d requests, of which %d are told until when they wait", questions, many, told)
+	if rows := strings.Count(out.String(), "1970-01-01T00:01:00Z (in 50s)"); rows != many || apiCalls > 1 {
+		t.Errorf("%d API calls for %d requests, of which %d show the end of their wait", apiCalls, many, rows)
 	}
 }
 

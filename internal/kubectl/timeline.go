@@ -38,7 +38,7 @@ func newTimeline(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, _, _ = s.ReadablePolicies(ctx) // For its remark, as in status.
+			_, _, _ = s.ReadablePolicies(ctx) // Only for its warning, as in status.
 			requests := slices.DeleteFunc(list.Items, func(r v1alpha1.KickRequest) bool { return !wanted(&r) })
 			for i := range requests {
 				s.ResolveCanaryName(ctx, &requests[i])

@@ -11,7 +11,8 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// argumentType is a sort of argument. The usage line of a command names it, and completion and usage errors follow from that.
+// argumentType is a type of positional argument. The usage line of a command contains its placeholder, which determines the completion and
+// the usage errors.
 type argumentType struct {
 	placeholder string
 	// description describes the argument to a user who left it out.
@@ -34,10 +35,10 @@ func argumentTypeOf(cmd *cobra.Command) (argumentType, bool) {
 	return argumentType{}, false
 }
 
-// takesMultipleArgs reports whether a command takes any number of operands. Such a command checks them itself.
+// takesMultipleArgs reports whether a command takes any number of arguments. Such a command validates its arguments itself.
 func takesMultipleArgs(cmd *cobra.Command) bool { return strings.Contains(cmd.Use, "...") }
 
-// usageTemplate leaves the connection flags to the command options. They would bury the few flags of a command.
+// usageTemplate omits the connection flags, which would hide the few flags of a command. `kubectl kick options` lists them.
 const usageTemplate = `Usage:
   {{if .HasAvailableSubCommands}}{{.CommandPath}} COMMAND{{else}}{{.UseLine}}{{end}}
 {{if .HasExample}}
@@ -79,7 +80,7 @@ func withUsage(cmd *cobra.Command, err error) error {
 	return fmt.Errorf("%w\nUsage: %s\nSee \"%s --help\" for more", err, cmd.UseLine(), cmd.CommandPath())
 }
 
-// withArgumentErrors names the missing or surplus argument, where cobra's validators only count.
+// withArgumentErrors names the missing or unexpected argument. Cobra's validators only report the number of arguments.
 func withArgumentErrors(count cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, arguments []string) error {
 		err := count(cmd, arguments)

@@ -76,7 +76,8 @@ func newWait(p *plugin) *cobra.Command {
 	return cmd
 }
 
-// workloads reads the arguments. A kind alone is refused, because an empty variable in a script would otherwise change the question.
+// workloads parses the arguments. A kind without names is an error, because otherwise an empty variable in a script would select every
+// workload of that kind.
 func (o waitOptions) workloads(namespace string, arguments []string) (selection.Workloads, error) {
 	if len(arguments) == 0 && o.selector == "" {
 		return selection.Workloads{}, errors.New("wait needs a workload, such as deployment/web, or -l SELECTOR")

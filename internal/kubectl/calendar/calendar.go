@@ -61,7 +61,9 @@ func Of(kickPolicy v1alpha1.Policy, now time.Time, days int, zone *time.Location
 	if zone == nil {
 		zone = zoneOf(parsed.Schedule)
 	}
-	c := Calendar{Kind: kickPolicy.PolicyKind(), Namespace: kickPolicy.GetNamespace(), Policy: kickPolicy.GetName(), Now: now.In(zone), Zone: zone}
+	c := Calendar{
+		Kind: kickPolicy.PolicyKind(), Namespace: kickPolicy.GetNamespace(), Policy: kickPolicy.GetName(), Now: now.In(zone), Zone: zone,
+	}
 	year, month, day := now.In(zone).Date()
 	for i := range days {
 		c.Days = append(c.Days, Day{
@@ -69,15 +71,17 @@ func Of(kickPolicy v1alpha1.Policy, now time.Time, days int, zone *time.Location
 		})
 	}
 	c.Openings, c.Complete = parsed.Schedule.Openings(c.Days[0].From, c.Days[days-1].To)
-	freezes, all := parsed.Schedule.DenyPeriods().Openings(c.Days[0].From, c.Days[days-1].To)
+	freezes, freezesComplete := parsed.Schedule.DenyPeriods().Openings(c.Days[0].From, c.Days[days-1].To)
 	if !c.Complete && len(c.Openings) > 0 { // The days beyond the list would look closed.
 		last := c.Openings[len(c.Openings)-1].To
 		c.Days = slices.DeleteFunc(c.Days, func(d Day) bool { return d.To.After(last) && d.From.After(now) })
 	}
-	c.Complete = c.Complete && all
+	c.Complete = c.Complete && freezesComplete
 	for i := range c.Days {
 		d := &c.Days[i]
-		d.ClockChange, d.Open, d.Frozen = d.hasClockChange(), d.bars(c.Openings, zone), d.bars(freezes, zone)
+		d.ClockChange = d.hasClockChange()
+		d.Open = d.bars(c.Openings, zone)
+		d.Frozen = d.bars(freezes, zone)
 	}
 	for _, w := range kickPolicy.Terms().Schedule.Windows {
 		c.Windows = append(c.Windows, windowText(w))
@@ -104,7 +108,7 @@ func summary(s schedule.Schedule, now time.Time) string {
 		return "" // A note says why.
 	case s.Open(now):
 		closing, closes := s.NextClosing(now, now.Add(schedule.Horizon))
-		if !closes && closing.Before(now.Add(schedule.Horizon)) { // The search ran out of effort.
+		if !closes && closing.Before(now.Add(schedule.Horizon)) { // The search hit its iteration limit.
 			return "The schedule is open now, and does not close before " + closing.In(now.Location()).Format(time.DateOnly) + "."
 		}
 		if !closes {
@@ -122,7 +126,7 @@ func summary(s schedule.Schedule, now time.Time) string {
 		return state + " It opens next " + when(opening.At) + "."
 	case opening.Never:
 		return state + " It does not open in the next 366 days."
-	default: // The search ran out of effort.
+	default: // The search hit its iteration limit.
 		return state
 	}
 }
@@ -207,7 +211,7 @@ func splitAtClockChanges(from, to time.Time) []schedule.Span {
 		_, offset := at.Zone()
 		_, nextOffset := next.Zone()
 		if offset != nextOffset {
-			last := next.In(time.FixedZone("", offset)) // The end as the old clock shows it.
+			last := next.In(time.FixedZone("", offset)) // The end, in the offset before the clock change.
 			parts = append(parts, schedule.Span{From: start, To: last})
 			start = next
 		}

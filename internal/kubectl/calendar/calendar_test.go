@@ -26,10 +26,10 @@ func policyWith(spec v1alpha1.KickPolicySpec, windows ...v1alpha1.Window) *v1alp
 }
 
 var cases = map[string]struct {
-	of   *v1alpha1.KickPolicy
-	now  string
-	days int
-	zone *time.Location
+	policy *v1alpha1.KickPolicy
+	now    string
+	days   int
+	zone   *time.Location
 }{
 	"nights": {policyWith(v1alpha1.KickPolicySpec{},
 		window(v1alpha1.WindowAllow, "0 22 * * 1-5", "4h30m", "Europe/Berlin"), window(v1alpha1.WindowDeny, "0 0 7 8 *", "24h", "Europe/Berlin")),
@@ -65,7 +65,7 @@ func calendarOf(t *testing.T, name string) calendar.Calendar {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return calendar.Of(tc.of, now, tc.days, tc.zone)
+	return calendar.Of(tc.policy, now, tc.days, tc.zone)
 }
 
 func TestCalendars(t *testing.T) {
@@ -87,7 +87,7 @@ func TestCalendars(t *testing.T) {
 					}
 				}
 				if suffix != ".txt" && !strings.Contains(out.String(), "prefers-color-scheme: dark") {
-					t.Errorf("%s%s does not mind dark", name, suffix)
+					t.Errorf("%s%s has no dark theme", name, suffix)
 				}
 			}
 		})
@@ -115,14 +115,18 @@ func TestDaysShowEveryMinuteOfTheOpenings(t *testing.T) {
 				for at := day.From; at.Before(day.To); at = at.Add(time.Minute) {
 					open := false
 					for _, span := range c.Openings {
-						open = open || !at.Before(span.From) && at.Before(span.To)
+						inSpan := !at.Before(span.From) && at.Before(span.To)
+						open = open || inSpan
 					}
 					minute := at.In(c.Zone).Hour()*60 + at.In(c.Zone).Minute()
 					drawn := false
 					for _, bar := range day.Open {
-						drawn = drawn || bar.From <= minute && minute < bar.To
+						inBar := bar.From <= minute && minute < bar.To
+						drawn = drawn || inBar
 					}
-					if open && !drawn || drawn && !open && !day.ClockChange {
+					missing := open && !drawn
+					extra := drawn && !open && !day.ClockChange
+					if missing || extra {
 						t.Fatalf("%s: open %v, drawn %v", at.In(c.Zone), open, drawn)
 					}
 				}

@@ -15,7 +15,7 @@ import (
 const (
 	dayFormat   = "Mon 2006-01-02"
 	spanFormat  = "Mon 2006-01-02 15:04"
-	cellMinutes = 30 // minutes
+	cellMinutes = 30
 )
 
 func (c Calendar) title() string {
@@ -119,7 +119,7 @@ func (c Calendar) hasFreeze() bool {
 	return slices.ContainsFunc(c.Days, func(d Day) bool { return len(d.Frozen) > 0 })
 }
 
-// Measures of the drawing.
+// Dimensions of the drawing.
 const (
 	left, top, right = 120.0, 84.0, 130.0
 	hour, row        = 32.0, 24.0

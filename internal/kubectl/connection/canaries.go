@@ -15,16 +15,16 @@ import (
 	"github.com/kick-dev/kick/internal/core/canary"
 )
 
-// maxSearchedNamespaces is how many other namespaces are asked for their requests, one by one.
+// maxSearchedNamespaces limits the other namespaces whose requests are listed one by one.
 const maxSearchedNamespaces = 500
 
-// VisibleRequests lists the requests of the user's namespace, and of the others in which the user may list them. Without the
-// permission for all namespaces, it finds the others only if the user may list namespaces.
+// VisibleRequests lists the requests of the user's namespace, and of the other namespaces in which the user may list requests. Without the
+// permission to list requests cluster-wide, it finds other namespaces only if the user may list namespaces.
 func (c *Cluster) VisibleRequests(ctx context.Context) ([]v1alpha1.KickRequest, error) {
 	list, err := c.Requests(ctx, true)
 	var namespaces corev1.NamespaceList
 	if apierrors.IsForbidden(err) {
-		_ = c.Client.List(ctx, &namespaces, client.Limit(maxSearchedNamespaces)) // Most tenants may not.
+		_ = c.Client.List(ctx, &namespaces, client.Limit(maxSearchedNamespaces)) // Most tenants may not list namespaces.
 		list, err = c.Requests(ctx, false)
 	}
 	if err != nil {
@@ -39,8 +39,8 @@ func (c *Cluster) VisibleRequests(ctx context.Context) ([]v1alpha1.KickRequest, 
 	return list.Items, nil
 }
 
-// ResolveCanaryName fills in, for display, the canary of another namespace that a request waits for. The request, which may be nil, stays as it
-// is if the user cannot see that canary.
+// ResolveCanaryName fills in, for display, the name of a canary in another namespace that a request waits for. The request may be nil. It
+// stays unchanged if the user may not read the canary's request.
 func (c *Cluster) ResolveCanaryName(ctx context.Context, r *v1alpha1.KickRequest) {
 	if r == nil || r.Status.Gate == nil || r.Status.Gate.CanaryUID == "" {
 		return
@@ -51,13 +51,14 @@ func (c *Cluster) ResolveCanaryName(ctx context.Context, r *v1alpha1.KickRequest
 			c.canaryNames = map[types.UID]string{}
 		}
 		c.canaryNames[gate.CanaryUID] = ""
-		visible, _ := c.VisibleRequests(ctx) // The request is readable without the name.
+		visible, _ := c.VisibleRequests(ctx) // After an error, the request is shown without the name.
 		isCanary := func(other v1alpha1.KickRequest) bool { return other.Spec.TargetRef.UID == gate.CanaryUID }
 		if i := slices.IndexFunc(visible, isCanary); i >= 0 {
 			c.canaryNames[gate.CanaryUID] = TargetOf(&visible[i]).ID().Qualified()
 		}
 	}
-	if gate.Canary = c.canaryNames[gate.CanaryUID]; gate.Canary == "" {
+	gate.Canary = c.canaryNames[gate.CanaryUID]
+	if gate.Canary == "" {
 		return
 	}
 	gate.Message = strings.Replace(gate.Message, canary.InOtherNamespace, "the canary "+gate.Canary, 1)

@@ -1,4 +1,4 @@
-// Package connection reaches the API server with the user's permissions, and holds the reads that several commands need. It
+// Package connection connects to the API server with the user's permissions, and holds the reads that several commands need. It
 // prints nothing.
 package connection
 
@@ -49,7 +49,7 @@ func Scheme() *runtime.Scheme {
 	return scheme
 }
 
-// Open connects as kubectl's flags say. The version goes into the user agent.
+// Open connects with the settings of kubectl's flags. The version goes into the user agent.
 func Open(flags *genericclioptions.ConfigFlags, version string) (*Cluster, error) {
 	namespace, _, err := flags.ToRawKubeConfigLoader().Namespace()
 	if err != nil {
@@ -61,7 +61,7 @@ func Open(flags *genericclioptions.ConfigFlags, version string) (*Cluster, error
 	}
 	c := &Cluster{Config: config, Namespace: namespace, Clock: servertime.New(clock.RealClock{})}
 	config.UserAgent = "kubectl-kick/" + version
-	config.QPS = -1 // Few requests are under way at once, and the API server has its own limits.
+	config.QPS = -1 // Few requests are in flight at once, and the API server has its own limits.
 	config.WarningHandler = rest.NoWarnings{}
 	config.Wrap(c.Clock.Wrap)
 	if c.Client, err = client.NewWithWatch(config, client.Options{Scheme: Scheme()}); err != nil {
@@ -80,7 +80,7 @@ func (c *Cluster) Impersonate(user string) (client.Client, error) {
 // Now is the current time on the API server's clock.
 func (c *Cluster) Now() time.Time { return c.Clock.Now() }
 
-// In confines a list to the user's namespace, unless everywhere is true.
+// In restricts a list to the user's namespace, unless allNamespaces is true.
 func (c *Cluster) In(allNamespaces bool) client.InNamespace {
 	if allNamespaces {
 		return metav1.NamespaceAll

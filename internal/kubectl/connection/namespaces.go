@@ -15,13 +15,13 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// Namespaces are the namespaces that a command works in: those with some names or those with some labels. The zero value stands for all.
+// Namespaces are the namespaces that a command works in, selected by name or by label. The zero value selects all namespaces.
 type Namespaces struct {
 	Names    []string
 	Selector labels.Selector
 }
 
-// SingleNamespace stands for one namespace.
+// SingleNamespace selects one namespace.
 func SingleNamespace(name string) Namespaces { return Namespaces{Names: []string{name}} }
 
 // Single returns the name of the only namespace, and is empty if there may be several.
@@ -32,10 +32,10 @@ func (n Namespaces) Single() string {
 	return ""
 }
 
-// All reports whether nothing narrows the namespaces.
+// All reports whether all namespaces are selected.
 func (n Namespaces) All() bool { return len(n.Names) == 0 && n.Selector == nil }
 
-// String continues the word "in".
+// String describes the namespaces, to follow the word "in".
 func (n Namespaces) String() string {
 	switch {
 	case n.All():
@@ -49,7 +49,7 @@ func (n Namespaces) String() string {
 	}
 }
 
-// Any is String for a negative sentence.
+// Any is like String, for a negative sentence such as "no Pod in any namespace".
 func (n Namespaces) Any() string {
 	if n.All() {
 		return "any namespace"
@@ -97,7 +97,7 @@ func (c *Cluster) Resolve(ctx context.Context, selected Namespaces) (names []str
 	return names, nil
 }
 
-// CheckNamespace fails for a namespace that does not exist, if the user may see that.
+// CheckNamespace fails for a namespace that does not exist, if the user may get the namespace.
 func (c *Cluster) CheckNamespace(ctx context.Context, name string) error {
 	if name == metav1.NamespaceAll {
 		return nil

@@ -36,7 +36,9 @@ func TargetOf(r *v1alpha1.KickRequest) workload.Key {
 func (c *Cluster) Request(ctx context.Context, target *workload.Workload) (*v1alpha1.KickRequest, error) {
 	existing := &v1alpha1.KickRequest{}
 	switch err := c.Client.Get(ctx, client.ObjectKeyFromObject(NewRequest(target)), existing); {
-	case apierrors.IsNotFound(err) || err == nil && existing.Spec.TargetRef.UID != target.UID():
+	case apierrors.IsNotFound(err):
+		return nil, nil
+	case err == nil && existing.Spec.TargetRef.UID != target.UID():
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("get the KickRequest of %s: %w", target.Key, err)
@@ -45,7 +47,7 @@ func (c *Cluster) Request(ctx context.Context, target *workload.Workload) (*v1al
 	}
 }
 
-// Requests lists the requests of the user's namespace, or of all.
+// Requests lists the requests of the user's namespace, or of all namespaces.
 func (c *Cluster) Requests(ctx context.Context, allNamespaces bool) (*v1alpha1.KickRequestList, error) {
 	list := &v1alpha1.KickRequestList{}
 	if err := c.Client.List(ctx, list, c.In(allNamespaces)); err != nil {

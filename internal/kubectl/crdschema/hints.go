@@ -37,16 +37,16 @@ func ClosestName(name string, known []string) string {
 var index = regexp.MustCompile(`\[\d+\]`)
 
 // lookup descends along a path as far as the schema knows it, and returns the rest of the path.
-func (s *Schema) lookup(path string) (reached *structuralschema.Structural, rest string) {
-	reached = s.structural
+func (s *Schema) lookup(path string) (node *structuralschema.Structural, rest string) {
+	node = s.structural
 	rest = index.ReplaceAllString(path, "")
 	for {
 		name, below, _ := strings.Cut(rest, ".")
-		child, known := reached.Properties[name]
+		child, known := node.Properties[name]
 		if !known {
-			return reached, rest
+			return node, rest
 		}
-		reached = cmp.Or(child.Items, &child)
+		node = cmp.Or(child.Items, &child)
 		rest = below
 	}
 }
@@ -78,7 +78,7 @@ func (s *Schema) UnknownFieldHint(path string) string {
 // collectPaths adds the paths of all fields below a schema, by the name of the field.
 func collectPaths(paths map[string][]string, path string, node *structuralschema.Structural) {
 	if node.Items != nil {
-		path = path + "[]"
+		path += "[]"
 		node = node.Items
 	}
 	for name, child := range node.Properties {
@@ -87,7 +87,7 @@ func collectPaths(paths map[string][]string, path string, node *structuralschema
 	}
 }
 
-// withHints keeps one fault for each field. Where the API server would name only a type or a missing field, it says what to write.
+// withHints keeps one error for each field. Where the API server would name only a type or a missing field, it says what to write.
 func (s *Schema) withHints(errs field.ErrorList) field.ErrorList {
 	slices.SortStableFunc(errs, func(a, b *field.Error) int { return strings.Compare(a.Field, b.Field) })
 	errs = slices.CompactFunc(errs, func(a, b *field.Error) bool { return a.Field == b.Field })
@@ -105,12 +105,13 @@ func (s *Schema) withHints(errs field.ErrorList) field.ErrorList {
 func (s *Schema) hint(fieldErr *field.Error) string {
 	node, rest := s.lookup(fieldErr.Field)
 	_, example, hasExample := strings.Cut(node.Description, "Example: ")
+	hasEnum := node.ValueValidation != nil && len(node.ValueValidation.Enum) > 0
 	switch {
 	case strings.Contains(fieldErr.Detail, "of type integer"):
 		return "write a whole number, without quotes"
 	case hasExample && rest == "":
 		return "write a value such as " + example
-	case strings.Contains(fieldErr.Detail, "of type string") && rest == "" && node.ValueValidation != nil && len(node.ValueValidation.Enum) > 0:
+	case strings.Contains(fieldErr.Detail, "of type string") && rest == "" && hasEnum:
 		values := make([]string, len(node.ValueValidation.Enum))
 		for i, value := range node.ValueValidation.Enum {
 			values[i] = fmt.Sprintf("%q", value.Object)

@@ -13,8 +13,12 @@ import (
 // unlimited lists the lists, maps and texts below a schema that may have any size.
 func unlimited(path string, node *apiextensionsv1.JSONSchemaProps) (paths []string) {
 	entries := node.AdditionalProperties
-	if (node.Type == "string" || node.XIntOrString) && node.MaxLength == nil && len(node.Enum) == 0 ||
-		node.Type == "array" && node.MaxItems == nil || entries != nil && node.MaxProperties == nil || node.XPreserveUnknownFields != nil {
+	isText := node.Type == "string" || node.XIntOrString
+	unlimitedText := isText && node.MaxLength == nil && len(node.Enum) == 0
+	unlimitedList := node.Type == "array" && node.MaxItems == nil
+	unlimitedMap := entries != nil && node.MaxProperties == nil
+	noLimit := unlimitedText || unlimitedList || unlimitedMap
+	if noLimit || node.XPreserveUnknownFields != nil {
 		paths = append(paths, path)
 	}
 	if node.Items != nil {

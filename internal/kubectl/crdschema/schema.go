@@ -80,7 +80,7 @@ func parse(written *apiextensionsv1.JSONSchemaProps) *Schema {
 	return &Schema{validator: validator, structural: structural, rules: cel.NewValidator(structural, true, celconfig.PerCallLimit)}
 }
 
-// Check sets the defaults of an object and returns every fault of its shape.
+// Check sets the defaults of an object and returns every violation of its schema.
 func (s *Schema) Check(ctx context.Context, object map[string]any) field.ErrorList {
 	defaulting.PruneNonNullableNullsWithoutDefaults(object, s.structural)
 	defaulting.Default(object, s.structural)

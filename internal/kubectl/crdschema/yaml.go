@@ -11,8 +11,8 @@ import (
 
 // commonMistakes are common causes of invalid YAML, for which the parser names only a symptom.
 var commonMistakes = []struct {
-	sign   *regexp.Regexp
-	remedy string
+	pattern *regexp.Regexp
+	hint    string
 }{
 	{regexp.MustCompile(`cron: +[*@]`), "starts the cron value with * or @: put the value in quotes"},
 	{regexp.MustCompile(`(?m)^ *\t`), "is indented with a tab: write spaces"},
@@ -32,8 +32,8 @@ func Decode(document []byte) (any, error) {
 		return content, nil
 	}
 	for _, mistake := range commonMistakes {
-		if at := mistake.sign.FindIndex(document); at != nil {
-			return nil, fmt.Errorf("%w\n  line %d %s", err, 1+bytes.Count(document[:at[0]], []byte("\n")), mistake.remedy)
+		if at := mistake.pattern.FindIndex(document); at != nil {
+			return nil, fmt.Errorf("%w\n  line %d %s", err, 1+bytes.Count(document[:at[0]], []byte("\n")), mistake.hint)
 		}
 	}
 	return nil, err

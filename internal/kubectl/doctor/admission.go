@@ -29,17 +29,17 @@ var webhookNames = map[string]string{
 
 const webhookFix = "run helm upgrade with your current chart and values to restore the webhook configurations"
 
-// registeredWebhooks returns the webhooks of KICK that the API server knows, by name. Of a mutating webhook it keeps the fields that the
-// checks read.
-func registeredWebhooks(ctx context.Context, e *checker) (map[string]*admissionregistrationv1.ValidatingWebhook, error) {
+// registeredWebhooks returns the webhooks of KICK that the API server knows, by name. For a mutating webhook it keeps only the fields that
+// the checks read.
+func registeredWebhooks(ctx context.Context, c *checker) (map[string]*admissionregistrationv1.ValidatingWebhook, error) {
 	found := map[string]*admissionregistrationv1.ValidatingWebhook{}
 	add := func(webhook admissionregistrationv1.ValidatingWebhook) {
-		if service := webhook.ClientConfig.Service; webhookNames[webhook.Name] != "" && service != nil && service.Namespace == e.Namespace {
+		if service := webhook.ClientConfig.Service; webhookNames[webhook.Name] != "" && service != nil && service.Namespace == c.Namespace {
 			found[webhook.Name] = &webhook
 		}
 	}
 	var validating admissionregistrationv1.ValidatingWebhookConfigurationList
-	if err := e.Client.List(ctx, &validating); err != nil {
+	if err := c.Client.List(ctx, &validating); err != nil {
 		return nil, err
 	}
 	for _, configuration := range validating.Items {
@@ -48,7 +48,7 @@ func registeredWebhooks(ctx context.Context, e *checker) (map[string]*admissionr
 		}
 	}
 	var mutating admissionregistrationv1.MutatingWebhookConfigurationList
-	err := e.Client.List(ctx, &mutating)
+	err := c.Client.List(ctx, &mutating)
 	for _, configuration := range mutating.Items {
 		for _, webhook := range configuration.Webhooks {
 			add(admissionregistrationv1.ValidatingWebhook{Name: webhook.Name, ClientConfig: webhook.ClientConfig})
@@ -57,53 +57,56 @@ func registeredWebhooks(ctx context.Context, e *checker) (map[string]*admissionr
 	return found, err
 }
 
-func checkWebhooks(ctx context.Context, e *checker) {
-	if e.manager.WithoutWebhooks() {
-		e.report(Warning, "if this is not intended, set the chart value webhook.enabled: true",
+func checkWebhooks(ctx context.Context, c *checker) {
+	if c.manager.WithoutWebhooks() {
+		c.report(Warning, "if this is not intended, set the chart value webhook.enabled: true",
 			"the webhooks are disabled: KICK does not validate policies and KickRequests, and kubectl rollout restart bypasses your "+
 				"policies")
 		return
 	}
-	if registered, err := registeredWebhooks(ctx, e); !e.reportError(err, "the webhook configurations") {
+	if registered, err := registeredWebhooks(ctx, c); !c.reportError(err, "the webhook configurations") {
 		for _, name := range slices.Sorted(maps.Keys(webhookNames)) {
 			if registered[name] == nil {
-				e.report(Problem, webhookFix, "the webhook %s is not registered with the API server, so %s", name, webhookNames[name])
+				c.report(Problem, webhookFix, "the webhook %s is not registered with the API server, so %s", name, webhookNames[name])
 			}
 		}
 		if len(registered) == len(webhookNames) {
-			e.ok("all %d webhooks are registered with the API server", len(webhookNames))
+			c.ok("all %d webhooks are registered with the API server", len(webhookNames))
 		}
 	}
-	checkWebhookReachable(ctx, e)
+	checkWebhookReachable(ctx, c)
 }
 
-// webhookTimeoutPattern matches the API server's errors for a webhook whose packets are dropped. EKS refuses an address outside its network.
+// webhookTimeoutPattern matches the API server's errors for a webhook whose packets are dropped. EKS refuses an address outside its
+// network.
 var webhookTimeoutPattern = regexp.MustCompile(`(?i)failed calling webhook.*(deadline exceeded|timeout\b[^=]|timeout$|timed out|` +
 	`address is not allowed)|request did not complete within`)
 
 // checkWebhookReachable creates an invalid policy in a dry run, which the webhook must refuse.
-func checkWebhookReachable(ctx context.Context, e *checker) {
-	probe := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: e.Namespace, GenerateName: "kick-doctor-"}}
+func checkWebhookReachable(ctx context.Context, c *checker) {
+	probe := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, GenerateName: "kick-doctor-"}}
 	probe.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "no cron", Duration: "1h"}}
-	err := e.Client.Create(ctx, probe, client.DryRunAll)
+	err := c.Client.Create(ctx, probe, client.DryRunAll)
 	switch {
 	case err == nil:
-		e.report(Problem, webhookFix,
+		c.report(Problem, webhookFix,
 			"the API server does not call KICK's policy webhook: it accepted an invalid KickPolicy in a dry run")
 	case strings.Contains(err.Error(), `"kickpolicy.kick.dev" denied the request`):
-		e.ok("the API server reaches the webhooks (an invalid KickPolicy was rejected in a dry run)")
+		c.ok("the API server reaches the webhooks (an invalid KickPolicy was rejected in a dry run)")
 	case meta.IsNoMatchError(err) || apierrors.IsNotFound(err):
-		e.report(Problem, crdFix, "cannot test the webhooks, because the KickPolicy CRD or KICK's namespace is missing: %v", err)
+		c.report(Problem, crdFix, "cannot test the webhooks, because the KickPolicy CRD or KICK's namespace is missing: %v", err)
 	case apierrors.IsForbidden(err):
-		e.report(Skipped, "run kubectl kick doctor as a user who may create KickPolicies in namespace "+e.Namespace,
+		c.report(Skipped, "run kubectl kick doctor as a user who may create KickPolicies in namespace "+c.Namespace,
 			"cannot check whether the webhooks respond: the test is a dry run that needs permission to create KickPolicies")
 	case webhookTimeoutPattern.MatchString(err.Error()):
-		port := cmp.Or(e.manager.Argument("webhook-port"), "9443")
-		e.report(Problem, "let the control plane reach TCP port "+port+" of KICK's Pods, by a firewall rule or on GKE with the chart value "+
+		port := cmp.Or(c.manager.Argument("webhook-port"), "9443")
+		c.report(Problem, "let the control plane reach TCP port "+port+" of KICK's Pods, "+
+			"by a firewall rule or on GKE with the chart value "+
 			"webhook.port: 10250; if it cannot reach Pod addresses, as on EKS with an overlay network, set hostNetwork: true",
 			"the API server cannot reach port %s of KICK's Pods: %v", port, err)
 	default:
-		e.report(Problem, "check that KICK's Pods are ready, that the API server can reach them, and that it trusts the webhook certificate",
+		c.report(Problem,
+			"check that KICK's Pods are ready, that the API server can reach them, and that it trusts the webhook certificate",
 			"the API server cannot call KICK's webhooks: %v", err)
 	}
 }

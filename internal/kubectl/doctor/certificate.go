@@ -23,23 +23,24 @@ import (
 	"github.com/kick-dev/kick/internal/core/selfsigned"
 )
 
-// expiryWarningPeriod is when a certificate that will expire becomes a warning: cert-manager renews a third of 90 days before.
+// expiryWarningPeriod is how long before its expiry a certificate causes a warning. cert-manager renews a 90-day certificate 30 days before
+// it expires.
 const expiryWarningPeriod = 14 * 24 * time.Hour
 
-func checkCertificate(ctx context.Context, e *checker) {
-	if e.manager.WithoutWebhooks() {
+func checkCertificate(ctx context.Context, c *checker) {
+	if c.manager.WithoutWebhooks() {
 		return
 	}
-	registered, err := registeredWebhooks(ctx, e)
-	if !e.reportError(err, "the CA of the webhook certificate") {
-		checkCABundle(e, registered)
+	registered, err := registeredWebhooks(ctx, c)
+	if !c.reportError(err, "the CA of the webhook certificate") {
+		checkCABundle(c, registered)
 	}
-	if e.manager.Argument(selfSignedFlag) != "" {
-		checkRenewal(ctx, e)
+	if c.manager.Argument(selfSignedFlag) != "" {
+		checkRenewal(ctx, c)
 		return
 	}
-	if checkCertManager(ctx, e) && failsClosedIn(registered[registration.Guard], certManagerNamespace) {
-		e.report(Warning, "set the chart value webhook.guard.failurePolicy: Ignore, "+
+	if checkCertManager(ctx, c) && failsClosedIn(registered[registration.Guard], certManagerNamespace) {
+		c.report(Warning, "set the chart value webhook.guard.failurePolicy: Ignore, "+
 			"or add the namespace to webhook.guard.excludedNamespaces",
 			"while KICK is down, its webhook rejects kubectl rollout restart in namespace %s, but KICK may need cert-manager to recover",
 			certManagerNamespace)
@@ -59,14 +60,14 @@ func failsClosedIn(webhook *admissionregistrationv1.ValidatingWebhook, namespace
 }
 
 // checkCABundle checks the CA that the API server trusts.
-func checkCABundle(e *checker, registered map[string]*admissionregistrationv1.ValidatingWebhook) {
+func checkCABundle(c *checker, registered map[string]*admissionregistrationv1.ValidatingWebhook) {
 	var notAfter time.Time
 	for _, name := range slices.Sorted(maps.Keys(registered)) {
 		webhook := registered[name]
 		roots := selfsigned.Parse(webhook.ClientConfig.CABundle)
 		if len(roots) == 0 {
-			e.report(Problem,
-				issuerFix(e, "with cert-manager, check that its cainjector is running; with your own Secret, set webhook.caBundle"),
+			c.report(Problem,
+				issuerFix(c, "with cert-manager, check that its cainjector is running; with your own Secret, set webhook.caBundle"),
 				"the webhook %s has no CA in its caBundle, so the API server does not trust it", webhook.Name)
 			return
 		}
@@ -76,76 +77,77 @@ func checkCABundle(e *checker, registered map[string]*admissionregistrationv1.Va
 		}
 	}
 	if !notAfter.IsZero() {
-		checkExpiry(e, "the CA of the webhook certificate", notAfter)
+		checkExpiry(c, "the CA of the webhook certificate", notAfter)
 	}
 }
 
-func checkExpiry(e *checker, what string, notAfter time.Time) {
-	left := notAfter.Sub(e.Now())
+func checkExpiry(c *checker, what string, notAfter time.Time) {
+	remaining := notAfter.Sub(c.Now())
 	date := notAfter.UTC().Format(time.DateOnly)
 	switch {
-	case left <= 0:
-		e.report(Problem, issuerFix(e,
+	case remaining <= 0:
+		c.report(Problem, issuerFix(c,
 			"with cert-manager, check why the Certificate was not renewed; if you provide the certificate yourself, replace it"),
 			"%s expired on %s", what, date)
-	case left < expiryWarningPeriod:
-		e.report(Warning, issuerFix(e, "check why the certificate has not been renewed"), "%s expires soon, on %s", what, date)
+	case remaining < expiryWarningPeriod:
+		c.report(Warning, issuerFix(c, "check why the certificate has not been renewed"), "%s expires soon, on %s", what, date)
 	default:
-		e.ok("%s is valid until %s", what, date)
+		c.ok("%s is valid until %s", what, date)
 	}
 }
 
 // checkRenewal checks that a manager that makes its own certificate may renew it.
-func checkRenewal(ctx context.Context, e *checker) {
-	secret := e.manager.Argument(selfSignedFlag)
-	configuration := e.manager.Argument("webhook-configuration")
+func checkRenewal(ctx context.Context, c *checker) {
+	secret := c.manager.Argument(selfSignedFlag)
+	configuration := c.manager.Argument("webhook-configuration")
 	for _, p := range []permission{
-		{Verb: "update", Resource: "secrets", Name: secret, Namespace: e.Namespace},
+		{Verb: "update", Resource: "secrets", Name: secret, Namespace: c.Namespace},
 		{Verb: "update", Group: admissionregistrationv1.GroupName, Resource: "mutatingwebhookconfigurations", Name: configuration},
 		{Verb: "update", Group: admissionregistrationv1.GroupName, Resource: "validatingwebhookconfigurations", Name: configuration},
 	} {
-		switch allowed, err := e.isAllowed(ctx, p); {
-		case e.reportError(err, "whether KICK may renew its certificate"):
+		switch allowed, err := c.isAllowed(ctx, p); {
+		case c.reportError(err, "whether KICK may renew its certificate"):
 			return
 		case !allowed:
-			e.report(Problem, "run helm upgrade with your current chart and values to restore KICK's RBAC roles",
+			c.report(Problem, "run helm upgrade with your current chart and values to restore KICK's RBAC roles",
 				"KICK cannot renew its webhook certificate: it lacks the permission to %s %s", p, p.Name)
 			return
 		}
 	}
-	e.ok("KICK issues and renews its own webhook certificate, in the Secret %s/%s", e.Namespace, secret)
+	c.ok("KICK issues and renews its own webhook certificate, in the Secret %s/%s", c.Namespace, secret)
 }
 
 // selfSignedFlag is set on a manager that makes its own certificate.
 const selfSignedFlag = "webhook-cert-secret"
 
-// issuerFix returns the remedy for an outside issuer, unless the manager is the issuer.
-func issuerFix(e *checker, outside string) string {
-	if e.manager.Argument(selfSignedFlag) == "" {
-		return outside
+// issuerFix returns the given fix for an external issuer, unless the manager issues its own certificate.
+func issuerFix(c *checker, externalFix string) string {
+	if c.manager.Argument(selfSignedFlag) == "" {
+		return externalFix
 	}
-	return fmt.Sprintf("KICK manages its own certificate, so check its log for the cause: kubectl -n %s logs -l %s", e.Namespace, e.podSelector())
+	return fmt.Sprintf("KICK manages its own certificate, so check its log for the cause: kubectl -n %s logs -l %s",
+		c.Namespace, c.podSelector())
 }
 
 // checkCertManager checks cert-manager's Certificates and reports whether there are any.
-func checkCertManager(ctx context.Context, e *checker) bool {
+func checkCertManager(ctx context.Context, c *checker) bool {
 	var list certmanagerv1.CertificateList
-	err := e.Client.List(ctx, &list, client.InNamespace(e.Namespace))
+	err := c.Client.List(ctx, &list, client.InNamespace(c.Namespace))
 	switch {
 	case meta.IsNoMatchError(err) || apierrors.IsNotFound(err):
-		e.ok("cert-manager is not installed, so you provide the webhook certificate; check its expiry date in your Secret")
+		c.ok("cert-manager is not installed, so you provide the webhook certificate; check its expiry date in your Secret")
 		return false
-	case e.reportError(err, "cert-manager's Certificates"):
+	case c.reportError(err, "cert-manager's Certificates"):
 		return false
 	}
 	for i := range list.Items {
 		certificate := &list.Items[i]
 		name := "the Certificate " + certificate.Name
 		if ready, message := readiness(certificate); !ready {
-			e.report(Problem, fmt.Sprintf("run kubectl -n %s describe certificate %s", e.Namespace, certificate.Name),
+			c.report(Problem, fmt.Sprintf("run kubectl -n %s describe certificate %s", c.Namespace, certificate.Name),
 				"%s is not ready: %s", name, message)
 		} else if notAfter := certificate.Status.NotAfter; notAfter != nil {
-			checkExpiry(e, name, notAfter.Time)
+			checkExpiry(c, name, notAfter.Time)
 		}
 	}
 	return len(list.Items) > 0

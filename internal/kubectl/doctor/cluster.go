@@ -32,41 +32,41 @@ import (
 // minServerVersion is the oldest version of Kubernetes that the chart installs on.
 var minServerVersion = version.MustParseGeneric("1.30.0")
 
-func checkServer(_ context.Context, e *checker) {
-	info, err := e.Discovery.ServerVersion()
+func checkServer(_ context.Context, c *checker) {
+	info, err := c.Discovery.ServerVersion()
 	if err != nil {
-		e.report(Problem, "check --context, --kubeconfig and the network", "cannot reach the API server: %v", err)
+		c.report(Problem, "check --context, --kubeconfig and the network", "cannot reach the API server: %v", err)
 		return
 	}
-	serves, err := version.ParseGeneric(info.GitVersion)
-	if err == nil && serves.LessThan(minServerVersion) {
-		e.report(Problem, "upgrade the cluster", "Kubernetes %s is too old: KICK needs 1.30 or newer", info.GitVersion)
+	serverVersion, err := version.ParseGeneric(info.GitVersion)
+	if err == nil && serverVersion.LessThan(minServerVersion) {
+		c.report(Problem, "upgrade the cluster", "Kubernetes %s is too old: KICK needs 1.30 or newer", info.GitVersion)
 		return
 	}
-	e.ok("Kubernetes %s", info.GitVersion)
+	c.ok("Kubernetes %s", info.GitVersion)
 }
 
 const crdFix = "install the CRDs: run helm upgrade --install with your current chart, namespace and values"
 
-func checkCRDs(ctx context.Context, e *checker) {
+func checkCRDs(ctx context.Context, c *checker) {
 	for _, wanted := range crdschema.CRDs() {
-		switch served, err := e.serves(v1alpha1.GroupVersion.WithResource(wanted.Spec.Names.Plural)); {
-		case e.reportError(err, "which CRDs are installed"):
+		switch served, err := c.serves(v1alpha1.GroupVersion.WithResource(wanted.Spec.Names.Plural)); {
+		case c.reportError(err, "which CRDs are installed"):
 			return
 		case served:
-			checkCRD(ctx, e, &wanted)
+			checkCRD(ctx, c, &wanted)
 		default:
-			e.report(Problem, crdFix, "the CRD %s is not installed", wanted.Name)
+			c.report(Problem, crdFix, "the CRD %s is not installed", wanted.Name)
 		}
 	}
 }
 
 // checkCRD compares an installed CRD with the plugin's copy.
-func checkCRD(ctx context.Context, e *checker, wanted *apiextensionsv1.CustomResourceDefinition) {
+func checkCRD(ctx context.Context, c *checker, wanted *apiextensionsv1.CustomResourceDefinition) {
 	read := &unstructured.Unstructured{}
 	installed := &apiextensionsv1.CustomResourceDefinition{}
 	read.SetGroupVersionKind(wanted.GroupVersionKind())
-	err := e.Client.Get(ctx, types.NamespacedName{Name: wanted.Name}, read)
+	err := c.Client.Get(ctx, types.NamespacedName{Name: wanted.Name}, read)
 	if err == nil {
 		err = runtime.DefaultUnstructuredConverter.FromUnstructured(read.Object, installed)
 	}
@@ -75,28 +75,28 @@ func checkCRD(ctx context.Context, e *checker, wanted *apiextensionsv1.CustomRes
 	}
 	switch plural := wanted.Spec.Names.Plural; {
 	case apierrors.IsForbidden(err):
-		e.ok("the CRD %s is installed; you do not have permission to check its schema", plural)
-	case e.reportError(err, "the CRD "+wanted.Name):
+		c.ok("the CRD %s is installed; you do not have permission to check its schema", plural)
+	case c.reportError(err, "the CRD "+wanted.Name):
 	case slices.ContainsFunc(installed.Spec.Versions, same):
-		e.ok("the CRD %s is installed and matches this plugin", plural)
+		c.ok("the CRD %s is installed and matches this plugin", plural)
 	default:
-		e.report(Warning, "use the plugin version that matches the installed KICK, or upgrade KICK: helm upgrade also updates the CRDs",
-			"the CRD %s has a different schema than this plugin (%s) expects", plural, e.Version)
+		c.report(Warning, "use the plugin version that matches the installed KICK, or upgrade KICK: helm upgrade also updates the CRDs",
+			"the CRD %s has a different schema than this plugin (%s) expects", plural, c.Version)
 	}
 }
 
-func checkManager(ctx context.Context, e *checker) {
-	manager, err := installation.Find(ctx, e.Client, e.Namespace)
-	if e.reportError(err, "KICK's Deployment in namespace "+e.Namespace) {
+func checkManager(ctx context.Context, c *checker) {
+	manager, err := installation.Find(ctx, c.Client, c.Namespace)
+	if c.reportError(err, "KICK's Deployment in namespace "+c.Namespace) {
 		return
 	}
 	if manager == nil {
-		e.report(Problem, "install KICK: run helm install kick with the chart of a release, or make install from source; "+
+		c.report(Problem, "install KICK: run helm install kick with the chart of a release, or make install from source; "+
 			"if KICK is in another namespace, add --kick-namespace",
-			"KICK is not installed in namespace %s%s", e.Namespace, otherNamespaceHint(ctx, e))
+			"KICK is not installed in namespace %s%s", c.Namespace, otherNamespaceHint(ctx, c))
 		return
 	}
-	e.manager = manager
+	c.manager = manager
 	image := ""
 	for _, container := range manager.Deployment.Spec.Template.Spec.Containers {
 		image = container.Image
@@ -107,16 +107,16 @@ func checkManager(ctx context.Context, e *checker) {
 		if ready > 0 {
 			status = Warning
 		}
-		e.report(status, fmt.Sprintf("run kubectl -n %s describe pods -l %s, and check the Pods' logs", e.Namespace, e.podSelector()),
+		c.report(status, fmt.Sprintf("run kubectl -n %s describe pods -l %s, and check the Pods' logs", c.Namespace, c.podSelector()),
 			"%d/%d replicas ready (%s)", ready, want, image)
 		return
 	}
-	e.ok("%d/%d replicas ready (%s); plugin version %s", want, want, image, e.Version)
+	c.ok("%d/%d replicas ready (%s); plugin version %s", want, want, image, c.Version)
 }
 
-// otherNamespaceHint says where else KICK is installed, if that can be seen.
-func otherNamespaceHint(ctx context.Context, e *checker) string {
-	manager, err := installation.Find(ctx, e.Client, metav1.NamespaceAll)
+// otherNamespaceHint says where else KICK is installed, if the user may list Deployments in all namespaces.
+func otherNamespaceHint(ctx context.Context, c *checker) string {
+	manager, err := installation.Find(ctx, c.Client, metav1.NamespaceAll)
 	if err != nil || manager == nil {
 		return ""
 	}
@@ -126,49 +126,49 @@ func otherNamespaceHint(ctx context.Context, e *checker) string {
 // leaseDuration is controller-runtime's default, which the manager uses.
 const leaseDuration = 15 * time.Second
 
-func checkLeader(ctx context.Context, e *checker) {
-	if e.manager.Argument("leader-elect") == "false" {
-		e.ok("leader election is disabled: a single replica does all the work")
+func checkLeader(ctx context.Context, c *checker) {
+	if c.manager.Argument("leader-elect") == "false" {
+		c.ok("leader election is disabled: a single replica does all the work")
 		return
 	}
 	lease := &coordinationv1.Lease{}
-	err := e.Client.Get(ctx, types.NamespacedName{Namespace: e.Namespace, Name: "kick"}, lease)
-	fix := fmt.Sprintf("check KICK's logs: kubectl -n %s logs -l %s", e.Namespace, e.podSelector())
+	err := c.Client.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: "kick"}, lease)
+	fix := fmt.Sprintf("check KICK's logs: kubectl -n %s logs -l %s", c.Namespace, c.podSelector())
 	holder, _, _ := strings.Cut(ptr.Deref(lease.Spec.HolderIdentity, ""), "_")
 	renewed := ptr.Deref(lease.Spec.RenewTime, metav1.MicroTime{})
-	switch age := e.Now().Sub(renewed.Time); {
+	switch age := c.Now().Sub(renewed.Time); {
 	case apierrors.IsNotFound(err):
-		e.report(Problem, fix, "no leader has been elected: the Lease %s/kick does not exist", e.Namespace)
-	case e.reportError(err, "the leader election Lease"):
+		c.report(Problem, fix, "no leader has been elected: the Lease %s/kick does not exist", c.Namespace)
+	case c.reportError(err, "the leader election Lease"):
 	case holder == "" && age <= leaseDuration: // The other replicas may not have noticed yet that the Lease is free.
-		e.report(Warning, "run kubectl kick doctor again in a few seconds",
+		c.report(Warning, "run kubectl kick doctor again in a few seconds",
 			"the leader has just stepped down, which is normal during an upgrade")
 	case holder == "" || renewed.IsZero():
-		e.report(Problem, fix, "there is no leader, so KICK restarts nothing")
+		c.report(Problem, fix, "there is no leader, so KICK restarts nothing")
 	case age > leaseDuration:
-		e.report(Problem, fix, "there is no leader, so KICK restarts nothing: %s last renewed the Lease %s ago", holder,
+		c.report(Problem, fix, "there is no leader, so KICK restarts nothing: %s last renewed the Lease %s ago", holder,
 			age.Round(time.Second))
 	default:
-		e.ok("%s is the leader", holder)
+		c.ok("%s is the leader", holder)
 	}
 }
 
-func checkLedger(ctx context.Context, e *checker) {
-	snapshot, err := ledger.Read(ctx, e.Client, e.Namespace, "")
-	if !e.reportError(err, "the KickLedgers, where KICK records changes") {
-		e.ok("KICK tracks %s in %s; changes that still need a KickRequest: %d",
+func checkLedger(ctx context.Context, c *checker) {
+	snapshot, err := ledger.Read(ctx, c.Client, c.Namespace, "")
+	if !c.reportError(err, "the KickLedgers, where KICK records changes") {
+		c.ok("KICK tracks %s in %s; changes that still need a KickRequest: %d",
 			textutil.Plural(snapshot.Size(), "Secret or ConfigMap", "Secrets and ConfigMaps"),
 			textutil.Plural(snapshot.Ledgers(), "KickLedger", "KickLedgers"), snapshot.Pending())
 	}
-	key := source.Key{Namespace: e.Namespace, Source: sourceref.Source{Kind: v1alpha1.Secret, Name: ledger.KeySecret}}
-	metadata, err := (&source.Reader{Cache: e.Client}).Metadata(ctx, key)
+	key := source.Key{Namespace: c.Namespace, Source: sourceref.Source{Kind: v1alpha1.Secret, Name: ledger.KeySecret}}
+	metadata, err := (&source.Reader{Cache: c.Client}).Metadata(ctx, key)
 	switch {
-	case e.reportError(err, "the Secret with the key that KICK hashes content with"):
-	case metadata == nil && e.manager != nil:
-		e.report(Warning, "a running KICK recreates the Secret; if it stays missing, check KICK's logs",
-			"the Secret %s/%s is missing; it holds the key that KICK hashes content with", e.Namespace, ledger.KeySecret)
+	case c.reportError(err, "the Secret with the key that KICK hashes content with"):
+	case metadata == nil && c.manager != nil:
+		c.report(Warning, "a running KICK recreates the Secret; if it stays missing, check KICK's logs",
+			"the Secret %s/%s is missing; it holds the key that KICK hashes content with", c.Namespace, ledger.KeySecret)
 	case metadata != nil:
-		e.ok("the key that KICK hashes content with is in the Secret %s/%s", e.Namespace, ledger.KeySecret)
+		c.ok("the key that KICK hashes content with is in the Secret %s/%s", c.Namespace, ledger.KeySecret)
 	}
 }
 
@@ -181,9 +181,9 @@ var gitOpsKinds = map[v1alpha1.GitOpsProvider][]schema.GroupVersionResource{
 	},
 }
 
-func checkGitOps(ctx context.Context, e *checker) {
-	stored, err := e.policies(ctx)
-	if e.reportError(err, "the policies of all namespaces") {
+func checkGitOps(ctx context.Context, c *checker) {
+	stored, err := c.policies(ctx)
+	if c.reportError(err, "the policies of all namespaces") {
 		return
 	}
 	policiesByProvider := map[v1alpha1.GitOpsProvider][]string{}
@@ -193,13 +193,13 @@ func checkGitOps(ctx context.Context, e *checker) {
 		}
 	}
 	if len(policiesByProvider) == 0 {
-		e.ok("no policy waits for Argo CD or Flux (spec.gitOps.provider)")
+		c.ok("no policy waits for Argo CD or Flux (spec.gitOps.provider)")
 		return
 	}
 	installedTools := 0
 	for _, provider := range slices.Sorted(maps.Keys(gitOpsKinds)) {
 		served := slices.ContainsFunc(gitOpsKinds[provider], func(kind schema.GroupVersionResource) bool {
-			served, _ := e.serves(kind)
+			served, _ := c.serves(kind)
 			return served
 		})
 		if served {
@@ -207,16 +207,17 @@ func checkGitOps(ctx context.Context, e *checker) {
 		}
 		switch policies := policiesByProvider[provider]; {
 		case len(policies) > 0 && served:
-			e.ok("the CRDs of %s are installed, as required by %s", provider, textutil.Plural(len(policies), "policy", "policies"))
+			c.ok("the CRDs of %s are installed, as required by %s", provider, textutil.Plural(len(policies), "policy", "policies"))
 		case len(policies) > 0:
-			e.report(Problem, fmt.Sprintf("install %s, or set spec.gitOps.provider of the policy to None", provider),
+			c.report(Problem, fmt.Sprintf("install %s, or set spec.gitOps.provider of the policy to None", provider),
 				"the CRDs of %s are not installed, but spec.gitOps.provider requires them in %s", provider, strings.Join(policies, ", "))
 		}
 	}
 	if policies := policiesByProvider[v1alpha1.ProviderAuto]; len(policies) > 0 && installedTools == 0 {
-		e.report(Problem, "install Argo CD or Flux, or set spec.gitOps.provider of the policy to None",
+		c.report(Problem, "install Argo CD or Flux, or set spec.gitOps.provider of the policy to None",
 			"neither Argo CD nor Flux is installed, but spec.gitOps.provider is Auto in %s", strings.Join(policies, ", "))
 	} else if len(policies) > 0 {
-		e.ok("found the CRDs of %s for the policies with spec.gitOps.provider: Auto", textutil.Plural(installedTools, "GitOps tool", "GitOps tools"))
+		c.ok("found the CRDs of %s for the policies with spec.gitOps.provider: Auto",
+			textutil.Plural(installedTools, "GitOps tool", "GitOps tools"))
 	}
 }

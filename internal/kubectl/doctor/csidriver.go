@@ -18,22 +18,23 @@ import (
 const withoutRotation = "running Pods keep their old files, and KICK cannot see changes in the external secret store"
 
 // checkRotation checks the flags of the Secrets Store CSI driver, whose rotation is off by default.
-func checkRotation(ctx context.Context, e *checker) {
+func checkRotation(ctx context.Context, c *checker) {
 	var list appsv1.DaemonSetList
-	if e.reportError(e.Client.List(ctx, &list), "the DaemonSet of the Secrets Store CSI driver") {
+	if c.reportError(c.Client.List(ctx, &list), "the DaemonSet of the Secrets Store CSI driver") {
 		return
 	}
 	drivers := 0
 	for i := range list.Items {
 		set := &list.Items[i]
 		if at := slices.IndexFunc(set.Spec.Template.Spec.Containers, isDriver); at >= 0 {
-			if drivers++; drivers <= maxReportedWorkloads {
-				checkDriver(ctx, e, set.Namespace+"/"+set.Name, &set.Spec.Template.Spec.Containers[at])
+			drivers++
+			if drivers <= maxReportedWorkloads {
+				checkDriver(ctx, c, set.Namespace+"/"+set.Name, &set.Spec.Template.Spec.Containers[at])
 			}
 		}
 	}
 	if drivers == 0 {
-		e.report(Skipped, "make sure that the driver runs with --enable-secret-rotation",
+		c.report(Skipped, "make sure that the driver runs with --enable-secret-rotation",
 			"cannot check secret rotation in the Secrets Store CSI driver: the driver's DaemonSet was not found")
 	}
 }
@@ -43,15 +44,15 @@ func isDriver(container corev1.Container) bool {
 	return configurable || container.Name == "secrets-store" || strings.Contains(container.Image, "secrets-store/driver")
 }
 
-func checkDriver(ctx context.Context, e *checker, name string, container *corev1.Container) {
+func checkDriver(ctx context.Context, c *checker, name string, container *corev1.Container) {
 	subject := "secret rotation in the Secrets Store CSI driver (DaemonSet " + name + ")"
 	value, set := flagOf(container, "enable-secret-rotation")
 	switch on, err := strconv.ParseBool(cmp.Or(value, strconv.FormatBool(set))); {
 	case err != nil:
-		e.report(Skipped, "make sure that the value is true", "cannot check %s: --enable-secret-rotation is %q", subject, value)
+		c.report(Skipped, "make sure that the value is true", "cannot check %s: --enable-secret-rotation is %q", subject, value)
 		return
 	case !on:
-		e.report(Warning, "set enableSecretRotation=true in the driver's chart, or add its flag --enable-secret-rotation",
+		c.report(Warning, "set enableSecretRotation=true in the driver's chart, or add its flag --enable-secret-rotation",
 			"%s is off: %s", subject, withoutRotation)
 		return
 	}
@@ -61,16 +62,16 @@ func checkDriver(ctx context.Context, e *checker, name string, container *corev1
 		var driver storagev1.CSIDriver
 		driverName, _ := flagOf(container, "drivername")
 		driver.Name = cmp.Or(driverName, "secrets-store.csi.k8s.io")
-		if e.reportError(client.IgnoreNotFound(e.Client.Get(ctx, client.ObjectKeyFromObject(&driver), &driver)), subject) {
+		if c.reportError(client.IgnoreNotFound(c.Client.Get(ctx, client.ObjectKeyFromObject(&driver), &driver)), subject) {
 			return
 		}
 		if !ptr.Deref(driver.Spec.RequiresRepublish, false) {
-			e.report(Warning, "set spec.requiresRepublish: true in the CSIDriver "+driver.Name,
+			c.report(Warning, "set spec.requiresRepublish: true in the CSIDriver "+driver.Name,
 				"%s is off, because the kubelet does not republish its volumes: %s", subject, withoutRotation)
 			return
 		}
 	}
-	e.ok("%s is on", subject)
+	c.ok("%s is on", subject)
 }
 
 // flagOf returns the last value of a flag that is written with an equals sign or alone.

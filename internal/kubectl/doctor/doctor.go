@@ -1,4 +1,4 @@
-// Package doctor diagnoses an installation of KICK. It only reads and makes dry runs. Each problem comes with a remedy. If
+// Package doctor diagnoses an installation of KICK. It only reads and makes dry runs. Each problem comes with a fix. If
 // the user lacks the permission for a check, the doctor says so and does not guess.
 package doctor
 
@@ -21,7 +21,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// Status of a finding.
+// Status of a result.
 type Status string
 
 // The statuses.
@@ -41,7 +41,7 @@ type Result struct {
 	Fix string `json:"remedy,omitempty"`
 }
 
-// Input names an installation, and holds the means to examine it.
+// Input names an installation, and holds the clients to check it.
 type Input struct {
 	// Client needs the types of Kubernetes, KICK and cert-manager in its scheme.
 	Client    client.Client
@@ -55,7 +55,7 @@ type Input struct {
 	Now     func() time.Time
 }
 
-// checker is what the checks share. Each check is a function that adds findings to it.
+// checker is what the checks share. Each check is a function that adds results to the checker.
 type checker struct {
 	Input
 	// manager is set by checkManager, and stays nil if there is none.
@@ -66,9 +66,9 @@ type checker struct {
 	check               string
 }
 
-// Run makes all checks, in an order in which the cause of a problem comes before its effects.
+// Run runs all checks, in an order in which the cause of a problem comes before its effects.
 func Run(ctx context.Context, in Input) []Result {
-	e := &checker{Input: in, policiesByNamespace: map[string][]policy.Policy{}}
+	c := &checker{Input: in, policiesByNamespace: map[string][]policy.Policy{}}
 	for _, check := range []struct {
 		name string
 		run  func(context.Context, *checker)
@@ -92,30 +92,30 @@ func Run(ctx context.Context, in Input) []Result {
 		{"Requests", checkRequests},
 		{"Notifications", checkNotifications},
 	} {
-		e.check = check.name
-		check.run(ctx, e)
+		c.check = check.name
+		check.run(ctx, c)
 	}
-	return e.results
+	return c.results
 }
 
-func (e *checker) report(status Status, fix, format string, args ...any) {
-	e.results = append(e.results, Result{Check: e.check, Status: status, Fix: fix, Detail: fmt.Sprintf(format, args...)})
+func (c *checker) report(status Status, fix, format string, args ...any) {
+	c.results = append(c.results, Result{Check: c.check, Status: status, Fix: fix, Detail: fmt.Sprintf(format, args...)})
 }
 
-func (e *checker) ok(format string, args ...any) { e.report(OK, "", format, args...) }
+func (c *checker) ok(format string, args ...any) { c.report(OK, "", format, args...) }
 
-// reportError reports whether a read has failed, and records that as a finding. A missing permission or a missing CRD counts as not seen;
-// the CRDs have their own check.
-func (e *checker) reportError(err error, what string) bool {
+// reportError reports whether a read has failed, and records the failure as a result. A missing permission or a missing CRD is recorded as
+// Skipped; the CRDs have their own check.
+func (c *checker) reportError(err error, what string) bool {
 	switch {
 	case err == nil:
 		return false
 	case meta.IsNoMatchError(err):
-		e.report(Skipped, crdFix, "cannot check %s: the CRD is not installed", what)
+		c.report(Skipped, crdFix, "cannot check %s: the CRD is not installed", what)
 	case apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err):
-		e.report(Skipped, "run kubectl kick doctor as an administrator", "cannot check %s: you do not have the permission", what)
+		c.report(Skipped, "run kubectl kick doctor as an administrator", "cannot check %s: you do not have the permission", what)
 	default:
-		e.report(Problem, "fix the cause of this error, then run kubectl kick doctor again", "cannot check %s: %v", what, err)
+		c.report(Problem, "fix the cause of this error, then run kubectl kick doctor again", "cannot check %s: %v", what, err)
 	}
 	return true
 }
@@ -124,22 +124,22 @@ func (e *checker) reportError(err error, what string) bool {
 const nameLabel = "app.kubernetes.io/name"
 
 // podSelector selects the Pods of KICK.
-func (e *checker) podSelector() string {
+func (c *checker) podSelector() string {
 	name := "kick"
-	if e.manager != nil {
-		name = cmp.Or(e.manager.Deployment.Spec.Template.Labels[nameLabel], name)
+	if c.manager != nil {
+		name = cmp.Or(c.manager.Deployment.Spec.Template.Labels[nameLabel], name)
 	}
 	return nameLabel + "=" + name
 }
 
 // watches reports whether KICK reads the policies of a namespace. It reads its own namespace too, to mark policies there as stalled.
-func (e *checker) watches(namespace string) bool {
-	return namespace == e.Namespace || e.manager.Watches(namespace)
+func (c *checker) watches(namespace string) bool {
+	return namespace == c.Namespace || c.manager.Watches(namespace)
 }
 
-// HasProblem reports whether any finding is a problem.
+// HasProblem reports whether any result is a problem.
 func HasProblem(results []Result) bool {
-	return slices.ContainsFunc(results, func(f Result) bool { return f.Status == Problem })
+	return slices.ContainsFunc(results, func(r Result) bool { return r.Status == Problem })
 }
 
 var statusLabels = map[Status]string{OK: "ok", Warning: "WARNING", Problem: "PROBLEM", Skipped: "skipped"}
@@ -147,7 +147,7 @@ var statusLabels = map[Status]string{OK: "ok", Warning: "WARNING", Problem: "PRO
 // titles replace names of checks in the text. The JSON keeps the names, because programs match them.
 var titles = map[string]string{"Rights": "Permissions", "Account": "Service account"}
 
-// WriteText writes findings for people.
+// WriteText writes the results as a table.
 func WriteText(out io.Writer, results []Result) error {
 	w := text.NewWriter(out)
 	counts := map[Status]int{}

@@ -50,12 +50,12 @@ type fakeCluster struct {
 	objects   []client.Object
 	version   string
 	resources []*metav1.APIResourceList
-	// denied are the permissions that KICK's account lacks, and hidden the kinds that the user may not see.
+	// denied are the permissions that KICK's account lacks, and forbiddenKinds the kinds that the user may not read.
 	denied         map[string]bool
 	forbiddenKinds map[string]bool
-	// probeErr of the API server to the probe.
+	// probeErr is the API server's response to the dry run of an invalid policy.
 	probeErr error
-	// serviceAccountErr is the answer to the dry runs as KICK's account, which the user may impersonate unless noImpersonation is set.
+	// serviceAccountErr is the response to the dry runs as KICK's account, which the user may impersonate unless noImpersonation is set.
 	serviceAccountErr error
 	noImpersonation   bool
 	// crd is changed before it is returned.
@@ -110,8 +110,8 @@ func healthy(t *testing.T) *fakeCluster {
 		})
 	}
 	mutating := named(&admissionregistrationv1.MutatingWebhookConfiguration{}, "", "kick")
-	trusting := registration.Webhooks[0].ClientConfig
-	mutating.Webhooks = []admissionregistrationv1.MutatingWebhook{{Name: "redirect.kick.dev", ClientConfig: trusting}, {Name: "sources.kick.dev", ClientConfig: trusting}}
+	clientConfig := registration.Webhooks[0].ClientConfig
+	mutating.Webhooks = []admissionregistrationv1.MutatingWebhook{{Name: "redirect.kick.dev", ClientConfig: clientConfig}, {Name: "sources.kick.dev", ClientConfig: clientConfig}}
 	ledger := named(&v1alpha1.KickLedger{SourceNamespace: "shop"}, kickNamespace, "shop")
 	ledger.Records = []v1alpha1.SourceRecord{{Kind: v1alpha1.Secret, Name: "db", Fingerprint: []byte("secret-digest")}}
 	certificate := named(&certmanagerv1.Certificate{}, kickNamespace, "kick-webhook")
@@ -250,9 +250,9 @@ func kindOf(object runtime.Object) string {
 }
 
 var cases = map[string]struct {
-	breaks func(*testing.T, *fakeCluster)
-	sick   bool
-	// says lists phrases that the text must contain, including the remedy.
+	breaks     func(*testing.T, *fakeCluster)
+	hasProblem bool
+	// says lists phrases that the text must contain, including the fix.
 	says []string
 }{
 	"healthy":       {func(*testing.T, *fakeCluster) {}, false, []string{"0 problems", "kick-7d4b is the leader"}},
@@ -345,12 +345,12 @@ var cases = map[string]struct {
 	}, false, []string{"that it does not watch: KickPolicy shop/web", "watchNamespaces"}},
 	"a policy at home": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--watch-namespaces=shop"}
-		astray := named(&v1alpha1.KickPolicy{}, kickNamespace, "web")
-		astray.Status.Conditions = []metav1.Condition{{
+		misplaced := named(&v1alpha1.KickPolicy{}, kickNamespace, "web")
+		misplaced.Status.Conditions = []metav1.Condition{{
 			Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonReservedNamespace,
 			Message: "move the policy",
 		}}
-		h.objects = append(h.objects, astray)
+		h.objects = append(h.objects, misplaced)
 	}, true, []string{"kick-system/web, ReservedNamespace: move the policy"}},
 	"no policy": {func(_ *testing.T, h *fakeCluster) { removeObject[*v1alpha1.KickPolicy](h) }, false, []string{"no policy exists"}},
 	"a request to help": {func(_ *testing.T, h *fakeCluster) {
@@ -376,8 +376,8 @@ func TestTheDoctor(t *testing.T) {
 				t.Fatal(err)
 			}
 			golden.Compare(t, strings.ReplaceAll(name, " ", "-"), out.String())
-			if doctor.HasProblem(results) != tc.sick {
-				t.Errorf("sick: %v, want %v\n%s", doctor.HasProblem(results), tc.sick, &out)
+			if doctor.HasProblem(results) != tc.hasProblem {
+				t.Errorf("has a problem: %v, want %v\n%s", doctor.HasProblem(results), tc.hasProblem, &out)
 			}
 			for _, text := range tc.says {
 				if !strings.Contains(out.String(), text) {
@@ -386,7 +386,7 @@ func TestTheDoctor(t *testing.T) {
 			}
 			for _, result := range results {
 				if result.Status == doctor.Problem && result.Fix == "" {
-					t.Errorf("no remedy for %+v", result)
+					t.Errorf("no fix for %+v", result)
 				}
 			}
 			if strings.Contains(out.String(), "digest") {

@@ -16,40 +16,41 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// checkIntegrations looks for the CRDs and permissions that policies ask for. It says nothing in a cluster that uses none of them.
-func checkIntegrations(ctx context.Context, e *checker) {
-	stored, err := e.policies(ctx)
+// checkIntegrations checks the CRDs and permissions of the integrations that policies enable. It reports nothing in a cluster that uses no
+// integration.
+func checkIntegrations(ctx context.Context, c *checker) {
+	stored, err := c.policies(ctx)
 	if err != nil {
 		return // The check of the policies says why.
 	}
 	for _, f := range integration.All {
 		requiringPolicies := slices.DeleteFunc(slices.Clone(stored), func(p v1alpha1.Policy) bool {
-			return !f.RequestedBy(&p.Terms().Discovery) || !e.watches(p.GetNamespace())
+			return !f.RequestedBy(&p.Terms().Discovery) || !c.watches(p.GetNamespace())
 		})
-		served, err := e.serves(f.Resource)
-		if len(requiringPolicies) > 0 && !e.reportError(err, "the CRDs of "+f.Name) {
-			checkIntegration(ctx, e, f, requiringPolicies, served)
+		served, err := c.serves(f.Resource)
+		if len(requiringPolicies) > 0 && !c.reportError(err, "the CRDs of "+f.Name) {
+			checkIntegration(ctx, c, f, requiringPolicies, served)
 		}
 		if served && f == integration.SecretsStoreCSI && len(requiringPolicies) > 0 {
-			checkRotation(ctx, e)
+			checkRotation(ctx, c)
 		}
 		if served && f == integration.ArgoRollouts {
-			checkArgoRolloutPermissions(ctx, e)
-			reportUnmanagedArgoRollouts(ctx, e, requiringPolicies)
+			checkArgoRolloutPermissions(ctx, c)
+			reportUnmanagedArgoRollouts(ctx, c, requiringPolicies)
 		}
 	}
 }
 
-// serves reports whether the API server serves a resource. The group alone would not do: Argo CD and Argo Rollouts share theirs.
-func (e *checker) serves(resource schema.GroupVersionResource) (bool, error) {
-	list, err := e.Discovery.ServerResourcesForGroupVersion(resource.GroupVersion().String())
+// serves reports whether the API server serves a resource. Checking the API group is not enough: Argo CD and Argo Rollouts share a group.
+func (c *checker) serves(resource schema.GroupVersionResource) (bool, error) {
+	list, err := c.Discovery.ServerResourcesForGroupVersion(resource.GroupVersion().String())
 	if apierrors.IsNotFound(err) {
 		return false, nil
 	}
 	return err == nil && slices.ContainsFunc(list.APIResources, func(r metav1.APIResource) bool { return r.Name == resource.Resource }), err
 }
 
-func checkIntegration(ctx context.Context, e *checker, f *integration.Integration, requiringPolicies []v1alpha1.Policy, served bool) {
+func checkIntegration(ctx context.Context, c *checker, f *integration.Integration, requiringPolicies []v1alpha1.Policy, served bool) {
 	names := make([]string, len(requiringPolicies))
 	for i := range requiringPolicies {
 		names[i] = nameOf(requiringPolicies[i])
@@ -57,27 +58,28 @@ func checkIntegration(ctx context.Context, e *checker, f *integration.Integratio
 	requiredBy := f.Name + ", required by " + textutil.JoinShort(names)
 	switch {
 	case !served:
-		e.report(Problem, f.InstallHint(), "%s: the CRD %s is not installed", requiredBy, f.Resource.GroupResource())
-	case e.checkGranted(ctx, permissionsOf(metav1.NamespaceAll, f.Rules...), requiredBy+": ", f.PermissionHint()):
-		e.ok("%s: the CRD is installed, and KICK has the permissions it needs", requiredBy)
+		c.report(Problem, f.InstallHint(), "%s: the CRD %s is not installed", requiredBy, f.Resource.GroupResource())
+	case c.checkGranted(ctx, permissionsOf(metav1.NamespaceAll, f.Rules...), requiredBy+": ", f.PermissionHint()):
+		c.ok("%s: the CRD is installed, and KICK has the permissions it needs", requiredBy)
 	}
 }
 
-// checkArgoRolloutPermissions matters even if no policy asks for Rollouts.
-func checkArgoRolloutPermissions(ctx context.Context, e *checker) {
+// checkArgoRolloutPermissions checks that KICK may read Argo Rollouts. KICK needs that even if no policy includes their kind.
+func checkArgoRolloutPermissions(ctx context.Context, c *checker) {
 	argoRollouts := integration.ArgoRollouts.Resource
-	e.checkGranted(ctx, permissionsOf(metav1.NamespaceAll, rbacv1.PolicyRule{
+	c.checkGranted(ctx, permissionsOf(metav1.NamespaceAll, rbacv1.PolicyRule{
 		APIGroups: []string{argoRollouts.Group}, Resources: []string{argoRollouts.Resource}, Verbs: []string{"get", "list", "watch"},
 	}), "KICK cannot tell which Deployments an Argo Rollout references with workloadRef: ", rolesFix)
 }
 
-// reportUnmanagedArgoRollouts names the Rollouts that no policy in their reach asks for. That may be meant, so it is no warning.
-func reportUnmanagedArgoRollouts(ctx context.Context, e *checker, requiringPolicies []v1alpha1.Policy) {
-	var left []string
-	for _, namespace := range e.namespaces() {
+// reportUnmanagedArgoRollouts names the Argo Rollouts whose kind no policy for their namespace includes. That may be intended, so it is not
+// a warning.
+func reportUnmanagedArgoRollouts(ctx context.Context, c *checker, requiringPolicies []v1alpha1.Policy) {
+	var unmanaged []string
+	for _, namespace := range c.namespaces() {
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(v1alpha1.ArgoRollout.GroupVersion().WithKind(string(v1alpha1.ArgoRollout) + "List"))
-		if err := e.Client.List(ctx, list, client.InNamespace(namespace)); e.reportError(err, "the Argo Rollouts") {
+		if err := c.Client.List(ctx, list, client.InNamespace(namespace)); c.reportError(err, "the Argo Rollouts") {
 			return
 		}
 		for i := range list.Items {
@@ -86,12 +88,12 @@ func reportUnmanagedArgoRollouts(ctx context.Context, e *checker, requiringPolic
 				return p.GetNamespace() == "" || p.GetNamespace() == argoRollout.GetNamespace()
 			}
 			if !slices.ContainsFunc(requiringPolicies, inScope) {
-				left = append(left, argoRollout.GetNamespace()+"/"+argoRollout.GetName())
+				unmanaged = append(unmanaged, argoRollout.GetNamespace()+"/"+argoRollout.GetName())
 			}
 		}
 	}
-	if f := integration.ArgoRollouts; len(left) > 0 {
-		e.report(OK, "if KICK should restart them, add Rollout to "+f.PolicyField+" of a policy, and "+f.PermissionHint(),
-			"KICK does not restart these Argo Rollouts, because no policy includes their kind: %s", textutil.JoinShort(left))
+	if f := integration.ArgoRollouts; len(unmanaged) > 0 {
+		c.report(OK, "if KICK should restart them, add Rollout to "+f.PolicyField+" of a policy, and "+f.PermissionHint(),
+			"KICK does not restart these Argo Rollouts, because no policy includes their kind: %s", textutil.JoinShort(unmanaged))
 	}
 }

@@ -25,8 +25,8 @@ func TestDoctorReportsMissingIntegrationCRDsAndPermissions(t *testing.T) {
 			})
 		}
 	}
-	denied := func(right string) step { return func(h *fakeCluster) { h.denied[right] = true } }
-	rolloutIn := func(namespace string) step {
+	denied := func(permission string) step { return func(h *fakeCluster) { h.denied[permission] = true } }
+	argoRolloutIn := func(namespace string) step {
 		return func(h *fakeCluster) {
 			argoRollout := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "argoproj.io/v1alpha1", "kind": "Rollout"}}
 			h.objects = append(h.objects, named(argoRollout, namespace, "web"))
@@ -46,23 +46,23 @@ func TestDoctorReportsMissingIntegrationCRDsAndPermissions(t *testing.T) {
 	const rotates = "--enable-secret-rotation"
 	argo := installed(integration.ArgoRollouts)
 	csi := installed(integration.SecretsStoreCSI)
-	asksRollouts := func(h *fakeCluster) {
+	includesArgoRollouts := func(h *fakeCluster) {
 		get[*v1alpha1.KickPolicy](h).Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout}
 	}
 	followsCSI := func(h *fakeCluster) {
 		get[*v1alpha1.KickPolicy](h).Spec.Discovery.SecretsStoreCSI = v1alpha1.SourcesFollow
 	}
-	asksArgoCD := func(h *fakeCluster) { get[*v1alpha1.KickPolicy](h).Spec.GitOps.Provider = v1alpha1.ProviderArgoCD }
+	usesArgoCD := func(h *fakeCluster) { get[*v1alpha1.KickPolicy](h).Spec.GitOps.Provider = v1alpha1.ProviderArgoCD }
 	for name, tc := range map[string]struct {
-		steps []step
-		sick  bool
-		says  []string // none for no finding
+		steps      []step
+		hasProblem bool
+		says       []string // nil for no result
 	}{
 		"installed, and not asked for": {[]step{argo, csi, denied("patch rollouts")}, false, nil},
-		"all there":                    {[]step{argo, asksRollouts, rolloutIn("shop")}, false, []string{"shop/web: the CRD is installed"}},
-		"no CRD":                       {[]step{asksRollouts}, true, []string{"the CRD rollouts.argoproj.io is not installed", "install Argo Rollouts"}},
+		"all there":                    {[]step{argo, includesArgoRollouts, argoRolloutIn("shop")}, false, []string{"shop/web: the CRD is installed"}},
+		"no CRD":                       {[]step{includesArgoRollouts}, true, []string{"the CRD rollouts.argoproj.io is not installed", "install Argo Rollouts"}},
 		"no permission to patch": {
-			[]step{argo, asksRollouts, denied("patch rollouts")}, true, []string{"patch rollouts.argoproj.io", "argoRollouts.enabled"},
+			[]step{argo, includesArgoRollouts, denied("patch rollouts")}, true, []string{"patch rollouts.argoproj.io", "argoRollouts.enabled"},
 		},
 		"no permission for the statuses": {
 			[]step{csi, followsCSI, denied("watch secretproviderclasspodstatuses")}, true, []string{"secretsStoreCSI.enabled"},
@@ -75,10 +75,10 @@ func TestDoctorReportsMissingIntegrationCRDsAndPermissions(t *testing.T) {
 		"rotation by kubelet":           {[]step{csi, followsCSI, driver("v1.6.0", rotates+"=true"), republished}, false, []string{"is on"}},
 		"no republish":                  {[]step{csi, followsCSI, driver("v1.6.0@sha256:1", rotates)}, false, []string{"is off", "requiresRepublish"}},
 		"no permission to see Rollouts": {[]step{argo, denied("list rollouts")}, true, []string{"workloadRef", "list rollouts"}},
-		"Rollouts out of reach": {
-			[]step{argo, asksRollouts, rolloutIn("shop"), rolloutIn("bank")}, false, []string{"their kind: bank/web ", "discovery.kinds"},
+		"Rollouts that no policy includes": {
+			[]step{argo, includesArgoRollouts, argoRolloutIn("shop"), argoRolloutIn("bank")}, false, []string{"their kind: bank/web ", "discovery.kinds"},
 		},
-		"Argo Rollouts are not Argo CD": {[]step{argo, asksArgoCD}, true, nil},
+		"Argo Rollouts are not Argo CD": {[]step{argo, usesArgoCD}, true, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := healthy(t)
@@ -86,18 +86,19 @@ func TestDoctorReportsMissingIntegrationCRDsAndPermissions(t *testing.T) {
 				do(h)
 			}
 			results := doctor.Run(t.Context(), h.input(t))
-			said := ""
+			output := ""
 			for _, result := range results {
 				if result.Check == "Integrations" {
-					said += fmt.Sprintln(result.Detail, result.Fix)
+					output += fmt.Sprintln(result.Detail, result.Fix)
 				}
 			}
-			if doctor.HasProblem(results) != tc.sick || tc.says == nil && said != "" {
-				t.Errorf("findings: %+v", results)
+			unexpected := tc.says == nil && output != ""
+			if doctor.HasProblem(results) != tc.hasProblem || unexpected {
+				t.Errorf("results: %+v", results)
 			}
 			for _, text := range tc.says {
-				if !strings.Contains(said, text) {
-					t.Errorf("does not say %q: %s", text, said)
+				if !strings.Contains(output, text) {
+					t.Errorf("does not say %q: %s", text, output)
 				}
 			}
 		})

@@ -17,20 +17,20 @@ import (
 )
 
 // checkProgress shows how far the background checks have come, if the leader has reported on them in the last minute.
-func checkProgress(ctx context.Context, e *checker) {
+func checkProgress(ctx context.Context, c *checker) {
 	lease := &coordinationv1.Lease{}
-	err := e.Client.Get(ctx, client.ObjectKey{Namespace: e.Namespace, Name: v1alpha1.ProgressLease}, lease)
-	if at := lease.Spec.RenewTime; err == nil && at != nil && e.Now().Sub(at.Time) < time.Minute { // checkLeader reports an error.
-		e.ok("%s background checks of Secrets, ConfigMaps and workloads are done; KICK handles new changes first",
+	err := c.Client.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: v1alpha1.ProgressLease}, lease)
+	if at := lease.Spec.RenewTime; err == nil && at != nil && c.Now().Sub(at.Time) < time.Minute { // checkLeader reports an error.
+		c.ok("%s background checks of Secrets, ConfigMaps and workloads are done; KICK handles new changes first",
 			lease.Annotations[v1alpha1.ProgressAnnotation])
 	}
 }
 
 // checkMemory warns of a replica that ran out of memory, or uses more than four fifths of its limit.
-func checkMemory(ctx context.Context, e *checker) {
+func checkMemory(ctx context.Context, c *checker) {
 	var pods corev1.PodList
-	if e.manager == nil || e.reportError(e.Client.List(ctx, &pods, client.InNamespace(e.Namespace),
-		client.MatchingLabels(e.manager.Deployment.Spec.Template.Labels)), "KICK's Pods") {
+	if c.manager == nil || c.reportError(c.Client.List(ctx, &pods, client.InNamespace(c.Namespace),
+		client.MatchingLabels(c.manager.Deployment.Spec.Template.Labels)), "KICK's Pods") {
 		return
 	}
 	for _, pod := range pods.Items {
@@ -42,12 +42,12 @@ func checkMemory(ctx context.Context, e *checker) {
 		}
 		for _, status := range pod.Status.ContainerStatuses {
 			if last := status.LastTerminationState.Terminated; status.Name == manager.Name && last != nil && last.Reason == "OOMKilled" {
-				e.report(Warning, fix, "%s was OOMKilled at %s; container restarts: %d", pod.Name,
+				c.report(Warning, fix, "%s was OOMKilled at %s; container restarts: %d", pod.Name,
 					last.FinishedAt.UTC().Format(time.RFC3339), status.RestartCount)
 			}
 		}
-		if used := memoryUsage(ctx, e, &pod) >> 20; limit > 0 && used > limit*4/5 {
-			e.report(Warning, fix, "%s uses %d MiB of its %d MiB memory limit", pod.Name, used, limit)
+		if used := memoryUsage(ctx, c, &pod) >> 20; limit > 0 && used > limit*4/5 {
+			c.report(Warning, fix, "%s uses %d MiB of its %d MiB memory limit", pod.Name, used, limit)
 		}
 	}
 }
@@ -58,10 +58,10 @@ func managerContainer(pod *corev1.PodSpec) corev1.Container {
 }
 
 // memoryUsage is the working set of the manager in bytes. It is zero if the Metrics API, which is optional, does not answer.
-func memoryUsage(ctx context.Context, e *checker, pod *corev1.Pod) int64 {
+func memoryUsage(ctx context.Context, c *checker, pod *corev1.Pod) int64 {
 	metrics := &unstructured.Unstructured{}
 	metrics.SetGroupVersionKind(schema.GroupVersionKind{Group: "metrics.k8s.io", Version: "v1beta1", Kind: "PodMetrics"})
-	_ = e.Client.Get(ctx, client.ObjectKeyFromObject(pod), metrics)
+	_ = c.Client.Get(ctx, client.ObjectKeyFromObject(pod), metrics)
 	containers, _, _ := unstructured.NestedSlice(metrics.Object, "containers")
 	for _, container := range containers {
 		if fields, _ := container.(map[string]any); fields["name"] == managerContainer(&pod.Spec).Name {

@@ -15,7 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
 )
 
-// linesOf returns the findings of one check.
+// linesOf returns the results of one check.
 func linesOf(t *testing.T, h *fakeCluster, check string) (lines string) {
 	t.Helper()
 	for _, result := range doctor.Run(t.Context(), h.input(t)) {
@@ -44,7 +44,8 @@ func TestTheDoctorWarnsOfTooLittleMemory(t *testing.T) {
 	} {
 		h := healthy(t)
 		pod := named(&corev1.Pod{}, kickNamespace, "kick-a")
-		get[*appsv1.Deployment](h).Spec.Template.Labels, pod.Labels = map[string]string{"app": "kick"}, map[string]string{"app": tc.app}
+		get[*appsv1.Deployment](h).Spec.Template.Labels = map[string]string{"app": "kick"}
+		pod.Labels = map[string]string{"app": tc.app}
 		pod.Spec.Containers = []corev1.Container{{Name: "proxy"}, {Name: "manager", Resources: corev1.ResourceRequirements{
 			Limits: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(tc.limit)},
 		}}}

@@ -14,10 +14,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// checkManifests warns of managed workloads whose manifests conflict with KICK's restarts. It has one finding for each cause.
-func checkManifests(ctx context.Context, e *checker) {
-	all, err := (&workload.Client{Live: e.Client}).InNamespace(ctx, metav1.NamespaceAll)
-	if e.reportError(err, "the workloads of all namespaces") {
+// checkManifests warns of managed workloads whose manifests conflict with KICK's restarts. It reports one result for each cause.
+func checkManifests(ctx context.Context, c *checker) {
+	all, err := (&workload.Client{Live: c.Client}).InNamespace(ctx, metav1.NamespaceAll)
+	if c.reportError(err, "the workloads of all namespaces") {
 		return
 	}
 	affected := map[gitops.ManifestConflict][]string{}
@@ -26,8 +26,8 @@ func checkManifests(ctx context.Context, e *checker) {
 		if conflict.Cause == "" {
 			continue
 		}
-		policies, read := e.policiesIn(ctx, w.Key.Namespace)
-		if !read {
+		policies, ok := c.policiesIn(ctx, w.Key.Namespace)
+		if !ok {
 			return
 		}
 		if slices.ContainsFunc(policies, func(p policy.Policy) bool { return p.AppliesTo(w.ForPolicy(), policies) }) {
@@ -36,6 +36,6 @@ func checkManifests(ctx context.Context, e *checker) {
 	}
 	byCause := func(a, b gitops.ManifestConflict) int { return strings.Compare(a.Cause, b.Cause) }
 	for _, conflict := range slices.SortedFunc(maps.Keys(affected), byCause) {
-		e.report(Warning, conflict.Remedy, "%s: %s", textutil.JoinShort(affected[conflict]), conflict.Cause)
+		c.report(Warning, conflict.Remedy, "%s: %s", textutil.JoinShort(affected[conflict]), conflict.Cause)
 	}
 }

@@ -22,6 +22,6 @@ func TestTheDoctorWarnsOfTheManifestsOfManagedWorkloads(t *testing.T) {
 	}
 	found := slices.DeleteFunc(doctor.Run(t.Context(), h.input(t)), func(f doctor.Result) bool { return f.Check != "Manifests" })
 	if len(found) != 1 || !strings.HasPrefix(found[0].Detail, "deployment/web in namespace managed: the manifest has an empty annotations:") {
-		t.Errorf("the findings are %+v", found)
+		t.Errorf("the results are %+v", found)
 	}
 }

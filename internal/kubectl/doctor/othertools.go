@@ -19,8 +19,8 @@ import (
 
 // checkOtherTools says when Reloader or Wave runs beside KICK, which workloads a change may then restart twice, and what
 // Reloader has left paused.
-func checkOtherTools(ctx context.Context, e *checker) {
-	all, err := (&workload.Client{Live: e.Client}).InNamespace(ctx, metav1.NamespaceAll)
+func checkOtherTools(ctx context.Context, c *checker) {
+	all, err := (&workload.Client{Live: c.Client}).InNamespace(ctx, metav1.NamespaceAll)
 	if err != nil {
 		return // The check of the manifests has reported it.
 	}
@@ -31,14 +31,14 @@ func checkOtherTools(ctx context.Context, e *checker) {
 		}
 	}
 	var infos corev1.ConfigMapList
-	_ = e.Client.List(ctx, &infos, client.MatchingFields{"metadata.name": migrate.MetaInfoConfigMap}) // The Deployments suffice without it.
-	reloaders := migrate.Find(ctx, e.Client, infos.Items, deployments, true)
+	_ = c.Client.List(ctx, &infos, client.MatchingFields{"metadata.name": migrate.MetaInfoConfigMap}) // The Deployments suffice without it.
+	reloaders := migrate.Find(ctx, c.Client, infos.Items, deployments, true)
 	for i := range reloaders {
 		if reloader := &reloaders[i]; reloader.Deployment != nil {
-			e.checkDoubleRestarts(ctx, v1alpha1.Reloader, reloader.Deployment, all, func(w *workload.Workload) bool {
+			c.checkDoubleRestarts(ctx, v1alpha1.Reloader, reloader.Deployment, all, func(w *workload.Workload) bool {
 				var namespace corev1.Namespace
 				if reloader.SelectsNamespaces() {
-					_ = e.Client.Get(ctx, client.ObjectKey{Name: w.Key.Namespace}, &namespace) // Unknown labels count as selected.
+					_ = c.Client.Get(ctx, client.ObjectKey{Name: w.Key.Namespace}, &namespace) // Unknown labels count as selected.
 				}
 				return reloader.Restarts(migrate.WorkloadOf(w), namespace.Labels)
 			})
@@ -46,49 +46,54 @@ func checkOtherTools(ctx context.Context, e *checker) {
 	}
 	for _, deployment := range deployments {
 		if migrate.IsWave(deployment) {
-			e.checkDoubleRestarts(ctx, v1alpha1.Wave, deployment, all, func(w *workload.Workload) bool { return migrate.WorkloadOf(w).RestartedByWave() })
+			restarts := func(w *workload.Workload) bool { return migrate.WorkloadOf(w).RestartedByWave() }
+			c.checkDoubleRestarts(ctx, v1alpha1.Wave, deployment, all, restarts)
 		}
 	}
-	e.checkPausedByReloader(all, append(reloaders, migrate.Reloader{ReloaderAnnotations: compat.DefaultReloaderAnnotations()}))
+	c.checkPausedByReloader(all, append(reloaders, migrate.Reloader{ReloaderAnnotations: compat.DefaultReloaderAnnotations()}))
 }
 
 // checkPausedByReloader names the Deployments that only Reloader would resume.
-func (e *checker) checkPausedByReloader(all []*workload.Workload, reloaders []migrate.Reloader) {
+func (c *checker) checkPausedByReloader(all []*workload.Workload, reloaders []migrate.Reloader) {
 	var paused []string
 	for _, w := range all {
-		seen := migrate.WorkloadOf(w)
-		if slices.ContainsFunc(reloaders, func(r migrate.Reloader) bool { return r.HasPaused(seen) }) {
+		candidate := migrate.WorkloadOf(w)
+		if slices.ContainsFunc(reloaders, func(r migrate.Reloader) bool { return r.HasPaused(candidate) }) {
 			paused = append(paused, displayName(w.Key))
 		}
 	}
-	if slices.Sort(paused); len(paused) > 0 {
-		e.report(Warning, "run: kubectl rollout resume deployment/NAME -n NAMESPACE",
+	slices.Sort(paused)
+	if len(paused) > 0 {
+		c.report(Warning, "run: kubectl rollout resume deployment/NAME -n NAMESPACE",
 			"Reloader has paused %s; KICK does not restart a paused Deployment, and only Reloader resumes it automatically",
 			textutil.JoinShort(paused))
 	}
 }
 
-func (e *checker) checkDoubleRestarts(
-	ctx context.Context, tool v1alpha1.Tool, toolDeployment *appsv1.Deployment, all []*workload.Workload, restarts func(*workload.Workload) bool,
+func (c *checker) checkDoubleRestarts(
+	ctx context.Context, tool v1alpha1.Tool, toolDeployment *appsv1.Deployment, all []*workload.Workload,
+	restarts func(*workload.Workload) bool,
 ) {
 	if toolDeployment.Status.Replicas == 0 {
 		return
 	}
 	var shared []string
 	for _, w := range all {
-		policies, read := e.policiesIn(ctx, w.Key.Namespace)
-		if !read {
+		policies, ok := c.policiesIn(ctx, w.Key.Namespace)
+		if !ok {
 			return
 		}
-		if scope := policy.EffectiveFor(policies, w.ForPolicy()); scope.Managed() && !scope.DryRun() && restarts(w) {
+		if effective := policy.EffectiveFor(policies, w.ForPolicy()); effective.Managed() && !effective.DryRun() && restarts(w) {
 			shared = append(shared, displayName(w.Key))
 		}
 	}
-	if slices.Sort(shared); len(shared) == 0 {
-		e.ok("%s runs in namespace %s, but does not restart any workload that KICK restarts", tool, toolDeployment.Namespace)
+	slices.Sort(shared)
+	if len(shared) == 0 {
+		c.ok("%s runs in namespace %s, but does not restart any workload that KICK restarts", tool, toolDeployment.Namespace)
 		return
 	}
-	e.report(Warning, "uninstall "+string(tool)+", or run: kubectl scale deployment/"+toolDeployment.Name+" -n "+toolDeployment.Namespace+" --replicas=0",
+	c.report(Warning,
+		"uninstall "+string(tool)+", or run: kubectl scale deployment/"+toolDeployment.Name+" -n "+toolDeployment.Namespace+" --replicas=0",
 		"%[1]s runs in namespace %[2]s, so both %[1]s and KICK restart %[3]s; %[1]s also bypasses KICK's maintenance windows",
 		tool, toolDeployment.Namespace, textutil.JoinShort(shared))
 }

@@ -38,15 +38,16 @@ func TestTheDoctorSaysWhenBothToolsRun(t *testing.T) {
 		web.Annotations = map[string]string{tc.annotation: "true"}
 		get[*v1alpha1.KickPolicy](h).Spec.DryRun = tc.dryRun
 		h.objects = append(h.objects, tool, web)
-		said := ""
+		output := ""
 		for _, result := range doctor.Run(t.Context(), h.input(t)) {
 			if result.Check == "Other tools" {
-				said += fmt.Sprintln(result.Status, result.Detail)
+				output += fmt.Sprintln(result.Status, result.Detail)
 			}
 		}
 		status, detail, _ := strings.Cut(tc.says, " .* ")
-		if !strings.HasPrefix(said, status) || !strings.Contains(said, detail) || tc.says == "" && said != "" {
-			t.Errorf("%s: says %q, want %q", name, said, tc.says)
+		unexpected := tc.says == "" && output != ""
+		if !strings.HasPrefix(output, status) || !strings.Contains(output, detail) || unexpected {
+			t.Errorf("%s: says %q, want %q", name, output, tc.says)
 		}
 	}
 }
@@ -58,9 +59,9 @@ func TestTheDoctorNamesADeploymentThatReloaderLeftPaused(t *testing.T) {
 		web.Annotations = map[string]string{annotation: "2026-01-01T00:00:00Z"}
 		web.Spec.Paused = true
 		h.objects = append(h.objects, web)
-		said := fmt.Sprint(doctor.Run(t.Context(), h.input(t)))
-		if strings.Contains(said, "Reloader has paused deployment/web in namespace shop") != want {
-			t.Errorf("%s: says %s", annotation, said)
+		output := fmt.Sprint(doctor.Run(t.Context(), h.input(t)))
+		if strings.Contains(output, "Reloader has paused deployment/web in namespace shop") != want {
+			t.Errorf("%s: says %s", annotation, output)
 		}
 	}
 }

@@ -18,36 +18,36 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// permission is something that KICK has to be allowed. Without a namespace, KICK needs it wherever it works.
+// permission is an RBAC permission that KICK needs. Without a namespace, KICK needs it in every namespace that it watches.
 type permission authorizationv1.ResourceAttributes
 
 func (p permission) String() string {
 	return p.Verb + " " + schema.GroupResource{Group: p.Group, Resource: path.Join(p.Resource, p.Subresource)}.String()
 }
 
-// optionalAPIGroups are the API groups that KICK only needs beside other tools, and for metrics and webhooks.
+// optionalAPIGroups are the API groups that KICK only needs together with other tools, and for metrics and webhooks.
 var optionalAPIGroups = []string{
 	"argoproj.io", "kustomize.toolkit.fluxcd.io", "helm.toolkit.fluxcd.io", "authentication.k8s.io", "authorization.k8s.io",
 }
 
 // requiredPermissions returns the permissions of the generated roles that this installation needs.
-func (e *checker) requiredPermissions() (all []permission) {
+func (c *checker) requiredPermissions() (all []permission) {
 	decoder := utilyaml.NewYAMLOrJSONDecoder(bytes.NewReader(config.Roles), 4096)
 	for {
-		var role rbacv1.ClusterRole // A Role has the same shape.
+		var role rbacv1.ClusterRole // A Role has the same fields.
 		if err := decoder.Decode(&role); err != nil {
-			break // The end.
+			break // All roles are read.
 		}
 		namespace := metav1.NamespaceAll
 		if role.Kind == "Role" {
-			namespace = e.Namespace
+			namespace = c.Namespace
 		}
 		all = append(all, permissionsOf(namespace, role.Rules...)...)
 	}
-	if e.manager.WithoutSecrets() {
-		all = slices.DeleteFunc(all, func(p permission) bool { return p.Resource == "secrets" && p.Namespace != e.Namespace })
+	if c.manager.WithoutSecrets() {
+		all = slices.DeleteFunc(all, func(p permission) bool { return p.Resource == "secrets" && p.Namespace != c.Namespace })
 	}
-	if e.manager.Watched() != nil {
+	if c.manager.Watched() != nil {
 		clusterWide := []string{"clusterkickpolicies", "namespaces", "nodes"} // No Role can grant them.
 		all = slices.DeleteFunc(all, func(p permission) bool { return slices.Contains(clusterWide, p.Resource) })
 	}
@@ -57,7 +57,7 @@ func (e *checker) requiredPermissions() (all []permission) {
 func permissionsOf(namespace string, rules ...rbacv1.PolicyRule) (all []permission) {
 	for _, rule := range rules {
 		if len(rule.ResourceNames) > 0 {
-			continue // Only for the readiness of installations of the whole cluster.
+			continue // Such a rule is only for the readiness check of a cluster-wide installation.
 		}
 		for _, group := range rule.APIGroups {
 			for _, resource := range rule.Resources {
@@ -74,43 +74,44 @@ func permissionsOf(namespace string, rules ...rbacv1.PolicyRule) (all []permissi
 const rolesFix = "run helm upgrade with your current chart and values to restore KICK's RBAC roles and bindings"
 
 // checkPermissions asks the API server whether KICK's service account has the needed permissions.
-func checkPermissions(ctx context.Context, e *checker) {
-	if e.manager == nil {
-		e.report(Skipped, "", "cannot check the permissions of KICK's service account: the check needs KICK's Deployment")
+func checkPermissions(ctx context.Context, c *checker) {
+	if c.manager == nil {
+		c.report(Skipped, "", "cannot check the permissions of KICK's service account: the check needs KICK's Deployment")
 		return
 	}
-	if e.manager.WithoutSecrets() {
-		e.report(OK, "after you change a Secret, run kubectl kick restart for each workload that uses it",
+	if c.manager.WithoutSecrets() {
+		c.report(OK, "after you change a Secret, run kubectl kick restart for each workload that uses it",
 			"%s: changes to Secrets restart nothing, and KICK cannot send notifications or see Helm releases that are stored in Secrets",
 			policy.SecretsNotFollowed)
 	}
-	if needed := e.requiredPermissions(); e.checkGranted(ctx, needed, "", rolesFix) {
-		e.ok("%s has the %d RBAC permissions it needs", e.serviceAccountUser(), len(needed))
+	if needed := c.requiredPermissions(); c.checkGranted(ctx, needed, "", rolesFix) {
+		c.ok("%s has the %d RBAC permissions it needs", c.serviceAccountUser(), len(needed))
 	}
 }
 
-// namespaces lists where KICK works. The empty name stands for all.
-func (e *checker) namespaces() []string {
-	if watched := e.manager.Watched(); watched != nil {
+// namespaces lists the namespaces that KICK watches. The empty name stands for all namespaces.
+func (c *checker) namespaces() []string {
+	if watched := c.manager.Watched(); watched != nil {
 		return watched
 	}
 	return []string{metav1.NamespaceAll}
 }
 
-// checkGranted reports whether KICK is known to have some permissions. It records the missing ones as a problem that begins with the prefix.
-func (e *checker) checkGranted(ctx context.Context, needed []permission, prefix, fix string) bool {
-	if e.manager == nil {
+// checkGranted reports whether KICK is known to have some permissions. It records the missing permissions as a problem that begins with the
+// prefix.
+func (c *checker) checkGranted(ctx context.Context, needed []permission, prefix, fix string) bool {
+	if c.manager == nil {
 		return false // checkPermissions says why.
 	}
 	var missing []string
 	for _, p := range needed {
-		where := e.namespaces()
+		where := c.namespaces()
 		if p.Namespace != "" {
 			where = []string{p.Namespace}
 		}
 		for _, p.Namespace = range where {
-			switch allowed, err := e.isAllowed(ctx, p); {
-			case e.reportError(err, "the permissions of "+e.serviceAccountUser()):
+			switch allowed, err := c.isAllowed(ctx, p); {
+			case c.reportError(err, "the permissions of "+c.serviceAccountUser()):
 				return false
 			case allowed:
 			case p.Namespace == metav1.NamespaceAll:
@@ -121,21 +122,22 @@ func (e *checker) checkGranted(ctx context.Context, needed []permission, prefix,
 		}
 	}
 	if len(missing) > 0 {
-		e.report(Problem, fix, "%s%s lacks the permission to %s", prefix, e.serviceAccountUser(), strings.Join(missing, ", "))
+		c.report(Problem, fix, "%s%s lacks the permission to %s", prefix, c.serviceAccountUser(), strings.Join(missing, ", "))
 	}
 	return len(missing) == 0
 }
 
-func (e *checker) isAllowed(ctx context.Context, p permission) (bool, error) {
+func (c *checker) isAllowed(ctx context.Context, p permission) (bool, error) {
 	review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
-		User: e.serviceAccountUser(), Groups: []string{"system:serviceaccounts", "system:serviceaccounts:" + e.Namespace, "system:authenticated"},
+		User:               c.serviceAccountUser(),
+		Groups:             []string{"system:serviceaccounts", "system:serviceaccounts:" + c.Namespace, "system:authenticated"},
 		ResourceAttributes: (*authorizationv1.ResourceAttributes)(&p),
 	}}
-	err := e.Client.Create(ctx, review)
+	err := c.Client.Create(ctx, review)
 	return review.Status.Allowed, err
 }
 
 // serviceAccountUser is the user name of KICK's service account.
-func (e *checker) serviceAccountUser() string {
-	return fmt.Sprintf("system:serviceaccount:%s:%s", e.Namespace, e.manager.Deployment.Spec.Template.Spec.ServiceAccountName)
+func (c *checker) serviceAccountUser() string {
+	return fmt.Sprintf("system:serviceaccount:%s:%s", c.Namespace, c.manager.Deployment.Spec.Template.Spec.ServiceAccountName)
 }

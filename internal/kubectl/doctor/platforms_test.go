@@ -22,7 +22,7 @@ func (h *fakeCluster) output(t *testing.T) string {
 
 func TestUnreachableWebhookReportsPortAndBothFixes(t *testing.T) {
 	const call = `failed calling webhook "kickpolicy.kick.dev": Post "https://kick-webhook.kick-system.svc:443/validate?timeout=10s": `
-	for answer, unreachable := range map[string]bool{
+	for response, unreachable := range map[string]bool{
 		call + "context deadline exceeded":                                            true,
 		call + "dial tcp 10.4.0.7:9444: i/o timeout":                                  true,
 		call + "request canceled (Client.Timeout exceeded while awaiting headers)":    true,
@@ -32,12 +32,12 @@ func TestUnreachableWebhookReportsPortAndBothFixes(t *testing.T) {
 		call + "tls: failed to verify certificate: x509: signed by unknown authority": false,
 	} {
 		h := healthy(t)
-		h.probeErr = errors.New(answer)
+		h.probeErr = errors.New(response)
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--webhook-port=9444"}
-		said := h.output(t)
+		output := h.output(t)
 		for _, advice := range []string{"port 9444", "firewall", "webhook.port: 10250", "hostNetwork: true"} {
-			if strings.Contains(said, advice) != unreachable {
-				t.Errorf("after %q, want %q in the output: %t\n%s", answer, advice, unreachable, said)
+			if strings.Contains(output, advice) != unreachable {
+				t.Errorf("after %q, want %q in the output: %t\n%s", response, advice, unreachable, output)
 			}
 		}
 	}
@@ -48,7 +48,7 @@ func TestForbiddenClusterPoliciesDoNotCountAsNone(t *testing.T) {
 	removeObject[*v1alpha1.KickPolicy](h)
 	h.forbiddenKinds["clusterkickpolicies"] = true
 	get[*appsv1.Deployment](h).Name = "restarter"
-	if said := h.output(t); !strings.Contains(said, "restarter-cluster-view") || strings.Contains(said, "no policy exists") {
-		t.Errorf("want the role to bind, and no claim that there is no policy:\n%s", said)
+	if output := h.output(t); !strings.Contains(output, "restarter-cluster-view") || strings.Contains(output, "no policy exists") {
+		t.Errorf("want the role to bind, and no claim that there is no policy:\n%s", output)
 	}
 }

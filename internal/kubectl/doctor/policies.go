@@ -15,25 +15,25 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// policies lists the policies of both kinds. The check of the CRDs reports a missing kind of cluster policies.
-func (e *checker) policies(ctx context.Context) ([]v1alpha1.Policy, error) {
-	stored, err := (&facts.Resolver{Cache: e.Client}).ListPolicies(ctx, metav1.NamespaceAll)
+// policies lists the policies of both kinds. If the CRD of ClusterKickPolicy is missing, checkCRDs reports it.
+func (c *checker) policies(ctx context.Context) ([]v1alpha1.Policy, error) {
+	stored, err := (&facts.Resolver{Cache: c.Client}).ListPolicies(ctx, metav1.NamespaceAll)
 	if meta.IsNoMatchError(err) || apierrors.IsForbidden(err) {
-		stored, err = (&facts.Resolver{Cache: e.Client, WatchedNamespaces: []string{}}).ListPolicies(ctx, metav1.NamespaceAll)
+		stored, err = (&facts.Resolver{Cache: c.Client, WatchedNamespaces: []string{}}).ListPolicies(ctx, metav1.NamespaceAll)
 	}
 	return stored, err
 }
 
 // policiesIn returns the policies that KICK applies in a namespace, and records a failure.
-func (e *checker) policiesIn(ctx context.Context, namespace string) (policies []policy.Policy, read bool) {
-	if policies, read = e.policiesByNamespace[namespace]; read || !e.watches(namespace) {
+func (c *checker) policiesIn(ctx context.Context, namespace string) (policies []policy.Policy, ok bool) {
+	if policies, cached := c.policiesByNamespace[namespace]; cached || !c.watches(namespace) {
 		return policies, true
 	}
-	policies, err := (&facts.Resolver{Cache: e.Client, OwnNamespace: e.Namespace}).Policies(ctx, namespace)
-	if e.reportError(err, "the policies of namespace "+namespace) {
+	policies, err := (&facts.Resolver{Cache: c.Client, OwnNamespace: c.Namespace}).Policies(ctx, namespace)
+	if c.reportError(err, "the policies of namespace "+namespace) {
 		return nil, false
 	}
-	e.policiesByNamespace[namespace] = policies
+	c.policiesByNamespace[namespace] = policies
 	return policies, true
 }
 
@@ -43,95 +43,98 @@ func nameOf(object v1alpha1.Policy) string {
 }
 
 // checkPolicies looks for policies that the user has to fix.
-func checkPolicies(ctx context.Context, e *checker) {
-	forbidden := e.watches(metav1.NamespaceAll) && apierrors.IsForbidden(e.Client.List(ctx, &v1alpha1.ClusterKickPolicyList{}))
+func checkPolicies(ctx context.Context, c *checker) {
+	forbidden := c.watches(metav1.NamespaceAll) && apierrors.IsForbidden(c.Client.List(ctx, &v1alpha1.ClusterKickPolicyList{}))
 	if forbidden {
-		e.report(Skipped, e.manager.PolicyReaderHint(), "cannot check ClusterKickPolicies: you may not list them")
+		c.report(Skipped, c.manager.PolicyReaderHint(), "cannot check ClusterKickPolicies: you may not list them")
 	}
-	stored, err := e.policies(ctx)
-	if e.reportError(err, "the policies of all namespaces") {
+	stored, err := c.policies(ctx)
+	if c.reportError(err, "the policies of all namespaces") {
 		return
 	}
-	bad := 0
-	outside := []string{}
+	stalledCount := 0
+	unwatched := []string{}
 	activeByKind := map[string]int{}
 	for _, object := range stored {
 		switch stalled := meta.FindStatusCondition(object.State().Conditions, v1alpha1.ConditionStalled); {
-		case object.GetNamespace() == "" && !e.watches(metav1.NamespaceAll):
-			e.report(Warning, "install KICK without watchNamespaces, or create a KickPolicy in each namespace",
+		case object.GetNamespace() == "" && !c.watches(metav1.NamespaceAll):
+			c.report(Warning, "install KICK without watchNamespaces, or create a KickPolicy in each namespace",
 				"%s has no effect: KICK is installed for some namespaces only", nameOf(object))
-		case !e.watches(object.GetNamespace()):
-			outside = append(outside, nameOf(object))
+		case !c.watches(object.GetNamespace()):
+			unwatched = append(unwatched, nameOf(object))
 		case stalled != nil && stalled.Status == metav1.ConditionTrue:
-			bad++
-			e.report(Problem, "fix the policy; you can check it before you apply it with kubectl kick preview -f FILE",
+			stalledCount++
+			c.report(Problem, "fix the policy; you can check it before you apply it with kubectl kick preview -f FILE",
 				"%s, %s: %s", nameOf(object), stalled.Reason, stalled.Message)
 		default:
 			activeByKind[object.PolicyKind()]++
-			checkPolicyWarnings(e, nameOf(object), object.State().Conditions)
-			reportBlockingClusterPolicy(e, object)
+			checkPolicyWarnings(c, nameOf(object), object.State().Conditions)
+			reportBlockingClusterPolicy(c, object)
 			if cluster, is := object.(*v1alpha1.ClusterKickPolicy); is && !cluster.Spec.DryRun {
-				reportBypasses(e, cluster)
+				reportBypasses(c, cluster)
 			}
 		}
 	}
-	if len(outside) > 0 {
-		e.report(Warning, "add the namespace to the chart value watchNamespaces, unless another KICK installation watches it",
-			"this KICK installation ignores policies in namespaces that it does not watch: %s", textutil.JoinShort(outside))
+	if len(unwatched) > 0 {
+		c.report(Warning, "add the namespace to the chart value watchNamespaces, unless another KICK installation watches it",
+			"this KICK installation ignores policies in namespaces that it does not watch: %s", textutil.JoinShort(unwatched))
 	}
 	switch {
 	case len(stored) == 0 && !forbidden:
-		e.report(Warning, "create a KickPolicy; kubectl kick preview -f FILE shows what it would do",
+		c.report(Warning, "create a KickPolicy; kubectl kick preview -f FILE shows what it would do",
 			"no policy exists, so KICK restarts nothing")
-	case bad == 0 && len(activeByKind) > 0:
-		reportActivePolicies(e, activeByKind[v1alpha1.KindPolicy], activeByKind[v1alpha1.KindClusterPolicy])
+	case stalledCount == 0 && len(activeByKind) > 0:
+		reportActivePolicies(c, activeByKind[v1alpha1.KindPolicy], activeByKind[v1alpha1.KindClusterPolicy])
 	}
 }
 
-// reportBlockingClusterPolicy names a cluster policy that blocks all its restarts. That is not an error, but it explains why nothing restarts.
-func reportBlockingClusterPolicy(e *checker, object v1alpha1.Policy) {
+// reportBlockingClusterPolicy names a cluster policy that blocks all its restarts. That is not an error, but it explains why nothing
+// restarts.
+func reportBlockingClusterPolicy(c *checker, object v1alpha1.Policy) {
 	parsed, _ := policy.Parse(object) // A policy with errors is reported as stalled.
-	switch freeze := parsed.Schedule.DescribeFreeze(e.Now()); {
+	switch freeze := parsed.Schedule.DescribeFreeze(c.Now()); {
 	case !parsed.Cluster:
 	case parsed.Suspended:
-		e.ok("%s is suspended, so restarts of the workloads that it selects wait", nameOf(object))
+		c.ok("%s is suspended, so restarts of the workloads that it selects wait", nameOf(object))
 	case freeze != "" && !parsed.DryRun:
-		e.ok("%s is %s", nameOf(object), freeze)
+		c.ok("%s is %s", nameOf(object), freeze)
 	}
 }
 
-// reportBypasses says how a namespace can get past a cluster policy. An override that the writer has chosen is no warning.
-func reportBypasses(e *checker, object *v1alpha1.ClusterKickPolicy) {
+// reportBypasses says how the users of a namespace can bypass a cluster policy. An override permission that the policy's author has set
+// explicitly is not a warning.
+func reportBypasses(c *checker, object *v1alpha1.ClusterKickPolicy) {
 	spec := &object.Spec
 	windows := len(spec.Schedule.Windows) > 0
-	if spec.Discovery == nil && (windows || spec.Suspend) {
-		e.ok("%s has no spec.discovery, so it only restricts workloads that another policy manages", nameOf(object))
+	blocksRestarts := windows || spec.Suspend
+	if spec.Discovery == nil && blocksRestarts {
+		c.ok("%s has no spec.discovery, so it only restricts workloads that another policy manages", nameOf(object))
 	}
-	const passes = "%s can be bypassed with kubectl kick restart --override by users who have the override permission in their own " +
-		"namespace, for example through a RoleBinding to cluster-admin or to a role with wildcards"
+	const bypassMessage = "%s can be bypassed with kubectl kick restart --override by users who have the override permission " +
+		"in their own namespace, for example through a RoleBinding to cluster-admin or to a role with wildcards"
 	switch {
 	case spec.OverrideRight == v1alpha1.OverrideInCluster:
 	case spec.OverrideRight == v1alpha1.OverrideInNamespace:
-		e.ok(passes, nameOf(object))
+		c.ok(bypassMessage, nameOf(object))
 	case windows || spec.Restart.Canary > 0 || cmp.Or(spec.GitOps.Provider, v1alpha1.ProviderNone) != v1alpha1.ProviderNone:
-		e.report(Warning, "set spec.overrideRight to Cluster to require a cluster-wide permission, or to Namespace if this is intended",
-			passes, nameOf(object))
+		c.report(Warning, "set spec.overrideRight to Cluster to require a cluster-wide permission, or to Namespace if this is intended",
+			bypassMessage, nameOf(object))
 	}
 }
 
-func reportActivePolicies(e *checker, own, cluster int) {
-	active := textutil.Plural(own+cluster, "policy is", "policies are") + " in effect"
+func reportActivePolicies(c *checker, namespaced, cluster int) {
+	active := textutil.Plural(namespaced+cluster, "policy is", "policies are") + " in effect"
 	switch {
 	case cluster > 0:
-		e.ok("%s, including %s", active, textutil.Plural(cluster, "ClusterKickPolicy", "ClusterKickPolicies"))
-	case !e.watches(metav1.NamespaceAll):
-		e.ok("%s; KICK is installed for some namespaces only, so ClusterKickPolicies do not apply", active)
+		c.ok("%s, including %s", active, textutil.Plural(cluster, "ClusterKickPolicy", "ClusterKickPolicies"))
+	case !c.watches(metav1.NamespaceAll):
+		c.ok("%s; KICK is installed for some namespaces only, so ClusterKickPolicies do not apply", active)
 	default:
-		e.ok("%s", active)
+		c.ok("%s", active)
 	}
 }
 
-// conditionFixes has a remedy for each reason that marks a valid policy as probably not meant that way.
+// conditionFixes has a fix for each condition reason that points to a probable mistake in a valid policy.
 var conditionFixes = map[string]string{
 	v1alpha1.ReasonNoWorkloads:     "deploy the workloads, or check the namespace of the policy",
 	v1alpha1.ReasonNothingSelected: "fix the selector or add the labels; kubectl kick preview -f FILE shows what a policy selects",
@@ -140,11 +143,11 @@ var conditionFixes = map[string]string{
 	v1alpha1.ReasonWindowOver: "edit spec.schedule.windows; kubectl kick calendar -f FILE shows the result",
 }
 
-// checkPolicyWarnings warns of selectors that miss and of windows that are over.
-func checkPolicyWarnings(e *checker, name string, conditions []metav1.Condition) {
+// checkPolicyWarnings warns of selectors that match nothing, and of windows that have ended.
+func checkPolicyWarnings(c *checker, name string, conditions []metav1.Condition) {
 	for _, condition := range conditions {
 		if fix := conditionFixes[condition.Reason]; fix != "" && condition.Type != v1alpha1.ConditionReady {
-			e.report(Warning, fix, "%s, %s: %s", name, condition.Reason, condition.Message)
+			c.report(Warning, fix, "%s, %s: %s", name, condition.Reason, condition.Message)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func TestDoctorReportsBlockingClusterPolicy(t *testing.T) {
 	} {
 		h := healthy(t)
 		freeze := named(&v1alpha1.ClusterKickPolicy{}, "", "ice")
-		// A suspension holds even in a dry run.
+		// A suspended policy blocks restarts even in a dry run.
 		freeze.Spec.Suspend = tc.suspend
 		freeze.Spec.DryRun = tc.suspend
 		freeze.Spec.Schedule = v1alpha1.Schedule{
@@ -31,29 +31,29 @@ func TestDoctorReportsBlockingClusterPolicy(t *testing.T) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = tc.arguments
 		h.objects = append(h.objects, freeze)
 		results := doctor.Run(t.Context(), h.input(t))
-		said := slices.ContainsFunc(results, func(f doctor.Result) bool { return f.Detail == "ClusterKickPolicy/ice "+want })
-		if !said || doctor.HasProblem(results) {
+		reported := slices.ContainsFunc(results, func(f doctor.Result) bool { return f.Detail == "ClusterKickPolicy/ice "+want })
+		if !reported || doctor.HasProblem(results) {
 			t.Errorf("want no problem and %q, got %+v", want, results)
 		}
 	}
 }
 
 func TestDoctorReportsHowANamespaceBypassesAFreeze(t *testing.T) {
-	for right, want := range map[v1alpha1.OverrideRight]doctor.Status{"": doctor.Warning, "Namespace": doctor.OK, "Cluster": ""} {
+	for permission, want := range map[v1alpha1.OverrideRight]doctor.Status{"": doctor.Warning, "Namespace": doctor.OK, "Cluster": ""} {
 		h := healthy(t)
 		freeze := named(&v1alpha1.ClusterKickPolicy{}, "", "ice")
-		freeze.Spec.OverrideRight = right
+		freeze.Spec.OverrideRight = permission
 		freeze.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowDeny, Until: "2099-01-04"}}
 		h.objects = append(h.objects, freeze)
 		results := doctor.Run(t.Context(), h.input(t))
-		said := func(text string) doctor.Status {
+		reported := func(text string) doctor.Status {
 			if i := slices.IndexFunc(results, func(f doctor.Result) bool { return strings.Contains(f.Detail, text) }); i >= 0 {
 				return results[i].Status
 			}
 			return ""
 		}
-		if said("can be bypassed with") != want || said("only restricts workloads that another policy manages") != doctor.OK {
-			t.Errorf("overrideRight %q: %+v", right, results)
+		if reported("can be bypassed with") != want || reported("only restricts workloads that another policy manages") != doctor.OK {
+			t.Errorf("overrideRight %q: %+v", permission, results)
 		}
 	}
 }

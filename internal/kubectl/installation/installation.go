@@ -23,7 +23,7 @@ const defaultNamespace = "kick-system"
 // chartLabel holds the chart's name and version. Unlike the other labels, it ignores nameOverride.
 const chartLabel = "helm.sh/chart"
 
-// chartLabelPattern is a value of that label.
+// chartLabelPattern matches the values of chartLabel for KICK's chart.
 var chartLabelPattern = regexp.MustCompile(`^kick-[0-9]`)
 
 // Manager is an installed manager. Nil stands for a manager with the default settings.
@@ -64,8 +64,8 @@ func Find(ctx context.Context, reader client.Reader, namespace string) (*Manager
 	return managers[0], err
 }
 
-// FindNamespace returns KICK's namespace. It prefers the release that runs and works in the user's namespace. It ignores errors: the
-// command meets them again, and knows whether it can do without KICK's settings.
+// FindNamespace returns KICK's namespace. It prefers a release that is ready and watches the user's namespace. It ignores errors: the
+// command gets the same errors later, and knows whether it can run without KICK's settings.
 func FindNamespace(ctx context.Context, reader client.Reader, userNamespace string) string {
 	var best *Manager
 	// Few users may list the whole cluster, and that list is the most expensive.
@@ -116,22 +116,23 @@ func (m *Manager) list(name string) []string {
 	return strings.Split(m.arguments[name], ",")
 }
 
-// Watched returns the namespaces KICK works in, nil for all.
+// Watched returns the namespaces that KICK watches, nil for all.
 func (m *Manager) Watched() []string { return m.list("watch-namespaces") }
 
-// Watches reports whether KICK works in a namespace.
+// Watches reports whether KICK watches a namespace.
 func (m *Manager) Watches(namespace string) bool {
 	watched := m.Watched()
 	return watched == nil || slices.Contains(watched, namespace)
 }
 
-// NotWatched is the error for a namespace that KICK does not work in.
+// NotWatched is the error for a namespace that KICK does not watch.
 func NotWatched(namespace string) error {
 	return fmt.Errorf("KICK does not watch namespace %s: the namespace is not in the chart value watchNamespaces (--watch-namespaces)",
 		namespace)
 }
 
-// PolicyReaderHint says how a user gets to read ClusterKickPolicies. The chart gives roles and Deployment the same prefix.
+// PolicyReaderHint says how a user gets the permission to read ClusterKickPolicies. The chart gives the roles and the Deployment the same
+// name prefix.
 func (m *Manager) PolicyReaderHint() string {
 	role := "kick-cluster-view (the default name; you do not need the role if KICK is installed with watchNamespaces)"
 	if m != nil {
@@ -160,7 +161,7 @@ func (m *Manager) GitOps() gitopsreader.Options {
 	argoCDNamespaces := []string{gitopsreader.DefaultArgoCDNamespace}
 	if m != nil {
 		if _, set := m.arguments["argocd-namespaces"]; set {
-			argoCDNamespaces = m.list("argocd-namespaces") // The chart may say that there are none.
+			argoCDNamespaces = m.list("argocd-namespaces") // The chart may set an empty list.
 		}
 	}
 	return gitopsreader.Options{

@@ -19,7 +19,7 @@ type difference struct {
 
 var quotedValuePattern = regexp.MustCompile(`"(\\.|[^"\\])*"`)
 
-// addDifference records a difference. Texts that differ only in a quoted value are of one kind, and the first stands for all.
+// addDifference records a difference. Texts that differ only in a quoted value are of one kind, and only the first text is kept.
 func (m *Migration) addDifference(name, text string) {
 	kind := quotedValuePattern.ReplaceAllString(text, "")
 	if m.differencesByKind[kind] == nil {
@@ -59,7 +59,8 @@ func (m *Migration) compare() {
 	}
 	for _, w := range m.Workloads {
 		if slices.ContainsFunc(m.Reloaders, func(r Reloader) bool { return r.HasPaused(w) }) {
-			m.setupCommands = append(m.setupCommands, fmt.Sprintf("kubectl rollout resume %s -n %s   # Reloader has paused it", w, w.Namespace))
+			resume := fmt.Sprintf("kubectl rollout resume %s -n %s   # Reloader has paused it", w, w.Namespace)
+			m.setupCommands = append(m.setupCommands, resume)
 		}
 		m.compareReloader(w)
 		m.compareWave(w)
@@ -86,7 +87,11 @@ func (m *Migration) compareReloader(w Workload) {
 	m.addDifferenceIf(!r.isV1 && r.ambiguous(w), w, `KICK reads annotations as Reloader 1 does. To be safe with version 2, `+
 		`write only "true" or "false", and put exclusions next to the auto annotation.`)
 	isKick := w.Namespace == m.KickNamespace && w.Labels["app.kubernetes.io/name"] == "kick"
-	if idle := !annotated && len(w.Consumes) == 0; !restarts || idle || isKick || !m.checkSupported(w) {
+	idle := !annotated && len(w.Consumes) == 0
+	if !restarts || idle || isKick {
+		return
+	}
+	if !m.checkSupported(w) {
 		return
 	}
 	m.addDifferenceIf(r.enabled("reload-on-delete"), w, deletionsMessage)
@@ -100,14 +105,16 @@ func (m *Migration) compareReloader(w Workload) {
 	if w.Kind == string(v1alpha1.ArgoRollout) {
 		m.addDifferenceIf(w.Downtime, w, downtimeMessage)
 		m.addDifferenceIf(w.Progressive && w.Annotations[r.RolloutStrategy] != "restart", w, skippedStepsMessage)
-		m.addDifferenceIf(w.ReferencedDeployment != "", w, "unlike Reloader, KICK also reads the Pod template that workloadRef references. To opt out, set "+
-			r.Auto+" to false on the Rollout.")
+		m.addDifferenceIf(w.ReferencedDeployment != "", w,
+			"unlike Reloader, KICK also reads the Pod template that workloadRef references. To opt out, set "+
+				r.Auto+" to false on the Rollout.")
 	}
 }
 
 const (
-	deletionsMessage = "KICK does not restart a workload when its Secret or ConfigMap is deleted. Run kubectl kick restart after a deletion."
-	downtimeMessage  = "each restart causes downtime, because Argo Rollouts evicts all Pods before it starts new Pods. " +
+	deletionsMessage = "KICK does not restart a workload when its Secret or ConfigMap is deleted. " +
+		"Run kubectl kick restart after a deletion."
+	downtimeMessage = "each restart causes downtime, because Argo Rollouts evicts all Pods before it starts new Pods. " +
 		"To avoid downtime, run at least two replicas, and keep maxUnavailable below the number of replicas."
 	skippedStepsMessage = "Reloader sends a change through the canary steps or the blue-green preview. KICK sets spec.restartAt, " +
 		"which skips both.  " +
@@ -117,23 +124,24 @@ const (
 		"Without this setting, KICK does not restart such Rollouts, and they keep the old values."
 )
 
-// checkSupported reports whether a printed policy can restart a workload, and says why not.
+// checkSupported reports whether a generated policy can restart a workload. If not, it records the reason as a difference.
 func (m *Migration) checkSupported(w Workload) bool {
-	why := unsupportedKinds[w.Kind]
+	reason := unsupportedKinds[w.Kind]
+	restartsArgoRollout := func(r Reloader) bool { return r.Restarts(*w.referencedBy, nil) }
 	switch {
 	case w.Kind == string(v1alpha1.ArgoRollout) && !m.honors:
-		why = "these policies do not restart Argo Rollouts. To include them, run kubectl kick migrate --honor."
+		reason = "these policies do not restart Argo Rollouts. To include them, run kubectl kick migrate --honor."
 	case !m.manages(w.Namespace):
-		why = "KICK does not manage workloads in its own namespace, or in namespaces that it does not watch. " +
+		reason = "KICK does not manage workloads in its own namespace, or in namespaces that it does not watch. " +
 			"Move these workloads, or restart them yourself."
-	case w.referencedBy != nil && m.honors && slices.ContainsFunc(m.Reloaders, func(r Reloader) bool { return r.Restarts(*w.referencedBy, nil) }):
+	case w.referencedBy != nil && m.honors && slices.ContainsFunc(m.Reloaders, restartsArgoRollout):
 		return false
 	case w.referencedBy != nil:
-		why = "KICK never restarts a Deployment that an Argo Rollout references with workloadRef. " +
+		reason = "KICK never restarts a Deployment that an Argo Rollout references with workloadRef. " +
 			"Annotate the Rollout, and run kubectl kick migrate --honor again."
 	}
-	m.addDifferenceIf(why != "", w, why)
-	return why == ""
+	m.addDifferenceIf(reason != "", w, reason)
+	return reason == ""
 }
 
 var unsupportedKinds = map[string]string{
@@ -143,7 +151,7 @@ var unsupportedKinds = map[string]string{
 	"DeploymentConfig": "KICK does not restart DeploymentConfigs. Convert to a Deployment, or run oc rollout latest after a change.",
 }
 
-// ambiguous reports whether the annotations rely on the lenient reading of Reloader 1.
+// ambiguous reports whether the annotations rely on the lenient parsing of Reloader 1.
 func (r *Reloader) ambiguous(w Workload) bool {
 	nonBoolean := func(name string) bool {
 		plain := []string{"", "true", "false"}

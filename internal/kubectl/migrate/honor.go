@@ -13,8 +13,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// ByAnnotations makes a policy for each tool that honours its annotations as they stand: for the cluster if that may have one, otherwise
-// for each namespace.
+// ByAnnotations makes a policy for each tool that follows the tool's existing annotations. It makes a ClusterKickPolicy if the migration is
+// cluster-wide, and otherwise a KickPolicy for each namespace.
 func ByAnnotations(c Cluster) *Migration {
 	m := newMigration(c, true)
 	usesWave := slices.ContainsFunc(m.Workloads, Workload.RestartedByWave)
@@ -40,14 +40,14 @@ func (m *Migration) addHonorPolicies(spec v1alpha1.KickPolicySpec, namespaces me
 		return
 	}
 	for name, all := range m.byNamespace() {
-		covers := slices.DeleteFunc(all, func(w Workload) bool { return !restarts(w) || unsupportedKinds[w.Kind] != "" })
-		if len(covers) > 0 && m.manages(name) {
-			m.addPolicy(generatedPolicy{namespace: name, spec: spec, workloads: covers})
+		covered := slices.DeleteFunc(all, func(w Workload) bool { return !restarts(w) || unsupportedKinds[w.Kind] != "" })
+		if len(covered) > 0 && m.manages(name) {
+			m.addPolicy(generatedPolicy{namespace: name, spec: spec, workloads: covered})
 		}
 	}
 }
 
-// specOf takes over the flags of a Reloader.
+// specOf converts the flags of a Reloader to a policy spec.
 func (m *Migration) specOf(r *Reloader) v1alpha1.KickPolicySpec {
 	spec := r.policyOptions().spec()
 	defaults := compat.DefaultReloaderAnnotations()
@@ -82,27 +82,28 @@ func (m *Migration) enableIntegration(integration string) {
 	}
 }
 
-// namespacesOf selects the namespaces of a Reloader. Confined Reloaders with equal settings share a policy.
+// namespacesOf selects the namespaces of a Reloader. Reloaders that watch a list of namespaces share a policy if their settings are equal.
 func (m *Migration) namespacesOf(r *Reloader) metav1.LabelSelector {
 	if r.watchedNamespaces == nil {
 		return r.namespaceSelectorExcluding(nil)
 	}
-	var only []string
+	var names []string
 	for i := range m.Reloaders {
 		if other := &m.Reloaders[i]; other.flags["webhook-url"] == "" && reflect.DeepEqual(m.specOf(other), m.specOf(r)) {
-			only = append(only, other.watchedNamespaces...)
+			names = append(names, other.watchedNamespaces...)
 		}
 	}
-	slices.Sort(only)
-	return requirement(corev1.LabelMetadataName, metav1.LabelSelectorOpIn, slices.Compact(only))
+	slices.Sort(names)
+	return requirement(corev1.LabelMetadataName, metav1.LabelSelectorOpIn, slices.Compact(names))
 }
 
-// namespaceSelectorExcluding selects the namespaces of a Reloader that is not confined, without further ones.
+// namespaceSelectorExcluding selects the namespaces of a cluster-wide Reloader, except the named namespaces.
 func (r *Reloader) namespaceSelectorExcluding(names []string) (selector metav1.LabelSelector) {
 	if own, _ := labelSelector(r.namespaces); own != nil {
 		selector = *own
 	}
-	if names = slices.Sorted(slices.Values(append(names, r.list("namespaces-to-ignore")...))); len(names) > 0 {
+	names = slices.Sorted(slices.Values(append(names, r.list("namespaces-to-ignore")...)))
+	if len(names) > 0 {
 		notIn := requirement(corev1.LabelMetadataName, metav1.LabelSelectorOpNotIn, slices.Compact(names))
 		selector.MatchExpressions = append(selector.MatchExpressions, notIn.MatchExpressions...)
 	}

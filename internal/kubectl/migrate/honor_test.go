@@ -15,7 +15,7 @@ import (
 )
 
 func TestMigrationOutputWithHonor(t *testing.T) {
-	borrowing := func(name string) func(*migrate.Workload) {
+	references := func(name string) func(*migrate.Workload) {
 		return func(w *migrate.Workload) { w.ReferencedDeployment = name }
 	}
 	web := workload("Deployment", "web", set{auto: "true"})
@@ -40,8 +40,8 @@ func TestMigrationOutputWithHonor(t *testing.T) {
 			},
 		},
 		"honor-lent": {Workloads: []migrate.Workload{
-			web, workload("Rollout", "front", nil, borrowing("web")),
-			workload("Deployment", "api", nil, onTemplate(set{auto: "true"})), workload("Rollout", "back", nil, borrowing("api")),
+			web, workload("Rollout", "front", nil, references("web")),
+			workload("Deployment", "api", nil, onTemplate(set{auto: "true"})), workload("Rollout", "back", nil, references("api")),
 		}},
 		"honor-webhook": {ClusterWide: true, Reloaders: []migrate.Reloader{reloaderFromMetaInfo(t, `{"webhookUrl": "x"}`)}, Workloads: []migrate.Workload{web}},
 	} {
@@ -51,11 +51,11 @@ func TestMigrationOutputWithHonor(t *testing.T) {
 	}
 }
 
-func argoRollout(replicas int64, staged bool) func(*migrate.Workload) {
+func argoRollout(replicas int64, progressive bool) func(*migrate.Workload) {
 	return func(w *migrate.Workload) {
 		w.Kind = "Rollout"
 		w.Downtime = replicas == 1
-		w.Progressive = staged
+		w.Progressive = progressive
 	}
 }
 
@@ -69,7 +69,7 @@ func TestEachDifferenceNamesOnlyTheWorkloadsThatItConcerns(t *testing.T) {
 		image, flag string
 		workload    migrate.Workload
 		text        string
-		said        bool
+		reported    bool
 	}{
 		"one replica":                {imageV1, "--is-Argo-Rollouts=true", web(on, argoRollout(1, false)), "rollout/web: each restart causes downtime", true},
 		"two replicas":               {imageV1, "--is-Argo-Rollouts=true", web(on, argoRollout(2, false)), "each restart causes downtime", false},
@@ -94,8 +94,8 @@ func TestEachDifferenceNamesOnlyTheWorkloadsThatItConcerns(t *testing.T) {
 	} {
 		reloaders := installation{image: tc.image, args: []string{tc.flag}}.find(t)
 		output := yamlOf(t, migrate.ByAnnotations(migrate.Cluster{ClusterWide: true, Reloaders: reloaders, Workloads: []migrate.Workload{tc.workload}}))
-		if strings.Contains(unwrapComments(output), tc.text) != tc.said {
-			t.Errorf("%s: want %q said: %t\n%s", name, tc.text, tc.said, output)
+		if strings.Contains(unwrapComments(output), tc.text) != tc.reported {
+			t.Errorf("%s: want %q in the output: %t\n%s", name, tc.text, tc.reported, output)
 		}
 	}
 }
@@ -128,7 +128,8 @@ func TestFiftyAnnotatedWorkloadsFitOnTwoScreens(t *testing.T) {
 		w.Labels = set{"app": w.Name}
 		c.Workloads = append(c.Workloads, w)
 	}
-	c.Workloads[2].Paused, c.Workloads[2].Annotations = true, set{auto: "true", "deployment.reloader.stakater.com/paused-at": "then"}
+	c.Workloads[2].Paused = true
+	c.Workloads[2].Annotations = set{auto: "true", "deployment.reloader.stakater.com/paused-at": "then"}
 	for name, m := range map[string]*migrate.Migration{"honor-fifty": migrate.ByAnnotations(c), "fifty": migrate.ByLabels(c)} {
 		output := yamlOf(t, m)
 		golden.Compare(t, name, output)
@@ -174,7 +175,7 @@ func TestTheOutputSaysWhatItLeavesOut(t *testing.T) {
 	}))
 	for text, want := range map[string]bool{"covers only the namespace shop": true, "no policy selects these workloads": true, "deployment/kick": false} {
 		if strings.Contains(output, text) != want {
-			t.Errorf("want %q said: %t\n%s", text, want, output)
+			t.Errorf("want %q in the output: %t\n%s", text, want, output)
 		}
 	}
 }

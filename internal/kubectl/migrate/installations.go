@@ -34,7 +34,7 @@ func containerOf(deployment *appsv1.Deployment, image *regexp.Regexp) int {
 	return slices.IndexFunc(deployment.Spec.Template.Spec.Containers, func(c corev1.Container) bool { return image.MatchString(c.Image) })
 }
 
-// Find returns the installations of Reloader. Published settings without a Deployment count only if there is nothing else, or if
+// Find returns the installations of Reloader. A MetaInfoConfigMap without a Deployment counts only if no Deployment was found, or if
 // deployments is not complete. The reader gets the Secrets and ConfigMaps of a Reloader's environment.
 func Find(ctx context.Context, reader client.Reader, infos []corev1.ConfigMap, deployments []*appsv1.Deployment, complete bool) []Reloader {
 	var found []Reloader
@@ -43,7 +43,7 @@ func Find(ctx context.Context, reader client.Reader, infos []corev1.ConfigMap, d
 		r := newReloader(deployment.Namespace)
 		info := slices.IndexFunc(infos, func(info corev1.ConfigMap) bool {
 			var named struct{ Name string }
-			_ = json.Unmarshal([]byte(info.Data["deploymentInfo"]), &named) // Reloader does not have to know its Deployment.
+			_ = json.Unmarshal([]byte(info.Data["deploymentInfo"]), &named) // The ConfigMap may lack the Deployment's name.
 			if named.Name == "" && index >= 0 {
 				named.Name = deployment.Name
 			}
@@ -70,7 +70,8 @@ func Find(ctx context.Context, reader client.Reader, infos []corev1.ConfigMap, d
 	for i := range infos {
 		if r := newReloader(infos[i].Namespace); !slices.ContainsFunc(found, func(o Reloader) bool { return o.Namespace == r.Namespace }) {
 			if complete {
-				r.addNote("is uninstalled. These policies are based on its leftover ConfigMap %s, which may be outdated.", MetaInfoConfigMap)
+				r.addNote("is uninstalled. These policies are based on its leftover ConfigMap %s, which may be outdated.",
+					MetaInfoConfigMap)
 			} else {
 				r.addNote("only its ConfigMap %s was found, because you do not have permission to list its Deployment. "+
 					"Reloader may be uninstalled, or may watch fewer namespaces.", MetaInfoConfigMap)
@@ -133,7 +134,7 @@ func (r *Reloader) environment(ctx context.Context, reader client.Reader, contai
 	return env
 }
 
-// readSource returns the data of a source. Of a Secret it keeps only whether a switch is on.
+// readSource returns the data of a source. For a Secret it keeps only boolean and empty values, and redacts the others.
 func readSource(ctx context.Context, reader client.Reader, kind string, key client.ObjectKey) (map[string]string, error) {
 	data := map[string]string{}
 	configMap := &corev1.ConfigMap{}

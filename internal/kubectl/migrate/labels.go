@@ -19,7 +19,9 @@ const uncoveredSourcesMessage = "the annotations name Secrets or ConfigMaps that
 func ByLabels(c Cluster) *Migration {
 	m := newMigration(c, false)
 	r := &m.Reloaders[0]
-	everything := m.ClusterWide && len(m.Reloaders) == 1 && r.enabled("auto-reload-all") && r.watchedNamespaces == nil && r.flags["webhook-url"] == ""
+	singleReloader := m.ClusterWide && len(m.Reloaders) == 1
+	reloadsAll := r.enabled("auto-reload-all") && r.watchedNamespaces == nil && r.flags["webhook-url"] == ""
+	everything := singleReloader && reloadsAll
 	defaultOptions := r.policyOptions()
 	defaultOptions.catchAll = true
 	var exceptions []string
@@ -42,7 +44,7 @@ func ByLabels(c Cluster) *Migration {
 			exceptions = append(exceptions, name)
 		}
 	}
-	if everything { // One policy covers the namespaces without exceptions, and future ones.
+	if everything { // One policy covers the namespaces without exceptions, and future namespaces.
 		namespaces := r.namespaceSelectorExcluding(exceptions)
 		m.addPolicy(generatedPolicy{spec: defaultOptions.spec(), namespaces: &namespaces})
 	}
@@ -53,22 +55,23 @@ func ByLabels(c Cluster) *Migration {
 func (m *Migration) addLabelPolicies(namespace string, groups map[policyOptions][]Workload, all []Workload) {
 	selectors := selectorBuilder{namespace: namespace, plannedLabels: map[string]string{}}
 	for _, options := range slices.SortedFunc(maps.Keys(groups), policyOptions.compare) {
-		chosen := groups[options]
+		selected := groups[options]
 		spec := options.spec()
 		others := slices.DeleteFunc(slices.Clone(all), func(w Workload) bool {
-			return slices.ContainsFunc(chosen, func(c Workload) bool { return c.Kind == w.Kind && c.Name == w.Name })
+			return slices.ContainsFunc(selected, func(c Workload) bool { return c.Kind == w.Kind && c.Name == w.Name })
 		})
 		if options.catchAll {
-			spec.Discovery.WorkloadSelector = selectors.selectAllExcept(others, chosen)
+			spec.Discovery.WorkloadSelector = selectors.selectAllExcept(others, selected)
 		} else {
-			spec.Discovery.WorkloadSelector = selectors.selectOnly(options.labelValue(), chosen, others)
+			spec.Discovery.WorkloadSelector = selectors.selectOnly(options.labelValue(), selected, others)
 		}
-		m.addPolicy(generatedPolicy{namespace: namespace, spec: spec, workloads: chosen})
+		m.addPolicy(generatedPolicy{namespace: namespace, spec: spec, workloads: selected})
 	}
 	m.setupCommands = append(m.setupCommands, selectors.commands...)
 }
 
-// policyOptionsOf returns the terms of a workload's policy, and false if no other tool restarts it for a source of its Pod template.
+// policyOptionsOf returns the options of a workload's policy. It returns false if neither tool restarts the workload for a source of its
+// Pod template.
 func (m *Migration) policyOptionsOf(w Workload) (policyOptions, bool) {
 	for i := range m.Reloaders {
 		if r := &m.Reloaders[i]; r.Restarts(w, m.Namespaces[w.Namespace]) && m.followsTemplate(r, w) {
@@ -81,25 +84,26 @@ func (m *Migration) policyOptionsOf(w Workload) (policyOptions, bool) {
 	return policyOptions{keyGranularity: true}, w.RestartedByWave()
 }
 
-// followsTemplate reports whether Reloader restarts a workload for sources of its Pod template, and says where it goes by other sources.
+// followsTemplate reports whether Reloader restarts a workload for sources of its Pod template. It records a difference if Reloader follows
+// other sources than the policy would.
 func (m *Migration) followsTemplate(r *Reloader, w Workload) bool {
 	triggers := r.triggers(w)
 	sources := m.Sources[w.Namespace]
 	watched := func(source sourceref.Source) bool {
-		seen, known := sources[source]
-		skipped := seen.Annotations[r.Ignore] == "true" || !r.sources.Matches(seen.Labels)
+		metadata, known := sources[source]
+		skipped := metadata.Annotations[r.Ignore] == "true" || !r.sources.Matches(metadata.Labels)
 		skipped = skipped && known
 		return r.watches(source.Kind) && !skipped
 	}
 	var usesTrigger, usesNonTrigger bool
 	for _, source := range w.Consumes {
-		seen, known := sources[source]
-		fires := triggers.RestartsOn(source, !known || seen.Annotations[r.Match] == "true")
+		metadata, known := sources[source]
+		restarts := triggers.RestartsOn(source, !known || metadata.Annotations[r.Match] == "true")
 		if source.Kind == v1alpha1.SecretProviderClass {
-			m.addDifferenceIf(fires, w, "these policies do not restart for changes of a SecretProviderClass. Use --honor.")
+			m.addDifferenceIf(restarts, w, "these policies do not restart for changes of a SecretProviderClass. Use --honor.")
 		} else if watched(source) {
-			usesTrigger = usesTrigger || fires
-			usesNonTrigger = usesNonTrigger || !fires
+			usesTrigger = usesTrigger || restarts
+			usesNonTrigger = usesNonTrigger || !restarts
 		}
 	}
 	named, _ := triggers.Listed()
@@ -108,9 +112,11 @@ func (m *Migration) followsTemplate(r *Reloader, w Workload) bool {
 			named = append(named, source)
 		}
 	}
-	m.addDifferenceIf(slices.ContainsFunc(named, func(s sourceref.Source) bool { return watched(s) && !slices.Contains(w.Consumes, s) }), w, uncoveredSourcesMessage)
-	m.addDifferenceIf(usesTrigger && usesNonTrigger, w, "these policies restart for every Secret and ConfigMap in the Pod template, but Reloader only for some. "+
-		"Use --honor.")
+	notInTemplate := func(s sourceref.Source) bool { return watched(s) && !slices.Contains(w.Consumes, s) }
+	m.addDifferenceIf(slices.ContainsFunc(named, notInTemplate), w, uncoveredSourcesMessage)
+	m.addDifferenceIf(usesTrigger && usesNonTrigger, w,
+		"these policies restart for every Secret and ConfigMap in the Pod template, but Reloader only for some. "+
+			"Use --honor.")
 	future := !usesNonTrigger && coversFutureSources(triggers)
 	m.addDifferenceIf(!usesTrigger && !future, w,
 		"the annotations name nothing that the Pod template uses, so no policy selects these workloads. Use --honor.")
@@ -138,8 +144,9 @@ func (m *Migration) labelIgnoredSources(namespace string, all []Workload) {
 		switch {
 		case !ignored, source.Labels[policy.IgnoreLabel] == "true":
 		case slices.ContainsFunc(all, func(w Workload) bool { return w.RestartedByWave() && slices.Contains(w.Consumes, key) }):
-			m.addDifference(namespace+"/"+name, "Reloader ignores these objects and Wave does not, so KICK restarts every workload that uses them. "+
-				"Use --honor.")
+			m.addDifference(namespace+"/"+name,
+				"Reloader ignores these objects and Wave does not, so KICK restarts every workload that uses them. "+
+					"Use --honor.")
 		default:
 			m.setupCommands = append(m.setupCommands, fmt.Sprintf("kubectl label %s -n %s %s=true", name, namespace, policy.IgnoreLabel))
 		}

@@ -22,11 +22,11 @@ import (
 type Cluster struct {
 	// Workloads holds every workload of the namespaces, so that no policy selects one by accident.
 	Workloads []Workload
-	// Sources are the Secrets and ConfigMaps whose metadata may be seen, by namespace.
+	// Sources are the Secrets and ConfigMaps whose metadata the user may read, by namespace.
 	Sources map[string]map[sourceref.Source]Source
 	// Reloaders are the installations of Reloader. Without any, its defaults are assumed.
 	Reloaders []Reloader
-	// Namespaces has the labels of the namespaces, as far as they may be seen.
+	// Namespaces has the labels of the namespaces, as far as the user may read them.
 	Namespaces map[string]labels.Set
 	// Policies are the existing policies of both kinds.
 	Policies []v1alpha1.Policy
@@ -59,10 +59,11 @@ type Workload struct {
 	Consumes []sourceref.Source
 	// Paused is true for a Deployment whose template is not rolled out.
 	Paused bool
-	// ReferencedDeployment names the Deployment of a Rollout's workloadRef. That Deployment has the Rollout in referencedBy.
+	// ReferencedDeployment names the Deployment of an Argo Rollout's workloadRef. That Deployment has the Rollout in referencedBy.
 	ReferencedDeployment string
 	referencedBy         *Workload
-	// Downtime is true if a restart evicts all Pods of a Rollout at once. Staged is true if it has canary steps or a blue-green strategy.
+	// Downtime is true if a restart evicts all Pods of an Argo Rollout at once. Progressive is true if it has canary steps or a blue-green
+	// strategy.
 	Downtime, Progressive bool
 }
 
@@ -108,7 +109,7 @@ type Source struct {
 // Migration is the result: commands, differences and policies.
 type Migration struct {
 	Cluster
-	// honors is true if the policies go by the annotations. alerts is true if a Reloader sends messages.
+	// honors is true if the policies follow the annotations. alerts is true if a Reloader sends messages.
 	honors, alerts bool
 	// setupCommands are the commands to run first.
 	setupCommands     []string
@@ -117,7 +118,7 @@ type Migration struct {
 	policies          []generatedPolicy
 }
 
-// newMigration sorts the workloads, gives each Rollout with a workloadRef the template that it runs, and compares the tools.
+// newMigration sorts the workloads, gives each Argo Rollout with a workloadRef the referenced Pod template, and compares the tools.
 func newMigration(c Cluster, honors bool) *Migration {
 	byName := func(a, b Workload) int { return cmp.Compare(a.qualifiedName(), b.qualifiedName()) }
 	c.Workloads = slices.SortedStableFunc(slices.Values(c.Workloads), byName)

@@ -114,7 +114,7 @@ func documents(t *testing.T, output string) []string {
 // KICK admits.
 func selected(t *testing.T, output string, workloads []migrate.Workload) []string {
 	t.Helper()
-	shape, err := schema()
+	policySchema, err := schema()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,19 +128,19 @@ func selected(t *testing.T, output string, workloads []migrate.Workload) []strin
 		}
 		for _, document := range documents(t, output) {
 			var object v1alpha1.KickPolicy
-			shaped := map[string]any{}
+			content := map[string]any{}
 			if err := yaml.UnmarshalStrict([]byte(document), &object); err != nil {
 				t.Fatalf("%v in %s", err, document)
 			}
-			if err := yaml.Unmarshal([]byte(document), &shaped); err != nil {
+			if err := yaml.Unmarshal([]byte(document), &content); err != nil {
 				t.Fatal(err)
 			}
-			if faults := shape.Check(t.Context(), shaped); len(faults) > 0 {
-				t.Fatalf("%v in %s", faults.ToAggregate(), document)
+			if errs := policySchema.Check(t.Context(), content); len(errs) > 0 {
+				t.Fatalf("%v in %s", errs.ToAggregate(), document)
 			}
-			parsed, faults := policy.Parse(&object)
-			if len(faults) > 0 {
-				t.Fatalf("%v in %s", faults.ToAggregate(), document)
+			parsed, errs := policy.Parse(&object)
+			if len(errs) > 0 {
+				t.Fatalf("%v in %s", errs.ToAggregate(), document)
 			}
 			restarted := w.Kind == "Deployment" || w.Kind == "StatefulSet" || w.Kind == "DaemonSet"
 			if restarted && w.Namespace == object.Namespace && parsed.SelectsWorkload(policy.Workload{Kind: v1alpha1.Deployment, Labels: after}) {

@@ -30,46 +30,46 @@ type policyOptions struct {
 	dependencySelector string
 	// sourceKind is the only kind of source that counts, empty for both.
 	sourceKind v1alpha1.SourceKind
-	// keyGranularity is true if only the keys count that a container names, as for Wave.
+	// keyGranularity is true if only the keys that a container names cause restarts, as for Wave.
 	keyGranularity bool
 }
 
-// compare sorts the catch-all terms last, so that their policy can exclude the workloads of the others.
-func (t policyOptions) compare(other policyOptions) int {
-	if t.catchAll != other.catchAll {
-		if t.catchAll {
+// compare sorts the catch-all options last, so that their policy can exclude the workloads of the others.
+func (o policyOptions) compare(other policyOptions) int {
+	if o.catchAll != other.catchAll {
+		if o.catchAll {
 			return 1
 		}
 		return -1
 	}
-	return cmp.Or(cmp.Compare(t.pausePeriod, other.pausePeriod), cmp.Compare(fmt.Sprint(t), fmt.Sprint(other)))
+	return cmp.Or(cmp.Compare(o.pausePeriod, other.pausePeriod), cmp.Compare(fmt.Sprint(o), fmt.Sprint(other)))
 }
 
-// spec has no selector of workloads. It trusts the running Pods, and lets kubectl rollout restart pass.
-func (t policyOptions) spec() v1alpha1.KickPolicySpec {
+// spec has no workload selector. It trusts the running Pods (adoption: Trust), and allows kubectl rollout restart.
+func (o policyOptions) spec() v1alpha1.KickPolicySpec {
 	spec := v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust, Guard: v1alpha1.GuardWarn}
-	if t.pausePeriod > 0 { // The wait ends one pause after the first change, whatever comes in between.
-		spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: t.pausePeriod}
-		spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: t.pausePeriod}
+	if o.pausePeriod > 0 { // The quiet period ends one pause period after the first change, regardless of later changes.
+		spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: o.pausePeriod}
+		spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: o.pausePeriod}
 	}
-	if selector, err := labels.Parse(t.dependencySelector); err == nil {
+	if selector, err := labels.Parse(o.dependencySelector); err == nil {
 		spec.Discovery.DependencySelector, _ = labelSelector(selector)
 	}
-	if t.sourceKind != "" {
-		spec.Discovery.SourceKinds = []v1alpha1.SourceKind{t.sourceKind}
+	if o.sourceKind != "" {
+		spec.Discovery.SourceKinds = []v1alpha1.SourceKind{o.sourceKind}
 	}
-	if t.keyGranularity {
+	if o.keyGranularity {
 		spec.Discovery.Granularity = v1alpha1.GranularityKey
 	}
 	return spec
 }
 
-// labelValue is the value of ManagedLabel for workloads with these terms.
-func (t policyOptions) labelValue() string {
-	if t.pausePeriod == 0 {
+// labelValue is the value of ManagedLabel for workloads with these options.
+func (o policyOptions) labelValue() string {
+	if o.pausePeriod == 0 {
 		return "true"
 	}
-	return "after-" + text.Duration(t.pausePeriod)
+	return "after-" + text.Duration(o.pausePeriod)
 }
 
 // generatedPolicy is a policy of the output.
@@ -102,10 +102,11 @@ func (m *Migration) addPolicy(p generatedPolicy) {
 	m.policies = append(m.policies, p)
 }
 
-// otherPolicies names the existing policies that are not printed.
+// otherPolicies names the existing policies that are not in the output.
 func (m *Migration) otherPolicies() (names []string) {
 	for _, o := range m.Policies {
-		if !slices.ContainsFunc(m.policies, func(p generatedPolicy) bool { return p.namespace == o.GetNamespace() && p.name == o.GetName() }) {
+		sameName := func(p generatedPolicy) bool { return p.namespace == o.GetNamespace() && p.name == o.GetName() }
+		if !slices.ContainsFunc(m.policies, sameName) {
 			names = append(names, path.Join(o.GetNamespace(), strings.ToLower(o.PolicyKind()), o.GetName()))
 		}
 	}
@@ -121,9 +122,10 @@ func firstFree(base string, taken func(string) bool) string {
 	return name
 }
 
-// matchesExisting reports whether an existing policy is the printed one, with the defaults of the API server.
+// matchesExisting reports whether an existing policy equals the generated policy, with the defaults of the API server.
 func (p generatedPolicy) matchesExisting(existing v1alpha1.Policy) bool {
-	if clusterPolicy, is := existing.(*v1alpha1.ClusterKickPolicy); is && !equality.Semantic.DeepEqual(&clusterPolicy.Spec.NamespaceSelector, p.namespaces) {
+	clusterPolicy, ok := existing.(*v1alpha1.ClusterKickPolicy)
+	if ok && !equality.Semantic.DeepEqual(&clusterPolicy.Spec.NamespaceSelector, p.namespaces) {
 		return false
 	}
 	schema, err := crdschema.Of("KickPolicy")

@@ -79,16 +79,16 @@ func TestAPolicyThatExistsIsNotReplacedByAnother(t *testing.T) {
 		t.Helper()
 		_, document, _ := strings.Cut(first, "---\n")
 		var object v1alpha1.KickPolicy
-		shaped := map[string]any{}
-		if err := yaml.Unmarshal([]byte(document), &shaped); err != nil {
+		content := map[string]any{}
+		if err := yaml.Unmarshal([]byte(document), &content); err != nil {
 			t.Fatal(err)
 		}
-		shape, err := schema()
+		policySchema, err := schema()
 		if err != nil {
 			t.Fatal(err)
 		}
-		shape.Check(t.Context(), shaped) // It sets the defaults.
-		encoded, err := yaml.Marshal(shaped)
+		policySchema.Check(t.Context(), content) // It sets the defaults.
+		encoded, err := yaml.Marshal(content)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -118,7 +118,7 @@ func TestAPolicyThatExistsIsNotReplacedByAnother(t *testing.T) {
 			existing := stored(tc.edit)
 			output := migrationYAML(t, migrate.Cluster{Workloads: []migrate.Workload{web}, Policies: []v1alpha1.Policy{&existing}})
 			if !strings.Contains(output, "name: "+tc.want+"\n") || strings.Contains(output, "already exist") == (name == "the same") {
-				t.Errorf("want the name %s, and a remark on any other policy:\n%s", tc.want, output)
+				t.Errorf("want the name %s, and a comment on any other policy:\n%s", tc.want, output)
 			}
 		})
 	}

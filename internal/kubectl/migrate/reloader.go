@@ -27,7 +27,7 @@ type Reloader struct {
 	// flags holds the settings by the name of their flag, wherever they came from.
 	flags          map[string]string
 	unknown, notes []string
-	// watchedNamespaces are the namespaces that it is confined to, nil for all.
+	// watchedNamespaces are the namespaces that Reloader is restricted to, nil for all.
 	watchedNamespaces []string
 	// namespaces and sources select the objects that Reloader watches.
 	namespaces, sources labels.Selector
@@ -37,7 +37,7 @@ func newReloader(namespace string) *Reloader {
 	return &Reloader{Namespace: namespace, ReloaderAnnotations: compat.DefaultReloaderAnnotations(), flags: map[string]string{}}
 }
 
-// defaultReloader stands in for a Reloader that was not found. It has the integrations that the annotations of the workloads ask for.
+// defaultReloader stands in for a Reloader that was not found. It has the integrations that the annotations of the workloads need.
 func defaultReloader(workloads []Workload) Reloader {
 	r := newReloader("")
 	r.isV1 = true
@@ -65,7 +65,7 @@ func (r *Reloader) SelectsNamespaces() bool {
 	return r.watchedNamespaces == nil && !r.namespaces.Empty()
 }
 
-// Restarts reports whether Reloader is told to restart a workload in a namespace with these labels, nil if they are unknown.
+// Restarts reports whether Reloader is configured to restart a workload in a namespace with these labels, nil if they are unknown.
 func (r *Reloader) Restarts(w Workload, namespace labels.Set) bool {
 	triggers := r.triggers(w)
 	triggered := triggers.Enabled() || coversFutureSources(triggers)
@@ -99,13 +99,13 @@ func (r *Reloader) ignores(flag, kind string) bool {
 	return slices.ContainsFunc(r.list(flag), func(ignored string) bool { return strings.EqualFold(ignored, kind+"s") })
 }
 
-// watches reports whether Reloader looks at sources of a kind.
+// watches reports whether Reloader watches sources of a kind.
 func (r *Reloader) watches(kind v1alpha1.SourceKind) bool {
 	kindEnabled := kind != v1alpha1.SecretProviderClass || r.enabled("enable-csi-integration")
 	return kindEnabled && !r.ignores("resources-to-ignore", string(kind))
 }
 
-// policyOptions are the sources that Reloader watches.
+// policyOptions returns the options that select the sources that Reloader watches.
 func (r *Reloader) policyOptions() policyOptions {
 	options := policyOptions{dependencySelector: r.sources.String()}
 	kinds := slices.DeleteFunc(slices.Clone(source.Kinds()), func(k v1alpha1.SourceKind) bool { return !r.watches(k) })
@@ -115,7 +115,7 @@ func (r *Reloader) policyOptions() policyOptions {
 	return options
 }
 
-// triggers are those of the kinds of sources that Reloader looks at.
+// triggers returns the triggers of a workload for the kinds of sources that Reloader watches.
 func (r *Reloader) triggers(w Workload) compat.Triggers {
 	found := r.Triggers(w.annotated(), r.enabled("auto-reload-all"))
 	maps.DeleteFunc(found, func(kind v1alpha1.SourceKind, _ compat.Trigger) bool { return !r.watches(kind) })
@@ -126,5 +126,6 @@ func (r *Reloader) triggers(w Workload) compat.Triggers {
 func coversFutureSources(triggers compat.Triggers) bool {
 	secrets := triggers[v1alpha1.Secret]
 	configMaps := triggers[v1alpha1.ConfigMap]
-	return secrets.Auto || secrets.AutoReloadAll || configMaps.Auto || configMaps.AutoReloadAll
+	auto := secrets.Auto || configMaps.Auto
+	return auto || secrets.AutoReloadAll || configMaps.AutoReloadAll
 }

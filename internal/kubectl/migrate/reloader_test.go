@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 )
 
-// outcome is the expected result for one workload: a policy that selects it, a remark that names it, or both.
+// outcome is the expected result for one workload: a policy that selects it, a comment that names it, or both.
 type outcome struct {
 	covered bool
 	message string
@@ -27,9 +27,9 @@ func (want outcome) check(t *testing.T, c migrate.Cluster) {
 	if covered := slices.Contains(names, c.Workloads[0].String()); covered != want.covered || slices.Contains(names, "statefulset/other") {
 		t.Errorf("the policies select %v in\n%s", names, output)
 	}
-	remarks := strings.Count(output, "# - shop/"+c.Workloads[0].String()) - strings.Count(unwrapComments(output), "KICK also restarts when") -
+	comments := strings.Count(output, "# - shop/"+c.Workloads[0].String()) - strings.Count(unwrapComments(output), "KICK also restarts when") -
 		strings.Count(unwrapComments(output), "ConfigMap is deleted")
-	if unwanted := want.message == "" && remarks > 0; unwanted || !strings.Contains(unwrapComments(output), want.message) {
+	if unwanted := want.message == "" && comments > 0; unwanted || !strings.Contains(unwrapComments(output), want.message) {
 		t.Errorf("does not say %q:\n%s", want.message, output)
 	}
 }
@@ -105,9 +105,9 @@ func TestSearchFindsSourcesThatAreMarked(t *testing.T) {
 		sources sources
 		want    outcome
 	}{
-		"one of two":            {sources{"shop": {secretNamed("db"): {Annotations: marked}, settings: {}}}, outcome{true, "Reloader only for some"}},
-		"none":                  {sources{"shop": {secretNamed("db"): {Annotations: plain}, settings: {}}}, outcome{false, "name nothing"}},
-		"those that are unseen": {nil, outcome{true, ""}},
+		"one of two":                         {sources{"shop": {secretNamed("db"): {Annotations: marked}, settings: {}}}, outcome{true, "Reloader only for some"}},
+		"none":                               {sources{"shop": {secretNamed("db"): {Annotations: plain}, settings: {}}}, outcome{false, "name nothing"}},
+		"sources that the user may not read": {nil, outcome{true, ""}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tc.want.check(t, migrate.Cluster{Workloads: []migrate.Workload{workload("Deployment", "web", set{search: "true"})}, Sources: tc.sources})

@@ -24,15 +24,15 @@ type selectorBuilder struct {
 	commands      []string
 }
 
-// selectOnly selects the chosen workloads and none of the others. If no label distinguishes them, they get ManagedLabel with the value mark.
-func (s *selectorBuilder) selectOnly(labelValue string, chosen, others []Workload) metav1.LabelSelector {
+// selectOnly selects the given workloads and none of the others. If no label distinguishes them, they get ManagedLabel with labelValue.
+func (s *selectorBuilder) selectOnly(labelValue string, selected, others []Workload) metav1.LabelSelector {
 	if len(others) == 0 {
 		return metav1.LabelSelector{}
 	}
-	key, values := distinguishingLabel(chosen, others)
+	key, values := distinguishingLabel(selected, others)
 	if key == "" {
 		key = ManagedLabel
-		values = s.planLabels(s.unusedLabelValue(labelValue, others), chosen)
+		values = s.planLabels(s.unusedLabelValue(labelValue, others), selected)
 	}
 	if len(values) == 1 {
 		return metav1.LabelSelector{MatchLabels: map[string]string{key: values[0]}}
@@ -40,15 +40,15 @@ func (s *selectorBuilder) selectOnly(labelValue string, chosen, others []Workloa
 	return requirement(key, metav1.LabelSelectorOpIn, values)
 }
 
-// selectAllExcept selects the chosen workloads and all future workloads, but none of the others.
-func (s *selectorBuilder) selectAllExcept(others, chosen []Workload) metav1.LabelSelector {
+// selectAllExcept selects the given workloads and all future workloads, but none of the others.
+func (s *selectorBuilder) selectAllExcept(others, selected []Workload) metav1.LabelSelector {
 	if len(others) == 0 {
 		return metav1.LabelSelector{}
 	}
-	key, values := distinguishingLabel(others, chosen)
+	key, values := distinguishingLabel(others, selected)
 	if key == "" {
 		key = ManagedLabel
-		values = s.planLabels(s.unusedLabelValue("false", chosen), others)
+		values = s.planLabels(s.unusedLabelValue("false", selected), others)
 	}
 	return requirement(key, metav1.LabelSelectorOpNotIn, values)
 }

@@ -65,24 +65,25 @@ func settingsOf(n *compat.ReloaderAnnotations) []setting {
 	}
 }
 
-// ignoredSettingsPattern matches the flags and published keys that need no counterpart, or whose difference is always said.
-var ignoredSettingsPattern = regexp.MustCompile(`(?i)^(log-?(format|level)|enable-?(ha|pprof)|(pprof|metrics|health)-?addr|leader-?election.*|` +
+// ignoredSettingsPattern matches the flags and published keys that need no counterpart, or whose difference is always reported.
+var ignoredSettingsPattern = regexp.MustCompile(`(?i)^(log-?(format|level)|enable-?(ha|pprof)|(pprof|metrics|health)-?addr|` +
+	`leader-?election.*|` +
 	`sync-?(after-?restart|period)|(reload|argoRollout)-?strategy|alert(-|ing\.).*|is-openshift|deploymentConfigEnabled|` +
 	`annotations\.(prefix|lastReloadedFrom))$`)
 
-// readMetaInfo reads the ConfigMap Info, in the layout of either version.
+// readMetaInfo reads the data of MetaInfoConfigMap, in the layout of either version.
 func (r *Reloader) readMetaInfo(data map[string]string) {
-	published, first := data["reloaderOptions"]
-	if config, second := data["config"]; second {
+	published, isV1 := data["reloaderOptions"]
+	if config, isV2 := data["config"]; isV2 {
 		published = config
-		first = false
+		isV1 = false
 	}
 	var tree map[string]any
 	if json.Unmarshal([]byte(published), &tree) != nil {
 		r.addNote("the settings in its ConfigMap %s cannot be read.", MetaInfoConfigMap)
 		return
 	}
-	r.isV1 = first
+	r.isV1 = isV1
 	r.readTree("", tree)
 }
 
@@ -111,7 +112,7 @@ func (r *Reloader) readTree(prefix string, tree map[string]any) {
 	}
 }
 
-// readContainer lays the environment over the published settings, and the arguments over both.
+// readContainer reads the settings of a container. The environment overrides the published settings, and the arguments override both.
 func (r *Reloader) readContainer(container *corev1.Container, env map[string]string) {
 	flags := r.readArguments(slices.Concat(container.Command, container.Args), env)
 	for _, s := range settingsOf(&r.ReloaderAnnotations) {
@@ -131,7 +132,8 @@ func (r *Reloader) readContainer(container *corev1.Container, env map[string]str
 		case s.flag == "webhook-url", s.flag == "alert-on-reload":
 			r.flags[s.flag] = "true"
 		default:
-			r.addNote("takes --%s from a Secret or from a variable that cannot be read. Add the equivalent setting to the policies yourself.",
+			r.addNote("takes --%s from a Secret or from a variable that cannot be read. "+
+				"Add the equivalent setting to the policies yourself.",
 				s.flag)
 		}
 	}
@@ -161,14 +163,16 @@ func (r *Reloader) readArguments(arguments []string, env map[string]string) map[
 		if !strings.HasPrefix(argument, "--") || argument == "--" {
 			continue
 		}
-		flag, value, joined := strings.Cut(argument[2:], "=")
-		if !joined {
+		flag, value, hasValue := strings.Cut(argument[2:], "=")
+		if !hasValue {
 			value = "true"
-			if flag != "auto-reload-all" && flag != "enable-csi-integration" && i+1 < len(all) && !strings.HasPrefix(all[i+1], "-") {
+			isBoolean := flag == "auto-reload-all" || flag == "enable-csi-integration"
+			if !isBoolean && i+1 < len(all) && !strings.HasPrefix(all[i+1], "-") {
 				value = all[i+1]
 			}
 		}
-		if value = strings.Trim(value, `"'`); listFlagPattern.MatchString(flag) {
+		value = strings.Trim(value, `"'`)
+		if listFlagPattern.MatchString(flag) {
 			value = flags[flag] + "," + value
 		}
 		flags[flag] = value
@@ -200,10 +204,12 @@ func (r *Reloader) complete() Reloader {
 			*s.name = name
 		}
 	}
-	if r.watchedNamespaces = r.list("namespaces"); r.watchedNamespaces == nil {
+	r.watchedNamespaces = r.list("namespaces")
+	if r.watchedNamespaces == nil {
 		r.watchedNamespaces = r.list("watch-namespace")
 	}
-	r.namespaces, r.sources = r.selector("namespace-selector"), r.selector("resource-label-selector")
+	r.namespaces = r.selector("namespace-selector")
+	r.sources = r.selector("resource-label-selector")
 	if len(r.unknown) > 0 {
 		r.addNote("has settings that migrate does not know, so the policies do not include them: %s.", strings.Join(r.unknown,
 			", "))

@@ -31,7 +31,8 @@ func (m *Migration) WriteYAML(out io.Writer) error {
 		w.Line("# Recommended: kubectl kick migrate --honor. Its policy reads your existing annotations, also on future workloads.")
 	}
 	if m.OnlyNamespace != "" {
-		comment(w, "", "This covers only the namespace "+m.OnlyNamespace+". Add -A to check all namespaces before you uninstall Reloader or Wave.")
+		comment(w, "", "This covers only the namespace "+m.OnlyNamespace+
+			". Add -A to check all namespaces before you uninstall Reloader or Wave.")
 	}
 	if len(m.policies) == 0 {
 		w.Line("# No policy to apply: found no workload that KICK can take over from Reloader or Wave.")
@@ -48,7 +49,7 @@ func (m *Migration) WriteYAML(out io.Writer) error {
 	listed := len(m.policies) > maxDocuments
 	for _, d := range m.differences {
 		names := textutil.JoinFirst(maxNames, d.names, 0)
-		if d.text == downtimeMessage || d.text == skippedStepsMessage { // Each of these Rollouts needs a decision before the move.
+		if d.text == downtimeMessage || d.text == skippedStepsMessage { // Each of these Rollouts needs a decision before the migration.
 			names = strings.Join(d.names, ", ")
 		} else if listed {
 			names = textutil.JoinFirst(2, d.names, 0)
@@ -56,7 +57,8 @@ func (m *Migration) WriteYAML(out io.Writer) error {
 		comment(w, "- ", names+": "+d.text)
 	}
 	if others := m.otherPolicies(); len(others) > 0 && len(m.policies) > 0 {
-		comment(w, "- ", textutil.JoinFirst(maxNames, others, 0)+": these policies already exist. Where they select the same workloads, their "+
+		comment(w, "- ", textutil.JoinFirst(maxNames, others, 0)+": these policies already exist. "+
+			"Where they select the same workloads, their "+
 			"windows and stricter settings apply too. Delete any that an earlier migration created.")
 	}
 	if m.alerts {

@@ -118,7 +118,7 @@ func tooltip(tip string) string {
 	return "<title>" + escape(tip) + "</title>"
 }
 
-// Shorten limits a text to most characters. It cuts the middle, because similar names mostly differ at their ends.
+// Shorten limits a text to maxLength characters. It cuts the middle, because similar names mostly differ at their ends.
 func Shorten(text string, maxLength int) string {
 	runes := []rune(text)
 	if len(runes) <= maxLength {

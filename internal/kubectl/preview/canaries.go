@@ -20,13 +20,15 @@ type CanaryGroup struct {
 	Then  []string `json:"then"`
 }
 
-// AddCanaries completes the reports of one policy. A cluster policy gets its copies too, unless it only restricts and asks for no canary.
+// AddCanaries completes the reports of one policy. A cluster policy also gets Copies, unless it only restricts and requires no canary.
 func AddCanaries(reports []Report, forecast *canary.Forecast) {
 	local, _ := forecast.Orders()
 	for _, order := range local {
 		if i := slices.IndexFunc(reports, func(r Report) bool { return r.Namespace == order.First[0].Namespace }); i >= 0 {
 			reports[i].Canaries = append(reports[i].Canaries,
-				CanaryGroup{Source: order.Source.String(), First: namesOf(order.First), Why: order.First[0].Why(), Then: namesOf(order.Then)})
+				CanaryGroup{
+					Source: order.Source.String(), First: namesOf(order.First), Why: order.First[0].Why(), Then: namesOf(order.Then),
+				})
 		}
 	}
 	mayShare := !forecast.Policy.RestrictOnly || forecast.Policy.Canaries > 0
@@ -42,7 +44,7 @@ func namesOf(peers []canary.Peer) (names []string) {
 	return names
 }
 
-// SourcesOf lists the sources of a workload. For a workload of another policy it goes by the references.
+// SourcesOf lists the sources of a workload. For a workload of another policy it returns the sources of the references.
 func (r Report) SourcesOf(workload string, references []sourceref.Reference) (sources []sourceref.Source) {
 	if i := slices.IndexFunc(r.Workloads, func(w Workload) bool { return w.Name == workload }); i >= 0 {
 		for _, source := range r.Workloads[i].Sources {

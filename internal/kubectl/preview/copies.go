@@ -16,12 +16,13 @@ type Copies struct {
 	Source string `json:"source"`
 	// Shared is true if the policy lists the source in sharedSources.
 	Shared bool `json:"shared"`
-	// NamespacesIfUnshared and NamespacesIfShared count the namespaces that a bad change would reach, without and with that entry.
+	// NamespacesIfUnshared and NamespacesIfShared count the namespaces that a bad change would reach, without and with an entry in
+	// sharedSources.
 	NamespacesIfUnshared int `json:"reachWithout"`
 	NamespacesIfShared   int `json:"reachWith"`
-	// CanariesFirst is true if that count needs the copies in canaryNamespaces to change first, or within the quiet period.
+	// CanariesFirst is true if NamespacesIfShared needs the copies in canaryNamespaces to change first, or within the quiet period.
 	CanariesFirst bool `json:"canariesFirst,omitempty"`
-	// First are the canaries with that entry, and Why says what makes the first one a canary.
+	// First are the canaries if the source is shared, and Why says what makes the first one a canary.
 	First []string `json:"first,omitempty"`
 	Why   string   `json:"why,omitempty"`
 }

@@ -33,17 +33,17 @@ type Report struct {
 	Mode     string   `json:"force"`
 	Warnings []string `json:"warnings,omitempty"`
 	Schedule Schedule `json:"schedule"`
-	// Workloads that the policy would manage, nil if the cluster was not asked.
+	// Workloads that the policy would manage, nil with --offline.
 	Workloads []Workload `json:"workloads,omitempty"`
-	// Canaries say who would go first with each source that has several consumers in the namespace.
+	// Canaries say which workloads would restart first for each source that has several consumers in the namespace.
 	Canaries []CanaryGroup `json:"canaries,omitempty"`
 	// Copies are in the first report of a cluster policy, and are about all its namespaces.
 	Copies []Copies `json:"copies,omitempty"`
-	// Released are the workloads that the stored policy of that name manages and this one would not.
+	// Released are the workloads that the stored policy of that name manages and this policy would not.
 	Released []string `json:"released,omitempty"`
 	// Forbidden lists what the plugin could not read.
 	Forbidden []string `json:"unseen,omitempty"`
-	// Offline is true if the cluster was not asked.
+	// Offline is true if the policy was validated without a cluster.
 	Offline bool `json:"offline,omitempty"`
 }
 
@@ -51,7 +51,7 @@ type Report struct {
 type Schedule struct {
 	Windows int  `json:"windows"`
 	Open    bool `json:"open"`
-	// Until is when it closes, or opens; nil if not within 366 days.
+	// Until is when the schedule closes, or opens; nil if not within 366 days.
 	Until *time.Time `json:"until,omitempty"`
 	// Dates describes each window with dates.
 	Dates []string `json:"dates,omitempty"`
@@ -64,7 +64,8 @@ type Workload struct {
 	// OtherPolicies are the policies that select it, too.
 	OtherPolicies []string       `json:"others,omitempty"`
 	Result        explain.Result `json:"verdict"`
-	// FirstRead is true if the verdict rests only on the dates of content that KICK has not seen change.
+	// FirstRead is true if the result rests only on the timestamps that KICK finds at the first read of a source, and not on a change that
+	// KICK has seen.
 	FirstRead bool `json:"firstSight,omitempty"`
 	// Decision is what KICK would do at once.
 	Decision explain.Decision `json:"decision"`
@@ -74,7 +75,7 @@ type Workload struct {
 	Advice []string `json:"advice,omitempty"`
 }
 
-// GeneratedSourceWarnings warns of the sources that count although an owner of the workload generates them.
+// GeneratedSourceWarnings warns of the sources that cause restarts although an owner of the workload generates them.
 func GeneratedSourceWarnings(sources []explain.Source) []string {
 	var names []string
 	owner := ""
@@ -110,7 +111,7 @@ func ScheduleOf(s schedule.Schedule, now time.Time) Schedule {
 	return result
 }
 
-// WriteText writes the report for people.
+// WriteText writes the report as text.
 func (r Report) WriteText(out io.Writer, now time.Time) error {
 	w := text.NewWriter(out)
 	if !r.Continued {
@@ -216,12 +217,13 @@ func (r Report) writeExcludedKinds(w *text.Writer) {
 			}
 		}
 	}
-	if slices.Sort(names); len(names) > 0 {
+	slices.Sort(names)
+	if len(names) > 0 {
 		w.Line("Excluded by spec.discovery.sourceKinds: %s", textutil.JoinShort(slices.Compact(names)))
 	}
 }
 
-// writeRestarts counts the restarts that the policy would cause, and names those that may be needless.
+// writeRestarts counts the restarts that the policy would cause, and names the restarts that may be unnecessary.
 func (r Report) writeRestarts(w *text.Writer) {
 	stale := 0
 	var firstRead []string
@@ -229,7 +231,8 @@ func (r Report) writeRestarts(w *text.Writer) {
 		if !workload.needsRestart() {
 			continue
 		}
-		if stale++; workload.FirstRead {
+		stale++
+		if workload.FirstRead {
 			firstRead = append(firstRead, workload.Name)
 		}
 	}
@@ -279,7 +282,7 @@ func formatSources(list []explain.Source) string {
 			names = append(names, source.Name+" (?)")
 		case explain.Missing:
 			names = append(names, source.Name+" (missing)")
-		default: // It does not count.
+		default: // The source causes no restarts.
 		}
 	}
 	return orNone(names)

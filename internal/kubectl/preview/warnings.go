@@ -20,17 +20,18 @@ import (
 // recentRestartPeriod covers a monthly restart.
 const recentRestartPeriod = 35 * 24 * time.Hour
 
-// ExternalRestartWarnings warns if the policies would refuse a restart like one that a user or tool made recently.
+// ExternalRestartWarnings warns if the policies would refuse a restart like a recent restart by a user or another tool.
 func ExternalRestartWarnings(w *workload.Workload, before, after []policy.Policy, now time.Time) []string {
 	guardPolicy, _ := policy.StrictestGuard(policy.GuardPolicies(after, w.ForPolicy(), w.ForPolicy(), now))
 	stamps := []string{w.TemplateAnnotations()[registration.RancherAnnotation]}
-	// The controller of a Rollout rewrites restartAt, so under a policy it may be KICK's own.
+	// Argo's controller rewrites restartAt, so for a managed Argo Rollout the value may come from KICK.
 	rewritten := w.RolloutState().RestartsByEviction && policy.EffectiveFor(before, w.ForPolicy()).Managed()
 	if !w.HasOwnStamp() && !rewritten {
 		stamps = append(stamps, w.Stamp())
 	}
 	for _, stamp := range slices.Backward(stamps) {
-		if at, err := time.Parse(time.RFC3339, stamp); err == nil && now.Sub(at) < recentRestartPeriod && guardPolicy.Guard == v1alpha1.GuardEnforce {
+		at, err := time.Parse(time.RFC3339, stamp)
+		if err == nil && now.Sub(at) < recentRestartPeriod && guardPolicy.Guard == v1alpha1.GuardEnforce {
 			return []string{fmt.Sprintf("a user or another tool restarted this workload at %s, and %s would reject the next such restart, "+
 				"for example by a CronJob; set spec.guard: Redirect to keep such restarts working", stamp, guardPolicy.DisplayName())}
 		}
@@ -41,23 +42,23 @@ func ExternalRestartWarnings(w *workload.Workload, before, after []policy.Policy
 // reloadSidecarPattern matches the names and images of sidecars such as prometheus-config-reloader, configmap-reload and k8s-sidecar.
 var reloadSidecarPattern = regexp.MustCompile(`(^|[^p])reload|k8s-sidecar`)
 
-// ReloadSidecarWarnings warns of the sources that count although a sidecar reloads them. The workload must not come from a cache.
+// ReloadSidecarWarnings warns of the sources that cause restarts although a sidecar reloads them. The workload must not come from a cache.
 func ReloadSidecarWarnings(w *workload.Workload, sources []explain.Source) (warnings []string) {
 	spec := w.PodSpec()
 	downtimeNote := ""
 	if w.Key.Kind == v1alpha1.Deployment && !w.RolloutState().Surges {
 		downtimeNote = ", and with the Recreate strategy each restart causes downtime"
 	}
-	once := func(c corev1.Container) bool { return c.RestartPolicy == nil }
-	running := append(slices.DeleteFunc(slices.Clone(spec.InitContainers), once), spec.Containers...)
+	runsOnce := func(c corev1.Container) bool { return c.RestartPolicy == nil }
+	running := append(slices.DeleteFunc(slices.Clone(spec.InitContainers), runsOnce), spec.Containers...)
 	for _, reference := range w.References() {
 		sidecar := slices.IndexFunc(running, func(c corev1.Container) bool {
 			mounts := slices.Contains(reference.Readers, sourceref.Reader{Container: c.Name, Channel: sourceref.Volume})
 			return mounts && len(running) > 1 && reloadSidecarPattern.MatchString(c.Name+" "+c.Image)
 		})
-		counted := slices.ContainsFunc(sources, func(s explain.Source) bool { return s.Name == reference.String() && causesRestarts(s) })
+		followed := slices.ContainsFunc(sources, func(s explain.Source) bool { return s.Name == reference.String() && causesRestarts(s) })
 		inEnvironment := slices.ContainsFunc(reference.Readers, func(r sourceref.Reader) bool { return r.Channel == sourceref.Environment })
-		if sidecar >= 0 && counted && !inEnvironment {
+		if sidecar >= 0 && followed && !inEnvironment {
 			warnings = append(warnings, fmt.Sprintf("the sidecar %s seems to reload %s, so restarts for its changes may be unnecessary%s; "+
 				"if no other workload needs these restarts, run: kubectl label %s -n %s %s=true", running[sidecar].Name, reference.Source,
 				downtimeNote,

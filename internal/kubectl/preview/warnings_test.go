@@ -46,9 +46,9 @@ func TestAReloadingSidecarPointsToTheIgnoreLabel(t *testing.T) {
 		return func(s *appsv1.DeploymentSpec) { s.Template.Spec.Containers[1].Image = name }
 	}
 	for name, tc := range map[string]struct {
-		edit     func(*appsv1.DeploymentSpec)
-		standing explain.SourceStatus
-		want     string
+		edit   func(*appsv1.DeploymentSpec)
+		status explain.SourceStatus
+		want   string
 	}{
 		"Prometheus's":      {image("quay.io/prometheus-operator/prometheus-config-reloader:v1"), explain.Followed, "unnecessary" + hint},
 		"k8s-sidecar":       {image("kiwigrid/k8s-sidecar"), explain.Followed, "unnecessary" + hint},
@@ -69,7 +69,7 @@ func TestAReloadingSidecarPointsToTheIgnoreLabel(t *testing.T) {
 		}
 		tc.edit(&d.Spec)
 		w, _ := workload.Of(d)
-		got := strings.Join(preview.ReloadSidecarWarnings(w, []explain.Source{{Name: "ConfigMap/rules", Status: tc.standing}}), "")
+		got := strings.Join(preview.ReloadSidecarWarnings(w, []explain.Source{{Name: "ConfigMap/rules", Status: tc.status}}), "")
 		if !strings.HasSuffix(got, tc.want) || (got == "") != (tc.want == "") {
 			t.Errorf("%s: %q, want %q at its end", name, got, tc.want)
 		}

@@ -28,7 +28,7 @@ func StatusLine(r *v1alpha1.KickRequest) string {
 	return line
 }
 
-// Causes names the changes that a request is about.
+// Causes formats the changes that a request is for.
 func Causes(status *v1alpha1.KickRequestStatus) string {
 	var names []string
 	for _, cause := range status.Causes {
@@ -38,8 +38,8 @@ func Causes(status *v1alpha1.KickRequestStatus) string {
 }
 
 // BlockingClusterPolicy names the first cluster policy that blocks a restart, empty for none.
-func BlockingClusterPolicy(held *v1alpha1.Gate) string {
-	for _, name := range held.Policies {
+func BlockingClusterPolicy(gate *v1alpha1.Gate) string {
+	for _, name := range gate.Policies {
 		if strings.HasPrefix(name, v1alpha1.KindClusterPolicy) {
 			return name
 		}
@@ -47,8 +47,12 @@ func BlockingClusterPolicy(held *v1alpha1.Gate) string {
 	return ""
 }
 
-// RedirectPending reports whether a workload has a redirected restart that has not reached its request, which may be nil.
+// RedirectPending reports whether the webhook has redirected a restart of a workload that is not in the workload's request yet. The request
+// may be nil.
 func RedirectPending(target *workload.Workload, existing *v1alpha1.KickRequest) bool {
 	redirect := restartannotation.RedirectFrom(target.Object().GetAnnotations())
-	return !redirect.At.IsZero() && (existing == nil || !redirect.AcceptedBy(existing))
+	if redirect.At.IsZero() {
+		return false
+	}
+	return existing == nil || !redirect.AcceptedBy(existing)
 }

@@ -41,7 +41,7 @@ type consumerRestart struct {
 	query   scan.Query
 	// notRestarted says, by namespace and consumer, why the command could not restart the consumer.
 	notRestarted map[string]string
-	// inputErr names the copies that lack the source or a key, nil for none.
+	// inputErr names the copies of the source that are missing or lack a key, nil for none.
 	inputErr error
 }
 
@@ -53,7 +53,7 @@ type consumer struct {
 
 func (c consumer) key() string { return c.namespace + ": " + c.Owner }
 
-// onlyTerminatingPods reports whether the only stale Pods are shutting down within their grace period.
+// onlyTerminatingPods reports whether the only stale Pods are terminating within their grace period.
 func (c consumer) onlyTerminatingPods() bool { return c.Target == nil && c.Restart.Automatic }
 
 // Consumers restarts the workloads that have an old value of the Secret or ConfigMap that the query names.
@@ -91,11 +91,12 @@ func (r *consumerRestart) run(ctx context.Context) error {
 	}
 	var failures error
 	if r.options.Wait && !r.options.DryRun {
-		limited, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(r.options.Timeout, 0))
+		waitCtx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(r.options.Timeout, 0))
 		defer cancel()
-		failures = waitForRestarts(limited, r.Session, restarts, 0)
+		failures = waitForRestarts(waitCtx, r.Session, restarts, 0)
 		report, err = r.rescan(ctx)
-		for err == nil && slices.ContainsFunc(notUpToDate(report), consumer.onlyTerminatingPods) && session.Sleep(limited, session.PollInterval) {
+		terminating := func() bool { return slices.ContainsFunc(notUpToDate(report), consumer.onlyTerminatingPods) }
+		for err == nil && terminating() && session.Sleep(waitCtx, session.PollInterval) {
 			report, err = r.rescan(ctx)
 		}
 		if err != nil {
@@ -121,7 +122,8 @@ func (r *consumerRestart) scanAfterSourceRead(ctx context.Context) (*scan.Report
 	}
 }
 
-// waitForNextSecond lets the second of the last write pass. The timestamp of a Pod from that second would not show that it has the new value.
+// waitForNextSecond sleeps until the second of the last write is over. Pod timestamps have whole seconds, so KICK could not verify that a
+// Pod from that second has the new value.
 func (r *consumerRestart) waitForNextSecond(ctx context.Context, report *scan.Report) {
 	var last time.Time
 	for _, source := range report.Sources {
@@ -130,7 +132,8 @@ func (r *consumerRestart) waitForNextSecond(ctx context.Context, report *scan.Re
 	session.Sleep(ctx, min(time.Second, last.Truncate(time.Second).Add(time.Second).Sub(r.Now())))
 }
 
-// validateQuery fails for a misspelt source or key. If only some copies lack the source or the key, the others are still restarted.
+// validateQuery fails for a misspelt source or key. If only some namespaces lack the source or the key, the consumers in the other
+// namespaces are still restarted.
 func (r *consumerRestart) validateQuery(report *scan.Report) error {
 	usable := false
 	var inputErrs []error
@@ -161,7 +164,7 @@ func notUpToDate(report *scan.Report) (consumers []consumer) {
 	return consumers
 }
 
-// requestRestarts requests the restarts, and returns those that will run without further help.
+// requestRestarts requests the restarts, and returns those that will run without an action by the user.
 func (r *consumerRestart) requestRestarts(ctx context.Context, targets []consumer) (restarts []requestedRestart, err error) {
 	var policies []policy.Policy
 	forbidden := false
@@ -195,15 +198,15 @@ func (r *consumerRestart) requestRestarts(ctx context.Context, targets []consume
 			r.notRestarted[c.key()] = fmt.Sprintf("%s: the restart was refused: %v", c.key(), requestErrs[i])
 			continue
 		}
-		a := results[i]
-		a.name = selection.DisplayName(r.query.In, c.Target.Workload.Key)
+		restart := results[i]
+		restart.name = selection.DisplayName(r.query.In, c.Target.Workload.Key)
 		hint = hint || forecasts[i].overridable
-		if why := r.blockedMessage(c, a, forecasts[i]); why != "" {
-			r.notRestarted[c.key()] = why
+		if message := r.blockedMessage(c, restart, forecasts[i]); message != "" {
+			r.notRestarted[c.key()] = message
 			continue
 		}
-		a.print(r.Console, forecasts[i])
-		restarts = append(restarts, a)
+		restart.print(r.Console, forecasts[i])
+		restarts = append(restarts, restart)
 		if c.Target.Workload.RolloutState().Partitioned {
 			r.notRestarted[c.key()] = c.key() + ": its rolling update partition keeps old Pods; to fix: lower the partition"
 		}
@@ -214,12 +217,12 @@ func (r *consumerRestart) requestRestarts(ctx context.Context, targets []consume
 	return restarts, nil
 }
 
-// blockedMessage says why a restart will not replace the Pods of a consumer without further help, and is empty if it will. Without an
-// override, the user expects the restart to wait for the policies.
-func (r *consumerRestart) blockedMessage(c consumer, a requestedRestart, forecast restartForecast) string {
-	started := a.existed && !requeststatus.ManualRestartPending(a.request)
+// blockedMessage says why a restart will not replace the Pods of a consumer without an action by the user, and is empty if it will. Without
+// an override, the user expects the restart to wait for the policies.
+func (r *consumerRestart) blockedMessage(c consumer, restart requestedRestart, forecast restartForecast) string {
+	started := restart.existed && !requeststatus.ManualRestartPending(restart.request)
 	switch {
-	case started && !requeststatus.Restarting(&a.request.Status) && !c.Restart.Automatic:
+	case started && !requeststatus.Restarting(&restart.request.Status) && !c.Restart.Automatic:
 		return c.namespace + ": " + c.Message()
 	case c.Target.Workload.RolloutState().Paused:
 		return fmt.Sprintf("%s: the restart waits, because the Deployment is paused; to fix: kubectl rollout resume %s -n %s",
@@ -231,7 +234,7 @@ func (r *consumerRestart) blockedMessage(c consumer, a requestedRestart, forecas
 	}
 }
 
-// alreadyRestarting makes a second run restart nothing again.
+// alreadyRestarting keeps a second run of the command from repeating a restart.
 func alreadyRestarting(target *scan.Target) alreadyRequestedFunc {
 	return func(existing *v1alpha1.KickRequest, wanted *v1alpha1.ManualRestart) bool {
 		if target.Restarted(&existing.Status) {
@@ -242,7 +245,9 @@ func alreadyRestarting(target *scan.Target) alreadyRequestedFunc {
 }
 
 func (r *consumerRestart) rescan(ctx context.Context) (*scan.Report, error) {
-	return session.RetryWhileUnavailable(ctx, r.Console, func(ctx context.Context) (*scan.Report, error) { return scan.Run(ctx, r.Cluster, r.query) })
+	return session.RetryWhileUnavailable(ctx, r.Console, func(ctx context.Context) (*scan.Report, error) {
+		return scan.Run(ctx, r.Cluster, r.query)
+	})
 }
 
 // updateNotRestarted replaces the forecast by the consumers that still have an old value after the restarts.
@@ -254,17 +259,17 @@ func (r *consumerRestart) updateNotRestarted(report *scan.Report) {
 	}
 }
 
-// printSummary ends with what the command could not do.
+// printSummary prints the result, and returns an error that lists the consumers that may keep the old value.
 func (r *consumerRestart) printSummary(report *scan.Report, targets, restarts int) error {
 	name := r.query.Source.AnnotationEntry()
-	var left []string
+	var remaining []string
 	for _, key := range slices.Sorted(maps.Keys(r.notRestarted)) {
-		left = append(left, r.notRestarted[key])
+		remaining = append(remaining, r.notRestarted[key])
 	}
-	left = slices.Concat(left, report.ForbiddenReads, report.Warnings)
+	remaining = slices.Concat(remaining, report.ForbiddenReads, report.Warnings)
 	workloads := textutil.Plural(restarts, "workload", "workloads")
 	switch {
-	case targets == 0 && len(left) == 0:
+	case targets == 0 && len(remaining) == 0:
 		r.PrintLine("%s: nothing to restart: no workload in %s has an old value", name, report.In.Any())
 		for _, source := range report.Sources[:min(len(report.Sources), maxListedCopies)] {
 			r.PrintLine("%s in namespace %s: %s", name, source.Namespace, source.Age(report.Now))
@@ -273,16 +278,16 @@ func (r *consumerRestart) printSummary(report *scan.Report, targets, restarts in
 	case restarts == 0:
 	case r.options.DryRun:
 		r.PrintLine("%s: %s would restart (dry run)", name, workloads)
-	case r.options.Wait && len(left) == 0:
+	case r.options.Wait && len(remaining) == 0:
 		r.PrintLine("%s: %s restarted", name, workloads)
 	case !r.options.Wait:
 		r.PrintLine("%s: %s will restart; to follow, run: kubectl kick wait %[1]s %[3]s --strict", name, workloads, report.In.Flags())
 	}
-	if len(left) == 0 {
+	if len(remaining) == 0 {
 		return nil
 	}
 	lines := []string{"these consumers of " + name + " may keep the old value:"}
-	for _, line := range left {
+	for _, line := range remaining {
 		lines = append(lines, "  "+text.OneLine(line))
 	}
 	return errors.New(strings.Join(lines, "\n"))

@@ -20,11 +20,17 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
-// decisionTimeout is how long a command waits for KICK's first decisions, and decisionPollInterval how often it looks.
-const decisionTimeout, decisionPollInterval = 10 * time.Second, 100 * time.Millisecond
+// decisionTimeout is how long a command waits for KICK's first decisions, and decisionPollInterval how often it polls.
+const (
+	decisionTimeout      = 10 * time.Second
+	decisionPollInterval = 100 * time.Millisecond
+)
 
-// waitForDecision returns a written request once KICK has decided on it. After the deadline it returns the request as last seen.
-func waitForDecision(ctx context.Context, cluster *connection.Cluster, written *v1alpha1.KickRequest, deadline time.Time) *v1alpha1.KickRequest {
+// waitForDecision polls a request that was just written, and returns it once KICK has decided on it. After the deadline it returns the last
+// version that it read.
+func waitForDecision(
+	ctx context.Context, cluster *connection.Cluster, written *v1alpha1.KickRequest, deadline time.Time,
+) *v1alpha1.KickRequest {
 	last := written
 	//nolint:errcheck // The write has succeeded, and the caller says that the decision is unknown.
 	wait.PollUntilContextCancel(ctx, decisionPollInterval, true, func(ctx context.Context) (bool, error) {
@@ -33,20 +39,21 @@ func waitForDecision(ctx context.Context, cluster *connection.Cluster, written *
 			return false, err
 		}
 		last = read
-		return observedGeneration(read, written.Generation) && read.Status.Phase != v1alpha1.PhasePending || cluster.Now().After(deadline), nil
+		decided := observedGeneration(read, written.Generation) && read.Status.Phase != v1alpha1.PhasePending
+		return decided || cluster.Now().After(deadline), nil
 	})
 	return last
 }
 
 // requestedRestart is a restart that the user has asked for.
 type requestedRestart struct {
-	// name is that of the workload, as the command prints it.
+	// name is the name of the workload, as the command prints it.
 	name string
 	// request is the version that the plugin wrote. If the restart existed before, it is the version that the plugin read.
 	request *v1alpha1.KickRequest
 	existed bool
-	scope   policy.Effective
-	// dropsOverrideOf names the user whose waiting restart had an override that this one lacks, empty for none.
+	policy  policy.Effective
+	// dropsOverrideOf names the user whose waiting restart had an override that this restart lacks, empty for none.
 	dropsOverrideOf string
 }
 
@@ -58,39 +65,39 @@ type restartForecast struct {
 	overridable, needsAction bool
 }
 
-// waitForForecast waits until the deadline for KICK's first decision. In a dry run, only the policies can be asked.
-func (a requestedRestart) waitForForecast(ctx context.Context, s *session.Session, dryRun bool, deadline time.Time) restartForecast {
-	if dryRun && !a.existed {
-		forecast := a.forecastFromPolicies("", s.Now())
+// waitForForecast waits until the deadline for KICK's first decision. In a dry run, the forecast comes from the policies alone.
+func (r requestedRestart) waitForForecast(ctx context.Context, s *session.Session, dryRun bool, deadline time.Time) restartForecast {
+	if dryRun && !r.existed {
+		forecast := r.forecastFromPolicies("", s.Now())
 		forecast.dryRun = true
 		return forecast
 	}
-	return a.forecastFromStatus(waitForDecision(ctx, s.Cluster, a.request, deadline), s.Now())
+	return r.forecastFromStatus(waitForDecision(ctx, s.Cluster, r.request, deadline), s.Now())
 }
 
-func (a requestedRestart) print(out session.Console, forecast restartForecast) {
-	if a.dropsOverrideOf != "" {
-		out.PrintErrLine("Warning: %s: this replaces %s's waiting restart, and drops its override", a.name, a.dropsOverrideOf)
+func (r requestedRestart) print(out session.Console, forecast restartForecast) {
+	if r.dropsOverrideOf != "" {
+		out.PrintErrLine("Warning: %s: this replaces %s's waiting restart, and drops its override", r.name, r.dropsOverrideOf)
 	}
 	switch {
 	case forecast.dryRun:
-		out.PrintLine("%s", strings.TrimSuffix(a.name+": restart requested (dry run); "+forecast.text, "; "))
-	case a.existed:
-		out.PrintLine("%s: already has its restart (kickrequest/%s); %s", a.name, a.request.Name, forecast.text)
+		out.PrintLine("%s", strings.TrimSuffix(r.name+": restart requested (dry run); "+forecast.text, "; "))
+	case r.existed:
+		out.PrintLine("%s: already has its restart (kickrequest/%s); %s", r.name, r.request.Name, forecast.text)
 	default:
-		out.PrintLine("%s: restart requested (kickrequest/%s); %s", a.name, a.request.Name, forecast.text)
+		out.PrintLine("%s: restart requested (kickrequest/%s); %s", r.name, r.request.Name, forecast.text)
 	}
 }
 
-// forecastFromStatus reads the answer from a later version of the request.
-func (a requestedRestart) forecastFromStatus(r *v1alpha1.KickRequest, now time.Time) restartForecast {
-	status := &r.Status
-	manual := a.request.Spec.Manual
-	ready := r.Status.Ready()
+// forecastFromStatus makes the forecast from a later version of the request.
+func (r requestedRestart) forecastFromStatus(request *v1alpha1.KickRequest, now time.Time) restartForecast {
+	status := &request.Status
+	manual := r.request.Spec.Manual
+	ready := request.Status.Ready()
 	overrides := manual != nil && manual.Override
 	switch {
-	case !observedGeneration(r, a.request.Generation):
-		return a.forecastFromPolicies("KICK has not answered yet (if this lasts, run `kubectl kick doctor` to find the cause)", now)
+	case !observedGeneration(request, r.request.Generation):
+		return r.forecastFromPolicies("KICK has not answered yet (if this lasts, run `kubectl kick doctor` to find the cause)", now)
 	case status.Phase.Terminal():
 		return restartForecast{text: "already finished: " + ready.Message}
 	case status.Gate != nil:
@@ -99,25 +106,26 @@ func (a requestedRestart) forecastFromStatus(r *v1alpha1.KickRequest, now time.T
 			overridable: !overrides && status.Gate.Overridable,
 			needsAction: !requeststatus.WaitFor(status.Gate.Reason).EndsSoon(),
 		}
-	case status.Phase == v1alpha1.PhaseExecuting && manualRestartCovered(r, manual) && requeststatus.Restarting(status):
+	case status.Phase == v1alpha1.PhaseExecuting && manualRestartCovered(request, manual) && requeststatus.Restarting(status):
 		return restartForecast{text: "restarting now"}
-	case status.Phase == v1alpha1.PhaseExecuting && manualRestartCovered(r, manual), ready.Reason == v1alpha1.ReasonPaused:
+	case status.Phase == v1alpha1.PhaseExecuting && manualRestartCovered(request, manual), ready.Reason == v1alpha1.ReasonPaused:
 		return restartForecast{text: "blocked: " + ready.Message, needsAction: true}
 	case status.Phase == v1alpha1.PhasePending:
-		return a.forecastFromPolicies("pending: "+ready.Message, now)
+		return r.forecastFromPolicies("pending: "+ready.Message, now)
 	default:
-		return a.forecastFromPolicies("delayed by a rollout: "+ready.Message, now)
+		return r.forecastFromPolicies("delayed by a rollout: "+ready.Message, now)
 	}
 }
 
-// forecastFromPolicies continues a text with the checks of the gate that depend on the policies alone. KICK asks them only after a running rollout.
-func (a requestedRestart) forecastFromPolicies(text string, now time.Time) restartForecast {
-	manual := a.request.Spec.Manual
+// forecastFromPolicies appends to a text the first blocking check of the gate that depends on the policies alone. KICK itself runs these
+// checks only after a running rollout has finished.
+func (r requestedRestart) forecastFromPolicies(text string, now time.Time) restartForecast {
+	manual := r.request.Spec.Manual
 	if manual == nil {
 		return restartForecast{text: text}
 	}
-	scope := a.scope.AfterSuspendOverride(manual)
-	input := gate.Input{Scope: scope, Now: now, Stale: true, Override: manual.Override, ClusterOverride: manual.ClusterOverride}
+	effective := r.policy.AfterSuspendOverride(manual)
+	input := gate.Input{Scope: effective, Now: now, Stale: true, Override: manual.Override, ClusterOverride: manual.ClusterOverride}
 	for _, check := range gate.RunChecks(input) {
 		block := check.Block
 		if block == nil || !slices.Contains([]gate.CheckName{gate.CheckSuspend, gate.CheckDryRun, gate.CheckSchedule}, check.Name) {
@@ -135,7 +143,7 @@ func (a requestedRestart) forecastFromPolicies(text string, now time.Time) resta
 	return restartForecast{text: text}
 }
 
-// blockedSuffix continues the word "blocked".
+// blockedSuffix returns the text that follows the word "blocked".
 func blockedSuffix(opensAt, message string, now time.Time) string {
 	if at, err := time.Parse(time.RFC3339, opensAt); err == nil && at.After(now) {
 		return fmt.Sprintf(" for %s: %s", duration.HumanDuration(at.Sub(now)), message)
@@ -143,7 +151,7 @@ func blockedSuffix(opensAt, message string, now time.Time) string {
 	return ": " + message
 }
 
-// overrideHint names the flag and the role that bypass closed windows. The chart gives roles and Deployment the same prefix.
+// overrideHint names the flag and the role that bypass closed windows. The chart gives the roles and the Deployment the same name prefix.
 func overrideHint(installed *installation.Manager) string {
 	role := "KICK's override role (kick-override by default)"
 	if installed != nil {

@@ -15,15 +15,15 @@ func TestRestartForecast(t *testing.T) {
 	nights := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "nights"}}
 	nights.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "0 2 * * *", Duration: "1h"}}
 	parsed, _ := policy.Parse(nights)
-	a := requestedRestart{scope: policy.Effective{Policies: []policy.Policy{parsed}}, request: &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Generation: 1}}}
-	a.request.Spec.Manual = &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(now)}
+	restart := requestedRestart{policy: policy.Effective{Policies: []policy.Policy{parsed}}, request: &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Generation: 1}}}
+	restart.request.Spec.Manual = &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(now)}
 	own := &v1alpha1.Rollout{Covers: []v1alpha1.SourceChange{{Kind: v1alpha1.Manual, ChangedAt: metav1.NewMicroTime(now)}}}
 	const then = "; then blocked for 14h: waiting for the schedule of policy nights, which opens at 2026-08-07T02:00:00Z"
 	for _, tc := range []struct {
 		phase       v1alpha1.Phase
 		reason      string
 		gate        *v1alpha1.Gate
-		rollout     *v1alpha1.Rollout
+		record      *v1alpha1.Rollout
 		want        string
 		overridable bool
 	}{
@@ -36,14 +36,14 @@ func TestRestartForecast(t *testing.T) {
 		{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh, nil, own, "already finished: why", false},
 		{"", "", nil, nil, "KICK has not answered yet (if this lasts, run `kubectl kick doctor` to find the cause)" + then, true},
 	} {
-		forecast := &v1alpha1.KickRequest{}
+		request := &v1alpha1.KickRequest{}
 		if tc.phase != "" {
-			forecast.Status = v1alpha1.KickRequestStatus{
-				ObservedGeneration: 1, Phase: tc.phase, Gate: tc.gate, CurrentRollout: tc.rollout,
+			request.Status = v1alpha1.KickRequestStatus{
+				ObservedGeneration: 1, Phase: tc.phase, Gate: tc.gate, CurrentRollout: tc.record,
 				Conditions: []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: tc.reason, Message: "why"}},
 			}
 		}
-		if got := a.forecastFromStatus(forecast, now); got.text != tc.want || got.overridable != tc.overridable {
+		if got := restart.forecastFromStatus(request, now); got.text != tc.want || got.overridable != tc.overridable {
 			t.Errorf("%s %s: %+v", tc.phase, tc.reason, got)
 		}
 	}

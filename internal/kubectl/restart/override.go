@@ -13,8 +13,9 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
-// useClusterOverride reports whether a policy needs the override of cluster policies, and the user has that permission. An unseen policy
-// may need it. Without the permission an override still bypasses the other policies.
+// useClusterOverride reports whether a policy requires the permission to override cluster policies, and the user has that permission.
+// forbidden is true if the user may not read all policies, one of which may require it. Without the permission, an override still bypasses
+// the other policies.
 func useClusterOverride(ctx context.Context, s *session.Session, override, forbidden bool, policies []policy.Policy) (bool, error) {
 	needed := forbidden || slices.ContainsFunc(policies, func(p policy.Policy) bool { return p.NeedsClusterOverride })
 	if !override || !needed {
@@ -30,11 +31,15 @@ func useClusterOverride(ctx context.Context, s *session.Session, override, forbi
 	return review.Status.Allowed, nil
 }
 
-// useClusterOverrideForCanary reports whether the followers of a canary need the override of cluster policies. It fails without that permission.
-// If the user sees no follower, the policies with shared sources count.
+func blockedByClusterPolicy(r *v1alpha1.KickRequest) bool {
+	return requestview.BlockingClusterPolicy(r.Status.Gate) != ""
+}
+
+// useClusterOverrideForCanary reports whether releasing the followers of a canary needs the override of cluster policies. It fails if the
+// user lacks that permission. If the user sees no follower, it checks the policies that have shared sources.
 func useClusterOverrideForCanary(ctx context.Context, s *session.Session, followers []*v1alpha1.KickRequest) (bool, error) {
-	forbidden := len(followers) == 0
-	if !forbidden && !slices.ContainsFunc(followers, func(r *v1alpha1.KickRequest) bool { return requestview.BlockingClusterPolicy(r.Status.Gate) != "" }) {
+	noFollowers := len(followers) == 0
+	if !noFollowers && !slices.ContainsFunc(followers, blockedByClusterPolicy) {
 		return false, nil
 	}
 	policies, policiesForbidden, err := s.ReadablePolicies(ctx)
@@ -43,14 +48,14 @@ func useClusterOverrideForCanary(ctx context.Context, s *session.Session, follow
 	}
 	policies = slices.DeleteFunc(policies, func(p policy.Policy) bool {
 		blocks := func(r *v1alpha1.KickRequest) bool { return slices.Contains(r.Status.Gate.Policies, p.Reference()) }
-		mayBlockOtherNamespaces := forbidden && len(p.SharedSources) > 0
-		asks := mayBlockOtherNamespaces || slices.ContainsFunc(followers, blocks)
-		return !p.NeedsClusterOverride || !asks
+		mayBlockOtherNamespaces := noFollowers && len(p.SharedSources) > 0
+		requiresCanary := mayBlockOtherNamespaces || slices.ContainsFunc(followers, blocks)
+		return !p.NeedsClusterOverride || !requiresCanary
 	})
-	may, err := useClusterOverride(ctx, s, true, policiesForbidden, policies)
-	if err == nil && !may && len(policies) > 0 {
+	allowed, err := useClusterOverride(ctx, s, true, policiesForbidden, policies)
+	if err == nil && !allowed && len(policies) > 0 {
 		err = fmt.Errorf("%s requires the canary and sets overrideRight: Cluster, so you need the permission to override "+
 			"clusterkickpolicies, which only a ClusterRoleBinding grants", policies[0].DisplayName())
 	}
-	return may, err
+	return allowed, err
 }

@@ -54,7 +54,7 @@ func Proceed(ctx context.Context, s *session.Session, key workload.Key, override
 	return nil
 }
 
-// relativeName names the workload of a request, with its namespace if that is not the named workload's.
+// relativeName formats the workload of a request, with its namespace if the named workload is in another namespace.
 func relativeName(named workload.Key, r *v1alpha1.KickRequest) string {
 	if r.Namespace == named.Namespace {
 		return requestview.TargetName(r)
@@ -74,7 +74,8 @@ func waitsForCanary(r, canary *v1alpha1.KickRequest) bool {
 	}
 }
 
-// findCanaryGroup finds a canary and its followers by the name of either. It fails if the user's word would not let them go on.
+// findCanaryGroup finds a canary and its followers, which are the workloads that wait for it. key may name any of them. It fails if
+// proceeding would not release the followers.
 func findCanaryGroup(
 	requests []v1alpha1.KickRequest, key workload.Key, override bool,
 ) (canary *v1alpha1.KickRequest, followers []*v1alpha1.KickRequest, err error) {
@@ -101,18 +102,19 @@ func findCanaryGroup(
 	case !canaryRestartStarted(&canary.Status, followers[0].Status.Gate):
 		err = fmt.Errorf("the canary %s has not started its restart (%s); to choose another canary, move the label %s=true",
 			relativeName(key, canary), requestview.StatusLine(canary), v1alpha1.CanaryLabel)
-	case !override && slices.ContainsFunc(followers, func(r *v1alpha1.KickRequest) bool { return requestview.BlockingClusterPolicy(r.Status.Gate) != "" }):
+	case !override && slices.ContainsFunc(followers, blockedByClusterPolicy):
 		err = fmt.Errorf("a ClusterKickPolicy requires the canary %s: add --override, which needs KICK's override role",
 			relativeName(key, canary))
 	}
 	return canary, followers, err
 }
 
-// checkProceedWithoutFollowers says why a workload cannot proceed for which the user sees neither a canary nor a follower. An override passes a
-// canary all the same: its followers may be in namespaces that the user cannot see, or their copies may come later.
+// checkProceedWithoutFollowers says why a workload cannot proceed if the user sees neither a canary nor a follower for it. With an
+// override, a canary may proceed anyway: its followers may be in namespaces that the user cannot see, or their copies of the source may
+// change later.
 func checkProceedWithoutFollowers(status *v1alpha1.KickRequestStatus, name string, override bool) error {
 	gate := ptr.Deref(status.Gate, v1alpha1.Gate{})
-	last := ptr.Deref(status.CurrentRollout, v1alpha1.Rollout{})
+	restartRecord := ptr.Deref(status.CurrentRollout, v1alpha1.Rollout{})
 	notSucceeded := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
 	restartHint := fmt.Sprintf("restart only this workload (with the same -n): kubectl kick restart %s --override", name)
 	switch {
@@ -121,7 +123,7 @@ func checkProceedWithoutFollowers(status *v1alpha1.KickRequestStatus, name strin
 	case gate.CanaryUID != "":
 		return fmt.Errorf("%s waits for a canary in a namespace whose KickRequests you cannot read; ask someone who has KICK's "+
 			"override role there, or %s", name, restartHint)
-	case last.Canary == "" || !notSucceeded:
+	case restartRecord.Canary == "" || !notSucceeded:
 		return fmt.Errorf("no workload waits for %s, and it does not wait for a canary; see `kubectl kick status`", name)
 	case !override:
 		return fmt.Errorf("no workload that you can see waits for the canary %s; to release other namespaces, add --override", name)
@@ -130,8 +132,9 @@ func checkProceedWithoutFollowers(status *v1alpha1.KickRequestStatus, name strin
 	}
 }
 
-// canaryRestartStarted reports whether the restart on record is the one that a follower waits for.
+// canaryRestartStarted reports whether the canary's recorded restart is the restart that a follower waits for.
 func canaryRestartStarted(canary *v1alpha1.KickRequestStatus, follower *v1alpha1.Gate) bool {
 	restarted := canary.Phase == v1alpha1.PhaseExecuting || canary.Phase == v1alpha1.PhaseSucceeded
-	return canary.CurrentRollout != nil && (restarted || follower.Reason == v1alpha1.ReasonCanaryFailed)
+	started := restarted || follower.Reason == v1alpha1.ReasonCanaryFailed
+	return canary.CurrentRollout != nil && started
 }

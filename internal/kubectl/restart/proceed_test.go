@@ -9,17 +9,17 @@ import (
 )
 
 func TestProceedSaysWhyItWouldNotHelp(t *testing.T) {
-	of := func(name string, status v1alpha1.KickRequestStatus) v1alpha1.KickRequest {
+	request := func(name string, status v1alpha1.KickRequestStatus) v1alpha1.KickRequest {
 		return v1alpha1.KickRequest{Spec: v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: name}}, Status: status}
 	}
-	behind := func(canary, policy string) v1alpha1.KickRequestStatus {
+	waitingFor := func(canary, policy string) v1alpha1.KickRequestStatus {
 		reason := map[string]string{"failed": v1alpha1.ReasonCanaryFailed, "frozen": v1alpha1.ReasonAwaitingCanary}[canary]
 		return v1alpha1.KickRequestStatus{Gate: &v1alpha1.Gate{Reason: reason, Canary: "deployment/" + canary, Policies: []string{policy}}}
 	}
-	last := &v1alpha1.Rollout{Stamp: "then"}
+	restartRecord := &v1alpha1.Rollout{Stamp: "then"}
 	requests := []v1alpha1.KickRequest{
-		of("failed", v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseFailed, CurrentRollout: last}), of("a", behind("failed", "ClusterKickPolicy/p")),
-		of("frozen", v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, CurrentRollout: last}), of("b", behind("frozen", "KickPolicy/p")),
+		request("failed", v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseFailed, CurrentRollout: restartRecord}), request("a", waitingFor("failed", "ClusterKickPolicy/p")),
+		request("frozen", v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, CurrentRollout: restartRecord}), request("b", waitingFor("frozen", "KickPolicy/p")),
 	}
 	for name, want := range map[string]string{"other": "no workload waits", "a": "add --override", "failed": "add --override", "b": "has not started"} {
 		if _, _, err := findCanaryGroup(requests, workload.Key{Kind: v1alpha1.Deployment, Name: name}, false); err == nil || !strings.Contains(err.Error(), want) {

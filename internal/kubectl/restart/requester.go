@@ -29,7 +29,7 @@ type requester struct {
 	clusterOverride bool
 }
 
-// newRequester takes the policies that may block the restarts. unseen is true if the user may not read all of them.
+// newRequester takes the policies that may block the restarts. forbidden is true if the user may not read all of them.
 func newRequester(ctx context.Context, s *session.Session, options Options, policies []policy.Policy, forbidden bool) (*requester, error) {
 	user, err := s.User(ctx)
 	if err != nil {
@@ -42,15 +42,18 @@ func newRequester(ctx context.Context, s *session.Session, options Options, poli
 // alreadyRequestedFunc reports whether a stored request makes a manual restart unnecessary.
 type alreadyRequestedFunc func(existing *v1alpha1.KickRequest, wanted *v1alpha1.ManualRestart) bool
 
-// requestRestart writes a manual restart to the workload's request, and creates the request if there is none. It writes nothing if the request
-// suffices, which may be nil. The write fails if KICK has changed the request meanwhile, and is then decided again.
-func (r *requester) requestRestart(ctx context.Context, target *workload.Workload, scope policy.Effective, alreadyRequested alreadyRequestedFunc) (requestedRestart, error) {
+// requestRestart writes a manual restart to the workload's request, and creates the request if there is none. It writes nothing if
+// alreadyRequested, which may be nil, returns true. If KICK changes the request in the meantime, the write conflicts, and requestRestart
+// reads the request and decides again.
+func (r *requester) requestRestart(
+	ctx context.Context, target *workload.Workload, effective policy.Effective, alreadyRequested alreadyRequestedFunc,
+) (requestedRestart, error) {
 	writer := client.Client(r.Client)
 	if r.options.DryRun {
 		writer = client.NewDryRunClient(writer)
 	}
 	var old *v1alpha1.KickRequest
-	result := requestedRestart{scope: scope}
+	result := requestedRestart{policy: effective}
 	retriable := func(err error) bool {
 		return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.IsNotFound(err)
 	}
@@ -60,10 +63,11 @@ func (r *requester) requestRestart(ctx context.Context, target *workload.Workloa
 		if client.IgnoreNotFound(err) != nil {
 			return err
 		}
-		manual := r.manualFor(scope, old)
+		manual := r.manualFor(effective, old)
 		result.request = old.DeepCopy()
 		sameWorkload := old.Spec.TargetRef.UID == target.UID()
-		if result.existed = alreadyRequested != nil && sameWorkload && alreadyRequested(old, manual); result.existed {
+		result.existed = alreadyRequested != nil && sameWorkload && alreadyRequested(old, manual)
+		if result.existed {
 			return nil
 		}
 		result.request.Spec.Manual = manual
@@ -84,7 +88,7 @@ func (r *requester) requestRestart(ctx context.Context, target *workload.Workloa
 	return result, nil
 }
 
-func (r *requester) manualFor(scope policy.Effective, existing *v1alpha1.KickRequest) *v1alpha1.ManualRestart {
+func (r *requester) manualFor(effective policy.Effective, existing *v1alpha1.KickRequest) *v1alpha1.ManualRestart {
 	manual := &v1alpha1.ManualRestart{
 		RequestedAt: metav1.NewMicroTime(r.Now().UTC().Truncate(time.Microsecond)), RequestedBy: r.user,
 		Reason: r.options.Reason, Override: r.options.Override, ClusterOverride: r.clusterOverride,
@@ -92,7 +96,7 @@ func (r *requester) manualFor(scope policy.Effective, existing *v1alpha1.KickReq
 	if !r.options.OverrideSuspend {
 		return manual
 	}
-	suspended := scope.SuspendedPolicies()
+	suspended := effective.SuspendedPolicies()
 	if gate := existing.Status.Gate; gate != nil && gate.Reason == v1alpha1.ReasonPolicySuspended {
 		suspended = append(suspended, gate.Policies...) // The user may not be allowed to read all policies.
 	}
@@ -101,7 +105,7 @@ func (r *requester) manualFor(scope policy.Effective, existing *v1alpha1.KickReq
 	return manual
 }
 
-// hasAllOverrides reports whether a manual restart has every override that another one has.
+// hasAllOverrides reports whether a manual restart has every override that another manual restart has.
 func hasAllOverrides(manual, other *v1alpha1.ManualRestart) bool {
 	switch {
 	case other.Override && !manual.Override, other.ClusterOverride && !manual.ClusterOverride:

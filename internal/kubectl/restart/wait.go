@@ -20,18 +20,19 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
-// waitForRestarts follows the requests until all restarts have ended. It watches each namespace, because the user may not be allowed more.
+// waitForRestarts watches the requests until all restarts have ended. It watches each namespace separately, because the user may lack the
+// permission to watch all namespaces.
 func waitForRestarts(ctx context.Context, s *session.Session, restarts []requestedRestart, timeout time.Duration) error {
 	ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(timeout, 0))
 	defer cancel()
 	var namespaces []string
 	byNamespace := map[string][]requestedRestart{}
-	for _, a := range restarts {
-		namespace := a.request.Namespace
+	for _, restart := range restarts {
+		namespace := restart.request.Namespace
 		if byNamespace[namespace] == nil {
 			namespaces = append(namespaces, namespace)
 		}
-		byNamespace[namespace] = append(byNamespace[namespace], a)
+		byNamespace[namespace] = append(byNamespace[namespace], restart)
 	}
 	shared := &session.Session{Cluster: s.Cluster, Console: s.Synchronized()}
 	failures := make([]error, len(namespaces))
@@ -46,60 +47,60 @@ func waitForRestarts(ctx context.Context, s *session.Session, restarts []request
 }
 
 func waitForRestartsInNamespace(ctx context.Context, s *session.Session, restarts []requestedRestart, multiple bool) (failures error) {
-	open := slices.Clone(restarts)
+	pending := slices.Clone(restarts)
 	last := map[string]string{}
 	changes := &session.RequestWatcher{Session: s}
 	changes.Handle = func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
-		open = slices.DeleteFunc(open, func(a requestedRestart) bool {
-			if r.Name != a.request.Name || r.CreationTimestamp.Before(&a.request.CreationTimestamp) {
+		pending = slices.DeleteFunc(pending, func(restart requestedRestart) bool {
+			if r.Name != restart.request.Name || r.CreationTimestamp.Before(&restart.request.CreationTimestamp) {
 				return false
 			}
-			if line := requestview.StatusLine(r); line != last[r.Name] && observedGeneration(r, a.request.Generation) {
+			if line := requestview.StatusLine(r); line != last[r.Name] && observedGeneration(r, restart.request.Generation) {
 				last[r.Name] = line
 				if multiple {
-					line = a.name + ": " + line
+					line = restart.name + ": " + line
 				}
 				s.PrintLine("%s", line)
 			}
-			done, failure := a.resultAfterEvent(kind, r)
+			done, failure := restart.resultAfterEvent(kind, r)
 			if failure != nil {
-				failures = errors.Join(failures, fmt.Errorf("%s: %w", a.name, failure))
+				failures = errors.Join(failures, fmt.Errorf("%s: %w", restart.name, failure))
 			}
 			return done
 		})
-		return len(open) == 0, nil
+		return len(pending) == 0, nil
 	}
 	known := &v1alpha1.KickRequestList{ListMeta: metav1.ListMeta{ResourceVersion: restarts[0].request.ResourceVersion}}
-	for _, a := range restarts {
-		known.Items = append(known.Items, *a.request)
-		if order, _ := resourceversion.CompareResourceVersion(a.request.ResourceVersion, known.ResourceVersion); order < 0 {
-			known.ResourceVersion = a.request.ResourceVersion
+	for _, restart := range restarts {
+		known.Items = append(known.Items, *restart.request)
+		if order, _ := resourceversion.CompareResourceVersion(restart.request.ResourceVersion, known.ResourceVersion); order < 0 {
+			known.ResourceVersion = restart.request.ResourceVersion
 		}
-		if a.existed { // No further change of the request may come.
-			_, _ = changes.Handle(watch.Modified, a.request)
+		if restart.existed { // The request may never change again.
+			_, _ = changes.Handle(watch.Modified, restart.request)
 		}
 	}
-	if len(open) > 0 {
+	if len(pending) > 0 {
 		if err := changes.Run(ctx, known); err != nil {
 			return errors.Join(failures, err)
 		}
 	}
-	for _, a := range open {
+	for _, restart := range pending {
 		failures = errors.Join(failures, fmt.Errorf("%s waiting for %s; the restart is still requested; last state: %s",
-			session.StopReason(ctx), a.name, cmp.Or(last[a.request.Name], "no answer from KICK")))
+			session.StopReason(ctx), restart.name, cmp.Or(last[restart.request.Name], "no answer from KICK")))
 	}
 	return failures
 }
 
 // resultAfterEvent reports whether an event of its request ends the restart, and why it failed if it did.
-func (a requestedRestart) resultAfterEvent(kind watch.EventType, r *v1alpha1.KickRequest) (done bool, failure error) {
+func (restart requestedRestart) resultAfterEvent(kind watch.EventType, r *v1alpha1.KickRequest) (done bool, failure error) {
 	switch {
-	case kind == watch.Deleted || r.UID != a.request.UID:
+	case kind == watch.Deleted || r.UID != restart.request.UID:
 		return true, fmt.Errorf("the KickRequest %s was deleted, so the result is unknown", r.Name)
-	case r.Generation > a.request.Generation && r.Spec.Manual == nil && a.request.Spec.Manual != nil:
+	case r.Generation > restart.request.Generation && r.Spec.Manual == nil && restart.request.Spec.Manual != nil:
 		return true, errors.New("the restart was withdrawn")
 	default:
-		return manualRestartResult(r, a.request.Generation, a.request.Spec.Manual)
+		return manualRestartResult(r, restart.request.Generation, restart.request.Spec.Manual)
 	}
 }
 
@@ -110,8 +111,8 @@ func observedGeneration(r *v1alpha1.KickRequest, generation int64) bool {
 
 // manualRestartResult reports whether the manual restart has ended, and why it failed if it did.
 func manualRestartResult(r *v1alpha1.KickRequest, generation int64, manual *v1alpha1.ManualRestart) (done bool, failure error) {
-	settled := r.Status.Phase.Terminal() || unmanagedOrTemplateOnly(r)
-	if !observedGeneration(r, generation) || !settled || !manualRestartCovered(r, manual) {
+	ended := r.Status.Phase.Terminal() || unmanagedOrTemplateOnly(r)
+	if !observedGeneration(r, generation) || !ended || !manualRestartCovered(r, manual) {
 		return false, nil
 	}
 	if r.Status.Phase == v1alpha1.PhaseFailed {
@@ -123,8 +124,8 @@ func manualRestartResult(r *v1alpha1.KickRequest, generation int64, manual *v1al
 	return true, nil
 }
 
-// manualRestartCovered reports whether the last rollout covers this manual restart or a later one. An unmanaged workload gets no rollout to wait for.
-// The manual restart is nil for a restart that KICK had begun by itself.
+// manualRestartCovered reports whether the recorded restart covers this manual restart or a later one. It is true for an unmanaged
+// workload, which gets no restart to wait for. manual is nil for a restart that KICK had started by itself.
 func manualRestartCovered(r *v1alpha1.KickRequest, manual *v1alpha1.ManualRestart) bool {
 	return manual == nil || unmanagedOrTemplateOnly(r) || requeststatus.CoveringManualRestart(&r.Status, manual) != nil
 }

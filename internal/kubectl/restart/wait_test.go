@@ -35,18 +35,18 @@ func TestARestartEndsIfItsRequestIsDeletedDuringAnOutage(t *testing.T) {
 	})
 }
 
-// Behind closed windows several people may ask for one restart, and the request keeps only the last of them.
+// While the windows are closed, several users may request a restart, and the request keeps only the last manual restart.
 func TestTheWaitEndsWithALaterManualRestart(t *testing.T) {
-	asked := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	manual := &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(asked), RequestedBy: "alice"}
+	requestedAt := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+	manual := &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(requestedAt), RequestedBy: "alice"}
 	for name, c := range map[string]struct {
 		by   string
 		at   time.Time
 		want bool
 	}{
-		"her own":               {"alice", asked, true},
-		"somebody else's later": {"bob", asked.Add(time.Minute), true},
-		"somebody else's first": {"bob", asked.Add(-time.Minute), false},
+		"her own":               {"alice", requestedAt, true},
+		"somebody else's later": {"bob", requestedAt.Add(time.Minute), true},
+		"somebody else's first": {"bob", requestedAt.Add(-time.Minute), false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			restarted := &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
@@ -56,7 +56,7 @@ func TestTheWaitEndsWithALaterManualRestart(t *testing.T) {
 				}},
 			}}
 			if done, err := manualRestartResult(restarted, 1, manual); done != c.want || err != nil {
-				t.Errorf("over %v, %v, want %v", done, err, c.want)
+				t.Errorf("done %v, %v, want %v", done, err, c.want)
 			}
 		})
 	}

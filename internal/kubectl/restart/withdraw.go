@@ -33,11 +33,12 @@ func Withdraw(ctx context.Context, s *session.Session, selected selection.Worklo
 		case after == nil:
 			s.PrintLine("%s: no manual restart is waiting", name)
 		default:
-			rest := ""
-			if left := waitForDecision(ctx, s.Cluster, after, deadline); observedGeneration(left, after.Generation) && !left.Status.Phase.Terminal() {
-				rest = "; the KickRequest stays open because of " + requestview.Causes(&left.Status)
+			suffix := ""
+			latest := waitForDecision(ctx, s.Cluster, after, deadline)
+			if observedGeneration(latest, after.Generation) && !latest.Status.Phase.Terminal() {
+				suffix = "; the KickRequest stays open because of " + requestview.Causes(&latest.Status)
 			}
-			s.PrintLine("%s: withdrew the restart that %s requested%s", name, before.Spec.Manual.RequestedBy, rest)
+			s.PrintLine("%s: withdrew the restart that %s requested%s", name, before.Spec.Manual.RequestedBy, suffix)
 		}
 	}
 	return failures

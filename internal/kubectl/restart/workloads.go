@@ -17,9 +17,10 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
-// Workloads asks for the restart of each chosen workload, and reports how the restarts go. A failure does not stop the others.
+// Workloads requests a restart of each selected workload, and prints when the restarts will run. A failure for one workload does not stop
+// the others.
 func Workloads(ctx context.Context, s *session.Session, options Options, selected selection.Workloads) error {
-	installed, _ := s.Manager(ctx) // A user who may not read KICK's Deployment may still ask for a restart.
+	installed, _ := s.Manager(ctx) // A user who may not read KICK's Deployment may still request a restart.
 	if namespace := selected.Namespaces.Single(); namespace != "" && !installed.Watches(namespace) {
 		return installation.NotWatched(namespace)
 	}
@@ -43,9 +44,9 @@ func Workloads(ctx context.Context, s *session.Session, options Options, selecte
 	}
 	deadline := s.Now().Add(decisionTimeout)
 	hint := options.Override && apierrors.IsInvalid(failures)
-	for _, a := range restarts {
-		forecast := a.waitForForecast(ctx, s, options.DryRun, deadline)
-		a.print(s.Console, forecast)
+	for _, restart := range restarts {
+		forecast := restart.waitForForecast(ctx, s, options.DryRun, deadline)
+		restart.print(s.Console, forecast)
 		hint = hint || forecast.overridable
 	}
 	if hint && !installed.WithoutWebhooks() {
@@ -71,20 +72,21 @@ func requestRestartsInNamespace(
 	workloads := s.Workloads()
 	workloads.ArgoRollouts = &workload.LiveArgoRollouts{Live: s.Client}
 	for _, target := range targets {
-		templateUser, _ := workloads.TemplateUser(ctx, target) // The request tells a user who may not look.
-		scope := policy.EffectiveFor(policies, target.ForPolicy())
+		templateUser, _ := workloads.TemplateUser(ctx, target) // If this read is forbidden, the request's status says it later.
+		effective := policy.EffectiveFor(policies, target.ForPolicy())
 		name := selection.DisplayName(selected.Namespaces, target.Key)
-		unknown := forbidden && !scope.Managed()
+		unknown := forbidden && !effective.Managed()
 		switch {
 		case templateUser != nil && len(selected.Named) > 0:
-			failures = errors.Join(failures, fmt.Errorf("%s is only the template of %s: restart that instead", name, templateUser.Key.ID().String()))
+			failures = errors.Join(failures,
+				fmt.Errorf("%s is only the template of %s: restart that instead", name, templateUser.Key.ID().String()))
 		case templateUser != nil:
 			s.PrintLine("%s: skipped, because it is only the template of %s", name, templateUser.Key.ID().String())
 		case unknown && !inspect.IsKnownManaged(ctx, s.Cluster, target):
 			failures = errors.Join(failures, fmt.Errorf("%s: cannot check whether KICK manages it, because you lack permission to "+
 				"read the policies that could select it; no restart is requested", name))
-		case unknown, scope.Managed():
-			restart, err := r.requestRestart(ctx, target, scope, nil)
+		case unknown, effective.Managed():
+			restart, err := r.requestRestart(ctx, target, effective, nil)
 			if err != nil {
 				failures = errors.Join(failures, fmt.Errorf("request a restart of %s: %w", name, err))
 				continue
@@ -93,7 +95,8 @@ func requestRestartsInNamespace(
 			restarts = append(restarts, restart)
 		case len(selected.Named) > 0:
 			failures = errors.Join(failures,
-				fmt.Errorf("%s, so KICK does not restart it; use `%s`", selection.NotManagedMessage(target.Key), workload.RestartCommand(target.Key.Kind)))
+				fmt.Errorf("%s, so KICK does not restart it; use `%s`",
+					selection.NotManagedMessage(target.Key), workload.RestartCommand(target.Key.Kind)))
 		default:
 			s.PrintLine("%s: skipped, because no policy selects it", name)
 		}

@@ -21,7 +21,7 @@ import (
 	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
 
-// A request in a namespace that KICK does not work in would stay as it is for ever.
+// A request in a namespace that KICK does not watch would never be processed.
 func TestRestartFailsInAnUnwatchedNamespace(t *testing.T) {
 	web := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"}}
 	all := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}

@@ -18,7 +18,7 @@ import (
 // podKind names a Pod among the kinds that wait and explain take besides workloads.
 const podKind = "Pod"
 
-// SourceOrPodKind returns the kind that begins an argument if it is that of a source or a Pod. It is empty for any other.
+// SourceOrPodKind returns the kind at the start of an argument, if that is the kind of a source or a Pod. It is empty for any other kind.
 func SourceOrPodKind(argument string) string {
 	word, _, _ := strings.Cut(strings.ToLower(argument), "/")
 	switch word, _, _ = strings.Cut(word, "."); word {
@@ -52,7 +52,8 @@ func ParseQuery(command string, arguments []string) (query scan.Query, err error
 	case name == "":
 		return query, fmt.Errorf("%q has no name: write %s/NAME", arguments[0], entry)
 	case len(validation.IsDNS1123Subdomain(name)) > 0:
-		return query, fmt.Errorf("%s is not a valid name: write %s/NAME with the exact name and -n NAMESPACE", sourceref.Quoted(name), entry)
+		return query, fmt.Errorf("%s is not a valid name: write %s/NAME with the exact name and -n NAMESPACE",
+			sourceref.Quoted(name), entry)
 	case kind == podKind:
 		return scan.Query{Pod: name}, nil
 	default:
@@ -60,7 +61,7 @@ func ParseQuery(command string, arguments []string) (query scan.Query, err error
 	}
 }
 
-// CheckExists fails for a name that is probably misspelt.
+// CheckExists fails if the scan did not find the source or Pod, whose name is then probably misspelt.
 func CheckExists(query scan.Query, report *scan.Report) error {
 	switch {
 	case query.Pod != "" && report.Pods == 0:
@@ -90,12 +91,13 @@ func CheckExists(query scan.Query, report *scan.Report) error {
 		}
 	}
 	if len(owners) > 0 {
-		return fmt.Errorf("%s was not found in %s, but is used by %s", query.Source.AnnotationEntry(), query.In.Any(), textutil.JoinShort(owners))
+		return fmt.Errorf("%s was not found in %s, but is used by %s",
+			query.Source.AnnotationEntry(), query.In.Any(), textutil.JoinShort(owners))
 	}
 	return fmt.Errorf("%s was not found in %s: check the name and the namespace", query.Source.AnnotationEntry(), query.In.Any())
 }
 
-// InvalidKeyMessage says why --key does not fit a copy, and is empty if it does.
+// InvalidKeyMessage says why --key is invalid for one copy of a source. It is empty if the keys are valid.
 func InvalidKeyMessage(source *scan.Source) string {
 	name := source.Entry() + " in namespace " + source.Namespace
 	switch source.Rotation.State {

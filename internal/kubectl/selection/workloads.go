@@ -17,7 +17,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
-// Workloads chooses workloads as kubectl rollout restart does: by name, or else by kinds and labels.
+// Workloads selects workloads as kubectl rollout restart does: by name, or else by kinds and labels.
 type Workloads struct {
 	Named      []workload.Key
 	Kinds      []v1alpha1.WorkloadKind
@@ -25,7 +25,7 @@ type Workloads struct {
 	Namespaces connection.Namespaces
 }
 
-// InNamespaces extends the selection to some namespaces. A name stands for a workload in each namespace of a list.
+// InNamespaces returns the selection for other namespaces. A name selects the workload of that name in each listed namespace.
 func (s *Workloads) InNamespaces(namespaces connection.Namespaces) (Workloads, error) {
 	if len(s.Named) > 0 && len(namespaces.Names) == 0 {
 		return Workloads{}, errors.New("-A cannot be combined with the name of a workload, and neither can --namespace-selector: " +
@@ -41,7 +41,7 @@ func (s *Workloads) InNamespaces(namespaces connection.Namespaces) (Workloads, e
 	return Workloads{Named: named, Kinds: s.Kinds, Labels: s.Labels, Namespaces: namespaces}, nil
 }
 
-// DisplayName formats a workload, with its namespace if the command works in several.
+// DisplayName formats a workload, with its namespace if the command works in several namespaces.
 func DisplayName(namespaces connection.Namespaces, key workload.Key) string {
 	if namespaces.Single() == "" {
 		return key.ID().String() + " in namespace " + key.Namespace
@@ -85,12 +85,12 @@ func Parse(namespace string, arguments []string, selector string, all bool) (sel
 
 func (s *Workloads) addKinds(namespace, kinds string, names []string) error {
 	for kind := range strings.SplitSeq(kinds, ",") {
-		every, err := ParseWorkload(namespace, []string{kind, "*"})
+		key, err := ParseWorkload(namespace, []string{kind, "*"})
 		if err != nil {
 			return err
 		}
-		if !slices.Contains(s.Kinds, every.Kind) {
-			s.Kinds = append(s.Kinds, every.Kind)
+		if !slices.Contains(s.Kinds, key.Kind) {
+			s.Kinds = append(s.Kinds, key.Kind)
 		}
 		if err := s.addNames(namespace, kind+"/", names); err != nil {
 			return err
@@ -112,7 +112,7 @@ func (s *Workloads) addNames(namespace, prefix string, names []string) error {
 	return nil
 }
 
-// Read reads the chosen workloads. It returns the others even if a named workload is missing.
+// Read reads the selected workloads. If a named workload is missing, it returns the other workloads with the error.
 func (s *Workloads) Read(ctx context.Context, cluster *connection.Cluster) (targets []*workload.Workload, err error) {
 	for _, key := range s.Named {
 		target, failure := cluster.Workload(ctx, key)
@@ -140,7 +140,7 @@ func (s *Workloads) Read(ctx context.Context, cluster *connection.Cluster) (targ
 	return targets, err
 }
 
-// Keys returns the named workloads, whether they exist or not, or else those that match.
+// Keys returns the named workloads, whether they exist or not. Without names it returns the workloads that match.
 func (s *Workloads) Keys(ctx context.Context, cluster *connection.Cluster) (keys []workload.Key, err error) {
 	if len(s.Named) > 0 {
 		return s.Named, nil
@@ -155,7 +155,8 @@ func (s *Workloads) Keys(ctx context.Context, cluster *connection.Cluster) (keys
 	return keys, err
 }
 
-// checkArgoRolloutsListable fails if Rollouts are chosen that the user may not list. A list of workloads would leave them out.
+// checkArgoRolloutsListable fails if the selection includes Argo Rollouts and the user may not list them. A list of workloads would
+// silently omit them.
 func (s *Workloads) checkArgoRolloutsListable(ctx context.Context, cluster *connection.Cluster) error {
 	if !slices.Contains(s.Kinds, v1alpha1.ArgoRollout) {
 		return nil
@@ -174,8 +175,8 @@ func (s *Workloads) checkArgoRolloutsListable(ctx context.Context, cluster *conn
 func ParseWorkload(namespace string, arguments []string) (workload.Key, error) {
 	text := strings.Join(arguments, "/")
 	kind, name, found := strings.Cut(text, "/")
-	plain, _, _ := strings.Cut(kind, ".")
-	known, ok := workload.ParseKind(plain)
+	withoutGroup, _, _ := strings.Cut(kind, ".")
+	known, ok := workload.ParseKind(withoutGroup)
 	switch {
 	case ok && name == "":
 		return workload.Key{}, fmt.Errorf("%q has no workload name: write %s/NAME", text, kind)

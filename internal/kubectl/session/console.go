@@ -9,7 +9,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// Console is the user's terminal. It ignores write errors, because there is nowhere to complain.
+// Console is the user's terminal. It ignores write errors, because it has nowhere to report them.
 type Console struct{ genericiooptions.IOStreams }
 
 // PrintLine writes a line to standard output.

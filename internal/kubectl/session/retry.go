@@ -14,7 +14,8 @@ import (
 // PollInterval is the time between two rounds of checks.
 const PollInterval = time.Second
 
-// apiServerStartupGrace is how long any error is retried after an outage. A starting API server refuses users until it has loaded their roles.
+// apiServerStartupGrace is how long any error is retried after an outage. A starting API server denies requests until it has loaded the
+// RBAC roles.
 const apiServerStartupGrace = 15 * time.Second
 
 // RetryWhileUnavailable repeats a read while the API server is unavailable, until the context ends.
@@ -53,7 +54,7 @@ func Sleep(ctx context.Context, length time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// StopReason tells the end of --timeout from an interrupt.
+// StopReason distinguishes the expiry of --timeout from an interrupt. Its result precedes the word "waiting".
 func StopReason(ctx context.Context) string {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return "timed out"

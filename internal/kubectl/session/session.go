@@ -23,7 +23,8 @@ func (s *Session) InNamespace(namespace string) *Session {
 	return &Session{&cluster, s.Console}
 }
 
-// ReadablePolicies returns the policies of the user's namespace. If the user may not read some, it says so and reports them as unseen.
+// ReadablePolicies returns the policies of the user's namespace. If the user may not read some policies, it prints a warning and sets
+// forbidden.
 func (s *Session) ReadablePolicies(ctx context.Context) (policies []policy.Policy, forbidden bool, err error) {
 	installed, _ := s.Manager(ctx) // The defaults stand in for a Deployment that the user may not read.
 	resolver := inspect.NewResolver(s.Cluster, installed)

@@ -15,8 +15,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// RequestWatcher passes each change of a request to a handler. It does not use client-go's RetryWatcher, which ends at two usual answers
-// of a restarted API server: 403 Forbidden and 410 Gone.
+// RequestWatcher passes each change of a KickRequest to a handler. It does not use client-go's RetryWatcher, which stops at two usual
+// responses of a restarted API server: 403 Forbidden and 410 Gone.
 type RequestWatcher struct {
 	*Session
 	AllNamespaces bool
@@ -26,7 +26,7 @@ type RequestWatcher struct {
 	known           map[types.UID]*v1alpha1.KickRequest
 }
 
-// Run begins after a list, and goes on until the handler or the context ends the watch.
+// Run starts the watch at the resource version of a list, and continues until the handler or the context ends the watch.
 func (w *RequestWatcher) Run(ctx context.Context, from *v1alpha1.KickRequestList) error {
 	w.resourceVersion = from.ResourceVersion
 	w.known = byUID(from)
@@ -41,7 +41,7 @@ func (w *RequestWatcher) Run(ctx context.Context, from *v1alpha1.KickRequestList
 	}
 }
 
-// watchOnce follows one connection to its end. The API server closes every watch after a while.
+// watchOnce runs one watch until its connection closes. The API server closes every watch after a while.
 func (w *RequestWatcher) watchOnce(ctx context.Context) (done bool, err error) {
 	changes, err := w.Client.Watch(ctx, &v1alpha1.KickRequestList{}, w.In(w.AllNamespaces),
 		&client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: w.resourceVersion}})
@@ -51,7 +51,9 @@ func (w *RequestWatcher) watchOnce(ctx context.Context) (done bool, err error) {
 			if !ok {
 				return false, apierrors.FromObject(event.Object)
 			}
-			if w.resourceVersion, w.known[r.UID] = r.ResourceVersion, r; event.Type == watch.Deleted {
+			w.resourceVersion = r.ResourceVersion
+			w.known[r.UID] = r
+			if event.Type == watch.Deleted {
 				delete(w.known, r.UID)
 			}
 			return w.Handle(event.Type, r)
@@ -67,7 +69,7 @@ func (w *RequestWatcher) watchOnce(ctx context.Context) (done bool, err error) {
 	}
 }
 
-// relist lists the requests, and passes on how they differ from the known ones.
+// relist lists the requests, and passes each difference from the known requests to the handler.
 func (w *RequestWatcher) relist(ctx context.Context) (done bool, err error) {
 	list, err := w.Requests(ctx, w.AllNamespaces)
 	if err != nil {

@@ -14,8 +14,8 @@ func IsControl(r rune) bool {
 	return r != '\n' && r != '\t' && unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp)
 }
 
-// Escape escapes each character that acts, and each byte that is no UTF-8. ESC and CR look as they do in kubectl. JSON never holds
-// those two, and the other escapes are its own, so a document keeps its values.
+// Escape escapes each control character, and each byte that is not valid UTF-8. ESC and CR are escaped as kubectl escapes them. JSON never
+// contains those two characters, and the other escapes are JSON's own, so a JSON document keeps its values.
 func Escape(text string) string {
 	if utf8.ValidString(text) && !strings.ContainsFunc(text, IsControl) {
 		return text
@@ -40,19 +40,19 @@ func Escape(text string) string {
 	return escaped.String()
 }
 
-// OneLine makes a text fit into one line or cell. With a line feed, a user's text could pass for a line of the plugin's.
+// OneLine makes a text fit into one line or cell. With a line feed, a user's text could imitate a line of the plugin's output.
 func OneLine(text string) string { return Escape(whitespaceReplacer.Replace(text)) }
 
 var whitespaceReplacer = strings.NewReplacer("\r\n", " ", "\n", " ", "\t", " ")
 
-// oneLineArgs applies Flat to the texts among the arguments of a format.
+// oneLineArgs applies OneLine to the texts among the arguments of a format.
 func oneLineArgs(args []any) []any {
-	flat := make([]any, len(args))
+	result := make([]any, len(args))
 	for i, arg := range args {
 		if _, is := arg.(error); is || reflect.ValueOf(arg).Kind() == reflect.String {
 			arg = OneLine(fmt.Sprint(arg))
 		}
-		flat[i] = arg
+		result[i] = arg
 	}
-	return flat
+	return result
 }

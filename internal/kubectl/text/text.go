@@ -21,7 +21,7 @@ func NewWriter(out io.Writer) *Writer { return &Writer{out: out} }
 // Err is the first error.
 func (w *Writer) Err() error { return w.err }
 
-// Line writes a line. Only the format can begin another one.
+// Line writes a line. Only the format, and not an argument, can add a line break.
 func (w *Writer) Line(format string, args ...any) {
 	line := fmt.Sprintf(format, args...)
 	if strings.Count(line, "\n") > strings.Count(format, "\n") {

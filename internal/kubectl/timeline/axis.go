@@ -12,19 +12,19 @@ import (
 )
 
 const (
-	// shortestBreak is the shortest pause that the axis leaves out.
+	// shortestBreak is the shortest gap that the axis leaves out.
 	shortestBreak = 30 * time.Minute
-	// maxBreaks leaves room for ten restarts long after their changes, a waiting change, the present and the next opening.
+	// maxBreaks allows for ten restarts long after their changes, a waiting change, the current time and the next opening.
 	maxBreaks = 24
 
 	breakWidth = 18.0
-	// padding keeps the marks at both ends of a stretch clear of the breaks, and the dates on both sides of a break apart.
+	// padding keeps the marks at both ends of a segment clear of the breaks, and the dates on both sides of a break apart.
 	padding = 16.0
 	// tickDistance is the least distance between two round ticks.
 	tickDistance = 80.0
 )
 
-// axis maps time to the drawing. It leaves out long pauses, and all stretches between the pauses have the same scale.
+// axis maps time to the drawing. It leaves out long gaps, and all segments between the gaps have the same scale.
 type axis struct {
 	left, width float64
 	segments    []segment
@@ -38,7 +38,7 @@ type segment struct {
 	x        float64
 }
 
-// seconds is the length of a stretch. A single instant gets a second, so that the axis always has a scale.
+// seconds is the length of a segment. A single instant gets a second, so that the axis always has a scale.
 func (s segment) seconds() float64 { return max(1, s.to.Sub(s.from).Seconds()) }
 
 // timestamps lists when something begins or ends, in order.
@@ -53,7 +53,7 @@ func (t Timeline) timestamps() []time.Time {
 	return timestamps
 }
 
-// newAxis spreads sorted instants over the drawing. Many breaks make the drawing wider.
+// newAxis spreads sorted timestamps over the drawing. Many breaks make the drawing wider.
 func newAxis(timestamps []time.Time, left float64) axis {
 	a := axis{left: left}
 	longest := longestKeptGap(timestamps)
@@ -78,7 +78,7 @@ func newAxis(timestamps []time.Time, left float64) axis {
 	return a
 }
 
-// longestKeptGap returns the longest pause that stays on the axis. A pause is left out only if it exceeds all the time that stays.
+// longestKeptGap returns the longest gap that stays on the axis. A gap is left out only if it is longer than all the time that stays.
 func longestKeptGap(timestamps []time.Time) time.Duration {
 	var gaps []time.Duration
 	for i, at := range timestamps[1:] {
@@ -90,13 +90,13 @@ func longestKeptGap(timestamps []time.Time) time.Duration {
 		if gap >= shortestBreak && gap > kept && len(gaps)-i <= maxBreaks {
 			break
 		}
-		kept = kept + gap
+		kept += gap
 		longest = gap
 	}
 	return longest
 }
 
-// x is the place of an instant. An instant before the axis lies at its edge.
+// x is the horizontal position of a time. A time before the axis is at its left edge.
 func (a axis) x(at time.Time) float64 {
 	for _, s := range slices.Backward(a.segments) {
 		if !at.Before(s.from) {
@@ -123,7 +123,7 @@ func (a axis) step() time.Duration {
 	return 364 * day
 }
 
-// ticks returns the round instants of each stretch, or its beginning if the stretch is too short for them.
+// ticks returns the round times in each segment, or the segment's beginning if the segment is too short for them.
 func (a axis) ticks() []time.Time {
 	var ticks []time.Time
 	step := a.step()

@@ -8,7 +8,7 @@ import (
 
 func TestTheAxisBreaksWhereNothingHappensForLong(t *testing.T) {
 	for name, tc := range map[string]struct {
-		pauses []time.Duration
+		gaps   []time.Duration
 		breaks int
 	}{
 		"one instant":                    {nil, 0},
@@ -17,12 +17,12 @@ func TestTheAxisBreaksWhereNothingHappensForLong(t *testing.T) {
 		"nothing but pauses":             {[]time.Duration{day, 10 * day}, 2},
 		"a pause within a busy day":      {append(slices.Repeat([]time.Duration{20 * time.Minute}, 30), time.Hour), 0},
 		"ten changes wait for the night": {slices.Repeat([]time.Duration{10 * time.Hour, time.Minute, 14 * time.Hour}, 10), 20},
-		"more pauses than have room":     {slices.Repeat([]time.Duration{day}, 30), 0},
+		"more gaps than maxBreaks":       {slices.Repeat([]time.Duration{day}, 30), 0},
 		"a freeze after many of those":   {append(slices.Repeat([]time.Duration{time.Hour}, 30), 10*day), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			timestamps := []time.Time{time.Unix(0, 0)}
-			for i, gap := range tc.pauses {
+			for i, gap := range tc.gaps {
 				timestamps = append(timestamps, timestamps[i].Add(gap))
 			}
 			a := newAxis(timestamps, 0)

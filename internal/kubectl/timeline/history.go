@@ -42,7 +42,8 @@ func (l *Lane) addHistory(history []v1alpha1.RestartRecord, now time.Time) {
 	// An event has the clock of KICK's node, which may be a little behind.
 	first := history[len(history)-1].StartedAt.Add(-timestampTolerance)
 	l.Items = slices.DeleteFunc(l.Items, func(item Item) bool {
-		return (item.Kind == Restart || item.Kind == Rollout) && item.From.After(first)
+		partOfRestart := item.Kind == Restart || item.Kind == Rollout
+		return partOfRestart && item.From.After(first)
 	})
 	var items []Item
 	for _, record := range slices.Backward(history) {

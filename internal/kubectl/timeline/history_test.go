@@ -28,7 +28,7 @@ func fullTimeline(events []corev1.Event, requests ...v1alpha1.KickRequest) timel
 	return timeline.Of(requests, events, timeline.EarliestStart(requests, at(-days)), noon)
 }
 
-// freeze holds a change back for weeks. Somebody overrode it for one workload a week ago, and all events have expired.
+// freeze blocks a restart for weeks. Somebody overrode it for one workload a week ago, and all events have expired.
 func freeze() timeline.Timeline {
 	emergency := restartAt(-7*days + 5000)
 	failed := restartAt(-12*days - 9000)
@@ -37,14 +37,14 @@ func freeze() timeline.Timeline {
 	emergency.Manual = &v1alpha1.ManualRestart{RequestedAt: micro(-7*days + 4999), RequestedBy: "anna", Reason: "leak <db>", Override: true}
 	failed.Result = v1alpha1.ReasonRolledBack
 	failed.Failure = "the restart was rolled back"
-	held := requestOf("orders", v1alpha1.KickRequestStatus{
+	blocked := requestOf("orders", v1alpha1.KickRequestStatus{
 		Phase: v1alpha1.PhaseWaitingForGate, Causes: secretAt(-9 * days), History: []v1alpha1.RestartRecord{restartAt(-12*days - 9000)},
 		Gate: &v1alpha1.Gate{Reason: v1alpha1.ReasonOutsideSchedule, RequeueAt: "2026-08-17T00:00:00Z"},
 	}, v1alpha1.ReasonOutsideSchedule, "outside the schedule of policy freeze")
-	for i := range held.Status.Conditions {
-		held.Status.Conditions[i].LastTransitionTime.Time = at(-9 * days)
+	for i := range blocked.Status.Conditions {
+		blocked.Status.Conditions[i].LastTransitionTime.Time = at(-9 * days)
 	}
-	return fullTimeline(nil, restarted("web", emergency, failed), held)
+	return fullTimeline(nil, restarted("web", emergency, failed), blocked)
 }
 
 // nightly is a full history.

@@ -35,7 +35,7 @@ const (
 type Item struct {
 	Kind Kind      `json:"kind"`
 	From time.Time `json:"from"`
-	// To is the end of the item, nil for an instant. Going is true if the item has not ended yet.
+	// To is the end of the item, nil for an instant. Ongoing is true if the item has not ended yet.
 	To      *time.Time `json:"to,omitempty"`
 	Ongoing bool       `json:"going,omitempty"`
 	Text    string     `json:"text"`
@@ -55,10 +55,10 @@ type Timeline struct {
 	Lanes []Lane    `json:"lanes"`
 }
 
-// timestampTolerance is how far apart requests and events may date the same thing.
+// timestampTolerance is how far the timestamps of the same thing may differ between a request and an event.
 const timestampTolerance = 10 * time.Second
 
-// Of makes the timeline of requests and events since an instant.
+// Of makes the timeline of requests and events since a time.
 func Of(requests []v1alpha1.KickRequest, events []corev1.Event, from, now time.Time) Timeline {
 	t := Timeline{From: from, Now: now, Lanes: []Lane{}}
 	for i := range requests {
@@ -74,7 +74,8 @@ func Of(requests []v1alpha1.KickRequest, events []corev1.Event, from, now time.T
 		lane.markCanary(r.Status.CurrentRollout)
 		lane.describeOngoing(&r.Status)
 		lane.Items = slices.DeleteFunc(lane.Items, func(item Item) bool {
-			return item.From.Before(from) && !item.Ongoing && (item.To == nil || item.To.Before(from))
+			endedBefore := item.To == nil || item.To.Before(from)
+			return item.From.Before(from) && !item.Ongoing && endedBefore
 		})
 		slices.SortStableFunc(lane.Items, func(a, b Item) int { return a.From.Compare(b.From) })
 		if len(lane.Items) > 0 {
@@ -126,7 +127,8 @@ func (l *Lane) addEvents(events []corev1.Event, now time.Time) {
 			continue
 		}
 		if last := len(l.Items) - 1; last >= 0 && l.Items[last].Ongoing {
-			l.Items[last].To, l.Items[last].Ongoing = &item.From, false
+			l.Items[last].To = &item.From
+			l.Items[last].Ongoing = false
 		}
 		if item.Kind == Wait {
 			item.To = &now
@@ -147,8 +149,8 @@ func ongoingRollout(from, now time.Time) Item {
 // addStatus adds the items that the request shows and the events lack.
 func (l *Lane) addStatus(r *v1alpha1.KickRequest, now time.Time) {
 	status := &r.Status
-	if current := status.CurrentRollout; current != nil && current.Draft == nil && len(status.History) == 0 {
-		l.addCurrentRestart(status, current, now) // An older version of KICK kept only this restart.
+	if restartRecord := status.CurrentRollout; restartRecord != nil && restartRecord.Draft == nil && len(status.History) == 0 {
+		l.addCurrentRestart(status, restartRecord, now) // An older version of KICK kept only this restart.
 	}
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
 	if ready == nil {
@@ -197,17 +199,21 @@ func (l *Lane) has(kind Kind, at time.Time) bool {
 	})
 }
 
-// markCanary says of the last restart that others waited for it.
-func (l *Lane) markCanary(current *v1alpha1.Rollout) {
+// markCanary adds to the text of the last restart that the workload was a canary.
+func (l *Lane) markCanary(restartRecord *v1alpha1.Rollout) {
+	if restartRecord == nil || !restartRecord.Issued || restartRecord.Canary == "" {
+		return
+	}
 	for i := range slices.Backward(l.Items) {
-		if item := &l.Items[i]; item.Kind == Restart && current != nil && current.Issued && current.Canary != "" {
-			item.Text += "; this workload " + current.Canary
+		if item := &l.Items[i]; item.Kind == Restart {
+			item.Text += "; this workload " + restartRecord.Canary
 			return
 		}
 	}
 }
 
-// describeOngoing gives the running item the request's own words where no event has them: for a soak, and for a canary of another namespace.
+// describeOngoing gives the ongoing item the message of the request in the cases that no event describes: a soak, and a canary in another
+// namespace.
 func (l *Lane) describeOngoing(status *v1alpha1.KickRequestStatus) {
 	ready := status.Ready()
 	canaryInOtherNamespace := status.Gate != nil && status.Gate.CanaryUID != ""
@@ -217,20 +223,20 @@ func (l *Lane) describeOngoing(status *v1alpha1.KickRequestStatus) {
 	}
 }
 
-func (l *Lane) addCurrentRestart(status *v1alpha1.KickRequestStatus, current *v1alpha1.Rollout, now time.Time) {
-	at, err := time.Parse(time.RFC3339Nano, current.Stamp)
+func (l *Lane) addCurrentRestart(status *v1alpha1.KickRequestStatus, restartRecord *v1alpha1.Rollout, now time.Time) {
+	at, err := time.Parse(time.RFC3339Nano, restartRecord.Stamp)
 	if err != nil || l.has(Restart, at) {
 		return
 	}
-	stamp := Item{Kind: Restart, From: at, Text: "KICK set the restartedAt annotation"}
-	if current.WaitedFor != "" {
-		stamp.Text += " after a wait (" + current.WaitedFor + ")"
+	restart := Item{Kind: Restart, From: at, Text: "KICK set the restartedAt annotation"}
+	if restartRecord.WaitedFor != "" {
+		restart.Text += " after a wait (" + restartRecord.WaitedFor + ")"
 	}
-	l.Items = append(l.Items, stamp)
+	l.Items = append(l.Items, restart)
 	rollout := Item{Kind: Rollout, From: at, Text: "replacing the Pods"}
 	switch {
-	case current.ReplacedAt != nil:
-		rollout.To = &current.ReplacedAt.Time
+	case restartRecord.ReplacedAt != nil:
+		rollout.To = &restartRecord.ReplacedAt.Time
 	case status.Phase.Terminal() && status.CompletedAt != nil:
 		rollout.To = &status.CompletedAt.Time
 	case requeststatus.Restarting(status):
@@ -254,20 +260,22 @@ func (l *Lane) addCompletion(status *v1alpha1.KickRequestStatus, text string) {
 // closeEndedItems closes the items that are over according to the request. Their closing event may have been lost.
 func (l *Lane) closeEndedItems(status *v1alpha1.KickRequestStatus) {
 	var ends []time.Time // of waits and rollouts
-	if current := status.CurrentRollout; current != nil {
-		ends = append(ends, requeststatus.StampTime(current.Stamp))
-		if current.ReplacedAt != nil {
-			ends = append(ends, current.ReplacedAt.Time)
+	if restartRecord := status.CurrentRollout; restartRecord != nil {
+		ends = append(ends, requeststatus.StampTime(restartRecord.Stamp))
+		if restartRecord.ReplacedAt != nil {
+			ends = append(ends, restartRecord.ReplacedAt.Time)
 		}
 	}
 	if status.CompletedAt != nil {
 		ends = append(ends, status.CompletedAt.Time)
 	}
-	replacing := requeststatus.Restarting(status) && (status.CurrentRollout == nil || status.CurrentRollout.ReplacedAt == nil)
+	notReplaced := status.CurrentRollout == nil || status.CurrentRollout.ReplacedAt == nil
+	replacing := requeststatus.Restarting(status) && notReplaced
 	for i := range l.Items {
 		item := &l.Items[i]
-		ongoing := item.Kind == Wait && status.Phase.Waiting() || item.Kind == Rollout && replacing
-		if !item.Ongoing || ongoing {
+		stillWaiting := item.Kind == Wait && status.Phase.Waiting()
+		stillReplacing := item.Kind == Rollout && replacing
+		if !item.Ongoing || stillWaiting || stillReplacing {
 			continue
 		}
 		// The end is unknown, unless one of the recorded ends fits.

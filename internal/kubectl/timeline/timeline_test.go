@@ -29,7 +29,8 @@ func micro(seconds int) metav1.MicroTime { return metav1.NewMicroTime(at(seconds
 func requestOf(name string, status v1alpha1.KickRequestStatus, reason, message string) v1alpha1.KickRequest {
 	status.Conditions = requeststatus.Conditions(status.Phase, reason)
 	for i := range status.Conditions {
-		status.Conditions[i].Message, status.Conditions[i].LastTransitionTime = message, metav1.NewTime(at(-300))
+		status.Conditions[i].Message = message
+		status.Conditions[i].LastTransitionTime = metav1.NewTime(at(-300))
 	}
 	return v1alpha1.KickRequest{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-" + name, UID: types.UID("request-" + name)},
@@ -87,15 +88,15 @@ func crowdedTimeline() timeline.Timeline {
 		if i%5 == 0 {
 			name += "-of-a-team-that-likes-long-names-and-has-many-of-them"
 		}
-		stamped := -40000 + 2500*i
-		completed := micro(stamped + 90 + 40*i)
+		restartedAt := -40000 + 2500*i
+		completed := micro(restartedAt + 90 + 40*i)
 		requests = append(requests, requestOf(name, v1alpha1.KickRequestStatus{
-			Phase: v1alpha1.PhaseSucceeded, Causes: secretAt(stamped - 600), CompletedAt: &completed,
+			Phase: v1alpha1.PhaseSucceeded, Causes: secretAt(restartedAt - 600), CompletedAt: &completed,
 			CurrentRollout: &v1alpha1.Rollout{
-				Stamp: at(stamped).Format(time.RFC3339Nano), StartedAt: micro(stamped), Covers: secretAt(stamped - 600),
+				Stamp: at(restartedAt).Format(time.RFC3339Nano), StartedAt: micro(restartedAt), Covers: secretAt(restartedAt - 600),
 			},
 		}, v1alpha1.ReasonSucceeded, "the restart is complete"))
-		events = append(events, event("KickRequest", "deployment-"+name, "request-"+name, "KickWaiting", "QuietPeriod: collecting changes", stamped-600))
+		events = append(events, event("KickRequest", "deployment-"+name, "request-"+name, "KickWaiting", "QuietPeriod: collecting changes", restartedAt-600))
 	}
 	return timeline.Of(requests, events, at(-24*3600), noon)
 }
@@ -104,7 +105,8 @@ func crowdedTimeline() timeline.Timeline {
 func TestTheRequestEndsAnItemWhoseEventWasLost(t *testing.T) {
 	for _, lane := range crowdedTimeline().Lanes {
 		for _, item := range lane.Items {
-			if item.Ongoing || item.Kind == timeline.Wait && item.To.Sub(item.From) != 10*time.Minute {
+			wrongLength := item.Kind == timeline.Wait && item.To.Sub(item.From) != 10*time.Minute
+			if item.Ongoing || wrongLength {
 				t.Errorf("%s: %+v", lane.Workload, item)
 			}
 		}

@@ -57,7 +57,7 @@ func formatDuration(d time.Duration) string {
 	return text.Duration(d.Round(time.Second))
 }
 
-// Measures of the drawing.
+// Dimensions of the drawing.
 const (
 	top, right = 84.0, 40.0
 	span       = 760.0
@@ -107,9 +107,9 @@ func (l Lane) draw(d *picture.Drawing, a axis, y float64) {
 	d.Text(edge, y+20, "", picture.Shorten(l.Workload, maxNameLength))
 	d.Text(edge, y+34, "muted", picture.Shorten(l.Namespace, maxNameLength))
 	d.Bar(picture.Box{X: a.left, Y: y + 16, Width: a.width, Height: 12}, "plain", "")
-	for _, last := range []bool{true, false} { // Bars come first, so that instants are drawn on top.
+	for _, bars := range []bool{true, false} { // Bars come first, so that instants are drawn on top.
 		for _, item := range l.Items {
-			if (item.To != nil) == last {
+			if (item.To != nil) == bars {
 				item.draw(d, a, y+22)
 			}
 		}

@@ -31,7 +31,8 @@ var (
 	errExpired   = apierrors.NewResourceExpired("too old resource version")
 )
 
-// failingClient is a cluster whose reads fail as told, by the time since its start. Its watches close at once.
+// failingClient is a client whose reads return the error that failure gives for the time since the client was created. Its watches close at
+// once.
 func failingClient(failure func(time.Duration) error, objects ...client.Object) client.WithWatch {
 	startedAt := time.Now()
 	cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).WithReturnManagedFields().Build()
@@ -54,7 +55,7 @@ func failingClient(failure func(time.Duration) error, objects ...client.Object) 
 	})
 }
 
-// apiServerRestart is an API server that is down for a minute, and then refuses everybody for some seconds.
+// apiServerRestart is an API server that is down for a minute, and then denies every request for some seconds.
 func apiServerRestart(down error) func(time.Duration) error {
 	return func(at time.Duration) error {
 		switch {
@@ -68,13 +69,14 @@ func apiServerRestart(down error) func(time.Duration) error {
 	}
 }
 
-// ExpiringWatchClient is a cluster that changes unseen during the first watch, which then ends with 410 Gone.
+// ExpiringWatchClient is a client whose first watch misses the changes of duringWatch, and then ends with 410 Gone.
 func ExpiringWatchClient(inStream bool, duringWatch func(client.Client) error, objects ...client.Object) client.WithWatch {
 	watches := 0
 	return interceptor.NewClient(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).Build(), interceptor.Funcs{
 		Watch: func(_ context.Context, c client.WithWatch, _ client.ObjectList, _ ...client.ListOption) (watch.Interface, error) {
 			changes := watch.NewFakeWithOptions(watch.FakeOptions{ChannelSize: 1})
-			if watches++; watches > 1 {
+			watches++
+			if watches > 1 {
 				return changes, nil
 			}
 			if err := duringWatch(c); err != nil || !inStream {

@@ -20,11 +20,12 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
-// NewSession is a session in the namespace shop, with a clock that stands still.
+// NewSession is a session in the namespace shop, with a fixed clock.
 func NewSession(cluster client.WithWatch, now time.Time, out, stderr io.Writer) *session.Session {
 	return &session.Session{
 		Cluster: &connection.Cluster{
-			Config: &rest.Config{Host: "https://127.0.0.1:1"}, Client: cluster, Clock: servertime.New(testingclock.NewFakePassiveClock(now)),
+			Config: &rest.Config{Host: "https://127.0.0.1:1"}, Client: cluster,
+			Clock:     servertime.New(testingclock.NewFakePassiveClock(now)),
 			Namespace: "shop", KickNamespace: "kick-system",
 		},
 		Console: session.Console{IOStreams: genericiooptions.IOStreams{Out: out, ErrOut: stderr}},
