@@ -13,8 +13,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-func newCondition(kind string, isTrue bool, reason, message string) metav1.Condition {
-	condition := metav1.Condition{Type: kind, Status: metav1.ConditionFalse, Reason: reason, Message: message}
+func newCondition(conditionType string, isTrue bool, reason, message string) metav1.Condition {
+	condition := metav1.Condition{Type: conditionType, Status: metav1.ConditionFalse, Reason: reason, Message: message}
 	if isTrue {
 		condition.Status = metav1.ConditionTrue
 	}
@@ -29,8 +29,8 @@ func matchReason(status *v1alpha1.KickPolicyStatus) string {
 	return ""
 }
 
-// reportSelectorMismatch puts a selector that misses into the reason of Ready, where kubectl get shows it. The policy stays Ready, because a
-// tool may wait for that before it applies the workloads.
+// reportSelectorMismatch copies a selector that matches nothing into the reason of Ready, where kubectl get shows it. The policy stays
+// Ready, because a tool may wait for Ready before it applies the workloads.
 func reportSelectorMismatch(status *v1alpha1.KickPolicyStatus) {
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
 	if ready.Reason == v1alpha1.ReasonSucceeded && matchReason(status) == v1alpha1.ReasonNothingSelected {
@@ -42,7 +42,7 @@ func reportSelectorMismatch(status *v1alpha1.KickPolicyStatus) {
 // maxListedPolicies is how many other policies a message names.
 const maxListedPolicies = 8
 
-// scopeExclusive names the other policies that share workloads with this policy. An overlap is not a fault.
+// scopeExclusive names the other policies that share workloads with this policy. An overlap is not an error.
 func scopeExclusive(shared map[string]int) metav1.Condition {
 	if len(shared) == 0 {
 		return newCondition(v1alpha1.ConditionScopeExclusive, true, v1alpha1.ReasonNoOverlap,
@@ -59,7 +59,7 @@ func scopeExclusive(shared map[string]int) metav1.Condition {
 		"other policies also select workloads of this policy, so a restart waits until all of them allow it: "+strings.Join(others, ", "))
 }
 
-// scheduleCurrent points out the windows with dates that are over.
+// scheduleCurrent reports the windows whose fixed dates have passed.
 func scheduleCurrent(expired []string) metav1.Condition {
 	if len(expired) > 0 {
 		return newCondition(v1alpha1.ConditionScheduleCurrent, false, v1alpha1.ReasonWindowOver, strings.Join(expired, ". "))

@@ -1,7 +1,9 @@
-// Package policies reports on policies of both kinds. It enforces nothing: the other controllers read the policies whenever they decide.
+// Package policies writes the status of KickPolicies and ClusterKickPolicies. It enforces nothing: the other controllers read the policies
+// whenever they decide.
 package policies
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -39,7 +41,7 @@ type Controller struct {
 	Now      func() time.Time
 
 	integrations []watchedIntegration
-	// countedAt is when the counts of each policy were taken.
+	// countedAt is when the workloads and sources of each policy were last counted.
 	countedAt map[types.NamespacedName]time.Time
 }
 
@@ -70,8 +72,8 @@ func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (
 	} else {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionScheduleCurrent)
 	}
-	if refreshAfter > 0 && (result.RequeueAfter == 0 || refreshAfter < result.RequeueAfter) {
-		result.RequeueAfter = refreshAfter
+	if refreshAfter > 0 {
+		result.RequeueAfter = min(cmp.Or(result.RequeueAfter, refreshAfter), refreshAfter)
 	}
 	if err != nil || equality.Semantic.DeepEqual(status, *current.State()) {
 		return result, err
@@ -91,12 +93,14 @@ func (r *Controller) recordReasonChange(old, stored v1alpha1.Policy) {
 	before := meta.FindStatusCondition(old.State().Conditions, v1alpha1.ConditionReady)
 	after := meta.FindStatusCondition(stored.State().Conditions, v1alpha1.ConditionReady)
 	stalled := meta.IsStatusConditionTrue(stored.State().Conditions, v1alpha1.ConditionStalled)
-	if before == nil && stalled || before != nil && before.Reason != after.Reason {
+	newAndStalled := before == nil && stalled
+	reasonChanged := before != nil && before.Reason != after.Reason
+	if newAndStalled || reasonChanged {
 		r.Events.PolicyStatusChanged(stored, after.Reason, after.Message, stalled)
 	}
 }
 
-// setReadyConditions derives Ready, Reconciling and Stalled from the faults and the spec.
+// setReadyConditions derives Ready, Reconciling and Stalled from the validation errors and the spec.
 func (r *Controller) setReadyConditions(
 	ctx context.Context, status *v1alpha1.KickPolicyStatus, current v1alpha1.Policy, parsed policy.Policy, errs field.ErrorList,
 ) {
@@ -159,8 +163,8 @@ func (r *Controller) setCondition(status *v1alpha1.KickPolicyStatus, current v1a
 // maxOpenings is how many openings the status lists.
 const maxOpenings = 3
 
-// setOpenings writes the next openings to the status, and returns the time until the list needs a refresh. That is the start of
-// the first opening, the next date of a window, or a day at most: the clock may jump, and later openings come within the horizon.
+// setOpenings writes the next openings to the status, and returns the time until the list needs a refresh. That is the start of the first
+// opening, the next fixed date of a window, or a day at most: the clock may jump, and later openings come within the range of the search.
 func (r *Controller) setOpenings(status *v1alpha1.KickPolicyStatus, parsed policy.Policy) time.Duration {
 	status.NextOpenings = nil
 	if len(parsed.Schedule.Windows()) == 0 {
@@ -181,8 +185,8 @@ func (r *Controller) setOpenings(status *v1alpha1.KickPolicyStatus, parsed polic
 	return refreshAfter
 }
 
-// updateCounts samples how many workloads and sources the policy covers: at once for a new generation, and otherwise no more
-// often than once in a countInterval. A selector that missed is cleared at once, because somebody is mending labels and watches.
+// updateCounts counts the workloads and sources that the policy covers: at once for a new generation, and otherwise at most once in a
+// countInterval. A selector that matched nothing is checked again at once, because a user may be fixing labels and watching the status.
 func (r *Controller) updateCounts(
 	ctx context.Context, status *v1alpha1.KickPolicyStatus, current v1alpha1.Policy, parsed policy.Policy,
 ) (ctrl.Result, error) {
@@ -207,6 +211,7 @@ func (r *Controller) updateCounts(
 	status.MatchedWorkloads = &found.workloads
 	status.ObservedSources = &found.sources
 	r.setCondition(status, current, scopeExclusive(found.shared))
-	r.setCondition(status, current, newCondition(v1alpha1.ConditionSelectorsMatch, found.match.Matches(), found.match.Reason, found.match.Message))
+	match := found.match
+	r.setCondition(status, current, newCondition(v1alpha1.ConditionSelectorsMatch, match.Matches(), match.Reason, match.Message))
 	return ctrl.Result{}, nil
 }

@@ -18,7 +18,7 @@ import (
 // coverage counts the workloads and sources that a policy covers.
 type coverage struct {
 	workloads, sources int32
-	// shared counts, for each other policy, the workloads that both select.
+	// shared counts, for each other policy, the workloads that both policies select.
 	shared map[string]int
 	match  policy.SelectorResult
 }
@@ -26,118 +26,120 @@ type coverage struct {
 func computeCoverage(ctx context.Context, resolver *facts.Resolver, current v1alpha1.Policy, parsed policy.Policy) (coverage, error) {
 	switch {
 	case current.GetNamespace() == resolver.OwnNamespace:
-		return coverage{match: policy.SelectorResult{Reason: v1alpha1.ReasonReservedNamespace, Message: "policies select nothing in KICK's own " +
-			"namespace"}}, nil
+		const message = "policies select nothing in KICK's own namespace"
+		return coverage{match: policy.SelectorResult{Reason: v1alpha1.ReasonReservedNamespace, Message: message}}, nil
 	case !parsed.SelectorsValid:
-		return coverage{match: policy.SelectorResult{Reason: v1alpha1.ReasonSelectorInvalid, Message: "a selector or spec.discovery.reloader " +
-			"is invalid; the Ready condition has the error"}}, nil
+		const message = "a selector or spec.discovery.reloader is invalid; the Ready condition has the error"
+		return coverage{match: policy.SelectorResult{Reason: v1alpha1.ReasonSelectorInvalid, Message: message}}, nil
 	}
-	t := coverageCounter{resolver: resolver, consumed: map[source.Key]labels.Set{}, included: sets.Set[source.Key]{}}
-	t.shared = map[string]int{}
+	c := coverageCounter{resolver: resolver, consumed: map[source.Key]labels.Set{}, included: sets.Set[source.Key]{}}
+	c.shared = map[string]int{}
 	namespaces, err := resolver.NamespacesOf(ctx, current)
 	if len(namespaces) == 0 {
 		return coverage{match: policy.NoNamespaceSelected}, err
 	}
 	for _, namespace := range namespaces {
-		if err := t.add(ctx, namespace, parsed); err != nil {
+		if err := c.add(ctx, namespace, parsed); err != nil {
 			return coverage{}, err
 		}
 	}
 	discovery := &current.Terms().Discovery
-	t.match = policy.CheckWorkloadSelector(&discovery.WorkloadSelector, t.candidates)
-	if t.match.Reason == v1alpha1.ReasonMatched && t.workloads == 0 {
-		t.match = policy.SelectorResult{Reason: v1alpha1.ReasonNothingSelected, Message: parsed.NothingSelectedMessage(t.anyMatched)}
+	c.match = policy.CheckWorkloadSelector(&discovery.WorkloadSelector, c.candidates)
+	if c.match.Reason == v1alpha1.ReasonMatched && c.workloads == 0 {
+		c.match = policy.SelectorResult{Reason: v1alpha1.ReasonNothingSelected, Message: parsed.NothingSelectedMessage(c.anyMatched)}
 	}
-	if result, misses := policy.CheckDependencySelector(discovery.DependencySelector, slices.Collect(maps.Values(t.consumed))); misses {
-		if t.match = result; resolver.WithoutSecrets && parsed.IncludesSourceKind(v1alpha1.Secret) {
-			t.match.Message += "; only ConfigMaps were checked, because " + policy.SecretsNotFollowed
+	if result, misses := policy.CheckDependencySelector(discovery.DependencySelector, slices.Collect(maps.Values(c.consumed))); misses {
+		c.match = result
+		if resolver.WithoutSecrets && parsed.IncludesSourceKind(v1alpha1.Secret) {
+			c.match.Message += "; only ConfigMaps were checked, because " + policy.SecretsNotFollowed
 		}
 	}
 	switch {
-	case parsed.RestrictOnly && t.workloads == 0:
-		t.match.Message = policy.NoDiscoveryMessage + "; there are currently no such workloads; " + policy.AddDiscoveryHint
+	case parsed.RestrictOnly && c.workloads == 0:
+		c.match.Message = policy.NoDiscoveryMessage + "; there are currently no such workloads; " + policy.AddDiscoveryHint
 	case parsed.RestrictOnly:
-		t.match.Message = policy.NoDiscoveryMessage
-	case parsed.Cluster: // Every user may read its status.
-		t.match = t.match.Redacted()
+		c.match.Message = policy.NoDiscoveryMessage
+	case parsed.Cluster: // Every user may read the status of a cluster policy.
+		c.match = c.match.Redacted()
 	}
-	return t.coverage, nil
+	return c.coverage, nil
 }
 
-// coverageCounter collects the facts for a survey.
+// coverageCounter computes a coverage, one namespace at a time.
 type coverageCounter struct {
 	coverage
 	resolver   *facts.Resolver
 	candidates []policy.SelectorCandidate
-	// anyMatched is true if some workload has the kind and the labels that the policy asks for.
+	// anyMatched is true if some workload matches the kinds and the workloadSelector of the policy.
 	anyMatched bool
 	// consumed holds the labels of the sources that the selected workloads consume.
 	consumed map[source.Key]labels.Set
-	// included are those of them that count for some workload.
+	// included are the consumed sources that count for some workload.
 	included sets.Set[source.Key]
 }
 
 // add adds the workloads of a namespace.
-func (t *coverageCounter) add(ctx context.Context, namespace string, parsed policy.Policy) error {
-	policies, err := t.resolver.Policies(ctx, namespace)
+func (c *coverageCounter) add(ctx context.Context, namespace string, parsed policy.Policy) error {
+	policies, err := c.resolver.Policies(ctx, namespace)
 	if err != nil {
 		return err
 	}
-	list, err := t.resolver.Workloads.InNamespace(ctx, namespace)
+	list, err := c.resolver.Workloads.InNamespace(ctx, namespace)
 	if err != nil {
 		return err
 	}
 	for _, w := range list {
-		t.candidates = append(t.candidates, w.Candidate())
-		t.anyMatched = t.anyMatched || parsed.MatchesKindAndLabels(w.ForPolicy())
+		c.candidates = append(c.candidates, w.Candidate())
+		c.anyMatched = c.anyMatched || parsed.MatchesKindAndLabels(w.ForPolicy())
 		if !parsed.AppliesTo(w.ForPolicy(), policies) {
 			continue
 		}
-		t.workloads++
-		t.countOverlaps(parsed, policies, w.ForPolicy())
-		if err := t.addSources(ctx, w, policy.Effective{Policies: []policy.Policy{parsed.For(w.ForPolicy())}}); err != nil {
+		c.workloads++
+		c.countOverlaps(parsed, policies, w.ForPolicy())
+		if err := c.addSources(ctx, w, policy.Effective{Policies: []policy.Policy{parsed.For(w.ForPolicy())}}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// countOverlaps counts a workload for the other policies that select it. A cluster policy does not publish the names of the namespaces' policies.
-func (t *coverageCounter) countOverlaps(parsed policy.Policy, policies []policy.Policy, own policy.Workload) {
-	unnamed := false
+// countOverlaps counts a workload for the other policies that select it. The status of a cluster policy does not reveal the names of
+// KickPolicies.
+func (c *coverageCounter) countOverlaps(parsed policy.Policy, policies []policy.Policy, selected policy.Workload) {
+	overlapsKickPolicy := false
 	for _, other := range policies {
 		switch {
-		case other.Name == parsed.Name || !other.SelectsWorkload(own):
+		case other.Name == parsed.Name || !other.SelectsWorkload(selected):
 		case parsed.Cluster && !other.Cluster:
-			unnamed = true
+			overlapsKickPolicy = true
 		default:
-			t.shared[other.Name]++
+			c.shared[other.Name]++
 		}
 	}
-	if unnamed {
-		t.shared["KickPolicies"]++
+	if overlapsKickPolicy {
+		c.shared["KickPolicies"]++
 	}
 }
 
 // addSources adds the existing sources of a workload.
-func (t *coverageCounter) addSources(ctx context.Context, w *workload.Workload, scope policy.Effective) error {
-	references, err := t.resolver.References(ctx, w, scope)
+func (c *coverageCounter) addSources(ctx context.Context, w *workload.Workload, effective policy.Effective) error {
+	references, err := c.resolver.References(ctx, w, effective)
 	if err != nil {
 		return err
 	}
 	for _, reference := range references {
 		key := source.Key{Namespace: w.Key.Namespace, Source: reference.Source}
-		metadata, err := t.resolver.Sources.Metadata(ctx, key)
+		metadata, err := c.resolver.Sources.Metadata(ctx, key)
 		if err != nil {
 			return err
 		}
-		if metadata == nil || !scope.IncludesSourceKind(key.Kind) {
+		if metadata == nil || !effective.IncludesSourceKind(key.Kind) {
 			continue
 		}
-		t.consumed[key] = metadata.Labels
-		if scope.IncludesSource(source.ForPolicy(reference, metadata)) && !t.included.Has(key) {
-			t.included.Insert(key)
-			t.sources++
+		c.consumed[key] = metadata.Labels
+		if effective.IncludesSource(source.ForPolicy(reference, metadata)) && !c.included.Has(key) {
+			c.included.Insert(key)
+			c.sources++
 		}
 	}
 	return nil

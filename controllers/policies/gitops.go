@@ -36,7 +36,7 @@ func (r *Controller) namesProvider(p v1alpha1.Policy) bool {
 	return facts.Parsed(p).Provider != v1alpha1.ProviderNone && p.GetNamespace() != r.Resolver.OwnNamespace
 }
 
-// providerMissing reports whether a policy names a tool that is not installed. None of its restarts can run then.
+// providerMissing reports whether a policy names a GitOps tool that is not installed. No restart of the policy can run then.
 func (r *Controller) providerMissing(ctx context.Context, p policy.Policy) bool {
 	named := p.Provider == v1alpha1.ProviderArgoCD || p.Provider == v1alpha1.ProviderFlux
 	return named && r.Tools.Presence(ctx, p.Provider) == gitops.Absent

@@ -13,31 +13,35 @@ import (
 	"github.com/kick-dev/kick/internal/core/integration"
 )
 
-// watchedIntegration is the cache of a feature's kinds.
+// watchedIntegration is an integration with the availability of its kinds.
 type watchedIntegration struct {
 	*integration.Integration
 	availability func(context.Context) dynamiccache.Availability
 }
 
-// AddIntegration has the policies that ask for a feature show its availability. It has to be called before the controller starts. The caller
-// calls the result whenever the availability has changed.
-func (r *Controller) AddIntegration(f *integration.Integration, availability func(context.Context) dynamiccache.Availability) (onChange func(context.Context)) {
-	r.integrations = append(r.integrations, watchedIntegration{f, availability})
+// AddIntegration makes the policies that request an integration show its availability. Call it before the controller starts, and call
+// onChange whenever the availability has changed.
+func (r *Controller) AddIntegration(
+	in *integration.Integration, availability func(context.Context) dynamiccache.Availability,
+) (onChange func(context.Context)) {
+	r.integrations = append(r.integrations, watchedIntegration{in, availability})
 	return func(ctx context.Context) {
-		r.enqueueIf(ctx, func(p v1alpha1.Policy) bool { return f.RequestedBy(&p.Terms().Discovery) })
+		r.enqueueIf(ctx, func(p v1alpha1.Policy) bool { return in.RequestedBy(&p.Terms().Discovery) })
 	}
 }
 
-// IntegrationRequested reports whether a policy asks for a feature in a namespace. The empty name stands for all namespaces.
-func (r *Controller) IntegrationRequested(ctx context.Context, namespace string, f *integration.Integration) (bool, error) {
+// IntegrationRequested reports whether a policy requests an integration in a namespace. The empty name stands for all namespaces.
+func (r *Controller) IntegrationRequested(ctx context.Context, namespace string, in *integration.Integration) (bool, error) {
 	stored, err := r.Resolver.ListPolicies(ctx, namespace)
-	return slices.ContainsFunc(stored, func(p v1alpha1.Policy) bool { return f.RequestedBy(&p.Terms().Discovery) }), err
+	return slices.ContainsFunc(stored, func(p v1alpha1.Policy) bool { return in.RequestedBy(&p.Terms().Discovery) }), err
 }
 
-// setIntegrationsCondition says whether KICK can do what the policy asks of other projects. A lack also goes into the reason of Ready, where
-// kubectl get shows it. The policy stays Ready, because it manages its other kinds and sources.
+// setIntegrationsCondition reports whether the integrations that the policy requests are available. A missing integration also appears in
+// the reason of Ready, where kubectl get shows it. The policy stays Ready, because it still manages its other kinds and sources.
 func (r *Controller) setIntegrationsCondition(ctx context.Context, status *v1alpha1.KickPolicyStatus, current v1alpha1.Policy) {
-	requested := slices.DeleteFunc(slices.Clone(r.integrations), func(w watchedIntegration) bool { return !w.RequestedBy(&current.Terms().Discovery) })
+	requested := slices.DeleteFunc(slices.Clone(r.integrations), func(w watchedIntegration) bool {
+		return !w.RequestedBy(&current.Terms().Discovery)
+	})
 	if len(requested) == 0 {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionIntegrationsAvailable)
 		return
@@ -55,23 +59,23 @@ func integrationsAvailable(ctx context.Context, requested []watchedIntegration) 
 	condition := newCondition(v1alpha1.ConditionIntegrationsAvailable, true, v1alpha1.ReasonAvailable, "")
 	messages := make([]string, len(requested))
 	for i, w := range requested {
-		switch now := w.availability(ctx); now.State {
+		switch availability := w.availability(ctx); availability.State {
 		case dynamiccache.Readable:
 			messages[i] = "KICK follows " + w.Name
 		case dynamiccache.Absent:
 			condition.Status = metav1.ConditionFalse
 			condition.Reason = v1alpha1.ReasonNotInstalled
-			messages[i] = now.Message + ": " + w.InstallHint()
+			messages[i] = availability.Message + ": " + w.InstallHint()
 		case dynamiccache.Forbidden:
 			condition.Status = metav1.ConditionFalse
 			condition.Reason = v1alpha1.ReasonRightsMissing
-			messages[i] = now.Message + ", which it needs for " + w.Name + ": " + w.PermissionHint()
+			messages[i] = availability.Message + ", which it needs for " + w.Name + ": " + w.PermissionHint()
 		case dynamiccache.Pending:
 			if condition.Status == metav1.ConditionTrue {
 				condition.Status = metav1.ConditionUnknown
 				condition.Reason = v1alpha1.ReasonDiscovering
 			}
-			messages[i] = now.Message
+			messages[i] = availability.Message
 		}
 	}
 	condition.Message = strings.Join(messages, "; ")

@@ -34,7 +34,7 @@ func (r *Controller) Loop() queue.Loop[types.NamespacedName] {
 // selfAndAffectedPolicies names the policies whose status may depend on a policy or a namespace.
 func (r *Controller) selfAndAffectedPolicies(ctx context.Context, object client.Object) ([]types.NamespacedName, error) {
 	names, err := r.affectedPolicies(ctx, object)
-	if _, is := object.(v1alpha1.Policy); is { // A deleted policy is no longer listed.
+	if _, ok := object.(v1alpha1.Policy); ok { // A deleted policy is no longer listed.
 		names = append(names, client.ObjectKeyFromObject(object))
 	}
 	return names, err
@@ -49,7 +49,7 @@ func (r *Controller) affectedPolicies(ctx context.Context, object client.Object)
 	return names, err
 }
 
-// enqueueIf queues the policies that a change outside of them concerns.
+// enqueueIf queues the policies that are affected by an external change, such as the installation of a tool.
 func (r *Controller) enqueueIf(ctx context.Context, affected func(v1alpha1.Policy) bool) {
 	stored, err := r.Resolver.ListPolicies(ctx, metav1.NamespaceAll)
 	if err != nil {

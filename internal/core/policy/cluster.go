@@ -23,16 +23,17 @@ func parseCluster(object *v1alpha1.ClusterKickPolicy) (Policy, field.ErrorList) 
 	}
 	parsed.NeedsClusterOverride = object.Spec.OverrideRight == v1alpha1.OverrideInCluster
 	errs = append(errs, parsed.parseSharedSources(&object.Spec.Restart)...)
-	var more field.ErrorList
-	if parsed.namespaces, more = parseSelector(&object.Spec.NamespaceSelector, field.NewPath("spec", "namespaceSelector")); len(more) > 0 {
+	var selectorErrs field.ErrorList
+	parsed.namespaces, selectorErrs = parseSelector(&object.Spec.NamespaceSelector, field.NewPath("spec", "namespaceSelector"))
+	if len(selectorErrs) > 0 {
 		parsed.SelectorsValid = false
 		parsed.namespaces = labels.Nothing()
 	}
-	return parsed, append(more, errs...)
+	return parsed, append(selectorErrs, errs...)
 }
 
-// withOnlySchedule returns a policy that leaves all but its schedule to the other policies. It lists what stays, so that a new term is
-// neutral here if its zero value is.
+// withOnlySchedule returns a policy that leaves everything except its schedule to the other policies. It lists the fields to keep, so a
+// new field has no effect here as long as its zero value has no effect.
 func (p Policy) withOnlySchedule() Policy {
 	return Policy{
 		Name: p.Name, Cluster: true, RestrictOnly: true, ScheduleOnly: true,
@@ -42,7 +43,7 @@ func (p Policy) withOnlySchedule() Policy {
 	}
 }
 
-// blocksRestartsAt reports whether the policy holds all its restarts back at an instant.
+// blocksRestartsAt reports whether a suspension or the schedule blocks all restarts of the policy at a time.
 func (p Policy) blocksRestartsAt(at time.Time) bool { return p.Suspended || !p.Schedule.Open(at) }
 
 // SelectsNamespace reports whether a cluster policy applies in a namespace with these labels.
@@ -50,7 +51,7 @@ func (p Policy) SelectsNamespace(namespace labels.Labels) bool {
 	return p.namespaces.Matches(namespace)
 }
 
-// Reference names the policy with its kind, as kubectl accepts it.
+// Reference returns the kind and name of the policy, as kubectl accepts them.
 func (p Policy) Reference() string {
 	if p.Cluster {
 		return p.Name
@@ -58,11 +59,14 @@ func (p Policy) Reference() string {
 	return v1alpha1.KindPolicy + "/" + p.Name
 }
 
-// DisplayName names the policy with its kind, within a sentence.
+// DisplayName returns the kind and name of the policy, for use in a sentence.
 func (p Policy) DisplayName() string { return strings.Replace(p.Reference(), "/", " ", 1) }
 
-// AppliesTo reports whether the policy manages a workload, or restrains it while one of the others manages it.
+// AppliesTo reports whether the policy manages a workload, or restricts a workload that one of the other policies manages.
 func (p Policy) AppliesTo(workload Workload, others []Policy) bool {
 	manages := func(q Policy) bool { return !q.RestrictOnly && q.SelectsWorkload(workload) }
-	return manages(p) || p.RestrictOnly && slices.ContainsFunc(others, manages)
+	if p.RestrictOnly {
+		return slices.ContainsFunc(others, manages)
+	}
+	return manages(p)
 }

@@ -51,9 +51,9 @@ func TestHowBothKindsOfPolicyCombine(t *testing.T) {
 			policies = append(policies, policyFromWords(words))
 		}
 		for range 2 {
-			scope := EffectiveFor(policies, Workload{Kind: v1alpha1.Deployment})
-			if strings.Join(scope.Names(), ",") != tc.apply || scope.Suspended() != tc.suspended || scope.DryRun() != tc.dry {
-				t.Errorf("of %s apply %v (suspended: %v, dry: %v)", tc.given, scope.Names(), scope.Suspended(), scope.DryRun())
+			effective := EffectiveFor(policies, Workload{Kind: v1alpha1.Deployment})
+			if strings.Join(effective.Names(), ",") != tc.apply || effective.Suspended() != tc.suspended || effective.DryRun() != tc.dry {
+				t.Errorf("of %s apply %v (suspended: %v, dry: %v)", tc.given, effective.Names(), effective.Suspended(), effective.DryRun())
 			}
 			slices.Reverse(policies)
 		}
@@ -64,8 +64,8 @@ func TestAFreezeIncludesNoAdditionalSources(t *testing.T) {
 	own := policyFromWords("own")
 	own.ByKey = true
 	own.dependencies = labels.SelectorFromSet(labels.Set{"tier": "db"})
-	scope := EffectiveFor([]Policy{policyFromWords("freeze"), own}, Workload{Kind: v1alpha1.Deployment})
-	if scope.IncludesSource(Source{Labels: labels.Set{}}) || !scope.ByKey(Source{Labels: labels.Set{"tier": "db"}}) {
+	effective := EffectiveFor([]Policy{policyFromWords("freeze"), own}, Workload{Kind: v1alpha1.Deployment})
+	if effective.IncludesSource(Source{Labels: labels.Set{}}) || !effective.ByKey(Source{Labels: labels.Set{"tier": "db"}}) {
 		t.Error("the freeze widens what the policy of the namespace covers")
 	}
 }
@@ -80,11 +80,11 @@ func TestAScheduleOnlyFreezeLeavesRestartLimitsToOtherPolicies(t *testing.T) {
 	own.IgnoresHelm = true
 	own.TrustsExistingPods = true
 	own.RolloutDeadline = time.Minute
-	scope := EffectiveFor([]Policy{freeze, own}, Workload{Kind: v1alpha1.Deployment})
-	quiet, most := scope.QuietPeriod()
-	if len(scope.Policies) != 2 || quiet+most+scope.MinInterval() != 0 || scope.RolloutDeadline() != time.Minute || scope.RespectsBudgets() ||
-		scope.WaitsForHelm() || !scope.TrustsExistingPods() {
-		t.Errorf("the freeze restrains more than its schedule: %+v", freeze)
+	effective := EffectiveFor([]Policy{freeze, own}, Workload{Kind: v1alpha1.Deployment})
+	quiet, most := effective.QuietPeriod()
+	if len(effective.Policies) != 2 || quiet+most+effective.MinInterval() != 0 || effective.RolloutDeadline() != time.Minute || effective.RespectsBudgets() ||
+		effective.WaitsForHelm() || !effective.TrustsExistingPods() {
+		t.Errorf("the freeze restricts more than its schedule: %+v", freeze)
 	}
 }
 
@@ -99,12 +99,12 @@ func TestHowNumbersOfCanariesCombine(t *testing.T) {
 		{[]int{0}, []int{2, 3}, 2, 3},
 		{[]int{2}, []int{0}, 2, 2},
 	} {
-		var scope Effective
+		var effective Effective
 		for i, n := range slices.Concat(tc.own, tc.cluster) {
-			scope.Policies = append(scope.Policies, Policy{Canaries: n, Cluster: i >= len(tc.own)})
+			effective.Policies = append(effective.Policies, Policy{Canaries: n, Cluster: i >= len(tc.own)})
 		}
-		if scope.Canaries() != tc.atOnce || scope.CanariesToPass() != tc.toPass {
-			t.Errorf("%+v: %d at once, %d to pass", tc, scope.Canaries(), scope.CanariesToPass())
+		if effective.Canaries() != tc.atOnce || effective.CanariesToPass() != tc.toPass {
+			t.Errorf("%+v: %d at once, %d to pass", tc, effective.Canaries(), effective.CanariesToPass())
 		}
 	}
 }
@@ -121,8 +121,8 @@ func TestKinds(t *testing.T) {
 		if asking().SelectsWorkload(w) == rollout || asking(v1alpha1.ArgoRollout).SelectsWorkload(w) != rollout {
 			t.Errorf("%s: only a policy that asks for Rollouts selects them, and it selects nothing else", kind)
 		}
-		if scope := EffectiveFor([]Policy{freeze, asking(kind)}, w); len(scope.Policies) != 2 {
-			t.Errorf("%s: the scope is %q, want the freeze in it", kind, scope.Names())
+		if effective := EffectiveFor([]Policy{freeze, asking(kind)}, w); len(effective.Policies) != 2 {
+			t.Errorf("%s: the policies are %q, want the freeze among them", kind, effective.Names())
 		}
 	}
 }

@@ -14,7 +14,8 @@ type Effective struct {
 	Policies []Policy
 }
 
-// rank ranks policies. Of the policies that manage a workload, only the highest rank applies.
+// rank orders active policies above dry runs, and dry runs above suspended policies. Of the policies that manage a workload, only the
+// policies with the highest rank apply.
 func (p Policy) rank() int {
 	switch {
 	case p.Suspended:
@@ -26,9 +27,9 @@ func (p Policy) rank() int {
 	}
 }
 
-// EffectiveFor returns the scope of a workload. Dry runs apply only if no active policy manages the workload.
-// Suspended policies apply only if no other policy manages it; KICK then creates its requests and lets them wait. A suspended cluster
-// policy always applies, or a policy within the namespace would lift it.
+// EffectiveFor returns the policies that apply to a workload. Dry runs apply only if no active policy manages the workload. Suspended
+// policies apply only if no other policy manages the workload; KICK then creates requests and lets them wait. A suspended cluster policy
+// always applies, because otherwise a KickPolicy could lift the suspension.
 func EffectiveFor(policies []Policy, workload Workload) Effective {
 	var selected []Policy
 	for _, policy := range policies {
@@ -57,10 +58,10 @@ func keepHighestRank(selected []Policy) Effective {
 
 func (p Policy) isSuspendedClusterPolicy() bool { return p.Cluster && p.Suspended }
 
-// Filter returns the policies of the scope that meet a condition.
-func (s Effective) Filter(predicate func(Policy) bool) Effective {
+// Filter returns the policies for which the predicate is true.
+func (e Effective) Filter(predicate func(Policy) bool) Effective {
 	var filtered Effective
-	for _, policy := range s.Policies {
+	for _, policy := range e.Policies {
 		if predicate(policy) {
 			filtered.Policies = append(filtered.Policies, policy)
 		}
@@ -68,42 +69,42 @@ func (s Effective) Filter(predicate func(Policy) bool) Effective {
 	return filtered
 }
 
-func (s Effective) any(predicate func(Policy) bool) bool {
-	return slices.ContainsFunc(s.Policies, predicate)
+func (e Effective) any(predicate func(Policy) bool) bool {
+	return slices.ContainsFunc(e.Policies, predicate)
 }
 
 // Managed reports whether any policy selects the workload.
-func (s Effective) Managed() bool { return len(s.Policies) > 0 }
+func (e Effective) Managed() bool { return len(e.Policies) > 0 }
 
-// Suspended reports whether a suspended policy holds the workload.
-func (s Effective) Suspended() bool { return s.any(func(p Policy) bool { return p.Suspended }) }
+// Suspended reports whether a suspended policy blocks restarts of the workload.
+func (e Effective) Suspended() bool { return e.any(func(p Policy) bool { return p.Suspended }) }
 
-// DryRun reports whether the workload is managed by dry runs alone.
-func (s Effective) DryRun() bool {
-	return !s.Suspended() && s.any(func(p Policy) bool { return p.DryRun })
+// DryRun reports whether the workload is managed only by dry runs.
+func (e Effective) DryRun() bool {
+	return !e.Suspended() && e.any(func(p Policy) bool { return p.DryRun })
 }
 
 // ScheduleOpen reports whether the schedules of all policies are open.
-func (s Effective) ScheduleOpen(at time.Time) bool {
-	return !s.any(func(p Policy) bool { return !p.Schedule.Open(at) })
+func (e Effective) ScheduleOpen(at time.Time) bool {
+	return !e.any(func(p Policy) bool { return !p.Schedule.Open(at) })
 }
 
-// RespectsBudgets reports whether any policy has restarts wait for PodDisruptionBudgets.
-func (s Effective) RespectsBudgets() bool {
-	return s.any(func(p Policy) bool { return !p.IgnoresBudgets })
+// RespectsBudgets reports whether any policy makes restarts wait for PodDisruptionBudgets.
+func (e Effective) RespectsBudgets() bool {
+	return e.any(func(p Policy) bool { return !p.IgnoresBudgets })
 }
 
-// WaitsForHelm reports whether any policy has restarts wait for Helm.
-func (s Effective) WaitsForHelm() bool { return s.any(func(p Policy) bool { return !p.IgnoresHelm }) }
+// WaitsForHelm reports whether any policy makes restarts wait for Helm.
+func (e Effective) WaitsForHelm() bool { return e.any(func(p Policy) bool { return !p.IgnoresHelm }) }
 
-// AcceptsDowntime reports whether every policy that manages the workload lets a restart leave no Pod that serves.
-func (s Effective) AcceptsDowntime() bool {
-	return !s.any(func(p Policy) bool { return !p.AcceptsDowntime && !p.RestrictOnly })
+// AcceptsDowntime reports whether every policy that manages the workload allows a restart to leave no Pod available.
+func (e Effective) AcceptsDowntime() bool {
+	return !e.any(func(p Policy) bool { return !p.AcceptsDowntime && !p.RestrictOnly })
 }
 
-// Canaries is how many canaries may try a change at once: the smallest number that a policy asks for, zero if none asks.
-func (s Effective) Canaries() (smallest int) {
-	for _, policy := range s.Policies {
+// Canaries is how many canaries may restart with a change at once: the smallest number that a policy sets, zero if no policy sets it.
+func (e Effective) Canaries() (smallest int) {
+	for _, policy := range e.Policies {
 		if policy.Canaries > 0 {
 			smallest = min(cmp.Or(smallest, policy.Canaries), policy.Canaries)
 		}
@@ -111,96 +112,97 @@ func (s Effective) Canaries() (smallest int) {
 	return smallest
 }
 
-// CanariesToPass is how many canaries have to pass before the other workloads follow. No policy lowers a cluster policy's number.
-func (s Effective) CanariesToPass() int {
-	most := s.Filter(func(p Policy) bool { return !p.Cluster }).Canaries()
-	for _, policy := range s.Policies {
+// CanariesToPass is how many canaries have to pass before the other workloads restart. No policy lowers the number of a cluster policy.
+func (e Effective) CanariesToPass() int {
+	required := e.Filter(func(p Policy) bool { return !p.Cluster }).Canaries()
+	for _, policy := range e.Policies {
 		if policy.Cluster {
-			most = max(most, policy.Canaries)
+			required = max(required, policy.Canaries)
 		}
 	}
-	return most
+	return required
 }
 
-// CanarySoak is the longest soak of the policies that ask for canaries. If none asks, a label makes the canary, and all policies count.
-func (s Effective) CanarySoak() time.Duration {
-	if s.Canaries() > 0 {
-		s = s.Filter(func(p Policy) bool { return p.Canaries > 0 })
+// CanarySoak is the longest soak time of the policies that set restart.canary. If no policy sets it, a label has made the workload a
+// canary, and all policies count.
+func (e Effective) CanarySoak() time.Duration {
+	if e.Canaries() > 0 {
+		e = e.Filter(func(p Policy) bool { return p.Canaries > 0 })
 	}
-	return s.maxDuration(func(p Policy) time.Duration { return p.CanarySoak })
+	return e.maxDuration(func(p Policy) time.Duration { return p.CanarySoak })
 }
 
-// AfterOverride returns the policies that still hold a restart with an override. Cluster is true for the override of cluster policies.
-func (s Effective) AfterOverride(override, cluster bool) Effective {
+// AfterOverride returns the policies that can still block a restart with these overrides.
+func (e Effective) AfterOverride(override, clusterOverride bool) Effective {
 	if !override {
-		return s
+		return e
 	}
-	return s.Filter(func(p Policy) bool { return p.NeedsClusterOverride && !cluster })
+	return e.Filter(func(p Policy) bool { return p.NeedsClusterOverride && !clusterOverride })
 }
 
-// ClusterRequiresCanaries reports whether a cluster policy asks for canaries.
-func (s Effective) ClusterRequiresCanaries() bool {
-	return s.any(func(p Policy) bool { return p.Cluster && p.Canaries > 0 })
+// ClusterRequiresCanaries reports whether a cluster policy sets restart.canary.
+func (e Effective) ClusterRequiresCanaries() bool {
+	return e.any(func(p Policy) bool { return p.Cluster && p.Canaries > 0 })
 }
 
-// IncludesSource reports whether any policy in scope admits a source.
-func (s Effective) IncludesSource(source Source) bool {
-	return s.any(func(p Policy) bool { return p.IncludesSource(source) })
+// IncludesSource reports whether changes of a source count for any of the policies.
+func (e Effective) IncludesSource(source Source) bool {
+	return e.any(func(p Policy) bool { return p.IncludesSource(source) })
 }
 
-// TrustsExistingPods reports whether every policy that manages the workload takes its Pods as fresh when KICK first meets them.
-func (s Effective) TrustsExistingPods() bool {
-	return s.Managed() && !s.any(func(p Policy) bool { return !p.TrustsExistingPods && !p.RestrictOnly })
+// TrustsExistingPods reports whether every policy that manages the workload has adoption: Trust.
+func (e Effective) TrustsExistingPods() bool {
+	return e.Managed() && !e.any(func(p Policy) bool { return !p.TrustsExistingPods && !p.RestrictOnly })
 }
 
-// ByKey reports whether only the consumed keys of a source count: every policy that admits it says so.
-func (s Effective) ByKey(source Source) bool {
-	return !s.any(func(p Policy) bool { return !p.ByKey && p.IncludesSource(source) })
+// ByKey reports whether only the consumed keys of a source count. Every policy that includes the source needs granularity: Key.
+func (e Effective) ByKey(source Source) bool {
+	return !e.any(func(p Policy) bool { return !p.ByKey && p.IncludesSource(source) })
 }
 
-// QuietPeriod is the longest quiet period of the policies in scope, with the longest wait for it.
-func (s Effective) QuietPeriod() (quiet, most time.Duration) {
-	for _, policy := range s.Policies {
+// QuietPeriod returns the longest quiet period and the longest maxQuiet of the policies.
+func (e Effective) QuietPeriod() (quiet, maxQuiet time.Duration) {
+	for _, policy := range e.Policies {
 		quiet = max(quiet, policy.QuietPeriod)
-		most = max(most, policy.MaxQuiet)
+		maxQuiet = max(maxQuiet, policy.MaxQuiet)
 	}
-	return quiet, most
+	return quiet, maxQuiet
 }
 
-// MinInterval is the longest minimum interval of the policies in scope.
-func (s Effective) MinInterval() time.Duration {
-	return s.maxDuration(func(p Policy) time.Duration { return p.MinInterval })
+// MinInterval is the longest minimum interval of the policies.
+func (e Effective) MinInterval() time.Duration {
+	return e.maxDuration(func(p Policy) time.Duration { return p.MinInterval })
 }
 
 // defaultRolloutDeadline applies if no policy sets a deadline.
 const defaultRolloutDeadline = 15 * time.Minute
 
-// RolloutDeadline is the longest rollout deadline of the policies in scope.
-func (s Effective) RolloutDeadline() time.Duration {
-	return cmp.Or(s.maxDuration(func(p Policy) time.Duration { return p.RolloutDeadline }), defaultRolloutDeadline)
+// RolloutDeadline is the longest rollout deadline of the policies.
+func (e Effective) RolloutDeadline() time.Duration {
+	return cmp.Or(e.maxDuration(func(p Policy) time.Duration { return p.RolloutDeadline }), defaultRolloutDeadline)
 }
 
-func (s Effective) maxDuration(of func(Policy) time.Duration) time.Duration {
+func (e Effective) maxDuration(durationOf func(Policy) time.Duration) time.Duration {
 	var longest time.Duration
-	for _, policy := range s.Policies {
-		longest = max(longest, of(policy))
+	for _, policy := range e.Policies {
+		longest = max(longest, durationOf(policy))
 	}
 	return longest
 }
 
-// Names of the policies in scope.
-func (s Effective) Names() []string {
-	names := make([]string, len(s.Policies))
-	for i, policy := range s.Policies {
+// Names returns the names of the policies.
+func (e Effective) Names() []string {
+	names := make([]string, len(e.Policies))
+	for i, policy := range e.Policies {
 		names[i] = policy.Name
 	}
 	return names
 }
 
-// Providers are the GitOps tools that restarts of the workload wait for, as the policies in scope name them.
-func (s Effective) Providers() []v1alpha1.GitOpsProvider {
+// Providers returns the GitOps tools that the policies make restarts wait for.
+func (e Effective) Providers() []v1alpha1.GitOpsProvider {
 	var providers []v1alpha1.GitOpsProvider
-	for _, p := range s.Policies {
+	for _, p := range e.Policies {
 		if p.Provider != v1alpha1.ProviderNone {
 			providers = append(providers, p.Provider)
 		}

@@ -10,17 +10,17 @@ import (
 )
 
 const (
-	// maxErrors is how many faults a message lists. Kubernetes joins faults in a time that grows with the square of their number.
+	// maxErrors is how many errors a message lists. Kubernetes needs quadratic time to join errors.
 	maxErrors = 40
 	// maxValueLength is how many characters of a bad value a message repeats.
 	maxValueLength = 320
 )
 
-// TruncateErrors bounds a list of faults for a message. A last entry counts the faults that it leaves out.
+// TruncateErrors shortens a list of errors for a message. A last entry counts the errors that were left out.
 func TruncateErrors(errs field.ErrorList) field.ErrorList {
 	truncated := slices.Clone(errs[:min(len(errs), maxErrors)])
 	for i, fieldErr := range truncated {
-		if value, is := fieldErr.BadValue.(string); is && len(value) > maxValueLength {
+		if value, ok := fieldErr.BadValue.(string); ok && len(value) > maxValueLength {
 			shortened := *fieldErr
 			shortened.BadValue = fmt.Sprintf("%.*s…", maxValueLength, value)
 			truncated[i] = &shortened

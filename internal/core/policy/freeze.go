@@ -15,14 +15,15 @@ type Freeze struct {
 	Suspended bool
 }
 
-// FreezeAt returns the freeze that blocks restarts at an instant, nil for none. A suspension comes first, because it needs more flags.
-func (s Effective) FreezeAt(at time.Time) *Freeze {
-	for _, p := range s.Policies {
+// FreezeAt returns the freeze that blocks restarts at a time, nil for none. A suspension comes first, because bypassing it needs more
+// flags.
+func (e Effective) FreezeAt(at time.Time) *Freeze {
+	for _, p := range e.Policies {
 		if p.Suspended {
 			return &Freeze{Cause: p.DisplayName() + " is suspended", Suspended: true}
 		}
 	}
-	for _, p := range s.Policies {
+	for _, p := range e.Policies {
 		if description := p.Schedule.DescribeFreeze(at); description != "" {
 			return &Freeze{Cause: p.DisplayName() + " is " + description}
 		}
@@ -42,7 +43,7 @@ func (f *Freeze) Command(target string) string {
 	return command
 }
 
-// EmergencyHint introduces that command. It ends a message, so that people can copy the command.
+// EmergencyHint tells the user to run Command in an emergency. Put the hint at the end of a message, so that the command is easy to copy.
 func (f *Freeze) EmergencyHint(target string) string {
 	who := "run: "
 	if f.Suspended {
@@ -52,8 +53,8 @@ func (f *Freeze) EmergencyHint(target string) string {
 }
 
 // SuspendedPolicies lists the suspended policies, as ManualRestart.OverrideSuspend names them.
-func (s Effective) SuspendedPolicies() (references []string) {
-	for _, p := range s.Policies {
+func (e Effective) SuspendedPolicies() (references []string) {
+	for _, p := range e.Policies {
 		if p.Suspended {
 			references = append(references, p.Reference())
 		}
@@ -61,13 +62,13 @@ func (s Effective) SuspendedPolicies() (references []string) {
 	return references
 }
 
-// AfterSuspendOverride returns the scope as it would be if the policies whose suspension a manual restart overrides were not suspended. The
-// manual restart may be nil.
-func (s Effective) AfterSuspendOverride(manual *v1alpha1.ManualRestart) Effective {
+// AfterSuspendOverride returns the policies that apply once the suspensions that a manual restart overrides are lifted. The manual restart
+// may be nil.
+func (e Effective) AfterSuspendOverride(manual *v1alpha1.ManualRestart) Effective {
 	if manual == nil || !manual.Override || len(manual.OverrideSuspend) == 0 {
-		return s
+		return e
 	}
-	resumed := slices.Clone(s.Policies)
+	resumed := slices.Clone(e.Policies)
 	for i := range resumed {
 		if slices.Contains(manual.OverrideSuspend, resumed[i].Reference()) {
 			resumed[i].Suspended = false

@@ -22,17 +22,17 @@ func TestAnOverriddenSuspensionLeavesWhatElseBlocks(t *testing.T) {
 		"a dry run behind the suspension": {[]Policy{dryRun, cluster}, cluster.Name, false, true},
 		"a suspended dry run":             {[]Policy{{Name: "a", Suspended: true, DryRun: true}}, "KickPolicy/a", false, true},
 	} {
-		scope := Effective{Policies: tc.policies}
+		effective := Effective{Policies: tc.policies}
 		manual := &v1alpha1.ManualRestart{OverrideSuspend: []string{tc.listed}}
-		if !scope.AfterSuspendOverride(manual).Suspended() {
+		if !effective.AfterSuspendOverride(manual).Suspended() {
 			t.Errorf("%s: resumed without override", name)
 		}
 		manual.Override = true
-		if got := scope.AfterSuspendOverride(manual); got.Suspended() != tc.suspended || got.DryRun() != tc.dryRun {
+		if got := effective.AfterSuspendOverride(manual); got.Suspended() != tc.suspended || got.DryRun() != tc.dryRun {
 			t.Errorf("%s: suspended %t, dry run %t", name, got.Suspended(), got.DryRun())
 		}
-		if !scope.Suspended() {
-			t.Errorf("%s: the scope was modified", name)
+		if !effective.Suspended() {
+			t.Errorf("%s: the effective policy was modified", name)
 		}
 	}
 }

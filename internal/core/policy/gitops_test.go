@@ -24,13 +24,13 @@ func TestParseReadsTheGitOpsSettings(t *testing.T) {
 			if parsed.Provider != tc.provider || parsed.RequireReconciled != tc.requireReconciled {
 				t.Errorf("provider %s, requireReconciled %t", parsed.Provider, parsed.RequireReconciled)
 			}
-			scope := policy.Effective{Policies: []policy.Policy{parsed}}
+			effective := policy.Effective{Policies: []policy.Policy{parsed}}
 			var want []v1alpha1.GitOpsProvider
 			if tc.provider != v1alpha1.ProviderNone {
 				want = append(want, tc.provider)
 			}
-			if got := scope.Providers(); !slices.Equal(got, want) {
-				t.Errorf("the scope waits for %v, want %v", got, want)
+			if got := effective.Providers(); !slices.Equal(got, want) {
+				t.Errorf("the effective policy waits for %v, want %v", got, want)
 			}
 		})
 	}

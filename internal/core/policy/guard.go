@@ -7,14 +7,14 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// GuardPolicies returns the policies that reach a workload before or after a write. Removing a label in the same write therefore does not
-// bypass the guard.
+// GuardPolicies returns the policies that apply to a workload before or after an update. Removing a label in the same update therefore
+// does not bypass the webhook.
 func GuardPolicies(policies []Policy, old, updated Workload, now time.Time) []Policy {
 	var managing, restricting []Policy
 	for _, p := range policies {
 		stillApplies := p.AppliesTo(updated, policies)
 		if p.Guard == v1alpha1.GuardRedirect && !stillApplies {
-			p.Guard = v1alpha1.GuardEnforce // The policy could not make the restart any more.
+			p.Guard = v1alpha1.GuardEnforce // After this update, the policy could not run a redirected restart.
 		}
 		switch {
 		case !stillApplies && !p.AppliesTo(old, policies):
@@ -27,20 +27,22 @@ func GuardPolicies(policies []Policy, old, updated Workload, now time.Time) []Po
 	return addStricterGuards(managing, restricting, now)
 }
 
-// addStricterGuards adds the policies that only restrain, where their guard is the stricter one.
+// addStricterGuards adds the restrict-only policies whose guard mode is stricter than the mode of the managing policies.
 func addStricterGuards(managing, restricting []Policy, now time.Time) []Policy {
 	strictest, _ := StrictestGuard(managing)
 	guards := managing
 	for _, p := range restricting {
+		// A dry run restarts nothing, so outside a freeze the webhook could not offer the user another way to restart.
+		onlyDuringFreeze := p.ScheduleOnly || strictest.DryRun
 		switch {
 		case p.DryRun, strictness(p.Guard) <= strictness(strictest.Guard):
-		case (p.ScheduleOnly || strictest.DryRun) && !p.blocksRestartsAt(now): // A dry run has no restart to send people to.
+		case onlyDuringFreeze && !p.blocksRestartsAt(now):
 		case strictest.Guard == v1alpha1.GuardRedirect: // A redirected restart waits for the policy anyway.
 			for i := range managing {
 				guards[i].DenyUnlessRedirected = true
 			}
 		case strictest.DryRun && p.Guard == v1alpha1.GuardRedirect:
-			p.Guard = v1alpha1.GuardEnforce // A dry run would never make the restart.
+			p.Guard = v1alpha1.GuardEnforce // A dry run would never run a redirected restart.
 			guards = append(guards, p)
 		default:
 			guards = append(guards, p)
@@ -49,8 +51,8 @@ func addStricterGuards(managing, restricting []Policy, now time.Time) []Policy {
 	return guards
 }
 
-// StrictestGuard returns the policy whose guard decides, false if there is none. The highest rank wins, and among equals the strictest
-// guard. A dry run only warns.
+// StrictestGuard returns the policy whose guard mode applies, false if there is none. The highest rank wins, and within a rank the
+// strictest mode. A dry run only warns.
 func StrictestGuard(guards []Policy) (strictest Policy, found bool) {
 	for _, p := range guards {
 		if p.DryRun && strictness(p.Guard) > strictness(v1alpha1.GuardWarn) {
@@ -68,13 +70,13 @@ func StrictestGuard(guards []Policy) (strictest Policy, found bool) {
 	return strictest, found
 }
 
-// guardRank ranks a suspended cluster policy as if it were not suspended, because it always applies.
+// guardRank ranks a suspended cluster policy as if it were not suspended, because such a policy always applies.
 func (p Policy) guardRank() int {
 	p.Suspended = p.Suspended && !p.isSuspendedClusterPolicy()
 	return p.rank()
 }
 
-// strictness orders the modes. An unknown mode counts as the default, Enforce.
+// strictness orders the guard modes. An unknown mode counts as the default, Enforce.
 func strictness(mode v1alpha1.GuardMode) int {
 	switch mode {
 	case v1alpha1.GuardOff:

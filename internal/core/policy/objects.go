@@ -10,25 +10,25 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Workload is a workload as policies see it. It may share memory with a cache.
+// Workload holds the fields of a workload that policies need. It may share memory with a cache.
 type Workload struct {
 	Namespace string
 	Kind      v1alpha1.WorkloadKind
 	Labels    labels.Set
-	// Annotations are those of the workload itself. PodAnnotations are those of its Pod template.
+	// Annotations belong to the workload itself. PodAnnotations belong to its Pod template.
 	Annotations, PodAnnotations map[string]string
 	Owners                      []metav1.OwnerReference
 }
 
-// Annotated is the workload as other tools see it.
+// Annotated returns the annotations that Reloader and Wave read.
 func (w Workload) Annotated() compat.WorkloadAnnotations {
 	return compat.WorkloadAnnotations{Namespace: w.Namespace, Workload: w.Annotations, PodTemplate: w.PodAnnotations}
 }
 
-// Source is a Secret or ConfigMap as policies see it.
+// Source holds the fields of a Secret or ConfigMap that policies need.
 type Source struct {
 	sourceref.Source
-	// Origin says how the workload comes to the source.
+	// Origin says how the workload refers to the source.
 	Origin      sourceref.Origin
 	Labels      labels.Set
 	Annotations map[string]string

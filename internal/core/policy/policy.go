@@ -1,4 +1,5 @@
-// Package policy decides which workloads the policies of a namespace manage, and which of their sources count.
+// Package policy parses KickPolicies and ClusterKickPolicies, and combines the policies that apply to a workload. It decides which
+// workloads are managed and which of their sources count, and explains why a selector matches nothing.
 package policy
 
 import (
@@ -24,60 +25,63 @@ type Policy struct {
 	Name string
 	// CreatedAt is when the policy was created.
 	CreatedAt time.Time
-	// Cluster is true for a ClusterKickPolicy. RestrictOnly is true if it manages nothing by itself.
+	// Cluster is true for a ClusterKickPolicy. RestrictOnly is true for a cluster policy without discovery, which only adds restrictions
+	// to workloads that another policy manages.
 	Cluster, RestrictOnly bool
-	// ScheduleOnly is true for a plain freeze, whose guard applies only while it holds restarts back.
+	// ScheduleOnly is true for a policy that is only a freeze. Its guard mode applies only while the policy blocks restarts.
 	ScheduleOnly bool
-	// NeedsClusterOverride is true if an override from within a namespace does not pass the policy.
+	// NeedsClusterOverride is true if a manual restart bypasses the policy only with clusterOverride.
 	NeedsClusterOverride bool
-	// DenyUnlessRedirected is set by Guards on a Redirect to which a cluster's Enforce yields. A restart that is not redirected is refused.
+	// DenyUnlessRedirected is set by GuardPolicies on a policy with guard: Redirect that takes the place of a cluster policy's Enforce.
+	// The webhook then denies a restart that was not redirected.
 	DenyUnlessRedirected bool
 
 	Suspended bool
-	// DryRun is true for a policy that only says what it would restart.
+	// DryRun is true for a policy that only reports what it would restart.
 	DryRun bool
-	// TrustsExistingPods is true if Pods count as fresh when KICK first meets them.
+	// TrustsExistingPods is true for adoption: Trust. Running Pods then count as fresh at the first read of a source.
 	TrustsExistingPods bool
 	// ByKey is true if only the keys that a workload consumes count.
 	ByKey bool
 	// Schedule says when restarts may run. An invalid schedule is closed.
 	Schedule schedule.Schedule
-	// QuietPeriod is the pause in the changes that a restart waits for. MaxQuiet bounds that wait.
+	// QuietPeriod is how long the sources must stay unchanged before a restart. MaxQuiet limits the wait for that quiet period.
 	QuietPeriod, MaxQuiet time.Duration
 	// MinInterval is the shortest time between two restarts of a workload.
 	MinInterval time.Duration
 	// RolloutDeadline is how long a rollout may go without progress, zero for the default.
 	RolloutDeadline time.Duration
-	// MaxConcurrent is how many workloads of the policy may be restarting at the same time, zero for any number.
+	// MaxConcurrent is the concurrency limit: how many workloads of the policy may restart at the same time. Zero means no limit.
 	MaxConcurrent int
-	// Canaries is how many workloads try a change before the others, zero if all restart at once.
+	// Canaries is how many workloads restart with a change before the other workloads, zero if all restart at once.
 	Canaries int
-	// CanarySoak is how long the new Pods of a canary have to stay ready.
+	// CanarySoak is the soak time: how long the new Pods of a canary have to stay ready.
 	CanarySoak time.Duration
-	// SharedSources are the sources whose copies in the namespaces of a cluster policy have their canaries in common.
+	// SharedSources are the sources whose copies in the namespaces of a cluster policy share their canaries.
 	SharedSources []sourceref.Source
 	// IgnoresBudgets is true if restarts need not wait for PodDisruptionBudgets.
 	IgnoresBudgets bool
 	// IgnoresHelm is true if restarts need not wait for Helm.
 	IgnoresHelm bool
-	// AcceptsDowntime is true if a restart by eviction may leave no Pod that serves.
+	// AcceptsDowntime is true if a restart by eviction may leave no Pod available.
 	AcceptsDowntime bool
 	// FollowsCSI is true if rotations by the Secrets Store CSI driver count.
 	FollowsCSI bool
 	// WithoutSecrets is true if KICK may not read Secrets. It is a setting of the installation, so Parse leaves it false.
 	WithoutSecrets bool
-	// Expiry is how long before the end of a running certificate its renewal passes the schedule, zero for never.
+	// Expiry lets a restart for a renewed certificate bypass the schedule if the Pods' certificate expires within this time. Zero disables
+	// the bypass.
 	Expiry time.Duration
-	// Guard says what becomes of restarts that bypass KICK.
+	// Guard says what the webhook does with a direct restart, such as kubectl rollout restart.
 	Guard v1alpha1.GuardMode
 	// Provider is the GitOps tool that restarts wait for.
 	Provider v1alpha1.GitOpsProvider
-	// RequireReconciled is true if the owner has to be in sync. Otherwise open sync windows are enough.
+	// RequireReconciled is true if the GitOps owner has to be in sync. Otherwise open sync windows are enough.
 	RequireReconciled bool
-	// SelectorsValid is false for a policy whose selectors or settings for Reloader do not parse: it selects nothing.
+	// SelectorsValid is false if a selector or the settings for Reloader do not parse. The policy then selects nothing.
 	SelectorsValid bool
 
-	// kinds is nil for a policy that reaches every kind.
+	// kinds is nil for a policy that applies to every kind of workload.
 	kinds        []v1alpha1.WorkloadKind
 	namespaces   matcher
 	workloads    matcher
@@ -87,20 +91,20 @@ type Policy struct {
 
 	honoredTools     []v1alpha1.Tool
 	ignoresGenerated bool
-	// reloader is nil unless the policy honours Reloader. renames is true if the policy changes any of its names.
+	// reloader is nil unless the policy honors Reloader. renamesAnnotations is true if the policy renames any annotation of Reloader.
 	reloader                          *compat.ReloaderAnnotations
 	renamesAnnotations, autoReloadAll bool
-	// sourceKinds is empty for both kinds.
+	// sourceKinds is empty if both Secrets and ConfigMaps count.
 	sourceKinds []v1alpha1.SourceKind
-	// triggers and owners are those of one workload. For sets them.
+	// triggers and owners belong to one workload. The method For sets them.
 	triggers []toolTriggers
 	owners   []metav1.OwnerReference
 }
 
-// Parse checks the spec of a policy and parses it. All faults are returned at once, with the path of each field. A fault in
-// a selector makes the policy select nothing. A fault in the schedule keeps it closed.
+// Parse validates and parses the spec of a policy. It returns all errors at once, each with its field path. A policy with an invalid
+// selector selects nothing. An invalid schedule stays closed.
 func Parse(object v1alpha1.Policy) (parsed Policy, errs field.ErrorList) {
-	if cluster, is := object.(*v1alpha1.ClusterKickPolicy); is {
+	if cluster, ok := object.(*v1alpha1.ClusterKickPolicy); ok {
 		parsed, errs = parseCluster(cluster)
 	} else {
 		parsed, errs = parseSpec(object.GetName(), object.Terms())
@@ -137,11 +141,12 @@ func parseSpec(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.ErrorL
 	workloads, errs := parseSelector(&discovery.WorkloadSelector, path.Child("workloadSelector"))
 	var dependencies matcher = labels.Everything()
 	if discovery.DependencySelector != nil {
-		var more field.ErrorList
-		dependencies, more = parseSelector(discovery.DependencySelector, path.Child("dependencySelector"))
-		errs = append(errs, more...)
+		var dependencyErrs field.ErrorList
+		dependencies, dependencyErrs = parseSelector(discovery.DependencySelector, path.Child("dependencySelector"))
+		errs = append(errs, dependencyErrs...)
 	}
-	if errs = append(errs, parsed.parseReloader(discovery.Reloader, path.Child("reloader"))...); len(errs) == 0 {
+	errs = append(errs, parsed.parseReloader(discovery.Reloader, path.Child("reloader"))...)
+	if len(errs) == 0 {
 		parsed.SelectorsValid = true
 		parsed.workloads = workloads
 		parsed.dependencies = dependencies
@@ -162,15 +167,15 @@ func (p *Policy) setLimits(restart *v1alpha1.Restart) {
 	p.AcceptsDowntime = restart.Downtime == v1alpha1.DowntimeAccept
 }
 
-// durationOrZero reads a duration that the API server defaults; absent means none.
+// durationOrZero reads an optional duration. The API server has already applied the default, so nil means zero.
 func durationOrZero(duration *v1alpha1.Duration) time.Duration {
 	return ptr.Deref(duration, v1alpha1.Duration{}).Duration
 }
 
-// defaultKinds lacks Rollouts, so that an upgrade of KICK restarts nothing new.
+// defaultKinds leaves out Argo Rollouts, so that an upgrade of KICK restarts nothing new.
 var defaultKinds = []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet}
 
-// KindsOf returns the kinds of workloads that a discovery asks for. The result is read-only.
+// KindsOf returns the workload kinds that spec.discovery selects. The result is read-only.
 func KindsOf(discovery *v1alpha1.Discovery) []v1alpha1.WorkloadKind {
 	if len(discovery.Kinds) == 0 {
 		return defaultKinds
@@ -178,24 +183,29 @@ func KindsOf(discovery *v1alpha1.Discovery) []v1alpha1.WorkloadKind {
 	return discovery.Kinds
 }
 
-// SelectsKind reports whether the policy reaches workloads of a kind.
+// SelectsKind reports whether the policy applies to workloads of a kind.
 func (p Policy) SelectsKind(kind v1alpha1.WorkloadKind) bool {
 	return p.kinds == nil || slices.Contains(p.kinds, kind)
 }
 
-// MatchesKindAndLabels reports whether a workload has the kind and the labels that the policy asks for.
+// MatchesKindAndLabels reports whether a workload matches the kinds and the workloadSelector of the policy.
 func (p Policy) MatchesKindAndLabels(workload Workload) bool {
 	return p.SelectsKind(workload.Kind) && p.workloads.Matches(workload.Labels)
 }
 
-// SelectsWorkload reports whether the policy manages a workload. Under honor, an annotation or autoReloadAll has to switch it on.
+// SelectsWorkload reports whether the policy manages a workload. With spec.discovery.honor, an annotation or autoReloadAll also has to
+// enable restarts for the workload.
 func (p Policy) SelectsWorkload(workload Workload) bool {
-	return p.MatchesKindAndLabels(workload) && (!p.HonorsAnnotations() || len(p.For(workload).triggers) > 0)
+	if !p.MatchesKindAndLabels(workload) {
+		return false
+	}
+	return !p.HonorsAnnotations() || len(p.For(workload).triggers) > 0
 }
 
-// NothingSelectedMessage says why the policy selects nothing although its workloadSelector matches. Covered is true if it covers some workload.
-func (p Policy) NothingSelectedMessage(covered bool) string {
-	if covered {
+// NothingSelectedMessage says why the policy selects nothing although its workloadSelector matches. anyMatched is true if
+// MatchesKindAndLabels is true for some workload.
+func (p Policy) NothingSelectedMessage(anyMatched bool) string {
+	if anyMatched {
 		return "spec.discovery.honor: selects nothing, because none of the matching workloads has an annotation that enables restarts " +
 			"for the listed tools"
 	}

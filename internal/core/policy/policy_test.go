@@ -61,7 +61,7 @@ func TestParseNamesTheFieldOfEveryError(t *testing.T) {
 	cases := map[string]struct {
 		policy *v1alpha1.KickPolicy
 		paths  []string
-		// selected: a fault in the schedule does not touch what the policy selects.
+		// selected: an error in the schedule does not touch what the policy selects.
 		selected bool
 	}{
 		"an unknown operator": {
@@ -84,7 +84,7 @@ func TestParseNamesTheFieldOfEveryError(t *testing.T) {
 			policy: policyOf("p", matchLabels(map[string]string{"a b": "x"})),
 			paths:  []string{"spec.discovery.workloadSelector.matchLabels"},
 		},
-		"a fault in the schedule": {
+		"an error in the schedule": {
 			policy: policyOf("p", metav1.LabelSelector{}, func(p *v1alpha1.KickPolicy) {
 				p.Spec.Schedule.Windows = []v1alpha1.Window{
 					{Kind: v1alpha1.WindowAllow, Cron: "0 2 * * *", Duration: "1h"},
@@ -94,7 +94,7 @@ func TestParseNamesTheFieldOfEveryError(t *testing.T) {
 			paths:    []string{"spec.schedule.windows[1].cron"},
 			selected: true,
 		},
-		"faults in both selectors": {
+		"errors in both selectors": {
 			policy: policyOf("p", requirement("app", "Foo", "x"), withDependencySelector(map[string]string{"tier": "a b"})),
 			paths: []string{
 				"spec.discovery.workloadSelector.matchExpressions[0].operator",
@@ -111,11 +111,11 @@ func TestParseNamesTheFieldOfEveryError(t *testing.T) {
 			}
 			for i, path := range paths {
 				if i >= len(tc.paths) || !strings.HasPrefix(path, tc.paths[i]) {
-					t.Fatalf("faults at %v, want %v", paths, tc.paths)
+					t.Fatalf("errors at %v, want %v", paths, tc.paths)
 				}
 			}
 			if len(paths) != len(tc.paths) {
-				t.Fatalf("faults at %v, want %v", paths, tc.paths)
+				t.Fatalf("errors at %v, want %v", paths, tc.paths)
 			}
 			if parsed.SelectsWorkload(deployment(labels.Set{"app": "x"})) != tc.selected || parsed.IncludesSource(sourceWith(labels.Set{})) != tc.selected {
 				t.Errorf("the policy selects workloads and sources: want %v", tc.selected)
@@ -163,19 +163,19 @@ func TestEffectiveFor(t *testing.T) {
 			policies: []*v1alpha1.KickPolicy{policyOf("a", web, suspended), policyOf("b", web)},
 			workload: labels.Set{"app": "web"}, names: []string{"b"},
 		},
-		"suspended policies alone park the workload": {
+		"suspended policies alone block the workload": {
 			policies: []*v1alpha1.KickPolicy{policyOf("a", web, suspended)},
 			workload: labels.Set{"app": "web"}, names: []string{"a"}, suspended: true,
 		},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			scope := policy.EffectiveFor(parse(t, tc.policies...), deployment(tc.workload))
-			if diff := cmp.Diff(tc.names, scope.Names()); diff != "" {
+			effective := policy.EffectiveFor(parse(t, tc.policies...), deployment(tc.workload))
+			if diff := cmp.Diff(tc.names, effective.Names()); diff != "" {
 				t.Errorf("policies (-want +got):\n%s", diff)
 			}
-			if scope.Managed() != (len(tc.names) > 0) || scope.Suspended() != tc.suspended || scope.DryRun() != tc.dryRun {
-				t.Errorf("managed %v, suspended %v, dry run %v", scope.Managed(), scope.Suspended(), scope.DryRun())
+			if effective.Managed() != (len(tc.names) > 0) || effective.Suspended() != tc.suspended || effective.DryRun() != tc.dryRun {
+				t.Errorf("managed %v, suspended %v, dry run %v", effective.Managed(), effective.Suspended(), effective.DryRun())
 			}
 		})
 	}
@@ -183,16 +183,16 @@ func TestEffectiveFor(t *testing.T) {
 
 func TestEffectiveIncludesTheUnionOfSources(t *testing.T) {
 	everything := metav1.LabelSelector{}
-	scope := policy.EffectiveFor(parse(t,
+	effective := policy.EffectiveFor(parse(t,
 		policyOf("a", everything, withDependencySelector(map[string]string{"tier": "db"})),
 		policyOf("b", everything, withDependencySelector(map[string]string{"tier": "cache"})),
 	), deployment(nil))
-	if scope.IncludesSource(sourceWith(labels.Set{"tier": "db", policy.IgnoreLabel: "true"})) {
-		t.Error("a source that is to be ignored is admitted")
+	if effective.IncludesSource(sourceWith(labels.Set{"tier": "db", policy.IgnoreLabel: "true"})) {
+		t.Error("a source that is to be ignored is included")
 	}
 	for tier, want := range map[string]bool{"db": true, "cache": true, "web": false} {
-		if got := scope.IncludesSource(sourceWith(labels.Set{"tier": tier})); got != want {
-			t.Errorf("tier %s admitted: %v, want %v", tier, got, want)
+		if got := effective.IncludesSource(sourceWith(labels.Set{"tier": tier})); got != want {
+			t.Errorf("tier %s included: %v, want %v", tier, got, want)
 		}
 	}
 }
@@ -207,12 +207,12 @@ func TestEffectiveUsesTheStrictestLimits(t *testing.T) {
 		}
 	}
 	everything := metav1.LabelSelector{}
-	scope := policy.EffectiveFor(parse(t,
+	effective := policy.EffectiveFor(parse(t,
 		policyOf("a", everything, restriction(time.Second, 3*time.Second, 4*time.Second)),
 		policyOf("b", everything, restriction(2*time.Second, time.Second, 5*time.Second)),
 	), deployment(nil))
-	quiet, _ := scope.QuietPeriod()
-	got := []time.Duration{quiet, scope.MinInterval(), scope.RolloutDeadline()}
+	quiet, _ := effective.QuietPeriod()
+	got := []time.Duration{quiet, effective.MinInterval(), effective.RolloutDeadline()}
 	if diff := cmp.Diff([]time.Duration{2 * time.Second, 3 * time.Second, 5 * time.Second}, got); diff != "" {
 		t.Errorf("quiet, interval, deadline (-want +got):\n%s", diff)
 	}
@@ -221,12 +221,12 @@ func TestEffectiveUsesTheStrictestLimits(t *testing.T) {
 func TestKeyGranularityNeedsEveryPolicyThatIncludesTheSource(t *testing.T) {
 	byKey := func(p *v1alpha1.KickPolicy) { p.Spec.Discovery.Granularity = v1alpha1.GranularityKey }
 	everything := metav1.LabelSelector{}
-	scope := policy.EffectiveFor(parse(t,
+	effective := policy.EffectiveFor(parse(t,
 		policyOf("a", everything, byKey),
 		policyOf("b", everything, withDependencySelector(map[string]string{"tier": "db"})),
 	), deployment(nil))
 	for tier, want := range map[string]bool{"db": false, "web": true} {
-		if got := scope.ByKey(sourceWith(labels.Set{"tier": tier})); got != want {
+		if got := effective.ByKey(sourceWith(labels.Set{"tier": tier})); got != want {
 			t.Errorf("tier %s by key: %v, want %v", tier, got, want)
 		}
 	}

@@ -19,8 +19,8 @@ func reloaderDiscovery(settings v1alpha1.ReloaderSettings) v1alpha1.Discovery {
 func includedSources(own, pod annotations, policies ...policy.Policy) string {
 	w := annotated(own)
 	w.PodAnnotations = pod
-	scope := policy.EffectiveFor(policies, w)
-	if !scope.Managed() {
+	effective := policy.EffectiveFor(policies, w)
+	if !effective.Managed() {
 		return "unmanaged"
 	}
 	var names []string
@@ -31,7 +31,7 @@ func includedSources(own, pod annotations, policies ...policy.Policy) string {
 		secretOf("hidden", sourceref.Template, annotations{"x.io/ignore": "true"}),
 		{Source: sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}},
 	} {
-		if scope.IncludesSource(source) {
+		if effective.IncludesSource(source) {
 			names = append(names, source.Name)
 		}
 	}
@@ -62,8 +62,8 @@ func TestUnderAutoReloadAllAWorkloadOptsOutAndExcludesAsBefore(t *testing.T) {
 func TestAutoReloadAllCoversClassesIfThePolicyFollowsCSI(t *testing.T) {
 	discovery := reloaderDiscovery(v1alpha1.ReloaderSettings{AutoReloadAll: true})
 	discovery.SecretsStoreCSI = v1alpha1.SourcesFollow
-	scope := policy.EffectiveFor([]policy.Policy{policyWithDiscovery(discovery)}, annotated(annotations{reloader.ClassExclude: "other"}))
-	if !scope.FollowsCSI() || !scope.FollowsClass("vault") || scope.FollowsClass("other") {
+	effective := policy.EffectiveFor([]policy.Policy{policyWithDiscovery(discovery)}, annotated(annotations{reloader.ClassExclude: "other"}))
+	if !effective.FollowsCSI() || !effective.FollowsClass("vault") || effective.FollowsClass("other") {
 		t.Error("every class but the excluded one has to count")
 	}
 }
@@ -122,7 +122,7 @@ func TestBadSettingsForReloaderAreRefusedAndSelectNothing(t *testing.T) {
 	} {
 		parsed, errs := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Discovery: discovery}})
 		if len(errs) != 1 || !strings.Contains(errs[0].Error(), want) || parsed.SelectsWorkload(annotated(nil)) {
-			t.Errorf("faults %v, want %q and no workload", errs, want)
+			t.Errorf("errors %v, want %q and no workload", errs, want)
 		}
 	}
 }
@@ -132,8 +132,8 @@ func TestSourceKindsLeaveOutTheOtherKindUnlessAnotherPolicyFollowsIt(t *testing.
 		return policyWithDiscovery(v1alpha1.Discovery{SourceKinds: []v1alpha1.SourceKind{kind}})
 	}
 	freeze, _ := policy.Parse(&v1alpha1.ClusterKickPolicy{})
-	scope := policy.EffectiveFor([]policy.Policy{only(v1alpha1.ConfigMap), freeze}, annotated(nil))
-	if scope.Exclusion(secretOf("db", sourceref.Declared, nil)) != policy.KindNotFollowed || scope.IncludesSourceKind(v1alpha1.Secret) {
+	effective := policy.EffectiveFor([]policy.Policy{only(v1alpha1.ConfigMap), freeze}, annotated(nil))
+	if effective.Exclusion(secretOf("db", sourceref.Declared, nil)) != policy.KindNotFollowed || effective.IncludesSourceKind(v1alpha1.Secret) {
 		t.Error("a declared Secret counts, or is left out for another reason")
 	}
 	if got := includedSources(nil, nil, only(v1alpha1.ConfigMap)); got != "settings" {

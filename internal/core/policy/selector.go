@@ -14,35 +14,36 @@ type matcher interface {
 	Matches(labels.Labels) bool
 }
 
-// selector matches as a labels.Selector does, in a time that hardly depends on its size. A policy that was stored before there were
-// limits may hold 100,000 values or terms, and the guard has two seconds.
+// selector matches like a labels.Selector, in a time that hardly depends on its size. A policy that was stored before the CRD had limits
+// may contain 100,000 values or requirements, and the webhook times out after two seconds.
 type selector struct {
 	byKey map[string]*keyRequirement
 	// required counts the keys that have to exist.
 	required int
 }
 
-// keyRequirement is all that the terms of a selector ask of one label.
+// keyRequirement combines all requirements of a selector for one label key.
 type keyRequirement struct {
 	required, forbidden bool
 	// in applies if it is not nil. Both lists are sorted.
 	in, notIn []string
 }
 
-func parseSelector(written *metav1.LabelSelector, path *field.Path) (matcher, field.ErrorList) {
-	errs := metav1validation.ValidateLabelSelector(written, metav1validation.LabelSelectorValidationOptions{}, path)
+func parseSelector(labelSelector *metav1.LabelSelector, path *field.Path) (matcher, field.ErrorList) {
+	errs := metav1validation.ValidateLabelSelector(labelSelector, metav1validation.LabelSelectorValidationOptions{}, path)
 	if len(errs) > 0 {
 		return nil, errs
 	}
 	s := &selector{byKey: map[string]*keyRequirement{}}
-	for key, value := range written.MatchLabels {
+	for key, value := range labelSelector.MatchLabels {
 		s.add(key, metav1.LabelSelectorOpIn, []string{value})
 	}
-	for _, term := range written.MatchExpressions {
-		s.add(term.Key, term.Operator, term.Values)
+	for _, expression := range labelSelector.MatchExpressions {
+		s.add(expression.Key, expression.Operator, expression.Values)
 	}
-	for _, d := range s.byKey {
-		if slices.Sort(d.notIn); d.required {
+	for _, r := range s.byKey {
+		slices.Sort(r.notIn)
+		if r.required {
 			s.required++
 		}
 	}
@@ -50,33 +51,39 @@ func parseSelector(written *metav1.LabelSelector, path *field.Path) (matcher, fi
 }
 
 func (s *selector) add(key string, operator metav1.LabelSelectorOperator, values []string) {
-	d := s.byKey[key]
-	if d == nil {
-		d = &keyRequirement{}
-		s.byKey[key] = d
+	r := s.byKey[key]
+	if r == nil {
+		r = &keyRequirement{}
+		s.byKey[key] = r
 	}
 	switch operator {
 	case metav1.LabelSelectorOpIn:
-		only := slices.DeleteFunc(slices.Clone(values), func(value string) bool { return d.in != nil && !containsSorted(d.in, value) })
-		slices.Sort(only)
-		d.required = true
-		d.in = only
+		intersection := slices.DeleteFunc(slices.Clone(values), func(value string) bool {
+			return r.in != nil && !containsSorted(r.in, value)
+		})
+		slices.Sort(intersection)
+		r.required = true
+		r.in = intersection
 	case metav1.LabelSelectorOpNotIn:
-		d.notIn = append(d.notIn, values...)
+		r.notIn = append(r.notIn, values...)
 	case metav1.LabelSelectorOpExists:
-		d.required = true
+		r.required = true
 	case metav1.LabelSelectorOpDoesNotExist:
-		d.forbidden = true
+		r.forbidden = true
 	}
 }
 
-// Matches goes through the labels or through the demands, whichever are fewer.
+// Matches iterates over the labels or over the requirements, whichever are fewer.
 func (s *selector) Matches(given labels.Labels) bool {
-	if set, is := given.(labels.Set); is && len(set) < len(s.byKey) {
+	if set, ok := given.(labels.Set); ok && len(set) < len(s.byKey) {
 		return s.matchesSet(set)
 	}
-	for key, d := range s.byKey {
-		if value, exists := given.Lookup(key); exists && !d.matches(value) || !exists && d.required {
+	for key, r := range s.byKey {
+		value, exists := given.Lookup(key)
+		if exists && !r.matches(value) {
+			return false
+		}
+		if !exists && r.required {
 			return false
 		}
 	}
@@ -86,19 +93,22 @@ func (s *selector) Matches(given labels.Labels) bool {
 func (s *selector) matchesSet(set labels.Set) bool {
 	missing := s.required
 	for key, value := range set {
-		switch d := s.byKey[key]; {
-		case d == nil:
-		case !d.matches(value):
+		switch r := s.byKey[key]; {
+		case r == nil:
+		case !r.matches(value):
 			return false
-		case d.required:
+		case r.required:
 			missing--
 		}
 	}
 	return missing == 0
 }
 
-func (d *keyRequirement) matches(value string) bool {
-	return !d.forbidden && (d.in == nil || containsSorted(d.in, value)) && !containsSorted(d.notIn, value)
+func (r *keyRequirement) matches(value string) bool {
+	if r.forbidden || containsSorted(r.notIn, value) {
+		return false
+	}
+	return r.in == nil || containsSorted(r.in, value)
 }
 
 func containsSorted(sorted []string, value string) bool {

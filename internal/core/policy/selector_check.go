@@ -1,4 +1,3 @@
-// Package policy explains why a selector misses. A selector with a typo is valid, so only the labels around it reveal the mistake.
 package policy
 
 import (
@@ -23,12 +22,13 @@ type SelectorCandidate struct {
 	Labels, PodLabels labels.Set
 }
 
-// SelectorResult is the reason and the message of the condition SelectorsMatch. The message starts with the path of the selector.
+// SelectorResult is the reason and the message of the condition SelectorsMatch. The message starts with the path of the selector. A
+// selector with a typo is valid, so the message lists similar labels that reveal the mistake.
 type SelectorResult struct {
 	Reason, Message string
 }
 
-// NoNamespaceSelected is the finding for a cluster policy that applies nowhere.
+// NoNamespaceSelected is the result for a cluster policy that applies nowhere.
 var NoNamespaceSelected = SelectorResult{
 	v1alpha1.ReasonNothingSelected,
 	"spec.namespaceSelector: selects no namespace; kubectl get namespaces --show-labels lists their labels",
@@ -36,29 +36,31 @@ var NoNamespaceSelected = SelectorResult{
 
 // NoDiscoveryMessage says what a cluster policy without discovery does. AddDiscoveryHint says how to make it manage workloads.
 const (
-	NoDiscoveryMessage = "spec.discovery: not set, so this policy restarts nothing, and only restricts the workloads that other policies manage"
-	AddDiscoveryHint   = "to manage all workloads of its namespaces, add discovery: {workloadSelector: {}}"
+	NoDiscoveryMessage = "spec.discovery: not set, so this policy restarts nothing, " +
+		"and only restricts the workloads that other policies manage"
+	AddDiscoveryHint = "to manage all workloads of its namespaces, add discovery: {workloadSelector: {}}"
 )
 
 // Matches reports whether the selector matches anything.
-func (f SelectorResult) Matches() bool {
-	return f.Reason == v1alpha1.ReasonMatched || f.Reason == v1alpha1.ReasonPodLabelsOnly
+func (r SelectorResult) Matches() bool {
+	return r.Reason == v1alpha1.ReasonMatched || r.Reason == v1alpha1.ReasonPodLabelsOnly
 }
 
-// Redacted returns the finding without the names and labels of objects, for readers who may have no permission to read those.
-func (f SelectorResult) Redacted() SelectorResult {
-	path, _, _ := strings.Cut(f.Message, ": ")
+// Redacted returns the result without the names and labels of objects, for users who may have no permission to read those objects.
+func (r SelectorResult) Redacted() SelectorResult {
+	path, _, _ := strings.Cut(r.Message, ": ")
 	const hint = "; for details, run kubectl kick preview -f with the policy's file"
-	switch f.Reason {
+	switch r.Reason {
 	case v1alpha1.ReasonNothingSelected:
-		f.Message = path + ": selects nothing" + hint
+		r.Message = path + ": selects nothing" + hint
 	case v1alpha1.ReasonPodLabelsOnly:
-		f.Message = path + ": misses workloads whose Pod labels it matches, because KICK checks only a workload's own metadata.labels" + hint
+		r.Message = path + ": misses workloads whose Pod labels it matches, because KICK checks only a workload's own metadata.labels"
+		r.Message += hint
 	}
-	return f
+	return r
 }
 
-// CheckWorkloadSelector judges a workload selector by the workloads that it could select.
+// CheckWorkloadSelector compares a workload selector with the workloads that it could select.
 func CheckWorkloadSelector(labelSelector *metav1.LabelSelector, candidates []SelectorCandidate) SelectorResult {
 	const path = "spec.discovery.workloadSelector: "
 	selector, err := metav1.LabelSelectorAsSelector(labelSelector)
@@ -71,14 +73,15 @@ func CheckWorkloadSelector(labelSelector *metav1.LabelSelector, candidates []Sel
 			continue
 		}
 		missed = append(missed, candidate)
-		// The workload's own labels stay in, because one of them may exclude it on purpose.
+		// The workload's own labels are merged in, because one of them may exclude the workload on purpose.
 		if selector.Matches(labels.Merge(candidate.Labels, candidate.PodLabels)) {
 			matchedByPodLabels = append(matchedByPodLabels, candidate)
 		}
 	}
 	switch {
 	case len(candidates) == 0:
-		return SelectorResult{v1alpha1.ReasonNoWorkloads, path + "selects nothing, because there is no Deployment, StatefulSet or DaemonSet yet"}
+		message := path + "selects nothing, because there is no Deployment, StatefulSet or DaemonSet yet"
+		return SelectorResult{v1alpha1.ReasonNoWorkloads, message}
 	case len(matchedByPodLabels) > 0:
 		reason := v1alpha1.ReasonPodLabelsOnly
 		result := "misses workloads"
@@ -88,16 +91,18 @@ func CheckWorkloadSelector(labelSelector *metav1.LabelSelector, candidates []Sel
 		}
 		return SelectorResult{reason, fmt.Sprintf("%s%s %s: it matches the Pod labels of %s, but KICK checks only a workload's own "+
 			"metadata.labels; %s",
-			path, truncatedSelector(selector), result, FirstAndCount(candidateNames(matchedByPodLabels)), existingLabelsHint(selector, matchedByPodLabels))}
+			path, truncatedSelector(selector), result,
+			FirstAndCount(candidateNames(matchedByPodLabels)), existingLabelsHint(selector, matchedByPodLabels))}
 	case len(missed) == len(candidates):
-		return SelectorResult{v1alpha1.ReasonNothingSelected, path + truncatedSelector(selector) + " selects no workload; " + existingLabelsHint(selector, missed)}
+		message := path + truncatedSelector(selector) + " selects no workload; " + existingLabelsHint(selector, missed)
+		return SelectorResult{v1alpha1.ReasonNothingSelected, message}
 	default:
 		return SelectorResult{v1alpha1.ReasonMatched, path + "selects at least one workload"}
 	}
 }
 
-// CheckDependencySelector reports whether a dependency selector misses all sources that the selected workloads consume. The finding names only the
-// keys of their labels: a value may be a checksum, and readers of a policy may have no permission to read Secrets.
+// CheckDependencySelector reports whether a dependency selector matches none of the sources that the selected workloads use. The result
+// names only the keys of their labels: a value may be a checksum, and a user who reads a policy may have no permission to read Secrets.
 func CheckDependencySelector(labelSelector *metav1.LabelSelector, sources []labels.Set) (SelectorResult, bool) {
 	selector, err := metav1.LabelSelectorAsSelector(labelSelector)
 	if labelSelector == nil || err != nil || len(sources) == 0 {
@@ -115,7 +120,7 @@ func CheckDependencySelector(labelSelector *metav1.LabelSelector, sources []labe
 		truncatedSelector(selector), mostSimilarLabels(selector, keys))}, true
 }
 
-// truncatedSelector bounds the text of a selector, which may be longer than a condition's message can be.
+// truncatedSelector shortens the text of a selector, which may be too long for the message of a condition.
 func truncatedSelector(selector labels.Selector) string { return fmt.Sprintf("%.200s", selector) }
 
 func existingLabelsHint(selector labels.Selector, candidates []SelectorCandidate) string {
@@ -131,7 +136,7 @@ func existingLabelsHint(selector labels.Selector, candidates []SelectorCandidate
 // maxListedLabels is how many labels a message lists.
 const maxListedLabels = 5
 
-// mostSimilarLabels lists the texts that are most like a term of the selector.
+// mostSimilarLabels lists the texts that are most similar to a requirement of the selector.
 func mostSimilarLabels(selector labels.Selector, texts []string) string {
 	terms := strings.Split(truncatedSelector(selector), ",")
 	texts = slices.Compact(slices.Sorted(slices.Values(texts)))
@@ -157,7 +162,7 @@ func candidateNames(candidates []SelectorCandidate) []string {
 	return names
 }
 
-// FirstAndCount gives the first of some names in alphabetical order, and counts the others.
+// FirstAndCount returns the alphabetically first name, and counts the other names.
 func FirstAndCount(names []string) string {
 	if len(names) == 1 {
 		return names[0]

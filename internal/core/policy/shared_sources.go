@@ -16,18 +16,18 @@ var (
 	canaryNamespacesPath = field.NewPath("spec", "restart", "canaryNamespaces")
 )
 
-// parseSharedSources reads the fields about copies. Where one of them is invalid, each namespace keeps its own canaries.
+// parseSharedSources parses sharedSources and canaryNamespaces. Where they are invalid, each namespace keeps its own canaries.
 func (p *Policy) parseSharedSources(restart *v1alpha1.Restart) (errs field.ErrorList) {
 	if len(restart.SharedSources) > 0 && restart.Canary == 0 {
 		return field.ErrorList{field.Forbidden(sharedSourcesPath, "has no effect without canaries; add spec.restart.canary: 1")}
 	}
 	for i, entry := range restart.SharedSources {
-		source, typo := sourceref.ParseEntry(strings.TrimSpace(entry))
+		source, problem := sourceref.ParseEntry(strings.TrimSpace(entry))
 		if strings.Contains(entry, ",") {
-			typo = "has a comma; write each source as an item of the list, such as [configmap/ca, secret/db]"
+			problem = "has a comma; write each source as an item of the list, such as [configmap/ca, secret/db]"
 		}
-		if typo != "" {
-			errs = append(errs, field.Invalid(sharedSourcesPath.Index(i), entry, typo))
+		if problem != "" {
+			errs = append(errs, field.Invalid(sharedSourcesPath.Index(i), entry, problem))
 		} else {
 			p.SharedSources = append(p.SharedSources, source)
 		}
@@ -40,14 +40,16 @@ func (p *Policy) parseSharedSources(restart *v1alpha1.Restart) (errs field.Error
 			"applies only to Secrets and ConfigMaps that are copied to several namespaces; list them in spec.restart.sharedSources, such "+
 				"as [configmap/ca-bundle]")}
 	}
-	var invalid field.ErrorList
-	if p.canaryNamespaces, invalid = parseSelector(restart.CanaryNamespaces, canaryNamespacesPath); len(invalid) > 0 {
+	var selectorErrs field.ErrorList
+	p.canaryNamespaces, selectorErrs = parseSelector(restart.CanaryNamespaces, canaryNamespacesPath)
+	if len(selectorErrs) > 0 {
 		p.SharedSources = nil
 	}
-	return append(errs, invalid...)
+	return append(errs, selectorErrs...)
 }
 
-// forbidSharedSources keeps the fields about copies out of a KickPolicy. A tenant could use them to test guesses of another namespace's Secret.
+// forbidSharedSources rejects sharedSources and canaryNamespaces in a KickPolicy. A tenant could use these fields to test guesses of the
+// content of a Secret in another namespace.
 func forbidSharedSources(restart *v1alpha1.Restart) (errs field.ErrorList) {
 	const detail = "applies across namespaces, so it is not allowed in a KickPolicy; move it to a ClusterKickPolicy"
 	if len(restart.SharedSources) > 0 {
@@ -59,7 +61,7 @@ func forbidSharedSources(restart *v1alpha1.Restart) (errs field.ErrorList) {
 	return errs
 }
 
-// SharesSource reports whether the copies of a source have their canaries in common.
+// SharesSource reports whether a source is a shared source, whose copies share their canaries.
 func (p Policy) SharesSource(source sourceref.Source) bool {
 	return slices.Contains(p.SharedSources, source)
 }
@@ -73,6 +75,6 @@ func (p Policy) IsCanaryNamespace(namespace labels.Labels) bool {
 }
 
 // SharesSources reports whether any policy has sharedSources.
-func (s Effective) SharesSources() bool {
-	return s.any(func(p Policy) bool { return len(p.SharedSources) > 0 })
+func (e Effective) SharesSources() bool {
+	return e.any(func(p Policy) bool { return len(p.SharedSources) > 0 })
 }

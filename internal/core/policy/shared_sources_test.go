@@ -17,8 +17,8 @@ func TestSharedSourcesAreReadOrRefusedWithWhatToWrite(t *testing.T) {
 	invalid := &metav1.LabelSelector{MatchLabels: map[string]string{"no label": "x"}}
 	bundle := []string{"configmap/ca"}
 	for name, tc := range map[string]struct {
-		restart       v1alpha1.Restart
-		shared, fault string
+		restart         v1alpha1.Restart
+		shared, wantErr string
 	}{
 		"as kubectl names them": {v1alpha1.Restart{Canary: 1, SharedSources: []string{"cm/ca", " Secret/db "}}, "[ConfigMap/ca Secret/db]", ""},
 		"no kind":               {v1alpha1.Restart{Canary: 1, SharedSources: []string{"cm/ca", "db"}}, "[ConfigMap/ca]", "write secret/db or configmap/db"},
@@ -32,8 +32,8 @@ func TestSharedSourcesAreReadOrRefusedWithWhatToWrite(t *testing.T) {
 		if got := fmt.Sprint(parsed.SharedSources); got != tc.shared {
 			t.Errorf("%s: shares %s, want %s", name, got, tc.shared)
 		}
-		if (len(errs) == 0) != (tc.fault == "") || !strings.Contains(fmt.Sprint(errs), tc.fault) {
-			t.Errorf("%s: %v, want %q", name, errs, tc.fault)
+		if (len(errs) == 0) != (tc.wantErr == "") || !strings.Contains(fmt.Sprint(errs), tc.wantErr) {
+			t.Errorf("%s: %v, want %q", name, errs, tc.wantErr)
 		}
 	}
 }
@@ -42,7 +42,7 @@ func TestAKickPolicySharesNothing(t *testing.T) {
 	restart := v1alpha1.Restart{Canary: 1, SharedSources: []string{"secret/db"}, CanaryNamespaces: &metav1.LabelSelector{}}
 	parsed, errs := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Restart: restart}})
 	if len(parsed.SharedSources) > 0 || len(errs) != 2 || !strings.Contains(errs[0].Error(), "move it to a ClusterKickPolicy") {
-		t.Errorf("it shares %v, with the faults %v", parsed.SharedSources, errs)
+		t.Errorf("it shares %v, with the errors %v", parsed.SharedSources, errs)
 	}
 }
 

@@ -12,27 +12,28 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// IgnoreLabel on a source, with the value "true", keeps its changes from counting, whatever the policies say.
+// IgnoreLabel on a source, with the value "true", makes every policy ignore the changes of that source.
 const IgnoreLabel = "kick.dev/ignore"
 
 // SecretsNotFollowed is how every message names the mode without Secrets.
 const SecretsNotFollowed = "KICK does not follow Secrets (the chart value followSecrets is false)"
 
-// toolTriggers is what the annotations of a workload ask of one honoured tool.
+// toolTriggers says which sources restart a workload, according to its annotations for one honored tool.
 type toolTriggers struct {
 	// reloader is nil for Wave.
 	reloader *compat.ReloaderAnnotations
 	compat.Triggers
 }
 
-// HonorsAnnotations reports whether the policy goes by the annotations of other tools.
+// HonorsAnnotations reports whether the policy follows the annotations of Reloader or Wave.
 func (p Policy) HonorsAnnotations() bool { return len(p.honoredTools) > 0 }
 
 // RenamesAnnotations reports whether the policy reads annotations of Reloader under other names.
 func (p Policy) RenamesAnnotations() bool { return p.renamesAnnotations }
 
 func (p *Policy) parseReloader(given *v1alpha1.ReloaderSettings, path *field.Path) (errs field.ErrorList) {
-	if settings := ptr.Deref(given, v1alpha1.ReloaderSettings{}); slices.Contains(p.honoredTools, v1alpha1.Reloader) {
+	if slices.Contains(p.honoredTools, v1alpha1.Reloader) {
+		settings := ptr.Deref(given, v1alpha1.ReloaderSettings{})
 		p.autoReloadAll = settings.AutoReloadAll
 		p.renamesAnnotations = len(settings.Annotations) > 0
 		p.reloader, errs = compat.RenamedReloaderAnnotations(settings.Annotations, path.Child("annotations"))
@@ -42,14 +43,15 @@ func (p *Policy) parseReloader(given *v1alpha1.ReloaderSettings, path *field.Pat
 	return errs
 }
 
-// For returns the policy as it applies to one workload. Only such a policy can judge sources.
+// For returns the policy as it applies to one workload. Only such a policy can tell which sources count.
 func (p Policy) For(workload Workload) Policy {
 	p.triggers = nil
 	p.owners = workload.Owners
 	if p.reloader != nil {
 		triggers := p.reloader.Triggers(workload.Annotated(), p.autoReloadAll)
 		classes := p.FollowsCSI && triggers[v1alpha1.SecretProviderClass].AutoReloadAll
-		if triggers.Enabled() || triggers[v1alpha1.Secret].AutoReloadAll || triggers[v1alpha1.ConfigMap].AutoReloadAll || classes {
+		reloadsAll := triggers[v1alpha1.Secret].AutoReloadAll || triggers[v1alpha1.ConfigMap].AutoReloadAll || classes
+		if triggers.Enabled() || reloadsAll {
 			p.triggers = append(p.triggers, toolTriggers{p.reloader, triggers})
 		}
 	}
@@ -64,7 +66,7 @@ func (p Policy) For(workload Workload) Policy {
 // Exclusion says why a policy leaves a source out.
 type Exclusion int
 
-// The omissions. A later one is closer to counting.
+// The exclusions, in order. The later the exclusion, the closer the source is to being included.
 const (
 	// KindNotFollowed: the policy follows no sources of this kind.
 	KindNotFollowed Exclusion = iota
@@ -72,13 +74,13 @@ const (
 	NotSelected
 	// IgnoredByLabel: the source has the IgnoreLabel.
 	IgnoredByLabel
-	// NotRequested: the honoured annotations of the workload do not ask for the source.
+	// NotRequested: the honored annotations of the workload do not enable restarts for the source.
 	NotRequested
 	// ExcludedByAnnotation: an annotation of Reloader leaves the source out.
 	ExcludedByAnnotation
 	// GeneratedByOwner: an owner of the workload controls the source.
 	GeneratedByOwner
-	// Included is no omission: the source counts.
+	// Included means that the source is not excluded: its changes count.
 	Included
 )
 
@@ -91,8 +93,8 @@ func (p Policy) IncludesSourceKind(kind v1alpha1.SourceKind) bool {
 }
 
 // IncludesSourceKind reports whether the sourceKinds of a policy that manages the workload include a kind.
-func (s Effective) IncludesSourceKind(kind v1alpha1.SourceKind) bool {
-	return s.any(func(p Policy) bool { return !p.RestrictOnly && p.IncludesSourceKind(kind) })
+func (e Effective) IncludesSourceKind(kind v1alpha1.SourceKind) bool {
+	return e.any(func(p Policy) bool { return !p.RestrictOnly && p.IncludesSourceKind(kind) })
 }
 
 // KindNotFollowedReason says why no source of a kind counts for the policy. It is empty if such sources can count.
@@ -107,9 +109,9 @@ func (p Policy) KindNotFollowedReason(kind v1alpha1.SourceKind) string {
 	}
 }
 
-// KindForbidden reports whether KICK knows nothing of the sources of a kind, not even whether they exist.
-func (s Effective) KindForbidden(kind v1alpha1.SourceKind) bool {
-	return kind == v1alpha1.Secret && s.any(func(p Policy) bool { return p.WithoutSecrets })
+// KindForbidden reports whether KICK has no permission to read the sources of a kind, and so does not even know whether they exist.
+func (e Effective) KindForbidden(kind v1alpha1.SourceKind) bool {
+	return kind == v1alpha1.Secret && e.any(func(p Policy) bool { return p.WithoutSecrets })
 }
 
 func (p Policy) exclusion(source Source) Exclusion {
@@ -125,8 +127,8 @@ func (p Policy) exclusion(source Source) Exclusion {
 	if !p.HonorsAnnotations() && source.Origin != sourceref.OtherTool {
 		exclusion = Included
 	}
-	for _, asked := range p.triggers {
-		exclusion = max(exclusion, asked.exclusion(source))
+	for _, triggers := range p.triggers {
+		exclusion = max(exclusion, triggers.exclusion(source))
 	}
 	if exclusion == Included && p.ignoresGenerated && GeneratingOwner(p.owners, source) != nil {
 		return GeneratedByOwner
@@ -134,13 +136,15 @@ func (p Policy) exclusion(source Source) Exclusion {
 	return exclusion
 }
 
-// exclusion takes a source that the workload declares to KICK as named.
-func (a toolTriggers) exclusion(source Source) Exclusion {
-	marked := a.reloader != nil && compat.CanBeMark(source.Annotations[a.reloader.Match])
+// exclusion treats a source that the workload declares to KICK as if the tool's annotations named it.
+func (t toolTriggers) exclusion(source Source) Exclusion {
+	marked := t.reloader != nil && compat.CanBeMark(source.Annotations[t.reloader.Match])
 	switch {
-	case a.Excludes(source.Source), a.reloader != nil && compat.CanBeMark(source.Annotations[a.reloader.Ignore]):
+	case t.Excludes(source.Source), t.reloader != nil && compat.CanBeMark(source.Annotations[t.reloader.Ignore]):
 		return ExcludedByAnnotation
-	case source.Origin == sourceref.Declared, source.Origin == sourceref.Template && a.RestartsOn(source.Source, marked), a.Lists(source.Source):
+	case source.Origin == sourceref.Declared,
+		source.Origin == sourceref.Template && t.RestartsOn(source.Source, marked),
+		t.Lists(source.Source):
 		return Included
 	default:
 		return NotRequested
@@ -158,63 +162,69 @@ func GeneratingOwner(owners []metav1.OwnerReference, source Source) *metav1.Owne
 	return nil
 }
 
-// Exclusion says why a source does not count, by the policy that comes closest to admitting it.
-func (s Effective) Exclusion(source Source) (closest Exclusion) {
-	for _, p := range s.Policies {
+// Exclusion says why a source does not count, according to the policy that comes closest to including the source.
+func (e Effective) Exclusion(source Source) (closest Exclusion) {
+	for _, p := range e.Policies {
 		closest = max(closest, p.exclusion(source))
 	}
 	return closest
 }
 
-// NamedSources returns the sources that the honoured annotations spell out, and the kinds of which they may match further ones.
-func (s Effective) NamedSources() (named []sourceref.Source, open []v1alpha1.SourceKind) {
-	for _, p := range s.Policies {
-		for _, asked := range p.triggers {
-			sources, kinds := asked.Listed()
+// NamedSources returns the sources that the honored annotations name in full, and the kinds of which they may match more sources.
+func (e Effective) NamedSources() (named []sourceref.Source, openKinds []v1alpha1.SourceKind) {
+	for _, p := range e.Policies {
+		for _, triggers := range p.triggers {
+			sources, kinds := triggers.Listed()
 			named = append(named, sources...)
-			open = append(open, kinds...)
+			openKinds = append(openKinds, kinds...)
 		}
 	}
-	slices.Sort(open)
-	return named, slices.Compact(open)
+	slices.Sort(openKinds)
+	return named, slices.Compact(openKinds)
 }
 
-// NamesSource reports whether an honoured annotation names a source, in full or by a pattern.
-func (s Effective) NamesSource(source sourceref.Source) bool {
-	return s.any(func(p Policy) bool {
-		return slices.ContainsFunc(p.triggers, func(a toolTriggers) bool { return a.Lists(source) })
+// NamesSource reports whether an honored annotation names a source, in full or by a pattern.
+func (e Effective) NamesSource(source sourceref.Source) bool {
+	return e.any(func(p Policy) bool {
+		return slices.ContainsFunc(p.triggers, func(t toolTriggers) bool { return t.Lists(source) })
 	})
 }
 
-// MatchesOnlyBySearch reports whether a source counts for Reloader's search alone. KICK does not read such a source before it is marked.
-func (s Effective) MatchesOnlyBySearch(source sourceref.Source) bool {
-	return s.any(func(p Policy) bool {
-		return slices.ContainsFunc(p.triggers, func(a toolTriggers) bool { return a.RestartsOn(source, true) && !a.RestartsOn(source, false) })
+// MatchesOnlyBySearch reports whether a source counts only through Reloader's search annotation. KICK does not read such a source before
+// the source has the match annotation.
+func (e Effective) MatchesOnlyBySearch(source sourceref.Source) bool {
+	return e.any(func(p Policy) bool {
+		return slices.ContainsFunc(p.triggers, func(t toolTriggers) bool {
+			return t.RestartsOn(source, true) && !t.RestartsOn(source, false)
+		})
 	})
 }
 
 // FollowsCSI reports whether any policy restarts the workload for rotations by the Secrets Store CSI driver.
-func (s Effective) FollowsCSI() bool {
-	return s.followsCSI(func(a toolTriggers) bool {
-		classes := a.Triggers[v1alpha1.SecretProviderClass]
+func (e Effective) FollowsCSI() bool {
+	return e.followsCSI(func(t toolTriggers) bool {
+		classes := t.Triggers[v1alpha1.SecretProviderClass]
 		return classes.Enabled() || classes.AutoReloadAll
 	})
 }
 
 // FollowsClass is FollowsCSI for the volumes of one SecretProviderClass.
-func (s Effective) FollowsClass(name string) bool {
-	return s.followsCSI(func(a toolTriggers) bool {
-		return a.RestartsOn(sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: name}, false)
+func (e Effective) FollowsClass(name string) bool {
+	return e.followsCSI(func(t toolTriggers) bool {
+		return t.RestartsOn(sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: name}, false)
 	})
 }
 
-func (s Effective) followsCSI(asked func(toolTriggers) bool) bool {
-	return s.any(func(p Policy) bool {
-		return p.FollowsCSI && (!p.HonorsAnnotations() || slices.ContainsFunc(p.triggers, asked))
+func (e Effective) followsCSI(enabled func(toolTriggers) bool) bool {
+	return e.any(func(p Policy) bool {
+		if !p.FollowsCSI {
+			return false
+		}
+		return !p.HonorsAnnotations() || slices.ContainsFunc(p.triggers, enabled)
 	})
 }
 
-// AnnotationWarnings says which annotations of a workload do not have the effect that their writer wants, under these policies.
+// AnnotationWarnings lists the annotations of a workload that do not have the intended effect under these policies.
 func AnnotationWarnings(policies []Policy, workload Workload) []string {
 	warnings := sourceref.DeclarationProblems(workload.Annotations, workload.PodAnnotations)
 	var reloaders []*compat.ReloaderAnnotations

@@ -57,14 +57,14 @@ func TestHonorFollowsExactlyWhatTheAnnotationsName(t *testing.T) {
 	} {
 		w := annotated(tc.own)
 		w.PodAnnotations = tc.pod
-		scope := policy.EffectiveFor([]policy.Policy{policyHonoring(v1alpha1.Reloader, v1alpha1.Wave)}, w)
+		effective := policy.EffectiveFor([]policy.Policy{policyHonoring(v1alpha1.Reloader, v1alpha1.Wave)}, w)
 		var got []string
 		for _, source := range sources {
-			if scope.IncludesSource(source) {
+			if effective.IncludesSource(source) {
 				got = append(got, source.Name)
 			}
 		}
-		if !scope.Managed() {
+		if !effective.Managed() {
 			got = append(got, "unmanaged")
 		}
 		if strings.Join(got, " ") != tc.want {
@@ -78,8 +78,8 @@ func TestOnlyAPolicyThatHonorsAToolFollowsItsNames(t *testing.T) {
 	narrow := policyWithDiscovery(v1alpha1.Discovery{
 		Honor: []v1alpha1.Tool{v1alpha1.Reloader}, DependencySelector: &metav1.LabelSelector{MatchLabels: map[string]string{"tier": "db"}},
 	})
-	scope := policy.EffectiveFor([]policy.Policy{policyHonoring(), policyHonoring(v1alpha1.Wave), narrow}, w)
-	if scope.IncludesSource(secretOf("far", sourceref.OtherTool, nil)) || !scope.IncludesSource(secretOf("db", sourceref.Template, nil)) {
+	effective := policy.EffectiveFor([]policy.Policy{policyHonoring(), policyHonoring(v1alpha1.Wave), narrow}, w)
+	if effective.IncludesSource(secretOf("far", sourceref.OtherTool, nil)) || !effective.IncludesSource(secretOf("db", sourceref.Template, nil)) {
 		t.Error("the other policies count a source that only Reloader's annotation names, or miss their own")
 	}
 }
@@ -88,8 +88,8 @@ func TestReloadersClassesCountOnlyIfThePolicyFollowsCSI(t *testing.T) {
 	following := policyWithDiscovery(v1alpha1.Discovery{Honor: []v1alpha1.Tool{v1alpha1.Reloader}, SecretsStoreCSI: v1alpha1.SourcesFollow})
 	asking := annotated(annotations{reloader.ClassReload: "vault"})
 	plain := policyHonoring(v1alpha1.Reloader)
-	if scope := policy.EffectiveFor([]policy.Policy{following}, asking); !scope.FollowsCSI() || !scope.FollowsClass("vault") ||
-		scope.FollowsClass("other") || policy.AnnotationWarnings(scope.Policies, asking) != nil {
+	if effective := policy.EffectiveFor([]policy.Policy{following}, asking); !effective.FollowsCSI() || !effective.FollowsClass("vault") ||
+		effective.FollowsClass("other") || policy.AnnotationWarnings(effective.Policies, asking) != nil {
 		t.Error("the named class alone has to count, without a warning")
 	}
 	if policy.EffectiveFor([]policy.Policy{following}, annotated(annotations{reloader.SecretAuto: "true"})).FollowsCSI() {
@@ -105,11 +105,11 @@ func TestGeneratedSourcesCountUnlessEveryPolicyIgnoresThem(t *testing.T) {
 	w := annotated(nil)
 	ignoring := policyWithDiscovery(v1alpha1.Discovery{GeneratedSources: v1alpha1.SourcesIgnore})
 	w.Owners = []metav1.OwnerReference{{UID: "first", Controller: new(true)}, {UID: "second"}}
-	scope := policy.EffectiveFor([]policy.Policy{ignoring}, w)
-	if scope.Exclusion(policy.Source{Controller: "second"}) != policy.GeneratedByOwner {
+	effective := policy.EffectiveFor([]policy.Policy{ignoring}, w)
+	if effective.Exclusion(policy.Source{Controller: "second"}) != policy.GeneratedByOwner {
 		t.Error("the source of an owner that is not the controller counts")
 	}
-	if !scope.IncludesSource(policy.Source{Controller: "stranger"}) || !scope.IncludesSource(policy.Source{}) {
+	if !effective.IncludesSource(policy.Source{Controller: "stranger"}) || !effective.IncludesSource(policy.Source{}) {
 		t.Error("the source of another owner, or of none, is left out")
 	}
 	if !policy.EffectiveFor([]policy.Policy{ignoring, policyHonoring()}, w).IncludesSource(policy.Source{Controller: "first"}) {

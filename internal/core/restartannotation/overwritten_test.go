@@ -27,7 +27,7 @@ func TestOverwrittenVerifiesOnlyUnmodifiedAndForTheSameWorkload(t *testing.T) {
 	moved := signed
 	moved.By = "second"
 	if !signed.Verify(key, "web") {
-		t.Errorf("%s is not genuine", text)
+		t.Errorf("%s does not verify", text)
 	}
 	for name, valid := range map[string]bool{
 		"another workload": signed.Verify(key, "db"),
@@ -36,7 +36,7 @@ func TestOverwrittenVerifiesOnlyUnmodifiedAndForTheSameWorkload(t *testing.T) {
 		"another stamp":    moved.Verify(key, "web"),
 	} {
 		if valid {
-			t.Errorf("the record is genuine with %s", name)
+			t.Errorf("the record verifies with %s", name)
 		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package restartannotation carries a redirected restart from admission to the controller. The wish travels in the very write that asked for the
-// restart, so the API server stores both or neither.
+// Package restartannotation reads, writes and signs the two annotations that KICK keeps on a workload: a restart that the webhook has
+// redirected, and the values of restartedAt that KICK has overwritten.
 package restartannotation
 
 import (
@@ -17,25 +17,27 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// RedirectKey holds a wish on a workload until KICK has taken it. On a request it holds the last wish that KICK took.
+// RedirectKey is the annotation that stores a Redirect on a workload until KICK has accepted it. On a request, the annotation stores the
+// last Redirect that KICK accepted.
 const RedirectKey = "kick.dev/redirected-restart"
 
-// Redirect is a restart that admission took out of a write.
+// Redirect is a direct restart that the webhook removed from an update, and that the controller turns into a manual restart. The
+// annotation is part of the update that asked for the restart, so the API server stores both or neither.
 type Redirect struct {
 	By string    `json:"by"`
 	At time.Time `json:"at"`
 	// Stamp is the value that the user wanted to write.
 	Stamp string `json:"stamp"`
-	// Signature proves that admission made the wish. Every editor of a workload can write the annotation.
+	// Signature proves that the webhook made the redirect. Anyone who may edit a workload can write the annotation.
 	Signature []byte `json:"signature"`
 }
 
-// NewRedirect returns an unsigned wish that fits into a request.
+// NewRedirect returns an unsigned redirect whose fields are short enough for a request.
 func NewRedirect(by, stamp string, now time.Time) Redirect {
 	return Redirect{By: fmt.Sprintf("%.512s", by), Stamp: fmt.Sprintf("%.512s", stamp), At: now.UTC().Truncate(time.Microsecond)}
 }
 
-// RedirectFrom reads the wish among annotations. It returns the zero wish if there is no readable one.
+// RedirectFrom reads the redirect from annotations. It returns the zero value if the annotation is missing or does not parse.
 func RedirectFrom(annotations map[string]string) Redirect {
 	var found Redirect
 	if json.Unmarshal([]byte(annotations[RedirectKey]), &found) != nil {
@@ -45,55 +47,59 @@ func RedirectFrom(annotations map[string]string) Redirect {
 }
 
 // Sign returns the value of the annotation for one workload.
-func (w Redirect) Sign(key []byte, workload types.UID) (string, error) {
-	w.Signature = w.signature(key, workload)
-	text, err := json.Marshal(w)
+func (r Redirect) Sign(key []byte, workload types.UID) (string, error) {
+	r.Signature = r.signature(key, workload)
+	text, err := json.Marshal(r)
 	return string(text), err
 }
 
-// Verify reports whether admission made the wish for this workload.
-func (w Redirect) Verify(key []byte, workload types.UID) bool {
-	return hmac.Equal(w.Signature, w.signature(key, workload))
+// Verify reports whether the webhook made the redirect for this workload.
+func (r Redirect) Verify(key []byte, workload types.UID) bool {
+	return hmac.Equal(r.Signature, r.signature(key, workload))
 }
 
-// signature shares its key with the fingerprints. Their input begins with a zero byte, so no signature is a fingerprint.
-func (w Redirect) signature(key []byte, workload types.UID) []byte {
+// signature shares its key with the fingerprints. The input of a fingerprint begins with a zero byte, so no signature is a fingerprint.
+func (r Redirect) signature(key []byte, workload types.UID) []byte {
 	mac := hmac.New(sha256.New, key)
-	mac.Write(fmt.Appendf(nil, "wish %q %q %q %q", workload, w.By, w.Stamp, w.At.Format(time.RFC3339Nano)))
+	mac.Write(fmt.Appendf(nil, "wish %q %q %q %q", workload, r.By, r.Stamp, r.At.Format(time.RFC3339Nano)))
 	return mac.Sum(nil)
 }
 
-// AcceptedBy reports whether the request has had this wish or a later one. An old wish can return: ReplicaSets copy the annotations of
-// their Deployment, and kubectl rollout undo copies them back.
-func (w Redirect) AcceptedBy(r *v1alpha1.KickRequest) bool {
-	return !w.At.After(RedirectFrom(r.Annotations).At)
+// AcceptedBy reports whether the request has already accepted this redirect or a later redirect. An old redirect can reappear: ReplicaSets
+// copy the annotations of their Deployment, and kubectl rollout undo copies them back.
+func (r Redirect) AcceptedBy(request *v1alpha1.KickRequest) bool {
+	return !r.At.After(RedirectFrom(request.Annotations).At)
 }
 
-// Expired reports whether the wish may have outlived the request that took it.
-func (w Redirect) Expired(now time.Time, requestTTL time.Duration) bool {
-	return now.Sub(w.At) > requestTTL
+// Expired reports whether the redirect is so old that the request that accepted it may have been deleted.
+func (r Redirect) Expired(now time.Time, requestTTL time.Duration) bool {
+	return now.Sub(r.At) > requestTTL
 }
 
-// RepeatsLast reports whether the last wish of the request had the same stamp. Kubernetes restarts once for one value, too. A tool that
-// keeps writing its value would otherwise restart the workload without end.
-func (w Redirect) RepeatsLast(r *v1alpha1.KickRequest) bool {
-	last := RedirectFrom(r.Annotations)
-	return !last.At.IsZero() && last.Stamp == w.Stamp
+// RepeatsLast reports whether the last redirect of the request had the same stamp. Kubernetes also restarts only once for each value. A
+// tool that keeps writing its value would otherwise restart the workload forever.
+func (r Redirect) RepeatsLast(request *v1alpha1.KickRequest) bool {
+	last := RedirectFrom(request.Annotations)
+	return !last.At.IsZero() && last.Stamp == r.Stamp
 }
 
-// ManualRestart returns the restart by hand that the request holds after taking the wish. A later restart or a waiting override stays,
-// because it serves this wish too.
-func (w Redirect) ManualRestart(r *v1alpha1.KickRequest) *v1alpha1.ManualRestart {
-	if current := r.Spec.Manual; current != nil && (current.RequestedAt.After(w.At) || current.Override && requeststatus.ManualRestartPending(r)) {
-		return current
+// ManualRestart returns spec.manual of the request after it accepts the redirect. A later manual restart or a pending override is kept,
+// because it also fulfills this redirect.
+func (r Redirect) ManualRestart(request *v1alpha1.KickRequest) *v1alpha1.ManualRestart {
+	current := request.Spec.Manual
+	if current != nil {
+		pendingOverride := current.Override && requeststatus.ManualRestartPending(request)
+		if current.RequestedAt.After(r.At) || pendingOverride {
+			return current
+		}
 	}
 	reason := "redirected by the restart webhook"
-	switch current := r.Spec.Manual; {
-	case current == nil || current.Reason == "" || !requeststatus.ManualRestartPending(r):
+	switch {
+	case current == nil || current.Reason == "" || !requeststatus.ManualRestartPending(request):
 	case strings.HasPrefix(current.Reason, "redirected by the "): // Earlier versions wrote "the guard".
 		reason = current.Reason
 	default: // The history would lose the reason of the waiting restart.
 		reason = fmt.Sprintf("%s; earlier request by %.200s: %.700s", reason, current.RequestedBy, current.Reason)
 	}
-	return &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(w.At), RequestedBy: w.By, Reason: reason}
+	return &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(r.At), RequestedBy: r.By, Reason: reason}
 }

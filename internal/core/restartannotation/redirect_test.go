@@ -33,7 +33,7 @@ func TestOnlyAnUnmodifiedRedirectVerifies(t *testing.T) {
 		"no JSON":          {"alice", "key", "web", false},
 	} {
 		if got := restartannotation.RedirectFrom(map[string]string{restartannotation.RedirectKey: tc.text}).Verify([]byte(tc.key), tc.workload); got != tc.want {
-			t.Errorf("%s: genuine %t, want %t", name, got, tc.want)
+			t.Errorf("%s: verified %t, want %t", name, got, tc.want)
 		}
 	}
 }
@@ -52,7 +52,9 @@ func TestARedirectKeepsALaterRestartOrAWaitingOverride(t *testing.T) {
 	} {
 		current := &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: tc.phase}}
 		current.Spec.Manual = &v1alpha1.ManualRestart{RequestedBy: "olga", RequestedAt: metav1.NewMicroTime(noon.Add(tc.after)), Override: tc.override}
-		if got := restartannotation.NewRedirect("alice", "", noon).ManualRestart(current); got.RequestedBy != tc.want || got.RequestedBy == "alice" && got.Override {
+		got := restartannotation.NewRedirect("alice", "", noon).ManualRestart(current)
+		inheritsOverride := got.RequestedBy == "alice" && got.Override
+		if got.RequestedBy != tc.want || inheritsOverride {
 			t.Errorf("%s: %+v, want the restart of %s", name, got, tc.want)
 		}
 	}
