@@ -28,9 +28,9 @@ import (
 
 // Options are the administrator's settings for notifications.
 type Options struct {
-	// Hosts are the permitted destinations. Without any, KICK sends no message.
+	// Hosts are the allowed destinations. Without any host, KICK sends no message.
 	Hosts notify.Hosts
-	// Secrets may be used without the label that marks them.
+	// Secrets lists the Secrets that notifications may use even without NotificationSecretLabel.
 	Secrets map[types.NamespacedName]bool
 	// Cluster names the cluster in each message, empty for no name.
 	Cluster string
@@ -41,7 +41,7 @@ type Options struct {
 // shutdownGrace is how long a running attempt may continue at shutdown. The next leader would repeat an aborted attempt.
 const shutdownGrace = 2 * time.Second
 
-// Config is what the controller works with.
+// Config holds the dependencies and settings of the controller.
 type Config struct {
 	Client  client.Client
 	Sources *source.Reader
@@ -51,7 +51,7 @@ type Config struct {
 	Now     func() time.Time
 }
 
-// Controller sends at most one message in each pass, since receivers limit their rate. Unsent messages are kept on the requests.
+// Controller sends at most one message in each reconcile, because receivers limit their rate. Unsent messages are stored on the requests.
 type Controller struct {
 	Config
 	sender    *outbound.Sender
@@ -59,7 +59,7 @@ type Controller struct {
 	receivers *receivers
 }
 
-// New returns a controller that remembers nothing yet.
+// New returns a controller with empty in-memory state.
 func New(config Config) *Controller {
 	return &Controller{
 		Config: config, sender: outbound.New(config.Options.UserAgent),
@@ -72,8 +72,8 @@ func (r *Controller) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if ctx.Err() != nil {
 		return ctrl.Result{}, nil
 	}
-	ctx, end := withShutdownGrace(ctx, shutdownGrace)
-	defer end()
+	ctx, cancel := withShutdownGrace(ctx, shutdownGrace)
+	defer cancel()
 	current := &v1alpha1.KickNotification{}
 	if err := r.Client.Get(ctx, name, current); err != nil {
 		r.Metrics.NotificationsPending.Sub(float64(r.states.of(name).pendingCount))
@@ -86,18 +86,18 @@ func (r *Controller) Reconcile(ctx context.Context, name types.NamespacedName) (
 	}
 	endpoint, err := d.endpoint(ctx)
 	if err != nil {
-		return ctrl.Result{}, errors.Join(err, d.storePending(ctx)) // The stored status still holds.
+		return ctrl.Result{}, errors.Join(err, d.storePending(ctx)) // The stored status is still correct.
 	}
-	newStatus, err := d.deliver(ctx, endpoint)
+	result, err := d.deliver(ctx, endpoint)
 	r.Metrics.NotificationsPending.Add(float64(len(d.unsent) - d.state.pendingCount))
 	d.state.pendingCount = len(d.unsent)
-	if err := errors.Join(err, r.updateStatus(ctx, current, newStatus, d.lastTest())); err != nil {
+	if err := errors.Join(err, r.updateStatus(ctx, current, result, d.lastTest())); err != nil {
 		return ctrl.Result{}, err
 	}
 	return ctrl.Result{RequeueAfter: d.requeueAfter()}, nil
 }
 
-// withShutdownGrace returns a context that ends a moment after ctx.
+// withShutdownGrace returns a context that is canceled a grace period after ctx.
 func withShutdownGrace(ctx context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
 	extended, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(grace, cancel) })
@@ -110,32 +110,34 @@ func withShutdownGrace(ctx context.Context, grace time.Duration) (context.Contex
 // statusResult is the content of a notification's conditions.
 type statusResult struct {
 	reason, message string
-	// stalled is true if a person has to act. failing is true while the receiver takes no messages.
+	// stalled is true if a user has to act. failing is true while the receiver accepts no messages.
 	stalled, failing bool
-	// pause is what the receiver has asked for.
+	// pause is the pause that the receiver has requested.
 	pause *v1alpha1.NotificationPause
 }
 
-// readyResult is the verdict for a working notification.
+// readyResult is the result for a working notification.
 var readyResult = statusResult{reason: v1alpha1.ReasonSucceeded, message: "KICK is ready to send messages to the receiver"}
 
 // updateStatus stores a changed status, and then emits an event if the reason changed.
-func (r *Controller) updateStatus(ctx context.Context, current *v1alpha1.KickNotification, v statusResult, lastTest *v1alpha1.NotificationTest) error {
+func (r *Controller) updateStatus(
+	ctx context.Context, current *v1alpha1.KickNotification, result statusResult, lastTest *v1alpha1.NotificationTest,
+) error {
 	changed := current.DeepCopy()
 	changed.Status.ObservedGeneration = current.Generation
-	changed.Status.Pause = v.pause
+	changed.Status.Pause = result.pause
 	changed.Status.LastTest = lastTest
-	is := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}
+	conditionStatus := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}
 	for _, c := range []struct {
 		kind   string
 		status bool
 	}{
-		{v1alpha1.ConditionReady, !v.stalled && !v.failing},
-		{v1alpha1.ConditionReconciling, v.failing},
-		{v1alpha1.ConditionStalled, v.stalled},
+		{v1alpha1.ConditionReady, !result.stalled && !result.failing},
+		{v1alpha1.ConditionReconciling, result.failing},
+		{v1alpha1.ConditionStalled, result.stalled},
 	} {
 		meta.SetStatusCondition(&changed.Status.Conditions, metav1.Condition{
-			Type: c.kind, Status: is[c.status], Reason: v.reason, Message: v.message,
+			Type: c.kind, Status: conditionStatus[c.status], Reason: result.reason, Message: result.message,
 			ObservedGeneration: current.Generation, LastTransitionTime: metav1.NewTime(r.Now().Truncate(time.Second)),
 		})
 	}
@@ -147,9 +149,9 @@ func (r *Controller) updateStatus(ctx context.Context, current *v1alpha1.KickNot
 		return fmt.Errorf("store the status of notification %s: %w", client.ObjectKeyFromObject(current), err)
 	}
 	before := meta.FindStatusCondition(current.Status.Conditions, v1alpha1.ConditionReady)
-	if before == nil || before.Reason != v.reason {
-		ctrl.LoggerFrom(ctx).Info("notification status changed", "reason", v.reason, "message", v.message)
-		r.Events.NotificationStatusChanged(changed, v.reason, v.message, v.stalled)
+	if before == nil || before.Reason != result.reason {
+		ctrl.LoggerFrom(ctx).Info("notification status changed", "reason", result.reason, "message", result.message)
+		r.Events.NotificationStatusChanged(changed, result.reason, result.message, result.stalled)
 	}
 	return nil
 }

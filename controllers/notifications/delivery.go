@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// delivery is one reconciliation of a notification.
+// delivery is one reconcile of a notification.
 type delivery struct {
 	*Controller
 	notification *v1alpha1.KickNotification
@@ -31,7 +31,8 @@ type delivery struct {
 	dueAt time.Time
 }
 
-// collectUnsent collects the unsent events from the status of the requests, their records, and the ends that the watch reported.
+// collectUnsent collects the unsent events from the status of the requests, from their records, and from the completions that the watch
+// reported.
 func (d *delivery) collectUnsent(ctx context.Context) error {
 	d.now = d.Now()
 	var list v1alpha1.KickRequestList
@@ -61,15 +62,15 @@ func (d *delivery) unsentOf(request *v1alpha1.KickRequest) []notify.Event {
 	record := d.state.record(request, d.notification.Name)
 	events := slices.Clone(record.Pending)
 	completions := d.state.completionsOf(request.UID)
-	if end := notify.CompletionEvent(request); end != nil {
-		completions = append(completions, *end)
+	if completed := notify.CompletionEvent(request); completed != nil {
+		completions = append(completions, *completed)
 	}
-	for _, end := range completions {
-		if d.subscribed(end.Type) && !end.Time.Time.Before(d.notification.CreationTimestamp.Time) && record.Unsent(end) {
-			events = append(events, end)
+	for _, completed := range completions {
+		if d.subscribed(completed.Type) && !completed.Time.Time.Before(d.notification.CreationTimestamp.Time) && record.Unsent(completed) {
+			events = append(events, completed)
 			continue
 		}
-		d.state.removeCompletion(end.ID) // Otherwise it would look unsent after the next event of its type.
+		d.state.removeCompletion(completed.ID) // Otherwise it would look unsent after the next event of its type.
 	}
 	if !d.subscribed(v1alpha1.NotifyWaitingTooLong) {
 		return events
@@ -82,8 +83,8 @@ func (d *delivery) unsentOf(request *v1alpha1.KickRequest) []notify.Event {
 	return events
 }
 
-func (d *delivery) subscribed(kind v1alpha1.NotificationEvent) bool {
-	return slices.Contains(d.notification.Spec.Events, kind)
+func (d *delivery) subscribed(eventType v1alpha1.NotificationEvent) bool {
+	return slices.Contains(d.notification.Spec.Events, eventType)
 }
 
 // defaultThreshold repeats the default of the CRD, for an object that the API server has not defaulted.
@@ -96,7 +97,7 @@ func (d *delivery) threshold() time.Duration {
 	return max(d.notification.Spec.WaitingThreshold.Duration, time.Minute) // The CRD cannot add up "20s 20s".
 }
 
-// deliver sends the next message, if the receiver is free, and keeps the others.
+// deliver sends the next message if the rate limit of the receiver allows it, and stores the other messages.
 func (d *delivery) deliver(ctx context.Context, endpoint notify.Endpoint) (statusResult, error) {
 	if err := d.retryWrites(ctx); err != nil {
 		return d.result(), err
@@ -113,10 +114,11 @@ func (d *delivery) deliver(ctx context.Context, endpoint notify.Endpoint) (statu
 	return d.result(), errors.Join(err, d.storePending(ctx))
 }
 
-// dropObsolete gives up the events that are too old or no longer subscribed to.
+// dropObsolete drops the events that are too old or no longer subscribed to.
 func (d *delivery) dropObsolete(ctx context.Context) error {
 	for _, event := range slices.Clone(d.unsent) {
-		if d.subscribed(event.Type) && (!event.Expired(d.now) || d.stillWaiting(event)) {
+		expired := event.Expired(d.now) && !d.stillWaiting(event)
+		if d.subscribed(event.Type) && !expired {
 			continue
 		}
 		if err := d.drop(ctx, event, "the message is too old, or the KickNotification no longer subscribes to this event"); err != nil {
@@ -126,7 +128,7 @@ func (d *delivery) dropObsolete(ctx context.Context) error {
 	return nil
 }
 
-// stillWaiting reports whether the wait of an event still goes on. Such an event does not expire.
+// stillWaiting reports whether the request of a WaitingTooLong event is still waiting. Such an event does not expire.
 func (d *delivery) stillWaiting(event notify.Event) bool {
 	waiting, _ := notify.WaitingEvent(d.owners[event.ID], 0, d.now) // Zero, because the threshold may have been edited.
 	return waiting != nil && waiting.ID == event.ID
@@ -167,7 +169,8 @@ func (d *delivery) send(ctx context.Context, endpoint notify.Endpoint) error {
 		return err
 	}
 	d.state.failure = outcome.Failure
-	if (outcome.Class == notify.Rejected || outcome.Class == notify.InvalidMessage) && d.state.rejections.Add(event.ID, outcome, d.Now()) {
+	rejected := outcome.Class == notify.Rejected || outcome.Class == notify.InvalidMessage
+	if rejected && d.state.rejections.Add(event.ID, outcome, d.Now()) {
 		return d.drop(ctx, event, outcome.Failure)
 	}
 	d.Metrics.RecordNotification(format, report.MessageFailed)
@@ -175,7 +178,7 @@ func (d *delivery) send(ctx context.Context, endpoint notify.Endpoint) error {
 	return nil
 }
 
-// attempt posts an event and notes the receiver's answer.
+// attempt posts an event and records the receiver's response.
 func (d *delivery) attempt(ctx context.Context, endpoint notify.Endpoint, event notify.Event) (notify.Outcome, error) {
 	event.Cluster = d.Options.Cluster
 	message, err := notify.Encode(event, d.notification.Spec.Format)
@@ -190,12 +193,14 @@ func (d *delivery) attempt(ctx context.Context, endpoint notify.Endpoint, event 
 	return outcome, nil
 }
 
-// requeueAfter returns the time until the next pass, zero for none. A threshold also causes a pass during a back-off, because the
-// request may have ended by the next attempt and its event has to be stored before then.
+// requeueAfter returns the time until the next reconcile, zero for none. A waiting threshold also causes a reconcile during a backoff,
+// because the request may have finished by the next attempt, and its event has to be stored before then.
 func (d *delivery) requeueAfter() time.Duration {
 	next := d.dueAt
-	if at, found := d.nextAt(); found && (next.IsZero() || at.Before(next)) {
-		next = at // This lies in the past if another notification took the turn.
+	if at, found := d.nextAt(); found {
+		if next.IsZero() || at.Before(next) {
+			next = at // This is in the past if another notification has reserved the receiver first.
+		}
 	}
 	if d.testPending() {
 		next = timeutil.Earliest(next, d.state.receiver.current().NextTestSendAt())

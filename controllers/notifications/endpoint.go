@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// address identifies the configuration of a notification. A new address resets the back-off.
+// address identifies the configuration of a notification. A new address resets the backoff.
 type address struct {
 	generation int64
 	endpoint   [sha256.Size]byte
@@ -45,7 +45,8 @@ func (d *delivery) endpoint(ctx context.Context) (notify.Endpoint, error) {
 		return notify.Endpoint{}, fmt.Errorf("read the Secret of notification %s: %w", client.ObjectKeyFromObject(d.notification), err)
 	}
 	endpoint, err := notify.ParseEndpoint(secret.Data)
-	d.state.lastRead, d.state.configError = current, d.checkEndpoint(name, endpoint, err)
+	d.state.lastRead = current
+	d.state.configError = d.checkEndpoint(name, endpoint, err)
 	if d.state.configError != nil {
 		return notify.Endpoint{}, nil
 	}
@@ -53,7 +54,7 @@ func (d *delivery) endpoint(ctx context.Context) (notify.Endpoint, error) {
 	return endpoint, nil
 }
 
-// checkSecret returns a verdict if the Secret is missing or notifications may not use it.
+// checkSecret returns a stalled result if the Secret is missing or notifications may not use it.
 func (d *delivery) checkSecret(name types.NamespacedName, metadata *metav1.PartialObjectMetadata, forbidden bool) *statusResult {
 	switch {
 	case forbidden:
@@ -70,7 +71,7 @@ func (d *delivery) checkSecret(name types.NamespacedName, metadata *metav1.Parti
 	}
 }
 
-// checkEndpoint returns a verdict if the endpoint did not parse or its host is not permitted.
+// checkEndpoint returns a stalled result if the endpoint did not parse or its host is not allowed.
 func (d *delivery) checkEndpoint(name types.NamespacedName, endpoint notify.Endpoint, err error) *statusResult {
 	switch {
 	case err != nil:
@@ -109,12 +110,12 @@ func (d *delivery) setAddress(to address, secretVersion string) {
 	}
 }
 
-// result sums up the latest delivery attempts.
+// result derives the status from the latest delivery attempts.
 func (d *delivery) result() statusResult {
 	receiver := d.state.receiver.current()
 	failure := d.state.failure
 	if len(d.unsent) > 0 && receiver.Failure != "" {
-		failure = receiver.Failure // Another notification may have met this failure, but these messages wait too.
+		failure = receiver.Failure // The failure may come from another notification, but these messages wait too.
 	}
 	switch {
 	case d.state.configError != nil:
@@ -129,13 +130,13 @@ func (d *delivery) result() statusResult {
 	case failure == "":
 		return readyResult
 	}
-	then := "; KICK keeps the messages and retries"
+	consequence := "; KICK keeps the messages and retries"
 	if len(d.unsent) == 0 {
-		then = "; KICK dropped the message"
+		consequence = "; KICK dropped the message"
 	}
-	v := statusResult{reason: v1alpha1.ReasonDeliveryFailing, message: failure + then, failing: true}
+	result := statusResult{reason: v1alpha1.ReasonDeliveryFailing, message: failure + consequence, failing: true}
 	if d.now.Before(receiver.PausedUntil) {
-		v.pause = &v1alpha1.NotificationPause{Until: &metav1.Time{Time: receiver.PausedUntil}, SecretVersion: d.state.secretVersion}
+		result.pause = &v1alpha1.NotificationPause{Until: &metav1.Time{Time: receiver.PausedUntil}, SecretVersion: d.state.secretVersion}
 	}
-	return v
+	return result
 }

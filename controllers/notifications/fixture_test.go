@@ -34,12 +34,12 @@ type fixture struct {
 	now        time.Time
 	reconciler *Controller
 	client     client.WithWatch
-	patchErr   error // of patches of requests
+	patchErr   error // is returned for patches of requests
 
 	mu              sync.Mutex
 	status          int
 	retryAfter      string
-	rejectedRequest string // the name of a request about which no message is taken, whatever the status of the others
+	rejectedRequest string // the request whose messages are rejected, whatever the status for other requests
 	onReceive       func() // is called when a message has arrived, before it is answered
 	ids             []string
 	lastBody        []byte
@@ -53,8 +53,8 @@ var (
 
 func newFixture(t *testing.T, requests ...*v1alpha1.KickRequest) *fixture {
 	t.Helper()
-	s := &fixture{t: t, now: startTime.Add(time.Hour), status: http.StatusOK}
-	receiver := httptest.NewServer(http.HandlerFunc(s.receive))
+	f := &fixture{t: t, now: startTime.Add(time.Hour), status: http.StatusOK}
+	receiver := httptest.NewServer(http.HandlerFunc(f.receive))
 	t.Cleanup(receiver.Close)
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{corev1.AddToScheme, v1alpha1.AddToScheme} {
@@ -78,110 +78,110 @@ func newFixture(t *testing.T, requests ...*v1alpha1.KickRequest) *fixture {
 	for _, request := range requests {
 		objects = append(objects, request)
 	}
-	s.client = fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).
+	f.client = fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).
 		WithStatusSubresource(&v1alpha1.KickNotification{}, &v1alpha1.KickRequest{}).
 		WithInterceptorFuncs(interceptor.Funcs{Patch: func(
 			ctx context.Context, c client.WithWatch, object client.Object, patch client.Patch, options ...client.PatchOption,
 		) error {
-			if _, ok := object.(*v1alpha1.KickRequest); ok && s.patchErr != nil {
-				return s.patchErr
+			if _, ok := object.(*v1alpha1.KickRequest); ok && f.patchErr != nil {
+				return f.patchErr
 			}
 			return c.Patch(ctx, object, patch, options...)
 		}}).Build()
-	s.restart()
-	return s
+	f.restart()
+	return f
 }
 
-// restart has another manager take over, which remembers nothing.
-func (s *fixture) restart() {
-	s.t.Helper()
+// restart replaces the controller, as when a new leader takes over with empty in-memory state.
+func (f *fixture) restart() {
+	f.t.Helper()
 	registered := report.NewMetrics(prometheus.NewRegistry())
 	hosts, err := notify.ParseHosts([]string{"http://127.0.0.1:*"})
 	if err != nil {
-		s.t.Fatal(err)
+		f.t.Fatal(err)
 	}
-	s.reconciler = New(Config{
-		Client: s.client, Sources: &source.Reader{Cache: s.client, Live: s.client}, Options: Options{Hosts: hosts}, Metrics: registered,
-		Events: &report.Events{Recorder: events.NewFakeRecorder(100)}, Now: func() time.Time { return s.now },
+	f.reconciler = New(Config{
+		Client: f.client, Sources: &source.Reader{Cache: f.client, Live: f.client}, Options: Options{Hosts: hosts}, Metrics: registered,
+		Events: &report.Events{Recorder: events.NewFakeRecorder(100)}, Now: func() time.Time { return f.now },
 	})
 }
 
-func (s *fixture) receive(w http.ResponseWriter, r *http.Request) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (f *fixture) receive(w http.ResponseWriter, r *http.Request) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	id := r.Header.Get("Idempotency-Key")
-	s.ids = append(s.ids, id)
-	s.at = append(s.at, s.now)
-	s.lastBody, _ = io.ReadAll(r.Body)
-	if s.onReceive != nil {
-		s.onReceive()
+	f.ids = append(f.ids, id)
+	f.at = append(f.at, f.now)
+	f.lastBody, _ = io.ReadAll(r.Body)
+	if f.onReceive != nil {
+		f.onReceive()
 	}
-	if s.rejectedRequest != "" && strings.HasPrefix(id, s.rejectedRequest+"-") {
+	if f.rejectedRequest != "" && strings.HasPrefix(id, f.rejectedRequest+"-") {
 		w.WriteHeader(http.StatusForbidden)
 		return
 	}
-	if s.retryAfter != "" {
-		w.Header().Set("Retry-After", s.retryAfter)
+	if f.retryAfter != "" {
+		w.Header().Set("Retry-After", f.retryAfter)
 	}
-	w.WriteHeader(s.status)
+	w.WriteHeader(f.status)
 }
 
-// respondWith sets what the receiver answers from now on.
-func (s *fixture) respondWith(status int) { s.respondWithRetryAfter(status, "") }
+// respondWith sets the HTTP status of the receiver's responses.
+func (f *fixture) respondWith(status int) { f.respondWithRetryAfter(status, "") }
 
-// respondWithRetryAfter has the receiver answer with a status and a pause.
-func (s *fixture) respondWithRetryAfter(status int, retryAfter string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.status = status
-	s.retryAfter = retryAfter
+// respondWithRetryAfter sets the HTTP status and the Retry-After header of the receiver's responses.
+func (f *fixture) respondWithRetryAfter(status int, retryAfter string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.status = status
+	f.retryAfter = retryAfter
 }
 
 // attempts are the ids that came in so far.
-func (s *fixture) attempts() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Clone(s.ids)
+func (f *fixture) attempts() []string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Clone(f.ids)
 }
 
-// reconcile advances the clock to the next reconciliation and runs it.
-func (s *fixture) reconcile() error {
-	s.t.Helper()
-	result, err := s.reconciler.Reconcile(s.t.Context(), notificationName)
-	s.now = s.now.Add(result.RequeueAfter)
+// reconcile runs one reconcile, and advances the clock to the next.
+func (f *fixture) reconcile() error {
+	f.t.Helper()
+	result, err := f.reconciler.Reconcile(f.t.Context(), notificationName)
+	f.now = f.now.Add(result.RequeueAfter)
 	return err
 }
 
-func (s *fixture) mustReconcile() {
-	s.t.Helper()
-	if err := s.reconcile(); err != nil {
-		s.t.Fatal(err)
+func (f *fixture) mustReconcile() {
+	f.t.Helper()
+	if err := f.reconcile(); err != nil {
+		f.t.Fatal(err)
 	}
 }
 
 // finish reconciles until no message is left.
-func (s *fixture) finish() {
-	s.t.Helper()
+func (f *fixture) finish() {
+	f.t.Helper()
 	for range 1000 {
-		result, err := s.reconciler.Reconcile(s.t.Context(), notificationName)
+		result, err := f.reconciler.Reconcile(f.t.Context(), notificationName)
 		if err != nil {
-			s.t.Fatal(err)
+			f.t.Fatal(err)
 		}
 		if result.RequeueAfter == 0 {
 			return
 		}
-		s.now = s.now.Add(result.RequeueAfter)
+		f.now = f.now.Add(result.RequeueAfter)
 	}
-	s.t.Fatal("it does not end")
+	f.t.Fatal("it does not end")
 }
 
 // ready is the condition Ready of the notification.
-func (s *fixture) ready() metav1.Condition {
-	s.t.Helper()
-	return *meta.FindStatusCondition(s.stored().Status.Conditions, v1alpha1.ConditionReady)
+func (f *fixture) ready() metav1.Condition {
+	f.t.Helper()
+	return *meta.FindStatusCondition(f.stored().Status.Conditions, v1alpha1.ConditionReady)
 }
 
-// succeededRequest is a request that ended so long after the notification was created.
+// succeededRequest is a request that succeeded at an offset from the creation of the notification.
 func succeededRequest(name string, after time.Duration) *v1alpha1.KickRequest {
 	at := metav1.NewMicroTime(startTime.Add(after))
 	return &v1alpha1.KickRequest{
@@ -192,14 +192,14 @@ func succeededRequest(name string, after time.Duration) *v1alpha1.KickRequest {
 }
 
 // expectSent expects the attempts, by the names of the requests.
-func (s *fixture) expectSent(want ...string) {
-	s.t.Helper()
+func (f *fixture) expectSent(want ...string) {
+	f.t.Helper()
 	var got []string
-	for _, id := range s.attempts() {
+	for _, id := range f.attempts() {
 		name, _, _ := strings.Cut(id, "-")
 		got = append(got, name)
 	}
 	if !slices.Equal(got, want) {
-		s.t.Errorf("attempts were about %v, want %v", got, want)
+		f.t.Errorf("attempts were about %v, want %v", got, want)
 	}
 }

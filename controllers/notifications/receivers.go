@@ -49,7 +49,7 @@ func (r *receiver) restorePause(pause *v1alpha1.NotificationPause) {
 	}
 }
 
-// resetBackoff drops the back-off after a change of the configuration.
+// resetBackoff drops the backoff after a change of the configuration.
 func (r *receiver) resetBackoff(now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -18,24 +18,24 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// edit changes an object of the story.
-func edit[object client.Object](s *fixture, o object, name string, change func(object)) {
-	s.t.Helper()
-	if err := s.client.Get(s.t.Context(), types.NamespacedName{Namespace: "shop", Name: name}, o); err != nil {
-		s.t.Fatal(err)
+// edit changes an object in the fixture's cluster.
+func edit[object client.Object](f *fixture, o object, name string, change func(object)) {
+	f.t.Helper()
+	if err := f.client.Get(f.t.Context(), types.NamespacedName{Namespace: "shop", Name: name}, o); err != nil {
+		f.t.Fatal(err)
 	}
 	change(o)
-	if err := s.client.Update(s.t.Context(), o); err != nil {
-		s.t.Fatal(err)
+	if err := f.client.Update(f.t.Context(), o); err != nil {
+		f.t.Fatal(err)
 	}
 }
 
 // pause returns the stored pause of the notification.
-func (s *fixture) pause() *v1alpha1.NotificationPause {
-	s.t.Helper()
+func (f *fixture) pause() *v1alpha1.NotificationPause {
+	f.t.Helper()
 	current := &v1alpha1.KickNotification{}
-	if err := s.client.Get(s.t.Context(), notificationName, current); err != nil {
-		s.t.Fatal(err)
+	if err := f.client.Get(f.t.Context(), notificationName, current); err != nil {
+		f.t.Fatal(err)
 	}
 	return current.Status.Pause
 }
@@ -48,20 +48,20 @@ func TestABurstIsSentAtOneMessageASecond(t *testing.T) {
 		requests = append(requests, succeededRequest(name, time.Duration(i)*time.Millisecond))
 		want = append(want, name)
 	}
-	s := newFixture(t, requests...)
+	f := newFixture(t, requests...)
 	for range 10 {
-		s.mustReconcile()
+		f.mustReconcile()
 	}
-	s.restart()
-	s.now = s.now.Add(time.Second)
-	s.finish()
-	s.expectSent(want...)
-	for i := 1; i < len(s.at); i++ {
-		if pause := s.at[i].Sub(s.at[i-1]); pause < time.Second {
+	f.restart()
+	f.now = f.now.Add(time.Second)
+	f.finish()
+	f.expectSent(want...)
+	for i := 1; i < len(f.at); i++ {
+		if pause := f.at[i].Sub(f.at[i-1]); pause < time.Second {
 			t.Fatalf("message %d came %s after the one before", i, pause)
 		}
 	}
-	if ready := s.ready(); ready.Status != metav1.ConditionTrue {
+	if ready := f.ready(); ready.Status != metav1.ConditionTrue {
 		t.Errorf("%+v", ready)
 	}
 }
@@ -69,47 +69,47 @@ func TestABurstIsSentAtOneMessageASecond(t *testing.T) {
 func TestRetryAfterIsRespected(t *testing.T) {
 	for name, meanwhile := range map[string]func(*fixture){
 		"for the next message": func(*fixture) {},
-		"for another notification": func(s *fixture) {
+		"for another notification": func(f *fixture) {
 			other := &v1alpha1.KickNotification{
 				ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "audit", CreationTimestamp: metav1.NewTime(startTime)},
 				Spec: v1alpha1.KickNotificationSpec{
 					Events: []v1alpha1.NotificationEvent{v1alpha1.NotifySucceeded}, SecretRef: v1alpha1.NotificationSecret{Name: "hook"},
 				},
 			}
-			if err := s.client.Create(s.t.Context(), other); err != nil {
-				s.t.Fatal(err)
+			if err := f.client.Create(f.t.Context(), other); err != nil {
+				f.t.Fatal(err)
 			}
-			if _, err := s.reconciler.Reconcile(s.t.Context(), client.ObjectKeyFromObject(other)); err != nil {
-				s.t.Fatal(err)
+			if _, err := f.reconciler.Reconcile(f.t.Context(), client.ObjectKeyFromObject(other)); err != nil {
+				f.t.Fatal(err)
 			}
 		},
 		"for the next manager": (*fixture).restart,
-		"after the notification is changed": func(s *fixture) {
-			edit(s, &v1alpha1.KickNotification{}, "ops", func(n *v1alpha1.KickNotification) { n.Generation++ })
+		"after the notification is changed": func(f *fixture) {
+			edit(f, &v1alpha1.KickNotification{}, "ops", func(n *v1alpha1.KickNotification) { n.Generation++ })
 		},
-		"after the Secret is annotated": func(s *fixture) {
-			edit(s, &corev1.Secret{}, "hook", func(secret *corev1.Secret) { secret.Annotations = map[string]string{"seen": "1"} })
+		"after the Secret is annotated": func(f *fixture) {
+			edit(f, &corev1.Secret{}, "hook", func(secret *corev1.Secret) { secret.Annotations = map[string]string{"seen": "1"} })
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newFixture(t, succeededRequest("a", time.Minute), succeededRequest("b", 2*time.Minute))
-			s.respondWithRetryAfter(http.StatusTooManyRequests, "30")
-			asked := s.now
-			s.mustReconcile()
-			if ready := s.ready(); ready.Reason != v1alpha1.ReasonDeliveryFailing || !strings.Contains(ready.Message, "retry after 30s") {
+			f := newFixture(t, succeededRequest("a", time.Minute), succeededRequest("b", 2*time.Minute))
+			f.respondWithRetryAfter(http.StatusTooManyRequests, "30")
+			pausedAt := f.now
+			f.mustReconcile()
+			if ready := f.ready(); ready.Reason != v1alpha1.ReasonDeliveryFailing || !strings.Contains(ready.Message, "retry after 30s") {
 				t.Errorf("%+v", ready)
 			}
-			s.respondWith(http.StatusOK)
-			s.now = asked.Add(29 * time.Second)
-			meanwhile(s)
-			s.mustReconcile()
-			s.expectSent("a")
-			s.finish()
-			s.expectSent("a", "a", "b")
-			if s.at[1].Before(asked.Add(30*time.Second)) || s.at[1].After(asked.Add(32*time.Second)) {
-				t.Errorf("sent again after %s", s.at[1].Sub(asked))
+			f.respondWith(http.StatusOK)
+			f.now = pausedAt.Add(29 * time.Second)
+			meanwhile(f)
+			f.mustReconcile()
+			f.expectSent("a")
+			f.finish()
+			f.expectSent("a", "a", "b")
+			if f.at[1].Before(pausedAt.Add(30*time.Second)) || f.at[1].After(pausedAt.Add(32*time.Second)) {
+				t.Errorf("sent again after %s", f.at[1].Sub(pausedAt))
 			}
-			if pause := s.pause(); pause != nil {
+			if pause := f.pause(); pause != nil {
 				t.Errorf("still on record: %+v", pause)
 			}
 		})
@@ -117,74 +117,74 @@ func TestRetryAfterIsRespected(t *testing.T) {
 }
 
 func TestARetryAfterOfAWeekIsReported(t *testing.T) {
-	s := newFixture(t, succeededRequest("a", time.Minute))
-	s.respondWithRetryAfter(http.StatusServiceUnavailable, "604800")
-	began := s.now
-	s.mustReconcile()
-	if ready := s.ready(); !strings.Contains(ready.Message, "asked KICK to retry after 7d, but KICK waits at most 60m") {
+	f := newFixture(t, succeededRequest("a", time.Minute))
+	f.respondWithRetryAfter(http.StatusServiceUnavailable, "604800")
+	began := f.now
+	f.mustReconcile()
+	if ready := f.ready(); !strings.Contains(ready.Message, "asked KICK to retry after 7d, but KICK waits at most 60m") {
 		t.Errorf("%+v", ready)
 	}
-	s.respondWith(http.StatusOK)
-	s.finish()
-	s.expectSent("a", "a")
-	if waited := s.at[1].Sub(began); waited != time.Hour {
+	f.respondWith(http.StatusOK)
+	f.finish()
+	f.expectSent("a", "a")
+	if waited := f.at[1].Sub(began); waited != time.Hour {
 		t.Errorf("it waited %s", waited)
 	}
 }
 
 func TestNothingIsSentToAReceiverThatIsGone(t *testing.T) {
 	for name, fix := range map[string]func(*fixture){
-		"until the notification is changed": func(s *fixture) {
-			edit(s, &v1alpha1.KickNotification{}, "ops", func(n *v1alpha1.KickNotification) { n.Generation++ })
+		"until the notification is changed": func(f *fixture) {
+			edit(f, &v1alpha1.KickNotification{}, "ops", func(n *v1alpha1.KickNotification) { n.Generation++ })
 		},
-		"until the Secret is changed": func(s *fixture) {
-			edit(s, &corev1.Secret{}, "hook", func(secret *corev1.Secret) { secret.Data["headers"] = []byte("X-Channel: new") })
+		"until the Secret is changed": func(f *fixture) {
+			edit(f, &corev1.Secret{}, "hook", func(secret *corev1.Secret) { secret.Data["headers"] = []byte("X-Channel: new") })
 		},
-		"until the notification is made anew": func(s *fixture) {
+		"until the notification is made anew": func(f *fixture) {
 			n := &v1alpha1.KickNotification{}
-			if err := s.client.Get(s.t.Context(), notificationName, n); err != nil {
-				s.t.Fatal(err)
+			if err := f.client.Get(f.t.Context(), notificationName, n); err != nil {
+				f.t.Fatal(err)
 			}
-			if err := s.client.Delete(s.t.Context(), n); err != nil {
-				s.t.Fatal(err)
+			if err := f.client.Delete(f.t.Context(), n); err != nil {
+				f.t.Fatal(err)
 			}
-			s.mustReconcile()
+			f.mustReconcile()
 			n.ResourceVersion = ""
 			n.Status = v1alpha1.KickNotificationStatus{}
-			if err := s.client.Create(s.t.Context(), n); err != nil {
-				s.t.Fatal(err)
+			if err := f.client.Create(f.t.Context(), n); err != nil {
+				f.t.Fatal(err)
 			}
 		},
 	} {
 		for _, restarted := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, restarted %t", name, restarted), func(t *testing.T) {
-				s := newFixture(t, succeededRequest("a", time.Minute))
-				s.respondWith(http.StatusGone)
-				s.finish()
-				said := s.ready()
-				if said.Reason != v1alpha1.ReasonReceiverGone || !strings.Contains(said.Message, "status 410") {
-					t.Errorf("%+v", said)
+				f := newFixture(t, succeededRequest("a", time.Minute))
+				f.respondWith(http.StatusGone)
+				f.finish()
+				before := f.ready()
+				if before.Reason != v1alpha1.ReasonReceiverGone || !strings.Contains(before.Message, "status 410") {
+					t.Errorf("%+v", before)
 				}
-				s.respondWith(http.StatusOK)
-				if err := s.client.Create(t.Context(), succeededRequest("b", 2*time.Minute)); err != nil {
+				f.respondWith(http.StatusOK)
+				if err := f.client.Create(t.Context(), succeededRequest("b", 2*time.Minute)); err != nil {
 					t.Fatal(err)
 				}
 				if restarted {
-					s.restart()
+					f.restart()
 				}
-				s.now = s.now.Add(time.Hour)
-				s.finish()
-				edit(s, &corev1.Secret{}, "hook", func(secret *corev1.Secret) { secret.Annotations = map[string]string{"seen": "1"} })
-				s.finish()
-				s.expectSent("a")
-				if still := s.ready(); still != said {
-					t.Errorf("%+v, before: %+v", still, said)
+				f.now = f.now.Add(time.Hour)
+				f.finish()
+				edit(f, &corev1.Secret{}, "hook", func(secret *corev1.Secret) { secret.Annotations = map[string]string{"seen": "1"} })
+				f.finish()
+				f.expectSent("a")
+				if still := f.ready(); still != before {
+					t.Errorf("%+v, before: %+v", still, before)
 				}
-				fix(s)
-				s.finish()
-				s.expectSent("a", "a", "b")
-				if ready := s.ready(); ready.Status != metav1.ConditionTrue || s.pause() != nil {
-					t.Errorf("%+v, %+v", ready, s.pause())
+				fix(f)
+				f.finish()
+				f.expectSent("a", "a", "b")
+				if ready := f.ready(); ready.Status != metav1.ConditionTrue || f.pause() != nil {
+					t.Errorf("%+v, %+v", ready, f.pause())
 				}
 			})
 		}
@@ -192,12 +192,12 @@ func TestNothingIsSentToAReceiverThatIsGone(t *testing.T) {
 }
 
 func TestAStoredPauseSurvivesAFailedRead(t *testing.T) {
-	s := newFixture(t, succeededRequest("a", time.Minute))
-	s.respondWith(http.StatusGone)
-	s.finish()
-	s.restart()
-	reader := s.reconciler.Client
-	s.reconciler.Client = interceptor.NewClient(s.client, interceptor.Funcs{Get: func(
+	f := newFixture(t, succeededRequest("a", time.Minute))
+	f.respondWith(http.StatusGone)
+	f.finish()
+	f.restart()
+	reader := f.reconciler.Client
+	f.reconciler.Client = interceptor.NewClient(f.client, interceptor.Funcs{Get: func(
 		ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption,
 	) error {
 		if _, ok := object.(*corev1.Secret); ok {
@@ -205,33 +205,33 @@ func TestAStoredPauseSurvivesAFailedRead(t *testing.T) {
 		}
 		return c.Get(ctx, key, object, options...)
 	}})
-	if err := s.reconcile(); err == nil {
+	if err := f.reconcile(); err == nil {
 		t.Fatal("the Secret was read")
 	}
-	s.reconciler.Client = reader
-	s.finish()
-	s.expectSent("a")
+	f.reconciler.Client = reader
+	f.finish()
+	f.expectSent("a")
 }
 
 // A firewall may refuse a word in a message, and a chat service a user that it mentions.
 func TestARejectedMessageDoesNotBlockTheOthers(t *testing.T) {
-	s := newFixture(t, succeededRequest("a", time.Minute), succeededRequest("b", 2*time.Minute), succeededRequest("c", 3*time.Minute))
-	s.rejectedRequest = "a"
-	began := s.now
-	for len(s.attempts()) < 5 {
-		s.mustReconcile()
+	f := newFixture(t, succeededRequest("a", time.Minute), succeededRequest("b", 2*time.Minute), succeededRequest("c", 3*time.Minute))
+	f.rejectedRequest = "a"
+	began := f.now
+	for len(f.attempts()) < 5 {
+		f.mustReconcile()
 	}
-	s.expectSent("a", "b", "c", "a", "a")
-	if waited := s.at[2].Sub(began); waited > 3*time.Second {
+	f.expectSent("a", "b", "c", "a", "a")
+	if waited := f.at[2].Sub(began); waited > 3*time.Second {
 		t.Errorf("the others waited %s", waited)
 	}
-	if ready := s.ready(); ready.Reason != v1alpha1.ReasonDeliveryFailing || !strings.Contains(ready.Message, "403") {
+	if ready := f.ready(); ready.Reason != v1alpha1.ReasonDeliveryFailing || !strings.Contains(ready.Message, "403") {
 		t.Errorf("%+v", ready)
 	}
-	s.rejectedRequest = ""
-	s.finish()
-	s.expectSent("a", "b", "c", "a", "a", "a")
-	if ready := s.ready(); ready.Status != metav1.ConditionTrue {
+	f.rejectedRequest = ""
+	f.finish()
+	f.expectSent("a", "b", "c", "a", "a", "a")
+	if ready := f.ready(); ready.Status != metav1.ConditionTrue {
 		t.Errorf("%+v", ready)
 	}
 }
@@ -241,42 +241,42 @@ func TestAReceiverThatRejectsEverythingIsRetriedWithBackoff(t *testing.T) {
 	for i := range 20 {
 		requests = append(requests, succeededRequest(fmt.Sprintf("w%02d", i), time.Duration(i)*time.Millisecond))
 	}
-	s := newFixture(t, requests...)
-	s.respondWith(http.StatusNotFound)
-	for end := s.now.Add(5 * time.Hour); s.now.Before(end); {
-		s.mustReconcile()
+	f := newFixture(t, requests...)
+	f.respondWith(http.StatusNotFound)
+	for end := f.now.Add(5 * time.Hour); f.now.Before(end); {
+		f.mustReconcile()
 	}
-	if tried := len(s.attempts()); tried > 8+5*12+1 {
+	if tried := len(f.attempts()); tried > 8+5*12+1 {
 		t.Errorf("%d attempts in five hours", tried)
 	}
-	s.respondWith(http.StatusOK)
-	tried := len(s.attempts())
-	s.finish()
-	if told := len(s.attempts()) - tried; told != 20 {
-		t.Errorf("%d messages arrived, of 20", told)
+	f.respondWith(http.StatusOK)
+	tried := len(f.attempts())
+	f.finish()
+	if sent := len(f.attempts()) - tried; sent != 20 {
+		t.Errorf("%d messages arrived, of 20", sent)
 	}
 }
 
 func TestAMessageThatStaysInvalidIsDropped(t *testing.T) {
-	s := newFixture(t, succeededRequest("a", time.Minute))
-	s.respondWith(http.StatusUnprocessableEntity)
-	s.finish()
-	s.expectSent("a", "a", "a", "a", "a")
-	if ready := s.ready(); !strings.HasSuffix(ready.Message, "KICK dropped the message") {
+	f := newFixture(t, succeededRequest("a", time.Minute))
+	f.respondWith(http.StatusUnprocessableEntity)
+	f.finish()
+	f.expectSent("a", "a", "a", "a", "a")
+	if ready := f.ready(); !strings.HasSuffix(ready.Message, "KICK dropped the message") {
 		t.Errorf("%+v", ready)
 	}
 }
 
 // The manager shuts down while the response is in flight. The next leader must not repeat the message.
 func TestAMessageInFlightAtShutdownIsNotRepeated(t *testing.T) {
-	s := newFixture(t, succeededRequest("a", time.Minute))
+	f := newFixture(t, succeededRequest("a", time.Minute))
 	ctx, end := context.WithCancel(t.Context())
-	s.onReceive = end
-	if _, err := s.reconciler.Reconcile(ctx, notificationName); err != nil {
+	f.onReceive = end
+	if _, err := f.reconciler.Reconcile(ctx, notificationName); err != nil {
 		t.Fatal(err)
 	}
-	s.onReceive = nil
-	s.restart()
-	s.finish()
-	s.expectSent("a")
+	f.onReceive = nil
+	f.restart()
+	f.finish()
+	f.expectSent("a")
 }

@@ -18,9 +18,9 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// finish records that an event was delivered or given up.
+// finish records that an event was delivered or dropped.
 func (d *delivery) finish(ctx context.Context, event notify.Event) error {
-	d.unsent = slices.DeleteFunc(d.unsent, func(left notify.Event) bool { return left.ID == event.ID })
+	d.unsent = slices.DeleteFunc(d.unsent, func(unsent notify.Event) bool { return unsent.ID == event.ID })
 	d.state.removeCompletion(event.ID)
 	request := d.owners[event.ID]
 	return d.writeRecord(ctx, request, d.state.record(request, d.notification.Name).Finish(event))
@@ -48,14 +48,14 @@ func (d *delivery) storePending(ctx context.Context) error {
 	return nil
 }
 
-// writeRecord stores a record. Memory holds the record meanwhile, so that a failed write does not repeat a message.
+// writeRecord stores a record on its request. The record is also kept in memory, so that a failed write does not repeat a message.
 func (d *delivery) writeRecord(ctx context.Context, request *v1alpha1.KickRequest, record notify.Record) error {
 	d.state.records[request.UID] = cachedRecord{Record: record}
 	text, err := record.Text()
 	if err != nil {
 		return err
 	}
-	// The UID keeps the patch off a recreated request.
+	// The UID keeps the patch from being applied to a recreated request.
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{
 		"uid": request.UID, "annotations": map[string]string{notify.AnnotationOf(d.notification.Name): text},
 	}})
@@ -73,11 +73,11 @@ func (d *delivery) writeRecord(ctx context.Context, request *v1alpha1.KickReques
 
 // retryWrites retries the failed writes of records.
 func (d *delivery) retryWrites(ctx context.Context) error {
-	for uid, known := range d.state.records {
-		if known.written {
+	for uid, cached := range d.state.records {
+		if cached.written {
 			continue
 		}
-		if err := d.writeRecord(ctx, d.requests[uid], known.Record); err != nil {
+		if err := d.writeRecord(ctx, d.requests[uid], cached.Record); err != nil {
 			return err
 		}
 	}

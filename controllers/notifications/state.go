@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/notify"
 )
 
-// maxCompletions bounds the remembered ends of requests. A dropped end is still sent if the status of its request shows it.
+// maxCompletions limits the remembered completion events. A dropped event is still sent if the status of its request shows it.
 const maxCompletions = 256
 
 // states holds the in-memory state of each notification. Everything durable is stored on the requests.
@@ -37,12 +37,13 @@ func (s *states) forget(name types.NamespacedName) {
 	delete(s.byName, name)
 }
 
-// state is the memory of one notification. Only its worker uses it, except for seen, which the watch appends to.
+// state is the in-memory state of one notification. Only its worker uses it, except for completions, which the watch appends to.
 type state struct {
 	// pendingCount is the number of unsent events that the metric includes.
 	pendingCount int
 
-	// The last read of the Secret, its fault if any, the resulting address, and the version of the Secret that named this address.
+	// The last read of the Secret, the problem that it found if any, the resulting address, and the version of the Secret that contained
+	// this address.
 	lastRead      secretRead
 	configError   *statusResult
 	address       address
@@ -68,19 +69,19 @@ type secretRead struct {
 	version    string
 }
 
-// cachedRecord is a record that the cache may not show yet.
+// cachedRecord is a record that the informer cache may not show yet.
 type cachedRecord struct {
 	notify.Record
 	written bool
 }
 
-// completion is an end that a request reported.
+// completion is the success or failure of a request, as the watch reported it.
 type completion struct {
 	request types.UID
 	event   notify.Event
 }
 
-// addCompletion remembers an end, in case the request reopens before the message is sent.
+// addCompletion remembers a completion event, in case the request reopens before the message is sent.
 func (s *state) addCompletion(request types.UID, event notify.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,45 +89,45 @@ func (s *state) addCompletion(request types.UID, event notify.Event) {
 	s.completions = s.completions[max(0, len(s.completions)-maxCompletions):]
 }
 
-// completionsOf lists the remembered ends of a request.
+// completionsOf lists the remembered completion events of a request.
 func (s *state) completionsOf(request types.UID) []notify.Event {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var events []notify.Event
-	for _, end := range s.completions {
-		if end.request == request {
-			events = append(events, end.event)
+	for _, c := range s.completions {
+		if c.request == request {
+			events = append(events, c.event)
 		}
 	}
 	return events
 }
 
-// removeCompletion drops an end that was sent or stored.
+// removeCompletion drops a completion event that was sent or stored.
 func (s *state) removeCompletion(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.completions = slices.DeleteFunc(s.completions, func(end completion) bool { return end.event.ID == id })
+	s.completions = slices.DeleteFunc(s.completions, func(c completion) bool { return c.event.ID == id })
 }
 
 // record returns the latest delivery record of a request.
 func (s *state) record(request *v1alpha1.KickRequest, notification string) notify.Record {
-	if known, ok := s.records[request.UID]; ok {
-		return known.Record
+	if cached, ok := s.records[request.UID]; ok {
+		return cached.Record
 	}
 	return notify.RecordOf(request, notification)
 }
 
 // prune drops the records that the cache shows by now, and everything about deleted requests.
 func (s *state) prune(requests map[types.UID]*v1alpha1.KickRequest, notification string) {
-	maps.DeleteFunc(s.records, func(uid types.UID, known cachedRecord) bool {
+	maps.DeleteFunc(s.records, func(uid types.UID, cached cachedRecord) bool {
 		request := requests[uid]
 		if request == nil {
 			return true
 		}
-		text, err := known.Text()
-		return err == nil && known.written && request.Annotations[notify.AnnotationOf(notification)] == text
+		text, err := cached.Text()
+		return err == nil && cached.written && request.Annotations[notify.AnnotationOf(notification)] == text
 	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.completions = slices.DeleteFunc(s.completions, func(end completion) bool { return requests[end.request] == nil })
+	s.completions = slices.DeleteFunc(s.completions, func(c completion) bool { return requests[c.request] == nil })
 }

@@ -28,14 +28,18 @@ func (d *delivery) lastTest() *v1alpha1.NotificationTest {
 	return cmp.Or(d.state.lastTest, d.notification.Status.LastTest)
 }
 
-// testPending reports whether a test message is asked for and has no result.
+// testPending reports whether a test message is requested and has no result yet.
 func (d *delivery) testPending() bool {
 	id := testID(d.notification)
+	if id == "" {
+		return false
+	}
 	last := d.lastTest()
-	return id != "" && (last == nil || last.ID != id)
+	return last == nil || last.ID != id
 }
 
-// sendTest makes the only attempt at a test message. A person waits for the result, so any obstacle but the receiver's pace ends the test.
+// sendTest makes the only attempt to send a test message. A user is waiting for the result, so every problem except the rate limit of the
+// receiver fails the test.
 func (d *delivery) sendTest(ctx context.Context, endpoint notify.Endpoint) error {
 	switch receiver := d.state.receiver.current(); {
 	case d.state.configError != nil || receiver.Gone:

@@ -27,12 +27,13 @@ type rule = queue.Rule[types.NamespacedName]
 func (r *Controller) Loop() queue.Loop[types.NamespacedName] {
 	// A Secret that is written all the time costs one read a second.
 	debounce := func(_, _ client.Object) priorityqueue.AddOpts { return priorityqueue.AddOpts{After: time.Second} }
+	secrets := rule{Keys: r.usersOfSecret, UpdateFilter: queue.ResourceVersionChanged, SkipInitial: true, UpdateOptions: debounce}
 	return queue.Loop[types.NamespacedName]{
 		Name: "kicknotification", Workers: notificationWorkers, Reconciler: queue.RetryConflicts(r.Reconcile),
 		LogValues: func(name types.NamespacedName) []any { return []any{"notification", name.String()} },
 		Watches: slices.Concat(
 			rule{Keys: ownKey, UpdateFilter: specOrTestIDChanged}.On(&v1alpha1.KickNotification{}),
-			rule{Keys: r.usersOfSecret, UpdateFilter: queue.ResourceVersionChanged, SkipInitial: true, UpdateOptions: debounce}.On(source.Metadata(v1alpha1.Secret)),
+			secrets.On(source.Metadata(v1alpha1.Secret)),
 			[]queue.Watch[types.NamespacedName]{{Object: &v1alpha1.KickRequest{}, Handler: r.notificationsOfRequest()}},
 		),
 	}
@@ -52,14 +53,14 @@ func (r *Controller) usersOfSecret(ctx context.Context, secret client.Object) ([
 	return names, nil
 }
 
-// notificationsOfRequest queues the notifications of a namespace when a request is created, advances or is deleted. It
-// remembers an end, because the request may reopen before a worker is free.
+// notificationsOfRequest queues the notifications of a namespace when a request is created, advances or is deleted. It remembers a
+// completion event, because the request may reopen before a worker is free.
 func (r *Controller) notificationsOfRequest() handler.TypedEventHandler[client.Object, types.NamespacedName] {
-	add := func(ctx context.Context, request client.Object, ended *notify.Event, q queue.Queue[types.NamespacedName]) {
+	add := func(ctx context.Context, request client.Object, completed *notify.Event, q queue.Queue[types.NamespacedName]) {
 		for _, n := range r.notificationsIn(ctx, request.GetNamespace()) {
 			name := client.ObjectKeyFromObject(&n)
-			if ended != nil {
-				r.states.of(name).addCompletion(request.GetUID(), *ended)
+			if completed != nil {
+				r.states.of(name).addCompletion(request.GetUID(), *completed)
 			}
 			q.Add(name)
 		}
@@ -74,11 +75,11 @@ func (r *Controller) notificationsOfRequest() handler.TypedEventHandler[client.O
 			if before == nil || after == nil || !mayCauseEvent(before, after) {
 				return
 			}
-			end := notify.CompletionEvent(after)
-			if previous := notify.CompletionEvent(before); end != nil && previous != nil && previous.ID == end.ID {
-				end = nil
+			completed := notify.CompletionEvent(after)
+			if previous := notify.CompletionEvent(before); completed != nil && previous != nil && previous.ID == completed.ID {
+				completed = nil
 			}
-			add(ctx, after, end, q)
+			add(ctx, after, completed, q)
 		},
 		DeleteFunc: func(ctx context.Context, e event.TypedDeleteEvent[client.Object], q queue.Queue[types.NamespacedName]) {
 			add(ctx, e.Object, nil, q) // Its unsent events are deleted with it.
@@ -88,8 +89,10 @@ func (r *Controller) notificationsOfRequest() handler.TypedEventHandler[client.O
 
 // mayCauseEvent reports whether an update of a request may cause a new event.
 func mayCauseEvent(before, after *v1alpha1.KickRequest) bool {
-	return before.Status.Phase != after.Status.Phase || !before.Status.OpenSince().Equal(after.Status.OpenSince()) ||
-		!before.Status.CompletedAt.Equal(after.Status.CompletedAt) ||
+	if before.Status.Phase != after.Status.Phase || !before.Status.OpenSince().Equal(after.Status.OpenSince()) {
+		return true
+	}
+	return !before.Status.CompletedAt.Equal(after.Status.CompletedAt) ||
 		!before.Status.CertificateWarnedAt().Equal(after.Status.CertificateWarnedAt())
 }
 

@@ -8,13 +8,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 )
 
-// The priorities of keys. A queue keeps the higher of two.
+// The priorities of keys. If a key is added twice, the queue keeps the higher priority.
 const (
 	// Normal is for changes and manual restarts.
 	Normal = 0
-	// Low is for the steps of rollouts, and for requests that only need another look.
+	// Low is for the progress of rollouts, and for requests that only need to be checked again.
 	Low = handler.LowPriority
-	// Background is for the checks of a start or a new policy, which come by the thousand.
+	// Background is for the thousands of checks after the manager starts or a policy is created.
 	Background = 2 * Low
 )
 
@@ -43,8 +43,8 @@ func (q *Prioritized[K]) AddWithOpts(options priorityqueue.AddOpts, keys ...K) {
 	q.PriorityQueue.AddWithOpts(options, keys...)
 }
 
-// GetWithPriority implements priorityqueue.PriorityQueue. Timers and retries inherit the returned priority. It is at least Low,
-// because a key with a timer may have a restart to make.
+// GetWithPriority implements priorityqueue.PriorityQueue. Timers and retries inherit the returned priority. That priority is at least Low,
+// because a key with a timer may be due for a restart.
 func (q *Prioritized[K]) GetWithPriority() (key K, priority int, shutdown bool) {
 	key, priority, shutdown = q.PriorityQueue.GetWithPriority()
 	q.mu.Lock()
@@ -52,20 +52,23 @@ func (q *Prioritized[K]) GetWithPriority() (key K, priority int, shutdown bool) 
 	if q.waiting.Has(key) {
 		q.done++
 		if q.waiting.Delete(key).Len() == 0 {
-			q.waiting = nil // A map keeps the size that it once had.
+			q.waiting = nil // A map does not shrink.
 		}
-	} else if q.skipped++; q.skipped%maxBackgroundSkips == 0 {
-		for oldKey := range q.waiting {
-			q.Add(oldKey)
+		return key, max(priority, Low), shutdown
+	}
+	q.skipped++
+	if q.skipped%maxBackgroundSkips == 0 {
+		for backgroundKey := range q.waiting {
+			q.Add(backgroundKey)
 			break
 		}
 	}
 	return key, max(priority, Low), shutdown
 }
 
-// Prioritize gives the normal priority to those keys that wait in the background.
-func (w *Enqueuer[K]) Prioritize(keys ...K) {
-	if q, ok := w.queue.Load().(*Prioritized[K]); ok {
+// Prioritize raises the given keys to the normal priority, if they wait with the priority Background.
+func (e *Enqueuer[K]) Prioritize(keys ...K) {
+	if q, ok := e.queue.Load().(*Prioritized[K]); ok {
 		q.mu.Lock()
 		defer q.mu.Unlock()
 		for _, key := range keys {
@@ -76,9 +79,9 @@ func (w *Enqueuer[K]) Prioritize(keys ...K) {
 	}
 }
 
-// BackgroundProgress counts the background keys that workers have taken, and those that still wait.
-func (w *Enqueuer[K]) BackgroundProgress() (done, waiting int) {
-	if q, ok := w.queue.Load().(*Prioritized[K]); ok {
+// BackgroundProgress counts the background keys that workers have taken, and the background keys that still wait.
+func (e *Enqueuer[K]) BackgroundProgress() (done, waiting int) {
+	if q, ok := e.queue.Load().(*Prioritized[K]); ok {
 		q.mu.Lock()
 		defer q.mu.Unlock()
 		return q.done, len(q.waiting)

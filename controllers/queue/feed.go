@@ -10,16 +10,16 @@ import (
 	ctrlsource "sigs.k8s.io/controller-runtime/pkg/source"
 )
 
-// Feed brings controllers the objects of a kind that the cache of the manager does not hold.
+// Feed delivers events to controllers for a kind that is not in the manager's cache.
 type Feed struct {
-	// Replay is called when a controller has joined. It has to tell the feed of all objects.
+	// Replay is called when a controller has subscribed. It has to publish all existing objects.
 	Replay func(context.Context)
 
 	mu        sync.Mutex
 	listeners []func(ctx context.Context, object client.Object, deleted bool)
 }
 
-// Publish passes on an object that has appeared, changed or gone.
+// Publish notifies the subscribers of an object that was created, updated or deleted.
 func (f *Feed) Publish(ctx context.Context, object client.Object, deleted bool) {
 	f.mu.Lock()
 	listeners := f.listeners
@@ -29,8 +29,8 @@ func (f *Feed) Publish(ctx context.Context, object client.Object, deleted bool) 
 	}
 }
 
-// Subscribe has a controller treat the objects of a feed as it treats those of a kind that it watches. Every change counts as a creation,
-// because it may lie in another object.
+// Subscribe makes a controller handle the objects of a feed like the objects of a kind that it watches. Every update counts as a creation,
+// because the change may be in another object.
 func (l *Loop[K]) Subscribe(feed *Feed, kind client.Object) {
 	for _, watch := range l.Watches {
 		if reflect.TypeOf(watch.Object) != reflect.TypeOf(kind) {

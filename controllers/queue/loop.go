@@ -1,4 +1,4 @@
-// Package queue says when a controller looks at a key, and when it looks again. It knows none of the controllers.
+// Package queue decides when a controller reconciles a key, and when it retries. It knows none of the controllers.
 package queue
 
 import (
@@ -20,7 +20,7 @@ import (
 // Queue holds the keys of one controller. It hands a key to one worker at a time.
 type Queue[K comparable] = workqueue.TypedRateLimitingInterface[K]
 
-// Loop describes a controller. A manager runs it in a cluster; the random histories run it on a queue of their own.
+// Loop describes a controller. A manager runs the loop in a cluster; the randomized tests in test/histories run it on their own queue.
 type Loop[K comparable] struct {
 	// Name labels the controller in logs and metrics.
 	Name    string
@@ -29,13 +29,13 @@ type Loop[K comparable] struct {
 	LogValues  func(K) []any
 	Reconciler reconcile.TypedReconciler[K]
 	Watches    []Watch[K]
-	// Enqueuer is nil for a controller that only its watches wake.
+	// Enqueuer is nil for a controller that is triggered only by its watches.
 	Enqueuer *Enqueuer[K]
 
 	feeds []ctrlsource.TypedSource[K]
 }
 
-// AddTo has the manager run the controller while it leads.
+// AddTo makes the manager run the controller while the manager is the leader.
 func (l Loop[K]) AddTo(mgr ctrl.Manager) error {
 	log := mgr.GetLogger().WithValues("controller", l.Name)
 	b := builder.TypedControllerManagedBy[K](mgr).Named(l.Name).WithOptions(controller.TypedOptions[K]{
@@ -66,21 +66,21 @@ func (l Loop[K]) AddTo(mgr ctrl.Manager) error {
 	return nil
 }
 
-// Enqueuer queues keys without an event of a watch.
+// Enqueuer queues keys without a watch event.
 type Enqueuer[K comparable] struct{ queue atomic.Value }
 
-// Start connects the waker to the queue of its controller.
-func (w *Enqueuer[K]) Start(_ context.Context, queue Queue[K]) error {
-	w.queue.Store(queue)
+// Start connects the Enqueuer to the queue of its controller.
+func (e *Enqueuer[K]) Start(_ context.Context, queue Queue[K]) error {
+	e.queue.Store(queue)
 	return nil
 }
 
-// Enqueue queues the keys. It does nothing before Start, since a controller begins by looking at every key.
-func (w *Enqueuer[K]) Enqueue(keys ...K) { w.EnqueueWith(Normal, 0, keys...) }
+// Enqueue queues the keys. It does nothing before Start, because a controller begins by reconciling every key.
+func (e *Enqueuer[K]) Enqueue(keys ...K) { e.EnqueueWith(Normal, 0, keys...) }
 
-// EnqueueWith is Wake with a priority and a delay.
-func (w *Enqueuer[K]) EnqueueWith(priority int, delay time.Duration, keys ...K) {
-	if queue, started := w.queue.Load().(Queue[K]); started {
+// EnqueueWith is Enqueue with a priority and a delay.
+func (e *Enqueuer[K]) EnqueueWith(priority int, delay time.Duration, keys ...K) {
+	if queue, started := e.queue.Load().(Queue[K]); started {
 		add(queue, priorityqueue.AddOpts{Priority: &priority, After: delay}, keys)
 	}
 }

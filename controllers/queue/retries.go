@@ -15,19 +15,21 @@ import (
 )
 
 const (
-	// A failed key is tried again after a pause that doubles. The pause stays short because a source keeps failing as long as one of
-	// its consumers does, and the other consumers share its retries.
-	baseRetryDelay, maxRetryDelay = 5 * time.Millisecond, time.Minute
-	// The pause after a lost race doubles too. Repeated losses mean that a watch lags behind a busy API server.
-	baseConflictDelay, maxConflictDelay = 100 * time.Millisecond, 5 * time.Second
+	// A failed key is retried with exponential backoff. The maximum delay is short, because a source keeps failing as long as one of
+	// its consumers does, and the other consumers share the retries of that source.
+	baseRetryDelay = 5 * time.Millisecond
+	maxRetryDelay  = time.Minute
+	// The delay after a write conflict doubles too. Repeated conflicts mean that a watch lags behind a busy API server.
+	baseConflictDelay = 100 * time.Millisecond
+	maxConflictDelay  = 5 * time.Second
 )
 
-// RateLimiter backs off each key by itself. A shared rate would keep thousands of keys waiting for minutes after an outage.
+// RateLimiter backs off each key separately. A shared rate would keep thousands of keys waiting for minutes after an outage.
 func RateLimiter[K comparable]() workqueue.TypedRateLimiter[K] {
 	return workqueue.NewTypedItemExponentialFailureRateLimiter[K](baseRetryDelay, maxRetryDelay)
 }
 
-// RetryConflicts repeats a pass that lost a race, without counting or logging it as a failure.
+// RetryConflicts repeats a reconcile that ended in a write conflict, without counting or logging it as a failure.
 func RetryConflicts[K comparable](reconciler reconcile.TypedFunc[K]) reconcile.TypedFunc[K] {
 	limiter := workqueue.NewTypedItemExponentialFailureRateLimiter[K](baseConflictDelay, maxConflictDelay)
 	return func(ctx context.Context, key K) (ctrl.Result, error) {
@@ -42,10 +44,10 @@ func RetryConflicts[K comparable](reconciler reconcile.TypedFunc[K]) reconcile.T
 	}
 }
 
-// IsWriteConflict reports whether an error only says that another writer was quicker.
+// IsWriteConflict reports whether an error only means that another writer updated, created or deleted the object first.
 func IsWriteConflict(err error) bool {
 	cause, _ := apierrors.StatusCause(err, metav1.CauseTypeFieldValueInvalid)
 	recreated := apierrors.IsInvalid(err) && cause.Field == "metadata.uid"
-	return recreated || apierrors.IsConflict(err) || apierrors.IsNotFound(err) || apierrors.IsAlreadyExists(err) ||
-		errors.Is(err, workload.ErrWorkloadChanged)
+	createdOrDeleted := recreated || apierrors.IsNotFound(err) || apierrors.IsAlreadyExists(err)
+	return createdOrDeleted || apierrors.IsConflict(err) || errors.Is(err, workload.ErrWorkloadChanged)
 }

@@ -26,7 +26,7 @@ func TestConflictsAreRetriedWithBackoff(t *testing.T) {
 		t.Helper()
 		result, err := controller.Reconcile(t.Context(), name)
 		if err != nil {
-			t.Fatalf("a lost race is a failure: %v", err)
+			t.Fatalf("a conflict is a failure: %v", err)
 		}
 		return result.RequeueAfter
 	}
@@ -37,18 +37,18 @@ func TestConflictsAreRetriedWithBackoff(t *testing.T) {
 		total += run("web")
 	}
 	if first := run("other"); first != 0 {
-		t.Errorf("a workload that lost nothing is tried again after %s", first)
+		t.Errorf("a workload without a conflict is tried again after %s", first)
 	}
 	if total < 20*time.Second || total > time.Minute {
-		t.Errorf("ten races lost in a row take %s", total)
+		t.Errorf("ten conflicts in a row take %s", total)
 	}
 	outcomes["web"] = nil
 	if again := run("web"); again != 0 {
-		t.Errorf("decided again after %s, though nothing was lost", again)
+		t.Errorf("reconciled again after %s without a conflict", again)
 	}
 	outcomes["web"] = workload.ErrWorkloadChanged
 	if again := run("web"); again != baseConflictDelay {
-		t.Errorf("the first race after a success is run again after %s", again)
+		t.Errorf("the first conflict after a success is run again after %s", again)
 	}
 
 	broken := errors.New("broken")
@@ -84,9 +84,9 @@ func TestRetryDelayIsCappedAtAMinute(t *testing.T) {
 func TestARecreatedRequestIsAWriteConflict(t *testing.T) {
 	kind := schema.GroupKind{Group: "kick.dev", Kind: "KickRequest"}
 	for path, want := range map[string]bool{"metadata.uid": true, "metadata.annotations": false} {
-		fault := field.Invalid(field.NewPath(path), "x", "field is immutable")
-		if got := IsWriteConflict(fmt.Errorf("record: %w", apierrors.NewInvalid(kind, "web", field.ErrorList{fault}))); got != want {
-			t.Errorf("a fault in %s counts as a lost race: %t", path, got)
+		fieldErr := field.Invalid(field.NewPath(path), "x", "field is immutable")
+		if got := IsWriteConflict(fmt.Errorf("record: %w", apierrors.NewInvalid(kind, "web", field.ErrorList{fieldErr}))); got != want {
+			t.Errorf("an error in %s counts as a conflict: %t", path, got)
 		}
 	}
 }

@@ -19,22 +19,22 @@ type Watch[K comparable] struct {
 	Handler handler.TypedEventHandler[client.Object, K]
 }
 
-// Rule queues keys when an object appears, goes, or is updated in a way that matters.
+// Rule queues keys when an object is created or deleted, and for the updates that UpdateFilter selects.
 type Rule[K comparable] struct {
-	// Keys returns the keys that an object concerns. Keys that come with an error are queued too.
+	// Keys returns the keys that an object affects. Keys that are returned with an error are queued too.
 	Keys func(context.Context, client.Object) ([]K, error)
 	// UpdateFilter selects the updates.
 	UpdateFilter func(before, after client.Object) bool
-	// SkipInitial ignores the objects of the first list, for keys that another watch queues at the start. A cluster is full of such
-	// objects, and a queue keeps the size that it once had.
+	// SkipInitial ignores the objects of the initial list, for keys that another watch queues at the start. A cluster has many such
+	// objects, and the memory of a queue does not shrink.
 	SkipInitial bool
-	// CreatePriority, if set, gives the keys of a new object their priority. By default the first list goes to the background.
+	// CreatePriority, if set, returns the priority for the keys of a new object. By default, the initial list gets Background.
 	CreatePriority func(object client.Object, initial bool) int
-	// UpdateOptions, if set, gives the keys of an update their priority and delay.
+	// UpdateOptions, if set, returns the priority and the delay for the keys of an update.
 	UpdateOptions func(before, after client.Object) priorityqueue.AddOpts
 	// DeletePriority is the priority of the keys of a deleted object.
 	DeletePriority int
-	// OnEvent, if set, is shown the object of every event before any key is queued.
+	// OnEvent, if set, is called with the object of every event before any key is queued.
 	OnEvent func(object client.Object, deleted bool)
 }
 
@@ -103,11 +103,15 @@ func add[K comparable](q Queue[K], options priorityqueue.AddOpts, keys []K) {
 	}
 }
 
-// ForPolicies is the rule for policies and namespaces. One of them may concern thousands of keys, which must not delay a change.
+// ForPolicies is the rule for policies and namespaces. One such object may affect thousands of keys, which must not delay the restart for
+// a change.
 func ForPolicies[K comparable](keys func(context.Context, client.Object) ([]K, error)) Rule[K] {
 	return Rule[K]{
-		Keys: keys, UpdateFilter: SpecOrLabelsChanged, CreatePriority: func(client.Object, bool) int { return Background }, DeletePriority: Low,
-		UpdateOptions: func(_, _ client.Object) priorityqueue.AddOpts { return priorityqueue.AddOpts{Priority: new(Low)} },
+		Keys:           keys,
+		UpdateFilter:   SpecOrLabelsChanged,
+		CreatePriority: func(client.Object, bool) int { return Background },
+		DeletePriority: Low,
+		UpdateOptions:  func(_, _ client.Object) priorityqueue.AddOpts { return priorityqueue.AddOpts{Priority: new(Low)} },
 	}
 }
 
@@ -123,7 +127,7 @@ func SpecOrLabelsChanged(before, after client.Object) bool {
 		!maps.Equal(before.GetLabels(), after.GetLabels())
 }
 
-// SpecOrMetadataChanged is Respecified for sources, which policies also tell by their annotations and owners.
+// SpecOrMetadataChanged is SpecOrLabelsChanged for sources, whose annotations and owners also matter to policies.
 func SpecOrMetadataChanged(before, after client.Object) bool {
 	same := func(a, b metav1.OwnerReference) bool { return a.UID == b.UID }
 	return SpecOrLabelsChanged(before, after) || !maps.Equal(before.GetAnnotations(), after.GetAnnotations()) ||

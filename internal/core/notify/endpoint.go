@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// Header is an HTTP header to send along.
+// Header is an HTTP header that is sent with each message.
 type Header struct{ Name, Value string }
 
 // Endpoint is the destination of messages. All of it is secret, so it prints as a placeholder.
@@ -42,7 +42,7 @@ var reservedHeaders = []string{
 	"proxy-connection", "te", "trailer", "transfer-encoding", "upgrade",
 }
 
-// ParseEndpoint reads an endpoint from a Secret. Its errors say what is wrong with which key, and repeat nothing of its value.
+// ParseEndpoint reads an endpoint from a Secret. Its errors say what is wrong with which key, and reveal nothing of the value.
 func ParseEndpoint(data map[string][]byte) (Endpoint, error) {
 	target, err := parseURL(string(data[v1alpha1.NotificationURLKey]))
 	if err != nil {
@@ -58,7 +58,7 @@ func parseURL(text string) (*url.URL, error) {
 		return nil, fmt.Errorf("its key %s is missing or empty; set it to the URL that receives the messages", v1alpha1.NotificationURLKey)
 	}
 	target, err := url.Parse(text)
-	if err != nil || target.Hostname() == "" || (target.Scheme != "https" && target.Scheme != "http") {
+	if err != nil || target.Hostname() == "" || !isHTTPScheme(target.Scheme) {
 		return nil, fmt.Errorf("its key %s is not a URL of the form https://host/path", v1alpha1.NotificationURLKey)
 	}
 	if target.User != nil {
@@ -91,19 +91,26 @@ func parseHeaders(text string) ([]Header, error) {
 	return headers, nil
 }
 
-func isControl(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }
+func isControl(r rune) bool {
+	if r == '\t' {
+		return false
+	}
+	return r < ' ' || r == 0x7f
+}
 
-// Hosts lists the permitted destinations of messages.
+func isHTTPScheme(scheme string) bool { return scheme == "https" || scheme == "http" }
+
+// Hosts lists the allowed destinations of messages.
 type Hosts []host
 
-// host is one permitted destination. An empty port means the default port of the scheme, and "*" means any port.
+// host is one allowed destination. An empty port means the default port of the scheme, and "*" means any port.
 type host struct{ scheme, name, port string }
 
 // errHost shows the accepted forms.
 var errHost = errors.New("write a host such as hooks.example.com, *.example.com or https://hooks.example.com:8443")
 
-// ParseHosts parses permitted destinations. A bare host means https on port 443. A leading * matches one or more labels, and
-// the port * matches any port.
+// ParseHosts parses allowed destinations. A host without a scheme means https on port 443. A leading * matches one or more labels, and the
+// port * matches any port.
 func ParseHosts(texts []string) (Hosts, error) {
 	var hosts Hosts
 	for _, text := range texts {
@@ -117,7 +124,7 @@ func ParseHosts(texts []string) (Hosts, error) {
 			name, port, _ = strings.Cut(address, "]")
 			port = strings.TrimPrefix(port, ":")
 		}
-		if !hostPart.MatchString(name) || !portPart.MatchString(port) || (scheme != "https" && scheme != "http") {
+		if !hostPart.MatchString(name) || !portPart.MatchString(port) || !isHTTPScheme(scheme) {
 			return nil, fmt.Errorf("%q is not a valid host: %w", text, errHost)
 		}
 		hosts = append(hosts, host{scheme: scheme, name: strings.ToLower(name), port: port})

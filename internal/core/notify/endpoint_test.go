@@ -94,12 +94,12 @@ func TestMessagesGoToAllowedHostsOnly(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := hosts.Allows(target); got != want {
-				t.Errorf("%s permits %s: %v, want %v", permission, text, got, want)
+				t.Errorf("%s allows %s: %v, want %v", permission, text, got, want)
 			}
 		}
 	}
 	if anywhere, _ := url.Parse("https://a.test"); (Hosts{}).Allows(anywhere) {
-		t.Error("no permission permits")
+		t.Error("an empty list allows a host")
 	}
 }
 

@@ -1,4 +1,4 @@
-// Package notify decides which messages a KickNotification sends about a KickRequest, and composes them. It sends nothing.
+// Package notify decides which messages a KickNotification sends about a KickRequest, and encodes them. It sends nothing.
 //
 // Events are derived from the status of the request, and deliveries are recorded on the request. A message is therefore sent
 // at least once, even if the manager restarts. Its id consists of the request, the type and the time of the event, so a
@@ -50,7 +50,9 @@ type Workload struct {
 
 // CompletionEvent returns the event for a request that has succeeded or failed, and nil for any other request.
 func CompletionEvent(request *v1alpha1.KickRequest) *Event {
-	switch phase, at := request.Status.Phase, request.Status.CompletedAt; {
+	phase := request.Status.Phase
+	at := request.Status.CompletedAt
+	switch {
 	case at != nil && phase == v1alpha1.PhaseSucceeded:
 		return newEvent(request, v1alpha1.NotifySucceeded, *at)
 	case at != nil && phase == v1alpha1.PhaseFailed:
@@ -67,7 +69,7 @@ func WaitingEvent(request *v1alpha1.KickRequest, threshold time.Duration, now ti
 	if since.IsZero() {
 		return nil, time.Time{}
 	}
-	if warnedAt := request.Status.CertificateWarnedAt(); warnedAt != nil { // This wait is known to be too long.
+	if warnedAt := request.Status.CertificateWarnedAt(); warnedAt != nil { // A certificate expires soon, so the wait is too long.
 		return newEvent(request, v1alpha1.NotifyWaitingTooLong, *warnedAt), time.Time{}
 	}
 	dueAt = since.Add(threshold)
@@ -97,7 +99,7 @@ func newEvent(request *v1alpha1.KickRequest, kind v1alpha1.NotificationEvent, at
 	return event
 }
 
-// MaxAge is the age at which KICK gives up an undelivered event.
+// MaxAge is the age at which KICK drops an undelivered event.
 const MaxAge = 24 * time.Hour
 
 // Expired reports whether an event is too old to send.

@@ -19,7 +19,8 @@ func request(phase v1alpha1.Phase, reason string) *v1alpha1.KickRequest {
 	ended := metav1.NewMicroTime(opened.Add(time.Minute + time.Microsecond))
 	conditions := requeststatus.Conditions(phase, reason)
 	for i := range conditions {
-		conditions[i].Message, conditions[i].LastTransitionTime = "because", metav1.NewTime(opened)
+		conditions[i].Message = "because"
+		conditions[i].LastTransitionTime = metav1.NewTime(opened)
 	}
 	r := &v1alpha1.KickRequest{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", UID: "u1"},
@@ -49,7 +50,7 @@ func TestOnlySuccessAndFailureAreCompletionEvents(t *testing.T) {
 			got = end.Type
 		}
 		if got != want {
-			t.Errorf("phase %q tells %q, want %q", phase, got, want)
+			t.Errorf("phase %q gives the event %q, want %q", phase, got, want)
 		}
 	}
 }
@@ -67,7 +68,7 @@ func TestEventsAreDeterministic(t *testing.T) {
 	at := metav1.NewMicroTime(later.Status.CompletedAt.Add(time.Microsecond))
 	later.Status.CompletedAt = &at
 	if CompletionEvent(later).ID == first.ID {
-		t.Error("two ends have one id")
+		t.Error("two completions have one id")
 	}
 	if CompletionEvent(request(v1alpha1.PhaseFailed, "R")).ID == first.ID {
 		t.Error("a failure has the id of a success")
@@ -84,7 +85,10 @@ func TestARequestWaitsTooLongFromTheThresholdOn(t *testing.T) {
 		if event == nil && !dueAt.Equal(opened.Add(time.Hour)) {
 			t.Errorf("after %s: due at %s", after, dueAt)
 		}
-		if event != nil && (!event.Time.Time.Equal(opened.Add(time.Hour)) || event.Reason != v1alpha1.ReasonOutsideSchedule) {
+		if event == nil {
+			continue
+		}
+		if !event.Time.Time.Equal(opened.Add(time.Hour)) || event.Reason != v1alpha1.ReasonOutsideSchedule {
 			t.Errorf("after %s: %+v", after, event)
 		}
 	}
@@ -101,7 +105,7 @@ func TestADeliveredEventIsNotSentAgain(t *testing.T) {
 		t.Fatalf("%v %+v", changed, record)
 	}
 	if _, changed := record.AddPending(end); changed {
-		t.Error("what is deferred already is news")
+		t.Error("adding a pending event again changes the record")
 	}
 	record, _ = record.AddPending(failure)
 	record = record.Finish(end)
@@ -119,7 +123,7 @@ func TestADeliveredEventIsNotSentAgain(t *testing.T) {
 		t.Errorf("%+v from %s", read, text)
 	}
 	if other := RecordOf(stored, "others"); !other.Unsent(end) {
-		t.Error("what one notification has told, another has not")
+		t.Error("one notification's delivery counts for another notification")
 	}
 }
 

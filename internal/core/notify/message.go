@@ -30,15 +30,15 @@ type cloudEvent struct {
 	Data            Event  `json:"data"`
 }
 
-// eventTypes gives each event its type as a CloudEvent, and its words in a sentence.
-var eventTypes = map[v1alpha1.NotificationEvent]struct{ cloudEvent, words string }{
+// eventTypes maps each event to its CloudEvent type, and to the phrase that eventText uses.
+var eventTypes = map[v1alpha1.NotificationEvent]struct{ cloudEvent, phrase string }{
 	v1alpha1.NotifyWaitingTooLong: {"dev.kick.request.waiting", "is still waiting for its restart"},
 	v1alpha1.NotifySucceeded:      {"dev.kick.request.succeeded", "was restarted"},
 	v1alpha1.NotifyFailed:         {"dev.kick.request.failed", "failed to restart"},
 	typeTest:                      {cloudEvent: "dev.kick.notification.test"},
 }
 
-// Encode writes an event in a format.
+// Encode encodes an event in a format.
 func Encode(event Event, format v1alpha1.NotificationFormat) (Message, error) {
 	message := Message{ID: event.ID, ContentType: "application/json"}
 	var content any = event
@@ -80,18 +80,19 @@ func eventSource(event Event) (object, subject string) {
 	return "kickrequests/" + event.Request, fmt.Sprintf("%s/%s", event.Workload.Kind, event.Workload.Name)
 }
 
-// maxListedCauses is how many causes a sentence names.
+// maxListedCauses is how many causes eventText names.
 const maxListedCauses = 4
 
-// escape keeps names and messages from being taken for links and mentions.
+// escape keeps Slack from interpreting names and messages as links and mentions.
 var escape = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
-// eventText says an event in words.
+// eventText describes an event in a sentence.
 func eventText(event Event) string {
 	if event.Type == typeTest {
 		return event.Message
 	}
-	text := fmt.Sprintf("%s %s in namespace %s %s", event.Workload.Kind, event.Workload.Name, event.Namespace, eventTypes[event.Type].words)
+	text := fmt.Sprintf("%s %s in namespace %s %s",
+		event.Workload.Kind, event.Workload.Name, event.Namespace, eventTypes[event.Type].phrase)
 	if event.Type != v1alpha1.NotifySucceeded {
 		text += fmt.Sprintf(" (%s): %s", event.Reason, event.Message)
 	}

@@ -10,13 +10,13 @@ import (
 // ResponseClass classifies the result of a delivery attempt.
 type ResponseClass int
 
-// The answers.
+// The classes of responses.
 const (
-	// Unavailable: the receiver takes no message at present, or cannot be reached.
+	// Unavailable: the receiver currently accepts no messages, or cannot be reached.
 	Unavailable ResponseClass = iota
 	// Accepted: the receiver has the message.
 	Accepted
-	// Rejected: the receiver does not want this message. It may take others.
+	// Rejected: the receiver does not accept this message. It may accept other messages.
 	Rejected
 	// InvalidMessage: the receiver rejects the content of the message, so a retry is unlikely to help.
 	InvalidMessage
@@ -34,11 +34,11 @@ type Outcome struct {
 	RetryAfter time.Duration
 }
 
-// Delivered reports whether the receiver took the message.
+// Delivered reports whether the receiver accepted the message.
 func (o Outcome) Delivered() bool { return o.Class == Accepted }
 
-// OutcomeOfStatus judges the HTTP status of an answer, and the pause that came with it.
-func OutcomeOfStatus(status int, pause time.Duration) Outcome {
+// OutcomeOfStatus classifies the HTTP status of a response, and the Retry-After delay that came with it.
+func OutcomeOfStatus(status int, retryAfter time.Duration) Outcome {
 	class := classifyStatus(status)
 	if class == Accepted {
 		return Outcome{Class: Accepted}
@@ -47,14 +47,14 @@ func OutcomeOfStatus(status int, pause time.Duration) Outcome {
 	if status >= 300 && status < 400 {
 		outcome.Failure = fmt.Sprintf("the receiver responded with a redirect (HTTP status %d), which KICK does not follow", status)
 	}
-	if pause <= 0 || class == Gone {
+	if retryAfter <= 0 || class == Gone {
 		return outcome
 	}
 	// A receiver that names a time for the retry has not rejected the message, whatever the status.
 	outcome.Class = Unavailable
-	outcome.RetryAfter = pause
-	outcome.Failure += fmt.Sprintf(" and asked KICK to retry after %s", duration.HumanDuration(pause))
-	if pause > maxRequestedPause {
+	outcome.RetryAfter = retryAfter
+	outcome.Failure += fmt.Sprintf(" and asked KICK to retry after %s", duration.HumanDuration(retryAfter))
+	if retryAfter > maxRequestedPause {
 		outcome.Failure += fmt.Sprintf(", but KICK waits at most %s", duration.HumanDuration(maxRequestedPause))
 	}
 	return outcome
@@ -83,7 +83,8 @@ func classifyStatus(status int) ResponseClass {
 }
 
 const (
-	// minSendInterval is the time between two messages to one receiver. Chat services allow one a second and disable senders that keep exceeding it.
+	// minSendInterval is the time between two messages to one receiver. Chat services allow one message a second, and disable senders that
+	// keep exceeding this rate.
 	//
 	// Source: https://api.slack.com/docs/rate-limits
 	minSendInterval = time.Second
@@ -91,7 +92,7 @@ const (
 	maxBackoff = 5 * time.Minute
 )
 
-// Backoff returns the back-off after a number of consecutive failures.
+// Backoff returns the delay after a number of consecutive failures.
 func Backoff(failures int) time.Duration {
 	const maxDoublings = 16 // Far beyond maxBackoff, and far from an overflow.
 	return min(minSendInterval<<min(max(failures-1, 0), maxDoublings), maxBackoff)

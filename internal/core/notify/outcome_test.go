@@ -32,10 +32,10 @@ func TestRetryAfter(t *testing.T) {
 		"is named if it is too long": {503, 7 * 24 * time.Hour, Outcome{
 			Unavailable, "the receiver responded with HTTP status 503 and asked KICK to retry after 7d, but KICK waits at most 60m", 7 * 24 * time.Hour,
 		}},
-		"is no fault of the message": {403, time.Minute, Outcome{
+		"is not a rejection of the message": {403, time.Minute, Outcome{
 			Unavailable, "the receiver responded with HTTP status 403 and asked KICK to retry after 60s", time.Minute,
 		}},
-		"means nothing once the message is taken": {202, time.Minute, Outcome{Class: Accepted}},
+		"means nothing once the message is accepted": {202, time.Minute, Outcome{Class: Accepted}},
 		"means nothing once the receiver is gone": {410, time.Minute, Outcome{
 			Class: Gone, Failure: "the receiver responded with HTTP status 410",
 		}},

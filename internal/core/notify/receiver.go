@@ -10,14 +10,14 @@ import (
 // maxRequestedPause caps the pause that a receiver can ask for. After a longer pause most messages would be outdated.
 const maxRequestedPause = time.Hour
 
-// Receiver is the state of a receiver, as its answers show it. All messages to the receiver share this state. The zero value
-// is a receiver that has had no message yet.
+// Receiver is the state of a receiver, according to its responses. All messages to the receiver share this state. The zero value is a
+// receiver that has had no message yet.
 type Receiver struct {
-	// Failure says why the receiver takes no messages. It is empty while deliveries work.
+	// Failure says why the receiver accepts no messages. It is empty while deliveries work.
 	Failure string
 	// Gone is true if the receiver wants no more messages.
 	Gone bool
-	// PausedUntil is the end of the pause that it asked for, zero for none.
+	// PausedUntil is the end of the pause that the receiver requested with Retry-After, zero for none.
 	PausedUntil time.Time
 
 	sentAt   time.Time
@@ -54,14 +54,15 @@ func (r Receiver) AfterAttempt(outcome Outcome, now time.Time) Receiver {
 		after.Failure = outcome.Failure
 		after.failures = r.failures + 1
 		if outcome.RetryAfter > 0 { // Rounded up, because the status stores whole seconds.
-			after.PausedUntil = timeutil.Latest(r.PausedUntil, now.Add(min(outcome.RetryAfter, maxRequestedPause)+time.Second-1).Truncate(time.Second))
+			pause := min(outcome.RetryAfter, maxRequestedPause)
+			after.PausedUntil = timeutil.Latest(r.PausedUntil, now.Add(pause+time.Second-1).Truncate(time.Second))
 		}
-	default: // The receiver is reachable, even if it refuses this message.
+	default: // The receiver is reachable, even if it rejects this message.
 	}
 	return after
 }
 
-// ResetBackoff drops the back-off after a change of the configuration. A pause that the receiver asked for still holds.
+// ResetBackoff drops the backoff after a change of the configuration. A pause that the receiver requested still applies.
 func (r Receiver) ResetBackoff(now time.Time) Receiver {
 	reset := Receiver{sentAt: r.sentAt, PausedUntil: r.PausedUntil}
 	if now.Before(r.PausedUntil) {

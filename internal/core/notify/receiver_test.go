@@ -12,26 +12,26 @@ import (
 var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 
 func TestNextSendAt(t *testing.T) {
-	taken := OutcomeOfStatus(200, 0)
+	accepted := OutcomeOfStatus(200, 0)
 	broken := OutcomeOfStatus(500, 0)
 	rejected := OutcomeOfStatus(404, 0)
 	for name, tc := range map[string]struct {
-		answers []Outcome
-		want    time.Duration
+		outcomes []Outcome
+		want     time.Duration
 	}{
-		"a second after a message":                 {[]Outcome{taken}, time.Second},
-		"a second after one that it refuses":       {[]Outcome{rejected}, time.Second},
+		"a second after a message":                 {[]Outcome{accepted}, time.Second},
+		"a second after one that it rejects":       {[]Outcome{rejected}, time.Second},
 		"later and later while it fails":           {[]Outcome{broken, broken, broken}, 4 * time.Second},
-		"a second after a failure, once it works":  {[]Outcome{broken, broken, taken, broken}, time.Second},
+		"a second after a failure, once it works":  {[]Outcome{broken, broken, accepted, broken}, time.Second},
 		"when it asks for":                         {[]Outcome{OutcomeOfStatus(429, 30*time.Second)}, 30 * time.Second},
 		"no earlier than after other failures":     {[]Outcome{broken, broken, OutcomeOfStatus(429, time.Second)}, 4 * time.Second},
-		"when it asks for, whatever was under way": {[]Outcome{OutcomeOfStatus(429, 30*time.Second), taken}, 30 * time.Second},
+		"when it asks for, whatever was under way": {[]Outcome{OutcomeOfStatus(429, 30*time.Second), accepted}, 30 * time.Second},
 		"after an hour if it asks for a week":      {[]Outcome{OutcomeOfStatus(429, 7*24*time.Hour)}, time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var r Receiver
-			for _, class := range tc.answers {
-				r = r.AfterAttempt(class, noon)
+			for _, outcome := range tc.outcomes {
+				r = r.AfterAttempt(outcome, noon)
 			}
 			if got := r.NextSendAt().Sub(noon); got != tc.want {
 				t.Errorf("after %s, want %s", got, tc.want)
@@ -66,8 +66,8 @@ func TestAChangedConfigurationDropsTheBackOff(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			after := tc.before.ResetBackoff(noon)
-			if free := max(after.NextSendAt().Sub(noon), 0); after.Gone || free != tc.want {
-				t.Errorf("free after %s, want %s: %+v", free, tc.want, after)
+			if wait := max(after.NextSendAt().Sub(noon), 0); after.Gone || wait != tc.want {
+				t.Errorf("next send after %s, want %s: %+v", wait, tc.want, after)
 			}
 		})
 	}

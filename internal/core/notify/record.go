@@ -10,16 +10,16 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// maxPending bounds the undelivered events of one request. Beyond it, KICK gives up the oldest.
+// maxPending limits the undelivered events of one request. Beyond the limit, KICK drops the oldest event.
 const maxPending = 4
 
 // Record holds the delivered and the pending events of one KickNotification for one request. It is stored in an annotation
 // of the request, so it is deleted with the request.
 type Record struct {
-	// Finished holds, for each type, the id of the last event that was delivered or given up.
+	// Finished holds, for each type, the id of the last event that was delivered or dropped.
 	Finished map[v1alpha1.NotificationEvent]string `json:"told,omitempty"`
-	// Pending are the events that the receiver has not taken yet, oldest first. They may be about an end that the status of
-	// the request no longer shows.
+	// Pending are the events that the receiver has not accepted yet, oldest first. They may be about a completion that the status of the
+	// request no longer shows.
 	Pending []Event `json:"pending,omitempty"`
 }
 
@@ -46,10 +46,10 @@ func (r Record) Text() (string, error) {
 	return string(text), nil
 }
 
-// Unsent reports whether the event differs from the last settled event of its type.
+// Unsent reports whether the event differs from the last finished event of its type.
 func (r Record) Unsent(event Event) bool { return r.Finished[event.Type] != event.ID }
 
-// Finish records that an event was delivered or given up.
+// Finish records that an event was delivered or dropped.
 func (r Record) Finish(event Event) Record {
 	finished := Record{Finished: map[v1alpha1.NotificationEvent]string{}}
 	maps.Copy(finished.Finished, r.Finished)

@@ -8,14 +8,14 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// maxRejections bounds the attempts for a message that the receiver answers with Faulty.
+// maxRejections limits the attempts for a message whose response is InvalidMessage.
 const maxRejections = 5
 
-// Rejections tracks the messages of one notification that a reachable receiver has refused. Each has its own back-off, so that
-// other messages can overtake it.
+// Rejections tracks the messages of one notification that a reachable receiver has rejected. Each message has its own backoff, so that
+// other messages can be sent first.
 type Rejections struct {
 	byID map[string]rejection
-	// consecutive counts the messages refused since the last delivery. It slows down sending to a receiver that refuses everything.
+	// consecutive counts the messages rejected since the last delivery. It slows down sending to a receiver that rejects everything.
 	consecutive int
 	notBefore   time.Time
 }
@@ -26,7 +26,7 @@ type rejection struct {
 	failure   string
 }
 
-// Add notes that a message was refused, and reports whether it is to be given up.
+// Add records that a message was rejected, and reports whether to drop the message.
 func (r *Rejections) Add(id string, outcome Outcome, now time.Time) bool {
 	rejected := r.byID[id]
 	if rejected.count == 0 {
@@ -43,14 +43,14 @@ func (r *Rejections) Add(id string, outcome Outcome, now time.Time) bool {
 	return outcome.Class == InvalidMessage && rejected.count >= maxRejections
 }
 
-// ResetBackoff notes that the receiver takes messages.
+// ResetBackoff records that the receiver accepts messages again.
 func (r *Rejections) ResetBackoff() {
 	r.consecutive = 0
 	r.notBefore = time.Time{}
 }
 
-// Next returns the index of the next message and the time to send it. It picks the first message that was never refused, or
-// else the message whose pause ends first.
+// Next returns the index of the next message and the time to send it. It picks the first message that was never rejected, or else the
+// message whose backoff ends first.
 func (r *Rejections) Next(events []Event) (int, time.Time) {
 	next := 0
 	for i, event := range events {
@@ -61,7 +61,7 @@ func (r *Rejections) Next(events []Event) (int, time.Time) {
 	return next, timeutil.Latest(r.byID[events[next].ID].notBefore, r.notBefore)
 }
 
-// Failure returns the failure of the first refused event, empty if none was refused.
+// Failure returns the failure of the first rejected event, empty if no event was rejected.
 func (r *Rejections) Failure(events []Event) string {
 	for _, event := range events {
 		if rejected, found := r.byID[event.ID]; found {
@@ -71,7 +71,7 @@ func (r *Rejections) Failure(events []Event) string {
 	return ""
 }
 
-// Retain forgets all messages but these.
+// Retain forgets all messages except these events.
 func (r *Rejections) Retain(events []Event) {
 	maps.DeleteFunc(r.byID, func(id string, _ rejection) bool {
 		return !slices.ContainsFunc(events, func(event Event) bool { return event.ID == id })

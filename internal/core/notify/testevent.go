@@ -15,19 +15,20 @@ const typeTest v1alpha1.NotificationEvent = "Test"
 
 // NewTestEvent returns the event of the test message that a notification asks for. The id holds only a digest of the annotation, because
 // the annotation is free text and the id goes into a header.
-func NewTestEvent(of *v1alpha1.KickNotification, now time.Time) Event {
-	digest := sha256.Sum256([]byte(of.Annotations[v1alpha1.NotificationTestAnnotation]))
+func NewTestEvent(notification *v1alpha1.KickNotification, now time.Time) Event {
+	digest := sha256.Sum256([]byte(notification.Annotations[v1alpha1.NotificationTestAnnotation]))
 	return Event{
-		ID:           fmt.Sprintf("%s-%s-%x", of.UID, typeTest, digest[:8]),
+		ID:           fmt.Sprintf("%s-%s-%x", notification.UID, typeTest, digest[:8]),
 		Type:         typeTest,
 		Time:         metav1.NewMicroTime(now),
-		Namespace:    of.Namespace,
-		Notification: of.Name,
-		Message:      fmt.Sprintf("This is a test of KickNotification %s in namespace %s. Nothing was restarted.", of.Name, of.Namespace),
+		Namespace:    notification.Namespace,
+		Notification: notification.Name,
+		Message: fmt.Sprintf("This is a test of KickNotification %s in namespace %s. Nothing was restarted.",
+			notification.Name, notification.Namespace),
 	}
 }
 
-// NextTestSendAt is when a test message may go out. It skips the back-off, because people test right after they mend a receiver.
+// NextTestSendAt is when a test message may be sent. It skips the backoff, because users test right after they fix a receiver.
 func (r Receiver) NextTestSendAt() time.Time {
 	r.failures = 0
 	return r.NextSendAt()
