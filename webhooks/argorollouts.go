@@ -12,10 +12,11 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-// noMatchTTL is how long the webhooks believe that the API server serves no Rollouts.
+// noMatchTTL is how long the webhooks remember that the API server does not serve Argo Rollouts.
 const noMatchTTL = 30 * time.Second
 
-// noMatchCachingReader spares a cluster without Argo Rollouts a discovery for each list of them. Only the leader watches that kind.
+// noMatchCachingReader avoids a discovery request for each list of Argo Rollouts in a cluster that does not have that kind. The webhooks
+// list from the API server, because only the leader watches Argo Rollouts.
 type noMatchCachingReader struct {
 	client.Reader
 	clock     clock.PassiveClock
@@ -24,12 +25,12 @@ type noMatchCachingReader struct {
 
 // List implements client.Reader.
 func (r *noMatchCachingReader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	_, rollouts := list.(*workload.RolloutList)
-	if missed := r.noMatchAt.Load(); rollouts && missed != nil && r.clock.Since(*missed) < noMatchTTL {
+	_, isArgoRollouts := list.(*workload.RolloutList)
+	if at := r.noMatchAt.Load(); isArgoRollouts && at != nil && r.clock.Since(*at) < noMatchTTL {
 		return nil
 	}
 	err := r.Reader.List(ctx, list, options...)
-	if rollouts && meta.IsNoMatchError(err) {
+	if isArgoRollouts && meta.IsNoMatchError(err) {
 		r.noMatchAt.Store(new(r.clock.Now()))
 	}
 	return err
@@ -37,9 +38,9 @@ func (r *noMatchCachingReader) List(ctx context.Context, list client.ObjectList,
 
 // withoutArgoRollouts returns a client that lists only the built-in kinds.
 func withoutArgoRollouts(workloads *workload.Client) *workload.Client {
-	bare := *workloads
-	bare.ArgoRollouts = noArgoRollouts{}
-	return &bare
+	builtInOnly := *workloads
+	builtInOnly.ArgoRollouts = noArgoRollouts{}
+	return &builtInOnly
 }
 
 // noArgoRollouts is a store that lists no Argo Rollouts.

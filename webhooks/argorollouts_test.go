@@ -56,16 +56,16 @@ func TestTheGuardChecksTheRestartAtOfAnArgoRollout(t *testing.T) {
 		allowed            bool
 		rule               rule
 	}{
-		"a first restart":                  {v1alpha1.GuardEnforce, "", "", now, false, ruleForeignRestart},
-		"a further restart":                {v1alpha1.GuardEnforce, past, past, now, false, ruleForeignRestart},
-		"under Warn":                       {v1alpha1.GuardWarn, past, past, now, true, ruleForeignRestart},
-		"the controller rewrites the text": {v1alpha1.GuardEnforce, elsewhere, "", now, true, ruleUnchanged},
-		"the field is removed":             {v1alpha1.GuardEnforce, now, "", "", true, ruleRemoved},
-		"a manifest puts back an old date": {v1alpha1.GuardEnforce, now, "", past, true, ruleEarlier},
-		"it does so after a removal":       {v1alpha1.GuardEnforce, "", now, past, true, ruleEarlier},
-		"an old date that was never due":   {v1alpha1.GuardEnforce, "", "", past, false, ruleForeignRestart},
-		"a restart is brought forward":     {v1alpha1.GuardEnforce, tonight, past, now, false, ruleForeignRestart},
-		"a later restart under Redirect":   {v1alpha1.GuardRedirect, "", "", tonight, false, ruleScheduled},
+		"a first restart":                       {v1alpha1.GuardEnforce, "", "", now, false, ruleForeignRestart},
+		"a further restart":                     {v1alpha1.GuardEnforce, past, past, now, false, ruleForeignRestart},
+		"under Warn":                            {v1alpha1.GuardWarn, past, past, now, true, ruleForeignRestart},
+		"the controller rewrites the text":      {v1alpha1.GuardEnforce, elsewhere, "", now, true, ruleUnchanged},
+		"the field is removed":                  {v1alpha1.GuardEnforce, now, "", "", true, ruleRemoved},
+		"a manifest puts back an old timestamp": {v1alpha1.GuardEnforce, now, "", past, true, ruleEarlier},
+		"it does so after a removal":            {v1alpha1.GuardEnforce, "", now, past, true, ruleEarlier},
+		"an old timestamp that was never due":   {v1alpha1.GuardEnforce, "", "", past, false, ruleForeignRestart},
+		"a restart is brought forward":          {v1alpha1.GuardEnforce, tonight, past, now, false, ruleForeignRestart},
+		"a later restart under Redirect":        {v1alpha1.GuardRedirect, "", "", tonight, false, ruleScheduled},
 	} {
 		g := newGuard(t, interceptor.Funcs{}, argoRolloutPolicy(tc.mode))
 		got := g.Handle(t.Context(), update(t, argoRolloutAt(tc.old, tc.done), argoRolloutAt(tc.updated, tc.done)))
@@ -153,19 +153,19 @@ func TestAReferencedDeploymentIsGuardedByThePolicyOfItsArgoRollout(t *testing.T)
 			t.Errorf("%s: redirected: %+v", mode, redirected)
 		}
 		got := g.Handle(t.Context(), restart(t))
-		said := strings.Join(got.Warnings, "") + got.Result.Message
-		if got.Allowed != want.allowed || !strings.HasPrefix(said, "deployment/web-primary uses") || !strings.HasSuffix(said, want.ends) {
-			t.Errorf("%s: allowed %t: %s", mode, got.Allowed, said)
+		message := strings.Join(got.Warnings, "") + got.Result.Message
+		if got.Allowed != want.allowed || !strings.HasPrefix(message, "deployment/web-primary uses") || !strings.HasSuffix(message, want.ends) {
+			t.Errorf("%s: allowed %t: %s", mode, got.Allowed, message)
 		}
 	}
 }
 
 func TestAMissingArgoRolloutKindIsCached(t *testing.T) {
-	asked := 0
+	lists := 0
 	clock := testingclock.NewFakePassiveClock(noon)
 	reader := &noMatchCachingReader{clock: clock, Reader: fake.NewClientBuilder().WithInterceptorFuncs(interceptor.Funcs{
 		List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
-			asked++
+			lists++
 			return &meta.NoKindMatchError{}
 		},
 	}).Build()}
@@ -173,8 +173,8 @@ func TestAMissingArgoRolloutKindIsCached(t *testing.T) {
 		clock.SetTime(noon.Add(after))
 		_ = reader.List(t.Context(), &workload.RolloutList{})
 	}
-	if asked != 2 {
-		t.Errorf("asked %d times, want twice", asked)
+	if lists != 2 {
+		t.Errorf("asked %d times, want twice", lists)
 	}
 }
 
@@ -186,9 +186,9 @@ func TestAPrimaryWhoseTargetOptsOutIsNotGuarded(t *testing.T) {
 		target := deploymentWithStamp(nil)
 		target.Annotations = map[string]string{"reloader.stakater.com/auto": auto}
 		g := newGuard(t, interceptor.Funcs{}, all.DeepCopy(), target, primaryOfWeb("1", nil))
-		written := update(t, primaryOfWeb("1", nil), primaryOfWeb("1", new("now")))
-		written.Name = "web-primary"
-		if got := g.Handle(t.Context(), written); got.AuditAnnotations[auditRule] != string(want) {
+		request := update(t, primaryOfWeb("1", nil), primaryOfWeb("1", new("now")))
+		request.Name = "web-primary"
+		if got := g.Handle(t.Context(), request); got.AuditAnnotations[auditRule] != string(want) {
 			t.Errorf("auto is %q: %v, want %s", auto, got.AuditAnnotations, want)
 		}
 	}

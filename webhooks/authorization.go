@@ -115,7 +115,7 @@ func accessReviewSpec(
 	}
 }
 
-// requesterCanRead asks the API server about the writer of the admitted object. A failed review counts as a refusal.
+// requesterCanRead checks the permissions of the user who sent the admission request. A failed access review counts as no permission.
 func requesterCanRead(ctx context.Context, reviews client.Writer) policywarning.CanReadFunc {
 	request, err := admission.RequestFromContext(ctx)
 	return func(key workload.Key) bool {

@@ -21,7 +21,7 @@ func BenchmarkJudge(b *testing.B) {
 	}
 }
 
-// All of a call but the transport and the cache: decoding, the verdict, the answer to `kubectl rollout restart`.
+// Everything in a call except the transport and the cache: decoding, the check, and the response to `kubectl rollout restart`.
 func BenchmarkTheGuard(b *testing.B) {
 	cached := interceptor.Funcs{List: func(_ context.Context, _ client.WithWatch, list client.ObjectList, _ ...client.ListOption) error {
 		if policies, ok := list.(*v1alpha1.KickPolicyList); ok {
@@ -37,7 +37,7 @@ func BenchmarkTheGuard(b *testing.B) {
 	}
 }
 
-// withContainers adds fields that the guard does not read.
+// withContainers adds fields that the webhook does not read.
 func withContainers(deployment *appsv1.Deployment) *appsv1.Deployment {
 	container := corev1.Container{Image: "registry.example/web:1"}
 	for i := range 20 {

@@ -18,10 +18,14 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// A replica records a burst of refusals, and then one a minute for each workload and one a second overall.
-const workloadBurst, overallBurst, maxLimiters = 10, 200, 1024
+// A replica records a burst of denials, and then one denial a minute for each workload and one denial a second overall.
+const (
+	workloadBurst = 10
+	overallBurst  = 200
+	maxLimiters   = 1024
+)
 
-// denialRecorder records refused restarts as events and log lines. The recorder sends in the background, so no answer waits for it.
+// denialRecorder records denied restarts as events and log lines. Events are sent in the background, so no response waits for them.
 type denialRecorder struct {
 	events    report.Events
 	clock     Clock
@@ -49,13 +53,13 @@ func (r *denialRecorder) record(ctx context.Context, request admission.Request, 
 	}, user, message)
 }
 
-// allow asks the workload's limit first, so that a loop on one workload does not use up the overall limit.
+// allow checks the workload's rate limit first, so that a loop on one workload does not use up the overall limit.
 func (r *denialRecorder) allow(request admission.Request) bool {
 	cached, _ := r.workloads.Get(workloadKey(request))
-	own, known := cached.(*rate.Limiter)
-	if !known { // Concurrent first refusals may each add a limiter. The overall limit still bounds them.
-		own = rate.NewLimiter(rate.Every(time.Minute), workloadBurst)
-		r.workloads.Add(workloadKey(request), own)
+	limiter, known := cached.(*rate.Limiter)
+	if !known { // Concurrent first denials may each add a limiter. The overall limit still applies to them.
+		limiter = rate.NewLimiter(rate.Every(time.Minute), workloadBurst)
+		r.workloads.Add(workloadKey(request), limiter)
 	}
-	return own.AllowN(r.clock.Now(), 1) && r.overall.AllowN(r.clock.Now(), 1)
+	return limiter.AllowN(r.clock.Now(), 1) && r.overall.AllowN(r.clock.Now(), 1)
 }

@@ -18,20 +18,20 @@ func TestOnlyARealDenialRecordsAnEvent(t *testing.T) {
 	const event = "Warning RestartRefused refused a restart by alice: KickPolicy nightly decides when this workload restarts. " +
 		"To request a restart, run: kubectl kick restart deployment/web -n shop"
 	for name, tc := range map[string]struct {
-		edit  func(*admission.Request)
-		sight error
-		want  string
+		edit     func(*admission.Request)
+		watchErr error
+		want     string
 	}{
-		"a refusal":          {func(*admission.Request) {}, nil, event},
+		"a denial":           {func(*admission.Request) {}, nil, event},
 		"a dry run":          {func(r *admission.Request) { r.DryRun = new(true) }, nil, ""},
 		"an exempt user":     {func(r *admission.Request) { r.UserInfo.Username = "root" }, nil, ""},
-		"KICK fails to read": {func(*admission.Request) {}, errors.New("blind"), ""},
+		"KICK fails to read": {func(*admission.Request) {}, errors.New("watches are down"), ""},
 	} {
 		g := newGuard(t, interceptor.Funcs{}, managingPolicy())
 		recorder := events.NewFakeRecorder(1)
 		request := restart(t)
 		tc.edit(&request)
-		handler := failurePolicyHandler{next: g, checkWatches: func() error { return tc.sight }, onDenied: newDenialRecorder(recorder, g.clock).record}
+		handler := failurePolicyHandler{next: g, checkWatches: func() error { return tc.watchErr }, onDenied: newDenialRecorder(recorder, g.clock).record}
 		handler.Handle(context.WithValue(t.Context(), writerKey{}, httptest.NewRecorder()), request)
 		close(recorder.Events)
 		if got := <-recorder.Events; got != tc.want {

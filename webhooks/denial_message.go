@@ -11,12 +11,12 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// workloadKey names the workload of a write.
+// workloadKey returns the key of the workload in an admission request.
 func workloadKey(request admission.Request) workload.Key {
 	return workload.Key{Namespace: request.Namespace, Kind: v1alpha1.WorkloadKind(request.Kind.Kind), Name: request.Name}
 }
 
-// pluginCommand is a command of the plugin for a workload. It ends a message, so that people can copy it.
+// pluginCommand returns a kubectl kick command for a workload. Put it at the end of a message, so that it is easy to copy.
 func pluginCommand(verb string, target workload.Key) string {
 	return fmt.Sprintf("kubectl kick %s %s -n %s", verb, target.ID(), target.Namespace)
 }
@@ -33,34 +33,35 @@ func policyDisplayName(p policy.Policy) string {
 	}
 }
 
-// denialMessage says why the guard objects to a restart. The command that asks KICK has to follow.
-func denialMessage(of guardResult) string {
-	fromManifest := of.rule == ruleDeclared || of.isDeploy
+// denialMessage says why the webhook denies a restart or warns about it. The caller appends the command that requests a manual restart.
+func denialMessage(result guardResult) string {
+	fromManifest := result.rule == ruleDeclared || result.isDeploy
+	name := policyDisplayName(result.policy)
 	switch {
-	case of.rule == ruleTemplateOnly:
+	case result.rule == ruleTemplateOnly:
 		return "the restart is allowed, because no policy blocks direct restarts of that workload"
-	case of.rule == ruleScheduled:
-		return policyDisplayName(of.policy) + " decides when this workload restarts, so you cannot schedule a restart with a spec.restartAt in the " +
+	case result.rule == ruleScheduled:
+		return name + " decides when this workload restarts, so you cannot schedule a restart with a spec.restartAt in the " +
 			"future. When you want the restart, run:"
-	case of.field == workload.RestartAt && fromManifest:
-		return policyDisplayName(of.policy) + " decides when this workload restarts, but this manifest would restart it with a new spec.restartAt. " +
+	case result.field == workload.RestartAt && fromManifest:
+		return name + " decides when this workload restarts, but this manifest would restart it with a new spec.restartAt. " +
 			"Remove that field from the manifest. For a restart, run:"
-	case of.field == registration.RancherAnnotation && fromManifest:
-		return policyDisplayName(of.policy) + " decides when this workload restarts, but this manifest would restart it with a new " +
-			string(of.field) + ". Remove that annotation from the manifest. For a restart, run:"
-	case of.field == registration.RancherAnnotation && of.action == deny:
-		return policyDisplayName(of.policy) + " decides when this workload restarts, but a new " + string(of.field) +
+	case result.field == registration.RancherAnnotation && fromManifest:
+		return name + " decides when this workload restarts, but this manifest would restart it with a new " +
+			string(result.field) + ". Remove that annotation from the manifest. For a restart, run:"
+	case result.field == registration.RancherAnnotation && result.action == deny:
+		return name + " decides when this workload restarts, but a new " + string(result.field) +
 			" annotation would restart it. To use Rancher's Redeploy, set guard: Redirect in the policy. Or run:"
-	case of.rule == ruleDeclared:
-		return policyDisplayName(of.policy) + " decides when this workload restarts, and guard: Redirect cannot handle a restartedAt annotation in a " +
+	case result.rule == ruleDeclared:
+		return name + " decides when this workload restarts, and guard: Redirect cannot handle a restartedAt annotation in a " +
 			"manifest. Remove that annotation. For a restart, run:"
-	case of.isDeploy:
-		return policyDisplayName(of.policy) + " decides when this workload restarts, but this deploy sets a new " + v1alpha1.RestartedAtAnnotation +
+	case result.isDeploy:
+		return name + " decides when this workload restarts, but this deploy sets a new " + v1alpha1.RestartedAtAnnotation +
 			". Remove that annotation from the manifest or chart. To allow such deploys, set guard: Warn in the policy; guard: Redirect " +
 			"allows those that also change the Pod template. For a restart alone, run:"
-	case of.action == deny:
-		return policyDisplayName(of.policy) + " decides when this workload restarts. To request a restart, run:"
+	case result.action == deny:
+		return name + " decides when this workload restarts. To request a restart, run:"
 	default:
-		return "this restart bypasses " + policyDisplayName(of.policy) + ". To restart when the policy allows it, use:"
+		return "this restart bypasses " + name + ". To restart when the policy allows it, use:"
 	}
 }

@@ -10,13 +10,13 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// failurePolicyHandler answers with an HTTP error if the guard reaches no verdict. The API server then applies the failure policy.
-// An error inside the review would refuse the write under any failure policy.
+// failurePolicyHandler responds with an HTTP error if the next handler could not check the request. The API server then applies the
+// failure policy. An error inside the AdmissionReview would deny the update under any failure policy.
 type failurePolicyHandler struct {
 	next admission.Handler
-	// checkWatches returns an error while this replica cannot see the cluster.
+	// checkWatches returns an error while the watches of this replica are not healthy.
 	checkWatches func() error
-	// onDenied, if set, is called for each refusal that the API server gets.
+	// onDenied, if set, is called for each denial that is sent to the API server.
 	onDenied func(ctx context.Context, request admission.Request, message string)
 }
 
@@ -31,21 +31,21 @@ func withResponseWriter(hook http.Handler) http.Handler {
 }
 
 // Handle implements admission.Handler.
-func (v failurePolicyHandler) Handle(ctx context.Context, request admission.Request) (response admission.Response) {
+func (h failurePolicyHandler) Handle(ctx context.Context, request admission.Request) (response admission.Response) {
 	checked := false
 	defer func() { // Also after a panic.
 		if !checked {
 			ctx.Value(writerKey{}).(http.ResponseWriter).WriteHeader(http.StatusInternalServerError)
 		}
 	}()
-	response = v.next.Handle(ctx, request)
+	response = h.next.Handle(ctx, request)
 	if admissionResultOf(response) == report.AdmissionDenied || len(response.Patches) > 0 {
-		if err := v.checkWatches(); err != nil { // Either answer sends people to KICK, which could do nothing for them.
+		if err := h.checkWatches(); err != nil { // A denial and a redirect both rely on KICK, which could not run the restart.
 			response = admission.Errored(http.StatusServiceUnavailable, fmt.Errorf("KICK has no current view of the cluster: %w", err))
 		}
 	}
-	if v.onDenied != nil && admissionResultOf(response) == report.AdmissionDenied {
-		v.onDenied(ctx, request, response.Result.Message)
+	if h.onDenied != nil && admissionResultOf(response) == report.AdmissionDenied {
+		h.onDenied(ctx, request, response.Result.Message)
 	}
 	checked = admissionResultOf(response) != report.AdmissionFailed
 	return response

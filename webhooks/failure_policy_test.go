@@ -16,47 +16,49 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
-// Without a verdict the failure policy decides. The API server applies it on an HTTP error.
+// If the webhook cannot check an update, the failure policy decides. The API server applies that policy on an HTTP error.
 func TestTheGuardDeniesOnlyWhatItHasChecked(t *testing.T) {
-	away := errors.New("the API server is away")
-	unreadable := interceptor.Funcs{List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error { return away }}
+	unavailable := errors.New("the API server is unavailable")
+	unreadable := interceptor.Funcs{List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
+		return unavailable
+	}}
 	broken := interceptor.Funcs{List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error { panic("a bug") }}
 	for name, tc := range map[string]struct {
-		cluster interceptor.Funcs
-		blind   error
-		user    string
-		status  int
-		allowed bool
+		cluster  interceptor.Funcs
+		watchErr error
+		user     string
+		status   int
+		allowed  bool
 	}{
-		"a restart by somebody":                     {interceptor.Funcs{}, nil, "alice", http.StatusOK, false},
-		"a restart by who is exempt":                {interceptor.Funcs{}, nil, "root", http.StatusOK, true},
-		"a restart that KICK could not make up for": {interceptor.Funcs{}, away, "alice", http.StatusInternalServerError, false},
-		"a restart that passes anyway":              {interceptor.Funcs{}, away, "root", http.StatusOK, true},
-		"policies that cannot be read":              {unreadable, nil, "alice", http.StatusInternalServerError, false},
-		"a panic":                                   {broken, nil, "alice", http.StatusInternalServerError, false},
+		"a restart by somebody":                   {interceptor.Funcs{}, nil, "alice", http.StatusOK, false},
+		"a restart by who is exempt":              {interceptor.Funcs{}, nil, "root", http.StatusOK, true},
+		"a restart that KICK could not run later": {interceptor.Funcs{}, unavailable, "alice", http.StatusInternalServerError, false},
+		"a restart that is allowed anyway":        {interceptor.Funcs{}, unavailable, "root", http.StatusOK, true},
+		"policies that cannot be read":            {unreadable, nil, "alice", http.StatusInternalServerError, false},
+		"a panic":                                 {broken, nil, "alice", http.StatusInternalServerError, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			request := restart(t)
 			request.UserInfo.Username = tc.user
-			question, err := json.Marshal(admissionv1.AdmissionReview{
+			body, err := json.Marshal(admissionv1.AdmissionReview{
 				TypeMeta: metav1.TypeMeta{APIVersion: "admission.k8s.io/v1", Kind: "AdmissionReview"}, Request: &request.AdmissionRequest,
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
 			hook := withResponseWriter(&admission.Webhook{Handler: failurePolicyHandler{
-				next: newGuard(t, tc.cluster, managingPolicy()), checkWatches: func() error { return tc.blind },
+				next: newGuard(t, tc.cluster, managingPolicy()), checkWatches: func() error { return tc.watchErr },
 			}})
-			answer := httptest.NewRecorder()
-			post := httptest.NewRequest(http.MethodPost, guardPath, bytes.NewReader(question))
+			recorder := httptest.NewRecorder()
+			post := httptest.NewRequest(http.MethodPost, guardPath, bytes.NewReader(body))
 			post.Header.Set("Content-Type", "application/json")
-			hook.ServeHTTP(answer, post)
-			if answer.Code != tc.status {
-				t.Errorf("the status is %d, want %d: %s", answer.Code, tc.status, answer.Body)
+			hook.ServeHTTP(recorder, post)
+			if recorder.Code != tc.status {
+				t.Errorf("the status is %d, want %d: %s", recorder.Code, tc.status, recorder.Body)
 			}
 			var review admissionv1.AdmissionReview
-			if err := json.Unmarshal(answer.Body.Bytes(), &review); err != nil || review.Response.Allowed != tc.allowed {
-				t.Errorf("%v: the answer is %s, want allowed: %t", err, answer.Body, tc.allowed)
+			if err := json.Unmarshal(recorder.Body.Bytes(), &review); err != nil || review.Response.Allowed != tc.allowed {
+				t.Errorf("%v: the answer is %s, want allowed: %t", err, recorder.Body, tc.allowed)
 			}
 		})
 	}

@@ -14,29 +14,31 @@ import (
 )
 
 // freezeHint names the freeze that a requested restart would wait for, and the command for an emergency. It is empty without a freeze.
-func (g *guard) freezeHint(ctx context.Context, written admission.Request) string {
-	// The webhook has just read both without an error.
-	policies, _ := g.resolver.Policies(ctx, written.Namespace)
-	updated, _ := decodePartialWorkload(written.Object, written.Kind.Kind)
+func (g *guard) freezeHint(ctx context.Context, request admission.Request) string {
+	// The webhook has just read the policies and decoded the object without an error.
+	policies, _ := g.resolver.Policies(ctx, request.Namespace)
+	updated, _ := decodePartialWorkload(request.Object, request.Kind.Kind)
 	freeze := policy.EffectiveFor(policies, updated.policyWorkload()).FreezeAt(g.clock.Now())
 	if freeze == nil {
 		return ""
 	}
-	return freeze.Cause + ", so the restart has to wait; " + freeze.EmergencyHint(emergencyTarget(written)+" -n "+written.Namespace)
+	return freeze.Cause + ", so the restart has to wait; " + freeze.EmergencyHint(emergencyTarget(request)+" -n "+request.Namespace)
 }
 
-// emergencyTarget is the Secret of the written workload, a placeholder if it has several, and the workload itself if it has none.
-func emergencyTarget(written admission.Request) string {
+// emergencyTarget is the Secret of the updated workload, a placeholder if the workload has several Secrets, and the workload itself if it
+// has none.
+func emergencyTarget(request admission.Request) string {
 	var object struct {
 		Spec struct {
 			Template corev1.PodTemplateSpec `json:"template"`
 		} `json:"spec"`
 	}
-	_ = json.Unmarshal(written.Object.Raw, &object) // An unreadable template names no Secret.
-	secrets := slices.DeleteFunc(sourceref.Extract(&object.Spec.Template.Spec), func(r sourceref.Reference) bool { return r.Kind != v1alpha1.Secret })
+	_ = json.Unmarshal(request.Object.Raw, &object) // An unreadable template names no Secret.
+	references := sourceref.Extract(&object.Spec.Template.Spec)
+	secrets := slices.DeleteFunc(references, func(r sourceref.Reference) bool { return r.Kind != v1alpha1.Secret })
 	switch len(secrets) {
 	case 0:
-		return workloadKey(written).ID().String()
+		return workloadKey(request).ID().String()
 	case 1:
 		return secrets[0].AnnotationEntry()
 	default:

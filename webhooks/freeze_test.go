@@ -23,16 +23,16 @@ func TestNoKickPolicyLetsADirectRestartBypassAFreeze(t *testing.T) {
 		for _, spec := range []v1alpha1.KickPolicySpec{{}, {DryRun: true}, {Suspend: true}, {DryRun: true, Suspend: true}} {
 			spec.Guard = guard
 			own := parse(t, &v1alpha1.KickPolicy{Spec: spec})
-			passes := func(policies ...policy.Policy) bool { // as when the redirector has failed
+			allowed := func(policies ...policy.Policy) bool { // as when the redirector has failed
 				guards := policy.GuardPolicies(policies, deploymentWith(nil), deploymentWith(nil), noon)
 				return toResponse(checkUpdate(workloadUpdate{updated: new("now"), stampIsNow: true, guards: guards}), admission.Request{}).Allowed
 			}
 			plain := freezeUntil("2999", true)
 			full := freezeUntil("2999", false)
-			if passes(own, plain) || passes(own, full) {
-				t.Errorf("a stamp passes the freeze beside %+v", spec)
+			if allowed(own, plain) || allowed(own, full) {
+				t.Errorf("a direct restart bypasses the freeze beside %+v", spec)
 			}
-			if over := freezeUntil("2000", true); passes(own, over) != passes(own) {
+			if ended := freezeUntil("2000", true); allowed(own, ended) != allowed(own) {
 				t.Errorf("a plain freeze that is over changes the guard of %+v", spec)
 			}
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// No policy causes a panic. Every fault has a path and a message, and the core can parse every admitted policy.
+// No policy causes a panic. Every error has a path and a message, and the core can parse every admitted policy.
 func FuzzKickPolicyValidator(f *testing.F) {
 	f.Add([]byte(`{"spec": {"discovery": {"workloadSelector": {"matchLabels": {"app": "web"}}}}}`))
 	resolver := newGuard(f, interceptor.Funcs{}, deploymentWithStamp(nil)).resolver
@@ -29,25 +29,26 @@ func FuzzKickPolicyValidator(f *testing.F) {
 		errs := validatePolicy(&checked)
 		for _, fieldErr := range errs {
 			if fieldErr.Field == "" || fieldErr.Error() == "" {
-				t.Errorf("a fault without a place or a sentence: %#v", fieldErr)
+				t.Errorf("an error without a path or a message: %#v", fieldErr)
 			}
 		}
 		if added := addedErrors(errs, validatePolicy(checked.DeepCopy())); len(added) > 0 {
 			t.Errorf("an update that changes nothing brings %v", added)
 		}
 		parsed, _ := policy.Parse(&checked)
-		if admitted := len(errs) == 0; admitted && (!parsed.SelectorsValid || parsed.Schedule.Invalid()) {
+		usable := parsed.SelectorsValid && !parsed.Schedule.Invalid()
+		if len(errs) == 0 && !usable {
 			t.Errorf("admitted, and not understood: %+v", parsed)
 		}
 		for _, line := range policywarning.InCluster(t.Context(), resolver, &checked, noon, func(workload.Key) bool { return true }) {
 			if line == "" || strings.Contains(line, "\n") {
-				t.Errorf("advice %q", line)
+				t.Errorf("warning %q", line)
 			}
 		}
 	})
 }
 
-// An independent statement of what the guard refuses.
+// An independent statement of what the webhook denies.
 func FuzzGuardJudge(f *testing.F) {
 	f.Add("", "", "", uint8(0), uint8(0))
 	f.Add("1", "2", "0,1", uint8(0b11), uint8(0b1000))
@@ -62,7 +63,8 @@ func FuzzGuardJudge(f *testing.F) {
 		w.guards = guardsFrom(guards)
 		got := checkUpdate(w)
 
-		set := w.updated != nil && (w.old == nil || *w.old != *w.updated)
+		unchanged := w.old != nil && old == updated
+		set := w.updated != nil && !unchanged
 		enforced := slices.ContainsFunc(w.guards, func(g policy.Policy) bool {
 			return g.Guard != v1alpha1.GuardWarn && g.Guard != v1alpha1.GuardOff && !g.DryRun
 		})
@@ -82,7 +84,7 @@ func FuzzGuardJudge(f *testing.F) {
 			}
 		}
 		if again := checkUpdate(w); !reflect.DeepEqual(again, got) {
-			t.Errorf("judged %+v, then %+v", got, again)
+			t.Errorf("got %+v, then %+v", got, again)
 		}
 	})
 }
@@ -100,7 +102,7 @@ func guardsFrom(bits uint8) []policy.Policy {
 	return guards
 }
 
-// The guard answers any input, and never allows an object that it cannot decode.
+// The webhook responds to any input, and never allows an object that it cannot decode.
 func FuzzGuardHandler(f *testing.F) {
 	f.Add([]byte(`{"spec": {}}`), []byte(`{"spec": {"template": {"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": "1"}}}}}`), "alice")
 	for _, text := range malformed {

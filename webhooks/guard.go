@@ -20,22 +20,23 @@ import (
 // +kubebuilder:webhook:path=/guard-restarts,mutating=false,failurePolicy=ignore,sideEffects=NoneOnDryRun,groups=apps,resources=deployments;statefulsets;daemonsets,verbs=update,versions=v1,name=guard.kick.dev,admissionReviewVersions=v1,timeoutSeconds=2,matchPolicy=Equivalent
 // +kubebuilder:webhook:path=/guard-restarts,mutating=false,failurePolicy=ignore,sideEffects=NoneOnDryRun,groups=apps,resources=deployments;statefulsets;daemonsets,verbs=update,versions=v1,name=rollback.kick.dev,admissionReviewVersions=v1,timeoutSeconds=2,matchPolicy=Equivalent
 
-// guardPath is where the API server finds the guard.
+// guardPath is the URL path of the validating webhook for restarts.
 const guardPath = "/guard-restarts"
 
-// The audit annotations of the guard; the API server puts the name of the webhook in front.
+// The audit annotations of the webhook. The API server prefixes them with the name of the webhook.
 const (
 	auditRule   = "rule"
 	auditPolicy = "policy"
 )
 
-// guard reserves restarts of managed workloads for KICK. It gathers the facts for judge and answers with the verdict.
+// guard is the validating webhook that implements spec.guard: it reserves restarts of managed workloads for KICK. It collects the facts
+// for checkUpdate and responds with the result.
 type guard struct {
 	// decoder decodes a whole workload, which is needed only to read its revisions.
 	decoder admission.Decoder
 	// resolver reads policies from the cache, and revisions from the API server.
 	resolver *facts.Resolver
-	// ledger has the key of the signatures.
+	// ledger provides the key for the signatures.
 	ledger ledger.LiveReader
 	clock  Clock
 	// account is the user name of KICK's own service account.
@@ -45,7 +46,7 @@ type guard struct {
 
 // Exemptions names the users who may restart managed workloads directly.
 type Exemptions struct {
-	// Users by their exact names, and members of Groups.
+	// Users are matched by their exact names. Groups exempt all their members.
 	Users, Groups []string
 }
 
@@ -56,20 +57,22 @@ func (e Exemptions) includes(user authenticationv1.UserInfo) bool {
 
 // Handle implements admission.Handler.
 func (g *guard) Handle(ctx context.Context, request admission.Request) admission.Response {
-	return g.review(ctx, request, func(decision guardResult, _ *stampChange) admission.Response {
-		response := toResponse(decision, request)
+	return g.review(ctx, request, func(result guardResult, _ *stampChange) admission.Response {
+		response := toResponse(result, request)
 		if response.Allowed {
 			return response
 		}
-		if advice := g.freezeHint(ctx, request); advice != "" {
-			response.Result.Message += "\n" + advice
+		if hint := g.freezeHint(ctx, request); hint != "" {
+			response.Result.Message += "\n" + hint
 		}
 		return response
 	})
 }
 
-// review judges a write and passes the verdict to respond. The edit may be nil for a write that is allowed.
-func (g *guard) review(ctx context.Context, request admission.Request, respond func(guardResult, *stampChange) admission.Response) admission.Response {
+// review checks an update and passes the result to respond. The stampChange may be nil for an update that is allowed.
+func (g *guard) review(
+	ctx context.Context, request admission.Request, respond func(guardResult, *stampChange) admission.Response,
+) admission.Response {
 	if request.Operation != admissionv1.Update || request.SubResource != "" {
 		return admission.Allowed("")
 	}
@@ -85,88 +88,91 @@ func (g *guard) review(ctx context.Context, request admission.Request, respond f
 	if err != nil {
 		return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the object: %w", err))
 	}
-	checked, err := g.collectFacts(ctx, request, old, updated)
+	update, err := g.collectFacts(ctx, request, old, updated)
 	if err != nil {
 		return admission.Errored(http.StatusInternalServerError, err)
 	}
-	decision := checkUpdate(checked)
-	if decision.action == allow {
-		return respond(decision, nil)
+	result := checkUpdate(update)
+	if result.action == allow {
+		return respond(result, nil)
 	}
-	change, err := decodeStampChange(request, checked.field, *checked.updated)
+	change, err := decodeStampChange(request, update.field, *update.updated)
 	if err != nil {
 		return admission.Errored(http.StatusBadRequest, err)
 	}
-	checked.templateChanged = change.templateChanged()
-	checked.fromManifest = change.fromManifest()
-	if decision.action == readHistory {
-		if checked.stampHistory, err = g.readStampHistory(ctx, request, change); err != nil {
+	update.templateChanged = change.templateChanged()
+	update.fromManifest = change.fromManifest()
+	if result.action == readHistory {
+		if update.stampHistory, err = g.readStampHistory(ctx, request, change); err != nil {
 			return admission.Errored(http.StatusInternalServerError, err)
 		}
-		checked.historyRead = true
+		update.historyRead = true
 	}
-	if checkUpdate(checked).action != allow && checked.field.InTemplate() {
-		checked.templateUser = g.templateUserOf(ctx, request)
+	if checkUpdate(update).action != allow && update.field.InTemplate() {
+		update.templateUser = g.templateUserOf(ctx, request)
 	}
-	return respond(checkUpdate(checked), change)
+	return respond(checkUpdate(update), change)
 }
 
 // collectFacts collects the facts that need no API request.
 func (g *guard) collectFacts(ctx context.Context, request admission.Request, old, updated partialWorkload) (workloadUpdate, error) {
-	in := changedStampField(old, updated)
-	checked := workloadUpdate{
-		field: in, old: old.stamp(in), updated: updated.stamp(in),
+	field := changedStampField(old, updated)
+	update := workloadUpdate{
+		field: field, old: old.stamp(field), updated: updated.stamp(field),
 		byKICK: g.account != "" && request.UserInfo.Username == g.account,
 		exempt: g.exempt.includes(request.UserInfo),
 
 		flaggerPromotion: isFlaggerPromotion(old, updated),
-		stampIsNow:       isCurrentSecond(updated.stamp(in), g.clock.Now()),
+		stampIsNow:       isCurrentSecond(updated.stamp(field), g.clock.Now()),
 	}
-	if !in.InTemplate() { // No revision has it.
-		checked.restartAtTiming = restartAtTimingOf(old, updated, g.clock.Now())
-		checked.historyRead = true
+	if !field.InTemplate() { // Revisions do not contain spec.restartAt.
+		update.restartAtTiming = restartAtTimingOf(old, updated, g.clock.Now())
+		update.historyRead = true
 	}
 	policies, err := g.resolver.Policies(ctx, request.Namespace)
-	if err == nil && old.isFlaggerPrimary() { // A primary opts out by the annotations of its target, which the write lacks.
+	if err == nil && old.isFlaggerPrimary() { // A primary opts out by the annotations of its target, which are not in the update.
 		var primary *workload.Workload
-		if primary, err = g.resolver.Workloads.GetCached(ctx, workloadKey(request)); primary != nil {
-			joined := primary.ForPolicy()
-			policies = slices.DeleteFunc(policies, func(p policy.Policy) bool { return p.MatchesKindAndLabels(joined) && !p.SelectsWorkload(joined) })
+		primary, err = g.resolver.Workloads.GetCached(ctx, workloadKey(request))
+		if primary != nil {
+			withTarget := primary.ForPolicy()
+			policies = slices.DeleteFunc(policies, func(p policy.Policy) bool {
+				return p.MatchesKindAndLabels(withTarget) && !p.SelectsWorkload(withTarget)
+			})
 		}
 	}
-	checked.guards = policy.GuardPolicies(policies, old.policyWorkload(), updated.policyWorkload(), g.clock.Now())
-	return checked, err
+	update.guards = policy.GuardPolicies(policies, old.policyWorkload(), updated.policyWorkload(), g.clock.Now())
+	return update, err
 }
 
-// toResponse turns a verdict into an admission response.
-func toResponse(decision guardResult, request admission.Request) admission.Response {
-	if decision.action == redirect && decision.policy.DenyUnlessRedirected {
-		decision.action = deny
+// toResponse turns a result into an admission response.
+func toResponse(result guardResult, request admission.Request) admission.Response {
+	if result.action == redirect && result.policy.DenyUnlessRedirected {
+		result.action = deny
 	}
 	response := admission.Allowed("")
-	message := denialMessage(decision)
+	message := denialMessage(result)
 	target := workloadKey(request)
-	if decision.templateUser.Name != "" {
+	if result.templateUser.Name != "" {
 		message = fmt.Sprintf("%s uses this Pod template, so this restart would start a new release of %[1]s; %s",
-			decision.templateUser.ID(), message)
-		target = decision.templateUser
+			result.templateUser.ID(), message)
+		target = result.templateUser
 	}
 	switch {
-	case decision.rule == ruleTemplateOnly:
+	case result.rule == ruleTemplateOnly:
 		response = response.WithWarnings(message)
-	case decision.action == deny:
+	case result.action == deny:
 		response = admission.Denied(message + "\n  " + pluginCommand("restart", target))
-	case decision.action == warn, decision.action == redirect: // A stamp to redirect gets here only if the redirector has failed.
+	case result.action == warn, result.action == redirect: // A restart to redirect gets here only if the redirector has failed.
 		response = response.WithWarnings(message + " " + pluginCommand("restart", target))
 	}
-	return withAuditAnnotations(response, decision)
+	return withAuditAnnotations(response, result)
 }
 
-// withAuditAnnotations adds the rule and the policy of a verdict for the audit log.
-func withAuditAnnotations(response admission.Response, decision guardResult) admission.Response {
-	response.AuditAnnotations = map[string]string{auditRule: string(decision.rule)}
-	if decision.policy.Name != "" {
-		response.AuditAnnotations[auditPolicy] = decision.policy.Name
+// withAuditAnnotations adds the rule and the policy of a result for the audit log.
+func withAuditAnnotations(response admission.Response, result guardResult) admission.Response {
+	response.AuditAnnotations = map[string]string{auditRule: string(result.rule)}
+	if result.policy.Name != "" {
+		response.AuditAnnotations[auditPolicy] = result.policy.Name
 	}
 	return response
 }

@@ -12,163 +12,171 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// workloadUpdate is an update of a workload, reduced to what the guard looks at.
+// workloadUpdate holds the facts about an update of a workload that checkUpdate needs. A stamp is the value that triggers a restart: the
+// restartedAt annotation, Rancher's annotation, or spec.restartAt of an Argo Rollout.
 type workloadUpdate struct {
 	field stampField
 	restartAtTiming
-	// old and updated are the stamps before and after, nil if there is none.
+	// old and updated are the stamps before and after the update, nil if there is none.
 	old, updated *string
-	// byKICK is true if KICK is the writer. exempt is true if the writer may restart any workload.
+	// byKICK is true if KICK makes the update. exempt is true if the user may restart any workload.
 	byKICK, exempt bool
-	// stampIsNow is true if the value is the current time, as kubectl writes it. No revision carries such a value yet.
+	// stampIsNow is true if the new stamp is the current time, as kubectl writes it. No revision can have such a value yet.
 	stampIsNow bool
-	// templateChanged is true if the Pod template changes in more than the stamp. declared is true if the stamp comes from an applied manifest.
+	// templateChanged is true if the Pod template changes in more than the stamp. fromManifest is true if the stamp comes from an applied
+	// manifest.
 	templateChanged, fromManifest bool
 	// flaggerPromotion is true if Flagger copies the template of its target to the primary.
 	flaggerPromotion bool
 	// guards are the policies that select the workload.
 	guards []policy.Policy
-	// past is read only where the verdict depends on it.
+	// stampHistory is read only if the result depends on it.
 	stampHistory
 	historyRead bool
-	// templateUser is looked up only for a foreign restart. It is nil if the workload runs its own template.
+	// templateUser is looked up only for a direct restart. It is nil if the workload runs its own Pod template.
 	templateUser *templateUser
 }
 
-// rule names the reason of a verdict.
+// rule is the reason for a result.
 type rule string
 
-// The rules, in the order in which they are asked.
+// The rules, in the order in which they are checked.
 const (
 	// ruleUnchanged: the stamp keeps its value.
 	ruleUnchanged rule = "Unchanged"
 	// ruleRemoved: the stamp is removed, as when a manifest without it replaces the workload.
 	ruleRemoved rule = "Removed"
-	// ruleOwnAccount: it is KICK's stamp.
+	// ruleOwnAccount: KICK sets the stamp.
 	ruleOwnAccount rule = "OwnAccount"
-	// ruleExempt: the writer is listed by --guard-exempt-users or --guard-exempt-groups.
+	// ruleExempt: the user is listed in --guard-exempt-users or --guard-exempt-groups.
 	ruleExempt rule = "Exempt"
-	// ruleNotGuarded: no policy manages the workload, or the guard is Off.
+	// ruleNotGuarded: no policy manages the workload, or the guard mode is Off.
 	ruleNotGuarded rule = "NotGuarded"
-	// ruleEarlier: the restartAt of a Rollout goes back to a date that was due already, as when a manifest holds an old one.
+	// ruleEarlier: restartAt of an Argo Rollout goes back to a time that was already due, as when a manifest contains an old value.
 	ruleEarlier rule = "Earlier"
-	// rulePromoted: Flagger has written the copies of the sources already, so a refusal would leave the old template on new content.
+	// rulePromoted: Flagger has already written the copies of the sources, so a denial would leave the old template with new content.
 	rulePromoted rule = "Promoted"
-	// ruleKnownRevision: a revision of the workload carries the value; this is how a rollback writes.
+	// ruleKnownRevision: a revision of the workload has the value, as in a rollback.
 	ruleKnownRevision rule = "KnownRevision"
-	// ruleDisplaced: KICK has overwritten the value on this workload, and a manifest that still holds it is applied again.
+	// ruleDisplaced: KICK has overwritten the value on this workload, and a manifest that still contains the value is applied again.
 	ruleDisplaced rule = "Displaced"
-	// ruleCopied: a new template brings a stamp of KICK's along, as when a tool promotes a canary.
+	// ruleCopied: a new template includes a stamp that KICK wrote, as when a tool promotes a canary.
 	ruleCopied rule = "Copied"
-	// ruleNewTemplate: the write replaces the Pods even without its stamp.
+	// ruleNewTemplate: the update replaces the Pods even without its stamp.
 	ruleNewTemplate rule = "NewTemplate"
-	// ruleDeclared: under Redirect, a manifest holds the stamp. Without the stamp the workload would differ from its manifest for good.
+	// ruleDeclared: under Redirect, the stamp is in a manifest. Without the stamp, the workload would always differ from its manifest.
 	ruleDeclared rule = "Declared"
-	// ruleScheduled: under Redirect, restartAt lies in the future. KICK would restart sooner than the writer has asked.
+	// ruleScheduled: under Redirect, restartAt is in the future. KICK would restart sooner than the user has asked.
 	ruleScheduled rule = "Scheduled"
-	// ruleTemplateOnly: another workload runs the template, and no policy guards that one.
+	// ruleTemplateOnly: another workload runs the Pod template, and no policy guards that other workload.
 	ruleTemplateOnly rule = "TemplateOnly"
-	// ruleForeignRestart: none of the above. Somebody restarts a workload that KICK manages.
+	// ruleForeignRestart: none of the above. A user or tool directly restarts a workload that KICK manages.
 	ruleForeignRestart rule = "ForeignRestart"
 )
 
-// action is the guard's action on a write.
+// action is what the webhooks do with an update.
 type action int
 
 const (
 	allow action = iota
 	warn
 	deny
-	// redirect replaces the stamp by a wish.
+	// redirect replaces the stamp with the annotation of a redirected restart.
 	redirect
-	// keepOwnStamp leaves KICK's stamp in place of the value that it has displaced.
+	// keepOwnStamp keeps KICK's stamp, and drops the value that KICK has overwritten before.
 	keepOwnStamp
-	// readHistory asks the caller to read the history and call judge again.
+	// readHistory asks the caller to read the stampHistory and call checkUpdate again.
 	readHistory
 )
 
-// guardResult is the answer to a write, with the rule and the policy behind it.
+// guardResult is the action for an update, with the rule and the policy that decided it.
 type guardResult struct {
 	action action
 	rule   rule
 	policy policy.Policy
-	// isDeploy is true if a refused write is more than a restart: it applies a manifest or changes the Pod template.
+	// isDeploy is true if a denied update is more than a restart: it applies a manifest or changes the Pod template.
 	isDeploy bool
-	// field is where the stamp of a foreign restart stands.
+	// field is the field that contains the stamp of a direct restart.
 	field stampField
-	// templateUser is the workload to restart instead of the written one, if any.
+	// templateUser is the workload to restart instead of the updated workload, if any.
 	templateUser workload.Key
 }
 
 // checkUpdate applies the rules to an update of a workload.
-func checkUpdate(w workloadUpdate) guardResult {
-	strictest, guarded := policy.StrictestGuard(w.guards)
+func checkUpdate(u workloadUpdate) guardResult {
+	strictest, guarded := policy.StrictestGuard(u.guards)
+	onlyReapplies := u.reappliesManifest && !u.templateChanged && u.restoresOverwritten()
 	switch {
-	case ptr.Equal(w.old, w.updated):
+	case ptr.Equal(u.old, u.updated):
 		return guardResult{rule: ruleUnchanged}
-	case w.updated == nil:
+	case u.updated == nil:
 		return guardResult{rule: ruleRemoved}
-	case w.byKICK:
+	case u.byKICK:
 		return guardResult{rule: ruleOwnAccount}
-	case w.exempt:
+	case u.exempt:
 		return guardResult{rule: ruleExempt}
 	case !guarded || strictest.Guard == v1alpha1.GuardOff:
 		return guardResult{rule: ruleNotGuarded, policy: strictest}
-	case w.alreadyDue:
+	case u.alreadyDue:
 		return guardResult{rule: ruleEarlier, policy: strictest}
-	case w.flaggerPromotion:
+	case u.flaggerPromotion:
 		return guardResult{rule: rulePromoted, policy: strictest}
-	case !w.historyRead && !w.stampIsNow:
+	case !u.historyRead && !u.stampIsNow:
 		return guardResult{action: readHistory}
-	case w.reappliesManifest && !w.templateChanged && w.restoresOverwritten() && strictest.Guard != v1alpha1.GuardWarn:
+	case onlyReapplies && strictest.Guard != v1alpha1.GuardWarn:
 		return guardResult{action: keepOwnStamp, rule: ruleDisplaced, policy: strictest}
-	case slices.Contains(w.revisionStamps, *w.updated):
+	case slices.Contains(u.revisionStamps, *u.updated):
 		return guardResult{rule: ruleKnownRevision, policy: strictest}
-	case w.restoresOverwritten():
+	case u.restoresOverwritten():
 		return guardResult{rule: ruleDisplaced, policy: strictest}
-	case w.writtenByKICK && w.templateChanged:
+	case u.writtenByKICK && u.templateChanged:
 		return guardResult{rule: ruleCopied, policy: strictest}
-	case w.templateUser != nil:
-		return checkReferencedDeployment(w)
+	case u.templateUser != nil:
+		return checkReferencedDeployment(u)
 	default:
-		decision := checkDirectRestart(w, strictest)
-		decision.field = w.field
-		return decision
+		result := checkDirectRestart(u, strictest)
+		result.field = u.field
+		return result
 	}
 }
 
-// restoresOverwritten reports whether a displaced value comes back. By itself it may only take the place of KICK's stamp. That can happen once for
-// each restart by KICK, like the removal of the stamp. Otherwise two displaced values could take turns, and restart at will.
-func (w workloadUpdate) restoresOverwritten() bool {
-	return w.overwrittenBy != "" && (w.templateChanged || w.old != nil && *w.old == w.overwrittenBy)
+// restoresOverwritten reports whether a value that KICK has overwritten is written again. Without a new template, the value may only
+// replace KICK's stamp. That can happen once for each restart by KICK, like the removal of the stamp. Otherwise a user could alternate
+// between two overwritten values, and restart at any time.
+func (u workloadUpdate) restoresOverwritten() bool {
+	if u.overwrittenBy == "" {
+		return false
+	}
+	replacesOwnStamp := u.old != nil && *u.old == u.overwrittenBy
+	return u.templateChanged || replacesOwnStamp
 }
 
-// checkDirectRestart applies the deciding policy to a foreign restart.
-func checkDirectRestart(w workloadUpdate, strictest policy.Policy) guardResult {
-	// Rancher writes its annotation with ordinary edits. A policy that only restricts yields to Redirect, which allows a deploy, so it
-	// must not refuse that deploy beside a more lenient guard.
-	allowsDeploys := strictest.Guard == v1alpha1.GuardRedirect || strictest.RestrictOnly || w.field == registration.RancherAnnotation
+// checkDirectRestart applies the strictest policy to a direct restart, such as kubectl rollout restart.
+func checkDirectRestart(u workloadUpdate, strictest policy.Policy) guardResult {
+	// Rancher writes its annotation with ordinary edits. A restrict-only policy gives way to Redirect, which allows a deploy, so that
+	// policy must not deny the deploy when it is combined with a more lenient guard mode.
+	allowsDeploys := strictest.Guard == v1alpha1.GuardRedirect || strictest.RestrictOnly || u.field == registration.RancherAnnotation
 	switch {
-	case w.templateChanged && allowsDeploys:
+	case u.templateChanged && allowsDeploys:
 		return guardResult{rule: ruleNewTemplate, policy: strictest}
 	case strictest.Guard == v1alpha1.GuardWarn:
 		return guardResult{action: warn, rule: ruleForeignRestart, policy: strictest}
 	case strictest.Guard != v1alpha1.GuardRedirect:
-		return guardResult{action: deny, rule: ruleForeignRestart, policy: strictest, isDeploy: w.templateChanged || w.fromManifest}
-	case w.fromManifest:
+		return guardResult{action: deny, rule: ruleForeignRestart, policy: strictest, isDeploy: u.templateChanged || u.fromManifest}
+	case u.fromManifest:
 		return guardResult{action: deny, rule: ruleDeclared, policy: strictest}
-	case w.inFuture:
+	case u.inFuture:
 		return guardResult{action: deny, rule: ruleScheduled, policy: strictest}
 	default:
 		return guardResult{action: redirect, rule: ruleForeignRestart, policy: strictest}
 	}
 }
 
-// nowTolerance is how far a new restartedAt may lie from now. kubectl drops the fraction of a second, and clocks differ a little.
+// nowTolerance is how far a new restartedAt may differ from now. kubectl drops the fraction of a second, and clocks differ a little.
 const nowTolerance = 2 * time.Second
 
-// isCurrentSecond reports whether a value names the present moment in whole seconds, as kubectl writes it. The stamps of KICK have a
-// fraction, so that a rollback to one of them is never taken for a new restart, however soon it comes.
+// isCurrentSecond reports whether a value is the current time in whole seconds, as kubectl writes it. KICK's stamps have a fraction, so
+// that even an immediate rollback to such a stamp is never mistaken for a new restart.
 func isCurrentSecond(value *string, now time.Time) bool {
 	at, err := time.Parse(time.RFC3339Nano, ptr.Deref(value, ""))
 	return err == nil && at.Nanosecond() == 0 && now.Sub(at).Abs() <= nowTolerance

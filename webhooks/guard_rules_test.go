@@ -28,7 +28,7 @@ func suspended(g *policy.Policy) { g.Suspended = true }
 
 func dry(g *policy.Policy) { g.DryRun = true }
 
-// directRestart is a foreign restart of a managed workload; each row changes one thing about it.
+// directRestart is a direct restart of a managed workload; each row changes one thing about it.
 func directRestart(edit func(*workloadUpdate)) workloadUpdate {
 	w := workloadUpdate{
 		old: new("1"), updated: new("2"), guards: []policy.Policy{enforcingPolicy("web")},
@@ -53,11 +53,11 @@ func TestIsCurrentSecond(t *testing.T) {
 		"":                               false,
 	} {
 		if got := isCurrentSecond(&value, now); got != want {
-			t.Errorf("%q is of this moment: %v, want %v", value, got, want)
+			t.Errorf("%q is the current second: %v, want %v", value, got, want)
 		}
 	}
 	if isCurrentSecond(nil, now) {
-		t.Error("no value is of this moment")
+		t.Error("no value is the current second")
 	}
 }
 
@@ -67,11 +67,11 @@ func TestTheGuardDeniesDirectRestartsAndNothingElse(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		edit   func(*workloadUpdate)
-		effect action
+		action action
 		rule   rule
 		policy string
 	}{
-		"a foreign restart":          {func(*workloadUpdate) {}, deny, ruleForeignRestart, "web"},
+		"a direct restart":           {func(*workloadUpdate) {}, deny, ruleForeignRestart, "web"},
 		"a first value":              {func(w *workloadUpdate) { w.old = nil }, deny, ruleForeignRestart, "web"},
 		"a value from an empty one":  {func(w *workloadUpdate) { w.old = new("") }, deny, ruleForeignRestart, "web"},
 		"an empty value":             {func(w *workloadUpdate) { w.updated = new("") }, deny, ruleForeignRestart, "web"},
@@ -85,7 +85,7 @@ func TestTheGuardDeniesDirectRestartsAndNothingElse(t *testing.T) {
 		"the value removed":    {func(w *workloadUpdate) { w.updated = nil }, allow, ruleRemoved, ""},
 		"an earlier value":     {func(w *workloadUpdate) { w.updated = new("0") }, allow, ruleKnownRevision, "web"},
 		"history not read yet": {func(w *workloadUpdate) { w.historyRead = false }, readHistory, "", ""},
-		"a value of this moment": {func(w *workloadUpdate) {
+		"a value of the current second": {func(w *workloadUpdate) {
 			w.historyRead = false
 			w.stampIsNow = true
 		}, deny, ruleForeignRestart, "web"},
@@ -101,9 +101,9 @@ func TestTheGuardDeniesDirectRestartsAndNothingElse(t *testing.T) {
 		"a guard that warns":                        {guards(with(enforcingPolicy("web"), mode(v1alpha1.GuardWarn))), warn, ruleForeignRestart, "web"},
 		"a guard without a mode":                    {guards(with(enforcingPolicy("web"), mode(""))), deny, ruleForeignRestart, "web"},
 		"a guard of a mode yet to be":               {guards(with(enforcingPolicy("web"), mode("Maybe"))), deny, ruleForeignRestart, "web"},
-		"a warning beside a refusal":                {guards(with(enforcingPolicy("a"), mode(v1alpha1.GuardWarn)), enforcingPolicy("b")), deny, ruleForeignRestart, "b"},
+		"a warning beside a denial":                 {guards(with(enforcingPolicy("a"), mode(v1alpha1.GuardWarn)), enforcingPolicy("b")), deny, ruleForeignRestart, "b"},
 		"a warning beside a guard that is off":      {guards(with(enforcingPolicy("a"), mode(v1alpha1.GuardOff)), with(enforcingPolicy("b"), mode(v1alpha1.GuardWarn))), warn, ruleForeignRestart, "b"},
-		"two refusals":                              {guards(enforcingPolicy("b"), enforcingPolicy("a")), deny, ruleForeignRestart, "a"},
+		"two denials":                               {guards(enforcingPolicy("b"), enforcingPolicy("a")), deny, ruleForeignRestart, "a"},
 		"a suspended policy":                        {guards(with(enforcingPolicy("web"), suspended)), deny, ruleForeignRestart, "web"},
 		"a suspended policy beside one that is off": {guards(with(enforcingPolicy("a"), suspended), with(enforcingPolicy("b"), mode(v1alpha1.GuardOff))), allow, ruleNotGuarded, "b"},
 		"a dry policy":                              {guards(with(enforcingPolicy("web"), dry)), warn, ruleForeignRestart, "web"},
@@ -113,8 +113,8 @@ func TestTheGuardDeniesDirectRestartsAndNothingElse(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := checkUpdate(directRestart(tc.edit))
-			if got.action != tc.effect || got.rule != tc.rule || got.policy.Name != tc.policy {
-				t.Errorf("effect %d by %q of policy %q, want %d by %q of %q", got.action, got.rule, got.policy.Name, tc.effect, tc.rule, tc.policy)
+			if got.action != tc.action || got.rule != tc.rule || got.policy.Name != tc.policy {
+				t.Errorf("action %d by %q of policy %q, want %d by %q of %q", got.action, got.rule, got.policy.Name, tc.action, tc.rule, tc.policy)
 			}
 		})
 	}

@@ -40,7 +40,7 @@ func testScheme(t testing.TB) *runtime.Scheme {
 	return scheme
 }
 
-// newGuard is a guard of a cluster that holds the objects.
+// newGuard returns the webhook for a fake cluster with the objects.
 func newGuard(t testing.TB, funcs interceptor.Funcs, objects ...client.Object) *guard {
 	t.Helper()
 	scheme := testScheme(t)
@@ -109,7 +109,7 @@ func encode(t testing.TB, object any) runtime.RawExtension {
 	return runtime.RawExtension{Raw: raw}
 }
 
-// update is a request to write a workload, by alice.
+// update is an admission request in which alice updates a workload.
 func update(t testing.TB, old, updated client.Object) admission.Request {
 	t.Helper()
 	return admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
@@ -132,14 +132,14 @@ func TestTheGuardRespondsToDirectRestarts(t *testing.T) {
 		allowed bool
 		rule    rule
 	}{
-		"alice restarts":                {func(*admission.Request) {}, false, ruleForeignRestart},
-		"as a dry run":                  {func(r *admission.Request) { r.DryRun = new(true) }, false, ruleForeignRestart},
-		"KICK stamps":                   {func(r *admission.Request) { r.UserInfo.Username = "system:serviceaccount:kick-system:kick" }, true, ruleOwnAccount},
-		"a namesake of KICK restarts":   {func(r *admission.Request) { r.UserInfo.Username = "system:serviceaccount:other:kick" }, false, ruleForeignRestart},
-		"an exempt user restarts":       {func(r *admission.Request) { r.UserInfo.Username = "root" }, true, ruleExempt},
-		"one of an exempt group does":   {func(r *admission.Request) { r.UserInfo.Groups = []string{"a", "on-call"} }, true, ruleExempt},
-		"a user called like that group": {func(r *admission.Request) { r.UserInfo.Username = "on-call" }, false, ruleForeignRestart},
-		"in another namespace":          {func(r *admission.Request) { r.Namespace = "other" }, true, ruleNotGuarded},
+		"alice restarts":                        {func(*admission.Request) {}, false, ruleForeignRestart},
+		"as a dry run":                          {func(r *admission.Request) { r.DryRun = new(true) }, false, ruleForeignRestart},
+		"KICK restarts":                         {func(r *admission.Request) { r.UserInfo.Username = "system:serviceaccount:kick-system:kick" }, true, ruleOwnAccount},
+		"an account named like KICK's restarts": {func(r *admission.Request) { r.UserInfo.Username = "system:serviceaccount:other:kick" }, false, ruleForeignRestart},
+		"an exempt user restarts":               {func(r *admission.Request) { r.UserInfo.Username = "root" }, true, ruleExempt},
+		"one of an exempt group does":           {func(r *admission.Request) { r.UserInfo.Groups = []string{"a", "on-call"} }, true, ruleExempt},
+		"a user called like that group":         {func(r *admission.Request) { r.UserInfo.Username = "on-call" }, false, ruleForeignRestart},
+		"in another namespace":                  {func(r *admission.Request) { r.Namespace = "other" }, true, ruleNotGuarded},
 		"the label goes in the same write": {func(r *admission.Request) {
 			bare := deploymentWithStamp(new("now"))
 			bare.Labels = nil
@@ -161,7 +161,10 @@ func TestTheGuardRespondsToDirectRestarts(t *testing.T) {
 			if response.Allowed != tc.allowed || response.AuditAnnotations["rule"] != string(tc.rule) {
 				t.Errorf("allowed %v by %q, want %v by %q: %v", response.Allowed, response.AuditAnnotations["rule"], tc.allowed, tc.rule, response.Result)
 			}
-			if !response.Allowed && (response.AuditAnnotations["policy"] != "nightly" || !strings.Contains(response.Result.Message, "KickPolicy nightly")) {
+			if response.Allowed {
+				return
+			}
+			if response.AuditAnnotations["policy"] != "nightly" || !strings.Contains(response.Result.Message, "KickPolicy nightly") {
 				t.Errorf("the policy is not named: %v, %v", response.AuditAnnotations, response.Result)
 			}
 		})
@@ -174,7 +177,7 @@ func TestTheGuardLeavesKICKsOwnNamespaceAlone(t *testing.T) {
 	request := restart(t)
 	request.Namespace = "kick-system"
 	if response := newGuard(t, interceptor.Funcs{}, policy).Handle(t.Context(), request); !response.Allowed {
-		t.Errorf("refused: %v", response.Result)
+		t.Errorf("denied: %v", response.Result)
 	}
 }
 
@@ -230,13 +233,13 @@ func TestAWorkloadMayGoBackToItsOwnRevisionsOnly(t *testing.T) {
 	}
 }
 
-// Nothing is asked of the API server where the verdict does not depend on it.
+// The webhook sends no API request unless the result depends on it.
 func TestHistoryIsReadOnlyWhenTheResultDependsOnIt(t *testing.T) {
 	for name, tc := range map[string]struct {
 		edit func(*admission.Request)
 		want int
 	}{
-		"a foreign restart": {func(*admission.Request) {}, 1},
+		"a direct restart":  {func(*admission.Request) {}, 1},
 		"an exempt restart": {func(r *admission.Request) { r.UserInfo.Username = "root" }, 0},
 		"an unmanaged one":  {func(r *admission.Request) { r.Namespace = "other" }, 0},
 		"a removal":         {func(r *admission.Request) { r.Object, r.OldObject = r.OldObject, r.Object }, 0},
@@ -252,19 +255,20 @@ func TestHistoryIsReadOnlyWhenTheResultDependsOnIt(t *testing.T) {
 			}}, managingPolicy())
 			request := restart(t)
 			tc.edit(&request)
-			if g.Handle(t.Context(), request); reads != tc.want {
+			g.Handle(t.Context(), request)
+			if reads != tc.want {
 				t.Errorf("%d reads, want %d", reads, tc.want)
 			}
 		})
 	}
 }
 
-// A write that the guard cannot judge gets an error, not a verdict.
+// An update that the webhook cannot check gets an error, and is neither allowed nor denied.
 func TestTheGuardReturnsAnErrorForWhatItCannotCheck(t *testing.T) {
 	broken := errors.New("no API server")
 	for name, fails := range map[string]func(client.ObjectList) bool{
-		"policies cannot be read":  func(list client.ObjectList) bool { _, is := list.(*v1alpha1.KickPolicyList); return is },
-		"revisions cannot be read": func(list client.ObjectList) bool { _, is := list.(*appsv1.ReplicaSetList); return is },
+		"policies cannot be read":  func(list client.ObjectList) bool { _, ok := list.(*v1alpha1.KickPolicyList); return ok },
+		"revisions cannot be read": func(list client.ObjectList) bool { _, ok := list.(*appsv1.ReplicaSetList); return ok },
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newGuard(t, interceptor.Funcs{List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, o ...client.ListOption) error {
@@ -322,12 +326,12 @@ func TestMalformedObjectsAreABadRequestAndNoPanic(t *testing.T) {
 		"null":        `null`,
 		"a null spec": `{"apiVersion": "apps/v1", "kind": "Deployment", "spec": null}`,
 	} {
-		t.Run(name+" is no fault", func(t *testing.T) {
+		t.Run(name+" is not an error", func(t *testing.T) {
 			request := restart(t)
 			request.Object = runtime.RawExtension{Raw: []byte(text)}
 			request.OldObject = request.Object
 			if response := g.Handle(t.Context(), request); !response.Allowed {
-				t.Errorf("refused: %v", response.Result)
+				t.Errorf("denied: %v", response.Result)
 			}
 		})
 	}

@@ -21,26 +21,26 @@ import (
 
 // +kubebuilder:webhook:path=/validate-kick-dev-v1alpha1-kickpolicy,mutating=false,failurePolicy=fail,sideEffects=None,groups=kick.dev,resources=kickpolicies;clusterkickpolicies,verbs=create;update,versions=v1alpha1,name=kickpolicy.kick.dev,admissionReviewVersions=v1,timeoutSeconds=5,matchPolicy=Equivalent
 
-// kickPolicyPath is where the API server finds the validator of policies.
+// kickPolicyPath is the URL path of the validating webhook for policies.
 const kickPolicyPath = "/validate-kick-dev-v1alpha1-kickpolicy"
 
-// policyValidator refuses invalid policies of one kind and warns of questionable ones.
+// policyValidator denies invalid policies of one kind, and warns about settings that are probably unintended.
 type policyValidator[P v1alpha1.Policy] struct {
 	resolver *facts.Resolver
 	clock    Clock
-	// reviews asks the API server about permissions.
+	// reviews creates the access reviews that check permissions.
 	reviews client.Writer
 }
 
 // policyHandler validates policies of both kinds.
 func policyHandler(scheme *runtime.Scheme, resolver *facts.Resolver, clock Clock, reviews client.Writer) admission.HandlerFunc {
-	own := admission.WithValidator(scheme, &policyValidator[*v1alpha1.KickPolicy]{resolver, clock, reviews})
+	namespaced := admission.WithValidator(scheme, &policyValidator[*v1alpha1.KickPolicy]{resolver, clock, reviews})
 	cluster := admission.WithValidator(scheme, &policyValidator[*v1alpha1.ClusterKickPolicy]{resolver, clock, reviews})
 	return func(ctx context.Context, request admission.Request) admission.Response {
 		if request.Kind.Kind == v1alpha1.KindClusterPolicy {
 			return cluster.Handle(ctx, request)
 		}
-		return own.Handle(ctx, request)
+		return namespaced.Handle(ctx, request)
 	}
 }
 
@@ -52,9 +52,10 @@ func (v *policyValidator[P]) ValidateCreate(ctx context.Context, created P) (adm
 	return policywarning.InCluster(ctx, v.resolver, created, v.clock.Now(), requesterCanRead(ctx, v.reviews)), nil
 }
 
-// validatePolicyCount refuses a policy for which there is no room. The guard asks each policy of a namespace, so their number bounds its time.
+// validatePolicyCount denies a policy beyond v1alpha1.MaxPolicies. The webhook for restarts checks every policy of a namespace, so this
+// limit bounds its response time.
 func (v *policyValidator[P]) validatePolicyCount(ctx context.Context, created P) field.ErrorList {
-	stored, _ := v.resolver.ListPolicies(ctx, created.GetNamespace()) // A failed read never refuses a policy.
+	stored, _ := v.resolver.ListPolicies(ctx, created.GetNamespace()) // A failed read never denies a policy.
 	count := 0
 	for _, other := range stored {
 		if other.GetNamespace() == created.GetNamespace() && other.GetName() != created.GetName() {
@@ -65,24 +66,24 @@ func (v *policyValidator[P]) validatePolicyCount(ctx context.Context, created P)
 		return nil
 	}
 	path := field.NewPath("metadata", "namespace")
-	holder := "namespace"
+	scope := "namespace"
 	if created.PolicyKind() == v1alpha1.KindClusterPolicy {
 		path = field.NewPath("metadata", "name")
-		holder = "cluster"
+		scope = "cluster"
 	}
 	return field.ErrorList{field.Forbidden(path, fmt.Sprintf(
 		"the %s has %d policies, and the limit is %d; delete a policy, or extend an existing policy to select these workloads",
-		holder, count, v1alpha1.MaxPolicies))}
+		scope, count, v1alpha1.MaxPolicies))}
 }
 
-// ValidateUpdate implements admission.Validator. It refuses only new faults, so that a fault stored while the webhook was
-// down does not block labels, finalizers or corrections.
+// ValidateUpdate implements admission.Validator. It denies only new errors, so that an invalid policy that was stored while the webhook
+// was down can still get labels, finalizers and fixes.
 func (v *policyValidator[P]) ValidateUpdate(ctx context.Context, old, updated P) (admission.Warnings, error) {
 	if errs := validatePolicy(updated); len(errs) > 0 {
 		return nil, invalidError(updated.PolicyKind(), updated.GetName(), addedErrors(validatePolicy(old), errs))
 	}
 	before, _ := policy.Parse(old)
-	alreadyWarned := policywarning.EmptySelector(old.Terms(), before) // {} is often meant, so one warning is enough.
+	alreadyWarned := policywarning.EmptySelector(old.Terms(), before) // {} is often intended, so one warning is enough.
 	warnings := policywarning.InCluster(ctx, v.resolver, updated, v.clock.Now(), requesterCanRead(ctx, v.reviews))
 	return slices.DeleteFunc(warnings, func(warning string) bool { return warning == alreadyWarned }), nil
 }
@@ -92,13 +93,13 @@ func (*policyValidator[P]) ValidateDelete(context.Context, P) (admission.Warning
 	return nil, nil
 }
 
-// validatePolicy returns every fault of a policy, with the path of its field.
+// validatePolicy returns every validation error of a policy, with its field path.
 func validatePolicy(created v1alpha1.Policy) field.ErrorList {
 	_, errs := policy.Parse(created)
 	return errs
 }
 
-// addedErrors returns the faults that an update adds. A fault that only moved within its list is not new.
+// addedErrors returns the errors that an update adds. An error that only moved within its list is not new.
 func addedErrors(before, after field.ErrorList) field.ErrorList {
 	known := map[string]int{}
 	for _, fieldErr := range before {
@@ -107,7 +108,8 @@ func addedErrors(before, after field.ErrorList) field.ErrorList {
 	var added field.ErrorList
 	for _, fieldErr := range after {
 		text := withoutIndexes(fieldErr)
-		if known[text]--; known[text] < 0 {
+		known[text]--
+		if known[text] < 0 {
 			added = append(added, fieldErr)
 		}
 	}
@@ -117,14 +119,14 @@ func addedErrors(before, after field.ErrorList) field.ErrorList {
 // listIndexPattern matches a list index in a field path.
 var listIndexPattern = regexp.MustCompile(`\[\d+\]`)
 
-// withoutIndexes formats a fault without list indexes, which shift when items are added or removed.
+// withoutIndexes formats an error without list indexes, which shift when items are added or removed.
 func withoutIndexes(fieldErr *field.Error) string {
 	normalized := *fieldErr
 	normalized.Field = listIndexPattern.ReplaceAllString(fieldErr.Field, "[]")
 	return normalized.Error()
 }
 
-// invalidError is the error that names all faults of an object, nil if there are none.
+// invalidError returns an Invalid error that lists the validation errors of an object, nil if there are none.
 func invalidError(kind, name string, errs field.ErrorList) error {
 	if len(errs) == 0 {
 		return nil

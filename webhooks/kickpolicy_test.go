@@ -29,7 +29,7 @@ func expression(key, operator string, values ...string) metav1.LabelSelector {
 	}}
 }
 
-// Malformed selectors, with the place below the selector and part of the sentence.
+// Malformed selectors, with the field path below the selector and part of the message.
 var malformedSelectors = map[string]struct {
 	selector   metav1.LabelSelector
 	path, text string
@@ -62,16 +62,16 @@ var malformedSelectors = map[string]struct {
 	"a listed value that is too long": {expression("app", "NotIn", strings.Repeat("a", 64)), ".matchExpressions[0].values[0]", "63"},
 }
 
-// expectErrorsAt checks that faults are found in one place only, and that the first of them says what is wanted.
+// expectErrorsAt checks that all errors have the same field path, and that the first error has the wanted message.
 func expectErrorsAt(t *testing.T, errs field.ErrorList, want wantedError) {
 	t.Helper()
 	if len(errs) == 0 {
-		t.Fatal("no fault is found")
+		t.Fatal("no error is found")
 	}
 	expectErrors(t, errs[:1], []wantedError{want})
 	for _, fieldErr := range errs {
 		if fieldErr.Field != want.path {
-			t.Errorf("another fault: %v", fieldErr)
+			t.Errorf("another error: %v", fieldErr)
 		}
 	}
 }
@@ -103,7 +103,7 @@ func policyWithWindows(windows ...v1alpha1.Window) *v1alpha1.KickPolicy {
 	return policy
 }
 
-// Malformed windows, with their field and part of the sentence.
+// Malformed windows, with their field and part of the message.
 var malformedWindows = map[string]struct {
 	window      v1alpha1.Window
 	field, text string
@@ -169,7 +169,7 @@ func TestAllErrorsAreReportedAtOnce(t *testing.T) {
 	})
 }
 
-// These policies are valid, but close to the faults above.
+// These policies are valid, but close to the errors above.
 func TestWellFormedPoliciesPass(t *testing.T) {
 	for name, policy := range map[string]*v1alpha1.KickPolicy{
 		"the selector {}":            policyOf(metav1.LabelSelector{}),
@@ -200,7 +200,7 @@ func TestWellFormedPoliciesPass(t *testing.T) {
 	}
 }
 
-// An invalid policy may be stored while the webhook is away. It can then be mended or labelled, and not made worse.
+// An invalid policy may be stored while the webhook is down. The policy can then be fixed or labeled, but not made worse.
 func TestAnUpdateIsDeniedOnlyForNewErrors(t *testing.T) {
 	good := policyOf(matching("app", "web"))
 	bad := policyOf(matching("app", "a b"))
@@ -212,10 +212,10 @@ func TestAnUpdateIsDeniedOnlyForNewErrors(t *testing.T) {
 	other := open("0 0 30 2 *", "1h", "")
 	for name, tc := range map[string]struct {
 		old, updated *v1alpha1.KickPolicy
-		faults       int
+		errs         int
 	}{
 		"a good one made bad":                 {good, bad, 1},
-		"a bad one mended":                    {bad, good, 0},
+		"a bad one fixed":                     {bad, good, 0},
 		"a bad one labelled":                  {bad, labelled, 0},
 		"a bad one made worse":                {bad, worse, 1},
 		"a worse one made less bad":           {worse, bad, 0},
@@ -225,11 +225,11 @@ func TestAnUpdateIsDeniedOnlyForNewErrors(t *testing.T) {
 		"a bad window removed before another": {policyWithWindows(other, broken), policyWithWindows(broken), 0},
 		"a bad window doubled":                {policyWithWindows(broken), policyWithWindows(broken, broken), 1},
 		"a bad window made bad otherwise":     {policyWithWindows(broken), policyWithWindows(other), 1},
-		"a second fault in a bad window":      {policyWithWindows(broken), policyWithWindows(open("0 2 * * 8", "3", "")), 1},
+		"a second error in a bad window":      {policyWithWindows(broken), policyWithWindows(open("0 2 * * 8", "3", "")), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := addedErrors(validatePolicy(tc.old), validatePolicy(tc.updated)); len(got) != tc.faults {
-				t.Errorf("faults %v, want %d", got, tc.faults)
+			if got := addedErrors(validatePolicy(tc.old), validatePolicy(tc.updated)); len(got) != tc.errs {
+				t.Errorf("errors %v, want %d", got, tc.errs)
 			}
 		})
 	}

@@ -23,20 +23,20 @@ import (
 //
 // +kubebuilder:rbac:groups=authorization.k8s.io,resources=localsubjectaccessreviews,verbs=create
 
-// restoredLabel marks what Velero restores. A backup holds requests if they were made without the label that keeps them out.
+// restoredLabel marks the objects that Velero restores. A backup contains requests that were created without the label that excludes them.
 const restoredLabel = "velero.io/restore-name"
 
-// kickRequestPath is where the API server finds the validator of requests.
+// kickRequestPath is the URL path of the validating webhook for requests.
 const kickRequestPath = "/validate-kick-dev-v1alpha1-kickrequest"
 
 // verbOverride is the permission, on kickrequests, to let a restart bypass closed windows and GitOps checks.
 const verbOverride = "override"
 
-// kickRequestValidator refuses requests with a wrong name, target, requester or time, and overrides without permission.
+// kickRequestValidator denies requests with a wrong name, target, requester or time, and overrides without permission.
 type kickRequestValidator struct {
 	// workloads reads from the API server, because the cache may lack a workload that was just created.
 	workloads *workload.Client
-	// reviews asks the API server about rights.
+	// reviews creates the access reviews that check permissions.
 	reviews client.Writer
 	clock   Clock
 	// account is the user name of KICK's own service account.
@@ -68,14 +68,14 @@ func (*kickRequestValidator) ValidateDelete(context.Context, *v1alpha1.KickReque
 	return nil, nil
 }
 
-// requestWrite is one write of a request while it is checked.
+// requestWrite is the creation or update of a request that is being validated.
 type requestWrite struct {
 	*kickRequestValidator
 	old, updated *v1alpha1.KickRequest
 	writer       authenticationv1.UserInfo
 	// byKICK is true if KICK is the writer.
 	byKICK, dryRun bool
-	// err is the first failure to read a fact. It takes the place of the faults.
+	// err is the first failed read. It is returned instead of the validation errors.
 	err error
 }
 
@@ -89,7 +89,7 @@ func (v *kickRequestValidator) writeOf(ctx context.Context, old, updated *v1alph
 
 func (w *requestWrite) result(errs field.ErrorList) error {
 	if w.err != nil {
-		return apierrors.NewInternalError(w.err) // Any other error would count as a verdict.
+		return apierrors.NewInternalError(w.err) // Any other error would count as a denial.
 	}
 	return invalidError("KickRequest", w.updated.Name, errs)
 }
@@ -97,19 +97,20 @@ func (w *requestWrite) result(errs field.ErrorList) error {
 // validateRestart checks the target and the manual restart.
 func (w *requestWrite) validateRestart(ctx context.Context) field.ErrorList {
 	errs := w.validateTarget(ctx)
-	asked := w.updated.Spec.Manual
+	requested := w.updated.Spec.Manual
 	if len(errs) > 0 && w.updated.Labels[restoredLabel] != "" {
-		return nil // KICK discards a request of an earlier workload unread.
+		return nil // KICK discards a request for an earlier workload with the same name, and does not act on it.
 	}
-	if asked == nil || w.byKICK {
+	if requested == nil || w.byKICK {
 		return errs
 	}
 	manual := manualInput{
-		old: w.old.Spec.Manual, requested: *asked, writer: w.writer.Username, now: w.clock.Now(),
-		mayOverride: asked.Override && w.allowedOnRequest(ctx, verbOverride),
+		old: w.old.Spec.Manual, requested: *requested, writer: w.writer.Username, now: w.clock.Now(),
+		mayOverride: requested.Override && w.allowedOnRequest(ctx, verbOverride),
 	}
 	return slices.Concat(errs, validateManual(manual),
-		w.validateClusterOverride(ctx, manualPath, asked.Override, asked.ClusterOverride), w.validateOverrideSuspend(ctx, asked))
+		w.validateClusterOverride(ctx, manualPath, requested.Override, requested.ClusterOverride),
+		w.validateOverrideSuspend(ctx, requested))
 }
 
 // validateTarget compares the target with the workload of that name.
@@ -122,7 +123,8 @@ func (w *requestWrite) validateTarget(ctx context.Context) field.ErrorList {
 		return field.ErrorList{field.NotSupported(targetPath.Child("apiVersion"), target.APIVersion, []string{version})}
 	}
 	found, err := w.workloads.GetLive(ctx, workload.Key{Namespace: w.updated.Namespace, Kind: target.Kind, Name: target.Name})
-	if w.err = cmp.Or(w.err, err); found == nil {
+	w.err = cmp.Or(w.err, err)
+	if found == nil {
 		return validateTargetUID(target, "")
 	}
 	return validateTargetUID(target, found.UID())

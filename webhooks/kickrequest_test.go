@@ -22,8 +22,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-// requestHandler validates requests, at noon, in a cluster with the Deployment shop/web. The argument may decides who may override.
-func requestHandler(t testing.TB, may func(authorizationv1.SubjectAccessReviewSpec) bool, get error) admission.Handler {
+// requestHandler validates requests, at noon, in a cluster with the Deployment shop/web. authorize decides the access reviews.
+func requestHandler(t testing.TB, authorize func(authorizationv1.SubjectAccessReviewSpec) bool, get error) admission.Handler {
 	t.Helper()
 	scheme := testScheme(t)
 	c := interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme).WithObjects(deploymentWithStamp(nil)).Build(), interceptor.Funcs{
@@ -38,7 +38,7 @@ func requestHandler(t testing.TB, may func(authorizationv1.SubjectAccessReviewSp
 			if !ok {
 				return errors.New("the webhook writes an object")
 			}
-			review.Status.Allowed = may(review.Spec)
+			review.Status.Allowed = authorize(review.Spec)
 			return nil
 		},
 	})
@@ -87,11 +87,11 @@ func TestKickRequestValidation(t *testing.T) {
 	for name, tc := range map[string]struct {
 		old, updated *v1alpha1.KickRequest
 		edit         func(*admission.Request)
-		want         []string // fields of the faults
+		want         []string // fields of the errors
 	}{
-		"a wish":                   {nil, manualRequest(nil), nil, nil},
-		"a request without a wish": {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), nil, nil},
-		"of another name":          {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Name = "web" }), nil, []string{"metadata.name"}},
+		"a manual restart":                   {nil, manualRequest(nil), nil, nil},
+		"a request without a manual restart": {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), nil, nil},
+		"of another name":                    {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Name = "web" }), nil, []string{"metadata.name"}},
 		"of a workload that is gone": {nil, manualRequest(func(r *v1alpha1.KickRequest) {
 			r.Spec.TargetRef.Name = "db"
 			r.Name = "deployment-db"
@@ -105,26 +105,26 @@ func TestKickRequestValidation(t *testing.T) {
 		"in another's name":               {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), nil, []string{"spec.manual.requestedBy"}},
 		"of last year":                    {nil, manualRequest(long), nil, []string{"spec.manual.requestedAt"}},
 		"with an override":                {nil, manualRequest(override), nil, []string{"spec.manual.override"}},
-		"with several faults":             {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Name = "x"; r.Spec.TargetRef.UID = "u-0"; long(r); override(r) }), nil, []string{"metadata.name", "spec.targetRef.uid", "spec.manual.requestedAt", "spec.manual.override"}},
+		"with several errors":             {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Name = "x"; r.Spec.TargetRef.UID = "u-0"; long(r); override(r) }), nil, []string{"metadata.name", "spec.targetRef.uid", "spec.manual.requestedAt", "spec.manual.override"}},
 		"in another's name, by KICK":      {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), kick, nil},
 		"of an earlier workload, by KICK": {nil, manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), kick, []string{"spec.targetRef.uid"}},
-		"labelled, with a wish of another": {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob"; override(r) }), manualRequest(func(r *v1alpha1.KickRequest) {
+		"labelled, with a manual restart of another": {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob"; override(r) }), manualRequest(func(r *v1alpha1.KickRequest) {
 			r.Labels = map[string]string{"a": "b"}
 			r.Spec.Manual.RequestedBy = "bob"
 			override(r)
 		}), nil, nil},
 		"labelled, of a workload that is gone": {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0"; r.Finalizers = []string{"example.com/x"} }), nil, nil},
-		"the wish withdrawn":                   {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), nil, nil},
-		"a wish added":                         {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), manualRequest(nil), nil, nil},
-		"a wish added for an earlier workload": {manualRequest(func(r *v1alpha1.KickRequest) {
+		"the manual restart withdrawn":         {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), nil, nil},
+		"a manual restart added":               {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual = nil }), manualRequest(nil), nil, nil},
+		"a manual restart added for an earlier workload": {manualRequest(func(r *v1alpha1.KickRequest) {
 			r.Spec.Manual = nil
 			r.Spec.TargetRef.UID = "u-0"
 		}), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), nil, []string{"spec.targetRef.uid"}},
-		"the reason of another's wish changed":      {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob"; r.Spec.Manual.Reason = "x" }), nil, []string{"spec.manual.requestedBy"}},
-		"an override switched on":                   {manualRequest(nil), manualRequest(override), nil, []string{"spec.manual.override"}},
-		"back in time":                              {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedAt = micro(noon.Add(1e9)) }), manualRequest(nil), nil, []string{"spec.manual.requestedAt"}},
-		"another target":                            {manualRequest(nil), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-9" }), nil, []string{"spec.targetRef"}},
-		"another target and another's wish at once": {manualRequest(nil), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-9"; r.Spec.Manual.RequestedBy = "bob" }), nil, []string{"spec.targetRef", "spec.targetRef.uid", "spec.manual.requestedBy"}},
+		"the reason of another's manual restart changed":      {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob"; r.Spec.Manual.Reason = "x" }), nil, []string{"spec.manual.requestedBy"}},
+		"an override switched on":                             {manualRequest(nil), manualRequest(override), nil, []string{"spec.manual.override"}},
+		"back in time":                                        {manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedAt = micro(noon.Add(1e9)) }), manualRequest(nil), nil, []string{"spec.manual.requestedAt"}},
+		"another target":                                      {manualRequest(nil), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-9" }), nil, []string{"spec.targetRef"}},
+		"another target and another's manual restart at once": {manualRequest(nil), manualRequest(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-9"; r.Spec.Manual.RequestedBy = "bob" }), nil, []string{"spec.targetRef", "spec.targetRef.uid", "spec.manual.requestedBy"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			request := kickRequestWrite(t, tc.old, tc.updated)
@@ -142,7 +142,7 @@ func TestKickRequestValidation(t *testing.T) {
 				}
 			}
 			if diff := cmp.Diff(tc.want, fields); diff != "" || response.Allowed != (len(tc.want) == 0) {
-				t.Errorf("allowed %v, %s: faults (-want +got)\n%s", response.Allowed, response.Result.Message, diff)
+				t.Errorf("allowed %v, %s: errors (-want +got)\n%s", response.Allowed, response.Result.Message, diff)
 			}
 		})
 	}
@@ -157,7 +157,7 @@ func TestAnOverrideIsReviewedWithTheWholeIdentity(t *testing.T) {
 	}
 	response := requestHandler(t, func(spec authorizationv1.SubjectAccessReviewSpec) bool { got = spec; return true }, nil).Handle(t.Context(), request)
 	if !response.Allowed {
-		t.Errorf("refused: %v", response.Result)
+		t.Errorf("denied: %v", response.Result)
 	}
 	want := authorizationv1.SubjectAccessReviewSpec{
 		User: "alice", UID: "7", Groups: []string{"on-call"}, Extra: map[string]authorizationv1.ExtraValue{"scope": {"a", "b"}},

@@ -17,14 +17,14 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 )
 
-// guardWithManyPolicies is a guard whose cache holds so many policies, each with so many values in its selector.
+// guardWithManyPolicies returns the webhook for a cache with a number of policies, each with a number of values in its selector.
 func guardWithManyPolicies(t *testing.T, policies, values int) *guard {
 	t.Helper()
 	term := metav1.LabelSelectorRequirement{Key: "app", Operator: metav1.LabelSelectorOpNotIn}
 	for i := range values {
 		term.Values = append(term.Values, fmt.Sprint("v", i))
 	}
-	arrive := facts.WithPolicyParsing(func(object any) (any, error) { return object, nil })
+	transform := facts.WithPolicyParsing(func(object any) (any, error) { return object, nil })
 	var cached []*v1alpha1.KickPolicy
 	var items []v1alpha1.KickPolicy
 	for i := range policies {
@@ -32,7 +32,7 @@ func guardWithManyPolicies(t *testing.T, policies, values int) *guard {
 		p.Namespace = "shop"
 		p.UID = types.UID(fmt.Sprint(policies, "-", values, "-", i))
 		p.Spec.Schedule.Windows = []v1alpha1.Window{open("0 2 * * *", "1h", "Europe/Berlin")}
-		if _, err := arrive(p); err != nil {
+		if _, err := transform(p); err != nil {
 			t.Fatal(err)
 		}
 		cached = append(cached, p)
@@ -40,7 +40,7 @@ func guardWithManyPolicies(t *testing.T, policies, values int) *guard {
 	}
 	t.Cleanup(func() { runtime.KeepAlive(cached) })
 	return newGuard(t, interceptor.Funcs{List: func(_ context.Context, _ client.WithWatch, list client.ObjectList, _ ...client.ListOption) error {
-		if own, is := list.(*v1alpha1.KickPolicyList); is {
+		if own, ok := list.(*v1alpha1.KickPolicyList); ok {
 			own.Items = items
 		}
 		return nil
@@ -52,7 +52,7 @@ func TestTheGuardParsesNothingThatANamespaceStores(t *testing.T) {
 	allocations := func(g *guard) float64 {
 		return testing.AllocsPerRun(3, func() {
 			if response := g.Handle(t.Context(), request); response.Allowed {
-				t.Errorf("the restart passes: %+v", response)
+				t.Errorf("the restart is allowed: %+v", response)
 			}
 		})
 	}

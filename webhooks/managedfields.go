@@ -11,8 +11,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-// restoreFieldManagers gives the fields under a path back to their field managers. The API server makes the writer the owner of the stamp
-// before admission. Flux removes the fields that kubectl owns, and would so restart the workload.
+// restoreFieldManagers gives the fields under a path back to their field managers. Before admission, the API server makes the client of
+// the update the owner of the stamp. Flux removes the fields that kubectl owns, which would restart the workload.
 func restoreFieldManagers(path []string, old, updated []metav1.ManagedFieldsEntry) ([]metav1.ManagedFieldsEntry, error) {
 	under := fieldpath.NewSet(workload.ManagedPath(path))
 	var restored []metav1.ManagedFieldsEntry
@@ -40,10 +40,10 @@ func restoreFieldManagers(path []string, old, updated []metav1.ManagedFieldsEntr
 }
 
 // managerIn finds the entry of the same field manager, the zero entry if there is none.
-func managerIn(entries []metav1.ManagedFieldsEntry, like metav1.ManagedFieldsEntry) metav1.ManagedFieldsEntry {
+func managerIn(entries []metav1.ManagedFieldsEntry, wanted metav1.ManagedFieldsEntry) metav1.ManagedFieldsEntry {
 	for _, e := range entries {
-		if e.Manager == like.Manager && e.Operation == like.Operation &&
-			e.Subresource == like.Subresource && e.APIVersion == like.APIVersion {
+		sameManager := e.Manager == wanted.Manager && e.Operation == wanted.Operation
+		if sameManager && e.Subresource == wanted.Subresource && e.APIVersion == wanted.APIVersion {
 			return e
 		}
 	}

@@ -12,7 +12,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
-// requestedAtTolerance is how far requestedAt may lie from now. It allows for clock skew, but not for backdating or scheduling a restart.
+// requestedAtTolerance is how far requestedAt may differ from now. It allows for clock skew, but not for backdating or scheduling a
+// restart.
 const requestedAtTolerance = 5 * time.Minute
 
 var (
@@ -60,12 +61,12 @@ func validateManual(w manualInput) field.ErrorList {
 }
 
 // validateName checks that a request has the name derived from its target.
-func validateName(checked *v1alpha1.KickRequest) field.ErrorList {
-	want := request.Name(checked.Spec.TargetRef.Kind, checked.Spec.TargetRef.Name)
-	if checked.Name == want {
+func validateName(kickRequest *v1alpha1.KickRequest) field.ErrorList {
+	want := request.Name(kickRequest.Spec.TargetRef.Kind, kickRequest.Spec.TargetRef.Name)
+	if kickRequest.Name == want {
 		return nil
 	}
-	return field.ErrorList{field.Invalid(field.NewPath("metadata", "name"), checked.Name,
+	return field.ErrorList{field.Invalid(field.NewPath("metadata", "name"), kickRequest.Name,
 		fmt.Sprintf("must be %q, because the name of a KickRequest is derived from spec.targetRef", want))}
 }
 

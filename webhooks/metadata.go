@@ -15,24 +15,24 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/registration"
 )
 
-// validateMetadata keeps users who may only ask for restarts to the spec. Owners and labels can have a request deleted, finalizers keep
-// it for ever, and annotations say which messages and redirected restarts are done.
+// validateMetadata restricts users who may only request restarts to the spec. Owners and labels can cause the deletion of a request,
+// finalizers keep it forever, and annotations record which messages and redirected restarts are done.
 func (w *requestWrite) validateMetadata(ctx context.Context) (errs field.ErrorList) {
 	if w.byKICK {
 		return nil
 	}
 	old := w.old
-	checked := w.updated
+	updated := w.updated
 	for _, part := range []struct {
 		name, verb string
-		harmless   bool
+		safe       bool
 	}{
-		{"ownerReferences", "delete", isSafeOwnerChange(old, checked)},
-		{"finalizers", "update", slices.Equal(old.Finalizers, checked.Finalizers)},
-		{"labels", "update", isSafeLabelChange(old.Labels, checked.Labels)},
-		{"annotations", "update", isSafeAnnotationChange(old.Annotations, checked.Annotations, w.dryRun)},
+		{"ownerReferences", "delete", isSafeOwnerChange(old, updated)},
+		{"finalizers", "update", slices.Equal(old.Finalizers, updated.Finalizers)},
+		{"labels", "update", isSafeLabelChange(old.Labels, updated.Labels)},
+		{"annotations", "update", isSafeAnnotationChange(old.Annotations, updated.Annotations, w.dryRun)},
 	} {
-		if !part.harmless && !w.allowedOnRequest(ctx, part.verb) {
+		if !part.safe && !w.allowedOnRequest(ctx, part.verb) {
 			errs = append(errs, field.Forbidden(field.NewPath("metadata", part.name), fmt.Sprintf(
 				"user %q has no permission to %s kickrequests.%s in this namespace; to request a restart, write only spec.manual",
 				w.writer.Username, part.verb, v1alpha1.GroupVersion.Group)))
@@ -41,21 +41,22 @@ func (w *requestWrite) validateMetadata(ctx context.Context) (errs field.ErrorLi
 	return errs
 }
 
-// isSafeOwnerChange also accepts the one owner that KICK itself gives a request.
-func isSafeOwnerChange(old, checked *v1alpha1.KickRequest) bool {
-	target := checked.Spec.TargetRef
+// isSafeOwnerChange accepts unchanged owners, and the one owner that KICK itself sets on a request.
+func isSafeOwnerChange(old, updated *v1alpha1.KickRequest) bool {
+	target := updated.Spec.TargetRef
 	own := []metav1.OwnerReference{{APIVersion: target.APIVersion, Kind: string(target.Kind), Name: target.Name, UID: target.UID}}
-	owners := checked.OwnerReferences
+	owners := updated.OwnerReferences
 	return equality.Semantic.DeepEqual(old.OwnerReferences, owners) || equality.Semantic.DeepEqual(own, owners)
 }
 
-// isSafeLabelChange also accepts the label that keeps a request out of backups.
+// isSafeLabelChange accepts unchanged labels, and the label that excludes a request from backups.
 func isSafeLabelChange(old, updated map[string]string) bool {
 	const excluded = "velero.io/exclude-from-backup"
-	return maps.Equal(old, updated) || updated[excluded] == "true" && equalExcept(old, updated, excluded)
+	onlyExcludes := updated[excluded] == "true" && equalExcept(old, updated, excluded)
+	return maps.Equal(old, updated) || onlyExcludes
 }
 
-// isSafeAnnotationChange also accepts what kubectl apply writes, and the question of kubectl kick wait.
+// isSafeAnnotationChange accepts the annotation that kubectl apply writes, and the annotation of kubectl kick wait in a dry run.
 func isSafeAnnotationChange(old, updated map[string]string, dryRun bool) bool {
 	if dryRun {
 		return equalExcept(old, updated, corev1.LastAppliedConfigAnnotation, registration.SourcesAnnotation)

@@ -18,7 +18,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// partialWorkload holds the few fields of a workload that the guard needs. Decoding only these saves time when many updates arrive at once.
+// partialWorkload holds the few fields of a workload that the webhook needs. Decoding only these fields saves time when many updates
+// arrive at once.
 type partialWorkload struct {
 	Kind     string `json:"kind"`
 	Metadata struct {
@@ -39,94 +40,99 @@ type partialWorkload struct {
 	} `json:"status"`
 }
 
-// decodePartialWorkload decodes a workload of the given kind into a restartable.
+// decodePartialWorkload decodes a workload of the given kind.
 func decodePartialWorkload(raw runtime.RawExtension, kind string) (partialWorkload, error) {
-	var seen partialWorkload
-	if err := json.Unmarshal(raw.Raw, &seen); err != nil {
-		return seen, err
+	var decoded partialWorkload
+	if err := json.Unmarshal(raw.Raw, &decoded); err != nil {
+		return decoded, err
 	}
-	if seen.Kind != "" && seen.Kind != kind {
-		return seen, fmt.Errorf("the object has the kind %q, but the API server sent it as a %s", seen.Kind, kind)
+	if decoded.Kind != "" && decoded.Kind != kind {
+		return decoded, fmt.Errorf("the object has the kind %q, but the API server sent it as a %s", decoded.Kind, kind)
 	}
-	seen.Kind = kind
-	return seen, nil
+	decoded.Kind = kind
+	return decoded, nil
 }
 
-// policyWorkload lacks the owners, which only say which sources count.
-func (r partialWorkload) policyWorkload() policy.Workload {
+// policyWorkload leaves out the owners, which matter only for which sources count.
+func (w partialWorkload) policyWorkload() policy.Workload {
 	return policy.Workload{
-		Kind: v1alpha1.WorkloadKind(r.Kind), Labels: r.Metadata.Labels,
-		Annotations: r.Metadata.Annotations, PodAnnotations: r.Spec.Template.Metadata.Annotations,
+		Kind: v1alpha1.WorkloadKind(w.Kind), Labels: w.Metadata.Labels,
+		Annotations: w.Metadata.Annotations, PodAnnotations: w.Spec.Template.Metadata.Annotations,
 	}
 }
 
-// stampField is where a stamp stands.
+// stampField is a field that contains a stamp.
 type stampField = workload.Field
 
-// stamp is the value in a place, nil if it is absent. All texts of one second are the same restartAt.
-func (r partialWorkload) stamp(in stampField) *string {
-	if !in.InTemplate() {
-		if at, ok := parseToSecond(r.Spec.RestartAt); ok {
+// stamp returns the value of a field, nil if it is absent. For restartAt, all timestamps within one second give the same value.
+func (w partialWorkload) stamp(field stampField) *string {
+	if !field.InTemplate() {
+		if at, ok := parseToSecond(w.Spec.RestartAt); ok {
 			return new(at.Format(time.RFC3339))
 		}
-		return r.Spec.RestartAt
+		return w.Spec.RestartAt
 	}
-	if value, present := r.Spec.Template.Metadata.Annotations[string(in)]; present {
+	if value, found := w.Spec.Template.Metadata.Annotations[string(field)]; found {
 		return &value
 	}
 	return nil
 }
 
-// parseToSecond reads a date as the controller of Argo Rollouts does: in whole seconds.
+// parseToSecond parses a timestamp in whole seconds, as the controller of Argo Rollouts does.
 func parseToSecond(value *string) (time.Time, bool) {
 	at, err := time.Parse(time.RFC3339Nano, ptr.Deref(value, ""))
 	return at.UTC().Truncate(time.Second), err == nil
 }
 
-// changedStampField names the place by which a write restarts. Rancher's annotation counts if restartedAt stays.
+// changedStampField returns the field through which an update restarts the workload. Rancher's annotation counts only if restartedAt is
+// unchanged.
 func changedStampField(old, updated partialWorkload) stampField {
-	changes := func(in stampField) bool { return !ptr.Equal(old.stamp(in), updated.stamp(in)) }
-	own := workload.RestartField(v1alpha1.WorkloadKind(updated.Kind))
-	if own.InTemplate() && !changes(own) && changes(registration.RancherAnnotation) {
+	changes := func(field stampField) bool { return !ptr.Equal(old.stamp(field), updated.stamp(field)) }
+	restartField := workload.RestartField(v1alpha1.WorkloadKind(updated.Kind))
+	if restartField.InTemplate() && !changes(restartField) && changes(registration.RancherAnnotation) {
 		return registration.RancherAnnotation
 	}
-	return own
+	return restartField
 }
 
 // flaggerID is the annotation of the Pod template that Flagger renews whenever it promotes a target.
 const flaggerID stampField = "flagger-id"
 
-// isFlaggerPromotion reports whether a write is Flagger's promotion, which copies the target's template to the primary with any stamp on it.
+// isFlaggerPromotion reports whether an update is a promotion by Flagger, which copies the target's template to the primary, including any
+// stamp.
 func isFlaggerPromotion(old, updated partialWorkload) bool {
 	return updated.stamp(flaggerID) != nil && !ptr.Equal(old.stamp(flaggerID), updated.stamp(flaggerID)) && old.isFlaggerPrimary()
 }
 
 // isFlaggerPrimary reports whether a Canary of Flagger controls the workload.
-func (r partialWorkload) isFlaggerPrimary() bool {
-	return slices.ContainsFunc(r.Metadata.Owners, func(owner metav1.OwnerReference) bool {
+func (w partialWorkload) isFlaggerPrimary() bool {
+	return slices.ContainsFunc(w.Metadata.Owners, func(owner metav1.OwnerReference) bool {
 		return ptr.Deref(owner.Controller, false) && owner.Kind == "Canary" && strings.HasPrefix(owner.APIVersion, "flagger.app/")
 	})
 }
 
-// maxClockSkew is how far the clock of a person who restarts a Rollout may be ahead.
+// maxClockSkew is how far the clock of a user who restarts an Argo Rollout may be ahead.
 const maxClockSkew = time.Minute
 
-// restartAtTiming is what the date in restartAt says about a write.
+// restartAtTiming describes the timestamp that an update writes to restartAt.
 type restartAtTiming struct {
-	// alreadyDue is true if a restart up to that date was due already, so that the date dooms no further Pod.
+	// alreadyDue is true if a restart up to the timestamp was already due, so that the new value evicts no additional Pod.
 	alreadyDue bool
-	// inFuture is true if the date lies in the future.
+	// inFuture is true if the timestamp is in the future.
 	inFuture bool
 }
 
 func restartAtTimingOf(old, updated partialWorkload, now time.Time) restartAtTiming {
 	at, ok := parseToSecond(updated.Spec.RestartAt)
+	if !ok {
+		return restartAtTiming{}
+	}
 	covers := func(value *string) bool {
 		before, ok := parseToSecond(value)
 		return ok && !at.After(before) && !before.After(now.Add(nowTolerance))
 	}
 	return restartAtTiming{
-		alreadyDue: ok && (covers(old.Spec.RestartAt) || covers(old.Status.RestartedAt)),
-		inFuture:   ok && at.After(now.Add(maxClockSkew)),
+		alreadyDue: covers(old.Spec.RestartAt) || covers(old.Status.RestartedAt),
+		inFuture:   at.After(now.Add(maxClockSkew)),
 	}
 }

@@ -19,67 +19,69 @@ import (
 
 // +kubebuilder:webhook:path=/redirect-restarts,mutating=true,failurePolicy=ignore,sideEffects=None,groups=apps,resources=deployments;statefulsets;daemonsets,verbs=update,versions=v1,name=redirect.kick.dev,admissionReviewVersions=v1,timeoutSeconds=2,matchPolicy=Equivalent
 
-// redirectPath is where the API server finds the redirector.
+// redirectPath is the URL path of the redirector.
 const redirectPath = "/redirect-restarts"
 
-// redirector replaces a foreign stamp by a wish, or by the stamp that displaced it. It refuses nothing: the guard judges the rest.
+// redirector is the mutating webhook for restarts. It turns a direct restart into a redirected restart, and keeps KICK's stamp if an
+// overwritten value is applied again. It denies nothing: the validating webhook checks the remaining updates.
 type redirector struct {
 	guard *guard
 }
 
 // Handle implements admission.Handler.
-func (r *redirector) Handle(ctx context.Context, written admission.Request) admission.Response {
-	return r.guard.review(ctx, written, func(decision guardResult, change *stampChange) admission.Response {
-		if decision.action == keepOwnStamp {
-			return withAuditAnnotations(keepStamp(written, change), decision)
+func (r *redirector) Handle(ctx context.Context, req admission.Request) admission.Response {
+	return r.guard.review(ctx, req, func(result guardResult, change *stampChange) admission.Response {
+		if result.action == keepOwnStamp {
+			return withAuditAnnotations(keepStamp(req, change), result)
 		}
-		if decision.action != redirect {
+		if result.action != redirect {
 			return admission.Allowed("")
 		}
-		response, err := r.redirect(ctx, written, change)
+		response, err := r.redirect(ctx, req, change)
 		if err != nil {
 			return admission.Errored(http.StatusInternalServerError, err)
 		}
-		if len(response.Warnings) == 0 { // A repeated value has been told that nothing restarts.
+		if len(response.Warnings) == 0 { // A repeated value already has the warning that nothing restarts.
 			response = response.WithWarnings(fmt.Sprintf("KICK restarts this %s. Follow it with: %s",
-				r.describeRestartTime(ctx, written, decision), pluginCommand("wait", workloadKey(written))))
-			if advice := r.guard.freezeHint(ctx, written); advice != "" {
-				response = response.WithWarnings(advice)
+				r.describeRestartTime(ctx, req, result), pluginCommand("wait", workloadKey(req))))
+			if hint := r.guard.freezeHint(ctx, req); hint != "" {
+				response = response.WithWarnings(hint)
 			}
 		}
-		return withAuditAnnotations(response, decision)
+		return withAuditAnnotations(response, result)
 	})
 }
 
-// keepStamp takes a displaced value out of a write. The record stays for the next deploy, also if the write replaces the annotations.
-func keepStamp(written admission.Request, change *stampChange) admission.Response {
+// keepStamp removes an overwritten value from an update. The record of overwritten values is kept for the next deploy, even if the update
+// replaces the annotations.
+func keepStamp(req admission.Request, change *stampChange) admission.Response {
 	changed, err := change.withoutStamp()
 	if err != nil {
 		return admission.Errored(http.StatusInternalServerError, err)
 	}
 	annotate(changed, restartannotation.OverwrittenKey, change.old.GetAnnotations()[restartannotation.OverwrittenKey])
-	return patchResponse(written, changed)
+	return patchResponse(req, changed)
 }
 
-func (r *redirector) redirect(ctx context.Context, written admission.Request, change *stampChange) (admission.Response, error) {
-	present := &v1alpha1.KickRequest{}
+func (r *redirector) redirect(ctx context.Context, req admission.Request, change *stampChange) (admission.Response, error) {
+	current := &v1alpha1.KickRequest{}
 	uid := change.old.GetUID()
-	name := client.ObjectKey{Namespace: written.Namespace, Name: request.Name(v1alpha1.WorkloadKind(written.Kind.Kind), written.Name)}
-	if err := client.IgnoreNotFound(r.guard.resolver.Workloads.Live.Get(ctx, name, present)); err != nil {
+	name := client.ObjectKey{Namespace: req.Namespace, Name: request.Name(v1alpha1.WorkloadKind(req.Kind.Kind), req.Name)}
+	if err := client.IgnoreNotFound(r.guard.resolver.Workloads.Live.Get(ctx, name, current)); err != nil {
 		return admission.Response{}, fmt.Errorf("get request %s: %w", name, err)
 	}
 	var warnings []string
 	annotation := change.old.GetAnnotations()[restartannotation.RedirectKey]
-	switch asked := restartannotation.NewRedirect(written.UserInfo.Username, change.stamp, r.guard.clock.Now()); {
-	case present.Spec.TargetRef.UID == uid && asked.RepeatsLast(present):
+	switch redirected := restartannotation.NewRedirect(req.UserInfo.Username, change.stamp, r.guard.clock.Now()); {
+	case current.Spec.TargetRef.UID == uid && redirected.RepeatsLast(current):
 		warnings = append(warnings, "this value of "+string(change.field)+" has already requested a restart, so KICK does not restart "+
 			"the workload again")
-	case !ptr.Deref(written.DryRun, false): // A tool that compares by a dry run would take a wish for drift.
+	case !ptr.Deref(req.DryRun, false): // A tool that compares by a dry run would report the annotation as drift.
 		key, err := r.guard.ledger.Key(ctx)
 		if err != nil {
 			return admission.Response{}, err
 		}
-		if annotation, err = asked.Sign(key.Secret, uid); err != nil {
+		if annotation, err = redirected.Sign(key.Secret, uid); err != nil {
 			return admission.Response{}, fmt.Errorf("sign the restart: %w", err)
 		}
 	}
@@ -90,28 +92,29 @@ func (r *redirector) redirect(ctx context.Context, written admission.Request, ch
 	if annotation != "" {
 		annotate(changed, restartannotation.RedirectKey, annotation)
 	}
-	return patchResponse(written, changed).WithWarnings(warnings...), nil
+	return patchResponse(req, changed).WithWarnings(warnings...), nil
 }
 
-// maxPoliciesToEvaluate is the number of policies up to which the warning names a time. A redirector that answers late lets the restart pass.
+// maxPoliciesToEvaluate is the number of policies up to which the warning names a time. If the redirector times out, the restart is not
+// redirected.
 const maxPoliciesToEvaluate = 8
 
 // describeRestartTime says when a redirected restart can run. kubectl prints "restarted" next, even if that is ten days away.
-func (r *redirector) describeRestartTime(ctx context.Context, written admission.Request, decision guardResult) string {
-	// The guard has just read both without an error.
-	policies, _ := r.guard.resolver.Policies(ctx, written.Namespace)
-	updated, _ := decodePartialWorkload(written.Object, written.Kind.Kind)
-	scope := policy.EffectiveFor(policies, updated.policyWorkload())
+func (r *redirector) describeRestartTime(ctx context.Context, req admission.Request, result guardResult) string {
+	// The webhook has just read the policies and decoded the object without an error.
+	policies, _ := r.guard.resolver.Policies(ctx, req.Namespace)
+	updated, _ := decodePartialWorkload(req.Object, req.Kind.Kind)
+	effective := policy.EffectiveFor(policies, updated.policyWorkload())
 	var block *gate.Block
-	if len(scope.Policies) <= maxPoliciesToEvaluate {
-		block = gate.Evaluate(gate.Input{Scope: scope, Now: r.guard.clock.Now()})
+	if len(effective.Policies) <= maxPoliciesToEvaluate {
+		block = gate.Evaluate(gate.Input{Scope: effective, Now: r.guard.clock.Now()})
 	}
 	switch {
 	case block != nil && block.OpensAt != "":
 		return fmt.Sprintf("at %s, when %s opens", block.OpensAt, strings.Join(block.Policies, " and "))
-	case len(scope.Policies) > 1:
+	case len(effective.Policies) > 1:
 		return "when all its policies allow it"
 	default:
-		return "when " + policyDisplayName(decision.policy) + " allows it"
+		return "when " + policyDisplayName(result.policy) + " allows it"
 	}
 }

@@ -28,7 +28,7 @@ func TestRedirectTakesOnlyPlainRestarts(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		edit   func(*workloadUpdate)
-		effect action
+		action action
 		rule   rule
 	}{
 		"a restart":      {func(*workloadUpdate) {}, redirect, ruleForeignRestart},
@@ -48,8 +48,8 @@ func TestRedirectTakesOnlyPlainRestarts(t *testing.T) {
 	} {
 		w := directRestart(func(w *workloadUpdate) { w.guards = []policy.Policy{redirecting} })
 		tc.edit(&w)
-		if got := checkUpdate(w); got.action != tc.effect || got.rule != tc.rule {
-			t.Errorf("%s: %+v, want effect %d by %s", name, got, tc.effect, tc.rule)
+		if got := checkUpdate(w); got.action != tc.action || got.rule != tc.rule {
+			t.Errorf("%s: %+v, want action %d by %s", name, got, tc.action, tc.rule)
 		}
 	}
 }
@@ -90,8 +90,8 @@ func TestARedirectedWriteKeepsItsOtherChangesAndPassesASecondCall(t *testing.T) 
 	if err := json.Unmarshal(request.Object.Raw, got); err != nil {
 		t.Fatal(err)
 	}
-	if asked := restartannotation.RedirectFrom(got.Annotations); asked.By != "alice" || !asked.Verify(key, old.UID) {
-		t.Errorf("the wish is %+v", asked)
+	if redirected := restartannotation.RedirectFrom(got.Annotations); redirected.By != "alice" || !redirected.Verify(key, old.UID) {
+		t.Errorf("the redirect is %+v", redirected)
 	}
 	got.Annotations = nil
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -107,17 +107,17 @@ func TestARestartThatCannotBeSignedPassesWithAWarning(t *testing.T) {
 	first := admissionResultOf(r.Handle(t.Context(), restart(t)))
 	second := admissionResultOf(r.guard.Handle(t.Context(), restart(t)))
 	if first != report.AdmissionFailed || second != report.AdmissionWarned {
-		t.Errorf("the redirector has %s, and the guard has %s", first, second)
+		t.Errorf("the redirector has %s, and the validating webhook has %s", first, second)
 	}
 }
 
 func TestARepeatedValueIsNotPromisedARestart(t *testing.T) {
-	taken, err := restartannotation.NewRedirect("alice", "now", noon).Sign(nil, "u-1")
+	accepted, err := restartannotation.NewRedirect("alice", "now", noon).Sign(nil, "u-1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := newRedirector(t, &v1alpha1.KickRequest{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", Annotations: map[string]string{restartannotation.RedirectKey: taken}},
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", Annotations: map[string]string{restartannotation.RedirectKey: accepted}},
 		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{UID: "u-1"}},
 	})
 	want := []string{"this value of " + v1alpha1.RestartedAtAnnotation + " has already requested a restart, so KICK does not restart the workload again"}

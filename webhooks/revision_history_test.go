@@ -19,14 +19,14 @@ import (
 func TestAnOldStampIsAllowedButCannotBeReusedToRestart(t *testing.T) {
 	const own, sibling, earlier, foreign = "2026-08-06T11:00:00.5Z", "2026-08-06T10:00:00.5Z", "2026-08-06T09:00:00.5Z", "2026-08-06T08:00:00.5Z"
 	key := make([]byte, fingerprint.KeySize)
-	carrying := func(name, stamp, manager string) *appsv1.Deployment {
+	stampedDeployment := func(name, stamp, manager string) *appsv1.Deployment {
 		w := deploymentWithStamp(&stamp)
 		w.Namespace = "staging"
 		w.Name = name
 		w.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: manager}
 		return w
 	}
-	g := newGuard(t, interceptor.Funcs{}, managingPolicy(), carrying("canary", sibling, ""), carrying("applied", foreign, foreign),
+	g := newGuard(t, interceptor.Funcs{}, managingPolicy(), stampedDeployment("canary", sibling, ""), stampedDeployment("applied", foreign, foreign),
 		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: ledger.KeySecret}, Data: map[string][]byte{"key": key}},
 		&v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-other"}, Status: v1alpha1.KickRequestStatus{
 			History: []v1alpha1.RestartRecord{{StartedAt: metav1.NewMicroTime(time.Date(2026, 8, 6, 9, 0, 0, 5e8, time.UTC))}},
@@ -36,9 +36,9 @@ func TestAnOldStampIsAllowedButCannotBeReusedToRestart(t *testing.T) {
 		forged, deploys bool
 		want            rule
 	}{
-		"the displaced value":                      {old: own, value: "git", want: ruleDisplaced},
+		"the overwritten value":                    {old: own, value: "git", want: ruleDisplaced},
 		"by a forged record":                       {old: own, value: "git", forged: true, want: ruleForeignRestart},
-		"in place of another displaced value":      {old: "older", value: "git", want: ruleForeignRestart},
+		"in place of another overwritten value":    {old: "older", value: "git", want: ruleForeignRestart},
 		"there too, with a new image":              {old: "older", value: "git", deploys: true, want: ruleDisplaced},
 		"a new value with a new image":             {old: own, value: "new", deploys: true, want: ruleForeignRestart},
 		"a sibling's stamp with a new image":       {old: own, value: sibling, deploys: true, want: ruleCopied},
@@ -66,7 +66,7 @@ func TestAnOldStampIsAllowedButCannotBeReusedToRestart(t *testing.T) {
 			t.Errorf("%s: allowed %v by %v, want %s: %v", name, got.Allowed, got.AuditAnnotations, tc.want, got.Result)
 		}
 		if !got.Allowed && strings.Contains(got.Result.Message, "guard: Redirect") != tc.deploys {
-			t.Errorf("%s: the way out is %q", name, got.Result.Message)
+			t.Errorf("%s: the message is %q", name, got.Result.Message)
 		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package webhooks holds the admission webhooks. They validate with the core's own parsers, so the core understands every admitted
-// object. They answer on every replica, write only events, and never import the controllers.
+// Package webhooks holds the admission webhooks. They validate with the core's own parsers, so the core can parse every admitted object.
+// They run on every replica, write only events, and never import the controllers.
 package webhooks
 
 import (
@@ -21,7 +21,7 @@ import (
 
 // Options configures the webhooks.
 type Options struct {
-	// Namespace is KICK's own, which no policy manages.
+	// Namespace is KICK's own namespace, which no policy manages.
 	Namespace string
 	// WatchNamespaces are the namespaces whose objects are cached; nil stands for all.
 	WatchNamespaces []string
@@ -29,13 +29,13 @@ type Options struct {
 	WithoutSecrets bool
 	// Workloads serves the workloads from the cache of the manager.
 	Workloads workload.Store
-	// ServiceAccount is the name of KICK's service account in that namespace. If it is empty, the guard treats no user as KICK.
+	// ServiceAccount is the name of KICK's service account in that namespace. If it is empty, the webhooks treat no user as KICK.
 	ServiceAccount string
-	// Exempt lists the users and groups that may restart managed workloads by hand.
+	// Exempt lists the users and groups that may restart managed workloads directly.
 	Exempt Exemptions
 	// Clock tells the time of the API server.
 	Clock Clock
-	// CheckWatches returns an error while KICK cannot see the cluster. The guard refuses nothing during that time.
+	// CheckWatches returns an error while KICK's watches are not healthy. The webhook denies no restart during that time.
 	CheckWatches func() error
 }
 
@@ -55,15 +55,18 @@ func (o Options) account() string {
 // SetupWithManager adds the webhooks to the manager's webhook server.
 func SetupWithManager(mgr ctrl.Manager, options Options) {
 	counts := report.NewAdmission(metrics.Registry)
-	workloads := &workload.Client{Cache: options.Workloads, Live: &noMatchCachingReader{Reader: mgr.GetAPIReader(), clock: clock.RealClock{}}}
-	resolver := &facts.Resolver{Cache: mgr.GetCache(), Workloads: workloads, OwnNamespace: options.Namespace, WatchedNamespaces: options.WatchNamespaces}
-	resolver.WithoutSecrets = options.WithoutSecrets
-	stored := ledger.LiveReader{Live: mgr.GetAPIReader(), Namespace: options.Namespace}
+	live := &noMatchCachingReader{Reader: mgr.GetAPIReader(), clock: clock.RealClock{}}
+	workloads := &workload.Client{Cache: options.Workloads, Live: live}
+	resolver := &facts.Resolver{
+		Cache: mgr.GetCache(), Workloads: workloads, WithoutSecrets: options.WithoutSecrets,
+		OwnNamespace: options.Namespace, WatchedNamespaces: options.WatchNamespaces,
+	}
+	ledgerReader := ledger.LiveReader{Live: mgr.GetAPIReader(), Namespace: options.Namespace}
 	restarts := &guard{
-		decoder: admission.NewDecoder(mgr.GetScheme()), resolver: resolver, ledger: stored, clock: options.Clock,
+		decoder: admission.NewDecoder(mgr.GetScheme()), resolver: resolver, ledger: ledgerReader, clock: options.Clock,
 		account: options.account(), exempt: options.Exempt,
 	}
-	refused := newDenialRecorder(mgr.GetEventRecorder("kick"), options.Clock)
+	denials := newDenialRecorder(mgr.GetEventRecorder("kick"), options.Clock)
 	for _, hook := range []struct {
 		name, path string
 		handler    admission.Handler
@@ -72,9 +75,9 @@ func SetupWithManager(mgr ctrl.Manager, options Options) {
 		{registration.KickRequest, kickRequestPath, admission.WithValidator(mgr.GetScheme(), &kickRequestValidator{
 			workloads: workloads, reviews: mgr.GetClient(), clock: options.Clock, account: options.account(),
 		})},
-		{registration.Guard, guardPath, failurePolicyHandler{checkWatches: options.CheckWatches, next: restarts, onDenied: refused.record}},
+		{registration.Guard, guardPath, failurePolicyHandler{checkWatches: options.CheckWatches, next: restarts, onDenied: denials.record}},
 		{registration.Redirect, redirectPath, failurePolicyHandler{checkWatches: options.CheckWatches, next: &redirector{guard: restarts}}},
-		{registration.Sources, sourcesPath, &sourceStateHandler{resolver: resolver, ledger: stored}},
+		{registration.Sources, sourcesPath, &sourceStateHandler{resolver: resolver, ledger: ledgerReader}},
 	} {
 		var served http.Handler = &admission.Webhook{Handler: withMetrics(hook.name, hook.handler, counts)}
 		if _, failsOpen := hook.handler.(failurePolicyHandler); failsOpen {
@@ -84,7 +87,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) {
 	}
 }
 
-// withMetrics counts the answers of a webhook.
+// withMetrics records the result and the duration of each response of a webhook.
 func withMetrics(webhook string, next admission.Handler, counts *report.Admission) admission.HandlerFunc {
 	counts.InitWebhook(webhook)
 	return func(ctx context.Context, request admission.Request) admission.Response {
@@ -108,7 +111,7 @@ func admissionResultOf(response admission.Response) report.AdmissionResult {
 	}
 }
 
-// isDenial reports whether the code means that a webhook judged the object and refused it.
+// isDenial reports whether the code means that a webhook checked the object and denied it.
 func isDenial(code int32) bool {
 	return code == http.StatusForbidden || code == http.StatusUnprocessableEntity
 }

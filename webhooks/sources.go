@@ -22,52 +22,52 @@ import (
 
 // +kubebuilder:webhook:path=/tell-sources,mutating=true,failurePolicy=fail,sideEffects=None,groups=kick.dev,resources=kickrequests,verbs=create;update,versions=v1alpha1,name=sources.kick.dev,admissionReviewVersions=v1,timeoutSeconds=10,matchPolicy=Equivalent
 
-// sourcesPath is where the API server finds the sourceStateHandler.
+// sourcesPath is the URL path of the sourceStateHandler.
 const sourcesPath = "/tell-sources"
 
-// sourceStateHandler tells kubectl kick wait how far KICK has read the sources of a workload. It answers in a dry run of the workload's
-// request, so the user needs no right to Secrets or to the ledger.
+// sourceStateHandler tells kubectl kick wait which versions of a workload's sources KICK has read. It responds to a dry run of the
+// workload's request, so the user needs no permission to read Secrets or the ledger.
 type sourceStateHandler struct {
 	resolver *facts.Resolver
 	ledger   ledger.LiveReader
 }
 
 // Handle implements admission.Handler.
-func (t *sourceStateHandler) Handle(ctx context.Context, request admission.Request) admission.Response {
-	asked := &v1alpha1.KickRequest{}
-	answered := &unstructured.Unstructured{}
-	if err := errors.Join(json.Unmarshal(request.Object.Raw, asked), answered.UnmarshalJSON(request.Object.Raw)); err != nil {
+func (h *sourceStateHandler) Handle(ctx context.Context, request admission.Request) admission.Response {
+	kickRequest := &v1alpha1.KickRequest{}
+	patched := &unstructured.Unstructured{}
+	if err := errors.Join(json.Unmarshal(request.Object.Raw, kickRequest), patched.UnmarshalJSON(request.Object.Raw)); err != nil {
 		return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the object: %w", err))
 	}
-	target := asked.Spec.TargetRef
+	target := kickRequest.Spec.TargetRef
 	key := workload.Key{Namespace: request.Namespace, Kind: target.Kind, Name: target.Name}
-	text, err := t.readStates(ctx, key, asked.Annotations[registration.SourcesAnnotation])
+	text, err := h.readStates(ctx, key, kickRequest.Annotations[registration.SourcesAnnotation])
 	if err != nil {
 		return admission.Errored(http.StatusInternalServerError, err)
 	}
-	annotate(answered, registration.SourcesAnnotation, string(text))
-	return patchResponse(request, answered)
+	annotate(patched, registration.SourcesAnnotation, string(text))
+	return patchResponse(request, patched)
 }
 
-// readStates reads from the API server, because the caller may have changed a source a moment ago. The reading of the named source,
-// such as secret/db, includes its record.
-func (t *sourceStateHandler) readStates(ctx context.Context, key workload.Key, named string) ([]byte, error) {
-	target, err := t.resolver.Workloads.GetLive(ctx, key)
+// readStates reads from the API server, because the caller may have changed a source a moment ago. The state of the named source, such as
+// secret/db, includes its ledger record.
+func (h *sourceStateHandler) readStates(ctx context.Context, key workload.Key, named string) ([]byte, error) {
+	target, err := h.resolver.Workloads.GetLive(ctx, key)
 	if target == nil {
 		return nil, err
 	}
-	records, err := t.ledger.Snapshot(ctx, key.Namespace)
+	records, err := h.ledger.Snapshot(ctx, key.Namespace)
 	if err != nil {
 		return nil, err
 	}
-	live := t.resolver.Workloads.Live
-	resolver := *t.resolver
+	live := h.resolver.Workloads.Live
+	resolver := *h.resolver
 	resolver.Cache = live
 	resolver.Records = records
-	unreadable := func(reference sourceref.Reference) bool {
+	forbidden := func(reference sourceref.Reference) bool {
 		return resolver.WithoutSecrets && reference.Kind == v1alpha1.Secret
 	}
-	resolver.Sources = (&source.Snapshots{Live: live}).Of(ctx, key.Namespace, slices.DeleteFunc(target.References(), unreadable))
+	resolver.Sources = (&source.Snapshots{Live: live}).Of(ctx, key.Namespace, slices.DeleteFunc(target.References(), forbidden))
 	states, err := resolver.ReadStates(ctx, target)
 	if err != nil {
 		return nil, err

@@ -20,31 +20,32 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-// stampChange is a write that changes a stamp. The objects have no Go types, which would drop the fields of a newer Kubernetes.
+// stampChange is an update that changes a stamp. The objects are unstructured, because Go types would drop the fields of a newer
+// Kubernetes.
 type stampChange struct {
 	old, updated unstructured.Unstructured
 	field        stampField
-	// stamp is the written value.
+	// stamp is the new value.
 	stamp string
 }
 
-func decodeStampChange(request admission.Request, in stampField, stamp string) (*stampChange, error) {
-	e := &stampChange{field: in, stamp: stamp}
-	if err := errors.Join(e.old.UnmarshalJSON(request.OldObject.Raw), e.updated.UnmarshalJSON(request.Object.Raw)); err != nil {
+func decodeStampChange(request admission.Request, field stampField, stamp string) (*stampChange, error) {
+	c := &stampChange{field: field, stamp: stamp}
+	if err := errors.Join(c.old.UnmarshalJSON(request.OldObject.Raw), c.updated.UnmarshalJSON(request.Object.Raw)); err != nil {
 		return nil, fmt.Errorf("decode the objects: %w", err)
 	}
-	return e, nil
+	return c, nil
 }
 
-// templateChanged reports whether the Pod template changes in more than the stamp. A release of a Rollout does not count, because it may leave
-// Pods running that restartAt evicts at once.
-func (e *stampChange) templateChanged() bool {
-	if !e.field.InTemplate() {
+// templateChanged reports whether the Pod template changes in more than the stamp. A release of an Argo Rollout does not count, because
+// the release may leave Pods running that restartAt evicts at once.
+func (c *stampChange) templateChanged() bool {
+	if !c.field.InTemplate() {
 		return false
 	}
-	path := e.field.Path()
+	path := c.field.Path()
 	annotations := path[:len(path)-1]
-	rest := func(object unstructured.Unstructured) map[string]any {
+	templateWithoutStamp := func(object unstructured.Unstructured) map[string]any {
 		copied := object.DeepCopy().Object
 		unstructured.RemoveNestedField(copied, path...)
 		if others, _, _ := unstructured.NestedMap(copied, annotations...); len(others) == 0 {
@@ -53,55 +54,56 @@ func (e *stampChange) templateChanged() bool {
 		template, _, _ := unstructured.NestedMap(copied, "spec", "template")
 		return template
 	}
-	return !reflect.DeepEqual(rest(e.old), rest(e.updated))
+	return !reflect.DeepEqual(templateWithoutStamp(c.old), templateWithoutStamp(c.updated))
 }
 
 // fromManifest reports whether the stamp comes from a manifest, by server-side or client-side apply.
-func (e *stampChange) fromManifest() bool {
-	if slices.ContainsFunc(e.updated.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
-		return entry.Operation == metav1.ManagedFieldsOperationApply && fieldsOf(entry).Has(workload.ManagedPath(e.field.Path()))
+func (c *stampChange) fromManifest() bool {
+	if slices.ContainsFunc(c.updated.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
+		return entry.Operation == metav1.ManagedFieldsOperationApply && fieldsOf(entry).Has(workload.ManagedPath(c.field.Path()))
 	}) {
 		return true
 	}
-	manifest := runtime.RawExtension{Raw: []byte(e.updated.GetAnnotations()[corev1.LastAppliedConfigAnnotation])}
-	applied, err := decodePartialWorkload(manifest, e.updated.GetKind())
-	return err == nil && ptr.Equal(applied.stamp(e.field), &e.stamp)
+	manifest := runtime.RawExtension{Raw: []byte(c.updated.GetAnnotations()[corev1.LastAppliedConfigAnnotation])}
+	applied, err := decodePartialWorkload(manifest, c.updated.GetKind())
+	return err == nil && ptr.Equal(applied.stamp(c.field), &c.stamp)
 }
 
 var (
-	// rollbackManagers matches the field managers that roll a workload back, if they do not apply.
+	// rollbackManagers matches the field managers that roll a workload back, unless they use server-side apply.
 	rollbackManagers = regexp.MustCompile(`^(kubectl|kubectl-rollout|k9s)$`)
-	// driftDetectingManagers matches the field managers that would report a workload without their value as drifted for good.
+	// driftDetectingManagers matches the field managers that would forever report drift if the workload did not have their value.
 	driftDetectingManagers = regexp.MustCompile(`(?i)^(argocd|terraform|hashicorp|pulumi)`)
 )
 
-// reappliesManifest reports whether the writer only repeats a manifest, and can do without its stamp. While a rollout is incomplete, an unknown
-// writer may want the old Pods back.
-func (e *stampChange) reappliesManifest(complete bool) bool {
-	for _, entry := range e.updated.GetManagedFields() {
-		if fieldsOf(entry).Has(workload.ManagedPath(e.field.Path())) {
-			undoes := entry.Operation == metav1.ManagedFieldsOperationUpdate && rollbackManagers.MatchString(entry.Manager)
-			deploys := complete || e.fromManifest() || strings.HasPrefix(entry.Manager, "helm") || entry.Manager == "kubectl-replace"
-			return deploys && !undoes && !driftDetectingManagers.MatchString(entry.Manager)
+// reappliesManifest reports whether the field manager only applies a manifest again, and does not need its stamp. While a rollout is
+// incomplete, an unknown field manager may want the old Pods back.
+func (c *stampChange) reappliesManifest(rolloutComplete bool) bool {
+	for _, entry := range c.updated.GetManagedFields() {
+		if fieldsOf(entry).Has(workload.ManagedPath(c.field.Path())) {
+			rollsBack := entry.Operation == metav1.ManagedFieldsOperationUpdate && rollbackManagers.MatchString(entry.Manager)
+			isDeployTool := strings.HasPrefix(entry.Manager, "helm") || entry.Manager == "kubectl-replace"
+			deploys := rolloutComplete || c.fromManifest() || isDeployTool
+			return deploys && !rollsBack && !driftDetectingManagers.MatchString(entry.Manager)
 		}
 	}
 	return false
 }
 
-// withoutStamp returns the written object with the old stamp and its old owners.
-func (e *stampChange) withoutStamp() (*unstructured.Unstructured, error) {
-	changed := e.updated.DeepCopy()
-	path := e.field.Path()
-	if e.field.InTemplate() {
-		path = path[:len(path)-1] // The API server may have added the map of annotations for the stamp alone.
+// withoutStamp returns the updated object with the old stamp, and with the old field managers of the stamp.
+func (c *stampChange) withoutStamp() (*unstructured.Unstructured, error) {
+	changed := c.updated.DeepCopy()
+	path := c.field.Path()
+	if c.field.InTemplate() {
+		path = path[:len(path)-1] // The API server may have added the map of annotations only for the stamp.
 	}
-	if previous, present, _ := unstructured.NestedFieldNoCopy(e.old.Object, path...); !present {
+	if previous, found, _ := unstructured.NestedFieldNoCopy(c.old.Object, path...); !found {
 		unstructured.RemoveNestedField(changed.Object, path...)
 	} else if err := unstructured.SetNestedField(changed.Object, previous, path...); err != nil {
-		return nil, fmt.Errorf("restore %s: %w", e.field, err)
+		return nil, fmt.Errorf("restore %s: %w", c.field, err)
 	}
-	owners, err := restoreFieldManagers(path, e.old.GetManagedFields(), changed.GetManagedFields())
-	changed.SetManagedFields(owners)
+	managers, err := restoreFieldManagers(path, c.old.GetManagedFields(), changed.GetManagedFields())
+	changed.SetManagedFields(managers)
 	return changed, err
 }
 
@@ -110,7 +112,7 @@ func annotate(object metav1.Object, key, value string) {
 	object.SetAnnotations(labels.Merge(object.GetAnnotations(), labels.Set{key: value}))
 }
 
-// patchResponse is the response that turns the written object into the changed one.
+// patchResponse returns the response that turns the object of the request into the changed object.
 func patchResponse(request admission.Request, changed *unstructured.Unstructured) admission.Response {
 	text, err := changed.MarshalJSON()
 	if err != nil {

@@ -14,16 +14,16 @@ import (
 )
 
 // allUpdates combines the changes of both annotations with the facts that the modes treat differently.
-func allUpdates(t *testing.T) (writes []workloadUpdate) {
+func allUpdates(t *testing.T) (updates []workloadUpdate) {
 	t.Helper()
 	decoded := func(annotations map[string]string) partialWorkload {
 		w := deploymentWithStamp(nil)
 		w.Spec.Template.Annotations = annotations
-		seen, err := decodePartialWorkload(encode(t, w), "Deployment")
+		partial, err := decodePartialWorkload(encode(t, w), "Deployment")
 		if err != nil {
 			t.Fatal(err)
 		}
-		return seen
+		return partial
 	}
 	const own, rancher = v1alpha1.RestartedAtAnnotation, registration.RancherAnnotation
 	old := decoded(map[string]string{own: "1", rancher: "1"})
@@ -40,41 +40,41 @@ func allUpdates(t *testing.T) (writes []workloadUpdate) {
 				w.overwrittenBy = "1"
 				w.reappliesManifest = true
 			}
-			writes = append(writes, w)
+			updates = append(updates, w)
 		}
 	}
-	return writes
+	return updates
 }
 
 func TestAStricterSetOfPoliciesNeverLetsMoreThrough(t *testing.T) {
 	modes := []v1alpha1.GuardMode{v1alpha1.GuardOff, v1alpha1.GuardWarn, v1alpha1.GuardRedirect, v1alpha1.GuardEnforce}
 	team := parse(t, policyOf(*selector))
-	writes := allUpdates(t)
+	updates := allUpdates(t)
 	plain := freezeUntil("2999", true)
 	full := freezeUntil("2999", false)
-	over := freezeUntil("2000", false)
-	// passing says for each write whether its stamp is stored: as usual, and when the redirector has failed.
-	passing := func(policies []policy.Policy, after policy.Workload) (passes []bool) {
+	ended := freezeUntil("2000", false)
+	// allowed says for each update whether its stamp is stored: normally, and when the redirector has failed.
+	allowed := func(policies []policy.Policy, after policy.Workload) (stored []bool) {
 		guards := policy.GuardPolicies(policies, deploymentWith(selector.MatchLabels), after, noon)
-		for _, w := range writes {
+		for _, w := range updates {
 			w.guards = guards
-			decision := checkUpdate(w)
-			passes = append(passes, decision.action == allow || decision.action == warn, toResponse(decision, admission.Request{}).Allowed)
+			result := checkUpdate(w)
+			stored = append(stored, result.action == allow || result.action == warn, toResponse(result, admission.Request{}).Allowed)
 		}
-		return passes
+		return stored
 	}
 	compare := func(lenient, strict []policy.Policy, name string) {
 		for _, after := range []policy.Workload{deploymentWith(selector.MatchLabels), deploymentWith(nil)} {
-			before := passing(lenient, after)
-			for i, passes := range passing(strict, after) {
-				if passes && !before[i] {
-					t.Fatalf("%s lets more through (redirector failed: %t, labels %v): %+v", name, i%2 == 1, after.Labels, writes[i/2])
+			before := allowed(lenient, after)
+			for i, stored := range allowed(strict, after) {
+				if stored && !before[i] {
+					t.Fatalf("%s lets more through (redirector failed: %t, labels %v): %+v", name, i%2 == 1, after.Labels, updates[i/2])
 				}
 			}
 		}
 	}
 	for i, first := range []policy.Policy{team, with(team, dry), with(team, suspended)} {
-		for j, second := range []policy.Policy{plain, full, over, with(over, suspended), with(first, func(p *policy.Policy) { p.Name = "b" })} {
+		for j, second := range []policy.Policy{plain, full, ended, with(ended, suspended), with(first, func(p *policy.Policy) { p.Name = "b" })} {
 			for a := range modes {
 				for b := range modes {
 					name := fmt.Sprintf("policy %d with %s beside policy %d with %s", i, modes[a], j, modes[b])
@@ -92,24 +92,24 @@ func TestAStricterSetOfPoliciesNeverLetsMoreThrough(t *testing.T) {
 }
 
 func TestEnforceRefusesRanchersRedeployAndAllowsItsEdits(t *testing.T) {
-	for rolls, want := range map[bool]action{false: deny, true: allow} {
+	for templateChanged, want := range map[bool]action{false: deny, true: allow} {
 		if got := checkUpdate(directRestart(func(w *workloadUpdate) {
 			w.field = registration.RancherAnnotation
-			w.templateChanged = rolls
+			w.templateChanged = templateChanged
 		})); got.action != want {
-			t.Errorf("with a new template %t: %+v", rolls, got)
+			t.Errorf("with a new template %t: %+v", templateChanged, got)
 		}
 	}
 }
 
 func TestAManifestWithRanchersAnnotationIsNotSentToRedirect(t *testing.T) {
 	for _, guard := range []v1alpha1.GuardMode{v1alpha1.GuardEnforce, v1alpha1.GuardRedirect} {
-		decision := checkUpdate(directRestart(func(w *workloadUpdate) {
+		result := checkUpdate(directRestart(func(w *workloadUpdate) {
 			w.field = registration.RancherAnnotation
 			w.fromManifest = true
 			w.guards = []policy.Policy{with(parse(t, managingPolicy()), mode(guard))}
 		}))
-		if got := denialMessage(decision); !strings.Contains(got, "cattle.io/timestamp. Remove that annotation from the manifest") {
+		if got := denialMessage(result); !strings.Contains(got, "cattle.io/timestamp. Remove that annotation from the manifest") {
 			t.Errorf("%s: %s", guard, got)
 		}
 	}

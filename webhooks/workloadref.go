@@ -11,18 +11,20 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// templateUser is the workload that runs the template of the written one, with the policies that guard it.
+// templateUser is the workload that runs the Pod template of the updated Deployment, with the policies that guard that workload. It is an
+// Argo Rollout with a workloadRef, or a primary of Flagger.
 type templateUser struct {
 	key    workload.Key
 	guards []policy.Policy
 }
 
-// templateUserOf returns nil for a workload that runs its own template. A failed read leaves the verdict about that workload as it is.
+// templateUserOf returns nil if no other workload uses the Pod template. If the read fails, the update is checked as if there were no such
+// workload.
 func (g *guard) templateUserOf(ctx context.Context, request admission.Request) *templateUser {
-	written, err := g.decodeOldWorkload(request)
+	old, err := g.decodeOldWorkload(request)
 	var found *workload.Workload
 	if err == nil {
-		found, err = g.resolver.Workloads.TemplateUser(ctx, written)
+		found, err = g.resolver.Workloads.TemplateUser(ctx, old)
 	}
 	if err != nil {
 		logf.FromContext(ctx).V(1).Info("cannot tell whether another workload uses this Pod template; checking the restart without that",
@@ -31,20 +33,21 @@ func (g *guard) templateUserOf(ctx context.Context, request admission.Request) *
 	if found == nil {
 		return nil
 	}
-	policies, _ := g.resolver.Policies(ctx, request.Namespace) // The guard has just read them without an error.
+	policies, _ := g.resolver.Policies(ctx, request.Namespace) // The webhook has just read them without an error.
 	return &templateUser{key: found.Key, guards: policy.GuardPolicies(policies, found.ForPolicy(), found.ForPolicy(), g.clock.Now())}
 }
 
-// checkReferencedDeployment judges a foreign stamp on a workload that KICK never restarts. A wish for it would do nothing, so none is made.
-func checkReferencedDeployment(w workloadUpdate) guardResult {
-	strictest, guarded := policy.StrictestGuard(w.templateUser.guards)
-	decision := guardResult{action: warn, rule: ruleTemplateOnly}
+// checkReferencedDeployment checks a direct restart of a referenced Deployment. KICK never restarts such a Deployment, so a redirect would
+// do nothing, and the restart is denied instead.
+func checkReferencedDeployment(u workloadUpdate) guardResult {
+	strictest, guarded := policy.StrictestGuard(u.templateUser.guards)
+	result := guardResult{action: warn, rule: ruleTemplateOnly}
 	if guarded && strictest.Guard != v1alpha1.GuardOff {
-		decision = checkDirectRestart(w, strictest)
+		result = checkDirectRestart(u, strictest)
 	}
-	if decision.action == redirect {
-		decision.action = deny
+	if result.action == redirect {
+		result.action = deny
 	}
-	decision.templateUser = w.templateUser.key
-	return decision
+	result.templateUser = u.templateUser.key
+	return result
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/integration"
 )
 
-// argoListTimeout bounds the list of Rollouts for the warnings of a policy. The API server refuses a policy whose webhook is late.
+// argoListTimeout limits the time for listing Argo Rollouts. The API server denies a policy if its webhook times out.
 const argoListTimeout = 2 * time.Second
 
-// argoRolloutSnapshot answers In from one earlier list. A cluster policy would otherwise cost a request for each namespace.
+// argoRolloutSnapshot serves List from one earlier list. A cluster policy would otherwise cost an API request for each namespace.
 type argoRolloutSnapshot struct {
 	workload.ArgoRolloutStore
 	items []*workload.Rollout
@@ -21,12 +21,12 @@ type argoRolloutSnapshot struct {
 }
 
 // List implements workload.ArgoRolloutStore.
-func (h argoRolloutSnapshot) List(_ context.Context, namespace string) ([]*workload.Rollout, error) {
-	elsewhere := func(r *workload.Rollout) bool { return namespace != "" && r.Namespace != namespace }
-	return slices.DeleteFunc(slices.Clone(h.items), elsewhere), h.err
+func (s argoRolloutSnapshot) List(_ context.Context, namespace string) ([]*workload.Rollout, error) {
+	inOtherNamespace := func(r *workload.Rollout) bool { return namespace != "" && r.Namespace != namespace }
+	return slices.DeleteFunc(slices.Clone(s.items), inOtherNamespace), s.err
 }
 
-// withArgoRolloutsFor returns a client that lists the Rollouts in reach of a policy, if the policy asks for them.
+// withArgoRolloutsFor returns a client that also lists the Argo Rollouts in the policy's namespaces, if the policy selects that kind.
 func withArgoRolloutsFor(ctx context.Context, workloads *workload.Client, checked v1alpha1.Policy) *workload.Client {
 	if workloads.ArgoRollouts != nil {
 		return workloads

@@ -7,7 +7,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// The faults and the advice about a policy with a week of windows, beside ten workloads.
+// The errors and the warnings for a policy with a week of windows, in a namespace with ten workloads.
 func BenchmarkJudgeAPolicy(b *testing.B) {
 	checked := policyWithWindows(
 		open("0 2 * * 1-5", "2h", "Europe/Berlin"), open("0 0 * * 0", "24h", "Europe/Berlin"),

@@ -17,39 +17,43 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// InCluster returns the warnings for a valid policy. A failed read costs some warnings and never refuses the policy.
-func InCluster(ctx context.Context, resolver *facts.Resolver, checked v1alpha1.Policy, now time.Time, may CanReadFunc) []string {
+// InCluster returns all warnings for a valid policy, including the warnings that depend on workloads and other policies. A failed read
+// only costs some warnings.
+func InCluster(ctx context.Context, resolver *facts.Resolver, checked v1alpha1.Policy, now time.Time, canRead CanReadFunc) []string {
 	parsed, _ := policy.Parse(checked)
 	parsed.WithoutSecrets = resolver.WithoutSecrets
 	if parsed.Cluster && !resolver.ClusterWide() {
 		return []string{"KICK is installed for some namespaces only (the chart value watchNamespaces), and ignores every " +
 			"ClusterKickPolicy; create a KickPolicy in each namespace instead"}
 	}
-	state := clusterState{now: now, reserved: checked.GetNamespace() == resolver.OwnNamespace}
+	state := clusterState{now: now, inOwnNamespace: checked.GetNamespace() == resolver.OwnNamespace}
 	namespaces, err := resolver.NamespacesOf(ctx, checked)
 	if err == nil && len(namespaces) == 0 {
 		return append(FromSpec(checked.Terms(), parsed, state.now), policy.NoNamespaceSelected.Message)
 	}
-	listing := *resolver
-	listing.Workloads = withArgoRolloutsFor(ctx, resolver.Workloads, checked)
-	var missed []string
+	withArgoRollouts := *resolver
+	withArgoRollouts.Workloads = withArgoRolloutsFor(ctx, resolver.Workloads, checked)
+	var unmanaged []string
 	for i := 0; i < len(namespaces) && err == nil; i++ {
 		var workloads []*workload.Workload
-		workloads, err = state.add(ctx, &listing, namespaces[i], parsed)
-		missed = append(missed, unmanagedTemplateUsers(ctx, resolver, parsed, workloads)...)
+		workloads, err = state.add(ctx, &withArgoRollouts, namespaces[i], parsed)
+		unmanaged = append(unmanaged, unmanagedTemplateUsers(ctx, resolver, parsed, workloads)...)
 	}
-	if state.workloadsListed = err == nil; err != nil {
+	state.workloadsListed = err == nil
+	if err != nil {
 		logf.FromContext(ctx).Error(err, "cannot read the workloads of a policy; accepting the policy without warnings about them")
 	}
-	warnings := append(collectWarnings(checked, parsed, state), warnCanariesWithoutProbe(ctx, &listing, parsed, namespaces, may)...)
-	if len(missed) > 0 {
+	warnings := collectWarnings(checked, parsed, state)
+	warnings = append(warnings, warnCanariesWithoutProbe(ctx, &withArgoRollouts, parsed, namespaces, canRead)...)
+	if len(unmanaged) > 0 {
 		warnings = append(warnings, "spec.discovery.workloadSelector: KICK never restarts a Deployment that only provides the Pod "+
-			"template for another workload, and no policy manages that other workload; select "+textutil.JoinShort(missed))
+			"template for another workload, and no policy manages that other workload; select "+textutil.JoinShort(unmanaged))
 	}
 	return warnings
 }
 
-// add adds the workloads of a namespace, and returns them. A cluster policy is meant to overlap, so it is warned only of overrides.
+// add adds the workloads of a namespace, and returns them. A cluster policy is meant to overlap with other policies, so it gets only the
+// warnings about overridden settings.
 func (s *clusterState) add(
 	ctx context.Context, resolver *facts.Resolver, namespace string, checked policy.Policy,
 ) ([]*workload.Workload, error) {
@@ -72,9 +76,11 @@ func (s *clusterState) add(
 	return workloads, err
 }
 
-// warnOverriddenSettings warns of the settings that a policy loses to other policies of a namespace, and of those that they lose to it.
-func warnOverriddenSettings(own policy.Policy, others []policy.Policy, workloads []*workload.Workload, now time.Time) (warnings []string) {
-	unselected := func(w *workload.Workload) bool { return !own.SelectsWorkload(w.ForPolicy()) }
+// warnOverriddenSettings warns about the settings of a policy that other policies of a namespace override, and the reverse.
+func warnOverriddenSettings(
+	checked policy.Policy, others []policy.Policy, workloads []*workload.Workload, now time.Time,
+) (warnings []string) {
+	unselected := func(w *workload.Workload) bool { return !checked.SelectsWorkload(w.ForPolicy()) }
 	selected := slices.DeleteFunc(slices.Clone(workloads), unselected)
 	for _, other := range others {
 		i := slices.IndexFunc(selected, func(w *workload.Workload) bool { return other.SelectsWorkload(w.ForPolicy()) })
@@ -83,18 +89,18 @@ func warnOverriddenSettings(own policy.Policy, others []policy.Policy, workloads
 		}
 		name := other.DisplayName()
 		shared := selected[i].ForPolicy()
-		if own.Cluster && !other.Cluster {
+		if checked.Cluster && !other.Cluster {
 			name += " in namespace " + selected[i].Key.Namespace
 		}
-		for _, overridden := range other.Overrides(own, shared, now) {
+		for _, overridden := range other.Overrides(checked, shared, now) {
 			warnings = append(warnings, fmt.Sprintf("spec.%s: %s has no effect on workloads that %s also selects, unless you set it in "+
 				"that policy too",
 				overridden.Field, overridden.Value, name))
 		}
-		for _, overridden := range own.Overrides(other, shared, now) {
+		for _, overridden := range checked.Overrides(other, shared, now) {
 			value := "the default"
 			if overridden.Field == "guard" {
-				value = strings.Replace(string(cmp.Or(own.Guard, v1alpha1.GuardEnforce)), "Enforce", "Enforce, the default,", 1)
+				value = strings.Replace(string(cmp.Or(checked.Guard, v1alpha1.GuardEnforce)), "Enforce", "Enforce, the default,", 1)
 			}
 			warnings = append(warnings, fmt.Sprintf("spec.%s: %s overrides %s of %s; to keep %[3]s, set it in this policy too",
 				overridden.Field, value, overridden.Value, name))

@@ -34,7 +34,7 @@ func TestBothPoliciesAreWarnedOfWhatAFreezeRestricts(t *testing.T) {
 			"adoption: Trust has no effect":                                                   false,
 		} {
 			if strings.Contains(warnings, text) != want {
-				t.Errorf("scheduleOnly %v: want %q to be told: %v\n%s", plain, text, want, warnings)
+				t.Errorf("scheduleOnly %v: want a warning %q: %v\n%s", plain, text, want, warnings)
 			}
 		}
 	}

@@ -53,7 +53,7 @@ func TestBothPoliciesAreWarnedThatADefaultOverridesASetting(t *testing.T) {
 		dryRun := team
 		dryRun.DryRun = true
 		if got := overridesOfWeb(dryRun, cluster); got != nil {
-			t.Errorf("%s: a dry run is told %q", setting, got)
+			t.Errorf("%s: a dry run gets the warnings %q", setting, got)
 		}
 	}
 }

@@ -16,14 +16,16 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// CanReadFunc reports whether the reader of a warning may read a workload.
+// CanReadFunc reports whether the user who gets a warning has permission to read a workload.
 type CanReadFunc func(workload.Key) bool
 
-// maxListedCanaries is how many canaries a warning names. Each costs an access review.
+// maxListedCanaries is how many canaries a warning names. Each name costs an access review.
 const maxListedCanaries = 8
 
-// warnCanariesWithoutProbe warns of the workloads that would go first under a policy, and have no readiness probe.
-func warnCanariesWithoutProbe(ctx context.Context, resolver *facts.Resolver, checked policy.Policy, namespaces []string, may CanReadFunc) []string {
+// warnCanariesWithoutProbe warns about the workloads that would be canaries under a policy, and have no readiness probe.
+func warnCanariesWithoutProbe(
+	ctx context.Context, resolver *facts.Resolver, checked policy.Policy, namespaces []string, canRead CanReadFunc,
+) []string {
 	if checked.Canaries == 0 {
 		return nil
 	}
@@ -32,7 +34,7 @@ func warnCanariesWithoutProbe(ctx context.Context, resolver *facts.Resolver, che
 	for _, namespace := range namespaces {
 		workloads, err := resolver.Workloads.InNamespace(ctx, namespace)
 		if err != nil || resolver.AddToForecast(ctx, forecast, workloads, likelySources) != nil {
-			return nil // A forecast of some namespaces would name the wrong canaries.
+			return nil // A forecast for only some namespaces would name the wrong canaries.
 		}
 		for _, w := range workloads {
 			withoutProbe[w.Key.ID()] = !w.HasReadinessProbe()
@@ -47,7 +49,8 @@ func warnCanariesWithoutProbe(ctx context.Context, resolver *facts.Resolver, che
 				continue
 			}
 			delete(withoutProbe, first.ID)
-			if count++; count <= maxListedCanaries && may(workload.Key(first.ID)) {
+			count++
+			if count <= maxListedCanaries && canRead(workload.Key(first.ID)) {
 				names = append(names, first.Qualified())
 			}
 		}
@@ -63,11 +66,11 @@ func warnCanariesWithoutProbe(ctx context.Context, resolver *facts.Resolver, che
 	return []string{warning}
 }
 
-// likelySources lists the sources that may count for a workload. The webhook reads no sources, so it assumes that their labels match.
+// likelySources lists the sources that may count for a workload. The webhook reads no sources, so this assumes that their labels match.
 func likelySources(c facts.Consumer) (sources []sourceref.Source) {
 	for _, reference := range c.Workload.References() {
-		omission := c.Policy.Exclusion(source.ForPolicy(reference, &metav1.ObjectMeta{}))
-		if omission == policy.Included || omission == policy.NotSelected {
+		exclusion := c.Policy.Exclusion(source.ForPolicy(reference, &metav1.ObjectMeta{}))
+		if exclusion == policy.Included || exclusion == policy.NotSelected {
 			sources = append(sources, reference.Source)
 		}
 	}

@@ -67,11 +67,11 @@ func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 	)
 	for name, tc := range map[string]struct {
 		policy *v1alpha1.KickPolicy
-		around clusterState
+		state  clusterState
 		want   []string
 	}{
 		"a plain policy":                    {web(nil), workloads(app("web"), app("db")), nil},
-		"in KICK's own namespace":           {web(nil), clusterState{reserved: true, workloadsListed: true}, []string{"metadata.namespace: this is KICK's own namespace, where policies have no effect; create the policy in the namespace of your workloads"}},
+		"in KICK's own namespace":           {web(nil), clusterState{inOwnNamespace: true, workloadsListed: true}, []string{"metadata.namespace: this is KICK's own namespace, where policies have no effect; create the policy in the namespace of your workloads"}},
 		"the selector {}":                   {policyOf(metav1.LabelSelector{}), clusterState{}, []string{wildcard}},
 		"a selector that misses":            {web(nil), workloads(app("db")), []string{"spec.discovery.workloadSelector: app=web selects no workload; labels that exist there: app=db"}},
 		"workloads that could not be read":  {web(nil), clusterState{}, nil},
@@ -113,8 +113,8 @@ func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			tc.around.now = noon
-			if diff := cmp.Diff(tc.want, collectWarnings(tc.policy, parse(t, tc.policy), tc.around)); diff != "" {
+			tc.state.now = noon
+			if diff := cmp.Diff(tc.want, collectWarnings(tc.policy, parse(t, tc.policy), tc.state)); diff != "" {
 				t.Errorf("(-want +got)\n%s", diff)
 			}
 		})

@@ -10,7 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/integration"
 )
 
-// ArgoRolloutRule is the further rule of a webhook where Argo Rollouts are enabled, nil if it has none.
+// ArgoRolloutRule is the additional rule of a webhook if Argo Rollouts are enabled, nil if the webhook has none.
 func ArgoRolloutRule(webhook string) *admissionregistrationv1.RuleWithOperations {
 	if !checksWorkloads(webhook) {
 		return nil
@@ -19,21 +19,24 @@ func ArgoRolloutRule(webhook string) *admissionregistrationv1.RuleWithOperations
 	return &admissionregistrationv1.RuleWithOperations{
 		Operations: []admissionregistrationv1.OperationType{admissionregistrationv1.Update},
 		Rule: admissionregistrationv1.Rule{
-			APIGroups: []string{argoRollouts.Group}, APIVersions: []string{argoRollouts.Version}, Resources: []string{argoRollouts.Resource},
+			APIGroups:   []string{argoRollouts.Group},
+			APIVersions: []string{argoRollouts.Version},
+			Resources:   []string{argoRollouts.Resource},
 		},
 	}
 }
 
-// byKind chooses between the expression for an Argo Rollout and that for the other workloads.
+// byKind chooses between the expression for an Argo Rollout and the expression for other workloads.
 func byKind(argoRollout, other string) string {
 	return fmt.Sprintf(`object.?kind.orValue("") == %q ? (%s) : (%s)`, v1alpha1.ArgoRollout, argoRollout, other)
 }
 
-// The field restartAt of a Rollout, now and before.
+// The expressions for spec.restartAt of an Argo Rollout, after and before the update.
 var newRestartAt, oldRestartAt = valuesOf(workload.RestartAt)
 
-// compareRestartAt compares two values of restartAt in whole seconds, since the Rollout's controller rewrites the text in UTC and without a
-// fraction. The CRD only admits dates. Equal texts are not parsed, so a stored date that CEL cannot read blocks no other write.
+// compareRestartAt compares two values of restartAt in whole seconds, because the controller of Argo Rollouts rewrites the text in UTC and
+// without a fraction. The CRD accepts only timestamps. Equal texts are not parsed, so a stored timestamp that CEL cannot parse does not
+// block other updates.
 func compareRestartAt(operator string) string {
 	return fmt.Sprintf("%[1]s != %[3]s && int(timestamp(%[1]s.value())) %[2]s int(timestamp(%[3]s.value()))",
 		newRestartAt, operator, oldRestartAt)

@@ -1,7 +1,7 @@
 // Package registration defines when the API server calls a webhook, which controller-gen's markers cannot express. The chart
 // is generated from it.
 //
-// The API server evaluates the conditions itself. A write that they skip costs no call and works while KICK is down.
+// The API server evaluates the match conditions itself. A write that does not match them costs no call and works while KICK is down.
 package registration
 
 import (
@@ -21,7 +21,7 @@ import (
 const (
 	KickPolicy  = "kickpolicy.kick.dev"
 	KickRequest = "kickrequest.kick.dev"
-	// Guard and Rollback register one handler twice. While KICK is down, the failure policy may refuse restarts but never rollbacks.
+	// Guard and Rollback register one handler twice. While KICK is down, the failure policy may deny restarts but never rollbacks.
 	Guard    = "guard.kick.dev"
 	Rollback = "rollback.kick.dev"
 	// Redirect and Sources are the mutating webhooks.
@@ -32,15 +32,16 @@ const (
 const (
 	// RancherAnnotation is the annotation of the Pod template by which Rancher's Redeploy restarts a workload.
 	RancherAnnotation = "cattle.io/timestamp"
-	// SourcesAnnotation asks how far KICK has read the sources of a workload, in a dry run of its request. The value is empty, or
-	// names a source whose record is wanted too. The webhook Sources sets the value to the answer.
+	// SourcesAnnotation, in a dry run of a KickRequest, asks which versions of the workload's sources KICK has read. The value is empty,
+	// or names a source whose ledger record is wanted too. The webhook Sources replaces the value with the response.
 	SourcesAnnotation = "kick.dev/sources"
 )
 
-// MatchConditions returns the conditions of the webhook of that name. The account is the user name of KICK's own service
-// account, whose writes need no judgement.
+// MatchConditions returns the match conditions of the webhook with that name. The account is the user name of KICK's own service account,
+// whose writes need no check.
 func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCondition {
 	notByKICK := condition{Name: "not-by-kick", Expression: "request.userInfo.username != " + strconv.Quote(account)}
+	restart := byKind(restartAtChanged(), annotationChanged(workload.RestartedAt)+" || "+rancherRedeploy())
 	switch webhook {
 	case KickPolicy:
 		return []condition{{Name: "spec-written", Expression: specWritten}, {Name: "not-only-suspended", Expression: notOnlySuspended()}}
@@ -49,13 +50,12 @@ func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCon
 	case Guard:
 		return []condition{
 			notByKICK,
-			{Name: "restart-written", Expression: byKind(restartAtChanged(), annotationChanged(workload.RestartedAt)+" || "+rancherRedeploy())},
+			{Name: "restart-written", Expression: restart},
 			{Name: "no-rollback", Expression: "!(" + rollback() + ")"},
 		}
 	case Rollback:
 		return []condition{notByKICK, {Name: "rollback", Expression: rollback()}}
 	case Redirect:
-		restart := byKind(restartAtChanged(), annotationChanged(workload.RestartedAt)+" || "+rancherRedeploy())
 		return []condition{notByKICK, {Name: "stamp-written", Expression: restart}}
 	case Sources:
 		requested := fmt.Sprintf("object.?metadata.?annotations[?%q].hasValue() && request.dryRun", SourcesAnnotation)
@@ -67,8 +67,8 @@ func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCon
 
 type condition = admissionregistrationv1.MatchCondition
 
-// NamespaceSelector keeps the guard out of the excluded namespaces, and out of the namespaces that the cluster and KICK need
-// to recover. It is nil for the webhooks of KICK's own kinds.
+// NamespaceSelector keeps the webhooks for workloads out of the excluded namespaces, and out of the namespaces that the cluster and KICK
+// need to recover. It is nil for the webhooks of KICK's own kinds.
 func NamespaceSelector(webhook, ownNamespace string, excluded ...string) *metav1.LabelSelector {
 	if !checksWorkloads(webhook) {
 		return nil
@@ -84,10 +84,11 @@ func checksWorkloads(webhook string) bool {
 	return webhook == Guard || webhook == Rollback || webhook == Redirect
 }
 
-// specWritten skips labels, annotations, finalizers and owners.
+// specWritten does not match changes of labels, annotations, finalizers and owners.
 const specWritten = `request.operation == "CREATE" || object.?spec != oldObject.?spec`
 
-// requestWritten skips the metadata of a request only for users who may write it. So they can label a request while KICK is down.
+// requestWritten matches a change of a request's spec, and a change of its metadata by a user without permission to change it. So users
+// with that permission can label a request while KICK is down.
 func requestWritten() string {
 	changed := func(field string) string {
 		return fmt.Sprintf("object.?metadata.?%[1]s != oldObject.?metadata.?%[1]s", field)
@@ -101,46 +102,48 @@ func requestWritten() string {
 		changed("labels"), changed("annotations"), changed("finalizers"), mayNot("update"))
 }
 
-// notOnlySuspended skips a write that only sets spec.suspend to true. This emergency brake has to work while KICK is down.
+// notOnlySuspended does not match a write that only sets spec.suspend to true. Suspending in an emergency has to work while KICK is down.
 func notOnlySuspended() string {
 	const same = `%s.?spec.orValue({}).all(field, field == "suspend" || object.?spec[?field] == oldObject.?spec[?field])`
 	return `request.operation == "CREATE" || object.?spec.?suspend != optional.of(true) || !(` +
 		fmt.Sprintf(same, "object") + " && " + fmt.Sprintf(same, "oldObject") + ")"
 }
 
-// valuesOf returns the expressions for the optional value of a field, now and before.
-func valuesOf(field workload.Field) (now, before string) {
-	var selection strings.Builder
+// valuesOf returns the expressions for the optional value of a field, after and before the update.
+func valuesOf(field workload.Field) (updated, old string) {
+	var path strings.Builder
 	for _, name := range field.Path() {
 		if !strings.ContainsAny(name, "./-") {
-			selection.WriteString(".?" + name)
+			path.WriteString(".?" + name)
 		} else {
-			fmt.Fprintf(&selection, "[?%q]", name)
+			fmt.Fprintf(&path, "[?%q]", name)
 		}
 	}
-	return "object" + selection.String(), "oldObject" + selection.String()
+	return "object" + path.String(), "oldObject" + path.String()
 }
 
 // annotationChanged matches if an annotation of the Pod template is added or changed, even to the empty value.
 func annotationChanged(annotation workload.Field) string {
-	now, before := valuesOf(annotation)
-	return now + ".hasValue() && " + now + " != " + before
+	updated, old := valuesOf(annotation)
+	return updated + ".hasValue() && " + updated + " != " + old
 }
 
-// rancherRedeploy matches Rancher's Redeploy. Rancher also writes its annotation with edits of the Pod spec, which every guard allows.
+// rancherRedeploy matches Rancher's Redeploy. Rancher also writes its annotation with edits of the Pod spec, which every guard mode
+// allows.
 func rancherRedeploy() string {
 	return annotationChanged(RancherAnnotation) + " && object.?spec.?template.?spec == oldObject.?spec.?template.?spec"
 }
 
-// rollback matches if an earlier date replaces a later one, as when an old revision comes back.
+// rollback matches if an earlier timestamp replaces a later timestamp, as when an old revision is restored.
 func rollback() string {
 	byRancher := fmt.Sprintf("!(%s) && %s", annotationChanged(workload.RestartedAt), annotationMovedBack(RancherAnnotation))
 	return byKind(restartAtMovedBack(), annotationMovedBack(workload.RestartedAt)+" || "+byRancher)
 }
 
-// annotationMovedBack compares texts, because parsing could fail and refuse the write. KICK writes dates in UTC, whose texts sort by time.
+// annotationMovedBack compares texts, because a parse error would deny the update. KICK writes timestamps in UTC, whose texts sort by
+// time.
 func annotationMovedBack(annotation workload.Field) string {
-	now, before := valuesOf(annotation)
+	updated, old := valuesOf(annotation)
 	return fmt.Sprintf(`%[1]s.orValue("").endsWith("Z") && %[2]s.orValue("").endsWith("Z") && %[1]s.orValue("") < %[2]s.orValue("")`,
-		now, before)
+		updated, old)
 }

@@ -53,7 +53,7 @@ func called(t *testing.T, webhook, user, operation, old, updated string) bool {
 	return true
 }
 
-// authorizer stands in for that of the API server. Its value is the name of the user, and alice has every right.
+// authorizer stands in for that of the API server. Its value is the name of the user, and alice has every permission.
 func authorizer() []cel.EnvOption {
 	options := []cel.EnvOption{
 		cel.Variable("authorizer", cel.StringType),
@@ -79,7 +79,7 @@ func object(t *testing.T, text string) any {
 	return decoded
 }
 
-// annotated is a workload whose template carries the annotations; replicas make it differ.
+// annotated is a workload whose template has the annotations; replicas make it differ.
 func annotated(replicas, annotations string) string {
 	return `{"spec": {"replicas": ` + replicas + `, "template": {"metadata": {"annotations": ` + annotations + `}}}}`
 }
@@ -96,23 +96,23 @@ func TestTheGuardIsCalledOnlyWhenARestartIsWritten(t *testing.T) {
 		user, old, updated string
 		want               bool
 	}{
-		"a first value":                     {"alice", none, one, true},
-		"another value":                     {"alice", one, two, true},
-		"a first value where nothing was":   {"alice", bare, one, true},
-		"an empty value":                    {"alice", none, empty, true},
-		"a value made empty":                {"alice", one, empty, true},
-		"a value again":                     {"alice", empty, one, true},
-		"the same value":                    {"alice", one, one, false},
-		"the value removed":                 {"alice", one, none, false},
-		"all annotations removed":           {"alice", one, bare, false},
-		"another annotation":                {"alice", none, annotated("1", `{"a": "b"}`), false},
-		"another annotation beside a value": {"alice", one, annotated("1", `{"a": "b", "kubectl.kubernetes.io/restartedAt": "1"}`), false},
-		"no template annotation at all":     {"alice", bare, bare, false},
-		"replicas":                          {"alice", none, annotated("2", `{}`), false},
-		"replicas beside a value":           {"alice", one, annotated("2", `{"kubectl.kubernetes.io/restartedAt": "1"}`), false},
-		"no spec":                           {"alice", `{}`, `{}`, false},
-		"KICK's stamp":                      {kick, one, two, false},
-		"a namesake of KICK elsewhere":      {"system:serviceaccount:other:kick", one, two, true},
+		"a first value":                          {"alice", none, one, true},
+		"another value":                          {"alice", one, two, true},
+		"a first value where nothing was":        {"alice", bare, one, true},
+		"an empty value":                         {"alice", none, empty, true},
+		"a value made empty":                     {"alice", one, empty, true},
+		"a value again":                          {"alice", empty, one, true},
+		"the same value":                         {"alice", one, one, false},
+		"the value removed":                      {"alice", one, none, false},
+		"all annotations removed":                {"alice", one, bare, false},
+		"another annotation":                     {"alice", none, annotated("1", `{"a": "b"}`), false},
+		"another annotation beside a value":      {"alice", one, annotated("1", `{"a": "b", "kubectl.kubernetes.io/restartedAt": "1"}`), false},
+		"no template annotation at all":          {"alice", bare, bare, false},
+		"replicas":                               {"alice", none, annotated("2", `{}`), false},
+		"replicas beside a value":                {"alice", one, annotated("2", `{"kubectl.kubernetes.io/restartedAt": "1"}`), false},
+		"no spec":                                {"alice", `{}`, `{}`, false},
+		"KICK's stamp":                           {kick, one, two, false},
+		"an account named like KICK's elsewhere": {"system:serviceaccount:other:kick", one, two, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := called(t, registration.Guard, tc.user, "UPDATE", tc.old, tc.updated); got != tc.want {
@@ -130,15 +130,15 @@ func TestRollbacksAndRestartsMatchDifferentRegistrations(t *testing.T) {
 		user, old, updated string
 		guard, rollback    bool
 	}{
-		"an earlier date":                   {"alice", at(latter), at(former), false, true},
-		"a later date":                      {"alice", at(former), at(latter), true, false},
-		"a first date":                      {"alice", annotated("1", `{}`), at(former), true, false},
-		"the same date":                     {"alice", at(former), at(former), false, false},
-		"the date removed":                  {"alice", at(former), annotated("1", `{}`), false, false},
-		"a date that another zone tells":    {"alice", at(latter), at("2026-12-16T23:30:00-08:00"), true, false},
-		"no date at all":                    {"alice", at(latter), at("1"), true, false},
-		"a date in place of something else": {"alice", at("x"), at(former), true, false},
-		"an earlier date written by KICK":   {kick, at(latter), at(former), false, false},
+		"an earlier timestamp":                   {"alice", at(latter), at(former), false, true},
+		"a later timestamp":                      {"alice", at(former), at(latter), true, false},
+		"a first timestamp":                      {"alice", annotated("1", `{}`), at(former), true, false},
+		"the same timestamp":                     {"alice", at(former), at(former), false, false},
+		"the timestamp removed":                  {"alice", at(former), annotated("1", `{}`), false, false},
+		"a timestamp in another zone":            {"alice", at(latter), at("2026-12-16T23:30:00-08:00"), true, false},
+		"no timestamp at all":                    {"alice", at(latter), at("1"), true, false},
+		"a timestamp in place of something else": {"alice", at("x"), at(former), true, false},
+		"an earlier timestamp written by KICK":   {kick, at(latter), at(former), false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			guard := called(t, registration.Guard, tc.user, "UPDATE", tc.old, tc.updated)
@@ -213,7 +213,7 @@ func TestTheGuardSkipsTheNamespacesThatKICKNeedsToRecover(t *testing.T) {
 	}
 	for _, namespace := range []string{"kube-system", "kube-node-lease", "kick-system", "cert-manager"} {
 		if !slices.Contains(selector.MatchExpressions[0].Values, namespace) {
-			t.Errorf("the guard is called in %s", namespace)
+			t.Errorf("the webhook is called in %s", namespace)
 		}
 	}
 	if selector := registration.NamespaceSelector(registration.KickPolicy, "kick-system"); selector != nil {
@@ -233,14 +233,14 @@ func TestAnArgoRolloutIsComparedByTheSecondOfItsRestartAt(t *testing.T) {
 		old, updated    string
 		guard, rollback bool
 	}{
-		"a first date":                    {none, at(seven), true, false},
-		"a later date":                    {at(seven), at("2026-12-17T07:00:01Z"), true, false},
-		"a later date that sorts earlier": {at(seven), at("2026-12-17T06:00:00-02:00"), true, false},
-		"an earlier date":                 {at(seven), at("2026-12-17T08:00:00+02:00"), false, true},
-		"the same second in UTC":          {at("2026-12-17T09:00:00.9+02:00"), at(seven), false, false},
-		"an unreadable date that stays":   {at("soon"), at("soon"), false, false},
-		"the date removed":                {at(seven), none, false, false},
-		"a stamp on the template":         {none, released, false, false},
+		"a first timestamp":                    {none, at(seven), true, false},
+		"a later timestamp":                    {at(seven), at("2026-12-17T07:00:01Z"), true, false},
+		"a later timestamp that sorts earlier": {at(seven), at("2026-12-17T06:00:00-02:00"), true, false},
+		"an earlier timestamp":                 {at(seven), at("2026-12-17T08:00:00+02:00"), false, true},
+		"the same second in UTC":               {at("2026-12-17T09:00:00.9+02:00"), at(seven), false, false},
+		"an unreadable timestamp that stays":   {at("soon"), at("soon"), false, false},
+		"the timestamp removed":                {at(seven), none, false, false},
+		"a stamp on the template":              {none, released, false, false},
 	} {
 		for webhook, want := range map[string]bool{
 			registration.Guard: tc.guard, registration.Rollback: tc.rollback, registration.Redirect: tc.guard || tc.rollback,
