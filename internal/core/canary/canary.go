@@ -1,5 +1,5 @@
-// Package canary decides which workloads try a change first, and whether the others may follow. The answer follows from the
-// workloads and their requests alone, so a new leader gives the same one.
+// Package canary decides which workloads try a change first, and whether the others may follow. The result depends only on the workloads
+// and their requests, so a new leader comes to the same result.
 package canary
 
 import (
@@ -35,21 +35,21 @@ type State int
 const (
 	// NotAffected: the workload needs no restart for the change, or runs no Pod that could try it.
 	NotAffected State = iota
-	// CopyOutdated: the workload is to try the change, and its copy of the source does not have that content.
+	// CopyOutdated: the workload should try the change, but its copy of the source does not have that content.
 	CopyOutdated
-	// Blocked: the workload needs a restart and cannot have it soon.
+	// Blocked: the workload needs a restart but cannot restart soon.
 	Blocked
-	// AboutToRestart: the workload is about to ask for its restart.
+	// AboutToRestart: the workload is about to request its restart.
 	AboutToRestart
 	// Restarting: the restart is under way.
 	Restarting
 	// Failed: the restart did not complete, or was rolled back.
 	Failed
-	// Passed: the restart is complete, or a person lets the others go on.
+	// Passed: the restart is complete, or a user has let the other workloads proceed.
 	Passed
 )
 
-// Peer is one of the workloads that a change concerns.
+// Peer is one of the workloads that a change affects.
 type Peer struct {
 	ID
 	UID   types.UID
@@ -62,9 +62,9 @@ type Peer struct {
 	InCanaryNamespace bool
 	// WaitsForCanary is true if the workload waits for the canary of some change.
 	WaitsForCanary bool
-	// Crashing is true if its new Pods crash. CopyChangedAgain is true if its copy of the source has changed again since its try.
+	// Crashing is true if its new Pods crash. CopyChangedAgain is true if its copy of the source has changed again since its restart.
 	Crashing, CopyChangedAgain bool
-	// NeedsPodList is true if its state depends on its Pods, which have yet to be listed. SoakEndsAt is when those Pods may have lasted.
+	// NeedsPodList is true if its state depends on its Pods, which have yet to be listed. SoakEndsAt is when the soak of those Pods ends.
 	NeedsPodList bool
 	SoakEndsAt   time.Time
 	// Surges is true if old Pods keep serving until new Pods are ready.
@@ -72,8 +72,8 @@ type Peer struct {
 	Replicas int32
 }
 
-// Choose returns up to n canaries. A held workload would keep the change from all others, so it is a canary only if somebody has asked
-// for that, by its label or its namespace.
+// Choose returns up to n canaries. A blocked canary would keep the change from all other workloads, so a blocked workload is chosen only
+// if its label or its namespace asks for that.
 func Choose(peers []Peer, n int) []Peer {
 	eligible := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool {
 		requested := p.HasCanaryLabel || p.InCanaryNamespace
@@ -82,7 +82,7 @@ func Choose(peers []Peer, n int) []Peer {
 	})
 	slices.SortFunc(eligible, func(a, b Peer) int {
 		return cmp.Or(
-			trueFirst(a.restarted(), b.restarted()), a.RestartedAt.Compare(b.RestartedAt), // A choice holds once it is acted on.
+			trueFirst(a.restarted(), b.restarted()), a.RestartedAt.Compare(b.RestartedAt), // A restarted canary stays the canary.
 			trueFirst(a.HasCanaryLabel, b.HasCanaryLabel),
 			trueFirst(a.HasCanaryLabel || a.State != Blocked, b.HasCanaryLabel || b.State != Blocked),
 			trueFirst(a.Surges, b.Surges), cmp.Compare(a.Replicas, b.Replicas),
@@ -119,20 +119,20 @@ func (p Peer) Why() string {
 type Group struct {
 	Source sourceref.Source
 	Peers  []Peer
-	// Required is how many canaries have to pass. MaxConcurrent is how many may be unproven at a time, zero for all.
+	// Required is how many canaries have to pass. MaxConcurrent is how many may run at a time without having passed, zero for all.
 	Required, MaxConcurrent int
-	// SharedBy names the policy for whose namespaces the trial counts, empty for a trial within one namespace. Outsider is true if the
-	// asking workload is not in that policy's canaryNamespaces.
+	// SharedBy names the policy whose namespaces the group spans, empty for a group within one namespace. OutsideCanaryNamespaces is true
+	// if the workload being checked is not in that policy's canaryNamespaces.
 	SharedBy                string
 	OutsideCanaryNamespaces bool
 }
 
 // canaries returns the canaries whose turn has come.
-func (t Group) canaries() []Peer {
-	chosen := Choose(t.Peers, t.Required)
+func (g Group) canaries() []Peer {
+	chosen := Choose(g.Peers, g.Required)
 	notPassed := 0
 	for i, peer := range chosen {
-		if t.MaxConcurrent > 0 && notPassed >= t.MaxConcurrent && !peer.restarted() {
+		if g.MaxConcurrent > 0 && notPassed >= g.MaxConcurrent && !peer.restarted() {
 			return chosen[:i]
 		}
 		if peer.State != Passed {
@@ -142,7 +142,7 @@ func (t Group) canaries() []Peer {
 	return chosen
 }
 
-// Role is a change that a workload tries first.
+// Role describes a change for which a workload is a canary.
 type Role struct {
 	Source sourceref.Source
 	Why    string
@@ -150,33 +150,37 @@ type Role struct {
 	NotStarted int
 	// Waiting counts the workloads that wait.
 	Waiting int
-	// SharedBy is that of the trial.
+	// SharedBy is copied from the Group.
 	SharedBy string
 }
 
-// Assignment is the place of one workload in the trials of all changes that its restart brings.
+// Assignment says for which changes of its restart a workload is a canary, and which canaries it waits for.
 type Assignment struct {
 	Self  ID
 	Roles []Role
-	// WaitsFor are the canaries that have not passed, failed ones first. The first tries the change of Source.
+	// WaitsFor are the canaries that have not passed, failed ones first. The first is the canary for the change of Source.
 	WaitsFor []Peer
 	Source   sourceref.Source
-	// CopiesForbidden is true if the trials of shared sources are left out.
+	// CopiesForbidden is true if the groups of shared sources are left out, because the copies cannot be compared.
 	CopiesForbidden bool
 }
 
-// Assign returns the place of a workload that is ready to restart. All trials rank workloads in the same way, so their peers never wait
-// for each other to begin. A workload that is no peer of a trial may be the very canary that those of the trial follow. It does not wait
-// for them if it reads none of the changed keys, or if another policy has made it the canary of other namespaces.
+// Assign returns the assignment of a workload that is ready to restart. All groups rank workloads in the same way, so their peers never
+// wait for each other to start.
+//
+// A workload that is not a peer of a group may itself be the canary that the group's canaries wait for. So it does not wait for such
+// canaries if it reads none of the changed keys, or if another policy has made it the canary of other namespaces.
 func Assign(self ID, groups []Group) Assignment {
 	assignment := Assignment{Self: self}
 	isSelf := func(p Peer) bool { return p.ID == self }
-	isSharedCanary := func(t Group) bool { return t.SharedBy != "" && slices.ContainsFunc(t.canaries(), isSelf) }
+	isSharedCanary := func(g Group) bool { return g.SharedBy != "" && slices.ContainsFunc(g.canaries(), isSelf) }
 	canaryAcrossNamespaces := slices.ContainsFunc(groups, isSharedCanary)
 	for _, group := range groups {
 		canaries := group.canaries()
 		failed := slices.ContainsFunc(canaries, func(p Peer) bool { return p.State == Failed })
-		if i := slices.IndexFunc(canaries, isSelf); i >= 0 && (!failed || canaries[i].restarted()) {
+		i := slices.IndexFunc(canaries, isSelf)
+		stoppedByFailure := i >= 0 && failed && !canaries[i].restarted()
+		if i >= 0 && !stoppedByFailure {
 			assignment.Roles = append(assignment.Roles, Role{
 				Source: group.Source, Why: canaries[i].Why(), NotStarted: max(1, countNotStarted(canaries)), SharedBy: group.SharedBy,
 				Waiting: countNotStarted(group.Peers) - countNotStarted(canaries),
@@ -188,7 +192,8 @@ func Assign(self ID, groups []Group) Assignment {
 			othersMayWaitForSelf = canaryAcrossNamespaces
 		}
 		for _, canary := range canaries {
-			if skip := othersMayWaitForSelf && canary.WaitsForCanary && !canary.restarted(); !skip && !isSelf(canary) {
+			skip := othersMayWaitForSelf && canary.WaitsForCanary && !canary.restarted()
+			if !skip && !isSelf(canary) {
 				assignment.waitFor(canary, group.Source)
 			}
 		}
@@ -205,23 +210,23 @@ func countNotStarted(peers []Peer) (n int) {
 	return n
 }
 
-func (v *Assignment) waitFor(canary Peer, source sourceref.Source) {
+func (a *Assignment) waitFor(canary Peer, source sourceref.Source) {
 	switch {
 	case canary.State == Passed:
-	case len(v.WaitsFor) == 0 || canary.State == Failed && !v.Failed():
-		v.WaitsFor = slices.Insert(v.WaitsFor, 0, canary)
-		v.Source = source
+	case len(a.WaitsFor) == 0, canary.State == Failed && !a.Failed():
+		a.WaitsFor = slices.Insert(a.WaitsFor, 0, canary)
+		a.Source = source
 	default:
-		v.WaitsFor = append(v.WaitsFor, canary)
+		a.WaitsFor = append(a.WaitsFor, canary)
 	}
 }
 
-// Failed reports whether an awaited canary has failed.
-func (v *Assignment) Failed() bool { return len(v.WaitsFor) > 0 && v.WaitsFor[0].State == Failed }
+// Failed reports whether a canary in WaitsFor has failed.
+func (a *Assignment) Failed() bool { return len(a.WaitsFor) > 0 && a.WaitsFor[0].State == Failed }
 
 // DescribeRole says for which change other workloads wait for this one, empty if none does.
-func (v *Assignment) DescribeRole() string {
-	for _, role := range v.Roles {
+func (a *Assignment) DescribeRole() string {
+	for _, role := range a.Roles {
 		if role.Waiting > 0 || role.SharedBy != "" {
 			return fmt.Sprintf("restarts first, as the canary for the change to %s %s, because %s",
 				role.Source.Kind, role.Source.Name, role.Why)

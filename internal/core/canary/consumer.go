@@ -14,14 +14,14 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Consumer is what is on record about a workload that consumes a source.
+// Consumer is the recorded state of a workload that consumes a source.
 type Consumer struct {
 	ID
 	UID            types.UID
 	HasCanaryLabel bool
 	Scope          policy.Effective
 	Rollout        rollout.State
-	// Stamp is the annotation on its Pod template.
+	// Stamp is the restartedAt annotation of its Pod template.
 	Stamp string
 	// HelmInProgress is true until Helm has applied the manifests of its release.
 	HelmInProgress bool
@@ -32,7 +32,8 @@ type Consumer struct {
 	ChangedAt time.Time
 	// TrustedByAdoption is true if it needs no restart for that change, because of adoption: Trust.
 	TrustedByAdoption bool
-	// OwnChangedAt is the date under which its request knows the change. It is zero if the source has one date for all consumers.
+	// OwnChangedAt is the timestamp of the change in the consumer's own request. It is zero if the source has one timestamp for all
+	// consumers.
 	OwnChangedAt time.Time
 }
 
@@ -40,7 +41,10 @@ type Consumer struct {
 func (c *Consumer) participates() bool { return c.Scope.Canaries() > 0 || c.HasCanaryLabel }
 
 func (c *Consumer) asPeer(state State) Peer {
-	return Peer{ID: c.ID, UID: c.UID, State: state, HasCanaryLabel: c.HasCanaryLabel, Surges: c.Rollout.Surges, Replicas: c.Rollout.Replicas}
+	return Peer{
+		ID: c.ID, UID: c.UID, State: state, HasCanaryLabel: c.HasCanaryLabel,
+		Surges: c.Rollout.Surges, Replicas: c.Rollout.Replicas,
+	}
 }
 
 // peer says how far the consumer has come with a change.
@@ -48,7 +52,8 @@ func (c *Consumer) peer(change freshness.Changes, self bool, input Input) Peer {
 	peer := c.asPeer(NotAffected)
 	peer.WaitsForCanary = c.stage() == requeststatus.WaitingForCanary
 	switch attempt := c.attemptOf(change); {
-	case attempt != nil && attempt.inconclusive() && !input.hasProceed(c.Request): // It stays aside, so that it never displaces the next canary.
+	case attempt != nil && attempt.inconclusive() && !input.hasProceed(c.Request):
+		// The consumer stays NotAffected, so that it never displaces the next canary.
 	case attempt != nil:
 		peer.State = c.outcomeOf(attempt, input)
 		peer.RestartedAt = attempt.at
@@ -61,22 +66,24 @@ func (c *Consumer) peer(change freshness.Changes, self bool, input Input) Peer {
 		peer.State = AboutToRestart // Its stored status is older than this decision.
 	case c.needsRestart(change) && !c.cannotRestartSoon(input.Now):
 		peer.State = AboutToRestart
-	case !input.Available: // The asking workload is down already, and may be what holds this one.
+	case !input.Available: // The workload being checked is down already, and may be what blocks this consumer.
 	case c.needsRestart(change) || !c.Rollout.Available:
 		peer.State = Blocked
 	}
 	return peer
 }
 
-// restartingWithoutRecord reports whether only the template shows that the consumer is trying a change for a cluster policy. The editors of a
-// namespace may delete requests, which must not rid them of a failed canary.
+// restartingWithoutRecord reports whether only the template shows that the consumer is trying a change for a cluster policy. The editors
+// of a namespace may delete requests, and that must not clear a failed canary.
 func (c *Consumer) restartingWithoutRecord(change freshness.Changes, input Input) bool {
+	if !input.Scope.ClusterRequiresCanaries() || c.Rollout.Complete || c.Rollout.OnDelete {
+		return false
+	}
 	at := requeststatus.StampTime(c.Stamp)
-	return input.Scope.ClusterRequiresCanaries() && !c.Rollout.Complete && !c.Rollout.OnDelete &&
-		!at.Before(change.Latest()) && !at.After(input.Now)
+	return !at.Before(change.Latest()) && !at.After(input.Now)
 }
 
-// isReferenced reports whether another workload runs the consumer's template, so that KICK never restarts it.
+// isReferenced reports whether the consumer is a Deployment behind an Argo Rollout's workloadRef. KICK never restarts such a Deployment.
 func (c *Consumer) isReferenced() bool {
 	return c.Request != nil && requeststatus.TemplateOnly(&c.Request.Status)
 }
@@ -90,18 +97,18 @@ func (c *Consumer) stage() requeststatus.Stage {
 
 // restartAttempt sums up the restarts of a consumer since a change.
 type restartAttempt struct {
-	// at is the start of the first.
+	// at is the start of the first restart.
 	at time.Time
-	// succeeded is true if the last one completed, and served if a Pod was available then.
+	// succeeded is true if the last restart completed, and served is true if a Pod was available then.
 	succeeded, served bool
-	// failed is true if one of them has failed, even if it completed later.
+	// failed is true if one of the restarts has failed, even if it completed later.
 	failed bool
 }
 
 // inconclusive reports whether the restart has neither passed nor failed, because the workload was scaled to zero before its end.
-func (t *restartAttempt) inconclusive() bool { return t.succeeded && !t.served && !t.failed }
+func (a *restartAttempt) inconclusive() bool { return a.succeeded && !a.served && !a.failed }
 
-// attemptIn sums up some restarts, newest first. The first restart that leaves a serving Pod settles the try.
+// attemptIn sums up some restarts, newest first. The first restart that leaves a serving Pod decides the attempt.
 func attemptIn(records []v1alpha1.RestartRecord) (found *restartAttempt) {
 	for _, record := range slices.Backward(records) {
 		if found == nil || found.inconclusive() {
@@ -109,14 +116,15 @@ func attemptIn(records []v1alpha1.RestartRecord) (found *restartAttempt) {
 		}
 		found.succeeded = record.Result == v1alpha1.ReasonSucceeded
 		found.served = record.Served
-		if found.failed = found.failed || requeststatus.HasFailed(&record); found.served {
+		found.failed = found.failed || requeststatus.HasFailed(&record)
+		if found.served {
 			break
 		}
 	}
 	return found
 }
 
-// attemptOf returns nil unless KICK has restarted the consumer with the change, or is writing that stamp.
+// attemptOf returns nil unless KICK has restarted the consumer with the change, or is writing the restart annotation.
 func (c *Consumer) attemptOf(change freshness.Changes) *restartAttempt {
 	if c.Request == nil || len(requeststatus.Uncovered(&c.Request.Status, change)) > 0 {
 		return nil
@@ -146,14 +154,14 @@ func (c *Consumer) attemptOf(change freshness.Changes) *restartAttempt {
 	}
 }
 
-// servedWithoutSoak reports whether a restart that does not name a change is no proof of it. The new Pods have that change only because they
-// started after it, so they may not have soaked.
+// servedWithoutSoak reports whether a restart whose record does not list a change cannot verify that change. The new Pods have that
+// change only because they started after it, so they may not have soaked.
 func (c *Consumer) servedWithoutSoak(record *v1alpha1.RestartRecord) bool {
 	return record.Served && record.SourcesOmitted == 0 && c.Scope.CanarySoak() > 0
 }
 
 // stillCrashes reports whether the consumer is down since a restart for an earlier change of the source. It needs no other restart,
-// because its Pods came after the change.
+// because its Pods started after the change.
 func (c *Consumer) stillCrashes(change freshness.Changes) bool {
 	history := c.Request.Status.History
 	if c.stage() != requeststatus.NoLongerRequired || c.Rollout.Complete || len(history) == 0 {
@@ -164,15 +172,18 @@ func (c *Consumer) stillCrashes(change freshness.Changes) bool {
 	})
 }
 
-// restartIssued reports whether the restart on record was made, or is being written.
+// restartIssued reports whether the annotation of the recorded restart was written, or is being written.
 func (c *Consumer) restartIssued() bool {
 	last := c.Request.Status.CurrentRollout
-	return c.stage() != requeststatus.NoLongerRequired && last.Stamp != "" &&
-		(last.Issued || last.Attempts > 0 || last.Stamp == c.Stamp || requeststatus.Restarting(&c.Request.Status))
+	if c.stage() == requeststatus.NoLongerRequired || last.Stamp == "" {
+		return false
+	}
+	sent := last.Issued || last.Attempts > 0
+	return sent || last.Stamp == c.Stamp || requeststatus.Restarting(&c.Request.Status)
 }
 
-// outcomeOf says what became of a try. Only serving Pods prove a change, so scaling a failed canary to zero does not clear it. What
-// has passed stays passed.
+// outcomeOf returns the state after an attempt. Only serving Pods verify a change, so scaling a failed canary to zero does not clear the
+// failure. A canary that has passed stays passed.
 func (c *Consumer) outcomeOf(attempt *restartAttempt, input Input) State {
 	switch stage := c.stage(); {
 	case input.hasProceed(c.Request), attempt.served:
@@ -190,16 +201,17 @@ func (c *Consumer) outcomeOf(attempt *restartAttempt, input Input) State {
 	}
 }
 
-// recovered reports whether the consumer has rolled out the change after its request stopped following the restart.
+// recovered reports whether the consumer has rolled out the change after its request stopped tracking the restart.
 func (c *Consumer) recovered() bool {
 	stage := c.stage()
-	if !c.Rollout.Complete || stage.Executing() || stage == requeststatus.Failed || c.soaking() {
+	executingOrFailed := stage.Executing() || stage == requeststatus.Failed
+	if !c.Rollout.Complete || executingOrFailed || c.soaking() {
 		return false
 	}
 	return stage.Ended() || !requeststatus.StampTime(c.Stamp).Before(requeststatus.StampTime(c.Request.Status.CurrentRollout.Stamp))
 }
 
-// soaking reports whether the consumer has rolled out, and its Pods have yet to last.
+// soaking reports whether the consumer has rolled out, and its Pods have yet to stay ready for the soak time.
 func (c *Consumer) soaking() bool {
 	last := c.Request.Status.CurrentRollout
 	return last.Soaking && last.Issued && c.Rollout.Complete
@@ -211,23 +223,41 @@ func (c *Consumer) needsRestart(change freshness.Changes) bool {
 		return false
 	}
 	last := c.Request.Status.CurrentRollout
-	postponed := !c.stage().Ended() && last != nil && last.Stamp != "" && !last.Issued
+	notIssued := last != nil && last.Stamp != "" && !last.Issued
+	postponed := !c.stage().Ended() && notIssued
 	return postponed || len(requeststatus.ReopeningChanges(&c.Request.Status, change)) > 0
 }
 
-// cannotRestartSoon reports whether the consumer cannot restart soon. It asks the policies and not the status: when a window opens for all
-// consumers, most requests still show it closed.
+// cannotRestartSoon reports whether the restart of the consumer is blocked for a long time. It checks the policies and not the status,
+// because when a window opens for all consumers, most requests still show it closed.
 func (c *Consumer) cannotRestartSoon(now time.Time) bool {
 	status := &c.Request.Status
-	closed := status.Gate != nil && (status.Gate.Reason == v1alpha1.ReasonNeverOpens || requeststatus.StampTime(status.Gate.RequeueAt).After(now))
-	longBlocked := c.blockedExternally() || status.Owner != nil && closed
-	return longBlocked || c.Rollout.Paused || c.Rollout.OnDelete || c.Scope.Suspended() || c.Scope.DryRun() ||
-		!c.Scope.ScheduleOpen(now) && (status.Certificate == nil || closed) // schedule.expiry may have opened it.
+	closed := gateClosedAt(status.Gate, now)
+	switch {
+	case c.blockedExternally(), status.Owner != nil && closed:
+		return true
+	case c.Rollout.Paused, c.Rollout.OnDelete, c.Scope.Suspended(), c.Scope.DryRun():
+		return true
+	case c.Scope.ScheduleOpen(now):
+		return false
+	default: // schedule.expiry may bypass the closed schedule.
+		return status.Certificate == nil || closed
+	}
 }
 
-// blockedExternally reports whether something outside the policies holds the consumer.
+// gateClosedAt reports whether the gate in a status never opens, or is not checked again until after now. The gate may be nil.
+func gateClosedAt(gate *v1alpha1.Gate, now time.Time) bool {
+	if gate == nil {
+		return false
+	}
+	return gate.Reason == v1alpha1.ReasonNeverOpens || requeststatus.StampTime(gate.RequeueAt).After(now)
+}
+
+// blockedExternally reports whether something outside the policies blocks the consumer.
 func (c *Consumer) blockedExternally() bool {
 	stage := c.stage()
-	return stage == requeststatus.BlockedExternally || stage == requeststatus.RestartDenied || stage == requeststatus.AwaitingRollout ||
-		stage == requeststatus.AwaitingHelm && c.HelmInProgress
+	if stage == requeststatus.AwaitingHelm {
+		return c.HelmInProgress
+	}
+	return stage == requeststatus.BlockedExternally || stage == requeststatus.RestartDenied || stage == requeststatus.AwaitingRollout
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// A workload whose Pods came after the change counts as fresh. That must not send the next bad change to another workload.
+// A workload whose Pods started after the change counts as fresh. That must not send the next bad change to another workload.
 func TestACanaryThatStillCrashesTriesTheNextChangeToo(t *testing.T) {
 	at := func(second int64) []v1alpha1.SourceChange {
 		return []v1alpha1.SourceChange{{Kind: v1alpha1.Secret, Name: "ca", ChangedAt: metav1.NewMicroTime(time.Unix(second, 0))}}
@@ -33,13 +33,13 @@ func TestACanaryThatStillCrashesTriesTheNextChangeToo(t *testing.T) {
 func TestACanaryThatWaitsForHelmIsBlockedOnlyWhileHelmRuns(t *testing.T) {
 	change := freshness.Changes{{Kind: v1alpha1.Secret, Name: "ca"}: time.Unix(2, 0)}
 	for name, tc := range map[string]struct {
-		releasing bool
-		want      State
+		helmInProgress bool
+		want           State
 	}{
 		"Helm works":          {true, Blocked},
 		"Helm has just ended": {false, AboutToRestart},
 	} {
-		peer := &Consumer{HelmInProgress: tc.releasing, Rollout: rollout.State{Replicas: 1, Available: true}, Request: &v1alpha1.KickRequest{}}
+		peer := &Consumer{HelmInProgress: tc.helmInProgress, Rollout: rollout.State{Replicas: 1, Available: true}, Request: &v1alpha1.KickRequest{}}
 		peer.Request.Status.Phase = v1alpha1.PhaseWaitingForGate
 		peer.Request.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonHelmInProgress}}
 		if got := peer.peer(change, false, Input{Available: true}).State; got != tc.want {

@@ -19,7 +19,7 @@ const InOtherNamespace = "a canary in another namespace"
 // Copies are the sources of one name in the namespaces of a cluster policy that lists that name in sharedSources.
 type Copies struct {
 	Policy policy.Policy
-	// Own is the copy of the asking workload. All includes it.
+	// Own is the copy that the workload being checked uses. All includes Own.
 	Own Copy
 	All []Copy
 	// Forbidden is true if the contents cannot be compared. Own and All are then empty.
@@ -29,29 +29,35 @@ type Copies struct {
 // Copy is the source in one namespace.
 type Copy struct {
 	Record *sourcerecord.Record
-	// InCanaryNamespace is true if canaries may come from the namespace. Only then Consumers holds the consumers under the policy.
+	// InCanaryNamespace is true if canaries may come from the namespace. Only then does Consumers hold the consumers under the policy.
 	InCanaryNamespace bool
 	Consumers         []Consumer
 }
 
-// sharedGroup returns the trial of a change of the own copy among all namespaces. It has no canary if the namespace may choose its own.
+// sharedGroup returns the group, across all namespaces, for a change of the own copy. The group has no canary if the namespace may choose
+// its own canaries.
 func (p *Peers) sharedGroup(c Copies, source sourceref.Source, at time.Time, input Input) Group {
-	group := Group{Source: source, Required: c.Policy.Canaries, MaxConcurrent: c.Policy.Canaries, SharedBy: c.Policy.Name, OutsideCanaryNamespaces: !c.Own.InCanaryNamespace}
+	group := Group{
+		Source: source, Required: c.Policy.Canaries, MaxConcurrent: c.Policy.Canaries,
+		SharedBy: c.Policy.Name, OutsideCanaryNamespaces: !c.Own.InCanaryNamespace,
+	}
 	if c.Forbidden {
 		return group
 	}
 	candidates := c.candidates(at)
 	group.Peers = peersOf(candidates, p.Self, source, input)
 	earlier, reverted := c.Own.Record.LastPeriodWith(c.Own.Record.Fingerprint)
-	if !reverted { // Content that returns gets a new try.
+	if !reverted { // After a revert, the content gets a new attempt.
 		group.Peers = append(group.Peers, c.earlierAttempts(source, input)...)
 	}
-	// KICK may have lost the evidence of a failure with the canary, its request or its copy. So copied content needs evidence of a pass,
-	// unless the workload has run on it before, or is down and has nothing to lose.
+	// KICK loses the evidence of a failure if the canary, its request or its copy is deleted. So copied content needs evidence that a
+	// canary has passed, unless the workload has run with that content before, or is down and has nothing to lose.
 	noAttempts := group.OutsideCanaryNamespaces && !slices.ContainsFunc(group.Peers, func(p Peer) bool { return p.State != NotAffected })
 	isRollback := reverted && p.ranWithContent(earlier, c.Own.Record, source, input)
-	if noAttempts && c.isCopied() && input.Available && !isRollback {
-		if group.Peers = p.freshPeers(candidates, group.Peers, source, c.Policy.CanarySoak, input.Now); len(group.Peers) == 0 {
+	needsEvidence := input.Available && !isRollback
+	if noAttempts && needsEvidence && c.isCopied() {
+		group.Peers = p.freshPeers(candidates, group.Peers, source, c.Policy.CanarySoak, input.Now)
+		if len(group.Peers) == 0 {
 			group.Peers = c.outdatedPeers()
 		}
 	}
@@ -72,15 +78,16 @@ func (c Copies) isCopied() bool {
 	})
 }
 
-// ranWithContent reports whether the asking workload ran on the content of an earlier time: KICK found it there, or restarted it successfully.
+// ranWithContent reports whether the workload being checked ran with the content of an earlier period: the source had that content at its
+// first read, or KICK restarted the workload successfully with it.
 func (p *Peers) ranWithContent(earlier sourcerecord.Span, record *sourcerecord.Record, source sourceref.Source, input Input) bool {
 	return earlier.Since.Equal(record.FirstReadAt) || slices.ContainsFunc(p.BySource[source].Consumers, func(c Consumer) bool {
 		return c.ID == p.Self && c.outcomeWithin(earlier, source, input).State == Passed
 	})
 }
 
-// waitingFor lists the workloads of other namespaces that wait for one as their canary. Their labels do not count against it, or it
-// could never try a correction: a labelled workload whose copy came late would wait for it, and it for that workload.
+// waitingFor lists the workloads of other namespaces that wait for self as their canary. Their canary labels are ignored, or self could
+// never try a fix: a labelled workload whose copy came late would wait for self, and self would wait for that workload.
 func (c Copies) waitingFor(self ID) (waiting []ID) {
 	i := slices.IndexFunc(c.Own.Consumers, func(own Consumer) bool { return own.ID == self })
 	for _, other := range c.All {
@@ -100,7 +107,8 @@ func (c Copies) withOwnContent() []Copy {
 	})
 }
 
-// candidates lists the consumers of the copies that have the own copy's content. Each copy has its own date for the keys of a change.
+// candidates lists the consumers of the copies that have the own copy's content. Each copy has its own timestamp for the keys of a
+// change.
 func (c Copies) candidates(at time.Time) (found []candidate) {
 	for _, other := range c.withOwnContent() {
 		var changedAt time.Time
@@ -117,8 +125,8 @@ func (c Copies) candidates(at time.Time) (found []candidate) {
 	return found
 }
 
-// earlierAttempts lists the workloads that tried the content before their copy changed again. A correction may reach the canary's copy an hour
-// before the others, and must not release the bad content that those still have.
+// earlierAttempts lists the workloads that tried the content before their copy changed again. A fix may reach the canary's copy an hour
+// before the other copies, and must not unblock the bad content that those copies still have.
 func (c Copies) earlierAttempts(source sourceref.Source, input Input) (peers []Peer) {
 	for _, other := range c.All {
 		span, had := other.Record.LastPeriodWith(c.Own.Record.Fingerprint)
@@ -135,7 +143,8 @@ func (c Copies) earlierAttempts(source sourceref.Source, input Input) (peers []P
 	return peers
 }
 
-// outcomeWithin says what became of the consumer's restarts during a time. The next content may have fixed one that ended later.
+// outcomeWithin returns the result of the consumer's restarts during a period. A restart that ended after the period does not pass,
+// because the next content may have fixed it.
 func (c *Consumer) outcomeWithin(span sourcerecord.Span, source sourceref.Source, input Input) Peer {
 	peer := c.asPeer(NotAffected)
 	if c.Request == nil {
@@ -147,7 +156,8 @@ func (c *Consumer) outcomeWithin(span sourcerecord.Span, source sourceref.Source
 		within := !began.Before(span.Since) && began.Before(span.Until)
 		named := requeststatus.Changes(record.Sources)[source].Equal(span.Since)
 		withoutSoak := peer.State == NotAffected && c.servedWithoutSoak(&record)
-		if counts := within && !withoutSoak; !named && !counts {
+		counts := within && !withoutSoak
+		if !named && !counts {
 			continue
 		}
 		peer.State = Failed
@@ -162,7 +172,8 @@ func (c *Consumer) outcomeWithin(span sourcerecord.Span, source sourceref.Source
 	return peer
 }
 
-// outdatedPeers lists the workloads that could try the content once their copy has it. If there is none, a peer without a name stands in.
+// outdatedPeers lists the workloads that could try the content once their copy has it. If there is none, a peer without a name is the
+// placeholder.
 func (c Copies) outdatedPeers() (peers []Peer) {
 	for _, other := range c.All {
 		for i := range other.Consumers {

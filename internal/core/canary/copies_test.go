@@ -19,21 +19,21 @@ var bundle = sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "ca"}
 
 func minute(n int) time.Time { return time.Unix(1e9, 0).Add(time.Duration(n) * time.Minute) }
 
-// tenant is a namespace with one consumer. Its copy has had each letter of contents for an hour. Its consumer has tried the content
-// tried, if any, and passes or keeps crashing.
+// tenant is a namespace with one consumer. Its copy has had each letter of contents for an hour. Its consumer has restarted with the
+// content restartedWith, if any, and passes or keeps crashing.
 type tenant struct {
 	name, contents string
 	restartedWith  byte
 	passes, paused bool
-	// steadySince is the minute since which a Pod that has the last content without a restart is ready, zero for none.
-	steadySince int
+	// stableSince is the minute since which a Pod that has the last content without a restart is ready, zero for none.
+	stableSince int
 }
 
 func (n tenant) copy(p policy.Policy) Copy {
 	record := &sourcerecord.Record{}
 	request := &v1alpha1.KickRequest{}
 	for i := range len(n.contents) {
-		since := minute(60*i + len(n.name)) // Each copy has its own dates.
+		since := minute(60*i + len(n.name)) // Each copy has its own timestamps.
 		if i > 0 {
 			span := sourcerecord.Span{Since: record.ChangedAt, Until: since}
 			record.Previous = append(record.Previous, sourcerecord.PreviousVersion{Span: span, Digest: record.Fingerprint})
@@ -46,7 +46,8 @@ func (n tenant) copy(p policy.Policy) Copy {
 		began := metav1.NewMicroTime(since.Add(time.Minute))
 		sources := []v1alpha1.SourceChange{{Kind: bundle.Kind, Name: bundle.Name, ChangedAt: metav1.NewMicroTime(since)}}
 		restart := v1alpha1.RestartRecord{StartedAt: began, EndedAt: &began, Sources: sources, Result: v1alpha1.ReasonRolloutFailed}
-		if request.Status.Phase = v1alpha1.PhaseFailed; n.passes {
+		request.Status.Phase = v1alpha1.PhaseFailed
+		if n.passes {
 			request.Status.Phase = v1alpha1.PhaseSucceeded
 			restart.Result = v1alpha1.ReasonSucceeded
 			restart.Served = true
@@ -54,7 +55,8 @@ func (n tenant) copy(p policy.Policy) Copy {
 		request.Status.History = []v1alpha1.RestartRecord{restart}
 		request.Status.CurrentRollout = &v1alpha1.Rollout{Stamp: began.Format(time.RFC3339), Issued: true, Covers: sources}
 	}
-	if record.FirstReadAt = minute(len(n.name)); len(n.contents) == 1 || n.steadySince > 0 {
+	record.FirstReadAt = minute(len(n.name))
+	if len(n.contents) == 1 || n.stableSince > 0 {
 		request = nil
 	}
 	found := Copy{Record: record, InCanaryNamespace: !p.HasCanaryNamespaces() || n.name == "staging"}
@@ -68,32 +70,32 @@ func (n tenant) copy(p policy.Policy) Copy {
 }
 
 func TestWhichCanariesACopyWaitsFor(t *testing.T) {
-	const goes, leads = "goes", "is its own canary"
+	const goes, ownCanary = "goes", "is its own canary"
 	for name, tc := range map[string]struct {
 		restricted bool
 		own        string
 		others     []tenant
 		want       string
 	}{
-		"equal content has one canary":         {false, "ab", []tenant{{name: "dev", contents: "ab"}}, "dev is due"},
-		"the content has passed":               {false, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b', passes: true}}, goes},
-		"the content has failed":               {false, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b'}}, "dev has failed"},
-		"the failed copy was corrected":        {false, "ab", []tenant{{name: "dev", contents: "abc", restartedWith: 'b'}}, "dev has failed"},
-		"the passed copy has moved on":         {false, "ab", []tenant{{name: "dev", contents: "abc", restartedWith: 'b', passes: true}}, goes},
-		"other content has failed":             {false, "ax", []tenant{{name: "dev", contents: "ab", restartedWith: 'b'}}, leads},
-		"content that returns is tried":        {false, "abab", []tenant{{name: "dev", contents: "aba", restartedWith: 'b'}}, leads},
-		"the canary comes from staging":        {true, "ab", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "ab"}}, "staging is due"},
-		"a held canary is awaited there":       {true, "ab", []tenant{{name: "staging", contents: "ab", paused: true}}, "staging is held"},
-		"an outsider passes for nobody":        {true, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b', passes: true}, {name: "staging", contents: "a"}}, "staging is behind"},
-		"an outsider blocks nobody":            {true, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b'}, {name: "staging", contents: "ab", restartedWith: 'b', passes: true}}, goes},
-		"own content waits for no copy":        {true, "ax", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "a"}}, leads},
-		"staging has got other content":        {true, "ab", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "ax"}}, "staging is behind"},
-		"the last of the bad copies waits":     {true, "ab", []tenant{{name: "dev", contents: "abc"}, {name: "staging", contents: "ax"}}, "staging is behind"},
-		"failed content returns":               {true, "abab", []tenant{{name: "staging", contents: "aba", restartedWith: 'b'}}, "staging is behind"},
-		"staging was deployed, and soaks":      {true, "ab", []tenant{{name: "staging", contents: "ab", steadySince: 599}}, "staging is trying"},
-		"staging was deployed, and has lasted": {true, "ab", []tenant{{name: "staging", contents: "ab", steadySince: 500}}, goes},
-		"a rollback waits for no copy":         {true, "aba", []tenant{{name: "dev", contents: "aba"}, {name: "staging", contents: "ab"}}, leads},
-		"no canary namespace has the source":   {true, "ab", []tenant{{name: "dev", contents: "ab"}}, " is behind"},
+		"equal content has one canary":                          {false, "ab", []tenant{{name: "dev", contents: "ab"}}, "dev is about to restart"},
+		"the content has passed":                                {false, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b', passes: true}}, goes},
+		"the content has failed":                                {false, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b'}}, "dev has failed"},
+		"the failed copy was corrected":                         {false, "ab", []tenant{{name: "dev", contents: "abc", restartedWith: 'b'}}, "dev has failed"},
+		"the passed copy has moved on":                          {false, "ab", []tenant{{name: "dev", contents: "abc", restartedWith: 'b', passes: true}}, goes},
+		"other content has failed":                              {false, "ax", []tenant{{name: "dev", contents: "ab", restartedWith: 'b'}}, ownCanary},
+		"reverted content gets a new attempt":                   {false, "abab", []tenant{{name: "dev", contents: "aba", restartedWith: 'b'}}, ownCanary},
+		"the canary comes from staging":                         {true, "ab", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "ab"}}, "staging is about to restart"},
+		"a blocked canary is waited for there":                  {true, "ab", []tenant{{name: "staging", contents: "ab", paused: true}}, "staging is blocked"},
+		"a workload outside canaryNamespaces passes for nobody": {true, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b', passes: true}, {name: "staging", contents: "a"}}, "staging is outdated"},
+		"a workload outside canaryNamespaces blocks nobody":     {true, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b'}, {name: "staging", contents: "ab", restartedWith: 'b', passes: true}}, goes},
+		"own content waits for no copy":                         {true, "ax", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "a"}}, ownCanary},
+		"staging has got other content":                         {true, "ab", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "ax"}}, "staging is outdated"},
+		"the last of the bad copies waits":                      {true, "ab", []tenant{{name: "dev", contents: "abc"}, {name: "staging", contents: "ax"}}, "staging is outdated"},
+		"failed content returns":                                {true, "abab", []tenant{{name: "staging", contents: "aba", restartedWith: 'b'}}, "staging is outdated"},
+		"staging was deployed, and soaks":                       {true, "ab", []tenant{{name: "staging", contents: "ab", stableSince: 599}}, "staging is restarting"},
+		"staging was deployed, and has lasted":                  {true, "ab", []tenant{{name: "staging", contents: "ab", stableSince: 500}}, goes},
+		"a rollback waits for no copy":                          {true, "aba", []tenant{{name: "dev", contents: "aba"}, {name: "staging", contents: "ab"}}, ownCanary},
+		"no canary namespace has the source":                    {true, "ab", []tenant{{name: "dev", contents: "ab"}}, " is outdated"},
 	} {
 		restart := v1alpha1.Restart{Canary: 1, SharedSources: []string{"configmap/ca"}, CanarySoak: &v1alpha1.Duration{Duration: 5 * time.Minute}}
 		if tc.restricted {
@@ -108,7 +110,7 @@ func TestWhichCanariesACopyWaitsFor(t *testing.T) {
 		copies := Copies{Policy: p, Own: own, All: []Copy{own}}
 		pods := map[ID][]freshness.Pod{}
 		for _, other := range tc.others {
-			pods[ID{Namespace: other.name, Kind: v1alpha1.Deployment, Name: "web"}] = []freshness.Pod{{Health: freshness.Health{StableSince: minute(other.steadySince)}}}
+			pods[ID{Namespace: other.name, Kind: v1alpha1.Deployment, Name: "web"}] = []freshness.Pod{{Health: freshness.Health{StableSince: minute(other.stableSince)}}}
 			copies.All = append(copies.All, other.copy(p))
 		}
 		self := local.Consumers[0]
@@ -116,10 +118,10 @@ func TestWhichCanariesACopyWaitsFor(t *testing.T) {
 		assignment := peers.Assign(Input{Scope: self.Scope, ChangesToDeliver: freshness.Changes{bundle: self.ChangedAt}, Available: true, Now: minute(600)})
 		got := goes
 		if len(assignment.WaitsFor) > 0 {
-			states := map[State]string{CopyOutdated: "is behind", Blocked: "is held", AboutToRestart: "is due", Restarting: "is trying", Failed: "has failed"}
+			states := map[State]string{CopyOutdated: "is outdated", Blocked: "is blocked", AboutToRestart: "is about to restart", Restarting: "is restarting", Failed: "has failed"}
 			got = fmt.Sprint(assignment.WaitsFor[0].Namespace, " ", states[assignment.WaitsFor[0].State])
 		} else if len(assignment.Roles) > 0 {
-			got = leads
+			got = ownCanary
 		}
 		if got != tc.want {
 			t.Errorf("%s: %s, want %s", name, got, tc.want)

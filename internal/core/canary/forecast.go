@@ -9,8 +9,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Forecast says who would go first with a change of each source under a policy, if all consumers were free to restart. It takes sources of
-// one name for copies, and knows nothing of their content.
+// Forecast predicts which workloads would be the canaries for a change of each source under a policy, if all consumers were free to
+// restart. It treats sources with the same name as copies, and does not know their content.
 type Forecast struct {
 	Policy    policy.Policy
 	consumers map[sourceref.Source][]*forecastConsumer
@@ -19,18 +19,21 @@ type Forecast struct {
 // forecastConsumer is a consumer before any change.
 type forecastConsumer struct {
 	Peer
-	scope policy.Effective
-	// participates is true if it can be a canary or wait for one, selected if the policy applies to it, and supplies if its namespace may
-	// supply the canaries of shared sources.
+	effective policy.Effective
+	// participates is true if the consumer can be a canary or wait for one. selected is true if the policy applies to it.
+	// inCanaryNamespace is true if the canaries of shared sources may come from its namespace.
 	participates, selected, inCanaryNamespace bool
 }
 
-// Add notes a consumer with the sources that count for it. Supplies is true if the policy's canaryNamespaces admit its namespace.
+// Add records a consumer with the sources that count for it. inCanaryNamespace is true if the policy's canaryNamespaces select its
+// namespace.
 func (f *Forecast) Add(c *Consumer, inCanaryNamespace bool, sources []sourceref.Source) {
 	if !c.Scope.Managed() || c.Rollout.Replicas == 0 {
 		return
 	}
-	added := &forecastConsumer{Peer: c.asPeer(AboutToRestart), scope: c.Scope, participates: c.participates(), inCanaryNamespace: inCanaryNamespace}
+	added := &forecastConsumer{
+		Peer: c.asPeer(AboutToRestart), effective: c.Scope, participates: c.participates(), inCanaryNamespace: inCanaryNamespace,
+	}
 	added.selected = slices.Contains(c.Scope.Names(), f.Policy.Name)
 	if c.Rollout.OnDelete || c.Rollout.Paused {
 		added.State = Blocked
@@ -66,18 +69,20 @@ func (f *Forecast) Sources() []sourceref.Source {
 	return slices.Compact(sources)
 }
 
-// AcrossNamespaces returns the order among all namespaces of the policy, as if the policy listed the source in sharedSources. It leaves out the
-// workloads for which only another policy does.
+// AcrossNamespaces returns the order among all namespaces of the policy, as if the policy listed the source in sharedSources. It leaves
+// out the workloads for which only another policy lists the source.
 func (f *Forecast) AcrossNamespaces(source sourceref.Source) Order {
 	var all, candidates []Peer
+	sharesSource := func(other policy.Policy) bool { return other.SharesSource(source) }
 	for _, p := range f.consumers[source] {
-		sharedByOther := !f.Policy.SharesSource(source) && p.scope.Filter(func(other policy.Policy) bool { return other.SharesSource(source) }).Managed()
+		sharedByOther := !f.Policy.SharesSource(source) && p.effective.Filter(sharesSource).Managed()
 		if !p.selected || sharedByOther {
 			continue
 		}
 		peer := p.Peer
 		peer.InCanaryNamespace = f.Policy.HasCanaryNamespaces()
-		if all = append(all, peer); p.inCanaryNamespace {
+		all = append(all, peer)
+		if p.inCanaryNamespace {
 			candidates = append(candidates, peer)
 		}
 	}
@@ -95,15 +100,16 @@ func (f *Forecast) Orders() (local, shared []Order) {
 		canaryCounts := map[string]int{}
 		affected := map[string]bool{}
 		for _, p := range f.consumers[source] {
-			if in := p.Namespace; p.participates {
-				peers[in] = append(peers[in], p.Peer)
-				canaryCounts[in] = max(canaryCounts[in], p.scope.Filter(isLocal).Canaries())
-				affected[in] = affected[in] || p.selected
+			if p.participates {
+				namespace := p.Namespace
+				peers[namespace] = append(peers[namespace], p.Peer)
+				canaryCounts[namespace] = max(canaryCounts[namespace], p.effective.Filter(isLocal).Canaries())
+				affected[namespace] = affected[namespace] || p.selected
 			}
 		}
-		for _, in := range slices.Sorted(maps.Keys(peers)) {
-			if affected[in] {
-				local = append(local, orderOf(source, peers[in], peers[in], canaryCounts[in]))
+		for _, namespace := range slices.Sorted(maps.Keys(peers)) {
+			if affected[namespace] {
+				local = append(local, orderOf(source, peers[namespace], peers[namespace], canaryCounts[namespace]))
 			}
 		}
 	}

@@ -9,12 +9,14 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// freshPeers makes canaries of the workloads whose Pods have a change without a restart by KICK, as after a deploy or an eviction. No
-// request follows their soak, so their Pods have to show it. The peers say which of the candidates could prove the change.
-func (p *Peers) freshPeers(candidates []candidate, peers []Peer, source sourceref.Source, soak time.Duration, now time.Time) (fresh []Peer) {
+// freshPeers makes canaries of the workloads whose Pods have a change without a restart by KICK, for example after a deploy or an
+// eviction. No request tracks their soak, so it is read from their Pods. peers says which of the candidates could verify the change.
+func (p *Peers) freshPeers(
+	candidates []candidate, peers []Peer, source sourceref.Source, soak time.Duration, now time.Time,
+) (fresh []Peer) {
 	for _, c := range candidates {
-		proves := slices.ContainsFunc(peers, func(peer Peer) bool { return peer.ID == c.ID })
-		if !proves || c.Rollout.Replicas == 0 || c.isReferenced() {
+		isPeer := slices.ContainsFunc(peers, func(peer Peer) bool { return peer.ID == c.ID })
+		if !isPeer || c.Rollout.Replicas == 0 || c.isReferenced() {
 			continue
 		}
 		peer := c.asPeer(Restarting)
@@ -22,7 +24,8 @@ func (p *Peers) freshPeers(candidates []candidate, peers []Peer, source sourcere
 		peer.NeedsPodList = !listed
 		peer.SoakEndsAt = soakEnd(c.withContent(pods, source), soak)
 		peer.Crashing = slices.ContainsFunc(pods, func(pod freshness.Pod) bool { return pod.Crashing })
-		if soaked := !peer.SoakEndsAt.IsZero() && !now.Before(peer.SoakEndsAt); soaked && !peer.Crashing {
+		soaked := !peer.SoakEndsAt.IsZero() && !now.Before(peer.SoakEndsAt)
+		if soaked && !peer.Crashing {
 			peer.State = Passed
 		}
 		fresh = append(fresh, peer)

@@ -21,7 +21,7 @@ type Peers struct {
 	BySource map[sourceref.Source]SourceConsumers
 	// Copies holds the sources that cluster policies share between namespaces, once for each such policy.
 	Copies map[sourceref.Source][]Copies
-	// Pods holds the Pods of the canaries that were Unlisted.
+	// Pods holds the Pods of the canaries that had NeedsPodList set.
 	Pods map[ID][]freshness.Pod
 }
 
@@ -31,19 +31,19 @@ type SourceConsumers struct {
 	Consumers []Consumer
 }
 
-// Input is what a workload brings to the trials.
+// Input describes the workload being checked.
 type Input struct {
 	Scope policy.Effective
-	// ChangesToDeliver are the changes that its restart would bring.
+	// ChangesToDeliver are the changes that its restart would deliver.
 	ChangesToDeliver freshness.Changes
 	// Available is true if one of its Pods serves.
 	Available bool
-	// OverrideUnchecked is true where nothing checks who may override.
+	// OverrideUnchecked is true if nothing checks the permission to override.
 	OverrideUnchecked bool
 	Now               time.Time
 }
 
-// Assign returns the place of the workload in the trials of the changes that its restart brings. Without peers it has none.
+// Assign returns the assignment of the workload for the changes that its restart delivers. Without peers the assignment is empty.
 func (p *Peers) Assign(input Input) Assignment {
 	if p == nil {
 		return Assignment{}
@@ -54,7 +54,7 @@ func (p *Peers) Assign(input Input) Assignment {
 		shared := p.BySource[source]
 		shared.Consumers = slices.DeleteFunc(slices.Clone(shared.Consumers), func(c Consumer) bool { return !c.participates() })
 		for _, at := range shared.undeliveredChanges(p.Self, source, input) {
-			local := input // It keeps the policies whose canaries come from this namespace.
+			local := input // local keeps the policies whose canaries come from this namespace.
 			for _, copies := range p.Copies[source] {
 				isSharingPolicy := func(other policy.Policy) bool { return other.Name == copies.Policy.Name }
 				if !input.Scope.Filter(isSharingPolicy).Managed() {
@@ -81,8 +81,8 @@ func (p *Peers) Assign(input Input) Assignment {
 	return assignment
 }
 
-// consumerSets returns the groups of consumers that each need their canaries. A workload that only the namespace has brought in proves
-// nothing to a cluster policy, so the consumers under such a policy form a group of their own.
+// consumerSets returns the sets of consumers that each need their own canaries. A workload that only a namespaced policy selects cannot
+// verify a change for a cluster policy, so the consumers under a cluster policy with canaries form a set of their own.
 func (s SourceConsumers) consumerSets(input Input) []SourceConsumers {
 	outside := func(c Consumer) bool { return !c.Scope.ClusterRequiresCanaries() }
 	if !input.Scope.ClusterRequiresCanaries() || !slices.ContainsFunc(s.Consumers, outside) {
@@ -91,8 +91,8 @@ func (s SourceConsumers) consumerSets(input Input) []SourceConsumers {
 	return []SourceConsumers{s, {Keys: s.Keys, Consumers: slices.DeleteFunc(slices.Clone(s.Consumers), outside)}}
 }
 
-// undeliveredChanges dates the last change of the source for a workload, and earlier changes of other keys that the workload still lacks. A
-// later change of one key does not replace the change of another.
+// undeliveredChanges returns the timestamps of the last change of the source for a workload, and of earlier changes of other keys that
+// the workload still lacks. A later change of one key does not replace the change of another.
 func (s SourceConsumers) undeliveredChanges(self ID, source sourceref.Source, input Input) []time.Time {
 	times := []time.Time{input.ChangesToDeliver[source]}
 	i := slices.IndexFunc(s.Consumers, func(c Consumer) bool { return c.ID == self })
@@ -106,7 +106,8 @@ func (s SourceConsumers) undeliveredChanges(self ID, source sourceref.Source, in
 	}
 	for _, key := range s.Keys {
 		at := key.ChangedAt
-		if s.Consumers[i].Reference.Reads(key.Name) && at.After(after) && at.Before(times[0]) && !slices.ContainsFunc(times, at.Equal) {
+		undelivered := at.After(after) && at.Before(times[0])
+		if s.Consumers[i].Reference.Reads(key.Name) && undelivered && !slices.ContainsFunc(times, at.Equal) {
 			times = append(times, at)
 		}
 	}
@@ -116,11 +117,11 @@ func (s SourceConsumers) undeliveredChanges(self ID, source sourceref.Source, in
 // candidate is a consumer that restarts for a change.
 type candidate struct {
 	*Consumer
-	// changedAt is the date of that change in the consumer's namespace.
+	// changedAt is the timestamp of that change in the consumer's namespace.
 	changedAt time.Time
 	// readsChangedKey is true if the consumer reads one of the changed keys.
 	readsChangedKey bool
-	// earlier is the last time in which the consumer's copy of a shared source had this content before, zero for never.
+	// earlier is the last period in which the consumer's copy of a shared source had this content before, zero for never.
 	earlier sourcerecord.Span
 }
 
@@ -131,14 +132,16 @@ func (s SourceConsumers) candidates(change time.Time) (found []candidate) {
 			return key.ChangedAt.Equal(change) && c.Reference.Reads(key.Name)
 		}
 		if !c.ChangedAt.Before(change) {
-			found = append(found, candidate{Consumer: c, changedAt: cmp.Or(c.OwnChangedAt, change), readsChangedKey: slices.ContainsFunc(s.Keys, reads)})
+			found = append(found, candidate{
+				Consumer: c, changedAt: cmp.Or(c.OwnChangedAt, change), readsChangedKey: slices.ContainsFunc(s.Keys, reads),
+			})
 		}
 	}
 	return found
 }
 
-// peersOf says how far the candidates have come. One that reads none of the changed keys would prove nothing, so it counts only by its
-// label, or if no candidate reads them.
+// peersOf says how far the candidates have come. A candidate that reads none of the changed keys cannot verify the change, so it counts
+// only if it has the canary label, or if no candidate reads those keys.
 func peersOf(candidates []candidate, self ID, source sourceref.Source, input Input) (peers []Peer) {
 	anyReader := slices.ContainsFunc(candidates, func(c candidate) bool { return c.readsChangedKey && !c.HasCanaryLabel })
 	for _, c := range candidates {
@@ -149,14 +152,18 @@ func peersOf(candidates []candidate, self ID, source sourceref.Source, input Inp
 	return peers
 }
 
-// hasProceed reports whether a person lets the others follow this very restart. Against a cluster policy that takes an override.
-func (input Input) hasProceed(of *v1alpha1.KickRequest) bool {
-	proceed := of.Spec.Proceed
-	return proceed != nil && proceed.Stamp == of.Status.CurrentRollout.ID() &&
-		!input.Scope.AfterOverride(proceed.Override && !input.OverrideUnchecked, proceed.ClusterOverride).ClusterRequiresCanaries()
+// hasProceed reports whether a user has run kubectl kick proceed for the current restart of the request. Under a cluster policy with
+// canaries, that needs an override.
+func (i Input) hasProceed(request *v1alpha1.KickRequest) bool {
+	proceed := request.Spec.Proceed
+	if proceed == nil || proceed.Stamp != request.Status.CurrentRollout.ID() {
+		return false
+	}
+	override := proceed.Override && !i.OverrideUnchecked
+	return !i.Scope.AfterOverride(override, proceed.ClusterOverride).ClusterRequiresCanaries()
 }
 
-// Bypasses lists the canaries of a restart's changes that a person has let pass.
+// Bypasses lists the canaries of a restart's changes that a user has bypassed with kubectl kick proceed.
 func (p *Peers) Bypasses(input Input) (bypasses []v1alpha1.CanaryPassage) {
 	if p == nil {
 		return nil

@@ -1,5 +1,5 @@
-// Package disruption decides whether the PodDisruptionBudgets of a workload have room for its restart. Kubernetes applies budgets to
-// evictions only, so a rollout would ignore them.
+// Package disruption decides whether the PodDisruptionBudgets of a workload allow its restart. Kubernetes applies budgets to evictions
+// only, so a rollout would ignore them.
 package disruption
 
 import (
@@ -22,15 +22,15 @@ import (
 type Budget struct {
 	Name     string
 	Selector labels.Selector
-	// Expected, Healthy and Demanded count Pods, as the budget's controller last did.
+	// Expected, Healthy and Desired count Pods, as the budget's controller last did.
 	Expected, Healthy, Desired int
 	// MinAvailable and MaxUnavailable are those of the spec.
 	MinAvailable, MaxUnavailable *intstr.IntOrString
-	// Pods are the selected Pods. They are listed only for a Doubtful budget.
+	// Pods are the selected Pods. They are listed only if NeedsPodList is true.
 	Pods []Pod
 }
 
-// unknownDesired is the demand of a budget whose status is behind its spec. Any missing Pod may then be one too many.
+// unknownDesired is the value of Desired for a budget whose status is outdated. Any missing Pod may then be one too many.
 const unknownDesired = math.MaxInt
 
 // BudgetOf reads a budget. A budget without a valid selector selects nothing.
@@ -50,9 +50,12 @@ func BudgetOf(object *policyv1.PodDisruptionBudget) Budget {
 	return budget
 }
 
-// MayBeExhausted reports whether the status may show a budget that has no room because Pods are missing.
+// MayBeExhausted reports whether the status may show a budget that allows no disruptions because Pods are missing.
 func (b Budget) MayBeExhausted() bool {
-	return b.Desired == unknownDesired || b.Healthy <= b.Desired && b.Healthy < b.Expected
+	if b.Desired == unknownDesired {
+		return true
+	}
+	return b.Healthy <= b.Desired && b.Healthy < b.Expected
 }
 
 // NeverAllowsDisruptions reports whether the budget permits no eviction although no Pod is missing.
@@ -60,29 +63,32 @@ func (b Budget) NeverAllowsDisruptions() bool {
 	return b.Desired != unknownDesired && b.Expected > 0 && b.Desired >= b.Expected
 }
 
-// NeedsPodList reports whether only the Pods can show if there is room. The status of a budget may lag behind that of the workload. A
-// rollout that takes no ready Pod needs no room.
+// NeedsPodList reports whether only the Pods can show if the budget allows a disruption. The status of a budget may lag behind the status
+// of the workload. A rollout that removes no ready Pod is no disruption.
 func (b Budget) NeedsPodList(workload rollout.State) bool {
-	keepsReadyPods := !workload.Available || workload.MinAvailable > 0 && workload.MinAvailable >= workload.Replicas
-	return !keepsReadyPods && (b.MayBeExhausted() || workload.Missing > 0)
+	keepsAllReplicas := workload.MinAvailable > 0 && workload.MinAvailable >= workload.Replicas
+	if !workload.Available || keepsAllReplicas {
+		return false
+	}
+	return b.MayBeExhausted() || workload.Missing > 0
 }
 
-// Pod is a Pod under a budget that is not shutting down.
+// Pod is a Pod that a budget selects and that is not terminating.
 type Pod struct {
 	Name string
 	// OfWorkload is true for a Pod of the workload that is to restart.
 	OfWorkload bool
-	// RunsToCompletion is true for a Pod that runs to completion, as that of a Job does. It is no member of a service.
+	// RunsToCompletion is true for a Pod that runs to completion, such as the Pod of a Job. Such a Pod is not a replica of a service.
 	RunsToCompletion bool
-	// Finished is true for a Pod that has ended for good. A budget counts such a Pod as missing until somebody deletes it.
+	// Finished is true for a Pod that has succeeded or failed. A budget counts such a Pod as missing until somebody deletes it.
 	Finished, Ready bool
-	// MissingSources lists the sources for whose sake the kubelet does not start a container.
+	// MissingSources lists the sources that keep the kubelet from starting a container, because they or their keys are missing.
 	MissingSources []sourceref.Source
 }
 
 // PodOf reads a Pod.
-func PodOf(pod *corev1.Pod, own bool) Pod {
-	read := Pod{Name: pod.Name, OfWorkload: own, Finished: rollout.IsPodFinished(pod)}
+func PodOf(pod *corev1.Pod, ofWorkload bool) Pod {
+	read := Pod{Name: pod.Name, OfWorkload: ofWorkload, Finished: rollout.IsPodFinished(pod)}
 	read.RunsToCompletion = pod.Spec.RestartPolicy == corev1.RestartPolicyNever || pod.Spec.RestartPolicy == corev1.RestartPolicyOnFailure
 	read.Ready = rollout.PodCondition(pod, corev1.PodReady).Status == corev1.ConditionTrue
 	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
@@ -103,7 +109,7 @@ func messageNamesSource(message, namespace string, source sourceref.Source) bool
 		strings.HasSuffix(message, fmt.Sprintf("%s %s/%s", source.Kind, namespace, source.Name))
 }
 
-// Check says which budget has no room for a restart that brings the changed sources, empty if all have.
+// Check returns a message that names the budget that blocks a restart for the changed sources. It is empty if no budget does.
 func Check(budgets []Budget, workload rollout.State, changed []sourceref.Source) string {
 	for _, budget := range budgets {
 		if !budget.NeedsPodList(workload) || !budget.mayLoseReadyPods(workload) {
@@ -127,8 +133,8 @@ func (b Budget) mayLoseReadyPods(workload rollout.State) bool {
 	return workload.MinAvailable == 0 || ready > workload.MinAvailable
 }
 
-// withoutJobPods returns the budget without its tasks. The budget's controller counts them if minAvailable is a number. Otherwise it cannot
-// count at all while the budget selects the Pod of a Job, so the spec has to say what the budget demands.
+// withoutJobPods returns the budget without the Pods that run to completion. The disruption controller counts such Pods if minAvailable
+// is a number. Otherwise it cannot count at all while the budget selects the Pod of a Job, so Desired has to be computed from the spec.
 func (b Budget) withoutJobPods(workload rollout.State) Budget {
 	all := len(b.Pods)
 	b.Pods = slices.DeleteFunc(slices.Clone(b.Pods), func(pod Pod) bool { return pod.RunsToCompletion })
@@ -148,7 +154,7 @@ func (b Budget) withoutJobPods(workload rollout.State) Budget {
 	return b
 }
 
-// whyExhausted says which Pods use up the budget, empty if it has room or the restart is their cure.
+// whyExhausted says which Pods use up the budget, empty if the budget allows a disruption or the restart fixes those Pods.
 func (b Budget) whyExhausted(workload rollout.State, changed []sourceref.Source) string {
 	var down []Pod
 	ready := 0
@@ -171,16 +177,20 @@ func (b Budget) whyExhausted(workload rollout.State, changed []sourceref.Source)
 	case absent > 0:
 		return fmt.Sprintf("only %d of %d Pods exist", ready, ready+absent)
 	default:
-		return "" // The budget never has room, and waiting would not give it any.
+		return "" // The budget never allows a disruption, so waiting would not help.
 	}
 }
 
-// restartFixes reports whether the restart replaces Pods that are down for want of the change, and no Pod is down for another reason. A
-// rollout that is stuck halfway may always be replaced: it holds its share of the budget already, and only another one gives it back.
+// restartFixes reports whether the restart replaces Pods that are down because they lack the change, and no Pod is down for another
+// reason. A rollout that is stuck halfway may always be replaced: it already uses its share of the budget, and only another rollout frees
+// that share.
 func restartFixes(down []Pod, workload rollout.State, changed []sourceref.Source) bool {
 	partlyRolledOut := workload.Progress.Updated > 0 && workload.Progress.Remaining > 0 && !workload.Partitioned
 	downForOtherReason := func(pod Pod) bool {
 		return !slices.ContainsFunc(pod.MissingSources, func(source sourceref.Source) bool { return slices.Contains(changed, source) })
 	}
-	return slices.ContainsFunc(down, func(pod Pod) bool { return pod.OfWorkload }) && (partlyRolledOut || !slices.ContainsFunc(down, downForOtherReason))
+	if !slices.ContainsFunc(down, func(pod Pod) bool { return pod.OfWorkload }) {
+		return false
+	}
+	return partlyRolledOut || !slices.ContainsFunc(down, downForOtherReason)
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// checkArgoRelease blocks a Rollout whose newest change belongs to a release. spec.restartAt cannot spare a ReplicaSet, so the restart would
-// run the old code with the settings of that release.
+// checkArgoRelease blocks an Argo Rollout whose newest change belongs to a release. spec.restartAt cannot skip a ReplicaSet, so the
+// restart would run the old code with the settings of that release.
 func checkArgoRelease(input Input) *Block {
 	release := input.ArgoRelease
 	if !input.Stale || release == nil {

@@ -16,7 +16,8 @@ func checkCanaries(input Input) *Block {
 	}
 	assignment := input.Canaries
 	if wait, reported := requeststatus.CanaryWait(input.ReportedGate); reported {
-		return &Block{Wait: wait, Message: input.ReportedGate.Message, Canary: input.ReportedGate.Canary, CanaryUID: input.ReportedGate.CanaryUID}
+		status := input.ReportedGate
+		return &Block{Wait: wait, Message: status.Message, Canary: status.Canary, CanaryUID: status.CanaryUID}
 	}
 	if len(assignment.WaitsFor) == 0 {
 		return nil

@@ -32,9 +32,9 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 	ago := func(seconds int) gate.LastRestart {
 		return gate.LastRestart{At: noon.Add(-time.Duration(seconds) * time.Second)}
 	}
-	flapping := func(seconds int, streak int32) gate.LastRestart {
+	flapping := func(seconds int, backoffLevel int32) gate.LastRestart {
 		last := ago(seconds)
-		last.BackoffLevel = streak
+		last.BackoffLevel = backoffLevel
 		return last
 	}
 	changed := noon.Add(-time.Second)
@@ -43,14 +43,14 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 		policy policy.Policy
 		input  gate.Input
 		reason string        // empty where the restart may run
-		until  time.Duration // after noon, where an instant is waited for
+		until  time.Duration // after noon, if the restart waits until a known time
 		says   string
 	}{
-		"no restart before":             {policy: minIntervalPolicy(), input: gate.Input{LatestChangeAt: changed}},
-		"a restart long ago":            {policy: minIntervalPolicy(), input: gate.Input{LatestChangeAt: changed, LastRestart: ago(30)}},
-		"no interval asked for":         {policy: policyOf("a", false), input: gate.Input{LatestChangeAt: changed, LastRestart: ago(1)}},
-		"a person does not wait":        {policy: minIntervalPolicy(), input: gate.Input{LatestChangeAt: changed, LastRestart: ago(10), Manual: true}},
-		"a stamp that is written again": {policy: minIntervalPolicy(), input: gate.Input{LastRestart: ago(10)}},
+		"no restart before":                          {policy: minIntervalPolicy(), input: gate.Input{LatestChangeAt: changed}},
+		"a restart long ago":                         {policy: minIntervalPolicy(), input: gate.Input{LatestChangeAt: changed, LastRestart: ago(30)}},
+		"no interval configured":                     {policy: policyOf("a", false), input: gate.Input{LatestChangeAt: changed, LastRestart: ago(1)}},
+		"a manual restart does not wait":             {policy: minIntervalPolicy(), input: gate.Input{LatestChangeAt: changed, LastRestart: ago(10), Manual: true}},
+		"a restart annotation that is written again": {policy: minIntervalPolicy(), input: gate.Input{LastRestart: ago(10)}},
 		"a restart just now": {
 			policy: minIntervalPolicy(), input: gate.Input{LatestChangeAt: changed, LastRestart: ago(10)},
 			reason: v1alpha1.ReasonMinInterval, until: 20 * time.Second, says: "interval of 30s",
@@ -65,7 +65,7 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 			policy: minIntervalPolicy(), input: gate.Input{LatestChangeAt: changed, LastRestart: flapping(290, 4000)},
 			reason: v1alpha1.ReasonMinInterval, until: 10 * time.Second, says: "interval of 5m0s",
 		},
-		"KICK looks again when the sources have paused": {
+		"KICK checks again when the sources have paused": {
 			policy: minIntervalPolicy(), input: gate.Input{LatestChangeAt: changed, LastRestart: flapping(10, 3)},
 			reason: v1alpha1.ReasonMinInterval, until: 29 * time.Second,
 		},
@@ -80,20 +80,20 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 			policy: minIntervalPolicy(), input: gate.Input{Stale: true, ConcurrencyMessage: "as many as permitted"},
 			reason: v1alpha1.ReasonConcurrencyLimit, says: "as many as permitted",
 		},
-		"a dry run, and what would hold it back otherwise": {
+		"a dry run, and what would block it otherwise": {
 			policy: dryPolicy(), input: gate.Input{Stale: true},
 			reason: v1alpha1.ReasonDryRun, says: "also blocked by OutsideSchedule",
 		},
 		"a dry run of Pods that are not stale": {
 			policy: dryPolicy(), reason: v1alpha1.ReasonOutsideSchedule, until: 14 * time.Hour,
 		},
-		"override passes windows": {
+		"override bypasses windows": {
 			policy: policyOf("a", false, deny("0 11 * * *")), input: gate.Input{Override: true},
 		},
-		"override does not pass a suspended policy": {
+		"override does not bypass a suspended policy": {
 			policy: policyOf("a", true), input: gate.Input{Override: true}, reason: v1alpha1.ReasonPolicySuspended,
 		},
-		"override does not pass a missing source": {
+		"override does not bypass a missing source": {
 			policy: minIntervalPolicy(), input: gate.Input{Override: true, Stale: true, MissingSources: []string{"the Secret db"}},
 			reason: v1alpha1.ReasonMissingSource,
 		},
@@ -126,15 +126,16 @@ func TestACheckReportsWhetherAnOverrideBypassesIt(t *testing.T) {
 	}
 	overridden := input
 	overridden.Override = true
-	passable := map[string]bool{}
-	for i, gateCheck := range gate.RunChecks(input) {
-		if gateCheck.Block != nil {
-			if passable[gateCheck.Block.Reason] = gateCheck.Block.Overridable; gateCheck.Block.Overridable != gate.RunChecks(overridden)[i].Overridden {
-				t.Errorf("an override does not do to %s what the link says", gateCheck.Name)
+	overridable := map[string]bool{}
+	for i, result := range gate.RunChecks(input) {
+		if result.Block != nil {
+			overridable[result.Block.Reason] = result.Block.Overridable
+			if result.Block.Overridable != gate.RunChecks(overridden)[i].Overridden {
+				t.Errorf("an override does not do to %s what the check reports", result.Name)
 			}
 		}
 	}
-	if len(passable) != 2 || !passable[v1alpha1.ReasonAwaitingCanary] || passable[v1alpha1.ReasonMissingSource] {
-		t.Errorf("an override passes %v", passable)
+	if len(overridable) != 2 || !overridable[v1alpha1.ReasonAwaitingCanary] || overridable[v1alpha1.ReasonMissingSource] {
+		t.Errorf("an override bypasses %v", overridable)
 	}
 }

@@ -16,30 +16,30 @@ const DefaultClusterLimit = 50
 type Pool struct {
 	// Namespace is empty for a pool that spans namespaces.
 	Namespace string
-	// Name completes the sentence "as many workloads are restarting as … permits".
+	// Name is what sets the limit. It completes the message "the concurrency limit set by … is reached".
 	Name string
 }
 
-// PoolLimit is the place of a restart in a pool.
+// PoolLimit is the concurrency limit that applies to a restart in a pool.
 type PoolLimit struct {
 	Pool
-	// Limit is how many restarts of the pool this one tolerates, including itself. Zero is any number.
+	// Limit is the most restarts that may run in the pool at once, including this restart. Zero means no limit.
 	Limit int
 }
 
-// ConcurrencyClaim is what a restart counts against.
+// ConcurrencyClaim lists the concurrency limits that a restart counts against.
 type ConcurrencyClaim struct {
 	Namespace string
 	Limits    []PoolLimit
-	// Urgent puts the restart before the others that wait.
+	// Urgent puts the restart ahead of the other waiting restarts.
 	Urgent bool
 }
 
-// NewConcurrencyClaim counts a restart against its policies and its budgets. The workloads of one budget restart one at a time. A restart that
-// need not respect a budget still counts for those that do.
-func NewConcurrencyClaim(namespace string, scope policy.Effective, budgets []disruption.Budget, override bool) ConcurrencyClaim {
+// NewConcurrencyClaim counts a restart against its policies and its PodDisruptionBudgets. The workloads of one budget restart one at a
+// time. A restart that may ignore a budget still counts against the restarts that respect it.
+func NewConcurrencyClaim(namespace string, effective policy.Effective, budgets []disruption.Budget, override bool) ConcurrencyClaim {
 	claim := ConcurrencyClaim{Namespace: namespace}
-	for _, p := range scope.Policies {
+	for _, p := range effective.Policies {
 		pool := Pool{Namespace: namespace, Name: "maxConcurrent of policy " + p.Name}
 		if p.Cluster {
 			pool.Namespace = ""
@@ -48,7 +48,7 @@ func NewConcurrencyClaim(namespace string, scope policy.Effective, budgets []dis
 	}
 	for _, budget := range budgets {
 		limit := PoolLimit{Pool: Pool{namespace, "the PodDisruptionBudget " + budget.Name}}
-		if scope.RespectsBudgets() && !override {
+		if effective.RespectsBudgets() && !override {
 			limit.Limit = 1
 		}
 		claim.Limits = append(claim.Limits, limit)
@@ -56,7 +56,8 @@ func NewConcurrencyClaim(namespace string, scope policy.Effective, budgets []dis
 	return claim
 }
 
-// WithCanaryLimits adds the places of a canary. Two workloads that decide at the same moment could otherwise each choose itself.
+// WithCanaryLimits adds a limit on the number of canaries for each change. Without it, two workloads that are reconciled at the same
+// moment could each choose itself as the canary.
 func (c ConcurrencyClaim) WithCanaryLimits(roles []canary.Role) ConcurrencyClaim {
 	for _, role := range roles {
 		pool := Pool{c.Namespace, "the number of canaries for " + role.Source.String()}
@@ -73,7 +74,7 @@ func (c ConcurrencyClaim) Equal(other ConcurrencyClaim) bool {
 	return c.Urgent == other.Urgent && slices.Equal(c.Limits, other.Limits)
 }
 
-// Usage counts the workloads that are restarting: in all, by namespace and by pool. The zero value counts none.
+// Usage counts the workloads that are restarting: in total, by namespace and by pool. The zero value counts none.
 type Usage struct {
 	total      int
 	namespaces map[string]int

@@ -6,13 +6,16 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// checkEviction blocks a Rollout whose controller would get stuck, or would leave no Pod that serves. An override changes neither.
+// checkEviction blocks an Argo Rollout if its controller would get stuck, or would leave no Pod serving. An override bypasses neither
+// case.
 func checkEviction(input Input) *Block {
 	if !input.Stale {
 		return nil
 	}
 	block := &Block{RecheckAt: input.Now.Add(workloadRecheckInterval)}
-	switch blocked, downtime := input.Eviction.BlockedMessage(), input.Eviction.DowntimeMessage(); {
+	blocked := input.Eviction.BlockedMessage()
+	downtime := input.Eviction.DowntimeMessage()
+	switch {
 	case blocked != "":
 		block.Wait = requeststatus.EvictionBlocked
 		block.Message = blocked
@@ -29,5 +32,6 @@ func whyEvictionAllows(input Input) string {
 	if !input.Traits.RestartsByEviction {
 		return notApplicable
 	}
-	return cmp.Or(input.Eviction.BlockedMessage(), input.Eviction.DowntimeMessage(), "Argo Rollouts can evict the Pods while other Pods keep serving")
+	return cmp.Or(input.Eviction.BlockedMessage(), input.Eviction.DowntimeMessage(),
+		"Argo Rollouts can evict the Pods while other Pods keep serving")
 }

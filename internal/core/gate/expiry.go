@@ -7,8 +7,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// checkSchedule blocks a workload outside its schedules. Shortly before the running certificate ends, a policy may waive its own schedule,
-// but never that of another policy.
+// checkSchedule blocks a workload outside its schedules. Shortly before the certificate of the Pods expires, a policy with
+// schedule.expiry bypasses its own schedule, but never the schedule of another policy.
 func checkSchedule(input Input) *Block {
 	block := outsideSchedule(input.withoutExpiryBypasses())
 	if block == nil {
@@ -17,7 +17,8 @@ func checkSchedule(input Input) *Block {
 	var nextBypass time.Time
 	for _, p := range input.Scope.Policies {
 		then := input
-		if then.Now = expiryBypassStart(p, input.CertificateExpiresAt); !then.Now.After(input.Now) {
+		then.Now = expiryBypassStart(p, input.CertificateExpiresAt)
+		if !then.Now.After(input.Now) {
 			continue
 		}
 		nextBypass = timeutil.Earliest(nextBypass, then.Now)
@@ -32,7 +33,7 @@ func checkSchedule(input Input) *Block {
 	return block
 }
 
-// expiryBypassStart is when a policy begins to let the restart pass its closed windows, zero for never.
+// expiryBypassStart is when a policy begins to let the restart bypass its closed windows, zero for never.
 func expiryBypassStart(p policy.Policy, certificateExpiresAt time.Time) time.Time {
 	if p.Expiry == 0 || certificateExpiresAt.IsZero() {
 		return time.Time{}
@@ -40,7 +41,7 @@ func expiryBypassStart(p policy.Policy, certificateExpiresAt time.Time) time.Tim
 	return certificateExpiresAt.Add(-p.Expiry)
 }
 
-// withoutExpiryBypasses leaves out the policies that waive their schedules now.
+// withoutExpiryBypasses leaves out the policies whose schedules are bypassed now because of schedule.expiry.
 func (i Input) withoutExpiryBypasses() Input {
 	i.Scope = i.Scope.Filter(func(p policy.Policy) bool {
 		from := expiryBypassStart(p, i.CertificateExpiresAt)
@@ -49,7 +50,7 @@ func (i Input) withoutExpiryBypasses() Input {
 	return i
 }
 
-// BypassedForExpiry names the policies whose closed windows the restart passes by schedule.expiry, each with its kind.
+// BypassedForExpiry names the policies whose closed windows the restart bypasses because of schedule.expiry, each with its kind.
 func (i Input) BypassedForExpiry() (names []string) {
 	for _, p := range i.Scope.Policies {
 		if from := expiryBypassStart(p, i.CertificateExpiresAt); !from.IsZero() && !i.Now.Before(from) && !p.Schedule.Open(i.Now) {

@@ -1,5 +1,5 @@
-// Package gate decides whether a restart may run now. The gate is an ordered chain of pure checks over gathered facts. Every
-// check has to allow the restart, and the first check that blocks gives the reason.
+// Package gate decides whether a restart may run now. The gate is an ordered list of pure checks over gathered facts. Every check has to
+// allow the restart, and the first check that blocks gives the reason.
 package gate
 
 import (
@@ -22,16 +22,16 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Input is what the checks look at.
+// Input holds the facts that the checks read.
 type Input struct {
 	Namespace string
 	Scope     policy.Effective
 	Now       time.Time
-	// LatestChangeAt is the time of the latest change behind the restart. It is zero if the restart is already decided.
+	// LatestChangeAt is the time of the latest change that the restart delivers. It is zero if the restart is already decided.
 	LatestChangeAt time.Time
-	// RequestedAt is when the restart was first asked for.
+	// RequestedAt is when the restart was first requested.
 	RequestedAt time.Time
-	// Manual is true if a person asked for the restart. Override lets the restart bypass windows, GitOps, Helm, budgets and canaries.
+	// Manual is true for a manual restart. Override lets the restart bypass windows, GitOps, Helm, PodDisruptionBudgets and canaries.
 	Manual, Override bool
 	// ClusterOverride extends Override to the cluster policies that need it.
 	ClusterOverride bool
@@ -39,10 +39,10 @@ type Input struct {
 	LastRestart LastRestart
 	// Writers names the field managers of each source.
 	Writers map[sourceref.Source]string
-	// ChangesToDeliver are the changes that the restart would bring, and History the restarts before it, newest first.
+	// ChangesToDeliver are the changes that the restart would deliver. History lists the earlier restarts, newest first.
 	ChangesToDeliver freshness.Changes
 	History          []v1alpha1.RestartRecord
-	// Urgent is true if Pods fail, since the restart may fix them.
+	// Urgent is true if Pods are failing, because the restart may fix them.
 	Urgent bool
 	// Reverts holds the Secrets of the Secrets Store CSI driver whose content is unlikely to last.
 	Reverts map[sourceref.Source]sourcerecord.Revert
@@ -61,17 +61,18 @@ type Input struct {
 	Traits rollout.Traits
 	// HasBudget is true if a PodDisruptionBudget selects the Pods.
 	HasBudget bool
-	// Eviction is what the restart of an Argo Rollout would meet, nil for other kinds.
+	// Eviction describes what would happen if an Argo Rollout evicted its Pods, nil for other kinds.
 	Eviction *argo.Eviction
 	// ArgoRelease is the release of an Argo Rollout that has to deliver the changes, nil for none.
 	ArgoRelease *argo.Release
-	// BudgetMessage says which PodDisruptionBudget has no room, empty for none.
+	// BudgetMessage says which PodDisruptionBudget allows no disruptions, empty for none.
 	BudgetMessage string
-	// Canaries is the place of the workload among the others that its changes concern.
+	// Canaries says for which changes the workload is a canary, and which canaries it waits for.
 	Canaries canary.Assignment
-	// ReportedGate is the wait that the request shows. It stands in for the canaries of shared sources where copies cannot be compared.
+	// ReportedGate is the wait in the request's status. It replaces the canaries of shared sources for a caller that cannot compare the
+	// copies.
 	ReportedGate *v1alpha1.Gate
-	// CertificateExpiresAt is the end of a running certificate that the restart would renew, zero for none.
+	// CertificateExpiresAt is when the Pods' certificate expires, if the restart would renew it. Otherwise it is zero.
 	CertificateExpiresAt time.Time
 }
 
@@ -83,23 +84,23 @@ type Block struct {
 	OpensAt string
 	// EndsAt is the end of a quiet period or an interval, RFC 3339 in UTC; empty for other waits.
 	EndsAt string
-	// Overridable is true if an override passes the link.
+	// Overridable is true if an override bypasses the check.
 	Overridable bool
-	// RecheckAt is when to ask again if nothing happens before; zero for no need.
+	// RecheckAt is when to check again if no event comes first, zero for never.
 	RecheckAt time.Time
 	// ForCertificate is true if OpensAt comes from schedule.expiry.
 	ForCertificate bool
-	// Policies names the policies that hold the restart, each with its kind.
+	// Policies names the policies that block the restart, each with its kind.
 	Policies []string
 	// Canary names the workload that the restart waits for. In another namespace, only CanaryUID identifies it.
 	Canary    string
 	CanaryUID types.UID
 }
 
-// CheckName of a link of the chain.
+// CheckName is the name of a check of the gate.
 type CheckName string
 
-// The links that callers look for by name.
+// The checks that callers look up by name.
 const (
 	CheckSuspend        CheckName = "suspend"
 	CheckDryRun         CheckName = "dry run"
@@ -109,21 +110,21 @@ const (
 	CheckCanary         CheckName = "canary"
 )
 
-// check is one link of the chain: it returns nil to allow.
+// check is one check of the gate. It returns nil to allow the restart.
 type check func(Input) *Block
 
-// overridable marks a link that an override passes.
+// overridable marks a check that an override bypasses.
 const overridable, notOverridable = true, false
 
-// notApplicable is the explanation of a link that has nothing to check for the workload.
+// notApplicable is the explanation of a check that does not apply to the workload.
 const notApplicable = ""
 
 var checks = []struct {
 	name CheckName
 	check
 	// whyOpen explains an input that the check allows.
-	whyOpen  func(Input) string
-	passable bool
+	whyOpen     func(Input) string
+	overridable bool
 }{
 	{CheckSuspend, checkSuspended, whyNotSuspended, notOverridable},
 	{CheckDryRun, checkDryRun, whyDryRunAllows, notOverridable},
@@ -142,39 +143,40 @@ var checks = []struct {
 	{"concurrency", checkConcurrency, whyLimitsAllow, notOverridable},
 }
 
-// CheckResult is the answer of one link of the chain.
+// CheckResult is the result of one check.
 type CheckResult struct {
 	Name CheckName
-	// Block says why the link holds the restart back. It is nil if the link allows the restart.
+	// Block says why the check blocks the restart. It is nil if the check allows the restart.
 	Block *Block
-	// Overridden is true if only an override opens the link.
+	// Overridden is true if the check allows the restart only because of an override.
 	Overridden bool
-	// WhyOpen says why the link allows the restart. It returns nothing if the link does not apply to the workload. Only the plugin calls
-	// it, because it may search the schedules.
+	// WhyOpen says why the check allows the restart. It returns an empty string if the check does not apply to the workload. Only the
+	// plugin calls WhyOpen, because it may search the schedules.
 	WhyOpen func(Input) string
 }
 
-// RunChecks asks the whole chain.
+// RunChecks runs every check, in order.
 func RunChecks(input Input) []CheckResult {
 	results := make([]CheckResult, len(checks))
 	for i, gateCheck := range checks {
 		block := gateCheck.check(input)
 		results[i] = CheckResult{Name: gateCheck.name, WhyOpen: gateCheck.whyOpen}
-		if block != nil && gateCheck.passable && input.Override {
+		if block != nil && gateCheck.overridable && input.Override {
 			block = checkAfterOverride(gateCheck.check, input)
 			results[i].Overridden = block == nil
 		}
 		if block != nil {
 			results[i].Block = block
-			block.Overridable = gateCheck.passable
+			block.Overridable = gateCheck.overridable
 		}
 	}
 	return results
 }
 
-// checkAfterOverride asks a link again, for the policies that the override does not pass.
+// checkAfterOverride runs a check again, for the policies that the override does not bypass.
 func checkAfterOverride(gateCheck check, input Input) *Block {
-	if input.Scope = input.Scope.AfterOverride(true, input.ClusterOverride); !input.Scope.Managed() {
+	input.Scope = input.Scope.AfterOverride(true, input.ClusterOverride)
+	if !input.Scope.Managed() {
 		return nil
 	}
 	block := gateCheck(input)
@@ -191,8 +193,8 @@ func checkAfterOverride(gateCheck check, input Input) *Block {
 func Evaluate(input Input) *Block {
 	var first *Block
 	var others []string
-	for i, gateCheck := range RunChecks(input) {
-		switch block := gateCheck.Block; {
+	for i, result := range RunChecks(input) {
+		switch block := result.Block; {
 		case block == nil:
 		case first == nil && block.Policies != nil:
 			first = block
@@ -228,7 +230,7 @@ func checkSuspended(input Input) *Block {
 
 func whyNotSuspended(Input) string { return "a policy that is not suspended selects the workload" }
 
-// checkDryRun blocks a stale workload that only dry runs manage.
+// checkDryRun blocks a stale workload that only dry-run policies manage.
 func checkDryRun(input Input) *Block {
 	if !input.Stale || !input.Scope.DryRun() {
 		return nil
@@ -277,7 +279,8 @@ func checkConcurrency(input Input) *Block {
 
 func whyLimitsAllow(Input) string { return "no concurrency limit is reached" }
 
-// blockingPolicies names the policies for whose sake a link blocks, each with its kind. A link that blocks under no policy at all has none.
+// blockingPolicies names the policies that make a check block, each with its kind. It returns nil if the check also blocks without any
+// policy.
 func blockingPolicies(gateCheck check, input Input) []string {
 	blocksUnder := func(policies ...policy.Policy) bool {
 		alone := input

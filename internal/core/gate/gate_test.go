@@ -46,14 +46,14 @@ func TestQuietPeriod(t *testing.T) {
 		latest, since time.Time
 		until         time.Time // zero where the restart may run
 	}{
-		"no quiet period asked for":             {[]policy.Policy{policyOf("a", false)}, at(0), at(0), time.Time{}},
-		"a change just now":                     {[]policy.Policy{shortQuiet}, at(-1), at(-1), at(4)},
-		"quiet since":                           {[]policy.Policy{shortQuiet}, at(-5), at(-5), time.Time{}},
-		"a source that never rests":             {[]policy.Policy{shortQuiet}, at(0), at(-58), at(2)},
-		"a source that has not rested for long": {[]policy.Policy{shortQuiet}, at(0), at(-60), time.Time{}},
-		"the longest of two policies":           {[]policy.Policy{shortQuiet, longQuiet}, at(-1), at(-1), at(9)},
-		"as long as changes may come":           {[]policy.Policy{pause}, at(-1), at(-61), at(239)},
-		"a restart that is decided":             {[]policy.Policy{shortQuiet}, time.Time{}, at(-1), time.Time{}},
+		"no quiet period configured":               {[]policy.Policy{policyOf("a", false)}, at(0), at(0), time.Time{}},
+		"a change just now":                        {[]policy.Policy{shortQuiet}, at(-1), at(-1), at(4)},
+		"quiet since":                              {[]policy.Policy{shortQuiet}, at(-5), at(-5), time.Time{}},
+		"a source that keeps changing":             {[]policy.Policy{shortQuiet}, at(0), at(-58), at(2)},
+		"a source that has kept changing for long": {[]policy.Policy{shortQuiet}, at(0), at(-60), time.Time{}},
+		"the longest of two policies":              {[]policy.Policy{shortQuiet, longQuiet}, at(-1), at(-1), at(9)},
+		"as long as changes may come":              {[]policy.Policy{pause}, at(-1), at(-61), at(239)},
+		"a restart that is decided":                {[]policy.Policy{shortQuiet}, time.Time{}, at(-1), time.Time{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			block := gate.Evaluate(gate.Input{

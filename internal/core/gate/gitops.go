@@ -18,61 +18,61 @@ const unavailableRecheckInterval = time.Minute
 // checkOwner blocks until the GitOps tool of each policy has exactly one owner for the workload, and still reconciles that owner.
 func checkOwner(input Input) *Block {
 	return input.checkProviders(func(p policy.Policy, facts *gitops.Facts) *gitops.Block {
-		gitOpsOwner, toolBlock := facts.Owner(p.Provider)
-		if toolBlock != nil || !p.RequireReconciled {
-			return toolBlock
+		owner, block := facts.Owner(p.Provider)
+		if block != nil || !p.RequireReconciled {
+			return block
 		}
-		return gitOpsOwner.CheckActive()
+		return owner.CheckActive()
 	})
 }
 
 // checkSyncWindows blocks while the sync windows of the owner are closed.
 func checkSyncWindows(input Input) *Block {
 	return input.checkProviders(func(p policy.Policy, facts *gitops.Facts) *gitops.Block {
-		gitOpsOwner, toolBlock := facts.Owner(p.Provider)
-		if toolBlock != nil {
-			return nil // The owner link reports this hold.
+		owner, block := facts.Owner(p.Provider)
+		if block != nil {
+			return nil // checkOwner reports this block.
 		}
-		return gitOpsOwner.CheckWindows(input.Now, input.Manual)
+		return owner.CheckWindows(input.Now, input.Manual)
 	})
 }
 
 // checkSyncState blocks while the owner is syncing or differs from its source.
 func checkSyncState(input Input) *Block {
 	return input.checkProviders(func(p policy.Policy, facts *gitops.Facts) *gitops.Block {
-		gitOpsOwner, toolBlock := facts.Owner(p.Provider)
-		if toolBlock != nil || !p.RequireReconciled {
+		owner, block := facts.Owner(p.Provider)
+		if block != nil || !p.RequireReconciled {
 			return nil
 		}
-		if toolBlock = gitOpsOwner.CheckSynced(); toolBlock != nil {
-			toolBlock.Message = "the restart waits because " + toolBlock.Message
+		if block = owner.CheckSynced(); block != nil {
+			block.Message = "the restart waits because " + block.Message
 		}
-		return toolBlock
+		return block
 	})
 }
 
-// checkProviders puts a question to the tool of each policy, and returns the first hold.
+// checkProviders runs a check for the GitOps provider of each policy, and returns the first block.
 func (i Input) checkProviders(checkProvider func(policy.Policy, *gitops.Facts) *gitops.Block) *Block {
 	for _, p := range i.Scope.Policies {
 		if p.Provider == v1alpha1.ProviderNone {
 			continue
 		}
 		owners := i.Owners // Only this copy escapes to the heap, not the input of every check.
-		if toolBlock := checkProvider(p, &owners); toolBlock != nil {
-			return i.fromGitOpsBlock(toolBlock)
+		if block := checkProvider(p, &owners); block != nil {
+			return i.fromGitOpsBlock(block)
 		}
 	}
 	return nil
 }
 
-func (i Input) fromGitOpsBlock(toolBlock *gitops.Block) *Block {
-	block := &Block{Wait: toolBlock.Wait, Message: toolBlock.Message, RecheckAt: toolBlock.RecheckAt}
-	if !toolBlock.OpensAt.IsZero() {
-		block.OpensAt = toolBlock.OpensAt.Format(time.RFC3339)
+func (i Input) fromGitOpsBlock(from *gitops.Block) *Block {
+	block := &Block{Wait: from.Wait, Message: from.Message, RecheckAt: from.RecheckAt}
+	if !from.OpensAt.IsZero() {
+		block.OpensAt = from.OpensAt.Format(time.RFC3339)
 	}
 	switch {
 	case !block.RecheckAt.IsZero():
-	case toolBlock.Reason == v1alpha1.ReasonProviderUnavailable:
+	case from.Reason == v1alpha1.ReasonProviderUnavailable:
 		block.RecheckAt = i.Now.Add(unavailableRecheckInterval)
 	default:
 		block.RecheckAt = i.Now.Add(ownerRecheckInterval)
@@ -91,10 +91,10 @@ func whyOwnerAllows(input Input) string {
 }
 
 // OwnerOf returns the owner for the status of a request. It is nil if no policy names a provider or the owner is unknown.
-func OwnerOf(scope policy.Effective, facts *gitops.Facts) *v1alpha1.Owner {
-	for _, provider := range scope.Providers() {
-		if gitOpsOwner, toolBlock := facts.Owner(provider); toolBlock == nil {
-			return gitOpsOwner.Status()
+func OwnerOf(effective policy.Effective, facts *gitops.Facts) *v1alpha1.Owner {
+	for _, provider := range effective.Providers() {
+		if owner, block := facts.Owner(provider); block == nil {
+			return owner.Status()
 		}
 	}
 	return nil

@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// ownedFacts are those of a workload that the Application argocd/shop owns, edited.
+// ownedFacts returns the facts of a workload that the Application argocd/shop owns, with the edits applied.
 func ownedFacts(edits ...func(*gitops.Application, *gitops.Project)) gitops.Facts {
 	w := gitops.Workload{Kind: v1alpha1.Deployment, Namespace: "shop", Name: "web"}
 	a := gitops.Application{
@@ -70,29 +70,29 @@ func TestGitOpsOwnersBlockRestarts(t *testing.T) {
 		phase            v1alpha1.Phase // empty where the restart may run
 		reason           string
 	}{
-		"in sync":                                   {policies: []policy.Policy{strict}},
-		"out of sync":                               {edits: []edit{outOfSync}, policies: []policy.Policy{strict}, phase: syncWait, reason: v1alpha1.ReasonOutOfSync},
-		"out of sync, and nobody asks":              {edits: []edit{outOfSync}, policies: []policy.Policy{gitOpsPolicy("a", none, true)}},
-		"out of sync, and only windows count":       {edits: []edit{outOfSync}, policies: []policy.Policy{windowsOnly}},
-		"out of sync, and one of two policies asks": {edits: []edit{outOfSync}, policies: []policy.Policy{gitOpsPolicy("0", none, true), strict}, phase: syncWait, reason: v1alpha1.ReasonOutOfSync},
-		"out of sync, and one of two asks for sync": {edits: []edit{outOfSync}, policies: []policy.Policy{windowsOnly, strict}, phase: syncWait, reason: v1alpha1.ReasonOutOfSync},
-		"out of sync, and overridden":               {edits: []edit{outOfSync}, policies: []policy.Policy{strict}, override: true},
-		"out of sync, and asked for by a person":    {edits: []edit{outOfSync}, policies: []policy.Policy{strict}, manual: true, phase: syncWait, reason: v1alpha1.ReasonOutOfSync},
-		"an operation runs":                         {edits: []edit{running, outOfSync}, policies: []policy.Policy{strict}, phase: syncWait, reason: v1alpha1.ReasonSyncInProgress},
-		"an operation runs, and only windows count": {edits: []edit{running}, policies: []policy.Policy{windowsOnly}},
-		"frozen goes before an operation":           {edits: []edit{frozen, running}, policies: []policy.Policy{strict}, phase: gateWait, reason: v1alpha1.ReasonOutsideSchedule},
-		"frozen, and only windows count":            {edits: []edit{frozen}, policies: []policy.Policy{windowsOnly}, phase: gateWait, reason: v1alpha1.ReasonOutsideSchedule},
-		"frozen, and overridden":                    {edits: []edit{frozen}, policies: []policy.Policy{strict}, override: true},
-		"frozen, and asked for by a person":         {edits: []edit{frozen}, policies: []policy.Policy{strict}, manual: true, phase: gateWait, reason: v1alpha1.ReasonOutsideSchedule},
-		"frozen for machines":                       {edits: []edit{frozen, forMachines}, policies: []policy.Policy{strict}, phase: gateWait, reason: v1alpha1.ReasonOutsideSchedule},
-		"frozen for machines, asked by a person":    {edits: []edit{frozen, forMachines}, policies: []policy.Policy{strict}, manual: true},
-		"a window that cannot be read":              {edits: []edit{frozen, broken}, policies: []policy.Policy{strict}, phase: gateWait, reason: v1alpha1.ReasonConfigurationError},
-		"no project":                                {edits: []edit{noProject, running}, policies: []policy.Policy{strict}, phase: ownerWait, reason: v1alpha1.ReasonProjectUnknown},
-		"deleted goes before frozen":                {edits: []edit{deleting, frozen}, policies: []policy.Policy{strict}, phase: syncWait, reason: v1alpha1.ReasonOwnerDeleting},
-		"deleted, and only windows count":           {edits: []edit{deleting}, policies: []policy.Policy{windowsOnly}},
-		"no owner":                                  {edits: []edit{remote}, policies: []policy.Policy{strict}, phase: ownerWait, reason: v1alpha1.ReasonOwnerUnknown},
-		"no owner, and only windows count":          {edits: []edit{remote}, policies: []policy.Policy{windowsOnly}, phase: ownerWait, reason: v1alpha1.ReasonOwnerUnknown},
-		"two policies name different tools":         {policies: []policy.Policy{strict, gitOpsPolicy("b", flux, true)}, phase: ownerWait, reason: v1alpha1.ReasonProviderUnavailable},
+		"in sync":     {policies: []policy.Policy{strict}},
+		"out of sync": {edits: []edit{outOfSync}, policies: []policy.Policy{strict}, phase: syncWait, reason: v1alpha1.ReasonOutOfSync},
+		"out of sync, and no policy requires sync":            {edits: []edit{outOfSync}, policies: []policy.Policy{gitOpsPolicy("a", none, true)}},
+		"out of sync, and only windows count":                 {edits: []edit{outOfSync}, policies: []policy.Policy{windowsOnly}},
+		"out of sync, and one of two policies has a provider": {edits: []edit{outOfSync}, policies: []policy.Policy{gitOpsPolicy("0", none, true), strict}, phase: syncWait, reason: v1alpha1.ReasonOutOfSync},
+		"out of sync, and one of two requires sync":           {edits: []edit{outOfSync}, policies: []policy.Policy{windowsOnly, strict}, phase: syncWait, reason: v1alpha1.ReasonOutOfSync},
+		"out of sync, and overridden":                         {edits: []edit{outOfSync}, policies: []policy.Policy{strict}, override: true},
+		"out of sync, manual restart":                         {edits: []edit{outOfSync}, policies: []policy.Policy{strict}, manual: true, phase: syncWait, reason: v1alpha1.ReasonOutOfSync},
+		"an operation runs":                                   {edits: []edit{running, outOfSync}, policies: []policy.Policy{strict}, phase: syncWait, reason: v1alpha1.ReasonSyncInProgress},
+		"an operation runs, and only windows count":           {edits: []edit{running}, policies: []policy.Policy{windowsOnly}},
+		"frozen goes before an operation":                     {edits: []edit{frozen, running}, policies: []policy.Policy{strict}, phase: gateWait, reason: v1alpha1.ReasonOutsideSchedule},
+		"frozen, and only windows count":                      {edits: []edit{frozen}, policies: []policy.Policy{windowsOnly}, phase: gateWait, reason: v1alpha1.ReasonOutsideSchedule},
+		"frozen, and overridden":                              {edits: []edit{frozen}, policies: []policy.Policy{strict}, override: true},
+		"frozen, manual restart":                              {edits: []edit{frozen}, policies: []policy.Policy{strict}, manual: true, phase: gateWait, reason: v1alpha1.ReasonOutsideSchedule},
+		"frozen for machines":                                 {edits: []edit{frozen, forMachines}, policies: []policy.Policy{strict}, phase: gateWait, reason: v1alpha1.ReasonOutsideSchedule},
+		"frozen for automated syncs, manual restart":          {edits: []edit{frozen, forMachines}, policies: []policy.Policy{strict}, manual: true},
+		"a window that cannot be read":                        {edits: []edit{frozen, broken}, policies: []policy.Policy{strict}, phase: gateWait, reason: v1alpha1.ReasonConfigurationError},
+		"no project":                                          {edits: []edit{noProject, running}, policies: []policy.Policy{strict}, phase: ownerWait, reason: v1alpha1.ReasonProjectUnknown},
+		"deleted goes before frozen":                          {edits: []edit{deleting, frozen}, policies: []policy.Policy{strict}, phase: syncWait, reason: v1alpha1.ReasonOwnerDeleting},
+		"deleted, and only windows count":                     {edits: []edit{deleting}, policies: []policy.Policy{windowsOnly}},
+		"no owner":                                            {edits: []edit{remote}, policies: []policy.Policy{strict}, phase: ownerWait, reason: v1alpha1.ReasonOwnerUnknown},
+		"no owner, and only windows count":                    {edits: []edit{remote}, policies: []policy.Policy{windowsOnly}, phase: ownerWait, reason: v1alpha1.ReasonOwnerUnknown},
+		"two policies name different tools":                   {policies: []policy.Policy{strict, gitOpsPolicy("b", flux, true)}, phase: ownerWait, reason: v1alpha1.ReasonProviderUnavailable},
 		"the schedule of the policy goes first": {
 			edits: []edit{remote}, policies: []policy.Policy{func() policy.Policy {
 				p := policyOf("a", false, allow("0 2 * * *", ""))
@@ -138,10 +138,10 @@ func TestOwnerOf(t *testing.T) {
 		policies []policy.Policy
 		want     *v1alpha1.Owner
 	}{
-		"an owner that is asked":   {ownedFacts(), []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderAuto, true)}, shown},
-		"an owner nobody asks":     {ownedFacts(), []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderNone, true)}, nil},
-		"no owner":                 {ownedFacts(remote), []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderArgoCD, true)}, nil},
-		"an owner one policy asks": {ownedFacts(), []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderNone, true), gitOpsPolicy("b", v1alpha1.ProviderArgoCD, false)}, shown},
+		"an owner that is waited for":        {ownedFacts(), []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderAuto, true)}, shown},
+		"an owner that no policy waits for":  {ownedFacts(), []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderNone, true)}, nil},
+		"no owner":                           {ownedFacts(remote), []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderArgoCD, true)}, nil},
+		"an owner that one policy waits for": {ownedFacts(), []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderNone, true), gitOpsPolicy("b", v1alpha1.ProviderArgoCD, false)}, shown},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if diff := cmp.Diff(tc.want, gate.OwnerOf(policy.Effective{Policies: tc.policies}, &tc.facts)); diff != "" {
@@ -168,7 +168,7 @@ func TestAnUnavailableOwnerIsRecheckedSoon(t *testing.T) {
 				Now: noon, Scope: policy.Effective{Policies: []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderArgoCD, true)}}, Owners: tc.owners,
 			})
 			if block == nil || !block.RecheckAt.Equal(noon.Add(tc.again)) {
-				t.Errorf("blocked by %+v, want to be asked again in %s", block, tc.again)
+				t.Errorf("blocked by %+v, want a recheck in %s", block, tc.again)
 			}
 		})
 	}

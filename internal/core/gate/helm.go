@@ -8,21 +8,21 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// checkHelmRelease blocks a workload until Helm has applied its manifests, and a change that belongs to a revision that has failed. The old
-// template may not suit the new content.
+// checkHelmRelease blocks a workload until Helm has applied its manifests. It also blocks a change that belongs to a failed revision. In
+// both cases the old template may not work with the new content.
 func checkHelmRelease(input Input) *Block {
 	if !input.Stale || !input.Scope.WaitsForHelm() {
 		return nil
 	}
-	toolBlock := input.HelmRelease.Check(input.helmInput())
-	if toolBlock == nil {
+	block := input.HelmRelease.Check(input.helmInput())
+	if block == nil {
 		return nil
 	}
-	return &Block{Wait: toolBlock.Wait, Message: toolBlock.Message, RecheckAt: toolBlock.RecheckAt}
+	return &Block{Wait: block.Wait, Message: block.Message, RecheckAt: block.RecheckAt}
 }
 
-func (input Input) helmInput() helm.Input {
-	return helm.Input{ChangesToDeliver: input.ChangesToDeliver, Deadline: input.Scope.RolloutDeadline(), Now: input.Now}
+func (i Input) helmInput() helm.Input {
+	return helm.Input{ChangesToDeliver: i.ChangesToDeliver, Deadline: i.Scope.RolloutDeadline(), Now: i.Now}
 }
 
 func whyHelmReleaseAllows(input Input) string {

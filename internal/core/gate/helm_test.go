@@ -13,8 +13,8 @@ import (
 func TestWhichRestartsAHelmUpgradeBlocks(t *testing.T) {
 	began := time.Date(2030, time.January, 1, 12, 0, 0, 0, time.UTC)
 	for name, tc := range map[string]struct {
-		edit func(*gate.Input)
-		held bool
+		edit    func(*gate.Input)
+		blocked bool
 	}{
 		"a stale workload":           {func(*gate.Input) {}, true},
 		"a fresh workload":           {func(in *gate.Input) { in.Stale = false }, false},
@@ -29,11 +29,11 @@ func TestWhichRestartsAHelmUpgradeBlocks(t *testing.T) {
 				}},
 			}
 			tc.edit(&input)
-			held := slices.ContainsFunc(gate.RunChecks(input), func(gateCheck gate.CheckResult) bool {
-				return gateCheck.Name == gate.CheckHelm && gateCheck.Block != nil
+			blocked := slices.ContainsFunc(gate.RunChecks(input), func(result gate.CheckResult) bool {
+				return result.Name == gate.CheckHelm && result.Block != nil
 			})
-			if held != tc.held {
-				t.Errorf("held: %v, want %v", held, tc.held)
+			if blocked != tc.blocked {
+				t.Errorf("blocked: %v, want %v", blocked, tc.blocked)
 			}
 		})
 	}

@@ -11,18 +11,18 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// LastRestart is a restart that was made.
+// LastRestart is the previous restart of a workload.
 type LastRestart struct {
-	// At is when it was stamped, zero for none.
+	// At is the time of the restart, zero if there was none.
 	At time.Time
-	// BackoffLevel is how often the interval after the restart is doubled.
+	// BackoffLevel is how many times the interval after the restart is doubled.
 	BackoffLevel int32
 }
 
 const (
-	// MaxBackoffLevel is the streak at which the interval has reached maxBackoffFactor.
+	// MaxBackoffLevel is the backoff level at which the interval has reached maxBackoffFactor.
 	MaxBackoffLevel = 4
-	// The interval grows to at most maxBackoffFactor times its first value, and not beyond longestInterval.
+	// The interval grows to at most maxBackoffFactor times its first value, and not beyond maxBackoffInterval.
 	maxBackoffFactor, maxBackoffInterval = 10, time.Hour
 )
 
@@ -34,11 +34,14 @@ func (r LastRestart) interval(shortest time.Duration) time.Duration {
 	return min(shortest<<min(max(r.BackoffLevel, 0), MaxBackoffLevel), maxBackoffFactor*shortest, maxBackoffInterval)
 }
 
-// checkMinInterval keeps apart the restarts of one workload, so that a fight over a source does not become an outage. A
-// person who asks for a restart does not wait.
+// checkMinInterval enforces the minimum interval between the restarts of one workload, so that two writers that fight over a source do
+// not cause an outage. A manual restart does not wait.
 func checkMinInterval(input Input) *Block {
 	shortest := input.Scope.MinInterval()
-	if shortest == 0 || input.LastRestart.At.IsZero() || input.LatestChangeAt.IsZero() || input.Manual {
+	if shortest == 0 || input.Manual {
+		return nil
+	}
+	if input.LastRestart.At.IsZero() || input.LatestChangeAt.IsZero() {
 		return nil
 	}
 	interval := input.LastRestart.interval(shortest)
@@ -67,26 +70,26 @@ func DescribeWriters(managers map[sourceref.Source]string, sources []sourceref.S
 	return textutil.JoinShort(writers)
 }
 
-// checkQuietPeriod waits for a pause in the changes, so that related changes cause one restart. MaxQuiet bounds the wait. A manual
-// restart does not wait.
+// checkQuietPeriod enforces the quiet period: it waits for a pause in the changes, so that related changes cause one restart. MaxQuiet
+// bounds the wait. A manual restart does not wait.
 func checkQuietPeriod(input Input) *Block {
 	if block := checkUnstableSources(input); block != nil && !input.Manual {
 		return block
 	}
-	period, most := input.Scope.QuietPeriod()
+	period, maxWait := input.Scope.QuietPeriod()
 	if period == 0 || input.LatestChangeAt.IsZero() || input.Manual {
 		return nil
 	}
-	until := timeutil.Earliest(input.LatestChangeAt.Add(period), input.RequestedAt.Add(most))
+	until := timeutil.Earliest(input.LatestChangeAt.Add(period), input.RequestedAt.Add(maxWait))
 	if !input.Now.Before(until) {
 		return nil
 	}
 	return blockUntil(requeststatus.QuietPeriod, until,
 		fmt.Sprintf("waiting until there has been no further change for %s (the quiet period), so that related changes cause one restart; "+
-			"the wait lasts at most %s", period, most))
+			"the wait lasts at most %s", period, maxWait))
 }
 
-// blockUntil is a wait that ends by itself.
+// blockUntil returns a block that ends by itself at the given time.
 func blockUntil(why requeststatus.Wait, until time.Time, message string) *Block {
 	return &Block{Wait: why, Message: message, RecheckAt: until, EndsAt: until.UTC().Format(time.RFC3339)}
 }
@@ -105,7 +108,7 @@ func whyIntervalAllows(input Input) string {
 	return whyTimerAllows(input, input.Scope.MinInterval(), passed)
 }
 
-// whyTimerAllows says why a timed link allows a restart: its time has passed, or there is nothing to wait for.
+// whyTimerAllows says why a time-based check allows a restart: its time has passed, or there is nothing to wait for.
 func whyTimerAllows(input Input, period time.Duration, passed string) string {
 	switch {
 	case period == 0:

@@ -6,7 +6,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// workloadRecheckInterval is the longest pause while a restart waits for other workloads. Not every change of theirs wakes it.
+// workloadRecheckInterval is how often a restart that waits for other workloads is checked again. Not every change of those workloads
+// triggers a reconcile.
 const workloadRecheckInterval = time.Minute
 
 // checkBudgets blocks a workload while one of its PodDisruptionBudgets allows no disruption.

@@ -12,9 +12,10 @@ import (
 )
 
 const (
-	// versionsStablePeriod is how long the versions of a class have to hold to count as a rotation, once restarts have not helped.
+	// versionsStablePeriod is how long the versions of a SecretProviderClass have to stay the same to count as a rotation, once restarts
+	// have not helped.
 	versionsStablePeriod = 10 * time.Minute
-	// startJitter is how much the starts of Pods may vary, unless the minimum interval is short.
+	// startJitter is how much the start times of Pods may vary, unless the minimum interval is short.
 	startJitter = 5 * time.Second
 	// maxLoopTestDelay bounds how much of an earlier wait KICK repeats to test for a loop.
 	maxLoopTestDelay = 5 * time.Minute
@@ -22,14 +23,14 @@ const (
 
 // restartCycle is a successful restart for a source, after which that source changed again.
 type restartCycle struct {
-	// changeToRestart is the time from the change to the restart, and lag the time from the restart to the next change.
+	// changeToRestart is the time from the change to the restart, and restartToChange is the time from the restart to the next change.
 	changeToRestart, restartToChange time.Duration
 	// freshFor is how long the Pods stayed fresh after the end of the restart. It is negative if they were stale by then.
 	freshFor time.Duration
 }
 
 // changeInterval is the time between the two changes.
-func (r restartCycle) changeInterval() time.Duration { return r.changeToRestart + r.restartToChange }
+func (c restartCycle) changeInterval() time.Duration { return c.changeToRestart + c.restartToChange }
 
 // restartCycles returns the last restarts in a row that a source caused, newest first.
 func restartCycles(source sourceref.Source, input Input) (cycles []restartCycle) {
@@ -41,26 +42,33 @@ func restartCycles(source sourceref.Source, input Input) (cycles []restartCycle)
 		if cause.IsZero() || record.Result != v1alpha1.ReasonSucceeded || record.EndedAt == nil {
 			break
 		}
-		if source.Kind != v1alpha1.SecretProviderClass { // Each poll during a wait moves the change of a class.
+		if source.Kind != v1alpha1.SecretProviderClass { // Each poll during a wait moves the change time of a class.
 			staleSince = next
 		}
-		cycles = append(cycles, restartCycle{record.StartedAt.Sub(cause), next.Sub(record.StartedAt.Time), staleSince.Sub(record.EndedAt.Time)})
-		if next, staleSince = cause, cause; record.Waited != nil {
+		cycles = append(cycles, restartCycle{
+			changeToRestart: record.StartedAt.Sub(cause),
+			restartToChange: next.Sub(record.StartedAt.Time),
+			freshFor:        staleSince.Sub(record.EndedAt.Time),
+		})
+		next = cause
+		staleSince = cause
+		if record.Waited != nil {
 			staleSince = timeutil.Earliest(cause, record.Waited.Since.Time)
 		}
 	}
 	return cycles
 }
 
-// takeWhile returns the rounds before the first one that does not match.
+// takeWhile returns the cycles before the first cycle that does not match.
 func takeWhile(cycles []restartCycle, matches func(restartCycle) bool) []restartCycle {
-	if end := slices.IndexFunc(cycles, func(r restartCycle) bool { return !matches(r) }); end >= 0 {
+	if end := slices.IndexFunc(cycles, func(c restartCycle) bool { return !matches(c) }); end >= 0 {
 		return cycles[:end]
 	}
 	return cycles
 }
 
-// checkRestartLoop stops the restarts for a source that makes the new Pods of each restart stale again. It reads only the history of the request.
+// checkRestartLoop detects a restart loop: a source that makes the new Pods of each restart stale again. It reads only the history of the
+// request.
 func checkRestartLoop(source sourceref.Source, input Input) *Block {
 	cycles := restartCycles(source, input)
 	switch {
@@ -73,41 +81,43 @@ func checkRestartLoop(source sourceref.Source, input Input) *Block {
 	}
 }
 
-// checkPollLoop recognizes a class whose versions change at every poll of the driver.
+// checkPollLoop detects a SecretProviderClass whose versions change at every poll of the driver.
 func checkPollLoop(class sourceref.Source, cycles []restartCycle, input Input) *Block {
-	if len(takeWhile(cycles, func(r restartCycle) bool { return r.freshFor <= versionsStablePeriod })) < 2 {
+	if len(takeWhile(cycles, func(c restartCycle) bool { return c.freshFor <= versionsStablePeriod })) < 2 {
 		return nil
 	}
-	return blockUntil(requeststatus.VersionsKeepChanging, input.ChangesToDeliver[class].Add(versionsStablePeriod), fmt.Sprintf("the secret versions of the "+
+	until := input.ChangesToDeliver[class].Add(versionsStablePeriod)
+	return blockUntil(requeststatus.VersionsKeepChanging, until, fmt.Sprintf("the secret versions of the "+
 		"SecretProviderClass %s changed again right after two restarts, so KICK stops restarting until they stay the same for %s; "+
 		"if they change at every poll (dynamic secrets, or Vault objects without secretKey), fix the SecretProviderClass or remove "+
 		"secretsStoreCSI: Follow from the policy; kubectl kick restart still works", class.Name, versionsStablePeriod))
 }
 
-// checkWriteLoop recognizes a source that the restart itself changes, as when the Pods write it at their start.
+// checkWriteLoop detects a source that the restart itself changes, for example because the Pods write it at startup.
 //
 // From timestamps alone, a steady loop looks like a regular rotation. So KICK restarts a little later, and sees whether the change moves
-// with the restart. It stops only after the source has also stayed unchanged for longer than the time between two of its changes, which
-// no regular rotation does.
+// with the restart. KICK stops restarting only after the source has also stayed unchanged for longer than the time between two of its
+// changes, which no regular rotation does.
 func checkWriteLoop(source sourceref.Source, cycles []restartCycle, input Input) *Block {
 	shortest := input.Scope.MinInterval()
 	quiet, _ := input.Scope.QuietPeriod()
 	jitter := min(startJitter, shortest/6)
-	cycles = takeWhile(cycles, func(r restartCycle) bool { // A later change restarts at once, so KICK must not delay it for a test.
-		tooSoon := r.freshFor <= jitter || r.restartToChange+quiet < shortest
-		return r.restartToChange > 0 && tooSoon
+	cycles = takeWhile(cycles, func(c restartCycle) bool { // A later change restarts at once, so KICK must not delay it for a test.
+		tooSoon := c.freshFor <= jitter || c.restartToChange+quiet < shortest
+		return c.restartToChange > 0 && tooSoon
 	})
 	if len(cycles) < 2 || changesIndependently(cycles) {
 		return nil
 	}
 	last := cycles[0]
 	jitter = max(jitter, time.Second, last.restartToChange/16)
-	cycles = takeWhile(cycles, func(r restartCycle) bool { return (r.restartToChange - last.restartToChange).Abs() <= jitter })
+	cycles = takeWhile(cycles, func(c restartCycle) bool { return (c.restartToChange - last.restartToChange).Abs() <= jitter })
 	shortestGap, _ := minMax(cycles, restartCycle.changeInterval)
-	_, longestDelay := minMax(cycles, func(r restartCycle) time.Duration { return r.changeToRestart })
+	_, longestDelay := minMax(cycles, func(c restartCycle) time.Duration { return c.changeToRestart })
 	writers := DescribeWriters(input.Writers, []sourceref.Source{source})
-	test := func(delay time.Duration) *Block {
-		return blockUntil(requeststatus.MinInterval, input.ChangesToDeliver[source].Add(delay+2*jitter), fmt.Sprintf("a Secret or ConfigMap changed right after "+
+	delayAsTest := func(delay time.Duration) *Block {
+		until := input.ChangesToDeliver[source].Add(delay + 2*jitter)
+		return blockUntil(requeststatus.MinInterval, until, fmt.Sprintf("a Secret or ConfigMap changed right after "+
 			"each of the last %d restarts, so KICK delays this restart a little to find out whether the restarts cause the changes; it is "+
 			"written by %s",
 			len(cycles), writers))
@@ -116,28 +126,31 @@ func checkWriteLoop(source sourceref.Source, cycles []restartCycle, input Input)
 	case len(cycles) < 2:
 		return nil
 	case len(cycles) == 2:
-		return test(min(last.changeToRestart, maxLoopTestDelay))
+		return delayAsTest(min(last.changeToRestart, maxLoopTestDelay))
 	case longestDelay <= shortestGap+jitter:
-		return test(min(shortestGap, maxBackoffInterval))
+		return delayAsTest(min(shortestGap, maxBackoffInterval))
 	}
-	return &Block{Wait: requeststatus.RestartLoop, Message: fmt.Sprintf("the %s %s changed right after each of the last %d restarts and never "+
-		"while KICK waited, so the restarts cause the changes and KICK has stopped restarting; it is written by %s; stop the Pods from "+
-		"writing it at startup, or label it kick.dev/ignore=true; KICK restarts again after a later change to any of the workload's "+
-		"Secrets or ConfigMaps, or when you run kubectl kick restart",
+	return &Block{Wait: requeststatus.RestartLoop, Message: fmt.Sprintf("the %s %s changed right after each of the last %d restarts "+
+		"and never while KICK waited, so the restarts cause the changes and KICK has stopped restarting; it is written by %s; "+
+		"stop the Pods from writing it at startup, or label it kick.dev/ignore=true; KICK restarts again after a later change to "+
+		"any of the workload's Secrets or ConfigMaps, or when you run kubectl kick restart",
 		source.Kind, source.Name, len(cycles), writers)}
 }
 
-// changesIndependently reports whether the changes have kept their distance from each other better than their distance from the restarts.
+// changesIndependently reports whether the source changes on its own schedule: the time between two changes varies less than half as much
+// as the time from a restart to the next change.
 func changesIndependently(cycles []restartCycle) bool {
 	shortestGap, longestGap := minMax(cycles, restartCycle.changeInterval)
-	shortestLag, longestLag := minMax(cycles, func(r restartCycle) time.Duration { return r.restartToChange })
+	shortestLag, longestLag := minMax(cycles, func(c restartCycle) time.Duration { return c.restartToChange })
 	return 2*(longestGap-shortestGap) < longestLag-shortestLag
 }
 
 func minMax(cycles []restartCycle, of func(restartCycle) time.Duration) (least, most time.Duration) {
-	least, most = of(cycles[0]), of(cycles[0])
-	for _, r := range cycles[1:] {
-		least, most = min(least, of(r)), max(most, of(r))
+	least = of(cycles[0])
+	most = least
+	for _, c := range cycles[1:] {
+		least = min(least, of(c))
+		most = max(most, of(c))
 	}
 	return least, most
 }

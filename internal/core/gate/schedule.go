@@ -48,7 +48,7 @@ func outsideSchedule(input Input) *Block {
 			which = "; all schedules that apply to the workload are open"
 		}
 		block.Message = fmt.Sprintf("waiting for the schedule of policy %s%s at %s", names, which, block.OpensAt)
-	default: // The search ran out of effort.
+	default: // The search used up its budget.
 		block.RecheckAt = opening.At
 		block.Message = fmt.Sprintf("waiting for the schedule of policy %s; KICK has not found the next open window yet and "+
 			"keeps searching", names)
@@ -64,7 +64,7 @@ func outsideSchedule(input Input) *Block {
 // whyNeverOpen names the schedule that never opens, or the schedules that are never open together.
 func whyNeverOpen(input Input) string {
 	for _, p := range input.Scope.Policies {
-		if len(input.Scope.Policies) == 1 || p.Schedule.NextOpening(input.Now).Never { // A lone schedule was just searched.
+		if len(input.Scope.Policies) == 1 || p.Schedule.NextOpening(input.Now).Never { // A single schedule was just searched.
 			return fmt.Sprintf("the schedule of policy %s does not open", p.Name)
 		}
 	}
@@ -92,7 +92,7 @@ func whyScheduleAllows(input Input) string {
 		return "no windows, so always open"
 	case until.Equal(horizon):
 		return "open, and does not close within 366 days"
-	case !closes: // The search ran out of effort.
+	case !closes: // The search used up its budget.
 		return "open at least until " + until.Format(time.RFC3339)
 	default:
 		return "open until " + until.Format(time.RFC3339)

@@ -12,8 +12,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// checkUnstableSources blocks a restart after which the Pods would soon be stale again: each change that it brings is part of a restart loop, or is
-// content of a synced Secret that is unlikely to last. Any other change takes the restart through.
+// checkUnstableSources blocks a restart after which the Pods would soon be stale again. That is the case if each of its changes is part
+// of a restart loop, or is a revert of a synced Secret that is unlikely to last. Any other change lets the restart run.
 func checkUnstableSources(input Input) *Block {
 	var first *Block
 	for _, source := range input.ChangesToDeliver.NewestFirst() {
@@ -31,7 +31,7 @@ func checkUnstableSources(input Input) *Block {
 	return first
 }
 
-// activeAt reports whether there is a block at an instant.
+// activeAt reports whether the block is still in effect at the given time. A nil block never is.
 func (b *Block) activeAt(now time.Time) bool {
 	if b == nil {
 		return false
@@ -43,16 +43,16 @@ func (b *Block) endsBefore(other *Block) bool {
 	return !b.RecheckAt.IsZero() && other.activeAt(b.RecheckAt)
 }
 
-// checkRevertedSource blocks the change of a synced Secret that has earlier content again. The rotation of a class waits for such a Secret too: new
-// Pods would start on its older content, and need a second restart.
+// checkRevertedSource blocks the revert of a Secret that the CSI driver syncs. The rotation of a SecretProviderClass waits for such a
+// Secret too, because new Pods would start with the older content and need a second restart.
 func checkRevertedSource(source sourceref.Source, input Input) *Block {
 	if input.Urgent { // The older content may fix the Pods.
 		return nil
 	}
 	for _, secret := range slices.SortedFunc(maps.Keys(input.Reverts), sourceref.Source.Compare) {
 		revert := input.Reverts[secret]
-		awaited := source.Kind == v1alpha1.SecretProviderClass && revert.ToOlderContent
-		affected := secret == source || awaited
+		classWaits := source.Kind == v1alpha1.SecretProviderClass && revert.ToOlderContent
+		affected := secret == source || classWaits
 		if block := RevertBlock(secret, revert); affected && block.activeAt(input.Now) {
 			return block
 		}
@@ -60,17 +60,18 @@ func checkRevertedSource(source sourceref.Source, input Input) *Block {
 	return nil
 }
 
-// RevertBlock is the wait for a synced Secret that has earlier content again, nil for none.
+// RevertBlock returns the block for a synced Secret that has reverted to earlier content, nil for none.
 func RevertBlock(secret sourceref.Source, revert sourcerecord.Revert) *Block {
 	switch until := revert.At.Add(sourcerecord.CSIResyncPeriod); {
 	case revert.Flapping:
-		return blockUntil(requeststatus.PodsDisagree, until, fmt.Sprintf("the Secret %s keeps alternating between values, because the Pods that mount "+
-			"its SecretProviderClass have different versions and the Secrets Store CSI driver syncs the Secret from each Pod; KICK does "+
-			"not restart for this Secret until one value has lasted %s; restart the workloads with the oldest of those Pods, or enable "+
-			"rotation in the driver", secret.Name, sourcerecord.CSIResyncPeriod))
+		return blockUntil(requeststatus.PodsDisagree, until, fmt.Sprintf("the Secret %s keeps alternating between values, "+
+			"because the Pods that mount its SecretProviderClass have different versions and the Secrets Store CSI driver syncs the "+
+			"Secret from each Pod; KICK does not restart for this Secret until one value has lasted %s; restart the workloads with the "+
+			"oldest of those Pods, or enable rotation in the driver", secret.Name, sourcerecord.CSIResyncPeriod))
 	case revert.ToOlderContent:
-		return blockUntil(requeststatus.QuietPeriod, until, fmt.Sprintf("the Secret %s is back at an earlier value, which the Secrets Store CSI "+
-			"driver may have synced from a Pod that has not rotated yet; KICK restarts the workload if this value lasts %s",
+		return blockUntil(requeststatus.QuietPeriod, until, fmt.Sprintf("the Secret %s is back at an earlier value, which the "+
+			"Secrets Store CSI driver may have synced from a Pod that has not rotated yet; KICK restarts the workload if this value "+
+			"lasts %s",
 			secret.Name, sourcerecord.CSIResyncPeriod))
 	default:
 		return nil

@@ -16,20 +16,20 @@ func TestARevertedSyncedSecretBlocksOnlyItsOwnChangeForALimitedTime(t *testing.T
 	other := sourceref.Source{Kind: v1alpha1.Secret, Name: "other"}
 	class := sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}
 	for name, tc := range map[string]struct {
-		input Input
-		held  bool
+		input   Input
+		blocked bool
 	}{
-		"alone":               {Input{ChangesToDeliver: freshness.Changes{synced: changed}, Now: changed.Add(5 * time.Minute)}, true},
-		"after every resync":  {Input{ChangesToDeliver: freshness.Changes{synced: changed}, Now: changed.Add(sourcerecord.CSIResyncPeriod)}, false},
-		"with another change": {Input{ChangesToDeliver: freshness.Changes{synced: changed, other: changed}, Now: changed}, false},
-		"with a person":       {Input{ChangesToDeliver: freshness.Changes{synced: changed}, Now: changed, Manual: true}, false},
-		"with failing Pods":   {Input{ChangesToDeliver: freshness.Changes{synced: changed}, Now: changed, Urgent: true}, false},
-		"with its class":      {Input{ChangesToDeliver: freshness.Changes{synced: changed, class: changed}, Now: changed}, true},
-		"only its class":      {Input{ChangesToDeliver: freshness.Changes{class: changed}, Now: changed}, true},
-		"its class, later":    {Input{ChangesToDeliver: freshness.Changes{class: changed}, Now: changed.Add(sourcerecord.CSIResyncPeriod)}, false},
+		"alone":                 {Input{ChangesToDeliver: freshness.Changes{synced: changed}, Now: changed.Add(5 * time.Minute)}, true},
+		"after every resync":    {Input{ChangesToDeliver: freshness.Changes{synced: changed}, Now: changed.Add(sourcerecord.CSIResyncPeriod)}, false},
+		"with another change":   {Input{ChangesToDeliver: freshness.Changes{synced: changed, other: changed}, Now: changed}, false},
+		"with a manual restart": {Input{ChangesToDeliver: freshness.Changes{synced: changed}, Now: changed, Manual: true}, false},
+		"with failing Pods":     {Input{ChangesToDeliver: freshness.Changes{synced: changed}, Now: changed, Urgent: true}, false},
+		"with its class":        {Input{ChangesToDeliver: freshness.Changes{synced: changed, class: changed}, Now: changed}, true},
+		"only its class":        {Input{ChangesToDeliver: freshness.Changes{class: changed}, Now: changed}, true},
+		"its class, later":      {Input{ChangesToDeliver: freshness.Changes{class: changed}, Now: changed.Add(sourcerecord.CSIResyncPeriod)}, false},
 	} {
 		tc.input.Reverts = map[sourceref.Source]sourcerecord.Revert{synced: {At: changed, ToOlderContent: true}}
-		if block := checkQuietPeriod(tc.input); (block != nil) != tc.held {
+		if block := checkQuietPeriod(tc.input); (block != nil) != tc.blocked {
 			t.Errorf("%s: got %+v", name, block)
 		}
 	}

@@ -44,7 +44,7 @@ type ArgoCD struct {
 // ControlPlane is one Argo CD control plane.
 type ControlPlane struct {
 	Namespace string
-	// InstallationID that its objects have to carry, empty if none is configured.
+	// InstallationID is the ID that the objects of this control plane must have, empty if none is configured.
 	InstallationID string
 	// LabelTracking is true if Argo CD tracks objects by label alone and ignores the annotations.
 	LabelTracking bool
@@ -58,7 +58,7 @@ type ControlPlane struct {
 type GlobalProject struct {
 	// Selector selects the projects that inherit. It is nil if it does not parse.
 	Selector labels.Selector
-	// Project they inherit from.
+	// Project is the project that the selected projects inherit from.
 	Project string
 }
 
@@ -66,7 +66,7 @@ type GlobalProject struct {
 type Project struct {
 	Namespace, Name string
 	Labels          map[string]string
-	// SourceNamespaces are the globs of the namespaces, beside the control plane's own, whose Applications may use it.
+	// SourceNamespaces are the globs of the namespaces, besides the control plane's own, whose Applications may use the project.
 	SourceNamespaces []string
 	Windows          []SyncWindow
 }
@@ -82,13 +82,13 @@ type Application struct {
 	// RefreshRequested is true until Argo CD has compared again, as the annotation refresh asks.
 	RefreshRequested bool
 
-	// Project it belongs to; empty stands for "default".
+	// Project is the AppProject of the Application. Empty means "default".
 	Project     string
 	Destination Destination
 	// AutoSync is true if Argo CD syncs by itself; Prune and SelfHeal are what it does then.
 	AutoSync, Prune, SelfHeal bool
 
-	// ControllerNamespace is where the control plane that reconciles it runs; empty before the first comparison.
+	// ControllerNamespace is where the control plane that reconciles the Application runs; empty before the first comparison.
 	ControllerNamespace string
 	// Operation is the requested or running operation, nil for none.
 	Operation *Operation
@@ -96,9 +96,9 @@ type Application struct {
 	// ConditionTypes are the types of its conditions, all of which are warnings or errors.
 	ConditionTypes []string
 
-	// Workloads it lists as its own.
+	// Workloads are the workloads in the Application's inventory.
 	Workloads []ListedWorkload
-	// PrunableCount counts the objects that only need pruning. Differing counts the other objects that are out of sync.
+	// PrunableCount counts the objects that only need pruning. OutOfSyncCount counts the other objects that are out of sync.
 	OutOfSyncCount, PrunableCount int
 }
 
@@ -153,8 +153,14 @@ func (a *Application) inventoryEntry(id ID) *ListedWorkload {
 func (a *Application) deploysLocally(registered []string) bool {
 	server := strings.TrimRight(a.Destination.Server, "/")
 	name := a.Destination.Name
-	return server == localServer || name == localName || name != "" && slices.Contains(registered, name) ||
-		server != "" && slices.ContainsFunc(registered, func(url string) bool { return strings.TrimRight(url, "/") == server })
+	switch {
+	case server == localServer, name == localName:
+		return true
+	case name != "" && slices.Contains(registered, name):
+		return true
+	default:
+		return server != "" && slices.ContainsFunc(registered, func(url string) bool { return strings.TrimRight(url, "/") == server })
+	}
 }
 
 // Status implements Owner.
@@ -196,20 +202,24 @@ func (d Destination) describeRemote() string {
 	return fmt.Sprintf("another cluster, %s; if that is this cluster, add it to KICK's flag --argocd-local-destinations", cluster)
 }
 
-// sameInstallation compares installation ids strictly, even if one side has none. A workload that Argo CD has only labelled
-// carries no id to compare.
+// sameInstallation compares installation ids strictly, even if one side has none. A workload that Argo CD has only labelled has no id to
+// compare.
 func (c *ArgoCD) sameInstallation(a *Application, w Workload) bool {
 	plane := c.ControlPlanes[a.ControllerNamespace]
 	_, tracked := w.Annotations[TrackingAnnotation]
 	id, marked := w.Annotations[InstallationAnnotation]
-	return plane.LabelTracking || !tracked && !marked || id == plane.InstallationID
+	onlyLabelled := !tracked && !marked
+	return plane.LabelTracking || onlyLabelled || id == plane.InstallationID
 }
 
 // hasCopiedTrackingID reports whether a workload is listed only because another object's tracking annotation was copied to it. Argo CD
 // gives such an object no status, unless it cannot load the manifests: then everything it lists is Unknown.
 func (c *ArgoCD) hasCopiedTrackingID(a *Application, w Workload) bool {
 	id, tracked := ParseTrackingID(w.Annotations[TrackingAnnotation])
-	return tracked && !id.identifies(w) && a.inventoryEntry(w.ID()).Status == statusUnknown && !c.ControlPlanes[a.ControllerNamespace].LabelTracking
+	if !tracked || id.identifies(w) {
+		return false
+	}
+	return a.inventoryEntry(w.ID()).Status == statusUnknown && !c.ControlPlanes[a.ControllerNamespace].LabelTracking
 }
 
 // permits reports whether Applications of a namespace may use the project (argoproj/argo-cd,
@@ -276,5 +286,6 @@ func ParseTrackingID(value string) (TrackingID, bool) {
 
 // identifies reports whether the id names the workload itself. A copied annotation names another object.
 func (t TrackingID) identifies(w Workload) bool {
-	return t.Group == w.Kind.GroupVersion().Group && t.Kind == string(w.Kind) && t.ObjectNamespace == w.Namespace && t.ObjectName == w.Name
+	sameKind := t.Group == w.Kind.GroupVersion().Group && t.Kind == string(w.Kind)
+	return sameKind && t.ObjectNamespace == w.Namespace && t.ObjectName == w.Name
 }

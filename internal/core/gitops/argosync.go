@@ -7,23 +7,23 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// CheckActive holds while the status of the Application means nothing: it is being deleted, or its reconciliation is
-// switched off.
+// CheckActive blocks while the status of the Application is meaningless: the Application is being deleted, or its reconciliation is
+// turned off.
 func (a *Application) CheckActive() *Block {
 	switch {
 	case a.Deleting:
 		return newBlock(requeststatus.OwnerDeleting, a.String()+" is being deleted")
 	case a.SkipReconcile:
-		return newBlock(requeststatus.OwnerSuspended, a.String()+" has the skip-reconcile annotation, so Argo CD does not reconcile it; remove the "+
-			"annotation to let the restart run")
+		return newBlock(requeststatus.OwnerSuspended, a.String()+" has the skip-reconcile annotation, so Argo CD does not reconcile "+
+			"it; remove the annotation to let the restart run")
 	default:
 		return nil
 	}
 }
 
-// CheckSynced holds until the Application is in sync with its current spec and no operation runs. The sync status alone is not enough, because
-// Argo CD starts an operation before it stores the difference it found. Health is ignored: an unhealthy workload often needs its restart.
-// The result of the last operation is ignored too, because Argo CD does not repeat a failed one.
+// CheckSynced blocks until the Application is in sync with its current spec and no operation runs. The sync status alone is not enough,
+// because Argo CD starts an operation before it stores the difference it found. Health is ignored: an unhealthy workload often needs its
+// restart. The result of the last operation is ignored too, because Argo CD does not repeat a failed operation.
 func (a argoOwner) CheckSynced() *Block {
 	switch {
 	case a.Operation != nil:
@@ -55,14 +55,15 @@ const (
 // onlyNeedsPruning reports whether everything in Git is applied, and the Application is out of sync only for objects that Argo CD
 // will not prune. Either pruning is off, or a sync has already left them in place.
 func (a *Application) onlyNeedsPruning() bool {
-	return a.PrunableCount > 0 && a.OutOfSyncCount == 0 && (!a.AutoSync || !a.Prune || a.Sync.LastSyncPhase != "")
+	willNotPrune := !a.AutoSync || !a.Prune || a.Sync.LastSyncPhase != ""
+	return a.PrunableCount > 0 && a.OutOfSyncCount == 0 && willNotPrune
 }
 
 // progress quotes Argo CD's message if it says what the operation waits for. Other messages may quote manifests.
 func (o *Operation) progress(w Workload) string {
-	this := fmt.Sprintf("waiting for healthy state of %s/%s/%s", w.Kind.GroupVersion().Group, w.Kind, w.Name)
+	waitsForWorkload := fmt.Sprintf("waiting for healthy state of %s/%s/%s", w.Kind.GroupVersion().Group, w.Kind, w.Name)
 	switch {
-	case o.Message == this, strings.HasPrefix(o.Message, this+" and "):
+	case o.Message == waitsForWorkload, strings.HasPrefix(o.Message, waitsForWorkload+" and "):
 		return ": " + o.Message + "; terminate the operation if the workload needs this restart to become healthy"
 	case strings.HasPrefix(o.Message, "waiting for "), o.Message == "Sync operation blocked by sync window":
 		return ": " + o.Message

@@ -33,12 +33,12 @@ type SyncWindow struct {
 	Clusters     []string `json:"clusters"`
 	// AndOperator requires all these lists to match. Without it, one list is enough.
 	AndOperator bool `json:"andOperator"`
-	// ManualSync lets syncs that a person asked for pass.
+	// ManualSync lets manual syncs bypass the window.
 	ManualSync bool `json:"manualSync"`
 }
 
-// CheckWindows holds while the sync windows of the Application's project do not permit a sync. A restart by KICK counts as
-// automated, and as manual if a person asked for it.
+// CheckWindows blocks while the sync windows of the Application's project do not permit a sync. A manual restart counts as a manual sync,
+// and any other restart as an automated sync.
 func (a argoOwner) CheckWindows(now time.Time, manual bool) (closed *Block) {
 	plane := a.argo.ControlPlanes[a.ControllerNamespace]
 	project, known := plane.Projects[a.ProjectName()]
@@ -131,7 +131,9 @@ func (w *SyncWindow) matches(a *Application) bool {
 			return slices.ContainsFunc(list.texts, func(text string) bool { return matches(pattern, text) })
 		})
 		some = some || matched
-		every = every && (matched || len(list.patterns) == 0)
+		if !matched && len(list.patterns) > 0 {
+			every = false
+		}
 	}
 	if !w.AndOperator {
 		return some
@@ -168,8 +170,8 @@ func (w *SyncWindow) parse() (window, error) {
 	return window{kind: w.Kind, starts: starts, duration: duration, zone: zone, manual: w.ManualSync}, nil
 }
 
-// wallClock returns the local time of the window's zone, labelled as UTC. Like Argo CD, it applies the current offset to past and
-// future starts too, which differs from the calendar around a change of the clocks.
+// wallClock returns the local time of the window's zone, labelled as UTC. Like Argo CD, it applies the current offset to past and future
+// starts too, which differs from the calendar around a daylight saving change.
 func (w window) wallClock(at time.Time) time.Time { return at.UTC().Add(w.offset(at)) }
 
 func (w window) offset(at time.Time) time.Duration {
@@ -241,7 +243,8 @@ func nextEdge(windows []window, after time.Time) time.Time {
 	var next time.Time
 	for _, w := range windows {
 		for _, edge := range w.edges(after) {
-			if edge.After(after) && (next.IsZero() || edge.Before(next)) {
+			earliest := next.IsZero() || edge.Before(next)
+			if edge.After(after) && earliest {
 				next = edge.In(w.zone)
 			}
 		}
@@ -249,7 +252,7 @@ func nextEdge(windows []window, after time.Time) time.Time {
 	return next
 }
 
-// edges are the next start of the window, its present end, and the next change of the clocks, which moves both.
+// edges are the next start of the window, its current end, and the next daylight saving change, which moves both.
 func (w window) edges(at time.Time) []time.Time {
 	var edges []time.Time
 	if _, change := at.In(w.zone).ZoneBounds(); !change.IsZero() {
@@ -259,7 +262,7 @@ func (w window) edges(at time.Time) []time.Time {
 	offset := w.offset(at)
 	next := w.starts.Next(wall)
 	if next.IsZero() {
-		return nil // It is always active.
+		return nil // The window is always active.
 	}
 	edges = append(edges, next.Add(-offset))
 	if last := w.lastStart(wall); !last.IsZero() {

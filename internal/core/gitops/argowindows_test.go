@@ -146,7 +146,7 @@ func TestASyncWindowMatches(t *testing.T) {
 			tc.window.Duration = "1h"
 			block := checkWindows(application(), day("12:30:00"), false, tc.window)
 			if (block != nil) != tc.matches {
-				t.Errorf("held: %t, want %t", block != nil, tc.matches)
+				t.Errorf("blocked: %t, want %t", block != nil, tc.matches)
 			}
 		})
 	}
@@ -295,7 +295,7 @@ func TestClosedSyncWindowsSayWhenTheyOpen(t *testing.T) {
 	}
 }
 
-// argoCanSync is the algorithm as Argo CD words it, for windows that parse and match.
+// argoCanSync is the algorithm as Argo CD implements it, for windows that parse and match.
 func argoCanSync(windows []syncWindow, now time.Time, manual bool) bool {
 	parser := cron.NewParser(cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow)
 	var activeDenies, activeAllows, inactiveAllows []syncWindow
@@ -349,7 +349,7 @@ func drawWindow(t *rapid.T) syncWindow {
 	}
 }
 
-// drawTime prefers the days around changes of the clocks.
+// drawTime prefers the days around daylight saving changes.
 func drawTime(t *rapid.T) time.Time {
 	base := rapid.SampledFrom([]time.Time{
 		time.Date(2026, 3, 28, 12, 0, 0, 0, time.UTC), time.Date(2026, 10, 24, 12, 0, 0, 0, time.UTC),

@@ -60,13 +60,13 @@ type FluxObject struct {
 
 	// ReconcileRequested is true until a requested reconciliation reaches its health checks.
 	ReconcileRequested bool
-	// CheckingHealth is true while a Kustomization has applied its present spec and waits for the health of what it applied.
+	// CheckingHealth is true while a Kustomization has applied its current spec and waits for the health of what it applied.
 	CheckingHealth bool
 	// Generation comes from the metadata, the other two from the status. Only a HelmRelease has an AttemptedGeneration.
 	Generation, ObservedGeneration, AttemptedGeneration int64
 	Ready, Reconciling, Stalled                         Condition
 
-	// Inventory has the workloads it applied. HasInventory is false for helm-controller before 1.5, which keeps none.
+	// Inventory lists the workloads that the object has applied. HasInventory is false for helm-controller before 1.5, which keeps none.
 	Inventory    []ID
 	HasInventory bool
 	// ReleaseName and ReleaseNamespace name the latest Helm release.
@@ -91,8 +91,9 @@ func (o *FluxObject) lists(w Workload) bool {
 	if o.HasInventory || o.Kind != HelmRelease {
 		return slices.Contains(o.Inventory, w.ID())
 	}
-	return w.Labels[HelmReleaseLabel] == o.Name && w.Labels[helmReleaseNamespace] == o.Namespace &&
-		o.ReleaseName != "" && w.Annotations[releaseName] == o.ReleaseName && w.Annotations[releaseNamespace] == o.ReleaseNamespace
+	labelsMatch := w.Labels[HelmReleaseLabel] == o.Name && w.Labels[helmReleaseNamespace] == o.Namespace
+	releaseMatches := w.Annotations[releaseName] == o.ReleaseName && w.Annotations[releaseNamespace] == o.ReleaseNamespace
+	return labelsMatch && o.ReleaseName != "" && releaseMatches
 }
 
 // whyNotOwner says why the object does not own the workload. It is empty for an owner.
@@ -112,10 +113,10 @@ func (o *FluxObject) Status() *v1alpha1.Owner {
 	return &v1alpha1.Owner{Provider: v1alpha1.ProviderFlux, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
 }
 
-// CheckWindows never holds, because Flux has no sync windows.
+// CheckWindows never blocks, because Flux has no sync windows.
 func (*FluxObject) CheckWindows(time.Time, bool) *Block { return nil }
 
-// CheckActive holds while the status of the object means nothing.
+// CheckActive blocks while the status of the object is meaningless: the object is being deleted or is suspended.
 func (o *FluxObject) CheckActive() *Block {
 	switch {
 	case o.Deleting:
@@ -127,8 +128,8 @@ func (o *FluxObject) CheckActive() *Block {
 	}
 }
 
-// CheckSynced holds until the object has applied its current spec and source and is idle. Ready alone is not enough: a
-// HelmRelease stays Ready while it looks for work.
+// CheckSynced blocks until the object has applied its current spec and source and is idle. Ready alone is not enough: a HelmRelease stays
+// Ready while helm-controller checks whether there is anything to do.
 func (o *FluxObject) CheckSynced() *Block {
 	switch {
 	case o.ReconcileRequested:
@@ -156,15 +157,23 @@ func (o *FluxObject) CheckSynced() *Block {
 // applied reports whether a Kustomization that is not ready has still applied everything. Only pruning and health checks
 // remain then, and the checks may be waiting for this very restart.
 func (o *FluxObject) applied() bool {
-	left := o.Ready.Reason == pruneFailed || o.Ready.Reason == healthCheckFailed
-	return o.Kind == Kustomization && (o.CheckingHealth || left && o.failed())
+	if o.Kind != Kustomization {
+		return false
+	}
+	if o.CheckingHealth {
+		return true
+	}
+	afterApply := o.Ready.Reason == pruneFailed || o.Ready.Reason == healthCheckFailed
+	return afterApply && o.failed()
 }
 
 // failed reports whether the last reconciliation of the current spec failed. Reconciling stays True until the retry, with
 // the reason ProgressingWithRetry. A HelmRelease with unmet prerequisites even keeps the reason of a running reconciliation.
 func (o *FluxObject) failed() bool {
-	return o.Ready.Status == "False" && o.Ready.ObservedGeneration == o.Generation &&
-		(o.Kind == HelmRelease || !o.Reconciling.isTrue() || o.Reconciling.Reason == progressingWithRetry)
+	if o.Ready.Status != "False" || o.Ready.ObservedGeneration != o.Generation {
+		return false
+	}
+	return o.Kind == HelmRelease || !o.Reconciling.isTrue() || o.Reconciling.Reason == progressingWithRetry
 }
 
 // retryHint gives the command that makes Flux retry a release it has given up.

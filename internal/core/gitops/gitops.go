@@ -1,5 +1,5 @@
-// Package gitops judges facts from Argo CD and Flux: which object owns a workload, whether its sync windows are open, and whether it is
-// in sync. A label or an annotation is only a claim. An owner has to target this cluster and list the workload in its own inventory.
+// Package gitops evaluates facts from Argo CD and Flux: which object owns a workload, whether its sync windows are open, and whether it
+// is in sync. A label or an annotation is only a claim. An owner has to target this cluster and list the workload in its own inventory.
 package gitops
 
 import (
@@ -30,7 +30,7 @@ type ID struct {
 // ID of the workload.
 func (w Workload) ID() ID { return ID{Kind: w.Kind, Namespace: w.Namespace, Name: w.Name} }
 
-// Facts are what the tools of the cluster say about one workload. The zero value blocks every restart that depends on a tool.
+// Facts are what the GitOps tools of the cluster say about one workload. The zero value blocks every restart that depends on a tool.
 type Facts struct {
 	Workload Workload
 	ArgoCD   ArgoCD
@@ -40,20 +40,20 @@ type Facts struct {
 // Presence says whether the objects of a tool can be read.
 type Presence int
 
-// The presences. The zero value is Unreadable, so that facts nobody gathered permit nothing.
+// The values of Presence. The zero value is Unavailable, so that facts that were never gathered permit no restart.
 const (
-	// Unavailable: the tool may be there, but its objects cannot be read.
+	// Unavailable: the tool may be installed, but its objects cannot be read.
 	Unavailable Presence = iota
 	// Absent: the API server does not serve the kinds of the tool, which therefore owns nothing.
 	Absent
-	// Available: the objects are at hand.
+	// Available: the objects can be read.
 	Available
 )
 
 // Availability is the presence of a tool.
 type Availability struct {
 	Presence Presence
-	// Message says why the objects are Unreadable.
+	// Message says why the objects are Unavailable.
 	Message string
 	// WatchedNamespaces are the namespaces whose objects are read, none for all.
 	WatchedNamespaces []string
@@ -73,7 +73,7 @@ type Block struct {
 	Message string
 	// OpensAt is when sync windows open, zero if not known.
 	OpensAt time.Time
-	// RecheckAt is when to ask again if nothing happens before, zero for no need.
+	// RecheckAt is when to check again if no event comes first, zero for never.
 	RecheckAt time.Time
 }
 

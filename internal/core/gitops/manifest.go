@@ -34,28 +34,30 @@ type Writer struct {
 	ServerSideApply, OwnsStamp bool
 }
 
-// MayConflictOnApply reports whether KICK's ownership of the stamp could fail a server-side apply. Argo CD and Flux take fields by force.
-// Argo CD also needs that ownership, for managedFieldsManagers.
+// MayConflictOnApply reports whether a server-side apply could fail because KICK owns the restartedAt annotation. Argo CD and Flux apply
+// with force. Argo CD also needs KICK to own the annotation, for managedFieldsManagers.
 func (m Manifest) MayConflictOnApply() bool {
 	if m.writtenBy(argoManager, kustomizeManager, releaseManager) {
 		return false
 	}
-	return m.Annotations[restartannotation.OverwrittenKey] != "" || slices.ContainsFunc(m.Writers, func(w Writer) bool { return w.ServerSideApply })
+	return m.Annotations[restartannotation.OverwrittenKey] != "" ||
+		slices.ContainsFunc(m.Writers, func(w Writer) bool { return w.ServerSideApply })
 }
 
 func (m Manifest) writtenBy(managers ...string) bool {
 	return slices.ContainsFunc(m.Writers, func(w Writer) bool { return slices.Contains(managers, w.Manager) })
 }
 
-// ManifestConflict is a trait of a manifest that works against KICK's stamp. The zero value stands for none.
+// ManifestConflict is a part of a manifest that conflicts with the restartedAt annotation that KICK sets. The zero value means no
+// conflict.
 type ManifestConflict struct{ Cause, Remedy string }
 
 // String joins cause and remedy.
-func (h ManifestConflict) String() string {
-	if h.Cause == "" {
+func (c ManifestConflict) String() string {
+	if c.Cause == "" {
 		return ""
 	}
-	return h.Cause + ": " + h.Remedy
+	return c.Cause + ": " + c.Remedy
 }
 
 const dropEmptyKey = "remove the empty key from the manifest, or apply server-side (Argo CD: ServerSideApply=true)"
@@ -78,7 +80,7 @@ var (
 	}
 )
 
-// Conflict names what is known to work against the stamp.
+// Conflict returns the known conflict of the manifest with the restartedAt annotation.
 func (m Manifest) Conflict() ManifestConflict {
 	if slices.ContainsFunc(m.Writers, Writer.declaresStamp) {
 		return declaredStamp
@@ -94,9 +96,11 @@ func (m Manifest) Conflict() ManifestConflict {
 	return conflict
 }
 
-// declaresStamp tells a manifest from a restart by hand, which kubectl and dashboards write as a patch under their own names.
+// declaresStamp reports whether the writer's manifest contains the restartedAt annotation. A manual restart does not count: kubectl and
+// dashboards write it as a patch, under their own field managers.
 func (w Writer) declaresStamp() bool {
-	return w.OwnsStamp && (w.ServerSideApply || slices.Contains([]string{argoManager, releaseManager, helmManager}, w.Manager))
+	deploys := w.ServerSideApply || slices.Contains([]string{argoManager, releaseManager, helmManager}, w.Manager)
+	return w.OwnsStamp && deploys
 }
 
 func (m Manifest) fromArgoCD() bool {
@@ -104,7 +108,7 @@ func (m Manifest) fromArgoCD() bool {
 		slices.ContainsFunc(m.Writers, func(w Writer) bool { return strings.HasPrefix(w.Manager, "argocd") })
 }
 
-// ConflictIn looks at the manifest of a workload, in JSON.
+// ConflictIn returns the conflict in the JSON manifest of a workload.
 func ConflictIn(manifest []byte) ManifestConflict {
 	var read struct {
 		Spec struct {

@@ -20,17 +20,17 @@ func TestManifestConflictsWithTheRestartAnnotation(t *testing.T) {
 		writer   gitops.Writer
 		want     string
 	}{
-		"no annotations":             {``, argoCD, ""},
-		"another annotation":         {`"annotations":{"a":"b"}`, argoCD, ""},
-		"null":                       {`"annotations":null`, argoCD, "(null)"},
-		"null by kubectl":            {`"annotations":null`, kubectl, "(null)"},
-		"null, by now server-side":   {`"annotations":null`, gitops.Writer{Manager: "argocd-controller", ServerSideApply: true}, ""},
-		"an empty map":               {`"annotations":{}`, argoCD, "{}"},
-		"an empty map by kubectl":    {`"annotations":{}`, kubectl, ""},
-		"a stamp in the last apply":  {stamped, argoCD, "contains"},
-		"a stamp that Flux applies":  {``, gitops.Writer{Manager: "kustomize-controller", ServerSideApply: true, OwnsStamp: true}, "contains"},
-		"a stamp that Helm 3 writes": {``, gitops.Writer{Manager: "helm", OwnsStamp: true}, "contains"},
-		"a restart by hand":          {``, gitops.Writer{Manager: "kubectl-rollout", OwnsStamp: true}, ""},
+		"no annotations":                 {``, argoCD, ""},
+		"another annotation":             {`"annotations":{"a":"b"}`, argoCD, ""},
+		"null":                           {`"annotations":null`, argoCD, "(null)"},
+		"null by kubectl":                {`"annotations":null`, kubectl, "(null)"},
+		"null, by now server-side":       {`"annotations":null`, gitops.Writer{Manager: "argocd-controller", ServerSideApply: true}, ""},
+		"an empty map":                   {`"annotations":{}`, argoCD, "{}"},
+		"an empty map by kubectl":        {`"annotations":{}`, kubectl, ""},
+		"restartedAt in the last apply":  {stamped, argoCD, "contains"},
+		"restartedAt that Flux applies":  {``, gitops.Writer{Manager: "kustomize-controller", ServerSideApply: true, OwnsStamp: true}, "contains"},
+		"restartedAt that Helm 3 writes": {``, gitops.Writer{Manager: "helm", OwnsStamp: true}, "contains"},
+		"a manual restart":               {``, gitops.Writer{Manager: "kubectl-rollout", OwnsStamp: true}, ""},
 	} {
 		got := gitops.Manifest{
 			Annotations: map[string]string{corev1.LastAppliedConfigAnnotation: `{"spec":{"template":{"metadata":{` + tc.metadata + `}}}}`},
@@ -49,11 +49,11 @@ func TestOnlyAnApplyWithoutForceMayConflict(t *testing.T) {
 		annotations map[string]string
 		want        bool
 	}{
-		"Helm 4":                          {gitops.Writer{Manager: "helm", ServerSideApply: true}, nil, true},
-		"Helm 3":                          {gitops.Writer{Manager: "helm"}, nil, false},
-		"Helm 3 with a stamp of its own":  {gitops.Writer{Manager: "helm"}, record, true},
-		"Flux":                            {gitops.Writer{Manager: "kustomize-controller", ServerSideApply: true}, nil, false},
-		"Argo CD with a stamp of its own": {gitops.Writer{Manager: "argocd-controller"}, record, false},
+		"Helm 4":                           {gitops.Writer{Manager: "helm", ServerSideApply: true}, nil, true},
+		"Helm 3":                           {gitops.Writer{Manager: "helm"}, nil, false},
+		"Helm 3 with its own restartedAt":  {gitops.Writer{Manager: "helm"}, record, true},
+		"Flux":                             {gitops.Writer{Manager: "kustomize-controller", ServerSideApply: true}, nil, false},
+		"Argo CD with its own restartedAt": {gitops.Writer{Manager: "argocd-controller"}, record, false},
 	} {
 		if got := (gitops.Manifest{Annotations: tc.annotations, Writers: []gitops.Writer{tc.writer}}).MayConflictOnApply(); got != tc.want {
 			t.Errorf("%s: %v", name, got)

@@ -16,15 +16,15 @@ type Owner interface {
 	String() string
 	// Status is the owner as a request shows it.
 	Status() *v1alpha1.Owner
-	// CheckActive holds while the owner is being deleted or suspended.
+	// CheckActive blocks while the owner is being deleted or suspended.
 	CheckActive() *Block
-	// CheckWindows holds while the sync windows of the owner are closed. A closed window may still admit a manual restart.
+	// CheckWindows blocks while the sync windows of the owner are closed. A closed window may still admit a manual restart.
 	CheckWindows(now time.Time, manual bool) *Block
-	// CheckSynced holds while the owner is out of sync or syncing.
+	// CheckSynced blocks while the owner is out of sync or syncing.
 	CheckSynced() *Block
 }
 
-// Owner returns the single owner of the workload, or a hold that says why there is none. Auto asks both tools and prefers neither.
+// Owner returns the single owner of the workload, or a block that says why there is none. Auto checks both tools and prefers neither.
 func (f *Facts) Owner(provider v1alpha1.GitOpsProvider) (Owner, *Block) {
 	if blocked := f.checkAvailable(provider); blocked != nil {
 		return nil, blocked
@@ -46,7 +46,7 @@ func (f *Facts) Owner(provider v1alpha1.GitOpsProvider) (Owner, *Block) {
 	}
 }
 
-// Owners returns every object of the provider that proves to own the workload.
+// Owners returns every object of the provider that verifiably owns the workload.
 func (f *Facts) Owners(provider v1alpha1.GitOpsProvider) []Owner {
 	var owners []Owner
 	if includesTool(provider, v1alpha1.ProviderArgoCD) && f.ArgoCD.Presence == Available {
@@ -71,7 +71,8 @@ func includesTool(provider, tool v1alpha1.GitOpsProvider) bool {
 	return provider == tool || provider == v1alpha1.ProviderAuto
 }
 
-// checkAvailable holds where a tool that is asked cannot answer. With Auto a tool that is not installed owns nothing.
+// checkAvailable blocks if a tool of the provider is not installed or cannot be read. With Auto, a tool that is not installed just owns
+// nothing.
 func (f *Facts) checkAvailable(provider v1alpha1.GitOpsProvider) *Block {
 	for _, tool := range []struct {
 		provider v1alpha1.GitOpsProvider
@@ -94,85 +95,86 @@ func NotInstalled(provider v1alpha1.GitOpsProvider) string {
 	return fmt.Sprintf("%s is not installed in this cluster: the API server does not serve its CRDs", provider)
 }
 
-// whyOwnerUnknown explains why none of the claims on the workload makes an owner.
+// whyOwnerUnknown explains why none of the workload's tracking labels and annotations leads to an owner.
 func (f *Facts) whyOwnerUnknown(provider v1alpha1.GitOpsProvider) string {
-	var seen []string
+	var reasons []string
 	if includesTool(provider, v1alpha1.ProviderArgoCD) {
-		seen = append(seen, f.argoClaims()...)
+		reasons = append(reasons, f.argoClaims()...)
 	}
 	if includesTool(provider, v1alpha1.ProviderFlux) {
-		seen = append(seen, f.fluxClaims()...)
+		reasons = append(reasons, f.fluxClaims()...)
 	}
 	if provider != v1alpha1.ProviderFlux && f.ArgoCD.Presence == Absent {
-		seen = append(seen, NotInstalled(v1alpha1.ProviderArgoCD))
+		reasons = append(reasons, NotInstalled(v1alpha1.ProviderArgoCD))
 	}
 	if provider != v1alpha1.ProviderArgoCD && f.Flux.Presence == Absent {
-		seen = append(seen, NotInstalled(v1alpha1.ProviderFlux))
+		reasons = append(reasons, NotInstalled(v1alpha1.ProviderFlux))
 	}
-	seen = append(seen, f.otherClaims(provider)...)
-	if len(seen) == 0 {
-		seen = []string{"it has no tracking label or annotation"}
+	reasons = append(reasons, f.otherClaims(provider)...)
+	if len(reasons) == 0 {
+		reasons = []string{"it has no tracking label or annotation"}
 	}
 	return "the policy's gitOps.provider makes the restart wait, but KICK cannot find the GitOps object that manages the " +
-		"workload: " + strings.Join(seen, "; ")
+		"workload: " + strings.Join(reasons, "; ")
 }
 
 // argoClaims explains why the Applications that claim the workload do not own it.
 func (f *Facts) argoClaims() []string {
-	var seen []string
+	var reasons []string
 	for i := range f.ArgoCD.Applications {
 		if why := f.ArgoCD.whyNotOwner(&f.ArgoCD.Applications[i], f.Workload); why != "" {
-			seen = append(seen, why)
+			reasons = append(reasons, why)
 		}
 	}
 	value, tracked := f.Workload.Annotations[TrackingAnnotation]
 	if !tracked {
-		return seen
+		return reasons
 	}
 	id, parsed := ParseTrackingID(value)
 	switch {
 	case !parsed:
-		seen = append(seen, "its tracking-id annotation cannot be parsed")
+		reasons = append(reasons, "its tracking-id annotation cannot be parsed")
 	case !id.identifies(f.Workload):
-		seen = append(seen, "its tracking-id annotation belongs to another object")
-	case len(seen) == 0:
-		seen = append(seen, fmt.Sprintf("its tracking-id annotation names the Application %s, which is %s", id.App, f.ArgoCD.describeNotFound()))
+		reasons = append(reasons, "its tracking-id annotation belongs to another object")
+	case len(reasons) == 0:
+		reasons = append(reasons, fmt.Sprintf("its tracking-id annotation names the Application %s, which is %s",
+			id.App, f.ArgoCD.describeNotFound()))
 	}
-	return seen
+	return reasons
 }
 
 // fluxClaims explains why the Flux objects that claim the workload do not own it.
 func (f *Facts) fluxClaims() []string {
-	var seen []string
+	var reasons []string
 	for i := range f.Flux.Objects {
 		if why := f.Flux.Objects[i].whyNotOwner(f.Workload); why != "" {
-			seen = append(seen, why)
+			reasons = append(reasons, why)
 		}
 	}
 	for _, claim := range FluxOwnersFromLabels(f.Workload) {
 		if !slices.ContainsFunc(f.Flux.Objects, func(o FluxObject) bool { return o.String() == claim.String() }) {
-			seen = append(seen, fmt.Sprintf("its labels name %s, which is %s", claim, f.Flux.describeNotFound()))
+			reasons = append(reasons, fmt.Sprintf("its labels name %s, which is %s", claim, f.Flux.describeNotFound()))
 		}
 	}
-	return seen
+	return reasons
 }
 
-// otherClaims names tools that cannot be asked, or that the policy does not ask.
+// otherClaims names the tools that KICK does not support, or that the policy's provider does not include.
 func (f *Facts) otherClaims(provider v1alpha1.GitOpsProvider) []string {
-	var seen []string
+	var reasons []string
 	_, tracked := f.Workload.Annotations[TrackingAnnotation]
 	claims := FluxOwnersFromLabels(f.Workload)
 	switch {
 	case provider == v1alpha1.ProviderFlux && tracked:
-		seen = append(seen, "it has Argo CD's tracking annotation, but gitOps.provider is Flux")
+		reasons = append(reasons, "it has Argo CD's tracking annotation, but gitOps.provider is Flux")
 	case provider == v1alpha1.ProviderArgoCD && len(claims) > 0:
-		seen = append(seen, "it has Flux's labels, but gitOps.provider is ArgoCD")
+		reasons = append(reasons, "it has Flux's labels, but gitOps.provider is ArgoCD")
 	}
 	if name := f.Workload.Labels[resourceSetName]; name != "" {
-		seen = append(seen, "it is applied by the ResourceSet "+name+" of Flux Operator, which KICK does not support")
+		reasons = append(reasons, "it is applied by the ResourceSet "+name+" of Flux Operator, which KICK does not support")
 	}
 	if f.Workload.Labels["app.kubernetes.io/managed-by"] == "Helm" && len(claims) == 0 && !tracked {
-		seen = append(seen, "it was installed directly with Helm")
+		reasons = append(reasons, "it was installed directly with Helm")
 	}
-	return seen
+	return reasons
 }

@@ -243,18 +243,18 @@ func TestAutoChecksBothToolsAndPrefersNeither(t *testing.T) {
 		provider     v1alpha1.GitOpsProvider
 		want         string
 	}{
-		"an Application":                      {gitops.Available, gitops.Available, applications, nil, v1alpha1.ProviderAuto, "argocd/shop"},
-		"a Kustomization":                     {gitops.Available, gitops.Available, nil, objects, v1alpha1.ProviderAuto, "flux-system/shop"},
-		"both":                                {gitops.Available, gitops.Available, applications, objects, v1alpha1.ProviderAuto, "MultipleOwners: "},
-		"both, and Argo CD is named":          {gitops.Available, gitops.Available, applications, objects, v1alpha1.ProviderArgoCD, "argocd/shop"},
-		"none":                                {gitops.Available, gitops.Available, nil, nil, v1alpha1.ProviderAuto, "OwnerUnknown: it has no tracking label or annotation"},
-		"Flux is not installed":               {gitops.Available, gitops.Absent, applications, nil, v1alpha1.ProviderAuto, "argocd/shop"},
-		"Argo CD is not installed":            {gitops.Absent, gitops.Available, nil, objects, v1alpha1.ProviderAuto, "flux-system/shop"},
-		"neither is installed":                {gitops.Absent, gitops.Absent, nil, nil, v1alpha1.ProviderAuto, "OwnerUnknown: ArgoCD is not installed"},
-		"Argo CD is named and not installed":  {gitops.Absent, gitops.Available, nil, objects, v1alpha1.ProviderArgoCD, "ProviderUnavailable: ArgoCD is not installed"},
-		"Flux is named and not installed":     {gitops.Available, gitops.Absent, applications, nil, v1alpha1.ProviderFlux, "ProviderUnavailable: Flux is not installed"},
-		"Flux cannot be read":                 {gitops.Available, gitops.Unavailable, applications, nil, v1alpha1.ProviderAuto, "ProviderUnavailable: cannot read the Flux resources, so the restart waits: forbidden"},
-		"Flux cannot be read nor is it asked": {gitops.Available, gitops.Unavailable, applications, nil, v1alpha1.ProviderArgoCD, "argocd/shop"},
+		"an Application":                              {gitops.Available, gitops.Available, applications, nil, v1alpha1.ProviderAuto, "argocd/shop"},
+		"a Kustomization":                             {gitops.Available, gitops.Available, nil, objects, v1alpha1.ProviderAuto, "flux-system/shop"},
+		"both":                                        {gitops.Available, gitops.Available, applications, objects, v1alpha1.ProviderAuto, "MultipleOwners: "},
+		"both, and Argo CD is named":                  {gitops.Available, gitops.Available, applications, objects, v1alpha1.ProviderArgoCD, "argocd/shop"},
+		"none":                                        {gitops.Available, gitops.Available, nil, nil, v1alpha1.ProviderAuto, "OwnerUnknown: it has no tracking label or annotation"},
+		"Flux is not installed":                       {gitops.Available, gitops.Absent, applications, nil, v1alpha1.ProviderAuto, "argocd/shop"},
+		"Argo CD is not installed":                    {gitops.Absent, gitops.Available, nil, objects, v1alpha1.ProviderAuto, "flux-system/shop"},
+		"neither is installed":                        {gitops.Absent, gitops.Absent, nil, nil, v1alpha1.ProviderAuto, "OwnerUnknown: ArgoCD is not installed"},
+		"Argo CD is named and not installed":          {gitops.Absent, gitops.Available, nil, objects, v1alpha1.ProviderArgoCD, "ProviderUnavailable: ArgoCD is not installed"},
+		"Flux is named and not installed":             {gitops.Available, gitops.Absent, applications, nil, v1alpha1.ProviderFlux, "ProviderUnavailable: Flux is not installed"},
+		"Flux cannot be read":                         {gitops.Available, gitops.Unavailable, applications, nil, v1alpha1.ProviderAuto, "ProviderUnavailable: cannot read the Flux resources, so the restart waits: forbidden"},
+		"Flux cannot be read and is not the provider": {gitops.Available, gitops.Unavailable, applications, nil, v1alpha1.ProviderArgoCD, "argocd/shop"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			facts := argo(tc.applications...)

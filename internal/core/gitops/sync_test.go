@@ -12,8 +12,8 @@ func TestAnApplicationIsInSyncWhen(t *testing.T) {
 	type edit = func(*gitops.Application)
 	for name, tc := range map[string]struct {
 		edit   edit
-		active string // the reason of Active
-		synced string // the reason of Synced
+		active string // the reason of CheckActive
+		synced string // the reason of CheckSynced
 		says   string
 	}{
 		"it is Synced":                       {func(*gitops.Application) {}, "", "", ""},
@@ -58,7 +58,7 @@ func TestAnApplicationIsInSyncWhen(t *testing.T) {
 				a.ConditionTypes = []string{"InvalidSpecError"}
 			}, "", v1alpha1.ReasonOutOfSync, "has the sync status Unknown (InvalidSpecError)",
 		},
-		"its present status could not be stored": {
+		"its current status could not be stored": {
 			func(a *gitops.Application) {
 				a.Sync.StatusTooLarge = true
 				a.ConditionTypes = []string{"UnknownError"}
@@ -74,36 +74,36 @@ func TestAnApplicationIsInSyncWhen(t *testing.T) {
 }
 
 func TestAnOutOfSyncApplicationBlocksUnlessItOnlyNeedsPruning(t *testing.T) {
-	const holds = v1alpha1.ReasonOutOfSync
+	const blocks = v1alpha1.ReasonOutOfSync
 	type edit = func(*gitops.Application)
 	for name, tc := range map[string]struct {
 		edit         edit
 		reason, says string
 	}{
-		"the workload itself is in sync": {func(*gitops.Application) {}, holds, "is OutOfSync; the workload itself is Synced"},
-		"some objects differ":            {func(a *gitops.Application) { a.OutOfSyncCount = 3 }, holds, "objects that differ: 3"},
+		"the workload itself is in sync": {func(*gitops.Application) {}, blocks, "is OutOfSync; the workload itself is Synced"},
+		"some objects differ":            {func(a *gitops.Application) { a.OutOfSyncCount = 3 }, blocks, "objects that differ: 3"},
 		"some have to be pruned, too": {func(a *gitops.Application) {
 			a.OutOfSyncCount = 3
 			a.PrunableCount = 1
-		}, holds, "objects to be pruned: 1"},
+		}, blocks, "objects to be pruned: 1"},
 		"nothing syncs it by itself": {
-			func(a *gitops.Application) { a.AutoSync = false }, holds, "automated sync is off, so you or its ApplicationSet have to sync the Application",
+			func(a *gitops.Application) { a.AutoSync = false }, blocks, "automated sync is off, so you or its ApplicationSet have to sync the Application",
 		},
 		"its last sync left the differences": {
-			func(a *gitops.Application) { a.Sync.LastSyncPhase = "Succeeded" }, holds, "selfHeal is off",
+			func(a *gitops.Application) { a.Sync.LastSyncPhase = "Succeeded" }, blocks, "selfHeal is off",
 		},
 		"its last sync failed": {
 			func(a *gitops.Application) {
 				a.Sync.LastSyncPhase = "Failed"
 				a.SelfHeal = true
-			}, holds, "the last sync of this revision failed",
+			}, blocks, "the last sync of this revision failed",
 		},
 		"only pruning is left, which is off": {func(a *gitops.Application) { a.PrunableCount = 1 }, "", ""},
 		"only pruning is left, which is due": {
 			func(a *gitops.Application) {
 				a.PrunableCount = 1
 				a.Prune = true
-			}, holds, "objects to be pruned: 1",
+			}, blocks, "objects to be pruned: 1",
 		},
 		"only pruning is left, and a sync has left it": {
 			func(a *gitops.Application) {
@@ -152,7 +152,10 @@ func checkSync(t *testing.T, facts *gitops.Facts, provider v1alpha1.GitOpsProvid
 		t.Errorf("synced: %q, want %q", got, synced)
 	}
 	for _, block := range []*gitops.Block{first, second} {
-		if block != nil && (!strings.Contains(block.Message, says) || !strings.Contains(block.Message, owner.String())) {
+		if block == nil {
+			continue
+		}
+		if !strings.Contains(block.Message, says) || !strings.Contains(block.Message, owner.String()) {
 			t.Errorf("message %q, want %q", block.Message, says)
 		}
 	}

@@ -15,17 +15,18 @@ import (
 const (
 	// readErrorTimeout is how long a record that cannot be read blocks a restart.
 	readErrorTimeout = 30 * time.Second
-	// hookTimestampTolerance is how much later than the last write of a record the change by a hook can be dated. Both times are rounded.
+	// hookTimestampTolerance is how much later than the last write of a record the timestamp of a hook's change can be. Both times are
+	// rounded.
 	hookTimestampTolerance = 2 * time.Second
-	// RetryAfter is the pause before another try to read such a record.
+	// RetryAfter is the delay before KICK reads an unreadable record again.
 	RetryAfter = 10 * time.Second
 )
 
-// Input is a restart that may have to wait.
+// Input describes a restart that may have to wait for Helm.
 type Input struct {
 	// ChangesToDeliver are the changes that the restart would deliver.
 	ChangesToDeliver freshness.Changes
-	// Deadline is how long Helm may leave a pending revision unwritten. After that the revision counts as failed.
+	// Deadline is how long Helm may leave the record of a pending revision without a write. After that, the revision counts as failed.
 	Deadline time.Duration
 	Now      time.Time
 }
@@ -46,7 +47,10 @@ func (r Release) Check(input Input) *Block {
 	case r.FromRequestStatus:
 		return r.ReportedBlock
 	case !r.RecordsLoaded:
-		return &Block{Wait: requeststatus.HelmInProgress, Message: "waiting until KICK has read the records of the Helm release " + r.String()}
+		return &Block{
+			Wait:    requeststatus.HelmInProgress,
+			Message: "waiting until KICK has read the records of the Helm release " + r.String(),
+		}
 	}
 	if last := len(r.Revisions) - 1; r.running(last, input) && !r.applied(last) {
 		end := r.Newest().WrittenAt.Add(input.Deadline)
@@ -56,15 +60,16 @@ func (r Release) Check(input Input) *Block {
 			pendingActions[r.Newest().Status], r.ID, r.Newest().Number, end.UTC().Format(time.RFC3339)), end}
 	}
 	for _, source := range input.ChangesToDeliver.NewestFirst() {
-		if failed := r.failedRevisionOf(source, input); failed != nil && !hasManualRestartSince(input.ChangesToDeliver, failed.WrittenAt) {
+		failed := r.failedRevisionOf(source, input)
+		if failed != nil && !hasManualRestartSince(input.ChangesToDeliver, failed.WrittenAt) {
 			return &Block{Wait: requeststatus.ReleaseFailed, Message: r.failedRevisionMessage(source, failed)}
 		}
 	}
 	return r.checkReadErrors(needed, input.Now)
 }
 
-// RevisionsToRead returns the part of Revisions whose records the answer depends on. It is empty unless Helm is at work, or a change may come
-// from a revision that failed. It begins with the last success before those, which has the templates to compare with.
+// RevisionsToRead returns the revisions whose records Check depends on. The list is empty unless Helm is running, or a change may come
+// from a failed revision. It begins with the last successful revision before those, which has the templates to compare with.
 func (r Release) RevisionsToRead(input Input) []Revision {
 	for i := range r.Revisions {
 		if !r.running(i, input) && !r.failedAndMayHaveChanged(i, input) {
@@ -78,7 +83,7 @@ func (r Release) RevisionsToRead(input Input) []Revision {
 	return nil
 }
 
-// running reports whether Helm is at work on a revision.
+// running reports whether Helm is still working on a revision.
 func (r Release) running(i int, input Input) bool {
 	return i == len(r.Revisions)-1 && r.Revisions[i].Pending() && input.Now.Before(r.Revisions[i].WrittenAt.Add(input.Deadline))
 }
@@ -97,7 +102,7 @@ func (r Release) failedAndMayHaveChanged(i int, input Input) bool {
 	return false
 }
 
-// latestChangeTime is the latest time that a change by a revision can have.
+// latestChangeTime is the latest timestamp that a change by a revision can have.
 func (r Release) latestChangeTime(i int, input Input) time.Time {
 	end := r.Revisions[i].WrittenAt
 	if r.Revisions[i].Pending() {
@@ -121,7 +126,7 @@ func (r Release) pruned(at time.Time) bool {
 	return false
 }
 
-// record returns the answers of a revision. One that cannot be read blocks nothing: it counts as applied, and names no source.
+// record returns the record of a revision. An unreadable record blocks nothing: it counts as applied, and lists no source.
 func (r Release) record(i int) *Record {
 	if record := r.Revisions[i].Record; record != nil && record.ReadError == "" {
 		return record
@@ -168,8 +173,8 @@ func (r Release) keepsTemplate(i int) bool {
 	return false
 }
 
-// failedRevisionOf returns the failed revision that has made the change of a source, or nil if there is none or the change has gone out since.
-// A change goes out with the next revision that is applied, unless that one passes it by.
+// failedRevisionOf returns the failed revision that made the change of a source. It returns nil if there is none, or if the change has
+// been deployed since. The next applied revision deploys the change, unless that revision skips the source.
 func (r Release) failedRevisionOf(source sourceref.Source, input Input) (failed *Revision) {
 	at := input.ChangesToDeliver[source]
 	object := Object{r.Workload.Namespace, string(source.Kind), source.Name}
@@ -189,7 +194,8 @@ func (r Release) failedRevisionOf(source sourceref.Source, input Input) (failed 
 			return nil
 		}
 		if !revision.succeeded() && r.wrote(i, object, at) {
-			if failed = &r.Revisions[i]; started {
+			failed = &r.Revisions[i]
+			if started {
 				break
 			}
 		}
@@ -197,14 +203,14 @@ func (r Release) failedRevisionOf(source sourceref.Source, input Input) (failed 
 	return failed
 }
 
-// skipsSource reports whether a revision neither writes a source nor brings new code for it. A rollback leaves what hooks have written,
+// skipsSource reports whether a revision neither writes a source nor deploys new code for it. A rollback leaves what hooks have written,
 // and so does an upgrade with --no-hooks.
 func (r Release) skipsSource(i int, source Object) bool {
 	oldCode := r.record(i).Rollback || r.hasLastSuccessfulTemplate(i)
 	return oldCode && !r.record(i).writes(source)
 }
 
-// hasLastSuccessfulTemplate reports whether a revision has the Pod template of the last one that succeeded.
+// hasLastSuccessfulTemplate reports whether a revision has the Pod template of the last revision that succeeded.
 func (r Release) hasLastSuccessfulTemplate(i int) bool {
 	template, known := r.record(i).Templates[r.Workload]
 	for before, revision := range slices.Backward(r.Revisions[:i]) {
@@ -215,16 +221,17 @@ func (r Release) hasLastSuccessfulTemplate(i int) bool {
 	return false
 }
 
-// mayStillWrite reports whether a running revision has a source among its manifests, and nothing proves that Helm has come past it. Helm
-// writes sources before workloads.
+// mayStillWrite reports whether a running revision has a source among its manifests, and nothing proves that Helm has already written it.
+// Helm writes sources before workloads.
 func (r Release) mayStillWrite(i int, source Object, input Input) bool {
 	record := r.record(i)
 	past := record.Progress == Applied || record.HookWaitsForRestart || !r.WorkloadAppliedAt.Before(r.Revisions[i].CreatedAt)
 	return r.running(i, input) && slices.Contains(record.Sources, source) && !past
 }
 
-// wrote reports whether a revision has given a source the content that dates from a time before its end. An earlier date counts if the
-// revision of that time is pruned: a hook that writes the same content again makes no new change.
+// wrote reports whether a revision made the change of a source with the given timestamp, which is before the end of the revision. A
+// timestamp before the start of the revision counts if the revision of that time is pruned, because a hook that writes the same content
+// again makes no new change.
 func (r Release) wrote(i int, source Object, at time.Time) bool {
 	revision := r.Revisions[i]
 	record := r.record(i)
@@ -236,7 +243,7 @@ func (r Release) wrote(i int, source Object, at time.Time) bool {
 	return started && slices.Contains(record.Sources, source) && r.startedApplying(i)
 }
 
-// hasManualRestartSince reports whether a person has asked for the restart since a failure.
+// hasManualRestartSince reports whether the changes include a manual restart that was requested at or after the given time.
 func hasManualRestartSince(changes freshness.Changes, since time.Time) bool {
 	for source, at := range changes {
 		if source.Kind == v1alpha1.Manual && !at.Before(since) {
@@ -256,7 +263,7 @@ func (r Release) failedRevisionMessage(source sourceref.Source, failed *Revision
 		source.Kind, source.Name, failed.Number, r.ID, outcome, source.Kind)
 }
 
-// checkReadErrors waits a short while for a record that cannot be read, since the fault may pass.
+// checkReadErrors waits briefly for a record that cannot be read, because the error may be temporary.
 func (r Release) checkReadErrors(needed []Revision, now time.Time) *Block {
 	for _, revision := range slices.Backward(needed) {
 		if revision.Record == nil || revision.Record.ReadError == "" {
@@ -265,7 +272,8 @@ func (r Release) checkReadErrors(needed []Revision, now time.Time) *Block {
 		if end := revision.Record.ReadErrorSince.Add(readErrorTimeout); now.Before(end) {
 			return &Block{requeststatus.HelmInProgress, fmt.Sprintf(
 				"KICK cannot read the record of revision %d of the Helm release %s: %s; the restart waits for that revision until %s",
-				revision.Number, r.ID, revision.Record.ReadError, end.UTC().Format(time.RFC3339)), timeutil.Earliest(end, now.Add(RetryAfter))}
+				revision.Number, r.ID, revision.Record.ReadError, end.UTC().Format(time.RFC3339)),
+				timeutil.Earliest(end, now.Add(RetryAfter))}
 		}
 	}
 	return nil

@@ -66,7 +66,8 @@ func check(t *testing.T, cases map[string]testCase) {
 		}
 		got := ""
 		if block := release.Check(input); block != nil {
-			if got = block.Reason; got == v1alpha1.ReasonHelmInProgress && !block.RecheckAt.After(input.Now) {
+			got = block.Reason
+			if got == v1alpha1.ReasonHelmInProgress && !block.RecheckAt.After(input.Now) {
 				t.Errorf("%s: the wait has no end", name)
 			}
 		}

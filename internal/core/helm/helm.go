@@ -1,6 +1,6 @@
 // Package helm decides whether a restart waits for the Helm release that owns its workload. There is one rule: a restart waits until Helm
-// has applied the manifests of a revision, and a change that belongs to a revision does not go out without them. The answer follows
-// from Helm's records and from who wrote what. The health of Pods plays no part.
+// has applied the manifests of a revision, and a change that belongs to a revision is not delivered without those manifests. The result
+// depends on Helm's release records and on the field managers of the objects. The health of Pods plays no part.
 package helm
 
 import (
@@ -103,7 +103,7 @@ var pendingActions = map[string]string{
 	"pending-install": "installing", "pending-upgrade": "upgrading", "pending-rollback": "rolling back", "uninstalling": "uninstalling",
 }
 
-// Pending reports whether Helm has begun the revision and not ended it. A Helm that is killed leaves it so for good.
+// Pending reports whether Helm has begun the revision and not ended it. If Helm is killed, the revision stays pending forever.
 func (r Revision) Pending() bool { return pendingActions[r.Status] != "" }
 
 func (r Revision) succeeded() bool { return !r.Pending() && r.Status != "failed" }
@@ -114,21 +114,23 @@ type Release struct {
 	ID
 	// Revisions are those that Helm has not pruned, oldest first.
 	Revisions []Revision
-	// Workload is the one that the release owns. WorkloadAppliedAt is Helm's last change of it.
+	// Workload is the workload that the release owns. WorkloadAppliedAt is when Helm last changed it.
 	Workload          Object
 	WorkloadAppliedAt time.Time
-	// OthersAppliedAt is Helm's last change of the release's other workloads and of its sources, hooks aside. It comes with the records.
+	// OthersAppliedAt is when Helm last changed the release's other workloads or its sources, not counting hooks. It is loaded together
+	// with the records.
 	OthersAppliedAt time.Time
-	// RecordsLoaded is true once the Needed records are read.
+	// RecordsLoaded is true once the records of RevisionsToRead are read.
 	RecordsLoaded bool
-	// Forbidden is true if the records may not be listed.
+	// Forbidden is true if RBAC forbids listing the records.
 	Forbidden bool
-	// FromRequestStatus is true for the plugin, which reads no record. Reported is then the wait that the request shows, nil for none.
+	// FromRequestStatus is true for the plugin, which reads no record. ReportedBlock is then the wait in the request's status, nil for
+	// none.
 	FromRequestStatus bool
 	ReportedBlock     *Block
 }
 
-// Add puts a revision in its place. It takes the number and status from the labels of the record.
+// Add inserts a revision in order. It takes the number and status from the labels of the record.
 func (r *Release) Add(labels map[string]string, revision Revision) {
 	var err error
 	if revision.Number, err = strconv.Atoi(labels["version"]); err != nil {

@@ -25,7 +25,7 @@ const (
 	Applied
 )
 
-// Record holds the answers that the record of a revision gives. It has names of objects and none of their content.
+// Record holds what KICK needs from the release record of a revision. It has the names of objects and none of their content.
 type Record struct {
 	Progress Progress
 	Rollback bool
@@ -33,7 +33,7 @@ type Record struct {
 	HookWaitsForRestart bool
 	// Sources are the Secrets and ConfigMaps among the manifests. HookSources are those that the hooks of the revision have written.
 	Sources, HookSources []Object
-	// Templates tells the Pod templates of two revisions apart. The numbers mean nothing outside this process.
+	// Templates identifies the Pod template of each workload, to compare two revisions. The numbers mean nothing outside this process.
 	Templates map[Object]uint64
 
 	// ReadError says why the record cannot be read, empty if it can. ReadErrorSince is when the first read failed.
@@ -61,18 +61,18 @@ const (
 type Hook struct {
 	Kind   string
 	Events []string
-	// Phase is that of its run in this revision, empty before.
+	// Phase is the phase of the hook's run in this revision, empty if it has not started.
 	Phase string
 	// Commands holds the command line of each container.
 	Commands []string
-	// Sources are the Secrets and ConfigMaps that it writes.
+	// Sources are the Secrets and ConfigMaps that the hook writes.
 	Sources []Object
 }
 
 // kickWaitCommand finds `kick wait` and `kick restart --wait` within one command.
 var kickWaitCommand = regexp.MustCompile(`\bkick\s([^;&|\n]*\s)?(--)?wait(\s|$)`)
 
-// RecordOf returns the answers that the hooks of a revision give.
+// RecordOf returns the parts of a Record that follow from the hooks of a revision.
 func RecordOf(operation Operation, hooks []Hook) Record {
 	record := Record{Rollback: operation == Rollback, Progress: progressOf(operation, hooks)}
 	for _, hook := range hooks {
@@ -91,7 +91,7 @@ func RecordOf(operation Operation, hooks []Hook) Record {
 func (h Hook) runsBefore(o Operation) bool { return slices.Contains(h.Events, "pre-"+string(o)) }
 func (h Hook) runsAfter(o Operation) bool  { return slices.Contains(h.Events, "post-"+string(o)) }
 
-// done reports whether Helm has no need to wait for the hook. It waits only for Jobs and Pods.
+// done reports whether Helm has no need to wait for the hook. Helm waits only for Jobs and Pods.
 func (h Hook) done() bool {
 	helmWaits := h.Kind == "Job" || h.Kind == "Pod"
 	doneAtOnce := h.Phase == "Running" && !helmWaits

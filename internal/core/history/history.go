@@ -1,7 +1,8 @@
 // Package history keeps the last restarts of a request, and says how long an ended request stays.
 //
-// A restart is drafted with its decision, because the person's wish may be gone a moment later. The draft moves into the history once
-// the stamp is known to be written. One status write does both halves of that move, so no crash can enter a restart twice.
+// A restart is drafted with its decision, because a manual restart may be removed from the spec a moment later. The draft moves into the
+// history once the restart annotation is known to be written. One status write does both halves of that move, so no crash can record a
+// restart twice.
 package history
 
 import (
@@ -25,7 +26,7 @@ const (
 	maxFailure = 256
 )
 
-// draftMaxAge is the age at which a draft gets the time of the next try. Quicker tries leave the status as it is.
+// draftMaxAge is the age at which a draft gets the time of the next attempt. Quicker attempts leave the status as it is.
 const draftMaxAge = 30 * time.Second
 
 // Transition is one decision about a request.
@@ -34,20 +35,20 @@ type Transition struct {
 	Assessment *assess.Assessment
 	// Rollout is what the workload's status reports.
 	Rollout rollout.State
-	// Restarts is true if a stamp follows the decision.
+	// Restarts is true if KICK writes the restart annotation after this decision.
 	Restarts bool
-	// Manual is the restart by hand in the spec. Its override is set only if KICK honors it.
+	// Manual is the manual restart in the spec. Its override is set only if KICK honors it.
 	Manual *v1alpha1.ManualRestart
-	// Bypasses are the exceptions by which the stamp passes the gate.
+	// Bypasses are the closed checks of the gate that the restart bypasses.
 	Bypasses GateBypasses
-	// ReplacedRestartAt is the scheduled restartAt of an Argo Rollout that the stamp replaces, empty for none.
+	// ReplacedRestartAt is the scheduled restartAt of an Argo Rollout that the restart overwrites, empty for none.
 	ReplacedRestartAt string
-	// Proceed is a person's word on the current restart, nil for none.
+	// Proceed is a user's kubectl kick proceed for the current restart, nil for none.
 	Proceed *v1alpha1.CanaryPassage
 	Now     time.Time
 }
 
-// Apply writes the move into the history, the draft and the waits of the status that follows it.
+// Apply records the transition in the history, the draft and the waits of the new status.
 func (t Transition) Apply(after *v1alpha1.KickRequestStatus) {
 	recordWait(after, t.Before, t.Before.OpenSince()) // An older version of KICK may have begun the wait.
 	if restart := t.unrecordedRestart(); restart != nil {
@@ -59,7 +60,7 @@ func (t Transition) Apply(after *v1alpha1.KickRequestStatus) {
 		}
 	}
 	t.recordManualRestart(after)
-	if current := after.CurrentRollout; t.Restarts && current.Attempts == 0 { // A stamp that is written again is no new restart.
+	if current := after.CurrentRollout; t.Restarts && current.Attempts == 0 { // Rewriting the annotation is no new restart.
 		at := t.Now
 		if current.Draft != nil && at.Sub(current.Draft.StartedAt.Time) < draftMaxAge {
 			at = current.Draft.StartedAt.Time
@@ -80,9 +81,11 @@ func (t Transition) Apply(after *v1alpha1.KickRequestStatus) {
 	}
 }
 
-// recordWait adds the reason for which a state holds the restart back, if any, to the waits of a status.
+// recordWait adds the reason for which state blocks the restart, if any, to the waits of status.
 func recordWait(status, state *v1alpha1.KickRequestStatus, since time.Time) {
-	switch stage, reason := requeststatus.StageOf(state), state.Ready().Reason; {
+	stage := requeststatus.StageOf(state)
+	reason := state.Ready().Reason
+	switch {
 	case !stage.Delayed() && stage != requeststatus.RestartDenied:
 	case status.Waited == nil:
 		status.Waited = &v1alpha1.Wait{Since: metav1.NewMicroTime(since), Reasons: []string{reason}}
@@ -136,13 +139,13 @@ func (t Transition) unrecordedRestart() *v1alpha1.RestartRecord {
 	return record
 }
 
-// executingNewest reports whether a request is carrying out the newest restart of its history.
+// executingNewest reports whether a request is executing the newest restart of its history.
 func executingNewest(status *v1alpha1.KickRequestStatus) bool {
 	return requeststatus.StageOf(status).Executing() && status.CurrentRollout != nil && status.CurrentRollout.Draft == nil
 }
 
-// keepFailure records what was wrong with the newest restart when its workload is scaled to zero. That completes the restart, and must not
-// clear a canary that had failed or whose Pods crashed.
+// keepFailure records what was wrong with the newest restart when its workload is scaled to zero. Scaling to zero completes the restart,
+// but must not clear a canary that had failed or whose Pods crashed.
 func (t Transition) keepFailure(last *v1alpha1.RestartRecord) {
 	switch ready := t.Before.Ready(); {
 	case t.Rollout.Replicas > 0, last.Failure != "":
@@ -180,11 +183,12 @@ func copyResult(record *v1alpha1.RestartRecord, ended *v1alpha1.KickRequestStatu
 	}
 }
 
-// result says what became of a restart that the request no longer follows. The phase cannot tell, since a newer change keeps the
-// request open. The result is empty while a stamp rolls out that arrived after the request had returned to waiting.
+// result says what became of a restart that the request no longer tracks. The phase cannot tell, since a newer change keeps the request
+// open. The result is empty during the rollout of a restart annotation that was written after the request had returned to waiting.
 func (t Transition) result(after requeststatus.Stage) string {
+	awaitsOtherRollout := after == requeststatus.AwaitingRollout || after == requeststatus.AwaitingResume
 	switch a := t.Assessment; {
-	case a.Stamp == assess.Removed && after != requeststatus.AwaitingRollout && after != requeststatus.AwaitingResume && !after.Ended():
+	case a.Stamp == assess.Removed && !awaitsOtherRollout && !after.Ended():
 		return v1alpha1.ReasonStampRemoved
 	case a.Stamp != assess.OnTemplate, a.Situation == assess.RestartDuringRollout:
 		return v1alpha1.ResultSuperseded

@@ -16,7 +16,7 @@ const (
 // Retention is what becomes of an ended request.
 type Retention int
 
-// The fates.
+// The values of Retention.
 const (
 	Keep Retention = iota
 	Delete
@@ -24,8 +24,9 @@ const (
 	ClearFailure
 )
 
-// Retain says what becomes of an ended request, and when to ask again. A request stays for ttl, and for historyTTL if it has restarted
-// its workload. A failure stays while Pods lack its change. Without it, a rollback would lead to a second restart for that change.
+// Retain says what becomes of an ended request, and when to check again. A request stays for ttl, and for historyTTL if it has restarted
+// its workload. A failure stays while Pods lack its change. Without the failed request, a rollback would lead to a second restart for
+// that change.
 func (t Transition) Retain(ttl, historyTTL time.Duration) (Retention, time.Time) {
 	ended := t.Before.CompletedAt
 	switch {
@@ -36,7 +37,7 @@ func (t Transition) Retain(ttl, historyTTL time.Duration) (Retention, time.Time)
 	case t.Assessment.Situation == assess.Failed:
 		return Keep, t.Now.Add(ttl)
 	case !t.Assessment.Adoption.At.IsZero() && requeststatus.StageOf(t.Before) != requeststatus.Failed:
-		return Keep, time.Time{} // Without it KICK would adopt the workload again, and trust sources that were created meanwhile.
+		return Keep, time.Time{} // Otherwise KICK would adopt the workload again, and trust sources that were created meanwhile.
 	case !t.Assessment.Adoption.At.IsZero():
 		return ClearFailure, time.Time{}
 	case len(t.Before.History) == 0 && t.unrecordedRestart() == nil, !t.Now.Before(ended.Add(historyTTL)):

@@ -6,7 +6,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// Conditions are those of a request in this state, without message and time. Of the first three, one is True in every state.
+// Conditions returns the conditions of a request with this phase and reason, without message and time. Of the first three, one is True in
+// every state.
 func Conditions(phase v1alpha1.Phase, reason string) []metav1.Condition {
 	statusOf := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}
 	needsUser := reason == v1alpha1.ReasonRestartDenied || reason == v1alpha1.ReasonPodsCrashing || waits[reason].kind == needsUserAction

@@ -20,7 +20,7 @@ func Changes(list []v1alpha1.SourceChange) freshness.Changes {
 	return changes
 }
 
-// Coverage reads what a rollout covers. No rollout covers nothing.
+// Coverage returns the changes that a restart covers. A nil restart covers nothing.
 func Coverage(restart *v1alpha1.Rollout) (coverage freshness.Coverage) {
 	if restart == nil {
 		return coverage
@@ -32,7 +32,7 @@ func Coverage(restart *v1alpha1.Rollout) (coverage freshness.Coverage) {
 	return coverage
 }
 
-// Uncovered returns the changes that the last rollout of a request does not cover.
+// Uncovered returns the changes that the last restart of a request does not cover.
 func Uncovered(status *v1alpha1.KickRequestStatus, changes freshness.Changes) freshness.Changes {
 	return changes.Without(Coverage(status.CurrentRollout))
 }
@@ -53,7 +53,7 @@ func ReopeningChanges(status *v1alpha1.KickRequestStatus, changes freshness.Chan
 	return open
 }
 
-// ManualAsChange returns a manual restart as a change. The person is a source of their own, which changed when they asked.
+// ManualAsChange returns a manual restart as a change. The user counts as a source that changed when the restart was requested.
 func ManualAsChange(manual *v1alpha1.ManualRestart) freshness.Changes {
 	if manual == nil {
 		return nil
@@ -65,9 +65,9 @@ func ManualAsChange(manual *v1alpha1.ManualRestart) freshness.Changes {
 func ManualRestartPending(r *v1alpha1.KickRequest) bool {
 	stage := StageOf(&r.Status)
 	last := r.Status.CurrentRollout
-	answered := stage.Ended() && r.Status.ObservedGeneration >= r.Generation
+	handled := stage.Ended() && r.Status.ObservedGeneration >= r.Generation
 	switch {
-	case r.Spec.Manual == nil, answered:
+	case r.Spec.Manual == nil, handled:
 		return false
 	case stage == RestartDenied, len(Uncovered(&r.Status, ManualAsChange(r.Spec.Manual))) > 0:
 		return true
@@ -78,7 +78,7 @@ func ManualRestartPending(r *v1alpha1.KickRequest) bool {
 	}
 }
 
-// CoveringManualRestart returns the manual restart, this one or a later one, that the last rollout covers. It is nil if there is none.
+// CoveringManualRestart returns the manual restart, this one or a later one, that the last restart covers. It is nil if there is none.
 func CoveringManualRestart(status *v1alpha1.KickRequestStatus, manual *v1alpha1.ManualRestart) *v1alpha1.ManualRestart {
 	if manual == nil || len(Uncovered(status, ManualAsChange(manual))) == 0 {
 		return manual

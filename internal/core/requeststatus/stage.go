@@ -13,7 +13,7 @@ type Stage int
 
 // The stages. Their order groups them: not yet waiting, waiting, executing, ended.
 const (
-	// New: no decision is on record.
+	// New: no decision is recorded.
 	New Stage = iota
 	// AwaitingSourceRead: the request waits for KICK to read a source.
 	AwaitingSourceRead
@@ -37,11 +37,11 @@ const (
 
 	// SettingAnnotation: the restart is decided, and its annotation is about to be written, or written again.
 	SettingAnnotation
-	// RestartDenied: the API server refuses the restart annotation.
+	// RestartDenied: the API server rejects the restart annotation.
 	RestartDenied
 	// RollingOut: the workload controller replaces the Pods.
 	RollingOut
-	// OldPodsTerminating: the new Pods have taken over, and old ones shut down.
+	// OldPodsTerminating: the new Pods have taken over, and the old Pods are terminating.
 	OldPodsTerminating
 	// PausedDuringRollout: the Deployment was paused after the restart annotation was written.
 	PausedDuringRollout
@@ -109,25 +109,25 @@ func (s Stage) Waiting() bool { return s >= InQuietPeriod && s <= AwaitingResume
 // Delayed reports whether the restart waits for more than the quiet period.
 func (s Stage) Delayed() bool { return s.Waiting() && s != InQuietPeriod }
 
-// Executing reports whether the request follows a restart of its own.
+// Executing reports whether the request is executing its own restart.
 func (s Stage) Executing() bool { return s >= SettingAnnotation && s <= AwaitingReplacement }
 
 // Ended reports whether only a new change opens the request again.
 func (s Stage) Ended() bool { return s >= Succeeded }
 
-// Restarting reports whether a request counts against the limits on concurrent restarts: from the decision until the last old Pod
-// is gone, unless it waits for a person.
+// Restarting reports whether a request counts against the limits on concurrent restarts: from the decision until the last old Pod is
+// gone, unless it waits for a user.
 func Restarting(status *v1alpha1.KickRequestStatus) bool {
 	return slices.Contains([]Stage{SettingAnnotation, RollingOut, OldPodsTerminating}, StageOf(status))
 }
 
-// TemplateOnly reports whether a request says that another workload runs the template of its target.
+// TemplateOnly reports whether a request says that its target is a Deployment behind an Argo Rollout's workloadRef.
 func TemplateOnly(status *v1alpha1.KickRequestStatus) bool {
 	return slices.Contains([]string{v1alpha1.ReasonTemplateOnly, v1alpha1.ReasonOwnPodsStale}, status.Ready().Reason)
 }
 
-// Flapping reports whether a restart is at least the third in a row for sources that keep changing. The second, with a streak of one, is
-// usually the correction of a mistake. The restart may be nil.
+// Flapping reports whether a restart is at least the third in a row for sources that keep changing. The second restart, with a Streak of
+// one, usually fixes a mistake. The restart may be nil.
 func Flapping(restart *v1alpha1.Rollout) bool {
 	return restart != nil && restart.Streak >= 2 && restart.StreakWriters != ""
 }

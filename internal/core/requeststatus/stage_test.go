@@ -19,11 +19,11 @@ func TestStageAndStalledFollowFromPhaseAndReason(t *testing.T) {
 		"no status":                   {"", "", requeststatus.New, false},
 		"a short wait":                {v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod, requeststatus.InQuietPeriod, false},
 		"a long wait":                 {v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDisruptionBudget, requeststatus.BlockedExternally, false},
-		"a wait for a person":         {v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMissingSource, requeststatus.BlockedExternally, true},
+		"a wait for a user":           {v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMissingSource, requeststatus.BlockedExternally, true},
 		"a reason of another version": {v1alpha1.PhaseWaitingForGate, "Unheard", requeststatus.BlockedByPolicy, false},
 		"paused before the restart":   {v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonPaused, requeststatus.AwaitingResume, false},
 		"paused during the restart":   {v1alpha1.PhaseExecuting, v1alpha1.ReasonPaused, requeststatus.PausedDuringRollout, false},
-		"a refused restart":           {v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied, requeststatus.RestartDenied, true},
+		"a denied restart":            {v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied, requeststatus.RestartDenied, true},
 	} {
 		status := &v1alpha1.KickRequestStatus{Phase: tc.phase, Conditions: requeststatus.Conditions(tc.phase, tc.reason)}
 		stage := requeststatus.StageOf(status)

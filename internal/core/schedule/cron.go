@@ -49,16 +49,17 @@ func parseCron(expression string) (cronSpec, error) {
 		return cronSpec{}, errors.New(
 			`write @hourly, @daily, @weekly, @monthly, @yearly, or five fields such as "0 */2 * * *" for every two hours`)
 	case len(fields) != len(cronFields):
-		return cronSpec{}, fmt.Errorf(`has %d fields; write five: minute, hour, day of month, month, day of week, such as "30 2 * * Mon-Fri"`,
-			len(fields))
+		return cronSpec{}, fmt.Errorf(
+			`has %d fields; write five: minute, hour, day of month, month, day of week, such as "30 2 * * Mon-Fri"`, len(fields))
 	}
 	plain := slices.Clone(fields)
-	plain[monthField], plain[weekdayField] = months(fields[monthField]), weekdays(fields[weekdayField])
+	plain[monthField] = months(fields[monthField])
+	plain[weekdayField] = weekdays(fields[weekdayField])
 	schedule, err := parser.Parse(strings.Join(plain, " "))
 	if err == nil {
 		return newCronSpec(schedule.(*cron.SpecSchedule)), nil
 	}
-	for i, field := range cronFields { // The parser does not say which field it refuses.
+	for i, field := range cronFields { // The parser does not say which field it rejects.
 		if _, err := cron.NewParser(field.option).Parse(plain[i]); err != nil {
 			return cronSpec{}, fmt.Errorf("the %s cannot be %q; write %s", field.name, fields[i], field.values)
 		}
@@ -66,7 +67,7 @@ func parseCron(expression string) (cronSpec, error) {
 	return cronSpec{}, err
 }
 
-// namesToNumbers replaces each name in a field by its number. A name may be cut after three letters or more.
+// namesToNumbers replaces each name in a field by its number. A name may be abbreviated to three letters or more.
 func namesToNumbers[T interface {
 	~int
 	fmt.Stringer
@@ -88,7 +89,7 @@ var (
 
 func months(field string) string { return namesToNumbers(field, time.January, time.December) }
 
-// weekdays rewrites the days of the week as numbers from 0 to 6. It spells ranges out, so that they may pass Sunday, as Fri-Mon does.
+// weekdays rewrites the days of the week as numbers from 0 to 6. It expands ranges, so that they may wrap around Sunday, as Fri-Mon does.
 func weekdays(field string) string {
 	const week = 7
 	var days []string

@@ -50,14 +50,21 @@ func (s cronSpec) next(after time.Time) time.Time {
 // matchesDate reports whether there are starts on a date.
 func (s cronSpec) matchesDate(date time.Time) bool {
 	_, month, dayOfMonth := date.Date()
+	if !hasBit(s.months, int(month)) {
+		return false
+	}
 	byMonth := hasBit(s.days, dayOfMonth)
 	byWeek := hasBit(s.weekdays, int(date.Weekday()))
-	return hasBit(s.months, int(month)) && (byMonth && byWeek || s.eitherDay && (byMonth || byWeek))
+	if s.eitherDay {
+		return byMonth || byWeek
+	}
+	return byMonth && byWeek
 }
 
 // matchesTime reports whether a time is a start.
 func (s cronSpec) matchesTime(wall time.Time) bool {
-	return s.matchesDate(wall) && hasBit(s.hours, wall.Hour()) && hasBit(s.minutes, wall.Minute()) && wall.Second() == 0
+	timeOfDayMatches := hasBit(s.hours, wall.Hour()) && hasBit(s.minutes, wall.Minute()) && wall.Second() == 0
+	return timeOfDayMatches && s.matchesDate(wall)
 }
 
 // firstFrom returns the first start of a day from a whole minute on, as a time of day.
@@ -85,7 +92,7 @@ func longestStep(field uint64) (longest int) {
 	for field >>= bits.TrailingZeros64(field); field > 1; {
 		step := bits.TrailingZeros64(field>>1) + 1
 		longest = max(longest, step)
-		field = field >> step
+		field >>= step
 	}
 	return longest
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// cursor follows a window forward in time. It evaluates the window only at its edges, so a busy window makes no other window costly.
+// cursor follows a window forward in time. It evaluates the window only at its edges (starts and ends), so a window with many edges does
+// not make the other windows costly.
 type cursor struct {
 	*Window
 	initialized, active bool
@@ -22,7 +23,8 @@ func (c *cursor) unchangedBefore(before time.Time) bool {
 
 // moveTo reports whether it had to evaluate the window.
 func (c *cursor) moveTo(at time.Time) bool {
-	if c.initialized && (c.until.IsZero() || at.Before(c.until)) {
+	unchanged := c.until.IsZero() || at.Before(c.until)
+	if c.initialized && unchanged {
 		return false
 	}
 	c.initialized = true
@@ -37,17 +39,17 @@ type scheduleCursor struct {
 }
 
 func (s Schedule) newCursor() scheduleCursor {
-	t := scheduleCursor{hasAllowWindow: s.hasAllowWindow, cursors: make([]cursor, len(s.windows))}
+	sc := scheduleCursor{hasAllowWindow: s.hasAllowWindow, cursors: make([]cursor, len(s.windows))}
 	for i := range s.windows {
-		t.cursors[i].Window = &s.windows[i]
+		sc.cursors[i].Window = &s.windows[i]
 	}
-	return t
+	return sc
 }
 
 // moveTo returns how many windows it had to evaluate.
-func (t scheduleCursor) moveTo(at time.Time) (evaluated int) {
-	for i := range t.cursors {
-		if t.cursors[i].moveTo(at) {
+func (sc scheduleCursor) moveTo(at time.Time) (evaluated int) {
+	for i := range sc.cursors {
+		if sc.cursors[i].moveTo(at) {
 			evaluated++
 		}
 	}
@@ -63,18 +65,25 @@ type state struct {
 }
 
 func (s state) endsAfter(other state) bool {
-	return !other.until.IsZero() && (s.until.IsZero() || s.until.After(other.until))
+	if other.until.IsZero() {
+		return false
+	}
+	return s.until.IsZero() || s.until.After(other.until)
 }
 
-// anyActive says whether a window of a kind is active. That lasts as long as the longest of them, or until the first begins.
-func (t scheduleCursor) anyActive(kind v1alpha1.WindowKind) (found state) {
-	for i := range t.cursors {
-		c := &t.cursors[i]
+// anyActive says whether a window of a kind is active. The result lasts as long as the longest active window, or until the first window
+// begins.
+func (sc scheduleCursor) anyActive(kind v1alpha1.WindowKind) (found state) {
+	for i := range sc.cursors {
+		c := &sc.cursors[i]
 		if c.kind != kind {
 			continue
 		}
 		own := state{c.active, c.until, c.zone}
-		if c.active && (!found.value || own.endsAfter(found)) || !c.active && !found.value && found.endsAfter(own) {
+		switch {
+		case c.active && !found.value, c.active && own.endsAfter(found):
+			found = own
+		case !c.active && !found.value && found.endsAfter(own):
 			found = own
 		}
 	}
@@ -82,16 +91,16 @@ func (t scheduleCursor) anyActive(kind v1alpha1.WindowKind) (found state) {
 }
 
 // open says whether the schedule is open, and until when that cannot change.
-func (t scheduleCursor) open() state {
+func (sc scheduleCursor) open() state {
 	allowed := state{value: true}
-	denied := t.anyActive(v1alpha1.WindowDeny)
-	if t.hasAllowWindow {
-		allowed = t.anyActive(v1alpha1.WindowAllow)
+	denied := sc.anyActive(v1alpha1.WindowDeny)
+	if sc.hasAllowWindow {
+		allowed = sc.anyActive(v1alpha1.WindowAllow)
 	}
 	switch {
 	case allowed.value && !denied.value:
 		return state{value: true, until: timeutil.Earliest(allowed.until, denied.until)}
-	case allowed.value || denied.value && denied.endsAfter(allowed):
+	case allowed.value, denied.value && denied.endsAfter(allowed):
 		return state{until: denied.until, zone: denied.zone}
 	default:
 		return allowed

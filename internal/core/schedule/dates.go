@@ -68,7 +68,7 @@ func parseDate(text string, timeOfDay time.Duration, zone *time.Location) (time.
 	return time.Time{}, errors.New(`write a date that exists as year-month-day, such as "2026-12-20", or with a time, "2026-12-20 18:00"`)
 }
 
-// DescribeDates describes the time of a window with dates in words that leave no doubt about its last day. It is empty if the window recurs.
+// DescribeDates describes a window with dates in words that leave no doubt about its last day. It is empty if the window recurs.
 func (w Window) DescribeDates() string {
 	if w.once == nil {
 		return ""
@@ -95,7 +95,7 @@ func (w Window) describeEnd() string {
 func formatWallClock(at time.Time) string { return strings.TrimSuffix(at.Format(time.DateTime), ":00") }
 
 // DescribeFreeze describes the Deny window with dates that is active at an instant, as in "frozen until the end of 2027-01-04 (UTC)". It
-// follows freezes that overlap or adjoin to the last of them. It is empty if no such window is active.
+// follows freezes that overlap or are adjacent, up to the last of them. It is empty if no such window is active.
 func (s Schedule) DescribeFreeze(at time.Time) string {
 	for _, w := range s.windows {
 		if w.once == nil || w.kind != v1alpha1.WindowDeny || !w.activeAt(at) {
@@ -111,13 +111,14 @@ func (s Schedule) DescribeFreeze(at time.Time) string {
 	return ""
 }
 
-// EndedWindowWarnings points out each window with dates that has ended. A note starts with the path of the window and says what to do.
+// EndedWindowWarnings returns a warning for each window with dates that has ended. A warning starts with the path of the window and says
+// what to do.
 func (s Schedule) EndedWindowWarnings(at time.Time) []string {
-	over := func(w Window) bool { return w.once != nil && w.once.endedAt(at) }
-	allows := slices.ContainsFunc(s.windows, func(w Window) bool { return w.kind == v1alpha1.WindowAllow && !over(w) })
-	var notes []string
+	ended := func(w Window) bool { return w.once != nil && w.once.endedAt(at) }
+	allows := slices.ContainsFunc(s.windows, func(w Window) bool { return w.kind == v1alpha1.WindowAllow && !ended(w) })
+	var warnings []string
 	for _, w := range s.windows {
-		if !over(w) {
+		if !ended(w) {
 			continue
 		}
 		name := "freeze"
@@ -128,9 +129,10 @@ func (s Schedule) EndedWindowWarnings(at time.Time) []string {
 				remedy = "restarts wait until you add another Allow window"
 			}
 		}
-		notes = append(notes, fmt.Sprintf("spec.schedule.windows[%d]: the %s %s has ended; %s", w.index, name, w.DescribeDates(), remedy))
+		warnings = append(warnings, fmt.Sprintf("spec.schedule.windows[%d]: the %s %s has ended; %s",
+			w.index, name, w.DescribeDates(), remedy))
 	}
-	return notes
+	return warnings
 }
 
 // NextDate returns the next start or end of a window with dates, the zero time if there is none.

@@ -38,7 +38,9 @@ func TestAWindowWithDatesHappensOnce(t *testing.T) {
 			if diff := cmp.Diff([]schedule.Span{{From: from, To: to}}, got); diff != "" {
 				t.Errorf("(-want +got)\n%s", diff)
 			}
-			if opening := s.NextOpening(from); opening.Never != (tc.to == last) || opening.Found && !opening.At.Equal(to) {
+			opening := s.NextOpening(from)
+			wrongTime := opening.Found && !opening.At.Equal(to)
+			if opening.Never != (tc.to == last) || wrongTime {
 				t.Errorf("opens %+v", opening)
 			}
 		})

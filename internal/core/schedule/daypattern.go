@@ -41,12 +41,17 @@ func (d *dayPatterns) pattern(from time.Time) []byte {
 func (c *cursor) describe(text []byte, from time.Time) []byte {
 	const longest = 2 * day // Longer windows are not described by dates.
 	to := from.Add(day)
-	if c.moveTo(from); c.unchangedBefore(to) || c.active && c.coversDay(from) {
+	c.moveTo(from)
+	if c.unchangedBefore(to) {
+		return strconv.AppendBool(text, c.active)
+	}
+	if c.active && c.coversDay(from) {
 		return strconv.AppendBool(text, c.active)
 	}
 	before := from.Add(-c.duration)
 	zone := zonePeriodAt(before, c.zone)
-	if c.once != nil || c.duration > longest || !zone.unbounded() && zone.end.Before(to) {
+	offsetChanges := !zone.unbounded() && zone.end.Before(to)
+	if c.once != nil || c.duration > longest || offsetChanges {
 		return strconv.AppendInt(text, from.Unix(), 10) // This day matches no other.
 	}
 	text = strconv.AppendInt(text, int64(zone.offset/time.Second), 10)

@@ -10,8 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/schedule"
 )
 
-// Whatever a window says, it is parsed or refused with a place and a reason; and an opening that is found is open, and
-// the first.
+// Whatever a window says, it is parsed or rejected with a field path and a reason; and an opening that is found is open, and the first.
 func FuzzWindows(f *testing.F) {
 	f.Add("0 2 * * 1-5", "2h", "Europe/Berlin", true, "0 3 * * *", "30m", int64(1761436800))
 	f.Add("30 2 * * *", "30m", "Europe/Berlin", false, "* * * * *", "1m", int64(1761436800))
@@ -23,13 +22,14 @@ func FuzzWindows(f *testing.F) {
 			first.Kind = v1alpha1.WindowAllow
 		}
 		s, errs := schedule.Parse([]v1alpha1.Window{first, {Kind: v1alpha1.WindowDeny, Cron: deny, Duration: length}}, field.NewPath("w"))
-		for _, fault := range errs {
-			if fault.Field == "" || fault.Detail == "" {
-				t.Errorf("a fault without a place or a reason: %#v", fault)
+		for _, fieldErr := range errs {
+			if fieldErr.Field == "" || fieldErr.Detail == "" {
+				t.Errorf("an error without a field path or a reason: %#v", fieldErr)
 			}
 		}
 		opening := s.NextOpening(now)
-		if s.Open(now) && (!opening.Found || !opening.At.Equal(now)) {
+		opensNow := opening.Found && opening.At.Equal(now)
+		if s.Open(now) && !opensNow {
 			t.Errorf("open at %s, and opens at %+v", now, opening)
 		}
 		if !opening.Found {

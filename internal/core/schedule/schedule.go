@@ -21,8 +21,8 @@ type Schedule struct {
 	invalid bool
 }
 
-// Parse checks the windows of a policy and parses them. All faults are returned at once; a schedule with faults is closed
-// for good. A window that never begins is a fault too, but does not close the schedule.
+// Parse validates the windows of a policy and parses them. It returns all errors at once, and a schedule with errors is always closed. A
+// window that never begins is an error too, but does not close the schedule.
 func Parse(windows []v1alpha1.Window, path *field.Path) (Schedule, field.ErrorList) {
 	var (
 		schedule Schedule

@@ -87,7 +87,7 @@ func TestOpen(t *testing.T) {
 			open:    []string{"2025-10-25 22:00 +0200", "2025-10-26 04:59 +0100"},
 			closed:  []string{"2025-10-25 21:59 +0200", "2025-10-26 05:00 +0100"},
 		},
-		"a repeated start begins at both passes": {
+		"a repeated start begins both times": {
 			windows: []v1alpha1.Window{deny("30 2 * * *", "30m", berlin)},
 			open:    []string{"2025-10-26 02:29 +0200", "2025-10-26 02:00 +0100", "2025-10-26 02:29 +0100", "2025-10-26 03:00 +0100"},
 			closed:  []string{"2025-10-26 02:30 +0200", "2025-10-26 02:59 +0200", "2025-10-26 02:30 +0100", "2025-10-26 02:59 +0100"},
@@ -167,13 +167,13 @@ func TestNextOpening(t *testing.T) {
 		"a start inside a Deny":                {[]v1alpha1.Window{allow("0 2 * * *", "1h", ""), deny("0 0 24 12 *", "72h", "")}, "2025-12-23 12:00 +0000", "2025-12-27 02:00 +0000"},
 		"an Allow cut by a Deny":               {[]v1alpha1.Window{allow("0 2 * * *", "4h", ""), deny("0 1 * * *", "3h", "")}, "2025-10-01 00:00 +0000", "2025-10-01 04:00 +0000"},
 		"past the gap":                         {[]v1alpha1.Window{allow("30 2 * * *", "1h", "Europe/Berlin")}, "2025-03-29 12:00 +0100", "2025-03-30 03:00 +0200"},
-		"the second pass":                      {[]v1alpha1.Window{allow("30 2 * * *", "10m", "Europe/Berlin")}, "2025-10-26 02:45 +0200", "2025-10-26 02:30 +0100"},
+		"the second time":                      {[]v1alpha1.Window{allow("30 2 * * *", "10m", "Europe/Berlin")}, "2025-10-26 02:45 +0200", "2025-10-26 02:30 +0100"},
 		"always denied":                        {[]v1alpha1.Window{deny("0 0 * * *", "24h", "")}, "2025-10-01 12:00 +0000", ""},
 		"allowed only while denied":            {[]v1alpha1.Window{allow("0 2 * * *", "1h", ""), deny("0 1 * * *", "3h", "")}, "2025-10-01 12:00 +0000", ""},
 		"denied each minute for an hour":       {[]v1alpha1.Window{deny("* * * * *", "1h", "Europe/Berlin")}, "2025-10-01 12:00 +0000", ""},
 		"denied each hour for an hour":         {[]v1alpha1.Window{deny("0 * * * *", "1h", "Europe/Berlin")}, "2025-10-01 12:00 +0000", ""},
-		"denied by turns":                      {[]v1alpha1.Window{deny("0 0-22/2 * * *", "1h", ""), deny("0 1-23/2 * * *", "1h", "")}, "2025-10-01 12:00 +0000", ""},
-		"denied by turns, but for an hour":     {[]v1alpha1.Window{deny("0 0-22/2 * * *", "1h", ""), deny("0 1-21/2 * * *", "1h", "")}, "2025-10-01 12:00 +0000", "2025-10-01 23:00 +0000"},
+		"denied alternately":                   {[]v1alpha1.Window{deny("0 0-22/2 * * *", "1h", ""), deny("0 1-23/2 * * *", "1h", "")}, "2025-10-01 12:00 +0000", ""},
+		"denied alternately, but for an hour":  {[]v1alpha1.Window{deny("0 0-22/2 * * *", "1h", ""), deny("0 1-21/2 * * *", "1h", "")}, "2025-10-01 12:00 +0000", "2025-10-01 23:00 +0000"},
 		"denied on all days but one":           {[]v1alpha1.Window{deny("* * 1-30 * *", "1m", "")}, "2025-11-01 12:00 +0000", "2025-12-31 00:00 +0000"},
 		"denied but when the clocks go back":   {[]v1alpha1.Window{deny("0 0 * * *", "24h", "Europe/Berlin")}, "2025-09-01 12:00 +0000", "2025-10-26 23:00 +0100"},
 		"allowed each minute, and denied then": {[]v1alpha1.Window{allow("* * * * *", "1m", ""), deny("* * * * *", "1m", "")}, "2025-10-01 12:00 +0000", ""},
@@ -220,7 +220,7 @@ func TestTheSearchForAnOpeningIsBounded(t *testing.T) {
 	now := in(t, "2025-10-01 12:00 +0000")
 	got := worstCaseSchedule(t).NextOpening(now)
 	if got.Found || got.Never || !got.At.After(now.Add(time.Hour)) {
-		t.Errorf("%+v, want to be told when to look again", got)
+		t.Errorf("%+v, want a time at which to search again", got)
 	}
 }
 
@@ -254,7 +254,7 @@ func TestParseReportsEveryError(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			_, errs := schedule.Parse([]v1alpha1.Window{tc.window}, field.NewPath("windows"))
 			if len(errs) != 1 || errs[0].Field != tc.path || !strings.Contains(errs[0].Error(), tc.text) {
-				t.Errorf("faults %v, want one at %s about %q", errs, tc.path, tc.text)
+				t.Errorf("errors %v, want one at %s about %q", errs, tc.path, tc.text)
 			}
 		})
 	}
@@ -264,7 +264,7 @@ func TestAWindowThatDoesNotParseClosesTheSchedule(t *testing.T) {
 	now := in(t, "2025-10-01 12:00 +0000")
 	broken, errs := schedule.Parse([]v1alpha1.Window{deny("0 0 * * *", "1h", ""), deny("bad", "1h", "")}, field.NewPath("w"))
 	if len(errs) != 1 || broken.Open(now) || !broken.Invalid() || !broken.NextOpening(now).Never {
-		t.Errorf("faults %v, open %v", errs, broken.Open(now))
+		t.Errorf("errors %v, open %v", errs, broken.Open(now))
 	}
 	never, _ := schedule.Parse([]v1alpha1.Window{deny("0 0 30 2 *", "1h", "")}, field.NewPath("w"))
 	if !never.Open(now) || never.Invalid() {

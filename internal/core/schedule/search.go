@@ -10,7 +10,7 @@ const (
 	day = 24 * time.Hour
 	// searchBudget bounds how many windows one search evaluates. A longer search resumes when the time it reached has come.
 	searchBudget = 64000
-	// idleWindowsPerEvaluation is how many windows without an edge cost a step as much as one evaluation.
+	// idleWindowsPerEvaluation is how many windows without an edge count as one evaluation in the budget of a step.
 	idleWindowsPerEvaluation = 8
 	// busyDaySteps is the number of steps above which the search remembers a day in which it found nothing.
 	busyDaySteps = 10
@@ -35,11 +35,11 @@ type search struct {
 	schedules []Schedule
 	cursors   []scheduleCursor
 	windows   int
-	// invalid is true if some schedule is closed for good.
+	// invalid is true if some schedule did not parse, and so is always closed.
 	invalid bool
 	// at is how far the search has come.
 	at time.Time
-	// remaining is the remaining effort.
+	// remaining is what is left of the budget.
 	remaining int
 }
 
@@ -72,13 +72,13 @@ func (s *search) find(open bool, end time.Time) outcome {
 		}
 		steps := 0
 		for ; s.at.Before(to); steps++ {
-			switch present := s.step(); {
-			case present.value == open:
+			switch current := s.step(); {
+			case current.value == open:
 				return found
-			case present.until.IsZero() || !present.until.Before(end):
+			case current.until.IsZero() || !current.until.Before(end):
 				return notFound
 			default:
-				s.at = present.until
+				s.at = current.until
 			}
 			if s.remaining < 0 {
 				return budgetExhausted
@@ -98,12 +98,13 @@ func (s *search) step() state {
 	}
 	all := state{value: true}
 	evaluated := 0
-	for _, t := range s.cursors {
-		evaluated += t.moveTo(s.at)
-		switch one := t.open(); {
+	for _, sc := range s.cursors {
+		evaluated += sc.moveTo(s.at)
+		switch one := sc.open(); {
 		case one.value && all.value:
 			all.until = timeutil.Earliest(all.until, one.until)
-		case !one.value && (all.value || one.endsAfter(all)):
+		case one.value: // Another schedule is closed.
+		case all.value || one.endsAfter(all):
 			all = one
 		}
 	}

@@ -38,13 +38,13 @@ func TestAYearOfEdgesEveryMinuteIsSearchedInFewSteps(t *testing.T) {
 		want    outcome
 		most    int
 	}{
-		"always denied":    {[]v1alpha1.Window{every(allow, "* * * * *", "1m", berlin), every(deny, "* * * * *", "1m", "America/New_York")}, true, notFound, 15000},
-		"always allowed":   {[]v1alpha1.Window{every(allow, "* * * * *", "1m", berlin)}, false, notFound, 15000},
-		"denied in turns":  {[]v1alpha1.Window{every(deny, "*/2 * * * *", "1m", ""), every(deny, "1-59/2 * * * *", "1m", "")}, true, notFound, searchBudget},
-		"allowed in turns": {[]v1alpha1.Window{every(allow, "*/2 * * * *", "1m", ""), every(allow, "1-59/2 * * * *", "1m", "")}, false, notFound, searchBudget},
-		"denied in turns, beside rare windows": {append([]v1alpha1.Window{every(deny, "*/2 * * * *", "1m", ""), every(deny, "1-59/2 * * * *", "1m", "")},
+		"always denied":       {[]v1alpha1.Window{every(allow, "* * * * *", "1m", berlin), every(deny, "* * * * *", "1m", "America/New_York")}, true, notFound, 15000},
+		"always allowed":      {[]v1alpha1.Window{every(allow, "* * * * *", "1m", berlin)}, false, notFound, 15000},
+		"denied alternately":  {[]v1alpha1.Window{every(deny, "*/2 * * * *", "1m", ""), every(deny, "1-59/2 * * * *", "1m", "")}, true, notFound, searchBudget},
+		"allowed alternately": {[]v1alpha1.Window{every(allow, "*/2 * * * *", "1m", ""), every(allow, "1-59/2 * * * *", "1m", "")}, false, notFound, searchBudget},
+		"denied alternately, beside rare windows": {append([]v1alpha1.Window{every(deny, "*/2 * * * *", "1m", ""), every(deny, "1-59/2 * * * *", "1m", "")},
 			rare, rare, rare, rare, rare, rare, rare, rare, rare, rare, rare, rare, rare, rare), true, notFound, 20000},
-		"in turns while the clocks change": {
+		"alternately while the clocks change": {
 			[]v1alpha1.Window{every(allow, "*/2 * * * *", "1m", berlin), every(allow, "1-59/2 * * * *", "1m", berlin)}, false, budgetExhausted, searchBudget + 32,
 		},
 	} {
@@ -92,7 +92,8 @@ func TestCronSpecAgreesWithTheCronLibrary(t *testing.T) {
 			if want := library.Next(at); !next.Equal(want) {
 				t.Fatalf("%s after %s: %s, want %s", expression, at, next, want)
 			}
-			if next.IsZero() || i > 0 && !next.Truncate(day).Equal(at.Truncate(day)) {
+			otherDay := i > 0 && !next.Truncate(day).Equal(at.Truncate(day))
+			if next.IsZero() || otherDay {
 				break
 			}
 			if i > 0 {

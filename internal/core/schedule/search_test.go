@@ -37,13 +37,14 @@ func TestOpenAgreesWithMinuteByMinuteEvaluation(t *testing.T) {
 		day, _ := time.Parse("2006-01-02", rapid.SampledFrom(changes).Draw(t, "day"))
 		now := day.Add(time.Duration(rapid.IntRange(-24*60, 30*60).Draw(t, "minute")) * time.Minute)
 
-		naive := newReferenceSchedule(windows, now.Add(-30*time.Hour), now.Add(40*time.Hour))
-		if got, want := s.Open(now), naive.open(now); got != want {
+		reference := newReferenceSchedule(windows, now.Add(-30*time.Hour), now.Add(40*time.Hour))
+		want := reference.open(now)
+		if got := s.Open(now); got != want {
 			t.Fatalf("%v: open at %s: %v, minute by minute %v", windows, now, got, want)
 		}
 		opening := s.NextOpening(now)
 		for at := now; at.Before(now.Add(8 * time.Hour)); at = at.Add(time.Minute) {
-			if naive.open(at) {
+			if reference.open(at) {
 				if !opening.Found || !opening.At.Equal(at) {
 					t.Fatalf("%v: from %s opens at %s (found %v), minute by minute %s", windows, now, opening.At, opening.Found, at)
 				}
@@ -99,7 +100,7 @@ type referenceSchedule struct {
 
 // newReferenceSchedule goes through the span minute by minute and notes what each clock shows, and what it jumps over.
 func newReferenceSchedule(windows []v1alpha1.Window, from, to time.Time) referenceSchedule {
-	n := referenceSchedule{windows: windows, starts: make([][]time.Time, len(windows))}
+	r := referenceSchedule{windows: windows, starts: make([][]time.Time, len(windows))}
 	for i, w := range windows {
 		zone, _ := time.LoadLocation(w.TimeZone)
 		parsed, _ := cron.ParseStandard(w.Cron)
@@ -112,12 +113,12 @@ func newReferenceSchedule(windows []v1alpha1.Window, from, to time.Time) referen
 				begins = begins || matches(skipped)
 			}
 			if begins {
-				n.starts[i] = append(n.starts[i], at)
+				r.starts[i] = append(r.starts[i], at)
 			}
 			shown = wall
 		}
 	}
-	return n
+	return r
 }
 
 func wallClockOf(at time.Time, zone *time.Location) time.Time {
@@ -125,22 +126,26 @@ func wallClockOf(at time.Time, zone *time.Location) time.Time {
 	return time.Date(l.Year(), l.Month(), l.Day(), l.Hour(), l.Minute(), 0, 0, time.UTC)
 }
 
-func (n referenceSchedule) open(at time.Time) bool {
-	allowing := false
+func (r referenceSchedule) open(at time.Time) bool {
+	hasAllowWindow := false
 	allowed := false
-	for i, w := range n.windows {
+	for i, w := range r.windows {
 		duration, _ := time.ParseDuration(w.Duration)
 		active := false
-		for _, start := range n.starts[i] {
-			active = active || (!start.After(at) && at.Before(start.Add(duration)))
+		for _, start := range r.starts[i] {
+			if !start.After(at) && at.Before(start.Add(duration)) {
+				active = true
+			}
 		}
 		if w.Kind == v1alpha1.WindowDeny && active {
 			return false
 		}
-		allowing = allowing || w.Kind == v1alpha1.WindowAllow
-		allowed = allowed || (w.Kind == v1alpha1.WindowAllow && active)
+		hasAllowWindow = hasAllowWindow || w.Kind == v1alpha1.WindowAllow
+		if w.Kind == v1alpha1.WindowAllow && active {
+			allowed = true
+		}
 	}
-	return !allowing || allowed
+	return !hasAllowWindow || allowed
 }
 
 // worstCaseSchedule is a schedule of as many windows as a policy may have.

@@ -11,8 +11,8 @@ type Span struct {
 	From, To time.Time
 }
 
-// NextClosing finds when an open schedule closes before the end. If it finds no closing, it returns false and the instant until which
-// the schedule is known to be open. That is the end, unless the search has run out of effort.
+// NextClosing finds when an open schedule closes before the end. If it finds no closing, it returns false and the instant until which the
+// schedule is known to be open. That is the end, unless the search has used up its budget.
 func (s Schedule) NextClosing(now, end time.Time) (time.Time, bool) {
 	walk := newSearch([]Schedule{s}, now, searchBudget)
 	result := walk.find(false, end)
@@ -22,8 +22,8 @@ func (s Schedule) NextClosing(now, end time.Time) (time.Time, bool) {
 	return walk.at, result == found
 }
 
-// Upcoming lists up to most openings that begin after an instant. If the search finds no end of an opening, that opening has
-// a zero To and ends the list.
+// Upcoming lists up to limit openings that begin after an instant. If the search finds no end of an opening, that opening has a zero To
+// and ends the list.
 func (s Schedule) Upcoming(after time.Time, limit int) []Span {
 	var spans []Span
 	at := after
@@ -74,7 +74,8 @@ func (s *search) openings(end time.Time) (spans []Span, all bool) {
 		if result == notFound {
 			return append(spans, Span{From: from, To: end}), true
 		}
-		if spans = append(spans, Span{From: from, To: s.at}); result == budgetExhausted {
+		spans = append(spans, Span{From: from, To: s.at})
+		if result == budgetExhausted {
 			break
 		}
 	}

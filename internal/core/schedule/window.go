@@ -1,8 +1,8 @@
 // Package schedule evaluates the windows of a policy: whether they are open, and when they open next.
 //
-// A window begins whenever its cron expression matches on the wall clock of its time zone and lasts its duration in
-// elapsed time, also across midnight and across a change of the clocks. A start that a zone skips happens when the
-// skipped time ends; one that a zone repeats happens each time. A window with dates happens once.
+// A window begins whenever its cron expression matches on the wall clock of its time zone and lasts its duration in elapsed time, also
+// across midnight and across a daylight saving change. A start that a zone skips happens when the skipped time ends; a start that a zone
+// repeats happens each time. A window with dates happens once.
 package schedule
 
 import (
@@ -37,7 +37,7 @@ func (w Window) Kind() v1alpha1.WindowKind { return w.kind }
 // Zone is the time zone of the window.
 func (w Window) Zone() *time.Location { return w.zone }
 
-// parseWindow checks a window and parses it. Every fault names its field and says what to do.
+// parseWindow checks a window and parses it. Every error names its field and says what to do.
 func parseWindow(window v1alpha1.Window, path *field.Path) (Window, field.ErrorList) {
 	var errs field.ErrorList
 	check := func(name, value string, err error) {
@@ -46,7 +46,8 @@ func parseWindow(window v1alpha1.Window, path *field.Path) (Window, field.ErrorL
 		}
 	}
 	parsed := Window{kind: window.Kind}
-	recurring := window.Cron != "" || window.From == "" && window.Until == ""
+	hasDates := window.From != "" || window.Until != ""
+	recurring := window.Cron != "" || !hasDates
 	var err error
 	if recurring {
 		parsed.starts, err = parseCron(window.Cron)
@@ -114,7 +115,7 @@ func (w Window) stateAt(at time.Time) (active bool, until time.Time) {
 	return true, w.activeUntil(start)
 }
 
-// activeUntil returns an instant up to which the window stays active after a start. A gapless window takes one step for its whole day.
+// activeUntil returns an instant up to which the window stays active after a start. A contiguous window takes one step for its whole day.
 func (w Window) activeUntil(start time.Time) time.Time {
 	end := start.Add(w.duration)
 	if !w.contiguous {
@@ -130,22 +131,22 @@ func (w Window) activeUntil(start time.Time) time.Time {
 }
 
 // nextStart returns the first start of a recurring window after the given instant, the zero time if there is none. It goes through the
-// spans between changes of the zone's clock, within which the wall clock runs evenly.
+// periods between changes of the zone's offset, within which the wall clock runs evenly.
 func (w Window) nextStart(after time.Time) time.Time {
 	for {
-		now := zonePeriodAt(after, w.zone)
-		start := w.starts.next(now.wallClock(after))
+		period := zonePeriodAt(after, w.zone)
+		start := w.starts.next(period.wallClock(after))
 		if start.IsZero() {
 			return start
 		}
-		if now.unbounded() || now.fromWallClock(start).Before(now.end) {
-			return now.fromWallClock(start)
+		if period.unbounded() || period.fromWallClock(start).Before(period.end) {
+			return period.fromWallClock(start)
 		}
-		afterChange := zonePeriodAt(now.end, w.zone).wallClock(now.end)
+		afterChange := zonePeriodAt(period.end, w.zone).wallClock(period.end)
 		skipped := start.Before(afterChange)
 		if skipped || w.starts.matchesTime(afterChange) {
-			return now.end
+			return period.end
 		}
-		after = now.end
+		after = period.end
 	}
 }

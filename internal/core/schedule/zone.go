@@ -6,7 +6,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// zonePeriod is a stretch of time in which the clocks of a zone are not changed.
+// zonePeriod is a period in which the UTC offset of a time zone does not change.
 type zonePeriod struct {
 	// offset is how far the zone is ahead of UTC.
 	offset time.Duration
@@ -14,7 +14,7 @@ type zonePeriod struct {
 	end time.Time
 }
 
-// zonePeriodAt returns the span that holds an instant.
+// zonePeriodAt returns the period that contains an instant.
 func zonePeriodAt(at time.Time, zone *time.Location) zonePeriod {
 	local := at.In(zone)
 	_, seconds := local.Zone()
@@ -26,21 +26,21 @@ func zonePeriodAt(at time.Time, zone *time.Location) zonePeriod {
 	return zonePeriod{offset: time.Duration(seconds) * time.Second, end: end.UTC()}
 }
 
-func (s zonePeriod) unbounded() bool { return s.end.IsZero() }
+func (p zonePeriod) unbounded() bool { return p.end.IsZero() }
 
 // wallClock is what the clocks show at an instant, as a time in UTC, where arithmetic has no gaps.
-func (s zonePeriod) wallClock(at time.Time) time.Time { return at.UTC().Add(s.offset) }
+func (p zonePeriod) wallClock(at time.Time) time.Time { return at.UTC().Add(p.offset) }
 
 // fromWallClock is when the clocks show a wall-clock time.
-func (s zonePeriod) fromWallClock(wall time.Time) time.Time { return wall.Add(-s.offset) }
+func (p zonePeriod) fromWallClock(wall time.Time) time.Time { return wall.Add(-p.offset) }
 
 // FromWallClock returns the first instant at which the clocks of a zone show a wall-clock time, given in UTC, or have skipped it.
 func FromWallClock(wall time.Time, zone *time.Location) time.Time {
 	for at := wall.Add(-day); ; {
-		now := zonePeriodAt(at, zone)
-		if found := now.fromWallClock(wall); now.unbounded() || found.Before(now.end) {
+		period := zonePeriodAt(at, zone)
+		if found := period.fromWallClock(wall); period.unbounded() || found.Before(period.end) {
 			return timeutil.Latest(found, at).In(zone)
 		}
-		at = now.end
+		at = period.end
 	}
 }

@@ -16,7 +16,8 @@ func TestAWindowOpensOnAndAfterTheLastDayOfALeapYear(t *testing.T) {
 	}
 	for _, date := range []int{30, 31} {
 		noon := time.Date(2040, time.December, date, 12, 0, 0, 0, time.UTC)
-		if got, want := nights.NextOpening(noon), noon.Add(13*time.Hour); !got.Found || !got.At.Equal(want) {
+		want := noon.Add(13 * time.Hour)
+		if got := nights.NextOpening(noon); !got.Found || !got.At.Equal(want) {
 			t.Errorf("from %s: %+v, want %s", noon, got, want)
 		}
 	}
