@@ -10,7 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/disruption"
 )
 
-// Reader lists the budgets at each call, for programs that look only once.
+// Reader lists the budgets at each call, for programs that read them only once.
 type Reader struct{ Client client.Reader }
 
 // In returns the budgets of a namespace.

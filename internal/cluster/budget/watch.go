@@ -1,5 +1,5 @@
-// Package budget serves PodDisruptionBudgets. It passes on the API server's refusal to list them, so that restarts can go on without
-// budgets.
+// Package budget serves PodDisruptionBudgets. It returns the API server's error if listing them is forbidden, so that restarts can
+// continue without budgets.
 package budget
 
 import (
@@ -19,9 +19,9 @@ import (
 
 // +kubebuilder:rbac:groups=policy,resources=poddisruptionbudgets,verbs=list;watch
 
-// Watch follows the budgets of some namespaces, or of all.
+// Watch caches the budgets of some namespaces, or of all.
 type Watch struct {
-	// OnChange is called with the former state of a budget that may have blocked a restart. It has to be set before the watcher starts.
+	// OnChange is called with the previous state of a budget that may have blocked a restart. It has to be set before the watcher starts.
 	OnChange func(namespace string, before disruption.Budget)
 
 	// Each namespace has its own watch, so that a missing permission in one does not turn off the budgets of the others.
@@ -42,13 +42,13 @@ func NewWatch(watcher *dynamiccache.Watcher, namespaces []string) *Watch {
 	for _, namespace := range slices.Compact(slices.Sorted(slices.Values(namespaces))) {
 		w.byNamespace[namespace] = watcher.Add(dynamiccache.Kind{
 			Resource: policyv1.SchemeGroupVersion.WithResource("poddisruptionbudgets"), Namespaces: []string{namespace},
-			Transform: reduce, OnChange: w.changed, Wanted: func(context.Context) (bool, error) { return true, nil },
+			Transform: transform, OnChange: w.changed, Wanted: func(context.Context) (bool, error) { return true, nil },
 		})
 	}
 	return w
 }
 
-func reduce(read *unstructured.Unstructured) any {
+func transform(read *unstructured.Unstructured) any {
 	var object policyv1.PodDisruptionBudget
 	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(read.Object, &object) // The API server has checked the types.
 	return cachedBudget{object.Namespace, disruption.BudgetOf(&object)}
@@ -66,7 +66,7 @@ func (w *Watch) changed(_ context.Context, before, after any) {
 	}
 }
 
-// In returns the budgets of a namespace, or the API server's refusal to list them. It waits a few seconds for the first list.
+// In returns the budgets of a namespace, or an error if they cannot be listed. It waits a few seconds for the first list.
 func (w *Watch) In(ctx context.Context, namespace string) (budgets []disruption.Budget, err error) {
 	watch := cmp.Or(w.byNamespace[namespace], w.byNamespace[metav1.NamespaceAll])
 	if found := watch.WaitForSync(ctx); found.State != dynamiccache.Readable {

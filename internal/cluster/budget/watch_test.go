@@ -25,12 +25,12 @@ func TestOnlyAMissingPermissionTurnsOffTheBudgetsOfItsNamespace(t *testing.T) {
 		resource := policyv1.SchemeGroupVersion.WithResource("poddisruptionbudgets")
 		objects := dynamicfake.NewSimpleDynamicClient(scheme.Scheme,
 			&policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}})
-		refusals := map[string]error{
+		errByNamespace := map[string]error{
 			"forbidden":    apierrors.NewForbidden(resource.GroupResource(), "", errors.New("no role")),
 			"unauthorized": apierrors.NewUnauthorized("the token has expired"),
 		}
 		objects.PrependReactor("list", "*", func(action clienttesting.Action) (bool, runtime.Object, error) {
-			err := refusals[action.GetNamespace()]
+			err := errByNamespace[action.GetNamespace()]
 			return err != nil, nil, err
 		})
 		watcher := dynamiccache.NewWithClients(objects, &discoveryfake.FakeDiscovery{Fake: &clienttesting.Fake{

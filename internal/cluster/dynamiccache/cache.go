@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/intern"
 )
 
-// byNamespace is the index behind In. Its name cannot collide with a word that a caller would choose.
+// byNamespace is the index behind In. Its name cannot collide with an index name that a caller would choose.
 const byNamespace = "/namespace"
 
 // entry is what the cache keeps of an object. An entry without a value stands for no object.
@@ -36,15 +36,15 @@ func newIndexer(indexes map[string]func(any) []string) cache.Indexer {
 	return cache.NewIndexer(func(object any) (string, error) { return object.(*entry).String(), nil }, indexers)
 }
 
-// Get returns the reduced object, or nil.
+// Get returns the transformed object, or nil.
 func (w *Watch) Get(namespace, name string) any {
 	return w.entry(cache.NewObjectName(namespace, name)).value
 }
 
-// In returns the reduced objects of a namespace, in no order. The empty name stands for all namespaces.
+// In returns the transformed objects of a namespace, in no order. The empty name stands for all namespaces.
 func (w *Watch) In(namespace string) []any { return valuesOf(w.entriesIn(namespace)) }
 
-// ByIndex returns the reduced objects that one of the kind's indexes lists under a value, in no order.
+// ByIndex returns the transformed objects that one of the kind's indexes lists under a value, in no order.
 func (w *Watch) ByIndex(index, value string) []any {
 	entries, _ := w.objects.ByIndex(index, value) // An unknown index lists nothing.
 	return valuesOf(entries)

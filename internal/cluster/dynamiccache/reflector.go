@@ -14,7 +14,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 )
 
-// initialBackoff is the pause after a failed list or watch. It doubles up to discoveryPeriod.
+// initialBackoff is the delay after a failed list or watch. It doubles up to discoveryPeriod.
 const initialBackoff = time.Second
 
 // namespaceReflector lists and watches one namespace, or all.
@@ -23,25 +23,25 @@ type namespaceReflector struct {
 	namespace string
 	client    dynamic.ResourceInterface
 
-	// The lock of the watch guards these fields. A refusal lasts until both a list and a watch have worked after it.
+	// The lock of the watch guards these fields. forbiddenErr stays set until both a list and a watch have worked after it.
 	forbiddenErr    error
 	listed, watched bool
 }
 
-// run fills the cache until the context ends. After a failure other than a refusal the cache stays in use.
-func (f *namespaceReflector) run(ctx context.Context) {
-	name := f.watch.kind.Resource.GroupResource().String()
+// run fills the cache until the context ends. After a failure other than Forbidden or Unauthorized the cache stays in use.
+func (r *namespaceReflector) run(ctx context.Context) {
+	name := r.watch.kind.Resource.GroupResource().String()
 	source := cache.ToListWatcherWithWatchListSemantics(
-		&cache.ListWatch{ListWithContextFunc: f.list, WatchFuncWithContext: f.startWatch}, f.watch.watcher.dynamic)
-	reflector := cache.NewReflectorWithOptions(source, &unstructured.Unstructured{}, &store{ctx, f}, cache.ReflectorOptions{Name: name})
+		&cache.ListWatch{ListWithContextFunc: r.list, WatchFuncWithContext: r.startWatch}, r.watch.watcher.dynamic)
+	reflector := cache.NewReflectorWithOptions(source, &unstructured.Unstructured{}, &store{ctx, r}, cache.ReflectorOptions{Name: name})
 	for delay := initialBackoff; ; delay = min(2*delay, discoveryPeriod) {
 		start := time.Now()
 		err := reflector.ListAndWatchWithContext(ctx)
 		switch {
 		case err == nil, ctx.Err() != nil, apierrors.IsForbidden(err):
 		case apierrors.IsNotFound(err):
-			f.watch.update(ctx, func() { f.watch.discoveryRequested = true })
-			f.watch.watcher.TriggerDiscovery()
+			r.watch.update(ctx, func() { r.watch.discoveryRequested = true })
+			r.watch.watcher.TriggerDiscovery()
 		default:
 			ctrl.LoggerFrom(ctx).Error(err, "cannot list or watch a resource; will retry", "resource", name)
 		}
@@ -54,61 +54,62 @@ func (f *namespaceReflector) run(ctx context.Context) {
 	}
 }
 
-func (f *namespaceReflector) withSelectors(options metav1.ListOptions) metav1.ListOptions {
-	options.LabelSelector = f.watch.kind.LabelSelector
-	options.FieldSelector = f.watch.kind.FieldSelector
+func (r *namespaceReflector) withSelectors(options metav1.ListOptions) metav1.ListOptions {
+	options.LabelSelector = r.watch.kind.LabelSelector
+	options.FieldSelector = r.watch.kind.FieldSelector
 	return options
 }
 
-// list tries a watch first after a refusal. With the right to list alone, every retry would otherwise read all objects.
-func (f *namespaceReflector) list(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
-	f.watch.mu.Lock()
-	forbidden := f.forbiddenErr != nil
-	f.watch.mu.Unlock()
+// list tries a watch first after a Forbidden error. With the permission to list but not to watch, every retry would otherwise read all
+// objects.
+func (r *namespaceReflector) list(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
+	r.watch.mu.Lock()
+	forbidden := r.forbiddenErr != nil
+	r.watch.mu.Unlock()
 	if forbidden {
-		probe, err := f.client.Watch(ctx, f.withSelectors(metav1.ListOptions{}))
+		probe, err := r.client.Watch(ctx, r.withSelectors(metav1.ListOptions{}))
 		if err != nil {
 			return nil, err
 		}
 		probe.Stop()
 	}
-	list, err := f.client.List(ctx, f.withSelectors(options))
-	return list, f.recordError(ctx, err)
+	list, err := r.client.List(ctx, r.withSelectors(options))
+	return list, r.recordError(ctx, err)
 }
 
-func (f *namespaceReflector) startWatch(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
-	events, err := f.client.Watch(ctx, f.withSelectors(options))
+func (r *namespaceReflector) startWatch(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
+	events, err := r.client.Watch(ctx, r.withSelectors(options))
 	if err == nil {
-		f.recordSuccess(ctx, &f.watched)
+		r.recordSuccess(ctx, &r.watched)
 	}
-	return events, f.recordError(ctx, err)
+	return events, r.recordError(ctx, err)
 }
 
-// recordError notes a refusal, and returns the error.
-func (f *namespaceReflector) recordError(ctx context.Context, err error) error {
+// recordError records a Forbidden or Unauthorized error, and returns the error.
+func (r *namespaceReflector) recordError(ctx context.Context, err error) error {
 	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) {
-		f.watch.update(ctx, func() {
-			f.forbiddenErr = err
-			f.listed = false
-			f.watched = false
+		r.watch.update(ctx, func() {
+			r.forbiddenErr = err
+			r.listed = false
+			r.watched = false
 		})
 	}
 	return err
 }
 
-// recordSuccess notes that a list or a watch has worked.
-func (f *namespaceReflector) recordSuccess(ctx context.Context, step *bool) {
-	f.watch.update(ctx, func() {
+// recordSuccess records that a list or a watch has worked.
+func (r *namespaceReflector) recordSuccess(ctx context.Context, step *bool) {
+	r.watch.update(ctx, func() {
 		*step = true
-		if f.listed && f.watched {
-			f.forbiddenErr = nil
+		if r.listed && r.watched {
+			r.forbiddenErr = nil
 		}
 	})
 }
 
-// store adapts the cache to a reflector. An informer would not say when it has listed again after a refusal.
+// store adapts the cache to a reflector. An informer would not say when it has listed again after a Forbidden error.
 type store struct {
-	// ctx is that of the feed. A reflector passes none to its store.
+	// ctx is the context of the namespaceReflector. A client-go reflector passes no context to its store.
 	ctx context.Context
 	*namespaceReflector
 }
@@ -140,7 +141,7 @@ func (s *store) Replace(objects []any, _ string) error {
 // Resync implements cache.ReflectorStore.
 func (*store) Resync() error { return nil }
 
-// Transformer implements cache.TransformingStore. It reduces the objects of a streamed list as they arrive.
+// Transformer implements cache.TransformingStore. It transforms the objects of a streamed list as they arrive.
 func (s *store) Transformer() cache.TransformFunc {
 	return func(object any) (any, error) { return s.watch.toEntry(object), nil }
 }

@@ -47,14 +47,14 @@ type Watch struct {
 	mu sync.Mutex
 	// reflectors fill the cache, one for each namespace or one for all. There are none while the kind is not known to be served.
 	reflectors []*namespaceReflector
-	// stop ends the feeds and waits for them.
+	// stop ends the reflectors and waits for them.
 	stop func()
-	// discoveryRequested is true while Settle or a feed needs an answer of the discovery.
+	// discoveryRequested is true while WaitForSync or a reflector needs a discovery.
 	discoveryRequested bool
-	// discoveredAt is when the discovery last answered, and fault is its error.
+	// discoveredAt is the time of the last discovery, and discoveryErr is its error.
 	discoveredAt time.Time
 	discoveryErr error
-	// stateChanged is closed and replaced whenever the fields above or those of a feed change.
+	// stateChanged is closed and replaced whenever the fields above or those of a reflector change.
 	stateChanged chan struct{}
 }
 
@@ -66,7 +66,7 @@ func newWatch(watcher *Watcher, kind Kind) *Watch {
 	return &Watch{kind: kind, watcher: watcher, objects: newIndexer(kind.Indexes), stateChanged: make(chan struct{})}
 }
 
-// Availability returns the present state. It neither waits nor asks.
+// Availability returns the current state. It does not wait, and makes no request.
 func (w *Watch) Availability() Availability {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -76,9 +76,9 @@ func (w *Watch) Availability() Availability {
 func (w *Watch) availability() Availability {
 	name := w.kind.Resource.GroupResource().String()
 	switch {
-	case slices.ContainsFunc(w.reflectors, func(f *namespaceReflector) bool { return f.forbiddenErr != nil }):
+	case slices.ContainsFunc(w.reflectors, func(r *namespaceReflector) bool { return r.forbiddenErr != nil }):
 		return Availability{Forbidden, "KICK does not have permission to list or watch " + name}
-	case slices.ContainsFunc(w.reflectors, func(f *namespaceReflector) bool { return !f.listed || !f.watched }):
+	case slices.ContainsFunc(w.reflectors, func(r *namespaceReflector) bool { return !r.listed || !r.watched }):
 		return Availability{Pending, name + " are being listed"}
 	case len(w.reflectors) > 0:
 		return Availability{State: Readable}
@@ -89,36 +89,37 @@ func (w *Watch) availability() Availability {
 	}
 }
 
-// ForbiddenError returns the API server's error while the state is Forbidden. It tells a missing permission from rejected credentials.
+// ForbiddenError returns the API server's error while the state is Forbidden. The error distinguishes a missing permission from rejected
+// credentials.
 func (w *Watch) ForbiddenError() (err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, f := range w.reflectors {
-		err = cmp.Or(err, f.forbiddenErr)
+	for _, r := range w.reflectors {
+		err = cmp.Or(err, r.forbiddenErr)
 	}
 	return err
 }
 
-// WaitForSync waits a few seconds at most for the discovery and the first list. It looks for the kind even if that is not wanted,
-// unless the API server has lately said that it does not serve it.
+// WaitForSync waits a few seconds at most for the discovery and the first list. It discovers the kind even if the kind is not wanted,
+// unless a recent discovery found that the API server does not serve it.
 func (w *Watch) WaitForSync(ctx context.Context) Availability {
 	return w.WaitForSyncSince(ctx, time.Time{})
 }
 
-// WaitForSyncSince is Settle, but it also distrusts an answer from before an instant.
+// WaitForSyncSince is like WaitForSync, but also repeats a discovery that ran before since.
 func (w *Watch) WaitForSyncSince(ctx context.Context, since time.Time) Availability {
 	w.mu.Lock()
-	now := w.availability()
+	current := w.availability()
 	stateChanged := w.stateChanged
 	outdated := w.discoveredAt.Before(since) && w.watcher.clock.Since(since) >= 0
-	needsDiscovery := now.State == Pending || outdated || w.watcher.clock.Since(w.discoveredAt) >= discoveryPeriod
+	needsDiscovery := current.State == Pending || outdated || w.watcher.clock.Since(w.discoveredAt) >= discoveryPeriod
 	discover := needsDiscovery && len(w.reflectors) == 0
 	w.discoveryRequested = w.discoveryRequested || discover
 	w.mu.Unlock()
 	if discover {
 		w.watcher.TriggerDiscovery()
-	} else if now.State != Pending {
-		return now
+	} else if current.State != Pending {
+		return current
 	}
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
@@ -129,17 +130,17 @@ func (w *Watch) WaitForSyncSince(ctx context.Context, since time.Time) Availabil
 			return w.Availability()
 		}
 		w.mu.Lock()
-		now = w.availability()
+		current = w.availability()
 		stateChanged = w.stateChanged
-		listing := now.State == Pending && len(w.reflectors) > 0
+		listing := current.State == Pending && len(w.reflectors) > 0
 		w.mu.Unlock()
 		if !listing {
-			return now
+			return current
 		}
 	}
 }
 
-// update changes the state under the lock, and tells those who wait for it.
+// update changes the state under the lock, and notifies the waiting callers.
 func (w *Watch) update(ctx context.Context, change func()) {
 	w.mu.Lock()
 	before := w.availability().State
@@ -179,7 +180,7 @@ func (w *Watch) needsDiscovery(ctx context.Context) (bool, error) {
 	return wanted && err == nil, err
 }
 
-// handleDiscovery starts or stops the feeds after an answer of the discovery. Only the discovery calls it, so calls never overlap.
+// handleDiscovery starts or stops the reflectors after a discovery. Only the discovery calls it, so calls never overlap.
 func (w *Watch) handleDiscovery(ctx context.Context, served bool, discoveryErr error) {
 	gone := discoveryErr == nil && !served
 	if gone && w.stop != nil {
@@ -200,7 +201,7 @@ func (w *Watch) handleDiscovery(ctx context.Context, served bool, discoveryErr e
 	})
 }
 
-// start runs the feeds. w.mu is held.
+// start runs the reflectors. w.mu is held.
 func (w *Watch) start(ctx context.Context) {
 	if !w.kind.RequiredForReadiness {
 		ctx = watchhealth.WithOptional(ctx)
@@ -208,9 +209,9 @@ func (w *Watch) start(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	for _, namespace := range w.kind.Namespaces {
-		f := &namespaceReflector{watch: w, namespace: namespace, client: w.watcher.dynamic.Resource(w.kind.Resource).Namespace(namespace)}
-		w.reflectors = append(w.reflectors, f)
-		running.Go(func() { f.run(ctx) })
+		r := &namespaceReflector{watch: w, namespace: namespace, client: w.watcher.dynamic.Resource(w.kind.Resource).Namespace(namespace)}
+		w.reflectors = append(w.reflectors, r)
+		running.Go(func() { r.run(ctx) })
 	}
 	w.stop = func() {
 		cancel()

@@ -24,7 +24,7 @@ import (
 
 var lamps = schema.GroupVersionResource{Group: "example.com", Version: "v1", Resource: "lamps"}
 
-// fixture is a running watcher of lamps on a fake API server. The cache keeps the colour of a lamp.
+// fixture is a running watcher of lamps on a fake API server. The cache keeps the color of a lamp.
 type fixture struct {
 	*Watch
 	t         *testing.T
@@ -34,119 +34,120 @@ type fixture struct {
 
 	stateMu             sync.Mutex
 	served              bool
-	errByVerb           map[string]error // by verb
+	errByVerb           map[string]error
 	open                []watch.Interface
 	changes             []string
 	availabilityChanges int
 }
 
 func newFixture(t *testing.T, kind Kind) *fixture {
-	b := &fixture{
+	f := &fixture{
 		t: t, discovery: &discoveryfake.FakeDiscovery{Fake: &clienttesting.Fake{}}, clock: testclock.NewFakePassiveClock(time.Unix(1e9, 0)),
 		client: dynamicfake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), map[schema.GroupVersionResource]string{
 			lamps: "LampList",
 		}),
 	}
-	b.discovery.Resources = []*metav1.APIResourceList{
+	f.discovery.Resources = []*metav1.APIResourceList{
 		{GroupVersion: "example.com/v1", APIResources: []metav1.APIResource{{Name: lamps.Resource}}},
 	}
-	b.discovery.PrependReactor("*", "*", func(clienttesting.Action) (bool, runtime.Object, error) {
-		b.stateMu.Lock()
-		defer b.stateMu.Unlock()
-		if b.errByVerb["discover"] != nil || b.served {
-			return true, nil, b.errByVerb["discover"]
+	f.discovery.PrependReactor("*", "*", func(clienttesting.Action) (bool, runtime.Object, error) {
+		f.stateMu.Lock()
+		defer f.stateMu.Unlock()
+		if f.errByVerb["discover"] != nil || f.served {
+			return true, nil, f.errByVerb["discover"]
 		}
 		return true, nil, apierrors.NewNotFound(lamps.GroupResource(), "")
 	})
-	b.client.PrependReactor("list", "*", func(clienttesting.Action) (bool, runtime.Object, error) {
-		b.stateMu.Lock()
-		defer b.stateMu.Unlock()
-		return b.errByVerb["list"] != nil, nil, b.errByVerb["list"]
+	f.client.PrependReactor("list", "*", func(clienttesting.Action) (bool, runtime.Object, error) {
+		f.stateMu.Lock()
+		defer f.stateMu.Unlock()
+		return f.errByVerb["list"] != nil, nil, f.errByVerb["list"]
 	})
-	b.client.PrependWatchReactor("*", func(action clienttesting.Action) (bool, watch.Interface, error) {
-		b.stateMu.Lock()
-		defer b.stateMu.Unlock()
-		if err := b.errByVerb["watch"]; err != nil {
+	f.client.PrependWatchReactor("*", func(action clienttesting.Action) (bool, watch.Interface, error) {
+		f.stateMu.Lock()
+		defer f.stateMu.Unlock()
+		if err := f.errByVerb["watch"]; err != nil {
 			return true, nil, err
 		}
-		events, err := b.client.Tracker().Watch(lamps, action.GetNamespace())
-		b.open = append(b.open, events)
+		events, err := f.client.Tracker().Watch(lamps, action.GetNamespace())
+		f.open = append(f.open, events)
 		return true, events, err
 	})
 	kind.Resource = lamps
 	kind.Transform = func(lamp *unstructured.Unstructured) any { return lamp.Object["colour"] }
 	kind.Indexes = map[string]func(any) []string{"initial": func(color any) []string { return []string{color.(string)[:1]} }}
 	kind.OnChange = func(_ context.Context, before, after any) {
-		b.locked(func() { b.changes = append(b.changes, fmt.Sprint(before, ">", after)) })
+		f.locked(func() { f.changes = append(f.changes, fmt.Sprint(before, ">", after)) })
 	}
-	kind.OnAvailabilityChange = func(context.Context) { b.locked(func() { b.availabilityChanges++ }) }
-	watcher := NewWithClients(b.client, b.discovery)
-	watcher.clock = b.clock
-	b.Watch = watcher.Add(kind)
+	kind.OnAvailabilityChange = func(context.Context) { f.locked(func() { f.availabilityChanges++ }) }
+	watcher := NewWithClients(f.client, f.discovery)
+	watcher.clock = f.clock
+	f.Watch = watcher.Add(kind)
 	go func() { _ = watcher.Start(t.Context()) }()
-	return b
+	return f
 }
 
-func (b *fixture) locked(do func()) {
-	b.stateMu.Lock()
-	defer b.stateMu.Unlock()
+func (f *fixture) locked(do func()) {
+	f.stateMu.Lock()
+	defer f.stateMu.Unlock()
 	do()
 }
 
 // setResponses sets what the API server says from now on, and ends the open watches.
-func (b *fixture) setResponses(served bool, errByVerb map[string]error) {
-	b.locked(func() {
-		b.served = served
-		b.errByVerb = errByVerb
-		for _, events := range b.open {
+func (f *fixture) setResponses(served bool, errByVerb map[string]error) {
+	f.locked(func() {
+		f.served = served
+		f.errByVerb = errByVerb
+		for _, events := range f.open {
 			events.Stop()
 		}
 	})
 }
 
-func (b *fixture) write(namespace, name string, color any) {
-	b.t.Helper()
+func (f *fixture) write(namespace, name string, color any) {
+	f.t.Helper()
 	lamp := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "example.com/v1", "kind": "Lamp", "metadata": map[string]any{"namespace": namespace, "name": name}, "colour": color,
 	}}
-	err := b.client.Tracker().Update(lamps, lamp, namespace)
+	err := f.client.Tracker().Update(lamps, lamp, namespace)
 	if apierrors.IsNotFound(err) {
-		err = b.client.Tracker().Create(lamps, lamp, namespace)
+		err = f.client.Tracker().Create(lamps, lamp, namespace)
 	}
 	if err != nil {
-		b.t.Fatal(err)
+		f.t.Fatal(err)
 	}
 }
 
-func (b *fixture) eventually(what string, condition func() bool) {
-	b.t.Helper()
-	err := utilwait.PollUntilContextTimeout(b.t.Context(), 5*time.Millisecond, time.Minute, true,
+func (f *fixture) eventually(what string, condition func() bool) {
+	f.t.Helper()
+	err := utilwait.PollUntilContextTimeout(f.t.Context(), 5*time.Millisecond, time.Minute, true,
 		func(context.Context) (bool, error) { return condition(), nil })
 	if err != nil {
-		b.t.Fatalf("never %s: %+v, changes %v", what, b.Availability(), b.changes)
+		f.t.Fatalf("never %s: %+v, changes %v", what, f.Availability(), f.changes)
 	}
 }
 
-func (b *fixture) waitForState(state State) {
-	b.t.Helper()
-	b.eventually(fmt.Sprint("in state ", state), func() bool { return b.Availability().State == state })
+func (f *fixture) waitForState(state State) {
+	f.t.Helper()
+	f.eventually(fmt.Sprint("in state ", state), func() bool { return f.Availability().State == state })
 }
 
-func (b *fixture) expectSyncState(state State) {
-	b.t.Helper()
-	if now := b.WaitForSync(b.t.Context()); now.State != state {
-		b.t.Fatalf("settled as %+v, want state %d", now, state)
+func (f *fixture) expectSyncState(state State) {
+	f.t.Helper()
+	if now := f.WaitForSync(f.t.Context()); now.State != state {
+		f.t.Fatalf("synced as %+v, want state %d", now, state)
 	}
 }
 
 // expectChanges waits for exactly these changes since the last call, in any order.
-func (b *fixture) expectChanges(want ...string) {
-	b.t.Helper()
+func (f *fixture) expectChanges(want ...string) {
+	f.t.Helper()
 	slices.Sort(want)
-	b.eventually(fmt.Sprint("reported ", want), func() (equal bool) {
-		b.locked(func() {
-			if equal = slices.Equal(slices.Sorted(slices.Values(b.changes)), want); equal {
-				b.changes = nil
+	f.eventually(fmt.Sprint("reported ", want), func() (equal bool) {
+		f.locked(func() {
+			equal = slices.Equal(slices.Sorted(slices.Values(f.changes)), want)
+			if equal {
+				f.changes = nil
 			}
 		})
 		return equal
@@ -155,112 +156,112 @@ func (b *fixture) expectChanges(want ...string) {
 
 func TestAWantedKindIsWatchedWhileItIsServed(t *testing.T) {
 	t.Parallel()
-	b := newFixture(t, Kind{Wanted: func(context.Context) (bool, error) { return true, nil }})
-	b.write("hall", "a", "red")
-	b.waitForState(Absent)
+	f := newFixture(t, Kind{Wanted: func(context.Context) (bool, error) { return true, nil }})
+	f.write("hall", "a", "red")
+	f.waitForState(Absent)
 
-	b.setResponses(true, nil)
-	b.watcher.TriggerDiscovery()
-	b.waitForState(Readable)
-	b.expectChanges("<nil>>red")
+	f.setResponses(true, nil)
+	f.watcher.TriggerDiscovery()
+	f.waitForState(Readable)
+	f.expectChanges("<nil>>red")
 
 	missing := apierrors.NewNotFound(lamps.GroupResource(), "")
-	b.setResponses(false, map[string]error{"list": missing, "watch": missing})
-	b.waitForState(Absent)
-	b.expectChanges("red><nil>")
-	if left := b.In(""); len(left) > 0 {
+	f.setResponses(false, map[string]error{"list": missing, "watch": missing})
+	f.waitForState(Absent)
+	f.expectChanges("red><nil>")
+	if left := f.In(""); len(left) > 0 {
 		t.Errorf("objects of a kind that is gone: %v", left)
 	}
 
-	b.setResponses(true, nil)
-	b.watcher.TriggerDiscovery()
-	b.expectChanges("<nil>>red")
-	b.eventually("told of each turn", func() (told bool) {
-		b.locked(func() { told = b.availabilityChanges == 6 }) // Pending comes before each Readable.
-		return told
+	f.setResponses(true, nil)
+	f.watcher.TriggerDiscovery()
+	f.expectChanges("<nil>>red")
+	f.eventually("notified of each availability change", func() (notified bool) {
+		f.locked(func() { notified = f.availabilityChanges == 6 }) // Pending comes before each Readable.
+		return notified
 	})
 }
 
 func TestTheCacheKeepsTransformedValuesOfItsNamespaces(t *testing.T) {
 	t.Parallel()
-	b := newFixture(t, Kind{Namespaces: []string{"hall", "shed", "hall"}})
-	b.setResponses(true, nil)
-	b.write("hall", "a", "red")
-	b.write("shed", "a", "rose")
-	b.write("attic", "a", "ruby")
-	b.write("hall", "dark", nil)
-	b.expectSyncState(Readable)
-	b.expectChanges("<nil>>red", "<nil>>rose")
-	got := fmt.Sprint(b.Get("shed", "a"), b.In("hall"), len(b.ByIndex("initial", "r")), b.Get("hall", "dark"))
+	f := newFixture(t, Kind{Namespaces: []string{"hall", "shed", "hall"}})
+	f.setResponses(true, nil)
+	f.write("hall", "a", "red")
+	f.write("shed", "a", "rose")
+	f.write("attic", "a", "ruby")
+	f.write("hall", "dark", nil)
+	f.expectSyncState(Readable)
+	f.expectChanges("<nil>>red", "<nil>>rose")
+	got := fmt.Sprint(f.Get("shed", "a"), f.In("hall"), len(f.ByIndex("initial", "r")), f.Get("hall", "dark"))
 	if want := "rose[red] 2 <nil>"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 
-	b.write("hall", "a", "red")
-	b.write("hall", "a", "blue")
-	if err := b.client.Tracker().Delete(lamps, "shed", "a"); err != nil {
+	f.write("hall", "a", "red")
+	f.write("hall", "a", "blue")
+	if err := f.client.Tracker().Delete(lamps, "shed", "a"); err != nil {
 		t.Fatal(err)
 	}
-	b.expectChanges("red>blue", "rose><nil>")
+	f.expectChanges("red>blue", "rose><nil>")
 }
 
 func TestWaitForSyncDiscoversAnUnwantedKindOncePerPeriod(t *testing.T) {
 	t.Parallel()
-	b := newFixture(t, Kind{})
-	b.expectSyncState(Absent)
-	b.setResponses(true, nil)
-	b.expectSyncState(Absent)
-	if requested := len(b.discovery.Actions()) + len(b.client.Actions()); requested != 1 {
+	f := newFixture(t, Kind{})
+	f.expectSyncState(Absent)
+	f.setResponses(true, nil)
+	f.expectSyncState(Absent)
+	if requested := len(f.discovery.Actions()) + len(f.client.Actions()); requested != 1 {
 		t.Errorf("%d requests, want one", requested)
 	}
-	b.clock.SetTime(b.clock.Now().Add(discoveryPeriod))
-	b.expectSyncState(Readable)
+	f.clock.SetTime(f.clock.Now().Add(discoveryPeriod))
+	f.expectSyncState(Readable)
 }
 
 func TestAnOutdatedDiscoveryIsRepeated(t *testing.T) {
 	t.Parallel()
-	b := newFixture(t, Kind{})
-	before := b.clock.Now().Add(-time.Second)
-	b.expectSyncState(Absent)
-	b.setResponses(true, nil)
-	b.clock.SetTime(b.clock.Now().Add(time.Second))
-	if got := b.WaitForSyncSince(t.Context(), before).State; got != Absent {
-		t.Errorf("got %v, want the younger answer to hold", got)
+	f := newFixture(t, Kind{})
+	before := f.clock.Now().Add(-time.Second)
+	f.expectSyncState(Absent)
+	f.setResponses(true, nil)
+	f.clock.SetTime(f.clock.Now().Add(time.Second))
+	if got := f.WaitForSyncSince(t.Context(), before).State; got != Absent {
+		t.Errorf("got %v, want the newer discovery to be reused", got)
 	}
-	if got := b.WaitForSyncSince(t.Context(), b.clock.Now()).State; got != Readable {
+	if got := f.WaitForSyncSince(t.Context(), f.clock.Now()).State; got != Readable {
 		t.Errorf("got %v, want a new answer", got)
 	}
 }
 
 func TestAFailedDiscoveryIsNoProofOfAbsence(t *testing.T) {
 	t.Parallel()
-	b := newFixture(t, Kind{})
-	b.setResponses(true, map[string]error{"discover": errors.New("connection refused")})
-	b.expectSyncState(Pending)
-	b.setResponses(true, nil)
-	b.expectSyncState(Readable)
+	f := newFixture(t, Kind{})
+	f.setResponses(true, map[string]error{"discover": errors.New("connection refused")})
+	f.expectSyncState(Pending)
+	f.setResponses(true, nil)
+	f.expectSyncState(Readable)
 }
 
 func TestARevokedAndRestoredPermissionIsDetected(t *testing.T) {
 	for _, verb := range []string{"list", "watch"} {
 		t.Run(verb, func(t *testing.T) {
 			t.Parallel()
-			b := newFixture(t, Kind{})
-			b.setResponses(true, nil)
-			b.write("hall", "a", "red")
-			b.expectSyncState(Readable)
-			b.expectChanges("<nil>>red")
+			f := newFixture(t, Kind{})
+			f.setResponses(true, nil)
+			f.write("hall", "a", "red")
+			f.expectSyncState(Readable)
+			f.expectChanges("<nil>>red")
 
-			b.setResponses(true, map[string]error{verb: apierrors.NewForbidden(lamps.GroupResource(), "", errors.New("no right"))})
-			b.waitForState(Forbidden)
-			b.write("hall", "a", "blue")
-			if kept := b.Get("hall", "a"); kept != "red" {
+			f.setResponses(true, map[string]error{verb: apierrors.NewForbidden(lamps.GroupResource(), "", errors.New("no right"))})
+			f.waitForState(Forbidden)
+			f.write("hall", "a", "blue")
+			if kept := f.Get("hall", "a"); kept != "red" {
 				t.Errorf("the cache has %v", kept)
 			}
 
-			b.setResponses(true, nil)
-			b.waitForState(Readable)
-			if now := b.Get("hall", "a"); now != "blue" {
+			f.setResponses(true, nil)
+			f.waitForState(Readable)
+			if now := f.Get("hall", "a"); now != "blue" {
 				t.Errorf("readable with the old value %v", now)
 			}
 		})
@@ -269,11 +270,11 @@ func TestARevokedAndRestoredPermissionIsDetected(t *testing.T) {
 
 func TestAForbiddenWatchIsRetriedWithoutAList(t *testing.T) {
 	t.Parallel()
-	b := newFixture(t, Kind{})
-	b.setResponses(true, map[string]error{"watch": apierrors.NewForbidden(lamps.GroupResource(), "", errors.New("no right"))})
-	b.expectSyncState(Forbidden)
-	b.eventually("retried", func() bool { return len(b.client.Actions()) >= 3 })
-	if retry := b.client.Actions()[2]; retry.GetVerb() != "watch" {
+	f := newFixture(t, Kind{})
+	f.setResponses(true, map[string]error{"watch": apierrors.NewForbidden(lamps.GroupResource(), "", errors.New("no right"))})
+	f.expectSyncState(Forbidden)
+	f.eventually("retried", func() bool { return len(f.client.Actions()) >= 3 })
+	if retry := f.client.Actions()[2]; retry.GetVerb() != "watch" {
 		t.Errorf("retried with %v", retry)
 	}
 }

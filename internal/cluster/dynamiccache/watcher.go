@@ -1,5 +1,5 @@
-// Package dynamiccache watches kinds that may be absent, late or forbidden. The manager's cache would wait for such a kind without
-// end. This package discovers it at run time, watches it while the API server serves it, and says why it cannot be read.
+// Package dynamiccache watches kinds that may be absent, installed later, or forbidden. The manager's cache would wait for such a kind
+// forever. This package discovers the kind at run time, watches it while the API server serves it, and reports why it cannot be read.
 package dynamiccache
 
 import (
@@ -23,13 +23,13 @@ import (
 )
 
 const (
-	// discoveryPeriod is how long the answer holds that a kind is not served.
+	// discoveryPeriod is how long KICK relies on a discovery that found a kind not served.
 	discoveryPeriod = 30 * time.Second
 	// minDiscoveryInterval is the shortest time between two discoveries.
 	minDiscoveryInterval = 200 * time.Millisecond
 )
 
-// Kind describes what to watch. Resource and Reduce are required.
+// Kind describes what to watch. Resource and Transform are required.
 type Kind struct {
 	Resource schema.GroupVersionResource
 	// Namespaces are the watched namespaces; nil stands for all.
@@ -37,15 +37,16 @@ type Kind struct {
 	LabelSelector, FieldSelector string
 	// Transform returns what the cache keeps of an object. Nobody may modify that value later. With nil, the object counts as missing.
 	Transform func(*unstructured.Unstructured) any
-	// Indexes return the values under which ByIndex finds a reduced object.
+	// Indexes return the values under which ByIndex finds a transformed object.
 	Indexes map[string]func(any) []string
-	// RequiredForReadiness makes the replica unready while the API server refuses the watch.
+	// RequiredForReadiness makes the replica not ready while the API server forbids the watch.
 	RequiredForReadiness bool
 
-	// Wanted reports whether to look for the kind now. Without it, only Settle looks. A running watch stays when it turns false.
+	// Wanted reports whether to discover the kind now. If Wanted is nil, only WaitForSync discovers the kind. A running watch continues
+	// when Wanted turns false.
 	Wanted func(context.Context) (bool, error)
-	// OnChange is called with the reduced values after the cache has changed; nil stands for no object. That includes the first
-	// list and the end of the kind. Writes that leave the reduced value equal are left out. The watch stands still during the call.
+	// OnChange is called with the transformed values after the cache has changed; nil stands for no object. That includes the first list
+	// and the removal of the kind. Writes that leave the transformed value equal are left out. The watch is blocked during the call.
 	OnChange func(ctx context.Context, before, after any)
 	// OnAvailabilityChange is called after the availability has changed.
 	OnAvailabilityChange func(context.Context)
@@ -80,7 +81,7 @@ func NewWithClients(objects dynamic.Interface, kinds discovery.ServerResourcesIn
 	return &Watcher{dynamic: objects, discovery: kinds, clock: clock.RealClock{}, triggers: make(chan struct{}, 1)}
 }
 
-// Add registers a kind. The watcher asks nothing about it until it is wanted or settled.
+// Add registers a kind. The watcher makes no request for the kind until it is wanted or WaitForSync is called.
 func (w *Watcher) Add(kind Kind) *Watch {
 	watch := newWatch(w, kind)
 	w.mu.Lock()
@@ -93,11 +94,11 @@ func (w *Watcher) Add(kind Kind) *Watch {
 func (w *Watcher) TriggerDiscovery() {
 	select {
 	case w.triggers <- struct{}{}:
-	default: // One is due already.
+	default: // A discovery is due already.
 	}
 }
 
-// Start implements manager.Runnable for the leader: it looks for the wanted kinds until the context ends.
+// Start implements manager.Runnable for the leader: it discovers the wanted kinds until the context ends.
 func (w *Watcher) Start(ctx context.Context) error {
 	ctx = ctrl.LoggerInto(ctx, ctrl.LoggerFrom(ctx).WithName("optional"))
 	for {
@@ -121,8 +122,8 @@ func wait(ctx context.Context, delay time.Duration, triggers <-chan struct{}) bo
 	return true
 }
 
-// Discover is one round of Start, and must not run beside it. It starts the watch of each wanted kind that is served, and stops
-// the watch of a kind that is gone. It asks nothing about a kind whose watch works. The watches end with the context.
+// Discover is one round of Start, and must not run concurrently with Start. It starts the watch of each wanted kind that is served, and
+// stops the watch of a kind that is gone. It makes no request for a kind whose watch works. The watches end with the context.
 func (w *Watcher) Discover(ctx context.Context) error {
 	w.mu.Lock()
 	watches := slices.Clone(w.watches)

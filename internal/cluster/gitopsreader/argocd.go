@@ -97,7 +97,7 @@ func parseApplication(options Options, object *unstructured.Unstructured) any {
 	return a
 }
 
-// addResources adds the inventory of an Application. An object without a sync status is a hook, ignored, or owned by another.
+// addResources adds the inventory of an Application. An object without a sync status is a hook, ignored, or owned by another Application.
 func addResources(a *gitops.Application, resources []argoResource) {
 	for _, resource := range resources {
 		switch {
@@ -115,8 +115,8 @@ func addResources(a *gitops.Application, resources []argoResource) {
 	}
 }
 
-// controlPlaneNamespace returns the namespace of an Application's control plane. The status names it after the first comparison; until then
-// plane guesses.
+// controlPlaneNamespace returns the namespace of an Application's control plane. The status names it after the first comparison; until
+// then the namespace is a guess.
 func (o Options) controlPlaneNamespace(fromStatus, application string) string {
 	switch {
 	case fromStatus != "":
@@ -169,39 +169,39 @@ func parseSettings(_ Options, object *unstructured.Unstructured) any {
 }
 
 // argoCD gathers what Argo CD says about a workload.
-func (s watches) argoCD(w *gitops.Workload, availability gitops.Availability) gitops.ArgoCD {
+func (ws watches) argoCD(w *gitops.Workload, availability gitops.Availability) gitops.ArgoCD {
 	facts := gitops.ArgoCD{Availability: availability, ControlPlanes: map[string]gitops.ControlPlane{}}
 	if facts.Presence != gitops.Available {
 		return facts
 	}
-	facts.Applications = distinct[gitops.Application](append(s.objectsListing(applicationKind, w), s.trackedApplications(w)...))
+	facts.Applications = distinct[gitops.Application](append(ws.objectsListing(applicationKind, w), ws.trackedApplications(w)...))
 	for i := range facts.Applications {
-		s.addControlPlane(facts.ControlPlanes, &facts.Applications[i])
+		ws.addControlPlane(facts.ControlPlanes, &facts.Applications[i])
 	}
 	return facts
 }
 
 // trackedApplications returns the Applications that the tracking annotation of a workload names.
-func (s watches) trackedApplications(w *gitops.Workload) []any {
+func (ws watches) trackedApplications(w *gitops.Workload) []any {
 	id, ok := gitops.ParseTrackingID(w.Annotations[gitops.TrackingAnnotation])
 	if !ok {
 		return nil
 	}
 	if id.AppNamespace != "" {
-		return []any{s[applicationKind].Get(id.AppNamespace, id.App)}
+		return []any{ws[applicationKind].Get(id.AppNamespace, id.App)}
 	}
-	return slices.DeleteFunc(s[applicationKind].ByIndex(nameIndex, id.App), func(object any) bool {
+	return slices.DeleteFunc(ws[applicationKind].ByIndex(nameIndex, id.App), func(object any) bool {
 		a := object.(*gitops.Application)
 		return a.Namespace != a.ControllerNamespace
 	})
 }
 
 // addControlPlane adds the control plane of an Application with the projects that count for it.
-func (s watches) addControlPlane(planes map[string]gitops.ControlPlane, a *gitops.Application) {
+func (ws watches) addControlPlane(planes map[string]gitops.ControlPlane, a *gitops.Application) {
 	namespace := a.ControllerNamespace
 	plane, known := planes[namespace]
 	if !known {
-		plane = s.settings(namespace)
+		plane = ws.settings(namespace)
 		plane.Projects = map[string]gitops.Project{}
 	}
 	names := []string{a.ProjectName()}
@@ -209,7 +209,7 @@ func (s watches) addControlPlane(planes map[string]gitops.ControlPlane, a *gitop
 		names = append(names, global.Project)
 	}
 	for _, name := range names {
-		if project, exists := s[projectKind].Get(namespace, name).(*gitops.Project); exists {
+		if project, exists := ws[projectKind].Get(namespace, name).(*gitops.Project); exists {
 			plane.Projects[name] = *project
 		}
 	}
@@ -217,21 +217,22 @@ func (s watches) addControlPlane(planes map[string]gitops.ControlPlane, a *gitop
 }
 
 // settings returns the settings of a control plane, without its projects.
-func (s watches) settings(namespace string) gitops.ControlPlane {
-	if plane, exists := s[settingsKind].Get(namespace, settingsName).(*gitops.ControlPlane); exists {
+func (ws watches) settings(namespace string) gitops.ControlPlane {
+	if plane, exists := ws[settingsKind].Get(namespace, settingsName).(*gitops.ControlPlane); exists {
 		return *plane
 	}
 	return gitops.ControlPlane{}
 }
 
-// workloadsOfProject returns the workloads of the Applications in a project. For a nil or global project, it covers the whole control plane.
-func (s watches) workloadsOfProject(plane string, project *gitops.Project) []gitops.ID {
+// workloadsOfProject returns the workloads of the Applications in a project. For a nil or global project, that is the whole control
+// plane.
+func (ws watches) workloadsOfProject(plane string, project *gitops.Project) []gitops.ID {
 	inherited := func(g gitops.GlobalProject) bool { return g.Project == project.Name }
-	if project != nil && slices.ContainsFunc(s.settings(plane).GlobalProjects, inherited) {
+	if project != nil && slices.ContainsFunc(ws.settings(plane).GlobalProjects, inherited) {
 		project = nil
 	}
 	var ids []gitops.ID
-	for _, a := range s[applicationKind].ByIndex(controlPlaneIndex, plane) {
+	for _, a := range ws[applicationKind].ByIndex(controlPlaneIndex, plane) {
 		if project == nil || a.(*gitops.Application).ProjectName() == project.Name {
 			ids = append(ids, inventoryOf(a)...)
 		}

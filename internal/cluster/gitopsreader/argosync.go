@@ -9,8 +9,8 @@ import (
 // sync may follow.
 func specChanged(application map[string]any) bool {
 	spec, _ := nestedField(application, "spec").(map[string]any)
-	for field, present := range expectedComparedTo(spec) {
-		if !equal(present, nestedField(application, "status", "sync", "comparedTo", field)) {
+	for field, expected := range expectedComparedTo(spec) {
+		if !equal(expected, nestedField(application, "status", "sync", "comparedTo", field)) {
 			return true
 		}
 	}
@@ -80,7 +80,8 @@ func lastSyncPhase(application map[string]any) string {
 }
 
 // rolledBack reports whether the last sync went back, and left the compared revision behind. The history then shows that the compared
-// revision was deployed before, or that the last one was deployed again after another. A commit that only awaits its sync shows neither.
+// revision was deployed before, or that the last revision was deployed again after another. A commit that only awaits its sync shows
+// neither.
 func rolledBack(application map[string]any) bool {
 	history, _ := nestedField(application, "status", "history").([]any)
 	if len(history) < 2 {

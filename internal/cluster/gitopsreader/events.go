@@ -7,8 +7,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
 
-// changed calls Changed with the workloads that an object lists or listed. For a project or the settings, these are the
-// workloads of all affected Applications.
+// changed calls OnChange with the workloads that an object lists or listed. For a project or the settings, these are the workloads of all
+// affected Applications.
 func (r *Reader) changed(ctx context.Context, before, after any) {
 	var ids []gitops.ID
 	for _, object := range []any{before, after} {

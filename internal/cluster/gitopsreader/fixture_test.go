@@ -40,7 +40,7 @@ type fixture struct {
 	notified            []string
 	availabilityChanges int
 	forbidden           map[string]bool
-	// added is what the last call of Changed said.
+	// added is what the last call of OnChange reported.
 	added atomic.Bool
 }
 
@@ -55,42 +55,42 @@ func newFixture(t *testing.T, options Options, objects ...*unstructured.Unstruct
 			t.Fatal(err)
 		}
 	}
-	b := &fixture{t: t, client: client, served: &clienttesting.Fake{}, wanted: []v1alpha1.GitOpsProvider{v1alpha1.ProviderAuto}, forbidden: map[string]bool{}}
+	f := &fixture{t: t, client: client, served: &clienttesting.Fake{}, wanted: []v1alpha1.GitOpsProvider{v1alpha1.ProviderAuto}, forbidden: map[string]bool{}}
 	client.PrependReactor("*", "*", func(action clienttesting.Action) (bool, runtime.Object, error) {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		if b.forbidden[action.GetResource().Resource] {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		if f.forbidden[action.GetResource().Resource] {
 			return true, nil, apierrors.NewForbidden(action.GetResource().GroupResource(), "", errors.New("no right"))
 		}
 		return false, nil, nil
 	})
-	b.Reader = newReader(client, &discoveryfake.FakeDiscovery{Fake: b.served}, options)
-	b.WantedProviders = func(context.Context) ([]v1alpha1.GitOpsProvider, error) { return b.wanted, nil }
-	b.OnChange = func(_ context.Context, keys []workload.Key, added bool) {
-		b.added.Store(added)
+	f.Reader = newReader(client, &discoveryfake.FakeDiscovery{Fake: f.served}, options)
+	f.WantedProviders = func(context.Context) ([]v1alpha1.GitOpsProvider, error) { return f.wanted, nil }
+	f.OnChange = func(_ context.Context, keys []workload.Key, added bool) {
+		f.added.Store(added)
 		for _, key := range keys {
-			b.record(key.String())
+			f.record(key.String())
 		}
 	}
-	b.OnChangeWithoutInventory = func(context.Context) { b.record("unlisted") }
-	b.OnAvailabilityChange = func(context.Context) {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		b.availabilityChanges++
+	f.OnChangeWithoutInventory = func(context.Context) { f.record("unlisted") }
+	f.OnAvailabilityChange = func(context.Context) {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.availabilityChanges++
 	}
-	return b
+	return f
 }
 
-func (b *fixture) record(what string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.notified = append(b.notified, what)
+func (f *fixture) record(what string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.notified = append(f.notified, what)
 }
 
 // serve has the API server serve the kinds with these names alone.
-func (b *fixture) serve(names ...string) {
-	b.served.Lock()
-	defer b.served.Unlock()
+func (f *fixture) serve(names ...string) {
+	f.served.Lock()
+	defer f.served.Unlock()
 	versions := map[string]*metav1.APIResourceList{}
 	for _, name := range names {
 		version := kinds[name].resource.GroupVersion().String()
@@ -99,60 +99,60 @@ func (b *fixture) serve(names ...string) {
 		}
 		versions[version].APIResources = append(versions[version].APIResources, metav1.APIResource{Name: kinds[name].resource.Resource})
 	}
-	b.served.Resources = nil
+	f.served.Resources = nil
 	for _, list := range versions {
-		b.served.Resources = append(b.served.Resources, list)
+		f.served.Resources = append(f.served.Resources, list)
 	}
 }
 
 // discover runs one discovery.
-func (b *fixture) discover() {
-	b.t.Helper()
-	if err := b.watcher.Discover(b.t.Context()); err != nil {
-		b.t.Fatal(err)
+func (f *fixture) discover() {
+	f.t.Helper()
+	if err := f.watcher.Discover(f.t.Context()); err != nil {
+		f.t.Fatal(err)
 	}
 }
 
-func (b *fixture) eventually(what string, condition func() bool) {
-	b.t.Helper()
-	err := utilwait.PollUntilContextTimeout(b.t.Context(), 5*time.Millisecond, testTimeout, true,
+func (f *fixture) eventually(what string, condition func() bool) {
+	f.t.Helper()
+	err := utilwait.PollUntilContextTimeout(f.t.Context(), 5*time.Millisecond, testTimeout, true,
 		func(context.Context) (bool, error) { return condition(), nil })
 	if err != nil {
-		b.t.Fatalf("never: %s", what)
+		f.t.Fatalf("never: %s", what)
 	}
 }
 
 // expectPresence waits until a provider has the given presence.
-func (b *fixture) expectPresence(provider v1alpha1.GitOpsProvider, presence gitops.Presence) {
-	b.t.Helper()
-	b.eventually("the presence is another", func() bool {
-		b.discover()
-		return b.watches.availability(provider).Presence == presence
+func (f *fixture) expectPresence(provider v1alpha1.GitOpsProvider, presence gitops.Presence) {
+	f.t.Helper()
+	f.eventually("the presence is another", func() bool {
+		f.discover()
+		return f.watches.availability(provider).Presence == presence
 	})
 }
 
-// expectNotified waits until exactly these workloads were woken since the last call, in any order.
-func (b *fixture) expectNotified(want ...string) {
-	b.t.Helper()
+// expectNotified waits until exactly these workloads were notified since the last call, in any order.
+func (f *fixture) expectNotified(want ...string) {
+	f.t.Helper()
 	slices.Sort(want)
 	var got []string
-	b.eventually("woken: "+strings.Join(want, " "), func() bool {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		got = slices.Clone(b.notified)
+	f.eventually("woken: "+strings.Join(want, " "), func() bool {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		got = slices.Clone(f.notified)
 		slices.Sort(got)
 		got = slices.Compact(got)
 		return slices.Equal(got, want)
 	})
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.notified = nil
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.notified = nil
 }
 
-func (b *fixture) update(object *unstructured.Unstructured) {
-	b.t.Helper()
-	if err := b.client.Tracker().Update(kinds[object.GetKind()].resource, object.DeepCopy(), object.GetNamespace()); err != nil {
-		b.t.Fatal(err)
+func (f *fixture) update(object *unstructured.Unstructured) {
+	f.t.Helper()
+	if err := f.client.Tracker().Update(kinds[object.GetKind()].resource, object.DeepCopy(), object.GetNamespace()); err != nil {
+		f.t.Fatal(err)
 	}
 }
 

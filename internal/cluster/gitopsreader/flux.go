@@ -68,8 +68,9 @@ func parseFlux(_ Options, object *unstructured.Unstructured) any {
 	o.Stalled = conditions[v1alpha1.ConditionStalled].facts()
 	o.CheckingHealth = checksHealth(o.Generation, conditions)
 	requestedAt := object.GetAnnotations()[requestedAtAnnotation]
-	o.ReconcileRequested = requestedAt != "" && requestedAt != read.Status.LastHandledReconcileAt &&
-		!(o.CheckingHealth && isNoLater(requestedAt, conditions[v1alpha1.ConditionReconciling].LastTransitionTime))
+	unhandled := requestedAt != "" && requestedAt != read.Status.LastHandledReconcileAt
+	reachedHealthChecks := o.CheckingHealth && isNoLater(requestedAt, conditions[v1alpha1.ConditionReconciling].LastTransitionTime)
+	o.ReconcileRequested = unhandled && !reachedHealthChecks
 
 	if len(read.Status.History) > 0 {
 		o.ReleaseName = read.Status.History[0].Name
@@ -118,8 +119,9 @@ func (c fluxCondition) facts() gitops.Condition {
 func checksHealth(generation int64, conditions map[string]fluxCondition) bool {
 	reconciling := conditions[v1alpha1.ConditionReconciling]
 	healthy := conditions["Healthy"]
-	return reconciling.Status == "True" && reconciling.Reason == "Progressing" &&
-		healthy.Status == "Unknown" && healthy.Message == reconciling.Message && healthy.ObservedGeneration == generation
+	progressing := reconciling.Status == "True" && reconciling.Reason == "Progressing"
+	healthUnknown := healthy.Status == "Unknown" && healthy.ObservedGeneration == generation
+	return progressing && healthUnknown && healthy.Message == reconciling.Message
 }
 
 // isNoLater compares the annotation requestedAt with an instant in whole seconds. A value that is not a time counts as later.
@@ -129,14 +131,14 @@ func isNoLater(requestedAt string, instant metav1.Time) bool {
 }
 
 // flux gathers what Flux says about a workload.
-func (s watches) flux(w *gitops.Workload, availability gitops.Availability) gitops.Flux {
+func (ws watches) flux(w *gitops.Workload, availability gitops.Availability) gitops.Flux {
 	facts := gitops.Flux{Availability: availability}
 	if facts.Presence != gitops.Available {
 		return facts
 	}
-	found := append(s.objectsListing(gitops.Kustomization, w), s.objectsListing(gitops.HelmRelease, w)...)
+	found := append(ws.objectsListing(gitops.Kustomization, w), ws.objectsListing(gitops.HelmRelease, w)...)
 	for _, claim := range gitops.FluxOwnersFromLabels(*w) {
-		found = append(found, s[claim.Kind].Get(claim.Namespace, claim.Name))
+		found = append(found, ws[claim.Kind].Get(claim.Namespace, claim.Name))
 	}
 	facts.Objects = distinct[gitops.FluxObject](found)
 	return facts

@@ -24,9 +24,9 @@ status:
 		checking, requested bool
 	}{
 		"both conditions say so":      {"", "", true, false},
-		"it was not asked for":        {"requestedAt:", "forceAt:", true, false},
-		"it is asked for anew":        {"11:59:58.7", "12:05:00", true, true},
-		"it is asked for by a number": {"2026-08-06T11:59:58.7+00:00", "1786017598", true, true},
+		"it was not requested":        {"requestedAt:", "forceAt:", true, false},
+		"it is requested anew":        {"11:59:58.7", "12:05:00", true, true},
+		"it is requested by a number": {"2026-08-06T11:59:58.7+00:00", "1786017598", true, true},
 		"it applies again":            {"message: Running health checks, observedGeneration: 2, lastTransitionTime: \"2026-08-06T12:00:00Z\"}\n  - {type: Healthy", "message: Building manifests}\n  - {type: Healthy", false, true},
 		"the checks were cancelled":   {`"True", reason: Progressing`, `"True", reason: ProgressingWithRetry`, false, true},
 		"its spec has changed":        {"generation: 2", "generation: 3", false, true},
@@ -36,7 +36,7 @@ status:
 			text := strings.Replace(checking, tc.old, tc.with, 1)
 			o, ok := parseFlux(Options{}, read(t, gitops.Kustomization, text)).(*gitops.FluxObject)
 			if !ok || o.CheckingHealth != tc.checking || o.ReconcileRequested != tc.requested {
-				t.Errorf("checks health: %t, want %t; asked for: %t, want %t", o.CheckingHealth, tc.checking, o.ReconcileRequested, tc.requested)
+				t.Errorf("checks health: %t, want %t; requested: %t, want %t", o.CheckingHealth, tc.checking, o.ReconcileRequested, tc.requested)
 			}
 		})
 	}

@@ -27,7 +27,10 @@ func read(t *testing.T, kind, text string) *unstructured.Unstructured {
 }
 
 var compareSelectors = cmp.Comparer(func(a, b labels.Selector) bool {
-	return (a == nil) == (b == nil) && (a == nil || a.String() == b.String())
+	if a == nil || b == nil {
+		return a == nil && b == nil
+	}
+	return a.String() == b.String()
 })
 
 func TestParse(t *testing.T) {

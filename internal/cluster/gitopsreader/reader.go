@@ -1,4 +1,4 @@
-// Package gitopsreader reads the objects of Argo CD and Flux into facts, which package gitops judges. Neither tool has to be
+// Package gitopsreader reads the objects of Argo CD and Flux into facts, which package gitops evaluates. Neither tool has to be
 // installed: the reader discovers their kinds at run time and watches them while the API server serves them.
 package gitopsreader
 
@@ -28,19 +28,19 @@ type Options struct {
 	Namespaces []string
 	// ArgoCDNamespaces are the namespaces of Argo CD's control planes.
 	ArgoCDNamespaces []string
-	// LocalDestinations are names and URLs under which Argo CD knows this cluster, beside its own.
+	// LocalDestinations are names and URLs under which Argo CD knows this cluster, besides the built-in ones.
 	LocalDestinations []string
 }
 
 // DefaultArgoCDNamespace is the namespace of Argo CD's control plane, unless a flag names others.
 const DefaultArgoCDNamespace = "argocd"
 
-// liveTimeout bounds one call of Live.
+// liveTimeout bounds one call of ReadLive.
 const liveTimeout = 10 * time.Second
 
 // Reader reads GitOps objects, from its own caches and live. Its callbacks have to be set before it starts.
 type Reader struct {
-	// RequestedProviders returns the providers that policies name now. The reader discovers only their kinds.
+	// WantedProviders returns the providers that policies name availability. The reader discovers only their kinds.
 	WantedProviders func(context.Context) ([]v1alpha1.GitOpsProvider, error)
 	// OnChange is called when an object appears or its facts change, with the workloads that the object lists or listed.
 	OnChange func(ctx context.Context, listed []workload.Key, added bool)
@@ -76,10 +76,10 @@ func newReader(client dynamic.Interface, kinds discovery.DiscoveryInterface, opt
 	return r
 }
 
-// Start implements manager.Runnable for the leader: it looks for the kinds that policies want until the context ends.
+// Start implements manager.Runnable for the leader: it discovers the kinds that policies want until the context ends.
 func (r *Reader) Start(ctx context.Context) error { return r.watcher.Start(ctx) }
 
-// Facts returns what the caches know about the owners of a workload. Right after the start it waits a while for them.
+// Facts returns what the caches know about the owners of a workload. Right after the start it waits a few seconds for the caches to sync.
 func (r *Reader) Facts(ctx context.Context, w *workload.Workload, providers []v1alpha1.GitOpsProvider) gitops.Facts {
 	r.watches.waitForSync(ctx, providers)
 	w = w.GitOpsWorkload()
@@ -94,9 +94,9 @@ func (r *Reader) Facts(ctx context.Context, w *workload.Workload, providers []v1
 
 // availability of a tool, and where its objects are read.
 func (r *Reader) availability(provider v1alpha1.GitOpsProvider) gitops.Availability {
-	now := r.watches.availability(provider)
-	now.WatchedNamespaces = r.namespaces()
-	return now
+	availability := r.watches.availability(provider)
+	availability.WatchedNamespaces = r.namespaces()
+	return availability
 }
 
 // Presence reports whether a tool is installed and readable.
@@ -105,8 +105,8 @@ func (r *Reader) Presence(ctx context.Context, provider v1alpha1.GitOpsProvider)
 	return r.watches.availability(provider).Presence
 }
 
-// ReadLive reads the owners of a workload from the API server. The caches of different kinds are not in step: KICK may see a
-// changed source before it sees the sync that changed it.
+// ReadLive reads the owners of a workload from the API server. The caches of different kinds are not consistent with each other: KICK may
+// see a changed source before it sees the sync that changed it.
 func (r *Reader) ReadLive(ctx context.Context, facts gitops.Facts) (gitops.Facts, error) {
 	ctx, cancel := context.WithTimeout(ctx, liveTimeout)
 	defer cancel()

@@ -14,41 +14,41 @@ import (
 )
 
 func TestAToolIsReadableOnceItsKindsAreServed(t *testing.T) {
-	b := newFixture(t, Options{}, newApplication("argocd", "shop", "", "web"))
-	b.discover()
-	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Absent)
-	b.expectPresence(v1alpha1.ProviderFlux, gitops.Absent)
+	f := newFixture(t, Options{}, newApplication("argocd", "shop", "", "web"))
+	f.discover()
+	f.expectPresence(v1alpha1.ProviderArgoCD, gitops.Absent)
+	f.expectPresence(v1alpha1.ProviderFlux, gitops.Absent)
 
-	b.serve(applicationKind, gitops.HelmRelease)
-	b.discover()
-	b.expectPresence(v1alpha1.ProviderFlux, gitops.Available) // without kustomize-controller
-	b.expectNotified("shop/Deployment/web")
-	if now := b.watches.availability(v1alpha1.ProviderArgoCD); now.Presence != gitops.Unavailable {
+	f.serve(applicationKind, gitops.HelmRelease)
+	f.discover()
+	f.expectPresence(v1alpha1.ProviderFlux, gitops.Available) // without kustomize-controller
+	f.expectNotified("shop/Deployment/web")
+	if now := f.watches.availability(v1alpha1.ProviderArgoCD); now.Presence != gitops.Unavailable {
 		t.Errorf("Argo CD without projects: %+v", now)
 	}
 
-	b.serve(applicationKind, projectKind, gitops.HelmRelease)
-	b.discover()
-	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
+	f.serve(applicationKind, projectKind, gitops.HelmRelease)
+	f.discover()
+	f.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
 }
 
 func TestUnwantedKindsCostNoRequest(t *testing.T) {
-	b := newFixture(t, Options{})
-	b.serve(applicationKind, projectKind, gitops.Kustomization, gitops.HelmRelease)
-	b.wanted = nil
-	b.discover()
-	if actions := append(b.served.Actions(), b.client.Actions()...); len(actions) > 0 {
+	f := newFixture(t, Options{})
+	f.serve(applicationKind, projectKind, gitops.Kustomization, gitops.HelmRelease)
+	f.wanted = nil
+	f.discover()
+	if actions := append(f.served.Actions(), f.client.Actions()...); len(actions) > 0 {
 		t.Errorf("asked: %v", actions)
 	}
-	b.wanted = []v1alpha1.GitOpsProvider{v1alpha1.ProviderFlux}
-	b.discover()
-	b.expectPresence(v1alpha1.ProviderFlux, gitops.Available)
-	requestedAt := len(b.served.Actions())
-	b.discover()
-	if again := len(b.served.Actions()); again != requestedAt {
-		t.Errorf("asked again for kinds that are watched: %d requests after %d", again, requestedAt)
+	f.wanted = []v1alpha1.GitOpsProvider{v1alpha1.ProviderFlux}
+	f.discover()
+	f.expectPresence(v1alpha1.ProviderFlux, gitops.Available)
+	requests := len(f.served.Actions())
+	f.discover()
+	if again := len(f.served.Actions()); again != requests {
+		t.Errorf("asked again for kinds that are watched: %d requests after %d", again, requests)
 	}
-	for _, action := range b.client.Actions() {
+	for _, action := range f.client.Actions() {
 		if action.GetResource().Group == "argoproj.io" {
 			t.Errorf("asked for %s", action.GetResource())
 		}
@@ -56,14 +56,14 @@ func TestUnwantedKindsCostNoRequest(t *testing.T) {
 }
 
 func TestANamespacedReaderMakesNoClusterWideRequest(t *testing.T) {
-	b := newFixture(t, Options{Namespaces: []string{"shop", "argocd"}, ArgoCDNamespaces: []string{"argocd"}},
+	f := newFixture(t, Options{Namespaces: []string{"shop", "argocd"}, ArgoCDNamespaces: []string{"argocd"}},
 		newApplication("argocd", "shop", "", "web"), newApplication("other", "other", "", "api"))
-	b.serve(applicationKind, projectKind)
-	b.discover()
-	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
-	b.expectNotified("shop/Deployment/web")
+	f.serve(applicationKind, projectKind)
+	f.discover()
+	f.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
+	f.expectNotified("shop/Deployment/web")
 	namespaces := map[string]bool{}
-	for _, action := range b.client.Actions() {
+	for _, action := range f.client.Actions() {
 		namespaces[action.GetNamespace()] = true
 	}
 	if diff := cmp.Diff(map[string]bool{"shop": true, "argocd": true}, namespaces); diff != "" {
@@ -73,56 +73,56 @@ func TestANamespacedReaderMakesNoClusterWideRequest(t *testing.T) {
 
 // The tools usually have their own namespaces. "Does not exist" would send the user looking in the wrong place.
 func TestAnOwnerOutsideTheNamespacesIsNotReportedAsMissing(t *testing.T) {
-	b := newFixture(t, Options{Namespaces: []string{"shop"}}, newApplication("argocd", "shop", "", "web"), newApplication("shop", "own", "", "api"))
-	b.serve(applicationKind, projectKind, gitops.Kustomization)
-	b.discover()
-	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
-	b.expectPresence(v1alpha1.ProviderFlux, gitops.Available)
+	f := newFixture(t, Options{Namespaces: []string{"shop"}}, newApplication("argocd", "shop", "", "web"), newApplication("shop", "own", "", "api"))
+	f.serve(applicationKind, projectKind, gitops.Kustomization)
+	f.discover()
+	f.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
+	f.expectPresence(v1alpha1.ProviderFlux, gitops.Available)
 
 	web := newWorkload(t, "web", map[string]string{gitops.TrackingAnnotation: "shop:apps/Deployment:shop/web"})
 	web.Object().SetLabels(map[string]string{"kustomize.toolkit.fluxcd.io/name": "shop", "kustomize.toolkit.fluxcd.io/namespace": "flux-system"})
 	for _, provider := range []v1alpha1.GitOpsProvider{v1alpha1.ProviderArgoCD, v1alpha1.ProviderFlux} {
-		facts := b.Facts(t.Context(), web, []v1alpha1.GitOpsProvider{provider})
-		if _, hold := facts.Owner(provider); !strings.Contains(hold.Message, "not in any namespace that KICK reads: shop") {
-			t.Errorf("%s: %s", provider, hold.Message)
+		facts := f.Facts(t.Context(), web, []v1alpha1.GitOpsProvider{provider})
+		if _, block := facts.Owner(provider); !strings.Contains(block.Message, "not in any namespace that KICK reads: shop") {
+			t.Errorf("%s: %s", provider, block.Message)
 		}
 	}
-	facts := b.Facts(t.Context(), newWorkload(t, "api", nil), []v1alpha1.GitOpsProvider{v1alpha1.ProviderArgoCD})
-	owner, hold := facts.Owner(v1alpha1.ProviderArgoCD)
-	if hold != nil {
-		t.Fatal(hold.Message)
+	facts := f.Facts(t.Context(), newWorkload(t, "api", nil), []v1alpha1.GitOpsProvider{v1alpha1.ProviderArgoCD})
+	owner, block := facts.Owner(v1alpha1.ProviderArgoCD)
+	if block != nil {
+		t.Fatal(block.Message)
 	}
-	if hold := owner.CheckWindows(time.Now(), false); hold == nil || !strings.Contains(hold.Message, "not in any namespace that KICK reads: shop") {
-		t.Errorf("the project: %+v", hold)
+	if block := owner.CheckWindows(time.Now(), false); block == nil || !strings.Contains(block.Message, "not in any namespace that KICK reads: shop") {
+		t.Errorf("the project: %+v", block)
 	}
 }
 
 func TestAForbiddenKindIsUnavailableUntilPermitted(t *testing.T) {
-	b := newFixture(t, Options{})
-	b.forbidden["appprojects"] = true
-	b.serve(applicationKind, projectKind)
-	b.discover()
-	b.eventually("the missing right is named", func() bool {
-		b.discover()
-		now := b.watches.availability(v1alpha1.ProviderArgoCD)
+	f := newFixture(t, Options{})
+	f.forbidden["appprojects"] = true
+	f.serve(applicationKind, projectKind)
+	f.discover()
+	f.eventually("the missing permission is named", func() bool {
+		f.discover()
+		now := f.watches.availability(v1alpha1.ProviderArgoCD)
 		return now.Presence == gitops.Unavailable && strings.Contains(now.Message, "does not have permission to list or watch appprojects.argoproj.io")
 	})
-	b.mu.Lock()
-	b.forbidden["appprojects"] = false
-	b.mu.Unlock()
-	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
+	f.mu.Lock()
+	f.forbidden["appprojects"] = false
+	f.mu.Unlock()
+	f.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
 }
 
 func TestAnObjectAppearsWithTheFirstListAndNotWithAnUpdate(t *testing.T) {
-	b := newFixture(t, Options{}, newApplication("argocd", "shop", "", "web"))
-	b.serve(applicationKind, projectKind)
-	b.discover()
-	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
-	b.expectNotified("shop/Deployment/web")
-	listed := b.added.Load()
-	b.update(newApplication("argocd", "shop", "", "api"))
-	b.expectNotified("shop/Deployment/api", "shop/Deployment/web")
-	if updated := b.added.Load(); !listed || updated {
+	f := newFixture(t, Options{}, newApplication("argocd", "shop", "", "web"))
+	f.serve(applicationKind, projectKind)
+	f.discover()
+	f.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
+	f.expectNotified("shop/Deployment/web")
+	listed := f.added.Load()
+	f.update(newApplication("argocd", "shop", "", "api"))
+	f.expectNotified("shop/Deployment/api", "shop/Deployment/web")
+	if updated := f.added.Load(); !listed || updated {
 		t.Errorf("appeared with the list: %t, with the update: %t", listed, updated)
 	}
 }
@@ -131,63 +131,63 @@ func TestEventsNotifyTheAffectedWorkloads(t *testing.T) {
 	shop := newApplication("argocd", "shop", "", "web")
 	team := newApplication("team", "team", "p", "api", "db")
 	project := newProject("p")
-	b := newFixture(t, Options{}, shop, team, project, newProject("default"), newProject("global"))
-	b.serve(applicationKind, projectKind, gitops.HelmRelease)
-	b.discover()
-	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
-	b.expectPresence(v1alpha1.ProviderFlux, gitops.Available)
-	b.expectNotified("shop/Deployment/web", "shop/Deployment/api", "shop/Deployment/db")
+	f := newFixture(t, Options{}, shop, team, project, newProject("default"), newProject("global"))
+	f.serve(applicationKind, projectKind, gitops.HelmRelease)
+	f.discover()
+	f.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
+	f.expectPresence(v1alpha1.ProviderFlux, gitops.Available)
+	f.expectNotified("shop/Deployment/web", "shop/Deployment/api", "shop/Deployment/db")
 
 	set := func(o *unstructured.Unstructured, value any, path ...string) {
 		t.Helper()
 		if err := unstructured.SetNestedField(o.Object, value, path...); err != nil {
 			t.Fatal(err)
 		}
-		b.update(o)
+		f.update(o)
 	}
-	set(shop, "now", "status", "reconciledAt") // Such writes wake nobody, which the next expectation shows.
+	set(shop, "now", "status", "reconciledAt") // Such writes notify nobody, which the next expectation shows.
 	set(team, "OutOfSync", "status", "sync", "status")
-	b.expectNotified("shop/Deployment/api", "shop/Deployment/db")
+	f.expectNotified("shop/Deployment/api", "shop/Deployment/db")
 
 	moved := newApplication("argocd", "shop", "", "web2")
-	b.update(moved)
-	b.expectNotified("shop/Deployment/web", "shop/Deployment/web2")
+	f.update(moved)
+	f.expectNotified("shop/Deployment/web", "shop/Deployment/web2")
 
 	set(project, []any{map[string]any{"kind": "deny"}}, "spec", "syncWindows")
-	b.expectNotified("shop/Deployment/api", "shop/Deployment/db")
+	f.expectNotified("shop/Deployment/api", "shop/Deployment/db")
 
 	settings := newSettings("- projectName: global\n")
-	if err := b.client.Tracker().Add(settings); err != nil {
+	if err := f.client.Tracker().Add(settings); err != nil {
 		t.Fatal(err)
 	}
-	b.expectNotified("shop/Deployment/web2", "shop/Deployment/api", "shop/Deployment/db")
+	f.expectNotified("shop/Deployment/web2", "shop/Deployment/api", "shop/Deployment/db")
 	global := newProject("global")
 	set(global, []any{map[string]any{"kind": "deny"}}, "spec", "syncWindows")
-	b.expectNotified("shop/Deployment/web2", "shop/Deployment/api", "shop/Deployment/db")
+	f.expectNotified("shop/Deployment/web2", "shop/Deployment/api", "shop/Deployment/db")
 
-	if err := b.client.Tracker().Delete(kinds[applicationKind].resource, "argocd", "shop"); err != nil {
+	if err := f.client.Tracker().Delete(kinds[applicationKind].resource, "argocd", "shop"); err != nil {
 		t.Fatal(err)
 	}
-	b.expectNotified("shop/Deployment/web2")
+	f.expectNotified("shop/Deployment/web2")
 
 	release := newHelmRelease(nil)
-	if err := b.client.Tracker().Create(kinds[gitops.HelmRelease].resource, release, "flux-system"); err != nil {
+	if err := f.client.Tracker().Create(kinds[gitops.HelmRelease].resource, release, "flux-system"); err != nil {
 		t.Fatal(err)
 	}
-	b.expectNotified("unlisted")
-	b.update(newHelmRelease(map[string]any{"entries": []any{map[string]any{"id": "shop_web_apps_Deployment"}}}))
-	b.expectNotified("shop/Deployment/web", "unlisted")
+	f.expectNotified("unlisted")
+	f.update(newHelmRelease(map[string]any{"entries": []any{map[string]any{"id": "shop_web_apps_Deployment"}}}))
+	f.expectNotified("shop/Deployment/web", "unlisted")
 }
 
 func TestFactsContainOnlyTheObjectsOfTheWorkload(t *testing.T) {
 	named := newApplication("argocd", "named", "")
-	b := newFixture(t, Options{LocalDestinations: []string{"here"}},
+	f := newFixture(t, Options{LocalDestinations: []string{"here"}},
 		newApplication("argocd", "shop", "p", "web"), named, newApplication("team", "named", ""), newApplication("team", "other", "", "api"),
 		newProject("p"), newProject("default"), newProject("global"), newProject("stranger"), newSettings("- projectName: global\n"))
-	b.serve(applicationKind, projectKind)
-	b.discover()
-	b.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
-	facts := b.Facts(t.Context(), newWorkload(t, "web", map[string]string{gitops.TrackingAnnotation: "named:apps/Deployment:shop/web"}),
+	f.serve(applicationKind, projectKind)
+	f.discover()
+	f.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
+	facts := f.Facts(t.Context(), newWorkload(t, "web", map[string]string{gitops.TrackingAnnotation: "named:apps/Deployment:shop/web"}),
 		[]v1alpha1.GitOpsProvider{v1alpha1.ProviderArgoCD})
 	var applications, projects []string
 	for _, a := range facts.ArgoCD.Applications {
@@ -202,7 +202,7 @@ func TestFactsContainOnlyTheObjectsOfTheWorkload(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 
-	facts = b.Facts(t.Context(), newWorkload(t, "x", map[string]string{gitops.TrackingAnnotation: "team_named:apps/Deployment:shop/x"}),
+	facts = f.Facts(t.Context(), newWorkload(t, "x", map[string]string{gitops.TrackingAnnotation: "team_named:apps/Deployment:shop/x"}),
 		[]v1alpha1.GitOpsProvider{v1alpha1.ProviderArgoCD})
 	if len(facts.ArgoCD.Applications) != 1 || facts.ArgoCD.Applications[0].Namespace != "team" {
 		t.Errorf("an Application of another namespace: %+v", facts.ArgoCD.Applications)
@@ -242,10 +242,10 @@ func TestLiveReadsPastTheCache(t *testing.T) {
 			t.Errorf("%v, %+v", err, facts.ArgoCD.Applications)
 		}
 	})
-	t.Run("that a right is gone", func(t *testing.T) {
-		b := newFixture(t, Options{}, newApplication("argocd", "shop", "", "web"))
-		b.forbidden["applications"] = true
-		facts, err := b.ReadLive(t.Context(), cached)
+	t.Run("that a permission is gone", func(t *testing.T) {
+		f := newFixture(t, Options{}, newApplication("argocd", "shop", "", "web"))
+		f.forbidden["applications"] = true
+		facts, err := f.ReadLive(t.Context(), cached)
 		if err != nil || facts.ArgoCD.Presence != gitops.Unavailable {
 			t.Errorf("%v, %+v", err, facts.ArgoCD.Availability)
 		}
@@ -253,10 +253,10 @@ func TestLiveReadsPastTheCache(t *testing.T) {
 }
 
 func TestFactsWaitForTheFirstDiscovery(t *testing.T) {
-	b := newFixture(t, Options{}, newApplication("argocd", "shop", "", "web"))
-	b.serve(applicationKind, projectKind)
-	go func() { _ = b.Start(t.Context()) }()
-	facts := b.Facts(t.Context(), newWorkload(t, "web", nil), b.wanted)
+	f := newFixture(t, Options{}, newApplication("argocd", "shop", "", "web"))
+	f.serve(applicationKind, projectKind)
+	go func() { _ = f.Start(t.Context()) }()
+	facts := f.Facts(t.Context(), newWorkload(t, "web", nil), f.wanted)
 	if facts.ArgoCD.Presence != gitops.Available || len(facts.ArgoCD.Applications) != 1 {
 		t.Errorf("%+v", facts.ArgoCD)
 	}

@@ -52,32 +52,32 @@ func (r *Reader) namespaces() []string {
 	return sets.List(sets.New(r.options.Namespaces...).Insert(r.options.ArgoCDNamespaces...))
 }
 
-// dependencyReadable reports whether a kind is of use: the kind that it depends on is readable.
-func (s watches) dependencyReadable(k *kind) bool {
-	return k.dependsOn == "" || s[k.dependsOn].Availability().State == dynamiccache.Readable
+// dependencyReadable reports whether the kind that k depends on, if any, is readable.
+func (ws watches) dependencyReadable(k *kind) bool {
+	return k.dependsOn == "" || ws[k.dependsOn].Availability().State == dynamiccache.Readable
 }
 
 // waitForSync waits up to syncTimeout until each kind of the providers is listed or known to be absent.
-func (s watches) waitForSync(ctx context.Context, providers []v1alpha1.GitOpsProvider) {
+func (ws watches) waitForSync(ctx context.Context, providers []v1alpha1.GitOpsProvider) {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	for _, k := range kindsOf(providers) {
-		if s.dependencyReadable(k) {
-			s[k.name].WaitForSync(ctx)
+		if ws.dependencyReadable(k) {
+			ws[k.name].WaitForSync(ctx)
 		}
 	}
 }
 
 // availability combines the availability of a tool's kinds. Flux may be installed without one of its controllers.
-func (s watches) availability(provider v1alpha1.GitOpsProvider) gitops.Availability {
+func (ws watches) availability(provider v1alpha1.GitOpsProvider) gitops.Availability {
 	presence := gitops.Absent
 	for _, k := range kindsOf([]v1alpha1.GitOpsProvider{provider}) {
-		switch now := s[k.name].Availability(); {
-		case k.dependsOn == "" && now.State == dynamiccache.Absent, k.dependsOn != "" && presence == gitops.Absent:
-		case now.State == dynamiccache.Readable:
+		switch current := ws[k.name].Availability(); {
+		case k.dependsOn == "" && current.State == dynamiccache.Absent, k.dependsOn != "" && presence == gitops.Absent:
+		case current.State == dynamiccache.Readable:
 			presence = gitops.Available
 		default:
-			return gitops.Availability{Presence: gitops.Unavailable, Message: now.Message}
+			return gitops.Availability{Presence: gitops.Unavailable, Message: current.Message}
 		}
 	}
 	return gitops.Availability{Presence: presence}
@@ -115,8 +115,8 @@ func ofApplications(value func(*gitops.Application) string) func(any) []string {
 }
 
 // objectsListing returns the cached objects of a kind that list a workload.
-func (s watches) objectsListing(kind string, w *gitops.Workload) []any {
-	return s[kind].ByIndex(workloadIndex, workload.Key(w.ID()).String())
+func (ws watches) objectsListing(kind string, w *gitops.Workload) []any {
+	return ws[kind].ByIndex(workloadIndex, workload.Key(w.ID()).String())
 }
 
 // inventoryOf returns the workloads that an object lists as its own.

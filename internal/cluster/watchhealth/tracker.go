@@ -27,7 +27,7 @@ const (
 // kickAPIPath is the API path of KICK's own kinds, without which it cannot work.
 var kickAPIPath = "/apis/" + v1alpha1.GroupVersion.Group + "/"
 
-// Tracker follows every watch that passes through its transport. It is safe for concurrent use.
+// Tracker tracks every watch that passes through its transport. It is safe for concurrent use.
 type Tracker struct {
 	clock clock.PassiveClock
 
@@ -43,19 +43,19 @@ type state struct {
 	lastError     string
 }
 
-// New returns a follower that has seen no watch yet.
+// New returns a Tracker that has seen no watch yet.
 func New(clock clock.PassiveClock) *Tracker {
 	return &Tracker{clock: clock, byPath: map[string]*state{}}
 }
 
 // Check returns an error that names each watch that is missing, and why as far as is known. It fits healthz.Checker.
-func (w *Tracker) Check(*http.Request) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	now := w.clock.Now()
+func (t *Tracker) Check(*http.Request) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := t.clock.Now()
 	var missing []string
-	for _, path := range slices.Sorted(maps.Keys(w.byPath)) {
-		s := w.byPath[path]
+	for _, path := range slices.Sorted(maps.Keys(t.byPath)) {
+		s := t.byPath[path]
 		missingFor := now.Sub(s.missingSince)
 		if s.open > 0 || missingFor < gracePeriod || now.Sub(s.lastAttemptAt) >= stoppedAfter {
 			continue
@@ -69,13 +69,13 @@ func (w *Tracker) Check(*http.Request) error {
 }
 
 // Wrap returns a transport that reports the watches passing through. It fits rest.Config.Wrap.
-func (w *Tracker) Wrap(next http.RoundTripper) http.RoundTripper {
-	return &trackingTransport{tracker: w, next: next}
+func (t *Tracker) Wrap(next http.RoundTripper) http.RoundTripper {
+	return &trackingTransport{tracker: t, next: next}
 }
 
 type optionalKey struct{}
 
-// WithOptional marks the watches of a context as ones that KICK can work without. Check does not miss them if they are forbidden.
+// WithOptional marks the watches of a context as ones that KICK can work without. Check ignores such watches if they are forbidden.
 func WithOptional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
@@ -86,34 +86,34 @@ type trackingTransport struct {
 }
 
 // RoundTrip implements http.RoundTripper.
-func (f *trackingTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+func (t *trackingTransport) RoundTrip(request *http.Request) (*http.Response, error) {
 	path := request.URL.Path
 	fillsNoCache := strings.HasSuffix(path, "/pods")
 	if request.Method != http.MethodGet || request.URL.Query().Get("watch") == "" || fillsNoCache {
-		return f.next.RoundTrip(request)
+		return t.next.RoundTrip(request)
 	}
-	f.tracker.update(path, (*state).recordAttempt)
-	response, err := f.next.RoundTrip(request)
-	f.tracker.update(path, func(s *state, _ time.Time) { s.recordResponse(request, response, err) })
+	t.tracker.update(path, (*state).recordAttempt)
+	response, err := t.next.RoundTrip(request)
+	t.tracker.update(path, func(s *state, _ time.Time) { s.recordResponse(request, response, err) })
 	if err == nil && response.StatusCode == http.StatusOK {
 		response.Body = &body{ReadCloser: response.Body, onEnd: sync.OnceFunc(func() {
-			f.tracker.update(path, func(s *state, now time.Time) { s.recordClose(request, now) })
+			t.tracker.update(path, func(s *state, now time.Time) { s.recordClose(request, now) })
 		})}
 	}
 	return response, err
 }
 
 // WrappedRoundTripper implements the interface by which client-go finds the transport below a wrapper.
-func (f *trackingTransport) WrappedRoundTripper() http.RoundTripper { return f.next }
+func (t *trackingTransport) WrappedRoundTripper() http.RoundTripper { return t.next }
 
 // update changes the state of a path under the lock.
-func (w *Tracker) update(path string, change func(s *state, now time.Time)) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.byPath[path] == nil {
-		w.byPath[path] = &state{}
+func (t *Tracker) update(path string, change func(s *state, now time.Time)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.byPath[path] == nil {
+		t.byPath[path] = &state{}
 	}
-	change(w.byPath[path], w.clock.Now())
+	change(t.byPath[path], t.clock.Now())
 }
 
 func (s *state) recordAttempt(now time.Time) {
@@ -128,7 +128,7 @@ func (s *state) recordResponse(request *http.Request, response *http.Response, e
 	case err != nil:
 		s.lastError = err.Error()
 	case response.StatusCode == http.StatusNotFound && !strings.HasPrefix(request.URL.Path, kickAPIPath):
-		s.ignore() // A kind that is not served any more cannot be missed.
+		s.ignore() // A kind that is no longer served needs no watch.
 	case response.StatusCode == http.StatusForbidden && request.Context().Value(optionalKey{}) != nil:
 		s.ignore()
 	case response.StatusCode != http.StatusOK:
@@ -140,7 +140,8 @@ func (s *state) recordResponse(request *http.Request, response *http.Response, e
 }
 
 func (s *state) recordClose(request *http.Request, now time.Time) {
-	if s.open--; s.open == 0 {
+	s.open--
+	if s.open == 0 {
 		s.missingSince = now
 		s.lastAttemptAt = now
 	}

@@ -30,30 +30,30 @@ const secretsPath = "/api/v1/secrets"
 
 func TestAMissingWatchIsNamedOnceItIsMissingForAWhile(t *testing.T) {
 	type step struct {
-		url   string
-		code  int
-		ends  bool // the stream breaks off
-		stops bool // KICK ends the watch
-		spare bool // KICK can work without the watch
-		after time.Duration
+		url      string
+		code     int
+		ends     bool // the stream breaks off
+		stops    bool // KICK ends the watch
+		optional bool // KICK can work without the watch
+		after    time.Duration
 	}
 	watch := secretsPath + "?watch=true"
 	for name, tc := range map[string]struct {
 		steps []step
 		want  string // in the error; empty for none
 	}{
-		"a watch that is open":                   {[]step{{url: watch, code: 200, after: time.Hour}}, ""},
-		"a watch that has just ended":            {[]step{{url: watch, code: 200, ends: true, after: time.Second}}, ""},
-		"a watch that ended long ago":            {[]step{{url: watch, code: 200, ends: true, after: 20 * time.Second}}, "no watch of " + secretsPath + " for 20s (it ended)"},
-		"a watch that is back":                   {[]step{{url: watch, code: 200, ends: true, after: 20 * time.Second}, {url: watch, code: 200}}, ""},
-		"one of two watches of a path ended":     {[]step{{url: watch, code: 200}, {url: watch, code: 200, ends: true, after: time.Minute}}, ""},
-		"a watch that is forbidden":              {[]step{{url: watch, code: 403, after: 20 * time.Second}}, "Forbidden"},
-		"a dispensable watch that is forbidden":  {[]step{{url: watch, code: 403, spare: true, after: time.Minute}}, ""},
-		"no API server":                          {[]step{{url: watch, after: 20 * time.Second}}, "connection refused"},
-		"tries that go on":                       {[]step{{url: watch, after: 4 * time.Minute}, {url: watch, after: 4 * time.Minute}}, "for 8m0s"},
-		"a watch that is not tried for any more": {[]step{{url: watch, after: 10 * time.Minute}}, ""},
-		"a watch that KICK has ended":            {[]step{{url: watch, code: 200, ends: true, stops: true, after: time.Minute}}, ""},
-		"a kind that is not served any more":     {[]step{{url: "/apis/argoproj.io/v1alpha1/applications?watch=true", code: 404, after: time.Minute}}, ""},
+		"a watch that is open":                {[]step{{url: watch, code: 200, after: time.Hour}}, ""},
+		"a watch that has just ended":         {[]step{{url: watch, code: 200, ends: true, after: time.Second}}, ""},
+		"a watch that ended long ago":         {[]step{{url: watch, code: 200, ends: true, after: 20 * time.Second}}, "no watch of " + secretsPath + " for 20s (it ended)"},
+		"a watch that is back":                {[]step{{url: watch, code: 200, ends: true, after: 20 * time.Second}, {url: watch, code: 200}}, ""},
+		"one of two watches of a path ended":  {[]step{{url: watch, code: 200}, {url: watch, code: 200, ends: true, after: time.Minute}}, ""},
+		"a watch that is forbidden":           {[]step{{url: watch, code: 403, after: 20 * time.Second}}, "Forbidden"},
+		"an optional watch that is forbidden": {[]step{{url: watch, code: 403, optional: true, after: time.Minute}}, ""},
+		"no API server":                       {[]step{{url: watch, after: 20 * time.Second}}, "connection refused"},
+		"retries that continue":               {[]step{{url: watch, after: 4 * time.Minute}, {url: watch, after: 4 * time.Minute}}, "for 8m0s"},
+		"a watch that is no longer retried":   {[]step{{url: watch, after: 10 * time.Minute}}, ""},
+		"a watch that KICK has ended":         {[]step{{url: watch, code: 200, ends: true, stops: true, after: time.Minute}}, ""},
+		"a kind that is not served any more":  {[]step{{url: "/apis/argoproj.io/v1alpha1/applications?watch=true", code: 404, after: time.Minute}}, ""},
 		"a kind of KICK's own that is not served": {
 			[]step{{url: "/apis/kick.dev/v1alpha1/kickpolicies?watch=true", code: 404, after: time.Minute}}, "Not Found",
 		},
@@ -68,7 +68,7 @@ func TestAMissingWatchIsNamedOnceItIsMissingForAWhile(t *testing.T) {
 				*server = append(*server, s.code)
 				ctx, stop := context.WithCancel(t.Context())
 				t.Cleanup(stop)
-				if s.spare {
+				if s.optional {
 					ctx = watchhealth.WithOptional(ctx)
 				}
 				request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://server"+s.url, http.NoBody)
@@ -88,7 +88,9 @@ func TestAMissingWatchIsNamedOnceItIsMissingForAWhile(t *testing.T) {
 				clock.SetTime(clock.Now().Add(s.after))
 			}
 			err := watches.Check(nil)
-			if tc.want == "" && err != nil || tc.want != "" && (err == nil || !strings.Contains(err.Error(), tc.want)) {
+			unexpected := (err != nil) != (tc.want != "")
+			wrongMessage := err != nil && !strings.Contains(err.Error(), tc.want)
+			if unexpected || wrongMessage {
 				t.Errorf("error %v, want %q", err, tc.want)
 			}
 		})
