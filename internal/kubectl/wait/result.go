@@ -15,23 +15,24 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// checkResult says whether the wait is over, and if so whether with exceptions. It holds the line to print.
+// checkResult says whether the wait is done, and whether some Pods could not be verified. It holds the line to print.
 type checkResult struct {
 	done, unverified bool
 	// assumed are the sources whose change the Pods are assumed to have.
 	assumed []sourceref.Source
-	// excluded are the sources of the workload that do not count. unfollowed are those that only Pods name.
+	// excluded are the sources of the workload that KICK does not follow. notInTemplate are the sources that only Pods name.
 	excluded, notInTemplate []sourceref.Source
-	// warnings name the annotations that have no effect. typos are those among them that were meant to declare a source.
+	// warnings name the annotations that have no effect. typos are the warnings about annotations that were meant to declare a source.
 	warnings, typos []string
-	// mountsCSI is true if KICK follows a volume of the Secrets Store CSI driver. proof says how --changed-since is met.
+	// mountsCSI is true if KICK follows a volume of the Secrets Store CSI driver. sinceMessage says how --changed-since is met.
 	mountsCSI          bool
 	sinceMessage, line string
 }
 
 func deliveredResult(input explain.Input, reviewed review.Review, readStates []facts.SourceReadState) checkResult {
 	result := checkResult{
-		done: true, unverified: reviewed.Unverified.Any(), assumed: reviewed.Assumed, excluded: input.ExcludedSources(), notInTemplate: reviewed.PodOnlySources,
+		done: true, unverified: reviewed.Unverified.Any(), assumed: reviewed.Assumed,
+		excluded: input.ExcludedSources(), notInTemplate: reviewed.PodOnlySources,
 		warnings: input.Warnings, mountsCSI: len(input.Facts.Mounts) > 0, line: reviewed.Message(),
 	}
 	for _, readState := range readStates {
@@ -48,7 +49,8 @@ func deliveredResult(input explain.Input, reviewed review.Review, readStates []f
 	return result
 }
 
-// printSummary ends a wait that began at some time. It says nothing of a source that KICK has not checked.
+// printSummary prints the result of a finished wait. With strict, Pods that cannot be verified are an error. It makes no statement about a
+// source that KICK has not checked.
 func (r checkResult) printSummary(s *session.Session, name string, startedAt time.Time, strict bool) error {
 	caveat := r.unverifiedMessage()
 	if strict && caveat != "" {
@@ -60,7 +62,7 @@ func (r checkResult) printSummary(s *session.Session, name string, startedAt tim
 	if len(r.assumed) > 0 {
 		s.PrintLine("%s: %s", name, r.trustedAdoptionMessage())
 		if !r.unverified {
-			r.line = "nothing is left to wait for" // The request's sentence is about its own changes, and would read as a proof.
+			r.line = "nothing is left to wait for" // The request's message covers only its own changes, and would read as a proof.
 		}
 	}
 	claim := "the Pods have every change made before " + text.UTC(startedAt)
@@ -69,7 +71,8 @@ func (r checkResult) printSummary(s *session.Session, name string, startedAt tim
 	}
 	switch {
 	case len(r.notInTemplate) > 0:
-		s.PrintLine("%s: KICK does not follow these sources, because they are not in the Pod template: %s", name, formatSources(r.notInTemplate))
+		s.PrintLine("%s: KICK does not follow these sources, because they are not in the Pod template: %s",
+			name, formatSources(r.notInTemplate))
 	case caveat != "":
 	case len(r.excluded) > 0:
 		s.PrintLine("%s: %s, except in the sources that KICK does not follow: %s", name, claim, formatSources(r.excluded))

@@ -30,7 +30,7 @@ func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 	const claim = "the Pods have every change made before 2026-08-06T12:00:00Z"
 	for name, tc := range map[string]struct {
 		changes       freshness.Changes
-		standing      explain.SourceStatus
+		status        explain.SourceStatus
 		typos         []string
 		says          string
 		claims, fails bool
@@ -39,7 +39,7 @@ func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 		"a trusted write after the Pod": {
 			changes: freshness.Changes{db.Source: noon.Add(-time.Minute)}, says: "assumes without checking that the Pods have the last write of Secret/db", fails: true,
 		},
-		"a source that is left out": {standing: explain.NotCovered, says: "except in the sources that KICK does not follow: Secret/db", claims: true},
+		"a source that is left out": {status: explain.NotCovered, says: "except in the sources that KICK does not follow: Secret/db", claims: true},
 		"a typo":                    {typos: []string{`"licence" has no kind`}, says: `warning: "licence" has no kind`, fails: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -48,7 +48,7 @@ func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 				requiredChanges: &assess.Observed{Changes: tc.changes, FirstReadChanges: tc.changes},
 			}
 			pod := freshness.Pod{Name: "web-1-a", ScheduledAt: noon.Add(-time.Hour), SourceRefs: []sourceref.Reference{db}}
-			seen, err := w.evaluate(explain.Input{
+			result, err := w.evaluate(explain.Input{
 				Request: &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
 					Phase: v1alpha1.PhaseNoLongerRequired, AdoptedAt: &metav1.MicroTime{Time: noon},
 				}},
@@ -56,20 +56,20 @@ func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 					Policy: policy.Effective{Policies: []policy.Policy{trusting}}, References: []sourceref.Reference{db},
 					Rollout: rollout.State{Complete: true}, Snapshot: freshness.Snapshot{Pods: []freshness.Pod{pod}},
 				},
-				SourceStates: map[sourceref.Source]explain.SourceState{db.Source: {Status: tc.standing}}, Warnings: tc.typos,
+				SourceStates: map[sourceref.Source]explain.SourceState{db.Source: {Status: tc.status}}, Warnings: tc.typos,
 			})
-			if err != nil || !seen.done {
-				t.Fatalf("the wait is not over: %+v, %v", seen, err)
+			if err != nil || !result.done {
+				t.Fatalf("the wait is not done: %+v, %v", result, err)
 			}
-			seen.typos = tc.typos
+			result.typos = tc.typos
 			var out bytes.Buffer
 			s := plugintest.NewSession(nil, noon, &out, &out)
 			key := "deployment/web"
-			err = seen.printSummary(s, key, noon, false)
+			err = result.printSummary(s, key, noon, false)
 			if message := out.String(); err != nil || !strings.Contains(message, tc.says) || strings.Contains(message, claim) != tc.claims {
 				t.Errorf("it says\n%s%v", message, err)
 			}
-			if err := seen.printSummary(s, key, noon, true); (err != nil) != tc.fails {
+			if err := result.printSummary(s, key, noon, true); (err != nil) != tc.fails {
 				t.Errorf("with --strict: %v", err)
 			}
 		})
@@ -80,9 +80,9 @@ func TestWaitCannotVerifyPodThatReadsOtherKeysThanItsTemplate(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	db := sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
 	for name, tc := range map[string]struct {
-		key     string
-		reading facts.SourceReadState
-		doubts  bool
+		key        string
+		readState  facts.SourceReadState
+		unverified bool
 	}{
 		"another key":                     {"a", facts.SourceReadState{Source: db, LastChange: noon.Add(time.Hour)}, true},
 		"the template's key":              {"b", facts.SourceReadState{Source: db, LastChange: noon.Add(time.Hour)}, false},
@@ -92,14 +92,14 @@ func TestWaitCannotVerifyPodThatReadsOtherKeysThanItsTemplate(t *testing.T) {
 		pod := freshness.Pod{ScheduledAt: noon, SourceRefs: []sourceref.Reference{{Source: db, Keys: []string{tc.key}}}}
 		w := &waiter{
 			cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon))},
-			requiredChanges: &assess.Observed{}, readStates: []facts.SourceReadState{tc.reading},
+			requiredChanges: &assess.Observed{}, readStates: []facts.SourceReadState{tc.readState},
 		}
-		seen, err := w.evaluate(explain.Input{Facts: assess.Facts{
+		result, err := w.evaluate(explain.Input{Facts: assess.Facts{
 			Policy: policy.Effective{Policies: []policy.Policy{{}}}, References: []sourceref.Reference{{Source: db, Keys: []string{"b"}}},
 			Snapshot: freshness.Snapshot{Pods: []freshness.Pod{pod}},
 		}})
-		if err != nil || !seen.done || strings.Contains(seen.unverifiedMessage(), "wait secret/db") != tc.doubts {
-			t.Errorf("%s: %+v, %v", name, seen, err)
+		if err != nil || !result.done || strings.Contains(result.unverifiedMessage(), "wait secret/db") != tc.unverified {
+			t.Errorf("%s: %+v, %v", name, result, err)
 		}
 	}
 }

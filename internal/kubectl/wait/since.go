@@ -14,12 +14,12 @@ import (
 type sinceResult struct {
 	// changed is true if the workload shows a change since the time.
 	changed bool
-	// pending says what has yet to happen, empty for nothing. proofs then say what has happened.
+	// pending says what has yet to happen, empty for nothing. messages say what has happened.
 	pending  string
 	messages []string
 }
 
-// checkSince puts the check for --changed-since into words.
+// checkSince checks the condition of --changed-since, and formats the result.
 func (w *waiter) checkSince(gathered *assess.Facts) (result sinceResult) {
 	if w.since.IsZero() {
 		return result
@@ -46,7 +46,7 @@ func (w *waiter) checkSince(gathered *assess.Facts) (result sinceResult) {
 }
 
 func (w *waiter) olderMountMessage(class sourceref.Source, referenced assess.ReferencedDeployment) string {
-	hint := fmt.Sprintf("kubectl kick restart %s -n %s", w.key.ID().String(), w.key.Namespace)
+	hint := fmt.Sprintf("kubectl kick restart %s -n %s", w.key.ID(), w.key.Namespace)
 	if len(referenced.Pods) > 0 {
 		hint += ", and delete the Pods of deployment/" + referenced.Name
 	}

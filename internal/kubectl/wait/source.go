@@ -16,14 +16,15 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
-// sourceWait waits until the old values are gone from a source, from its copies and from every Pod.
+// sourceWait waits until the old values are gone from a source, from its copies in other namespaces, and from every Pod.
 type sourceWait struct {
 	*session.Session
 	query  scan.Query
 	strict bool
 	// rotated holds, by namespace, each copy as it was last seen with the new values.
 	rotated map[string]scan.Rotation
-	// versions are those of the copies at query.WrittenBy. onlyUnread is true while the wait is only for KICK to read them.
+	// versions are the resource versions of the copies at query.WrittenBy. onlyUnread is true while the wait is only for KICK to read those
+	// versions.
 	versions   map[string]string
 	onlyUnread bool
 	// lastLines are the lines of the last scan, nil before the first.
@@ -40,7 +41,7 @@ func ForSource(ctx context.Context, s *session.Session, query scan.Query, option
 }
 
 func (w *sourceWait) run(ctx context.Context) error {
-	// The first scan is not repeated, so that a wrong address fails at once.
+	// The first scan is not retried, so that a wrong address fails at once.
 	for report, err := w.scan(ctx); ctx.Err() == nil; report, err = session.RetryWhileUnavailable(ctx, w.Console, w.scan) {
 		if err != nil {
 			return err
@@ -50,7 +51,7 @@ func (w *sourceWait) run(ctx context.Context) error {
 		case missing == nil:
 		case w.lastLines == nil:
 			return missing
-		case progress.pods > 0, !w.query.Rotation.Since.IsZero(): // It may be on its way back, as with kubectl replace --force.
+		case progress.pods > 0, !w.query.Rotation.Since.IsZero(): // The source may be recreated, as by kubectl replace --force.
 			progress.pending = append(progress.pending, missing.Error())
 		}
 		if failures := slices.Concat(progress.failures, w.unverifiedWrites(report)); len(failures) > 0 {
@@ -63,7 +64,7 @@ func (w *sourceWait) run(ctx context.Context) error {
 			return progress.printSummary(w.Console, report, w.query, w.strict)
 		}
 		w.printNewLines(progress.lines(w.query))
-		session.Sleep(ctx, max(session.PollInterval, 3*w.scanDuration)) // A large cluster gets time to rest.
+		session.Sleep(ctx, max(session.PollInterval, 3*w.scanDuration)) // A slow scan is repeated less often.
 	}
 	return listError(session.StopReason(ctx)+" waiting for "+w.query.Source.AnnotationEntry(), w.lastLines)
 }
@@ -73,7 +74,8 @@ func (w *sourceWait) scan(ctx context.Context) (*scan.Report, error) {
 	report, err := scan.Run(ctx, w.Cluster, w.query)
 	w.scanDuration = time.Since(startedAt)
 	if err == nil && len(report.ForbiddenReads) > 0 {
-		err = listError("cannot check which Pods have an old value of "+w.query.Source.AnnotationEntry()+" in "+report.In.String(), report.ForbiddenReads)
+		err = listError("cannot check which Pods have an old value of "+w.query.Source.AnnotationEntry()+" in "+report.In.String(),
+			report.ForbiddenReads)
 	}
 	return report, err
 }
@@ -88,9 +90,9 @@ func (w *sourceWait) printNewLines(lines []string) {
 	w.lastLines = lines
 }
 
-// includeLastWrites makes the writes up to now count, once nothing else is pending. The last of them may be a rollback that KICK has not
-// read yet. Later writes do not count, or the wait for a source that is written all the time would never end. It reports whether the
-// scan has to be repeated.
+// includeLastWrites extends the wait to the writes up to now, once nothing else is pending. The last of these writes may be a revert that
+// KICK has not read yet. Later writes do not count, or the wait for a source that is written all the time would never end. It reports
+// whether the scan has to be repeated.
 func (w *sourceWait) includeLastWrites(report *scan.Report, nothingPending bool) (repeat bool) {
 	versions := map[string]string{}
 	for _, source := range report.Sources {
@@ -108,7 +110,7 @@ func (w *sourceWait) includeLastWrites(report *scan.Report, nothingPending bool)
 	return repeat
 }
 
-// unverifiedWrites names the copies that were written again after the rotation, while nothing could compare their contents.
+// unverifiedWrites names the copies that were written again after the rotation, while KICK could not compare their contents.
 func (w *sourceWait) unverifiedWrites(report *scan.Report) (failures []string) {
 	if !failsOnRevert(w.query) {
 		return nil
@@ -132,7 +134,7 @@ func (w *sourceWait) unverifiedWrites(report *scan.Report) (failures []string) {
 	return failures
 }
 
-// failsOnRevert reports whether earlier content fails the wait. A setting in a ConfigMap is often switched on and off.
+// failsOnRevert reports whether a revert to earlier content fails the wait. A setting in a ConfigMap is often switched on and off.
 func failsOnRevert(query scan.Query) bool {
 	return query.Source.Kind == v1alpha1.Secret || !query.Rotation.Since.IsZero()
 }

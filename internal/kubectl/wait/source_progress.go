@@ -13,21 +13,22 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// sourceProgress sorts the results of one scan for a source.
+// sourceProgress classifies the results of one scan for a source.
 type sourceProgress struct {
-	// pods counts the Pods that use the source, and affected those that may have an old value.
+	// pods counts the Pods that use the source, and affected the Pods that may have an old value.
 	pods, affected int
 	// failures end the wait at once.
 	failures []string
-	// pending says what the wait is for, with what needs a person first. unread is the part of the wait that is only for KICK's read.
+	// pending says what the wait is for, starting with what needs an action by the user. unread names the copies whose last write KICK has
+	// not read yet.
 	pending, unread []string
 	// overrideHints name the commands that bypass a freeze.
 	overrideHints []string
-	// withoutTimestamp names the copies that no wait can verify.
+	// withoutTimestamp names the copies that have no timestamp, so that no wait can verify them.
 	withoutTimestamp []string
 	// unverified says what is treated as up to date without a proof.
 	unverified []string
-	// notCompared names the namespaces in which the old value may have returned before the wait began.
+	// notCompared names the namespaces in which the source may have been reverted before the wait began.
 	notCompared []string
 }
 
@@ -73,7 +74,7 @@ func progressOf(report *scan.Report, query scan.Query, strict bool) (p sourcePro
 	return p
 }
 
-// count adds the Pods of a consumer. While a copy still has the old value, so has every Pod that has read it.
+// count adds the Pods of a consumer. While a copy still has the old value, every Pod that has read the copy has the old value too.
 func (p *sourceProgress) count(consumer *scan.Consumer, notReplaced bool) {
 	for _, pod := range consumer.Pods {
 		p.pods++
@@ -85,7 +86,7 @@ func (p *sourceProgress) count(consumer *scan.Consumer, notReplaced bool) {
 	}
 }
 
-// addRotation sorts what is known of the contents of one copy.
+// addRotation classifies what is known about the contents of one copy.
 func (p *sourceProgress) addRotation(source *scan.Source, query scan.Query) {
 	rotation := source.Rotation
 	since := query.Rotation.Since
@@ -109,8 +110,8 @@ func (p *sourceProgress) addRotation(source *scan.Source, query scan.Query) {
 		p.failures = append(p.failures, fmt.Sprintf("%s went back to an earlier value at %s: do not revoke that value, because it is in "+
 			"use again. %s", subject, text.UTC(rotation.At), revertHint(query)))
 	case rotation.State == sourcerecord.RevertedEarlier:
-		p.unverified = append(p.unverified, fmt.Sprintf("%s went back to an earlier value at %s: do not revoke that value; if you are rotating "+
-			"other keys, name them with --key, or set --changed-since", subject, text.UTC(rotation.At)))
+		p.unverified = append(p.unverified, fmt.Sprintf("%s went back to an earlier value at %s: do not revoke that value; "+
+			"if you are rotating other keys, name them with --key, or set --changed-since", subject, text.UTC(rotation.At)))
 	case rotation.State == sourcerecord.HistoryIncomplete:
 		line := "KICK's record of " + subject + " lacks some of its values, so a rollback cannot be ruled out: check the value"
 		if len(rotation.Keys) > 0 && len(query.Rotation.Keys) == 0 {
@@ -143,8 +144,8 @@ func unchangedLines(report *scan.Report, query scan.Query, namespaces []string) 
 	if len(query.In.Names) > 0 || len(report.Sources) == 1 {
 		return []string{line}
 	}
-	return []string{line, "if " + query.Source.AnnotationEntry() + " is unrelated in some of these namespaces, choose the right ones with " +
-		"--namespaces a,b or --namespace-selector LABELS"}
+	return []string{line, "if " + query.Source.AnnotationEntry() + " is unrelated in some of these namespaces, " +
+		"choose the right ones with --namespaces a,b or --namespace-selector LABELS"}
 }
 
 func (p *sourceProgress) done() bool {
@@ -153,11 +154,12 @@ func (p *sourceProgress) done() bool {
 
 // lines says what the wait is for.
 func (p *sourceProgress) lines(query scan.Query) []string {
-	counts := fmt.Sprintf("%s: %d of %s may have an old value", query.Source.AnnotationEntry(), p.affected, textutil.Plural(p.pods, "Pod", "Pods"))
+	counts := fmt.Sprintf("%s: %d of %s may have an old value",
+		query.Source.AnnotationEntry(), p.affected, textutil.Plural(p.pods, "Pod", "Pods"))
 	return slices.Concat([]string{counts}, scan.TruncateList(slices.Concat(p.pending, p.unread)), p.overrideHints)
 }
 
-// printSummary ends the wait, and says what the result rests on.
+// printSummary prints the result of a finished wait, and the evidence for it.
 func (p *sourceProgress) printSummary(out session.Console, report *scan.Report, query scan.Query, strict bool) error {
 	name := query.Source.AnnotationEntry()
 	switch {
@@ -179,7 +181,8 @@ func (p *sourceProgress) printSummary(out session.Console, report *scan.Report, 
 	if query.Rotation.Since.IsZero() {
 		notes = append(notes, "If the value is synced from elsewhere, add --changed-since: until the sync, the Pods look up to date.")
 	}
-	if slices.Sort(p.notCompared); len(p.notCompared) > 0 {
+	slices.Sort(p.notCompared)
+	if len(p.notCompared) > 0 {
 		notes = append(notes, fmt.Sprintf("KICK has not compared the contents of %s in %s, so an earlier rollback cannot be ruled out: "+
 			"check that it has the new value before you revoke the old one.", name, connection.Namespaces{Names: p.notCompared}))
 	}

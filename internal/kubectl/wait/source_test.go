@@ -20,10 +20,10 @@ func TestWhatEndsAWaitForASource(t *testing.T) {
 	const waits, fails, qualified, succeeds = "waits", "fails", "some Pods could not be verified", "has an old value"
 	written := time.Date(2026, 11, 30, 4, 0, 0, 0, time.UTC)
 	for name, tc := range map[string]struct {
-		state       scan.State
-		written     time.Time
-		warnings    []string
-		lax, strict string
+		state           scan.State
+		written         time.Time
+		warnings        []string
+		lenient, strict string
 	}{
 		"up to date":           {scan.UpToDate, written, nil, succeeds, succeeds},
 		"old":                  {scan.Old, written, nil, waits, waits},
@@ -33,11 +33,11 @@ func TestWhatEndsAWaitForASource(t *testing.T) {
 		"assumed":              {scan.Assumed, written, nil, qualified, fails},
 		"a typo":               {scan.UpToDate, written, []string{"a typo"}, qualified, fails},
 	} {
-		finding := scan.Result{State: tc.state}
+		result := scan.Result{State: tc.state}
 		report := &scan.Report{Namespace: "shop", Warnings: tc.warnings, Sources: []scan.Source{{
-			Kind: v1alpha1.Secret, Name: "db", WrittenAt: tc.written, Consumers: []scan.Consumer{{Result: finding, Pods: []scan.Pod{{Result: finding}}}},
+			Kind: v1alpha1.Secret, Name: "db", WrittenAt: tc.written, Consumers: []scan.Consumer{{Result: result, Pods: []scan.Pod{{Result: result}}}},
 		}}}
-		for strict, want := range map[bool]string{false: tc.lax, true: tc.strict} {
+		for strict, want := range map[bool]string{false: tc.lenient, true: tc.strict} {
 			streams, _, out, _ := genericiooptions.NewTestIOStreams()
 			progress := progressOf(report, scan.Query{}, strict)
 			got := waits
@@ -87,7 +87,7 @@ func TestAFurtherWriteFailsAWaitUnlessKickComparesTheContents(t *testing.T) {
 	}
 }
 
-// The write that makes the Pods look up to date may be a rollback that KICK has yet to read.
+// The write that makes the Pods look up to date may be a revert that KICK has yet to read.
 func TestAWriteDuringTheWaitForPodsCountsAndALaterOneDoesNot(t *testing.T) {
 	now := time.Date(2026, 11, 30, 4, 0, 0, 0, time.UTC)
 	w := &sourceWait{Session: plugintest.NewSession(nil, now, io.Discard, io.Discard)}

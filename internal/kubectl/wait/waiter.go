@@ -33,25 +33,26 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/selection"
 )
 
-// waiter waits for the changes that were made before it was created.
+// waiter waits until one workload has the changes that were made before the command started.
 type waiter struct {
 	cluster   *connection.Cluster
 	inspector *inspect.Inspector
 	key       workload.Key
 	uid       types.UID
-	// startedAt is the moment of the call. since is the time of --changed-since, zero without that flag.
+	// startedAt is when the command started. since is the time of --changed-since, zero without that flag.
 	startedAt, since time.Time
 	// lastLine is the state that was last printed.
 	lastLine string
-	// writtenVersions holds the versions of the sources at the first answer, which came at writtenAt.
+	// writtenVersions holds the resource versions that the sources had at KICK's first response, which came at writtenAt.
 	writtenVersions map[sourceref.Source]string
 	writtenAt       time.Time
-	// manual is the awaited manual restart. redirected is true while that restart is on its way to the request.
+	// manual is the manual restart to wait for. redirected is true while the webhook has redirected that restart and it is not in the
+	// request yet.
 	manual     *v1alpha1.ManualRestart
 	redirected bool
-	// requiredChanges holds the awaited changes. It is nil until KICK has read all versions in written.
+	// requiredChanges holds the changes to wait for. It is nil until KICK has read all of writtenVersions.
 	requiredChanges *assess.Observed
-	// readStates are those that awaited was made of.
+	// readStates are the states that requiredChanges was made from.
 	readStates []facts.SourceReadState
 }
 
@@ -59,7 +60,7 @@ type waiter struct {
 func checkWatched(ctx context.Context, cluster *connection.Cluster, namespace string) error {
 	switch installed, err := cluster.Manager(ctx); {
 	case apierrors.IsForbidden(err):
-		return nil // KICK's answer about the sources will show it.
+		return nil // KICK's response about the sources will show whether it watches the namespace.
 	case err != nil:
 		return err
 	case installed == nil:
@@ -77,9 +78,10 @@ func (w *waiter) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if templateUser, _ := w.cluster.Workloads().ReplacingArgoRollout(ctx, target); templateUser != nil { // The first check meets the same error.
-		target = templateUser
-		w.key = templateUser.Key
+	// The first check gets the same error, and reports it.
+	if argoRollout, _ := w.cluster.Workloads().ReplacingArgoRollout(ctx, target); argoRollout != nil {
+		target = argoRollout
+		w.key = argoRollout.Key
 	}
 	w.uid = target.UID()
 	existing, err := w.cluster.Request(ctx, target)
@@ -100,7 +102,7 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 		return checkResult{}, err
 	}
 	if target.UID() != w.uid {
-		return checkResult{}, fmt.Errorf("%s was deleted and recreated during the wait", w.key.ID().String())
+		return checkResult{}, fmt.Errorf("%s was deleted and recreated during the wait", w.key.ID())
 	}
 	input, err := w.inspector.Gather(ctx, target)
 	if err != nil {
@@ -109,7 +111,8 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 	gathered := input.Facts
 	for _, forbidden := range input.ForbiddenPolicyReads {
 		if !gathered.Policy.Managed() {
-			return checkResult{}, fmt.Errorf("cannot wait for %s: %s. Not seen: %s", w.key.ID().String(), input.ForbiddenPolicyMessage(), forbidden)
+			return checkResult{}, fmt.Errorf("cannot wait for %s: %s. Not seen: %s",
+				w.key.ID(), input.ForbiddenPolicyMessage(), forbidden)
 		}
 		input.Warnings = append(input.Warnings, "not seen: "+forbidden)
 	}
@@ -117,7 +120,7 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 		return checkResult{}, fmt.Errorf("%s, so KICK will not restart it", selection.NotManagedMessage(w.key))
 	}
 	if found := assess.Of(input.Status(), &gathered, input.Settings.TTL, w.cluster.Now()); found.TemplateUsedElsewhere {
-		return checkResult{}, fmt.Errorf("cannot wait for %s: %s", w.key.ID().String(), review.Message(&found, &gathered))
+		return checkResult{}, fmt.Errorf("cannot wait for %s: %s", w.key.ID(), review.Message(&found, &gathered))
 	}
 	if input.PodsForbidden {
 		return checkResult{}, fmt.Errorf("cannot check whether the Pods have the changes: %s", strings.Join(input.ForbiddenReads, "; "))
@@ -125,7 +128,8 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 	if missing, err := w.loadRequiredChanges(ctx, target, input); missing != "" || err != nil {
 		return checkResult{line: missing}, err
 	}
-	if w.updateManualRestart(target, input); w.redirected {
+	w.updateManualRestart(target, input)
+	if w.redirected {
 		return checkResult{line: "KICK has not yet processed the restart that its webhook redirected"}, nil
 	}
 	result, err := w.evaluateSince(input)
@@ -141,7 +145,8 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 	}
 }
 
-// crashingPodsSuffix continues a line with the crashing Pods that it does not name yet. The request only names them after half a minute.
+// crashingPodsSuffix returns a suffix for a line, with the crashing Pods that the line does not name yet. The request names crashing Pods
+// only after half a minute.
 func crashingPodsSuffix(pods []freshness.Pod, line string) string {
 	var names []string
 	for _, pod := range pods {
@@ -153,8 +158,8 @@ func crashingPodsSuffix(pods []freshness.Pod, line string) string {
 	return scan.CrashingSuffix(names)
 }
 
-// checkForbiddenSecrets fails unless the Pods are newer than the Secrets that the policies cover and KICK may not read. Nothing would
-// restart older Pods.
+// checkForbiddenSecrets checks the Secrets that the policies cover and that KICK may not read. It fails unless the Pods are newer than
+// those Secrets, because KICK would never restart older Pods.
 func (w *waiter) checkForbiddenSecrets(ctx context.Context, pods []freshness.Pod) error {
 	for _, readState := range w.readStates {
 		if !readState.Forbidden {
@@ -167,27 +172,31 @@ func (w *waiter) checkForbiddenSecrets(ctx context.Context, pods []freshness.Pod
 		case apierrors.IsNotFound(err):
 		case apierrors.IsForbidden(err):
 			return fmt.Errorf("cannot verify %s for %s: %s, and you may not read it either; if Secrets should not count, set "+
-				"discovery.sourceKinds: [ConfigMap] in the policy", readState.Source, w.key.ID().String(), policy.SecretsNotFollowed)
+				"discovery.sourceKinds: [ConfigMap] in the policy", readState.Source, w.key.ID(), policy.SecretsNotFollowed)
 		case err != nil:
 			return fmt.Errorf("read the metadata of %s: %w", name, err)
 		case freshness.ReadBefore(readState.Source, source.LastWrite(metadata), pods):
 			return fmt.Errorf("cannot verify %s for %s: some Pods are older than its last write, and %s; "+
-				"run: kubectl kick restart %s -n %s", readState.Source, w.key.ID().String(), policy.SecretsNotFollowed, name, w.key.Namespace)
+				"run: kubectl kick restart %s -n %s",
+				readState.Source, w.key.ID(), policy.SecretsNotFollowed, name, w.key.Namespace)
 		}
 	}
 	return nil
 }
 
-// evaluateSince is conclude with what --changed-since adds. The failure of an earlier restart does not end the wait for a new change.
+// evaluateSince adds the conditions of --changed-since to evaluate. The failure of an earlier restart does not end the wait for a new
+// change.
 func (w *waiter) evaluateSince(input explain.Input) (checkResult, error) {
-	for _, mount := range input.Facts.Mounts { // What the CSI driver fetches during the wait may have changed in the store before it.
+	// A value that the CSI driver fetches during the wait may have changed in the store before the wait.
+	for _, mount := range input.Facts.Mounts {
 		if !mount.ChangedAt.IsZero() {
 			w.requiredChanges.Changes[mount.Class.Source] = mount.ChangedAt
 		}
 	}
 	since := w.checkSince(&input.Facts)
 	result, err := w.evaluate(input)
-	if result.sinceMessage = strings.Join(since.messages, "; "); since.pending == "" {
+	result.sinceMessage = strings.Join(since.messages, "; ")
+	if since.pending == "" {
 		return result, err
 	}
 	w.requiredChanges = nil
@@ -206,7 +215,7 @@ func (w *waiter) updateManualRestart(target *workload.Workload, input explain.In
 	w.redirected = w.redirected && requestview.RedirectPending(target, input.Request)
 }
 
-// loadRequiredChanges sets the awaited changes once KICK has read the awaited versions. Until then it says what is missing.
+// loadRequiredChanges sets requiredChanges once KICK has read writtenVersions. Until then it returns what is missing.
 func (w *waiter) loadRequiredChanges(ctx context.Context, target *workload.Workload, input explain.Input) (missing string, err error) {
 	if len(input.Facts.Missing) > 0 {
 		return w.resetForMissingSource(textutil.JoinShort(input.Facts.Missing)), nil
@@ -216,7 +225,7 @@ func (w *waiter) loadRequiredChanges(ctx context.Context, target *workload.Workl
 	}
 	readStates, managerReady, err := w.inspector.ReadStates(ctx, target)
 	if errors.Is(err, inspect.ErrNoResponse) {
-		w.writtenAt = w.cluster.Now() // KICK reads nothing meanwhile.
+		w.writtenAt = w.cluster.Now() // KICK reads nothing while it does not respond.
 		return err.Error(), nil
 	}
 	if err != nil {
@@ -239,7 +248,8 @@ func (w *waiter) loadRequiredChanges(ctx context.Context, target *workload.Workl
 	}
 	for _, readState := range readStates {
 		if !w.versionRead(readState, managerReady) {
-			return fmt.Sprintf("waiting for KICK to read the %s %s%s", readState.Source.Kind, readState.Source.Name, inspect.UnreadHint), nil
+			return fmt.Sprintf("waiting for KICK to read the %s %s%s",
+				readState.Source.Kind, readState.Source.Name, inspect.UnreadHint), nil
 		}
 	}
 	w.requiredChanges = facts.ObservedIn(readStates)
@@ -247,17 +257,17 @@ func (w *waiter) loadRequiredChanges(ctx context.Context, target *workload.Workl
 	return "", nil
 }
 
-// resetForMissingSource forgets the awaited versions while a required source is missing, since it may return with other content.
+// resetForMissingSource forgets writtenVersions while a required source is missing, because the source may return with other content.
 func (w *waiter) resetForMissingSource(missing string) (line string) {
 	w.writtenVersions = nil
 	w.requiredChanges = nil
 	return v1alpha1.ReasonMissingSource + ": new Pods cannot start without " + missing
 }
 
-// versionRead reports whether KICK has read the awaited version of a source or a later one.
+// versionRead reports whether KICK has read a source at its version in writtenVersions, or at a later version.
 func (w *waiter) versionRead(readState facts.SourceReadState, managerReady bool) bool {
-	version, awaited := w.writtenVersions[readState.Source]
-	if !awaited || readState.Forbidden {
+	version, required := w.writtenVersions[readState.Source]
+	if !required || readState.Forbidden {
 		return true
 	}
 	return sourcerecord.CheckRead(sourcerecord.ReadInput{
@@ -267,24 +277,25 @@ func (w *waiter) versionRead(readState facts.SourceReadState, managerReady bool)
 	}).Read()
 }
 
-// evaluate prints the assessment of the awaited changes. Later changes do not count.
+// evaluate checks whether the Pods have the required changes. Later changes do not count.
 func (w *waiter) evaluate(input explain.Input) (checkResult, error) {
 	status := input.Status()
 	manual := w.manual
-	if status != nil { // A later manual restart may have replaced the awaited one.
+	if status != nil { // A later manual restart may have replaced w.manual.
 		manual = cmp.Or(requeststatus.CoveringManualRestart(status, manual), manual)
 	}
-	awaited := input.Facts.WithChanges(*w.requiredChanges, manual)
-	reviewed := review.Of(status, &awaited, input.Settings.TTL, w.cluster.Now())
+	required := input.Facts.WithChanges(*w.requiredChanges, manual)
+	reviewed := review.Of(status, &required, input.Settings.TTL, w.cluster.Now())
 	switch delivery := reviewed.Delivery(); {
 	case delivery == review.Delivered:
 		return deliveredResult(input, reviewed, w.readStates), nil
 	case delivery == review.Undeliverable:
-		return checkResult{}, fmt.Errorf("the restart of %s failed: %s", w.key.ID().String(), requestview.StatusLine(input.Request))
+		return checkResult{}, fmt.Errorf("the restart of %s failed: %s", w.key.ID(), requestview.StatusLine(input.Request))
 	case status != nil && !status.Phase.Terminal():
 		return checkResult{line: requestview.StatusLine(input.Request)}, nil
 	case len(reviewed.StaleChanges()) == 0 && len(reviewed.Terminating.Pods) > 0:
-		return checkResult{line: textutil.Plural(len(reviewed.Terminating.Pods), "old Pod is", "old Pods are") + " still shutting down"}, nil
+		pods := textutil.Plural(len(reviewed.Terminating.Pods), "old Pod is", "old Pods are")
+		return checkResult{line: pods + " still shutting down"}, nil
 	default:
 		return checkResult{line: "some Pods are stale: KICK has not processed the change yet, or waits for a rollout to finish"}, nil
 	}

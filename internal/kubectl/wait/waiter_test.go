@@ -72,22 +72,22 @@ func TestWaitFailsWithoutKICK(t *testing.T) {
 	}
 }
 
-// Several people may ask for one restart, and the request keeps only the last of them.
+// Several users may request a restart, and the request keeps only the last manual restart.
 func TestWaitFailsIfALaterManualRestartFails(t *testing.T) {
-	asked := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+	requestedAt := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	w := &waiter{
-		cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(asked.Add(time.Hour)))},
-		manual:          &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(asked), RequestedBy: "alice"},
+		cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(requestedAt.Add(time.Hour)))},
+		manual:          &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(requestedAt), RequestedBy: "alice"},
 		requiredChanges: &assess.Observed{},
 	}
 	managed := assess.Facts{Policy: policy.Effective{Policies: []policy.Policy{{Name: "all"}}}}
 	failed := &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
 		Phase: v1alpha1.PhaseFailed, CurrentRollout: &v1alpha1.Rollout{Covers: []v1alpha1.SourceChange{
-			{Kind: v1alpha1.Manual, Name: "bob", ChangedAt: metav1.NewMicroTime(asked.Add(time.Minute))},
+			{Kind: v1alpha1.Manual, Name: "bob", ChangedAt: metav1.NewMicroTime(requestedAt.Add(time.Minute))},
 		}},
 	}}
-	if seen, err := w.evaluate(explain.Input{Request: failed, Facts: managed}); err == nil {
-		t.Errorf("it waits on: %+v", seen)
+	if result, err := w.evaluate(explain.Input{Request: failed, Facts: managed}); err == nil {
+		t.Errorf("it waits on: %+v", result)
 	}
 }
 
@@ -103,15 +103,16 @@ func TestWaitContinuesWhileOldPodTerminates(t *testing.T) {
 		Name: "web-1-a", GracePeriodStart: noon.Add(5 * time.Second), ScheduledAt: noon.Add(-time.Hour),
 		SourceRefs: []sourceref.Reference{{Source: db, Readers: []sourceref.Reader{{Container: "app"}}}},
 	}
-	for leavesBy, done := range map[time.Time]bool{noon.Add(35 * time.Second): false, noon.Add(-time.Hour): true} {
-		old.GracePeriodEnd = leavesBy
+	for gracePeriodEnd, done := range map[time.Time]bool{noon.Add(35 * time.Second): false, noon.Add(-time.Hour): true} {
+		old.GracePeriodEnd = gracePeriodEnd
 		facts := assess.Facts{
 			Policy:  policy.Effective{Policies: []policy.Policy{{Name: "all"}}},
 			Rollout: rollout.State{Complete: true}, Snapshot: freshness.Snapshot{Pods: []freshness.Pod{old}},
 		}
-		seen, err := w.evaluate(explain.Input{Facts: facts})
-		if err != nil || seen.done != done || !done && !strings.Contains(seen.line, "1 old Pod is still shutting down") {
-			t.Errorf("to be gone by %s: %+v, %v", leavesBy, seen, err)
+		result, err := w.evaluate(explain.Input{Facts: facts})
+		wrongLine := !done && !strings.Contains(result.line, "1 old Pod is still shutting down")
+		if err != nil || result.done != done || wrongLine {
+			t.Errorf("to be gone by %s: %+v, %v", gracePeriodEnd, result, err)
 		}
 	}
 }

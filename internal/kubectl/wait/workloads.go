@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
-// workloadsWait waits for several workloads. The failure of one does not end the wait for the others.
+// workloadsWait waits for several workloads. The failure of one workload does not end the wait for the others.
 type workloadsWait struct {
 	*session.Session
 	options           Options
@@ -26,88 +26,89 @@ type workloadsWait struct {
 
 // ForWorkloads waits until the Pods of each workload are up to date. namespaces are the namespaces that the command works in.
 func ForWorkloads(ctx context.Context, s *session.Session, keys []workload.Key, namespaces connection.Namespaces, options Options) error {
-	g := &workloadsWait{
+	ws := &workloadsWait{
 		Session: s, options: options, namespaces: namespaces, multipleWorkloads: len(keys) > 1, inspectors: map[string]*inspect.Inspector{},
 	}
 	for _, key := range keys {
-		g.fail(key, g.add(ctx, key))
+		ws.fail(key, ws.add(ctx, key))
 	}
-	for g.poll(ctx); len(g.pending) > 0 && session.Sleep(ctx, session.PollInterval); {
-		g.poll(ctx)
+	for ws.poll(ctx); len(ws.pending) > 0 && session.Sleep(ctx, session.PollInterval); {
+		ws.poll(ctx)
 	}
-	for _, w := range g.pending {
-		g.failures = append(g.failures, waitStoppedError(ctx, g.name(w.key), w.lastLine))
+	for _, w := range ws.pending {
+		ws.failures = append(ws.failures, waitStoppedError(ctx, ws.name(w.key), w.lastLine))
 	}
-	if more := len(g.failures) - maxReportedFailures; more > 0 {
-		g.failures = append(g.failures[:maxReportedFailures], fmt.Errorf("and %d more", more))
+	if more := len(ws.failures) - maxReportedFailures; more > 0 {
+		ws.failures = append(ws.failures[:maxReportedFailures], fmt.Errorf("and %d more", more))
 	}
-	return errors.Join(g.failures...)
+	return errors.Join(ws.failures...)
 }
 
-// add begins the wait for a workload, or for the Rollout that has all its Pods.
-func (g *workloadsWait) add(ctx context.Context, key workload.Key) error {
-	if g.inspectors[key.Namespace] == nil {
-		if err := checkWatched(ctx, g.Cluster, key.Namespace); err != nil {
+// add starts the wait for a workload, or for the Argo Rollout that runs all Pods of that workload.
+func (ws *workloadsWait) add(ctx context.Context, key workload.Key) error {
+	if ws.inspectors[key.Namespace] == nil {
+		if err := checkWatched(ctx, ws.Cluster, key.Namespace); err != nil {
 			return err
 		}
-		inspector, err := inspect.New(ctx, g.Cluster, key.Namespace)
+		inspector, err := inspect.New(ctx, ws.Cluster, key.Namespace)
 		if err != nil {
 			return err
 		}
-		g.inspectors[key.Namespace] = inspector
+		ws.inspectors[key.Namespace] = inspector
 	}
 	w := &waiter{
-		cluster: g.Cluster, inspector: g.inspectors[key.Namespace], key: key, startedAt: g.options.StartedAt, since: g.options.Since,
+		cluster: ws.Cluster, inspector: ws.inspectors[key.Namespace], key: key, startedAt: ws.options.StartedAt, since: ws.options.Since,
 	}
 	if err := w.start(ctx); err != nil {
 		return err
 	}
 	if key != w.key {
-		g.PrintLine("%s only supplies the Pod template of %s, so this command waits for %[2]s", g.name(key), w.key.ID().String())
+		ws.PrintLine("%s only supplies the Pod template of %s, so this command waits for %[2]s",
+			ws.name(key), w.key.ID())
 	}
-	if !slices.ContainsFunc(g.pending, func(other *waiter) bool { return other.key == w.key }) {
-		g.pending = append(g.pending, w)
+	if !slices.ContainsFunc(ws.pending, func(other *waiter) bool { return other.key == w.key }) {
+		ws.pending = append(ws.pending, w)
 	}
 	return nil
 }
 
-// poll checks each open workload once, and prints what is new.
-func (g *workloadsWait) poll(ctx context.Context) {
-	g.pending = slices.DeleteFunc(g.pending, func(w *waiter) bool {
-		seen, err := session.RetryWhileUnavailable(ctx, g.Console, w.check)
+// poll checks each pending workload once, and prints what is new.
+func (ws *workloadsWait) poll(ctx context.Context) {
+	ws.pending = slices.DeleteFunc(ws.pending, func(w *waiter) bool {
+		result, err := session.RetryWhileUnavailable(ctx, ws.Console, w.check)
 		switch {
 		case ctx.Err() != nil:
 			return false
 		case err != nil:
-			g.fail(w.key, err)
-		case seen.done:
-			g.fail(w.key, seen.printSummary(g.Session, g.name(w.key), g.options.StartedAt, g.options.Strict))
-		case seen.line != w.lastLine && g.multipleWorkloads:
-			g.PrintLine("%s: %s", g.name(w.key), seen.line)
-		case seen.line != w.lastLine:
-			g.PrintLine("%s", seen.line)
+			ws.fail(w.key, err)
+		case result.done:
+			ws.fail(w.key, result.printSummary(ws.Session, ws.name(w.key), ws.options.StartedAt, ws.options.Strict))
+		case result.line != w.lastLine && ws.multipleWorkloads:
+			ws.PrintLine("%s: %s", ws.name(w.key), result.line)
+		case result.line != w.lastLine:
+			ws.PrintLine("%s", result.line)
 		}
-		w.lastLine = seen.line
-		return seen.done || err != nil
+		w.lastLine = result.line
+		return result.done || err != nil
 	})
 }
 
-// fail records the error of a workload, if there is one. It shows at once, since the wait for the others may be long.
-func (g *workloadsWait) fail(key workload.Key, err error) {
+// fail records the error of a workload, if there is one. The error is printed at once, because the wait for the others may be long.
+func (ws *workloadsWait) fail(key workload.Key, err error) {
 	if err == nil {
 		return
 	}
-	if g.multipleWorkloads {
-		g.PrintLine("%s: failed: %v", g.name(key), err)
+	if ws.multipleWorkloads {
+		ws.PrintLine("%s: failed: %v", ws.name(key), err)
 	}
-	if g.namespaces.Single() == "" {
+	if ws.namespaces.Single() == "" {
 		err = fmt.Errorf("namespace %s: %w", key.Namespace, err)
 	}
-	g.failures = append(g.failures, err)
+	ws.failures = append(ws.failures, err)
 }
 
-func (g *workloadsWait) name(key workload.Key) string {
-	return selection.DisplayName(g.namespaces, key)
+func (ws *workloadsWait) name(key workload.Key) string {
+	return selection.DisplayName(ws.namespaces, key)
 }
 
 func waitStoppedError(ctx context.Context, name, last string) error {
