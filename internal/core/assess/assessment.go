@@ -12,16 +12,16 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// Situation names what is the case. Each situation has one action.
+// Situation classifies a workload and its request. Package request has one action for each situation.
 type Situation int
 
 // The situations.
 const (
 	// FactMissing: a fact is missing, which Assessment.Need names.
 	FactMissing Situation = iota
-	// NothingToDo: there is no request or it has ended, and nothing calls for one.
+	// NothingToDo: there is no request or it has ended, and no change needs a request.
 	NothingToDo
-	// Failed: the request has failed, and nothing newer calls for another restart.
+	// Failed: the request has failed, and no newer change needs another restart.
 	Failed
 	// FailureObsolete: the failure is older than the TTL, and the Pods have the change by now.
 	FailureObsolete
@@ -29,7 +29,7 @@ const (
 	Unmanaged
 	// TemplateOnly: another workload runs the template, and the request has to end for that reason.
 	TemplateOnly
-	// OwnPodsStale: a Rollout runs the template of the Deployment, whose own Pods lack changes. KICK does not restart them.
+	// OwnPodsStale: an Argo Rollout runs the template of the Deployment, whose own Pods lack changes. KICK does not restart them.
 	OwnPodsStale
 	// NoSources: the workload consumes no source that a policy covers.
 	NoSources
@@ -37,11 +37,11 @@ const (
 	AwaitingFirstRead
 	// WithdrawnAfterFailure: a manual restart was withdrawn, and the restart before it had failed.
 	WithdrawnAfterFailure
-	// Stale: Pods lack changes that a restart would bring.
+	// Stale: Pods lack changes that a restart would deliver.
 	Stale
 	// Draining: the new Pods have the changes, and old Pods are terminating.
 	Draining
-	// Soaking: the rollout of a canary is complete, and its new Pods have yet to last.
+	// Soaking: the rollout of a canary is complete, and its new Pods have to stay ready for the soak time.
 	Soaking
 	// Fresh: the Pods have the changes, except as Assessment.Unverified says.
 	Fresh
@@ -49,23 +49,23 @@ const (
 	Paused
 	// OtherRollout: a rollout that the request does not follow has to end first.
 	OtherRollout
-	// OtherRolloutBlocked: Pods lack changes, and the current rollout cannot go on, whatever the sources contain.
+	// OtherRolloutBlocked: Pods lack changes, and the current rollout cannot continue, whatever the sources contain.
 	OtherRolloutBlocked
 	// OwnRollout: the workload controller replaces the Pods for KICK's stamp.
 	OwnRollout
-	// RestartDuringRollout: another restart is due during KICK's own rollout. A person has asked for it, or it may fix the new Pods.
+	// RestartDuringRollout: another restart is due during KICK's own rollout. It is a manual restart, or it may fix the new Pods.
 	RestartDuringRollout
 	// PausedDuringRestart: the Deployment was paused during KICK's own rollout.
 	PausedDuringRestart
 	// AwaitingReplacement: the stamp is on the template, and somebody else has to delete the Pods.
 	AwaitingReplacement
-	// EvictionsFailing: the evictions for KICK's stamp fail, and keep the controller of Argo Rollouts from all other work.
+	// EvictionsFailing: the evictions for KICK's stamp fail, and block all other work of the Argo Rollouts controller.
 	EvictionsFailing
 	// Stuck: KICK's own rollout makes no progress, and no newer change could fix it.
 	Stuck
-	// StampRemoved: somebody has removed the stamp, and the pause before the next attempt runs.
+	// StampRemoved: somebody has removed the stamp, and KICK waits before the next attempt.
 	StampRemoved
-	// RolledBack: a person has taken the restart back, and Pods lack its changes.
+	// RolledBack: a user has rolled the restart back, and Pods lack its changes.
 	RolledBack
 )
 
@@ -91,7 +91,7 @@ type Assessment struct {
 	Terminating TerminatingPods
 	// OwnPods describes the Pods of a workload whose template is used elsewhere.
 	OwnPods OwnPods
-	// Checked are the changes that the Pods have for good, for Facts.Checked of later assessments.
+	// Checked are the changes that no later Pod can lack, for Facts.Checked of later assessments.
 	Checked freshness.Changes
 }
 
@@ -119,66 +119,66 @@ func Idle(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) bool 
 // Of assesses a workload. The status is nil if the workload has no request. The facts must have the snapshot unless the workload is
 // Idle. A failure older than ttl ends once the Pods have its changes.
 func Of(status *v1alpha1.KickRequestStatus, facts *Facts, ttl time.Duration, now time.Time) Assessment {
-	s := newInput(status, facts, now)
-	manual := requeststatus.ManualAsChange(s.PendingManual)
-	s.Results = freshness.Check(s.evidence(), s.RequiredChanges, s.changesWithCovered(), s.Adoption.Trusted, manual)
+	in := newInput(status, facts, now)
+	manual := requeststatus.ManualAsChange(in.PendingManual)
+	in.Results = freshness.Check(in.evidence(), in.RequiredChanges, in.changesWithCovered(), in.Adoption.Trusted, manual)
 	switch {
-	case s.TemplateUsedElsewhere:
-		return assessTemplateOnly(s)
-	case s.Stage.Ended():
-		return assessEnded(s, ttl)
+	case in.TemplateUsedElsewhere:
+		return assessTemplateOnly(in)
+	case in.Stage.Ended():
+		return assessEnded(in, ttl)
 	default:
-		return assessOpen(s)
+		return assessOpen(in)
 	}
 }
 
 // assessOpen assesses a request that has not ended.
-func assessOpen(s *input) Assessment {
-	evicting := s.Stamp == OnTemplate && s.facts.Rollout.Progress.Remaining > 0
-	onlyWithdrawn := s.WithdrawnBy != "" && len(s.UncoveredChanges) == 0
+func assessOpen(in *input) Assessment {
+	evicting := in.Stamp == OnTemplate && in.facts.Rollout.Progress.Remaining > 0
+	onlyWithdrawn := in.WithdrawnBy != "" && len(in.UncoveredChanges) == 0
 	switch {
-	case evicting && s.facts.Eviction.OverlappingBudgetsMessage() != "":
-		return s.withStampIssued().is(EvictionsFailing)
-	case s.followsOwnStamp():
-		return assessOwnRollout(s.withRestartStarted())
-	case onlyWithdrawn && s.lastFailed():
-		return s.is(WithdrawnAfterFailure)
-	case !s.Stage.Executing():
-		return assessWithoutOwnRollout(s)
-	case !s.facts.Live:
-		return s.needs(NeedLive) // The cache may not show the stamp yet.
-	case s.Stamp.Gone():
-		return assessRemovedStamp(s)
+	case evicting && in.facts.Eviction.OverlappingBudgetsMessage() != "":
+		return in.withStampIssued().is(EvictionsFailing)
+	case in.followsOwnStamp():
+		return assessOwnRollout(in.withRestartStarted())
+	case onlyWithdrawn && in.lastFailed():
+		return in.is(WithdrawnAfterFailure)
+	case !in.Stage.Executing():
+		return assessWithoutOwnRollout(in)
+	case !in.facts.Live:
+		return in.needs(NeedLive) // The cache may not show the stamp yet.
+	case in.Stamp.Gone():
+		return assessRemovedStamp(in)
 	default:
-		return assessWithoutOwnRollout(s)
+		return assessWithoutOwnRollout(in)
 	}
 }
 
 // assessWithoutOwnRollout assesses a request that follows no rollout of its own.
-func assessWithoutOwnRollout(s *input) Assessment {
+func assessWithoutOwnRollout(in *input) Assessment {
 	switch {
-	case !s.facts.Policy.Managed():
-		return s.is(Unmanaged)
-	case len(s.RequiredChanges) == 0:
-		return assessWithoutChanges(s)
-	case s.RolloutDone && s.facts.Rollout.ReleaseInProgress:
-		return unlessFresh(s, OtherRollout)
-	case s.RolloutDone:
-		return assessCompleteRollout(s, NoRestartNeeded)
-	case s.facts.Rollout.Paused:
-		return unlessFresh(s, Paused)
+	case !in.facts.Policy.Managed():
+		return in.is(Unmanaged)
+	case len(in.RequiredChanges) == 0:
+		return assessWithoutChanges(in)
+	case in.RolloutDone && in.facts.Rollout.ReleaseInProgress:
+		return unlessFresh(in, OtherRollout)
+	case in.RolloutDone:
+		return assessCompleteRollout(in, NoRestartNeeded)
+	case in.facts.Rollout.Paused:
+		return unlessFresh(in, Paused)
 	default:
-		return unlessBlocked(s, assessOtherRollout(s))
+		return unlessBlocked(in, assessOtherRollout(in))
 	}
 }
 
-func assessWithoutChanges(s *input) Assessment {
+func assessWithoutChanges(in *input) Assessment {
 	switch {
-	case len(s.facts.NeverRead) > 0:
-		return s.is(AwaitingFirstRead)
-	case len(s.Adoption.Trusted) > 0, len(s.facts.ForbiddenSecrets) > 0:
-		return upToDate(s, nil, NoRestartNeeded)
+	case len(in.facts.NeverRead) > 0:
+		return in.is(AwaitingFirstRead)
+	case len(in.Adoption.Trusted) > 0, len(in.facts.ForbiddenSecrets) > 0:
+		return upToDate(in, nil, NoRestartNeeded)
 	default:
-		return s.is(NoSources)
+		return in.is(NoSources)
 	}
 }

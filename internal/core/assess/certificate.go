@@ -9,11 +9,11 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// withCertificate adds the certificate that the stale Pods run on.
-func withCertificate(s *input, a Assessment, stale freshness.ChangeResults) Assessment {
-	renewals := s.facts.Renewals
+// withCertificate adds the certificate that the stale Pods use.
+func withCertificate(in *input, a Assessment, stale freshness.ChangeResults) Assessment {
+	renewals := in.facts.Renewals
 	for _, result := range stale {
-		running := runningCertificate(s, result)
+		running := runningCertificate(in, result)
 		if running == nil {
 			continue
 		}
@@ -30,16 +30,16 @@ func withCertificate(s *input, a Assessment, stale freshness.ChangeResults) Asse
 	return a
 }
 
-// runningCertificate returns the oldest certificate of a changed source that a Pod may run on, nil for none.
-func runningCertificate(s *input, change *freshness.ChangeResult) *v1alpha1.RunningCertificate {
+// runningCertificate returns the oldest certificate of a changed source that a Pod may use, nil for none.
+func runningCertificate(in *input, change *freshness.ChangeResult) *v1alpha1.RunningCertificate {
 	source := change.Source
-	pods := s.facts.Pods
-	certificates := s.facts.Renewals[source]
+	pods := in.facts.Pods
+	certificates := in.facts.Renewals[source]
 	if len(certificates) == 0 {
 		return nil
 	}
 	missed := func(renewal sourcerecord.Certificate) bool {
-		if renewal.Since.Equal(change.ChangedAt) { // The check also doubts a Pod from the second of the renewal.
+		if renewal.Since.Equal(change.ChangedAt) { // A Pod from the same second as the renewal counts as stale too.
 			return !change.InPods
 		}
 		return freshness.ReadBefore(source, renewal.Since, pods)
@@ -47,7 +47,7 @@ func runningCertificate(s *input, change *freshness.ChangeResult) *v1alpha1.Runn
 	for len(certificates) > 1 && !missed(certificates[1]) {
 		certificates = certificates[1:]
 	}
-	if known := s.status.Certificate; known != nil && source == (sourceref.Source{Kind: known.Kind, Name: known.Name}) {
+	if known := in.status.Certificate; known != nil && source == (sourceref.Source{Kind: known.Kind, Name: known.Name}) {
 		olderThanLedger := freshness.ReadBefore(source, certificates[0].Since, pods)
 		if olderThanLedger || known.EndsAt.Time.Equal(certificates[0].ExpiresAt) {
 			return known // It also says whether KICK has warned.

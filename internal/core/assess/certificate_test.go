@@ -24,7 +24,7 @@ func TestStalePodUsesCertificateFromBeforeRenewal(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		scheduled, changed time.Time
-		runsOn             int
+		uses               int
 	}{
 		"before both renewals":                   {noon.Add(-time.Hour - time.Second), certificates[2].Since, 0},
 		"in the second of an earlier renewal":    {noon.Add(-time.Hour), certificates[2].Since, 1},
@@ -40,10 +40,10 @@ func TestStalePodUsesCertificateFromBeforeRenewal(t *testing.T) {
 		facts.Changes = freshness.Changes{tls.Source: tc.changed}
 		facts.Renewals = map[sourceref.Source][]sourcerecord.Certificate{tls.Source: certificates}
 		got := Of(&v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}, &facts, time.Hour, noon.Add(time.Hour))
-		want := certificates[tc.runsOn].ExpiresAt
-		renews := tc.runsOn < len(certificates)-1
+		want := certificates[tc.uses].ExpiresAt
+		renews := tc.uses < len(certificates)-1
 		if got.Certificate == nil || !got.Certificate.EndsAt.Time.Equal(want) || got.RenewsCertificate != renews {
-			t.Errorf("a Pod from %s: runs on %+v, renews %t; want the end %s, renews %t", name, got.Certificate, got.RenewsCertificate, want, renews)
+			t.Errorf("a Pod from %s: uses %+v, renews %t; want the expiry %s, renews %t", name, got.Certificate, got.RenewsCertificate, want, renews)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 // Completion says how the Pods got the changes.
 type Completion int
 
-// The endings.
+// The completions.
 const (
 	NoRestartNeeded Completion = iota
 	RestartComplete
@@ -16,22 +16,22 @@ const (
 	ReplacedManually
 )
 
-// ownCompletion is the ending of KICK's own restart.
-func ownCompletion(s *input) Completion {
-	history := s.status.History
-	inHistory := s.Restart != nil && s.Restart.Draft == nil
+// ownCompletion says how KICK's own restart completed.
+func ownCompletion(in *input) Completion {
+	history := in.status.History
+	inHistory := in.Restart != nil && in.Restart.Draft == nil
 	hadFailed := len(history) > 0 && history[0].Failure != ""
 	switch {
-	case s.facts.Rollout.OnDelete:
+	case in.facts.Rollout.OnDelete:
 		return ReplacedManually
-	case s.Stage == requeststatus.Failed, inHistory && hadFailed:
+	case in.Stage == requeststatus.Failed, inHistory && hadFailed:
 		return CompleteAfterFailure
 	default:
 		return RestartComplete
 	}
 }
 
-// Restarted reports whether KICK's own restart brought the changes.
+// Restarted reports whether KICK's own restart delivered the changes.
 func (c Completion) Restarted() bool { return c >= RestartComplete }
 
 // Unverified are the Pods that KICK cannot verify.
@@ -40,11 +40,11 @@ type Unverified struct {
 	Partition bool
 	// NotReadyNodes are the nodes that are not ready. An old Pod may still run there.
 	NotReadyNodes []string
-	// PastGracePeriod are the old Pods that have outlasted their grace period.
+	// PastGracePeriod are the old Pods that are still terminating after their grace period.
 	PastGracePeriod []string
-	// ImmutableRecreated are the sources of which a kubelet may serve the copy of an immutable predecessor.
+	// ImmutableRecreated are the sources that replaced an immutable source, which a kubelet may still have cached.
 	ImmutableRecreated []sourceref.Source
-	// Mounts says for each class of the Secrets Store CSI driver why a rotation could go unnoticed.
+	// Mounts says for each SecretProviderClass why a rotation could go unnoticed.
 	Mounts []string
 	// MayBeReferenced is true if the workload has no Pods, and KICK may not list the Argo Rollouts that could use its template.
 	MayBeReferenced bool
@@ -52,7 +52,7 @@ type Unverified struct {
 	ReferencedPods []string
 	// ForbiddenSecrets names the Secrets that KICK may not read. Any Pod may have an old value of them.
 	ForbiddenSecrets []string
-	// NotReadyPods are the Pods that are not ready, through no fault of the restart. None of them is old.
+	// NotReadyPods are the Pods that are not ready, for a reason that is unrelated to the restart. None of them is old.
 	NotReadyPods []string
 }
 

@@ -14,16 +14,16 @@ import (
 func (a Assessment) WithAllDetails(
 	status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time,
 ) (detailed Assessment, nextRestart freshness.ChangeResults) {
-	s := &input{State: a.State, status: cmp.Or(status, noRequest), facts: facts, now: now}
-	nextRestart = nextRestartChanges(s)
+	in := &input{State: a.State, status: cmp.Or(status, noRequest), facts: facts, now: now}
+	nextRestart = nextRestartChanges(in)
 	if a.TemplateUsedElsewhere {
 		return a, nextRestart
 	}
 	if a.Situation != Fresh && a.Situation != Draining {
-		a = withRemainingPods(s, a, a.RequiredChanges, a.Completion)
+		a = withRemainingPods(in, a, a.RequiredChanges, a.Completion)
 	}
 	if len(a.ChangesToDeliver) == 0 && len(nextRestart) > 0 {
-		a = needsRestart(s, a, nextRestart)
+		a = needsRestart(in, a, nextRestart)
 	}
 	return a, nextRestart
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Facts are what a decision looks at.
+// Facts are the input of a decision.
 type Facts struct {
 	// Generation of the request's spec.
 	RequestGeneration int64
@@ -30,29 +30,29 @@ type Facts struct {
 	// References are the sources that the Pod template names.
 	References []sourceref.Reference
 	Observed
-	// Mounts are the results for the classes of the Secrets Store CSI driver. Changes and the Pods' fetches include their rotations.
+	// Mounts are the results for the SecretProviderClasses. Changes and the Pods' SourceRefs include their rotations.
 	Mounts []csi.Result
-	// Reverts holds the Secrets of that driver that have earlier content again.
+	// Reverts holds the Secrets that the Secrets Store CSI driver syncs, and that were reverted to earlier content.
 	Reverts map[sourceref.Source]sourcerecord.Revert
-	// Manual is the restart that a person asked for, nil for none.
+	// Manual is the requested manual restart, nil for none.
 	Manual *v1alpha1.ManualRestart
-	// Proceed is a person's word on the workload as a canary, nil for none.
+	// Proceed lets other workloads proceed without waiting for this canary (kubectl kick proceed), nil for none.
 	Proceed *v1alpha1.Proceed
 	// Target names the workload, such as deployment/web.
 	Target string
 
-	// Owners is what the GitOps tools say about the workload, where a policy asks them.
+	// Owners is what the GitOps tools say about the workload, if a policy names a provider.
 	Owners gitops.Facts
-	// Release is the Helm release that owns the workload, where a policy waits for it. Its records are supplied for NeedHelmRecords.
+	// Release is the Helm release that owns the workload, if a policy waits for it. Its records are supplied for NeedHelmRecords.
 	Release helm.Release
 
-	// TemplateUser is the workload that runs this one's template.
+	// TemplateUser is the workload that runs this workload's template.
 	TemplateUser TemplateUser
 	// Eviction and Referenced come with the Pods of an Argo Rollout, and are zero for other kinds.
 	Eviction   *argo.Eviction
 	Referenced ReferencedDeployment
 
-	// Stamp is the restartedAt annotation on the Pod template or the restartAt of a Rollout, whoever wrote it.
+	// Stamp is the restartedAt annotation on the Pod template or the restartAt of an Argo Rollout, whoever wrote it.
 	Stamp string
 	// Live is true if the workload was read from the API server, or if the stamp will be bound to the cached version.
 	Live bool
@@ -60,9 +60,9 @@ type Facts struct {
 	Writes []rollout.ManagerWrite
 	// Owner names the object that owns the workload, such as the resource of an operator. It is empty for none.
 	Owner string
-	// ManifestConflict is what works against the stamp in the manifest of the workload. It is known when Writes are.
+	// ManifestConflict is the part of the workload's manifest that would remove the stamp. It is known when Writes are.
 	ManifestConflict gitops.ManifestConflict
-	// ProgressedAt is when the counts of the rollout last got better, or later. It is zero if unknown.
+	// ProgressedAt is when the counts of the rollout last improved, or a later time. It is zero if unknown.
 	ProgressedAt time.Time
 	// Concurrency is supplied for NeedConcurrency.
 	Concurrency Concurrency
@@ -80,18 +80,18 @@ type Facts struct {
 	Rollout rollout.State
 	// Snapshot holds the Pods and the current revision. It is empty for an Idle workload.
 	freshness.Snapshot
-	// PodSummary describes the Pods of an incomplete rollout. The state of their nodes comes with Obstacle.
+	// PodSummary describes the Pods of an incomplete rollout. The state of their nodes comes with Diagnosis.
 	PodSummary rollout.PodSummary
 	// WrittenBeforeTemplate are the changes that were written before the current template.
 	WrittenBeforeTemplate freshness.Changes
 	// Checked are the changes that need no further check while no request is open.
 	Checked freshness.Coverage
 
-	// IssuedStamp is the stamp that this process has written to the template, if any. It tells a stamp that was removed
+	// IssuedStamp is the stamp that this process has written to the template, if any. It distinguishes a stamp that was removed
 	// from one that was never written.
 	IssuedStamp string
 	IssuedAt    time.Time
-	// Denial is the API server's last refusal of the stamp, the zero value for none.
+	// Denial is the API server's last denial of the stamp, the zero value for none.
 	Denial Denial
 }
 
@@ -102,7 +102,8 @@ func (f Facts) WithChanges(observed Observed, manual *v1alpha1.ManualRestart) Fa
 	return f
 }
 
-// AfterRestart returns the facts right after KICK has written a stamp. The workload's controller has not seen it, so the Pods are the same.
+// AfterRestart returns the facts right after KICK has written a stamp. The workload's controller has not observed it, so the Pods are the
+// same.
 func (f Facts) AfterRestart(stamp string, now time.Time) Facts {
 	f.Stamp = stamp
 	f.IssuedStamp = stamp
@@ -114,7 +115,7 @@ func (f Facts) AfterRestart(stamp string, now time.Time) Facts {
 	return f
 }
 
-// Observed holds the records of the sources in the scope of a workload.
+// Observed holds the records of the sources that the policies follow for a workload.
 type Observed struct {
 	// Changes are the recorded change times.
 	Changes freshness.Changes
@@ -122,11 +123,11 @@ type Observed struct {
 	Creations map[sourceref.Source]*sourcerecord.Creation
 	// ImmutableRecreated lists the sources that replaced an immutable source of the same name.
 	ImmutableRecreated []sourceref.Source
-	// SameContentPeriods holds the earlier times in which each source had its present content.
+	// SameContentPeriods holds the earlier periods in which each source had its current content, before a revert.
 	SameContentPeriods map[sourceref.Source][]sourcerecord.Span
 	// LastChanges are the times of the last few changes of each source, newest first.
 	LastChanges map[sourceref.Source][]time.Time
-	// FirstReadChanges are the changes that KICK has not seen happen. They are only the timestamps of content that it found.
+	// FirstReadChanges are the changes that KICK has not seen happen. They are only the timestamps of the content at KICK's first read.
 	FirstReadChanges freshness.Changes
 	// FirstReadAt holds those timestamps also for the sources that have changed since.
 	FirstReadAt freshness.Changes
@@ -160,7 +161,7 @@ func (o *Observed) UnreadMessage() string {
 	}
 }
 
-// Concurrency is the answer to the question whether one more workload may restart now.
+// Concurrency says whether the concurrency limits allow one more workload to restart now.
 type Concurrency struct {
 	Checked bool
 	// LimitReached says which limit is reached, empty for none.
@@ -176,21 +177,21 @@ type Budgets struct {
 	Forbidden bool
 }
 
-// Diagnosis is the answer to the question why a rollout does not complete.
+// Diagnosis says why a rollout does not complete.
 type Diagnosis struct {
 	Checked bool
-	// Text is empty if nothing is to be seen.
+	// Text is empty if KICK has found no cause.
 	Text string
 }
 
-// Denial is a refusal that is not worth another try for a while.
+// Denial is a rejected write of a stamp. KICK does not retry the write before Until.
 type Denial struct {
 	Stamp   string
 	Message string
 	Until   time.Time
 }
 
-// Need names what a decision lacks.
+// Need names a fact that a decision is missing.
 type Need int
 
 // What a decision may ask for.
@@ -203,7 +204,7 @@ const (
 	NeedConcurrency
 	// NeedDiagnosis: nodes and events have to be read, to say why a rollout does not complete.
 	NeedDiagnosis
-	// NeedBudgetPods: the Pods under the doubtful budgets have to be listed.
+	// NeedBudgetPods: the Pods of the PodDisruptionBudgets that may allow no disruption have to be listed.
 	NeedBudgetPods
 	// NeedPeers: the workloads that share a change have to be looked up.
 	NeedPeers
@@ -211,6 +212,6 @@ const (
 	NeedCanaryPods
 	// NeedHelmRecords: the records of the Helm release have to be read.
 	NeedHelmRecords
-	// NeedKeys: the sources of the unchecked references have to be read.
+	// NeedKeys: the sources of UncheckedKeys have to be read.
 	NeedKeys
 )

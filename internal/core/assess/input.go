@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// input is what the rules look at. It is never modified: a method that learns something returns a new input.
+// input is the input of the rules. It is never modified: a method that learns something returns a new input.
 type input struct {
 	State
 	status *v1alpha1.KickRequestStatus
@@ -27,34 +27,34 @@ var noRequest = &v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseNoLongerRequire
 
 func newInput(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) *input {
 	status = cmp.Or(status, noRequest)
-	s := &input{status: status, facts: facts, now: now}
-	s.Stage = requeststatus.StageOf(status)
-	s.OpenSince = status.OpenSince()
-	s.Restart, s.Stamp = restartOf(status, facts, now)
-	s.TemplateUsedElsewhere = templateUsedElsewhere(status, facts)
+	in := &input{status: status, facts: facts, now: now}
+	in.Stage = requeststatus.StageOf(status)
+	in.OpenSince = status.OpenSince()
+	in.Restart, in.Stamp = restartOf(status, facts, now)
+	in.TemplateUsedElsewhere = templateUsedElsewhere(status, facts)
 
-	s.Adoption = adoptionOf(s)
-	s.RequiredChanges = requiredChanges(facts, s.Adoption)
-	s.UncoveredChanges = requeststatus.Uncovered(status, s.RequiredChanges)
-	s.PendingManual = s.pendingManual()
-	s.WithdrawnBy = s.withdrawnBy()
+	in.Adoption = adoptionOf(in)
+	in.RequiredChanges = requiredChanges(facts, in.Adoption)
+	in.UncoveredChanges = requeststatus.Uncovered(status, in.RequiredChanges)
+	in.PendingManual = in.pendingManual()
+	in.WithdrawnBy = in.withdrawnBy()
 
-	s.Progress.Record = status.Progress
-	s.RolloutFailed = facts.Rollout.FailedOn(facts.Revision)
-	s.NotReadyNodes = s.nodesWithMissingPods()
-	if len(s.NotReadyNodes) == 0 && s.concernsOwnRestart() {
-		s.UnrelatedNotReady = s.rollout().UnrelatedNotReadyPods(s.Restart.Before)
+	in.Progress.Record = status.Progress
+	in.RolloutFailed = facts.Rollout.FailedOn(facts.Revision)
+	in.NotReadyNodes = in.nodesWithMissingPods()
+	if len(in.NotReadyNodes) == 0 && in.concernsOwnRestart() {
+		in.UnrelatedNotReady = in.rollout().UnrelatedNotReadyPods(in.Restart.Before)
 	}
-	s.RolloutDone = facts.Rollout.Complete || len(s.NotReadyNodes) > 0 || len(s.UnrelatedNotReady) > 0
-	return s.withSoak()
+	in.RolloutDone = facts.Rollout.Complete || len(in.NotReadyNodes) > 0 || len(in.UnrelatedNotReady) > 0
+	return in.withSoak()
 }
 
 // rollout returns the facts about the rollout, for the questions of package progress.
-func (s *input) rollout() *progress.Rollout {
-	facts := s.facts
+func (in *input) rollout() *progress.Rollout {
+	facts := in.facts
 	return &progress.Rollout{
 		State: facts.Rollout, Snapshot: facts.Snapshot, PodSummary: facts.PodSummary, Diagnosed: facts.Diagnosis.Checked,
-		WorkloadCreatedAt: facts.CreatedAt, ProgressedAt: facts.ProgressedAt, Deadline: facts.Policy.RolloutDeadline(), Now: s.now,
+		WorkloadCreatedAt: facts.CreatedAt, ProgressedAt: facts.ProgressedAt, Deadline: facts.Policy.RolloutDeadline(), Now: in.now,
 	}
 }
 
@@ -70,18 +70,18 @@ func requiredChanges(facts *Facts, adoption Adoption) freshness.Changes {
 }
 
 // concernsOwnRestart reports whether the request is about the restart on the template: it follows that restart, or has ended with it.
-func (s *input) concernsOwnRestart() bool {
+func (in *input) concernsOwnRestart() bool {
 	switch {
-	case s.Stamp != OnTemplate:
+	case in.Stamp != OnTemplate:
 		return false
-	case s.Stage.Ended():
-		return len(s.reopeningChanges()) == 0
+	case in.Stage.Ended():
+		return len(in.reopeningChanges()) == 0
 	default:
-		return s.Stage.Executing()
+		return in.Stage.Executing()
 	}
 }
 
-// restartOf returns the restart on record. A removed stamp counts again if it is back before KICK has written its replacement.
+// restartOf returns the recorded restart. A removed stamp counts again if it is back before KICK has written its replacement.
 func restartOf(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) (*v1alpha1.Rollout, StampState) {
 	record := status.CurrentRollout
 	state := stampStateOf(record, facts, now)
@@ -96,184 +96,186 @@ func restartOf(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) 
 	return &back, OnTemplate
 }
 
-// nodesWithMissingPods names the nodes that are not ready, if the rollout would be complete without them. A user who may not read nodes goes by
-// the end of the request.
-func (s *input) nodesWithMissingPods() []string {
-	switch pods := &s.facts.PodSummary; {
+// nodesWithMissingPods names the nodes that are not ready, if the rollout would be complete without them. For a user who may not read
+// nodes, it uses the nodes that the request recorded when it ended.
+func (in *input) nodesWithMissingPods() []string {
+	switch pods := &in.facts.PodSummary; {
 	case pods.BlockedOnlyByNodes():
 		return pods.NotReadyNodes
-	case pods.NodesForbidden == "", !s.Stage.Ended(), s.Restart == nil:
+	case pods.NodesForbidden == "", !in.Stage.Ended(), in.Restart == nil:
 		return nil
-	case len(s.Restart.SilentNodes) < int(s.facts.Rollout.Missing):
+	case len(in.Restart.SilentNodes) < int(in.facts.Rollout.Missing):
 		return nil
 	default:
-		return s.Restart.SilentNodes
+		return in.Restart.SilentNodes
 	}
 }
 
 // evidence adds to the snapshot what the ledger and the request know.
-func (s *input) evidence() freshness.Evidence {
-	facts := s.facts
+func (in *input) evidence() freshness.Evidence {
+	facts := in.facts
 	evidence := freshness.Evidence{
 		Snapshot: facts.Snapshot, CreatedAt: facts.CreatedAt, Creations: facts.Creations, SameContentPeriods: facts.SameContentPeriods,
-		Rollout: rollout.State{Complete: s.RolloutDone, Partitioned: facts.Rollout.Partitioned, OnDelete: facts.Rollout.OnDelete},
-		Trusted: s.facts.FirstReadAt.Until(s.Adoption.At), AlreadyChecked: s.Stage.Ended() && len(s.reopeningChanges()) == 0,
+		Rollout: rollout.State{Complete: in.RolloutDone, Partitioned: facts.Rollout.Partitioned, OnDelete: facts.Rollout.OnDelete},
+		Trusted: in.facts.FirstReadAt.Until(in.Adoption.At), AlreadyChecked: in.Stage.Ended() && len(in.reopeningChanges()) == 0,
 	}
-	if !s.facts.Rollout.HasReleases { // The order concerns a write of the template, and a Rollout may run Pods of other templates.
+	if !in.facts.Rollout.HasReleases {
+		// The order concerns a write of the template, and an Argo Rollout may run Pods of other templates.
 		evidence.WrittenBeforeTemplate = facts.WrittenBeforeTemplate
 	}
-	endedWithoutFailure := s.Stage.Ended() && s.Stage != requeststatus.Failed
-	replacesPods := !s.facts.Rollout.OnDelete || endedWithoutFailure
-	if s.Stamp == OnTemplate && replacesPods {
-		evidence.CoveredByRestart = requeststatus.Coverage(s.Restart)
+	endedWithoutFailure := in.Stage.Ended() && in.Stage != requeststatus.Failed
+	replacesPods := !in.facts.Rollout.OnDelete || endedWithoutFailure
+	if in.Stamp == OnTemplate && replacesPods {
+		evidence.CoveredByRestart = requeststatus.Coverage(in.Restart)
 	}
-	if s.Stamp == NoStamp || endedWithoutFailure {
-		evidence.Confirmed = requeststatus.Coverage(s.Restart)
+	if in.Stamp == NoStamp || endedWithoutFailure {
+		evidence.Confirmed = requeststatus.Coverage(in.Restart)
 	}
 	return evidence
 }
 
 // undelivered returns the changes that the Pods of a complete rollout lack and that a restart would deliver. No restart reaches the Pods
 // below a partition.
-func (s *input) undelivered(changes freshness.Changes) freshness.ChangeResults {
-	stale := s.Results.Of(changes).Unproven()
-	if s.facts.Rollout.Partitioned {
+func (in *input) undelivered(changes freshness.Changes) freshness.ChangeResults {
+	stale := in.Results.Of(changes).Unproven()
+	if in.facts.Rollout.Partitioned {
 		return stale.NotInTemplate()
 	}
 	return stale
 }
 
-// reopeningChanges returns the changes that open an ended request again. The controller of sources creates a missing request.
-func (s *input) reopeningChanges() freshness.Changes {
-	if s.status == noRequest {
+// reopeningChanges returns the changes that open an ended request again. The controller in controllers/changes creates a missing request.
+func (in *input) reopeningChanges() freshness.Changes {
+	if in.status == noRequest {
 		return nil
 	}
-	return requeststatus.ReopeningChanges(s.status, s.RequiredChanges)
+	return requeststatus.ReopeningChanges(in.status, in.RequiredChanges)
 }
 
 // startsAdoption reports whether the workload needs a request only to record when KICK first saw it.
-func (s *input) startsAdoption() bool { return s.status == noRequest && !s.Adoption.At.IsZero() }
+func (in *input) startsAdoption() bool { return in.status == noRequest && !in.Adoption.At.IsZero() }
 
-// is concludes the assessment.
-func (s *input) is(situation Situation) Assessment {
-	return Assessment{Situation: situation, State: s.State, Manual: s.PendingManual}
+// is returns the assessment for a situation.
+func (in *input) is(situation Situation) Assessment {
+	return Assessment{Situation: situation, State: in.State, Manual: in.PendingManual}
 }
 
-// until is for a situation that time may change.
-func (s *input) until(situation Situation, at time.Time) Assessment {
-	a := s.is(situation)
+// until returns the assessment for a situation that may change at the given time.
+func (in *input) until(situation Situation, at time.Time) Assessment {
+	a := in.is(situation)
 	a.RecheckAt = at
 	return a
 }
 
-func (s *input) needs(need Need) Assessment {
-	a := s.is(FactMissing)
+func (in *input) needs(need Need) Assessment {
+	a := in.is(FactMissing)
 	a.Need = need
 	return a
 }
 
-// reopened returns the subject of an ended request that opens again.
-func (s input) reopened(changes freshness.Changes) *input {
-	s.Stage = requeststatus.AwaitingSourceRead
-	s.ReopenedBy = changes
-	s.OpenSince = s.now.Truncate(time.Second)
-	s.WithdrawnBy = ""
-	return &s
+// reopened returns the input of an ended request that opens again.
+func (in input) reopened(changes freshness.Changes) *input {
+	in.Stage = requeststatus.AwaitingSourceRead
+	in.ReopenedBy = changes
+	in.OpenSince = in.now.Truncate(time.Second)
+	in.WithdrawnBy = ""
+	return &in
 }
 
-// withRestartStarted sets the start of KICK's own rollout. That can be long after the decision: the stamp was refused or left to the next leader, the
-// Deployment was paused, or the strategy was OnDelete.
-func (s input) withRestartStarted() *input {
-	leftOnDelete := !s.facts.Rollout.OnDelete && s.Stage == requeststatus.AwaitingReplacement
-	resumed := !s.facts.Rollout.Paused && s.wasPaused()
-	start := s.now
+// withRestartStarted sets the start of KICK's own rollout. That can be long after the decision: the stamp was denied or left to the next
+// leader, the Deployment was paused, or the strategy was OnDelete.
+func (in input) withRestartStarted() *input {
+	leftOnDelete := !in.facts.Rollout.OnDelete && in.Stage == requeststatus.AwaitingReplacement
+	resumed := !in.facts.Rollout.Paused && in.wasPaused()
+	start := in.now
 	switch {
 	case leftOnDelete, resumed:
-	case s.Restart.Issued:
-		return &s
-	case s.Restart.Stamp == s.facts.IssuedStamp:
-		start = timeutil.Earliest(s.now, s.facts.IssuedAt)
+	case in.Restart.Issued:
+		return &in
+	case in.Restart.Stamp == in.facts.IssuedStamp:
+		start = timeutil.Earliest(in.now, in.facts.IssuedAt)
 	}
-	restart := *s.Restart
+	restart := *in.Restart
 	restart.Issued = true
 	restart.StartedAt = metav1.NewMicroTime(start)
-	s.Restart = &restart
-	s.Progress = progress.Update{}
-	return &s
+	in.Restart = &restart
+	in.Progress = progress.Update{}
+	return &in
 }
 
-// withStampIssued notes that the stamp has been on the template. It may have gone before any reconcile saw it, and the next leader has to know.
-func (s input) withStampIssued() *input {
-	restart := *s.Restart
+// withStampIssued records that the stamp has been on the template. The stamp may have been removed before any reconcile saw it, and the
+// next leader has to know.
+func (in input) withStampIssued() *input {
+	restart := *in.Restart
 	restart.Issued = true
-	s.Restart = &restart
-	return &s
+	in.Restart = &restart
+	return &in
 }
 
-// withProgress returns the subject with the progress of its rollout.
-func (s input) withProgress(update progress.Update) *input {
-	s.Progress = update
-	return &s
+// withProgress returns the input with the progress of its rollout.
+func (in input) withProgress(update progress.Update) *input {
+	in.Progress = update
+	return &in
 }
 
-func (s *input) wasPaused() bool {
-	return s.Stage == requeststatus.AwaitingResume || s.Stage == requeststatus.PausedDuringRollout
+func (in *input) wasPaused() bool {
+	return in.Stage == requeststatus.AwaitingResume || in.Stage == requeststatus.PausedDuringRollout
 }
 
 // followsOwnStamp reports whether the request follows the rollout of its own stamp.
-func (s *input) followsOwnStamp() bool {
+func (in *input) followsOwnStamp() bool {
 	switch {
-	case s.Stamp != OnTemplate, s.Stage.Ended():
+	case in.Stamp != OnTemplate, in.Stage.Ended():
 		return false
-	case s.Stage.Executing():
+	case in.Stage.Executing():
 		return true
-	default: // With OnDelete, a foreign stamp that came and went may have ended the execution while old Pods still run.
-		return s.facts.Rollout.OnDelete && s.decidedSinceOpened() && len(s.UncoveredChanges) == 0
+	default: // With OnDelete, somebody else's stamp that was set and removed may have ended the execution while old Pods still run.
+		return in.facts.Rollout.OnDelete && in.decidedSinceOpened() && len(in.UncoveredChanges) == 0
 	}
 }
 
-// decidedSinceOpened reports whether the restart on record was decided after the request last opened.
-func (s *input) decidedSinceOpened() bool {
-	return !s.OpenSince.IsZero() && !requeststatus.StampTime(s.Restart.Stamp).Before(s.OpenSince)
+// decidedSinceOpened reports whether the recorded restart was decided after the request last opened.
+func (in *input) decidedSinceOpened() bool {
+	return !in.OpenSince.IsZero() && !requeststatus.StampTime(in.Restart.Stamp).Before(in.OpenSince)
 }
 
-// lastFailed reports whether the restart on record has failed and not recovered.
-func (s *input) lastFailed() bool {
-	history := s.status.History
-	recovered := s.Stamp == OnTemplate && s.RolloutDone && !s.facts.Rollout.OnDelete
+// lastFailed reports whether the recorded restart has failed and not recovered.
+func (in *input) lastFailed() bool {
+	history := in.status.History
+	recovered := in.Stamp == OnTemplate && in.RolloutDone && !in.facts.Rollout.OnDelete
 	switch {
-	case !s.Stamp.Written(), recovered, len(history) == 0:
+	case !in.Stamp.Written(), recovered, len(history) == 0:
 		return false
 	case history[0].Result == v1alpha1.ReasonSucceeded:
 		return false
 	default:
-		return history[0].Failure != "" || s.Restart.Attempts >= MaxAttempts
+		return history[0].Failure != "" || in.Restart.Attempts >= MaxAttempts
 	}
 }
 
-// pendingManual returns the manual restart that is not made yet, nil for none.
-func (s *input) pendingManual() *v1alpha1.ManualRestart {
-	manual := s.facts.Manual
-	removed := s.Stamp.Gone() && s.decidedSinceOpened()
-	undone := s.Stamp.Unwritten() || removed
-	if undone && s.Restart.Manual {
+// pendingManual returns the manual restart that has not been performed yet, nil for none.
+func (in *input) pendingManual() *v1alpha1.ManualRestart {
+	manual := in.facts.Manual
+	removed := in.Stamp.Gone() && in.decidedSinceOpened()
+	undone := in.Stamp.Unwritten() || removed
+	if undone && in.Restart.Manual {
 		return manual
 	}
-	if len(requeststatus.Uncovered(s.status, requeststatus.ManualAsChange(manual))) > 0 {
+	if len(requeststatus.Uncovered(in.status, requeststatus.ManualAsChange(manual))) > 0 {
 		return manual
 	}
 	return nil
 }
 
-// withdrawnBy names the person whose waiting restart has left the spec, empty for none.
-func (s *input) withdrawnBy() string {
+// withdrawnBy names the user whose waiting manual restart was removed from the spec, empty for none.
+func (in *input) withdrawnBy() string {
 	switch {
-	case s.Stage.Executing(), s.Stage.Ended(): // It is too late.
+	case in.Stage.Executing(), in.Stage.Ended(): // It is too late to withdraw.
 		return ""
-	case s.facts.Manual != nil, !s.facts.Policy.Managed():
+	case in.facts.Manual != nil, !in.facts.Policy.Managed():
 		return ""
 	}
-	for source := range requeststatus.Uncovered(s.status, requeststatus.Changes(s.status.Causes)) {
+	for source := range requeststatus.Uncovered(in.status, requeststatus.Changes(in.status.Causes)) {
 		if source.Kind == v1alpha1.Manual {
 			return source.Name
 		}
@@ -281,8 +283,8 @@ func (s *input) withdrawnBy() string {
 	return ""
 }
 
-// changesWithCovered adds the changes of the restart on record. They count even if their source is deleted or no policy covers it any more,
+// changesWithCovered adds the changes of the recorded restart. They count even if their source is deleted or no policy covers it any more,
 // and if this replica's ledger is behind.
-func (s *input) changesWithCovered() freshness.Changes {
-	return s.RequiredChanges.Merge(requeststatus.Coverage(s.Restart).Changes)
+func (in *input) changesWithCovered() freshness.Changes {
+	return in.RequiredChanges.Merge(requeststatus.Coverage(in.Restart).Changes)
 }

@@ -8,97 +8,98 @@ import (
 )
 
 // assessOtherRollout assesses an incomplete rollout that the request does not follow. A change waits while that rollout makes progress,
-// unless it may fix the new Pods. A manual restart does not wait: people ask for one when Pods hang, and only time tells a Pod that hangs
-// from one that starts.
-func assessOtherRollout(s *input) Assessment {
-	if s.RolloutFailed {
-		return assessOtherStuck(s)
+// unless the change may fix the new Pods. A manual restart does not wait: users request one when Pods hang, and only time distinguishes a
+// Pod that hangs from a Pod that is starting.
+func assessOtherRollout(in *input) Assessment {
+	if in.RolloutFailed {
+		return assessOtherStuck(in)
 	}
-	check := s.rollout().CheckOther(s.Progress.Record, s.wasPaused())
+	check := in.rollout().CheckOther(in.Progress.Record, in.wasPaused())
 	if check.NeedsDiagnosis {
-		return s.needs(NeedDiagnosis)
+		return in.needs(NeedDiagnosis)
 	}
-	s = s.withProgress(check.Update)
-	if check.Stuck || manualRestartInterrupts(s) {
-		return assessOtherStuck(s)
+	in = in.withProgress(check.Update)
+	if check.Stuck || manualRestartInterrupts(in) {
+		return assessOtherStuck(in)
 	}
-	stale := s.RequiredResults().NotInTemplate().NotInPods()
-	if len(stale) == 0 || s.facts.Revision == nil {
-		return s.until(OtherRollout, check.RecheckAt)
+	stale := in.RequiredResults().NotInTemplate().NotInPods()
+	if len(stale) == 0 || in.facts.Revision == nil {
+		return in.until(OtherRollout, check.RecheckAt)
 	}
-	mayFix, recheckAt := s.rollout().MayFixNewPods(stale)
-	if mayFix || replacesNoPod(s, stale) {
-		return needsRestart(s, s.is(Stale), stale)
+	mayFix, recheckAt := in.rollout().MayFixNewPods(stale)
+	if mayFix || replacesNoPod(in, stale) {
+		return needsRestart(in, in.is(Stale), stale)
 	}
-	return s.until(OtherRollout, timeutil.Earliest(check.RecheckAt, recheckAt))
+	return in.until(OtherRollout, timeutil.Earliest(check.RecheckAt, recheckAt))
 }
 
 // replacesNoPod reports whether a workload is incomplete only because it is scaling up or has failing Pods. No rollout is then going to
 // replace the Pods that lack a change.
-func replacesNoPod(s *input, stale freshness.ChangeResults) bool {
-	if !s.facts.Rollout.Degraded() {
+func replacesNoPod(in *input, stale freshness.ChangeResults) bool {
+	if !in.facts.Rollout.Degraded() {
 		return false
 	}
-	return s.rollout().OnlyScalingUp() || stale.AnyPod(isFailing)
+	return in.rollout().OnlyScalingUp() || stale.AnyPod(isFailing)
 }
 
-// restartOverStuckRollout restarts over a stuck rollout, unless none of its Pods has come as far as reading the sources. A person may do so anyway.
-func restartOverStuckRollout(s *input, stale freshness.ChangeResults) Assessment {
-	if s.rollout().NewPodHasReadSources() || manualRestartInterrupts(s) {
-		return withBlocker(s, needsRestart(s, s.is(Stale), stale))
+// restartOverStuckRollout restarts during a stuck rollout if one of the new Pods has come as far as reading the sources. A manual restart
+// goes ahead in any case.
+func restartOverStuckRollout(in *input, stale freshness.ChangeResults) Assessment {
+	if in.rollout().NewPodHasReadSources() || manualRestartInterrupts(in) {
+		return withBlocker(in, needsRestart(in, in.is(Stale), stale))
 	}
-	if !s.facts.Diagnosis.Checked { // The message names what keeps the Pods from starting.
-		return s.needs(NeedDiagnosis)
+	if !in.facts.Diagnosis.Checked { // The message names what keeps the Pods from starting.
+		return in.needs(NeedDiagnosis)
 	}
-	return withBlocker(s, s.until(OtherRolloutBlocked, s.now.Add(progress.MaxDiagnoseAfter)))
+	return withBlocker(in, in.until(OtherRolloutBlocked, in.now.Add(progress.MaxDiagnoseAfter)))
 }
 
-// assessOtherStuck restarts over a stuck rollout if a change is newer than its template and a Pod lacks that change. The age of the template is
-// not enough, because a lost Pod or a moved partition makes an old rollout incomplete again.
-func assessOtherStuck(s *input) Assessment {
-	newer := s.RequiredResults().NotInTemplate()
-	deadline := s.RequiredChanges.Latest().Add(s.facts.Policy.RolloutDeadline())
-	ownFailed := s.Stamp == OnTemplate && s.RolloutFailed
+// assessOtherStuck restarts during somebody else's stuck rollout if a change is newer than the template and a Pod lacks that change. The
+// age of the template is not enough, because a lost Pod or a moved partition makes an old rollout incomplete again.
+func assessOtherStuck(in *input) Assessment {
+	newer := in.RequiredResults().NotInTemplate()
+	deadline := in.RequiredChanges.Latest().Add(in.facts.Policy.RolloutDeadline())
+	ownFailed := in.Stamp == OnTemplate && in.RolloutFailed
 	switch stale := newer.NotInPods(); {
 	case len(stale) > 0:
-		return restartOverStuckRollout(s, stale)
+		return restartOverStuckRollout(in, stale)
 	case !ownFailed:
-		return unlessFresh(s, OtherRollout)
+		return unlessFresh(in, OtherRollout)
 	case len(newer) == 0:
-		return s.is(OtherRollout)
-	case s.now.Before(deadline): // The Pods were replaced, or have waited for the change. They get one deadline to become ready.
-		return s.until(OtherRollout, deadline)
+		return in.is(OtherRollout)
+	case in.now.Before(deadline): // The Pods were replaced, or have waited for the change. They get one deadline to become ready.
+		return in.until(OtherRollout, deadline)
 	default:
-		return stuckWithDiagnosis(s)
+		return stuckWithDiagnosis(in)
 	}
 }
 
 // manualRestartInterrupts reports whether the current rollout may leave Pods that are older than a manual restart.
-func manualRestartInterrupts(s *input) bool {
-	if !s.facts.Policy.Managed() || s.facts.Revision == nil {
+func manualRestartInterrupts(in *input) bool {
+	if !in.facts.Policy.Managed() || in.facts.Revision == nil {
 		return false
 	}
-	return len(s.Results.Of(requeststatus.ManualAsChange(s.PendingManual)).NotInTemplate().NotInPods()) > 0
+	return len(in.Results.Of(requeststatus.ManualAsChange(in.PendingManual)).NotInTemplate().NotInPods()) > 0
 }
 
 // withBlocker adds what blocks an incomplete rollout.
-func withBlocker(s *input, a Assessment) Assessment {
-	evictionsBlocked := s.facts.Eviction.BlockedMessage() != ""
-	blocker, recheckAt := s.rollout().Blocker(s.RequiredResults(), evictionsBlocked)
+func withBlocker(in *input, a Assessment) Assessment {
+	evictionsBlocked := in.facts.Eviction.BlockedMessage() != ""
+	blocker, recheckAt := in.rollout().Blocker(in.RequiredResults(), evictionsBlocked)
 	a.Blocker = blocker
 	a.RecheckAt = timeutil.Earliest(a.RecheckAt, recheckAt)
 	return a
 }
 
-// unlessBlocked does not let stale Pods wait in silence for somebody else's rollout that cannot continue.
-func unlessBlocked(s *input, a Assessment) Assessment {
-	if a.Situation != OtherRollout || len(s.RequiredResults().NotInPods()) == 0 {
+// unlessBlocked reports a blocked rollout of somebody else, so that stale Pods do not wait for it unnoticed.
+func unlessBlocked(in *input, a Assessment) Assessment {
+	if a.Situation != OtherRollout || len(in.RequiredResults().NotInPods()) == 0 {
 		return a
 	}
-	a = withBlocker(s, a)
+	a = withBlocker(in, a)
 	if a.Blocker != (progress.Blocker{}) {
 		a.Situation = OtherRolloutBlocked
-		a.RecheckAt = timeutil.Earliest(a.RecheckAt, s.now.Add(progress.MaxDiagnoseAfter))
+		a.RecheckAt = timeutil.Earliest(a.RecheckAt, in.now.Add(progress.MaxDiagnoseAfter))
 	}
 	return a
 }

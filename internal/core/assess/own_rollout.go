@@ -8,41 +8,42 @@ import (
 )
 
 const (
-	// trackProgressAfter is how long KICK does not follow the steps of a rollout. Most rollouts end sooner, and each step would cost a write.
+	// trackProgressAfter is how long KICK waits before it tracks the progress of a rollout. Most rollouts end sooner, and each step would
+	// cost a status write.
 	trackProgressAfter = 30 * time.Second
 	// crashRecheckInterval applies while a new Pod is not ready. The workload's status does not show that a Pod crashes.
 	crashRecheckInterval = 30 * time.Second
 	// MaxAttempts is how often a stamp that somebody removes is issued again.
 	MaxAttempts = 3
-	// removalBackoff is the pause before a removed stamp is issued again for the first time; it triples each time.
+	// removalBackoff is the delay before a removed stamp is issued again. It triples with each attempt.
 	removalBackoff = 10 * time.Second
 )
 
 // assessOwnRollout assesses the rollout of KICK's own stamp.
-func assessOwnRollout(s *input) Assessment {
+func assessOwnRollout(in *input) Assessment {
 	switch {
-	case s.facts.Rollout.OnDelete:
-		return assessOnDelete(s)
-	case s.Soak.Pending():
-		return assessSoak(s)
-	case s.RolloutDone:
-		if a := assessCompleteRollout(s, ownCompletion(s)); a.Situation != Stale || !s.facts.Rollout.ReleaseInProgress {
+	case in.facts.Rollout.OnDelete:
+		return assessOnDelete(in)
+	case in.Soak.Pending():
+		return assessSoak(in)
+	case in.RolloutDone:
+		if a := assessCompleteRollout(in, ownCompletion(in)); a.Situation != Stale || !in.facts.Rollout.ReleaseInProgress {
 			return a
 		}
-		return s.is(OtherRollout) // The next restart of an Argo Rollout waits for its release.
-	case s.RolloutFailed:
-		return assessOwnStuck(s)
-	case s.facts.Rollout.Paused:
-		return s.is(PausedDuringRestart)
+		return in.is(OtherRollout) // The next restart of an Argo Rollout waits for its release.
+	case in.RolloutFailed:
+		return assessOwnStuck(in)
+	case in.facts.Rollout.Paused:
+		return in.is(PausedDuringRestart)
 	}
-	a := assessInProgress(s)
+	a := assessInProgress(in)
 	if a.Situation != OwnRollout {
 		return a
 	}
-	stale := s.RequiredResults().NotInTemplate()
-	mayFix, recheckAt := s.rollout().MayFixNewPods(stale)
-	if mayFix || manualRestartInterrupts(s) {
-		a = needsRestart(s, a, stale)
+	stale := in.RequiredResults().NotInTemplate()
+	mayFix, recheckAt := in.rollout().MayFixNewPods(stale)
+	if mayFix || manualRestartInterrupts(in) {
+		a = needsRestart(in, a, stale)
 		a.Situation = RestartDuringRollout
 		a.MayFixPods = mayFix
 		return a
@@ -52,89 +53,90 @@ func assessOwnRollout(s *input) Assessment {
 }
 
 // assessInProgress follows KICK's own rollout for as long as it makes progress.
-func assessInProgress(s *input) Assessment {
-	if slow := s.Restart.StartedAt.Add(min(trackProgressAfter, s.facts.Policy.RolloutDeadline()/2)); s.now.Before(slow) {
-		return s.until(OwnRollout, slow)
+func assessInProgress(in *input) Assessment {
+	if slow := in.Restart.StartedAt.Add(min(trackProgressAfter, in.facts.Policy.RolloutDeadline()/2)); in.now.Before(slow) {
+		return in.until(OwnRollout, slow)
 	}
-	own := s.rollout()
-	check := own.CheckOwn(s.Progress.Record, s.Restart.StartedAt.Time)
+	own := in.rollout()
+	check := own.CheckOwn(in.Progress.Record, in.Restart.StartedAt.Time)
 	crashing := own.NewPodCrashing()
 	switch {
-	case check.NeedsDiagnosis, crashing && !s.facts.Diagnosis.Checked:
-		return s.needs(NeedDiagnosis)
+	case check.NeedsDiagnosis, crashing && !in.facts.Diagnosis.Checked:
+		return in.needs(NeedDiagnosis)
 	case check.Stuck:
-		return assessOwnStuck(s.withProgress(check.Update))
+		return assessOwnStuck(in.withProgress(check.Update))
 	}
-	a := s.withProgress(check.Update).until(OwnRollout, check.RecheckAt)
+	a := in.withProgress(check.Update).until(OwnRollout, check.RecheckAt)
 	a.Crashing = crashing
 	if own.NewPodNotReady() {
-		a.RecheckAt = timeutil.Earliest(a.RecheckAt, s.now.Add(crashRecheckInterval))
+		a.RecheckAt = timeutil.Earliest(a.RecheckAt, in.now.Add(crashRecheckInterval))
 	}
-	return withBlocker(s, a)
+	return withBlocker(in, a)
 }
 
 // assessOnDelete follows a rollout whose Pods somebody else replaces, so it has no deadline. Pods that come later start with the current
 // content anyway, so a change during the wait needs no further stamp.
-func assessOnDelete(s *input) Assessment {
-	changes := s.changesWithCovered()
-	if !s.RolloutDone || len(s.undelivered(changes)) > 0 {
-		return s.is(AwaitingReplacement)
+func assessOnDelete(in *input) Assessment {
+	changes := in.changesWithCovered()
+	if !in.RolloutDone || len(in.undelivered(changes)) > 0 {
+		return in.is(AwaitingReplacement)
 	}
-	return upToDate(s, changes, ownCompletion(s))
+	return upToDate(in, changes, ownCompletion(in))
 }
 
-// assessOwnStuck assesses a rollout of KICK's that makes no progress. A newer change may fix it, and needs a restart if a Pod lacks that change.
-// Pods that were replaced or have waited for the change get one deadline to become ready.
-func assessOwnStuck(s *input) Assessment {
-	newer := s.RequiredResults().NotInTemplate()
+// assessOwnStuck assesses a rollout of KICK's that makes no progress. A newer change may fix it, and needs a restart if a Pod lacks that
+// change. Pods that were replaced or have waited for the change get one deadline to become ready.
+func assessOwnStuck(in *input) Assessment {
+	newer := in.RequiredResults().NotInTemplate()
 	if stale := newer.NotInPods(); len(stale) > 0 {
-		return restartOverStuckRollout(s, stale)
+		return restartOverStuckRollout(in, stale)
 	}
-	if deadline := newer.Changes().Latest().Add(s.facts.Policy.RolloutDeadline()); s.now.Before(deadline) {
-		return s.until(OwnRollout, deadline)
+	if deadline := newer.Changes().Latest().Add(in.facts.Policy.RolloutDeadline()); in.now.Before(deadline) {
+		return in.until(OwnRollout, deadline)
 	}
-	return stuckWithDiagnosis(s)
+	return stuckWithDiagnosis(in)
 }
 
 // stuckWithDiagnosis makes sure that the failure can name its cause.
-func stuckWithDiagnosis(s *input) Assessment {
-	if !s.facts.Diagnosis.Checked {
-		return s.needs(NeedDiagnosis)
+func stuckWithDiagnosis(in *input) Assessment {
+	if !in.facts.Diagnosis.Checked {
+		return in.needs(NeedDiagnosis)
 	}
-	return s.is(Stuck)
+	return in.is(Stuck)
 }
 
-// assessRemovedStamp assesses a restart whose stamp somebody has removed. Only time tells a person from a tool: tools act within moments, people
-// after they have seen new Pods fail. The pause for a tool grows with each attempt, and the last attempt has none.
-func assessRemovedStamp(s *input) Assessment {
-	late := !s.now.Before(s.Restart.StartedAt.Add(trackProgressAfter))
-	duringRollout := s.Stage == requeststatus.RollingOut || s.Stage == requeststatus.PausedDuringRollout
-	removedByUser := s.Stamp == Removed && late && duringRollout
-	restoresOldPods := !s.facts.Rollout.RestartsByEviction
-	if removedByUser && restoresOldPods && len(s.UncoveredChanges) == 0 {
-		return assessRollback(s)
+// assessRemovedStamp assesses a restart whose stamp somebody has removed. Only time distinguishes a user from a tool: tools act within
+// moments, and users act after they have seen new Pods fail. The backoff for a tool grows with each attempt, and there is none after the
+// last attempt.
+func assessRemovedStamp(in *input) Assessment {
+	late := !in.now.Before(in.Restart.StartedAt.Add(trackProgressAfter))
+	duringRollout := in.Stage == requeststatus.RollingOut || in.Stage == requeststatus.PausedDuringRollout
+	removedByUser := in.Stamp == Removed && late && duringRollout
+	restoresOldPods := !in.facts.Rollout.RestartsByEviction
+	if removedByUser && restoresOldPods && len(in.UncoveredChanges) == 0 {
+		return assessRollback(in)
 	}
 	backoff := removalBackoff
-	for range s.Restart.Attempts {
+	for range in.Restart.Attempts {
 		backoff *= 3
 	}
-	if next := s.Restart.StartedAt.Add(backoff); s.Restart.Attempts < MaxAttempts && s.now.Before(next) {
-		return s.withStampIssued().until(StampRemoved, next)
+	if next := in.Restart.StartedAt.Add(backoff); in.Restart.Attempts < MaxAttempts && in.now.Before(next) {
+		return in.withStampIssued().until(StampRemoved, next)
 	}
-	return assessWithoutOwnRollout(s.withStampIssued())
+	return assessWithoutOwnRollout(in.withStampIssued())
 }
 
-// assessRollback assesses a restart whose stamp a person has removed. That was a rollback unless the new template delivers the change.
-func assessRollback(s *input) Assessment {
-	missed := s.RequiredResults().NotInPods()
+// assessRollback assesses a restart whose stamp a user has removed. That was a rollback unless the new template delivers the change.
+func assessRollback(in *input) Assessment {
+	missed := in.RequiredResults().NotInPods()
 	switch {
-	case s.facts.Revision == nil && s.facts.Rollout.Paused:
-		return assessWithoutOwnRollout(s) // A new template has no revision before the Deployment is resumed.
-	case s.facts.Revision == nil:
-		return assessInProgress(s) // The workload's controller has yet to see the template, which may be a new one.
+	case in.facts.Revision == nil && in.facts.Rollout.Paused:
+		return assessWithoutOwnRollout(in) // A new template has no revision before the Deployment is resumed.
+	case in.facts.Revision == nil:
+		return assessInProgress(in) // The workload's controller has not observed the template yet, which may be new.
 	case len(missed.NotInTemplate()) > 0:
-		return s.is(RolledBack)
+		return in.is(RolledBack)
 	default:
-		return assessWithoutOwnRollout(s)
+		return assessWithoutOwnRollout(in)
 	}
 }

@@ -9,42 +9,42 @@ import (
 )
 
 // withSoak returns the input of a canary whose rollout is done with the rest of its soak, or with the record that the soak is over.
-func (s input) withSoak() *input {
-	if !s.Stamp.Written() || !s.Restart.Soaking || !s.RolloutDone {
-		return &s
+func (in input) withSoak() *input {
+	if !in.Stamp.Written() || !in.Restart.Soaking || !in.RolloutDone {
+		return &in
 	}
-	ignoreNotReady := len(s.UnrelatedNotReady)+len(s.NotReadyNodes) > 0
-	s.Soak = s.rollout().Soak(s.facts.Policy.CanarySoak(), s.Restart.Before, ignoreNotReady)
-	if !s.Soak.Pending() {
-		soaked := *s.Restart
+	ignoreNotReady := len(in.UnrelatedNotReady)+len(in.NotReadyNodes) > 0
+	in.Soak = in.rollout().Soak(in.facts.Policy.CanarySoak(), in.Restart.Before, ignoreNotReady)
+	if !in.Soak.Pending() {
+		soaked := *in.Restart
 		soaked.Soaking = false
-		s.Restart = &soaked
+		in.Restart = &soaked
 	}
-	return &s
+	return &in
 }
 
 // assessSoak assesses KICK's own restart during its soak. A newer change waits for the soak, which the other workloads need, unless that
-// change may fix the Pods or replaces the content that they try.
-func assessSoak(s *input) Assessment {
-	a := s.is(Soaking)
-	stale := s.undelivered(s.RequiredChanges)
-	containerRestarted := s.Soak.RestartedPod != ""
-	underTest := requeststatus.Changes(s.status.Causes)
+// change may fix the Pods or replaces the content under test.
+func assessSoak(in *input) Assessment {
+	a := in.is(Soaking)
+	stale := in.undelivered(in.RequiredChanges)
+	containerRestarted := in.Soak.RestartedPod != ""
+	underTest := requeststatus.Changes(in.status.Causes)
 	replaced := slices.ContainsFunc(stale, func(result *freshness.ChangeResult) bool { return !underTest[result.Source].IsZero() })
-	shouldInterrupt := containerRestarted || replaced || manualRestartInterrupts(s)
-	if len(stale) > 0 && shouldInterrupt && !s.facts.Rollout.ReleaseInProgress {
-		a = needsRestart(s, a, stale)
+	shouldInterrupt := containerRestarted || replaced || manualRestartInterrupts(in)
+	if len(stale) > 0 && shouldInterrupt && !in.facts.Rollout.ReleaseInProgress {
+		a = needsRestart(in, a, stale)
 		a.Situation = RestartDuringRollout
 		a.MayFixPods = containerRestarted
 		return a
 	}
-	lastProgress := s.Restart.StartedAt.Time
-	if record := s.Progress.Record; record != nil {
+	lastProgress := in.Restart.StartedAt.Time
+	if record := in.Progress.Record; record != nil {
 		lastProgress = timeutil.Latest(lastProgress, record.MadeAt.Time)
 	}
-	deadline := lastProgress.Add(s.facts.Policy.RolloutDeadline() + s.facts.Policy.CanarySoak())
-	if containerRestarted && !s.facts.Rollout.Paused && s.now.After(deadline) {
-		return stuckWithDiagnosis(s)
+	deadline := lastProgress.Add(in.facts.Policy.RolloutDeadline() + in.facts.Policy.CanarySoak())
+	if containerRestarted && !in.facts.Rollout.Paused && in.now.After(deadline) {
+		return stuckWithDiagnosis(in)
 	}
 	return a
 }

@@ -9,21 +9,21 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// StampState says where the stamp of the restart on record is.
+// StampState says where the stamp of the recorded restart is.
 type StampState int
 
 const (
-	// NoStamp means that no restart is on record.
+	// NoStamp means that no restart is recorded.
 	NoStamp StampState = iota
-	// Decided means that the restart is on record, and its stamp has not been on the template.
+	// Decided means that the restart is recorded, and its stamp has not been on the template.
 	Decided
-	// Preempted means that a later stamp reached the template first, from a person or another replica.
+	// Preempted means that a later stamp reached the template first, from a user or another replica.
 	Preempted
 	// OnTemplate means that the template has the stamp. Only the template can prove that, never the status.
 	OnTemplate
 	// Removed means that the stamp was on the template and is gone.
 	Removed
-	// Replaced means that the stamp was on the template, and a later stamp took its place.
+	// Replaced means that the stamp was on the template, and a later stamp replaced it.
 	Replaced
 )
 
@@ -32,9 +32,9 @@ func stampStateOf(record *v1alpha1.Rollout, facts *Facts, now time.Time) StampSt
 		return NoStamp
 	}
 	ours := requeststatus.StampTime(record.Stamp)
-	present := requeststatus.StampTime(facts.Stamp)
-	plausible := !ours.IsZero() && !present.After(now)
-	later := plausible && present.After(ours)
+	current := requeststatus.StampTime(facts.Stamp)
+	plausible := !ours.IsZero() && !current.After(now)
+	later := plausible && current.After(ours)
 	issued := record.Issued || record.Stamp == facts.IssuedStamp
 	switch {
 	case record.Stamp == facts.Stamp:
@@ -59,8 +59,8 @@ func (s StampState) Gone() bool { return s == Removed || s == Replaced }
 // Written reports whether the stamp is on the template, or has been.
 func (s StampState) Written() bool { return s >= OnTemplate }
 
-// NeedsLiveRead reports whether a restart is under way, or is on record and missing from a template with the given stamp. A cache cannot
-// tell what became of such a restart.
+// NeedsLiveRead reports whether a restart is in progress, or is recorded but missing from a template with the given stamp. A cache may be
+// too old to show the state of such a restart.
 func NeedsLiveRead(status *v1alpha1.KickRequestStatus, stamp string) bool {
 	if requeststatus.StageOf(status).Executing() {
 		return true

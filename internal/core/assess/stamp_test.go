@@ -22,11 +22,11 @@ func TestStampState(t *testing.T) {
 		"only the status shows it":            {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{}, Removed},
 		"only this process remembers it":      {&v1alpha1.Rollout{Stamp: ours}, Facts{IssuedStamp: ours}, Removed},
 		"another restart followed":            {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{Stamp: later}, Replaced},
-		"a future date took its place":        {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{Stamp: future}, Removed},
+		"a future time took its place":        {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{Stamp: future}, Removed},
 		"other text took its place":           {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{Stamp: "now"}, Removed},
 	} {
 		if got := stampStateOf(tc.record, &tc.facts, requeststatus.StampTime(later)); got != tc.want {
-			t.Errorf("%s: standing %d, want %d", name, got, tc.want)
+			t.Errorf("%s: state %d, want %d", name, got, tc.want)
 		}
 	}
 }

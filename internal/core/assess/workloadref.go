@@ -13,12 +13,13 @@ import (
 )
 
 // TemplateUser is a workload that runs the template of another: an Argo Rollout with a workloadRef, or the primary of a Flagger target. A
-// stamp on that template would start a release, and the Pods of its owner say nothing about those that serve. The zero value is none.
+// stamp on that template would start a release, and the Pods of the referenced workload say nothing about the Pods that serve. The zero
+// value is none.
 type TemplateUser struct {
 	canary.ID
 	// Managed is true if a policy manages that workload.
 	Managed bool
-	// Forbidden is true if Rollouts may not be listed, so that there may be such a workload.
+	// Forbidden is true if Argo Rollouts may not be listed, so that there may be such a workload.
 	Forbidden bool
 }
 
@@ -36,7 +37,8 @@ type OwnPods struct {
 	Stale []string
 }
 
-// templateUsedElsewhere reports whether another workload runs the template. Without the permission to list Rollouts, the request's reason counts.
+// templateUsedElsewhere reports whether another workload runs the template. Without the permission to list Argo Rollouts, the request's
+// reason counts.
 func templateUsedElsewhere(status *v1alpha1.KickRequestStatus, facts *Facts) bool {
 	switch user := facts.TemplateUser; {
 	case !facts.Policy.Managed():
@@ -48,43 +50,43 @@ func templateUsedElsewhere(status *v1alpha1.KickRequestStatus, facts *Facts) boo
 	}
 }
 
-// assessTemplateOnly assesses a workload whose template runs elsewhere. Its request ends anew for each change and each manual restart.
-func assessTemplateOnly(s *input) Assessment {
+// assessTemplateOnly assesses a workload whose template runs elsewhere. Its request ends again for each change and each manual restart.
+func assessTemplateOnly(in *input) Assessment {
 	var lastObserved time.Time
-	if latest := s.status.LatestObservedDependencyChange; latest != nil {
+	if latest := in.status.LatestObservedDependencyChange; latest != nil {
 		lastObserved = latest.Time
 	}
-	changed := s.status.ObservedGeneration < s.facts.RequestGeneration || s.RequiredChanges.Latest().After(lastObserved)
-	stale := staleOwnPods(s)
+	changed := in.status.ObservedGeneration < in.facts.RequestGeneration || in.RequiredChanges.Latest().After(lastObserved)
+	stale := staleOwnPods(in)
 	var a Assessment
 	switch {
-	case len(stale) > 0 && s.Stage.Ended():
-		a = s.reopened(stale.Changes()).is(OwnPodsStale)
+	case len(stale) > 0 && in.Stage.Ended():
+		a = in.reopened(stale.Changes()).is(OwnPodsStale)
 	case len(stale) > 0:
-		a = s.is(OwnPodsStale)
-	case s.status == noRequest, s.Stage.Ended() && requeststatus.TemplateOnly(s.status) && !changed:
-		a = s.is(NothingToDo)
-	case s.Stage.Ended():
-		a = s.reopened(s.RequiredChanges).is(TemplateOnly)
+		a = in.is(OwnPodsStale)
+	case in.status == noRequest, in.Stage.Ended() && requeststatus.TemplateOnly(in.status) && !changed:
+		a = in.is(NothingToDo)
+	case in.Stage.Ended():
+		a = in.reopened(in.RequiredChanges).is(TemplateOnly)
 	default:
-		a = s.is(TemplateOnly)
+		a = in.is(TemplateOnly)
 	}
-	a.OwnPods = OwnPods{Kept: keepsOwnPods(s), Stale: stalePodNames(stale)}
+	a.OwnPods = OwnPods{Kept: keepsOwnPods(in), Stale: stalePodNames(stale)}
 	return a
 }
 
-// keepsOwnPods reports whether a Deployment behind a workloadRef has Pods. Flagger replaces those of its target by itself.
-func keepsOwnPods(s *input) bool {
-	user := s.facts.TemplateUser
-	return s.facts.Rollout.Replicas > 0 && slices.Contains([]v1alpha1.WorkloadKind{v1alpha1.ArgoRollout, ""}, user.Kind)
+// keepsOwnPods reports whether a Deployment behind a workloadRef has Pods. Flagger replaces the Pods of its target by itself.
+func keepsOwnPods(in *input) bool {
+	user := in.facts.TemplateUser
+	return in.facts.Rollout.Replicas > 0 && slices.Contains([]v1alpha1.WorkloadKind{v1alpha1.ArgoRollout, ""}, user.Kind)
 }
 
-// staleOwnPods returns the changes of sources that those Pods lack, and that no current rollout delivers.
-func staleOwnPods(s *input) freshness.ChangeResults {
-	if !keepsOwnPods(s) {
+// staleOwnPods returns the changes of sources that the Deployment's own Pods lack, and that no current rollout delivers.
+func staleOwnPods(in *input) freshness.ChangeResults {
+	if !keepsOwnPods(in) {
 		return nil
 	}
-	return slices.DeleteFunc(nextRestartChanges(s), func(result *freshness.ChangeResult) bool { return result.Kind == v1alpha1.Manual })
+	return slices.DeleteFunc(nextRestartChanges(in), func(result *freshness.ChangeResult) bool { return result.Kind == v1alpha1.Manual })
 }
 
 // stalePodNames returns the sorted names of the Pods that may lack one of the changes, including terminating Pods.
@@ -105,21 +107,21 @@ func stalePodNames(results freshness.ChangeResults) (names []string) {
 
 // staleReferencedPods names the stale Pods of the Deployment behind the workloadRef of an Argo Rollout. They usually serve the same
 // traffic as the Pods of the Rollout.
-func staleReferencedPods(s *input) []string {
-	pods := s.facts.Referenced.Pods
+func staleReferencedPods(in *input) []string {
+	pods := in.facts.Referenced.Pods
 	if len(pods) == 0 {
 		return nil
 	}
-	changes := maps.Clone(s.RequiredChanges)
+	changes := maps.Clone(in.RequiredChanges)
 	maps.DeleteFunc(changes, func(source sourceref.Source, _ time.Time) bool { return source.Kind == v1alpha1.Manual })
 	evidence := freshness.Evidence{
-		Snapshot: freshness.Snapshot{Pods: pods}, Creations: s.facts.Creations, SameContentPeriods: s.facts.SameContentPeriods,
+		Snapshot: freshness.Snapshot{Pods: pods}, Creations: in.facts.Creations, SameContentPeriods: in.facts.SameContentPeriods,
 	}
 	return stalePodNames(freshness.Check(evidence, changes).Of(changes))
 }
 
 // mayBeReferenced reports whether an Argo Rollout that KICK may not list could refer to a workload without Pods. The request that named
 // the Rollout may have expired.
-func mayBeReferenced(s *input) bool {
-	return s.facts.TemplateUser.Forbidden && s.facts.Rollout.Replicas == 0
+func mayBeReferenced(in *input) bool {
+	return in.facts.TemplateUser.Forbidden && in.facts.Rollout.Replicas == 0
 }

@@ -26,7 +26,7 @@ func TestARestartIsNotResponsibleForUnrelatedNotReadyPods(t *testing.T) {
 		"another was down":           {downOn("b"), rollout.PodSummary{Unready: on("a")}, ""},
 		"the restart may yet fix it": {downOn("a"), rollout.PodSummary{Unready: on("a"), ProgressedAt: noon}, ""},
 		"an old Pod runs":            {downOn("a"), rollout.PodSummary{Unready: on("a"), HasOldPods: true}, ""},
-		"nothing on record":          {nil, rollout.PodSummary{Unready: on("a")}, ""},
+		"nothing recorded":           {nil, rollout.PodSummary{Unready: on("a")}, ""},
 	} {
 		r := newRollout()
 		r.State = rollout.State{Replicas: 3, Missing: 1, OnlyMissingPods: true}

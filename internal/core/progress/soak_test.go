@@ -20,11 +20,11 @@ func TestTheSoakCountsFromTheLastPodThatBecameStable(t *testing.T) {
 		ignoreNotReady bool
 		want           Soak
 	}{
-		"both Pods have lasted":      {second: stableFor(time.Minute)},
-		"one has not":                {second: stableFor(20 * time.Second), want: Soak{EndsAt: noon.Add(40 * time.Second)}},
-		"scaling has added that Pod": {second: stableFor(20 * time.Second), before: &v1alpha1.Health{Replicas: 1}},
-		"a container has restarted":  {second: crashed, want: Soak{EndsAt: noon.Add(time.Minute), RestartedPod: "web-b"}},
-		"that Pod was down before":   {second: crashed, ignoreNotReady: true},
+		"both Pods have stayed ready": {second: stableFor(time.Minute)},
+		"one has not":                 {second: stableFor(20 * time.Second), want: Soak{EndsAt: noon.Add(40 * time.Second)}},
+		"scaling has added that Pod":  {second: stableFor(20 * time.Second), before: &v1alpha1.Health{Replicas: 1}},
+		"a container has restarted":   {second: crashed, want: Soak{EndsAt: noon.Add(time.Minute), RestartedPod: "web-b"}},
+		"that Pod was down before":    {second: crashed, ignoreNotReady: true},
 	} {
 		if got := newRollout(tc.second, stableFor(time.Hour)).Soak(length, tc.before, tc.ignoreNotReady); got != tc.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, tc.want)

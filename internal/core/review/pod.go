@@ -34,7 +34,7 @@ func (s PodState) Compare(other PodState) int {
 	return slices.Index(worstFirst, s) - slices.Index(worstFirst, other)
 }
 
-// Stale reports whether the evidence speaks against the Pod. For Unknown and Assumed there is none.
+// Stale reports whether there is evidence that the Pod has an old value. Unknown and Assumed have no such evidence.
 func (s PodState) Stale() bool { return s.Compare(Unknown) < 0 }
 
 // PodResult is a state with its reason. The plugin prints it as JSON.
@@ -55,7 +55,8 @@ type PodUse struct {
 	ChangedAt time.Time
 	// Trusted is true if adoption: Trust covers that change.
 	Trusted bool
-	// Strict is true if the user asks about this source. Doubts then count that would be noise in a scan of all sources.
+	// Strict is true if the user asks about this source. The result then includes uncertainties that would be noise in a scan of all
+	// sources.
 	Strict bool
 
 	// Missing is true if the source does not exist, and Recorded if the ledger has a record of it.
@@ -64,7 +65,7 @@ type PodUse struct {
 	ImmutableRecreated bool
 	// UnchangedSince is the creation of a source that has no later write, if only its metadata says so. It is zero otherwise.
 	UnchangedSince time.Time
-	// UnknownReason says why the last change may be later than known. AssumedReason says the same where no wait will tell.
+	// UnknownReason says why the last change may be later than known. AssumedReason says the same if waiting cannot resolve it.
 	UnknownReason, AssumedReason string
 }
 
@@ -105,7 +106,8 @@ func (u PodUse) anyReaderFirstStarted(matches func(time.Time) bool) bool {
 	return slices.ContainsFunc(u.Reference.Readers, func(r sourceref.Reader) bool { return matches(u.Pod.Starts[r.Container].First) })
 }
 
-// startedWithSource reports whether only timestamps of the same second speak for the Pod. A first deploy and a recreated source look alike.
+// startedWithSource reports whether the Pod looks up to date only by timestamps of the same second. A first deploy and a recreated source
+// look alike.
 func (u PodUse) startedWithSource() bool {
 	if u.UnchangedSince.IsZero() || u.Pod.ScheduledAt.After(u.UnchangedSince) {
 		return false

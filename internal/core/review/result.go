@@ -25,7 +25,7 @@ type Result struct {
 
 // Result sums up the review. The policies leave out the excluded sources.
 func (r Review) Result(excluded []sourceref.Source) Result {
-	const lacks = "at least one Pod may still have the old value of a Secret or ConfigMap"
+	const mayBeStale = "at least one Pod may still have the old value of a Secret or ConfigMap"
 	switch {
 	case !r.facts.Policy.Managed():
 		return Result{OutcomeUndecided, "no policy selects this workload, so KICK does not check or restart it"}
@@ -38,23 +38,23 @@ func (r Review) Result(excluded []sourceref.Source) Result {
 	case len(r.StaleChanges()) == 0:
 		return r.resultWithoutStalePods(excluded)
 	case !r.RolloutDone:
-		return Result{OutcomeStale, lacks + ", and the rollout is not complete"}
+		return Result{OutcomeStale, mayBeStale + ", and the rollout is not complete"}
 	case len(r.ChangesToDeliver) == 0:
 		return Result{OutcomeStale, "the Pods below the StatefulSet's partition do not have the latest change, and a restart does not " +
 			"replace them"}
 	default:
-		return Result{OutcomeStale, lacks}
+		return Result{OutcomeStale, mayBeStale}
 	}
 }
 
 func (r Review) resultWithoutStalePods(excluded []sourceref.Source) Result {
-	const staying = "the Pods that keep running are up to date, but "
+	const runningUpToDate = "the Pods that keep running are up to date, but "
 	switch unreadMessage := r.facts.UnreadMessage(); {
 	case len(r.Terminating.Pods) > 0:
-		return Result{OutcomeStale, staying + "old Pods are still shutting down: " + strings.Join(r.Terminating.Pods, ", ")}
+		return Result{OutcomeStale, runningUpToDate + "old Pods are still shutting down: " + strings.Join(r.Terminating.Pods, ", ")}
 	case len(r.Unverified.PastGracePeriod) > 0:
 		return Result{OutcomeStale,
-			staying + "KICK cannot verify that these old Pods have stopped: " + strings.Join(r.Unverified.PastGracePeriod, ", ")}
+			runningUpToDate + "KICK cannot verify that these old Pods have stopped: " + strings.Join(r.Unverified.PastGracePeriod, ", ")}
 	case len(r.RequiredChanges) == 0 && len(r.Unverified.ForbiddenSecrets) == 0:
 		return Result{OutcomeFresh, r.Message()}
 	case r.Unverified.Any():
@@ -67,7 +67,8 @@ func (r Review) resultWithoutStalePods(excluded []sourceref.Source) Result {
 		return Result{OutcomeFresh, "KICK assumes that the Pods have the values it found on first read (adoption: Trust), and every " +
 			"running Pod has all other changes"}
 	case len(r.PodOnlySources)+len(excluded) > 0:
-		return Result{OutcomeFresh, "for the Secrets and ConfigMaps that KICK follows, every running Pod is up to date" + csiQualifier(r.facts)}
+		return Result{OutcomeFresh, "for the Secrets and ConfigMaps that KICK follows, every running Pod is up to date" +
+			csiQualifier(r.facts)}
 	default:
 		return Result{OutcomeFresh, "every running Pod is up to date" + csiQualifier(r.facts)}
 	}

@@ -90,7 +90,7 @@ func (r Review) StaleForOtherKeys(source sourceref.Source, changedAt time.Time) 
 	pods := slices.DeleteFunc(slices.Clone(r.facts.Pods), func(pod freshness.Pod) bool {
 		return !slices.ContainsFunc(pod.SourceRefs, func(ref sourceref.Reference) bool { return ref.ReadsMoreThan(template) })
 	})
-	// The workload's own evidence, such as content that has returned, is about the keys of the template.
+	// The workload's own evidence, such as a revert, is about the keys of the template.
 	changes := freshness.Changes{source: changedAt}
 	result := freshness.Check(freshness.Evidence{Snapshot: freshness.Snapshot{Pods: pods}}, changes).Of(changes)[0]
 	return !result.InPods || len(result.Terminating) > 0
@@ -106,7 +106,8 @@ func (r Review) MayFixCrashingPods() bool {
 	})
 }
 
-// OnlyFirstReadChanges reports whether a restart is due only for content that KICK found, and did not see change.
+// OnlyFirstReadChanges reports whether a restart is due only for timestamps from KICK's first read of a source, and not for a change that
+// KICK saw.
 func (r Review) OnlyFirstReadChanges() bool {
 	return len(r.ChangesToDeliver) > 0 && len(r.ChangesToDeliver.Without(freshness.Coverage{Changes: r.facts.FirstReadChanges})) == 0
 }

@@ -15,10 +15,10 @@ func templateUserMessage(own assess.OwnPods, facts *assess.Facts) string {
 	user := facts.TemplateUser
 	message := fmt.Sprintf("Flagger runs this workload's Pod template as %s, and rolls out changes to the Secrets and ConfigMaps "+
 		"that it tracks", user.ID)
-	remedy := "labels"
+	selectBy := "labels"
 	if user.Kind == v1alpha1.ArgoRollout {
 		message = fmt.Sprintf("the Rollout %s uses this Deployment's Pod template", user.Name)
-		remedy = "labels, and discovery.kinds has to list Rollout"
+		selectBy = "labels, and discovery.kinds has to list Rollout"
 		if own.Kept {
 			message += " (the Deployment has Pods too: scale it to zero, or delete them after each change)"
 		}
@@ -33,7 +33,7 @@ func templateUserMessage(own assess.OwnPods, facts *assess.Facts) string {
 	case user.Managed:
 		return fmt.Sprintf("%s%s; see kubectl kick explain -n %s %s", message, never, facts.Namespace, user.ID)
 	default:
-		return fmt.Sprintf("%s%s; no policy manages %s: a policy has to select it by its own %s", message, never, user.ID, remedy)
+		return fmt.Sprintf("%s%s; no policy manages %s: a policy has to select it by its own %s", message, never, user.ID, selectBy)
 	}
 }
 
