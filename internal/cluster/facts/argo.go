@@ -16,9 +16,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// readTemplateUser looks for a workload that runs the template of a managed one.
+// readTemplateUser looks for a workload that runs the template of a managed workload.
 func (g *Gathering) readTemplateUser(ctx context.Context) error {
-	if g.Facts.TemplateUser = (assess.TemplateUser{}); !g.Facts.Policy.Managed() {
+	g.Facts.TemplateUser = assess.TemplateUser{}
+	if !g.Facts.Policy.Managed() {
 		return nil
 	}
 	templateUser, err := g.Resolver.Workloads.TemplateUser(ctx, g.Workload)
@@ -34,7 +35,7 @@ func (g *Gathering) readTemplateUser(ctx context.Context) error {
 	return err
 }
 
-// readEviction adds what the listed Pods show of an Argo Rollout. They also stand for its revision and the state of its restart.
+// readEviction adds what the listed Pods show of an Argo Rollout. The Pods also determine its revision and the state of its restart.
 func (g *Gathering) readEviction(ctx context.Context) error {
 	evicted, err := g.inspection.EvictionProgress(ctx, g.Now())
 	if err != nil {
@@ -51,8 +52,8 @@ func (g *Gathering) readEviction(ctx context.Context) error {
 	return nil
 }
 
-// readReferenced lists the own Pods of the Deployment behind the workloadRef of an Argo Rollout. A rotation of a class counts for them
-// by their age.
+// readReferenced lists the own Pods of the Deployment behind the workloadRef of an Argo Rollout. Their age decides whether they have
+// a rotation of a SecretProviderClass.
 func (g *Gathering) readReferenced(ctx context.Context) error {
 	g.Facts.Referenced = assess.ReferencedDeployment{}
 	key, refers := g.Workload.ReferencedWorkload()

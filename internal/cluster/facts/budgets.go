@@ -18,9 +18,9 @@ type Budgets interface {
 	In(ctx context.Context, namespace string) ([]disruption.Budget, error)
 }
 
-// BudgetsOf returns the budgets that select the Pods of a workload, by name. Budgets that may not be listed count as absent.
-func (s *Resolver) BudgetsOf(ctx context.Context, w *workload.Workload) (assess.Budgets, error) {
-	all, err := s.Budgets.In(ctx, w.Key.Namespace)
+// BudgetsOf returns the budgets that select the Pods of a workload, sorted by name. Budgets that may not be listed count as absent.
+func (r *Resolver) BudgetsOf(ctx context.Context, w *workload.Workload) (assess.Budgets, error) {
+	all, err := r.Budgets.In(ctx, w.Key.Namespace)
 	if apierrors.IsForbidden(err) {
 		return assess.Budgets{Forbidden: true}, nil
 	}
@@ -29,23 +29,23 @@ func (s *Resolver) BudgetsOf(ctx context.Context, w *workload.Workload) (assess.
 	return assess.Budgets{Matching: own}, err
 }
 
-// ConcurrencyClaimOf returns what a restart of the workload counts against.
-func (s *Resolver) ConcurrencyClaimOf(ctx context.Context, w *workload.Workload) (gate.ConcurrencyClaim, error) {
-	effective, err := s.EffectivePolicy(ctx, w)
+// ConcurrencyClaimOf returns the concurrency limits that a restart of the workload counts against.
+func (r *Resolver) ConcurrencyClaimOf(ctx context.Context, w *workload.Workload) (gate.ConcurrencyClaim, error) {
+	effective, err := r.EffectivePolicy(ctx, w)
 	if err != nil {
 		return gate.ConcurrencyClaim{}, err
 	}
-	budgets, err := s.BudgetsOf(ctx, w)
+	budgets, err := r.BudgetsOf(ctx, w)
 	return gate.NewConcurrencyClaim(w.Key.Namespace, effective, budgets.Matching, false), err
 }
 
-// readBudgets takes the budgets of the workload, without their Pods.
+// readBudgets reads the budgets of the workload, without their Pods.
 func (g *Gathering) readBudgets(ctx context.Context) (err error) {
 	g.Facts.Budgets, err = g.Resolver.BudgetsOf(ctx, g.Workload)
 	return err
 }
 
-// readBudgetPods lists the Pods of each budget that may have no room.
+// readBudgetPods lists the Pods of each budget that may allow no disruption.
 func (g *Gathering) readBudgetPods(ctx context.Context) (err error) {
 	for i := range g.Facts.Budgets.Matching {
 		if budget := &g.Facts.Budgets.Matching[i]; budget.NeedsPodList(g.Facts.Rollout) {

@@ -59,7 +59,8 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name s
 				return err
 			}
 		}
-		if copies.All = append(copies.All, found); key.Namespace == g.Facts.Namespace {
+		copies.All = append(copies.All, found)
+		if key.Namespace == g.Facts.Namespace {
 			copies.Own = found
 		}
 	}
@@ -69,8 +70,8 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name s
 	return nil
 }
 
-// awaitReadOfCopy returns ErrWorkloadChanged if a copy with the workload's content was written after KICK read it. A crashing canary reads a
-// correction by itself, and would seem to have passed with the content on record.
+// awaitReadOfCopy returns ErrWorkloadChanged if a copy with the workload's content was written after KICK read it. A crashing canary reads
+// a correction by itself, and would seem to have passed with the recorded content.
 func (g *Gathering) awaitReadOfCopy(ctx context.Context, key source.Key, record *sourcerecord.Record) error {
 	own := g.Resolver.Records.Get(source.Key{Namespace: g.Facts.Namespace, Source: key.Source})
 	if key.Namespace == g.Facts.Namespace || own == nil || !bytes.Equal(own.Fingerprint, record.Fingerprint) {
@@ -83,7 +84,7 @@ func (g *Gathering) awaitReadOfCopy(ctx context.Context, key source.Key, record 
 	return err
 }
 
-// consumersOfCopy returns the consumers that are under a policy. A workload that only its namespace has brought in proves nothing to it.
+// consumersOfCopy returns the consumers that the policy p selects. A workload that only another policy selects cannot be a canary for p.
 func (g *Gathering) consumersOfCopy(ctx context.Context, key source.Key, p policy.Policy, requests Requests) ([]canary.Consumer, error) {
 	policies, err := g.Resolver.Policies(ctx, key.Namespace)
 	if err != nil {

@@ -22,7 +22,7 @@ type Mounts interface {
 	In(ctx context.Context, namespace string) (csi.Report, error)
 }
 
-// csiState is what a gathering knows of the classes that its workload follows.
+// csiState is what a gathering knows of the SecretProviderClasses that its workload follows.
 type csiState struct {
 	classes []sourceref.Reference
 	report  csi.Report
@@ -36,10 +36,12 @@ func followedClasses(w *workload.Workload, effective policy.Effective) []sourcer
 	return slices.DeleteFunc(w.SecretProviderClasses(), func(class sourceref.Reference) bool { return !effective.FollowsClass(class.Name) })
 }
 
-// observeMounts takes the statuses of the classes.
+// observeMounts reads the driver's statuses for the followed classes.
 func (g *Gathering) observeMounts(ctx context.Context) (err error) {
 	m := &g.csiState
-	if m.classes, g.Facts.Mounts = followedClasses(g.Workload, g.Facts.Policy), nil; len(m.classes) == 0 {
+	m.classes = followedClasses(g.Workload, g.Facts.Policy)
+	g.Facts.Mounts = nil
+	if len(m.classes) == 0 {
 		return nil
 	}
 	if m.report, err = g.Mounts.In(ctx, g.Facts.Namespace); err != nil {
@@ -50,7 +52,8 @@ func (g *Gathering) observeMounts(ctx context.Context) (err error) {
 	return nil
 }
 
-// rotationsNeedPods reports whether the changes of the workload depend on its Pods. Only the Pods tell whose a status of the driver is.
+// rotationsNeedPods reports whether the changes of the workload depend on its Pods. Only the Pods show which workload a status of the
+// driver belongs to.
 func (g *Gathering) rotationsNeedPods() bool {
 	if len(g.csiState.classes) == 0 {
 		return false
@@ -58,7 +61,7 @@ func (g *Gathering) rotationsNeedPods() bool {
 	return g.Request != nil || g.csiState.report.Rotated(g.csiState.classes)
 }
 
-// checkMounts enters the rotations among the changes, and marks the Pods that they concern.
+// checkMounts adds the rotations to the changes, and adds each class as a source of the Pods that mount it.
 func (g *Gathering) checkMounts() {
 	m := &g.csiState
 	pods := g.inspection.Pods
@@ -67,7 +70,8 @@ func (g *Gathering) checkMounts() {
 		found := csi.Check(class, csiWorkload(g.Workload, pods, g.Request), m.report)
 		g.Facts.Mounts = append(g.Facts.Mounts, found)
 		g.Facts.Pods = found.AddAsSource(g.Facts.Pods, pods)
-		if delete(g.Facts.Changes, class.Source); !found.ChangedAt.IsZero() {
+		delete(g.Facts.Changes, class.Source)
+		if !found.ChangedAt.IsZero() {
 			g.Facts.Changes[class.Source] = found.ChangedAt
 		}
 	}
@@ -75,10 +79,11 @@ func (g *Gathering) checkMounts() {
 
 func csiWorkload(w *workload.Workload, pods []corev1.Pod, request *v1alpha1.KickRequestStatus) csi.Workload {
 	state := w.RolloutState()
-	return csi.Workload{Pods: pods, Request: request, Stamp: w.Stamp(), RolloutComplete: state.Complete && !state.Partitioned && !state.OnDelete}
+	replacedAll := state.Complete && !state.Partitioned && !state.OnDelete
+	return csi.Workload{Pods: pods, Request: request, Stamp: w.Stamp(), RolloutComplete: replacedAll}
 }
 
-// observeSynced notes the synced Secrets that have earlier content again.
+// observeSynced records the reverts of the Secrets that the driver syncs.
 func (g *Gathering) observeSynced(ctx context.Context) error {
 	g.Facts.Reverts = map[sourceref.Source]sourcerecord.Revert{}
 	for name, periods := range g.Facts.SameContentPeriods {
@@ -95,7 +100,7 @@ func (g *Gathering) observeSynced(ctx context.Context) error {
 			continue
 		}
 		if revert, reverted := record.Revert(); reverted {
-			revert.At = g.Facts.Changes[name] // Keys that the workload does not read prolong no wait.
+			revert.At = g.Facts.Changes[name] // Keys that the workload does not read do not extend the wait.
 			g.Facts.Reverts[name] = revert
 		}
 	}
@@ -111,7 +116,8 @@ func (g *Gathering) sharedClass(ctx context.Context, own csi.Result, lookup *pee
 	for _, w := range workloads {
 		consumer := Consumer{Workload: w, Policy: policy.EffectiveFor(lookup.policies, w.ForPolicy())}
 		mounts := csi.ContainsClass(followedClasses(w, consumer.Policy), own.Class.Name)
-		if !mounts || w.Object().GetDeletionTimestamp() != nil || consumer.Policy.Canaries() == 0 && !w.HasCanaryLabel() {
+		usesCanaries := consumer.Policy.Canaries() > 0 || w.HasCanaryLabel()
+		if !mounts || w.Object().GetDeletionTimestamp() != nil || !usesCanaries {
 			continue
 		}
 		peer := consumer.Peer()
@@ -133,7 +139,7 @@ func (g *Gathering) sharedClass(ctx context.Context, own csi.Result, lookup *pee
 	return shared, nil
 }
 
-// setPeerRotationTime gives a peer its own date of a rotation.
+// setPeerRotationTime sets the time at which a rotation reached the Pods of a peer.
 func (g *Gathering) setPeerRotationTime(ctx context.Context, own csi.Result, w *workload.Workload, peer *canary.Consumer) error {
 	inspection := g.Resolver.Workloads.Inspect(w)
 	if err := inspection.ListPods(ctx); err != nil {
@@ -143,13 +149,14 @@ func (g *Gathering) setPeerRotationTime(ctx context.Context, own csi.Result, w *
 	if peer.Request != nil {
 		request = &peer.Request.Status
 	}
-	part := own.PeerRotation(csi.Check(own.Class, csiWorkload(w, inspection.Pods, request), g.csiState.report), g.Now())
-	if peer.OwnChangedAt = part.RotatedAt; part.RotatedAt.IsZero() {
-		peer.ChangedAt = part.RotatedAt
+	rotation := own.PeerRotation(csi.Check(own.Class, csiWorkload(w, inspection.Pods, request), g.csiState.report), g.Now())
+	peer.OwnChangedAt = rotation.RotatedAt
+	if rotation.RotatedAt.IsZero() {
+		peer.ChangedAt = rotation.RotatedAt
 	}
-	if peer.Request == nil && part.NeedsRestart {
-		peer.Request = &v1alpha1.KickRequest{} // It is about to get one.
+	if peer.Request == nil && rotation.NeedsRestart {
+		peer.Request = &v1alpha1.KickRequest{} // The peer is about to get a request.
 	}
-	g.PeerRotationDeadline = timeutil.Earliest(g.PeerRotationDeadline, part.ExpectedUntil)
+	g.PeerRotationDeadline = timeutil.Earliest(g.PeerRotationDeadline, rotation.ExpectedUntil)
 	return nil
 }

@@ -14,18 +14,18 @@ import (
 
 // AddToForecast adds the workloads of one namespace to a forecast, as if the forecast's policy were stored. The function sources says which
 // sources count for a workload.
-func (s *Resolver) AddToForecast(
+func (r *Resolver) AddToForecast(
 	ctx context.Context, forecast *canary.Forecast, workloads []*workload.Workload, sources func(Consumer) []sourceref.Source,
 ) error {
-	if len(workloads) == 0 || workloads[0].Key.Namespace == s.OwnNamespace {
+	if len(workloads) == 0 || workloads[0].Key.Namespace == r.OwnNamespace {
 		return nil
 	}
 	namespace := workloads[0].Key.Namespace
 	assumed := forecast.Policy
-	policies, err := s.Policies(ctx, namespace)
+	policies, err := r.Policies(ctx, namespace)
 	var own labels.Set
 	if err == nil && assumed.Cluster {
-		own, err = s.namespaceLabels(ctx, namespace)
+		own, err = r.namespaceLabels(ctx, namespace)
 	}
 	if err != nil {
 		return err

@@ -29,30 +29,31 @@ type Owners interface {
 type Gatherer struct {
 	Resolver *Resolver
 	Owners   Owners
-	// Releases reads the records of Helm. It is nil in the plugin, which goes by the request.
+	// Releases reads the records of Helm. It is nil in the plugin, which relies on the request's status.
 	Releases *source.ReleaseRecords
-	// ComparesCopies is true if the records have their fingerprints. The plugin's have none, so it goes by the request for shared sources.
+	// ComparesCopies is true if the records have their fingerprints. The plugin's have none, so the plugin relies on the request for shared
+	// sources.
 	ComparesCopies bool
 	// Mounts is asked only for workloads whose policies follow the Secrets Store CSI driver.
 	Mounts Mounts
 	// Now is the API server's time.
 	Now func() time.Time
-	// LocalClock is the clock of the sightings. Only gatherings with a Sighting need it.
+	// LocalClock is the clock of WatchState. Only gatherings with a WatchState need it.
 	LocalClock clock.PassiveClock
-	// StartedAt is when this process started. A workload created later may have taken over older Pods. Earlier workloads are assumed not
-	// to have, since checking would cost a request for each workload of the cluster.
+	// StartedAt is when this process started. A workload created later may have adopted older Pods. Earlier workloads are assumed not
+	// to have, since checking would cost an API call for each workload of the cluster.
 	StartedAt time.Time
 }
 
-// Gathering collects the facts of one decision. What caches know and what runs under the workload comes first. Facts about other objects
-// follow when the decision asks for them.
+// Gathering collects the facts of one decision. The cached objects and the workload's Pods come first. Facts about other objects follow
+// when the decision needs them.
 type Gathering struct {
 	*Gatherer
 	// Workload as it was last read.
 	Workload *workload.Workload
 	// Facts gathered so far.
 	Facts assess.Facts
-	// WatchState and Notes may be set before the first facts are gathered.
+	// WatchState and ReconcileCache may be set before the first facts are gathered.
 	WatchState     WatchState
 	ReconcileCache ReconcileCache
 	// Request is the status of the workload's request, nil for none.
@@ -88,7 +89,7 @@ func (g *Gathering) setRequest(kickRequest *v1alpha1.KickRequest) {
 	SetRequest(&g.Facts, kickRequest)
 }
 
-// readWorkload takes the facts about the workload, its policies and its sources. In the manager they cost no call to the API server.
+// readWorkload reads the facts about the workload, its policies and its sources. In the manager they cost no call to the API server.
 func (g *Gathering) readWorkload(ctx context.Context) (err error) {
 	if g.ReconcileCache.workload != g.Workload.UID() {
 		g.ReconcileCache = ReconcileCache{workload: g.Workload.UID()}
@@ -113,7 +114,7 @@ func (g *Gathering) readWorkload(ctx context.Context) (err error) {
 	return cmp.Or(g.observeSynced(ctx), g.observeMounts(ctx), g.readTemplateUser(ctx))
 }
 
-// readOwners takes the facts from the caches of GitOps objects, if a policy asks for them.
+// readOwners reads the facts from the caches of GitOps objects, if a policy asks for them.
 func (g *Gathering) readOwners(ctx context.Context) error {
 	g.Facts.Owners = gitops.Facts{}
 	if providers := g.Facts.Policy.Providers(); len(providers) > 0 {
@@ -122,8 +123,8 @@ func (g *Gathering) readOwners(ctx context.Context) error {
 	return nil
 }
 
-// readLive reads the workload and its GitOps owner from the API server. The cache will do for a first stamp, which is bound to the
-// cached version, unless the decision also depends on GitOps objects: their caches are not in step with that of workloads.
+// readLive reads the workload and its GitOps owner from the API server. The cache is enough for a first stamp, which is bound to the
+// cached version, unless the decision also depends on GitOps objects: their caches may lag behind the cache of workloads.
 func (g *Gathering) readLive(ctx context.Context) error {
 	g.Facts.Live = true
 	if g.workloadIsLive {

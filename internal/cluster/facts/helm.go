@@ -50,7 +50,7 @@ func (g *Gatherer) releaseOf(ctx context.Context, w *workload.Workload, effectiv
 	return release, nil
 }
 
-// readRelease takes the Helm release of the workload, without its records.
+// readRelease reads the Helm release of the workload, without its records.
 func (g *Gathering) readRelease(ctx context.Context) (err error) {
 	g.Facts.Release, err = g.releaseOf(ctx, g.Workload, g.Facts.Policy, g.Request)
 	return err
@@ -62,15 +62,17 @@ func (g *Gathering) readHelmRecords(ctx context.Context) error {
 	return g.loadRecords(ctx, &g.Facts.Release, g.Workload, input)
 }
 
-// loadRecords adds the records that a question needs to a release, and what Helm has written since.
-func (g *Gatherer) loadRecords(ctx context.Context, release *helm.Release, w *workload.Workload, q helm.Input) error {
-	if release.RecordsLoaded = true; release.FromRequestStatus {
+// loadRecords adds to a release the records that a check needs, and the time of what Helm has written since.
+func (g *Gatherer) loadRecords(ctx context.Context, release *helm.Release, w *workload.Workload, input helm.Input) error {
+	release.RecordsLoaded = true
+	if release.FromRequestStatus {
 		return nil
 	}
-	needed := release.RevisionsToRead(q)
+	needed := release.RevisionsToRead(input)
 	for i := range needed {
-		record := g.Releases.Get(ctx, release.Namespace, needed[i], q.Now)
-		if needed[i].Record = record; record.Progress != helm.MaybeApplying {
+		record := g.Releases.Get(ctx, release.Namespace, needed[i], input.Now)
+		needed[i].Record = record
+		if record.Progress != helm.MaybeApplying {
 			continue
 		}
 		applied, err := g.lastApply(ctx, w, record)
@@ -83,7 +85,7 @@ func (g *Gatherer) loadRecords(ctx context.Context, release *helm.Release, w *wo
 }
 
 // lastApply returns Helm's last change of the release's workloads and sources in the namespace of a workload. It reads caches, which
-// date only the last write to a source. So a source counts only if nobody else owns any of its content.
+// have a timestamp only for the last write to a source. So a source counts only if nobody else owns any of its content.
 func (g *Gatherer) lastApply(ctx context.Context, w *workload.Workload, record *helm.Record) (last time.Time, err error) {
 	workloads, err := g.Resolver.Workloads.InNamespace(ctx, w.Key.Namespace)
 	if err != nil {
@@ -122,7 +124,7 @@ func (g *Gathering) waitsForHelm(ctx context.Context, consumer Consumer, peerReq
 	if err != nil {
 		return false, err
 	}
-	q := helm.Input{Deadline: consumer.Policy.RolloutDeadline(), Now: g.Now()}
-	err = g.loadRecords(ctx, &release, consumer.Workload, q)
-	return release.Check(q) != nil, err
+	input := helm.Input{Deadline: consumer.Policy.RolloutDeadline(), Now: g.Now()}
+	err = g.loadRecords(ctx, &release, consumer.Workload, input)
+	return release.Check(input) != nil, err
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// observeSources takes the records of the sources in the workload's scope.
+// observeSources reads the records of the sources that the policies follow for the workload.
 func (g *Gathering) observeSources(ctx context.Context) error {
 	references, err := g.Resolver.References(ctx, g.Workload, g.Facts.Policy)
 	g.Facts.Observed = newObserved()
@@ -32,9 +32,11 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 			continue
 		}
 		key := source.Key{Namespace: g.Workload.Key.Namespace, Source: reference.Source}
-		switch metadata, err := g.Resolver.Sources.Metadata(ctx, key); {
-		case apierrors.IsForbidden(err) && g.Resolver.OnForbidden != nil && !g.Facts.Policy.IncludesSourceKind(key.Kind): // It would not count anyway.
-		case apierrors.IsForbidden(err) && g.Resolver.OnForbidden != nil:
+		metadata, err := g.Resolver.Sources.Metadata(ctx, key)
+		tolerated := apierrors.IsForbidden(err) && g.Resolver.OnForbidden != nil
+		switch {
+		case tolerated && !g.Facts.Policy.IncludesSourceKind(key.Kind): // The source would not count anyway.
+		case tolerated:
 			if record := g.Resolver.OnForbidden(key, err); record != nil {
 				g.Facts.Changes[key.Source] = record.ChangedAt
 			}
@@ -50,8 +52,8 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 	return nil
 }
 
-// keepCause lets a waiting request keep the change of a source that is missing, or back and unread. Helm, for one, deletes the Secret
-// of a hook and creates it again, and the Pods are stale all the while.
+// keepCause lets a waiting request keep the change of a source that is missing, or recreated and not read yet. For example, Helm deletes
+// the Secret of a hook and creates it again, and the Pods are stale all the while.
 func (g *Gathering) keepCause(name sourceref.Source) {
 	if g.Request == nil || !requeststatus.StageOf(g.Request).Waiting() {
 		return
@@ -114,9 +116,14 @@ func missingKey(key string, of sourceref.Source) string {
 
 func newObserved() assess.Observed {
 	return assess.Observed{
-		Changes: freshness.Changes{}, FirstReadChanges: freshness.Changes{}, Creations: map[sourceref.Source]*sourcerecord.Creation{},
-		Keys: map[sourceref.Source]map[string]time.Time{}, Writers: map[sourceref.Source]string{}, LastChanges: map[sourceref.Source][]time.Time{},
+		Changes:            freshness.Changes{},
+		FirstReadChanges:   freshness.Changes{},
 		FirstReadAt:        freshness.Changes{},
-		SameContentPeriods: map[sourceref.Source][]sourcerecord.Span{}, Renewals: map[sourceref.Source][]sourcerecord.Certificate{},
+		Creations:          map[sourceref.Source]*sourcerecord.Creation{},
+		Keys:               map[sourceref.Source]map[string]time.Time{},
+		Writers:            map[sourceref.Source]string{},
+		LastChanges:        map[sourceref.Source][]time.Time{},
+		SameContentPeriods: map[sourceref.Source][]sourcerecord.Span{},
+		Renewals:           map[sourceref.Source][]sourcerecord.Certificate{},
 	}
 }

@@ -18,7 +18,7 @@ import (
 // Requests returns the request of a workload, nil for none.
 type Requests func(context.Context, workload.Key) (*v1alpha1.KickRequest, error)
 
-// readPeers takes the workloads that share a source with this one. It answers assess.NeedPeers.
+// readPeers reads the workloads that share a source with this workload. It answers assess.NeedPeers.
 func (g *Gathering) readPeers(ctx context.Context) (err error) {
 	requests := g.Requests
 	self := g.Workload.Key
@@ -60,18 +60,18 @@ type peerLookup struct {
 	references map[workload.Key][]sourceref.Reference
 }
 
-func (n *peerLookup) reference(w *workload.Workload, name sourceref.Source) sourceref.Reference {
-	if n.references[w.Key] == nil {
-		n.references[w.Key] = w.References()
+func (l *peerLookup) reference(w *workload.Workload, name sourceref.Source) sourceref.Reference {
+	if l.references[w.Key] == nil {
+		l.references[w.Key] = w.References()
 	}
-	return sourceref.Find(n.references[w.Key], name)
+	return sourceref.Find(l.references[w.Key], name)
 }
 
 func (g *Gathering) sharedSource(ctx context.Context, key source.Key, lookup *peerLookup) (shared canary.SourceConsumers, err error) {
 	record := g.Resolver.Records.Get(key)
 	metadata, err := g.Resolver.Sources.Metadata(ctx, key)
 	if apierrors.IsForbidden(err) && g.Resolver.OnForbidden != nil {
-		// It counts as unlabelled.
+		// The source is treated as having no labels.
 		metadata = source.Metadata(key.Kind)
 		err = nil
 	}
@@ -79,7 +79,7 @@ func (g *Gathering) sharedSource(ctx context.Context, key source.Key, lookup *pe
 		return shared, err
 	}
 	if metadata == nil || record == nil {
-		return shared, workload.ErrWorkloadChanged // The source was deleted during this pass.
+		return shared, workload.ErrWorkloadChanged // The source was deleted during this reconcile.
 	}
 	consumers, err := g.Resolver.consumersUnder(ctx, lookup.policies, key, metadata)
 	if err != nil {
@@ -97,11 +97,12 @@ func (g *Gathering) sharedSource(ctx context.Context, key source.Key, lookup *pe
 			return shared, err
 		}
 		if peer.Request == nil && record.Pending {
-			peer.Request = &v1alpha1.KickRequest{} // It is about to get one.
+			peer.Request = &v1alpha1.KickRequest{} // The peer is about to get a request.
 		}
 		if peer.Request != nil && consumer.Policy.TrustsExistingPods() {
 			readState, _ := ReadStateOf(consumer.Policy, peer.Reference, metadata, record)
-			peer.TrustedByAdoption = len(assess.Trusted(&peer.Request.Status, consumer.Policy, ObservedIn([]SourceReadState{readState}), g.Now())) > 0
+			observed := ObservedIn([]SourceReadState{readState})
+			peer.TrustedByAdoption = len(assess.Trusted(&peer.Request.Status, consumer.Policy, observed, g.Now())) > 0
 		}
 		if peer.HelmInProgress, err = g.waitsForHelm(ctx, consumer, peer.Request); err != nil {
 			return shared, err
@@ -114,5 +115,7 @@ func (g *Gathering) sharedSource(ctx context.Context, key source.Key, lookup *pe
 // Peer describes the workload to the rules of canaries, without its request and its use of a source.
 func (c Consumer) Peer() canary.Consumer {
 	w := c.Workload
-	return canary.Consumer{ID: w.Key.ID(), UID: w.UID(), HasCanaryLabel: w.HasCanaryLabel(), Scope: c.Policy, Rollout: w.RolloutState(), Stamp: w.Stamp()}
+	return canary.Consumer{
+		ID: w.Key.ID(), UID: w.UID(), HasCanaryLabel: w.HasCanaryLabel(), Scope: c.Policy, Rollout: w.RolloutState(), Stamp: w.Stamp(),
+	}
 }

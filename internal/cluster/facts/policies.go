@@ -18,12 +18,12 @@ import (
 // +kubebuilder:rbac:groups=kick.dev,resources=clusterkickpolicies,verbs=get;list;watch
 // +kubebuilder:rbac:groups="",resources=namespaces,verbs=get;list;watch
 
-// ClusterWide reports whether KICK works in all namespaces. Otherwise it has no cluster-wide rights, and no cluster policy applies.
-func (s *Resolver) ClusterWide() bool { return s.WatchedNamespaces == nil }
+// ClusterWide reports whether KICK works in all namespaces. Otherwise it has no cluster-wide permissions, and no cluster policy applies.
+func (r *Resolver) ClusterWide() bool { return r.WatchedNamespaces == nil }
 
 // PolicyObjects returns an empty object of each kind that Policies reads, for watches.
-func (s *Resolver) PolicyObjects() []client.Object {
-	if !s.ClusterWide() {
+func (r *Resolver) PolicyObjects() []client.Object {
+	if !r.ClusterWide() {
 		return []client.Object{&v1alpha1.KickPolicy{}}
 	}
 	return []client.Object{&v1alpha1.KickPolicy{}, &v1alpha1.ClusterKickPolicy{}, &corev1.Namespace{}}
@@ -38,20 +38,20 @@ func AffectedNamespace(object client.Object) string {
 }
 
 // Policies returns the policies of both kinds that apply in a namespace, parsed.
-func (s *Resolver) Policies(ctx context.Context, namespace string) ([]policy.Policy, error) {
-	if namespace == s.OwnNamespace {
+func (r *Resolver) Policies(ctx context.Context, namespace string) ([]policy.Policy, error) {
+	if namespace == r.OwnNamespace {
 		return nil, nil
 	}
-	stored, err := s.ListPolicies(ctx, namespace)
+	stored, err := r.ListPolicies(ctx, namespace)
 	var own labels.Set
 	if slices.ContainsFunc(stored, func(p v1alpha1.Policy) bool { return p.PolicyKind() == v1alpha1.KindClusterPolicy }) {
-		own, err = s.namespaceLabels(ctx, namespace)
+		own, err = r.namespaceLabels(ctx, namespace)
 	}
 	if err != nil {
 		return nil, err
 	}
 	policies := make([]policy.Policy, 0, len(stored))
-	withoutSecrets := s.RunsWithoutSecrets(stored)
+	withoutSecrets := r.RunsWithoutSecrets(stored)
 	for _, object := range stored {
 		if parsed := Parsed(object); !parsed.Cluster || parsed.SelectsNamespace(own) {
 			parsed.WithoutSecrets = withoutSecrets
@@ -62,9 +62,9 @@ func (s *Resolver) Policies(ctx context.Context, namespace string) ([]policy.Pol
 }
 
 // RunsWithoutSecrets reports whether KICK runs without Secrets. The status of the policies tells a caller that cannot read KICK's flags.
-func (s *Resolver) RunsWithoutSecrets(stored []v1alpha1.Policy) bool {
-	if !s.SettingsUnknown {
-		return s.WithoutSecrets
+func (r *Resolver) RunsWithoutSecrets(stored []v1alpha1.Policy) bool {
+	if !r.SettingsUnknown {
+		return r.WithoutSecrets
 	}
 	return slices.ContainsFunc(stored, func(p v1alpha1.Policy) bool {
 		return meta.IsStatusConditionFalse(p.State().Conditions, v1alpha1.ConditionSecretsFollowed)
@@ -72,19 +72,19 @@ func (s *Resolver) RunsWithoutSecrets(stored []v1alpha1.Policy) bool {
 }
 
 // ListPolicies returns the KickPolicies of a namespace, or of all, and then every ClusterKickPolicy. They must not be modified.
-func (s *Resolver) ListPolicies(ctx context.Context, namespace string) (stored []v1alpha1.Policy, err error) {
+func (r *Resolver) ListPolicies(ctx context.Context, namespace string) (stored []v1alpha1.Policy, err error) {
 	var own v1alpha1.KickPolicyList
-	if err := s.Cache.List(ctx, &own, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
+	if err := r.Cache.List(ctx, &own, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list the policies: %w", err)
 	}
 	for i := range own.Items {
 		stored = append(stored, &own.Items[i])
 	}
-	if !s.ClusterWide() {
+	if !r.ClusterWide() {
 		return stored, nil
 	}
 	var cluster v1alpha1.ClusterKickPolicyList
-	if err := s.Cache.List(ctx, &cluster, client.UnsafeDisableDeepCopy); err != nil {
+	if err := r.Cache.List(ctx, &cluster, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list the cluster policies: %w", err)
 	}
 	for i := range cluster.Items {
@@ -94,20 +94,20 @@ func (s *Resolver) ListPolicies(ctx context.Context, namespace string) (stored [
 }
 
 // NamespacesOf lists the namespaces of a policy in order: the one that a KickPolicy is in, or those that a ClusterKickPolicy selects.
-func (s *Resolver) NamespacesOf(ctx context.Context, object v1alpha1.Policy) (names []string, err error) {
+func (r *Resolver) NamespacesOf(ctx context.Context, object v1alpha1.Policy) (names []string, err error) {
 	parsed, _ := policy.Parse(object)
 	switch {
 	case !parsed.Cluster:
 		return []string{object.GetNamespace()}, nil
-	case !s.ClusterWide():
+	case !r.ClusterWide():
 		return nil, nil
 	}
 	var list corev1.NamespaceList
-	if err := s.Cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
+	if err := r.Cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list the namespaces: %w", err)
 	}
 	for i := range list.Items {
-		if namespace := &list.Items[i]; namespace.Name != s.OwnNamespace && parsed.SelectsNamespace(labels.Set(namespace.Labels)) {
+		if namespace := &list.Items[i]; namespace.Name != r.OwnNamespace && parsed.SelectsNamespace(labels.Set(namespace.Labels)) {
 			names = append(names, namespace.Name)
 		}
 	}
@@ -115,12 +115,12 @@ func (s *Resolver) NamespacesOf(ctx context.Context, object v1alpha1.Policy) (na
 	return names, nil
 }
 
-// namespaceLabels asks the API server if the cache lacks the namespace. A freeze then holds there from the first moment.
-func (s *Resolver) namespaceLabels(ctx context.Context, name string) (labels.Set, error) {
+// namespaceLabels asks the API server if the cache lacks the namespace. A freeze then applies to a new namespace from the first moment.
+func (r *Resolver) namespaceLabels(ctx context.Context, name string) (labels.Set, error) {
 	var namespace corev1.Namespace
-	err := s.Cache.Get(ctx, client.ObjectKey{Name: name}, &namespace)
+	err := r.Cache.Get(ctx, client.ObjectKey{Name: name}, &namespace)
 	if apierrors.IsNotFound(err) {
-		err = s.Workloads.Live.Get(ctx, client.ObjectKey{Name: name}, &namespace)
+		err = r.Workloads.Live.Get(ctx, client.ObjectKey{Name: name}, &namespace)
 	}
 	if client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("get the labels of namespace %s: %w", name, err)

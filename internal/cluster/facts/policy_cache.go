@@ -11,8 +11,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// WithPolicyParsing extends the transform of a cache, so that a policy is parsed before any reader can see it. The guard fails open after
-// two seconds, so it must never wait for the parsing of what a namespace stores.
+// WithPolicyParsing extends the transform of a cache, so that a policy is parsed before any reader can see it. The webhook fails open after
+// two seconds, so it must never wait for the parsing of a namespace's policies.
 func WithPolicyParsing(transform toolscache.TransformFunc) toolscache.TransformFunc {
 	return func(received any) (any, error) {
 		object, err := transform(received)
@@ -39,32 +39,32 @@ type specVersion struct {
 
 type parsedPolicy struct {
 	parsed policy.Policy
-	// objects counts the objects with this spec that are still in memory. Each write of the status brings another.
+	// objects counts the objects with this spec that are still in memory. Each write of the status creates another object.
 	objects int
 }
 
 // add keeps the parsed form as long as the object lives. An event handler could drop it while a reader still sees the object.
-func (a *parsedPolicyCache) add(object v1alpha1.Policy) {
+func (c *parsedPolicyCache) add(object v1alpha1.Policy) {
 	version := specVersion{object.GetUID(), object.GetGeneration()}
 	parsed, _ := policy.Parse(object)
-	a.mutex.Lock()
-	defer a.mutex.Unlock()
-	a.byVersion[version] = parsedPolicy{parsed: parsed, objects: a.byVersion[version].objects + 1}
-	runtime.AddCleanup(object.State(), a.release, version)
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	c.byVersion[version] = parsedPolicy{parsed: parsed, objects: c.byVersion[version].objects + 1}
+	runtime.AddCleanup(object.State(), c.release, version)
 }
 
-func (a *parsedPolicyCache) release(version specVersion) {
-	a.mutex.Lock()
-	defer a.mutex.Unlock()
-	if cached := a.byVersion[version]; cached.objects > 1 {
+func (c *parsedPolicyCache) release(version specVersion) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if cached := c.byVersion[version]; cached.objects > 1 {
 		cached.objects--
-		a.byVersion[version] = cached
+		c.byVersion[version] = cached
 	} else {
-		delete(a.byVersion, version)
+		delete(c.byVersion, version)
 	}
 }
 
-// Parsed returns the parsed form of a stored policy. The policy controller reports its faults.
+// Parsed returns the parsed form of a stored policy. The policy controller reports its errors.
 func Parsed(stored v1alpha1.Policy) policy.Policy {
 	parsedPolicies.mutex.RLock()
 	cached, found := parsedPolicies.byVersion[specVersion{stored.GetUID(), stored.GetGeneration()}]

@@ -22,7 +22,7 @@ type SourceReadState struct {
 	Missing bool `json:"missing,omitempty"`
 	// Forbidden is true if KICK has no permission on sources of this kind. The other fields are empty then.
 	Forbidden bool `json:"unreadable,omitempty"`
-	// CurrentVersion is the present version of the source. Read is the version in the ledger, empty without a record.
+	// CurrentVersion is the resourceVersion of the source. ReadVersion is the version in the ledger, empty without a record.
 	CurrentVersion string `json:"written"`
 	ReadVersion    string `json:"read,omitempty"`
 	// WrittenAt and ReadAt are the last write by an owner of content in each of these versions. LastChange is the last change of any key.
@@ -30,30 +30,30 @@ type SourceReadState struct {
 	WrittenAt  time.Time `json:"writtenAt,omitzero"`
 	ReadAt     time.Time `json:"readAt,omitzero"`
 	LastChange time.Time `json:"lastChange,omitzero"`
-	// ChangedAt is the last change that concerns the workload. Appeared is true if that change created the source.
+	// ChangedAt is the last change that concerns the workload. Created is true if that change created the source.
 	ChangedAt time.Time `json:"changedAt,omitzero"`
 	Created   bool      `json:"appeared,omitempty"`
-	// Creation says in full what that change brought into being. Appeared stays for older plugins.
+	// Creation says in full what that change created. The field Created stays for older plugins.
 	Creation *sourcerecord.Creation `json:"debut,omitempty"`
 	// ImmutableRecreated is true if an immutable source was replaced under this name.
 	ImmutableRecreated bool `json:"reborn,omitempty"`
-	// SameContentPeriods lists the earlier times in which the source had the content of that change.
+	// SameContentPeriods lists the earlier periods in which the source had the content of that change.
 	SameContentPeriods []sourcerecord.Span `json:"spans,omitempty"`
-	// FromFirstRead is true if that change is only the date of the content that KICK found at its first read.
+	// FromFirstRead is true if that change is only the timestamp of the content that KICK found at its first read.
 	FromFirstRead bool `json:"firstSight,omitempty"`
-	// FirstReadAt is that date, whatever has changed since. It is zero if KICK saw the source being created.
+	// FirstReadAt is that timestamp, whatever has changed since. It is zero if KICK saw the source being created.
 	FirstReadAt time.Time `json:"foundAt,omitzero"`
 	// Record is the ledger's record, with numbers in place of digests. The webhook adds it for the source that the user has named.
 	Record *v1alpha1.SourceRecord `json:"record,omitempty"`
 }
 
-// ReadStates returns the readings of the sources that count for a workload, and of those that are unreadable, or required and missing.
-func (s *Resolver) ReadStates(ctx context.Context, w *workload.Workload) ([]SourceReadState, error) {
-	effective, err := s.EffectivePolicy(ctx, w)
+// ReadStates returns the read states of the sources that count for a workload, and of those that are forbidden, or required and missing.
+func (r *Resolver) ReadStates(ctx context.Context, w *workload.Workload) ([]SourceReadState, error) {
+	effective, err := r.EffectivePolicy(ctx, w)
 	if err != nil || !effective.Managed() {
 		return nil, err
 	}
-	references, err := s.References(ctx, w, effective)
+	references, err := r.References(ctx, w, effective)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func (s *Resolver) ReadStates(ctx context.Context, w *workload.Workload) ([]Sour
 			continue
 		}
 		key := source.Key{Namespace: w.Key.Namespace, Source: reference.Source}
-		metadata, err := s.Sources.Metadata(ctx, key)
+		metadata, err := r.Sources.Metadata(ctx, key)
 		if err != nil {
 			return nil, err
 		}
@@ -77,7 +77,7 @@ func (s *Resolver) ReadStates(ctx context.Context, w *workload.Workload) ([]Sour
 			continue
 		}
 		readState := SourceReadState{Source: key.Source, CurrentVersion: metadata.ResourceVersion}
-		if record := s.Records.Get(key); record != nil {
+		if record := r.Records.Get(key); record != nil {
 			readState, _ = ReadStateOf(effective, reference, metadata, record)
 			readState.WrittenAt = source.LastWrite(metadata)
 			readState.ReadAt = record.LastWrite
@@ -92,7 +92,10 @@ func (s *Resolver) ReadStates(ctx context.Context, w *workload.Workload) ([]Sour
 func ReadStateOf(
 	effective policy.Effective, reference sourceref.Reference, metadata *metav1.PartialObjectMetadata, record *sourcerecord.Record,
 ) (readState SourceReadState, keys map[string]time.Time) {
-	readState = SourceReadState{Source: reference.Source, CurrentVersion: metadata.ResourceVersion, ReadVersion: record.ResourceVersion, ImmutableRecreated: record.ImmutableRecreated}
+	readState = SourceReadState{
+		Source: reference.Source, CurrentVersion: metadata.ResourceVersion, ReadVersion: record.ResourceVersion,
+		ImmutableRecreated: record.ImmutableRecreated,
+	}
 	readState.ChangedAt, keys = ChangeFor(effective, reference, metadata, record)
 	reference.AllKeys = keys == nil
 	readState.SameContentPeriods = record.SameContentPeriods(reference)
@@ -105,7 +108,7 @@ func ReadStateOf(
 	return readState, keys
 }
 
-// addTo notes the change of a source, if one concerns the workload.
+// addTo records the change of a source, if one concerns the workload.
 func (r SourceReadState) addTo(observed *assess.Observed) {
 	if r.Forbidden {
 		observed.ForbiddenSecrets = append(observed.ForbiddenSecrets, r.Source.String())
@@ -127,7 +130,7 @@ func (r SourceReadState) addTo(observed *assess.Observed) {
 	}
 }
 
-// ObservedIn returns the changes that readings show.
+// ObservedIn returns the changes that the read states show.
 func ObservedIn(readStates []SourceReadState) *assess.Observed {
 	observed := newObserved()
 	for _, readState := range readStates {

@@ -12,12 +12,12 @@ import (
 )
 
 func TestARestartWaitsOnlyForTheFirstUnreadVersion(t *testing.T) {
-	type look struct {
-		shown, recorded string
-		after           time.Duration
-		waits           bool
+	type check struct {
+		current, recorded string
+		after             time.Duration
+		waits             bool
 	}
-	for name, looks := range map[string][]look{
+	for name, checks := range map[string][]check{
 		"of a source that is read":                   {{"1", "1", 0, false}},
 		"until it is read":                           {{"2", "1", 0, true}, {"2", "1", 0, true}, {"2", "2", 0, false}},
 		"and not for what is written meanwhile":      {{"9", "1", 0, true}, {"11", "8", 0, true}, {"12", "10", 0, false}, {"15", "10", 0, false}},
@@ -27,15 +27,15 @@ func TestARestartWaitsOnlyForTheFirstUnreadVersion(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			clock := clocktesting.NewFakeClock(time.Now())
-			var notes ReconcileCache
+			var cache ReconcileCache
 			db := sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
-			for i, look := range looks {
-				clock.Step(look.after)
-				if got := notes.awaitsRead(source.Key{Source: db}, look.shown, look.recorded, clock.Now()); got != look.waits {
-					t.Errorf("look %d: it waits: %t", i+1, got)
+			for i, check := range checks {
+				clock.Step(check.after)
+				if got := cache.awaitsRead(source.Key{Source: db}, check.current, check.recorded, clock.Now()); got != check.waits {
+					t.Errorf("check %d: it waits: %t", i+1, got)
 				}
 			}
-			if !notes.awaitsRead(source.Key{Namespace: "other", Source: db}, "100", "99", clock.Now()) {
+			if !cache.awaitsRead(source.Key{Namespace: "other", Source: db}, "100", "99", clock.Now()) {
 				t.Error("the restart does not wait for another source")
 			}
 		})

@@ -16,10 +16,11 @@ import (
 // AnySource stands for the names that a pattern may match, if the sources of a kind may not be listed.
 const AnySource = "*"
 
-// References resolves the sources of a workload: those that it consumes or declares, and those that the honoured annotations name.
-func (s *Resolver) References(ctx context.Context, w *workload.Workload, effective policy.Effective) ([]sourceref.Reference, error) {
-	listed, open := effective.NamedSources()
-	for _, kind := range open {
+// References resolves the sources of a workload: those that it consumes or declares, and those that Reloader's or Wave's annotations name
+// under a policy that honors them.
+func (r *Resolver) References(ctx context.Context, w *workload.Workload, effective policy.Effective) ([]sourceref.Reference, error) {
+	listed, patternKinds := effective.NamedSources()
+	for _, kind := range patternKinds {
 		if !effective.IncludesSourceKind(kind) {
 			continue
 		}
@@ -27,9 +28,9 @@ func (s *Resolver) References(ctx context.Context, w *workload.Workload, effecti
 			listed = append(listed, sourceref.Source{Kind: kind, Name: AnySource})
 			continue
 		}
-		all, err := s.Sources.InNamespace(ctx, w.Key.Namespace, kind)
-		if apierrors.IsForbidden(err) && s.OnForbidden != nil {
-			s.OnForbidden(source.Key{Namespace: w.Key.Namespace, Source: sourceref.Source{Kind: kind, Name: AnySource}}, err)
+		all, err := r.Sources.InNamespace(ctx, w.Key.Namespace, kind)
+		if apierrors.IsForbidden(err) && r.OnForbidden != nil {
+			r.OnForbidden(source.Key{Namespace: w.Key.Namespace, Source: sourceref.Source{Kind: kind, Name: AnySource}}, err)
 		} else if err != nil {
 			return nil, err
 		}
@@ -39,22 +40,25 @@ func (s *Resolver) References(ctx context.Context, w *workload.Workload, effecti
 }
 
 // Consumers returns the workloads for which the changes of a source count.
-func (s *Resolver) Consumers(ctx context.Context, key source.Key, metadata metav1.Object) ([]Consumer, error) {
-	policies, err := s.Policies(ctx, key.Namespace)
+func (r *Resolver) Consumers(ctx context.Context, key source.Key, metadata metav1.Object) ([]Consumer, error) {
+	policies, err := r.Policies(ctx, key.Namespace)
 	if err != nil || len(policies) == 0 {
 		return nil, err
 	}
-	return s.consumersUnder(ctx, policies, key, metadata)
+	return r.consumersUnder(ctx, policies, key, metadata)
 }
 
-func (s *Resolver) consumersUnder(ctx context.Context, policies []policy.Policy, key source.Key, metadata metav1.Object) ([]Consumer, error) {
-	workloads, err := s.Workloads.Consumers(ctx, key.Namespace, key.Source)
+func (r *Resolver) consumersUnder(
+	ctx context.Context, policies []policy.Policy, key source.Key, metadata metav1.Object,
+) ([]Consumer, error) {
+	workloads, err := r.Workloads.Consumers(ctx, key.Namespace, key.Source)
 	if err != nil {
 		return nil, err
 	}
 	honors := slices.ContainsFunc(policies, policy.Policy.HonorsAnnotations)
 	if honors {
-		annotated, err := s.Workloads.AnnotatedFor(ctx, key.Namespace, key.Source, slices.ContainsFunc(policies, policy.Policy.RenamesAnnotations))
+		renamed := slices.ContainsFunc(policies, policy.Policy.RenamesAnnotations)
+		annotated, err := r.Workloads.AnnotatedFor(ctx, key.Namespace, key.Source, renamed)
 		if err != nil {
 			return nil, err
 		}
@@ -73,13 +77,15 @@ func (s *Resolver) consumersUnder(ctx context.Context, policies []policy.Policy,
 	return consumers, nil
 }
 
-// AnnotationConsumers returns the workloads whose honoured annotations name a source, in full or by a pattern.
-func (s *Resolver) AnnotationConsumers(ctx context.Context, key source.Key) (annotated []Consumer, err error) {
-	policies, err := s.Policies(ctx, key.Namespace)
+// AnnotationConsumers returns the workloads whose Reloader or Wave annotations name a source, in full or by a pattern, under a policy that
+// honors them.
+func (r *Resolver) AnnotationConsumers(ctx context.Context, key source.Key) (annotated []Consumer, err error) {
+	policies, err := r.Policies(ctx, key.Namespace)
 	if !slices.ContainsFunc(policies, policy.Policy.HonorsAnnotations) {
 		return nil, err
 	}
-	workloads, err := s.Workloads.AnnotatedFor(ctx, key.Namespace, key.Source, slices.ContainsFunc(policies, policy.Policy.RenamesAnnotations))
+	renamed := slices.ContainsFunc(policies, policy.Policy.RenamesAnnotations)
+	workloads, err := r.Workloads.AnnotatedFor(ctx, key.Namespace, key.Source, renamed)
 	for _, w := range workloads {
 		if effective := policy.EffectiveFor(policies, w.ForPolicy()); effective.NamesSource(key.Source) {
 			annotated = append(annotated, Consumer{Workload: w, Policy: effective})
@@ -88,7 +94,7 @@ func (s *Resolver) AnnotationConsumers(ctx context.Context, key source.Key) (ann
 	return annotated, err
 }
 
-// Consumer is a managed workload with its scope.
+// Consumer is a managed workload with its effective policy.
 type Consumer struct {
 	Workload *workload.Workload
 	Policy   policy.Effective

@@ -35,22 +35,22 @@ type Resolver struct {
 	WatchedNamespaces []string
 	// WithoutSecrets is true if KICK has no permission on Secrets, and SettingsUnknown if the caller cannot read KICK's flags.
 	WithoutSecrets, SettingsUnknown bool
-	// OnForbidden is called when reading a source's metadata is forbidden. It returns a substitute record, nil for none. Without Unseen
-	// the refusal is an error.
+	// OnForbidden is called when reading a source's metadata is forbidden. It returns a substitute record, nil for none. Without
+	// OnForbidden, the read fails with the error.
 	OnForbidden func(source.Key, error) *sourcerecord.Record
 }
 
 // FilterWatched keeps the sources of the namespaces that KICK works in. Records of namespaces that it no longer watches stay untouched.
-func (s *Resolver) FilterWatched(keys []source.Key) []source.Key {
-	if s.WatchedNamespaces == nil {
+func (r *Resolver) FilterWatched(keys []source.Key) []source.Key {
+	if r.WatchedNamespaces == nil {
 		return keys
 	}
-	return slices.DeleteFunc(keys, func(key source.Key) bool { return !slices.Contains(s.WatchedNamespaces, key.Namespace) })
+	return slices.DeleteFunc(keys, func(key source.Key) bool { return !slices.Contains(r.WatchedNamespaces, key.Namespace) })
 }
 
-// EffectivePolicy returns the scope of a workload.
-func (s *Resolver) EffectivePolicy(ctx context.Context, w *workload.Workload) (policy.Effective, error) {
-	policies, err := s.Policies(ctx, w.Key.Namespace)
+// EffectivePolicy combines the policies that select a workload.
+func (r *Resolver) EffectivePolicy(ctx context.Context, w *workload.Workload) (policy.Effective, error) {
+	policies, err := r.Policies(ctx, w.Key.Namespace)
 	if err != nil {
 		return policy.Effective{}, err
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
-// relistAfter is the age at which a kept list of Pods is too old for a restart. An outdated list can only cause a needless restart.
+// relistAfter is the age at which a cached list of Pods is too old for a restart. An outdated list can only cause a needless restart.
 const relistAfter = time.Minute
 
 // cachedPodList is the list of Pods of a request that waits at the gate.
@@ -22,7 +22,12 @@ type cachedPodList struct {
 	changes freshness.Changes
 }
 
-// readPods gives the facts their Pods and revision, unless the workload is idle.
+// validFor reports whether the list, which may be nil, was made for this version of the workload and these changes.
+func (l *cachedPodList) validFor(version string, changes freshness.Changes) bool {
+	return l != nil && l.version == version && maps.EqualFunc(l.changes, changes, time.Time.Equal)
+}
+
+// readPods adds the Pods and the revision to the facts, unless the workload is idle.
 func (g *Gathering) readPods(ctx context.Context) error {
 	cached := g.ReconcileCache.podList
 	switch {
@@ -30,8 +35,9 @@ func (g *Gathering) readPods(ctx context.Context) error {
 		return g.ReadSnapshot(ctx)
 	case assess.Idle(g.Request, &g.Facts, g.Now()):
 		return nil
-	case cached != nil && cached.version == g.Workload.ResourceVersion() && maps.EqualFunc(cached.changes, g.Facts.Changes, time.Time.Equal):
-		g.Facts.Snapshot = freshness.Snapshot{Pods: freshness.WithDeclaredSources(cached.pods, g.Facts.References), Revision: g.ReconcileCache.revision}
+	case cached.validFor(g.Workload.ResourceVersion(), g.Facts.Changes):
+		pods := freshness.WithDeclaredSources(cached.pods, g.Facts.References)
+		g.Facts.Snapshot = freshness.Snapshot{Pods: pods, Revision: g.ReconcileCache.revision}
 		g.listedAt = cached.listedAt
 		g.reused = true
 		return nil
@@ -58,7 +64,7 @@ func (g *Gathering) ReadSnapshot(ctx context.Context) error {
 	return g.readReferenced(ctx)
 }
 
-// readRevision finds the current revision. A generation of a workload keeps its revision for good.
+// readRevision finds the current revision. The revision of a workload's generation never changes.
 func (g *Gathering) readRevision(ctx context.Context) (err error) {
 	if g.Facts.Rollout.RestartsByEviction {
 		return g.readEviction(ctx)
@@ -71,8 +77,8 @@ func (g *Gathering) readRevision(ctx context.Context) (err error) {
 	return err
 }
 
-// PodListTooOldFor reports whether a step came from a kept list of Pods and needs a new one. A kept list is good for waiting at the gate, and
-// for a restart that follows soon.
+// PodListTooOldFor reports whether a step came from a cached list of Pods and needs a new one. A cached list is good for waiting at the
+// gate, and for a restart that follows soon.
 func (g *Gathering) PodListTooOldFor(step request.Step) bool {
 	switch {
 	case !g.reused, step.Status.Gate != nil:
@@ -85,11 +91,13 @@ func (g *Gathering) PodListTooOldFor(step request.Step) bool {
 }
 
 // Remember keeps what later gatherings need of a step. The Pods of an incomplete rollout and of an Argo Rollout are not kept, because
-// the gate looks at details of theirs that do not change the version of the workload.
+// the gate checks details of these Pods that do not change the version of the workload.
 func (g *Gathering) Remember(step request.Step) {
 	g.ReconcileCache.podList = nil
 	if step.Status.Gate != nil && g.Facts.Rollout.Complete && !g.Facts.Rollout.ProgressFromPods {
-		g.ReconcileCache.podList = &cachedPodList{pods: g.Facts.Pods, listedAt: g.listedAt, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes}
+		g.ReconcileCache.podList = &cachedPodList{
+			pods: g.Facts.Pods, listedAt: g.listedAt, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes,
+		}
 	}
 	if len(step.Checked) > 0 {
 		g.ReconcileCache.checked = step.Checked.Without(freshness.Coverage{Through: g.Facts.Checked.Through})
@@ -102,5 +110,5 @@ func (g *Gathering) RecordRestart(stamp string, now time.Time) {
 	g.reused = false
 }
 
-// PodsVersion is the version of the list of Pods, from which a watch can go on.
+// PodsVersion is the resourceVersion of the list of Pods, from which a watch can continue.
 func (g *Gathering) PodsVersion() string { return g.inspection.PodsVersion }

@@ -20,8 +20,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// The ReplicaSet of a new template may be made some time after the Deployment controller has seen the template: with strategy Recreate
-// when the Pods of the former one are gone.
+// The ReplicaSet of a new template may be created some time after the Deployment controller has observed the template. With the strategy
+// Recreate, it is created when the old Pods are gone.
 func TestALateRevisionIsReadAgainUntilItExists(t *testing.T) {
 	selector := &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
 	web := &appsv1.Deployment{
@@ -31,28 +31,28 @@ func TestALateRevisionIsReadAgainUntilItExists(t *testing.T) {
 	}
 	live := fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).Build()
 	gatherer := &Gatherer{Resolver: &Resolver{Workloads: &workload.Client{Live: live}, OwnNamespace: "shop"}, Now: time.Now}
-	var notes ReconcileCache
+	var cache ReconcileCache
 	target, _ := workload.Of(web)
-	for _, step := range []struct{ made, want string }{{"app:1", ""}, {"app:2", "app-2"}, {"app:3", "app-2"}} {
+	for _, step := range []struct{ image, want string }{{"app:1", ""}, {"app:2", "app-2"}, {"app:3", "app-2"}} {
 		set := &appsv1.ReplicaSet{
 			ObjectMeta: metav1.ObjectMeta{
-				Namespace: "shop", Name: strings.ReplaceAll(step.made, ":", "-"), Labels: selector.MatchLabels,
+				Namespace: "shop", Name: strings.ReplaceAll(step.image, ":", "-"), Labels: selector.MatchLabels,
 				OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(web, appsv1.SchemeGroupVersion.WithKind("Deployment"))},
 			},
-			Spec: appsv1.ReplicaSetSpec{Template: running(step.made)},
+			Spec: appsv1.ReplicaSetSpec{Template: running(step.image)},
 		}
 		if err := live.Create(t.Context(), set); err != nil {
 			t.Fatal(err)
 		}
 		g := gatherer.Begin(target)
-		g.ReconcileCache = notes
+		g.ReconcileCache = cache
 		if err := cmp.Or(g.readWorkload(t.Context()), g.ReadSnapshot(t.Context())); err != nil {
 			t.Fatal(err)
 		}
 		if got := cmp.Or(g.Facts.Revision, &rollout.Revision{}).Name; got != step.want {
-			t.Errorf("with the ReplicaSet of %s: revision %q, want %q", step.made, got, step.want)
+			t.Errorf("with the ReplicaSet of %s: revision %q, want %q", step.image, got, step.want)
 		}
-		notes = g.ReconcileCache
+		cache = g.ReconcileCache
 	}
 }
 

@@ -9,27 +9,31 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// WatchState is what the watch has shown of a workload up to its last version. The zero value knows nothing.
+// WatchState is what the watch has shown of a workload up to its last version. The zero value stands for a workload that the watch has not
+// shown.
 type WatchState struct {
 	version  string
 	template string
-	// notObservedVersion is the last version at which the workload's controller had not seen the template, empty if the watch showed none. All
-	// Pods of the template were created later.
+	// notObservedVersion is the last version at which the workload's controller had not observed the template, empty if the watch showed
+	// none. All Pods of the template were created later.
 	notObservedVersion string
-	// furthest is how far the rollout of this generation has come, and progressedAt the local time of its last step.
+	// maxProgress is how far the rollout of this generation has come, and progressedAt the local time of its last step.
 	generation   int64
 	maxProgress  rollout.Progress
 	progressedAt time.Time
 }
 
-// Next returns the sighting after a watch has shown the workload.
+// Next returns the state after a watch has shown the workload.
 func (s WatchState) Next(w *workload.Workload, now time.Time) WatchState {
 	if s.version == w.ResourceVersion() {
 		return s
 	}
 	next := WatchState{version: w.ResourceVersion(), template: w.TemplateID()}
+	newTemplate := s.template != next.template
+	stillNotObserved := s.notObservedVersion == s.version
+	templatePending := newTemplate || stillNotObserved
 	switch {
-	case w.GenerationNotObserved() && (s.template != next.template || s.notObservedVersion == s.version):
+	case w.GenerationNotObserved() && templatePending:
 		next.notObservedVersion = next.version
 	case s.template == next.template:
 		next.notObservedVersion = s.notObservedVersion
@@ -37,24 +41,27 @@ func (s WatchState) Next(w *workload.Workload, now time.Time) WatchState {
 	state := w.RolloutState()
 	next.maxProgress = state.Progress
 	next.progressedAt = now
-	if !w.GenerationNotObserved() && !state.Complete && !state.ProgressFromPods { // Only then the status counts the steps of a rollout.
+	if !w.GenerationNotObserved() && !state.Complete && !state.ProgressFromPods {
+		// Only then does the status count the steps of a rollout.
 		next.generation = w.Generation()
 	}
 	if next.generation != 0 && next.generation == s.generation {
-		if next.maxProgress = s.maxProgress.Max(state.Progress); next.maxProgress == s.maxProgress {
+		next.maxProgress = s.maxProgress.Max(state.Progress)
+		if next.maxProgress == s.maxProgress {
 			next.progressedAt = s.progressedAt
 		}
 	}
 	return next
 }
 
-// isFor reports whether the sighting is of this very version of the workload.
+// isFor reports whether the state is for exactly this version of the workload.
 func (s WatchState) isFor(w *workload.Workload) bool {
 	return s.version != "" && s.version == w.ResourceVersion()
 }
 
-// templateWrittenAfter reports whether all Pods of the present template were created after a source had the given version. Dates cannot tell
-// that within a second. Versions of different kinds count the writes to one store, unless the cluster splits its storage.
+// templateWrittenAfter reports whether all Pods of the current template were created after a source had the given version. Timestamps
+// cannot show the order within a second. The resourceVersions of different kinds count the writes to one store, unless the cluster splits
+// its storage.
 func (s WatchState) templateWrittenAfter(version string, w *workload.Workload) bool {
 	if s.notObservedVersion == "" || s.template != w.TemplateID() {
 		return false

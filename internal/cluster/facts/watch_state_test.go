@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-// Dates do not tell whether a change came before the template that was written in the same second.
+// Timestamps do not show whether a change came before the template that was written in the same second.
 func TestASourceIsWrittenBeforeANotObservedTemplate(t *testing.T) {
 	var seen WatchState
 	at := func(version, image string, generation, observed int64) *workload.Workload {
@@ -46,7 +46,7 @@ func TestASourceIsWrittenBeforeANotObservedTemplate(t *testing.T) {
 		}
 	}
 	if seen.templateWrittenAfter("1", at("400", "app:4", 8, 7)) {
-		t.Error("a template that nobody told of yet has sources before it")
+		t.Error("a template that the watch has not shown yet has sources before it")
 	}
 }
 
@@ -63,12 +63,12 @@ func deployment(t *testing.T, name, uid string, generation int64) *workload.Work
 
 func TestWatchStateRecordsTheLastProgressOfARollout(t *testing.T) {
 	var seen WatchState
-	began := time.Now()
+	start := time.Now()
 	for second, step := range []struct {
 		name               string
 		generation         int64
 		updated, available int32
-		stepped            int
+		progressedAt       int
 	}{
 		{"the rollout begins", 5, 0, 0, 0},
 		{"a Pod is created", 5, 1, 0, 1},
@@ -85,9 +85,9 @@ func TestWatchStateRecordsTheLastProgressOfARollout(t *testing.T) {
 			ObservedGeneration: step.generation, Replicas: step.updated, UpdatedReplicas: step.updated, AvailableReplicas: step.available,
 		}
 		w, _ = workload.Of(object)
-		seen = seen.Next(w, began.Add(time.Duration(second)*time.Second))
-		if got := int(seen.progressedAt.Sub(began).Seconds()); got != step.stepped {
-			t.Errorf("%s: the last step was in second %d, want %d", step.name, got, step.stepped)
+		seen = seen.Next(w, start.Add(time.Duration(second)*time.Second))
+		if got := int(seen.progressedAt.Sub(start).Seconds()); got != step.progressedAt {
+			t.Errorf("%s: the last step was in second %d, want %d", step.name, got, step.progressedAt)
 		}
 	}
 }

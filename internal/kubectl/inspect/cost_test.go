@@ -46,13 +46,13 @@ func TestAThousandSourcesCostFewRequests(t *testing.T) {
 		first, later    int64
 		firstSource     explain.SourceStatus
 	}{
-		"with the right to list": {true, true, others, others, explain.Missing},
-		"with the right to get":  {false, true, 1000 + others, 1000 + others, explain.Missing},
-		"with no right":          {false, false, 1000 + others, others, explain.Forbidden},
+		"with the permission to list": {true, true, others, others, explain.Missing},
+		"with the permission to get":  {false, true, 1000 + others, 1000 + others, explain.Missing},
+		"with no permission":          {false, false, 1000 + others, others, explain.Forbidden},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var requests atomic.Int64
-			forbiddenErr := apierrors.NewForbidden(schema.GroupResource{Resource: "secrets"}, "", errors.New("no right"))
+			forbiddenErr := apierrors.NewForbidden(schema.GroupResource{Resource: "secrets"}, "", errors.New("no permission"))
 			web, objects := consumerOfMany()
 			c := fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(append(objects, web)...).WithInterceptorFuncs(interceptor.Funcs{
 				Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
@@ -80,11 +80,11 @@ func TestAThousandSourcesCostFewRequests(t *testing.T) {
 			canaries.Spec.Restart.Canary = 1
 			inspector.Assume(canaries) // Every source then has a change, and its other consumers matter.
 			target, _ := workload.Of(web)
-			for _, most := range []int64{tc.first, tc.later} {
+			for _, limit := range []int64{tc.first, tc.later} {
 				requests.Store(0)
 				input, err := inspector.Gather(t.Context(), target)
-				if err != nil || requests.Load() > most {
-					t.Fatalf("%d requests, want at most %d: %v", requests.Load(), most, err)
+				if err != nil || requests.Load() > limit {
+					t.Fatalf("%d requests, want at most %d: %v", requests.Load(), limit, err)
 				}
 				if got := input.SourceStates[target.References()[0].Source].Status; got != tc.firstSource {
 					t.Errorf("the first source is %s, want %s", got, tc.firstSource)

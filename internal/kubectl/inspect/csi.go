@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
-// noteMounts says for each class of the Secrets Store CSI driver what the statuses of the Pods show.
+// noteMounts says for each SecretProviderClass what the statuses of the Pods show.
 func noteMounts(target *workload.Workload, gathered *assess.Facts, states map[sourceref.Source]explain.SourceState, podsForbidden bool) {
 	for _, class := range target.SecretProviderClasses() {
 		if !slices.ContainsFunc(gathered.Mounts, func(mount csi.Result) bool { return mount.Class.Source == class.Source }) {

@@ -21,7 +21,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
-// Gather reads all facts of a workload, including the ones that only explain the decision. Unseen in the result leaves out the
+// Gather reads all facts of a workload, including the ones that only explain the decision. ForbiddenReads in the result leaves out the
 // inspector's own list.
 func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (explain.Input, error) {
 	kickRequest, err := i.cluster.Request(ctx, target)
@@ -47,7 +47,8 @@ func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (expl
 	return explain.Input{
 		Namespace: target.Key.Namespace, Kind: target.Key.Kind, Name: target.Key.Name, Now: i.cluster.Now(),
 		Settings: Settings(i.installed), Request: kickRequest, Facts: gathered,
-		SourceStates: sources.bySource, ForbiddenReads: append(r.notes, sources.forbiddenKinds()...), LedgerForbidden: ledgerForbidden, SourceForbidden: sources.anyForbidden,
+		SourceStates: sources.bySource, ForbiddenReads: append(r.notes, sources.forbiddenKinds()...),
+		LedgerForbidden: ledgerForbidden, SourceForbidden: sources.anyForbidden,
 		Warnings: sources.warnings, PodsForbidden: r.podsForbidden, ForbiddenPolicyReads: i.policies.forbiddenReads,
 	}, nil
 }
@@ -158,7 +159,7 @@ func (r *factReader) readKeys(gathered *assess.Facts, fetch func() error) (err e
 	return err
 }
 
-// denial is the API server's refusal of the stamp, as the request shows it.
+// denial is the API server's denial of the restart, as the request shows it.
 func (r *factReader) denial() assess.Denial {
 	ready := r.request.Status.Ready()
 	if ready.Reason != v1alpha1.ReasonRestartDenied || r.request.Status.CurrentRollout == nil {
@@ -180,8 +181,9 @@ func (r *factReader) readOwners(ctx context.Context, gathered *assess.Facts, fet
 	for provider, availability := range map[v1alpha1.GitOpsProvider]gitops.Availability{
 		v1alpha1.ProviderArgoCD: gathered.Owners.ArgoCD.Availability, v1alpha1.ProviderFlux: gathered.Owners.Flux.Availability,
 	} {
-		for _, asked := range providers {
-			if (asked == provider || asked == v1alpha1.ProviderAuto) && availability.Presence == gitops.Unavailable {
+		for _, wanted := range providers {
+			matches := wanted == provider || wanted == v1alpha1.ProviderAuto
+			if matches && availability.Presence == gitops.Unavailable {
 				r.note("the objects of %s: %s; the GitOps checks are shown as blocked, but may pass for KICK",
 					provider, cmp.Or(availability.Message, "the list request failed"))
 			}
@@ -190,7 +192,7 @@ func (r *factReader) readOwners(ctx context.Context, gathered *assess.Facts, fet
 	return err
 }
 
-// noteMissingLedger notes how an unreadable ledger limits the report. It returns true if no change time is known.
+// noteMissingLedger notes how a forbidden ledger limits the report. It returns true if no change time is known.
 func (r *factReader) noteMissingLedger(gathered assess.Facts, fromRequest int) (ledgerForbidden bool) {
 	switch {
 	case r.HasLedger() || r.isPreview() || !gathered.Policy.Managed():

@@ -88,7 +88,7 @@ func (i *Inspector) ReloadLedger(ctx context.Context) error {
 		return nil
 	}
 	read, err := ledger.Read(ctx, i.cluster.Client, i.cluster.KickNamespace, i.namespace)
-	i.ledger = cmp.Or(read, i.ledger) // After a failed read the user may still read it.
+	i.ledger = cmp.Or(read, i.ledger) // A failed read does not mean that the user lacks the permission.
 	return err
 }
 

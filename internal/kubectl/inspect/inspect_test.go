@@ -49,7 +49,7 @@ func explained(t *testing.T, argument string, objects ...client.Object) explain.
 	return report
 }
 
-// manualRequest is a restart of web that anna asks for, whatever the windows.
+// manualRequest is a manual restart of web by anna, with an override.
 func manualRequest() *v1alpha1.KickRequest {
 	return &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web"}, Spec: v1alpha1.KickRequestSpec{
 		TargetRef: v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: v1alpha1.Deployment, Name: "web", UID: "web"},
@@ -64,7 +64,7 @@ func TestAnOverrideThatKICKIgnoresIsNotExplainedAsOne(t *testing.T) {
 	for argument, open := range map[string]bool{"--webhook=true": true, "--webhook=false": false} {
 		t.Run(argument, func(t *testing.T) {
 			report := explained(t, argument, nights, manualRequest())
-			at := slices.IndexFunc(report.Gate, func(link explain.GateCheck) bool { return link.Name == "schedule" })
+			at := slices.IndexFunc(report.Gate, func(check explain.GateCheck) bool { return check.Name == "schedule" })
 			if at < 0 || report.Gate[at].Passed != open {
 				t.Errorf("the gate: %+v", report.Gate)
 			}

@@ -40,7 +40,7 @@ func (r *factReader) otherRequest(_ context.Context, key workload.Key) (*v1alpha
 	return r.others[key], nil
 }
 
-// otherRequests returns the requests that the user may see. A preview looks at many workloads, and lists them once.
+// otherRequests returns the requests that the user may see. A preview checks many workloads, and lists them once.
 func (r *factReader) otherRequests(ctx context.Context) (map[workload.Key]*v1alpha1.KickRequest, error) {
 	if r.previewRequests != nil {
 		return r.previewRequests, nil
@@ -64,11 +64,11 @@ func (r *factReader) otherRequests(ctx context.Context) (map[workload.Key]*v1alp
 	return requests, nil
 }
 
-// claimOf returns what the restart of another workload counts against. A workload that cannot be read, or that can share no other
-// limit, counts against the cluster's limit alone.
+// claimOf returns the limits that the restart of another workload counts against. A workload that cannot be read, or that can share no
+// other limit, counts against the cluster's limit alone.
 func claimOf(ctx context.Context, g *facts.Gathering, key workload.Key) gate.ConcurrencyClaim {
-	spans := slices.ContainsFunc(g.Facts.Policy.Policies, func(p policy.Policy) bool { return p.Cluster && p.MaxConcurrent > 0 })
-	if spans || key.Namespace == g.Workload.Key.Namespace {
+	spansNamespaces := slices.ContainsFunc(g.Facts.Policy.Policies, func(p policy.Policy) bool { return p.Cluster && p.MaxConcurrent > 0 })
+	if spansNamespaces || key.Namespace == g.Workload.Key.Namespace {
 		if w, _ := g.Resolver.Workloads.GetLive(ctx, key); w != nil {
 			if claim, err := g.Resolver.ConcurrencyClaimOf(ctx, w); err == nil {
 				return claim

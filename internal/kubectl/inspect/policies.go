@@ -22,12 +22,13 @@ import (
 func NewResolver(c *connection.Cluster, installed *installation.Manager) *facts.Resolver {
 	return &facts.Resolver{
 		Cache: &policyReader{Reader: c.Client, installed: installed}, Sources: &source.Reader{Cache: c.Client, Live: c.Client},
-		Workloads: c.Workloads(), Budgets: budget.Reader{Client: c.Client}, OwnNamespace: c.KickNamespace, WatchedNamespaces: installed.Watched(),
+		Workloads: c.Workloads(), Budgets: budget.Reader{Client: c.Client},
+		OwnNamespace: c.KickNamespace, WatchedNamespaces: installed.Watched(),
 		WithoutSecrets: installed.WithoutSecrets(), SettingsUnknown: installed == nil,
 	}
 }
 
-// ForbiddenPolicyReads says why the policies that were read through the result of Scopes may be incomplete. It is empty if they are complete.
+// ForbiddenPolicyReads says why the policies that were read through a NewResolver may be incomplete. It is empty if they are complete.
 func ForbiddenPolicyReads(resolver *facts.Resolver) []string {
 	return resolver.Cache.(*policyReader).forbiddenReads
 }

@@ -17,17 +17,18 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
-// ErrNoResponse means that KICK was asked and may answer later.
+// ErrNoResponse means that KICK's webhook did not respond, and may respond later.
 var ErrNoResponse = errors.New("KICK does not answer")
 
-// ReadStates says how far KICK has read the sources of a workload, and whether KICK runs. It asks KICK if the user may not look.
+// ReadStates says how far KICK has read the sources of a workload, and whether KICK runs. It asks KICK's webhook if the user lacks a
+// permission.
 func (i *Inspector) ReadStates(ctx context.Context, target *workload.Workload) (readStates []facts.SourceReadState, runs bool, err error) {
 	if i.ledger != nil && i.installed != nil {
 		resolver := NewResolver(i.cluster, i.installed)
 		resolver.Records = i.ledger
 		resolver.Sources = i.sources.Of(ctx, target.Key.Namespace, target.References())
 		readStates, err = resolver.ReadStates(ctx, target)
-		if !apierrors.IsForbidden(err) && len(ForbiddenPolicyReads(resolver)) == 0 { // An unseen policy may follow further sources.
+		if !apierrors.IsForbidden(err) && len(ForbiddenPolicyReads(resolver)) == 0 { // A forbidden policy may follow further sources.
 			return readStates, i.installed.Ready(), err
 		}
 	}
@@ -40,9 +41,11 @@ func QueryReadStates(ctx context.Context, writer client.Writer, target *workload
 	return queryWebhook(ctx, writer, target, "")
 }
 
-// QueryReadState asks KICK's webhook for the reading of one source, with its record. It returns nil if KICK does not follow the source for
-// this workload.
-func QueryReadState(ctx context.Context, writer client.Writer, target *workload.Workload, source sourceref.Source) (*facts.SourceReadState, error) {
+// QueryReadState asks KICK's webhook for the read state of one source, with its record. It returns nil if KICK does not follow the source
+// for this workload.
+func QueryReadState(
+	ctx context.Context, writer client.Writer, target *workload.Workload, source sourceref.Source,
+) (*facts.SourceReadState, error) {
 	readStates, err := queryWebhook(ctx, writer, target, source.AnnotationEntry())
 	for _, readState := range readStates {
 		if readState.Source == source && !readState.Forbidden {
@@ -52,7 +55,9 @@ func QueryReadState(ctx context.Context, writer client.Writer, target *workload.
 	return nil, err
 }
 
-func queryWebhook(ctx context.Context, writer client.Writer, target *workload.Workload, named string) (readStates []facts.SourceReadState, err error) {
+func queryWebhook(
+	ctx context.Context, writer client.Writer, target *workload.Workload, named string,
+) (readStates []facts.SourceReadState, err error) {
 	dryRun := connection.NewRequest(target)
 	dryRun.Annotations = map[string]string{registration.SourcesAnnotation: named}
 	text, err := json.Marshal(dryRun)

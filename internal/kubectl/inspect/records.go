@@ -15,11 +15,11 @@ import (
 // UnreadHint ends a sentence about a write that the ledger lacks.
 const UnreadHint = " (if this takes more than a minute, KICK cannot write its ledger or is older than this plugin)"
 
-// records stands in for the records that KICK holds of the sources of one workload.
+// records approximates the records that KICK holds of the sources of one workload.
 type records struct {
 	*Inspector
 	request *v1alpha1.KickRequest
-	// written is the metadata of the sources that exist and may be seen.
+	// written is the metadata of the sources that exist and that the user may read.
 	written map[sourceref.Source]*metav1.PartialObjectMetadata
 	// fromRequest counts the change times that come from the request instead of the ledger.
 	fromRequest int
@@ -41,7 +41,7 @@ func (r *records) Get(key source.Key) *sourcerecord.Record {
 	return nil
 }
 
-// upToDate estimates the record that KICK holds in memory. The version in the ledger may stay behind for good.
+// upToDate estimates the record that KICK holds in memory. The version in the ledger may stay behind permanently.
 func (r *records) upToDate(record *sourcerecord.Record, metadata *metav1.PartialObjectMetadata) *sourcerecord.Record {
 	if record == nil || metadata == nil {
 		return record
@@ -59,7 +59,7 @@ func (r *records) upToDate(record *sourcerecord.Record, metadata *metav1.Partial
 	return &read
 }
 
-// lastWritten is when an object was last written, as far as the API server dates that.
+// lastWritten is when an object was last written, according to the timestamps in its metadata.
 func lastWritten(metadata *metav1.PartialObjectMetadata) time.Time {
 	last := metadata.CreationTimestamp.Time
 	for i := range metadata.ManagedFields {

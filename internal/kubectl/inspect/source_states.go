@@ -26,7 +26,7 @@ type sourceStates struct {
 	warnings []string
 }
 
-// read reads the metadata of each source and determines its standing.
+// read reads the metadata of each source and determines its state.
 func (s *sourceStates) read(ctx context.Context, resolver *facts.Resolver, target *workload.Workload) error {
 	effective, err := resolver.EffectivePolicy(ctx, target)
 	if err != nil {
@@ -52,7 +52,7 @@ func (s *sourceStates) read(ctx context.Context, resolver *facts.Resolver, targe
 		if effective.KindForbidden(reference.Kind) {
 			detail := policy.SecretsNotFollowed
 			if !effective.IncludesSourceKind(reference.Kind) {
-				detail = omissionDetails[policy.KindNotFollowed]
+				detail = exclusionDetails[policy.KindNotFollowed]
 			}
 			s.bySource[reference.Source] = explain.SourceState{Status: explain.NotCovered, Detail: detail}
 			continue
@@ -62,8 +62,8 @@ func (s *sourceStates) read(ctx context.Context, resolver *facts.Resolver, targe
 		if apierrors.IsForbidden(err) {
 			if !effective.Managed() {
 				s.bySource[reference.Source] = s.unmanaged()
-			} else if !effective.IncludesSourceKind(reference.Kind) { // For any other source, the gatherer calls unseen.
-				s.bySource[reference.Source] = s.omitted(policy.KindNotFollowed)
+			} else if !effective.IncludesSourceKind(reference.Kind) { // For any other source, the gatherer calls onForbidden.
+				s.bySource[reference.Source] = s.excluded(policy.KindNotFollowed)
 			}
 			continue
 		}
@@ -93,20 +93,20 @@ func (s *sourceStates) stateOf(
 	case !effective.Managed():
 		return s.unmanaged()
 	}
-	described := source.ForPolicy(reference, metadata)
+	forPolicy := source.ForPolicy(reference, metadata)
 	state := s.recorded(key, metadata)
-	if omission := effective.Exclusion(described); omission != policy.Included {
-		state = s.omitted(omission)
+	if exclusion := effective.Exclusion(forPolicy); exclusion != policy.Included {
+		state = s.excluded(exclusion)
 	}
-	if owner := policy.GeneratingOwner(s.owners, described); owner != nil {
+	if owner := policy.GeneratingOwner(s.owners, forPolicy); owner != nil {
 		state.GeneratedBy = owner.Kind + " " + owner.Name
 	}
 	return state
 }
 
-// omitted is the state of a source that the readable policies leave out.
-func (s *sourceStates) omitted(omission policy.Exclusion) explain.SourceState {
-	state := explain.SourceState{Status: explain.NotCovered, Detail: omissionDetails[omission]}
+// excluded is the state of a source that the readable policies leave out.
+func (s *sourceStates) excluded(exclusion policy.Exclusion) explain.SourceState {
+	state := explain.SourceState{Status: explain.NotCovered, Detail: exclusionDetails[exclusion]}
 	if len(s.records.policies.forbiddenReads) > 0 {
 		state.Detail += "; a policy that you cannot read may follow it"
 	}
@@ -121,7 +121,7 @@ func (s *sourceStates) unmanaged() explain.SourceState {
 	return explain.SourceState{Status: explain.NotCovered, Detail: "no policy selects the workload"}
 }
 
-var omissionDetails = map[policy.Exclusion]string{
+var exclusionDetails = map[policy.Exclusion]string{
 	policy.KindNotFollowed:      explain.KindExcluded,
 	policy.NotSelected:          "no dependencySelector of the policies selects it",
 	policy.NotRequested:         "the workload's Reloader or Wave annotations do not ask for it",
@@ -129,7 +129,7 @@ var omissionDetails = map[policy.Exclusion]string{
 	policy.GeneratedByOwner:     "an owner of the workload generates it, and the policies have generatedSources: Ignore",
 }
 
-// recorded is the standing of a source that counts.
+// recorded is the state of a source that counts.
 func (s *sourceStates) recorded(key source.Key, metadata *metav1.PartialObjectMetadata) explain.SourceState {
 	record := s.records.Get(key)
 	switch {

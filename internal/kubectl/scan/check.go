@@ -1,9 +1,7 @@
 package scan
 
 import (
-	"cmp"
 	"slices"
-	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
@@ -30,7 +28,9 @@ type checker struct {
 
 func (i *inventory) check() *Report {
 	c := checker{inventory: i, followed: map[source.Key]bool{}, histories: map[source.Key]*sourceHistory{}}
-	report := &Report{Now: i.now.UTC(), Namespace: i.namespace, In: i.query.In, Pods: i.pods, Sources: []Source{}, ForbiddenReads: i.forbiddenReads}
+	report := &Report{
+		Now: i.now.UTC(), Namespace: i.namespace, In: i.query.In, Pods: i.pods, Sources: []Source{}, ForbiddenReads: i.forbiddenReads,
+	}
 	report.Notes = i.allNotes()
 	c.requested = map[string]freshness.Changes{}
 	for _, request := range i.requests {
@@ -49,7 +49,8 @@ func (i *inventory) check() *Report {
 	for _, o := range i.withPods() {
 		c.checkOwner(o)
 		relevant := i.query.Source.Name == "" || i.metadata(source.Key{Namespace: o.namespace, Source: i.query.Source}) != nil
-		if slices.Sort(o.typos); relevant {
+		slices.Sort(o.typos)
+		if relevant {
 			for _, typo := range slices.Compact(o.typos) {
 				report.Warnings = append(report.Warnings, o.String()+" in "+o.namespace+": "+typo)
 			}
@@ -96,7 +97,7 @@ func (i *inventory) kickAbsent() bool { return i.kick == nil && !i.kickForbidden
 func (i *inventory) followedReferences(o *owner) []sourceref.Reference {
 	return slices.DeleteFunc(slices.Clone(o.references), func(reference sourceref.Reference) bool {
 		metadata := i.metadata(source.Key{Namespace: o.namespace, Source: reference.Source})
-		if metadata != nil && i.fromWebhookOnly { // An answer has no labels to select by.
+		if metadata != nil && i.fromWebhookOnly { // The webhook's response has no labels to select by.
 			return !o.effective.IncludesSourceKind(reference.Kind)
 		}
 		return metadata == nil || !o.effective.IncludesSource(source.ForPolicy(reference, metadata))
@@ -111,7 +112,7 @@ func (c *checker) history(namespace string, name sourceref.Source) *sourceHistor
 	return c.histories[key]
 }
 
-// checkOwner adds an owner to each source that its Pods use. KICK's own assessment answers for the sources that KICK follows.
+// checkOwner adds an owner to each source that its Pods use. KICK's own assessment is used for the sources that KICK follows.
 func (c *checker) checkOwner(o *owner) {
 	o.pods = freshness.WithDeclaredSources(o.pods, o.references)
 	reviewed := c.review(o)
@@ -121,7 +122,8 @@ func (c *checker) checkOwner(o *owner) {
 		}
 		u := sourceUse{owner: o, reference: reference, history: c.history(o.namespace, reference.Source), named: c.query.Source.Name != ""}
 		u.keys = c.query.Rotation.Keys
-		if n := slices.IndexFunc(reviewed.ChangeResults, func(changeResult *freshness.ChangeResult) bool { return changeResult.Source == reference.Source }); n >= 0 {
+		ofSource := func(result *freshness.ChangeResult) bool { return result.Source == reference.Source }
+		if n := slices.IndexFunc(reviewed.ChangeResults, ofSource); n >= 0 {
 			u.changeResult = reviewed.ChangeResults[n]
 			u.review = &reviewed
 			u.trusted = u.changeResult.Proof == freshness.ByTrust
@@ -139,7 +141,7 @@ func (c *checker) checkOwner(o *owner) {
 	}
 }
 
-// checkWithoutPods looks at the consumers of the query's source that have no Pod now.
+// checkWithoutPods checks the consumers of the query's source that have no Pod now.
 func (c *checker) checkWithoutPods() {
 	name := c.query.Source
 	add := func(namespace, consumer, why string) {
@@ -162,7 +164,7 @@ func (c *checker) checkWithoutPods() {
 	}
 }
 
-// review assesses a managed workload. It needs no revision: the Pods of a revision that proves a change are younger than the change too.
+// review assesses a managed workload. It needs no revision: the Pods of a revision that proves a change are newer than the change too.
 func (c *checker) review(o *owner) review.Review {
 	if !o.effective.Managed() || o.templateUser != "" {
 		return review.Review{}
@@ -187,91 +189,4 @@ func (c *checker) review(o *owner) review.Review {
 		status = &o.request.Status
 	}
 	return review.Of(status, &known, inspect.Settings(c.kick).TTL, c.now)
-}
-
-// sourceUse is the use of one source by the Pods of one owner.
-type sourceUse struct {
-	owner     *owner
-	reference sourceref.Reference
-	history   *sourceHistory
-	// changeResult is the result of the check. It is nil if there is none by KICK, until the use is narrowed to one Pod.
-	changeResult *freshness.ChangeResult
-	// review is nil unless KICK restarts the owner for this source. trusted is true if adoption: Trust covers the last change.
-	review  *review.Review
-	trusted bool
-	// named is true if the query names the source. Doubts then count that would be noise in a scan of all sources.
-	named bool
-	// keys are the only keys that count, empty for all.
-	keys []string
-}
-
-// checkPod checks the keys that one Pod reads, unless KICK's check covers them. KICK goes by the keys of the template.
-func (u sourceUse) checkPod(pod *freshness.Pod, refs []sourceref.Reference, stale bool) Result {
-	u.reference = sourceref.Merge(refs)[0]
-	name := u.reference.Source
-	checked := u.changeResult != nil && !u.trusted
-	otherKeys := u.reference.ReadsMoreThan(sourceref.Find(u.owner.references, name))
-	covered := checked && !otherKeys
-	decided := covered || stale
-	narrowed := len(u.keys) > 0
-	if narrowed { // The Pod may only lack a change of other keys.
-		u.reference, _ = onlyKeys(u.reference, u.keys)
-		decided = covered && !stale
-	}
-	if decided || u.history.metadata == nil {
-		return u.result(pod, stale)
-	}
-	observed := facts.ObservedIn([]facts.SourceReadState{u.history.readState(u.owner, policy.Effective{}, u.reference)})
-	changes := freshness.Changes{name: observed.Changes[name]}
-	later := u.changeResult != nil && otherKeys && changes[name].Truncate(time.Second).After(u.changeResult.ChangedAt)
-	if later || !checked || narrowed {
-		evidence := freshness.Evidence{Creations: observed.Creations, SameContentPeriods: observed.SameContentPeriods}
-		evidence.Pods = []freshness.Pod{*pod}
-		u.changeResult = freshness.Check(evidence, changes).Of(changes)[0]
-		u.trusted = u.trusted && !later
-		stale = u.changeResult.StalePods()[pod.Name]
-	}
-	return u.result(pod, stale)
-}
-
-func (u *sourceUse) consumer() Consumer {
-	consumer := Consumer{Owner: u.owner.String()}
-	stale := u.changeResult.StalePods()
-	for n := range u.owner.pods {
-		pod := &u.owner.pods[n]
-		refs := pod.RefsTo(u.reference.Source)
-		if len(refs) == 0 {
-			continue
-		}
-		result := Pod{Name: pod.Name, ScheduledAt: pod.ScheduledAt.UTC(), Terminating: pod.Terminating()}
-		result.Crashing = pod.Crashing && !pod.Terminating()
-		if _, reads := onlyKeys(sourceref.Merge(refs)[0], u.keys); len(u.keys) > 0 && !reads {
-			result.Unaffected = true
-			result.Result = Result{State: UpToDate, Why: "the Pod reads none of the keys that you named"}
-		} else {
-			result.Result = u.checkPod(pod, refs, stale[pod.Name])
-		}
-		consumer.Pods = append(consumer.Pods, result)
-	}
-	slices.SortFunc(consumer.Pods, func(a, b Pod) int { return cmp.Or(a.State.Compare(b.State), cmp.Compare(a.Name, b.Name)) })
-	consumer.Result = consumer.Pods[0].Result
-	return consumer
-}
-
-// result describes a Pod to the core, which has the rules.
-func (u *sourceUse) result(pod *freshness.Pod, stale bool) Result {
-	h := u.history
-	use := review.PodUse{
-		Pod: pod, Reference: u.reference, StaticRefs: u.owner.staticRefs[pod.Name], Stale: stale, Trusted: u.trusted, Strict: u.named,
-		Missing: h.Missing, Recorded: h.record != nil, ImmutableRecreated: h.immutableRecreated,
-		UnknownReason: h.unknownReason, AssumedReason: h.assumedReason,
-	}
-	if stale {
-		use.ChangedAt = u.changeResult.ChangedAt
-	}
-	knownOnlyByMetadata := h.metadata != nil && h.record == nil && u.review == nil
-	if knownOnlyByMetadata && h.written.Equal(h.metadata.CreationTimestamp.Time) {
-		use.UnchangedSince = h.written
-	}
-	return use.Result()
 }

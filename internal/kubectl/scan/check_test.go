@@ -28,33 +28,33 @@ func TestTheStateOfAPod(t *testing.T) {
 		"a subPath":                           {[]edit{mounts("password")}, Old, ""},
 		"a whole volume":                      {[]edit{mounts("")}, PossiblyOld, ""},
 		"a container that has restarted":      {[]edit{startedAt(300)}, PossiblyOld, ""},
-		"a container that has yet to start":   {[]edit{func(s *fixture) { s.pod.Status.ContainerStatuses = nil }}, PossiblyOld, ""},
+		"a container that has yet to start":   {[]edit{func(f *fixture) { f.pod.Status.ContainerStatuses = nil }}, PossiblyOld, ""},
 		"an init container":                   {[]edit{inInitContainer}, PossiblyOld, ""},
 		"a sidecar":                           {[]edit{inInitContainer, asSidecar}, Old, ""},
 		"a declared source":                   {[]edit{declaredOnly}, PossiblyOld, ""},
 		"a terminating Pod":                   {[]edit{terminating}, Old, ""},
-		"a Pod without a node":                {[]edit{func(s *fixture) { s.pod.Spec.NodeName = "" }}, UpToDate, ""},
-		"a younger Pod":                       {[]edit{scheduled(201)}, UpToDate, ""},
+		"a Pod without a node":                {[]edit{func(f *fixture) { f.pod.Spec.NodeName = "" }}, UpToDate, ""},
+		"a newer Pod":                         {[]edit{scheduled(201)}, UpToDate, ""},
 		"a Pod of the second of the write":    {[]edit{scheduled(200)}, PossiblyOld, ""},
-		"a Pod of the second of the creation": {[]edit{scheduled(200), func(s *fixture) { s.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
-		"a source that the Pod waited for":    {[]edit{startedAt(201), func(s *fixture) { s.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
-		"a recreated source":                  {[]edit{func(s *fixture) { s.secret.CreationTimestamp = second(200) }}, Old, ""},
+		"a Pod of the second of the creation": {[]edit{scheduled(200), func(f *fixture) { f.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
+		"a source that the Pod waited for":    {[]edit{startedAt(201), func(f *fixture) { f.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
+		"a recreated source":                  {[]edit{func(f *fixture) { f.secret.CreationTimestamp = second(200) }}, Old, ""},
 		"a key of another manager":            {[]edit{readsKey("user")}, UpToDate, ""},
 		"the written key":                     {[]edit{readsKey("password")}, Old, ""},
 		"a key without a manager":             {[]edit{readsKey("token")}, Old, ""},
-		"no managedFields":                    {[]edit{func(s *fixture) { s.secret.ManagedFields = nil }}, Unknown, "unknown"},
+		"no managedFields":                    {[]edit{func(f *fixture) { f.secret.ManagedFields = nil }}, Unknown, "unknown"},
 		"a deleted source":                    {[]edit{deleted}, Deleted, "missing"},
-		"an absent optional source":           {[]edit{deleted, func(s *fixture) { s.pod.Spec.Containers[0].EnvFrom[0].SecretRef.Optional = new(true) }}, UpToDate, ""},
+		"an absent optional source":           {[]edit{deleted, func(f *fixture) { f.pod.Spec.Containers[0].EnvFrom[0].SecretRef.Optional = new(true) }}, UpToDate, ""},
 
 		"a change on record":                                {[]edit{managed}, Old, "changed"},
-		"content that KICK found":                           {[]edit{managed, firstRead}, Old, "written"},
+		"content from the first read":                       {[]edit{managed, firstRead}, Old, "written"},
 		"content that KICK trusts":                          {[]edit{managed, firstRead, trusting}, Assumed, ""},
 		"a change despite trust":                            {[]edit{managed, trusting}, Old, ""},
 		"an ignored source":                                 {[]edit{managed, ignored}, Old, ""},
 		"another key, with granularity Source":              {[]edit{managed, readsKey("user")}, Old, ""},
-		"another key, with granularity Key":                 {[]edit{managed, readsKey("user"), func(s *fixture) { s.policy.Spec.Discovery.Granularity = v1alpha1.GranularityKey }}, UpToDate, ""},
+		"another key, with granularity Key":                 {[]edit{managed, readsKey("user"), func(f *fixture) { f.policy.Spec.Discovery.Granularity = v1alpha1.GranularityKey }}, UpToDate, ""},
 		"another key, unmanaged":                            {[]edit{managed, readsKey("user"), unselected}, UpToDate, ""},
-		"a recreated immutable source":                      {[]edit{managed, scheduled(300), func(s *fixture) { s.record.ImmutableRecreated = true }}, Assumed, ""},
+		"a recreated immutable source":                      {[]edit{managed, scheduled(300), func(f *fixture) { f.record.ImmutableRecreated = true }}, Assumed, ""},
 		"a write that KICK has read":                        {[]edit{managed, scheduled(300), writtenAgain(400), recordedWrite(400)}, UpToDate, "changed"},
 		"a write that KICK has not recorded":                {[]edit{managed, scheduled(300), writtenAgain(400)}, Unknown, "changed"},
 		"a label of another manager":                        {[]edit{managed, scheduled(300), writtenAgain(200)}, UpToDate, "changed"},
@@ -62,42 +62,42 @@ func TestTheStateOfAPod(t *testing.T) {
 		"a write without a timestamp while KICK is stopped": {[]edit{managed, scheduled(300), writtenAgain(200), stopped}, Assumed, ""},
 		"a write without a timestamp after the policy":      {[]edit{managed, scheduled(300), writtenAgain(200), unselected}, Assumed, ""},
 		"a key that only the Pod reads":                     {[]edit{managed, movedKey}, Old, ""},
-		"that key, and a younger Pod":                       {[]edit{managed, movedKey, scheduled(300)}, UpToDate, ""},
+		"that key, and a newer Pod":                         {[]edit{managed, movedKey, scheduled(300)}, UpToDate, ""},
 		"that key, despite trust":                           {[]edit{managed, movedKey, trusting}, Old, ""},
 		"that key, without the ledger":                      {[]edit{managed, movedKey, noLedger}, Old, ""},
 		"a removal in another request":                      {[]edit{scheduled(300), removalRequested}, Old, "changed"},
 		"that removal, and a key that stays":                {[]edit{scheduled(300), removalRequested, readsKey("user")}, UpToDate, ""},
-		"a removal that KICK tells of":                      {[]edit{managed, scheduled(300), webhookReturns(facts.SourceReadState{ReadVersion: "20", LastChange: at(400.5)})}, Old, "changed"},
-		"an answer that is behind":                          {[]edit{managed, scheduled(300), webhookReturns(facts.SourceReadState{ReadVersion: "19", ReadAt: at(200)})}, Unknown, ""},
-		"an answer without news":                            {[]edit{managed, scheduled(300), webhookReturns(facts.SourceReadState{ReadVersion: "20", LastChange: at(200.5)})}, UpToDate, ""},
-		"no answer":                                         {[]edit{managed, scheduled(300), webhookReturns(facts.SourceReadState{})}, Assumed, ""},
-		"an absent optional source, for a wait":             {[]edit{deleted, waiting, func(s *fixture) { s.pod.Spec.Containers[0].EnvFrom[0].SecretRef.Optional = new(true) }}, Assumed, "missing"},
-		"a start in the second of the creation, for a wait": {[]edit{scheduled(200), waiting, func(s *fixture) { s.secret.CreationTimestamp = second(200) }}, Assumed, ""},
-		"a start after that second, for a wait":             {[]edit{scheduled(200), startedAt(201), waiting, func(s *fixture) { s.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
+		"a removal that the webhook reports":                {[]edit{managed, scheduled(300), webhookReturns(facts.SourceReadState{ReadVersion: "20", LastChange: at(400.5)})}, Old, "changed"},
+		"a response that is behind":                         {[]edit{managed, scheduled(300), webhookReturns(facts.SourceReadState{ReadVersion: "19", ReadAt: at(200)})}, Unknown, ""},
+		"a response without a new change":                   {[]edit{managed, scheduled(300), webhookReturns(facts.SourceReadState{ReadVersion: "20", LastChange: at(200.5)})}, UpToDate, ""},
+		"no response":                                       {[]edit{managed, scheduled(300), webhookReturns(facts.SourceReadState{})}, Assumed, ""},
+		"an absent optional source, for a wait":             {[]edit{deleted, waiting, func(f *fixture) { f.pod.Spec.Containers[0].EnvFrom[0].SecretRef.Optional = new(true) }}, Assumed, "missing"},
+		"a start in the second of the creation, for a wait": {[]edit{scheduled(200), waiting, func(f *fixture) { f.secret.CreationTimestamp = second(200) }}, Assumed, ""},
+		"a start after that second, for a wait":             {[]edit{scheduled(200), startedAt(201), waiting, func(f *fixture) { f.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
 		"an ephemeral container":                            {[]edit{ephemeral(corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: second(150)}})}, Old, ""},
 		"an ephemeral container that has ended":             {[]edit{waiting, ephemeral(corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}})}, UpToDate, ""},
-		"a source that a bare Pod declares": {[]edit{declaredOnly, func(s *fixture) {
-			s.pod.OwnerReferences = nil
-			s.pod.Annotations = s.web.Annotations
+		"a source that a bare Pod declares": {[]edit{declaredOnly, func(f *fixture) {
+			f.pod.OwnerReferences = nil
+			f.pod.Annotations = f.web.Annotations
 		}}, PossiblyOld, ""},
 		"a write that KICK may not have read":      {[]edit{managed, scheduled(300), writtenAgain(995)}, Unknown, ""},
-		"a write without a timestamp, for a wait":  {[]edit{managed, scheduled(300), writtenAgain(200), func(s *fixture) { s.query.WrittenBy = at(995) }}, Unknown, ""},
+		"a write without a timestamp, for a wait":  {[]edit{managed, scheduled(300), writtenAgain(200), func(f *fixture) { f.query.WrittenBy = at(995) }}, Unknown, ""},
 		"a write while KICK is stopped":            {[]edit{managed, scheduled(300), writtenAgain(400), stopped}, Old, "written"},
 		"a write that KICK no longer follows":      {[]edit{managed, scheduled(300), writtenAgain(400), unselected}, Old, "written"},
 		"a write of an ignored source":             {[]edit{managed, scheduled(300), writtenAgain(400), ignored}, Old, "written"},
 		"KICK's restart in the second of a change": {[]edit{managed, restartedByKick}, UpToDate, ""},
-		"that restart, without the ledger":         {[]edit{managed, restartedByKick, func(s *fixture) { s.record = nil }}, UpToDate, "written"},
+		"that restart, without the ledger":         {[]edit{managed, restartedByKick, func(f *fixture) { f.record = nil }}, UpToDate, "written"},
 		"that restart, and a terminating Pod":      {[]edit{managed, restartedByKick, scheduled(100), terminating}, Old, ""},
-		"a write before KICK came back": {[]edit{managed, scheduled(300), writtenAgain(200), func(s *fixture) {
-			s.kick.Deployment.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentAvailable, LastTransitionTime: second(995)}}
+		"a write before KICK came back": {[]edit{managed, scheduled(300), writtenAgain(200), func(f *fixture) {
+			f.kick.Deployment.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentAvailable, LastTransitionTime: second(995)}}
 		}}, Unknown, ""},
-		"a recreated immutable source, without the ledger": {[]edit{managed, restartedByKick, func(s *fixture) {
-			s.record = nil
-			s.secret.CreationTimestamp = second(200)
-			s.secret.ManagedFields = []metav1.ManagedFieldsEntry{managedField("helm", 200, `{"f:immutable":{}}`)}
+		"a recreated immutable source, without the ledger": {[]edit{managed, restartedByKick, func(f *fixture) {
+			f.record = nil
+			f.secret.CreationTimestamp = second(200)
+			f.secret.ManagedFields = []metav1.ManagedFieldsEntry{managedField("helm", 200, `{"f:immutable":{}}`)}
 		}}, Assumed, ""},
-		"a revert": {[]edit{managed, func(s *fixture) {
-			s.record.Previous = sourcerecord.PreviousVersions{{Span: sourcerecord.Span{Since: at(0), Until: at(150)}, Digest: []byte{1}}}
+		"a revert": {[]edit{managed, func(f *fixture) {
+			f.record.Previous = sourcerecord.PreviousVersions{{Span: sourcerecord.Span{Since: at(0), Until: at(150)}, Digest: []byte{1}}}
 		}}, UpToDate, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -121,8 +121,8 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		"no KICK":                       {nil, "nothing: KICK does not manage it", "kubectl rollout restart deployment/web -n shop"},
 		"KICK":                          {[]edit{managed}, "KICK", "kubectl kick wait secret/db -n shop"},
 		"a stopped KICK":                {[]edit{managed, stopped}, "nothing: KICK is not running", "kubectl kick doctor"},
-		"a dry run":                     {[]edit{managed, func(s *fixture) { s.policy.Spec.DryRun = true }}, "nothing: its policy is in dry-run mode", "kubectl kick explain deployment/web -n shop"},
-		"a pause":                       {[]edit{managed, func(s *fixture) { s.web.Spec.Paused = true }}, "nothing: it is paused", "kubectl rollout resume deployment/web -n shop"},
+		"a dry run":                     {[]edit{managed, func(f *fixture) { f.policy.Spec.DryRun = true }}, "nothing: its policy is in dry-run mode", "kubectl kick explain deployment/web -n shop"},
+		"a pause":                       {[]edit{managed, func(f *fixture) { f.web.Spec.Paused = true }}, "nothing: it is paused", "kubectl rollout resume deployment/web -n shop"},
 		"an ignored source":             {[]edit{managed, ignored}, "nothing: the Secret has the label kick.dev/ignore", "kubectl kick restart deployment/web -n shop"},
 		"a deleted source":              {[]edit{managed, deleted}, "nothing: the Secret is missing", "restore secret/db, or remove it from deployment/web"},
 		"a terminating Pod":             {[]edit{terminating}, "the termination of its old Pods", "kubectl kick wait secret/db -n shop"},
@@ -141,13 +141,13 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 			"nothing: KICK's restart is stalled (PodsCrashing)", "kubectl kick explain deployment/web -n shop",
 		},
 		"a Secret that no policy can follow, readable or not": {
-			[]edit{managed, func(s *fixture) {
-				s.forbiddenPolicyReads = []string{"ClusterKickPolicies"}
-				s.withoutSecrets = true
+			[]edit{managed, func(f *fixture) {
+				f.forbiddenPolicyReads = []string{"ClusterKickPolicies"}
+				f.withoutSecrets = true
 			}},
 			"nothing: KICK does not follow Secrets", "kubectl kick restart deployment/web -n shop",
 		},
-		"a Pod past its grace period": {[]edit{func(s *fixture) { s.pod.DeletionTimestamp = new(second(500)) }}, "nothing: a Pod is still terminating after its grace period",
+		"a Pod past its grace period": {[]edit{func(f *fixture) { f.pod.DeletionTimestamp = new(second(500)) }}, "nothing: a Pod is still terminating after its grace period",
 			"check the node and the finalizers of pod/web-1"},
 		"Strimzi": {[]edit{ownedBy("core.strimzi.io/v1", "StrimziPodSet", "kafka")}, "nothing: its own operator has to restart it",
 			"kubectl annotate --overwrite strimzipodset.core.strimzi.io/kafka -n shop strimzi.io/manual-rolling-update=true"},
@@ -164,7 +164,7 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 }
 
 func TestATypoInADeclarationIsNoSuccess(t *testing.T) {
-	report := newFixture(scheduled(300), func(s *fixture) { s.web.Annotations = map[string]string{sourceref.ExtraSources: "licence"} }).check()
+	report := newFixture(scheduled(300), func(f *fixture) { f.web.Annotations = map[string]string{sourceref.ExtraSources: "licence"} }).check()
 	if report.Verified() || len(report.Warnings) != 1 {
 		t.Errorf("%+v", report)
 	}

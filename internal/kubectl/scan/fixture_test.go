@@ -62,224 +62,225 @@ func managedField(manager string, when float64, fields string) metav1.ManagedFie
 var db = corev1.LocalObjectReference{Name: "db"}
 
 func newFixture(edits ...edit) *fixture {
-	s := &fixture{secret: source.Metadata(v1alpha1.Secret)}
-	s.secret.ObjectMeta = metav1.ObjectMeta{
+	f := &fixture{secret: source.Metadata(v1alpha1.Secret)}
+	f.secret.ObjectMeta = metav1.ObjectMeta{
 		Namespace: "shop", Name: "db", ResourceVersion: "20", CreationTimestamp: second(0),
 		ManagedFields: []metav1.ManagedFieldsEntry{managedField("helm", 0, `{"f:data":{"f:user":{}}}`), managedField("vault", 200, `{"f:data":{"f:password":{}}}`)},
 	}
-	s.web = &appsv1.Deployment{
+	f.web = &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"},
 		Status:     appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1, AvailableReplicas: 1, ReadyReplicas: 1},
 	}
-	s.pod = &corev1.Pod{
+	f.pod = &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web-1", UID: "pod"},
 		Spec: corev1.PodSpec{NodeName: "node", Containers: []corev1.Container{
 			{Name: "app", EnvFrom: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: db}}}},
 		}},
 	}
 	for _, apply := range append([]edit{scheduled(100), ownedBy("apps/v1", "ReplicaSet", "set")}, edits...) {
-		apply(s)
+		apply(f)
 	}
-	if s.web.Spec.Template.Spec = *s.pod.Spec.DeepCopy(); s.template != nil {
-		s.template(&s.web.Spec.Template.Spec)
+	f.web.Spec.Template.Spec = *f.pod.Spec.DeepCopy()
+	if f.template != nil {
+		f.template(&f.web.Spec.Template.Spec)
 	}
-	return s
+	return f
 }
 
 // Get implements facts.Records.
-func (s *fixture) Get(source.Key) *sourcerecord.Record { return s.record }
+func (f *fixture) Get(source.Key) *sourcerecord.Record { return f.record }
 
-func (s *fixture) check() *Report {
-	w, _ := workload.Of(s.web)
-	if s.target != nil {
-		w, _ = workload.Of(s.target(s.web))
+func (f *fixture) check() *Report {
+	w, _ := workload.Of(f.web)
+	if f.target != nil {
+		w, _ = workload.Of(f.target(f.web))
 	}
 	i := &inventory{
-		Cluster: &connection.Cluster{KickNamespace: "kick-system"}, query: s.query, now: at(1000), installed: installed{kick: s.kick, ledger: s},
+		Cluster: &connection.Cluster{KickNamespace: "kick-system"}, query: f.query, now: at(1000), installed: installed{kick: f.kick, ledger: f},
 		sources:   map[v1alpha1.SourceKind]metadataByName{v1alpha1.Secret: {}},
 		workloads: []*workload.Workload{w}, replicaSetOwners: map[types.UID]*metav1.OwnerReference{"set": new(w.OwnerReference())},
-		requests: map[types.UID]*v1alpha1.KickRequest{}, webhookStates: s.webhookStates, forbiddenPolicyReads: s.forbiddenPolicyReads, withoutSecrets: s.withoutSecrets,
+		requests: map[types.UID]*v1alpha1.KickRequest{}, webhookStates: f.webhookStates, forbiddenPolicyReads: f.forbiddenPolicyReads, withoutSecrets: f.withoutSecrets,
 	}
-	for uid, request := range map[types.UID]*v1alpha1.KickRequest{"web": s.request, "other": s.otherRequest} {
+	for uid, request := range map[types.UID]*v1alpha1.KickRequest{"web": f.request, "other": f.otherRequest} {
 		if request != nil {
 			i.requests[uid] = request
 		}
 	}
-	if s.secret != nil {
-		i.sources[v1alpha1.Secret][types.NamespacedName{Namespace: "shop", Name: "db"}] = s.secret
+	if f.secret != nil {
+		i.sources[v1alpha1.Secret][types.NamespacedName{Namespace: "shop", Name: "db"}] = f.secret
 	}
-	if s.policy != nil {
-		i.policies = []v1alpha1.Policy{s.policy}
+	if f.policy != nil {
+		i.policies = []v1alpha1.Policy{f.policy}
 	}
-	if s.cluster != nil {
-		i.policies = append(i.policies, s.cluster)
+	if f.cluster != nil {
+		i.policies = append(i.policies, f.cluster)
 		i.namespaceLabels = map[string]labels.Set{"shop": {"stage": "prod"}}
 	}
-	for _, object := range s.others {
+	for _, object := range f.others {
 		other, _ := workload.Of(object)
 		i.workloads = append(i.workloads, other)
 	}
 	i.addWorkloads()
-	i.addPod(s.pod)
+	i.addPod(f.pod)
 	return i.check()
 }
 
 func scheduled(when float64) edit {
-	return func(s *fixture) {
-		s.pod.CreationTimestamp = second(when)
-		startedAt(when)(s)
+	return func(f *fixture) {
+		f.pod.CreationTimestamp = second(when)
+		startedAt(when)(f)
 	}
 }
 
 func startedAt(when float64) edit {
-	return func(s *fixture) {
+	return func(f *fixture) {
 		running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: second(when)}}
-		s.pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", State: running}}
+		f.pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", State: running}}
 	}
 }
 
 func ownedBy(version, kind, name string) edit {
-	return func(s *fixture) {
-		s.pod.OwnerReferences = []metav1.OwnerReference{{APIVersion: version, Kind: kind, Name: name, UID: types.UID(name), Controller: new(true)}}
+	return func(f *fixture) {
+		f.pod.OwnerReferences = []metav1.OwnerReference{{APIVersion: version, Kind: kind, Name: name, UID: types.UID(name), Controller: new(true)}}
 	}
 }
 
 func mounts(subPath string) edit {
-	return func(s *fixture) {
-		s.pod.Spec.Volumes = []corev1.Volume{{Name: "db", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "db"}}}}
-		s.pod.Spec.Containers[0] = corev1.Container{Name: "app", VolumeMounts: []corev1.VolumeMount{{Name: "db", SubPath: subPath}}}
+	return func(f *fixture) {
+		f.pod.Spec.Volumes = []corev1.Volume{{Name: "db", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "db"}}}}
+		f.pod.Spec.Containers[0] = corev1.Container{Name: "app", VolumeMounts: []corev1.VolumeMount{{Name: "db", SubPath: subPath}}}
 	}
 }
 
 func readsKey(key string) edit {
-	return func(s *fixture) {
+	return func(f *fixture) {
 		from := &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: db, Key: key}}
-		s.pod.Spec.Containers[0] = corev1.Container{Name: "app", Env: []corev1.EnvVar{{ValueFrom: from}}}
+		f.pod.Spec.Containers[0] = corev1.Container{Name: "app", Env: []corev1.EnvVar{{ValueFrom: from}}}
 	}
 }
 
-func inInitContainer(s *fixture) {
-	s.pod.Spec.InitContainers = s.pod.Spec.Containers
-	s.pod.Spec.Containers = []corev1.Container{{Name: "main"}}
-	s.pod.Status.InitContainerStatuses = s.pod.Status.ContainerStatuses
-	s.pod.Status.ContainerStatuses = nil
+func inInitContainer(f *fixture) {
+	f.pod.Spec.InitContainers = f.pod.Spec.Containers
+	f.pod.Spec.Containers = []corev1.Container{{Name: "main"}}
+	f.pod.Status.InitContainerStatuses = f.pod.Status.ContainerStatuses
+	f.pod.Status.ContainerStatuses = nil
 }
 
-func asSidecar(s *fixture) {
-	s.pod.Spec.InitContainers[0].RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
+func asSidecar(f *fixture) {
+	f.pod.Spec.InitContainers[0].RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
 }
 
-func declaredOnly(s *fixture) {
-	s.pod.Spec.Containers[0].EnvFrom = nil
-	s.web.Annotations = map[string]string{sourceref.ExtraSources: "secret/db"}
+func declaredOnly(f *fixture) {
+	f.pod.Spec.Containers[0].EnvFrom = nil
+	f.web.Annotations = map[string]string{sourceref.ExtraSources: "secret/db"}
 }
 
-func deleted(s *fixture)     { s.secret = nil }
-func terminating(s *fixture) { s.pod.DeletionTimestamp = new(second(1010)) }
-func stopped(s *fixture)     { s.kick.Deployment.Status.ReadyReplicas = 0 }
-func unselected(s *fixture)  { s.policy = nil }
-func ignored(s *fixture)     { s.secret.Labels = map[string]string{policy.IgnoreLabel: "true"} }
-func trusting(s *fixture)    { s.policy.Spec.Adoption = "Trust" }
+func deleted(f *fixture)     { f.secret = nil }
+func terminating(f *fixture) { f.pod.DeletionTimestamp = new(second(1010)) }
+func stopped(f *fixture)     { f.kick.Deployment.Status.ReadyReplicas = 0 }
+func unselected(f *fixture)  { f.policy = nil }
+func ignored(f *fixture)     { f.secret.Labels = map[string]string{policy.IgnoreLabel: "true"} }
+func trusting(f *fixture)    { f.policy.Spec.Adoption = "Trust" }
 
 // managed adds a KICK that has seen the change of the password.
-func managed(s *fixture) {
-	s.kick = &installation.Manager{Deployment: &appsv1.Deployment{Status: appsv1.DeploymentStatus{ReadyReplicas: 1}}}
-	s.policy = &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
-	s.record = &sourcerecord.Record{
+func managed(f *fixture) {
+	f.kick = &installation.Manager{Deployment: &appsv1.Deployment{Status: appsv1.DeploymentStatus{ReadyReplicas: 1}}}
+	f.policy = &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
+	f.record = &sourcerecord.Record{
 		ResourceVersion: "20", ChangedAt: at(200.5), LastWrite: at(200), FirstReadAt: at(0), CreatedAt: at(0), Fingerprint: []byte{1},
 		Keys: sourcerecord.KeysOf(sourcerecord.KeyRecord{Name: "user", ChangedAt: at(0)}, sourcerecord.KeyRecord{Name: "password", ChangedAt: at(200.5)}),
 	}
 }
 
-func firstRead(s *fixture) {
-	s.record.ChangedAt = at(200)
-	s.record.FirstReadAt = at(200)
+func firstRead(f *fixture) {
+	f.record.ChangedAt = at(200)
+	f.record.FirstReadAt = at(200)
 }
 
 func writtenAgain(when float64) edit {
-	return func(s *fixture) {
-		s.secret.ResourceVersion = "30"
-		s.secret.ManagedFields[1].Time = new(second(when))
+	return func(f *fixture) {
+		f.secret.ResourceVersion = "30"
+		f.secret.ManagedFields[1].Time = new(second(when))
 	}
 }
 
 func recordedWrite(when float64) edit {
-	return func(s *fixture) {
-		s.record.ResourceVersion = "25"
-		s.record.LastWrite = at(when)
+	return func(f *fixture) {
+		f.record.ResourceVersion = "25"
+		f.record.LastWrite = at(when)
 	}
 }
 
 var dbInShop = source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}
 
-func waiting(s *fixture)  { s.query = Query{Source: dbInShop.Source, WrittenBy: at(995)} }
-func noLedger(s *fixture) { s.record = nil }
+func waiting(f *fixture)  { f.query = Query{Source: dbInShop.Source, WrittenBy: at(995)} }
+func noLedger(f *fixture) { f.record = nil }
 
 // webhookReturns is a wait by a user who sees neither KICK nor its ledger.
 func webhookReturns(readState facts.SourceReadState) edit {
-	return func(s *fixture) {
-		waiting(s)
-		s.kick = nil
-		s.record = nil
-		s.webhookStates = map[source.Key]facts.SourceReadState{dbInShop: readState}
+	return func(f *fixture) {
+		waiting(f)
+		f.kick = nil
+		f.record = nil
+		f.webhookStates = map[source.Key]facts.SourceReadState{dbInShop: readState}
 	}
 }
 
-func removalRequested(s *fixture) {
-	s.otherRequest = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop"}}
-	s.otherRequest.Status.Causes = []v1alpha1.SourceChange{{Kind: v1alpha1.Secret, Name: "db", ChangedAt: metav1.NewMicroTime(at(400.5))}}
+func removalRequested(f *fixture) {
+	f.otherRequest = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop"}}
+	f.otherRequest.Status.Causes = []v1alpha1.SourceChange{{Kind: v1alpha1.Secret, Name: "db", ChangedAt: metav1.NewMicroTime(at(400.5))}}
 }
 
 // movedKey leaves the Pod with the password, in a rollout to a template that reads only the user.
-func movedKey(s *fixture) {
-	readsKey("password")(s)
-	s.policy.Spec.Discovery.Granularity = v1alpha1.GranularityKey
-	s.web.Status.UpdatedReplicas = 0
-	s.template = func(spec *corev1.PodSpec) { spec.Containers[0].Env[0].ValueFrom.SecretKeyRef.Key = "user" }
+func movedKey(f *fixture) {
+	readsKey("password")(f)
+	f.policy.Spec.Discovery.Granularity = v1alpha1.GranularityKey
+	f.web.Status.UpdatedReplicas = 0
+	f.template = func(spec *corev1.PodSpec) { spec.Containers[0].Env[0].ValueFrom.SecretKeyRef.Key = "user" }
 }
 
 func ephemeral(state corev1.ContainerState) edit {
-	return func(s *fixture) {
-		debug := corev1.EphemeralContainerCommon{Name: "debug", EnvFrom: s.pod.Spec.Containers[0].EnvFrom}
-		s.pod.Spec.Containers[0].EnvFrom = nil
-		s.pod.Spec.EphemeralContainers = []corev1.EphemeralContainer{{EphemeralContainerCommon: debug}}
-		s.pod.Status.EphemeralContainerStatuses = []corev1.ContainerStatus{{Name: "debug", State: state}}
+	return func(f *fixture) {
+		debug := corev1.EphemeralContainerCommon{Name: "debug", EnvFrom: f.pod.Spec.Containers[0].EnvFrom}
+		f.pod.Spec.Containers[0].EnvFrom = nil
+		f.pod.Spec.EphemeralContainers = []corev1.EphemeralContainer{{EphemeralContainerCommon: debug}}
+		f.pod.Status.EphemeralContainerStatuses = []corev1.ContainerStatus{{Name: "debug", State: state}}
 	}
 }
 
-func stalled(s *fixture) {
-	s.request = &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Conditions: []metav1.Condition{
+func stalled(f *fixture) {
+	f.request = &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Conditions: []metav1.Condition{
 		{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonCanaryFailed}, {Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue},
 	}}}
 }
 
 // crashing adds a restart for an earlier change, whose Pod has crashed since.
-func crashing(s *fixture) {
-	restartedByKick(s)
-	scheduled(210)(s)
-	s.web.Status = appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1}
-	s.pod.Annotations = s.web.Spec.Template.Annotations
-	container := &s.pod.Status.ContainerStatuses[0]
+func crashing(f *fixture) {
+	restartedByKick(f)
+	scheduled(210)(f)
+	f.web.Status = appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1}
+	f.pod.Annotations = f.web.Spec.Template.Annotations
+	container := &f.pod.Status.ContainerStatuses[0]
 	container.RestartCount = 3
 	container.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 1, StartedAt: second(300)}
 	container.State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
-	s.request.Status.CurrentRollout.StartedAt = metav1.NewMicroTime(at(200.6))
-	s.request.Status.Conditions = requeststatus.Conditions(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing)
+	f.request.Status.CurrentRollout.StartedAt = metav1.NewMicroTime(at(200.6))
+	f.request.Status.Conditions = requeststatus.Conditions(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing)
 }
 
-func corrected(s *fixture) {
-	s.record.ChangedAt = at(998.5)
-	s.record.LastWrite = at(998)
-	s.secret.ManagedFields[1].Time = new(second(998))
-	s.record.Keys = sourcerecord.KeysOf(sourcerecord.KeyRecord{Name: "password", ChangedAt: at(998.5)})
+func corrected(f *fixture) {
+	f.record.ChangedAt = at(998.5)
+	f.record.LastWrite = at(998)
+	f.secret.ManagedFields[1].Time = new(second(998))
+	f.record.Keys = sourcerecord.KeysOf(sourcerecord.KeyRecord{Name: "password", ChangedAt: at(998.5)})
 }
 
 // restartedByKick adds a restart in the second of the change, whose request is yet to end.
-func restartedByKick(s *fixture) {
+func restartedByKick(f *fixture) {
 	stamp := at(200.6).Format(time.RFC3339Nano)
-	scheduled(200)(s)
-	s.web.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: stamp}
-	s.request = &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseExecuting, CurrentRollout: &v1alpha1.Rollout{
+	scheduled(200)(f)
+	f.web.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: stamp}
+	f.request = &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseExecuting, CurrentRollout: &v1alpha1.Rollout{
 		Stamp: stamp, Issued: true, Covers: []v1alpha1.SourceChange{{Kind: v1alpha1.Secret, Name: "db", ChangedAt: metav1.NewMicroTime(at(200.5))}},
 	}}}
 }

@@ -47,7 +47,8 @@ type installed struct {
 // readInstallation keeps the records of one namespace, or of all if that is empty.
 func readInstallation(ctx context.Context, cluster *connection.Cluster, namespace string) (found installed, err error) {
 	found.kick, err = cluster.Manager(ctx)
-	if found.kickForbidden = apierrors.IsForbidden(err); err != nil && !found.kickForbidden {
+	found.kickForbidden = apierrors.IsForbidden(err)
+	if err != nil && !found.kickForbidden {
 		return found, err
 	}
 	switch records, err := ledger.Read(ctx, cluster.Client, cluster.KickNamespace, namespace); {
@@ -76,9 +77,9 @@ type inventory struct {
 	requests        map[types.UID]*v1alpha1.KickRequest
 	// forbiddenPolicyReads says why the policies may be incomplete, empty if they are complete.
 	forbiddenPolicyReads []string
-	// webhookStates holds what KICK's webhook has said of a source. Read is empty if it was asked in vain.
+	// webhookStates holds what KICK's webhook has reported about a source. ReadVersion is empty if the query failed.
 	webhookStates map[source.Key]facts.SourceReadState
-	// fromWebhookOnly is true if the user may not read the source of the query, so that the answers stand in for its metadata.
+	// fromWebhookOnly is true if the user may not read the source of the query, so that the webhook's responses replace its metadata.
 	fromWebhookOnly bool
 	// sources holds the metadata by kind and namespace. It lacks the kinds that the user may not list.
 	sources   map[v1alpha1.SourceKind]metadataByName
@@ -111,7 +112,7 @@ func (i *inventory) read(ctx context.Context) error {
 	if i.ledgerForbidden {
 		i.notes = append(i.notes, "For exact change times, you need permission to list kickledgers in namespace "+i.KickNamespace)
 	}
-	parts := []readTask{
+	tasks := []readTask{
 		{i.readWorkloads, "Workloads: you do not have permission to list Deployments, StatefulSets and DaemonSets", &i.forbiddenReads},
 		{i.readReplicaSets, "The owners of Pods: you do not have permission to list ReplicaSets", &i.forbiddenReads},
 		{i.readPolicies, "KICK may manage more workloads than shown: you lack permission to read its policies or namespace labels",
@@ -119,15 +120,16 @@ func (i *inventory) read(ctx context.Context) error {
 		{i.readRequests, "The state of KICK's restarts is unknown: you do not have permission to list kickrequests", &i.notes},
 	}
 	if i.query.WithoutPods {
-		parts = append(parts, readTask{i.readCronJobs, cronJobsForbidden, &i.forbiddenReads})
+		tasks = append(tasks, readTask{i.readCronJobs, cronJobsForbidden, &i.forbiddenReads})
 	}
 	for _, kind := range source.Kinds() {
 		wanted := i.query.Source.Kind == "" || i.query.Source.Kind == kind
 		if wanted && i.query.WrittenBy.IsZero() {
-			parts = append(parts, readTask{func(ctx context.Context) error { return i.readSources(ctx, kind) }, sourcesForbidden(kind), &i.forbiddenReads})
+			readKind := func(ctx context.Context) error { return i.readSources(ctx, kind) }
+			tasks = append(tasks, readTask{readKind, sourcesForbidden(kind), &i.forbiddenReads})
 		}
 	}
-	if err := readConcurrently(ctx, parts); err != nil {
+	if err := readConcurrently(ctx, tasks); err != nil {
 		return err
 	}
 	if err := cmp.Or(i.readPods(ctx), i.readJobs(ctx)); err != nil {
@@ -150,17 +152,17 @@ func sourcesForbidden(kind v1alpha1.SourceKind) string {
 	return string(kind) + "s: you do not have permission to list them, which the check needs to read their metadata"
 }
 
-func readConcurrently(ctx context.Context, parts []readTask) error {
-	failures := make([]error, len(parts))
+func readConcurrently(ctx context.Context, tasks []readTask) error {
+	failures := make([]error, len(tasks))
 	var reads sync.WaitGroup
-	for n, p := range parts {
-		reads.Go(func() { failures[n] = p.read(ctx) })
+	for n, task := range tasks {
+		reads.Go(func() { failures[n] = task.read(ctx) })
 	}
 	reads.Wait()
 	for n, err := range failures {
 		switch {
 		case apierrors.IsForbidden(err):
-			*parts[n].list = append(*parts[n].list, parts[n].forbidden)
+			*tasks[n].list = append(*tasks[n].list, tasks[n].forbidden)
 		case err != nil && !meta.IsNoMatchError(err): // A cluster need not have KICK's CRDs.
 			return err
 		}
@@ -171,7 +173,8 @@ func readConcurrently(ctx context.Context, parts []readTask) error {
 // each visits the objects of a list page by page. An object that is kept has to be copied, or its whole page stays in memory.
 func (i *inventory) each(ctx context.Context, empty client.ObjectList, visit func(client.Object), options ...client.ListOption) error {
 	options = append(options, client.InNamespace(i.namespace), client.Limit(pageSize))
-	for next, more := "", true; more; more = next != "" {
+	next := ""
+	for {
 		page := empty.DeepCopyObject().(client.ObjectList)
 		if err := i.Client.List(ctx, page, append(options, client.Continue(next))...); err != nil {
 			return err
@@ -181,8 +184,10 @@ func (i *inventory) each(ctx context.Context, empty client.ObjectList, visit fun
 			return nil
 		})
 		next = page.GetContinue()
+		if next == "" {
+			return nil
+		}
 	}
-	return nil
 }
 
 func metadataList(version schema.GroupVersion, kind string) *metav1.PartialObjectMetadataList {

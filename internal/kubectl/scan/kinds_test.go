@@ -13,8 +13,8 @@ import (
 )
 
 func asStatefulSet(strategy appsv1.StatefulSetUpdateStrategy) edit {
-	return func(s *fixture) {
-		s.target = func(d *appsv1.Deployment) client.Object {
+	return func(f *fixture) {
+		f.target = func(d *appsv1.Deployment) client.Object {
 			return &appsv1.StatefulSet{
 				ObjectMeta: d.ObjectMeta, Spec: appsv1.StatefulSetSpec{Replicas: new(int32(2)), Template: d.Spec.Template, UpdateStrategy: strategy},
 				Status: appsv1.StatefulSetStatus{
@@ -25,8 +25,8 @@ func asStatefulSet(strategy appsv1.StatefulSetUpdateStrategy) edit {
 	}
 }
 
-func asArgoRollout(s *fixture) {
-	s.target = func(d *appsv1.Deployment) client.Object {
+func asArgoRollout(f *fixture) {
+	f.target = func(d *appsv1.Deployment) client.Object {
 		r := &workload.Rollout{}
 		r.ObjectMeta = d.ObjectMeta
 		r.Spec.Template.PodTemplateSpec = d.Spec.Template
@@ -34,18 +34,18 @@ func asArgoRollout(s *fixture) {
 	}
 }
 
-func behindWorkloadRef(s *fixture) {
+func behindWorkloadRef(f *fixture) {
 	r := &workload.Rollout{}
 	r.ObjectMeta = metav1.ObjectMeta{Namespace: "shop", Name: "front", UID: "front"}
 	r.Spec.WorkloadRef.Kind = "Deployment"
 	r.Spec.WorkloadRef.Name = "web"
-	s.others = append(s.others, r)
+	f.others = append(f.others, r)
 }
 
 func underClusterPolicy(stage string) edit {
-	return func(s *fixture) {
-		s.policy = nil
-		s.cluster = &v1alpha1.ClusterKickPolicy{Spec: v1alpha1.ClusterKickPolicySpec{
+	return func(f *fixture) {
+		f.policy = nil
+		f.cluster = &v1alpha1.ClusterKickPolicy{Spec: v1alpha1.ClusterKickPolicySpec{
 			NamespaceSelector: metav1.LabelSelector{MatchLabels: map[string]string{"stage": stage}}, Discovery: &v1alpha1.Discovery{},
 		}}
 	}
@@ -56,7 +56,7 @@ func TestWhatWouldRestartThePodsOfEachKindAndPolicy(t *testing.T) {
 	partitioned := asStatefulSet(appsv1.StatefulSetUpdateStrategy{
 		Type: appsv1.RollingUpdateStatefulSetStrategyType, RollingUpdate: &appsv1.RollingUpdateStatefulSetStrategy{Partition: new(int32(1))},
 	})
-	followsRollouts := func(s *fixture) { s.policy.Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout} }
+	followsRollouts := func(f *fixture) { f.policy.Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout} }
 	for name, tc := range map[string]struct {
 		edits         []edit
 		summary, next string

@@ -30,11 +30,11 @@ type owner struct {
 	metav1.OwnerReference
 	namespace string
 	pods      []freshness.Pod
-	// staticRefs holds, by Pod, the fetches that the kubelet never refreshes while their container runs.
+	// staticRefs holds, by Pod, the references that the kubelet never refreshes while their container runs.
 	staticRefs map[string][]sourceref.Reference
 	// argoRolloutPods holds the Pods of an Argo Rollout, because only they show how far its restart has come.
 	argoRolloutPods []corev1.Pod
-	// references come from a workload's template and from annotations. typos are the faults in those annotations.
+	// references come from a workload's template and from annotations. typos are the errors in those annotations.
 	references []sourceref.Reference
 	typos      []string
 
@@ -42,7 +42,7 @@ type owner struct {
 	workload  *workload.Workload
 	effective policy.Effective
 	request   *v1alpha1.KickRequest
-	// templateUser names the workload that runs this one's template, empty for none.
+	// templateUser names the workload that runs this workload's template, empty for none.
 	templateUser string
 }
 
@@ -113,7 +113,8 @@ func (i *inventory) addPod(pod *corev1.Pod) {
 	if !runs {
 		return
 	}
-	if i.pods++; len(csi.Classes(&pod.Spec)) > 0 {
+	i.pods++
+	if len(csi.Classes(&pod.Spec)) > 0 {
 		i.csiPods++
 	}
 	o := i.ownerOf(pod)
@@ -127,18 +128,18 @@ func (i *inventory) addPod(pod *corev1.Pod) {
 
 func (i *inventory) addWorkloads() {
 	i.owners = map[types.UID]*owner{}
-	runsAs := map[workload.Key]string{}
+	templateUsers := map[workload.Key]string{}
 	policiesIn := i.policiesIn()
 	for _, w := range i.workloads {
 		if referenced, found := w.ReferencedWorkload(); found {
-			runsAs[referenced] = w.Key.ID().String()
+			templateUsers[referenced] = w.Key.ID().String()
 		}
 	}
 	for _, w := range i.workloads {
 		effective := policy.EffectiveFor(policiesIn(w.Key.Namespace), w.ForPolicy())
 		i.owners[w.UID()] = &owner{
 			OwnerReference: w.OwnerReference(), namespace: w.Key.Namespace, staticRefs: map[string][]sourceref.Reference{},
-			workload: w, effective: effective, request: i.requests[w.UID()], templateUser: runsAs[w.Key],
+			workload: w, effective: effective, request: i.requests[w.UID()], templateUser: templateUsers[w.Key],
 			typos: sourceref.DeclarationProblems(w.ForPolicy().Annotations, w.TemplateAnnotations()),
 		}
 	}
@@ -152,7 +153,8 @@ func (i *inventory) addListedSources() {
 		listed, patterns := o.effective.NamedSources()
 		for _, kind := range patterns {
 			for key := range i.sources[kind] {
-				if name := (sourceref.Source{Kind: kind, Name: key.Name}); key.Namespace == w.Key.Namespace && o.effective.NamesSource(name) {
+				name := sourceref.Source{Kind: kind, Name: key.Name}
+				if key.Namespace == w.Key.Namespace && o.effective.NamesSource(name) {
 					listed = append(listed, name)
 				}
 			}
@@ -161,7 +163,8 @@ func (i *inventory) addListedSources() {
 	}
 }
 
-// ownerOf goes by the UID. A reference to an owner in another namespace is invalid, and the Pod then counts as having none.
+// ownerOf finds the owner of a Pod by its UID. A reference to an owner in another namespace is invalid, and the Pod then counts as having
+// none.
 func (i *inventory) ownerOf(pod *corev1.Pod) *owner {
 	itself := &metav1.OwnerReference{APIVersion: "v1", Kind: "Pod", Name: pod.Name, UID: pod.UID}
 	reference := cmp.Or(metav1.GetControllerOfNoCopy(pod), itself)
@@ -170,12 +173,14 @@ func (i *inventory) ownerOf(pod *corev1.Pod) *owner {
 		reference = itself
 	}
 	if i.owners[reference.UID] == nil {
-		i.owners[reference.UID] = &owner{OwnerReference: *reference, namespace: pod.Namespace, staticRefs: map[string][]sourceref.Reference{}}
+		i.owners[reference.UID] = &owner{
+			OwnerReference: *reference, namespace: pod.Namespace, staticRefs: map[string][]sourceref.Reference{},
+		}
 	}
 	return i.owners[reference.UID]
 }
 
-// staticReferences returns the fetches for environments and subPaths, of the containers that last as long as the Pod.
+// staticReferences returns the references for environment variables and subPath mounts, of the containers that last as long as the Pod.
 func staticReferences(spec corev1.PodSpec) []sourceref.Reference {
 	ends := func(c corev1.Container) bool {
 		return ptr.Deref(c.RestartPolicy, "") != corev1.ContainerRestartPolicyAlways
@@ -190,7 +195,7 @@ func staticReferences(spec corev1.PodSpec) []sourceref.Reference {
 	return sourceref.ExtractUnmerged(&spec)
 }
 
-// uses returns the sources that the Pods use, once the declarations of their workload are among their fetches.
+// uses returns the sources that the Pods use, once the declarations of their workload are among their SourceRefs.
 func (o *owner) uses() []sourceref.Reference {
 	var refs []sourceref.Reference
 	for _, pod := range o.pods {

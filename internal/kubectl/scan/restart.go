@@ -27,9 +27,9 @@ type Restart struct {
 	Summary   string `json:"summary"`
 	// Unknown is true if the user may not read what decides on a restart.
 	Unknown bool `json:"unknown,omitempty"`
-	// Remedy is what a person can do: a command, where there is one.
+	// Remedy is what the user can do: a command, where there is one.
 	Remedy string `json:"remedy,omitempty"`
-	// Freeze names the suspension or the Deny window that blocks the restart. Emergency then names the command that bypasses it.
+	// Freeze names the suspension or the Deny window that blocks the restart. EmergencyAdvice then names the command that bypasses it.
 	Freeze          string `json:"freeze,omitempty"`
 	EmergencyAdvice string `json:"emergency,omitempty"`
 }
@@ -80,7 +80,7 @@ func (o *owner) waitingManual() *v1alpha1.ManualRestart {
 	return o.request.Spec.Manual
 }
 
-// requestedRestart corrects the answer for a restart that is running or was requested manually. Such a restart also delivers the sources
+// requestedRestart corrects the result for a restart that is running or was requested manually. Such a restart also delivers the sources
 // that KICK does not follow.
 func (u *sourceUse) requestedRestart(fallback Restart) Restart {
 	o := u.owner
@@ -88,7 +88,8 @@ func (u *sourceUse) requestedRestart(fallback Restart) Restart {
 	suspended := status.Phase != v1alpha1.PhaseExecuting && o.effective.AfterSuspendOverride(o.waitingManual()).Suspended()
 	stalled := meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)
 	state := o.workload.RolloutState()
-	if status.Phase.Terminal() || suspended || stalled || state.Paused || state.Partitioned {
+	requestStopped := status.Phase.Terminal() || suspended || stalled
+	if requestStopped || state.Paused || state.Partitioned {
 		return fallback
 	}
 	return Restart{Automatic: true, Summary: "KICK (" + cmp.Or(status.Ready().Reason, string(v1alpha1.PhasePending)) + ")"}
@@ -117,7 +118,7 @@ func (i *inventory) defaultRestart(u *sourceUse, pods []Pod) Restart {
 		return Restart{Summary: "a restart would start a release of " + o.templateUser, Remedy: "delete the Pods of " + o.String()}
 	case o.workload.RolloutState().OnDelete:
 		return Restart{Summary: "its update strategy is OnDelete", Remedy: "delete the Pods of " + o.String()}
-	case u.review == nil && len(i.forbiddenPolicyReads) > 0 && !i.kickAbsent() && !o.effective.KindForbidden(u.reference.Kind):
+	case u.review == nil && i.forbiddenPolicyMayFollow(u):
 		summary := "KICK may restart it, under a policy that you do not have permission to read"
 		if o.request != nil {
 			summary += " (its KickRequest shows " + cmp.Or(o.request.Status.Ready().Reason, string(v1alpha1.PhasePending)) + ")"
@@ -143,12 +144,18 @@ func (i *inventory) defaultRestart(u *sourceUse, pods []Pod) Restart {
 	}
 }
 
+// forbiddenPolicyMayFollow reports whether a policy that the user may not read could follow the source.
+func (i *inventory) forbiddenPolicyMayFollow(u *sourceUse) bool {
+	return len(i.forbiddenPolicyReads) > 0 && !i.kickAbsent() && !u.owner.effective.KindForbidden(u.reference.Kind)
+}
+
 func (u *sourceUse) restartByKick(target string) Restart {
 	o := u.owner
 	state := u.review.Rollout()
 	explain := "kubectl kick explain " + target
 	stalled := o.request != nil && meta.IsStatusConditionTrue(o.request.Status.Conditions, v1alpha1.ConditionStalled)
-	overridden := o.request != nil && !o.effective.AfterSuspendOverride(o.request.Spec.Manual).Suspended() && len(u.review.ChangesToDeliver) == 0
+	resumed := o.request != nil && !o.effective.AfterSuspendOverride(o.request.Spec.Manual).Suspended()
+	overridden := resumed && len(u.review.ChangesToDeliver) == 0
 	// The request reports the crashes until the restart for a correction has begun.
 	fixWaiting := stalled && o.request.Status.Ready().Reason == v1alpha1.ReasonPodsCrashing && u.review.MayFixCrashingPods()
 	switch {

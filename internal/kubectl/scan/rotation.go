@@ -15,7 +15,7 @@ import (
 // Rotation says whether the old values are gone from one copy of the source that the query names.
 type Rotation struct {
 	sourcerecord.RotationResult
-	// Compared is true if the result rests on KICK's record of the contents. Otherwise it rests on the timestamps of writes.
+	// Compared is true if the result is based on KICK's record of the contents. Otherwise it is based on the timestamps of writes.
 	Compared bool
 	// Unread says why there is no result yet, and is empty if there is one.
 	Unread string
@@ -46,7 +46,8 @@ func (h *sourceHistory) checkRotation(rotation sourcerecord.Rotation) {
 	}
 }
 
-// noteUnfinished notes a restart for the source whose rollout is not complete. If its new Pods fail, the old value is the way back.
+// noteUnfinished notes a restart for the source whose rollout is not complete. If its new Pods fail, the user needs the old value to roll
+// back.
 func (h *sourceHistory) noteUnfinished(o *owner, reviewed *review.Review) {
 	if o.request == nil || reviewed.RolloutDone || !o.effective.Managed() {
 		return

@@ -137,20 +137,21 @@ func Run(ctx context.Context, cluster *connection.Cluster, query Query) (*Report
 	if len(parts) == 1 && query.In.Selector == nil {
 		return parts[0], failures[0]
 	}
-	whole := &Report{Now: cluster.Now().UTC(), In: query.In, Namespaces: namespaces, Sources: []Source{}}
+	merged := &Report{Now: cluster.Now().UTC(), In: query.In, Namespaces: namespaces, Sources: []Source{}}
 	for n, part := range parts {
 		switch {
 		case apierrors.IsForbidden(failures[n]):
-			whole.ForbiddenReads = append(whole.ForbiddenReads, "Namespace "+namespaces[n]+": you do not have permission to list its Pods")
+			merged.ForbiddenReads = append(merged.ForbiddenReads,
+				"Namespace "+namespaces[n]+": you do not have permission to list its Pods")
 		case failures[n] != nil:
 			return nil, failures[n]
 		default:
-			whole.add(part, namespaces[n])
+			merged.add(part, namespaces[n])
 		}
 	}
-	whole.sort()
-	whole.Next = whole.nextStep()
-	return whole, nil
+	merged.sort()
+	merged.Next = merged.nextStep()
+	return merged, nil
 }
 
 // add merges the report of one namespace.
@@ -168,7 +169,7 @@ func (r *Report) add(part *Report, namespace string) {
 	}
 }
 
-// sort puts the worst first, then goes by rank, and then puts first the source that has been old for longest.
+// sort puts the worst first, then sorts by rank, and then puts first the source that has been old for longest.
 func (r *Report) sort() {
 	for _, source := range r.Sources {
 		slices.SortFunc(source.Consumers, func(a, b Consumer) int {

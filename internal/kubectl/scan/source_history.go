@@ -20,18 +20,20 @@ import (
 // sourceHistory is what is known of the changes of one source.
 type sourceHistory struct {
 	Source
-	// metadata is nil if the source is missing or not seen.
+	// metadata is nil if the source is missing or forbidden.
 	metadata *metav1.PartialObjectMetadata
 	// record is nil if the ledger has none. It is outdated if the source was written since, and KICK is not going to read it.
 	record   *sourcerecord.Record
 	outdated bool
 	// immutableRecreated is true if the source is known to have replaced an immutable one.
 	immutableRecreated bool
-	// unknownReason says why the last change may be later than known, empty if it may not. assumption says the same where no wait will tell.
+	// unknownReason says why the last change may be later than known, empty if it may not. assumedReason says the same if waiting cannot
+	// resolve it.
 	unknownReason, assumedReason string
 	// unread is true while KICK has yet to read the last write.
 	unread bool
-	// written is the last write by an owner of content. undated is a later change that KICK has told of, such as the removal of a key.
+	// written is the last write by an owner of content. untimedChange is a later change that KICK has reported, such as the removal of a
+	// key.
 	written, untimedChange time.Time
 }
 
@@ -47,14 +49,16 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 		metadata: i.metadata(key),
 	}
 	last, asked := i.webhookStates[key]
-	if h.record = ledger.Import(last.Record); h.record == nil && i.ledger != nil {
+	h.record = ledger.Import(last.Record)
+	if h.record == nil && i.ledger != nil {
 		h.record = i.ledger.Get(key)
 	}
 	if i.sources[key.Kind] == nil {
 		h.unknownReason = "you do not have permission to list " + string(key.Kind) + "s"
 		return h
 	}
-	if h.Missing = h.metadata == nil; h.Missing {
+	h.Missing = h.metadata == nil
+	if h.Missing {
 		return h
 	}
 	if i.fromWebhookOnly && last.ReadVersion == "" {
@@ -99,9 +103,10 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	return h
 }
 
-// setTime sets the time of the last change or write. told is the last change that a request or KICK's webhook has named.
+// setTime sets the time of the last change or write. reported is the last change that a request or KICK's webhook has named.
 func (h *sourceHistory) setTime(reported time.Time) {
-	switch h.WrittenAt = h.written; {
+	h.WrittenAt = h.written
+	switch {
 	case h.recorded() && !h.record.ChangedAt.Equal(h.record.FirstReadAt):
 		h.ChangedAt = h.record.ChangedAt
 		h.WrittenAt = time.Time{}

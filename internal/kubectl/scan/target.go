@@ -23,7 +23,7 @@ type Target struct {
 	changedAt time.Time
 }
 
-// Restarted reports whether KICK has begun a restart that includes the change, so that another restart would bring nothing new.
+// Restarted reports whether KICK has begun a restart that includes the change, so that another restart would deliver nothing new.
 func (t *Target) Restarted(status *v1alpha1.KickRequestStatus) bool {
 	last := status.CurrentRollout
 	if last == nil || last.Stamp == "" {
@@ -39,7 +39,8 @@ func (t *Target) Restarted(status *v1alpha1.KickRequestStatus) bool {
 func (i *inventory) targetOf(u *sourceUse, pods []Pod) *Target {
 	o := u.owner
 	anyStaleRunning := slices.ContainsFunc(pods, func(pod Pod) bool { return pod.State.Stale() && !pod.Terminating })
-	if !anyStaleRunning || o.workload == nil || u.history.metadata == nil || i.kickAbsent() {
+	restartable := o.workload != nil && !i.kickAbsent()
+	if !anyStaleRunning || !restartable || u.history.metadata == nil {
 		return nil
 	}
 	requested := o.request != nil && o.request.Status.Ready().Reason != v1alpha1.ReasonNotManaged

@@ -15,8 +15,9 @@ import (
 )
 
 // NotCheckedNotice says what no scan can see.
-const NotCheckedNotice = "Not checked: programs that read a Secret or ConfigMap through the Kubernetes API (unless an annotation declares it), " +
-	"image pull secrets, the nodePublishSecretRef of CSI volumes, files written by Vault Agent, and consumers outside the cluster."
+const NotCheckedNotice = "Not checked: programs that read a Secret or ConfigMap through the Kubernetes API " +
+	"(unless an annotation declares it), image pull secrets, the nodePublishSecretRef of CSI volumes, " +
+	"files written by Vault Agent, and consumers outside the cluster."
 
 // statePhrases say in a sentence what a state means.
 var statePhrases = map[State]string{
@@ -179,7 +180,8 @@ func (c *Consumer) Message() string {
 	case c.State == UpToDate:
 		return c.Owner + ": up to date" + CrashingSuffix(c.Crashing())
 	}
-	message := fmt.Sprintf("%s %s in %d of %s", c.Owner, statePhrases[c.State], len(c.Affected()), textutil.Plural(len(c.Pods), "Pod", "Pods"))
+	message := fmt.Sprintf("%s %s in %d of %s", c.Owner, statePhrases[c.State], len(c.Affected()),
+		textutil.Plural(len(c.Pods), "Pod", "Pods"))
 	if !c.State.Stale() {
 		return message + ", because " + c.Why + CrashingSuffix(c.Crashing())
 	}

@@ -40,7 +40,8 @@ func (i *inventory) readLastWrite(ctx context.Context) error {
 	return nil
 }
 
-// checkOtherCopies is for a scan of all namespaces by answers. KICK does not answer for a copy that only a CronJob uses, or nothing.
+// checkOtherCopies is for a scan of all namespaces that relies on the webhook. The webhook does not report a copy that is unused, or that
+// only a CronJob uses.
 func (i *inventory) checkOtherCopies(ctx context.Context) error {
 	if i.namespace != metav1.NamespaceAll {
 		return nil
@@ -54,7 +55,7 @@ func (i *inventory) checkOtherCopies(ctx context.Context) error {
 		return err
 	}
 	for _, cronJob := range i.cronJobs {
-		if _, answered := i.webhookStates[source.Key{Namespace: cronJob.Namespace, Source: name}]; !answered {
+		if _, reported := i.webhookStates[source.Key{Namespace: cronJob.Namespace, Source: name}]; !reported {
 			i.forbiddenReads = append(i.forbiddenReads, "The copy that cronjob/"+cronJob.Name+" uses in namespace "+cronJob.Namespace+
 				": you may not read it, and KICK does not follow it")
 		}
@@ -67,7 +68,7 @@ func (i *inventory) checkOtherCopies(ctx context.Context) error {
 // source in every namespace in which it is used. An error of the webhook does not say otherwise, because KICK may be restarting.
 func (i *inventory) queryWebhook(ctx context.Context) (complete bool) {
 	i.webhookStates = map[source.Key]facts.SourceReadState{}
-	refused := false
+	denied := false
 	for _, o := range i.owners {
 		key := source.Key{Namespace: o.namespace, Source: i.query.Source}
 		if _, asked := i.webhookStates[key]; asked || o.workload == nil || !i.mayUse(o, key.Source) {
@@ -82,24 +83,25 @@ func (i *inventory) queryWebhook(ctx context.Context) (complete bool) {
 			i.webhookStates[key] = *readState
 		case err != nil && followed:
 			i.webhookStates[key] = facts.SourceReadState{}
-			refused = refused || !errors.Is(err, inspect.ErrNoResponse)
+			denied = denied || !errors.Is(err, inspect.ErrNoResponse)
 		}
 	}
-	unanswered := func(o *owner) bool {
+	unreported := func(o *owner) bool {
 		_, asked := i.webhookStates[source.Key{Namespace: o.namespace, Source: i.query.Source}]
 		consumes := i.mayUse(o, i.query.Source) || usesSource(o.uses(), i.query.Source)
 		return consumes && !asked
 	}
-	return len(i.webhookStates) > 0 && !refused && !slices.ContainsFunc(slices.Collect(maps.Values(i.owners)), unanswered)
+	return len(i.webhookStates) > 0 && !denied && !slices.ContainsFunc(slices.Collect(maps.Values(i.owners)), unreported)
 }
 
-// mayUse reports whether an owner refers to a source. Without the list of sources, a matching pattern in its annotations has to do.
+// mayUse reports whether an owner refers to a source. Without the list of sources, a matching pattern in its annotations is enough.
 func (i *inventory) mayUse(o *owner, name sourceref.Source) bool {
 	unlisted := i.sources[name.Kind] == nil
-	return o.refersTo(name) || (unlisted && o.effective.NamesSource(name))
+	matchesPattern := unlisted && o.effective.NamesSource(name)
+	return o.refersTo(name) || matchesPattern
 }
 
-// follows reports whether the policies of an owner follow a source. Without the labels of the source, its kind has to do.
+// follows reports whether the policies of an owner follow a source. Without the labels of the source, its kind decides.
 func (i *inventory) follows(o *owner, name sourceref.Source) bool {
 	if i.sources[name.Kind] == nil {
 		return o.effective.IncludesSourceKind(name.Kind) && !o.effective.KindForbidden(name.Kind)
@@ -111,18 +113,18 @@ func usesSource(references []sourceref.Reference, name sourceref.Source) bool {
 	return slices.ContainsFunc(references, func(reference sourceref.Reference) bool { return reference.Source == name })
 }
 
-// sourcesFromWebhook makes the metadata of the sources from KICK's answers.
+// sourcesFromWebhook makes the metadata of the sources from the webhook's responses.
 func (i *inventory) sourcesFromWebhook() {
 	found := metadataByName{}
-	for key, answer := range i.webhookStates {
-		if answer.Missing {
+	for key, state := range i.webhookStates {
+		if state.Missing {
 			continue
 		}
 		metadata := source.Metadata(key.Kind)
-		metadata.ResourceVersion = answer.CurrentVersion
-		metadata.ManagedFields = []metav1.ManagedFieldsEntry{{Time: new(metav1.NewTime(answer.WrittenAt))}}
-		if answer.Record != nil {
-			metadata.CreationTimestamp = answer.Record.CreatedAt
+		metadata.ResourceVersion = state.CurrentVersion
+		metadata.ManagedFields = []metav1.ManagedFieldsEntry{{Time: new(metav1.NewTime(state.WrittenAt))}}
+		if state.Record != nil {
+			metadata.CreationTimestamp = state.Record.CreatedAt
 		}
 		found[types.NamespacedName{Namespace: key.Namespace, Name: key.Name}] = metadata
 	}
