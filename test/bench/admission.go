@@ -31,7 +31,7 @@ import (
 )
 
 const (
-	// callsPerSecond is the rate of calls to the guard.
+	// callsPerSecond is the rate of calls to the guard webhook.
 	callsPerSecond = 200
 	// connections limits the number of concurrent calls.
 	connections = 16
@@ -41,8 +41,8 @@ const (
 	instrumentGarbage = 1000
 )
 
-// admission sends the guard restarts by hand during a fan-out, as the API server would. The guard has to deny each of them. A bare
-// webhook is measured at the same time, because on a busy machine both mostly wait for a core.
+// admission sends manual restarts to the guard webhook during a fan-out, as the API server would. The webhook has to deny each restart. A
+// bare webhook is measured at the same time, because on a busy machine both webhooks mostly wait for a core.
 func admission(ctx context.Context, b *bench) error {
 	kick, err := b.kick.process()
 	if err != nil {
@@ -93,7 +93,7 @@ func admission(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// timesBareWebhook limits the guard's p99, as a multiple of the bare webhook's.
+// timesBareWebhook limits the guard webhook's p99, as a multiple of the bare webhook's.
 const timesBareWebhook = 2
 
 // bareWebhook names the bare webhook in the report.
@@ -197,12 +197,12 @@ func (a *reviewSender) send(ctx context.Context) error {
 	}
 	var review admissionv1.AdmissionReview
 	if err := json.Unmarshal(answer, &review); err != nil || review.Response == nil || review.Response.Allowed {
-		return fmt.Errorf("the webhook at %s did not deny a restart by hand: %s: %w", a.url, answer, err)
+		return fmt.Errorf("the webhook at %s did not deny a manual restart: %s: %w", a.url, answer, err)
 	}
 	return nil
 }
 
-// guardPath returns the URL path of the guard's registration.
+// guardPath returns the URL path of the guard webhook's registration.
 func guardPath(ctx context.Context, b *bench) (string, error) {
 	var installed admissionregistrationv1.ValidatingWebhookConfigurationList
 	if err := b.k8s.List(ctx, &installed); err != nil {

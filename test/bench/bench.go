@@ -25,7 +25,7 @@ const (
 	// loaders is how many objects are created, or sources changed, at a time.
 	loaders = 32
 	nodes   = 3
-	// maxWorkloads leaves room for rollouts: a node takes 10,000 Pods.
+	// maxWorkloads leaves capacity for rollouts: a node takes 10,000 Pods.
 	maxWorkloads = nodes * 9000
 )
 

@@ -37,8 +37,8 @@ func peakMebibytes(shape Shape) float64 {
 	return peakMebibytesOfS + (peakMebibytesOfTenS-peakMebibytesOfS)*beyond/9
 }
 
-// On the machine that the budget was set on, the quickest other tool took this long from change to stamp. Like the reference
-// client, that tool makes two requests for each change.
+// On the machine that the budget was set on, the quickest other tool took this long from change to restart. Like the reference client, that
+// tool makes two requests for each change.
 const (
 	quickestP50 = 9 * time.Millisecond
 	quickestP99 = 20 * time.Millisecond

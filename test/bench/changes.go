@@ -10,7 +10,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// experiment changes sources and waits for the rollouts. It returns each workload's time from change to stamp.
+// experiment changes sources and waits for the rollouts. It returns each workload's time from change to restart.
 type experiment func(context.Context) ([]time.Duration, error)
 
 // restarts runs the trigger and waits until the workloads have restarted. The latencies count from the time that the trigger returns.

@@ -46,7 +46,8 @@ func lastStampOf(experiment string) func(*Report) float64 {
 	return func(r *Report) float64 { return r.Stamps[experiment].Max.Seconds() }
 }
 
-// comparisonPhases is what each build does in a comparison. One process meets the cluster and its changes with the defaults, as it would for a user.
+// comparisonPhases are what each build does in a comparison. One process adopts the cluster and handles its changes with the defaults, as
+// it would for a user.
 var comparisonPhases = []phase{
 	{name: "adoption", run: adoption},
 	{name: "defaults", run: withDefaults},

@@ -9,8 +9,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// stagger is the time between single changes whose quiet periods overlap. It does not divide the default quiet period, so one
-// workload's stamp does not coincide with another's change.
+// stagger is the time between single changes whose quiet periods overlap. It does not divide the default quiet period, so one workload's
+// restart does not coincide with another's change.
 const stagger = 270 * time.Millisecond
 
 // defaults repeats the three experiments with the default quiet period, minimum interval and limit on restarts. These settings

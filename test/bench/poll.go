@@ -23,7 +23,7 @@ func poll(ctx context.Context, interval time.Duration, what string, done func() 
 	return nil
 }
 
-// intervalFor is the pause between two looks at the workloads. Looking at thousands must not take the CPU from KICK.
+// intervalFor is the pause between two polls of the workloads. Polling thousands of workloads must not take the CPU from KICK.
 func intervalFor(keys []client.ObjectKey) time.Duration {
 	return max(20*time.Millisecond, time.Duration(len(keys))*20*time.Microsecond)
 }

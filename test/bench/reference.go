@@ -13,7 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// referenceAnnotation is the reference's stamp. KICK's webhook guards restartedAt, so the reference uses another key.
+// referenceAnnotation is the annotation that the reference client sets. KICK's webhook protects restartedAt, so the client uses another
+// key.
 const referenceAnnotation = "bench.kick.dev/changed-to"
 
 // reference is a minimal client that restarts workloads, with no state and no gates. When a source changes, it reads the source and

@@ -27,7 +27,7 @@ type Report struct {
 	Others map[string]map[string]Latencies `json:"others,omitempty"`
 }
 
-// Latencies are the percentiles of the times from the answer to a source's change until a watch shows the stamp.
+// Latencies are the percentiles of the times from the answer to a source's change until a watch shows the restart.
 type Latencies struct {
 	P50 time.Duration `json:"p50"`
 	P90 time.Duration `json:"p90"`
@@ -69,9 +69,9 @@ func (r *Row) Met() bool {
 type Percentile string
 
 const (
-	// PercentileMedian is the median from change to stamp.
+	// PercentileMedian is the median from change to restart.
 	PercentileMedian Percentile = "p50"
-	// PercentileTail is the 99th percentile from change to stamp.
+	// PercentileTail is the 99th percentile from change to restart.
 	PercentileTail Percentile = "p99"
 )
 
@@ -89,7 +89,7 @@ func (r *Report) add(phase, measure string, measured float64, unit string) *Row 
 	return row
 }
 
-// addLatencies adds the times from change to stamp, without targets.
+// addLatencies adds the times from change to restart, without targets.
 func (r *Report) addLatencies(phase string, latencies Latencies) {
 	r.add(phase, "change → stamp, p50", milliseconds(latencies.P50), "ms")
 	r.add(phase, "change → stamp, p99", milliseconds(latencies.P99), "ms")

@@ -84,7 +84,7 @@ func (s Shape) app(index int) client.ObjectKey {
 	}
 }
 
-// namespaceOf pads its number, as sharer does: a copy in etcd needs a name of the same length.
+// namespaceOf pads its number, as sharedConsumer does: a copy in etcd needs a name of the same length.
 func namespaceOf(index int) string { return fmt.Sprintf("bench-%05d", index) }
 
 // namespaces returns the names of all namespaces of the shape.

@@ -116,7 +116,7 @@ func laterStart(ctx context.Context, b *bench) error {
 	if err := b.kick.stop(ctx); err != nil {
 		return err
 	}
-	// The Deployment counts the former Pod as ready for a moment longer.
+	// The Deployment counts the previous Pod as ready for a moment longer.
 	if err := b.kick.replicasReady(ctx, 0); err != nil {
 		return err
 	}

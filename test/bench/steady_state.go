@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// constantReads are the reads of a start that do not depend on the size of the cluster, with room for a few more.
+// constantReads are the reads of a start that do not depend on the size of the cluster, with a margin for a few more.
 const constantReads = 40
 
 // adoption starts KICK on a cluster it has never seen and in which nothing is stale.

@@ -9,7 +9,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 )
 
-// registered returns the guard as the chart registers it.
+// registered returns the guard webhook as the chart registers it.
 func registered(t *testing.T, all manifests) admissionv1.ValidatingWebhook {
 	t.Helper()
 	hooks := only(t, all, anyOf[*admissionv1.ValidatingWebhookConfiguration]).Webhooks
@@ -48,8 +48,8 @@ func TestTheValuesOfTheGuard(t *testing.T) {
 	}
 }
 
-// Only the guard's failure policy is configurable. A rollback must never wait for KICK, and an unchecked request would
-// take effect when KICK returns.
+// Only the guard webhook's failure policy is configurable. A rollback must never wait for KICK, and an unchecked request would take effect
+// when KICK returns.
 func TestFailurePoliciesOfTheWebhooks(t *testing.T) {
 	for values, guard := range map[string]admissionv1.FailurePolicyType{
 		"": admissionv1.Ignore,

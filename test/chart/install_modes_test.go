@@ -153,14 +153,14 @@ func TestWatchNamespacesLimitsAllPermissions(t *testing.T) {
 	}
 	slices.Sort(namespaces)
 	if want := []string{"bank", "kick-system", "shop"}; !slices.Equal(namespaces, want) {
-		t.Errorf("the manager has rights in %q, want %q", namespaces, want)
+		t.Errorf("the manager has permissions in %q, want %q", namespaces, want)
 	}
 }
 
 // clusterScopedResources are the resources that the ClusterRole is about and no Role can grant.
 var clusterScopedResources = []string{"clusterkickpolicies", "clusterkickpolicies/status", "namespaces", "nodes", "tokenreviews", "subjectaccessreviews", "validatingwebhookconfigurations"}
 
-// A Role in each namespace gives the rights that the ClusterRole gives in all of them.
+// A Role in each namespace gives the permissions that the ClusterRole gives in all of them.
 func TestWatchNamespacesGrantsTheSamePermissionsInEachNamespace(t *testing.T) {
 	everywhere := only(t, standard("").mustRender(t), func(r *rbacv1.ClusterRole) bool { return r.Name == "kick-manager" }).Rules
 	for _, namespace := range []string{"shop", "kick-system"} {
@@ -278,7 +278,7 @@ func TestUserPermissionsAggregateToTheDefaultRoles(t *testing.T) {
 	}
 }
 
-// Only the webhook checks the right to override.
+// Only the webhook checks the permission to override.
 func TestWithoutTheWebhookEditorsCannotWriteRequests(t *testing.T) {
 	for values, want := range map[string]bool{"": true, `webhook: {enabled: false}`: false} {
 		role := only(t, standard(values).mustRender(t), func(r *rbacv1.ClusterRole) bool { return r.Name == "kick-edit" })
@@ -291,7 +291,7 @@ func TestWithoutTheWebhookEditorsCannotWriteRequests(t *testing.T) {
 			}
 		}
 		if writes["kickrequests"] != want || !writes["kickpolicies"] {
-			t.Errorf("with %q it gives the right to write %v", values, writes)
+			t.Errorf("with %q it gives the permission to write %v", values, writes)
 		}
 	}
 }

@@ -207,8 +207,8 @@ func TestEveryAlertIsExplained(t *testing.T) {
 	}
 }
 
-// Each alert with series, one sample a minute, at whose end it holds, and with series at whose end it does not. The series
-// of two replicas count as one.
+// For each alert: series at whose end the alert fires, and series at whose end it does not, with one sample a minute. The series of two
+// replicas count as one.
 var alertCases = map[string]struct{ values, bad, good string }{
 	"KickNoLeader": {
 		bad:  `kick_leader{pod="a",namespace="k"} 0x60`,
@@ -305,10 +305,10 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 				t.Fatal("there is no such alert")
 			}
 			if len(firing(t, rule.Expr, c.bad)) == 0 {
-				t.Errorf("%s does not hold for\n%s", rule.Expr, c.bad)
+				t.Errorf("%s does not fire for\n%s", rule.Expr, c.bad)
 			}
 			if len(firing(t, rule.Expr, c.good)) > 0 {
-				t.Errorf("%s holds for\n%s", rule.Expr, c.good)
+				t.Errorf("%s fires for\n%s", rule.Expr, c.good)
 			}
 		})
 	}

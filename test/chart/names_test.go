@@ -137,7 +137,7 @@ func TestTheRolesAreBoundToThePodsServiceAccount(t *testing.T) {
 		if got := only(t, all, anyOf[*appsv1.Deployment]).Spec.Template.Spec.ServiceAccountName; got != account.Name {
 			t.Errorf("the Pods run as %q, want %q", got, account.Name)
 		}
-		all = slices.DeleteFunc(slices.Clone(all), func(object runtime.Object) bool { // That binding is for people.
+		all = slices.DeleteFunc(slices.Clone(all), func(object runtime.Object) bool { // That binding is for users.
 			binding, is := object.(*rbacv1.ClusterRoleBinding)
 			return is && strings.HasSuffix(binding.RoleRef.Name, "-cluster-view")
 		})

@@ -74,7 +74,7 @@ func TestEveryFlagFollowsItsValue(t *testing.T) {
 	}
 }
 
-// A new Pod beside the old one would be a second manager, and without election nothing keeps either from restarting.
+// A new Pod beside the old Pod would be a second manager, and without leader election both would restart workloads.
 func TestOneManagerAtATimeWithoutElection(t *testing.T) {
 	for values, want := range map[string]appsv1.DeploymentStrategyType{
 		"": appsv1.RollingUpdateDeploymentStrategyType,
@@ -201,7 +201,7 @@ func TestADrainIsNeverBlocked(t *testing.T) {
 				t.Errorf("an eviction is refused by %+v", budget)
 			}
 			if p := budget.UnhealthyPodEvictionPolicy; p == nil || *p != policyv1.AlwaysAllow {
-				t.Error("a Pod that is not ready holds up a drain")
+				t.Error("a Pod that is not ready blocks a drain")
 			}
 		})
 	}
@@ -253,7 +253,7 @@ func TestTheCRDsSurviveTheRelease(t *testing.T) {
 		}
 	}
 	if crds == 0 {
-		t.Error("the chart holds no CRD")
+		t.Error("the chart has no CRD")
 	}
 	without := release{name: "kick", namespace: "kick-system", values: `crds: {enabled: false}`}.mustRender(t)
 	if slices.ContainsFunc(without, isCRD) {

@@ -27,8 +27,8 @@ func (v value) FH() *histogram.FloatHistogram { return nil }
 func (v value) Type() chunkenc.ValueType      { return chunkenc.ValFloat }
 func (v value) Copy() chunks.Sample           { return v }
 
-// minuteSeries holds series in the notation of Prometheus's own tests, one sample a minute from 1970 on. Its storage for tests
-// does the same, and comes with the clients of three clouds.
+// minuteSeries holds series in the notation of Prometheus's own tests, one sample a minute from 1970 on. Prometheus's test storage does the
+// same, but depends on the clients of three cloud providers.
 func minuteSeries(t *testing.T, text string) storage.Queryable {
 	t.Helper()
 	var all []storage.Series
@@ -71,7 +71,7 @@ func matches(name labels.Labels, matchers []*labels.Matcher) bool {
 	return true
 }
 
-// seriesSet are the series that a query selects.
+// seriesSet holds the series that a query selects.
 type seriesSet struct {
 	series []storage.Series
 	at     int

@@ -1,8 +1,7 @@
 // Package chart renders charts/kick with Helm's own engine and checks the output, without a cluster. It is a separate
 // module, which keeps Helm and Prometheus out of KICK's dependencies.
 //
-// It is a module of its own because of Helm's many dependencies. The chart lies outside the module, so
-// go test does not see it change: run with -count=1.
+// The chart lies outside the module, so go test does not see it change: run with -count=1.
 package chart
 
 import (

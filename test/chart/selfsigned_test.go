@@ -28,11 +28,11 @@ func TestEitherTheManagerOrCertManagerIssuesTheCertificate(t *testing.T) {
 			all := r.mustRender(t)
 			pod := only(t, all, anyOf[*appsv1.Deployment]).Spec.Template.Spec
 			for sign, got := range map[string]bool{
-				"the flag is set":           slices.Contains(pod.Containers[0].Args, "--webhook-cert-secret=kick-webhook-tls"),
-				"the rights are granted":    slices.ContainsFunc(all, func(o runtime.Object) bool { return metaOf(t, o).GetName() == "kick-certificate" }),
-				"nothing is mounted":        len(pod.Volumes)+len(pod.Containers[0].VolumeMounts) == 0,
-				"no CA is injected":         registration(t, all).Annotations["cert-manager.io/inject-ca-from"] == "",
-				"cert-manager is not asked": !slices.ContainsFunc(all, isCertManagers),
+				"the flag is set":             slices.Contains(pod.Containers[0].Args, "--webhook-cert-secret=kick-webhook-tls"),
+				"the permissions are granted": slices.ContainsFunc(all, func(o runtime.Object) bool { return metaOf(t, o).GetName() == "kick-certificate" }),
+				"nothing is mounted":          len(pod.Volumes)+len(pod.Containers[0].VolumeMounts) == 0,
+				"no CA is injected":           registration(t, all).Annotations["cert-manager.io/inject-ca-from"] == "",
+				"cert-manager is not asked":   !slices.ContainsFunc(all, isCertManagers),
 			} {
 				if got != tc.selfSigned {
 					t.Errorf("%s: %t, want %t", sign, got, tc.selfSigned)
@@ -59,6 +59,6 @@ func TestCertificatePermissionsHaveResourceNames(t *testing.T) {
 		"secrets":                         {"get", "update", "a-kick-webhook-tls"},
 	}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("the rights are %v, want %v", got, want)
+		t.Errorf("the permissions are %v, want %v", got, want)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// effects give each value of the chart something else than its default, one at a time, upon values that make it matter.
+// effects set each value of the chart to something other than its default, one at a time, on top of the values that make it matter.
 var effects = map[string]struct{ values, upon string }{
 	"nameOverride":                           {values: `nameOverride: other`},
 	"fullnameOverride":                       {values: `fullnameOverride: other`},

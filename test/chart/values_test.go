@@ -71,7 +71,7 @@ func TestInvalidValuesAreRefusedInOneSentence(t *testing.T) {
 			release{noCertManager: true, values: `certManager: {issuerRef: {name: a}}`}, "does not serve cert-manager.io/v1",
 		},
 		"an issuer that is never used": {release{values: `certManager: {use: Never, issuerRef: {name: a}}`}, "certManager.use is Never"},
-		"a cluster-wide right that nobody asked for": {
+		"a cluster-wide permission that nobody asked for": {
 			release{noCertManager: true, values: `watchNamespaces: [shop]`}, "grant it with certManager.use: Never",
 		},
 		"readers of open metrics": {
@@ -129,7 +129,7 @@ func isCRD(o runtime.Object) bool {
 	return ok
 }
 
-// refusedByManager are flags that a missing number would become.
+// refusedByManager are the flags that a missing number would render as.
 var refusedByManager = []string{"--workers=0", "--kube-api-burst=0"}
 
 // A key with nothing after its colon is null, and Helm then removes the default too. That happens when its entries are commented out.

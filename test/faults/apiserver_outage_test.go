@@ -91,9 +91,9 @@ func TestWatchesAreCutAllTheTime(t *testing.T) {
 	for round := 0; time.Since(began) < shortOrFull(10*time.Second, time.Minute); round++ {
 		m.Proxy.CutWatches()
 		f.change(t, f.names[round%len(f.names)])
-		time.Sleep(time.Second) // the rhythm of the fault
+		time.Sleep(time.Second) // the interval of the fault
 		if round >= len(f.names) {
-			f.check(t) // Two changes of one source are not to become one.
+			f.check(t) // The two changes of the source must not be coalesced.
 		}
 	}
 	f.check(t)

@@ -24,7 +24,7 @@ import (
 // withArgo reports whether this run has the real controller of Argo Rollouts.
 func withArgo() bool { return os.Getenv("KICK_TEST_ARGO") != "" }
 
-// argoRolloutReplicas is the fewest that restart without downtime.
+// argoRolloutReplicas is the fewest replicas that restart without downtime.
 const argoRolloutReplicas = 2
 
 func TestArgoKillAtEachWrite(t *testing.T) {
@@ -70,7 +70,7 @@ func roundsOfEvictions(_ context.Context, namespace, _ string) (int64, error) {
 	return int64(len(evicted)+argoRolloutReplicas-1) / argoRolloutReplicas, err
 }
 
-// argoRolloutSucceeded reports why the request has not succeeded with every Pod replaced, if so.
+// argoRolloutSucceeded returns an error unless the request has succeeded with every Pod replaced.
 func argoRolloutSucceeded(ctx context.Context, namespace string) error {
 	if err := argoRolloutEnded(ctx, namespace, v1alpha1.PhaseSucceeded); err != nil {
 		return err
@@ -82,7 +82,7 @@ func argoRolloutSucceeded(ctx context.Context, namespace string) error {
 	return errors.Join(err, servesAfter(ctx, namespace, evicted))
 }
 
-// argoRolloutEnded reports why the request has not ended in a phase for the present content of the Secret, if so.
+// argoRolloutEnded returns an error unless the request has ended in a phase for the current content of the Secret.
 func argoRolloutEnded(ctx context.Context, namespace string, phase v1alpha1.Phase) error {
 	c := consumer{namespace: namespace, kind: v1alpha1.ArgoRollout, name: "web", sourceKind: v1alpha1.Secret, source: "db"}
 	if err := c.delivered(ctx); err != nil {
@@ -92,7 +92,7 @@ func argoRolloutEnded(ctx context.Context, namespace string, phase v1alpha1.Phas
 	return err
 }
 
-// servesAfter reports why the Rollout has not all its Pods, ready and other than the evicted ones, if so.
+// servesAfter returns an error unless the Rollout has all its Pods, and each Pod is ready and is not one of the evicted Pods.
 func servesAfter(ctx context.Context, namespace string, evicted []string) error {
 	r := argo.Named(namespace, "web")
 	if err := k8s.Get(ctx, client.ObjectKeyFromObject(r), r); err != nil {

@@ -92,7 +92,7 @@ func sourceNamespace(request *http.Request) string {
 	var ledger struct {
 		SourceNamespace string `json:"sourceNamespace"`
 	}
-	_ = json.Unmarshal(body, &ledger) // What is no ledger concerns no namespace.
+	_ = json.Unmarshal(body, &ledger) // A body that is not a ledger has no namespace.
 	return ledger.SourceNamespace
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// setClock makes the clock of a manager wrong.
+// setClock skews the clock of a manager.
 func setClock(file, offset string) error {
 	return os.WriteFile(file, []byte(offset), 0o600)
 }
@@ -61,14 +61,14 @@ func startWithClockSkew(t *testing.T) (*Manager, func(offset string)) {
 	return m, set
 }
 
-// clockEnv names a file that holds by how much the clock of a manager is wrong.
+// clockEnv names a file that holds the clock skew of a manager.
 const clockEnv = "KICK_TEST_CLOCK"
 
-// KICK judges windows by the API server's clock. A jump of the manager's clock makes no restart early or late.
+// KICK checks windows against the API server's clock. A jump of the manager's clock makes no restart early or late.
 func TestTheClockJumpsWhileARequestWaitsForItsWindow(t *testing.T) {
 	m, set := startWithClockSkew(t)
 	f := newFleet(t, 2)
-	// At least one of the looks at the clock that come once a minute falls between the jump and the opening.
+	// KICK checks the clock once a minute. At least one check falls between the jump and the opening.
 	opens := time.Now().UTC().Add(80 * time.Second).Truncate(time.Minute).Add(time.Minute)
 	must(t, (&actor{namespace: f.namespace}).schedule(t.Context(), v1alpha1.Window{
 		Kind: v1alpha1.WindowAllow, Cron: fmt.Sprintf("%d %d * * *", opens.Minute(), opens.Hour()), Duration: "1h", TimeZone: "UTC",
@@ -78,8 +78,8 @@ func TestTheClockJumpsWhileARequestWaitsForItsWindow(t *testing.T) {
 		eventually(t, func() error { return waiting(t.Context(), f.of[name], v1alpha1.ReasonOutsideSchedule) })
 	}
 	set("10m")
-	f.change(t, "w1") // Another change is no reason to go by a wrong clock.
-	f.stamps["w1"]--  // It waits with the first.
+	f.change(t, "w1") // Another change must not make KICK use the skewed clock.
+	f.stamps["w1"]--  // This change waits together with the first.
 	eventually(t, func() error {
 		if left := time.Until(opens.Add(-5 * time.Second)); left > 0 {
 			return fmt.Errorf("the window opens in %s", left)
@@ -90,7 +90,7 @@ func TestTheClockJumpsWhileARequestWaitsForItsWindow(t *testing.T) {
 	f.check(t)
 	for _, name := range f.names {
 		if at := stampedAt(t, f.of[name]); at.Before(opens) {
-			t.Errorf("%s was stamped at %s, before its window opened at %s", f.of[name], at, opens)
+			t.Errorf("%s was restarted at %s, before its window opened at %s", f.of[name], at, opens)
 		}
 	}
 	if !m.Running() {
@@ -98,7 +98,7 @@ func TestTheClockJumpsWhileARequestWaitsForItsWindow(t *testing.T) {
 	}
 }
 
-// stampedAt is when the API server stored the stamp that a workload has.
+// stampedAt is when the API server stored the workload's current restartedAt annotation.
 func stampedAt(t *testing.T, c consumer) time.Time {
 	t.Helper()
 	found, err := c.read(t.Context())
@@ -136,20 +136,20 @@ func TestTheClockJumpsDuringTheQuietPeriod(t *testing.T) {
 			set(offset)
 			f.check(t)
 			for _, name := range f.names {
-				// Dates are in whole seconds.
+				// Timestamps have whole seconds.
 				if at := stampedAt(t, f.of[name]); at.Sub(written[name]) < quiet-time.Second {
-					t.Errorf("%s was changed at %s and stamped at %s, which is no quiet period of %s", f.of[name], written[name], at, quiet)
+					t.Errorf("%s was changed at %s and restarted at %s, which is no quiet period of %s", f.of[name], written[name], at, quiet)
 				}
 			}
 		})
 	}
 }
 
-// nodeClockOffsets are errors of the clock of a node that are found in the field.
+// nodeClockOffsets are clock skews that occur on real nodes.
 var nodeClockOffsets = []string{"2m", "-2m"}
 
-// The kubelet dates a container's start by its node's clock. A wrong clock must neither hide a later change nor cause a
-// restart for an earlier change.
+// The kubelet takes a container's start time from its node's clock. A skewed clock must neither hide a later change nor cause a restart for
+// an earlier change.
 func TestTheClockOfANodeIsWrong(t *testing.T) {
 	m := startSingleManager(t)
 	for _, offset := range nodeClockOffsets {
@@ -161,11 +161,11 @@ func TestTheClockOfANodeIsWrong(t *testing.T) {
 				return c
 			})
 			for range 2 {
-				nextSecond() // What comes within the second of a start may count as news.
+				nextSecond() // A change in the second of a start may count as newer than the Pod.
 				f.change(t, f.names...)
 				f.check(t)
 			}
-			// While KICK is down, a Pod carries the changes made before its creation, and no later change.
+			// While KICK is down, a Pod has the changes made before its creation, and no later change.
 			m.Stop()
 			nextSecond()
 			f.change(t, f.names...)

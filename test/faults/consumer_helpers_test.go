@@ -27,11 +27,11 @@ type consumer struct {
 	name       string
 	sourceKind v1alpha1.SourceKind
 	source     string
-	// clock is by how much the clocks of the nodes are wrong that its Pods are on.
+	// clock is the clock skew of the nodes that the consumer's Pods are on.
 	clock string
 }
 
-// kindsOf are the kinds of workload and source that consumers of several kinds are made of in turn.
+// kindsOf are the pairs of workload kind and source kind that mixed uses in turn.
 var kindsOf = []struct {
 	workload v1alpha1.WorkloadKind
 	source   v1alpha1.SourceKind
@@ -42,7 +42,7 @@ var kindsOf = []struct {
 	{v1alpha1.Deployment, v1alpha1.ConfigMap},
 }
 
-// mixed is the i-th of consumers of several kinds, with a source of its own.
+// mixed returns the i-th consumer of a series that cycles through kindsOf. Each consumer has its own source.
 func mixed(namespace string, i int) consumer {
 	name := fmt.Sprint("w", i)
 	kinds := kindsOf[i%len(kindsOf)]
@@ -57,7 +57,7 @@ func (c consumer) template(configMaps ...string) corev1.PodTemplateSpec {
 	pod := template(c.name, c.source)
 	if c.clock != "" {
 		pod.Annotations = map[string]string{clockAnnotation: c.clock}
-		pod.Labels[testbed.LabelHold] = "true" // The ordinary stages are not to start it.
+		pod.Labels[testbed.LabelHold] = "true" // The ordinary KWOK stages must not start the Pod.
 	}
 	container := &pod.Spec.Containers[0]
 	if c.sourceKind == v1alpha1.ConfigMap {
@@ -124,7 +124,7 @@ func (c consumer) read(ctx context.Context) (*workload.Workload, error) {
 	return wrapped, nil
 }
 
-// complete reports why the workload is not rolled out, if so.
+// complete returns an error unless the workload is rolled out.
 func (c consumer) complete(ctx context.Context) error {
 	found, err := c.read(ctx)
 	if err != nil {
@@ -156,7 +156,7 @@ func (c consumer) record(ctx context.Context) (*v1alpha1.SourceRecord, error) {
 	return nil, fmt.Errorf("the ledger %s has no record of %s %s", c.namespace, c.sourceKind, c.source)
 }
 
-// generation counts the versions of the workload's spec. Each stamp adds one.
+// generation counts the versions of the workload's spec. Each restart adds one.
 func (c consumer) generation(ctx context.Context) (int64, error) {
 	found, err := c.read(ctx)
 	if err != nil {
@@ -165,7 +165,7 @@ func (c consumer) generation(ctx context.Context) (int64, error) {
 	return found.Generation(), nil
 }
 
-// delivered reports why the ledger has not delivered the present version of the source, if so.
+// delivered returns an error unless the ledger has delivered the current version of the source.
 func (c consumer) delivered(ctx context.Context) error {
 	source := c.sourceObject("")
 	if err := k8s.Get(ctx, client.ObjectKeyFromObject(source), source); err != nil {
@@ -185,8 +185,8 @@ func (c consumer) delivered(ctx context.Context) error {
 	return nil
 }
 
-// settled reports why KICK is not at rest after a change of the source, if so: the ledger has delivered the change, and the
-// request has ended.
+// settled returns an error unless KICK is idle after a change of the source: the ledger has delivered the change, and the request has
+// ended.
 func (c consumer) settled(ctx context.Context, phases ...v1alpha1.Phase) error {
 	if err := c.delivered(ctx); err != nil {
 		return err
@@ -194,8 +194,8 @@ func (c consumer) settled(ctx context.Context, phases ...v1alpha1.Phase) error {
 	return c.ended(ctx, phases...)
 }
 
-// ended reports why the request has not ended, if so: it has covered the change, the rollout is complete, and after a restart the
-// Pods have the stamp of the request.
+// ended returns an error unless the request has ended: it has covered the change, the rollout is complete, and after a restart the Pods
+// have the request's restartedAt value.
 func (c consumer) ended(ctx context.Context, phases ...v1alpha1.Phase) error {
 	found, err := c.covered(ctx, phases...)
 	if err != nil {
@@ -247,7 +247,7 @@ func (c consumer) pods(ctx context.Context) ([]corev1.Pod, error) {
 	return live, nil
 }
 
-// running reports why not all Pods carry a stamp, if so.
+// running returns an error unless all Pods have the given restartedAt value.
 func (c consumer) running(ctx context.Context, stamp string) error {
 	pods, err := c.pods(ctx)
 	if err != nil {
@@ -258,7 +258,7 @@ func (c consumer) running(ctx context.Context, stamp string) error {
 	}
 	for i := range pods {
 		if got := pods[i].Annotations[v1alpha1.RestartedAtAnnotation]; got != stamp {
-			return fmt.Errorf("pod %s/%s has the stamp %q and the request %q", c.namespace, pods[i].Name, got, stamp)
+			return fmt.Errorf("pod %s/%s has restartedAt %q and the request %q", c.namespace, pods[i].Name, got, stamp)
 		}
 	}
 	return nil

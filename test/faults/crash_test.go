@@ -100,8 +100,8 @@ func TestCrashMatrixOfAPolicyEdit(t *testing.T) {
 	})
 }
 
-// waiting reports why the change of a source does not wait at the gate for one of the given reasons, with all about it
-// written, if so.
+// waiting returns an error unless the change of a source waits at the gate for one of the given reasons, and KICK has finished its writes
+// about the change.
 func waiting(ctx context.Context, c consumer, reasons ...string) error {
 	found, err := c.request(ctx)
 	if err != nil {
@@ -131,7 +131,7 @@ func TestCrashMatrixOfARequestThatIsDeletedAfterItsTime(t *testing.T) {
 	})
 }
 
-// deleted reports why the request of a workload is not gone for good after its restart, if so.
+// deleted returns an error unless the request of a workload is gone for good after its restart.
 func deleted(ctx context.Context, namespace string) error {
 	_, err := requestOf(ctx, namespace, "web")
 	if err == nil {

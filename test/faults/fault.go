@@ -14,7 +14,7 @@ const (
 	ResetBefore Fault = "reset before"
 	ResetAfter  Fault = "reset after"
 	Delay       Fault = "delay"
-	// Hold withholds the request until its plan is released, and then passes it on, however old it is.
+	// Hold withholds the request until its Injection is released, and then forwards it, however old it is.
 	Hold Fault = "hold"
 	// CutHalf breaks the answer off in the middle. On a watch, it cuts the initial list of objects.
 	CutHalf Fault = "cut half way"

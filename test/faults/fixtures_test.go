@@ -119,17 +119,17 @@ func recordOf(ctx context.Context, namespace, name string) (*v1alpha1.SourceReco
 	return deploymentUsing(namespace, "", name).record(ctx)
 }
 
-// generationOf counts the versions of a Deployment's spec. Only KICK changes it here, so each stamp adds one.
+// generationOf counts the versions of a Deployment's spec. Only KICK changes it here, so each restart adds one.
 func generationOf(ctx context.Context, namespace, name string) (int64, error) {
 	return deploymentUsing(namespace, name, "").generation(ctx)
 }
 
-// settled reports why KICK is not at rest after a change of a Deployment's Secret, if so.
+// settled returns an error unless KICK is idle after a change of a Deployment's Secret.
 func settled(ctx context.Context, namespace, name, source string, phase v1alpha1.Phase) error {
 	return deploymentUsing(namespace, name, source).settled(ctx, phase)
 }
 
-// ended reports why the request of a Deployment has not ended, if so.
+// ended returns an error unless the request of a Deployment has ended.
 func ended(ctx context.Context, namespace, name, source string, phase v1alpha1.Phase) error {
 	return deploymentUsing(namespace, name, source).ended(ctx, phase)
 }
@@ -139,7 +139,7 @@ type fleet struct {
 	namespace string
 	names     []string
 	of        map[string]consumer
-	// stamps that each has to have by now.
+	// stamps is the number of restarts that each workload must have had by now.
 	stamps map[string]int64
 }
 
@@ -182,7 +182,7 @@ func startFleet(t *testing.T, namespace string, size int, member func(int) consu
 	return f
 }
 
-// change rewrites the sources of the named workloads, and expects one more stamp on each.
+// change rewrites the sources of the named workloads, and expects one more restart of each.
 func (f *fleet) change(t *testing.T, names ...string) {
 	t.Helper()
 	f.changeThrough(t, k8s, names...)
@@ -207,7 +207,7 @@ func (f *fleet) acted(ctx context.Context) error {
 		if got, err := f.of[name].generation(ctx); err != nil {
 			return err
 		} else if got < 1+f.stamps[name] {
-			return fmt.Errorf("%s has %d of %d stamps", f.of[name], got-1, f.stamps[name])
+			return fmt.Errorf("%s has %d of %d restarts", f.of[name], got-1, f.stamps[name])
 		}
 		if err := f.of[name].settled(ctx, v1alpha1.PhaseSucceeded); err != nil {
 			return err
@@ -223,17 +223,17 @@ func (f *fleet) check(t *testing.T) {
 	f.stampsAre(t)
 }
 
-// stampsAre fails if any of the fleet has another number of stamps than it has to have.
+// stampsAre fails if a workload of the fleet has had an unexpected number of restarts.
 func (f *fleet) stampsAre(t *testing.T) {
 	t.Helper()
 	for _, name := range f.names {
 		if got, err := f.of[name].generation(t.Context()); err != nil || got != 1+f.stamps[name] {
-			t.Errorf("%s has %d stamps, want %d (%v)", f.of[name], got-1, f.stamps[name], err)
+			t.Errorf("%s has %d restarts, want %d (%v)", f.of[name], got-1, f.stamps[name], err)
 		}
 	}
 }
 
-// nextSecond waits for the next second. The API server dates in whole seconds, so the next write then has a later date.
+// nextSecond waits for the next second. The API server's timestamps have whole seconds, so the next write then has a later timestamp.
 func nextSecond() {
 	time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
 }

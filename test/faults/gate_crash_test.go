@@ -50,7 +50,7 @@ func adoptAll(ctx context.Context, policy *v1alpha1.KickPolicy, all ...*appsv1.D
 	return err
 }
 
-// markUnready sets the label that keeps the present Pods of a Deployment unready to a JSON value.
+// markUnready sets the label that keeps the current Pods of a Deployment unready to a JSON value.
 func markUnready(ctx context.Context, d *appsv1.Deployment, value string) error {
 	pods, err := deploymentUsing(d.Namespace, d.Name, "db").pods(ctx)
 	for i := range pods {
@@ -59,7 +59,7 @@ func markUnready(ctx context.Context, d *appsv1.Deployment, value string) error 
 	return err
 }
 
-// blocked reports why the Deployment other does not wait for a reason without ever having been stamped, if so.
+// blocked returns an error unless the Deployment other waits for the given reason and has never been restarted.
 func blocked(ctx context.Context, namespace, reason string) error {
 	if generation, err := generationOf(ctx, namespace, "other"); err != nil || generation != 1 {
 		return errors.Join(err, fmt.Errorf("the Deployment other has generation %d", generation))
@@ -155,7 +155,7 @@ func TestKillAtEachWriteOfAnEmptiedSecret(t *testing.T) {
 	})
 }
 
-// Each certificate ends within schedule.expiry, and its successor a minute later. The schedule never opens.
+// Each certificate expires within schedule.expiry, and its successor a minute later. The schedule never opens.
 func TestKillAtEachWriteOfACertificateThatExpiresFirst(t *testing.T) {
 	renew := func(ctx context.Context, namespace string, round int) error {
 		key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
@@ -190,7 +190,7 @@ func TestForbiddenPDBsAreReportedAndDoNotBlock(t *testing.T) {
 		var warnings corev1.EventList
 		err := k8s.List(ctx, &warnings, client.InNamespace(namespace), client.MatchingFields{"reason": "DisruptionBudgetsUnseen"})
 		if len(warnings.Items) == 0 {
-			return errors.Join(err, errors.New("no event names the missing right"))
+			return errors.Join(err, errors.New("no event names the missing permission"))
 		}
 		return webSucceeded(ctx, namespace)
 	})

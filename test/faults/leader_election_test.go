@@ -73,7 +73,7 @@ const (
 	leadLost  = "lost the leader election; restarting the manager"
 )
 
-// leads reports whether a replica has taken the lead and not lost it since, in its present life.
+// leads reports whether a replica has taken the lead and not lost it since, since its process last started.
 func (q *replicaGroup) leads(m *Manager) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -81,7 +81,7 @@ func (q *replicaGroup) leads(m *Manager) bool {
 	return m.Running() && strings.LastIndex(log, leadTaken) > strings.LastIndex(log, leadLost)
 }
 
-// leader waits for a replica to lead, other than one.
+// leader waits for a replica other than the given one to lead.
 func (q *replicaGroup) leader(t *testing.T, except *Manager) *Manager {
 	t.Helper()
 	var leader *Manager
@@ -297,7 +297,8 @@ func TestARestartOnRecordIsNotWrittenOnceTheRequestHasMovedOn(t *testing.T) {
 		}
 		return errors.New("the restart was not tried again")
 	}
-	// A try that stored its status before the request moved on may still write its restart. The first conflict shows that it has ended.
+	// An attempt that stored its status before the request moved on may still write its restart. The first conflict shows that the attempt
+	// has ended.
 	m.Proxy.Record()
 	eventually(t, triesAgain)
 	m.Proxy.Disarm(fails)

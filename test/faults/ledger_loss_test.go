@@ -80,7 +80,7 @@ var stateFaults = map[string]func(ctx context.Context, namespace string) error{
 	"the fingerprint key is rotated": rotateKey,
 }
 
-// After any loss of KICK's memory, only workloads with a changed source restart.
+// After any loss of KICK's stored state, only workloads with a changed source restart.
 func TestStateIsCorruptedWhileTheManagerIsDown(t *testing.T) {
 	m := startSingleManager(t)
 	f := newFleet(t, 6)

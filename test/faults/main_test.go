@@ -88,10 +88,10 @@ func boot(ctx context.Context, dir string) error {
 	return install(ctx)
 }
 
-// clockAnnotation of a Pod says by how much the clock of its node is wrong.
+// clockAnnotation on a Pod gives the clock skew of its node.
 const clockAnnotation = "faults.kick.dev/clock"
 
-// skewedNodeStage is a kubelet with such a clock.
+// skewedNodeStage is a KWOK stage that simulates a kubelet with a skewed clock.
 const skewedNodeStage = `apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -125,7 +125,7 @@ spec:
       {{ end }}
 `
 
-// install gives the manager its API and its rights, as the chart does, but no webhook.
+// install gives the manager its API and its permissions, as the chart does, but no webhook.
 func install(ctx context.Context) error {
 	meta := metav1.ObjectMeta{Namespace: ownNamespace, Name: "kick"}
 	account := &corev1.ServiceAccount{ObjectMeta: meta}
@@ -194,7 +194,7 @@ func newReplica(t *testing.T, name string, arguments ...string) *Manager {
 	return newReplicaAs(t, token, name, arguments...)
 }
 
-// newReplicaAs is newReplica with the rights of another account.
+// newReplicaAs is newReplica with the permissions of another account.
 func newReplicaAs(t *testing.T, token, name string, arguments ...string) *Manager {
 	t.Helper()
 	m := prepare(t, token, name, arguments...)

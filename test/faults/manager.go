@@ -28,7 +28,7 @@ var freePorts loopback.Ports
 // Manager is one replica of the manager: a process with a proxy of its own.
 type Manager struct {
 	Proxy *Proxy
-	// Log is the path of its output, of all its lives.
+	// Log is the path of the manager's output, across all its restarts.
 	Log string
 
 	path, dir, probes, metrics string
@@ -162,7 +162,7 @@ func (m *Manager) Logged(since int64) string {
 	return string(content[since:])
 }
 
-// LogSize is the present length of the log.
+// LogSize is the current length of the log.
 func (m *Manager) LogSize() int64 {
 	info, err := os.Stat(m.Log)
 	if err != nil {

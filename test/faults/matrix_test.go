@@ -24,7 +24,7 @@ type scenario struct {
 	fresh bool
 	// prepare brings a new namespace, or one after a run, to where trigger starts the run. Rounds are counted from 1.
 	prepare, trigger func(ctx context.Context, namespace string, round int) error
-	// settled reports why the run has not ended as it should, if so.
+	// settled returns an error unless the run has ended as it should.
 	settled func(ctx context.Context, namespace string) error
 	// alike: many calls of a run are alike, and of each kind two are taken, the first and one in the middle.
 	alike bool
@@ -60,7 +60,7 @@ type worker struct {
 	round     int
 	// versions of the workloads after the last repetition.
 	versions map[string]int64
-	// triggered is when the present repetition was triggered.
+	// triggered is when the current repetition was triggered.
 	triggered testbed.AuditMark
 }
 
@@ -77,7 +77,7 @@ func runMatrix(t *testing.T, of scenario) {
 	t.Logf("%d cells in %s\n%s", len(m.results), time.Since(began).Round(time.Second), m.table())
 	for c, result := range m.results {
 		if result != "1" && result != unreached {
-			t.Errorf("%s, %s: %s stamps", c.call, c.fault, result)
+			t.Errorf("%s, %s: %s restarts", c.call, c.fault, result)
 		}
 	}
 	if m.lost > 1+len(m.results)/10 {
@@ -120,7 +120,7 @@ func firstAndMiddle(calls []Nth) []Nth {
 	})
 }
 
-// try repeats the scenario for each call and each fault that suits, in as many lanes as are given.
+// try repeats the scenario for each call and each applicable fault, with the given number of workers.
 func (m *matrix) try(lanes int, suits func(Fault) bool) {
 	todo := make(chan func(*worker) *worker)
 	var all sync.WaitGroup
@@ -182,7 +182,7 @@ func (m *matrix) inject(l *worker, call Nth, fault Fault) *worker {
 		err = errors.Join(err, m.manager.Start()) // The request may have come when the run had ended.
 		if err != nil {
 			result = err.Error()
-			l = &worker{} // What is broken is left as it is.
+			l = &worker{} // The broken state is left for inspection.
 			break
 		}
 		if injection.Fired() {
@@ -199,7 +199,7 @@ func (m *matrix) inject(l *worker, call Nth, fault Fault) *worker {
 	return l
 }
 
-// next is the lane of the next repetition.
+// next returns the worker for the next repetition.
 func (m *matrix) next(l *worker) *worker {
 	if l.namespace != "" && !m.of.fresh {
 		l.round++
@@ -208,7 +208,7 @@ func (m *matrix) next(l *worker) *worker {
 	return &worker{namespace: newNamespace(m.t), round: 1}
 }
 
-// once runs the scenario and checks its outcome. It restarts a manager that the plan killed.
+// once runs the scenario and checks its outcome. It restarts a manager that the injected fault killed.
 func (m *matrix) once(l *worker, injection *Injection) error {
 	ctx := m.t.Context()
 	if err := m.of.prepare(ctx, l.namespace, l.round); err != nil {
@@ -259,7 +259,7 @@ func (m *matrix) once(l *worker, injection *Injection) error {
 	return nil
 }
 
-// runFinalRound runs the scenario once more, undisturbed, so that a stamp that came late to the last repetition is seen.
+// runFinalRound runs the scenario once more without a fault, to detect a late restart from the last repetition.
 func (m *matrix) runFinalRound(l *worker) {
 	if m.of.fresh {
 		return
@@ -292,10 +292,10 @@ func (m *matrix) versions(namespace string) (map[string]int64, error) {
 	return versions, nil
 }
 
-// table shows how many stamps each workload got under each fault.
+// table shows how many restarts each workload got under each fault.
 func (m *matrix) table() string {
 	var out strings.Builder
-	fmt.Fprintf(&out, "%s: call × fault → stamps (%s: the request did not come, ·: not in the sample)\n", m.t.Name(), unreached)
+	fmt.Fprintf(&out, "%s: call × fault → restarts (%s: the request did not come, ·: not in the sample)\n", m.t.Name(), unreached)
 	fmt.Fprintf(&out, "%-36s", "")
 	for _, fault := range Faults {
 		fmt.Fprintf(&out, " %-12s", fault)

@@ -79,7 +79,7 @@ func NewProxy(config *rest.Config) (*Proxy, error) {
 		Rewrite:       func(r *httputil.ProxyRequest) { r.SetURL(target) },
 		Transport:     transport,
 		FlushInterval: -1,
-		// A server that is away looks like one: the connection breaks.
+		// An API server that is down looks the same through the proxy: the connection breaks.
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { reset(w) },
 	}
 	// The server speaks HTTP/1.1 only. Each open request then has its own connection, which the proxy can reset alone.
@@ -187,7 +187,7 @@ func (p *Proxy) Recorded() []Exchange {
 	return p.calls
 }
 
-// due notes a call and returns the plan that it fulfils, if any.
+// due counts a call and returns the Injection that it triggers, if any.
 func (p *Proxy) due(call Call) *Injection {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -271,7 +271,7 @@ func (p *Proxy) await(ctx context.Context) error {
 	}
 }
 
-// forwardRequest forwards a request. The answer to a watch can be held up and cut.
+// forwardRequest forwards a request. The answer to a watch can be delayed and cut.
 func (p *Proxy) forwardRequest(w http.ResponseWriter, request *http.Request, call Call) {
 	ctx, cancel := context.WithCancel(request.Context())
 	defer cancel()

@@ -30,7 +30,7 @@ type permission struct {
 	group, resource, verb string
 }
 
-// String names the right, and the kind of the role it is in.
+// String names the permission, and the kind of the role it is in.
 func (r permission) String() string {
 	kind := "Role"
 	if _, ok := r.role.(*rbacv1.ClusterRole); ok {
@@ -39,7 +39,7 @@ func (r permission) String() string {
 	return strings.TrimSuffix(fmt.Sprintf("%s %s %s.%s", kind, r.verb, r.resource, r.group), ".")
 }
 
-// within reports whether another right includes this one.
+// within reports whether another permission includes this one.
 func (r permission) within(other permission) bool {
 	return len(other.names) == 0 && r.group == other.group && r.resource == other.resource && r.verb == other.verb
 }
@@ -69,17 +69,17 @@ func permissionsIn(t *testing.T, user string, role client.Object) []permission {
 	return all
 }
 
-// sampled reports whether this run takes the i-th right away.
+// sampled reports whether this run revokes the i-th permission.
 func sampled(i, stride int) bool { return full() || i%stride == 0 }
 
-// without returns the rules without the right.
+// without returns the rules without the permission.
 func (r permission) without(rules []rbacv1.PolicyRule) []rbacv1.PolicyRule {
 	return rulesWithout(rules, func(rule int, group, resource, verb string) bool {
 		return rule == r.rule && group == r.group && resource == r.resource && verb == r.verb
 	})
 }
 
-// rulesWithout returns the rules without the rights that drop selects.
+// rulesWithout returns the rules without the permissions that drop selects.
 func rulesWithout(rules []rbacv1.PolicyRule, drop func(rule int, group, resource, verb string) bool) []rbacv1.PolicyRule {
 	var rest []rbacv1.PolicyRule
 	for i, rule := range rules {
@@ -98,7 +98,7 @@ func rulesWithout(rules []rbacv1.PolicyRule, drop func(rule int, group, resource
 	return rest
 }
 
-// revoke removes a right and waits until the API server enforces that. The returned function restores the right.
+// revoke removes a permission and waits until the API server enforces that. The returned function restores the permission.
 func (r permission) revoke(t *testing.T) (restore func()) {
 	t.Helper()
 	var whole []rbacv1.PolicyRule
@@ -130,7 +130,7 @@ func (r permission) revoke(t *testing.T) (restore func()) {
 	return restore
 }
 
-// checkAllowed returns an error until the API server allows or refuses the right as expected.
+// checkAllowed returns an error until the API server allows or refuses the permission as expected.
 func (r permission) checkAllowed(ctx context.Context, allowed bool) error {
 	resource, subresource, _ := strings.Cut(r.resource, "/")
 	review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
@@ -151,14 +151,14 @@ func (r permission) checkAllowed(ctx context.Context, allowed bool) error {
 	return nil
 }
 
-// namedIn reports whether a text says that just this right is missing.
+// namedIn reports whether a text says that just this permission is missing.
 func (r permission) namedIn(text string) bool {
 	pattern := regexp.MustCompile(fmt.Sprintf(`cannot %s resource \\*"%s\\*" in API group \\*"%s\\*"`,
 		regexp.QuoteMeta(r.verb), regexp.QuoteMeta(r.resource), regexp.QuoteMeta(r.group)))
 	return pattern.MatchString(text)
 }
 
-// isReported reports whether the log, or a condition of a request, names the missing right.
+// isReported reports whether the log, or a condition of a request, names the missing permission.
 func (r permission) isReported(ctx context.Context, log string, fleets []*fleet) bool {
 	if r.namedIn(log) {
 		return true
@@ -179,7 +179,7 @@ func (r permission) isReported(ctx context.Context, log string, fleets []*fleet)
 	return false
 }
 
-// forbiddenCount counts the requests that the API server refused for lack of the right.
+// forbiddenCount counts the requests that the API server answered with Forbidden because the permission was missing.
 func (r permission) forbiddenCount(since testbed.AuditMark) (int, error) {
 	resource, subresource, _ := strings.Cut(r.resource, "/")
 	return bed.Audit().Count(testbed.AuditFilter{User: r.user, From: since, Verb: r.verb, Resource: resource,

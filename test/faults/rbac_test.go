@@ -50,7 +50,7 @@ func (w *permissionFixture) change(t *testing.T) {
 	}
 }
 
-// check waits until everything is done that is owed, once, by whatever process.
+// check waits until each change has caused exactly one restart, by any manager process.
 func (w *permissionFixture) check(t *testing.T) {
 	t.Helper()
 	eventually(t, func() error {
@@ -62,14 +62,14 @@ func (w *permissionFixture) check(t *testing.T) {
 	}
 }
 
-// Without a right, KICK either works or names the missing right. It catches up when the right returns.
+// Without a permission, KICK either works or names the missing permission. It catches up when the permission returns.
 func TestAPermissionIsMissing(t *testing.T) {
 	installGitOps(t)
 	m := newReplica(t, "manager")
 	w := newPermissionFixture(t, m)
 	wide := permissionsIn(t, kickUser, &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: roleName}})
 	own := permissionsIn(t, kickUser, &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Namespace: ownNamespace, Name: roleName}})
-	// The Role repeats some rights for installations with a smaller ClusterRole. Taking those from the Role takes nothing away.
+	// The Role repeats some permissions for installations with a smaller ClusterRole. Removing those from the Role has no effect.
 	all := slices.Concat(wide, slices.DeleteFunc(own, func(r permission) bool { return slices.ContainsFunc(wide, r.within) }))
 	var unused []string
 	for i, missing := range all {
@@ -89,18 +89,18 @@ func TestAPermissionIsMissing(t *testing.T) {
 			restore()
 			w.check(t)
 		})
-		if !passed { // What is left of it is not to disturb the others.
+		if !passed { // Leftovers of this subtest must not disturb the other subtests.
 			m.Kill()
 			w = newPermissionFixture(t, m)
 		}
 	}
-	t.Logf("took rights of %d away; nothing asked for these meanwhile: %s", len(all), strings.Join(unused, ", "))
+	t.Logf("revoked permissions of %d; nothing needed these meanwhile: %s", len(all), strings.Join(unused, ", "))
 }
 
-// namespacedAccount is an account that has the manager's rights in some namespaces only, as with the chart's watchNamespaces.
+// namespacedAccount is an account that has the manager's permissions in some namespaces only, as with the chart's watchNamespaces.
 const namespacedAccount = "kick-narrow"
 
-// grantInNamespace gives the account the ClusterRole's rights in one namespace.
+// grantInNamespace gives the account the ClusterRole's permissions in one namespace.
 func grantInNamespace(t *testing.T, namespace string) *rbacv1.Role {
 	t.Helper()
 	wide := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: roleName}}
@@ -119,16 +119,16 @@ func binding(meta metav1.ObjectMeta, role string) *rbacv1.RoleBinding {
 	}
 }
 
-// namespacedFixture is a manager that watches some namespaces. A test can take rights away in all of them except one.
+// namespacedFixture is a manager that watches some namespaces. A test can revoke permissions in all of them except one.
 type namespacedFixture struct {
 	m *Manager
-	// roles grant the manager's rights in the namespaces that lose rights.
+	// roles grant the manager's permissions in the namespaces that lose permissions.
 	roles     []*rbacv1.Role
 	forbidden []*fleet
 	others    *fleet
 }
 
-// parallelRevocations is in how many namespaces something is lacking at the same time.
+// parallelRevocations is the number of namespaces in which a permission is revoked at the same time.
 const parallelRevocations = 4
 
 // newNamespacedFixture starts such a manager and waits until it has adopted the workloads.
@@ -150,8 +150,8 @@ func newNamespacedFixture(t *testing.T, credentials, name string) *namespacedFix
 	return w
 }
 
-// KICK reports a right that it loses in one namespace, and goes on in the other namespaces. It catches up without a
-// restart when the right returns. The test takes several rights at once, each in another namespace.
+// KICK reports a permission that it loses in one namespace, and goes on in the other namespaces. It catches up without a restart when the
+// permission returns. The test revokes several permissions at once, each in another namespace.
 func TestAPermissionIsRevokedInOneNamespace(t *testing.T) {
 	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: ownNamespace, Name: namespacedAccount}}
 	must(t, create(t.Context(), account, binding(metav1.ObjectMeta{Namespace: ownNamespace, Name: "kick-narrow-own"}, roleName)))
@@ -178,15 +178,16 @@ func TestAPermissionIsRevokedInOneNamespace(t *testing.T) {
 		passed := t.Run(strings.Join(names, ", "), func(t *testing.T) {
 			unused = append(unused, w.revokeAndRestore(t, missing)...)
 		})
-		if !passed { // What is left of it is not to disturb the others.
+		if !passed { // Leftovers of this subtest must not disturb the other subtests.
 			w.m.Kill()
 			w = newNamespacedFixture(t, credentials, fmt.Sprint("manager-", some[0]))
 		}
 	}
-	t.Logf("took rights of %d away; nothing asked for these meanwhile: %s", count, strings.Join(unused, ", "))
+	t.Logf("revoked permissions of %d; nothing needed these meanwhile: %s", count, strings.Join(unused, ", "))
 }
 
-// revokeAndRestore takes one right away in each namespace and gives them back. It returns the rights that KICK did not use meanwhile.
+// revokeAndRestore revokes one permission in each namespace, and restores them all. It returns the permissions that KICK did not use
+// meanwhile.
 func (w *namespacedFixture) revokeAndRestore(t *testing.T, missing []permission) (unused []string) {
 	t.Helper()
 	var restore []func()
@@ -221,7 +222,7 @@ func (w *namespacedFixture) revokeAndRestore(t *testing.T, missing []permission)
 // The manager logs starting once per process.
 const starting = `"msg":"starting"`
 
-// A manager that starts without read rights names them and stays unready. It begins to work when it gets the rights.
+// A manager that starts without read permissions names them and stays unready. It begins to work when it gets the permissions.
 func TestPermissionsAreMissingFromTheStart(t *testing.T) {
 	m := newReplica(t, "manager")
 	f := newMixedFleet(t, newNamespace(t))
@@ -242,7 +243,7 @@ func TestPermissionsAreMissingFromTheStart(t *testing.T) {
 	began := time.Now()
 	eventually(t, func() error { // Controllers usually end the process when they have not begun after two minutes.
 		if left := shortOrFull(5*time.Second, 130*time.Second) - time.Since(began); left > 0 {
-			return fmt.Errorf("the rights are to be missing for another %s", left)
+			return fmt.Errorf("the permissions are to be missing for another %s", left)
 		}
 		return nil
 	})
@@ -282,7 +283,7 @@ func waitForForbiddenLog(t *testing.T, m *Manager, log int64, whole []permission
 		}
 		eventually(t, func() error {
 			if !r.namedIn(m.Logged(log)) {
-				return fmt.Errorf("the log does not say that there is no right: %s", r)
+				return fmt.Errorf("the log does not report the missing permission: %s", r)
 			}
 			return nil
 		})

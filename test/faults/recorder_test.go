@@ -28,13 +28,13 @@ type recorder struct {
 	mu sync.Mutex
 	// stamps are the values of the restartedAt annotation that each workload had, by kind, namespace and name.
 	stamps map[string][]string
-	// creationVersions is the version at which a Pod was created.
+	// creationVersions holds the resourceVersion at which each Pod was created.
 	creationVersions map[types.UID]string
 	// failed is why a watch has ended before its time.
 	failed error
 }
 
-// newRecorder watches from now on; workloads that exist are taken to have no stamp.
+// newRecorder watches from now on; workloads that exist are taken to have no restartedAt annotation.
 func newRecorder(t *testing.T) *recorder {
 	t.Helper()
 	clients, err := kubernetes.NewForConfig(bed.RESTConfig())
@@ -67,7 +67,7 @@ func (w *recorder) follow(ctx context.Context, watcher *watchtools.RetryWatcher)
 	if ctx.Err() == nil {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.failed = fmt.Errorf("a watch of the witness has ended")
+		w.failed = fmt.Errorf("a watch of the recorder has ended")
 	}
 }
 
@@ -75,7 +75,7 @@ func (w *recorder) observe(event watch.Event) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if event.Type == watch.Error {
-		w.failed = fmt.Errorf("a watch of the witness fails: %+v", event.Object)
+		w.failed = fmt.Errorf("a watch of the recorder fails: %+v", event.Object)
 		return
 	}
 	if pod, ok := event.Object.(*corev1.Pod); ok {
@@ -103,14 +103,14 @@ func (w *recorder) observeWorkload(object runtime.Object) {
 	}
 }
 
-// stamped counts the stamps of a workload.
+// stamped counts the restarts of a workload.
 func (w *recorder) stamped(c consumer) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return len(w.stamps[c.String()])
 }
 
-// broken reports why the witness may have missed something, if so.
+// broken reports why the recorder may have missed something, if so.
 func (w *recorder) broken() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -123,8 +123,8 @@ type edit struct {
 	second  time.Time
 }
 
-// upToDate reports why it is not proved that the containers of a Pod started after an edit, if so. Proof is that the Pod was
-// created after it, in the order of the API server's versions, or that its containers started in a later second.
+// upToDate returns an error unless the containers of a Pod provably started after an edit. The proof is that the Pod was created after the
+// edit, in the order of the API server's versions, or that its containers started in a later second.
 func (w *recorder) upToDate(pod *corev1.Pod, last edit) error {
 	w.mu.Lock()
 	creationVersion := w.creationVersions[pod.UID]

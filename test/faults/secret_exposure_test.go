@@ -86,7 +86,7 @@ func TestTheSearchForHashesFindsThem(t *testing.T) {
 	}
 }
 
-// A user without rights on Secrets learns nothing about their content, even from the debug log.
+// A user without permissions on Secrets learns nothing about their content, even from the debug log.
 func TestNoSecretValueIsExposed(t *testing.T) {
 	m := startSingleManager(t)
 	f := newFleet(t, 3)

@@ -61,18 +61,18 @@ func (c copies) change(ctx context.Context, round int) error {
 	return errors.Join(changeSource(ctx, c.first, round), changeSource(ctx, c.second, round))
 }
 
-// failed reports why the canary has not failed with the last change, if so.
+// failed returns an error unless the canary has failed with the last change.
 func (c copies) failed(ctx context.Context) error {
 	_, err := deploymentUsing(c.first, "web", "db").covered(ctx, v1alpha1.PhaseFailed)
 	return err
 }
 
-// stopped reports why the follower is not blocked by the failure of its canary's last restart, if so.
+// stopped returns an error unless the follower is blocked by the failure of its canary's last restart.
 func (c copies) stopped(ctx context.Context) error {
 	return errors.Join(c.failed(ctx), blocked(ctx, c.second, v1alpha1.ReasonCanaryFailed))
 }
 
-// passed reports why the follower has not restarted as often as its canary and after it, if so.
+// passed returns an error unless the follower has restarted as often as its canary and after it.
 func (c copies) passed(ctx context.Context) error {
 	if err := errors.Join(webSucceeded(ctx, c.first), settled(ctx, c.second, "other", "db", v1alpha1.PhaseSucceeded)); err != nil {
 		return err
@@ -94,7 +94,7 @@ func (c copies) passed(ctx context.Context) error {
 	return nil
 }
 
-// A matrix strikes the writes about one namespace, so each side has its own.
+// A matrix injects faults into the writes about one namespace, so the canary and the follower each have a matrix.
 func TestKillAtEachWriteOfASharedCanary(t *testing.T) {
 	passing := func(namespace string) *appsv1.Deployment { return deployment(namespace, "web", "db") }
 	ofCanary := func(injected string) copies { return copies{injected, injected + "-copy"} }

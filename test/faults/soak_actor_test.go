@@ -30,7 +30,7 @@ func (s *actionCounts) add(other actionCounts) {
 // sharedSource is the ConfigMap that all workloads of a namespace read.
 const sharedSource = "shared"
 
-// actor lets things happen in one namespace.
+// actor performs random actions in one namespace.
 type actor struct {
 	namespace string
 	random    *rand.Rand
@@ -39,8 +39,8 @@ type actor struct {
 	value int
 	// last is the last edit of each source; the shared one's is under its name.
 	last map[string]edit
-	// permitted is the most stamps that each workload may have. Each change allows one stamp, but all changes recorded before
-	// the window opened share one.
+	// permitted is the most restarts that each workload may have. Each change allows one restart, but all changes recorded before the
+	// window opened share one restart.
 	permitted map[string]int
 	did       actionCounts
 	failed    error

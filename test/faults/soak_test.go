@@ -30,15 +30,15 @@ const (
 const (
 	soakNamespaces = 10
 	soakWorkloads  = 20 // in each namespace
-	// soakPause is how long an actor rests between two acts, on average.
+	// soakPause is how long an actor rests between two actions, on average.
 	soakPause = 2 * time.Second
-	// killsUntil is the part of the time in which the manager is killed now and then. In the rest one process lives, whose
-	// goroutines and memory are looked at.
+	// killsUntil is the fraction of the run in which the manager is killed now and then. For the rest of the run one process stays alive,
+	// and its goroutines and memory are sampled.
 	killsUntil = 0.6
 )
 
-// TestSoak runs random actions concurrently for a long time. At the end, running Pods carry every change, no workload has
-// more restarts than changes, and the manager has not grown.
+// TestSoak runs random actions concurrently for a long time. At the end, running Pods have every change, no workload has more restarts than
+// changes, and the manager has not grown.
 func TestSoak(t *testing.T) {
 	length, err := time.ParseDuration(os.Getenv(soakEnv))
 	if os.Getenv(soakEnv) == "" {
@@ -72,7 +72,7 @@ func TestSoak(t *testing.T) {
 		sum.add(a.did)
 	}
 	stamps, pods := settle(t, w, actors)
-	t.Logf("did %+v and killed the manager %d times: %d stamps, %d Pods are proved to carry all of it", sum, kills, stamps, pods)
+	t.Logf("did %+v and killed the manager %d times: %d restarts, %d Pods are verified to be up to date", sum, kills, stamps, pods)
 	samples.check(t)
 	// A new manager acts only on new changes.
 	m.Kill()
@@ -84,7 +84,7 @@ func TestSoak(t *testing.T) {
 	must(t, m.Start())
 	again, _ := settle(t, w, actors)
 	if again != stamps+len(actors) {
-		t.Errorf("a restart of the manager and %d changes make %d stamps", len(actors), again-stamps)
+		t.Errorf("a restart of the manager and %d changes make %d restarts", len(actors), again-stamps)
 	}
 	must(t, w.broken())
 }
@@ -184,7 +184,7 @@ func median(values []float64) float64 {
 	return sorted[len(sorted)/2]
 }
 
-// settle waits until KICK is at rest and checks the outcome. It counts the stamps, and the Pods that provably carry all changes.
+// settle waits until KICK is idle and checks the outcome. It counts the restarts, and the Pods that are provably up to date.
 func settle(t *testing.T, w *recorder, actors []*actor) (stamps, verified int) {
 	t.Helper()
 	for _, a := range actors {
@@ -220,7 +220,7 @@ func settle(t *testing.T, w *recorder, actors []*actor) (stamps, verified int) {
 			got := w.stamped(c)
 			stamps += got
 			if got > a.permitted[c.name] {
-				t.Errorf("%s has %d stamps for %d changes that could not be coalesced", c, got, a.permitted[c.name])
+				t.Errorf("%s has %d restarts for %d changes that could not be coalesced", c, got, a.permitted[c.name])
 			}
 		}
 	}

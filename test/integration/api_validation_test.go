@@ -71,16 +71,16 @@ var _ = Describe("The API", func() {
 		Entry("an interval below zero", "KickPolicy", "p", specWithRestart("minInterval: -1h"), "spec.restart.minInterval"),
 		Entry("a deadline in months", "KickPolicy", "p", specWithRestart("rolloutDeadline: 1M"), "spec.restart.rolloutDeadline"),
 		Entry("a number beyond 32 bits", "KickPolicy", "p", specWithRestart("maxConcurrent: 3000000000"), "spec.restart.maxConcurrent"),
-		Entry("an instant without a fraction", "KickRequest", "deployment-web", manualRequestSpec("2026-08-06T08:20:00Z"),
+		Entry("a timestamp without a fraction", "KickRequest", "deployment-web", manualRequestSpec("2026-08-06T08:20:00Z"),
 			"spec.manual.requestedAt"),
-		Entry("an instant with nanoseconds", "KickRequest", "deployment-web", manualRequestSpec("2026-08-06T08:20:00.123456789Z"),
+		Entry("a timestamp with nanoseconds", "KickRequest", "deployment-web", manualRequestSpec("2026-08-06T08:20:00.123456789Z"),
 			"spec.manual.requestedAt"),
-		Entry("an instant in no zone on earth", "KickRequest", "deployment-web", manualRequestSpec("2026-08-06T08:20:00.000000+99:99"),
+		Entry("a timestamp with an impossible offset", "KickRequest", "deployment-web", manualRequestSpec("2026-08-06T08:20:00.000000+99:99"),
 			"spec.manual.requestedAt"),
-		Entry("an instant on no day", "KickRequest", "deployment-web", manualRequestSpec("2026-02-30T08:20:00.000000Z"), "spec.manual.requestedAt"),
+		Entry("a timestamp with an impossible day", "KickRequest", "deployment-web", manualRequestSpec("2026-02-30T08:20:00.000000Z"), "spec.manual.requestedAt"),
 	)
 
-	It("warns of a policy that is legal and unwise", onEveryVersion, func(ctx SpecContext) {
+	It("warns about a policy that is valid but risky", onEveryVersion, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		w.Annotations = map[string]string{"argocd.argoproj.io/tracking-id": "web:apps/Deployment:" + namespace + "/web"}
@@ -109,7 +109,7 @@ var _ = Describe("The API", func() {
 		}).WithContext(ctx).MustPassRepeatedly(4).Should(Succeed())
 	}, NodeTimeout(pollTimeout))
 
-	It("accepts edits of an invalid stored policy unless they add a fault", func(ctx SpecContext) {
+	It("accepts edits of an invalid stored policy unless they add an error", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		policy := selectAllPolicy(namespace)
 		policy.Spec.Schedule = windows(allowing("0 0 * * 8", "1h", ""), allowing("0 2 * * *", "1h", ""))
@@ -171,7 +171,7 @@ func specWithRestart(setting string) string {
 	return "{discovery: {workloadSelector: {}}, restart: {" + setting + "}}"
 }
 
-// manualRequestSpec is the spec of a request, in YAML, for a restart at an instant.
+// manualRequestSpec is the spec of a request, in YAML, for a restart at a given time.
 func manualRequestSpec(at string) string {
 	return fmt.Sprintf("{targetRef: {apiVersion: apps/v1, kind: Deployment, name: web, uid: u}, manual: {requestedBy: admin, requestedAt: %q}}", at)
 }

@@ -20,7 +20,8 @@ import (
 	"github.com/kick-dev/kick/test/internal/argo"
 )
 
-// fakeArgoRollout is a Rollout whose controller the spec plays. Its ReplicaSet and Pods are real. test/rollouts has the real controller.
+// fakeArgoRollout is a Rollout whose controller the spec simulates. Its ReplicaSet and Pods are real. test/rollouts has the real
+// controller.
 type fakeArgoRollout struct{ *argo.Rollout }
 
 const fakeTemplateHash = "5d8f7c6b9"
@@ -54,7 +55,7 @@ func newFakeArgoRollout(ctx context.Context, r *argo.Rollout, from *appsv1.Deplo
 	return played
 }
 
-// argoRolloutPolicy is the policy everything, for Deployments and Rollouts.
+// argoRolloutPolicy is selectAllPolicy, for Deployments and Rollouts.
 func argoRolloutPolicy(namespace string) *v1alpha1.KickPolicy {
 	return policyWith(namespace, func(spec *v1alpha1.KickPolicySpec) {
 		spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.ArgoRollout}
@@ -92,7 +93,8 @@ func (r fakeArgoRollout) serving(ctx context.Context) (pods []corev1.Pod) {
 	return pods
 }
 
-// due waits for a restartAt that has not been worked off and whose time has come. It returns the Pods that the controller would evict.
+// due waits for a restartAt that the controller has not completed and whose time has come. It returns the Pods that the controller would
+// evict.
 func (r fakeArgoRollout) due(ctx context.Context) []corev1.Pod {
 	GinkgoHelper()
 	var at time.Time
@@ -119,14 +121,14 @@ func (r fakeArgoRollout) evict(ctx context.Context, pods ...corev1.Pod) {
 	}
 }
 
-// setRestartedAt is the controller's word that the restart is over.
+// setRestartedAt reports the restart as complete, as the controller does.
 func (r fakeArgoRollout) setRestartedAt(ctx context.Context) {
 	GinkgoHelper()
 	report(ctx, r.Rollout, withField(argo.Spec(r.Rollout)["restartAt"], "status", "restartedAt"),
 		withField("Healthy", "status", "phase"), withField(nil, "status", "message"))
 }
 
-// restartsOnce plays a whole restart, which has to concern all Pods and to come from KICK's only write.
+// restartsOnce simulates a whole restart, which has to replace all Pods and to come from KICK's only write.
 func (r fakeArgoRollout) restartsOnce(ctx context.Context) {
 	GinkgoHelper()
 	old := r.pods(ctx)

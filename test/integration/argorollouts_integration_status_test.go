@@ -29,11 +29,11 @@ func waitForIntegrations(ctx context.Context, policy *v1alpha1.KickPolicy, reaso
 }
 
 var _ = Describe("A policy that asks for Rollouts", func() {
-	It("names a missing CRD and a missing right, and manages its other kinds meanwhile", longSpec, func(ctx SpecContext) {
+	It("names a missing CRD and a missing permission, and manages its other kinds meanwhile", longSpec, func(ctx SpecContext) {
 		removeGitOps(ctx, "rollouts")
 		configureKick(ctx, "argoRollouts.enabled=false")
 		DeferCleanup(func(ctx SpecContext) { configureKick(ctx, "argoRollouts.enabled=true") }, NodeTimeout(pollTimeout))
-		scaleKick(ctx, 0) // An open watch outlives its right.
+		scaleKick(ctx, 0) // An open watch outlives its permission.
 		scaleKick(ctx, 2)
 		namespace := newNamespace(ctx)
 		policy := argoRolloutPolicy(namespace)
@@ -73,7 +73,7 @@ var _ = Describe("A policy that asks for Rollouts", func() {
 		Expect(argo.Spec(r.Rollout)).NotTo(Or(HaveKey("restartAt"), HaveKey("template")))
 		Expect(r.GetManagedFields()).NotTo(ContainElement(HaveField("Manager", "button")))
 
-		By("refusing a stamp on the Deployment, which a wish would not restart")
+		By("refusing restartedAt on the Deployment, which a redirected restart would not restart")
 		Eventually(func() error { return k8s.Patch(ctx, copyOf(d), restartPatch("by hand"), client.DryRunAll) }).
 			WithContext(ctx).Should(MatchError(HaveSuffix("kubectl kick restart rollout/web -n " + namespace)))
 	}, NodeTimeout(pollTimeout*3))

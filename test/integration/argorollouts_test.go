@@ -89,7 +89,7 @@ func itRestartsArgoRollouts() {
 		Expect(r.written()).To(ConsistOf("patch rollouts/web"))
 	}, NodeTimeout(pollTimeout*3))
 
-	It("is guarded against Argo's restart command, but not against the updates of its controller", func(ctx SpecContext) {
+	It("is protected from Argo's restart command, but not from the updates of its controller", func(ctx SpecContext) {
 		r, source := adoptedArgoRollout(ctx, 2)
 		restartAt := func(at time.Time) client.Patch {
 			return client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"restartAt":%q}}`, at.Format(time.RFC3339)))
@@ -120,7 +120,7 @@ func itBlocksArgoRollouts() {
 		r.restartsOnce(ctx)
 	}, NodeTimeout(pollTimeout*3))
 
-	It("waits while two budgets select its Pods, or one that never has room", func(ctx SpecContext) {
+	It("waits while two PodDisruptionBudgets select its Pods, or one that never allows a disruption", func(ctx SpecContext) {
 		r, source := adoptedArgoRollout(ctx, 2)
 		budget := func(name string, minAvailable int32) *policyv1.PodDisruptionBudget {
 			return &policyv1.PodDisruptionBudget{

@@ -120,7 +120,7 @@ var _ = Describe("Scalers that write all the time", func() {
 	}, NodeTimeout(pollTimeout*4))
 })
 
-// keep makes the present Pods of a workload the last to go when it is scaled down, so that it stays stale.
+// keep makes the current Pods of a workload the last to go when it is scaled down, so that it stays stale.
 func keep(ctx context.Context, w client.Object) {
 	GinkgoHelper()
 	patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"100"}}}`, corev1.PodDeletionCost))

@@ -35,7 +35,7 @@ var _ = Describe("A restart whose Pods are refused", func() {
 	It("names the quota, and succeeds once the quota is raised", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
-		// A Deployment needs one Pod more, a StatefulSet gets its own back only if there is room.
+		// A Deployment needs one more Pod. A StatefulSet can recreate its Pod only if the quota allows that.
 		surging := deployment(namespace, "web", envFromSecret("db"))
 		replacing := statefulSet(namespace, "db", envFromSecret("db"))
 		surging.Spec.Replicas = ptr.To[int32](2)

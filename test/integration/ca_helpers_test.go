@@ -28,7 +28,7 @@ type testCA struct {
 	key         *ecdsa.PrivateKey
 }
 
-// keyPair is a certificate with its key, or with another, in PEM.
+// keyPair is a certificate and a key in PEM. The key may belong to another certificate.
 type keyPair struct{ certificate, key []byte }
 
 // existingSecret is the Secret from which the chart takes a certificate that cert-manager has not made.
@@ -46,7 +46,7 @@ func newTestCA() testCA {
 	return ca
 }
 
-// sign makes a certificate for a key. The authority's own is the first it signs.
+// sign makes a certificate for a key. The first certificate that a CA signs is its own.
 func (a testCA) sign(template *x509.Certificate, key *ecdsa.PrivateKey) *x509.Certificate {
 	GinkgoHelper()
 	var err error
@@ -80,12 +80,12 @@ func (a testCA) issue(home string, valid time.Duration) keyPair {
 	}
 }
 
-// bundle returns the authority's certificate in PEM.
+// bundle returns the CA's certificate in PEM.
 func (a testCA) bundle() string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.certificate.Raw}))
 }
 
-// values returns the chart values for a certificate of the authority.
+// values returns the chart values for a certificate of the CA.
 func (a testCA) values() string {
 	return "webhook: {existingSecret: " + existingSecret + ", caBundle: " + base64.StdEncoding.EncodeToString([]byte(a.bundle())) + "}"
 }
@@ -115,7 +115,7 @@ func ownCertificate(ctx context.Context, home string) string {
 	return ca.values()
 }
 
-// partialRenewals are ways in which a renewal may stand half done.
+// partialRenewals are the states of a renewal that is half done.
 var partialRenewals = map[string]func(old, next keyPair) keyPair{
 	"the certificate comes before its key": func(old, next keyPair) keyPair { return keyPair{certificate: next.certificate, key: old.key} },
 	"the key comes before its certificate": func(old, next keyPair) keyPair { return keyPair{certificate: old.certificate, key: next.key} },
@@ -128,7 +128,7 @@ func replacePair(ctx context.Context, stored *corev1.Secret, p keyPair) {
 	change(ctx, stored, func(s *corev1.Secret) { s.Data = p.secret(s.Namespace).Data })
 }
 
-// keyPairErrors counts, for each Pod, how often it has found no pair.
+// keyPairErrors counts, for each Pod, how often it has found no valid key pair.
 func keyPairErrors(ctx context.Context, pods []testbed.PodProcess) []int {
 	GinkgoHelper()
 	var errors []int
@@ -138,7 +138,7 @@ func keyPairErrors(ctx context.Context, pods []testbed.PodProcess) []int {
 	return errors
 }
 
-// servedByAll returns the certificate that each Pod serves, verified against the authority.
+// servedByAll returns the certificate that each Pod serves, verified against the CA.
 func servedByAll(ctx context.Context, pods []testbed.PodProcess, ca testCA) ([]*x509.Certificate, error) {
 	var served []*x509.Certificate
 	for _, pod := range pods {

@@ -55,7 +55,7 @@ func makeOnePodUnready(ctx context.Context, w client.Object) *corev1.Pod {
 }
 
 var _ = Describe("A canary", func() {
-	It("keeps a bad change from the others until it is corrected, the canary recovers or a person goes on", func(ctx SpecContext) {
+	It("keeps a bad change from the other workloads until it is corrected, the canary recovers or a user overrides", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		ca := secret(namespace, "cluster-ca", "good")
 		router := deployment(namespace, "router", unready, envFromSecret("cluster-ca"))
@@ -87,7 +87,7 @@ var _ = Describe("A canary", func() {
 			expectRestarts(ctx, 1, a, b)
 		}
 
-		By("a person goes on")
+		By("a user overrides")
 		proceed := append([]string{"proceed", "-n", namespace, "statefulset/b"}, bindUserRole(ctx, namespace, "erin", "edit")...)
 		_, refusal, _ := kick(ctx, append(proceed, "--override")...)
 		Expect(refusal).To(ContainSubstring("spec.proceed.override: Forbidden"))
@@ -95,7 +95,7 @@ var _ = Describe("A canary", func() {
 		expectRestarts(ctx, 2, a, b)
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, a, b)
 
-		By("the word does not hold for the next change, with which the canary recovers")
+		By("the override does not apply to the next change, with which the canary recovers")
 		rewrite(ctx, ca, "slow")
 		blocked(ctx, v1alpha1.ReasonCanaryFailed, a)
 		finishRollouts(ctx, router)
@@ -136,7 +136,7 @@ var _ = Describe("A PodDisruptionBudget", func() {
 		return source, ledger, down
 	}
 
-	DescribeTable("holds a quorum that has lost a member", func(ctx SpecContext, until func(SpecContext, *corev1.Secret, client.Object, *corev1.Pod)) {
+	DescribeTable("blocks the restart of a quorum that has lost a member", func(ctx SpecContext, until func(SpecContext, *corev1.Secret, client.Object, *corev1.Pod)) {
 		source, ledger, down := quorum(ctx)
 		until(ctx, source, ledger, down)
 		stampedAgain(ctx, ledger, "")
@@ -154,12 +154,12 @@ var _ = Describe("A PodDisruptionBudget", func() {
 		Entry("unless the policy ignores budgets", func(ctx SpecContext, _ *corev1.Secret, w client.Object, _ *corev1.Pod) {
 			change(ctx, selectAllPolicy(w.GetNamespace()), func(p *v1alpha1.KickPolicy) { p.Spec.Restart.DisruptionBudgets = v1alpha1.BudgetsIgnore })
 		}, NodeTimeout(pollTimeout*2)),
-		Entry("unless a person overrides", func(ctx SpecContext, _ *corev1.Secret, w client.Object, _ *corev1.Pod) {
+		Entry("unless a user overrides", func(ctx SpecContext, _ *corev1.Secret, w client.Object, _ *corev1.Pod) {
 			pluginOutput(ctx, "restart", "statefulset/ledger", "-n", w.GetNamespace(), "--override", "--reason", "the key has leaked")
 		}, NodeTimeout(pollTimeout*2)),
 	)
 
-	It("lets its healthy workloads restart one after the other, even if it never has room", func(ctx SpecContext) {
+	It("lets its healthy workloads restart one after the other, even if it never allows a disruption", func(ctx SpecContext) {
 		source := secret(newNamespace(ctx), "db", "1")
 		all := consumersOfOneSource(ctx, source, 3)
 		createPDB(ctx, source.Namespace, 0)
@@ -171,7 +171,7 @@ var _ = Describe("A PodDisruptionBudget", func() {
 	}, NodeTimeout(pollTimeout*3))
 })
 
-var _ = Describe("Under a limit", func() {
+var _ = Describe("Under a concurrency limit", func() {
 	It("the workload whose Pods fail restarts first", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
@@ -206,8 +206,8 @@ var _ = Describe("An emptied source", func() {
 	}, NodeTimeout(pollTimeout*2))
 })
 
-// renewedTooLate makes a workload whose certificate ends in two hours, and renews it more often than the ledger remembers. The
-// next window is in six hours.
+// renewedTooLate makes a workload whose certificate expires in two hours, and renews it more often than the ledger remembers. The next
+// window is in six hours.
 func renewedTooLate(ctx context.Context, namespace string) (gateway client.Object, endsAt time.Time) {
 	GinkgoHelper()
 	ca := newTestCA()
@@ -224,8 +224,8 @@ func renewedTooLate(ctx context.Context, namespace string) (gateway client.Objec
 	return gateway, running.leaf().NotAfter.UTC()
 }
 
-var _ = Describe("A certificate that ends before the schedule opens", func() {
-	It("is announced at once, and passes with schedule.expiry", func(ctx SpecContext) {
+var _ = Describe("A certificate that expires before the schedule opens", func() {
+	It("is announced at once, and bypasses the schedule with schedule.expiry", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		gateway, endsAt := renewedTooLate(ctx, namespace)
 		Eventually(func() []string { return eventsOn(ctx, namespace, "CertificateEndsFirst") }).WithContext(ctx).Should(

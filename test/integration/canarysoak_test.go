@@ -17,7 +17,7 @@ import (
 	"github.com/kick-dev/kick/test/internal/argo"
 )
 
-// expectSoak changes the Secret of a canary, whose restart roll carries out.
+// expectSoak changes the Secret of a canary and checks the soak. The function roll carries out the canary's restart.
 func expectSoak(ctx context.Context, source *corev1.Secret, first client.Object, roll func()) {
 	namespace := source.Namespace
 	follower := deployment(namespace, "follower", envFromSecret("db"))

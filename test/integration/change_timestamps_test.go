@@ -17,20 +17,20 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// writes are changes of content that the API server dates in different ways.
+// writes are changes of content that the API server timestamps in different ways.
 var writes = map[string]func(SpecContext, *corev1.Secret){
 	"dated": func(ctx SpecContext, s *corev1.Secret) {
 		rewrite(ctx, s, "2")
 	},
-	"twice-in-a-second": func(ctx SpecContext, s *corev1.Secret) { // the server dates both alike
+	"twice-in-a-second": func(ctx SpecContext, s *corev1.Secret) { // both get the same kind of timestamp
 		nextSecond()
 		rewrite(ctx, s, "2")
 		rewrite(ctx, s, "3")
 	},
-	"key-removed": func(ctx SpecContext, s *corev1.Secret) { // not dated at all
+	"key-removed": func(ctx SpecContext, s *corev1.Secret) { // no timestamp at all
 		change(ctx, s, func(s *corev1.Secret) { delete(s.Data, "spare") })
 	},
-	"stripped": func(ctx SpecContext, s *corev1.Secret) { // an empty list resets all dates
+	"stripped": func(ctx SpecContext, s *corev1.Secret) { // an empty list resets all timestamps
 		change(ctx, s, func(s *corev1.Secret) {
 			s.Data["key"] = []byte("2")
 			s.ManagedFields = []metav1.ManagedFieldsEntry{{}}
@@ -80,7 +80,7 @@ func runTimestampCases(ctx SpecContext, before, after []timestampCase) {
 	roll(ctx, after)
 }
 
-// ends checks how many restarts followed the native rollout of each row.
+// ends checks how many restarts followed the native rollout of each case.
 func ends(ctx SpecContext, rows []timestampCase, restarts map[string]int) {
 	GinkgoHelper()
 	for _, row := range rows {
@@ -96,7 +96,7 @@ func ends(ctx SpecContext, rows []timestampCase, restarts map[string]int) {
 // always is one restart for every kind of write.
 var always = map[string]int{"dated": 1, "twice-in-a-second": 1, "key-removed": 1, "stripped": 1}
 
-var _ = Describe("A change, however the API server dates it", func() {
+var _ = Describe("A change, however the API server timestamps it", func() {
 	It("causes a restart just after a rollout, but not just before a rollout", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		before, objects := timestampCases(namespace, "after-rollout")
@@ -109,7 +109,7 @@ var _ = Describe("A change, however the API server dates it", func() {
 		for _, row := range slices.Concat(before, after) {
 			waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, row.w)
 		}
-		// KICK holds still until the native rollouts have begun.
+		// KICK waits until the native rollouts have begun.
 		policy := selectAllPolicy(namespace)
 		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: quiet} })
 		Eventually(func() bool {
@@ -131,7 +131,7 @@ var _ = Describe("A change, however the API server dates it", func() {
 		runTimestampCases(ctx, before, after)
 		scaleKick(ctx, 2)
 		ends(ctx, before, always)
-		// An undated change may have happened at any time before KICK saw it, so KICK restarts to be safe.
+		// A change without a timestamp may have happened at any time before KICK saw it, so KICK restarts to be safe.
 		ends(ctx, after, map[string]int{"key-removed": 1, "stripped": 1})
 		barrier(ctx, namespace)
 		ends(ctx, before, always)

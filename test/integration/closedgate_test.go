@@ -19,7 +19,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// gateClosers are the ways to shut the gate of a policy for hours.
+// gateClosers are the ways to close the gate of a policy for hours.
 var gateClosers = map[string]func(*v1alpha1.KickPolicySpec){
 	v1alpha1.ReasonPolicySuspended: func(s *v1alpha1.KickPolicySpec) { s.Suspend = true },
 	v1alpha1.ReasonOutsideSchedule: func(s *v1alpha1.KickPolicySpec) {
@@ -27,7 +27,7 @@ var gateClosers = map[string]func(*v1alpha1.KickPolicySpec){
 	},
 }
 
-var _ = Describe("A gate that was shut for hours", func() {
+var _ = Describe("A gate that was closed for hours", func() {
 	DescribeTable("restarts only the workloads that are still stale when it opens",
 		func(ctx SpecContext, reason string) {
 			namespace := newNamespace(ctx)
@@ -119,7 +119,7 @@ var _ = Describe("A gate that was shut for hours", func() {
 })
 
 var _ = Describe("A freeze", func() {
-	It("holds only stale workloads", func(ctx SpecContext) {
+	It("blocks only stale workloads", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		all := []client.Object{

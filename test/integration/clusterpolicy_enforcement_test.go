@@ -26,8 +26,8 @@ func lastRestart(ctx context.Context, w client.Object) v1alpha1.RestartRecord {
 	return existingRequest(ctx, w).Status.History[0]
 }
 
-var _ = Describe("The word of the cluster", func() {
-	It("holds against a dry run and against every right within a namespace, and the history names all who asked", func(ctx SpecContext) {
+var _ = Describe("The restrictions of a ClusterKickPolicy", func() {
+	It("apply against a dry run and against every permission within a namespace, and the history names all who asked", func(ctx SpecContext) {
 		namespace := labelStage(ctx, newNamespace(ctx), "word")
 		w := deployment(namespace, "web", envFromSecret("db"))
 		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.DryRun = true }, secret(namespace, "db", "1"), w)
@@ -64,7 +64,7 @@ var _ = Describe("The word of the cluster", func() {
 				MatchError(ContainSubstring("write only spec.manual")))
 		}
 
-		By("the cluster's administrator passes")
+		By("the cluster's administrator overrides")
 		expectRestarts(ctx, 0, w)
 		restart("--override")
 		expectRestarts(ctx, 1, w)
@@ -73,7 +73,7 @@ var _ = Describe("The word of the cluster", func() {
 		Expect(pluginOutput(ctx, "explain", "deployment/web", "-n", namespace)).To(ContainSubstring("also requested by ci"))
 	}, NodeTimeout(pollTimeout*3))
 
-	It("holds behind a failed canary, and the history says who went on", func(ctx SpecContext) {
+	It("apply behind a failed canary, and the history says who overrode", func(ctx SpecContext) {
 		namespace := labelStage(ctx, newNamespace(ctx), "trial")
 		source := secret(namespace, "db", "1")
 		router := deployment(namespace, "router", unready, envFromSecret("db"))
@@ -96,7 +96,7 @@ var _ = Describe("The word of the cluster", func() {
 		}
 	}, NodeTimeout(pollTimeout*3))
 
-	It("shows nobody's labels or names in a status that all may read", func(ctx SpecContext) {
+	It("show nobody's labels or names in a status that all may read", func(ctx SpecContext) {
 		namespace := labelStage(ctx, newNamespace(ctx), "discreet")
 		w := deployment(namespace, "merger", envFromSecret("db"))
 		w.Labels = map[string]string{"project": "merger"}
@@ -113,7 +113,7 @@ var _ = Describe("The word of the cluster", func() {
 	}, NodeTimeout(pollTimeout*2))
 })
 
-var _ = Describe("A certificate that ends while its renewal waits", func() {
+var _ = Describe("A certificate that expires while its renewal waits", func() {
 	DescribeTable("is announced", func(ctx SpecContext, hold func(*v1alpha1.KickPolicySpec), paused bool) {
 		namespace := newNamespace(ctx)
 		ca := newTestCA()

@@ -72,7 +72,7 @@ var _ = Describe("A ClusterKickPolicy", func() {
 		_, _, err := kick(ctx, append([]string{"restart", "deployment/web", "-n", namespace, "--override", "--reason", "now"}, as...)...)
 		Expect(err).To(HaveOccurred())
 
-		By("it manages nothing by itself, and holds under a new policy again")
+		By("it manages nothing by itself, and blocks again under a new policy")
 		Expect(adam.Delete(ctx, selectAllPolicy(namespace))).To(Succeed())
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
 		Expect(adam.Create(ctx, selectAllPolicy(namespace))).To(Succeed())
@@ -141,9 +141,9 @@ var _ = Describe("A ClusterKickPolicy", func() {
 			v1alpha1.KickPolicySpec{Suspend: true}, "", "", NodeTimeout(pollTimeout)),
 		Entry("waits for the windows of the KickPolicy", v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}},
 			v1alpha1.KickPolicySpec{Schedule: closedNow()}, v1alpha1.ReasonNeverOpens, "KickPolicy/everything", NodeTimeout(pollTimeout)),
-		Entry("leaves a dry run dry if it only restrains", v1alpha1.ClusterKickPolicySpec{},
+		Entry("keeps a dry run if it only restricts", v1alpha1.ClusterKickPolicySpec{},
 			v1alpha1.KickPolicySpec{DryRun: true}, v1alpha1.ReasonDryRun, "KickPolicy/everything", NodeTimeout(pollTimeout)),
-		Entry("restrains nothing as a dry run", v1alpha1.ClusterKickPolicySpec{DryRun: true, Schedule: closedNow()},
+		Entry("restricts nothing as a dry run", v1alpha1.ClusterKickPolicySpec{DryRun: true, Schedule: closedNow()},
 			v1alpha1.KickPolicySpec{}, "", "", NodeTimeout(pollTimeout)),
 		Entry("stops everything while it is suspended", v1alpha1.ClusterKickPolicySpec{Suspend: true},
 			v1alpha1.KickPolicySpec{}, v1alpha1.ReasonPolicySuspended, "ClusterKickPolicy/both", NodeTimeout(pollTimeout)),
@@ -162,7 +162,7 @@ var _ = Describe("A ClusterKickPolicy", func() {
 		expectConcurrencyLimit(ctx, 1, all, nil)
 	}, NodeTimeout(pollTimeout*3))
 
-	It("is refused for the same faults as a KickPolicy, and for a bad namespaceSelector", func(ctx SpecContext) {
+	It("is refused for the same errors as a KickPolicy, and for a bad namespaceSelector", func(ctx SpecContext) {
 		wrong := windows(allowing("61 * * * *", "1h", "Europe/Berlln"))
 		causes := func(object client.Object) []metav1.StatusCause {
 			var refusal *apierrors.StatusError

@@ -28,8 +28,8 @@ func consumersOfOneSource(ctx context.Context, source client.Object, number int)
 	return all
 }
 
-// expectConcurrencyLimit waits until every workload was restarted, and fails if more than the limit ever were at the same time. It calls halfway once
-// half of them are done.
+// expectConcurrencyLimit waits until every workload was restarted, and fails if more workloads than the limit ever restarted at the same
+// time. It calls halfway once half of the workloads are done.
 func expectConcurrencyLimit(ctx context.Context, limit int, all []client.Object, halfway func()) {
 	GinkgoHelper()
 	names := map[client.ObjectKey]bool{}

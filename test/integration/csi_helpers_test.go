@@ -58,7 +58,7 @@ func vaultVolume(name string) templateOption {
 	}
 }
 
-// csiPolicy is the policy everything with secretsStoreCSI: Follow.
+// csiPolicy is selectAllPolicy with secretsStoreCSI: Follow.
 func csiPolicy(namespace string) *v1alpha1.KickPolicy {
 	policy := selectAllPolicy(namespace)
 	policy.Spec.Discovery.SecretsStoreCSI = v1alpha1.SourcesFollow
@@ -84,7 +84,7 @@ func writeCSIPodStatus(ctx context.Context, pod corev1.Pod, volume, version stri
 	}
 }
 
-// writeCSIPodStatuses writes the status of each staying Pod of the workloads.
+// writeCSIPodStatuses writes the status of each Pod of the workloads that is not terminating.
 func writeCSIPodStatuses(ctx context.Context, version string, workloads ...client.Object) {
 	GinkgoHelper()
 	for _, w := range workloads {

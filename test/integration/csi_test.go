@@ -176,7 +176,7 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		expectRestarts(ctx, 0, young)
 	}, NodeTimeout(pollTimeout*4))
 
-	It("is followed when its kind comes late or goes, and nothing is claimed meanwhile", longSpec, func(ctx SpecContext) {
+	It("is followed when its kind comes late or goes, and nothing is verified meanwhile", longSpec, func(ctx SpecContext) {
 		removeDriver(ctx)
 		scaleKick(ctx, 0)
 		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) }, NodeTimeout(pollTimeout))
@@ -201,7 +201,7 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		Expect(kickPods(kickNamespace)).To(Equal(before), "the manager was not restarted")
 	}, NodeTimeout(pollTimeout*5))
 
-	It("restarts nothing at the first sight of a synced Secret, and once when it flaps", func(ctx SpecContext) {
+	It("restarts nothing at the first read of a synced Secret, and once when it flaps", func(ctx SpecContext) {
 		synced := secret(namespace, "db", "A")
 		w := deployment(namespace, "env", envFromSecret("db"))
 		synced.Labels["secrets-store.csi.k8s.io/managed"] = "true"

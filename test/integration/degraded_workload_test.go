@@ -16,8 +16,8 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-var _ = Describe("An unwell or busy workload", func() {
-	It("passes a budget without room if its rollout surges", func(ctx SpecContext) {
+var _ = Describe("A degraded or busy workload", func() {
+	It("restarts under a PodDisruptionBudget with no allowed disruptions if its rollout surges", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		web := deployment(namespace, "web", envFromSecret("db"))

@@ -57,7 +57,7 @@ func rotated(ctx context.Context, source client.Object, value string, consumers 
 }
 
 var _ = Describe("A deploy after a restart by KICK", func() {
-	It("passes with Helm where the guard permits it, and keeps a stamp that the chart does not hold", func(ctx SpecContext) {
+	It("is admitted with Helm where the webhook permits it, and keeps a restartedAt that the chart does not set", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		timed := deployment(namespace, "timed")
@@ -87,7 +87,7 @@ var _ = Describe("A deploy after a restart by KICK", func() {
 		}
 	}, NodeTimeout(pollTimeout*2))
 
-	It("restarts nothing for the stamp of its manifest, and may copy KICK's with a new template", func(ctx SpecContext) {
+	It("restarts nothing for the restartedAt of its manifest, and may copy KICK's value with a new template", func(ctx SpecContext) {
 		const inGit = "2020-01-01T00:00:00Z"
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
@@ -128,7 +128,7 @@ var _ = Describe("A deploy after a restart by KICK", func() {
 		Expect([]string{stampOf(ctx, web), stampOf(ctx, set)}).To(And(Equal(stamps), Not(ContainElement(inGit))))
 	}, NodeTimeout(pollTimeout*2))
 
-	It("adds no restart for a chart with a fixed stamp, and can still be undone", func(ctx SpecContext) {
+	It("adds no restart for a chart with a fixed restartedAt, and can still be undone", func(ctx SpecContext) {
 		const fixed = "2020-01-01T00:00:00Z"
 		namespace := newNamespace(ctx)
 		web := deployment(namespace, "web")

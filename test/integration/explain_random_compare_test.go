@@ -34,7 +34,7 @@ func (s *scenario) predictionMismatch(ctx context.Context) string {
 			return state
 		}
 	case explain.ActionUnknown:
-		return "an administrator was told that it cannot be told"
+		return "explain could not predict the decision for an administrator"
 	case explain.ActionNothing, explain.ActionWait, explain.ActionFollow:
 		switch {
 		case made != 0 || stampOf(ctx, s.workload) != s.stamp:
@@ -81,11 +81,11 @@ func (f *predictionRun) compare(ctx context.Context) []string {
 		time.Sleep(time.Second)
 	}
 	barrier(ctx, f.namespaces...)
-	look() // What has come true stays so.
+	look() // A prediction that has come true is not checked again.
 	var texts []string
 	for s, state := range wrong {
 		d := s.predicted.Decision
-		texts = append(texts, fmt.Sprintf("%s\n  foretold: %s (%s, %s): %s\n  but %s", s, d.Action, d.Phase, d.Reason, d.Message, state))
+		texts = append(texts, fmt.Sprintf("%s\n  predicted: %s (%s, %s): %s\n  but %s", s, d.Action, d.Phase, d.Reason, d.Message, state))
 	}
 	slices.Sort(texts)
 	return texts

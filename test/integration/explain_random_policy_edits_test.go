@@ -26,7 +26,7 @@ const shortDeadline = "a short deadline"
 
 func lasts(length time.Duration) *v1alpha1.Duration { return &v1alpha1.Duration{Duration: length} }
 
-// policyEdits are far from every instant at which they would begin to mean something else.
+// policyEdits returns the possible edits. Each is far from any time at which its effect would change.
 func (d generator) policyEdits() []policyEdit {
 	s := d.scenario
 	window := func(kind v1alpha1.WindowKind, begins time.Duration) func(*v1alpha1.KickPolicySpec) {

@@ -21,24 +21,24 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// scenario is a random workload with its sources, its policy and its steps. Situations are independent. Each has three
-// acts: KICK acts, then the policy is suspended, then KICK is down.
+// scenario is a random workload with its sources, its policy and its steps. Scenarios are independent. Each has three stages: KICK acts,
+// then the policy is suspended, then KICK is down.
 type scenario struct {
 	name, namespace string
-	// description describes the draws, for failure messages.
+	// description lists the random choices, for failure messages.
 	description []string
 
 	workload client.Object
 	sources  []client.Object
 	policy   *v1alpha1.KickPolicy
-	// neighbour restarts under the same policy when the workload wants to, nil for none, and that takes long.
+	// neighbour is a workload under the same policy whose long restart competes with the workload's restart, or nil.
 	neighbour client.Object
 
-	// unready holds Pods unready, onDelete leaves them in place, and rolling starts a rollout that never ends.
+	// unready keeps Pods not ready, onDelete leaves them in place, and rolling starts a rollout that never ends.
 	unready, onDelete, rolling, paused bool
-	// hasShortDeadline is true where a rollout may take a second only, which on a busy machine it does not keep to.
+	// hasShortDeadline is true if the rollout deadline is one second, which a rollout may exceed on a busy machine.
 	hasShortDeadline bool
-	// acting is true where the policy is not suspended at first, and restarts where a restart was made then.
+	// acting is true if the policy is not suspended at first. restarts is true if KICK restarted the workload in that stage.
 	acting, restarts bool
 
 	suspendedSteps, downtimeSteps []step
@@ -61,13 +61,13 @@ func (s *scenario) String() string {
 	return fmt.Sprintf("%s/%s %s (%s)", s.namespace, kubectlName(s.workload), s.name, strings.Join(s.description, "; "))
 }
 
-// generator makes a situation.
+// generator makes a random scenario.
 type generator struct {
 	*rand.Rand
 	*scenario
 }
 
-// randomScenario draws one, the same for the same numbers.
+// randomScenario generates a scenario. The same numbers give the same scenario.
 func randomScenario(numbers *rand.Rand, namespace, name string) *scenario {
 	d := generator{numbers, &scenario{name: name, namespace: namespace, edit: func(*v1alpha1.KickPolicySpec) {}}}
 	d.policy = policyForLabel(namespace, name)
@@ -88,7 +88,7 @@ func (d generator) describe(format string, args ...any) {
 
 func pick[T any](d generator, from []T) T { return from[d.IntN(len(from))] }
 
-// ways of reading a Secret or a ConfigMap. An envOfKey reads one key, the others all.
+// The ways of reading a Secret or a ConfigMap. An envOfKey reads one key, and the other ways read all keys.
 var (
 	secretRefKinds = map[string]func(string) templateOption{"env": envOfSecretKey, "envFrom": envFromSecret, "volume": secretVolume,
 		"optional": optionalSecret}
@@ -113,7 +113,7 @@ func (d generator) randomWorkload() {
 			way = "envFrom"
 		case way == "envFrom" && ways["optional"] != nil && d.chance(4):
 			way = "optional"
-		case way == "env" && i > 0: // The one variable that is set so is taken.
+		case way == "env" && i > 0: // The first source has taken the only such variable.
 			way = "envFrom"
 		}
 		mounted = mounted || way == "volume"
@@ -154,7 +154,7 @@ func (d generator) randomWorkload() {
 	}
 }
 
-// randomSetup draws the first act.
+// randomSetup generates the first stage.
 func (d generator) randomSetup() {
 	d.acting = d.chance(2)
 	if d.acting {
@@ -171,7 +171,8 @@ func (d generator) randomSetup() {
 	d.policy.Spec.Suspend = !d.acting
 }
 
-// steps that may be taken while KICK watches and while it is away. A step of which nothing can come is not offered.
+// steps returns the steps that may be taken while the policy is suspended and while KICK is down. It leaves out steps that can have no
+// effect.
 func (d generator) steps() []step {
 	s := d.scenario
 	source := pick(d, d.sources)
@@ -189,8 +190,8 @@ func (d generator) steps() []step {
 		{"request deleted", func(ctx context.Context) {
 			Expect(client.IgnoreNotFound(k8s.Delete(ctx, requestFor(s.workload)))).To(Succeed())
 		}},
-		{"asked by hand", func(ctx context.Context) { requestManualRestart(ctx, s.workload, false) }},
-		{"asked by hand, with override", func(ctx context.Context) { requestManualRestart(ctx, s.workload, true) }},
+		{"manual restart", func(ctx context.Context) { requestManualRestart(ctx, s.workload, false) }},
+		{"manual restart, with override", func(ctx context.Context) { requestManualRestart(ctx, s.workload, true) }},
 		{"rolled out", func(ctx context.Context) {
 			editTemplate(ctx, s.workload, func(t *corev1.PodTemplateSpec) { t.Annotations = withKey(t.Annotations, "release", "2") })
 		}},
@@ -212,7 +213,7 @@ func (d generator) steps() []step {
 	return steps
 }
 
-// addStep draws a step and records its effect on the workload.
+// addStep picks a random step and records its effect on the workload.
 func (d generator) addStep(when string, from []step) step {
 	drawn := pick(d, from)
 	d.describe("%s: %s", when, drawn.name)
@@ -248,15 +249,15 @@ func (d generator) randomDowntimeSteps() {
 		steps := append(d.steps(),
 			step{"made anew", func(ctx context.Context) { recreate(ctx, s.workload) }},
 			step{"policy deleted", func(ctx context.Context) { remove(ctx, s.policy.DeepCopy()) }},
-			step{"stamp removed", func(ctx context.Context) {
+			step{"restartedAt removed", func(ctx context.Context) {
 				editTemplate(ctx, s.workload, func(t *corev1.PodTemplateSpec) { delete(t.Annotations, v1alpha1.RestartedAtAnnotation) })
 			}},
-			step{"stamped by somebody", func(ctx context.Context) {
+			step{"restartedAt set by a user", func(ctx context.Context) {
 				editTemplate(ctx, s.workload, func(t *corev1.PodTemplateSpec) {
 					t.Annotations = withKey(t.Annotations, v1alpha1.RestartedAtAnnotation, time.Now().UTC().Format(time.RFC3339))
 				})
 			}},
-			step{"ready by hand", func(ctx context.Context) { removePodLabel(ctx, testbed.LabelNeverReady, s.workload) }},
+			step{"made ready manually", func(ctx context.Context) { removePodLabel(ctx, testbed.LabelNeverReady, s.workload) }},
 		)
 		d.downtimeSteps = append(d.downtimeSteps, d.addStep(when, steps))
 	}

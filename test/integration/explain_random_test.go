@@ -25,10 +25,10 @@ import (
 )
 
 const (
-	// scenariosEnv and seedEnv set how many situations are drawn, and from which seed.
+	// scenariosEnv and seedEnv set how many scenarios are generated, and from which seed.
 	scenariosEnv = "KICK_TEST_SITUATIONS"
 	seedEnv      = "KICK_TEST_SEED"
-	// neighbours is how many situations share a namespace.
+	// neighbours is how many scenarios share a namespace.
 	neighbours = 10
 )
 
@@ -44,7 +44,7 @@ func fromEnv(name string, otherwise int64) int64 {
 	return number
 }
 
-// predictionRun is the play of all situations together.
+// predictionRun runs all scenarios together.
 type predictionRun struct {
 	namespaces []string
 	all        []*scenario
@@ -174,7 +174,7 @@ func (f *predictionRun) steps(ctx context.Context, of func(*scenario) []step) {
 	}
 }
 
-// runDowntimeSteps stops KICK, runs the remaining steps, lifts the suspensions and amends the policies.
+// runDowntimeSteps stops KICK, runs the remaining steps, lifts the suspensions and edits the policies.
 func (f *predictionRun) runDowntimeSteps(ctx context.Context) {
 	GinkgoHelper()
 	scaleKick(ctx, 0)
@@ -191,7 +191,7 @@ func (f *predictionRun) runDowntimeSteps(ctx context.Context) {
 	f.waitUntilIdle(ctx)
 }
 
-// waitUntilIdle waits until nothing moves any more: a few seconds that every short deadline ends in, too.
+// waitUntilIdle waits until nothing has changed for a few seconds, which is also long enough for every short deadline to expire.
 func (f *predictionRun) waitUntilIdle(ctx context.Context) {
 	GinkgoHelper()
 	last := ""
@@ -263,7 +263,7 @@ func (f *predictionRun) runExplain(ctx context.Context, about []*scenario, tell 
 	Expect(failures).To(BeEmpty())
 }
 
-var _ = Describe("kubectl kick explain in random situations", func() {
+var _ = Describe("kubectl kick explain in random scenarios", func() {
 	It("predicts KICK's decisions", longSpec, func(ctx SpecContext) {
 		count := int(fromEnv(scenariosEnv, shortOrFull[int64](40, 200)))
 		seed := fromEnv(seedEnv, shortOrFull(1, GinkgoRandomSeed())) // The sample is the same each time.
@@ -275,16 +275,16 @@ var _ = Describe("kubectl kick explain in random situations", func() {
 		f := newPredictionRun(ctx, count, seed)
 		By("letting KICK act")
 		f.prepare(ctx)
-		By("letting it watch")
+		By("suspending the policies")
 		f.runSuspendedSteps(ctx)
-		By("sending it away")
+		By("stopping KICK")
 		f.runDowntimeSteps(ctx)
 		By("asking explain")
 		f.predict(ctx)
 		table, kinds := f.table()
 		AddReportEntry("foretold", table)
 		GinkgoWriter.Println(table)
-		By("letting KICK come back")
+		By("starting KICK again")
 		scaleKick(ctx, 2)
 		wrong := f.compare(ctx)
 		By("asking explain again")

@@ -27,7 +27,8 @@ func newPodOf(ctx SpecContext, w client.Object, stamp string) *corev1.Pod {
 	return &found[0]
 }
 
-// deploymentWithBadValue returns a Deployment of two whose restart for a bad value has made one Pod, which runs and is not ready.
+// deploymentWithBadValue returns a Deployment with two replicas whose restart for a bad value has made one Pod, which runs and is not
+// ready.
 func deploymentWithBadValue(ctx SpecContext) (source *corev1.Secret, w *appsv1.Deployment, stamp string) {
 	GinkgoHelper()
 	namespace := newNamespace(ctx)
@@ -48,7 +49,7 @@ func deploymentWithBadValue(ctx SpecContext) (source *corev1.Secret, w *appsv1.D
 
 // The deadlines of these rollouts are ten minutes and more, so no spec could pass by reaching one.
 var _ = Describe("A rollout whose new Pods fail", startsFirst, func() {
-	It("is interrupted by a correction that restores the former content", func(ctx SpecContext) {
+	It("is interrupted by a correction that restores the previous content", func(ctx SpecContext) {
 		source, w, first := deploymentWithBadValue(ctx)
 		rewrite(ctx, source, "good")
 		Eventually(func() string { return stampOf(ctx, w) }).WithContext(ctx).WithTimeout(time.Minute + pollTimeout).ShouldNot(Equal(first))

@@ -15,7 +15,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// waitForPolicyCondition waits for a condition of the policy's present generation.
+// waitForPolicyCondition waits for a condition of the policy's current generation.
 func waitForPolicyCondition(ctx SpecContext, p *v1alpha1.KickPolicy, condition, reason, message string) {
 	GinkgoHelper()
 	Eventually(func(g Gomega) {
@@ -26,7 +26,7 @@ func waitForPolicyCondition(ctx SpecContext, p *v1alpha1.KickPolicy, condition, 
 }
 
 var _ = Describe("The first policy", func() {
-	It("is told that its selectors miss, when it is applied, in its status and by the doctor", func(ctx SpecContext) {
+	It("gets a warning that its selectors match nothing, when it is applied, in its status and from the doctor", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web", envFromSecret("db"))
 		p := policyForLabel(namespace, "web")
@@ -76,7 +76,7 @@ spec:
 		Expect(kubectl(ctx, "get", "-f", file, "-o", "jsonpath={.spec.restart.maxQuiet}")).To(Equal("1d"), "a GitOps tool would see drift")
 	}, NodeTimeout(pollTimeout*2))
 
-	It("holds a restart during a freeze with dates, and points the freeze out once it is over", func(ctx SpecContext) {
+	It("blocks a restart during a freeze with dates, and points the freeze out once it is over", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		p := selectAllPolicy(namespace)
 		freezeUntil := func(until string) {

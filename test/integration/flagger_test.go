@@ -42,7 +42,7 @@ func waitForTemplateOnly(ctx context.Context, target client.Object) {
 }
 
 var _ = Describe("A Flagger Canary", func() {
-	It("rolls out a tracked source by itself, and its promotion passes the guard", func(ctx SpecContext) {
+	It("rolls out a tracked source by itself, and the webhook admits its promotion", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		target, primary := flaggerPair(ctx, namespace)
 		target.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: "from a manifest"}
@@ -52,7 +52,7 @@ var _ = Describe("A Flagger Canary", func() {
 		barrier(ctx, namespace)
 		waitForTemplateOnly(ctx, target)
 
-		By("promoting the copy and the template, with the target's stamp")
+		By("promoting the copy and the template, with the target's restartedAt")
 		policy := selectAllPolicy(namespace)
 		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true }) // No restart can come between the two writes.
 		Eventually(func() int64 { refresh(ctx, policy); return policy.Generation - policy.Status.ObservedGeneration }).

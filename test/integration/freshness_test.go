@@ -66,8 +66,8 @@ func ended(ctx SpecContext, phase v1alpha1.Phase, workloads ...client.Object) {
 	}
 }
 
-var _ = Describe("A template that carries a stamp already", func() {
-	It("gets a new stamp, even if the old stamp names this second or the future", func(ctx SpecContext) {
+var _ = Describe("A template that has a restartedAt annotation already", func() {
+	It("gets a new value, even if the old value names this second or the future", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		stamped := func(name, stamp string) *appsv1.Deployment {
@@ -125,7 +125,7 @@ var _ = Describe("A partitioned StatefulSet", func() {
 		expectRestarts(ctx, 1, w)
 	}, NodeTimeout(pollTimeout*2))
 
-	// The Pods below the partition stay older than the change, and only the request records which change the stamp covers.
+	// The Pods below the partition stay older than the change, and only the request records which change the restart covers.
 	It("is not restarted again when the end of its request is forgotten", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
@@ -149,7 +149,7 @@ func partitioned(namespace string) *appsv1.StatefulSet {
 }
 
 var _ = Describe("Pods that come later", func() {
-	It("carry the present content: after a rollback, from zero, by an autoscaler, in place of lost ones", func(ctx SpecContext) {
+	It("have the current content: after a rollback, from zero, by an autoscaler, in place of lost ones", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		undone := deployment(namespace, "undone", envFromSecret("db"))
@@ -195,7 +195,7 @@ var _ = Describe("Pods that come later", func() {
 	}, NodeTimeout(pollTimeout*3))
 })
 
-// The kubelet writes the files of a Pod when it has taken it up, and does not look after it again while it pulls the image.
+// The kubelet writes the files of a Pod when it accepts the Pod, and does not refresh them while it pulls the image.
 var _ = Describe("A Pod that pulls its image for long", func() {
 	It("is restarted for a change after its files were written, even during KICK's own restart", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)

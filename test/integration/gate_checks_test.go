@@ -23,14 +23,14 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// policyWith is a policy that manages everything, changed.
+// policyWith returns selectAllPolicy after an edit.
 func policyWith(namespace string, edit func(*v1alpha1.KickPolicySpec)) *v1alpha1.KickPolicy {
 	plan := selectAllPolicy(namespace)
 	edit(&plan.Spec)
 	return plan
 }
 
-// blocked waits until the request of a workload is held back by the reason, and returns it.
+// blocked waits until the request of a workload is blocked for the reason, and returns it.
 func blocked(ctx context.Context, reason string, w client.Object) *v1alpha1.KickRequest {
 	GinkgoHelper()
 	var found *v1alpha1.KickRequest
@@ -76,7 +76,7 @@ func warningsOn(ctx context.Context, w client.Object, reason string) (notes []st
 }
 
 var _ = Describe("A required source that is missing", func() {
-	It("holds the restart back until it is complete", func(ctx SpecContext) {
+	It("blocks the restart until it is complete", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		w := statefulSet(namespace, "web", envOfSecretKey("db"))
@@ -100,7 +100,7 @@ var _ = Describe("A required source that is missing", func() {
 		expectRestarts(ctx, 1, w)
 	}, NodeTimeout(pollTimeout*3))
 
-	It("holds the restart for another source back", func(ctx SpecContext) {
+	It("blocks the restart for another source", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		required := configMap(namespace, "cfg", "1")
@@ -179,7 +179,7 @@ var _ = Describe("A dry run", func() {
 	}, NodeTimeout(pollTimeout*2))
 })
 
-var _ = Describe("A source that is fought over", func() {
+var _ = Describe("A source that two writers keep changing", func() {
 	It("restarts its consumers less and less often, and says who writes it", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "0")
@@ -235,7 +235,7 @@ var _ = Describe("A source that is fought over", func() {
 		Expect(slices.Min(pauses)).To(BeNumerically(">=", 2*time.Second), "restarts at %v", starts)
 		Expect(slices.Max(pauses)).To(BeNumerically(">=", 8*time.Second), "restarts at %v", starts)
 
-		By("forgetting the fight at the next change after a pause")
+		By("resetting the backoff at the next change after a pause")
 		time.Sleep(3 * time.Second)
 		lastOfFight := existingRequest(ctx, w).Status.CurrentRollout.Stamp
 		rewrite(ctx, source, "renewed")
@@ -273,7 +273,7 @@ var _ = Describe("A workload that writes its own source", func() {
 	}, NodeTimeout(pollTimeout*5))
 })
 
-var _ = Describe("A person who asks for a restart", func() {
+var _ = Describe("A user who asks for a restart", func() {
 	ask := func(ctx context.Context, w client.Object, override bool) {
 		GinkgoHelper()
 		found, err := requestOf(ctx, w)
@@ -357,7 +357,7 @@ var _ = Describe("A rollout that does not end", func() {
 		Eventually(func(g Gomega) {
 			g.Expect(k8s.Get(ctx, client.ObjectKeyFromObject(w), w)).To(Succeed())
 			g.Expect(w.Status.ObservedGeneration).To(Equal(w.Generation))
-			g.Expect(w.Status.UpdatedReplicas).To(BeEquivalentTo(1), "a Pod that came after the change would carry it")
+			g.Expect(w.Status.UpdatedReplicas).To(BeEquivalentTo(1), "a Pod that came after the change would have the new value")
 		}).WithContext(ctx).Should(Succeed())
 		rewrite(ctx, source, "2")
 		Eventually(func(g Gomega) {

@@ -45,10 +45,10 @@ var _ = Describe("A sync of Argo CD", func() {
 		Expect(web.Spec.Template.Annotations).NotTo(HaveKey(v1alpha1.RestartedAtAnnotation))
 	}, NodeTimeout(pollTimeout*2))
 
-	It("that takes the stamp away each time ends in a failure that names the cure, and in no loop", longSpec, func(ctx SpecContext) {
+	It("that removes restartedAt each time ends in a failure that names the fix, and not in a restart loop", longSpec, func(ctx SpecContext) {
 		s := newGitOpsFixture(ctx)
 		web := s.web.(*appsv1.Deployment)
-		// Nothing is rolled out while there is no room for another Pod, so that each removal comes in time.
+		// Nothing is rolled out while the quota allows no further Pod, so that each removal comes in time.
 		create(ctx, podQuota(s.namespace, "1"))
 		app := application(s.plane, "shop", web)
 		stamps := map[string]bool{}
@@ -82,7 +82,7 @@ var _ = Describe("A sync of Argo CD", func() {
 		change(ctx, app, withField("OutOfSync", "status", "sync", "status"))
 		rewrite(ctx, s.source, "2")
 		found := waitForGitOpsReason(ctx, s.web, forSync, v1alpha1.ReasonOutOfSync)
-		for i := range 5 { // Argo CD notes that it has looked.
+		for i := range 5 { // Argo CD records that it has reconciled.
 			change(ctx, app, withField(int64(i), "status", "observedAt"))
 		}
 		barrier(ctx, newNamespace(ctx))

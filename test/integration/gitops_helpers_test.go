@@ -22,7 +22,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// The specs play Argo CD and Flux: they write the tools' objects as the real controllers would.
+// The specs simulate Argo CD and Flux: they write the tools' objects as the real controllers would.
 var (
 	applications   = schema.GroupVersionKind{Group: "argoproj.io", Version: "v1alpha1", Kind: "Application"}
 	projects       = schema.GroupVersionKind{Group: "argoproj.io", Version: "v1alpha1", Kind: "AppProject"}
@@ -201,7 +201,7 @@ func fluxOwner(ctx context.Context, kind schema.GroupVersionKind, namespace stri
 	return o
 }
 
-// gitOpsPolicy is the policy everything that asks a provider.
+// gitOpsPolicy is selectAllPolicy with a GitOps provider.
 func gitOpsPolicy(namespace string, provider v1alpha1.GitOpsProvider) *v1alpha1.KickPolicy {
 	p := selectAllPolicy(namespace)
 	p.Spec.GitOps.Provider = provider
@@ -233,7 +233,7 @@ type gitOpsFixture struct {
 	web              client.Object
 }
 
-// newGitOpsFixture makes them, and the projects of a control plane of Argo CD.
+// newGitOpsFixture creates the fixture, and the projects of a control plane of Argo CD.
 func newGitOpsFixture(ctx context.Context) gitOpsFixture {
 	GinkgoHelper()
 	s := gitOpsFixture{namespace: newNamespace(ctx), plane: newNamespace(ctx)}
@@ -268,7 +268,7 @@ func (s gitOpsFixture) restartedOnce(ctx context.Context) *v1alpha1.KickRequest 
 	return found
 }
 
-// remove deletes an object for good, whatever holds it.
+// remove deletes an object for good, whatever finalizers it has.
 func remove(ctx context.Context, o client.Object) {
 	GinkgoHelper()
 	Expect(client.IgnoreNotFound(k8s.Delete(ctx, o))).To(Succeed())

@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// policyStalls waits until the policy of a namespace is, or is no longer, stalled for want of its tool.
+// policyStalls waits until the policy of a namespace is, or is no longer, stalled because its GitOps tool is missing.
 func policyStalls(ctx context.Context, namespace string, stalls bool) {
 	GinkgoHelper()
 	policy := selectAllPolicy(namespace)

@@ -14,14 +14,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// guardCalls counts, by the API server's own metrics, how often it has called the guard and the redirector.
+// guardCalls counts, by the API server's own metrics, how often it has called the guard and redirect webhooks.
 func guardCalls(ctx context.Context) int {
 	GinkgoHelper()
 	text := kubectl(ctx, "get", "--raw", "/metrics")
 	return total(text, `apiserver_admission_webhook_request_total\{[^}]*name="(?:guard|rollback|redirect).kick.dev"[^}]*\}`)
 }
 
-// guardAnswers counts, by KICK's metrics, how often its replicas have answered as the guard.
+// guardAnswers counts, by KICK's metrics, how often its replicas have answered a call of the guard webhook.
 func guardAnswers(ctx context.Context) int {
 	GinkgoHelper()
 	answers := 0
@@ -32,7 +32,8 @@ func guardAnswers(ctx context.Context) int {
 	return answers
 }
 
-// scaled scales a Deployment that often, by its scale and by itself in turn, and says how long that took.
+// scaled scales a Deployment the given number of times, alternating between the scale subresource and the object, and returns how long that
+// took.
 func scaled(ctx context.Context, w client.Object, times int) string {
 	GinkgoHelper()
 	var took []time.Duration
@@ -50,7 +51,7 @@ func scaled(ctx context.Context, w client.Object, times int) string {
 	return fmt.Sprintf("median %s, slowest %s", took[len(took)/2], took[len(took)-1])
 }
 
-var _ = Describe("The guard", func() {
+var _ = Describe("The guard webhook", func() {
 	It("is not asked about anything but restarts", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")

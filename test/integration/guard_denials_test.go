@@ -12,7 +12,7 @@ import (
 )
 
 var _ = Describe("A refused restart", func() {
-	It("is foreseen by preview, and leaves an event for each user", func(ctx SpecContext) {
+	It("is predicted by preview, and leaves an event for each user", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		policy := policyForLabel(namespace, "web")
@@ -32,7 +32,7 @@ var _ = Describe("A refused restart", func() {
 })
 
 var _ = Describe("A cluster policy without discovery", func() {
-	It("says that it restarts nothing, and whose guard it overrides", func(ctx SpecContext) {
+	It("says that it restarts nothing, and whose guard setting it overrides", func(ctx SpecContext) {
 		namespace := labelStage(ctx, newNamespace(ctx), "idle")
 		create(ctx, deployment(namespace, "web"))
 		idle := applyClusterPolicy(ctx, clusterPolicy("idle", func(*v1alpha1.ClusterKickPolicySpec) {}))

@@ -17,7 +17,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// nonExemptUser has every right on workloads, and is not exempt from the guard.
+// nonExemptUser has every permission on workloads, and is not exempt from the guard webhook.
 const nonExemptUser = "system:serviceaccount:argocd:argocd-server"
 
 // as is a client of another user who may do everything.

@@ -42,8 +42,8 @@ var kinds = []TableEntry{
 	Entry("a DaemonSet", func(namespace, name string) client.Object { return daemonSet(namespace, name) }, NodeTimeout(pollTimeout*3)),
 }
 
-var _ = Describe("The guard", func() {
-	DescribeTable("refuses every foreign restart of a managed workload and none of another", onEveryVersion,
+var _ = Describe("The guard webhook", func() {
+	DescribeTable("refuses every restart of a managed workload that is not KICK's, and no restart of an unmanaged workload", onEveryVersion,
 		func(ctx SpecContext, build func(namespace, name string) client.Object) {
 			namespace := newNamespace(ctx)
 			managed := build(namespace, "managed")
@@ -86,7 +86,7 @@ var _ = Describe("The guard", func() {
 				g.Expect(templateOf(w).Annotations[v1alpha1.RestartedAtAnnotation]).NotTo(Equal(first))
 			}).WithContext(ctx).Should(Succeed())
 			waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
-			change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true }) // KICK looks on
+			change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true }) // KICK observes the change
 			applyGuardPolicy(ctx, w)
 
 			kubectl(ctx, "rollout", "undo", kubectlName(w), "-n", namespace)
@@ -101,7 +101,7 @@ var _ = Describe("The guard", func() {
 				"an earlier date that is not of its history")
 		}, kinds)
 
-	DescribeTable("admits an unchanged stamp from any field manager",
+	DescribeTable("admits an unchanged restartedAt from any field manager",
 		func(ctx SpecContext, build func(namespace, name string) client.Object) {
 			namespace := newNamespace(ctx)
 			create(ctx, selectAllPolicy(namespace))
@@ -191,7 +191,7 @@ var _ = Describe("The guard", func() {
 		for _, w := range []client.Object{managed, free, system, kick, sharedDeployment(ctx, "cert-manager")} {
 			rolloutRestart(ctx, w)
 		}
-		Expect(own.Patch(ctx, copyOf(managed), restartPatch("stamp"))).To(Succeed(), "KICK's own stamp")
+		Expect(own.Patch(ctx, copyOf(managed), restartPatch("stamp"))).To(Succeed(), "KICK's own restart")
 
 		suspend := func(suspended bool) error {
 			return k8s.Patch(ctx, policy, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec": {"suspend": %t}}`, suspended)))
@@ -203,7 +203,7 @@ var _ = Describe("The guard", func() {
 		applyGuardPolicy(ctx, managed)
 	}, NodeTimeout(pollTimeout*3))
 
-	It("lets KICK count a restart by hand that passed while KICK was down", func(ctx SpecContext) {
+	It("lets KICK count a manual restart that was admitted while KICK was down", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		scaleKick(ctx, 0)
 		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) })
@@ -260,7 +260,7 @@ func sharedDeployment(ctx context.Context, namespace string) *appsv1.Deployment 
 	return w
 }
 
-// rolloutRestart restarts a workload as people do.
+// rolloutRestart restarts a workload as `kubectl rollout restart` does.
 func rolloutRestart(ctx context.Context, w client.Object) {
 	GinkgoHelper()
 	kubectl(ctx, "rollout", "restart", kubectlName(w), "-n", w.GetNamespace())

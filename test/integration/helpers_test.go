@@ -43,7 +43,7 @@ func refresh(ctx context.Context, object client.Object) {
 	Expect(k8s.Get(ctx, client.ObjectKeyFromObject(object), object)).To(Succeed())
 }
 
-// change updates an object, on its present state.
+// change applies an update to the current state of an object.
 func change[T client.Object](ctx context.Context, object T, edit func(T)) {
 	GinkgoHelper()
 	Eventually(func(g Gomega) {
@@ -178,12 +178,12 @@ func adoptedWeb(ctx context.Context) (namespace string, source *corev1.Secret, w
 	return namespace, source, w
 }
 
-// barriers numbers the canaries.
+// barriers numbers the workloads that barrier creates.
 var barriers int
 
-// barrier returns when KICK has dealt with whatever happened in the namespaces before: a canary that changed after it
-// has been restarted. It stands in for "wait, and nothing happens". What follows also has a later date than what came before, although
-// Kubernetes dates in whole seconds.
+// barrier returns when KICK has handled everything that happened in the namespaces before the call: it changes the source of a new
+// workload, and waits for that restart. It replaces "wait, and nothing happens". Later writes also have a later timestamp than earlier
+// writes, although Kubernetes' timestamps have whole seconds.
 func barrier(ctx context.Context, namespaces ...string) {
 	GinkgoHelper()
 	defer awaitSecondAfter(time.Now())

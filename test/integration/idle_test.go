@@ -18,10 +18,10 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// fullEnv runs the long stories at full length.
+// fullEnv runs the long specs at full length.
 const fullEnv = "KICK_TEST_FULL"
 
-// shortOrFull is how long a story is watched or how often it is repeated: a sample, or all of it when fullEnv is set.
+// shortOrFull is how long a spec watches or how often it repeats: a sample, or the full amount when fullEnv is set.
 func shortOrFull[T any](sample, full T) T {
 	if os.Getenv(fullEnv) != "" {
 		return full
@@ -76,7 +76,7 @@ func touch(ctx context.Context, value int, objects ...client.Object) {
 }
 
 var _ = Describe("KICK with nothing to do", func() {
-	It("writes nothing in a hundred passes over settled workloads, nor for metadata of their sources and policies", func(ctx SpecContext) {
+	It("writes nothing in a hundred reconciles of settled workloads, nor for metadata of their sources and policies", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		db := secret(namespace, "db", "1")
 		cfg := configMap(namespace, "cfg", "1")

@@ -58,7 +58,7 @@ func configureKick(ctx context.Context, values string, flags ...string) {
 func upgradeKick(ctx context.Context, values string, flags ...string) (string, error) {
 	arguments := []string{
 		"upgrade", release, chart, "--namespace", kickNamespace, "--reuse-values", "--set", values,
-		// Other specs have edited the registration of the webhooks, which Helm then leaves to them otherwise.
+		// Other specs have edited the webhook configurations, and Helm would otherwise leave those fields to their new managers.
 		"--force-conflicts", "--wait", "--timeout", "3m",
 	}
 	return bed.Helm(ctx, append(arguments, flags...)...)

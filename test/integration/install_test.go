@@ -219,7 +219,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 			calls.more(ctx, 20)
 			serving = next
 		}
-		waitSince(ctx, began, shortOrFull(0, 10*time.Minute)) // When all is told, the first certificate has expired.
+		waitSince(ctx, began, shortOrFull(0, 10*time.Minute)) // In a full run, the first certificate has expired by now.
 		calls.more(ctx, 20)
 		Expect(calls.stop()).To(BeEmpty())
 		Expect(bed.Pods(home, kickSelector)).To(HaveEach(HaveField("PID", BeElementOf(running[0].PID, running[1].PID))))
@@ -243,7 +243,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		}).WithContext(ctx).Should(Succeed())
 		Expect(k8s.Delete(ctx, invalid)).To(Succeed())
 
-		// Without the webhook's check of the right, KICK ignores every override.
+		// Without the webhook's check of the permission, KICK ignores every override.
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = closedNow() })
 		asked := existingRequest(ctx, w)
 		change(ctx, asked, func(r *v1alpha1.KickRequest) {
@@ -315,7 +315,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 			restored, err := fingerprintKeyOf(ctx, home)
 			g.Expect(err).NotTo(HaveOccurred())
 			g.Expect(restored.UID).NotTo(Equal(before.UID))
-			same := bytes.Equal(restored.Data["key"], before.Data["key"]) // A key is not to be shown by a failure.
+			same := bytes.Equal(restored.Data["key"], before.Data["key"]) // A failure must not print the key.
 			g.Expect(same).To(BeTrue(), "it is another key")
 		}).WithContext(ctx).Should(Succeed())
 		barrier(ctx, namespace)
@@ -340,7 +340,7 @@ func invalidPolicy(namespace string) *v1alpha1.KickPolicy {
 	return policy
 }
 
-// expectNoFinalizers checks that nothing of KICK's needs it alive to go.
+// expectNoFinalizers checks that KICK's objects can be deleted without a running manager.
 func expectNoFinalizers(ctx context.Context) {
 	GinkgoHelper()
 	held := kubectl(ctx, "get", "kickpolicies,kickrequests,kickledgers", "--all-namespaces",

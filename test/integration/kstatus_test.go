@@ -25,8 +25,8 @@ type state struct {
 	reason string
 }
 
-// requestStates maps every state of a request to its kstatus. Current needs no attention, InProgress goes on by itself,
-// and Failed needs a person.
+// requestStates maps every state of a request to its kstatus. Current needs no attention, InProgress goes on by itself, and Failed needs a
+// user's action.
 var requestStates = map[state]status.Status{
 	{v1alpha1.PhasePending, v1alpha1.ReasonProgressing}: status.InProgressStatus,
 
@@ -122,7 +122,7 @@ func TestKstatusReadsEveryStateOfARequest(t *testing.T) {
 			conditions := object.Status.Conditions
 			for _, condition := range []string{v1alpha1.ConditionReady, v1alpha1.ConditionReconciling, v1alpha1.ConditionStalled} {
 				if found := meta.FindStatusCondition(conditions, condition); found == nil || found.Status == metav1.ConditionUnknown {
-					t.Errorf("condition %s is not told: %+v", condition, found)
+					t.Errorf("condition %s is not reported: %+v", condition, found)
 				}
 			}
 			if ready := meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionReady); ready != (want == status.CurrentStatus) {

@@ -37,7 +37,7 @@ func ownedBy(w *appsv1.Deployment) []metav1.OwnerReference {
 	return []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: w.Name, UID: w.UID}}
 }
 
-// nextSecond waits for the next second. The API server dates in whole seconds, so the next write then has a later date.
+// nextSecond waits for the next second. The API server's timestamps have whole seconds, so the next write then has a later timestamp.
 func nextSecond() { awaitSecondAfter(time.Now()) }
 
 func awaitSecondAfter(at time.Time) {
@@ -122,7 +122,7 @@ var _ = Describe("A restart", func() {
 		w.Spec.Replicas = ptr.To[int32](2)
 		adopted(ctx, namespace, source, w)
 		rewrite(ctx, source, "2")
-		// web-1 goes first. Once it runs it has read the second value, and the third is news to it.
+		// web-1 restarts first. Once it runs it has read the second value, so it lacks the third.
 		Eventually(func(g Gomega) {
 			first := &corev1.Pod{}
 			g.Expect(k8s.Get(ctx, client.ObjectKey{Namespace: namespace, Name: "web-1"}, first)).To(Succeed())
@@ -137,7 +137,7 @@ var _ = Describe("A restart", func() {
 		expectRestarts(ctx, 2, w)
 	}, NodeTimeout(pollTimeout*2))
 
-	It("is not followed by another for a change that came before its Pods had a node", func(ctx SpecContext) {
+	It("is not followed by another for a change that came before its Pods were scheduled", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		w := deployment(namespace, "web", envFromSecret("db"), unschedulable)

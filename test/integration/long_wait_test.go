@@ -20,7 +20,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// These stories share one wait. Only the specs labelled long need it to last minutes.
+// These specs share one wait. Only the specs labelled long need it to last minutes.
 var _ = Describe("After a wait", Ordered, func() {
 	const waiters = 20
 	var (
@@ -86,7 +86,7 @@ var _ = Describe("After a wait", Ordered, func() {
 		expectRestarts(ctx, 1, waiting...)
 	}, NodeTimeout(pollTimeout))
 
-	It("an operator that resets the template is not fought for ever", longSpec, func(ctx SpecContext) {
+	It("an operator that resets the template causes no endless restart loop", longSpec, func(ctx SpecContext) {
 		Eventually(func(g Gomega) {
 			found, err := requestOf(ctx, fought)
 			g.Expect(err).NotTo(HaveOccurred())
@@ -96,10 +96,10 @@ var _ = Describe("After a wait", Ordered, func() {
 			g.Expect(stalled.Message).To(ContainSubstring(resettingManager))
 		}).WithContext(ctx).WithTimeout(2 * pollTimeout).Should(Succeed())
 		barrier(ctx, busy)
-		Expect(resetter.resets.Load()).To(BeEquivalentTo(4), "the first stamp and three more")
+		Expect(resetter.resets.Load()).To(BeEquivalentTo(4), "the first restart and three more")
 	}, NodeTimeout(pollTimeout*3))
 
-	It("a restart that does not get on can be rolled back, and is not repeated before the next change", longSpec, func(ctx SpecContext) {
+	It("a restart that makes no progress can be rolled back, and is not repeated before the next change", longSpec, func(ctx SpecContext) {
 		waitForPhase(ctx, v1alpha1.PhaseExecuting, stuck)
 		kubectl(ctx, "rollout", "undo", kubectlName(stuck), "-n", stuck.Namespace)
 		waitForPhase(ctx, v1alpha1.PhaseFailed, stuck)
@@ -191,12 +191,12 @@ func (o *owningOperator) run(ctx context.Context, name client.ObjectKey) {
 	}
 }
 
-// deploymentWithResetTemplate makes a Deployment that is stale and whose stamps are removed before its Pods are replaced.
+// deploymentWithResetTemplate makes a Deployment that is stale and whose restartedAt annotation is removed before its Pods are replaced.
 func deploymentWithResetTemplate(ctx SpecContext, namespace string) (*appsv1.Deployment, *owningOperator) {
 	GinkgoHelper()
 	source := secret(namespace, "fought", "1")
 	w := deployment(namespace, "fought", envFromSecret("fought"), podLabel(testbed.LabelStartDelay, "5s"))
-	create(ctx, source) // Before the workload, whose Pods carry it then: the stamps that are counted are about the next change.
+	create(ctx, source) // Before the workload, so that its Pods have this value: the restarts that are counted are for the next change.
 	Expect(k8s.Create(ctx, w, client.FieldOwner(resettingManager))).To(Succeed())
 	waitForRollouts(ctx, w)
 	adopted(ctx, namespace)
@@ -216,7 +216,7 @@ func deploymentWithResetTemplate(ctx SpecContext, namespace string) (*appsv1.Dep
 	return w, operator
 }
 
-// stuckRestart makes a Deployment that KICK restarts where there is no room for another Pod.
+// stuckRestart makes a Deployment that KICK restarts while the quota allows no further Pod.
 func stuckRestart(ctx SpecContext) *appsv1.Deployment {
 	GinkgoHelper()
 	namespace := newNamespace(ctx)

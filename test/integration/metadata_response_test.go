@@ -32,7 +32,7 @@ func (a *lastResponse) RoundTrip(request *http.Request) (*http.Response, error) 
 	return response, err
 }
 
-var _ = Describe("An update that asks for a brief answer", onEveryVersion, func() {
+var _ = Describe("An update that asks for a response with only metadata", onEveryVersion, func() {
 	var (
 		brief  client.Client
 		ledger *v1alpha1.KickLedger

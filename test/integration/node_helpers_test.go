@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// nodeLabel marks the Nodes of one story.
+// nodeLabel marks the Nodes of one spec.
 const nodeLabel = "story"
 
 // ranges counts the ranges given to Nodes.

@@ -135,8 +135,8 @@ func inFormat(format v1alpha1.NotificationFormat) func(*v1alpha1.KickNotificatio
 	return func(s *v1alpha1.KickNotificationSpec) { s.Format = format }
 }
 
-// applyNotification creates a notification with its Secret and waits until it is in force. The notification skips earlier restarts,
-// such as the canaries.
+// applyNotification creates a notification with its Secret and waits until it is in force. The notification skips earlier restarts, such as
+// those of barriers.
 func applyNotification(ctx context.Context, r *receiver, n *v1alpha1.KickNotification) {
 	GinkgoHelper()
 	nextSecond()

@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// itBacksOffForItsReceiver are specs of a KickNotification, while its hosts are permitted.
+// itBacksOffForItsReceiver declares specs of a KickNotification that run while its hosts are permitted.
 func itBacksOffForItsReceiver() {
 	It("sends nothing in the pause that the receiver asks for, also after a restart of KICK", longSpec, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)

@@ -74,7 +74,7 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 	BeforeAll(func(ctx SpecContext) { permitHosts(ctx, "http://127.0.0.1:*") }, NodeTimeout(pollTimeout*2))
 	AfterAll(func(ctx SpecContext) { permitHosts(ctx) }, NodeTimeout(pollTimeout*2))
 
-	It("reports at once that a certificate ends before the schedule opens", func(ctx SpecContext) {
+	It("reports at once that a certificate expires before the schedule opens", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		chat := newReceiver()
 		applyNotification(ctx, chat, notification(namespace, "chat"))
@@ -173,7 +173,7 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		Expect(leakOf(ctx, namespace)).To(BeEmpty())
 	}, NodeTimeout(pollTimeout*4))
 
-	It("tries again with the same id while the receiver fails, and holds up no restart", func(ctx SpecContext) {
+	It("tries again with the same id while the receiver fails, and delays no restart", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		hook := newReceiver()
 		hook.answers(status500)
@@ -255,13 +255,13 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		Eventually(func() bool {
 			return slices.ContainsFunc(hook.got(), func(r received) bool { return r.body["request"] != "deployment-web" })
 		}).
-			WithContext(ctx).Should(BeTrue(), "the canary is told about, after everything before it")
+			WithContext(ctx).Should(BeTrue(), "the barrier is reported, after everything before it")
 		Expect(hook.about("web")).To(Equal([]string{"Succeeded", "Succeeded", "Succeeded"}))
 	}, NodeTimeout(pollTimeout*5))
 
 	itBacksOffForItsReceiver()
 
-	It("says why it cannot send, and goes on once that is mended", func(ctx SpecContext) {
+	It("says why it cannot send, and goes on once that is fixed", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		hook := newReceiver()
 		n := notification(namespace, "ops")

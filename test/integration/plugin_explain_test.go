@@ -27,9 +27,9 @@ func explained(ctx context.Context, w client.Object, arguments ...string) explai
 // explainCase is a state of a workload, with KICK's expected decision.
 type explainCase struct {
 	workload client.Object
-	// policy is changed by edit once it is no longer suspended.
+	// edit changes the policy once it is no longer suspended.
 	edit func(*v1alpha1.KickPolicySpec)
-	// before is done while KICK looks on.
+	// before runs while KICK observes.
 	before func(ctx context.Context)
 	// unasked is true for a workload that gets no request.
 	unasked bool
@@ -186,7 +186,7 @@ var _ = Describe("kubectl kick explain", func() {
 		Expect(report.Evidence).NotTo(BeEmpty())
 	}, NodeTimeout(pollTimeout*6))
 
-	It("is not led astray by a write that changes no content", func(ctx SpecContext) {
+	It("is not misled by a write that changes no content", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web", envFromSecret("db"))
 		db := secret(namespace, "db", "1")
@@ -198,7 +198,7 @@ var _ = Describe("kubectl kick explain", func() {
 		expectRestarts(ctx, 0, w)
 	}, NodeTimeout(pollTimeout*2))
 
-	It("gives no verdict without the ledger, and rejects wrong names", func(ctx SpecContext) {
+	It("gives no result without the ledger, and rejects wrong names", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		adopted(ctx, namespace, secret(namespace, "db", "1"), deployment(namespace, "first", envFromSecret("db")))
 		nextSecond()

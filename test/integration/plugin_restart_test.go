@@ -52,7 +52,7 @@ var _ = Describe("The restart role", func() {
 		expectRestarts(ctx, 0, late, free)
 	}, NodeTimeout(pollTimeout*3))
 
-	It("waits for a change without a right to Secrets, to edits or to KICK's namespace", onEveryVersion, func(ctx SpecContext) {
+	It("waits for a change without permissions for Secrets, for edits or in KICK's namespace", onEveryVersion, func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		wait := append(bindUserRole(ctx, namespace, "pipeline", "kick-restart"), "wait", "deployment/web", "-n", namespace, "--timeout", pollTimeout.String())
 		pipeline := clientOf(bed.As("pipeline"))
@@ -73,7 +73,7 @@ var _ = Describe("The restart role", func() {
 	}, NodeTimeout(pollTimeout*3))
 })
 
-var _ = Describe("A request for a restart by hand", func() {
+var _ = Describe("A request for a manual restart", func() {
 	It("is made by the command of a refusal, and by the documented command without the plugin", func(ctx SpecContext) {
 		w := deployment(newNamespace(ctx), "web")
 		create(ctx, selectAllPolicy(w.Namespace), w)

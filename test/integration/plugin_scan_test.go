@@ -118,7 +118,7 @@ var _ = Describe("kubectl kick scan", func() {
 			Expect(formatsOfSources(ctx, strings.Fields(command))).To(HaveEach(ContainSubstring("as=PartialObjectMetadata")))
 		}
 
-		By("taking a label by the owner of the content for a write")
+		By("counting a label from the field manager of the content as a write")
 		label(ctx, settings, "touched", "yes")
 		Expect(pluginOutput(ctx, "scan", "-n", namespace)).To(MatchRegexp(`secret/settings +written`))
 	}, longSpec, NodeTimeout(pollTimeout*3))
@@ -140,7 +140,7 @@ var _ = Describe("kubectl kick scan", func() {
 			ContainSubstring(`"changed" time is exact`), ContainSubstring("Next: kubectl kick wait secret/db")))
 	}, NodeTimeout(pollTimeout))
 
-	It("names every running Pod with its owner, and tells a viewer what is not seen", func(ctx SpecContext) {
+	It("names every running Pod with its owner, and tells a viewer what RBAC forbids", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		db := secret(namespace, "db", "1")
 		settings := configMap(namespace, "settings", "1")
@@ -196,7 +196,7 @@ var _ = Describe("kubectl kick scan", func() {
 		Expect(pluginOutput(ctx, "explain", "deployment/web", "-n", namespace, "-o", "json")).To(ContainSubstring(`"outcome": "Stale"`))
 		Expect(pluginFails(ctx, "wait", "secret/db", "-n", namespace, "--timeout", "3s")).To(ContainSubstring("timed out"))
 
-		since = rotationBegins() // The return is intended.
+		since = rotationBegins() // The revert is intended.
 		rewrite(ctx, source, "2")
 		agreeOnFresh(since)
 		expectRestarts(ctx, 1, w)
@@ -213,7 +213,7 @@ func policyHasOpenings(ctx context.Context, namespace string) {
 	}).WithContext(ctx).ShouldNot(BeEmpty())
 }
 
-// forwarder passes requests on to the testbed's API server.
+// forwarder forwards requests to the testbed's API server.
 func forwarder() http.Handler {
 	GinkgoHelper()
 	server, err := url.Parse(bed.RESTConfig().Host)

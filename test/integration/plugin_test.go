@@ -147,7 +147,7 @@ var _ = Describe("kubectl kick restart", func() {
 		Expect(found.Spec.Manual.RequestedBy).To(Equal("edith"))
 		Expect(found.Spec.Manual.Reason).To(Equal("new licence"))
 
-		By("overriding, which takes a right of its own")
+		By("overriding, which needs its own permission")
 		night, _ := nextNight()
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
 		_, complaints, err := kick(ctx, asked("--override")...)
@@ -195,7 +195,7 @@ var _ = Describe("kubectl kick restart", func() {
 })
 
 var _ = Describe("kubectl kick preview", func() {
-	It("lists workloads, overlaps and verdicts, and stores nothing", func(ctx SpecContext) {
+	It("lists workloads, overlaps and results, and stores nothing", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		stale := deployment(namespace, "stale", envFromSecret("stale"))
 		fresh := deployment(namespace, "fresh", envFromSecret("fresh"))
@@ -226,7 +226,7 @@ var _ = Describe("kubectl kick preview", func() {
 
 	It("refuses with the words of the API server and the webhook, without a cluster", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		// Where the shape is wrong the API server goes on to say that it has not checked the rest.
+		// For a schema error, the API server adds that it has not checked the rest.
 		unchecked := regexp.MustCompile(`\[(.*), <nil>: Invalid value: null: some validation rules were not checked.*\]`)
 		for name, edit := range map[string]func(*v1alpha1.KickPolicySpec){
 			"a schedule": func(s *v1alpha1.KickPolicySpec) {
@@ -286,7 +286,7 @@ var _ = Describe("kubectl kick doctor", func() {
 		})
 	}, NodeTimeout(pollTimeout))
 
-	It("finds a right that is missing", func(ctx SpecContext) {
+	It("finds a permission that is missing", func(ctx SpecContext) {
 		role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: "kick-manager"}}
 		refresh(ctx, role)
 		whole := role.DeepCopy()
@@ -308,7 +308,7 @@ var _ = Describe("kubectl kick doctor", func() {
 		}).WithContext(ctx).Should(Succeed())
 	}, NodeTimeout(pollTimeout))
 
-	It("names the checks that the user has no right for", func(ctx SpecContext) {
+	It("names the checks for which the user has no permission", func(ctx SpecContext) {
 		out, _, err := kick(ctx, "doctor", "--as", "nobody-special", "-o", "json")
 		Expect(err).NotTo(HaveOccurred(), out)
 		var findings []map[string]string

@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// startWith plays the driver for each held Pod until the rollout is complete: first the status, then the container.
+// startWith simulates the driver for each Pod on hold until the rollout is complete: first the status, then the container.
 func startWith(ctx context.Context, version string, w *appsv1.Deployment) {
 	GinkgoHelper()
 	stamp := stampOf(ctx, w)
@@ -50,7 +50,7 @@ var _ = Describe("kubectl kick wait with the CSI driver", func() {
 		strict = []string{"wait", "deploy/web", "-n", web.Namespace, "--strict", "--timeout", pollTimeout.String()}
 	}, NodeTimeout(pollTimeout*2))
 
-	It("claims only what the driver has fetched, until --changed-since has a proof", func(ctx SpecContext) {
+	It("verifies only what the driver has fetched, until --changed-since has a proof", func(ctx SpecContext) {
 		since := thisSecond() // The store changes, and the driver does not poll, or its provider fails.
 		Expect(pluginOutput(ctx, strict...)).To(And(ContainSubstring("the files that the CSI driver last fetched"), Not(ContainSubstring("every change made"))))
 		for _, at := range []string{since, "1h"} {

@@ -52,7 +52,7 @@ var _ = Describe("kubectl kick wait", func() {
 		waitSucceeds(ctx, w)
 		expectRestarts(ctx, 3, w)
 
-		By("waiting for a restart by hand")
+		By("waiting for a manual restart")
 		nextSecond()
 		requestManualRestart(ctx, w, false)
 		waitSucceeds(ctx, w)
@@ -138,7 +138,7 @@ var _ = Describe("kubectl kick wait", func() {
 			ContainSubstring("the restart of deployment/ill failed"), ContainSubstring("RolloutDeadlineExceeded")))
 		Expect(waitFails(ctx, degraded, "--timeout", pollTimeout.String())).To(ContainSubstring("failed"), "it has not become live since")
 
-		By("waiting for the change that mends it")
+		By("waiting for the change that fixes it")
 		failed := stampOf(ctx, degraded)
 		nextSecond()
 		rewrite(ctx, broken, "3")
@@ -149,7 +149,7 @@ var _ = Describe("kubectl kick wait", func() {
 	}, NodeTimeout(pollTimeout*4))
 })
 
-// stampsOfPods are the stamps that the Pods of a workload carry.
+// stampsOfPods are the restartedAt values of a workload's Pods.
 func stampsOfPods(ctx context.Context, w client.Object) []string {
 	GinkgoHelper()
 	var stamps []string

@@ -33,7 +33,7 @@ func podsOf(ctx context.Context, w client.Object) []corev1.Pod {
 	return pods
 }
 
-// deletePods deletes the Pods of a workload, as a person does where the update strategy leaves that to people.
+// deletePods deletes the Pods of a workload, as a user does under the update strategy OnDelete.
 func deletePods(ctx context.Context, w client.Object) {
 	GinkgoHelper()
 	for _, pod := range podsOf(ctx, w) {
@@ -41,8 +41,8 @@ func deletePods(ctx context.Context, w client.Object) {
 	}
 }
 
-// removePodLabel takes a label off the present Pods of a workload, so that KWOK no longer plays them in that special way. Pods
-// that come later have it again, as long as the template has.
+// removePodLabel takes a label off the current Pods of a workload, so that KWOK simulates them as ordinary Pods. Later Pods have the label
+// again, as long as the template has it.
 func removePodLabel(ctx context.Context, label string, w client.Object) {
 	GinkgoHelper()
 	patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"labels":{%q:null}}}`, label))
@@ -51,7 +51,7 @@ func removePodLabel(ctx context.Context, label string, w client.Object) {
 	}
 }
 
-// finishRollouts releases the held and unready Pods of workloads until the rollouts are complete.
+// finishRollouts releases the Pods of workloads that are on hold or not ready, until the rollouts are complete.
 func finishRollouts(ctx context.Context, workloads ...client.Object) {
 	GinkgoHelper()
 	for _, w := range workloads {

@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// unschedulable keeps Pods from getting a node.
+// unschedulable keeps Pods from being scheduled.
 func unschedulable(template *corev1.PodTemplateSpec) {
 	template.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.com/quota"}}
 }
@@ -33,7 +33,7 @@ func schedulePods(ctx SpecContext, w client.Object) {
 	}).WithContext(ctx).Should(Succeed())
 }
 
-// waitForScheduledPod waits until a workload has a Pod on a node, and until that second is over.
+// waitForScheduledPod waits until a Pod of a workload is scheduled, and until that second is over.
 func waitForScheduledPod(ctx SpecContext, workloads ...client.Object) {
 	GinkgoHelper()
 	for _, w := range workloads {
@@ -44,7 +44,7 @@ func waitForScheduledPod(ctx SpecContext, workloads ...client.Object) {
 }
 
 var _ = Describe("A Pod that has not started when its source changes", func() {
-	It("needs a restart only if it was on its node, and could have started on the former content", func(ctx SpecContext) {
+	It("needs a restart only if it was scheduled, and could have started on the previous content", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		early := deployment(namespace, "early", holdPods, envFromSecret("db"))
@@ -66,7 +66,7 @@ var _ = Describe("A Pod that has not started when its source changes", func() {
 	}, NodeTimeout(pollTimeout*2))
 })
 
-var _ = Describe("A restart by hand", func() {
+var _ = Describe("A manual restart", func() {
 	It("replaces Pods that crash, hang or are not ready, long before the rollout deadline", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		var degraded []client.Object
@@ -78,7 +78,7 @@ var _ = Describe("A restart by hand", func() {
 		create(ctx, append(degraded, policy)...)
 		waitForScheduledPod(ctx, degraded...)
 		stamps := map[string]string{}
-		for range 2 { // The second wish meets KICK's own rollout, whose Pods are no better.
+		for range 2 { // The second manual restart comes during KICK's own rollout, whose Pods fail too.
 			pluginOutput(ctx, "restart", "deploy", "-n", namespace)
 			for _, w := range degraded {
 				stampedAgain(ctx, w, stamps[w.GetName()])
@@ -90,7 +90,7 @@ var _ = Describe("A restart by hand", func() {
 })
 
 var _ = Describe("An immutable source that is recreated", func() {
-	It("is restarted for, and the request, an event and wait claim nothing", func(ctx SpecContext) {
+	It("causes a restart, and the request, an event and wait say that they cannot verify it", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		w := deployment(namespace, "web", envFromSecret("db"))

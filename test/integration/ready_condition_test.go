@@ -21,7 +21,7 @@ func kubectlWait(ctx context.Context, w client.Object, condition string) {
 		"--namespace", w.GetNamespace(), "--timeout", pollTimeout.String())
 }
 
-// live checks that every Pod of a workload runs the template with the stamp of its request.
+// live checks that every Pod of a workload runs the template with its request's restartedAt value.
 func live(ctx context.Context, w client.Object) {
 	GinkgoHelper()
 	found := existingRequest(ctx, w)

@@ -41,7 +41,7 @@ func applyRedirectPolicy(ctx context.Context, schedule v1alpha1.Schedule, worklo
 	return policy
 }
 
-// redirectedUser waits until a workload carries no wish, and returns the user in its request, empty for none.
+// redirectedUser waits until a workload has no annotation of a redirected restart, and returns the user in its request, empty for none.
 func redirectedUser(ctx context.Context, w client.Object) string {
 	GinkgoHelper()
 	Eventually(func() map[string]string {
@@ -72,7 +72,7 @@ var _ = Describe("The guard Redirect", func() {
 			Expect(existingRequest(ctx, w).Status.CurrentRollout).To(And(HaveField("Stamp", stampOf(ctx, w)), HaveField("WaitedFor", "")))
 		}
 
-		By("holding the next restart behind a closed window")
+		By("blocking the next restart at a closed window")
 		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
 		Eventually(func() []v1alpha1.Opening { refresh(ctx, policy); return policy.Status.NextOpenings }).WithContext(ctx).ShouldNot(BeEmpty())
 		nextSecond()
@@ -86,7 +86,7 @@ var _ = Describe("The guard Redirect", func() {
 		expectRestarts(ctx, 1, all...)
 	}, NodeTimeout(pollTimeout*3))
 
-	It("takes a wish once, and only from a stored write of that user", func(ctx SpecContext) {
+	It("accepts a redirected restart once, and only from a stored write of that user", func(ctx SpecContext) {
 		w := deployment(newNamespace(ctx), "web")
 		applyRedirectPolicy(ctx, night, w)
 		stored := copyOf(w)
@@ -114,7 +114,7 @@ spec: {policyName: not-bert, validationActions: [Deny]}
 		Expect(bert.Patch(ctx, copyOf(w), restartPatch("x"))).To(MatchError(ContainSubstring("not-bert")))
 		Expect(redirectedUser(ctx, w)).To(Equal("alice"))
 
-		By("ignoring the same stamp, a wish that returns and a forged wish")
+		By("ignoring the same restartedAt, a replayed redirect annotation and a forged one")
 		Expect(pluginOutput(ctx, "restart", "deployment/web", "-n", w.Namespace, "--withdraw")).To(ContainSubstring("withdrew the restart that alice"))
 		Expect(as("alice").Patch(ctx, copyOf(w), restartPatch("first"))).To(Succeed())
 		Expect(redirectedUser(ctx, w)).To(BeEmpty())
@@ -127,14 +127,14 @@ spec: {policyName: not-bert, validationActions: [Deny]}
 			Expect(redirectedUser(ctx, w)).To(BeEmpty(), text)
 		}
 
-		By("taking Rancher's stamp")
+		By("redirecting Rancher's annotation")
 		Expect(as("rita").Patch(ctx, copyOf(w), client.RawPatch(types.MergePatchType,
 			[]byte(`{"spec": {"template": {"metadata": {"annotations": {"cattle.io/timestamp": "2026-08-06T12:00:00Z"}}}}}`)))).To(Succeed())
 		Expect(redirectedUser(ctx, w)).To(Equal("rita"))
 		expectRestarts(ctx, 0, w)
 	}, NodeTimeout(pollTimeout*2))
 
-	It("lets deploys and rollbacks pass, and refuses a restart that it cannot redirect", func(ctx SpecContext) {
+	It("admits deploys and rollbacks, and refuses a restart that it cannot redirect", func(ctx SpecContext) {
 		w := deployment(newNamespace(ctx), "web")
 		declared := w.DeepCopy()
 		declared.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: "declared"}
@@ -153,7 +153,7 @@ spec: {policyName: not-bert, validationActions: [Deny]}
 		Expect(redirectedUser(ctx, w)).To(BeEmpty())
 	}, NodeTimeout(pollTimeout*2))
 
-	It("lets the restart pass while KICK is down, when kick wait cannot succeed", longSpec, func(ctx SpecContext) {
+	It("admits the restart while KICK is down, when kick wait cannot succeed", longSpec, func(ctx SpecContext) {
 		w := deployment(newNamespace(ctx), "web")
 		applyRedirectPolicy(ctx, night, w)
 		pipeline := bindUserRole(ctx, w.Namespace, "pipeline", "kick-restart")

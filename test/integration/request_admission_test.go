@@ -32,7 +32,7 @@ func manualRequest(w client.Object, user string) *v1alpha1.KickRequest {
 	}
 }
 
-// grantRequestVerbs gives a user rights on the KickRequests of a namespace.
+// grantRequestVerbs gives a user permissions on the KickRequests of a namespace.
 func grantRequestVerbs(ctx context.Context, namespace, user string, verbs ...string) client.Client {
 	GinkgoHelper()
 	role := &rbacv1.Role{
@@ -53,8 +53,8 @@ func grantRequestVerbs(ctx context.Context, namespace, user string, verbs ...str
 	return c
 }
 
-var _ = Describe("A request for a restart by hand", func() {
-	It("needs the writer's own name and the present time", func(ctx SpecContext) {
+var _ = Describe("A request for a manual restart", func() {
+	It("needs the writer's own name and the current time", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		create(ctx, w)
@@ -88,13 +88,13 @@ var _ = Describe("A request for a restart by hand", func() {
 		change(ctx, asked, func(r *v1alpha1.KickRequest) { r.Labels = map[string]string{"team": "x"} }) // as the administrator
 		relabelled := asked.DeepCopy()
 		relabelled.Labels = nil
-		Expect(bob.Patch(ctx, relabelled, client.MergeFrom(asked))).To(Succeed(), "who leaves the wish alone need not have made it")
+		Expect(bob.Patch(ctx, relabelled, client.MergeFrom(asked))).To(Succeed(), "a user who leaves the manual restart unchanged need not have requested it")
 		claimed := asked.DeepCopy()
 		claimed.Spec.Manual.Reason = "in the name of alice"
 		Expect(bob.Patch(ctx, claimed, client.MergeFrom(asked))).To(MatchError(ContainSubstring("spec.manual.requestedBy")))
 	}, NodeTimeout(pollTimeout))
 
-	It("overrides only with the right to override", func(ctx SpecContext) {
+	It("overrides only with the permission to override", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		create(ctx, w)

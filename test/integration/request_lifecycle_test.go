@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// denyRestartsPolicy is an admission policy that refuses every stamp in a namespace.
+// denyRestartsPolicy is an admission policy that refuses every restart in a namespace.
 func denyRestartsPolicy(namespace string) (*admissionv1.ValidatingAdmissionPolicy, *admissionv1.ValidatingAdmissionPolicyBinding) {
 	fail := admissionv1.Fail
 	policy := &admissionv1.ValidatingAdmissionPolicy{
@@ -47,7 +47,7 @@ func denyRestartsPolicy(namespace string) (*admissionv1.ValidatingAdmissionPolic
 	return policy, binding
 }
 
-var _ = Describe("A stamp that is refused", func() {
+var _ = Describe("A restart that admission refuses", func() {
 	It("stalls the request with the refusal, and is written once it is admitted", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		policy, binding := denyRestartsPolicy(namespace)
@@ -176,7 +176,7 @@ var _ = Describe("A request", func() {
 })
 
 var _ = Describe("A scaler that writes the workload all the time", func() {
-	It("neither keeps the stamp away nor is overwritten by it", func(ctx SpecContext) {
+	It("neither blocks the restart nor is overwritten by it", func(ctx SpecContext) {
 		_, source, w := adoptedWeb(ctx)
 		keep(ctx, w)
 		rewrite(ctx, source, "2")

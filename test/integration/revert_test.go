@@ -18,8 +18,8 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-var _ = Describe("Content that returns", func() {
-	It("restarts only the Pods that saw the interlude", func(ctx SpecContext) {
+var _ = Describe("A revert", func() {
+	It("restarts only the Pods that started between the change and its revert", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "one")
 		untouched := deployment(namespace, "calm", envFromSecret("db"))

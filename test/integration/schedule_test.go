@@ -63,7 +63,7 @@ var _ = Describe("A schedule", startsFirst, func() {
 		Expect(eventsOn(ctx, namespace, "KickDelayed")).To(HaveLen(1))
 	}, NodeTimeout(pollTimeout*2))
 
-	It("holds a change until its window opens, with nothing else to wake KICK", func(ctx SpecContext) {
+	It("blocks a change until its window opens, with no other event to trigger a reconcile", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		opening := time.Now().UTC().Add(90 * time.Second).Truncate(time.Minute)
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) {
@@ -158,7 +158,7 @@ func allowing(cron, duration, zone string) v1alpha1.Window {
 	return v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: cron, Duration: duration, TimeZone: zone}
 }
 
-// policyWithQuietPeriod is the policy everything with the quiet period that the API server gives it.
+// policyWithQuietPeriod is selectAllPolicy with the default quiet period.
 func policyWithQuietPeriod(namespace string) *v1alpha1.KickPolicy {
 	p := selectAllPolicy(namespace)
 	p.Spec.Restart = v1alpha1.Restart{}

@@ -133,7 +133,7 @@ var _ = Describe("A canary for copies", func() {
 			expectRestarts(ctx, 0, t.web)
 		}
 
-		By("a copy that comes after the pass needs no new canary")
+		By("a copy that comes after the canary has passed needs no new canary")
 		for _, t := range followers {
 			rewrite(ctx, t.bundle, "good")
 		}
@@ -221,7 +221,7 @@ var _ = Describe("A canary for copies", func() {
 		expectRestarts(ctx, 0, deployed)
 	}, NodeTimeout(pollTimeout*3))
 
-	It("is passed by a user who may override in the canary's namespace, by the name of either workload", func(ctx SpecContext) {
+	It("is bypassed by a user who may override in the canary's namespace, by the name of either workload", func(ctx SpecContext) {
 		all := tenants(ctx, "proceed", 2, 1)
 		first := all[0]
 		follower := all[1]

@@ -54,7 +54,7 @@ var _ = Describe("The limits", func() {
 			return policy.Status.ObservedGeneration
 		}).WithContext(ctx).Should(BeEquivalentTo(2))
 
-		By("guarding and restarting")
+		By("refusing a manual restart, and restarting for a change")
 		applyGuardPolicy(ctx, w)
 		nextSecond()
 		rewrite(ctx, source, "2")
@@ -66,7 +66,7 @@ var _ = Describe("The limits", func() {
 		Expect(k8s.Get(ctx, client.ObjectKeyFromObject(policy), policy)).To(MatchError(ContainSubstring("not found")))
 	}, NodeTimeout(pollTimeout*2))
 
-	It("leave room for a workload with many sources, and for any text as a reason", func(ctx SpecContext) {
+	It("allow a workload with many sources, and any text as a reason", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		var uses []templateOption
 		var objects []client.Object

@@ -112,7 +112,7 @@ var _ = Describe("Sources that annotations name", func() {
 		Expect(pluginOutput(ctx, "explain", kubectlName(w), "-n", namespace)).To(And(
 			MatchRegexp(`ConfigMap/mesh .* no .*kick.dev/extra-sources: configmap/mesh`),
 			Not(ContainSubstring("kube-root-ca.crt"))))
-		nextSecond() // Without an open request, a Pod carries a change of its own second.
+		nextSecond() // Without an open request, a Pod counts as up to date with a change from the second in which it was scheduled.
 		rewrite(ctx, mesh, "2")
 		barrier(ctx, namespace)
 		refresh(ctx, w)
@@ -183,7 +183,7 @@ var _ = Describe("Sources that annotations name", func() {
 		annotateManually(ctx, marked, "secret", "reloader.stakater.com/match=true")
 		expectRestarts(ctx, 1, search)
 
-		By("guarding only what the annotations switch on")
+		By("refusing manual restarts only where the annotations opt in")
 		applyGuardPolicy(ctx, auto)
 		Expect(k8s.Patch(ctx, copyOf(free), restartPatch("by hand"), client.DryRunAll)).To(Succeed())
 		_, err := bed.Kubectl(ctx, "patch", "deployment/auto", "-n", namespace, "--type=merge", "-p",

@@ -23,7 +23,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// policyWithShortDeadline is the policy everything, for rollouts that are known to get stuck.
+// policyWithShortDeadline is selectAllPolicy for rollouts that are known to get stuck.
 func policyWithShortDeadline(namespace string) *v1alpha1.KickPolicy {
 	p := selectAllPolicy(namespace)
 	p.Spec.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: 15 * time.Second}
@@ -33,7 +33,7 @@ func policyWithShortDeadline(namespace string) *v1alpha1.KickPolicy {
 // unready keeps running Pods unready until the spec releases them, like a process with a bad value.
 var unready = podLabel(testbed.LabelNeverReady, "true")
 
-// stampedAgain waits until a workload carries another stamp than the given one, and returns it.
+// stampedAgain waits until a workload has a restartedAt value other than the given one, and returns the value.
 func stampedAgain(ctx SpecContext, w client.Object, old string) string {
 	GinkgoHelper()
 	var stamp string
@@ -74,7 +74,7 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 		}
 		barrier(ctx, namespace)
 		Expect(complete(ctx, w)).To(BeFalse())
-		Expect(stampOf(ctx, w)).To(Equal(first), "stamped during a rollout that progresses")
+		Expect(stampOf(ctx, w)).To(Equal(first), "restarted during a rollout that progresses")
 
 		finishRollouts(ctx, w)
 		second := stampedAgain(ctx, w, first)
@@ -87,7 +87,7 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 		expectRestarts(ctx, 2, w)
 	}, NodeTimeout(pollTimeout*3))
 
-	It("lets the mended content through to a StatefulSet, and says that a Pod must be deleted", func(ctx SpecContext) {
+	It("lets the corrected content through to a StatefulSet, and says that a Pod must be deleted", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "good")
 		w := statefulSet(namespace, "web", envFromSecret("db"), unready)
@@ -121,7 +121,7 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 		expectRestarts(ctx, 2, w)
 	}, NodeTimeout(pollTimeout*3))
 
-	It("of a DaemonSet with a dead Node is complete without it, and does not hold back the next change", func(ctx SpecContext) {
+	It("of a DaemonSet with a dead Node is complete without it, and does not block the next change", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		added := nodes(ctx, namespace, 5)
 		source := secret(namespace, "db", "1")
@@ -160,7 +160,7 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 		expectRestarts(ctx, 2, w)
 	}, NodeTimeout(pollTimeout*4))
 
-	It("of a large DaemonSet takes its time, and its place under the limit", func(ctx SpecContext) {
+	It("of a large DaemonSet takes its time, and counts against the concurrency limit", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		nodes(ctx, namespace, 8)
 		large := daemonSet(namespace, "log", envFromSecret("slow"), onAllNodes(namespace), podLabel(testbed.LabelStartDelay, "5s"))
@@ -194,7 +194,7 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 		expectRestarts(ctx, 1, large, next)
 	}, NodeTimeout(pollTimeout*3))
 
-	It("that begins as a restart falls due, and scales as well, carries the change", func(ctx SpecContext) {
+	It("that begins as a restart falls due, and scales as well, delivers the change", func(ctx SpecContext) {
 		const workloads = 8
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
@@ -242,7 +242,7 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 
 })
 
-// onAllNodes runs a DaemonSet on all Nodes of a story, whatever their taints.
+// onAllNodes runs a DaemonSet on all Nodes of a group, whatever their taints.
 func onAllNodes(group string) templateOption {
 	return func(t *corev1.PodTemplateSpec) {
 		t.Spec.NodeSelector = map[string]string{nodeLabel: group}
@@ -261,7 +261,7 @@ func failNode(ctx context.Context, node *corev1.Node, pods []corev1.Pod) {
 	change(ctx, node, func(n *corev1.Node) { n.Labels[testbed.LabelNeverReady] = "true" })
 }
 
-// stuckOn waits until a Pod runs the template with the given stamp and is not ready.
+// stuckOn waits until a Pod runs the template with the given restartedAt value and is not ready.
 func stuckOn(ctx SpecContext, w client.Object, name, stamp string) {
 	GinkgoHelper()
 	Eventually(func() []corev1.Pod { return podsOf(ctx, w) }).WithContext(ctx).Should(ContainElement(And(

@@ -1,7 +1,7 @@
 //go:build cluster
 
-// Package integration tests KICK as its users run it: installed by Helm with the chart's defaults and the rights for other
-// projects' kinds, on a real control plane, with the certificate of its webhook from the real cert-manager.
+// Package integration tests KICK as its users run it: installed by Helm with the chart's defaults and the permissions for other projects'
+// kinds, on a real control plane, with the certificate of its webhook from the real cert-manager.
 package integration
 
 import (

@@ -38,7 +38,7 @@ func terminatingPod(ctx SpecContext, w client.Object) *corev1.Pod {
 	return &found
 }
 
-// waitForMessage waits until the request of a workload says something.
+// waitForMessage waits until the message of a workload's request contains a text.
 func waitForMessage(ctx SpecContext, w client.Object, phase v1alpha1.Phase, text string) {
 	GinkgoHelper()
 	Eventually(func(g Gomega) {

@@ -48,7 +48,7 @@ func tracesOf(c *collector.Collector, w client.Object) []map[string]collector.Sp
 }
 
 var _ = Describe("Traces", startsFirst, func() {
-	It("show the stages from a change to the end of its restart, and hold up no restart", func(ctx SpecContext) {
+	It("show the stages from a change to the end of its restart, and delay no restart", func(ctx SpecContext) {
 		c := startCollector(collector.Loopback)
 		namespace := newNamespace(ctx)
 		const before, after, quiet = "value-of-yesterday", "value-of-tonight", 5 * time.Second

@@ -17,7 +17,7 @@ import (
 )
 
 var _ = Describe("ConfigMaps that nobody consumes and that change every second", func() {
-	It("cost nothing, and hold up nothing", longSpec, func(ctx SpecContext) {
+	It("cost nothing, and delay nothing", longSpec, func(ctx SpecContext) {
 		const noise = 20
 		namespace := newNamespace(ctx)
 		consumed := []client.Object{configMap(namespace, "first", "0"), configMap(namespace, "second", "0")}

@@ -23,7 +23,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// Where the manager serves in its Pod.
+// The ports on which the manager serves in its Pod.
 const (
 	webhookPort = 9443
 	healthPort  = 8081
@@ -32,8 +32,8 @@ const (
 // callInterval is the time between two calls of the webhook during a renewal.
 const callInterval = 100 * time.Millisecond
 
-// webhookCalls are dry runs of a policy, which the API server asks the webhook about, with a greeting of every replica each: the API
-// server keeps its connections, and a certificate only matters to a new one.
+// webhookCalls are dry runs of a policy, for which the API server calls the webhook. Each comes with a TLS handshake with every replica,
+// because the API server keeps its connections, and a certificate only matters to a new connection.
 type webhookCalls struct {
 	end    context.CancelFunc
 	ended  chan struct{}

@@ -79,7 +79,7 @@ func (c *pipelineFixture) script(name, text string) {
 	Expect(os.WriteFile(filepath.Join(c.folder, name), []byte("#!/bin/sh\n"+text+"\n"), 0o700)).To(Succeed())
 }
 
-// start runs commands of the manual in a shell, with the company's namespaces in place of the manual's. They store the given password.
+// start runs commands of the manual in a shell, with the fixture's namespaces in place of the manual's. They store the given password.
 func (c *pipelineFixture) start(commands, password string) <-chan error {
 	for _, s := range c.scenarios {
 		s.verifier.expect(password)

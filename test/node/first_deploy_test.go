@@ -26,7 +26,7 @@ func (s *scenario) awaitNoRestart(web *appsv1.Deployment) {
 	Expect(s.revisions(web)).To(Equal(1))
 }
 
-// awaitStartError waits until the kubelet has tried to start the Pod of a workload, and has missed something.
+// awaitStartError waits until the kubelet has tried to start the Pod of a workload, and has found a source or a key missing.
 func (v observer) awaitStartError(w client.Object) {
 	GinkgoHelper()
 	pod := v.awaitPod(w, HaveField("Status.Phase", corev1.PodPending))

@@ -43,7 +43,7 @@ var _ = Describe("An immutable source that is recreated", func() {
 		Expect(out).To(exception)
 	}
 
-	It("leads to one restart, and to a warning in place of a claim", func(ctx SpecContext) {
+	It("leads to one restart, and to a warning that KICK cannot verify it", func(ctx SpecContext) {
 		successor := secret("new")
 		successor.Immutable = new(true)
 		recreate(ctx, successor)
@@ -57,7 +57,7 @@ var _ = Describe("An immutable source that is recreated", func() {
 		})
 	})
 
-	It("is not claimed at its next change either, if it has become mutable", func(ctx SpecContext) {
+	It("is not verified at its next change either, if it has become mutable", func(ctx SpecContext) {
 		successor := secret("new")
 		recreate(ctx, successor)
 		awaitException(1)

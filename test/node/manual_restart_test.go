@@ -31,7 +31,7 @@ func (v observer) awaitReplacement(web *appsv1.Deployment, old *corev1.Pod) {
 	Expect(v.revisions(web)).To(Equal(2))
 }
 
-var _ = Describe("A restart by hand", func() {
+var _ = Describe("A manual restart", func() {
 	It("replaces a Pod in CrashLoopBackOff", func(ctx SpecContext) {
 		s := newScenario(ctx)
 		web := s.deployment(secretKeyRef)

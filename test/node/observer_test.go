@@ -90,7 +90,7 @@ func (v observer) awaitRunning(value string, workloads ...client.Object) {
 	}
 }
 
-// awaitSourceOnRecord waits until KICK has seen the source's first content.
+// awaitSourceOnRecord waits for KICK's first read of the source.
 func (v observer) awaitSourceOnRecord() {
 	GinkgoHelper()
 	v.eventually(func(g Gomega) {
@@ -132,7 +132,7 @@ func haveReason(reason string) OmegaMatcher {
 
 func haveEnded() OmegaMatcher { return HaveField("Phase", Satisfy(v1alpha1.Phase.Terminal)) }
 
-// beDecided matches a request that waits for more than KICK's first look and the quiet period, or for nothing.
+// beDecided matches a request that waits for more than KICK's first check and the quiet period, or for nothing.
 func beDecided() OmegaMatcher {
 	return Not(Or(HaveField("Phase", BeElementOf(v1alpha1.Phase(""), v1alpha1.PhasePending)), haveReason(v1alpha1.ReasonQuietPeriod)))
 }

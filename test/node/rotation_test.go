@@ -31,7 +31,7 @@ var _ = Describe("A change", func() {
 		Entry("through a subPath", configMap("old"), podOption(configMapSubPath)),
 	)
 
-	It("is reported as carried when the old Pod has ended, long before its grace period would", func(ctx SpecContext) {
+	It("is reported as delivered when the old Pod has ended, long before its grace period would", func(ctx SpecContext) {
 		const aDay = 24 * 60 * 60
 		s := newScenario(ctx)
 		source := secret("old")

@@ -20,7 +20,7 @@ import (
 	"github.com/kick-dev/kick/test/node/internal/truth"
 )
 
-// scenario is the namespace of one spec, with a policy that has only defaults. Its methods act; those of view observe.
+// scenario is the namespace of one spec, with a policy that has only defaults. Its methods act; those of observer only read.
 type scenario struct {
 	observer
 	policy *v1alpha1.KickPolicy
@@ -66,7 +66,7 @@ func (s *scenario) deploy(source client.Object, workloads ...client.Object) {
 	s.awaitSourceOnRecord()
 }
 
-// change gives the source a new value by some write. From then on, a claim that Pods carry the change is a claim about this value.
+// change gives the source a new value by some write. From then on, a claim that Pods are up to date is a claim about this value.
 func (s *scenario) change(value string, write func()) {
 	nextSecond()
 	s.verifier.expect(value)
@@ -109,7 +109,7 @@ func (s *scenario) kick(arguments ...string) (string, error) {
 	return node.Client(s.ctx, released("kubectl-kick_linux_*[0-9]"), append(arguments, "--namespace", s.namespace)...)
 }
 
-// describeFailure shows both sides of the story: what the containers read, and what the cluster says.
+// describeFailure shows what the containers read, and what the cluster reports.
 func (s *scenario) describeFailure(ctx context.Context) {
 	if !CurrentSpecReport().Failed() {
 		return

@@ -18,11 +18,11 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// These durations are part of a story, and no limit for KICK.
+// These durations are part of a scenario, and no limit for KICK.
 const (
 	// beyondRefresh is longer than a kubelet needs to refresh a volume. After it, files look as if they had to be new.
 	beyondRefresh = 130 * time.Second
-	// longHook is long enough for KICK to slow down its looks at a restart.
+	// longHook is long enough for KICK to slow down its checks of a restart.
 	longHook = 30 * time.Second
 )
 
@@ -134,7 +134,7 @@ var _ = Describe("A container that starts after a change, but with the old value
 	})
 }, startsFirst)
 
-// cutOff keeps the kubelet from the API server for a part of a story, even if that part fails.
+// cutOff keeps the kubelet from the API server for a part of a spec, even if that part fails.
 func cutOff(ctx context.Context, meanwhile func()) {
 	GinkgoHelper()
 	Expect(node.CutOffKubelet(ctx)).To(Succeed())

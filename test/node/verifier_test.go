@@ -38,7 +38,7 @@ func (c *change) isKnownTo(status *v1alpha1.KickRequestStatus) bool {
 	return c == nil || status.LatestObservedDependencyChange != nil && !status.LatestObservedDependencyChange.Time.Before(c.at)
 }
 
-// startVerifier starts a witness that fails the current spec if it has seen a false claim.
+// startVerifier starts a verifier that fails the current spec if it has seen a false claim.
 func startVerifier(namespace string, folder truth.Folder) *verifier {
 	w := &verifier{namespace: namespace, truth: folder}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -58,7 +58,7 @@ func (w *verifier) expect(value string) {
 
 func (w *verifier) lastChange() *change { return w.change.Load() }
 
-// firstError is the first false claim, or the error that kept the witness from looking.
+// firstError is the first false claim, or the error that kept the verifier from checking.
 func (w *verifier) firstError() error {
 	if found := w.found.Load(); found != nil {
 		return *found

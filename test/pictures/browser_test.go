@@ -72,7 +72,7 @@ type view struct {
 type rendering struct {
 	layout     layout
 	screenshot []byte
-	// requests lists loads other than the page itself. complaints holds the console's output.
+	// requests lists loads other than the page itself. pageErrors holds the console's output.
 	requests, pageErrors []string
 }
 

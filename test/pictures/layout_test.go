@@ -41,7 +41,7 @@ func (b box) inside(of box) bool {
 	return b.X >= of.X-margin && b.Y >= of.Y-margin && b.X+b.Width <= of.X+of.Width+margin && b.Y+b.Height <= of.Y+of.Height+margin
 }
 
-// overlaps reports whether two rectangles have more in common than the empty rim that every text has.
+// overlaps reports whether two rectangles have more in common than the empty margin that every text has.
 func (b box) overlaps(c box) bool {
 	const margin = 3
 	return b.X+b.Width > c.X+margin && c.X+c.Width > b.X+margin && b.Y+b.Height > c.Y+margin && c.Y+c.Height > b.Y+margin
@@ -94,7 +94,7 @@ func (s rendering) defects(as view) []string {
 	return append(faults, s.colorDefects(as)...)
 }
 
-// colorDefects finds fault with the colours on the screenshot: the corner is the background.
+// colorDefects checks the colours of the screenshot. The corner shows the background.
 func (s rendering) colorDefects(as view) []string {
 	picture, err := png.Decode(bytes.NewReader(s.screenshot))
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 // artifactsDir is where the screenshots are left.
 const artifactsDir = "artefacts"
 
-// views are a desk and a phone, by day and by night.
+// views are a desktop and a phone, in light and dark mode.
 var views = []view{{"light", 1280}, {"dark", 1280}, {"light", 480}, {"dark", 480}}
 
 // Each page and each drawing of the plugin and the manual is one file that asks for nothing else, and can be read in light and dark, on

@@ -15,7 +15,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// The Rollout of most stories, and the one write that restarts it.
+// The Rollout of most scenarios, and the one write that restarts it.
 const (
 	web        = "rollout/web"
 	restartWeb = "patch rollouts/web"
@@ -141,7 +141,7 @@ func (s *scenario) replaced(r *argo.Rollout, old []corev1.Pod) {
 	}
 }
 
-// restartsOnce waits for KICK's word of success, which the Pods have to bear out at once. One write has evicted each Pod once.
+// restartsOnce waits until KICK reports success, and checks at once that the Pods agree: one write has evicted each Pod once.
 func (s *scenario) restartsOnce(r *argo.Rollout, old []corev1.Pod) {
 	s.t.Helper()
 	s.waitForPhase(web, v1alpha1.PhaseSucceeded, "")

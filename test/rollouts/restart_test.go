@@ -26,7 +26,7 @@ func TestArgoReplacesEachPodOnceWithoutARelease(t *testing.T) {
 	s.Expect(s.release(r)).To(Equal(before))
 }
 
-// The story runs alone, because a Pod has to start and the Secret to change within one second.
+// The scenario runs alone, because a Pod has to start and the Secret to change within one second.
 func TestArgoReplacesAPodFromTheSecondOfTheChange(t *testing.T) {
 	s := newSerialScenario(t)
 	d := s.deployment("web", "db")

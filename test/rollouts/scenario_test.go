@@ -36,14 +36,14 @@ type scenario struct {
 	values int
 }
 
-// newScenario starts a story that runs beside the others.
+// newScenario starts a scenario that runs beside the others.
 func newScenario(t *testing.T) *scenario {
 	t.Helper()
 	t.Parallel()
 	return newSerialScenario(t)
 }
 
-// newSerialScenario starts a story that has the cluster to itself.
+// newSerialScenario starts a scenario that has the cluster to itself.
 func newSerialScenario(t *testing.T) *scenario {
 	t.Helper()
 	s := &scenario{WithT: NewWithT(t), t: t}
@@ -57,7 +57,7 @@ func newSerialScenario(t *testing.T) *scenario {
 	return s
 }
 
-// end checks what holds in every story: nobody has refused a request of Argo's controller.
+// end checks what holds in every scenario: nobody has refused a request of Argo's controller.
 func (s *scenario) end() {
 	if s.t.Failed() {
 		state, _ := bed.Kubectl(context.Background(), "get", "kickrequests", "--namespace", s.namespace, "--output=yaml")
@@ -192,7 +192,7 @@ func (s *scenario) waitSucceeds(workload string) {
 	s.Expect(s.kick("wait", workload, "--timeout", pollTimeout.String())).To(ContainSubstring("have every change"))
 }
 
-// waitFails runs kubectl kick wait for a moment, and returns its complaint. On a busy machine the first moment may be too short.
+// waitFails runs kubectl kick wait for a moment, and returns its error output. On a busy machine the first moment may be too short.
 func (s *scenario) waitFails(workload string) (message string) {
 	s.t.Helper()
 	s.Eventually(func() string {

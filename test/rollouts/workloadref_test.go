@@ -81,7 +81,7 @@ func (s *scenario) expectUnverified(replicas int32) {
 	policy := s.policy()
 	policy.Spec.Discovery.Kinds = nil
 	s.create(policy)
-	s.templateOnly() // KICK needs up to half a minute to notice a CRD that another story has just installed.
+	s.templateOnly() // KICK needs up to half a minute to notice a CRD that another scenario has just installed.
 	before := s.release(r)
 	s.rewrite("db")
 	s.untouched(r, old)

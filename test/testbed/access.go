@@ -32,7 +32,7 @@ type site struct {
 // RESTConfig is the access of an administrator.
 func (s *site) RESTConfig() *rest.Config { return s.configOf(userAdmin) }
 
-// As impersonates a user, with the rights that RBAC gives. The audit log names this user.
+// As impersonates a user, with the permissions that RBAC gives. The audit log names this user.
 func (s *site) As(user string, groups ...string) *rest.Config {
 	config := s.RESTConfig()
 	config.Impersonate = rest.ImpersonationConfig{UserName: user, Groups: groups}

@@ -24,8 +24,8 @@ type Binaries struct {
 	Node NodeBinaries
 }
 
-// Satisfy reports whether the version of the control plane is the wanted one, such as
-// 1.30 or 1.30.3. No wish is met by every version.
+// Satisfy reports whether the version of the control plane is the wanted one, such as 1.30 or 1.30.3. Every version satisfies the empty
+// string.
 func (b Binaries) Satisfy(wanted string) bool { return isWanted(b.Kubernetes, wanted) }
 
 // componentModule is one module under components, which is built at once.
@@ -34,7 +34,7 @@ type componentModule struct {
 	name string
 	// targets are the packages to build.
 	targets []string
-	// aliases are further names of a binary that is called like the part.
+	// aliases are further names of a binary that is called like the module.
 	aliases []string
 	// manifests maps a folder name to the module and the folder in it that are
 	// copied next to the binaries.

@@ -73,8 +73,7 @@ func newBuilder(ctx context.Context, options BuildOptions) (*builder, error) {
 	return b, nil
 }
 
-// ensure returns the folder of a part's binaries, and builds them if they are
-// not there yet.
+// ensure returns the folder of a module's binaries, and builds them if they are not there yet.
 func (b *builder) ensure(ctx context.Context, p componentModule) (string, error) {
 	entry, err := b.entryOf(p)
 	if err != nil {
@@ -85,7 +84,7 @@ func (b *builder) ensure(ctx context.Context, p componentModule) (string, error)
 	})
 }
 
-// entryOf is where a part as it is now belongs in the cache.
+// entryOf is the cache entry for the current content of a module.
 func (b *builder) entryOf(p componentModule) (entry, error) {
 	hash, err := contentHash(b.source(p), b.toolchain)
 	return entry{b.cache, p.name, hash}, err
@@ -93,7 +92,7 @@ func (b *builder) entryOf(p componentModule) (entry, error) {
 
 func (b *builder) source(p componentModule) string { return filepath.Join(b.components, p.name) }
 
-// build builds a part into a folder.
+// build builds a module into a folder.
 func (b *builder) build(ctx context.Context, p componentModule, folder string) error {
 	if err := compile(ctx, b.source(p), p.targets, folder); err != nil {
 		return err

@@ -96,7 +96,7 @@ func (e entry) create(work func(folder string) error) error {
 // keepUnused is how long an unused entry stays in the cache. Other clones may be at other commits.
 const keepUnused = 14 * 24 * time.Hour
 
-// removeUnused removes the part's versions that were unused for keepUnused.
+// removeUnused removes the component's versions that were unused for keepUnused.
 func (e entry) removeUnused() error {
 	versions := filepath.Dir(e.folder())
 	contents, err := os.ReadDir(versions)

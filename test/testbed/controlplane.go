@@ -111,7 +111,7 @@ func (s *servers) apiServerArguments(port int) []string {
 	}, s.argumentsForNodes()...)
 }
 
-// argumentsForNodes tell the API server how it meets Nodes and Pods.
+// argumentsForNodes tell the API server how to reach Nodes and Pods.
 func (s *servers) argumentsForNodes() []string {
 	if s.enclosed {
 		return []string{
@@ -143,7 +143,7 @@ func (s *servers) startControllerManager(ctx context.Context) error {
 				"--controllers=*",
 				// As root, the controller manager would create its default folder in /usr.
 				"--flex-volume-plugin-dir="+filepath.Join(s.options.Dir, "volume-plugins"),
-				// A busy machine is no lost Node.
+				// A busy machine must not count as a lost Node.
 				"--node-monitor-grace-period=5m",
 				"--kube-api-qps=500",
 				"--kube-api-burst=1000",

@@ -14,8 +14,7 @@ import (
 	"k8s.io/client-go/util/keyutil"
 )
 
-// The users of a testbed. Parts of the control plane have the names and rights
-// that they have in a real cluster.
+// The users of a testbed. Parts of the control plane have the names and permissions that they have in a real cluster.
 const (
 	userAdmin             = "admin"
 	userControllerManager = "system:kube-controller-manager"

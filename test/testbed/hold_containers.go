@@ -23,7 +23,7 @@ const HoldingRuntime = "holding"
 // holdingRole is the name under which containerd calls the executable in place of runc.
 const holdingRole = "runc-holding"
 
-// Hold plays a slow container runtime. The kubelet has resolved the environment of a held container, which has not started yet.
+// Hold simulates a slow container runtime. The kubelet has resolved the environment of a held container, which has not started yet.
 type Hold struct{ file string }
 
 // holdOf finds the hold of a namespace. The hold lasts while its file exists, and a container that it catches writes to the file.

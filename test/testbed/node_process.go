@@ -19,7 +19,7 @@ import (
 // nodeProcessRole is the name under which the executable runs the testbed inside the enclosure.
 const nodeProcessRole = "testbed-resident"
 
-// The files that the resident inherits.
+// The files that the node process inherits.
 const (
 	serverFile = iota
 	registryFile

@@ -37,7 +37,7 @@ const (
 	pauseImage = BusyboxImage
 )
 
-// startRegistry serves images from memory until the resident ends.
+// startRegistry serves images from memory until the node process ends.
 func (n NodeBinaries) startRegistry(ctx context.Context) error {
 	listener, err := net.Listen("tcp", NodeRegistry)
 	if err != nil {

@@ -14,7 +14,7 @@ const (
 	bridgeAddress = "10.200.0.1"
 	bridgeMask    = "/22"
 	bridgeRange   = "10.200.0.0" + bridgeMask
-	// kubeletsServerAddress is the address under which only the kubelet knows the API server, so that a rule can part the two.
+	// kubeletsServerAddress is the address under which only the kubelet knows the API server, so that a rule can separate the two.
 	kubeletsServerAddress = "127.0.0.2"
 )
 

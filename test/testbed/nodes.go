@@ -23,8 +23,8 @@ import (
 //go:embed stages/*.yaml
 var stageFiles embed.FS
 
-// podRange is the range of the Pods that KWOK plays on a Node. It has to differ
-// from the ranges of Services and of Pods that run as processes.
+// podRange is the range of the Pods that KWOK simulates on a Node. It has to differ from the ranges of Services and of Pods that run as
+// processes.
 func podRange(node int) string { return fmt.Sprintf("10.%d.0.0/16", 100+node) }
 
 // maxNodes keeps the Nodes' ranges below the testbed's own ranges.

@@ -14,8 +14,7 @@ import (
 
 // Options describe a testbed.
 type Options struct {
-	// Dir is the testbed's own folder, for state, logs and kubeconfig. State of
-	// a former testbed in it is removed.
+	// Dir is the testbed's own folder, for state, logs and kubeconfig. State of a previous testbed in it is removed.
 	Dir string
 	// Binaries come from Build.
 	Binaries Binaries

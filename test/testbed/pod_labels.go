@@ -1,7 +1,6 @@
 package testbed
 
-// Labels or annotations that make a Pod played by KWOK behave in a special way.
-// They have no effect on Pods that run as processes.
+// Labels or annotations that make a Pod simulated by KWOK behave in a special way. They have no effect on Pods that run as processes.
 const (
 	specialPrefix = "testbed.kick.dev/"
 

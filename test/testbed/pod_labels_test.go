@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// createLabeledPod creates a Pod that KWOK plays, with one label.
+// createLabeledPod creates a Pod that KWOK simulates, with one label.
 func createLabeledPod(t *testing.T, ns, label, value string) {
 	t.Helper()
 	pod := &corev1.Pod{

@@ -10,14 +10,13 @@ import (
 // reporter tells how a build goes on.
 type reporter struct{ out io.Writer }
 
-// report writes a line of progress, also where an error has several. A build does
-// not fail for want of readers.
+// report writes a line of progress, also where an error has several. A build does not fail when nobody reads its progress.
 func (r reporter) report(part, format string, arguments ...any) {
 	words := strings.Fields(fmt.Sprintf(format, arguments...))
 	_, _ = fmt.Fprintf(r.out, "%-12s %s\n", part, strings.Join(words, " "))
 }
 
-// progressInterval is how long something may take without a word.
+// progressInterval is how long something may take without a line of progress.
 const progressInterval = 15 * time.Second
 
 // reportEvery writes a line of progress at an interval, until the returned

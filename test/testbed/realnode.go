@@ -94,7 +94,7 @@ func AttachRealNode(dir string) (*RealNode, error) {
 	return n, nil
 }
 
-// enclose starts the resident. A socket stays in the network in which it was made, so these two lead from the machine inside.
+// enclose starts the node process. A socket stays in the network in which it was made, so these two lead from the machine inside.
 func (n *RealNode) enclose(options RealNodeOptions) error {
 	encoded, err := json.Marshal(options)
 	if err := errors.Join(err, os.RemoveAll(nodeDir(n.dir)), os.MkdirAll(nodeDir(n.dir), 0o755)); err != nil {
@@ -129,7 +129,7 @@ func loopbackSocket() (*os.File, error) {
 	return listener.File()
 }
 
-// awaitReady needs no limit of its own, because each step of the resident has one.
+// awaitReady needs no limit of its own, because each step of the node process has one.
 func (n *RealNode) awaitReady(ctx context.Context) error {
 	for n.readAddress() != nil {
 		select {

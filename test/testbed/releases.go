@@ -103,14 +103,13 @@ func compiledVersion(source string) (string, error) {
 	return string(version[1]), nil
 }
 
-// isWanted reports whether a version is the wanted one, of which the end may be
-// missing. No wish is met by every version.
+// isWanted reports whether a version is the wanted one, of which the end may be missing. Every version matches the empty string.
 func isWanted(version, wanted string) bool {
 	wanted = strings.TrimPrefix(wanted, "v")
 	return wanted == "" || version == wanted || strings.HasPrefix(version, wanted+".")
 }
 
-// choose returns the releases that match a wish.
+// choose returns the releases that match the wanted version.
 func choose(all []release, wanted string) ([]release, error) {
 	chosen := slices.DeleteFunc(slices.Clone(all), func(r release) bool { return !isWanted(r.version, wanted) })
 	if len(chosen) == 0 {

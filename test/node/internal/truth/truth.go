@@ -1,5 +1,5 @@
-// Package truth is the folder through which containers tell the specs what they really read, and the specs give them orders.
-// Nothing in it passes through Kubernetes.
+// Package truth is the folder through which containers tell the specs what they really read, and the specs send them signals. Nothing in it
+// passes through Kubernetes.
 package truth
 
 import (
@@ -78,7 +78,7 @@ func (r *Run) read(name string) error {
 	return json.NewDecoder(file).Decode(r)
 }
 
-// Signal is a word between a spec and its containers.
+// Signal is a message between a spec and its containers.
 type Signal string
 
 const (

@@ -1,5 +1,4 @@
-// Command testbed runs a Kubernetes control plane on this machine, for use by
-// hand and from make. See the README beside its module.
+// Command testbed runs a Kubernetes control plane on this machine, for interactive use and for make. See the README beside its module.
 package main
 
 import (

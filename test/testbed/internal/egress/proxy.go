@@ -1,6 +1,5 @@
-// Package egress plays the network between the API server and Pods. The API
-// server dials webhooks through an HTTP CONNECT proxy on a unix socket; the
-// proxy finds the process that plays the target.
+// Package egress simulates the network between the API server and Pods. The API server dials webhooks through an HTTP CONNECT proxy on a
+// unix socket, and the proxy finds the process that stands for the target.
 package egress
 
 import (
@@ -20,8 +19,7 @@ const (
 	requestTimeout = 10 * time.Second
 )
 
-// Resolver finds the loopback address that plays a host and port of the
-// cluster.
+// Resolver finds the loopback address that stands for a host and port of the cluster.
 type Resolver interface {
 	Resolve(host string, port int) (string, error)
 }

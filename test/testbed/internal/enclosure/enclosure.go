@@ -16,7 +16,7 @@ import (
 	"syscall"
 )
 
-// The names under which the executable plays a process of an enclosure.
+// The names under which the executable runs as a process of an enclosure.
 const (
 	keeperRole = "enclosure-keeper"
 	initRole   = "enclosure-init"

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// runInit furnishes the namespaces and runs the resident in them.
+// runInit sets up the namespaces and runs the resident in them.
 func runInit(o roleArguments) error {
 	if os.Getpid() != 1 {
 		return errors.New("only a keeper may start init")

@@ -18,8 +18,8 @@ const innerName = "testbed-isolated"
 // notStarted is the exit code if the command could not be run, as in a shell.
 const notStarted = 126
 
-// Run runs a command in a new network namespace, as the same user, and waits for it. A user namespace gives the right to do so.
-// The main function has to call PlayRole first.
+// Run runs a command in a new network namespace, as the same user, and waits for it. A user namespace gives the permission to do so. The
+// main function has to call PlayRole first.
 func Run(ctx context.Context, command []string) error {
 	self, err := os.Executable()
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 // probeArgument makes the test binary look at its network.
 const probeArgument = "probe-network"
 
-// passed is the exit code of a probe that is content. It is not 0, so that the test also sees Run hand the code on.
+// passed is the exit code of a probe that succeeds. It is not 0, so that the test also sees Run hand the code on.
 const passed = 7
 
 func TestMain(m *testing.M) {

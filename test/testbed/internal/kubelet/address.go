@@ -7,8 +7,7 @@ import (
 	"github.com/kick-dev/kick/test/internal/loopback"
 )
 
-// addressBook gives each Pod an IP of 10.244.0.0/16, and knows which loopback
-// port plays which port of it.
+// addressBook gives each Pod an IP of 10.244.0.0/16, and knows which loopback port stands for which port of it.
 type addressBook struct {
 	mu    sync.Mutex
 	last  int

@@ -72,7 +72,7 @@ func (c *container) run(ctx context.Context) {
 	}
 }
 
-// simulate plays a container that has no executable.
+// simulate reports the status of a container that has no executable.
 func (c *container) simulate() {
 	c.change(func() {
 		c.state = corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}}

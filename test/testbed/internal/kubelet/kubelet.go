@@ -1,6 +1,5 @@
-// Package kubelet plays the kubelet for chosen Pods: it runs their containers
-// as processes of this machine. It decides by the image of the first container
-// which Pods are its own, and leaves all others alone.
+// Package kubelet simulates the kubelet for chosen Pods: it runs their containers as processes of this machine. It decides by the image of
+// the first container which Pods are its own, and leaves all others alone.
 package kubelet
 
 import (

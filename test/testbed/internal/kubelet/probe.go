@@ -83,8 +83,7 @@ func (c *container) setReady(ctx context.Context, ready bool) {
 	})
 }
 
-// follow calls a probe in its period, and reports each verdict that reached its
-// threshold, until ctx is done.
+// follow calls a probe in its period, and reports each result that reached its threshold, until ctx is done.
 func (c *container) follow(ctx context.Context, probe *corev1.Probe, result func(ok bool)) {
 	if !pause(ctx, time.Duration(probe.InitialDelaySeconds)*time.Second) {
 		return

@@ -32,7 +32,7 @@ func newStatusWriter(w *worker) *statusWriter {
 	return s
 }
 
-// trigger triggers a write of the status.
+// trigger requests a write of the status.
 func (s *statusWriter) trigger() {
 	select {
 	case s.changed <- struct{}{}:
@@ -47,7 +47,7 @@ func (s *statusWriter) setProblem(problem string) {
 	s.trigger()
 }
 
-// run writes until ctx is done. It survives an API server that is away.
+// run writes until ctx is done. It survives an API server that is down.
 func (s *statusWriter) run(ctx context.Context) {
 	for {
 		select {

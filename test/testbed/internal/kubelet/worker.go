@@ -25,7 +25,7 @@ const (
 	closeGrace = 3 * time.Second
 )
 
-// worker runs one Pod from its first sight to its removal.
+// worker runs one Pod from its first watch event to its removal.
 type worker struct {
 	kubelet *Kubelet
 	pod     atomic.Pointer[corev1.Pod]
@@ -77,7 +77,7 @@ func (w *worker) update(pod *corev1.Pod) {
 	w.stop(grace)
 }
 
-// markDeleted is called when the Pod was removed under the worker's feet.
+// markDeleted is called when the Pod was removed from the API server while the worker still runs.
 func (w *worker) markDeleted() {
 	w.deleted.Store(true)
 	w.stop(0)

@@ -1,5 +1,5 @@
-// Command manager stands in for an operator in the testbed's own tests: it
-// serves a webhook and health endpoints, and tells what its world looks like.
+// Command manager stands in for an operator in the testbed's own tests: it serves a webhook and health endpoints, and reports its
+// arguments, environment and user.
 package main
 
 import (
