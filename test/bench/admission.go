@@ -176,17 +176,17 @@ func newReviewSender(url string, workload *appsv1.Deployment) *reviewSender {
 }
 
 // send sends one review and expects a denial.
-func (a *reviewSender) send(ctx context.Context) error {
-	body, err := rolloutRestartReview(a.workload)
+func (s *reviewSender) send(ctx context.Context) error {
+	body, err := rolloutRestartReview(s.workload)
 	if err != nil {
 		return err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, a.url, bytes.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.url, bytes.NewReader(body))
 	if err != nil {
 		return fmt.Errorf("ask a webhook: %w", err)
 	}
 	request.Header.Set("Content-Type", "application/json")
-	response, err := a.connection.Do(request)
+	response, err := s.connection.Do(request)
 	if err != nil {
 		return fmt.Errorf("ask a webhook: %w", err)
 	}
@@ -197,7 +197,7 @@ func (a *reviewSender) send(ctx context.Context) error {
 	}
 	var review admissionv1.AdmissionReview
 	if err := json.Unmarshal(answer, &review); err != nil || review.Response == nil || review.Response.Allowed {
-		return fmt.Errorf("the webhook at %s did not deny a manual restart: %s: %w", a.url, answer, err)
+		return fmt.Errorf("the webhook at %s did not deny a manual restart: %s: %w", s.url, answer, err)
 	}
 	return nil
 }
@@ -242,7 +242,7 @@ func rolloutRestartReview(old *appsv1.Deployment) ([]byte, error) {
 }
 
 // sendAtFixedRate sends reviews at a fixed rate until the context ends. Slow answers do not lower the rate.
-func (a *reviewSender) sendAtFixedRate(ctx context.Context, perSecond int) {
+func (s *reviewSender) sendAtFixedRate(ctx context.Context, perSecond int) {
 	var inFlight sync.WaitGroup
 	defer inFlight.Wait()
 	ticker := time.NewTicker(time.Second / time.Duration(perSecond))
@@ -255,12 +255,12 @@ func (a *reviewSender) sendAtFixedRate(ctx context.Context, perSecond int) {
 		}
 		inFlight.Go(func() {
 			began := time.Now()
-			err := a.send(context.WithoutCancel(ctx))
+			err := s.send(context.WithoutCancel(ctx))
 			took := time.Since(began)
-			a.mu.Lock()
-			defer a.mu.Unlock()
-			a.latencies = append(a.latencies, took)
-			a.failed = errors.Join(a.failed, err)
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			s.latencies = append(s.latencies, took)
+			s.failed = errors.Join(s.failed, err)
 		})
 	}
 }

@@ -115,10 +115,10 @@ func (c Comparison) Markdown(out io.Writer) {
 	fmt.Fprintln(out)
 }
 
-func (f metric) median(reports []*Report) float64 {
+func (m metric) median(reports []*Report) float64 {
 	values := make([]float64, len(reports))
 	for i, report := range reports {
-		values[i] = f.of(report)
+		values[i] = m.of(report)
 	}
 	slices.Sort(values)
 	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2

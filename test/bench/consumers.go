@@ -71,7 +71,8 @@ func (b *bench) checkpointWhen(ctx context.Context, reached func() bool) (checkp
 	usage, err := b.kick.usage()
 	plane, failure := b.controlPlane(nil)
 	succeeded := b.watcher.in(keys, v1alpha1.PhaseSucceeded)
-	return checkpoint{resourceUse: resourceUse{cpu: usage.CPU}, at: time.Now(), plane: plane, succeeded: succeeded}, errors.Join(err, failure)
+	taken := checkpoint{resourceUse: resourceUse{cpu: usage.CPU}, at: time.Now(), plane: plane, succeeded: succeeded}
+	return taken, errors.Join(err, failure)
 }
 
 // countRequests fills in the requests since a mark. Reading the audit log any earlier would disturb the measurement.

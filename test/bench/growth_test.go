@@ -8,7 +8,8 @@ import (
 func TestQueueingIsNotExtrapolated(t *testing.T) {
 	queued := checkpoint{resourceUse: resourceUse{30 * time.Second, 12000}, succeeded: 100}
 	last := checkpoint{resourceUse: resourceUse{33 * time.Second, 14400}, succeeded: 400}
-	if got, want := extrapolate(queued, last, 1000), (resourceUse{39 * time.Second, 19200}); got != want {
+	want := resourceUse{39 * time.Second, 19200}
+	if got := extrapolate(queued, last, 1000); got != want {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
@@ -22,7 +23,9 @@ func TestACostThatGrowsMissesItsTarget(t *testing.T) {
 	if len(large.Rows) != 4 {
 		t.Fatalf("there are %d rows, want two costs and two ratios", len(large.Rows))
 	}
-	if cpu, calls := large.Rows[2], large.Rows[3]; cpu.Met() || !calls.Met() {
+	cpu := large.Rows[2]
+	calls := large.Rows[3]
+	if cpu.Met() || !calls.Met() {
 		t.Errorf("CPU has grown %.2f times and API calls %.2f times, but met is %t and %t", cpu.Measured, calls.Measured, cpu.Met(), calls.Met())
 	}
 }

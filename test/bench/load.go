@@ -65,7 +65,8 @@ func (b *bench) clusterName(defaults bool) (string, error) {
 	}
 	originals := b.shape.originals()
 	contents, err := json.Marshal([]any{
-		b.shape.Namespaces, b.shape.Sharers, originals.sourceObjects(), originals.workloads(), originals.policies(defaults), files, b.options.helm,
+		b.shape.Namespaces, b.shape.Sharers, originals.sourceObjects(), originals.workloads(), originals.policies(defaults),
+		files, b.options.helm,
 	})
 	return fmt.Sprintf("%d-workloads-%s-%.6x", b.shape.Workloads(), b.binaries.Kubernetes, sha256.Sum256(contents)), err
 }

@@ -43,7 +43,10 @@ var phases = []phase{
 // chosen returns the phases of these names, or the usual ones for none. Adoption always runs, because the other phases depend on it.
 func chosen(phases []phase, names []string) []phase {
 	return slices.DeleteFunc(slices.Clone(phases), func(p phase) bool {
-		return p.name != "adoption" && !slices.Contains(names, p.name) && (len(names) > 0 || p.optional)
+		if p.name == "adoption" || slices.Contains(names, p.name) {
+			return false
+		}
+		return len(names) > 0 || p.optional
 	})
 }
 

@@ -81,7 +81,8 @@ func (t Traffic) Writes() int { return t.sum(func(verb, _ string) bool { return 
 // SourceReads are reads of the content of single Secrets and ConfigMaps.
 func (t Traffic) SourceReads() int {
 	return t.sum(func(verb, resource string) bool {
-		return verb == "get" && (strings.HasPrefix(resource, "secrets") || strings.HasPrefix(resource, "configmaps"))
+		isSource := strings.HasPrefix(resource, "secrets") || strings.HasPrefix(resource, "configmaps")
+		return verb == "get" && isSource
 	})
 }
 

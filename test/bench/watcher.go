@@ -70,73 +70,73 @@ func watchCluster(ctx context.Context, config *rest.Config) (*watcher, error) {
 	return s, nil
 }
 
-func (s *watcher) deployment(object any) {
+func (w *watcher) deployment(object any) {
 	now := time.Now()
 	shown, ok := workload.Of(object.(*appsv1.Deployment))
 	if !ok {
 		return
 	}
 	key := client.ObjectKeyFromObject(shown.Object())
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.complete[key] = shown.RolloutState().Complete
-	if s.watched[key] {
-		s.countIncomplete(key)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.complete[key] = shown.RolloutState().Complete
+	if w.watched[key] {
+		w.countIncomplete(key)
 	}
-	if generation := shown.Object().GetGeneration(); generation != s.stamps[key].generation {
-		s.stamps[key] = stamp{generation: generation, seen: now}
+	if generation := shown.Object().GetGeneration(); generation != w.stamps[key].generation {
+		w.stamps[key] = stamp{generation: generation, seen: now}
 	}
 }
 
 // watchIncomplete starts to count concurrent rollouts of the workloads. The returned function stops counting and returns the maximum.
-func (s *watcher) watchIncomplete(keys []client.ObjectKey) func() int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.watched = map[client.ObjectKey]bool{}
-	s.incomplete = map[client.ObjectKey]bool{}
-	s.most = 0
+func (w *watcher) watchIncomplete(keys []client.ObjectKey) func() int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.watched = map[client.ObjectKey]bool{}
+	w.incomplete = map[client.ObjectKey]bool{}
+	w.most = 0
 	for _, key := range keys {
-		s.watched[key] = true
-		s.countIncomplete(key)
+		w.watched[key] = true
+		w.countIncomplete(key)
 	}
 	return func() int {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.watched = nil
-		return s.most
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.watched = nil
+		return w.most
 	}
 }
 
 // countIncomplete takes a workload into account. The caller holds the lock.
-func (s *watcher) countIncomplete(key client.ObjectKey) {
-	if s.complete[key] {
-		delete(s.incomplete, key)
+func (w *watcher) countIncomplete(key client.ObjectKey) {
+	if w.complete[key] {
+		delete(w.incomplete, key)
 	} else {
-		s.incomplete[key] = true
+		w.incomplete[key] = true
 	}
-	s.most = max(s.most, len(s.incomplete))
+	w.most = max(w.most, len(w.incomplete))
 }
 
-func (s *watcher) request(object any) {
+func (w *watcher) request(object any) {
 	shown := object.(*v1alpha1.KickRequest)
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	key := client.ObjectKey{Namespace: shown.Namespace, Name: shown.Spec.TargetRef.Name}
-	s.phases[key] = shown.Status.Phase
+	w.phases[key] = shown.Status.Phase
 	if requeststatus.StageOf(&shown.Status) == requeststatus.Queued || requeststatus.Restarting(&shown.Status) {
-		s.due[key] = true
+		w.due[key] = true
 	}
 }
 
 // pastQuietPeriod counts the workloads that have waited for the concurrency limit or have restarted.
-func (s *watcher) pastQuietPeriod(keys []client.ObjectKey) int {
-	return s.count(keys, func(key client.ObjectKey) bool { return s.due[key] })
+func (w *watcher) pastQuietPeriod(keys []client.ObjectKey) int {
+	return w.count(keys, func(key client.ObjectKey) bool { return w.due[key] })
 }
 
 // count counts the workloads for which a condition holds. The condition runs under the lock.
-func (s *watcher) count(keys []client.ObjectKey, holds func(client.ObjectKey) bool) (n int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (w *watcher) count(keys []client.ObjectKey, holds func(client.ObjectKey) bool) (n int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	for _, key := range keys {
 		if holds(key) {
 			n++
@@ -146,19 +146,19 @@ func (s *watcher) count(keys []client.ObjectKey, holds func(client.ObjectKey) bo
 }
 
 // String counts the rollouts, and the requests in each phase.
-func (s *watcher) String() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (w *watcher) String() string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	counts := map[string]int{}
-	for _, complete := range s.complete {
+	for _, complete := range w.complete {
 		if !complete {
 			counts["rolling out"]++
 		}
 	}
-	for _, phase := range s.phases {
+	for _, phase := range w.phases {
 		counts[cmp.Or(string(phase), "new")]++
 	}
-	parts := []string{fmt.Sprintf("%d requests", len(s.phases))}
+	parts := []string{fmt.Sprintf("%d requests", len(w.phases))}
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		parts = append(parts, fmt.Sprintf("%d %s", counts[name], name))
 	}
@@ -166,43 +166,43 @@ func (s *watcher) String() string {
 }
 
 // requested lists those of the workloads that have a request.
-func (s *watcher) requested(keys []client.ObjectKey) []client.ObjectKey {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (w *watcher) requested(keys []client.ObjectKey) []client.ObjectKey {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(keys), func(key client.ObjectKey) bool {
-		_, has := s.phases[key]
+		_, has := w.phases[key]
 		return !has
 	})
 }
 
 // rolledOut counts the workloads of the shape whose rollout is complete.
-func (s *watcher) rolledOut(keys []client.ObjectKey) int {
-	return s.count(keys, func(key client.ObjectKey) bool { return s.complete[key] })
+func (w *watcher) rolledOut(keys []client.ObjectKey) int {
+	return w.count(keys, func(key client.ObjectKey) bool { return w.complete[key] })
 }
 
 // in counts the workloads whose request is in one of the phases.
-func (s *watcher) in(keys []client.ObjectKey, phases ...v1alpha1.Phase) int {
-	return s.count(keys, func(key client.ObjectKey) bool { return slices.Contains(phases, s.phases[key]) })
+func (w *watcher) in(keys []client.ObjectKey, phases ...v1alpha1.Phase) int {
+	return w.count(keys, func(key client.ObjectKey) bool { return slices.Contains(phases, w.phases[key]) })
 }
 
 // stampsOf copies the stamps of the workloads.
-func (s *watcher) stampsOf(keys []client.ObjectKey) map[client.ObjectKey]stamp {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (w *watcher) stampsOf(keys []client.ObjectKey) map[client.ObjectKey]stamp {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	stamps := make(map[client.ObjectKey]stamp, len(keys))
 	for _, key := range keys {
-		stamps[key] = s.stamps[key]
+		stamps[key] = w.stamps[key]
 	}
 	return stamps
 }
 
 // latencies returns, for each workload with a new stamp, how long after began the watch showed the stamp.
-func (s *watcher) latencies(before map[client.ObjectKey]stamp, began time.Time) []time.Duration {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (w *watcher) latencies(before map[client.ObjectKey]stamp, began time.Time) []time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	var latencies []time.Duration
 	for key, old := range before {
-		if present := s.stamps[key]; present.generation != old.generation {
+		if present := w.stamps[key]; present.generation != old.generation {
 			latencies = append(latencies, present.seen.Sub(began))
 		}
 	}
@@ -210,8 +210,8 @@ func (s *watcher) latencies(before map[client.ObjectKey]stamp, began time.Time) 
 }
 
 // settled waits until each workload's request has reached one of the phases.
-func (s *watcher) settled(ctx context.Context, keys []client.ObjectKey, phases ...v1alpha1.Phase) error {
+func (w *watcher) settled(ctx context.Context, keys []client.ObjectKey, phases ...v1alpha1.Phase) error {
 	return poll(ctx, intervalFor(keys), fmt.Sprintf("%d requests to be settled", len(keys)), func() (bool, error) {
-		return s.in(keys, phases...) == len(keys), nil
+		return w.in(keys, phases...) == len(keys), nil
 	})
 }

@@ -42,7 +42,8 @@ func TestTheAdmissionPoliciesMatchTheReleasesOwnObjects(t *testing.T) {
 	eachRelease(t, func(t *testing.T, r release, _ manifests) {
 		r.values += "\nadmissionPolicy: Deny"
 		all := r.mustRender(t)
-		account, prefix := only(t, all, anyOf[*corev1.ServiceAccount]), registration(t, all).Name
+		account := only(t, all, anyOf[*corev1.ServiceAccount])
+		prefix := registration(t, all).Name
 		specs := map[string]admissionv1.ValidatingAdmissionPolicySpec{}
 		for _, kind := range []string{"workloads", "secrets", "webhooks"} {
 			specs[kind] = only(t, all, func(p *admissionv1.ValidatingAdmissionPolicy) bool { return p.Name == prefix+"-"+kind }).Spec

@@ -46,16 +46,19 @@ func TestTheServingCertificateComesFromACAOfTheRelease(t *testing.T) {
 		if strings.Contains(r.values, "issuerRef") {
 			t.Skip("has an issuer of its own")
 		}
-		serving, authority := named(t, all, "Certificate", "-webhook"), named(t, all, "Certificate", "-ca")
+		serving := named(t, all, "Certificate", "-webhook")
+		authority := named(t, all, "Certificate", "-ca")
 		signer := named(t, all, "Issuer", "-ca")
-		if got, want := field(t, serving, "spec", "issuerRef", "name"), signer.GetName(); got != want {
-			t.Errorf("the serving certificate is issued by %q, want %q", got, want)
+		if got := field(t, serving, "spec", "issuerRef", "name"); got != signer.GetName() {
+			t.Errorf("the serving certificate is issued by %q, want %q", got, signer.GetName())
 		}
-		if got, want := field(t, signer, "spec", "ca", "secretName"), field(t, authority, "spec", "secretName"); got != want {
-			t.Errorf("the issuer signs with Secret %q, the CA is in %q", got, want)
+		caSecret := field(t, authority, "spec", "secretName")
+		if got := field(t, signer, "spec", "ca", "secretName"); got != caSecret {
+			t.Errorf("the issuer signs with Secret %q, the CA is in %q", got, caSecret)
 		}
-		if got, want := field(t, authority, "spec", "issuerRef", "name"), named(t, all, "Issuer", "-selfsigned").GetName(); got != want {
-			t.Errorf("the CA is issued by %q, want %q", got, want)
+		selfSigned := named(t, all, "Issuer", "-selfsigned").GetName()
+		if got := field(t, authority, "spec", "issuerRef", "name"); got != selfSigned {
+			t.Errorf("the CA is issued by %q, want %q", got, selfSigned)
 		}
 		if !path[bool](t, authority, "spec", "isCA") || path[bool](t, serving, "spec", "isCA") {
 			t.Error("the CA is none, or the serving certificate is one")
@@ -214,7 +217,8 @@ func TestWatchNamespacesAllowsReadsInArgoCDNamespaces(t *testing.T) {
 				}
 				namespaces = append(namespaces, role.Namespace)
 				for _, rule := range role.Rules {
-					if rule.APIGroups[0] == "" && (!slices.Equal(rule.Resources, []string{"configmaps"}) || len(rule.ResourceNames) == 0) {
+					namedConfigMaps := slices.Equal(rule.Resources, []string{"configmaps"}) && len(rule.ResourceNames) > 0
+					if rule.APIGroups[0] == "" && !namedConfigMaps {
 						t.Errorf("KICK may %v %v of Argo CD", rule.Verbs, rule.Resources)
 					}
 				}

@@ -49,10 +49,10 @@ func TestValuesGrantThePermissionsForIntegrations(t *testing.T) {
 	} {
 		for _, mode := range []string{"", "watchNamespaces: [shop]\n"} {
 			all := standard(mode + values).mustRender(t)
-			for _, right := range slices.Concat(always, rollouts, csi) {
-				role, grant, _ := strings.Cut(right, ": ")
-				if got := slices.Contains(grants(all, role), grant); got != slices.Contains(want, right) {
-					t.Errorf("%q: %s is granted: %t", mode+values, right, got)
+			for _, permission := range slices.Concat(always, rollouts, csi) {
+				role, grant, _ := strings.Cut(permission, ": ")
+				if got := slices.Contains(grants(all, role), grant); got != slices.Contains(want, permission) {
+					t.Errorf("%q: %s is granted: %t", mode+values, permission, got)
 				}
 			}
 		}

@@ -109,7 +109,8 @@ func exported(t *testing.T) map[string][]string {
 			continue
 		}
 		all[m[1]+"_bucket"] = append(names, "le")
-		all[m[1]+"_sum"], all[m[1]+"_count"] = names, names
+		all[m[1]+"_sum"] = names
+		all[m[1]+"_count"] = names
 	}
 	if len(all) < 10 {
 		t.Fatalf("docs/metrics.md lists %v", all)
@@ -180,7 +181,8 @@ func alerts(t *testing.T, values string) map[string]rulefmt.Rule {
 func TestAlertsUseExistingMetrics(t *testing.T) {
 	metrics := exported(t)
 	// Every Go program serves the first two, and kube-state-metrics the others.
-	metrics["process_resident_memory_bytes"], metrics["go_gc_gomemlimit_bytes"] = nil, nil
+	metrics["process_resident_memory_bytes"] = nil
+	metrics["go_gc_gomemlimit_bytes"] = nil
 	metrics["kube_pod_container_status_restarts_total"] = []string{"pod", "container"}
 	metrics["kube_pod_container_status_last_terminated_reason"] = []string{"pod", "container", "reason"}
 	for name, rule := range alerts(t, monitored) {
@@ -320,7 +322,8 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 }
 
 func TestAlertsAboutRequestsNameTheTeam(t *testing.T) {
-	plain, routed := alerts(t, monitored), alerts(t, overlay(t, monitored, `metrics: {prometheusRule: {routeToTeams: true}}`))
+	plain := alerts(t, monitored)
+	routed := alerts(t, overlay(t, monitored, `metrics: {prometheusRule: {routeToTeams: true}}`))
 	for _, name := range []string{"KickNewPodsCrash", "KickRestartFailed", "KickRequestStalled", "KickRequestWaitsTooLong"} {
 		of := func(team string) string {
 			return strings.Replace(alertCases[name].bad, "{", `{namespace="k",workload_namespace="`+team+`",`, 1)
@@ -375,7 +378,8 @@ func TestTheDashboardUsesExistingMetrics(t *testing.T) {
 	if err := json.Unmarshal([]byte(board.Data["kick.json"]), &dashboard); err != nil {
 		t.Fatal(err)
 	}
-	metrics, shown := exported(t), map[string]bool{}
+	metrics := exported(t)
+	shown := map[string]bool{}
 	for _, panel := range dashboard.Panels {
 		if len(panel.Targets) == 0 {
 			t.Errorf("panel %q shows nothing", panel.Title)

@@ -58,8 +58,9 @@ func TestTheAPIServerFindsAndTrustsTheWebhook(t *testing.T) {
 		if want := certificate.GetNamespace() + "/" + certificate.GetName(); ca != want {
 			t.Errorf("the CA is injected from %q, want the Certificate %q", ca, want)
 		}
-		if got, want := pod.Spec.Volumes[0].Secret.SecretName, field(t, certificate, "spec", "secretName"); got != want {
-			t.Errorf("the Pods mount Secret %q, want the Certificate's Secret %q", got, want)
+		secretName := field(t, certificate, "spec", "secretName")
+		if got := pod.Spec.Volumes[0].Secret.SecretName; got != secretName {
+			t.Errorf("the Pods mount Secret %q, want the Certificate's Secret %q", got, secretName)
 		}
 		manager := pod.Spec.Containers[0]
 		if dir := manager.VolumeMounts[0].MountPath; !slices.Contains(manager.Args, "--webhook-cert-dir="+dir) {

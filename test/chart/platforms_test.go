@@ -167,7 +167,8 @@ func TestTheWebhookPortIsOneThatTheControlPlaneReaches(t *testing.T) {
 		"on GKE, beside the kubelet's": {onGKE("hostNetwork: true"), 9443},
 	} {
 		d := test.release.deployment(t)
-		flag, port := argument(d, "--webhook-port"), int(d.Spec.Template.Spec.Containers[0].Ports[0].ContainerPort)
+		flag := argument(d, "--webhook-port")
+		port := int(d.Spec.Template.Spec.Containers[0].Ports[0].ContainerPort)
 		if flag != strconv.Itoa(test.want) || port != test.want {
 			t.Errorf("%s: the flag is %s and the port %d, want %d", name, flag, port, test.want)
 		}

@@ -60,7 +60,8 @@ func TestEveryFlagFollowsItsValue(t *testing.T) {
 	}
 	for flag, test := range tests {
 		t.Run(flag, func(t *testing.T) {
-			before, after := argument(deployment(t, ""), flag), argument(deployment(t, test.values), flag)
+			before := argument(deployment(t, ""), flag)
+			after := argument(deployment(t, test.values), flag)
 			if after != test.want || before == after {
 				t.Errorf("with %s the flag goes from %q to %q, want %q", test.values, before, after, test.want)
 			}

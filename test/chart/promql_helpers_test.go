@@ -77,9 +77,9 @@ type seriesSet struct {
 	at     int
 }
 
-func (c *seriesSet) Next() bool         { c.at++; return c.at < len(c.series) }
-func (c *seriesSet) At() storage.Series { return c.series[c.at] }
-func (c *seriesSet) Err() error         { return nil }
+func (s *seriesSet) Next() bool         { s.at++; return s.at < len(s.series) }
+func (s *seriesSet) At() storage.Series { return s.series[s.at] }
+func (s *seriesSet) Err() error         { return nil }
 
 // Warnings implements storage.SeriesSet.
-func (c *seriesSet) Warnings() annotations.Annotations { return nil }
+func (s *seriesSet) Warnings() annotations.Annotations { return nil }

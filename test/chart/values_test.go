@@ -109,7 +109,8 @@ func TestInvalidValuesAreRefusedInOneSentence(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			test.release.name, test.release.namespace = "kick", "kick-system"
+			test.release.name = "kick"
+			test.release.namespace = "kick-system"
 			_, err := test.release.render(t)
 			if err == nil || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("error is %v, want one that says %s", err, test.want)

@@ -83,7 +83,7 @@ func TestTheCoreListsItsPackages(t *testing.T) {
 	}
 }
 
-// read returns the texts of the files with one of the extensions. It skips hidden folders, build output and the data of tests.
+// read returns the texts of the files with one of the extensions.
 func read(t *testing.T, extensions ...string) map[string]string {
 	t.Helper()
 	texts := map[string]string{}
@@ -91,7 +91,7 @@ func read(t *testing.T, extensions ...string) map[string]string {
 		switch {
 		case err != nil || name == ".":
 			return err
-		case entry.IsDir() && (entry.Name()[0] == '.' || entry.Name() == "testdata" || name == "bin" || name == "dist"):
+		case entry.IsDir() && isSkipped(name):
 			return fs.SkipDir
 		case entry.IsDir() || !slices.Contains(extensions, path.Ext(name)):
 			return nil
@@ -104,6 +104,13 @@ func read(t *testing.T, extensions ...string) map[string]string {
 		t.Fatal(err)
 	}
 	return texts
+}
+
+// isSkipped reports whether a folder is hidden, or holds build output or the data of tests.
+func isSkipped(folder string) bool {
+	base := path.Base(folder)
+	isBuildOutput := folder == "bin" || folder == "dist"
+	return base[0] == '.' || base == "testdata" || isBuildOutput
 }
 
 // brokenLinks does not follow links to other sites.

@@ -25,8 +25,10 @@ func (c Call) String() string { return c.Verb + " " + c.Resource }
 
 // Is reports whether a call matches a pattern. An empty field of the pattern matches anything.
 func (c Call) Is(kind Call) bool {
-	return (kind.Verb == "" || kind.Verb == c.Verb) && (kind.Resource == "" || kind.Resource == c.Resource) &&
-		(kind.AboutNamespace == "" || kind.AboutNamespace == c.AboutNamespace)
+	verb := kind.Verb == "" || kind.Verb == c.Verb
+	resource := kind.Resource == "" || kind.Resource == c.Resource
+	namespace := kind.AboutNamespace == "" || kind.AboutNamespace == c.AboutNamespace
+	return verb && resource && namespace
 }
 
 const ledgers = "kickledgers"

@@ -49,22 +49,22 @@ func newReplicaGroup(t *testing.T, size int) *replicaGroup {
 }
 
 // restartExited restarts the replicas that have exited, unless the test wants them down.
-func (q *replicaGroup) restartExited() {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	for _, m := range q.replicas {
-		if !m.Running() && !q.failing[m] {
-			q.since[m] = m.LogSize()
+func (g *replicaGroup) restartExited() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, m := range g.replicas {
+		if !m.Running() && !g.failing[m] {
+			g.since[m] = m.LogSize()
 			_ = m.Start() // The next round tries again.
 		}
 	}
 }
 
 // fail says whether a replica is to stay down once it has ended.
-func (q *replicaGroup) fail(m *Manager, fails bool) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.failing[m] = fails
+func (g *replicaGroup) fail(m *Manager, fails bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.failing[m] = fails
 }
 
 // A replica logs these messages about its leadership.
@@ -74,20 +74,20 @@ const (
 )
 
 // leads reports whether a replica has taken the lead and not lost it since, since its process last started.
-func (q *replicaGroup) leads(m *Manager) bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	log := m.Logged(q.since[m])
+func (g *replicaGroup) leads(m *Manager) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	log := m.Logged(g.since[m])
 	return m.Running() && strings.LastIndex(log, leadTaken) > strings.LastIndex(log, leadLost)
 }
 
 // leader waits for a replica other than the given one to lead.
-func (q *replicaGroup) leader(t *testing.T, except *Manager) *Manager {
+func (g *replicaGroup) leader(t *testing.T, except *Manager) *Manager {
 	t.Helper()
 	var leader *Manager
 	eventually(t, func() error {
-		for _, m := range q.replicas {
-			if m != except && q.leads(m) {
+		for _, m := range g.replicas {
+			if m != except && g.leads(m) {
 				leader = m
 				return nil
 			}
@@ -98,10 +98,10 @@ func (q *replicaGroup) leader(t *testing.T, except *Manager) *Manager {
 }
 
 // waitForStandby waits until a former leader is a candidate again.
-func (q *replicaGroup) waitForStandby(t *testing.T, m *Manager) {
+func (g *replicaGroup) waitForStandby(t *testing.T, m *Manager) {
 	t.Helper()
 	eventually(t, func() error {
-		if q.leads(m) {
+		if g.leads(m) {
 			return errors.New("the former leader goes on")
 		}
 		return m.Ready(t.Context())

@@ -271,10 +271,10 @@ func (m *matrix) runFinalRound(l *worker) {
 }
 
 // unchanged reports which workload was restarted after the last repetition had ended.
-func (l *worker) unchanged(now map[string]int64) error {
-	for name, version := range l.versions {
+func (w *worker) unchanged(now map[string]int64) error {
+	for name, version := range w.versions {
 		if now[name] != version {
-			return fmt.Errorf("%d after the end of the repetition before (%s in %s)", now[name]-version, name, l.namespace)
+			return fmt.Errorf("%d after the end of the repetition before (%s in %s)", now[name]-version, name, w.namespace)
 		}
 	}
 	return nil

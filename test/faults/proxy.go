@@ -61,7 +61,7 @@ type Injection struct {
 }
 
 // Fired reports whether the request came and the fault has happened.
-func (p *Injection) Fired() bool { return p.fired.Load() }
+func (i *Injection) Fired() bool { return i.fired.Load() }
 
 // NewProxy starts a proxy in front of the API server in config. The proxy forwards its client's credentials.
 func NewProxy(config *rest.Config) (*Proxy, error) {
@@ -197,7 +197,8 @@ func (p *Proxy) due(call Call) *Injection {
 			continue
 		}
 		injection.seen++
-		if injection.seen == injection.At.N || injection.Always && injection.seen > injection.At.N {
+		repeats := injection.Always && injection.seen > injection.At.N
+		if injection.seen == injection.At.N || repeats {
 			due = injection
 		}
 	}

@@ -31,17 +31,17 @@ type permission struct {
 }
 
 // String names the permission, and the kind of the role it is in.
-func (r permission) String() string {
+func (p permission) String() string {
 	kind := "Role"
-	if _, ok := r.role.(*rbacv1.ClusterRole); ok {
+	if _, ok := p.role.(*rbacv1.ClusterRole); ok {
 		kind = "ClusterRole"
 	}
-	return strings.TrimSuffix(fmt.Sprintf("%s %s %s.%s", kind, r.verb, r.resource, r.group), ".")
+	return strings.TrimSuffix(fmt.Sprintf("%s %s %s.%s", kind, p.verb, p.resource, p.group), ".")
 }
 
 // within reports whether another permission includes this one.
-func (r permission) within(other permission) bool {
-	return len(other.names) == 0 && r.group == other.group && r.resource == other.resource && r.verb == other.verb
+func (p permission) within(other permission) bool {
+	return len(other.names) == 0 && p.group == other.group && p.resource == other.resource && p.verb == other.verb
 }
 
 // rulesOf are the rules of a role.
@@ -73,9 +73,9 @@ func permissionsIn(t *testing.T, user string, role client.Object) []permission {
 func sampled(i, stride int) bool { return full() || i%stride == 0 }
 
 // without returns the rules without the permission.
-func (r permission) without(rules []rbacv1.PolicyRule) []rbacv1.PolicyRule {
+func (p permission) without(rules []rbacv1.PolicyRule) []rbacv1.PolicyRule {
 	return rulesWithout(rules, func(rule int, group, resource, verb string) bool {
-		return rule == r.rule && group == r.group && resource == r.resource && verb == r.verb
+		return rule == p.rule && group == p.group && resource == p.resource && verb == p.verb
 	})
 }
 
@@ -99,22 +99,22 @@ func rulesWithout(rules []rbacv1.PolicyRule, drop func(rule int, group, resource
 }
 
 // revoke removes a permission and waits until the API server enforces that. The returned function restores the permission.
-func (r permission) revoke(t *testing.T) (restore func()) {
+func (p permission) revoke(t *testing.T) (restore func()) {
 	t.Helper()
 	var whole []rbacv1.PolicyRule
 	write := func(change func(*[]rbacv1.PolicyRule), allowed bool) error {
 		ctx := context.WithoutCancel(t.Context())
 		return errors.Join(poll.Until(ctx, pollTimeout, func() error {
-			if err := k8s.Get(ctx, client.ObjectKeyFromObject(r.role), r.role); err != nil {
+			if err := k8s.Get(ctx, client.ObjectKeyFromObject(p.role), p.role); err != nil {
 				return err
 			}
-			change(rulesOf(r.role))
-			return k8s.Update(ctx, r.role)
-		}), poll.Until(ctx, pollTimeout, func() error { return r.checkAllowed(ctx, allowed) }))
+			change(rulesOf(p.role))
+			return k8s.Update(ctx, p.role)
+		}), poll.Until(ctx, pollTimeout, func() error { return p.checkAllowed(ctx, allowed) }))
 	}
 	must(t, write(func(rules *[]rbacv1.PolicyRule) {
 		whole = *rules
-		*rules = r.without(*rules)
+		*rules = p.without(*rules)
 	}, false))
 	given := false
 	restore = func() {
@@ -131,36 +131,36 @@ func (r permission) revoke(t *testing.T) (restore func()) {
 }
 
 // checkAllowed returns an error until the API server allows or refuses the permission as expected.
-func (r permission) checkAllowed(ctx context.Context, allowed bool) error {
-	resource, subresource, _ := strings.Cut(r.resource, "/")
+func (p permission) checkAllowed(ctx context.Context, allowed bool) error {
+	resource, subresource, _ := strings.Cut(p.resource, "/")
 	review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
-		User: r.user,
+		User: p.user,
 		ResourceAttributes: &authorizationv1.ResourceAttributes{
-			Namespace: r.role.GetNamespace(), Verb: r.verb, Group: r.group, Resource: resource, Subresource: subresource,
+			Namespace: p.role.GetNamespace(), Verb: p.verb, Group: p.group, Resource: resource, Subresource: subresource,
 		},
 	}}
-	if len(r.names) > 0 {
-		review.Spec.ResourceAttributes.Name = r.names[0]
+	if len(p.names) > 0 {
+		review.Spec.ResourceAttributes.Name = p.names[0]
 	}
 	if err := k8s.Create(ctx, review); err != nil {
 		return err
 	}
 	if review.Status.Allowed != allowed {
-		return fmt.Errorf("%s: the API server still says %t", r, !allowed)
+		return fmt.Errorf("%s: the API server still says %t", p, !allowed)
 	}
 	return nil
 }
 
 // namedIn reports whether a text says that just this permission is missing.
-func (r permission) namedIn(text string) bool {
+func (p permission) namedIn(text string) bool {
 	pattern := regexp.MustCompile(fmt.Sprintf(`cannot %s resource \\*"%s\\*" in API group \\*"%s\\*"`,
-		regexp.QuoteMeta(r.verb), regexp.QuoteMeta(r.resource), regexp.QuoteMeta(r.group)))
+		regexp.QuoteMeta(p.verb), regexp.QuoteMeta(p.resource), regexp.QuoteMeta(p.group)))
 	return pattern.MatchString(text)
 }
 
 // isReported reports whether the log, or a condition of a request, names the missing permission.
-func (r permission) isReported(ctx context.Context, log string, fleets []*fleet) bool {
-	if r.namedIn(log) {
+func (p permission) isReported(ctx context.Context, log string, fleets []*fleet) bool {
+	if p.namedIn(log) {
 		return true
 	}
 	for _, f := range fleets {
@@ -170,7 +170,7 @@ func (r permission) isReported(ctx context.Context, log string, fleets []*fleet)
 				continue
 			}
 			for _, condition := range found.Status.Conditions {
-				if r.namedIn(condition.Message) {
+				if p.namedIn(condition.Message) {
 					return true
 				}
 			}
@@ -180,22 +180,23 @@ func (r permission) isReported(ctx context.Context, log string, fleets []*fleet)
 }
 
 // forbiddenCount counts the requests that the API server answered with Forbidden because the permission was missing.
-func (r permission) forbiddenCount(since testbed.AuditMark) (int, error) {
-	resource, subresource, _ := strings.Cut(r.resource, "/")
-	return bed.Audit().Count(testbed.AuditFilter{User: r.user, From: since, Verb: r.verb, Resource: resource,
+func (p permission) forbiddenCount(since testbed.AuditMark) (int, error) {
+	resource, subresource, _ := strings.Cut(p.resource, "/")
+	return bed.Audit().Count(testbed.AuditFilter{User: p.user, From: since, Verb: p.verb, Resource: resource,
 		Match: func(e testbed.AuditEvent) bool {
-			return e.Code == http.StatusForbidden && e.Group == r.group && e.Subresource == subresource &&
-				(r.role.GetNamespace() == "" || e.Namespace == r.role.GetNamespace())
+			sameResource := e.Group == p.group && e.Subresource == subresource
+			inScope := p.role.GetNamespace() == "" || e.Namespace == p.role.GetNamespace()
+			return e.Code == http.StatusForbidden && sameResource && inScope
 		}})
 }
 
 // waitUntilDoneOrReported waits until KICK has done its work or has reported a refusal. An unreported refusal fails the test. The result is
 // true after a refusal.
-func (r permission) waitUntilDoneOrReported(t *testing.T, m *Manager, since testbed.AuditMark, log int64, fleets ...*fleet) bool {
+func (p permission) waitUntilDoneOrReported(t *testing.T, m *Manager, since testbed.AuditMark, log int64, fleets ...*fleet) bool {
 	t.Helper()
 	eventually(t, func() error {
 		_ = m.Start() // as a kubelet does
-		if r.isReported(t.Context(), m.Logged(log), fleets) {
+		if p.isReported(t.Context(), m.Logged(log), fleets) {
 			return nil
 		}
 		if err := acted(t.Context(), fleets); err != nil {
@@ -203,11 +204,11 @@ func (r permission) waitUntilDoneOrReported(t *testing.T, m *Manager, since test
 		}
 		return nil
 	})
-	refusals, err := r.forbiddenCount(since)
+	refusals, err := p.forbiddenCount(since)
 	must(t, err)
 	if refusals > 0 {
 		eventually(t, func() error {
-			if !r.isReported(t.Context(), m.Logged(log), fleets) {
+			if !p.isReported(t.Context(), m.Logged(log), fleets) {
 				return fmt.Errorf("KICK did not report %d refusals", refusals)
 			}
 			return nil

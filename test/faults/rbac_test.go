@@ -260,7 +260,8 @@ func revokeListAndWatch(t *testing.T, role *rbacv1.ClusterRole, rules []rbacv1.P
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context())
 	reading := func(resource, verb string) bool {
-		return slices.Contains(resources, resource) && (verb == "list" || verb == "watch")
+		isListOrWatch := verb == "list" || verb == "watch"
+		return slices.Contains(resources, resource) && isListOrWatch
 	}
 	must(t, poll.Until(ctx, pollTimeout, func() error {
 		if err := k8s.Get(ctx, client.ObjectKeyFromObject(role), role); err != nil {

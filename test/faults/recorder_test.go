@@ -60,34 +60,34 @@ func newRecorder(t *testing.T) *recorder {
 	return w
 }
 
-func (w *recorder) follow(ctx context.Context, watcher *watchtools.RetryWatcher) {
+func (r *recorder) follow(ctx context.Context, watcher *watchtools.RetryWatcher) {
 	for event := range watcher.ResultChan() {
-		w.observe(event)
+		r.observe(event)
 	}
 	if ctx.Err() == nil {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		w.failed = fmt.Errorf("a watch of the recorder has ended")
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.failed = fmt.Errorf("a watch of the recorder has ended")
 	}
 }
 
-func (w *recorder) observe(event watch.Event) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (r *recorder) observe(event watch.Event) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if event.Type == watch.Error {
-		w.failed = fmt.Errorf("a watch of the recorder fails: %+v", event.Object)
+		r.failed = fmt.Errorf("a watch of the recorder fails: %+v", event.Object)
 		return
 	}
 	if pod, ok := event.Object.(*corev1.Pod); ok {
 		if event.Type == watch.Added {
-			w.creationVersions[pod.UID] = pod.ResourceVersion
+			r.creationVersions[pod.UID] = pod.ResourceVersion
 		}
 		return
 	}
-	w.observeWorkload(event.Object)
+	r.observeWorkload(event.Object)
 }
 
-func (w *recorder) observeWorkload(object runtime.Object) {
+func (r *recorder) observeWorkload(object runtime.Object) {
 	seen, ok := object.(client.Object)
 	if !ok {
 		return
@@ -97,24 +97,26 @@ func (w *recorder) observeWorkload(object runtime.Object) {
 		return
 	}
 	key := fmt.Sprintf("%s %s/%s", wrapped.TargetRef().Kind, seen.GetNamespace(), seen.GetName())
-	had := w.stamps[key]
-	if stamp := wrapped.Stamp(); stamp != "" && (len(had) == 0 || had[len(had)-1] != stamp) {
-		w.stamps[key] = append(had, stamp)
+	had := r.stamps[key]
+	stamp := wrapped.Stamp()
+	isNew := len(had) == 0 || had[len(had)-1] != stamp
+	if stamp != "" && isNew {
+		r.stamps[key] = append(had, stamp)
 	}
 }
 
 // stamped counts the restarts of a workload.
-func (w *recorder) stamped(c consumer) int {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return len(w.stamps[c.String()])
+func (r *recorder) stamped(c consumer) int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.stamps[c.String()])
 }
 
 // broken reports why the recorder may have missed something, if so.
-func (w *recorder) broken() error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.failed
+func (r *recorder) broken() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.failed
 }
 
 // edit is the last write of a source: its version, and its second on the API server's clock.
@@ -125,10 +127,10 @@ type edit struct {
 
 // upToDate returns an error unless the containers of a Pod provably started after an edit. The proof is that the Pod was created after the
 // edit, in the order of the API server's versions, or that its containers started in a later second.
-func (w *recorder) upToDate(pod *corev1.Pod, last edit) error {
-	w.mu.Lock()
-	creationVersion := w.creationVersions[pod.UID]
-	w.mu.Unlock()
+func (r *recorder) upToDate(pod *corev1.Pod, last edit) error {
+	r.mu.Lock()
+	creationVersion := r.creationVersions[pod.UID]
+	r.mu.Unlock()
 	if creationVersion != "" {
 		if order, err := resourceversion.CompareResourceVersion(creationVersion, last.version); err != nil || order > 0 {
 			return err

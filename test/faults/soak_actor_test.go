@@ -18,13 +18,13 @@ import (
 // actionCounts counts an actor's actions.
 type actionCounts struct{ edits, shared, scalings, rollouts, deletions, windows int }
 
-func (s *actionCounts) add(other actionCounts) {
-	s.edits += other.edits
-	s.shared += other.shared
-	s.scalings += other.scalings
-	s.rollouts += other.rollouts
-	s.deletions += other.deletions
-	s.windows += other.windows
+func (c *actionCounts) add(other actionCounts) {
+	c.edits += other.edits
+	c.shared += other.shared
+	c.scalings += other.scalings
+	c.rollouts += other.rollouts
+	c.deletions += other.deletions
+	c.windows += other.windows
 }
 
 // sharedSource is the ConfigMap that all workloads of a namespace read.

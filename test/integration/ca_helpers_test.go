@@ -47,17 +47,17 @@ func newTestCA() testCA {
 }
 
 // sign makes a certificate for a key. The first certificate that a CA signs is its own.
-func (a testCA) sign(template *x509.Certificate, key *ecdsa.PrivateKey) *x509.Certificate {
+func (ca testCA) sign(template *x509.Certificate, key *ecdsa.PrivateKey) *x509.Certificate {
 	GinkgoHelper()
 	var err error
 	template.NotBefore = time.Now().Add(-time.Hour)
 	template.SerialNumber, err = rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 100))
 	Expect(err).NotTo(HaveOccurred())
-	parent := a.certificate
+	parent := ca.certificate
 	if parent == nil {
 		parent = template
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), a.key)
+	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), ca.key)
 	Expect(err).NotTo(HaveOccurred())
 	signed, err := x509.ParseCertificate(der)
 	Expect(err).NotTo(HaveOccurred())
@@ -65,11 +65,11 @@ func (a testCA) sign(template *x509.Certificate, key *ecdsa.PrivateKey) *x509.Ce
 }
 
 // issue makes a certificate with a key of its own for the webhook of an installation.
-func (a testCA) issue(home string, valid time.Duration) keyPair {
+func (ca testCA) issue(home string, valid time.Duration) keyPair {
 	GinkgoHelper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	Expect(err).NotTo(HaveOccurred())
-	certificate := a.sign(&x509.Certificate{
+	certificate := ca.sign(&x509.Certificate{
 		DNSNames: []string{release + "-webhook." + home + ".svc"}, NotAfter: time.Now().Add(valid),
 	}, key)
 	private, err := x509.MarshalPKCS8PrivateKey(key)
@@ -81,13 +81,13 @@ func (a testCA) issue(home string, valid time.Duration) keyPair {
 }
 
 // bundle returns the CA's certificate in PEM.
-func (a testCA) bundle() string {
-	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.certificate.Raw}))
+func (ca testCA) bundle() string {
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ca.certificate.Raw}))
 }
 
 // values returns the chart values for a certificate of the CA.
-func (a testCA) values() string {
-	return "webhook: {existingSecret: " + existingSecret + ", caBundle: " + base64.StdEncoding.EncodeToString([]byte(a.bundle())) + "}"
+func (ca testCA) values() string {
+	return "webhook: {existingSecret: " + existingSecret + ", caBundle: " + base64.StdEncoding.EncodeToString([]byte(ca.bundle())) + "}"
 }
 
 // leaf is the certificate.

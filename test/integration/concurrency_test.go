@@ -52,7 +52,9 @@ func expectConcurrencyLimit(ctx context.Context, limit int, all []client.Object,
 			case v1alpha1.PhaseSucceeded:
 				done++
 			default:
-				sawWaiting = sawWaiting || (status.Gate != nil && status.Gate.Reason == v1alpha1.ReasonConcurrencyLimit)
+				if status.Gate != nil && status.Gate.Reason == v1alpha1.ReasonConcurrencyLimit {
+					sawWaiting = true
+				}
 			}
 		}
 		if rolling > limit {

@@ -18,8 +18,10 @@ import (
 
 // isTransient reports whether a decision is transient, so that only the next state can be compared.
 func isTransient(decision explain.Decision) bool {
-	return decision.Action == explain.ActionWait &&
-		(decision.Phase == "" || decision.Phase == string(v1alpha1.PhasePending) || decision.Reason == v1alpha1.ReasonStamping)
+	if decision.Action != explain.ActionWait {
+		return false
+	}
+	return decision.Phase == "" || decision.Phase == string(v1alpha1.PhasePending) || decision.Reason == v1alpha1.ReasonStamping
 }
 
 // predictionMismatch describes how KICK departed from explain's prediction, or returns the empty string.
@@ -36,12 +38,13 @@ func (s *scenario) predictionMismatch(ctx context.Context) string {
 	case explain.ActionUnknown:
 		return "explain could not predict the decision for an administrator"
 	case explain.ActionNothing, explain.ActionWait, explain.ActionFollow:
+		sameState := string(phase) == decision.Phase && reason == decision.Reason
 		switch {
 		case made != 0 || stampOf(ctx, s.workload) != s.stamp:
 			return state
 		case decision.Phase == "" && phase != "" && s.predicted.Request == nil:
 			return "there is a request: " + state
-		case decision.Phase != "" && (string(phase) != decision.Phase || reason != decision.Reason):
+		case decision.Phase != "" && !sameState:
 			return state
 		}
 	}
@@ -56,17 +59,18 @@ func (s *scenario) restartEnds(phase v1alpha1.Phase, reason string) bool {
 	case s.unready, s.rolling:
 		return reason == v1alpha1.ReasonRollingOut || phase == v1alpha1.PhaseFailed
 	default:
-		return phase == v1alpha1.PhaseSucceeded || s.hasShortDeadline && reason == v1alpha1.ReasonRolloutDeadlineExceeded
+		missedShortDeadline := s.hasShortDeadline && reason == v1alpha1.ReasonRolloutDeadlineExceeded
+		return phase == v1alpha1.PhaseSucceeded || missedShortDeadline
 	}
 }
 
 // compare waits for the predictions to come true, and returns the failed predictions.
-func (f *predictionRun) compare(ctx context.Context) []string {
+func (r *predictionRun) compare(ctx context.Context) []string {
 	GinkgoHelper()
 	wrong := map[*scenario]string{}
 	look := func() int {
 		clear(wrong)
-		for _, s := range f.all {
+		for _, s := range r.all {
 			if isTransient(s.predicted.Decision) {
 				continue
 			}
@@ -80,7 +84,7 @@ func (f *predictionRun) compare(ctx context.Context) []string {
 	for look() > 0 && time.Since(begun) < pollTimeout {
 		time.Sleep(time.Second)
 	}
-	barrier(ctx, f.namespaces...)
+	barrier(ctx, r.namespaces...)
 	look() // A prediction that has come true is not checked again.
 	var texts []string
 	for s, state := range wrong {
@@ -92,19 +96,23 @@ func (f *predictionRun) compare(ctx context.Context) []string {
 }
 
 // compareAgain runs explain after KICK has finished. Its answers must match the requests.
-func (f *predictionRun) compareAgain(ctx context.Context) []string {
+func (r *predictionRun) compareAgain(ctx context.Context) []string {
 	GinkgoHelper()
 	var texts []string
-	left := f.all
+	left := r.all
 	begun := time.Now()
 	for {
 		var again []*scenario
 		texts = nil
-		f.runExplain(ctx, left, func(s *scenario, told explain.Report) {
+		r.runExplain(ctx, left, func(s *scenario, explanation explain.Report) {
 			phase, reason := stateOf(ctx, s.workload)
-			d := told.Decision
-			if d.Phase == string(phase) && (phase == "" || d.Reason == reason) && !isTransient(d) && d.Action != explain.ActionRestart ||
-				phase == "" && d.Action == explain.ActionNothing {
+			d := explanation.Decision
+			sameReason := phase == "" || d.Reason == reason
+			sameState := d.Phase == string(phase) && sameReason
+			isFinal := !isTransient(d) && d.Action != explain.ActionRestart
+			agrees := sameState && isFinal
+			nothingToDo := phase == "" && d.Action == explain.ActionNothing
+			if agrees || nothingToDo {
 				return
 			}
 			again = append(again, s)
@@ -119,9 +127,9 @@ func (f *predictionRun) compareAgain(ctx context.Context) []string {
 }
 
 // table counts the predictions by kind.
-func (f *predictionRun) table() (string, map[string]int) {
+func (r *predictionRun) table() (string, map[string]int) {
 	counts := map[string]int{}
-	for _, s := range f.all {
+	for _, s := range r.all {
 		d := s.predicted.Decision
 		counts[strings.Join([]string{string(d.Action), d.Phase, d.Reason}, " ")]++
 	}

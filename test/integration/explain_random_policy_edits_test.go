@@ -27,8 +27,8 @@ const shortDeadline = "a short deadline"
 func lasts(length time.Duration) *v1alpha1.Duration { return &v1alpha1.Duration{Duration: length} }
 
 // policyEdits returns the possible edits. Each is far from any time at which its effect would change.
-func (d generator) policyEdits() []policyEdit {
-	s := d.scenario
+func (g generator) policyEdits() []policyEdit {
+	s := g.scenario
 	window := func(kind v1alpha1.WindowKind, begins time.Duration) func(*v1alpha1.KickPolicySpec) {
 		cron := at(time.Now().UTC().Add(begins))
 		return func(p *v1alpha1.KickPolicySpec) {
@@ -107,30 +107,30 @@ func (d generator) policyEdits() []policyEdit {
 	}
 }
 
-func (d generator) randomPolicy() {
-	if d.neighbour != nil {
-		d.edit = func(p *v1alpha1.KickPolicySpec) { p.Restart.MaxConcurrent = ptr.To[int32](1) }
+func (g generator) randomPolicy() {
+	if g.neighbour != nil {
+		g.edit = func(p *v1alpha1.KickPolicySpec) { p.Restart.MaxConcurrent = ptr.To[int32](1) }
 		return
 	}
-	if d.chance(3) {
+	if g.chance(3) {
 		return
 	}
-	drawn := []policyEdit{pick(d, d.policyEdits())}
-	if d.chance(4) {
-		drawn = append(drawn, pick(d, d.policyEdits()))
+	drawn := []policyEdit{pick(g, g.policyEdits())}
+	if g.chance(4) {
+		drawn = append(drawn, pick(g, g.policyEdits()))
 	}
 	if len(drawn) == 2 && drawn[0].before != nil && drawn[1].before != nil {
 		drawn = drawn[:1] // Both would make the same objects.
 	}
 	for _, a := range drawn {
-		d.describe("policy: %s", a.name)
-		d.hasShortDeadline = d.hasShortDeadline || a.name == shortDeadline
+		g.describe("policy: %s", a.name)
+		g.hasShortDeadline = g.hasShortDeadline || a.name == shortDeadline
 		if a.before != nil {
-			d.downtimeSteps = slices.Insert(d.downtimeSteps, 0, step{a.name, a.before})
+			g.downtimeSteps = slices.Insert(g.downtimeSteps, 0, step{a.name, a.before})
 		}
 		if a.edit != nil {
-			earlier := d.edit
-			d.edit = func(p *v1alpha1.KickPolicySpec) {
+			earlier := g.edit
+			g.edit = func(p *v1alpha1.KickPolicySpec) {
 				earlier(p)
 				a.edit(p)
 			}

@@ -80,10 +80,10 @@ func randomScenario(numbers *rand.Rand, namespace, name string) *scenario {
 }
 
 // chance is true with the probability 1/of.
-func (d generator) chance(of int) bool { return d.IntN(of) == 0 }
+func (g generator) chance(of int) bool { return g.IntN(of) == 0 }
 
-func (d generator) describe(format string, args ...any) {
-	d.description = append(d.description, fmt.Sprintf(format, args...))
+func (g generator) describe(format string, args ...any) {
+	g.description = append(g.description, fmt.Sprintf(format, args...))
 }
 
 func pick[T any](d generator, from []T) T { return from[d.IntN(len(from))] }
@@ -96,86 +96,86 @@ var (
 		"volume": func(name string) templateOption { return configMapVolume(name, "") }}
 )
 
-func (d generator) randomWorkload() {
+func (g generator) randomWorkload() {
 	var uses []templateOption
 	mounted := false
-	for i := range 1 + d.IntN(3) {
-		name := fmt.Sprintf("%s-%d", d.name, i)
+	for i := range 1 + g.IntN(3) {
+		name := fmt.Sprintf("%s-%d", g.name, i)
 		ways := secretRefKinds
-		source := client.Object(secret(d.namespace, name, "1"))
-		if d.chance(2) {
+		source := client.Object(secret(g.namespace, name, "1"))
+		if g.chance(2) {
 			ways = configMapRefKinds
-			source = configMap(d.namespace, name, "1")
+			source = configMap(g.namespace, name, "1")
 		}
-		way := pick(d, []string{"env", "envFrom", "envFrom", "volume"})
+		way := pick(g, []string{"env", "envFrom", "envFrom", "volume"})
 		switch {
 		case way == "volume" && mounted:
 			way = "envFrom"
-		case way == "envFrom" && ways["optional"] != nil && d.chance(4):
+		case way == "envFrom" && ways["optional"] != nil && g.chance(4):
 			way = "optional"
 		case way == "env" && i > 0: // The first source has taken the only such variable.
 			way = "envFrom"
 		}
 		mounted = mounted || way == "volume"
 		uses = append(uses, ways[way](name))
-		d.sources = append(d.sources, source)
-		d.describe("reads %T by %s", source, way)
+		g.sources = append(g.sources, source)
+		g.describe("reads %T by %s", source, way)
 	}
-	if d.chance(8) {
-		uses = append(uses, optionalSecret(d.name+"-nowhere"))
-		d.describe("and an optional Secret that does not exist")
+	if g.chance(8) {
+		uses = append(uses, optionalSecret(g.name+"-nowhere"))
+		g.describe("and an optional Secret that does not exist")
 	}
-	d.unready = d.chance(8)
-	if d.unready {
+	g.unready = g.chance(8)
+	if g.unready {
 		uses = append(uses, unready)
-		d.describe("whose new Pods are not ready")
+		g.describe("whose new Pods are not ready")
 	}
-	switch count := int32(1 + d.IntN(2)); d.IntN(4) {
+	switch count := int32(1 + g.IntN(2)); g.IntN(4) {
 	case 0:
-		w := statefulSet(d.namespace, d.name, uses...)
+		w := statefulSet(g.namespace, g.name, uses...)
 		w.Spec.Replicas = new(count)
-		if d.onDelete = !d.unready && d.chance(3); d.onDelete {
+		if g.onDelete = !g.unready && g.chance(3); g.onDelete {
 			w.Spec.UpdateStrategy.Type = appsv1.OnDeleteStatefulSetStrategyType
 		}
-		d.workload = w
+		g.workload = w
 	case 1:
-		w := daemonSet(d.namespace, d.name, uses...)
-		if d.onDelete = !d.unready && d.chance(3); d.onDelete {
+		w := daemonSet(g.namespace, g.name, uses...)
+		if g.onDelete = !g.unready && g.chance(3); g.onDelete {
 			w.Spec.UpdateStrategy.Type = appsv1.OnDeleteDaemonSetStrategyType
 		}
-		d.workload = w
+		g.workload = w
 	default:
-		w := deployment(d.namespace, d.name, uses...)
+		w := deployment(g.namespace, g.name, uses...)
 		w.Spec.Replicas = new(count)
-		d.workload = w
+		g.workload = w
 	}
-	if d.onDelete {
-		d.describe("OnDelete")
+	if g.onDelete {
+		g.describe("OnDelete")
 	}
 }
 
 // randomSetup generates the first stage.
-func (d generator) randomSetup() {
-	d.acting = d.chance(2)
-	if d.acting {
-		d.describe("managed before")
+func (g generator) randomSetup() {
+	g.acting = g.chance(2)
+	if g.acting {
+		g.describe("managed before")
 	}
-	if d.restarts = d.acting && d.chance(2); d.restarts {
-		d.describe("and restarted")
+	if g.restarts = g.acting && g.chance(2); g.restarts {
+		g.describe("and restarted")
 	}
-	if d.restarts && !d.unready && !d.onDelete && d.chance(5) {
-		d.neighbour = deployment(d.namespace, d.name+"-neighbour", envFromSecret(d.name+"-neighbour"), unready)
-		d.policy.Spec.Discovery.WorkloadSelector = expression("app", "In", d.name, d.name+"-neighbour")
-		d.describe("with a neighbour whose restart is under way")
+	if g.restarts && !g.unready && !g.onDelete && g.chance(5) {
+		g.neighbour = deployment(g.namespace, g.name+"-neighbour", envFromSecret(g.name+"-neighbour"), unready)
+		g.policy.Spec.Discovery.WorkloadSelector = expression("app", "In", g.name, g.name+"-neighbour")
+		g.describe("with a neighbour whose restart is under way")
 	}
-	d.policy.Spec.Suspend = !d.acting
+	g.policy.Spec.Suspend = !g.acting
 }
 
 // steps returns the steps that may be taken while the policy is suspended and while KICK is down. It leaves out steps that can have no
 // effect.
-func (d generator) steps() []step {
-	s := d.scenario
-	source := pick(d, d.sources)
+func (g generator) steps() []step {
+	s := g.scenario
+	source := pick(g, g.sources)
 	steps := []step{
 		{"touched", func(ctx context.Context) { label(ctx, source, "touched", "yes") }},
 		{"deleted and made again", func(ctx context.Context) { recreateSource(ctx, source) }},
@@ -196,7 +196,10 @@ func (d generator) steps() []step {
 			editTemplate(ctx, s.workload, func(t *corev1.PodTemplateSpec) { t.Annotations = withKey(t.Annotations, "release", "2") })
 		}},
 		{"a source no longer read", func(ctx context.Context) {
-			editTemplate(ctx, s.workload, func(t *corev1.PodTemplateSpec) { app(t).Env, app(t).EnvFrom = nil, nil })
+			editTemplate(ctx, s.workload, func(t *corev1.PodTemplateSpec) {
+				app(t).Env = nil
+				app(t).EnvFrom = nil
+			})
 		}},
 		{"scaled to zero", func(ctx context.Context) { scaleTo(ctx, s.workload, 0) }},
 	}
@@ -214,39 +217,39 @@ func (d generator) steps() []step {
 }
 
 // addStep picks a random step and records its effect on the workload.
-func (d generator) addStep(when string, from []step) step {
-	drawn := pick(d, from)
-	d.describe("%s: %s", when, drawn.name)
-	d.paused = d.paused || drawn.name == "paused"
-	d.rolling = d.rolling || drawn.name == "rolling out"
+func (g generator) addStep(when string, from []step) step {
+	drawn := pick(g, from)
+	g.describe("%s: %s", when, drawn.name)
+	g.paused = g.paused || drawn.name == "paused"
+	g.rolling = g.rolling || drawn.name == "rolling out"
 	return drawn
 }
 
-func (d generator) changed(when string) step {
-	source := pick(d, d.sources)
-	value := fmt.Sprint(d.Int())
-	d.describe("%s: changed", when)
+func (g generator) changed(when string) step {
+	source := pick(g, g.sources)
+	value := fmt.Sprint(g.Int())
+	g.describe("%s: changed", when)
 	return step{"changed", func(ctx context.Context) { setKey(ctx, source, "key", &value) }}
 }
 
-func (d generator) randomSuspendedSteps() {
+func (g generator) randomSuspendedSteps() {
 	const when = "watched"
-	if !d.chance(5) {
-		d.suspendedSteps = append(d.suspendedSteps, d.changed(when))
+	if !g.chance(5) {
+		g.suspendedSteps = append(g.suspendedSteps, g.changed(when))
 	}
-	if d.chance(2) {
-		d.suspendedSteps = append(d.suspendedSteps, d.addStep(when, d.steps()))
+	if g.chance(2) {
+		g.suspendedSteps = append(g.suspendedSteps, g.addStep(when, g.steps()))
 	}
 }
 
-func (d generator) randomDowntimeSteps() {
+func (g generator) randomDowntimeSteps() {
 	const when = "away"
-	if d.chance(8) {
-		d.downtimeSteps = append(d.downtimeSteps, d.changed(when))
+	if g.chance(8) {
+		g.downtimeSteps = append(g.downtimeSteps, g.changed(when))
 	}
-	if d.chance(4) {
-		s := d.scenario
-		steps := append(d.steps(),
+	if g.chance(4) {
+		s := g.scenario
+		steps := append(g.steps(),
 			step{"made anew", func(ctx context.Context) { recreate(ctx, s.workload) }},
 			step{"policy deleted", func(ctx context.Context) { remove(ctx, s.policy.DeepCopy()) }},
 			step{"restartedAt removed", func(ctx context.Context) {
@@ -259,7 +262,7 @@ func (d generator) randomDowntimeSteps() {
 			}},
 			step{"made ready manually", func(ctx context.Context) { removePodLabel(ctx, testbed.LabelNeverReady, s.workload) }},
 		)
-		d.downtimeSteps = append(d.downtimeSteps, d.addStep(when, steps))
+		g.downtimeSteps = append(g.downtimeSteps, g.addStep(when, steps))
 	}
 }
 

@@ -64,32 +64,32 @@ func newPredictionRun(ctx context.Context, count int, seed int64) *predictionRun
 }
 
 // prepare makes everything, and lets KICK act where it may.
-func (f *predictionRun) prepare(ctx context.Context) {
+func (r *predictionRun) prepare(ctx context.Context) {
 	GinkgoHelper()
-	for _, s := range f.all {
+	for _, s := range r.all {
 		create(ctx, s.sources...)
 		if s.neighbour != nil {
 			create(ctx, secret(s.namespace, s.neighbour.GetName(), "1"))
 		}
 	}
 	nextSecond()
-	for _, s := range f.all {
+	for _, s := range r.all {
 		create(ctx, s.workload, s.policy.DeepCopy())
 		if s.neighbour != nil {
 			create(ctx, s.neighbour)
 		}
 	}
-	for _, s := range f.all {
+	for _, s := range r.all {
 		started(ctx, s.unready, s.workload)
 		if s.neighbour != nil {
 			started(ctx, true, s.neighbour)
 		}
 	}
-	for _, s := range f.all {
+	for _, s := range r.all {
 		endsIn(ctx, s.workload, s, v1alpha1.ReasonAlreadyFresh)
 	}
 	nextSecond()
-	for _, s := range f.all {
+	for _, s := range r.all {
 		if s.restarts {
 			rewrite(ctx, s.sources[0], "2")
 		}
@@ -97,7 +97,7 @@ func (f *predictionRun) prepare(ctx context.Context) {
 			rewrite(ctx, secret(s.namespace, s.neighbour.GetName(), ""), "2")
 		}
 	}
-	for _, s := range f.all {
+	for _, s := range r.all {
 		switch {
 		case !s.restarts:
 		case s.unready:
@@ -146,12 +146,12 @@ func stateOf(ctx context.Context, w client.Object) (v1alpha1.Phase, string) {
 }
 
 // runSuspendedSteps suspends the policies and runs the steps that KICK only observes.
-func (f *predictionRun) runSuspendedSteps(ctx context.Context) {
+func (r *predictionRun) runSuspendedSteps(ctx context.Context) {
 	GinkgoHelper()
-	for _, s := range f.all {
+	for _, s := range r.all {
 		change(ctx, s.policy.DeepCopy(), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 	}
-	for _, s := range f.all {
+	for _, s := range r.all {
 		Eventually(func(g Gomega) {
 			plan := s.policy.DeepCopy()
 			refresh(ctx, plan)
@@ -161,13 +161,13 @@ func (f *predictionRun) runSuspendedSteps(ctx context.Context) {
 		}).WithContext(ctx).Should(Succeed())
 	}
 	nextSecond()
-	f.steps(ctx, func(s *scenario) []step { return s.suspendedSteps })
-	barrier(ctx, f.namespaces...)
+	r.steps(ctx, func(s *scenario) []step { return s.suspendedSteps })
+	barrier(ctx, r.namespaces...)
 }
 
-func (f *predictionRun) steps(ctx context.Context, of func(*scenario) []step) {
+func (r *predictionRun) steps(ctx context.Context, of func(*scenario) []step) {
 	GinkgoHelper()
-	for _, s := range f.all {
+	for _, s := range r.all {
 		for _, step := range of(s) {
 			step.do(ctx)
 		}
@@ -175,12 +175,12 @@ func (f *predictionRun) steps(ctx context.Context, of func(*scenario) []step) {
 }
 
 // runDowntimeSteps stops KICK, runs the remaining steps, lifts the suspensions and edits the policies.
-func (f *predictionRun) runDowntimeSteps(ctx context.Context) {
+func (r *predictionRun) runDowntimeSteps(ctx context.Context) {
 	GinkgoHelper()
 	scaleKick(ctx, 0)
 	withoutWebhooks(ctx, func() {
-		f.steps(ctx, func(s *scenario) []step { return s.downtimeSteps })
-		for _, s := range f.all {
+		r.steps(ctx, func(s *scenario) []step { return s.downtimeSteps })
+		for _, s := range r.all {
 			plan := s.policy.DeepCopy()
 			editIfExists(ctx, plan, func() {
 				plan.Spec.Suspend = false
@@ -188,28 +188,28 @@ func (f *predictionRun) runDowntimeSteps(ctx context.Context) {
 			})
 		}
 	})
-	f.waitUntilIdle(ctx)
+	r.waitUntilIdle(ctx)
 }
 
 // waitUntilIdle waits until nothing has changed for a few seconds, which is also long enough for every short deadline to expire.
-func (f *predictionRun) waitUntilIdle(ctx context.Context) {
+func (r *predictionRun) waitUntilIdle(ctx context.Context) {
 	GinkgoHelper()
 	last := ""
 	Eventually(func(g Gomega) {
-		for _, s := range f.all {
+		for _, s := range r.all {
 			refresh(ctx, s.workload)
 			wrapped, _ := workload.Of(s.workload)
 			g.Expect(wrapped.RolloutState().Message).NotTo(ContainSubstring("has not observed the current spec"), "%s", s)
 		}
 		var versions []string
-		for _, namespace := range f.namespaces {
+		for _, namespace := range r.namespaces {
 			var pods corev1.PodList
 			g.Expect(k8s.List(ctx, &pods, client.InNamespace(namespace))).To(Succeed())
 			for i := range pods.Items {
 				versions = append(versions, pods.Items[i].Name+pods.Items[i].ResourceVersion)
 			}
 		}
-		for _, s := range f.all {
+		for _, s := range r.all {
 			versions = append(versions, s.workload.GetResourceVersion())
 		}
 		now := strings.Join(versions, " ")
@@ -220,17 +220,17 @@ func (f *predictionRun) waitUntilIdle(ctx context.Context) {
 }
 
 // predict asks explain about every workload.
-func (f *predictionRun) predict(ctx context.Context) {
+func (r *predictionRun) predict(ctx context.Context) {
 	GinkgoHelper()
-	f.runExplain(ctx, f.all, func(s *scenario, told explain.Report) { s.predicted = told })
-	for _, s := range f.all {
+	r.runExplain(ctx, r.all, func(s *scenario, explanation explain.Report) { s.predicted = explanation })
+	for _, s := range r.all {
 		s.revisions = revisions(ctx, s.workload)
 		s.stamp = stampOf(ctx, s.workload)
 	}
 }
 
 // runExplain runs explain for several workloads, two at a time.
-func (f *predictionRun) runExplain(ctx context.Context, about []*scenario, tell func(*scenario, explain.Report)) {
+func (r *predictionRun) runExplain(ctx context.Context, about []*scenario, tell func(*scenario, explain.Report)) {
 	GinkgoHelper()
 	var asking sync.WaitGroup
 	var mu sync.Mutex
@@ -240,16 +240,16 @@ func (f *predictionRun) runExplain(ctx context.Context, about []*scenario, tell 
 		asking.Go(func() {
 			defer GinkgoRecover()
 			for s := range queue {
-				out, complaints, err := kick(ctx, "explain", kubectlName(s.workload), "-n", s.namespace, "-o", "json")
-				var told explain.Report
+				out, stderr, err := kick(ctx, "explain", kubectlName(s.workload), "-n", s.namespace, "-o", "json")
+				var explanation explain.Report
 				if err == nil {
-					err = json.Unmarshal([]byte(out), &told)
+					err = json.Unmarshal([]byte(out), &explanation)
 				}
 				mu.Lock()
 				if err != nil {
-					failures = append(failures, fmt.Sprintf("%s: %v: %s", s, err, complaints))
+					failures = append(failures, fmt.Sprintf("%s: %v: %s", s, err, stderr))
 				} else {
-					tell(s, told)
+					tell(s, explanation)
 				}
 				mu.Unlock()
 			}

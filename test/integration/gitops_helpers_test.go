@@ -246,25 +246,25 @@ func newGitOpsFixture(ctx context.Context) gitOpsFixture {
 }
 
 // makeStale changes the source after the Pods of its consumers have started.
-func (s gitOpsFixture) makeStale(ctx context.Context) {
+func (f gitOpsFixture) makeStale(ctx context.Context) {
 	GinkgoHelper()
 	nextSecond()
-	rewrite(ctx, s.source, "outdated")
+	rewrite(ctx, f.source, "outdated")
 }
 
 // adopt creates the policy, with an owner that permits restarts, and waits until KICK has settled.
-func (s gitOpsFixture) adopt(ctx context.Context, provider v1alpha1.GitOpsProvider) {
+func (f gitOpsFixture) adopt(ctx context.Context, provider v1alpha1.GitOpsProvider) {
 	GinkgoHelper()
-	create(ctx, gitOpsPolicy(s.namespace, provider))
-	waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, s.web)
+	create(ctx, gitOpsPolicy(f.namespace, provider))
+	waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, f.web)
 }
 
 // restartedOnce checks that the workload is restarted, once.
-func (s gitOpsFixture) restartedOnce(ctx context.Context) *v1alpha1.KickRequest {
+func (f gitOpsFixture) restartedOnce(ctx context.Context) *v1alpha1.KickRequest {
 	GinkgoHelper()
-	waitForPhase(ctx, v1alpha1.PhaseSucceeded, s.web)
-	expectRestarts(ctx, 1, s.web)
-	found := existingRequest(ctx, s.web)
+	waitForPhase(ctx, v1alpha1.PhaseSucceeded, f.web)
+	expectRestarts(ctx, 1, f.web)
+	found := existingRequest(ctx, f.web)
 	return found
 }
 

@@ -127,8 +127,8 @@ var _ = Describe("Requests that wait for their owner", func() {
 
 		costs := testbed.AuditFilter{User: kickUser, Match: func(e testbed.AuditEvent) bool {
 			// Of earlier specs something may still be written: the counts of their policies, and how often an event repeated.
-			here := e.Resource != "leases" && (e.Namespace == "" || isAboutNamespace(e, namespace) || isAboutNamespace(e, plane))
-			return here && e.Verb != "watch"
+			here := e.Namespace == "" || isAboutNamespace(e, namespace) || isAboutNamespace(e, plane)
+			return here && e.Resource != "leases" && e.Verb != "watch"
 		}}
 		settled(ctx, selectAllPolicy(namespace), waiting, 1)
 		Eventually(func(g Gomega) { // until the last events are written

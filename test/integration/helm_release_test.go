@@ -106,11 +106,11 @@ func helmFixtureIn(ctx context.Context, values string) helmFixture {
 }
 
 // upgrade starts an upgrade. The channel gets its result.
-func (s helmFixture) upgrade(ctx context.Context, values string, flags ...string) <-chan error {
+func (f helmFixture) upgrade(ctx context.Context, values string, flags ...string) <-chan error {
 	nextSecond()
 	done := make(chan error, 1)
 	go func() {
-		arguments := []string{"upgrade", "shop", s.folder, "--namespace", s.namespace, "--reuse-values", "--set", values}
+		arguments := []string{"upgrade", "shop", f.folder, "--namespace", f.namespace, "--reuse-values", "--set", values}
 		_, err := bed.Helm(ctx, append(arguments, flags...)...)
 		done <- err
 	}()
@@ -125,9 +125,9 @@ const (
 )
 
 // endMigration ends the Job of a revision.
-func (s helmFixture) endMigration(ctx context.Context, revision int, end string) {
+func (f helmFixture) endMigration(ctx context.Context, revision int, end string) {
 	GinkgoHelper()
-	job := &batchv1.Job{ObjectMeta: metadata(s.namespace, fmt.Sprint("migrate-", revision))}
+	job := &batchv1.Job{ObjectMeta: metadata(f.namespace, fmt.Sprint("migrate-", revision))}
 	patch := client.RawPatch(types.MergePatchType, []byte(`{"status":{"startTime":"2026-01-01T00:00:00Z",`+end+`}}`))
 	Eventually(func() error { return k8s.Status().Patch(ctx, job, patch) }).WithContext(ctx).Should(Succeed())
 }
@@ -138,13 +138,13 @@ func helmSucceeds(ctx context.Context, done <-chan error) {
 }
 
 // failUpgrade runs an upgrade whose migration fails, and waits until KICK blocks its change.
-func (s helmFixture) failUpgrade(ctx context.Context, revision int, values string, flags ...string) {
+func (f helmFixture) failUpgrade(ctx context.Context, revision int, values string, flags ...string) {
 	GinkgoHelper()
-	done := s.upgrade(ctx, values, flags...)
-	blocked(ctx, v1alpha1.ReasonHelmInProgress, s.web)
-	s.endMigration(ctx, revision, migrationFailed)
+	done := f.upgrade(ctx, values, flags...)
+	blocked(ctx, v1alpha1.ReasonHelmInProgress, f.web)
+	f.endMigration(ctx, revision, migrationFailed)
 	Eventually(done).WithContext(ctx).Should(Receive(HaveOccurred()))
-	blocked(ctx, v1alpha1.ReasonReleaseFailed, s.web)
+	blocked(ctx, v1alpha1.ReasonReleaseFailed, f.web)
 }
 
 var _ = Describe("A Helm release in progress", func() {

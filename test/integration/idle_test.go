@@ -51,7 +51,8 @@ func kickWrites(namespace string, since testbed.AuditMark) []string {
 
 // isAboutNamespace reports whether a request was about an object of a namespace or about its ledger.
 func isAboutNamespace(e testbed.AuditEvent, namespace string) bool {
-	return e.Namespace == namespace || e.Resource == "kickledgers" && strings.HasPrefix(e.Name, namespace)
+	isItsLedger := e.Resource == "kickledgers" && strings.HasPrefix(e.Name, namespace)
+	return e.Namespace == namespace || isItsLedger
 }
 
 // reconcileCount counts the reconciliations of workloads in all replicas.

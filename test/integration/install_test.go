@@ -139,7 +139,8 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		homes := map[string]string{} // of the release that works in a namespace
 		first := newNamespace(ctx)
 		second := newNamespace(ctx)
-		homes[first], homes[second] = newNamespace(ctx), newNamespace(ctx)
+		homes[first] = newNamespace(ctx)
+		homes[second] = newNamespace(ctx)
 		install(ctx, homes[first], chart, "watchNamespaces: ["+first+"]\n")
 		values := rawManifest("watchNamespaces: [" + second + "]\ncrds: {enabled: false}\n")
 		helm(ctx, "install", other, chart, "--namespace", homes[second], "--values", values, "--wait", "--timeout", "3m")

@@ -24,10 +24,10 @@ type lastResponse struct {
 	text []byte
 }
 
-func (a *lastResponse) RoundTrip(request *http.Request) (*http.Response, error) {
-	response, err := a.next.RoundTrip(request)
+func (l *lastResponse) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := l.next.RoundTrip(request)
 	if err == nil {
-		a.text, err = httputil.DumpResponse(response, true)
+		l.text, err = httputil.DumpResponse(response, true)
 	}
 	return response, err
 }

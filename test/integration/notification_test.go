@@ -109,13 +109,13 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		}
 		Expect(plain.about("web")).To(Equal([]string{"Succeeded"}))
 		Expect(plain.about("stuck")).To(Equal([]string{"Failed"}))
-		told := plain.got()[0]
-		Expect(told.path).To(Equal("/" + hookToken))
-		Expect(told.header.Get("Authorization")).To(Equal("Bearer " + hookToken))
-		Expect(told.body).To(HaveKeyWithValue("request", "deployment-web"))
-		Expect(told.body).To(HaveKeyWithValue("reason", v1alpha1.ReasonSucceeded))
-		Expect(told.body["causes"]).To(ConsistOf(And(HaveKeyWithValue("kind", "Secret"), HaveKeyWithValue("name", "good"))))
-		Expect(told.body).To(HaveKeyWithValue("id", told.id))
+		sent := plain.got()[0]
+		Expect(sent.path).To(Equal("/" + hookToken))
+		Expect(sent.header.Get("Authorization")).To(Equal("Bearer " + hookToken))
+		Expect(sent.body).To(HaveKeyWithValue("request", "deployment-web"))
+		Expect(sent.body).To(HaveKeyWithValue("reason", v1alpha1.ReasonSucceeded))
+		Expect(sent.body["causes"]).To(ConsistOf(And(HaveKeyWithValue("kind", "Secret"), HaveKeyWithValue("name", "good"))))
+		Expect(sent.body).To(HaveKeyWithValue("id", sent.id))
 		Expect(cloudEvents.got()[0].header.Get("Content-Type")).To(Equal("application/cloudevents+json"))
 		Expect(cloudEvents.got()[0].body).To(HaveKeyWithValue("type", "dev.kick.request.succeeded"))
 		Expect(slack.got()[0].body["text"]).To(HavePrefix("Deployment web in namespace " + namespace + " was restarted"))
@@ -136,9 +136,9 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		test := []string{"test-notification", "ops", "-n", namespace, "--as", "tess"}
 		fails := func(flags ...string) string {
 			GinkgoHelper()
-			_, complaints, err := kick(ctx, slices.Concat(test, flags)...)
+			_, stderr, err := kick(ctx, slices.Concat(test, flags)...)
 			Expect(err).To(HaveOccurred())
-			return complaints
+			return stderr
 		}
 		Expect(fails("--timeout", "1ns")).To(ContainSubstring("no result within 1ns"))
 		Expect(fails()).To(ContainSubstring("the Secret ops does not exist"))

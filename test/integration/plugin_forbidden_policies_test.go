@@ -47,8 +47,8 @@ var _ = Describe("A user who may not read ClusterKickPolicies", func() {
 		expect := func(want string, commands ...[]string) {
 			GinkgoHelper()
 			for _, command := range commands {
-				out, complaints, _ := kick(ctx, slices.Concat(command, user)...)
-				Expect(out+complaints).To(And(ContainSubstring(want), ContainSubstring("kick-cluster-view"),
+				out, stderr, _ := kick(ctx, slices.Concat(command, user)...)
+				Expect(out+stderr).To(And(ContainSubstring(want), ContainSubstring("kick-cluster-view"),
 					Not(MatchRegexp(`not managed|does not manage|no policy selects|selects this workload|nothing will restart`))), "%v", command)
 			}
 		}
@@ -101,9 +101,9 @@ var _ = Describe("A user who may not read ClusterKickPolicies", func() {
 			out, _, _ := kick(ctx, append([]string{"explain", "deploy/web"}, user...)...)
 			return out
 		}).WithContext(ctx).Should(And(ContainSubstring("cannot be verified"), Not(ContainSubstring("without the ledger"))))
-		_, complaints, err := kick(ctx, append([]string{"wait", "deploy/web", "--timeout", "3s"}, user...)...)
+		_, stderr, err := kick(ctx, append([]string{"wait", "deploy/web", "--timeout", "3s"}, user...)...)
 		Expect(err).To(HaveOccurred())
-		Expect(complaints).To(ContainSubstring("timed out"))
+		Expect(stderr).To(ContainSubstring("timed out"))
 
 		change(ctx, wider, func(p *v1alpha1.ClusterKickPolicy) { p.Spec.Schedule = windows() })
 		Expect(pluginOutput(ctx, append([]string{"wait", "deploy/web", "--timeout", pollTimeout.String()}, user...)...)).To(

@@ -22,10 +22,10 @@ var _ = Describe("kubectl kick migrate", func() {
 		w.Annotations = map[string]string{"secret.reloader.stakater.com/reload": "d.* , licence"}
 		create(ctx, source, w, free)
 		waitForRollouts(ctx, w, free)
-		out, complaints, err := kick(ctx, append([]string{"migrate", "-n", namespace}, bindUserRole(ctx, namespace, "victor", "view")...)...)
-		Expect(err).NotTo(HaveOccurred(), complaints)
+		out, stderr, err := kick(ctx, append([]string{"migrate", "-n", namespace}, bindUserRole(ctx, namespace, "victor", "view")...)...)
+		Expect(err).NotTo(HaveOccurred(), stderr)
 		Expect(out).To(And(ContainSubstring("deployment/web"), ContainSubstring("annotations name Secrets")))
-		Expect(complaints).To(And(ContainSubstring("Not seen: the flags of Reloader"),
+		Expect(stderr).To(And(ContainSubstring("Not seen: the flags of Reloader"),
 			ContainSubstring("Not seen: annotations of Secrets")))
 		kubectl(ctx, "apply", "-f", rawManifest(out))
 		plan := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "reload"}}

@@ -40,9 +40,9 @@ var _ = Describe("The restart role", func() {
 		Expect(pluginOutput(ctx, restart("deploy", "-l", "app!=web")...)).To(And(
 			MatchRegexp(`deployment/late: .*; blocked for \d+h.*`+opens), ContainSubstring("deployment/free: skipped"),
 			MatchRegexp(`--override, .*kick-override`)))
-		out, complaints, err := kick(ctx, restart("deploy", "gone", "free", "late", "--override")...)
+		out, stderr, err := kick(ctx, restart("deploy", "gone", "free", "late", "--override")...)
 		Expect(err).To(HaveOccurred())
-		Expect(out + complaints).To(And(ContainSubstring("deployment/gone was not found in"), ContainSubstring("deployment/free is not managed"),
+		Expect(out + stderr).To(And(ContainSubstring("deployment/gone was not found in"), ContainSubstring("deployment/free is not managed"),
 			ContainSubstring("no permission to override"), ContainSubstring("kick-override")))
 
 		Expect(pluginOutput(ctx, restart("--all", "--withdraw")...)).To(And(

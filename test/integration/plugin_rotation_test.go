@@ -40,21 +40,21 @@ func startPlugin(ctx context.Context, arguments ...string) pluginProcess {
 	return pluginProcess{session, output}
 }
 
-func (r pluginProcess) text() string { return string(r.output.Contents()) }
+func (p pluginProcess) text() string { return string(p.output.Contents()) }
 
 // prints waits for a text, and expects the plugin to be running still.
-func (r pluginProcess) prints(ctx context.Context, text string) {
+func (p pluginProcess) prints(ctx context.Context, text string) {
 	GinkgoHelper()
-	Eventually(r.text).WithContext(ctx).Should(ContainSubstring(text))
-	Expect(r.Session).NotTo(gexec.Exit(), r.text())
+	Eventually(p.text).WithContext(ctx).Should(ContainSubstring(text))
+	Expect(p.Session).NotTo(gexec.Exit(), p.text())
 }
 
 // exits waits for the end of the plugin, and returns its output.
-func (r pluginProcess) exits(ctx context.Context, code int) string {
+func (p pluginProcess) exits(ctx context.Context, code int) string {
 	GinkgoHelper()
-	Eventually(r.Exited).WithContext(ctx).Should(BeClosed(), r.text)
-	Expect(r.ExitCode()).To(Equal(code), r.text())
-	return r.text()
+	Eventually(p.Exited).WithContext(ctx).Should(BeClosed(), p.text)
+	Expect(p.ExitCode()).To(Equal(code), p.text())
+	return p.text()
 }
 
 // rotationBegins returns the flag --changed-since with a time that follows all earlier writes.

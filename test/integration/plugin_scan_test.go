@@ -33,9 +33,9 @@ import (
 // pluginFails runs the plugin, expects a failure and returns all its output.
 func pluginFails(ctx context.Context, arguments ...string) string {
 	GinkgoHelper()
-	out, complaints, err := kick(ctx, arguments...)
+	out, stderr, err := kick(ctx, arguments...)
 	Expect(err).To(HaveOccurred(), out)
-	return out + complaints
+	return out + stderr
 }
 
 // scanned runs scan or explain, and returns the state of each consumer by "source owner".

@@ -38,18 +38,18 @@ func kick(ctx context.Context, arguments ...string) (stdout, stderr string, err 
 	Expect(plugin).To(BeAnExistingFile(), "run `make build`")
 	command := exec.CommandContext(ctx, plugin, arguments...)
 	command.Env = []string{"KUBECONFIG=" + bed.Kubeconfig(), "HOME=" + GinkgoT().TempDir(), "PATH=" + os.Getenv("PATH")}
-	var out, complaints bytes.Buffer
+	var out, errOutput bytes.Buffer
 	command.Stdout = &out
-	command.Stderr = &complaints
+	command.Stderr = &errOutput
 	err = command.Run()
-	return out.String(), complaints.String(), err
+	return out.String(), errOutput.String(), err
 }
 
 // pluginOutput runs the plugin, expects success and returns its standard output.
 func pluginOutput(ctx context.Context, arguments ...string) string {
 	GinkgoHelper()
-	out, complaints, err := kick(ctx, arguments...)
-	Expect(err).NotTo(HaveOccurred(), "%s%s", out, complaints)
+	out, errOutput, err := kick(ctx, arguments...)
+	Expect(err).NotTo(HaveOccurred(), "%s%s", out, errOutput)
 	return out
 }
 
@@ -78,8 +78,8 @@ var _ = Describe("kubectl kick status", func() {
 		namespace, source, w := adoptedWeb(ctx)
 		viewer := bindUserRole(ctx, namespace, "victor", "view")
 		Eventually(func() string {
-			_, complaints, _ := kick(ctx, append([]string{"status", "-n", namespace}, viewer...)...)
-			return complaints
+			_, errOutput, _ := kick(ctx, append([]string{"status", "-n", namespace}, viewer...)...)
+			return errOutput
 		}).WithContext(ctx).Should(ContainSubstring("no waiting, running or failed restarts"))
 		night, opens := nextNight()
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
@@ -150,12 +150,12 @@ var _ = Describe("kubectl kick restart", func() {
 		By("overriding, which needs its own permission")
 		night, _ := nextNight()
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
-		_, complaints, err := kick(ctx, asked("--override")...)
+		_, errOutput, err := kick(ctx, asked("--override")...)
 		Expect(err).To(HaveOccurred())
-		Expect(complaints).To(ContainSubstring("override"))
-		_, complaints, err = kick(ctx, asked("--wait", "--timeout", "3s")...)
+		Expect(errOutput).To(ContainSubstring("override"))
+		_, errOutput, err = kick(ctx, asked("--wait", "--timeout", "3s")...)
 		Expect(err).To(HaveOccurred())
-		Expect(complaints).To(ContainSubstring("timed out waiting"))
+		Expect(errOutput).To(ContainSubstring("timed out waiting"))
 		nextSecond()
 		Expect(pluginOutput(ctx, "restart", "deployment/web", "-n", namespace, "--override", "--wait", "--timeout", pollTimeout.String())).
 			To(ContainSubstring("Succeeded"))
@@ -167,9 +167,9 @@ var _ = Describe("kubectl kick restart", func() {
 				ContainSubstring("deployment/web"), ContainSubstring("restart"), ContainSubstring("rollout")))
 		}
 		for _, user := range [][]string{editor, bindUserRole(ctx, namespace, "victor", "view")} {
-			_, complaints, err = kick(ctx, append([]string{"timeline", "-n", namespace}, user...)...)
+			_, errOutput, err = kick(ctx, append([]string{"timeline", "-n", namespace}, user...)...)
 			Expect(err).NotTo(HaveOccurred())
-			Expect(complaints).To(BeEmpty(), "these roles may list events")
+			Expect(errOutput).To(BeEmpty(), "these roles may list events")
 			all := []string{"get", "kick", "-n", namespace, "--cache-dir", GinkgoT().TempDir()} // The shared cache is older than the CRDs.
 			Expect(kubectl(ctx, append(all, user...)...)).To(ContainSubstring("deployment-web"))
 		}
@@ -188,9 +188,9 @@ var _ = Describe("kubectl kick restart", func() {
 	It("refuses an unmanaged workload", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		create(ctx, deployment(namespace, "web"))
-		_, complaints, err := kick(ctx, "restart", "deployment/web", "-n", namespace)
+		_, errOutput, err := kick(ctx, "restart", "deployment/web", "-n", namespace)
 		Expect(err).To(HaveOccurred())
-		Expect(complaints).To(ContainSubstring("no policy selects it"))
+		Expect(errOutput).To(ContainSubstring("no policy selects it"))
 	}, NodeTimeout(pollTimeout))
 })
 
@@ -245,17 +245,18 @@ var _ = Describe("kubectl kick preview", func() {
 			Expect(err).NotTo(HaveOccurred())
 			object := map[string]any{}
 			Expect(yaml.Unmarshal(encoded, &object)).To(Succeed())
-			object["apiVersion"], object["kind"] = v1alpha1.GroupVersion.String(), "KickPolicy"
+			object["apiVersion"] = v1alpha1.GroupVersion.String()
+			object["kind"] = "KickPolicy"
 			delete(object, "status")
 			file := filepath.Join(GinkgoT().TempDir(), "policy.yaml")
 			encoded, err = yaml.Marshal(object)
 			Expect(err).NotTo(HaveOccurred())
 			Expect(os.WriteFile(file, encoded, 0o600)).To(Succeed())
-			_, complaints, err := kick(ctx, "preview", "--offline", "-f", file, "--kubeconfig", os.DevNull)
+			_, errOutput, err := kick(ctx, "preview", "--offline", "-f", file, "--kubeconfig", os.DevNull)
 			Expect(err).To(HaveOccurred(), name)
 			words := strings.TrimPrefix(refusal.Error(), `admission webhook "kickpolicy.kick.dev" denied the request: `)
 			words = unchecked.ReplaceAllString(words, "$1")
-			Expect(withoutRejectedValues(complaints)).To(ContainSubstring(withoutRejectedValues(words)), name)
+			Expect(withoutRejectedValues(errOutput)).To(ContainSubstring(withoutRejectedValues(words)), name)
 		}
 	}, NodeTimeout(pollTimeout))
 })
@@ -268,8 +269,8 @@ func withoutRejectedValues(refusal string) string {
 var _ = Describe("kubectl kick doctor", func() {
 	It("finds nothing wrong with a fresh installation", func(ctx SpecContext) {
 		Eventually(func(g Gomega) {
-			out, complaints, err := kick(ctx, "doctor")
-			g.Expect(err).NotTo(HaveOccurred(), "%s%s", out, complaints)
+			out, errOutput, err := kick(ctx, "doctor")
+			g.Expect(err).NotTo(HaveOccurred(), "%s%s", out, errOutput)
 			g.Expect(out).To(And(ContainSubstring("0 problems"), ContainSubstring("is the leader"), ContainSubstring("KickPolicy was rejected")))
 		}).WithContext(ctx).Should(Succeed())
 	}, NodeTimeout(pollTimeout))

@@ -25,9 +25,9 @@ func waitSucceeds(ctx context.Context, w client.Object) {
 // waitFails runs kubectl kick wait, which has to fail.
 func waitFails(ctx context.Context, w client.Object, arguments ...string) string {
 	GinkgoHelper()
-	out, complaints, err := kick(ctx, append([]string{"wait", kubectlName(w), "-n", w.GetNamespace()}, arguments...)...)
+	out, stderr, err := kick(ctx, append([]string{"wait", kubectlName(w), "-n", w.GetNamespace()}, arguments...)...)
 	Expect(err).To(HaveOccurred(), out)
-	return complaints
+	return stderr
 }
 
 var _ = Describe("kubectl kick wait", func() {
@@ -67,16 +67,16 @@ var _ = Describe("kubectl kick wait", func() {
 		label(ctx, api, "team", namespace)
 		since := thisSecond()
 		rewrite(ctx, source, "2")
-		out, complaints, err := kick(ctx, "wait", "deploy/gone", "deploy/web", "deploy/lost", "-n", namespace, "--changed-since", since)
+		out, stderr, err := kick(ctx, "wait", "deploy/gone", "deploy/web", "deploy/lost", "-n", namespace, "--changed-since", since)
 		Expect(err).To(HaveOccurred())
 		Expect(out).To(MatchRegexp("deployment/web: changed since .*: Secret/db"))
-		Expect(complaints).To(And(ContainSubstring("deployment/gone"), ContainSubstring("deployment/lost")))
+		Expect(stderr).To(And(ContainSubstring("deployment/gone"), ContainSubstring("deployment/lost")))
 		live(ctx, web)
 
 		By("naming the copy that has not changed")
-		_, complaints, err = kick(ctx, "wait", "-A", "-l", "team="+namespace, "--changed-since", since, "--timeout=5s")
+		_, stderr, err = kick(ctx, "wait", "-A", "-l", "team="+namespace, "--changed-since", since, "--timeout=5s")
 		Expect(err).To(HaveOccurred())
-		Expect(complaints).To(And(MatchRegexp(other+".*no source that KICK follows has changed"), Not(ContainSubstring(namespace+";"))))
+		Expect(stderr).To(And(MatchRegexp(other+".*no source that KICK follows has changed"), Not(ContainSubstring(namespace+";"))))
 		Expect(pluginOutput(ctx, "wait", "-A", "-l", "team="+namespace)).To(And(ContainSubstring(namespace), ContainSubstring(other)))
 	}, NodeTimeout(pollTimeout*3))
 

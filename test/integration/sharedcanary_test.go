@@ -79,9 +79,9 @@ func (t tenant) command(name string, more ...string) []string {
 
 func pluginError(ctx context.Context, arguments []string) string {
 	GinkgoHelper()
-	out, complaints, err := kick(ctx, arguments...)
+	out, stderr, err := kick(ctx, arguments...)
 	Expect(err).To(HaveOccurred(), out)
-	return complaints
+	return stderr
 }
 
 var _ = Describe("A canary for copies", func() {

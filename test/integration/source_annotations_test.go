@@ -107,7 +107,8 @@ var _ = Describe("Sources that annotations name", func() {
 
 		By("leaving the volume in the Pod alone, as an injector does")
 		change(ctx, w, func(s *appsv1.StatefulSet) {
-			s.Spec.Template.Spec.Volumes, app(&s.Spec.Template).VolumeMounts = nil, nil
+			s.Spec.Template.Spec.Volumes = nil
+			app(&s.Spec.Template).VolumeMounts = nil
 		})
 		Expect(pluginOutput(ctx, "explain", kubectlName(w), "-n", namespace)).To(And(
 			MatchRegexp(`ConfigMap/mesh .* no .*kick.dev/extra-sources: configmap/mesh`),

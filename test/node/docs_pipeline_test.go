@@ -74,49 +74,49 @@ done`)
 	return c
 }
 
-func (c *pipelineFixture) script(name, text string) {
+func (f *pipelineFixture) script(name, text string) {
 	GinkgoHelper()
-	Expect(os.WriteFile(filepath.Join(c.folder, name), []byte("#!/bin/sh\n"+text+"\n"), 0o700)).To(Succeed())
+	Expect(os.WriteFile(filepath.Join(f.folder, name), []byte("#!/bin/sh\n"+text+"\n"), 0o700)).To(Succeed())
 }
 
 // start runs commands of the manual in a shell, with the fixture's namespaces in place of the manual's. They store the given password.
-func (c *pipelineFixture) start(commands, password string) <-chan error {
-	for _, s := range c.scenarios {
+func (f *pipelineFixture) start(commands, password string) <-chan error {
+	for _, s := range f.scenarios {
 		s.verifier.expect(password)
 	}
-	commands = strings.ReplaceAll(commands, "shop,billing", c.scenarios[0].namespace+","+c.scenarios[1].namespace)
-	script := fmt.Sprintf("cd %q; export PATH=$PWD:$PATH password=%q; exec >>output 2>&1\n%s", c.folder, password, commands)
+	commands = strings.ReplaceAll(commands, "shop,billing", f.scenarios[0].namespace+","+f.scenarios[1].namespace)
+	script := fmt.Sprintf("cd %q; export PATH=$PWD:$PATH password=%q; exec >>output 2>&1\n%s", f.folder, password, commands)
 	ended := make(chan error, 1)
 	go func() {
-		_, err := node.Client(c.scenarios[0].ctx, "/bin/sh", "-c", script)
+		_, err := node.Client(f.scenarios[0].ctx, "/bin/sh", "-c", script)
 		ended <- err
 	}()
 	return ended
 }
 
-func (c *pipelineFixture) output() string {
-	text, _ := os.ReadFile(filepath.Join(c.folder, "output")) // The shell may not have begun.
+func (f *pipelineFixture) output() string {
+	text, _ := os.ReadFile(filepath.Join(f.folder, "output")) // The shell may not have begun.
 	return string(text)
 }
 
 // ends waits for the end of some commands, and returns their error.
-func (c *pipelineFixture) ends(commands <-chan error) (err error) {
+func (f *pipelineFixture) ends(commands <-chan error) (err error) {
 	GinkgoHelper()
-	Eventually(commands).WithContext(c.scenarios[0].ctx).Should(Receive(&err), c.output)
+	Eventually(commands).WithContext(f.scenarios[0].ctx).Should(Receive(&err), f.output)
 	return err
 }
 
-func (c *pipelineFixture) prints(text string) {
+func (f *pipelineFixture) prints(text string) {
 	GinkgoHelper()
-	Eventually(c.output).WithContext(c.scenarios[0].ctx).Should(ContainSubstring(text))
+	Eventually(f.output).WithContext(f.scenarios[0].ctx).Should(ContainSubstring(text))
 }
 
-func (c *pipelineFixture) revocation() string { return filepath.Join(c.folder, "revoked") }
+func (f *pipelineFixture) revocation() string { return filepath.Join(f.folder, "revoked") }
 
 // inUse returns what the running containers have read.
-func (c *pipelineFixture) inUse() (values []string) {
+func (f *pipelineFixture) inUse() (values []string) {
 	GinkgoHelper()
-	for _, s := range c.scenarios {
+	for _, s := range f.scenarios {
 		runs, err := s.truth.Runs()
 		Expect(err).NotTo(HaveOccurred())
 		for _, run := range runs {

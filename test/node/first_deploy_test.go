@@ -27,12 +27,12 @@ func (s *scenario) awaitNoRestart(web *appsv1.Deployment) {
 }
 
 // awaitStartError waits until the kubelet has tried to start the Pod of a workload, and has found a source or a key missing.
-func (v observer) awaitStartError(w client.Object) {
+func (o observer) awaitStartError(w client.Object) {
 	GinkgoHelper()
-	pod := v.awaitPod(w, HaveField("Status.Phase", corev1.PodPending))
-	v.eventually(func(g Gomega) {
+	pod := o.awaitPod(w, HaveField("Status.Phase", corev1.PodPending))
+	o.eventually(func(g Gomega) {
 		var events corev1.EventList
-		g.Expect(k8s.List(v.ctx, &events, client.InNamespace(v.namespace), client.MatchingFields{"involvedObject.name": pod.Name})).To(Succeed())
+		g.Expect(k8s.List(o.ctx, &events, client.InNamespace(o.namespace), client.MatchingFields{"involvedObject.name": pod.Name})).To(Succeed())
 		g.Expect(events.Items).To(ContainElement(HaveField("Reason", BeElementOf("Failed", "FailedMount"))))
 	})
 }

@@ -21,14 +21,14 @@ func (s *scenario) restartManually() error {
 	return err
 }
 
-func (v observer) awaitReplacement(web *appsv1.Deployment, old *corev1.Pod) {
+func (o observer) awaitReplacement(web *appsv1.Deployment, old *corev1.Pod) {
 	GinkgoHelper()
-	v.awaitRequest(web, HaveField("Phase", v1alpha1.PhaseSucceeded))
-	pod := v.awaitPod(web, And(beReady(), HaveField("Name", Not(Equal(old.Name)))))
-	v.eventually(func(g Gomega) {
-		g.Expect(v.runs(g, web)).To(ContainElement(truth.Run{Workload: web.Name, Pod: pod.Name, Value: "same", Running: true}))
+	o.awaitRequest(web, HaveField("Phase", v1alpha1.PhaseSucceeded))
+	pod := o.awaitPod(web, And(beReady(), HaveField("Name", Not(Equal(old.Name)))))
+	o.eventually(func(g Gomega) {
+		g.Expect(o.runs(g, web)).To(ContainElement(truth.Run{Workload: web.Name, Pod: pod.Name, Value: "same", Running: true}))
 	})
-	Expect(v.revisions(web)).To(Equal(2))
+	Expect(o.revisions(web)).To(Equal(2))
 }
 
 var _ = Describe("A manual restart", func() {

@@ -26,45 +26,45 @@ type observer struct {
 }
 
 // eventually gives up at once when KICK has made a false claim.
-func (v observer) eventually(check func(Gomega)) {
+func (o observer) eventually(check func(Gomega)) {
 	GinkgoHelper()
 	Eventually(func(g Gomega) {
-		if err := v.verifier.firstError(); err != nil {
+		if err := o.verifier.firstError(); err != nil {
 			StopTrying(err.Error()).Now()
 		}
 		check(g)
-	}).WithContext(v.ctx).Should(Succeed())
+	}).WithContext(o.ctx).Should(Succeed())
 }
 
-func (v observer) runs(g Gomega, w client.Object) []truth.Run {
-	runs, err := v.truth.Runs()
+func (o observer) runs(g Gomega, w client.Object) []truth.Run {
+	runs, err := o.truth.Runs()
 	g.Expect(err).NotTo(HaveOccurred())
 	return slices.DeleteFunc(runs, func(run truth.Run) bool { return run.Workload != w.GetName() })
 }
 
 // awaitReads waits until the containers of a workload have read exactly these values, and only the last one runs.
-func (v observer) awaitReads(w client.Object, values ...string) {
+func (o observer) awaitReads(w client.Object, values ...string) {
 	GinkgoHelper()
 	var expected []any
 	for i, value := range values {
 		expected = append(expected, And(HaveField("Value", value), HaveField("Running", i == len(values)-1)))
 	}
-	v.eventually(func(g Gomega) {
-		g.Expect(v.runs(g, w)).To(HaveExactElements(expected...), "the runs of %s", w.GetName())
+	o.eventually(func(g Gomega) {
+		g.Expect(o.runs(g, w)).To(HaveExactElements(expected...), "the runs of %s", w.GetName())
 	})
 }
 
-func (v observer) pods(g Gomega, w client.Object) []corev1.Pod {
+func (o observer) pods(g Gomega, w client.Object) []corev1.Pod {
 	var pods corev1.PodList
-	g.Expect(watched.List(v.ctx, &pods, client.InNamespace(v.namespace), labelsOf(w.GetName()))).To(Succeed())
+	g.Expect(watched.List(o.ctx, &pods, client.InNamespace(o.namespace), labelsOf(w.GetName()))).To(Succeed())
 	return pods.Items
 }
 
 // awaitPod returns the only Pod of a workload, once it matches.
-func (v observer) awaitPod(w client.Object, matcher OmegaMatcher) (pod *corev1.Pod) {
+func (o observer) awaitPod(w client.Object, matcher OmegaMatcher) (pod *corev1.Pod) {
 	GinkgoHelper()
-	v.eventually(func(g Gomega) {
-		pods := v.pods(g, w)
+	o.eventually(func(g Gomega) {
+		pods := o.pods(g, w)
 		g.Expect(pods).To(HaveExactElements(matcher))
 		pod = &pods[0]
 	})
@@ -82,45 +82,45 @@ func waitWith(reason string) OmegaMatcher {
 }
 
 // awaitRunning waits until the first container of each workload has read a value and is reported as ready.
-func (v observer) awaitRunning(value string, workloads ...client.Object) {
+func (o observer) awaitRunning(value string, workloads ...client.Object) {
 	GinkgoHelper()
 	for _, w := range workloads {
-		v.awaitReads(w, value)
-		v.awaitPod(w, beReady())
+		o.awaitReads(w, value)
+		o.awaitPod(w, beReady())
 	}
 }
 
 // awaitSourceOnRecord waits for KICK's first read of the source.
-func (v observer) awaitSourceOnRecord() {
+func (o observer) awaitSourceOnRecord() {
 	GinkgoHelper()
-	v.eventually(func(g Gomega) {
+	o.eventually(func(g Gomega) {
 		var ledgers v1alpha1.KickLedgerList
-		g.Expect(watched.List(v.ctx, &ledgers)).To(Succeed())
+		g.Expect(watched.List(o.ctx, &ledgers)).To(Succeed())
 		g.Expect(ledgers.Items).To(ContainElement(And(
-			HaveField("SourceNamespace", v.namespace), HaveField("Records", ContainElement(HaveField("Name", sourceName))))))
+			HaveField("SourceNamespace", o.namespace), HaveField("Records", ContainElement(HaveField("Name", sourceName))))))
 	})
 }
 
 // awaitManaged waits until the policy selects a workload.
-func (v observer) awaitManaged() {
+func (o observer) awaitManaged() {
 	GinkgoHelper()
-	v.eventually(func(g Gomega) {
+	o.eventually(func(g Gomega) {
 		var policies v1alpha1.KickPolicyList
-		g.Expect(watched.List(v.ctx, &policies, client.InNamespace(v.namespace))).To(Succeed())
+		g.Expect(watched.List(o.ctx, &policies, client.InNamespace(o.namespace))).To(Succeed())
 		g.Expect(policies.Items).To(ContainElement(HaveField("Status.MatchedWorkloads", Equal(new(int32(1))))))
 	})
 }
 
 // awaitRequest returns the status of a workload's request, once it is about the last change and matches.
-func (v observer) awaitRequest(w client.Object, matcher OmegaMatcher) (status *v1alpha1.KickRequestStatus) {
+func (o observer) awaitRequest(w client.Object, matcher OmegaMatcher) (status *v1alpha1.KickRequestStatus) {
 	GinkgoHelper()
-	v.eventually(func(g Gomega) {
+	o.eventually(func(g Gomega) {
 		var requests v1alpha1.KickRequestList
-		g.Expect(watched.List(v.ctx, &requests, client.InNamespace(v.namespace))).To(Succeed())
+		g.Expect(watched.List(o.ctx, &requests, client.InNamespace(o.namespace))).To(Succeed())
 		var request v1alpha1.KickRequest
 		g.Expect(requests.Items).To(ContainElement(HaveField("Spec.TargetRef.Name", w.GetName()), &request))
 		status = &request.Status
-		g.Expect(v.verifier.lastChange().isKnownTo(status)).To(BeTrue(), "%s is not about the last change: %+v", request.Name, status)
+		g.Expect(o.verifier.lastChange().isKnownTo(status)).To(BeTrue(), "%s is not about the last change: %+v", request.Name, status)
 		g.Expect(status).To(matcher)
 	})
 	return status
@@ -138,21 +138,21 @@ func beDecided() OmegaMatcher {
 }
 
 // revisions counts the Pod templates that a workload has had.
-func (v observer) revisions(w client.Object) int {
+func (o observer) revisions(w client.Object) int {
 	GinkgoHelper()
 	var list client.ObjectList = &appsv1.ControllerRevisionList{}
 	if _, isDeployment := w.(*appsv1.Deployment); isDeployment {
 		list = &appsv1.ReplicaSetList{}
 	}
-	Expect(k8s.List(v.ctx, list, client.InNamespace(v.namespace), labelsOf(w.GetName()))).To(Succeed())
+	Expect(k8s.List(o.ctx, list, client.InNamespace(o.namespace), labelsOf(w.GetName()))).To(Succeed())
 	return meta.LenList(list)
 }
 
 // awaitOneRestart waits for the end of a workload's request. By then one restart has to have led to these reads.
-func (v observer) awaitOneRestart(w client.Object, reads ...string) {
+func (o observer) awaitOneRestart(w client.Object, reads ...string) {
 	GinkgoHelper()
-	status := v.awaitRequest(w, haveEnded())
+	status := o.awaitRequest(w, haveEnded())
 	Expect(status.Phase).To(Equal(v1alpha1.PhaseSucceeded), "%s: %s", w.GetName(), status.Ready().Message)
-	v.awaitReads(w, reads...)
-	Expect(v.revisions(w)).To(Equal(2), "the revisions of %s", w.GetName())
+	o.awaitReads(w, reads...)
+	Expect(o.revisions(w)).To(Equal(2), "the revisions of %s", w.GetName())
 }

@@ -39,9 +39,9 @@ func (s *scenario) crash(w client.Object, value string) {
 	s.awaitReads(w, value, value)
 }
 
-func (v observer) awaitContainerRestart(w client.Object) {
+func (o observer) awaitContainerRestart(w client.Object) {
 	GinkgoHelper()
-	v.awaitPod(w, And(haveContainer("RestartCount", int32(1)), beReady()))
+	o.awaitPod(w, And(haveContainer("RestartCount", int32(1)), beReady()))
 }
 
 var _ = Describe("A container that starts after a change, but with the old value,", func() {

@@ -35,7 +35,10 @@ type change struct {
 
 // isKnownTo reports whether a request is about this change. An older claim says nothing about it.
 func (c *change) isKnownTo(status *v1alpha1.KickRequestStatus) bool {
-	return c == nil || status.LatestObservedDependencyChange != nil && !status.LatestObservedDependencyChange.Time.Before(c.at)
+	if c == nil {
+		return true
+	}
+	return status.LatestObservedDependencyChange != nil && !status.LatestObservedDependencyChange.Time.Before(c.at)
 }
 
 // startVerifier starts a verifier that fails the current spec if it has seen a false claim.
@@ -52,38 +55,38 @@ func startVerifier(namespace string, folder truth.Folder) *verifier {
 }
 
 // expect announces a change that is about to be written.
-func (w *verifier) expect(value string) {
-	w.change.Store(&change{value, time.Now().Truncate(time.Second)})
+func (v *verifier) expect(value string) {
+	v.change.Store(&change{value, time.Now().Truncate(time.Second)})
 }
 
-func (w *verifier) lastChange() *change { return w.change.Load() }
+func (v *verifier) lastChange() *change { return v.change.Load() }
 
 // firstError is the first false claim, or the error that kept the verifier from checking.
-func (w *verifier) firstError() error {
-	if found := w.found.Load(); found != nil {
+func (v *verifier) firstError() error {
+	if found := v.found.Load(); found != nil {
 		return *found
 	}
 	return nil
 }
 
-func (w *verifier) poll(ctx context.Context) {
-	if err := w.checkClaims(ctx); err != nil {
-		w.found.CompareAndSwap(nil, &err)
+func (v *verifier) poll(ctx context.Context) {
+	if err := v.checkClaims(ctx); err != nil {
+		v.found.CompareAndSwap(nil, &err)
 	}
 }
 
 // checkClaims reads the claims before the runs, so a container that it finds running has outlived the claim.
-func (w *verifier) checkClaims(ctx context.Context) error {
-	last := w.lastChange()
+func (v *verifier) checkClaims(ctx context.Context) error {
+	last := v.lastChange()
 	if last == nil {
 		return nil
 	}
 	var requests v1alpha1.KickRequestList
-	if err := watched.List(ctx, &requests, client.InNamespace(w.namespace)); err != nil {
+	if err := watched.List(ctx, &requests, client.InNamespace(v.namespace)); err != nil {
 		return err
 	}
-	runs, err := w.truth.Runs()
-	if err != nil || w.lastChange() != last {
+	runs, err := v.truth.Runs()
+	if err != nil || v.lastChange() != last {
 		return err
 	}
 	for _, request := range requests.Items {

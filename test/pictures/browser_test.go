@@ -83,22 +83,22 @@ type recorder struct {
 	result rendering
 }
 
-func (w *recorder) observe(event any) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (r *recorder) observe(event any) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	switch e := event.(type) {
 	case *network.EventRequestWillBeSent:
-		if e.Request.URL != w.url {
-			w.result.requests = append(w.result.requests, e.Request.URL)
+		if e.Request.URL != r.url {
+			r.result.requests = append(r.result.requests, e.Request.URL)
 		}
 	case *runtime.EventConsoleAPICalled:
 		for _, argument := range e.Args {
-			w.result.pageErrors = append(w.result.pageErrors, string(argument.Value))
+			r.result.pageErrors = append(r.result.pageErrors, string(argument.Value))
 		}
 	case *runtime.EventExceptionThrown:
-		w.result.pageErrors = append(w.result.pageErrors, e.ExceptionDetails.Exception.Description)
+		r.result.pageErrors = append(r.result.pageErrors, e.ExceptionDetails.Exception.Description)
 	case *cdplog.EventEntryAdded:
-		w.result.pageErrors = append(w.result.pageErrors, e.Entry.Text)
+		r.result.pageErrors = append(r.result.pageErrors, e.Entry.Text)
 	}
 }
 
@@ -125,7 +125,7 @@ func render(browser context.Context, t *testing.T, url string, as view) renderin
 }
 
 // open opens the page.
-func (w *recorder) open(ctx context.Context, as view) error {
+func (r *recorder) open(ctx context.Context, as view) error {
 	if _, err := chromedp.Call(ctx, network.Enable, network.EnableParams{}); err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (w *recorder) open(ctx context.Context, as view) error {
 	if _, err := chromedp.Call(ctx, emulation.SetEmulatedMedia, media); err != nil {
 		return err
 	}
-	if err := chromedp.Do(ctx, chromedp.EmulateViewport(as.width, 800), chromedp.Navigate(w.url)); err != nil {
+	if err := chromedp.Do(ctx, chromedp.EmulateViewport(as.width, 800), chromedp.Navigate(r.url)); err != nil {
 		return err
 	}
 	seen, err := chromedp.Run(ctx, chromedp.Evaluate[layout](measure))
@@ -147,8 +147,9 @@ func (w *recorder) open(ctx context.Context, as view) error {
 	if err != nil {
 		return err
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.result.layout, w.result.screenshot = seen, screenshot
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.result.layout = seen
+	r.result.screenshot = screenshot
 	return nil
 }

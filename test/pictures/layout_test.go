@@ -54,16 +54,16 @@ const (
 )
 
 // defects lists the defects of a page.
-func (s rendering) defects(as view) []string {
-	var faults []string
-	add := func(format string, args ...any) { faults = append(faults, fmt.Sprintf(format, args...)) }
-	for _, url := range s.requests {
+func (r rendering) defects(as view) []string {
+	var found []string
+	add := func(format string, args ...any) { found = append(found, fmt.Sprintf(format, args...)) }
+	for _, url := range r.requests {
 		add("asks for %s", url)
 	}
-	for _, pageError := range s.pageErrors {
+	for _, pageError := range r.pageErrors {
 		add("complains: %s", pageError)
 	}
-	l := s.layout
+	l := r.layout
 	if l.Width > l.Window {
 		add("is %.0f pixels wide in a window of %.0f", l.Width, l.Window)
 	}
@@ -91,12 +91,12 @@ func (s rendering) defects(as view) []string {
 			}
 		}
 	}
-	return append(faults, s.colorDefects(as)...)
+	return append(found, r.colorDefects(as)...)
 }
 
 // colorDefects checks the colours of the screenshot. The corner shows the background.
-func (s rendering) colorDefects(as view) []string {
-	picture, err := png.Decode(bytes.NewReader(s.screenshot))
+func (r rendering) colorDefects(as view) []string {
+	picture, err := png.Decode(bytes.NewReader(r.screenshot))
 	if err != nil {
 		return []string{"gives no picture: " + err.Error()}
 	}
@@ -107,13 +107,17 @@ func (s rendering) colorDefects(as view) []string {
 			seen[picture.At(x, y)] = true
 		}
 	}
-	var faults []string
+	var found []string
 	if len(seen) < 8 {
-		faults = append(faults, fmt.Sprintf("has %d colours", len(seen)))
+		found = append(found, fmt.Sprintf("has %d colours", len(seen)))
 	}
 	grey := color.GrayModel.Convert(picture.At(bounds.Max.X-1, bounds.Max.Y-1)).(color.Gray).Y
-	if dark := grey < 64; dark != (as.scheme == "dark") || !dark && grey < 192 {
-		faults = append(faults, fmt.Sprintf("has a background of brightness %d in %s", grey, as.scheme))
+	fitsScheme := grey >= 192
+	if as.scheme == "dark" {
+		fitsScheme = grey < 64
 	}
-	return faults
+	if !fitsScheme {
+		found = append(found, fmt.Sprintf("has a background of brightness %d in %s", grey, as.scheme))
+	}
+	return found
 }

@@ -102,9 +102,9 @@ func TestDefectsAreFound(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			as := view{"dark", 1280}
-			faults := render(ctx, t, write(t, "page.html", "<!DOCTYPE html>"+tc.page), as).defects(as)
-			if !strings.Contains(strings.Join(faults, "\n"), tc.fault) {
-				t.Errorf("found %q, want %q", faults, tc.fault)
+			defects := render(ctx, t, write(t, "page.html", "<!DOCTYPE html>"+tc.page), as).defects(as)
+			if !strings.Contains(strings.Join(defects, "\n"), tc.fault) {
+				t.Errorf("found %q, want %q", defects, tc.fault)
 			}
 		})
 	}

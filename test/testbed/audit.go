@@ -146,14 +146,15 @@ func selectEvents(lines *bufio.Reader, filter AuditFilter) ([]AuditEvent, error)
 }
 
 func (f AuditFilter) matches(event AuditEvent) bool {
-	return matches(f.User, event.User) &&
-		matches(f.Verb, event.Verb) &&
-		matches(f.Group, cmp.Or(event.Group, CoreGroup)) &&
+	sameCall := matches(f.User, event.User) && matches(f.Verb, event.Verb)
+	sameResource := matches(f.Group, cmp.Or(event.Group, CoreGroup)) &&
 		matches(f.Resource, event.Resource) &&
-		matches(f.Subresource, cmp.Or(event.Subresource, NoSubresource)) &&
-		matches(f.Namespace, event.Namespace) &&
-		matches(f.Name, event.Name) &&
-		(f.Match == nil || f.Match(event))
+		matches(f.Subresource, cmp.Or(event.Subresource, NoSubresource))
+	sameObject := matches(f.Namespace, event.Namespace) && matches(f.Name, event.Name)
+	if !sameCall || !sameResource || !sameObject {
+		return false
+	}
+	return f.Match == nil || f.Match(event)
 }
 
 func matches(wanted, value string) bool { return wanted == "" || wanted == value }

@@ -54,13 +54,13 @@ func (h Hold) await() {
 	}
 }
 
-func (r nodeProcess) installHoldingRuntime() error {
+func (p nodeProcess) installHoldingRuntime() error {
 	self, err := os.Executable()
-	return errors.Join(err, os.Symlink(self, r.nodeFile(holdingRole)))
+	return errors.Join(err, os.Symlink(self, p.nodeFile(holdingRole)))
 }
 
-func (r nodeProcess) createHoldingRuntimeClass(ctx context.Context) error {
-	client, err := kubernetes.NewForConfig(r.RESTConfig())
+func (p nodeProcess) createHoldingRuntimeClass(ctx context.Context) error {
+	client, err := kubernetes.NewForConfig(p.RESTConfig())
 	if err != nil {
 		return fmt.Errorf("connect: %w", err)
 	}

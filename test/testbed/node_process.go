@@ -68,37 +68,37 @@ func runNodeProcess() error {
 // nodeProcess is the testbed that runs in the enclosure, beside a real node.
 type nodeProcess struct{ *Testbed }
 
-func (r nodeProcess) startEnclosed(ctx context.Context) error {
+func (p nodeProcess) startEnclosed(ctx context.Context) error {
 	return inOrder(
-		r.prepare,
-		r.options.Binaries.Node.createNetwork,
-		r.configureNode,
+		p.prepare,
+		p.options.Binaries.Node.createNetwork,
+		p.configureNode,
 		inParallel(
-			inOrder(r.servers.startEtcd, r.servers.startAPIServer),
-			inOrder(r.options.Binaries.Node.startRegistry, r.startContainerd),
+			inOrder(p.servers.startEtcd, p.servers.startAPIServer),
+			inOrder(p.options.Binaries.Node.startRegistry, p.startContainerd),
 		),
 		inParallel(
-			r.servers.startControllerManager,
-			r.servers.startScheduler,
-			r.startRealKubelet,
-			r.startKubeProxy,
-			r.createHoldingRuntimeClass,
-			r.servers.startCertManager,
+			p.servers.startControllerManager,
+			p.servers.startScheduler,
+			p.startRealKubelet,
+			p.startKubeProxy,
+			p.createHoldingRuntimeClass,
+			p.servers.startCertManager,
 		),
-		r.nodes.awaitCluster,
+		p.nodes.awaitCluster,
 	)(ctx)
 }
 
 // publish points the administrator's kubeconfig at the machine's side of the API server, and tells the owner that the node is ready.
-func (r nodeProcess) publish(server, registry net.Addr) error {
-	access := r.RESTConfig()
+func (p nodeProcess) publish(server, registry net.Addr) error {
+	access := p.RESTConfig()
 	access.Host = "https://" + server.String()
-	if err := kubeconfig.Write(r.Kubeconfig(), "", access); err != nil {
+	if err := kubeconfig.Write(p.Kubeconfig(), "", access); err != nil {
 		return err
 	}
-	address, err := json.Marshal(nodeAddress{Binaries: r.options.Binaries, Registry: registry.String()})
+	address, err := json.Marshal(nodeAddress{Binaries: p.options.Binaries, Registry: registry.String()})
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(addressFile(r.options.Dir), address, 0o644)
+	return os.WriteFile(addressFile(p.options.Dir), address, 0o644)
 }

@@ -28,14 +28,14 @@ const (
 //go:embed node
 var nodeConfiguration embed.FS
 
-func (r nodeProcess) nodeFile(name string) string { return filepath.Join(nodeDir(r.options.Dir), name) }
+func (p nodeProcess) nodeFile(name string) string { return filepath.Join(nodeDir(p.options.Dir), name) }
 
 // configureNode writes the configuration of containerd, its network plugins and the kubelet.
-func (r nodeProcess) configureNode(context.Context) error {
+func (p nodeProcess) configureNode(context.Context) error {
 	terms := strings.NewReplacer(
-		"@dir@", nodeDir(r.options.Dir),
-		"@programs@", r.options.Binaries.Node.Runtime,
-		"@holding@", r.nodeFile(holdingRole),
+		"@dir@", nodeDir(p.options.Dir),
+		"@programs@", p.options.Binaries.Node.Runtime,
+		"@holding@", p.nodeFile(holdingRole),
 		"@pause@", pauseImage,
 		"@registry@", NodeRegistry,
 		"@bridge@", bridge,
@@ -44,25 +44,25 @@ func (r nodeProcess) configureNode(context.Context) error {
 		"@services@", serviceRange,
 	)
 	err := fs.WalkDir(nodeConfiguration, "node", func(name string, entry fs.DirEntry, err error) error {
-		target := r.nodeFile(strings.TrimPrefix(name, "node"))
+		target := p.nodeFile(strings.TrimPrefix(name, "node"))
 		if err != nil || entry.IsDir() {
 			return errors.Join(err, os.MkdirAll(target, 0o755))
 		}
 		content, err := nodeConfiguration.ReadFile(name)
 		return errors.Join(err, os.WriteFile(target, []byte(terms.Replace(string(content))), 0o644))
 	})
-	if err := errors.Join(err, r.installHoldingRuntime()); err != nil {
+	if err := errors.Join(err, p.installHoldingRuntime()); err != nil {
 		return fmt.Errorf("configure the node: %w", err)
 	}
 	return nil
 }
 
-func (r nodeProcess) startContainerd(ctx context.Context) error {
-	node := r.options.Binaries.Node
-	return r.boot(ctx, Containerd, 0, func([]int) launch {
+func (p nodeProcess) startContainerd(ctx context.Context) error {
+	node := p.options.Binaries.Node
+	return p.boot(ctx, Containerd, 0, func([]int) launch {
 		return launch{
 			path: node.program(Containerd),
-			args: []string{"--config=" + r.nodeFile("containerd.toml")},
+			args: []string{"--config=" + p.nodeFile("containerd.toml")},
 			env:  node.environment(),
 			ready: func(ctx context.Context) error {
 				_, err := output(exec.CommandContext(ctx, node.program("ctr"), "version"))
@@ -72,34 +72,34 @@ func (r nodeProcess) startContainerd(ctx context.Context) error {
 	})
 }
 
-func (r nodeProcess) startRealKubelet(ctx context.Context) error {
-	access := r.configOf(userNode)
+func (p nodeProcess) startRealKubelet(ctx context.Context) error {
+	access := p.configOf(userNode)
 	access.Host = strings.Replace(access.Host, "127.0.0.1", kubeletsServerAddress, 1)
-	if err := kubeconfig.Write(r.kubeconfigOf(userNode), "", access); err != nil {
+	if err := kubeconfig.Write(p.kubeconfigOf(userNode), "", access); err != nil {
 		return err
 	}
-	return r.boot(ctx, Kubelet, 1, func(ports []int) launch {
+	return p.boot(ctx, Kubelet, 1, func(ports []int) launch {
 		return launch{
-			path: r.options.Binaries.Node.Kubelet,
+			path: p.options.Binaries.Node.Kubelet,
 			args: []string{
-				"--config=" + r.nodeFile("kubelet.yaml"),
-				"--kubeconfig=" + r.kubeconfigOf(userNode),
+				"--config=" + p.nodeFile("kubelet.yaml"),
+				"--kubeconfig=" + p.kubeconfigOf(userNode),
 				"--node-ip=" + bridgeAddress,
 				"--healthz-port=" + strconv.Itoa(ports[0]),
 				"--v=2",
 			},
-			env:   r.options.Binaries.Node.environment(),
+			env:   p.options.Binaries.Node.environment(),
 			ready: healthy("http://" + local(ports[0]) + "/healthz"),
 		}
 	})
 }
 
-func (r nodeProcess) startKubeProxy(ctx context.Context) error {
-	return r.boot(ctx, KubeProxy, 1, func(ports []int) launch {
+func (p nodeProcess) startKubeProxy(ctx context.Context) error {
+	return p.boot(ctx, KubeProxy, 1, func(ports []int) launch {
 		return launch{
-			path: r.options.Binaries.Node.KubeProxy,
+			path: p.options.Binaries.Node.KubeProxy,
 			args: []string{
-				"--kubeconfig=" + r.kubeconfigOf(userKubeProxy),
+				"--kubeconfig=" + p.kubeconfigOf(userKubeProxy),
 				"--proxy-mode=iptables",
 				"--cluster-cidr=" + bridgeRange,
 				"--healthz-bind-address=" + local(ports[0]),
@@ -109,7 +109,7 @@ func (r nodeProcess) startKubeProxy(ctx context.Context) error {
 				"--conntrack-tcp-timeout-established=0",
 				"--conntrack-tcp-timeout-close-wait=0",
 			},
-			env:   r.options.Binaries.Node.environment(),
+			env:   p.options.Binaries.Node.environment(),
 			ready: healthy("http://" + local(ports[0]) + "/healthz"),
 		}
 	})

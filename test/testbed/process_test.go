@@ -91,8 +91,8 @@ func selfReportOf(t *testing.T, p testbed.PodProcess) selfReport {
 	return w
 }
 
-func (w selfReport) variable(name string) string {
-	for _, entry := range w.Env {
+func (r selfReport) variable(name string) string {
+	for _, entry := range r.Env {
 		if value, ok := strings.CutPrefix(entry, name+"="); ok {
 			return value
 		}

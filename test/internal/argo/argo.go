@@ -40,7 +40,8 @@ func Named(namespace, name string) *Rollout {
 // Like is a Rollout with the name, the labels, the selector and the template of a Deployment. Its releases pause at 25 %.
 func Like(d *appsv1.Deployment, replicas int64) *Rollout {
 	r := canary(d, replicas)
-	Spec(r)["selector"], Spec(r)["template"] = fieldsOf(d.Spec.Selector), fieldsOf(&d.Spec.Template)
+	Spec(r)["selector"] = fieldsOf(d.Spec.Selector)
+	Spec(r)["template"] = fieldsOf(&d.Spec.Template)
 	return r
 }
 

@@ -73,7 +73,10 @@ func (s *Services) find(host string) (*corev1.Service, error) {
 // isNameOf reports whether host is a DNS name of the Service.
 func isNameOf(host string, service *corev1.Service) bool {
 	rest, ok := strings.CutPrefix(host, service.Name+"."+service.Namespace)
-	return ok && (rest == "" || rest == ".svc" || strings.HasPrefix(rest, ".svc."))
+	if !ok {
+		return false
+	}
+	return rest == "" || rest == ".svc" || strings.HasPrefix(rest, ".svc.")
 }
 
 // endpoints lists the processes behind a port of a Service.

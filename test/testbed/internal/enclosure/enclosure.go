@@ -131,12 +131,12 @@ func InitPID(dir string) (int, error) {
 
 func pidFile(dir string) string { return filepath.Join(dir, "init.pid") }
 
-func (o roleArguments) command(role string) (*exec.Cmd, error) {
-	encoded, err := json.Marshal(o)
-	return o.self(role, string(encoded)), err
+func (a roleArguments) command(role string) (*exec.Cmd, error) {
+	encoded, err := json.Marshal(a)
+	return a.self(role, string(encoded)), err
 }
 
 // self prepares this executable under another name.
-func (o roleArguments) self(commandLine ...string) *exec.Cmd {
-	return &exec.Cmd{Path: "/proc/self/exe", Args: commandLine, Dir: "/", ExtraFiles: o.Files, Stdout: os.Stdout, Stderr: os.Stderr}
+func (a roleArguments) self(commandLine ...string) *exec.Cmd {
+	return &exec.Cmd{Path: "/proc/self/exe", Args: commandLine, Dir: "/", ExtraFiles: a.Files, Stdout: os.Stdout, Stderr: os.Stderr}
 }

@@ -124,7 +124,9 @@ func (r *running) inspect() error {
 func (r *running) awaitEnd(t *testing.T) {
 	t.Helper()
 	must(t, poll.Until(t.Context(), time.Minute, func() error {
-		if stat, err := r.init.Stat(); err == nil && (stat.State != "Z" || stat.NumThreads > 1) {
+		stat, err := r.init.Stat()
+		alive := stat.State != "Z" || stat.NumThreads > 1
+		if err == nil && alive {
 			return errors.New("init still lives")
 		}
 		return nil

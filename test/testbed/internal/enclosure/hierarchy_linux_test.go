@@ -28,7 +28,8 @@ func TestACgroupOfV2GoesBelowTheNearestOneThatHandsDownControllers(t *testing.T)
 				}
 			}
 			got, err := nearestDelegating(own, root)
-			if c.want == "" && (err == nil || !strings.Contains(err.Error(), "cpu, memory, pids")) {
+			namesControllers := err != nil && strings.Contains(err.Error(), "cpu, memory, pids")
+			if c.want == "" && !namesControllers {
 				t.Errorf("got %q and %v, want an error that names the controllers", got, err)
 			}
 			if c.want != "" && got != filepath.Join(root, c.want) {

@@ -22,7 +22,8 @@ func Check() error {
 func onlyLoopback(interfaces []net.Interface) error {
 	var others []string
 	for _, i := range interfaces {
-		if i.Flags&net.FlagLoopback == 0 && (i.Flags&net.FlagUp != 0 || len(i.HardwareAddr) > 0) {
+		isIdleTunnel := i.Flags&net.FlagUp == 0 && len(i.HardwareAddr) == 0
+		if i.Flags&net.FlagLoopback == 0 && !isIdleTunnel {
 			others = append(others, i.Name)
 		}
 	}

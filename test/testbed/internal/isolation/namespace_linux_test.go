@@ -39,7 +39,8 @@ func reachLoopback() error {
 func TestACommandHasLoopbackAndNothingElse(t *testing.T) {
 	err := Run(t.Context(), []string{os.Args[0], probeArgument})
 	exit, ran := errors.AsType[*exec.ExitError](err)
-	if err != nil && (!ran || exit.ExitCode() == notStarted) {
+	started := ran && exit.ExitCode() != notStarted
+	if err != nil && !started {
 		t.Skip(err)
 	}
 	if !ran || exit.ExitCode() != passed {

@@ -28,7 +28,8 @@ func (k *Kubelet) Running(namespace string, selector labels.Selector) []Running 
 	var all []Running
 	for _, w := range k.workers {
 		pod := w.pod.Load()
-		if namespace != "" && namespace != pod.Namespace || !selector.Matches(labels.Set(pod.Labels)) {
+		inNamespace := namespace == "" || namespace == pod.Namespace
+		if !inNamespace || !selector.Matches(labels.Set(pod.Labels)) {
 			continue
 		}
 		for _, c := range w.containers {

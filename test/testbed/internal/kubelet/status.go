@@ -197,7 +197,9 @@ func gatesOpen(pod *corev1.Pod) bool {
 	for _, gate := range pod.Spec.ReadinessGates {
 		open := false
 		for _, condition := range pod.Status.Conditions {
-			open = open || condition.Type == gate.ConditionType && condition.Status == corev1.ConditionTrue
+			if condition.Type == gate.ConditionType && condition.Status == corev1.ConditionTrue {
+				open = true
+			}
 		}
 		if !open {
 			return false
