@@ -150,3 +150,26 @@ func anchors(text string) (all []string) {
 	}
 	return all
 }
+
+// The walkthroughs of CONTRIBUTING.md have a file in their second column, and names from that file in the third.
+func TestTheWalkthroughsNameCodeThatExists(t *testing.T) {
+	guide, err := fs.ReadFile(repository, "CONTRIBUTING.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows := regexp.MustCompile(`(?m)\]\(([^)]+\.go)\) \|(.*)\|$`).FindAllStringSubmatch(string(guide), -1)
+	if len(rows) == 0 {
+		t.Fatal("CONTRIBUTING.md has no walkthrough")
+	}
+	for _, row := range rows {
+		source, err := fs.ReadFile(repository, row[1])
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, quoted := range code.FindAllString(row[2], -1) {
+			if name := strings.Trim(quoted, "`"); !regexp.MustCompile(`\b` + name + `\b`).Match(source) {
+				t.Errorf("CONTRIBUTING.md names %s, which is not in %s", name, row[1])
+			}
+		}
+	}
+}
