@@ -145,6 +145,7 @@ linters:
           - "**/internal/kubectl/**/*.go"
           deny:
           - {pkg: github.com/kick-dev/kick/controllers, desc: "the plugin gathers by internal/cluster and decides by the core, as the controllers do"}
+          - {pkg: github.com/kick-dev/kick/webhooks, desc: "what the plugin shares with the webhooks belongs in internal/cluster or the core"}
         webhooks:
           files:
           - "**/webhooks/**/*.go"
@@ -194,6 +195,12 @@ linters:
       disabled-checks:
       - hugeParam # API types are passed by value on purpose where they are facts
       - rangeValCopy
+      enabled-checks:
+      - ruleguard
+      settings:
+        ruleguard:
+          rules: ${config-path}/hack/lintrules/rules.go
+          failOn: all
     # A longer function with named conditions reads better than a dense one, so these limits only catch the extremes.
     gocyclo:
       min-complexity: 25

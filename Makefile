@@ -330,7 +330,7 @@ bin/manager-against:
 	  cd "$$tree" && $(COMPILE) -ldflags "-s -w -X main.version=$(AGAINST)" -o $(abspath $@) ./cmd/manager $(COUNTED)
 
 # The packages with Go benchmarks.
-BENCHED := ./internal/core/... ./internal/cluster/ledger ./webhooks
+BENCHED := ./internal/core/... ./internal/cluster/ledger ./internal/cluster/policywarning ./webhooks
 
 .PHONY: test-bench
 test-bench: build bin/testbed ## Run the benchmark on a small cluster and check its counts

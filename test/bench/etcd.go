@@ -39,7 +39,7 @@ func (e etcd) put(ctx context.Context, entries []entry) error {
 	size := 0
 	for i, next := range entries {
 		batch = append(batch, map[string]entry{"request_put": next})
-		size = size + len(next.Value)
+		size += len(next.Value)
 		if i+1 < len(entries) && len(batch) < batchEntries && size+len(entries[i+1].Value) <= batchBytes {
 			continue
 		}

@@ -32,7 +32,7 @@ const (
 const (
 	// RancherAnnotation is the annotation of the Pod template by which Rancher's Redeploy restarts a workload.
 	RancherAnnotation = "cattle.io/timestamp"
-	// SourcesAnnotation, in a dry run of a KickRequest, asks which versions of the workload's sources KICK has read. The value is empty,
+	// SourcesAnnotation asks, in a dry run of a KickRequest, which versions of the workload's sources KICK has read. The value is empty,
 	// or names a source whose ledger record is wanted too. The webhook Sources replaces the value with the response.
 	SourcesAnnotation = "kick.dev/sources"
 )

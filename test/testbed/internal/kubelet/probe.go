@@ -93,11 +93,11 @@ func (c *container) follow(ctx context.Context, probe *corev1.Probe, result func
 	passing := false
 	for {
 		if c.check(ctx, probe) == nil {
-			successes = successes + 1
+			successes++
 			failures = 0
 		} else {
 			successes = 0
-			failures = failures + 1
+			failures++
 		}
 		if ctx.Err() != nil {
 			return
