@@ -107,7 +107,7 @@ func (r *redirector) describeRestartTime(ctx context.Context, req admission.Requ
 	effective := policy.EffectiveFor(policies, updated.policyWorkload())
 	var block *gate.Block
 	if len(effective.Policies) <= maxPoliciesToEvaluate {
-		block = gate.Evaluate(gate.Input{Scope: effective, Now: r.guard.clock.Now()})
+		block = gate.Evaluate(gate.Input{Policy: effective, Now: r.guard.clock.Now()})
 	}
 	switch {
 	case block != nil && block.OpensAt != "":

@@ -94,7 +94,7 @@ func (g *Gathering) consumersOfCopy(ctx context.Context, key source.Key, p polic
 	if errors.Is(err, workload.ErrWorkloadChanged) {
 		return nil, nil // The record of a deleted source stays for a while.
 	}
-	return slices.DeleteFunc(shared.Consumers, func(c canary.Consumer) bool { return !slices.Contains(c.Scope.Names(), p.Name) }), err
+	return slices.DeleteFunc(shared.Consumers, func(c canary.Consumer) bool { return !slices.Contains(c.Policy.Names(), p.Name) }), err
 }
 
 // readCanaryPods lists the Pods of the canaries that the last step waits for. The plugin takes no step, and relies on their requests.

@@ -116,6 +116,6 @@ func (g *Gathering) sharedSource(ctx context.Context, key source.Key, lookup *pe
 func (c Consumer) Peer() canary.Consumer {
 	w := c.Workload
 	return canary.Consumer{
-		ID: w.Key.ID(), UID: w.UID(), HasCanaryLabel: w.HasCanaryLabel(), Scope: c.Policy, Rollout: w.RolloutState(), Stamp: w.Stamp(),
+		ID: w.Key.ID(), UID: w.UID(), HasCanaryLabel: w.HasCanaryLabel(), Policy: c.Policy, Rollout: w.RolloutState(), Stamp: w.Stamp(),
 	}
 }

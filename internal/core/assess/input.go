@@ -10,7 +10,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/progress"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
-	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
@@ -116,7 +115,7 @@ func (in *input) evidence() freshness.Evidence {
 	facts := in.facts
 	evidence := freshness.Evidence{
 		Snapshot: facts.Snapshot, CreatedAt: facts.CreatedAt, Creations: facts.Creations, SameContentPeriods: facts.SameContentPeriods,
-		Rollout: rollout.State{Complete: in.RolloutDone, Partitioned: facts.Rollout.Partitioned, OnDelete: facts.Rollout.OnDelete},
+		RolloutDone: in.RolloutDone, Partitioned: facts.Rollout.Partitioned, OnDelete: facts.Rollout.OnDelete,
 		Trusted: in.facts.FirstReadAt.Until(in.Adoption.At), AlreadyChecked: in.Stage.Ended() && len(in.reopeningChanges()) == 0,
 	}
 	if !in.facts.Rollout.HasReleases {

@@ -19,7 +19,7 @@ type Consumer struct {
 	ID
 	UID            types.UID
 	HasCanaryLabel bool
-	Scope          policy.Effective
+	Policy         policy.Effective
 	Rollout        rollout.State
 	// Stamp is the restartedAt annotation of its Pod template.
 	Stamp string
@@ -38,7 +38,7 @@ type Consumer struct {
 }
 
 // participates reports whether the consumer can be a canary or wait for one.
-func (c *Consumer) participates() bool { return c.Scope.Canaries() > 0 || c.HasCanaryLabel }
+func (c *Consumer) participates() bool { return c.Policy.Canaries() > 0 || c.HasCanaryLabel }
 
 func (c *Consumer) asPeer(state State) Peer {
 	return Peer{
@@ -76,7 +76,7 @@ func (c *Consumer) peer(change freshness.Changes, self bool, input Input) Peer {
 // restartingWithoutRecord reports whether only the template shows that the consumer is trying a change for a cluster policy. The editors
 // of a namespace may delete requests, and that must not clear a failed canary.
 func (c *Consumer) restartingWithoutRecord(change freshness.Changes, input Input) bool {
-	if !input.Scope.ClusterRequiresCanaries() || c.Rollout.Complete || c.Rollout.OnDelete {
+	if !input.Policy.ClusterRequiresCanaries() || c.Rollout.Complete || c.Rollout.OnDelete {
 		return false
 	}
 	at := requeststatus.StampTime(c.Stamp)
@@ -157,7 +157,7 @@ func (c *Consumer) attemptOf(change freshness.Changes) *restartAttempt {
 // servedWithoutSoak reports whether a restart whose record does not list a change cannot verify that change. The new Pods have that
 // change only because they started after it, so they may not have soaked.
 func (c *Consumer) servedWithoutSoak(record *v1alpha1.RestartRecord) bool {
-	return record.Served && record.SourcesOmitted == 0 && c.Scope.CanarySoak() > 0
+	return record.Served && record.SourcesOmitted == 0 && c.Policy.CanarySoak() > 0
 }
 
 // stillCrashes reports whether the consumer is down since a restart for an earlier change of the source. It needs no other restart,
@@ -236,9 +236,9 @@ func (c *Consumer) cannotRestartSoon(now time.Time) bool {
 	switch {
 	case c.blockedExternally(), status.Owner != nil && closed:
 		return true
-	case c.Rollout.Paused, c.Rollout.OnDelete, c.Scope.Suspended(), c.Scope.DryRun():
+	case c.Rollout.Paused, c.Rollout.OnDelete, c.Policy.Suspended(), c.Policy.DryRun():
 		return true
-	case c.Scope.ScheduleOpen(now):
+	case c.Policy.ScheduleOpen(now):
 		return false
 	default: // schedule.expiry may bypass the closed schedule.
 		return status.Certificate == nil || closed

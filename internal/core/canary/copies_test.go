@@ -62,7 +62,7 @@ func (n tenant) copy(p policy.Policy) Copy {
 	found := Copy{Record: record, InCanaryNamespace: !p.HasCanaryNamespaces() || n.name == "staging"}
 	if found.InCanaryNamespace || n.name == "prod" {
 		found.Consumers = []Consumer{{
-			ID: ID{Namespace: n.name, Kind: v1alpha1.Deployment, Name: "web"}, Scope: policy.Effective{Policies: []policy.Policy{p}},
+			ID: ID{Namespace: n.name, Kind: v1alpha1.Deployment, Name: "web"}, Policy: policy.Effective{Policies: []policy.Policy{p}},
 			Rollout: rollout.State{Replicas: 1, Available: true, Paused: n.paused}, Request: request, ChangedAt: record.ChangedAt,
 		}}
 	}
@@ -115,7 +115,7 @@ func TestWhichCanariesACopyWaitsFor(t *testing.T) {
 		}
 		self := local.Consumers[0]
 		peers := &Peers{Self: self.ID, BySource: map[sourceref.Source]SourceConsumers{bundle: local}, Copies: map[sourceref.Source][]Copies{bundle: {copies}}, Pods: pods}
-		assignment := peers.Assign(Input{Scope: self.Scope, ChangesToDeliver: freshness.Changes{bundle: self.ChangedAt}, Available: true, Now: minute(600)})
+		assignment := peers.Assign(Input{Policy: self.Policy, ChangesToDeliver: freshness.Changes{bundle: self.ChangedAt}, Available: true, Now: minute(600)})
 		got := goes
 		if len(assignment.WaitsFor) > 0 {
 			states := map[State]string{CopyOutdated: "is outdated", Blocked: "is blocked", AboutToRestart: "is about to restart", Restarting: "is restarting", Failed: "has failed"}

@@ -28,13 +28,13 @@ type forecastConsumer struct {
 // Add records a consumer with the sources that count for it. inCanaryNamespace is true if the policy's canaryNamespaces select its
 // namespace.
 func (f *Forecast) Add(c *Consumer, inCanaryNamespace bool, sources []sourceref.Source) {
-	if !c.Scope.Managed() || c.Rollout.Replicas == 0 {
+	if !c.Policy.Managed() || c.Rollout.Replicas == 0 {
 		return
 	}
 	added := &forecastConsumer{
-		Peer: c.asPeer(AboutToRestart), effective: c.Scope, participates: c.participates(), inCanaryNamespace: inCanaryNamespace,
+		Peer: c.asPeer(AboutToRestart), effective: c.Policy, participates: c.participates(), inCanaryNamespace: inCanaryNamespace,
 	}
-	added.selected = slices.Contains(c.Scope.Names(), f.Policy.Name)
+	added.selected = slices.Contains(c.Policy.Names(), f.Policy.Name)
 	if c.Rollout.OnDelete || c.Rollout.Paused {
 		added.State = Blocked
 	}

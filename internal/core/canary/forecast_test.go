@@ -39,7 +39,7 @@ func TestAForecastNamesTheCanaries(t *testing.T) {
 			for _, namespace := range []string{"a", "b"} {
 				for replicas := range int32(3) { // The first runs no Pod.
 					id := ID{Namespace: namespace, Kind: v1alpha1.Deployment, Name: fmt.Sprint("web-", replicas)}
-					forecast.Add(&Consumer{ID: id, Scope: effective, Rollout: rollout.State{Replicas: replicas}}, slices.Contains(tc.canaryNamespaces, namespace), ca)
+					forecast.Add(&Consumer{ID: id, Policy: effective, Rollout: rollout.State{Replicas: replicas}}, slices.Contains(tc.canaryNamespaces, namespace), ca)
 				}
 			}
 			// summarize gives the namespace of each canary, and the number of workloads that wait for it.

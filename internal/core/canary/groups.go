@@ -33,7 +33,7 @@ type SourceConsumers struct {
 
 // Input describes the workload being checked.
 type Input struct {
-	Scope policy.Effective
+	Policy policy.Effective
 	// ChangesToDeliver are the changes that its restart would deliver.
 	ChangesToDeliver freshness.Changes
 	// Available is true if one of its Pods serves.
@@ -57,7 +57,7 @@ func (p *Peers) Assign(input Input) Assignment {
 			local := input // local keeps the policies whose canaries come from this namespace.
 			for _, copies := range p.Copies[source] {
 				isSharingPolicy := func(other policy.Policy) bool { return other.Name == copies.Policy.Name }
-				if !input.Scope.Filter(isSharingPolicy).Managed() {
+				if !input.Policy.Filter(isSharingPolicy).Managed() {
 					continue // An override bypasses the policy.
 				}
 				group := p.sharedGroup(copies, source, at, input)
@@ -66,12 +66,12 @@ func (p *Peers) Assign(input Input) Assignment {
 				}
 				groups = append(groups, group)
 				forbidden = forbidden || copies.Forbidden
-				local.Scope = local.Scope.Filter(func(other policy.Policy) bool { return !isSharingPolicy(other) })
+				local.Policy = local.Policy.Filter(func(other policy.Policy) bool { return !isSharingPolicy(other) })
 			}
 			for _, consumers := range shared.consumerSets(local) {
 				groups = append(groups, Group{
 					Source: source, Peers: peersOf(consumers.candidates(at), p.Self, source, local),
-					Required: local.Scope.CanariesToPass(), MaxConcurrent: local.Scope.Canaries(),
+					Required: local.Policy.CanariesToPass(), MaxConcurrent: local.Policy.Canaries(),
 				})
 			}
 		}
@@ -84,8 +84,8 @@ func (p *Peers) Assign(input Input) Assignment {
 // consumerSets returns the sets of consumers that each need their own canaries. A workload that only a namespaced policy selects cannot
 // verify a change for a cluster policy, so the consumers under a cluster policy with canaries form a set of their own.
 func (s SourceConsumers) consumerSets(input Input) []SourceConsumers {
-	outside := func(c Consumer) bool { return !c.Scope.ClusterRequiresCanaries() }
-	if !input.Scope.ClusterRequiresCanaries() || !slices.ContainsFunc(s.Consumers, outside) {
+	outside := func(c Consumer) bool { return !c.Policy.ClusterRequiresCanaries() }
+	if !input.Policy.ClusterRequiresCanaries() || !slices.ContainsFunc(s.Consumers, outside) {
 		return []SourceConsumers{s}
 	}
 	return []SourceConsumers{s, {Keys: s.Keys, Consumers: slices.DeleteFunc(slices.Clone(s.Consumers), outside)}}
@@ -160,7 +160,7 @@ func (i Input) hasProceed(request *v1alpha1.KickRequest) bool {
 		return false
 	}
 	override := proceed.Override && !i.OverrideUnchecked
-	return !i.Scope.AfterOverride(override, proceed.ClusterOverride).ClusterRequiresCanaries()
+	return !i.Policy.AfterOverride(override, proceed.ClusterOverride).ClusterRequiresCanaries()
 }
 
 // Bypasses lists the canaries of a restart's changes that a user has bypassed with kubectl kick proceed.

@@ -26,7 +26,10 @@ type Evidence struct {
 	Snapshot
 	// CreatedAt is when the workload was created.
 	CreatedAt time.Time
-	Rollout   rollout.State
+	// RolloutDone is true if the rollout has no Pod left to replace.
+	RolloutDone bool
+	// Partitioned and OnDelete are the update strategies under which Pods of an older template outlast a rollout.
+	Partitioned, OnDelete bool
 	// Creations holds the sources whose last change created the source or some of its keys.
 	Creations map[sourceref.Source]*sourcerecord.Creation
 	// SameContentPeriods holds the earlier periods in which each source had its current content.
@@ -84,7 +87,7 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 	forOthers := forTerminating
 	forOthers.confirmed = e.Confirmed.covers(source, at)
 	forOthers.sameContentPeriods = e.sameContentPeriods(source)
-	forOthers.alreadyChecked = e.AlreadyChecked && !e.Rollout.Partitioned // A request also ends with stale Pods below a partition.
+	forOthers.alreadyChecked = e.AlreadyChecked && !e.Partitioned // A request also ends with stale Pods below a partition.
 
 	coveredByRestart := e.CoveredByRestart.covers(source, at)
 	newerRevision := e.revisionCreatedAfter(source, at)
@@ -106,7 +109,7 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 		}
 	}
 
-	rolledOut := e.Rollout.Complete && !e.Rollout.Partitioned
+	rolledOut := e.RolloutDone && !e.Partitioned
 	switch {
 	case coveredByRestart && rolledOut:
 		result.Proof = ByRestart
@@ -127,7 +130,7 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 
 // allPodsOfCurrentRevision reports whether every Pod belongs to the current revision.
 func (e *Evidence) allPodsOfCurrentRevision() bool {
-	return e.Rollout.Complete && !e.Rollout.Partitioned && !e.Rollout.OnDelete
+	return e.RolloutDone && !e.Partitioned && !e.OnDelete
 }
 
 // revisionCreatedAfter reports whether the current revision was created after a change, and its Pods after the revision.
@@ -164,12 +167,12 @@ func (e *Evidence) sameContentPeriods(source sourceref.Source) []sourcerecord.Sp
 	for i, span := range spans {
 		inTemplate := e.CoveredByRestart.covers(source, span.Since) || e.revisionCreatedAfter(source, span.Since)
 		lastCoveredByRestart := span.Since.Equal(e.CoveredByRestart.Changes[source]) && e.allPodsOfCurrentRevision()
-		confirmedLast := span.Since.Equal(e.Confirmed.Changes[source]) && !e.Rollout.Partitioned
+		confirmedLast := span.Since.Equal(e.Confirmed.Changes[source]) && !e.Partitioned
 		trusted := hasTrusted && !span.Since.After(found)
 		switch {
 		case trusted, lastCoveredByRestart, confirmedLast:
 			spans[i].Since = time.Time{}
-		case inTemplate && e.allPodsOfCurrentRevision(), e.Confirmed.covers(source, span.Since) && !e.Rollout.Partitioned:
+		case inTemplate && e.allPodsOfCurrentRevision(), e.Confirmed.covers(source, span.Since) && !e.Partitioned:
 			spans[i].Since = span.Since.Truncate(time.Second)
 		}
 	}

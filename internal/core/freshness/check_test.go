@@ -33,9 +33,9 @@ func pod(second float64) freshness.Pod {
 // evidence of a complete rollout: the workload made at 0 s, its revision at 10 s.
 func evidence(change ...func(*freshness.Evidence)) freshness.Evidence {
 	e := freshness.Evidence{
-		CreatedAt: at(0),
-		Rollout:   rollout.State{Complete: true},
-		Snapshot:  freshness.Snapshot{Revision: &rollout.Revision{Name: "web-1", CreatedAt: at(10)}},
+		CreatedAt:   at(0),
+		RolloutDone: true,
+		Snapshot:    freshness.Snapshot{Revision: &rollout.Revision{Name: "web-1", CreatedAt: at(10)}},
 	}
 	for _, c := range change {
 		c(&e)
@@ -59,9 +59,9 @@ func TestTheProofOfAChange(t *testing.T) {
 		return func(e *freshness.Evidence) { e.WrittenBeforeTemplate = freshness.Changes{db: at(seconds)} }
 	}
 	cutAt400 := func(e *freshness.Evidence) { e.CoveredByRestart.Through = at(400) }
-	partition := func(e *freshness.Evidence) { e.Rollout.Partitioned = true }
-	onDelete := func(e *freshness.Evidence) { e.Rollout.OnDelete = true }
-	rolling := func(e *freshness.Evidence) { e.Rollout.Complete = false }
+	partition := func(e *freshness.Evidence) { e.Partitioned = true }
+	onDelete := func(e *freshness.Evidence) { e.OnDelete = true }
+	rolling := func(e *freshness.Evidence) { e.RolloutDone = false }
 	alreadyChecked := func(e *freshness.Evidence) { e.AlreadyChecked = true }
 	for name, tc := range map[string]struct {
 		changedAt  float64

@@ -17,7 +17,9 @@ func TestARecreatedWorkloadMayHaveAdoptedOlderPods(t *testing.T) {
 	} {
 		e := evidence(pods(pod(20)))
 		e.CreatedAt = at(100)
-		e.Rollout = state
+		e.RolloutDone = state.Complete
+		e.Partitioned = state.Partitioned
+		e.OnDelete = state.OnDelete
 		if got := check(freshness.Changes{db: at(50)}, e)[0]; got.Proof != freshness.Unproven || got.InTemplate {
 			t.Errorf("%s: proof %s, in the template: %t", name, got.Proof, got.InTemplate)
 		}

@@ -11,7 +11,7 @@ import (
 
 // checkCanaries blocks a workload until the canaries of its changes have passed.
 func checkCanaries(input Input) *Block {
-	if !input.Stale || input.Scope.Canaries() == 0 {
+	if !input.Stale || input.Policy.Canaries() == 0 {
 		return nil
 	}
 	assignment := input.Canaries
@@ -52,7 +52,7 @@ func checkCanaries(input Input) *Block {
 		block.Message = fmt.Sprintf("%[1]s failed after the change to %[2]s, so this restart is blocked; fix %[2]s, fix the canary, or "+
 			"let all workloads that wait for the canary restart anyway: kubectl kick proceed -n %[3]s %[4]s",
 			name, source, input.Namespace, proceed)
-		if input.Scope.ClusterRequiresCanaries() {
+		if input.Policy.ClusterRequiresCanaries() {
 			block.Message += " --override"
 		}
 	case first.Crashing:
@@ -66,7 +66,7 @@ func checkCanaries(input Input) *Block {
 
 func whyCanariesAllow(input Input) string {
 	switch {
-	case input.Scope.Canaries() == 0:
+	case input.Policy.Canaries() == 0:
 		return notApplicable
 	case input.Canaries.CopiesForbidden:
 		return "the KickRequest is not waiting for a canary; only the KICK controller can compare copies across namespaces"

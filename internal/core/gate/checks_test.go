@@ -99,7 +99,7 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			tc.input.Scope = policy.Effective{Policies: []policy.Policy{tc.policy}}
+			tc.input.Policy = policy.Effective{Policies: []policy.Policy{tc.policy}}
 			tc.input.Now = noon
 			block := gate.Evaluate(tc.input)
 			if block == nil {
@@ -121,7 +121,7 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 
 func TestACheckReportsWhetherAnOverrideBypassesIt(t *testing.T) {
 	input := gate.Input{
-		Stale: true, MissingSources: []string{"the Secret db"}, Scope: policy.Effective{Policies: []policy.Policy{{Name: "all", Canaries: 1, Provider: v1alpha1.ProviderNone}}},
+		Stale: true, MissingSources: []string{"the Secret db"}, Policy: policy.Effective{Policies: []policy.Policy{{Name: "all", Canaries: 1, Provider: v1alpha1.ProviderNone}}},
 		Canaries: canary.Assignment{WaitsFor: []canary.Peer{{State: canary.Restarting}}},
 	}
 	overridden := input

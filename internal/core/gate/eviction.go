@@ -19,7 +19,7 @@ func checkEviction(input Input) *Block {
 	case blocked != "":
 		block.Wait = requeststatus.EvictionBlocked
 		block.Message = blocked
-	case downtime != "" && !input.Scope.AcceptsDowntime():
+	case downtime != "" && !input.Policy.AcceptsDowntime():
 		block.Wait = requeststatus.Downtime
 		block.Message = downtime + "; add replicas, or allow the downtime with restart.downtime: Accept in the workload's policies"
 	default:

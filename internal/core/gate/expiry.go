@@ -15,7 +15,7 @@ func checkSchedule(input Input) *Block {
 		return nil
 	}
 	var nextBypass time.Time
-	for _, p := range input.Scope.Policies {
+	for _, p := range input.Policy.Policies {
 		then := input
 		then.Now = expiryBypassStart(p, input.CertificateExpiresAt)
 		if !then.Now.After(input.Now) {
@@ -23,7 +23,7 @@ func checkSchedule(input Input) *Block {
 		}
 		nextBypass = timeutil.Earliest(nextBypass, then.Now)
 		sooner := block.RecheckAt.IsZero() || then.Now.Before(block.RecheckAt)
-		if sooner && then.withoutExpiryBypasses().Scope.ScheduleOpen(then.Now) {
+		if sooner && then.withoutExpiryBypasses().Policy.ScheduleOpen(then.Now) {
 			block.RecheckAt = then.Now
 			block.OpensAt = then.Now.UTC().Format(time.RFC3339)
 			block.ForCertificate = true
@@ -43,7 +43,7 @@ func expiryBypassStart(p policy.Policy, certificateExpiresAt time.Time) time.Tim
 
 // withoutExpiryBypasses leaves out the policies whose schedules are bypassed now because of schedule.expiry.
 func (i Input) withoutExpiryBypasses() Input {
-	i.Scope = i.Scope.Filter(func(p policy.Policy) bool {
+	i.Policy = i.Policy.Filter(func(p policy.Policy) bool {
 		from := expiryBypassStart(p, i.CertificateExpiresAt)
 		return from.IsZero() || i.Now.Before(from)
 	})
@@ -52,7 +52,7 @@ func (i Input) withoutExpiryBypasses() Input {
 
 // BypassedForExpiry names the policies whose closed windows the restart bypasses because of schedule.expiry, each with its kind.
 func (i Input) BypassedForExpiry() (names []string) {
-	for _, p := range i.Scope.Policies {
+	for _, p := range i.Policy.Policies {
 		if from := expiryBypassStart(p, i.CertificateExpiresAt); !from.IsZero() && !i.Now.Before(from) && !p.Schedule.Open(i.Now) {
 			names = append(names, p.Reference())
 		}

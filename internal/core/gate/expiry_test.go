@@ -30,7 +30,7 @@ func TestExpiryBypassesOnlyTheScheduleOfItsOwnPolicy(t *testing.T) {
 		"the later waiver opens": {day, time.Hour, "2026-08-05T11:00:00Z", []string{"KickPolicy/a", "KickPolicy/b"}},
 	} {
 		effective := policy.Effective{Policies: []policy.Policy{saturdays("a", tc.a), saturdays("b", tc.b)}}
-		block := Evaluate(Input{Scope: effective, Now: monday, CertificateExpiresAt: monday.Add(2 * day)})
+		block := Evaluate(Input{Policy: effective, Now: monday, CertificateExpiresAt: monday.Add(2 * day)})
 		if block == nil {
 			block = &Block{}
 		}

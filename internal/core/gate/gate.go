@@ -25,7 +25,7 @@ import (
 // Input holds the facts that the checks read.
 type Input struct {
 	Namespace string
-	Scope     policy.Effective
+	Policy    policy.Effective
 	Now       time.Time
 	// LatestChangeAt is the time of the latest change that the restart delivers. It is zero if the restart is already decided.
 	LatestChangeAt time.Time
@@ -175,8 +175,8 @@ func RunChecks(input Input) []CheckResult {
 
 // checkAfterOverride runs a check again, for the policies that the override does not bypass.
 func checkAfterOverride(gateCheck check, input Input) *Block {
-	input.Scope = input.Scope.AfterOverride(true, input.ClusterOverride)
-	if !input.Scope.Managed() {
+	input.Policy = input.Policy.AfterOverride(true, input.ClusterOverride)
+	if !input.Policy.Managed() {
 		return nil
 	}
 	block := gateCheck(input)
@@ -213,12 +213,12 @@ func Evaluate(input Input) *Block {
 
 // checkSuspended blocks a workload that only suspended policies manage, or that a suspended cluster policy selects.
 func checkSuspended(input Input) *Block {
-	suspendedPolicies := input.Scope.Filter(func(p policy.Policy) bool { return p.Suspended }).Names()
+	suspendedPolicies := input.Policy.Filter(func(p policy.Policy) bool { return p.Suspended }).Names()
 	if len(suspendedPolicies) == 0 {
 		return nil
 	}
 	which := "every policy"
-	if len(suspendedPolicies) < len(input.Scope.Policies) {
+	if len(suspendedPolicies) < len(input.Policy.Policies) {
 		which = "a policy"
 	}
 	return &Block{
@@ -232,18 +232,18 @@ func whyNotSuspended(Input) string { return "a policy that is not suspended sele
 
 // checkDryRun blocks a stale workload that only dry-run policies manage.
 func checkDryRun(input Input) *Block {
-	if !input.Stale || !input.Scope.DryRun() {
+	if !input.Stale || !input.Policy.DryRun() {
 		return nil
 	}
 	return &Block{
 		Wait: requeststatus.DryRun,
 		Message: fmt.Sprintf("KICK would restart the workload, but every policy that selects it is in dry-run mode: %s",
-			strings.Join(input.Scope.Filter(func(p policy.Policy) bool { return p.DryRun }).Names(), ", ")),
+			strings.Join(input.Policy.Filter(func(p policy.Policy) bool { return p.DryRun }).Names(), ", ")),
 	}
 }
 
 func whyDryRunAllows(input Input) string {
-	if input.Scope.DryRun() {
+	if input.Policy.DryRun() {
 		return "in dry-run mode, but there is nothing to restart"
 	}
 	return "not in dry-run mode"
@@ -284,14 +284,14 @@ func whyLimitsAllow(Input) string { return "no concurrency limit is reached" }
 func blockingPolicies(gateCheck check, input Input) []string {
 	blocksUnder := func(policies ...policy.Policy) bool {
 		alone := input
-		alone.Scope = policy.Effective{Policies: policies}
+		alone.Policy = policy.Effective{Policies: policies}
 		return gateCheck(alone) != nil
 	}
 	if blocksUnder() {
 		return nil
 	}
 	var names []string
-	for _, p := range input.Scope.Policies {
+	for _, p := range input.Policy.Policies {
 		if blocksUnder(p) {
 			names = append(names, p.Reference())
 		}

@@ -57,7 +57,7 @@ func TestQuietPeriod(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			block := gate.Evaluate(gate.Input{
-				Scope: policy.Effective{Policies: tc.policies}, Now: noon, LatestChangeAt: tc.latest, RequestedAt: tc.since,
+				Policy: policy.Effective{Policies: tc.policies}, Now: noon, LatestChangeAt: tc.latest, RequestedAt: tc.since,
 			})
 			var until time.Time
 			if block != nil {
@@ -108,7 +108,7 @@ func TestEvaluate(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			block := gate.Evaluate(gate.Input{Scope: policy.Effective{Policies: tc.policies}, Now: noon})
+			block := gate.Evaluate(gate.Input{Policy: policy.Effective{Policies: tc.policies}, Now: noon})
 			if block == nil {
 				block = &gate.Block{}
 			} else if block.Message == "" || block.Phase != v1alpha1.PhaseWaitingForGate {
@@ -146,7 +146,7 @@ func TestMessagesForSchedulesThatHaveToBeOpenTogether(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := gate.Evaluate(gate.Input{Scope: policy.Effective{Policies: tc.policies}, Now: noon}).Message; got != tc.says {
+			if got := gate.Evaluate(gate.Input{Policy: policy.Effective{Policies: tc.policies}, Now: noon}).Message; got != tc.says {
 				t.Errorf("says %q, want %q", got, tc.says)
 			}
 		})

@@ -53,7 +53,7 @@ func checkSyncState(input Input) *Block {
 
 // checkProviders runs a check for the GitOps provider of each policy, and returns the first block.
 func (i Input) checkProviders(checkProvider func(policy.Policy, *gitops.Facts) *gitops.Block) *Block {
-	for _, p := range i.Scope.Policies {
+	for _, p := range i.Policy.Policies {
 		if p.Provider == v1alpha1.ProviderNone {
 			continue
 		}
@@ -81,10 +81,10 @@ func (i Input) fromGitOpsBlock(from *gitops.Block) *Block {
 }
 
 func whyOwnerAllows(input Input) string {
-	if len(input.Scope.Providers()) == 0 {
+	if len(input.Policy.Providers()) == 0 {
 		return "no policy waits for Argo CD or Flux"
 	}
-	if owner := OwnerOf(input.Scope, &input.Owners); owner != nil {
+	if owner := OwnerOf(input.Policy, &input.Owners); owner != nil {
 		return fmt.Sprintf("%s %s/%s allows the restart", owner.Kind, owner.Namespace, owner.Name)
 	}
 	return "not checked, because the GitOps owner is unknown"

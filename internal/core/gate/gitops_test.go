@@ -103,7 +103,7 @@ func TestGitOpsOwnersBlockRestarts(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			block := gate.Evaluate(gate.Input{
-				Scope: policy.Effective{Policies: tc.policies}, Now: noon, Owners: ownedFacts(tc.edits...),
+				Policy: policy.Effective{Policies: tc.policies}, Now: noon, Owners: ownedFacts(tc.edits...),
 				Manual: tc.manual, Override: tc.override,
 			})
 			if block == nil {
@@ -123,7 +123,7 @@ func TestAFreezeSaysWhenItEnds(t *testing.T) {
 		p.Windows = []gitops.SyncWindow{{Kind: "deny", Schedule: "0 11 * * *", Duration: "2h", Applications: []string{"*"}}}
 	})
 	block := gate.Evaluate(gate.Input{
-		Scope: policy.Effective{Policies: []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderArgoCD, true)}}, Now: noon, Owners: facts,
+		Policy: policy.Effective{Policies: []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderArgoCD, true)}}, Now: noon, Owners: facts,
 	})
 	if block == nil || block.OpensAt != "2026-08-06T13:00:00Z" || !block.RecheckAt.Equal(noon.Add(time.Hour)) {
 		t.Errorf("%+v", block)
@@ -165,7 +165,7 @@ func TestAnUnavailableOwnerIsRecheckedSoon(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			block := gate.Evaluate(gate.Input{
-				Now: noon, Scope: policy.Effective{Policies: []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderArgoCD, true)}}, Owners: tc.owners,
+				Now: noon, Policy: policy.Effective{Policies: []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderArgoCD, true)}}, Owners: tc.owners,
 			})
 			if block == nil || !block.RecheckAt.Equal(noon.Add(tc.again)) {
 				t.Errorf("blocked by %+v, want a recheck in %s", block, tc.again)

@@ -11,7 +11,7 @@ import (
 // checkHelmRelease blocks a workload until Helm has applied its manifests. It also blocks a change that belongs to a failed revision. In
 // both cases the old template may not work with the new content.
 func checkHelmRelease(input Input) *Block {
-	if !input.Stale || !input.Scope.WaitsForHelm() {
+	if !input.Stale || !input.Policy.WaitsForHelm() {
 		return nil
 	}
 	block := input.HelmRelease.Check(input.helmInput())
@@ -22,7 +22,7 @@ func checkHelmRelease(input Input) *Block {
 }
 
 func (i Input) helmInput() helm.Input {
-	return helm.Input{ChangesToDeliver: i.ChangesToDeliver, Deadline: i.Scope.RolloutDeadline(), Now: i.Now}
+	return helm.Input{ChangesToDeliver: i.ChangesToDeliver, Deadline: i.Policy.RolloutDeadline(), Now: i.Now}
 }
 
 func whyHelmReleaseAllows(input Input) string {
@@ -32,7 +32,7 @@ func whyHelmReleaseAllows(input Input) string {
 	switch {
 	case release.Name == "":
 		return notApplicable
-	case input.Scope.KindForbidden(v1alpha1.Secret):
+	case input.Policy.KindForbidden(v1alpha1.Secret):
 		return policy.SecretsNotFollowed + ", so it waits only for a release that Helm stores in ConfigMaps"
 	case release.Forbidden:
 		return "the KickRequest is not waiting for the release " + release.String()

@@ -18,12 +18,12 @@ func TestWhichRestartsAHelmUpgradeBlocks(t *testing.T) {
 	}{
 		"a stale workload":           {func(*gate.Input) {}, true},
 		"a fresh workload":           {func(in *gate.Input) { in.Stale = false }, false},
-		"a policy that ignores Helm": {func(in *gate.Input) { in.Scope.Policies[0].IgnoresHelm = true }, false},
-		"a release that hangs":       {func(in *gate.Input) { in.Now = began.Add(in.Scope.RolloutDeadline()) }, false},
+		"a policy that ignores Helm": {func(in *gate.Input) { in.Policy.Policies[0].IgnoresHelm = true }, false},
+		"a release that hangs":       {func(in *gate.Input) { in.Now = began.Add(in.Policy.RolloutDeadline()) }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			input := gate.Input{
-				Scope: policy.Effective{Policies: []policy.Policy{{}}}, Now: began, Stale: true,
+				Policy: policy.Effective{Policies: []policy.Policy{{}}}, Now: began, Stale: true,
 				HelmRelease: helm.Release{RecordsLoaded: true, Revisions: []helm.Revision{
 					{Number: 2, Status: "pending-upgrade", CreatedAt: began, WrittenAt: began, Record: &helm.Record{}},
 				}},

@@ -37,7 +37,7 @@ func (r LastRestart) interval(shortest time.Duration) time.Duration {
 // checkMinInterval enforces the minimum interval between the restarts of one workload, so that two writers that fight over a source do
 // not cause an outage. A manual restart does not wait.
 func checkMinInterval(input Input) *Block {
-	shortest := input.Scope.MinInterval()
+	shortest := input.Policy.MinInterval()
 	if shortest == 0 || input.Manual {
 		return nil
 	}
@@ -76,7 +76,7 @@ func checkQuietPeriod(input Input) *Block {
 	if block := checkUnstableSources(input); block != nil && !input.Manual {
 		return block
 	}
-	period, maxWait := input.Scope.QuietPeriod()
+	period, maxWait := input.Policy.QuietPeriod()
 	if period == 0 || input.LatestChangeAt.IsZero() || input.Manual {
 		return nil
 	}
@@ -95,7 +95,7 @@ func blockUntil(why requeststatus.Wait, until time.Time, message string) *Block 
 }
 
 func whyQuietPeriodAllows(input Input) string {
-	period, _ := input.Scope.QuietPeriod()
+	period, _ := input.Policy.QuietPeriod()
 	return whyTimerAllows(input, period, fmt.Sprintf("the last change was %s ago, and the quiet period is %s",
 		input.Now.Sub(input.LatestChangeAt).Truncate(time.Second), period))
 }
@@ -105,7 +105,7 @@ func whyIntervalAllows(input Input) string {
 	if at := input.LastRestart.At; !at.IsZero() {
 		passed = fmt.Sprintf("the last restart was at %s, and the minimum interval has passed", at.UTC().Format(time.RFC3339))
 	}
-	return whyTimerAllows(input, input.Scope.MinInterval(), passed)
+	return whyTimerAllows(input, input.Policy.MinInterval(), passed)
 }
 
 // whyTimerAllows says why a time-based check allows a restart: its time has passed, or there is nothing to wait for.

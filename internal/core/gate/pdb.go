@@ -12,7 +12,7 @@ const workloadRecheckInterval = time.Minute
 
 // checkBudgets blocks a workload while one of its PodDisruptionBudgets allows no disruption.
 func checkBudgets(input Input) *Block {
-	if !input.Stale || input.BudgetMessage == "" || !input.Scope.RespectsBudgets() {
+	if !input.Stale || input.BudgetMessage == "" || !input.Policy.RespectsBudgets() {
 		return nil
 	}
 	return &Block{Wait: requeststatus.DisruptionBudget, Message: input.BudgetMessage, RecheckAt: input.Now.Add(workloadRecheckInterval)}
@@ -22,7 +22,7 @@ func whyBudgetsAllow(input Input) string {
 	switch {
 	case !input.HasBudget:
 		return notApplicable
-	case !input.Scope.RespectsBudgets():
+	case !input.Policy.RespectsBudgets():
 		return "the policies ignore PodDisruptionBudgets"
 	case input.BudgetMessage != "":
 		return "checked only when Pods are stale; " + input.BudgetMessage

@@ -99,8 +99,8 @@ func checkPollLoop(class sourceref.Source, cycles []restartCycle, input Input) *
 // with the restart. KICK stops restarting only after the source has also stayed unchanged for longer than the time between two of its
 // changes, which no regular rotation does.
 func checkWriteLoop(source sourceref.Source, cycles []restartCycle, input Input) *Block {
-	shortest := input.Scope.MinInterval()
-	quiet, _ := input.Scope.QuietPeriod()
+	shortest := input.Policy.MinInterval()
+	quiet, _ := input.Policy.QuietPeriod()
 	jitter := min(startJitter, shortest/6)
 	cycles = takeWhile(cycles, func(c restartCycle) bool { // A later change restarts at once, so KICK must not delay it for a test.
 		tooSoon := c.freshFor <= jitter || c.restartToChange+quiet < shortest

@@ -15,7 +15,7 @@ import (
 // outsideSchedule blocks a workload until the windows of all its policies are open.
 func outsideSchedule(input Input) *Block {
 	var schedules []schedule.Schedule
-	for _, p := range input.Scope.Policies {
+	for _, p := range input.Policy.Policies {
 		if p.Schedule.Invalid() {
 			return &Block{
 				Wait: requeststatus.ScheduleInvalid,
@@ -25,7 +25,7 @@ func outsideSchedule(input Input) *Block {
 		}
 		schedules = append(schedules, p.Schedule)
 	}
-	closed := input.Scope.Filter(func(p policy.Policy) bool { return !p.Schedule.Open(input.Now) })
+	closed := input.Policy.Filter(func(p policy.Policy) bool { return !p.Schedule.Open(input.Now) })
 	if len(closed.Policies) == 0 {
 		return nil
 	}
@@ -63,12 +63,12 @@ func outsideSchedule(input Input) *Block {
 
 // whyNeverOpen names the schedule that never opens, or the schedules that are never open together.
 func whyNeverOpen(input Input) string {
-	for _, p := range input.Scope.Policies {
-		if len(input.Scope.Policies) == 1 || p.Schedule.NextOpening(input.Now).Never { // A single schedule was just searched.
+	for _, p := range input.Policy.Policies {
+		if len(input.Policy.Policies) == 1 || p.Schedule.NextOpening(input.Now).Never { // A single schedule was just searched.
 			return fmt.Sprintf("the schedule of policy %s does not open", p.Name)
 		}
 	}
-	return fmt.Sprintf("the schedules of policies %s are not open at the same time", strings.Join(input.Scope.Names(), ", "))
+	return fmt.Sprintf("the schedules of policies %s are not open at the same time", strings.Join(input.Policy.Names(), ", "))
 }
 
 func whyScheduleAllows(input Input) string {
@@ -76,7 +76,7 @@ func whyScheduleAllows(input Input) string {
 	until := horizon
 	closes := false
 	windows := 0
-	for _, p := range input.Scope.Policies {
+	for _, p := range input.Policy.Policies {
 		windows += len(p.Schedule.Windows())
 		if !p.Schedule.Open(input.Now) {
 			return "closed, but schedule.expiry bypasses it because the certificate expires at " +

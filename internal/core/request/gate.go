@@ -28,7 +28,7 @@ func (r restart) gateInput() gate.Input {
 		collected = collected.Merge(r.ChangesToDeliver)
 	}
 	input := gate.Input{
-		Namespace: facts.Namespace, Scope: r.effective, Now: r.now,
+		Namespace: facts.Namespace, Policy: r.effective, Now: r.now,
 		LatestChangeAt: collected.Latest(), RequestedAt: r.openedAt(), LastRestart: r.lastRestart(), Writers: facts.Writers,
 		Manual: r.Manual != nil, Override: r.override, ClusterOverride: r.override && r.Manual.ClusterOverride,
 		Stale:          len(r.ChangesToDeliver) > 0,
@@ -79,7 +79,7 @@ func (r restart) canaryInput() canary.Input {
 		effective = r.afterOverride
 	}
 	return canary.Input{
-		Scope: effective, ChangesToDeliver: r.ChangesToDeliver, Available: r.facts.Rollout.Available,
+		Policy: effective, ChangesToDeliver: r.ChangesToDeliver, Available: r.facts.Rollout.Available,
 		OverrideUnchecked: r.settings.OverrideUnchecked, Now: r.now,
 	}
 }

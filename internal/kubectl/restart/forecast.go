@@ -125,7 +125,7 @@ func (r requestedRestart) forecastFromPolicies(text string, now time.Time) resta
 		return restartForecast{text: text}
 	}
 	effective := r.policy.AfterSuspendOverride(manual)
-	input := gate.Input{Scope: effective, Now: now, Stale: true, Override: manual.Override, ClusterOverride: manual.ClusterOverride}
+	input := gate.Input{Policy: effective, Now: now, Stale: true, Override: manual.Override, ClusterOverride: manual.ClusterOverride}
 	for _, check := range gate.RunChecks(input) {
 		block := check.Block
 		if block == nil || !slices.Contains([]gate.CheckName{gate.CheckSuspend, gate.CheckDryRun, gate.CheckSchedule}, check.Name) {
