@@ -1,6 +1,7 @@
 package sourcerecord
 
 import (
+	"cmp"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/resourceversion"
@@ -42,11 +43,13 @@ type SourceVersion struct {
 
 // ReadInput is what CheckRead looks at.
 type ReadInput struct {
-	// Written is the version in question. Recorded is the version in the ledger, the zero value for none.
-	Written, Recorded SourceVersion
+	// Current is the version that the source has. Recorded is the version in the ledger, the zero value for none.
+	Current, Recorded SourceVersion
+	// Awaited is the resourceVersion of the write in question, if that is not the current version.
+	Awaited string
 	// WrittenBy is a time at which the write had happened.
 	WrittenBy time.Time
-	// LaterWritesIgnored is true if only the writes up to WrittenBy count, although Written may be a later version.
+	// LaterWritesIgnored is true if only the writes up to WrittenBy count, although Current may be a later version.
 	LaterWritesIgnored bool
 	// Watched is true if KICK runs and follows the source. ReadySince is when KICK last became ready, zero if unknown.
 	Watched    bool
@@ -61,19 +64,26 @@ func CheckRead(in ReadInput) ReadStatus {
 	if in.Recorded.ResourceVersion == "" {
 		return NeverRead
 	}
-	order, err := resourceversion.CompareResourceVersion(in.Recorded.ResourceVersion, in.Written.ResourceVersion)
+	contentIsNewer := in.Current.LastWrite.After(in.Recorded.LastWrite)
+	// A ledger that was restored from a backup has the versions of another cluster, and these prove nothing.
+	fromAnotherCluster := contentIsNewer && !atLeast(in.Current.ResourceVersion, in.Recorded.ResourceVersion)
 	switch {
-	case err == nil && order >= 0:
+	case atLeast(in.Recorded.ResourceVersion, cmp.Or(in.Awaited, in.Current.ResourceVersion)) && !fromAnotherCluster:
 		return WriteRead
 	case !in.Watched:
 		return NotWatched
 	case in.LaterWritesIgnored && in.Recorded.LastWrite.After(in.WrittenBy):
 		return WriteRead
-	case in.Written.LastWrite.After(in.Recorded.LastWrite):
+	case contentIsNewer:
 		return NotRecorded
 	case in.Now.Before(timeutil.Latest(in.WrittenBy, in.ReadySince).Add(AssumeReadAfter)):
 		return MayBeUnread
 	default:
 		return AssumedRead
 	}
+}
+
+func atLeast(version, other string) bool {
+	order, err := resourceversion.CompareResourceVersion(version, other)
+	return err == nil && order >= 0
 }

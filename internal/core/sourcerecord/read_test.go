@@ -19,20 +19,34 @@ func TestWhetherKICKHasReadAWrite(t *testing.T) {
 		"the record has that version":            {func(in *input) { in.Recorded.ResourceVersion = "30" }, sourcerecord.WriteRead},
 		"the record has a later version":         {func(in *input) { in.Recorded.ResourceVersion = "100" }, sourcerecord.WriteRead},
 		"KICK does not watch the source":         {func(in *input) { in.Watched = false }, sourcerecord.NotWatched},
-		"an owner of content wrote":              {func(in *input) { in.Written.LastWrite = written }, sourcerecord.NotRecorded},
+		"an owner of content wrote":              {func(in *input) { in.Current.LastWrite = written }, sourcerecord.NotRecorded},
 		"the write is recent":                    {func(in *input) { in.Now = in.Now.Add(-time.Millisecond) }, sourcerecord.MayBeUnread},
 		"KICK has just become ready":             {func(in *input) { in.ReadySince = written.Add(time.Second) }, sourcerecord.MayBeUnread},
+		"the record has a version of another cluster": {
+			func(in *input) {
+				in.Recorded.ResourceVersion = "900"
+				in.Current.LastWrite = written
+			},
+			sourcerecord.NotRecorded,
+		},
+		"the record has the awaited version, and lacks a later write": {
+			func(in *input) {
+				in.Awaited = "20"
+				in.Current.LastWrite = written
+			},
+			sourcerecord.WriteRead,
+		},
 		"the record is newer than the question": {
 			func(in *input) {
 				in.LaterWritesIgnored = true
 				in.Recorded.LastWrite = written.Add(time.Second)
-				in.Written.LastWrite = written.Add(2 * time.Second)
+				in.Current.LastWrite = written.Add(2 * time.Second)
 			},
 			sourcerecord.WriteRead,
 		},
 	} {
 		in := input{
-			Written:   sourcerecord.SourceVersion{ResourceVersion: "30", LastWrite: written.Add(-time.Hour)},
+			Current:   sourcerecord.SourceVersion{ResourceVersion: "30", LastWrite: written.Add(-time.Hour)},
 			Recorded:  sourcerecord.SourceVersion{ResourceVersion: "20", LastWrite: written.Add(-time.Hour)},
 			WrittenBy: written, Watched: true, Now: written.Add(sourcerecord.AssumeReadAfter),
 		}

@@ -47,7 +47,7 @@ func (r *records) upToDate(record *sourcerecord.Record, metadata *metav1.Partial
 		return record
 	}
 	status := sourcerecord.CheckRead(sourcerecord.ReadInput{
-		Written:   sourcerecord.SourceVersion{ResourceVersion: metadata.ResourceVersion, LastWrite: source.LastWrite(metadata)},
+		Current:   sourcerecord.SourceVersion{ResourceVersion: metadata.ResourceVersion, LastWrite: source.LastWrite(metadata)},
 		Recorded:  sourcerecord.SourceVersion{ResourceVersion: record.ResourceVersion, LastWrite: record.LastWrite},
 		WrittenBy: lastWritten(metadata), Watched: r.installed.Ready(), ReadySince: r.installed.ReadySince(), Now: r.cluster.Now(),
 	})

@@ -75,7 +75,7 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	}
 	managerRuns := asked || i.kick.Ready()
 	status := sourcerecord.CheckRead(sourcerecord.ReadInput{
-		Written:   sourcerecord.SourceVersion{ResourceVersion: h.metadata.ResourceVersion, LastWrite: h.written},
+		Current:   sourcerecord.SourceVersion{ResourceVersion: h.metadata.ResourceVersion, LastWrite: h.written},
 		Recorded:  sourcerecord.SourceVersion{ResourceVersion: last.ReadVersion, LastWrite: last.ReadAt},
 		WrittenBy: cmp.Or(i.query.WrittenBy, h.written), LaterWritesIgnored: !i.query.WrittenBy.IsZero(),
 		Watched: followed && managerRuns, ReadySince: i.kick.ReadySince(), Now: i.now,

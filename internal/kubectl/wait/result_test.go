@@ -112,7 +112,7 @@ func TestTimeDoesNotProveThatKICKHasReadAWriteOfContent(t *testing.T) {
 		writtenVersions: map[sourceref.Source]string{{}: "30"}, writtenAt: noon,
 	}
 	for readAt, want := range map[time.Time]bool{noon: true, noon.Add(-time.Second): false} {
-		if got := w.versionRead(facts.SourceReadState{ReadVersion: "20", WrittenAt: noon, ReadAt: readAt}, true); got != want {
+		if got := w.versionRead(facts.SourceReadState{CurrentVersion: "30", ReadVersion: "20", WrittenAt: noon, ReadAt: readAt}, true); got != want {
 			t.Errorf("with a record of %s: %t", readAt, got)
 		}
 	}

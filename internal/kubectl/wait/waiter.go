@@ -271,7 +271,8 @@ func (w *waiter) versionRead(readState facts.SourceReadState, managerReady bool)
 		return true
 	}
 	return sourcerecord.CheckRead(sourcerecord.ReadInput{
-		Written:   sourcerecord.SourceVersion{ResourceVersion: version, LastWrite: readState.WrittenAt},
+		Awaited:   version,
+		Current:   sourcerecord.SourceVersion{ResourceVersion: readState.CurrentVersion, LastWrite: readState.WrittenAt},
 		Recorded:  sourcerecord.SourceVersion{ResourceVersion: readState.ReadVersion, LastWrite: readState.ReadAt},
 		WrittenBy: w.writtenAt, Watched: managerReady, ReadySince: w.inspector.ManagerReadySince(), Now: w.cluster.Now(),
 	}).Read()
