@@ -10,7 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// Read names one read of the cluster. The plugin prints the name if the user has no permission for the read.
+// Read names one read of the cluster. The plugin lists the name under "Not seen" if it goes on without a forbidden read.
 type Read string
 
 // The reads.

@@ -85,7 +85,8 @@ func (r *factReader) read(ctx context.Context, resolver *facts.Resolver) (assess
 	return g.Facts, err
 }
 
-// intercept makes one read with the user's permissions. A read without a case of its own is noted if it is forbidden.
+// intercept makes one read with the user's permissions. A forbidden read is an error unless its case says how to go on
+// without the fact: the zero value of a fact would show a check of the gate as passed.
 func (r *factReader) intercept(ctx context.Context, g *facts.Gathering, name facts.Read, fetch func() error) error {
 	switch name {
 	case facts.ReadWorkload:
@@ -115,8 +116,6 @@ func (r *factReader) intercept(ctx context.Context, g *facts.Gathering, name fac
 			return nil
 		}
 		return r.noteIfForbidden(facts.ReadPods, fetch())
-	case facts.ReadConcurrency:
-		return fetch()
 	case facts.ReadPeers:
 		err := fetch()
 		if apierrors.IsForbidden(err) {
@@ -124,7 +123,7 @@ func (r *factReader) intercept(ctx context.Context, g *facts.Gathering, name fac
 		}
 		return r.noteIfForbidden(name, err)
 	default:
-		return r.noteIfForbidden(name, fetch())
+		return fetch()
 	}
 }
 
