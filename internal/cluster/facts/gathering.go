@@ -72,9 +72,8 @@ type Gathering struct {
 	awaitedCanaries []canary.Peer
 	inspection      *workload.Inspection
 	csiState        csiState
-	// listedAt is when the Pods were listed. reused is true if an earlier gathering did that.
-	listedAt time.Time
-	reused   bool
+	// reused is true if the list of Pods comes from an earlier gathering.
+	reused bool
 }
 
 // Begin starts a gathering. Gather or GatherAll has to follow.

@@ -10,13 +10,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
-// relistAfter is the age at which a cached list of Pods is too old for a restart. An outdated list can only cause a needless restart.
-const relistAfter = time.Minute
-
 // cachedPodList is the list of Pods of a request that waits at the gate.
 type cachedPodList struct {
-	pods     []freshness.Pod
-	listedAt time.Time
+	pods []freshness.Pod
 	// version and changes say what the list is valid for. Pods that come, go or get ready change the version of their workload.
 	version string
 	changes freshness.Changes
@@ -38,7 +34,6 @@ func (g *Gathering) readPods(ctx context.Context) error {
 	case cached.validFor(g.Workload.ResourceVersion(), g.Facts.Changes):
 		pods := freshness.WithDeclaredSources(cached.pods, g.Facts.References)
 		g.Facts.Snapshot = freshness.Snapshot{Pods: pods, Revision: g.ReconcileCache.revision}
-		g.listedAt = cached.listedAt
 		g.reused = true
 		return nil
 	default:
@@ -48,7 +43,6 @@ func (g *Gathering) readPods(ctx context.Context) error {
 
 // ReadSnapshot lists the Pods of the workload and finds its current revision.
 func (g *Gathering) ReadSnapshot(ctx context.Context) error {
-	g.listedAt = g.Now()
 	g.reused = false
 	if err := g.inspection.ListPods(ctx); err != nil {
 		return err
@@ -77,17 +71,10 @@ func (g *Gathering) readRevision(ctx context.Context) (err error) {
 	return err
 }
 
-// PodListTooOldFor reports whether a step came from a cached list of Pods and needs a new one. A cached list is good for waiting at the
-// gate, and for a restart that follows soon.
+// PodListTooOldFor reports whether a step came from a cached list of Pods and needs a new one. A cached list is only good for waiting at
+// the gate.
 func (g *Gathering) PodListTooOldFor(step request.Step) bool {
-	switch {
-	case !g.reused, step.Status.Gate != nil:
-		return false
-	case step.Stamp != "":
-		return g.Now().Sub(g.listedAt) > relistAfter
-	default:
-		return true
-	}
+	return g.reused && step.Status.Gate == nil
 }
 
 // Remember keeps what later gatherings need of a step. The Pods of an incomplete rollout and of an Argo Rollout are not kept, because
@@ -95,9 +82,7 @@ func (g *Gathering) PodListTooOldFor(step request.Step) bool {
 func (g *Gathering) Remember(step request.Step) {
 	g.ReconcileCache.podList = nil
 	if step.Status.Gate != nil && g.Facts.Rollout.Complete && !g.Facts.Rollout.ProgressFromPods {
-		g.ReconcileCache.podList = &cachedPodList{
-			pods: g.Facts.Pods, listedAt: g.listedAt, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes,
-		}
+		g.ReconcileCache.podList = &cachedPodList{pods: g.Facts.Pods, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes}
 	}
 	if len(step.Checked) > 0 {
 		g.ReconcileCache.checked = step.Checked.Without(freshness.Coverage{Through: g.Facts.Checked.Through})
