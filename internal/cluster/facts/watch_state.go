@@ -14,6 +14,8 @@ import (
 type WatchState struct {
 	version  string
 	template string
+	// templateSince is the first version that showed this template, and previousSince the first version that showed the template before.
+	templateSince, previousSince string
 	// notObservedVersion is the last version at which the workload's controller had not observed the template, empty if the watch showed
 	// none. All Pods of the template were created later.
 	notObservedVersion string
@@ -30,6 +32,12 @@ func (s WatchState) Next(w *workload.Workload, now time.Time) WatchState {
 	}
 	next := WatchState{version: w.ResourceVersion(), template: w.TemplateID()}
 	newTemplate := s.template != next.template
+	next.templateSince = s.templateSince
+	next.previousSince = s.previousSince
+	if newTemplate {
+		next.templateSince = next.version
+		next.previousSince = s.templateSince
+	}
 	stillNotObserved := s.notObservedVersion == s.version
 	templatePending := newTemplate || stillNotObserved
 	switch {
@@ -62,10 +70,21 @@ func (s WatchState) isFor(w *workload.Workload) bool {
 // templateWrittenAfter reports whether all Pods of the current template were created after a source had the given version. Timestamps
 // cannot show the order within a second. The resourceVersions of different kinds count the writes to one store, unless the cluster splits
 // its storage.
+//
+// The template has to be the first one that was written after the source. A later template may be a rollback, whose revision and Pods
+// are older than the write of the template.
 func (s WatchState) templateWrittenAfter(version string, w *workload.Workload) bool {
 	if s.notObservedVersion == "" || s.template != w.TemplateID() {
 		return false
 	}
-	order, err := resourceversion.CompareResourceVersion(version, s.notObservedVersion)
+	isFirstAfter := isBefore(s.previousSince, version)
+	if s.previousSince == "" {
+		isFirstAfter = w.Generation() == 1
+	}
+	return isFirstAfter && isBefore(version, s.notObservedVersion)
+}
+
+func isBefore(version, other string) bool {
+	order, err := resourceversion.CompareResourceVersion(version, other)
 	return err == nil && order < 0
 }

@@ -27,25 +27,32 @@ func TestASourceIsWrittenBeforeANotObservedTemplate(t *testing.T) {
 	for _, step := range []struct {
 		name string
 		seen *workload.Workload
-		// before is the version before which sources precede the template, none if it is zero.
-		before int
+		// The sources with a version between after and before precede the template.
+		after, before int
 	}{
-		{"it was there at the start", at("100", "app:1", 4, 4), 0},
-		{"it has another template", at("200", "app:2", 5, 4), 200},
-		{"it was labelled before its controller has seen that", at("210", "app:2", 5, 4), 210},
-		{"its controller has seen the template", at("220", "app:2", 5, 5), 210},
-		{"it was scaled", at("300", "app:2", 6, 5), 210},
-		{"it was seen late with another template", at("400", "app:3", 7, 7), 0},
+		{"it was there at the start", at("100", "app:1", 4, 4), 0, 0},
+		{"it has another template", at("200", "app:2", 5, 4), 100, 200},
+		{"it was labelled before its controller has seen that", at("210", "app:2", 5, 4), 100, 210},
+		{"its controller has seen the template", at("220", "app:2", 5, 5), 100, 210},
+		{"it was scaled", at("300", "app:2", 6, 5), 100, 210},
+		{"it was seen late with another template", at("400", "app:3", 7, 7), 0, 0},
+		{"it has the earlier template again", at("500", "app:2", 8, 7), 400, 500},
 	} {
 		seen = seen.Next(step.seen, time.Now())
-		for _, version := range []int{99, 199, 200, 209, 210, 219, 299, 399} {
-			want := version < step.before
+		for _, version := range []int{99, 101, 199, 200, 209, 210, 219, 299, 399, 401} {
+			want := step.after < version && version < step.before
 			if got := seen.templateWrittenAfter(strconv.Itoa(version), step.seen); got != want {
 				t.Errorf("%s: a source at version %d precedes its template: %v, want %v", step.name, version, got, want)
 			}
 		}
 	}
-	if seen.templateWrittenAfter("1", at("400", "app:4", 8, 7)) {
+	for generation, want := range map[int64]bool{1: true, 2: false} {
+		first := at("100", "app:1", generation, generation-1)
+		if got := (WatchState{}).Next(first, time.Now()).templateWrittenAfter("99", first); got != want {
+			t.Errorf("first seen at generation %d: an older source precedes its template: %v, want %v", generation, got, want)
+		}
+	}
+	if seen.templateWrittenAfter("401", at("600", "app:4", 9, 7)) {
 		t.Error("a template that the watch has not shown yet has sources before it")
 	}
 }

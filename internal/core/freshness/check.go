@@ -100,7 +100,11 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 			}
 			continue
 		}
-		reason := pod.reasonFor(forOthers)
+		forPod := forOthers
+		if pod.CreatedAt.Before(e.CreatedAt) {
+			forPod.alreadyChecked = false // The workload has adopted the Pod, and did not exist when the change came.
+		}
+		reason := pod.reasonFor(forPod)
 		if reason != NotAConsumer {
 			result.Pods = append(result.Pods, PodResult{Pod: pod, Reason: reason})
 		}
