@@ -8,6 +8,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -55,12 +56,20 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 // keepCause lets a waiting request keep the change of a source that is missing, or recreated and not read yet. For example, Helm deletes
 // the Secret of a hook and creates it again, and the Pods are stale all the while.
 func (g *Gathering) keepCause(name sourceref.Source) {
-	if g.Request == nil || !requeststatus.StageOf(g.Request).Waiting() {
-		return
-	}
-	if at, found := requeststatus.Changes(g.Request.Causes)[name]; found {
+	if at := g.awaitedChange(name); !at.IsZero() {
 		g.Facts.Changes[name] = at
 	}
+}
+
+// awaitedChange returns the change of a source for which the request is waiting, zero for none.
+func (g *Gathering) awaitedChange(name sourceref.Source) time.Time {
+	if g.Request == nil {
+		return time.Time{}
+	}
+	if stage := requeststatus.StageOf(g.Request); !stage.Waiting() && stage != requeststatus.AwaitingSourceRead {
+		return time.Time{}
+	}
+	return requeststatus.Changes(g.Request.Causes)[name]
 }
 
 func (g *Gathering) observe(reference sourceref.Reference, metadata *metav1.PartialObjectMetadata, record *sourcerecord.Record) {
@@ -70,6 +79,9 @@ func (g *Gathering) observe(reference sourceref.Reference, metadata *metav1.Part
 		observed.NeverRead = append(observed.NeverRead, fmt.Sprintf("the %s %s", name.Kind, name.Name))
 		g.keepCause(name)
 		return
+	}
+	if record.OnlyFirstRead() {
+		record = record.WithUntimedChange(g.awaitedChange(name), name.Kind == v1alpha1.Secret)
 	}
 	key := source.Key{Namespace: g.Workload.Key.Namespace, Source: name}
 	if g.ReconcileCache.awaitsRead(key, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {

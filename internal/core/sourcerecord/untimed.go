@@ -1,0 +1,28 @@
+package sourcerecord
+
+import (
+	"slices"
+	"time"
+)
+
+// OnlyFirstRead reports whether KICK has seen no change of the source since its first read.
+func (r *Record) OnlyFirstRead() bool { return r.ChangedAt.Equal(r.FirstReadAt) }
+
+// WithUntimedChange returns the record of a first read with a change that a request still knows from a lost ledger. It returns r itself
+// unless the change is later than every timestamp of the source, as the removal of a key is. A Secret that has no key left was emptied by
+// that change.
+func (r *Record) WithUntimedChange(at time.Time, isSecret bool) *Record {
+	if at.Before(r.ChangedAt.Add(time.Second)) {
+		return r
+	}
+	changed := *r
+	changed.ChangedAt = at
+	changed.Emptied = isSecret && r.Keys != nil && len(r.Keys) == 0
+	if r.Keys != nil { // Any key may have changed, or may be gone.
+		changed.Keys = slices.Concat(Keys{{Name: unlistedKeys}}, r.Keys)
+		for i := range changed.Keys {
+			changed.Keys[i].ChangedAt = at
+		}
+	}
+	return &changed
+}
