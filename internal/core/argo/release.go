@@ -45,6 +45,8 @@ type Release struct {
 	Standby bool
 	// Failed is true if some of the earlier Pods are stable, and no release is going to replace them.
 	Failed bool
+	// StuckOn names a Pod of the current release that is down and lacks the change, empty for none. Argo Rollouts does not replace it.
+	StuckOn string
 }
 
 // ReleaseOf returns the release that a change belongs to. It is nil for none, and once no Pod from before that release is left. The
@@ -72,6 +74,19 @@ func (e *Eviction) ReleaseOf(change Change, known *v1alpha1.ArgoRelease) *Releas
 		}
 	}
 	return nil
+}
+
+// PodOfCurrentRelease returns the first of some Pods that belongs to a release in progress, empty for none.
+func (e *Eviction) PodOfCurrentRelease(names []string) string {
+	if !e.Rollout.promotable() {
+		return ""
+	}
+	for _, pod := range activePods(e.Pods) {
+		if pod.Labels[HashLabel] == e.Rollout.Status.CurrentPodHash && slices.Contains(names, pod.Name) {
+			return pod.Name
+		}
+	}
+	return ""
 }
 
 // earlierReleaseHashes returns the template hash of each Pod that remains from an earlier release. An older ReplicaSet may have created

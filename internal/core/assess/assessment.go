@@ -101,6 +101,8 @@ type Due struct {
 	ChangesToDeliver freshness.Changes
 	// Urgent is true if Pods fail, since the change may fix them.
 	Urgent bool
+	// DownPods names the stale Pods of a workload with releases that are down.
+	DownPods []string
 	// MayFixPods is true if the restart interrupts KICK's own rollout because its new Pods fail.
 	MayFixPods bool
 	// Health is the state of the workload before the restart. It is nil if the restart is responsible for every Pod.

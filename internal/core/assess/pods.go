@@ -33,6 +33,9 @@ func unlessFresh(in *input, waiting Situation) Assessment {
 // needsRestart adds the restart that delivers some changes.
 func needsRestart(in *input, a Assessment, stale freshness.ChangeResults) Assessment {
 	a.Due = Due{ChangesToDeliver: stale.Changes(), Urgent: stale.AnyPod(isFailing), Health: healthOf(in)}
+	if in.facts.Rollout.HasReleases {
+		a.DownPods = in.rollout().DownStalePods(stale)
+	}
 	if len(requeststatus.ManualAsChange(a.Manual).Without(freshness.Coverage{Changes: a.ChangesToDeliver})) > 0 {
 		a.Manual = nil // The Pods are newer than the manual restart. A restart for other changes must not use its override.
 	}

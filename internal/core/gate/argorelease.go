@@ -23,6 +23,10 @@ func checkArgoRelease(input Input) *Block {
 		block.Wait = requeststatus.ReleaseFailed
 		block.Message += fmt.Sprintf("that release has failed or was reverted, so the stable Pods keep the old value; release again, or "+
 			"restore the %s", source.Kind)
+	case release.StuckOn != "":
+		block.Wait = requeststatus.ReleaseFailed
+		block.Message += fmt.Sprintf("the release cannot continue, because its Pod %s is not ready and has the old value; delete that Pod",
+			release.StuckOn)
 	case release.Standby:
 		block.Message += "the Pods of earlier releases keep the old value until Argo Rollouts scales them down"
 	default:

@@ -35,6 +35,16 @@ func (r *Rollout) Blocker(changes freshness.ChangeResults, evictionsBlocked bool
 	return blocker, r.Now.Add(MaxDiagnoseAfter)
 }
 
+// DownStalePods names the Pods that are down, and lack one of the changes.
+func (r *Rollout) DownStalePods(changes freshness.ChangeResults) (names []string) {
+	for i := range r.Pods {
+		if pod := &r.Pods[i]; r.isDown(pod) && isStale(pod, changes) {
+			names = append(names, pod.Name)
+		}
+	}
+	return names
+}
+
 // isDown reports whether a Pod is not ready for another reason than a start that takes its usual time.
 func (r *Rollout) isDown(pod *freshness.Pod) bool {
 	if !pod.NotReady || pod.Terminating() {
@@ -46,8 +56,11 @@ func (r *Rollout) isDown(pod *freshness.Pod) bool {
 
 // isOutdated reports whether the replacement of a Pod would have another template or newer content.
 func (r *Rollout) isOutdated(pod *freshness.Pod, changes freshness.ChangeResults) bool {
-	isStale := func(result freshness.PodResult) bool {
+	return !r.isNew(pod) || isStale(pod, changes)
+}
+
+func isStale(pod *freshness.Pod, changes freshness.ChangeResults) bool {
+	return changes.AnyPod(func(result freshness.PodResult) bool {
 		return result.Name == pod.Name && result.Reason == freshness.ScheduledBeforeChange
-	}
-	return !r.isNew(pod) || changes.AnyPod(isStale)
+	})
 }

@@ -27,9 +27,13 @@ func (d decision) argoRelease() *argo.Release {
 	quiet, _ := d.facts.Policy.QuietPeriod()
 	change := argo.Change{At: changes.Latest(), QuietPeriod: quiet, AwaitingDeploySince: deployedSince(d.before.Waited)}
 	release := d.facts.Eviction.ReleaseOf(change, d.before.ArgoRelease)
-	if release != nil && d.Blocker.CannotStart { // No promotion is going to come.
+	if release == nil {
+		return nil
+	}
+	if d.Blocker.CannotStart { // No promotion is going to come.
 		release.Failed = true
 	}
+	release.StuckOn = d.facts.Eviction.PodOfCurrentRelease(d.DownPods)
 	return release
 }
 

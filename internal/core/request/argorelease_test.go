@@ -2,6 +2,7 @@ package request_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -85,6 +86,25 @@ func TestAnEarlyChangeBelongsToAReleaseOnlyIfItHasWaitedForTheDeploy(t *testing.
 		f.pausedRelease(600)
 		if f.decide(); f.reason() != want {
 			t.Errorf("after %v: got %s, want %s", reasons, f.reason(), want)
+		}
+	}
+}
+
+// Argo Rollouts replaces no Pod that is down, so the promotion would never come.
+func TestAReleaseWithAStalePodThatIsDownStalls(t *testing.T) {
+	for hash, want := range map[string]string{"next": v1alpha1.ReasonReleaseFailed, "stable": v1alpha1.ReasonReleaseInProgress} {
+		f := newFixture(t)
+		f.now = at(700)
+		f.facts.Changes[db] = at(600.5)
+		f.pausedRelease(600)
+		f.pods[0].Name = "web-a"
+		f.pods[0].NotReady = true
+		f.pods[0].Failing = true
+		f.facts.Eviction.Pods[0].Name = "web-a"
+		f.facts.Eviction.Pods[0].Labels = map[string]string{argo.HashLabel: hash}
+		f.decide()
+		if named := strings.Contains(f.message(), "Pod web-a"); f.reason() != want || named != (hash == "next") {
+			t.Errorf("a Pod of the revision %s is down: %s: %s", hash, f.reason(), f.message())
 		}
 	}
 }
