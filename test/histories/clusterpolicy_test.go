@@ -16,6 +16,7 @@ import (
 // policy alone would block.
 func TestRandomHistoriesUnderClusterPolicies(t *testing.T) {
 	seen := map[string]bool{}
+	counts := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
 		a := newActor(t)
 		a.c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
@@ -45,7 +46,9 @@ func TestRandomHistoriesUnderClusterPolicies(t *testing.T) {
 			}
 		}
 		a.converge()
+		counts.add(a.oracle)
 	})
+	counts.check(t)
 	for _, event := range []string{"held override", "overridden suspension", "redirect", "refusal in a freeze"} {
 		if !seen[event] {
 			t.Errorf("no history had a %s", event)

@@ -46,11 +46,12 @@
 //	oracle_failure          checks every failure against its reason
 //	oracle_overdue          checks that no step is overdue; oracle_unblocked says since when a restart may run
 //	oracle_liveness         checks that every workload is healthy and fresh within minutes, or is Stalled for a true cause
-//	known_limits            lists the known limits, each with a cap on its cases
+//	known_limits            lists the known limits. testdata has their cases at the default seed, which -update rewrites
 //
 // Scenarios, which are tests with a fixed sequence of events:
 //
 //	invariants        scenarios for I1 to I8, and the helpers of all scenarios
+//	missed_changes    cases in which KICK could miss a change, or restart without need
 //	node              cases that were seen on a real node
 //	canaries          canaries; clustercanaries has the canaries of a cluster policy
 //	canary_fixes      a shared canary whose bad content is fixed

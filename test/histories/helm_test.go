@@ -234,6 +234,11 @@ func (ch *chart) runHooks(r *chartRevision, event string, fail, then func()) {
 	h.phase = "Running"
 	h.started = ch.c.now
 	ch.store(r)
+	isLast := !slices.ContainsFunc(r.hooks, func(h hook) bool { return h.event == event && h.phase == "" })
+	if isLast && h.source != (sourceref.Source{}) {
+		// No Job is left that has to precede new Pods, and Helm records nothing more before it waits for the workloads.
+		ch.markUnchangedReleased(r)
+	}
 	ch.c.after(roundTrip+h.duration, func() {
 		switch {
 		case h.source != (sourceref.Source{}):

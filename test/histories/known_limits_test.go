@@ -1,10 +1,13 @@
 package histories
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/kick-dev/kick/internal/testing/golden"
 )
 
 // knownLimit names a limit of docs/limits.md. A case counts as a known limit only by what actually happened in the model, never by what
@@ -17,12 +20,10 @@ const (
 	limitMissedRevert       knownLimit = "loss: changed and changed back unseen"
 	limitStartBeforeRevert  knownLimit = "loss: a container started before KICK saw its content leave, and that content returned"
 	limitOptionalRecreated  knownLimit = "loss: an optional source was missing and came back as it was"
-	limitSameSecondRollback knownLimit = "loss: a rollback to a revision from the second of the change"
 	limitImmutableRecreated knownLimit = "loss: an immutable source was recreated before a first sight"
 	limitAdoptedPods        knownLimit = "loss: a workload was made anew around its Pods while KICK was away"
 
 	limitLateTimestamp     knownLimit = "extra: dated later than it happened"
-	limitPodJustDeleted    knownLimit = "extra: a Pod was deleted a moment ago, and its workload did not show it"
 	limitMissedTermination knownLimit = "early: an old Pod left before KICK saw it shut down"
 	limitDuringRollback    knownLimit = "early: into a rollback, whose revision is old"
 	limitNoRequest         knownLimit = "late: a workload without a request gets one only when its rollout is complete"
@@ -37,19 +38,17 @@ var maxCasesPerThousand = map[knownLimit]int{
 	limitMissedRevert:       10,
 	limitStartBeforeRevert:  5,
 	limitOptionalRecreated:  12,
-	limitSameSecondRollback: 2,
 	limitImmutableRecreated: 5,
 	limitAdoptedPods:        15,
 	limitLateTimestamp:      15,
-	limitPodJustDeleted:     5,
 	limitMissedTermination:  3,
 	limitDuringRollback:     6,
 	limitNoRequest:          20,
 	limitLateStampRemoval:   2,
 }
 
-// extraCases is how many cases a limit may have beyond its cap, so that a short run does not fail by bad luck.
-const extraCases = 5
+// minRestartsForCaps is how many restarts a run needs before its counts say anything about those rates.
+const minRestartsForCaps = 5000
 
 // limitCase is one case of a known limit. It counts once, however many containers it affects and however often the oracle finds it.
 type limitCase struct {
@@ -81,16 +80,20 @@ func (counts *limitCounts) add(o *oracle) {
 	}
 }
 
-// check fails the test if a known limit has more cases than its cap.
+// check compares the counts of the default seed with testdata, so that no new case goes unnoticed. It compares the counts of a long run
+// with their caps.
 func (counts *limitCounts) check(t *testing.T) {
-	t.Logf("%d histories, %d restarts", counts.histories, counts.restarts)
+	text := fmt.Sprintf("%d histories, %d restarts\n", counts.histories, counts.restarts)
 	for _, limit := range slices.Sorted(maps.Keys(counts.cases)) {
 		n := counts.cases[limit]
-		most := maxCasesPerThousand[limit]*counts.restarts/1000 + extraCases
-		t.Logf("%4d of at most %4d: %s", n, most, limit)
-		if n > most {
+		text += fmt.Sprintf("%4d %s\n", n, limit)
+		if most := maxCasesPerThousand[limit] * counts.restarts / 1000; counts.restarts >= minRestartsForCaps && n > most {
 			t.Errorf("%q has %d cases, more than its cap of %d", limit, n, most)
 		}
+	}
+	t.Log(text)
+	if usesDefaults() {
+		golden.Compare(t, t.Name(), text)
 	}
 }
 
@@ -99,7 +102,10 @@ func (o *oracle) missed(comp comparison) bool {
 	if !comp.stale() {
 		return false
 	}
-	limit := o.limitOfDeploy(comp)
+	var limit knownLimit
+	if o.adoptedUnchecked(comp) {
+		limit = limitAdoptedPods
+	}
 	if comp.r.version < 0 && !comp.at.After(comp.r.readAt) {
 		limit = limitOptionalRecreated
 	}
@@ -159,11 +165,21 @@ func (o *oracle) limitOfRead(comp comparison, s sourceRead) knownLimit {
 		return limitStartBeforeRevert
 	case s.first() && !s.seesCreation && writtenBefore && comp.at.Before(s.written.Add(time.Second)):
 		return limitWholeSeconds
-	case s.first() && gone, comp.noTimestamp && writtenBefore && timestampIsNew:
+	case s.first() && gone, comp.noTimestamp && writtenBefore && timestampIsNew, s.first() && o.onlyLacksUntimedChanges(comp):
 		return limitKeyRemoval
 	default:
 		return ""
 	}
+}
+
+// onlyLacksUntimedChanges reports whether a container has the content of the last write that has a timestamp.
+func (o *oracle) onlyLacksUntimedChanges(comp comparison) bool {
+	history := o.c.history[comp.source]
+	version := comp.version
+	for version > 0 && history[version].noTimestamp {
+		version--
+	}
+	return !comp.differs(comp.r.data, history[version].data)
 }
 
 // startedBeforeRevert reports whether a container started between a change and its revert, and before the timestamp that a manager could
@@ -182,26 +198,17 @@ func (o *oracle) startedBeforeRevert(comp comparison) bool {
 	return false
 }
 
-// limitOfDeploy names the limit that makes the workload or the revision of a Pod look newer than a change, if any.
-func (o *oracle) limitOfDeploy(comp comparison) knownLimit {
+// adoptedUnchecked reports whether a Pod and the change that it lacks are older than their workload, which is older than the leader and has
+// no open request.
+func (o *oracle) adoptedUnchecked(comp comparison) bool {
 	w := comp.p.w
-	revision := comp.p.revision
-	switch {
-	case comp.p.created.Before(w.created) && comp.at.Before(w.created.Add(time.Second)) && o.c.managerStartedAfter(w.created):
-		return limitAdoptedPods
-	case !w.isArgoRollout() && comp.at.Unix() == revision.createdAt.Unix() && w.templateChangedAt.After(comp.at):
-		return limitSameSecondRollback
-	default:
-		return ""
-	}
+	r := o.c.objects.request(w.key)
+	hasOpenRequest := r != nil && r.Spec.TargetRef.UID == w.uid && !r.Status.Phase.Terminal()
+	adopted := comp.p.created.Before(w.created) && comp.at.Before(w.created.Add(time.Second))
+	return adopted && !hasOpenRequest && o.c.leaderStartedAfter(w.created)
 }
 
-// maxManagerDowntime is the longest time without a manager.
-const maxManagerDowntime = 30 * time.Minute
-
-// managerStartedAfter reports whether a manager has started soon after the given time, and so may not have seen what happened then.
-func (c *cluster) managerStartedAfter(at time.Time) bool {
-	return slices.ContainsFunc(c.managerStarts, func(start time.Time) bool {
-		return start.After(at.Add(-tolerance)) && start.Before(at.Add(maxManagerDowntime))
-	})
+// leaderStartedAfter reports whether a running manager has started after the given time, by any clock.
+func (c *cluster) leaderStartedAfter(at time.Time) bool {
+	return slices.ContainsFunc(c.managers, func(m *manager) bool { return m.startedAt.After(at.Add(-tolerance)) })
 }

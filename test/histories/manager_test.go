@@ -84,7 +84,6 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 		c.oracle.scopeChanged()
 	}
 	c.managers = append(c.managers, m)
-	c.managerStarts = append(c.managerStarts, c.now)
 	c.noteEvent(0)
 	m.clock = servertime.New(virtualClock{now: func() time.Time { return c.now.Add(m.skew) }})
 	m.clock.SetProbe(func(context.Context) error { return m.send(nil, func() error { return nil }) })

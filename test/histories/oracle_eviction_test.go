@@ -53,7 +53,7 @@ func (a *actor) endReleases() {
 		r := a.c.objects.request(w.key)
 		switch {
 		case r == nil, !w.isArgoRollout():
-		case reasonOf(&r.Status) != v1alpha1.ReasonReleaseInProgress && reasonOf(&r.Status) != v1alpha1.ReasonReleaseFailed:
+		case !blockedBy(&r.Status, v1alpha1.ReasonReleaseInProgress) && !blockedBy(&r.Status, v1alpha1.ReasonReleaseFailed):
 		case w.argo.phase == released:
 			w.expectNoRequest = false
 			w.updateSpec(func(s *workloadSpec) { s.id.image += 1000 })

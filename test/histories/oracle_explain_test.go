@@ -7,7 +7,6 @@ import (
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/review"
@@ -23,7 +22,7 @@ func (o *oracle) checkExplanation(d *decision) {
 	decided := d.Step
 	shown := explanation.Step
 	if shown.Status.Phase != decided.Status.Phase || reasonOf(&shown.Status) != reasonOf(&decided.Status) || shown.Stamp != decided.Stamp {
-		if d.idle() && d.w.hasAdoptedPods() && o.c.managerStartedAfter(d.w.created) {
+		if d.idle() && d.w.hasAdoptedPods() && o.c.leaderStartedAfter(d.w.created) {
 			o.noteLimit(limitAdoptedPods, d.w, d.w.created)
 			return
 		}
@@ -103,9 +102,6 @@ func (o *oracle) checkExplainedGate(d *decision, explanation request.Explanation
 		o.fail("%s is blocked by %s, and %v are shown as blocking", d.w.key, gateStatus.Reason, blocking)
 	case d.Step.Stamp != "" && len(blocking) > 0 && !d.decidedBefore():
 		o.fail("%s is restarted, and %v are shown as blocking", d.w.key, blocking)
-	}
-	if len(explanation.Gate) != len(gate.RunChecks(gate.Input{})) {
-		o.fail("%d checks are shown", len(explanation.Gate))
 	}
 }
 

@@ -151,7 +151,8 @@ func (w *workload) lacksChangeOfFailedRelease() bool {
 		}
 		return ch.upgradeFailed && slices.ContainsFunc(w.staleReads(), ofRelease)
 	}
-	failed := w.argo.phase == aborted || w.spec.id.imageMissing
+	downCanary := func(comp comparison) bool { return !comp.p.ready && comp.p.revision != w.argo.stable }
+	failed := w.argo.phase == aborted || w.spec.id.imageMissing || slices.ContainsFunc(w.staleReads(), downCanary)
 	return w.isArgoRollout() && failed && slices.ContainsFunc(w.staleReads(), w.belongsToRelease)
 }
 

@@ -20,8 +20,6 @@ func (o *oracle) checkRestartNeeded(d *decision) {
 	case wanted(w.live(), o.older):
 	case wanted(w.live(), o.mayLookOlder):
 		d.limit = limitLateTimestamp
-	case wanted(w.deletedSinceSync(), o.mayLookOlder):
-		d.limit = limitPodJustDeleted
 	default:
 		d.violate("I1, I6: %s is restarted, and no Pod needs a restart", w.key)
 	}

@@ -120,6 +120,17 @@ func (o *oracle) asRead(need restartNeed) restartNeed {
 	return need
 }
 
+// lastDetectable returns the change that a container lacks, or the earlier change to the same content if no manager read the content between.
+func (o *oracle) lastDetectable(comp comparison) target {
+	t := comp.target
+	for _, s := range o.readsOfChange(t.source, t.version) {
+		if o.readSameContent(comp, s) {
+			t.version = min(t.version, o.c.lastRelevantChange(t.source, t.keys, s.previous))
+		}
+	}
+	return t
+}
+
 // revisionOlderThan reports whether the revision of the current template was created before the given time.
 func (w *workload) revisionOlderThan(at time.Time) bool {
 	revision := w.revisionOf(w.spec.id)
@@ -136,7 +147,7 @@ func (o *oracle) neededRestart(w *workload, v view, lacks func(comparison) bool)
 	notRecovered := w.lastRestart.removed() || !v.fullyAvailable
 	failed := reportedFailed && notRecovered
 	for _, comp := range o.c.compare(pods, v) {
-		if failed && w.failure.covers(comp.target) {
+		if failed && w.failure.covers(o.lastDetectable(comp)) {
 			continue
 		}
 		if comp.at.After(need.at) && !comp.fromKubeletCache() && lacks(comp) {

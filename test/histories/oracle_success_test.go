@@ -37,11 +37,7 @@ func (o *oracle) checkSuccess(d *decision) {
 		if !w.success.covers(p) {
 			continue
 		}
-		switch {
-		case !manual.appliesTo(p) || len(d.policies) == 0: // Without a policy, KICK runs no manual restart.
-		case p.created.Before(w.created) && manual.RequestedAt.Time.Before(w.created.Add(time.Second)) && o.c.managerStartedAfter(w.created):
-			o.noteLimit(limitAdoptedPods, w, manual.createdAt)
-		default:
+		if manual.appliesTo(p) && len(d.policies) > 0 { // Without a policy, KICK runs no manual restart.
 			o.fail("%s ends with %q, and Pod %s is older than the manual restart", w.key, w.success.message, p.name)
 		}
 		for _, k := range p.containers {

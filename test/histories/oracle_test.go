@@ -160,6 +160,12 @@ func (o *oracle) Eventf(about, _ runtime.Object, _, reason, _, note string, args
 
 func reasonOf(s *v1alpha1.KickRequestStatus) string { return readyOf(s).Reason }
 
+// blockedBy reports whether a status has a reason, or names it as a further cause. A window may be closed whenever somebody looks.
+func blockedBy(s *v1alpha1.KickRequestStatus, reason string) bool {
+	_, others, _ := strings.Cut(readyOf(s).Message, "also blocked by ")
+	return reasonOf(s) == reason || strings.Contains(others, reason)
+}
+
 func readyOf(s *v1alpha1.KickRequestStatus) metav1.Condition {
 	for _, condition := range s.Conditions {
 		if condition.Type == v1alpha1.ConditionReady {

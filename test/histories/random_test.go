@@ -23,6 +23,16 @@ var defaults = map[string]string{
 	"rapid.checks": "60", "rapid.steps": "180", "rapid.seed": "1", "rapid.nofailfile": "true",
 }
 
+// usesDefaults reports whether rapid draws the histories whose counts are in testdata.
+func usesDefaults() bool {
+	for name, value := range defaults {
+		if flag.Lookup(name).Value.String() != value {
+			return false
+		}
+	}
+	return true
+}
+
 func TestMain(m *testing.M) {
 	for name, value := range defaults {
 		must(name, flag.Set(name, value))

@@ -71,9 +71,7 @@ type cluster struct {
 	// ttl is how long managers keep a request that has ended.
 	ttl      time.Duration
 	managers []*manager
-	// managerStarts holds when each manager started, including the managers that have stopped.
-	managerStarts []time.Time
-	oracle        *oracle
+	oracle   *oracle
 }
 
 func newCluster(t reporter, seed uint64) *cluster {

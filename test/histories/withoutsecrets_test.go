@@ -45,6 +45,7 @@ func (o *oracle) checkForbiddenReported(d *decision) {
 
 // The invariants hold for ConfigMaps while followSecrets is false, and KICK catches up with the Secrets afterwards.
 func TestRandomHistoriesWithoutSecrets(t *testing.T) {
+	counts := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
 		a := newActor(t)
 		toggle := func(*rapid.T) func() { return func() { a.c.followSecrets(a.c.withoutSecrets) } }
@@ -55,7 +56,9 @@ func TestRandomHistoriesWithoutSecrets(t *testing.T) {
 			a.oracle.report()
 		}
 		a.converge()
+		counts.add(a.oracle)
 	})
+	counts.check(t)
 }
 
 func TestAWaitingChangeOfASecretSurvivesATimeWithoutSecrets(t *testing.T) {
