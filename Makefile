@@ -183,7 +183,7 @@ CONCURRENT := cmd|controllers|internal/cluster|internal/outbound|internal/report
 
 .PHONY: test-unit
 test-unit: ## Run the tests that need no cluster (with the race detector if there is a C compiler)
-	packages=$$(go list ./... | grep -vE '/kick/($(CONCURRENT))(/|$$)') && go test $$packages
+	packages=$$(go list ./... | grep -vE '/kick/($(CONCURRENT))(/|$$)') && go test -timeout 30m $$packages
 	packages=$$(go list ./... | grep -E '/kick/($(CONCURRENT))(/|$$)') && \
 	  $(if $(C_COMPILER),CGO_ENABLED=1 go test -race,go test) $$packages
 

@@ -1,0 +1,41 @@
+# Runs the suites that take too long for each change. Each suite has a job of its own, so that one failure hides no other.
+name: Weekly
+
+on:
+  schedule:
+    - cron: "17 3 * * 0"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  suite:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [test-long, faults, test-bench, pictures, fuzz, soak-model, soak, test-rollouts]
+        include:
+          # A real node needs root.
+          - {target: test-node, root: true}
+          - {target: newcomer, root: true}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          check-latest: true
+          cache-dependency-path: "**/go.sum"
+      - name: Allow the user namespace that isolates Argo Rollouts
+        if: matrix.target == 'test-rollouts'
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - if: ${{ !matrix.root }}
+        run: make ${{ matrix.target }}
+      - if: matrix.root
+        run: |
+          sudo git config --global safe.directory '*'
+          sudo env "PATH=$PATH" make ${{ matrix.target }}
