@@ -98,6 +98,6 @@ func (c Copies) write(w *text.Writer) {
 	}
 	if c.CanariesFirst {
 		w.Line("    update the copies in canaryNamespaces first: a namespace that gets the new value before all others does not wait for " +
-			"a canary")
+			"a canary, so a bad change can reach one more namespace")
 	}
 }
