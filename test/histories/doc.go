@@ -68,6 +68,7 @@
 //	clusterpolicy   cluster policies, which nothing in the namespace can loosen; redirects simulates kubectl rollout restart
 //	shared_secret   workloads that share a canary or a PodDisruptionBudget
 //	copies          a Secret that is copied between namespaces, with one canary for all copies
+//	revocations     the plugin's wait and scan during rotations with rollbacks and lagging copies; plugin_client serves their reads
 //	withoutsecrets  followSecrets is switched off and on
 //	deploys         deploys, bad content, renewals and autoscalers under the default policy
 //

@@ -128,8 +128,8 @@ func (w *workload) daemonSet(meta metav1.ObjectMeta) *appsv1.DaemonSet {
 // ownedMeta is the metadata of an object that the workload controls.
 func (w *workload) ownedMeta(name string, createdAt time.Time) metav1.ObjectMeta {
 	return metav1.ObjectMeta{
-		Name: name, UID: types.UID(name), CreationTimestamp: inSeconds(createdAt),
-		OwnerReferences: []metav1.OwnerReference{{UID: w.uid, Controller: new(true)}},
+		Namespace: w.key.namespace(), Name: name, UID: types.UID(name), CreationTimestamp: inSeconds(createdAt),
+		OwnerReferences: []metav1.OwnerReference{{Kind: string(w.key.kind), Name: w.key.name, UID: w.uid, Controller: new(true)}},
 	}
 }
 

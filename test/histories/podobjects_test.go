@@ -27,7 +27,6 @@ func (w *workload) listPods() []corev1.Pod {
 func (p *pod) object() corev1.Pod {
 	object := corev1.Pod{ObjectMeta: p.w.ownedMeta(p.name, p.created), Spec: p.revision.template.Spec}
 	object.Labels = map[string]string{appsv1.ControllerRevisionHashLabelKey: p.revision.name}
-	object.OwnerReferences[0].Kind = string(p.w.key.kind)
 	if p.w.key.kind == v1alpha1.Deployment || p.w.isArgoRollout() {
 		owner := &object.OwnerReferences[0]
 		owner.Kind = "ReplicaSet"

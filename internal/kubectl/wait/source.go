@@ -21,6 +21,7 @@ type sourceWait struct {
 	*session.Session
 	query  scan.Query
 	strict bool
+	sleep  func(context.Context, time.Duration) bool
 	// rotated holds, by namespace, each copy as it was last seen with the new values.
 	rotated map[string]scan.Rotation
 	// versions are the resource versions of the copies at query.WrittenBy. onlyUnread is true while the wait is only for KICK to read those
@@ -36,7 +37,7 @@ type sourceWait struct {
 func ForSource(ctx context.Context, s *session.Session, query scan.Query, options Options) error {
 	query.WrittenBy = options.StartedAt
 	query.Rotation = sourcerecord.Rotation{Keys: options.Keys, Since: options.Since.Truncate(time.Second), WaitStartedAt: options.StartedAt}
-	w := &sourceWait{Session: s, query: query, strict: options.Strict, rotated: map[string]scan.Rotation{}}
+	w := &sourceWait{Session: s, query: query, strict: options.Strict, sleep: options.sleep, rotated: map[string]scan.Rotation{}}
 	return w.run(ctx)
 }
 
@@ -64,7 +65,7 @@ func (w *sourceWait) run(ctx context.Context) error {
 			return progress.printSummary(w.Console, report, w.query, w.strict)
 		}
 		w.printNewLines(progress.lines(w.query))
-		session.Sleep(ctx, max(session.PollInterval, 3*w.scanDuration)) // A slow scan is repeated less often.
+		w.sleep(ctx, max(session.PollInterval, 3*w.scanDuration)) // A slow scan is repeated less often.
 	}
 	return listError(session.StopReason(ctx)+" waiting for "+w.query.Source.AnnotationEntry(), w.lastLines)
 }

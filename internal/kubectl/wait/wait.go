@@ -3,11 +3,13 @@
 package wait
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -21,6 +23,15 @@ type Options struct {
 	Keys []string
 	// Strict makes a Pod that cannot be verified an error.
 	Strict bool
+	// Sleep passes the time between two checks, and returns false if the context ends first. The default is session.Sleep.
+	Sleep func(context.Context, time.Duration) bool
+}
+
+func (o Options) sleep(ctx context.Context, length time.Duration) bool {
+	if o.Sleep == nil {
+		return session.Sleep(ctx, length)
+	}
+	return o.Sleep(ctx, length)
 }
 
 // maxReportedFailures limits the failures that the error of a wait repeats.

@@ -32,7 +32,7 @@ func ForWorkloads(ctx context.Context, s *session.Session, keys []workload.Key, 
 	for _, key := range keys {
 		ws.fail(key, ws.add(ctx, key))
 	}
-	for ws.poll(ctx); len(ws.pending) > 0 && session.Sleep(ctx, session.PollInterval); {
+	for ws.poll(ctx); len(ws.pending) > 0 && options.sleep(ctx, session.PollInterval); {
 		ws.poll(ctx)
 	}
 	for _, w := range ws.pending {

@@ -1,0 +1,114 @@
+package histories
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/cli-runtime/pkg/genericiooptions"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/internal/cluster/servertime"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
+)
+
+// pluginSession connects the kubectl plugin to the model, as a user who may read everything.
+func (c *cluster) pluginSession(out io.Writer) *session.Session {
+	return &session.Session{
+		Cluster: &connection.Cluster{
+			Config: &rest.Config{}, Client: pluginClient{c: c}, Namespace: namespace, KickNamespace: kickNamespace,
+			Clock: servertime.New(virtualClock{now: func() time.Time { return c.now }}),
+		},
+		Console: session.Console{IOStreams: genericiooptions.IOStreams{Out: out, ErrOut: out}},
+	}
+}
+
+// pluginClient serves the reads of the plugin. Unlike the manager, the plugin reads metadata, and lists Pods without a selector. Any write
+// panics.
+type pluginClient struct {
+	client.WithWatch
+	c *cluster
+}
+
+func (p pluginClient) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
+	if _, wantsMetadata := target.(*metav1.PartialObjectMetadata); !wantsMetadata {
+		return p.c.Get(ctx, key, target)
+	}
+	object := p.c.objects[addressIn(kindOf(target), key)]
+	if object == nil {
+		return notFound(key.Name)
+	}
+	copyInto(target, metadataOf(object))
+	return nil
+}
+
+func (p pluginClient) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	wanted := (&client.ListOptions{}).ApplyOptions(options)
+	kind := kindOf(list)
+	var items []runtime.Object
+	switch _, wantsMetadata := list.(*metav1.PartialObjectMetadataList); {
+	case kind == "Deployment" && wanted.Namespace == kickNamespace:
+		items = append(items, p.c.kickDeployment())
+	case wantsMetadata:
+		for _, object := range p.c.allIn(kind, wanted.Namespace) {
+			items = append(items, metadataOf(object))
+		}
+	case kind == "Pod" && wanted.LabelSelector == nil:
+		for _, object := range p.c.allIn(kind, wanted.Namespace) {
+			items = append(items, object)
+		}
+	default:
+		return p.c.List(ctx, list, options...)
+	}
+	return meta.SetList(list, items)
+}
+
+// allIn returns the objects of a kind in one namespace, including the kinds that are rendered on demand.
+func (c *cluster) allIn(kind, in string) (found []client.Object) {
+	for _, object := range c.objects.all(kind) {
+		if object.GetNamespace() == in {
+			found = append(found, object)
+		}
+	}
+	for _, w := range c.sortedWorkloads() {
+		switch {
+		case w.key.namespace() != in:
+		case kind == "Pod":
+			for _, pod := range w.listPods() {
+				found = append(found, pod.DeepCopy())
+			}
+		case kind == "ReplicaSet":
+			for _, set := range w.replicaSets() {
+				found = append(found, &set)
+			}
+		}
+	}
+	return found
+}
+
+func metadataOf(object client.Object) *metav1.PartialObjectMetadata {
+	metadata := meta.AsPartialObjectMetadata(object).DeepCopy()
+	metadata.Kind = kindOf(object)
+	return metadata
+}
+
+// kickDeployment is the Deployment of KICK. It is ready while a manager runs.
+func (c *cluster) kickDeployment() *appsv1.Deployment {
+	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: "kick", Labels: map[string]string{"helm.sh/chart": "kick-1"}}}
+	d.Spec.Template.Spec.Containers = []corev1.Container{{Args: []string{fmt.Sprint("--follow-secrets=", !c.withoutSecrets)}}}
+	if len(c.managers) > 0 {
+		d.Status.ReadyReplicas = 1
+		d.Status.Conditions = []appsv1.DeploymentCondition{
+			{Type: appsv1.DeploymentAvailable, LastTransitionTime: inSeconds(c.managers[0].startedAt)},
+		}
+	}
+	return d
+}
