@@ -85,7 +85,7 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 	// A finished request and the template say nothing about a terminating Pod.
 	forTerminating := change{source: source, at: at, creation: e.Creations[source], sameContentPeriods: e.SameContentPeriods[source]}
 	forOthers := forTerminating
-	forOthers.confirmed = e.Confirmed.covers(source, at)
+	forOthers.confirmed = e.Confirmed.covers(source, at) && !e.Partitioned
 	forOthers.sameContentPeriods = e.sameContentPeriods(source)
 	forOthers.alreadyChecked = e.AlreadyChecked && !e.Partitioned // A request also ends with stale Pods below a partition.
 

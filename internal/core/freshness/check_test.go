@@ -9,6 +9,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -96,6 +97,22 @@ func TestTheProofOfAChange(t *testing.T) {
 				t.Errorf("proof %s, in the template: %t; want %s, %t", got.Proof, got.InTemplate, tc.want, tc.inTemplate)
 			}
 		})
+	}
+}
+
+// A request also ends while stale Pods are left below a partition.
+func TestTheEndOfARequestConfirmsNoRevertBelowAPartition(t *testing.T) {
+	for partitioned, want := range map[bool]freshness.Proof{false: freshness.ByPods, true: freshness.Unproven} {
+		restarted := pod(20)
+		restarted.SourceRefs = []sourceref.Reference{{Source: db, Readers: []sourceref.Reader{{Container: "app"}}}}
+		restarted.Starts = freshness.ContainerStarts{"app": {First: at(21), Current: at(40)}}
+		e := evidence(pods(restarted))
+		e.Partitioned = partitioned
+		e.SameContentPeriods = map[sourceref.Source][]sourcerecord.Span{db: {{Since: at(1), Until: at(30)}}}
+		e.Confirmed.Changes = freshness.Changes{db: at(50)}
+		if got := check(e.Confirmed.Changes, e)[0].Proof; got != want {
+			t.Errorf("partitioned %t: proof %s, want %s", partitioned, got, want)
+		}
 	}
 }
 
