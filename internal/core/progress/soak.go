@@ -15,7 +15,7 @@ import (
 // Soak is the time for which the new Pods of a canary still have to stay ready. The zero value stands for none.
 type Soak struct {
 	EndsAt time.Time
-	// RestartedPod names a new Pod with a container that has restarted, empty for none.
+	// RestartedPod names a new Pod that has not lasted since one of its containers restarted, empty for none.
 	RestartedPod string
 }
 
@@ -30,17 +30,23 @@ func (r *Rollout) Soak(length time.Duration, before *v1alpha1.Health, ignoreNotR
 	if len(pods) > 0 {
 		since = pods[len(pods)-1].StableSince
 	}
-	endsAt := since.Add(length + time.Second) // The timestamps of Pods have whole seconds.
+	endsAt := soakEnd(since, length)
 	allBelowPartition := len(pods) == 0 && r.State.Partitioned
 	nothingToSoak := length == 0 || r.State.Replicas == 0 || allBelowPartition
 	if nothingToSoak || !r.Now.Before(endsAt) {
 		return Soak{}
 	}
 	soak := Soak{EndsAt: endsAt}
-	if i := slices.IndexFunc(pods, func(pod freshness.Pod) bool { return pod.Restarted }); i >= 0 {
+	restartedLately := func(pod freshness.Pod) bool { return pod.Restarted && r.Now.Before(soakEnd(pod.StableSince, length)) }
+	if i := slices.IndexFunc(pods, restartedLately); i >= 0 {
 		soak.RestartedPod = pods[i].Name
 	}
 	return soak
+}
+
+// soakEnd adds a second, because the timestamps of Pods have whole seconds.
+func soakEnd(stableSince time.Time, length time.Duration) time.Time {
+	return stableSince.Add(length + time.Second)
 }
 
 // soakingPods returns the Pods that have to stay ready, the longest stable first. It leaves out as many Pods as scaling has added since

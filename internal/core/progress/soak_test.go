@@ -31,3 +31,11 @@ func TestTheSoakCountsFromTheLastPodThatBecameStable(t *testing.T) {
 		}
 	}
 }
+
+func TestAPodThatHasLastedSinceItsContainerRestartedIsNotNamed(t *testing.T) {
+	recovered := freshness.Pod{Name: "web-a", Health: freshness.Health{Restarted: true, StableSince: ago(time.Hour)}}
+	replacement := freshness.Pod{Name: "web-b", Health: freshness.Health{StableSince: noon}}
+	if got := newRollout(recovered, replacement).Soak(time.Minute, nil, false); !got.Pending() || got.RestartedPod != "" {
+		t.Errorf("got %+v", got)
+	}
+}
