@@ -84,7 +84,10 @@ func (o *oracle) checkWaitEnds(w *workload) {
 // hasBadContent reports whether new Pods of the workload could not become ready, whatever KICK does: they or their server would read bad
 // content, or the server's own Pods cannot be replaced.
 func (w *workload) hasBadContent() bool {
-	broken := func(s *workload) bool { return s.hasBadContent() || s.spec.id.imageMissing || s.stalledExternally() }
+	broken := func(s *workload) bool {
+		stalled := s.stalledExternally() || w.c.now.Sub(s.waitExplainedAt) <= scalingTolerance
+		return s.hasBadContent() || s.spec.id.imageMissing || stalled
+	}
 	if w.server != nil && broken(w.server) {
 		return true
 	}

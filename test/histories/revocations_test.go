@@ -186,6 +186,13 @@ func (r *revoker) waitForSecret(t *rapid.T) {
 	if !succeeded {
 		return
 	}
+	if strings.Contains(output, "check that it has the new value before you revoke") {
+		r.outcomes["warned"]++
+		hasOldValue := func(in string) bool { return r.c.content(copyIn(in, db)).data["a"] == r.old[in] }
+		if slices.ContainsFunc(r.namespaces, hasOldValue) {
+			return // The user follows the warning, and finds the old value.
+		}
+	}
 	r.outcomes["revoked"]++
 	for _, in := range r.namespaces {
 		if r.c.content(copyIn(in, db)).data["a"] == r.old[in] {

@@ -62,6 +62,8 @@ func (i *inventory) check() *Report {
 	for _, h := range c.histories {
 		if i.query.Source.Name != "" {
 			h.checkRotation(i.query.Rotation)
+			since := i.query.Rotation.Since
+			h.Rotation.Interrupted = !since.IsZero() && i.kick.ReadySince().After(since)
 		}
 		h.ChangedAt = h.ChangedAt.UTC()
 		h.WrittenAt = h.WrittenAt.UTC()

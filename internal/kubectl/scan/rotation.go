@@ -17,6 +17,8 @@ type Rotation struct {
 	sourcerecord.RotationResult
 	// Compared is true if the result is based on KICK's record of the contents. Otherwise it is based on the timestamps of writes.
 	Compared bool
+	// Interrupted is true if KICK has started since the rotation began, and so may have missed some of its writes.
+	Interrupted bool
 	// Unread says why there is no result yet, and is empty if there is one.
 	Unread string
 	// Version is the resourceVersion of the source.

@@ -118,7 +118,7 @@ func (p *sourceProgress) addRotation(source *scan.Source, query scan.Query) {
 			line += ", or name the rotated keys with --key"
 		}
 		p.unverified = append(p.unverified, line)
-	case !rotation.Compared, source.ChangedAt.IsZero():
+	case !rotation.Compared, rotation.Interrupted, source.ChangedAt.IsZero():
 		p.notCompared = append(p.notCompared, source.Namespace)
 	}
 }
