@@ -2,6 +2,7 @@ package scan
 
 import (
 	"slices"
+	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
@@ -23,6 +24,8 @@ type Rotation struct {
 	Unread string
 	// Version is the resourceVersion of the source.
 	Version string
+	// LastWrite is the last write by a field manager that owns content.
+	LastWrite time.Time
 	// Unfinished describes the restarts for the source that are running or have failed, although no Pod has an old value any more.
 	Unfinished []string
 }
@@ -33,6 +36,7 @@ func (h *sourceHistory) checkRotation(rotation sourcerecord.Rotation) {
 	}
 	r := &h.Rotation
 	r.Version = h.metadata.ResourceVersion
+	r.LastWrite = h.written
 	onlyMetadataWritten := h.record != nil && h.outdated && !h.written.After(h.record.LastWrite)
 	switch {
 	case h.unread:

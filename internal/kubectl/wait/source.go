@@ -28,6 +28,8 @@ type sourceWait struct {
 	// versions.
 	versions   map[string]string
 	onlyUnread bool
+	// extensions counts how often writes to the content have prolonged that wait.
+	extensions int
 	// lastLines are the lines of the last scan, nil before the first.
 	lastLines    []string
 	scanDuration time.Duration
@@ -91,16 +93,25 @@ func (w *sourceWait) printNewLines(lines []string) {
 	w.lastLines = lines
 }
 
+// maxExtensions lets the wait end for a source whose owner writes it all the time.
+const maxExtensions = 5
+
 // includeLastWrites extends the wait to the writes up to now, once nothing else is pending. The last of these writes may be a revert that
-// KICK has not read yet. Later writes do not count, or the wait for a source that is written all the time would never end. It reports
+// KICK has not read yet. So may a later write by an owner of the content. Other later writes, such as a heartbeat, do not count. It reports
 // whether the scan has to be repeated.
 func (w *sourceWait) includeLastWrites(report *scan.Report, nothingPending bool) (repeat bool) {
 	versions := map[string]string{}
+	ownerHasWritten := false
 	for _, source := range report.Sources {
 		versions[source.Namespace] = source.Rotation.Version
+		ownerHasWritten = ownerHasWritten || source.Rotation.LastWrite.After(w.query.WrittenBy)
 	}
 	written := w.versions != nil && !maps.Equal(versions, w.versions)
 	repeat = written && nothingPending && !w.onlyUnread
+	if nothingPending && w.onlyUnread && ownerHasWritten && w.extensions < maxExtensions {
+		w.extensions++
+		repeat = true
+	}
 	if repeat {
 		w.query.WrittenBy = w.Now()
 	}

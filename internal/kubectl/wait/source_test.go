@@ -103,3 +103,15 @@ func TestAWriteDuringTheWaitForPodsCountsAndALaterOneDoesNot(t *testing.T) {
 		t.Errorf("the writes up to %s count", w.query.WrittenBy)
 	}
 }
+
+func TestAWriteToTheContentProlongsTheWaitForKICKButNotForEver(t *testing.T) {
+	now := time.Date(2026, 11, 30, 4, 0, 0, 0, time.UTC)
+	w := &sourceWait{Session: plugintest.NewSession(nil, now, io.Discard, io.Discard)}
+	w.includeLastWrites(reportOf(scan.Rotation{Version: "1"}), true)
+	for i := range maxExtensions + 1 {
+		written := scan.Rotation{Version: "2", LastWrite: now.Add(time.Second)}
+		if repeat := w.includeLastWrites(reportOf(written), true); repeat != (i < maxExtensions) {
+			t.Errorf("write %d: repeat %t", i, repeat)
+		}
+	}
+}
