@@ -65,6 +65,8 @@ type PodUse struct {
 	ImmutableRecreated bool
 	// UnchangedSince is the creation of a source that has no later write, if only its metadata says so. It is zero otherwise.
 	UnchangedSince time.Time
+	// UnorderedWrite is the second of a write that KICK found at its first read, if nothing shows the order within that second.
+	UnorderedWrite time.Time
 	// UnknownReason says why the last change may be later than known. AssumedReason says the same if waiting cannot resolve it.
 	UnknownReason, AssumedReason string
 }
@@ -94,6 +96,9 @@ func (u PodUse) Result() PodResult {
 	case u.Strict && u.startedWithSource():
 		return PodResult{Assumed, "the Pod started in the same second as the " + kind + " was created, " +
 			"and may have read an earlier " + kind + " with the same name"}
+	case u.Strict && u.Pod.ScheduledAt.Equal(u.UnorderedWrite):
+		return PodResult{Assumed, "the Pod was scheduled in the same second as a write to the " + kind + " that KICK did not see, " +
+			"and may have the earlier value: restart it to be sure"}
 	case u.ImmutableRecreated:
 		return PodResult{Assumed, "an immutable " + kind + " was recreated with the same name, " +
 			"and a kubelet may still serve its cached old copy: use a new name"}

@@ -74,6 +74,8 @@ func TestTheStateOfAPod(t *testing.T) {
 		"an absent optional source, for a wait":             {[]edit{deleted, waiting, func(f *fixture) { f.pod.Spec.Containers[0].EnvFrom[0].SecretRef.Optional = new(true) }}, Assumed, "missing"},
 		"a start in the second of the creation, for a wait": {[]edit{scheduled(200), waiting, func(f *fixture) { f.secret.CreationTimestamp = second(200) }}, Assumed, ""},
 		"a start after that second, for a wait":             {[]edit{scheduled(200), startedAt(201), waiting, func(f *fixture) { f.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
+		"the second of an unseen write, for a wait":         {[]edit{managed, firstRead, scheduled(200), waiting}, Assumed, ""},
+		"after an unseen write, for a wait":                 {[]edit{managed, firstRead, scheduled(201), waiting}, UpToDate, ""},
 		"an ephemeral container":                            {[]edit{ephemeral(corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: second(150)}})}, Old, ""},
 		"an ephemeral container that has ended":             {[]edit{waiting, ephemeral(corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}})}, UpToDate, ""},
 		"a source that a bare Pod declares": {[]edit{declaredOnly, func(f *fixture) {

@@ -124,6 +124,11 @@ func (h *sourceHistory) setTime(reported time.Time) {
 
 func (h *sourceHistory) recorded() bool { return h.record != nil && !h.outdated }
 
+// foundAtFirstRead reports whether a change is a write after the creation that KICK knows only by its timestamp.
+func (h *sourceHistory) foundAtFirstRead(changedAt time.Time) bool {
+	return h.recorded() && changedAt.Equal(h.record.FirstReadAt) && h.record.CreationAt(changedAt) == nil
+}
+
 // readState returns the last change that concerns a consumer. Without a policy, only the keys that the consumer reads count.
 func (h *sourceHistory) readState(o *owner, effective policy.Effective, reference sourceref.Reference) facts.SourceReadState {
 	if h.recorded() {

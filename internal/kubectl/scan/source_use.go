@@ -92,6 +92,9 @@ func (u *sourceUse) result(pod *freshness.Pod, stale bool) Result {
 	if stale {
 		use.ChangedAt = u.changeResult.ChangedAt
 	}
+	if result := u.changeResult; result != nil && result.Proof != freshness.ByRestart && h.foundAtFirstRead(result.ChangedAt) {
+		use.UnorderedWrite = result.ChangedAt
+	}
 	knownOnlyByMetadata := h.metadata != nil && h.record == nil && u.review == nil
 	if knownOnlyByMetadata && h.written.Equal(h.metadata.CreationTimestamp.Time) {
 		use.UnchangedSince = h.written
