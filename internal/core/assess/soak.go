@@ -26,6 +26,7 @@ func (in input) withSoak() *input {
 // assessSoak assesses KICK's own restart during its soak. A newer change waits for the soak, which the other workloads need, unless that
 // change may fix the Pods or replaces the content under test.
 func assessSoak(in *input) Assessment {
+	in = in.withProgress(in.rollout().LastStep(in.Progress.Record))
 	a := in.is(Soaking)
 	stale := in.undelivered(in.RequiredChanges)
 	containerRestarted := in.Soak.RestartedPod != ""

@@ -68,6 +68,16 @@ func (r *Rollout) CheckOther(stored *v1alpha1.Progress, justResumed bool) Result
 	})
 }
 
+// LastStep adds the step that completed a rollout to the stored record, if there is one. The rollout is incomplete again if a Pod crashes
+// during the soak time, and its deadline then counts from that step.
+func (r *Rollout) LastStep(stored *v1alpha1.Progress) Update {
+	counts := rollout.Progress{Updated: r.State.Replicas, Available: r.State.Replicas}
+	if stored == nil || !counts.AdvancedSince(countsOf(stored)) {
+		return Update{Record: stored}
+	}
+	return Update{Record: newRecord(stored.Revision, counts.Max(countsOf(stored)), r.Now)}
+}
+
 // check compares the rollout with the stored record. It calls estimateLastProgress if that record is not of the current revision.
 func (r *Rollout) check(stored *v1alpha1.Progress, estimateLastProgress func() time.Time) Result {
 	result := Result{Update: Update{Record: stored, Tracked: true}}

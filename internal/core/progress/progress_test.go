@@ -8,6 +8,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // outcome is a Result with its times relative to noon.
@@ -126,5 +127,16 @@ func TestARolloutWithoutARevisionIsNeverStuck(t *testing.T) {
 	want := outcome{LastStep: time.Hour, RecheckIn: notObservedRecheckInterval}
 	if diff := cmp.Diff(want, outcomeOf(r.CheckOther(stored(time.Hour), false))); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestTheCompletionOfARolloutIsItsLastStep(t *testing.T) {
+	r := newRollout()
+	r.State.Replicas = 2
+	stored := newRecord("web-2", rollout.Progress{Updated: 2, Available: 1}, ago(time.Hour))
+	completed := r.LastStep(stored).Record
+	r.Now = noon.Add(time.Minute)
+	if again := r.LastStep(completed).Record; !completed.MadeAt.Time.Equal(noon) || again != completed {
+		t.Errorf("the step is recorded as %+v, and then as %+v", completed, again)
 	}
 }
