@@ -154,8 +154,11 @@ func (w *workload) lacksChangeOfFailedRelease() bool {
 		}
 		return ch.upgradeFailed && slices.ContainsFunc(w.staleReads(), ofRelease)
 	}
-	downCanary := func(comp comparison) bool { return !comp.p.ready && comp.p.revision != w.argo.stable }
-	failed := w.argo.phase == aborted || w.spec.id.imageMissing || slices.ContainsFunc(w.staleReads(), downCanary)
+	blocksRelease := func(comp comparison) bool {
+		awaited := comp.p.revision != w.argo.stable || w.argo.phase != pausedAtCanary
+		return !comp.p.ready && awaited
+	}
+	failed := w.argo.phase == aborted || w.spec.id.imageMissing || slices.ContainsFunc(w.staleReads(), blocksRelease)
 	return w.isArgoRollout() && failed && slices.ContainsFunc(w.staleReads(), w.belongsToRelease)
 }
 

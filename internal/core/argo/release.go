@@ -45,7 +45,7 @@ type Release struct {
 	Standby bool
 	// Failed is true if some of the earlier Pods are stable, and no release is going to replace them.
 	Failed bool
-	// StuckOn names a Pod of the current release that is down and lacks the change, empty for none. Argo Rollouts does not replace it.
+	// StuckOn names a Pod that the release waits for, and that is down and lacks the change. It is empty for none.
 	StuckOn string
 }
 
@@ -76,13 +76,17 @@ func (e *Eviction) ReleaseOf(change Change, known *v1alpha1.ArgoRelease) *Releas
 	return nil
 }
 
-// PodOfCurrentRelease returns the first of some Pods that belongs to a release in progress, empty for none.
-func (e *Eviction) PodOfCurrentRelease(names []string) string {
+// PodBlockingRelease returns the first of some Pods that are down and so keep a release in progress from continuing, empty for none. Each
+// step waits for the stable Pods too.
+func (e *Eviction) PodBlockingRelease(down []string) string {
 	if !e.Rollout.promotable() {
 		return ""
 	}
+	status := &e.Rollout.Status
 	for _, pod := range activePods(e.Pods) {
-		if pod.Labels[HashLabel] == e.Rollout.Status.CurrentPodHash && slices.Contains(names, pod.Name) {
+		blocksStep := pod.Labels[HashLabel] == status.StableRS && len(status.PauseConditions) == 0
+		blocks := blocksStep || pod.Labels[HashLabel] == status.CurrentPodHash
+		if blocks && slices.Contains(down, pod.Name) {
 			return pod.Name
 		}
 	}

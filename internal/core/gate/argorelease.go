@@ -25,7 +25,7 @@ func checkArgoRelease(input Input) *Block {
 			"restore the %s", source.Kind)
 	case release.StuckOn != "":
 		block.Wait = requeststatus.ReleaseFailed
-		block.Message += fmt.Sprintf("the release cannot continue, because its Pod %s is not ready and has the old value; delete that Pod",
+		block.Message += fmt.Sprintf("the release cannot continue, because Pod %s is not ready and has the old value; delete that Pod",
 			release.StuckOn)
 	case release.Standby:
 		block.Message += "the Pods of earlier releases keep the old value until Argo Rollouts scales them down"

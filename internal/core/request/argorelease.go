@@ -33,7 +33,7 @@ func (d decision) argoRelease() *argo.Release {
 	if d.Blocker.CannotStart { // No promotion is going to come.
 		release.Failed = true
 	}
-	release.StuckOn = d.facts.Eviction.PodOfCurrentRelease(d.DownPods)
+	release.StuckOn = d.facts.Eviction.PodBlockingRelease(d.DownPods)
 	return release
 }
 
