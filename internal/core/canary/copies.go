@@ -61,7 +61,7 @@ func (p *Peers) sharedGroup(c Copies, source sourceref.Source, at time.Time, inp
 			group.Peers = c.outdatedPeers()
 		}
 	}
-	waiting := c.waitingFor(p.Self)
+	waiting := c.blockedByConsumer()
 	for i := range group.Peers {
 		peer := &group.Peers[i]
 		peer.InCanaryNamespace = c.Policy.HasCanaryNamespaces()
@@ -86,19 +86,23 @@ func (p *Peers) ranWithContent(earlier sourcerecord.Span, record *sourcerecord.R
 	})
 }
 
-// waitingFor lists the workloads of other namespaces that wait for self as their canary. Their canary labels are ignored, or self could
-// never try a fix: a labelled workload whose copy came late would wait for self, and self would wait for that workload.
-func (c Copies) waitingFor(self ID) (waiting []ID) {
-	i := slices.IndexFunc(c.Own.Consumers, func(own Consumer) bool { return own.ID == self })
+// blockedByConsumer lists the workloads that wait for a failed canary among the consumers of the copies. Their canary labels are ignored,
+// or nobody could try a fix: a labelled workload whose copy came late would wait for that canary, and all others would wait for the label.
+func (c Copies) blockedByConsumer() (blocked []ID) {
+	var consumers []Consumer
 	for _, other := range c.All {
-		for _, consumer := range other.Consumers {
-			blocked := consumer.stage() == requeststatus.BlockedExternally && consumer.Request.Status.Gate != nil
-			if i >= 0 && blocked && consumer.Request.Status.Gate.CanaryUID == c.Own.Consumers[i].UID {
-				waiting = append(waiting, consumer.ID)
-			}
+		consumers = append(consumers, other.Consumers...)
+	}
+	for _, consumer := range consumers {
+		if consumer.stage() != requeststatus.BlockedExternally || consumer.Request.Status.Gate == nil || !consumer.HasCanaryLabel {
+			continue
+		}
+		isItsCanary := func(other Consumer) bool { return other.UID == consumer.Request.Status.Gate.CanaryUID }
+		if slices.ContainsFunc(consumers, isItsCanary) {
+			blocked = append(blocked, consumer.ID)
 		}
 	}
-	return waiting
+	return blocked
 }
 
 func (c Copies) withOwnContent() []Copy {

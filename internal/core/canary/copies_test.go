@@ -6,6 +6,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -125,6 +126,21 @@ func TestWhichCanariesACopyWaitsFor(t *testing.T) {
 		}
 		if got != tc.want {
 			t.Errorf("%s: %s, want %s", name, got, tc.want)
+		}
+	}
+}
+
+// The failed canary needs a fix that any workload may be chosen to try first, so no workload may wait for the label.
+func TestALabelIsIgnoredWhileItsWorkloadWaitsForAFailedCanaryOfTheCopies(t *testing.T) {
+	for canary, want := range map[types.UID]int{"dev-web": 1, "of-another-source": 0} {
+		labelled := Consumer{ID: ID{Namespace: "staging"}, HasCanaryLabel: true, Request: &v1alpha1.KickRequest{}}
+		labelled.Request.Status = v1alpha1.KickRequestStatus{
+			Phase: v1alpha1.PhaseWaitingForGate, Gate: &v1alpha1.Gate{Reason: v1alpha1.ReasonCanaryFailed, CanaryUID: canary},
+			Conditions: []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonCanaryFailed}},
+		}
+		copies := Copies{All: []Copy{{Consumers: []Consumer{labelled}}, {Consumers: []Consumer{{UID: "dev-web"}}}}}
+		if got := copies.blockedByConsumer(); len(got) != want {
+			t.Errorf("with the canary %s, the labels of %v are ignored", canary, got)
 		}
 	}
 }
