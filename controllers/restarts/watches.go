@@ -202,7 +202,13 @@ func requestUpdateRelevant(before, after client.Object) bool {
 	startsOwnerWait := !awaitsOwner(before) && awaitsOwner(after)
 	startsHelmWait := !awaitsHelm(before) && awaitsHelm(after)
 	startsWait := startsOwnerWait || startsHelmWait
-	return queue.SpecOrLabelsChanged(before, after) || orphaned || startsWait
+	return queue.SpecOrLabelsChanged(before, after) || orphaned || startsWait || endsWithoutRestart(before, after)
+}
+
+// endsWithoutRestart reports whether a waiting request is no longer required. A former leader may have decided that on an old ledger.
+func endsWithoutRestart(before, after client.Object) bool {
+	waited := requeststatus.StageOf(&before.(*v1alpha1.KickRequest).Status).Waiting()
+	return waited && after.(*v1alpha1.KickRequest).Status.Phase == v1alpha1.PhaseNoLongerRequired
 }
 
 func awaitsHelm(object client.Object) bool {
