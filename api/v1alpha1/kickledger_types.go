@@ -186,7 +186,7 @@ type KeyRecord struct {
 	// +required
 	ChangedAt metav1.MicroTime `json:"changedAt"`
 
-	// added is true while the key has its first value, and KICK has seen the source without the key.
+	// added was written by earlier releases, and has no effect.
 	//
 	// +optional
 	Added bool `json:"added,omitempty"`

@@ -133,21 +133,26 @@ func TestPodScheduledAfterAChangeNeedsNoRestart(t *testing.T) {
 	})
 }
 
-func TestAPodThatHasWaitedForItsSourceOrKeyNeedsNoRestart(t *testing.T) {
-	for name, before := range map[string]map[string]string{"source": nil, "key": {"b": contentMark}} {
-		t.Run(name, func(t *testing.T) {
-			forEachKind(t, func(s *scenario) {
-				if before != nil {
-					s.c.write(cfg, before)
-				}
-				s.runSinglePod(3)
-				s.c.write(cfg, map[string]string{"a": contentMark, "b": contentMark})
-				s.c.advance(time.Hour)
-				s.expectRestarts(0)
-				s.expectPhase(v1alpha1.PhaseNoLongerRequired)
-			})
-		})
-	}
+func TestAPodThatHasWaitedForItsSourceNeedsNoRestart(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.runSinglePod(3)
+		s.c.write(cfg, map[string]string{"a": contentMark, "b": contentMark})
+		s.c.advance(time.Hour)
+		s.expectRestarts(0)
+		s.expectPhase(v1alpha1.PhaseNoLongerRequired)
+	})
+}
+
+// KICK cannot tell whether the key had another value between two reads.
+func TestAPodThatHasWaitedForAKeyIsRestartedOnce(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.c.write(cfg, map[string]string{"b": contentMark})
+		s.runSinglePod(3)
+		s.c.write(cfg, map[string]string{"a": contentMark, "b": contentMark})
+		s.c.advance(time.Hour)
+		s.expectRestarts(1)
+		s.expectFresh()
+	})
 }
 
 func TestManualRestartReplacesAPodThatDoesNotRun(t *testing.T) {

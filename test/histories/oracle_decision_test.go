@@ -78,6 +78,10 @@ func (o *oracle) checkIdempotent(d *decision) {
 	if again.Need != assess.NeedNothing || d.duringOwnRollout() || sameInstant || inherits {
 		return // For a stuck rollout, KICK uses the start of its own restart at first, and the age of the revision afterwards.
 	}
+	waitsForCanary := slices.Contains([]string{v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonCanaryFailed}, reasonOf(&again.Status))
+	if waitsForCanary && d.dropsProofByRestart() {
+		return // If the annotation cannot be set, the restart also waits for the canaries of the changes without a proof.
+	}
 	if reasonOf(&d.Step.Status) != reasonOf(&d.Request.Status) {
 		again.Status.Progress = d.Step.Status.Progress // A new message hides the progress, so the next step may record it.
 	}
@@ -87,6 +91,13 @@ func (o *oracle) checkIdempotent(d *decision) {
 	if d.Step.Stamp != "" && again.Stamp != d.Step.Stamp {
 		o.fail("I6: a repeated step sets restartedAt to %s after %s", again.Stamp, d.Step.Stamp)
 	}
+}
+
+// dropsProofByRestart reports whether a new restart replaces the record of the last one, which was the only proof for some change.
+func (d *decision) dropsProofByRestart() bool {
+	before := request.Explain(&d.Request.Status, d.Facts, d.Settings, d.Now)
+	after := request.Explain(&d.Step.Status, d.Facts, d.Settings, d.Now)
+	return d.Step.Stamp != "" && len(after.ChangesToDeliver) > len(before.ChangesToDeliver)
 }
 
 // duringOwnRollout reports whether the decision began during an incomplete rollout that KICK started, and leaves the request open.

@@ -18,19 +18,18 @@ func (o *oracle) readEveryVersion(t target, version int) bool {
 	return !slices.ContainsFunc(o.readsOfChange(t.source, version), skips)
 }
 
-// waitedForSource reports whether each of the Pod's uses of the source requires a source or key that did not exist before the change.
+// waitedForSource reports whether each of the Pod's uses of the source requires it, and the change created it.
 func (o *oracle) waitedForSource(p *pod, t target) bool {
-	if t.isExtraSource || !o.readEveryVersion(t, t.version) || !o.c.removedAt[t.source].IsZero() {
+	if t.isExtraSource || t.version > 0 || !o.readEveryVersion(t, t.version) || !o.c.removedAt[t.source].IsZero() {
 		return false
 	}
-	if t.version == 0 && o.latestTimestamp(t).After(t.at) {
+	if o.latestTimestamp(t).After(t.at) {
 		return false // A later write has hidden that the content is as old as the source.
 	}
 	return !slices.ContainsFunc(p.layout().usesOf(t.source), func(u use) bool {
 		key := u.requiredKey()
-		existed := slices.ContainsFunc(o.c.history[t.source][:t.version], func(c change) bool { return key == "" || c.data[key] != "" })
 		stillMissing := key != "" && t.data[key] == ""
-		return !u.required() || existed || stillMissing
+		return !u.required() || stillMissing
 	})
 }
 
@@ -49,7 +48,7 @@ func (o *oracle) unaffectedByRevert(p *pod, t target) bool {
 		startedLater := func(k *container) bool { return k.started.Add(tolerance + 2*time.Second).After(history[replaced].at) }
 		scheduledWithIt := maps.Equal(previous.data, t.data) && !p.scheduledBy(o.latestTimestamp(previous))
 		if scheduledWithIt && p.ready && !slices.ContainsFunc(p.containers, startedLater) {
-			return !o.c.immutable[t.source]
+			return !o.c.immutable[t.source] && o.c.removedAt[t.source].Before(previous.at)
 		}
 	}
 	return false

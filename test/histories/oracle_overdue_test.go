@@ -157,6 +157,10 @@ func (o *oracle) neededRestart(w *workload, v view, lacks func(comparison) bool)
 	manual := w.manualRestartIn(r)
 	manualFailed := failed && w.failure.manual == manual
 	if i := slices.IndexFunc(pods, manual.appliesTo); i >= 0 && len(v.policies) > 0 && !manualFailed {
+		rollingOutManual := !v.fullyAvailable && !restartNeed{at: manual.createdAt}.newerThan(w)
+		if rollingOutManual && need.description != "" {
+			return need // A later change has none of the rights of the manual restart.
+		}
 		description := fmt.Sprintf("Pod %s is older than the manual restart", pods[i].name)
 		need = restartNeed{description: description, at: latest(need.at, manual.createdAt), manual: manual}
 	}

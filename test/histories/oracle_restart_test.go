@@ -120,6 +120,8 @@ func (m *manager) countsAgainst(w *workload, p *v1alpha1.KickPolicy) bool {
 		return false
 	case w.lastRestart.by != m && w.lastRestart.decidedAt.Add(tolerance).After(m.startedAt):
 		return false
+	case last != nil && len(m.c.managers) > 1 && last.Request.ResourceVersion != r.ResourceVersion:
+		return false // The other leader may have made the manager's last write fail.
 	case last == nil:
 		return m.startedAt.Equal(m.c.now) && r.Status.CurrentRollout.StartedAt.Add(tolerance).Before(m.startedAt) &&
 			policiesFor(m.cache, w.key, w.labels).has(p)

@@ -20,3 +20,19 @@ func TestTheEndOfARequestProvesNothingBelowAPartition(t *testing.T) {
 	s.c.advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
+
+// The template is that of the Pod below the partition again, so lowering the partition replaces no Pod.
+func TestAPodBelowAPartitionIsRestartedAfterTheAnnotationIsRemoved(t *testing.T) {
+	s := newScenario(t, v1alpha1.StatefulSet, 1)
+	s.startLeader()
+	s.w.updateSpec(func(spec *workloadSpec) { spec.partition = 1 })
+	s.rotate("2")
+	s.c.advance(time.Hour)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.id.stamp = "" })
+	s.c.advance(time.Hour)
+	s.expectRestarts(1)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.partition = 0 })
+	s.c.advance(time.Hour)
+	s.expectFresh()
+}

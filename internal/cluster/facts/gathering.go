@@ -99,6 +99,7 @@ func (g *Gathering) readWorkload(ctx context.Context) (err error) {
 	SetWorkload(&g.Facts, g.Workload)
 	g.Facts.WrittenBeforeTemplate = freshness.Changes{}
 	g.Facts.Checked = freshness.Coverage{Changes: g.ReconcileCache.checked}
+	g.Facts.LeaderSince = g.StartedAt
 	if g.Facts.CreatedAt.Before(g.StartedAt) {
 		g.Facts.Checked.Through = g.Facts.CreatedAt
 	}

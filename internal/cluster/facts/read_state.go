@@ -2,6 +2,7 @@ package facts
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -35,6 +36,8 @@ type SourceReadState struct {
 	Created   bool      `json:"appeared,omitempty"`
 	// Creation says in full what that change created. The field Created stays for older plugins.
 	Creation *sourcerecord.Creation `json:"debut,omitempty"`
+	// CreatedAt is when the source was created, zero if its record does not say.
+	CreatedAt time.Time `json:"createdAt,omitzero"`
 	// ImmutableRecreated is true if an immutable source was replaced under this name.
 	ImmutableRecreated bool `json:"reborn,omitempty"`
 	// SameContentPeriods lists the earlier periods in which the source had the content of that change.
@@ -94,13 +97,15 @@ func ReadStateOf(
 ) (readState SourceReadState, keys map[string]time.Time) {
 	readState = SourceReadState{
 		Source: reference.Source, CurrentVersion: metadata.ResourceVersion, ReadVersion: record.ResourceVersion,
-		ImmutableRecreated: record.ImmutableRecreated,
+		ImmutableRecreated: record.ImmutableRecreated, CreatedAt: record.CreatedAt,
 	}
 	readState.ChangedAt, keys = ChangeFor(effective, reference, metadata, record)
 	reference.AllKeys = keys == nil
-	readState.SameContentPeriods = record.SameContentPeriods(reference)
+	// A container may have started while the source was deleted, and KICK does not know since when that was.
+	beforeRecreation := func(period sourcerecord.Span) bool { return period.Since.Before(metadata.CreationTimestamp.Time) }
+	readState.SameContentPeriods = slices.DeleteFunc(record.SameContentPeriods(reference), beforeRecreation)
 	readState.Creation = record.CreationAt(readState.ChangedAt)
-	readState.Created = readState.Creation != nil && readState.Creation.Source
+	readState.Created = readState.Creation != nil
 	if !record.CreationObserved {
 		readState.FromFirstRead = readState.ChangedAt.Equal(record.FirstReadAt)
 		readState.FirstReadAt = record.FirstReadAt
@@ -121,6 +126,7 @@ func (r SourceReadState) addTo(observed *assess.Observed) {
 	observed.SameContentPeriods[r.Source] = r.SameContentPeriods
 	if r.FromFirstRead {
 		observed.FirstReadChanges[r.Source] = r.ChangedAt
+		observed.SourceCreatedAt[r.Source] = r.CreatedAt
 	}
 	if !r.FirstReadAt.IsZero() {
 		observed.FirstReadAt[r.Source] = r.FirstReadAt

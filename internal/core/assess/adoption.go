@@ -33,7 +33,7 @@ func adoptionOf(in *input) Adoption {
 		if in.Stamp != NoStamp && !at.After(covered[source]) {
 			continue // A restart delivers this change.
 		}
-		if trustsChange(in, source, !at.After(adoption.At)) {
+		if trustsChange(in, source, adoption.At) {
 			adoption.Trusted[source] = at
 		}
 	}
@@ -41,7 +41,8 @@ func adoptionOf(in *input) Adoption {
 }
 
 // trustsChange reports whether the last change of a source is only the timestamp from KICK's first read, so that adoption trusts it.
-func trustsChange(in *input, source sourceref.Source, beforeAdoption bool) bool {
+func trustsChange(in *input, source sourceref.Source, adoptedAt time.Time) bool {
+	beforeAdoption := !in.facts.Changes[source].After(adoptedAt)
 	known := requeststatus.Changes(in.status.Causes).Merge(requeststatus.Coverage(in.Restart).Changes)
 	switch creation := in.facts.Creations[source]; {
 	case source.Kind == v1alpha1.SecretProviderClass:
@@ -50,7 +51,7 @@ func trustsChange(in *input, source sourceref.Source, beforeAdoption bool) bool 
 		return false
 	case beforeAdoption:
 		return true
-	case creation != nil && creation.Source:
+	case creation != nil && creation.Source, in.facts.SourceCreatedAt[source].After(adoptedAt):
 		return false // The source is new.
 	case !known[source].IsZero():
 		return false // The request knew the source before its ledger record was lost.

@@ -86,6 +86,8 @@ type Facts struct {
 	WrittenBeforeTemplate freshness.Changes
 	// Checked are the changes that need no further check while no request is open.
 	Checked freshness.Coverage
+	// LeaderSince is since when Checked has been kept. It is zero in the plugin.
+	LeaderSince time.Time
 
 	// IssuedStamp is the stamp that this process has written to the template, if any. It distinguishes a stamp that was removed
 	// from one that was never written.
@@ -119,7 +121,7 @@ func (f Facts) AfterRestart(stamp string, now time.Time) Facts {
 type Observed struct {
 	// Changes are the recorded change times.
 	Changes freshness.Changes
-	// Creations holds the source or keys that each change created, nil for nothing.
+	// Creations holds the sources whose last change was their creation.
 	Creations map[sourceref.Source]*sourcerecord.Creation
 	// ImmutableRecreated lists the sources that replaced an immutable source of the same name.
 	ImmutableRecreated []sourceref.Source
@@ -131,6 +133,8 @@ type Observed struct {
 	FirstReadChanges freshness.Changes
 	// FirstReadAt holds those timestamps also for the sources that have changed since.
 	FirstReadAt freshness.Changes
+	// SourceCreatedAt holds when the sources of FirstReadChanges were created.
+	SourceCreatedAt map[sourceref.Source]time.Time
 	// Renewals are the certificates that each source has held.
 	Renewals map[sourceref.Source][]sourcerecord.Certificate
 	// Keys are the change times of the consumed keys, for sources with granularity Key.

@@ -116,7 +116,7 @@ func (in *input) evidence() freshness.Evidence {
 	evidence := freshness.Evidence{
 		Snapshot: facts.Snapshot, CreatedAt: facts.CreatedAt, Creations: facts.Creations, SameContentPeriods: facts.SameContentPeriods,
 		RolloutDone: in.RolloutDone, Partitioned: facts.Rollout.Partitioned, OnDelete: facts.Rollout.OnDelete,
-		Trusted: in.facts.FirstReadAt.Until(in.Adoption.At), AlreadyChecked: in.Stage.Ended() && len(in.reopeningChanges()) == 0,
+		Trusted: in.facts.FirstReadAt.Until(in.Adoption.At), AlreadyChecked: in.alreadyChecked(),
 	}
 	if !in.facts.Rollout.HasReleases {
 		// The order concerns a write of the template, and an Argo Rollout may run Pods of other templates.
@@ -131,6 +131,16 @@ func (in *input) evidence() freshness.Evidence {
 		evidence.Confirmed = requeststatus.Coverage(in.Restart)
 	}
 	return evidence
+}
+
+// alreadyChecked reports whether KICK compared the Pods with each change when it came. A workload without a request may have been left out:
+// the watch did not yet show it as a consumer. A leader knows which of the changes of its own time it has checked.
+func (in *input) alreadyChecked() bool {
+	if in.status != noRequest {
+		return in.Stage.Ended() && len(in.reopeningChanges()) == 0
+	}
+	unchecked := in.RequiredChanges.Without(in.facts.Checked).Without(freshness.Coverage{Changes: in.facts.FirstReadChanges})
+	return in.facts.LeaderSince.IsZero() || !unchecked.Latest().After(in.facts.LeaderSince)
 }
 
 // undelivered returns the changes that the Pods of a complete rollout lack and that a restart would deliver. No restart reaches the Pods

@@ -11,6 +11,8 @@ import (
 func idle(in *input) bool {
 	// The restartAt of an Argo Rollout may lie far ahead, and its status stays incomplete until then.
 	mayBeScheduled := in.facts.Rollout.SchedulesRestarts && in.facts.Rollout.Missing == 0
+	// After a rollback, the removal of a partition replaces none of the Pods that were below it.
+	mayHaveKeptPods := in.Stamp == Removed && !in.facts.Rollout.Partitioned
 	switch {
 	case !in.Stage.Ended():
 		return false
@@ -20,8 +22,8 @@ func idle(in *input) bool {
 		return !keepsOwnPods(in)
 	case len(in.reopeningChanges()) > 0, in.Stage == requeststatus.Failed, in.startsAdoption():
 		return false
-	case in.Stamp != NoStamp:
-		return true // The restart covers all changes. If somebody has rolled it back, KICK respects that.
+	case in.Stamp != NoStamp && !mayHaveKeptPods:
+		return true // The restart covers all changes. If somebody has rolled it back above a partition, KICK respects that.
 	case !in.RolloutDone && !mayBeScheduled:
 		return true
 	default:

@@ -30,7 +30,7 @@ type Evidence struct {
 	RolloutDone bool
 	// Partitioned and OnDelete are the update strategies under which Pods of an older template outlast a rollout.
 	Partitioned, OnDelete bool
-	// Creations holds the sources whose last change created the source or some of its keys.
+	// Creations holds the sources whose last change was their creation.
 	Creations map[sourceref.Source]*sourcerecord.Creation
 	// SameContentPeriods holds the earlier periods in which each source had its current content.
 	SameContentPeriods map[sourceref.Source][]sourcerecord.Span
@@ -86,7 +86,7 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 	forTerminating := change{source: source, at: at, creation: e.Creations[source], sameContentPeriods: e.SameContentPeriods[source]}
 	forOthers := forTerminating
 	forOthers.confirmed = e.Confirmed.covers(source, at) && !e.Partitioned
-	forOthers.sameContentPeriods = e.sameContentPeriods(source)
+	forOthers.sameContentPeriods = e.sameContentPeriods(source, forOthers.confirmed)
 	forOthers.alreadyChecked = e.AlreadyChecked && !e.Partitioned // A request also ends with stale Pods below a partition.
 
 	coveredByRestart := e.CoveredByRestart.covers(source, at)
@@ -164,8 +164,8 @@ func (e *Evidence) revisionRecreated() bool {
 // sameContentPeriods lists the earlier periods in which a source had its current content. A period includes the whole second of its start
 // if the Pods of that second are known to have had the content: by KICK's restart, by their revision, or by a finished request. The period
 // of the last change on record reaches back to all older Pods, so content can be reverted any number of times although the ledger keeps few
-// versions.
-func (e *Evidence) sameContentPeriods(source sourceref.Source) []sourcerecord.Span {
+// versions. So do all periods once a request has confirmed the current change.
+func (e *Evidence) sameContentPeriods(source sourceref.Source, confirmed bool) []sourcerecord.Span {
 	spans := slices.Clone(e.SameContentPeriods[source])
 	found, hasTrusted := e.Trusted[source]
 	for i, span := range spans {
@@ -174,7 +174,7 @@ func (e *Evidence) sameContentPeriods(source sourceref.Source) []sourcerecord.Sp
 		confirmedLast := span.Since.Equal(e.Confirmed.Changes[source]) && !e.Partitioned
 		trusted := hasTrusted && !span.Since.After(found)
 		switch {
-		case trusted, lastCoveredByRestart, confirmedLast:
+		case trusted, lastCoveredByRestart, confirmedLast, confirmed:
 			spans[i].Since = time.Time{}
 		case inTemplate && e.allPodsOfCurrentRevision(), e.Confirmed.covers(source, span.Since) && !e.Partitioned:
 			spans[i].Since = span.Since.Truncate(time.Second)

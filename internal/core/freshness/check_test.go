@@ -138,3 +138,15 @@ func TestNewestFirstOrdersChanges(t *testing.T) {
 		t.Errorf("latest %s, want %s", changes.Latest(), at(2))
 	}
 }
+
+// The ledger keeps few versions, so the period in which a Pod was scheduled may be gone.
+func TestAConfirmedRevertStaysConfirmedForPodsFromBeforeAllPeriods(t *testing.T) {
+	for confirmedAt, want := range map[float64]freshness.Proof{50: freshness.ByPods, 40: freshness.Unproven} {
+		e := evidence(pods(pod(20)))
+		e.SameContentPeriods = map[sourceref.Source][]sourcerecord.Span{db: {{Since: at(30), Until: at(40)}}}
+		e.Confirmed.Changes = freshness.Changes{db: at(confirmedAt)}
+		if got := check(freshness.Changes{db: at(50)}, e)[0].Proof; got != want {
+			t.Errorf("confirmed at %v s: proof %s, want %s", confirmedAt, got, want)
+		}
+	}
+}

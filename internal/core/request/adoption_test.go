@@ -2,6 +2,7 @@ package request_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -65,6 +66,9 @@ func TestTrustSkipsOnlyFirstReadChanges(t *testing.T) {
 		"a later source without a search":           {[]func(*fixture){adopted, honors("auto"), changes, firstRead}, trusted},
 		"a source that is created later": {[]func(*fixture){adopted, changes, firstRead, func(f *fixture) {
 			f.facts.Creations = map[sourceref.Source]*sourcerecord.Creation{db: {Source: true}}
+		}}, restarted},
+		"a source that is created later, and written again": {[]func(*fixture){adopted, changes, firstRead, func(f *fixture) {
+			f.facts.SourceCreatedAt = map[sourceref.Source]time.Time{db: f.facts.Changes[db]}
 		}}, restarted},
 		"a change in a long downtime": {[]func(*fixture){adopted, func(f *fixture) { f.advance(1e8); f.decide() }, changes, func(f *fixture) { f.advance(1e8) }}, restarted},
 		"a change that is reverted": {[]func(*fixture){adopted, changes, func(f *fixture) {

@@ -58,17 +58,15 @@ func (h sourceHistory) fromOlderRelease() sourceHistory {
 	return h
 }
 
-func TestAKeyCountsAsCreatedOnlyWithItsFirstValue(t *testing.T) {
+func TestAKeyCountsAsCreatedOnlyWithItsSource(t *testing.T) {
 	both := map[string]string{"a": "1", "b": "1"}
 	for name, tc := range map[string]struct {
 		history sourceHistory
 		want    *sourcerecord.Creation
 	}{
 		"it was created with its source": {sourceHistory{}.with(both), &sourcerecord.Creation{Source: true}},
-		"it was added":                   {sourceHistory{}.mutable("1").with(both), &sourcerecord.Creation{Keys: []string{"b"}}},
-		"it filled an empty one":         {sourceHistory{}.with(nil).mutable("1"), &sourcerecord.Creation{Keys: []string{"a"}}},
-		"it was added and changed":       {sourceHistory{}.with(nil).mutable("1").mutable("2"), nil},
-		"another key changed then":       {sourceHistory{}.mutable("0").with(map[string]string{"a": "0", "b": "1"}).with(both), nil},
+		"it was added":                   {sourceHistory{}.mutable("1").with(both), nil},
+		"it filled an empty one":         {sourceHistory{}.with(nil).mutable("1"), nil},
 		"it was removed, and back":       {sourceHistory{}.with(both).mutable("1").with(both), nil},
 	} {
 		if diff := cmp.Diff(tc.want, tc.history.record.CreationAt(tc.history.record.ChangedAt)); diff != "" {
