@@ -201,8 +201,8 @@ func requestUpdateRelevant(before, after client.Object) bool {
 	orphaned := len(before.GetOwnerReferences()) != len(after.GetOwnerReferences())
 	startsOwnerWait := !awaitsOwner(before) && awaitsOwner(after)
 	startsHelmWait := !awaitsHelm(before) && awaitsHelm(after)
-	startsWait := startsOwnerWait || startsHelmWait
-	return queue.SpecOrLabelsChanged(before, after) || orphaned || startsWait || endsWithoutRestart(before, after)
+	statusRelevant := startsOwnerWait || startsHelmWait || endsWithoutRestart(before, after)
+	return queue.SpecOrLabelsChanged(before, after) || orphaned || statusRelevant
 }
 
 // endsWithoutRestart reports whether a waiting request is no longer required. A former leader may have decided that on an old ledger.

@@ -498,17 +498,17 @@ func TestALeaderChecksTheSecondOfAChangeThatItHasNotCheckedYet(t *testing.T) {
 		checked     freshness.Changes
 		stale       bool
 	}{
-		"a change of its own time":  {leaderSince: at(0), stale: true},
-		"a change that it checked":  {leaderSince: at(0), checked: freshness.Changes{db: at(60.5)}},
-		"a change from before":      {leaderSince: at(61)},
-		"the plugin, which is none": {},
+		"a change of its own time": {leaderSince: at(0), stale: true},
+		"a change that it checked": {leaderSince: at(0), checked: freshness.Changes{db: at(60.5)}},
+		"a change from before":     {leaderSince: at(61)},
+		"the plugin":               {},
 	} {
 		f := newFixture(t)
 		f.facts.Changes = freshness.Changes{db: at(60.5)}
 		f.facts.LeaderSince = tc.leaderSince
 		f.facts.Checked.Changes = tc.checked
 		f.startPods(60)
-		f.facts.Snapshot = freshness.Snapshot{Pods: f.pods, Revision: &f.revision}
+		f.facts = f.gathered()
 		if got := assess.Of(nil, &f.facts, time.Hour, at(70)); (len(got.ReopenedBy) > 0) != tc.stale {
 			t.Errorf("%s: opens a request for %v", name, got.ReopenedBy)
 		}

@@ -108,7 +108,8 @@ func (w *sourceWait) includeLastWrites(report *scan.Report, nothingPending bool)
 	}
 	written := w.versions != nil && !maps.Equal(versions, w.versions)
 	repeat = written && nothingPending && !w.onlyUnread
-	if nothingPending && w.onlyUnread && ownerHasWritten && w.extensions < maxExtensions {
+	stillOnlyUnread := nothingPending && w.onlyUnread
+	if stillOnlyUnread && ownerHasWritten && w.extensions < maxExtensions {
 		w.extensions++
 		repeat = true
 	}
