@@ -48,10 +48,12 @@ CONTROLLER_GEN := $(TOOLS)/controller-gen
 CRD_REF_DOCS := $(TOOLS)/crd-ref-docs
 CYCLONEDX := $(TOOLS)/cyclonedx-gomod
 GOLANGCI_LINT := $(TOOLS)/golangci-lint
+GREMLINS := $(TOOLS)/gremlins
 $(CONTROLLER_GEN): package := sigs.k8s.io/controller-tools/cmd/controller-gen
 $(CRD_REF_DOCS): package := github.com/elastic/crd-ref-docs
 $(CYCLONEDX): package := github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod
 $(GOLANGCI_LINT): package := github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+$(GREMLINS): package := github.com/go-gremlins/gremlins/cmd/gremlins
 $(TOOLS)/%:
 	@echo "Building $* for the first time, which takes up to a few minutes"
 	@cd hack/tools && $(COMPILE) -o $@.$$$$ $(package) $(COUNTED) && mv $@.$$$$ $@
@@ -253,6 +255,13 @@ fuzz: ## Run each fuzz test for a while (FUZZTIME=60s); inputs that fail are kep
 	@git grep -o '^func Fuzz[A-Za-z]*' -- '*_test.go' | while IFS=: read -r file name; do \
 	  go test -run '^$$' -fuzz "^$${name#func }\$$" -fuzztime $(FUZZTIME) $(FUZZ_FLAGS) "./$${file%/*}" || exit 1; \
 	done
+
+# The packages of internal/core that decide on restarts.
+MUTATED ?= freshness sourcerecord assess gate request
+
+.PHONY: mutate
+mutate: $(GREMLINS) ## List the edits of the deciding code that no unit test notices, which takes an hour (MUTATED="freshness gate")
+	@for package in $(MUTATED); do hack/mutate.sh $(GREMLINS) "$$package"; done
 
 # SCALE=1 is 200 namespaces, 2,300 Deployments and 10,000 Secrets and ConfigMaps. PHASES and BENCH_FLAGS: see
 # `go run . -h` in test/bench. An empty BENCH leaves out the Go benchmarks.

@@ -150,3 +150,42 @@ func TestAConfirmedRevertStaysConfirmedForPodsFromBeforeAllPeriods(t *testing.T)
 		}
 	}
 }
+
+// The content was first written at 20.5 s and replaced at 30 s, and has returned at 50 s.
+func TestWhatShowsThatAPodFromTheSecondOfEarlierContentHadIt(t *testing.T) {
+	byRestart := func(e *freshness.Evidence) { e.CoveredByRestart.Changes = freshness.Changes{db: at(25)} }
+	byRequest := func(e *freshness.Evidence) { e.Confirmed.Changes = freshness.Changes{db: at(25)} }
+	partitioned := func(e *freshness.Evidence) { e.Partitioned = true }
+	for name, tc := range map[string]struct {
+		edits []func(*freshness.Evidence)
+		want  freshness.Proof
+	}{
+		"nothing":                     {nil, freshness.Unproven},
+		"a restart":                   {[]func(*freshness.Evidence){byRestart}, freshness.ByPods},
+		"a restart above a partition": {[]func(*freshness.Evidence){byRestart, partitioned}, freshness.Unproven},
+		"a request":                   {[]func(*freshness.Evidence){byRequest}, freshness.ByPods},
+		"a request above a partition": {[]func(*freshness.Evidence){byRequest, partitioned}, freshness.Unproven},
+	} {
+		e := evidence(append(tc.edits, pods(pod(20)))...)
+		e.SameContentPeriods = map[sourceref.Source][]sourcerecord.Span{db: {{Since: at(20.5), Until: at(30)}}}
+		if got := check(freshness.Changes{db: at(50)}, e)[0].Proof; got != tc.want {
+			t.Errorf("%s: proof %s, want %s", name, got, tc.want)
+		}
+	}
+}
+
+func TestTheStalePodsAreTheOlderPodsOfAChangeWithoutAProof(t *testing.T) {
+	older := pod(15)
+	older.Name = "older"
+	newer := pod(25)
+	newer.Name = "newer"
+	changes := freshness.Changes{db: at(20)}
+	e := evidence(pods(older, newer))
+	if diff := cmp.Diff(map[string]bool{"older": true, "newer": false}, check(changes, e)[0].StalePods()); diff != "" {
+		t.Errorf("without a proof (-want +got):\n%s", diff)
+	}
+	e.CoveredByRestart.Changes = changes
+	if diff := cmp.Diff(map[string]bool{"older": false, "newer": false}, check(changes, e)[0].StalePods()); diff != "" {
+		t.Errorf("after a restart (-want +got):\n%s", diff)
+	}
+}

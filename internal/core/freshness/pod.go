@@ -139,7 +139,7 @@ func (p *Pod) waitedForSource(change change, refs []sourceref.Reference) bool {
 		blocks := func(w sourceref.Reader) bool { return w.Channel == sourceref.Volume || w.Container == reader.Container }
 		return !slices.ContainsFunc(waiting, blocks)
 	}
-	return len(waiting) > 0 && !slices.ContainsFunc(refs, func(ref sourceref.Reference) bool {
+	return !slices.ContainsFunc(refs, func(ref sourceref.Reference) bool {
 		return slices.ContainsFunc(ref.Readers, notBlocked) || p.Starts.anyBefore(ref.Readers, change.at.Truncate(time.Second))
 	})
 }

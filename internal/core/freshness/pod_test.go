@@ -61,6 +61,11 @@ func (p podBuilder) accepted(second float64) podBuilder {
 	return p
 }
 
+func (p podBuilder) edited(edit func(*corev1.Pod)) podBuilder {
+	edit(p.Pod)
+	return p
+}
+
 func (p podBuilder) unscheduled() podBuilder {
 	p.Spec.NodeName = ""
 	return p
@@ -110,15 +115,17 @@ func checkReasons(t *testing.T, source sourceref.Source, known freshness.Evidenc
 
 func TestAPodIsUpToDateOnlyIfItWasScheduledAfterTheChange(t *testing.T) {
 	checkReasons(t, db, freshness.Evidence{}, map[string]reasonCase{
-		"its container started after the change":      {podRequiringSource().running("app", 21), freshness.ScheduledBeforeChange},
-		"its container restarted long after":          {podRequiringSource().running("app", 9000, 1), freshness.ScheduledBeforeChange},
-		"the kubelet has reported no container":       {podRequiringSource(), freshness.ScheduledBeforeChange},
-		"it has no node":                              {podRequiringSource().unscheduled(), freshness.Unscheduled},
-		"it was bound before the change":              {podRequiringSource().scheduled(19, ownsStart), freshness.ScheduledBeforeChange},
-		"it was bound after the change":               {podRequiringSource().scheduled(20, ownsStart+","+ownsCounter), freshness.ScheduledAfterChange},
-		"it was bound after the scheduler had failed": {podRequiringSource().scheduled(20, ownsTimestamp, ownsStart), freshness.ScheduledAfterChange},
-		"the kubelet set the timestamp":               {podRequiringSource().scheduled(20, ownsStart+","+ownsTimestamp), freshness.ScheduledBeforeChange},
-		"nothing shows who set the timestamp":         {podRequiringSource().scheduled(20), freshness.ScheduledBeforeChange},
+		"its container started after the change":       {podRequiringSource().running("app", 21), freshness.ScheduledBeforeChange},
+		"its container restarted long after":           {podRequiringSource().running("app", 9000, 1), freshness.ScheduledBeforeChange},
+		"the kubelet has reported no container":        {podRequiringSource(), freshness.ScheduledBeforeChange},
+		"it has no node":                               {podRequiringSource().unscheduled(), freshness.Unscheduled},
+		"it was bound before the change":               {podRequiringSource().scheduled(19, ownsStart), freshness.ScheduledBeforeChange},
+		"it was bound after the change":                {podRequiringSource().scheduled(20, ownsStart+","+ownsCounter), freshness.ScheduledAfterChange},
+		"it was bound after the scheduler had failed":  {podRequiringSource().scheduled(20, ownsTimestamp, ownsStart), freshness.ScheduledAfterChange},
+		"the kubelet set the timestamp":                {podRequiringSource().scheduled(20, ownsStart+","+ownsTimestamp), freshness.ScheduledBeforeChange},
+		"its condition is false, though it has a node": {podRequiringSource().scheduled(20, ownsStart).edited(func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse }), freshness.ScheduledBeforeChange},
+		"a manager of the status lists no fields":      {podRequiringSource().scheduled(20, ownsStart).edited(func(p *corev1.Pod) { p.ManagedFields[0].FieldsV1 = nil }), freshness.ScheduledAfterChange},
+		"nothing shows who set the timestamp":          {podRequiringSource().scheduled(20), freshness.ScheduledBeforeChange},
 	})
 }
 
@@ -156,8 +163,12 @@ func TestAPodThatRanThroughAChangeAndItsRevertIsUpToDate(t *testing.T) {
 		return freshness.Evidence{SameContentPeriods: map[sourceref.Source][]sourcerecord.Span{db: {{Since: contentAt, Until: at(10)}}}}
 	}
 	checkReasons(t, db, back(at(0)), map[string]reasonCase{
-		"it has run since before":                   {podRequiringSource().running("app", 9), freshness.ChangeReverted},
-		"its init container had ended":              {podRequiringSource().initialized("app", 1, 0), freshness.ChangeReverted},
+		"it has run since before":      {podRequiringSource().running("app", 9), freshness.ChangeReverted},
+		"its init container had ended": {podRequiringSource().initialized("app", 1, 0), freshness.ChangeReverted},
+		"its container has ended, and will start again": {podRequiringSource().initialized("app", 1, 0).edited(func(p *corev1.Pod) {
+			p.Status.ContainerStatuses = p.Status.InitContainerStatuses
+			p.Status.InitContainerStatuses = nil
+		}), freshness.ScheduledBeforeChange},
 		"its init container had failed":             {podRequiringSource().initialized("app", 1, 1), freshness.ScheduledBeforeChange},
 		"another container restarted in between":    {podRequiringSource().running("app", 1).running("log", 15), freshness.ChangeReverted},
 		"it started in between":                     {podRequiringSource().running("app", 10), freshness.ScheduledBeforeChange},
@@ -172,6 +183,39 @@ func TestAFinishedPodIsNoEvidence(t *testing.T) {
 	for _, phase := range []corev1.PodPhase{corev1.PodSucceeded, corev1.PodFailed} {
 		if _, runs := freshness.PodOf(&corev1.Pod{Status: corev1.PodStatus{Phase: phase}}); runs {
 			t.Errorf("a Pod in phase %s counts as running", phase)
+		}
+	}
+}
+
+func TestAPodIsNotReadyOnlyWhileItIsNotTerminating(t *testing.T) {
+	ready := func(p *corev1.Pod) {
+		p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
+	}
+	terminating := func(p *corev1.Pod) { p.DeletionTimestamp = new(metav1.NewTime(at(60))) }
+	for name, tc := range map[string]struct {
+		pod  podBuilder
+		want bool
+	}{
+		"starting":    {podRequiringSource(), true},
+		"ready":       {podRequiringSource().edited(ready), false},
+		"terminating": {podRequiringSource().edited(terminating), false},
+		"scheduled":   {podRequiringSource().scheduled(1), true},
+	} {
+		if read, _ := freshness.PodOf(tc.pod.Pod); read.NotReady != tc.want || read.CannotStart {
+			t.Errorf("%s: not ready %t, cannot start %t", name, read.NotReady, read.CannotStart)
+		}
+	}
+}
+
+func TestOnlyARunningPodFromAnEarlierSecondHasReadASourceBefore(t *testing.T) {
+	terminating := pod(10)
+	terminating.GracePeriodEnd = at(60)
+	for name, tc := range map[string]struct {
+		pod  freshness.Pod
+		want bool
+	}{"older": {pod(19), true}, "of the same second": {pod(20), false}, "terminating": {terminating, false}} {
+		if got := freshness.ReadBefore(db, at(20.5), []freshness.Pod{tc.pod}); got != tc.want {
+			t.Errorf("%s: %t", name, got)
 		}
 	}
 }
