@@ -15,13 +15,13 @@ import (
 type knownLimit string
 
 const (
-	limitWholeSeconds       knownLimit = "loss: a first sight has whole seconds"
-	limitKeyRemoval         knownLimit = "loss: the API server did not date the removal of a key"
-	limitMissedRevert       knownLimit = "loss: changed and changed back unseen"
-	limitStartBeforeRevert  knownLimit = "loss: a container started before KICK saw its content leave, and that content returned"
-	limitOptionalRecreated  knownLimit = "loss: an optional source was missing and came back as it was"
-	limitImmutableRecreated knownLimit = "loss: an immutable source was recreated before a first sight"
-	limitAdoptedPods        knownLimit = "loss: a workload was made anew around its Pods while KICK was away"
+	limitWholeSeconds      knownLimit = "loss: a first sight has whole seconds"
+	limitKeyRemoval        knownLimit = "loss: the API server did not date the removal of a key"
+	limitMissedRevert      knownLimit = "loss: changed and changed back unseen"
+	limitStartBeforeRevert knownLimit = "loss: a container started before KICK saw its content leave, and that content returned"
+	limitOptionalRecreated knownLimit = "loss: an optional source was missing and came back as it was"
+	limitRecreatedUnread   knownLimit = "loss: a source was recreated before a first sight"
+	limitAdoptedPods       knownLimit = "loss: a workload was made anew around its Pods while KICK was away"
 
 	limitLateTimestamp     knownLimit = "extra: dated later than it happened"
 	limitMissedTermination knownLimit = "early: an old Pod left before KICK saw it shut down"
@@ -33,18 +33,18 @@ const (
 // maxCasesPerThousand caps the cases of each known limit per thousand restarts, at about twice what long runs show. A limit with more cases
 // has begun to hide a bug.
 var maxCasesPerThousand = map[knownLimit]int{
-	limitWholeSeconds:       2,
-	limitKeyRemoval:         5,
-	limitMissedRevert:       10,
-	limitStartBeforeRevert:  5,
-	limitOptionalRecreated:  12,
-	limitImmutableRecreated: 5,
-	limitAdoptedPods:        15,
-	limitLateTimestamp:      15,
-	limitMissedTermination:  3,
-	limitDuringRollback:     6,
-	limitNoRequest:          20,
-	limitLateStampRemoval:   2,
+	limitWholeSeconds:      2,
+	limitKeyRemoval:        5,
+	limitMissedRevert:      10,
+	limitStartBeforeRevert: 5,
+	limitOptionalRecreated: 12,
+	limitRecreatedUnread:   5,
+	limitAdoptedPods:       15,
+	limitLateTimestamp:     15,
+	limitMissedTermination: 3,
+	limitDuringRollback:    6,
+	limitNoRequest:         20,
+	limitLateStampRemoval:  2,
 }
 
 // minRestartsForCaps is how many restarts a run needs before its counts say anything about those rates.
@@ -165,11 +165,24 @@ func (o *oracle) limitOfRead(comp comparison, s sourceRead) knownLimit {
 		return limitStartBeforeRevert
 	case s.first() && !s.seesCreation && writtenBefore && comp.at.Before(s.written.Add(time.Second)):
 		return limitWholeSeconds
+	case s.first() && o.looksAwaited(comp, s):
+		return limitRecreatedUnread
 	case s.first() && gone, comp.noTimestamp && writtenBefore && timestampIsNew, s.first() && o.onlyLacksUntimedChanges(comp):
 		return limitKeyRemoval
 	default:
 		return ""
 	}
+}
+
+// looksAwaited reports whether a container read a source that was then deleted and created again, and started only afterwards. It looks
+// as if it had waited for the new source.
+func (o *oracle) looksAwaited(comp comparison, s sourceRead) bool {
+	current := o.c.sources[comp.source]
+	if current == nil || !comp.r.readAt.Before(o.c.removedAt[comp.source]) {
+		return false
+	}
+	createdAt := current.created.Truncate(time.Second)
+	return s.written.Equal(createdAt) && !comp.k.started.Before(createdAt)
 }
 
 // onlyLacksUntimedChanges reports whether a container has the content of the last write that has a timestamp.

@@ -78,8 +78,8 @@ func (o *oracle) checkIdempotent(d *decision) {
 	if again.Need != assess.NeedNothing || d.duringOwnRollout() || sameInstant || inherits {
 		return // For a stuck rollout, KICK uses the start of its own restart at first, and the age of the revision afterwards.
 	}
-	waitsForCanary := slices.Contains([]string{v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonCanaryFailed}, reasonOf(&again.Status))
-	if waitsForCanary && d.dropsProofByRestart() {
+	canaryReasons := []string{v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonCanaryFailed, v1alpha1.ReasonAwaitingCopy}
+	if slices.Contains(canaryReasons, reasonOf(&again.Status)) && d.dropsProofByRestart() {
 		return // If the annotation cannot be set, the restart also waits for the canaries of the changes without a proof.
 	}
 	if reasonOf(&d.Step.Status) != reasonOf(&d.Request.Status) {

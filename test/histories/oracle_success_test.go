@@ -72,7 +72,7 @@ func (o *oracle) disproves(report *successReport, comp comparison) bool {
 	case strings.Contains(report.message, "immutable"):
 		return false
 	case slices.ContainsFunc(o.readsOfChange(comp.source, comp.r.version+1), sourceRead.first):
-		o.noteLimit(limitImmutableRecreated, comp.p.w, comp.at)
+		o.noteLimit(limitRecreatedUnread, comp.p.w, comp.at)
 		return false
 	}
 	return o.missed(comp)
