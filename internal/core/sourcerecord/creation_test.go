@@ -133,3 +133,29 @@ func TestOnlyASecretThatHadItsRequiredKeysIsEmptied(t *testing.T) {
 		}
 	}
 }
+
+func TestAnImmutableSourceThatIsReplacedWithinASecondIsDetected(t *testing.T) {
+	record := existingRecord()
+	record.Immutable = true
+	if next, _ := sourcerecord.Observe(record, sourceState("2", "new", noon), noon); !next.ImmutableRecreated {
+		t.Error("the recreation is not detected")
+	}
+}
+
+func TestACreationIsObservedOnlySoonAndWithoutALaterWrite(t *testing.T) {
+	for name, tc := range map[string]struct {
+		written, read time.Duration
+		want          bool
+	}{
+		"read at once":  {0, time.Second, true},
+		"read late":     {0, time.Minute, false},
+		"written again": {time.Second, 2 * time.Second, false},
+	} {
+		state := sourceState("1", "first", at(tc.written))
+		state.CreatedAt = noon
+		state.PolicyExisted = true
+		if record, _ := sourcerecord.Observe(nil, state, at(tc.read)); record.CreationObserved != tc.want {
+			t.Errorf("%s: observed %t", name, record.CreationObserved)
+		}
+	}
+}

@@ -193,3 +193,94 @@ func TestARebaseDetectsARemovedKey(t *testing.T) {
 		t.Errorf("a, which is as it was, changed at %s", changedAt)
 	}
 }
+
+func TestAReferenceIsAffectedOnlyByTheChangesOfItsKeys(t *testing.T) {
+	values := func(a, b string) map[string]string { return map[string]string{"a": a, "b": b} }
+	afterFirst := sourceHistory{}.with(values("1", "1")).with(values("2", "1"))
+	record := afterFirst.with(values("3", "1")).record
+	for _, change := range []time.Time{afterFirst.record.ChangedAt, record.ChangedAt} {
+		if !record.Keys.AffectedByChange(consuming("a"), change) || record.Keys.AffectedByChange(consuming("b"), change) {
+			t.Errorf("the change at %s has to affect a, and not b", change)
+		}
+		if !sourcerecord.Keys(nil).AffectedByChange(consuming("b"), change) {
+			t.Error("without a record of the keys, every change has to count")
+		}
+	}
+}
+
+func TestTheLastChangesOfAReferenceAreThoseOfWhatItReads(t *testing.T) {
+	record := sourceHistory{}.with(map[string]string{"a": "1", "b": "1"}).with(map[string]string{"a": "2", "b": "1"}).record
+	withoutKeys := *record
+	withoutKeys.Keys = nil
+	created := at(time.Minute)
+	for name, tc := range map[string]struct {
+		record    *sourcerecord.Record
+		reference sourceref.Reference
+		want      []time.Time
+	}{
+		"an unchanged key":             {record, consuming("b"), []time.Time{created}},
+		"a key that never existed":     {record, consuming("c"), nil},
+		"a source with very many keys": {&withoutKeys, consuming("b"), []time.Time{record.ChangedAt, created}},
+	} {
+		if diff := cmp.Diff(tc.want, tc.record.LastChanges(tc.reference)); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+	}
+}
+
+// Digests under another fingerprint key cannot be compared, and neither write has a new timestamp.
+func TestANewFingerprintKeyShowsNoRemovalThatIsOldOrUnknown(t *testing.T) {
+	record := sourceHistory{}.with(map[string]string{"a": "1", "b": "1"}).mutable("1").record
+	for name, keys := range map[string]map[string][]byte{"removed earlier": {"a": {1}}, "too many keys": nil} {
+		state := sourceState("9", "rekeyed", record.LastWrite)
+		state.KeyID = "new"
+		state.Keys = keys
+		if next, _ := sourcerecord.Observe(record, state, at(time.Hour)); !next.ChangedAt.Equal(record.ChangedAt) {
+			t.Errorf("%s: changed at %s", name, next.ChangedAt)
+		}
+	}
+}
+
+func historyOfValues(values string) *sourcerecord.Record {
+	history := sourceHistory{}
+	for _, value := range values {
+		history = history.mutable(string(value))
+	}
+	return history.record
+}
+
+func TestTheLedgerKeepsFiveVersionsAndUpToEightForRepeatedValues(t *testing.T) {
+	for values, want := range map[string]string{
+		"abcdefgh":   "cdefg", // The oldest go.
+		"abcbdefg":   "bcdef",
+		"abcdeafgh":  "abcdeafg", // The first entry of a value that came back stays,
+		"abcdeafghi": "defgh",    // but not for ever.
+	} {
+		got := ""
+		for _, version := range historyOfValues(values).Keys[0].Previous {
+			got += string(version.Digest)
+		}
+		if got != want {
+			t.Errorf("%s: keeps %s, want %s", values, got, want)
+		}
+	}
+}
+
+func TestTheLastPeriodWithAContentIsItsNewest(t *testing.T) {
+	record := historyOfValues("ababc")
+	period, found := record.LastPeriodWith(historyOfValues("a").Fingerprint)
+	if !found || !period.Until.Equal(at(4*time.Minute)) {
+		t.Errorf("got %+v, found %t", period, found)
+	}
+	if _, found := record.LastPeriodWith(record.Fingerprint); found {
+		t.Error("the current content has an earlier period")
+	}
+}
+
+func TestRedactedVersionsShowOnlyWhichValuesAreEqual(t *testing.T) {
+	versions := sourcerecord.PreviousVersions{{Digest: []byte("x")}, {}, {Digest: []byte("current")}, {Digest: []byte("x")}}
+	want := sourcerecord.PreviousVersions{{Digest: []byte{2}}, {}, {Digest: []byte{1}}, {Digest: []byte{2}}}
+	if diff := cmp.Diff(want, versions.Redacted([]byte("current"), []byte{1})); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}

@@ -193,3 +193,26 @@ func TestASourceCountsAsCreatedOnce(t *testing.T) {
 		}
 	}
 }
+
+// Older releases recorded no fingerprint for an emptied Secret.
+func TestAnEmptiedSecretWithoutAFingerprintChangesOnlyWhenItIsFilled(t *testing.T) {
+	for name, tc := range map[string]struct {
+		fingerprint    string
+		emptied, empty bool
+		want           sourcerecord.Result
+	}{
+		"still empty":                 {"", true, true, sourcerecord.MetaOnly},
+		"filled":                      {"", true, false, sourcerecord.ContentChanged},
+		"other keys of a blank one":   {"old", true, true, sourcerecord.ContentChanged},
+		"a record without any digest": {"", false, true, sourcerecord.ContentChanged},
+	} {
+		record := existingRecord()
+		record.Fingerprint = []byte(tc.fingerprint)
+		record.Emptied = tc.emptied
+		state := sourceState("2", "new", at(time.Minute))
+		state.Empty = tc.empty
+		if _, got := sourcerecord.Observe(record, state, at(time.Minute)); got != tc.want {
+			t.Errorf("%s: %s, want %s", name, got, tc.want)
+		}
+	}
+}
