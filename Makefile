@@ -174,8 +174,8 @@ test: ## Run the tests that every change must pass
 # Each of these targets has its own control plane and mostly waits.
 .PHONY: test-side-by-side
 test-side-by-side:
-	@echo "Running test-testbed, test-versions and test-faults. Each prints its output when it ends."
-	@$(MAKE) SIDE_BY_SIDE=1 --jobs=3 $(if $(filter output-sync,$(.FEATURES)),--output-sync) test-testbed test-versions test-faults
+	@echo "Running test-testbed, test-versions and test-faults at the same time, so their output is mixed."
+	@$(MAKE) SIDE_BY_SIDE=1 --jobs=3 test-testbed test-versions test-faults
 
 .PHONY: test-all
 test-all: test test-long faults test-bench pictures newcomer fuzz soak-model soak test-node test-rollouts ## Run every test, which takes hours
