@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // A step that KICK omits causes no event, so the oracle audits the cluster as time passes. It works out since when a step has been due,
@@ -64,7 +63,7 @@ func (o *oracle) dueStep(w *workload, quietSince time.Time, lacks func(compariso
 	open := r != nil && !r.Status.Phase.Terminal()
 	need := o.neededRestart(w, v, lacks)
 	switch {
-	case open && v.fullyAvailable && !o.anyOlder(w, v) && !o.c.waitsForDeletedSource(w, r):
+	case open && v.fullyAvailable && !o.anyOlder(w, v) && !o.waitsForDeletedSource(w):
 		return "the end of its request, since all old Pods are gone,", latest(quietSince, w.soakEnd(v.policies))
 	case open && rollingOut(&r.Status) && !v.fullyAvailable:
 		return "a failure, since its rollout is stuck,", w.stuckAt(quietSince, v.policies)
@@ -86,11 +85,16 @@ func (o *oracle) dueStep(w *workload, quietSince time.Time, lacks func(compariso
 	return "", quietSince
 }
 
-// waitsForDeletedSource reports whether a request waits with the change of a required source that was deleted since. Its Pods are still
-// stale.
-func (c *cluster) waitsForDeletedSource(w *workload, r *v1alpha1.KickRequest) bool {
-	causes := requeststatus.Changes(r.Status.Causes)
-	return slices.ContainsFunc(w.uses(), func(u use) bool { return u.required() && c.sources[u.source] == nil && !causes[u.source].IsZero() })
+// waitsForDeletedSource reports whether a Pod may look older than the last change of a required source that was deleted since.
+func (o *oracle) waitsForDeletedSource(w *workload) bool {
+	return slices.ContainsFunc(w.uses(), func(u use) bool {
+		history := o.c.history[u.source]
+		if !u.required() || o.c.sources[u.source] != nil || len(history) == 0 {
+			return false
+		}
+		last := target{source: u.source, version: len(history) - 1, change: history[len(history)-1]}
+		return slices.ContainsFunc(w.pods, func(p *pod) bool { return p.scheduledBy(o.latestTimestamp(last)) })
+	})
 }
 
 // restartNeed is why the non-terminating Pods of a workload need a restart.

@@ -199,10 +199,27 @@ func (o *oracle) possibleBlockers(w *workload) []*workload {
 	})
 }
 
-// mayAwaitCopy reports whether a workload has copied content, and a copy in the canary namespaces has other content.
+// mayAwaitCopy reports whether a workload has to wait for another copy: a canary's copy changed again before that canary had passed with
+// the content, or no running workload in the canary namespaces has the content.
 func (o *oracle) mayAwaitCopy(w *workload) bool {
+	name := w.localSource(db)
+	if !o.sharesCopies() || o.isLocalContent(name, o.c.content(name).version) {
+		return false
+	}
 	value := func(w *workload) string { return o.c.content(w.localSource(db)).data["a"] }
-	return slices.ContainsFunc(o.possibleBlockers(w), func(other *workload) bool { return value(other) != value(w) })
+	abandoned := func(t *attempt) bool {
+		later := o.c.history[t.w.localSource(db)][t.version+1:]
+		if t.value != value(w) || len(later) == 0 {
+			return false
+		}
+		return t.succeededAt.IsZero() || later[0].at.Before(t.succeededAt.Add(tolerance))
+	}
+	if slices.ContainsFunc(o.canaryRuns.attempts, abandoned) {
+		return true
+	}
+	return !slices.ContainsFunc(o.c.sortedWorkloads(), func(other *workload) bool {
+		return o.canaryRuns.shared.inCanaryNamespace(other) && value(other) == value(w) && other.spec.replicas > 0
+	})
 }
 
 // copiesRecheck is how long a change of one copy may take to reach the workloads that wait in other namespaces.
