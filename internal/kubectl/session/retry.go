@@ -16,7 +16,7 @@ const PollInterval = time.Second
 
 // apiServerStartupGrace is how long any error is retried after an outage. A starting API server denies requests until it has loaded the
 // RBAC roles.
-const apiServerStartupGrace = 15 * time.Second
+const apiServerStartupGrace = time.Minute
 
 // RetryWhileUnavailable repeats a read while the API server is unavailable, until the context ends.
 func RetryWhileUnavailable[T any](ctx context.Context, out Console, read func(context.Context) (T, error)) (T, error) {
