@@ -186,7 +186,7 @@ type KeyRecord struct {
 	// +required
 	ChangedAt metav1.MicroTime `json:"changedAt"`
 
-	// added was written by earlier releases, and has no effect.
+	// added is true while the key has its first value, and KICK has seen the source without the key.
 	//
 	// +optional
 	Added bool `json:"added,omitempty"`

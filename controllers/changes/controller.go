@@ -54,7 +54,8 @@ type Controller struct {
 	Config
 	queue.Enqueuer[source.Key]
 
-	throttle *readThrottle
+	throttle    *readThrottle
+	lastUpdates lastUpdates
 	// baselineLock lets one worker at a time make the first records of a namespace.
 	baselineLock keymutex.KeyMutex
 	started      sync.Once
@@ -62,7 +63,10 @@ type Controller struct {
 
 // New returns a controller that remembers nothing yet.
 func New(config Config) *Controller {
-	return &Controller{Config: config, throttle: newReadThrottle(config.Local), baselineLock: keymutex.NewHashed(baselineNamespaces)}
+	return &Controller{
+		Config: config, throttle: newReadThrottle(config.Local), lastUpdates: newLastUpdates(config.Local),
+		baselineLock: keymutex.NewHashed(baselineNamespaces),
+	}
 }
 
 func (c *Controller) reconcile(ctx context.Context, key source.Key) (ctrl.Result, error) {
@@ -262,6 +266,7 @@ func (c *Controller) read(
 			return !p.RestrictOnly && !p.CreatedAt.After(state.CreatedAt)
 		})
 	}
+	state.PreviousVersion = c.lastUpdates.versionBefore(key, state.ResourceVersion)
 	observed, result := sourcerecord.Observe(record, state, c.Now())
 	c.Metrics.RecordObservation(result)
 	return &observed, result, nil

@@ -133,26 +133,21 @@ func TestPodScheduledAfterAChangeNeedsNoRestart(t *testing.T) {
 	})
 }
 
-func TestAPodThatHasWaitedForItsSourceNeedsNoRestart(t *testing.T) {
-	forEachKind(t, func(s *scenario) {
-		s.runSinglePod(3)
-		s.c.write(cfg, map[string]string{"a": contentMark, "b": contentMark})
-		s.c.advance(time.Hour)
-		s.expectRestarts(0)
-		s.expectPhase(v1alpha1.PhaseNoLongerRequired)
-	})
-}
-
-// KICK cannot tell whether the key had another value between two reads.
-func TestAPodThatHasWaitedForAKeyIsRestartedOnce(t *testing.T) {
-	forEachKind(t, func(s *scenario) {
-		s.c.write(cfg, map[string]string{"b": contentMark})
-		s.runSinglePod(3)
-		s.c.write(cfg, map[string]string{"a": contentMark, "b": contentMark})
-		s.c.advance(time.Hour)
-		s.expectRestarts(1)
-		s.expectFresh()
-	})
+func TestAPodThatHasWaitedForItsSourceOrKeyNeedsNoRestart(t *testing.T) {
+	for name, before := range map[string]map[string]string{"source": nil, "key": {"b": contentMark}} {
+		t.Run(name, func(t *testing.T) {
+			forEachKind(t, func(s *scenario) {
+				if before != nil {
+					s.c.write(cfg, before)
+				}
+				s.runSinglePod(3)
+				s.c.write(cfg, map[string]string{"a": contentMark, "b": contentMark})
+				s.c.advance(time.Hour)
+				s.expectRestarts(0)
+				s.expectPhase(v1alpha1.PhaseNoLongerRequired)
+			})
+		})
+	}
 }
 
 func TestManualRestartReplacesAPodThatDoesNotRun(t *testing.T) {
@@ -201,5 +196,20 @@ func TestARestartEndsWithItsLastOldPod(t *testing.T) {
 		s.expectPhase(v1alpha1.PhaseExecuting)
 		s.c.advance(5 * time.Second)
 		s.expectPhase(v1alpha1.PhaseSucceeded)
+	})
+}
+
+// KICK reads only the second value, and cannot know which one the container has.
+func TestAPodThatHasWaitedForAKeyWithTwoValuesIsRestarted(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.c.write(cfg, map[string]string{"b": contentMark})
+		s.runSinglePod(3)
+		s.c.managers[0].stop()
+		s.c.startManager(time.Minute, 0)
+		s.c.advance(time.Hour)
+		s.c.write(cfg, map[string]string{"a": contentMark + "-1", "b": contentMark})
+		s.c.write(cfg, map[string]string{"a": contentMark + "-2", "b": contentMark})
+		s.c.advance(time.Hour)
+		s.expectRestarts(1)
 	})
 }

@@ -18,7 +18,8 @@ func (o *oracle) readEveryVersion(t target, version int) bool {
 	return !slices.ContainsFunc(o.readsOfChange(t.source, version), skips)
 }
 
-// waitedForSource reports whether each of the Pod's uses of the source requires it, and the change created it.
+// waitedForSource reports whether each of the Pod's uses of the source requires it, and the change created it. For an added key, KICK
+// also needs to have watched the write, so only a scenario demands that case.
 func (o *oracle) waitedForSource(p *pod, t target) bool {
 	if t.isExtraSource || t.version > 0 || !o.readEveryVersion(t, t.version) || !o.c.removedAt[t.source].IsZero() {
 		return false

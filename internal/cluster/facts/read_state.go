@@ -105,7 +105,7 @@ func ReadStateOf(
 	beforeRecreation := func(period sourcerecord.Span) bool { return period.Since.Before(metadata.CreationTimestamp.Time) }
 	readState.SameContentPeriods = slices.DeleteFunc(record.SameContentPeriods(reference), beforeRecreation)
 	readState.Creation = record.CreationAt(readState.ChangedAt)
-	readState.Created = readState.Creation != nil
+	readState.Created = readState.Creation != nil && readState.Creation.Source
 	if !record.CreationObserved {
 		readState.FromFirstRead = readState.ChangedAt.Equal(record.FirstReadAt)
 		readState.FirstReadAt = record.FirstReadAt

@@ -96,7 +96,8 @@ func encodeKeys(keys sourcerecord.Keys) []v1alpha1.KeyRecord {
 	var list []v1alpha1.KeyRecord
 	for _, key := range keys {
 		list = append(list, v1alpha1.KeyRecord{
-			Name: key.Name, Digest: key.Digest, ChangedAt: metav1.NewMicroTime(key.ChangedAt), Earlier: encodeVersions(key.Previous),
+			Name: key.Name, Digest: key.Digest, ChangedAt: metav1.NewMicroTime(key.ChangedAt), Added: key.Added,
+			Earlier: encodeVersions(key.Previous),
 		})
 	}
 	return list
@@ -109,7 +110,7 @@ func decodeKeys(record *v1alpha1.SourceRecord) sourcerecord.Keys {
 	keys := make([]sourcerecord.KeyRecord, len(record.Keys))
 	for i, key := range record.Keys {
 		keys[i] = sourcerecord.KeyRecord{
-			Name: intern.String(key.Name), Digest: key.Digest, ChangedAt: key.ChangedAt.Time,
+			Name: intern.String(key.Name), Digest: key.Digest, ChangedAt: key.ChangedAt.Time, Added: key.Added,
 			Previous: decodeVersions(key.Earlier),
 		}
 	}

@@ -121,7 +121,7 @@ func (f Facts) AfterRestart(stamp string, now time.Time) Facts {
 type Observed struct {
 	// Changes are the recorded change times.
 	Changes freshness.Changes
-	// Creations holds the sources whose last change was their creation.
+	// Creations holds the source or keys that each change created, nil for nothing.
 	Creations map[sourceref.Source]*sourcerecord.Creation
 	// ImmutableRecreated lists the sources that replaced an immutable source of the same name.
 	ImmutableRecreated []sourceref.Source

@@ -30,7 +30,7 @@ type Evidence struct {
 	RolloutDone bool
 	// Partitioned and OnDelete are the update strategies under which Pods of an older template outlast a rollout.
 	Partitioned, OnDelete bool
-	// Creations holds the sources whose last change was their creation.
+	// Creations holds the sources whose last change created the source or some of its keys.
 	Creations map[sourceref.Source]*sourcerecord.Creation
 	// SameContentPeriods holds the earlier periods in which each source had its current content.
 	SameContentPeriods map[sourceref.Source][]sourcerecord.Span

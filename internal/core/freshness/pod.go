@@ -119,16 +119,16 @@ func (p *Pod) RefsTo(source sourceref.Source) []sourceref.Reference {
 	return slices.DeleteFunc(slices.Clone(p.SourceRefs), func(ref sourceref.Reference) bool { return ref.Source != source })
 }
 
-// waitedForSource reports whether the Pod could not start without the change: the change created the source, and each reference
-// requires it. A container that waits for such a reference cannot read a declared source earlier either. A container that ran before the
+// waitedForSource reports whether the Pod could not start without the change: each reference to the source requires something that the
+// change created. A container that waits for such a reference cannot read a declared source earlier either. A container that ran before the
 // change disproves the wait: the source existed earlier, and KICK did not see it.
 func (p *Pod) waitedForSource(change change, refs []sourceref.Reference) bool {
-	if change.creation == nil || !change.creation.Source {
+	if change.creation == nil {
 		return false
 	}
 	var waiting []sourceref.Reader
 	for _, ref := range refs {
-		if ref.Origin == sourceref.Template && !ref.Required {
+		if ref.Origin == sourceref.Template && !change.creation.Unblocks(ref) {
 			return false
 		}
 		if ref.Origin == sourceref.Template {

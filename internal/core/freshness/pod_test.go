@@ -151,10 +151,13 @@ func TestAPodThatWaitedForARequiredSourceIsUpToDate(t *testing.T) {
 	})
 }
 
-func TestAPodThatWaitedForARequiredKeyMayHaveAnEarlierValueOfIt(t *testing.T) {
-	fromOlderManager := freshness.Evidence{Creations: map[sourceref.Source]*sourcerecord.Creation{db: {}}}
-	checkReasons(t, db, fromOlderManager, map[string]reasonCase{
-		"its container requires the key": {podRequiringSource().running("app", 21), freshness.ScheduledBeforeChange},
+func TestAPodThatWaitedForARequiredKeyIsUpToDate(t *testing.T) {
+	added := freshness.Evidence{Creations: map[sourceref.Source]*sourcerecord.Creation{db: {Keys: []string{"password", "token"}}}}
+	checkReasons(t, db, added, map[string]reasonCase{
+		"its container requires the key":       {podRequiringSource().running("app", 21), freshness.WaitedForSource},
+		"each container requires a new key":    {podRequiringSource().reading("log", "token", false), freshness.WaitedForSource},
+		"one container requires an old key":    {podRequiringSource().reading("log", "level", false), freshness.ScheduledBeforeChange},
+		"a volume was written without the key": {podRequiringSource().mounting(false), freshness.ScheduledBeforeChange},
 	})
 }
 

@@ -1,26 +1,26 @@
 package sourcerecord
 
-import "time"
+import (
+	"slices"
 
-// Creation says that a change created its source. A Pod that requires the source could not start on earlier content. An added key proves
-// no such thing, because the key may have had another value between two reads.
+	"github.com/kick-dev/kick/internal/core/sourceref"
+)
+
+// Creation says what a change created: the source, or some keys. A Pod that requires the source or one of these keys could not start on
+// earlier content.
 type Creation struct {
-	// Source is false only in the answer of an older manager, for a change that added keys.
+	// Source is true if the change created the source.
 	Source bool `json:"source,omitempty"`
 	// Observed is true if KICK saw that creation. Its timestamp has whole seconds, so the creation may have happened at any point in that
 	// second.
 	Observed bool `json:"witnessed,omitempty"`
+	// Keys are the keys that the change added.
+	Keys []string `json:"keys,omitempty"`
 }
 
-// CreationAt returns nil unless the change at changedAt created the source. A source that was deleted and recreated with other content does
-// not count as created.
-func (r Record) CreationAt(changedAt time.Time) *Creation {
-	created := changedAt.Equal(r.CreatedAt)
-	if r.CreatedAt.IsZero() {
-		created = changedAt.Equal(changedAt.Truncate(time.Second)) // Only a first read records whole seconds.
-	}
-	if !created {
-		return nil
-	}
-	return &Creation{Source: true, Observed: r.CreationObserved}
+// Unblocks reports whether a reference requires the source or a key that the change created, so that a Pod had to wait for the change.
+func (c *Creation) Unblocks(ref sourceref.Reference) bool {
+	added := func(key string) bool { return slices.Contains(c.Keys, key) }
+	requiresSource := c.Source && ref.Required
+	return requiresSource || slices.ContainsFunc(ref.RequiredKeys, added)
 }

@@ -26,6 +26,7 @@ func (h sourceHistory) write(immutable bool, keys map[string]string) sourceHisto
 		h.created = now
 	}
 	seen := sourceState(fmt.Sprint(h.writes), fmt.Sprint(immutable, keys), now)
+	seen.PreviousVersion = fmt.Sprint(h.writes - 1)
 	seen.CreatedAt = h.created
 	seen.Immutable = immutable
 	seen.Keys = map[string][]byte{}
@@ -47,6 +48,12 @@ func (h sourceHistory) mutable(value string) sourceHistory {
 	return h.with(map[string]string{"a": value})
 }
 
+// skipped is a write that KICK does not read.
+func (h sourceHistory) skipped() sourceHistory {
+	h.writes++
+	return h
+}
+
 func (h sourceHistory) deleted() sourceHistory {
 	h.created = time.Time{}
 	return h
@@ -58,16 +65,19 @@ func (h sourceHistory) fromOlderRelease() sourceHistory {
 	return h
 }
 
-func TestAKeyCountsAsCreatedOnlyWithItsSource(t *testing.T) {
+func TestAKeyCountsAsCreatedOnlyWithItsFirstValue(t *testing.T) {
 	both := map[string]string{"a": "1", "b": "1"}
 	for name, tc := range map[string]struct {
 		history sourceHistory
 		want    *sourcerecord.Creation
 	}{
-		"it was created with its source": {sourceHistory{}.with(both), &sourcerecord.Creation{Source: true}},
-		"it was added":                   {sourceHistory{}.mutable("1").with(both), nil},
-		"it filled an empty one":         {sourceHistory{}.with(nil).mutable("1"), nil},
-		"it was removed, and back":       {sourceHistory{}.with(both).mutable("1").with(both), nil},
+		"it was created with its source":                 {sourceHistory{}.with(both), &sourcerecord.Creation{Source: true}},
+		"it was added":                                   {sourceHistory{}.mutable("1").with(both), &sourcerecord.Creation{Keys: []string{"b"}}},
+		"it filled an empty one":                         {sourceHistory{}.with(nil).mutable("1"), &sourcerecord.Creation{Keys: []string{"a"}}},
+		"it was added after a version that KICK skipped": {sourceHistory{}.mutable("1").skipped().with(both), nil},
+		"it was added and changed":                       {sourceHistory{}.with(nil).mutable("1").mutable("2"), nil},
+		"another key changed then":                       {sourceHistory{}.mutable("0").with(map[string]string{"a": "0", "b": "1"}).with(both), nil},
+		"it was removed, and back":                       {sourceHistory{}.with(both).mutable("1").with(both), nil},
 	} {
 		if diff := cmp.Diff(tc.want, tc.history.record.CreationAt(tc.history.record.ChangedAt)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)

@@ -24,6 +24,8 @@ type KeyRecord struct {
 	Digest []byte
 	// ChangedAt is when the value was last changed, added or removed.
 	ChangedAt time.Time
+	// Added is true while the key has its first value, and KICK has read the version before, which lacked the key.
+	Added bool
 	// Previous are the last values before the current one.
 	Previous PreviousVersions
 }
@@ -59,7 +61,8 @@ func (k Keys) AffectedByChange(reference sourceref.Reference, change time.Time) 
 const unlistedKeys = ""
 
 // observe returns the keys after a change of the source. before is the period in which the source had its previous content.
-func (k Keys) observe(seen map[string][]byte, before Span, changedAt time.Time) Keys {
+// consecutive is true if no version lies between, in which a new key could have had another value.
+func (k Keys) observe(seen map[string][]byte, before Span, changedAt time.Time, consecutive bool) Keys {
 	if seen == nil {
 		return nil
 	}
@@ -71,6 +74,7 @@ func (k Keys) observe(seen map[string][]byte, before Span, changedAt time.Time) 
 		}
 		if !bytes.Equal(known.Digest, digest) {
 			known = known.withValue(digest, before.Until, changedAt)
+			known.Added = !ok && k.complete() && consecutive
 		}
 		if k == nil { // The source had too many keys, so their previous values are unknown.
 			known.Previous = nil
@@ -83,6 +87,12 @@ func (k Keys) observe(seen map[string][]byte, before Span, changedAt time.Time) 
 // withValue returns the record after a change. A nil digest removes the key.
 func (r KeyRecord) withValue(digest []byte, replacedAt, changedAt time.Time) KeyRecord {
 	return KeyRecord{Name: r.Name, Digest: digest, ChangedAt: changedAt, Previous: r.Previous.add(r.Digest, r.ChangedAt, replacedAt)}
+}
+
+// complete reports whether the records name every key that KICK has seen in the source.
+func (k Keys) complete() bool {
+	_, truncated := k.Get(unlistedKeys)
+	return k != nil && !truncated
 }
 
 // newList starts a new list of records. It adds a record named unlistedKeys if the source had too many keys before.
@@ -213,4 +223,23 @@ func (r Record) MissingKey(reference sourceref.Reference) string {
 		}
 	}
 	return ""
+}
+
+// CreationAt returns what the change at changedAt created. It is nil if the change only replaced values that are on record. So a source
+// that was deleted and recreated with other content does not count as created.
+func (r Record) CreationAt(changedAt time.Time) *Creation {
+	creation := Creation{Source: changedAt.Equal(r.CreatedAt)}
+	if r.CreatedAt.IsZero() {
+		creation.Source = changedAt.Equal(changedAt.Truncate(time.Second)) // Only a first read records whole seconds.
+	}
+	creation.Observed = creation.Source && r.CreationObserved
+	for _, key := range r.Keys {
+		if key.Added && key.ChangedAt.Equal(changedAt) {
+			creation.Keys = append(creation.Keys, key.Name)
+		}
+	}
+	if !creation.Source && len(creation.Keys) == 0 {
+		return nil
+	}
+	return &creation
 }

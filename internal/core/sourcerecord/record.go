@@ -53,6 +53,8 @@ type Record struct {
 // SourceState is a source as the API server returned it.
 type SourceState struct {
 	ResourceVersion string
+	// PreviousVersion is the version that the watch showed just before this one, empty if it is not known.
+	PreviousVersion string
 	// LastWrite is the latest of the creation and the writes that have a timestamp in managedFields.
 	LastWrite time.Time
 	// CreatedAt is when the API server created the source.
@@ -159,7 +161,8 @@ func compare(record *Record, state SourceState, now time.Time) (Record, Result) 
 			replacedAt = state.LastWrite
 		}
 		next.Previous = record.Previous.add(record.Fingerprint, record.ChangedAt, replacedAt)
-		next.Keys = record.Keys.observe(state.Keys, Span{record.ChangedAt, replacedAt}, changedAt)
+		consecutive := state.PreviousVersion == record.ResourceVersion
+		next.Keys = record.Keys.observe(state.Keys, Span{record.ChangedAt, replacedAt}, changedAt, consecutive)
 		next.ChangedAt = changedAt
 		next.Fingerprint = state.Fingerprint
 		next.Pending = true
