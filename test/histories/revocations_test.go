@@ -28,12 +28,13 @@ func TestRandomHistoriesOfRevocations(t *testing.T) {
 	counts := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRevoker(t, outcomes)
+		commands := []func(*rapid.T){r.waitForSecret, r.waitForSecret, r.waitForWorkload, r.scan}
 		for range 3 {
 			r.rotate(t)
 			for range 3 {
 				r.c.advance(millis(t, "pause", 0, 400, 1300, 7000, 45000, 200000))
 				r.disturb(t)
-				oneOf(t, "command", r.waitForSecret, r.waitForSecret, r.waitForWorkload, r.scan)(t)
+				oneOf(t, "command", commands...)(t)
 				r.oracle.report()
 			}
 			r.c.advance(maxRollbackDelay)
