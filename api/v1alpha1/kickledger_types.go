@@ -81,6 +81,12 @@ type SourceRecord struct {
 	// +listType=atomic
 	Earlier []RecordedSpan `json:"earlier,omitempty"`
 
+	// absences lists the most recent periods in which the source was deleted, oldest first.
+	//
+	// +optional
+	// +listType=atomic
+	Absences []RecordedSpan `json:"absences,omitempty"`
+
 	// emptied is true while a Secret that used to have content is empty.
 	//
 	// +optional

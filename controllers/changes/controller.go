@@ -24,7 +24,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
-	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/report"
@@ -54,8 +53,8 @@ type Controller struct {
 	Config
 	queue.Enqueuer[source.Key]
 
-	throttle    *readThrottle
-	lastUpdates lastUpdates
+	throttle  *readThrottle
+	deletions deletions
 	// baselineLock lets one worker at a time make the first records of a namespace.
 	baselineLock keymutex.KeyMutex
 	started      sync.Once
@@ -64,7 +63,7 @@ type Controller struct {
 // New returns a controller that remembers nothing yet.
 func New(config Config) *Controller {
 	return &Controller{
-		Config: config, throttle: newReadThrottle(config.Local), lastUpdates: newLastUpdates(config.Local),
+		Config: config, throttle: newReadThrottle(config.Local), deletions: newDeletions(config.Local),
 		baselineLock: keymutex.NewHashed(baselineNamespaces),
 	}
 }
@@ -112,8 +111,8 @@ func (c *Controller) enqueueRecorded(ctx context.Context) {
 			priority = queue.Normal
 		case record.Pending:
 			priority = c.priorityOf(record)
-		case c.priorityOf(record) == queue.Normal && c.Now().Sub(record.ChangedAt) < recentChangeAge:
-			c.Restarts.EnqueueOutdatedConsumers(ctx, key, record.ChangedAt)
+		case c.priorityOf(record) == queue.Normal && c.Now().Sub(record.LastChange()) < recentChangeAge:
+			c.Restarts.EnqueueOutdatedConsumers(ctx, key, record.LastChange())
 		}
 		c.EnqueueWith(priority, 0, key)
 	}
@@ -122,7 +121,7 @@ func (c *Controller) enqueueRecorded(ctx context.Context) {
 // priorityOf gives a change a higher priority than the first read of old content. A source may also be rotated just before its first read.
 func (c *Controller) priorityOf(record *sourcerecord.Record) int {
 	old := record.ChangedAt.Before(c.Restarts.Gatherer.StartedAt.Truncate(time.Second)) || c.Now().Sub(record.ChangedAt) > recentChangeAge
-	if old && record.ChangedAt.Equal(record.FirstReadAt) {
+	if old && record.LastChange().Equal(record.FirstReadAt) {
 		return queue.Background
 	}
 	return queue.Normal
@@ -214,8 +213,7 @@ func (c *Controller) observe(
 		return nil, err
 	}
 	c.throttle.record(key, result)
-	contentIsNew := result != sourcerecord.NoChange && result != sourcerecord.MetaOnly
-	if contentIsNew || record.CertificateNotRecorded() {
+	if result.ContentIsNew() || record.CertificateNotRecorded() {
 		ctrl.LoggerFrom(ctx).Info("observed a source", "result", result, "changedAt", next.ChangedAt)
 		return next, c.store(ctx, key, record, next, consumers)
 	}
@@ -223,7 +221,7 @@ func (c *Controller) observe(
 	if !next.LastWrite.Equal(record.LastWrite) {
 		c.Flusher.Schedule() // Only the stored record tells the plugin that this write has kept the content.
 	}
-	if c.Now().Sub(next.ChangedAt) < 2*minReadInterval {
+	if c.Now().Sub(next.LastChange()) < 2*minReadInterval {
 		c.Restarts.EnqueueConsumers(ctx, key) // A restart for the recent change may be waiting for this read.
 	}
 	return next, nil
@@ -244,34 +242,6 @@ func (c *Controller) store(ctx context.Context, key source.Key, before, next *so
 	return nil
 }
 
-// read compares the content of a source with its record, nil for none. The next record is nil if the source is gone or unreadable.
-func (c *Controller) read(
-	ctx context.Context, key source.Key, record *sourcerecord.Record,
-) (next *sourcerecord.Record, result sourcerecord.Result, err error) {
-	recorded := ""
-	if record != nil {
-		recorded = record.ResourceVersion
-	}
-	c.Metrics.SourceReads.Inc()
-	state, found, err := c.Resolver.Sources.ReadState(ctx, key, c.Ledger.Key(), recorded)
-	if err != nil || !found {
-		return nil, result, err
-	}
-	if record == nil {
-		policies, err := c.Resolver.Policies(ctx, key.Namespace)
-		if err != nil {
-			return nil, result, err
-		}
-		state.PolicyExisted = slices.ContainsFunc(policies, func(p policy.Policy) bool {
-			return !p.RestrictOnly && !p.CreatedAt.After(state.CreatedAt)
-		})
-	}
-	state.PreviousVersion = c.lastUpdates.versionBefore(key, state.ResourceVersion)
-	observed, result := sourcerecord.Observe(record, state, c.Now())
-	c.Metrics.RecordObservation(result)
-	return &observed, result, nil
-}
-
 // deliver gives every consumer its request. A failing consumer does not delay the others, but keeps the change pending.
 func (c *Controller) deliver(
 	ctx context.Context, key source.Key, metadata *metav1.PartialObjectMetadata, record *sourcerecord.Record, consumers []facts.Consumer,
@@ -281,7 +251,7 @@ func (c *Controller) deliver(
 	workqueue.ParallelizeUntil(ctx, min(maxParallelRequests, c.Workers), len(consumers), func(i int) {
 		target := consumers[i].Workload
 		reference := target.Reference(key.Source)
-		if changedAt, _ := facts.ChangeFor(consumers[i].Policy, reference, metadata, record); changedAt.Equal(record.ChangedAt) {
+		if changedAt, _ := facts.ChangeFor(consumers[i].Policy, reference, metadata, record); changedAt.Equal(record.LastChange()) {
 			errs[i] = c.Restarts.Ensure(ctx, target, c.priorityOf(record))
 		} else {
 			c.Restarts.Enqueue(target.Key) // It reads other keys. An earlier change of those may still be undelivered.

@@ -53,15 +53,12 @@ func (c *Controller) watchSources(kind v1alpha1.SourceKind) queue.Watch[source.K
 			created(ctx, e, q)
 		}
 	}
-	updated := handle.UpdateFunc
-	handle.UpdateFunc = func(ctx context.Context, e event.TypedUpdateEvent[client.Object], q queue.Queue[source.Key]) {
-		if last := (update{before: e.ObjectOld.GetResourceVersion(), after: e.ObjectNew.GetResourceVersion()}); last.before != last.after {
-			c.lastUpdates.record(source.KeyOf(kind, e.ObjectNew), last)
-		}
-		updated(ctx, e, q)
-	}
 	handle.DeleteFunc = func(_ context.Context, e event.TypedDeleteEvent[client.Object], q queue.Queue[source.Key]) {
-		q.Add(source.KeyOf(kind, e.Object)) // Even a source without consumers may have a record to delete.
+		key := source.KeyOf(kind, e.Object)
+		if !e.DeleteStateUnknown && c.Ledger.Get(key) != nil { // After a broken watch, the deletion may be long ago.
+			c.deletions.record(key, e.Object, c.Now())
+		}
+		q.Add(key) // Even a source without consumers may have a record to delete.
 	}
 	return queue.Watch[source.Key]{Object: source.Metadata(kind), Handler: handle}
 }

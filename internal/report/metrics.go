@@ -77,7 +77,8 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		}),
 	}
 	startAtZero(m.observations,
-		sourcerecord.Baseline, sourcerecord.Rebased, sourcerecord.NoChange, sourcerecord.MetaOnly, sourcerecord.ContentChanged)
+		sourcerecord.Baseline, sourcerecord.Rebased, sourcerecord.NoChange, sourcerecord.MetaOnly, sourcerecord.Recreated,
+		sourcerecord.ContentChanged)
 	for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet, v1alpha1.ArgoRollout} {
 		ofKind := m.restarts.MustCurryWith(prometheus.Labels{"kind": string(kind)})
 		startAtZero(ofKind, OutcomeStamped, OutcomeSucceeded, OutcomeFailed, OutcomeDenied)

@@ -10,6 +10,7 @@ import (
 
 	jsonpatch "github.com/evanphx/json-patch/v5"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -49,7 +50,13 @@ func (r reader) Get(ctx context.Context, key client.ObjectKey, target client.Obj
 }
 
 func (r reader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	return r.m.send(r.m.beforeRead, func() error { return r.m.c.List(ctx, list, options...) })
+	return r.m.send(r.m.beforeRead, func() error {
+		wanted := (&client.ListOptions{}).ApplyOptions(options)
+		if wanted.Raw != nil && wanted.Raw.ResourceVersionMatch == metav1.ResourceVersionMatchExact {
+			return r.m.c.listAtVersion(r.m, list, wanted)
+		}
+		return r.m.c.List(ctx, list, options...)
+	})
 }
 
 // Watch implements restarts.PodWatcher. A watch from an older version also shows a Pod that was deleted since.

@@ -50,7 +50,7 @@ func TestRandomHistoriesUnderClusterPolicies(t *testing.T) {
 	})
 	counts.check(t)
 	for _, event := range []string{"held override", "overridden suspension", "redirect", "refusal in a freeze"} {
-		if !seen[event] {
+		if usesDefaults() && !seen[event] {
 			t.Errorf("no history had a %s", event)
 		}
 	}

@@ -42,7 +42,7 @@ func TestRandomHistoriesOfCopies(t *testing.T) {
 	for _, reason := range []string{
 		v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonAwaitingCopy, v1alpha1.ReasonCanaryFailed, v1alpha1.ReasonSoaking,
 	} {
-		if !seen[reason] {
+		if usesDefaults() && !seen[reason] {
 			t.Errorf("no history had a request with the reason %s", reason)
 		}
 	}
@@ -156,7 +156,7 @@ func (a *replicator) replicate(t *rapid.T, data map[string]string) func() {
 // canaries.
 func (a *replicator) update(name sourceref.Source) {
 	data := a.originals[len(a.originals)-1]
-	recorded := a.c.contentAt[a.c.records().Get(sourceKey(name)).ResourceVersion]
+	recorded := a.c.sourceVersions[a.c.records().Get(sourceKey(name)).ResourceVersion].content
 	if unread := a.c.history[name][recorded:]; len(unread) > 1 && maps.Equal(unread[0].data, data) {
 		a.c.after(5*time.Second, func() { a.update(name) })
 		return

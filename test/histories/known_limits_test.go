@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/testing/golden"
 )
 
@@ -19,7 +20,7 @@ const (
 	limitKeyRemoval        knownLimit = "loss: the API server did not date the removal of a key"
 	limitMissedRevert      knownLimit = "loss: changed and changed back unseen"
 	limitStartBeforeRevert knownLimit = "loss: a container started before KICK saw its content leave, and that content returned"
-	limitOptionalRecreated knownLimit = "loss: an optional source was missing and came back as it was"
+	limitOlderTemplate     knownLimit = "loss: a Pod of an older template started without a source that the current template requires"
 	limitRecreatedUnread   knownLimit = "loss: a source was recreated before a first sight"
 	limitAdoptedPods       knownLimit = "loss: a workload was made anew around its Pods while KICK was away"
 
@@ -37,7 +38,7 @@ var maxCasesPerThousand = map[knownLimit]int{
 	limitKeyRemoval:        5,
 	limitMissedRevert:      10,
 	limitStartBeforeRevert: 5,
-	limitOptionalRecreated: 12,
+	limitOlderTemplate:     1,
 	limitRecreatedUnread:   5,
 	limitAdoptedPods:       15,
 	limitLateTimestamp:     15,
@@ -106,15 +107,15 @@ func (o *oracle) missed(comp comparison) bool {
 	if o.adoptedUnchecked(comp) {
 		limit = limitAdoptedPods
 	}
-	if comp.r.version < 0 && !comp.at.After(comp.r.readAt) {
-		limit = limitOptionalRecreated
+	if comp.readAfterDeletion() && !comp.optional {
+		limit = limitOlderTemplate
 	}
 	for _, s := range o.readsOfChange(comp.source, comp.version) {
 		if limit == "" {
 			limit = o.limitOfRead(comp, s)
 		}
 		if limit == "" && o.readSameContent(comp, s) { // The read showed nothing new, so an earlier read had to detect the content.
-			comp.version = o.c.lastRelevantChange(comp.source, comp.keys, s.previous)
+			comp.version = o.c.lastChangeFor(comp.target, s.previous)
 			comp.change = o.c.history[comp.source][comp.version]
 			return !comp.stale() || o.missed(comp)
 		}
@@ -146,7 +147,12 @@ func (o *oracle) sameRemovalBefore(comp comparison) (comparison, bool) {
 // readSameContent reports whether a read found the content that the manager knew already.
 func (o *oracle) readSameContent(comp comparison, s sourceRead) bool {
 	history := o.c.history[comp.source]
-	return !s.first() && !comp.differs(history[s.previous].data, history[s.version].data)
+	differs := func(c change) bool { return comp.differs(history[s.previous].data, c.data) }
+	if s.first() || slices.ContainsFunc(history[*s.oldest:s.version+1], differs) {
+		return false
+	}
+	recreated := slices.ContainsFunc(history[s.previous+1:s.version+1], func(c change) bool { return !c.deletedAt.IsZero() && !c.noTimestamp })
+	return !comp.optional || !recreated
 }
 
 // limitOfRead names the limit that hides a change from the read which should have shown it, if any.
@@ -155,23 +161,44 @@ func (o *oracle) limitOfRead(comp comparison, s sourceRead) knownLimit {
 	writtenBefore := !s.written.After(comp.p.scheduledAt)
 	gone := slices.ContainsFunc(comp.keys, func(key string) bool { return history[s.version].data[key] == "" })
 	reverted := o.readSameContent(comp, s)
-	timestampIsNew := s.first() || s.written.After(history[s.previous].at)
 	switch {
-	case reverted && comp.r.version < 0:
-		return limitOptionalRecreated
-	case reverted && comp.r.version > s.previous:
+	case reverted && comp.r.version < 0 && comp.noTimestamp, reverted && comp.r.version > s.previous && !o.couldRead(s, comp.r.version):
 		return limitMissedRevert
-	case o.startedBeforeRevert(comp):
+	case o.startedBeforeRevert(comp), o.startedBeforeDeletionShown(comp):
 		return limitStartBeforeRevert
 	case s.first() && !s.seesCreation && writtenBefore && comp.at.Before(s.written.Add(time.Second)):
 		return limitWholeSeconds
 	case s.first() && o.looksAwaited(comp, s):
 		return limitRecreatedUnread
-	case s.first() && gone, comp.noTimestamp && writtenBefore && timestampIsNew, s.first() && o.onlyLacksUntimedChanges(comp):
+	case s.first() && (gone || o.onlyLacksUntimedChanges(comp)), s.first() && comp.noTimestamp && writtenBefore:
 		return limitKeyRemoval
 	default:
 		return ""
 	}
+}
+
+// revertedUnread reports whether a version reverts changes that a manager could not read.
+func (o *oracle) revertedUnread(name sourceref.Source, version int) bool {
+	history := o.c.history[name]
+	return slices.ContainsFunc(o.readsOfChange(name, version), func(s sourceRead) bool {
+		skipped := !s.first() && s.previous < version-1 && !o.couldRead(s, version-1)
+		return skipped && maps.Equal(history[s.previous].data, history[version].data)
+	})
+}
+
+// couldRead reports whether a manager could have read a version that it has skipped: the write has a timestamp, the source was not deleted
+// since, and the API server still had the version.
+func (o *oracle) couldRead(s sourceRead, version int) bool {
+	history := o.c.history[s.name]
+	deleted := slices.ContainsFunc(history[version+1:s.version+1], func(c change) bool { return !c.deletedAt.IsZero() })
+	return !history[version].noTimestamp && !deleted && s.at.Sub(history[version+1].at) < compactAfter
+}
+
+// startedBeforeDeletionShown reports whether a container started without a source, and before the watch showed its deletion.
+func (o *oracle) startedBeforeDeletionShown(comp comparison) bool {
+	return comp.r.version < 0 && slices.ContainsFunc(o.c.deletionsShown[sourceAddress(comp.source)], func(shown period) bool {
+		return !comp.r.readAt.Before(shown.from) && comp.k.started.Before(shown.until.Add(tolerance))
+	})
 }
 
 // looksAwaited reports whether a container read a source that was then deleted and created again, and started only afterwards. It looks
@@ -201,7 +228,7 @@ func (o *oracle) startedBeforeRevert(comp comparison) bool {
 	history := o.c.history[comp.source]
 	for replaced := 1; replaced <= comp.r.version; replaced++ {
 		late := func(s sourceRead) bool {
-			wrongTimestamp := history[replaced].noTimestamp || s.written.After(history[replaced].at)
+			wrongTimestamp := history[replaced].noTimestamp || replaced < s.version && !o.couldRead(s, replaced)
 			return !s.first() && wrongTimestamp && comp.k.started.Before(s.at.Add(tolerance))
 		}
 		if !comp.differs(history[replaced-1].data, comp.data) && slices.ContainsFunc(o.readsOfChange(comp.source, replaced), late) {
@@ -212,13 +239,14 @@ func (o *oracle) startedBeforeRevert(comp comparison) bool {
 }
 
 // adoptedUnchecked reports whether a Pod and the change that it lacks are older than their workload, which is older than the leader and has
-// no open request.
+// no open request. The change has to be from before a first read.
 func (o *oracle) adoptedUnchecked(comp comparison) bool {
 	w := comp.p.w
 	r := o.c.objects.request(w.key)
 	hasOpenRequest := r != nil && r.Spec.TargetRef.UID == w.uid && !r.Status.Phase.Terminal()
 	adopted := comp.p.created.Before(w.created) && comp.at.Before(w.created.Add(time.Second))
-	return adopted && !hasOpenRequest && o.c.leaderStartedAfter(w.created)
+	seenChanging := !slices.ContainsFunc(o.readsOfChange(comp.source, comp.version), sourceRead.first)
+	return adopted && !seenChanging && !hasOpenRequest && o.c.leaderStartedAfter(w.created)
 }
 
 // leaderStartedAfter reports whether a running manager has started after the given time, by any clock.

@@ -165,7 +165,11 @@ func (m *manager) deliverEvent(watch string, deliver func()) {
 
 // watch delivers a write to the cache and to the handlers. The object is nil if it was deleted.
 func (m *manager) watch(at address, object client.Object) {
+	writtenAt := m.c.now
 	m.deliverEvent(at.kind, func() {
+		if object == nil {
+			m.c.deletionsShown[at] = append(m.c.deletionsShown[at], period{writtenAt, m.c.now})
+		}
 		before := m.cache[at]
 		delete(m.cache, at)
 		if object != nil {

@@ -67,3 +67,64 @@ func TestAPodThatIsReplacedDuringTheQuietPeriodNeedsNoRestart(t *testing.T) {
 	s.expectRestarts(0)
 	s.expectFresh()
 }
+
+func TestContentThatIsRevertedBeforeKICKReadsItIsNoticed(t *testing.T) {
+	for podReplaced, restarts := range map[bool]int{true: 1, false: 0} {
+		forEachKind(t, func(s *scenario) {
+			s.c.startManager(time.Minute, 0)
+			s.c.advance(time.Hour)
+			s.rotate("2")
+			if podReplaced {
+				s.replacePod(10 * time.Second)
+			}
+			s.rotate("1")
+			s.c.advance(time.Hour)
+			s.expectRestarts(restarts)
+			s.expectFresh()
+		})
+	}
+}
+
+func TestAPodThatStartedWithoutAnOptionalSourceIsRestartedWhenTheSourceReturns(t *testing.T) {
+	for podReplaced, restarts := range map[bool]int{true: 1, false: 0} {
+		forEachKind(t, func(s *scenario) {
+			s.c.write(cfg, map[string]string{"a": contentMark + "-1"})
+			s.c.advance(time.Minute)
+			s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 2 })
+			s.startLeader()
+			for range 2 * previousVersionsKept { // A Helm hook does this at each upgrade.
+				s.c.advance(time.Hour)
+				s.c.remove(cfg)
+				s.c.write(cfg, s.c.previousContent(cfg, 0))
+			}
+			s.c.advance(time.Hour)
+			s.c.remove(cfg)
+			if podReplaced {
+				s.replacePod(10 * time.Second)
+			}
+			s.c.write(cfg, s.c.previousContent(cfg, 0))
+			s.c.advance(time.Hour)
+			s.expectRestarts(restarts)
+			s.expectFresh()
+		})
+	}
+}
+
+func TestAKeyThatIsRemovedAfterAnotherWriteWhileKICKIsDownIsNoticed(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.c.write(db, map[string]string{"a": contentMark + "-1", "b": contentMark + "-1"})
+		s.startLeader()
+		s.c.advance(time.Hour)
+		s.c.managers[0].stop()
+		s.c.annotate(db, true)
+		s.c.advance(time.Minute)
+		s.w.updateSpec(func(spec *workloadSpec) { spec.id.image++ })
+		s.c.advance(time.Minute)
+		s.c.write(db, map[string]string{"a": contentMark + "-1"})
+		s.c.advance(time.Hour)
+		s.startLeader()
+		s.c.advance(time.Hour)
+		s.expectRestarts(2)
+		s.expectFresh()
+	})
+}

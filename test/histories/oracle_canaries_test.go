@@ -26,6 +26,8 @@ type attempt struct {
 	w       *workload
 	version int
 	value   string
+	// downBefore counts the Pods that were not ready before the restart. The soak does not need their replacements.
+	downBefore int32
 	// succeededAt is when the request reported success, zero before.
 	succeededAt time.Time
 }
@@ -64,11 +66,21 @@ func (runs *canaryRuns) noteSoaked(w *workload) {
 	for _, p := range w.pods {
 		if value := p.password(); p.readyFor(runs.soak) {
 			steady[value]++
-			if steady[value] >= w.spec.replicas {
+			if steady[value] >= w.spec.replicas-runs.downBefore(w, value) {
 				runs.soaked[soakKey{w, value}] = true
 			}
 		}
 	}
+}
+
+// downBefore returns how many Pods of a workload were not ready before it was restarted with a value.
+func (runs *canaryRuns) downBefore(w *workload, value string) (down int32) {
+	for _, t := range runs.attempts {
+		if t.w == w && t.value == value {
+			down = max(down, t.downBefore)
+		}
+	}
+	return down
 }
 
 // noteAttempt records a restart. It skips a restart after which the Pods get other content than the manager knows, because the Secret has
@@ -80,7 +92,8 @@ func (runs *canaryRuns) noteAttempt(d *decision) {
 	c := d.w.c
 	name := d.w.localSource(db)
 	if version := d.known(name); version >= 0 && version == c.content(name).version {
-		runs.attempts = append(runs.attempts, &attempt{w: d.w, version: version, value: c.valueOf(name, version)})
+		down := d.w.spec.replicas - int32(countReady(d.w.live()))
+		runs.attempts = append(runs.attempts, &attempt{w: d.w, version: version, value: c.valueOf(name, version), downBefore: down})
 	}
 }
 
@@ -135,6 +148,10 @@ func (o *oracle) checkCanaries(d *decision) {
 	}
 	if !slices.ContainsFunc(d.w.live(), func(p *pod) bool { return p.password() != o.c.valueOf(name, version) }) {
 		return // All Pods have the value already.
+	}
+	if o.revertedUnread(name, version) {
+		o.noteLimit(limitMissedRevert, d.w, o.c.history[name][version].at)
+		return // The canaries from before that change still count.
 	}
 	for _, w := range o.c.workloads {
 		o.canaryRuns.noteSoaked(w)

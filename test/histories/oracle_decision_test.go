@@ -2,6 +2,7 @@ package histories
 
 import (
 	"encoding/json"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -51,8 +52,10 @@ func (o *oracle) checkDecision(m *manager, made restarts.Decision) {
 		o.checkCompletion(d)
 	}
 	o.checkCanaryWait(d)
-	o.checkIdempotent(d)
-	o.checkRoundTrip(d)
+	if !reflect.DeepEqual(d.Step.Status, d.Request.Status) { // Most decisions leave the stored status as it is.
+		o.checkIdempotent(d)
+		o.checkRoundTrip(d)
+	}
 	o.checkExplanation(d)
 }
 

@@ -2,6 +2,7 @@ package histories
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
@@ -57,9 +58,15 @@ func (o *oracle) checkWaitCommand(d *decision, facts assess.Facts) {
 	case delivery != review.Delivered:
 		o.fail("the wait for %s goes on (%d), and its request says: %s", d.w.key, delivery, status.Ready().Message)
 	case d.adoption != nil && d.adoption.requestWasOpen: // The request has checked a change that later counts as trusted.
-	case reasonOf(status) != v1alpha1.ReasonWithdrawn && reviewed.Message() != status.Ready().Message:
+	case reasonOf(status) != v1alpha1.ReasonWithdrawn && claimIn(reviewed.Message()) != claimIn(status.Ready().Message):
 		o.fail("the wait for %s ends with %q, and its request with %q", d.w.key, reviewed.Message(), status.Ready().Message)
 	}
+}
+
+// claimIn drops the remarks that claim nothing about content. They depend on the stage of the request, which the decision has changed.
+func claimIn(message string) string {
+	message, _, _ = strings.Cut(message, "; these Pods were already down before the restart")
+	return strings.Replace(message, "recovered from a failure and is complete,", "is complete", 1)
 }
 
 func (d *decision) idle() bool { return assess.Idle(&d.Request.Status, &d.Facts, d.Now) }

@@ -29,6 +29,8 @@ type sourceRead struct {
 	// maySeeCreation is true if the source was created within the last minute, and not written since that second. seesCreation is true if
 	// that is so by any clock, and a policy is older than the source.
 	maySeeCreation, seesCreation bool
+	// oldest is the oldest content that the manager went on to read from the earlier versions.
+	oldest *int
 }
 
 func sourceKey(name sourceref.Source) sources.Key {
@@ -47,21 +49,22 @@ func (o *oracle) noteRead(m *manager, at address) {
 		clear(m.sourceReads) // The manager has lost a race and takes over the records of the winner.
 	}
 	name := sourceref.Source{Kind: v1alpha1.SourceKind(at.kind), Name: at.name}
-	current := o.c.sources[name]
-	if current == nil {
+	if o.c.sources[name] == nil {
 		return
 	}
+	version := o.c.sourceVersions[o.c.objects[at].GetResourceVersion()]
+	created := version.object.GetCreationTimestamp().Time
 	s := sourceRead{
-		name: name, resourceVersion: o.c.objects[at].GetResourceVersion(), old: m.ledger.Get(sourceKey(name)),
-		written: current.written, at: o.c.now, clock: latest(m.clock.Now(), o.c.second().Add(time.Microsecond)),
-		version: o.c.content(name).version, previous: -1,
+		name: name, resourceVersion: version.object.GetResourceVersion(), old: m.ledger.Get(sourceKey(name)),
+		written: version.written, at: o.c.now, clock: latest(m.clock.Now(), o.c.second().Add(time.Microsecond)),
+		version: version.content, previous: -1, oldest: new(version.content),
 	}
-	s.maySeeCreation = !current.written.After(current.created) && s.at.Sub(current.created) < time.Minute+tolerance
-	older := func(p client.Object) bool { return p.GetCreationTimestamp().Time.Before(current.created) }
-	certainlyRecent := s.at.Sub(current.written) < time.Minute-tolerance
+	s.maySeeCreation = !s.written.After(created) && s.at.Sub(created) < time.Minute+tolerance
+	older := func(p client.Object) bool { return p.GetCreationTimestamp().Time.Before(created) }
+	certainlyRecent := s.at.Sub(s.written) < time.Minute-tolerance
 	s.seesCreation = s.maySeeCreation && certainlyRecent && slices.ContainsFunc(m.cache.all("KickPolicy"), older)
 	if s.old != nil {
-		s.previous = o.c.contentAt[s.old.ResourceVersion]
+		s.previous = o.c.sourceVersions[s.old.ResourceVersion].content
 	}
 	if s.first() {
 		o.noteFirstRead(s)
@@ -71,6 +74,9 @@ func (o *oracle) noteRead(m *manager, at address) {
 		o.changeReads[name] = append(o.changeReads[name], s)
 	}
 }
+
+// caughtUp reports whether the manager has also read content that was replaced before this read.
+func (s sourceRead) caughtUp() bool { return *s.oldest < s.version }
 
 // first reports whether this is the first read of the source.
 func (s sourceRead) first() bool { return s.previous < 0 }
@@ -91,7 +97,7 @@ func (o *oracle) checkRecords(m *manager, records facts.Records) {
 	for _, name := range slices.SortedFunc(maps.Keys(m.sourceReads), byName) {
 		s := m.sourceReads[name]
 		if record := records.Get(sourceKey(name)); record != nil && record.ResourceVersion == s.resourceVersion {
-			o.logf("%s: change %d of %s has the timestamp %s", m, o.c.contentAt[s.resourceVersion], name, record.ChangedAt.UTC().Format(clockFormat))
+			o.logf("%s: change %d of %s has the timestamp %s", m, o.c.sourceVersions[s.resourceVersion].content, name, record.ChangedAt.UTC().Format(clockFormat))
 			o.checkTimestamp(s, record.ChangedAt)
 		}
 	}
@@ -106,6 +112,7 @@ func (o *oracle) checkTimestamp(s sourceRead, timestamp time.Time) {
 		return
 	}
 	switch same := maps.Equal(history[s.previous].data, history[s.version].data); {
+	case same && s.caughtUp():
 	case same && !timestamp.Equal(s.old.ChangedAt):
 		o.fail("I6: %s is the same, and its timestamp moves from %s to %s", s.name, s.old.ChangedAt, timestamp)
 	case !same && !timestamp.After(s.old.ChangedAt):
@@ -126,15 +133,24 @@ func (o *oracle) checkFirstReadTimestamp(s sourceRead, last change, timestamp ti
 
 func (o *oracle) checkChangeTimestamp(s sourceRead, last change, timestamp time.Time) {
 	byServer := s.written.After(s.old.LastWrite)
-	ahead := timestamp.After(s.clock) && timestamp.After(s.old.ChangedAt.Add(sourcerecord.Precision))
+	skipped := time.Duration(s.version - *s.oldest) // Each change is later than the one before.
+	ahead := timestamp.After(s.clock.Add(skipped*sourcerecord.Precision)) && timestamp.After(s.old.LastChange().Add((skipped+1)*sourcerecord.Precision))
 	switch {
 	case ahead && byServer && !timestamp.Before(s.written.Add(time.Second)), ahead && !byServer && !timestamp.Equal(s.written):
 		o.fail("I6: a change of %s, written in the second %s and read at %s, has the timestamp %s", s.name, s.written, s.clock, timestamp)
 	case timestamp.After(last.at.Truncate(time.Second)): // Later than any Pod that was scheduled before, which has whole seconds.
-	case byServer && last.noTimestamp: // A key was removed after another write.
+	case byServer && last.noTimestamp && !o.removesKey(s): // A key was added and removed again.
 	default:
 		o.fail("I2: the change of %s at %s has the timestamp %s (clock %s)", s.name, last.at, timestamp, s.clock)
 	}
+}
+
+// removesKey reports whether a read lacks a key that the manager knew.
+func (o *oracle) removesKey(s sourceRead) bool {
+	history := o.c.history[s.name]
+	return !s.first() && slices.ContainsFunc(slices.Collect(maps.Keys(history[s.previous].data)), func(key string) bool {
+		return history[s.version].data[key] == ""
+	})
 }
 
 // sourcesRecordedBefore reports whether all sources of a new workload are in the ledger, delivered, and older than the workload.
@@ -147,8 +163,8 @@ func (o *oracle) sourcesRecordedBefore(w *workload) bool {
 		// The manager may not know yet that a second leader has delivered a change.
 		for _, records := range []facts.Records{o.c.records(), o.c.managers[0].ledger} {
 			record := records.Get(sourceKey(name))
-			if record == nil || record.Pending || o.c.contentAt[record.ResourceVersion] != o.c.content(name).version ||
-				record.ChangedAt.After(w.created) {
+			if record == nil || record.Pending || o.c.sourceVersions[record.ResourceVersion].content != o.c.content(name).version ||
+				record.LastChange().After(w.created) {
 				return false
 			}
 		}

@@ -42,7 +42,12 @@ func (o *oracle) latestTimestamp(t target) time.Time {
 	timestamp := t.at
 	for _, s := range o.readsOfChange(t.source, t.version) {
 		timestamp = latest(timestamp, s.written)
-		if !s.first() && slices.ContainsFunc(o.c.history[t.source][t.version:s.version+1], func(c change) bool { return c.noTimestamp }) {
+		untimed := slices.ContainsFunc(o.c.history[t.source][t.version:s.version+1], func(c change) bool { return c.noTimestamp })
+		mayBeUntimed := untimed || o.removesKey(s) && s.at.Sub(s.written) > compactAfter
+		if s.caughtUp() {
+			timestamp = latest(timestamp, s.written.Add(time.Second)) // Several changes in one second may push the last one beyond it.
+		}
+		if !s.first() && mayBeUntimed {
 			timestamp = latest(timestamp, s.clock)
 		}
 	}

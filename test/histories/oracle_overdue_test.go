@@ -117,7 +117,7 @@ func (need restartNeed) newerThan(w *workload) bool {
 func (o *oracle) asRead(need restartNeed) restartNeed {
 	history := o.c.history[need.target.source]
 	for _, s := range o.readsOfChange(need.target.source, need.target.version) {
-		if !s.first() && maps.Equal(selectKeys(history[s.previous].data, need.target.keys), selectKeys(need.target.data, need.target.keys)) {
+		if !s.first() && !s.caughtUp() && maps.Equal(selectKeys(history[s.previous].data, need.target.keys), selectKeys(need.target.data, need.target.keys)) {
 			need.at = history[s.previous].at
 		}
 	}
@@ -129,7 +129,7 @@ func (o *oracle) lastDetectable(comp comparison) target {
 	t := comp.target
 	for _, s := range o.readsOfChange(t.source, t.version) {
 		if o.readSameContent(comp, s) {
-			t.version = min(t.version, o.c.lastRelevantChange(t.source, t.keys, s.previous))
+			t.version = min(t.version, o.c.lastChangeFor(t, s.previous))
 		}
 	}
 	return t

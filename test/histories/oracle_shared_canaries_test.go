@@ -149,7 +149,7 @@ func (o *oracle) hasPassed(d *decision) bool {
 			return false
 		}
 	}
-	if o.lacksKeyOfOtherAttempt(d) {
+	if o.lacksKeyOfOtherContent(d) {
 		return false
 	}
 	attempts, _ := o.sharedAttempts(d)
@@ -162,16 +162,16 @@ func (o *oracle) hasPassed(d *decision) bool {
 	return len(attempts) >= o.canaryRuns.canaries && !slices.ContainsFunc(attempts[:o.canaryRuns.canaries], uncertain)
 }
 
-// lacksKeyOfOtherAttempt reports whether a Pod lacks the key b, and a canary has tried that key with other content. The key waits for that
-// canary.
-func (o *oracle) lacksKeyOfOtherAttempt(d *decision) bool {
+// lacksKeyOfOtherContent reports whether a Pod lacks the key b, and a copy has had that key with other content. The key waits for the
+// canaries of that content.
+func (o *oracle) lacksKeyOfOtherContent(d *decision) bool {
 	name := d.w.localSource(db)
 	content := o.c.history[name][d.known(name)].data
-	tried := slices.ContainsFunc(o.canaryRuns.attempts, func(t *attempt) bool {
-		return t.value != content["a"] && o.c.history[t.w.localSource(db)][t.version].data["b"] == content["b"]
+	cameEarlier := slices.ContainsFunc(o.canaryRuns.shared.copies(), func(other sourceref.Source) bool {
+		return slices.ContainsFunc(o.c.history[other], func(c change) bool { return c.data["b"] == content["b"] && c.data["a"] != content["a"] })
 	})
 	keyVersion := o.c.lastRelevantChange(name, []string{"b"}, d.known(name))
-	return tried && keyVersion > 0 && d.w.lastRestart.changeTimes[db].Before(o.c.history[name][keyVersion].at)
+	return cameEarlier && keyVersion > 0 && d.w.lastRestart.changeTimes[db].Before(o.c.history[name][keyVersion].at)
 }
 
 // checkNoNamespaceLeak checks a text that the users of a namespace can read. The name of each workload contains its namespace.

@@ -33,7 +33,7 @@ func (m *manager) view(w *workloads.Workload, r *v1alpha1.KickRequest) view {
 	v := view{snapshot: m.c.stateAt[w.ResourceVersion()], policies: policiesFor(m.cache, keyOf(w.Key), w.Labels()), objects: m.cache}
 	v.known = func(name sourceref.Source) int {
 		if record := m.ledger.Get(sourceKey(name)); record != nil {
-			return m.c.contentAt[record.ResourceVersion]
+			return m.c.sourceVersions[record.ResourceVersion].content
 		}
 		return -1
 	}
@@ -49,6 +49,8 @@ type target struct {
 	// version is the last change of those keys.
 	version int
 	change
+	// optional is true if a container of the current template can start without the source, so that a recreation counts as a change.
+	optional bool
 	// isExtraSource is true if the annotation of the workload names the source.
 	isExtraSource bool
 	// assumedVersions lists the versions that older Pods may be assumed to have because of the adoption. Both fields are nil without
@@ -71,11 +73,23 @@ func (c *cluster) targets(v view) []target {
 		if v.policies.byKey(name.Kind, object.GetLabels()) {
 			t.keys = v.uses.mergedKeys(name)
 		}
-		t.version = c.lastRelevantChange(name, t.keys, upTo)
+		t.optional = t.isExtraSource || slices.ContainsFunc(v.uses.usesOf(name), func(u use) bool { return u.optional })
+		t.version = c.lastChangeFor(t, upTo)
 		t.change = c.history[name][t.version]
 		all = append(all, t)
 	}
 	return all
+}
+
+// lastChangeFor returns the last version, up to the given one, that is a change for a target.
+func (c *cluster) lastChangeFor(t target, upTo int) int {
+	version := c.lastRelevantChange(t.source, t.keys, upTo)
+	for later := upTo; t.optional && later > version; later-- {
+		if !c.history[t.source][later].deletedAt.IsZero() {
+			return later
+		}
+	}
+	return version
 }
 
 // comparison pairs what a container has read with the last change of the source.

@@ -42,7 +42,8 @@ func (o *oracle) checkSuccess(d *decision) {
 		}
 		for _, k := range p.containers {
 			for _, comp := range compareContainer(p, k, w.success.targets) {
-				if o.disproves(w.success, comp) {
+				unreadDeletion := comp.readAfterDeletion() && !o.c.history[comp.source][d.known(comp.source)].at.After(comp.r.readAt)
+				if !unreadDeletion && o.disproves(w.success, comp) {
 					o.fail("I2: %s ends with %q, and %s", w.key, w.success.message, comp)
 				}
 			}
@@ -57,11 +58,15 @@ func (o *oracle) checkContainerStart(p *pod, k *container) {
 		return
 	}
 	for _, comp := range compareContainer(p, k, report.targets) {
-		covered := comp.r.version >= 0 || comp.r.readAt.Before(comp.at)
-		if covered && o.disproves(report, comp) {
+		if !comp.readAfterDeletion() && o.disproves(report, comp) {
 			o.fail("I2: %s ended at %s with %q, and now %s", p.w.key, report.at.Format(clockFormat), report.message, comp)
 		}
 	}
+}
+
+// readAfterDeletion reports whether a container started without the source, which was deleted after the change.
+func (comp comparison) readAfterDeletion() bool {
+	return comp.r.version < 0 && !comp.r.readAt.Before(comp.at)
 }
 
 // disproves reports whether a container disproves a reported success. If a kubelet serves its cached copy of an immutable source, the

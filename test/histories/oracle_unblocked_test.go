@@ -71,10 +71,12 @@ func (c *cluster) hasMissingSource(w *workload) bool {
 }
 
 // minIntervalEnd is the latest end of the minimum interval. The interval doubles at most once for each restart, up to tenfold. It may count
-// from any change of the spec, because a rollout can begin long after its annotation was set.
+// from any change of the spec, because a rollout can begin long after its annotation was set, or from the start of a
+// leader that is the first to see the restart.
 func (w *workload) minIntervalEnd(policies policySet) time.Time {
 	interval := policies.longest(func(restart v1alpha1.Restart) *v1alpha1.Duration { return restart.MinInterval })
-	return w.specChangedAt.Add(min(interval<<min(w.lastRestart.count, 8), 10*interval, time.Hour))
+	from := latest(w.specChangedAt, w.c.managers[0].startedAt.Add(tolerance))
+	return from.Add(min(interval<<min(w.lastRestart.count, 8), 10*interval, time.Hour))
 }
 
 // mayLoop reports whether KICK may suspect a restart loop: a change follows the last restart with the same delay as a change followed the

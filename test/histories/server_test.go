@@ -51,11 +51,13 @@ type cluster struct {
 	withoutSecrets bool
 	// chart is the release of Helm, nil for none.
 	chart *chart
-	// contentAt and stateAt give the content version of a source and the state of a workload for each resourceVersion.
-	contentAt map[string]int
-	stateAt   map[string]snapshot
+	// sourceVersions and stateAt give the write of a source and the state of a workload for each resourceVersion.
+	sourceVersions map[string]sourceVersion
+	stateAt        map[string]snapshot
 	// removedAt is when each source was last deleted.
 	removedAt map[sourceref.Source]time.Time
+	// deletionsShown holds the periods from each deletion until a watch showed it.
+	deletionsShown map[address][]period
 	// immutable holds the sources that are immutable.
 	immutable map[sourceref.Source]bool
 	// policyChangedAt is when a policy was last written. From quietSince on, nothing has given the managers new work or kept them from
@@ -78,8 +80,8 @@ func newCluster(t reporter, seed uint64) *cluster {
 	c := &cluster{
 		now: startTime, random: rand.New(rand.NewPCG(seed, 0)), ttl: 3 * time.Hour, objects: store{},
 		sources: map[sourceref.Source]*source{}, history: map[sourceref.Source][]change{}, removedAt: map[sourceref.Source]time.Time{},
-		workloads: map[workloadKey]*workload{}, owners: map[workloadKey]fluxState{},
-		contentAt: map[string]int{}, stateAt: map[string]snapshot{}, immutable: map[sourceref.Source]bool{},
+		workloads: map[workloadKey]*workload{}, owners: map[workloadKey]fluxState{}, deletionsShown: map[address][]period{},
+		sourceVersions: map[string]sourceVersion{}, stateAt: map[string]snapshot{}, immutable: map[sourceref.Source]bool{},
 	}
 	c.oracle = newOracle(t, c)
 	return c

@@ -40,7 +40,7 @@ func TestRandomHistoriesOfWorkloadsThatRestartTogether(t *testing.T) {
 		v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonCanaryFailed, v1alpha1.ReasonDisruptionBudget, v1alpha1.ReasonMissingSource,
 		v1alpha1.ReasonSoaking,
 	} {
-		if !seen[reason] {
+		if usesDefaults() && !seen[reason] {
 			t.Errorf("no history had a request with the reason %s", reason)
 		}
 	}

@@ -23,12 +23,14 @@ type source struct {
 	data    map[string]string
 }
 
-// change is a change of the content of a source.
+// change is a creation of a source, or a change of its content.
 type change struct {
 	at   time.Time
 	data map[string]string
 	// noTimestamp is true if the change left no trace in managedFields.
 	noTimestamp bool
+	// deletedAt is when the source was deleted, if this change created it again. The content may be the same as before.
+	deletedAt time.Time
 }
 
 // content is what can be read of a source at some time.
@@ -75,10 +77,9 @@ func (c *cluster) write(name sourceref.Source, data map[string]string) {
 	if current == nil {
 		current = &source{uid: types.UID(c.id()), created: c.second(), written: c.second(), labels: map[string]string{"tier": "db"}}
 		c.sources[name] = current
-		if history := c.history[name]; len(history) == 0 || !maps.Equal(history[len(history)-1].data, data) {
-			// A source that was deleted in the same second may have had the same timestamp.
-			c.history[name] = append(history, change{at: c.now, data: data, noTimestamp: c.removedAt[name].After(c.second())})
-		}
+		// A source that was deleted in the same second may have had the same timestamp.
+		creation := change{at: c.now, data: data, noTimestamp: c.removedAt[name].After(c.second()), deletedAt: c.removedAt[name]}
+		c.history[name] = append(c.history[name], creation)
 		current.data = data
 		c.oracle.logf("%s is created with %v", name, data)
 		c.storeSource(name, current)
@@ -150,7 +151,11 @@ func (c *cluster) storeSource(name sourceref.Source, s *source) {
 		}
 		object = &corev1.Secret{ObjectMeta: meta, Data: data, Immutable: new(c.immutable[name])}
 	}
-	c.contentAt[c.put(object)] = c.content(name).version
+	version := sourceVersion{name: name, object: object, at: c.now, content: c.content(name).version, written: s.written}
+	if before := c.objects[sourceAddress(name)]; before != nil {
+		version.previous = before.GetResourceVersion()
+	}
+	c.sourceVersions[c.put(object)] = version
 	c.scheduleRefresh()
 }
 

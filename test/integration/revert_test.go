@@ -40,6 +40,27 @@ var _ = Describe("A revert", func() {
 		expectRestarts(ctx, 1, scaledUp)
 	}, NodeTimeout(pollTimeout*2))
 
+	It("restarts the Pods that started without an optional source, once the source is back as it was", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "db", "one")
+		untouched := deployment(namespace, "calm", envFromSecret("db"))
+		scaledUp := deployment(namespace, "grown", envFromSecret("db"))
+		for _, w := range []*appsv1.Deployment{untouched, scaledUp} {
+			w.Spec.Template.Spec.Containers[0].EnvFrom[0].SecretRef.Optional = new(true)
+		}
+		adopted(ctx, namespace, source, untouched, scaledUp)
+		nextSecond()
+		nextSecond()
+		Expect(k8s.Delete(ctx, source)).To(Succeed())
+		scale(ctx, scaledUp, 3)
+		waitForRollouts(ctx, scaledUp)
+		create(ctx, secret(namespace, "db", "one"))
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, scaledUp)
+		pluginOutput(ctx, "wait", "deploy/calm", "-n", namespace, "--timeout", pollTimeout.String(), "--strict")
+		expectRestarts(ctx, 0, untouched)
+		expectRestarts(ctx, 1, scaledUp)
+	}, NodeTimeout(pollTimeout*2))
+
 	It("restarts nothing after a TLS Secret was blanked", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		pair := func(value string) map[string][]byte {

@@ -98,11 +98,7 @@ func (g *Gathering) readWorkload(ctx context.Context) (err error) {
 	}
 	SetWorkload(&g.Facts, g.Workload)
 	g.Facts.WrittenBeforeTemplate = freshness.Changes{}
-	g.Facts.Checked = freshness.Coverage{Changes: g.ReconcileCache.checked}
 	g.Facts.LeaderSince = g.StartedAt
-	if g.Facts.CreatedAt.Before(g.StartedAt) {
-		g.Facts.Checked.Through = g.Facts.CreatedAt
-	}
 	g.Facts.ProgressedAt = time.Time{}
 	if g.WatchState.isFor(g.Workload) {
 		g.Facts.ProgressedAt = g.Now().Add(-g.LocalClock.Since(g.WatchState.progressedAt).Round(time.Microsecond))
@@ -111,6 +107,7 @@ func (g *Gathering) readWorkload(ctx context.Context) (err error) {
 	if err := g.observeSources(ctx); err != nil {
 		return err
 	}
+	g.Facts.Checked = freshness.Coverage{Changes: g.olderThanWorkload().Merge(g.ReconcileCache.checked)}
 	return cmp.Or(g.observeSynced(ctx), g.observeMounts(ctx), g.readTemplateUser(ctx))
 }
 

@@ -101,9 +101,11 @@ func ReadStateOf(
 	}
 	readState.ChangedAt, keys = ChangeFor(effective, reference, metadata, record)
 	reference.AllKeys = keys == nil
-	// A container may have started while the source was deleted, and KICK does not know since when that was.
-	beforeRecreation := func(period sourcerecord.Span) bool { return period.Since.Before(metadata.CreationTimestamp.Time) }
-	readState.SameContentPeriods = slices.DeleteFunc(record.SameContentPeriods(reference), beforeRecreation)
+	readState.SameContentPeriods = record.SameContentPeriods(reference)
+	if !reference.Optional { // These periods ignore deletions, and a Pod of an older template may have started without the source.
+		beforeRecreation := func(period sourcerecord.Span) bool { return period.Since.Before(metadata.CreationTimestamp.Time) }
+		readState.SameContentPeriods = slices.DeleteFunc(readState.SameContentPeriods, beforeRecreation)
+	}
 	readState.Creation = record.CreationAt(readState.ChangedAt)
 	readState.Created = readState.Creation != nil && readState.Creation.Source
 	if !record.CreationObserved {

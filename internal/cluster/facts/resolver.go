@@ -61,8 +61,6 @@ func (r *Resolver) EffectivePolicy(ctx context.Context, w *workload.Workload) (p
 func ChangeFor(
 	effective policy.Effective, reference sourceref.Reference, metadata *metav1.PartialObjectMetadata, record *sourcerecord.Record,
 ) (time.Time, map[string]time.Time) {
-	if effective.ByKey(source.ForPolicy(reference, metadata)) {
-		return record.ChangeTimesFor(reference)
-	}
-	return record.ChangedAt, nil
+	reference.AllKeys = reference.AllKeys || !effective.ByKey(source.ForPolicy(reference, metadata))
+	return record.ChangeTimesFor(reference)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // cachedPodList is the list of Pods of a request that waits at the gate.
@@ -77,6 +78,21 @@ func (g *Gathering) PodListTooOldFor(step request.Step) bool {
 	return g.reused && step.Status.Gate == nil
 }
 
+// olderThanWorkload returns the sources that a new leader need not check: KICK has never seen them change, and they are older than the
+// workload. It does check a change that it has seen, because a workload can adopt older Pods (kubectl delete --cascade=orphan).
+func (g *Gathering) olderThanWorkload() freshness.Changes {
+	if !g.Facts.CreatedAt.Before(g.StartedAt) {
+		return nil
+	}
+	changes := g.Facts.Changes.Until(g.Facts.CreatedAt)
+	maps.DeleteFunc(changes, func(name sourceref.Source, _ time.Time) bool {
+		creation := g.Facts.Creations[name]
+		created := creation != nil && creation.Source
+		return g.Facts.FirstReadChanges[name].IsZero() && !created
+	})
+	return changes
+}
+
 // Remember keeps what later gatherings need of a step. The Pods of an incomplete rollout and of an Argo Rollout are not kept, because
 // the gate checks details of these Pods that do not change the version of the workload.
 func (g *Gathering) Remember(step request.Step) {
@@ -85,7 +101,7 @@ func (g *Gathering) Remember(step request.Step) {
 		g.ReconcileCache.podList = &cachedPodList{pods: g.Facts.Pods, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes}
 	}
 	if len(step.Checked) > 0 {
-		g.ReconcileCache.checked = step.Checked.Without(freshness.Coverage{Through: g.Facts.Checked.Through})
+		g.ReconcileCache.checked = step.Checked.Without(freshness.Coverage{Changes: g.olderThanWorkload()})
 	}
 }
 

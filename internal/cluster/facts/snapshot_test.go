@@ -17,6 +17,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -56,17 +57,23 @@ func TestALateRevisionIsReadAgainUntilItExists(t *testing.T) {
 	}
 }
 
-func TestOnlyCheckedChangesAfterTheCreationOfAnOlderWorkloadAreRemembered(t *testing.T) {
+func TestANewLeaderSkipsOnlyUnchangedSourcesThatAreOlderThanTheWorkload(t *testing.T) {
 	created := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	earlier := sourceref.Source{Name: "earlier"}
-	later := sourceref.Source{Name: "later"}
-	checked := freshness.Changes{earlier: created, later: created.Add(time.Microsecond)}
-	for through, want := range map[time.Time]freshness.Changes{created: {later: checked[later]}, {}: checked} {
-		g := &Gathering{}
-		g.Facts.Checked.Through = through
-		g.Remember(request.Step{Checked: checked})
+	found, observed := sourceref.Source{Name: "found"}, sourceref.Source{Name: "observed"}
+	changed, later := sourceref.Source{Name: "changed"}, sourceref.Source{Name: "later"}
+	changes := freshness.Changes{found: created, observed: created, changed: created, later: created.Add(time.Second)}
+	for leaderSince, want := range map[time.Time]freshness.Changes{
+		created.Add(time.Hour):  {changed: changes[changed], later: changes[later]},
+		created.Add(-time.Hour): changes,
+	} {
+		g := &Gathering{Gatherer: &Gatherer{StartedAt: leaderSince}}
+		g.Facts.CreatedAt = created
+		g.Facts.Changes = changes
+		g.Facts.FirstReadChanges = freshness.Changes{found: changes[found], later: changes[later]}
+		g.Facts.Creations = map[sourceref.Source]*sourcerecord.Creation{observed: {Source: true, Observed: true}}
+		g.Remember(request.Step{Checked: changes})
 		if !maps.Equal(g.ReconcileCache.checked, want) {
-			t.Errorf("with all changes checked until %s: remembered %v, want %v", through, g.ReconcileCache.checked, want)
+			t.Errorf("a leader since %s had to check %v, want %v", leaderSince, g.ReconcileCache.checked, want)
 		}
 	}
 }

@@ -3,10 +3,9 @@ package facts
 import (
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/resourceversion"
-
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
 // WatchState is what the watch has shown of a workload up to its last version. The zero value stands for a workload that the watch has not
@@ -77,14 +76,9 @@ func (s WatchState) templateWrittenAfter(version string, w *workload.Workload) b
 	if s.notObservedVersion == "" || s.template != w.TemplateID() {
 		return false
 	}
-	isFirstAfter := isBefore(s.previousSince, version)
+	isFirstAfter := sourcerecord.IsOlder(s.previousSince, version)
 	if s.previousSince == "" {
 		isFirstAfter = w.Generation() == 1
 	}
-	return isFirstAfter && isBefore(version, s.notObservedVersion)
-}
-
-func isBefore(version, other string) bool {
-	order, err := resourceversion.CompareResourceVersion(version, other)
-	return err == nil && order < 0
+	return isFirstAfter && sourcerecord.IsOlder(version, s.notObservedVersion)
 }

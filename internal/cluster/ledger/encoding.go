@@ -35,6 +35,9 @@ func encode(source sourceref.Source, record sourcerecord.Record) v1alpha1.Source
 		Immutable:       record.Immutable,
 		Reborn:          record.ImmutableRecreated,
 	}
+	for _, absence := range record.Absences {
+		stored.Absences = append(stored.Absences, span(absence.Since, absence.Until))
+	}
 	for _, certificate := range record.Certificates {
 		stored.Certificates = append(stored.Certificates, span(certificate.Since, certificate.ExpiresAt))
 	}
@@ -69,6 +72,9 @@ func decode(record *v1alpha1.SourceRecord) (name sourceref.Source, decoded sourc
 		ImmutableRecreated: record.Reborn,
 	}
 	migrateGaps(record, &decoded)
+	for _, stored := range record.Absences {
+		decoded.Absences = append(decoded.Absences, sourcerecord.Span{Since: stored.From.Time, Until: stored.Until.Time})
+	}
 	for _, stored := range record.Certificates {
 		decoded.Certificates = append(decoded.Certificates, sourcerecord.Certificate{Since: stored.From.Time, ExpiresAt: stored.Until.Time})
 	}
@@ -120,7 +126,7 @@ func decodeKeys(record *v1alpha1.SourceRecord) sourcerecord.Keys {
 // recordSize is about how many bytes a record takes in a ledger object.
 func recordSize(source sourceref.Source, record sourcerecord.Record) int {
 	const perRecord, perKey, perSpan = 420, 115, 150
-	size := perRecord + len(source.Name) + perSpan*(len(record.Previous)+len(record.Certificates))
+	size := perRecord + len(source.Name) + perSpan*(len(record.Previous)+len(record.Absences)+len(record.Certificates))
 	for _, key := range record.Keys {
 		size += perKey + len(key.Name) + perSpan*len(key.Previous)
 	}

@@ -20,8 +20,10 @@ func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 	changed := time.Date(2026, 8, 6, 12, 0, 0, 1000, time.UTC)
 	stored := sourcerecord.Record{
 		ResourceVersion: "7", ChangedAt: changed, Fingerprint: []byte("digest-of-all"), KeyID: "k", Pending: true,
-		Previous: sourcerecord.PreviousVersions{{Digest: []byte("digest-of-all")}, {Digest: []byte("digest-between")}},
-		Keys:     sourcerecord.Keys{{Name: "gone", ChangedAt: changed}, {Name: "user", Digest: []byte("digest-u"), ChangedAt: changed}},
+		Previous: sourcerecord.PreviousVersions{
+			{Digest: []byte("digest-of-all"), Span: sourcerecord.Span{Until: changed.Add(-time.Hour)}}, {Digest: []byte("digest-between")},
+		},
+		Keys: sourcerecord.Keys{{Name: "gone", ChangedAt: changed}, {Name: "user", Digest: []byte("digest-u"), ChangedAt: changed}},
 	}
 	if err := put(t, store, key("db"), stored); err != nil {
 		t.Fatal(err)

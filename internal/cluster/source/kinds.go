@@ -12,13 +12,22 @@ import (
 	"github.com/kick-dev/kick/internal/core/fingerprint"
 )
 
-// kinds is the one table of source kinds: an empty object of each, and the part of it that counts as content.
+// kinds is the one table of source kinds: an empty object and list of each, and the part of the object that counts as content.
 var kinds = map[v1alpha1.SourceKind]struct {
 	object  func() client.Object
+	list    func() client.ObjectList
 	content func(client.Object) fingerprint.Content
 }{
-	v1alpha1.Secret:    {func() client.Object { return &corev1.Secret{} }, secretContent},
-	v1alpha1.ConfigMap: {func() client.Object { return &corev1.ConfigMap{} }, configMapContent},
+	v1alpha1.Secret: {
+		object:  func() client.Object { return &corev1.Secret{} },
+		list:    func() client.ObjectList { return &corev1.SecretList{} },
+		content: secretContent,
+	},
+	v1alpha1.ConfigMap: {
+		object:  func() client.Object { return &corev1.ConfigMap{} },
+		list:    func() client.ObjectList { return &corev1.ConfigMapList{} },
+		content: configMapContent,
+	},
 }
 
 // Kinds lists the kinds of sources in alphabetical order.

@@ -7,14 +7,16 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -151,7 +153,44 @@ func (r *Reader) ReadState(
 	if err != nil {
 		return sourcerecord.SourceState{}, false, client.IgnoreNotFound(fmt.Errorf("read %s: %w", key, err))
 	}
-	content := kinds[key.Kind].content(object)
+	return stateOf(key.Kind, object, fingerprintKey), true, nil
+}
+
+// ReadStateBefore is ReadState for the version that a source had just before the given one. It returns false if the source did not exist
+// then, or if the API server no longer has that version. By default it keeps earlier versions for five minutes.
+//
+// Source: https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions, "Exact".
+func (r *Reader) ReadStateBefore(
+	ctx context.Context, key Key, fingerprintKey fingerprint.Key, version string,
+) (state sourcerecord.SourceState, found bool, err error) {
+	revision, _ := strconv.ParseUint(version, 10, 64)
+	if revision < 2 {
+		return state, false, nil
+	}
+	justBefore := &client.ListOptions{
+		Namespace: key.Namespace, FieldSelector: fields.OneTermEqualSelector(metav1.ObjectNameField, key.Name),
+		Raw: &metav1.ListOptions{ResourceVersion: strconv.FormatUint(revision-1, 10), ResourceVersionMatch: metav1.ResourceVersionMatchExact},
+	}
+	list := kinds[key.Kind].list()
+	switch err := r.Live.List(ctx, list, justBefore); {
+	case apierrors.IsResourceExpired(err), apierrors.IsGone(err), apierrors.IsBadRequest(err):
+		return state, false, nil
+	case err != nil:
+		return state, false, fmt.Errorf("read the previous version of %s: %w", key, err)
+	}
+	items, err := meta.ExtractList(list)
+	if err != nil || len(items) == 0 {
+		return state, false, err
+	}
+	previous := items[0].(client.Object)
+	if !sourcerecord.IsOlder(previous.GetResourceVersion(), version) {
+		return state, false, nil // The server has ignored the version.
+	}
+	return stateOf(key.Kind, previous, fingerprintKey), true, nil
+}
+
+func stateOf(kind v1alpha1.SourceKind, object client.Object, fingerprintKey fingerprint.Key) sourcerecord.SourceState {
+	content := kinds[kind].content(object)
 	return sourcerecord.SourceState{
 		ResourceVersion: object.GetResourceVersion(),
 		LastWrite:       LastWrite(object),
@@ -165,7 +204,7 @@ func (r *Reader) ReadState(
 		RequiredKeys:         requiredKeys[content.Type],
 		Immutable:            content.Immutable,
 		CertificateExpiresAt: sourcerecord.CertificateExpiry(content.Data[corev1.TLSCertKey]),
-	}, true, nil
+	}
 }
 
 // MissingKey returns the first of the keys that a source does not have, empty for none. It reads the source from the API server.
@@ -193,10 +232,8 @@ func notOlderThan(cached *metav1.PartialObjectMetadata, recorded string) *client
 	if cached == nil {
 		return &client.GetOptions{}
 	}
-	if recorded != "" {
-		if order, err := resourceversion.CompareResourceVersion(cached.ResourceVersion, recorded); err != nil || order <= 0 {
-			return &client.GetOptions{}
-		}
+	if recorded != "" && !sourcerecord.IsOlder(recorded, cached.ResourceVersion) {
+		return &client.GetOptions{}
 	}
 	return &client.GetOptions{Raw: &metav1.GetOptions{ResourceVersion: cached.ResourceVersion}}
 }

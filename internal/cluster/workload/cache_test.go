@@ -33,7 +33,7 @@ func TestSlimKeepsTheFieldsThatKICKReads(t *testing.T) {
 		Spec: appsv1.DeploymentSpec{Paused: true, Template: corev1.PodTemplateSpec{
 			ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{
 				v1alpha1.RestartedAtAnnotation: "now", "checksum/db": strings.Repeat("0f", 32), "example.com/json": `{"a": 1}`,
-				"example.com/reload": "db, tls-.*",
+				"example.com/reload": "db, tls-.*", "example.com/reload-one": strings.Repeat("ab", 16),
 			}},
 			Spec: corev1.PodSpec{
 				InitContainers: []corev1.Container{{Name: "init", EnvFrom: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: name}}}}},
@@ -66,7 +66,7 @@ func TestSlimKeepsTheFieldsThatKICKReads(t *testing.T) {
 	if diff := cmp.Diff(map[string]string{"deployment.kubernetes.io/revision": "2"}, after.Object().GetAnnotations()); diff != "" {
 		t.Errorf("annotations (-want +got):\n%s", diff)
 	}
-	if after.PodSpec() != nil || after.Object().GetManagedFields() != nil || len(after.TemplateAnnotations()) != 2 {
+	if after.PodSpec() != nil || after.Object().GetManagedFields() != nil || len(after.TemplateAnnotations()) != 3 {
 		t.Errorf("not slim: %+v", after)
 	}
 }

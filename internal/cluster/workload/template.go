@@ -56,8 +56,8 @@ func (t PodTemplate) slim() PodTemplate {
 }
 
 // keepInCache reports whether KICK may need an annotation of a Pod template. A later policy may give Reloader's annotations any name, so
-// only the value shows that an annotation can be dropped.
+// the value has to show that an annotation can be dropped.
 func keepInCache(name, value string) bool {
 	knownName := name == v1alpha1.RestartedAtAnnotation || compat.IsReloaderAnnotation(name) || sourceref.ResemblesExtraSources(name)
-	return knownName || !compat.IsOpaqueValue(value)
+	return knownName || !compat.IsOpaque(name, value)
 }

@@ -71,13 +71,17 @@ func IsReloaderAnnotation(annotation string) bool {
 // CanBeMark reports whether an annotation of a source can be its match or ignore annotation, under whatever name.
 func CanBeMark(value string) bool { return value == "true" }
 
-// IsOpaqueValue reports whether the value of an annotation is a checksum or has quotes, as JSON does. Such a value is neither a boolean nor
-// a list of sources.
-func IsOpaqueValue(value string) bool {
-	return strings.Contains(value, `"`) || checksum.MatchString(value)
+// IsOpaque reports whether an annotation is a checksum or has quotes, as JSON does. Its value is then neither a boolean nor a list of
+// sources. The name of a source can look like a checksum too, so the name of the annotation has to agree.
+func IsOpaque(name, value string) bool {
+	isChecksum := checksumName.MatchString(name) && checksumValue.MatchString(value)
+	return isChecksum || strings.Contains(value, `"`)
 }
 
-var checksum = regexp.MustCompile(`^(\w+:)?[[:xdigit:]]{32,}$`)
+var (
+	checksumName  = regexp.MustCompile(`(?i)checksum|hash|digest|sha\d|md5`)
+	checksumValue = regexp.MustCompile(`^(\w+:)?[[:xdigit:]]{32,}$`)
+)
 
 // kindAnnotations are the annotations that concern one kind of source.
 type kindAnnotations struct {

@@ -158,8 +158,9 @@ func (k Keys) rebase(seen map[string][]byte, changedAt time.Time, written bool) 
 // ChangeTimesFor returns when the content that a reference consumes last changed, and the change time of each consumed key. Both
 // are empty if none of the keys ever existed.
 func (r Record) ChangeTimesFor(reference sourceref.Reference) (changedAt time.Time, keys map[string]time.Time) {
+	recreatedAt := r.absencesFor(reference).lastEnd()
 	if reference.AllKeys || r.Keys == nil {
-		return r.ChangedAt, nil
+		return timeutil.Latest(r.ChangedAt, recreatedAt), nil
 	}
 	keys = map[string]time.Time{}
 	for _, name := range reference.Keys {
@@ -169,7 +170,7 @@ func (r Record) ChangeTimesFor(reference sourceref.Reference) (changedAt time.Ti
 		}
 		if ok {
 			keys[name] = known.ChangedAt
-			changedAt = timeutil.Latest(changedAt, known.ChangedAt)
+			changedAt = timeutil.Latest(changedAt, known.ChangedAt, recreatedAt)
 		}
 	}
 	return changedAt, keys
@@ -177,11 +178,13 @@ func (r Record) ChangeTimesFor(reference sourceref.Reference) (changedAt time.Ti
 
 // SameContentPeriods lists the earlier spans in which a reference consumed the current content.
 func (r Record) SameContentPeriods(reference sourceref.Reference) []Span {
+	spans := r.absencesFor(reference).between()
+	keys := reference.Keys
 	if reference.AllKeys || r.Keys == nil {
-		return r.Previous.spansOf(r.Fingerprint)
+		spans = intersect(spans, append(r.Previous.spansOf(r.Fingerprint), Span{Since: r.ChangedAt}))
+		keys = nil
 	}
-	spans := []Span{{}}
-	for _, name := range reference.Keys {
+	for _, name := range keys {
 		known, ok := r.Keys.Get(name)
 		if !ok {
 			known, _ = r.Keys.Get(unlistedKeys)
@@ -206,6 +209,9 @@ func (r Record) LastChanges(reference sourceref.Reference) (times []time.Time) {
 		if known, ok := r.Keys.Get(name); ok && !reference.AllKeys {
 			add(known.ChangedAt, known.Previous)
 		}
+	}
+	for _, absence := range r.absencesFor(reference) {
+		times = append(times, absence.Until)
 	}
 	slices.SortFunc(times, func(a, b time.Time) int { return b.Compare(a) })
 	times = slices.CompactFunc(times, time.Time.Equal)

@@ -87,3 +87,9 @@ func atLeast(version, other string) bool {
 	order, err := resourceversion.CompareResourceVersion(version, other)
 	return err == nil && order >= 0
 }
+
+// IsOlder reports whether a resourceVersion comes before another. It is false if one of them is malformed.
+func IsOlder(version, other string) bool {
+	order, err := resourceversion.CompareResourceVersion(version, other)
+	return err == nil && order < 0
+}

@@ -35,6 +35,8 @@ type Record struct {
 	Pending bool
 	// Previous are the last versions of the content before the current version.
 	Previous PreviousVersions
+	// Absences are the last periods in which the source was deleted.
+	Absences Absences
 	// Emptied is true while a Secret that had content has none.
 	Emptied bool
 	// FirstReadAt is the change time that KICK recorded at the first read. It is zero in records from older versions of KICK.
@@ -53,8 +55,10 @@ type Record struct {
 // SourceState is a source as the API server returned it.
 type SourceState struct {
 	ResourceVersion string
-	// PreviousVersion is the version that the watch showed just before this one, empty if it is not known.
+	// PreviousVersion is the version just before this one, empty if it is not known.
 	PreviousVersion string
+	// LastDeletion is the last deletion that the watch has shown of a source of this name.
+	LastDeletion Deletion
 	// LastWrite is the latest of the creation and the writes that have a timestamp in managedFields.
 	LastWrite time.Time
 	// CreatedAt is when the API server created the source.
@@ -76,6 +80,9 @@ type SourceState struct {
 	CertificateExpiresAt time.Time
 }
 
+// follows reports whether it is certain that no version lies between a record and this state.
+func (s SourceState) follows(record *Record) bool { return s.PreviousVersion == record.ResourceVersion }
+
 // Result says how a source differs from its record.
 type Result string
 
@@ -89,9 +96,14 @@ const (
 	NoChange Result = "NoChange"
 	// MetaOnly: the version changed and the content did not.
 	MetaOnly Result = "MetaOnly"
+	// Recreated: the source was deleted and created again with the same content.
+	Recreated Result = "Recreated"
 	// ContentChanged: the content changed.
 	ContentChanged Result = "Relevant"
 )
+
+// ContentIsNew reports whether consumers may have to be checked.
+func (r Result) ContentIsNew() bool { return r != NoChange && r != MetaOnly }
 
 // maxFutureWrite is how far in the future a recorded write may lie. A later timestamp comes from a damaged record. Observe ignores such a
 // timestamp, because it would hide the timestamps of all further writes.
@@ -113,6 +125,23 @@ func Observe(record *Record, state SourceState, now time.Time) (Record, Result) 
 		next.ImmutableRecreated = record.ImmutableRecreated || record.replacedImmutable(state, next, result)
 	}
 	return next, result
+}
+
+// ObserveAll is Observe for several versions, oldest first. The result is that of the last version that changed something.
+func ObserveAll(record *Record, states []SourceState, now time.Time) (next Record, result Result) {
+	lastWrite := states[len(states)-1].LastWrite
+	for _, state := range states {
+		writtenBy := now
+		if lastWrite.After(state.LastWrite) {
+			writtenBy = timeutil.Earliest(now, lastWrite.Add(time.Second-time.Millisecond))
+		}
+		observed, step := Observe(record, state, writtenBy)
+		if result == "" || step.ContentIsNew() {
+			result = step
+		}
+		record = &observed
+	}
+	return *record, result
 }
 
 // hadContent reports whether an empty Secret had content before. A Secret may have blank keys permanently, for example if it only holds a
@@ -142,6 +171,7 @@ func compare(record *Record, state SourceState, now time.Time) (Record, Result) 
 	if record == nil {
 		return firstRead(state, now), Baseline
 	}
+	recreated := record.wasRecreated(state)
 	if known := *record; known.LastWrite.After(now.Add(maxFutureWrite)) {
 		known.LastWrite = time.Time{}
 		record = &known
@@ -150,7 +180,7 @@ func compare(record *Record, state SourceState, now time.Time) (Record, Result) 
 		return rebase(*record, state, now), Rebased
 	}
 	next := *record
-	changedAt := changeTime(*record, state.LastWrite, now)
+	changedAt := changeTime(*record, state, now)
 	next.ResourceVersion = state.ResourceVersion
 	next.LastWrite = timeutil.Latest(record.LastWrite, state.LastWrite)
 	// Older releases recorded no fingerprint for an emptied Secret.
@@ -161,15 +191,20 @@ func compare(record *Record, state SourceState, now time.Time) (Record, Result) 
 			replacedAt = state.LastWrite
 		}
 		next.Previous = record.Previous.add(record.Fingerprint, record.ChangedAt, replacedAt)
-		consecutive := state.PreviousVersion == record.ResourceVersion
-		next.Keys = record.Keys.observe(state.Keys, Span{record.ChangedAt, replacedAt}, changedAt, consecutive)
+		next.Keys = record.Keys.observe(state.Keys, Span{record.ChangedAt, replacedAt}, changedAt, state.follows(record))
 		next.ChangedAt = changedAt
 		next.Fingerprint = state.Fingerprint
+		next.Pending = true
+	}
+	if recreated {
+		next.Absences = record.withAbsence(state, changedAt)
 		next.Pending = true
 	}
 	switch {
 	case next.ChangedAt.Equal(changedAt):
 		return next, ContentChanged
+	case recreated:
+		return next, Recreated
 	case record.ResourceVersion == state.ResourceVersion:
 		return next, NoChange
 	default:
@@ -222,7 +257,7 @@ func rebase(record Record, state SourceState, now time.Time) Record {
 	switch {
 	case written:
 	case record.Keys.anyRemoved(state.Keys):
-		next.ChangedAt = changeTime(record, state.LastWrite, now)
+		next.ChangedAt = changeTime(record, state, now)
 		next.Pending = true
 	default:
 		next.ChangedAt = record.ChangedAt
@@ -231,6 +266,7 @@ func rebase(record Record, state SourceState, now time.Time) Record {
 	next.LastWrite = timeutil.Latest(next.LastWrite, record.LastWrite)
 	next.CreatedAt = record.CreatedAt
 	next.Certificates = record.Certificates
+	next.Absences = record.Absences
 	next.FirstReadAt = record.FirstReadAt
 	next.CreationObserved = record.CreationObserved
 	if next.ChangedAt.Equal(record.ChangedAt) {
@@ -246,17 +282,21 @@ func rebase(record Record, state SourceState, now time.Time) Record {
 // as up to date.
 //
 // The API server updates no timestamp for a write that only removes a key, a second write in one second, or a write that strips
-// managedFields. The change time of these writes is now.
+// managedFields. The change time of these writes is now. The same goes for a missing key if the version before is unknown,
+// because the removal may have followed the write that has the timestamp.
 //
 // The change times of a source never go back, so a comparison shows whether a restart covers a change.
-func changeTime(record Record, lastWrite, now time.Time) time.Time {
+func changeTime(record Record, state SourceState, now time.Time) time.Time {
 	now = now.Truncate(Precision)
+	lastWrite := state.LastWrite
 	changed := timeutil.Latest(now, lastWrite)
+	mayBeLaterRemoval := state.PreviousVersion == "" && !state.CreatedAt.Equal(lastWrite) && record.Keys.anyRemoved(state.Keys)
 	if lastWrite.After(record.LastWrite) {
 		endOfSecond := lastWrite.Add(time.Second - Precision)
-		if changed.After(endOfSecond) || !now.After(lastWrite) {
+		tooLate := changed.After(endOfSecond) && !mayBeLaterRemoval
+		if tooLate || !now.After(lastWrite) {
 			changed = endOfSecond
 		}
 	}
-	return timeutil.Latest(changed, record.ChangedAt.Add(Precision))
+	return timeutil.Latest(changed, record.LastChange().Add(Precision))
 }

@@ -41,7 +41,9 @@ func WithAnnotated(references []Reference, origin Origin, sources ...Source) []R
 	var named []Reference
 	for _, source := range sources {
 		if _, known := slices.BinarySearchFunc(references, source, Reference.Compare); origin == Declared || !known {
-			named = append(named, Reference{Source: source, Origin: origin, Readers: []Reader{{Channel: Unspecified}}, AllKeys: true})
+			reference := newReference(source, Reader{Channel: Unspecified}, true)
+			reference.Origin = origin
+			named = append(named, reference)
 		}
 	}
 	return Merge(append(named, references...))

@@ -57,9 +57,11 @@ func TestAnAnnotationAddsOptionalSourcesAsAWhole(t *testing.T) {
 	read := sourceref.Reference{Source: db, Readers: []sourceref.Reader{app}, Keys: []string{"k"}, Required: true}
 	for origin, first := range map[sourceref.Origin]sourceref.Reference{
 		sourceref.OtherTool: read,
-		sourceref.Declared:  {Source: db, Origin: sourceref.Declared, Readers: []sourceref.Reader{anyContainer, app}, AllKeys: true, Required: true},
+		sourceref.Declared: {
+			Source: db, Origin: sourceref.Declared, Readers: []sourceref.Reader{anyContainer, app}, AllKeys: true, Required: true, Optional: true,
+		},
 	} {
-		want := []sourceref.Reference{first, {Source: licence, Origin: origin, Readers: []sourceref.Reader{anyContainer}, AllKeys: true}}
+		want := []sourceref.Reference{first, {Source: licence, Origin: origin, Readers: []sourceref.Reader{anyContainer}, AllKeys: true, Optional: true}}
 		if diff := cmp.Diff(want, sourceref.WithAnnotated([]sourceref.Reference{read}, origin, licence, db, licence)); diff != "" {
 			t.Errorf("origin %d (-want +got):\n%s", origin, diff)
 		}

@@ -63,18 +63,18 @@ func TestExtractListsConsumedAndRequiredKeys(t *testing.T) {
 		},
 		"an optional variable": {
 			podWithEnv(optionalKey("db")),
-			sourceref.Reference{Keys: []string{"k"}},
+			sourceref.Reference{Optional: true, Keys: []string{"k"}},
 		},
 		"a key that is optional here and required there": {
 			podWithEnv(optionalKey("db"), secretKey("db")),
-			sourceref.Reference{Keys: []string{"k"}, Required: true, RequiredKeys: []string{"k"}},
+			sourceref.Reference{Optional: true, Keys: []string{"k"}, Required: true, RequiredKeys: []string{"k"}},
 		},
 		"envFrom":                 {envFrom, sourceref.Reference{AllKeys: true, Required: true}},
 		"envFrom beside one key":  {both, sourceref.Reference{AllKeys: true, Required: true, RequiredKeys: []string{"k"}}},
 		"a whole volume":          {secretVolume(corev1.SecretVolumeSource{}, ""), sourceref.Reference{AllKeys: true, Required: true}},
 		"a volume nobody mounts":  {secretVolume(corev1.SecretVolumeSource{}), sourceref.Reference{AllKeys: true}},
 		"items nobody mounts":     {secretVolume(corev1.SecretVolumeSource{Items: items}), sourceref.Reference{Keys: []string{"ca", "cert", "key"}}},
-		"an optional volume":      {secretVolume(corev1.SecretVolumeSource{Optional: &isTrue}, ""), sourceref.Reference{AllKeys: true}},
+		"an optional volume":      {secretVolume(corev1.SecretVolumeSource{Optional: &isTrue}, ""), sourceref.Reference{Optional: true, AllKeys: true}},
 		"one file by its subPath": {secretVolume(corev1.SecretVolumeSource{}, "ca"), sourceref.Reference{Keys: []string{"ca"}, Required: true}},
 		"one file, with a dot":    {secretVolume(corev1.SecretVolumeSource{}, "./ca"), sourceref.Reference{Keys: []string{"ca"}, Required: true}},
 		"the whole, with a dot":   {secretVolume(corev1.SecretVolumeSource{}, "."), sourceref.Reference{AllKeys: true, Required: true}},
@@ -85,7 +85,8 @@ func TestExtractListsConsumedAndRequiredKeys(t *testing.T) {
 			secretVolume(corev1.SecretVolumeSource{}, "..data"), sourceref.Reference{AllKeys: true, Required: true},
 		},
 		"one item, by the link the kubelet makes": {
-			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, "./..data/tls/key.pem"), sourceref.Reference{Keys: []string{"key"}},
+			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, "./..data/tls/key.pem"),
+			sourceref.Reference{Optional: true, Keys: []string{"key"}},
 		},
 		"one file and the whole": {
 			secretVolume(corev1.SecretVolumeSource{}, "ca", ""), sourceref.Reference{AllKeys: true, Required: true},
@@ -95,16 +96,20 @@ func TestExtractListsConsumedAndRequiredKeys(t *testing.T) {
 			sourceref.Reference{Keys: []string{"ca", "cert", "key"}, Required: true, RequiredKeys: []string{"ca", "cert", "key"}},
 		},
 		"the items of an optional volume": {
-			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, ""), sourceref.Reference{Keys: []string{"ca", "cert", "key"}},
+			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, ""),
+			sourceref.Reference{Optional: true, Keys: []string{"ca", "cert", "key"}},
 		},
 		"one item by its path": {
-			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, "tls/key.pem"), sourceref.Reference{Keys: []string{"key"}},
+			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, "tls/key.pem"),
+			sourceref.Reference{Optional: true, Keys: []string{"key"}},
 		},
 		"a directory of items": {
-			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, "tls/"), sourceref.Reference{Keys: []string{"cert", "key"}},
+			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, "tls/"),
+			sourceref.Reference{Optional: true, Keys: []string{"cert", "key"}},
 		},
 		"a subPath that shows none of the items": {
-			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, "other"), sourceref.Reference{Keys: []string{"ca", "cert", "key"}},
+			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, "other"),
+			sourceref.Reference{Optional: true, Keys: []string{"ca", "cert", "key"}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -56,6 +56,8 @@ type Reference struct {
 	// Required is true if new Pods need the source to start. RequiredKeys lists the keys they need, sorted.
 	Required     bool
 	RequiredKeys []string
+	// Optional is true if some container reads the source and can start without it. A reference can be both required and optional.
+	Optional bool
 }
 
 // Reads reports whether a key of the source is consumed.
@@ -96,6 +98,7 @@ func Merge(references []Reference) []Reference {
 		merged.AllKeys = merged.AllKeys || reference.AllKeys
 		merged.Keys = append(merged.Keys, reference.Keys...)
 		merged.Required = merged.Required || reference.Required
+		merged.Optional = merged.Optional || reference.Optional
 		merged.RequiredKeys = append(merged.RequiredKeys, reference.RequiredKeys...)
 		bySource[reference.Source] = merged
 	}
@@ -140,7 +143,7 @@ func ExtractUnmerged(spec *corev1.PodSpec) (refs []Reference) {
 
 // newReference is one use of a source. Without keys the whole source is consumed.
 func newReference(source Source, reader Reader, optional bool, keys ...string) Reference {
-	reference := Reference{Source: source, Readers: []Reader{reader}, AllKeys: len(keys) == 0, Keys: keys, Required: !optional}
+	reference := Reference{Source: source, Readers: []Reader{reader}, AllKeys: len(keys) == 0, Keys: keys, Required: !optional, Optional: optional}
 	if !optional {
 		reference.RequiredKeys = keys
 	}

@@ -157,7 +157,7 @@ func TestExtractFindsEveryWayToConsumeASource(t *testing.T) {
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
 			got := sourceref.Extract(&tc.spec)
-			keys := cmpopts.IgnoreFields(sourceref.Reference{}, "AllKeys", "Keys", "Required", "RequiredKeys")
+			keys := cmpopts.IgnoreFields(sourceref.Reference{}, "AllKeys", "Keys", "Required", "RequiredKeys", "Optional")
 			if diff := cmp.Diff(tc.want, got, keys); diff != "" {
 				t.Errorf("references (-want +got):\n%s", diff)
 			}

@@ -49,6 +49,7 @@ func (v volumeSource) references(mounts []mount) (uses []Reference) {
 	}
 	for _, m := range mounts {
 		reference := newReference(v.source, Reader{Container: m.container, Channel: Volume}, v.optional, v.keysAt(m.subPath)...)
+		reference.Optional = v.optional && m.container != ""
 		if !v.optional {
 			reference.RequiredKeys = v.keysAt("")
 		}
