@@ -26,6 +26,7 @@ const (
 
 	limitLateTimestamp     knownLimit = "extra: dated later than it happened"
 	limitMissedTermination knownLimit = "early: an old Pod left before KICK saw it shut down"
+	limitUnseenProgress    knownLimit = "early: a Pod was ready for a while before the leader started"
 	limitDuringRollback    knownLimit = "early: into a rollback, whose revision is old"
 	limitNoRequest         knownLimit = "late: a workload without a request gets one only when its rollout is complete"
 	limitLateStampRemoval  knownLimit = "failure: a stamp that a tool removed was missed for half a minute"
@@ -43,6 +44,7 @@ var maxCasesPerThousand = map[knownLimit]int{
 	limitAdoptedPods:       15,
 	limitLateTimestamp:     15,
 	limitMissedTermination: 3,
+	limitUnseenProgress:    1,
 	limitDuringRollback:    6,
 	limitNoRequest:         20,
 	limitLateStampRemoval:  2,

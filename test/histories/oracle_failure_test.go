@@ -65,6 +65,9 @@ func (o *oracle) deadlineViolation(d *decision) string {
 		return "no rollout is under way"
 	case d.lastRestart.writtenAt.After(recent):
 		return "it was restarted only " + o.c.now.Sub(d.lastRestart.writtenAt).String() + " ago"
+	case d.progressedAt.After(recent) && d.progressedAt.Before(d.m.startedAt) && countReady(d.w.live()) < len(d.w.live()):
+		o.noteLimit(limitUnseenProgress, d.w, d.progressedAt)
+		return ""
 	case d.progressedAt.After(recent.Add(d.w.timing.controller)):
 		return "its rollout made progress " + o.c.now.Sub(d.progressedAt).String() + " ago"
 	case d.spec.id == d.w.spec.id && d.w.terminatingAfter(recent):

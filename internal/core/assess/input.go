@@ -251,7 +251,8 @@ func (in *input) decidedSinceOpened() bool {
 // lastFailed reports whether the recorded restart has failed and not recovered.
 func (in *input) lastFailed() bool {
 	history := in.status.History
-	recovered := in.Stamp == OnTemplate && in.RolloutDone && !in.facts.Rollout.OnDelete
+	inTemplate := in.Stamp == OnTemplate || len(in.Results.Of(in.changesWithCovered()).NotInTemplate()) == 0
+	recovered := inTemplate && in.RolloutDone && !in.facts.Rollout.OnDelete
 	switch {
 	case !in.Stamp.Written(), recovered, len(history) == 0:
 		return false

@@ -143,7 +143,7 @@ func (r *Rollout) progressTimeAfter(earlier time.Time) time.Time {
 	}
 	if r.State.ProgressFromPods { // The Pods may be ahead of the workload's status.
 		for _, pod := range r.Pods {
-			earlier = timeutil.Latest(earlier, pod.CreatedAt)
+			earlier = timeutil.Latest(earlier, pod.CreatedAt, pod.StableSince)
 		}
 	}
 	return timeutil.LatestNotInFuture(r.Now, earlier, r.ProgressedAt)

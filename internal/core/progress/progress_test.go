@@ -62,6 +62,16 @@ func TestARolloutIsStuckOnlyAfterAWholeDeadlineWithoutProgress(t *testing.T) {
 			},
 			want: outcome{LastStep: 5 * time.Second, RecheckIn: 55 * time.Second},
 		},
+		"a Pod became ready ahead of the watch": {
+			lastStep: deadline,
+			edit: func(r *Rollout) {
+				advanced(r)
+				r.ProgressedAt = ago(20 * time.Second)
+				r.State.ProgressFromPods = true
+				r.Pods = []freshness.Pod{{CreatedAt: ago(time.Minute), Health: freshness.Health{StableSince: ago(5 * time.Second)}}}
+			},
+			want: outcome{LastStep: 5 * time.Second, RecheckIn: 55 * time.Second},
+		},
 		"a ready Pod that the counts hide": {
 			lastStep: deadline,
 			edit: func(r *Rollout) {

@@ -2,6 +2,7 @@ package request_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
@@ -25,6 +26,13 @@ func TestAWithdrawalLeavesOnlyTheRestartsThatWereDueAnyway(t *testing.T) {
 			f.decide()
 			f.facts.Rollout = rollout.State{Complete: true}
 		}, "Failed/Withdrawn"},
+		"a rollback, and then a deploy": {func(f *fixture) {
+			f.restartSlowly()
+			f.undo()
+			f.decide()
+			f.revision = rollout.Revision{Name: "web-3", CreatedAt: f.now.Truncate(time.Second)}
+			f.complete()
+		}, "NoLongerRequired/Withdrawn"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
