@@ -18,6 +18,7 @@ import (
 // sourceRead is a read of a source by a manager.
 type sourceRead struct {
 	name            sourceref.Source
+	by              *manager
 	resourceVersion string
 	// old is the manager's record before the read, or nil.
 	old *sourcerecord.Record
@@ -55,7 +56,7 @@ func (o *oracle) noteRead(m *manager, at address) {
 	version := o.c.sourceVersions[o.c.objects[at].GetResourceVersion()]
 	created := version.object.GetCreationTimestamp().Time
 	s := sourceRead{
-		name: name, resourceVersion: version.object.GetResourceVersion(), old: m.ledger.Get(sourceKey(name)),
+		name: name, by: m, resourceVersion: version.object.GetResourceVersion(), old: m.ledger.Get(sourceKey(name)),
 		written: version.written, at: o.c.now, clock: latest(m.clock.Now(), o.c.second().Add(time.Microsecond)),
 		version: version.content, previous: -1, oldest: new(version.content),
 	}

@@ -25,9 +25,10 @@ func TestExpiryBypassesOnlyTheScheduleOfItsOwnPolicy(t *testing.T) {
 		opensAt string
 		holders []string
 	}{
-		"both are bypassed now":  {2 * day, 3 * day, "", nil},
-		"one never does":         {3 * day, 0, "2026-08-08T00:00:00Z", []string{"KickPolicy/b"}},
-		"the later waiver opens": {day, time.Hour, "2026-08-05T11:00:00Z", []string{"KickPolicy/a", "KickPolicy/b"}},
+		"both are bypassed now":       {2 * day, 3 * day, "", nil},
+		"a bypass that opens nothing": {day, 0, "2026-08-08T00:00:00Z", []string{"KickPolicy/a", "KickPolicy/b"}},
+		"one never does":              {3 * day, 0, "2026-08-08T00:00:00Z", []string{"KickPolicy/b"}},
+		"the later waiver opens":      {day, time.Hour, "2026-08-05T11:00:00Z", []string{"KickPolicy/a", "KickPolicy/b"}},
 	} {
 		effective := policy.Effective{Policies: []policy.Policy{saturdays("a", tc.a), saturdays("b", tc.b)}}
 		block := Evaluate(Input{Policy: effective, Now: monday, CertificateExpiresAt: monday.Add(2 * day)})

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -40,5 +42,36 @@ func TestRestartsForAClassStopAfterTwoIneffectiveRestarts(t *testing.T) {
 		if stopped := block != nil && block.Reason == v1alpha1.ReasonVersionsKeepChanging; stopped != tc.want {
 			t.Errorf("%s: got %+v", name, block)
 		}
+	}
+}
+
+func TestTheThresholdsOfARestartLoop(t *testing.T) {
+	secret := sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
+	input := Input{Policy: policy.Effective{Policies: []policy.Policy{{MinInterval: 30 * time.Second, QuietPeriod: 5 * time.Second}}}}
+	cycle := func(changeToRestart, restartToChange, freshFor time.Duration) restartCycle {
+		return restartCycle{changeToRestart * time.Second, restartToChange * time.Second, freshFor * time.Second}
+	}
+	const none, test, loop = "", v1alpha1.ReasonMinInterval, v1alpha1.ReasonRestartLoop
+	for name, tc := range map[string]struct {
+		cycles []restartCycle
+		want   string
+	}{
+		"right after long rollouts":        {[]restartCycle{cycle(5, 100, 5), cycle(5, 100, 5)}, test},
+		"a moment later":                   {[]restartCycle{cycle(5, 100, 6), cycle(5, 100, 6)}, none},
+		"within the interval":              {[]restartCycle{cycle(5, 24, 20), cycle(5, 24, 20)}, test},
+		"at the end of the interval":       {[]restartCycle{cycle(5, 25, 20), cycle(5, 25, 20)}, none},
+		"together with the restarts":       {[]restartCycle{cycle(5, 0, 0), cycle(5, 0, 0)}, none},
+		"delays that differ by the jitter": {[]restartCycle{cycle(5, 10, 0), cycle(5, 15, 0)}, test},
+		"delays that differ by more":       {[]restartCycle{cycle(5, 10, 0), cycle(5, 16, 0)}, none},
+		"a pause that a rotation may make": {[]restartCycle{cycle(20, 10, 0), cycle(5, 10, 0), cycle(5, 10, 0)}, test},
+		"a longer pause":                   {[]restartCycle{cycle(21, 10, 0), cycle(5, 10, 0), cycle(5, 10, 0)}, loop},
+	} {
+		if got := cmp.Or(checkWriteLoop(secret, tc.cycles, input), &Block{}).Reason; got != tc.want {
+			t.Errorf("%s: %q, want %q", name, got, tc.want)
+		}
+	}
+	justStable := restartCycle{freshFor: versionsStablePeriod}
+	if checkPollLoop(secret, []restartCycle{justStable, justStable}, input) == nil {
+		t.Error("versions that last exactly the stable period end a loop")
 	}
 }
