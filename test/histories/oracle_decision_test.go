@@ -74,6 +74,9 @@ func (o *oracle) checkRoundTrip(d *decision) {
 
 // checkIdempotent checks that the same facts lead to the same step once its status is stored.
 func (o *oracle) checkIdempotent(d *decision) {
+	if stored := o.c.objects.request(d.w.key); stored == nil || stored.ResourceVersion != d.Request.ResourceVersion {
+		return // The API server is going to refuse this status.
+	}
 	again := request.Next(d.Step.Status, d.Facts, d.Settings, d.Now)
 	sameInstant := d.Step.Stamp != "" && d.Facts.Denial.Stamp == d.Step.Stamp
 	// What the age of a workload proves depends on whether its request waits. That matters if the workload has adopted Pods.
