@@ -140,6 +140,11 @@ func (f *fixture) becomeLeader(limit int) {
 			case *corev1.PodList:
 				name, _ := (&client.ListOptions{}).ApplyOptions(options).LabelSelector.RequiresExactMatch("app")
 				return f.call(toListPods, name, do)
+			case *corev1.SecretList:
+				if raw := (&client.ListOptions{}).ApplyOptions(options).Raw; raw != nil && raw.ResourceVersionMatch != "" {
+					return apierrors.NewResourceExpired("the fake client has no earlier versions")
+				}
+				return do()
 			case *appsv1.DeploymentList:
 				return f.call(toListWorkloads, "", do)
 			default:

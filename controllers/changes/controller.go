@@ -81,6 +81,9 @@ func (c *Controller) reconcile(ctx context.Context, key source.Key) (ctrl.Result
 		return ctrl.Result{}, nil // Its record stays, and shows a change once KICK follows Secrets again.
 	case key == c.keySecret():
 		return ctrl.Result{}, c.reconcileKey(ctx, metadata)
+	case metadata == nil && c.Ledger.Get(key) == nil:
+		c.deletions.forget(key)
+		return ctrl.Result{}, nil
 	case metadata == nil:
 		return ctrl.Result{}, c.deleteRecordIfUnused(ctx, key)
 	}

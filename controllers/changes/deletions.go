@@ -28,6 +28,8 @@ func (d deletions) record(key source.Key, deleted client.Object, now time.Time) 
 	d.last.Set(key, deletion, keepDeletionFor)
 }
 
+func (d deletions) forget(key source.Key) { d.last.Delete(key) }
+
 // of returns the last deletion of a source, and the zero value for none.
 func (d deletions) of(key source.Key) sourcerecord.Deletion {
 	last, _ := d.last.Get(key)

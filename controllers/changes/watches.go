@@ -55,7 +55,7 @@ func (c *Controller) watchSources(kind v1alpha1.SourceKind) queue.Watch[source.K
 	}
 	handle.DeleteFunc = func(_ context.Context, e event.TypedDeleteEvent[client.Object], q queue.Queue[source.Key]) {
 		key := source.KeyOf(kind, e.Object)
-		if !e.DeleteStateUnknown && c.Ledger.Get(key) != nil { // After a broken watch, the deletion may be long ago.
+		if !e.DeleteStateUnknown { // After a broken watch, the deletion may be long ago.
 			c.deletions.record(key, e.Object, c.Now())
 		}
 		q.Add(key) // Even a source without consumers may have a record to delete.

@@ -154,17 +154,32 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 }
 
 // requestIfStale creates the request of a workload if its Pods are stale. A policy may have selected the workload only after a change.
-func (r *reconciliation) requestIfStale(ctx context.Context) error {
+func (r *reconciliation) requestIfStale(ctx context.Context) (err error) {
 	g := r.gathering
+	firstSeen := !g.ReconcileCache.IsFor(g.Workload)
+	defer func() {
+		if err != nil && firstSeen {
+			g.ReconcileCache = facts.ReconcileCache{}
+		}
+	}()
 	if err := g.Gather(ctx, nil); err != nil {
 		return err
 	}
 	assessment := assess.Of(nil, &g.Facts, r.Settings.TTL, r.Clock.Now())
-	if !assessment.Stage.Ended() || rotatedDuringRollout(&g.Facts) {
+	missedDelivery := firstSeen && changedDuringFirstRollout(&g.Facts)
+	if !assessment.Stage.Ended() || missedDelivery || rotatedDuringRollout(&g.Facts) {
 		return r.Ensure(ctx, g.Workload, queue.Normal)
 	}
 	g.Remember(request.Step{Checked: assessment.Checked})
 	return nil
+}
+
+// changedDuringFirstRollout reports whether a source has changed since a workload appeared that is still rolling out. KICK may have
+// delivered that change before its cache showed the workload.
+func changedDuringFirstRollout(gathered *assess.Facts) bool {
+	appeared := !gathered.CreatedAt.Before(gathered.LeaderSince)
+	changed := len(gathered.Changes.Until(gathered.CreatedAt.Add(time.Second))) < len(gathered.Changes)
+	return appeared && changed && gathered.Policy.Managed() && !gathered.Rollout.Complete
 }
 
 // rotatedDuringRollout reports whether the Secrets Store CSI driver has made Pods stale during a rollout. Nothing else creates the

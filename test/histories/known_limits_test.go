@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/testing/golden"
 )
@@ -21,6 +22,7 @@ const (
 	limitMissedRevert      knownLimit = "loss: changed and changed back unseen"
 	limitStartBeforeRevert knownLimit = "loss: a container started before KICK saw its content leave, and that content returned"
 	limitOlderTemplate     knownLimit = "loss: a Pod of an older template started without a source that the current template requires"
+	limitWidenedLate       knownLimit = "loss: a policy or annotation took in more of a source after its change had needed no restart"
 	limitRecreatedUnread   knownLimit = "loss: a source was recreated before a first sight"
 	limitAdoptedPods       knownLimit = "loss: a workload was made anew around its Pods while KICK was away"
 
@@ -40,6 +42,7 @@ var maxCasesPerThousand = map[knownLimit]int{
 	limitMissedRevert:      10,
 	limitStartBeforeRevert: 5,
 	limitOlderTemplate:     1,
+	limitWidenedLate:       1,
 	limitRecreatedUnread:   5,
 	limitAdoptedPods:       15,
 	limitLateTimestamp:     15,
@@ -112,6 +115,9 @@ func (o *oracle) missed(comp comparison) bool {
 	if comp.readAfterDeletion() && !comp.optional {
 		limit = limitOlderTemplate
 	}
+	if o.widenedAfterCheck(comp) {
+		limit = limitWidenedLate
+	}
 	for _, s := range o.readsOfChange(comp.source, comp.version) {
 		if limit == "" {
 			limit = o.limitOfRead(comp, s)
@@ -130,6 +136,20 @@ func (o *oracle) missed(comp comparison) bool {
 		return o.missed(removal)
 	}
 	return true
+}
+
+// freshCheck is the last decision that a workload needs no restart.
+type freshCheck struct {
+	// asOf is the time of the policies and annotations that the manager had then.
+	asOf    time.Time
+	changes freshness.Changes
+}
+
+// widenedAfterCheck reports whether a change was rightly found to need no restart, and the policies or annotations have changed since.
+func (o *oracle) widenedAfterCheck(comp comparison) bool {
+	w := comp.p.w
+	checked := w.lastFreshCheck.changes[comp.source].After(comp.at.Add(-tolerance))
+	return checked && latest(o.c.policyChangedAt, w.scopeChangedAt).After(w.lastFreshCheck.asOf)
 }
 
 // sameRemovalBefore finds an earlier removal of keys that left the same content, and that the container lacks too. If KICK recorded the

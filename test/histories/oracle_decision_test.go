@@ -46,10 +46,15 @@ func (o *oracle) checkDecision(m *manager, made restarts.Decision) {
 		o.fail("a request that is %s is deleted", before)
 	case d.Step.Delete, m.stopped, d.w == nil, d.w.uid != d.Workload.UID():
 		return
+	case d.outdated():
+		return // The API server is going to refuse this status.
 	case d.Step.Stamp != "":
 		o.checkRestartDecision(d)
 	case after.Terminal() && after != before:
 		o.checkCompletion(d)
+	}
+	if after == v1alpha1.PhaseNoLongerRequired && !reflect.DeepEqual(d.Step.Status.CurrentRollout, d.Request.Status.CurrentRollout) {
+		d.w.lastFreshCheck = freshCheck{o.c.now.Add(-m.latency), d.Facts.Changes}
 	}
 	o.checkCanaryWait(d)
 	if !reflect.DeepEqual(d.Step.Status, d.Request.Status) { // Most decisions leave the stored status as it is.
@@ -57,6 +62,12 @@ func (o *oracle) checkDecision(m *manager, made restarts.Decision) {
 		o.checkRoundTrip(d)
 	}
 	o.checkExplanation(d)
+}
+
+// outdated reports whether the request has been written or deleted since the manager read it.
+func (d *decision) outdated() bool {
+	stored := d.m.c.objects.request(d.w.key)
+	return stored == nil || stored.ResourceVersion != d.Request.ResourceVersion
 }
 
 // checkRoundTrip checks that storing a status changes nothing in it, such as a fraction of a second. KICK continues with the status that it
@@ -74,9 +85,6 @@ func (o *oracle) checkRoundTrip(d *decision) {
 
 // checkIdempotent checks that the same facts lead to the same step once its status is stored.
 func (o *oracle) checkIdempotent(d *decision) {
-	if stored := o.c.objects.request(d.w.key); stored == nil || stored.ResourceVersion != d.Request.ResourceVersion {
-		return // The API server is going to refuse this status.
-	}
 	again := request.Next(d.Step.Status, d.Facts, d.Settings, d.Now)
 	sameInstant := d.Step.Stamp != "" && d.Facts.Denial.Stamp == d.Step.Stamp
 	// What the age of a workload proves depends on whether its request waits. That matters if the workload has adopted Pods.

@@ -62,7 +62,7 @@ func (o *oracle) watchWaits(while func() bool) {
 	for _, w := range o.c.sortedWorkloads() {
 		o.checkWaitEnds(w)
 	}
-	o.c.after(10*time.Second, func() { o.watchWaits(while) })
+	o.c.after(7*time.Second, func() { o.watchWaits(while) }) // Not in step with an autoscaler.
 }
 
 func (o *oracle) checkWaitEnds(w *workload) {
@@ -150,9 +150,11 @@ func (w *workload) needsUserAction() bool {
 func (w *workload) lacksChangeOfFailedRelease() bool {
 	if ch := w.c.chart; ch.owns(w) {
 		ofRelease := func(comp comparison) bool {
-			return ch.wrote(comp.source) || ch.editedVersions[comp.source] == comp.version
+			mayHaveCachedCopy := comp.p.scheduledAt.Before(comp.at) // Nothing shows which version its kubelet had.
+			written := ch.wrote(comp.source) || ch.editedVersions[comp.source] == comp.version
+			return written && (comp.stale() || mayHaveCachedCopy)
 		}
-		return ch.upgradeFailed && slices.ContainsFunc(w.staleReads(), ofRelease)
+		return ch.upgradeFailed && slices.ContainsFunc(w.c.compare(w.live(), w.c.actualView(w)), ofRelease)
 	}
 	blocksRelease := func(comp comparison) bool {
 		awaited := comp.p.revision != w.argo.stable || w.argo.phase != pausedAtCanary

@@ -235,7 +235,8 @@ func (o *oracle) checkDelays(d *decision) {
 		if record := d.Request.Status.CurrentRollout; record != nil && open[name].IsZero() && record.StartedAt.After(decidedAt) {
 			decidedAt = record.StartedAt.Time
 		}
-		if quiet > 0 && !covered && decidedAt.Before(at.Add(min(quiet, most))) && decidedAt.Before(opened.Add(most)) {
+		trusted := d.Facts.Policy.TrustsExistingPods() && d.Facts.FirstReadChanges[name].Equal(at) && d.adoption != nil
+		if quiet > 0 && !covered && !trusted && decidedAt.Before(at.Add(min(quiet, most))) && decidedAt.Before(opened.Add(most)) {
 			d.violate("I5: %s is restarted %s after a change of %s", d.w.key, decidedAt.Sub(at), name)
 		}
 	}

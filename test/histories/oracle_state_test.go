@@ -28,6 +28,7 @@ type restartState struct {
 	request  types.UID
 	// scopeChangedAt is when the request was last deleted, or somebody may have brought the workload or one of its sources under a policy.
 	scopeChangedAt time.Time
+	lastFreshCheck freshCheck
 }
 
 // trackRequest notes when the request of a workload opens.

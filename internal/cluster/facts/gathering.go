@@ -90,7 +90,7 @@ func (g *Gathering) setRequest(kickRequest *v1alpha1.KickRequest) {
 
 // readWorkload reads the facts about the workload, its policies and its sources. In the manager they cost no call to the API server.
 func (g *Gathering) readWorkload(ctx context.Context) (err error) {
-	if g.ReconcileCache.workload != g.Workload.UID() {
+	if !g.ReconcileCache.IsFor(g.Workload) {
 		g.ReconcileCache = ReconcileCache{workload: g.Workload.UID()}
 	}
 	if g.Facts.Policy, err = g.Resolver.EffectivePolicy(ctx, g.Workload); err != nil {

@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 
 	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
@@ -25,6 +26,9 @@ type ReconcileCache struct {
 	checked freshness.Changes
 	unread  map[source.Key]unreadVersion
 }
+
+// IsFor reports whether an earlier reconcile has seen this workload, and not merely one of its name.
+func (c *ReconcileCache) IsFor(w *workload.Workload) bool { return c.workload == w.UID() }
 
 // unreadVersion is the version of a source that a decision saw before KICK had read it.
 type unreadVersion struct {

@@ -156,8 +156,8 @@ func (r *Reader) ReadState(
 	return stateOf(key.Kind, object, fingerprintKey), true, nil
 }
 
-// ReadStateBefore is ReadState for the version that a source had just before the given one. It returns false if the source did not exist
-// then, or if the API server no longer has that version. By default it keeps earlier versions for five minutes.
+// ReadStateBefore is ReadState for the version that a source had just before the given one. It returns false if the API server no longer
+// has that version, which it keeps for five minutes by default. If the source did not exist then, it returns false with NoVersion.
 //
 // Source: https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions, "Exact".
 func (r *Reader) ReadStateBefore(
@@ -180,7 +180,7 @@ func (r *Reader) ReadStateBefore(
 	}
 	items, err := meta.ExtractList(list)
 	if err != nil || len(items) == 0 {
-		return state, false, err
+		return sourcerecord.SourceState{ResourceVersion: sourcerecord.NoVersion}, false, err
 	}
 	previous := items[0].(client.Object)
 	if !sourcerecord.IsOlder(previous.GetResourceVersion(), version) {

@@ -120,7 +120,11 @@ func (r restart) emergencyAdvice(block *gate.Block) string {
 }
 
 // emergencyTarget is the source that most likely has leaked: the Secret that changed last. Otherwise it is a ConfigMap, or the workload.
+// A user who has asked for the restart of a workload is told how to get that restart.
 func (r restart) emergencyTarget() string {
+	if r.Manual != nil {
+		return r.facts.Target
+	}
 	for _, kind := range []v1alpha1.SourceKind{v1alpha1.Secret, v1alpha1.ConfigMap} {
 		for _, source := range r.ChangesToDeliver.NewestFirst() {
 			if source.Kind == kind {

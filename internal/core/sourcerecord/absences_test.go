@@ -107,7 +107,12 @@ func TestAMissingKeyCountsAsRemovedNowUnlessTheVersionBeforeIsKnown(t *testing.T
 		previous  string
 		createdAt time.Time
 		want      time.Time
-	}{"unknown": {"", at(0), now}, "known": {"10", at(0), endOfSecond}, "recreated without the key": {"", at(time.Minute), endOfSecond}} {
+	}{
+		"unknown":                      {"", at(0), now},
+		"known":                        {"10", at(0), endOfSecond},
+		"recreated without the key":    {sourcerecord.NoVersion, at(time.Minute), endOfSecond},
+		"recreated, with unknown keys": {"", at(time.Minute), now},
+	} {
 		first, _ := sourcerecord.Observe(nil, createdAt("10", 0), at(0))
 		state := sourceState("20", "b", at(time.Minute))
 		state.Keys = map[string][]byte{}

@@ -52,10 +52,13 @@ type Record struct {
 	ImmutableRecreated bool
 }
 
+// NoVersion is the version of a source that does not exist.
+const NoVersion = "0"
+
 // SourceState is a source as the API server returned it.
 type SourceState struct {
 	ResourceVersion string
-	// PreviousVersion is the version just before this one, empty if it is not known.
+	// PreviousVersion is the version just before this one. It is NoVersion if this one created the source, and empty if it is not known.
 	PreviousVersion string
 	// LastDeletion is the last deletion that the watch has shown of a source of this name.
 	LastDeletion Deletion
@@ -290,7 +293,7 @@ func changeTime(record Record, state SourceState, now time.Time) time.Time {
 	now = now.Truncate(Precision)
 	lastWrite := state.LastWrite
 	changed := timeutil.Latest(now, lastWrite)
-	mayBeLaterRemoval := state.PreviousVersion == "" && !state.CreatedAt.Equal(lastWrite) && record.Keys.anyRemoved(state.Keys)
+	mayBeLaterRemoval := state.PreviousVersion == "" && record.Keys.anyRemoved(state.Keys)
 	if lastWrite.After(record.LastWrite) {
 		endOfSecond := lastWrite.Add(time.Second - Precision)
 		tooLate := changed.After(endOfSecond) && !mayBeLaterRemoval
