@@ -59,6 +59,8 @@ func (o *oracle) checkWaitCommand(d *decision, facts assess.Facts) {
 		o.fail("the wait for %s goes on (%d), and its request says: %s", d.w.key, delivery, status.Ready().Message)
 	case d.adoption != nil && d.adoption.requestWasOpen, facts.Policy.TrustsExistingPods() && d.Request.Status.Phase == v1alpha1.PhaseExecuting:
 		// The request has checked a change that later counts as trusted.
+	case len(requeststatus.Coverage(status.CurrentRollout).Changes.Without(freshness.Coverage{Changes: reviewed.RequiredChanges})) > 0:
+		// The request also answers for a change that no longer counts.
 	case reasonOf(status) != v1alpha1.ReasonWithdrawn && claimIn(reviewed.Message()) != claimIn(status.Ready().Message):
 		o.fail("the wait for %s ends with %q, and its request with %q", d.w.key, reviewed.Message(), status.Ready().Message)
 	}

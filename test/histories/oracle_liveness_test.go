@@ -67,6 +67,10 @@ func (o *oracle) watchWaits(while func() bool) {
 
 func (o *oracle) checkWaitEnds(w *workload) {
 	c := o.c
+	scaledAgain := w.specChangedAt.After(w.waitExplainedAt) && w.specChangedAt.Sub(w.waitExplainedAt) <= scalingTolerance
+	if scaledAgain && w.spec.id.imageMissing {
+		w.waitExplainedAt = w.specChangedAt
+	}
 	if w.stalledExternally() || w.awaitsPromotion() {
 		w.waitExplainedAt = c.now
 	}

@@ -94,11 +94,14 @@ func (o *oracle) slowestStep(need restartNeed) time.Duration {
 	return slowest
 }
 
-// waitsForDeletedSource reports whether a Pod may look older than the last change of a required source that was deleted since.
+// waitsForDeletedSource reports whether a Pod may look older than the last change of a required source that was deleted since, or of
+// an emptied Secret.
 func (o *oracle) waitsForDeletedSource(w *workload) bool {
 	return slices.ContainsFunc(w.uses(), func(u use) bool {
 		history := o.c.history[u.source]
-		if !u.required() || o.c.sources[u.source] != nil || len(history) == 0 {
+		emptied := u.source.Kind == v1alpha1.Secret && len(history) > 0 && len(history[len(history)-1].data) == 0
+		deleted := u.required() && o.c.sources[u.source] == nil && len(history) > 0
+		if !deleted && !emptied {
 			return false
 		}
 		last := target{source: u.source, version: len(history) - 1, change: history[len(history)-1]}
@@ -169,7 +172,14 @@ func (o *oracle) neededRestart(w *workload, v view, lacks func(comparison) bool)
 	}
 	manual := w.manualRestartIn(r)
 	manualFailed := failed && w.failure.manual == manual
-	if i := slices.IndexFunc(pods, manual.appliesTo); i >= 0 && len(v.policies) > 0 && !manualFailed {
+	awaitsManual := func(p *pod) bool {
+		if !manual.appliesTo(p) {
+			return false
+		}
+		// A Pod from the second of restartAt stays. The restart that follows for it has none of the rights of the manual restart.
+		return !w.isArgoRollout() || w.lastRestart.writtenAt.Before(manual.createdAt) || p.created.Before(w.restartAt())
+	}
+	if i := slices.IndexFunc(pods, awaitsManual); i >= 0 && len(v.policies) > 0 && !manualFailed {
 		rollingOutManual := !v.fullyAvailable && !restartNeed{at: manual.createdAt}.newerThan(w)
 		if rollingOutManual && need.description != "" {
 			return need // A later change has none of the rights of the manual restart.

@@ -70,11 +70,11 @@ func (comp comparison) readAfterDeletion() bool {
 }
 
 // disproves reports whether a container disproves a reported success. If a kubelet serves its cached copy of an immutable source, the
-// report has to name that source as not verified.
+// report has to name that source as not verified, unless it only reports a withdrawal.
 func (o *oracle) disproves(report *successReport, comp comparison) bool {
 	switch {
 	case !comp.stale() || !comp.fromKubeletCache():
-	case strings.Contains(report.message, "immutable"):
+	case strings.Contains(report.message, "immutable"), strings.HasSuffix(report.message, "was withdrawn"):
 		return false
 	case slices.ContainsFunc(o.readsOfChange(comp.source, comp.r.version+1), sourceRead.first):
 		o.noteLimit(limitRecreatedUnread, comp.p.w, comp.at)

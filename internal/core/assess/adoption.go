@@ -74,8 +74,8 @@ func adoptedAt(in *input) time.Time {
 	}
 	uncovered := requeststatus.Uncovered(in.status, in.facts.Changes)
 	for _, changed := range uncovered.Without(freshness.Coverage{Changes: in.facts.FirstReadChanges}) {
-		if !changed.After(at) {
-			at = changed.Add(-time.Microsecond)
+		if firstRead := changed.Truncate(time.Second); !firstRead.After(at) { // A first read has whole seconds.
+			at = firstRead.Add(-time.Microsecond)
 		}
 	}
 	return at
