@@ -48,7 +48,7 @@ func TestEachEventHasItsPriority(t *testing.T) {
 	policy := get(f, "all", &v1alpha1.KickPolicy{})
 	listed := func(phase v1alpha1.Phase, reason string) watchEvent {
 		kickRequest := get(f, "deployment-web", &v1alpha1.KickRequest{})
-		kickRequest.Status = v1alpha1.KickRequestStatus{Phase: phase, Conditions: requeststatus.Conditions(phase, reason)}
+		kickRequest.Status = v1alpha1.KickRequestStatus{Phase: phase, Conditions: requeststatus.Conditions(phase, reason, 0)}
 		return watchEvent{after: kickRequest, initial: true}
 	}
 	manual := listed(v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded)

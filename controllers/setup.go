@@ -52,7 +52,7 @@ import (
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
 // +kubebuilder:rbac:groups=authentication.k8s.io,resources=tokenreviews,verbs=create
 // +kubebuilder:rbac:groups=authorization.k8s.io,resources=subjectaccessreviews,verbs=create
-// +kubebuilder:rbac:groups=kick.dev,resources=kickledgers,verbs=get;list;create;update;delete,namespace=kick-system
+// +kubebuilder:rbac:groups=kick.dev,resources=kickledgers,verbs=get;list;watch;create;update;delete,namespace=kick-system
 // +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch;create,namespace=kick-system
 // +kubebuilder:rbac:groups="",resources=events,verbs=create;patch,namespace=kick-system
 // +kubebuilder:rbac:groups=coordination.k8s.io,resources=leases,verbs=get;create;update;patch,namespace=kick-system
@@ -87,6 +87,8 @@ type Options struct {
 	Traces *report.Traces
 	// Clock tells the time of the API server.
 	Clock *servertime.Clock
+	// CheckWatches returns an error while a watch that fills a cache is missing. It may be nil.
+	CheckWatches func() error
 }
 
 // Cluster holds the external dependencies of the controllers.
@@ -121,6 +123,7 @@ type Controllers struct {
 
 	restarts *restarts.Controller
 	policies *policies.Controller
+	failures *failureReporter
 }
 
 // SetupWithManager adds the controllers to a manager.
@@ -165,7 +168,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		c.policies.EnqueueGitOpsPolicies(ctx)
 	}
 	progress := manager.RunnableFunc(func(ctx context.Context) error { return c.reportProgress(ctx, time.Tick(progressPeriod)) })
-	return errors.Join(mgr.Add(optionalKinds), mgr.Add(owners), mgr.Add(c.Flusher), mgr.Add(progress),
+	return errors.Join(mgr.Add(optionalKinds), mgr.Add(owners), mgr.Add(c.Flusher), mgr.Add(progress), mgr.Add(c.failures),
 		c.Changes.AddTo(mgr), c.Restarts.AddTo(mgr), c.Policies.AddTo(mgr), c.Notifications.AddTo(mgr))
 }
 
@@ -204,10 +207,20 @@ func New(cluster Cluster, options Options) *Controllers {
 		Now: options.Clock.AfterLastResponse, Local: cluster.Clock, Workers: options.Workers,
 	})
 	c.restarts.PrioritizeSources = changeController.Prioritize
-	c.policies = &policies.Controller{Client: cluster.Client, Resolver: resolver, Tools: cluster.Owners, Events: recorder, Now: now}
+	c.policies = &policies.Controller{
+		Client: cluster.Client, Resolver: resolver, Tools: cluster.Owners, Events: recorder, Now: now,
+		Unfinished: queue.NewUnfinished[types.NamespacedName](now),
+	}
 	notifier := notifications.New(notifications.Config{
 		Client: cluster.Client, Sources: resolver.Sources, Options: options.Notifications, Metrics: counters, Events: recorder, Now: now,
+		Unfinished: queue.NewUnfinished[types.NamespacedName](now),
 	})
+	c.failures = &failureReporter{
+		client: cluster.Client, namespace: options.Namespace, workloads: resolver.Workloads, events: recorder, now: now,
+	}
+	c.failures.sources = append(c.failures.sources, changeController.Failures, c.restarts.Failures, c.backgroundFailures(options),
+		objectFailures(c.policies.Unfinished, "update the status of the policy "),
+		objectFailures(notifier.Unfinished, "process the KickNotification "))
 	c.Changes = changeController.Loop()
 	c.Restarts = c.restarts.Loop()
 	c.Policies = c.policies.Loop()
@@ -215,6 +228,7 @@ func New(cluster Cluster, options Options) *Controllers {
 	store.OnWrite = counters.LedgerWrites.Inc
 	store.OnWriteError = counters.LedgerErrors.Inc
 	store.OnConflict = changeController.OnLedgerConflict
+	report.RegisterFailures(cluster.Registry, c.failures.ages)
 	report.RegisterStateCounts(cluster.Registry, func() (report.StateCounts, error) { return c.collectStateMetrics(resolver, now()) })
 	return c
 }

@@ -15,7 +15,7 @@ import (
 func TestStateMetricsCountRequestsAndPolicies(t *testing.T) {
 	now := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	since := func(phase v1alpha1.Phase, reason string, ago time.Duration) v1alpha1.KickRequest {
-		conditions := requeststatus.Conditions(phase, reason)
+		conditions := requeststatus.Conditions(phase, reason, 0)
 		for i := range conditions {
 			conditions[i].LastTransitionTime = metav1.NewTime(now.Add(-ago))
 		}

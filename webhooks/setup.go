@@ -35,6 +35,8 @@ type Options struct {
 	Exempt Exemptions
 	// Clock tells the time of the API server.
 	Clock Clock
+	// LeaderElection is true if the replicas elect a leader.
+	LeaderElection bool
 	// CheckWatches returns an error while KICK's watches are not healthy. The webhook denies no restart during that time.
 	CheckWatches func() error
 }
@@ -77,7 +79,9 @@ func SetupWithManager(mgr ctrl.Manager, options Options) {
 		})},
 		{registration.Guard, guardPath, failurePolicyHandler{checkWatches: options.CheckWatches, next: restarts, onDenied: denials.record}},
 		{registration.Redirect, redirectPath, failurePolicyHandler{checkWatches: options.CheckWatches, next: &redirector{guard: restarts}}},
-		{registration.Sources, sourcesPath, &sourceStateHandler{resolver: resolver, ledger: ledgerReader}},
+		{registration.Sources, sourcesPath, &sourceStateHandler{
+			resolver: resolver, ledger: ledgerReader, health: healthHandler(live, options),
+		}},
 	} {
 		var served http.Handler = &admission.Webhook{Handler: withMetrics(hook.name, hook.handler, counts)}
 		if _, failsOpen := hook.handler.(failurePolicyHandler); failsOpen {

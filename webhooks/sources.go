@@ -13,6 +13,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/health"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/registration"
 	"github.com/kick-dev/kick/internal/cluster/source"
@@ -30,6 +31,8 @@ const sourcesPath = "/tell-sources"
 type sourceStateHandler struct {
 	resolver *facts.Resolver
 	ledger   ledger.LiveReader
+	// health responds to the question about KICK itself.
+	health admission.Handler
 }
 
 // Handle implements admission.Handler.
@@ -38,6 +41,9 @@ func (h *sourceStateHandler) Handle(ctx context.Context, request admission.Reque
 	patched := &unstructured.Unstructured{}
 	if err := errors.Join(json.Unmarshal(request.Object.Raw, kickRequest), patched.UnmarshalJSON(request.Object.Raw)); err != nil {
 		return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the object: %w", err))
+	}
+	if kickRequest.Annotations[registration.SourcesAnnotation] == health.Question {
+		return h.health.Handle(ctx, request)
 	}
 	target := kickRequest.Spec.TargetRef
 	key := workload.Key{Namespace: request.Namespace, Kind: target.Kind, Name: target.Name}

@@ -205,8 +205,8 @@ type KeyRecord struct {
 }
 
 // KickLedger is KICK's internal record of the Secrets and ConfigMaps of one namespace. It holds keyed hashes and timestamps, and no
-// values. Ledgers are stored in the namespace that KICK runs in. Do not edit them. If you delete a ledger, KICK reads the Secrets and
-// ConfigMaps again, and does not restart workloads that are up to date according to their timestamps.
+// values. Ledgers are stored in the namespace that KICK runs in. Do not edit them. A running KICK writes a deleted ledger again. If KICK
+// is not running, it later reads the Secrets and ConfigMaps as if for the first time.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:printcolumn:name="Source Namespace",type=string,JSONPath=`.sourceNamespace`

@@ -46,6 +46,9 @@ const RestartedAtAnnotation = "kubectl.kubernetes.io/restartedAt"
 // CanaryLabel with the value "true" makes a workload restart first, if its policy uses canaries.
 const CanaryLabel = "kick.dev/canary"
 
+// LeaderLease is the name of the Lease in KICK's namespace that the leader holds.
+const LeaderLease = "kick"
+
 // ProgressLease is the name of the Lease in KICK's namespace that has the ProgressAnnotation.
 const ProgressLease = "kick-progress"
 

@@ -1182,6 +1182,13 @@ func (in *SourceRecord) DeepCopyInto(out *SourceRecord) {
 			(*in)[i].DeepCopyInto(&(*out)[i])
 		}
 	}
+	if in.Absences != nil {
+		in, out := &in.Absences, &out.Absences
+		*out = make([]RecordedSpan, len(*in))
+		for i := range *in {
+			(*in)[i].DeepCopyInto(&(*out)[i])
+		}
+	}
 	in.FirstSight.DeepCopyInto(&out.FirstSight)
 	if in.Gaps != nil {
 		in, out := &in.Gaps, &out.Gaps

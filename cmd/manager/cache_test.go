@@ -39,7 +39,7 @@ func TestTheCacheIsSlim(t *testing.T) {
 	}
 	sources := &source.Cache{}
 	options := cacheOptions(options{followSecrets: true}, sources)
-	if want := len(workload.Objects()) + 3; len(options.ByObject) != want {
+	if want := len(workload.Objects()) + 4; len(options.ByObject) != want {
 		t.Errorf("%d kinds have their own cache options, want %d", len(options.ByObject), want)
 	}
 	for watched, by := range options.ByObject {

@@ -69,8 +69,13 @@ func run(o options) error {
 	ctrl.Log.Info("starting", "version", version, "namespace", o.namespace, "watches", watched,
 		"leaderElection", o.leaderElect, "webhook", o.webhook, "metrics", o.metricsAddress)
 	err = r.mgr.Start(ctx)
-	if process.IsLeaderElectionLost(err) && ctx.Err() == nil {
+	switch {
+	case ctx.Err() != nil:
+	case process.IsLeaderElectionLost(err):
 		ctrl.Log.Info("lost the leader election; restarting the manager")
+		err = process.Reexec()
+	case errors.Is(err, apiserver.ErrRestored):
+		ctrl.Log.Info("the cluster was restored to an earlier state; restarting the manager")
 		err = process.Reexec()
 	}
 	if err != nil {

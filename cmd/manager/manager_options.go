@@ -17,6 +17,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/restarts"
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/telemetry"
@@ -32,11 +33,11 @@ func managerOptions(o options, sources *source.Cache) ctrl.Options {
 		Cache:      cacheOptions(o, sources),
 		Controller: ctrlconfig.Controller{CacheSyncTimeout: cacheSyncTimeout},
 		Client: client.Options{Cache: &client.CacheOptions{
-			// Sources are cached as metadata only, and ledgers not at all.
+			// Sources are cached as metadata only, and KICK reads ledgers from the API server.
 			DisableFor: append(source.Objects(), &v1alpha1.KickLedger{}),
 		}},
 		LeaderElection:                o.leaderElect,
-		LeaderElectionID:              "kick",
+		LeaderElectionID:              v1alpha1.LeaderLease,
 		LeaderElectionNamespace:       o.namespace,
 		LeaderElectionReleaseOnCancel: true,
 		HealthProbeBindAddress:        "0", // readiness.Probes answers them, even before the manager exists.
@@ -70,6 +71,9 @@ func cacheOptions(o options, sources *source.Cache) cache.Options {
 			cached.Namespaces = map[string]cache.Config{o.namespace: {}}
 		}
 		byObject[source.Metadata(kind)] = cached
+	}
+	byObject[ledger.Metadata()] = cache.ByObject{
+		Namespaces: map[string]cache.Config{o.namespace: {}}, Transform: source.Slim, UnsafeDisableDeepCopy: &shared,
 	}
 	only := map[string]cache.Config{}
 	for _, namespace := range cachedNamespaces(o) {

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers"
 	"github.com/kick-dev/kick/internal/cluster/apiserver"
 	"github.com/kick-dev/kick/internal/cluster/certificate"
@@ -116,6 +117,12 @@ func (r *replica) setUpManager() error {
 	if err := r.addControllers(); err != nil {
 		return fmt.Errorf("set up the controllers: %w", err)
 	}
+	if r.options.leaderElect {
+		lease := client.ObjectKey{Namespace: r.options.namespace, Name: v1alpha1.LeaderLease}
+		if err := r.mgr.Add(&apiserver.RestoreDetector{Live: r.mgr.GetAPIReader(), Lease: lease}); err != nil {
+			return fmt.Errorf("set up the check for a restore of etcd: %w", err)
+		}
+	}
 	r.ready.Add("caches", readiness.CachesSynced(r.mgr.GetCache()))
 	r.ready.Add("watches", r.watches.Check)
 	if !r.options.webhook {
@@ -141,6 +148,7 @@ func (r *replica) addControllers() error {
 		Notifications:         o.notifications,
 		Traces:                r.traces,
 		Clock:                 r.clock,
+		CheckWatches:          func() error { return r.watches.Check(nil) },
 	})
 }
 
@@ -155,6 +163,7 @@ func (r *replica) addWebhooks() error {
 		ServiceAccount:  o.serviceAccount,
 		Exempt:          o.exempt,
 		Clock:           r.clock,
+		LeaderElection:  o.leaderElect,
 		CheckWatches:    func() error { return r.watches.Check(nil) },
 	})
 	expiry := certificate.ExpiryIn(o.webhookCertDir)

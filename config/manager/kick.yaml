@@ -68,6 +68,10 @@ rules:
 - apiGroups: [kick.dev]
   resources: [clusterkickpolicies]
   verbs: [get, list, watch]
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [kick]
+  verbs: [get]
 
 ---
 # Source: kick/templates/clusterpolicyroles.yaml
@@ -488,6 +492,7 @@ rules:
   - get
   - list
   - update
+  - watch
 
 ---
 # Source: kick/templates/selfsigned.yaml

@@ -189,3 +189,4 @@ rules:
   - get
   - list
   - update
+  - watch

@@ -2,7 +2,6 @@ package changes
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"k8s.io/client-go/util/workqueue"
@@ -20,15 +19,12 @@ const (
 	maxBaselines = 500
 	// baselineReads is how many sources of one namespace are read at the same time.
 	baselineReads = 8
-	// baselineNamespaces is how many namespaces can get first records at the same time.
-	baselineNamespaces = 64
 )
 
 // recordBaselines makes the first record of a source, and of all others in its namespace that have no record (their first read). New
 // sources appear together, with a policy or a release. One by one, each would cost a ledger write and a check of its consumers.
-func (c *Controller) recordBaselines(ctx context.Context, key source.Key) (err error) {
-	c.baselineLock.LockKey(key.Namespace)
-	defer func() { err = errors.Join(err, c.baselineLock.UnlockKey(key.Namespace)) }()
+func (c *Controller) recordBaselines(ctx context.Context, key source.Key) error {
+	defer c.baselineLocks.Lock(key.Namespace)()
 	if c.Ledger.Get(key) != nil {
 		return nil // Another worker has included it.
 	}

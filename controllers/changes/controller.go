@@ -14,7 +14,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/clock"
-	"k8s.io/utils/keymutex"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -26,6 +25,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/fingerprint"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/keylock"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -55,16 +55,17 @@ type Controller struct {
 
 	throttle  *readThrottle
 	deletions deletions
-	// baselineLock lets one worker at a time make the first records of a namespace.
-	baselineLock keymutex.KeyMutex
-	started      sync.Once
+	// baselineLocks let one worker at a time make the first records of a namespace.
+	baselineLocks keylock.Locks[string]
+	unfinished    *queue.Unfinished[source.Key]
+	started       sync.Once
 }
 
 // New returns a controller that remembers nothing yet.
 func New(config Config) *Controller {
 	return &Controller{
 		Config: config, throttle: newReadThrottle(config.Local), deletions: newDeletions(config.Local),
-		baselineLock: keymutex.NewHashed(baselineNamespaces),
+		unfinished: queue.NewUnfinished[source.Key](config.Now),
 	}
 }
 
@@ -73,6 +74,9 @@ func (c *Controller) reconcile(ctx context.Context, key source.Key) (ctrl.Result
 		return ctrl.Result{}, err
 	}
 	c.started.Do(func() { c.enqueueRecorded(ctx) })
+	if key.Kind == ledgerKind {
+		return ctrl.Result{}, c.Ledger.Restore(ctx, key.Name)
+	}
 	metadata, err := c.Resolver.Sources.Metadata(ctx, key)
 	switch {
 	case err != nil:
@@ -262,7 +266,7 @@ func (c *Controller) deliver(
 	})
 	failures := slices.DeleteFunc(slices.Clone(errs), queue.IsWriteConflict) // A conflict must not hide a failure from the log.
 	if err := cmp.Or(errors.Join(failures...), errors.Join(errs...), ctx.Err()); err != nil {
-		return fmt.Errorf("deliver the change of %s: %w", key, err)
+		return newDeliveryError(fmt.Errorf("deliver the change of %s: %w", key, err), consumers, errs)
 	}
 	delivered := *record
 	delivered.Pending = false

@@ -24,7 +24,9 @@ func newDeletions(clock clock.Clock) deletions {
 }
 
 func (d deletions) record(key source.Key, deleted client.Object, now time.Time) {
-	deletion := sourcerecord.Deletion{At: now, ResourceVersion: deleted.GetResourceVersion(), CreatedAt: deleted.GetCreationTimestamp().Time}
+	deletion := sourcerecord.Deletion{
+		At: now, ResourceVersion: deleted.GetResourceVersion(), CreatedAt: deleted.GetCreationTimestamp().Time,
+	}
 	d.last.Set(key, deletion, keepDeletionFor)
 }
 

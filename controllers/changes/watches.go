@@ -7,10 +7,12 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
@@ -27,9 +29,21 @@ func (c *Controller) Loop() queue.Loop[source.Key] {
 		watches = append(watches, c.watchSources(kind))
 	}
 	return queue.Loop[source.Key]{
-		Name: "source", Workers: c.Workers, Reconciler: queue.RetryConflicts(c.reconcile), Watches: watches, Enqueuer: &c.Enqueuer,
+		Name: "source", Workers: c.Workers, Reconciler: queue.RetryConflicts(c.unfinished.Track(c.reconcile)),
+		Watches: append(watches, watchLedgers()), Enqueuer: &c.Enqueuer, Namespace: func(key source.Key) string { return key.Namespace },
 		LogValues: func(key source.Key) []any { return []any{"source", key.String()} },
 	}
+}
+
+// ledgerKind is the kind in the key of a KickLedger that was deleted.
+const ledgerKind v1alpha1.SourceKind = "KickLedger"
+
+// watchLedgers queues a deleted ledger. Only the leader's memory has its records then, and the next leader would have to do without.
+func watchLedgers() queue.Watch[source.Key] {
+	onDelete := func(_ context.Context, e event.TypedDeleteEvent[client.Object], q queue.Queue[source.Key]) {
+		q.Add(source.KeyOf(ledgerKind, e.Object))
+	}
+	return queue.Watch[source.Key]{Object: ledger.Metadata(), Handler: handler.TypedFuncs[client.Object, source.Key]{DeleteFunc: onDelete}}
 }
 
 // watchSources queues a written source if a workload consumes it; most sources have no consumer. At the start, the watch of
@@ -44,6 +58,7 @@ func (c *Controller) watchSources(kind v1alpha1.SourceKind) queue.Watch[source.K
 				return nil, nil
 			}
 		}
+		c.unfinished.Expect(key)
 		return []source.Key{key}, err
 	}
 	handle := rule{Keys: ifConsumed, UpdateFilter: queue.ResourceVersionChanged}.Handler()

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/notify"
 	"github.com/kick-dev/kick/internal/outbound"
@@ -49,6 +50,8 @@ type Config struct {
 	Metrics *report.Metrics
 	Events  *report.Events
 	Now     func() time.Time
+	// Unfinished records the reconciles that fail.
+	Unfinished *queue.Unfinished[types.NamespacedName]
 }
 
 // Controller sends at most one message in each reconcile, because receivers limit their rate. Unsent messages are stored on the requests.

@@ -29,7 +29,8 @@ func (r *Controller) Loop() queue.Loop[types.NamespacedName] {
 	debounce := func(_, _ client.Object) priorityqueue.AddOpts { return priorityqueue.AddOpts{After: time.Second} }
 	secrets := rule{Keys: r.usersOfSecret, UpdateFilter: queue.ResourceVersionChanged, SkipInitial: true, UpdateOptions: debounce}
 	return queue.Loop[types.NamespacedName]{
-		Name: "kicknotification", Workers: notificationWorkers, Reconciler: queue.RetryConflicts(r.Reconcile),
+		Name: "kicknotification", Workers: notificationWorkers, Reconciler: queue.RetryConflicts(r.Unfinished.Track(r.Reconcile)),
+		Namespace: func(name types.NamespacedName) string { return name.Namespace },
 		LogValues: func(name types.NamespacedName) []any { return []any{"notification", name.String()} },
 		Watches: slices.Concat(
 			rule{Keys: ownKey, UpdateFilter: specOrTestIDChanged}.On(&v1alpha1.KickNotification{}),

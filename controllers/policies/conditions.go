@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
@@ -43,7 +44,8 @@ func reportSelectorMismatch(status *v1alpha1.KickPolicyStatus) {
 const maxListedPolicies = 8
 
 // scopeExclusive names the other policies that share workloads with this policy. An overlap is not an error.
-func scopeExclusive(shared map[string]int) metav1.Condition {
+func scopeExclusive(found coverage) metav1.Condition {
+	shared := found.shared
 	if len(shared) == 0 {
 		return newCondition(v1alpha1.ConditionScopeExclusive, true, v1alpha1.ReasonNoOverlap,
 			"no other policy selects any of this policy's workloads")
@@ -55,8 +57,26 @@ func scopeExclusive(shared map[string]int) metav1.Condition {
 	if len(others) > maxListedPolicies {
 		others = append(others[:maxListedPolicies], textutil.Plural(len(shared)-maxListedPolicies, "more policy", "more policies"))
 	}
-	return newCondition(v1alpha1.ConditionScopeExclusive, false, v1alpha1.ReasonSharedWorkloads,
-		"other policies also select workloads of this policy, so a restart waits until all of them allow it: "+strings.Join(others, ", "))
+	message := "other policies also select workloads of this policy, so a restart waits until all active policies allow it: " +
+		strings.Join(others, ", ")
+	if found.notSuspended > 0 {
+		message = fmt.Sprintf("%s%d of %s, which active policies also manage: %s; to stop their restarts, %s", suspensionHasNoEffect,
+			found.notSuspended, textutil.Plural(int(found.workloads), "workload", "workloads"), strings.Join(others, ", "),
+			policy.StopRestartsHint)
+	}
+	return newCondition(v1alpha1.ConditionScopeExclusive, false, v1alpha1.ReasonSharedWorkloads, message)
+}
+
+// suspensionHasNoEffect begins the message of ScopeExclusive if other policies restart workloads of a suspended policy.
+const suspensionHasNoEffect = "spec.suspend has no effect on "
+
+// reportLiftedSuspension copies that message into Ready, where a user who has suspended the policy looks.
+func reportLiftedSuspension(status *v1alpha1.KickPolicyStatus) {
+	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
+	scope := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionScopeExclusive)
+	if ready.Reason == v1alpha1.ReasonSuspended && scope != nil && strings.HasPrefix(scope.Message, suspensionHasNoEffect) {
+		ready.Message = scope.Message
+	}
 }
 
 // scheduleCurrent reports the windows whose fixed dates have passed.

@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -30,19 +31,24 @@ import (
 // countInterval is the shortest time between two writes of a policy's counts.
 const countInterval = time.Minute
 
-// Controller writes the status of policies. It has one worker.
+// workers lets the status of other policies be written while the API server is slow for one namespace.
+const workers = 4
+
+// Controller writes the status of policies.
 type Controller struct {
 	queue.Enqueuer[types.NamespacedName]
 
-	Client   client.Client
-	Resolver *facts.Resolver
-	Tools    Tools
-	Events   *report.Events
-	Now      func() time.Time
+	Client     client.Client
+	Resolver   *facts.Resolver
+	Tools      Tools
+	Events     *report.Events
+	Now        func() time.Time
+	Unfinished *queue.Unfinished[types.NamespacedName]
 
 	integrations []watchedIntegration
 	// countedAt is when the workloads and sources of each policy were last counted.
 	countedAt map[types.NamespacedName]time.Time
+	mu        sync.Mutex
 }
 
 func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (ctrl.Result, error) {
@@ -51,7 +57,7 @@ func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (
 		current = &v1alpha1.ClusterKickPolicy{}
 	}
 	if err := r.Client.Get(ctx, name, current); err != nil {
-		delete(r.countedAt, name)
+		r.setCountedAt(name, time.Time{})
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
 	parsed, errs := policy.Parse(current)
@@ -61,6 +67,7 @@ func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (
 	result, err := r.updateCounts(ctx, &status, current, parsed)
 	r.setIntegrationsCondition(ctx, &status, current)
 	reportSelectorMismatch(&status)
+	reportLiftedSuspension(&status)
 	if r.Resolver.WithoutSecrets && parsed.IncludesSourceKind(v1alpha1.Secret) {
 		r.setCondition(&status, current, newCondition(v1alpha1.ConditionSecretsFollowed, false, v1alpha1.ReasonSecretsNotFollowed,
 			policy.SecretsNotFollowed+": a change of a Secret restarts nothing"))
@@ -139,6 +146,7 @@ func (r *Controller) setReadyConditions(
 		if !parsed.Cluster {
 			message += ", except for workloads that an active policy also manages"
 		}
+		message += "; the suspension does not change whether kubectl rollout restart is refused"
 	case r.providerMissing(ctx, parsed):
 		stalled = true
 		reason = v1alpha1.ReasonProviderUnavailable
@@ -192,7 +200,9 @@ func (r *Controller) updateCounts(
 ) (ctrl.Result, error) {
 	name := client.ObjectKeyFromObject(current)
 	generationObserved := current.State().ObservedGeneration == current.GetGeneration()
+	r.mu.Lock()
 	wait := r.countedAt[name].Add(countInterval).Sub(r.Now())
+	r.mu.Unlock()
 	early := generationObserved && wait > 0
 	if early && matchReason(status) == v1alpha1.ReasonMatched {
 		return ctrl.Result{RequeueAfter: wait}, nil
@@ -204,14 +214,24 @@ func (r *Controller) updateCounts(
 	if early && matchReason(status) == found.match.Reason {
 		return ctrl.Result{RequeueAfter: wait}, nil
 	}
-	if r.countedAt == nil {
-		r.countedAt = map[types.NamespacedName]time.Time{}
-	}
-	r.countedAt[name] = r.Now()
+	r.setCountedAt(name, r.Now())
 	status.MatchedWorkloads = &found.workloads
 	status.ObservedSources = &found.sources
-	r.setCondition(status, current, scopeExclusive(found.shared))
+	r.setCondition(status, current, scopeExclusive(found))
 	match := found.match
 	r.setCondition(status, current, newCondition(v1alpha1.ConditionSelectorsMatch, match.Matches(), match.Reason, match.Message))
 	return ctrl.Result{}, nil
+}
+
+// setCountedAt records when a policy was counted. The zero time forgets the policy.
+func (r *Controller) setCountedAt(name types.NamespacedName, at time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.countedAt == nil {
+		r.countedAt = map[types.NamespacedName]time.Time{}
+	}
+	r.countedAt[name] = at
+	if at.IsZero() {
+		delete(r.countedAt, name)
+	}
 }

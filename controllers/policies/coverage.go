@@ -20,7 +20,9 @@ type coverage struct {
 	workloads, sources int32
 	// shared counts, for each other policy, the workloads that both policies select.
 	shared map[string]int
-	match  policy.SelectorResult
+	// notSuspended counts the workloads that other policies restart although this policy is suspended.
+	notSuspended int
+	match        policy.SelectorResult
 }
 
 func computeCoverage(ctx context.Context, resolver *facts.Resolver, current v1alpha1.Policy, parsed policy.Policy) (coverage, error) {
@@ -106,6 +108,10 @@ func (c *coverageCounter) add(ctx context.Context, namespace string, parsed poli
 // countOverlaps counts a workload for the other policies that select it. The status of a cluster policy does not reveal the names of
 // KickPolicies.
 func (c *coverageCounter) countOverlaps(parsed policy.Policy, policies []policy.Policy, selected policy.Workload) {
+	lifts := func(other policy.Policy) bool { return other.LiftsSuspension(parsed, selected) }
+	if parsed.Suspended && slices.ContainsFunc(policies, lifts) && !policy.EffectiveFor(policies, selected).Suspended() {
+		c.notSuspended++
+	}
 	overlapsKickPolicy := false
 	for _, other := range policies {
 		switch {

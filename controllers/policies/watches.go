@@ -21,7 +21,8 @@ type rule = queue.Rule[types.NamespacedName]
 // Loop describes the controller and its watches.
 func (r *Controller) Loop() queue.Loop[types.NamespacedName] {
 	return queue.Loop[types.NamespacedName]{
-		Name: "kickpolicy", Reconciler: queue.RetryConflicts(r.reconcile), Enqueuer: &r.Enqueuer,
+		Name: "kickpolicy", Workers: workers, Reconciler: queue.RetryConflicts(r.Unfinished.Track(r.reconcile)), Enqueuer: &r.Enqueuer,
+		Namespace: func(name types.NamespacedName) string { return name.Namespace },
 		LogValues: func(name types.NamespacedName) []any { return []any{"policy", name.String()} },
 		Watches: slices.Concat(
 			rule{Keys: r.selfAndAffectedPolicies, UpdateFilter: queue.SpecOrLabelsChanged}.On(r.Resolver.PolicyObjects()...),

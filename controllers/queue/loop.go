@@ -25,6 +25,8 @@ type Loop[K comparable] struct {
 	// Name labels the controller in logs and metrics.
 	Name    string
 	Workers int
+	// Namespace returns the namespace of a key. The namespaces share the workers.
+	Namespace func(K) string
 	// LogValues names a key in each log line.
 	LogValues  func(K) []any
 	Reconciler reconcile.TypedReconciler[K]
@@ -42,7 +44,8 @@ func (l Loop[K]) AddTo(mgr ctrl.Manager) error {
 		MaxConcurrentReconciles: l.Workers,
 		RateLimiter:             RateLimiter[K](),
 		NewQueue: func(name string, retries workqueue.TypedRateLimiter[K]) Queue[K] {
-			return &Prioritized[K]{PriorityQueue: priorityqueue.New(name, func(o *priorityqueue.Opts[K]) { o.RateLimiter = retries })}
+			keys := priorityqueue.New(name, func(o *priorityqueue.Opts[K]) { o.RateLimiter = retries })
+			return &Prioritized[K]{PriorityQueue: &Shared[K]{PriorityQueue: keys, Workers: l.Workers, Namespace: l.Namespace}}
 		},
 		LogConstructor: func(key *K) logr.Logger {
 			if key == nil {

@@ -3,39 +3,50 @@ package restarts
 import (
 	"context"
 	"fmt"
-	"math"
-	"slices"
 	"sync"
+	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// concurrencyLimiter counts restarting workloads against the concurrency limits of the cluster, the policies and the PodDisruptionBudgets.
-// A free slot goes to an urgent restart first. Otherwise it goes to the namespace with the fewest slots, and within that namespace to the
-// workload that has waited longest.
+// idleCheckInterval is how often the limiter looks for restarts that make no progress, while other restarts wait.
+const idleCheckInterval = 5 * time.Second
+
+// concurrencyLimiter hands out slots, which count against the concurrency limits of the cluster, the policies and the
+// PodDisruptionBudgets. When it gives a slot to a waiting workload, it enqueues that workload.
 type concurrencyLimiter struct {
-	// limit for the whole cluster, zero for none.
-	limit            int
+	now              func() time.Time
 	enqueueWorkloads func(...workload.Key)
+	// scheduleIdleCheck has checkIdle called after a delay.
+	scheduleIdleCheck func(time.Duration)
 
 	mu      sync.Mutex
 	loaded  bool
-	active  map[workload.Key]gate.ConcurrencyClaim
-	waiting []waiter
+	slots   map[workload.Key]slot
+	usage   gate.Usage
+	waiting waitingList
 }
 
-// waiter is a workload that is blocked only by a concurrency limit.
-type waiter struct {
-	key   workload.Key
+// slot is the permission of one workload to restart.
+type slot struct {
 	claim gate.ConcurrencyClaim
+	// started is false until the request shows the restart.
+	started      bool
+	progressedAt time.Time
 }
 
-func newConcurrencyLimiter(limit int, enqueue func(...workload.Key)) *concurrencyLimiter {
-	return &concurrencyLimiter{limit: limit, enqueueWorkloads: enqueue, active: map[workload.Key]gate.ConcurrencyClaim{}}
+func newConcurrencyLimiter(
+	limit int, now func() time.Time, enqueue func(...workload.Key), scheduleIdleCheck func(time.Duration),
+) *concurrencyLimiter {
+	return &concurrencyLimiter{
+		now: now, enqueueWorkloads: enqueue, scheduleIdleCheck: scheduleIdleCheck,
+		slots: map[workload.Key]slot{}, usage: gate.Usage{ClusterLimit: limit},
+	}
 }
 
 // load counts, once, the restarts that were in progress when this replica became the leader.
@@ -61,157 +72,126 @@ func (l *concurrencyLimiter) load(ctx context.Context, resolver *facts.Resolver)
 		if target == nil {
 			continue
 		}
-		if l.active[key], err = resolver.ConcurrencyClaimOf(ctx, target); err != nil {
+		claim, err := resolver.ConcurrencyClaimOf(ctx, target)
+		if err != nil {
 			return err
 		}
+		l.setSlot(key, slot{claim: claim, started: true, progressedAt: l.now()})
 	}
 	l.loaded = true
+	l.dispatch(workload.Key{})
 	return nil
 }
 
-// acquire gives a workload a slot and returns the empty string, or says which limit is reached and remembers that the
-// workload waits.
+// acquire returns the empty string if a workload has a slot. Otherwise it says which limit is reached, and the workload waits.
 func (l *concurrencyLimiter) acquire(key workload.Key, claim gate.ConcurrencyClaim) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	before, active := l.active[key]
-	if active && before.Equal(claim) {
-		return ""
-	}
-	changed := active
-	if active { // The workload restarts again under other limits, and goes to the front of the waiting list.
-		delete(l.active, key)
-		l.waiting = slices.Insert(l.waiting, 0, waiter{key, claim})
-	} else {
-		changed = l.enqueue(key, claim)
-	}
-	chosen, usage := l.next()
-	granted := slices.Contains(chosen, key)
-	if changed {
-		l.enqueueWorkloads(slices.DeleteFunc(chosen, func(other workload.Key) bool { return other == key })...)
-	}
+	l.request(key, claim)
+	held, granted := l.slots[key]
 	if !granted {
-		return usage.LimitMessage(claim, l.limit)
+		return l.usage.LimitMessage(claim, false)
 	}
-	l.dequeue(key)
-	l.active[key] = claim
+	held.progressedAt = l.now()
+	l.setSlot(key, held)
 	return ""
 }
 
-// reserve puts a workload on the waiting list before its reconcile, which confirms or ends the reservation.
+// reserve asks for a slot before the reconcile of a workload, which confirms or ends the reservation.
 func (l *concurrencyLimiter) reserve(key workload.Key, claim gate.ConcurrencyClaim) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, active := l.active[key]; !active && l.position(key) < 0 {
-		l.enqueue(key, claim)
+	_, granted := l.slots[key]
+	if _, waits := l.waiting.claimOf(key); !granted && !waits {
+		l.request(key, claim)
 	}
 }
 
-// enqueue keeps a workload on the waiting list, and reports whether it waited with another claim before. The caller holds the lock.
-func (l *concurrencyLimiter) enqueue(key workload.Key, claim gate.ConcurrencyClaim) (changed bool) {
-	i := l.position(key)
-	if i < 0 {
-		l.waiting = append(l.waiting, waiter{key, claim})
-		return false
+// request asks for a slot. A workload whose limits have changed gives up its slot, and goes to the front. The caller holds the lock.
+func (l *concurrencyLimiter) request(key workload.Key, claim gate.ConcurrencyClaim) {
+	held, granted := l.slots[key]
+	before, waits := l.waiting.claimOf(key)
+	if granted {
+		before = held.claim
 	}
-	changed = !l.waiting[i].claim.Equal(claim)
-	l.waiting[i].claim = claim
-	return changed
+	known := granted || waits
+	if known && before.Equal(claim) {
+		return
+	}
+	l.removeSlot(key)
+	l.waiting.add(key, claim, known)
+	l.dispatch(key)
 }
 
-// dequeue removes a workload from the waiting list, and reports whether it was there. The caller holds the lock.
-func (l *concurrencyLimiter) dequeue(key workload.Key) bool {
-	i := l.position(key)
-	if i >= 0 {
-		l.waiting = slices.Delete(l.waiting, i, i+1)
-	}
-	return i >= 0
-}
-
-// update applies a stored status. A workload keeps its slot while it restarts, and its position on the waiting list while it waits for a
-// slot. An urgent restart joins the list during its quiet period, because that period ends for all consumers of a source at the same time.
-func (l *concurrencyLimiter) update(key workload.Key, claim gate.ConcurrencyClaim, status *v1alpha1.KickRequestStatus) {
+// update applies a stored status, and the time at which the rollout last made progress. A workload keeps its slot while it restarts, and
+// its position while it waits for a slot. An urgent restart asks for a slot during its quiet period, because that period ends for all
+// consumers of a source at the same time.
+func (l *concurrencyLimiter) update(
+	key workload.Key, claim gate.ConcurrencyClaim, status *v1alpha1.KickRequestStatus, progressedAt time.Time,
+) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	before, freed := l.active[key]
-	delete(l.active, key)
-	if requeststatus.Restarting(status) {
-		l.active[key] = claim
-		freed = freed && !before.Equal(claim)
+	held, granted := l.slots[key]
+	if !granted {
+		held.progressedAt = l.now()
 	}
 	switch stage := requeststatus.StageOf(status); {
+	case requeststatus.Restarting(status):
+		l.waiting.remove(key)
+		l.setSlot(key, slot{claim: claim, started: true, progressedAt: timeutil.Latest(held.progressedAt, progressedAt)})
 	case stage == requeststatus.InQuietPeriod && claim.Urgent:
-		freed = l.enqueue(key, claim) || freed
-	case stage != requeststatus.Queued:
-		freed = l.dequeue(key) || freed
+		l.request(key, claim)
+	case stage == requeststatus.Queued && !held.started:
+	default:
+		l.waiting.remove(key)
+		l.removeSlot(key)
 	}
-	if freed {
-		chosen, _ := l.next()
-		l.enqueueWorkloads(chosen...)
+	if granted {
+		l.dispatch(workload.Key{})
 	}
 }
 
 // release frees a workload's slot and removes the workload from the waiting list.
 func (l *concurrencyLimiter) release(key workload.Key) {
-	l.update(key, gate.ConcurrencyClaim{}, &v1alpha1.KickRequestStatus{})
+	l.update(key, gate.ConcurrencyClaim{}, &v1alpha1.KickRequestStatus{}, time.Time{})
 }
 
-func (l *concurrencyLimiter) position(key workload.Key) int {
-	return slices.IndexFunc(l.waiting, func(w waiter) bool { return w.key == key })
-}
-
-// next lists the waiting workloads that may have a slot now, and the usage once they have it. The caller holds the lock.
-func (l *concurrencyLimiter) next() (chosen []workload.Key, usage *gate.Usage) {
-	usage = l.usage()
-	if l.clusterLimitReached(usage) {
-		return nil, usage
+// checkIdle lets the restarts that make no progress yield to other namespaces.
+func (l *concurrencyLimiter) checkIdle() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for key, held := range l.slots {
+		l.setSlot(key, held)
 	}
-	for _, urgent := range []bool{true, false} {
-		queues := map[string][]*waiter{}
-		for i := range l.waiting {
-			if w := &l.waiting[i]; w.claim.Urgent == urgent {
-				queues[w.key.Namespace] = append(queues[w.key.Namespace], w)
-			}
+	l.dispatch(workload.Key{})
+}
+
+// dispatch hands out the free slots. It does not enqueue the workload that is asking. The caller holds the lock.
+func (l *concurrencyLimiter) dispatch(asking workload.Key) {
+	if !l.loaded {
+		return
+	}
+	for {
+		key, claim, found := l.waiting.pop(&l.usage)
+		if !found {
+			break
 		}
-		for len(queues) > 0 && !l.clusterLimitReached(usage) {
-			namespace := leastBusyNamespace(usage, queues)
-			first := queues[namespace][0]
-			queues[namespace] = queues[namespace][1:]
-			if len(queues[namespace]) == 0 {
-				delete(queues, namespace)
-			}
-			if usage.FullPool(first.claim) == "" {
-				usage.Add(first.claim)
-				chosen = append(chosen, first.key)
-			}
+		l.setSlot(key, slot{claim: claim, progressedAt: l.now()})
+		if key != asking {
+			l.enqueueWorkloads(key)
 		}
 	}
-	return chosen, usage
-}
-
-func (l *concurrencyLimiter) clusterLimitReached(usage *gate.Usage) bool {
-	return l.limit > 0 && usage.Total() >= l.limit
-}
-
-// usage counts the slots in use. The caller holds the lock.
-func (l *concurrencyLimiter) usage() *gate.Usage {
-	usage := &gate.Usage{}
-	for _, claim := range l.active {
-		usage.Add(claim)
+	if l.waiting.dependsOnTime(&l.usage) {
+		l.scheduleIdleCheck(idleCheckInterval)
 	}
-	return usage
 }
 
-// leastBusyNamespace is the namespace that has the fewest slots.
-func leastBusyNamespace(usage *gate.Usage, queues map[string][]*waiter) (found string) {
-	fewest := math.MaxInt
-	for namespace := range queues {
-		active := usage.InNamespace(namespace)
-		winsTie := active == fewest && namespace < found
-		if active < fewest || winsTie {
-			found = namespace
-			fewest = active
-		}
-	}
-	return found
+func (l *concurrencyLimiter) setSlot(key workload.Key, held slot) {
+	l.slots[key] = held
+	l.usage.Set(key.ID(), held.claim, l.now().Sub(held.progressedAt))
+}
+
+func (l *concurrencyLimiter) removeSlot(key workload.Key) {
+	delete(l.slots, key)
+	l.usage.Remove(key.ID())
 }

@@ -3,7 +3,9 @@ package restarts
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -28,16 +30,22 @@ func statusWith(phase v1alpha1.Phase, reason string) *v1alpha1.KickRequestStatus
 	}
 }
 
+func loadedLimiter(limit int, enqueue func(...workload.Key)) *concurrencyLimiter {
+	limiter := newConcurrencyLimiter(limit, func() time.Time { return time.Time{} }, enqueue, func(time.Duration) {})
+	limiter.loaded = true
+	return limiter
+}
+
 func TestSlotsAreHandedOutFairlyAcrossNamespaces(t *testing.T) {
 	var enqueued []workload.Key
-	limiter := newConcurrencyLimiter(2, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
+	limiter := loadedLimiter(2, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
 	rolling := statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut)
 	done := statusWith(v1alpha1.PhaseSucceeded, "")
 	var order []workload.Key
 	take := func(key workload.Key) {
 		if limiter.acquire(key, gate.ConcurrencyClaim{Namespace: key.Namespace}) == "" {
 			order = append(order, key)
-			limiter.update(key, gate.ConcurrencyClaim{Namespace: key.Namespace}, rolling)
+			limiter.update(key, gate.ConcurrencyClaim{Namespace: key.Namespace}, rolling, time.Time{})
 		}
 	}
 	// A namespace asks for ten restarts before another asks for two.
@@ -49,7 +57,7 @@ func TestSlotsAreHandedOutFairlyAcrossNamespaces(t *testing.T) {
 	}
 	for i := 0; i < len(order); i++ {
 		enqueued = nil
-		limiter.update(order[i], claimWithLimit(0), done)
+		limiter.update(order[i], claimWithLimit(0), done, time.Time{})
 		for _, key := range slices.Clone(enqueued) {
 			take(key)
 		}
@@ -73,7 +81,7 @@ func TestSlotsAreLimitedByPolicyAndCluster(t *testing.T) {
 		"the lower of both": {3, 4, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
-			limiter := newConcurrencyLimiter(tc.cluster, func(...workload.Key) {})
+			limiter := loadedLimiter(tc.cluster, func(...workload.Key) {})
 			granted := 0
 			for n := range 5 {
 				if full := limiter.acquire(deploymentKey("shop", n), claimWithLimit(tc.policy)); full == "" {
@@ -103,9 +111,9 @@ func TestAWorkloadKeepsItsSlotWhileItRestarts(t *testing.T) {
 		"its gate closed in between": {statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule), true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			limiter := newConcurrencyLimiter(1, func(...workload.Key) {})
+			limiter := loadedLimiter(1, func(...workload.Key) {})
 			limiter.acquire(active, claimWithLimit(0))
-			limiter.update(active, claimWithLimit(0), tc.status)
+			limiter.update(active, claimWithLimit(0), tc.status, time.Time{})
 			if free := limiter.acquire(other, claimWithLimit(0)) == ""; free != tc.free {
 				t.Errorf("free: %v, want %v", free, tc.free)
 			}
@@ -116,7 +124,7 @@ func TestAWorkloadKeepsItsSlotWhileItRestarts(t *testing.T) {
 // A waiter whose own gate closed must not keep the slot that was meant for it from the next one.
 func TestARemovedWaiterFreesItsSlot(t *testing.T) {
 	var enqueued []workload.Key
-	limiter := newConcurrencyLimiter(1, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
+	limiter := loadedLimiter(1, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
 	for n := range 3 {
 		limiter.acquire(deploymentKey("shop", n), claimWithLimit(0))
 	}
@@ -128,7 +136,7 @@ func TestARemovedWaiterFreesItsSlot(t *testing.T) {
 		t.Error("the slot is given to a later waiter")
 	}
 	enqueued = nil
-	limiter.update(deploymentKey("shop", 1), claimWithLimit(0), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule))
+	limiter.update(deploymentKey("shop", 1), claimWithLimit(0), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule), time.Time{})
 	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 2)}, enqueued); diff != "" {
 		t.Errorf("enqueued (-want +got):\n%s", diff)
 	}
@@ -138,12 +146,12 @@ func TestARemovedWaiterFreesItsSlot(t *testing.T) {
 // second waiter.
 func TestAWaiterThatLeavesAPolicyFreesItsSlot(t *testing.T) {
 	var enqueued []workload.Key
-	limiter := newConcurrencyLimiter(0, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
+	limiter := loadedLimiter(0, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
 	for n := range 3 {
 		limiter.acquire(deploymentKey("shop", n), claimWithLimit(1))
 	}
 	other := gate.ConcurrencyClaim{Namespace: "shop"}
-	limiter.update(deploymentKey("shop", 0), other, statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut))
+	limiter.update(deploymentKey("shop", 0), other, statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut), time.Time{})
 	enqueued = nil
 	if full := limiter.acquire(deploymentKey("shop", 1), other); full != "" {
 		t.Fatal(full)
@@ -154,12 +162,12 @@ func TestAWaiterThatLeavesAPolicyFreesItsSlot(t *testing.T) {
 }
 
 func TestAnUrgentRestartKeepsASlotThroughItsQuietPeriod(t *testing.T) {
-	limiter := newConcurrencyLimiter(0, func(...workload.Key) {})
+	limiter := loadedLimiter(0, func(...workload.Key) {})
 	healthy := deploymentKey("shop", 0)
 	failing := deploymentKey("shop", 1)
 	urgent := claimWithLimit(1)
 	urgent.Urgent = true
-	limiter.update(failing, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod))
+	limiter.update(failing, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod), time.Time{})
 	if limiter.acquire(healthy, claimWithLimit(1)) == "" || limiter.acquire(failing, urgent) != "" {
 		t.Error("the slot went to the healthy workload")
 	}
@@ -167,11 +175,64 @@ func TestAnUrgentRestartKeepsASlotThroughItsQuietPeriod(t *testing.T) {
 
 func TestTheLimitOfAClusterPolicySpansNamespaces(t *testing.T) {
 	for _, cluster := range []bool{false, true} {
-		limiter := newConcurrencyLimiter(0, func(...workload.Key) {})
+		limiter := loadedLimiter(0, func(...workload.Key) {})
 		effective := policy.Effective{Policies: []policy.Policy{{Name: "p", MaxConcurrent: 1, Cluster: cluster}}}
 		limiter.acquire(deploymentKey("shop", 0), gate.NewConcurrencyClaim("shop", effective, nil, false))
 		if full := limiter.acquire(deploymentKey("bank", 0), gate.NewConcurrencyClaim("bank", effective, nil, false)); (full != "") != cluster {
 			t.Errorf("cluster policy: %v, and the second namespace gets %q", cluster, full)
 		}
+	}
+}
+
+func TestRestartsThatMakeNoProgressYieldToAnotherNamespace(t *testing.T) {
+	rolling := statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut)
+	stuck := gate.ConcurrencyClaim{Namespace: "stuck"}
+	other := gate.ConcurrencyClaim{Namespace: "other"}
+	for _, moving := range []bool{false, true} {
+		var enqueued []workload.Key
+		now := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+		checkScheduled := false
+		limiter := loadedLimiter(4, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
+		limiter.now = func() time.Time { return now }
+		limiter.scheduleIdleCheck = func(time.Duration) { checkScheduled = true }
+		for n := range 10 {
+			if limiter.acquire(deploymentKey("stuck", n), stuck) == "" {
+				limiter.update(deploymentKey("stuck", n), stuck, rolling, now)
+			}
+		}
+		if message := limiter.acquire(deploymentKey("other", 0), other); !strings.HasSuffix(message, "4 restarts in other namespaces") {
+			t.Fatalf("the other namespace is told %q", message)
+		}
+		now = now.Add(30 * time.Second)
+		var want []workload.Key
+		if moving {
+			for n := range 4 {
+				limiter.update(deploymentKey("stuck", n), stuck, rolling, now)
+			}
+		} else {
+			want = []workload.Key{deploymentKey("other", 0)}
+		}
+		limiter.checkIdle()
+		if diff := cmp.Diff(want, enqueued); diff != "" || !checkScheduled {
+			t.Errorf("moving %t: check scheduled %t, enqueued (-want +got):\n%s", moving, checkScheduled, diff)
+		}
+	}
+}
+
+// Each allocation stands for work, and unlike a duration it does not depend on the machine.
+func TestTheCostOfASlotDoesNotDependOnTheNumberOfWaiters(t *testing.T) {
+	allocations := func(waiters int) float64 {
+		var granted workload.Key
+		limiter := loadedLimiter(1, func(keys ...workload.Key) { granted = keys[0] })
+		granted = deploymentKey("team0", 0)
+		for n := range waiters {
+			key := deploymentKey(fmt.Sprint("team", n%(waiters/10)), n)
+			limiter.acquire(key, gate.ConcurrencyClaim{Namespace: key.Namespace})
+		}
+		return testing.AllocsPerRun(50, func() { limiter.release(granted) })
+	}
+	few := allocations(100)
+	if many := allocations(10000); many > 1.25*few {
+		t.Errorf("%.0f allocations with 100 waiters, and %.0f with 10,000", few, many)
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/keymutex"
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -30,11 +29,15 @@ import (
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/timeutil"
+	"github.com/kick-dev/kick/internal/keylock"
 	"github.com/kick-dev/kick/internal/report"
 )
 
 // denialRetryInterval is the time between two attempts at a restart that the API server denies.
 const denialRetryInterval = time.Minute
+
+// idleCheckKey names no workload. It is the timer of the concurrency limiter.
+var idleCheckKey = workload.Key{}
 
 // PodWatcher reports when terminating Pods are gone.
 type PodWatcher interface {
@@ -84,13 +87,17 @@ type Controller struct {
 	limiter       *concurrencyLimiter
 	canaryWaiters canaryWaiters
 	// creating avoids a failed second create when two sources of a workload change together.
-	creating keymutex.KeyMutex
+	creating   keylock.Locks[workload.Key]
+	unfinished *queue.Unfinished[workload.Key]
 }
 
 // New returns a controller with empty in-memory state.
 func New(config Config) *Controller {
-	c := &Controller{Config: config, workloads: config.Gatherer.Resolver.Workloads, creating: keymutex.NewHashed(concurrentCreations)}
-	c.limiter = newConcurrencyLimiter(config.MaxConcurrent, c.Enqueue)
+	c := &Controller{
+		Config: config, workloads: config.Gatherer.Resolver.Workloads, unfinished: queue.NewUnfinished[workload.Key](config.Gatherer.Now),
+	}
+	scheduleIdleCheck := func(delay time.Duration) { c.EnqueueWith(queue.Normal, delay, idleCheckKey) }
+	c.limiter = newConcurrencyLimiter(config.MaxConcurrent, config.Gatherer.Now, c.Enqueue, scheduleIdleCheck)
 	return c
 }
 
@@ -107,6 +114,10 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	}
 	if err := c.limiter.load(ctx, c.Gatherer.Resolver); err != nil {
 		return ctrl.Result{}, err
+	}
+	if key == idleCheckKey {
+		c.limiter.checkIdle()
+		return ctrl.Result{}, nil
 	}
 	awaited := c.canaryWaiters.remove(key)
 	defer func() {
@@ -209,7 +220,7 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 		return ctrl.Result{}, r.workloads.CancelRestart(ctx, r.gathering.Workload)
 	}
 	// The slot is released only after the end of the restart is stored, so the requests never show more restarts than the limit allows.
-	r.limiter.update(key, step.Claim, &step.Status)
+	r.limiter.update(key, step.Claim, &step.Status, r.gathering.Facts.ProgressedAt)
 	r.prioritizeDependencies(step)
 	if len(step.AwaitedCanaries) > 0 {
 		r.canaryWaiters.set(key, step.AwaitedCanaries)

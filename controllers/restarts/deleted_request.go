@@ -35,5 +35,5 @@ func (c *Controller) releaseSlotWithoutRequest(ctx context.Context, target *work
 func (l *concurrencyLimiter) activeUnderClusterPolicy(key workload.Key) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.ContainsFunc(l.active[key].Limits, func(p gate.PoolLimit) bool { return p.Namespace == "" && p.Limit > 0 })
+	return slices.ContainsFunc(l.slots[key].claim.Limits, func(p gate.PoolLimit) bool { return p.Namespace == "" && p.Limit > 0 })
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -21,14 +20,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
-// concurrentCreations is how many workloads can get their request at the same time.
-const concurrentCreations = 64
-
 // Ensure creates the request of a workload. If the request exists, Ensure enqueues the workload. That needs no write: the ledger holds the
 // change, and every new leader reconciles all workloads. A new request is enqueued by its own watch event, with the same priority.
-func (c *Controller) Ensure(ctx context.Context, target *workload.Workload, priority int) (err error) {
-	c.creating.LockKey(target.Key.String())
-	defer func() { err = errors.Join(err, c.creating.UnlockKey(target.Key.String())) }()
+func (c *Controller) Ensure(ctx context.Context, target *workload.Workload, priority int) error {
+	defer c.creating.Lock(target.Key)()
 	kickRequest, err := c.requestOf(ctx, target)
 	if err != nil {
 		return err

@@ -44,7 +44,8 @@ func (c *Controller) Loop() queue.Loop[workload.Key] {
 		watches = append(watches, rule{Keys: consumers, UpdateFilter: sourceUpdateRelevant, SkipInitial: true}.On(source.Metadata(kind))...)
 	}
 	return queue.Loop[workload.Key]{
-		Name: "kickrequest", Workers: c.Workers, Reconciler: queue.RetryConflicts(c.reconcile), Watches: watches, Enqueuer: &c.Enqueuer,
+		Name: "kickrequest", Workers: c.Workers, Reconciler: queue.RetryConflicts(c.unfinished.Track(c.reconcile)),
+		Watches: watches, Enqueuer: &c.Enqueuer, Namespace: func(key workload.Key) string { return key.Namespace },
 		LogValues: func(key workload.Key) []any { return []any{"workload", key.String(), "request", nameOf(key).String()} },
 	}
 }

@@ -85,7 +85,7 @@ func waitForWindow(status *v1alpha1.KickRequestStatus, causes []v1alpha1.SourceC
 	status.Phase = v1alpha1.PhaseWaitingForGate
 	status.Causes = causes
 	status.Gate = &v1alpha1.Gate{Reason: v1alpha1.ReasonOutsideSchedule, RequeueAt: opens.Format(time.RFC3339)}
-	status.Conditions = requeststatus.Conditions(status.Phase, status.Gate.Reason)
+	status.Conditions = requeststatus.Conditions(status.Phase, status.Gate.Reason, 0)
 	for i := range status.Conditions {
 		status.Conditions[i].LastTransitionTime = metav1.NewTime(causes[0].ChangedAt.Time)
 	}

@@ -63,6 +63,7 @@ func metrics() ([]metric, error) {
 	}
 	expiry := func() (time.Time, error) { return time.Unix(0, 0), nil }
 	report.RegisterStateCounts(registry, counts)
+	report.RegisterFailures(registry, func() map[string]time.Duration { return map[string]time.Duration{"": 0} })
 	report.RegisterBuild(registry, "")
 	report.RegisterLeader(registry, nil)
 	report.RegisterCertificate(registry, expiry)

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -105,10 +106,17 @@ func (s section) row(reason, meaning, stalled, ends, advice string) string {
 
 // stalled asks the code that writes the conditions of a request.
 func stalled(phase v1alpha1.Phase, reason string) string {
-	if meta.IsStatusConditionTrue(requeststatus.Conditions(phase, reason), v1alpha1.ConditionStalled) {
-		return "**yes**"
+	after := func(waited time.Duration) bool {
+		return meta.IsStatusConditionTrue(requeststatus.Conditions(phase, reason, waited), v1alpha1.ConditionStalled)
 	}
-	return "no"
+	switch {
+	case after(0):
+		return "**yes**"
+	case after(requeststatus.StalledAfter):
+		return fmt.Sprintf("after %.0f minutes", requeststatus.StalledAfter.Minutes())
+	default:
+		return "no"
+	}
 }
 
 func capitalize(text string) string {

@@ -1,7 +1,6 @@
 package kubectl
 
 import (
-	"context"
 	"fmt"
 	"io"
 
@@ -9,7 +8,6 @@ import (
 	"k8s.io/client-go/discovery"
 
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
-	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
 func newDoctor(p *plugin) *cobra.Command {
@@ -21,20 +19,24 @@ func newDoctor(p *plugin) *cobra.Command {
 			"the GitOps tools, policies, KickRequests and notifications, and suggests a fix for each problem. It changes nothing,\n" +
 			"because its test writes are dry runs. It exits with 1 if it finds a problem.",
 		Args: cobra.NoArgs,
-		RunE: p.withSession(func(ctx context.Context, s *session.Session, _ []string) error {
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			s, err := p.connect(cmd.Context()) // The checks report KICK's health themselves.
+			if err != nil {
+				return err
+			}
 			kinds, err := discovery.NewDiscoveryClientForConfig(s.Config)
 			if err != nil {
 				return fmt.Errorf("connect to the API server: %w", err)
 			}
 			in := doctor.Input{Client: s.Client, Discovery: kinds, Namespace: s.KickNamespace, Version: p.version, Now: s.Now}
 			in.Impersonate = s.Impersonate
-			results := doctor.Run(ctx, in)
+			results := doctor.Run(cmd.Context(), in)
 			err = write(p.Out, format, results, func(out io.Writer) error { return doctor.WriteText(out, results) })
 			if err == nil && doctor.HasProblem(results) {
 				return errSilentExit
 			}
 			return err
-		}),
+		},
 	}
 	formatFlag(cmd, &format, formatText, formatJSON, formatYAML)
 	return cmd

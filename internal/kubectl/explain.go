@@ -7,6 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/selection"
@@ -40,13 +42,14 @@ func newExplain(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			report = withHealth(report, key, s.HealthAtStart)
 			return write(p.Out, format, report, report.WriteText)
 		}),
 	}
 	explainWorkload := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, arguments []string) error {
 		if selection.NamesSourceOrPod(arguments) {
-			return explainSourceOrPod(cmd.Context(), p, arguments, namespaces, format)
+			return explainSourceOrPod(cmd, p, arguments, namespaces, format)
 		}
 		if namespaces.isSet() {
 			return errors.New("a workload is explained in one namespace: use -n NAMESPACE, or name a Secret or ConfigMap")
@@ -58,16 +61,29 @@ func newExplain(p *plugin) *cobra.Command {
 	return cmd
 }
 
+// withHealth corrects a report that expects KICK to act, if KICK cannot.
+func withHealth(report explain.Report, key workload.Key, current connection.Health) explain.Report {
+	if current.NotRunning != "" {
+		return report.WithProblem("KICK is not running: "+current.NotRunning, "run: kubectl kick doctor")
+	}
+	if failure, failing := current.Failures.Of(key); failing {
+		return report.WithProblem(failure.Message, "fix the cause of this error; KICK keeps trying")
+	}
+	return report
+}
+
 // explainSourceOrPod explains a source or a Pod. It also explains a deleted source while Pods refer to that source.
-func explainSourceOrPod(ctx context.Context, p *plugin, arguments []string, namespaces namespaceFlags, format string) error {
+func explainSourceOrPod(cmd *cobra.Command, p *plugin, arguments []string, namespaces namespaceFlags, format string) error {
 	query, err := selection.ParseQuery("explain", arguments)
 	if err != nil {
 		return err
 	}
+	ctx := cmd.Context()
 	s, err := p.connect(ctx)
 	if err != nil {
 		return err
 	}
+	defer s.ReportHealth(ctx, namespaceOfInterest(cmd, s.Namespace))()
 	query.In = namespaces.selected(s.Namespace)
 	query.WithoutPods = query.Pod == ""
 	report, err := scan.Run(ctx, s.Cluster, query)

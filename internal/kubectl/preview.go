@@ -59,6 +59,7 @@ func newPreview(p *plugin) *cobra.Command {
 				if err != nil {
 					return err
 				}
+				defer s.ReportHealth(cmd.Context(), s.Namespace)()
 				cluster = s.Cluster
 				now = s.Now()
 			}

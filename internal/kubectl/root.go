@@ -6,12 +6,14 @@ package kubectl
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -67,15 +69,24 @@ func (p *plugin) connect(ctx context.Context) (*session.Session, error) {
 	return &session.Session{Cluster: cluster, Console: p.Console}, nil
 }
 
-// withSession makes the RunE of a command that needs the cluster.
+// withSession makes the RunE of a command that needs the cluster. It warns while KICK is not working.
 func (p *plugin) withSession(run func(context.Context, *session.Session, []string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, arguments []string) error {
 		s, err := p.connect(cmd.Context())
 		if err != nil {
 			return err
 		}
+		defer s.ReportHealth(cmd.Context(), namespaceOfInterest(cmd, s.Namespace))()
 		return run(cmd.Context(), s, arguments)
 	}
+}
+
+// namespaceOfInterest returns the user's namespace, or the empty string if a flag of the command chooses several.
+func namespaceOfInterest(cmd *cobra.Command, namespace string) string {
+	if slices.ContainsFunc([]string{"all-namespaces", "namespaces", "namespace-selector"}, cmd.Flags().Changed) {
+		return metav1.NamespaceAll
+	}
+	return namespace
 }
 
 // withWorkload makes the RunE of a command whose arguments name a workload.

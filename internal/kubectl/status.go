@@ -47,7 +47,7 @@ func newStatus(p *plugin) *cobra.Command {
 		Example: "  kubectl kick status -A\n  kubectl kick status -n shop -w\n  kubectl kick status deployment/web -o wide",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
-			_, _, _ = s.ReadablePolicies(ctx) // Only for its warning: a request may name a policy that the user may not read.
+			warnOfSuspensions(ctx, s, options.allNamespaces)
 			return showStatus(ctx, s, options, arguments)
 		}),
 	}

@@ -23,5 +23,5 @@ func Reexec() error {
 	if err == nil {
 		err = syscall.Exec(program, os.Args, os.Environ())
 	}
-	return fmt.Errorf("restart the manager after it lost the leader election: %w", err)
+	return fmt.Errorf("restart the manager: %w", err)
 }

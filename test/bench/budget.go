@@ -17,8 +17,8 @@ const (
 const (
 	// toleratedRatio is how much more memory and time this build may take than the other.
 	toleratedRatio    = 1.1
-	requestsPerSingle = 12
-	requestsPerBurst  = 14
+	requestsPerSingle = 13
+	requestsPerBurst  = 15
 )
 
 // The targets for a cluster that grows, with the defaults.

@@ -237,6 +237,10 @@ var alertCases = map[string]struct{ values, bad, good string }{
 		bad:  `kick_ledger_write_errors_total{pod="a"} 0x50 1+1x10`,
 		good: `kick_ledger_write_errors_total{pod="a"} 0+1x20 20x40`,
 	},
+	"KickCannotProcessChanges": {
+		bad:  `kick_namespace_oldest_unprocessed_seconds{pod="a",workload_namespace="shop"} _x55 30+60x5`,
+		good: `kick_namespace_oldest_unprocessed_seconds{pod="a",workload_namespace="shop"} 40x60`,
+	},
 	"KickMemoryNearLimit":                     {bad: memoryUse("kick", 901), good: memoryUse("kick", 900)},
 	"KickMemoryNearLimit, of another program": {bad: memoryUse("kick", 999), good: memoryUse("other", 999)},
 	"KickOutOfMemory": {

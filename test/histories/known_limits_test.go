@@ -192,7 +192,7 @@ func (o *oracle) limitOfRead(comp comparison, s sourceRead) knownLimit {
 		return limitWholeSeconds
 	case s.first() && o.looksAwaited(comp, s):
 		return limitRecreatedUnread
-	case s.first() && (gone || o.onlyLacksUntimedChanges(comp)), s.first() && comp.noTimestamp && writtenBefore:
+	case s.first() && gone, s.first() && o.onlyLacksUntimedChanges(comp), s.first() && comp.noTimestamp && writtenBefore:
 		return limitKeyRemoval
 	default:
 		return ""
@@ -250,7 +250,8 @@ func (o *oracle) startedBeforeRevert(comp comparison) bool {
 	history := o.c.history[comp.source]
 	for replaced := 1; replaced <= comp.r.version; replaced++ {
 		late := func(s sourceRead) bool {
-			wrongTimestamp := history[replaced].noTimestamp || replaced < s.version && !o.couldRead(s, replaced)
+			unreadable := replaced < s.version && !o.couldRead(s, replaced)
+			wrongTimestamp := history[replaced].noTimestamp || unreadable
 			return !s.first() && wrongTimestamp && comp.k.started.Before(s.at.Add(tolerance))
 		}
 		if !comp.differs(history[replaced-1].data, comp.data) && slices.ContainsFunc(o.readsOfChange(comp.source, replaced), late) {

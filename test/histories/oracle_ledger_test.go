@@ -134,8 +134,8 @@ func (o *oracle) checkFirstReadTimestamp(s sourceRead, last change, timestamp ti
 
 func (o *oracle) checkChangeTimestamp(s sourceRead, last change, timestamp time.Time) {
 	byServer := s.written.After(s.old.LastWrite)
-	skipped := time.Duration(s.version - *s.oldest) // Each change is later than the one before.
-	ahead := timestamp.After(s.clock.Add(skipped*sourcerecord.Precision)) && timestamp.After(s.old.LastChange().Add((skipped+1)*sourcerecord.Precision))
+	skipped := time.Duration(s.version-*s.oldest) * sourcerecord.Precision // Each change is later than the one before.
+	ahead := timestamp.After(s.clock.Add(skipped)) && timestamp.After(s.old.LastChange().Add(skipped+sourcerecord.Precision))
 	switch {
 	case ahead && byServer && !timestamp.Before(s.written.Add(time.Second)), ahead && !byServer && !timestamp.Equal(s.written):
 		o.fail("I6: a change of %s, written in the second %s and read at %s, has the timestamp %s", s.name, s.written, s.clock, timestamp)

@@ -156,7 +156,8 @@ func (w *workload) lacksChangeOfFailedRelease() bool {
 		ofRelease := func(comp comparison) bool {
 			mayHaveCachedCopy := comp.p.scheduledAt.Before(comp.at) // Nothing shows which version its kubelet had.
 			written := ch.wrote(comp.source) || ch.editedVersions[comp.source] == comp.version
-			return written && (comp.stale() || mayHaveCachedCopy)
+			mayLack := comp.stale() || mayHaveCachedCopy
+			return written && mayLack
 		}
 		return ch.upgradeFailed && slices.ContainsFunc(w.c.compare(w.live(), w.c.actualView(w)), ofRelease)
 	}

@@ -43,7 +43,8 @@ func (o *oracle) latestTimestamp(t target) time.Time {
 	for _, s := range o.readsOfChange(t.source, t.version) {
 		timestamp = latest(timestamp, s.written)
 		untimed := slices.ContainsFunc(o.c.history[t.source][t.version:s.version+1], func(c change) bool { return c.noTimestamp })
-		mayBeUntimed := untimed || o.removesKey(s) && s.at.Sub(s.written) > compactAfter
+		removalIsCompacted := o.removesKey(s) && s.at.Sub(s.written) > compactAfter
+		mayBeUntimed := untimed || removalIsCompacted
 		if s.caughtUp() {
 			timestamp = latest(timestamp, s.written.Add(time.Second)) // Several changes in one second may push the last one beyond it.
 		}

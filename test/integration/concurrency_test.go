@@ -5,9 +5,11 @@ package integration
 import (
 	"context"
 	"fmt"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -107,4 +109,29 @@ var _ = Describe("The limit on concurrent restarts", func() {
 		expectConcurrencyLimit(ctx, limit, all, func() { leader(ctx).Kill() })
 		expectRestarts(ctx, 1, all...)
 	}, NodeTimeout(pollTimeout*5))
+
+	It("of the cluster is not held for good by a namespace whose Pod quota is full", func(ctx SpecContext) {
+		const limit = 2
+		DeferCleanup(func(ctx SpecContext) {
+			output, err := upgradeKick(ctx, "maxConcurrentRestarts=50")
+			Expect(err).NotTo(HaveOccurred(), output)
+		})
+		output, err := upgradeKick(ctx, fmt.Sprintf("maxConcurrentRestarts=%d", limit))
+		Expect(err).NotTo(HaveOccurred(), output)
+		_, otherSource, other := adoptedWeb(ctx)
+		source := secret(newNamespace(ctx), "shared", "1")
+		stuck := consumersOfOneSource(ctx, source, limit+1)
+		create(ctx, policyWith(source.Namespace, func(s *v1alpha1.KickPolicySpec) {
+			s.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: 24 * time.Hour}
+		}))
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, stuck...)
+		quotaOf(ctx, source.Namespace, corev1.ResourcePods, 1)
+		rewrite(ctx, source, "2")
+		Eventually(func() string { return pluginOutput(ctx, "status", "-n", source.Namespace) }).WithContext(ctx).
+			Should(ContainSubstring(v1alpha1.ReasonConcurrencyLimit))
+
+		rewrite(ctx, otherSource, "2")
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, other)
+		Expect(pluginOutput(ctx, "status", "-n", source.Namespace, "-o", "wide")).To(ContainSubstring("held by deployment/w"))
+	}, NodeTimeout(pollTimeout*4))
 })

@@ -113,7 +113,7 @@ func TestKstatusReadsEveryStateOfARequest(t *testing.T) {
 				Status: v1alpha1.KickRequestStatus{
 					ObservedGeneration: 1,
 					Phase:              state.phase,
-					Conditions:         requeststatus.Conditions(state.phase, state.reason),
+					Conditions:         requeststatus.Conditions(state.phase, state.reason, 0),
 				},
 			}
 			if got := kstatus(t, object); got != want {

@@ -29,6 +29,15 @@ groups:
       summary: KICK cannot write its ledger (the KickLedger objects that record changes to Secrets and ConfigMaps).
       description: Restarts wait until KICK can record their changes. The manager's log names the error.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickledgerwriteerrors
+  - alert: KickCannotProcessChanges
+    expr: max by (namespace, workload_namespace) (kick_namespace_oldest_unprocessed_seconds) > 60
+    for: 2m
+    labels:
+      severity: warning
+    annotations:
+      summary: "KICK has not been able to process a change, or to finish other work, for {{ $value | humanizeDuration }}."
+      description: Workloads are not restarted meanwhile. kubectl kick doctor shows the workloads and the error.
+      runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickcannotprocesschanges
   - alert: KickMemoryNearLimit
     expr: process_resident_memory_bytes > 0.9 * go_gc_gomemlimit_bytes and on (job, instance) kick_build_info
     for: 5m

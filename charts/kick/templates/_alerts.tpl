@@ -32,6 +32,15 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     summary: KICK cannot write its ledger (the KickLedger objects that record changes to Secrets and ConfigMaps).
     description: Restarts wait until KICK can record their changes. The manager's log names the error.
     runbook_url: {{ $runbook }}kickledgerwriteerrors
+- alert: KickCannotProcessChanges
+  expr: max by (namespace, workload_namespace) (kick_namespace_oldest_unprocessed_seconds) > 60
+  for: 2m
+  labels:
+    severity: warning
+  annotations:
+    summary: "KICK has not been able to process a change, or to finish other work, for {{ `{{ $value | humanizeDuration }}` }}."
+    description: Workloads are not restarted meanwhile. kubectl kick doctor shows the workloads and the error.
+    runbook_url: {{ $runbook }}kickcannotprocesschanges
 - alert: KickMemoryNearLimit
   expr: process_resident_memory_bytes > 0.9 * go_gc_gomemlimit_bytes and on (job, instance) kick_build_info
   for: 5m

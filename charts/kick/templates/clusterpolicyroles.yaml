@@ -12,6 +12,12 @@ rules:
 - apiGroups: [kick.dev]
   resources: [clusterkickpolicies]
   verbs: [{{ $verbs }}]
+{{- if eq $role "view" }}
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [kick]
+  verbs: [get]
+{{- end }}
 {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

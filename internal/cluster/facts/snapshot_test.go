@@ -59,8 +59,10 @@ func TestALateRevisionIsReadAgainUntilItExists(t *testing.T) {
 
 func TestANewLeaderSkipsOnlyUnchangedSourcesThatAreOlderThanTheWorkload(t *testing.T) {
 	created := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	found, observed := sourceref.Source{Name: "found"}, sourceref.Source{Name: "observed"}
-	changed, later := sourceref.Source{Name: "changed"}, sourceref.Source{Name: "later"}
+	found := sourceref.Source{Name: "found"}
+	observed := sourceref.Source{Name: "observed"}
+	changed := sourceref.Source{Name: "changed"}
+	later := sourceref.Source{Name: "later"}
 	changes := freshness.Changes{found: created, observed: created, changed: created, later: created.Add(time.Second)}
 	for leaderSince, want := range map[time.Time]freshness.Changes{
 		created.Add(time.Hour):  {changed: changes[changed], later: changes[later]},

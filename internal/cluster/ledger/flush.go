@@ -24,11 +24,13 @@ type Flusher struct {
 	ledger    *Store
 	clock     clock.Clock
 	scheduled chan struct{}
+	// OnFlush receives the result of each flush.
+	OnFlush func(error)
 }
 
 // NewFlusher returns the flusher of a store.
 func NewFlusher(store *Store, clock clock.Clock) *Flusher {
-	return &Flusher{ledger: store, clock: clock, scheduled: make(chan struct{}, 1)}
+	return &Flusher{ledger: store, clock: clock, scheduled: make(chan struct{}, 1), OnFlush: func(error) {}}
 }
 
 // Schedule asks for a flush.
@@ -42,7 +44,9 @@ func (f *Flusher) Schedule() {
 // Start implements manager.Runnable. Only the leader runs it, because only the leader writes the ledger.
 func (f *Flusher) Start(ctx context.Context) error {
 	for f.debounce(ctx) {
-		if err := f.ledger.Flush(ctx); err != nil {
+		err := f.ledger.Flush(ctx)
+		f.OnFlush(err)
+		if err != nil {
 			ctrl.LoggerFrom(ctx).Error(err, "cannot write the ledger (KICK's record of changes); will retry")
 			f.Schedule()
 		}

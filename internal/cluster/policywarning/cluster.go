@@ -92,6 +92,14 @@ func warnOverriddenSettings(
 		if checked.Cluster && !other.Cluster {
 			name += " in namespace " + selected[i].Key.Namespace
 		}
+		if other.LiftsSuspension(checked, shared) {
+			warnings = append(warnings, fmt.Sprintf("spec.suspend: true has no effect on workloads that %s also selects; to stop "+
+				"their restarts, %s", name, policy.StopRestartsHint))
+		}
+		if checked.LiftsSuspension(other, shared) {
+			warnings = append(warnings, fmt.Sprintf("this policy restarts workloads that the suspended %s also selects; to keep "+
+				"them suspended, set spec.suspend in this policy too, or do not select them", name))
+		}
 		for _, overridden := range other.Overrides(checked, shared, now) {
 			warnings = append(warnings, fmt.Sprintf("spec.%s: %s has no effect on workloads that %s also selects, unless you set it in "+
 				"that policy too",

@@ -10,17 +10,25 @@ import (
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 
 	"github.com/kick-dev/kick/internal/core/helm"
+	"github.com/kick-dev/kick/internal/keylock"
 )
 
-// recordTimeout bounds the read of a record, for which all other readers of records wait.
+// recordTimeout bounds the read of a record, for which the other readers of that namespace wait.
 const recordTimeout = 10 * time.Second
+
+// maxUnpacking is how many namespaces may unpack a record at the same time. Further namespaces take turns, one record at a time.
+const maxUnpacking = 2
 
 // ReleaseRecords reads the records of Helm releases, each version once for all workloads. It keeps the parsed helm.Record and never the
 // content.
 type ReleaseRecords struct {
 	Sources *Reader
 
-	// mu is held during a read, so that only one record at a time is unpacked in memory.
+	// reading is held during a read, so that each namespace has only one record at a time unpacked in memory.
+	reading keylock.Locks[string]
+	// unpacking bounds the memory for all namespaces together.
+	unpacking chan struct{}
+
 	mu     sync.Mutex
 	cached map[Key]cachedRecord
 }
@@ -45,14 +53,10 @@ func (c cachedRecord) isCurrent(version string, now time.Time) bool {
 // Get returns the parsed record of a revision, which must not be modified. If the record cannot be read, its ReadError says why.
 func (r *ReleaseRecords) Get(ctx context.Context, namespace string, revision helm.Revision, now time.Time) *helm.Record {
 	key := Key{Namespace: namespace, Source: revision.Object}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	before, found := r.cached[key]
+	defer r.reading.Lock(namespace)()
+	before, found := r.lookUp(ctx, key)
 	if found && before.isCurrent(revision.Version, now) {
 		return before.record
-	}
-	if !found {
-		r.forgetDeleted(ctx)
 	}
 	record, version, err := r.read(ctx, key)
 	cached := cachedRecord{record: &record, version: version}
@@ -67,11 +71,25 @@ func (r *ReleaseRecords) Get(ctx context.Context, namespace string, revision hel
 			record.ReadErrorSince = before.record.ReadErrorSince
 		}
 	}
-	if r.cached == nil {
-		r.cached = map[Key]cachedRecord{}
-	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.cached[key] = cached
 	return cached.record
+}
+
+// lookUp returns the cached record. Before the cache grows, it drops the records that Helm has deleted.
+func (r *ReleaseRecords) lookUp(ctx context.Context, key Key) (cachedRecord, bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.cached == nil {
+		r.cached = map[Key]cachedRecord{}
+		r.unpacking = make(chan struct{}, maxUnpacking)
+	}
+	cached, found := r.cached[key]
+	if !found {
+		r.forgetDeleted(ctx)
+	}
+	return cached, found
 }
 
 // read returns an empty version if the API server does not return the record. Its errors are fixed texts.
@@ -85,6 +103,8 @@ func (r *ReleaseRecords) read(ctx context.Context, key Key) (record helm.Record,
 	case err != nil:
 		return record, "", errors.New("the API server did not return it")
 	}
+	r.unpacking <- struct{}{}
+	defer func() { <-r.unpacking }()
 	record, err = parseRelease(kinds[key.Kind].content(object).Data["release"], key.Namespace)
 	return record, object.GetResourceVersion(), err
 }

@@ -169,7 +169,9 @@ func (r *Reader) ReadStateBefore(
 	}
 	justBefore := &client.ListOptions{
 		Namespace: key.Namespace, FieldSelector: fields.OneTermEqualSelector(metav1.ObjectNameField, key.Name),
-		Raw: &metav1.ListOptions{ResourceVersion: strconv.FormatUint(revision-1, 10), ResourceVersionMatch: metav1.ResourceVersionMatchExact},
+		Raw: &metav1.ListOptions{
+			ResourceVersion: strconv.FormatUint(revision-1, 10), ResourceVersionMatch: metav1.ResourceVersionMatchExact,
+		},
 	}
 	list := kinds[key.Kind].list()
 	switch err := r.Live.List(ctx, list, justBefore); {

@@ -204,7 +204,8 @@ func TestPodsThatWereDownBeforeDoNotDelayARestartOrItsSoak(t *testing.T) {
 	soaking := func(r *restarted) {
 		r.status.CurrentRollout.Soaking = true
 		r.status.CurrentRollout.Before = &v1alpha1.Health{Replicas: 2, Unready: []string{"node-2"}}
-		stable, down := podFrom(changedAt.Add(time.Minute)), podFrom(changedAt.Add(time.Minute))
+		stable := podFrom(changedAt.Add(time.Minute))
+		down := podFrom(changedAt.Add(time.Minute))
 		down.NotReady = true
 		r.facts.Pods = []freshness.Pod{stable, down}
 		r.facts.Policy.Policies[0].CanarySoak = time.Minute

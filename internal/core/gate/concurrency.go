@@ -1,8 +1,8 @@
 package gate
 
 import (
-	"fmt"
 	"slices"
+	"time"
 
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/disruption"
@@ -25,13 +25,15 @@ type PoolLimit struct {
 	Pool
 	// Limit is the most restarts that may run in the pool at once, including this restart. Zero means no limit.
 	Limit int
+	// Patience is how long a restart may make no progress before it yields to other namespaces. Zero means that it never yields.
+	Patience time.Duration
 }
 
 // ConcurrencyClaim lists the concurrency limits that a restart counts against.
 type ConcurrencyClaim struct {
 	Namespace string
 	Limits    []PoolLimit
-	// Urgent puts the restart ahead of the other waiting restarts.
+	// Urgent puts the restart ahead of the other waiting restarts of its namespace.
 	Urgent bool
 }
 
@@ -40,11 +42,12 @@ type ConcurrencyClaim struct {
 func NewConcurrencyClaim(namespace string, effective policy.Effective, budgets []disruption.Budget, override bool) ConcurrencyClaim {
 	claim := ConcurrencyClaim{Namespace: namespace}
 	for _, p := range effective.Policies {
-		pool := Pool{Namespace: namespace, Name: "maxConcurrent of policy " + p.Name}
-		if p.Cluster {
-			pool.Namespace = ""
+		limit := PoolLimit{Pool: Pool{Namespace: namespace, Name: "maxConcurrent of policy " + p.Name}, Limit: p.MaxConcurrent}
+		if p.Cluster { // The limit may be there to stop a bad value, so it lasts until the policy's own deadline, and no longer.
+			limit.Namespace = ""
+			limit.Patience = p.RolloutDeadline
 		}
-		claim.Limits = append(claim.Limits, PoolLimit{pool, p.MaxConcurrent})
+		claim.Limits = append(claim.Limits, limit)
 	}
 	for _, budget := range budgets {
 		limit := PoolLimit{Pool: Pool{namespace, "the PodDisruptionBudget " + budget.Name}}
@@ -64,7 +67,7 @@ func (c ConcurrencyClaim) WithCanaryLimits(roles []canary.Role) ConcurrencyClaim
 		if role.SharedBy != "" {
 			pool = Pool{Name: pool.Name + " of " + role.SharedBy}
 		}
-		c.Limits = append(c.Limits, PoolLimit{pool, role.NotStarted})
+		c.Limits = append(c.Limits, PoolLimit{Pool: pool, Limit: role.NotStarted})
 	}
 	return c
 }
@@ -72,51 +75,4 @@ func (c ConcurrencyClaim) WithCanaryLimits(roles []canary.Role) ConcurrencyClaim
 // Equal reports whether two claims of a workload are the same.
 func (c ConcurrencyClaim) Equal(other ConcurrencyClaim) bool {
 	return c.Urgent == other.Urgent && slices.Equal(c.Limits, other.Limits)
-}
-
-// Usage counts the workloads that are restarting: in total, by namespace and by pool. The zero value counts none.
-type Usage struct {
-	total      int
-	namespaces map[string]int
-	pools      map[Pool]int
-}
-
-// Add counts a restart.
-func (u *Usage) Add(claim ConcurrencyClaim) {
-	if u.namespaces == nil {
-		u.namespaces = map[string]int{}
-		u.pools = map[Pool]int{}
-	}
-	u.total++
-	u.namespaces[claim.Namespace]++
-	for _, limit := range claim.Limits {
-		u.pools[limit.Pool]++
-	}
-}
-
-// Total counts all restarting workloads.
-func (u *Usage) Total() int { return u.total }
-
-// InNamespace counts the restarting workloads of a namespace.
-func (u *Usage) InNamespace(namespace string) int { return u.namespaces[namespace] }
-
-// FullPool names a pool of the claim that permits no further restart, empty for none.
-func (u *Usage) FullPool(claim ConcurrencyClaim) string {
-	for _, limit := range claim.Limits {
-		if limit.Limit > 0 && u.pools[limit.Pool] >= limit.Limit {
-			return limit.Name
-		}
-	}
-	return ""
-}
-
-// LimitMessage describes the limit that blocks a restart, empty for none. A cluster limit of zero is no limit.
-func (u *Usage) LimitMessage(claim ConcurrencyClaim, cluster int) string {
-	if pool := u.FullPool(claim); pool != "" {
-		return fmt.Sprintf("waiting for other restarts to finish: the concurrency limit set by %s is reached", pool)
-	}
-	if cluster > 0 && u.total >= cluster {
-		return fmt.Sprintf("waiting for other restarts to finish: the cluster-wide concurrency limit of %d is reached", cluster)
-	}
-	return ""
 }

@@ -1,9 +1,12 @@
 package gate_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/gate"
@@ -12,6 +15,10 @@ import (
 
 func claimUnder(namespace string, p policy.Policy, override bool, budgets ...disruption.Budget) gate.ConcurrencyClaim {
 	return gate.NewConcurrencyClaim(namespace, effective(p), budgets, override)
+}
+
+func deployment(namespace string, n int) canary.ID {
+	return canary.ID{Namespace: namespace, Kind: v1alpha1.Deployment, Name: fmt.Sprint("web", n)}
 }
 
 func TestWhichConcurrencyLimitIsReached(t *testing.T) {
@@ -40,14 +47,14 @@ func TestWhichConcurrencyLimitIsReached(t *testing.T) {
 		"canaries of two namespaces":   {asCanary("bank", ""), 1, asCanary("shop", ""), 0, ""},
 		"canaries of a shared source":  {asCanary("bank", "all"), 1, asCanary("shop", "all"), 0, "the number of canaries"},
 	} {
-		var usage gate.Usage
-		for range tc.count {
-			usage.Add(tc.running)
+		usage := gate.Usage{ClusterLimit: tc.cluster}
+		for n := range tc.count {
+			usage.Set(deployment(tc.running.Namespace, n), tc.running, 0)
 		}
-		if got := usage.LimitMessage(tc.next, tc.cluster); !strings.Contains(got, tc.wantInWords) || (got == "") != (tc.wantInWords == "") {
+		if got := usage.LimitMessage(tc.next, false); !strings.Contains(got, tc.wantInWords) || (got == "") != (tc.wantInWords == "") {
 			t.Errorf("%s: %q, want %q", name, got, tc.wantInWords)
 		}
-		if usage.Total() != tc.count || usage.InNamespace(tc.running.Namespace) != tc.count {
+		if usage.InNamespace(tc.running.Namespace) != tc.count {
 			t.Errorf("%s: %d restarts are counted as %+v", name, tc.count, usage)
 		}
 	}
@@ -60,5 +67,50 @@ func TestClaimsDifferByTheirLimitsAndTheirUrgency(t *testing.T) {
 	same := claimUnder("shop", policy.Policy{MaxConcurrent: 1}, false)
 	if !claim.Equal(same) || claim.Equal(urgent) || claim.Equal(claimUnder("shop", policy.Policy{MaxConcurrent: 2}, false)) {
 		t.Error("claims are compared wrongly")
+	}
+}
+
+func TestHowManyRestartsStartNextToIdleOnes(t *testing.T) {
+	underClusterPolicy := policy.Policy{Name: "all", Cluster: true, MaxConcurrent: 10, RolloutDeadline: 15 * time.Minute}
+	for name, tc := range map[string]struct {
+		limit, idleNamespaces int
+		policy                policy.Policy
+		idleFor               time.Duration
+		namespace             string
+		want                  int
+	}{
+		"before the patience is over":      {limit: 10, idleNamespaces: 1, idleFor: 29 * time.Second, namespace: "shop"},
+		"an equal share":                   {limit: 10, idleNamespaces: 1, idleFor: 30 * time.Second, namespace: "shop", want: 5},
+		"none for the idle namespace":      {limit: 10, idleNamespaces: 1, idleFor: time.Hour, namespace: "idle0"},
+		"a limit of one":                   {limit: 1, idleNamespaces: 1, idleFor: time.Hour, namespace: "shop", want: 1},
+		"as many idle namespaces as slots": {limit: 10, idleNamespaces: 10, idleFor: time.Hour, namespace: "shop", want: 1},
+		"a cluster policy":                 {idleNamespaces: 1, policy: underClusterPolicy, idleFor: 14 * time.Minute, namespace: "shop"},
+		"after that policy's deadline":     {idleNamespaces: 1, policy: underClusterPolicy, idleFor: time.Hour, namespace: "shop", want: 5},
+	} {
+		usage := gate.Usage{ClusterLimit: tc.limit}
+		for n := range max(tc.limit, tc.policy.MaxConcurrent) {
+			namespace := fmt.Sprint("idle", n%tc.idleNamespaces)
+			usage.Set(deployment(namespace, n), claimUnder(namespace, tc.policy, false), tc.idleFor)
+		}
+		started := 0
+		for claim := claimUnder(tc.namespace, tc.policy, false); started < 100 && usage.Allows(claim); started++ {
+			usage.Set(deployment(tc.namespace, 100+started), claim, 0)
+		}
+		if started != tc.want {
+			t.Errorf("%s: %d restarts start, want %d", name, started, tc.want)
+		}
+	}
+}
+
+func TestTheHoldersOfALimitAreNamedAsFarAsTheReaderMayKnowThem(t *testing.T) {
+	usage := gate.Usage{ClusterLimit: 2}
+	for _, namespace := range []string{"shop", "bank"} {
+		usage.Set(deployment(namespace, 0), gate.ConcurrencyClaim{Namespace: namespace}, 0)
+	}
+	for mayKnow, want := range map[bool]string{false: "deployment/web0, and by 1 restart in another namespace", true: "bank"} {
+		got := usage.LimitMessage(gate.ConcurrencyClaim{Namespace: "shop"}, mayKnow)
+		if !strings.Contains(got, want) || strings.Contains(got, "bank") != mayKnow {
+			t.Errorf("may know other namespaces %t: %s", mayKnow, got)
+		}
 	}
 }

@@ -48,8 +48,9 @@ func TestRestartsForAClassStopAfterTwoIneffectiveRestarts(t *testing.T) {
 func TestTheThresholdsOfARestartLoop(t *testing.T) {
 	secret := sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
 	input := Input{Policy: policy.Effective{Policies: []policy.Policy{{MinInterval: 30 * time.Second, QuietPeriod: 5 * time.Second}}}}
-	cycle := func(changeToRestart, restartToChange, freshFor time.Duration) restartCycle {
-		return restartCycle{changeToRestart * time.Second, restartToChange * time.Second, freshFor * time.Second}
+	cycle := func(changeToRestart, restartToChange, freshFor int) restartCycle {
+		seconds := func(n int) time.Duration { return time.Duration(n) * time.Second }
+		return restartCycle{seconds(changeToRestart), seconds(restartToChange), seconds(freshFor)}
 	}
 	const none, test, loop = "", v1alpha1.ReasonMinInterval, v1alpha1.ReasonRestartLoop
 	for name, tc := range map[string]struct {

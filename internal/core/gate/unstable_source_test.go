@@ -37,7 +37,9 @@ func TestARevertedSyncedSecretBlocksOnlyItsOwnChangeForALimitedTime(t *testing.T
 
 func TestTheBlockThatEndsFirstIsReported(t *testing.T) {
 	now := time.Date(2026, 8, 6, 8, 0, 0, 0, time.UTC)
-	soon, late, endless := &Block{RecheckAt: now}, &Block{RecheckAt: now.Add(time.Hour)}, &Block{}
+	soon := &Block{RecheckAt: now}
+	late := &Block{RecheckAt: now.Add(time.Hour)}
+	endless := &Block{}
 	if !soon.endsBefore(late) || !late.endsBefore(endless) || late.endsBefore(soon) || endless.endsBefore(soon) {
 		t.Error("blocks are ordered wrongly")
 	}

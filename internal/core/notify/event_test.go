@@ -17,7 +17,7 @@ var opened = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 // request returns a request in a phase. Its conditions last changed when it opened, and it ended a minute later.
 func request(phase v1alpha1.Phase, reason string) *v1alpha1.KickRequest {
 	ended := metav1.NewMicroTime(opened.Add(time.Minute + time.Microsecond))
-	conditions := requeststatus.Conditions(phase, reason)
+	conditions := requeststatus.Conditions(phase, reason, 0)
 	for i := range conditions {
 		conditions[i].Message = "because"
 		conditions[i].LastTransitionTime = metav1.NewTime(opened)

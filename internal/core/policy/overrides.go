@@ -12,6 +12,15 @@ import (
 // Setting is a field of a policy's spec with its value.
 type Setting struct{ Field, Value string }
 
+// StopRestartsHint says what stops the restarts that the suspension of a KickPolicy does not stop.
+const StopRestartsHint = "suspend the other policy too, or replace spec.suspend with a Deny window in spec.schedule.windows"
+
+// LiftsSuspension reports whether p restarts a workload although a suspended policy selects that workload too.
+func (p Policy) LiftsSuspension(suspended Policy, workload Workload) bool {
+	both := EffectiveFor([]Policy{p, suspended}, workload)
+	return suspended.Suspended && suspended.SelectsWorkload(workload) && both.Managed() && !both.Suspended() && !both.DryRun()
+}
+
 // Overrides returns the settings of a lenient policy that have no effect on a workload, because p also applies and does not have them.
 func (p Policy) Overrides(lenient Policy, workload Workload, now time.Time) (overridden []Setting) {
 	pair := []Policy{p, lenient}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // longWait is how long a wait lasts before KICK emits an event on the workload.
@@ -21,6 +22,9 @@ func (d decision) markLongWait(step Step) Step {
 	}
 	if waits := stage.Waiting() || stage == requeststatus.RestartDenied; !waits {
 		return step
+	}
+	if stallsAt := requeststatus.StallsAt(status); stallsAt.After(d.now) {
+		step.RecheckAt = timeutil.Earliest(step.RecheckAt, stallsAt)
 	}
 	if status.WaitReported || status.Ready().Reason == v1alpha1.ReasonDryRun {
 		return step

@@ -115,7 +115,7 @@ func (d decision) adoptedAt() *metav1.MicroTime {
 
 func (d decision) setState(status *v1alpha1.KickRequestStatus, phase v1alpha1.Phase, reason, message string) {
 	status.Phase = phase
-	for _, condition := range requeststatus.Conditions(phase, reason) {
+	for _, condition := range requeststatus.Conditions(phase, reason, requeststatus.WaitedFor(d.before, d.now)) {
 		condition.Message = textutil.Truncate(message, maxMessage)
 		condition.ObservedGeneration = d.facts.RequestGeneration
 		condition.LastTransitionTime = metav1.NewTime(d.now.Truncate(time.Second))

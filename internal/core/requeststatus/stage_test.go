@@ -2,6 +2,7 @@ package requeststatus_test
 
 import (
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
@@ -25,11 +26,28 @@ func TestStageAndStalledFollowFromPhaseAndReason(t *testing.T) {
 		"paused during the restart":   {v1alpha1.PhaseExecuting, v1alpha1.ReasonPaused, requeststatus.PausedDuringRollout, false},
 		"a denied restart":            {v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied, requeststatus.RestartDenied, true},
 	} {
-		status := &v1alpha1.KickRequestStatus{Phase: tc.phase, Conditions: requeststatus.Conditions(tc.phase, tc.reason)}
+		status := &v1alpha1.KickRequestStatus{Phase: tc.phase, Conditions: requeststatus.Conditions(tc.phase, tc.reason, 0)}
 		stage := requeststatus.StageOf(status)
 		stalled := meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)
 		if stage != tc.stage || stalled != tc.stalled {
 			t.Errorf("%s: stage %d and stalled %t, want %d and %t", name, stage, stalled, tc.stage, tc.stalled)
+		}
+	}
+}
+
+func TestOnlyALastingOutOfSyncIsStalled(t *testing.T) {
+	for _, tc := range []struct {
+		reason string
+		waited time.Duration
+		want   bool
+	}{
+		{v1alpha1.ReasonOutOfSync, requeststatus.StalledAfter - time.Second, false},
+		{v1alpha1.ReasonOutOfSync, requeststatus.StalledAfter, true},
+		{v1alpha1.ReasonOwnerSuspended, 24 * time.Hour, false},
+	} {
+		conditions := requeststatus.Conditions(v1alpha1.PhaseWaitingForApplicationSync, tc.reason, tc.waited)
+		if got := meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionStalled); got != tc.want {
+			t.Errorf("%s after %s: stalled %t", tc.reason, tc.waited, got)
 		}
 	}
 }

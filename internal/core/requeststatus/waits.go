@@ -24,6 +24,8 @@ const (
 	endsSoon waitKind = iota
 	// endsEventually: the wait is expected, but may be long.
 	endsEventually
+	// stallsIfItLasts: the wait usually passes. The request is Stalled once it has waited for StalledAfter.
+	stallsIfItLasts
 	// needsUserAction: somebody has to fix something. The request is Stalled meanwhile.
 	needsUserAction
 )
@@ -99,5 +101,5 @@ var (
 	OwnerDeleting  = newWait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOwnerDeleting, BlockedExternally, endsEventually)
 	OwnerSuspended = newWait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOwnerSuspended, BlockedExternally, endsEventually)
 	SyncInProgress = newWait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonSyncInProgress, BlockedExternally, endsSoon)
-	OutOfSync      = newWait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOutOfSync, BlockedExternally, endsEventually)
+	OutOfSync      = newWait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOutOfSync, BlockedExternally, stallsIfItLasts)
 )

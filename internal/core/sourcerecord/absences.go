@@ -1,7 +1,6 @@
 package sourcerecord
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -15,6 +14,9 @@ type Absences []Span
 
 // maxAbsences is how many periods are kept apart. Older periods are joined, which can only cost a restart.
 const maxAbsences = 5
+
+// maxWatchDelay is how long after the recreation a watch may show the deletion. A later event says nothing about the time of the deletion.
+const maxWatchDelay = 2 * time.Second
 
 // Deletion is the deletion of a source, as the watch has shown it.
 type Deletion struct {
@@ -40,9 +42,13 @@ func (r Record) wasRecreated(state SourceState) bool {
 }
 
 // withAbsence returns the absences after a recreation at the given time. The API server keeps no timestamp of a deletion. If the watch
-// did not show the deletion, it may have followed the last recorded write at once.
+// did not show the deletion in time, it may have followed the last recorded write at once.
 func (r Record) withAbsence(state SourceState, recreatedAt time.Time) Absences {
-	since := timeutil.Earliest(cmp.Or(r.deletionBefore(state), r.LastWrite), state.CreatedAt).Truncate(Precision)
+	deletedAt := r.deletionBefore(state)
+	if shownLate := deletedAt.After(state.CreatedAt.Add(maxWatchDelay)); deletedAt.IsZero() || shownLate {
+		deletedAt = r.LastWrite
+	}
+	since := timeutil.Earliest(deletedAt, state.CreatedAt).Truncate(Precision)
 	next := slices.Concat(r.Absences, Absences{{Since: since, Until: recreatedAt}})
 	if len(next) > maxAbsences {
 		next[1].Since = timeutil.Earliest(next[0].Since, next[1].Since)

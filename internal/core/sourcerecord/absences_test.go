@@ -45,7 +45,8 @@ func TestTheContentLastsUntilTheDeletionOnlyIfTheWatchHasShownThatDeletion(t *te
 		want     []sourcerecord.Span
 	}{
 		"shown":              {sourcerecord.Deletion{At: deletedAt, ResourceVersion: "15", CreatedAt: at(0)}, until(deletedAt)},
-		"shown late":         {sourcerecord.Deletion{At: at(3 * time.Hour), ResourceVersion: "15", CreatedAt: at(0)}, until(at(2 * time.Hour))},
+		"shown at once":      {sourcerecord.Deletion{At: at(2*time.Hour + time.Second), ResourceVersion: "15", CreatedAt: at(0)}, until(at(2 * time.Hour))},
+		"shown late":         {deletion: sourcerecord.Deletion{At: at(3 * time.Hour), ResourceVersion: "15", CreatedAt: at(0)}},
 		"not shown":          {},
 		"before the record":  {deletion: sourcerecord.Deletion{At: deletedAt, ResourceVersion: "5"}},
 		"of a later object":  {deletion: sourcerecord.Deletion{At: deletedAt, ResourceVersion: "15", CreatedAt: at(time.Minute)}},
@@ -75,8 +76,9 @@ func TestOnlyTheWatchShowsARecreationWithinOneSecond(t *testing.T) {
 
 func TestTheOldestAbsencesAreJoined(t *testing.T) {
 	record, _ := sourcerecord.Observe(nil, createdAt("10", 0), at(0))
-	for hour := range time.Duration(7) {
-		record, _ = sourcerecord.Observe(&record, createdAt(fmt.Sprint(11+int(hour)), (hour+1)*time.Hour), at((hour+1)*time.Hour+time.Millisecond))
+	for hour := range 7 {
+		after := time.Duration(hour+1) * time.Hour
+		record, _ = sourcerecord.Observe(&record, createdAt(fmt.Sprint(11+hour), after), at(after+time.Millisecond))
 	}
 	want := sourcerecord.Span{Since: at(0), Until: at(3*time.Hour + time.Millisecond)}
 	if len(record.Absences) != 5 || !cmp.Equal(record.Absences[0], want) {

@@ -143,7 +143,9 @@ func ExtractUnmerged(spec *corev1.PodSpec) (refs []Reference) {
 
 // newReference is one use of a source. Without keys the whole source is consumed.
 func newReference(source Source, reader Reader, optional bool, keys ...string) Reference {
-	reference := Reference{Source: source, Readers: []Reader{reader}, AllKeys: len(keys) == 0, Keys: keys, Required: !optional, Optional: optional}
+	reference := Reference{
+		Source: source, Readers: []Reader{reader}, AllKeys: len(keys) == 0, Keys: keys, Required: !optional, Optional: optional,
+	}
 	if !optional {
 		reference.RequiredKeys = keys
 	}

@@ -6,9 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
-	coordinationv1 "k8s.io/api/coordination/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -91,18 +89,24 @@ func checkManager(ctx context.Context, c *checker) {
 		return
 	}
 	if manager == nil {
+		c.notInstalled = true
 		c.report(Problem, "install KICK: run helm install kick with the chart of a release, or make install from source; "+
 			"if KICK is in another namespace, add --kick-namespace",
 			"KICK is not installed in namespace %s%s", c.Namespace, otherNamespaceHint(ctx, c))
 		return
 	}
 	c.manager = manager
+	if manager.SwitchedOff() {
+		c.report(Problem, fmt.Sprintf("to switch KICK on, run kubectl -n %s scale deployment/%s --replicas=2", c.Namespace,
+			manager.Deployment.Name), "KICK is switched off, and restarts nothing: its Deployment has 0 replicas")
+		return
+	}
 	image := ""
 	for _, container := range manager.Deployment.Spec.Template.Spec.Containers {
 		image = container.Image
 	}
 	want := ptr.Deref(manager.Deployment.Spec.Replicas, 1)
-	if ready := manager.Deployment.Status.ReadyReplicas; ready < want || want == 0 {
+	if ready := manager.Deployment.Status.ReadyReplicas; ready < want {
 		status := Problem
 		if ready > 0 {
 			status = Warning
@@ -121,36 +125,6 @@ func otherNamespaceHint(ctx context.Context, c *checker) string {
 		return ""
 	}
 	return ", but it is installed in namespace " + manager.Deployment.Namespace
-}
-
-// leaseDuration is controller-runtime's default, which the manager uses.
-const leaseDuration = 15 * time.Second
-
-func checkLeader(ctx context.Context, c *checker) {
-	if c.manager.Argument("leader-elect") == "false" {
-		c.ok("leader election is disabled: a single replica does all the work")
-		return
-	}
-	lease := &coordinationv1.Lease{}
-	err := c.Client.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: "kick"}, lease)
-	fix := fmt.Sprintf("check KICK's logs: kubectl -n %s logs -l %s", c.Namespace, c.podSelector())
-	holder, _, _ := strings.Cut(ptr.Deref(lease.Spec.HolderIdentity, ""), "_")
-	renewed := ptr.Deref(lease.Spec.RenewTime, metav1.MicroTime{})
-	switch age := c.Now().Sub(renewed.Time); {
-	case apierrors.IsNotFound(err):
-		c.report(Problem, fix, "no leader has been elected: the Lease %s/kick does not exist", c.Namespace)
-	case c.reportError(err, "the leader election Lease"):
-	case holder == "" && age <= leaseDuration: // The other replicas may not have noticed yet that the Lease is free.
-		c.report(Warning, "run kubectl kick doctor again in a few seconds",
-			"the leader has just stepped down, which is normal during an upgrade")
-	case holder == "" || renewed.IsZero():
-		c.report(Problem, fix, "there is no leader, so KICK restarts nothing")
-	case age > leaseDuration:
-		c.report(Problem, fix, "there is no leader, so KICK restarts nothing: %s last renewed the Lease %s ago", holder,
-			age.Round(time.Second))
-	default:
-		c.ok("%s is the leader", holder)
-	}
 }
 
 func checkLedger(ctx context.Context, c *checker) {

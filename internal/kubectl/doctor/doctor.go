@@ -60,6 +60,10 @@ type checker struct {
 	Input
 	// manager is set by checkManager, and stays nil if there is none.
 	manager *installation.Manager
+	// notInstalled is true if checkManager has seen that there is no manager.
+	notInstalled bool
+	// hasLeader is set by checkLeader.
+	hasLeader bool
 	// policiesByNamespace holds the policies of the namespaces that policiesIn has read.
 	policiesByNamespace map[string][]policy.Policy
 	results             []Result
@@ -78,6 +82,7 @@ func Run(ctx context.Context, in Input) []Result {
 		{"Manager", checkManager},
 		{"Memory", checkMemory},
 		{"Leader", checkLeader},
+		{"Failures", checkFailures},
 		{"Progress", checkProgress},
 		{"Rights", checkPermissions},
 		{"Account", checkServiceAccount},
@@ -93,10 +98,17 @@ func Run(ctx context.Context, in Input) []Result {
 		{"Notifications", checkNotifications},
 	} {
 		c.check = check.name
+		if c.manager.SwitchedOff() && slices.Contains(needReplica, check.name) {
+			c.report(Skipped, "", "KICK is switched off")
+			continue
+		}
 		check.run(ctx, c)
 	}
 	return c.results
 }
+
+// needReplica names the checks that can only fail while KICK is switched off.
+var needReplica = []string{"Memory", "Leader", "Progress", "Webhooks"}
 
 func (c *checker) report(status Status, fix, format string, args ...any) {
 	c.results = append(c.results, Result{Check: c.check, Status: status, Fix: fix, Detail: fmt.Sprintf(format, args...)})

@@ -8,6 +8,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
@@ -69,7 +70,7 @@ func checkPolicies(ctx context.Context, c *checker) {
 		default:
 			activeByKind[object.PolicyKind()]++
 			checkPolicyWarnings(c, nameOf(object), object.State().Conditions)
-			reportBlockingClusterPolicy(c, object)
+			reportBlockingPolicy(c, object)
 			if cluster, is := object.(*v1alpha1.ClusterKickPolicy); is && !cluster.Spec.DryRun {
 				reportBypasses(c, cluster)
 			}
@@ -88,15 +89,20 @@ func checkPolicies(ctx context.Context, c *checker) {
 	}
 }
 
-// reportBlockingClusterPolicy names a cluster policy that blocks all its restarts. That is not an error, but it explains why nothing
-// restarts.
-func reportBlockingClusterPolicy(c *checker, object v1alpha1.Policy) {
+// reportBlockingPolicy names a policy that blocks all its restarts. A freeze ends by itself, and a suspension does not.
+func reportBlockingPolicy(c *checker, object v1alpha1.Policy) {
 	parsed, _ := policy.Parse(object) // A policy with errors is reported as stalled.
+	selectsNothing := ptr.Equal(object.State().MatchedWorkloads, new(int32(0)))
+	const resume = "set spec.suspend to false when restarts may continue; to switch KICK off instead, scale its Deployment to 0"
 	switch freeze := parsed.Schedule.DescribeFreeze(c.Now()); {
-	case !parsed.Cluster:
+	case parsed.Suspended && selectsNothing:
+	case parsed.Suspended && parsed.Cluster:
+		c.report(Warning, resume, "%s is suspended, so restarts of the workloads that it selects wait, including manual restarts",
+			nameOf(object))
 	case parsed.Suspended:
-		c.ok("%s is suspended, so restarts of the workloads that it selects wait", nameOf(object))
-	case freeze != "" && !parsed.DryRun:
+		c.report(Warning, resume, "%s is suspended, so restarts wait, except for workloads that an active policy also manages",
+			nameOf(object))
+	case parsed.Cluster && freeze != "" && !parsed.DryRun:
 		c.ok("%s is %s", nameOf(object), freeze)
 	}
 }

@@ -31,7 +31,7 @@ func TestDoctorReportsBlockingClusterPolicy(t *testing.T) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = tc.arguments
 		h.objects = append(h.objects, freeze)
 		results := doctor.Run(t.Context(), h.input(t))
-		reported := slices.ContainsFunc(results, func(f doctor.Result) bool { return f.Detail == "ClusterKickPolicy/ice "+want })
+		reported := slices.ContainsFunc(results, func(f doctor.Result) bool { return strings.HasPrefix(f.Detail, "ClusterKickPolicy/ice "+want) })
 		if !reported || doctor.HasProblem(results) {
 			t.Errorf("want no problem and %q, got %+v", want, results)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
@@ -71,7 +72,7 @@ func answerOf(in Input, r Report) Answer {
 		return Answer{"is about to restart", cmp.Or(cause, d.Message), wait}
 	case d.Reason == "", d.Reason == v1alpha1.ReasonProgressing:
 		return Answer{"is not verified yet", d.Message, "try again in a moment; if nothing changes, run: kubectl kick doctor"}
-	case meta.IsStatusConditionTrue(requeststatus.Conditions(v1alpha1.Phase(d.Phase), d.Reason), v1alpha1.ConditionStalled):
+	case isStalled(in, d):
 		return withReason("is stalled", "fix the cause; see https://github.com/kick-dev/kick/blob/main/docs/reasons.md for "+d.Reason)
 	case d.Reason == v1alpha1.ReasonDryRun:
 		return withReason("is stale, and KICK only reports it", "set spec.dryRun: false in the policy if you want the restart")
@@ -80,6 +81,23 @@ func answerOf(in Input, r Report) Answer {
 	default:
 		return withReason("is waiting", wait)
 	}
+}
+
+func isStalled(in Input, d Decision) bool {
+	var waited time.Duration
+	if in.Request != nil {
+		waited = requeststatus.WaitedFor(&in.Request.Status, in.Now)
+	}
+	return meta.IsStatusConditionTrue(requeststatus.Conditions(v1alpha1.Phase(d.Phase), d.Reason, waited), v1alpha1.ConditionStalled)
+}
+
+// WithProblem returns the report for a KICK that cannot do its work. An answer that expects nothing of KICK stays as it is.
+func (r Report) WithProblem(problem, toDo string) Report {
+	r.Problem = problem
+	if r.Decision.Action != ActionNothing {
+		r.Answer = Answer{"is not being processed by KICK", strings.TrimPrefix(r.cause()+"; "+problem, "; "), toDo}
+	}
+	return r
 }
 
 // answerWithoutRestart is the answer when KICK plans no restart. It qualifies "up to date" with whatever was not checked.

@@ -116,7 +116,7 @@ var situations = map[string]struct {
 		in.Facts.Revision.CreatedAt = at(1)
 		in.Facts.Rollout = rollout.State{Failed: true, Message: "0 of 1 replicas are updated"}
 		in.Request = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}, Status: v1alpha1.KickRequestStatus{
-			Phase: v1alpha1.PhaseFailed, Conditions: requeststatus.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
+			Phase: v1alpha1.PhaseFailed, Conditions: requeststatus.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, 0),
 			CompletedAt: &metav1.MicroTime{Time: at(500)}, CurrentRollout: &v1alpha1.Rollout{
 				Stamp: stamp, Issued: true, Covers: []v1alpha1.SourceChange{
 					{Kind: db.Kind, Name: db.Name, ChangedAt: metav1.NewMicroTime(at(0))},
@@ -188,7 +188,7 @@ var situations = map[string]struct {
 		in.Facts.Pods[0].Origin.Controller = "web-1"
 		in.Facts.Pods[0].StartedAt = at(-1789)
 		in.Request = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}, Status: v1alpha1.KickRequestStatus{
-			Phase: v1alpha1.PhaseFailed, Conditions: requeststatus.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
+			Phase: v1alpha1.PhaseFailed, Conditions: requeststatus.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, 0),
 			CurrentRollout: &v1alpha1.Rollout{Stamp: stamp, Covers: []v1alpha1.SourceChange{
 				{Kind: db.Kind, Name: db.Name, ChangedAt: metav1.NewMicroTime(at(-1801))},
 			}},

@@ -38,6 +38,8 @@ type Report struct {
 	History []v1alpha1.RestartRecord `json:"history,omitempty"`
 	// Warnings name the annotations of the workload that have no effect, and say what to write.
 	Warnings []string `json:"warnings,omitempty"`
+	// Problem says why KICK cannot act on the decision, empty if nothing is known to keep it from that.
+	Problem string `json:"problem,omitempty"`
 	// ForbiddenReads lists what the plugin could not read, and how that limits the report.
 	ForbiddenReads []string `json:"unseen,omitempty"`
 	Answer         Answer   `json:"-"`

@@ -22,17 +22,17 @@ func (r *factReader) checkConcurrency(ctx context.Context, g *facts.Gathering) (
 	if r.others, err = r.otherRequests(ctx); err != nil {
 		return "", err
 	}
-	usage := &gate.Usage{}
+	usage := &gate.Usage{ClusterLimit: r.installed.MaxConcurrent()}
 	for key, other := range r.others {
 		if key != r.target.Key && requeststatus.Restarting(&other.Status) {
-			usage.Add(claimOf(ctx, g, key))
+			usage.Set(key.ID(), claimOf(ctx, g, key), 0)
 		}
 	}
 	manualPending := r.request != nil && requeststatus.ManualRestartPending(r.request)
 	overrides := manualPending && r.request.Spec.Manual.Override && !r.installed.WithoutWebhooks()
 	afterOverride := g.Facts.Policy.AfterOverride(overrides, overrides && r.request.Spec.Manual.ClusterOverride)
 	claim := gate.NewConcurrencyClaim(r.target.Key.Namespace, g.Facts.Policy, g.Facts.Budgets.Matching, !afterOverride.RespectsBudgets())
-	return usage.LimitMessage(claim, r.installed.MaxConcurrent()), nil
+	return usage.LimitMessage(claim, true), nil
 }
 
 // otherRequest implements facts.Requests with the list that checkConcurrency has made.

@@ -11,6 +11,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/internal/cluster/gitopsreader"
@@ -108,6 +109,14 @@ func (m *Manager) Argument(name string) string {
 
 // Ready reports whether a replica of KICK is ready.
 func (m *Manager) Ready() bool { return m != nil && m.Deployment.Status.ReadyReplicas > 0 }
+
+// SwitchedOff reports whether KICK's Deployment is scaled to zero.
+func (m *Manager) SwitchedOff() bool {
+	return m != nil && ptr.Deref(m.Deployment.Spec.Replicas, 1) == 0
+}
+
+// ElectsLeader reports whether the replicas elect a leader. Otherwise there is one replica, and no Lease.
+func (m *Manager) ElectsLeader() bool { return m.Argument("leader-elect") != "false" }
 
 func (m *Manager) list(name string) []string {
 	if m.Argument(name) == "" {

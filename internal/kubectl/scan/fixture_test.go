@@ -265,7 +265,7 @@ func crashing(f *fixture) {
 	container.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 1, StartedAt: second(300)}
 	container.State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
 	f.request.Status.CurrentRollout.StartedAt = metav1.NewMicroTime(at(200.6))
-	f.request.Status.Conditions = requeststatus.Conditions(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing)
+	f.request.Status.Conditions = requeststatus.Conditions(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, 0)
 }
 
 func corrected(f *fixture) {

@@ -14,13 +14,15 @@ import (
 type Session struct {
 	*connection.Cluster
 	Console
+	// HealthAtStart is set by ReportHealth.
+	HealthAtStart connection.Health
 }
 
 // InNamespace returns a session for another namespace.
 func (s *Session) InNamespace(namespace string) *Session {
 	cluster := *s.Cluster
 	cluster.Namespace = namespace
-	return &Session{&cluster, s.Console}
+	return &Session{&cluster, s.Console, s.HealthAtStart}
 }
 
 // ReadablePolicies returns the policies of the user's namespace. If the user may not read some policies, it prints a warning and sets

@@ -27,7 +27,7 @@ func at(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.S
 func micro(seconds int) metav1.MicroTime { return metav1.NewMicroTime(at(seconds)) }
 
 func requestOf(name string, status v1alpha1.KickRequestStatus, reason, message string) v1alpha1.KickRequest {
-	status.Conditions = requeststatus.Conditions(status.Phase, reason)
+	status.Conditions = requeststatus.Conditions(status.Phase, reason, 0)
 	for i := range status.Conditions {
 		status.Conditions[i].Message = message
 		status.Conditions[i].LastTransitionTime = metav1.NewTime(at(-300))

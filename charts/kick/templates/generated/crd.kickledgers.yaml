@@ -31,8 +31,8 @@ spec:
       openAPIV3Schema:
         description: |-
           KickLedger is KICK's internal record of the Secrets and ConfigMaps of one namespace. It holds keyed hashes and timestamps, and no
-          values. Ledgers are stored in the namespace that KICK runs in. Do not edit them. If you delete a ledger, KICK reads the Secrets and
-          ConfigMaps again, and does not restart workloads that are up to date according to their timestamps.
+          values. Ledgers are stored in the namespace that KICK runs in. Do not edit them. A running KICK writes a deleted ledger again. If KICK
+          is not running, it later reads the Secrets and ConfigMaps as if for the first time.
         properties:
           apiVersion:
             description: |-

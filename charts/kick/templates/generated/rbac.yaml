@@ -320,6 +320,7 @@ rules:
   - get
   - list
   - update
+  - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -1,0 +1,139 @@
+package controllers
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/cluster/health"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/report"
+)
+
+const (
+	// repeatWarningAfter keeps the warning on a workload, because events expire.
+	repeatWarningAfter = 10 * time.Minute
+	// maxWarningsAtOnce bounds the events of one report. The event recorder drops what its queue cannot hold.
+	maxWarningsAtOnce = 300
+)
+
+// failureReporter tells users about the work that KICK cannot finish, whatever the cause: in a warning on each workload, in the metrics,
+// and in the Lease that the kubectl plugin reads.
+type failureReporter struct {
+	// sources list the current failures.
+	sources   []func(context.Context) []health.Failure
+	client    client.Writer
+	namespace string
+	workloads *workload.Client
+	events    *report.Events
+	now       func() time.Time
+
+	// current holds the failures of the last report, for the metrics.
+	current  atomic.Pointer[[]health.Failure]
+	warnedAt map[workload.Key]time.Time
+	// published is true while the Lease may list a failure.
+	published bool
+}
+
+// Start implements manager.Runnable.
+func (r *failureReporter) Start(ctx context.Context) error {
+	for ticks := time.Tick(health.PublishInterval); ; {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticks:
+			r.report(ctx)
+		}
+	}
+}
+
+func (r *failureReporter) report(ctx context.Context) {
+	failures := r.collect(ctx)
+	r.current.Store(&failures)
+	ctx, cancel := context.WithTimeout(ctx, health.PublishInterval)
+	defer cancel()
+	if len(failures) > 0 || r.published {
+		err := health.Publish(ctx, r.client, r.namespace, health.Summarize(failures), r.now())
+		r.published = len(failures) > 0 || err != nil
+		if err != nil {
+			ctrl.LoggerFrom(ctx).Error(err, "cannot publish KICK's failures for kubectl kick")
+		}
+	}
+	r.warn(ctx, failures)
+}
+
+// collect has a timeout, because a cache that cannot be filled blocks its readers.
+func (r *failureReporter) collect(ctx context.Context) (failures []health.Failure) {
+	ctx, cancel := context.WithTimeout(ctx, health.PublishInterval/2)
+	defer cancel()
+	for _, list := range r.sources {
+		failures = append(failures, list(ctx)...)
+	}
+	return health.InTurns(failures)
+}
+
+// warn emits an event on each workload whose failure is new, or has lasted since the last event.
+func (r *failureReporter) warn(ctx context.Context, failures []health.Failure) {
+	warnedAt := map[workload.Key]time.Time{}
+	warnings := 0
+	for _, failure := range failures {
+		key := failure.Workload()
+		last, warned := r.warnedAt[key]
+		due := !warned || r.now().Sub(last) >= repeatWarningAfter
+		if warned {
+			warnedAt[key] = last
+		}
+		if key.Name == "" || !due || warnings >= maxWarningsAtOnce {
+			continue
+		}
+		if target, _ := r.workloads.GetCached(ctx, key); target != nil {
+			r.events.WorkFailing(target.Object(), failure.Message)
+			warnedAt[key] = r.now()
+			warnings++
+		}
+	}
+	r.warnedAt = warnedAt
+}
+
+// ages returns the age of the oldest failure in each namespace. The entry for all namespaces is always there, so that its series exists.
+func (r *failureReporter) ages() map[string]time.Duration {
+	ages := map[string]time.Duration{"": 0}
+	if failures := r.current.Load(); failures != nil {
+		for _, failure := range slices.Backward(*failures) {
+			ages[failure.Namespace] = r.now().Sub(failure.Since)
+		}
+	}
+	return ages
+}
+
+// objectFailures lists the failures of a controller whose keys name objects. The work is a phrase that the name of the object completes.
+func objectFailures(unfinished *queue.Unfinished[types.NamespacedName], work string) func(context.Context) []health.Failure {
+	return func(context.Context) (failures []health.Failure) {
+		for name, overdue := range unfinished.Overdue() {
+			concerns := workload.Key{Namespace: name.Namespace}
+			failures = append(failures, health.NewFailure(concerns, overdue.Since, work+name.Name, overdue.Err))
+		}
+		return failures
+	}
+}
+
+// backgroundFailures lists the failures of the work outside the controllers, which concerns all namespaces.
+func (c *Controllers) backgroundFailures(options Options) func(context.Context) []health.Failure {
+	unfinished := queue.NewUnfinished[string](options.Clock.Now)
+	c.Flusher.OnFlush = func(err error) { unfinished.Record("write its ledger", err) }
+	return func(context.Context) (failures []health.Failure) {
+		if options.CheckWatches != nil {
+			unfinished.Record("see changes", options.CheckWatches())
+		}
+		for work, overdue := range unfinished.Overdue() {
+			failures = append(failures, health.NewFailure(workload.Key{}, overdue.Since, work, overdue.Err))
+		}
+		return failures
+	}
+}

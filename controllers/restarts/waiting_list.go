@@ -1,0 +1,165 @@
+package restarts
+
+import (
+	"cmp"
+	"container/list"
+	"fmt"
+	"slices"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/gate"
+)
+
+// waitingList holds the workloads that only a concurrency limit blocks. Workloads with equal claims wait in one line, so that the cost of
+// choosing the next workload does not depend on how many wait. The zero value is empty.
+type waitingList struct {
+	waiters map[workload.Key]*list.Element
+	// lines holds the lines of each namespace.
+	lines map[string][]*line
+	// rotations holds the lines that compete for the same limits across namespaces, in the order of their turns.
+	rotations map[string]*list.List
+	arrivals  int
+	// lastServed is the namespace that was chosen last.
+	lastServed string
+}
+
+// line holds the waiters of one namespace that have equal claims, in the order of their arrival.
+type line struct {
+	claim    gate.ConcurrencyClaim
+	waiters  list.List
+	rotation string
+	turn     *list.Element
+}
+
+type waiter struct {
+	key     workload.Key
+	line    *line
+	arrival int
+}
+
+func (l *line) first() waiter { return l.waiters.Front().Value.(waiter) }
+
+// claimOf returns the claim with which a workload waits, and false if it does not wait.
+func (w *waitingList) claimOf(key workload.Key) (gate.ConcurrencyClaim, bool) {
+	if element := w.waiters[key]; element != nil {
+		return element.Value.(waiter).line.claim, true
+	}
+	return gate.ConcurrencyClaim{}, false
+}
+
+// add puts a workload at the end of the line for its claim, or at the front. The workload leaves the line that it was in.
+func (w *waitingList) add(key workload.Key, claim gate.ConcurrencyClaim, atFront bool) {
+	w.remove(key)
+	joined := w.lineFor(key.Namespace, claim)
+	w.arrivals++
+	if atFront {
+		w.waiters[key] = joined.waiters.PushFront(waiter{key, joined, -w.arrivals})
+	} else {
+		w.waiters[key] = joined.waiters.PushBack(waiter{key, joined, w.arrivals})
+	}
+}
+
+func (w *waitingList) lineFor(namespace string, claim gate.ConcurrencyClaim) *line {
+	if i := slices.IndexFunc(w.lines[namespace], func(l *line) bool { return l.claim.Equal(claim) }); i >= 0 {
+		return w.lines[namespace][i]
+	}
+	if w.waiters == nil {
+		w.waiters = map[workload.Key]*list.Element{}
+		w.lines = map[string][]*line{}
+		w.rotations = map[string]*list.List{}
+	}
+	shared := slices.DeleteFunc(slices.Clone(claim.Limits), func(limit gate.PoolLimit) bool { return limit.Namespace != "" })
+	opened := &line{claim: claim, rotation: fmt.Sprint(claim.Urgent, shared)}
+	if w.rotations[opened.rotation] == nil {
+		w.rotations[opened.rotation] = list.New()
+	}
+	opened.turn = w.rotations[opened.rotation].PushBack(opened)
+	w.lines[namespace] = append(w.lines[namespace], opened)
+	return opened
+}
+
+// remove takes a workload off the list, if it is there.
+func (w *waitingList) remove(key workload.Key) {
+	element := w.waiters[key]
+	if element == nil {
+		return
+	}
+	delete(w.waiters, key)
+	left := element.Value.(waiter).line
+	left.waiters.Remove(element)
+	if left.waiters.Len() > 0 {
+		return
+	}
+	w.lines[key.Namespace] = slices.DeleteFunc(w.lines[key.Namespace], func(l *line) bool { return l == left })
+	if len(w.lines[key.Namespace]) == 0 {
+		delete(w.lines, key.Namespace)
+	}
+	w.rotations[left.rotation].Remove(left.turn)
+	if w.rotations[left.rotation].Len() == 0 {
+		delete(w.rotations, left.rotation)
+	}
+}
+
+// pop takes the next workload that may restart off the list. The namespace with the fewest running restarts goes first, and namespaces
+// with equally many take turns. Within a namespace, an urgent restart goes first, and then the one that has waited longest.
+func (w *waitingList) pop(usage *gate.Usage) (key workload.Key, claim gate.ConcurrencyClaim, found bool) {
+	var candidates []*line
+	for _, namespace := range w.namespacesInTurn(usage) {
+		allowed := slices.DeleteFunc(slices.Clone(w.lines[namespace]), func(l *line) bool { return !usage.Allows(l.claim) })
+		if len(allowed) > 0 {
+			candidates = append(candidates, slices.MinFunc(allowed, byUrgencyAndArrival))
+		}
+	}
+	if len(candidates) == 0 {
+		return key, claim, false
+	}
+	chosen := slices.MinFunc(candidates, func(a, b *line) int {
+		x := a.first().key.Namespace
+		y := b.first().key.Namespace
+		fewerRunning := cmp.Compare(usage.InNamespace(x), usage.InNamespace(y))
+		return cmp.Or(fewerRunning, trueFirst(x != w.lastServed, y != w.lastServed), byUrgencyAndArrival(a, b))
+	})
+	key = chosen.first().key
+	w.lastServed = key.Namespace
+	w.rotations[chosen.rotation].MoveToBack(chosen.turn)
+	w.remove(key)
+	return key, chosen.claim, true
+}
+
+// namespacesInTurn returns the namespaces among which the next one is. No namespace can be ahead of the first one that has no running
+// restart, and a limit that blocks that namespace blocks the rest of its rotation too.
+func (w *waitingList) namespacesInTurn(usage *gate.Usage) (namespaces []string) {
+	if !usage.Allows(gate.ConcurrencyClaim{}) {
+		return nil
+	}
+	for _, rotation := range w.rotations {
+		for turn := rotation.Front(); turn != nil; turn = turn.Next() {
+			namespace := turn.Value.(*line).first().key.Namespace
+			namespaces = append(namespaces, namespace)
+			if usage.InNamespace(namespace) == 0 {
+				break
+			}
+		}
+	}
+	slices.Sort(namespaces)
+	return slices.Compact(namespaces)
+}
+
+// dependsOnTime reports whether a waiter may get its turn although no restart ends.
+func (w *waitingList) dependsOnTime(usage *gate.Usage) bool {
+	for _, rotation := range w.rotations {
+		if usage.DependsOnTime(rotation.Front().Value.(*line).claim) {
+			return true
+		}
+	}
+	return false
+}
+
+func byUrgencyAndArrival(a, b *line) int {
+	return cmp.Or(trueFirst(a.claim.Urgent, b.claim.Urgent), cmp.Compare(a.first().arrival, b.first().arrival))
+}
+
+func trueFirst(a, b bool) int {
+	rank := map[bool]int{true: 0, false: 1}
+	return rank[a] - rank[b]
+}

@@ -1,0 +1,171 @@
+// Package health says whether KICK is working: whether it has a leader, and which work the leader cannot finish. The leader publishes its
+// failures in a Lease, because a failure may be that it cannot write anything in the namespace concerned.
+package health
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	coordinationv1 "k8s.io/client-go/applyconfigurations/coordination/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/textutil"
+)
+
+const (
+	// failuresLease is the Lease in KICK's namespace whose annotation failuresAnnotation holds the Summary.
+	failuresLease      = "kick-failures"
+	failuresAnnotation = "kick.dev/failures"
+	// PublishInterval is how often the leader publishes its failures while it has any. A summary expires after summaryTTL.
+	PublishInterval = 10 * time.Second
+	summaryTTL      = time.Minute
+
+	// These bounds keep a summary well below the 256 KiB that the annotations of an object may have.
+	maxMessage      = 600
+	maxPerNamespace = 10
+	maxListed       = 100
+	maxNamespaces   = 1000
+)
+
+// Failure is work that KICK cannot finish.
+type Failure struct {
+	// Namespace is empty for a failure that concerns all namespaces. Kind and Name are empty for one that concerns no single workload.
+	Namespace string                `json:"namespace,omitempty"`
+	Kind      v1alpha1.WorkloadKind `json:"kind,omitempty"`
+	Name      string                `json:"name,omitempty"`
+	Since     time.Time             `json:"since"`
+	Message   string                `json:"message"`
+}
+
+// NewFailure describes work, such as "process secret/db", that has failed with an error. The error is nil if no attempt has ended yet.
+func NewFailure(concerns workload.Key, since time.Time, work string, err error) Failure {
+	message := "KICK has not been able to " + work + " yet, because it is busy or the API server responds slowly"
+	if err != nil {
+		message = "KICK cannot " + work + ": " + strings.Join(strings.Fields(err.Error()), " ")
+	}
+	return Failure{
+		Namespace: concerns.Namespace, Kind: concerns.Kind, Name: concerns.Name,
+		Since: since.UTC().Truncate(time.Second), Message: textutil.Truncate(message, maxMessage),
+	}
+}
+
+// Workload returns the workload that the failure concerns. Its name is empty for none.
+func (f Failure) Workload() workload.Key {
+	return workload.Key{Namespace: f.Namespace, Kind: f.Kind, Name: f.Name}
+}
+
+// String says where and since when the failure has lasted, and its cause.
+func (f Failure) String() string {
+	where := ""
+	if f.Name != "" {
+		where = f.Workload().ID().Qualified() + ", "
+	} else if f.Namespace != "" {
+		where = "namespace " + f.Namespace + ", "
+	}
+	return fmt.Sprintf("%ssince %s: %s", where, f.Since.UTC().Format(time.RFC3339), f.Message)
+}
+
+// InTurns keeps the oldest failure of each workload, and orders the failures so that the namespaces take turns. A reader that stops early
+// then still has the oldest failures of every namespace.
+func InTurns(failures []Failure) []Failure {
+	failures = slices.Clone(failures)
+	slices.SortFunc(failures, func(a, b Failure) int {
+		return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name),
+			cmp.Compare(a.Message, b.Message))
+	})
+	var turns [][]Failure
+	seen := map[workload.Key]bool{}
+	turnOf := map[string]int{}
+	for _, failure := range failures {
+		if failure.Name != "" && seen[failure.Workload()] {
+			continue
+		}
+		seen[failure.Workload()] = true
+		turn := turnOf[failure.Namespace]
+		turnOf[failure.Namespace]++
+		if turn == len(turns) {
+			turns = append(turns, nil)
+		}
+		turns[turn] = append(turns[turn], failure)
+	}
+	return slices.Concat(turns...)
+}
+
+// Summary is a bounded list of failures.
+type Summary struct {
+	Failures []Failure `json:"failures,omitempty"`
+	// Omitted counts the further failures of each namespace.
+	Omitted map[string]int `json:"omitted,omitempty"`
+}
+
+// Summarize bounds a list that InTurns has ordered.
+func Summarize(failures []Failure) Summary {
+	summary := Summary{Omitted: map[string]int{}}
+	listed := map[string]int{}
+	for _, failure := range failures {
+		switch namespace := failure.Namespace; {
+		case len(summary.Failures) < maxListed && listed[namespace] < maxPerNamespace:
+			listed[namespace]++
+			summary.Failures = append(summary.Failures, failure)
+		case summary.Omitted[namespace] == 0 && len(summary.Omitted) >= maxNamespaces:
+			summary.Omitted[metav1.NamespaceAll]++
+		default:
+			summary.Omitted[namespace]++
+		}
+	}
+	return summary
+}
+
+// In keeps the failures that concern a namespace. The empty namespace stands for all.
+func (s Summary) In(namespace string) Summary {
+	elsewhere := func(other string) bool {
+		return namespace != metav1.NamespaceAll && other != metav1.NamespaceAll && other != namespace
+	}
+	kept := Summary{Failures: slices.Clone(s.Failures), Omitted: maps.Clone(s.Omitted)}
+	kept.Failures = slices.DeleteFunc(kept.Failures, func(f Failure) bool { return elsewhere(f.Namespace) })
+	maps.DeleteFunc(kept.Omitted, func(other string, _ int) bool { return elsewhere(other) })
+	return kept
+}
+
+// Count is the number of failures, including the omitted ones.
+func (s Summary) Count() int {
+	count := len(s.Failures)
+	for _, omitted := range s.Omitted {
+		count += omitted
+	}
+	return count
+}
+
+// Of returns the failure of a workload, or else one that concerns all namespaces. It returns false if neither is listed.
+func (s Summary) Of(key workload.Key) (Failure, bool) {
+	for _, concerned := range []workload.Key{key, {}} {
+		if i := slices.IndexFunc(s.Failures, func(f Failure) bool { return f.Workload() == concerned }); i >= 0 {
+			return s.Failures[i], true
+		}
+	}
+	return Failure{}, false
+}
+
+// Publish stores a summary in KICK's namespace.
+func Publish(ctx context.Context, writer client.Writer, kickNamespace string, summary Summary, now time.Time) error {
+	text, err := json.Marshal(summary)
+	if err != nil {
+		return fmt.Errorf("encode the failures: %w", err)
+	}
+	lease := coordinationv1.Lease(failuresLease, kickNamespace).
+		WithAnnotations(map[string]string{failuresAnnotation: string(text)}).
+		WithSpec(coordinationv1.LeaseSpec().WithRenewTime(metav1.NewMicroTime(now)))
+	if err := writer.Apply(ctx, lease, client.FieldOwner(v1alpha1.FieldManager), client.ForceOwnership); err != nil {
+		return fmt.Errorf("write the Lease %s: %w", failuresLease, err)
+	}
+	return nil
+}

@@ -1,0 +1,92 @@
+package health
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// leaseDuration is controller-runtime's default, which the manager uses.
+const leaseDuration = 15 * time.Second
+
+// Leader is what the Lease of the leader election shows. The zero value stands for a Lease that does not exist.
+type Leader struct {
+	// Pod is the last leader, empty if it has stepped down.
+	Pod string `json:"pod,omitempty"`
+	// RenewedAt is the last write of the Lease.
+	RenewedAt time.Time `json:"renewedAt,omitzero"`
+}
+
+// Absent reports whether there has been no leader for longer than a change of leader takes.
+func (l Leader) Absent(now time.Time) bool { return now.Sub(l.RenewedAt) > leaseDuration }
+
+// ReadLeader reads the Lease of the leader election.
+func ReadLeader(ctx context.Context, reader client.Reader, kickNamespace string) (Leader, error) {
+	lease, err := readLease(ctx, reader, kickNamespace, v1alpha1.LeaderLease)
+	pod, _, _ := strings.Cut(ptr.Deref(lease.Spec.HolderIdentity, ""), "_")
+	return Leader{Pod: pod, RenewedAt: renewedAt(lease)}, err
+}
+
+// ReadFailures reads the summary that the leader has published. It is empty if no leader has renewed it lately.
+func ReadFailures(ctx context.Context, reader client.Reader, kickNamespace string, now time.Time) (summary Summary, err error) {
+	lease, err := readLease(ctx, reader, kickNamespace, failuresLease)
+	if err != nil || now.Sub(renewedAt(lease)) > summaryTTL {
+		return summary, err
+	}
+	if err := json.Unmarshal([]byte(lease.Annotations[failuresAnnotation]), &summary); err != nil {
+		return summary, fmt.Errorf("decode the annotation %s of the Lease %s: %w", failuresAnnotation, failuresLease, err)
+	}
+	return summary, nil
+}
+
+// readLease returns an empty Lease for one that does not exist.
+func readLease(ctx context.Context, reader client.Reader, namespace, name string) (*coordinationv1.Lease, error) {
+	lease := &coordinationv1.Lease{}
+	if err := client.IgnoreNotFound(reader.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, lease)); err != nil {
+		return lease, fmt.Errorf("read the Lease %s: %w", name, err)
+	}
+	return lease, nil
+}
+
+func renewedAt(lease *coordinationv1.Lease) time.Time {
+	return ptr.Deref(lease.Spec.RenewTime, metav1.MicroTime{}).Time
+}
+
+// Question is the value of the annotation registration.SourcesAnnotation by which a user without access to KICK's namespace asks the
+// webhook for an Answer. No source has this name.
+const Question = "health"
+
+// answerPrefix precedes the Answer in the message with which the webhook refuses the dry run. An admitted dry run would not reach the user
+// if a quota or another webhook refuses KickRequests, which is just when the user needs the answer.
+const answerPrefix = "this dry run only asked for KICK's health: "
+
+// Answer is the health of KICK for the users of one namespace.
+type Answer struct {
+	// NoLeader is true if KICK has elected no leader, or its leader is gone.
+	NoLeader bool `json:"noLeader,omitempty"`
+	Summary
+}
+
+// Message is the text of the webhook's refusal.
+func (a Answer) Message() (string, error) {
+	text, err := json.Marshal(a)
+	return answerPrefix + string(text), err
+}
+
+// AnswerIn finds the answer in the error of a dry run, and returns false if the error has another cause.
+func AnswerIn(refusal error) (answer Answer, found bool) {
+	if refusal == nil {
+		return answer, false
+	}
+	_, text, found := strings.Cut(refusal.Error(), answerPrefix)
+	return answer, found && json.Unmarshal([]byte(text), &answer) == nil
+}

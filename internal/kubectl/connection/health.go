@@ -1,0 +1,84 @@
+package connection
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/health"
+	"github.com/kick-dev/kick/internal/cluster/registration"
+)
+
+// Health says whether KICK is working, as far as the user may find that out. The zero value knows of no problem.
+type Health struct {
+	// NotRunning says why KICK is not running, and is empty while it runs.
+	NotRunning string
+	// Failures is the work that the running KICK cannot finish.
+	Failures health.Summary
+}
+
+const noLeader = "it has no leader"
+
+// Health reads KICK's health for a namespace. The empty namespace stands for all. A cluster without KICK's CRDs has no problem.
+func (c *Cluster) Health(ctx context.Context, namespace string) Health {
+	if _, err := c.Client.RESTMapper().RESTMapping(RequestType.GroupVersionKind().GroupKind()); err != nil {
+		return Health{}
+	}
+	if cause := c.whyNotRunning(ctx); cause != "" {
+		return Health{NotRunning: cause}
+	}
+	failures, err := health.ReadFailures(ctx, c.Client, c.KickNamespace, c.Now())
+	if apierrors.IsForbidden(err) {
+		return c.askForHealth(ctx)
+	}
+	return Health{Failures: failures.In(namespace)}
+}
+
+// whyNotRunning is empty if KICK runs, or if the user may not read what would show otherwise.
+func (c *Cluster) whyNotRunning(ctx context.Context) string {
+	leader, leaseErr := health.ReadLeader(ctx, c.Client, c.KickNamespace)
+	if leaseErr == nil && leader.Pod != "" && !leader.Absent(c.Now()) {
+		return ""
+	}
+	manager, managerErr := c.Manager(ctx)
+	leaseShowsNoLeader := leaseErr == nil && leader.Absent(c.Now())
+	switch {
+	case managerErr != nil && leaseShowsNoLeader && !leader.RenewedAt.IsZero(): // Without a Lease, KICK may be in another namespace.
+		return noLeader
+	case managerErr != nil:
+		return ""
+	case manager == nil:
+		return "it is not installed in namespace " + c.KickNamespace
+	case manager.SwitchedOff():
+		return fmt.Sprintf("it is switched off (the Deployment %s/%s has 0 replicas)", c.KickNamespace, manager.Deployment.Name)
+	case leaseShowsNoLeader && manager.ElectsLeader():
+		return noLeader
+	case !manager.Ready():
+		return "none of its replicas is ready"
+	default:
+		return ""
+	}
+}
+
+// askForHealth asks KICK's webhook about the user's namespace, in a dry run of a request.
+func (c *Cluster) askForHealth(ctx context.Context) Health {
+	question := &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{
+		Namespace: c.Namespace, Name: health.Question, Annotations: map[string]string{registration.SourcesAnnotation: health.Question},
+	}}
+	err := c.Client.Create(ctx, question, client.DryRunAll)
+	switch answer, answered := health.AnswerIn(err); {
+	case answered && answer.NoLeader:
+		return Health{NotRunning: noLeader}
+	case answered:
+		return Health{Failures: answer.Summary}
+	case apierrors.IsInternalError(err) && strings.Contains(err.Error(), fmt.Sprintf("failed calling webhook %q", registration.Sources)):
+		return Health{NotRunning: "its webhook does not respond"}
+	default:
+		return Health{}
+	}
+}

@@ -1,0 +1,61 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/health"
+	"github.com/kick-dev/kick/internal/core/textutil"
+)
+
+func checkLeader(ctx context.Context, c *checker) {
+	if !c.manager.ElectsLeader() {
+		c.hasLeader = c.manager.Ready()
+		c.ok("leader election is disabled: a single replica does all the work")
+		return
+	}
+	fix := fmt.Sprintf("check KICK's logs: kubectl -n %s logs -l %s", c.Namespace, c.podSelector())
+	if c.notInstalled {
+		fix = "install KICK"
+	}
+	switch leader, err := health.ReadLeader(ctx, c.Client, c.Namespace); {
+	case c.reportError(err, "the leader election Lease"):
+	case leader == health.Leader{}:
+		c.report(Problem, fix, "no leader has been elected: the Lease %s/%s does not exist", c.Namespace, v1alpha1.LeaderLease)
+	case leader.Pod == "" && !leader.Absent(c.Now()): // The other replicas may not have noticed yet that the Lease is free.
+		c.report(Warning, "run kubectl kick doctor again in a few seconds",
+			"the leader has just stepped down, which is normal during an upgrade")
+	case leader.Pod == "" || leader.RenewedAt.IsZero():
+		c.report(Problem, fix, "there is no leader, so KICK restarts nothing")
+	case leader.Absent(c.Now()):
+		c.report(Problem, fix, "there is no leader, so KICK restarts nothing: %s last renewed the Lease %s ago", leader.Pod,
+			c.Now().Sub(leader.RenewedAt).Round(time.Second))
+	default:
+		c.hasLeader = true
+		c.ok("%s is the leader", leader.Pod)
+	}
+}
+
+// checkFailures reports the work that the leader cannot finish.
+func checkFailures(ctx context.Context, c *checker) {
+	if !c.hasLeader {
+		return // Only a leader reports failures.
+	}
+	summary, err := health.ReadFailures(ctx, c.Client, c.Namespace, c.Now())
+	if c.reportError(err, "whether KICK can do its work") {
+		return
+	}
+	shown := summary.Failures[:min(len(summary.Failures), maxReportedWorkloads)]
+	for _, failure := range shown {
+		c.report(Problem, "fix the cause of this error; KICK keeps trying", "%s", failure)
+	}
+	switch more := summary.Count() - len(shown); {
+	case more > 0:
+		c.report(Problem, "run kubectl get events -A --field-selector reason=KickError", "KICK has %s",
+			textutil.Plural(more, "more failure", "more failures"))
+	case len(shown) == 0:
+		c.ok("KICK reports no work that keeps failing")
+	}
+}

@@ -1,0 +1,62 @@
+package session
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/kick-dev/kick/internal/cluster/health"
+	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+)
+
+// maxShownFailures is how many of KICK's failures a command prints before its own output.
+const maxShownFailures = 3
+
+// ReportHealth warns if KICK is not working for a namespace, at once and whenever that changes. The empty namespace stands for all. The
+// caller has to call stop.
+func (s *Session) ReportHealth(ctx context.Context, namespace string) (stop func()) {
+	s.Console = s.Synchronized()
+	s.HealthAtStart = s.Health(ctx, namespace)
+	shown := s.printNew(nil, healthWarnings(s.HealthAtStart))
+	ctx, cancel := context.WithCancel(ctx)
+	var polling sync.WaitGroup
+	polling.Go(func() {
+		for Sleep(ctx, health.PublishInterval/2) {
+			if current := s.Health(ctx, namespace); ctx.Err() == nil {
+				shown = s.printNew(shown, healthWarnings(current))
+			}
+		}
+	})
+	return func() {
+		cancel()
+		polling.Wait()
+	}
+}
+
+// printNew prints the warnings that are not shown yet, and returns all warnings.
+func (c Console) printNew(shown, warnings []string) []string {
+	for _, warning := range warnings {
+		if !slices.Contains(shown, warning) {
+			c.PrintErrLine("Warning: %s", warning)
+		}
+	}
+	return warnings
+}
+
+func healthWarnings(current connection.Health) (warnings []string) {
+	if current.NotRunning != "" {
+		return []string{fmt.Sprintf("KICK is not running: %s. It restarts nothing, and KickRequests show their last stored state. "+
+			"For details, run: kubectl kick doctor", current.NotRunning)}
+	}
+	failures := current.Failures.Failures
+	for _, failure := range failures[:min(len(failures), maxShownFailures)] {
+		warnings = append(warnings, failure.String())
+	}
+	if more := current.Failures.Count() - len(warnings); more > 0 {
+		warnings = append(warnings, fmt.Sprintf("KICK has %s; to see them, run: kubectl get events -A --field-selector reason=KickError",
+			textutil.Plural(more, "more failure", "more failures")))
+	}
+	return warnings
+}

@@ -1,0 +1,159 @@
+//go:build cluster
+
+package integration
+
+import (
+	"context"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// quotaOf creates a ResourceQuota, and waits until the API server enforces it.
+func quotaOf(ctx context.Context, namespace string, name corev1.ResourceName, limit int64) *corev1.ResourceQuota {
+	GinkgoHelper()
+	quota := &corev1.ResourceQuota{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "quota"},
+		Spec:       corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{name: *resource.NewQuantity(limit, resource.DecimalSI)}},
+	}
+	create(ctx, quota)
+	Eventually(func() corev1.ResourceList {
+		refresh(ctx, quota)
+		return quota.Status.Used
+	}).WithContext(ctx).Should(HaveKey(name))
+	return quota
+}
+
+// webhookThatIsDown refuses the writes of a resource of KICK in one namespace. Its Service does not exist.
+func webhookThatIsDown(ctx context.Context, namespace, resource string) client.Object {
+	GinkgoHelper()
+	configuration := &admissionregistrationv1.ValidatingWebhookConfiguration{
+		ObjectMeta: metav1.ObjectMeta{Name: namespace},
+		Webhooks: []admissionregistrationv1.ValidatingWebhook{{
+			Name: "down.example.com", AdmissionReviewVersions: []string{"v1"}, SideEffects: new(admissionregistrationv1.SideEffectClassNone),
+			ClientConfig: admissionregistrationv1.WebhookClientConfig{
+				Service: &admissionregistrationv1.ServiceReference{Namespace: namespace, Name: "down"},
+			},
+			NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: namespace}},
+			TimeoutSeconds:    new(int32(1)),
+			Rules: []admissionregistrationv1.RuleWithOperations{{
+				Operations: []admissionregistrationv1.OperationType{admissionregistrationv1.Create, admissionregistrationv1.Update},
+				Rule: admissionregistrationv1.Rule{
+					APIGroups: []string{v1alpha1.GroupVersion.Group}, APIVersions: []string{"*"}, Resources: []string{resource},
+				},
+			}},
+		}},
+	}
+	create(ctx, configuration)
+	DeferCleanup(func(ctx SpecContext) { Expect(client.IgnoreNotFound(k8s.Delete(ctx, configuration))).To(Succeed()) })
+	awaitSecondAfter(configuration.CreationTimestamp.Add(time.Second)) // The API server reads its webhooks from a cache.
+	return configuration
+}
+
+func stderrOf(ctx context.Context, arguments ...string) string {
+	_, stderr, _ := kick(ctx, arguments...)
+	return stderr
+}
+
+var _ = Describe("When KICK cannot do its work", func() {
+	DescribeTable("the workload, the metrics and the plugin show the cause, and KICK catches up",
+		func(ctx SpecContext, cause string, refuse func(context.Context, string) client.Object) {
+			namespace := newNamespace(ctx)
+			source := secret(namespace, "db", "1")
+			w := deployment(namespace, "web", envFromSecret("db"))
+			create(ctx, source, w)
+			waitForRollouts(ctx, w)
+			obstacle := refuse(ctx, namespace)
+			create(ctx, selectAllPolicy(namespace))
+			nextSecond()
+			rewrite(ctx, source, "2")
+
+			Eventually(warningsOn).WithContext(ctx).WithArguments(w, "KickError").Should(ContainElement(ContainSubstring(cause)))
+			Expect(scrape(ctx, leader(ctx))).To(ContainSubstring(`kick_namespace_oldest_unprocessed_seconds{workload_namespace="` + namespace))
+			Expect(stderrOf(ctx, "status", "-n", namespace)).To(ContainSubstring(cause))
+			Expect(pluginOutput(ctx, "explain", "deployment/web", "-n", namespace)).
+				To(And(ContainSubstring("is not being processed by KICK"), ContainSubstring(cause)))
+			Expect(pluginFails(ctx, "doctor")).To(ContainSubstring(cause))
+			editor := bindUserRole(ctx, namespace, "editor", "edit")
+			Expect(waitFails(ctx, w, append(editor, "--timeout=2s")...)).To(ContainSubstring("KICK cannot"))
+			Expect(stderrOf(ctx, "status", "-n", "default")).NotTo(ContainSubstring(namespace))
+
+			Expect(k8s.Delete(ctx, obstacle)).To(Succeed())
+			waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+			expectRestarts(ctx, 1, w)
+			Eventually(stderrOf).WithContext(ctx).WithArguments("status", "-n", namespace).ShouldNot(ContainSubstring(cause))
+		},
+		Entry("a quota refuses requests", "exceeded quota", func(ctx context.Context, namespace string) client.Object {
+			return quotaOf(ctx, namespace, "count/kickrequests.kick.dev", 0)
+		}, NodeTimeout(3*pollTimeout)),
+		Entry("a webhook that is down refuses their status", "down.example.com", func(ctx context.Context, namespace string) client.Object {
+			return webhookThatIsDown(ctx, namespace, "kickrequests/status")
+		}, NodeTimeout(3*pollTimeout)),
+	)
+
+	It("every command says that KICK is switched off", func(ctx SpecContext) {
+		namespace, source, w := adoptedWeb(ctx)
+		viewer := bindUserRole(ctx, namespace, "viewer", "view")
+		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) })
+		scaleKick(ctx, 0)
+		rewrite(ctx, source, "2")
+		for _, command := range [][]string{{"status"}, {"explain", "deployment/web"}, {"explain", "secret/db"}, {"scan"}, {"timeline"}} {
+			Expect(stderrOf(ctx, append(command, "-n", namespace)...)).To(HavePrefix("Warning: KICK is not running: it is switched off"))
+		}
+		Expect(pluginFails(ctx, "doctor")).To(And(ContainSubstring("KICK is switched off"), Not(ContainSubstring("logs"))))
+		Eventually(func() string { return stderrOf(ctx, append(viewer, "status", "-n", namespace)...) }).WithContext(ctx).
+			Should(HavePrefix("Warning: KICK is not running"))
+
+		scaleKick(ctx, 2)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+		Expect(stderrOf(ctx, "status", "-n", namespace)).NotTo(ContainSubstring("not running"))
+	}, NodeTimeout(3*pollTimeout))
+})
+
+var _ = Describe("A deleted ledger", func() {
+	It("is written again at once", func(ctx SpecContext) {
+		namespace, _, _ := adoptedWeb(ctx)
+		ledgerOf := func() (found *v1alpha1.KickLedger) {
+			var list v1alpha1.KickLedgerList
+			Expect(k8s.List(ctx, &list, client.InNamespace(kickNamespace))).To(Succeed())
+			for i := range list.Items {
+				if list.Items[i].SourceNamespace == namespace {
+					found = &list.Items[i]
+				}
+			}
+			return found
+		}
+		deleted := ledgerOf()
+		Expect(k8s.Delete(ctx, deleted)).To(Succeed())
+		Eventually(ledgerOf).WithContext(ctx).ShouldNot(BeNil())
+		Expect(ledgerOf().Records).To(HaveLen(len(deleted.Records)))
+	}, NodeTimeout(2*pollTimeout))
+})
+
+var _ = Describe("A suspension", func() {
+	It("says which restarts it does not stop", func(ctx SpecContext) {
+		namespace, _, _ := adoptedWeb(ctx)
+		suspended := selectAllPolicy(namespace)
+		suspended.Name = "stop"
+		suspended.Spec.Suspend = true
+		_, err := bed.Kubectl(ctx, "apply", "--warnings-as-errors", "-f", manifest(suspended))
+		Expect(err).To(MatchError(ContainSubstring("spec.suspend: true has no effect")))
+		Eventually(func(g Gomega) {
+			refresh(ctx, suspended)
+			g.Expect(meta.FindStatusCondition(suspended.Status.Conditions, v1alpha1.ConditionReady)).
+				To(HaveField("Message", MatchRegexp(`no effect on \d+ of \d+ workloads?.*Deny window`)))
+		}).WithContext(ctx).Should(Succeed())
+		Expect(stderrOf(ctx, "status", "-n", namespace)).To(ContainSubstring("Suspended"))
+		doctor, _, _ := kick(ctx, "doctor")
+		Expect(doctor).To(MatchRegexp(`WARNING +Policies +KickPolicy %s/stop is suspended`, namespace))
+	}, NodeTimeout(2*pollTimeout))
+})
