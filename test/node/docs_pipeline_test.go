@@ -145,7 +145,7 @@ var _ = Describe("The pipeline of the manual", func() {
 		Expect(c.ends(c.start("./store-new-password.sh", "old"))).To(Succeed(), c.output)
 		Expect(c.ends(rotation)).NotTo(Succeed(), c.output)
 		Expect(c.output()).To(ContainSubstring("do not revoke"))
-		Expect(c.inUse()).To(ContainElement("old"))
+		Eventually(c.inUse).WithContext(ctx).Should(ContainElement("old")) // Every container may still be in its back-off.
 		Expect(c.revocation()).NotTo(BeAnExistingFile())
 	})
 
