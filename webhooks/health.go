@@ -17,7 +17,7 @@ func healthHandler(live client.Reader, options Options) admission.HandlerFunc {
 		leader, leaderErr := health.ReadLeader(ctx, live, options.Namespace)
 		failures, failuresErr := health.ReadFailures(ctx, live, options.Namespace, options.Clock.Now())
 		noLeader := options.LeaderElection && leader.Absent(options.Clock.Now())
-		answer := health.Answer{NoLeader: noLeader, Summary: failures.In(request.Namespace)}
+		answer := health.Answer{NoLeader: noLeader, Summary: failures.ForUsersOf(request.Namespace)}
 		message, err := answer.Message()
 		if err := errors.Join(leaderErr, failuresErr, err); err != nil {
 			return admission.Errored(http.StatusInternalServerError, err)

@@ -69,6 +69,9 @@ func withHealth(report explain.Report, key workload.Key, current connection.Heal
 	if failure, failing := current.Failures.Of(key); failing {
 		return report.WithProblem(failure.Message, "fix the cause of this error; KICK keeps trying")
 	}
+	if report.Decision.Action == explain.ActionRestart && current.Failures.MayConcern(key.Namespace) {
+		return report.WithProblem("the restart is due, but KICK reports failures that may include it", "run: kubectl kick doctor")
+	}
 	return report
 }
 

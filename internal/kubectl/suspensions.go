@@ -34,6 +34,7 @@ func warnOfSuspensions(ctx context.Context, s *session.Session, allNamespaces bo
 		}
 	}
 	if slices.Sort(suspended); len(suspended) > 0 {
-		s.PrintErrLine("Suspended, so restarts wait: %s.", textutil.JoinShort(suspended))
+		s.PrintErrLine("Suspended: %s. Their restarts wait, but an active policy overrides a suspended KickPolicy.",
+			textutil.JoinShort(suspended))
 	}
 }

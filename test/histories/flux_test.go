@@ -2,8 +2,10 @@ package histories
 
 import (
 	"context"
+	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -96,4 +98,23 @@ func (policies policySet) reconciled(state fluxState) bool {
 		}
 	}
 	return true
+}
+
+func TestARestartThatStaysOutOfSyncBecomesStalled(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.GitOps.Provider = v1alpha1.ProviderFlux })
+	s.startLeader()
+	s.c.setFluxState(s.w.key, fluxState{ready: "False"})
+	s.c.advance(time.Minute)
+	s.rotate("2")
+	for _, want := range []bool{false, true} {
+		s.c.advance(16 * time.Minute)
+		status := &s.c.objects.request(s.w.key).Status
+		if reasonOf(status) != v1alpha1.ReasonOutOfSync || meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled) != want {
+			t.Errorf("want stalled %t, got %+v", want, status.Conditions)
+		}
+	}
+	s.c.setFluxState(s.w.key, inSync)
+	s.c.advance(time.Hour)
+	s.expectRestarts(1)
 }

@@ -27,9 +27,12 @@ func quotaOf(ctx context.Context, namespace string, name corev1.ResourceName, li
 	}
 	create(ctx, quota)
 	Eventually(func() corev1.ResourceList {
-		refresh(ctx, quota)
+		// The quota controller may not have discovered KICK's kinds yet, and counts again only when a limit changes.
+		change(ctx, quota, func(q *corev1.ResourceQuota) {
+			q.Spec.Hard[corev1.ResourceServices] = *resource.NewQuantity(q.Spec.Hard.Name(corev1.ResourceServices, "").Value()+1, resource.DecimalSI)
+		})
 		return quota.Status.Used
-	}).WithContext(ctx).Should(HaveKey(name))
+	}).WithContext(ctx).WithPolling(time.Second).Should(HaveKey(name))
 	return quota
 }
 

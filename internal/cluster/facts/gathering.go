@@ -99,6 +99,7 @@ func (g *Gathering) readWorkload(ctx context.Context) (err error) {
 	SetWorkload(&g.Facts, g.Workload)
 	g.Facts.WrittenBeforeTemplate = freshness.Changes{}
 	g.Facts.LeaderSince = g.StartedAt
+	g.Facts.HadOpenRequest = g.ReconcileCache.requestOpen
 	g.Facts.ProgressedAt = time.Time{}
 	if g.WatchState.isFor(g.Workload) {
 		g.Facts.ProgressedAt = g.Now().Add(-g.LocalClock.Since(g.WatchState.progressedAt).Round(time.Microsecond))

@@ -25,6 +25,8 @@ type ReconcileCache struct {
 	// checked are the changes that the Pods were found to have, except those that a new leader treats as checked anyway.
 	checked freshness.Changes
 	unread  map[source.Key]unreadVersion
+	// requestOpen is true if the last step has left a request open.
+	requestOpen bool
 }
 
 // IsFor reports whether an earlier reconcile has seen this workload, and not merely one of its name.

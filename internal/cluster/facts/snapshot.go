@@ -96,6 +96,7 @@ func (g *Gathering) olderThanWorkload() freshness.Changes {
 // Remember keeps what later gatherings need of a step. The Pods of an incomplete rollout and of an Argo Rollout are not kept, because
 // the gate checks details of these Pods that do not change the version of the workload.
 func (g *Gathering) Remember(step request.Step) {
+	g.ReconcileCache.requestOpen = g.Request != nil && !step.Status.Phase.Terminal()
 	g.ReconcileCache.podList = nil
 	if step.Status.Gate != nil && g.Facts.Rollout.Complete && !g.Facts.Rollout.ProgressFromPods {
 		g.ReconcileCache.podList = &cachedPodList{pods: g.Facts.Pods, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes}

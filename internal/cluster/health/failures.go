@@ -145,14 +145,33 @@ func (s Summary) Count() int {
 	return count
 }
 
-// Of returns the failure of a workload, or else one that concerns all namespaces. It returns false if neither is listed.
+// Of returns the failure of a workload, and false if none is listed.
 func (s Summary) Of(key workload.Key) (Failure, bool) {
-	for _, concerned := range []workload.Key{key, {}} {
-		if i := slices.IndexFunc(s.Failures, func(f Failure) bool { return f.Workload() == concerned }); i >= 0 {
-			return s.Failures[i], true
+	i := slices.IndexFunc(s.Failures, func(f Failure) bool { return f.Workload() == key })
+	if i < 0 {
+		return Failure{}, false
+	}
+	return s.Failures[i], true
+}
+
+// MayConcern reports whether a workload of a namespace may be affected although it is not listed: failures of the namespace are omitted,
+// or a failure concerns no single workload.
+func (s Summary) MayConcern(namespace string) bool {
+	near := s.In(namespace)
+	return len(near.Omitted) > 0 || slices.ContainsFunc(near.Failures, func(f Failure) bool { return f.Name == "" })
+}
+
+// ForUsersOf is In for a reader without access to KICK's namespace. The error of a failure that concerns all namespaces may name other
+// namespaces, so it is left out.
+func (s Summary) ForUsersOf(namespace string) Summary {
+	kept := s.In(namespace)
+	for i, failure := range kept.Failures {
+		if failure.Namespace == metav1.NamespaceAll {
+			kept.Failures[i].Message = "KICK cannot finish work that may concern all namespaces; an administrator can see the error " +
+				"with kubectl kick doctor"
 		}
 	}
-	return Failure{}, false
+	return kept
 }
 
 // Publish stores a summary in KICK's namespace.

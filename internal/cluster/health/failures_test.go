@@ -28,6 +28,9 @@ func TestANamespaceWithManyFailuresHidesNoOther(t *testing.T) {
 	if failure, _ := summary.Of(web("shop", 0)); !strings.HasSuffix(failure.Message, "denied") || summary.Count() != len(failures) {
 		t.Errorf("%d failures, and that of the shop is %q", summary.Count(), failure.Message)
 	}
+	if !summary.MayConcern("big") || summary.MayConcern("shop") {
+		t.Errorf("omitted: %v", summary.Omitted)
+	}
 	if text, _ := (health.Answer{Summary: summary.In("shop")}).Message(); strings.Contains(text, "big") {
 		t.Errorf("the shop is told %s", text)
 	}
@@ -45,11 +48,11 @@ func TestASummaryFitsIntoAnAnnotation(t *testing.T) {
 	}
 }
 
-func TestAFailureOfAllNamespacesConcernsEveryWorkload(t *testing.T) {
-	summary := health.Summarize([]health.Failure{health.NewFailure(workload.Key{}, since, "see changes", errors.New("forbidden"))})
-	message, _ := health.Answer{Summary: summary.In("shop")}.Message()
+func TestUsersLearnOfAFailureOfAllNamespacesButNotItsError(t *testing.T) {
+	summary := health.Summarize([]health.Failure{health.NewFailure(workload.Key{}, since, "write its ledger", errors.New("bank: denied"))})
+	message, _ := health.Answer{Summary: summary.ForUsersOf("shop")}.Message()
 	answer, _ := health.AnswerIn(errors.New("admission webhook denied the request: " + message))
-	if failure, _ := answer.Of(web("shop", 0)); failure.Message != "KICK cannot see changes: forbidden" {
-		t.Errorf("the failure is %q", failure.Message)
+	if !answer.MayConcern("shop") || strings.Contains(message, "bank") || !strings.Contains(summary.Failures[0].Message, "bank") {
+		t.Errorf("the shop is told %s, and the summary is %+v", message, summary)
 	}
 }

@@ -86,6 +86,8 @@ type Facts struct {
 	WrittenBeforeTemplate freshness.Changes
 	// Checked are the changes that need no further check while no request is open.
 	Checked freshness.Coverage
+	// HadOpenRequest is true if this leader's last decision left a request open. Without a request, somebody has deleted it since.
+	HadOpenRequest bool
 	// LeaderSince is since when Checked has been kept. It is zero in the plugin.
 	LeaderSince time.Time
 

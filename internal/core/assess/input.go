@@ -139,6 +139,9 @@ func (in *input) alreadyChecked() bool {
 	if in.status != noRequest {
 		return in.Stage.Ended() && len(in.reopeningChanges()) == 0
 	}
+	if in.facts.HadOpenRequest {
+		return false
+	}
 	unchecked := in.RequiredChanges.Without(in.facts.Checked).Without(freshness.Coverage{Changes: in.facts.FirstReadChanges})
 	return in.facts.LeaderSince.IsZero() || !unchecked.Latest().After(in.facts.LeaderSince)
 }

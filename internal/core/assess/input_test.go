@@ -135,3 +135,24 @@ func TestTheUnreadMessageNamesANewerVersionFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestAChangeFromBeforeTheLeaderIsNotCheckedIfItsOpenRequestWasDeleted(t *testing.T) {
+	for _, deleted := range []bool{false, true} {
+		facts := newRestarted("", v1alpha1.KickPolicySpec{}).facts
+		facts.LeaderSince = changedAt.Add(time.Minute)
+		facts.HadOpenRequest = deleted
+		if checked := newInput(nil, &facts, changedAt.Add(time.Hour)).evidence().AlreadyChecked; checked == deleted {
+			t.Errorf("request deleted %t: checked %t", deleted, checked)
+		}
+	}
+}
+
+// If the ledger is lost later, the change has a timestamp of whole seconds.
+func TestAnAdoptionComesBeforeTheSecondOfAChangeThatTheRequestWaitsFor(t *testing.T) {
+	r := newRestarted(v1alpha1.PhaseWaitingForGate, v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust})
+	second := changedAt.Add(time.Minute)
+	r.facts.Changes[db] = second.Add(time.Second / 2)
+	if at := r.input().Adoption.At; !at.Before(second) {
+		t.Errorf("adopted at %s", at)
+	}
+}

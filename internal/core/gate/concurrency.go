@@ -45,7 +45,7 @@ func NewConcurrencyClaim(namespace string, effective policy.Effective, budgets [
 		limit := PoolLimit{Pool: Pool{Namespace: namespace, Name: "maxConcurrent of policy " + p.Name}, Limit: p.MaxConcurrent}
 		if p.Cluster { // The limit may be there to stop a bad value, so it lasts until the policy's own deadline, and no longer.
 			limit.Namespace = ""
-			limit.Patience = p.RolloutDeadline
+			limit.Patience = policy.Effective{Policies: []policy.Policy{p}}.RolloutDeadline()
 		}
 		claim.Limits = append(claim.Limits, limit)
 	}

@@ -71,7 +71,7 @@ func TestClaimsDifferByTheirLimitsAndTheirUrgency(t *testing.T) {
 }
 
 func TestHowManyRestartsStartNextToIdleOnes(t *testing.T) {
-	underClusterPolicy := policy.Policy{Name: "all", Cluster: true, MaxConcurrent: 10, RolloutDeadline: 15 * time.Minute}
+	underClusterPolicy := policy.Policy{Name: "all", Cluster: true, MaxConcurrent: 10} // with the default deadline
 	for name, tc := range map[string]struct {
 		limit, idleNamespaces int
 		policy                policy.Policy

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -97,8 +98,9 @@ func checkManager(ctx context.Context, c *checker) {
 	}
 	c.manager = manager
 	if manager.SwitchedOff() {
-		c.report(Problem, fmt.Sprintf("to switch KICK on, run kubectl -n %s scale deployment/%s --replicas=2", c.Namespace,
-			manager.Deployment.Name), "KICK is switched off, and restarts nothing: its Deployment has 0 replicas")
+		c.report(Problem, fmt.Sprintf("to switch KICK on, run kubectl -n %s scale deployment/%s --replicas=%s", c.Namespace,
+			manager.Deployment.Name, cmp.Or(manager.Argument("replicas"), "1")),
+			"KICK is switched off, and restarts nothing: its Deployment has 0 replicas")
 		return
 	}
 	image := ""
