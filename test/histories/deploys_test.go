@@ -266,6 +266,7 @@ func (a *team) upgrade(t *rapid.T) func() {
 		post: oneOf(t, "post-hook", job{}, job{}, job{}, job{duration: duration}, job{duration: duration, fails: true}, job{awaitsKICK: true}),
 	}
 	u.rollBack = rapid.Bool().Draw(t, "rollback on failure")
+	u.rollbackFails = u.rollBack && oneIn(t, "rollback fails", 3)
 	u.wait = u.rollBack || rapid.Bool().Draw(t, "wait")
 	for _, name := range chartSources {
 		if !oneIn(t, "same content", 3) {

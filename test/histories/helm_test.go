@@ -30,6 +30,8 @@ type chart struct {
 	// written is what Helm has last written to each source, and appliedAt when an apply has last changed each workload.
 	written   map[sourceref.Source]map[string]string
 	appliedAt map[*workload]time.Time
+	// writtenAt is when Helm last wrote each source.
+	writtenAt map[sourceref.Source]time.Time
 	// editedVersions is the last version of each source that somebody wrote while Helm ran. Such an edit builds on the revision's content.
 	editedVersions map[sourceref.Source]int
 	// busy is true while the command runs. applied is true once the command has applied the manifest.
@@ -82,6 +84,8 @@ type upgrade struct {
 	values
 	pre, post      job
 	wait, rollBack bool
+	// rollbackFails makes the rollback fail before it has changed anything, as when the new chart has dropped an object.
+	rollbackFails bool
 	// applyDelay is how long Helm applies other objects, after the sources and before the workloads.
 	applyDelay time.Duration
 }
@@ -91,6 +95,10 @@ func (c *cluster) installChart(hookSources map[sourceref.Source]bool, workloads 
 	ch := &chart{c: c, name: "shop", workloads: workloads, hookSources: hookSources, appliedAt: map[*workload]time.Time{}}
 	c.chart = ch
 	ch.written = ch.currentValues().content
+	ch.writtenAt = map[sourceref.Source]time.Time{}
+	for _, name := range chartSources {
+		ch.writtenAt[name] = c.sources[name].written
+	}
 	ch.editedVersions = map[sourceref.Source]int{}
 	r := ch.begin(&chartRevision{values: ch.currentValues(), status: "deployed", hooks: ch.hooksOf(upgrade{})})
 	for i := range r.hooks {
@@ -206,6 +214,14 @@ func (ch *chart) rollBack(failed *chartRevision, u upgrade) {
 			ch.markUnreleased(name)
 		}
 	}
+	if u.rollbackFails {
+		ch.c.after(roundTrip, func() {
+			failed.status = "superseded"
+			ch.store(failed)
+			ch.end(r, "failed", `Rollback "shop" failed`)
+		})
+		return
+	}
 	ch.apply(r, u, func() { ch.end(r, "failed", `Release "shop" failed`) }, func() { ch.end(r, "deployed", description) })
 }
 
@@ -285,6 +301,7 @@ func (ch *chart) write(name sourceref.Source, data map[string]string) {
 	changes := !maps.Equal(ch.c.previousContent(name, 0), data)
 	if changes || ch.c.sources[name] == nil {
 		ch.written[name] = data
+		ch.writtenAt[name] = ch.c.second()
 		ch.c.write(name, data)
 	}
 	if changes {

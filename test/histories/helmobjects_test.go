@@ -189,7 +189,7 @@ func (ch *chart) describeSource(name sourceref.Source, s *source, meta *metav1.O
 	default:
 		ch.setOwnership(meta)
 	}
-	if ch.wrote(name) {
+	if ch.wrote(name) && !s.written.After(ch.writtenAt[name]) { // A user who restores Helm's content becomes its field manager.
 		meta.ManagedFields = helmManagedFields(metav1.ManagedFieldsOperationApply, s.written, `{"f:data":{"f:a":{},"f:b":{}}}`)
 	}
 }

@@ -75,6 +75,7 @@ func parseRelease(encoded []byte, namespace string) (helm.Record, error) {
 		}
 	}
 	record := helm.RecordOf(operation, hooks)
+	record.DescribesFailure = failureDescription.MatchString(release.Info.Description)
 	record.Templates = map[helm.Object]uint64{}
 	for _, d := range reader.documents(release.Manifest) {
 		if IsKind(v1alpha1.SourceKind(d.Kind)) {
@@ -112,6 +113,9 @@ func decode(encoded []byte) (*storedRelease, error) {
 
 // rollbackDescription matches what Helm says of a rollback that has ended. Only newer versions have a field for it.
 var rollbackDescription = regexp.MustCompile(`^(Rollback to \d+$|Rollback "|Release ")`)
+
+// failureDescription matches what Helm says of a revision that has failed, or that was interrupted.
+var failureDescription = regexp.MustCompile(`^((Upgrade|Rollback|Release) "[^"]*" failed|Preparing upgrade$|Initial install underway$)`)
 
 func (r *storedRelease) operation() helm.Operation {
 	switch status := r.Info.Status; {

@@ -18,6 +18,8 @@ const (
 	// hookTimestampTolerance is how much later than the last write of a record the timestamp of a hook's change can be. Both times are
 	// rounded.
 	hookTimestampTolerance = 2 * time.Second
+	// maxFailedRollbacks is how many rollbacks in a row KICK expects to fail. It bounds the records to read, since a history has no limit.
+	maxFailedRollbacks = 10
 	// RetryAfter is the delay before KICK reads an unreadable record again.
 	RetryAfter = 10 * time.Second
 )
@@ -75,7 +77,7 @@ func (r Release) RevisionsToRead(input Input) []Revision {
 		if !r.running(i, input) && !r.failedAndMayHaveChanged(i, input) {
 			continue
 		}
-		for i > 0 && !r.Revisions[i].succeeded() {
+		for i > 0 && r.mayHaveFailed(i) {
 			i--
 		}
 		return r.Revisions[i:]
@@ -88,9 +90,19 @@ func (r Release) running(i int, input Input) bool {
 	return i == len(r.Revisions)-1 && r.Revisions[i].Pending() && input.Now.Before(r.Revisions[i].WrittenAt.Add(input.Deadline))
 }
 
-// failedAndMayHaveChanged reports whether a revision has not succeeded, and may have made one of the changes.
+// mayHaveFailed reports, without reading records, whether a revision has not succeeded or a failed rollback may have superseded it.
+func (r Release) mayHaveFailed(i int) bool {
+	for _, revision := range r.Revisions[i:min(i+1+maxFailedRollbacks, len(r.Revisions))] {
+		if revision.Status != superseded {
+			return revision.unsuccessfulStatus()
+		}
+	}
+	return false
+}
+
+// failedAndMayHaveChanged reports whether a revision may have failed, and may have made one of the changes.
 func (r Release) failedAndMayHaveChanged(i int, input Input) bool {
-	if r.Revisions[i].succeeded() {
+	if !r.mayHaveFailed(i) {
 		return false
 	}
 	for source, at := range input.ChangesToDeliver {

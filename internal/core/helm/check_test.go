@@ -186,3 +186,23 @@ func TestARecordThatCannotBeReadBlocksBriefly(t *testing.T) {
 		"deployed, so not needed": {revisions: unreadable("deployed"), changes: byHook},
 	})
 }
+
+// A rollback that fails while it applies manifests supersedes the revision before it, whatever the status of that revision was.
+func TestARevisionThatAFailedRollbackSupersedesStaysFailed(t *testing.T) {
+	const stays = v1alpha1.ReasonReleaseFailed
+	describesFailure := func(r *Record) { r.DescribesFailure = true }
+	migration := func(later ...Revision) []Revision {
+		return append(later, with(revision(2, "superseded", BeforeManifests, 2), describesFailure))
+	}
+	byHook := map[sourceref.Source]int{hookSource: 201}
+	check(t, map[string]testCase{
+		"the rollback has failed":    {revisions: migration(rollback(3, "failed")), changes: byHook, want: stays},
+		"the rollback was killed":    {revisions: migration(rollback(3, "pending-rollback")), changes: byHook, now: 2000, want: stays},
+		"a second rollback succeeds": {revisions: migration(rollback(3, "failed"), rollback(4, "deployed")), changes: byHook, want: stays},
+		"a second rollback fails too": {
+			revisions: migration(with(rollback(3, "superseded"), describesFailure), rollback(4, "failed")), changes: byHook, want: stays,
+		},
+		"the next upgrade":           {revisions: migration(rollback(3, "failed"), revision(4, "deployed", Applying, 2)), changes: byHook},
+		"the revision had succeeded": {revisions: []Revision{revision(2, "superseded", Applying, 2), rollback(3, "failed")}, changes: byHook},
+	})
+}

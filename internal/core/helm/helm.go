@@ -106,7 +106,16 @@ var pendingActions = map[string]string{
 // Pending reports whether Helm has begun the revision and not ended it. If Helm is killed, the revision stays pending forever.
 func (r Revision) Pending() bool { return pendingActions[r.Status] != "" }
 
-func (r Revision) succeeded() bool { return !r.Pending() && r.Status != "failed" }
+// unsuccessfulStatus reports whether the status alone shows that the revision has not succeeded.
+func (r Revision) unsuccessfulStatus() bool { return r.Pending() || r.Status == "failed" }
+
+// succeeded needs the record of a superseded revision: a rollback that fails supersedes the revision before it, whatever its status was.
+func (r Revision) succeeded() bool {
+	failedBefore := r.Status == superseded && r.Record != nil && r.Record.DescribesFailure
+	return !r.unsuccessfulStatus() && !failedBefore
+}
+
+const superseded = "superseded"
 
 // Release is the release that owns a workload. The zero value blocks nothing.
 type Release struct {

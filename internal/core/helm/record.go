@@ -29,6 +29,8 @@ const (
 type Record struct {
 	Progress Progress
 	Rollback bool
+	// DescribesFailure is true if the description is that of a revision that failed or never ended. It outlasts the status.
+	DescribesFailure bool
 	// HookWaitsForRestart is true if the running hook waits for a restart.
 	HookWaitsForRestart bool
 	// Sources are the Secrets and ConfigMaps among the manifests. HookSources are those that the hooks of the revision have written.
