@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
@@ -32,6 +33,7 @@ func (c *Controller) Loop() queue.Loop[workload.Key] {
 		rule{Keys: c.waitingForReleaseOf, UpdateFilter: appliedByHelm, SkipInitial: true}.On(workload.Objects()...),
 		rule{
 			Keys: targetOf, UpdateFilter: requestUpdateRelevant, OnEvent: c.observeRequest, CreatePriority: c.priorityOf,
+			UpdateOptions: requestUpdateOptions,
 		}.On(&v1alpha1.KickRequest{}),
 		queue.ForPolicies(c.keysForPolicy).On(c.Gatherer.Resolver.PolicyObjects()...),
 	)
@@ -196,14 +198,31 @@ func (c *Controller) observeWorkload(object client.Object, _ bool) {
 	c.state.update(w.Key, func(state *workloadState) { state.watchState = state.watchState.Next(w, c.Gatherer.LocalClock.Now()) })
 }
 
-// requestUpdateRelevant ignores KICK's own status writes, except the start of a wait for a GitOps owner or a Helm release. An event of the
-// owner or release enqueues only the requests that the cache shows as waiting, so an earlier event would be missed.
+// requestUpdateRelevant ignores most status writes, which are KICK's own. The start of a wait for a GitOps owner or a Helm release counts:
+// an event of the owner or release enqueues only the requests that the cache shows as waiting, so an earlier event would be missed.
 func requestUpdateRelevant(before, after client.Object) bool {
 	orphaned := len(before.GetOwnerReferences()) != len(after.GetOwnerReferences())
 	startsOwnerWait := !awaitsOwner(before) && awaitsOwner(after)
 	startsHelmWait := !awaitsHelm(before) && awaitsHelm(after)
-	statusRelevant := startsOwnerWait || startsHelmWait || endsWithoutRestart(before, after)
+	statusRelevant := startsOwnerWait || startsHelmWait || endsWithoutRestart(before, after) || decidesRestart(before, after)
 	return queue.SpecOrLabelsChanged(before, after) || orphaned || statusRelevant
+}
+
+// decidesRestart reports whether an update records a new restart. A former leader may have written it, and stopped before the restart.
+func decidesRestart(before, after client.Object) bool {
+	recorded := after.(*v1alpha1.KickRequest).Status.CurrentRollout
+	if recorded == nil || recorded.Stamp == "" || recorded.Issued {
+		return false
+	}
+	return recorded.Stamp != ptr.Deref(before.(*v1alpha1.KickRequest).Status.CurrentRollout, v1alpha1.Rollout{}).Stamp
+}
+
+// requestUpdateOptions checks a new restart together with the first progress of its rollout, because this leader has usually made it.
+func requestUpdateOptions(before, after client.Object) priorityqueue.AddOpts {
+	if decidesRestart(before, after) && !queue.SpecOrLabelsChanged(before, after) {
+		return priorityqueue.AddOpts{Priority: new(queue.Low), After: progressBatchDelay}
+	}
+	return priorityqueue.AddOpts{}
 }
 
 // endsWithoutRestart reports whether a waiting request is no longer required. A former leader may have decided that on an old ledger.

@@ -70,6 +70,7 @@
 //	copies          a Secret that is copied between namespaces, with one canary for all copies
 //	revocations     the plugin's wait and scan during rotations with rollbacks and lagging copies; plugin_client serves their reads
 //	withoutsecrets  followSecrets is switched off and on
+//	stuck_tenant    the rollouts of one namespace never move, and the cluster has a concurrency limit
 //	deploys         deploys, bad content, renewals and autoscalers under the default policy
 //
 // `make soak-model` runs many more histories. The flags -rapid.checks, -rapid.steps and -rapid.seed set how many, how long and which.

@@ -21,6 +21,7 @@ const (
 	limitKeyRemoval        knownLimit = "loss: the API server did not date the removal of a key"
 	limitMissedRevert      knownLimit = "loss: changed and changed back unseen"
 	limitStartBeforeRevert knownLimit = "loss: a container started before KICK saw its content leave, and that content returned"
+	limitUnreportedStart   knownLimit = "loss: the kubelet had not reported a start, and its source was reverted or recreated"
 	limitOlderTemplate     knownLimit = "loss: a Pod of an older template started without a source that the current template requires"
 	limitWidenedLate       knownLimit = "loss: a policy or annotation took in more of a source after its change had needed no restart"
 	limitRecreatedUnread   knownLimit = "loss: a source was recreated before a first sight"
@@ -28,9 +29,10 @@ const (
 
 	limitLateTimestamp     knownLimit = "extra: dated later than it happened"
 	limitMissedTermination knownLimit = "early: an old Pod left before KICK saw it shut down"
-	limitUnseenProgress    knownLimit = "early: a Pod was ready for a while before the leader started"
+	limitUnseenProgress    knownLimit = "early: a Pod was ready for a while, and the leader could not see it"
 	limitDuringRollback    knownLimit = "early: into a rollback, whose revision is old"
 	limitNoRequest         knownLimit = "late: a workload without a request gets one only when its rollout is complete"
+	limitUnseenHookEnd     knownLimit = "late: Helm's last hook has ended, and its upgrade has changed nothing since"
 	limitLateStampRemoval  knownLimit = "failure: a stamp that a tool removed was missed for half a minute"
 )
 
@@ -41,6 +43,7 @@ var maxCasesPerThousand = map[knownLimit]int{
 	limitKeyRemoval:        5,
 	limitMissedRevert:      10,
 	limitStartBeforeRevert: 5,
+	limitUnreportedStart:   1,
 	limitOlderTemplate:     1,
 	limitWidenedLate:       1,
 	limitRecreatedUnread:   5,
@@ -50,6 +53,7 @@ var maxCasesPerThousand = map[knownLimit]int{
 	limitUnseenProgress:    1,
 	limitDuringRollback:    6,
 	limitNoRequest:         20,
+	limitUnseenHookEnd:     2,
 	limitLateStampRemoval:  2,
 }
 
@@ -188,6 +192,10 @@ func (o *oracle) limitOfRead(comp comparison, s sourceRead) knownLimit {
 		return limitMissedRevert
 	case o.startedBeforeRevert(comp), o.startedBeforeDeletionShown(comp):
 		return limitStartBeforeRevert
+	case o.hiddenByKubelet(comp, s):
+		return limitUnreportedStart
+	case !s.first() && comp.noTimestamp && writtenBefore && !o.couldRead(s, comp.r.version) && o.lacksOnlyUnseenKeys(comp, s):
+		return limitKeyRemoval
 	case s.first() && !s.seesCreation && writtenBefore && comp.at.Before(s.written.Add(time.Second)):
 		return limitWholeSeconds
 	case s.first() && o.looksAwaited(comp, s):
@@ -226,12 +234,35 @@ func (o *oracle) startedBeforeDeletionShown(comp comparison) bool {
 // looksAwaited reports whether a container read a source that was then deleted and created again, and started only afterwards. It looks
 // as if it had waited for the new source.
 func (o *oracle) looksAwaited(comp comparison, s sourceRead) bool {
-	current := o.c.sources[comp.source]
-	if current == nil || !comp.r.readAt.Before(o.c.removedAt[comp.source]) {
+	return o.recreatedSinceRead(comp, s) && !comp.k.started.Before(s.written)
+}
+
+// recreatedSinceRead reports whether the last write that a read shows is a creation of the source, after the container had read it.
+func (o *oracle) recreatedSinceRead(comp comparison, s sourceRead) bool {
+	return slices.ContainsFunc(o.c.history[comp.source][:s.version+1], func(c change) bool {
+		return comp.r.readAt.Before(c.deletedAt) && c.at.Truncate(time.Second).Equal(s.written)
+	})
+}
+
+// hiddenByKubelet reports whether KICK ended a request without knowing of a container's start, and only that start disproves that the Pod
+// waited for the source or kept earlier content.
+func (o *oracle) hiddenByKubelet(comp comparison, s sourceRead) bool {
+	if comp.k.unreportedAtSuccess != comp.k.containerState {
 		return false
 	}
-	createdAt := current.created.Truncate(time.Second)
-	return s.written.Equal(createdAt) && !comp.k.started.Before(createdAt)
+	hadContent := func(c change) bool { return !comp.differs(c.data, comp.data) }
+	reverted := slices.ContainsFunc(o.c.history[comp.source][:max(0, comp.r.version)], hadContent)
+	foundRecreated := s.first() && o.recreatedSinceRead(comp, s)
+	return reverted || foundRecreated
+}
+
+// lacksOnlyUnseenKeys reports whether a container differs from the source only in keys that were added and removed between two reads.
+func (o *oracle) lacksOnlyUnseenKeys(comp comparison, s sourceRead) bool {
+	seen := maps.Clone(comp.r.data)
+	maps.DeleteFunc(seen, func(key, _ string) bool {
+		return comp.data[key] == "" && o.c.history[comp.source][s.previous].data[key] == ""
+	})
+	return !comp.differs(seen, comp.data)
 }
 
 // onlyLacksUntimedChanges reports whether a container has the content of the last write that has a timestamp.

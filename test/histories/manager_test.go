@@ -95,7 +95,7 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 		OnDecision:   func(d restarts.Decision) { c.oracle.checkDecision(m, d) },
 	}, controllers.Options{
 		Namespace: kickNamespace, Sources: m.cache, RequestTTL: c.ttl, HistoryTTL: 3 * c.ttl / 2, Workers: 1, Clock: m.clock,
-		Workloads: workloadCache{m.cache}, WithoutSecrets: c.withoutSecrets,
+		Workloads: workloadCache{m.cache}, WithoutSecrets: c.withoutSecrets, MaxConcurrentRestarts: c.restartLimit,
 	})
 	for at, object := range c.objects {
 		m.cache[at] = slim(object)

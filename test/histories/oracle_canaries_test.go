@@ -181,11 +181,12 @@ func (o *oracle) checkFollower(d *decision, attempts []*attempt, canaries int, p
 	}
 }
 
-// checkSoak checks the success of a canary under any policies: a Pod has stayed ready for the soak time.
+// checkSoak checks the success of a canary under any active policies: a Pod has stayed ready for the soak time.
 func (o *oracle) checkSoak(d *decision) {
 	last := d.Request.Status.CurrentRollout
 	soak := d.policies.soak()
-	if last == nil || !last.Soaking || soak == 0 || d.spec.replicas == 0 || d.spec.partition > 0 || d.spec.onDelete {
+	withoutPods := d.spec.replicas == 0 || d.desired == 0 // Only its status shows how many Pods a DaemonSet should have.
+	if last == nil || !last.Soaking || soak == 0 || !d.policies.active() || withoutPods || d.spec.partition > 0 || d.spec.onDelete {
 		return
 	}
 	if !slices.ContainsFunc(d.w.pods, func(p *pod) bool { return p.readyFor(soak) }) {

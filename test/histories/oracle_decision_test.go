@@ -93,8 +93,11 @@ func (o *oracle) checkIdempotent(d *decision) {
 		return // For a stuck rollout, KICK uses the start of its own restart at first, and the age of the revision afterwards.
 	}
 	canaryReasons := []string{v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonCanaryFailed, v1alpha1.ReasonAwaitingCopy}
-	if slices.Contains(canaryReasons, reasonOf(&again.Status)) && d.dropsProofByRestart() {
+	if slices.Contains(canaryReasons, reasonOf(&again.Status)) && d.Step.Stamp != "" && d.dropsProof() {
 		return // If the annotation cannot be set, the restart also waits for the canaries of the changes without a proof.
+	}
+	if reopens := d.Request.Status.Phase.Terminal() && !d.Step.Status.Phase.Terminal(); reopens && d.dropsProof() {
+		return // That the request had ended was the only proof for some change.
 	}
 	if reasonOf(&d.Step.Status) != reasonOf(&d.Request.Status) {
 		again.Status.Progress = d.Step.Status.Progress // A new message hides the progress, so the next step may record it.
@@ -107,11 +110,11 @@ func (o *oracle) checkIdempotent(d *decision) {
 	}
 }
 
-// dropsProofByRestart reports whether a new restart replaces the record of the last one, which was the only proof for some change.
-func (d *decision) dropsProofByRestart() bool {
+// dropsProof reports whether the new status replaces the only proof that the Pods have some change.
+func (d *decision) dropsProof() bool {
 	before := request.Explain(&d.Request.Status, d.Facts, d.Settings, d.Now)
 	after := request.Explain(&d.Step.Status, d.Facts, d.Settings, d.Now)
-	return d.Step.Stamp != "" && len(after.ChangesToDeliver) > len(before.ChangesToDeliver)
+	return len(after.ChangesToDeliver) > len(before.ChangesToDeliver)
 }
 
 // duringOwnRollout reports whether the decision began during an incomplete rollout that KICK started, and leaves the request open.

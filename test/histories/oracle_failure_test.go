@@ -18,11 +18,19 @@ const (
 type failure struct {
 	targets []target
 	manual  *manualRestart
+	// restartedAt is when the restart began. Its Pods would have had every earlier change, also of a source that came into scope later.
+	restartedAt time.Time
 }
 
 // covers reports whether the failed restart was to deliver a change.
 func (f *failure) covers(t target) bool {
-	return f != nil && slices.ContainsFunc(f.targets, func(tried target) bool { return tried.source == t.source && tried.version >= t.version })
+	if f == nil {
+		return false
+	}
+	if i := slices.IndexFunc(f.targets, func(tried target) bool { return tried.source == t.source }); i >= 0 {
+		return f.targets[i].version >= t.version
+	}
+	return t.at.Before(f.restartedAt)
 }
 
 // checkFailure checks that a request fails for what has actually happened, and no sooner than it may.
@@ -52,7 +60,7 @@ func (o *oracle) checkFailure(d *decision, reason string) {
 	if violation != "" {
 		o.fail("%s fails with %s, and %s", w.key, reason, violation)
 	}
-	w.failure = &failure{o.c.targets(d.view), w.manualRestartIn(d.Request)}
+	w.failure = &failure{o.c.targets(d.view), w.manualRestartIn(d.Request), w.lastRestart.writtenAt}
 }
 
 // deadlineViolation says why a rollout must not count as stuck. It returns "" if the rollout may count as stuck.
@@ -65,7 +73,7 @@ func (o *oracle) deadlineViolation(d *decision) string {
 		return "no rollout is under way"
 	case d.lastRestart.writtenAt.After(recent):
 		return "it was restarted only " + o.c.now.Sub(d.lastRestart.writtenAt).String() + " ago"
-	case d.progressedAt.After(recent) && d.progressedAt.Before(d.m.startedAt) && countReady(d.w.live()) < len(d.w.live()):
+	case d.progressedAt.After(recent) && d.progressUnseen() && countReady(d.w.live()) < len(d.w.live()):
 		o.noteLimit(limitUnseenProgress, d.w, d.progressedAt)
 		return ""
 	case d.progressedAt.After(recent.Add(d.w.timing.controller)):
@@ -75,6 +83,13 @@ func (o *oracle) deadlineViolation(d *decision) string {
 	default:
 		return ""
 	}
+}
+
+// progressUnseen reports whether the last progress came before the manager started, or a Pod was deleted before the manager could list it.
+func (d *decision) progressUnseen() bool {
+	deleted := d.w.deletedSince(d.progressedAt)
+	deletedAtOnce := len(deleted) > 0 && deleted[0].deletedAt.Sub(d.progressedAt) < d.m.latency
+	return d.progressedAt.Before(d.m.startedAt) || deletedAtOnce
 }
 
 // recentlyCrashed reports whether a container has restarted, and its Pod has not stayed ready for the soak time since.

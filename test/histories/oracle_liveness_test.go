@@ -79,7 +79,10 @@ func (o *oracle) checkWaitEnds(w *workload) {
 	}
 	problem, since := w.oldestProblem()
 	since = latest(since, o.lastActivityAt, c.managers[0].startedAt)
-	if problem != "" && c.now.Sub(since) > o.maxWait(since) && c.now.Sub(w.waitExplainedAt) > scalingTolerance {
+	overdue := problem != "" && c.now.Sub(since) > o.maxWait(since) && c.now.Sub(w.waitExplainedAt) > scalingTolerance
+	if overdue && c.chart.appliedNothingSinceHook(w) {
+		o.noteLimit(limitUnseenHookEnd, w, o.lastActivityAt)
+	} else if overdue {
 		o.fail("I10: nobody has acted for %s, and in %s %s; its request is %s",
 			c.now.Sub(since).Round(time.Second), w.key, problem, c.describeRequest(w))
 	}
@@ -90,13 +93,16 @@ func (o *oracle) checkWaitEnds(w *workload) {
 func (w *workload) hasBadContent() bool {
 	broken := func(s *workload) bool {
 		stalled := s.stalledExternally() || w.c.now.Sub(s.waitExplainedAt) <= scalingTolerance
-		return s.hasBadContent() || s.spec.id.imageMissing || stalled
+		return s.hasBadContent() || s.spec.id.imageMissing || stalled || slices.ContainsFunc(s.live(), hasMissingImage)
 	}
 	if w.server != nil && broken(w.server) {
 		return true
 	}
 	return slices.ContainsFunc(w.uses(), func(u use) bool { return hasDefect(w.c.content(u.source).data) })
 }
+
+// hasMissingImage matches a Pod that keeps a StatefulSet down even after a rollback.
+func hasMissingImage(p *pod) bool { return p.revision.id.imageMissing && p.blocksStatefulSet() }
 
 // staleReads lists the reads of non-terminating Pods that lack a change.
 func (w *workload) staleReads() []comparison {

@@ -73,7 +73,7 @@ func (o *oracle) dueStep(w *workload, quietSince time.Time, lacks func(compariso
 		return "", quietSince
 	case !open && !v.fullyAvailable && !need.newerThan(w):
 		return "", quietSince // The rollout is going to deliver the change.
-	case !open && !v.fullyAvailable && w.scopeChangedAt.Add(o.slowestStep(need)).After(need.at):
+	case !open && !v.fullyAvailable && latest(w.scopeChangedAt, w.created).Add(o.slowestStep(need)).After(need.at):
 		o.noteLimit(limitNoRequest, w, w.scopeChangedAt)
 		return "", quietSince
 	case !open:
@@ -171,7 +171,7 @@ func (o *oracle) neededRestart(w *workload, v view, lacks func(comparison) bool)
 		}
 	}
 	manual := w.manualRestartIn(r)
-	manualFailed := failed && w.failure.manual == manual
+	manualFailed := w.failure != nil && w.failure.manual == manual && notRecovered // A later change does not bring its override back.
 	awaitsManual := func(p *pod) bool {
 		if !manual.appliesTo(p) {
 			return false

@@ -53,6 +53,20 @@ func (ch *chart) markUnchangedReleased(r *chartRevision) {
 // releasing reports whether Helm has begun a revision of the workload, and has yet to apply it.
 func (ch *chart) releasing(w *workload) bool { return ch.owns(w) && ch.busy && !ch.applied }
 
+// appliedNothingSinceHook reports whether Helm is running, and has changed no workload or source since its last pre-upgrade Job.
+func (ch *chart) appliedNothingSinceHook(w *workload) bool {
+	if !ch.owns(w) || !ch.busy {
+		return false
+	}
+	r := ch.revisions[len(ch.revisions)-1]
+	i := slices.IndexFunc(r.hooks, func(h hook) bool { return h.event == preUpgrade && h.duration > 0 })
+	if i < 0 {
+		return false
+	}
+	writes := slices.Concat(slices.Collect(maps.Values(ch.appliedAt)), slices.Collect(maps.Values(ch.writtenAt)))
+	return !slices.ContainsFunc(writes, r.hooks[i].started.Before)
+}
+
 // isUnreleased reports whether a change belongs to a release that has not been rolled out to the workload.
 func (w *workload) isUnreleased(t target) bool {
 	u, found := w.unreleased[t.source]

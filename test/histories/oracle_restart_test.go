@@ -201,6 +201,15 @@ const clockDifference = time.Minute
 
 // checkDelays checks the quiet period and the minimum interval.
 func (o *oracle) checkDelays(d *decision) {
+	open := requeststatus.Uncovered(&d.Request.Status, d.Facts.Changes)
+	policyChangedAt := timeutil.Latest(o.c.policyChangedAt, d.w.scopeChangedAt, d.m.lastEventAt["KickPolicy"], d.m.lastEventAt["ClusterKickPolicy"])
+	if record := d.Request.Status.CurrentRollout; record != nil && len(open) == 0 {
+		previous := d.m.decisions[d.w.key]
+		selectedByOthers := previous != nil && len(previous.policies) != len(d.policies) // The watch may show a label late.
+		if selectedByOthers || !policyChangedAt.Before(record.StartedAt.Add(-tolerance)) {
+			return // The restart was decided after the delays of the policies that applied then.
+		}
+	}
 	still := d.w.spec.id.stamp == d.w.lastRestart.stamp && d.w.lastRestart.by == d.m
 	interval := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
 	last := d.w.lastRestart.decidedAt
@@ -222,11 +231,6 @@ func (o *oracle) checkDelays(d *decision) {
 	}
 	quiet := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })
 	most := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MaxQuiet })
-	open := requeststatus.Uncovered(&d.Request.Status, d.Facts.Changes)
-	policyChangedAt := timeutil.Latest(o.c.policyChangedAt, d.m.lastEventAt["KickPolicy"], d.m.lastEventAt["ClusterKickPolicy"])
-	if record := d.Request.Status.CurrentRollout; record != nil && len(open) == 0 && !policyChangedAt.Before(record.StartedAt.Add(-tolerance)) {
-		return // These changes have had their quiet period under other policies.
-	}
 	opened := d.Step.Status.OpenSince()
 	for name, at := range d.Facts.Changes {
 		covered := !at.After(d.w.lastRestart.changeTimes[name])

@@ -41,6 +41,9 @@ func (o *oracle) checkSuccess(d *decision) {
 			o.fail("%s ends with %q, and Pod %s is older than the manual restart", w.key, w.success.message, p.name)
 		}
 		for _, k := range p.containers {
+			if !slices.Contains(p.published, k.containerState) {
+				k.unreportedAtSuccess = k.containerState
+			}
 			for _, comp := range compareContainer(p, k, w.success.targets) {
 				unreadDeletion := comp.readAfterDeletion() && !o.c.history[comp.source][d.known(comp.source)].at.After(comp.r.readAt)
 				if !unreadDeletion && o.disproves(w.success, comp) {

@@ -101,7 +101,7 @@ func (policies policySet) openSince(now, earliest time.Time) time.Time {
 
 // dependsOnOthers reports whether a workload may have to wait for others: for a concurrency limit, a PodDisruptionBudget or a canary.
 func (c *cluster) dependsOnOthers(policies policySet) bool {
-	return c.hasPDB || slices.ContainsFunc(policies, func(p *v1alpha1.KickPolicy) bool {
+	return c.hasPDB || c.restartLimit > 0 || slices.ContainsFunc(policies, func(p *v1alpha1.KickPolicy) bool {
 		return p.Spec.Restart.MaxConcurrent != nil || p.Spec.Restart.Canary > 0
 	})
 }
@@ -121,7 +121,7 @@ func (o *oracle) notBlockedByOthers(w *workload, v view) bool {
 		if other == w {
 			return false
 		}
-		failed := other.failure != nil || other.crashed
+		failed := other.failure != nil || other.crashed || other.lastRestart.removed()
 		unproven := other.lastRestart.stamp != "" && failed // It may be a canary that has failed.
 		return unproven || !other.fullyAvailable() || o.anyOlder(other, o.c.actualView(other))
 	})

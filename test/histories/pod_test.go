@@ -64,6 +64,8 @@ type container struct {
 	// backOffUntil is when the container may be started again.
 	backOffUntil time.Time
 	reads        []containerRead
+	// unreportedAtSuccess is the last state that the Pod's status did not show when KICK reported that all Pods are up to date.
+	unreportedAtSuccess containerState
 }
 
 // containerRead is what a container has read through one use.

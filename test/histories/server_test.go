@@ -66,6 +66,8 @@ type cluster struct {
 
 	// deniesRestarts makes the API server deny the patch of a restart.
 	deniesRestarts bool
+	// restartLimit is how many workloads of the cluster may restart at the same time, zero for any number.
+	restartLimit int
 	// hasPDB is true if a PodDisruptionBudget selects all Pods.
 	hasPDB bool
 	// countsTerminating is true if the status of a Deployment counts terminating Pods.

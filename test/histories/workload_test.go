@@ -83,10 +83,12 @@ type snapshot struct {
 	// syncedAt is when the controller had last counted the Pods, and progressedAt when a new Pod had last advanced the rollout.
 	syncedAt, progressedAt           time.Time
 	fullyAvailable, deadlineExceeded bool
+	// desired is the number of replicas that the controller has last worked with.
+	desired int32
 }
 
 func (w *workload) snapshot() snapshot {
-	return snapshot{w.spec, w.uses(), w.lastRestart, w.syncedAt, w.progressedAt, w.fullyAvailable(), w.deadlineExceeded()}
+	return snapshot{w.spec, w.uses(), w.lastRestart, w.syncedAt, w.progressedAt, w.fullyAvailable(), w.deadlineExceeded(), w.status.desired}
 }
 
 type workloadSpec struct {

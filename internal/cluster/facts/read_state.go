@@ -2,7 +2,6 @@ package facts
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -103,8 +102,7 @@ func ReadStateOf(
 	reference.AllKeys = keys == nil
 	readState.SameContentPeriods = record.SameContentPeriods(reference)
 	if !reference.Optional { // These periods ignore deletions, and a Pod of an older template may have started without the source.
-		beforeRecreation := func(period sourcerecord.Span) bool { return period.Since.Before(metadata.CreationTimestamp.Time) }
-		readState.SameContentPeriods = slices.DeleteFunc(readState.SameContentPeriods, beforeRecreation)
+		readState.SameContentPeriods = sourcerecord.SinceCreation(readState.SameContentPeriods, metadata.CreationTimestamp.Time)
 	}
 	readState.Creation = record.CreationAt(readState.ChangedAt)
 	readState.Created = readState.Creation != nil && readState.Creation.Source

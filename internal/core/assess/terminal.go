@@ -74,7 +74,8 @@ func assessFailed(in *input, ttl time.Duration) Assessment {
 		return upToDate(in, in.RequiredChanges, NoRestartNeeded)
 	}
 	expired := in.status.CompletedAt != nil && !in.now.Before(in.status.CompletedAt.Add(ttl))
-	if expired && len(in.undelivered(changes)) == 0 {
+	oldPodsGone := len(in.undelivered(changes)) == 0 && len(failure.Terminating.Pods) == 0
+	if expired && oldPodsGone {
 		failure.Situation = FailureObsolete
 	}
 	return failure

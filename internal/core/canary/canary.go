@@ -84,7 +84,7 @@ func Choose(peers []Peer, n int) []Peer {
 		return cmp.Or(
 			trueFirst(a.restarted(), b.restarted()), a.RestartedAt.Compare(b.RestartedAt), // A restarted canary stays the canary.
 			trueFirst(a.HasCanaryLabel, b.HasCanaryLabel),
-			trueFirst(a.HasCanaryLabel || a.State != Blocked, b.HasCanaryLabel || b.State != Blocked),
+			trueFirst(a.State != Blocked, b.State != Blocked),
 			trueFirst(a.Surges, b.Surges), cmp.Compare(a.Replicas, b.Replicas),
 			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Namespace, b.Namespace))
 	})

@@ -26,12 +26,15 @@ func TestWhichCanariesAWorkloadWaitsFor(t *testing.T) {
 		waitsFor []string
 		failed   bool
 	}{
-		"alone":                                             {nil, 1, nil, false},
-		"fewer Pods go first":                               {[]Peer{peer("a", AboutToRestart, 5), peer("z", AboutToRestart, 2)}, 1, []string{"z"}, false},
-		"a rollout in place risks more":                     {[]Peer{peer("a", AboutToRestart, 1).inPlace()}, 1, nil, false},
-		"the label beats the risk":                          {[]Peer{peer("a", AboutToRestart, 1), peer("z", AboutToRestart, 9).withCanaryLabel()}, 1, []string{"z"}, false},
-		"a blocked workload is skipped":                     {[]Peer{peer("a", Blocked, 1)}, 1, nil, false},
-		"unless it is labelled":                             {[]Peer{peer("a", Blocked, 1).withCanaryLabel()}, 1, []string{"a"}, false},
+		"alone":                         {nil, 1, nil, false},
+		"fewer Pods go first":           {[]Peer{peer("a", AboutToRestart, 5), peer("z", AboutToRestart, 2)}, 1, []string{"z"}, false},
+		"a rollout in place risks more": {[]Peer{peer("a", AboutToRestart, 1).inPlace()}, 1, nil, false},
+		"the label beats the risk":      {[]Peer{peer("a", AboutToRestart, 1), peer("z", AboutToRestart, 9).withCanaryLabel()}, 1, []string{"z"}, false},
+		"a blocked workload is skipped": {[]Peer{peer("a", Blocked, 1)}, 1, nil, false},
+		"unless it is labelled":         {[]Peer{peer("a", Blocked, 1).withCanaryLabel()}, 1, []string{"a"}, false},
+		"of two labelled workloads, the one that can restart": {
+			[]Peer{peer("a", Blocked, 1).withCanaryLabel(), peer("z", AboutToRestart, 9).withCanaryLabel()}, 1, []string{"z"}, false,
+		},
 		"a fresh workload is no canary":                     {[]Peer{peer("a", NotAffected, 1).withCanaryLabel()}, 1, nil, false},
 		"a begun restart stays the choice":                  {[]Peer{peer("z", Restarting, 9).at(1)}, 1, []string{"z"}, false},
 		"a failure blocks":                                  {[]Peer{peer("z", Failed, 9).at(1)}, 1, []string{"z"}, true},

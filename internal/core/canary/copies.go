@@ -97,7 +97,13 @@ func (c Copies) blockedByConsumer() (blocked []ID) {
 		if consumer.stage() != requeststatus.BlockedExternally || consumer.Request.Status.Gate == nil || !consumer.HasCanaryLabel {
 			continue
 		}
-		isItsCanary := func(other Consumer) bool { return other.UID == consumer.Request.Status.Gate.CanaryUID }
+		gate := consumer.Request.Status.Gate
+		isItsCanary := func(other Consumer) bool {
+			if other.Namespace == consumer.Namespace {
+				return other.String() == gate.Canary
+			}
+			return other.UID == gate.CanaryUID
+		}
 		if slices.ContainsFunc(consumers, isItsCanary) {
 			blocked = append(blocked, consumer.ID)
 		}

@@ -24,6 +24,9 @@ func (r restart) lastRestart() (last gate.LastRestart) {
 		last.At = timeutil.LatestNotInFuture(r.now, requeststatus.StampTime(record.Stamp), record.StartedAt.Time)
 		last.BackoffLevel = record.Streak
 	}
+	if history := r.before.History; !r.Stamp.Written() && len(history) > 0 { // The record no longer describes the last restart.
+		last.At = timeutil.LatestNotInFuture(r.now, history[0].StartedAt.Time)
+	}
 	last.At = timeutil.Latest(last.At, timeutil.LatestNotInFuture(r.now, requeststatus.StampTime(r.facts.Stamp)))
 	return last
 }

@@ -183,3 +183,20 @@ func TestSeveralWritesOfOneRenewalAreNoFlapping(t *testing.T) {
 		}
 	}
 }
+
+// The spec.restartAt of an Argo Rollout may lie long before its restart, and a request that ends without a restart replaces the record.
+func TestTheMinimumIntervalOutlastsAChangeThatNeededNoRestart(t *testing.T) {
+	f := newFixture(t)
+	f.manage(false, v1alpha1.Restart{MinInterval: durationOf(10 * time.Minute)})
+	f.kick()
+	f.decide()
+	f.complete()
+	f.decide()
+	f.facts.Stamp = ""
+	f.status.CurrentRollout.Stamp = ""
+	f.advance(60)
+	f.write(db)
+	if f.decide(); f.reason() != v1alpha1.ReasonMinInterval {
+		t.Errorf("the request is %s one minute after its last restart", f.reason())
+	}
+}

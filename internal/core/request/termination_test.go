@@ -116,3 +116,27 @@ func TestARecreatedImmutableSourceIsUnverified(t *testing.T) {
 		t.Errorf("warns again: %q", warning)
 	}
 }
+
+func TestAnExpiredFailureEndsOnlyWhenTheOldPodIsGone(t *testing.T) {
+	f := newFixture(t)
+	f.kick()
+	f.decide()
+	f.advance(60)
+	f.facts.Stamp = ""
+	f.facts.Rollout.Complete = true
+	f.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	f.decide()
+	f.advance(2 * 3600)
+	old := f.pods[0]
+	old.GracePeriodStart = f.now
+	old.GracePeriodEnd = f.now.Add(30 * time.Second)
+	f.complete()
+	f.pods = append(f.pods, old)
+	f.decide()
+	f.complete()
+	if step := f.decide(); !step.Delete && f.reason() != v1alpha1.ReasonAlreadyFresh {
+		t.Errorf("the request stays %s after the old Pod is gone", f.reason())
+	}
+	f.steps = f.steps[:4]
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolledBack", "Failed/RolledBack")
+}

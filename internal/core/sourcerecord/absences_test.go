@@ -2,6 +2,7 @@ package sourcerecord_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -123,5 +124,14 @@ func TestAMissingKeyCountsAsRemovedNowUnlessTheVersionBeforeIsKnown(t *testing.T
 		if record, _ := sourcerecord.Observe(&first, state, now); !record.ChangedAt.Equal(tc.want) {
 			t.Errorf("%s: changed at %s, want %s", name, record.ChangedAt, tc.want)
 		}
+	}
+}
+
+func TestAPeriodContinuesAfterTheSecondOfARecreation(t *testing.T) {
+	second := func(n int64) time.Time { return time.Unix(n, 0) }
+	periods := []sourcerecord.Span{{Since: second(1), Until: second(5)}, {Since: second(6), Until: second(20)}, {Since: second(30), Until: second(40)}}
+	want := []sourcerecord.Span{{Since: second(11).Add(-sourcerecord.Precision), Until: second(20)}, periods[2]}
+	if got := sourcerecord.SinceCreation(periods, second(10)); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
