@@ -28,6 +28,7 @@ func (m migrationReader) readReloaders(ctx context.Context, into *migrate.Cluste
 		deployments[i] = &list.Items[i]
 	}
 	into.Reloaders = migrate.Find(ctx, m.Client, infos.Items, deployments, all)
+	into.Waves = migrate.FindWaves(deployments)
 	switch {
 	case !all:
 		m.PrintErrLine("Not seen: the flags of Reloader, because you may not search all namespaces. The output may miss workloads that " +

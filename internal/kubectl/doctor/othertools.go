@@ -44,11 +44,9 @@ func checkOtherTools(ctx context.Context, c *checker) {
 			})
 		}
 	}
-	for _, deployment := range deployments {
-		if migrate.IsWave(deployment) {
-			restarts := func(w *workload.Workload) bool { return migrate.WorkloadOf(w).RestartedByWave() }
-			c.checkDoubleRestarts(ctx, v1alpha1.Wave, deployment, all, restarts)
-		}
+	for _, wave := range migrate.FindWaves(deployments) {
+		restarts := func(w *workload.Workload) bool { return wave.Restarts(migrate.WorkloadOf(w)) }
+		c.checkDoubleRestarts(ctx, v1alpha1.Wave, wave.Deployment, all, restarts)
 	}
 	c.checkPausedByReloader(all, append(reloaders, migrate.Reloader{ReloaderAnnotations: compat.DefaultReloaderAnnotations()}))
 }

@@ -44,8 +44,8 @@ func (m *Migration) compare() {
 		for _, note := range r.notes {
 			m.addDifference("Reloader in "+r.Namespace, note)
 		}
-		if !r.isV1 {
-			m.addDifference("Reloader in "+r.Namespace, "may be version 2. This list of differences is verified only for version 1.")
+		if r.enabled("reload-on-delete") {
+			m.addDifference("Reloader in "+r.Namespace, "runs with --reload-on-delete. "+deletionsMessage)
 		}
 		if r.flags["webhook-url"] != "" {
 			m.addDifference("Reloader in "+r.Namespace, "calls a webhook instead of restarting workloads (--webhook-url), "+
@@ -94,7 +94,6 @@ func (m *Migration) compareReloader(w Workload) {
 	if !m.checkSupported(w) {
 		return
 	}
-	m.addDifferenceIf(r.enabled("reload-on-delete"), w, deletionsMessage)
 	m.addDifferenceIf(!r.enabled("reload-on-create"), w,
 		"KICK also restarts when a Secret or ConfigMap is created, such as an optional Secret. "+
 			"To exclude one, label it kick.dev/ignore=true.")
@@ -169,7 +168,9 @@ func (m *Migration) compareWave(w Workload) {
 	m.addDifferenceIf(has(w.Annotations, compat.WaveSchedulingDisabled), w,
 		"Wave blocks the scheduling of new Pods, because a Secret or ConfigMap is missing. "+
 			"Before you uninstall Wave, create the missing object, or restore schedulerName in the Pod template.")
-	if w.RestartedByWave() && m.checkSupported(w) {
+	m.addDifferenceIf(w.annotatedForWave() && !m.restartedByWave(w), w,
+		"annotated, but Wave watches other namespaces only (--namespaces), so KICK does not restart these workloads either.")
+	if m.restartedByWave(w) && m.checkSupported(w) {
 		m.addDifference(w.qualifiedName(), deletionsMessage)
 		extras := strings.TrimSpace(w.Annotations[compat.WaveSecrets] + w.Annotations[compat.WaveConfigMaps])
 		m.addDifferenceIf(extras != "" && !m.honors, w, uncoveredSourcesMessage)

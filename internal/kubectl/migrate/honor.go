@@ -17,19 +17,19 @@ import (
 // cluster-wide, and otherwise a KickPolicy for each namespace.
 func ByAnnotations(c Cluster) *Migration {
 	m := newMigration(c, true)
-	usesWave := slices.ContainsFunc(m.Workloads, Workload.RestartedByWave)
+	usesWave := slices.ContainsFunc(m.Workloads, m.restartedByWave)
 	for i := range m.Reloaders {
 		r := &m.Reloaders[i]
 		restarts := func(w Workload) bool { return r.Restarts(w, m.Namespaces[w.Namespace]) }
 		onlyWave := usesWave && len(c.Reloaders) == 0 && !slices.ContainsFunc(m.Workloads, restarts)
-		if r.flags["webhook-url"] == "" && !onlyWave {
+		if r.flags["webhook-url"] == "" && !onlyWave && len(r.workloadKinds()) > 0 {
 			m.addHonorPolicies(m.specOf(r), m.namespacesOf(r), restarts)
 		}
 	}
 	if usesWave {
 		spec := policyOptions{keyGranularity: true}.spec()
 		spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Wave}
-		m.addHonorPolicies(spec, metav1.LabelSelector{}, Workload.RestartedByWave)
+		m.addHonorPolicies(spec, m.waveNamespaces(), m.restartedByWave)
 	}
 	return m
 }
@@ -62,8 +62,11 @@ func (m *Migration) specOf(r *Reloader) v1alpha1.KickPolicySpec {
 			spec.Discovery.Reloader.Annotations[*s.name] = v1alpha1.AnnotationName(name)
 		}
 	}
-	if r.enabled("is-Argo-Rollouts") {
-		spec.Discovery.Kinds = append(slices.Clone(policy.KindsOf(&spec.Discovery)), v1alpha1.ArgoRollout)
+	kinds := r.workloadKinds()
+	if !slices.Equal(kinds, policy.KindsOf(&spec.Discovery)) {
+		spec.Discovery.Kinds = kinds
+	}
+	if slices.Contains(kinds, v1alpha1.ArgoRollout) {
 		spec.Restart.Downtime = v1alpha1.DowntimeAccept
 		m.enableIntegration("argoRollouts")
 	}

@@ -22,13 +22,9 @@ const redacted = "$(?)"
 
 var (
 	reloaderImage       = regexp.MustCompile(`(^|/)(stakater-)?reloader([:@][^/]*)?$`)
-	waveImage           = regexp.MustCompile(`(^|/)(wave-k8s|pusher)/wave([:@][^/]*)?$`)
 	v1TagPattern        = regexp.MustCompile(`:([a-zA-Z]+-)?v?[01]\.[^/]*$`)
 	envReferencePattern = regexp.MustCompile(`\$\([^)]+\)`)
 )
-
-// IsWave reports whether a Deployment runs Wave.
-func IsWave(deployment *appsv1.Deployment) bool { return containerOf(deployment, waveImage) >= 0 }
 
 func containerOf(deployment *appsv1.Deployment, image *regexp.Regexp) int {
 	return slices.IndexFunc(deployment.Spec.Template.Spec.Containers, func(c corev1.Container) bool { return image.MatchString(c.Image) })

@@ -21,7 +21,10 @@ func ByLabels(c Cluster) *Migration {
 	r := &m.Reloaders[0]
 	singleReloader := m.ClusterWide && len(m.Reloaders) == 1
 	reloadsAll := r.enabled("auto-reload-all") && r.watchedNamespaces == nil && r.flags["webhook-url"] == ""
-	everything := singleReloader && reloadsAll
+	ignoresKinds := slices.ContainsFunc(policy.KindsOf(&v1alpha1.Discovery{}), func(kind v1alpha1.WorkloadKind) bool {
+		return !slices.Contains(r.workloadKinds(), kind)
+	})
+	everything := singleReloader && reloadsAll && !ignoresKinds
 	defaultOptions := r.policyOptions()
 	defaultOptions.catchAll = true
 	var exceptions []string
@@ -81,7 +84,7 @@ func (m *Migration) policyOptionsOf(w Workload) (policyOptions, bool) {
 			return options, true
 		}
 	}
-	return policyOptions{keyGranularity: true}, w.RestartedByWave()
+	return policyOptions{keyGranularity: true}, m.restartedByWave(w)
 }
 
 // followsTemplate reports whether Reloader restarts a workload for sources of its Pod template. It records a difference if Reloader follows
@@ -143,7 +146,7 @@ func (m *Migration) labelIgnoredSources(namespace string, all []Workload) {
 		})
 		switch {
 		case !ignored, source.Labels[policy.IgnoreLabel] == "true":
-		case slices.ContainsFunc(all, func(w Workload) bool { return w.RestartedByWave() && slices.Contains(w.Consumes, key) }):
+		case slices.ContainsFunc(all, func(w Workload) bool { return m.restartedByWave(w) && slices.Contains(w.Consumes, key) }):
 			m.addDifference(namespace+"/"+name,
 				"Reloader ignores these objects and Wave does not, so KICK restarts every workload that uses them. "+
 					"Use --honor.")

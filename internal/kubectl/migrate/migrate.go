@@ -26,6 +26,8 @@ type Cluster struct {
 	Sources map[string]map[sourceref.Source]Source
 	// Reloaders are the installations of Reloader. Without any, its defaults are assumed.
 	Reloaders []Reloader
+	// Waves are the installations of Wave. Without any, Wave is assumed to watch all namespaces.
+	Waves []Wave
 	// Namespaces has the labels of the namespaces, as far as the user may read them.
 	Namespaces map[string]labels.Set
 	// Policies are the existing policies of both kinds.
@@ -86,11 +88,6 @@ func (w Workload) restartable() bool {
 
 func (w Workload) qualifiedName() string { return w.Namespace + "/" + w.String() }
 
-// RestartedByWave reports whether Wave restarts the workload.
-func (w Workload) RestartedByWave() bool {
-	return w.restartable() && w.Annotations[compat.WaveUpdate] == "true"
-}
-
 func (w Workload) annotated() compat.WorkloadAnnotations {
 	return compat.WorkloadAnnotations{Namespace: w.Namespace, Workload: w.Annotations, PodTemplate: w.TemplateAnnotations}
 }
@@ -136,6 +133,9 @@ func newMigration(c Cluster, honors bool) *Migration {
 	}
 	if len(c.Reloaders) == 0 {
 		c.Reloaders = []Reloader{defaultReloader(c.Workloads)}
+	}
+	if len(c.Waves) == 0 {
+		c.Waves = []Wave{{}}
 	}
 	m := &Migration{Cluster: c, honors: honors, differencesByKind: map[string]*difference{}}
 	m.compare()

@@ -12,6 +12,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/compat"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -96,7 +97,18 @@ func (r *Reloader) ignoreReason(w Workload, namespace labels.Set) string {
 }
 
 func (r *Reloader) ignores(flag, kind string) bool {
-	return slices.ContainsFunc(r.list(flag), func(ignored string) bool { return strings.EqualFold(ignored, kind+"s") })
+	return slices.ContainsFunc(r.list(flag), func(ignored string) bool {
+		return strings.EqualFold(ignored, kind+"s") || strings.EqualFold(ignored, kind)
+	})
+}
+
+// workloadKinds lists the kinds that both Reloader and KICK restart.
+func (r *Reloader) workloadKinds() []v1alpha1.WorkloadKind {
+	kinds := slices.Clone(policy.KindsOf(&v1alpha1.Discovery{}))
+	if r.enabled("is-Argo-Rollouts") {
+		kinds = append(kinds, v1alpha1.ArgoRollout)
+	}
+	return slices.DeleteFunc(kinds, func(kind v1alpha1.WorkloadKind) bool { return r.ignores("ignored-workload-types", string(kind)) })
 }
 
 // watches reports whether Reloader watches sources of a kind.

@@ -121,8 +121,12 @@ func (r *Reloader) readContainer(container *corev1.Container, env map[string]str
 			value, set = env[strings.ToUpper(strings.ReplaceAll(s.flag, "-", "_"))]
 		}
 		delete(flags, s.flag)
-		if !set && s.flag == "watch-namespace" {
+		if s.flag == "watch-namespace" { // Reloader has no flag or variable of that name.
 			value, set = env["KUBERNETES_NAMESPACE"]
+		}
+		if s.flag == "alert-on-reload" && !r.isV1 && env["ALERT_WEBHOOK_URL"] != "" {
+			value = "true"
+			set = true
 		}
 		switch _, published := r.flags[s.flag]; {
 		case !set:
@@ -144,7 +148,8 @@ func (r *Reloader) readContainer(container *corev1.Container, env map[string]str
 	}
 }
 
-// readArguments returns the value of each flag, known or not. The values of a repeated list add up.
+// readArguments returns the value of each flag, known or not. The values of a repeated list add up, except that version 2 keeps only the
+// last list of things to ignore.
 func (r *Reloader) readArguments(arguments []string, env map[string]string) map[string]string {
 	var all []string
 	for _, argument := range arguments {
@@ -172,7 +177,8 @@ func (r *Reloader) readArguments(arguments []string, env map[string]string) map[
 			}
 		}
 		value = strings.Trim(value, `"'`)
-		if listFlagPattern.MatchString(flag) {
+		lastWins := !r.isV1 && strings.Contains(flag, "ignore")
+		if listFlagPattern.MatchString(flag) && !lastWins {
 			value = flags[flag] + "," + value
 		}
 		flags[flag] = value
@@ -182,12 +188,20 @@ func (r *Reloader) readArguments(arguments []string, env map[string]string) map[
 
 var listFlagPattern = regexp.MustCompile(`(-ignore|-selector|-types|^namespaces)$`)
 
+// textSwitches are the switches that Reloader compares as text.
+var textSwitches = []string{"is-Argo-Rollouts", "reload-on-create", "reload-on-delete", "alert-on-reload"}
+
 func (r *Reloader) enabled(flag string) bool {
-	if r.isV1 && flag != "auto-reload-all" && flag != "enable-csi-integration" {
-		return r.flags[flag] == "true" // Version 1 compares these settings as text, so "True" is off.
+	value := r.flags[flag]
+	switch {
+	case !slices.Contains(textSwitches, flag):
+		on, _ := strconv.ParseBool(value)
+		return on
+	case r.isV1:
+		return value == "true"
+	default:
+		return slices.Contains([]string{"true", "1", "yes"}, strings.ToLower(value))
 	}
-	on, _ := strconv.ParseBool(r.flags[flag])
-	return on
 }
 
 func (r *Reloader) list(flag string) []string { return textutil.SplitList(r.flags[flag]) }
