@@ -135,7 +135,8 @@ chart: bin/helm ## Generate the chart's CRDs, RBAC and webhooks from config/, an
 	go run ./hack/chart
 	{ echo '# Generated from charts/kick by "make chart"; DO NOT EDIT.'; \
 	  bin/helm template kick charts/kick --namespace kick-system --kube-version 1.30.0 --set crds.enabled=false \
-	    --set-json 'userRoles.clusterPolicyReaders=[]'; \
+	    --set-json 'userRoles.clusterPolicyReaders=[]' --set 'podSecurityContext.runAsUser=null' \
+	    --set 'podSecurityContext.runAsGroup=null,podSecurityContext.fsGroup=null'; \
 	} > config/manager/kick.yaml
 	{ echo '# Alert rules for Prometheus, generated from the chart by "make chart"; DO NOT EDIT.'; \
 	  bin/helm template kick charts/kick --namespace kick-system --kube-version 1.30.0 --set metrics.prometheusRule.enabled=true \

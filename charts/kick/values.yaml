@@ -61,9 +61,14 @@ serviceAccount:
 # ValidatingAdmissionPolicies let KICK's service account write only what KICK needs: the restartedAt
 # annotation (spec.restartAt of an Argo Rollout) and KICK's annotations on workloads, the caBundle of its
 # webhooks, and its two Secrets. Deny refuses other writes. Warn allows and audits them; choose it if a
-# mutating webhook edits workloads during a restart. None installs no policies. Empty means Deny if KICK has a
-# ClusterRole, and otherwise None, because the policies are cluster-wide.
+# mutating webhook edits the spec or labels of workloads during a restart. None installs no policies. Empty
+# means Deny if KICK has a ClusterRole, and otherwise None, because the policies are cluster-wide.
 admissionPolicy: ""
+
+# Further annotations in a workload's own metadata that may change when KICK restarts the workload, because a
+# mutating webhook sets them. A name that ends in a slash, such as example.com/, allows the whole prefix.
+# autopilot.gke.io/ is always allowed.
+admissionPolicyAnnotations: []
 
 # RBAC roles for the users of KICK.
 userRoles:

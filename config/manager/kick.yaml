@@ -643,10 +643,7 @@ spec:
       automountServiceAccountToken: true
       terminationGracePeriodSeconds: 30
       securityContext:
-        fsGroup: 65532
-        runAsGroup: 65532
         runAsNonRoot: true
-        runAsUser: 65532
         seccompProfile:
           type: RuntimeDefault
       containers:
@@ -1055,8 +1052,13 @@ spec:
     - {apiGroups: [argoproj.io], apiVersions: ["*"], operations: [UPDATE], resources: [rollouts], scope: "*"}
   variables:
   # The API server itself raises a DaemonSet's template generation, and ignores a value that a client writes.
+  - name: writableNames
+    expression: "[\"kick.dev/displaced-stamps\",\"kick.dev/redirected-restart\",\"deprecated.daemonset.template.generation\",\"autopilot.gke.io/\"]"
+  # A name that ends in a slash stands for all annotations with that prefix.
   - name: writableAnnotations
-    expression: '["kick.dev/displaced-stamps", "kick.dev/redirected-restart", "deprecated.daemonset.template.generation"]'
+    expression: |-
+      (object.metadata.?annotations.orValue({}).map(key, string(key)) + oldObject.metadata.?annotations.orValue({}).map(key, string(key)))
+      .filter(key, variables.writableNames.exists(name, name.endsWith("/") ? key.startsWith(name) : key == name))
   - name: changedAroundSpec
     expression: |-
       (object.filter(key, !(key in ["metadata", "spec"]) && object[?key] != oldObject[?key]) +
@@ -1088,10 +1090,10 @@ spec:
   validations:
   - expression: size(variables.changed) == 0
     reason: Forbidden
-    message: KICK's service account may only restart workloads, but this write changes another field. If a mutating webhook makes that change, set the chart value admissionPolicy=Warn.
+    message: KICK's service account may only restart workloads, but this write changes another field. If a mutating webhook makes that change, list an annotation in the chart value admissionPolicyAnnotations, or else set admissionPolicy=Warn.
     # Maps have no order. min() names the same field on every try.
     messageExpression: >-
-      "KICK's service account may only restart workloads, but this write changes " + variables.changed.min() + ". If a mutating webhook makes that change, set the chart value admissionPolicy=Warn."
+      "KICK's service account may only restart workloads, but this write changes " + variables.changed.min() + ". If a mutating webhook makes that change, list an annotation in the chart value admissionPolicyAnnotations, or else set admissionPolicy=Warn."
 
 ---
 # Source: kick/templates/admissionpolicy.yaml

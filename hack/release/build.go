@@ -84,8 +84,12 @@ const (
 	releaseNamespace = "kick-system"
 )
 
+// anyPlatform holds the values with which the manifest is safe on GKE, and accepted on OpenShift, which assigns the IDs of a Pod.
+const anyPlatform = `userRoles.clusterPolicyReaders=[],podSecurityContext.runAsUser=null,podSecurityContext.runAsGroup=null,` +
+	`podSecurityContext.fsGroup=null`
+
 // manifestHead holds the Namespace, which Helm does not render.
-const manifestHead = `# KICK %s, rendered from its chart with the default values, but no userRoles.clusterPolicyReaders. Needs cert-manager.
+const manifestHead = `# KICK %s, rendered from its chart without a user ID and without userRoles.clusterPolicyReaders. Needs cert-manager.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -94,7 +98,7 @@ metadata:
 
 func (r *release) renderManifest(ctx context.Context) error {
 	rendered, err := r.helmCommand(ctx, "template", releaseName, r.path(r.chartArchive), "--namespace", releaseNamespace,
-		"--api-versions", "cert-manager.io/v1", "--set-json", "userRoles.clusterPolicyReaders=[]") // The manifest may go to GKE.
+		"--api-versions", "cert-manager.io/v1", "--set-json", anyPlatform)
 	if err != nil {
 		return err
 	}

@@ -30,6 +30,7 @@ var effects = map[string]struct{ values, upon string }{
 	"serviceAccount.name":                    {values: `serviceAccount: {name: other}`},
 	"serviceAccount.annotations":             {values: `serviceAccount: {annotations: {a: b}}`},
 	"admissionPolicy":                        {values: `admissionPolicy: Warn`},
+	"admissionPolicyAnnotations":             {values: `admissionPolicyAnnotations: [example.com/]`},
 	"userRoles.clusterPolicyReaders":         {values: `userRoles: {clusterPolicyReaders: [staff]}`},
 	"userRoles.create":                       {values: `userRoles: {create: false}`},
 	"crds.enabled":                           {values: `crds: {enabled: false}`},

@@ -1,13 +1,13 @@
 package chart
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/yaml"
 )
 
 func TestAWrongValueFailsTheInstall(t *testing.T) {
@@ -130,43 +130,49 @@ func isCRD(o runtime.Object) bool {
 	return ok
 }
 
-// refusedByManager are the flags that a missing number would render as.
-var refusedByManager = []string{"--workers=0", "--kube-api-burst=0"}
+// removableValues are the values in which null removes a default, as in other charts, or leaves a flag at the manager's equal default.
+var removableValues = []string{
+	"resources", "podSecurityContext", "securityContext", "excludedNamespaces", "clusterPolicyReaders", "workers", "burst",
+}
 
 // A key with nothing after its colon is null, and Helm then removes the default too. That happens when its entries are commented out.
-func TestAKeyWithoutAValueIsEmptyOrNamedInTheError(t *testing.T) {
+func TestAKeyWithoutAValueMeansItsDefaultOrIsNamedInTheError(t *testing.T) {
 	chart, err := loaded()
 	if err != nil {
 		t.Fatal(err)
 	}
-	check := func(values, key string) {
-		if _, err := standard(values).render(t); err != nil {
-			if !strings.Contains(err.Error(), "missing property '"+key+"'") {
+	sorted := func(all manifests) []string {
+		var texts []string
+		for _, object := range all {
+			if !isCRD(object) {
+				text, _ := yaml.Marshal(object)
+				texts = append(texts, string(text))
+			}
+		}
+		return slices.Sorted(slices.Values(texts))
+	}
+	defaults := sorted(standard("").mustRender(t))
+	var check func(section map[string]any, open, closing string)
+	check = func(section map[string]any, open, closing string) {
+		for key, value := range section {
+			if slices.Contains(removableValues, key) {
+				continue
+			}
+			values := open + key + ": " + closing
+			all, err := standard(values).render(t)
+			if err != nil && !strings.Contains(err.Error(), "'"+key+"'") {
 				t.Errorf("%s: %v", values, err)
+			} else if err == nil && !slices.Equal(sorted(all), defaults) {
+				t.Errorf("%s differs from the default", values)
 			}
-			return
-		}
-		for _, argument := range standard(values).deployment(t).Spec.Template.Spec.Containers[0].Args {
-			if strings.HasSuffix(argument, "=") || slices.Contains(refusedByManager, argument) {
-				t.Errorf("%s gives the manager %s", values, argument)
-			}
+			inner, _ := value.(map[string]any)
+			check(inner, open+key+": {", "}"+closing)
 		}
 	}
-	for key, value := range chart.Values {
-		check(key+":", key)
-		section, _ := value.(map[string]any)
-		for inner := range section {
-			check(key+": {"+inner+": }", inner)
-		}
-	}
+	check(chart.Values, "", "")
 	for _, values := range []string{"webhook: {enabled: false, guard: }", "workers:", "kubeAPI: {burst: }"} {
 		if _, err := standard(values).render(t); err != nil {
 			t.Errorf("%s needs no value: %v", values, err)
-		}
-	}
-	for _, key := range []string{"watchNamespaces", "commonLabels", "podLabels", "podAnnotations", "certManager"} {
-		if !reflect.DeepEqual(standard(key+":").deployment(t), standard("").deployment(t)) {
-			t.Errorf("%s without a value changes the Deployment", key)
 		}
 	}
 }

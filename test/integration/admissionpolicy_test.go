@@ -51,6 +51,7 @@ var _ = Describe("KICK's service account", func() {
 			Expect(clientOf(bed.As(kickUser)).Patch(ctx, copyOf(w), restartPatch("now"), client.DryRunAll)).To(Succeed())
 			own := fmt.Sprintf(`{"metadata":{"annotations":{%q:"x",%q:"x"}}}`, restartannotation.OverwrittenKey, restartannotation.RedirectKey)
 			Expect(dryRunAsKick(ctx, w, own)).To(Succeed())
+			Expect(dryRunAsKick(ctx, w, `{"metadata":{"annotations":{"autopilot.gke.io/warden-version":"2"}}}`)).To(Succeed())
 			Expect(dryRunAsKick(ctx, w, `[{"op":"remove","path":"/metadata/managedFields/0/fieldsV1"}]`)).To(Succeed())
 			for field, patch := range map[string]string{
 				"spec.template.spec.containers":        `[{"op":"replace","path":"/spec/template/spec/containers/0/image","value":"other"}]`,
@@ -156,6 +157,8 @@ var _ = Describe("KICK's service account", func() {
 
 	It("cannot restart a workload that an injector edits, and the request names the value that allows it", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
+		other := statefulSet(namespace, "other")
+		create(ctx, other)
 		injectOnUpdate(ctx, namespace)
 		restart := func() error { return as(kickUser).Patch(ctx, copyOf(w), restartPatch("now"), client.DryRunAll) }
 		Eventually(restart).WithContext(ctx).Should(deniedForChanging("spec.template.metadata.labels"))
@@ -167,9 +170,18 @@ var _ = Describe("KICK's service account", func() {
 				HaveField("Message", And(ContainSubstring("changes spec.template.metadata.labels"), ContainSubstring("admissionPolicy=Warn"))))))
 		}).WithContext(ctx).Should(Succeed())
 
+		By("allowing an annotation by its name or its prefix")
+		annotate := func(name string) error {
+			return dryRunAsKick(ctx, other, `{"metadata":{"annotations":{"`+name+`":"x"}}}`)
+		}
+		configureKick(ctx, "admissionPolicyAnnotations={a.example/,b.example/seen}")
+		Eventually(annotate).WithContext(ctx).WithArguments("a.example/any").Should(Succeed())
+		Expect(annotate("b.example/seen")).To(Succeed())
+		Expect(annotate("b.example/seen-too")).To(deniedForChanging("metadata.annotations.b.example/seen-too"))
+
 		configureKick(ctx, "admissionPolicy=Warn")
 		DeferCleanup(func(ctx SpecContext) {
-			configureKick(ctx, "admissionPolicy=")
+			configureKick(ctx, "admissionPolicy=,admissionPolicyAnnotations=null")
 			manager := deployment(kickNamespace, release)
 			Eventually(func() error { return dryRunAsKick(ctx, manager, `{"spec":{"replicas":0}}`) }).WithContext(ctx).
 				Should(deniedForChanging("spec.replicas"))

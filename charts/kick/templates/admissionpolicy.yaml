@@ -4,7 +4,8 @@ The rules match every API version. That also turns off the type check, which wou
 The defaults within matchConstraints are written out, so that a GitOps tool sees no drift.
 */ -}}
 {{- if ne (include "kick.admissionPolicy" .) "None" }}
-{{- $remedy := "If a mutating webhook makes that change, set the chart value admissionPolicy=Warn." }}
+{{- $remedy := "If a mutating webhook makes that change, list an annotation in the chart value admissionPolicyAnnotations, or else set admissionPolicy=Warn." }}
+{{- $own := list "kick.dev/displaced-stamps" "kick.dev/redirected-restart" "deprecated.daemonset.template.generation" }}
 ---
 {{ include "kick.admissionPolicyHead" (list . "workloads") }}
     namespaceSelector: {}
@@ -13,8 +14,13 @@ The defaults within matchConstraints are written out, so that a GitOps tool sees
     - {apiGroups: [argoproj.io], apiVersions: ["*"], operations: [UPDATE], resources: [rollouts], scope: "*"}
   variables:
   # The API server itself raises a DaemonSet's template generation, and ignores a value that a client writes.
+  - name: writableNames
+    expression: {{ concat $own (list "autopilot.gke.io/") (default list .Values.admissionPolicyAnnotations) | toJson | quote }}
+  # A name that ends in a slash stands for all annotations with that prefix.
   - name: writableAnnotations
-    expression: '["kick.dev/displaced-stamps", "kick.dev/redirected-restart", "deprecated.daemonset.template.generation"]'
+    expression: |-
+      (object.metadata.?annotations.orValue({}).map(key, string(key)) + oldObject.metadata.?annotations.orValue({}).map(key, string(key)))
+      .filter(key, variables.writableNames.exists(name, name.endsWith("/") ? key.startsWith(name) : key == name))
   - name: changedAroundSpec
     expression: |-
       {{- include "kick.changedFields" (list "" `["metadata", "spec"]`) | nindent 6 }} +
