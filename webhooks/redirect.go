@@ -14,6 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/restartannotation"
 )
 
@@ -41,7 +42,7 @@ func (r *redirector) Handle(ctx context.Context, req admission.Request) admissio
 		if err != nil {
 			return admission.Errored(http.StatusInternalServerError, err)
 		}
-		if len(response.Warnings) == 0 { // A repeated value already has the warning that nothing restarts.
+		if len(response.Warnings) == 0 { // The other warnings say that nothing restarts.
 			response = response.WithWarnings(fmt.Sprintf("KICK restarts this %s. Follow it with: %s",
 				r.describeRestartTime(ctx, req, result), pluginCommand("wait", workloadKey(req))))
 			if hint := r.guard.freezeHint(ctx, req); hint != "" {
@@ -84,6 +85,9 @@ func (r *redirector) redirect(ctx context.Context, req admission.Request, change
 		if annotation, err = redirected.Sign(key.Secret, uid); err != nil {
 			return admission.Response{}, fmt.Errorf("sign the restart: %w", err)
 		}
+	}
+	if current.Spec.TargetRef.UID == uid && requeststatus.AwaitsUnfinishedRelease(&current.Status) {
+		warnings = append(warnings, "KICK does not restart this yet: "+current.Status.Ready().Message)
 	}
 	changed, err := change.withoutStamp()
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
+	"github.com/kick-dev/kick/internal/cluster/registration"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
@@ -45,9 +46,13 @@ func (c *stampChange) templateChanged() bool {
 	}
 	path := c.field.Path()
 	annotations := path[:len(path)-1]
+	includesRedeploy := !c.fromManifest() // Rancher's Redeploy sets its own annotation and restartedAt in one write.
 	templateWithoutStamp := func(object unstructured.Unstructured) map[string]any {
 		copied := object.DeepCopy().Object
 		unstructured.RemoveNestedField(copied, path...)
+		if includesRedeploy {
+			unstructured.RemoveNestedField(copied, stampField(registration.RancherAnnotation).Path()...)
+		}
 		if others, _, _ := unstructured.NestedMap(copied, annotations...); len(others) == 0 {
 			unstructured.RemoveNestedField(copied, annotations...)
 		}

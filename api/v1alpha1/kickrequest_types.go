@@ -1,6 +1,8 @@
 package v1alpha1
 
 import (
+	"strings"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 )
@@ -86,6 +88,14 @@ func (m *ManualRestart) DropOverrides() {
 	m.Override = false
 	m.ClusterOverride = false
 	m.OverrideSuspend = nil
+}
+
+// RedirectedReason begins the reason of a restart that the webhook has redirected. Earlier versions continued with other words.
+const RedirectedReason = "redirected by the "
+
+// Redirected reports whether the restart comes from a direct restart, such as kubectl rollout restart. The restart may be nil.
+func (m *ManualRestart) Redirected() bool {
+	return m != nil && strings.HasPrefix(m.Reason, RedirectedReason)
 }
 
 // TargetRef identifies one workload.

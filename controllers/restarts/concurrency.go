@@ -76,11 +76,17 @@ func (l *concurrencyLimiter) load(ctx context.Context, resolver *facts.Resolver)
 		if err != nil {
 			return err
 		}
-		l.setSlot(key, slot{claim: claim, started: true, progressedAt: l.now()})
+		l.resume(key, claim)
 	}
 	l.loaded = true
 	l.dispatch(workload.Key{})
 	return nil
+}
+
+// resume counts a restart of the previous leader. It replaces a reservation, which knows of no budget. The caller holds the lock.
+func (l *concurrencyLimiter) resume(key workload.Key, claim gate.ConcurrencyClaim) {
+	l.waiting.remove(key)
+	l.setSlot(key, slot{claim: claim, started: true, progressedAt: l.now()})
 }
 
 // acquire returns the empty string if a workload has a slot. Otherwise it says which limit is reached, and the workload waits.

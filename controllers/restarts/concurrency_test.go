@@ -236,3 +236,15 @@ func TestTheCostOfASlotDoesNotDependOnTheNumberOfWaiters(t *testing.T) {
 		t.Errorf("%.0f allocations with 100 waiters, and %.0f with 10,000", few, many)
 	}
 }
+
+func TestAReservationDoesNotReplaceTheSlotOfARestartInProgress(t *testing.T) {
+	limiter := loadedLimiter(0, func(...workload.Key) {})
+	limiter.loaded = false
+	restarting := deploymentKey("shop", 0)
+	limiter.reserve(restarting, gate.ConcurrencyClaim{Namespace: "shop", Urgent: true})
+	limiter.resume(restarting, claimWithLimit(1))
+	limiter.loaded = true
+	if limiter.acquire(deploymentKey("shop", 1), claimWithLimit(1)) == "" {
+		t.Error("a second restart has got the only slot")
+	}
+}

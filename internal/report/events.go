@@ -86,6 +86,9 @@ func (e *Events) RequestStatusChanged(workload runtime.Object, request *v1alpha1
 	case reason == v1alpha1.ReasonRestartLoop, reason == v1alpha1.ReasonPodsDisagree,
 		reason == v1alpha1.ReasonReleaseFailed, reason == v1alpha1.ReasonRolloutBlocked, reason == v1alpha1.ReasonOwnPodsStale:
 		e.emit(workload, request, stalled, EventKickBlocked, reason, message)
+	case reason == v1alpha1.ReasonRestartDenied:
+		e.emit(workload, request, stalled, EventKickBlocked, reason, message)
+		e.emit(request, workload, stalled, EventKickBlocked, reason, message)
 	case reason == v1alpha1.ReasonPodsCrashing:
 		e.emit(workload, request, stalled, EventPodsCrashing, message)
 	case stalled:

@@ -33,8 +33,9 @@ var phases = []phase{
 	{name: "one-policy", optional: true, run: onePolicy},
 	// This phase changes the settings for good.
 	{name: "defaults", run: defaults},
-	// This phase adds workloads for good.
+	// These phases add workloads for good.
 	{name: "leak", optional: true, run: leak},
+	{name: "stuck-tenant", run: stuckTenant},
 	// These phases stop KICK for good.
 	{name: "reference", run: comparison},
 	{name: "peer", optional: true, run: peers},

@@ -30,10 +30,13 @@ func (w *workload) evictionBlocker(policies policySet) string {
 }
 
 // leftToRelease reports whether KICK may leave a change to the release of a Rollout: the change is no later than the quiet period after the
-// release began, and Pods from before that release still run. A manual restart is never left to a release, unless a change has followed it.
+// release began, and Pods from before that release still run. A manual restart is left to a release only if it was redirected, or a change
+// has followed it.
 func (w *workload) leftToRelease(v view, need restartNeed) bool {
 	follows := func(t target) bool { return t.at.Add(tolerance).After(need.manual.RequestedAt.Time) }
-	if need.manual != nil && !slices.ContainsFunc(w.c.targets(v), follows) {
+	if need.manual != nil && need.manual.Redirected() {
+		need.at = need.target.at
+	} else if need.manual != nil && !slices.ContainsFunc(w.c.targets(v), follows) {
 		return false
 	}
 	quiet := v.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })

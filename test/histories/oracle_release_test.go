@@ -77,7 +77,8 @@ func (w *workload) isUnreleased(t target) bool {
 // so may a later change, unless Helm is still about to apply its manifest.
 func (o *oracle) checkNotBeforeRelease(d *decision) {
 	w := d.w
-	if len(w.unreleased) == 0 || d.isManual() {
+	requested := d.isManual() && !d.Facts.Manual.Redirected()
+	if len(w.unreleased) == 0 || requested {
 		return
 	}
 	old := w.live()

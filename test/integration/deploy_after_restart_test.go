@@ -128,8 +128,7 @@ var _ = Describe("A deploy after a restart by KICK", func() {
 		Expect([]string{stampOf(ctx, web), stampOf(ctx, set)}).To(And(Equal(stamps), Not(ContainElement(inGit))))
 	}, NodeTimeout(pollTimeout*2))
 
-	It("adds no restart for a chart with a fixed restartedAt, and can still be undone", func(ctx SpecContext) {
-		const fixed = "2020-01-01T00:00:00Z"
+	DescribeTable("adds no restart for a chart with a fixed restartedAt, and can still be undone", func(ctx SpecContext, fixed string) {
 		namespace := newNamespace(ctx)
 		web := deployment(namespace, "web")
 		shop := chartWithRestartedAt(namespace, map[string]string{"web": `annotations: {` + v1alpha1.RestartedAtAnnotation + `: "` + fixed + `"}`})
@@ -162,5 +161,10 @@ var _ = Describe("A deploy after a restart by KICK", func() {
 		}
 		kubectl(ctx, "rollout", "undo", "deployment/web", "-n", namespace)
 		Expect(stampOf(ctx, web)).To(Equal(fixed))
-	}, NodeTimeout(pollTimeout*2))
+	},
+		Entry("a time", "2020-01-01T00:00:00Z", NodeTimeout(pollTimeout*2)),
+		Entry("a time in the form of KICK's", "2020-01-01T00:00:00.5Z", NodeTimeout(pollTimeout*2)),
+		Entry("the empty default of a value", "", NodeTimeout(pollTimeout*2)),
+		Entry("a counter", "7", NodeTimeout(pollTimeout*2)),
+	)
 })

@@ -59,6 +59,12 @@ spec:
     spec:
       containers: [{name: app, image: "registry.example/app:{{ $.Values.tag }}", envFrom: [{secretRef: {name: db}}]}]
 {{- end }}
+{{- if .Values.extra }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: {{ .Values.extra }} }
+{{- end }}
 {{- if .Values.checksum }}
 ---
 apiVersion: apps/v1
@@ -296,6 +302,36 @@ var _ = Describe("A Helm release that has failed", func() {
 		nextSecond()
 		rewrite(ctx, &corev1.Secret{ObjectMeta: metadata(s.namespace, "db")}, "five")
 		expectRestarts(ctx, 3, s.web)
+	}, NodeTimeout(pollTimeout*2))
+
+	It("keeps them after a failed rollback, also against a redirected restart", func(ctx SpecContext) {
+		s := helmFixtureIn(ctx, "extra=old")
+		change(ctx, selectAllPolicy(s.namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Guard = v1alpha1.GuardRedirect })
+		quota := rawManifest(`
+apiVersion: v1
+kind: ResourceQuota
+metadata: {name: no-configmaps, namespace: ` + s.namespace + `}
+spec: {hard: {configmaps: "0"}}`)
+		Expect(k8s.Delete(ctx, &corev1.ConfigMap{ObjectMeta: metadata(s.namespace, "old")})).To(Succeed())
+		kubectl(ctx, "apply", "-f", quota) // The rollback cannot create the ConfigMap again.
+		s.failUpgrade(ctx, 2, "value=two,tag=two,extra=", "--rollback-on-failure")
+		Expect(bed.Helm(ctx, "history", "shop", "--namespace", s.namespace)).To(MatchRegexp(`(?s)deployed.*superseded.*failed`))
+		barrier(ctx, s.namespace)
+		blocked(ctx, v1alpha1.ReasonReleaseFailed, s.web)
+
+		warned := &warnings{}
+		config := bed.RESTConfig()
+		config.WarningHandler = warned
+		Expect(clientOf(config).Patch(ctx, copyOf(s.web), restartPatch("nightly"))).To(Succeed())
+		Expect(warned.texts).To(ConsistOf(And(HavePrefix("KICK does not restart this yet"), ContainSubstring("revision 2"))))
+		Expect(redirectedUser(ctx, s.web)).To(Equal("admin"))
+		barrier(ctx, s.namespace)
+		blocked(ctx, v1alpha1.ReasonReleaseFailed, s.web)
+		expectRestarts(ctx, 0, s.web)
+
+		Expect(stderrOf(ctx, "restart", kubectlName(s.web), "-n", s.namespace)).
+			To(And(ContainSubstring("overrules the wait for a release"), ContainSubstring("revision 2")))
+		expectRestarts(ctx, 1, s.web)
 	}, NodeTimeout(pollTimeout*2))
 
 	It("keeps them under a new leader", Serial, longSpec, func(ctx SpecContext) {

@@ -109,6 +109,7 @@ var _ = Describe("When KICK cannot do its work", func() {
 		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) })
 		scaleKick(ctx, 0)
 		rewrite(ctx, source, "2")
+		Expect(k8s.Patch(ctx, copyOf(w), restartPatch("direct"), client.DryRunAll)).To(Succeed(), "kubectl rollout restart works")
 		for _, command := range [][]string{{"status"}, {"explain", "deployment/web"}, {"explain", "secret/db"}, {"scan"}, {"timeline"}} {
 			Expect(stderrOf(ctx, append(command, "-n", namespace)...)).To(HavePrefix("Warning: KICK is not running: it is switched off"))
 		}

@@ -131,6 +131,12 @@ spec: {policyName: not-bert, validationActions: [Deny]}
 		Expect(as("rita").Patch(ctx, copyOf(w), client.RawPatch(types.MergePatchType,
 			[]byte(`{"spec": {"template": {"metadata": {"annotations": {"cattle.io/timestamp": "2026-08-06T12:00:00Z"}}}}}`)))).To(Succeed())
 		Expect(redirectedUser(ctx, w)).To(Equal("rita"))
+
+		By("redirecting a Redeploy that sets restartedAt too")
+		both := `{"cattle.io/timestamp": "2026-08-06T13:00:00Z", "` + v1alpha1.RestartedAtAnnotation + `": "2026-08-06T13:00:00Z"}`
+		Expect(as("ravi").Patch(ctx, copyOf(w), client.RawPatch(types.MergePatchType,
+			[]byte(`{"spec": {"template": {"metadata": {"annotations": `+both+`}}}}`)))).To(Succeed())
+		Expect(redirectedUser(ctx, w)).To(Equal("ravi"))
 		expectRestarts(ctx, 0, w)
 	}, NodeTimeout(pollTimeout*2))
 

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -173,6 +174,51 @@ func TestEachVersionOfARecordIsReadOnce(t *testing.T) {
 		got := records.Get(t.Context(), "shop", storedIn(v1alpha1.Secret, step.cached), start.Add(step.after))
 		if failing := got.ReadErrorSince.Equal(start.Add(2 * time.Hour)); server.reads != step.reads || failing != (step.err != nil) {
 			t.Errorf("%s: %d reads, %+v", step.name, server.reads, got)
+		}
+	}
+}
+
+// slowNamespace answers the reads of one namespace only when it is released.
+type slowNamespace struct {
+	client.Reader
+	reading, released chan struct{}
+}
+
+func (s slowNamespace) Get(_ context.Context, key client.ObjectKey, object client.Object, _ ...client.GetOption) error {
+	if key.Namespace == "slow" {
+		s.reading <- struct{}{}
+		<-s.released
+	}
+	if secret, isSecret := object.(*corev1.Secret); isSecret {
+		secret.Data = map[string][]byte{"release": []byte(packed("{}"))}
+	}
+	object.SetResourceVersion("1")
+	return nil
+}
+
+func TestTheRecordsOfOneNamespaceDoNotDelayAnother(t *testing.T) {
+	server := slowNamespace{reading: make(chan struct{}, 8), released: make(chan struct{})}
+	records := &source.ReleaseRecords{Sources: &source.Reader{Live: server}}
+	var readers sync.WaitGroup
+	for range cap(server.reading) {
+		readers.Go(func() { records.Get(t.Context(), "slow", storedIn(v1alpha1.Secret, "1"), time.Now()) })
+	}
+	<-server.reading
+	if got := records.Get(t.Context(), "shop", storedIn(v1alpha1.Secret, "1"), time.Now()); got.ReadError != "" {
+		t.Error(got.ReadError)
+	}
+	close(server.released)
+	readers.Wait()
+}
+
+func TestTheDescriptionShowsThatASupersededRevisionHadFailed(t *testing.T) {
+	for description, failed := range map[string]bool{
+		`Upgrade "shop" failed: pre-upgrade hooks failed`: true, `Rollback "shop" failed: no such object`: true, "Preparing upgrade": true,
+		"Upgrade complete": false, "Rollback to 1": false, "Fixes the upgrade that failed": false,
+	} {
+		got := recordOf(t, v1alpha1.Secret, fields{"version": 2, "info": fields{"status": "superseded", "description": description}})
+		if got.DescribesFailure != failed {
+			t.Errorf("%q: want a failure: %t", description, failed)
 		}
 	}
 }

@@ -28,12 +28,10 @@ func ownsField(entry metav1.ManagedFieldsEntry, field string) bool {
 	return entry.Subresource == "" && entry.FieldsV1 != nil && strings.Contains(entry.FieldsV1.GetRawString(), field)
 }
 
-// stampOwnedByOther reports whether a writer other than KICK has set the stamp of an object, or has it in a manifest.
+// stampOwnedByOther reports whether a writer other than KICK has set the stamp of an object, or has it in a manifest. A chart may
+// set the empty string, as the default of a value.
 func stampOwnedByOther(object metav1.Object, stamp string) bool {
-	if stamp == "" {
-		return false
-	}
-	inManifest := strings.Contains(object.GetAnnotations()[corev1.LastAppliedConfigAnnotation], stamp)
+	inManifest := stamp != "" && strings.Contains(object.GetAnnotations()[corev1.LastAppliedConfigAnnotation], stamp)
 	another := func(entry metav1.ManagedFieldsEntry) bool {
 		return entry.Manager != v1alpha1.FieldManager && ownsField(entry, stampField)
 	}
@@ -77,7 +75,7 @@ func (c *Client) overwrittenRecord(w *Workload, stamp string) (string, error) {
 	if !record.Verify(key, w.Key.String()) {
 		record = restartannotation.Overwritten{}
 	}
-	if w.Stamp() != "" && !w.HasOwnStamp() {
+	if isSet := w.Stamp() != "" || w.stampOwnedByOther; isSet && !w.HasOwnStamp() {
 		record = record.With(w.Stamp())
 	}
 	return record.Sign(key, w.Key.String(), stamp)

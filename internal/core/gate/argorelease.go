@@ -11,10 +11,11 @@ import (
 // restart would run the old code with the settings of that release.
 func checkArgoRelease(input Input) *Block {
 	release := input.ArgoRelease
-	if !input.Stale || release == nil {
+	changes := input.releaseChanges()
+	if !input.Stale || release == nil || len(changes) == 0 {
 		return nil
 	}
-	source := input.ChangesToDeliver.NewestFirst()[0]
+	source := changes.NewestFirst()[0]
 	block := &Block{Wait: requeststatus.ReleaseInProgress, RecheckAt: input.Now.Add(workloadRecheckInterval)}
 	block.Message = fmt.Sprintf("the change to %s %s is part of the Rollout's release %s, which began at %s; ",
 		source.Kind, source.Name, release.PodTemplateHash, release.StartedAt.UTC().Format(time.RFC3339))
@@ -32,7 +33,7 @@ func checkArgoRelease(input Input) *Block {
 	default:
 		block.Message += "the stable Pods keep the old value until a promotion replaces them"
 	}
-	if len(input.ChangesToDeliver) > 1 {
+	if len(changes) > 1 {
 		block.Message += "; earlier changes wait too, because a restart delivers all changes together"
 	}
 	block.Message += "; a later change to any of the Rollout's Secrets or ConfigMaps, or kubectl kick restart, restarts all Pods with " +

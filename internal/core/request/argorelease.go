@@ -6,6 +6,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/argo"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // deployWaitReasons are the reasons that show a deploy in progress. A deploy may write the Pod template long after a source, for example
@@ -15,12 +17,13 @@ var deployWaitReasons = []string{
 }
 
 // argoRelease returns the release of an Argo Rollout that has to deliver the changes, nil for none. A restart delivers all changes or
-// none, so the newest change decides. A manual restart belongs to no release.
+// none, so the newest change decides. A manual restart belongs to no release, and a redirected restart does not count.
 func (d decision) argoRelease() *argo.Release {
 	changes := d.ChangesToDeliver
 	if len(changes) == 0 {
 		changes = d.UncoveredChanges
 	}
+	changes = changes.Without(freshness.Coverage{Changes: d.redirectedRestart()})
 	if len(changes) == 0 || changes.NewestFirst()[0].Kind == v1alpha1.Manual {
 		return nil
 	}
@@ -35,6 +38,14 @@ func (d decision) argoRelease() *argo.Release {
 	}
 	release.StuckOn = d.facts.Eviction.PodBlockingRelease(d.DownPods)
 	return release
+}
+
+// redirectedRestart returns the manual restart as a change if the webhook has redirected it, and otherwise nil.
+func (d decision) redirectedRestart() freshness.Changes {
+	if !d.facts.Manual.Redirected() {
+		return nil
+	}
+	return requeststatus.ManualAsChange(d.facts.Manual)
 }
 
 func deployedSince(waited *v1alpha1.Wait) time.Time {

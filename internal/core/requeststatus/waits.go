@@ -54,6 +54,13 @@ func CanaryWait(gate *v1alpha1.Gate) (Wait, bool) {
 	return found, slices.Contains([]Wait{AwaitingCanary, AwaitingCopy, CanaryFailed}, found)
 }
 
+// AwaitsUnfinishedRelease reports whether a request waits because its change is part of a release that has failed or is not promoted.
+// kubectl kick restart ends this wait, and a redirected restart does not.
+func AwaitsUnfinishedRelease(status *v1alpha1.KickRequestStatus) bool {
+	reason := status.Ready().Reason
+	return reason == v1alpha1.ReasonReleaseFailed || reason == v1alpha1.ReasonReleaseInProgress
+}
+
 // waits finds a wait by the reason in a status.
 var waits = map[string]Wait{}
 

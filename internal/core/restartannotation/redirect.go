@@ -7,7 +7,6 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -93,10 +92,10 @@ func (r Redirect) ManualRestart(request *v1alpha1.KickRequest) *v1alpha1.ManualR
 			return current
 		}
 	}
-	reason := "redirected by the restart webhook"
+	reason := v1alpha1.RedirectedReason + "restart webhook"
 	switch {
 	case current == nil || current.Reason == "" || !requeststatus.ManualRestartPending(request):
-	case strings.HasPrefix(current.Reason, "redirected by the "): // Earlier versions wrote "the guard".
+	case current.Redirected():
 		reason = current.Reason
 	default: // The history would lose the reason of the waiting restart.
 		reason = fmt.Sprintf("%s; earlier request by %.200s: %.700s", reason, current.RequestedBy, current.Reason)

@@ -55,6 +55,8 @@ type requestedRestart struct {
 	policy  policy.Effective
 	// dropsOverrideOf names the user whose waiting restart had an override that this restart lacks, empty for none.
 	dropsOverrideOf string
+	// overruledWait is the message of the wait for a release that this restart ends, empty for none.
+	overruledWait string
 }
 
 // restartForecast says when a restart runs, and what it waits for.
@@ -78,6 +80,10 @@ func (r requestedRestart) waitForForecast(ctx context.Context, s *session.Sessio
 func (r requestedRestart) print(out session.Console, forecast restartForecast) {
 	if r.dropsOverrideOf != "" {
 		out.PrintErrLine("Warning: %s: this replaces %s's waiting restart, and drops its override", r.name, r.dropsOverrideOf)
+	}
+	if r.overruledWait != "" {
+		out.PrintErrLine("Warning: %s: this restart overrules the wait for a release, so the old code starts with the new settings. "+
+			"KICK was waiting because %s", r.name, r.overruledWait)
 	}
 	switch {
 	case forecast.dryRun:

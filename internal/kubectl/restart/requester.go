@@ -85,6 +85,9 @@ func (r *requester) requestRestart(
 	if requeststatus.ManualRestartPending(old) && !hasAllOverrides(result.request.Spec.Manual, old.Spec.Manual) {
 		result.dropsOverrideOf = old.Spec.Manual.RequestedBy
 	}
+	if !result.existed && requeststatus.AwaitsUnfinishedRelease(&old.Status) {
+		result.overruledWait, _, _ = strings.Cut(old.Status.Ready().Message, ";") // The rest is advice.
+	}
 	return result, nil
 }
 

@@ -3,6 +3,7 @@ package scan
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -176,7 +177,11 @@ func (i *inventory) each(ctx context.Context, empty client.ObjectList, visit fun
 	next := ""
 	for {
 		page := empty.DeepCopyObject().(client.ObjectList)
-		if err := i.Client.List(ctx, page, append(options, client.Continue(next))...); err != nil {
+		err := i.Client.List(ctx, page, append(options, client.Continue(next))...)
+		if renewed := renewedToken(err); renewed != "" && renewed != next {
+			next = renewed
+			continue
+		} else if err != nil {
 			return err
 		}
 		_ = meta.EachListItem(page, func(item runtime.Object) error { // Only the function could fail.
@@ -188,6 +193,15 @@ func (i *inventory) each(ctx context.Context, empty client.ObjectList, visit fun
 			return nil
 		}
 	}
+}
+
+// renewedToken returns the token that the API server offers for an expired one. It lists the remaining objects in their current version.
+func renewedToken(err error) string {
+	var status apierrors.APIStatus
+	if !apierrors.IsResourceExpired(err) || !errors.As(err, &status) {
+		return ""
+	}
+	return status.Status().Continue
 }
 
 func metadataList(version schema.GroupVersion, kind string) *metav1.PartialObjectMetadataList {
