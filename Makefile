@@ -350,7 +350,7 @@ test-bench: build bin/testbed ## Run the benchmark on a small cluster and check 
 ##@ Try it
 
 .PHONY: demo
-demo: ## Boot a control plane, install KICK, change a Secret, check for exactly one restart, and stop
+demo: ## Boot a control plane, install KICK, change a ConfigMap and a Secret, count the restarts, and stop
 	hack/demo.sh
 
 UP = bin/testbed up --dir .testbed $(if $(filter 0,$(CERT_MANAGER)),,--cert-manager)

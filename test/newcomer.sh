@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Plays a newcomer on a real node (test/testbed/README.md): clones the last commit, and types the commands of the pages.
 #
-# The first round follows the README, the quickstart and the rotation in the checkout, without cert-manager. The second round has a new
+# The first round follows the README and the quickstart in the checkout, without cert-manager. The second round has a new
 # cluster with cert-manager. It installs the packaged chart and follows the quickstart outside the checkout.
 # The script supplies what the pages leave to the reader: a cluster, kubectl, Helm, and a registry in place of registry.example.com.
 set -euo pipefail
@@ -102,15 +102,6 @@ shows() {
 
 see() { shows "$(sample "$@")"; }
 
-# replay types all indented commands of a page in their order, and checks its samples.
-replay() {
-  local block
-  while IFS= read -r -d '' block; do
-    if [[ $block == '$ '* ]]; then shows "${block#\$ }"; else enter "$block"; fi
-  done < <(awk '/^```/ { fenced = !fenced } !fenced && sub(/^    /, "") { printf "%s%s", open ? "\n" : "", $0; open = 1; next }
-    open { printf "%c", 0; open = 0 } END { if (open) printf "%c", 0 }' "$checkout/$1")
-}
-
 # new_cluster takes the value of CERT_MANAGER. The node and its registry have never seen KICK.
 new_cluster() {
   cd "$checkout"
@@ -144,7 +135,6 @@ pulled() {
 # first_restart follows the quickstart from the workload to the new value.
 first_restart() {
   local page=docs/quickstart.md revisions
-  manifests $page '2. Something to restart' >shop.yaml
   follow $page '2. Something to restart'
   see $page '2. Something to restart'
   manifests $page '3. A policy' >policy.yaml
@@ -156,21 +146,10 @@ first_restart() {
   [ "$revisions" -eq 2 ] || fail "$revisions revisions of web, want 2: one restart"
 }
 
-# rotate follows the example of the concepts, and the page that continues it. Both begin without the namespace.
-rotate() {
-  enter 'kubectl delete namespace shop'
-  manifests docs/concepts.md 'Two Deployments and a policy' >policy.yaml
-  replay docs/concepts.md
-  local revisions
-  revisions=$(kubectl get replicasets -n shop -l app=web -o name | wc -l)
-  [ "$revisions" -eq 2 ] || fail "$revisions revisions of web, want 2: it must not restart with the wrong password"
-  replay docs/rotation.md
-}
-
 # clean_up ends the quickstart, and checks what goes and what stays.
 clean_up() {
   cd "$checkout"
-  follow docs/quickstart.md '5. Clean up'
+  follow docs/quickstart.md '6. Clean up'
   [ -z "$(kubectl get deployments,validatingwebhookconfigurations -A -l app.kubernetes.io/instance=kick -o name)" ] ||
     fail "KICK is still there"
   kubectl get secret kick-fingerprint-key -n kick-system
@@ -209,8 +188,6 @@ follow docs/quickstart.md '1. Install'
 pulled
 kubectl get secret kick-webhook-tls -n kick-system
 first_restart
-printf '\n=== docs/concepts.md and docs/rotation.md\n'
-rotate
 update
 # KICK drops the ledger of a deleted namespace, so this comes before the quickstart's own end.
 enter 'make uninstall'
@@ -223,6 +200,7 @@ name_image
 PLATFORMS=linux/$(go env GOARCH) follow docs/installation.md 'Package the chart'
 cp -R dist "$work/elsewhere"
 cd "$work/elsewhere"
+mkdir docs && cp -R "$checkout/docs/examples" docs
 ln -s "$HELM" "$work/tools/helm"
 tar -xzf kubectl-kick_*_linux_*.tar.gz -C "$work/tools"
 follow docs/installation.md 'Install the package'

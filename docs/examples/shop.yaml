@@ -1,4 +1,4 @@
-# The shop of docs/concepts.md and docs/rotation.md: two Deployments that read a database password from one Secret.
+# The example of the manual. The Deployments api and web read a password from the Secret db, and web also reads the ConfigMap settings.
 # Their containers exit if the password is "wrong", as a program does that cannot log in.
 apiVersion: v1
 kind: Namespace
@@ -9,11 +9,16 @@ kind: Secret
 metadata: {name: db, namespace: shop}
 stringData: {password: first}
 ---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: settings, namespace: shop}
+data: {greeting: Hello}
+---
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: api, namespace: shop, labels: {app: api, kick.dev/canary: "true"}}
+metadata: {name: api, namespace: shop, labels: {app: api}}
 spec:
-  minReadySeconds: 5
+  minReadySeconds: 2
   selector: {matchLabels: {app: api}}
   template:
     metadata: {labels: {app: api}}
@@ -30,7 +35,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: web, namespace: shop, labels: {app: web}}
 spec:
-  minReadySeconds: 5
+  minReadySeconds: 2
   selector: {matchLabels: {app: web}}
   template:
     metadata: {labels: {app: web}}
@@ -39,6 +44,7 @@ spec:
       containers:
       - name: web
         image: busybox:1
-        command: [sh, -c, '[ "$password" != wrong ] && sleep 86400']
+        command: [sh, -c, 'echo "$greeting"; [ "$password" != wrong ] && sleep 86400']
         envFrom:
         - secretRef: {name: db}
+        - configMapRef: {name: settings}

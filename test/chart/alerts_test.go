@@ -60,7 +60,7 @@ func TestEveryAlertIsExplained(t *testing.T) {
 		if !strings.HasSuffix(rule.Annotations["runbook_url"], "docs/operations.md"+anchor) {
 			t.Errorf("%s: its runbook is at %s", name, rule.Annotations["runbook_url"])
 		}
-		if !strings.Contains(string(page), "\n#### "+name+"\n") {
+		if !strings.Contains(string(page), "\n### "+name+"\n") {
 			t.Errorf("%s has no paragraph in docs/operations.md", name)
 		}
 		if rule.Annotations["summary"] == "" || rule.Labels["severity"] == "" {

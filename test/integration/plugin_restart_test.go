@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/internal/manual"
 )
 
 var _ = Describe("The restart role", func() {
@@ -78,12 +79,12 @@ var _ = Describe("A request for a manual restart", func() {
 		w := deployment(newNamespace(ctx), "web")
 		create(ctx, selectAllPolicy(w.Namespace), w)
 		applyGuardPolicy(ctx, w)
-		page, err := os.ReadFile("../../docs/kubectl-kick.md")
+		page, err := os.ReadFile("../../docs/manual-restarts.md")
 		Expect(err).NotTo(HaveOccurred())
 		_, section, _ := strings.Cut(string(page), "Without the plugin")
-		documented := strings.Split(section, "\n\n")[1]
+		documented := manual.Steps(section)[0].Commands
 		plain := func() *v1alpha1.ManualRestart {
-			output, err := shell(ctx, strings.NewReplacer("\n    ", "\n", "shop", w.Namespace).Replace(documented))
+			output, err := shell(ctx, strings.ReplaceAll(documented, "shop", w.Namespace))
 			Expect(err).NotTo(HaveOccurred(), output)
 			return existingRequest(ctx, w).Spec.Manual
 		}

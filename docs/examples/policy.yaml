@@ -1,0 +1,5 @@
+apiVersion: kick.dev/v1alpha1
+kind: KickPolicy
+metadata: {name: all, namespace: shop}
+spec:
+  discovery: {workloadSelector: {}}

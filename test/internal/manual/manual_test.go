@@ -1,0 +1,38 @@
+package manual
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+func TestSteps(t *testing.T) {
+	page := "Save:\n\n```yaml\napiVersion: v1\nspec:\n    deep: 1\n```\n\n```yaml\nspec: {}\n```\n\n" +
+		"    one\n    two\n\n1. Then:\n\n       $ three\n       printed\n         indented\n"
+	want := []Step{
+		{Manifest: "apiVersion: v1\nspec:\n    deep: 1\n"},
+		{Commands: "one\ntwo"},
+		{Commands: "three", Output: []string{"printed", "  indented"}},
+	}
+	if diff := cmp.Diff(want, Steps(page)); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestMissingLine(t *testing.T) {
+	const output = "NAME   PHASE   AGE\napi-7d9f8b6c5-x2x4z    Succeeded    1m5s\nweb   Failed   3s\n"
+	for name, c := range map[string]struct {
+		sample []string
+		want   string
+	}{
+		"other widths, ages and Pods": {sample: []string{"NAME PHASE AGE", "api-5c6b8f9d7-bbbbb Succeeded 36s"}},
+		"left out":                    {sample: []string{"…", "web … 9s"}},
+		"another word":                {sample: []string{"web Succeeded …"}, want: "web Succeeded …"},
+		"a part of a line":            {sample: []string{"web Failed"}, want: "web Failed"},
+		"another order":               {sample: []string{"web …", "NAME …"}, want: "NAME …"},
+	} {
+		if got, _ := missingLine(c.sample, output); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

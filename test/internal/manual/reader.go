@@ -1,0 +1,140 @@
+package manual
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// exampleNamespace is the namespace of the manual.
+var exampleNamespace = regexp.MustCompile(`\bshop\b`)
+
+// setUp matches the commands that build, install and remove KICK. The tests have their own installation, and test/newcomer.sh types these.
+var setUp = regexp.MustCompile(`(?m)^(make |export PATH=).*$`)
+
+// A Reader follows pages in a shell.
+type Reader struct {
+	// Checkout is the root of the repository.
+	Checkout string
+	// Folder is an empty working directory.
+	Folder string
+	// Namespace takes the place of the manual's namespace, so that several readers can share a cluster.
+	Namespace string
+	// Kubeconfig, Kubectl and Plugin are absolute paths.
+	Kubeconfig, Kubectl, Plugin string
+	// Log gets the commands and their output.
+	Log io.Writer
+}
+
+// Prepare puts the examples and the programs into the working directory.
+func (r Reader) Prepare() error {
+	examples := filepath.Join("docs", "examples")
+	if err := os.MkdirAll(filepath.Join(r.Folder, examples), 0o755); err != nil {
+		return err
+	}
+	files, err := os.ReadDir(filepath.Join(r.Checkout, examples))
+	if err != nil {
+		return err
+	}
+	for _, file := range files {
+		name := filepath.Join(examples, file.Name())
+		text, err := os.ReadFile(filepath.Join(r.Checkout, name))
+		if err != nil {
+			return err
+		}
+		if err := r.save(r.own(name), r.own(string(text))); err != nil {
+			return err
+		}
+	}
+	if err := os.Symlink(r.Kubectl, filepath.Join(r.Folder, "kubectl")); err != nil {
+		return err
+	}
+	if err := os.Symlink(r.Plugin, filepath.Join(r.Folder, "kubectl-kick")); err != nil {
+		return err
+	}
+	return r.save("variables", "")
+}
+
+// DoQuickstart creates the example and its policy, with which the guides begin.
+func (r Reader) DoQuickstart(ctx context.Context) error {
+	return r.Type(ctx, `kubectl apply -f docs/examples/shop.yaml
+kubectl rollout status deployment -n shop
+kubectl apply -f docs/examples/policy.yaml
+kubectl wait --for=create kickrequest/deployment-api kickrequest/deployment-web -n shop --timeout 3m
+kubectl wait --for=jsonpath='{.status.phase}'=NoLongerRequired kickrequest --all -n shop --timeout 3m`)
+}
+
+// Follow takes each step of a page. It repeats a command until the command prints what the page shows, or the context ends.
+func (r Reader) Follow(ctx context.Context, page string) error {
+	text, err := os.ReadFile(filepath.Join(r.Checkout, page))
+	if err != nil {
+		return err
+	}
+	steps := Steps(r.own(string(text)))
+	if len(steps) == 0 {
+		return fmt.Errorf("%s has nothing to do", page)
+	}
+	for _, step := range steps {
+		switch {
+		case step.Manifest != "":
+			err = r.save("policy.yaml", step.Manifest)
+		case step.Output != nil:
+			err = r.awaitOutput(ctx, step)
+		default:
+			err = r.Type(ctx, setUp.ReplaceAllString(step.Commands, ""))
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", page, err)
+		}
+	}
+	return nil
+}
+
+// Type runs commands, each of which has to succeed.
+func (r Reader) Type(ctx context.Context, commands string) error {
+	if output, err := r.run(ctx, r.own(commands)); err != nil {
+		return fmt.Errorf("%s\n%s%w", commands, output, err)
+	}
+	return nil
+}
+
+// awaitOutput ignores the exit code, because a page may show a refusal.
+func (r Reader) awaitOutput(ctx context.Context, step Step) error {
+	mismatch := fmt.Errorf("%s does not end", step.Commands)
+	for ctx.Err() == nil {
+		output, _ := r.run(ctx, step.Commands)
+		line, missing := missingLine(step.Output, output)
+		if !missing {
+			return nil
+		}
+		if ctx.Err() == nil {
+			mismatch = fmt.Errorf("%s prints\n%sand lacks the line\n%s", step.Commands, output, line)
+		}
+		time.Sleep(time.Second)
+	}
+	return mismatch
+}
+
+// run keeps the shell's variables for the next commands.
+func (r Reader) run(ctx context.Context, commands string) (string, error) {
+	script := strings.Join([]string{"set -ae", ". ./variables", commands, "export -p >variables"}, "\n")
+	shell := exec.CommandContext(ctx, "sh", "-c", script)
+	shell.Dir = r.Folder
+	shell.Env = []string{"KUBECONFIG=" + r.Kubeconfig, "HOME=" + r.Folder, "PATH=" + r.Folder + ":" + os.Getenv("PATH")}
+	shell.WaitDelay = time.Second
+	output, err := shell.CombinedOutput()
+	_, _ = fmt.Fprintf(r.Log, "$ %s\n%s", commands, output)
+	return string(output), err
+}
+
+func (r Reader) own(text string) string { return exampleNamespace.ReplaceAllString(text, r.Namespace) }
+
+func (r Reader) save(name, text string) error {
+	return os.WriteFile(filepath.Join(r.Folder, name), []byte(text), 0o600)
+}
