@@ -29,7 +29,7 @@ const ConditionScopeExclusive = "ScopeExclusive"
 // Reasons of the condition ScopeExclusive.
 const (
 	// ReasonSharedWorkloads (ScopeExclusive): other policies also select some of the workloads. The message names those policies.
-	// Do: Nothing, if the overlap is intended. [All of the policies](policies.md#several-policies-for-one-workload) have to allow a
+	// Do: Nothing, if the overlap is intended. [All of the policies](namespaces.md) have to allow a
 	// restart.
 	ReasonSharedWorkloads = "SharedWorkloads"
 	// ReasonNoOverlap (ScopeExclusive): no other policy selects any of the workloads.
@@ -99,7 +99,7 @@ const (
 	// Do: Create the Secret, with the label `kick.dev/notification: "true"`.
 	ReasonSecretMissing = "SecretMissing"
 	// ReasonSecretNotPermitted (Notification): the Secret does not have the label `kick.dev/notification: "true"` and is not allowed in
-	// another way, or KICK runs [without permission to read Secrets](installation.md#configmaps-only).
+	// another way, or KICK runs [without permission to read Secrets](restricted.md).
 	// Do: Add the label, or set the Helm chart value that the message names.
 	ReasonSecretNotPermitted = "SecretNotPermitted"
 	// ReasonSecretInvalid (Notification): the Secret does not contain a valid URL, or its headers are malformed.
@@ -108,7 +108,7 @@ const (
 	// ReasonHostNotPermitted (Notification): this installation of KICK is not allowed to send messages to the host in the URL.
 	// Do: Ask your KICK administrator to add the host to the Helm chart value `notifications.allowedHosts`.
 	ReasonHostNotPermitted = "HostNotPermitted"
-	// ReasonDeliveryFailing (Notification): KICK could not deliver a message to the receiver. KICK [retries](notifications.md#delivery),
+	// ReasonDeliveryFailing (Notification): KICK could not deliver a message to the receiver. KICK [retries](notifications.md),
 	// and the reason clears when a message is delivered.
 	// Do: If the failure persists, check the receiver, the URL and the headers.
 	ReasonDeliveryFailing = "DeliveryFailing"

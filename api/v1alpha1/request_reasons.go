@@ -50,7 +50,7 @@ const (
 	// yet applied its manifests. The reason also appears if KICK cannot read Helm's record of the release.
 	// Ends: Automatically, when Helm has applied the manifests or has not updated the release for `restart.rolloutDeadline`. In the second
 	// case the reason can become ReleaseFailed. An unreadable record blocks the restart for 30 seconds.
-	// Do: Wait, or override. See [Helm](gitops.md#helm).
+	// Do: Wait, or override. See [Helm](helm.md).
 	ReasonHelmInProgress = "HelmInProgress"
 	// ReasonReleaseFailed (WaitingForGate): the change is part of a failed Helm or Argo Rollouts release. A restart would run the old code
 	// with the configuration of the failed release.
@@ -58,7 +58,7 @@ const (
 	// Do: Fix the release and deploy again, or restore the Secret or ConfigMap. To restart with the current content, run
 	// `kubectl kick restart`.
 	ReasonReleaseFailed = "ReleaseFailed"
-	// ReasonReleaseInProgress (WaitingForGate): the change is part of a [release of an Argo Rollout](rollouts.md#changes-of-a-release), and
+	// ReasonReleaseInProgress (WaitingForGate): the change is part of a [release of an Argo Rollout](rollouts.md), and
 	// Pods of an earlier release are still running. A restart would run the old code with the new configuration.
 	// Ends: When the promotion has replaced the old Pods and none remain on standby. A later change or a manual restart also ends the wait.
 	// Do: Promote the release. To restart all Pods with the current content, run `kubectl kick restart`.
@@ -79,7 +79,7 @@ const (
 	// Ends: When that object or another source changes later, or you request a manual restart.
 	// Do: Stop the writer that the message names, or add the label `kick.dev/ignore: "true"` to the Secret or ConfigMap.
 	ReasonRestartLoop = "RestartLoop"
-	// ReasonPodsDisagree (WaitingForGate): a [Secret that the CSI driver syncs](secrets-store-csi.md#synced-secrets) keeps switching
+	// ReasonPodsDisagree (WaitingForGate): a [Secret that the CSI driver syncs](secrets-store-csi.md) keeps switching
 	// between values, because the Pods that mount its SecretProviderClass have different files.
 	// Ends: When the Secret has been stable for six minutes. A change of another source or a manual restart still restarts the workload.
 	// Do: Restart the workloads with the oldest Pods that mount the SecretProviderClass, or enable rotation in the driver.
@@ -102,16 +102,16 @@ const (
 	// Ends: When you change the Rollout or the policies.
 	// Do: Add replicas, or set `restart.downtime: Accept` in every policy of the workload. An override does not bypass this check.
 	ReasonDowntime = "Downtime"
-	// ReasonDisruptionBudget (WaitingForGate): a [PodDisruptionBudget](policies.md#disruption-budgets) of the workload allows no
+	// ReasonDisruptionBudget (WaitingForGate): a [PodDisruptionBudget](canaries.md) of the workload allows no
 	// disruptions, because Pods are missing or not ready.
 	// Ends: When enough of the Pods that the budget selects are ready.
 	// Do: Fix those Pods if they do not recover, or override.
 	ReasonDisruptionBudget = "DisruptionBudget"
-	// ReasonAwaitingCanary (WaitingForGate): another workload, the [canary](concepts.md#canaries), restarts with the change first.
+	// ReasonAwaitingCanary (WaitingForGate): another workload, the [canary](canaries.md), restarts with the change first.
 	// Ends: When the canary has succeeded or failed.
 	// Do: Wait. If the reason persists, check the KickRequest of the canary, or override.
 	ReasonAwaitingCanary = "AwaitingCanary"
-	// ReasonAwaitingCopy (WaitingForGate): the new content of a [shared source](policies.md#one-canary-for-copies) has been copied to
+	// ReasonAwaitingCopy (WaitingForGate): the new content of a [shared source](canaries.md) has been copied to
 	// several namespaces, but no running workload in `restart.canaryNamespaces` uses that content yet.
 	// Ends: When a copy in a canary namespace gets the content, or the copy in this namespace changes again.
 	// Do: Wait for the tool that copies the object. Otherwise make sure that a canary namespace has the content and a workload that uses
@@ -136,7 +136,7 @@ const (
 	ReasonProviderUnavailable = "ProviderUnavailable"
 	// ReasonOwnerUnknown (WaitingForOwner): no Argo CD or Flux object that deploys to this cluster lists the workload among its resources.
 	// Ends: When such an object lists the workload.
-	// Do: Read the message and [who owns a workload](gitops.md#who-owns-a-workload). If you do not deploy the workload from Git, manage it
+	// Do: Read the message and [who owns a workload](gitops.md). If you do not deploy the workload from Git, manage it
 	// with a policy without `gitOps`.
 	ReasonOwnerUnknown = "OwnerUnknown"
 	// ReasonMultipleOwners (WaitingForOwner): more than one Argo CD or Flux object lists the workload among its resources.
@@ -187,7 +187,7 @@ const (
 	// Do: Follow the message. For example, delete the Pod that it names.
 	ReasonRolloutBlocked = "RolloutBlocked"
 	// ReasonOwnPodsStale (WaitingForRollout): an Argo Rollout
-	// [refers to this Deployment by `workloadRef`](rollouts.md#referenced-deployments), and the Deployment also has stale Pods of its
+	// [refers to this Deployment by `workloadRef`](rollouts.md), and the Deployment also has stale Pods of its
 	// own. KICK does not restart the Deployment, because that would start a release of the Rollout.
 	// Ends: When the stale Pods are replaced or removed.
 	// Do: Delete the Pods, or scale the Deployment to zero if the Rollout can handle all traffic.
@@ -210,7 +210,7 @@ const (
 	// Ends: Automatically, when the old Pods are gone. The request fails after `restart.rolloutDeadline` without progress.
 	// Do: Nothing. If the rollout is slow, the message says what it is waiting for.
 	ReasonRollingOut = "RollingOut"
-	// ReasonSoaking (Executing): the rollout of this [canary](concepts.md#canaries) is complete, and its new Pods must now stay ready for
+	// ReasonSoaking (Executing): the rollout of this [canary](canaries.md) is complete, and its new Pods must now stay ready for
 	// the soak time, `restart.canarySoak`. If a container restarts, the soak time starts over.
 	// Ends: Automatically. The request fails if containers keep restarting for `restart.rolloutDeadline`.
 	// Do: Nothing. If the message names a Pod, check its logs.
@@ -230,7 +230,7 @@ const (
 	// admission policy rejects the update.
 	// Ends: When the API server accepts the update. KICK keeps retrying.
 	// Do: Grant the permission, or exempt KICK from the admission policy that the message names. If it is KICK's own admission policy, see
-	// [A refused restart](security.md#a-refused-restart).
+	// [Security](security.md).
 	ReasonRestartDenied = "RestartDenied"
 
 	// ReasonSucceeded (Succeeded): KICK's restart is complete. The message names any Pods that KICK could not verify.
@@ -240,7 +240,7 @@ const (
 	// Do: Nothing.
 	//
 	// ReasonSucceeded (Notification): KICK has found no problem that would prevent delivery.
-	// Do: Nothing. To check the receiver, [send a test message](notifications.md#send-a-test-message).
+	// Do: Nothing. To check the receiver, [send a test message](notifications.md).
 	ReasonSucceeded = "Succeeded"
 
 	// ReasonAlreadyFresh (NoLongerRequired): the running Pods are already up to date, so KICK did not have to restart them. KICK compares
@@ -249,7 +249,7 @@ const (
 	// Do: Nothing.
 	ReasonAlreadyFresh = "AlreadyFresh"
 	// ReasonSecretsNotFollowed (NoLongerRequired): no ConfigMap change requires a restart, and KICK cannot verify the workload's Secrets
-	// because it runs [without permission to read Secrets](installation.md#configmaps-only). The `SecretsFollowed` condition of a policy
+	// because it runs [without permission to read Secrets](restricted.md). The `SecretsFollowed` condition of a policy
 	// also shows this reason.
 	// Do: After you change a Secret, run `kubectl kick restart`.
 	ReasonSecretsNotFollowed = "SecretsNotFollowed"
@@ -257,7 +257,7 @@ const (
 	// covers. This does not mean that the Pods are up to date.
 	// Do: If KICK should manage the workload, check the selectors with `kubectl kick preview`.
 	ReasonNotManaged = "NotManaged"
-	// ReasonTemplateOnly (NoLongerRequired): this workload only [provides the Pod template](rollouts.md#referenced-deployments) for
+	// ReasonTemplateOnly (NoLongerRequired): this workload only [provides the Pod template](rollouts.md) for
 	// another workload, such as an Argo Rollout or a Flagger primary. KICK does not restart this workload, and does not report whether any
 	// Pods are up to date.
 	// Do: Make sure that a policy selects the workload that the message names.
@@ -278,7 +278,7 @@ const (
 	ReasonRolloutDeadlineExceeded = "RolloutDeadlineExceeded"
 	// ReasonStampRemoved (Failed): a tool or user keeps removing the `restartedAt` annotation from the Pod template. The message names the
 	// field managers that recently updated the workload.
-	// Do: Configure that tool to [keep the annotation](gitops.md#tools-that-revert-the-restartedat-annotation), then run
+	// Do: Configure that tool to [keep the annotation](gitops.md), then run
 	// `kubectl kick restart`.
 	ReasonStampRemoved = "StampRemoved"
 	// ReasonRolledBack (Failed): the workload was rolled back while the restart was in progress. KICK does not restart it again for the

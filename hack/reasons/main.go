@@ -30,5 +30,5 @@ func generate(folder, path string) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(path, []byte(page(entries)), 0o644) //nolint:gosec // A page of the manual, at the path that make names.
+	return page(entries).Write(path)
 }

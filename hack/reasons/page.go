@@ -2,31 +2,25 @@ package main
 
 import (
 	"fmt"
-	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/hack/internal/markdown"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-const head = `<!-- Generated from the comments of the reasons in api/v1alpha1 by "make generate"; DO NOT EDIT. -->
-# Why does it wait?
-
-This page explains the REASON column of ~kubectl get kickrequests~, ~kickpolicies~, ~clusterkickpolicies~ and ~kicknotifications~.
-The message in the object's conditions gives the details. A KickRequest shows the first check that blocks the restart. To see all
-checks, run ~kubectl kick explain deployment/NAME~.
+const intro = `This page explains the REASON column of ~kubectl get kickrequests~, ~kickpolicies~, ~clusterkickpolicies~ and
+~kicknotifications~. The message in the object's conditions gives the details. A KickRequest shows the first [check](gate.md) that blocks
+the restart. To see all checks, run ~kubectl kick explain deployment/NAME~.
 
 - **Stalled** is the value of the request's ~Stalled~ condition. *Yes* means that you have to fix a problem. *No* means that the wait ends
   automatically, or when you take a normal step such as resuming a policy. The **Ends** column says which.
-- **Override** means running [~kubectl kick restart --override~](kubectl-kick.md#restart-ask-for-a-restart), which bypasses the check and
+- **Override** means running [~kubectl kick restart --override~](manual-restarts.md), which bypasses the check and
   requires a separate RBAC permission.
 - A **source** is a Secret or ConfigMap that the workload uses. A Pod is **stale** if it may still have the old content of a source.
-- Names such as ~restart.quietPeriod~ are fields in the ~spec~ of a [policy](api.md#kickpolicyspec).
-`
+- Names such as ~restart.quietPeriod~ are fields in the ~spec~ of a [policy](api.md#kickpolicy).`
 
 // section is the table of one place.
 type section struct {
@@ -66,30 +60,31 @@ var sections = []section{
 // open reports whether the place is a phase in which a request has not ended.
 func (s section) open() bool { return s.phase != "" && !s.phase.Terminal() }
 
-func page(entries []entry) string {
-	var text strings.Builder
-	text.WriteString(strings.ReplaceAll(head, "~", "`"))
+func page(entries []entry) *markdown.Page {
+	text := markdown.NewPage("the comments of the reasons in api/v1alpha1", "Why does it wait?")
+	text.Add(markdown.Prose(intro))
 	for _, s := range sections {
-		for _, line := range [][2]string{{"## ", s.chapter}, {"### ", s.heading}, {"", s.intro}} {
-			if line[1] != "" {
-				fmt.Fprintf(&text, "\n%s%s\n", line[0], line[1])
-			}
+		if s.chapter != "" {
+			text.Add("## " + s.chapter)
 		}
-		titles := s.row("Reason", "Meaning", "Stalled", "Ends", "What to do")
-		fmt.Fprintf(&text, "\n%s%s|\n", titles, strings.Repeat("|---", strings.Count(titles, "|")-1))
+		if s.heading != "" {
+			text.Add("### " + s.heading)
+		}
+		text.Add(s.intro)
+		var rows [][]string
 		for _, e := range entries {
 			if e.place == s.place {
-				text.WriteString(s.row("`"+e.reason+"`", capitalize(e.meaning), stalled(s.phase, e.reason), e.ends, e.advice))
+				meaning := markdown.Capitalize(e.meaning)
+				rows = append(rows, s.row(markdown.Code(e.reason), meaning, stalled(s.phase, e.reason), e.ends, e.advice))
 			}
 		}
+		text.Table(s.row("Reason", "Meaning", "Stalled", "Ends", "What to do"), rows)
 	}
-	return text.String()
+	return text
 }
 
-var cellEscaper = strings.NewReplacer("\n", " ", "|", `\|`)
-
 // row leaves out the columns that the place does not have.
-func (s section) row(reason, meaning, stalled, ends, advice string) string {
+func (s section) row(reason, meaning, stalled, ends, advice string) []string {
 	cells := []string{reason, meaning}
 	if s.phase != "" {
 		cells = append(cells, stalled)
@@ -97,11 +92,7 @@ func (s section) row(reason, meaning, stalled, ends, advice string) string {
 	if s.open() {
 		cells = append(cells, ends)
 	}
-	cells = append(cells, advice)
-	for i, cell := range cells {
-		cells[i] = cellEscaper.Replace(cell)
-	}
-	return "| " + strings.Join(cells, " | ") + " |\n"
+	return append(cells, advice)
 }
 
 // stalled asks the code that writes the conditions of a request.
@@ -117,9 +108,4 @@ func stalled(phase v1alpha1.Phase, reason string) string {
 	default:
 		return "no"
 	}
-}
-
-func capitalize(text string) string {
-	first, size := utf8.DecodeRuneInString(text)
-	return string(unicode.ToUpper(first)) + text[size:]
 }

@@ -3,14 +3,11 @@ package main
 import (
 	"errors"
 	"fmt"
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
+
+	"github.com/kick-dev/kick/hack/internal/constants"
 )
 
 // entry explains a reason in one place.
@@ -21,28 +18,21 @@ type entry struct {
 
 // read returns the entries of a package in the order of its source, or every error in its comments.
 func read(folder string) ([]entry, error) {
-	paths, err := filepath.Glob(filepath.Join(folder, "*.go"))
+	source, err := constants.Parse(folder)
 	if err != nil {
 		return nil, err
 	}
 	var entries []entry
 	var errs []error
-	positions := token.NewFileSet()
-	for _, path := range paths {
-		if strings.HasSuffix(path, "_test.go") {
+	for _, c := range source.Constants() {
+		if !strings.HasPrefix(c.Name, "Reason") {
 			continue
 		}
-		file, err := parser.ParseFile(positions, path, nil, parser.ParseComments)
+		found, err := entriesOf(c)
 		if err != nil {
-			return nil, err
+			errs = append(errs, fmt.Errorf("%s: %s %w", c.Position, c.Name, err))
 		}
-		for _, c := range constants(file) {
-			found, err := c.entries()
-			if err != nil {
-				errs = append(errs, fmt.Errorf("%s: %s %w", positions.Position(c.name.Pos()), c.name, err))
-			}
-			entries = append(entries, found...)
-		}
+		entries = append(entries, found...)
 	}
 	if len(entries)+len(errs) == 0 {
 		return nil, fmt.Errorf("%s declares no constant Reason…", folder)
@@ -50,59 +40,19 @@ func read(folder string) ([]entry, error) {
 	return entries, errors.Join(errs...)
 }
 
-type constant struct {
-	name *ast.Ident
-	// value is empty unless the constant is a string literal.
-	value, comment string
-}
-
-// constants returns the constants of a file whose names begin with Reason.
-func constants(file *ast.File) []constant {
-	var found []constant
-	for _, declaration := range file.Decls {
-		group, ok := declaration.(*ast.GenDecl)
-		if !ok || group.Tok != token.CONST {
-			continue
-		}
-		for _, spec := range group.Specs {
-			spec := spec.(*ast.ValueSpec)
-			comment := spec.Doc
-			if !group.Lparen.IsValid() {
-				comment = group.Doc
-			}
-			for i, name := range spec.Names {
-				if strings.HasPrefix(name.Name, "Reason") {
-					found = append(found, constant{name, literal(spec.Values, i), comment.Text()})
-				}
-			}
-		}
-	}
-	return found
-}
-
-func literal(values []ast.Expr, i int) string {
-	if i < len(values) {
-		if written, ok := values[i].(*ast.BasicLit); ok {
-			text, _ := strconv.Unquote(written.Value)
-			return text
-		}
-	}
-	return ""
-}
-
 var paragraph = regexp.MustCompile(`(?s)^(\w+) \((\w+)\): (\S.*?)(?:\nEnds: (\S.*?))?(?:\nDo: (\S.*))?$`)
 
-func (c constant) entries() ([]entry, error) {
-	if c.value == "" {
+func entriesOf(c constants.Constant) ([]entry, error) {
+	if c.Value == "" {
 		return nil, errors.New("is not a string literal: write its value in quotes")
 	}
 	var entries []entry
-	for text := range strings.SplitSeq(strings.TrimSpace(c.comment), "\n\n") {
+	for text := range strings.SplitSeq(c.Comment, "\n\n") {
 		parts := paragraph.FindStringSubmatch(text)
-		if len(parts) == 0 || parts[1] != c.name.Name {
-			return nil, fmt.Errorf("lacks its text: begin each paragraph of its comment with %q", c.name.Name+" (PLACE): what it means")
+		if len(parts) == 0 || parts[1] != c.Name {
+			return nil, fmt.Errorf("lacks its text: begin each paragraph of its comment with %q", c.Name+" (PLACE): what it means")
 		}
-		e := entry{reason: c.value, place: parts[2], meaning: parts[3], ends: parts[4], advice: parts[5]}
+		e := entry{reason: c.Value, place: parts[2], meaning: parts[3], ends: parts[4], advice: parts[5]}
 		if err := e.check(); err != nil {
 			return nil, err
 		}
