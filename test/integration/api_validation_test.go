@@ -149,8 +149,8 @@ var _ = Describe("The API", func() {
 		Expect(wide).To(MatchRegexp(`deployment-web .* Secret +db +web-[0-9a-z]+ `))
 
 		policies := kubectl(ctx, "get", "kp", "-n", namespace)
-		Expect(columns(policies)).To(Equal("NAME READY REASON WORKLOADS SOURCES AGE"))
-		Expect(policies).To(MatchRegexp(`everything +True +Succeeded +\d+ +\d+ `))
+		Expect(columns(policies)).To(Equal("NAME READY REASON WORKLOADS SOURCES DRY RUN AGE"))
+		Expect(policies).To(MatchRegexp(`everything +True +Succeeded +\d+ +\d+ +false `))
 	}, NodeTimeout(pollTimeout*2))
 })
 

@@ -45,7 +45,6 @@ spec:
       type: boolean
     - jsonPath: .spec.dryRun
       name: Dry Run
-      priority: 1
       type: boolean
     - jsonPath: .metadata.creationTimestamp
       name: Age

@@ -50,7 +50,6 @@ spec:
       type: boolean
     - jsonPath: .spec.dryRun
       name: Dry Run
-      priority: 1
       type: boolean
     - jsonPath: .metadata.creationTimestamp
       name: Age
