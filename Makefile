@@ -45,12 +45,10 @@ CACHE := $(if $(filter Darwin,$(shell uname)),$(HOME)/Library/Caches,$(or $(XDG_
 # that neither decides the other's dependencies.
 TOOLS := $(CACHE)/tools/$(shell cd hack/tools && { go version; cat go.sum; } | git hash-object --stdin)
 CONTROLLER_GEN := $(TOOLS)/controller-gen
-CRD_REF_DOCS := $(TOOLS)/crd-ref-docs
 CYCLONEDX := $(TOOLS)/cyclonedx-gomod
 GOLANGCI_LINT := $(TOOLS)/golangci-lint
 GREMLINS := $(TOOLS)/gremlins
 $(CONTROLLER_GEN): package := sigs.k8s.io/controller-tools/cmd/controller-gen
-$(CRD_REF_DOCS): package := github.com/elastic/crd-ref-docs
 $(CYCLONEDX): package := github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod
 $(GOLANGCI_LINT): package := github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 $(GREMLINS): package := github.com/go-gremlins/gremlins/cmd/gremlins
@@ -114,7 +112,7 @@ uninstall: ## Remove KICK from the cluster of the current context, except its CR
 MARKED := $(addprefix paths=./,$(addsuffix /...,api cmd/manager controllers internal webhooks))
 
 .PHONY: generate
-generate: $(CONTROLLER_GEN) $(CRD_REF_DOCS) ## Generate deepcopy code, CRDs, RBAC, webhooks, and the references and pictures of the manual
+generate: $(CONTROLLER_GEN) ## Generate deepcopy code, CRDs, RBAC, webhooks, and the references and pictures of the manual
 	rm -rf config/crd/.new
 	$(CONTROLLER_GEN) object crd rbac:roleName=kick-manager webhook $(MARKED) \
 	  output:crd:artifacts:config=config/crd/.new \
@@ -124,8 +122,7 @@ generate: $(CONTROLLER_GEN) $(CRD_REF_DOCS) ## Generate deepcopy code, CRDs, RBA
 	rm -f config/crd/bases/*.yaml
 	mv config/crd/.new/*.yaml config/crd/bases/
 	rmdir config/crd/.new
-	$(CRD_REF_DOCS) --source-path=api --config=hack/api-docs.yaml --renderer=markdown \
-	  --output-path=docs/api.md --log-level=ERROR
+	go run ./hack/api config/crd/bases docs
 	go run ./hack/metrics > docs/metrics.md
 	go run ./hack/reasons api/v1alpha1 docs/reasons.md
 	go run ./hack/images docs/images

@@ -23,9 +23,13 @@ type ClusterKickPolicySpec struct {
 	Discovery *Discovery `json:"discovery,omitempty"`
 
 	// adoption controls what KICK assumes about Pods that were already running when KICK first sees a workload or a source (a Secret or
-	// ConfigMap). With Restart, the default, KICK restarts the workload unless timestamps show that its Pods are up to date. With Trust,
-	// KICK assumes that the Pods have the content that it finds at its first read of a source. Trust applies only if every policy that
-	// manages the workload sets it. The field has no effect without discovery.
+	// ConfigMap), for example when you create the policy. With Restart, the default, KICK restarts the workload unless timestamps show that
+	// its Pods are up to date.
+	//
+	// With Trust, KICK assumes that the Pods have the content that it finds at its first read of a source. Every later change still
+	// triggers a restart, including changes made while KICK is down. Trust applies only if every policy that manages the workload sets it.
+	//
+	// The field has no effect without discovery.
 	//
 	// +optional
 	Adoption AdoptionMode `json:"adoption,omitempty"`
@@ -69,15 +73,23 @@ type ClusterKickPolicySpec struct {
 	// +kubebuilder:default={}
 	GitOps GitOps `json:"gitOps,omitzero"`
 
-	// restart controls the timing and order of restarts. restart.maxConcurrent counts the workloads of all selected namespaces together.
+	// restart controls the timing and order of restarts. If several policies apply to a workload, the longest quietPeriod and the longest
+	// minInterval win, even if they are defaults.
+	//
+	// The limit maxConcurrent counts the workloads of all selected namespaces together.
 	//
 	// +optional
 	// +kubebuilder:default={}
 	Restart Restart `json:"restart,omitzero"`
 
-	// guard controls what the restart webhook does when anyone other than KICK restarts a workload, for example with "kubectl rollout
-	// restart". Enforce, the default, denies the restart. Redirect turns it into a manual restart that waits for the policies. Warn allows
-	// it with a warning, and "Off" allows it silently (write the quotes in YAML).
+	// guard controls what the restart webhook does when anyone other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the
+	// Pod template of a selected workload, as "kubectl rollout restart" does.
+	//
+	// Enforce, the default, denies the update and explains how to request the restart from KICK. Redirect removes the new annotation from
+	// the update, and KICK restarts the workload on the user's behalf when the policies allow it. Warn allows the update with a warning.
+	// "Off" allows it silently (write the quotes in YAML).
+	//
+	// In every mode you can remove the annotation, or return to the value of an existing revision with "kubectl rollout undo".
 	//
 	// If several active policies apply to a workload, the strictest mode wins. However, if this policy has no discovery and sets Enforce,
 	// and another policy sets Redirect, then Redirect applies.

@@ -42,7 +42,7 @@ type Discovery struct {
 	// +optional
 	Reloader *ReloaderSettings `json:"reloader,omitempty"`
 
-	// sourceKinds lists the kinds of objects whose changes trigger a restart. Defaults to both Secret and ConfigMap. The field does not
+	// sourceKinds lists the kinds of objects whose changes trigger a restart. Defaults to Secret and ConfigMap. The field does not
 	// affect secretsStoreCSI.
 	//
 	// Example: [ConfigMap]

@@ -15,7 +15,7 @@ type Gate struct {
 	// +required
 	Reason string `json:"reason"`
 
-	// message is a human-readable explanation of why the restart is waiting.
+	// message explains in words why the restart is waiting.
 	//
 	// +optional
 	Message string `json:"message,omitempty"`
@@ -77,8 +77,8 @@ type Proceed struct {
 	// +optional
 	Override bool `json:"override,omitempty"`
 
-	// clusterOverride extends override to ClusterKickPolicies that set overrideRight: Cluster. To set it, you need the RBAC verb "override"
-	// on clusterkickpolicies. "kubectl kick proceed --override" sets it if a policy requires it and you have that permission.
+	// clusterOverride works like manual.clusterOverride. "kubectl kick proceed --override" sets it if a policy requires it and you have the
+	// permission.
 	//
 	// +optional
 	ClusterOverride bool `json:"clusterOverride,omitempty"`

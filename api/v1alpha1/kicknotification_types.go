@@ -4,15 +4,20 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// NotificationSecretLabel with the value "true" lets KickNotifications of the same namespace use a Secret. Without the label, a
-// user who may write notifications but not read Secrets could make KICK read any Secret.
+// NotificationSecretLabel (Label): with the value `"true"`, lets the [KickNotifications](notifications.md) of the same namespace use the
+// Secret. Without this rule, a user who may write notifications but not read Secrets could make KICK read any Secret.
+// On: Secret.
+// Set by: You.
 const NotificationSecretLabel = "kick.dev/notification"
 
-// NotificationRecordPrefix followed by the name of a KickNotification is an annotation of a KickRequest. The annotation records
-// the messages that KICK has sent about the request.
+// NotificationRecordPrefix (Annotation): records the messages that the KickNotification NAME has sent about the request.
+// On: KickRequest.
+// Set by: KICK.
 const NotificationRecordPrefix = "notification.kick.dev/"
 
-// NotificationTestAnnotation on a KickNotification asks for one test message each time its value changes.
+// NotificationTestAnnotation (Annotation): sends one test message each time the value changes.
+// On: KickNotification.
+// Set by: You, with `kubectl kick test-notification`.
 const NotificationTestAnnotation = "kick.dev/test-message"
 
 // The keys of a Secret that a KickNotification uses.
@@ -66,7 +71,7 @@ type KickNotificationSpec struct {
 	// +kubebuilder:validation:MaxItems=3
 	Events []NotificationEvent `json:"events"`
 
-	// waitingThreshold is how long a KickRequest may be open before KICK reports WaitingTooLong. Defaults to 1h, and must be at least 1m.
+	// waitingThreshold is how long a KickRequest may be open before KICK reports WaitingTooLong. It must be at least 1m. Defaults to 1h.
 	//
 	// Example: 30m
 	//
@@ -75,8 +80,8 @@ type KickNotificationSpec struct {
 	// +kubebuilder:validation:XValidation:rule="!self.matches('^ *(?i:0+ *[a-z]*|0[.][0-9]+ *m[a-z]*|[0-5]?[0-9]([.][0-9]+)? *s[a-z]*|[0-9]{1,4} *ms) *$')",message="waitingThreshold must be at least 1m"
 	WaitingThreshold *Duration `json:"waitingThreshold,omitempty"`
 
-	// format is the format of the message body: JSON, CloudEvents (1.0, structured mode) or Slack (for incoming webhooks of Slack and
-	// compatible tools). Defaults to JSON.
+	// format is the format of the message body. CloudEvents uses version 1.0 in structured mode. Slack also works with compatible tools.
+	// Defaults to JSON.
 	//
 	// +optional
 	// +kubebuilder:default=JSON

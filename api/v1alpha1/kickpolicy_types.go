@@ -50,7 +50,8 @@ type KickPolicySpec struct {
 	// +kubebuilder:default={}
 	GitOps GitOps `json:"gitOps,omitzero"`
 
-	// restart controls the timing and order of restarts.
+	// restart controls the timing and order of restarts. If several policies apply to a workload, the longest quietPeriod and the longest
+	// minInterval win, even if they are defaults.
 	//
 	// +optional
 	// +kubebuilder:default={}

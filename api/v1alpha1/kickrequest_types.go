@@ -15,9 +15,10 @@ type KickRequestSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="targetRef is immutable; each workload has its own KickRequest"
 	TargetRef TargetRef `json:"targetRef"`
 
-	// manual requests a restart even if no Secret or ConfigMap has changed. "kubectl kick restart" sets this field. A manual restart skips
-	// the quiet period and the minimum interval. It still waits for the other checks, such as windows and GitOps, unless override bypasses
-	// them.
+	// manual requests a restart even if no Secret or ConfigMap has changed. "kubectl kick restart" sets this field. A manual restart
+	// bypasses the quiet period, the minimum interval, and Argo CD sync windows that set manualSync. It also ends the wait for a failed
+	// Helm release or for a release of an Argo Rollout, unless it is a redirected "kubectl rollout restart". It waits for all other checks,
+	// including a Helm upgrade in progress.
 	//
 	// +optional
 	Manual *ManualRestart `json:"manual,omitempty"`
@@ -56,9 +57,9 @@ type ManualRestart struct {
 	// +kubebuilder:validation:MaxLength=1024
 	Reason string `json:"reason,omitempty"`
 
-	// override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
-	// It does not bypass a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction checks for an Argo
-	// Rollout. To bypass a suspended policy, also set overrideSuspend.
+	// override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
+	// canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
+	// Argo Rollout, or the concurrency limits.
 	//
 	// To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
 	// permission. Defaults to false.
@@ -100,13 +101,13 @@ func (m *ManualRestart) Redirected() bool {
 
 // TargetRef identifies one workload.
 type TargetRef struct {
-	// apiVersion is the API version of the workload: apps/v1, or argoproj.io/v1alpha1 for an Argo Rollout.
+	// apiVersion is the API version of the workload.
 	//
 	// +required
 	// +kubebuilder:validation:Enum=apps/v1;argoproj.io/v1alpha1
 	APIVersion string `json:"apiVersion"`
 
-	// kind is the kind of the workload: Deployment, StatefulSet, DaemonSet or Rollout.
+	// kind is the kind of the workload.
 	//
 	// +required
 	Kind WorkloadKind `json:"kind"`
@@ -157,7 +158,7 @@ const (
 
 // SourceChange is the most recent change of one source, such as a Secret or ConfigMap, that affects the workload.
 type SourceChange struct {
-	// kind is the kind of the object that changed: Secret, ConfigMap or SecretProviderClass. It is Manual for a manual restart.
+	// kind is the kind of the object that changed, or Manual for a manual restart.
 	//
 	// +required
 	// +kubebuilder:validation:Enum=Secret;ConfigMap;SecretProviderClass;Manual

@@ -2,9 +2,11 @@ package v1alpha1
 
 // Schedule defines when restarts may run, as a list of maintenance windows and freezes.
 type Schedule struct {
-	// windows lists the periods in which restarts are allowed or denied. If you list any Allow window, restarts run only while an Allow
-	// window is active. If you list only Deny windows, restarts run at any other time. When both kinds are active, Deny wins. By default
-	// restarts may run at any time.
+	// windows lists the periods in which restarts are allowed or denied. Set cron and duration for a recurring window, or from and until
+	// for a one-time window.
+	//
+	// If you list any Allow window, restarts run only while an Allow window is active. If you list only Deny windows, restarts run at any
+	// other time. When both kinds are active, Deny wins.
 	//
 	// +optional
 	// +listType=atomic
@@ -56,8 +58,8 @@ type Window struct {
 	// +kubebuilder:validation:MaxLength=256
 	Cron string `json:"cron,omitempty"`
 
-	// duration is how long the window lasts, with the units w, d, h, m and s. It is elapsed time, so a day is always 24 hours. It is
-	// required with cron. In a one-time window, you can use it instead of until.
+	// duration is how long the window lasts, in elapsed time. It is required with cron. In a one-time window, you can use it instead of
+	// until.
 	//
 	// Example: 2h30m
 	//

@@ -77,9 +77,13 @@ spec:
               adoption:
                 description: |-
                   adoption controls what KICK assumes about Pods that were already running when KICK first sees a workload or a source (a Secret or
-                  ConfigMap). With Restart, the default, KICK restarts the workload unless timestamps show that its Pods are up to date. With Trust,
-                  KICK assumes that the Pods have the content that it finds at its first read of a source. Trust applies only if every policy that
-                  manages the workload sets it. The field has no effect without discovery.
+                  ConfigMap), for example when you create the policy. With Restart, the default, KICK restarts the workload unless timestamps show that
+                  its Pods are up to date.
+
+                  With Trust, KICK assumes that the Pods have the content that it finds at its first read of a source. Every later change still
+                  triggers a restart, including changes made while KICK is down. Trust applies only if every policy that manages the workload sets it.
+
+                  The field has no effect without discovery.
                 enum:
                 - Restart
                 - Trust
@@ -239,7 +243,7 @@ spec:
                     type: string
                   sourceKinds:
                     description: |-
-                      sourceKinds lists the kinds of objects whose changes trigger a restart. Defaults to both Secret and ConfigMap. The field does not
+                      sourceKinds lists the kinds of objects whose changes trigger a restart. Defaults to Secret and ConfigMap. The field does not
                       affect secretsStoreCSI.
 
                       Example: [ConfigMap]
@@ -347,9 +351,14 @@ spec:
               guard:
                 default: Enforce
                 description: |-
-                  guard controls what the restart webhook does when anyone other than KICK restarts a workload, for example with "kubectl rollout
-                  restart". Enforce, the default, denies the restart. Redirect turns it into a manual restart that waits for the policies. Warn allows
-                  it with a warning, and "Off" allows it silently (write the quotes in YAML).
+                  guard controls what the restart webhook does when anyone other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the
+                  Pod template of a selected workload, as "kubectl rollout restart" does.
+
+                  Enforce, the default, denies the update and explains how to request the restart from KICK. Redirect removes the new annotation from
+                  the update, and KICK restarts the workload on the user's behalf when the policies allow it. Warn allows the update with a warning.
+                  "Off" allows it silently (write the quotes in YAML).
+
+                  In every mode you can remove the annotation, or return to the value of an existing revision with "kubectl rollout undo".
 
                   If several active policies apply to a workload, the strictest mode wins. However, if this policy has no discovery and sets Enforce,
                   and another policy sets Redirect, then Redirect applies.
@@ -427,8 +436,11 @@ spec:
                 type: string
               restart:
                 default: {}
-                description: restart controls the timing and order of restarts. restart.maxConcurrent
-                  counts the workloads of all selected namespaces together.
+                description: |-
+                  restart controls the timing and order of restarts. If several policies apply to a workload, the longest quietPeriod and the longest
+                  minInterval win, even if they are defaults.
+
+                  The limit maxConcurrent counts the workloads of all selected namespaces together.
                 properties:
                   canary:
                     description: |-
@@ -650,9 +662,11 @@ spec:
                         *)+)$')
                   windows:
                     description: |-
-                      windows lists the periods in which restarts are allowed or denied. If you list any Allow window, restarts run only while an Allow
-                      window is active. If you list only Deny windows, restarts run at any other time. When both kinds are active, Deny wins. By default
-                      restarts may run at any time.
+                      windows lists the periods in which restarts are allowed or denied. Set cron and duration for a recurring window, or from and until
+                      for a one-time window.
+
+                      If you list any Allow window, restarts run only while an Allow window is active. If you list only Deny windows, restarts run at any
+                      other time. When both kinds are active, Deny wins.
                     items:
                       description: |-
                         Window is a period of time. Set cron and duration for a recurring window, such as a nightly maintenance window. Set from and until for a
@@ -671,8 +685,8 @@ spec:
                           type: string
                         duration:
                           description: |-
-                            duration is how long the window lasts, with the units w, d, h, m and s. It is elapsed time, so a day is always 24 hours. It is
-                            required with cron. In a one-time window, you can use it instead of until.
+                            duration is how long the window lasts, in elapsed time. It is required with cron. In a one-time window, you can use it instead of
+                            until.
 
                             Example: 2h30m
                           maxLength: 32

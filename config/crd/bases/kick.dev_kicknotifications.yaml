@@ -82,8 +82,8 @@ spec:
               format:
                 default: JSON
                 description: |-
-                  format is the format of the message body: JSON, CloudEvents (1.0, structured mode) or Slack (for incoming webhooks of Slack and
-                  compatible tools). Defaults to JSON.
+                  format is the format of the message body. CloudEvents uses version 1.0 in structured mode. Slack also works with compatible tools.
+                  Defaults to JSON.
                 enum:
                 - JSON
                 - CloudEvents
@@ -108,7 +108,7 @@ spec:
               waitingThreshold:
                 default: 1h
                 description: |-
-                  waitingThreshold is how long a KickRequest may be open before KICK reports WaitingTooLong. Defaults to 1h, and must be at least 1m.
+                  waitingThreshold is how long a KickRequest may be open before KICK reports WaitingTooLong. It must be at least 1m. Defaults to 1h.
 
                   Example: 30m
                 maxLength: 32

@@ -248,7 +248,7 @@ spec:
                     type: string
                   sourceKinds:
                     description: |-
-                      sourceKinds lists the kinds of objects whose changes trigger a restart. Defaults to both Secret and ConfigMap. The field does not
+                      sourceKinds lists the kinds of objects whose changes trigger a restart. Defaults to Secret and ConfigMap. The field does not
                       affect secretsStoreCSI.
 
                       Example: [ConfigMap]
@@ -375,7 +375,9 @@ spec:
                 type: string
               restart:
                 default: {}
-                description: restart controls the timing and order of restarts.
+                description: |-
+                  restart controls the timing and order of restarts. If several policies apply to a workload, the longest quietPeriod and the longest
+                  minInterval win, even if they are defaults.
                 properties:
                   canary:
                     description: |-
@@ -597,9 +599,11 @@ spec:
                         *)+)$')
                   windows:
                     description: |-
-                      windows lists the periods in which restarts are allowed or denied. If you list any Allow window, restarts run only while an Allow
-                      window is active. If you list only Deny windows, restarts run at any other time. When both kinds are active, Deny wins. By default
-                      restarts may run at any time.
+                      windows lists the periods in which restarts are allowed or denied. Set cron and duration for a recurring window, or from and until
+                      for a one-time window.
+
+                      If you list any Allow window, restarts run only while an Allow window is active. If you list only Deny windows, restarts run at any
+                      other time. When both kinds are active, Deny wins.
                     items:
                       description: |-
                         Window is a period of time. Set cron and duration for a recurring window, such as a nightly maintenance window. Set from and until for a
@@ -618,8 +622,8 @@ spec:
                           type: string
                         duration:
                           description: |-
-                            duration is how long the window lasts, with the units w, d, h, m and s. It is elapsed time, so a day is always 24 hours. It is
-                            required with cron. In a one-time window, you can use it instead of until.
+                            duration is how long the window lasts, in elapsed time. It is required with cron. In a one-time window, you can use it instead of
+                            until.
 
                             Example: 2h30m
                           maxLength: 32

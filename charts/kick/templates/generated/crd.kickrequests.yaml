@@ -96,9 +96,10 @@ spec:
             properties:
               manual:
                 description: |-
-                  manual requests a restart even if no Secret or ConfigMap has changed. "kubectl kick restart" sets this field. A manual restart skips
-                  the quiet period and the minimum interval. It still waits for the other checks, such as windows and GitOps, unless override bypasses
-                  them.
+                  manual requests a restart even if no Secret or ConfigMap has changed. "kubectl kick restart" sets this field. A manual restart
+                  bypasses the quiet period, the minimum interval, and Argo CD sync windows that set manualSync. It also ends the wait for a failed
+                  Helm release or for a release of an Argo Rollout, unless it is a redirected "kubectl rollout restart". It waits for all other checks,
+                  including a Helm upgrade in progress.
                 properties:
                   clusterOverride:
                     description: |-
@@ -107,9 +108,9 @@ spec:
                     type: boolean
                   override:
                     description: |-
-                      override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
-                      It does not bypass a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction checks for an Argo
-                      Rollout. To bypass a suspended policy, also set overrideSuspend.
+                      override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
+                      canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
+                      Argo Rollout, or the concurrency limits.
 
                       To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                       permission. Defaults to false.
@@ -158,8 +159,8 @@ spec:
                 properties:
                   clusterOverride:
                     description: |-
-                      clusterOverride extends override to ClusterKickPolicies that set overrideRight: Cluster. To set it, you need the RBAC verb "override"
-                      on clusterkickpolicies. "kubectl kick proceed --override" sets it if a policy requires it and you have that permission.
+                      clusterOverride works like manual.clusterOverride. "kubectl kick proceed --override" sets it if a policy requires it and you have the
+                      permission.
                     type: boolean
                   override:
                     description: override must be true if a ClusterKickPolicy requires
@@ -189,15 +190,13 @@ spec:
                   in the same namespace as the request. The field is immutable.
                 properties:
                   apiVersion:
-                    description: 'apiVersion is the API version of the workload: apps/v1,
-                      or argoproj.io/v1alpha1 for an Argo Rollout.'
+                    description: apiVersion is the API version of the workload.
                     enum:
                     - apps/v1
                     - argoproj.io/v1alpha1
                     type: string
                   kind:
-                    description: 'kind is the kind of the workload: Deployment, StatefulSet,
-                      DaemonSet or Rollout.'
+                    description: kind is the kind of the workload.
                     enum:
                     - Deployment
                     - StatefulSet
@@ -281,9 +280,8 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     kind:
-                      description: 'kind is the kind of the object that changed: Secret,
-                        ConfigMap or SecretProviderClass. It is Manual for a manual
-                        restart.'
+                      description: kind is the kind of the object that changed, or
+                        Manual for a manual restart.
                       enum:
                       - Secret
                       - ConfigMap
@@ -464,9 +462,8 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                         kind:
-                          description: 'kind is the kind of the object that changed:
-                            Secret, ConfigMap or SecretProviderClass. It is Manual
-                            for a manual restart.'
+                          description: kind is the kind of the object that changed,
+                            or Manual for a manual restart.
                           enum:
                           - Secret
                           - ConfigMap
@@ -514,9 +511,9 @@ spec:
                               type: boolean
                             override:
                               description: |-
-                                override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
-                                It does not bypass a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction checks for an Argo
-                                Rollout. To bypass a suspended policy, also set overrideSuspend.
+                                override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
+                                canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
+                                Argo Rollout, or the concurrency limits.
 
                                 To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                                 permission. Defaults to false.
@@ -625,9 +622,9 @@ spec:
                             type: boolean
                           override:
                             description: |-
-                              override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
-                              It does not bypass a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction checks for an Argo
-                              Rollout. To bypass a suspended policy, also set overrideSuspend.
+                              override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
+                              canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
+                              Argo Rollout, or the concurrency limits.
 
                               To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                               permission. Defaults to false.
@@ -737,9 +734,8 @@ spec:
                               type: array
                               x-kubernetes-list-type: atomic
                             kind:
-                              description: 'kind is the kind of the object that changed:
-                                Secret, ConfigMap or SecretProviderClass. It is Manual
-                                for a manual restart.'
+                              description: kind is the kind of the object that changed,
+                                or Manual for a manual restart.
                               enum:
                               - Secret
                               - ConfigMap
@@ -874,8 +870,7 @@ spec:
                       it.
                     type: string
                   message:
-                    description: message is a human-readable explanation of why the
-                      restart is waiting.
+                    description: message explains in words why the restart is waiting.
                     type: string
                   overridable:
                     description: overridable is true if "kubectl kick restart --override"
@@ -923,9 +918,9 @@ spec:
                             type: boolean
                           override:
                             description: |-
-                              override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
-                              It does not bypass a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction checks for an Argo
-                              Rollout. To bypass a suspended policy, also set overrideSuspend.
+                              override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
+                              canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
+                              Argo Rollout, or the concurrency limits.
 
                               To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                               permission. Defaults to false.
@@ -1033,9 +1028,9 @@ spec:
                           type: boolean
                         override:
                           description: |-
-                            override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
-                            It does not bypass a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction checks for an Argo
-                            Rollout. To bypass a suspended policy, also set overrideSuspend.
+                            override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
+                            canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
+                            Argo Rollout, or the concurrency limits.
 
                             To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                             permission. Defaults to false.
@@ -1144,9 +1139,8 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           kind:
-                            description: 'kind is the kind of the object that changed:
-                              Secret, ConfigMap or SecretProviderClass. It is Manual
-                              for a manual restart.'
+                            description: kind is the kind of the object that changed,
+                              or Manual for a manual restart.
                             enum:
                             - Secret
                             - ConfigMap
@@ -1334,9 +1328,9 @@ spec:
                       type: boolean
                     override:
                       description: |-
-                        override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
-                        It does not bypass a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction checks for an Argo
-                        Rollout. To bypass a suspended policy, also set overrideSuspend.
+                        override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
+                        canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
+                        Argo Rollout, or the concurrency limits.
 
                         To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                         permission. Defaults to false.
