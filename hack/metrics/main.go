@@ -1,55 +1,58 @@
-// Command metrics writes docs/metrics.md: every metric of KICK's own, as it is registered.
+// Command metrics writes docs/metrics.md: every metric of KICK's own, as it is registered, and the values of the labels.
 package main
 
 import (
 	"fmt"
-	"io"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/hack/internal/markdown"
 	"github.com/kick-dev/kick/internal/report"
 )
 
 func main() {
-	if err := write(os.Stdout); err != nil {
+	if len(os.Args) != 3 {
+		fmt.Fprintln(os.Stderr, "usage: metrics ROOT-OF-THE-REPOSITORY PAGE")
+		os.Exit(2)
+	}
+	if err := generate(os.Args[1], os.Args[2]); err != nil {
 		fmt.Fprintln(os.Stderr, "metrics:", err)
 		os.Exit(1)
 	}
 }
 
-const head = `<!-- Generated from the registered metrics by "make generate"; DO NOT EDIT. -->
-# Metrics
-
-The manager serves these metrics on its metrics port, in addition to the standard metrics of Go and controller-runtime. No label
-contains the name of a Secret, a ConfigMap or a workload, and no metric is derived from the content of a Secret or ConfigMap.
-[Operations](operations.md#metrics-alerts-dashboard) covers scraping, and the chart's alerts and dashboard.
-
-Each replica counts only its own work, so sum the counters over all replicas. Every replica reports the same gauges about KickRequests
-and policies, so take their maximum. Every series of a counter starts at 0, so increase() includes the first event.
-
-| Metric | Type | Labels | Meaning |
-|---|---|---|---|
-`
-
-// write writes the page.
-func write(out io.Writer) error {
-	registered, err := metrics()
+func generate(root, path string) error {
+	text, err := page(root)
 	if err != nil {
 		return err
 	}
-	var page strings.Builder
-	page.WriteString(head)
-	for _, m := range registered {
-		var labels []string
-		for _, label := range m.labels {
-			labels = append(labels, "`"+label+"`")
-		}
-		fmt.Fprintf(&page, "| `%s` | %s | %s | %s |\n", m.name, m.kind, strings.Join(labels, ", "), m.help)
+	return text.Write(path)
+}
+
+const intro = `The manager serves these metrics on its metrics port, in addition to the standard metrics of Go and controller-runtime. No
+label contains the name of a Secret, a ConfigMap or a workload, and no metric is derived from the content of a Secret or ConfigMap.
+[Monitoring](monitoring.md) covers scraping, and the chart's alerts and dashboard.
+
+Each replica counts only its own work, so sum the counters over all replicas. Every replica reports the same gauges about KickRequests
+and policies, so take their maximum. Every series of a counter starts at 0, so increase() includes the first event.`
+
+func page(root string) (*markdown.Page, error) {
+	registered, err := metrics()
+	if err != nil {
+		return nil, err
 	}
-	_, err = io.WriteString(out, page.String())
-	return err
+	if err := checkLabels(registered); err != nil {
+		return nil, err
+	}
+	var rows [][]string
+	for _, m := range registered {
+		rows = append(rows, []string{markdown.Code(m.name), m.kind, markdown.Code(m.labels...), m.help})
+	}
+	text := markdown.NewPage("the registered metrics", "Metrics")
+	text.Add(intro)
+	text.Table([]string{"Metric", "Type", "Labels", "Meaning"}, rows)
+	return text, addLabelValues(text, root)
 }
 
 // metrics registers everything that KICK registers and returns it by name.

@@ -12,13 +12,13 @@ import (
 
 // Outcomes of a restart, the values of the label outcome.
 const (
-	// OutcomeStamped: the stamp was written.
+	// OutcomeStamped: KICK has started the restart.
 	OutcomeStamped = "stamped"
 	// OutcomeSucceeded: the rollout completed and every Pod is up to date.
 	OutcomeSucceeded = "succeeded"
 	// OutcomeFailed: the rollout did not complete.
 	OutcomeFailed = "failed"
-	// OutcomeDenied: the API server refused the stamp.
+	// OutcomeDenied: the API server denied KICK's update of the workload.
 	OutcomeDenied = "denied"
 )
 

@@ -91,15 +91,15 @@ type Result string
 
 // The results.
 const (
-	// Baseline: this is the first read of the source. Its content may be new to the consumers.
+	// Baseline: KICK has read the Secret or ConfigMap for the first time. Running Pods may have older content.
 	Baseline Result = "Baseline"
-	// Rebased: the record has another key or encoding, so the digests cannot be compared.
+	// Rebased: the ledger record was made with another hash key or encoding, so KICK cannot compare the content.
 	Rebased Result = "Rebased"
-	// NoChange: the source has the recorded version and content.
+	// NoChange: the resourceVersion and the content are the same as in the ledger.
 	NoChange Result = "NoChange"
-	// MetaOnly: the version changed and the content did not.
+	// MetaOnly: the resourceVersion changed and the content did not, for example because of a new label.
 	MetaOnly Result = "MetaOnly"
-	// Recreated: the source was deleted and created again with the same content.
+	// Recreated: the object was deleted and created again with the same content.
 	Recreated Result = "Recreated"
 	// ContentChanged: the content changed.
 	ContentChanged Result = "Relevant"
