@@ -124,6 +124,7 @@ generate: $(CONTROLLER_GEN) ## Generate deepcopy code, CRDs, RBAC, webhooks, and
 	rmdir config/crd/.new
 	go run ./hack/api config/crd/bases docs
 	go run ./hack/gate api/v1alpha1 docs/gate.md
+	go run ./hack/labels . docs/labels.md
 	go run ./hack/metrics . docs/metrics.md
 	go run ./hack/reasons api/v1alpha1 docs/reasons.md
 	go run ./hack/images docs/images

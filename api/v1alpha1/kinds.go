@@ -39,11 +39,17 @@ const (
 	Manual SourceKind = "Manual"
 )
 
-// RestartedAtAnnotation is the Pod template annotation whose change makes the workload controllers roll a new
-// revision. Kubernetes documents it as the mark of `kubectl rollout restart`.
+// RestartedAtAnnotation (Annotation): triggers a rollout when the value changes. KICK restarts workloads this way, as `kubectl rollout
+// restart` does. If anyone else sets it, the [webhook](admission.md) applies the policy's `guard`. For an Argo Rollout, KICK sets
+// `spec.restartAt` instead.
+// On: Pod template.
+// Set by: KICK, or `kubectl rollout restart`.
 const RestartedAtAnnotation = "kubectl.kubernetes.io/restartedAt"
 
-// CanaryLabel with the value "true" makes a workload restart first, if its policy uses canaries.
+// CanaryLabel (Label): with the value `"true"`, makes KICK prefer the workload as a [canary](canaries.md), which restarts before the other
+// workloads.
+// On: Workload.
+// Set by: You.
 const CanaryLabel = "kick.dev/canary"
 
 // LeaderLease is the name of the Lease in KICK's namespace that the leader holds.
@@ -52,7 +58,9 @@ const LeaderLease = "kick"
 // ProgressLease is the name of the Lease in KICK's namespace that has the ProgressAnnotation.
 const ProgressLease = "kick-progress"
 
-// ProgressAnnotation reports how many background checks are done, such as "10 of 40".
+// ProgressAnnotation (Annotation): reports how many background checks are done, such as `10 of 40`.
+// On: Lease `kick-progress` in KICK's namespace.
+// Set by: KICK.
 const ProgressAnnotation = "kick.dev/progress"
 
 // FieldManager is the name under which KICK writes to workloads. It must not begin with "kubectl", because Flux

@@ -18,17 +18,47 @@ import (
 
 // Reasons of events.
 const (
-	EventKicked         = "Kicked"
-	EventKickSucceeded  = "KickSucceeded"
-	EventKickNotNeeded  = "KickNotRequired"
-	EventKickWaiting    = "KickWaiting"
-	EventKickDelayed    = "KickDelayed"
-	EventKickFailed     = "KickFailed"
-	EventKickBlocked    = "KickBlocked"
-	EventPodsCrashing   = "PodsCrashing"
-	EventStampRemoved   = "StampRemoved"
+	// EventKicked (Normal): KICK has started a restart. The message names the changes or the user that caused it.
+	// On: Workload.
+	EventKicked = "Kicked"
+	// EventKickSucceeded (Normal): the restart is complete.
+	// On: Workload.
+	EventKickSucceeded = "KickSucceeded"
+	// EventKickNotNeeded (Normal): an open request has finished without a restart by KICK, for example because another rollout replaced the
+	// Pods.
+	// On: KickRequest.
+	EventKickNotNeeded = "KickNotRequired"
+	// EventKickWaiting (Normal): the restart waits for a new reason, such as a closed window. In a dry run, the event says that KICK would
+	// restart the workload. The quiet period causes no event.
+	// On: KickRequest.
+	EventKickWaiting = "KickWaiting"
+	// EventKickDelayed (Normal or Warning): the restart has waited, or is going to wait, for more than three minutes. The message says
+	// why, and until when. KICK emits the event once for each restart, and not in a dry run.
+	// On: Workload.
+	EventKickDelayed = "KickDelayed"
+	// EventKickFailed (Warning): the restart has failed.
+	// On: Workload.
+	EventKickFailed = "KickFailed"
+	// EventKickBlocked (Warning): the restart cannot continue until you fix a problem. The event is on the workload for the reasons
+	// `RestartLoop`, `PodsDisagree`, `ReleaseFailed`, `RolloutBlocked` and `OwnPodsStale`, on both objects for `RestartDenied`, and
+	// otherwise on the KickRequest.
+	// On: KickRequest or workload.
+	EventKickBlocked = "KickBlocked"
+	// EventPodsCrashing (Warning): the new Pods of a restart are crashing.
+	// On: Workload.
+	EventPodsCrashing = "PodsCrashing"
+	// EventStampRemoved (Warning): the restart has failed because a tool or user keeps removing the `restartedAt` annotation.
+	// On: Workload.
+	EventStampRemoved = "StampRemoved"
+	// EventSourceFlapping (Warning): a source keeps changing more often than `restart.minInterval`, so KICK waits longer between restarts.
+	// The message names the writers.
+	// On: Workload.
 	EventSourceFlapping = "SourceFlapping"
-	eventNotification   = "NotificationMoved"
+	// eventNotification (Normal or Warning): the reason of the Ready condition is set or has changed, for example because a delivery fails.
+	// On: KickNotification.
+	eventNotification = "NotificationMoved"
+	// eventPolicy (Normal or Warning): the reason of the Ready condition has changed, or a new policy is stalled.
+	// On: KickPolicy, ClusterKickPolicy.
 	eventPolicy         = "PolicyMoved"
 	maxSourcesInMessage = 4
 )

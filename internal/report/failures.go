@@ -7,7 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// EventKickError is the reason of the warning on a workload for which KICK cannot do its work.
+// EventKickError (Warning): KICK keeps failing to process the workload. The event repeats every ten minutes while the error lasts.
+// On: Workload.
 const EventKickError = "KickError"
 
 // WorkFailing says that KICK cannot do its work for a workload, and why.

@@ -11,11 +11,25 @@ import (
 
 // Reasons of warnings on a workload.
 const (
+	// EventCertificateExpiresFirst (Warning): the TLS certificate that the Pods are using may expire before the restart can load the
+	// renewed certificate.
+	// On: Workload.
 	EventCertificateExpiresFirst = "CertificateEndsFirst"
-	EventBudgetsForbidden        = "DisruptionBudgetsUnseen"
-	EventAnnotationIgnored       = "AnnotationIgnored"
-	EventRestartRefused          = "RestartRefused"
-	EventImmutableRecreated      = "ImmutableSourceRecreated"
+	// EventBudgetsForbidden (Warning): KICK restarts the workload without checking PodDisruptionBudgets, because it has no permission to
+	// read them.
+	// On: Workload.
+	EventBudgetsForbidden = "DisruptionBudgetsUnseen"
+	// EventAnnotationIgnored (Warning): an annotation of a managed workload has no effect, for example a malformed entry in
+	// `kick.dev/extra-sources`. The message says what to write.
+	// On: Workload.
+	EventAnnotationIgnored = "AnnotationIgnored"
+	// EventRestartRefused (Warning): the webhook has denied a restart, such as `kubectl rollout restart`. The message names the user.
+	// On: Workload.
+	EventRestartRefused = "RestartRefused"
+	// EventImmutableRecreated (Warning): an immutable source was deleted and created again, so a kubelet may still give Pods the old
+	// content from its cache.
+	// On: Workload.
+	EventImmutableRecreated = "ImmutableSourceRecreated"
 )
 
 // CertificateExpiresFirst says that the certificate of the Pods may expire before its renewal reaches them.

@@ -23,7 +23,10 @@ import (
 
 const (
 	// failuresLease is the Lease in KICK's namespace whose annotation failuresAnnotation holds the Summary.
-	failuresLease      = "kick-failures"
+	failuresLease = "kick-failures"
+	// failuresAnnotation (Annotation): summarizes the work that KICK cannot finish, so that the plugin can show it.
+	// On: Lease `kick-failures` in KICK's namespace.
+	// Set by: KICK.
 	failuresAnnotation = "kick.dev/failures"
 	// PublishInterval is how often the leader publishes its failures while it has any. A summary expires after summaryTTL.
 	PublishInterval = 10 * time.Second

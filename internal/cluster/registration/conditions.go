@@ -30,10 +30,15 @@ const (
 )
 
 const (
-	// RancherAnnotation is the annotation of the Pod template by which Rancher's Redeploy restarts a workload.
+	// RancherAnnotation (Annotation): restarts the workload when you click Redeploy in Rancher. The [webhook](admission.md) checks it as a
+	// restart, unless the update also changes the rest of the Pod template.
+	// On: Pod template.
+	// Set by: You, through Rancher.
 	RancherAnnotation = "cattle.io/timestamp"
-	// SourcesAnnotation asks, in a dry run of a KickRequest, which versions of the workload's sources KICK has read. The value is empty,
-	// or names a source whose ledger record is wanted too. The webhook Sources replaces the value with the response.
+	// SourcesAnnotation (Annotation): asks KICK which versions of the workload's sources it has read. The value is empty, or names a source
+	// whose ledger record is wanted too. The webhook replaces the value with the response, and nothing is stored.
+	// On: KickRequest, in a dry run.
+	// Set by: The kubectl plugin.
 	SourcesAnnotation = "kick.dev/sources"
 )
 

@@ -12,7 +12,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// IgnoreLabel on a source, with the value "true", makes every policy ignore the changes of that source.
+// IgnoreLabel (Label): with the value `"true"`, makes every policy ignore the changes of this source.
+// On: Secret, ConfigMap.
+// Set by: You.
 const IgnoreLabel = "kick.dev/ignore"
 
 // SecretsNotFollowed is how every message names the mode without Secrets.

@@ -9,7 +9,10 @@ import (
 	"slices"
 )
 
-// OverwrittenKey is the annotation of a workload that stores Overwritten.
+// OverwrittenKey (Annotation): holds hashes of the `restartedAt` values that KICK has overwritten, so that KICK recognizes such a value
+// when a manifest writes it back.
+// On: Workload.
+// Set by: KICK.
 const OverwrittenKey = "kick.dev/displaced-stamps"
 
 // maxOverwritten is how many values a record keeps. The rollback of a release brings an earlier value back.

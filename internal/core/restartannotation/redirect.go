@@ -16,8 +16,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// RedirectKey is the annotation that stores a Redirect on a workload until KICK has accepted it. On a request, the annotation stores the
-// last Redirect that KICK accepted.
+// RedirectKey (Annotation): with `guard: Redirect`, stores a redirected restart on the workload until KICK has accepted it. On a
+// KickRequest, it stores the last redirected restart that KICK accepted.
+// On: Workload, KickRequest.
+// Set by: KICK.
 const RedirectKey = "kick.dev/redirected-restart"
 
 // Redirect is a direct restart that the webhook removed from an update, and that the controller turns into a manual restart. The

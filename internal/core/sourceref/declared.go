@@ -13,7 +13,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// ExtraSources is the annotation by which a workload or its Pod template declares sources that no container names.
+// ExtraSources (Annotation): declares [sources](selecting.md) that the Pod template does not refer to, such as `secret/license,
+// configmap/flags`. KICK restarts the workload when these sources change too.
+// On: Workload or its Pod template.
+// Set by: You.
 const ExtraSources = "kick.dev/extra-sources"
 
 // MaxAnnotationEntries is how many entries of one annotation count.

@@ -8,7 +8,10 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 )
 
-// ManagedLabel is added to workloads that no existing label distinguishes.
+// ManagedLabel (Label): lets a policy from a [migration](migration.md) select workloads that no existing label distinguishes. The label has
+// no effect unless a `workloadSelector` names it.
+// On: Workload.
+// Set by: You, with a command that `kubectl kick migrate` prints.
 const ManagedLabel = "kick.dev/managed"
 
 // commonKeys are the labels to try for a selector, in order. The first comes from an earlier migration.
