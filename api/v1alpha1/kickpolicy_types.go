@@ -50,7 +50,8 @@ type KickPolicySpec struct {
 	// +kubebuilder:default={}
 	GitOps GitOps `json:"gitOps,omitzero"`
 
-	// restart controls the timing and order of restarts.
+	// restart controls the timing and order of restarts. If several policies apply to a workload, the longest quietPeriod and the longest
+	// minInterval win, even if they are defaults.
 	//
 	// +optional
 	// +kubebuilder:default={}
@@ -356,7 +357,7 @@ type Opening struct {
 // +kubebuilder:printcolumn:name="Opens",type=string,JSONPath=`.status.nextOpenings[0].from`,priority=1
 // +kubebuilder:printcolumn:name="Provider",type=string,JSONPath=`.spec.gitOps.provider`,priority=1
 // +kubebuilder:printcolumn:name="Suspended",type=boolean,JSONPath=`.spec.suspend`,priority=1
-// +kubebuilder:printcolumn:name="Dry Run",type=boolean,JSONPath=`.spec.dryRun`,priority=1
+// +kubebuilder:printcolumn:name="Dry Run",type=boolean,JSONPath=`.spec.dryRun`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 type KickPolicy struct {
 	metav1.TypeMeta `json:",inline"`
