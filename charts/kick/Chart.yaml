@@ -1,6 +1,6 @@
 apiVersion: v2
 name: kick
-description: Restarts workloads exactly once when a Secret or ConfigMap they consume changes
+description: Restarts workloads when a Secret or ConfigMap that they use changes, at the times that your policies allow
 type: application
 version: 0.1.0
 # The git tag of the release, which is also the tag of its image.

@@ -27,11 +27,16 @@ const (
 	tableEnd   = "<!-- End of the table. -->\n"
 )
 
+// sectionPrefix begins the $comment of the first value of a section, and the section's title follows it. Validators ignore $comment.
+const sectionPrefix = "Section: "
+
 // value is a value of the chart, or a group of them, as the schema describes it.
 type value struct {
 	key, description, kind string
 	defaultValue           *yaml.Node // nil for a group
 	group                  []value
+	// section is the title of the section that begins with this value, empty for the other values.
+	section string
 }
 
 // writeValues writes values.yaml and the table in the README of a chart from its values.schema.json.
@@ -97,6 +102,12 @@ func valuesOf(schema *yaml.Node, path string) ([]value, error) {
 		if v.description == "" {
 			return nil, fmt.Errorf("%s%s has no description", path, key)
 		}
+		if strings.HasPrefix(v.description, "Flag") {
+			return nil, fmt.Errorf("the description of %s%s begins with a flag: say what the value does, and name the flag last", path, key)
+		}
+		if title, found := strings.CutPrefix(text(described, "$comment"), sectionPrefix); found {
+			v.section = title
+		}
 		if v.defaultValue == nil {
 			group, err := valuesOf(described, path+key+".")
 			if err != nil {
@@ -148,6 +159,10 @@ func valuesFile(values []value) (string, error) {
 		one, err := v.yaml()
 		if err != nil {
 			return "", err
+		}
+		if v.section != "" {
+			rule := "# " + strings.Repeat("-", commentWidth-len("# ")) + "\n"
+			b.WriteString("\n" + rule + "# " + v.section + "\n" + rule)
 		}
 		b.WriteString("\n" + one)
 	}
@@ -208,11 +223,16 @@ func wrap(text string, width int) string {
 	return b.String() + line + "\n"
 }
 
-// valuesTable is the table of all values for the README.
+// valuesTable is the text of all values for the README, with a table for each section.
 func valuesTable(values []value) (string, error) {
 	var b strings.Builder
-	b.WriteString("| Value | Type | Default | Meaning |\n|---|---|---|---|\n")
-	for _, v := range values {
+	for i, v := range values {
+		if v.section != "" {
+			b.WriteString("\n### " + v.section + "\n\n")
+		}
+		if i == 0 || v.section != "" {
+			b.WriteString("| Value | Type | Default | Meaning |\n|---|---|---|---|\n")
+		}
 		if err := v.rows(&b, ""); err != nil {
 			return "", err
 		}

@@ -13,6 +13,7 @@ const sampleSchema = `{
     "global": {"type": "object"},
     "name": {"description": "A name | or none.", "type": "string", "default": ""},
     "box": {
+      "$comment": "Section: Boxes",
       "description": "A group.",
       "properties": {
         "level": {"description": "A word or a number.", "oneOf": [{"type": "string"}, {"type": "integer"}], "default": "info"},
@@ -23,9 +24,15 @@ const sampleSchema = `{
   }
 }`
 
-const sampleValues = valuesHeader + `
+var sampleRule = "# " + strings.Repeat("-", 108)
+
+var sampleValues = valuesHeader + `
 # A name | or none.
 name: ""
+
+` + sampleRule + `
+# Boxes
+` + sampleRule + `
 
 # A group.
 box:
@@ -42,6 +49,7 @@ box:
 
 const sampleTable = "| Value | Type | Default | Meaning |\n|---|---|---|---|\n" +
 	"| `name` | string | `\"\"` | A name \\| or none. |\n" +
+	"\n### Boxes\n\n| Value | Type | Default | Meaning |\n|---|---|---|---|\n" +
 	"| `box.level` | string or integer | `info` | A word or a number. |\n" +
 	"| `box.limits` | object | `{cpu: 50m, memory: {max: 1}}` | Amounts. |\n" +
 	"| `box.more` | array | `[]` | A list. |\n"
@@ -89,6 +97,7 @@ func TestASchemaThatDocumentsTooLittleIsAnError(t *testing.T) {
 	for name, test := range map[string]struct{ schema, readme, want string }{
 		"no description":            {strings.Replace(sampleSchema, "A list.", "", 1), marks, "box.more has no description"},
 		"no default":                {strings.Replace(sampleSchema, `, "default": ""`, "", 1), marks, "name has neither a default nor properties"},
+		"a flag first":              {strings.Replace(sampleSchema, "A list.", "Flag --more: a list.", 1), marks, "box.more begins with a flag"},
 		"no JSON":                   {"{", marks, "values.schema.json"},
 		"nothing":                   {"", marks, "values.schema.json: is empty"},
 		"no beginning of the table": {sampleSchema, tableEnd, "README.md: has no place for the table"},
