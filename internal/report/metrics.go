@@ -66,14 +66,18 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 			Help: "Messages of KickNotifications that are not delivered yet; reported by the leader.",
 		}),
 		changeToStamp: registered.NewHistogram(prometheus.HistogramOpts{
-			Name:    "kick_change_to_stamp_seconds",
-			Help:    "Time from the latest change that caused a restart to the start of that restart, including all waits.",
-			Buckets: []float64{.01, .05, .1, .5, 1, 5, 10, 30, 60, 300, 900, 3600, 6 * 3600, 24 * 3600, 7 * 24 * 3600},
+			Name: "kick_change_to_stamp_seconds",
+			Help: "Time from the latest change that caused a restart to the start of that restart, including all waits.",
+			// Most restarts start just after the default quiet period of 5 seconds, or wait for a night or a weekend.
+			Buckets: []float64{
+				.01, .05, .1, .5, 1, 2, 5, 5.5, 6, 7, 10, 15, 30, 60, 120, 300, 900,
+				3600, 3 * 3600, 6 * 3600, 12 * 3600, 24 * 3600, 3 * 24 * 3600, 7 * 24 * 3600,
+			},
 		}),
 		stampToComplete: registered.NewHistogram(prometheus.HistogramOpts{
 			Name:    "kick_stamp_to_complete_seconds",
 			Help:    "Time from the start of a restart to the end of its rollout.",
-			Buckets: []float64{1, 5, 10, 30, 60, 120, 300, 600, 900, 1800, 3600, 6 * 3600},
+			Buckets: []float64{1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 900, 1800, 3600, 6 * 3600},
 		}),
 	}
 	startAtZero(m.observations,
