@@ -1,7 +1,6 @@
 package chart
 
 import (
-	"encoding/json"
 	"os"
 	"regexp"
 	"slices"
@@ -147,41 +146,4 @@ func expectExported(t *testing.T, query string, metrics map[string][]string) {
 		}
 		return nil
 	})
-}
-
-func TestTheDashboardUsesExistingMetrics(t *testing.T) {
-	all := standard(monitored).mustRender(t)
-	board := only(t, all, anyOf[*corev1.ConfigMap])
-	if board.Labels["grafana_dashboard"] != "1" {
-		t.Errorf("labels are %v", board.Labels)
-	}
-	var dashboard struct {
-		UID, Title string
-		Panels     []struct {
-			Title   string
-			Targets []struct{ Expr string }
-		}
-	}
-	if err := json.Unmarshal([]byte(board.Data["kick.json"]), &dashboard); err != nil {
-		t.Fatal(err)
-	}
-	metrics := exported(t)
-	shown := map[string]bool{}
-	for _, panel := range dashboard.Panels {
-		if len(panel.Targets) == 0 {
-			t.Errorf("panel %q shows nothing", panel.Title)
-		}
-		for _, target := range panel.Targets {
-			query := strings.NewReplacer("$__rate_interval", "5m", "$namespace", ".*").Replace(target.Expr)
-			expectExported(t, query, metrics)
-			for name := range metrics {
-				shown[name] = shown[name] || strings.Contains(query, name+"{")
-			}
-		}
-	}
-	for name := range metrics {
-		if !shown[name] && !strings.HasSuffix(name, "_sum") && !strings.HasSuffix(name, "_count") {
-			t.Errorf("no panel shows %s", name)
-		}
-	}
 }

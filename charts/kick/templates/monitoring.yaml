@@ -117,7 +117,12 @@ metadata:
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
+{{- /* The file has the default thresholds of the alerts, so that it can be imported without Helm. */}}
+{{- $rule := .Values.metrics.prometheusRule }}
+{{- $dashboard := .Files.Get "files/dashboard.json" }}
+{{- $dashboard = regexReplaceAll `("orange",\s+"value": )259200` $dashboard (printf "${1}%d" (mul (int $rule.waitingHours) 3600)) }}
+{{- $dashboard = regexReplaceAll `("green",\s+"value": )1209600` $dashboard (printf "${1}%d" (mul (int $rule.certificateDays) 86400)) }}
 data:
   kick.json: |
-    {{- .Files.Get "files/dashboard.json" | nindent 4 }}
+    {{- $dashboard | nindent 4 }}
 {{- end }}
