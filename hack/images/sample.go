@@ -6,6 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/kubectl/calendar"
 	"github.com/kick-dev/kick/internal/kubectl/timeline"
@@ -13,51 +14,60 @@ import (
 
 // The calendar and the timeline tell one story: the days before Christmas in a shop that restarts at night.
 
-// december is an instant of December 2026 in UTC, an hour behind Berlin.
+// december is an instant of December 2027 in UTC, an hour behind Berlin.
 func december(day, hour, minute int) time.Time {
-	return time.Date(2026, time.December, day, hour, minute, 0, 0, time.UTC)
+	return time.Date(2027, time.December, day, hour, minute, 0, 0, time.UTC)
 }
 
 var now = december(23, 10, 0)
 
 const days = 7
 
-func sampleCalendar() calendar.Calendar {
+func samplePolicy() *v1alpha1.KickPolicy {
 	nights := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "nights"}}
+	nights.Spec.Restart.Canary = 1
+	nights.Spec.Restart.CanarySoak = &v1alpha1.Duration{Duration: 5 * time.Minute}
 	nights.Spec.Schedule.Windows = []v1alpha1.Window{
 		{Kind: "Allow", Cron: "0 2 * * 1-5", Duration: "2h", TimeZone: "Europe/Berlin"},
-		{Kind: "Deny", From: "2026-12-24", Until: "2026-12-26", TimeZone: "Europe/Berlin"},
+		{Kind: "Deny", Cron: "0 0 24 12 *", Duration: "3d", TimeZone: "Europe/Berlin"},
 	}
-	return calendar.Of(nights, now, days, nil)
+	return nights
 }
+
+func sampleCalendar() calendar.Calendar { return calendar.Of(samplePolicy(), now, days, nil) }
 
 // sampleTimeline shows a bad Secret that stops at the canary, its correction, and a later change that waits out the freeze.
 func sampleTimeline() timeline.Timeline {
 	night := func(minute int) time.Time { return december(22, 1, minute) }
 	rotated := december(21, 15, 30)
-	corrected := night(14)
+	corrected := night(16)
 	password := func(at time.Time) []v1alpha1.SourceChange { return change("Secret", "db", at) }
 
 	failed := restart(password(rotated), night(0), night(10))
 	failed.Result = v1alpha1.ReasonRolloutFailed
+	failed.Served = false
 	failed.Failure = "the Deployment exceeded its progress deadline"
 	failed.Waited = &v1alpha1.Wait{Since: metav1.NewMicroTime(rotated), Reasons: []string{v1alpha1.ReasonOutsideSchedule}}
-	canary := request("Deployment", "api", restart(password(corrected), corrected.Add(5*time.Second), night(18)), failed)
+	canary := request("Deployment", "api", restart(password(corrected), corrected.Add(5*time.Second), night(24)), failed)
+	canary.Status.CurrentRollout = &v1alpha1.Rollout{Issued: true, Canary: "restarts first, as the canary for the change to secret/db"}
 
 	follower := func(end time.Time) v1alpha1.RestartRecord {
-		record := restart(password(corrected), night(18), end)
+		record := restart(password(corrected), night(24), end)
 		record.Waited = &v1alpha1.Wait{
 			Since:   metav1.NewMicroTime(rotated),
 			Reasons: []string{v1alpha1.ReasonOutsideSchedule, v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonCanaryFailed},
 		}
 		return record
 	}
-	web := request("Deployment", "web", follower(night(23)))
+	web := request("Deployment", "web", follower(night(27)))
 	afterTheFreeze := sampleCalendar().Openings[1].From
 	waitForWindow(&web.Status, change("ConfigMap", "settings", december(23, 8, 0)), afterTheFreeze)
 
-	requests := []v1alpha1.KickRequest{canary, web, request("StatefulSet", "orders", follower(night(29)))}
-	return timeline.Of(requests, nil, timeline.EarliestStart(requests, now), now)
+	requests := []v1alpha1.KickRequest{canary, web, request("StatefulSet", "orders", follower(night(30)))}
+	result := timeline.Of(requests, nil, timeline.EarliestStart(requests, now), now)
+	nights, _ := policy.Parse(samplePolicy())
+	result.UsePolicies("shop", []policy.Policy{nights})
+	return result
 }
 
 func change(kind v1alpha1.SourceKind, name string, at time.Time) []v1alpha1.SourceChange {
@@ -67,6 +77,7 @@ func change(kind v1alpha1.SourceKind, name string, at time.Time) []v1alpha1.Sour
 func restart(sources []v1alpha1.SourceChange, from, to time.Time) v1alpha1.RestartRecord {
 	return v1alpha1.RestartRecord{
 		Sources: sources, StartedAt: metav1.NewMicroTime(from), EndedAt: new(metav1.NewMicroTime(to)), Result: v1alpha1.ReasonSucceeded,
+		Served: true,
 	}
 }
 

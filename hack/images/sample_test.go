@@ -1,35 +1,66 @@
 package main
 
 import (
+	"io/fs"
 	"os"
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	"sigs.k8s.io/yaml"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/kubectl/calendar"
 )
 
-func TestTheCalendarShowsThePolicyOfTheREADME(t *testing.T) {
-	readme, err := os.ReadFile("../../README.md")
-	if err != nil {
+// manualPages returns the text of the README and of every page in docs.
+func manualPages(t *testing.T) (pages []string) {
+	t.Helper()
+	root := os.DirFS("../..")
+	for _, start := range []string{"README.md", "docs"} {
+		err := fs.WalkDir(root, start, func(path string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(path, ".md") {
+				return err
+			}
+			page, err := fs.ReadFile(root, path)
+			pages = append(pages, string(page))
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return pages
+}
+
+func TestTheManualHasTheWindowsOfThePictures(t *testing.T) {
+	want := samplePolicy()
+	for _, page := range manualPages(t) {
+		for _, rest := range strings.Split(page, "```yaml\n")[1:] {
+			block, _, _ := strings.Cut(rest, "```")
+			var written v1alpha1.KickPolicy
+			isSample := yaml.Unmarshal([]byte(block), &written) == nil && written.Name == want.Name
+			if isSample && equality.Semantic.DeepEqual(written.Spec.Schedule.Windows, want.Spec.Schedule.Windows) {
+				return
+			}
+		}
+	}
+	t.Errorf("no YAML block of the manual has a KickPolicy %s with the windows %+v", want.Name, want.Spec.Schedule.Windows)
+}
+
+func TestThePicturesTellTheirStoryWithoutTooltips(t *testing.T) {
+	var drawn strings.Builder
+	if err := sampleTimeline().WriteSVG(&drawn); err != nil {
 		t.Fatal(err)
 	}
-	_, block, _ := strings.Cut(string(readme), "```yaml\n")
-	block, _, _ = strings.Cut(block, "```")
-	var written v1alpha1.KickPolicy
-	if err := yaml.UnmarshalStrict([]byte(block), &written); err != nil {
+	if err := sampleCalendar().WriteSVG(&drawn); err != nil {
 		t.Fatal(err)
 	}
-	var want, got strings.Builder
-	if err := calendar.Of(&written, now, days, nil).WriteText(&want); err != nil {
-		t.Fatal(err)
-	}
-	if err := sampleCalendar().WriteText(&got); err != nil {
-		t.Fatal(err)
-	}
-	if got.String() != want.String() {
-		t.Errorf("the picture shows\n%s\nand the policy of the README is\n%s", &got, &want)
+	for _, want := range []string{
+		">secret/db", ">OutsideSchedule", ">OutsideSchedule, AwaitingCanary, CanaryFailed", ">RolloutFailed", ">canary", ">soak 5m",
+		">02:00", ":00 Europe/Berlin", ">02:00–04:00",
+	} {
+		if !strings.Contains(drawn.String(), want+"</text>") {
+			t.Errorf("no text ends with %q", want)
+		}
 	}
 }

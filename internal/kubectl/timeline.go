@@ -26,7 +26,7 @@ func newTimeline(p *plugin) *cobra.Command {
 		Short: "Show changes, waits, restarts and rollouts on a timeline",
 		Long: "Shows the changes, waits, restarts and rollouts of one workload or of a whole namespace, as text, an SVG image or an\n" +
 			"HTML page. It reads KickRequests, which keep the last ten restarts of each workload, and events, which cover about\n" +
-			"the last hour.",
+			"the last hour. The image and the page use the time zone of the policies' windows, or UTC if there are several.",
 		Example: "  kubectl kick timeline deployment/web\n  kubectl kick timeline -A --since 2h -o html > kick.html",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
@@ -38,7 +38,7 @@ func newTimeline(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, _, _ = s.ReadablePolicies(ctx) // Only for its warning, as in status.
+			policies, _, _ := s.ReadablePolicies(ctx) // The timeline works without them.
 			requests := slices.DeleteFunc(list.Items, func(r v1alpha1.KickRequest) bool { return !wanted(&r) })
 			for i := range requests {
 				s.ResolveCanaryName(ctx, &requests[i])
@@ -54,6 +54,7 @@ func newTimeline(p *plugin) *cobra.Command {
 				from = timeline.EarliestStart(requests, s.Now().Add(-24*time.Hour))
 			}
 			result := timeline.Of(requests, events.Items, from, s.Now())
+			result.UsePolicies(s.Namespace, policies)
 			return write(p.Out, format, result, result.WriteText)
 		}),
 	}

@@ -121,7 +121,7 @@ func (c Calendar) hasFreeze() bool {
 
 // Dimensions of the drawing.
 const (
-	left, top, right = 120.0, 84.0, 130.0
+	left, top, right = 120.0, 84.0, 140.0
 	hour, row        = 32.0, 24.0
 	legend           = 44.0
 )
@@ -141,7 +141,10 @@ func (c Calendar) drawing() *picture.Drawing {
 	for i, day := range c.Days {
 		y := top + float64(i)*row
 		d.Text(left-12, y+16, "end", day.From.Format(dayFormat))
-		d.Bar(picture.Box{X: left, Y: y + 3, Width: 24 * hour, Height: row - 6}, "plain", "")
+		for _, closed := range gaps(day.Open) {
+			from := minuteX(closed.From)
+			d.Bar(picture.Box{X: from, Y: y + 3, Width: minuteX(closed.To) - from, Height: row - 6}, "plain", "")
+		}
 		for _, bar := range day.Open {
 			from := minuteX(bar.From)
 			to := minuteX(bar.To)
@@ -152,7 +155,8 @@ func (c Calendar) drawing() *picture.Drawing {
 			to := minuteX(bar.To)
 			d.Bar(picture.Box{X: from, Y: y + 9, Width: to - from, Height: 6}, "deny", frozenLegend)
 		}
-		if note := day.note(); note != "" {
+		day.drawTimes(d, y+16)
+		if note := day.drawnNote(); note != "" {
 			d.Text(left+24*hour+8, y+16, "muted", note)
 		}
 		if !c.Now.Before(day.From) && c.Now.Before(day.To) {

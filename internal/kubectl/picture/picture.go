@@ -12,17 +12,19 @@ import (
 // style applies to drawings and pages.
 const style = `
 :root { --back: #ffffff; --text: #1f2328; --muted: #59636e; --line: #d1d9e0; --plain: #eef1f4; --open: #2da44e; --deny: #cf222e;
-  --allow: #54aeff; --change: #8250df; --wait: #d4a72c; --roll: #0969da; --good: #1a7f37; --bad: #cf222e; }
+  --allow: #54aeff; --change: #8250df; --wait: #d4a72c; --roll: #0969da; --good: #1a7f37; --bad: #cf222e; --soak: #80ccff; }
 @media (prefers-color-scheme: dark) { :root { --back: #0d1117; --text: #e6edf3; --muted: #9198a1; --line: #3d444d;
   --plain: #1c2128; --open: #3fb950; --deny: #f85149; --allow: #388bfd; --change: #bc8cff; --wait: #bb8009; --roll: #58a6ff;
-  --good: #3fb950; --bad: #f85149; } }
+  --good: #3fb950; --bad: #f85149; --soak: #b6e3ff; } }
 svg { background: var(--back); font-family: system-ui, -apple-system, "Segoe UI", "DejaVu Sans", sans-serif; font-size: 12px; }
 svg text { fill: var(--text); } svg text.muted { fill: var(--muted); } svg text.title { font-size: 15px; font-weight: 600; }
 svg text.end { text-anchor: end; } svg text.mid { text-anchor: middle; } svg text.now { fill: var(--bad); }
 svg line { stroke: var(--line); stroke-width: 1; } svg line.now { stroke: var(--bad); stroke-width: 1.5; stroke-dasharray: 3 3; }
 .plain { fill: var(--plain); } .open { fill: var(--open); } .deny { fill: var(--deny); } .allow { fill: var(--allow); }
 .change { fill: var(--change); } .wait { fill: var(--wait); } .roll { fill: var(--roll); } .good { fill: var(--good); }
-.bad { fill: var(--bad); } .stamp { fill: var(--roll); }
+.bad { fill: var(--bad); } .stamp { fill: var(--roll); } .soak { fill: var(--soak); }
+svg text.caption { stroke: var(--back); stroke-width: 5; stroke-linejoin: round; paint-order: stroke; }
+svg text.inside { fill: #0d1117; } svg line.leader { stroke: var(--muted); }
 `
 
 // pageStyle applies to pages only.
@@ -49,7 +51,7 @@ func New(width, height int, title string) *Drawing {
 
 func escape(text string) string { return html.EscapeString(text) }
 
-// Text writes a text whose baseline begins at a point. The class says how it looks: title, muted, end, mid, now.
+// Text writes a text whose baseline begins at a point. The class says how it looks: title, muted, end, mid, now, caption, inside.
 func (d *Drawing) Text(x, y float64, class, text string) {
 	fmt.Fprintf(&d.body, "<text x=\"%.1f\" y=\"%.1f\"%s>%s</text>\n", x, y, classAttribute(class), escape(text))
 }

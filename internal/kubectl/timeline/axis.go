@@ -124,15 +124,17 @@ func (a axis) step() time.Duration {
 }
 
 // ticks returns the round times in each segment, or the segment's beginning if the segment is too short for them.
-func (a axis) ticks() []time.Time {
+func (a axis) ticks(zone *time.Location) []time.Time {
 	var ticks []time.Time
 	step := a.step()
 	for _, s := range a.segments {
 		if s.to.Sub(s.from) < step {
-			ticks = append(ticks, s.from.UTC())
+			ticks = append(ticks, s.from.In(zone))
 			continue
 		}
-		for at := s.from.UTC().Add(step - 1).Truncate(step); !at.After(s.to); at = at.Add(step) {
+		_, seconds := s.from.In(zone).Zone()
+		offset := time.Duration(seconds) * time.Second // Truncate rounds in UTC.
+		for at := s.from.In(zone).Add(offset + step - 1).Truncate(step).Add(-offset); !at.After(s.to); at = at.Add(step) {
 			ticks = append(ticks, at)
 		}
 	}
@@ -140,12 +142,12 @@ func (a axis) ticks() []time.Time {
 }
 
 // drawTicks labels the axis, with the date wherever it changes. It skips a label that would touch the label before it.
-func (a axis) drawTicks(d *picture.Drawing, bottom float64) {
+func (a axis) drawTicks(d *picture.Drawing, bottom float64, zone *time.Location) {
 	var (
 		taken float64
 		date  string
 	)
-	for _, at := range a.ticks() {
+	for _, at := range a.ticks(zone) {
 		x := a.x(at)
 		label := at.Format("15:04")
 		half := 21.5

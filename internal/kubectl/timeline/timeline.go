@@ -39,6 +39,11 @@ type Item struct {
 	To      *time.Time `json:"to,omitempty"`
 	Ongoing bool       `json:"going,omitempty"`
 	Text    string     `json:"text"`
+
+	// caption names a change, the restart of a canary or an ongoing soak in the drawing.
+	caption string
+	// passedAsCanary is true for the rollout of a canary that has succeeded, and therefore ended with a soak.
+	passedAsCanary bool
 }
 
 // Lane holds the items of one workload, sorted by time.
@@ -46,6 +51,10 @@ type Lane struct {
 	Namespace string `json:"namespace"`
 	Workload  string `json:"workload"`
 	Items     []Item `json:"items"`
+
+	// canary is true if the last restart was that of a canary. soak is the soak time, zero if it is unknown.
+	canary bool
+	soak   time.Duration
 }
 
 // Timeline of some workloads.
@@ -53,6 +62,9 @@ type Timeline struct {
 	From  time.Time `json:"from"`
 	Now   time.Time `json:"now"`
 	Lanes []Lane    `json:"lanes"`
+
+	// zone is the time zone of the drawing and the page, nil for UTC.
+	zone *time.Location
 }
 
 // timestampTolerance is how far the timestamps of the same thing may differ between a request and an event.
@@ -71,7 +83,7 @@ func Of(requests []v1alpha1.KickRequest, events []corev1.Event, from, now time.T
 		lane.addStatus(r, now)
 		lane.closeEndedItems(&r.Status)
 		lane.addHistory(r.Status.History, now)
-		lane.markCanary(r.Status.CurrentRollout)
+		lane.markCanary(&r.Status)
 		lane.describeOngoing(&r.Status)
 		lane.Items = slices.DeleteFunc(lane.Items, func(item Item) bool {
 			endedBefore := item.To == nil || item.To.Before(from)
@@ -172,7 +184,9 @@ func (l *Lane) addChanges(status *v1alpha1.KickRequestStatus) {
 	}
 	for _, change := range all {
 		item := Item{Kind: Change, From: change.ChangedAt.Time, Text: string(change.Kind) + "/" + change.Name}
+		item.caption = strings.ToLower(string(change.Kind)) + "/" + change.Name
 		if change.Kind == v1alpha1.Manual {
+			item.caption = "manual restart by " + change.Name
 			item.Text = "manual restart requested by " + change.Name
 		}
 		if len(change.Keys) > 0 {
@@ -200,13 +214,19 @@ func (l *Lane) has(kind Kind, at time.Time) bool {
 }
 
 // markCanary adds to the text of the last restart that the workload was a canary.
-func (l *Lane) markCanary(restartRecord *v1alpha1.Rollout) {
+func (l *Lane) markCanary(status *v1alpha1.KickRequestStatus) {
+	restartRecord := status.CurrentRollout
 	if restartRecord == nil || !restartRecord.Issued || restartRecord.Canary == "" {
 		return
 	}
+	l.canary = true
+	succeeded := len(status.History) > 0 && status.History[0].Result == v1alpha1.ReasonSucceeded
 	for i := range slices.Backward(l.Items) {
-		if item := &l.Items[i]; item.Kind == Restart {
+		item := &l.Items[i]
+		item.passedAsCanary = item.Kind == Rollout && succeeded && status.History[0].Served
+		if item.Kind == Restart {
 			item.Text += "; this workload " + restartRecord.Canary
+			item.caption = "canary"
 			return
 		}
 	}
@@ -220,6 +240,9 @@ func (l *Lane) describeOngoing(status *v1alpha1.KickRequestStatus) {
 	useStatusMessage := canaryInOtherNamespace || ready.Reason == v1alpha1.ReasonSoaking
 	if i := slices.IndexFunc(l.Items, func(item Item) bool { return item.Ongoing }); i >= 0 && useStatusMessage {
 		l.Items[i].Text = ready.Reason + ": " + ready.Message
+		if ready.Reason == v1alpha1.ReasonSoaking {
+			l.Items[i].caption = "soaking now"
+		}
 	}
 }
 

@@ -61,7 +61,7 @@ func formatDuration(d time.Duration) string {
 const (
 	top, right = 84.0, 40.0
 	span       = 760.0
-	row        = 44.0
+	row        = 40.0 // without captions
 	legend     = 62.0
 	edge       = 16.0
 
@@ -76,48 +76,85 @@ const (
 func (t Timeline) left() float64 {
 	left := minNameColumnWidth
 	for _, lane := range t.Lanes {
-		for _, name := range []string{lane.Workload, lane.Namespace} {
+		for _, name := range []string{lane.Workload, lane.subtitle()} {
 			left = max(left, spaceForNames+charWidth*float64(min(len(name), maxNameLength)))
 		}
 	}
 	return left
 }
 
+// subtitle is the text below the name of a workload.
+func (l Lane) subtitle() string {
+	if l.canary {
+		return l.Namespace + " (canary)"
+	}
+	return l.Namespace
+}
+
 const title = "What KICK did, and why"
 
+// placedLane is a lane with its place in the drawing. y is the middle of its bars.
+type placedLane struct {
+	Lane
+	y            float64
+	above, below []caption
+}
+
+// place stacks the lanes, each as high as its captions need.
+func (t Timeline) place(a axis) (lanes []placedLane, bottom float64) {
+	bottom = top
+	for _, lane := range t.Lanes {
+		placed := placedLane{Lane: lane, above: lane.captionsAbove(a), below: lane.captionsBelow(a)}
+		placed.y = bottom + heightOf(placed.above) + row/2
+		bottom = placed.y + row/2 + heightOf(placed.below)
+		lanes = append(lanes, placed)
+	}
+	return lanes, bottom
+}
+
 func (t Timeline) drawing() *picture.Drawing {
-	bottom := top + float64(len(t.Lanes))*row
+	zone := t.location()
 	timestamps := t.timestamps()
 	a := newAxis(timestamps, t.left())
+	lanes, bottom := t.place(a)
 	d := picture.New(int(a.left+a.width+right), int(bottom+legend), title)
-	first := timestamps[0].UTC()
-	last := timestamps[len(timestamps)-1].UTC()
-	d.Text(a.left+a.width, 26, "muted end", fmt.Sprintf("%s to %s UTC", first.Format(timeFormat), last.Format(timeFormat)))
-	a.drawTicks(d, bottom)
-	for i, lane := range t.Lanes {
-		lane.draw(d, a, top+float64(i)*row)
+	first := timestamps[0].In(zone)
+	last := timestamps[len(timestamps)-1].In(zone)
+	d.Text(a.left+a.width, 26, "muted end", fmt.Sprintf("%s to %s %s", first.Format(timeFormat), last.Format(timeFormat), zone))
+	a.drawTicks(d, bottom, zone)
+	for _, lane := range lanes {
+		lane.draw(d, a, zone)
 	}
 	d.Line(a.x(t.Now), top-8, a.x(t.Now), bottom, "now")
 	a.drawBreaks(d, bottom)
+	for _, lane := range lanes { // Captions come last, so that no line crosses them.
+		drawCaptions(d, lane.above, lane.y, offsetAbove)
+		drawCaptions(d, lane.below, lane.y, offsetBelow)
+	}
 	drawLegend(d, a, bottom+44)
 	return d
 }
 
-func (l Lane) draw(d *picture.Drawing, a axis, y float64) {
-	d.Text(edge, y+20, "", picture.Shorten(l.Workload, maxNameLength))
-	d.Text(edge, y+34, "muted", picture.Shorten(l.Namespace, maxNameLength))
-	d.Bar(picture.Box{X: a.left, Y: y + 16, Width: a.width, Height: 12}, "plain", "")
+func (l placedLane) draw(d *picture.Drawing, a axis, zone *time.Location) {
+	d.Text(edge, l.y-2, "", picture.Shorten(l.Workload, maxNameLength))
+	d.Text(edge, l.y+12, "muted", picture.Shorten(l.subtitle(), maxNameLength))
+	d.Bar(picture.Box{X: a.left, Y: l.y - 6, Width: a.width, Height: 12}, "plain", "")
 	for _, bars := range []bool{true, false} { // Bars come first, so that instants are drawn on top.
 		for _, item := range l.Items {
-			if (item.To != nil) == bars {
-				item.draw(d, a, y+22)
+			if (item.To != nil) != bars {
+				continue
+			}
+			item.draw(d, a, l.y, zone)
+			if start, soaked := l.soakStart(item); soaked {
+				box := picture.Box{X: a.x(start), Y: l.y - 6, Width: a.x(*item.To) - a.x(start), Height: 12}
+				d.Bar(box, "soak", "the new Pods of the canary had to stay ready for "+text.Duration(l.soak)+" (restart.canarySoak)")
 			}
 		}
 	}
 }
 
-func (i Item) draw(d *picture.Drawing, a axis, y float64) {
-	tip := fmt.Sprintf("%s %s: %s", i.From.UTC().Format(timeFormat), i.Kind, i.Text)
+func (i Item) draw(d *picture.Drawing, a axis, y float64, zone *time.Location) {
+	tip := fmt.Sprintf("%s %s: %s", i.From.In(zone).Format(timeFormat), i.Kind, i.Text)
 	x := a.x(i.From)
 	switch i.Kind {
 	case Wait:
@@ -138,7 +175,7 @@ func (i Item) draw(d *picture.Drawing, a axis, y float64) {
 }
 
 func drawLegend(d *picture.Drawing, a axis, y float64) {
-	x := a.left
+	x := edge
 	next := func(label string, mark func()) {
 		mark()
 		d.Text(x+18, y, "muted", label)
@@ -148,6 +185,7 @@ func drawLegend(d *picture.Drawing, a axis, y float64) {
 	next("wait", func() { d.Bar(picture.Box{X: x, Y: y - 9, Width: 14, Height: 10}, "wait", "") })
 	next("restart", func() { d.Flag(x+6, y+1, 11, "stamp", "") })
 	next("rollout", func() { d.Bar(picture.Box{X: x, Y: y - 9, Width: 14, Height: 10}, "roll", "") })
+	next("soak", func() { d.Bar(picture.Box{X: x, Y: y - 9, Width: 14, Height: 10}, "soak", "") })
 	next("done", func() { d.Circle(x+6, y-4, 5, "good", "") })
 	next("failed", func() { d.Circle(x+6, y-4, 5, "bad", "") })
 	next("schedule opens", func() { d.Diamond(x+6, y-4, 5, "open", "") })
@@ -163,14 +201,15 @@ func (t Timeline) WriteSVG(out io.Writer) error { return t.drawing().WriteSVG(ou
 // WriteHTML writes the timeline as a page.
 func (t Timeline) WriteHTML(out io.Writer) error {
 	page := picture.Page{
-		Title:   title,
-		Intro:   "KickRequests keep the last ten restarts of each workload. Events add details for about the last hour. Times are in UTC.",
+		Title: title,
+		Intro: "KickRequests keep the last ten restarts of each workload. Events add details for about the last hour. " +
+			"Times are in " + t.location().String() + ".",
 		Drawing: t.drawing(), Head: []string{"Namespace", "Workload", "When", "What", "For", "Why"},
 	}
 	for _, lane := range t.Lanes {
 		for _, item := range lane.Items {
 			page.Rows = append(page.Rows, []string{
-				lane.Namespace, lane.Workload, item.From.UTC().Format(timeFormat), string(item.Kind), item.length(), item.Text,
+				lane.Namespace, lane.Workload, item.From.In(t.location()).Format(timeFormat), string(item.Kind), item.length(), item.Text,
 			})
 		}
 	}
