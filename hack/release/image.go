@@ -39,7 +39,7 @@ func (r *release) imageConfig() v1.Config {
 		Entrypoint: []string{"/" + managerCommand},
 		Labels: map[string]string{
 			"org.opencontainers.image.title":       "kick",
-			"org.opencontainers.image.description": "Restarts workloads exactly once when a consumed Secret or ConfigMap changes",
+			"org.opencontainers.image.description": "Restarts workloads when a Secret or ConfigMap that they use changes",
 			sourceLabel:                            r.addresses.home(),
 			"org.opencontainers.image.licenses":    "Apache-2.0",
 			"org.opencontainers.image.version":     r.version,
