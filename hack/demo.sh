@@ -76,8 +76,7 @@ change() {
   api=$(revisions api)
   web=$(revisions web)
   run kubectl patch "$source" -n shop --type merge -p "$patch"
-  run kubectl kick wait "$source" -n shop --timeout "$timeout"
-  kubectl kick wait deployment/api deployment/web -n shop --timeout "$timeout" >/dev/null
+  run kubectl kick wait deployment/api deployment/web -n shop --timeout "$timeout"
   run kubectl get kickrequests -n shop
   got="api $(($(revisions api) - api)), web $(($(revisions web) - web))"
   [ "$got" = "$want" ] || fail "restarts after the change of $source: $got; expected $want"
