@@ -10,6 +10,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // requestedAtTolerance is how far requestedAt may differ from now. It allows for clock skew, but not for backdating or scheduling a
@@ -78,7 +79,7 @@ func validateTargetUID(target v1alpha1.TargetRef, uid types.UID) field.ErrorList
 			fmt.Sprintf("there is no %s with this name in the namespace", target.Kind))}
 	case uid != target.UID:
 		return field.ErrorList{field.Invalid(targetPath.Child("uid"), target.UID,
-			fmt.Sprintf("%s %s has a different UID: write %q", target.Kind, target.Name, uid))}
+			fmt.Sprintf("%s has a different UID: write %q", textutil.ObjectName(target.Kind, target.Name), uid))}
 	default:
 		return nil
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/crdschema"
 )
 
@@ -82,7 +83,7 @@ func (f *policyFiles) warnOfManifestConflict(object *unstructured.Unstructured) 
 		return
 	}
 	if conflict := gitops.ConflictIn(manifest); conflict.Cause != "" {
-		name := strings.ToLower(object.GetKind()) + "/" + object.GetName()
+		name := textutil.ObjectName(object.GetKind(), object.GetName())
 		f.warnings = append(f.warnings, fmt.Sprintf("%s in the files: %s", name, conflict))
 	}
 }

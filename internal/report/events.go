@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/tools/events"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
@@ -110,7 +111,7 @@ func (e *Events) Delayed(workload runtime.Object, request *v1alpha1.KickRequest)
 	}
 	stalled := meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)
 	ready := status.Ready()
-	target := strings.ToLower(string(request.Spec.TargetRef.Kind)) + "/" + request.Spec.TargetRef.Name
+	target := textutil.ObjectName(request.Spec.TargetRef.Kind, request.Spec.TargetRef.Name)
 	advice := fmt.Sprintf("; see kubectl kick explain -n %s %s", request.Namespace, target)
 	e.emit(workload, request, stalled, EventKickDelayed,
 		fmt.Sprintf("the restart because of %s is delayed %s", sourceList(status.Causes, status.CausesOmitted), end),
@@ -140,14 +141,15 @@ func (e *Events) SourceFlapping(workload runtime.Object, request *v1alpha1.KickR
 			"are written by "+writers)
 }
 
-// sourceList names the causes of a restart, as in "a request by dev and a change to Secret/db".
+// sourceList names the causes of a restart, as in "a request by dev and a change to secret/db".
 func sourceList(causes []v1alpha1.SourceChange, omitted int32) string {
 	var parts, names []string
 	for _, cause := range causes {
+		name := sourceref.Source{Kind: cause.Kind, Name: cause.Name}.DisplayName()
 		if cause.Kind == v1alpha1.Manual {
-			parts = append(parts, "a request by "+cause.Name)
+			parts = append(parts, name)
 		} else {
-			names = append(names, fmt.Sprintf("%s/%s", cause.Kind, cause.Name))
+			names = append(names, name)
 		}
 	}
 	if len(names) > 0 {

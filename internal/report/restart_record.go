@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Causes lists the manual restart, if any, and the changes that led to a restart.
@@ -53,9 +54,10 @@ func DescribeRestart(record *v1alpha1.RestartRecord) string {
 func describeBypasses(record *v1alpha1.RestartRecord) (parts []string) {
 	if expiry := record.Expiry; expiry != nil {
 		running := expiry.Certificate
-		parts = append(parts, fmt.Sprintf("bypassed the windows of %s, as schedule.expiry allows (the Pods' certificate from %s/%s "+
+		parts = append(parts, fmt.Sprintf("bypassed the windows of %s, as schedule.expiry allows (the Pods' certificate from %s "+
 			"expires at %s)",
-			strings.Join(expiry.Policies, ", "), running.Kind, running.Name, running.EndsAt.UTC().Format(time.RFC3339)))
+			strings.Join(expiry.Policies, ", "), textutil.ObjectName(running.Kind, running.Name),
+			running.EndsAt.UTC().Format(time.RFC3339)))
 	}
 	for _, proceed := range record.Proceeded {
 		part := fmt.Sprintf("%s allowed restarts to proceed without waiting for the canary %s", proceed.RequestedBy, proceed.Canary)

@@ -127,8 +127,8 @@ func (o *oracle) checkCanaryWait(d *decision) {
 	if elsewhere && o.isLocalContent(name, d.known(name)) {
 		o.fail("%s waits for another namespace, and only its own copy has this content", d.w.key)
 	}
-	waitsHere := status.Gate != nil && status.Gate.Canary != "" && strings.Contains(status.Gate.Message, "Secret db")
-	leads := d.Step.Stamp != "" && !d.decidedBefore() && strings.Contains(status.CurrentRollout.Canary, "Secret db")
+	waitsHere := status.Gate != nil && status.Gate.Canary != "" && strings.Contains(status.Gate.Message, "secret/db")
+	leads := d.Step.Stamp != "" && !d.decidedBefore() && strings.Contains(status.CurrentRollout.Canary, "secret/db")
 	canaryHere := waitsHere || leads
 	newCanary := canaryHere && d.policies.namespaced().canaries() == 0
 	usesCanary := elsewhere || newCanary

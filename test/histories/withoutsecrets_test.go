@@ -38,7 +38,7 @@ func (o *oracle) checkForbiddenReported(d *decision) {
 	if !slices.ContainsFunc(d.uses.sources(), o.c.forbidden) || !wanted || ready.Reason == v1alpha1.ReasonWithdrawn {
 		return
 	}
-	if ready.Reason == v1alpha1.ReasonAlreadyFresh || !strings.Contains(ready.Message, "cannot verify Secret/") {
+	if ready.Reason == v1alpha1.ReasonAlreadyFresh || !strings.Contains(ready.Message, "cannot verify secret/") {
 		o.fail("%s uses Secrets that KICK cannot read, and ends in %s: %s", d.w.key, ready.Reason, ready.Message)
 	}
 }

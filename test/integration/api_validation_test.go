@@ -99,12 +99,12 @@ var _ = Describe("The API", func() {
 			g.Expect(clientOf(config).Create(ctx, policy.DeepCopy(), client.DryRunAll)).To(Succeed())
 			g.Expect(warned.texts).To(ConsistOf(
 				ContainSubstring("{} selects every"),
-				ContainSubstring("KickPolicy web also selects Deployment web"),
+				ContainSubstring("KickPolicy web also selects deployment/web"),
 				ContainSubstring("never open within the next 366 days"),
 				HavePrefix("spec.schedule.windows[0]: the window starts again"),
 				HavePrefix("spec.schedule.windows[1]: the window starts again"),
 				HavePrefix("spec.restart.maxQuiet: 1m0s is less than the quietPeriod of 10m0s"),
-				HavePrefix("spec.gitOps.provider: is None, but the labels or annotations of Deployment web show that ArgoCD deploys it"),
+				HavePrefix("spec.gitOps.provider: is None, but the labels or annotations of deployment/web show that ArgoCD deploys it"),
 			))
 		}).WithContext(ctx).MustPassRepeatedly(4).Should(Succeed())
 	}, NodeTimeout(pollTimeout))

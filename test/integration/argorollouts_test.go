@@ -208,7 +208,7 @@ func itSkipsTheReferencedDeployment() {
 		}
 		Eventually(pointsToTheRollout).WithContext(ctx).Should(Succeed())
 		rewrite(ctx, source, "2")
-		waitForMessage(ctx, d, v1alpha1.PhaseWaitingForRollout, "Rollout web")
+		waitForMessage(ctx, d, v1alpha1.PhaseWaitingForRollout, "rollout/web")
 		Expect(waitFails(ctx, d, "--timeout", pollTimeout.String())).To(MatchRegexp(`(?i)rollout.web`))
 		Expect(referring.written()).To(BeEmpty())
 		_, err := requestOf(ctx, plain.Rollout)

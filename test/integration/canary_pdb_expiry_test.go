@@ -63,7 +63,7 @@ var _ = Describe("A canary", func() {
 		b := statefulSet(namespace, "b", envFromSecret("cluster-ca"))
 		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 }, ca, router, a, b)
 		Expect(pluginOutput(ctx, "preview", "-f", manifest(policyWith(namespace, func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })))).To(
-			ContainSubstring("Secret/cluster-ca: deployment/router restarts first"))
+			ContainSubstring("secret/cluster-ca: deployment/router restarts first"))
 
 		By("the others follow a good change")
 		rewrite(ctx, ca, "better")
@@ -198,7 +198,7 @@ var _ = Describe("An emptied source", func() {
 		adoptConsumers(ctx, asIs, smtp, mailer, web)
 		change(ctx, smtp, func(s *corev1.Secret) { s.Data = nil })
 		change(ctx, flags, func(c *corev1.ConfigMap) { c.Data = nil })
-		Expect(blocked(ctx, v1alpha1.ReasonMissingSource, mailer).Status.Gate.Message).To(ContainSubstring("the emptied Secret smtp"))
+		Expect(blocked(ctx, v1alpha1.ReasonMissingSource, mailer).Status.Gate.Message).To(ContainSubstring("the emptied secret/smtp"))
 		expectRestarts(ctx, 1, web)
 		change(ctx, smtp, func(s *corev1.Secret) { s.StringData = map[string]string{"key": "1"} })
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, mailer)
@@ -229,7 +229,7 @@ var _ = Describe("A certificate that expires before the schedule opens", func() 
 		namespace := newNamespace(ctx)
 		gateway, endsAt := renewedTooLate(ctx, namespace)
 		Eventually(func() []string { return eventsOn(ctx, namespace, "CertificateEndsFirst") }).WithContext(ctx).Should(
-			ConsistOf(ContainSubstring("Secret gateway-tls that expires at %s, before the schedule opens", endsAt.Format(time.RFC3339))))
+			ConsistOf(ContainSubstring("secret/gateway-tls that expires at %s, before the schedule opens", endsAt.Format(time.RFC3339))))
 		expiry := func(value string) {
 			kubectl(ctx, "patch", "kickpolicy/everything", "-n", namespace, "--type=merge", "-p", `{"spec":{"schedule":{"expiry":"`+value+`"}}}`)
 		}

@@ -124,7 +124,7 @@ var _ = Describe("A certificate that expires while its renewal waits", func() {
 		change(ctx, gateway, func(d *appsv1.Deployment) { d.Spec.Paused = paused })
 		change(ctx, source, func(s *corev1.Secret) { s.Data[corev1.TLSCertKey] = ca.issue(namespace, 99*time.Hour).certificate })
 		Eventually(func() []string { return eventsOn(ctx, namespace, "CertificateEndsFirst") }).WithContext(ctx).Should(
-			ConsistOf(ContainSubstring("certificate from Secret tls that expires at")))
+			ConsistOf(ContainSubstring("certificate from secret/tls that expires at")))
 	},
 		Entry("under a suspended policy", func(p *v1alpha1.KickPolicySpec) { p.Suspend = true }, false, NodeTimeout(pollTimeout)),
 		Entry("for a paused Deployment", asIs, true, NodeTimeout(pollTimeout)),

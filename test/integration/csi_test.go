@@ -113,7 +113,7 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		expectRestarts(ctx, 1, db)
 		expectRestarts(ctx, 0, twice, web)
 		Expect(explanationOf(ctx, web)).To(And(ContainSubstring("cannot be verified"), ContainSubstring("its provider reports no versions")))
-		Expect(waitFails(ctx, web, "--strict")).To(ContainSubstring("cannot verify whether the SecretProviderClass vault has rotated"))
+		Expect(waitFails(ctx, web, "--strict")).To(ContainSubstring("cannot verify whether secretproviderclass/vault has rotated"))
 		rotate(ctx, "2", twice)
 		succeededTimes(ctx, 1, twice)
 	}, NodeTimeout(pollTimeout*3))
@@ -196,7 +196,7 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 			nextSecond()
 			requestManualRestart(ctx, web, false)
 			succeededTimes(ctx, 3+2*round, web)
-			waitForMessage(ctx, web, v1alpha1.PhaseSucceeded, "KICK cannot verify whether the SecretProviderClass vault has rotated")
+			waitForMessage(ctx, web, v1alpha1.PhaseSucceeded, "KICK cannot verify whether secretproviderclass/vault has rotated")
 		}
 		Expect(kickPods(kickNamespace)).To(Equal(before), "the manager was not restarted")
 	}, NodeTimeout(pollTimeout*5))

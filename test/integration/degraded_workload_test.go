@@ -77,7 +77,7 @@ var _ = Describe("A degraded or busy workload", func() {
 		}
 		adoptConsumers(ctx, asIs, source, web)
 		change(ctx, source, func(s *corev1.Secret) { delete(s.Data, "key7") })
-		Expect(blocked(ctx, v1alpha1.ReasonMissingSource, web).Status.Gate.Message).To(ContainSubstring("the key key7 of the Secret db"))
+		Expect(blocked(ctx, v1alpha1.ReasonMissingSource, web).Status.Gate.Message).To(ContainSubstring("the key key7 of secret/db"))
 		Expect(explained(ctx, web).Gate).To(ContainElement(HaveField("Reason", v1alpha1.ReasonMissingSource)))
 		change(ctx, source, func(s *corev1.Secret) { s.Data["key7"] = []byte("2") })
 		expectRestarts(ctx, 1, web)

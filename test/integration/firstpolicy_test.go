@@ -32,7 +32,7 @@ var _ = Describe("The first policy", func() {
 		p := policyForLabel(namespace, "web")
 		w.Labels = map[string]string{"team": "shop"}
 		create(ctx, secret(namespace, "db", "1"), w)
-		const hint = "it matches the Pod labels of Deployment web, but KICK checks only a workload's own metadata.labels; labels that exist there: team=shop"
+		const hint = "it matches the Pod labels of deployment/web, but KICK checks only a workload's own metadata.labels; labels that exist there: team=shop"
 		warned := &warnings{}
 		config := bed.RESTConfig()
 		config.WarningHandler = warned

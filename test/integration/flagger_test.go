@@ -92,7 +92,7 @@ var _ = Describe("A Flagger Canary", func() {
 		annotateManually(ctx, target, "deployment", sourceref.ExtraSources+"=secret/licence,secret/db")
 		expectRestarts(ctx, 1, primary)
 		Expect(pluginOutput(ctx, "explain", kubectlName(primary), "-n", namespace)).To(And(
-			MatchRegexp(`Secret/licence .* yes `), Not(ContainSubstring("Secret/db "))))
+			MatchRegexp(`secret/licence .* yes `), Not(ContainSubstring("secret/db "))))
 
 		By("waiting for a rotation")
 		rewrite(ctx, licence, "3")

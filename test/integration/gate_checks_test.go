@@ -91,7 +91,7 @@ var _ = Describe("A required source that is missing", func() {
 		incomplete.Data = map[string][]byte{"other": []byte("2")}
 		create(ctx, incomplete)
 		found := blocked(ctx, v1alpha1.ReasonMissingSource, w)
-		Expect(found.Status.Gate.Message).To(ContainSubstring("the key key of the Secret db"))
+		Expect(found.Status.Gate.Message).To(ContainSubstring("the key key of secret/db"))
 		Expect(meta.IsStatusConditionTrue(found.Status.Conditions, v1alpha1.ConditionStalled)).To(BeTrue())
 		expectRestarts(ctx, 0, w)
 
@@ -171,7 +171,7 @@ var _ = Describe("A dry run", func() {
 			}).WithContext(ctx).Should(Succeed())
 		}
 		Eventually(func() []string { return eventsOn(ctx, namespace, "KickWaiting") }).WithContext(ctx).
-			Should(ConsistOf(Equal("DryRun: would restart because of a change to Secret/db"), Equal("DryRun: would restart because of a change to Secret/db")), "one for each change")
+			Should(ConsistOf(Equal("DryRun: would restart because of a change to secret/db"), Equal("DryRun: would restart because of a change to secret/db")), "one for each change")
 		expectRestarts(ctx, 0, w)
 		change(ctx, plan, func(p *v1alpha1.KickPolicy) { p.Spec.DryRun = false })
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
@@ -204,7 +204,7 @@ var _ = Describe("A source that two writers keep changing", func() {
 		}
 		DeferCleanup(func() { stop(); writers.Wait() })
 		Eventually(func(g Gomega) {
-			g.Expect(warningsOn(ctx, w, "SourceFlapping")).To(ContainElement(MatchRegexp(`(left|right).* \(Secret db\)`)))
+			g.Expect(warningsOn(ctx, w, "SourceFlapping")).To(ContainElement(MatchRegexp(`(left|right).* \(secret/db\)`)))
 			found, err := requestOf(ctx, w)
 			g.Expect(err).NotTo(HaveOccurred())
 			g.Expect(found.Status.CurrentRollout.Streak).To(BeNumerically(">=", 3))

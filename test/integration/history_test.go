@@ -35,7 +35,7 @@ var _ = Describe("The history of a request", func() {
 		Eventually(metrics).WithContext(ctx).Should(ContainSubstring(`kick_namespace_requests{phase="WaitingForGate",` + team + `} 1`))
 
 		restart("--override", "--reason", "leaked password", "--as", "olga", "--as-group", "system:masters")
-		why := MatchRegexp(`a request by olga and a change to Secret/db; waited \w+ \(OutsideSchedule\); with override; reason: "leaked password"`)
+		why := MatchRegexp(`a request by olga and a change to secret/db; waited \w+ \(OutsideSchedule\); with override; reason: "leaked password"`)
 		Eventually(func() string { return kubectl(ctx, "describe", "deployment/web", "-n", namespace) }).WithContext(ctx).
 			Should(And(why, ContainSubstring("KickSucceeded")))
 

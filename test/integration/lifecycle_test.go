@@ -186,7 +186,7 @@ var _ = Describe("A restart", func() {
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 		Eventually(func() (string, error) {
 			return bed.Kubectl(ctx, "describe", "deployment", "web", "--namespace", namespace)
-		}).WithContext(ctx).Should(And(ContainSubstring("Kicked"), ContainSubstring("because of a change to Secret/db"),
+		}).WithContext(ctx).Should(And(ContainSubstring("Kicked"), ContainSubstring("because of a change to secret/db"),
 			ContainSubstring("KickSucceeded")))
 	}, NodeTimeout(pollTimeout*2))
 })

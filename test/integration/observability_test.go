@@ -135,7 +135,7 @@ var _ = Describe("The cause of a restart", func() {
 		Expect(found.Status.CurrentRollout.Stamp).To(Equal(stampOf(ctx, w)))
 
 		Eventually(func() []string { return eventsOn(ctx, namespace, "Kicked") }).WithContext(ctx).
-			Should(ConsistOf("restarting because of a change to Secret/c"))
+			Should(ConsistOf("restarting because of a change to secret/c"))
 		Expect(total(scrapeAll(ctx), counter)).To(BeNumerically(">", succeeded))
 		named := []string{`"request":"` + namespace + `/deployment-web"`, `"workload":"`}
 		Eventually(func() []string { return logged(append(named, `"to":"Succeeded"`, `"reason":"Succeeded"`)...) }).WithContext(ctx).

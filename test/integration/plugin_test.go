@@ -87,7 +87,7 @@ var _ = Describe("kubectl kick status", func() {
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
 		Expect(pluginOutput(ctx, append([]string{"status", "-n", namespace}, viewer...)...)).To(And(
 			ContainSubstring("deployment/web"), ContainSubstring("OutsideSchedule"), ContainSubstring(opens),
-			ContainSubstring("Secret/db")))
+			ContainSubstring("secret/db")))
 		Expect(pluginOutput(ctx, "status", "-A")).To(And(ContainSubstring("NAMESPACE"), ContainSubstring(namespace)))
 		var list v1alpha1.KickRequestList
 		Expect(json.Unmarshal([]byte(pluginOutput(ctx, "status", "deployment/web", "-n", namespace, "-o", "json")), &list)).To(Succeed())
@@ -215,8 +215,8 @@ var _ = Describe("kubectl kick preview", func() {
 		out := pluginOutput(ctx, "preview", "-f", manifest(plan))
 		Expect(out).To(And(ContainSubstring("would be created"), ContainSubstring("opens "+opens),
 			ContainSubstring("Workloads that the policy would manage: 2"),
-			MatchRegexp(`deployment/stale +Stale +wait: OutsideSchedule +- +Secret/stale`),
-			MatchRegexp(`deployment/fresh +Fresh +nothing +fresh +Secret/fresh`),
+			MatchRegexp(`deployment/stale +Stale +wait: OutsideSchedule +- +secret/stale`),
+			MatchRegexp(`deployment/fresh +Fresh +nothing +fresh +secret/fresh`),
 			ContainSubstring("KickPolicy fresh also selects Deployment fresh")))
 		Expect(out).NotTo(Or(ContainSubstring("deployment/other"), ContainSubstring(secretValue)))
 		var list v1alpha1.KickPolicyList

@@ -61,7 +61,7 @@ var _ = Describe("kubectl kick wait with the CSI driver", func() {
 		rotate(ctx, "2", web)
 		Eventually(func() string { return stampOf(ctx, web) }).WithContext(ctx).ShouldNot(BeEmpty())
 		startWith(ctx, "2", web)
-		Expect(pluginOutput(ctx, append(strict, "--changed-since", since)...)).To(ContainSubstring("SecretProviderClass/vault; every Pod mounted"))
+		Expect(pluginOutput(ctx, append(strict, "--changed-since", since)...)).To(ContainSubstring("secretproviderclass/vault; every Pod mounted"))
 
 		By("accepting a manual restart, for a driver without rotation")
 		since = thisSecond()

@@ -69,7 +69,7 @@ var _ = Describe("kubectl kick wait", func() {
 		rewrite(ctx, source, "2")
 		out, stderr, err := kick(ctx, "wait", "deploy/gone", "deploy/web", "deploy/lost", "-n", namespace, "--changed-since", since)
 		Expect(err).To(HaveOccurred())
-		Expect(out).To(MatchRegexp("deployment/web: changed since .*: Secret/db"))
+		Expect(out).To(MatchRegexp("deployment/web: changed since .*: secret/db"))
 		Expect(stderr).To(And(ContainSubstring("deployment/gone"), ContainSubstring("deployment/lost")))
 		live(ctx, web)
 

@@ -71,7 +71,7 @@ var _ = Describe("A revert", func() {
 		adopted(ctx, namespace, source, w)
 		nextSecond()
 		change(ctx, source, func(s *corev1.Secret) { s.Data = pair("") })
-		waitForMessage(ctx, w, v1alpha1.PhaseWaitingForGate, "emptied Secret tls")
+		waitForMessage(ctx, w, v1alpha1.PhaseWaitingForGate, "emptied secret/tls")
 		change(ctx, source, func(s *corev1.Secret) { s.Data = pair("one") })
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
 		expectRestarts(ctx, 0, w)

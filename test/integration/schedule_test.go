@@ -51,7 +51,7 @@ var _ = Describe("A schedule", startsFirst, func() {
 		opens(ctx, namespace, opening)
 		rewrite(ctx, source, "2")
 		Eventually(func() string { return kubectl(ctx, "describe", "deployment/web", "-n", namespace) }).WithContext(ctx).Should(
-			MatchRegexp("KickDelayed .* Secret/db is delayed until %s: OutsideSchedule", opening.Format(time.RFC3339)))
+			MatchRegexp("KickDelayed .* secret/db is delayed until %s: OutsideSchedule", opening.Format(time.RFC3339)))
 		rewrite(ctx, source, "3")
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 		blocked(ctx, v1alpha1.ReasonPolicySuspended, w)

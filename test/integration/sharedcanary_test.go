@@ -270,7 +270,7 @@ var _ = Describe("A canary for copies", func() {
 				edit(&p.Restart)
 			})))...)
 		}
-		const reach = "ConfigMap/ca-bundle: a bad change would reach 3 namespaces without sharedSources, and %d with it"
+		const reach = "configmap/ca-bundle: a bad change would reach 3 namespaces without sharedSources, and %d with it"
 		Expect(previewed(func(r *v1alpha1.Restart) { r.SharedSources = nil })).To(
 			And(ContainSubstring(reach, 1), ContainSubstring("add configmap/ca-bundle to spec.restart.sharedSources")))
 		Expect(previewed(func(r *v1alpha1.Restart) {
@@ -279,7 +279,7 @@ var _ = Describe("A canary for copies", func() {
 		})).To(And(
 			ContainSubstring(reach, 1), ContainSubstring("restart deployment/web in namespace "+all[2].namespace+" first"),
 			ContainSubstring("add a probe to deployment/web in namespace "+all[2].namespace),
-			ContainSubstring("Secret/ca-bundle: Warning: listed in sharedSources, but no running workload")))
+			ContainSubstring("secret/ca-bundle: Warning: listed in sharedSources, but no running workload")))
 		Expect(previewed(func(r *v1alpha1.Restart) { r.CanaryNamespaces = canariesFrom("nowhere") })).To(
 			And(ContainSubstring(reach, 0), ContainSubstring("no workload in canaryNamespaces can be the canary")))
 		Expect(previewed(func(r *v1alpha1.Restart) { r.Canary = 2 }, "-o", "json")).To(

@@ -64,7 +64,7 @@ var _ = Describe("Sources that annotations name", func() {
 		annotateManually(ctx, w, "statefulset", sourceref.ExtraSources+"=Secret/licence,\n cm/flags, secret/absent, oops,")
 		Eventually(warned).WithContext(ctx).Should(ContainElement(ContainSubstring("write secret/oops or configmap/oops")))
 		Eventually(func() string { return pluginOutput(ctx, "explain", kubectlName(w), "-n", namespace) }).WithContext(ctx).Should(And(
-			MatchRegexp(`Secret/licence .* yes +every container \(annotation\)`), ContainSubstring("write secret/oops")))
+			MatchRegexp(`secret/licence .* yes +every container \(annotation\)`), ContainSubstring("write secret/oops")))
 		barrier(ctx, namespace)
 		expectRestarts(ctx, 0, w)
 
@@ -111,7 +111,7 @@ var _ = Describe("Sources that annotations name", func() {
 			app(&s.Spec.Template).VolumeMounts = nil
 		})
 		Expect(pluginOutput(ctx, "explain", kubectlName(w), "-n", namespace)).To(And(
-			MatchRegexp(`ConfigMap/mesh .* no .*kick.dev/extra-sources: configmap/mesh`),
+			MatchRegexp(`configmap/mesh .* no .*kick.dev/extra-sources: configmap/mesh`),
 			Not(ContainSubstring("kube-root-ca.crt"))))
 		nextSecond() // Without an open request, a Pod counts as up to date with a change from the second in which it was scheduled.
 		rewrite(ctx, mesh, "2")
@@ -167,8 +167,8 @@ var _ = Describe("Sources that annotations name", func() {
 		barrier(ctx, namespace)
 		expectRestarts(ctx, 0, pattern, search, free, ignoring, excluding)
 		Expect(pluginOutput(ctx, "explain", "deployment/pattern", "-n", namespace)).To(And(
-			MatchRegexp(`Secret/db .* no .*do not ask for it`), MatchRegexp(`Secret/tls-a .* yes `)))
-		Expect(pluginOutput(ctx, "explain", "deployment/deaf", "-n", namespace)).To(MatchRegexp(`Secret/ignored .* no .*excludes or ignores`))
+			MatchRegexp(`secret/db .* no .*do not ask for it`), MatchRegexp(`secret/tls-a .* yes `)))
+		Expect(pluginOutput(ctx, "explain", "deployment/deaf", "-n", namespace)).To(MatchRegexp(`secret/ignored .* no .*excludes or ignores`))
 		Expect(pluginOutput(ctx, "explain", "deployment/free", "-n", namespace)).To(ContainSubstring("no annotation enables this workload"))
 
 		By("changing a source that only a pattern names, and creating another")
@@ -209,7 +209,7 @@ var _ = Describe("Sources that annotations name", func() {
 		create(ctx, p)
 		settled(ctx, p, 1, 1)
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
-		Expect(pluginOutput(ctx, "explain", "deployment/web", "-n", namespace)).To(MatchRegexp(`Secret/db .* no .*sourceKinds`))
+		Expect(pluginOutput(ctx, "explain", "deployment/web", "-n", namespace)).To(MatchRegexp(`secret/db .* no .*sourceKinds`))
 		rewrite(ctx, db, "2")
 		rewrite(ctx, flags, "2")
 		expectRestarts(ctx, 1, w)
@@ -243,7 +243,7 @@ var _ = Describe("Sources that annotations name", func() {
 		create(ctx, p)
 		settled(ctx, p, 2, 2)
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, plain, listing)
-		Expect(pluginOutput(ctx, "explain", "deployment/plain", "-n", namespace)).To(MatchRegexp(`Secret/hidden .* no .*excludes or ignores`))
+		Expect(pluginOutput(ctx, "explain", "deployment/plain", "-n", namespace)).To(MatchRegexp(`secret/hidden .* no .*excludes or ignores`))
 
 		rewrite(ctx, db, "2")
 		rewrite(ctx, far, "2")
@@ -262,7 +262,7 @@ var _ = Describe("Sources that annotations name", func() {
 		whole := pluginOutput(ctx, "migrate", "--honor")
 		Expect(kubectl(ctx, "apply", "--dry-run=server", "-f", rawManifest(whole))).To(ContainSubstring("clusterkickpolicy.kick.dev/reload"))
 		printed := pluginOutput(ctx, "migrate", "--honor", "-n", namespace)
-		Expect(pluginOutput(ctx, "preview", "-f", rawManifest(printed))).To(MatchRegexp(`deployment/web .*Secret/licence`))
+		Expect(pluginOutput(ctx, "preview", "-f", rawManifest(printed))).To(MatchRegexp(`deployment/web .*secret/licence`))
 		kubectl(ctx, "apply", "-f", rawManifest(printed))
 		settled(ctx, &v1alpha1.KickPolicy{ObjectMeta: metadata(namespace, "reload")}, 1, 1)
 		Expect(pluginOutput(ctx, "migrate", "--honor", "-n", namespace)).To(ContainSubstring("name: reload\n"), "what is applied keeps its name")
@@ -287,7 +287,7 @@ var _ = Describe("A source that the owner of a workload generates", func() {
 		waitForRollouts(ctx, w)
 		Expect(pluginOutput(ctx, "preview", "-f", rawManifest(`{"apiVersion": "kick.dev/v1alpha1", "kind": "KickPolicy",
 			"metadata": {"name": "all", "namespace": "`+namespace+`"}, "spec": {"discovery": {"workloadSelector": {}}}}`))).To(
-			MatchRegexp(`ConfigMap operated generates Secret/generated.*generatedSources: Ignore`))
+			MatchRegexp(`configmap/operated generates secret/generated.*generatedSources: Ignore`))
 
 		p := selectAllPolicy(namespace)
 		p.Spec.Discovery.GeneratedSources = v1alpha1.SourcesIgnore
@@ -297,7 +297,7 @@ var _ = Describe("A source that the owner of a workload generates", func() {
 		barrier(ctx, namespace)
 		expectRestarts(ctx, 0, w)
 		Expect(pluginOutput(ctx, "explain", kubectlName(w), "-n", namespace)).To(
-			MatchRegexp(`Secret/generated .* no .*generatedSources: Ignore; controlled by ConfigMap operated`))
+			MatchRegexp(`secret/generated .* no .*generatedSources: Ignore; controlled by configmap/operated`))
 
 		By("releasing the source from its controller")
 		change(ctx, generated, func(s *corev1.Secret) { s.OwnerReferences = nil })

@@ -57,21 +57,21 @@ var _ = Describe("KICK without Secrets", func() {
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, both)
 		expectRestarts(ctx, 1, both)
 		expectRestarts(ctx, 0, only)
-		Expect(existingRequest(ctx, both).Status.Ready().Message).To(And(HavePrefix("apart from Secrets"), HaveSuffix("Secret/db")))
+		Expect(existingRequest(ctx, both).Status.Ready().Message).To(And(HavePrefix("apart from Secrets"), HaveSuffix("secret/db")))
 
 		By("saying so in the plugin, also to a user who may not read KICK's Deployment")
 		for _, user := range [][]string{nil, pipeline} {
 			in := append([]string{"-n", namespace}, user...)
 			Expect(waitFails(ctx, both, append([]string{"--strict", "--timeout", pollTimeout.String()}, user...)...)).To(
-				ContainSubstring("cannot verify Secret/db"))
+				ContainSubstring("cannot verify secret/db"))
 			Expect(pluginFails(ctx, append([]string{"wait", "deployment/only", "--timeout", pollTimeout.String()}, in...)...)).To(
-				And(ContainSubstring("cannot verify Secret/db"), Not(ContainSubstring("have every change"))))
+				And(ContainSubstring("cannot verify secret/db"), Not(ContainSubstring("have every change"))))
 			Expect(pluginOutput(ctx, append([]string{"explain", "deployment/only"}, in...)...)).To(
-				And(ContainSubstring("cannot be verified"), ContainSubstring("cannot verify Secret/db")))
+				And(ContainSubstring("cannot be verified"), ContainSubstring("cannot verify secret/db")))
 			out, notes, err := kick(ctx, append([]string{"status"}, in...)...)
 			Expect(out+notes, err).To(ContainSubstring(notFollowed))
 		}
-		Expect(pluginOutput(ctx, "wait", "deployment/both", "-n", namespace)).To(ContainSubstring("cannot verify Secret/db")) // Its Pod is newer.
+		Expect(pluginOutput(ctx, "wait", "deployment/both", "-n", namespace)).To(ContainSubstring("cannot verify secret/db")) // Its Pod is newer.
 		scanned, _, _ := kick(ctx, "scan", "-n", namespace)                                                                   // It fails, because it finds an old Pod.
 		Expect(scanned).To(And(ContainSubstring("kubectl kick restart deployment/only"), ContainSubstring(notFollowed)))
 		Expect(pluginOutput(ctx, "preview", "-f", manifest(selectAllPolicy(namespace)))).To(ContainSubstring("Warning: " + notFollowed))

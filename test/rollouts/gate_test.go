@@ -81,7 +81,7 @@ func TestArgoWaitsForAWindowAndRestartsOnceForAllChanges(t *testing.T) {
 		s.waitForPhase(web, v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule)
 		s.untouched(r, old)
 	}
-	s.Expect(s.kick("status")).To(And(ContainSubstring(web), ContainSubstring("OutsideSchedule"), ContainSubstring("Secret/db")))
+	s.Expect(s.kick("status")).To(And(ContainSubstring(web), ContainSubstring("OutsideSchedule"), ContainSubstring("secret/db")))
 	s.patch(closed, `{"spec":{"schedule":null}}`)
 	s.restartsOnce(r, old)
 }

@@ -96,13 +96,13 @@ func TestArgoIsKnownToThePlugin(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "policy.yaml")
 	s.Expect(os.WriteFile(file, []byte(`{apiVersion: kick.dev/v1alpha1, kind: KickPolicy, metadata: {name: all},
   spec: {discovery: {workloadSelector: {}, kinds: [Rollout]}}}`), 0o600)).To(Succeed())
-	s.Expect(s.kick("preview", "-f", file)).To(And(ContainSubstring(web), ContainSubstring("Secret/db")))
+	s.Expect(s.kick("preview", "-f", file)).To(And(ContainSubstring(web), ContainSubstring("secret/db")))
 	s.adopt(s.policy())
 	s.waitSucceeds(web)
 
 	s.rewrite("db")
 	s.waitForPhase(web, v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDowntime)
-	s.Expect(s.kick("status")).To(And(ContainSubstring(web), ContainSubstring("Downtime"), ContainSubstring("Secret/db")))
+	s.Expect(s.kick("status")).To(And(ContainSubstring(web), ContainSubstring("Downtime"), ContainSubstring("secret/db")))
 	s.Expect(s.kick("explain", web)).To(And(ContainSubstring("db"), ContainSubstring("downtime")))
 	s.Expect(s.waitFails(web)).To(MatchRegexp(`(?i)downtime`))
 

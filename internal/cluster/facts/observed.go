@@ -28,7 +28,7 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 	for _, reference := range g.Facts.References {
 		if g.Facts.Policy.KindForbidden(reference.Kind) {
 			if g.Facts.Policy.IncludesSourceKind(reference.Kind) {
-				g.Facts.ForbiddenSecrets = append(g.Facts.ForbiddenSecrets, reference.String())
+				g.Facts.ForbiddenSecrets = append(g.Facts.ForbiddenSecrets, reference.DisplayName())
 			}
 			continue
 		}
@@ -44,7 +44,7 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 		case err != nil:
 			return err
 		case metadata == nil && reference.Required:
-			g.Facts.Missing = append(g.Facts.Missing, fmt.Sprintf("the %s %s", key.Kind, key.Name))
+			g.Facts.Missing = append(g.Facts.Missing, key.DisplayName())
 			g.keepCause(key.Source)
 		case metadata != nil && g.Facts.Policy.IncludesSource(source.ForPolicy(reference, metadata)):
 			g.observe(reference, metadata, g.Resolver.Records.Get(key))
@@ -76,7 +76,7 @@ func (g *Gathering) observe(reference sourceref.Reference, metadata *metav1.Part
 	observed := &g.Facts.Observed
 	name := reference.Source
 	if record == nil {
-		observed.NeverRead = append(observed.NeverRead, fmt.Sprintf("the %s %s", name.Kind, name.Name))
+		observed.NeverRead = append(observed.NeverRead, name.DisplayName())
 		g.keepCause(name)
 		return
 	}
@@ -85,10 +85,10 @@ func (g *Gathering) observe(reference sourceref.Reference, metadata *metav1.Part
 	}
 	key := source.Key{Namespace: g.Workload.Key.Namespace, Source: name}
 	if g.ReconcileCache.awaitsRead(key, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
-		observed.NewerVersionUnread = append(observed.NewerVersionUnread, fmt.Sprintf("the %s %s", name.Kind, name.Name))
+		observed.NewerVersionUnread = append(observed.NewerVersionUnread, name.DisplayName())
 	}
 	if record.Emptied && reference.Required {
-		observed.Missing = append(observed.Missing, fmt.Sprintf("the data of the emptied %s %s", name.Kind, name.Name))
+		observed.Missing = append(observed.Missing, "the data of the emptied "+name.DisplayName())
 	} else if absentKey := record.MissingKey(reference); absentKey != "" {
 		observed.Missing = append(observed.Missing, missingKey(absentKey, name))
 	} else if record.Keys == nil && len(reference.RequiredKeys) > 0 {
@@ -123,7 +123,7 @@ func (g *Gathering) readKeys(ctx context.Context) error {
 }
 
 func missingKey(key string, of sourceref.Source) string {
-	return fmt.Sprintf("the key %s of the %s %s", key, of.Kind, of.Name)
+	return fmt.Sprintf("the key %s of %s", key, of.DisplayName())
 }
 
 func newObserved() assess.Observed {

@@ -116,7 +116,7 @@ func ReadStateOf(
 // addTo records the change of a source, if one concerns the workload.
 func (r SourceReadState) addTo(observed *assess.Observed) {
 	if r.Forbidden {
-		observed.ForbiddenSecrets = append(observed.ForbiddenSecrets, r.Source.String())
+		observed.ForbiddenSecrets = append(observed.ForbiddenSecrets, r.Source.DisplayName())
 	}
 	if r.ChangedAt.IsZero() {
 		return

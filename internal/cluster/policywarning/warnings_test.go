@@ -16,7 +16,7 @@ import (
 func app(name string) nearbyWorkload {
 	own := labels.Set{"app": name}
 	return nearbyWorkload{
-		SelectorCandidate: policy.SelectorCandidate{Name: "Deployment " + name, Labels: own},
+		SelectorCandidate: policy.SelectorCandidate{Name: "deployment/" + name, Labels: own},
 		policyWorkload:    policy.Workload{Kind: v1alpha1.Deployment, Labels: own},
 	}
 }
@@ -59,11 +59,11 @@ func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 		return clusterState{policies: []policy.Policy{parse(t, p)}, workloads: workloads}
 	}
 	const (
-		argo     = "spec.gitOps.provider: is None, but the labels or annotations of Deployment web show that ArgoCD deploys it; to make restarts wait for ArgoCD, set ArgoCD or Auto"
-		flux     = "spec.gitOps.provider: is None, but the labels or annotations of Deployment web show that Flux deploys it; to make restarts wait for Flux, set Flux or Auto"
+		argo     = "spec.gitOps.provider: is None, but the labels or annotations of deployment/web show that ArgoCD deploys it; to make restarts wait for ArgoCD, set ArgoCD or Auto"
+		flux     = "spec.gitOps.provider: is None, but the labels or annotations of deployment/web show that Flux deploys it; to make restarts wait for Flux, set Flux or Auto"
 		never    = "spec.schedule.windows: the schedule is never open within the next 366 days, so every restart is blocked; check the Allow and Deny windows"
 		wildcard = "spec.discovery.workloadSelector: {} selects every Deployment, StatefulSet and DaemonSet of the namespace"
-		shared   = "spec.discovery.workloadSelector: KickPolicy other also selects Deployment web, so a restart waits until both policies allow it"
+		shared   = "spec.discovery.workloadSelector: KickPolicy other also selects deployment/web, so a restart waits until both policies allow it"
 	)
 	for name, tc := range map[string]struct {
 		policy *v1alpha1.KickPolicy
@@ -109,7 +109,7 @@ func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 		"marks, and another provider":       {provider(v1alpha1.ProviderArgoCD), workloads(marked("web", "helm.toolkit.fluxcd.io/name", "")), nil},
 		"everything at once, in its own order": {
 			policyOf(metav1.LabelSelector{}), beside(policyOf(matching("app", "web")), marked("a", "helm.toolkit.fluxcd.io/name", ""), marked("web", "helm.toolkit.fluxcd.io/name", "")),
-			[]string{wildcard, shared, "spec.gitOps.provider: is None, but the labels or annotations of Deployment a (and 1 more) show that Flux deploys it; to make restarts wait for Flux, set Flux or Auto"},
+			[]string{wildcard, shared, "spec.gitOps.provider: is None, but the labels or annotations of deployment/a (and 1 more) show that Flux deploys it; to make restarts wait for Flux, set Flux or Auto"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

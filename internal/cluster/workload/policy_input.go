@@ -12,6 +12,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/restartannotation"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // ForPolicy returns the fields of the workload that policies select by.
@@ -26,7 +27,7 @@ func (w *Workload) ForPolicy() policy.Workload {
 func (w *Workload) Owner() (name string) {
 	for _, owner := range w.object.GetOwnerReferences() {
 		if name == "" || ptr.Deref(owner.Controller, false) {
-			name = owner.Kind + " " + owner.Name
+			name = textutil.ObjectName(owner.Kind, owner.Name)
 		}
 	}
 	return name

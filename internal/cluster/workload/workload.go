@@ -88,7 +88,7 @@ func (w *Workload) Labels() labels.Set { return w.object.GetLabels() }
 
 // Candidate returns the name and the labels that selectors are matched against.
 func (w *Workload) Candidate() policy.SelectorCandidate {
-	return policy.SelectorCandidate{Name: string(w.Key.Kind) + " " + w.Key.Name, Labels: w.Labels(), PodLabels: w.PodLabels()}
+	return policy.SelectorCandidate{Name: w.Key.ID().String(), Labels: w.Labels(), PodLabels: w.PodLabels()}
 }
 
 // HasCanaryLabel reports whether the workload has the label of a canary.

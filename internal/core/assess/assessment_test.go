@@ -129,7 +129,7 @@ func TestAPodThatIsSlowToTerminateIsWatched(t *testing.T) {
 }
 
 func TestDetailsAddOnlyWhatTheDecisionLeftOut(t *testing.T) {
-	forbidden := func(r *restarted) { r.facts.ForbiddenSecrets = []string{"Secret/tls"} }
+	forbidden := func(r *restarted) { r.facts.ForbiddenSecrets = []string{"secret/tls"} }
 	details := func(r *restarted) Assessment {
 		detailed, _ := r.assess().WithAllDetails(&r.status, &r.facts, assessedAt)
 		return detailed

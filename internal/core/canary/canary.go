@@ -6,13 +6,13 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // ID names a workload.
@@ -23,7 +23,7 @@ type ID struct {
 }
 
 // String is the name that kubectl accepts, such as deployment/web.
-func (id ID) String() string { return strings.ToLower(string(id.Kind)) + "/" + id.Name }
+func (id ID) String() string { return textutil.ObjectName(id.Kind, id.Name) }
 
 // Qualified is String with the namespace.
 func (id ID) Qualified() string { return id.String() + " in namespace " + id.Namespace }
@@ -228,8 +228,7 @@ func (a *Assignment) Failed() bool { return len(a.WaitsFor) > 0 && a.WaitsFor[0]
 func (a *Assignment) DescribeRole() string {
 	for _, role := range a.Roles {
 		if role.Waiting > 0 || role.SharedBy != "" {
-			return fmt.Sprintf("restarts first, as the canary for the change to %s %s, because %s",
-				role.Source.Kind, role.Source.Name, role.Why)
+			return fmt.Sprintf("restarts first, as the canary for the change to %s, because %s", role.Source.DisplayName(), role.Why)
 		}
 	}
 	return ""

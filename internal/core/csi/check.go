@@ -99,9 +99,9 @@ func Check(class sourceref.Reference, w Workload, report Report) Result {
 func UnverifiedMessages(results []Result) (messages []string) {
 	for _, r := range results {
 		if r.Unverifiable != "" {
-			messages = append(messages, "KICK cannot verify whether the SecretProviderClass "+r.Class.Name+" has rotated: "+r.Unverifiable)
+			messages = append(messages, "KICK cannot verify whether "+r.Class.DisplayName()+" has rotated: "+r.Unverifiable)
 		} else if r.Mismatch != "" {
-			messages = append(messages, "Pods may still have old values from the SecretProviderClass "+r.Class.Name+": "+r.Mismatch)
+			messages = append(messages, "Pods may still have old values from "+r.Class.DisplayName()+": "+r.Mismatch)
 		}
 	}
 	return messages

@@ -17,8 +17,8 @@ func checkArgoRelease(input Input) *Block {
 	}
 	source := changes.NewestFirst()[0]
 	block := &Block{Wait: requeststatus.ReleaseInProgress, RecheckAt: input.Now.Add(workloadRecheckInterval)}
-	block.Message = fmt.Sprintf("the change to %s %s is part of the Rollout's release %s, which began at %s; ",
-		source.Kind, source.Name, release.PodTemplateHash, release.StartedAt.UTC().Format(time.RFC3339))
+	block.Message = fmt.Sprintf("the change to %s is part of the Rollout's release %s, which began at %s; ",
+		source.DisplayName(), release.PodTemplateHash, release.StartedAt.UTC().Format(time.RFC3339))
 	switch {
 	case release.Failed:
 		block.Wait = requeststatus.ReleaseFailed

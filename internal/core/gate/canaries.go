@@ -23,7 +23,7 @@ func checkCanaries(input Input) *Block {
 		return nil
 	}
 	first := assignment.WaitsFor[0]
-	source := fmt.Sprintf("%s %s", assignment.Source.Kind, assignment.Source.Name)
+	source := assignment.Source.DisplayName()
 	block := &Block{Wait: requeststatus.AwaitingCanary, RecheckAt: input.Now.Add(workloadRecheckInterval), Canary: first.String()}
 	name := "the canary " + first.String()
 	why := "; it is the canary because " + first.Why()

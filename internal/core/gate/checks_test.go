@@ -59,7 +59,7 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 			policy: minIntervalPolicy(), input: gate.Input{
 				LatestChangeAt: changed, LastRestart: flapping(100, 2), ChangesToDeliver: freshness.Changes{db: changed}, Writers: map[sourceref.Source]string{db: "cronjob"},
 			},
-			reason: v1alpha1.ReasonMinInterval, until: 20 * time.Second, says: "written by cronjob (Secret db)",
+			reason: v1alpha1.ReasonMinInterval, until: 20 * time.Second, says: "written by cronjob (secret/db)",
 		},
 		"and ends at five minutes": {
 			policy: minIntervalPolicy(), input: gate.Input{LatestChangeAt: changed, LastRestart: flapping(290, 4000)},
@@ -70,11 +70,11 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 			reason: v1alpha1.ReasonMinInterval, until: 29 * time.Second,
 		},
 		"a source is missing": {
-			policy: minIntervalPolicy(), input: gate.Input{Stale: true, MissingSources: []string{"the key password of the Secret db"}},
-			reason: v1alpha1.ReasonMissingSource, says: "without the key password of the Secret db",
+			policy: minIntervalPolicy(), input: gate.Input{Stale: true, MissingSources: []string{"the key password of secret/db"}},
+			reason: v1alpha1.ReasonMissingSource, says: "without the key password of secret/db",
 		},
 		"a source is missing of Pods that are not stale": {
-			policy: minIntervalPolicy(), input: gate.Input{MissingSources: []string{"the Secret db"}},
+			policy: minIntervalPolicy(), input: gate.Input{MissingSources: []string{"secret/db"}},
 		},
 		"enough restarts are under way": {
 			policy: minIntervalPolicy(), input: gate.Input{Stale: true, ConcurrencyMessage: "as many as permitted"},
@@ -94,7 +94,7 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 			policy: policyOf("a", true), input: gate.Input{Override: true}, reason: v1alpha1.ReasonPolicySuspended,
 		},
 		"override does not bypass a missing source": {
-			policy: minIntervalPolicy(), input: gate.Input{Override: true, Stale: true, MissingSources: []string{"the Secret db"}},
+			policy: minIntervalPolicy(), input: gate.Input{Override: true, Stale: true, MissingSources: []string{"secret/db"}},
 			reason: v1alpha1.ReasonMissingSource,
 		},
 	} {
@@ -121,7 +121,7 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 
 func TestACheckReportsWhetherAnOverrideBypassesIt(t *testing.T) {
 	input := gate.Input{
-		Stale: true, MissingSources: []string{"the Secret db"}, Policy: policy.Effective{Policies: []policy.Policy{{Name: "all", Canaries: 1, Provider: v1alpha1.ProviderNone}}},
+		Stale: true, MissingSources: []string{"secret/db"}, Policy: policy.Effective{Policies: []policy.Policy{{Name: "all", Canaries: 1, Provider: v1alpha1.ProviderNone}}},
 		Canaries: canary.Assignment{WaitsFor: []canary.Peer{{State: canary.Restarting}}},
 	}
 	overridden := input

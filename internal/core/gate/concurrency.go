@@ -63,7 +63,7 @@ func NewConcurrencyClaim(namespace string, effective policy.Effective, budgets [
 // moment could each choose itself as the canary.
 func (c ConcurrencyClaim) WithCanaryLimits(roles []canary.Role) ConcurrencyClaim {
 	for _, role := range roles {
-		pool := Pool{c.Namespace, "the number of canaries for " + role.Source.String()}
+		pool := Pool{c.Namespace, "the number of canaries for " + role.Source.DisplayName()}
 		if role.SharedBy != "" {
 			pool = Pool{Name: pool.Name + " of " + role.SharedBy}
 		}

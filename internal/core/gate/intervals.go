@@ -65,7 +65,7 @@ func checkMinInterval(input Input) *Block {
 func DescribeWriters(managers map[sourceref.Source]string, sources []sourceref.Source) string {
 	var writers []string
 	for _, source := range sources {
-		writers = append(writers, fmt.Sprintf("%s (%s %s)", cmp.Or(managers[source], "an unknown writer"), source.Kind, source.Name))
+		writers = append(writers, fmt.Sprintf("%s (%s)", cmp.Or(managers[source], "an unknown writer"), source.DisplayName()))
 	}
 	return textutil.JoinShort(writers)
 }

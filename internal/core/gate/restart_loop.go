@@ -87,10 +87,10 @@ func checkPollLoop(class sourceref.Source, cycles []restartCycle, input Input) *
 		return nil
 	}
 	until := input.ChangesToDeliver[class].Add(versionsStablePeriod)
-	return blockUntil(requeststatus.VersionsKeepChanging, until, fmt.Sprintf("the secret versions of the "+
-		"SecretProviderClass %s changed again right after two restarts, so KICK stops restarting until they stay the same for %s; "+
+	return blockUntil(requeststatus.VersionsKeepChanging, until, fmt.Sprintf("the secret versions of "+
+		"%s changed again right after two restarts, so KICK stops restarting until they stay the same for %s; "+
 		"if they change at every poll (dynamic secrets, or Vault objects without secretKey), fix the SecretProviderClass or remove "+
-		"secretsStoreCSI: Follow from the policy; kubectl kick restart still works", class.Name, versionsStablePeriod))
+		"secretsStoreCSI: Follow from the policy; kubectl kick restart still works", class.DisplayName(), versionsStablePeriod))
 }
 
 // checkWriteLoop detects a source that the restart itself changes, for example because the Pods write it at startup.
@@ -130,11 +130,11 @@ func checkWriteLoop(source sourceref.Source, cycles []restartCycle, input Input)
 	case longestDelay <= shortestGap+jitter:
 		return delayAsTest(min(shortestGap, maxBackoffInterval))
 	}
-	return &Block{Wait: requeststatus.RestartLoop, Message: fmt.Sprintf("the %s %s changed right after each of the last %d restarts "+
+	return &Block{Wait: requeststatus.RestartLoop, Message: fmt.Sprintf("%s changed right after each of the last %d restarts "+
 		"and never while KICK waited, so the restarts cause the changes and KICK has stopped restarting; it is written by %s; "+
 		"stop the Pods from writing it at startup, or label it kick.dev/ignore=true; KICK restarts again after a later change to "+
 		"any of the workload's Secrets or ConfigMaps, or when you run kubectl kick restart",
-		source.Kind, source.Name, len(cycles), writers)}
+		source.DisplayName(), len(cycles), writers)}
 }
 
 // changesIndependently reports whether the source changes on its own schedule: the time between two changes varies less than half as much

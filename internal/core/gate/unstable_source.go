@@ -64,15 +64,15 @@ func checkRevertedSource(source sourceref.Source, input Input) *Block {
 func RevertBlock(secret sourceref.Source, revert sourcerecord.Revert) *Block {
 	switch until := revert.At.Add(sourcerecord.CSIResyncPeriod); {
 	case revert.Flapping:
-		return blockUntil(requeststatus.PodsDisagree, until, fmt.Sprintf("the Secret %s keeps alternating between values, "+
+		return blockUntil(requeststatus.PodsDisagree, until, fmt.Sprintf("%s keeps alternating between values, "+
 			"because the Pods that mount its SecretProviderClass have different versions and the Secrets Store CSI driver syncs the "+
 			"Secret from each Pod; KICK does not restart for this Secret until one value has lasted %s; restart the workloads with the "+
-			"oldest of those Pods, or enable rotation in the driver", secret.Name, sourcerecord.CSIResyncPeriod))
+			"oldest of those Pods, or enable rotation in the driver", secret.DisplayName(), sourcerecord.CSIResyncPeriod))
 	case revert.ToOlderContent:
-		return blockUntil(requeststatus.QuietPeriod, until, fmt.Sprintf("the Secret %s is back at an earlier value, which the "+
+		return blockUntil(requeststatus.QuietPeriod, until, fmt.Sprintf("%s is back at an earlier value, which the "+
 			"Secrets Store CSI driver may have synced from a Pod that has not rotated yet; KICK restarts the workload if this value "+
 			"lasts %s",
-			secret.Name, sourcerecord.CSIResyncPeriod))
+			secret.DisplayName(), sourcerecord.CSIResyncPeriod))
 	default:
 		return nil
 	}

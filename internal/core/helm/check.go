@@ -270,9 +270,9 @@ func (r Release) failedRevisionMessage(source sourceref.Source, failed *Revision
 	if failed.Pending() {
 		outcome = "was never finished"
 	}
-	return fmt.Sprintf("the change to %s %s is part of revision %d of the Helm release %s, which %s; a restart would run the old code "+
+	return fmt.Sprintf("the change to %s is part of revision %d of the Helm release %s, which %s; a restart would run the old code "+
 		"with the new settings, so KICK waits; upgrade the release again, restore the %s, or run kubectl kick restart",
-		source.Kind, source.Name, failed.Number, r.ID, outcome, source.Kind)
+		source.DisplayName(), failed.Number, r.ID, outcome, source.Kind)
 }
 
 // checkReadErrors waits briefly for a record that cannot be read, because the error may be temporary.

@@ -84,7 +84,7 @@ func TestAChangeDuringARolloutUnderAClosedDryRunNamesTheWindows(t *testing.T) {
 
 func TestStalePodsAreKeptWhileARequiredSourceIsMissing(t *testing.T) {
 	f := newFixture(t)
-	f.facts.Missing = []string{"the key password of the Secret db"}
+	f.facts.Missing = []string{"the key password of secret/db"}
 	f.decide()
 	f.facts.Missing = nil
 	f.kick()

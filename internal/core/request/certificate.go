@@ -83,6 +83,6 @@ func (d decision) expiryWarning(gate *v1alpha1.Gate) (from time.Time, risk strin
 // certificateMessage continues a message with the running certificate.
 func (d decision) certificateMessage() string {
 	running := d.Certificate
-	return fmt.Sprintf("; the Pods use a certificate from %s %s that expires at %s",
-		running.Kind, running.Name, running.EndsAt.UTC().Format(time.RFC3339))
+	return fmt.Sprintf("; the Pods use a certificate from %s that expires at %s",
+		textutil.ObjectName(running.Kind, running.Name), running.EndsAt.UTC().Format(time.RFC3339))
 }

@@ -56,7 +56,7 @@ func TestWhatAStepAboutARunningRestartSays(t *testing.T) {
 		d.before.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonPodsCrashing}}
 	}
 	restartedPod := func(d *decision) { d.Soak.RestartedPod = "web-1" }
-	lacksSource := func(d *decision) { d.facts.Missing = []string{"the Secret tls"} }
+	lacksSource := func(d *decision) { d.facts.Missing = []string{"secret/tls"} }
 	failed := func(d *decision) { d.RolloutFailed = true }
 	evicts := func(d *decision) { d.facts.Rollout.RestartsByEviction = true }
 	for want, step := range map[string]Step{

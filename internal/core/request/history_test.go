@@ -69,7 +69,7 @@ func upgrades(f *fixture) {
 }
 
 func TestTheHistoryHasEachRestartOnce(t *testing.T) {
-	const good, failed = "Succeeded: a change to Secret/db", "RolloutFailed: a change to Secret/db"
+	const good, failed = "Succeeded: a change to secret/db", "RolloutFailed: a change to secret/db"
 	for name, tc := range map[string]struct {
 		scenario scenario
 		want     []string
@@ -77,7 +77,7 @@ func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 		"decided only":                {scenario{decides}, nil},
 		"decided, and then blocked":   {scenario{decides, freezes, decides}, nil},
 		"preempted":                   {scenario{decides, (*fixture).restartWithKubectl, completes, reconcilesUntilDone}, nil},
-		"in progress":                 {scenario{kicks, decides}, []string{": a change to Secret/db"}},
+		"in progress":                 {scenario{kicks, decides}, []string{": a change to secret/db"}},
 		"complete":                    {scenario{reconcilesUntilDone}, []string{good}},
 		"a crash after each step":     {scenario{decides, crashes, kicks, crashes, decides, crashes, completes, reconcilesUntilDone}, []string{good}},
 		"a change during the rollout": {scenario{kicks, completes, crashes, rotates, reconcilesUntilDone}, []string{good, good}},
@@ -86,9 +86,9 @@ func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 		"failed, and fixed":           {scenario{kicks, getsStuck, decides, rotates, reconcilesUntilDone}, []string{good, failed}},
 		"fixed before it failed":      {scenario{kicks, rotates, getsStuck, reconcilesUntilDone}, []string{good, failed}},
 		"a stamp written again":       {scenario{kicks, resets, reconcilesUntilDone}, []string{good}},
-		"a stamp removed in a freeze": {scenario{kicks, freezes, resets, decides}, []string{"StampRemoved: a change to Secret/db"}},
+		"a stamp removed in a freeze": {scenario{kicks, freezes, resets, decides}, []string{"StampRemoved: a change to secret/db"}},
 		"written again after that":    {scenario{kicks, freezes, resets, decides, unfreezes, reconcilesUntilDone}, []string{good}},
-		"restarted over":              {scenario{kicks, decides, (*fixture).restartWithKubectl, completes, reconcilesUntilDone}, []string{"Superseded: a change to Secret/db"}},
+		"restarted over":              {scenario{kicks, decides, (*fixture).restartWithKubectl, completes, reconcilesUntilDone}, []string{"Superseded: a change to secret/db"}},
 		"two waits, and none for the next restart": {
 			scenario{freezes, decides, unfreezes, func(f *fixture) { f.limitReached = "full"; f.decide(); f.limitReached = "" }, reconcilesUntilDone, rotates, reconcilesUntilDone},
 			[]string{good, good + "; waited 15s (OutsideSchedule, ConcurrencyLimit)"},
@@ -99,11 +99,11 @@ func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 		}, reconcilesUntilDone}, []string{good + "; waited 55s (RestartDenied)"}},
 		"an override whose spec.manual is gone": {
 			scenario{freezes, decides, overrides, kicks, func(f *fixture) { f.facts.Manual = nil }, completes, decides},
-			[]string{`Succeeded: a request by alice and a change to Secret/db; waited 10s (OutsideSchedule); with override; reason: "leak"`},
+			[]string{`Succeeded: a request by alice and a change to secret/db; waited 10s (OutsideSchedule); with override; reason: "leak"`},
 		},
 		"an ignored override, and a later change": {
 			scenario{func(f *fixture) { f.settings.OverrideUnchecked = true }, overrides, reconcilesUntilDone, rotates, reconcilesUntilDone},
-			[]string{good, `Succeeded: a request by alice and a change to Secret/db; reason: "leak"`},
+			[]string{good, `Succeeded: a request by alice and a change to secret/db; reason: "leak"`},
 		},
 		"many sources": {scenario{func(f *fixture) {
 			for i := range 20 {
@@ -111,7 +111,7 @@ func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 				f.references = append(f.references, sourceref.Reference{Source: source, Readers: f.references[0].Readers})
 				f.facts.Changes[source] = at(float64(50 - i))
 			}
-		}, reconcilesUntilDone}, []string{good + ", Secret/0, Secret/1, Secret/2 and 17 more"}},
+		}, reconcilesUntilDone}, []string{good + ", secret/0, secret/1, secret/2 and 17 more"}},
 		"an upgrade during a wait":    {scenario{freezes, decides, upgrades, unfreezes, reconcilesUntilDone}, []string{good + "; waited 15s (OutsideSchedule)"}},
 		"an upgrade before the stamp": {scenario{decides, upgrades, reconcilesUntilDone}, []string{good}},
 		"an upgrade during a rollout": {scenario{kicks, upgrades, completes, reconcilesUntilDone}, []string{good}},

@@ -27,7 +27,7 @@ func TestAWaitWithoutAKnownEndIsReportedOnceItIsLong(t *testing.T) {
 	f.expectReported(true)
 
 	f.manage(false)
-	f.facts.Missing = []string{"the Secret tls"}
+	f.facts.Missing = []string{"secret/tls"}
 	f.expectReported(true) // Another reason is the same wait.
 
 	f.facts.Missing = nil

@@ -38,7 +38,7 @@ func TestAWorkloadThatWritesItsOwnSourceStopsRestarting(t *testing.T) {
 			s.play(2000, s.podsWrite(tc.lags...))
 			stalled := meta.IsStatusConditionTrue(s.status.Conditions, v1alpha1.ConditionStalled)
 			if len(s.restarts) > 4 || !stalled || s.reason() != v1alpha1.ReasonRestartLoop ||
-				!strings.Contains(s.status.Ready().Message, "operator (Secret db)") {
+				!strings.Contains(s.status.Ready().Message, "operator (secret/db)") {
 				t.Errorf("restarts at %v, and then %+v", s.restarts, s.status.Ready())
 			}
 		})

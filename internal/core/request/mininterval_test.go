@@ -91,7 +91,7 @@ func TestASourceThatFlapsIsRestartedAtGrowingIntervals(t *testing.T) {
 				t.Fatalf("a change every %d s: restarts at %v", period, s.restarts)
 			}
 		}
-		if writers := s.status.CurrentRollout.StreakWriters; writers != "operator (Secret db)" || !strings.Contains(s.lastMessage, writers) {
+		if writers := s.status.CurrentRollout.StreakWriters; writers != "operator (secret/db)" || !strings.Contains(s.lastMessage, writers) {
 			t.Errorf("the writers are %q, and the last wait said %q", writers, s.lastMessage)
 		}
 	}

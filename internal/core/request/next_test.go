@@ -180,7 +180,7 @@ func TestWaiting(t *testing.T) {
 		"the sources are not read yet": {
 			func(f *fixture) {
 				f.facts.Changes = nil
-				f.facts.NeverRead = []string{"the Secret db"}
+				f.facts.NeverRead = []string{"secret/db"}
 			}, "Pending/Progressing",
 		},
 		"no source is in scope": {
@@ -351,7 +351,7 @@ func TestAWorkloadWithoutARequestGetsOneOnlyForStalePods(t *testing.T) {
 
 func TestARestartWaitsUntilEverySourceIsRead(t *testing.T) {
 	f := newFixture(t)
-	f.facts.NewerVersionUnread = []string{"the Secret db"}
+	f.facts.NewerVersionUnread = []string{"secret/db"}
 	if step := f.decide(); !step.RecheckAt.After(f.now) {
 		t.Error("the request is never rechecked")
 	}

@@ -109,7 +109,7 @@ func TestARecreatedImmutableSourceIsUnverified(t *testing.T) {
 	f.complete()
 	step := f.decide()
 	f.expect("Executing/Stamping", "Succeeded/Succeeded")
-	if message := f.message(); strings.Contains(message, "is up to date") || !strings.Contains(step.ImmutableWarning, "Secret db") || !strings.HasSuffix(message, step.ImmutableWarning) {
+	if message := f.message(); strings.Contains(message, "is up to date") || !strings.Contains(step.ImmutableWarning, "secret/db") || !strings.HasSuffix(message, step.ImmutableWarning) {
 		t.Errorf("says %q, and warns %q", message, step.ImmutableWarning)
 	}
 	if warning := f.decide().ImmutableWarning; warning != "" {

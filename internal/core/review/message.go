@@ -71,7 +71,7 @@ func ImmutableWarning(unverified assess.Unverified) string {
 	}
 	names := make([]string, len(unverified.ImmutableRecreated))
 	for i, source := range unverified.ImmutableRecreated {
-		names[i] = fmt.Sprintf("%s %s", source.Kind, source.Name)
+		names[i] = source.DisplayName()
 	}
 	return "Pods may still have the old value of " + textutil.JoinShort(names) + ": it was immutable and was recreated with the same " +
 		"name, and a kubelet keeps serving its cached copy while any Pod on its node uses that name; create it under a new name instead"

@@ -1,7 +1,6 @@
 package review
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -17,7 +16,7 @@ func templateUserMessage(own assess.OwnPods, facts *assess.Facts) string {
 		"that it tracks", user.ID)
 	selectBy := "labels"
 	if user.Kind == v1alpha1.ArgoRollout {
-		message = fmt.Sprintf("the Rollout %s uses this Deployment's Pod template", user.Name)
+		message = user.ID.String() + " uses this Deployment's Pod template"
 		selectBy = "labels, and discovery.kinds has to list Rollout"
 		if own.Kept {
 			message += " (the Deployment has Pods too: scale it to zero, or delete them after each change)"
@@ -25,8 +24,11 @@ func templateUserMessage(own assess.OwnPods, facts *assess.Facts) string {
 	}
 	switch {
 	case len(own.Stale) > 0:
-		return fmt.Sprintf("a restart would start a release of the Rollout %s, so %s",
-			cmp.Or(user.Name, "that uses this Pod template"), ownPodsAdvice(facts.Namespace, facts.Name, own.Stale))
+		rollout := user.ID.String()
+		if user.Name == "" {
+			rollout = "the Rollout that uses this Pod template"
+		}
+		return fmt.Sprintf("a restart would start a release of %s, so %s", rollout, ownPodsAdvice(facts.Namespace, facts.Name, own.Stale))
 	case user.Name == "":
 		return "another workload used this Pod template at the last check, and the permission to list rollouts.argoproj.io is " +
 			"missing" + never
@@ -51,7 +53,7 @@ func workloadRefCaveats(unverified assess.Unverified, facts *assess.Facts) (cave
 
 // ownPodsAdvice names the stale Pods of a Deployment behind a workloadRef, and the fix.
 func ownPodsAdvice(namespace, deployment string, pods []string) string {
-	return fmt.Sprintf("the Deployment %s has stale Pods of its own, which KICK does not restart (%s): delete them, or run "+
-		"kubectl scale deployment/%[1]s -n %[3]s --replicas=0 if the Rollout can serve alone (workloadRef.scaleDown: never, the default, "+
-		"keeps them running)", deployment, textutil.JoinShort(pods), namespace)
+	return fmt.Sprintf("%s has stale Pods of its own, which KICK does not restart (%s): delete them, or run "+
+		"kubectl scale %[1]s -n %[3]s --replicas=0 if the Rollout can serve alone (workloadRef.scaleDown: never, the default, "+
+		"keeps them running)", textutil.ObjectName(v1alpha1.Deployment, deployment), textutil.JoinShort(pods), namespace)
 }

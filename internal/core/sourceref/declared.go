@@ -57,7 +57,7 @@ func DeclaredSources(annotations map[string]string) []Source {
 }
 
 // AnnotationEntry is the source as ExtraSources names it.
-func (s Source) AnnotationEntry() string { return strings.ToLower(string(s.Kind)) + "/" + s.Name }
+func (s Source) AnnotationEntry() string { return textutil.ObjectName(s.Kind, s.Name) }
 
 // kindAliases are the words for kinds that kubectl accepts.
 var kindAliases = map[string]v1alpha1.SourceKind{

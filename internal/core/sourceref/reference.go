@@ -5,10 +5,12 @@ package sourceref
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Source names a Secret or ConfigMap in the namespace of the workload. A Secret and a ConfigMap of the same name are two sources.
@@ -22,8 +24,22 @@ func (s Source) Compare(other Source) int {
 	return cmp.Or(cmp.Compare(s.Kind, other.Kind), cmp.Compare(s.Name, other.Name))
 }
 
-// String is "Kind/name".
+// String is "Kind/name", as in JSON, logs and the keys of indexes. A text for users has DisplayName.
 func (s Source) String() string { return string(s.Kind) + "/" + s.Name }
+
+// Parse is the inverse of String.
+func Parse(text string) Source {
+	kind, name, _ := strings.Cut(text, "/")
+	return Source{Kind: v1alpha1.SourceKind(kind), Name: name}
+}
+
+// DisplayName names the source in a text for users, such as secret/db. A manual restart is not an object, so it gets a phrase.
+func (s Source) DisplayName() string {
+	if s.Kind == v1alpha1.Manual {
+		return "a request by " + s.Name
+	}
+	return textutil.ObjectName(s.Kind, s.Name)
+}
 
 // Channel is the way by which a container reads a source.
 type Channel int

@@ -164,3 +164,13 @@ func TestExtractFindsEveryWayToConsumeASource(t *testing.T) {
 		})
 	}
 }
+
+func TestASourceHasOneNameForUsersAndOneForPrograms(t *testing.T) {
+	for stored, want := range map[string]string{
+		"Secret/db": "secret/db", "ConfigMap/ca": "configmap/ca", "Manual/oidc:https://example.com/#Anna": "a request by oidc:https://example.com/#Anna",
+	} {
+		if source := sourceref.Parse(stored); source.String() != stored || source.DisplayName() != want {
+			t.Errorf("%s: got %s and %s", stored, source, source.DisplayName())
+		}
+	}
+}

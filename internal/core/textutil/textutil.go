@@ -50,3 +50,8 @@ func SplitList(list string) []string {
 	}
 	return entries
 }
+
+// ObjectName names an object in a text for users, in the form that kubectl prints and accepts, such as secret/db.
+func ObjectName[Kind ~string](kind Kind, name string) string {
+	return strings.ToLower(string(kind)) + "/" + name
+}

@@ -29,14 +29,14 @@ func TestDoctorReportsWritersOfFlappingSources(t *testing.T) {
 		request := named(&v1alpha1.KickRequest{}, "shop", "deployment-busy")
 		now := h.input(t).Now()
 		request.Status.CurrentRollout = &v1alpha1.Rollout{
-			StartedAt: metav1.NewMicroTime(now.Add(-8 * time.Minute)), Streak: tc.streak, StreakWriters: "operator (Secret db)",
+			StartedAt: metav1.NewMicroTime(now.Add(-8 * time.Minute)), Streak: tc.streak, StreakWriters: "operator (secret/db)",
 		}
 		if tc.reason != "" {
 			request.Status.Gate = &v1alpha1.Gate{Reason: tc.reason, EndsAt: now.Add(tc.endsIn).UTC().Format(time.RFC3339)}
 		}
 		h.objects = append(h.objects, request)
 		warned := slices.ContainsFunc(doctor.Run(t.Context(), h.input(t)), func(f doctor.Result) bool {
-			return f.Status == doctor.Warning && strings.Contains(f.Detail, "operator (Secret db)")
+			return f.Status == doctor.Warning && strings.Contains(f.Detail, "operator (secret/db)")
 		})
 		if warned != tc.warned {
 			t.Errorf("%s: warned is %t", name, warned)

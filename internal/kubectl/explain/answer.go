@@ -11,6 +11,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
@@ -135,7 +136,7 @@ func (r Report) cause() string {
 		if user, manual := strings.CutPrefix(evidence.Source, "Manual/"); manual && evidence.Proof == freshness.Unproven {
 			causes = append(causes, user+" requested a manual restart")
 		} else if evidence.Proof == freshness.Unproven {
-			sources = append(sources, evidence.Source)
+			sources = append(sources, sourceref.Parse(evidence.Source).DisplayName())
 		}
 	}
 	if len(sources) > 0 {

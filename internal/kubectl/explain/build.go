@@ -16,6 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Input is what a report is built from. Its facts should include the live workload, its revision, its Pods and the concurrency limits.
@@ -89,7 +90,7 @@ func Of(in Input) Report {
 
 func detailsOf(in Input) Report {
 	r := Report{
-		Namespace: in.Namespace, Workload: strings.ToLower(string(in.Kind)) + "/" + in.Name, Now: in.Now, ForbiddenReads: in.ForbiddenReads,
+		Namespace: in.Namespace, Workload: textutil.ObjectName(in.Kind, in.Name), Now: in.Now, ForbiddenReads: in.ForbiddenReads,
 		Policies: in.Facts.Policy.Names(), PolicyMode: PolicyModeOf(in.Facts.Policy),
 		Rollout: rolloutOf(in.Facts.Rollout, in.Facts.Revision),
 		Sources: sourcesOf(in), Warnings: in.Warnings,

@@ -105,7 +105,7 @@ var situations = map[string]struct {
 	// says is what the text has to contain, beside what the golden file holds.
 	says string
 }{
-	"stale":           {situation(withRequest), explain.ActionRestart, "older than the last change of Secret/db"},
+	"stale":           {situation(withRequest), explain.ActionRestart, "older than the last change of secret/db"},
 	"no-request":      {situation(), explain.ActionRestart, "is about to restart"},
 	"outside-windows": {situation(manage(nights()), withRequest), explain.ActionWait, "2026-08-07T02:00:00+02:00"},
 	"quiet":           {situation(manage(longQuietPeriod()), withRequest), explain.ActionWait, "(until 2026-08-06T12:30:00Z)"},
@@ -137,7 +137,7 @@ var situations = map[string]struct {
 	"recreated-immutable": {situation(func(in *explain.Input) {
 		in.Facts.ImmutableRecreated = []sourceref.Source{db}
 		in.Facts.Pods = in.Facts.Pods[1:]
-	}, withRequest), explain.ActionNothing, "the old value of Secret db"},
+	}, withRequest), explain.ActionNothing, "the old value of secret/db"},
 	"injected": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
 		in.Facts.Pods[0].SourceRefs = append([]sourceref.Reference{
@@ -154,24 +154,24 @@ var situations = map[string]struct {
 	"suspended":   {situation(manage(v1alpha1.KickPolicySpec{Suspend: true}), withRequest), explain.ActionWait, "a (restarts are suspended)"},
 	"fresh-and-unread": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
-		in.Facts.NewerVersionUnread = []string{"the ConfigMap settings"}
+		in.Facts.NewerVersionUnread = []string{"configmap/settings"}
 		in.SourceStates[config] = explain.SourceState{Status: explain.NewerVersionUnread, Detail: "written since KICK last read it"}
-	}, withRequest), explain.ActionWait, "the latest version of the ConfigMap settings"},
+	}, withRequest), explain.ActionWait, "the latest version of configmap/settings"},
 	"missing-and-unread": {situation(func(in *explain.Input) {
-		in.Facts.Missing = []string{"the key password of the Secret db"}
-		in.Facts.NewerVersionUnread = []string{"the Secret db"}
+		in.Facts.Missing = []string{"the key password of secret/db"}
+		in.Facts.NewerVersionUnread = []string{"secret/db"}
 		in.SourceStates[db] = explain.SourceState{Status: explain.NewerVersionUnread, Detail: "written since KICK last read it"}
-	}, withRequest), explain.ActionWait, "the latest version of the Secret db"},
+	}, withRequest), explain.ActionWait, "the latest version of secret/db"},
 	"fresh-and-unobserved": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
 		delete(in.Facts.Changes, config)
-		in.Facts.NeverRead = []string{"the ConfigMap " + config.Name}
+		in.Facts.NeverRead = []string{config.DisplayName()}
 		in.SourceStates[config] = explain.SourceState{Status: explain.NeverRead, Detail: "KICK has not read it yet"}
-	}, withRequest), explain.ActionWait, "KICK has not read the ConfigMap settings yet"},
+	}, withRequest), explain.ActionWait, "KICK has not read configmap/settings yet"},
 	"dry-run":      {situation(manage(v1alpha1.KickPolicySpec{DryRun: true}), withRequest), explain.ActionWait, "DryRun"},
 	"two-policies": {situation(manage(nights(), longQuietPeriod()), withRequest), explain.ActionWait, "a, b"},
 	"missing": {situation(func(in *explain.Input) {
-		in.Facts.Missing = []string{"the Secret tls"}
+		in.Facts.Missing = []string{"secret/tls"}
 		tls := sourceref.Source{Kind: v1alpha1.Secret, Name: "tls"}
 		in.Facts.References = append(in.Facts.References, sourceref.Reference{Source: tls, Required: true, Readers: []sourceref.Reader{{}}})
 		in.SourceStates[tls] = explain.SourceState{Status: explain.Missing, Detail: "does not exist, and new Pods cannot start without it"}
@@ -218,7 +218,7 @@ var situations = map[string]struct {
 			StartedAt: micro(-900000), EndedAt: new(micro(-899400)), Sources: sources,
 			Result: v1alpha1.ReasonRolloutFailed, Failure: "the Deployment exceeded its progress deadline",
 		}}
-	}), explain.ActionRestart, `a request by anna and a change to Secret/db; waited 3d (OutsideSchedule); with override; reason: "leaked\npassword"`},
+	}), explain.ActionRestart, `a request by anna and a change to secret/db; waited 3d (OutsideSchedule); with override; reason: "leaked\npassword"`},
 	"restarting": {situation(withRequest, func(in *explain.Input) {
 		in.Facts.Stamp = in.Request.Status.CurrentRollout.Stamp
 		in.Facts.Revision.CreatedAt = at(600)
@@ -329,7 +329,7 @@ func TestOnlyFullyCheckedPodsAreCalledUpToDate(t *testing.T) {
 			t.Errorf("the workload %s, want %q", got, want)
 		}
 	}
-	deleted := situation(fresh, func(in *explain.Input) { in.Facts.Missing = []string{"the Secret tls"} })
+	deleted := situation(fresh, func(in *explain.Input) { in.Facts.Missing = []string{"secret/tls"} })
 	if got := explain.Of(deleted).Answer.State; got != "cannot be verified" {
 		t.Errorf("without a required Secret the workload %s", got)
 	}

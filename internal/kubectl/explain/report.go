@@ -8,6 +8,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Report explains the decision for one workload.
@@ -91,6 +92,9 @@ type Source struct {
 	// OfServiceAccount is true for a source that the cluster adds to every Pod. The text leaves it out.
 	OfServiceAccount bool `json:"-"`
 }
+
+// DisplayName names the source in a text. Name is the form of JSON.
+func (s Source) DisplayName() string { return sourceref.Parse(s.Name).DisplayName() }
 
 // Evidence says whether the Pods have one change, and gives the proof.
 type Evidence struct {

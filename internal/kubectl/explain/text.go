@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 	"github.com/kick-dev/kick/internal/report"
 )
@@ -103,7 +104,7 @@ func (r Report) writeSources(w *text.Writer) {
 			if note == "" && source.Writers != "" {
 				note = "written by " + source.Writers
 			}
-			row("  "+source.Name, changed, followedColumn[source.Status], strings.Join(source.ReadBy, ", "), keys, note)
+			row("  "+source.DisplayName(), changed, followedColumn[source.Status], strings.Join(source.ReadBy, ", "), keys, note)
 		}
 	})
 }
@@ -114,7 +115,7 @@ func (r Report) writeEvidence(w *text.Writer) {
 	}
 	w.Line("\nEvidence")
 	for _, evidence := range r.Evidence {
-		w.Line("  %s: %s", evidence.Source, evidence.Text)
+		w.Line("  %s: %s", sourceref.Parse(evidence.Source).DisplayName(), evidence.Text)
 		for _, line := range evidence.Lines {
 			w.Line("    %s", line)
 		}

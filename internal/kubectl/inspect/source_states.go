@@ -12,6 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
@@ -99,7 +100,7 @@ func (s *sourceStates) stateOf(
 		state = s.excluded(exclusion)
 	}
 	if owner := policy.GeneratingOwner(s.owners, forPolicy); owner != nil {
-		state.GeneratedBy = owner.Kind + " " + owner.Name
+		state.GeneratedBy = textutil.ObjectName(owner.Kind, owner.Name)
 	}
 	return state
 }

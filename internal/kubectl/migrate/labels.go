@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 const uncoveredSourcesMessage = "the annotations name Secrets or ConfigMaps that these policies do not cover. Use --honor, " +
@@ -139,7 +139,7 @@ func (r *Reloader) pausePeriod(w Workload) (time.Duration, bool) {
 func (m *Migration) labelIgnoredSources(namespace string, all []Workload) {
 	for _, key := range slices.SortedFunc(maps.Keys(m.Sources[namespace]), sourceref.Source.Compare) {
 		source := m.Sources[namespace][key]
-		name := strings.ToLower(string(key.Kind)) + "/" + key.Name
+		name := textutil.ObjectName(key.Kind, key.Name)
 		ignored := slices.ContainsFunc(m.Reloaders, func(r Reloader) bool {
 			reads := func(w Workload) bool { return r.Restarts(w, m.Namespaces[namespace]) }
 			return source.Annotations[r.Ignore] == "true" && slices.ContainsFunc(all, reads)

@@ -7,7 +7,6 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Cluster is the input of a migration.
@@ -79,7 +79,7 @@ func WorkloadOf(w *workload.Workload) Workload {
 }
 
 // String is the name as commands take it.
-func (w Workload) String() string { return strings.ToLower(w.Kind) + "/" + w.Name }
+func (w Workload) String() string { return textutil.ObjectName(w.Kind, w.Name) }
 
 // restartable reports whether a policy without kinds can select the workload.
 func (w Workload) restartable() bool {

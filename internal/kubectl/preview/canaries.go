@@ -48,8 +48,8 @@ func namesOf(peers []canary.Peer) (names []string) {
 func (r Report) SourcesOf(workload string, references []sourceref.Reference) (sources []sourceref.Source) {
 	if i := slices.IndexFunc(r.Workloads, func(w Workload) bool { return w.Name == workload }); i >= 0 {
 		for _, source := range r.Workloads[i].Sources {
-			if kind, name, _ := strings.Cut(source.Name, "/"); causesRestarts(source) && kind != string(v1alpha1.Manual) {
-				sources = append(sources, sourceref.Source{Kind: v1alpha1.SourceKind(kind), Name: name})
+			if parsed := sourceref.Parse(source.Name); causesRestarts(source) && parsed.Kind != v1alpha1.Manual {
+				sources = append(sources, parsed)
 			}
 		}
 		return sources
@@ -69,7 +69,7 @@ func (r Report) writeCanaries(w *text.Writer) {
 		w.Line("\nCanaries (the order of restarts after a change)")
 	}
 	for _, group := range r.Canaries {
-		w.Line("  %s: %s restarts first, because %s", group.Source, group.First[0], group.Why)
+		w.Line("  %s: %s restarts first, because %s", sourceref.Parse(group.Source).DisplayName(), group.First[0], group.Why)
 		if len(group.First) > 1 {
 			w.Line("    together with %s", strings.Join(group.First[1:], ", "))
 		}

@@ -3,10 +3,10 @@ package preview
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -79,17 +79,18 @@ func (r Report) writeCopies(w *text.Writer) {
 }
 
 func (c Copies) write(w *text.Writer) {
+	name := sourceref.Parse(c.Source).DisplayName()
 	if c.NamespacesIfUnshared == 0 {
 		w.Line("  %s: Warning: listed in sharedSources, but no running workload that the policy selects uses it; check its kind and name",
-			c.Source)
+			name)
 		return
 	}
 	w.Line("  %s: a bad change would reach %s without sharedSources, and %d with it",
-		c.Source, textutil.Plural(c.NamespacesIfUnshared, "namespace", "namespaces"), c.NamespacesIfShared)
+		name, textutil.Plural(c.NamespacesIfUnshared, "namespace", "namespaces"), c.NamespacesIfShared)
 	switch {
 	case !c.Shared:
 		w.Line("    not shared: if these are copies, add %s to spec.restart.sharedSources, and set spec.restart.canary to 1 or more",
-			strings.ToLower(c.Source))
+			name)
 	case len(c.First) == 0:
 		w.Line("    Warning: no workload in canaryNamespaces can be the canary, so restarts for a change to these copies would wait " +
 			"forever")

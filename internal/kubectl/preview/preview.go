@@ -81,7 +81,7 @@ func GeneratedSourceWarnings(sources []explain.Source) []string {
 	owner := ""
 	for _, source := range sources {
 		if source.GeneratedBy != "" && causesRestarts(source) {
-			names = append(names, source.Name)
+			names = append(names, source.DisplayName())
 			owner = source.GeneratedBy
 		}
 	}
@@ -213,7 +213,7 @@ func (r Report) writeExcludedKinds(w *text.Writer) {
 	for _, workload := range r.Workloads {
 		for _, source := range workload.Sources {
 			if strings.HasPrefix(source.Detail, explain.KindExcluded) {
-				names = append(names, source.Name)
+				names = append(names, source.DisplayName())
 			}
 		}
 	}
@@ -277,11 +277,11 @@ func formatSources(list []explain.Source) string {
 		}
 		switch source.Status {
 		case explain.Followed, explain.NewerVersionUnread, explain.NeverRead:
-			names = append(names, source.Name)
+			names = append(names, source.DisplayName())
 		case explain.Forbidden:
-			names = append(names, source.Name+" (?)")
+			names = append(names, source.DisplayName()+" (?)")
 		case explain.Missing:
-			names = append(names, source.Name+" (missing)")
+			names = append(names, source.DisplayName()+" (missing)")
 		default: // The source causes no restarts.
 		}
 	}

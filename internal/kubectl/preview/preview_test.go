@@ -18,7 +18,7 @@ func TestTheSourcesThatSourceKindsLeavesOutAreNamedOnce(t *testing.T) {
 	report := preview.Report{Workloads: []preview.Workload{{Name: "web", Sources: sources}, {Name: "api", Sources: sources}}}
 	var out strings.Builder
 	err := report.WriteText(&out, time.Time{})
-	if err != nil || !strings.HasSuffix(out.String(), "\nExcluded by spec.discovery.sourceKinds: Secret/db\n") {
+	if err != nil || !strings.HasSuffix(out.String(), "\nExcluded by spec.discovery.sourceKinds: secret/db\n") {
 		t.Errorf("%v:\n%s", err, &out)
 	}
 }

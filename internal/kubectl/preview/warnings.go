@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -60,9 +59,8 @@ func ReloadSidecarWarnings(w *workload.Workload, sources []explain.Source) (warn
 		inEnvironment := slices.ContainsFunc(reference.Readers, func(r sourceref.Reader) bool { return r.Channel == sourceref.Environment })
 		if sidecar >= 0 && followed && !inEnvironment {
 			warnings = append(warnings, fmt.Sprintf("the sidecar %s seems to reload %s, so restarts for its changes may be unnecessary%s; "+
-				"if no other workload needs these restarts, run: kubectl label %s -n %s %s=true", running[sidecar].Name, reference.Source,
-				downtimeNote,
-				strings.ToLower(reference.String()), w.Key.Namespace, policy.IgnoreLabel))
+				"if no other workload needs these restarts, run: kubectl label %s -n %s %s=true", running[sidecar].Name,
+				reference.DisplayName(), downtimeNote, reference.DisplayName(), w.Key.Namespace, policy.IgnoreLabel))
 		}
 	}
 	return warnings

@@ -11,6 +11,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/restartannotation"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/text"
@@ -32,7 +33,7 @@ func StatusLine(r *v1alpha1.KickRequest) string {
 func Causes(status *v1alpha1.KickRequestStatus) string {
 	var names []string
 	for _, cause := range status.Causes {
-		names = append(names, string(cause.Kind)+"/"+cause.Name)
+		names = append(names, sourceref.Source{Kind: cause.Kind, Name: cause.Name}.DisplayName())
 	}
 	return cmp.Or(textutil.JoinFirst(3, names, int(status.CausesOmitted)), "-")
 }

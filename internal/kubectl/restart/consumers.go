@@ -116,7 +116,7 @@ func (r *consumerRestart) scanAfterSourceRead(ctx context.Context) (*scan.Report
 			return report, err
 		}
 		if !announced {
-			r.PrintErrLine("Waiting for KICK to read the last write to %s.", r.query.Source.AnnotationEntry())
+			r.PrintErrLine("Waiting for KICK to read the last write to %s.", r.query.Source.DisplayName())
 		}
 		session.Sleep(ctx, session.PollInterval)
 	}
@@ -261,7 +261,7 @@ func (r *consumerRestart) updateNotRestarted(report *scan.Report) {
 
 // printSummary prints the result, and returns an error that lists the consumers that may keep the old value.
 func (r *consumerRestart) printSummary(report *scan.Report, targets, restarts int) error {
-	name := r.query.Source.AnnotationEntry()
+	name := r.query.Source.DisplayName()
 	var remaining []string
 	for _, key := range slices.Sorted(maps.Keys(r.notRestarted)) {
 		remaining = append(remaining, r.notRestarted[key])

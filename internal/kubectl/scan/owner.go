@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -47,7 +46,7 @@ type owner struct {
 }
 
 // String is KIND/NAME. Whoever creates a Pod can write any text there.
-func (o *owner) String() string { return textutil.Truncate(strings.ToLower(o.Kind)+"/"+o.Name, 320) }
+func (o *owner) String() string { return textutil.Truncate(textutil.ObjectName(o.Kind, o.Name), 320) }
 
 func (i *inventory) readPods(ctx context.Context) error {
 	i.addWorkloads()

@@ -62,7 +62,7 @@ func (i *inventory) restartOf(u *sourceUse, consumer *Consumer) Restart {
 		if i.query.Source.Name == "" {
 			in = connection.SingleNamespace(o.namespace)
 		}
-		target := u.reference.AnnotationEntry() + " " + in.Flags()
+		target := u.reference.DisplayName() + " " + in.Flags()
 		if len(u.keys) > 0 {
 			target += " --key " + strings.Join(u.keys, ",")
 		}
@@ -111,7 +111,7 @@ func (i *inventory) defaultRestart(u *sourceUse, pods []Pod) Restart {
 		return Restart{Automatic: true, Summary: "the termination of its old Pods"}
 	case u.history.Missing:
 		return Restart{Summary: "the " + string(u.reference.Kind) + " is missing",
-			Remedy: fmt.Sprintf("restore %s, or remove it from %s", u.reference.AnnotationEntry(), o)}
+			Remedy: fmt.Sprintf("restore %s, or remove it from %s", u.reference.DisplayName(), o)}
 	case o.workload == nil:
 		return o.otherRestart()
 	case o.templateUser != "":

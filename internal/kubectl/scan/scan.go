@@ -199,7 +199,7 @@ func (s *Source) Time() time.Time { return cmp.Or(s.ChangedAt, s.WrittenAt) }
 
 // Entry names the source as the commands accept it.
 func (s *Source) Entry() string {
-	return sourceref.Source{Kind: s.Kind, Name: s.Name}.AnnotationEntry()
+	return sourceref.Source{Kind: s.Kind, Name: s.Name}.DisplayName()
 }
 
 // Affected names the Pods that are not up to date.

@@ -82,7 +82,7 @@ func CheckExists(query scan.Query, report *scan.Report) error {
 	}
 	if found {
 		where := connection.Namespaces{Names: missingIn}
-		return fmt.Errorf("%s was not found in %s: check the list of namespaces", query.Source.AnnotationEntry(), where)
+		return fmt.Errorf("%s was not found in %s: check the list of namespaces", query.Source.DisplayName(), where)
 	}
 	var owners []string
 	for _, source := range report.Sources {
@@ -92,9 +92,9 @@ func CheckExists(query scan.Query, report *scan.Report) error {
 	}
 	if len(owners) > 0 {
 		return fmt.Errorf("%s was not found in %s, but is used by %s",
-			query.Source.AnnotationEntry(), query.In.Any(), textutil.JoinShort(owners))
+			query.Source.DisplayName(), query.In.Any(), textutil.JoinShort(owners))
 	}
-	return fmt.Errorf("%s was not found in %s: check the name and the namespace", query.Source.AnnotationEntry(), query.In.Any())
+	return fmt.Errorf("%s was not found in %s: check the name and the namespace", query.Source.DisplayName(), query.In.Any())
 }
 
 // InvalidKeyMessage says why --key is invalid for one copy of a source. It is empty if the keys are valid.

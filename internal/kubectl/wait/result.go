@@ -43,7 +43,7 @@ func deliveredResult(input explain.Input, reviewed review.Review, readStates []f
 		if !result.unverified && otherKeysChanged && reviewed.StaleForOtherKeys(readState.Source, readState.LastChange) {
 			result.unverified = true
 			result.line = "KICK only follows the keys that the Pod template uses, but a Pod from before the last change uses other keys: " +
-				"check it with kubectl kick wait " + readState.Source.AnnotationEntry()
+				"check it with kubectl kick wait " + readState.Source.DisplayName()
 		}
 	}
 	return result
@@ -112,7 +112,7 @@ func (r checkResult) trustedAdoptionMessage() string {
 func formatSources(sources []sourceref.Source) string {
 	names := make([]string, len(sources))
 	for i, source := range sources {
-		names[i] = source.String()
+		names[i] = source.DisplayName()
 	}
 	return textutil.JoinShort(names)
 }

@@ -37,9 +37,9 @@ func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 	}{
 		"a trusted write before the Pod": {changes: freshness.Changes{db.Source: noon.Add(-2 * time.Hour)}, says: claim + "\n", claims: true},
 		"a trusted write after the Pod": {
-			changes: freshness.Changes{db.Source: noon.Add(-time.Minute)}, says: "assumes without checking that the Pods have the last write of Secret/db", fails: true,
+			changes: freshness.Changes{db.Source: noon.Add(-time.Minute)}, says: "assumes without checking that the Pods have the last write of secret/db", fails: true,
 		},
-		"a source that is left out": {status: explain.NotCovered, says: "except in the sources that KICK does not follow: Secret/db", claims: true},
+		"a source that is left out": {status: explain.NotCovered, says: "except in the sources that KICK does not follow: secret/db", claims: true},
 		"a typo":                    {typos: []string{`"licence" has no kind`}, says: `warning: "licence" has no kind`, fails: true},
 	} {
 		t.Run(name, func(t *testing.T) {

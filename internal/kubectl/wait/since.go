@@ -51,5 +51,5 @@ func (w *waiter) olderMountMessage(class sourceref.Source, referenced assess.Ref
 		hint += ", and delete the Pods of deployment/" + referenced.Name
 	}
 	return fmt.Sprintf("cannot verify that every Pod got new files of %s since %s; if the CSI driver's rotation is off, "+
-		"only new Pods get the files, so run: %s", class, text.UTC(w.since), hint)
+		"only new Pods get the files, so run: %s", class.DisplayName(), text.UTC(w.since), hint)
 }

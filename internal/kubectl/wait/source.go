@@ -69,7 +69,7 @@ func (w *sourceWait) run(ctx context.Context) error {
 		w.printNewLines(progress.lines(w.query))
 		w.sleep(ctx, max(session.PollInterval, 3*w.scanDuration)) // A slow scan is repeated less often.
 	}
-	return listError(session.StopReason(ctx)+" waiting for "+w.query.Source.AnnotationEntry(), w.lastLines)
+	return listError(session.StopReason(ctx)+" waiting for "+w.query.Source.DisplayName(), w.lastLines)
 }
 
 func (w *sourceWait) scan(ctx context.Context) (*scan.Report, error) {
@@ -77,7 +77,7 @@ func (w *sourceWait) scan(ctx context.Context) (*scan.Report, error) {
 	report, err := scan.Run(ctx, w.Cluster, w.query)
 	w.scanDuration = time.Since(startedAt)
 	if err == nil && len(report.ForbiddenReads) > 0 {
-		err = listError("cannot check which Pods have an old value of "+w.query.Source.AnnotationEntry()+" in "+report.In.String(),
+		err = listError("cannot check which Pods have an old value of "+w.query.Source.DisplayName()+" in "+report.In.String(),
 			report.ForbiddenReads)
 	}
 	return report, err

@@ -144,7 +144,7 @@ func unchangedLines(report *scan.Report, query scan.Query, namespaces []string) 
 	if len(query.In.Names) > 0 || len(report.Sources) == 1 {
 		return []string{line}
 	}
-	return []string{line, "if " + query.Source.AnnotationEntry() + " is unrelated in some of these namespaces, " +
+	return []string{line, "if " + query.Source.DisplayName() + " is unrelated in some of these namespaces, " +
 		"choose the right ones with --namespaces a,b or --namespace-selector LABELS"}
 }
 
@@ -155,13 +155,13 @@ func (p *sourceProgress) done() bool {
 // lines says what the wait is for.
 func (p *sourceProgress) lines(query scan.Query) []string {
 	counts := fmt.Sprintf("%s: %d of %s may have an old value",
-		query.Source.AnnotationEntry(), p.affected, textutil.Plural(p.pods, "Pod", "Pods"))
+		query.Source.DisplayName(), p.affected, textutil.Plural(p.pods, "Pod", "Pods"))
 	return slices.Concat([]string{counts}, scan.TruncateList(slices.Concat(p.pending, p.unread)), p.overrideHints)
 }
 
 // printSummary prints the result of a finished wait, and the evidence for it.
 func (p *sourceProgress) printSummary(out session.Console, report *scan.Report, query scan.Query, strict bool) error {
-	name := query.Source.AnnotationEntry()
+	name := query.Source.DisplayName()
 	switch {
 	case len(p.withoutTimestamp) > 0:
 		return listError("cannot check which Pods have an old value of "+name, p.withoutTimestamp)

@@ -165,7 +165,7 @@ func (w *waiter) checkForbiddenSecrets(ctx context.Context, pods []freshness.Pod
 		if !readState.Forbidden {
 			continue
 		}
-		name := readState.Source.AnnotationEntry()
+		name := readState.Source.DisplayName()
 		metadata := source.Metadata(readState.Source.Kind)
 		err := w.cluster.Client.Get(ctx, types.NamespacedName{Namespace: w.key.Namespace, Name: readState.Source.Name}, metadata)
 		switch {
@@ -233,7 +233,7 @@ func (w *waiter) loadRequiredChanges(ctx context.Context, target *workload.Workl
 	}
 	for _, readState := range readStates {
 		if readState.Missing {
-			return w.resetForMissingSource(fmt.Sprintf("the %s %s", readState.Source.Kind, readState.Source.Name)), nil
+			return w.resetForMissingSource(readState.Source.DisplayName()), nil
 		}
 	}
 	if w.requiredChanges != nil {
@@ -248,8 +248,7 @@ func (w *waiter) loadRequiredChanges(ctx context.Context, target *workload.Workl
 	}
 	for _, readState := range readStates {
 		if !w.versionRead(readState, managerReady) {
-			return fmt.Sprintf("waiting for KICK to read the %s %s%s",
-				readState.Source.Kind, readState.Source.Name, inspect.UnreadHint), nil
+			return "waiting for KICK to read " + readState.Source.DisplayName() + inspect.UnreadHint, nil
 		}
 	}
 	w.requiredChanges = facts.ObservedIn(readStates)
