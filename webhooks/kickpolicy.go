@@ -83,7 +83,7 @@ func (v *policyValidator[P]) ValidateUpdate(ctx context.Context, old, updated P)
 		return nil, invalidError(updated.PolicyKind(), updated.GetName(), addedErrors(validatePolicy(old), errs))
 	}
 	before, _ := policy.Parse(old)
-	alreadyWarned := policywarning.EmptySelector(old.Terms(), before) // {} is often intended, so one warning is enough.
+	alreadyWarned := policywarning.SystemWorkloads(old.Terms(), before) // It may be intended, so one warning is enough.
 	warnings := policywarning.InCluster(ctx, v.resolver, updated, v.clock.Now(), requesterCanRead(ctx, v.reviews))
 	return slices.DeleteFunc(warnings, func(warning string) bool { return warning == alreadyWarned }), nil
 }

@@ -235,14 +235,16 @@ func TestAnUpdateIsDeniedOnlyForNewErrors(t *testing.T) {
 	}
 }
 
-func TestTheEmptySelectorGetsOneWarning(t *testing.T) {
+func TestTheEmptySelectorGetsOneWarningForKubeSystem(t *testing.T) {
 	g := newGuard(t, interceptor.Funcs{})
-	validator := &policyValidator[*v1alpha1.KickPolicy]{resolver: g.resolver, clock: g.clock}
-	all := managingPolicy()
+	validator := &policyValidator[*v1alpha1.ClusterKickPolicy]{resolver: g.resolver, clock: g.clock}
+	some := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}}
+	some.Spec.Discovery = &managingPolicy().Spec.Discovery
+	all := some.DeepCopy()
 	all.Spec.Discovery.WorkloadSelector = metav1.LabelSelector{}
-	for old, want := range map[*v1alpha1.KickPolicy]bool{managingPolicy(): true, all: false} {
+	for old, want := range map[*v1alpha1.ClusterKickPolicy]bool{some: true, all: false} {
 		got, err := validator.ValidateUpdate(t.Context(), old, all)
-		if err != nil || slices.ContainsFunc(got, func(text string) bool { return strings.Contains(text, "{} selects every") }) != want {
+		if err != nil || slices.ContainsFunc(got, func(text string) bool { return strings.Contains(text, "including kube-system") }) != want {
 			t.Errorf("after %v: %q, %v", old.Spec.Discovery.WorkloadSelector, got, err)
 		}
 	}

@@ -98,7 +98,6 @@ var _ = Describe("The API", func() {
 			warned.texts = nil
 			g.Expect(clientOf(config).Create(ctx, policy.DeepCopy(), client.DryRunAll)).To(Succeed())
 			g.Expect(warned.texts).To(ConsistOf(
-				ContainSubstring("{} selects every"),
 				ContainSubstring("KickPolicy web also selects deployment/web"),
 				ContainSubstring("never open within the next 366 days"),
 				HavePrefix("spec.schedule.windows[0]: the window starts again"),

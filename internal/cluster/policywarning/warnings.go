@@ -59,7 +59,7 @@ func collectWarnings(checked v1alpha1.Policy, parsed policy.Policy, state cluste
 	}
 	return slices.Concat(
 		warnReservedNamespace(in),      // nothing else matters there
-		warnSelectorMismatch(in),       // a typo, or {} written for "nothing"
+		warnSelectorMismatch(in),       // a typo, or a selector that includes kube-system
 		warnOverlap(in),                // a setting may have another effect than it would have alone
 		truncateWarnings(in.overrides), // a setting that another policy overrides, or a default that overrides a setting
 		FromSpec(in.spec, parsed, in.now),
@@ -103,27 +103,29 @@ func warnKindNotFollowed(in warningInput) (warnings []string) {
 
 var selectorPath = field.NewPath("spec", "discovery", "workloadSelector")
 
-// EmptySelector says what the selector {} selects. It is empty for any other selector.
-func EmptySelector(spec *v1alpha1.KickPolicySpec, parsed policy.Policy) string {
+// selectsAllWorkloads reports whether the selector is {}, and no annotation of another tool narrows it.
+func selectsAllWorkloads(spec *v1alpha1.KickPolicySpec, parsed policy.Policy) bool {
 	selector := &spec.Discovery.WorkloadSelector
-	where := "the namespace"
-	switch {
-	case len(selector.MatchLabels)+len(selector.MatchExpressions) > 0, parsed.HonorsAnnotations(), parsed.RestrictOnly:
+	return len(selector.MatchLabels)+len(selector.MatchExpressions) == 0 && !parsed.HonorsAnnotations() && !parsed.RestrictOnly
+}
+
+// SystemWorkloads warns of a cluster policy whose selector {} includes the workloads of kube-system. It is empty for any other policy:
+// elsewhere, {} is the recommended selector.
+func SystemWorkloads(spec *v1alpha1.KickPolicySpec, parsed policy.Policy) string {
+	includesSystem := parsed.Cluster && parsed.SelectsNamespace(labels.Set{corev1.LabelMetadataName: metav1.NamespaceSystem})
+	if !includesSystem || !selectsAllWorkloads(spec, parsed) {
 		return ""
-	case parsed.Cluster && parsed.SelectsNamespace(labels.Set{corev1.LabelMetadataName: metav1.NamespaceSystem}):
-		where = "the selected namespaces, including kube-system"
-	case parsed.Cluster:
-		where = "the selected namespaces"
 	}
-	return fmt.Sprintf("%s: {} selects every %s of %s", selectorPath, formatKinds(&spec.Discovery), where)
+	return fmt.Sprintf("%s: {} selects every %s of the selected namespaces, including kube-system",
+		selectorPath, formatKinds(&spec.Discovery))
 }
 
 func warnSelectorMismatch(in warningInput) []string {
-	if in.parsed.RestrictOnly {
-		return nil
-	}
-	if warning := EmptySelector(in.spec, in.parsed); warning != "" {
+	if warning := SystemWorkloads(in.spec, in.parsed); warning != "" {
 		return []string{warning}
+	}
+	if in.parsed.RestrictOnly || selectsAllWorkloads(in.spec, in.parsed) {
+		return nil
 	}
 	if !in.workloadsListed || in.inOwnNamespace {
 		return nil
