@@ -126,6 +126,9 @@ func (u PodUse) staleResult() PodResult {
 	if u.Pod.ScheduledAt.Equal(second) {
 		return PodResult{PossiblyOld, "the Pod was scheduled in the same second as the last write"}
 	}
+	if u.Reference.Unmounted() {
+		return PodResult{PossiblyOld, "the Pod is older than the last write, but no container mounts the volume"}
+	}
 	startedBefore := func(reader sourceref.Reader) bool {
 		start := u.Pod.Starts[reader.Container].Current
 		return !start.IsZero() && start.Before(second)
@@ -138,7 +141,7 @@ func (u PodUse) staleResult() PodResult {
 	}
 	for _, reader := range u.Reference.Readers {
 		switch {
-		case !startedBefore(reader):
+		case !startedBefore(reader), reader.Unmounted():
 		case reader.Channel == sourceref.Volume:
 			return PodResult{PossiblyOld,
 				"the volume gets the new files, but container " + reader.Container + " might not have reloaded them"}

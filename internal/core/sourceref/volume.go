@@ -105,3 +105,9 @@ type mount struct {
 	// subPath shows only a part of the volume, empty for all of it. An expression counts as all.
 	subPath string
 }
+
+// Unmounted reports whether the reader stands for a volume that no container mounts.
+func (r Reader) Unmounted() bool { return r.Channel == Volume && r.Container == "" }
+
+// Unmounted reports whether the source is only in volumes that no container mounts.
+func (r Reference) Unmounted() bool { return len(r.Readers) == 1 && r.Readers[0].Unmounted() }

@@ -239,7 +239,11 @@ func sourcesOf(in Input) []Source {
 func readBy(reference sourceref.Reference) []string {
 	var readers []string
 	for _, reader := range reference.Readers {
-		readers = append(readers, cmp.Or(reader.Container, "every container")+" ("+channels[reader.Channel]+")")
+		container := cmp.Or(reader.Container, "every container")
+		if reader.Unmounted() {
+			container = "no container"
+		}
+		readers = append(readers, container+" ("+channels[reader.Channel]+")")
 	}
 	return readers
 }

@@ -208,3 +208,10 @@ func TestTheTableHasTheWorstFirstAndALimit(t *testing.T) {
 		t.Error(out.String())
 	}
 }
+
+func TestAnUnmountedVolumeHasItsOwnReason(t *testing.T) {
+	report := newFixture(mounts(""), func(f *fixture) { f.pod.Spec.Containers[0].VolumeMounts = nil }).check()
+	if got := report.Sources[0].Consumers[0].Result; got.State != PossiblyOld || !strings.Contains(got.Why, "no container mounts the volume") {
+		t.Errorf("got %+v", got)
+	}
+}
