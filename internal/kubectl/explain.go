@@ -25,7 +25,7 @@ func newExplain(p *plugin) *cobra.Command {
 			"changed, which Pods have the new values, what blocks a restart, and the last restarts. The command runs the same\n" +
 			"checks as KICK, with your permissions, and lists what it could not read. It changes nothing.\n\n" +
 			"For a Secret or ConfigMap, it shows every Pod, workload and CronJob that uses it. For a Pod, it shows every Secret and\n" +
-			"ConfigMap that the Pod uses. These two forms also work in a cluster without KICK.",
+			"ConfigMap that the Pod uses. These two forms also work in a cluster without KICK.\n\n" + scan.NotCheckedHelp,
 		Example: "  kubectl kick explain deployment/web -n shop\n  kubectl kick explain sts/orders -o json\n" +
 			"  kubectl kick explain secret/db -A",
 		Args: cobra.RangeArgs(1, 2),

@@ -20,7 +20,7 @@ func newScan(p *plugin) *cobra.Command {
 		Short: "Find Pods with old values of Secrets and ConfigMaps, with or without KICK",
 		Long: "Lists the Pods that were scheduled before the last change of a Secret or ConfigMap that they use, and shows what would\n" +
 			"restart them. It checks the Pods of every owner, works without KICK in the cluster, and changes nothing. It only fetches\n" +
-			"the metadata of Secrets and ConfigMaps, but that needs the permission to list them.",
+			"the metadata of Secrets and ConfigMaps, but that needs the permission to list them.\n\n" + scan.NotCheckedHelp,
 		Example: "  kubectl kick scan -A\n  kubectl kick scan -n shop -l team=payments -o wide --exit-code",
 		Args:    cobra.NoArgs,
 		RunE: p.withSession(func(ctx context.Context, s *session.Session, _ []string) error {

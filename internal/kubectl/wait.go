@@ -43,7 +43,7 @@ func newWait(p *plugin) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "wait (KIND/NAME... | secret/NAME | configmap/NAME | [KIND[,KIND]] -l SELECTOR)",
 		Short: "Wait until workloads, or all Pods that use a Secret or ConfigMap, are up to date",
-		Long:  waitHelp,
+		Long:  waitHelp + "\n\n" + scan.NotCheckedHelp,
 		Example: "  kubectl kick wait secret/db --namespaces shop,billing --key password --changed-since \"$since\" --strict\n" +
 			"  kubectl kick wait deployment/web statefulset/orders --timeout 10m\n" +
 			"  kubectl kick wait -A -l team=shop --strict --changed-since 2026-11-30T04:12:00Z",

@@ -30,6 +30,7 @@ func (i *inventory) check() *Report {
 	c := checker{inventory: i, followed: map[source.Key]bool{}, histories: map[source.Key]*sourceHistory{}}
 	report := &Report{
 		Now: i.now.UTC(), Namespace: i.namespace, In: i.query.In, Pods: i.pods, Sources: []Source{}, ForbiddenReads: i.forbiddenReads,
+		source: i.query.Source, withoutKick: i.kickAbsent() && len(i.policies)+len(i.requests) == 0,
 	}
 	report.Notes = i.allNotes()
 	c.requested = map[string]freshness.Changes{}
@@ -132,6 +133,7 @@ func (c *checker) checkOwner(o *owner) {
 		}
 		consumer := u.consumer()
 		if consumer.State.Stale() {
+			consumer.OnlyWritten = u.onlyWritten()
 			consumer.Target = c.targetOf(&u, consumer.Pods)
 			consumer.Restart = c.restartOf(&u, &consumer)
 		} else if u.named {

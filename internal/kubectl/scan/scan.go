@@ -66,6 +66,9 @@ type Report struct {
 	// Notes say what else limits the result.
 	Notes []string `json:"notes,omitempty"`
 	Next  string   `json:"next"`
+	// source is the only source that was checked, if the query names one. withoutKick is true if the cluster has no sign of KICK.
+	source      sourceref.Source
+	withoutKick bool
 }
 
 // Source is a Secret or ConfigMap with its consumers, the worst first.
@@ -94,6 +97,8 @@ type Consumer struct {
 	Restart Restart `json:"restart,omitzero"`
 	// Target is set if a manual restart would replace stale Pods.
 	Target *Target `json:"-"`
+	// OnlyWritten is true if the Pods are stale only by the timestamp of a write, which may not have changed a value.
+	OnlyWritten bool `json:"-"`
 }
 
 // Pod is the result for one Pod and one source.
@@ -138,6 +143,8 @@ func Run(ctx context.Context, cluster *connection.Cluster, query Query) (*Report
 		return parts[0], failures[0]
 	}
 	merged := &Report{Now: cluster.Now().UTC(), In: query.In, Namespaces: namespaces, Sources: []Source{}}
+	merged.source = query.Source
+	merged.withoutKick = true
 	for n, part := range parts {
 		switch {
 		case apierrors.IsForbidden(failures[n]):
@@ -157,6 +164,7 @@ func Run(ctx context.Context, cluster *connection.Cluster, query Query) (*Report
 // add merges the report of one namespace.
 func (r *Report) add(part *Report, namespace string) {
 	r.Pods += part.Pods
+	r.withoutKick = r.withoutKick && part.withoutKick
 	r.Sources = append(r.Sources, part.Sources...)
 	r.Warnings = append(r.Warnings, part.Warnings...)
 	for _, forbiddenRead := range part.ForbiddenReads {

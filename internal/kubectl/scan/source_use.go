@@ -101,3 +101,16 @@ func (u *sourceUse) result(pod *freshness.Pod, stale bool) Result {
 	}
 	return use.Result()
 }
+
+// onlyWritten reports whether the last change that counts for the owner is a write whose effect on the content KICK has not seen.
+func (u *sourceUse) onlyWritten() bool {
+	h := u.history
+	if h.ChangedAt.IsZero() || !h.recorded() {
+		return h.ChangedAt.IsZero() && !h.Missing
+	}
+	var effective policy.Effective
+	if u.review != nil {
+		effective = u.owner.effective
+	}
+	return h.readState(u.owner, effective, u.reference).FromFirstRead
+}

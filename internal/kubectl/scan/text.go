@@ -10,14 +10,25 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// NotCheckedNotice says what no scan can see.
-const NotCheckedNotice = "Not checked: programs that read a Secret or ConfigMap through the Kubernetes API " +
-	"(unless an annotation declares it), image pull secrets, the nodePublishSecretRef of CSI volumes, " +
-	"files written by Vault Agent, and consumers outside the cluster."
+// NotCheckedHelp lists, for the help of the commands, what no scan can see.
+const NotCheckedHelp = `Not checked:
+  - programs that read a Secret or ConfigMap through the Kubernetes API, unless the annotation kick.dev/extra-sources declares it
+  - image pull secrets, the nodePublishSecretRef of CSI volumes, and files written by Vault Agent
+  - consumers outside the cluster`
+
+// NotChecked names the consumers that are most likely to be missing from the report, and the command whose help lists all.
+func (r *Report) NotChecked(command string) string {
+	what := "reads through the Kubernetes API"
+	if r.source.Kind == v1alpha1.Secret {
+		what = "API reads, image pulls, and use outside the cluster"
+	}
+	return "Not checked: " + what + " (see kubectl kick " + command + " --help)."
+}
 
 // statePhrases say in a sentence what a state means.
 var statePhrases = map[State]string{
@@ -32,7 +43,6 @@ const maxRows, maxRowsPerSource, maxPods, maxListItems = 50, 10, 20, 10
 func (r *Report) WriteTable(out io.Writer, wide bool) error {
 	w := text.NewWriter(out)
 	rows := [][]string{{"NAMESPACE", "SOURCE", "LAST", "WORKLOAD", "PODS", "STATE", "RESTARTED BY", "TIME", "WHY", "POD NAMES", "REMEDY"}}
-	stale := map[string]bool{}
 	unverifiedByReason := map[string][]string{}
 	omitted := map[string]int{}
 	for _, source := range r.Sources {
@@ -42,9 +52,6 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 				unverifiedByReason[why] = append(unverifiedByReason[why], source.Entry()+" in "+source.Namespace)
 				continue
 			}
-			for _, name := range c.Affected() {
-				stale[source.Namespace+"/"+name] = true
-			}
 			full := n >= maxRowsPerSource || len(rows) > maxRows
 			if full && !wide {
 				omitted[source.Entry()]++
@@ -52,22 +59,13 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 			}
 			rows = append(rows, []string{
 				source.Namespace, source.Entry(), source.Age(r.Now), c.Owner, fmt.Sprintf("%d/%d", len(c.Affected()), len(c.Pods)),
-				string(c.State), c.Restart.short(),
+				c.label(c.State), r.restartedBy(c.Restart),
 				timestamp(source.Time()), c.Why, textutil.JoinShort(c.Affected()), cmp.Or(c.Restart.Remedy, "-"),
 			})
 		}
 	}
-	first := min(len(r.Namespace), 1)
-	last := slices.Index(rows[0], "TIME")
-	if wide {
-		last = len(rows[0])
-	}
 	if len(rows) > 1 {
-		w.Table(func(row func(...string)) {
-			for _, cells := range rows {
-				row(cells[first:last]...)
-			}
-		})
+		r.writeRows(w, rows, wide)
 		var more []string
 		for _, name := range slices.Sorted(maps.Keys(omitted)) {
 			more = append(more, fmt.Sprintf("%d of %s", omitted[name], name))
@@ -75,24 +73,92 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 		w.List("Rows not shown (use -o wide to see them):", TruncateList(more))
 		w.Line("")
 	}
-	w.Line("%s", r.summary(len(stale)))
+	w.Line("%s", r.summary())
 	var unverified []string
 	for _, why := range slices.Sorted(maps.Keys(unverifiedByReason)) {
 		unverified = append(unverified, textutil.JoinShort(slices.Compact(unverifiedByReason[why]))+": "+why)
 	}
 	w.List("Not verified:", unverified)
-	return r.writeEnd(w)
+	if len(rows) > 1 { // The table does not claim to be complete.
+		return r.writeEnd(w)
+	}
+	return r.writeEnd(w, r.NotChecked("scan"))
 }
 
-func (r *Report) summary(stale int) string {
+// writeRows writes the heading and the rows, without the columns that say nothing.
+func (r *Report) writeRows(w *text.Writer, rows [][]string, wide bool) {
+	first := min(len(r.Namespace), 1)
+	restart := slices.Index(rows[0], "RESTARTED BY")
+	anyRestart := slices.ContainsFunc(rows[1:], func(cells []string) bool { return cells[restart] != "-" })
+	w.Table(func(row func(...string)) {
+		for _, cells := range rows {
+			if !wide {
+				cells = cells[:restart+1]
+			}
+			if !anyRestart {
+				cells = slices.Delete(cells, restart, restart+1)
+			}
+			row(cells[first:]...)
+		}
+	})
+}
+
+// restartedBy says what restarts stale Pods. Without KICK, it does not give KICK's reasons for doing nothing.
+func (r *Report) restartedBy(restart Restart) string {
+	if r.withoutKick && !restart.Automatic {
+		return "-"
+	}
+	return restart.short()
+}
+
+// label is a state in the text, which keeps "old" for a change that KICK has seen.
+func (c *Consumer) label(state State) string {
+	if state == Old && c.OnlyWritten {
+		return "old if changed"
+	}
+	return string(state)
+}
+
+// countStale counts the Pods that lack a known change, and the other Pods that are older than a write.
+func (r *Report) countStale() (changed, written int) {
+	lacksChange := map[string]bool{}
+	for _, source := range r.Sources {
+		for _, c := range source.Consumers {
+			if !c.State.Stale() {
+				continue
+			}
+			for _, name := range c.Affected() {
+				pod := source.Namespace + "/" + name
+				lacksChange[pod] = lacksChange[pod] || !c.OnlyWritten
+			}
+		}
+	}
+	for _, lacks := range lacksChange {
+		if lacks {
+			changed++
+		}
+	}
+	return changed, len(lacksChange) - changed
+}
+
+func (r *Report) summary() string {
+	const olderThanWrite = " older than a write that may or may not have changed a value."
+	changed, written := r.countStale()
 	pods := textutil.Plural(r.Pods, "Pod", "Pods") + " in " + r.In.String()
 	switch {
 	case r.Pods == 0:
 		return "Found no running Pod to check in " + r.In.Any() + "."
-	case stale > 0:
-		return fmt.Sprintf("Checked %s: %d may have an old value.", pods, stale)
+	case changed > 0 && written > 0:
+		return fmt.Sprintf("Checked %s: %d may have an old value, and %s", pods, changed, textutil.Plural(written, "more is", "more are")) +
+			olderThanWrite
+	case changed > 0:
+		return fmt.Sprintf("Checked %s: %d may have an old value.", pods, changed)
+	case written > 0:
+		return "Checked " + pods + ": " + textutil.Plural(written, "is", "are") + olderThanWrite
 	case !r.Verified():
 		return "Checked " + pods + ", but the result is incomplete."
+	case r.source.Name != "":
+		return "Checked " + pods + ": none has an old value of " + r.source.DisplayName() + "."
 	default:
 		return "Checked " + pods + ": every Secret and ConfigMap in use is up to date."
 	}
@@ -113,7 +179,7 @@ func (r *Report) WriteDetails(out io.Writer) error {
 		for _, c := range source.Consumers[:min(len(source.Consumers), maxRows)] {
 			w.Line("  %s", c.Message())
 			for _, pod := range c.Pods[:min(len(c.Pods), maxPods)] {
-				w.Line("    Pod %s, scheduled %s: %s: %s", pod.Name, timestamp(pod.ScheduledAt), pod.State, pod.Why)
+				w.Line("    Pod %s, scheduled %s: %s: %s", pod.Name, timestamp(pod.ScheduledAt), c.label(pod.State), pod.Why)
 			}
 			if more := len(c.Pods) - maxPods; more > 0 {
 				w.Line("    … and %d more; -o json shows all", more)
@@ -126,15 +192,39 @@ func (r *Report) WriteDetails(out io.Writer) error {
 	if len(r.Sources) == 0 {
 		w.Line("No Secret or ConfigMap is in use.")
 	}
-	return r.writeEnd(w)
+	return r.writeEnd(w, r.NotChecked("explain"))
 }
 
-func (r *Report) writeEnd(w *text.Writer) error {
+func (r *Report) writeEnd(w *text.Writer, limits ...string) error {
 	w.List("Not seen:", r.ForbiddenReads)
 	w.List("Warnings:", TruncateList(r.Warnings))
 	w.List("Notes:", slices.Concat(r.Notes, r.Legend()))
-	w.Line("\n%s\nNext: %s", NotCheckedNotice, r.Next)
+	w.Line("")
+	for _, limit := range limits {
+		w.Line("%s", limit)
+	}
+	w.Line("Next: %s", r.advice())
 	return w.Err()
+}
+
+// advice is Next for a reader. It prefers the fix for a known change to the fix for a mere write, and gives the latter its condition.
+func (r *Report) advice() string {
+	var written, forChange string
+	for _, source := range r.Sources {
+		for _, c := range source.Consumers {
+			switch remedy := c.Restart.Remedy; {
+			case c.Restart.Automatic:
+			case !c.OnlyWritten:
+				forChange = cmp.Or(forChange, remedy)
+			case remedy == r.Next:
+				written = cmp.Or(written, source.Entry())
+			}
+		}
+	}
+	if written == "" {
+		return r.Next
+	}
+	return cmp.Or(forChange, "only if the write to "+written+" changed a value: "+r.Next)
 }
 
 // Legend says which of the times in the report are exact.
@@ -180,8 +270,11 @@ func (c *Consumer) Message() string {
 	case c.State == UpToDate:
 		return c.Owner + ": up to date" + CrashingSuffix(c.Crashing())
 	}
-	message := fmt.Sprintf("%s %s in %d of %s", c.Owner, statePhrases[c.State], len(c.Affected()),
-		textutil.Plural(len(c.Pods), "Pod", "Pods"))
+	phrase := statePhrases[c.State]
+	if c.OnlyWritten && c.State == Old {
+		phrase = statePhrases[PossiblyOld]
+	}
+	message := fmt.Sprintf("%s %s in %d of %s", c.Owner, phrase, len(c.Affected()), textutil.Plural(len(c.Pods), "Pod", "Pods"))
 	if !c.State.Stale() {
 		return message + ", because " + c.Why + CrashingSuffix(c.Crashing())
 	}

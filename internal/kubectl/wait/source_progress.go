@@ -177,7 +177,7 @@ func (p *sourceProgress) printSummary(out session.Console, report *scan.Report, 
 		}
 		copies = append(copies, line)
 	}
-	notes := slices.Concat(report.Legend(), report.Notes, []string{scan.NotCheckedNotice})
+	notes := slices.Concat(report.Legend(), report.Notes, []string{report.NotChecked("wait")})
 	if query.Rotation.Since.IsZero() {
 		notes = append(notes, "If the value is synced from elsewhere, add --changed-since: until the sync, the Pods look up to date.")
 	}
