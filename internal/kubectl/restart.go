@@ -24,9 +24,10 @@ type restartOptions struct {
 const restartHelp = `Requests manual restarts in your name, and shows when each restart will run. A kind without names selects
 all its workloads.
 
-A restart waits for maintenance windows and GitOps checks unless you set --override, which needs KICK's override role. It waits
-for a suspended policy unless you also set --override-suspend, which needs the permission to edit that policy. A policy in
-dry-run mode, a missing Secret or ConfigMap and the concurrency limits block it even then.
+A restart waits for the checks of its policies, such as maintenance windows. --override bypasses some of the checks, and needs
+KICK's override role. --override-suspend also bypasses a suspended policy, and needs the permission to edit that policy. This
+page shows which checks apply to a manual restart, and which of them you can bypass:
+https://github.com/kick-dev/kick/blob/main/docs/manual-restarts.md
 
 With secret/NAME or configmap/NAME, the command restarts the workloads whose Pods have an old value, for example after a leak.
 Update the Secret first. The command ends with a list of what it could not restart, such as Jobs, and then exits with 1. If
@@ -70,7 +71,7 @@ func newRestart(p *plugin) *cobra.Command {
 	options.namespaces.addTo(cmd, "With -l, secret/NAME or configmap/NAME, use all namespaces")
 	keysFlag(cmd, &options.keys, "With secret/NAME or configmap/NAME, restart only for old values of these `keys`")
 	flags.StringVar(&options.Reason, "reason", "", "The reason to record with the restart")
-	flags.BoolVar(&options.Override, "override", false, "Bypass windows, GitOps, Helm, disruption budgets and canaries")
+	flags.BoolVar(&options.Override, "override", false, "Bypass maintenance windows and other checks; see the page above")
 	flags.BoolVar(&options.OverrideSuspend, "override-suspend", false, "With --override, also bypass suspended policies that you may edit")
 	flags.BoolVar(&options.withdraw, "withdraw", false, "Cancel manual restarts that have not started")
 	dryRunFlag(cmd, &options.DryRun)

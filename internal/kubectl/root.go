@@ -36,7 +36,7 @@ func Run(ctx context.Context, version string, streams genericiooptions.IOStreams
 	streams.Out = escapingWriter{streams.Out}
 	streams.ErrOut = escapingWriter{streams.ErrOut}
 	root := newRoot(version, streams)
-	root.SetArgs(arguments)
+	root.SetArgs(expandVersionFlag(root, arguments))
 	err := root.ExecuteContext(logr.NewContext(ctx, logr.Discard())) // client-go would log a response that a timeout cuts off.
 	switch {
 	case err == nil:
@@ -113,6 +113,13 @@ func newVersion(p *plugin) *cobra.Command {
 	}
 }
 
+const rootExamples = `  kubectl kick scan -A                              # Which Pods have old values? Works without KICK.
+  kubectl kick status -A                            # Which restarts are waiting, running or failed?
+  kubectl kick explain deployment/web -n shop       # Why does this workload restart, or not?
+  kubectl kick wait secret/db -n shop --strict      # Wait until no Pod has the old value.
+  kubectl kick restart deployment/web -n shop       # Restart a workload when its policies allow it.
+  kubectl kick preview -f policy.yaml               # What would this policy do?`
+
 func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command {
 	p := &plugin{Console: session.Console{IOStreams: streams}, flags: genericclioptions.NewConfigFlags(true), version: version}
 	root := &cobra.Command{
@@ -121,6 +128,7 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 		Long: "KICK restarts workloads when their Secrets or ConfigMaps change. This plugin finds Pods with old values, explains why\n" +
 			"a restart waits, requests restarts, previews policies and checks the installation. It never edits a workload, and\n" +
 			"never shows the values of your Secrets and ConfigMaps.",
+		Example:       rootExamples,
 		Version:       version,
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -138,8 +146,10 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 	} {
 		root.AddCommand(add(p))
 	}
+	addVerbosity(root)
 	configureUsage(root)
 	addCompletion(p, root)
+	root.Annotations[commandListAnnotation] = groupedCommands(root)
 	return root
 }
 

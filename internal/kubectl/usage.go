@@ -38,15 +38,40 @@ func argumentTypeOf(cmd *cobra.Command) (argumentType, bool) {
 // takesMultipleArgs reports whether a command takes any number of arguments. Such a command validates its arguments itself.
 func takesMultipleArgs(cmd *cobra.Command) bool { return strings.Contains(cmd.Use, "...") }
 
+// commandGroups orders the commands in the help by task. Cobra's groups would be sorted by name.
+var commandGroups = []struct {
+	title string
+	names []string
+}{
+	{"Everyday commands", []string{"scan", "status", "explain", "wait", "restart", "proceed", "timeline"}},
+	{"Policy commands", []string{"preview", "calendar", "migrate"}},
+	{"Setup commands", []string{"doctor", "test-notification", "completion", "options", "version"}},
+}
+
+// commandListAnnotation passes the result of groupedCommands to usageTemplate.
+const commandListAnnotation = "commands"
+
+func groupedCommands(root *cobra.Command) string {
+	var list strings.Builder
+	for _, group := range commandGroups {
+		fmt.Fprintf(&list, "\n%s:\n", group.title)
+		for _, name := range group.names {
+			cmd, _, _ := root.Find([]string{name})
+			fmt.Fprintf(&list, "  %-*s %s\n", cmd.NamePadding(), name, cmd.Short)
+		}
+	}
+	return list.String()
+}
+
 // usageTemplate omits the connection flags, which would hide the few flags of a command. `kubectl kick options` lists them.
 const usageTemplate = `Usage:
   {{if .HasAvailableSubCommands}}{{.CommandPath}} COMMAND{{else}}{{.UseLine}}{{end}}
-{{if .HasExample}}
-Examples:
-{{.Example}}
-{{end}}{{if .HasAvailableSubCommands}}
+{{if not .HasParent}}{{index .Annotations "` + commandListAnnotation + `"}}{{else if .HasAvailableSubCommands}}
 Commands:{{range .Commands}}{{if .IsAvailableCommand}}
   {{rpad .Name .NamePadding}} {{.Short}}{{end}}{{end}}
+{{end}}{{if .HasExample}}
+Examples:
+{{.Example}}
 {{end}}
 Flags:
 {{.LocalNonPersistentFlags.FlagUsages}}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"k8s.io/cli-runtime/pkg/genericiooptions"
+	"k8s.io/klog/v2"
 
 	"github.com/kick-dev/kick/internal/testing/golden"
 )
@@ -87,5 +88,29 @@ func TestCompletionWithoutCluster(t *testing.T) {
 		if got := strings.Join(strings.Fields(out), " "); got != want {
 			t.Errorf("%q: got %q, want %q", line, got, want)
 		}
+	}
+}
+
+func TestTheHelpListsEveryCommandOnce(t *testing.T) {
+	_, help, _ := runCommandLine(t, "--help")
+	for _, cmd := range newRoot("", genericiooptions.NewTestIOStreamsDiscard()).Commands() {
+		if strings.Count(help, "\n  "+cmd.Name()+" ") != 1 {
+			t.Errorf("%s is not in exactly one group", cmd.Name())
+		}
+	}
+}
+
+func TestVerbosityStopsBeforeResponseBodies(t *testing.T) {
+	defer runCommandLine(t, "version -v=0")
+	for line, want := range map[string]klog.Level{"version -v=6": 6, "-v 6 version": 6, "version --v=9": 7} {
+		if code, _, errOut := runCommandLine(t, line); code != 0 || !klog.V(want).Enabled() || klog.V(want+1).Enabled() {
+			t.Errorf("%s: exit code %d, %s", line, code, errOut)
+		}
+	}
+}
+
+func TestVWithoutALevelShowsTheVersion(t *testing.T) {
+	if code, out, _ := runCommandLine(t, "-v"); code != 0 || !strings.Contains(out, "v1.2.3") {
+		t.Errorf("exit code %d, output %q", code, out)
 	}
 }
