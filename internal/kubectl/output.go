@@ -27,6 +27,8 @@ const (
 	formatHTML = "html"
 )
 
+func isEncoded(format string) bool { return format == formatJSON || format == formatYAML }
+
 // formatFlag adds -o with the formats that a command supports; the first is the default.
 func formatFlag(cmd *cobra.Command, into *string, known ...string) {
 	*into = known[0]

@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/cli-runtime/pkg/printers"
@@ -33,19 +32,21 @@ import (
 
 // statusOptions are the flags of the command status.
 type statusOptions struct {
-	allNamespaces, ended, watch bool
-	format                      string
+	allNamespaces, ended, failed, watch bool
+	format, selector                    string
 }
 
 func newStatus(p *plugin) *cobra.Command {
 	var options statusOptions
 	cmd := &cobra.Command{
-		Use:   "status [KIND/NAME]",
+		Use:   "status [KIND/NAME | secret/NAME | configmap/NAME]",
 		Short: "List the restarts that are waiting, running or failed",
 		Long: "Lists the restarts that are waiting, running or failed, with the reason, the end of the wait if it is known, and the\n" +
-			"changes that caused them. -o json and -o yaml include failed restarts only with --ended or KIND/NAME.",
-		Example: "  kubectl kick status -A\n  kubectl kick status -n shop -w\n  kubectl kick status deployment/web -o wide",
-		Args:    cobra.MaximumNArgs(2),
+			"changes that caused them. With a Secret or ConfigMap, it lists the restarts that its changes caused.\n\n" +
+			"-o json and -o yaml include failed restarts only with --failed, --ended or the name of a workload.",
+		Example: "  kubectl kick status -A\n  kubectl kick status -n shop -w\n  kubectl kick status deployment/web -o wide\n" +
+			"  kubectl kick status secret/db -A\n  kubectl kick status -l team=shop -o json --failed",
+		Args: cobra.MaximumNArgs(2),
 		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
 			warnOfSuspensions(ctx, s, options.allNamespaces)
 			return showStatus(ctx, s, options, arguments)
@@ -54,17 +55,15 @@ func newStatus(p *plugin) *cobra.Command {
 	flags := cmd.Flags()
 	flags.BoolVarP(&options.allNamespaces, "all-namespaces", "A", false, "List restarts in all namespaces")
 	flags.BoolVar(&options.ended, "ended", false, "Also list the KickRequests that succeeded or needed no restart")
+	flags.BoolVar(&options.failed, "failed", false, "With -o json or -o yaml, also list the failed restarts, as the table does")
+	flags.StringVarP(&options.selector, "selector", "l", "", "List the restarts of the workloads with these labels")
 	flags.BoolVarP(&options.watch, "watch", "w", false, "Keep watching, and print every change")
 	formatFlag(cmd, &options.format, formatText, formatWide, formatJSON, formatYAML)
 	return cmd
 }
 
 func showStatus(ctx context.Context, s *session.Session, options statusOptions, arguments []string) error {
-	encoded := options.format == formatJSON || options.format == formatYAML
-	if options.watch && encoded {
-		return fmt.Errorf("-w only supports text output: remove -o %s", options.format)
-	}
-	wanted, err := requestFilter(arguments, options.ended, !encoded) // Scripts take an empty list to mean that no request is open.
+	filter, err := newRequestFilter(ctx, s, "status", arguments, options.selector, options.allNamespaces)
 	if err != nil {
 		return err
 	}
@@ -77,17 +76,15 @@ func showStatus(ctx context.Context, s *session.Session, options statusOptions, 
 			return err
 		}
 	}
-	found := slices.DeleteFunc(slices.Clone(list.Items), func(r v1alpha1.KickRequest) bool { return !wanted(&r) })
+	found := slices.DeleteFunc(slices.Clone(list.Items), func(r v1alpha1.KickRequest) bool {
+		shown := filter.workload != "" || options.shows(r.Status.Phase)
+		return !shown || !filter.matches(ctx, &r)
+	})
 	slices.SortFunc(found, func(a, b v1alpha1.KickRequest) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
-	if encoded {
-		for i := range found {
-			found[i].TypeMeta = connection.RequestType
-			found[i].ManagedFields = nil
-		}
-		listType := metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequestList"}
-		return write(s.Out, options.format, &v1alpha1.KickRequestList{TypeMeta: listType, Items: found}, nil)
+	if isEncoded(options.format) {
+		return encodeStatus(ctx, s, options, filter, list, found)
 	}
 	table := &statusTable{
 		tabWriter: printers.GetNewTabWriter(s.Out), allNamespaces: options.allNamespaces, wide: options.format == formatWide,
@@ -100,10 +97,10 @@ func showStatus(ctx context.Context, s *session.Session, options statusOptions, 
 		return err
 	}
 	if len(found) == 0 {
-		s.PrintErrLine("%s", emptyListMessage(ctx, s, options, arguments))
+		s.PrintErrLine("%s", emptyListMessage(ctx, s, options, filter))
 	}
 	// A table of only open or failed restarts does not suggest that a workload is up to date, so it saves the list of policies.
-	if len(found) == 0 || options.ended || len(arguments) > 0 {
+	if len(found) == 0 || options.ended || filter.workload != "" {
 		resolver := inspect.NewResolver(s.Cluster, nil)
 		if policies, _ := resolver.ListPolicies(ctx, string(s.In(options.allNamespaces))); resolver.RunsWithoutSecrets(policies) {
 			s.PrintErrLine("%s, so changes of Secrets are not listed.", policy.SecretsNotFollowed)
@@ -114,9 +111,9 @@ func showStatus(ctx context.Context, s *session.Session, options statusOptions, 
 	}
 	show := func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
 		switch {
-		case len(arguments) > 0 && !wanted(r):
+		case !filter.matches(ctx, r):
 		case kind == watch.Deleted:
-			s.PrintErrLine("The KickRequest of %s in namespace %s was deleted.", requestview.TargetName(r), r.Namespace)
+			reportDeletion(s, r)
 		default:
 			s.ResolveCanaryName(ctx, r)
 			table.add(r, s.Now()) // A change is printed even if it ends the request.
@@ -127,36 +124,72 @@ func showStatus(ctx context.Context, s *session.Session, options statusOptions, 
 	return watcher.Run(ctx, list)
 }
 
-// requestFilter matches the request of the named workload. Without a name it matches the open requests, and also the ended or the failed
-// requests if that argument is true.
-func requestFilter(arguments []string, ended, failed bool) (func(*v1alpha1.KickRequest) bool, error) {
-	if len(arguments) == 0 {
-		return func(r *v1alpha1.KickRequest) bool {
-			shownFailure := failed && r.Status.Phase == v1alpha1.PhaseFailed
-			return ended || shownFailure || !r.Status.Phase.Terminal()
-		}, nil
+// encodeStatus prints the requests that were found as one list. A watch prints each request and each change as its own document, as
+// kubectl get does.
+func encodeStatus(
+	ctx context.Context, s *session.Session, options statusOptions, filter *requestFilter,
+	list *v1alpha1.KickRequestList, found []v1alpha1.KickRequest,
+) error {
+	if !options.watch {
+		return writeRequests(s.Out, options.format, found)
 	}
-	key, err := selection.ParseWorkload("", arguments)
-	return func(r *v1alpha1.KickRequest) bool { return requestview.TargetName(r) == key.ID().String() }, err
+	for _, r := range found {
+		if err := writeRequestDocument(s.Out, options.format, r); err != nil {
+			return err
+		}
+	}
+	show := func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
+		switch {
+		case !filter.matches(ctx, r):
+		case kind == watch.Deleted:
+			reportDeletion(s, r)
+		default:
+			return false, writeRequestDocument(s.Out, options.format, *r)
+		}
+		return false, nil
+	}
+	return (&session.RequestWatcher{Session: s, AllNamespaces: options.allNamespaces, Handle: show}).Run(ctx, list)
 }
 
-func emptyListMessage(ctx context.Context, s *session.Session, options statusOptions, arguments []string) string {
+func reportDeletion(s *session.Session, r *v1alpha1.KickRequest) {
+	s.PrintErrLine("The KickRequest of %s in namespace %s was deleted.", requestview.TargetName(r), r.Namespace)
+}
+
+// shows reports whether the flags include a request by its phase. Scripts take an empty list to mean that no request is open, so JSON and
+// YAML include failed requests only on demand.
+func (o statusOptions) shows(phase v1alpha1.Phase) bool {
+	showsFailed := o.failed || !isEncoded(o.format)
+	if phase == v1alpha1.PhaseFailed && showsFailed {
+		return true
+	}
+	return o.ended || !phase.Terminal()
+}
+
+func emptyListMessage(ctx context.Context, s *session.Session, options statusOptions, filter *requestFilter) string {
 	where := "in namespace " + s.Namespace
 	if options.allNamespaces {
 		where = "in any namespace"
 	} else if installed, _ := s.Manager(ctx); !installed.Watches(s.Namespace) { // The user may not be allowed to read KICK's settings.
 		return installation.NotWatched(s.Namespace).Error() + "."
 	}
-	if key, err := selection.ParseWorkload(s.Namespace, arguments); err == nil {
-		return fmt.Sprintf("There is no KickRequest for %s %s.", key.ID().String(), where)
-	}
+	in := namespaceFlags{all: options.allNamespaces}.selected(s.Namespace)
+	none := "There are no waiting, running or failed restarts "
 	if options.ended {
-		return "There are no KickRequests " + where + "."
+		none = "There are no KickRequests "
 	}
-	if options.watch {
-		return "There are no waiting, running or failed restarts " + where + "."
+	if options.selector != "" {
+		where = "for workloads with the labels " + options.selector + " " + where
 	}
-	return noOpenRequestsMessage(ctx, s, namespaceFlags{all: options.allNamespaces}.selected(s.Namespace))
+	switch source := filter.source.DisplayName(); {
+	case filter.workload != "":
+		return fmt.Sprintf("There is no KickRequest for %s %s.", filter.workload, where)
+	case filter.source.Name != "":
+		return fmt.Sprintf("%sbecause of %s %s. To check the Pods, run: kubectl kick scan %[2]s %[4]s", none, source, where, in.Flags())
+	case options.ended, options.watch, options.selector != "":
+		return none + where + "."
+	default:
+		return noOpenRequestsMessage(ctx, s, in)
+	}
 }
 
 // noOpenRequestsMessage checks the Pods, because a KickRequest is also absent or finished if KICK has failed to process a change.
@@ -242,7 +275,7 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, now time.Time) {
 // policy.
 func untilColumn(status *v1alpha1.KickRequestStatus, now time.Time) string {
 	if status.Ready().Reason == v1alpha1.ReasonSoaking {
-		return "its new Pods have stayed ready"
+		return "its soak time ends"
 	}
 	gate := status.Gate
 	if gate == nil {
@@ -253,19 +286,22 @@ func untilColumn(status *v1alpha1.KickRequestStatus, now time.Time) string {
 		end += " (in " + duration.HumanDuration(at.Sub(now)) + ")"
 	}
 	clusterPolicy := requestview.BlockingClusterPolicy(gate)
-	canaryName := cmp.Or(gate.Canary, canary.InOtherNamespace)
+	canaryName := canary.InOtherNamespace
+	if gate.Canary != "" {
+		canaryName = "canary " + gate.Canary
+	}
 	switch {
 	case gate.Reason == v1alpha1.ReasonCanaryFailed:
 		return canaryName + " recovers, or the change is fixed"
 	case gate.Reason == v1alpha1.ReasonAwaitingCopy:
 		return canaryName + " gets the change"
 	case gate.Reason == v1alpha1.ReasonAwaitingCanary:
-		return canaryName + " has passed"
+		return canaryName + " succeeds"
 	case clusterPolicy == "":
 		return cmp.Or(end, "-")
 	case end == "":
-		return clusterPolicy + " allows the restart"
+		return clusterPolicy + " stops blocking it"
 	default:
-		return end + ", by " + clusterPolicy
+		return end + ", blocked by " + clusterPolicy
 	}
 }

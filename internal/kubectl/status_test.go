@@ -128,6 +128,7 @@ func TestStatusListsFailedRestartsWithoutAFlagOnlyInTables(t *testing.T) {
 	for options, want := range map[statusOptions][2]bool{
 		{format: formatText}: {true, false}, {format: formatWide}: {true, false}, {format: formatText, ended: true}: {true, true},
 		{format: formatJSON}: {false, false}, {format: formatYAML}: {false, false}, {format: formatJSON, ended: true}: {true, true},
+		{format: formatJSON, failed: true}: {true, false}, {format: formatText, failed: true}: {true, false},
 	} {
 		var out bytes.Buffer
 		if err := showStatus(t.Context(), plugintest.NewSession(cluster, time.Unix(0, 0), &out, &out), options, nil); err != nil {
@@ -206,5 +207,43 @@ func TestWatchRelistsAfterExpiredResourceVersion(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestStatusSelectsByLabelsAndBySource(t *testing.T) {
+	var objects []client.Object
+	for name, kind := range map[string]v1alpha1.SourceKind{"web": v1alpha1.Secret, "api": v1alpha1.ConfigMap} {
+		r := plugintest.Request(name, v1alpha1.PhaseWaitingForGate)
+		r.Status.Causes = []v1alpha1.SourceChange{{Kind: kind, Name: "db"}}
+		objects = append(objects, r, &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Labels: map[string]string{"app": name}}})
+	}
+	cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).Build()
+	for _, tc := range []struct{ selector, arguments, want, not string }{
+		{"app=web", "", "deployment/web", "deployment/api"},
+		{"", "secret/db", "deployment/web", "deployment/api"},
+		{"", "cm db", "configmap/db", "deployment/web"},
+		{"app=api", "secret/db", "no waiting, running or failed restarts because of secret/db for workloads with the labels app=api", "deployment/"},
+	} {
+		var out bytes.Buffer
+		s := plugintest.NewSession(cluster, time.Unix(0, 0), &out, &out)
+		err := showStatus(t.Context(), s, statusOptions{format: formatText, selector: tc.selector}, strings.Fields(tc.arguments))
+		if err != nil || !strings.Contains(out.String(), tc.want) || strings.Contains(out.String(), tc.not) {
+			t.Errorf("%+v: %v\n%s", tc, err, &out)
+		}
+	}
+}
+
+// No cell may read as if the wait were over.
+func TestUntilNamesWhatHasYetToHappen(t *testing.T) {
+	freeze := []string{"ClusterKickPolicy/year-end"}
+	for want, gate := range map[string]v1alpha1.Gate{
+		"canary deployment/api succeeds":                                       {Reason: v1alpha1.ReasonAwaitingCanary, Canary: "deployment/api"},
+		"a canary in another namespace gets the change":                        {Reason: v1alpha1.ReasonAwaitingCopy},
+		"ClusterKickPolicy/year-end stops blocking it":                         {Reason: v1alpha1.ReasonPolicySuspended, Policies: freeze},
+		"1970-01-01T00:01:00Z (in 60s), blocked by ClusterKickPolicy/year-end": {Policies: freeze, RequeueAt: "1970-01-01T00:01:00Z"},
+	} {
+		if got := untilColumn(&v1alpha1.KickRequestStatus{Gate: &gate}, time.Unix(0, 0)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

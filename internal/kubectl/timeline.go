@@ -17,29 +17,30 @@ import (
 
 func newTimeline(p *plugin) *cobra.Command {
 	var (
-		allNamespaces bool
-		since         time.Duration
-		format        string
+		allNamespaces    bool
+		since            time.Duration
+		format, selector string
 	)
 	cmd := &cobra.Command{
-		Use:   "timeline [KIND/NAME]",
+		Use:   "timeline [KIND/NAME | secret/NAME | configmap/NAME]",
 		Short: "Show changes, waits, restarts and rollouts on a timeline",
 		Long: "Shows the changes, waits, restarts and rollouts of one workload or of a whole namespace, as text, an SVG image or an\n" +
 			"HTML page. It reads KickRequests, which keep the last ten restarts of each workload, and events, which cover about\n" +
-			"the last hour.",
+			"the last hour. With a Secret or ConfigMap, it shows the workloads that restarted or wait because of it.",
 		Example: "  kubectl kick timeline deployment/web\n  kubectl kick timeline -A --since 2h -o html > kick.html",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
-			wanted, err := requestFilter(arguments, true, true)
+			filter, err := newRequestFilter(ctx, s, "timeline", arguments, selector, allNamespaces)
 			if err != nil {
 				return err
 			}
+			filter.inHistory = true
 			list, err := s.Requests(ctx, allNamespaces)
 			if err != nil {
 				return err
 			}
 			_, _, _ = s.ReadablePolicies(ctx) // Only for its warning, as in status.
-			requests := slices.DeleteFunc(list.Items, func(r v1alpha1.KickRequest) bool { return !wanted(&r) })
+			requests := slices.DeleteFunc(list.Items, func(r v1alpha1.KickRequest) bool { return !filter.matches(ctx, &r) })
 			for i := range requests {
 				s.ResolveCanaryName(ctx, &requests[i])
 			}
@@ -58,6 +59,7 @@ func newTimeline(p *plugin) *cobra.Command {
 		}),
 	}
 	cmd.Flags().BoolVarP(&allNamespaces, "all-namespaces", "A", false, "Include all namespaces")
+	cmd.Flags().StringVarP(&selector, "selector", "l", "", "Show the workloads with these labels")
 	durationFlag(cmd, &since, "since", 0, "How far to go back, such as 2h or 7d (default: a day, or the oldest recorded restart)")
 	formatFlag(cmd, &format, formatText, formatSVG, formatHTML, formatJSON, formatYAML)
 	return cmd

@@ -69,7 +69,7 @@ var _ = Describe("A canary", func() {
 		rewrite(ctx, ca, "better")
 		stamp := stampedAgain(ctx, router, "")
 		Expect(blocked(ctx, v1alpha1.ReasonAwaitingCanary, a).Status.Gate.Canary).To(Equal("deployment/router"))
-		Expect(pluginOutput(ctx, "status", "-n", namespace)).To(ContainSubstring("deployment/router has passed"))
+		Expect(pluginOutput(ctx, "status", "-n", namespace)).To(ContainSubstring("canary deployment/router succeeds"))
 		Expect(pluginOutput(ctx, "explain", "statefulset/a", "-n", namespace)).To(ContainSubstring("waiting for the canary deployment/router"))
 		finishRollouts(ctx, router)
 		expectRestarts(ctx, 1, router, a, b)

@@ -38,7 +38,7 @@ func expectSoak(ctx context.Context, source *corev1.Secret, first client.Object,
 	Eventually(func() string { return existingRequest(ctx, first).Status.Ready().Reason }).WithContext(ctx).Should(
 		Equal(v1alpha1.ReasonSoaking))
 	name := string(kindOf(first)) + "/" + first.GetName()
-	Expect(pluginOutput(ctx, "status", "-n", namespace)).To(ContainSubstring("its new Pods have stayed ready"))
+	Expect(pluginOutput(ctx, "status", "-n", namespace)).To(ContainSubstring("its soak time ends"))
 	Expect(pluginOutput(ctx, "explain", name, "-n", namespace)).To(ContainSubstring("is restarting (Soaking)"))
 	Expect(pluginOutput(ctx, "timeline", name, "-n", namespace)).To(ContainSubstring("have to stay ready for 1h"))
 	blocked(ctx, v1alpha1.ReasonAwaitingCanary, follower)

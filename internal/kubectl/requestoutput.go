@@ -1,0 +1,74 @@
+package kubectl
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
+)
+
+// forOutput returns a request as kubectl get shows it.
+func forOutput(r v1alpha1.KickRequest) v1alpha1.KickRequest {
+	r.TypeMeta = connection.RequestType
+	r.ManagedFields = nil
+	return r
+}
+
+// writeRequests prints a KickRequestList as JSON or YAML.
+func writeRequests(out io.Writer, format string, requests []v1alpha1.KickRequest) error {
+	list := &v1alpha1.KickRequestList{
+		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequestList"},
+		Items:    make([]v1alpha1.KickRequest, len(requests)),
+	}
+	for i := range requests {
+		list.Items[i] = forOutput(requests[i])
+	}
+	return write(out, format, list, nil)
+}
+
+// writeRequestDocument prints one request in a stream of JSON or YAML documents.
+func writeRequestDocument(out io.Writer, format string, r v1alpha1.KickRequest) error {
+	if format == formatYAML {
+		if _, err := io.WriteString(out, "---\n"); err != nil {
+			return err
+		}
+	}
+	return write(out, format, forOutput(r), nil)
+}
+
+// writeRequestsOf prints the current requests of some workloads, if the format is JSON or YAML. A workload need not have a request.
+func writeRequestsOf(ctx context.Context, s *session.Session, format string, keys []workload.Key) error {
+	if !isEncoded(format) {
+		return nil
+	}
+	var requests []v1alpha1.KickRequest
+	for _, key := range keys {
+		var r v1alpha1.KickRequest
+		switch err := s.Client.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: request.Name(key.Kind, key.Name)}, &r); {
+		case apierrors.IsNotFound(err):
+		case err != nil:
+			return fmt.Errorf("get the KickRequest of %s: %w", key.ID(), err)
+		default:
+			requests = append(requests, r)
+		}
+	}
+	return writeRequests(s.Out, format, requests)
+}
+
+// progressSession returns the session for the messages of a command. They go to standard error if standard output is for JSON or YAML.
+func progressSession(s *session.Session, format string) *session.Session {
+	progress := *s
+	if isEncoded(format) {
+		progress.Out = s.ErrOut
+	}
+	return &progress
+}
