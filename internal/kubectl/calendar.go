@@ -54,14 +54,44 @@ func newCalendar(p *plugin) *cobra.Command {
 				return err
 			}
 			result := calendar.Of(kickPolicy, now, days, location)
+			if isEncoded(format) {
+				return write(p.Out, format, openingsOf(&result), nil)
+			}
 			return write(p.Out, format, result, result.WriteText)
 		},
 	}
 	files.addFlags(cmd)
 	cmd.Flags().IntVar(&days, "days", 14, "Number of days to show, starting today")
 	cmd.Flags().StringVar(&zone, "time-zone", "", "Time zone to show, such as Europe/Berlin (default: that of the windows, or UTC)")
-	formatFlag(cmd, &format, formatText, formatSVG, formatHTML)
+	formatFlag(cmd, &format, formatText, formatSVG, formatHTML, formatJSON, formatYAML)
 	return cmd
+}
+
+// calendarOpenings is a calendar for programs.
+type calendarOpenings struct {
+	Kind      string    `json:"kind"`
+	Namespace string    `json:"namespace,omitempty"`
+	Policy    string    `json:"policy"`
+	Now       time.Time `json:"now"`
+	Openings  []opening `json:"openings"`
+	// Complete is false if there are too many openings to list.
+	Complete bool     `json:"complete"`
+	Notes    []string `json:"notes,omitempty"`
+}
+
+type opening struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
+}
+
+func openingsOf(c *calendar.Calendar) calendarOpenings {
+	result := calendarOpenings{
+		Kind: c.Kind, Namespace: c.Namespace, Policy: c.Policy, Now: c.Now, Openings: []opening{}, Complete: c.Complete, Notes: c.Notes,
+	}
+	for _, span := range c.Openings {
+		result.Openings = append(result.Openings, opening{From: span.From.In(c.Zone), To: span.To.In(c.Zone)})
+	}
+	return result
 }
 
 // calendarPolicy reads a policy and the current time from the cluster. With -f it needs no cluster, and no name if the files contain only

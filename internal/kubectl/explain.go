@@ -1,8 +1,11 @@
 package kubectl
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -16,10 +19,10 @@ import (
 )
 
 func newExplain(p *plugin) *cobra.Command {
-	var format string
+	var format, selector string
 	var namespaces namespaceFlags
 	cmd := &cobra.Command{
-		Use:   "explain (KIND/NAME | secret/NAME | configmap/NAME | pod/NAME)",
+		Use:   "explain (KIND/NAME | secret/NAME | configmap/NAME | pod/NAME | -l SELECTOR)",
 		Short: "Explain the state of a workload, or which Pods use a Secret or ConfigMap",
 		Long: "Shows the state of a workload, the reason, and what you can do. The evidence follows: when its Secrets and ConfigMaps\n" +
 			"changed, which Pods have the new values, what blocks a restart, and the last restarts. The command runs the same\n" +
@@ -27,8 +30,13 @@ func newExplain(p *plugin) *cobra.Command {
 			"For a Secret or ConfigMap, it shows every Pod, workload and CronJob that uses it. For a Pod, it shows every Secret and\n" +
 			"ConfigMap that the Pod uses. These two forms also work in a cluster without KICK.\n\n" + scan.NotCheckedHelp,
 		Example: "  kubectl kick explain deployment/web -n shop\n  kubectl kick explain sts/orders -o json\n" +
-			"  kubectl kick explain secret/db -A",
-		Args: cobra.RangeArgs(1, 2),
+			"  kubectl kick explain secret/db -A\n  kubectl kick explain -l team=shop -A",
+		Args: func(cmd *cobra.Command, arguments []string) error {
+			if selector != "" {
+				return cobra.MaximumNArgs(2)(cmd, arguments)
+			}
+			return cobra.RangeArgs(1, 2)(cmd, arguments)
+		},
 		RunE: p.withWorkload(func(ctx context.Context, s *session.Session, key workload.Key) error {
 			inspector, err := inspect.New(ctx, s.Cluster, key.Namespace)
 			if err != nil {
@@ -49,16 +57,61 @@ func newExplain(p *plugin) *cobra.Command {
 	explainWorkload := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, arguments []string) error {
 		if selection.NamesSourceOrPod(arguments) {
-			return explainSourceOrPod(cmd, p, arguments, namespaces, format)
+			return explainSourceOrPod(cmd, p, arguments, selector, namespaces, format)
+		}
+		if selector != "" {
+			return p.withSession(func(ctx context.Context, s *session.Session, _ []string) error {
+				return explainSelected(ctx, s, arguments, selector, namespaces, format)
+			})(cmd, arguments)
 		}
 		if namespaces.isSet() {
-			return errors.New("a workload is explained in one namespace: use -n NAMESPACE, or name a Secret or ConfigMap")
+			return errors.New("a workload is explained in one namespace: use -n NAMESPACE, use -l, or name a Secret or ConfigMap")
 		}
 		return explainWorkload(cmd, arguments)
 	}
-	namespaces.addTo(cmd, "With a Secret, ConfigMap or Pod, check all namespaces")
+	cmd.Flags().StringVarP(&selector, "selector", "l", "", "Explain the workloads with these labels; -o json then prints an array")
+	namespaces.addTo(cmd, "With -l, a Secret, ConfigMap or Pod, check all namespaces")
 	formatFlag(cmd, &format, formatText, formatJSON, formatYAML)
 	return cmd
+}
+
+// explainSelected explains each workload that the labels select.
+func explainSelected(ctx context.Context, s *session.Session, kinds []string, selector string, in namespaceFlags, format string) error {
+	selected, err := selection.Parse(s.Namespace, kinds, selector, false)
+	if err != nil {
+		return err
+	}
+	selected.Namespaces = in.selected(s.Namespace)
+	targets, err := selected.Read(ctx, s.Cluster)
+	if err != nil {
+		return err
+	}
+	slices.SortFunc(targets, func(a, b *workload.Workload) int { return cmp.Compare(a.Key.String(), b.Key.String()) })
+	var inspector *inspect.Inspector
+	reports := make([]explain.Report, len(targets))
+	for i, target := range targets {
+		if i == 0 || target.Key.Namespace != targets[i-1].Key.Namespace {
+			if inspector, err = inspect.New(ctx, s.Cluster, target.Key.Namespace); err != nil {
+				return err
+			}
+		}
+		report, err := inspector.Report(ctx, target)
+		if err != nil {
+			return err
+		}
+		reports[i] = withHealth(report, target.Key, s.HealthAtStart)
+	}
+	return write(s.Out, format, reports, func(out io.Writer) error {
+		for i := range reports {
+			if i > 0 {
+				s.PrintLine("\n---")
+			}
+			if err := reports[i].WriteText(out); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // withHealth corrects a report that expects KICK to act, if KICK cannot.
@@ -76,7 +129,12 @@ func withHealth(report explain.Report, key workload.Key, current connection.Heal
 }
 
 // explainSourceOrPod explains a source or a Pod. It also explains a deleted source while Pods refer to that source.
-func explainSourceOrPod(cmd *cobra.Command, p *plugin, arguments []string, namespaces namespaceFlags, format string) error {
+func explainSourceOrPod(
+	cmd *cobra.Command, p *plugin, arguments []string, selector string, namespaces namespaceFlags, format string,
+) error {
+	if selector != "" {
+		return errors.New("-l selects workloads: remove it, or run kubectl kick scan with the same arguments")
+	}
 	query, err := selection.ParseQuery("explain", arguments)
 	if err != nil {
 		return err

@@ -53,6 +53,7 @@ func newMigrate(p *plugin) *cobra.Command {
 	})
 	cmd.Flags().BoolVar(&honor, "honor", false, "Print one policy that follows the existing annotations")
 	cmd.Flags().BoolVarP(&allNamespaces, "all-namespaces", "A", false, "Migrate all namespaces")
+	formatFlag(cmd, new(string), formatYAML) // JSON would lose the comments, which say what to do first.
 	return cmd
 }
 

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 	"time"
 
@@ -27,6 +28,7 @@ const (
 
 func newTestNotification(p *plugin) *cobra.Command {
 	var timeout time.Duration
+	var format string
 	cmd := &cobra.Command{
 		Use:   "test-notification KICKNOTIFICATION",
 		Short: "Send a test message through a KickNotification",
@@ -38,18 +40,25 @@ func newTestNotification(p *plugin) *cobra.Command {
 			if timeout <= 0 {
 				return errors.New("--timeout must be greater than zero, such as 30s")
 			}
-			result, err := testNotification(ctx, s, arguments[0], timeout)
+			name := path.Base(arguments[0]) // kubectl get -o name prints KIND/NAME.
+			result, err := testNotification(ctx, s, name, timeout)
 			if err != nil {
-				return fmt.Errorf("test the notification %s in namespace %s: %w", arguments[0], s.Namespace, err)
+				return fmt.Errorf("test the notification %s in namespace %s: %w", name, s.Namespace, err)
+			}
+			if isEncoded(format) {
+				if err := write(s.Out, format, result, nil); err != nil {
+					return err
+				}
 			}
 			if !result.Delivered {
-				return fmt.Errorf("kicknotification/%s: the test message was not delivered: %s", arguments[0], text.OneLine(result.Failure))
+				return fmt.Errorf("kicknotification/%s: the test message was not delivered: %s", name, text.OneLine(result.Failure))
 			}
-			p.PrintLine("kicknotification/%s: the receiver accepted the test message", arguments[0])
+			progressSession(s, format).PrintLine("kicknotification/%s: the receiver accepted the test message", name)
 			return nil
 		}),
 	}
 	durationFlag(cmd, &timeout, "timeout", time.Minute, "How long to wait for the result")
+	formatFlag(cmd, &format, formatText, formatJSON, formatYAML)
 	return cmd
 }
 
@@ -94,8 +103,8 @@ func testNotification(ctx context.Context, s *session.Session, name string, time
 func removeTestAnnotation(ctx context.Context, cluster *connection.Cluster, notification *v1alpha1.KickNotification, id string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), testCleanupTimeout)
 	defer cancel()
-	path := "/metadata/annotations/" + strings.ReplaceAll(v1alpha1.NotificationTestAnnotation, "/", "~1")
-	patch := fmt.Appendf(nil, `[{"op":"test","path":%[1]q,"value":%[2]q},{"op":"remove","path":%[1]q}]`, path, id)
+	pointer := "/metadata/annotations/" + strings.ReplaceAll(v1alpha1.NotificationTestAnnotation, "/", "~1")
+	patch := fmt.Appendf(nil, `[{"op":"test","path":%[1]q,"value":%[2]q},{"op":"remove","path":%[1]q}]`, pointer, id)
 	// A leftover annotation causes one message at most.
 	_ = cluster.Client.Patch(ctx, notification, client.RawPatch(types.JSONPatchType, patch))
 }

@@ -89,7 +89,6 @@ func TestArgumentsAreChecked(t *testing.T) {
 		"too few days":   {[]string{"calendar", "web", "--days", "0"}, "between 1 and 366"},
 		"a wrong zone":   {[]string{"calendar", "web", "--time-zone", "Mars/Base"}, "Europe/Berlin"},
 		"no file":        {[]string{"preview"}, "preview needs --filename"},
-		"watching JSON":  {[]string{"status", "-w", "-o", "json"}, "-w only supports text"},
 		"no such thing":  {[]string{"dance"}, `unknown command "dance"`},
 		"a missing file": {[]string{"preview", "-f", "gone.yaml"}, "gone.yaml"},
 	} {

@@ -12,6 +12,7 @@ import (
 
 func newProceed(p *plugin) *cobra.Command {
 	var override bool
+	var format string
 	cmd := &cobra.Command{
 		Use:   "proceed KIND/NAME",
 		Short: "Let the workloads that wait for a canary restart anyway",
@@ -20,9 +21,13 @@ func newProceed(p *plugin) *cobra.Command {
 		Example: "  kubectl kick proceed deployment/router -n shop",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: p.withWorkload(func(ctx context.Context, s *session.Session, key workload.Key) error {
-			return restart.Proceed(ctx, s, key, override)
+			if err := restart.Proceed(ctx, progressSession(s, format), key, override); err != nil {
+				return err
+			}
+			return writeRequestsOf(ctx, s, format, []workload.Key{key})
 		}),
 	}
 	cmd.Flags().BoolVar(&override, "override", false, "Also skip a canary that a ClusterKickPolicy requires; needs the override role")
+	formatFlag(cmd, &format, formatText, formatJSON, formatYAML)
 	return cmd
 }

@@ -6,6 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/restart"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/selection"
@@ -15,10 +18,10 @@ import (
 // restartOptions are the flags of the command restart.
 type restartOptions struct {
 	restart.Options
-	selector      string
-	namespaces    namespaceFlags
-	keys          []string
-	all, withdraw bool
+	selector, format string
+	namespaces       namespaceFlags
+	keys             []string
+	all, withdraw    bool
 }
 
 const restartHelp = `Requests manual restarts in your name, and shows when each restart will run. A kind without names selects
@@ -31,7 +34,9 @@ https://github.com/kick-dev/kick/blob/main/docs/manual-restarts.md
 
 With secret/NAME or configmap/NAME, the command restarts the workloads whose Pods have an old value, for example after a leak.
 Update the Secret first. The command ends with a list of what it could not restart, such as Jobs, and then exits with 1. If
-you run it again, it does not repeat a restart.`
+you run it again, it does not repeat a restart.
+
+With -o json or -o yaml, the messages go to standard error, and the command ends by printing the KickRequests.`
 
 func newRestart(p *plugin) *cobra.Command {
 	var options restartOptions
@@ -52,17 +57,10 @@ func newRestart(p *plugin) *cobra.Command {
 			return errors.Join(options.validate(), err)
 		},
 		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
-			if selection.NamesSourceOrPod(arguments) {
-				return restartConsumers(ctx, s, options, arguments)
+			if options.withdraw {
+				return withdrawRestarts(ctx, s, options, arguments)
 			}
-			switch selected, err := options.workloads(s.Namespace, arguments); {
-			case err != nil:
-				return err
-			case options.withdraw:
-				return restart.Withdraw(ctx, s, selected)
-			default:
-				return restart.Workloads(ctx, s, options.Options, selected)
-			}
+			return requestRestarts(ctx, s, options, arguments)
 		}),
 	}
 	flags := cmd.Flags()
@@ -77,6 +75,7 @@ func newRestart(p *plugin) *cobra.Command {
 	dryRunFlag(cmd, &options.DryRun)
 	flags.BoolVar(&options.Wait, "wait", false, "Wait until the restarts are complete, and fail if a restart fails")
 	durationFlag(cmd, &options.Timeout, "timeout", 0, "With --wait, how long to wait; 0 means no limit")
+	formatFlag(cmd, &options.format, formatText, formatJSON, formatYAML)
 	return cmd
 }
 
@@ -142,6 +141,48 @@ func (o restartOptions) source(arguments []string) (scan.Query, error) {
 	default:
 		return query, nil
 	}
+}
+
+func withdrawRestarts(ctx context.Context, s *session.Session, options restartOptions, arguments []string) error {
+	selected, err := options.workloads(s.Namespace, arguments)
+	if err != nil {
+		return err
+	}
+	if err := restart.Withdraw(ctx, progressSession(s, options.format), selected); err != nil || !isEncoded(options.format) {
+		return err
+	}
+	keys, err := selected.Keys(ctx, s.Cluster)
+	if err != nil {
+		return err
+	}
+	return writeRequestsOf(ctx, s, options.format, keys)
+}
+
+// requestRestarts prints the KickRequests even after an error, because the other restarts go on.
+func requestRestarts(ctx context.Context, s *session.Session, options restartOptions, arguments []string) error {
+	var requests []v1alpha1.KickRequest
+	var keys []workload.Key
+	options.OnRequest = func(r *v1alpha1.KickRequest) {
+		requests = append(requests, *r)
+		keys = append(keys, connection.TargetOf(r))
+	}
+	run := restartWorkloads
+	if selection.NamesSourceOrPod(arguments) {
+		run = restartConsumers
+	}
+	err := run(ctx, progressSession(s, options.format), options, arguments)
+	if options.DryRun && isEncoded(options.format) {
+		return errors.Join(err, writeRequests(s.Out, options.format, requests))
+	}
+	return errors.Join(err, writeRequestsOf(ctx, s, options.format, keys))
+}
+
+func restartWorkloads(ctx context.Context, s *session.Session, options restartOptions, arguments []string) error {
+	selected, err := options.workloads(s.Namespace, arguments)
+	if err != nil {
+		return err
+	}
+	return restart.Workloads(ctx, s, options.Options, selected)
 }
 
 func restartConsumers(ctx context.Context, s *session.Session, options restartOptions, arguments []string) error {

@@ -104,13 +104,22 @@ func (p *plugin) withWorkload(run func(context.Context, *session.Session, worklo
 }
 
 func newVersion(p *plugin) *cobra.Command {
-	return &cobra.Command{
+	var format string
+	cmd := &cobra.Command{
 		Use:   "version",
 		Short: "Show the version of the plugin",
 		Long:  "Shows the version of the plugin. `kubectl kick doctor` also shows the version of KICK in the cluster.",
 		Args:  cobra.NoArgs,
-		Run:   func(*cobra.Command, []string) { p.PrintLine("kubectl kick version %s", p.version) },
+		RunE: func(*cobra.Command, []string) error {
+			if isEncoded(format) {
+				return write(p.Out, format, map[string]string{"version": p.version}, nil)
+			}
+			p.PrintLine("kubectl kick version %s", p.version)
+			return nil
+		},
 	}
+	formatFlag(cmd, &format, formatText, formatJSON, formatYAML)
+	return cmd
 }
 
 const rootExamples = `  kubectl kick scan -A                              # Which Pods have old values? Works without KICK.

@@ -2,9 +2,12 @@ package kubectl
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/selection"
@@ -16,21 +19,27 @@ func newScan(p *plugin) *cobra.Command {
 	var exitCode bool
 	var namespaces namespaceFlags
 	cmd := &cobra.Command{
-		Use:   "scan",
+		Use:   "scan [KIND/NAME | secret/NAME | configmap/NAME | pod/NAME]",
 		Short: "Find Pods with old values of Secrets and ConfigMaps, with or without KICK",
 		Long: "Lists the Pods that were scheduled before the last change of a Secret or ConfigMap that they use, and shows what would\n" +
 			"restart them. It checks the Pods of every owner, works without KICK in the cluster, and changes nothing. It only fetches\n" +
 			"the metadata of Secrets and ConfigMaps, but that needs the permission to list them.\n\n" + scan.NotCheckedHelp,
-		Example: "  kubectl kick scan -A\n  kubectl kick scan -n shop -l team=payments -o wide --exit-code",
-		Args:    cobra.NoArgs,
-		RunE: p.withSession(func(ctx context.Context, s *session.Session, _ []string) error {
-			labels, err := selection.ParseSelector(selector)
+		Example: "  kubectl kick scan -A\n  kubectl kick scan -n shop -l team=payments -o wide --exit-code\n" +
+			"  kubectl kick scan secret/db -A",
+		Args: cobra.MaximumNArgs(2),
+		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
+			query, err := scanQuery(ctx, s, arguments, selector, namespaces)
 			if err != nil {
 				return err
 			}
-			report, err := scan.Run(ctx, s.Cluster, scan.Query{In: namespaces.selected(s.Namespace), Labels: labels})
+			report, err := scan.Run(ctx, s.Cluster, query)
 			if err != nil {
 				return err
+			}
+			if selection.NamesSourceOrPod(arguments) && len(report.Sources) == 0 {
+				if err := selection.CheckExists(query, report); err != nil {
+					return err
+				}
 			}
 			report.DropUpToDate()
 			writeTable := func(out io.Writer) error { return report.WriteTable(out, format == formatWide) }
@@ -49,4 +58,36 @@ func newScan(p *plugin) *cobra.Command {
 	flags.BoolVar(&exitCode, "exit-code", false, "Exit with 1 if a Pod may be stale, a check is incomplete, or there are no Pods")
 	formatFlag(cmd, &format, formatText, formatWide, formatJSON, formatYAML)
 	return cmd
+}
+
+// scanQuery narrows a scan to what the arguments and flags name. A workload stands for the Pods that its selector matches.
+func scanQuery(
+	ctx context.Context, s *session.Session, arguments []string, selector string, namespaces namespaceFlags,
+) (query scan.Query, err error) {
+	switch {
+	case len(arguments) == 0:
+	case selection.NamesSourceOrPod(arguments):
+		if query, err = selection.ParseQuery("scan", arguments); err != nil {
+			return query, err
+		}
+	default:
+		key, err := selection.ParseWorkload(s.Namespace, arguments)
+		if err != nil {
+			return query, fmt.Errorf("%w; to name a namespace, use -n", err)
+		}
+		if selector != "" || namespaces.isSet() {
+			return query, errors.New("a workload is scanned in one namespace and by its own selector: use only -n NAMESPACE")
+		}
+		target, err := s.Workload(ctx, key)
+		if err != nil {
+			return query, err
+		}
+		if target.Selector() == nil {
+			return query, fmt.Errorf("%s has no selector of its own: select its Pods with -l", key.ID())
+		}
+		selector = metav1.FormatLabelSelector(target.Selector())
+	}
+	query.In = namespaces.selected(s.Namespace)
+	query.Labels, err = selection.ParseSelector(selector)
+	return query, err
 }

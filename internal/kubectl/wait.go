@@ -16,12 +16,12 @@ import (
 
 // waitOptions are the flags of the command wait.
 type waitOptions struct {
-	selector     string
-	namespaces   namespaceFlags
-	keys         []string
-	strict       bool
-	timeout      time.Duration
-	changedSince pastTime
+	selector, format string
+	namespaces       namespaceFlags
+	keys             []string
+	strict           bool
+	timeout          time.Duration
+	changedSince     pastTime
 }
 
 const waitHelp = `Waits until the Pods of each workload have every change of its Secrets and ConfigMaps that was made before you ran the
@@ -36,7 +36,10 @@ With secret/NAME, the command succeeds only when the old value is gone from the 
 Jobs and of workloads that KICK does not manage. If the old value returns, the command fails at once: do not revoke that value.
 Set --changed-since to a time just before your change, and name the keys that you rotate with --key. If the Secret has copies,
 choose their namespaces with --namespaces or --namespace-selector; -A also includes unrelated Secrets of the same name.
-configmap/NAME works in the same way, but a ConfigMap may return to earlier content unless you set --changed-since.`
+configmap/NAME works in the same way, but a ConfigMap may return to earlier content unless you set --changed-since.
+
+With -o json or -o yaml, the messages go to standard error. A successful wait then prints the KickRequests of the workloads, or
+for a Secret or ConfigMap the same report as scan.`
 
 func newWait(p *plugin) *cobra.Command {
 	var options waitOptions
@@ -73,6 +76,7 @@ func newWait(p *plugin) *cobra.Command {
 	flags.BoolVar(&options.strict, "strict", false, "Fail if a Pod cannot be verified, for example below a StatefulSet partition")
 	flags.Var(&options.changedSince, "changed-since", "Also wait for a change since this time, such as 2026-11-30T04:12:00Z or 10m (ago)")
 	durationFlag(cmd, &options.timeout, "timeout", 0, "How long to wait; 0 means no limit")
+	formatFlag(cmd, &options.format, formatText, formatJSON, formatYAML)
 	return cmd
 }
 
@@ -132,7 +136,10 @@ func waitForWorkloads(ctx context.Context, s *session.Session, options waitOptio
 	if err != nil {
 		return err
 	}
-	return wait.ForWorkloads(ctx, s, keys, selected.Namespaces, resolved)
+	if err := wait.ForWorkloads(ctx, progressSession(s, options.format), keys, selected.Namespaces, resolved); err != nil {
+		return err
+	}
+	return writeRequestsOf(ctx, s, options.format, keys)
 }
 
 func waitForSource(ctx context.Context, s *session.Session, options waitOptions, arguments []string) error {
@@ -145,5 +152,8 @@ func waitForSource(ctx context.Context, s *session.Session, options waitOptions,
 	if err != nil {
 		return err
 	}
-	return wait.ForSource(ctx, s, query, resolved)
+	if isEncoded(options.format) {
+		resolved.OnSourceDone = func(report *scan.Report) error { return write(s.Out, options.format, report, nil) }
+	}
+	return wait.ForSource(ctx, progressSession(s, options.format), query, resolved)
 }

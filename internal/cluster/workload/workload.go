@@ -144,3 +144,6 @@ func (w *Workload) TargetRef() v1alpha1.TargetRef {
 func (w *Workload) OwnerReference() metav1.OwnerReference {
 	return metav1.OwnerReference{APIVersion: w.Key.Kind.GroupVersion().String(), Kind: string(w.Key.Kind), Name: w.Key.Name, UID: w.UID()}
 }
+
+// Selector selects the Pods of the workload. It is nil for an Argo Rollout that takes its selector from a Deployment.
+func (w *Workload) Selector() *metav1.LabelSelector { return w.selector }

@@ -82,6 +82,9 @@ func (r *requester) requestRestart(
 	if err != nil {
 		return result, err
 	}
+	if r.options.OnRequest != nil {
+		r.options.OnRequest(result.request)
+	}
 	if requeststatus.ManualRestartPending(old) && !hasAllOverrides(result.request.Spec.Manual, old.Spec.Manual) {
 		result.dropsOverrideOf = old.Spec.Manual.RequestedBy
 	}

@@ -4,6 +4,8 @@ package restart
 
 import (
 	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
 // Options are the settings of manual restarts.
@@ -17,4 +19,6 @@ type Options struct {
 	// Wait follows the restarts until they end, for at most Timeout. A zero Timeout means no limit.
 	Wait    bool
 	Timeout time.Duration
+	// OnRequest gets the KickRequest of each restart, as the API server has accepted it. It may be nil.
+	OnRequest func(*v1alpha1.KickRequest)
 }

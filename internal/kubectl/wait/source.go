@@ -32,6 +32,7 @@ type sourceWait struct {
 	extensions int
 	// lastLines are the lines of the last scan, nil before the first.
 	lastLines    []string
+	lastReport   *scan.Report
 	scanDuration time.Duration
 }
 
@@ -40,7 +41,10 @@ func ForSource(ctx context.Context, s *session.Session, query scan.Query, option
 	query.WrittenBy = options.StartedAt
 	query.Rotation = sourcerecord.Rotation{Keys: options.Keys, Since: options.Since.Truncate(time.Second), WaitStartedAt: options.StartedAt}
 	w := &sourceWait{Session: s, query: query, strict: options.Strict, sleep: options.sleep, rotated: map[string]scan.Rotation{}}
-	return w.run(ctx)
+	if err := w.run(ctx); err != nil || options.OnSourceDone == nil {
+		return err
+	}
+	return options.OnSourceDone(w.lastReport)
 }
 
 func (w *sourceWait) run(ctx context.Context) error {
@@ -64,6 +68,7 @@ func (w *sourceWait) run(ctx context.Context) error {
 			continue
 		}
 		if progress.done() {
+			w.lastReport = report
 			return progress.printSummary(w.Console, report, w.query, w.strict)
 		}
 		w.printNewLines(progress.lines(w.query))

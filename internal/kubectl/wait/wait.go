@@ -9,12 +9,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // Options are the settings of a wait.
 type Options struct {
+	// OnSourceDone gets the last scan of a successful wait for a source. It may be nil.
+	OnSourceDone func(*scan.Report) error
 	// StartedAt is when the user ran the command, on the API server's clock. The wait is for the changes made before then.
 	StartedAt time.Time
 	// Since is the time of --changed-since, zero without that flag.
