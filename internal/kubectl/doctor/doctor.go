@@ -50,6 +50,8 @@ type Input struct {
 	Impersonate func(user string) (client.Client, error)
 	// Namespace that KICK is installed in.
 	Namespace string
+	// Scope is the namespace whose policies, workloads, KickRequests and notifications are checked, empty for all.
+	Scope string
 	// Version of the plugin.
 	Version string
 	Now     func() time.Time
@@ -130,6 +132,22 @@ func (c *checker) reportError(err error, what string) bool {
 		c.report(Problem, "fix the cause of this error, then run kubectl kick doctor again", "cannot check %s: %v", what, err)
 	}
 	return true
+}
+
+// scopeName names the namespaces whose objects are checked.
+func (c *checker) scopeName() string {
+	if c.Scope == "" {
+		return "all namespaces"
+	}
+	return "namespace " + c.Scope
+}
+
+// inScope continues a sentence that holds only for one namespace. It is empty if all are checked.
+func (c *checker) inScope() string {
+	if c.Scope == "" {
+		return ""
+	}
+	return " in " + c.scopeName()
 }
 
 // nameLabel holds the chart's name, or nameOverride.

@@ -76,7 +76,11 @@ func checkArgoRolloutPermissions(ctx context.Context, c *checker) {
 // a warning.
 func reportUnmanagedArgoRollouts(ctx context.Context, c *checker, requiringPolicies []v1alpha1.Policy) {
 	var unmanaged []string
-	for _, namespace := range c.namespaces() {
+	namespaces := c.namespaces()
+	if c.Scope != "" {
+		namespaces = []string{c.Scope}
+	}
+	for _, namespace := range namespaces {
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(v1alpha1.ArgoRollout.GroupVersion().WithKind(string(v1alpha1.ArgoRollout) + "List"))
 		if err := c.Client.List(ctx, list, client.InNamespace(namespace)); c.reportError(err, "the Argo Rollouts") {

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -16,8 +14,8 @@ import (
 
 // checkManifests warns of managed workloads whose manifests conflict with KICK's restarts. It reports one result for each cause.
 func checkManifests(ctx context.Context, c *checker) {
-	all, err := (&workload.Client{Live: c.Client}).InNamespace(ctx, metav1.NamespaceAll)
-	if c.reportError(err, "the workloads of all namespaces") {
+	all, err := (&workload.Client{Live: c.Client}).InNamespace(ctx, c.Scope)
+	if c.reportError(err, "the workloads of "+c.scopeName()) {
 		return
 	}
 	affected := map[gitops.ManifestConflict][]string{}

@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
@@ -13,7 +14,8 @@ import (
 // checkNotifications reports the notifications whose messages are not delivered. It reports nothing in a cluster without notifications.
 func checkNotifications(ctx context.Context, c *checker) {
 	var list v1alpha1.KickNotificationList
-	if err := c.Client.List(ctx, &list); meta.IsNoMatchError(err) || c.reportError(err, "the KickNotifications of all namespaces") {
+	err := c.Client.List(ctx, &list, client.InNamespace(c.Scope))
+	if meta.IsNoMatchError(err) || c.reportError(err, "the KickNotifications of "+c.scopeName()) {
 		return
 	}
 	working := 0

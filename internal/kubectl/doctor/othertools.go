@@ -22,7 +22,10 @@ import (
 func checkOtherTools(ctx context.Context, c *checker) {
 	all, err := (&workload.Client{Live: c.Client}).InNamespace(ctx, metav1.NamespaceAll)
 	if err != nil {
-		return // The check of the manifests has reported it.
+		if c.Scope != "" { // Otherwise the check of the manifests has reported it.
+			c.reportError(err, "whether Reloader or Wave runs in any namespace")
+		}
+		return
 	}
 	var deployments []*appsv1.Deployment
 	for _, w := range all {
@@ -30,6 +33,7 @@ func checkOtherTools(ctx context.Context, c *checker) {
 			deployments = append(deployments, deployment)
 		}
 	}
+	all = slices.DeleteFunc(all, func(w *workload.Workload) bool { return c.Scope != "" && w.Key.Namespace != c.Scope })
 	var infos corev1.ConfigMapList
 	_ = c.Client.List(ctx, &infos, client.MatchingFields{"metadata.name": migrate.MetaInfoConfigMap}) // The Deployments suffice without it.
 	reloaders := migrate.Find(ctx, c.Client, infos.Items, deployments, true)
@@ -87,7 +91,8 @@ func (c *checker) checkDoubleRestarts(
 	}
 	slices.Sort(shared)
 	if len(shared) == 0 {
-		c.ok("%s runs in namespace %s, but does not restart any workload that KICK restarts", tool, toolDeployment.Namespace)
+		c.ok("%s runs in namespace %s, but does not restart any workload that KICK restarts%s",
+			tool, toolDeployment.Namespace, c.inScope())
 		return
 	}
 	c.report(Warning,

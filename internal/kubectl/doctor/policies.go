@@ -18,9 +18,9 @@ import (
 
 // policies lists the policies of both kinds. If the CRD of ClusterKickPolicy is missing, checkCRDs reports it.
 func (c *checker) policies(ctx context.Context) ([]v1alpha1.Policy, error) {
-	stored, err := (&facts.Resolver{Cache: c.Client}).ListPolicies(ctx, metav1.NamespaceAll)
+	stored, err := (&facts.Resolver{Cache: c.Client}).ListPolicies(ctx, c.Scope)
 	if meta.IsNoMatchError(err) || apierrors.IsForbidden(err) {
-		stored, err = (&facts.Resolver{Cache: c.Client, WatchedNamespaces: []string{}}).ListPolicies(ctx, metav1.NamespaceAll)
+		stored, err = (&facts.Resolver{Cache: c.Client, WatchedNamespaces: []string{}}).ListPolicies(ctx, c.Scope)
 	}
 	return stored, err
 }
@@ -50,7 +50,7 @@ func checkPolicies(ctx context.Context, c *checker) {
 		c.report(Skipped, c.manager.PolicyReaderHint(), "cannot check ClusterKickPolicies: you may not list them")
 	}
 	stored, err := c.policies(ctx)
-	if c.reportError(err, "the policies of all namespaces") {
+	if c.reportError(err, "the policies of "+c.scopeName()) {
 		return
 	}
 	stalledCount := 0
@@ -83,7 +83,7 @@ func checkPolicies(ctx context.Context, c *checker) {
 	switch {
 	case len(stored) == 0 && !forbidden:
 		c.report(Warning, "create a KickPolicy; kubectl kick preview -f FILE shows what it would do",
-			"no policy exists, so KICK restarts nothing")
+			"no policy exists%s, so KICK restarts nothing", c.inScope())
 	case stalledCount == 0 && len(activeByKind) > 0:
 		reportActivePolicies(c, activeByKind[v1alpha1.KindPolicy], activeByKind[v1alpha1.KindClusterPolicy])
 	}
@@ -102,7 +102,9 @@ func reportBlockingPolicy(c *checker, object v1alpha1.Policy) {
 	case parsed.Suspended:
 		c.report(Warning, resume, "%s is suspended, so restarts wait, except for workloads that an active policy also manages",
 			nameOf(object))
-	case parsed.Cluster && freeze != "" && !parsed.DryRun:
+	case parsed.DryRun:
+		c.ok("%s is in dry-run mode, so it only reports restarts", nameOf(object))
+	case parsed.Cluster && freeze != "":
 		c.ok("%s is %s", nameOf(object), freeze)
 	}
 }
@@ -131,6 +133,11 @@ func reportBypasses(c *checker, object *v1alpha1.ClusterKickPolicy) {
 func reportActivePolicies(c *checker, namespaced, cluster int) {
 	active := textutil.Plural(namespaced+cluster, "policy is", "policies are") + " in effect"
 	switch {
+	case c.Scope != "" && cluster > 0: // A cluster policy need not select the namespace.
+		c.ok("%s%s, and the cluster has %s", textutil.Plural(namespaced, "KickPolicy is", "KickPolicies are")+" in effect", c.inScope(),
+			textutil.Plural(cluster, "ClusterKickPolicy", "ClusterKickPolicies"))
+	case c.Scope != "":
+		c.ok("%s%s", active, c.inScope())
 	case cluster > 0:
 		c.ok("%s, including %s", active, textutil.Plural(cluster, "ClusterKickPolicy", "ClusterKickPolicies"))
 	case !c.watches(metav1.NamespaceAll):

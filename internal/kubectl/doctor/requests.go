@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -20,7 +21,7 @@ const maxReportedWorkloads = 10
 // checkRequests looks for restarts that need the user's attention.
 func checkRequests(ctx context.Context, c *checker) {
 	var list v1alpha1.KickRequestList
-	if err := c.Client.List(ctx, &list); c.reportError(err, "the KickRequests of all namespaces") {
+	if err := c.Client.List(ctx, &list, client.InNamespace(c.Scope)); c.reportError(err, "the KickRequests of "+c.scopeName()) {
 		return
 	}
 	checkFlapping(c, list.Items)
@@ -47,7 +48,7 @@ func checkRequests(ctx context.Context, c *checker) {
 			textutil.Plural(stalledCount-maxReportedWorkloads, "more restart needs", "more restarts need"))
 	}
 	if stalledCount == 0 {
-		c.ok("no restart needs your attention; %s waiting", textutil.Plural(waiting, "restart is", "restarts are"))
+		c.ok("no restart%s needs your attention; %s waiting", c.inScope(), textutil.Plural(waiting, "restart is", "restarts are"))
 	}
 }
 
