@@ -181,8 +181,11 @@ func emptyListMessage(ctx context.Context, s *session.Session, options statusOpt
 		where = "for workloads with the labels " + options.selector + " " + where
 	}
 	switch source := filter.source.DisplayName(); {
-	case filter.workload != "":
+	case filter.workload != "" && options.allNamespaces:
 		return fmt.Sprintf("There is no KickRequest for %s %s.", filter.workload, where)
+	case filter.workload != "":
+		return fmt.Sprintf("There is no KickRequest for %s %s. For its state, run: kubectl kick explain %[1]s %[3]s",
+			filter.workload, where, in.Flags())
 	case filter.source.Name != "":
 		return fmt.Sprintf("%sbecause of %s %s. To check the Pods, run: kubectl kick scan %[2]s %[4]s", none, source, where, in.Flags())
 	case options.ended, options.watch, options.selector != "":

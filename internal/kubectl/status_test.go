@@ -97,7 +97,7 @@ func TestStatusOmitsUnrequestedWorkloads(t *testing.T) {
 		arguments []string
 		want      string
 	}{
-		"one workload":                 {statusOptions{}, []string{"deployment/web"}, "There is no KickRequest for deployment/web in namespace shop.\n"},
+		"one workload":                 {statusOptions{}, []string{"deployment/web"}, "There is no KickRequest for deployment/web in namespace shop. For its state, run: kubectl kick explain deployment/web -n shop\n"},
 		"one workload, all namespaces": {statusOptions{allNamespaces: true}, []string{"deploy", "web"}, "There is no KickRequest for deployment/web in any namespace.\n"},
 		"all of the namespace":         {statusOptions{}, nil, ""},
 	} {

@@ -240,6 +240,10 @@ func (d decision) followRollout() Step {
 func (d decision) soak() Step {
 	message := fmt.Sprintf("this workload is a canary, so its new Pods have to stay ready for %s (the soak time) before other "+
 		"workloads restart", d.facts.Policy.CanarySoak())
+	if d.facts.Policy.Canaries() == 0 && d.facts.HasCanaryLabel {
+		message = fmt.Sprintf("this workload has the label %s, so its new Pods have to stay ready for %s (the soak time); other workloads "+
+			"wait for it only if their policy sets restart.canary", v1alpha1.CanaryLabel, d.facts.Policy.CanarySoak())
+	}
 	if pod := d.Soak.RestartedPod; pod != "" {
 		message += "; a container of Pod " + pod + " has restarted, so the soak time starts again"
 	}

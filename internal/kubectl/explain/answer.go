@@ -61,7 +61,11 @@ func answerOf(in Input, r Report) Answer {
 	case d.Action == ActionUnknown:
 		return Answer{"cannot be verified", why, ask}
 	case len(r.Policies) == 0 && d.Action == ActionNothing:
-		return Answer{"is not managed by KICK", notSelected, "to have KICK restart the workload, select it in a KickPolicy"}
+		toDo := "to have KICK restart the workload, select it in a KickPolicy"
+		if in.Kind == v1alpha1.ArgoRollout {
+			toDo += " that lists Rollout in spec.discovery.kinds"
+		}
+		return Answer{"is not managed by KICK", notSelected, toDo}
 	case d.Phase == string(v1alpha1.PhaseFailed):
 		return withReason("failed to restart",
 			"fix the cause; KICK tries again only after a new change, or after: kubectl kick restart WORKLOAD")
@@ -139,7 +143,10 @@ func (r Report) cause() string {
 			sources = append(sources, sourceref.Parse(evidence.Source).DisplayName())
 		}
 	}
-	if len(sources) > 0 {
+	if len(sources) > 0 && r.OnlyFirstReadChanges {
+		causes = append(causes, "some Pods are older than the last write to "+textutil.JoinShort(sources)+
+			", which may or may not have changed a value")
+	} else if len(sources) > 0 {
 		causes = append(causes, "some Pods are older than the last change of "+textutil.JoinShort(sources))
 	}
 	return strings.Join(causes, ", and ")

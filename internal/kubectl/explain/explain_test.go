@@ -108,7 +108,7 @@ var situations = map[string]struct {
 	"stale":           {situation(withRequest), explain.ActionRestart, "older than the last change of secret/db"},
 	"no-request":      {situation(), explain.ActionRestart, "is about to restart"},
 	"outside-windows": {situation(manage(nights()), withRequest), explain.ActionWait, "2026-08-07T02:00:00+02:00"},
-	"quiet":           {situation(manage(longQuietPeriod()), withRequest), explain.ActionWait, "(until 2026-08-06T12:30:00Z)"},
+	"quiet":           {situation(manage(longQuietPeriod()), withRequest), explain.ActionWait, "(this wait ends at 2026-08-06T12:30:00Z)"},
 	"fresh":           {situation(func(in *explain.Input) { in.Facts.Pods = in.Facts.Pods[1:] }), explain.ActionNothing, "is up to date\n"},
 	"stuck": {situation(func(in *explain.Input) {
 		stamp := "2026-08-06T12:00:01Z"
@@ -372,5 +372,20 @@ func TestAReasonThatRepeatsThePhaseIsShownOnce(t *testing.T) {
 	}
 	if want := "deployment-web (Succeeded): done"; !strings.Contains(text.String(), want) {
 		t.Errorf("want %q in\n%s", want, &text)
+	}
+}
+
+func TestAnUnmanagedRolloutNeedsItsKindInThePolicy(t *testing.T) {
+	in := situation(func(in *explain.Input) { in.Facts.Policy.Policies = nil })
+	in.Kind = v1alpha1.ArgoRollout
+	if toDo := explain.Of(in).Answer.ToDo; !strings.Contains(toDo, "spec.discovery.kinds") {
+		t.Error(toDo)
+	}
+}
+
+func TestAWriteBeforeTheFirstReadIsNotCalledAChange(t *testing.T) {
+	in := situation(withRequest, func(in *explain.Input) { in.Facts.FirstReadChanges = in.Facts.Changes })
+	if why := explain.Of(in).Answer.Why; !strings.Contains(why, "older than the last write to secret/db") {
+		t.Error(why)
 	}
 }

@@ -146,5 +146,5 @@ func (c GateCheck) until(message string) string {
 	if strings.Contains(message, c.OpensAt) {
 		return message
 	}
-	return message + " (until " + c.OpensAt + ")"
+	return message + " (this wait ends at " + c.OpensAt + ")"
 }

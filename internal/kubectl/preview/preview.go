@@ -223,6 +223,9 @@ func (r Report) writeExcludedKinds(w *text.Writer) {
 	}
 }
 
+// restartConditions begin the sentence about restarts for a policy that restarts nothing as it is.
+var restartConditions = map[string]string{"DryRun": "Without spec.dryRun, ", "Suspended": "Without spec.suspend, "}
+
 // writeRestarts counts the restarts that the policy would cause, and names the restarts that may be unnecessary.
 func (r Report) writeRestarts(w *text.Writer) {
 	stale := 0
@@ -237,8 +240,8 @@ func (r Report) writeRestarts(w *text.Writer) {
 		}
 	}
 	if stale > 0 {
-		w.Line("\nKICK would restart %s once, because the Pods may have old values of their Secrets or ConfigMaps.",
-			textutil.Plural(stale, "workload", "workloads"))
+		w.Line("\n%sKICK would restart %s once, because the Pods may have old values of their Secrets or ConfigMaps.",
+			restartConditions[r.Mode], textutil.Plural(stale, "workload", "workloads"))
 	}
 	if len(firstRead) > 0 {
 		w.Line("For %s, KICK has not seen a change: the Pods are only older than the last write to a Secret or ConfigMap.",

@@ -22,3 +22,12 @@ func TestTheSourcesThatSourceKindsLeavesOutAreNamedOnce(t *testing.T) {
 		t.Errorf("%v:\n%s", err, &out)
 	}
 }
+
+func TestADryRunAnnouncesNoRestart(t *testing.T) {
+	stale := preview.Workload{Name: "deployment/web", Result: explain.Result{Outcome: explain.Stale}, Decision: explain.Decision{Action: explain.ActionWait}}
+	var out strings.Builder
+	err := preview.Report{Mode: "DryRun", Workloads: []preview.Workload{stale}}.WriteText(&out, time.Time{})
+	if err != nil || !strings.Contains(out.String(), "Without spec.dryRun, KICK would restart 1 workload") {
+		t.Errorf("%v\n%s", err, &out)
+	}
+}

@@ -32,7 +32,8 @@ func ExternalRestartWarnings(w *workload.Workload, before, after []policy.Policy
 		at, err := time.Parse(time.RFC3339, stamp)
 		if err == nil && now.Sub(at) < recentRestartPeriod && guardPolicy.Guard == v1alpha1.GuardEnforce {
 			return []string{fmt.Sprintf("a user or another tool restarted this workload at %s, and %s would reject the next such restart, "+
-				"for example by a CronJob; set spec.guard: Redirect to keep such restarts working", stamp, guardPolicy.DisplayName())}
+				"for example by a CronJob; set spec.guard: Redirect to keep such restarts working, and follow them with kubectl kick "+
+				"wait, because kubectl rollout status can succeed before the restart", stamp, guardPolicy.DisplayName())}
 		}
 	}
 	return nil

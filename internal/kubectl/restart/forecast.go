@@ -163,6 +163,6 @@ func overrideHint(installed *installation.Manager) string {
 	if installed != nil {
 		role = "the role " + installed.Deployment.Name + "-override"
 	}
-	return "To bypass windows, GitOps checks, Helm, disruption budgets and canaries, add --override, which needs " + role +
+	return "To bypass maintenance windows and some other checks, add --override, which needs " + role +
 		". To cancel a waiting restart, use --withdraw."
 }

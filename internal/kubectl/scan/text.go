@@ -172,7 +172,7 @@ func (r *Report) WriteDetails(out io.Writer) error {
 		if at := source.Time(); !at.IsZero() {
 			last += ", at " + timestamp(at)
 		}
-		w.Line("%s in %s: %s", source.Entry(), source.Namespace, last)
+		w.Line("%s in namespace %s: %s", source.Entry(), source.Namespace, last)
 		if len(source.Consumers) == 0 {
 			w.Line("  No running Pod uses this %s.", source.Kind)
 		}
