@@ -167,7 +167,8 @@ func errorWithHint(err error) string {
 	message := err.Error()
 	switch {
 	case meta.IsNoMatchError(err) && strings.Contains(message, v1alpha1.GroupVersion.Group):
-		return message + "\nKICK's CRDs are not installed in this cluster. Run `kubectl kick doctor` to see what is missing."
+		return message + "\nKICK's CRDs are not installed in this cluster. Run `kubectl kick doctor` to see what is missing." +
+			"\nWithout KICK, you can use `kubectl kick scan` and `kubectl kick preview --offline`."
 	case apierrors.IsForbidden(err) && strings.Contains(message, `in API group "kick.dev"`):
 		return message + "\nAsk an administrator to bind one of KICK's roles in that namespace." +
 			" By default they are named kick-view (to read) and kick-restart (to wait and restart)."

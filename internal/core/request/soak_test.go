@@ -1,6 +1,7 @@
 package request_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -140,4 +141,10 @@ func TestAWorkloadThatIsNoCanaryDoesNotSoak(t *testing.T) {
 	f.complete()
 	f.facts.Rollout.Replicas = 1
 	f.expectAfter(0, v1alpha1.ReasonSucceeded)
+}
+
+func TestALabelAloneClaimsNoWaitingWorkloads(t *testing.T) {
+	if message := soaking(t).message(); !strings.Contains(message, "only if their policy sets restart.canary") {
+		t.Error(message)
+	}
 }

@@ -159,7 +159,7 @@ var gitOpsKinds = map[v1alpha1.GitOpsProvider][]schema.GroupVersionResource{
 
 func checkGitOps(ctx context.Context, c *checker) {
 	stored, err := c.policies(ctx)
-	if c.reportError(err, "the policies of all namespaces") {
+	if c.reportError(err, "the policies of "+c.scopeName()) {
 		return
 	}
 	policiesByProvider := map[v1alpha1.GitOpsProvider][]string{}
@@ -169,7 +169,7 @@ func checkGitOps(ctx context.Context, c *checker) {
 		}
 	}
 	if len(policiesByProvider) == 0 {
-		c.ok("no policy waits for Argo CD or Flux (spec.gitOps.provider)")
+		c.ok("no policy%s waits for Argo CD or Flux (spec.gitOps.provider)", c.inScope())
 		return
 	}
 	installedTools := 0
