@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -236,7 +237,7 @@ func TestAnUpdateIsDeniedOnlyForNewErrors(t *testing.T) {
 }
 
 func TestTheEmptySelectorGetsOneWarningForKubeSystem(t *testing.T) {
-	g := newGuard(t, interceptor.Funcs{})
+	g := newGuard(t, interceptor.Funcs{}, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}})
 	validator := &policyValidator[*v1alpha1.ClusterKickPolicy]{resolver: g.resolver, clock: g.clock}
 	some := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}}
 	some.Spec.Discovery = &managingPolicy().Spec.Discovery

@@ -145,7 +145,7 @@ func TestAReferencedDeploymentIsNeitherRestartedNorReportedFresh(t *testing.T) {
 	f.decide()
 	f.advance(10)
 	f.facts.Changes[db] = at(65)
-	if f.decide(); !strings.Contains(f.status.Ready().Message, "the Rollout shop") || !f.status.LatestObservedDependencyChange.Time.Equal(at(65)) {
+	if f.decide(); !strings.Contains(f.status.Ready().Message, "rollout/shop") || !f.status.LatestObservedDependencyChange.Time.Equal(at(65)) {
 		t.Errorf("got %+v", f.status)
 	}
 	f.facts.TemplateUser = assess.TemplateUser{Forbidden: true}
