@@ -108,7 +108,7 @@ var _ = Describe("A required source that is missing", func() {
 		adopted(ctx, namespace, source, required, w)
 		Expect(k8s.Delete(ctx, required)).To(Succeed())
 		rewrite(ctx, source, "2")
-		Expect(blocked(ctx, v1alpha1.ReasonMissingSource, w).Status.Gate.Message).To(ContainSubstring("the ConfigMap cfg"))
+		Expect(blocked(ctx, v1alpha1.ReasonMissingSource, w).Status.Gate.Message).To(ContainSubstring("configmap/cfg"))
 		create(ctx, configMap(namespace, "cfg", "1"))
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 		expectRestarts(ctx, 1, w)

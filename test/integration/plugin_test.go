@@ -217,7 +217,7 @@ var _ = Describe("kubectl kick preview", func() {
 			ContainSubstring("Workloads that the policy would manage: 2"),
 			MatchRegexp(`deployment/stale +Stale +wait: OutsideSchedule +- +secret/stale`),
 			MatchRegexp(`deployment/fresh +Fresh +nothing +fresh +secret/fresh`),
-			ContainSubstring("KickPolicy fresh also selects Deployment fresh")))
+			ContainSubstring("KickPolicy fresh also selects deployment/fresh")))
 		Expect(out).NotTo(Or(ContainSubstring("deployment/other"), ContainSubstring(secretValue)))
 		var list v1alpha1.KickPolicyList
 		Expect(k8s.List(ctx, &list, client.InNamespace(namespace))).To(Succeed())

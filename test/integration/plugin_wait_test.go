@@ -87,7 +87,7 @@ var _ = Describe("kubectl kick wait", func() {
 		idle.Spec.Replicas = new(int32(0))
 		create(ctx, idle)
 		for _, user := range [][]string{nil, bindUserRole(ctx, namespace, "pipeline", "kick-restart")} {
-			Expect(waitFails(ctx, idle, append(user, "--timeout=3s")...)).To(ContainSubstring("cannot start without the Secret absent"))
+			Expect(waitFails(ctx, idle, append(user, "--timeout=3s")...)).To(ContainSubstring("cannot start without secret/absent"))
 		}
 		rewrite(ctx, source, "2")
 		blocked(ctx, v1alpha1.ReasonPolicySuspended, web)

@@ -54,7 +54,7 @@ func runWait(t *testing.T, objects ...client.Object) (string, error) {
 
 func TestWaitingSaysOnceWhatItWaitsFor(t *testing.T) {
 	out, err := runWait(t, plugintest.ManagerDeployment("--watch-namespaces=bank,shop"))
-	if err == nil || out != "waiting for KICK to read the Secret a"+inspect.UnreadHint+"\n" {
+	if err == nil || out != "waiting for KICK to read secret/a"+inspect.UnreadHint+"\n" {
 		t.Errorf("it says\n%s%v", out, err)
 	}
 }
