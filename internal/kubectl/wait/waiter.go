@@ -172,13 +172,13 @@ func (w *waiter) checkForbiddenSecrets(ctx context.Context, pods []freshness.Pod
 		case apierrors.IsNotFound(err):
 		case apierrors.IsForbidden(err):
 			return fmt.Errorf("cannot verify %s for %s: %s, and you may not read it either; if Secrets should not count, set "+
-				"discovery.sourceKinds: [ConfigMap] in the policy", readState.Source, w.key.ID(), policy.SecretsNotFollowed)
+				"discovery.sourceKinds: [ConfigMap] in the policy", name, w.key.ID(), policy.SecretsNotFollowed)
 		case err != nil:
 			return fmt.Errorf("read the metadata of %s: %w", name, err)
 		case freshness.ReadBefore(readState.Source, source.LastWrite(metadata), pods):
 			return fmt.Errorf("cannot verify %s for %s: some Pods are older than its last write, and %s; "+
 				"run: kubectl kick restart %s -n %s",
-				readState.Source, w.key.ID(), policy.SecretsNotFollowed, name, w.key.Namespace)
+				name, w.key.ID(), policy.SecretsNotFollowed, name, w.key.Namespace)
 		}
 	}
 	return nil
