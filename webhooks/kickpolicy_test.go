@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -235,14 +236,16 @@ func TestAnUpdateIsDeniedOnlyForNewErrors(t *testing.T) {
 	}
 }
 
-func TestTheEmptySelectorGetsOneWarning(t *testing.T) {
-	g := newGuard(t, interceptor.Funcs{})
-	validator := &policyValidator[*v1alpha1.KickPolicy]{resolver: g.resolver, clock: g.clock}
-	all := managingPolicy()
+func TestTheEmptySelectorGetsOneWarningForKubeSystem(t *testing.T) {
+	g := newGuard(t, interceptor.Funcs{}, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}})
+	validator := &policyValidator[*v1alpha1.ClusterKickPolicy]{resolver: g.resolver, clock: g.clock}
+	some := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}}
+	some.Spec.Discovery = &managingPolicy().Spec.Discovery
+	all := some.DeepCopy()
 	all.Spec.Discovery.WorkloadSelector = metav1.LabelSelector{}
-	for old, want := range map[*v1alpha1.KickPolicy]bool{managingPolicy(): true, all: false} {
+	for old, want := range map[*v1alpha1.ClusterKickPolicy]bool{some: true, all: false} {
 		got, err := validator.ValidateUpdate(t.Context(), old, all)
-		if err != nil || slices.ContainsFunc(got, func(text string) bool { return strings.Contains(text, "{} selects every") }) != want {
+		if err != nil || slices.ContainsFunc(got, func(text string) bool { return strings.Contains(text, "including kube-system") }) != want {
 			t.Errorf("after %v: %q, %v", old.Spec.Discovery.WorkloadSelector, got, err)
 		}
 	}

@@ -52,7 +52,7 @@ func (c check) reasonLinks() string {
 	var links []string
 	for _, e := range c.examples {
 		anchor := strings.ToLower(string(requeststatus.WaitFor(e.reason).Phase))
-		links = append(links, fmt.Sprintf("[`%s`](reasons.md#%s)", e.reason, anchor))
+		links = append(links, fmt.Sprintf("[%#q](reasons.md#%s)", e.reason, anchor))
 	}
 	return strings.Join(slices.Compact(links), ", ")
 }

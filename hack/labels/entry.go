@@ -36,7 +36,7 @@ func entriesOf(source constants.Source) ([]entry, error) {
 	var errs []error
 	for _, c := range source.Constants() {
 		start := entryStart.FindStringSubmatch(c.Comment)
-		if start == nil || start[1] != c.Name {
+		if len(start) < 2 || start[1] != c.Name {
 			continue
 		}
 		_, text, _ := strings.Cut(c.Comment, start[0])

@@ -36,7 +36,7 @@ func Run(ctx context.Context, version string, streams genericiooptions.IOStreams
 	streams.Out = escapingWriter{streams.Out}
 	streams.ErrOut = escapingWriter{streams.ErrOut}
 	root := newRoot(version, streams)
-	root.SetArgs(arguments)
+	root.SetArgs(expandVersionFlag(root, arguments))
 	err := root.ExecuteContext(logr.NewContext(ctx, logr.Discard())) // client-go would log a response that a timeout cuts off.
 	switch {
 	case err == nil:
@@ -104,14 +104,30 @@ func (p *plugin) withWorkload(run func(context.Context, *session.Session, worklo
 }
 
 func newVersion(p *plugin) *cobra.Command {
-	return &cobra.Command{
+	var format string
+	cmd := &cobra.Command{
 		Use:   "version",
 		Short: "Show the version of the plugin",
 		Long:  "Shows the version of the plugin. `kubectl kick doctor` also shows the version of KICK in the cluster.",
 		Args:  cobra.NoArgs,
-		Run:   func(*cobra.Command, []string) { p.PrintLine("kubectl kick version %s", p.version) },
+		RunE: func(*cobra.Command, []string) error {
+			if isEncoded(format) {
+				return write(p.Out, format, map[string]string{"version": p.version}, nil)
+			}
+			p.PrintLine("kubectl kick version %s", p.version)
+			return nil
+		},
 	}
+	formatFlag(cmd, &format, formatText, formatJSON, formatYAML)
+	return cmd
 }
+
+const rootExamples = `  kubectl kick scan -A                              # Which Pods have old values? Works without KICK.
+  kubectl kick status -A                            # Which restarts are waiting, running or failed?
+  kubectl kick explain deployment/web -n shop       # Why does this workload restart, or not?
+  kubectl kick wait secret/db -n shop --strict      # Wait until no Pod has the old value.
+  kubectl kick restart deployment/web -n shop       # Restart a workload when its policies allow it.
+  kubectl kick preview -f policy.yaml               # What would this policy do?`
 
 func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command {
 	p := &plugin{Console: session.Console{IOStreams: streams}, flags: genericclioptions.NewConfigFlags(true), version: version}
@@ -121,6 +137,7 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 		Long: "KICK restarts workloads when their Secrets or ConfigMaps change. This plugin finds Pods with old values, explains why\n" +
 			"a restart waits, requests restarts, previews policies and checks the installation. It never edits a workload, and\n" +
 			"never shows the values of your Secrets and ConfigMaps.",
+		Example:       rootExamples,
 		Version:       version,
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -138,8 +155,10 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 	} {
 		root.AddCommand(add(p))
 	}
+	addVerbosity(root)
 	configureUsage(root)
 	addCompletion(p, root)
+	root.Annotations[commandListAnnotation] = groupedCommands(root)
 	return root
 }
 
@@ -148,7 +167,8 @@ func errorWithHint(err error) string {
 	message := err.Error()
 	switch {
 	case meta.IsNoMatchError(err) && strings.Contains(message, v1alpha1.GroupVersion.Group):
-		return message + "\nKICK's CRDs are not installed in this cluster. Run `kubectl kick doctor` to see what is missing."
+		return message + "\nKICK's CRDs are not installed in this cluster. Run `kubectl kick doctor` to see what is missing." +
+			"\nWithout KICK, you can use `kubectl kick scan` and `kubectl kick preview --offline`."
 	case apierrors.IsForbidden(err) && strings.Contains(message, `in API group "kick.dev"`):
 		return message + "\nAsk an administrator to bind one of KICK's roles in that namespace." +
 			" By default they are named kick-view (to read) and kick-restart (to wait and restart)."

@@ -47,10 +47,10 @@ var _ = Describe("The manual", func() {
 	It("has the policy of Helm's notes, which can be pasted into a shell", func(ctx SpecContext) {
 		reader := newReader(ctx)
 		notes := helm(ctx, "get", "notes", "kick", "--namespace", kickNamespace)
-		command := regexp.MustCompile(`(?ms)^ *kubectl apply .*?^ *POLICY$`).FindString(notes)
+		command := regexp.MustCompile(`(?s) *kubectl apply .*?\n *POLICY\n`).FindString(notes)
 		Expect(command).NotTo(BeEmpty(), notes)
 		Expect(reader.Type(ctx, strings.ReplaceAll(command, "namespace: default", "namespace: shop"))).To(Succeed())
-		Expect(kubectl(ctx, "apply", "-f", filepath.Join(reader.Folder, "docs/examples/policy.yaml"))).To(ContainSubstring("all unchanged"))
+		Expect(kubectl(ctx, "apply", "-f", filepath.Join(reader.Folder, "docs", "examples", "policy.yaml"))).To(ContainSubstring("all unchanged"))
 	}, NodeTimeout(pollTimeout))
 
 	It("has only manifests of KICK that the API server and the webhooks accept", func(ctx SpecContext) {

@@ -88,7 +88,7 @@ func (w *Workload) Labels() labels.Set { return w.object.GetLabels() }
 
 // Candidate returns the name and the labels that selectors are matched against.
 func (w *Workload) Candidate() policy.SelectorCandidate {
-	return policy.SelectorCandidate{Name: string(w.Key.Kind) + " " + w.Key.Name, Labels: w.Labels(), PodLabels: w.PodLabels()}
+	return policy.SelectorCandidate{Name: w.Key.ID().String(), Labels: w.Labels(), PodLabels: w.PodLabels()}
 }
 
 // HasCanaryLabel reports whether the workload has the label of a canary.
@@ -144,3 +144,6 @@ func (w *Workload) TargetRef() v1alpha1.TargetRef {
 func (w *Workload) OwnerReference() metav1.OwnerReference {
 	return metav1.OwnerReference{APIVersion: w.Key.Kind.GroupVersion().String(), Kind: string(w.Key.Kind), Name: w.Key.Name, UID: w.UID()}
 }
+
+// Selector selects the Pods of the workload. It is nil for an Argo Rollout that takes its selector from a Deployment.
+func (w *Workload) Selector() *metav1.LabelSelector { return w.selector }

@@ -11,6 +11,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
@@ -60,7 +61,11 @@ func answerOf(in Input, r Report) Answer {
 	case d.Action == ActionUnknown:
 		return Answer{"cannot be verified", why, ask}
 	case len(r.Policies) == 0 && d.Action == ActionNothing:
-		return Answer{"is not managed by KICK", notSelected, "to have KICK restart the workload, select it in a KickPolicy"}
+		toDo := "to have KICK restart the workload, select it in a KickPolicy"
+		if in.Kind == v1alpha1.ArgoRollout {
+			toDo += " that lists Rollout in spec.discovery.kinds"
+		}
+		return Answer{"is not managed by KICK", notSelected, toDo}
 	case d.Phase == string(v1alpha1.PhaseFailed):
 		return withReason("failed to restart",
 			"fix the cause; KICK tries again only after a new change, or after: kubectl kick restart WORKLOAD")
@@ -135,10 +140,13 @@ func (r Report) cause() string {
 		if user, manual := strings.CutPrefix(evidence.Source, "Manual/"); manual && evidence.Proof == freshness.Unproven {
 			causes = append(causes, user+" requested a manual restart")
 		} else if evidence.Proof == freshness.Unproven {
-			sources = append(sources, evidence.Source)
+			sources = append(sources, sourceref.Parse(evidence.Source).DisplayName())
 		}
 	}
-	if len(sources) > 0 {
+	if len(sources) > 0 && r.OnlyFirstReadChanges {
+		causes = append(causes, "some Pods are older than the last write to "+textutil.JoinShort(sources)+
+			", which may or may not have changed a value")
+	} else if len(sources) > 0 {
 		causes = append(causes, "some Pods are older than the last change of "+textutil.JoinShort(sources))
 	}
 	return strings.Join(causes, ", and ")

@@ -81,7 +81,7 @@ func GeneratedSourceWarnings(sources []explain.Source) []string {
 	owner := ""
 	for _, source := range sources {
 		if source.GeneratedBy != "" && causesRestarts(source) {
-			names = append(names, source.Name)
+			names = append(names, source.DisplayName())
 			owner = source.GeneratedBy
 		}
 	}
@@ -213,7 +213,7 @@ func (r Report) writeExcludedKinds(w *text.Writer) {
 	for _, workload := range r.Workloads {
 		for _, source := range workload.Sources {
 			if strings.HasPrefix(source.Detail, explain.KindExcluded) {
-				names = append(names, source.Name)
+				names = append(names, source.DisplayName())
 			}
 		}
 	}
@@ -222,6 +222,9 @@ func (r Report) writeExcludedKinds(w *text.Writer) {
 		w.Line("Excluded by spec.discovery.sourceKinds: %s", textutil.JoinShort(slices.Compact(names)))
 	}
 }
+
+// restartConditions begin the sentence about restarts for a policy that restarts nothing as it is.
+var restartConditions = map[string]string{"DryRun": "Without spec.dryRun, ", "Suspended": "Without spec.suspend, "}
 
 // writeRestarts counts the restarts that the policy would cause, and names the restarts that may be unnecessary.
 func (r Report) writeRestarts(w *text.Writer) {
@@ -237,8 +240,8 @@ func (r Report) writeRestarts(w *text.Writer) {
 		}
 	}
 	if stale > 0 {
-		w.Line("\nKICK would restart %s once, because the Pods may have old values of their Secrets or ConfigMaps.",
-			textutil.Plural(stale, "workload", "workloads"))
+		w.Line("\n%sKICK would restart %s once, because the Pods may have old values of their Secrets or ConfigMaps.",
+			restartConditions[r.Mode], textutil.Plural(stale, "workload", "workloads"))
 	}
 	if len(firstRead) > 0 {
 		w.Line("For %s, KICK has not seen a change: the Pods are only older than the last write to a Secret or ConfigMap.",
@@ -277,11 +280,11 @@ func formatSources(list []explain.Source) string {
 		}
 		switch source.Status {
 		case explain.Followed, explain.NewerVersionUnread, explain.NeverRead:
-			names = append(names, source.Name)
+			names = append(names, source.DisplayName())
 		case explain.Forbidden:
-			names = append(names, source.Name+" (?)")
+			names = append(names, source.DisplayName()+" (?)")
 		case explain.Missing:
-			names = append(names, source.Name+" (missing)")
+			names = append(names, source.DisplayName()+" (missing)")
 		default: // The source causes no restarts.
 		}
 	}

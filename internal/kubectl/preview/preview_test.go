@@ -18,7 +18,16 @@ func TestTheSourcesThatSourceKindsLeavesOutAreNamedOnce(t *testing.T) {
 	report := preview.Report{Workloads: []preview.Workload{{Name: "web", Sources: sources}, {Name: "api", Sources: sources}}}
 	var out strings.Builder
 	err := report.WriteText(&out, time.Time{})
-	if err != nil || !strings.HasSuffix(out.String(), "\nExcluded by spec.discovery.sourceKinds: Secret/db\n") {
+	if err != nil || !strings.HasSuffix(out.String(), "\nExcluded by spec.discovery.sourceKinds: secret/db\n") {
 		t.Errorf("%v:\n%s", err, &out)
+	}
+}
+
+func TestADryRunAnnouncesNoRestart(t *testing.T) {
+	stale := preview.Workload{Name: "deployment/web", Result: explain.Result{Outcome: explain.Stale}, Decision: explain.Decision{Action: explain.ActionWait}}
+	var out strings.Builder
+	err := preview.Report{Mode: "DryRun", Workloads: []preview.Workload{stale}}.WriteText(&out, time.Time{})
+	if err != nil || !strings.Contains(out.String(), "Without spec.dryRun, KICK would restart 1 workload") {
+		t.Errorf("%v\n%s", err, &out)
 	}
 }

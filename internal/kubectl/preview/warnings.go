@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -33,7 +32,8 @@ func ExternalRestartWarnings(w *workload.Workload, before, after []policy.Policy
 		at, err := time.Parse(time.RFC3339, stamp)
 		if err == nil && now.Sub(at) < recentRestartPeriod && guardPolicy.Guard == v1alpha1.GuardEnforce {
 			return []string{fmt.Sprintf("a user or another tool restarted this workload at %s, and %s would reject the next such restart, "+
-				"for example by a CronJob; set spec.guard: Redirect to keep such restarts working", stamp, guardPolicy.DisplayName())}
+				"for example by a CronJob; set spec.guard: Redirect to keep such restarts working, and follow them with kubectl kick "+
+				"wait, because kubectl rollout status can succeed before the restart", stamp, guardPolicy.DisplayName())}
 		}
 	}
 	return nil
@@ -60,9 +60,8 @@ func ReloadSidecarWarnings(w *workload.Workload, sources []explain.Source) (warn
 		inEnvironment := slices.ContainsFunc(reference.Readers, func(r sourceref.Reader) bool { return r.Channel == sourceref.Environment })
 		if sidecar >= 0 && followed && !inEnvironment {
 			warnings = append(warnings, fmt.Sprintf("the sidecar %s seems to reload %s, so restarts for its changes may be unnecessary%s; "+
-				"if no other workload needs these restarts, run: kubectl label %s -n %s %s=true", running[sidecar].Name, reference.Source,
-				downtimeNote,
-				strings.ToLower(reference.String()), w.Key.Namespace, policy.IgnoreLabel))
+				"if no other workload needs these restarts, run: kubectl label %s -n %s %s=true", running[sidecar].Name,
+				reference.DisplayName(), downtimeNote, reference.DisplayName(), w.Key.Namespace, policy.IgnoreLabel))
 		}
 	}
 	return warnings

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -183,8 +184,8 @@ func (l *Lane) addChanges(status *v1alpha1.KickRequestStatus) {
 		all = append(all, status.CurrentRollout.Covers...)
 	}
 	for _, change := range all {
-		item := Item{Kind: Change, From: change.ChangedAt.Time, Text: string(change.Kind) + "/" + change.Name}
-		item.caption = strings.ToLower(string(change.Kind)) + "/" + change.Name
+		name := textutil.ObjectName(change.Kind, change.Name)
+		item := Item{Kind: Change, From: change.ChangedAt.Time, Text: name, caption: name}
 		if change.Kind == v1alpha1.Manual {
 			item.caption = "manual restart by " + change.Name
 			item.Text = "manual restart requested by " + change.Name

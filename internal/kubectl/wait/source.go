@@ -32,6 +32,7 @@ type sourceWait struct {
 	extensions int
 	// lastLines are the lines of the last scan, nil before the first.
 	lastLines    []string
+	lastReport   *scan.Report
 	scanDuration time.Duration
 }
 
@@ -40,7 +41,10 @@ func ForSource(ctx context.Context, s *session.Session, query scan.Query, option
 	query.WrittenBy = options.StartedAt
 	query.Rotation = sourcerecord.Rotation{Keys: options.Keys, Since: options.Since.Truncate(time.Second), WaitStartedAt: options.StartedAt}
 	w := &sourceWait{Session: s, query: query, strict: options.Strict, sleep: options.sleep, rotated: map[string]scan.Rotation{}}
-	return w.run(ctx)
+	if err := w.run(ctx); err != nil || options.OnSourceDone == nil {
+		return err
+	}
+	return options.OnSourceDone(w.lastReport)
 }
 
 func (w *sourceWait) run(ctx context.Context) error {
@@ -64,12 +68,13 @@ func (w *sourceWait) run(ctx context.Context) error {
 			continue
 		}
 		if progress.done() {
+			w.lastReport = report
 			return progress.printSummary(w.Console, report, w.query, w.strict)
 		}
 		w.printNewLines(progress.lines(w.query))
 		w.sleep(ctx, max(session.PollInterval, 3*w.scanDuration)) // A slow scan is repeated less often.
 	}
-	return listError(session.StopReason(ctx)+" waiting for "+w.query.Source.AnnotationEntry(), w.lastLines)
+	return listError(session.StopReason(ctx)+" waiting for "+w.query.Source.DisplayName(), w.lastLines)
 }
 
 func (w *sourceWait) scan(ctx context.Context) (*scan.Report, error) {
@@ -77,7 +82,7 @@ func (w *sourceWait) scan(ctx context.Context) (*scan.Report, error) {
 	report, err := scan.Run(ctx, w.Cluster, w.query)
 	w.scanDuration = time.Since(startedAt)
 	if err == nil && len(report.ForbiddenReads) > 0 {
-		err = listError("cannot check which Pods have an old value of "+w.query.Source.AnnotationEntry()+" in "+report.In.String(),
+		err = listError("cannot check which Pods have an old value of "+w.query.Source.DisplayName()+" in "+report.In.String(),
 			report.ForbiddenReads)
 	}
 	return report, err

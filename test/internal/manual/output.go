@@ -7,7 +7,8 @@ import (
 )
 
 // varying matches what differs between two runs: timestamps, durations and the endings of Pod names.
-var varying = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-][\d:]+)|\b(\d+[dhms])+\b|(-[b-df-hj-np-tv-z\d]{8,10})?-[b-df-hj-np-tv-z\d]{5}\b`)
+var varying = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-][\d:]+)|\b(\d+[dhms])+\b|` +
+	`(-[b-df-hj-np-tv-z\d]{8,10})?-[b-df-hj-np-tv-z\d]{5}\b`)
 
 // missingLine returns the first line of a sample that the output lacks, or has in another order. In a sample, "…" stands for any text.
 func missingLine(sample []string, output string) (line string, missing bool) {
