@@ -73,8 +73,9 @@ func (r *Rollout) MayFixNewPods(stale freshness.ChangeResults) (mayFix bool, rec
 func (r *Rollout) startupTime() time.Duration {
 	var fastest time.Duration
 	for _, pod := range r.Pods {
-		// A Pod that has lost its readiness and recovered shows the time of the recovery.
-		if took := pod.ReadyAfter; took > 0 && took < r.Deadline {
+		// A Pod that has crashed or lost its readiness shows the time of its recovery.
+		mayHaveRecovered := pod.Restarted || pod.ReadyAfter >= r.Deadline
+		if took := pod.ReadyAfter; took > 0 && !mayHaveRecovered {
 			fastest = min(cmp.Or(fastest, took), took)
 		}
 	}

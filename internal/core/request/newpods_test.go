@@ -61,6 +61,11 @@ func TestACorrectionInterruptsARolloutWhoseNewPodFails(t *testing.T) {
 		}, 30},
 		"the old Pod needed two minutes, too": {func(f *fixture) { f.pods[0].ReadyAfter = 2 * time.Minute; running(f) }, 150},
 		"the old Pod recovered after a day":   {func(f *fixture) { f.pods[0].ReadyAfter = 24 * time.Hour; running(f) }, 30},
+		"the old Pod crashed for ten minutes": {func(f *fixture) {
+			f.pods[0].ReadyAfter = 10 * time.Minute
+			f.pods[0].Restarted = true
+			running(f)
+		}, 30},
 		"only the old Pod crashes": {func(f *fixture) {
 			f.addNewPod(freshness.Health{})
 			f.pods[0].NotReady = true
