@@ -37,6 +37,8 @@ type Input struct {
 	ForbiddenPolicyReads []string
 	// Warnings name the annotations of the workload that have no effect.
 	Warnings []string
+	// NearMisses is empty for a managed workload.
+	NearMisses []NearMiss
 	// LedgerForbidden is true if the change times could not be read at all, so that nothing can be decided.
 	LedgerForbidden bool
 	// PodsForbidden is true if the user may not list the Pods or revisions of the workload, so that nothing can be checked.
@@ -305,7 +307,7 @@ func proofText(result *freshness.ChangeResult) string {
 
 var podReasonText = map[freshness.PodReason]string{
 	freshness.ScheduledBeforeChange: "before the change",
-	freshness.ScheduledAfterChange:  "not before the change",
+	freshness.ScheduledAfterChange:  "and has the change",
 	freshness.WaitedForSource:       "and could not start without this content",
 	freshness.ChangeReverted:        "with the same content as now, and has kept running since before the reverted change",
 }

@@ -33,7 +33,7 @@ func (r Report) WriteText(out io.Writer) error {
 			row("Pods:", r.Result.Text)
 		}
 	})
-	w.List("Warnings", r.Warnings)
+	w.List("Warnings", slices.DeleteFunc(slices.Clone(r.Warnings), func(warning string) bool { return warning == r.Answer.Why }))
 	w.List("Not seen", r.ForbiddenReads)
 	r.writeSources(w)
 	r.writeEvidence(w)
@@ -115,14 +115,19 @@ func (r Report) writeEvidence(w *text.Writer) {
 	}
 	w.Line("\nEvidence")
 	for _, evidence := range r.Evidence {
-		w.Line("  %s: %s", sourceref.Parse(evidence.Source).DisplayName(), evidence.Text)
+		name := sourceref.Parse(evidence.Source).DisplayName()
+		lastWriteUnread := func(source Source) bool { return source.Name == evidence.Source && source.Status == NewerVersionUnread }
+		if slices.ContainsFunc(r.Sources, lastWriteUnread) {
+			name += ", without the last write, which KICK has not read"
+		}
+		w.Line("  %s: %s", name, evidence.Text)
 		for _, line := range evidence.Lines {
 			w.Line("    %s", line)
 		}
 	}
 }
 
-// checks lists the checks of the gate, except the one that the answer names. Those that simply pass share the last line.
+// checks lists the checks of the gate. Those that simply pass share the last line.
 func (r Report) checks() (lines []string) {
 	var passed []string
 	for _, check := range r.Gate {
@@ -131,7 +136,9 @@ func (r Report) checks() (lines []string) {
 			lines = append(lines, check.Name+": "+check.Detail)
 		case check.Passed:
 			passed = append(passed, check.Name)
-		case !strings.Contains(r.Answer.Why, check.Detail):
+		case strings.Contains(r.Answer.Why, check.Detail):
+			lines = append(lines, fmt.Sprintf("blocked by %s (%s): see above", check.Name, check.Reason))
+		default:
 			lines = append(lines, fmt.Sprintf("blocked by %s (%s): %s", check.Name, check.Reason, check.until(check.Detail)))
 		}
 	}

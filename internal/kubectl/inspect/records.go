@@ -13,7 +13,7 @@ import (
 )
 
 // UnreadHint ends a sentence about a write that the ledger lacks.
-const UnreadHint = " (if this takes more than a minute, KICK cannot write its ledger or is older than this plugin)"
+const UnreadHint = " (if this takes more than a minute, run kubectl kick doctor)"
 
 // records approximates the records that KICK holds of the sources of one workload.
 type records struct {

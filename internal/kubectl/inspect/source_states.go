@@ -25,6 +25,8 @@ type sourceStates struct {
 	owners       []metav1.OwnerReference
 	// warnings name the annotations of the workload that have no effect.
 	warnings []string
+	// nearMisses are the policies that almost select an unmanaged workload.
+	nearMisses []explain.NearMiss
 }
 
 // read reads the metadata of each source and determines its state.
@@ -43,11 +45,11 @@ func (s *sourceStates) read(ctx context.Context, resolver *facts.Resolver, targe
 	}
 	s.owners = target.ForPolicy().Owners
 	s.warnings = policy.AnnotationWarnings(policies, target.ForPolicy())
-	for _, p := range policies {
-		if !effective.Managed() && p.HonorsAnnotations() && p.MatchesKindAndLabels(target.ForPolicy()) {
-			s.warnings = append(s.warnings,
-				p.DisplayName()+" follows the annotations of other tools, but no annotation enables this workload, or one disables it")
-		}
+	if !effective.Managed() {
+		s.nearMisses = explain.NearMissesOf(policies, target.ForPolicy(), target.PodLabels())
+	}
+	for _, miss := range s.nearMisses {
+		s.warnings = append(s.warnings, miss.Why)
 	}
 	for _, reference := range references {
 		if effective.KindForbidden(reference.Kind) {

@@ -183,7 +183,7 @@ func (r Report) writeWorkloads(w *text.Writer) {
 	} else {
 		w.Line("\nWorkloads that the policy would %s%s: %d", verb, where, len(r.Workloads))
 		w.Table(func(row func(cells ...string)) {
-			row("  WORKLOAD", "PODS", "AT ONCE", "OTHER POLICIES", "SOURCES THAT COUNT")
+			row("  WORKLOAD", "PODS", "NEXT STEP", "OTHER POLICIES", "SOURCES THAT COUNT")
 			for _, workload := range r.Workloads {
 				row("  "+workload.Name, string(workload.Result.Outcome), nextAction(workload.Decision), orNone(workload.OtherPolicies),
 					formatSources(workload.Sources))

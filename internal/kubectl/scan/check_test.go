@@ -123,7 +123,7 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		"no KICK":                       {nil, "nothing: KICK does not manage it", "kubectl rollout restart deployment/web -n shop"},
 		"KICK":                          {[]edit{managed}, "KICK", "kubectl kick wait secret/db -n shop"},
 		"a stopped KICK":                {[]edit{managed, stopped}, "nothing: KICK is not running", "kubectl kick doctor"},
-		"a dry run":                     {[]edit{managed, func(f *fixture) { f.policy.Spec.DryRun = true }}, "nothing: its policy is in dry-run mode", "kubectl kick explain deployment/web -n shop"},
+		"a dry run":                     {[]edit{managed, func(f *fixture) { f.policy.Spec.DryRun = true }}, "nothing: its policy is in dry-run mode", "kubectl rollout restart deployment/web -n shop"},
 		"a pause":                       {[]edit{managed, func(f *fixture) { f.web.Spec.Paused = true }}, "nothing: it is paused", "kubectl rollout resume deployment/web -n shop"},
 		"an ignored source":             {[]edit{managed, ignored}, "nothing: the Secret has the label kick.dev/ignore", "kubectl kick restart deployment/web -n shop"},
 		"a deleted source":              {[]edit{managed, deleted}, "nothing: the Secret is missing", "restore secret/db, or remove it from deployment/web"},

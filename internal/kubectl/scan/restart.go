@@ -125,11 +125,7 @@ func (i *inventory) defaultRestart(u *sourceUse, pods []Pod) Restart {
 		}
 		return Restart{Unknown: true, Summary: summary, Remedy: "kubectl kick status " + target}
 	case !o.effective.Managed() || i.kickAbsent():
-		command := workload.RestartCommand(o.workload.Key.Kind)
-		if !workload.BuiltIn(o.workload.Key.Kind) {
-			target = o.Name + " -n " + o.namespace
-		}
-		return Restart{Summary: "KICK does not manage it", Remedy: command + " " + target}
+		return Restart{Summary: "KICK does not manage it", Remedy: o.directRestart()}
 	case o.effective.KindForbidden(u.reference.Kind) && o.effective.IncludesSourceKind(u.reference.Kind):
 		return Restart{Summary: "KICK does not follow Secrets", Remedy: "kubectl kick restart " + target}
 	case u.history.metadata.Labels[policy.IgnoreLabel] == "true":
@@ -138,7 +134,7 @@ func (i *inventory) defaultRestart(u *sourceUse, pods []Pod) Restart {
 	case u.review == nil:
 		return Restart{Summary: "its policies do not cover this " + string(u.reference.Kind), Remedy: "kubectl kick restart " + target}
 	case i.kick != nil && !i.kick.Ready():
-		return Restart{Summary: "KICK is not running", Remedy: "kubectl kick doctor"}
+		return Restart{Summary: "KICK is not running", Remedy: runDoctor}
 	default:
 		return u.restartByKick(target)
 	}
@@ -162,7 +158,7 @@ func (u *sourceUse) restartByKick(target string) Restart {
 	case o.effective.Suspended() && !overridden:
 		return Restart{Summary: "its policy is suspended", Remedy: explain}
 	case o.effective.DryRun():
-		return Restart{Summary: "its policy is in dry-run mode", Remedy: explain}
+		return Restart{Summary: "its policy is in dry-run mode", Remedy: o.directRestart()}
 	case u.review.Delivery() == review.Undeliverable:
 		return Restart{Summary: "KICK's restart has failed", Remedy: explain}
 	case state.Paused:
@@ -183,6 +179,15 @@ func (u *sourceUse) restartByKick(target string) Restart {
 	default:
 		return Restart{Automatic: true, Summary: "KICK"}
 	}
+}
+
+// directRestart is the command that restarts a workload without KICK.
+func (o *owner) directRestart() string {
+	name := o.String()
+	if !workload.BuiltIn(o.workload.Key.Kind) {
+		name = o.Name
+	}
+	return workload.RestartCommand(o.workload.Key.Kind) + " " + name + " -n " + o.namespace
 }
 
 // otherRestart is for the owners that KICK cannot restart. A name enters a command only if it is harmless in a shell.

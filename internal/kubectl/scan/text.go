@@ -207,6 +207,9 @@ func (r *Report) writeEnd(w *text.Writer, limits ...string) error {
 	return w.Err()
 }
 
+// runDoctor is the remedy while KICK is not running, whether or not a value has changed.
+const runDoctor = "kubectl kick doctor"
+
 // advice is Next for a reader. It prefers the fix for a known change to the fix for a mere write, and gives the latter its condition.
 func (r *Report) advice() string {
 	var written, forChange string
@@ -216,7 +219,7 @@ func (r *Report) advice() string {
 			case c.Restart.Automatic:
 			case !c.OnlyWritten:
 				forChange = cmp.Or(forChange, remedy)
-			case remedy == r.Next:
+			case remedy == r.Next && remedy != runDoctor:
 				written = cmp.Or(written, source.Entry())
 			}
 		}

@@ -87,6 +87,9 @@ func (r checkResult) printSummary(s *session.Session, name string, startedAt tim
 		s.PrintLine("%s: note that KICK cannot see a change that the CSI driver has not fetched yet; to wait for such a change, add "+
 			"--changed-since with a time just after you changed the store", name)
 	}
+	if len(r.excluded)+len(r.notInTemplate) > 0 && !r.unverified {
+		r.line = "for the sources that KICK follows, " + r.line
+	}
 	s.PrintLine("%s: %s", name, r.line)
 	return nil
 }
