@@ -144,7 +144,7 @@ func explainSourceOrPod(
 	if err != nil {
 		return err
 	}
-	defer s.ReportHealth(ctx, namespaceOfInterest(cmd, s.Namespace))()
+	defer s.ReportHealth(ctx, namespacesOfInterest(cmd, s.Namespace)...)()
 	query.In = namespaces.selected(s.Namespace)
 	query.WithoutPods = query.Pod == ""
 	report, err := scan.Run(ctx, s.Cluster, query)

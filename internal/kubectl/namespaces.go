@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
 
@@ -18,7 +19,7 @@ import (
 // namespaceFlags choose the namespaces of scan, explain, wait and restart.
 type namespaceFlags struct {
 	all      bool
-	names    []string
+	names    namespaceList
 	selector labels.Selector
 }
 
@@ -27,12 +28,31 @@ type namespaceFlags struct {
 func (f *namespaceFlags) addTo(cmd *cobra.Command, allUsage string) {
 	flags := cmd.Flags()
 	flags.BoolVarP(&f.all, "all-namespaces", "A", false, allUsage)
-	flags.Func("namespaces", "Use the namespaces with these `names`, separated by commas", f.addNames)
+	flags.Var(&f.names, "namespaces", "Use the namespaces with these `names`, separated by commas")
 	flags.Func("namespace-selector", "Use the namespaces with these `labels`, such as team=shop", f.setSelector)
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error { return f.validate(cmd.Flag("namespace")) }
 }
 
-func (f *namespaceFlags) addNames(list string) error {
+// namespacesOfInterest returns the namespaces whose problems concern a command. The empty string stands for all.
+func namespacesOfInterest(cmd *cobra.Command, current string) []string {
+	switch flags := cmd.Flags(); {
+	case flags.Changed("namespaces"):
+		return textutil.SplitList(flags.Lookup("namespaces").Value.String())
+	case flags.Changed("all-namespaces"), flags.Changed("namespace-selector"):
+		return []string{metav1.NamespaceAll}
+	default:
+		return []string{current}
+	}
+}
+
+// namespaceList is the value of --namespaces. It implements pflag.Value.
+type namespaceList []string
+
+func (l *namespaceList) String() string { return strings.Join(*l, ",") }
+
+func (*namespaceList) Type() string { return "names" }
+
+func (l *namespaceList) Set(list string) error {
 	names := textutil.SplitList(list)
 	if len(names) == 0 {
 		return errors.New("write the names of namespaces, such as shop,billing")
@@ -41,8 +61,8 @@ func (f *namespaceFlags) addNames(list string) error {
 		if len(validation.IsDNS1123Label(name)) > 0 {
 			return fmt.Errorf("%q is not the name of a namespace: write names with commas, or use --namespace-selector for labels", name)
 		}
-		if !slices.Contains(f.names, name) {
-			f.names = append(f.names, name)
+		if !slices.Contains(*l, name) {
+			*l = append(*l, name)
 		}
 	}
 	return nil

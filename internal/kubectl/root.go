@@ -6,14 +6,12 @@ package kubectl
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 
 	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -76,17 +74,9 @@ func (p *plugin) withSession(run func(context.Context, *session.Session, []strin
 		if err != nil {
 			return err
 		}
-		defer s.ReportHealth(cmd.Context(), namespaceOfInterest(cmd, s.Namespace))()
+		defer s.ReportHealth(cmd.Context(), namespacesOfInterest(cmd, s.Namespace)...)()
 		return run(cmd.Context(), s, arguments)
 	}
-}
-
-// namespaceOfInterest returns the user's namespace, or the empty string if a flag of the command chooses several.
-func namespaceOfInterest(cmd *cobra.Command, namespace string) string {
-	if slices.ContainsFunc([]string{"all-namespaces", "namespaces", "namespace-selector"}, cmd.Flags().Changed) {
-		return metav1.NamespaceAll
-	}
-	return namespace
 }
 
 // withWorkload makes the RunE of a command whose arguments name a workload.

@@ -59,6 +59,21 @@ var _ = Describe("A restart whose Pods are refused", func() {
 	}, NodeTimeout(pollTimeout*2))
 })
 
+var _ = Describe("A restart whose ReplicaSet is refused", func() {
+	It("is stalled, names the quota, and succeeds once the quota is gone", func(ctx SpecContext) {
+		namespace, source, w := adoptedWeb(ctx)
+		quota := quotaOf(ctx, namespace, "count/replicasets.apps", 1)
+		rewrite(ctx, source, "2")
+		Eventually(func() string { return existingRequest(ctx, w).Status.Ready().Reason }).WithContext(ctx).
+			Should(Equal(v1alpha1.ReasonRolloutBlocked))
+		Expect(requestMessage(ctx, w)).To(ContainSubstring("exceeded quota"))
+
+		Expect(k8s.Delete(ctx, quota)).To(Succeed())
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+		expectRestarts(ctx, 1, w)
+	}, NodeTimeout(pollTimeout*2))
+})
+
 var _ = Describe("A volume for one node", func() {
 	It("gets a warning from preview", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)

@@ -88,7 +88,12 @@ var _ = Describe("When KICK cannot do its work", func() {
 			Expect(pluginFails(ctx, "doctor")).To(ContainSubstring(cause))
 			editor := bindUserRole(ctx, namespace, "editor", "edit")
 			Expect(waitFails(ctx, w, append(editor, "--timeout=2s")...)).To(ContainSubstring("KICK cannot"))
+			Expect(stderrOf(ctx, append(editor, "scan", "--namespaces", namespace)...)).To(ContainSubstring("KICK cannot"))
+			Expect(pluginFails(ctx, append(editor, "doctor", "-n", namespace)...)).To(ContainSubstring("KICK cannot"))
 			Expect(stderrOf(ctx, "status", "-n", "default")).NotTo(ContainSubstring(namespace))
+			Expect(stderrOf(ctx, "scan", "--namespaces", "default")).NotTo(ContainSubstring(namespace))
+			elsewhere, _, _ := kick(ctx, "doctor", "-n", "default")
+			Expect(elsewhere).NotTo(ContainSubstring(namespace))
 
 			Expect(k8s.Delete(ctx, obstacle)).To(Succeed())
 			waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
@@ -106,6 +111,7 @@ var _ = Describe("When KICK cannot do its work", func() {
 	It("every command says that KICK is switched off", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		viewer := bindUserRole(ctx, namespace, "viewer", "view")
+		editor := bindUserRole(ctx, namespace, "editor", "edit")
 		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) })
 		scaleKick(ctx, 0)
 		rewrite(ctx, source, "2")
@@ -116,6 +122,9 @@ var _ = Describe("When KICK cannot do its work", func() {
 		Expect(pluginFails(ctx, "doctor")).To(And(ContainSubstring("KICK is switched off"), Not(ContainSubstring("logs"))))
 		Eventually(func() string { return stderrOf(ctx, append(viewer, "status", "-n", namespace)...) }).WithContext(ctx).
 			Should(HavePrefix("Warning: KICK is not running"))
+		for _, user := range [][]string{viewer, editor} { // They see only the finished request, which lacks the change.
+			Expect(pluginOutput(ctx, append(user, "explain", "deployment/web", "-n", namespace)...)).To(ContainSubstring("cannot be verified"))
+		}
 
 		scaleKick(ctx, 2)
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)

@@ -128,15 +128,29 @@ func Summarize(failures []Failure) Summary {
 	return summary
 }
 
-// In keeps the failures that concern a namespace. The empty namespace stands for all.
-func (s Summary) In(namespace string) Summary {
+// In returns the failures that concern some namespaces. The empty namespace stands for all.
+func (s Summary) In(namespaces ...string) Summary {
+	all := slices.Contains(namespaces, metav1.NamespaceAll)
 	elsewhere := func(other string) bool {
-		return namespace != metav1.NamespaceAll && other != metav1.NamespaceAll && other != namespace
+		return !all && other != metav1.NamespaceAll && !slices.Contains(namespaces, other)
 	}
 	kept := Summary{Failures: slices.Clone(s.Failures), Omitted: maps.Clone(s.Omitted)}
 	kept.Failures = slices.DeleteFunc(kept.Failures, func(f Failure) bool { return elsewhere(f.Namespace) })
 	maps.DeleteFunc(kept.Omitted, func(other string, _ int) bool { return elsewhere(other) })
 	return kept
+}
+
+// Union returns the failures of both summaries, each once.
+func (s Summary) Union(other Summary) Summary {
+	union := Summary{Failures: slices.Clone(s.Failures), Omitted: map[string]int{}}
+	for _, failure := range other.Failures {
+		if !slices.ContainsFunc(s.Failures, func(known Failure) bool { return known.String() == failure.String() }) {
+			union.Failures = append(union.Failures, failure)
+		}
+	}
+	maps.Copy(union.Omitted, s.Omitted)
+	maps.Copy(union.Omitted, other.Omitted)
+	return union
 }
 
 // Count is the number of failures, including the omitted ones.

@@ -18,6 +18,9 @@ type Blocker struct {
 // Blocker finds what blocks an incomplete rollout. The changes are those that the Pods must have. The workload's status does not show
 // that a Pod has begun to block the rollout, so Blocker also returns when to check again, zero if no Pod can block it.
 func (r *Rollout) Blocker(changes freshness.ChangeResults, evictionsBlocked bool) (blocker Blocker, recheckAt time.Time) {
+	if r.State.RevisionRefused {
+		return Blocker{CannotStart: true}, time.Time{}
+	}
 	stalled := r.Diagnosed || r.Failed()
 	if !stalled || r.Revision == nil {
 		return Blocker{}, time.Time{}

@@ -15,8 +15,11 @@ import (
 // revisionAnnotation numbers the ReplicaSets of a Deployment. On the Deployment, it is the number of the current ReplicaSet.
 const revisionAnnotation = "deployment.kubernetes.io/revision"
 
-// progressDeadlineExceeded is the reason of the Progressing condition when a Deployment has exceeded its progress deadline.
-const progressDeadlineExceeded = "ProgressDeadlineExceeded"
+// Reasons of a Deployment's condition Progressing.
+const (
+	progressDeadlineExceeded = "ProgressDeadlineExceeded"
+	replicaSetCreateError    = "ReplicaSetCreateError"
+)
 
 // OfDeployment returns the state of a Deployment's rollout.
 func OfDeployment(deployment *appsv1.Deployment) State {
@@ -28,6 +31,7 @@ func OfDeployment(deployment *appsv1.Deployment) State {
 	state.MinAvailable = deploymentMinAvailable(&deployment.Spec.Strategy, desired)
 	if status.ObservedGeneration < deployment.Generation {
 		state.Message = "the Deployment controller has not observed the current spec yet"
+		state.recordRefusedRevision(status.Conditions)
 		return state
 	}
 	state.recordFailure(status.Conditions)
@@ -76,6 +80,16 @@ func (s *State) recordFailure(conditions []appsv1.DeploymentCondition) {
 		s.FailedAt = condition.LastUpdateTime.Time
 		if match := failedReplicaSetPattern.FindStringSubmatch(condition.Message); match != nil {
 			s.FailedRevision = match[1]
+		}
+	}
+}
+
+// recordRefusedRevision notes that the controller cannot create the ReplicaSet. It does not update observedGeneration then.
+func (s *State) recordRefusedRevision(conditions []appsv1.DeploymentCondition) {
+	for i := range conditions {
+		if condition := &conditions[i]; condition.Type == appsv1.DeploymentProgressing && condition.Reason == replicaSetCreateError {
+			s.RevisionRefused = true
+			s.Message = condition.Message
 		}
 	}
 }

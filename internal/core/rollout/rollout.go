@@ -18,6 +18,8 @@ type State struct {
 	// FailedAt and FailedRevision say when, in whole seconds, and on which revision the rollout failed, if known.
 	FailedAt       time.Time
 	FailedRevision string
+	// RevisionRefused: the API server refuses the ReplicaSet for the current template, for example because of a quota.
+	RevisionRefused bool
 	// Paused: the template may change but nothing is rolled out (Deployment).
 	Paused bool
 	// OnDelete: Pods take a new template only when somebody deletes them.

@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -24,8 +25,8 @@ type Health struct {
 
 const noLeader = "it has no leader"
 
-// Health reads KICK's health for a namespace. The empty namespace stands for all. A cluster without KICK's CRDs has no problem.
-func (c *Cluster) Health(ctx context.Context, namespace string) Health {
+// Health reads KICK's health for some namespaces. The empty namespace stands for all. A cluster without KICK's CRDs has no problem.
+func (c *Cluster) Health(ctx context.Context, namespaces ...string) Health {
 	if _, err := c.Client.RESTMapper().RESTMapping(RequestType.GroupVersionKind().GroupKind()); err != nil {
 		return Health{}
 	}
@@ -33,10 +34,17 @@ func (c *Cluster) Health(ctx context.Context, namespace string) Health {
 		return Health{NotRunning: cause}
 	}
 	failures, err := health.ReadFailures(ctx, c.Client, c.KickNamespace, c.Now())
-	if apierrors.IsForbidden(err) {
-		return c.askForHealth(ctx)
+	if !apierrors.IsForbidden(err) {
+		return Health{Failures: failures.In(namespaces...)}
 	}
-	return Health{Failures: failures.In(namespace)}
+	for _, namespace := range namespaces {
+		answer, _ := c.AskForHealth(ctx, cmp.Or(namespace, c.Namespace))
+		if answer.NotRunning != "" {
+			return answer
+		}
+		failures = failures.Union(answer.Failures)
+	}
+	return Health{Failures: failures}
 }
 
 // whyNotRunning is empty if KICK runs, or if the user may not read what would show otherwise.
@@ -65,20 +73,20 @@ func (c *Cluster) whyNotRunning(ctx context.Context) string {
 	}
 }
 
-// askForHealth asks KICK's webhook about the user's namespace, in a dry run of a request.
-func (c *Cluster) askForHealth(ctx context.Context) Health {
+// AskForHealth asks KICK's webhook about a namespace, in a dry run of a request. It returns false if the user may not ask.
+func (c *Cluster) AskForHealth(ctx context.Context, namespace string) (Health, bool) {
 	question := &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{
-		Namespace: c.Namespace, Name: health.Question, Annotations: map[string]string{registration.SourcesAnnotation: health.Question},
+		Namespace: namespace, Name: health.Question, Annotations: map[string]string{registration.SourcesAnnotation: health.Question},
 	}}
 	err := c.Client.Create(ctx, question, client.DryRunAll)
 	switch answer, answered := health.AnswerIn(err); {
 	case answered && answer.NoLeader:
-		return Health{NotRunning: noLeader}
+		return Health{NotRunning: noLeader}, true
 	case answered:
-		return Health{Failures: answer.Summary}
+		return Health{Failures: answer.Summary}, true
 	case apierrors.IsInternalError(err) && strings.Contains(err.Error(), fmt.Sprintf("failed calling webhook %q", registration.Sources)):
-		return Health{NotRunning: "its webhook does not respond"}
+		return Health{NotRunning: "its webhook does not respond"}, true
 	default:
-		return Health{}
+		return Health{}, false
 	}
 }

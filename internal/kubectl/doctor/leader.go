@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/health"
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -44,9 +46,18 @@ func checkFailures(ctx context.Context, c *checker) {
 		return // Only a leader reports failures.
 	}
 	summary, err := health.ReadFailures(ctx, c.Client, c.Namespace, c.Now())
+	scope := c.Scope
+	if apierrors.IsForbidden(err) && c.AskForFailures != nil {
+		if namespace, failures, answered := c.AskForFailures(); answered {
+			scope = namespace
+			summary = failures
+			err = nil
+		}
+	}
 	if c.reportError(err, "whether KICK can do its work") {
 		return
 	}
+	summary = summary.In(scope)
 	shown := summary.Failures[:min(len(summary.Failures), maxReportedWorkloads)]
 	for _, failure := range shown {
 		c.report(Problem, "fix the cause of this error; KICK keeps trying", "%s", failure)
@@ -55,6 +66,8 @@ func checkFailures(ctx context.Context, c *checker) {
 	case more > 0:
 		c.report(Problem, "run kubectl get events -A --field-selector reason=KickError", "KICK has %s",
 			textutil.Plural(more, "more failure", "more failures"))
+	case len(shown) == 0 && scope != "":
+		c.ok("KICK reports no work that keeps failing in namespace %s", scope)
 	case len(shown) == 0:
 		c.ok("KICK reports no work that keeps failing")
 	}

@@ -99,11 +99,15 @@ func isStalled(in Input, d Decision) bool {
 	return meta.IsStatusConditionTrue(requeststatus.Conditions(v1alpha1.Phase(d.Phase), d.Reason, waited), v1alpha1.ConditionStalled)
 }
 
-// WithProblem returns the report for a KICK that cannot do its work. An answer that expects nothing of KICK stays as it is.
+// WithProblem returns the report for a KICK that cannot do its work. An answer that relies on nothing that KICK does stays as it is.
 func (r Report) WithProblem(problem, toDo string) Report {
 	r.Problem = problem
-	if r.Decision.Action != ActionNothing {
+	switch {
+	case r.Decision.Action != ActionNothing:
 		r.Answer = Answer{"is not being processed by KICK", strings.TrimPrefix(r.cause()+"; "+problem, "; "), toDo}
+	case r.changesFromRequest && r.Result.Outcome != Stale:
+		r.Result = Result{Outcome: Undecided, Text: "the KickRequest may lack a change, because " + problem}
+		r.Answer = Answer{"cannot be verified", r.Result.Text, toDo}
 	}
 	return r
 }
@@ -129,6 +133,9 @@ func answerWithoutRestart(in Input, r Report) Answer {
 		return Answer{"is assumed to be up to date", why, "nothing; to be sure, run: kubectl kick restart WORKLOAD"}
 	case excluded, len(r.Warnings) > 0:
 		return Answer{"is up to date for the sources that KICK follows", why, "nothing, unless KICK should follow more sources (see below)"}
+	case in.ChangesFromRequest:
+		return Answer{"is up to date as far as you can see", "the Pods have every change that the KickRequest shows",
+			"nothing; if you miss a change, look for KICK's errors with: kubectl events --for WORKLOAD"}
 	case len(r.ForbiddenReads) > 0:
 		return Answer{"is up to date as far as you can see", why, "nothing"}
 	default:

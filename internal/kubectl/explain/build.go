@@ -41,6 +41,10 @@ type Input struct {
 	NearMisses []NearMiss
 	// LedgerForbidden is true if the change times could not be read at all, so that nothing can be decided.
 	LedgerForbidden bool
+	// ChangesFromRequest is true if the change times come from the request, which lacks a change that KICK has not processed.
+	ChangesFromRequest bool
+	// WrittenSinceRequest names the sources whose last write is later than those times.
+	WrittenSinceRequest []string
 	// PodsForbidden is true if the user may not list the Pods or revisions of the workload, so that nothing can be checked.
 	PodsForbidden bool
 	// SourceForbidden is true if the user may not read some source. It is then unknown whether the source exists and KICK has read it.
@@ -95,7 +99,7 @@ func detailsOf(in Input) Report {
 		Namespace: in.Namespace, Workload: textutil.ObjectName(in.Kind, in.Name), Now: in.Now, ForbiddenReads: in.ForbiddenReads,
 		Policies: in.Facts.Policy.Names(), PolicyMode: PolicyModeOf(in.Facts.Policy),
 		Rollout: rolloutOf(in.Facts.Rollout, in.Facts.Revision),
-		Sources: sourcesOf(in), Warnings: in.Warnings,
+		Sources: sourcesOf(in), Warnings: in.Warnings, changesFromRequest: in.ChangesFromRequest,
 	}
 	if !in.Facts.Policy.Managed() {
 		r.Policies = nil
@@ -138,6 +142,10 @@ func detailsOf(in Input) Report {
 	}
 	r.assumed = len(explanation.Assumed) > 0 || len(explanation.RequiredChanges) == 0
 	r.Decision = decisionOf(in, explanation)
+	if r.Result.Outcome == review.OutcomeFresh && len(in.WrittenSinceRequest) > 0 {
+		r.Result = Result{Outcome: Undecided, Text: "the KickRequest does not show the last write to " +
+			textutil.JoinShort(in.WrittenSinceRequest) + ", and only the ledger shows whether that write changed a value"}
+	}
 	if r.Result.Outcome == review.OutcomeFresh && in.mayFollowMore() {
 		r.Result = Result{Outcome: Undecided, Text: "the Pods have the changes that your policies follow, " +
 			"but a policy that you cannot read may follow other changes"}

@@ -46,6 +46,8 @@ type Report struct {
 	Answer         Answer   `json:"-"`
 	// assumed is true if only adoption: Trust covers some change.
 	assumed bool
+	// changesFromRequest is Input.ChangesFromRequest.
+	changesFromRequest bool
 	// emergencyAdvice names the command that bypasses a freeze, empty for none.
 	emergencyAdvice string
 }

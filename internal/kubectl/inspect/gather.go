@@ -48,6 +48,7 @@ func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (expl
 		Namespace: target.Key.Namespace, Kind: target.Key.Kind, Name: target.Key.Name, Now: i.cluster.Now(),
 		Settings: Settings(i.installed), Request: kickRequest, Facts: gathered,
 		SourceStates: sources.bySource, ForbiddenReads: append(r.notes, sources.forbiddenKinds()...),
+		ChangesFromRequest: known.fromRequest > 0, WrittenSinceRequest: known.writtenSinceRequest,
 		LedgerForbidden: ledgerForbidden, SourceForbidden: sources.anyForbidden, NearMisses: sources.nearMisses,
 		Warnings: sources.warnings, PodsForbidden: r.podsForbidden, ForbiddenPolicyReads: i.policies.forbiddenReads,
 	}, nil

@@ -23,6 +23,8 @@ type records struct {
 	written map[sourceref.Source]*metav1.PartialObjectMetadata
 	// fromRequest counts the change times that come from the request instead of the ledger.
 	fromRequest int
+	// writtenSinceRequest are the sources among those that were written later than the request shows.
+	writtenSinceRequest []string
 }
 
 // Get implements facts.Records. It uses the ledger, or the request if the ledger cannot be read.
@@ -95,6 +97,9 @@ func (r *records) recordFromRequest(name source.Key) *sourcerecord.Record {
 	}
 	if metadata := r.written[name.Source]; metadata != nil {
 		record.ResourceVersion = metadata.ResourceVersion
+		if source.LastWrite(metadata).After(latest) && !slices.Contains(r.writtenSinceRequest, name.Source.DisplayName()) {
+			r.writtenSinceRequest = append(r.writtenSinceRequest, name.Source.DisplayName())
+		}
 	}
 	return record
 }

@@ -16,15 +16,15 @@ const maxShownFailures = 3
 
 // ReportHealth warns if KICK is not working for a namespace, at once and whenever that changes. The empty namespace stands for all. The
 // caller has to call stop.
-func (s *Session) ReportHealth(ctx context.Context, namespace string) (stop func()) {
+func (s *Session) ReportHealth(ctx context.Context, namespaces ...string) (stop func()) {
 	s.Console = s.Synchronized()
-	s.HealthAtStart = s.Health(ctx, namespace)
+	s.HealthAtStart = s.Health(ctx, namespaces...)
 	shown := s.printNew(nil, healthWarnings(s.HealthAtStart))
 	ctx, cancel := context.WithCancel(ctx)
 	var polling sync.WaitGroup
 	polling.Go(func() {
 		for Sleep(ctx, health.PublishInterval/2) {
-			if current := s.Health(ctx, namespace); ctx.Err() == nil {
+			if current := s.Health(ctx, namespaces...); ctx.Err() == nil {
 				shown = s.printNew(shown, healthWarnings(current))
 			}
 		}
