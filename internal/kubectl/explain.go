@@ -18,9 +18,14 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
+// explainOptions are the flags of explain.
+type explainOptions struct {
+	selector, format string
+	namespaces       namespaceFlags
+}
+
 func newExplain(p *plugin) *cobra.Command {
-	var format, selector string
-	var namespaces namespaceFlags
+	var options explainOptions
 	cmd := &cobra.Command{
 		Use:   "explain (KIND/NAME | secret/NAME | configmap/NAME | pod/NAME | -l SELECTOR)",
 		Short: "Explain the state of a workload, or which Pods use a Secret or ConfigMap",
@@ -32,7 +37,7 @@ func newExplain(p *plugin) *cobra.Command {
 		Example: "  kubectl kick explain deployment/web -n shop\n  kubectl kick explain sts/orders -o json\n" +
 			"  kubectl kick explain secret/db -A\n  kubectl kick explain -l team=shop -A",
 		Args: func(cmd *cobra.Command, arguments []string) error {
-			if selector != "" {
+			if options.selector != "" {
 				return cobra.MaximumNArgs(2)(cmd, arguments)
 			}
 			return cobra.RangeArgs(1, 2)(cmd, arguments)
@@ -51,37 +56,37 @@ func newExplain(p *plugin) *cobra.Command {
 				return err
 			}
 			report = withHealth(report, key, s.HealthAtStart)
-			return write(p.Out, format, report, report.WriteText)
+			return write(p.Out, options.format, report, report.WriteText)
 		}),
 	}
 	explainWorkload := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, arguments []string) error {
 		if selection.NamesSourceOrPod(arguments) {
-			return explainSourceOrPod(cmd, p, arguments, selector, namespaces, format)
+			return explainSourceOrPod(cmd, p, arguments, options)
 		}
-		if selector != "" {
+		if options.selector != "" {
 			return p.withSession(func(ctx context.Context, s *session.Session, _ []string) error {
-				return explainSelected(ctx, s, arguments, selector, namespaces, format)
+				return explainSelected(ctx, s, arguments, options)
 			})(cmd, arguments)
 		}
-		if namespaces.isSet() {
+		if options.namespaces.isSet() {
 			return errors.New("a workload is explained in one namespace: use -n NAMESPACE, use -l, or name a Secret or ConfigMap")
 		}
 		return explainWorkload(cmd, arguments)
 	}
-	cmd.Flags().StringVarP(&selector, "selector", "l", "", "Explain the workloads with these labels; -o json then prints an array")
-	namespaces.addTo(cmd, "With -l, a Secret, ConfigMap or Pod, check all namespaces")
-	formatFlag(cmd, &format, formatText, formatJSON, formatYAML)
+	cmd.Flags().StringVarP(&options.selector, "selector", "l", "", "Explain the workloads with these labels; -o json prints an array")
+	options.namespaces.addTo(cmd, "With -l, a Secret, ConfigMap or Pod, check all namespaces")
+	formatFlag(cmd, &options.format, formatText, formatJSON, formatYAML)
 	return cmd
 }
 
 // explainSelected explains each workload that the labels select.
-func explainSelected(ctx context.Context, s *session.Session, kinds []string, selector string, in namespaceFlags, format string) error {
-	selected, err := selection.Parse(s.Namespace, kinds, selector, false)
+func explainSelected(ctx context.Context, s *session.Session, kinds []string, options explainOptions) error {
+	selected, err := selection.Parse(s.Namespace, kinds, options.selector, false)
 	if err != nil {
 		return err
 	}
-	selected.Namespaces = in.selected(s.Namespace)
+	selected.Namespaces = options.namespaces.selected(s.Namespace)
 	targets, err := selected.Read(ctx, s.Cluster)
 	if err != nil {
 		return err
@@ -101,7 +106,7 @@ func explainSelected(ctx context.Context, s *session.Session, kinds []string, se
 		}
 		reports[i] = withHealth(report, target.Key, s.HealthAtStart)
 	}
-	return write(s.Out, format, reports, func(out io.Writer) error {
+	return write(s.Out, options.format, reports, func(out io.Writer) error {
 		for i := range reports {
 			if i > 0 {
 				s.PrintLine("\n---")
@@ -129,10 +134,8 @@ func withHealth(report explain.Report, key workload.Key, current connection.Heal
 }
 
 // explainSourceOrPod explains a source or a Pod. It also explains a deleted source while Pods refer to that source.
-func explainSourceOrPod(
-	cmd *cobra.Command, p *plugin, arguments []string, selector string, namespaces namespaceFlags, format string,
-) error {
-	if selector != "" {
+func explainSourceOrPod(cmd *cobra.Command, p *plugin, arguments []string, options explainOptions) error {
+	if options.selector != "" {
 		return errors.New("-l selects workloads: remove it, or run kubectl kick scan with the same arguments")
 	}
 	query, err := selection.ParseQuery("explain", arguments)
@@ -145,7 +148,7 @@ func explainSourceOrPod(
 		return err
 	}
 	defer s.ReportHealth(ctx, namespacesOfInterest(cmd, s.Namespace)...)()
-	query.In = namespaces.selected(s.Namespace)
+	query.In = options.namespaces.selected(s.Namespace)
 	query.WithoutPods = query.Pod == ""
 	report, err := scan.Run(ctx, s.Cluster, query)
 	if err != nil {
@@ -154,5 +157,5 @@ func explainSourceOrPod(
 	if err := selection.CheckExists(query, report); err != nil && len(report.Sources) == 0 {
 		return err
 	}
-	return write(s.Out, format, report, report.WriteDetails)
+	return write(s.Out, options.format, report, report.WriteDetails)
 }

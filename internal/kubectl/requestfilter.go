@@ -30,17 +30,22 @@ type requestFilter struct {
 	selected map[workload.Key]bool
 }
 
-func newRequestFilter(
-	ctx context.Context, s *session.Session, command string, arguments []string, selector string, allNamespaces bool,
-) (f *requestFilter, err error) {
+// filterInput is what the user has typed.
+type filterInput struct {
+	command, selector string
+	arguments         []string
+	allNamespaces     bool
+}
+
+func newRequestFilter(ctx context.Context, s *session.Session, in filterInput) (f *requestFilter, err error) {
 	f = &requestFilter{cluster: s.Cluster, selected: map[workload.Key]bool{}}
-	if f.selector, err = selection.ParseSelector(selector); err != nil {
+	if f.selector, err = selection.ParseSelector(in.selector); err != nil {
 		return nil, err
 	}
-	if err := f.parseArguments(command, arguments); err != nil || f.selector.Empty() {
+	if err := f.parseArguments(in.command, in.arguments); err != nil || f.selector.Empty() {
 		return f, err
 	}
-	all, err := s.Workloads().InNamespace(ctx, string(s.In(allNamespaces)))
+	all, err := s.Workloads().InNamespace(ctx, string(s.In(in.allNamespaces)))
 	for _, w := range all {
 		f.selected[w.Key] = f.selector.Matches(w.Labels())
 	}

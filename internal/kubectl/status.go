@@ -63,7 +63,9 @@ func newStatus(p *plugin) *cobra.Command {
 }
 
 func showStatus(ctx context.Context, s *session.Session, options statusOptions, arguments []string) error {
-	filter, err := newRequestFilter(ctx, s, "status", arguments, options.selector, options.allNamespaces)
+	filter, err := newRequestFilter(ctx, s, filterInput{
+		command: "status", arguments: arguments, selector: options.selector, allNamespaces: options.allNamespaces,
+	})
 	if err != nil {
 		return err
 	}
@@ -84,7 +86,10 @@ func showStatus(ctx context.Context, s *session.Session, options statusOptions, 
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
 	if isEncoded(options.format) {
-		return encodeStatus(ctx, s, options, filter, list, found)
+		if err := encodeStatus(s, options, found); err != nil || !options.watch {
+			return err
+		}
+		return watchEncoded(ctx, s, options, filter, list)
 	}
 	table := &statusTable{
 		tabWriter: printers.GetNewTabWriter(s.Out), allNamespaces: options.allNamespaces, wide: options.format == formatWide,
@@ -124,12 +129,9 @@ func showStatus(ctx context.Context, s *session.Session, options statusOptions, 
 	return watcher.Run(ctx, list)
 }
 
-// encodeStatus prints the requests that were found as one list. A watch prints each request and each change as its own document, as
+// encodeStatus prints the requests that were found as one list. A watch prints each request as its own document, as
 // kubectl get does.
-func encodeStatus(
-	ctx context.Context, s *session.Session, options statusOptions, filter *requestFilter,
-	list *v1alpha1.KickRequestList, found []v1alpha1.KickRequest,
-) error {
+func encodeStatus(s *session.Session, options statusOptions, found []v1alpha1.KickRequest) error {
 	if !options.watch {
 		return writeRequests(s.Out, options.format, found)
 	}
@@ -138,6 +140,13 @@ func encodeStatus(
 			return err
 		}
 	}
+	return nil
+}
+
+// watchEncoded prints each change that follows the list.
+func watchEncoded(
+	ctx context.Context, s *session.Session, options statusOptions, filter *requestFilter, list *v1alpha1.KickRequestList,
+) error {
 	show := func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
 		switch {
 		case !filter.matches(ctx, r):

@@ -31,7 +31,9 @@ func newTimeline(p *plugin) *cobra.Command {
 		Example: "  kubectl kick timeline deployment/web\n  kubectl kick timeline -A --since 2h -o html > kick.html",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
-			filter, err := newRequestFilter(ctx, s, "timeline", arguments, selector, allNamespaces)
+			filter, err := newRequestFilter(ctx, s, filterInput{
+				command: "timeline", arguments: arguments, selector: selector, allNamespaces: allNamespaces,
+			})
 			if err != nil {
 				return err
 			}

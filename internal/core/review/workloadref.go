@@ -16,7 +16,7 @@ func templateUserMessage(own assess.OwnPods, facts *assess.Facts) string {
 		"that it tracks", user.ID)
 	selectBy := "labels"
 	if user.Kind == v1alpha1.ArgoRollout {
-		message = user.ID.String() + " uses this Deployment's Pod template"
+		message = user.String() + " uses this Deployment's Pod template"
 		selectBy = "labels, and discovery.kinds has to list Rollout"
 		if own.Kept {
 			message += " (the Deployment has Pods too: scale it to zero, or delete them after each change)"
@@ -24,7 +24,7 @@ func templateUserMessage(own assess.OwnPods, facts *assess.Facts) string {
 	}
 	switch {
 	case len(own.Stale) > 0:
-		rollout := user.ID.String()
+		rollout := user.String()
 		if user.Name == "" {
 			rollout = "the Rollout that uses this Pod template"
 		}

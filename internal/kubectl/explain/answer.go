@@ -22,7 +22,7 @@ type Answer struct{ State, Why, ToDo string }
 var adviceByReason = map[string]string{
 	v1alpha1.ReasonPolicySuspended:           "set spec.suspend: false in the policy when restarts may continue",
 	v1alpha1.ReasonOutsideSchedule:           "wait, or bypass the windows with: kubectl kick restart WORKLOAD --override",
-	v1alpha1.ReasonNeverOpens:                "end the freeze or correct the windows, or bypass them with: kubectl kick restart WORKLOAD --override",
+	v1alpha1.ReasonNeverOpens:                "change the windows, or bypass them with: kubectl kick restart WORKLOAD --override",
 	v1alpha1.ReasonPaused:                    "run: kubectl rollout resume WORKLOAD",
 	v1alpha1.ReasonAwaitingManualReplacement: "delete the old Pods, because KICK never deletes a Pod",
 	v1alpha1.ReasonReleaseInProgress:         "promote the release, or restart all Pods with: kubectl kick restart WORKLOAD",

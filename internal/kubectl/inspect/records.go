@@ -97,8 +97,8 @@ func (r *records) recordFromRequest(name source.Key) *sourcerecord.Record {
 	}
 	if metadata := r.written[name.Source]; metadata != nil {
 		record.ResourceVersion = metadata.ResourceVersion
-		if source.LastWrite(metadata).After(latest) && !slices.Contains(r.writtenSinceRequest, name.Source.DisplayName()) {
-			r.writtenSinceRequest = append(r.writtenSinceRequest, name.Source.DisplayName())
+		if source.LastWrite(metadata).After(latest) && !slices.Contains(r.writtenSinceRequest, name.DisplayName()) {
+			r.writtenSinceRequest = append(r.writtenSinceRequest, name.DisplayName())
 		}
 	}
 	return record
