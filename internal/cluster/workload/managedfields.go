@@ -75,7 +75,8 @@ func (c *Client) overwrittenRecord(w *Workload, stamp string) (string, error) {
 	if !record.Verify(key, w.Key.String()) {
 		record = restartannotation.Overwritten{}
 	}
-	if isSet := w.Stamp() != "" || w.stampOwnedByOther; isSet && !w.HasOwnStamp() {
+	isSet := w.Stamp() != "" || w.stampOwnedByOther
+	if isSet && !w.HasOwnStamp() {
 		record = record.With(w.Stamp())
 	}
 	return record.Sign(key, w.Key.String(), stamp)

@@ -389,3 +389,12 @@ func TestAWriteBeforeTheFirstReadIsNotCalledAChange(t *testing.T) {
 		t.Error(why)
 	}
 }
+
+func TestAWriteThatTheRequestDoesNotShowCannotBeVerified(t *testing.T) {
+	in := situations["fresh"].in
+	in.ChangesFromRequest = true
+	in.WrittenSinceRequest = []string{"secret/db"}
+	if got := explain.Of(in).Answer; got.State != "cannot be verified" || !strings.Contains(got.Why, "secret/db") {
+		t.Errorf("got %+v", got)
+	}
+}
