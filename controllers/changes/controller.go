@@ -224,8 +224,8 @@ func (c *Controller) observe(
 		ctrl.LoggerFrom(ctx).Info("observed a source", "result", result, "changedAt", next.ChangedAt)
 		return next, c.store(ctx, key, record, next, consumers)
 	}
-	c.Ledger.UpdateInMemory(key, *record, *next)
-	if !next.LastWrite.Equal(record.LastWrite) {
+	if result == sourcerecord.MetaOnly {
+		c.Ledger.UpdateInMemory(key, *record, *next)
 		c.Flusher.Schedule() // Only the stored record tells the plugin that this write has kept the content.
 	}
 	if c.Now().Sub(next.LastChange()) < 2*minReadInterval {

@@ -150,7 +150,7 @@ func explainSourceOrPod(cmd *cobra.Command, p *plugin, arguments []string, optio
 	defer s.ReportHealth(ctx, namespacesOfInterest(cmd, s.Namespace)...)()
 	query.In = options.namespaces.selected(s.Namespace)
 	query.WithoutPods = query.Pod == ""
-	report, err := scan.Run(ctx, s.Cluster, query)
+	report, err := scan.RunAfterRead(ctx, s, query)
 	if err != nil {
 		return err
 	}

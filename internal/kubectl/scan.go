@@ -32,7 +32,7 @@ func newScan(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			report, err := scan.Run(ctx, s.Cluster, query)
+			report, err := scan.RunAfterRead(ctx, s, query)
 			if err != nil {
 				return err
 			}

@@ -195,8 +195,8 @@ func TestAFailingLedgerDoesNotBlockTheOthersAtShutdown(t *testing.T) {
 		store.UpdateInMemory(in(n), *store.Get(in(n)), record("2", false))
 	}
 	shuttingDown = true
-	if err := store.FlushAll(t.Context()); !errors.Is(err, refused) {
-		t.Errorf("FlushAll returned: %v", err)
+	if err := store.Flush(t.Context()); !errors.Is(err, refused) {
+		t.Errorf("Flush returned: %v", err)
 	}
 	newLeader := loaded(t, c)
 	for n := 1; n < namespaces; n++ {

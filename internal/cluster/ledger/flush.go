@@ -9,11 +9,11 @@ import (
 )
 
 const (
-	// flushDelay is how long the flusher waits for more deliveries before it clears their pending marks in one write. A
-	// crash in between repeats the delivery, which is harmless.
+	// flushDelay is how long the flusher waits for more updates, so that they share one write. A crash in between repeats a delivery or a
+	// read, which is harmless.
 	flushDelay = 3 * time.Second
-	// maxFlushDelay bounds that wait while deliveries keep coming.
-	maxFlushDelay = time.Minute
+	// maxFlushDelay bounds that wait while updates keep coming. The plugin waits for the stored ledger.
+	maxFlushDelay = 10 * time.Second
 )
 
 // shutdownFlushTimeout bounds the last flush.
@@ -54,10 +54,10 @@ func (f *Flusher) Start(ctx context.Context) error {
 	// The next leader needs the last in-memory updates, and this replica is still the leader.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownFlushTimeout)
 	defer cancel()
-	return f.ledger.FlushAll(ctx)
+	return f.ledger.Flush(ctx)
 }
 
-// debounce waits for a delivered change, and then until no more are delivered. It reports false at the shutdown.
+// debounce waits for an update, and then until no more come. It reports false at the shutdown.
 func (f *Flusher) debounce(ctx context.Context) bool {
 	var quiet, deadline <-chan time.Time
 	for {

@@ -81,11 +81,7 @@ func (l *namespaceLedger) updateInMemory(source sourceref.Source, before, record
 	if shard == nil || !l.recordEquals(source, &before) {
 		return false
 	}
-	if before.Pending != record.Pending || !before.LastWrite.Equal(record.LastWrite) {
-		shard.updates++
-	} else {
-		shard.minorUpdates++
-	}
+	shard.updates++
 	shard.records[source] = record
 	return true
 }
@@ -116,17 +112,10 @@ func (l *namespaceLedger) commit(ctx context.Context, changes map[sourceref.Sour
 	return nil
 }
 
-// flush writes the dirty shards. If all is true, it also writes the shards that only have minor updates.
-func (l *namespaceLedger) flush(ctx context.Context, all bool) error {
+// flush writes the dirty shards.
+func (l *namespaceLedger) flush(ctx context.Context) error {
 	l.mu.Lock()
-	dirty := false
-	for _, shard := range l.shards {
-		if all && shard.minorUpdates != shard.storedMinorUpdates {
-			shard.updates++
-		}
-		dirty = dirty || shard.dirty()
-	}
-	if !dirty {
+	if !slices.ContainsFunc(l.shards, (*shard).dirty) {
 		l.mu.Unlock()
 		return nil
 	}

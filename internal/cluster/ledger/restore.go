@@ -28,5 +28,5 @@ func (s *Store) Restore(ctx context.Context, name string) error {
 		}
 	}
 	nsLedger.mu.Unlock()
-	return nsLedger.flush(ctx, false)
+	return nsLedger.flush(ctx)
 }

@@ -28,18 +28,14 @@ type shard struct {
 	name            string
 	resourceVersion string
 	records         map[sourceref.Source]sourcerecord.Record
-	// updates counts the deliveries and the writes by owners of content that were applied in memory. storedUpdates counts how many of them
-	// are durable.
+	// updates counts the changes of records that were applied in memory. storedUpdates counts how many of them are durable.
 	updates, storedUpdates int
-	// minorUpdates and storedMinorUpdates count the same for all other writes to sources.
-	minorUpdates, storedMinorUpdates int
 }
 
 // shardContent is the planned state of a shard.
 type shardContent struct {
-	records      map[sourceref.Source]sourcerecord.Record
-	updates      int
-	minorUpdates int
+	records map[sourceref.Source]sourcerecord.Record
+	updates int
 	// movedOut counts the records that move to other shards.
 	movedOut int
 }
@@ -52,7 +48,7 @@ func totalSize(records map[sourceref.Source]sourcerecord.Record) int {
 	return size
 }
 
-// dirty reports whether an update that has to be flushed exists only in memory.
+// dirty reports whether an update exists only in memory.
 func (s *shard) dirty() bool { return s.updates != s.storedUpdates }
 
 // load takes over an object read from the API server. It skips unreadable records, so their sources get a new first read.
@@ -60,7 +56,6 @@ func (s *shard) load(ctx context.Context, object *v1alpha1.KickLedger) {
 	s.resourceVersion = object.ResourceVersion
 	s.records = make(map[sourceref.Source]sourcerecord.Record, len(object.Records))
 	s.storedUpdates = s.updates
-	s.storedMinorUpdates = s.minorUpdates
 	unreadable := 0
 	for i := range object.Records {
 		source, record, readable := decode(&object.Records[i])
@@ -78,14 +73,13 @@ func (s *shard) load(ctx context.Context, object *v1alpha1.KickLedger) {
 
 // snapshot copies the current content for a write.
 func (s *shard) snapshot() *shardContent {
-	return &shardContent{records: maps.Clone(s.records), updates: s.updates, minorUpdates: s.minorUpdates}
+	return &shardContent{records: maps.Clone(s.records), updates: s.updates}
 }
 
 // applyWrite applies a successful write to memory. It keeps the in-memory updates that were made during the write.
 func (s *shard) applyWrite(resourceVersion string, written *shardContent, changes map[sourceref.Source]change) {
 	s.resourceVersion = resourceVersion
 	s.storedUpdates = written.updates
-	s.storedMinorUpdates = written.minorUpdates
 	for source, change := range changes {
 		if record, kept := written.records[source]; kept {
 			s.records[source] = record

@@ -164,14 +164,8 @@ func (s *Store) Keys() []source.Key {
 // Size is the number of sources on record, zero before Load.
 func (s *Store) Size() int { return len(s.Keys()) }
 
-// Flush stores the in-memory updates that record a delivery, or a write by owners of content.
-func (s *Store) Flush(ctx context.Context) error { return s.flush(ctx, false) }
-
-// FlushAll stores all in-memory updates. A resourceVersion that is not stored costs the next leader a read, and until then the plugin
-// cannot verify the source.
-func (s *Store) FlushAll(ctx context.Context) error { return s.flush(ctx, true) }
-
-func (s *Store) flush(ctx context.Context, all bool) error {
+// Flush stores the in-memory updates.
+func (s *Store) Flush(ctx context.Context) error {
 	s.mu.Lock()
 	ledgers := slices.Collect(maps.Values(s.ledgers))
 	s.mu.Unlock()
@@ -180,7 +174,7 @@ func (s *Store) flush(ctx context.Context, all bool) error {
 		if ctx.Err() != nil {
 			break
 		}
-		errs = append(errs, nsLedger.flush(ctx, all))
+		errs = append(errs, nsLedger.flush(ctx))
 	}
 	return errors.Join(append(errs, ctx.Err())...)
 }

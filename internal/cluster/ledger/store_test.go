@@ -278,7 +278,7 @@ func TestDeliveredChangesAreFlushedOnce(t *testing.T) {
 	}
 }
 
-func TestAMetadataUpdateIsNotWritten(t *testing.T) {
+func TestManyVersionsOfASourceShareOneWrite(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store := loaded(t, c)
 	if err := put(t, store, key("db"), record("1", false)); err != nil {
@@ -287,11 +287,12 @@ func TestAMetadataUpdateIsNotWritten(t *testing.T) {
 	writes := 0
 	store.OnWrite = func() { writes++ }
 	store.UpdateInMemory(key("db"), *store.Get(key("db")), record("2", false))
+	store.UpdateInMemory(key("db"), *store.Get(key("db")), record("3", false))
 	if err := store.Flush(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if writes != 0 || store.Get(key("db")).ResourceVersion != "2" {
-		t.Errorf("%d writes, version %s in memory", writes, store.Get(key("db")).ResourceVersion)
+	if stored := loaded(t, c).Get(key("db")).ResourceVersion; writes != 1 || stored != "3" {
+		t.Errorf("%d writes, version %s in the ledger", writes, stored)
 	}
 }
 

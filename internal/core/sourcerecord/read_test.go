@@ -14,14 +14,12 @@ func TestWhetherKICKHasReadAWrite(t *testing.T) {
 		edit func(*input)
 		want sourcerecord.ReadStatus
 	}{
-		"an old write that changed no timestamp": {func(*input) {}, sourcerecord.AssumedRead},
-		"no record":                              {func(in *input) { in.Recorded = sourcerecord.SourceVersion{} }, sourcerecord.NeverRead},
-		"the record has that version":            {func(in *input) { in.Recorded.ResourceVersion = "30" }, sourcerecord.WriteRead},
-		"the record has a later version":         {func(in *input) { in.Recorded.ResourceVersion = "100" }, sourcerecord.WriteRead},
-		"KICK does not watch the source":         {func(in *input) { in.Watched = false }, sourcerecord.NotWatched},
-		"an owner of content wrote":              {func(in *input) { in.Current.LastWrite = written }, sourcerecord.NotRecorded},
-		"the write is recent":                    {func(in *input) { in.Now = in.Now.Add(-time.Millisecond) }, sourcerecord.MayBeUnread},
-		"KICK has just become ready":             {func(in *input) { in.ReadySince = written.Add(time.Second) }, sourcerecord.MayBeUnread},
+		"a write that changed no timestamp": {func(*input) {}, sourcerecord.NotRecorded},
+		"no record":                         {func(in *input) { in.Recorded = sourcerecord.SourceVersion{} }, sourcerecord.NeverRead},
+		"the record has that version":       {func(in *input) { in.Recorded.ResourceVersion = "30" }, sourcerecord.WriteRead},
+		"the record has a later version":    {func(in *input) { in.Recorded.ResourceVersion = "100" }, sourcerecord.WriteRead},
+		"KICK does not watch the source":    {func(in *input) { in.Watched = false }, sourcerecord.NotWatched},
+		"an owner of content wrote":         {func(in *input) { in.Current.LastWrite = written }, sourcerecord.NotRecorded},
 		"the record has a version of another cluster": {
 			func(in *input) {
 				in.Recorded.ResourceVersion = "900"
@@ -36,19 +34,11 @@ func TestWhetherKICKHasReadAWrite(t *testing.T) {
 			},
 			sourcerecord.WriteRead,
 		},
-		"the record is newer than the question": {
-			func(in *input) {
-				in.LaterWritesIgnored = true
-				in.Recorded.LastWrite = written.Add(time.Second)
-				in.Current.LastWrite = written.Add(2 * time.Second)
-			},
-			sourcerecord.WriteRead,
-		},
 	} {
 		in := input{
-			Current:   sourcerecord.SourceVersion{ResourceVersion: "30", LastWrite: written.Add(-time.Hour)},
-			Recorded:  sourcerecord.SourceVersion{ResourceVersion: "20", LastWrite: written.Add(-time.Hour)},
-			WrittenBy: written, Watched: true, Now: written.Add(sourcerecord.AssumeReadAfter),
+			Current:  sourcerecord.SourceVersion{ResourceVersion: "30", LastWrite: written.Add(-time.Hour)},
+			Recorded: sourcerecord.SourceVersion{ResourceVersion: "20", LastWrite: written.Add(-time.Hour)},
+			Watched:  true,
 		}
 		tc.edit(&in)
 		if got := sourcerecord.CheckRead(in); got != tc.want {

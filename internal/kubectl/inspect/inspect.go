@@ -7,7 +7,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
@@ -75,9 +74,6 @@ func New(ctx context.Context, cluster *connection.Cluster, namespace string) (*I
 	i.owners, err = ownerReader(cluster.Config, installed.GitOps())
 	return i, err
 }
-
-// ManagerReadySince returns when KICK last became ready, zero if the user may not see that.
-func (i *Inspector) ManagerReadySince() time.Time { return i.installed.ReadySince() }
 
 // HasLedger reports whether the user may read the ledger.
 func (i *Inspector) HasLedger() bool { return i.ledger != nil }

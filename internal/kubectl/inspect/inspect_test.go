@@ -16,10 +16,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
-	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
 
 var epoch = time.Unix(0, 0).UTC()
@@ -82,18 +80,5 @@ func TestNoActionIsExpectedInAnUnwatchedNamespace(t *testing.T) {
 				t.Errorf("%+v, want %s", decision, want)
 			}
 		})
-	}
-}
-
-func TestAnOldWriteOfContentIsUnreadUntilTheRecordShowsIt(t *testing.T) {
-	r := &records{Inspector: &Inspector{
-		cluster:   &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(epoch.Add(time.Hour)))},
-		installed: &installation.Manager{Deployment: &appsv1.Deployment{Status: appsv1.DeploymentStatus{ReadyReplicas: 1}}},
-	}}
-	written := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "2", CreationTimestamp: metav1.NewTime(epoch)}}
-	for recorded, want := range map[time.Time]string{epoch: "2", epoch.Add(-time.Second): "1"} {
-		if got := r.upToDate(&sourcerecord.Record{ResourceVersion: "1", LastWrite: recorded}, written).ResourceVersion; got != want {
-			t.Errorf("with a record of %s: version %s", recorded, got)
-		}
 	}
 }

@@ -20,20 +20,18 @@ import (
 // ErrNoResponse means that KICK's webhook did not respond, and may respond later.
 var ErrNoResponse = errors.New("KICK does not answer")
 
-// ReadStates says how far KICK has read the sources of a workload, and whether KICK runs. It asks KICK's webhook if the user lacks a
-// permission.
-func (i *Inspector) ReadStates(ctx context.Context, target *workload.Workload) (readStates []facts.SourceReadState, runs bool, err error) {
+// ReadStates says how far KICK has read the sources of a workload. It asks KICK's webhook if the user lacks a permission.
+func (i *Inspector) ReadStates(ctx context.Context, target *workload.Workload) ([]facts.SourceReadState, error) {
 	if i.ledger != nil && i.installed != nil {
 		resolver := NewResolver(i.cluster, i.installed)
 		resolver.Records = i.ledger
 		resolver.Sources = i.sources.Of(ctx, target.Key.Namespace, target.References())
-		readStates, err = resolver.ReadStates(ctx, target)
+		readStates, err := resolver.ReadStates(ctx, target)
 		if !apierrors.IsForbidden(err) && len(ForbiddenPolicyReads(resolver)) == 0 { // A forbidden policy may follow further sources.
-			return readStates, i.installed.Ready(), err
+			return readStates, err
 		}
 	}
-	readStates, err = QueryReadStates(ctx, i.cluster.Client, target)
-	return readStates, err == nil, err
+	return QueryReadStates(ctx, i.cluster.Client, target)
 }
 
 // QueryReadStates asks KICK's webhook, in a dry run of the workload's request.

@@ -31,7 +31,7 @@ type records struct {
 func (r *records) Get(key source.Key) *sourcerecord.Record {
 	if r.ledger != nil {
 		if record := r.ledger.Get(key); record != nil || !r.isPreview() {
-			return r.upToDate(record, r.written[key.Source])
+			return record
 		}
 	} else if record := r.recordFromRequest(key); record != nil {
 		r.fromRequest++
@@ -41,35 +41,6 @@ func (r *records) Get(key source.Key) *sourcerecord.Record {
 		return r.firstReadRecord(key)
 	}
 	return nil
-}
-
-// upToDate estimates the record that KICK holds in memory. The version in the ledger may stay behind permanently.
-func (r *records) upToDate(record *sourcerecord.Record, metadata *metav1.PartialObjectMetadata) *sourcerecord.Record {
-	if record == nil || metadata == nil {
-		return record
-	}
-	status := sourcerecord.CheckRead(sourcerecord.ReadInput{
-		Current:   sourcerecord.SourceVersion{ResourceVersion: metadata.ResourceVersion, LastWrite: source.LastWrite(metadata)},
-		Recorded:  sourcerecord.SourceVersion{ResourceVersion: record.ResourceVersion, LastWrite: record.LastWrite},
-		WrittenBy: lastWritten(metadata), Watched: r.installed.Ready(), ReadySince: r.installed.ReadySince(), Now: r.cluster.Now(),
-	})
-	if !status.Read() {
-		return record
-	}
-	read := *record
-	read.ResourceVersion = metadata.ResourceVersion
-	return &read
-}
-
-// lastWritten is when an object was last written, according to the timestamps in its metadata.
-func lastWritten(metadata *metav1.PartialObjectMetadata) time.Time {
-	last := metadata.CreationTimestamp.Time
-	for i := range metadata.ManagedFields {
-		if at := metadata.ManagedFields[i].Time; at != nil && at.After(last) {
-			last = at.Time
-		}
-	}
-	return last
 }
 
 // recordFromRequest builds a record from the status of the request. The status has no versions, so the current version is assumed.

@@ -16,7 +16,6 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
-	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
@@ -27,9 +26,6 @@ import (
 
 // parallelRequests is how many restarts are requested at the same time. KICK's concurrency limits decide how many run.
 const parallelRequests = 16
-
-// sourceReadTimeout is how long a restart waits for KICK to read the last write of the source.
-const sourceReadTimeout = sourcerecord.AssumeReadAfter + 5*time.Second
 
 // maxListedCopies limits the copies of a source that the summary lists.
 const maxListedCopies = 20
@@ -58,13 +54,13 @@ func (c consumer) onlyTerminatingPods() bool { return c.Target == nil && c.Resta
 
 // Consumers restarts the workloads that have an old value of the Secret or ConfigMap that the query names.
 func Consumers(ctx context.Context, s *session.Session, options Options, query scan.Query) error {
-	query.WrittenBy = s.Now()
+	query.BeforeRevocation = true
 	r := &consumerRestart{Session: s, options: options, query: query, notRestarted: map[string]string{}}
 	return r.run(ctx)
 }
 
 func (r *consumerRestart) run(ctx context.Context) error {
-	report, err := r.scanAfterSourceRead(ctx)
+	report, err := scan.RunAfterRead(ctx, r.Session, r.query)
 	if err != nil {
 		return err
 	}
@@ -105,21 +101,6 @@ func (r *consumerRestart) run(ctx context.Context) error {
 		r.updateNotRestarted(report)
 	}
 	return errors.Join(failures, r.inputErr, r.printSummary(report, len(targets), len(restarts)))
-}
-
-// scanAfterSourceRead scans until KICK has read the write that the user has just made.
-func (r *consumerRestart) scanAfterSourceRead(ctx context.Context) (*scan.Report, error) {
-	unread := func(source scan.Source) bool { return source.Rotation.Unread != "" }
-	for announced := false; ; announced = true {
-		report, err := scan.Run(ctx, r.Cluster, r.query)
-		if err != nil || !slices.ContainsFunc(report.Sources, unread) || r.Now().After(r.query.WrittenBy.Add(sourceReadTimeout)) {
-			return report, err
-		}
-		if !announced {
-			r.PrintErrLine("Waiting for KICK to read the last write to %s.", r.query.Source.DisplayName())
-		}
-		session.Sleep(ctx, session.PollInterval)
-	}
 }
 
 // waitForNextSecond sleeps until the second of the last write is over. Pod timestamps have whole seconds, so KICK could not verify that a
@@ -246,7 +227,7 @@ func alreadyRestarting(target *scan.Target) alreadyRequestedFunc {
 
 func (r *consumerRestart) rescan(ctx context.Context) (*scan.Report, error) {
 	return session.RetryWhileUnavailable(ctx, r.Console, func(ctx context.Context) (*scan.Report, error) {
-		return scan.Run(ctx, r.Cluster, r.query)
+		return scan.RunAfterRead(ctx, r.Session, r.query)
 	})
 }
 

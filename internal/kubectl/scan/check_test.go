@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -55,10 +54,10 @@ func TestTheStateOfAPod(t *testing.T) {
 		"another key, with granularity Key":                 {[]edit{managed, readsKey("user"), func(f *fixture) { f.policy.Spec.Discovery.Granularity = v1alpha1.GranularityKey }}, UpToDate, ""},
 		"another key, unmanaged":                            {[]edit{managed, readsKey("user"), unselected}, UpToDate, ""},
 		"a recreated immutable source":                      {[]edit{managed, scheduled(300), func(f *fixture) { f.record.ImmutableRecreated = true }}, Assumed, ""},
-		"a write that KICK has read":                        {[]edit{managed, scheduled(300), writtenAgain(400), recordedWrite(400)}, UpToDate, "changed"},
+		"a write that KICK has read":                        {[]edit{managed, scheduled(300), writtenAgain(400), recordedWrite("30", 400)}, UpToDate, "changed"},
 		"a write that KICK has not recorded":                {[]edit{managed, scheduled(300), writtenAgain(400)}, Unknown, "changed"},
-		"a label of another manager":                        {[]edit{managed, scheduled(300), writtenAgain(200)}, UpToDate, "changed"},
-		"a source that is written all the time, for a wait": {[]edit{managed, scheduled(300), writtenAgain(999), recordedWrite(996), waiting}, UpToDate, ""},
+		"a label of another manager":                        {[]edit{managed, scheduled(300), writtenAgain(200), recordedWrite("30", 200)}, UpToDate, "changed"},
+		"a source that is written all the time, for a wait": {[]edit{managed, scheduled(300), writtenAgain(999), recordedWrite("25", 996), waiting, awaited("25")}, UpToDate, ""},
 		"a write without a timestamp while KICK is stopped": {[]edit{managed, scheduled(300), writtenAgain(200), stopped}, Assumed, ""},
 		"a write without a timestamp after the policy":      {[]edit{managed, scheduled(300), writtenAgain(200), unselected}, Assumed, ""},
 		"a key that only the Pod reads":                     {[]edit{managed, movedKey}, Old, ""},
@@ -82,17 +81,16 @@ func TestTheStateOfAPod(t *testing.T) {
 			f.pod.OwnerReferences = nil
 			f.pod.Annotations = f.web.Annotations
 		}}, PossiblyOld, ""},
-		"a write that KICK may not have read":      {[]edit{managed, scheduled(300), writtenAgain(995)}, Unknown, ""},
-		"a write without a timestamp, for a wait":  {[]edit{managed, scheduled(300), writtenAgain(200), func(f *fixture) { f.query.WrittenBy = at(995) }}, Unknown, ""},
-		"a write while KICK is stopped":            {[]edit{managed, scheduled(300), writtenAgain(400), stopped}, Old, "written"},
-		"a write that KICK no longer follows":      {[]edit{managed, scheduled(300), writtenAgain(400), unselected}, Old, "written"},
-		"a write of an ignored source":             {[]edit{managed, scheduled(300), writtenAgain(400), ignored}, Old, "written"},
-		"KICK's restart in the second of a change": {[]edit{managed, restartedByKick}, UpToDate, ""},
-		"that restart, without the ledger":         {[]edit{managed, restartedByKick, func(f *fixture) { f.record = nil }}, UpToDate, "written"},
-		"that restart, and a terminating Pod":      {[]edit{managed, restartedByKick, scheduled(100), terminating}, Old, ""},
-		"a write before KICK came back": {[]edit{managed, scheduled(300), writtenAgain(200), func(f *fixture) {
-			f.kick.Deployment.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentAvailable, LastTransitionTime: second(995)}}
-		}}, Unknown, ""},
+		"a write that KICK may not have read":                  {[]edit{managed, scheduled(300), writtenAgain(995)}, Unknown, ""},
+		"a write without a timestamp":                          {[]edit{managed, scheduled(300), writtenAgain(200)}, Unknown, ""},
+		"a write after the awaited one, while KICK is stopped": {[]edit{managed, scheduled(300), writtenAgain(400), awaited("20"), stopped}, Old, "written"},
+		"a write after the awaited one":                        {[]edit{managed, scheduled(300), writtenAgain(200), awaited("20")}, UpToDate, ""},
+		"a write while KICK is stopped":                        {[]edit{managed, scheduled(300), writtenAgain(400), stopped}, Old, "written"},
+		"a write that KICK no longer follows":                  {[]edit{managed, scheduled(300), writtenAgain(400), unselected}, Old, "written"},
+		"a write of an ignored source":                         {[]edit{managed, scheduled(300), writtenAgain(400), ignored}, Old, "written"},
+		"KICK's restart in the second of a change":             {[]edit{managed, restartedByKick}, UpToDate, ""},
+		"that restart, without the ledger":                     {[]edit{managed, restartedByKick, func(f *fixture) { f.record = nil }}, UpToDate, "written"},
+		"that restart, and a terminating Pod":                  {[]edit{managed, restartedByKick, scheduled(100), terminating}, Old, ""},
 		"a recreated immutable source, without the ledger": {[]edit{managed, restartedByKick, func(f *fixture) {
 			f.record = nil
 			f.secret.CreationTimestamp = second(200)

@@ -204,17 +204,21 @@ func writtenAgain(when float64) edit {
 	}
 }
 
-func recordedWrite(when float64) edit {
+func recordedWrite(version string, when float64) edit {
 	return func(f *fixture) {
-		f.record.ResourceVersion = "25"
+		f.record.ResourceVersion = version
 		f.record.LastWrite = at(when)
 	}
 }
 
 var dbInShop = source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}
 
-func waiting(f *fixture)  { f.query = Query{Source: dbInShop.Source, WrittenBy: at(995)} }
+func waiting(f *fixture)  { f.query = Query{Source: dbInShop.Source, BeforeRevocation: true} }
 func noLedger(f *fixture) { f.record = nil }
+
+func awaited(version string) edit {
+	return func(f *fixture) { f.query.Awaited = Versions{dbInShop: version} }
+}
 
 // webhookReturns is a wait by a user who sees neither KICK nor its ledger.
 func webhookReturns(readState facts.SourceReadState) edit {

@@ -125,7 +125,7 @@ func (i *inventory) read(ctx context.Context) error {
 	}
 	for _, kind := range source.Kinds() {
 		wanted := i.query.Source.Kind == "" || i.query.Source.Kind == kind
-		if wanted && i.query.WrittenBy.IsZero() {
+		if wanted && !i.query.BeforeRevocation {
 			readKind := func(ctx context.Context) error { return i.readSources(ctx, kind) }
 			tasks = append(tasks, readTask{readKind, sourcesForbidden(kind), &i.forbiddenReads})
 		}
@@ -136,7 +136,7 @@ func (i *inventory) read(ctx context.Context) error {
 	if err := cmp.Or(i.readPods(ctx), i.readJobs(ctx)); err != nil {
 		return err
 	}
-	if !i.query.WrittenBy.IsZero() {
+	if i.query.BeforeRevocation {
 		if err := i.readLastWrite(ctx); err != nil {
 			return err
 		}

@@ -22,8 +22,6 @@ type Rotation struct {
 	Interrupted bool
 	// Unread says why there is no result yet, and is empty if there is one.
 	Unread string
-	// Version is the resourceVersion of the source.
-	Version string
 	// LastWrite is the last write by a field manager that owns content.
 	LastWrite time.Time
 	// Unfinished describes the restarts for the source that are running or have failed, although no Pod has an old value any more.
@@ -35,7 +33,6 @@ func (h *sourceHistory) checkRotation(rotation sourcerecord.Rotation) {
 		return
 	}
 	r := &h.Rotation
-	r.Version = h.metadata.ResourceVersion
 	r.LastWrite = h.written
 	onlyMetadataWritten := h.record != nil && h.outdated && !h.written.After(h.record.LastWrite)
 	switch {

@@ -31,9 +31,11 @@ type Query struct {
 	WithoutPods bool
 	// Rotation says which values of that source are being replaced. Only its keys count for the Pods, if it names any.
 	Rotation sourcerecord.Rotation
-	// WrittenBy is the time up to which writes count, zero for the timestamp of each write. The removal of a key has no timestamp.
-	// If it is set and the user may not read the ledger or the source, the scan asks KICK's webhook in a dry run.
-	WrittenBy time.Time
+	// BeforeRevocation is true if the user is going to rely on the result for that source. The scan then reads the source after the Pods,
+	// and asks KICK's webhook in a dry run if the user may not read the ledger or the source.
+	BeforeRevocation bool
+	// Awaited are the versions that KICK has to have read. For any other source, that is the current version.
+	Awaited Versions
 }
 
 // State says whether a Pod has the current value of a source.
@@ -85,6 +87,10 @@ type Source struct {
 	Consumers []Consumer `json:"consumers"`
 	// Rotation is set if the query names the source.
 	Rotation Rotation `json:"-"`
+	// Version is the resourceVersion, empty if the source is missing or forbidden.
+	Version string `json:"-"`
+	// unread is true while KICK has yet to read the awaited version.
+	unread bool
 }
 
 // Consumer is an owner of Pods that use a source. State and Why are those of its worst Pod.

@@ -1,7 +1,6 @@
 package scan
 
 import (
-	"cmp"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -30,8 +29,6 @@ type sourceHistory struct {
 	// unknownReason says why the last change may be later than known, empty if it may not. assumedReason says the same if waiting cannot
 	// resolve it.
 	unknownReason, assumedReason string
-	// unread is true while KICK has yet to read the last write.
-	unread bool
 	// written is the last write by an owner of content. untimedChange is a later change that KICK has reported, such as the removal of a
 	// key.
 	written, untimedChange time.Time
@@ -61,6 +58,7 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	if h.Missing {
 		return h
 	}
+	h.Version = h.metadata.ResourceVersion
 	if i.fromWebhookOnly && last.ReadVersion == "" {
 		h.unknownReason = "you may not read the " + string(key.Kind) + ", and KICK does not answer or has not read it yet"
 		h.unread = true
@@ -74,13 +72,15 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 		last.ReadAt = h.record.LastWrite
 	}
 	managerRuns := asked || i.kick.Ready()
-	status := sourcerecord.CheckRead(sourcerecord.ReadInput{
-		Current:   sourcerecord.SourceVersion{ResourceVersion: h.metadata.ResourceVersion, LastWrite: h.written},
-		Recorded:  sourcerecord.SourceVersion{ResourceVersion: last.ReadVersion, LastWrite: last.ReadAt},
-		WrittenBy: cmp.Or(i.query.WrittenBy, h.written), LaterWritesIgnored: !i.query.WrittenBy.IsZero(),
-		Watched: followed && managerRuns, ReadySince: i.kick.ReadySince(), Now: i.now,
-	})
-	switch status {
+	read := sourcerecord.ReadInput{
+		Current:  sourcerecord.SourceVersion{ResourceVersion: h.metadata.ResourceVersion, LastWrite: h.written},
+		Recorded: sourcerecord.SourceVersion{ResourceVersion: last.ReadVersion, LastWrite: last.ReadAt},
+		Watched:  followed && managerRuns,
+	}
+	if read.Watched { // Otherwise nobody is going to read the later writes, and the record is outdated.
+		read.Awaited = i.query.Awaited[key]
+	}
+	switch sourcerecord.CheckRead(read) {
 	case sourcerecord.NeverRead:
 		if asked {
 			h.assumedReason = "only KICK can detect a removed key, and KICK did not respond: check that it is running and that you have " +
@@ -94,9 +94,7 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 		}
 	case sourcerecord.NotRecorded:
 		h.unknownReason = "KICK has not yet recorded the last write" + inspect.UnreadHint
-	case sourcerecord.MayBeUnread:
-		h.unknownReason = "KICK may not have read the last write yet, which takes up to " + sourcerecord.AssumeReadAfter.String()
-	case sourcerecord.WriteRead, sourcerecord.AssumedRead:
+	case sourcerecord.WriteRead:
 	}
 	h.unread = h.unknownReason != ""
 	h.setTime(timeutil.Latest(requested, last.LastChange))

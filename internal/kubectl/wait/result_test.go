@@ -19,7 +19,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
-	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
 
@@ -104,16 +103,12 @@ func TestWaitCannotVerifyPodThatReadsOtherKeysThanItsTemplate(t *testing.T) {
 	}
 }
 
-func TestTimeDoesNotProveThatKICKHasReadAWriteOfContent(t *testing.T) {
+func TestOnlyTheRecordedVersionProvesThatKICKHasReadAWrite(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	w := &waiter{
-		cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon.Add(time.Hour)))},
-		inspector:       &inspect.Inspector{},
-		writtenVersions: map[sourceref.Source]string{{}: "30"}, writtenAt: noon,
-	}
-	for readAt, want := range map[time.Time]bool{noon: true, noon.Add(-time.Second): false} {
-		if got := w.versionRead(facts.SourceReadState{CurrentVersion: "30", ReadVersion: "20", WrittenAt: noon, ReadAt: readAt}, true); got != want {
-			t.Errorf("with a record of %s: %t", readAt, got)
+	w := &waiter{writtenVersions: map[sourceref.Source]string{{}: "30"}}
+	for recorded, want := range map[string]bool{"20": false, "30": true, "35": true} {
+		if got := w.versionRead(facts.SourceReadState{CurrentVersion: "40", ReadVersion: recorded, WrittenAt: noon, ReadAt: noon}); got != want {
+			t.Errorf("with a record of version %s: %t", recorded, got)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -23,13 +22,8 @@ type sourceWait struct {
 	strict bool
 	sleep  func(context.Context, time.Duration) bool
 	// rotated holds, by namespace, each copy as it was last seen with the new values.
-	rotated map[string]scan.Rotation
-	// versions are the resource versions of the copies at query.WrittenBy. onlyUnread is true while the wait is only for KICK to read those
-	// versions.
-	versions   map[string]string
-	onlyUnread bool
-	// extensions counts how often writes to the content have prolonged that wait.
-	extensions int
+	rotated map[string]scan.Source
+	awaited awaitedWrites
 	// lastLines are the lines of the last scan, nil before the first.
 	lastLines    []string
 	lastReport   *scan.Report
@@ -38,9 +32,9 @@ type sourceWait struct {
 
 // ForSource waits until no Pod has an old value of the Secret or ConfigMap that the query names, in the query's namespaces.
 func ForSource(ctx context.Context, s *session.Session, query scan.Query, options Options) error {
-	query.WrittenBy = options.StartedAt
+	query.BeforeRevocation = true
 	query.Rotation = sourcerecord.Rotation{Keys: options.Keys, Since: options.Since.Truncate(time.Second), WaitStartedAt: options.StartedAt}
-	w := &sourceWait{Session: s, query: query, strict: options.Strict, sleep: options.sleep, rotated: map[string]scan.Rotation{}}
+	w := &sourceWait{Session: s, query: query, strict: options.Strict, sleep: options.sleep, rotated: map[string]scan.Source{}}
 	if err := w.run(ctx); err != nil || options.OnSourceDone == nil {
 		return err
 	}
@@ -61,11 +55,11 @@ func (w *sourceWait) run(ctx context.Context) error {
 		case progress.pods > 0, !w.query.Rotation.Since.IsZero(): // The source may be recreated, as by kubectl replace --force.
 			progress.pending = append(progress.pending, missing.Error())
 		}
+		if w.awaited.update(report, &progress) {
+			continue
+		}
 		if failures := slices.Concat(progress.failures, w.unverifiedWrites(report)); len(failures) > 0 {
 			return errors.New(strings.Join(scan.TruncateList(failures), "\n"))
-		}
-		if w.includeLastWrites(report, len(progress.pending) == 0) {
-			continue
 		}
 		if progress.done() {
 			w.lastReport = report
@@ -79,6 +73,7 @@ func (w *sourceWait) run(ctx context.Context) error {
 
 func (w *sourceWait) scan(ctx context.Context) (*scan.Report, error) {
 	startedAt := time.Now()
+	w.query.Awaited = w.awaited.versions
 	report, err := scan.Run(ctx, w.Cluster, w.query)
 	w.scanDuration = time.Since(startedAt)
 	if err == nil && len(report.ForbiddenReads) > 0 {
@@ -98,36 +93,6 @@ func (w *sourceWait) printNewLines(lines []string) {
 	w.lastLines = lines
 }
 
-// maxExtensions lets the wait end for a source whose owner writes it all the time.
-const maxExtensions = 5
-
-// includeLastWrites extends the wait to the writes up to now, once nothing else is pending. The last of these writes may be a revert that
-// KICK has not read yet. So may a later write by an owner of the content. Other later writes, such as a heartbeat, do not count. It reports
-// whether the scan has to be repeated.
-func (w *sourceWait) includeLastWrites(report *scan.Report, nothingPending bool) (repeat bool) {
-	versions := map[string]string{}
-	ownerHasWritten := false
-	for _, source := range report.Sources {
-		versions[source.Namespace] = source.Rotation.Version
-		ownerHasWritten = ownerHasWritten || source.Rotation.LastWrite.After(w.query.WrittenBy)
-	}
-	written := w.versions != nil && !maps.Equal(versions, w.versions)
-	repeat = written && nothingPending && !w.onlyUnread
-	stillOnlyUnread := nothingPending && w.onlyUnread
-	if stillOnlyUnread && ownerHasWritten && w.extensions < maxExtensions {
-		w.extensions++
-		repeat = true
-	}
-	if repeat {
-		w.query.WrittenBy = w.Now()
-	}
-	if repeat || w.versions == nil {
-		w.versions = versions
-	}
-	w.onlyUnread = nothingPending
-	return repeat
-}
-
 // unverifiedWrites names the copies that were written again after the rotation, while KICK could not compare their contents.
 func (w *sourceWait) unverifiedWrites(report *scan.Report) (failures []string) {
 	if !failsOnRevert(w.query) {
@@ -136,17 +101,17 @@ func (w *sourceWait) unverifiedWrites(report *scan.Report) (failures []string) {
 	for _, source := range report.Sources {
 		now := source.Rotation
 		before, known := w.rotated[source.Namespace]
-		compared := before.Compared && now.Compared
+		compared := before.Rotation.Compared && now.Compared
 		switch {
-		case now.Version == "":
+		case source.Version == "":
 			continue
-		case known && before.Version != now.Version && !compared:
+		case known && before.Version != source.Version && !compared:
 			failures = append(failures, fmt.Sprintf("%s in namespace %s was written again during the wait, and KICK cannot compare its "+
 				"contents, so the old value may be back: do not revoke it. Check the value, and then run this command again.",
 				source.Entry(), source.Namespace))
 		}
 		if now.State != sourcerecord.NotReplaced && now.Unread == "" {
-			w.rotated[source.Namespace] = now
+			w.rotated[source.Namespace] = source
 		}
 	}
 	return failures

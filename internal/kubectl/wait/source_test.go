@@ -1,7 +1,6 @@
 package wait
 
 import (
-	"io"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +12,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/session"
-	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
 
 func TestWhatEndsAWaitForASource(t *testing.T) {
@@ -54,64 +52,41 @@ func TestWhatEndsAWaitForASource(t *testing.T) {
 	}
 }
 
-func reportOf(rotation scan.Rotation) *scan.Report {
-	return &scan.Report{Sources: []scan.Source{{Namespace: "shop", Kind: v1alpha1.Secret, Name: "db", Rotation: rotation}}}
+func reportOf(source scan.Source) *scan.Report {
+	source.Namespace = "shop"
+	source.Kind = v1alpha1.Secret
+	source.Name = "db"
+	return &scan.Report{Sources: []scan.Source{source}}
 }
 
 func TestAFurtherWriteFailsAWaitUnlessKickComparesTheContents(t *testing.T) {
-	written := func(version string) scan.Rotation { return scan.Rotation{Version: version} }
-	compared := func(version string) scan.Rotation { return scan.Rotation{Version: version, Compared: true} }
-	lagging := scan.Rotation{Version: "1", RotationResult: sourcerecord.RotationResult{State: sourcerecord.NotReplaced}}
+	written := func(version string) scan.Source { return scan.Source{Version: version} }
+	compared := func(version string) scan.Source {
+		return scan.Source{Version: version, Rotation: scan.Rotation{Compared: true}}
+	}
+	lagging := written("1")
+	lagging.Rotation.State = sourcerecord.NotReplaced
 	for name, tc := range map[string]struct {
-		scans []scan.Rotation
+		scans []scan.Source
 		fails bool
 	}{
-		"no write":                           {[]scan.Rotation{written("1"), written("1")}, false},
-		"a further write":                    {[]scan.Rotation{written("1"), written("2")}, true},
-		"the awaited write":                  {[]scan.Rotation{lagging, written("2")}, false},
-		"a write after the awaited one":      {[]scan.Rotation{lagging, written("2"), written("3")}, true},
-		"a source that is deleted and back":  {[]scan.Rotation{written("1"), {}, written("3")}, true},
-		"a write that KICK compares":         {[]scan.Rotation{compared("1"), compared("2")}, false},
-		"a write after KICK has stopped":     {[]scan.Rotation{compared("1"), written("2")}, true},
-		"a version that KICK has never read": {[]scan.Rotation{written("1"), compared("2")}, true},
-		"KICK comes back before the write":   {[]scan.Rotation{written("1"), compared("1"), compared("2")}, false},
+		"no write":                           {[]scan.Source{written("1"), written("1")}, false},
+		"a further write":                    {[]scan.Source{written("1"), written("2")}, true},
+		"the awaited write":                  {[]scan.Source{lagging, written("2")}, false},
+		"a write after the awaited one":      {[]scan.Source{lagging, written("2"), written("3")}, true},
+		"a source that is deleted and back":  {[]scan.Source{written("1"), {}, written("3")}, true},
+		"a write that KICK compares":         {[]scan.Source{compared("1"), compared("2")}, false},
+		"a write after KICK has stopped":     {[]scan.Source{compared("1"), written("2")}, true},
+		"a version that KICK has never read": {[]scan.Source{written("1"), compared("2")}, true},
+		"KICK comes back before the write":   {[]scan.Source{written("1"), compared("1"), compared("2")}, false},
 	} {
-		w := &sourceWait{query: scan.Query{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}, rotated: map[string]scan.Rotation{}}
+		w := &sourceWait{query: scan.Query{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}, rotated: map[string]scan.Source{}}
 		var failures []string
-		for _, rotation := range tc.scans {
-			failures = append(failures, w.unverifiedWrites(reportOf(rotation))...)
+		for _, source := range tc.scans {
+			failures = append(failures, w.unverifiedWrites(reportOf(source))...)
 		}
 		if fails := len(failures) > 0; fails != tc.fails {
 			t.Errorf("%s: failures %q", name, failures)
-		}
-	}
-}
-
-// The write that makes the Pods look up to date may be a revert that KICK has yet to read.
-func TestAWriteDuringTheWaitForPodsCountsAndALaterOneDoesNot(t *testing.T) {
-	now := time.Date(2026, 11, 30, 4, 0, 0, 0, time.UTC)
-	w := &sourceWait{Session: plugintest.NewSession(nil, now, io.Discard, io.Discard)}
-	for i, step := range []struct {
-		version                string
-		nothingPending, repeat bool
-	}{{"1", false, false}, {"2", false, false}, {"3", true, true}, {"4", true, false}} {
-		if repeat := w.includeLastWrites(reportOf(scan.Rotation{Version: step.version}), step.nothingPending); repeat != step.repeat {
-			t.Errorf("scan %d: repeat %t", i, repeat)
-		}
-	}
-	if !w.query.WrittenBy.Equal(now) {
-		t.Errorf("the writes up to %s count", w.query.WrittenBy)
-	}
-}
-
-func TestAWriteToTheContentProlongsTheWaitForKICKButNotForEver(t *testing.T) {
-	now := time.Date(2026, 11, 30, 4, 0, 0, 0, time.UTC)
-	w := &sourceWait{Session: plugintest.NewSession(nil, now, io.Discard, io.Discard)}
-	w.includeLastWrites(reportOf(scan.Rotation{Version: "1"}), true)
-	for i := range maxExtensions + 1 {
-		written := scan.Rotation{Version: "2", LastWrite: now.Add(time.Second)}
-		if repeat := w.includeLastWrites(reportOf(written), true); repeat != (i < maxExtensions) {
-			t.Errorf("write %d: repeat %t", i, repeat)
 		}
 	}
 }

@@ -43,9 +43,8 @@ type waiter struct {
 	startedAt, since time.Time
 	// lastLine is the state that was last printed.
 	lastLine string
-	// writtenVersions holds the resource versions that the sources had at KICK's first response, which came at writtenAt.
+	// writtenVersions holds the resource versions that the sources had at KICK's first response.
 	writtenVersions map[sourceref.Source]string
-	writtenAt       time.Time
 	// manual is the manual restart to wait for. redirected is true while the webhook has redirected that restart and it is not in the
 	// request yet.
 	manual     *v1alpha1.ManualRestart
@@ -223,9 +222,8 @@ func (w *waiter) loadRequiredChanges(ctx context.Context, target *workload.Workl
 	if w.requiredChanges != nil && !input.SourceForbidden { // Only KICK can tell a user without access to a source that the source is gone.
 		return "", nil
 	}
-	readStates, managerReady, err := w.inspector.ReadStates(ctx, target)
+	readStates, err := w.inspector.ReadStates(ctx, target)
 	if errors.Is(err, inspect.ErrNoResponse) {
-		w.writtenAt = w.cluster.Now() // KICK reads nothing while it does not respond.
 		return err.Error(), nil
 	}
 	if err != nil {
@@ -241,13 +239,12 @@ func (w *waiter) loadRequiredChanges(ctx context.Context, target *workload.Workl
 	}
 	if w.writtenVersions == nil {
 		w.writtenVersions = map[sourceref.Source]string{}
-		w.writtenAt = w.cluster.Now()
 		for _, readState := range readStates {
 			w.writtenVersions[readState.Source] = readState.CurrentVersion
 		}
 	}
 	for _, readState := range readStates {
-		if !w.versionRead(readState, managerReady) {
+		if !w.versionRead(readState) {
 			return "waiting for KICK to read " + readState.Source.DisplayName() + inspect.UnreadHint, nil
 		}
 	}
@@ -264,17 +261,16 @@ func (w *waiter) resetForMissingSource(missing string) (line string) {
 }
 
 // versionRead reports whether KICK has read a source at its version in writtenVersions, or at a later version.
-func (w *waiter) versionRead(readState facts.SourceReadState, managerReady bool) bool {
+func (w *waiter) versionRead(readState facts.SourceReadState) bool {
 	version, required := w.writtenVersions[readState.Source]
 	if !required || readState.Forbidden {
 		return true
 	}
 	return sourcerecord.CheckRead(sourcerecord.ReadInput{
-		Awaited:   version,
-		Current:   sourcerecord.SourceVersion{ResourceVersion: readState.CurrentVersion, LastWrite: readState.WrittenAt},
-		Recorded:  sourcerecord.SourceVersion{ResourceVersion: readState.ReadVersion, LastWrite: readState.ReadAt},
-		WrittenBy: w.writtenAt, Watched: managerReady, ReadySince: w.inspector.ManagerReadySince(), Now: w.cluster.Now(),
-	}).Read()
+		Awaited:  version,
+		Current:  sourcerecord.SourceVersion{ResourceVersion: readState.CurrentVersion, LastWrite: readState.WrittenAt},
+		Recorded: sourcerecord.SourceVersion{ResourceVersion: readState.ReadVersion, LastWrite: readState.ReadAt},
+	}) == sourcerecord.WriteRead
 }
 
 // evaluate checks whether the Pods have the required changes. Later changes do not count.
