@@ -182,6 +182,16 @@ func (c *Consumer) restartIssued() bool {
 	return sent || last.Stamp == c.Stamp || requeststatus.Restarting(&c.Request.Status)
 }
 
+// restarts lists the restarts of a consumer that has a request, newest first. The history lacks the last one if the leader stopped right
+// after it had set the annotation.
+func (c *Consumer) restarts() []v1alpha1.RestartRecord {
+	status := &c.Request.Status
+	if last := status.CurrentRollout; last != nil && last.Draft != nil && last.Stamp == c.Stamp {
+		return slices.Concat([]v1alpha1.RestartRecord{*last.Draft}, status.History)
+	}
+	return status.History
+}
+
 // outcomeOf returns the state after an attempt. Only serving Pods verify a change, so scaling a failed canary to zero does not clear the
 // failure. A canary that has passed stays passed.
 func (c *Consumer) outcomeOf(attempt *restartAttempt, input Input) State {

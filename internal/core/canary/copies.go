@@ -160,7 +160,7 @@ func (c *Consumer) outcomeWithin(span sourcerecord.Span, source sourceref.Source
 	if c.Request == nil {
 		return peer
 	}
-	for _, record := range slices.Backward(c.Request.Status.History) {
+	for _, record := range slices.Backward(c.restarts()) {
 		// The ends of the span come from the API server's clock, in whole seconds, so a quick restart may seem to lie outside.
 		began := record.StartedAt.Time
 		within := !began.Before(span.Since) && began.Before(span.Until)

@@ -26,6 +26,8 @@ type tenant struct {
 	name, contents string
 	restartedWith  byte
 	passes, paused bool
+	// onlyDrafted is true if the leader stopped right after it had set the annotation.
+	onlyDrafted bool
 	// stableSince is the minute since which a Pod that has the last content without a restart is ready, zero for none.
 	stableSince int
 }
@@ -33,6 +35,7 @@ type tenant struct {
 func (n tenant) copy(p policy.Policy) Copy {
 	record := &sourcerecord.Record{}
 	request := &v1alpha1.KickRequest{}
+	stamp := ""
 	for i := range len(n.contents) {
 		since := minute(60*i + len(n.name)) // Each copy has its own timestamps.
 		if i > 0 {
@@ -55,6 +58,13 @@ func (n tenant) copy(p policy.Policy) Copy {
 		}
 		request.Status.History = []v1alpha1.RestartRecord{restart}
 		request.Status.CurrentRollout = &v1alpha1.Rollout{Stamp: began.Format(time.RFC3339), Issued: true, Covers: sources}
+		stamp = request.Status.CurrentRollout.Stamp
+		if n.onlyDrafted {
+			draft := &v1alpha1.RestartRecord{StartedAt: began, Sources: sources}
+			request.Status = v1alpha1.KickRequestStatus{
+				Phase: v1alpha1.PhaseExecuting, CurrentRollout: &v1alpha1.Rollout{Stamp: stamp, Covers: sources, Draft: draft},
+			}
+		}
 	}
 	record.FirstReadAt = minute(len(n.name))
 	if len(n.contents) == 1 || n.stableSince > 0 {
@@ -64,7 +74,7 @@ func (n tenant) copy(p policy.Policy) Copy {
 	if found.InCanaryNamespace || n.name == "prod" {
 		found.Consumers = []Consumer{{
 			ID: ID{Namespace: n.name, Kind: v1alpha1.Deployment, Name: "web"}, Policy: policy.Effective{Policies: []policy.Policy{p}},
-			Rollout: rollout.State{Replicas: 1, Available: true, Paused: n.paused}, Request: request, ChangedAt: record.ChangedAt,
+			Rollout: rollout.State{Replicas: 1, Available: true, Paused: n.paused}, Request: request, ChangedAt: record.ChangedAt, Stamp: stamp,
 		}}
 	}
 	return found
@@ -82,6 +92,7 @@ func TestWhichCanariesACopyWaitsFor(t *testing.T) {
 		"the content has passed":                                {false, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b', passes: true}}, goes},
 		"the content has failed":                                {false, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b'}}, "dev has failed"},
 		"the failed copy was corrected":                         {false, "ab", []tenant{{name: "dev", contents: "abc", restartedWith: 'b'}}, "dev has failed"},
+		"the copy was corrected while no leader ran":            {false, "ab", []tenant{{name: "dev", contents: "abc", restartedWith: 'b', onlyDrafted: true}}, "dev has failed"},
 		"the passed copy has moved on":                          {false, "ab", []tenant{{name: "dev", contents: "abc", restartedWith: 'b', passes: true}}, goes},
 		"other content has failed":                              {false, "ax", []tenant{{name: "dev", contents: "ab", restartedWith: 'b'}}, ownCanary},
 		"reverted content gets a new attempt":                   {false, "abab", []tenant{{name: "dev", contents: "aba", restartedWith: 'b'}}, ownCanary},
