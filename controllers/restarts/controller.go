@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
@@ -165,32 +164,17 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 }
 
 // requestIfStale creates the request of a workload if its Pods are stale. A policy may have selected the workload only after a change.
-func (r *reconciliation) requestIfStale(ctx context.Context) (err error) {
+func (r *reconciliation) requestIfStale(ctx context.Context) error {
 	g := r.gathering
-	firstSeen := !g.ReconcileCache.IsFor(g.Workload)
-	defer func() {
-		if err != nil && firstSeen {
-			g.ReconcileCache = facts.ReconcileCache{}
-		}
-	}()
 	if err := g.Gather(ctx, nil); err != nil {
 		return err
 	}
 	assessment := assess.Of(nil, &g.Facts, r.Settings.TTL, r.Clock.Now())
-	missedDelivery := firstSeen && changedDuringFirstRollout(&g.Facts)
-	if !assessment.Stage.Ended() || missedDelivery || rotatedDuringRollout(&g.Facts) {
+	if !assessment.Stage.Ended() || rotatedDuringRollout(&g.Facts) {
 		return r.Ensure(ctx, g.Workload, queue.Normal)
 	}
-	g.Remember(request.Step{Checked: assessment.Checked})
+	g.RememberCheck(&assessment)
 	return nil
-}
-
-// changedDuringFirstRollout reports whether a source has changed since a workload appeared that is still rolling out. KICK may have
-// delivered that change before its cache showed the workload.
-func changedDuringFirstRollout(gathered *assess.Facts) bool {
-	appeared := !gathered.CreatedAt.Before(gathered.LeaderSince)
-	changed := len(gathered.Changes.Until(gathered.CreatedAt.Add(time.Second))) < len(gathered.Changes)
-	return appeared && changed && gathered.Policy.Managed() && !gathered.Rollout.Complete
 }
 
 // rotatedDuringRollout reports whether the Secrets Store CSI driver has made Pods stale during a rollout. Nothing else creates the
@@ -306,7 +290,7 @@ func (r *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickR
 func (r *reconciliation) store(
 	ctx context.Context, kickRequest *v1alpha1.KickRequest, step request.Step, now time.Time,
 ) (*v1alpha1.KickRequest, error) {
-	changed := !equality.Semantic.DeepEqual(kickRequest.Status, step.Status)
+	changed := !requeststatus.Equal(&kickRequest.Status, &step.Status)
 	if !changed && step.Stamp == "" {
 		return kickRequest, nil
 	}

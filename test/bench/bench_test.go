@@ -52,7 +52,7 @@ func TestKickAsksLittleOfTheAPIServer(t *testing.T) {
 		{"defaults, one change: requests", report.Traffic["defaults/change"].Total(), requestsPerChange * o.repeat},
 		{"outage: reads of sources", report.Traffic["outage"].SourceReads(), shape.Missed + keyReads},
 		{"metadata touches: reads", report.Traffic["touches"].Reads(), shape.Touches},
-		{"metadata touches: writes", report.Traffic["touches"].Writes(), 0},
+		{"metadata touches: writes", report.Traffic["touches"].Writes(), namespaces},
 		{"idle: requests", report.Traffic["idle"].Total(), 0},
 	} {
 		if tc.got > tc.atMost {

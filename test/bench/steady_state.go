@@ -105,7 +105,7 @@ func standby(ctx context.Context, b *bench) error {
 	return b.kick.ready(ctx)
 }
 
-// touches annotates sources as a tool that owns none of their content, which must cause no write.
+// touches annotates sources as a tool that owns none of their content, which must cause only shared writes of the ledger.
 func touches(ctx context.Context, b *bench) error {
 	mark := b.bed.Audit().Mark()
 	keys := b.shape.apps(0, b.shape.Touches)
@@ -123,7 +123,7 @@ func touches(ctx context.Context, b *bench) error {
 	b.report.Traffic["touches"] = traffic
 	measure := fmt.Sprintf("%d metadata touches", len(keys))
 	b.report.add(measure, "reads", float64(traffic.Reads()), "").atMost(float64(len(keys)))
-	b.report.add(measure, "writes", float64(traffic.Writes()), "").atMost(0)
+	b.report.add(measure, "writes", float64(traffic.Writes()), "").atMost(float64(min(len(keys), b.shape.Namespaces)))
 	return nil
 }
 

@@ -17,7 +17,7 @@ const (
 )
 
 // idleAfter is how long KICK has to send no request before its work counts as done. It exceeds every delay that batches writes.
-const idleAfter = 3 * time.Second
+const idleAfter = 4 * time.Second
 
 // Traffic counts KICK's requests by verb and resource. It leaves out watches, the Lease with its events, and reviews for the metrics
 // endpoint, because changes in the cluster do not cause them.

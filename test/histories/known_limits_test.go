@@ -25,13 +25,11 @@ const (
 	limitOlderTemplate     knownLimit = "loss: a Pod of an older template started without a source that the current template requires"
 	limitWidenedLate       knownLimit = "loss: a policy or annotation took in more of a source after its change had needed no restart"
 	limitRecreatedUnread   knownLimit = "loss: a source was recreated before a first sight"
-	limitAdoptedPods       knownLimit = "loss: a workload was made anew around its Pods while KICK was away"
 
 	limitLateTimestamp     knownLimit = "extra: dated later than it happened"
 	limitMissedTermination knownLimit = "early: an old Pod left before KICK saw it shut down"
 	limitUnseenProgress    knownLimit = "early: a Pod was ready for a while, and the leader could not see it"
 	limitDuringRollback    knownLimit = "early: into a rollback, whose revision is old"
-	limitNoRequest         knownLimit = "late: a workload without a request gets one only when its rollout is complete"
 	limitUnseenHookEnd     knownLimit = "late: Helm's last hook has ended, and its upgrade has changed nothing since"
 	limitLateStampRemoval  knownLimit = "failure: a stamp that a tool removed was missed for half a minute"
 )
@@ -47,12 +45,10 @@ var maxCasesPerThousand = map[knownLimit]int{
 	limitOlderTemplate:     1,
 	limitWidenedLate:       1,
 	limitRecreatedUnread:   5,
-	limitAdoptedPods:       15,
 	limitLateTimestamp:     15,
 	limitMissedTermination: 3,
 	limitUnseenProgress:    1,
 	limitDuringRollback:    6,
-	limitNoRequest:         20,
 	limitUnseenHookEnd:     2,
 	limitLateStampRemoval:  2,
 }
@@ -113,9 +109,6 @@ func (o *oracle) missed(comp comparison) bool {
 		return false
 	}
 	var limit knownLimit
-	if o.adoptedUnchecked(comp) {
-		limit = limitAdoptedPods
-	}
 	if comp.readAfterDeletion() && !comp.optional {
 		limit = limitOlderTemplate
 	}
@@ -144,16 +137,20 @@ func (o *oracle) missed(comp comparison) bool {
 
 // freshCheck is the last decision that a workload needs no restart.
 type freshCheck struct {
-	// asOf is the time of the policies and annotations that the manager had then.
-	asOf    time.Time
 	changes freshness.Changes
+	targets []target
 }
 
-// widenedAfterCheck reports whether a change was rightly found to need no restart, and the policies or annotations have changed since.
+// widenedAfterCheck reports whether a change was rightly found to need no restart, and more of its source counts by now.
 func (o *oracle) widenedAfterCheck(comp comparison) bool {
-	w := comp.p.w
-	checked := w.lastFreshCheck.changes[comp.source].After(comp.at.Add(-tolerance))
-	return checked && latest(o.c.policyChangedAt, w.scopeChangedAt).After(w.lastFreshCheck.asOf)
+	check := comp.p.w.lastFreshCheck
+	checked := check.changes[comp.source].After(comp.at.Add(-tolerance))
+	return checked && slices.ContainsFunc(check.targets, func(then target) bool {
+		moreKeys := then.keys != nil && comp.keys == nil
+		declared := comp.isExtraSource && !then.isExtraSource
+		widened := moreKeys || declared
+		return then.source == comp.source && widened
+	})
 }
 
 // sameRemovalBefore finds an earlier removal of keys that left the same content, and that the container lacks too. If KICK recorded the
@@ -290,20 +287,4 @@ func (o *oracle) startedBeforeRevert(comp comparison) bool {
 		}
 	}
 	return false
-}
-
-// adoptedUnchecked reports whether a Pod and the change that it lacks are older than their workload, which is older than the leader and has
-// no open request. The change has to be from before a first read.
-func (o *oracle) adoptedUnchecked(comp comparison) bool {
-	w := comp.p.w
-	r := o.c.objects.request(w.key)
-	hasOpenRequest := r != nil && r.Spec.TargetRef.UID == w.uid && !r.Status.Phase.Terminal()
-	adopted := comp.p.created.Before(w.created) && comp.at.Before(w.created.Add(time.Second))
-	seenChanging := !slices.ContainsFunc(o.readsOfChange(comp.source, comp.version), sourceRead.first)
-	return adopted && !seenChanging && !hasOpenRequest && o.c.leaderStartedAfter(w.created)
-}
-
-// leaderStartedAfter reports whether a running manager has started after the given time, by any clock.
-func (c *cluster) leaderStartedAfter(at time.Time) bool {
-	return slices.ContainsFunc(c.managers, func(m *manager) bool { return m.startedAt.After(at.Add(-tolerance)) })
 }

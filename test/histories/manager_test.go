@@ -205,7 +205,7 @@ func (m *manager) queue(name string, job func()) {
 	if !m.working {
 		m.working = true
 		m.after(0, func() {
-			go m.work()
+			runOnWorker(m.work)
 			<-m.yield
 		})
 	}
@@ -229,6 +229,21 @@ func (m *manager) queueAfter(d time.Duration, name string, job func()) {
 			m.queue(name, job)
 		}
 	})
+}
+
+// idleWorkers passes a job to a goroutine that has finished its last one. A new goroutine would have to grow its stack again.
+var idleWorkers = make(chan func())
+
+func runOnWorker(job func()) {
+	select {
+	case idleWorkers <- job:
+	default:
+		go func() {
+			for ; ; job = <-idleWorkers {
+				job()
+			}
+		}()
+	}
 }
 
 // work runs the due jobs in random order. It has a goroutine of its own so that a request can stall.

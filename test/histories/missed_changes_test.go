@@ -128,3 +128,36 @@ func TestAKeyThatIsRemovedAfterAnotherWriteWhileKICKIsDownIsNoticed(t *testing.T
 		s.expectFresh()
 	})
 }
+
+func TestAStaleWorkloadWhoseRolloutNeverEndsGetsARequest(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.startLeader()
+	s.c.advance(time.Minute)
+	s.deployImage(true)
+	s.c.advance(time.Minute)
+	s.rotate("2")
+	s.c.advance(time.Minute)
+	s.c.deleteObject(requestAddress(s.w.key))
+	s.c.advance(time.Hour)
+	s.expectStalled(v1alpha1.ReasonRolloutBlocked, "")
+}
+
+func TestANewLeaderChecksThePodsThatAWorkloadHasAdopted(t *testing.T) {
+	s := newScenario(t, v1alpha1.StatefulSet, 1)
+	s.suspend(true)
+	s.rotate("2") // KICK finds this change at its first read.
+	m := s.startLeader()
+	s.c.advance(time.Minute)
+	m.stop()
+	previous := s.w
+	s.c.orphan(previous)
+	s.w = s.c.create(previous.key, previous.spec, fastTiming)
+	s.w.adoptPods(previous)
+	s.c.advance(time.Minute)
+	s.startLeader()
+	s.c.advance(time.Minute)
+	s.suspend(false)
+	s.c.advance(time.Hour)
+	s.expectRestarts(1)
+	s.expectFresh()
+}

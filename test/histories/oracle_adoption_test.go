@@ -25,8 +25,6 @@ type adoption struct {
 	// requestWasOpen is true if the request was open at the adoption. pending holds the changes that the request still has to deliver.
 	requestWasOpen bool
 	pending        map[sourceref.Source]int
-	// firstRead holds the content version of each source that KICK first read after the adoption.
-	firstRead map[sourceref.Source]int
 }
 
 // trust reports whether every policy that manages the workload has adoption: Trust.
@@ -64,7 +62,7 @@ func (w *workload) adoptionIn(v view, r *v1alpha1.KickRequest) *adoption {
 	case w.adoption.recordedIn(r):
 		return w.adoption
 	}
-	a := &adoption{at: w.c.now, pending: map[sourceref.Source]int{}, firstRead: map[sourceref.Source]int{}}
+	a := &adoption{at: w.c.now, pending: map[sourceref.Source]int{}}
 	if r == nil {
 		return a
 	}
@@ -85,29 +83,11 @@ func (o *oracle) observedChange(t target) bool {
 	return len(reads) > 0 && !slices.ContainsFunc(reads, sourceRead.first)
 }
 
-// noteFirstRead lets the adopted workloads trust the first read of a source, unless the source is new or their request knew it.
-func (o *oracle) noteFirstRead(s sourceRead) {
-	for _, w := range o.c.workloads {
-		if !w.adopted() {
-			continue
-		}
-		status := &o.c.objects.request(w.key).Status
-		known := requeststatus.Coverage(status.CurrentRollout).Changes.Merge(requeststatus.Changes(status.Causes))
-		isNew := o.c.sources[s.name].created.After(w.adoption.at.Add(tolerance))
-		if known[s.name].IsZero() && !isNew {
-			w.adoption.firstRead[s.name] = s.version
-		}
-	}
-}
-
 // assumedVersions returns the versions of a source that older Pods may be assumed to have. A manager's clock may be wrong, so there can be
 // several.
 func (a *adoption) assumedVersions(name sourceref.Source, history []change, reads []sourceRead) (versions []int) {
 	if a == nil {
 		return nil
-	}
-	if version, found := a.firstRead[name]; found {
-		versions = append(versions, version)
 	}
 	awaited, awaits := a.pending[name]
 	for _, s := range reads {

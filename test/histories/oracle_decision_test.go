@@ -14,6 +14,7 @@ import (
 	"github.com/kick-dev/kick/controllers/restarts"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // Bounds of a status.
@@ -54,7 +55,7 @@ func (o *oracle) checkDecision(m *manager, made restarts.Decision) {
 		o.checkCompletion(d)
 	}
 	if after == v1alpha1.PhaseNoLongerRequired && !reflect.DeepEqual(d.Step.Status.CurrentRollout, d.Request.Status.CurrentRollout) {
-		d.w.lastFreshCheck = freshCheck{o.c.now.Add(-m.latency), d.Facts.Changes}
+		d.w.lastFreshCheck = freshCheck{d.Facts.Changes, o.c.targets(d.view)}
 	}
 	o.checkCanaryWait(d)
 	if !reflect.DeepEqual(d.Step.Status, d.Request.Status) { // Most decisions leave the stored status as it is.
@@ -102,7 +103,7 @@ func (o *oracle) checkIdempotent(d *decision) {
 	if reasonOf(&d.Step.Status) != reasonOf(&d.Request.Status) {
 		again.Status.Progress = d.Step.Status.Progress // A new message hides the progress, so the next step may record it.
 	}
-	if !equality.Semantic.DeepEqual(d.Step.Status, again.Status) {
+	if !requeststatus.Equal(&d.Step.Status, &again.Status) {
 		o.fail("a repeated step of %s decides otherwise (-first +second):\n%s", d.w.key, cmp.Diff(d.Step.Status, again.Status))
 	}
 	if d.Step.Stamp != "" && again.Stamp != d.Step.Stamp {

@@ -23,10 +23,6 @@ func (o *oracle) checkExplanation(d *decision) {
 	decided := d.Step
 	shown := explanation.Step
 	if shown.Status.Phase != decided.Status.Phase || reasonOf(&shown.Status) != reasonOf(&decided.Status) || shown.Stamp != decided.Stamp {
-		if d.idle() && d.w.hasAdoptedPods() && o.c.leaderStartedAfter(d.w.created) {
-			o.noteLimit(limitAdoptedPods, d.w, d.w.created)
-			return
-		}
 		o.fail("%s is explained as %s/%s (restartedAt %q) and decided as %s/%s (restartedAt %q)", d.w.key, shown.Status.Phase,
 			reasonOf(&shown.Status), shown.Stamp, decided.Status.Phase, reasonOf(&decided.Status), decided.Stamp)
 	}

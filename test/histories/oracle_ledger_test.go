@@ -67,9 +67,6 @@ func (o *oracle) noteRead(m *manager, at address) {
 	if s.old != nil {
 		s.previous = o.c.sourceVersions[s.old.ResourceVersion].content
 	}
-	if s.first() {
-		o.noteFirstRead(s)
-	}
 	m.sourceReads[name] = s
 	if s.previous < s.version {
 		o.changeReads[name] = append(o.changeReads[name], s)

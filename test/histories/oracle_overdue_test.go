@@ -73,9 +73,6 @@ func (o *oracle) dueStep(w *workload, quietSince time.Time, lacks func(compariso
 		return "", quietSince
 	case !open && !v.fullyAvailable && !need.newerThan(w):
 		return "", quietSince // The rollout is going to deliver the change.
-	case !open && !v.fullyAvailable && latest(w.scopeChangedAt, w.created).Add(o.slowestStep(need)).After(need.at):
-		o.noteLimit(limitNoRequest, w, w.scopeChangedAt)
-		return "", quietSince
 	case !open:
 		return "a request, since " + need.description + ",", quietSince
 	}
@@ -83,15 +80,6 @@ func (o *oracle) dueStep(w *workload, quietSince time.Time, lacks func(compariso
 		return "a restart, since " + need.description + ",", latest(since, o.othersQuietSince(w, v))
 	}
 	return "", quietSince
-}
-
-// slowestStep is the longest stepTimeout among the leader and the managers that read the change of a need.
-func (o *oracle) slowestStep(need restartNeed) time.Duration {
-	slowest := o.c.managers[0].stepTimeout()
-	for _, s := range o.readsOfChange(need.target.source, need.target.version) {
-		slowest = max(slowest, s.by.stepTimeout())
-	}
-	return slowest
 }
 
 // waitsForDeletedSource reports whether a Pod may look older than the last change of a required source that was deleted since, or of

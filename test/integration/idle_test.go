@@ -77,7 +77,7 @@ func touch(ctx context.Context, value int, objects ...client.Object) {
 }
 
 var _ = Describe("KICK with nothing to do", func() {
-	It("writes nothing in a hundred reconciles of settled workloads, nor for metadata of their sources and policies", func(ctx SpecContext) {
+	It("writes nothing in a hundred reconciles of settled workloads, and only the ledger for metadata of their sources", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		db := secret(namespace, "db", "1")
 		cfg := configMap(namespace, "cfg", "1")
@@ -106,11 +106,14 @@ var _ = Describe("KICK with nothing to do", func() {
 			touch(ctx, round, fresh...)
 			touch(ctx, round, restartedByKick...)
 			touch(ctx, round, bystander, selectAllPolicy(namespace))
-			labelAsAnother(ctx, db)
-			labelAsAnother(ctx, cfg)
 			return reconcileCount(ctx) - before
 		}).WithContext(ctx).Should(BeNumerically(">=", 100))
 		Expect(kickWrites(namespace, mark)).To(BeEmpty())
+
+		labelAsAnother(ctx, db)
+		labelAsAnother(ctx, cfg)
+		Eventually(func() []string { return kickWrites(namespace, mark) }).WithContext(ctx).ShouldNot(BeEmpty())
+		Expect(kickWrites(namespace, mark)).To(HaveEach(ContainSubstring("kickledgers")))
 	}, NodeTimeout(pollTimeout*2))
 })
 

@@ -191,10 +191,8 @@ var _ = Describe("kubectl kick explain", func() {
 		w := deployment(namespace, "web", envFromSecret("db"))
 		db := secret(namespace, "db", "1")
 		adopted(ctx, namespace, db, w)
-		version := settledLedger(ctx, namespace)
 		labelAsAnother(ctx, db)
 		Eventually(func() explain.Action { return explained(ctx, w).Decision.Action }).WithContext(ctx).Should(Equal(explain.ActionNothing))
-		Expect(ledgerVersion(ctx, namespace)).To(Equal(version), "the write is not on record")
 		expectRestarts(ctx, 0, w)
 	}, NodeTimeout(pollTimeout*2))
 

@@ -4,10 +4,13 @@ package integration
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -31,6 +34,27 @@ func waitFails(ctx context.Context, w client.Object, arguments ...string) string
 }
 
 var _ = Describe("kubectl kick wait", func() {
+	It("finishes for a source with a heartbeat, and so does scan", func(ctx SpecContext) {
+		namespace, db, w := adoptedWeb(ctx)
+		beating, stop := context.WithCancel(ctx)
+		stopped := make(chan struct{})
+		defer func() { stop(); <-stopped }()
+		go func() {
+			defer close(stopped)
+			wait.UntilWithContext(beating, func(ctx context.Context) {
+				beat := fmt.Appendf(nil, `{"metadata":{"annotations":{"beat":"%d"}}}`, time.Now().UnixNano())
+				// A lost beat does no harm.
+				_ = k8s.Patch(ctx, secret(namespace, db.Name, ""), client.RawPatch(types.MergePatchType, beat), client.FieldOwner("elector"))
+			}, 200*time.Millisecond)
+		}()
+		nextSecond()
+		rewrite(ctx, db, "2")
+		Expect(pluginOutput(ctx, "wait", "secret/db", "-n", namespace)).To(ContainSubstring("has an old value"))
+		Expect(pluginOutput(ctx, "wait", kubectlName(w), "-n", namespace)).To(ContainSubstring("deployment/web"))
+		Expect(pluginOutput(ctx, "scan", "secret/db", "-n", namespace, "--exit-code")).NotTo(ContainSubstring("unknown"))
+		expectRestarts(ctx, 1, w)
+	}, NodeTimeout(pollTimeout*4))
+
 	It("returns when the changes made before it are live, right after they were made", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")

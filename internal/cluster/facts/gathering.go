@@ -40,8 +40,7 @@ type Gatherer struct {
 	Now func() time.Time
 	// LocalClock is the clock of WatchState. Only gatherings with a WatchState need it.
 	LocalClock clock.PassiveClock
-	// StartedAt is when this process started. A workload created later may have adopted older Pods. Earlier workloads are assumed not
-	// to have, since checking would cost an API call for each workload of the cluster.
+	// StartedAt is when this process started.
 	StartedAt time.Time
 }
 
@@ -90,7 +89,7 @@ func (g *Gathering) setRequest(kickRequest *v1alpha1.KickRequest) {
 
 // readWorkload reads the facts about the workload, its policies and its sources. In the manager they cost no call to the API server.
 func (g *Gathering) readWorkload(ctx context.Context) (err error) {
-	if !g.ReconcileCache.IsFor(g.Workload) {
+	if !g.ReconcileCache.isFor(g.Workload) {
 		g.ReconcileCache = ReconcileCache{workload: g.Workload.UID()}
 	}
 	if g.Facts.Policy, err = g.Resolver.EffectivePolicy(ctx, g.Workload); err != nil {
@@ -108,7 +107,8 @@ func (g *Gathering) readWorkload(ctx context.Context) (err error) {
 	if err := g.observeSources(ctx); err != nil {
 		return err
 	}
-	g.Facts.Checked = freshness.Coverage{Changes: g.olderThanWorkload().Merge(g.ReconcileCache.checked)}
+	g.Facts.Checked = freshness.Coverage{Changes: g.checkedByRequest(g.Request).Merge(g.ReconcileCache.checked)}
+	g.Facts.CheckedInRollout = g.ReconcileCache.rolloutCheck.coverageOf(g.Workload.Generation())
 	return cmp.Or(g.observeSynced(ctx), g.observeMounts(ctx), g.readTemplateUser(ctx))
 }
 

@@ -131,7 +131,6 @@ func newObserved() assess.Observed {
 		Changes:            freshness.Changes{},
 		FirstReadChanges:   freshness.Changes{},
 		FirstReadAt:        freshness.Changes{},
-		SourceCreatedAt:    map[sourceref.Source]time.Time{},
 		Creations:          map[sourceref.Source]*sourcerecord.Creation{},
 		Keys:               map[sourceref.Source]map[string]time.Time{},
 		Writers:            map[sourceref.Source]string{},

@@ -35,8 +35,6 @@ type SourceReadState struct {
 	Created   bool      `json:"appeared,omitempty"`
 	// Creation says in full what that change created. The field Created stays for older plugins.
 	Creation *sourcerecord.Creation `json:"debut,omitempty"`
-	// CreatedAt is when the source was created, zero if its record does not say.
-	CreatedAt time.Time `json:"createdAt,omitzero"`
 	// ImmutableRecreated is true if an immutable source was replaced under this name.
 	ImmutableRecreated bool `json:"reborn,omitempty"`
 	// SameContentPeriods lists the earlier periods in which the source had the content of that change.
@@ -96,7 +94,7 @@ func ReadStateOf(
 ) (readState SourceReadState, keys map[string]time.Time) {
 	readState = SourceReadState{
 		Source: reference.Source, CurrentVersion: metadata.ResourceVersion, ReadVersion: record.ResourceVersion,
-		ImmutableRecreated: record.ImmutableRecreated, CreatedAt: record.CreatedAt,
+		ImmutableRecreated: record.ImmutableRecreated,
 	}
 	readState.ChangedAt, keys = ChangeFor(effective, reference, metadata, record)
 	reference.AllKeys = keys == nil
@@ -126,7 +124,6 @@ func (r SourceReadState) addTo(observed *assess.Observed) {
 	observed.SameContentPeriods[r.Source] = r.SameContentPeriods
 	if r.FromFirstRead {
 		observed.FirstReadChanges[r.Source] = r.ChangedAt
-		observed.SourceCreatedAt[r.Source] = r.CreatedAt
 	}
 	if !r.FirstReadAt.IsZero() {
 		observed.FirstReadAt[r.Source] = r.FirstReadAt

@@ -24,13 +24,28 @@ type ReconcileCache struct {
 	podList    *cachedPodList
 	// checked are the changes that the Pods were found to have, except those that a new leader treats as checked anyway.
 	checked freshness.Changes
-	unread  map[source.Key]unreadVersion
+	// rolloutCheck is the last check of a workload without a request, if that was during a rollout.
+	rolloutCheck *rolloutCheck
+	unread       map[source.Key]unreadVersion
 	// requestOpen is true if the last step has left a request open.
 	requestOpen bool
 }
 
-// IsFor reports whether an earlier reconcile has seen this workload, and not merely one of its name.
-func (c *ReconcileCache) IsFor(w *workload.Workload) bool { return c.workload == w.UID() }
+// rolloutCheck holds the changes that the rollout of one generation leaves no Pod without.
+type rolloutCheck struct {
+	generation int64
+	changes    freshness.Changes
+}
+
+func (c *rolloutCheck) coverageOf(generation int64) freshness.Coverage {
+	if c == nil || c.generation != generation {
+		return freshness.Coverage{}
+	}
+	return freshness.Coverage{Changes: c.changes}
+}
+
+// isFor reports whether an earlier reconcile has seen this workload, and not merely one of its name.
+func (c *ReconcileCache) isFor(w *workload.Workload) bool { return c.workload == w.UID() }
 
 // unreadVersion is the version of a source that a decision saw before KICK had read it.
 type unreadVersion struct {

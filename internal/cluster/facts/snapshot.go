@@ -5,9 +5,11 @@ import (
 	"maps"
 	"time"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -78,17 +80,20 @@ func (g *Gathering) PodListTooOldFor(step request.Step) bool {
 	return g.reused && step.Status.Gate == nil
 }
 
-// olderThanWorkload returns the sources that a new leader need not check: KICK has never seen them change, and they are older than the
-// workload. It does check a change that it has seen, because a workload can adopt older Pods (kubectl delete --cascade=orphan).
-func (g *Gathering) olderThanWorkload() freshness.Changes {
-	if !g.Facts.CreatedAt.Before(g.StartedAt) {
+// checkedByRequest returns the sources that a new leader need not check again: KICK has never seen them change, they are older than the
+// workload, and a request has compared them with its Pods. The age alone is no proof, because a workload can adopt older Pods (kubectl
+// delete --cascade=orphan). The status is nil without a request.
+func (g *Gathering) checkedByRequest(status *v1alpha1.KickRequestStatus) freshness.Changes {
+	if status == nil || !g.Facts.CreatedAt.Before(g.StartedAt) {
 		return nil
 	}
 	changes := g.Facts.Changes.Until(g.Facts.CreatedAt)
+	uncovered := requeststatus.Uncovered(status, changes)
 	maps.DeleteFunc(changes, func(name sourceref.Source, _ time.Time) bool {
 		creation := g.Facts.Creations[name]
 		created := creation != nil && creation.Source
-		return g.Facts.FirstReadChanges[name].IsZero() && !created
+		seenChanging := g.Facts.FirstReadChanges[name].IsZero() && !created
+		return seenChanging || !uncovered[name].IsZero()
 	})
 	return changes
 }
@@ -102,7 +107,18 @@ func (g *Gathering) Remember(step request.Step) {
 		g.ReconcileCache.podList = &cachedPodList{pods: g.Facts.Pods, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes}
 	}
 	if len(step.Checked) > 0 {
-		g.ReconcileCache.checked = step.Checked.Without(freshness.Coverage{Changes: g.olderThanWorkload()})
+		g.ReconcileCache.checked = step.Checked.Without(freshness.Coverage{Changes: g.checkedByRequest(&step.Status)})
+	}
+}
+
+// RememberCheck is Remember for a workload that needs no request.
+func (g *Gathering) RememberCheck(assessment *assess.Assessment) {
+	g.Remember(request.Step{Checked: assessment.Checked})
+	switch {
+	case len(assessment.CheckedInRollout) > 0:
+		g.ReconcileCache.rolloutCheck = &rolloutCheck{generation: g.Workload.Generation(), changes: assessment.CheckedInRollout}
+	case assessment.RolloutDone:
+		g.ReconcileCache.rolloutCheck = nil
 	}
 }
 

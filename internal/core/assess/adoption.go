@@ -40,25 +40,11 @@ func adoptionOf(in *input) Adoption {
 	return adoption
 }
 
-// trustsChange reports whether the last change of a source is only the timestamp from KICK's first read, so that adoption trusts it.
+// trustsChange reports whether the last change of a source is only the timestamp from KICK's first read, and is older than the adoption.
+// The ledger has no record of the rotations of a SecretProviderClass.
 func trustsChange(in *input, source sourceref.Source, adoptedAt time.Time) bool {
-	beforeAdoption := !in.facts.Changes[source].After(adoptedAt)
-	known := requeststatus.Changes(in.status.Causes).Merge(requeststatus.Coverage(in.Restart).Changes)
-	switch creation := in.facts.Creations[source]; {
-	case source.Kind == v1alpha1.SecretProviderClass:
-		return beforeAdoption // The ledger has no record of rotations.
-	case in.facts.FirstReadChanges[source].IsZero():
-		return false
-	case beforeAdoption:
-		return true
-	case creation != nil && creation.Source, in.facts.SourceCreatedAt[source].After(adoptedAt):
-		return false // The source is new.
-	case !known[source].IsZero():
-		return false // The request knew the source before its ledger record was lost.
-	default:
-		// The write that marks a source for Reloader's search may change its content too.
-		return !in.facts.Policy.MatchesOnlyBySearch(source)
-	}
+	unobserved := source.Kind == v1alpha1.SecretProviderClass || !in.facts.FirstReadChanges[source].IsZero()
+	return unobserved && !in.facts.Changes[source].After(adoptedAt)
 }
 
 // adoptedAt returns when KICK first saw the workload, or now if the request has not recorded that. If Trust is set while a request is open,

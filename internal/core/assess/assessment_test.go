@@ -227,6 +227,7 @@ func TestARolloutWithAScheduledRestartIsCheckedUnlessPodsAreMissing(t *testing.T
 		r := rollingOut(waiting)
 		r.facts.Rollout.SchedulesRestarts = true
 		r.facts.Rollout.Missing = missing
+		r.facts.CheckedInRollout.Changes = r.facts.Changes
 		if got := Idle(nil, &r.facts, assessedAt); got != want {
 			t.Errorf("%d Pods missing: idle %t", missing, got)
 		}

@@ -86,6 +86,8 @@ type Facts struct {
 	WrittenBeforeTemplate freshness.Changes
 	// Checked are the changes that need no further check while no request is open.
 	Checked freshness.Coverage
+	// CheckedInRollout are the changes that need no further check until the rollout of the current spec is complete.
+	CheckedInRollout freshness.Coverage
 	// HadOpenRequest is true if this leader's last decision left a request open. Without a request, somebody has deleted it since.
 	HadOpenRequest bool
 	// LeaderSince is since when Checked has been kept. It is zero in the plugin.
@@ -135,8 +137,6 @@ type Observed struct {
 	FirstReadChanges freshness.Changes
 	// FirstReadAt holds those timestamps also for the sources that have changed since.
 	FirstReadAt freshness.Changes
-	// SourceCreatedAt holds when the sources of FirstReadChanges were created.
-	SourceCreatedAt map[sourceref.Source]time.Time
 	// Renewals are the certificates that each source has held.
 	Renewals map[sourceref.Source][]sourcerecord.Certificate
 	// Keys are the change times of the consumed keys, for sources with granularity Key.

@@ -9,8 +9,6 @@ import (
 // idle reports whether the Pods cannot change the situation. Otherwise stale Pods may exist that no open request knows of: a policy
 // selected the workload only after a change, or its template went back to the template of the Pods below a partition.
 func idle(in *input) bool {
-	// The restartAt of an Argo Rollout may lie far ahead, and its status stays incomplete until then.
-	mayBeScheduled := in.facts.Rollout.SchedulesRestarts && in.facts.Rollout.Missing == 0
 	// After a rollback, the removal of a partition replaces none of the Pods that were below it.
 	mayHaveKeptPods := in.Stamp == Removed && !in.facts.Rollout.Partitioned
 	switch {
@@ -24,11 +22,18 @@ func idle(in *input) bool {
 		return false
 	case in.Stamp != NoStamp && !mayHaveKeptPods:
 		return true // The restart covers all changes. If somebody has rolled it back above a partition, KICK respects that.
-	case !in.RolloutDone && !mayBeScheduled:
-		return true
+	case midRollout(in):
+		return in.status != noRequest || len(in.RequiredChanges.Without(in.facts.Checked).Without(in.facts.CheckedInRollout)) == 0
 	default:
 		return len(in.RequiredChanges.Without(in.facts.Checked)) == 0
 	}
+}
+
+// midRollout reports whether Pods are being replaced, or are missing. The restartAt of an Argo Rollout may lie far ahead, and its status
+// stays incomplete until then.
+func midRollout(in *input) bool {
+	mayBeScheduled := in.facts.Rollout.SchedulesRestarts && in.facts.Rollout.Missing == 0
+	return !in.RolloutDone && !mayBeScheduled
 }
 
 // assessEnded assesses a workload whose request has ended, or that has none.
@@ -52,7 +57,12 @@ func assessEnded(in *input, ttl time.Duration) Assessment {
 	if idle(in) {
 		return a
 	}
-	if stale := in.undelivered(in.RequiredChanges); len(stale) > 0 {
+	stale := in.undelivered(in.RequiredChanges)
+	if midRollout(in) {
+		stale = nextRestartChanges(in) // The rollout may never end, and only a request can tell the user.
+		a.CheckedInRollout = in.RequiredChanges
+	}
+	if len(stale) > 0 {
 		return assessOpen(in.reopened(stale.Changes()))
 	}
 	a.Checked = permanentlyChecked(in)

@@ -192,16 +192,6 @@ func (e Effective) NamesSource(source sourceref.Source) bool {
 	})
 }
 
-// MatchesOnlyBySearch reports whether a source counts only through Reloader's search annotation. KICK does not read such a source before
-// the source has the match annotation.
-func (e Effective) MatchesOnlyBySearch(source sourceref.Source) bool {
-	return e.any(func(p Policy) bool {
-		return slices.ContainsFunc(p.triggers, func(t toolTriggers) bool {
-			return t.RestartsOn(source, true) && !t.RestartsOn(source, false)
-		})
-	})
-}
-
 // FollowsCSI reports whether any policy restarts the workload for rotations by the Secrets Store CSI driver.
 func (e Effective) FollowsCSI() bool {
 	return e.followsCSI(func(t toolTriggers) bool {

@@ -2,7 +2,6 @@ package request_test
 
 import (
 	"testing"
-	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -43,34 +42,16 @@ func TestTrustSkipsOnlyFirstReadChanges(t *testing.T) {
 		f.decide()
 	}
 	trusts := func(f *fixture) { f.trust() }
-	honors := func(annotation string) func(*fixture) {
-		return func(f *fixture) {
-			parsed, _ := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{
-				Adoption: v1alpha1.AdoptionTrust, Discovery: v1alpha1.Discovery{Honor: []v1alpha1.Tool{v1alpha1.Reloader}},
-			}})
-			annotations := map[string]string{"reloader.stakater.com/" + annotation: "true"}
-			f.facts.Policy = policy.EffectiveFor([]policy.Policy{parsed}, policy.Workload{Kind: v1alpha1.Deployment, Annotations: annotations})
-		}
-	}
 	for name, tc := range map[string]struct {
 		scenario []func(*fixture)
 		want     string
 	}{
-		"the first read":                            {[]func(*fixture){firstRead, trusts}, trusted},
-		"a change that KICK saw before that":        {[]func(*fixture){trusts}, restarted},
-		"a change whose request is deleted":         {[]func(*fixture){adopted, changes, deleted}, restarted},
-		"a later change":                            {[]func(*fixture){adopted, changes}, restarted},
-		"a source that comes later":                 {[]func(*fixture){adopted, changes, firstRead}, trusted},
-		"a marked source at the first read":         {[]func(*fixture){honors("search"), firstRead}, trusted},
-		"a source that is written and marked later": {[]func(*fixture){adopted, honors("search"), changes, firstRead}, restarted},
-		"a later source without a search":           {[]func(*fixture){adopted, honors("auto"), changes, firstRead}, trusted},
-		"a source that is created later": {[]func(*fixture){adopted, changes, firstRead, func(f *fixture) {
-			f.facts.Creations = map[sourceref.Source]*sourcerecord.Creation{db: {Source: true}}
-		}}, restarted},
-		"a source that is created later, and written again": {[]func(*fixture){adopted, changes, firstRead, func(f *fixture) {
-			f.facts.SourceCreatedAt = map[sourceref.Source]time.Time{db: f.facts.Changes[db]}
-		}}, restarted},
-		"a change in a long downtime": {[]func(*fixture){adopted, func(f *fixture) { f.advance(1e8); f.decide() }, changes, func(f *fixture) { f.advance(1e8) }}, restarted},
+		"the first read":                                {[]func(*fixture){firstRead, trusts}, trusted},
+		"a change that KICK saw before that":            {[]func(*fixture){trusts}, restarted},
+		"a change whose request is deleted":             {[]func(*fixture){adopted, changes, deleted}, restarted},
+		"a later change":                                {[]func(*fixture){adopted, changes}, restarted},
+		"a source that is written and first read later": {[]func(*fixture){adopted, changes, firstRead}, restarted},
+		"a change in a long downtime":                   {[]func(*fixture){adopted, func(f *fixture) { f.advance(1e8); f.decide() }, changes, func(f *fixture) { f.advance(1e8) }}, restarted},
 		"a change that is reverted": {[]func(*fixture){adopted, changes, func(f *fixture) {
 			f.pods[0].Starts = freshness.ContainerStarts{"app": {Current: at(2)}}
 			f.facts.SameContentPeriods = map[sourceref.Source][]sourcerecord.Span{db: {{Since: at(60), Until: at(100)}}}

@@ -323,11 +323,20 @@ func TestAWorkloadWithoutARequestGetsOneOnlyForStalePods(t *testing.T) {
 		change func(*fixture)
 		want   bool
 	}{
-		"stale Pods":       {func(*fixture) {}, true},
-		"fresh Pods":       {func(f *fixture) { f.startPods(60) }, false},
-		"not managed":      {func(f *fixture) { f.facts.Policy = policy.Effective{} }, false},
-		"rolling out":      {func(f *fixture) { f.facts.Rollout.Complete = false }, false},
-		"suspended policy": {func(f *fixture) { f.manage(true) }, true},
+		"stale Pods":  {func(*fixture) {}, true},
+		"fresh Pods":  {func(f *fixture) { f.startPods(60) }, false},
+		"not managed": {func(f *fixture) { f.facts.Policy = policy.Effective{} }, false},
+		"a rollout that does not deliver the change": {func(f *fixture) { f.facts.Rollout.Complete = false }, true},
+		"a rollout that delivers the change": {func(f *fixture) {
+			f.facts.Rollout.Complete = false
+			f.revision.CreatedAt = at(62)
+		}, false},
+		"a rollout that was checked": {func(f *fixture) {
+			f.facts.Rollout.Complete = false
+			f.facts.CheckedInRollout.Changes = f.facts.Changes
+		}, false},
+		"the end of a rollout that was checked": {func(f *fixture) { f.facts.CheckedInRollout.Changes = f.facts.Changes }, true},
+		"suspended policy":                      {func(f *fixture) { f.manage(true) }, true},
 		"stale Pods below a partition, with a template older than the change": {
 			func(f *fixture) { f.facts.Rollout.Partitioned = true }, true,
 		},
@@ -342,7 +351,7 @@ func TestAWorkloadWithoutARequestGetsOneOnlyForStalePods(t *testing.T) {
 			f := newFixture(t)
 			tc.change(f)
 			f.facts = f.gathered()
-			if got := assess.Of(nil, &f.facts, time.Hour, f.now); (len(got.ReopenedBy) > 0) != tc.want || got.Need != assess.NeedNothing {
+			if got := assess.Of(nil, &f.facts, time.Hour, f.now); (len(got.ReopenedBy) > 0) != tc.want || got.Stage.Ended() == tc.want {
 				t.Errorf("it opens for %v (need %v)", got.ReopenedBy, got.Need)
 			}
 		})

@@ -232,7 +232,7 @@ var situations = map[string]struct {
 	}), explain.ActionNothing, "needs no restart"},
 	"stale-during-a-rollout": {situation(func(in *explain.Input) {
 		in.Facts.Rollout = rollout.State{Message: "1 of 2 Pods are updated"}
-		in.Facts.CreatedAt = at(5)
+		in.Facts.Revision.CreatedAt = at(5)
 	}), explain.ActionNothing, "plans no restart"},
 	"without-the-ledger": {situation(func(in *explain.Input) {
 		in.Facts.Changes = freshness.Changes{}
