@@ -38,7 +38,8 @@ type failureReporter struct {
 	current  atomic.Pointer[[]health.Failure]
 	warnedAt map[workload.Key]time.Time
 	// published is true while the Lease may list a failure.
-	published bool
+	published   bool
+	publishedAt time.Time
 }
 
 // Start implements manager.Runnable.
@@ -58,7 +59,8 @@ func (r *failureReporter) report(ctx context.Context) {
 	r.current.Store(&failures)
 	ctx, cancel := context.WithTimeout(ctx, health.PublishInterval)
 	defer cancel()
-	if len(failures) > 0 || r.published {
+	if len(failures) > 0 || r.published || r.now().Sub(r.publishedAt).Abs() >= health.RenewInterval {
+		r.publishedAt = r.now()
 		err := health.Publish(ctx, r.client, r.namespace, health.Summarize(failures), r.now())
 		r.published = len(failures) > 0 || err != nil
 		if err != nil {

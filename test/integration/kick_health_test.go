@@ -108,6 +108,18 @@ var _ = Describe("When KICK cannot do its work", func() {
 		}, NodeTimeout(3*pollTimeout)),
 	)
 
+	It("the plugin notices if KICK cannot even publish its failures", longSpec, func(ctx SpecContext) {
+		const silent = "cannot write the Lease kick-failures"
+		quota := quotaOf(ctx, kickNamespace, "count/leases.coordination.k8s.io", 0)
+		DeferCleanup(func(ctx SpecContext) { Expect(client.IgnoreNotFound(k8s.Delete(ctx, quota))).To(Succeed()) })
+		kubectl(ctx, "delete", "lease", "kick-failures", "-n", kickNamespace, "--ignore-not-found")
+		Eventually(stderrOf).WithContext(ctx).WithTimeout(2*pollTimeout).WithArguments("status", "-A").Should(ContainSubstring(silent))
+		Expect(pluginFails(ctx, "doctor")).To(ContainSubstring(silent))
+
+		Expect(k8s.Delete(ctx, quota)).To(Succeed())
+		Eventually(stderrOf).WithContext(ctx).WithArguments("status", "-A").ShouldNot(ContainSubstring(silent))
+	}, NodeTimeout(4*pollTimeout))
+
 	It("every command says that KICK is switched off", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		viewer := bindUserRole(ctx, namespace, "viewer", "view")

@@ -28,9 +28,11 @@ const (
 	// On: Lease `kick-failures` in KICK's namespace.
 	// Set by: KICK.
 	failuresAnnotation = "kick.dev/failures"
-	// PublishInterval is how often the leader publishes its failures while it has any. A summary expires after summaryTTL.
+	// PublishInterval is how often the leader publishes its failures while it has any.
 	PublishInterval = 10 * time.Second
-	summaryTTL      = time.Minute
+	// RenewInterval is how often it publishes that it has none. A summary expires after summaryTTL.
+	RenewInterval = 25 * time.Second
+	summaryTTL    = time.Minute
 
 	// These bounds keep a summary well below the 256 KiB that the annotations of an object may have.
 	maxMessage      = 600

@@ -56,3 +56,12 @@ func TestUsersLearnOfAFailureOfAllNamespacesButNotItsError(t *testing.T) {
 		t.Errorf("the shop is told %s, and the summary is %+v", message, summary)
 	}
 }
+
+func TestAFailureOfAllNamespacesCountsOnceInAUnion(t *testing.T) {
+	everywhere := health.NewFailure(workload.Key{}, since, "write its ledger", errors.New("refused"))
+	inShop := health.Summary{Failures: []health.Failure{everywhere, health.NewFailure(web("shop", 1), since, "restart", nil)}}
+	inBank := health.Summary{Failures: []health.Failure{everywhere}, Omitted: map[string]int{"bank": 3}}
+	if union := inShop.Union(inBank); len(union.Failures) != 2 || union.Count() != 5 {
+		t.Errorf("%+v", union)
+	}
+}

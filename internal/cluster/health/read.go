@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // leaseDuration is controller-runtime's default, which the manager uses.
@@ -36,16 +37,35 @@ func ReadLeader(ctx context.Context, reader client.Reader, kickNamespace string)
 	return Leader{Pod: pod, RenewedAt: renewedAt(lease)}, err
 }
 
-// ReadFailures reads the summary that the leader has published. It is empty if no leader has renewed it lately.
+// ReadFailures reads the summary that the leader has published. It is empty without a leader.
 func ReadFailures(ctx context.Context, reader client.Reader, kickNamespace string, now time.Time) (summary Summary, err error) {
 	lease, err := readLease(ctx, reader, kickNamespace, failuresLease)
-	if err != nil || now.Sub(renewedAt(lease)) > summaryTTL {
+	if err != nil {
 		return summary, err
+	}
+	if now.Sub(renewedAt(lease)) > summaryTTL {
+		return silenceOfLeader(ctx, reader, kickNamespace, renewedAt(lease), now)
 	}
 	if err := json.Unmarshal([]byte(lease.Annotations[failuresAnnotation]), &summary); err != nil {
 		return summary, fmt.Errorf("decode the annotation %s of the Lease %s: %w", failuresAnnotation, failuresLease, err)
 	}
 	return summary, nil
+}
+
+// silenceOfLeader reports a leader that publishes nothing. What keeps it from writing the Lease may keep it from all its work.
+func silenceOfLeader(ctx context.Context, reader client.Reader, kickNamespace string, publishedAt, now time.Time) (Summary, error) {
+	lease, err := readLease(ctx, reader, kickNamespace, v1alpha1.LeaderLease)
+	leader := Leader{RenewedAt: renewedAt(lease)}
+	acquired := lease.Spec.AcquireTime
+	if err != nil || acquired == nil || leader.Absent(now) || leader.RenewedAt.Sub(acquired.Time) <= summaryTTL {
+		return Summary{}, err
+	}
+	silence := Failure{
+		Since: timeutil.Latest(publishedAt, acquired.Time).UTC().Truncate(time.Second),
+		Message: "KICK does not report whether it can do its work: it cannot write the Lease " + failuresLease +
+			", or it is older than this plugin; read the leader's log",
+	}
+	return Summary{Failures: []Failure{silence}}, nil
 }
 
 // readLease returns an empty Lease for one that does not exist.
