@@ -36,3 +36,18 @@ func TestAPodBelowAPartitionIsRestartedAfterTheAnnotationIsRemoved(t *testing.T)
 	s.c.advance(time.Hour)
 	s.expectFresh()
 }
+
+func TestAPodThatWasBelowAPartitionIsAwaitedUnderOnDelete(t *testing.T) {
+	s := newScenario(t, v1alpha1.StatefulSet, 1)
+	s.startLeader()
+	s.w.updateSpec(func(spec *workloadSpec) { spec.partition = 1 })
+	s.rotate("2")
+	s.c.advance(time.Hour)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+	s.w.updateSpec(func(spec *workloadSpec) {
+		spec.partition = 0
+		spec.onDelete = true
+	})
+	s.c.advance(time.Hour)
+	s.expectPhase(v1alpha1.PhaseExecuting)
+}

@@ -123,8 +123,7 @@ func (in *input) evidence() freshness.Evidence {
 		evidence.WrittenBeforeTemplate = facts.WrittenBeforeTemplate
 	}
 	endedWithoutFailure := in.Stage.Ended() && in.Stage != requeststatus.Failed
-	replacesPods := !in.facts.Rollout.OnDelete || endedWithoutFailure
-	if in.Stamp == OnTemplate && replacesPods {
+	if in.Stamp == OnTemplate && !in.facts.Rollout.OnDelete {
 		evidence.CoveredByRestart = requeststatus.Coverage(in.Restart)
 	}
 	if in.Stamp == NoStamp || endedWithoutFailure {

@@ -9,8 +9,9 @@ import (
 // idle reports whether the Pods cannot change the situation. Otherwise stale Pods may exist that no open request knows of: a policy
 // selected the workload only after a change, or its template went back to the template of the Pods below a partition.
 func idle(in *input) bool {
-	// After a rollback, the removal of a partition replaces none of the Pods that were below it.
+	// After a rollback or with OnDelete, the removal of a partition replaces none of the Pods that were below it.
 	mayHaveKeptPods := in.Stamp == Removed && !in.facts.Rollout.Partitioned
+	mayHaveKeptPods = mayHaveKeptPods || in.facts.Rollout.OnDelete
 	switch {
 	case !in.Stage.Ended():
 		return false
