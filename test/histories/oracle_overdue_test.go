@@ -125,11 +125,15 @@ func (o *oracle) asRead(need restartNeed) restartNeed {
 }
 
 // lastDetectable returns the change that a container lacks, or the earlier change to the same content if no manager read the content between.
+// A first read detects only the last change that has a timestamp.
 func (o *oracle) lastDetectable(comp comparison) target {
 	t := comp.target
 	for _, s := range o.readsOfChange(t.source, t.version) {
 		if o.readSameContent(comp, s) {
 			t.version = min(t.version, o.c.lastChangeFor(t, s.previous))
+		}
+		for s.first() && t.version > 0 && o.c.history[t.source][t.version].noTimestamp {
+			t.version = o.c.lastChangeFor(t, t.version-1)
 		}
 	}
 	return t
