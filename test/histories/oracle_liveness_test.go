@@ -71,9 +71,7 @@ func (o *oracle) checkWaitEnds(w *workload) {
 	if scaledAgain && w.spec.id.imageMissing {
 		w.waitExplainedAt = w.specChangedAt
 	}
-	if w.stalledExternally() || w.awaitsPromotion() {
-		w.waitExplainedAt = c.now
-	}
+	w.noteExplainedWait()
 	if len(c.managers) == 0 || c.now.Sub(o.lastActivityAt) < deliveryTime || w.hasBadContent() || c.chart.releasing(w) {
 		return
 	}
@@ -85,6 +83,12 @@ func (o *oracle) checkWaitEnds(w *workload) {
 	} else if overdue {
 		o.fail("I10: nobody has acted for %s, and in %s %s; its request is %s",
 			c.now.Sub(since).Round(time.Second), w.key, problem, c.describeRequest(w))
+	}
+}
+
+func (w *workload) noteExplainedWait() {
+	if w.stalledExternally() || w.awaitsPromotion() {
+		w.waitExplainedAt = w.c.now
 	}
 }
 

@@ -128,6 +128,7 @@ func (o *oracle) checkStored(m *manager, object client.Object) {
 			w.trackRequest(object)
 			o.canaryRuns.noteSuccess(w, &object.Status)
 			w.noteAdoption(object, m.decisions[key])
+			w.noteExplainedWait() // An autoscaler may replace this status before the next check.
 		}
 		if current := object.Status.CurrentRollout; current != nil {
 			o.storedStamps[current.Stamp] = true

@@ -61,6 +61,8 @@ func itSwitchesIssuerOrInstaller() {
 		}
 	}, NodeTimeout(pollTimeout*5))
 
+	// The manifests set no user ID, and Helm keeps the Pods only with the same values.
+	const noUserID = "--set=podSecurityContext.runAsUser=null,podSecurityContext.runAsGroup=null,podSecurityContext.fsGroup=null"
 	DescribeTable("moves to Helm and back", longSpec, func(ctx SpecContext, use string, manifests func(context.Context) string) {
 		from := manifests(ctx)
 		uninstallCRDs(ctx)
@@ -72,7 +74,7 @@ func itSwitchesIssuerOrInstaller() {
 
 		running := kickPods(kickNamespace)
 		helm(ctx, "install", release, chart, "--namespace", kickNamespace, "--take-ownership", "--server-side=false", "--wait",
-			"--set", "certManager.use="+use)
+			"--set", "certManager.use="+use, noUserID)
 		Expect(kickPods(kickNamespace)).To(HaveEach(HaveField("PID", BeElementOf(running[0].PID, running[1].PID))))
 		helm(ctx, "upgrade", release, chart, "--namespace", kickNamespace, "--reset-then-reuse-values", "--set", "workers=7", "--wait")
 		barrier(ctx, namespace)
@@ -86,7 +88,7 @@ func itSwitchesIssuerOrInstaller() {
 	},
 		Entry("from install.yaml", "Auto", func(ctx context.Context) string {
 			return "--filename=" + rawManifest("apiVersion: v1\nkind: Namespace\nmetadata: {name: kick-system}\n"+
-				helm(ctx, "template", release, chart, "--namespace", kickNamespace, "--api-versions", "cert-manager.io/v1"))
+				helm(ctx, "template", release, chart, "--namespace", kickNamespace, "--api-versions", "cert-manager.io/v1", noUserID))
 		}, NodeTimeout(pollTimeout*5)),
 		Entry("from the kustomization", "Never", func(context.Context) string { return "--kustomize=../../config" }, NodeTimeout(pollTimeout*5)))
 }

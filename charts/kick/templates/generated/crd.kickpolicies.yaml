@@ -83,12 +83,12 @@ spec:
             properties:
               adoption:
                 description: |-
-                  adoption controls what KICK assumes about Pods that were already running when KICK first sees a workload or a source (a Secret or
-                  ConfigMap), for example when you create the policy. With Restart, the default, KICK restarts the workload unless timestamps show that
-                  its Pods are up to date.
+                  adoption controls what KICK assumes about Pods that were already running when KICK first sees a workload, for example when you
+                  create the policy. With Restart, the default, KICK restarts the workload unless timestamps show that its Pods are up to date.
 
-                  With Trust, KICK assumes that the Pods have the content that it finds at its first read of a source. Every later change still
-                  triggers a restart, including changes made while KICK is down. Trust applies only if every policy that manages the workload sets it.
+                  With Trust, KICK assumes that the Pods have the content that was written before KICK first saw the workload, unless KICK saw that
+                  change happen. Every later change still triggers a restart, including changes made while KICK is down. Trust applies only if every
+                  policy that manages the workload sets it.
                 enum:
                 - Restart
                 - Trust
