@@ -102,6 +102,22 @@ func TestSituations(t *testing.T) {
 	}
 }
 
+// The gate could block the change that all Pods have, for example as part of a failed release, and would then block the fix for nothing.
+func TestARestartDuringARolloutDeliversOnlyWhatAPodLacks(t *testing.T) {
+	settings := sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}
+	r := rollingOut(changedAgain, func(r *restarted) {
+		pod := podFrom(changedAt.Add(30 * time.Second))
+		pod.SourceRefs = append(pod.SourceRefs, sourceref.Reference{Source: settings})
+		r.facts.Pods = []freshness.Pod{pod}
+		r.facts.Changes[settings] = changedAt.Add(10 * time.Second)
+		r.facts.Manual = &v1alpha1.ManualRestart{RequestedBy: "jane", RequestedAt: metav1.NewMicroTime(assessedAt)}
+	})
+	got := r.assess()
+	if got.Situation != RestartDuringRollout || got.ChangesToDeliver[db].IsZero() || !got.ChangesToDeliver[settings].IsZero() {
+		t.Errorf("situation %d, changes %v", got.Situation, got.ChangesToDeliver)
+	}
+}
+
 func TestAnEndedRequestSaysWhetherItRestarted(t *testing.T) {
 	for phase, want := range map[v1alpha1.Phase]Completion{v1alpha1.PhaseSucceeded: RestartComplete, v1alpha1.PhaseNoLongerRequired: NoRestartNeeded} {
 		if got := rollingOut(inPhase(phase), complete).assess().Completion; got != want {

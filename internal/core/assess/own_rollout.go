@@ -40,7 +40,7 @@ func assessOwnRollout(in *input) Assessment {
 	if a.Situation != OwnRollout {
 		return a
 	}
-	stale := in.RequiredResults().NotInTemplate()
+	stale := in.RequiredResults().NotInTemplate().NotInPods()
 	mayFix, recheckAt := in.rollout().MayFixNewPods(stale)
 	if mayFix || manualRestartInterrupts(in) {
 		a = needsRestart(in, a, stale)

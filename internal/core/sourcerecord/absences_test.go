@@ -103,6 +103,35 @@ func TestVersionsThatAreReadTogetherKeepTheirOwnTimes(t *testing.T) {
 	}
 }
 
+func TestASecondWriteWithoutATimestampKeepsItsSecondIfItChangesAValue(t *testing.T) {
+	now := at(time.Hour)
+	for name, tc := range map[string]struct {
+		keys      map[string][]byte
+		lastWrite time.Time
+		want      time.Time
+	}{
+		"a value changes":            {map[string][]byte{"a": {3}, "b": {1}}, at(time.Minute), at(time.Minute + time.Second)},
+		"a key is removed":           {map[string][]byte{"a": {2}}, at(time.Minute), now},
+		"managedFields are stripped": {map[string][]byte{"a": {3}, "b": {1}}, at(0), now},
+		"the keys are too many":      {nil, at(time.Minute), now},
+	} {
+		version := func(number string, keys map[string][]byte, lastWrite time.Time) sourcerecord.SourceState {
+			state := createdAt(number, 0)
+			state.Fingerprint = []byte(number)
+			state.Keys = keys
+			state.LastWrite = lastWrite
+			return state
+		}
+		first, _ := sourcerecord.Observe(nil, version("10", map[string][]byte{"a": {1}, "b": {1}}, at(0)), at(0))
+		states := []sourcerecord.SourceState{
+			version("11", map[string][]byte{"a": {2}, "b": {1}}, at(time.Minute)), version("12", tc.keys, tc.lastWrite),
+		}
+		if record, _ := sourcerecord.ObserveAll(&first, states, now); !record.ChangedAt.Equal(tc.want) {
+			t.Errorf("%s: changed at %s, want %s", name, record.ChangedAt, tc.want)
+		}
+	}
+}
+
 func TestAMissingKeyCountsAsRemovedNowUnlessTheVersionBeforeIsKnown(t *testing.T) {
 	now := at(time.Hour)
 	endOfSecond := at(time.Minute + time.Second - sourcerecord.Precision)

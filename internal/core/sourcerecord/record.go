@@ -86,6 +86,20 @@ type SourceState struct {
 // follows reports whether it is certain that no version lies between a record and this state.
 func (s SourceState) follows(record *Record) bool { return s.PreviousVersion == record.ResourceVersion }
 
+// inSecondOf reports whether this version was written within the second of the version before it. A write that changes a value keeps the
+// timestamp only then, unless it also strips managedFields, which leaves the time of the creation.
+func (s SourceState) inSecondOf(before SourceState) bool {
+	if s.Keys == nil || before.Keys == nil || s.LastWrite.Equal(s.CreatedAt) || !s.LastWrite.Equal(before.LastWrite) {
+		return false
+	}
+	for name, digest := range s.Keys {
+		if !bytes.Equal(digest, before.Keys[name]) {
+			return true
+		}
+	}
+	return false
+}
+
 // Result says how a source differs from its record.
 type Result string
 
@@ -133,9 +147,12 @@ func Observe(record *Record, state SourceState, now time.Time) (Record, Result) 
 // ObserveAll is Observe for several versions, oldest first. The result is that of the last version that changed something.
 func ObserveAll(record *Record, states []SourceState, now time.Time) (next Record, result Result) {
 	lastWrite := states[len(states)-1].LastWrite
-	for _, state := range states {
+	for i, state := range states {
 		writtenBy := now
-		if lastWrite.After(state.LastWrite) {
+		switch {
+		case i > 0 && state.inSecondOf(states[i-1]):
+			writtenBy = timeutil.Earliest(now, state.LastWrite.Add(time.Second-time.Millisecond))
+		case lastWrite.After(state.LastWrite):
 			writtenBy = timeutil.Earliest(now, lastWrite.Add(time.Second-time.Millisecond))
 		}
 		observed, step := Observe(record, state, writtenBy)
