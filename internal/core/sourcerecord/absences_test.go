@@ -105,15 +105,24 @@ func TestVersionsThatAreReadTogetherKeepTheirOwnTimes(t *testing.T) {
 
 func TestASecondWriteWithoutATimestampKeepsItsSecondIfItChangesAValue(t *testing.T) {
 	now := at(time.Hour)
+	second := at(time.Minute)
+	keys := func(digests ...byte) map[string][]byte {
+		byName := map[string][]byte{}
+		for i, digest := range digests {
+			byName[fmt.Sprint(i)] = []byte{digest}
+		}
+		return byName
+	}
 	for name, tc := range map[string]struct {
-		keys      map[string][]byte
-		lastWrite time.Time
-		want      time.Time
+		before, keys map[string][]byte
+		// writtenBefore and lastWrite are the timestamps of the two versions.
+		writtenBefore, lastWrite, want time.Time
 	}{
-		"a value changes":            {map[string][]byte{"a": {3}, "b": {1}}, at(time.Minute), at(time.Minute + time.Second)},
-		"a key is removed":           {map[string][]byte{"a": {2}}, at(time.Minute), now},
-		"managedFields are stripped": {map[string][]byte{"a": {3}, "b": {1}}, at(0), now},
-		"the keys are too many":      {nil, at(time.Minute), now},
+		"a value changes":            {keys(2, 1), keys(3, 1), second, second, second.Add(time.Second)},
+		"a key is removed":           {keys(2, 1), keys(2), second, second, now},
+		"managedFields are stripped": {keys(2, 1), keys(3, 1), second, at(0), now},
+		"and were stripped before":   {keys(2, 1), keys(3, 1), at(0), at(0), now.Add(sourcerecord.Precision)},
+		"the keys were too many":     {nil, keys(3, 1), second, second, now},
 	} {
 		version := func(number string, keys map[string][]byte, lastWrite time.Time) sourcerecord.SourceState {
 			state := createdAt(number, 0)
@@ -122,9 +131,9 @@ func TestASecondWriteWithoutATimestampKeepsItsSecondIfItChangesAValue(t *testing
 			state.LastWrite = lastWrite
 			return state
 		}
-		first, _ := sourcerecord.Observe(nil, version("10", map[string][]byte{"a": {1}, "b": {1}}, at(0)), at(0))
+		first, _ := sourcerecord.Observe(nil, version("10", keys(1, 1), at(0)), at(0))
 		states := []sourcerecord.SourceState{
-			version("11", map[string][]byte{"a": {2}, "b": {1}}, at(time.Minute)), version("12", tc.keys, tc.lastWrite),
+			version("11", tc.before, tc.writtenBefore), version("12", tc.keys, tc.lastWrite),
 		}
 		if record, _ := sourcerecord.ObserveAll(&first, states, now); !record.ChangedAt.Equal(tc.want) {
 			t.Errorf("%s: changed at %s, want %s", name, record.ChangedAt, tc.want)

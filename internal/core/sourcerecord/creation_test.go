@@ -169,3 +169,20 @@ func TestACreationIsObservedOnlySoonAndWithoutALaterWrite(t *testing.T) {
 		}
 	}
 }
+
+func TestWhichReferencesACreationUnblocks(t *testing.T) {
+	for name, tc := range map[string]struct {
+		creation  sourcerecord.Creation
+		reference sourceref.Reference
+		want      bool
+	}{
+		"a required source":          {sourcerecord.Creation{Source: true}, sourceref.Reference{Required: true}, true},
+		"an optional source":         {sourcerecord.Creation{Source: true}, sourceref.Reference{}, false},
+		"a required key":             {sourcerecord.Creation{Keys: []string{"a"}}, sourceref.Reference{RequiredKeys: []string{"a"}}, true},
+		"a key of a required source": {sourcerecord.Creation{Keys: []string{"a"}}, sourceref.Reference{Required: true}, false},
+	} {
+		if got := tc.creation.Unblocks(tc.reference); got != tc.want {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+}

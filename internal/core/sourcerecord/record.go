@@ -89,7 +89,7 @@ func (s SourceState) follows(record *Record) bool { return s.PreviousVersion == 
 // inSecondOf reports whether this version was written within the second of the version before it. A write that changes a value keeps the
 // timestamp only then, unless it also strips managedFields, which leaves the time of the creation.
 func (s SourceState) inSecondOf(before SourceState) bool {
-	if s.Keys == nil || before.Keys == nil || s.LastWrite.Equal(s.CreatedAt) || !s.LastWrite.Equal(before.LastWrite) {
+	if before.Keys == nil || s.LastWrite.Equal(s.CreatedAt) || !s.LastWrite.Equal(before.LastWrite) {
 		return false
 	}
 	for name, digest := range s.Keys {

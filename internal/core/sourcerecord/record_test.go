@@ -216,3 +216,17 @@ func TestAnEmptiedSecretWithoutAFingerprintChangesOnlyWhenItIsFilled(t *testing.
 		}
 	}
 }
+
+func TestTheResultOfSeveralVersionsIsThatOfTheLastChange(t *testing.T) {
+	first, _ := sourcerecord.Observe(nil, sourceState("10", "a", at(0)), at(0))
+	for want, states := range map[sourcerecord.Result][]sourcerecord.SourceState{
+		sourcerecord.NoChange:       {sourceState("10", "a", at(0))},
+		sourcerecord.MetaOnly:       {sourceState("11", "a", at(0))},
+		sourcerecord.ContentChanged: {sourceState("11", "a", at(time.Second)), sourceState("12", "b", at(time.Minute))},
+	} {
+		_, got := sourcerecord.ObserveAll(&first, states, at(time.Hour))
+		if got != want || got.ContentIsNew() != (want == sourcerecord.ContentChanged) {
+			t.Errorf("%s, want %s; new content: %t", got, want, got.ContentIsNew())
+		}
+	}
+}
