@@ -269,3 +269,23 @@ func TestTheRequestRemembersACertificateThatTheLedgerHasDropped(t *testing.T) {
 		t.Error("a source without certificates has a renewal")
 	}
 }
+
+func TestThePodsAreCheckedAfterARestartIfAPartitionMayHaveKeptThem(t *testing.T) {
+	removed := func(r *restarted) { r.facts.Stamp = "" }
+	partitioned := func(r *restarted) { r.facts.Rollout.Partitioned = true }
+	onDelete := func(r *restarted) { r.facts.Rollout.OnDelete = true }
+	succeeded := inPhase(v1alpha1.PhaseSucceeded)
+	for name, tc := range map[string]struct {
+		*restarted
+		idle bool
+	}{
+		"the restart stands":               {rollingOut(succeeded, complete), true},
+		"it was rolled back":               {rollingOut(succeeded, complete, removed), false},
+		"it was, and the partition is set": {rollingOut(succeeded, complete, removed, partitioned), true},
+		"the strategy is OnDelete":         {rollingOut(succeeded, complete, onDelete), false},
+	} {
+		if got := Idle(&tc.status, &tc.facts, assessedAt); got != tc.idle {
+			t.Errorf("%s: idle %t", name, got)
+		}
+	}
+}
