@@ -114,3 +114,45 @@ func TestTheHoldersOfALimitAreNamedAsFarAsTheReaderMayKnowThem(t *testing.T) {
 		}
 	}
 }
+
+func TestARestartThatEndsMakesRoom(t *testing.T) {
+	usage := gate.Usage{ClusterLimit: 1}
+	claim := gate.ConcurrencyClaim{Namespace: "shop"}
+	usage.Set(deployment("shop", 0), claim, 0)
+	usage.Remove(deployment("shop", 0))
+	if !usage.Allows(claim) || usage.InNamespace("shop") != 0 {
+		t.Errorf("the restart is still counted: %+v", usage)
+	}
+}
+
+func TestOnlyALimitThatNamespacesShareDependsOnTime(t *testing.T) {
+	for name, tc := range map[string]struct {
+		cluster int
+		policy  policy.Policy
+		want    bool
+	}{
+		"no limit":                  {},
+		"the limit of a KickPolicy": {policy: policy.Policy{MaxConcurrent: 1}},
+		"that of a cluster policy":  {policy: policy.Policy{Cluster: true, MaxConcurrent: 1}, want: true},
+		"that of the cluster":       {cluster: 1, want: true},
+	} {
+		usage := gate.Usage{ClusterLimit: tc.cluster}
+		if got := usage.DependsOnTime(claimUnder("shop", tc.policy, false)); got != tc.want {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+}
+
+func TestOnlyTheHoldersOfTheReachedLimitAreNamed(t *testing.T) {
+	limited := func(namespace string) gate.ConcurrencyClaim {
+		return claimUnder(namespace, policy.Policy{Name: "all", Cluster: true, MaxConcurrent: 1}, false)
+	}
+	for holder, want := range map[string]string{"shop": "held by deployment/web0", "bank": "held by 1 restart in another namespace"} {
+		var usage gate.Usage
+		usage.Set(deployment(holder, 0), limited(holder), 0)
+		usage.Set(deployment("shop", 1), gate.ConcurrencyClaim{Namespace: "shop"}, 0)
+		if got := usage.LimitMessage(limited("shop"), false); !strings.HasSuffix(got, want) {
+			t.Errorf("%q, want the end %q", got, want)
+		}
+	}
+}
