@@ -49,7 +49,8 @@ func TestKickAsksLittleOfTheAPIServer(t *testing.T) {
 		{"standby: writes", report.Traffic["standby"].Writes(), 0},
 		{"one change, one consumer: requests", report.Traffic["change"].Total(), requestsPerChange * o.repeat},
 		{"one change, many consumers: requests", report.Traffic["fan-out"].Total(), requestsPerConsumer*shape.Sharers + 10},
-		{"defaults, one change: requests", report.Traffic["defaults/change"].Total(), requestsPerChange * o.repeat},
+		// After the quiet period, KICK lists the Pods once more.
+		{"defaults, one change: requests", report.Traffic["defaults/change"].Total(), (requestsPerChange + 1) * o.repeat},
 		{"outage: reads of sources", report.Traffic["outage"].SourceReads(), shape.Missed + keyReads},
 		{"metadata touches: reads", report.Traffic["touches"].Reads(), shape.Touches},
 		{"metadata touches: writes", report.Traffic["touches"].Writes(), namespaces},

@@ -61,7 +61,10 @@ func TestTheNewestChangeDecidesWhetherARestartWaitsForARelease(t *testing.T) {
 		"an earlier change":         {func(f *fixture) { f.facts.Changes[other] = at(60) }, v1alpha1.ReasonReleaseInProgress},
 		"an earlier manual restart": {func(f *fixture) { f.facts.Manual = manualAt(60) }, v1alpha1.ReasonReleaseInProgress},
 		"a later change":            {func(f *fixture) { f.facts.Changes[other] = at(900) }, v1alpha1.ReasonStamping},
-		"a manual restart at once":  {func(f *fixture) { f.facts.Manual = manualAt(600.5) }, v1alpha1.ReasonStamping},
+		"a later change that no Pod lacks": {
+			func(f *fixture) { f.facts.Changes[sourceref.Source{Kind: v1alpha1.Secret, Name: "unused"}] = at(900) }, v1alpha1.ReasonReleaseInProgress,
+		},
+		"a manual restart at once": {func(f *fixture) { f.facts.Manual = manualAt(600.5) }, v1alpha1.ReasonStamping},
 	} {
 		f := newFixture(t)
 		f.references = append(f.references, sourceref.Reference{Source: other})

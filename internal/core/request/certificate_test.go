@@ -48,6 +48,14 @@ func TestWhenAWaitWarnsOfTheRunningCertificate(t *testing.T) {
 	}
 }
 
+func TestTheWarningOfACertificateFitsBehindALongMessage(t *testing.T) {
+	block := gate.Block{Wait: requeststatus.NeverOpens, Message: strings.Repeat("x", maxMessage)}
+	status := restartOf(decisionWith(expiringIn(time.Hour))).waitAtGate(&block, gate.Input{}).Status
+	if message := status.Gate.Message; len(message) > maxMessage || !strings.Contains(message, "set schedule.expiry") {
+		t.Errorf("%d bytes: %s", len(message), message)
+	}
+}
+
 func TestOnlyAStaleWorkloadGetsANewRunningCertificate(t *testing.T) {
 	d := decisionWith(expiringIn(time.Hour), func(d *decision) { d.Situation = assess.OwnRollout })
 	if got := d.status(v1alpha1.PhaseExecuting, "", "").Certificate; got != nil {

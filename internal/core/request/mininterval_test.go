@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
@@ -90,6 +91,9 @@ func TestASourceThatFlapsIsRestartedAtGrowingIntervals(t *testing.T) {
 			if got := s.restarts[i+1] - s.restarts[i]; got < want || got > want+60 {
 				t.Fatalf("a change every %d s: restarts at %v", period, s.restarts)
 			}
+		}
+		if level := s.status.CurrentRollout.Streak; level != gate.MaxBackoffLevel {
+			t.Errorf("backoff level %d", level)
 		}
 		if writers := s.status.CurrentRollout.StreakWriters; writers != "operator (secret/db)" || !strings.Contains(s.lastMessage, writers) {
 			t.Errorf("the writers are %q, and the last wait said %q", writers, s.lastMessage)

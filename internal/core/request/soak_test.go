@@ -126,6 +126,17 @@ func TestARestartThatInterruptsASoakInheritsIt(t *testing.T) {
 	}
 }
 
+func TestOnlyALabelWithoutACanaryPolicyIsNamedInTheSoak(t *testing.T) {
+	for canaries, named := range map[int32]bool{0: true, 1: false} {
+		f := soaking(t)
+		f.manage(false, v1alpha1.Restart{Canary: canaries, CanarySoak: &v1alpha1.Duration{Duration: 15 * time.Second}})
+		f.expectAfter(1, v1alpha1.ReasonSoaking)
+		if message := f.status.Ready().Message; strings.Contains(message, v1alpha1.CanaryLabel) != named {
+			t.Errorf("with %d canaries: %s", canaries, message)
+		}
+	}
+}
+
 func TestAPausedCanaryHasNoDeadline(t *testing.T) {
 	f := soaking(t)
 	f.facts.Rollout.Paused = true
