@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
@@ -290,7 +291,7 @@ func (r *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickR
 func (r *reconciliation) store(
 	ctx context.Context, kickRequest *v1alpha1.KickRequest, step request.Step, now time.Time,
 ) (*v1alpha1.KickRequest, error) {
-	changed := !requeststatus.Equal(&kickRequest.Status, &step.Status)
+	changed := !equality.Semantic.DeepEqual(kickRequest.Status, step.Status)
 	if !changed && step.Stamp == "" {
 		return kickRequest, nil
 	}

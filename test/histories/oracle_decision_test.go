@@ -14,7 +14,6 @@ import (
 	"github.com/kick-dev/kick/controllers/restarts"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/request"
-	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // Bounds of a status.
@@ -103,7 +102,7 @@ func (o *oracle) checkIdempotent(d *decision) {
 	if reasonOf(&d.Step.Status) != reasonOf(&d.Request.Status) {
 		again.Status.Progress = d.Step.Status.Progress // A new message hides the progress, so the next step may record it.
 	}
-	if !requeststatus.Equal(&d.Step.Status, &again.Status) {
+	if !equality.Semantic.DeepEqual(d.Step.Status, again.Status) {
 		o.fail("a repeated step of %s decides otherwise (-first +second):\n%s", d.w.key, cmp.Diff(d.Step.Status, again.Status))
 	}
 	if d.Step.Stamp != "" && again.Stamp != d.Step.Stamp {

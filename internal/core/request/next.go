@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -90,7 +91,7 @@ func (d decision) step() Step {
 	if d.Progress.Minor {
 		changed.Progress = d.before.Progress
 	}
-	if step.Stamp == "" && requeststatus.Equal(d.before, &changed) {
+	if step.Stamp == "" && equality.Semantic.DeepEqual(d.before, &changed) {
 		step.Status = changed
 	} else {
 		d.transition(step.Stamp != "").Apply(&step.Status)

@@ -13,7 +13,7 @@ const maxExtensions = 5
 // awaitedWrites are the writes to the copies of a source that KICK has to read before a wait may end.
 //
 // The write that makes the Pods look up to date may be a revert that KICK has not read yet. So the wait ends only with the versions from a
-// scan that found nothing else to wait for. After that scan, a write by an owner of the content prolongs the wait, and a heartbeat does not.
+// scan that found nothing else to wait for. After that scan, a write by an owner of the content prolongs the wait. A heartbeat does not.
 type awaitedWrites struct {
 	versions scan.Versions
 	// lastWrites holds, by namespace, the last write by an owner of content in these versions.
