@@ -68,6 +68,9 @@ func (p nodePool) startNodes(ctx context.Context) error {
 
 // stageDocuments renders the testbed's own stages. They leave Pods that run as
 // processes alone.
+//
+// KWOK plays stages in parallel, each on the version of the Pod that matched it. So each patch of a Pod names that resourceVersion.
+// Otherwise a late stage would overwrite the result of a newer one, and could leave the Pod Pending for good.
 func stageDocuments(images map[string]string) ([]string, error) {
 	played, err := isProcessExpression(images)
 	if err != nil {

@@ -133,6 +133,26 @@ func TestPodOnHoldIsBeingCreatedUntilReleased(t *testing.T) {
 	awaitPod(t, ns, "special", isReady)
 }
 
+// The delay keeps a stage in KWOK's queue while the Pod changes. On a busy machine, that happens to stages without a delay too.
+func TestStageOfAnOlderVersionDoesNotChangeAPod(t *testing.T) {
+	ns, later := namespace(t), namespace(t)
+	createLabeledPod(t, ns, testbed.LabelStartDelay, "3s")
+	awaitPod(t, ns, "special", func(pod *corev1.Pod) bool { return len(pod.Status.ContainerStatuses) > 0 })
+	patch := fmt.Appendf(nil, `{"metadata":{"labels":{%q:"true"}}}`, testbed.LabelHold)
+	held, err := shared.client.CoreV1().Pods(ns).Patch(t.Context(), "special", types.MergePatchType, patch, metav1.PatchOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	createLabeledPod(t, later, testbed.LabelStartDelay, "4s")
+	awaitPod(t, later, "special", isReady)
+	if pod := getPod(t, ns, "special"); pod.Status.Phase != held.Status.Phase {
+		t.Errorf("the Pod went from %s to %s while it was on hold", held.Status.Phase, pod.Status.Phase)
+	}
+	removeLabel(t, ns, testbed.LabelHold)
+	awaitPod(t, ns, "special", isReady)
+}
+
 func TestPodWithStopDelayGoesLate(t *testing.T) {
 	ns := namespace(t)
 	createLabeledPod(t, ns, testbed.LabelStopDelay, "2s")

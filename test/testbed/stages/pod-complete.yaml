@@ -14,25 +14,29 @@ spec:
     - key: '@wishes@ | [.["@prefix@hold", "@prefix@never-ready", "@prefix@fails"]] | index("true") != null'
       operator: NotIn
       values: ['true']
-  next:
-    statusTemplate: |
-      {{ $now := Now }}
-      phase: Succeeded
-      conditions:
-      - {type: ContainersReady, status: "False", reason: PodCompleted, lastTransitionTime: {{ $now | Quote }}}
-      - {type: Ready, status: "False", reason: PodCompleted, lastTransitionTime: {{ $now | Quote }}}
-      containerStatuses:
-      {{ range .status.containerStatuses }}
-      - image: {{ .image | Quote }}
-        imageID: ""
-        name: {{ .name | Quote }}
-        ready: false
-        started: false
-        restartCount: {{ .restartCount }}
-        state:
-          terminated:
-            exitCode: 0
-            reason: Completed
-            startedAt: {{ .state.running.startedAt | Quote }}
-            finishedAt: {{ $now | Quote }}
-      {{ end }}
+  steps:
+  - patch:
+      subresource: status
+      template: |
+        metadata: {resourceVersion: {{ .metadata.resourceVersion | Quote }}}
+        status:
+          {{ $now := Now }}
+          phase: Succeeded
+          conditions:
+          - {type: ContainersReady, status: "False", reason: PodCompleted, lastTransitionTime: {{ $now | Quote }}}
+          - {type: Ready, status: "False", reason: PodCompleted, lastTransitionTime: {{ $now | Quote }}}
+          containerStatuses:
+          {{ range .status.containerStatuses }}
+          - image: {{ .image | Quote }}
+            imageID: ""
+            name: {{ .name | Quote }}
+            ready: false
+            started: false
+            restartCount: {{ .restartCount }}
+            state:
+              terminated:
+                exitCode: 0
+                reason: Completed
+                startedAt: {{ .state.running.startedAt | Quote }}
+                finishedAt: {{ $now | Quote }}
+          {{ end }}

@@ -17,25 +17,29 @@ spec:
     - key: '@wishes@ | [.["@prefix@hold", "@prefix@never-ready", "@prefix@fails"]] | index("true") != null'
       operator: NotIn
       values: ['true']
-  next:
-    statusTemplate: |
-      {{ $now := Now }}
-      conditions:
-      - {type: ContainersReady, status: "True", reason: null, lastTransitionTime: {{ $now | Quote }}}
-      - {type: Ready, status: "True", reason: null, message: null, lastTransitionTime: {{ $now | Quote }}}
-      {{ range .spec.readinessGates }}
-      - {type: {{ .conditionType | Quote }}, status: "True", lastTransitionTime: {{ $now | Quote }}}
-      {{ end }}
-      containerStatuses:
-      {{ range .status.containerStatuses }}
-      - image: {{ .image | Quote }}
-        imageID: ""
-        name: {{ .name | Quote }}
-        ready: true
-        started: true
-        restartCount: {{ .restartCount }}
-        {{ with .lastState.terminated }}
-        lastState: {terminated: {{ toJson . }}}
-        {{ end }}
-        state: {running: {startedAt: {{ if .state.running }}{{ .state.running.startedAt | Quote }}{{ else }}{{ $now | Quote }}{{ end }}}}
-      {{ end }}
+  steps:
+  - patch:
+      subresource: status
+      template: |
+        metadata: {resourceVersion: {{ .metadata.resourceVersion | Quote }}}
+        status:
+          {{ $now := Now }}
+          conditions:
+          - {type: ContainersReady, status: "True", reason: null, lastTransitionTime: {{ $now | Quote }}}
+          - {type: Ready, status: "True", reason: null, message: null, lastTransitionTime: {{ $now | Quote }}}
+          {{ range .spec.readinessGates }}
+          - {type: {{ .conditionType | Quote }}, status: "True", lastTransitionTime: {{ $now | Quote }}}
+          {{ end }}
+          containerStatuses:
+          {{ range .status.containerStatuses }}
+          - image: {{ .image | Quote }}
+            imageID: ""
+            name: {{ .name | Quote }}
+            ready: true
+            started: true
+            restartCount: {{ .restartCount }}
+            {{ with .lastState.terminated }}
+            lastState: {terminated: {{ toJson . }}}
+            {{ end }}
+            state: {running: {startedAt: {{ if .state.running }}{{ .state.running.startedAt | Quote }}{{ else }}{{ $now | Quote }}{{ end }}}}
+          {{ end }}
