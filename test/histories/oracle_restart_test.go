@@ -252,12 +252,6 @@ func (o *oracle) checkNoRepeat(d *decision) {
 	if d.isManual() || last.stamp == "" || last.stamp != d.w.spec.id.stamp || last.request != d.Request.UID {
 		return
 	}
-	history := d.Request.Status.History
-	succeeded := len(history) > 0 && history[0].Result == v1alpha1.ReasonSucceeded
-	keptByPartition := slices.ContainsFunc(d.w.recentlyLive(), createdBy(last.decidedAt))
-	if d.spec.onDelete && succeeded && keptByPartition {
-		return // The new annotation replaces no Pod. It only makes the request wait for those that the partition has kept.
-	}
 	for name, at := range d.Facts.Changes {
 		if at.After(last.changeTimes[name]) {
 			return

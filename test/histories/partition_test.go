@@ -21,14 +21,20 @@ func TestTheEndOfARequestProvesNothingBelowAPartition(t *testing.T) {
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
 
-// The template is that of the Pod below the partition again, so lowering the partition replaces no Pod.
-func TestAPodBelowAPartitionIsRestartedAfterTheAnnotationIsRemoved(t *testing.T) {
+// restartedAbovePartition returns a StatefulSet whose restart has finished, and has left the first Pod stale.
+func restartedAbovePartition(t *testing.T) *scenario {
 	s := newScenario(t, v1alpha1.StatefulSet, 1)
 	s.startLeader()
 	s.w.updateSpec(func(spec *workloadSpec) { spec.partition = 1 })
 	s.rotate("2")
 	s.c.advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
+	return s
+}
+
+// The template is that of the Pod below the partition again, so lowering the partition replaces no Pod.
+func TestAPodBelowAPartitionIsRestartedAfterTheAnnotationIsRemoved(t *testing.T) {
+	s := restartedAbovePartition(t)
 	s.w.updateSpec(func(spec *workloadSpec) { spec.id.stamp = "" })
 	s.c.advance(time.Hour)
 	s.expectRestarts(1)
@@ -38,16 +44,16 @@ func TestAPodBelowAPartitionIsRestartedAfterTheAnnotationIsRemoved(t *testing.T)
 }
 
 func TestAPodThatWasBelowAPartitionIsAwaitedUnderOnDelete(t *testing.T) {
-	s := newScenario(t, v1alpha1.StatefulSet, 1)
-	s.startLeader()
-	s.w.updateSpec(func(spec *workloadSpec) { spec.partition = 1 })
-	s.rotate("2")
-	s.c.advance(time.Hour)
-	s.expectPhase(v1alpha1.PhaseSucceeded)
+	s := restartedAbovePartition(t)
 	s.w.updateSpec(func(spec *workloadSpec) {
 		spec.partition = 0
 		spec.onDelete = true
 	})
 	s.c.advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseExecuting)
+	s.w.deletePod(s.w.live()[0])
+	s.c.advance(time.Hour)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+	s.expectRestarts(1)
+	s.expectFresh()
 }

@@ -240,8 +240,11 @@ func (in *input) followsOwnStamp() bool {
 		return false
 	case in.Stage.Executing():
 		return true
-	default: // With OnDelete, somebody else's stamp that was set and removed may have ended the execution while old Pods still run.
-		return in.facts.Rollout.OnDelete && in.decidedSinceOpened() && len(in.UncoveredChanges) == 0
+	case !in.facts.Rollout.OnDelete, len(in.UncoveredChanges) > 0:
+		return false
+	default:
+		// With OnDelete, old Pods can outlast the execution: somebody else has set and removed a stamp, or a partition has kept them.
+		return in.decidedSinceOpened() || len(in.undelivered(in.RequiredChanges)) > 0
 	}
 }
 
