@@ -211,7 +211,7 @@ func (ch *chart) rollBack(failed *chartRevision, u upgrade) {
 	})
 	for _, name := range chartSources {
 		if content := ch.c.content(name).data; ch.hookSources[name] && maps.Equal(content, failed.content[name]) {
-			ch.markUnreleased(name)
+			ch.markRolledBack(name, r, u.rollbackFails)
 		}
 	}
 	if u.rollbackFails {

@@ -92,9 +92,11 @@ func (o *oracle) checkIdempotent(d *decision) {
 	if again.Need != assess.NeedNothing || d.duringOwnRollout() || sameInstant || inherits {
 		return // For a stuck rollout, KICK uses the start of its own restart at first, and the age of the revision afterwards.
 	}
-	canaryReasons := []string{v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonCanaryFailed, v1alpha1.ReasonAwaitingCopy}
-	if slices.Contains(canaryReasons, reasonOf(&again.Status)) && d.Step.Stamp != "" && d.dropsProof() {
-		return // If the annotation cannot be set, the restart also waits for the canaries of the changes without a proof.
+	changeWaits := []string{
+		v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonCanaryFailed, v1alpha1.ReasonAwaitingCopy, v1alpha1.ReasonReleaseFailed,
+	}
+	if slices.Contains(changeWaits, reasonOf(&again.Status)) && d.Step.Stamp != "" && d.dropsProof() {
+		return // If the annotation cannot be set, the restart also waits for the canaries and releases of the changes without a proof.
 	}
 	if reopens := d.Request.Status.Phase.Terminal() && !d.Step.Status.Phase.Terminal(); reopens && d.dropsProof() {
 		return // That the request had ended was the only proof for some change.

@@ -33,6 +33,16 @@ func (ch *chart) markUnreleased(name sourceref.Source) {
 	}
 }
 
+// markRolledBack notes that a rollback leaves the content of a hook behind. If the rollback fails, a workload keeps the template that the
+// content was released with.
+func (ch *chart) markRolledBack(name sourceref.Source, rollback *chartRevision, fails bool) {
+	for _, w := range ch.workloads {
+		if !fails || rollback.templates[w] == w.spec.id.unstamped() {
+			w.markUnreleased(name)
+		}
+	}
+}
+
 // markReleased notes that a workload has the template of a revision. A rollback releases no hook, because Helm does not roll hooks back.
 func (ch *chart) markReleased(w *workload, r *chartRevision) {
 	maps.DeleteFunc(w.unreleased, func(name sourceref.Source, _ unreleasedChange) bool {
