@@ -161,19 +161,3 @@ func TestANewLeaderChecksThePodsThatAWorkloadHasAdopted(t *testing.T) {
 	s.expectRestarts(1)
 	s.expectFresh()
 }
-
-func TestTwoWritesInOneSecondWhileKICKIsDownAreOlderThanALaterDeploy(t *testing.T) {
-	s := newScenario(t, v1alpha1.Deployment, 1)
-	s.startLeader()
-	s.c.advance(time.Minute)
-	s.c.managers[0].stop()
-	s.c.write(db, map[string]string{"a": contentMark + "-2"})
-	s.c.write(db, map[string]string{"a": contentMark + "-3"})
-	s.c.advance(5 * time.Second)
-	s.deployImage(false)
-	s.c.advance(time.Minute)
-	s.startLeader()
-	s.c.advance(time.Hour)
-	s.expectRestarts(0)
-	s.expectFresh()
-}

@@ -132,7 +132,7 @@ var _ = Describe("A change, however the API server timestamps it", func() {
 		scaleKick(ctx, 2)
 		ends(ctx, before, always)
 		// A change without a timestamp may have happened at any time before KICK saw it, so KICK restarts to be safe.
-		withoutTimestamp := map[string]int{"key-removed": 1, "stripped": 1}
+		withoutTimestamp := map[string]int{"twice-in-a-second": 1, "key-removed": 1, "stripped": 1}
 		ends(ctx, after, withoutTimestamp)
 		barrier(ctx, namespace)
 		ends(ctx, before, always)

@@ -58,7 +58,8 @@ func (g *Gathering) readRelease(ctx context.Context) (err error) {
 
 // readHelmRecords adds the records of the workload's Helm release.
 func (g *Gathering) readHelmRecords(ctx context.Context) error {
-	input := helm.Input{ChangesToDeliver: g.Facts.Changes, Deadline: g.Facts.Policy.RolloutDeadline(), Now: g.Now()}
+	changes := g.Facts.Changes.Backdated(g.Facts.LikelyTimes)
+	input := helm.Input{ChangesToDeliver: changes, Deadline: g.Facts.Policy.RolloutDeadline(), Now: g.Now()}
 	return g.loadRecords(ctx, &g.Facts.Release, g.Workload, input)
 }
 

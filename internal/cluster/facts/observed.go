@@ -96,6 +96,9 @@ func (g *Gathering) observe(reference sourceref.Reference, metadata *metav1.Part
 	}
 	readState, keys := ReadStateOf(g.Facts.Policy, reference, metadata, record)
 	readState.addTo(observed)
+	if likely := record.LikelyTimeOf(readState.ChangedAt); likely.Before(readState.ChangedAt) {
+		observed.LikelyTimes = observed.LikelyTimes.Merge(freshness.Changes{name: likely})
+	}
 	observed.Keys[name] = keys
 	observed.Writers[name] = source.Writers(metadata)
 	observed.Renewals[name] = record.CertificatesFor(reference)

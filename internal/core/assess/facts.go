@@ -125,6 +125,9 @@ func (f Facts) AfterRestart(stamp string, now time.Time) Facts {
 type Observed struct {
 	// Changes are the recorded change times.
 	Changes freshness.Changes
+	// LikelyTimes holds when the changes probably happened, where that is earlier than the recorded time. It says which release a change
+	// belongs to, and nothing about Pods.
+	LikelyTimes freshness.Changes
 	// Creations holds the source or keys that each change created, nil for nothing.
 	Creations map[sourceref.Source]*sourcerecord.Creation
 	// ImmutableRecreated lists the sources that replaced an immutable source of the same name.

@@ -39,6 +39,15 @@ func (c Changes) Merge(others Changes) Changes {
 	return all
 }
 
+// Backdated returns the changes with the given times, for the sources that have one.
+func (c Changes) Backdated(times Changes) Changes {
+	backdated := Changes{}
+	for source, at := range c {
+		backdated[source] = timeutil.Earliest(at, times[source])
+	}
+	return backdated
+}
+
 // Until returns the changes no later than the bound.
 func (c Changes) Until(bound time.Time) Changes {
 	return c.filter(func(_ sourceref.Source, at time.Time) bool { return !at.After(bound) })

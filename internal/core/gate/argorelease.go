@@ -11,7 +11,7 @@ import (
 // restart would run the old code with the settings of that release.
 func checkArgoRelease(input Input) *Block {
 	release := input.ArgoRelease
-	changes := input.releaseChanges()
+	changes := input.ReleaseChanges
 	if !input.Stale || release == nil || len(changes) == 0 {
 		return nil
 	}

@@ -37,8 +37,8 @@ type Input struct {
 	ClusterOverride bool
 	// LastRestart is the restart before this one.
 	LastRestart LastRestart
-	// RedirectedRestart is the manual restart as a change, if the webhook has redirected it.
-	RedirectedRestart freshness.Changes
+	// ReleaseChanges are the changes that decide whether the restart waits for a release.
+	ReleaseChanges freshness.Changes
 	// Writers names the field managers of each source.
 	Writers map[sourceref.Source]string
 	// ChangesToDeliver are the changes that the restart would deliver. History lists the earlier restarts, newest first.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/helm"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
@@ -22,14 +21,8 @@ func checkHelmRelease(input Input) *Block {
 	return &Block{Wait: block.Wait, Message: block.Message, RecheckAt: block.RecheckAt}
 }
 
-// releaseChanges returns the changes that decide whether a restart waits for a release. A manual restart ends that wait, but a script
-// that runs kubectl rollout restart knows nothing of the release.
-func (i Input) releaseChanges() freshness.Changes {
-	return i.ChangesToDeliver.Without(freshness.Coverage{Changes: i.RedirectedRestart})
-}
-
 func (i Input) helmInput() helm.Input {
-	return helm.Input{ChangesToDeliver: i.releaseChanges(), Deadline: i.Policy.RolloutDeadline(), Now: i.Now}
+	return helm.Input{ChangesToDeliver: i.ReleaseChanges, Deadline: i.Policy.RolloutDeadline(), Now: i.Now}
 }
 
 func whyHelmReleaseAllows(input Input) string {

@@ -65,10 +65,10 @@ func TestWhatABlockSays(t *testing.T) {
 		"one of two schedules":         {input: gate.Input{Policy: effective(closed, policyOf("b", false))}, says: "nights, which opens"},
 		"an override that is too weak": {input: gate.Input{Policy: effective(binding), Override: true}, says: "overrideRight: Cluster"},
 		"one change of a release": {
-			gate.Input{Policy: plain, ArgoRelease: &argo.Release{}, ChangesToDeliver: freshness.Changes{db: noon}}, "release", "earlier changes",
+			gate.Input{Policy: plain, ArgoRelease: &argo.Release{}, ReleaseChanges: freshness.Changes{db: noon}}, "release", "earlier changes",
 		},
 		"two changes of a release": {
-			input: gate.Input{Policy: plain, ArgoRelease: &argo.Release{}, ChangesToDeliver: freshness.Changes{db: noon, {}: noon}},
+			input: gate.Input{Policy: plain, ArgoRelease: &argo.Release{}, ReleaseChanges: freshness.Changes{db: noon, {}: noon}},
 			says:  "earlier changes wait too",
 		},
 	} {

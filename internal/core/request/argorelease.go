@@ -23,7 +23,7 @@ func (d decision) argoRelease() *argo.Release {
 	if len(changes) == 0 {
 		changes = d.UncoveredChanges
 	}
-	changes = changes.Without(freshness.Coverage{Changes: d.redirectedRestart()})
+	changes = d.releaseChanges(changes)
 	if len(changes) == 0 || changes.NewestFirst()[0].Kind == v1alpha1.Manual {
 		return nil
 	}
@@ -40,12 +40,13 @@ func (d decision) argoRelease() *argo.Release {
 	return release
 }
 
-// redirectedRestart returns the manual restart as a change if the webhook has redirected it, and otherwise nil.
-func (d decision) redirectedRestart() freshness.Changes {
-	if !d.facts.Manual.Redirected() {
-		return nil
+// releaseChanges returns those of the changes that decide whether a restart waits for a release, at their likely times. A manual restart
+// ends that wait, but a script that runs kubectl rollout restart knows nothing of the release.
+func (d decision) releaseChanges(changes freshness.Changes) freshness.Changes {
+	if d.facts.Manual.Redirected() {
+		changes = changes.Without(freshness.Coverage{Changes: requeststatus.ManualAsChange(d.facts.Manual)})
 	}
-	return requeststatus.ManualAsChange(d.facts.Manual)
+	return changes.Backdated(d.facts.LikelyTimes)
 }
 
 func deployedSince(waited *v1alpha1.Wait) time.Time {

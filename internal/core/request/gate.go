@@ -35,7 +35,7 @@ func (r restart) gateInput() gate.Input {
 		MissingSources: facts.Missing, ConcurrencyMessage: facts.Concurrency.LimitReached, Owners: facts.Owners, HelmRelease: facts.Release,
 	}
 	input.ChangesToDeliver = r.ChangesToDeliver
-	input.RedirectedRestart = r.redirectedRestart()
+	input.ReleaseChanges = r.releaseChanges(r.ChangesToDeliver)
 	input.History = r.pastRestarts()
 	input.Urgent = r.Urgent
 	input.Reverts = r.reverts()

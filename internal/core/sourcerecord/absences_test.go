@@ -103,7 +103,7 @@ func TestVersionsThatAreReadTogetherKeepTheirOwnTimes(t *testing.T) {
 	}
 }
 
-func TestASecondWriteWithoutATimestampKeepsItsSecondIfItChangesAValue(t *testing.T) {
+func TestASecondWriteWithoutATimestampIsLikelyOfTheSameSecondIfItChangesAValue(t *testing.T) {
 	now := at(time.Hour)
 	second := at(time.Minute)
 	keys := func(digests ...byte) map[string][]byte {
@@ -118,7 +118,7 @@ func TestASecondWriteWithoutATimestampKeepsItsSecondIfItChangesAValue(t *testing
 		// writtenBefore and lastWrite are the timestamps of the two versions.
 		writtenBefore, lastWrite, want time.Time
 	}{
-		"a value changes":            {keys(2, 1), keys(3, 1), second, second, second.Add(time.Second)},
+		"a value changes":            {keys(2, 1), keys(3, 1), second, second, second.Add(time.Second - sourcerecord.Precision)},
 		"a key is removed":           {keys(2, 1), keys(2), second, second, now},
 		"managedFields are stripped": {keys(2, 1), keys(3, 1), second, at(0), now},
 		"and were stripped before":   {keys(2, 1), keys(3, 1), at(0), at(0), now.Add(sourcerecord.Precision)},
@@ -135,8 +135,9 @@ func TestASecondWriteWithoutATimestampKeepsItsSecondIfItChangesAValue(t *testing
 		states := []sourcerecord.SourceState{
 			version("11", tc.before, tc.writtenBefore), version("12", tc.keys, tc.lastWrite),
 		}
-		if record, _ := sourcerecord.ObserveAll(&first, states, now); !record.ChangedAt.Equal(tc.want) {
-			t.Errorf("%s: changed at %s, want %s", name, record.ChangedAt, tc.want)
+		record, _ := sourcerecord.ObserveAll(&first, states, now)
+		if likely := record.LikelyTimeOf(record.ChangedAt); record.ChangedAt.Before(now) || !likely.Equal(tc.want) {
+			t.Errorf("%s: changed at %s and likely at %s, want %s and %s", name, record.ChangedAt, likely, now, tc.want)
 		}
 	}
 }

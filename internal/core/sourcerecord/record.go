@@ -81,13 +81,16 @@ type SourceState struct {
 	SyncedByCSI bool
 	// CertificateExpiresAt is the expiry time of the certificate in tls.crt, zero for none.
 	CertificateExpiresAt time.Time
+
+	// inSecondOfPrevious is the result of inSecondOf, if KICK has read the version before together with this one.
+	inSecondOfPrevious bool
 }
 
 // follows reports whether it is certain that no version lies between a record and this state.
 func (s SourceState) follows(record *Record) bool { return s.PreviousVersion == record.ResourceVersion }
 
-// inSecondOf reports whether this version was written within the second of the version before it. A write that changes a value keeps the
-// timestamp only then, unless it also strips managedFields, which leaves the time of the creation.
+// inSecondOf reports whether this version seems to be written within the second of the version before it, because it changes a value and
+// keeps the timestamp. That is no proof: a mutating webhook can change a value at any later write.
 func (s SourceState) inSecondOf(before SourceState) bool {
 	if before.Keys == nil || s.LastWrite.Equal(s.CreatedAt) || !s.LastWrite.Equal(before.LastWrite) {
 		return false
@@ -149,12 +152,10 @@ func ObserveAll(record *Record, states []SourceState, now time.Time) (next Recor
 	lastWrite := states[len(states)-1].LastWrite
 	for i, state := range states {
 		writtenBy := now
-		switch {
-		case i > 0 && state.inSecondOf(states[i-1]):
-			writtenBy = timeutil.Earliest(now, state.LastWrite.Add(time.Second-time.Millisecond))
-		case lastWrite.After(state.LastWrite):
+		if lastWrite.After(state.LastWrite) {
 			writtenBy = timeutil.Earliest(now, lastWrite.Add(time.Second-time.Millisecond))
 		}
+		state.inSecondOfPrevious = i > 0 && state.inSecondOf(states[i-1])
 		observed, step := Observe(record, state, writtenBy)
 		if result == "" || step.ContentIsNew() {
 			result = step
@@ -207,8 +208,11 @@ func compare(record *Record, state SourceState, now time.Time) (Record, Result) 
 	stillEmpty := len(record.Fingerprint) == 0 && record.Emptied && state.Empty
 	if !stillEmpty && !bytes.Equal(record.Fingerprint, state.Fingerprint) {
 		replacedAt := now.Truncate(Precision)
-		if state.LastWrite.After(record.LastWrite) {
+		switch {
+		case state.LastWrite.After(record.LastWrite):
 			replacedAt = state.LastWrite
+		case state.inSecondOfPrevious:
+			replacedAt = timeutil.Latest(state.LastWrite, record.ChangedAt)
 		}
 		next.Previous = record.Previous.add(record.Fingerprint, record.ChangedAt, replacedAt)
 		next.Keys = record.Keys.observe(state.Keys, Span{record.ChangedAt, replacedAt}, changedAt, state.follows(record))

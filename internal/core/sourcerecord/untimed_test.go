@@ -37,3 +37,24 @@ func TestAChangeAfterTheLastTimestampCountsForEveryKey(t *testing.T) {
 		}
 	}
 }
+
+func TestAKeyKeepsItsLikelyTimeWhenAnotherKeyChanges(t *testing.T) {
+	version := func(number string, written time.Duration, keys map[string][]byte) sourcerecord.SourceState {
+		state := sourceState(number, number, at(written))
+		state.Keys = keys
+		return state
+	}
+	record, _ := sourcerecord.Observe(nil, version("10", 0, map[string][]byte{"old": {1}, "other": {1}}), at(0))
+	if got := record.LikelyTimeOf(record.ChangedAt); !got.Equal(at(0)) {
+		t.Errorf("the first read is likely of %s", got)
+	}
+	readAt := at(time.Hour)
+	record, _ = sourcerecord.Observe(&record, version("20", time.Minute, map[string][]byte{"new": {1}, "other": {1}}), readAt)
+	record, _ = sourcerecord.Observe(&record, version("30", 2*time.Hour, map[string][]byte{"new": {1}, "other": {2}}), at(2*time.Hour+time.Millisecond))
+	if got := record.LikelyTimeOf(readAt); !got.Equal(at(time.Minute + time.Second - sourcerecord.Precision)) {
+		t.Errorf("the renamed key is likely of %s", got)
+	}
+	if got := record.LikelyTimeOf(record.ChangedAt); !got.Equal(record.ChangedAt) {
+		t.Errorf("the change at %s is likely of %s", record.ChangedAt, got)
+	}
+}

@@ -1,0 +1,84 @@
+package histories
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+)
+
+// In these tests KICK is down during a change, and has to record its return as the time of the change.
+
+// stopLeaderAfterFirstRead lets KICK read the sources, and then stops it.
+func (s *scenario) stopLeaderAfterFirstRead() {
+	leader := s.startLeader()
+	s.c.advance(time.Minute)
+	leader.stop()
+}
+
+func (s *scenario) writeTwiceInOneSecond() {
+	s.c.write(db, map[string]string{"a": contentMark + "-2"})
+	s.c.write(db, map[string]string{"a": contentMark + "-3"})
+}
+
+func TestALaterDeployDoesNotCoverAWriteWithoutATimestamp(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.stopLeaderAfterFirstRead()
+	s.writeTwiceInOneSecond()
+	s.c.advance(5 * time.Second)
+	s.deployImage(false)
+	s.c.advance(time.Minute)
+	s.startLeader()
+	s.c.advance(time.Hour)
+	s.expectRestarts(1)
+	s.expectFresh()
+}
+
+func TestAChangeThatIsReadLateStaysWithTheReleaseOfItsRollout(t *testing.T) {
+	for name, tc := range map[string]struct {
+		write func(*scenario)
+		down  time.Duration
+	}{
+		"two writes in one second": {(*scenario).writeTwiceInOneSecond, time.Minute},
+		"a renamed key":            {func(s *scenario) { s.c.write(db, map[string]string{"a": contentMark + "-2", "c": contentMark}) }, time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newArgoScenario(t)
+			s.c.write(db, map[string]string{"a": contentMark, "b": contentMark})
+			s.c.advance(time.Minute)
+			s.stopLeaderAfterFirstRead()
+			restarts := s.c.oracle.restarts
+			s.c.advance(time.Hour)
+
+			tc.write(s)
+			s.deployImage(false)
+			s.w.markUnreleased(db)
+			s.c.advance(tc.down)
+			s.startLeader()
+			s.c.advance(time.Hour)
+			s.expectRestarts(restarts)
+			s.expectPhase(v1alpha1.PhaseWaitingForGate)
+			s.w.setReleasePhase(promoted)
+			s.c.advance(time.Hour)
+			s.expectFresh()
+		})
+	}
+}
+
+func TestARenamedKeyThatIsReadLateStaysWithItsFailedHelmUpgrade(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.c.write(cfg, map[string]string{"a": contentMark})
+	s.c.advance(time.Minute)
+	chart := s.c.installChart(map[sourceref.Source]bool{db: true}, s.w)
+	s.stopLeaderAfterFirstRead()
+	failing := upgrade{values: chart.currentValues(), pre: job{duration: 20 * time.Second, fails: true}}
+	failing.content[db] = map[string]string{"c": contentMark + "-2"}
+	failing.templates[s.w] = templateID{layout: s.w.spec.id.layout, image: 7}
+	chart.upgrade(failing)
+	s.c.advance(time.Hour)
+	s.startLeader()
+	s.c.advance(time.Hour)
+	s.expectRestarts(0)
+	s.expectStalled(v1alpha1.ReasonReleaseFailed, "revision 2")
+}
