@@ -3,6 +3,8 @@ package histories
 import (
 	"slices"
 	"time"
+
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // checkRestartNeeded checks I1 and I6: a non-terminating Pod is older than a manual restart, or was scheduled before a change and cannot be
@@ -10,6 +12,14 @@ import (
 func (o *oracle) checkRestartNeeded(d *decision) {
 	w := d.w
 	targets := o.c.targets(d.view)
+	if len(o.c.managers) > 1 { // The request can name a change that only the other leader has read.
+		named := requeststatus.Changes(d.Request.Status.Causes)
+		for _, t := range o.c.targets(o.c.actualView(w)) {
+			if !named[t.source].Before(t.at.Truncate(time.Second)) {
+				targets = append(targets, t)
+			}
+		}
+	}
 	wanted := func(pods []*pod, older func(target) func(*pod) bool) bool {
 		if d.isManual() && slices.ContainsFunc(pods, createdBy(d.Facts.Manual.RequestedAt.Time)) {
 			return true

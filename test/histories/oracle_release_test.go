@@ -63,6 +63,15 @@ func (ch *chart) markUnchangedReleased(r *chartRevision) {
 // releasing reports whether Helm has begun a revision of the workload, and has yet to apply it.
 func (ch *chart) releasing(w *workload) bool { return ch.owns(w) && ch.busy && !ch.applied }
 
+// mayChangeTemplate is releasing, except for a rollback to the template that the workload has.
+func (ch *chart) mayChangeTemplate(w *workload) bool {
+	if !ch.releasing(w) {
+		return false
+	}
+	r := ch.revisions[len(ch.revisions)-1]
+	return r.rollbackTo == 0 || r.templates[w] != w.spec.id.unstamped()
+}
+
 // appliedNothingSinceHook reports whether Helm is running, and has changed no workload or source since its last pre-upgrade Job.
 func (ch *chart) appliedNothingSinceHook(w *workload) bool {
 	if !ch.owns(w) || !ch.busy {
@@ -102,7 +111,7 @@ func (o *oracle) checkNotBeforeRelease(d *decision) {
 	for _, comp := range o.c.compare(old, d.view) {
 		later := func(t target) bool { return t.at.After(comp.at) && !w.isUnreleased(t) }
 		known := w.unreleased[comp.source].since.Add(d.m.latency).Before(o.c.now)
-		superseded := slices.ContainsFunc(targets, later) && !o.c.chart.releasing(w)
+		superseded := slices.ContainsFunc(targets, later) && !o.c.chart.mayChangeTemplate(w)
 		if w.isUnreleased(comp.target) && comp.stale() && known && !superseded {
 			d.violate("I11: %s is restarted, and change %d of %s belongs to a release that is %s", w.key, comp.version, comp.source, w.releaseState())
 		}

@@ -3,6 +3,7 @@ package histories
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -152,9 +153,16 @@ func (o *oracle) checkCanaryFirst(w *workload) {
 	}
 	changeOf := func(r *v1alpha1.KickRequest) int64 { return r.Status.CurrentRollout.Covers[0].ChangedAt.UnixMicro() }
 	change := changeOf(o.c.objects.request(w.key))
+	succeededSince := func(r *v1alpha1.KickRequest) bool {
+		inHistory := slices.ContainsFunc(r.Status.History, func(past v1alpha1.RestartRecord) bool {
+			return past.Result == v1alpha1.ReasonSucceeded && len(past.Sources) > 0 && past.Sources[0].ChangedAt.UnixMicro() >= change
+		})
+		current := r.Status.Phase == v1alpha1.PhaseSucceeded && changeOf(r) >= change
+		return inHistory || current
+	}
 	for key := range o.c.workloads {
 		// The Pods of an earlier restart may have started with this change, and after a lost ledger a change has an earlier timestamp.
-		if r := o.c.objects.request(key); r != nil && r.Status.Phase == v1alpha1.PhaseSucceeded && changeOf(r) >= change {
+		if r := o.c.objects.request(key); r != nil && succeededSince(r) {
 			return
 		}
 	}
