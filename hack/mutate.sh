@@ -5,6 +5,7 @@ set -euo pipefail
 
 # Gremlins calls go test for the package, and go test calls this script with the test binary.
 run_tests() {
+  "$@" -test.short # The quick tests notice most mutants.
   "$@"
   # Go's coverage leaves out the conditions of case clauses, and Gremlins skips code without coverage. So all code counts as covered.
   for argument in "$@"; do
@@ -14,7 +15,10 @@ run_tests() {
   done
   # The tests of request also cover the packages that it calls.
   case $(basename "$PWD") in
-    assess | freshness | gate) go test -failfast -exec= ../request ;;
+    assess | freshness | gate)
+      go test -failfast -exec= -short ../request
+      go test -failfast -exec= ../request
+      ;;
   esac
 }
 

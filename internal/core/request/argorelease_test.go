@@ -11,6 +11,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/argo"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -109,5 +110,17 @@ func TestAReleaseWithAStalePodThatIsDownStalls(t *testing.T) {
 		if named := strings.Contains(f.message(), "Pod web-a"); f.reason() != want || named != (hash == "next") {
 			t.Errorf("a Pod of the revision %s is down: %s: %s", hash, f.reason(), f.message())
 		}
+	}
+}
+
+func TestTheLikelyTimeOfAChangeDecidesWhetherItBelongsToARelease(t *testing.T) {
+	for want, likely := range map[string]freshness.Changes{"WaitingForGate/ReleaseInProgress": {db: at(60)}, "Executing/Stamping": nil} {
+		f := newFixture(t)
+		f.pausedRelease(60)
+		f.advance(600)
+		f.facts.Changes[db] = f.now
+		f.facts.LikelyTimes = likely
+		f.decide()
+		f.expect(want)
 	}
 }

@@ -37,6 +37,9 @@ type simulation struct {
 
 func newSimulation(t *testing.T, rolloutSeconds int) *simulation {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("a simulation takes most of a second")
+	}
 	f := newFixture(t)
 	f.now = f.now.Add(time.Millisecond) // On a full second, a stamp is a nanosecond later, and its interval ends after a tick.
 	f.manage(false, v1alpha1.Restart{
