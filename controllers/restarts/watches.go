@@ -120,6 +120,9 @@ func (c *Controller) priorityOf(object client.Object, initial bool) int {
 // isProgressUpdate reports whether an update only advances a rollout without completing it. KICK's own stamp is the first such update. The
 // update in which the workload's controller first observes somebody else's change does not count: if it were delayed, an autoscaler could
 // keep KICK from ever seeing an observed generation.
+//
+// Scaling counts, because the status says nothing until the controller has observed it. A decision at that moment would clear a stall, and
+// an autoscaler would keep its alert from firing.
 func (c *Controller) isProgressUpdate(before, after client.Object) bool {
 	old, _ := workload.Of(before)
 	current, _ := workload.Of(after)
@@ -133,7 +136,9 @@ func (c *Controller) isProgressUpdate(before, after client.Object) bool {
 		}
 		return kickRequest.Status.CurrentRollout != nil && kickRequest.Status.CurrentRollout.Stamp == current.Stamp()
 	default:
-		return old.Generation() == current.Generation() && !old.RolloutState().Complete
+		scaled := old.TemplateID() == current.TemplateID() && old.RolloutState().Replicas != current.RolloutState().Replicas
+		sameRollout := scaled || old.Generation() == current.Generation()
+		return sameRollout && !old.RolloutState().Complete
 	}
 }
 

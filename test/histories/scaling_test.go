@@ -28,3 +28,30 @@ func TestScalingIsNoRollout(t *testing.T) {
 		s.expectFresh()
 	})
 }
+
+// An alert on a stalled request fires only if the request stays stalled.
+func TestAnAutoscalerDoesNotClearAStall(t *testing.T) {
+	for name, after := range map[string]time.Duration{"of a deploy": 0, "of KICK's restart": time.Second} {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 1)
+			s.startLeader()
+			s.c.advance(time.Minute)
+			s.w.timing.startup = 10 * time.Second
+			s.w.timing.controller = 200 * time.Millisecond
+			s.rotate("2")
+			if after > 0 {
+				s.c.advance(after)
+			}
+			s.deployImage(true)
+			for i, replicas := range []int32{4, 3, 4, 3, 4, 3, 4, 3, 4, 3, 4, 3} {
+				s.w.updateSpec(func(spec *workloadSpec) { spec.replicas = replicas })
+				for range 15 {
+					s.c.advance(time.Second)
+					if i >= 8 {
+						s.expectStalled(v1alpha1.ReasonRolloutBlocked, "ImagePullBackOff")
+					}
+				}
+			}
+		})
+	}
+}
