@@ -8,6 +8,9 @@ spec:
   selector:
     matchExpressions:
     - {key: .metadata.deletionTimestamp, operator: Exists}
+    # KWOK deletes by name, and its own deletion shows the Pod once more, without a grace period. A second deletion
+    # could hit the next Pod of a StatefulSet, whose deletion would then do the same.
+    - {key: '.metadata.deletionGracePeriodSeconds > 0', operator: In, values: ['true']}
     - {key: '@played@', operator: NotIn, values: ['true']}
   delay:
     durationMilliseconds: 0
