@@ -103,42 +103,27 @@ func TestVersionsThatAreReadTogetherKeepTheirOwnTimes(t *testing.T) {
 	}
 }
 
-func TestASecondWriteWithoutATimestampIsLikelyOfTheSameSecondIfItChangesAValue(t *testing.T) {
+func TestAWriteWithoutATimestampIsLikelyOfTheSecondOfTheWriteThatIsReadWithIt(t *testing.T) {
 	now := at(time.Hour)
-	second := at(time.Minute)
-	keys := func(digests ...byte) map[string][]byte {
-		byName := map[string][]byte{}
-		for i, digest := range digests {
-			byName[fmt.Sprint(i)] = []byte{digest}
-		}
-		return byName
+	version := func(number string, written time.Duration) sourcerecord.SourceState {
+		state := createdAt(number, 0)
+		state.Fingerprint = []byte(number)
+		state.LastWrite = at(written)
+		return state
 	}
-	for name, tc := range map[string]struct {
-		before, keys map[string][]byte
-		// writtenBefore and lastWrite are the timestamps of the two versions.
-		writtenBefore, lastWrite, want time.Time
-	}{
-		"a value changes":            {keys(2, 1), keys(3, 1), second, second, second.Add(time.Second - sourcerecord.Precision)},
-		"a key is removed":           {keys(2, 1), keys(2), second, second, now},
-		"managedFields are stripped": {keys(2, 1), keys(3, 1), second, at(0), now},
-		"and were stripped before":   {keys(2, 1), keys(3, 1), at(0), at(0), now.Add(sourcerecord.Precision)},
-		"the keys were too many":     {nil, keys(3, 1), second, second, now},
-	} {
-		version := func(number string, keys map[string][]byte, lastWrite time.Time) sourcerecord.SourceState {
-			state := createdAt(number, 0)
-			state.Fingerprint = []byte(number)
-			state.Keys = keys
-			state.LastWrite = lastWrite
-			return state
-		}
-		first, _ := sourcerecord.Observe(nil, version("10", keys(1, 1), at(0)), at(0))
-		states := []sourcerecord.SourceState{
-			version("11", tc.before, tc.writtenBefore), version("12", tc.keys, tc.lastWrite),
-		}
-		record, _ := sourcerecord.ObserveAll(&first, states, now)
-		if likely := record.LikelyTimeOf(record.ChangedAt); record.ChangedAt.Before(now) || !likely.Equal(tc.want) {
-			t.Errorf("%s: changed at %s and likely at %s, want %s and %s", name, record.ChangedAt, likely, now, tc.want)
-		}
+	first, _ := sourcerecord.Observe(nil, version("10", 0), at(0))
+	timed, untimed := version("11", time.Minute), version("12", time.Minute)
+
+	together, _ := sourcerecord.ObserveAll(&first, []sourcerecord.SourceState{timed, untimed}, now)
+	endOfSecond := at(time.Minute + time.Second - sourcerecord.Precision)
+	if likely := together.LikelyTimeOf(now); !together.ChangedAt.Equal(now) || !likely.Equal(endOfSecond) {
+		t.Errorf("read together: changed at %s and likely at %s", together.ChangedAt, likely)
+	}
+
+	apart, _ := sourcerecord.Observe(&first, timed, at(time.Minute))
+	apart, _ = sourcerecord.ObserveAll(&apart, []sourcerecord.SourceState{untimed}, now)
+	if likely := apart.LikelyTimeOf(now); !apart.ChangedAt.Equal(now) || !likely.Equal(now) {
+		t.Errorf("read apart: changed at %s and likely at %s", apart.ChangedAt, likely)
 	}
 }
 

@@ -82,26 +82,12 @@ type SourceState struct {
 	// CertificateExpiresAt is the expiry time of the certificate in tls.crt, zero for none.
 	CertificateExpiresAt time.Time
 
-	// inSecondOfPrevious is the result of inSecondOf, if KICK has read the version before together with this one.
-	inSecondOfPrevious bool
+	// readWithPrevious is true if KICK has read the version before only together with this one.
+	readWithPrevious bool
 }
 
 // follows reports whether it is certain that no version lies between a record and this state.
 func (s SourceState) follows(record *Record) bool { return s.PreviousVersion == record.ResourceVersion }
-
-// inSecondOf reports whether this version seems to be written within the second of the version before it, because it changes a value and
-// keeps the timestamp. That is no proof: a mutating webhook can change a value at any later write.
-func (s SourceState) inSecondOf(before SourceState) bool {
-	if before.Keys == nil || s.LastWrite.Equal(s.CreatedAt) || !s.LastWrite.Equal(before.LastWrite) {
-		return false
-	}
-	for name, digest := range s.Keys {
-		if !bytes.Equal(digest, before.Keys[name]) {
-			return true
-		}
-	}
-	return false
-}
 
 // Result says how a source differs from its record.
 type Result string
@@ -155,7 +141,7 @@ func ObserveAll(record *Record, states []SourceState, now time.Time) (next Recor
 		if lastWrite.After(state.LastWrite) {
 			writtenBy = timeutil.Earliest(now, lastWrite.Add(time.Second-time.Millisecond))
 		}
-		state.inSecondOfPrevious = i > 0 && state.inSecondOf(states[i-1])
+		state.readWithPrevious = i > 0
 		observed, step := Observe(record, state, writtenBy)
 		if result == "" || step.ContentIsNew() {
 			result = step
@@ -211,8 +197,8 @@ func compare(record *Record, state SourceState, now time.Time) (Record, Result) 
 		switch {
 		case state.LastWrite.After(record.LastWrite):
 			replacedAt = state.LastWrite
-		case state.inSecondOfPrevious:
-			replacedAt = timeutil.Latest(state.LastWrite, record.ChangedAt)
+		case state.readWithPrevious: // The write may have followed the previous one at once.
+			replacedAt = timeutil.Latest(record.LastWrite, record.ChangedAt)
 		}
 		next.Previous = record.Previous.add(record.Fingerprint, record.ChangedAt, replacedAt)
 		next.Keys = record.Keys.observe(state.Keys, Span{record.ChangedAt, replacedAt}, changedAt, state.follows(record))
