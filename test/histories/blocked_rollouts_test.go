@@ -69,6 +69,26 @@ func TestAMissingImageStallsTheChangeThatCameWithIt(t *testing.T) {
 	}
 }
 
+func TestAStuckDeployThatWouldDeliverAChangeStallsItsRequest(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.stopLeaderAfterFirstRead()
+	s.rotate("2")
+	s.c.advance(2 * time.Second)
+	s.w.timing.startup = 2 * time.Hour
+	s.deployImage(false)
+	s.startLeader()
+	s.c.advance(time.Minute)
+	s.expectPhase(v1alpha1.PhaseWaitingForRollout)
+	s.c.advance(time.Hour)
+	s.expectStalled(v1alpha1.ReasonRolloutBlocked, "its Pods already have the change")
+	s.w.timing.startup = time.Second
+	s.deployImage(false)
+	s.c.advance(time.Hour)
+	s.expectRestarts(0)
+	s.expectPhase(v1alpha1.PhaseNoLongerRequired)
+	s.expectFresh()
+}
+
 func TestACanaryThatCannotStartFailsItsRelease(t *testing.T) {
 	s := newArgoScenario(t)
 	s.startLeader()

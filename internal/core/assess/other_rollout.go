@@ -64,13 +64,25 @@ func assessOtherStuck(in *input) Assessment {
 	case len(stale) > 0:
 		return restartOverStuckRollout(in, stale)
 	case !ownFailed:
-		return unlessFresh(in, OtherRollout)
+		return assessStuckDelivery(in)
 	case len(newer) == 0:
 		return in.is(OtherRollout)
 	case in.now.Before(deadline): // The Pods were replaced, or have waited for the change. They get one deadline to become ready.
 		return in.until(OtherRollout, deadline)
 	default:
 		return stuckWithDiagnosis(in)
+	}
+}
+
+// assessStuckDelivery assesses a stuck rollout whose new Pods have all changes. A restart would only repeat that rollout.
+func assessStuckDelivery(in *input) Assessment {
+	switch {
+	case len(in.RequiredResults().NotInPods()) == 0:
+		return upToDate(in, in.RequiredChanges, NoRestartNeeded)
+	case !in.facts.Diagnosis.Checked:
+		return in.needs(NeedDiagnosis)
+	default:
+		return withBlocker(in, in.until(OtherRolloutBlocked, in.now.Add(progress.MaxDiagnoseAfter)))
 	}
 }
 

@@ -214,7 +214,7 @@ func TestWaiting(t *testing.T) {
 			func(f *fixture) {
 				f.revision.CreatedAt = at(60)
 				f.facts.Rollout = rollout.State{Failed: true, Message: "1 of 3"}
-			}, "WaitingForRollout/RolloutInProgress",
+			}, "WaitingForRollout/RolloutBlocked",
 		},
 		"a rollout in progress goes first while no window is open": {
 			func(f *fixture) {
