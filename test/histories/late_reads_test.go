@@ -1,14 +1,19 @@
 package histories
 
 import (
+	"context"
+	"io"
 	"testing"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/wait"
 )
 
-// In these tests KICK is down during a change, and has to record its return as the time of the change.
+// In these tests KICK reads a write late, because it is down or its watch lags.
 
 // stopLeaderAfterFirstRead lets KICK read the sources, and then stops it.
 func (s *scenario) stopLeaderAfterFirstRead() {
@@ -41,7 +46,11 @@ func TestAChangeThatIsReadLateStaysWithTheReleaseOfItsRollout(t *testing.T) {
 		down  time.Duration
 	}{
 		"two writes in one second": {(*scenario).writeTwiceInOneSecond, time.Minute},
-		"a renamed key":            {func(s *scenario) { s.c.write(db, map[string]string{"a": contentMark + "-2", "c": contentMark}) }, time.Hour},
+		"a write and a removal": {func(s *scenario) {
+			s.c.write(db, map[string]string{"a": contentMark + "-2", "b": contentMark})
+			s.c.write(db, map[string]string{"a": contentMark + "-2"})
+		}, time.Minute},
+		"a renamed key": {func(s *scenario) { s.c.write(db, map[string]string{"a": contentMark + "-2", "c": contentMark}) }, time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newArgoScenario(t)
@@ -81,4 +90,39 @@ func TestARenamedKeyThatIsReadLateStaysWithItsFailedHelmUpgrade(t *testing.T) {
 	s.c.advance(time.Hour)
 	s.expectRestarts(0)
 	s.expectStalled(v1alpha1.ReasonReleaseFailed, "revision 2")
+}
+
+func TestAWaitForARemovedKeyOutlastsACrashOfKICK(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.c.write(db, map[string]string{"a": contentMark, "b": contentMark})
+	s.stopLeaderAfterFirstRead()
+	s.c.advance(time.Hour)
+	s.c.write(db, map[string]string{"a": contentMark})
+	polls := 0
+	sleep := func(context.Context, time.Duration) bool {
+		if polls++; polls == 3 {
+			s.startLeader()
+		}
+		s.c.advance(10 * time.Second)
+		return polls < maxPolls
+	}
+	query := scan.Query{In: connection.SingleNamespace(s.w.key.namespace()), Source: db}
+	if err := wait.ForSource(quietCtx, s.c.pluginSession(io.Discard), query, wait.Options{StartedAt: s.c.now, Sleep: sleep}); err != nil {
+		t.Fatal(err)
+	}
+	s.expectFresh()
+}
+
+func TestAScanDoesNotWaitForKICKBeyondItsDeadline(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.c.startManager(time.Minute, 0)
+	s.c.advance(time.Hour)
+	s.c.annotate(db, true)
+	ctx, cancel := context.WithTimeout(quietCtx, time.Minute) // The model's clock stands still, so a wait would never end.
+	defer cancel()
+	query := scan.Query{In: connection.SingleNamespace(s.w.key.namespace()), Source: db, ReadDeadline: s.c.now.Add(-time.Second)}
+	report, err := scan.RunAfterRead(ctx, s.c.pluginSession(io.Discard), query)
+	if err != nil || report.Sources[0].State != scan.Unknown {
+		t.Errorf("got %+v, %v", report, err)
+	}
 }

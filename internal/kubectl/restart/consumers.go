@@ -55,6 +55,9 @@ func (c consumer) onlyTerminatingPods() bool { return c.Target == nil && c.Resta
 // Consumers restarts the workloads that have an old value of the Secret or ConfigMap that the query names.
 func Consumers(ctx context.Context, s *session.Session, options Options, query scan.Query) error {
 	query.BeforeRevocation = true
+	if options.Wait && options.Timeout > 0 {
+		query.ReadDeadline = s.Now().Add(options.Timeout)
+	}
 	r := &consumerRestart{Session: s, options: options, query: query, notRestarted: map[string]string{}}
 	return r.run(ctx)
 }
@@ -87,7 +90,7 @@ func (r *consumerRestart) run(ctx context.Context) error {
 	}
 	var failures error
 	if r.options.Wait && !r.options.DryRun {
-		waitCtx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(r.options.Timeout, 0))
+		waitCtx, cancel := watchtools.ContextWithOptionalTimeout(ctx, r.timeLeft())
 		defer cancel()
 		failures = waitForRestarts(waitCtx, r.Session, restarts, 0)
 		report, err = r.rescan(ctx)
@@ -101,6 +104,14 @@ func (r *consumerRestart) run(ctx context.Context) error {
 		r.updateNotRestarted(report)
 	}
 	return errors.Join(failures, r.inputErr, r.printSummary(report, len(targets), len(restarts)))
+}
+
+// timeLeft is what remains of --timeout, and zero without a timeout. KICK always gets a moment to report on the restarts.
+func (r *consumerRestart) timeLeft() time.Duration {
+	if r.query.ReadDeadline.IsZero() {
+		return 0
+	}
+	return max(r.query.ReadDeadline.Sub(r.Now()), min(r.options.Timeout, time.Second))
 }
 
 // waitForNextSecond sleeps until the second of the last write is over. Pod timestamps have whole seconds, so KICK could not verify that a

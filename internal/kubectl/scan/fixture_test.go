@@ -178,6 +178,7 @@ func declaredOnly(f *fixture) {
 func deleted(f *fixture)     { f.secret = nil }
 func terminating(f *fixture) { f.pod.DeletionTimestamp = new(second(1010)) }
 func stopped(f *fixture)     { f.kick.Deployment.Status.ReadyReplicas = 0 }
+func switchedOff(f *fixture) { f.kick.Deployment.Spec.Replicas = new(int32) }
 func unselected(f *fixture)  { f.policy = nil }
 func ignored(f *fixture)     { f.secret.Labels = map[string]string{policy.IgnoreLabel: "true"} }
 func trusting(f *fixture)    { f.policy.Spec.Adoption = "Trust" }

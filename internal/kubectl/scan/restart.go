@@ -237,10 +237,15 @@ func (r *Report) nextStep() (step string) {
 	case len(r.Warnings) > 0:
 		return "fix the annotations that the warnings name"
 	case !r.Verified():
-		return "kubectl kick explain " + r.Sources[0].Entry() + " -n " + r.Sources[0].Namespace
+		return r.explainCommand()
 	case !r.In.All():
 		return "check all namespaces with kubectl kick scan -A"
 	default:
 		return "after a rotation, and before you revoke the old value, run kubectl kick wait secret/NAME --strict --changed-since TIME"
 	}
+}
+
+// explainCommand shows the details of the first source.
+func (r *Report) explainCommand() string {
+	return "kubectl kick explain " + r.Sources[0].Entry() + " -n " + r.Sources[0].Namespace
 }

@@ -36,6 +36,8 @@ type Query struct {
 	BeforeRevocation bool
 	// Awaited are the versions that KICK has to have read. For any other source, that is the current version.
 	Awaited Versions
+	// ReadDeadline is when RunAfterRead stops waiting at the latest, zero for its usual time.
+	ReadDeadline time.Time
 }
 
 // State says whether a Pod has the current value of a source.

@@ -88,9 +88,14 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 		}
 	case sourcerecord.NotWatched:
 		h.outdated = true
-		if !h.written.After(last.ReadAt) {
-			h.assumedReason = "the last write to the " + string(key.Kind) + " has no timestamp and may have removed a key, " +
-				"and KICK is stopped or no longer tracks the " + string(key.Kind)
+		doubt := "the last write to the " + string(key.Kind) + " has no timestamp and may have removed a key"
+		expectedBack := followed && i.kick != nil && !i.kick.SwitchedOff()
+		switch {
+		case h.written.After(last.ReadAt):
+		case expectedBack:
+			h.unknownReason = doubt + ", and KICK has to be running to tell"
+		default:
+			h.assumedReason = doubt + ", and KICK is stopped or no longer tracks the " + string(key.Kind)
 		}
 	case sourcerecord.NotRecorded:
 		h.unknownReason = "KICK has not yet recorded the last write" + inspect.UnreadHint

@@ -192,7 +192,11 @@ func (r *Report) WriteDetails(out io.Writer) error {
 	if len(r.Sources) == 0 {
 		w.Line("No Secret or ConfigMap is in use.")
 	}
-	return r.writeEnd(w, r.NotChecked("explain"))
+	details := *r
+	if len(r.Sources) > 0 && r.Next == r.explainCommand() { // The user has just run that command.
+		details.Next = ""
+	}
+	return details.writeEnd(w, r.NotChecked("explain"))
 }
 
 func (r *Report) writeEnd(w *text.Writer, limits ...string) error {
@@ -203,7 +207,9 @@ func (r *Report) writeEnd(w *text.Writer, limits ...string) error {
 	for _, limit := range limits {
 		w.Line("%s", limit)
 	}
-	w.Line("Next: %s", r.advice())
+	if r.Next != "" {
+		w.Line("Next: %s", r.advice())
+	}
 	return w.Err()
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
@@ -33,7 +34,7 @@ func (s *Source) Key() source.Key {
 
 // RunAfterRead scans until KICK has read the writes that were made before the first scan.
 func RunAfterRead(ctx context.Context, s *session.Session, query Query) (*Report, error) {
-	deadline := s.Now().Add(readTimeout)
+	deadline := timeutil.Earliest(s.Now().Add(readTimeout), query.ReadDeadline)
 	query.Awaited = nil
 	for {
 		report, err := Run(ctx, s.Cluster, query)
