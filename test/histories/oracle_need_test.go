@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
 // checkRestartNeeded checks I1 and I6: a non-terminating Pod is older than a manual restart, or was scheduled before a change and cannot be
@@ -58,8 +59,8 @@ func (o *oracle) latestTimestamp(t target) time.Time {
 		if s.caughtUp() {
 			timestamp = latest(timestamp, s.written.Add(time.Second)) // Several changes in one second may push the last one beyond it.
 		}
-		if !s.first() && mayBeUntimed {
-			timestamp = latest(timestamp, s.clock)
+		if !s.first() && mayBeUntimed { // A clock that was ahead may have timed the change before, and change times never go back.
+			timestamp = latest(timestamp, latest(s.clock, s.old.LastChange().Add(sourcerecord.Precision)))
 		}
 	}
 	return timestamp
