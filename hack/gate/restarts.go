@@ -37,7 +37,7 @@ func unblocked() gate.Input {
 	return gate.Input{
 		Policy: policy.Effective{Policies: []policy.Policy{{Name: "example", Provider: v1alpha1.ProviderNone}}},
 		Now:    now, LatestChangeAt: changedAt, RequestedAt: changedAt,
-		Stale: true, ChangesToDeliver: freshness.Changes{secret: changedAt},
+		Stale: true, ChangesToDeliver: freshness.Changes{secret: changedAt}, ReleaseChanges: freshness.Changes{secret: changedAt},
 	}
 }
 
@@ -54,9 +54,8 @@ func (r restart) request(input gate.Input) gate.Input {
 	input.Policy = input.Policy.AfterSuspendOverride(manual)
 	input.ChangesToDeliver = input.ChangesToDeliver.Merge(change)
 	input.LatestChangeAt = now
-	if manual.Redirected() {
-		input.RedirectedRestart = change
-	} else {
+	if !manual.Redirected() {
+		input.ReleaseChanges = input.ReleaseChanges.Merge(change)
 		input.ArgoRelease = nil // The newest change decides, and a manual restart belongs to no release.
 	}
 	return input
