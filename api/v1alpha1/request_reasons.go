@@ -174,9 +174,9 @@ const (
 	// Pod that does not have the change crashes, or runs for a minute without becoming ready.
 	// Do: Nothing.
 	ReasonRolloutInProgress = "RolloutInProgress"
-	// ReasonRolloutBlocked (WaitingForRollout): no Pod of the current rollout can start, for example because the image does not exist, or
-	// an old Pod that is down blocks its StatefulSet. KICK does not restart the workload, so that `kubectl rollout undo` still returns to
-	// the revision that worked.
+	// ReasonRolloutBlocked (WaitingForRollout): the current rollout cannot continue. Possible causes: none of its Pods can start, for
+	// example because the image does not exist, an old Pod that is down blocks its StatefulSet, or the rollout is stuck and its new Pods
+	// already have the change. KICK does not restart the workload, so that `kubectl rollout undo` still returns to the revision that worked.
 	// Ends: When you fix the workload or roll it back. KICK then restarts it if any Pods are stale.
 	// Do: Fix what the message names, or run `kubectl rollout undo`. `kubectl kick restart` skips this wait.
 	//
