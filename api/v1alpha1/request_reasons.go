@@ -176,7 +176,8 @@ const (
 	ReasonRolloutInProgress = "RolloutInProgress"
 	// ReasonRolloutBlocked (WaitingForRollout): the current rollout cannot continue. Possible causes: none of its Pods can start, for
 	// example because the image does not exist, an old Pod that is down blocks its StatefulSet, or the rollout is stuck and its new Pods
-	// already have the change. KICK does not restart the workload, so that `kubectl rollout undo` still returns to the revision that worked.
+	// already have the change. KICK does not restart the workload, so that `kubectl rollout undo` still returns to the revision that
+	// worked.
 	// Ends: When you fix the workload or roll it back. KICK then restarts it if any Pods are stale.
 	// Do: Fix what the message names, or run `kubectl rollout undo`. `kubectl kick restart` skips this wait.
 	//

@@ -135,7 +135,8 @@ func TestPodOnHoldIsBeingCreatedUntilReleased(t *testing.T) {
 
 // The delay keeps a stage in KWOK's queue while the Pod changes. On a busy machine, that happens to stages without a delay too.
 func TestStageOfAnOlderVersionDoesNotChangeAPod(t *testing.T) {
-	ns, later := namespace(t), namespace(t)
+	ns := namespace(t)
+	later := namespace(t)
 	createLabeledPod(t, ns, testbed.LabelStartDelay, "3s")
 	awaitPod(t, ns, "special", func(pod *corev1.Pod) bool { return len(pod.Status.ContainerStatuses) > 0 })
 	patch := fmt.Appendf(nil, `{"metadata":{"labels":{%q:"true"}}}`, testbed.LabelHold)

@@ -112,7 +112,8 @@ func TestAWriteWithoutATimestampIsLikelyOfTheSecondOfTheWriteThatIsReadWithIt(t 
 		return state
 	}
 	first, _ := sourcerecord.Observe(nil, version("10", 0), at(0))
-	timed, untimed := version("11", time.Minute), version("12", time.Minute)
+	timed := version("11", time.Minute)
+	untimed := version("12", time.Minute)
 
 	together, _ := sourcerecord.ObserveAll(&first, []sourcerecord.SourceState{timed, untimed}, now)
 	endOfSecond := at(time.Minute + time.Second - sourcerecord.Precision)
