@@ -76,6 +76,8 @@ func (o *oracle) deadlineViolation(d *decision) string {
 	case d.progressedAt.After(recent) && d.progressUnseen() && countReady(d.w.live()) < len(d.w.live()):
 		o.noteLimit(limitUnseenProgress, d.w, d.progressedAt)
 		return ""
+	case d.templateReturnedUnseen() && !d.w.templateChangedAt.After(recent):
+		return "" // The Pods of the same revision come back, which is no progress.
 	case d.progressedAt.After(recent.Add(d.w.timing.controller)):
 		return "its rollout made progress " + o.c.now.Sub(d.progressedAt).String() + " ago"
 	case d.spec.id == d.w.spec.id && d.w.terminatingAfter(recent):
@@ -90,6 +92,11 @@ func (d *decision) progressUnseen() bool {
 	deleted := d.w.deletedSince(d.progressedAt)
 	deletedAtOnce := len(deleted) > 0 && deleted[0].deletedAt.Sub(d.progressedAt) < d.m.latency
 	return d.progressedAt.Before(d.m.startedAt) || deletedAtOnce
+}
+
+// templateReturnedUnseen reports whether KICK's annotation was removed and set again before the watch could show the removal.
+func (d *decision) templateReturnedUnseen() bool {
+	return d.lastRestart.removed() && d.w.templateChangedAt.Sub(d.lastRestart.removedAt) < d.m.latency
 }
 
 // recentlyCrashed reports whether a container has restarted, and its Pod has not stayed ready for the soak time since.
