@@ -1,6 +1,8 @@
 package histories
 
 import (
+	"time"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
 
@@ -43,6 +45,10 @@ func (w *workload) requestManualRestart(manual v1alpha1.ManualRestart) {
 	}
 	if last := r.Spec.Manual; last != nil && manual.RequestedAt.Before(&last.RequestedAt) {
 		return // The webhook refuses that.
+	}
+	if done := w.lastRestart.manual; done != nil && done.RequestedAt.Equal(&manual.RequestedAt) && c.now.After(w.lastRestart.decidedAt) {
+		// The model's few delays can add up to the time of an earlier request. Real clocks do not meet to the microsecond.
+		manual.RequestedAt.Time = manual.RequestedAt.Add(time.Microsecond)
 	}
 	c.oracle.logf("%s requests a restart of %s, as of %s, override %v",
 		manual.RequestedBy, w.key, manual.RequestedAt.Format(clockFormat), manual.Override)

@@ -71,7 +71,7 @@ func (o *oracle) dueStep(w *workload, quietSince time.Time, lacks func(compariso
 		return "a request that records its adoption", quietSince
 	case need.description == "":
 		return "", quietSince
-	case !open && !v.fullyAvailable && !need.newerThan(w):
+	case !open && !v.fullyAvailable && !o.asRead(need).newerThan(w):
 		return "", quietSince // The rollout is going to deliver the change.
 	case !open:
 		return "a request, since " + need.description + ",", quietSince
