@@ -3,6 +3,7 @@ package assess
 import (
 	"slices"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/timeutil"
@@ -26,7 +27,7 @@ func (in input) withSoak() *input {
 // assessSoak assesses KICK's own restart during its soak. A newer change waits for the soak, which the other workloads need, unless that
 // change may fix the Pods or replaces the content under test.
 func assessSoak(in *input) Assessment {
-	in = in.withProgress(in.rollout().LastStep(in.Progress.Record))
+	in = in.withProgress(in.rollout().LastStep(progressBeforeSoak(in)))
 	a := in.is(Soaking)
 	stale := in.undelivered(in.RequiredChanges)
 	containerRestarted := in.Soak.RestartedPod != ""
@@ -48,4 +49,15 @@ func assessSoak(in *input) Assessment {
 		return stuckWithDiagnosis(in)
 	}
 	return a
+}
+
+// progressBeforeSoak returns the stored progress. A slow rollout has none only if no leader has followed it. It then counts as having been
+// at its start until now.
+func progressBeforeSoak(in *input) *v1alpha1.Progress {
+	slow := in.now.After(in.Restart.StartedAt.Add(trackProgressAfter))
+	justCompleted := in.status.Ready().Reason == v1alpha1.ReasonRollingOut
+	if in.Progress.Record == nil && slow && justCompleted && in.facts.Revision != nil {
+		return &v1alpha1.Progress{Revision: in.facts.Revision.Name, MadeAt: in.Restart.StartedAt}
+	}
+	return in.Progress.Record
 }

@@ -74,6 +74,26 @@ func TestACanaryThatNeverStaysReadyFailsAndRecoversOnlyByASoak(t *testing.T) {
 	f.expectAfter(10, v1alpha1.ReasonSucceeded)
 }
 
+// No leader has followed the rollout, so nothing says since when it is complete.
+func TestASoakThatANewLeaderFindsGetsAWholeDeadline(t *testing.T) {
+	f := newFixture(t)
+	f.manage(false, v1alpha1.Restart{CanarySoak: durationOf(15 * time.Second), RolloutDeadline: durationOf(time.Minute)})
+	f.facts.HasCanaryLabel = true
+	f.facts.Rollout.Replicas = 1
+	f.kick()
+	f.decide()
+	f.advance(3600)
+	f.complete()
+	f.facts.Rollout = rollout.State{Complete: true, Available: true, Replicas: 1}
+	f.pods[0].Name = "web-a"
+	f.restartContainer()
+	f.expectAfter(0, v1alpha1.ReasonSoaking)
+	f.expectAfter(5, v1alpha1.ReasonSoaking)
+	f.advance(75)
+	f.restartContainer()
+	f.expectAfter(0, v1alpha1.ReasonRolloutDeadlineExceeded)
+}
+
 func TestANotReadyPodDoesNotSoak(t *testing.T) {
 	f := soaking(t)
 	f.pods[0].NotReady = true // The status of the workload does not show it yet.
