@@ -3,17 +3,13 @@
 package node
 
 import (
-	"fmt"
-
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/test/testbed"
 )
 
 // awaitNoRestart waits until KICK has settled the last change, and checks that the first container has read it.
@@ -35,6 +31,17 @@ func (o observer) awaitStartError(w client.Object) {
 		g.Expect(k8s.List(o.ctx, &events, client.InNamespace(o.namespace), client.MatchingFields{"involvedObject.name": pod.Name})).To(Succeed())
 		g.Expect(events.Items).To(ContainElement(HaveField("Reason", BeElementOf("Failed", "FailedMount"))))
 	})
+}
+
+// onTheNodeOf keeps a Pod unschedulable until a Pod of another workload is scheduled. Only the scheduler checks Pod affinity.
+// The kubelet checks a node selector again, and rejects the Pod if the scheduler sees a new label of the node before it does.
+func onTheNodeOf(w client.Object) podOption {
+	return func(pod *corev1.PodSpec) {
+		term := corev1.PodAffinityTerm{LabelSelector: selecting(w.GetName()), TopologyKey: corev1.LabelHostname}
+		pod.Affinity = &corev1.Affinity{
+			PodAffinity: &corev1.PodAffinity{RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{term}},
+		}
+	}
 }
 
 var _ = Describe("A first deploy stays at one rollout", func() {
@@ -72,15 +79,14 @@ var _ = Describe("A first deploy stays at one rollout", func() {
 	It("if its Pod is unschedulable during a change, and is bound afterwards", func(ctx SpecContext) {
 		s := newScenario(ctx)
 		source := secret("old")
-		web := s.deployment(secretKeyRef)
-		web.Spec.Template.Spec.NodeSelector = map[string]string{s.namespace: "welcome"}
+		store := s.statefulSet(secretKeyRef)
+		web := s.deployment(secretKeyRef, onTheNodeOf(store))
 		s.deploy(source, web)
 		s.awaitPod(web, HaveField("Status.Conditions", ContainElement(HaveField("Reason", corev1.PodReasonUnschedulable))))
 
 		s.rewrite(source, "new")
 		s.awaitRequest(web, beDecided())
-		s.patch(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: testbed.RealNodeName}},
-			fmt.Sprintf(`{"metadata": {"labels": {%q: "welcome"}}}`, s.namespace))
+		s.create(store)
 		s.awaitNoRestart(web)
 	})
 })
