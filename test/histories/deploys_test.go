@@ -140,7 +140,7 @@ func (a *team) write(name sourceref.Source, data map[string]string) {
 	}
 	a.c.write(name, data)
 	a.oracle.noteEdit()
-	if ch := a.c.chart; ch != nil && ch.busy {
+	if ch := a.c.chart; ch != nil && ch.runsInThisSecond() {
 		ch.editedVersions[name] = a.c.content(name).version
 	}
 }

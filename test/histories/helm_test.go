@@ -32,8 +32,11 @@ type chart struct {
 	appliedAt map[*workload]time.Time
 	// writtenAt is when Helm last wrote each source.
 	writtenAt map[sourceref.Source]time.Time
-	// editedVersions is the last version of each source that somebody wrote while Helm ran. Such an edit builds on the revision's content.
+	// editedVersions is the last version of each source that somebody wrote while Helm ran, or in the second in which it ended. Such an
+	// edit builds on the revision's content.
 	editedVersions map[sourceref.Source]int
+	// endedAt is when the last revision ended.
+	endedAt time.Time
 	// busy is true while the command runs. applied is true once the command has applied the manifest.
 	busy, applied bool
 	// upgradeFailed is true if the last upgrade has failed.
@@ -170,7 +173,13 @@ func (ch *chart) end(r *chartRevision, status, description string) {
 	r.status = status
 	r.description = description
 	ch.busy = false
+	ch.endedAt = ch.c.now
 	ch.store(r)
+}
+
+// runsInThisSecond reports whether Helm is running by the timestamps of its records, which have whole seconds.
+func (ch *chart) runsInThisSecond() bool {
+	return ch.busy || !ch.c.now.After(ch.endedAt.Truncate(time.Second).Add(time.Second))
 }
 
 // deployed is the last revision that has succeeded.
