@@ -244,9 +244,7 @@ func (o *oracle) recreatedSinceRead(comp comparison, s sourceRead) bool {
 // hiddenByKubelet reports whether KICK ended a request without knowing of a container's start, and only that start disproves that the Pod
 // waited for the source or kept earlier content.
 func (o *oracle) hiddenByKubelet(comp comparison, s sourceRead) bool {
-	report := comp.p.w.success
-	beingRestarted := report != nil && comp.k.restarts > 0 && comp.r.readAt.Before(report.at) && comp.k.started.After(report.at)
-	if comp.k.unreportedAtSuccess != comp.k.containerState && !beingRestarted {
+	if comp.k.unreportedAtSuccess != comp.k.containerState {
 		return false
 	}
 	hadContent := func(c change) bool { return !comp.differs(c.data, comp.data) }

@@ -85,6 +85,25 @@ func TestContentThatIsRevertedBeforeKICKReadsItIsNoticed(t *testing.T) {
 	}
 }
 
+// The kubelet reports the old run of a hung container until it has started the next one.
+func TestContentThatIsRevertedWhileAHungContainerStartsAgainIsNoticed(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.startLeader()
+	s.c.advance(time.Hour)
+	s.suspend(true)
+	s.w.timing.kill = time.Second
+	s.w.timing.create = 20 * time.Second
+	s.rotate("2")
+	s.w.pods[0].hang(s.w.pods[0].containers[0])
+	s.c.advance(2 * time.Second)
+	s.rotate("1")
+	s.c.advance(time.Minute)
+	s.suspend(false)
+	s.c.advance(time.Hour)
+	s.expectRestarts(1)
+	s.expectFresh()
+}
+
 func TestAPodThatStartedWithoutAnOptionalSourceIsRestartedWhenTheSourceReturns(t *testing.T) {
 	for podReplaced, restarts := range map[bool]int{true: 1, false: 0} {
 		forEachKind(t, func(s *scenario) {

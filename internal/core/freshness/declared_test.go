@@ -13,7 +13,7 @@ func TestEveryContainerReadsADeclaredSourceAtItsStart(t *testing.T) {
 	licence := sourceref.Source{Kind: v1alpha1.Secret, Name: "licence"}
 	created := freshness.Evidence{Creations: map[sourceref.Source]*sourcerecord.Creation{db: {Source: true}}}
 	reverted := freshness.Evidence{SameContentPeriods: map[sourceref.Source][]sourcerecord.Span{licence: {{Since: at(-10), Until: at(10)}}}}
-	two := func() podBuilder { return podRequiringSource().reading("log", "level", true).running("app", 1) }
+	two := func() podBuilder { return podRequiringSource().ready().reading("log", "level", true).running("app", 1) }
 	for name, tc := range map[string]struct {
 		source sourceref.Source
 		known  freshness.Evidence

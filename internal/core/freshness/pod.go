@@ -145,7 +145,7 @@ func (p *Pod) waitedForSource(change change, refs []sourceref.Reference) bool {
 }
 
 // unaffectedByRevert reports whether the Pod was scheduled while the source had this content before, and none of its readers has started
-// since that content was replaced.
+// since that content was replaced. Only a ready Pod shows that: the kubelet reports a container as running while it restarts it.
 func (p *Pod) unaffectedByRevert(change change, scheduled time.Time, refs []sourceref.Reference) bool {
 	for _, span := range change.sameContentPeriods {
 		if span.Since.After(scheduled) || !p.ScheduledAt.Before(span.Until) {
@@ -155,7 +155,8 @@ func (p *Pod) unaffectedByRevert(change change, scheduled time.Time, refs []sour
 			last, running := p.Starts.lastStart(ref.Readers)
 			return !running || last.Add(time.Second).After(span.Until)
 		}
-		if change.confirmed || !slices.ContainsFunc(refs, startedLater) {
+		keptRunning := !p.NotReady && !slices.ContainsFunc(refs, startedLater)
+		if change.confirmed || keptRunning {
 			return true
 		}
 	}

@@ -38,6 +38,11 @@ func (p podBuilder) mounting(optional bool) podBuilder {
 	return p
 }
 
+func (p podBuilder) ready() podBuilder {
+	p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionTrue})
+	return p
+}
+
 // running reports a container that runs since some second. An earlier start is that of the run before.
 func (p podBuilder) running(container string, since float64, earlier ...float64) podBuilder {
 	status := corev1.ContainerStatus{Name: container}
@@ -166,20 +171,21 @@ func TestAPodThatRanThroughAChangeAndItsRevertIsUpToDate(t *testing.T) {
 		return freshness.Evidence{SameContentPeriods: map[sourceref.Source][]sourcerecord.Span{db: {{Since: contentAt, Until: at(10)}}}}
 	}
 	checkReasons(t, db, back(at(0)), map[string]reasonCase{
-		"it has run since before":      {podRequiringSource().running("app", 9), freshness.ChangeReverted},
-		"its init container had ended": {podRequiringSource().initialized("app", 1, 0), freshness.ChangeReverted},
-		"its container has ended, and will start again": {podRequiringSource().initialized("app", 1, 0).edited(func(p *corev1.Pod) {
+		"it has run since before":      {podRequiringSource().ready().running("app", 9), freshness.ChangeReverted},
+		"its init container had ended": {podRequiringSource().ready().initialized("app", 1, 0), freshness.ChangeReverted},
+		"its container has ended, and will start again": {podRequiringSource().ready().initialized("app", 1, 0).edited(func(p *corev1.Pod) {
 			p.Status.ContainerStatuses = p.Status.InitContainerStatuses
 			p.Status.InitContainerStatuses = nil
 		}), freshness.ScheduledBeforeChange},
-		"its init container had failed":             {podRequiringSource().initialized("app", 1, 1), freshness.ScheduledBeforeChange},
-		"another container restarted in between":    {podRequiringSource().running("app", 1).running("log", 15), freshness.ChangeReverted},
-		"it started in between":                     {podRequiringSource().running("app", 10), freshness.ScheduledBeforeChange},
-		"it started in between, by a clock behind":  {podRequiringSource().accepted(-60).running("app", -45), freshness.ScheduledBeforeChange},
-		"it started after, perhaps fetched earlier": {podRequiringSource().running("app", 21), freshness.ScheduledBeforeChange},
-		"the kubelet has reported no container":     {podRequiringSource(), freshness.ScheduledBeforeChange},
+		"it is not ready, so it may be starting again": {podRequiringSource().running("app", 9), freshness.ScheduledBeforeChange},
+		"its init container had failed":                {podRequiringSource().ready().initialized("app", 1, 1), freshness.ScheduledBeforeChange},
+		"another container restarted in between":       {podRequiringSource().ready().running("app", 1).running("log", 15), freshness.ChangeReverted},
+		"it started in between":                        {podRequiringSource().ready().running("app", 10), freshness.ScheduledBeforeChange},
+		"it started in between, by a clock behind":     {podRequiringSource().ready().accepted(-60).running("app", -45), freshness.ScheduledBeforeChange},
+		"it started after, perhaps fetched earlier":    {podRequiringSource().ready().running("app", 21), freshness.ScheduledBeforeChange},
+		"the kubelet has reported no container":        {podRequiringSource().ready(), freshness.ScheduledBeforeChange},
 	})
-	checkReasons(t, db, back(at(1)), map[string]reasonCase{"it is older than the content": {podRequiringSource().running("app", 5), freshness.ScheduledBeforeChange}})
+	checkReasons(t, db, back(at(1)), map[string]reasonCase{"it is older than the content": {podRequiringSource().ready().running("app", 5), freshness.ScheduledBeforeChange}})
 }
 
 func TestAFinishedPodIsNoEvidence(t *testing.T) {
@@ -191,16 +197,13 @@ func TestAFinishedPodIsNoEvidence(t *testing.T) {
 }
 
 func TestAPodIsNotReadyOnlyWhileItIsNotTerminating(t *testing.T) {
-	ready := func(p *corev1.Pod) {
-		p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
-	}
 	terminating := func(p *corev1.Pod) { p.DeletionTimestamp = new(metav1.NewTime(at(60))) }
 	for name, tc := range map[string]struct {
 		pod  podBuilder
 		want bool
 	}{
 		"starting":    {podRequiringSource(), true},
-		"ready":       {podRequiringSource().edited(ready), false},
+		"ready":       {podRequiringSource().ready(), false},
 		"terminating": {podRequiringSource().edited(terminating), false},
 		"scheduled":   {podRequiringSource().scheduled(1), true},
 	} {
