@@ -129,8 +129,8 @@ func (o *oracle) missed(comp comparison) bool {
 		o.noteLimit(limit, comp.p.w, comp.at)
 		return false
 	}
-	if removal, found := o.sameRemovalBefore(comp); found {
-		return o.missed(removal)
+	if earlier, found := o.sameContentBefore(comp); found {
+		return o.missed(earlier)
 	}
 	return true
 }
@@ -153,12 +153,12 @@ func (o *oracle) widenedAfterCheck(comp comparison) bool {
 	})
 }
 
-// sameRemovalBefore finds an earlier removal of keys that left the same content, and that the container lacks too. If KICK recorded the
-// wrong time for that removal, it assumes that the container has this content.
-func (o *oracle) sameRemovalBefore(comp comparison) (comparison, bool) {
+// sameContentBefore finds the previous change to the same content, if the container lacks it too. If a known limit hides that change, KICK
+// assumes that the container has this content, also when it returns.
+func (o *oracle) sameContentBefore(comp comparison) (comparison, bool) {
 	history := o.c.history[comp.source]
-	for version := comp.r.version + 1; version < comp.version; version++ {
-		if history[version].noTimestamp && !comp.differs(history[version].data, comp.data) {
+	for version := comp.version - 1; version > comp.r.version; version-- {
+		if !comp.differs(history[version].data, comp.data) {
 			comp.version = version
 			comp.change = history[version]
 			return comp, true
