@@ -29,6 +29,8 @@ type Pod struct {
 	Health
 	// NotReady is true for a Pod that is neither terminating nor ready.
 	NotReady bool
+	// NotReadySince is when such a Pod was last ready, or else when it was started. It is zero if the kubelet has reported neither.
+	NotReadySince time.Time
 	// StableIdentity is what the Pod shares with its replacement, such as the node of a DaemonSet's Pod.
 	StableIdentity string
 }
@@ -56,6 +58,9 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 	evidence.NotReady = pod.DeletionTimestamp == nil && !rollout.IsPodReady(pod)
 	evidence.StableIdentity = rollout.StableIdentity(pod)
 	lag := nodeClockLag(pod, evidence.ScheduledAt)
+	if since := rollout.PodCondition(pod, corev1.PodReady).LastTransitionTime; evidence.NotReady && !since.IsZero() {
+		evidence.NotReadySince = since.Add(lag)
+	}
 	evidence.Starts = containerStartsOf(pod, lag)
 	evidence.Health = healthOf(pod, evidence.Starts, lag)
 	if pod.DeletionTimestamp != nil {
@@ -145,8 +150,10 @@ func (p *Pod) waitedForSource(change change, refs []sourceref.Reference) bool {
 }
 
 // unaffectedByRevert reports whether the Pod was scheduled while the source had this content before, and none of its readers has started
-// since that content was replaced. Only a ready Pod shows that: the kubelet reports a container as running while it restarts it.
+// since that content was replaced.
 func (p *Pod) unaffectedByRevert(change change, scheduled time.Time, refs []sourceref.Reference) bool {
+	// The kubelet reports a container as running while it restarts it. A restart that began after the revert reads the restored content.
+	mayBeRestarting := p.NotReady && !p.NotReadySince.After(change.at)
 	for _, span := range change.sameContentPeriods {
 		if span.Since.After(scheduled) || !p.ScheduledAt.Before(span.Until) {
 			continue
@@ -155,7 +162,7 @@ func (p *Pod) unaffectedByRevert(change change, scheduled time.Time, refs []sour
 			last, running := p.Starts.lastStart(ref.Readers)
 			return !running || last.Add(time.Second).After(span.Until)
 		}
-		keptRunning := !p.NotReady && !slices.ContainsFunc(refs, startedLater)
+		keptRunning := !mayBeRestarting && !slices.ContainsFunc(refs, startedLater)
 		if change.confirmed || keptRunning {
 			return true
 		}

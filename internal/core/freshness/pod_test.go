@@ -43,6 +43,12 @@ func (p podBuilder) ready() podBuilder {
 	return p
 }
 
+func (p podBuilder) notReadySince(second float64) podBuilder {
+	p.Status.Conditions = append(p.Status.Conditions,
+		corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionFalse, LastTransitionTime: metav1.NewTime(at(second))})
+	return p
+}
+
 // running reports a container that runs since some second. An earlier start is that of the run before.
 func (p podBuilder) running(container string, since float64, earlier ...float64) podBuilder {
 	status := corev1.ContainerStatus{Name: container}
@@ -177,13 +183,16 @@ func TestAPodThatRanThroughAChangeAndItsRevertIsUpToDate(t *testing.T) {
 			p.Status.ContainerStatuses = p.Status.InitContainerStatuses
 			p.Status.InitContainerStatuses = nil
 		}), freshness.ScheduledBeforeChange},
-		"it is not ready, so it may be starting again": {podRequiringSource().running("app", 9), freshness.ScheduledBeforeChange},
-		"its init container had failed":                {podRequiringSource().ready().initialized("app", 1, 1), freshness.ScheduledBeforeChange},
-		"another container restarted in between":       {podRequiringSource().ready().running("app", 1).running("log", 15), freshness.ChangeReverted},
-		"it started in between":                        {podRequiringSource().ready().running("app", 10), freshness.ScheduledBeforeChange},
-		"it started in between, by a clock behind":     {podRequiringSource().ready().accepted(-60).running("app", -45), freshness.ScheduledBeforeChange},
-		"it started after, perhaps fetched earlier":    {podRequiringSource().ready().running("app", 21), freshness.ScheduledBeforeChange},
-		"the kubelet has reported no container":        {podRequiringSource().ready(), freshness.ScheduledBeforeChange},
+		"it was never reported as ready":            {podRequiringSource().running("app", 9), freshness.ScheduledBeforeChange},
+		"it is not ready since the revert":          {podRequiringSource().notReadySince(20).running("app", 9), freshness.ScheduledBeforeChange},
+		"it was still ready after the revert":       {podRequiringSource().notReadySince(21).running("app", 9), freshness.ChangeReverted},
+		"it was still ready, by a clock behind":     {podRequiringSource().accepted(-60).notReadySince(-39).running("app", -51), freshness.ChangeReverted},
+		"its init container had failed":             {podRequiringSource().ready().initialized("app", 1, 1), freshness.ScheduledBeforeChange},
+		"another container restarted in between":    {podRequiringSource().ready().running("app", 1).running("log", 15), freshness.ChangeReverted},
+		"it started in between":                     {podRequiringSource().ready().running("app", 10), freshness.ScheduledBeforeChange},
+		"it started in between, by a clock behind":  {podRequiringSource().ready().accepted(-60).running("app", -45), freshness.ScheduledBeforeChange},
+		"it started after, perhaps fetched earlier": {podRequiringSource().ready().running("app", 21), freshness.ScheduledBeforeChange},
+		"the kubelet has reported no container":     {podRequiringSource().ready(), freshness.ScheduledBeforeChange},
 	})
 	checkReasons(t, db, back(at(1)), map[string]reasonCase{"it is older than the content": {podRequiringSource().ready().running("app", 5), freshness.ScheduledBeforeChange}})
 }
