@@ -175,16 +175,17 @@ const (
 	// Do: Nothing.
 	ReasonRolloutInProgress = "RolloutInProgress"
 	// ReasonRolloutBlocked (WaitingForRollout): the current rollout cannot continue. Possible causes: none of its Pods can start, for
-	// example because the image does not exist, an old Pod that is down blocks its StatefulSet, or the rollout is stuck and its new Pods
-	// already have the change. KICK does not restart the workload, so that `kubectl rollout undo` still returns to the revision that
-	// worked.
+	// example because the image does not exist, a quota refuses its Pods, an old Pod that is down blocks its StatefulSet, or the rollout is
+	// stuck and its new Pods already have the change. KICK does not restart the workload, so that `kubectl rollout undo` still returns to
+	// the revision that worked.
 	// Ends: When you fix the workload or roll it back. KICK then restarts it if any Pods are stale.
 	// Do: Fix what the message names, or run `kubectl rollout undo`. `kubectl kick restart` skips this wait.
 	//
-	// ReasonRolloutBlocked (Executing): KICK's restart cannot continue. Possible causes: the new Pods cannot start, a StatefulSet or Argo
-	// Rollout does not replace a Pod that is down, or a new Pod does not become ready and a check blocks the restart with the corrected
-	// content.
-	// Ends: When the cause is fixed. The request fails after `restart.rolloutDeadline` without progress.
+	// ReasonRolloutBlocked (Executing): KICK's restart cannot continue. Possible causes: the new Pods cannot start, a quota refuses them, a
+	// StatefulSet or Argo Rollout does not replace a Pod that is down, or a new Pod does not become ready and a check blocks the restart
+	// with the corrected content.
+	// Ends: When the cause is fixed. Kubernetes can take minutes to create a refused Pod again.
+	// The request fails after `restart.rolloutDeadline` without progress.
 	// Do: Follow the message. For example, delete the Pod that it names.
 	ReasonRolloutBlocked = "RolloutBlocked"
 	// ReasonOwnPodsStale (WaitingForRollout): an Argo Rollout

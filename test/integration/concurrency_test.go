@@ -133,5 +133,9 @@ var _ = Describe("The limit on concurrent restarts", func() {
 		rewrite(ctx, otherSource, "2")
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, other)
 		Expect(pluginOutput(ctx, "status", "-n", source.Namespace, "-o", "wide")).To(ContainSubstring("held by deployment/w"))
+		Eventually(func() string { return pluginOutput(ctx, "status", "-n", source.Namespace, "-o", "wide") }).WithContext(ctx).
+			Should(And(ContainSubstring(v1alpha1.ReasonRolloutBlocked), ContainSubstring("raise the quota")))
+		Expect(pluginOutput(ctx, "status", "-n", source.Namespace)).To(ContainSubstring(v1alpha1.ReasonConcurrencyLimit),
+			"a blocked rollout keeps its place")
 	}, NodeTimeout(pollTimeout*4))
 })

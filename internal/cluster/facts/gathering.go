@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // Owners knows what Argo CD and Flux say about workloads.
@@ -159,9 +160,12 @@ func (g *Gathering) readDiagnosis(ctx context.Context) (err error) {
 	if g.Facts.PodSummary, err = g.inspection.SummarizePods(ctx, g.Facts.Revision); err != nil {
 		return err
 	}
-	g.Facts.Diagnosis.Text, err = g.inspection.Diagnose(ctx, g.Now())
-	g.Facts.Diagnosis.Checked = err == nil
-	return err
+	input, err := g.inspection.DiagnosisInput(ctx, g.Now())
+	if err != nil {
+		return err
+	}
+	g.Facts.Diagnosis = assess.Diagnosis{Checked: true, Text: rollout.Diagnose(input, g.Now()), PodsRefused: input.CreateFailure != ""}
+	return nil
 }
 
 func (g *Gathering) readConcurrency(ctx context.Context) error {

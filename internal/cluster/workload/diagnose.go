@@ -17,19 +17,16 @@ import (
 // Events are read to say why a rollout does not complete.
 // +kubebuilder:rbac:groups="",resources=events,verbs=list
 
-// Diagnose says why the workload's rollout does not complete, empty if it finds no cause.
-func (i *Inspection) Diagnose(ctx context.Context, now time.Time) (string, error) {
-	input := rollout.DiagnosisInput{Pods: i.Pods}
-	var err error
+// DiagnosisInput reads what shows why the workload's rollout does not complete.
+func (i *Inspection) DiagnosisInput(ctx context.Context, now time.Time) (input rollout.DiagnosisInput, err error) {
+	input.Pods = i.Pods
 	if input.CreateFailure, err = i.podCreateFailure(ctx); err != nil {
-		return "", err
+		return input, err
 	}
 	if pod := rollout.PodNeedingEvents(input, now); pod != nil {
-		if input.Events, err = i.events(ctx, pod.UID); err != nil {
-			return "", err
-		}
+		input.Events, err = i.events(ctx, pod.UID)
 	}
-	return rollout.Diagnose(input, now), nil
+	return input, err
 }
 
 // podCreateFailure says why the API server refuses the Pods of the workload, empty if it accepts them.

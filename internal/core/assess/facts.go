@@ -191,6 +191,8 @@ type Diagnosis struct {
 	Checked bool
 	// Text is empty if KICK has found no cause.
 	Text string
+	// PodsRefused is true if the API server has refused the last attempt to create a Pod, for example because of a quota.
+	PodsRefused bool
 }
 
 // Denial is a rejected write of a stamp. KICK does not retry the write before Until.

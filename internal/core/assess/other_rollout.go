@@ -99,6 +99,8 @@ func withBlocker(in *input, a Assessment) Assessment {
 	evictionsBlocked := in.facts.Eviction.BlockedMessage() != ""
 	blocker, recheckAt := in.rollout().Blocker(in.RequiredResults(), evictionsBlocked)
 	a.Blocker = blocker
+	// Under a tight quota, even a rollout that moves has Pods refused until an old Pod is gone.
+	a.Blocker.PodsRefused = in.facts.Diagnosis.PodsRefused && in.rollout().Stalled(a.Progress.Record)
 	a.RecheckAt = timeutil.Earliest(a.RecheckAt, recheckAt)
 	return a
 }

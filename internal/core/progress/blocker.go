@@ -11,6 +11,8 @@ import (
 type Blocker struct {
 	// CannotStart is true if the new Pods cannot start, whatever the sources contain.
 	CannotStart bool
+	// PodsRefused is true if the API server refuses the Pods that the rollout needs.
+	PodsRefused bool
 	// Pod names an outdated Pod that is down. The workload's controller replaces no Pod until somebody deletes it.
 	Pod string
 }

@@ -78,6 +78,11 @@ func (r *Rollout) LastStep(stored *v1alpha1.Progress) Update {
 	return Update{Record: newRecord(stored.Revision, counts.Max(countsOf(stored)), r.Now)}
 }
 
+// Stalled reports whether the last progress on record is so long ago that KICK looks for the cause. The record may be nil.
+func (r *Rollout) Stalled(record *v1alpha1.Progress) bool {
+	return record != nil && !r.Now.Before(record.MadeAt.Add(r.diagnoseAfter()))
+}
+
 // check compares the rollout with the stored record. It calls estimateLastProgress if that record is not of the current revision.
 func (r *Rollout) check(stored *v1alpha1.Progress, estimateLastProgress func() time.Time) Result {
 	result := Result{Update: Update{Record: stored, Tracked: true}}
@@ -95,7 +100,7 @@ func (r *Rollout) check(stored *v1alpha1.Progress, estimateLastProgress func() t
 		result.Minor = true
 	}
 	result.RecheckAt = result.Record.MadeAt.Add(r.diagnoseAfter())
-	if !r.Now.Before(result.RecheckAt) {
+	if r.Stalled(result.Record) {
 		result = r.checkStalled(result)
 	}
 	storedRecently := sameRevision && r.Now.Before(stored.MadeAt.Add(r.Deadline/4))

@@ -46,8 +46,10 @@ type fixture struct {
 	limitReached string
 	// diagnosis says what blocks the rollout.
 	diagnosis string
-	steps     []string
-	stamps    []string
+	// podsRefused is true while the API server refuses new Pods.
+	podsRefused bool
+	steps       []string
+	stamps      []string
 }
 
 // newFixture is a managed workload, rolled out at noon, whose source db changed a minute later.
@@ -127,7 +129,7 @@ func (f *fixture) decide() request.Step {
 		case assess.NeedConcurrency:
 			facts.Concurrency = assess.Concurrency{Checked: true, LimitReached: f.limitReached}
 		case assess.NeedDiagnosis:
-			facts.Diagnosis = assess.Diagnosis{Checked: true, Text: f.diagnosis}
+			facts.Diagnosis = assess.Diagnosis{Checked: true, Text: f.diagnosis, PodsRefused: f.podsRefused}
 			facts.PodSummary = f.podSummary
 		case assess.NeedNothing:
 			f.checkRepeatable(facts, step)

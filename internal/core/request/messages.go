@@ -27,6 +27,8 @@ const (
 		"fix the workload or run kubectl rollout undo, and KICK then restarts the Pods that are still stale: %s"
 	rolloutStuckFormat = "the current rollout is stuck, and a restart cannot fix that because its Pods already have the change; " +
 		"fix the workload or run kubectl rollout undo, and KICK then restarts the Pods that are still stale: %s"
+	podsRefusedFormat = "the API server refuses the new Pods; raise the quota or remove the other cause, and the rollout continues " +
+		"when the workload's controller tries again: %s"
 	podsCrashingFormat = "the new Pods are crashing after the restart; if the new value is the cause, " +
 		"fix the Secret or ConfigMap and KICK restarts the workload again: %s"
 	blockedByPodFormat = "the workload's controller does not replace any Pod while Pod %s is not ready; " +
@@ -43,6 +45,9 @@ const (
 func (d decision) blockerMessage() string {
 	if pod := d.Blocker.Pod; pod != "" {
 		return fmt.Sprintf(blockedByPodFormat, pod, rolloutMessage(d.facts))
+	}
+	if d.Blocker.PodsRefused {
+		return fmt.Sprintf(podsRefusedFormat, rolloutMessage(d.facts))
 	}
 	if !d.Blocker.CannotStart && len(d.RequiredResults().NotInTemplate().NotInPods()) == 0 {
 		return fmt.Sprintf(rolloutStuckFormat, rolloutMessage(d.facts))

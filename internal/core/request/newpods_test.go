@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
@@ -110,6 +111,40 @@ func TestAnInterruptedRestartIsSuperseded(t *testing.T) {
 	f.kick()
 	if got := f.status.History[0].Result; got != v1alpha1.ResultSuperseded {
 		t.Errorf("the first restart has the result %q", got)
+	}
+}
+
+func TestARolloutWhosePodsAreRefusedIsStalledAfterAMinute(t *testing.T) {
+	for name, begin := range map[string]func(*fixture){
+		"KICK's restart": (*fixture).kick,
+		"a deploy": func(f *fixture) {
+			f.deploy()
+			f.facts.Changes = freshness.Changes{db: f.now}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			begin(f)
+			f.podsRefused = true
+			f.diagnosis = "exceeded quota"
+			f.decide()
+			f.advance(45)
+			f.facts.Diagnosis = assess.Diagnosis{Checked: true, PodsRefused: true} // The plugin always reads the diagnosis.
+			if f.decide(); f.stalled() {
+				t.Errorf("stalled after 45 seconds: %s", f.reason())
+			}
+			f.facts.Diagnosis = assess.Diagnosis{}
+			f.advance(20)
+			f.decide()
+			if message := f.status.Ready().Message; !f.stalled() || !strings.Contains(message, "raise the quota") {
+				t.Errorf("after a minute: %s: %s", f.reason(), message)
+			}
+			f.podsRefused = false
+			f.advance(10)
+			if f.decide(); f.stalled() {
+				t.Errorf("still stalled: %s", f.status.Ready().Message)
+			}
+		})
 	}
 }
 

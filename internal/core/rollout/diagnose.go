@@ -80,6 +80,8 @@ func (in DiagnosisInput) describePod(pod *corev1.Pod) string {
 	switch scheduled := PodCondition(pod, corev1.PodScheduled); {
 	case pod.DeletionTimestamp != nil && len(pod.Finalizers) > 0:
 		return fmt.Sprintf("is stuck terminating: it waits for the finalizer %s", pod.Finalizers[0])
+	case pod.DeletionTimestamp != nil && pod.Spec.NodeName == "":
+		return "is being deleted"
 	case pod.DeletionTimestamp != nil:
 		return fmt.Sprintf("is still terminating after its grace period, on node %s", pod.Spec.NodeName)
 	case scheduled.Status == corev1.ConditionFalse:
