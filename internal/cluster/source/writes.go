@@ -32,6 +32,13 @@ func MayBeImmutable(metadata *metav1.PartialObjectMetadata) bool {
 	return len(possibleOwners(metadata, "immutable")) > 0
 }
 
+// MayHaveLostKey reports whether no field manager owns one of the keys that a source had. The removal of a key leaves no timestamp.
+func MayHaveLostKey(metadata *metav1.PartialObjectMetadata, had sourcerecord.Keys) bool {
+	return slices.ContainsFunc(had, func(key sourcerecord.KeyRecord) bool {
+		return key.Digest != nil && len(possibleOwners(metadata, key.Name)) == 0
+	})
+}
+
 // possibleOwners returns the field managers that may own a field or key of some name.
 func possibleOwners(metadata *metav1.PartialObjectMetadata, name string) []metav1.ManagedFieldsEntry {
 	return slices.DeleteFunc(slices.Clone(metadata.ManagedFields), func(entry metav1.ManagedFieldsEntry) bool {

@@ -60,6 +60,10 @@ func TestTheStateOfAPod(t *testing.T) {
 		"a source that is written all the time, for a wait": {[]edit{managed, scheduled(300), writtenAgain(999), recordedWrite("25", 996), waiting, awaited("25")}, UpToDate, ""},
 		"a write without a timestamp while KICK is stopped": {[]edit{managed, scheduled(300), writtenAgain(200), stopped}, Unknown, ""},
 		"that write while KICK is scaled to zero":           {[]edit{managed, scheduled(300), writtenAgain(200), stopped, switchedOff}, Assumed, ""},
+		"a removal after a write, while KICK is stopped":    {[]edit{managed, scheduled(500), writtenAgain(400), keyRemoved, stopped}, Unknown, ""},
+		"that removal while KICK is scaled to zero":         {[]edit{managed, scheduled(500), writtenAgain(400), keyRemoved, stopped, switchedOff}, Assumed, ""},
+		"that removal, and a Pod from before the write":     {[]edit{managed, scheduled(300), writtenAgain(400), keyRemoved, stopped, switchedOff}, Old, ""},
+		"that write alone":                                  {[]edit{managed, scheduled(500), writtenAgain(400), stopped, switchedOff}, UpToDate, ""},
 		"a write without a timestamp after the policy":      {[]edit{managed, scheduled(300), writtenAgain(200), unselected}, Assumed, ""},
 		"a key that only the Pod reads":                     {[]edit{managed, movedKey}, Old, ""},
 		"that key, and a newer Pod":                         {[]edit{managed, movedKey, scheduled(300)}, UpToDate, ""},
@@ -98,6 +102,7 @@ func TestTheStateOfAPod(t *testing.T) {
 			f.secret.ManagedFields = []metav1.ManagedFieldsEntry{managedField("helm", 200, `{"f:immutable":{}}`)}
 		}}, Assumed, ""},
 		"a revert": {[]edit{managed, func(f *fixture) {
+			f.pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 			f.record.Previous = sourcerecord.PreviousVersions{{Span: sourcerecord.Span{Since: at(0), Until: at(150)}, Digest: []byte{1}}}
 		}}, UpToDate, ""},
 	} {

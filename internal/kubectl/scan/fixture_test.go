@@ -189,7 +189,9 @@ func managed(f *fixture) {
 	f.policy = &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
 	f.record = &sourcerecord.Record{
 		ResourceVersion: "20", ChangedAt: at(200.5), LastWrite: at(200), FirstReadAt: at(0), CreatedAt: at(0), Fingerprint: []byte{1},
-		Keys: sourcerecord.KeysOf(sourcerecord.KeyRecord{Name: "user", ChangedAt: at(0)}, sourcerecord.KeyRecord{Name: "password", ChangedAt: at(200.5)}),
+		Keys: sourcerecord.KeysOf(
+			sourcerecord.KeyRecord{Name: "user", Digest: []byte{1}, ChangedAt: at(0)},
+			sourcerecord.KeyRecord{Name: "password", Digest: []byte{1}, ChangedAt: at(200.5)}),
 	}
 }
 
@@ -204,6 +206,9 @@ func writtenAgain(when float64) edit {
 		f.secret.ManagedFields[1].Time = new(second(when))
 	}
 }
+
+// keyRemoved removes the key user, and with it the entry of its field manager.
+func keyRemoved(f *fixture) { f.secret.ManagedFields = f.secret.ManagedFields[1:] }
 
 func recordedWrite(version string, when float64) edit {
 	return func(f *fixture) {

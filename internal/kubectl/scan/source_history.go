@@ -90,8 +90,12 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 		h.outdated = true
 		doubt := "the last write to the " + string(key.Kind) + " has no timestamp and may have removed a key"
 		expectedBack := followed && i.kick != nil && !i.kick.SwitchedOff()
+		lostKey := h.record != nil && source.MayHaveLostKey(h.metadata, h.record.Keys)
+		if lostKey {
+			doubt = "a key seems to be gone from the " + string(key.Kind) + ", which leaves no timestamp"
+		}
 		switch {
-		case h.written.After(last.ReadAt):
+		case h.written.After(last.ReadAt) && !lostKey:
 		case expectedBack:
 			h.unknownReason = doubt + ", and KICK has to be running to tell"
 		default:
