@@ -33,8 +33,9 @@ const maxListedCopies = 20
 // consumerRestart restarts the workloads that have an old value of a source.
 type consumerRestart struct {
 	*session.Session
-	options Options
-	query   scan.Query
+	options   Options
+	query     scan.Query
+	startedAt time.Time
 	// notRestarted says, by namespace and consumer, why the command could not restart the consumer.
 	notRestarted map[string]string
 	// inputErr names the copies of the source that are missing or lack a key, nil for none.
@@ -58,7 +59,7 @@ func Consumers(ctx context.Context, s *session.Session, options Options, query s
 	if options.Wait && options.Timeout > 0 {
 		query.ReadDeadline = s.Now().Add(options.Timeout)
 	}
-	r := &consumerRestart{Session: s, options: options, query: query, notRestarted: map[string]string{}}
+	r := &consumerRestart{Session: s, options: options, query: query, startedAt: s.Now(), notRestarted: map[string]string{}}
 	return r.run(ctx)
 }
 
@@ -90,7 +91,7 @@ func (r *consumerRestart) run(ctx context.Context) error {
 	}
 	var failures error
 	if r.options.Wait && !r.options.DryRun {
-		waitCtx, cancel := watchtools.ContextWithOptionalTimeout(ctx, r.timeLeft())
+		waitCtx, cancel := watchtools.ContextWithOptionalTimeout(ctx, r.options.timeLeft(r.Now().Sub(r.startedAt)))
 		defer cancel()
 		failures = waitForRestarts(waitCtx, r.Session, restarts, 0)
 		report, err = r.rescan(ctx)
@@ -104,14 +105,6 @@ func (r *consumerRestart) run(ctx context.Context) error {
 		r.updateNotRestarted(report)
 	}
 	return errors.Join(failures, r.inputErr, r.printSummary(report, len(targets), len(restarts)))
-}
-
-// timeLeft is what remains of --timeout, and zero without a timeout. KICK always gets a moment to report on the restarts.
-func (r *consumerRestart) timeLeft() time.Duration {
-	if r.query.ReadDeadline.IsZero() {
-		return 0
-	}
-	return max(r.query.ReadDeadline.Sub(r.Now()), min(r.options.Timeout, time.Second))
 }
 
 // waitForNextSecond sleeps until the second of the last write is over. Pod timestamps have whole seconds, so KICK could not verify that a
@@ -175,7 +168,7 @@ func (r *consumerRestart) requestRestarts(ctx context.Context, targets []consume
 		results[i], requestErrs[i] = writer.requestRestart(ctx, target.Workload, target.Policy, alreadyRestarting(target))
 	})
 	forecasts := make([]restartForecast, len(targets))
-	deadline := r.Now().Add(decisionTimeout)
+	deadline := r.Now().Add(r.options.timeForDecisions(r.Now().Sub(r.startedAt)))
 	workqueue.ParallelizeUntil(ctx, parallelRequests, len(targets), func(i int) {
 		if requestErrs[i] == nil {
 			forecasts[i] = results[i].waitForForecast(ctx, r.Session, r.options.DryRun, deadline)

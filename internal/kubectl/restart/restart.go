@@ -22,3 +22,20 @@ type Options struct {
 	// OnRequest gets the KickRequest of each restart, as the API server has accepted it. It may be nil.
 	OnRequest func(*v1alpha1.KickRequest)
 }
+
+// timeLeft is what remains of the timeout some time after the start of the command, and zero without a timeout. KICK always gets a moment
+// to report on the restarts.
+func (o Options) timeLeft(elapsed time.Duration) time.Duration {
+	if !o.Wait || o.Timeout <= 0 {
+		return 0
+	}
+	return max(o.Timeout-elapsed, min(o.Timeout, time.Second))
+}
+
+// timeForDecisions is how long the command may still wait for KICK's first decisions.
+func (o Options) timeForDecisions(elapsed time.Duration) time.Duration {
+	if left := o.timeLeft(elapsed); left > 0 {
+		return min(left, decisionTimeout)
+	}
+	return decisionTimeout
+}

@@ -20,6 +20,7 @@ import (
 // Workloads requests a restart of each selected workload, and prints when the restarts will run. A failure for one workload does not stop
 // the others.
 func Workloads(ctx context.Context, s *session.Session, options Options, selected selection.Workloads) error {
+	startedAt := s.Now()
 	installed, _ := s.Manager(ctx) // A user who may not read KICK's Deployment may still request a restart.
 	if namespace := selected.Namespaces.Single(); namespace != "" && !installed.Watches(namespace) {
 		return installation.NotWatched(namespace)
@@ -42,7 +43,7 @@ func Workloads(ctx context.Context, s *session.Session, options Options, selecte
 	if len(restarts) == 0 && failures == nil {
 		return errors.New("KICK manages none of these workloads; use `kubectl rollout restart`")
 	}
-	deadline := s.Now().Add(decisionTimeout)
+	deadline := s.Now().Add(options.timeForDecisions(s.Now().Sub(startedAt)))
 	hint := options.Override && apierrors.IsInvalid(failures)
 	for _, restart := range restarts {
 		forecast := restart.waitForForecast(ctx, s, options.DryRun, deadline)
@@ -53,7 +54,7 @@ func Workloads(ctx context.Context, s *session.Session, options Options, selecte
 		s.PrintLine("%s", overrideHint(installed))
 	}
 	if options.Wait && !options.DryRun {
-		return errors.Join(failures, waitForRestarts(ctx, s, restarts, options.Timeout))
+		return errors.Join(failures, waitForRestarts(ctx, s, restarts, options.timeLeft(s.Now().Sub(startedAt))))
 	}
 	return failures
 }
