@@ -20,6 +20,7 @@ import (
 )
 
 // +kubebuilder:webhook:path=/validate-kick-dev-v1alpha1-kickpolicy,mutating=false,failurePolicy=fail,sideEffects=None,groups=kick.dev,resources=kickpolicies;clusterkickpolicies,verbs=create;update,versions=v1alpha1,name=kickpolicy.kick.dev,admissionReviewVersions=v1,timeoutSeconds=5,matchPolicy=Equivalent
+// +kubebuilder:webhook:path=/validate-kick-dev-v1alpha1-kickpolicy,mutating=false,failurePolicy=ignore,sideEffects=None,groups=kick.dev,resources=kickpolicies;clusterkickpolicies,verbs=update,versions=v1alpha1,name=suspend.kick.dev,admissionReviewVersions=v1,timeoutSeconds=2,matchPolicy=Equivalent
 
 // kickPolicyPath is the URL path of the validating webhook for policies.
 const kickPolicyPath = "/validate-kick-dev-v1alpha1-kickpolicy"

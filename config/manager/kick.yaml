@@ -1025,6 +1025,37 @@ webhooks:
       - "kube-flannel"
       - "ovn-kubernetes"
       - "openshift-ovn-kubernetes"
+- clientConfig:
+    service:
+      name: kick-webhook
+      namespace: "kick-system"
+      path: /validate-kick-dev-v1alpha1-kickpolicy
+      port: 443
+  admissionReviewVersions:
+  - v1
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: request.operation == "CREATE" || object.?spec != oldObject.?spec
+    name: spec-written
+  - expression: '!(request.operation == "CREATE" || object.?spec.?suspend != optional.of(true)
+      || !(object.?spec.orValue({}).all(field, field == "suspend" || object.?spec[?field]
+      == oldObject.?spec[?field]) && oldObject.?spec.orValue({}).all(field, field ==
+      "suspend" || object.?spec[?field] == oldObject.?spec[?field])))'
+    name: only-suspended
+  matchPolicy: Equivalent
+  name: suspend.kick.dev
+  rules:
+  - apiGroups:
+    - kick.dev
+    apiVersions:
+    - v1alpha1
+    operations:
+    - UPDATE
+    resources:
+    - kickpolicies
+    - clusterkickpolicies
+  sideEffects: None
+  timeoutSeconds: 2
 
 ---
 # Source: kick/templates/admissionpolicy.yaml

@@ -146,3 +146,25 @@ webhooks:
     - daemonsets
   sideEffects: NoneOnDryRun
   timeoutSeconds: 2
+- admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: webhook-service
+      namespace: system
+      path: /validate-kick-dev-v1alpha1-kickpolicy
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  name: suspend.kick.dev
+  rules:
+  - apiGroups:
+    - kick.dev
+    apiVersions:
+    - v1alpha1
+    operations:
+    - UPDATE
+    resources:
+    - kickpolicies
+    - clusterkickpolicies
+  sideEffects: None
+  timeoutSeconds: 2

@@ -60,21 +60,18 @@ func scopeExclusive(found coverage) metav1.Condition {
 	message := "other policies also select workloads of this policy, so a restart waits until all active policies allow it: " +
 		strings.Join(others, ", ")
 	if found.notSuspended > 0 {
-		message = fmt.Sprintf("%s%d of %s, which active policies also manage: %s; to stop their restarts, %s", suspensionHasNoEffect,
+		message = fmt.Sprintf("%s%d of %s, which active policies also manage: %s; to stop their restarts, %s", policy.SuspensionHasNoEffect,
 			found.notSuspended, textutil.Plural(int(found.workloads), "workload", "workloads"), strings.Join(others, ", "),
 			policy.StopRestartsHint)
 	}
 	return newCondition(v1alpha1.ConditionScopeExclusive, false, v1alpha1.ReasonSharedWorkloads, message)
 }
 
-// suspensionHasNoEffect begins the message of ScopeExclusive if other policies restart workloads of a suspended policy.
-const suspensionHasNoEffect = "spec.suspend has no effect on "
-
-// reportLiftedSuspension copies that message into Ready, where a user who has suspended the policy looks.
+// reportLiftedSuspension copies the message of ScopeExclusive into Ready, where a user who has suspended the policy looks.
 func reportLiftedSuspension(status *v1alpha1.KickPolicyStatus) {
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
 	scope := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionScopeExclusive)
-	if ready.Reason == v1alpha1.ReasonSuspended && scope != nil && strings.HasPrefix(scope.Message, suspensionHasNoEffect) {
+	if ready.Reason == v1alpha1.ReasonSuspended && scope != nil && strings.HasPrefix(scope.Message, policy.SuspensionHasNoEffect) {
 		ready.Message = scope.Message
 	}
 }

@@ -35,7 +35,8 @@ var otherLabels = [][2]string{
 	{"state", "The state of the check: `done` or `waiting`."},
 	{"version", "The version of KICK."},
 	{"webhook", "The [webhook](admission.md): `kickpolicy.kick.dev`, `kickrequest.kick.dev`, `guard.kick.dev`, `redirect.kick.dev` or " +
-		"`sources.kick.dev`. Calls of `rollback.kick.dev` count as `guard.kick.dev`."},
+		"`sources.kick.dev`. Calls of `rollback.kick.dev` count as `guard.kick.dev`, and those of `suspend.kick.dev` as " +
+		"`kickpolicy.kick.dev`."},
 	{"workload_namespace", "The namespace of the workload."},
 }
 

@@ -57,7 +57,7 @@ func TestFailurePoliciesOfTheWebhooks(t *testing.T) {
 		`webhook: {guard: {failurePolicy: Fail}}`:   admissionv1.Fail,
 	} {
 		want := map[string]admissionv1.FailurePolicyType{
-			"guard.kick.dev": guard, "rollback.kick.dev": admissionv1.Ignore,
+			"guard.kick.dev": guard, "rollback.kick.dev": admissionv1.Ignore, "suspend.kick.dev": admissionv1.Ignore,
 			"kickpolicy.kick.dev": admissionv1.Fail, "kickrequest.kick.dev": admissionv1.Fail,
 		}
 		all := release{name: "kick", namespace: "kick-system", values: values}.mustRender(t)

@@ -179,6 +179,13 @@ var _ = Describe("A suspension", func() {
 		}).WithContext(ctx).Should(Succeed())
 		Expect(stderrOf(ctx, "status", "-n", namespace)).To(ContainSubstring("Suspended"))
 		doctor, _, _ := kick(ctx, "doctor")
-		Expect(doctor).To(MatchRegexp(`WARNING +Policies +KickPolicy %s/stop is suspended`, namespace))
+		Expect(doctor).To(MatchRegexp(`WARNING +Policies +KickPolicy %s/stop is suspended.*no effect on \d+ of`, namespace))
+
+		patch := []string{"patch", "kickpolicy", "stop", "-n", namespace, "--type=merge", "-p"}
+		kubectl(ctx, append(patch, `{"spec": {"suspend": false}}`)...)
+		Eventually(func() error { // This webhook fails open, so a slow answer has no warning.
+			_, err := bed.Kubectl(ctx, append(patch, `{"spec": {"suspend": true}}`, "--dry-run=server", "--warnings-as-errors")...)
+			return err
+		}).WithContext(ctx).Should(MatchError(ContainSubstring("spec.suspend: true has no effect")), "an update that only suspends")
 	}, NodeTimeout(2*pollTimeout))
 })

@@ -19,7 +19,9 @@ import (
 
 // The names of the webhooks.
 const (
+	// KickPolicy and Suspend register one handler twice. Suspending in an emergency has to work while KICK is down.
 	KickPolicy  = "kickpolicy.kick.dev"
+	Suspend     = "suspend.kick.dev"
 	KickRequest = "kickrequest.kick.dev"
 	// Guard and Rollback register one handler twice. While KICK is down, the failure policy may deny restarts but never rollbacks.
 	Guard    = "guard.kick.dev"
@@ -50,6 +52,8 @@ func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCon
 	switch webhook {
 	case KickPolicy:
 		return []condition{{Name: "spec-written", Expression: specWritten}, {Name: "not-only-suspended", Expression: notOnlySuspended()}}
+	case Suspend:
+		return []condition{{Name: "spec-written", Expression: specWritten}, {Name: "only-suspended", Expression: "!(" + notOnlySuspended() + ")"}}
 	case KickRequest:
 		return []condition{notByKICK, {Name: "spec-or-metadata-written", Expression: requestWritten()}}
 	case Guard:
@@ -107,7 +111,7 @@ func requestWritten() string {
 		changed("labels"), changed("annotations"), changed("finalizers"), mayNot("update"))
 }
 
-// notOnlySuspended does not match a write that only sets spec.suspend to true. Suspending in an emergency has to work while KICK is down.
+// notOnlySuspended does not match a write that only sets spec.suspend to true.
 func notOnlySuspended() string {
 	const same = `%s.?spec.orValue({}).all(field, field == "suspend" || object.?spec[?field] == oldObject.?spec[?field])`
 	return `request.operation == "CREATE" || object.?spec.?suspend != optional.of(true) || !(` +

@@ -199,6 +199,9 @@ func TestAPolicyIsSuspendedWithoutKICK(t *testing.T) {
 			if got := called(t, registration.KickPolicy, "alice", "UPDATE", tc.old, tc.updated); got != tc.called {
 				t.Errorf("called: %t, want %t", got, tc.called)
 			}
+			if warns := called(t, registration.Suspend, "alice", "UPDATE", tc.old, tc.updated); warns == tc.called {
+				t.Errorf("the webhook that fails open is called: %t", warns)
+			}
 		})
 	}
 	if !called(t, registration.KickPolicy, "alice", "CREATE", "", `{"spec": {"suspend": true}}`) {

@@ -17,7 +17,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// webhookNames maps each webhook to the consequence of its absence.
+// webhookNames maps each required webhook to the consequence of its absence.
 var webhookNames = map[string]string{
 	"kickpolicy.kick.dev":  "the API server accepts invalid policies",
 	"kickrequest.kick.dev": "nothing checks who requests a restart, or who may use --override",
@@ -71,7 +71,7 @@ func checkWebhooks(ctx context.Context, c *checker) {
 			}
 		}
 		if len(registered) == len(webhookNames) {
-			c.ok("all %d webhooks are registered with the API server", len(webhookNames))
+			c.ok("the %d required webhooks are registered with the API server", len(webhookNames))
 		}
 	}
 	checkWebhookReachable(ctx, c)

@@ -93,12 +93,15 @@ func checkPolicies(ctx context.Context, c *checker) {
 func reportBlockingPolicy(c *checker, object v1alpha1.Policy) {
 	parsed, _ := policy.Parse(object) // A policy with errors is reported as stalled.
 	selectsNothing := ptr.Equal(object.State().MatchedWorkloads, new(int32(0)))
+	ready := meta.FindStatusCondition(object.State().Conditions, v1alpha1.ConditionReady)
 	const resume = "set spec.suspend to false when restarts may continue; to switch KICK off instead, scale its Deployment to 0"
 	switch freeze := parsed.Schedule.DescribeFreeze(c.Now()); {
 	case parsed.Suspended && selectsNothing:
 	case parsed.Suspended && parsed.Cluster:
 		c.report(Warning, resume, "%s is suspended, so restarts of the workloads that it selects wait, including manual restarts",
 			nameOf(object))
+	case parsed.Suspended && ready != nil && strings.HasPrefix(ready.Message, policy.SuspensionHasNoEffect):
+		c.report(Warning, resume, "%s is suspended, but %s", nameOf(object), ready.Message)
 	case parsed.Suspended:
 		c.report(Warning, resume, "%s is suspended, so restarts wait, except for workloads that an active policy also manages",
 			nameOf(object))

@@ -334,4 +334,42 @@ webhooks:
       {{- end }}
     {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}{{ end }}
     {{- with include "kick.enforcedTerms" (list . "ValidatingWebhookConfiguration" "rollback.kick.dev") }}{{ nindent 4 . }}{{ end }}
+- clientConfig:
+    service:
+      name: {{ include "kick.webhookServiceName" . }}
+      namespace: {{ include "kick.namespace" . | quote }}
+      path: /validate-kick-dev-v1alpha1-kickpolicy
+      port: 443
+    {{- with include "kick.webhookCABundle" . }}{{ nindent 4 . }}{{ end }}
+  admissionReviewVersions:
+  - v1
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: request.operation == "CREATE" || object.?spec != oldObject.?spec
+    name: spec-written
+  - expression: '!(request.operation == "CREATE" || object.?spec.?suspend != optional.of(true)
+      || !(object.?spec.orValue({}).all(field, field == "suspend" || object.?spec[?field]
+      == oldObject.?spec[?field]) && oldObject.?spec.orValue({}).all(field, field ==
+      "suspend" || object.?spec[?field] == oldObject.?spec[?field])))'
+    name: only-suspended
+  matchPolicy: Equivalent
+  name: suspend.kick.dev
+  rules:
+  - apiGroups:
+    - kick.dev
+    apiVersions:
+    - v1alpha1
+    operations:
+    - UPDATE
+    resources:
+    - kickpolicies
+    - clusterkickpolicies
+  sideEffects: None
+  timeoutSeconds: 2
+  {{- if .Values.watchNamespaces }}
+  namespaceSelector:
+    matchExpressions:
+    {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}{{ end }}
+    {{- with include "kick.enforcedTerms" (list . "ValidatingWebhookConfiguration" "suspend.kick.dev") }}{{ nindent 4 . }}{{ end }}
+  {{- end }}
 {{- end }}
