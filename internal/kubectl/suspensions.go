@@ -16,10 +16,12 @@ import (
 // policies the user may not read.
 func warnOfSuspensions(ctx context.Context, s *session.Session, allNamespaces bool) {
 	var suspended []string
+	anyNamespaced := false
 	policies, _, _ := s.ReadablePolicies(ctx)
 	for _, p := range policies {
 		if p.Suspended && !allNamespaces {
 			suspended = append(suspended, p.DisplayName())
+			anyNamespaced = anyNamespaced || !p.Cluster
 		}
 	}
 	if allNamespaces {
@@ -30,11 +32,15 @@ func warnOfSuspensions(ctx context.Context, s *session.Session, allNamespaces bo
 				suspended = append(suspended, parsed.DisplayName())
 			case parsed.Suspended:
 				suspended = append(suspended, parsed.DisplayName()+" in namespace "+object.GetNamespace())
+				anyNamespaced = true
 			}
 		}
 	}
+	exception := ""
+	if anyNamespaced {
+		exception = " A suspended KickPolicy does not stop the workloads that an active policy also manages."
+	}
 	if slices.Sort(suspended); len(suspended) > 0 {
-		s.PrintErrLine("Suspended: %s. Their restarts wait, but an active policy overrides a suspended KickPolicy.",
-			textutil.JoinShort(suspended))
+		s.PrintErrLine("Suspended: %s. Restarts of the selected workloads wait.%s", textutil.JoinShort(suspended), exception)
 	}
 }

@@ -151,7 +151,7 @@ var situations = map[string]struct {
 		in.SourceStates[config] = explain.SourceState{Status: explain.NotCovered, Detail: "an annotation of Reloader excludes or ignores it"}
 	}, withRequest), explain.ActionNothing, "is up to date for the sources that KICK follows"},
 	"not-managed": {situation(manage()), explain.ActionNothing, "selects this workload"},
-	"suspended":   {situation(manage(v1alpha1.KickPolicySpec{Suspend: true}), withRequest), explain.ActionWait, "a (restarts are suspended)"},
+	"suspended":   {situation(manage(v1alpha1.KickPolicySpec{Suspend: true}), withRequest), explain.ActionWait, "a; restarts are suspended"},
 	"fresh-and-unread": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
 		in.Facts.NewerVersionUnread = []string{"configmap/settings"}

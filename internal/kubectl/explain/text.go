@@ -42,7 +42,7 @@ func (r Report) WriteText(out io.Writer) error {
 	return w.Err()
 }
 
-var policyModeSuffixes = map[string]string{"Suspended": " (restarts are suspended)", "DryRun": " (dry run)"}
+var policyModeSuffixes = map[string]string{"Suspended": "; restarts are suspended", "DryRun": " (dry run)"}
 
 // requestLine adds the stored message only if the plugin has no result of its own.
 func (r Report) requestLine() string {

@@ -18,6 +18,8 @@ import (
 // checkResult says whether the wait is done, and whether some Pods could not be verified. It holds the line to print.
 type checkResult struct {
 	done, unverified bool
+	// belowPartition is true if Pods below the partition of a StatefulSet may be stale.
+	belowPartition bool
 	// assumed are the sources whose change the Pods are assumed to have.
 	assumed []sourceref.Source
 	// excluded are the sources of the workload that KICK does not follow. notInTemplate are the sources that only Pods name.
@@ -31,7 +33,7 @@ type checkResult struct {
 
 func deliveredResult(input explain.Input, reviewed review.Review, readStates []facts.SourceReadState) checkResult {
 	result := checkResult{
-		done: true, unverified: reviewed.Unverified.Any(), assumed: reviewed.Assumed,
+		done: true, unverified: reviewed.Unverified.Any(), belowPartition: reviewed.Unverified.Partition, assumed: reviewed.Assumed,
 		excluded: input.ExcludedSources(), notInTemplate: reviewed.PodOnlySources,
 		warnings: input.Warnings, mountsCSI: len(input.Facts.Mounts) > 0, line: reviewed.Message(),
 	}
@@ -97,6 +99,8 @@ func (r checkResult) printSummary(s *session.Session, name string, startedAt tim
 // unverifiedMessage says why some Pod may lack a change that its owner wants it to have, empty if none may.
 func (r checkResult) unverifiedMessage() string {
 	switch {
+	case r.belowPartition:
+		return "the Pods below the partition are not restarted until you lower it, and kubectl kick scan names them; " + r.line
 	case r.unverified:
 		return r.line
 	case len(r.typos) > 0:

@@ -183,7 +183,7 @@ func (p *sourceProgress) printSummary(out session.Console, report *scan.Report, 
 	}
 	slices.Sort(p.notCompared)
 	if len(p.notCompared) > 0 {
-		notes = append(notes, fmt.Sprintf("KICK has not compared the contents of %s in %s, so an earlier rollback cannot be ruled out: "+
+		notes = append(notes, fmt.Sprintf("KICK has not watched %s in %s all the time, so an earlier rollback cannot be ruled out: "+
 			"check that it has the new value before you revoke the old one.", name, connection.Namespaces{Names: p.notCompared}))
 	}
 	for _, line := range slices.Concat(scan.TruncateList(copies), notes, scan.TruncateList(p.unverified)) {
