@@ -23,7 +23,7 @@ func fromAPI(container string, name sourceref.Source) use {
 func (c *cluster) readFromAPI(k *container) []containerRead {
 	reads := make([]containerRead, len(allSources))
 	for i, name := range allSources {
-		reads[i] = containerRead{fromAPI(k.name, name), c.content(name)}
+		reads[i] = containerRead{use: fromAPI(k.name, name), content: c.content(name)}
 	}
 	return reads
 }

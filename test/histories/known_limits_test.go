@@ -216,6 +216,9 @@ func (o *oracle) revertedUnread(name sourceref.Source, version int) bool {
 // couldRead reports whether a manager could have read a version that it has skipped: the write has a timestamp, the source was not deleted
 // since, and the API server still had the version.
 func (o *oracle) couldRead(s sourceRead, version int) bool {
+	if version < 0 { // The source did not exist.
+		return false
+	}
 	history := o.c.history[s.name]
 	deleted := slices.ContainsFunc(history[version+1:s.version+1], func(c change) bool { return !c.deletedAt.IsZero() })
 	return !history[version].noTimestamp && !deleted && s.at.Sub(history[version+1].at) < compactAfter
@@ -224,7 +227,7 @@ func (o *oracle) couldRead(s sourceRead, version int) bool {
 // startedBeforeDeletionShown reports whether a container started without a source, and before the watch showed its deletion.
 func (o *oracle) startedBeforeDeletionShown(comp comparison) bool {
 	return comp.r.version < 0 && slices.ContainsFunc(o.c.deletionsShown[sourceAddress(comp.source)], func(shown period) bool {
-		return !comp.r.readAt.Before(shown.from) && comp.k.started.Before(shown.until.Add(tolerance))
+		return !comp.r.readAt.Before(shown.from) && comp.r.firstStart.Before(shown.until.Add(tolerance))
 	})
 }
 
@@ -280,7 +283,7 @@ func (o *oracle) startedBeforeRevert(comp comparison) bool {
 		late := func(s sourceRead) bool {
 			unreadable := replaced < s.version && !o.couldRead(s, replaced)
 			wrongTimestamp := history[replaced].noTimestamp || unreadable
-			return !s.first() && wrongTimestamp && comp.k.started.Before(s.at.Add(tolerance))
+			return !s.first() && wrongTimestamp && comp.r.firstStart.Before(s.at.Add(tolerance))
 		}
 		if !comp.differs(history[replaced-1].data, comp.data) && slices.ContainsFunc(o.readsOfChange(comp.source, replaced), late) {
 			return true

@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -201,7 +202,7 @@ func (p *pod) resolve(k *container) ([]containerRead, bool) {
 		if !current.satisfies(u) {
 			return nil, false
 		}
-		reads = append(reads, containerRead{u, current})
+		reads = append(reads, containerRead{use: u, content: current})
 	}
 	return reads, true
 }
@@ -213,7 +214,7 @@ func (p *pod) files(k *container) []containerRead {
 		if u.container != k.name || !u.files() {
 			continue
 		}
-		found := containerRead{u, p.volumes[u.source]}
+		found := containerRead{use: u, content: p.volumes[u.source]}
 		for _, previous := range k.reads {
 			if previous.use == u && u.mode == subPath && previous.data[u.key] == "" {
 				found = previous
@@ -232,6 +233,9 @@ func (p *pod) start(k *container, reads []containerRead) {
 	k.running = true
 	k.waitingReason = ""
 	k.reads = reads
+	for i := range reads {
+		reads[i].firstStart = cmp.Or(reads[i].firstStart, c.now)
+	}
 	p.noteChange()
 	c.oracle.logf("%s: container %s of %s starts, revision %s", p.w.key, k.name, p.name, p.revision.name)
 	c.oracle.checkContainerStart(p, k)

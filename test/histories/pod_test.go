@@ -72,6 +72,8 @@ type container struct {
 type containerRead struct {
 	use use
 	content
+	// firstStart is the first start of the container with this read. A subPath that was missing keeps its read over restarts.
+	firstStart time.Time
 }
 
 func (p *pod) layout() podLayout { return p.w.layoutOf(p.revision.id) }
