@@ -53,7 +53,10 @@ func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCon
 	case KickPolicy:
 		return []condition{{Name: "spec-written", Expression: specWritten}, {Name: "not-only-suspended", Expression: notOnlySuspended()}}
 	case Suspend:
-		return []condition{{Name: "spec-written", Expression: specWritten}, {Name: "only-suspended", Expression: "!(" + notOnlySuspended() + ")"}}
+		return []condition{
+			{Name: "spec-written", Expression: specWritten},
+			{Name: "only-suspended", Expression: "!(" + notOnlySuspended() + ")"},
+		}
 	case KickRequest:
 		return []condition{notByKICK, {Name: "spec-or-metadata-written", Expression: requestWritten()}}
 	case Guard:

@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -38,6 +39,16 @@ func (c *checker) policiesIn(ctx context.Context, namespace string) (policies []
 	return policies, true
 }
 
+// appliesInScope is false for a ClusterKickPolicy that is known not to select the namespace that the user asks about.
+func (c *checker) appliesInScope(ctx context.Context, object v1alpha1.Policy) bool {
+	if c.Scope == "" || object.PolicyKind() != v1alpha1.KindClusterPolicy {
+		return true
+	}
+	applying, err := (&facts.Resolver{Cache: c.Client, OwnNamespace: c.Namespace}).Policies(ctx, c.Scope)
+	name := facts.Parsed(object).Name
+	return err != nil || slices.ContainsFunc(applying, func(p policy.Policy) bool { return p.Name == name })
+}
+
 // nameOf names a policy with its kind, and with its namespace if it has one.
 func nameOf(object v1alpha1.Policy) string {
 	return strings.TrimSpace(object.PolicyKind()+" "+object.GetNamespace()) + "/" + object.GetName()
@@ -70,7 +81,9 @@ func checkPolicies(ctx context.Context, c *checker) {
 		default:
 			activeByKind[object.PolicyKind()]++
 			checkPolicyWarnings(c, nameOf(object), object.State().Conditions)
-			reportBlockingPolicy(c, object)
+			if c.appliesInScope(ctx, object) {
+				reportBlockingPolicy(c, object)
+			}
 			if cluster, is := object.(*v1alpha1.ClusterKickPolicy); is && !cluster.Spec.DryRun {
 				reportBypasses(c, cluster)
 			}
