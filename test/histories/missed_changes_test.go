@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Emptying a Secret updates no timestamp, so only the request knows of that change once the ledger is lost.
@@ -127,6 +128,28 @@ func TestAPodThatStartedWithoutAnOptionalSourceIsRestartedWhenTheSourceReturns(t
 			s.expectFresh()
 		})
 	}
+}
+
+func TestAFailedUpgradeThatRecreatesAnOptionalSourceUnchangedBlocksNoRestart(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.c.write(cfg, map[string]string{"a": contentMark})
+	s.c.advance(time.Minute)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 2 })
+	s.c.advance(time.Minute)
+	chart := s.c.installChart(map[sourceref.Source]bool{cfg: true}, s.w)
+	s.startLeader()
+	s.c.advance(time.Hour)
+	failing := upgrade{values: chart.currentValues(), pre: job{duration: 20 * time.Second, fails: true}}
+	failing.templates[s.w] = templateID{layout: s.w.spec.id.layout, image: 7}
+	for _, k := range s.w.pods[0].containers {
+		s.w.pods[0].crash(k) // Nothing shows that the container does not start again without the ConfigMap.
+	}
+	chart.upgrade(failing)
+	s.c.advance(time.Hour)
+	s.rotate("2")
+	s.c.advance(time.Hour)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+	s.expectFresh()
 }
 
 func TestAKeyThatIsRemovedAfterAnotherWriteWhileKICKIsDownIsNoticed(t *testing.T) {

@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -96,7 +97,7 @@ func (g *Gathering) observe(reference sourceref.Reference, metadata *metav1.Part
 	}
 	readState, keys := ReadStateOf(g.Facts.Policy, reference, metadata, record)
 	readState.addTo(observed)
-	if likely := record.LikelyTimeOf(readState.ChangedAt); likely.Before(readState.ChangedAt) {
+	if likely := g.likelyTimeOfContent(reference, metadata, record); likely.Before(readState.ChangedAt) {
 		observed.LikelyTimes = observed.LikelyTimes.Merge(freshness.Changes{name: likely})
 	}
 	observed.Keys[name] = keys
@@ -107,6 +108,16 @@ func (g *Gathering) observe(reference sourceref.Reference, metadata *metav1.Part
 	if g.WatchState.templateWrittenAfter(record.ResourceVersion, g.Workload) {
 		g.Facts.WrittenBeforeTemplate[name] = readState.ChangedAt
 	}
+}
+
+// likelyTimeOfContent returns when the content that a reference reads was probably written. A release that deletes a source and creates it
+// again with the same content, as a Helm hook does, brings no new settings.
+func (g *Gathering) likelyTimeOfContent(
+	reference sourceref.Reference, metadata *metav1.PartialObjectMetadata, record *sourcerecord.Record,
+) time.Time {
+	reference.Optional = false
+	changedAt, _ := ChangeFor(g.Facts.Policy, reference, metadata, record)
+	return record.LikelyTimeOf(cmp.Or(changedAt, record.ChangedAt))
 }
 
 // readKeys looks for required keys in the sources whose keys the ledger does not list.

@@ -28,10 +28,11 @@ func (r *Record) LikelyTimeOf(changedAt time.Time) time.Time {
 func (r *Record) OnlyFirstRead() bool { return r.ChangedAt.Equal(r.FirstReadAt) }
 
 // WithUntimedChange returns the record of a first read with a change that a request still knows from a lost ledger. It returns r itself
-// unless the change is later than every timestamp of the source, as the removal of a key is. A Secret that has no key left was emptied by
-// that change.
+// unless the record lacks the change, and it is later than every timestamp of the source, as the removal of a key is. A Secret that has no
+// key left was emptied by that change.
 func (r *Record) WithUntimedChange(at time.Time, isSecret bool) *Record {
-	if at.Before(r.ChangedAt.Add(time.Second)) {
+	isRecreation := slices.ContainsFunc(r.Absences, func(absence Span) bool { return absence.Until.Equal(at) })
+	if isRecreation || at.Before(r.ChangedAt.Add(time.Second)) {
 		return r
 	}
 	changed := *r
