@@ -22,6 +22,7 @@ const (
 	limitMissedRevert      knownLimit = "loss: changed and changed back unseen"
 	limitStartBeforeRevert knownLimit = "loss: a container started before KICK saw its content leave, and that content returned"
 	limitUnreportedStart   knownLimit = "loss: the kubelet had not reported a start, and its source was reverted or recreated"
+	limitUnrefreshedVolume knownLimit = "loss: a container started after a revert had ended the request, and before its volume was refreshed"
 	limitOlderTemplate     knownLimit = "loss: a Pod of an older template started without a source that the current template requires"
 	limitWidenedLate       knownLimit = "loss: a policy or annotation took in more of a source after its change had needed no restart"
 	limitRecreatedUnread   knownLimit = "loss: a source was recreated before a first sight"
@@ -42,6 +43,7 @@ var maxCasesPerThousand = map[knownLimit]int{
 	limitMissedRevert:      10,
 	limitStartBeforeRevert: 5,
 	limitUnreportedStart:   1,
+	limitUnrefreshedVolume: 1,
 	limitOlderTemplate:     1,
 	limitWidenedLate:       1,
 	limitRecreatedUnread:   5,
@@ -115,6 +117,9 @@ func (o *oracle) missed(comp comparison) bool {
 	if o.widenedAfterCheck(comp) {
 		limit = limitWidenedLate
 	}
+	if o.startedOnUnrefreshedVolume(comp) {
+		limit = limitUnrefreshedVolume
+	}
 	for _, s := range o.readsOfChange(comp.source, comp.version) {
 		if limit == "" {
 			limit = o.limitOfRead(comp, s)
@@ -133,6 +138,19 @@ func (o *oracle) missed(comp comparison) bool {
 		return o.missed(earlier)
 	}
 	return true
+}
+
+// startedOnUnrefreshedVolume reports whether KICK had ended the request for a revert, and a container then started with the files from
+// before that revert.
+func (o *oracle) startedOnUnrefreshedVolume(comp comparison) bool {
+	endedBeforeStart := !comp.r.successBefore.Before(comp.at)
+	return comp.r.use.files() && comp.r.readAt.Before(comp.at) && endedBeforeStart && o.revertsRead(comp)
+}
+
+// revertsRead reports whether the source had the content of a change already before the container read it.
+func (o *oracle) revertsRead(comp comparison) bool {
+	hadContent := func(c change) bool { return !comp.differs(c.data, comp.data) }
+	return slices.ContainsFunc(o.c.history[comp.source][:max(0, comp.r.version)], hadContent)
 }
 
 // freshCheck is the last decision that a workload needs no restart.
@@ -250,10 +268,8 @@ func (o *oracle) hiddenByKubelet(comp comparison, s sourceRead) bool {
 	if comp.k.unreportedAtSuccess != comp.k.containerState {
 		return false
 	}
-	hadContent := func(c change) bool { return !comp.differs(c.data, comp.data) }
-	reverted := slices.ContainsFunc(o.c.history[comp.source][:max(0, comp.r.version)], hadContent)
 	foundRecreated := s.first() && o.recreatedSinceRead(comp, s)
-	return reverted || foundRecreated
+	return o.revertsRead(comp) || foundRecreated
 }
 
 // lacksOnlyUnseenKeys reports whether a container differs from the source only in keys that were added and removed between two reads.

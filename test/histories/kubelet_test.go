@@ -1,7 +1,6 @@
 package histories
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -234,7 +233,13 @@ func (p *pod) start(k *container, reads []containerRead) {
 	k.waitingReason = ""
 	k.reads = reads
 	for i := range reads {
-		reads[i].firstStart = cmp.Or(reads[i].firstStart, c.now)
+		if !reads[i].firstStart.IsZero() {
+			continue
+		}
+		reads[i].firstStart = c.now
+		if report := p.w.success; report != nil {
+			reads[i].successBefore = report.at
+		}
 	}
 	p.noteChange()
 	c.oracle.logf("%s: container %s of %s starts, revision %s", p.w.key, k.name, p.name, p.revision.name)

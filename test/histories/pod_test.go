@@ -74,6 +74,8 @@ type containerRead struct {
 	content
 	// firstStart is the first start of the container with this read. A subPath that was missing keeps its read over restarts.
 	firstStart time.Time
+	// successBefore is when KICK had last reported the workload as up to date at that start, zero for never.
+	successBefore time.Time
 }
 
 func (p *pod) layout() podLayout { return p.w.layoutOf(p.revision.id) }
