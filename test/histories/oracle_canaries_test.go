@@ -195,8 +195,16 @@ func (o *oracle) checkSoak(d *decision) {
 }
 
 // soakEnd is the latest time at which the Pods of a workload that KICK has restarted may still be soaking.
-func (w *workload) soakEnd(policies policySet) (end time.Time) {
-	if soak := policies.soak(); soak > 0 && w.lastRestart.stamp != "" {
+func (w *workload) soakEnd(policies policySet) time.Time {
+	if w.lastRestart.stamp == "" {
+		return time.Time{}
+	}
+	return w.podsSoakedAt(policies)
+}
+
+// podsSoakedAt is when all Pods will have been ready for the soak time, zero if the policies have none.
+func (w *workload) podsSoakedAt(policies policySet) (end time.Time) {
+	if soak := policies.soak(); soak > 0 {
 		for _, p := range w.live() {
 			end = latest(end, p.readyAt.Add(soak+tolerance))
 		}

@@ -199,6 +199,11 @@ func (o *oracle) possibleBlockers(w *workload) []*workload {
 	})
 }
 
+// triesCopyFor reports whether another workload is in the canary namespaces, and w is not.
+func (o *oracle) triesCopyFor(w, other *workload) bool {
+	return o.sharesCopies() && o.canaryRuns.shared.inCanaryNamespace(other) && !o.canaryRuns.shared.inCanaryNamespace(w)
+}
+
 // mayAwaitCopy reports whether a workload has to wait for another copy: a canary's copy changed again before that canary had passed with
 // the content, or no running workload in the canary namespaces has the content.
 func (o *oracle) mayAwaitCopy(w *workload) bool {

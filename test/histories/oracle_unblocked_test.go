@@ -133,6 +133,9 @@ func (o *oracle) othersQuietSince(w *workload, v view) time.Time {
 	if o.c.dependsOnOthers(v.policies) {
 		for _, other := range o.possibleBlockers(w) {
 			quietSince = latest(quietSince, other.storedAt, other.podChangedAt, other.soakEnd(o.c.actualView(other).policies))
+			if o.triesCopyFor(w, other) { // Its Pods are the canary even if they got the content without a restart.
+				quietSince = latest(quietSince, other.podsSoakedAt(o.c.actualView(other).policies))
+			}
 		}
 	}
 	if o.sharesCopies() {
