@@ -164,7 +164,8 @@ func (w *workload) needsUserAction() bool {
 func (w *workload) lacksChangeOfFailedRelease() bool {
 	if ch := w.c.chart; ch.owns(w) {
 		ofRelease := func(comp comparison) bool {
-			mayHaveCachedCopy := comp.p.scheduledAt.Before(comp.at) // Nothing shows which version its kubelet had.
+			// Nothing shows which version its kubelet had, nor the order within a second.
+			mayHaveCachedCopy := comp.p.scheduledBy(w.c.oracle.latestTimestamp(comp.target))
 			written := ch.wrote(comp.source) || ch.editedVersions[comp.source] == comp.version
 			mayLack := comp.stale() || mayHaveCachedCopy
 			return written && mayLack
