@@ -219,7 +219,9 @@ func (ch *chart) rollBack(failed *chartRevision, u upgrade) {
 		values: good.values, status: "pending-rollback", description: description, hooks: good.hooks, rollbackTo: good.number,
 	})
 	for _, name := range chartSources {
-		if content := ch.c.content(name).data; ch.hookSources[name] && maps.Equal(content, failed.content[name]) {
+		content := ch.c.content(name).data
+		bringsNewSettings := maps.Equal(content, failed.content[name]) && !maps.Equal(content, good.content[name])
+		if ch.hookSources[name] && bringsNewSettings {
 			ch.markRolledBack(name, r, u.rollbackFails)
 		}
 	}
