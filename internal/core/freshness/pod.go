@@ -152,7 +152,7 @@ func (p *Pod) waitedForSource(change change, refs []sourceref.Reference) bool {
 // unaffectedByRevert reports whether the Pod was scheduled while the source had this content before, and none of its readers has started
 // since that content was replaced.
 func (p *Pod) unaffectedByRevert(change change, scheduled time.Time, refs []sourceref.Reference) bool {
-	// The kubelet reports a container as running while it restarts it. A restart that began after the revert reads the restored content.
+	// The kubelet reports a container as running while it restarts it. A Pod that was ready after the revert shows no sign of that.
 	mayBeRestarting := p.NotReady && !p.NotReadySince.After(change.at)
 	for _, span := range change.sameContentPeriods {
 		if span.Since.After(scheduled) || !p.ScheduledAt.Before(span.Until) {
