@@ -26,8 +26,8 @@ const (
 	deliveryTime = 3 * time.Minute
 	// editWindow is how long an edit may prolong the minimum interval.
 	editWindow = 2 * maxInterval
-	// scalingTolerance is how long a request may stop naming the cause of its wait. A Pod that an autoscaler adds counts as progress for a
-	// minute.
+	// scalingTolerance is how long a request may stop naming the cause of its wait. An old Pod that an autoscaler removes counts as progress
+	// for a minute.
 	scalingTolerance = 90 * time.Second
 )
 

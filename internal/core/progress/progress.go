@@ -95,7 +95,7 @@ func (r *Rollout) check(stored *v1alpha1.Progress, estimateLastProgress func() t
 	switch {
 	case !sameRevision:
 		result.Record = newRecord(r.Revision.Name, counts, estimateLastProgress())
-	case counts.AdvancedSince(countsOf(stored)): // A Pod that is lost or not ready and then comes back is no progress.
+	case r.advancedSince(stored):
 		result.Record = newRecord(r.Revision.Name, counts.Max(countsOf(stored)), r.progressTimeAfter(stored.MadeAt.Time))
 		result.Minor = true
 	}
@@ -108,6 +108,16 @@ func (r *Rollout) check(stored *v1alpha1.Progress, estimateLastProgress func() t
 		result.Minor = false
 	}
 	return result
+}
+
+// advancedSince reports whether the rollout has made progress since the record. A Pod that is lost or not ready and then comes back is no
+// progress. Neither is a Pod that is only added while a new Pod is down, because an autoscaler can keep adding Pods that fail as well.
+func (r *Rollout) advancedSince(stored *v1alpha1.Progress) bool {
+	counts := r.State.Progress
+	if r.anyNew(r.isDown) {
+		counts.Updated = stored.Replaced
+	}
+	return counts.AdvancedSince(countsOf(stored))
 }
 
 // checkStalled checks a rollout whose counts have not moved for a while. Its Pods may show steps that the counts hide.

@@ -28,6 +28,13 @@ func outcomeOf(result Result) outcome {
 
 func TestARolloutIsStuckOnlyAfterAWholeDeadlineWithoutProgress(t *testing.T) {
 	advanced := func(r *Rollout) { r.State.Progress.Updated++ }
+	addedBeside := func(health freshness.Health) func(*Rollout) {
+		return func(r *Rollout) {
+			advanced(r)
+			r.Pods = []freshness.Pod{notReadyPod("first", "web-2", health)}
+		}
+	}
+	stuck := outcome{LastStep: deadline, Stuck: true}
 	for name, tc := range map[string]struct {
 		lastStep    time.Duration
 		undiagnosed bool
@@ -43,6 +50,20 @@ func TestARolloutIsStuckOnlyAfterAWholeDeadlineWithoutProgress(t *testing.T) {
 		"a step soon after another": {lastStep: time.Minute, edit: advanced, want: outcome{RecheckIn: time.Minute, Minor: true}},
 		"a lost Pod is no step": {
 			lastStep: deadline, edit: func(r *Rollout) { r.State.Progress.Available-- }, want: outcome{LastStep: deadline, Stuck: true},
+		},
+		"a Pod is added beside one that cannot start":   {lastStep: deadline, edit: addedBeside(freshness.Health{CannotStart: true}), want: stuck},
+		"a Pod is added beside one that crashes":        {lastStep: deadline, edit: addedBeside(freshness.Health{Failing: true}), want: stuck},
+		"a Pod is added beside one that is never ready": {lastStep: deadline, edit: addedBeside(freshness.Health{StartedAt: ago(deadline)}), want: stuck},
+		"a Pod is added beside one that is starting": {
+			lastStep: deadline, edit: addedBeside(freshness.Health{StartedAt: ago(time.Second)}), want: outcome{RecheckIn: time.Minute},
+		},
+		"a Pod is replaced beside one that crashes": {
+			lastStep: deadline,
+			edit: func(r *Rollout) {
+				addedBeside(freshness.Health{Failing: true})(r)
+				r.State.Progress.Remaining--
+			},
+			want: outcome{RecheckIn: time.Minute},
 		},
 		"the watch has the time of the step": {
 			lastStep: deadline,
