@@ -27,6 +27,13 @@ import (
 // restart of the manager would fix neither.
 const cacheSyncTimeout = 10 * 365 * 24 * time.Hour
 
+// leaseDuration is how long a standby replica waits for the leader to renew the Lease.
+const leaseDuration = 15 * time.Second
+
+func (o *options) leaderLease() client.ObjectKey {
+	return client.ObjectKey{Namespace: o.namespace, Name: v1alpha1.LeaderLease}
+}
+
 func managerOptions(o options, sources *source.Cache) ctrl.Options {
 	return ctrl.Options{
 		Scheme:     newScheme(),
@@ -40,6 +47,7 @@ func managerOptions(o options, sources *source.Cache) ctrl.Options {
 		LeaderElectionID:              v1alpha1.LeaderLease,
 		LeaderElectionNamespace:       o.namespace,
 		LeaderElectionReleaseOnCancel: true,
+		LeaseDuration:                 new(leaseDuration),
 		HealthProbeBindAddress:        "0", // readiness.Probes answers them, even before the manager exists.
 		PprofBindAddress:              o.pprofAddress,
 		Metrics:                       metricsOptions(o),

@@ -17,7 +17,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers"
 	"github.com/kick-dev/kick/internal/cluster/apiserver"
 	"github.com/kick-dev/kick/internal/cluster/certificate"
@@ -65,6 +64,7 @@ func newReplica(o options, traces *report.Traces) (*replica, error) {
 	config.UserAgent = "kick/" + version
 	config.Wrap(r.clock.Wrap)
 	config.Wrap(r.watches.Wrap)
+	config.Wrap(apiserver.NewFence(o.leaderLease(), leaseDuration, clock.RealClock{}).Wrap)
 	httpClient, err := rest.HTTPClientFor(config)
 	if err != nil {
 		return nil, fmt.Errorf("set up the connection to the API server: %w", err)
@@ -118,8 +118,7 @@ func (r *replica) setUpManager() error {
 		return fmt.Errorf("set up the controllers: %w", err)
 	}
 	if r.options.leaderElect {
-		lease := client.ObjectKey{Namespace: r.options.namespace, Name: v1alpha1.LeaderLease}
-		if err := r.mgr.Add(&apiserver.RestoreDetector{Live: r.mgr.GetAPIReader(), Lease: lease}); err != nil {
+		if err := r.mgr.Add(&apiserver.RestoreDetector{Live: r.mgr.GetAPIReader(), Lease: r.options.leaderLease()}); err != nil {
 			return fmt.Errorf("set up the check for a restore of etcd: %w", err)
 		}
 	}

@@ -111,12 +111,14 @@ func (g *replicaGroup) waitForStandby(t *testing.T, m *Manager) {
 	}
 }
 
-// wrote lists a manager's accepted writes, except leases and events.
+// wrote lists a manager's writes, except leases and events. A short run leaves out those that the API server refused, because a leader can
+// be paused just as it sends a write.
 func wrote(exchanges []Exchange) []string {
 	var writes []string
 	for _, e := range exchanges {
 		write := slices.Contains([]string{"create", "update", "patch", "delete"}, e.Verb)
-		if write && e.Code < 300 && e.Resource != "leases" && e.Resource != "events" {
+		counts := e.Code < 300 || !testing.Short()
+		if write && counts && e.Resource != "leases" && e.Resource != "events" {
 			writes = append(writes, e.String())
 		}
 	}

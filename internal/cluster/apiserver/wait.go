@@ -1,4 +1,5 @@
-// Package apiserver waits for an API server that is unreachable or not ready yet, and provides a client whose updates return only metadata.
+// Package apiserver guards the connection to the API server. It waits for a server that is unreachable or not ready yet, notices a restore
+// of etcd, stops the writes of a former leader, and provides a client whose updates return only metadata.
 package apiserver
 
 import (
