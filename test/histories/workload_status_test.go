@@ -67,7 +67,10 @@ func (w *workload) progress() rollout.Progress {
 // noteProgress notes the progress of the rollout.
 func (w *workload) noteProgress() {
 	now := w.progress()
-	if now.Updated > w.bestProgress.Updated || now.Available > w.bestProgress.Available {
+	// Pods that are added beside a new Pod that is not ready need not count. The earlier Pod is down, or may be when KICK lists it.
+	earlierPodNotReady := slices.ContainsFunc(w.live(), func(p *pod) bool { return !p.outdated() && !p.ready && p.created.Before(w.c.now) })
+	added := now.Updated > w.bestProgress.Updated && !earlierPodNotReady
+	if added || now.Available > w.bestProgress.Available {
 		w.progressedAt = w.c.now
 	}
 	if now.Remaining < w.bestProgress.Remaining {

@@ -6,6 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
@@ -111,10 +112,11 @@ func (r *Rollout) check(stored *v1alpha1.Progress, estimateLastProgress func() t
 }
 
 // advancedSince reports whether the rollout has made progress since the record. A Pod that is lost or not ready and then comes back is no
-// progress. Neither is a Pod that is only added while a new Pod is down, because an autoscaler can keep adding Pods that fail as well.
+// progress. Neither is a Pod that is only added while an earlier new Pod is down: an autoscaler can keep adding Pods that fail too.
 func (r *Rollout) advancedSince(stored *v1alpha1.Progress) bool {
 	counts := r.State.Progress
-	if r.anyNew(r.isDown) {
+	earlierPodIsDown := r.anyNew(func(pod *freshness.Pod) bool { return !pod.CreatedAt.After(stored.MadeAt.Time) && r.isDown(pod) })
+	if earlierPodIsDown {
 		counts.Updated = stored.Replaced
 	}
 	return counts.AdvancedSince(countsOf(stored))

@@ -57,6 +57,14 @@ func TestARolloutIsStuckOnlyAfterAWholeDeadlineWithoutProgress(t *testing.T) {
 		"a Pod is added beside one that is starting": {
 			lastStep: deadline, edit: addedBeside(freshness.Health{StartedAt: ago(time.Second)}), want: outcome{RecheckIn: time.Minute},
 		},
+		"the added Pod is the first that crashes": {
+			lastStep: deadline,
+			edit: func(r *Rollout) {
+				addedBeside(freshness.Health{Failing: true})(r)
+				r.Pods[0].CreatedAt = ago(time.Second)
+			},
+			want: outcome{RecheckIn: time.Minute},
+		},
 		"a Pod is replaced beside one that crashes": {
 			lastStep: deadline,
 			edit: func(r *Rollout) {
