@@ -66,6 +66,9 @@ func (o *oracle) dueStep(w *workload, quietSince time.Time, lacks func(compariso
 	case open && v.fullyAvailable && !o.anyOlder(w, v) && !o.waitsForDeletedSource(w):
 		return "the end of its request, since all old Pods are gone,", latest(quietSince, w.soakEnd(v.policies))
 	case open && rollingOut(&r.Status) && !v.fullyAvailable:
+		if w.spec.onDelete && reasonOf(&r.Status) == v1alpha1.ReasonRolloutBlocked {
+			return "", quietSince // Only a user can replace the Pods, and the request says so.
+		}
 		return "a failure, since its rollout is stuck,", w.stuckAt(quietSince, v.policies)
 	case v.adoption != nil && !w.adopted():
 		return "a request that records its adoption", quietSince

@@ -17,6 +17,8 @@ type Soak struct {
 	EndsAt time.Time
 	// RestartedPod names a new Pod that has not lasted since one of its containers restarted, empty for none.
 	RestartedPod string
+	// OverduePod names the Pod that keeps the soak from ending, once the newest Pod has had a whole deadline to become ready.
+	OverduePod string
 }
 
 // Pending reports whether the soak is still running.
@@ -40,6 +42,10 @@ func (r *Rollout) Soak(length time.Duration, before *v1alpha1.Health, ignoreNotR
 	restartedLately := func(pod freshness.Pod) bool { return pod.Restarted && r.Now.Before(soakEnd(pod.StableSince, length)) }
 	if i := slices.IndexFunc(pods, restartedLately); i >= 0 {
 		soak.RestartedPod = pods[i].Name
+	}
+	hasTimeLeft := func(pod freshness.Pod) bool { return r.Now.Before(soakEnd(pod.CreatedAt.Add(r.Deadline), length)) }
+	if len(pods) > 0 && !slices.ContainsFunc(pods, hasTimeLeft) {
+		soak.OverduePod = pods[len(pods)-1].Name
 	}
 	return soak
 }

@@ -11,20 +11,26 @@ import (
 func TestTheSoakCountsFromTheLastPodThatBecameStable(t *testing.T) {
 	const length = 59 * time.Second // With the second that timestamps lack, a minute.
 	stableFor := func(d time.Duration) freshness.Pod {
-		return freshness.Pod{Health: freshness.Health{StableSince: ago(d)}}
+		return freshness.Pod{CreatedAt: ago(d), Health: freshness.Health{StableSince: ago(d)}}
 	}
 	crashed := notReadyPod("web-b", "web-2", freshness.Health{Restarted: true})
+	crashed.CreatedAt = noon
+	notReadyFor := func(d time.Duration) freshness.Pod {
+		return freshness.Pod{Name: "web-b", CreatedAt: ago(d), NotReady: true}
+	}
 	for name, tc := range map[string]struct {
 		second         freshness.Pod
 		before         *v1alpha1.Health
 		ignoreNotReady bool
 		want           Soak
 	}{
-		"both Pods have stayed ready": {second: stableFor(time.Minute)},
-		"one has not":                 {second: stableFor(20 * time.Second), want: Soak{EndsAt: noon.Add(40 * time.Second)}},
-		"scaling has added that Pod":  {second: stableFor(20 * time.Second), before: &v1alpha1.Health{Replicas: 1}},
-		"a container has restarted":   {second: crashed, want: Soak{EndsAt: noon.Add(time.Minute), RestartedPod: "web-b"}},
-		"that Pod was down before":    {second: crashed, ignoreNotReady: true},
+		"both Pods have stayed ready":          {second: stableFor(time.Minute)},
+		"one has not":                          {second: stableFor(20 * time.Second), want: Soak{EndsAt: noon.Add(40 * time.Second)}},
+		"scaling has added that Pod":           {second: stableFor(20 * time.Second), before: &v1alpha1.Health{Replicas: 1}},
+		"a container has restarted":            {second: crashed, want: Soak{EndsAt: noon.Add(time.Minute), RestartedPod: "web-b"}},
+		"that Pod was down before":             {second: crashed, ignoreNotReady: true},
+		"a Pod may still become ready in time": {second: notReadyFor(deadline + length), want: Soak{EndsAt: noon.Add(time.Minute)}},
+		"it has had its time":                  {second: notReadyFor(deadline + time.Minute), want: Soak{EndsAt: noon.Add(time.Minute), OverduePod: "web-b"}},
 	} {
 		if got := newRollout(tc.second, stableFor(time.Hour)).Soak(length, tc.before, tc.ignoreNotReady); got != tc.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, tc.want)
@@ -34,7 +40,7 @@ func TestTheSoakCountsFromTheLastPodThatBecameStable(t *testing.T) {
 
 func TestAPodThatHasLastedSinceItsContainerRestartedIsNotNamed(t *testing.T) {
 	recovered := freshness.Pod{Name: "web-a", Health: freshness.Health{Restarted: true, StableSince: ago(time.Hour)}}
-	replacement := freshness.Pod{Name: "web-b", Health: freshness.Health{StableSince: noon}}
+	replacement := freshness.Pod{Name: "web-b", CreatedAt: noon, Health: freshness.Health{StableSince: noon}}
 	if got := newRollout(recovered, replacement).Soak(time.Minute, nil, false); !got.Pending() || got.RestartedPod != "" {
 		t.Errorf("got %+v", got)
 	}

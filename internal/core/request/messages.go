@@ -55,6 +55,10 @@ func (d decision) blockerMessage() string {
 	return fmt.Sprintf(rolloutBlockedFormat, rolloutMessage(d.facts))
 }
 
+// soakOverdueFormat takes a Pod and the soak time.
+const soakOverdueFormat = "Pod %s of this canary does not stay ready for %s (the soak time), so the workloads that wait for it " +
+	"do not restart; fix the cause, and delete the Pod, because the update strategy is OnDelete"
+
 // deployToolAdvice is for a tool whose manifest shows no cause. Ignoring the annotation does not help against a tool that replaces the
 // workload.
 const deployToolAdvice = "if a deployment tool removed the restartedAt annotation, stop the tool from replacing the workload " +

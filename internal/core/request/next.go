@@ -247,9 +247,15 @@ func (d decision) soak() Step {
 	if pod := d.Soak.RestartedPod; pod != "" {
 		message += "; a container of Pod " + pod + " has restarted, so the soak time starts again"
 	}
+	phase := v1alpha1.PhaseExecuting
+	if d.Stamp != assess.OnTemplate || !d.Stage.Executing() {
+		phase = v1alpha1.PhaseWaitingForRollout
+	}
 	switch {
-	case d.Stamp != assess.OnTemplate || !d.Stage.Executing():
-		return d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, message)
+	case d.facts.Rollout.OnDelete && d.Soak.OverduePod != "": // No deadline ends such a restart.
+		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(soakOverdueFormat, d.Soak.OverduePod, d.facts.Policy.CanarySoak()))
+	case phase == v1alpha1.PhaseWaitingForRollout:
+		return d.wait(phase, v1alpha1.ReasonRolloutInProgress, message)
 	case d.Soak.RestartedPod != "" && d.before.Ready().Reason == v1alpha1.ReasonPodsCrashing:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, message)
 	default:

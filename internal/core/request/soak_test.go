@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/rollout"
@@ -72,6 +74,35 @@ func TestACanaryThatNeverStaysReadyFailsAndRecoversOnlyByASoak(t *testing.T) {
 	f.expectAfter(1, v1alpha1.ReasonRolloutDeadlineExceeded)
 	f.expectAfter(5, v1alpha1.ReasonRolloutDeadlineExceeded)
 	f.expectAfter(10, v1alpha1.ReasonSucceeded)
+}
+
+func TestACanaryWithOnDeleteSaysThatItsPodDoesNotStayReady(t *testing.T) {
+	for name, fail := range map[string]func(*fixture){
+		"never ready":       func(f *fixture) { f.pods[0].NotReady = true },
+		"crashing":          (*fixture).restartContainer,
+		"ready for moments": func(f *fixture) { f.pods[0].StableSince = f.now },
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := soaking(t)
+			f.facts.Rollout.OnDelete = true
+			f.pods[0].CreatedAt = f.now
+			f.advance((14 * time.Minute).Seconds())
+			fail(f)
+			f.expectAfter(1, v1alpha1.ReasonSoaking)
+			f.advance((2 * time.Minute).Seconds())
+			fail(f)
+			f.expectAfter(1, v1alpha1.ReasonRolloutBlocked)
+			if !meta.IsStatusConditionTrue(f.status.Conditions, v1alpha1.ConditionStalled) || !strings.Contains(f.status.Ready().Message, "web-a") {
+				t.Errorf("the request is not stalled by the Pod web-a: %+v", f.status.Conditions)
+			}
+			f.pods[0].NotReady = false
+			f.pods[0].StableSince = f.now
+			f.advance(16)
+			if f.decide(); f.status.Phase != v1alpha1.PhaseSucceeded {
+				t.Errorf("the Pod has stayed ready, and the steps are %v", f.steps)
+			}
+		})
+	}
 }
 
 // No leader has followed the rollout, so nothing says since when it is complete.
