@@ -11,6 +11,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -154,4 +155,45 @@ func TestANewLeaderKnowsASharedCanaryThatHasFailed(t *testing.T) {
 			t.Errorf("%s has generation %d, want 2 (%v)", name, generation, err)
 		}
 	}
+}
+
+// The canary's copy is written first, and KICK records it last.
+func TestAFollowerWaitsUntilTheCopyOfItsCanaryIsRead(t *testing.T) {
+	ctx := t.Context()
+	m := startSingleManager(t)
+	c := copies{newNamespace(t), newNamespace(t)}
+	must(t, c.adopt(t, deployment(c.first, "web", "db")))
+	before, err := recordOf(ctx, c.second, "db")
+	must(t, err)
+
+	read := Call{Verb: "update", Resource: ledgers, AboutNamespace: c.first}
+	fails := m.Proxy.Arm(&Injection{At: Nth{Call: read, N: 1}, Fault: Fail500, Always: true})
+	must(t, c.change(ctx, 1))
+	eventually(t, func() error {
+		record, err := recordOf(ctx, c.second, "db")
+		if err == nil && (record.ResourceVersion == before.ResourceVersion || record.Pending) {
+			return errors.New("the change of the follower's copy is not delivered yet")
+		}
+		return err
+	})
+	m.Proxy.Disarm(fails)
+	eventually(t, func() error { return c.passed(ctx) })
+}
+
+// KICK does not read a copy that no workload uses any more, so nobody may wait for that.
+func TestAFollowerDoesNotWaitForACopyThatIsNoLongerUsed(t *testing.T) {
+	ctx := t.Context()
+	startSingleManager(t)
+	c := copies{newNamespace(t), newNamespace(t)}
+	web := deployment(c.first, "web", "db")
+	must(t, c.adopt(t, web))
+	must(t, k8s.Delete(ctx, web))
+	eventually(t, func() error {
+		if _, err := requestOf(ctx, c.first, "web"); !apierrors.IsNotFound(err) {
+			return errors.Join(err, errors.New("the request of the deleted Deployment is still there"))
+		}
+		return nil
+	})
+	must(t, errors.Join(changeSource(ctx, c.first, 1), changeSource(ctx, c.second, 2)))
+	eventually(t, func() error { return settled(ctx, c.second, "other", "db", v1alpha1.PhaseSucceeded) })
 }

@@ -43,6 +43,10 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name s
 	if err := g.Resolver.Cache.List(ctx, &namespaces, client.UnsafeDisableDeepCopy); err != nil {
 		return fmt.Errorf("list the namespaces: %w", err)
 	}
+	isOwnCanaryNamespace := func(namespace corev1.Namespace) bool {
+		return namespace.Name == g.Facts.Namespace && copies.Policy.IsCanaryNamespace(labels.Set(namespace.Labels))
+	}
+	followsOthers := !slices.ContainsFunc(namespaces.Items, isOwnCanaryNamespace)
 	for i := range namespaces.Items {
 		key := source.Key{Namespace: namespaces.Items[i].Name, Source: name}
 		set := labels.Set(namespaces.Items[i].Labels)
@@ -51,9 +55,10 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name s
 			continue
 		}
 		if found.InCanaryNamespace {
-			err := g.awaitReadOfCopy(ctx, key, found.Record)
-			if err == nil {
-				found.Consumers, err = g.consumersOfCopy(ctx, key, copies.Policy, requests)
+			var err error
+			found.Consumers, err = g.consumersOfCopy(ctx, key, copies.Policy, requests)
+			if err == nil && len(found.Consumers) > 0 { // KICK does not read a source without consumers.
+				err = g.awaitReadOfCopy(ctx, key, found.Record, followsOthers)
 			}
 			if err != nil {
 				return err
@@ -70,11 +75,15 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name s
 	return nil
 }
 
-// awaitReadOfCopy returns ErrWorkloadChanged if a copy with the workload's content was written after KICK read it. A crashing canary reads
-// a correction by itself, and would seem to have passed with the recorded content.
-func (g *Gathering) awaitReadOfCopy(ctx context.Context, key source.Key, record *sourcerecord.Record) error {
+// awaitReadOfCopy returns ErrWorkloadChanged if a copy in a canary namespace was written after KICK read it, and that write could matter:
+//   - The copy had the workload's content. A crashing canary reads a correction by itself, and would seem to have passed.
+//   - The workload is outside the canary namespaces (followsOthers). Its new content would look like a change of its own, and skip the wait.
+func (g *Gathering) awaitReadOfCopy(ctx context.Context, key source.Key, record *sourcerecord.Record, followsOthers bool) error {
 	own := g.Resolver.Records.Get(source.Key{Namespace: g.Facts.Namespace, Source: key.Source})
-	if key.Namespace == g.Facts.Namespace || own == nil || !bytes.Equal(own.Fingerprint, record.Fingerprint) {
+	if key.Namespace == g.Facts.Namespace || own == nil {
+		return nil
+	}
+	if !followsOthers && !bytes.Equal(own.Fingerprint, record.Fingerprint) {
 		return nil
 	}
 	metadata, err := g.Resolver.Sources.Metadata(ctx, key)
