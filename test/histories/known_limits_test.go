@@ -31,6 +31,7 @@ const (
 	limitMissedTermination knownLimit = "early: an old Pod left before KICK saw it shut down"
 	limitUnseenProgress    knownLimit = "early: a Pod was ready for a while, and the leader could not see it"
 	limitDuringRollback    knownLimit = "early: into a rollback, whose revision is old"
+	limitUntimedRelease    knownLimit = "early: the change of a release had no timestamp, and KICK was down"
 	limitUnseenHookEnd     knownLimit = "late: Helm's last hook has ended, and its upgrade has changed nothing since"
 	limitLateStampRemoval  knownLimit = "failure: a stamp that a tool removed was missed for half a minute"
 )
@@ -51,6 +52,7 @@ var maxCasesPerThousand = map[knownLimit]int{
 	limitMissedTermination: 3,
 	limitUnseenProgress:    1,
 	limitDuringRollback:    6,
+	limitUntimedRelease:    1,
 	limitUnseenHookEnd:     2,
 	limitLateStampRemoval:  2,
 }

@@ -112,7 +112,11 @@ func (o *oracle) checkNotBeforeRelease(d *decision) {
 		later := func(t target) bool { return t.at.After(comp.at) && !w.isUnreleased(t) }
 		known := w.unreleased[comp.source].since.Add(d.m.latency).Before(o.c.now)
 		superseded := slices.ContainsFunc(targets, later) && !o.c.chart.mayChangeTemplate(w)
-		if w.isUnreleased(comp.target) && comp.stale() && known && !superseded {
+		readByNextLeader := func(s sourceRead) bool { return s.by.startedAt.After(comp.at) }
+		switch early := w.isUnreleased(comp.target) && comp.stale() && known && !superseded; {
+		case early && comp.noTimestamp && slices.ContainsFunc(o.readsOfChange(comp.source, comp.version), readByNextLeader):
+			d.limit = limitUntimedRelease
+		case early:
 			d.violate("I11: %s is restarted, and change %d of %s belongs to a release that is %s", w.key, comp.version, comp.source, w.releaseState())
 		}
 	}

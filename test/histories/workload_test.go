@@ -181,6 +181,7 @@ func (c *cluster) orphan(w *workload) {
 
 // adoptPods adopts the Pods and revisions of a deleted workload.
 func (w *workload) adoptPods(previous *workload) {
+	w.lastFreshCheck = previous.lastFreshCheck // KICK finds the same in the same Pods, and needs no request for that.
 	w.pods = previous.pods
 	w.revisions = previous.revisions
 	for _, p := range w.pods {
