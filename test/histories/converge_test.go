@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
@@ -27,9 +29,19 @@ func (a *actor) converge() {
 		c.advance(30 * time.Minute)
 		a.proceed()
 		a.endReleases()
+		a.endApparentLoops()
 		a.deleteOldPods(repaired.Add(3 * time.Minute)) // A change's timestamp may be as late as its watch event.
 	}
 	a.checkConverged()
+}
+
+// endApparentLoops follows the advice of a request that shows RestartLoop.
+func (a *actor) endApparentLoops() {
+	for _, w := range a.c.sortedWorkloads() {
+		if w.stoppedByApparentLoop() {
+			w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(a.c.now), RequestedBy: "alice"})
+		}
+	}
 }
 
 // checkConverged checks that all requests have finished, all Pods are fresh, and KICK is idle.

@@ -33,6 +33,7 @@ const (
 	limitDuringRollback    knownLimit = "early: into a rollback, whose revision is old"
 	limitUntimedRelease    knownLimit = "early: the change of a release had no timestamp, and KICK was down"
 	limitUnseenHookEnd     knownLimit = "late: Helm's last hook has ended, and its upgrade has changed nothing since"
+	limitApparentLoop      knownLimit = "late: a source changed by chance with the same delay after three restarts"
 	limitLateStampRemoval  knownLimit = "failure: a stamp that a tool removed was missed for half a minute"
 )
 
@@ -54,6 +55,7 @@ var maxCasesPerThousand = map[knownLimit]int{
 	limitDuringRollback:    6,
 	limitUntimedRelease:    1,
 	limitUnseenHookEnd:     2,
+	limitApparentLoop:      1,
 	limitLateStampRemoval:  2,
 }
 

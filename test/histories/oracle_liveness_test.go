@@ -78,12 +78,34 @@ func (o *oracle) checkWaitEnds(w *workload) {
 	problem, since := w.oldestProblem()
 	since = latest(since, o.lastActivityAt, c.managers[0].startedAt)
 	overdue := problem != "" && c.now.Sub(since) > o.maxWait(since) && c.now.Sub(w.waitExplainedAt) > scalingTolerance
-	if overdue && c.chart.appliedNothingSinceHook(w) {
+	switch {
+	case !overdue:
+	case c.chart.appliedNothingSinceHook(w):
 		o.noteLimit(limitUnseenHookEnd, w, o.lastActivityAt)
-	} else if overdue {
+	case w.stoppedByApparentLoop():
+		o.noteLimit(limitApparentLoop, w, w.lastRestart.writtenAt)
+	default:
 		o.fail("I10: nobody has acted for %s, and in %s %s; its request is %s",
 			c.now.Sub(since).Round(time.Second), w.key, problem, c.describeRequest(w))
 	}
+}
+
+// stoppedByApparentLoop reports whether the request shows RestartLoop, and a source did change equally long after each of the last three
+// restarts. No Pod of the model writes a source, so that was chance.
+func (w *workload) stoppedByApparentLoop() bool {
+	const restarts, jitter = 3, 5 * time.Second
+	r := w.c.objects.request(w.key)
+	if r == nil || reasonOf(&r.Status) != v1alpha1.ReasonRestartLoop || len(w.restartTimes) < restarts {
+		return false
+	}
+	return slices.ContainsFunc(w.uses(), func(u use) bool {
+		history := w.c.history[u.source]
+		delay := history[len(history)-1].at.Sub(w.lastRestart.writtenAt)
+		lacksSuchChange := func(restartedAt time.Time) bool {
+			return !slices.ContainsFunc(history, func(c change) bool { return (c.at.Sub(restartedAt) - delay).Abs() <= jitter })
+		}
+		return delay > 0 && !slices.ContainsFunc(w.restartTimes[len(w.restartTimes)-restarts:], lacksSuchChange)
+	})
 }
 
 func (w *workload) noteExplainedWait() {

@@ -72,6 +72,7 @@ func (o *oracle) checkStamp(m *manager, w *workload, value string) {
 	}
 	o.canaryRuns.noteAttempt(d)
 	w.lastRestart = w.lastRestart.next(d)
+	w.restartTimes = append(w.restartTimes, o.c.now)
 }
 
 // checkGate checks I5: every check of the gate allows the restart, as far as the manager knows.

@@ -14,6 +14,8 @@ import (
 // restartState is what the oracle remembers of KICK's work on a workload.
 type restartState struct {
 	lastRestart restartRecord
+	// restartTimes is when each restart was written.
+	restartTimes []time.Time
 	// manual is the last manual restart that a user requested, or nil.
 	manual *manualRestart
 	// success is the last report that all Pods have the changes, and failure the last report that a restart has failed. Both may be nil.
