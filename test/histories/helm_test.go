@@ -32,6 +32,8 @@ type chart struct {
 	appliedAt map[*workload]time.Time
 	// writtenAt is when Helm last wrote each source.
 	writtenAt map[sourceref.Source]time.Time
+	// changedVersions is the last version of each source whose content Helm has changed.
+	changedVersions map[sourceref.Source]int
 	// editedVersions is the last version of each source that somebody wrote while Helm ran, or in the second in which it ended. Such an
 	// edit builds on the revision's content.
 	editedVersions map[sourceref.Source]int
@@ -102,6 +104,7 @@ func (c *cluster) installChart(hookSources map[sourceref.Source]bool, workloads 
 	for _, name := range chartSources {
 		ch.writtenAt[name] = c.sources[name].written
 	}
+	ch.changedVersions = map[sourceref.Source]int{}
 	ch.editedVersions = map[sourceref.Source]int{}
 	r := ch.begin(&chartRevision{values: ch.currentValues(), status: "deployed", hooks: ch.hooksOf(upgrade{})})
 	for i := range r.hooks {
@@ -221,7 +224,8 @@ func (ch *chart) rollBack(failed *chartRevision, u upgrade) {
 	for _, name := range chartSources {
 		content := ch.c.content(name).data
 		bringsNewSettings := maps.Equal(content, failed.content[name]) && !maps.Equal(content, good.content[name])
-		if ch.hookSources[name] && bringsNewSettings {
+		changedByHelm := ch.c.lastRelevantChange(name, nil, ch.c.content(name).version) == ch.changedVersions[name]
+		if ch.hookSources[name] && bringsNewSettings && changedByHelm {
 			ch.markRolledBack(name, r, u.rollbackFails)
 		}
 	}
@@ -316,6 +320,7 @@ func (ch *chart) write(name sourceref.Source, data map[string]string) {
 		ch.c.write(name, data)
 	}
 	if changes {
+		ch.changedVersions[name] = ch.c.content(name).version
 		ch.c.oracle.noteEdit()
 		ch.markUnreleased(name)
 	}

@@ -100,11 +100,15 @@ func (w *workload) stoppedByApparentLoop() bool {
 	}
 	return slices.ContainsFunc(w.uses(), func(u use) bool {
 		history := w.c.history[u.source]
-		delay := history[len(history)-1].at.Sub(w.lastRestart.writtenAt)
+		next := slices.IndexFunc(history, func(c change) bool { return c.at.After(w.lastRestart.writtenAt) })
+		if next < 0 {
+			return false
+		}
+		delay := history[next].at.Sub(w.lastRestart.writtenAt)
 		lacksSuchChange := func(restartedAt time.Time) bool {
 			return !slices.ContainsFunc(history, func(c change) bool { return (c.at.Sub(restartedAt) - delay).Abs() <= jitter })
 		}
-		return delay > 0 && !slices.ContainsFunc(w.restartTimes[len(w.restartTimes)-restarts:], lacksSuchChange)
+		return !slices.ContainsFunc(w.restartTimes[len(w.restartTimes)-restarts:], lacksSuchChange)
 	})
 }
 
