@@ -216,7 +216,8 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 		r.PodWatcher.Watch(ctx, pod, r.gathering.PodsVersion(), func() { r.Enqueue(key) })
 	}
 	step.RecheckAt = timeutil.Earliest(step.RecheckAt, step.ReportAt)
-	switch requeueAfter := max(step.RecheckAt.Sub(now), time.Millisecond); {
+	// The time is read again, because storing the step may have been slow.
+	switch requeueAfter := max(step.RecheckAt.Sub(r.Clock.Now()), time.Millisecond); {
 	case step.RecheckAt.IsZero():
 		return ctrl.Result{}, nil
 	case requeststatus.Restarting(&step.Status):

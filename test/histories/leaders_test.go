@@ -82,6 +82,23 @@ func TestALateWriteOfAFormerLeaderRestartsNothing(t *testing.T) {
 	}
 }
 
+func TestASlowWriteDoesNotProlongAWait(t *testing.T) {
+	for write := 1; write <= writesPerRestart; write++ {
+		s := newScenario(t, v1alpha1.Deployment, 1)
+		s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+			p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: 40 * time.Second}
+			p.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}
+		})
+		m := s.startLeader()
+		s.c.advance(time.Minute)
+		quietUntil := s.c.now.Add(40 * time.Second)
+		m.beforeWrite = atCall(write, func() { m.stall(min(20*time.Second, max(0, quietUntil.Sub(s.c.now)))) })
+		s.rotate("2")
+		s.c.advance(45 * time.Second)
+		s.expectRestarts(1)
+	}
+}
+
 func TestLongWaitHasOneEventAcrossLeaders(t *testing.T) {
 	for wait, want := range map[time.Duration]int{2 * time.Minute: 0, 10 * time.Minute: 1} {
 		s := newScenario(t, v1alpha1.Deployment, 1)
