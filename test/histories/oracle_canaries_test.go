@@ -73,14 +73,20 @@ func (runs *canaryRuns) noteSoaked(w *workload) {
 	}
 }
 
-// downBefore returns how many Pods of a workload were not ready before it was restarted with a value.
+// downBefore returns how many Pods of a workload were not ready before a restart that gave them a value. The Pods of the last restart may
+// have got a later value than the one that it began with.
 func (runs *canaryRuns) downBefore(w *workload, value string) (down int32) {
+	var beforeLast int32
 	for _, t := range runs.attempts {
-		if t.w == w && t.value == value {
+		if t.w != w {
+			continue
+		}
+		beforeLast = t.downBefore
+		if t.value == value {
 			down = max(down, t.downBefore)
 		}
 	}
-	return down
+	return max(down, beforeLast)
 }
 
 // noteAttempt records a restart. It skips a restart after which the Pods get other content than the manager knows, because the Secret has
