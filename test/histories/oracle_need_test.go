@@ -62,6 +62,11 @@ func (o *oracle) latestTimestamp(t target) time.Time {
 		if !s.first() && mayBeUntimed { // A clock that was ahead may have timed the change before, and change times never go back.
 			timestamp = latest(timestamp, latest(s.clock, s.old.LastChange().Add(sourcerecord.Precision)))
 		}
+		if s.first() && s.version > t.version { // After a loss of the ledger, a waiting request keeps the time of a change of other keys.
+			later := t
+			later.version = s.version
+			timestamp = latest(timestamp, o.latestTimestamp(later))
+		}
 	}
 	return timestamp
 }
