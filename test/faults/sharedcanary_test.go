@@ -171,10 +171,13 @@ func TestAFollowerWaitsUntilTheCopyOfItsCanaryIsRead(t *testing.T) {
 	must(t, c.change(ctx, 1))
 	eventually(t, func() error {
 		record, err := recordOf(ctx, c.second, "db")
-		if err == nil && (record.ResourceVersion == before.ResourceVersion || record.Pending) {
+		if err != nil {
+			return err
+		}
+		if record.ResourceVersion == before.ResourceVersion || record.Pending {
 			return errors.New("the change of the follower's copy is not delivered yet")
 		}
-		return err
+		return nil
 	})
 	m.Proxy.Disarm(fails)
 	eventually(t, func() error { return c.passed(ctx) })

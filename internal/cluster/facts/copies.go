@@ -77,7 +77,7 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name s
 
 // awaitReadOfCopy returns ErrWorkloadChanged if a copy in a canary namespace was written after KICK read it, and that write could matter:
 //   - The copy had the workload's content. A crashing canary reads a correction by itself, and would seem to have passed.
-//   - The workload is outside the canary namespaces (followsOthers). Its new content would look like a change of its own, and skip the wait.
+//   - The workload is outside the canary namespaces (followsOthers). Its new content would look like its own change, and skip the wait.
 func (g *Gathering) awaitReadOfCopy(ctx context.Context, key source.Key, record *sourcerecord.Record, followsOthers bool) error {
 	own := g.Resolver.Records.Get(source.Key{Namespace: g.Facts.Namespace, Source: key.Source})
 	if key.Namespace == g.Facts.Namespace || own == nil {
