@@ -31,7 +31,7 @@ const (
 	limitMissedTermination knownLimit = "early: an old Pod left before KICK saw it shut down"
 	limitUnseenProgress    knownLimit = "early: a Pod was ready for a while, and the leader could not see it"
 	limitDuringRollback    knownLimit = "early: into a rollback, whose revision is old"
-	limitUntimedRelease    knownLimit = "early: the change of a release had no timestamp, and KICK was down"
+	limitUntimedRelease    knownLimit = "early or late: a change without a timestamp was read late, around a release"
 	limitUnseenHookEnd     knownLimit = "late: Helm's last hook has ended, and its upgrade has changed nothing since"
 	limitApparentLoop      knownLimit = "late: a source changed by chance with the same delay after three restarts"
 	limitLateStampRemoval  knownLimit = "failure: a stamp that a tool removed was missed for half a minute"

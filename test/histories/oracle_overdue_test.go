@@ -127,6 +127,16 @@ func (o *oracle) asRead(need restartNeed) restartNeed {
 	return need
 }
 
+// atLastTimestamp backdates a change without a timestamp to the write before it, if a manager read both at once.
+func (o *oracle) atLastTimestamp(need restartNeed) restartNeed {
+	for _, s := range o.readsOfChange(need.target.source, need.target.version) {
+		if need.target.noTimestamp && s.previous < need.target.version-1 && s.written.Before(need.at) {
+			need.at = s.written
+		}
+	}
+	return need
+}
+
 // lastDetectable returns the change that a container lacks, or the earlier change to the same content if no manager read the content between.
 // A first read detects only the last change that has a timestamp.
 func (o *oracle) lastDetectable(comp comparison) target {

@@ -31,6 +31,9 @@ func (o *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSinc
 	case w.leftToRelease(v, o.asRead(need)):
 		o.noteLimit(limitMissedRevert, w, need.at)
 		return since, false
+	case w.leftToRelease(v, o.atLastTimestamp(need)):
+		o.noteLimit(limitUntimedRelease, w, need.at)
+		return since, false
 	case need.manual == nil && w.mayLoop(need.at, v.policies):
 		return since, false
 	case v.fullyAvailable:
