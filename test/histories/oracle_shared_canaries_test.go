@@ -153,6 +153,17 @@ func (o *oracle) hasPassed(d *decision) bool {
 		return false
 	}
 	attempts, _ := o.sharedAttempts(d)
+	// A restart that was decided for the previous content tries this one too, and may be the first canary.
+	triesUnknowingly := func(w *workload, version int) bool {
+		isAttempt := slices.ContainsFunc(attempts, func(t *attempt) bool { return t.w == w })
+		if isAttempt || w.completed || o.knownValue(d, w) != value {
+			return false
+		}
+		return w.lastRestart.writtenAt.After(o.c.history[w.localSource(db)][version].at)
+	}
+	if o.anyCanaryCandidate(d, triesUnknowingly) {
+		return false
+	}
 	uncertain := func(t *attempt) bool {
 		later := o.c.history[t.w.localSource(db)][t.version+1:]
 		superseded := len(later) > 0 && later[0].at.Before(t.succeededAt.Add(tolerance))
