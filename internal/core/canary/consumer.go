@@ -139,7 +139,9 @@ func (c *Consumer) attemptOf(change freshness.Changes) *restartAttempt {
 	case c.restartIssued() && inHistory && c.servedWithoutSoak(&status.History[0]):
 		return nil
 	case c.restartIssued() && inHistory: // A record names only some of its sources.
-		return attemptIn(status.History[:1])
+		attempt := attemptIn(status.History[:1])
+		attempt.at = attemptStart(&status.History[0], change)
+		return attempt
 	case c.restartIssued():
 		at := requeststatus.StampTime(status.CurrentRollout.Stamp)
 		succeeded := c.stage() == requeststatus.Succeeded
@@ -148,10 +150,19 @@ func (c *Consumer) attemptOf(change freshness.Changes) *restartAttempt {
 		}
 		return &restartAttempt{at: at, succeeded: succeeded, served: succeeded && c.Rollout.Available}
 	case c.stillCrashes(change):
-		return &restartAttempt{at: status.History[0].StartedAt.Time, failed: true}
+		return &restartAttempt{at: attemptStart(&status.History[0], change), failed: true}
 	default:
 		return nil
 	}
+}
+
+// attemptStart returns since when a restart counts as an attempt for a change that its record does not list. A restart from before the
+// change counts only from its end, so that it never displaces a canary that has started in between.
+func attemptStart(record *v1alpha1.RestartRecord, change freshness.Changes) time.Time {
+	if record.SourcesOmitted == 0 && record.EndedAt != nil && change.Latest().After(record.StartedAt.Time) {
+		return record.EndedAt.Time
+	}
+	return record.StartedAt.Time
 }
 
 // servedWithoutSoak reports whether a restart whose record does not list a change cannot verify that change. The new Pods have that

@@ -84,3 +84,27 @@ func TestACanaryThatIsScaledToZeroDuringItsRestartIsReplaced(t *testing.T) {
 		}
 	}
 }
+
+// A restart for an earlier change covers a later change when it ends. Another workload may have become the canary for that change by then.
+func TestARestartFromBeforeAChangeIsAnAttemptOnlyFromItsEnd(t *testing.T) {
+	second := func(n int64) metav1.MicroTime { return metav1.NewMicroTime(time.Unix(n, 0)) }
+	covers := []v1alpha1.SourceChange{{Kind: v1alpha1.Secret, Name: "ca", ChangedAt: second(20)}}
+	for name, tc := range map[string]struct {
+		record v1alpha1.RestartRecord
+		want   int64
+	}{
+		"it began before the change":       {v1alpha1.RestartRecord{StartedAt: second(10), EndedAt: new(second(40))}, 40},
+		"it began after the change":        {v1alpha1.RestartRecord{StartedAt: second(30), EndedAt: new(second(40))}, 30},
+		"its record omits some sources":    {v1alpha1.RestartRecord{StartedAt: second(19), EndedAt: new(second(40)), SourcesOmitted: 1}, 19},
+		"its record lists the change":      {v1alpha1.RestartRecord{StartedAt: second(19), EndedAt: new(second(40)), Sources: covers}, 19},
+		"it continues after it had failed": {v1alpha1.RestartRecord{StartedAt: second(10)}, 10},
+	} {
+		consumer := &Consumer{Rollout: rollout.State{Replicas: 1}, Request: &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
+			Phase: v1alpha1.PhaseFailed, CurrentRollout: &v1alpha1.Rollout{Stamp: "then", Issued: true, Covers: covers},
+			History: []v1alpha1.RestartRecord{tc.record},
+		}}}
+		if got := consumer.peer(requeststatus.Changes(covers), false, Input{}).RestartedAt.Unix(); got != tc.want {
+			t.Errorf("%s: the attempt counts from second %d, want %d", name, got, tc.want)
+		}
+	}
+}
