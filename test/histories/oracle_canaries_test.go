@@ -18,7 +18,9 @@ type canaryRuns struct {
 	// shared is nil unless the policy lists the Secret in sharedSources.
 	shared   *sharedSource
 	attempts []*attempt
-	soaked   map[soakKey]bool
+	// overtaken are the restarts for content that the Secret no longer had. Their Pods verify nothing about that content.
+	overtaken []*attempt
+	soaked    map[soakKey]bool
 }
 
 // attempt is a restart for one change of the Secret db in the workload's namespace.
@@ -89,17 +91,19 @@ func (runs *canaryRuns) downBefore(w *workload, value string) (down int32) {
 	return max(down, beforeLast)
 }
 
-// noteAttempt records a restart. It skips a restart after which the Pods get other content than the manager knows, because the Secret has
-// changed again.
+// noteAttempt records a restart for the Secret.
 func (runs *canaryRuns) noteAttempt(d *decision) {
-	if runs == nil || !d.causedBySecret() {
-		return
-	}
 	c := d.w.c
 	name := d.w.localSource(db)
-	if version := d.known(name); version >= 0 && version == c.content(name).version {
-		down := d.w.spec.replicas - int32(countReady(d.w.live()))
-		runs.attempts = append(runs.attempts, &attempt{w: d.w, version: version, value: c.valueOf(name, version), downBefore: down})
+	if runs == nil || !d.causedBySecret() || d.known(name) < 0 {
+		return
+	}
+	down := d.w.spec.replicas - int32(countReady(d.w.live()))
+	t := &attempt{w: d.w, version: d.known(name), value: c.valueOf(name, d.known(name)), downBefore: down}
+	if t.version == c.content(name).version {
+		runs.attempts = append(runs.attempts, t)
+	} else {
+		runs.overtaken = append(runs.overtaken, t)
 	}
 }
 

@@ -230,7 +230,7 @@ func (o *oracle) mayAwaitCopy(w *workload) bool {
 		}
 		return t.succeededAt.IsZero() || later[0].at.Before(t.succeededAt.Add(tolerance))
 	}
-	if slices.ContainsFunc(o.canaryRuns.attempts, abandoned) {
+	if slices.ContainsFunc(slices.Concat(o.canaryRuns.attempts, o.canaryRuns.overtaken), abandoned) {
 		return true
 	}
 	return !slices.ContainsFunc(o.c.sortedWorkloads(), func(other *workload) bool {
