@@ -71,6 +71,16 @@ type Rollout struct {
 	// +optional
 	CoversThrough *metav1.MicroTime `json:"coversThrough,omitempty"`
 
+	// checkedScopes lists the sources in covers for which KICK has accepted Pods from before the change, for example after a revert. KICK
+	// checks these Pods again if a policy or an annotation makes more of the source count.
+	//
+	// +optional
+	// +listType=map
+	// +listMapKey=kind
+	// +listMapKey=name
+	// +kubebuilder:validation:MaxItems=256
+	CheckedScopes []CheckedScope `json:"checkedScopes,omitempty"`
+
 	// streak counts consecutive restarts, up to four, for sources that keep changing more often than the minimum interval. Each of these
 	// restarts doubles the minimum interval for those sources.
 	//
@@ -104,6 +114,41 @@ type Rollout struct {
 	// +optional
 	Draft *RestartRecord `json:"draft,omitempty"`
 }
+
+// CheckedScope records how much of a source counted when KICK checked the Pods.
+type CheckedScope struct {
+	// kind is the kind of the source.
+	//
+	// +required
+	// +kubebuilder:validation:Enum=Secret;ConfigMap
+	Kind SourceKind `json:"kind"`
+
+	// name is the name of the source, in the namespace of the request.
+	//
+	// +required
+	Name string `json:"name"`
+
+	// scope is Keys if only the keys in the Pod template counted, Template if all keys counted for the containers that use the source, and
+	// AllContainers if an annotation named the source.
+	//
+	// +required
+	Scope SourceScope `json:"scope"`
+}
+
+// SourceScope says how much of a source counts for a workload.
+//
+// +kubebuilder:validation:Enum=Keys;Template;AllContainers
+type SourceScope string
+
+// The scopes, from the narrowest to the widest.
+const (
+	// ScopeKeys means that only the keys count that the Pod template names (discovery.granularity: Key).
+	ScopeKeys SourceScope = "Keys"
+	// ScopeTemplate means that every key counts, for the containers that use the source in the Pod template.
+	ScopeTemplate SourceScope = "Template"
+	// ScopeAllContainers means that every key counts for every container, because an annotation names the source.
+	ScopeAllContainers SourceScope = "AllContainers"
+)
 
 // Health records how many Pods a workload should run, and which Pods are not ready.
 type Health struct {

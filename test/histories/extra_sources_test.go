@@ -55,21 +55,24 @@ func drawExtraSource(t *rapid.T) sourceref.Source {
 func (a *actor) setExtraSource(t *rapid.T) func() {
 	w := a.workload(t)
 	name := drawExtraSource(t)
-	return func() {
-		if w.spec.extraSource == name {
-			return
-		}
-		a.oracle.logf("%s declares %v", w.key, name)
-		w.spec.extraSource = name
-		w.expectNoRequest = false
-		w.scopeChangedAt = a.c.now
-		if w.key.kind == v1alpha1.Deployment { // Only for a Deployment do annotations raise the generation.
-			w.generation++
-			w.resync()
-		}
-		a.c.noteEvent(0)
-		w.store()
+	return func() { w.declare(name) }
+}
+
+// declare makes a source the only entry of the annotation. The zero value removes the annotation.
+func (w *workload) declare(name sourceref.Source) {
+	if w.spec.extraSource == name {
+		return
 	}
+	w.c.oracle.logf("%s declares %v", w.key, name)
+	w.spec.extraSource = name
+	w.expectNoRequest = false
+	w.scopeChangedAt = w.c.now
+	if w.key.kind == v1alpha1.Deployment { // Only for a Deployment do annotations raise the generation.
+		w.generation++
+		w.resync()
+	}
+	w.c.noteEvent(0)
+	w.store()
 }
 
 // The Pods are scheduled a tenth of a second after their workload is created, and all of this happens within one second.

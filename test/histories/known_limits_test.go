@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/testing/golden"
 )
@@ -24,7 +23,6 @@ const (
 	limitUnreportedStart   knownLimit = "loss: the kubelet had not reported a start, and its source was reverted or recreated"
 	limitUnrefreshedVolume knownLimit = "loss: a container started after a revert had ended the request, and before its volume was refreshed"
 	limitOlderTemplate     knownLimit = "loss: a Pod of an older template started without a source that the current template requires"
-	limitWidenedLate       knownLimit = "loss: a policy or annotation took in more of a source after its change had needed no restart"
 	limitRecreatedUnread   knownLimit = "loss: a source was recreated before a first sight"
 
 	limitLateTimestamp     knownLimit = "extra: dated later than it happened"
@@ -47,7 +45,6 @@ var maxCasesPerThousand = map[knownLimit]int{
 	limitUnreportedStart:   1,
 	limitUnrefreshedVolume: 1,
 	limitOlderTemplate:     1,
-	limitWidenedLate:       1,
 	limitRecreatedUnread:   5,
 	limitLateTimestamp:     15,
 	limitMissedTermination: 3,
@@ -118,9 +115,6 @@ func (o *oracle) missed(comp comparison) bool {
 	if comp.readAfterDeletion() && !comp.optional {
 		limit = limitOlderTemplate
 	}
-	if o.widenedAfterCheck(comp) {
-		limit = limitWidenedLate
-	}
 	if o.startedOnUnrefreshedVolume(comp) {
 		limit = limitUnrefreshedVolume
 	}
@@ -155,24 +149,6 @@ func (o *oracle) startedOnUnrefreshedVolume(comp comparison) bool {
 func (o *oracle) revertsRead(comp comparison) bool {
 	hadContent := func(c change) bool { return !comp.differs(c.data, comp.data) }
 	return slices.ContainsFunc(o.c.history[comp.source][:max(0, comp.r.version)], hadContent)
-}
-
-// freshCheck is the last decision that a workload needs no restart.
-type freshCheck struct {
-	changes freshness.Changes
-	targets []target
-}
-
-// widenedAfterCheck reports whether a change was rightly found to need no restart, and more of its source counts by now.
-func (o *oracle) widenedAfterCheck(comp comparison) bool {
-	check := comp.p.w.lastFreshCheck
-	checked := check.changes[comp.source].After(comp.at.Add(-tolerance))
-	return checked && slices.ContainsFunc(check.targets, func(then target) bool {
-		moreKeys := then.keys != nil && comp.keys == nil
-		declared := comp.isExtraSource && !then.isExtraSource
-		widened := moreKeys || declared
-		return then.source == comp.source && widened
-	})
 }
 
 // sameContentBefore finds the previous change to the same content, if the container lacks it too. If a known limit hides that change, KICK

@@ -203,3 +203,52 @@ func TestANewLeaderChecksThePodsThatAWorkloadHasAdopted(t *testing.T) {
 	s.expectRestarts(1)
 	s.expectFresh()
 }
+
+// The first leader knew that the Pod is stale. The next leader finds neither that knowledge nor a request.
+func TestAPodFromTheSecondOfAChangeIsRestartedAfterItsRequestAndLeaderAreGone(t *testing.T) {
+	for name, loseRequest := range map[string]func(*scenario){
+		"the request is deleted": func(s *scenario) {
+			s.c.managers[0].stop()
+			s.c.deleteObject(requestAddress(s.w.key))
+		},
+		"the policy is deleted": func(s *scenario) {
+			s.c.deletePolicy("all")
+			s.c.advance(2 * s.c.ttl)
+			s.c.managers[0].stop()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 1)
+			s.runSinglePod(0)
+			s.suspend(true)
+			s.replacePod(500 * time.Millisecond)
+			s.c.write(db, map[string]string{"a": contentMark + "-2"})
+			s.c.advance(time.Minute)
+			loseRequest(s)
+			s.suspend(false)
+			s.startLeader()
+			s.expectOneRestartFixes()
+		})
+	}
+}
+
+// Without a policy, KICK does not know that the timestamp of the change is that of a creation in the second of the Pod.
+func TestAnOnDeleteRestartKeepsWaitingWhenItsPolicyIsDeleted(t *testing.T) {
+	s := newScenario(t, v1alpha1.DaemonSet, 1)
+	s.w = s.c.create(workloadKey{v1alpha1.DaemonSet, "new"}, workloadSpec{replicas: 1, onDelete: true, extraSource: mail}, fastTiming)
+	s.c.advance(700 * time.Millisecond)
+	s.c.write(mail, map[string]string{"a": contentMark})
+	s.c.advance(5 * time.Second)
+	s.startLeader()
+	s.c.advance(time.Minute)
+	s.expectPhase(v1alpha1.PhaseExecuting)
+
+	s.c.deletePolicy("all")
+	s.c.advance(time.Minute)
+	s.c.managers[0].stop()
+	s.startLeader()
+	s.c.advance(time.Minute)
+	s.expectPhase(v1alpha1.PhaseExecuting)
+	s.replacePod(time.Minute)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+}

@@ -54,7 +54,7 @@ func (o *oracle) checkDecision(m *manager, made restarts.Decision) {
 		o.checkCompletion(d)
 	}
 	if after == v1alpha1.PhaseNoLongerRequired && !reflect.DeepEqual(d.Step.Status.CurrentRollout, d.Request.Status.CurrentRollout) {
-		d.w.lastFreshCheck = freshCheck{d.Facts.Changes, o.c.targets(d.view)}
+		d.w.lastFreshCheck = d.Facts.Changes
 	}
 	o.checkCanaryWait(d)
 	if !reflect.DeepEqual(d.Step.Status, d.Request.Status) { // Most decisions leave the stored status as it is.

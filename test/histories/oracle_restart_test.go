@@ -234,7 +234,7 @@ func (o *oracle) checkDelays(d *decision) {
 	most := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MaxQuiet })
 	opened := d.Step.Status.OpenSince()
 	for name, at := range d.Facts.Changes {
-		needsNoRestart := !at.After(d.w.lastFreshCheck.changes[name]) && open[name].IsZero()
+		needsNoRestart := !at.After(d.w.lastFreshCheck[name]) && open[name].IsZero()
 		covered := !at.After(d.w.lastRestart.changeTimes[name]) || needsNoRestart
 		decidedAt := decidedAt
 		// The same applies if the ledger was lost with the leader, and the successor decides again.

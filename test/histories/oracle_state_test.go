@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -30,7 +31,7 @@ type restartState struct {
 	request  types.UID
 	// scopeChangedAt is when the request was last deleted, or somebody may have brought the workload or one of its sources under a policy.
 	scopeChangedAt time.Time
-	lastFreshCheck freshCheck
+	lastFreshCheck freshness.Changes
 }
 
 // trackRequest notes when the request of a workload opens.

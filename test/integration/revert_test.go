@@ -40,6 +40,32 @@ var _ = Describe("A revert", func() {
 		expectRestarts(ctx, 1, scaledUp)
 	}, NodeTimeout(pollTimeout*2))
 
+	It("of one key hides no change of another key, once all keys count", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "db", "one")
+		w := deployment(namespace, "web", envOfSecretKey("db"))
+		adopted(ctx, namespace, source, w)
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) {
+			p.Spec.Discovery.Granularity = v1alpha1.GranularityKey
+			p.Spec.Suspend = true
+		})
+		nextSecond()
+		nextSecond()
+		rewrite(ctx, source, "two")
+		waitForPhase(ctx, v1alpha1.PhaseWaitingForGate, w)
+		change(ctx, source, func(s *corev1.Secret) { s.Data = map[string][]byte{"key": []byte("one"), "other": []byte("new")} })
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		pluginOutput(ctx, "wait", "deploy/web", "-n", namespace, "--timeout", pollTimeout.String(), "--strict")
+		expectRestarts(ctx, 0, w)
+
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) {
+			p.Spec.Discovery.Granularity = ""
+			p.Spec.Suspend = false
+		})
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+		expectRestarts(ctx, 1, w)
+	}, NodeTimeout(pollTimeout*2))
+
 	It("restarts the Pods that started without an optional source, once the source is back as it was", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "one")

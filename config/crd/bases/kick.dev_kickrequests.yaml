@@ -434,6 +434,44 @@ spec:
                       canary describes the change for which this workload restarts first, and why it was chosen as the canary. It is empty if no other
                       workload waits for this restart.
                     type: string
+                  checkedScopes:
+                    description: |-
+                      checkedScopes lists the sources in covers for which KICK has accepted Pods from before the change, for example after a revert. KICK
+                      checks these Pods again if a policy or an annotation makes more of the source count.
+                    items:
+                      description: CheckedScope records how much of a source counted
+                        when KICK checked the Pods.
+                      properties:
+                        kind:
+                          description: kind is the kind of the source.
+                          enum:
+                          - Secret
+                          - ConfigMap
+                          type: string
+                        name:
+                          description: name is the name of the source, in the namespace
+                            of the request.
+                          type: string
+                        scope:
+                          description: |-
+                            scope is Keys if only the keys in the Pod template counted, Template if all keys counted for the containers that use the source, and
+                            AllContainers if an annotation named the source.
+                          enum:
+                          - Keys
+                          - Template
+                          - AllContainers
+                          type: string
+                      required:
+                      - kind
+                      - name
+                      - scope
+                      type: object
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - kind
+                    - name
+                    x-kubernetes-list-type: map
                   covers:
                     description: |-
                       covers lists the changes that KICK knew of when it decided on this rollout, up to the newest 256. The Pods of this rollout have that

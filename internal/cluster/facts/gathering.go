@@ -108,6 +108,7 @@ func (g *Gathering) readWorkload(ctx context.Context) (err error) {
 	if err := g.observeSources(ctx); err != nil {
 		return err
 	}
+	g.ReconcileCache.forgetNarrowerChecks(g.Facts.Scopes)
 	g.Facts.Checked = freshness.Coverage{Changes: g.checkedByRequest(g.Request).Merge(g.ReconcileCache.checked)}
 	g.Facts.CheckedInRollout = g.ReconcileCache.rolloutCheck.coverageOf(g.Workload.Generation())
 	return cmp.Or(g.observeSynced(ctx), g.observeMounts(ctx), g.readTemplateUser(ctx))

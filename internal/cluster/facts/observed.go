@@ -145,6 +145,7 @@ func newObserved() assess.Observed {
 		Changes:            freshness.Changes{},
 		FirstReadChanges:   freshness.Changes{},
 		FirstReadAt:        freshness.Changes{},
+		Scopes:             freshness.Scopes{},
 		Creations:          map[sourceref.Source]*sourcerecord.Creation{},
 		Keys:               map[sourceref.Source]map[string]time.Time{},
 		Writers:            map[sourceref.Source]string{},

@@ -10,6 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
@@ -39,6 +40,8 @@ type SourceReadState struct {
 	ImmutableRecreated bool `json:"reborn,omitempty"`
 	// SameContentPeriods lists the earlier periods in which the source had the content of that change.
 	SameContentPeriods []sourcerecord.Span `json:"spans,omitempty"`
+	// Scope says how much of the source counts for the workload.
+	Scope v1alpha1.SourceScope `json:"scope,omitempty"`
 	// FromFirstRead is true if that change is only the timestamp of the content that KICK found at its first read.
 	FromFirstRead bool `json:"firstSight,omitempty"`
 	// FirstReadAt is that timestamp, whatever has changed since. It is zero if KICK saw the source being created.
@@ -97,6 +100,7 @@ func ReadStateOf(
 		ImmutableRecreated: record.ImmutableRecreated,
 	}
 	readState.ChangedAt, keys = ChangeFor(effective, reference, metadata, record)
+	readState.Scope = freshness.ScopeOf(reference, keys != nil)
 	reference.AllKeys = keys == nil
 	readState.SameContentPeriods = record.SameContentPeriods(reference)
 	if !reference.Optional { // These periods ignore deletions, and a Pod of an older template may have started without the source.
@@ -120,6 +124,7 @@ func (r SourceReadState) addTo(observed *assess.Observed) {
 		return
 	}
 	observed.Changes[r.Source] = r.ChangedAt
+	observed.Scopes[r.Source] = r.Scope
 	observed.Creations[r.Source] = r.Creation
 	observed.SameContentPeriods[r.Source] = r.SameContentPeriods
 	if r.FromFirstRead {

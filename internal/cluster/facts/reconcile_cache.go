@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"maps"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -26,7 +27,9 @@ type ReconcileCache struct {
 	checked freshness.Changes
 	// rolloutCheck is the last check of a workload without a request, if that was during a rollout.
 	rolloutCheck *rolloutCheck
-	unread       map[source.Key]unreadVersion
+	// checkedScopes are the scopes that checked and rolloutCheck rely on.
+	checkedScopes freshness.Scopes
+	unread        map[source.Key]unreadVersion
 	// requestOpen is true if the last step has left a request open.
 	requestOpen bool
 }
@@ -42,6 +45,15 @@ func (c *rolloutCheck) coverageOf(generation int64) freshness.Coverage {
 		return freshness.Coverage{}
 	}
 	return freshness.Coverage{Changes: c.changes}
+}
+
+// forgetNarrowerChecks drops the checks of the sources whose scope has widened since.
+func (c *ReconcileCache) forgetNarrowerChecks(current freshness.Scopes) {
+	for _, name := range current.WidenedSince(c.checkedScopes) {
+		c.checked = maps.Clone(c.checked) // The cache is copied by value.
+		delete(c.checked, name)
+		c.rolloutCheck = nil
+	}
 }
 
 // isFor reports whether an earlier reconcile has seen this workload, and not merely one of its name.

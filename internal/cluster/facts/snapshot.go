@@ -108,15 +108,17 @@ func (g *Gathering) Remember(step request.Step) {
 	}
 	if len(step.Checked) > 0 {
 		g.ReconcileCache.checked = step.Checked.Without(freshness.Coverage{Changes: g.checkedByRequest(&step.Status)})
+		g.ReconcileCache.checkedScopes = step.CheckedScopes
 	}
 }
 
 // RememberCheck is Remember for a workload that needs no request.
 func (g *Gathering) RememberCheck(assessment *assess.Assessment) {
-	g.Remember(request.Step{Checked: assessment.Checked})
+	g.Remember(request.Step{Checked: assessment.Checked, CheckedScopes: assessment.CheckedScopes})
 	switch {
 	case len(assessment.CheckedInRollout) > 0:
 		g.ReconcileCache.rolloutCheck = &rolloutCheck{generation: g.Workload.Generation(), changes: assessment.CheckedInRollout}
+		g.ReconcileCache.checkedScopes = assessment.CheckedScopes
 	case assessment.RolloutDone:
 		g.ReconcileCache.rolloutCheck = nil
 	}

@@ -126,6 +126,7 @@ func Of(status *v1alpha1.KickRequestStatus, facts *Facts, ttl time.Duration, now
 	in := newInput(status, facts, now)
 	manual := requeststatus.ManualAsChange(in.PendingManual)
 	in.Results = freshness.Check(in.evidence(), in.RequiredChanges, in.changesWithCovered(), in.Adoption.Trusted, manual)
+	in.CheckedScopes = in.RequiredResults().CheckedScopes(facts.Scopes, requeststatus.Scopes(in.Restart))
 	switch {
 	case in.TemplateUsedElsewhere:
 		return assessTemplateOnly(in)

@@ -144,6 +144,8 @@ type Observed struct {
 	Renewals map[sourceref.Source][]sourcerecord.Certificate
 	// Keys are the change times of the consumed keys, for sources with granularity Key.
 	Keys map[sourceref.Source]map[string]time.Time
+	// Scopes says how much of each source in Changes counts.
+	Scopes freshness.Scopes
 	// Writers are the field managers that own the content of the sources.
 	Writers map[sourceref.Source]string
 	// Missing names the absent sources and keys that new Pods need to start.

@@ -2,6 +2,7 @@ package assess
 
 import (
 	"cmp"
+	"maps"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -10,6 +11,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/progress"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
@@ -25,7 +28,7 @@ type input struct {
 var noRequest = &v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseNoLongerRequired}
 
 func newInput(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) *input {
-	status = cmp.Or(status, noRequest)
+	status = requeststatus.InScopes(cmp.Or(status, noRequest), facts.Scopes)
 	in := &input{status: status, facts: facts, now: now}
 	in.Stage = requeststatus.StageOf(status)
 	in.OpenSince = status.OpenSince()
@@ -114,7 +117,7 @@ func (in *input) nodesWithMissingPods() []string {
 func (in *input) evidence() freshness.Evidence {
 	facts := in.facts
 	evidence := freshness.Evidence{
-		Snapshot: facts.Snapshot, CreatedAt: facts.CreatedAt, Creations: facts.Creations, SameContentPeriods: facts.SameContentPeriods,
+		Snapshot: facts.Snapshot, CreatedAt: facts.CreatedAt, Creations: in.creations(), SameContentPeriods: facts.SameContentPeriods,
 		RolloutDone: in.RolloutDone, Partitioned: facts.Rollout.Partitioned, OnDelete: facts.Rollout.OnDelete,
 		Trusted: in.facts.FirstReadAt.Until(in.Adoption.At), AlreadyChecked: in.alreadyChecked(),
 	}
@@ -130,6 +133,19 @@ func (in *input) evidence() freshness.Evidence {
 		evidence.Confirmed = requeststatus.Coverage(in.Restart)
 	}
 	return evidence
+}
+
+// creations adds the sources of the recorded restart that no policy covers any more. Their records are not among the facts, so each change
+// may be a creation that happened at any point in the second of its timestamp.
+func (in *input) creations() map[sourceref.Source]*sourcerecord.Creation {
+	creations := map[sourceref.Source]*sourcerecord.Creation{}
+	for source := range requeststatus.Coverage(in.Restart).Changes {
+		if in.facts.Changes[source].IsZero() && source.Kind != v1alpha1.Manual {
+			creations[source] = &sourcerecord.Creation{Observed: true}
+		}
+	}
+	maps.Copy(creations, in.facts.Creations)
+	return creations
 }
 
 // alreadyChecked reports whether KICK compared the Pods with each change when it came. A workload without a request may have been left out:

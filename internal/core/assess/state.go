@@ -47,6 +47,8 @@ type State struct {
 	WithdrawnBy string
 	// Results holds the check of the Pods for the required and the trusted changes, and for those that Restart covers.
 	Results freshness.Results
+	// CheckedScopes are the scopes that Results rely on. The result for a source is void once its scope widens.
+	CheckedScopes freshness.Scopes
 }
 
 // RequiredResults returns the check of the Pods for each required change, newest first.

@@ -43,7 +43,7 @@ type Evidence struct {
 	// content.
 	Confirmed Coverage
 	// AlreadyChecked is true if KICK checked the changes when they happened, and no restart is open for them. The order within a second is
-	// no longer known, so a Pod that was scheduled in the second of a change counts as up to date.
+	// no longer known, so a Pod of a deploy in the second of a change counts as up to date.
 	AlreadyChecked bool
 	// Trusted holds the timestamps of the content that KICK found at the first read of each source, if the policies assume that the Pods
 	// have this content (adoption: Trust).
@@ -87,7 +87,6 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 	forOthers := forTerminating
 	forOthers.confirmed = e.Confirmed.covers(source, at) && !e.Partitioned
 	forOthers.sameContentPeriods = e.sameContentPeriods(source, forOthers.confirmed)
-	forOthers.alreadyChecked = e.AlreadyChecked && !e.Partitioned // A request also ends with stale Pods below a partition.
 
 	coveredByRestart := e.CoveredByRestart.covers(source, at)
 	newerRevision := e.revisionCreatedAfter(source, at)
@@ -100,10 +99,11 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 			}
 			continue
 		}
-		forPod := forOthers
-		if pod.CreatedAt.Before(e.CreatedAt) {
-			forPod.alreadyChecked = false // The workload has adopted the Pod, and did not exist when the change came.
+		if !pod.ScheduledAt.IsZero() && pod.ScheduledAt.Before(latestPossibleTime(at, forOthers.creation)) {
+			result.HasOlderPods = true
 		}
+		forPod := forOthers
+		forPod.alreadyChecked = e.AlreadyChecked && e.mayHaveComeWithDeploy(pod)
 		reason := pod.reasonFor(forPod)
 		if reason != NotAConsumer {
 			result.Pods = append(result.Pods, PodResult{Pod: pod, Reason: reason})
@@ -130,6 +130,14 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 		result.Proof = Unproven
 	}
 	return result
+}
+
+// mayHaveComeWithDeploy reports whether an earlier check may have accepted a Pod from the second of a change. A check accepts such a Pod
+// only if its revision was created in that second, after the change.
+func (e *Evidence) mayHaveComeWithDeploy(pod *Pod) bool {
+	adopted := pod.CreatedAt.Before(e.CreatedAt)
+	revisionIsOlder := e.Revision != nil && e.Revision.CreatedAt.Before(pod.ScheduledAt)
+	return !adopted && !revisionIsOlder && !e.Partitioned // A request also ends with stale Pods below a partition.
 }
 
 // allPodsOfCurrentRevision reports whether every Pod belongs to the current revision.

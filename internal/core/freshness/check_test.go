@@ -86,8 +86,9 @@ func TestTheProofOfAChange(t *testing.T) {
 		"every Pod was scheduled after it":                              {20, evidence(pods(pod(20), pod(30))), freshness.ByPods, false},
 		"one Pod was scheduled before it":                               {25, evidence(pods(pod(20), pod(30))), freshness.Unproven, false},
 		"a Pod was scheduled in its second":                             {20.7, evidence(pods(pod(20))), freshness.Unproven, false},
-		"a Pod was scheduled in its second, and KICK checked it then":   {20.9, evidence(pods(pod(20)), alreadyChecked), freshness.ByPods, false},
-		"a Pod was scheduled a second before, and KICK checked it then": {21, evidence(pods(pod(20)), alreadyChecked), freshness.Unproven, false},
+		"it is in the second of the revision, and KICK checked it then": {10.9, evidence(pods(pod(10)), alreadyChecked), freshness.ByPods, false},
+		"it is a second after the revision, and KICK checked it then":   {11, evidence(pods(pod(10)), alreadyChecked), freshness.Unproven, false},
+		"no check has accepted a later Pod from its second":             {20.9, evidence(pods(pod(20)), alreadyChecked), freshness.Unproven, false},
 		"the older Pod does not read the source":                        {25, evidence(pods(pod(30), freshness.Pod{CreatedAt: at(20), ScheduledAt: at(20)})), freshness.ByPods, false},
 		"no Pod runs":                                                   {500, evidence(), freshness.ByPods, false},
 	} {

@@ -38,6 +38,8 @@ type ChangeResult struct {
 	InTemplate bool
 	// InPods is true if the result of each Pod shows that the Pod is up to date, without the template.
 	InPods bool
+	// HasOlderPods is true if a Pod that is not terminating may have been scheduled before the change, whether or not it uses the source.
+	HasOlderPods bool
 	// Pods are the Pods that consume the source and are not terminating.
 	Pods []PodResult
 	// Terminating are the terminating Pods that may not have the change. They need no restart, but may still use old credentials.

@@ -51,6 +51,8 @@ type Step struct {
 	ReportAt time.Time
 	// Checked are the changes that no later Pod can lack, for Facts.Checked of later decisions.
 	Checked freshness.Changes
+	// CheckedScopes are the scopes that Checked relies on.
+	CheckedScopes freshness.Scopes
 	// Claim lists the concurrency limits that the restart counts against. It is valid for NeedConcurrency too.
 	Claim gate.ConcurrencyClaim
 	// AwaitedCanaries are the canaries that the request waits for. It is valid for NeedCanaryPods too.
@@ -80,6 +82,7 @@ func Next(status v1alpha1.KickRequestStatus, facts assess.Facts, settings Settin
 func (d decision) step() Step {
 	step := d.act()
 	step.Checked = d.Checked
+	step.CheckedScopes = d.CheckedScopes
 	if step.Need != assess.NeedNothing {
 		return step
 	}

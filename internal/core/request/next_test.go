@@ -417,6 +417,7 @@ func TestALeaderChecksTheSecondOfAChangeThatItHasNotCheckedYet(t *testing.T) {
 		f.facts.Changes = freshness.Changes{db: at(60.5)}
 		f.facts.LeaderSince = tc.leaderSince
 		f.facts.Checked.Changes = tc.checked
+		f.revision.CreatedAt = at(60)
 		f.startPods(60)
 		f.facts = f.gathered()
 		if got := assess.Of(nil, &f.facts, time.Hour, at(70)); (len(got.ReopenedBy) > 0) != tc.stale {

@@ -69,6 +69,7 @@ func (d decision) finalRestart(phase v1alpha1.Phase, reason string) *v1alpha1.Ro
 		restart = &v1alpha1.Rollout{StartedAt: metav1.NewMicroTime(d.now), Streak: restartOf(d).lastRestart().BackoffLevel}
 	}
 	setCovers(restart, d.RequiredChanges.Merge(requeststatus.Coverage(restart).Changes))
+	requeststatus.SetScopes(restart, d.CheckedScopes)
 	restart.SilentNodes = d.Unverified.NotReadyNodes[:min(len(d.Unverified.NotReadyNodes), maxNotReadyNodes)]
 	if revision := d.facts.Revision; revision != nil && !failed {
 		restart.Revision = revision.Name
