@@ -102,6 +102,12 @@ type SourceRecord struct {
 	// +optional
 	Witnessed bool `json:"witnessed,omitempty"`
 
+	// unreadUntil is the last time at which the source may have had content that KICK never read, because the API server no longer had
+	// that version or there were too many versions. It is absent if there was no such time.
+	//
+	// +optional
+	UnreadUntil metav1.Time `json:"unreadUntil,omitzero"`
+
 	// gaps lists the periods in which a Secret had no keys. Only older releases write gaps, and keep the digests of the last content.
 	//
 	// +optional

@@ -1210,6 +1210,7 @@ func (in *SourceRecord) DeepCopyInto(out *SourceRecord) {
 		}
 	}
 	in.FirstSight.DeepCopyInto(&out.FirstSight)
+	in.UnreadUntil.DeepCopyInto(&out.UnreadUntil)
 	if in.Gaps != nil {
 		in, out := &in.Gaps, &out.Gaps
 		*out = make([]RecordedSpan, len(*in))

@@ -2,6 +2,7 @@ package changes
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/kick-dev/kick/internal/cluster/source"
@@ -52,8 +53,16 @@ func (c *Controller) versionsSince(
 	ctx context.Context, key source.Key, record *sourcerecord.Record, latest sourcerecord.SourceState,
 ) ([]sourcerecord.SourceState, error) {
 	states := []sourcerecord.SourceState{latest}
-	for len(states) < maxVersions && states[0].LastWrite.After(record.LastWrite) {
+	for states[0].LastWrite.After(record.LastWrite) {
+		if len(states) == maxVersions {
+			states[0].MayFollowUnread = true
+			break
+		}
 		previous, found, err := c.Resolver.Sources.ReadStateBefore(ctx, key, c.Ledger.Key(), states[0].ResourceVersion)
+		if errors.Is(err, source.ErrVersionExpired) {
+			states[0].MayFollowUnread = true
+			break
+		}
 		if err != nil {
 			return nil, err
 		}

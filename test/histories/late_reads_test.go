@@ -2,7 +2,9 @@ package histories
 
 import (
 	"context"
+	"fmt"
 	"io"
+	"strings"
 	"testing"
 	"time"
 
@@ -124,5 +126,50 @@ func TestAScanDoesNotWaitForKICKBeyondItsDeadline(t *testing.T) {
 	report, err := scan.RunAfterRead(ctx, s.c.pluginSession(io.Discard), query)
 	if err != nil || report.Sources[0].State != scan.Unknown {
 		t.Errorf("got %+v, %v", report, err)
+	}
+}
+
+// While KICK is down, the Secret gets the value that is to be revoked. That value is then rotated, and may return.
+func TestAStrictWaitFailsIfKICKCouldNotReadTheOldValue(t *testing.T) {
+	for name, tc := range map[string]struct {
+		values   []string
+		downtime time.Duration
+		want     string
+	}{
+		"a rotation that KICK can read back": {[]string{"new"}, time.Minute, ""},
+		"a rollback that KICK can read back": {[]string{"new", "old"}, time.Minute, "went back to an earlier value"},
+		"a rollback whose versions expired":  {[]string{"new", "old"}, time.Hour, "a rollback cannot be ruled out"},
+		"a rollback after too many writes":   {strings.Fields("a b c d e f g h i j old"), time.Minute, "a rollback cannot be ruled out"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 1)
+			waitSince := func(since time.Time) error {
+				query := scan.Query{In: connection.SingleNamespace(s.w.key.namespace()), Source: db}
+				giveUp := func(context.Context, time.Duration) bool { return false }
+				options := wait.Options{StartedAt: s.c.now, Since: since, Strict: true, Sleep: giveUp}
+				return wait.ForSource(quietCtx, s.c.pluginSession(io.Discard), query, options)
+			}
+			s.stopLeaderAfterFirstRead()
+			s.rotate("old")
+			s.c.advance(10 * time.Second)
+			since := s.c.now
+			for _, value := range tc.values {
+				s.rotate(value)
+			}
+			s.c.advance(tc.downtime)
+			s.stopLeaderAfterFirstRead()
+			s.startLeader() // This leader has only the ledger.
+			s.c.advance(time.Hour)
+			if err := waitSince(since); (err == nil) != (tc.want == "") || !strings.Contains(fmt.Sprint(err), tc.want) {
+				t.Errorf("got %v, want %q", err, tc.want)
+			}
+
+			since = s.c.now
+			s.rotate("next")
+			s.c.advance(time.Hour)
+			if err := waitSince(since); err != nil {
+				t.Errorf("the next rotation: %v", err)
+			}
+		})
 	}
 }

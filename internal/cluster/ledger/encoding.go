@@ -32,6 +32,7 @@ func encode(source sourceref.Source, record sourcerecord.Record) v1alpha1.Source
 		Emptied:         record.Emptied,
 		FirstSight:      metav1.NewTime(record.FirstReadAt),
 		Witnessed:       record.CreationObserved,
+		UnreadUntil:     metav1.NewTime(record.UnreadUntil),
 		Immutable:       record.Immutable,
 		Reborn:          record.ImmutableRecreated,
 	}
@@ -68,6 +69,7 @@ func decode(record *v1alpha1.SourceRecord) (name sourceref.Source, decoded sourc
 		Emptied:            record.Emptied,
 		FirstReadAt:        record.FirstSight.Time,
 		CreationObserved:   record.Witnessed,
+		UnreadUntil:        record.UnreadUntil.Time,
 		Immutable:          record.Immutable,
 		ImmutableRecreated: record.Reborn,
 	}

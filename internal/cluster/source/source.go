@@ -5,6 +5,7 @@ package source
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -156,8 +157,11 @@ func (r *Reader) ReadState(
 	return stateOf(key.Kind, object, fingerprintKey), true, nil
 }
 
-// ReadStateBefore is ReadState for the version that a source had just before the given one. It returns false if the API server no longer
-// has that version, which it keeps for five minutes by default. If the source did not exist then, it returns false with NoVersion.
+// ErrVersionExpired means that the API server no longer has a version. It keeps old versions for five minutes by default.
+var ErrVersionExpired = errors.New("the version has expired")
+
+// ReadStateBefore is ReadState for the version that a source had just before the given one. It returns false if the API server does not
+// serve old versions, and false with NoVersion if the source did not exist then.
 //
 // Source: https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions, "Exact".
 func (r *Reader) ReadStateBefore(
@@ -175,7 +179,9 @@ func (r *Reader) ReadStateBefore(
 	}
 	list := kinds[key.Kind].list()
 	switch err := r.Live.List(ctx, list, justBefore); {
-	case apierrors.IsResourceExpired(err), apierrors.IsGone(err), apierrors.IsBadRequest(err):
+	case apierrors.IsResourceExpired(err), apierrors.IsGone(err):
+		return state, false, ErrVersionExpired
+	case apierrors.IsBadRequest(err):
 		return state, false, nil
 	case err != nil:
 		return state, false, fmt.Errorf("read the previous version of %s: %w", key, err)

@@ -43,6 +43,8 @@ type Record struct {
 	FirstReadAt time.Time
 	// CreationObserved is true if KICK saw the source being created, and did not merely find it.
 	CreationObserved bool
+	// UnreadUntil is the last second in which the source may have had content that KICK could not read any more, zero for none.
+	UnreadUntil time.Time
 	// Certificates are the last values of the key tls.crt, oldest first.
 	Certificates []Certificate
 	// Immutable is true while the source is immutable.
@@ -60,6 +62,8 @@ type SourceState struct {
 	ResourceVersion string
 	// PreviousVersion is the version just before this one. It is NoVersion if this one created the source, and empty if it is not known.
 	PreviousVersion string
+	// MayFollowUnread is true if KICK could not read back to the recorded version: older versions have expired, or are too many.
+	MayFollowUnread bool
 	// LastDeletion is the last deletion that the watch has shown of a source of this name.
 	LastDeletion Deletion
 	// LastWrite is the latest of the creation and the writes that have a timestamp in managedFields.
@@ -129,6 +133,10 @@ func Observe(record *Record, state SourceState, now time.Time) (Record, Result) 
 	next.Immutable = state.Immutable
 	if record != nil {
 		next.ImmutableRecreated = record.ImmutableRecreated || record.replacedImmutable(state, next, result)
+		next.UnreadUntil = record.UnreadUntil
+	}
+	if state.MayFollowUnread {
+		next.UnreadUntil = state.LastWrite
 	}
 	return next, result
 }

@@ -28,7 +28,7 @@ const (
 	FirstReadTooLate
 	// RevertedEarlier: a key returned to an earlier value before the last change, and nothing says whether the rotation includes that key.
 	RevertedEarlier
-	// HistoryIncomplete: the record no longer has every value since Since.
+	// HistoryIncomplete: the record does not have every value since Since.
 	HistoryIncomplete
 	// NotReplaced: the source still has the old values.
 	NotReplaced
@@ -134,7 +134,11 @@ func (r Record) stateOf(key KeyRecord, since time.Time) RotationState {
 		return RolledBack
 	case since.IsZero() && len(r.Previous) == 0 && !r.CreationObserved:
 		return FirstReadTooLate
-	case since.IsZero(), key.knownAt(since):
+	case since.IsZero():
+		return Replaced
+	case !r.UnreadUntil.Before(since):
+		return HistoryIncomplete
+	case key.knownAt(since):
 		return Replaced
 	case r.FirstReadAt.Before(since):
 		return HistoryIncomplete
