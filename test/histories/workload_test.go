@@ -175,6 +175,7 @@ func (c *cluster) deleteWorkload(w *workload) {
 func (c *cluster) orphan(w *workload) {
 	delete(c.workloads, w.key)
 	c.oracle.logf("%s is deleted", w.key)
+	c.noteEvent(0) // Other workloads may have waited for this one.
 	c.deleteObject(address{string(w.key.kind), w.key.name})
 	c.collectGarbage()
 }
