@@ -71,8 +71,8 @@ type Rollout struct {
 	// +optional
 	CoversThrough *metav1.MicroTime `json:"coversThrough,omitempty"`
 
-	// checkedScopes lists the sources in covers for which KICK has accepted Pods from before the change, for example after a revert. KICK
-	// checks these Pods again if a policy or an annotation makes more of the source count.
+	// checkedScopes lists the sources whose last change needed no restart although some Pods are older, for example because it was a
+	// revert. KICK checks these Pods again if you remove granularity: Key, or declare the source in kick.dev/extra-sources.
 	//
 	// +optional
 	// +listType=map
@@ -115,7 +115,7 @@ type Rollout struct {
 	Draft *RestartRecord `json:"draft,omitempty"`
 }
 
-// CheckedScope records how much of a source counted when KICK checked the Pods.
+// CheckedScope records which keys of a source, and which containers, KICK has checked.
 type CheckedScope struct {
 	// kind is the kind of the source.
 	//
@@ -128,8 +128,8 @@ type CheckedScope struct {
 	// +required
 	Name string `json:"name"`
 
-	// scope is Keys if only the keys in the Pod template counted, Template if all keys counted for the containers that use the source, and
-	// AllContainers if an annotation named the source.
+	// scope is Keys with granularity: Key, Template with granularity: Source, and AllContainers if an annotation such as
+	// kick.dev/extra-sources names the source.
 	//
 	// +required
 	Scope SourceScope `json:"scope"`

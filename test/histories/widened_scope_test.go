@@ -44,27 +44,38 @@ func forEachRecordOfACheck(t *testing.T, run func(s *scenario, begin, age func()
 	}
 }
 
+// writeKeys writes both keys of the Secret, and lets a minute pass.
+func (s *scenario) writeKeys(a, b string) {
+	s.c.write(db, map[string]string{"a": contentMark + a, "b": contentMark + b})
+	s.c.advance(time.Minute)
+}
+
+// followKeys creates the sources of the layout that reads only the key a, and sets granularity: Key.
+func (s *scenario) followKeys() {
+	s.c.write(cfg, map[string]string{"a": contentMark})
+	s.writeKeys("1", "1")
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Discovery.Granularity = v1alpha1.GranularityKey })
+}
+
+func (s *scenario) followWholeSources() {
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Discovery.Granularity = "" })
+}
+
 func TestAChangeIsCheckedAgainWhenAllKeysCount(t *testing.T) {
 	for otherKey, restarts := range map[string]int{"1": 0, "2": 1} {
 		forEachRecordOfACheck(t, func(s *scenario, begin, age func()) {
-			write := func(a, b string) {
-				s.c.write(db, map[string]string{"a": contentMark + a, "b": contentMark + b})
-				s.c.advance(time.Minute)
-			}
-			write("1", "1")
-			s.c.write(cfg, map[string]string{"a": contentMark})
-			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Discovery.Granularity = v1alpha1.GranularityKey })
+			s.followKeys()
 			s.runSinglePod(1) // The Pod reads the key a.
 			begin()
 			s.suspend(true)
-			write("2", "1")
-			write("1", otherKey)
+			s.writeKeys("2", "1")
+			s.writeKeys("1", otherKey)
 			s.suspend(false)
 			s.c.advance(time.Minute)
 			age()
 			s.expectRestarts(0)
 
-			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Discovery.Granularity = "" })
+			s.followWholeSources()
 			s.c.advance(time.Hour)
 			s.expectRestarts(restarts)
 			s.expectFresh()
@@ -99,4 +110,55 @@ func TestAChangeIsCheckedAgainWhenItsSourceIsDeclared(t *testing.T) {
 			s.expectFresh()
 		})
 	}
+}
+
+// The follower may be reconciled first, while the canary's request still covers the change.
+func TestTheLabeledCanaryRestartsFirstWhenTheScopeWidens(t *testing.T) {
+	for seed := range uint64(8) {
+		s := newScenario(t, v1alpha1.Deployment, seed)
+		s.followKeys()
+		canary := s.c.create(workloadKey{v1alpha1.Deployment, "canary"}, workloadSpec{replicas: 1, id: templateID{layout: 1}}, fastTiming)
+		canary.labels[v1alpha1.CanaryLabel] = "true"
+		canary.store()
+		s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
+		s.runSinglePod(1)
+		s.suspend(true)
+		s.writeKeys("2", "1")
+		s.writeKeys("1", "2")
+		s.suspend(false)
+		s.c.advance(time.Minute)
+
+		s.followWholeSources()
+		s.c.advance(time.Hour)
+		s.expectRestarts(2)
+		if !canary.lastRestart.writtenAt.Before(s.w.lastRestart.writtenAt) {
+			t.Errorf("seed %d: the follower restarted first\n%s", seed, s.oracle.recentLog())
+		}
+	}
+}
+
+func TestAWiderScopeDoesNotRepeatARestartThatWasRolledBack(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.followKeys()
+	s.runSinglePod(1)
+	before := s.w.spec.id
+	s.w.timing.stuck = true
+	s.suspend(true)
+	s.writeKeys("2", "1")
+	s.c.advance(100 * time.Millisecond) // The revert and the restart share a second.
+	s.c.write(cfg, map[string]string{"a": contentMark + "2"})
+	s.c.write(db, map[string]string{"a": contentMark + "1", "b": contentMark + "1"})
+	s.c.advance(100 * time.Millisecond)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+		p.Suspend = false
+		p.Restart.QuietPeriod = &v1alpha1.Duration{}
+	})
+	s.c.advance(time.Minute)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.id = before })
+	s.c.advance(20 * time.Minute)
+
+	s.followWholeSources()
+	s.c.advance(20 * time.Minute)
+	s.expectRestarts(1)
+	s.expectPhase(v1alpha1.PhaseFailed)
 }

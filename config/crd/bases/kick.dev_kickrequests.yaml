@@ -436,11 +436,11 @@ spec:
                     type: string
                   checkedScopes:
                     description: |-
-                      checkedScopes lists the sources in covers for which KICK has accepted Pods from before the change, for example after a revert. KICK
-                      checks these Pods again if a policy or an annotation makes more of the source count.
+                      checkedScopes lists the sources whose last change needed no restart although some Pods are older, for example because it was a
+                      revert. KICK checks these Pods again if you remove granularity: Key, or declare the source in kick.dev/extra-sources.
                     items:
-                      description: CheckedScope records how much of a source counted
-                        when KICK checked the Pods.
+                      description: CheckedScope records which keys of a source, and
+                        which containers, KICK has checked.
                       properties:
                         kind:
                           description: kind is the kind of the source.
@@ -454,8 +454,8 @@ spec:
                           type: string
                         scope:
                           description: |-
-                            scope is Keys if only the keys in the Pod template counted, Template if all keys counted for the containers that use the source, and
-                            AllContainers if an annotation named the source.
+                            scope is Keys with granularity: Key, Template with granularity: Source, and AllContainers if an annotation such as
+                            kick.dev/extra-sources names the source.
                           enum:
                           - Keys
                           - Template

@@ -2,6 +2,7 @@ package facts
 
 import (
 	"context"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -92,10 +94,12 @@ func (g *Gathering) sharedSource(ctx context.Context, key source.Key, lookup *pe
 		}
 		peer := consumer.Peer()
 		peer.Reference = lookup.reference(consumer.Workload, key.Source)
-		peer.ChangedAt, _ = ChangeFor(consumer.Policy, peer.Reference, metadata, record)
+		var keys map[string]time.Time
+		peer.ChangedAt, keys = ChangeFor(consumer.Policy, peer.Reference, metadata, record)
 		if peer.Request, err = lookup.requests(ctx, consumer.Workload.Key); err != nil {
 			return shared, err
 		}
+		peer.Request = inScopes(peer.Request, freshness.Scopes{key.Source: freshness.ScopeOf(peer.Reference, keys != nil)})
 		if peer.Request == nil && record.Pending {
 			peer.Request = &v1alpha1.KickRequest{} // The peer is about to get a request.
 		}
@@ -110,6 +114,16 @@ func (g *Gathering) sharedSource(ctx context.Context, key source.Key, lookup *pe
 		shared.Consumers = append(shared.Consumers, peer)
 	}
 	return shared, nil
+}
+
+// inScopes returns a request, nil for none, as its next reconcile will see it. A canary needs a restart as soon as its scope has widened.
+func inScopes(stored *v1alpha1.KickRequest, current freshness.Scopes) *v1alpha1.KickRequest {
+	if stored == nil || requeststatus.Scopes(stored.Status.CurrentRollout) == nil {
+		return stored
+	}
+	kickRequest := *stored
+	kickRequest.Status = *requeststatus.InScopes(&stored.Status, current)
+	return &kickRequest
 }
 
 // Peer describes the workload to the rules of canaries, without its request and its use of a source.

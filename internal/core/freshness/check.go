@@ -135,9 +135,14 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 // mayHaveComeWithDeploy reports whether an earlier check may have accepted a Pod from the second of a change. A check accepts such a Pod
 // only if its revision was created in that second, after the change.
 func (e *Evidence) mayHaveComeWithDeploy(pod *Pod) bool {
-	adopted := pod.CreatedAt.Before(e.CreatedAt)
-	revisionIsOlder := e.Revision != nil && e.Revision.CreatedAt.Before(pod.ScheduledAt)
-	return !adopted && !revisionIsOlder && !e.Partitioned // A request also ends with stale Pods below a partition.
+	switch {
+	case e.Partitioned, e.OnDelete: // A revision proves nothing under these strategies.
+		return false
+	case pod.CreatedAt.Before(e.CreatedAt): // The workload has adopted the Pod, and did not exist when the change came.
+		return false
+	default:
+		return e.Revision == nil || e.Revision.CreatedAt.Equal(pod.ScheduledAt)
+	}
 }
 
 // allPodsOfCurrentRevision reports whether every Pod belongs to the current revision.

@@ -89,6 +89,8 @@ func TestTheProofOfAChange(t *testing.T) {
 		"it is in the second of the revision, and KICK checked it then": {10.9, evidence(pods(pod(10)), alreadyChecked), freshness.ByPods, false},
 		"it is a second after the revision, and KICK checked it then":   {11, evidence(pods(pod(10)), alreadyChecked), freshness.Unproven, false},
 		"no check has accepted a later Pod from its second":             {20.9, evidence(pods(pod(20)), alreadyChecked), freshness.Unproven, false},
+		"no check has accepted a Pod from its second with OnDelete":     {10.9, evidence(pods(pod(10)), alreadyChecked, onDelete), freshness.Unproven, false},
+		"no check has accepted a Pod from before the revision":          {5.9, evidence(pods(pod(5)), alreadyChecked, rolling), freshness.Unproven, true},
 		"the older Pod does not read the source":                        {25, evidence(pods(pod(30), freshness.Pod{CreatedAt: at(20), ScheduledAt: at(20)})), freshness.ByPods, false},
 		"no Pod runs":                                                   {500, evidence(), freshness.ByPods, false},
 	} {

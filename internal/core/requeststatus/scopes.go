@@ -30,11 +30,12 @@ func SetScopes(restart *v1alpha1.Rollout, scopes freshness.Scopes) {
 	}
 }
 
-// InScopes returns the status without the covered changes that were checked only in a narrower scope.
+// InScopes returns the status without the covered changes that were checked only in a narrower scope. A failed restart keeps them,
+// or KICK would repeat it.
 func InScopes(status *v1alpha1.KickRequestStatus, current freshness.Scopes) *v1alpha1.KickRequestStatus {
 	recorded := Scopes(status.CurrentRollout)
 	widened := current.WidenedSince(recorded)
-	if len(widened) == 0 {
+	if len(widened) == 0 || StageOf(status) == Failed {
 		return status
 	}
 	status = status.DeepCopy()

@@ -124,10 +124,14 @@ func (p *sourceProgress) addRotation(source *scan.Source, query scan.Query) {
 }
 
 func revertHint(query scan.Query) string {
-	if query.Rotation.Since.IsZero() {
+	switch {
+	case !query.Rotation.Since.IsZero():
+		return "For the next attempt, take a new time for --changed-since."
+	case len(query.Rotation.Keys) > 0:
+		return "If the return is intended, set --changed-since to a time just before the return."
+	default:
 		return "If the return is intended, name the rotated keys with --key, or set --changed-since to a time just before the return."
 	}
-	return "For the next attempt, take a new time for --changed-since."
 }
 
 // unchangedLines names the namespaces whose copies still have the old values.
