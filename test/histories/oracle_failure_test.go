@@ -12,6 +12,8 @@ const (
 	toolReactionTime = 30 * time.Second
 	// stampRetries is how often KICK has to set a removed restartedAt annotation again.
 	stampRetries = 3
+	// rolloutCheckInterval is the time between two checks of a rollout that is under way.
+	rolloutCheckInterval = 10 * time.Second
 )
 
 // failure is a restart that KICK has correctly reported as failed.
@@ -87,11 +89,14 @@ func (o *oracle) deadlineViolation(d *decision) string {
 	}
 }
 
-// progressUnseen reports whether the last progress came before the manager started, or a Pod was deleted before the manager could list it.
+// progressUnseen reports whether the last progress came before the manager started, a Pod was deleted before the manager could list it, or
+// a Pod was ready only between two checks.
 func (d *decision) progressUnseen() bool {
 	deleted := d.w.deletedSince(d.progressedAt)
 	deletedAtOnce := len(deleted) > 0 && deleted[0].deletedAt.Sub(d.progressedAt) < d.m.latency
-	return d.progressedAt.Before(d.m.startedAt) || deletedAtOnce
+	readyFor := d.w.setbackAt.Sub(d.progressedAt)
+	betweenChecks := readyFor > 0 && readyFor < rolloutCheckInterval+d.m.latency
+	return d.progressedAt.Before(d.m.startedAt) || deletedAtOnce || betweenChecks
 }
 
 // templateReturnedUnseen reports whether KICK's annotation was removed and set again before the watch could show the removal.

@@ -73,6 +73,12 @@ func (w *workload) noteProgress() {
 	if added || now.Available > w.bestProgress.Available {
 		w.progressedAt = w.c.now
 	}
+	if now.Available < w.bestProgress.Available && w.setbackAt.Before(w.mostAvailableAt) {
+		w.setbackAt = w.c.now
+	}
+	if now.Available > w.bestProgress.Available {
+		w.mostAvailableAt = w.c.now
+	}
 	if now.Remaining < w.bestProgress.Remaining {
 		w.oldPodRemovedAt = w.c.now
 	}

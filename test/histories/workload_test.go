@@ -67,6 +67,8 @@ type workload struct {
 	bestProgress                                 rollout.Progress
 	progressedAt, oldPodRemovedAt, terminatingAt time.Time
 	expectNoRequest                              bool // created after KICK read all its sources, and nothing has happened since
+	// mostAvailableAt is when the number of available new Pods last reached a new high, and setbackAt when it then fell.
+	mostAvailableAt, setbackAt time.Time
 	// deployedAt is when a team last gave the workload a new image.
 	deployedAt time.Time
 	// waitExplainedAt is when the request last named a true cause for a long wait.
