@@ -172,7 +172,7 @@ func (r *reconciliation) requestIfStale(ctx context.Context) error {
 	}
 	assessment := assess.Of(nil, &g.Facts, r.Settings.TTL, r.Clock.Now())
 	if !assessment.Stage.Ended() || rotatedDuringRollout(&g.Facts) {
-		return r.Ensure(ctx, g.Workload, queue.Normal)
+		return r.ensureIfLive(ctx, g.Workload)
 	}
 	g.RememberCheck(&assessment)
 	return nil

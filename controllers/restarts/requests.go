@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/intern"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -39,6 +40,19 @@ func (c *Controller) Ensure(ctx context.Context, target *workload.Workload, prio
 	}
 	c.rememberWrite(ctx, created)
 	return nil
+}
+
+// ensureIfLive is Ensure for a workload that the cache may show although it is gone. The garbage collector would delete each request of
+// such a workload, and each deletion would lead to the next request.
+func (c *Controller) ensureIfLive(ctx context.Context, target *workload.Workload) error {
+	live, err := c.workloads.GetLive(ctx, target.Key)
+	if err != nil {
+		return err
+	}
+	if live == nil || live.UID() != target.UID() {
+		return fmt.Errorf("create the request of workload %s: %w", target.Key, workload.ErrWorkloadChanged)
+	}
+	return c.Ensure(ctx, target, queue.Normal)
 }
 
 // AllHaveRequests reports whether each of the consumers is known to have its request.

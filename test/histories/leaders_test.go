@@ -118,3 +118,22 @@ func TestLongWaitHasOneEventAcrossLeaders(t *testing.T) {
 		}
 	}
 }
+
+// The request of a workload that is gone gets deleted at once, by the garbage collector or here by the other leader.
+func TestALaggingLeaderDoesNotKeepCreatingTheRequestOfADeletedWorkload(t *testing.T) {
+	for seed := range uint64(4) {
+		s := newScenario(t, v1alpha1.Deployment, seed)
+		s.startLeader()
+		lagging := s.startLeader()
+		s.c.advance(time.Minute)
+		lagging.lastEventAt[string(v1alpha1.Deployment)] = s.c.now.Add(time.Minute)
+		previous := s.w
+		s.c.orphan(previous)
+		withoutSources := workloadSpec{replicas: 3, paused: true, id: templateID{layout: 8}}
+		s.w = s.c.create(previous.key, withoutSources, fastTiming)
+		s.w.adoptPods(previous)
+		s.rotate("2")
+		s.c.advance(time.Hour) // The simulation fails if a manager never comes to rest.
+		s.expectRestarts(0)
+	}
+}
