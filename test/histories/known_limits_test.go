@@ -279,7 +279,11 @@ func (o *oracle) startedBeforeRevert(comp comparison) bool {
 		late := func(s sourceRead) bool {
 			unreadable := replaced < s.version && !o.couldRead(s, replaced)
 			wrongTimestamp := history[replaced].noTimestamp || unreadable
-			return !s.first() && wrongTimestamp && comp.r.firstStart.Before(s.at.Add(tolerance))
+			if s.first() || !wrongTimestamp {
+				return false
+			}
+			knowsOfGap := s.at.Sub(history[*s.oldest].at) > compactAfter && !history[*s.oldest].noTimestamp
+			return !knowsOfGap && comp.r.firstStart.Before(s.at.Add(tolerance))
 		}
 		if !comp.differs(history[replaced-1].data, comp.data) && slices.ContainsFunc(o.readsOfChange(comp.source, replaced), late) {
 			return true

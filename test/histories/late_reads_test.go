@@ -173,3 +173,24 @@ func TestAStrictWaitFailsIfKICKCouldNotReadTheOldValue(t *testing.T) {
 		})
 	}
 }
+
+// A later write hides when the first content was replaced, and the API server no longer has the version before that write.
+func TestAPodThatStartedDuringALongDowntimeIsRestartedAfterARevert(t *testing.T) {
+	for name, laterWrite := range map[string]func(*scenario){
+		"another value": func(s *scenario) { s.rotate("3") },
+		"an annotation": func(s *scenario) { s.c.annotate(db, true) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 1)
+			s.stopLeaderAfterFirstRead()
+			s.rotate("2")
+			s.c.advance(time.Minute)
+			s.replacePod(time.Minute)
+			laterWrite(s)
+			s.c.advance(time.Hour)
+			s.rotate("1")
+			s.startLeader()
+			s.expectOneRestartFixes()
+		})
+	}
+}

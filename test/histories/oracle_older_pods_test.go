@@ -40,6 +40,9 @@ const previousVersionsKept = 3
 // unaffectedByRevert reports whether the change reverts to the content with which the Pod was scheduled, and the Pod's containers have been
 // running since before that content was replaced.
 func (o *oracle) unaffectedByRevert(p *pod, t target) bool {
+	if p.scheduledBy(o.c.unreadUntil[t.source].Add(time.Second)) {
+		return false // The Pod may have started with a version that had expired when KICK asked for it.
+	}
 	history := o.c.history[t.source]
 	for replaced := t.version - 1; replaced >= max(1, t.version+1-previousVersionsKept); replaced-- {
 		if !o.readEveryVersion(t, replaced) || !o.readEveryVersion(t, t.version) {

@@ -56,6 +56,8 @@ type cluster struct {
 	stateAt        map[string]snapshot
 	// removedAt is when each source was last deleted.
 	removedAt map[sourceref.Source]time.Time
+	// unreadUntil is the timestamp of the last write of each source whose previous version had expired when a manager asked for it.
+	unreadUntil map[sourceref.Source]time.Time
 	// deletionsShown holds the periods from each deletion until a watch showed it.
 	deletionsShown map[address][]period
 	// immutable holds the sources that are immutable.
@@ -84,6 +86,7 @@ func newCluster(t reporter, seed uint64) *cluster {
 		sources: map[sourceref.Source]*source{}, history: map[sourceref.Source][]change{}, removedAt: map[sourceref.Source]time.Time{},
 		workloads: map[workloadKey]*workload{}, owners: map[workloadKey]fluxState{}, deletionsShown: map[address][]period{},
 		sourceVersions: map[string]sourceVersion{}, stateAt: map[string]snapshot{}, immutable: map[sourceref.Source]bool{},
+		unreadUntil: map[sourceref.Source]time.Time{},
 	}
 	c.oracle = newOracle(t, c)
 	return c

@@ -38,6 +38,7 @@ func (c *cluster) listAtVersion(m *manager, list client.ObjectList, options *cli
 		panic("the model cannot list " + name + " at the version " + options.Raw.ResourceVersion)
 	}
 	if c.now.Sub(next.at) > compactAfter {
+		c.unreadUntil[next.name] = latest(c.unreadUntil[next.name], next.written)
 		return apierrors.NewResourceExpired("too old resource version")
 	}
 	previous, existed := c.sourceVersions[next.previous]

@@ -104,7 +104,7 @@ func ReadStateOf(
 	reference.AllKeys = keys == nil
 	readState.SameContentPeriods = record.SameContentPeriods(reference)
 	if !reference.Optional { // These periods ignore deletions, and a Pod of an older template may have started without the source.
-		readState.SameContentPeriods = sourcerecord.SinceCreation(readState.SameContentPeriods, metadata.CreationTimestamp.Time)
+		readState.SameContentPeriods = sourcerecord.PeriodsAfter(readState.SameContentPeriods, metadata.CreationTimestamp.Time)
 	}
 	readState.Creation = record.CreationAt(readState.ChangedAt)
 	readState.Created = readState.Creation != nil && readState.Creation.Source

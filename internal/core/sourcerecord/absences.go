@@ -85,17 +85,3 @@ func (r Record) absencesFor(reference sourceref.Reference) Absences {
 	}
 	return nil
 }
-
-// SinceCreation returns the parts of the periods that lie after the creation of a source. The timestamp of a creation has whole seconds,
-// so a period that began earlier continues only after that second.
-func SinceCreation(periods []Span, createdAt time.Time) (kept []Span) {
-	for _, period := range periods {
-		if period.Since.Before(createdAt) {
-			period.Since = createdAt.Add(time.Second - Precision)
-		}
-		if period.Since.Before(period.Until) {
-			kept = append(kept, period)
-		}
-	}
-	return kept
-}

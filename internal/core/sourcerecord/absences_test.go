@@ -156,7 +156,7 @@ func TestAPeriodContinuesAfterTheSecondOfARecreation(t *testing.T) {
 	second := func(n int64) time.Time { return time.Unix(n, 0) }
 	periods := []sourcerecord.Span{{Since: second(1), Until: second(5)}, {Since: second(6), Until: second(20)}, {Since: second(30), Until: second(40)}}
 	want := []sourcerecord.Span{{Since: second(11).Add(-sourcerecord.Precision), Until: second(20)}, periods[2]}
-	if got := sourcerecord.SinceCreation(periods, second(10)); !slices.Equal(got, want) {
+	if got := sourcerecord.PeriodsAfter(periods, second(10)); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -176,7 +176,8 @@ func (r Record) ChangeTimesFor(reference sourceref.Reference) (changedAt time.Ti
 	return changedAt, keys
 }
 
-// SameContentPeriods lists the earlier spans in which a reference consumed the current content.
+// SameContentPeriods lists the earlier spans in which a reference consumed the current content. A Pod from before a version
+// that KICK could not read may have any content.
 func (r Record) SameContentPeriods(reference sourceref.Reference) []Span {
 	spans := r.absencesFor(reference).between()
 	keys := reference.Keys
@@ -191,7 +192,14 @@ func (r Record) SameContentPeriods(reference sourceref.Reference) []Span {
 		}
 		spans = intersect(spans, append(known.Previous.spansOf(known.Digest), Span{Since: known.ChangedAt}))
 	}
-	return slices.DeleteFunc(spans, func(span Span) bool { return span.Until.IsZero() })
+	spans = slices.DeleteFunc(spans, func(span Span) bool { return span.Until.IsZero() })
+	if r.UnreadUntil.IsZero() {
+		return spans
+	}
+	if changedAt, _ := r.ChangeTimesFor(reference); changedAt.Before(r.UnreadUntil) {
+		return spans // KICK had checked this change before it missed versions.
+	}
+	return PeriodsAfter(spans, r.UnreadUntil)
 }
 
 // LastChanges lists the last few changes of the content that a reference consumes, newest first and without gaps.

@@ -113,3 +113,17 @@ func intersect(a, b []Span) (both []Span) {
 	}
 	return both
 }
+
+// PeriodsAfter returns the parts of the periods that lie after a write. The timestamp of a write has whole seconds, so a period that began
+// earlier continues only after that second.
+func PeriodsAfter(periods []Span, writtenAt time.Time) (kept []Span) {
+	for _, period := range periods {
+		if period.Since.Before(writtenAt) {
+			period.Since = writtenAt.Add(time.Second - Precision)
+		}
+		if period.Since.Before(period.Until) {
+			kept = append(kept, period)
+		}
+	}
+	return kept
+}

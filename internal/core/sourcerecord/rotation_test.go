@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func rotationSecond(n int) time.Time { return time.Date(2026, 11, 30, 4, 0, n, 0, time.UTC) }
@@ -103,5 +105,35 @@ func TestARotationOfASourceWithTooManyKeys(t *testing.T) {
 	}
 	if got := recordAfter("Ax Bx", false).CheckRotation(Rotation{Keys: []string{"password"}}); got.State != KeysNotRecorded {
 		t.Errorf("with a key: got %+v", got)
+	}
+}
+
+// In each case, KICK could not read the versions before one write.
+func TestWhatUnreadVersionsLeaveUnknown(t *testing.T) {
+	for name, tc := range map[string]struct {
+		contents     string
+		afterUnread  int
+		periods      int
+		rotatedSince int
+		want         RotationState
+	}{
+		"before the revert":          {"A B A", 1, 0, 15, Replaced},
+		"at the revert":              {"A B A", 2, 0, 15, HistoryIncomplete},
+		"after the revert":           {"A B A A", 3, 1, 35, NotReplaced},
+		"before the earlier content": {"X A B A", 1, 1, 25, Replaced},
+	} {
+		var record *Record
+		for i, content := range strings.Fields(tc.contents) {
+			state := SourceState{ResourceVersion: strconv.Itoa(i), LastWrite: rotationSecond(10 * i), Fingerprint: []byte(content)}
+			state.MayFollowUnread = i == tc.afterUnread
+			next, _ := Observe(record, state, state.LastWrite.Add(time.Millisecond))
+			record = &next
+		}
+		if periods := record.SameContentPeriods(sourceref.Reference{AllKeys: true}); len(periods) != tc.periods {
+			t.Errorf("%s: the periods are %v, want %d", name, periods, tc.periods)
+		}
+		if got := record.CheckRotation(Rotation{Since: rotationSecond(tc.rotatedSince)}).State; got != tc.want {
+			t.Errorf("%s: state %d, want %d", name, got, tc.want)
+		}
 	}
 }
