@@ -75,8 +75,9 @@ func (t Transition) Apply(after *v1alpha1.KickRequestStatus) {
 		after.Waited = nil
 	}
 	if len(after.History) > 0 {
-		t.keepFailure(&after.History[0])
+		earlier := after.History[0]
 		t.recordResult(&after.History[0], after)
+		t.keepFailure(&after.History[0], &earlier)
 		t.recordProceed(&after.History[0], after)
 	}
 }
@@ -145,14 +146,14 @@ func executingNewest(status *v1alpha1.KickRequestStatus) bool {
 }
 
 // keepFailure records what was wrong with the newest restart when its workload is scaled to zero. Scaling to zero completes the restart,
-// but must not clear a canary that had failed or whose Pods crashed.
-func (t Transition) keepFailure(last *v1alpha1.RestartRecord) {
+// but must not clear a canary that had failed or whose Pods crashed. earlier is the record before this transition.
+func (t Transition) keepFailure(last, earlier *v1alpha1.RestartRecord) {
 	switch ready := t.Before.Ready(); {
 	case t.Rollout.Replicas > 0, last.Failure != "":
 	case ready.Reason == v1alpha1.ReasonPodsCrashing:
 		last.Failure = textutil.Truncate(ready.Message, maxFailure)
-	case requeststatus.HasFailed(last) && t.Assessment.RolloutDone:
-		last.Failure = last.Result
+	case requeststatus.HasFailed(earlier) && last.Result != earlier.Result && t.Assessment.RolloutDone:
+		last.Failure = earlier.Result
 	}
 }
 
