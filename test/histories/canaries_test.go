@@ -134,3 +134,32 @@ func TestAnotherWorkloadReplacesACanaryThatLosesItsPodsMidway(t *testing.T) {
 		})
 	}
 }
+
+// A change of the ConfigMap reopens the canary's failed request, and the next Pod has that change without a restart. That Pod is ready for
+// some seconds after each start.
+func TestAFailedCanaryStillOwesItsSoakWhenItNeedsNoOtherRestart(t *testing.T) {
+	for _, paused := range []bool{false, true} {
+		s, small := withCanary(t)
+		s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+			p.Restart.CanarySoak = &v1alpha1.Duration{Duration: time.Minute}
+			p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: time.Minute}
+			p.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}
+		})
+		s.rotate("2" + string(exits))
+		s.c.advance(time.Hour)
+		s.expectCanaryFailed(s.w)
+
+		small.updateSpec(func(spec *workloadSpec) { spec.paused = paused })
+		s.c.write(cfg, map[string]string{"a": contentMark + "-2"})
+		s.c.advance(2 * time.Second)
+		small.deletePod(small.live()[0])
+		small.resync()
+		s.c.advance(time.Hour)
+		s.expectCanaryFailed(s.w)
+
+		small.updateSpec(func(spec *workloadSpec) { spec.paused = false })
+		s.rotate("3")
+		s.c.advance(time.Hour)
+		s.expectPhase(v1alpha1.PhaseSucceeded)
+	}
+}

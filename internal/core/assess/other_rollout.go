@@ -77,7 +77,7 @@ func assessOtherStuck(in *input) Assessment {
 // assessStuckDelivery assesses a stuck rollout whose new Pods have all changes. A restart would only repeat that rollout.
 func assessStuckDelivery(in *input) Assessment {
 	switch {
-	case len(in.RequiredResults().NotInPods()) == 0:
+	case len(in.RequiredResults().NotInPods()) == 0 && !in.owesSoak():
 		return upToDate(in, in.RequiredChanges, NoRestartNeeded)
 	case !in.facts.Diagnosis.Checked:
 		return in.needs(NeedDiagnosis)

@@ -24,6 +24,12 @@ func (in input) withSoak() *input {
 	return &in
 }
 
+// owesSoak reports whether a canary cannot soak because its rollout is incomplete. Its request must not end as up to date then, or the
+// other workloads would follow as soon as a crashing Pod is ready for a moment.
+func (in *input) owesSoak() bool {
+	return in.Stamp.Written() && in.Restart.Soaking && !in.RolloutDone && in.facts.Policy.CanarySoak() > 0
+}
+
 // assessSoak assesses KICK's own restart during its soak. A newer change waits for the soak, which the other workloads need, unless that
 // change may fix the Pods or replaces the content under test.
 func assessSoak(in *input) Assessment {
