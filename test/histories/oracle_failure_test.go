@@ -80,6 +80,9 @@ func (o *oracle) deadlineViolation(d *decision) string {
 		return ""
 	case d.templateReturnedUnseen() && !d.w.templateChangedAt.After(recent):
 		return "" // The Pods of the same revision come back, which is no progress.
+	case d.progressedAt.After(recent) && d.rolledBackBetweenChecks():
+		o.noteLimit(limitDuringRollback, d.w, d.progressedAt)
+		return ""
 	case d.progressedAt.After(recent.Add(d.w.timing.controller)):
 		return "its rollout made progress " + o.c.now.Sub(d.progressedAt).String() + " ago"
 	case d.spec.id == d.w.spec.id && d.w.terminatingAfter(recent):
@@ -97,6 +100,12 @@ func (d *decision) progressUnseen() bool {
 	readyFor := d.w.setbackAt.Sub(d.progressedAt)
 	betweenChecks := readyFor > 0 && readyFor < rolloutCheckInterval+d.m.latency
 	return d.progressedAt.Before(d.m.startedAt) || deletedAtOnce || betweenChecks
+}
+
+// rolledBackBetweenChecks reports whether the only progress is a return to the template, so soon that no check saw another revision.
+func (d *decision) rolledBackBetweenChecks() bool {
+	away := d.progressedAt.Sub(d.w.leftAt[d.spec.id])
+	return d.progressedAt.Equal(d.w.templateChangedAt) && away < d.w.timing.controller+rolloutCheckInterval+d.m.latency
 }
 
 // templateReturnedUnseen reports whether KICK's annotation was removed and set again before the watch could show the removal.

@@ -69,6 +69,8 @@ type workload struct {
 	expectNoRequest                              bool // created after KICK read all its sources, and nothing has happened since
 	// mostAvailableAt is when the number of available new Pods last reached a new high, and setbackAt when it then fell.
 	mostAvailableAt, setbackAt time.Time
+	// leftAt is when the workload last left each of its templates.
+	leftAt map[templateID]time.Time
 	// deployedAt is when a team last gave the workload a new image.
 	deployedAt time.Time
 	// waitExplainedAt is when the request last named a true cause for a long wait.
@@ -212,6 +214,10 @@ func (w *workload) updateSpec(change func(*workloadSpec)) {
 		w.generation++
 	}
 	if before.id != w.spec.id {
+		if w.leftAt == nil {
+			w.leftAt = map[templateID]time.Time{}
+		}
+		w.leftAt[before.id] = w.c.now
 		w.templateChangedAt = w.c.now
 		w.completed = false
 		if !w.isArgoRollout() || before.id.stamp != w.spec.id.stamp { // A release is not progress of a restart by eviction.
