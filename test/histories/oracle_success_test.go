@@ -46,12 +46,18 @@ func (o *oracle) checkSuccess(d *decision) {
 			}
 			for _, comp := range compareContainer(p, k, w.success.targets) {
 				unreadDeletion := comp.readAfterDeletion() && !o.c.history[comp.source][d.known(comp.source)].at.After(comp.r.readAt)
-				if !unreadDeletion && o.disproves(w.success, comp) {
+				if !unreadDeletion && !o.hasActualContent(comp) && o.disproves(w.success, comp) {
 					o.fail("I2: %s ends with %q, and %s", w.key, w.success.message, comp)
 				}
 			}
 		}
 	}
+}
+
+// hasActualContent reports whether a container has what the source contains by now. A second leader may lag behind a revert that the
+// first leader has already recorded in the request.
+func (o *oracle) hasActualContent(comp comparison) bool {
+	return len(o.c.managers) > 1 && comp.r.version >= 0 && !comp.differs(comp.r.data, o.c.content(comp.source).data)
 }
 
 // checkContainerStart checks a container that starts after a reported success. The report does not cover a source that was deleted since.
