@@ -180,6 +180,7 @@ func (o *oracle) checkRolloutNotInterrupted(d *decision) {
 	unhealthy := countReady(w.live()) < len(w.live()) || w.status.ready < w.status.updated
 	switch {
 	case w.completed || shrinks || w.deadlineExceeded():
+	case w.completeBySurplus():
 	case w.isArgoRollout() && w.progress().Remaining == 0 && !w.argo.phase.inProgress(): // Its ReplicaSets are only being scaled.
 	case unhealthy && w.progress().Remaining == 0: // No rollout is going to fix these Pods.
 	case d.isManual() && d.templateOlder() && slices.ContainsFunc(w.recentlyLive(), createdBy(d.Facts.Manual.RequestedAt.Time)):
@@ -195,6 +196,13 @@ func (o *oracle) checkRolloutNotInterrupted(d *decision) {
 	case w.terminatingAt.After(recent):
 		d.limit = limitMissedTermination
 	}
+}
+
+// completeBySurplus reports whether kubectl rollout status takes the rollout of a recreated StatefulSet for complete. Its status names no
+// earlier revision, and counts the surplus Pods of a scale-down as updated.
+func (w *workload) completeBySurplus() bool {
+	enough := min(w.status.updated, w.status.ready) >= w.spec.replicas
+	return w.key.kind == v1alpha1.StatefulSet && w.hasAdoptedPods() && w.status.replicas > w.spec.replicas && enough
 }
 
 // clockDifference is how far in the future the time of the last restart may be and still count for the minimum interval.
