@@ -29,6 +29,16 @@ func (w *workload) evictionBlocker(policies policySet) string {
 	}
 }
 
+// evictionRecheckAt is when KICK notices that evictions are possible again, if the Rollout's status has not shown the recovery of a Pod.
+// KICK does not watch Pods, and lists them once a minute. The time is zero in every other case.
+func (w *workload) evictionRecheckAt() time.Time {
+	r := w.c.objects.request(w.key)
+	if r == nil || reasonOf(&r.Status) != v1alpha1.ReasonEvictionBlocked || !w.podChangedAt.After(w.storedAt) {
+		return time.Time{}
+	}
+	return w.podChangedAt.Add(time.Minute)
+}
+
 // leftToRelease reports whether KICK may leave a change to the release of a Rollout: the change is no later than the quiet period after the
 // release began, and Pods from before that release still run. A manual restart is left to a release only if it was redirected, or a change
 // has followed it.

@@ -44,7 +44,7 @@ func (o *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSinc
 	default:
 		since = w.stuckAt(quietSince, v.policies)
 	}
-	since = latest(since, w.soakEnd(v.policies))
+	since = latest(since, w.soakEnd(v.policies), w.evictionRecheckAt())
 	if len(binding) > 0 {
 		since = latest(since, binding.openSince(c.now, since))
 	}
