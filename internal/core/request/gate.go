@@ -24,7 +24,10 @@ const maxRecheckInterval = time.Minute
 func (r restart) gateInput() gate.Input {
 	facts := r.facts
 	collected := r.UncoveredChanges
-	if r.Stamp == assess.NoStamp { // A request that ended without a restart has not waited for the changes that it covers.
+	// The record covers changes without having waited for them if the request ended without a restart, or decided on a manual restart.
+	// The user can still withdraw that restart until its stamp is written.
+	decidedManually := r.Stamp.Unwritten() && r.Restart.Manual
+	if r.Stamp == assess.NoStamp || decidedManually {
 		collected = collected.Merge(r.ChangesToDeliver)
 	}
 	input := gate.Input{

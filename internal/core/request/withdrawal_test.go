@@ -49,3 +49,15 @@ func TestAWithdrawalLeavesOnlyTheRestartsThatWereDueAnyway(t *testing.T) {
 		})
 	}
 }
+
+func TestAChangeWaitsForTheQuietPeriodIfItsManualRestartIsWithdrawnBeforeTheWrite(t *testing.T) {
+	f := newFixture(t)
+	f.manage(false, withQuietPeriod())
+	f.requestManualRestart("alice", false)
+	f.decide()
+	f.facts.Manual = nil
+	f.decide()
+	f.advance(5)
+	f.decide()
+	f.expect("Executing/Stamping", "WaitingForGate/QuietPeriod", "Executing/Stamping")
+}
