@@ -100,7 +100,8 @@ func (w *workload) stoppedByApparentLoop() bool {
 	}
 	return slices.ContainsFunc(w.uses(), func(u use) bool {
 		history := w.c.history[u.source]
-		next := slices.IndexFunc(history, func(c change) bool { return c.at.After(w.lastRestart.writtenAt) })
+		// A change that KICK reads late gets the end of its second, which may lie after a restart.
+		next := slices.IndexFunc(history, func(c change) bool { return !c.at.Before(w.lastRestart.writtenAt.Truncate(time.Second)) })
 		if next < 0 {
 			return false
 		}
