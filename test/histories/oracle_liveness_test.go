@@ -100,16 +100,15 @@ func (w *workload) stoppedByApparentLoop() bool {
 	}
 	return slices.ContainsFunc(w.uses(), func(u use) bool {
 		history := w.c.history[u.source]
-		// A change that KICK reads late gets the end of its second, which may lie after a restart.
-		next := slices.IndexFunc(history, func(c change) bool { return !c.at.Before(w.lastRestart.writtenAt.Truncate(time.Second)) })
-		if next < 0 {
-			return false
-		}
-		delay := history[next].at.Sub(w.lastRestart.writtenAt)
-		lacksSuchChange := func(restartedAt time.Time) bool {
-			return !slices.ContainsFunc(history, func(c change) bool { return (c.at.Sub(restartedAt) - delay).Abs() <= jitter })
-		}
-		return !slices.ContainsFunc(w.restartTimes[len(w.restartTimes)-restarts:], lacksSuchChange)
+		return slices.ContainsFunc(history, func(next change) bool {
+			delay := next.at.Sub(w.lastRestart.writtenAt)
+			lacksSuchChange := func(restartedAt time.Time) bool {
+				return !slices.ContainsFunc(history, func(c change) bool { return (c.at.Sub(restartedAt) - delay).Abs() <= jitter })
+			}
+			// A change that KICK reads late gets the end of its second, which may lie after a restart.
+			mayLookLater := !next.at.Before(w.lastRestart.writtenAt.Truncate(time.Second))
+			return mayLookLater && !slices.ContainsFunc(w.restartTimes[len(w.restartTimes)-restarts:], lacksSuchChange)
+		})
 	})
 }
 

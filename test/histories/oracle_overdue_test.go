@@ -149,6 +149,7 @@ func (o *oracle) lastDetectable(comp comparison) target {
 			t.version = o.c.lastChangeFor(t, t.version-1)
 		}
 	}
+	t.change = o.c.history[t.source][t.version]
 	return t
 }
 
