@@ -93,6 +93,9 @@ func (l *concurrencyLimiter) resume(key workload.Key, claim gate.ConcurrencyClai
 func (l *concurrencyLimiter) acquire(key workload.Key, claim gate.ConcurrencyClaim) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if held := l.slots[key]; held.started && !held.claim.Equal(claim) {
+		return l.changeClaim(key, held, claim)
+	}
 	l.request(key, claim)
 	held, granted := l.slots[key]
 	if !granted {
@@ -101,6 +104,19 @@ func (l *concurrencyLimiter) acquire(key workload.Key, claim gate.ConcurrencyCla
 	held.progressedAt = l.now()
 	l.setSlot(key, held)
 	return ""
+}
+
+// changeClaim is acquire for the next restart of a workload whose rollout may still be running. The workload keeps its slot in any case, or
+// a waiting workload would start beside that rollout. The caller holds the lock.
+func (l *concurrencyLimiter) changeClaim(key workload.Key, held slot, claim gate.ConcurrencyClaim) string {
+	l.usage.Remove(key.ID())
+	limitReached := l.usage.LimitMessage(claim, false)
+	if limitReached == "" {
+		held.claim = claim
+		held.progressedAt = l.now()
+	}
+	l.setSlot(key, held)
+	return limitReached
 }
 
 // reserve asks for a slot before the reconcile of a workload, which confirms or ends the reservation.
@@ -147,7 +163,10 @@ func (l *concurrencyLimiter) update(
 		l.setSlot(key, slot{claim: claim, started: true, progressedAt: timeutil.Latest(held.progressedAt, progressedAt)})
 	case stage == requeststatus.InQuietPeriod && claim.Urgent:
 		l.request(key, claim)
-	case stage == requeststatus.Queued && !held.started:
+	case stage == requeststatus.Queued && held.started: // Its rollout has ended, and its next restart has other limits.
+		l.removeSlot(key)
+		l.waiting.add(key, claim, true)
+	case stage == requeststatus.Queued:
 	default:
 		l.waiting.remove(key)
 		l.removeSlot(key)

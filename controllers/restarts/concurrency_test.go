@@ -12,6 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
@@ -246,5 +247,35 @@ func TestAReservationDoesNotReplaceTheSlotOfARestartInProgress(t *testing.T) {
 	limiter.loaded = true
 	if limiter.acquire(deploymentKey("shop", 1), claimWithLimit(1)) == "" {
 		t.Error("a second restart has got the only slot")
+	}
+}
+
+func TestARunningRestartKeepsItsSlotWhileItAsksForTheNext(t *testing.T) {
+	running := deploymentKey("shop", 0)
+	urgent := deploymentKey("shop", 1)
+	otherCanary := deploymentKey("shop", 2)
+	rolling := statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut)
+	roles := []canary.Role{{NotStarted: 1}}
+	asCanary := claimWithLimit(1).WithCanaryLimits(roles)
+	urgentClaim := claimWithLimit(1)
+	urgentClaim.Urgent = true
+	var enqueued []workload.Key
+	limiter := loadedLimiter(0, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
+	limiter.update(running, claimWithLimit(1), rolling, time.Time{})
+	limiter.acquire(urgent, urgentClaim)
+
+	limiter.acquire(otherCanary, gate.ConcurrencyClaim{Namespace: "shop"}.WithCanaryLimits(roles))
+	if limiter.acquire(running, asCanary) == "" || len(enqueued) > 0 {
+		t.Errorf("beside another canary: the next restart may begin, or %v got a slot", enqueued)
+	}
+	limiter.release(otherCanary)
+	if reached := limiter.acquire(running, asCanary); reached != "" || len(enqueued) > 0 {
+		t.Errorf("as the only canary: %q, and %v got a slot", reached, enqueued)
+	}
+
+	limiter.update(running, claimWithLimit(1), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit), time.Time{})
+	limiter.release(urgent)
+	if want := []workload.Key{urgent, running}; !slices.Equal(enqueued, want) {
+		t.Errorf("after the rollout, %v got a slot, want %v", enqueued, want)
 	}
 }
