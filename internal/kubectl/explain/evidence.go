@@ -54,7 +54,7 @@ var podReasonText = map[freshness.PodReason]string{
 	freshness.ScheduledBeforeChange: "before the change",
 	freshness.ScheduledAfterChange:  "and has the change",
 	freshness.WaitedForSource:       "and could not start without this content",
-	freshness.ChangeReverted:        "when the keys that count had the same values as now, and has kept running since before the reverted change",
+	freshness.ChangeReverted:        "when the keys that count were as they are now, and has run since before the reverted change",
 }
 
 func podLines(result *freshness.ChangeResult) []string {
