@@ -1,6 +1,7 @@
 package canary
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -140,7 +141,7 @@ func (c *Consumer) attemptOf(change freshness.Changes) *restartAttempt {
 		return nil
 	case c.restartIssued() && inHistory: // A record names only some of its sources.
 		attempt := attemptIn(status.History[:1])
-		attempt.at = attemptStart(&status.History[0], change)
+		attempt.at = attemptStart(status, change)
 		return attempt
 	case c.restartIssued():
 		at := requeststatus.StampTime(status.CurrentRollout.Stamp)
@@ -150,19 +151,21 @@ func (c *Consumer) attemptOf(change freshness.Changes) *restartAttempt {
 		}
 		return &restartAttempt{at: at, succeeded: succeeded, served: succeeded && c.Rollout.Available}
 	case c.stillCrashes(change):
-		return &restartAttempt{at: attemptStart(&status.History[0], change), failed: true}
+		return &restartAttempt{at: attemptStart(status, change), failed: true}
 	default:
 		return nil
 	}
 }
 
-// attemptStart returns since when a restart counts as an attempt for a change that its record does not list. A restart from before the
-// change counts only from its end, so that it never displaces a canary that has started in between.
-func attemptStart(record *v1alpha1.RestartRecord, change freshness.Changes) time.Time {
-	if record.SourcesOmitted == 0 && record.EndedAt != nil && change.Latest().After(record.StartedAt.Time) {
-		return record.EndedAt.Time
+// attemptStart returns since when the last restart counts as an attempt for a change that its record does not list. A restart from before
+// the change counts only from the end of the request, so that it never displaces a canary that has started in between.
+func attemptStart(status *v1alpha1.KickRequestStatus, change freshness.Changes) time.Time {
+	last := &status.History[0]
+	end := cmp.Or(status.CompletedAt, last.EndedAt)
+	if last.SourcesOmitted == 0 && end != nil && change.Latest().After(last.StartedAt.Time) {
+		return end.Time
 	}
-	return record.StartedAt.Time
+	return last.StartedAt.Time
 }
 
 // servedWithoutSoak reports whether a restart whose record does not list a change cannot verify that change. The new Pods have that

@@ -108,3 +108,17 @@ func TestARestartFromBeforeAChangeIsAnAttemptOnlyFromItsEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestAWorkloadThatStillCrashesIsAnAttemptOnlyFromTheEndOfItsRequest(t *testing.T) {
+	second := func(n int64) metav1.MicroTime { return metav1.NewMicroTime(time.Unix(n, 0)) }
+	at := func(n int64) []v1alpha1.SourceChange {
+		return []v1alpha1.SourceChange{{Kind: v1alpha1.Secret, Name: "ca", ChangedAt: second(n)}}
+	}
+	consumer := &Consumer{Rollout: rollout.State{Replicas: 1}, Request: &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
+		Phase: v1alpha1.PhaseNoLongerRequired, CompletedAt: new(second(90)), CurrentRollout: &v1alpha1.Rollout{Stamp: "then", Covers: at(50)},
+		History: []v1alpha1.RestartRecord{{Sources: at(1), StartedAt: second(2), EndedAt: new(second(30)), Result: v1alpha1.ReasonRolloutFailed}},
+	}}}
+	if got := consumer.peer(requeststatus.Changes(at(50)), false, Input{}).RestartedAt.Unix(); got != 90 {
+		t.Errorf("the attempt counts from second %d, want 90", got)
+	}
+}
