@@ -163,3 +163,46 @@ func TestAFailedCanaryStillOwesItsSoakWhenItNeedsNoOtherRestart(t *testing.T) {
 		s.expectPhase(v1alpha1.PhaseSucceeded)
 	}
 }
+
+// The Pod of the canary is ready for some seconds after each start.
+func TestAFailedCanaryStillOwesItsSoakAfterItWasScaledToZero(t *testing.T) {
+	for name, meanwhile := range map[string]func(*scenario, *workload){
+		"nothing happens":        func(*scenario, *workload) {},
+		"another source changes": func(s *scenario, _ *workload) { s.c.write(cfg, map[string]string{"a": contentMark + "-2"}) },
+		"it is rolled back":      func(_ *scenario, small *workload) { small.updateSpec(func(spec *workloadSpec) { spec.id.stamp = "" }) },
+		"it gets a new image":    func(_ *scenario, small *workload) { small.updateSpec(func(spec *workloadSpec) { spec.id.image++ }) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, small := withCanary(t)
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.CanarySoak = &v1alpha1.Duration{Duration: time.Minute} })
+			s.rotate("2" + string(exits))
+			s.c.advance(time.Hour)
+			small.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
+			s.c.advance(time.Minute)
+			meanwhile(s, small)
+			s.c.advance(time.Minute)
+			small.updateSpec(func(spec *workloadSpec) { spec.replicas = 1 })
+			s.c.advance(time.Hour)
+			s.expectRestarts(1)
+
+			s.rotate("3")
+			s.c.advance(time.Hour)
+			s.expectPhase(v1alpha1.PhaseSucceeded)
+		})
+	}
+}
+
+func TestACanaryThatRecoversAfterItWasScaledToZeroPassesAfterItsSoak(t *testing.T) {
+	s, small := withCanary(t)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.CanarySoak = &v1alpha1.Duration{Duration: 5 * time.Minute} })
+	small.timing.stuck = true
+	s.changeKey("a")
+	small.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
+	s.c.advance(time.Minute)
+	small.timing.stuck = false
+	small.updateSpec(func(spec *workloadSpec) { spec.replicas = 1 })
+	s.c.advance(4 * time.Minute)
+	s.expectRestarts(1)
+	s.c.advance(2 * time.Minute)
+	s.expectRestarts(2)
+}

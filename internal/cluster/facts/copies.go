@@ -106,9 +106,14 @@ func (g *Gathering) consumersOfCopy(ctx context.Context, key source.Key, p polic
 	return slices.DeleteFunc(shared.Consumers, func(c canary.Consumer) bool { return !slices.Contains(c.Policy.Names(), p.Name) }), err
 }
 
-// readCanaryPods lists the Pods of the canaries that the last step waits for. The plugin takes no step, and relies on their requests.
+// readCanaryPods lists the Pods of the canaries that the last step waits for. The plugin takes no step, so it lists those of every
+// canary that may need it.
 func (g *Gathering) readCanaryPods(ctx context.Context) error {
-	for _, peer := range g.awaitedCanaries {
+	canaries := g.awaitedCanaries
+	if canaries == nil {
+		canaries = g.Facts.Peers.Unsoaked()
+	}
+	for _, peer := range canaries {
 		if !peer.NeedsPodList {
 			continue
 		}

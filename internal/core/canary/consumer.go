@@ -48,8 +48,9 @@ func (c *Consumer) asPeer(state State) Peer {
 	}
 }
 
-// peer says how far the consumer has come with a change.
-func (c *Consumer) peer(change freshness.Changes, self bool, input Input) Peer {
+// peerOf says how far a consumer has come with a change.
+func (p *Peers) peerOf(c *Consumer, change freshness.Changes, input Input) Peer {
+	self := c.ID == p.Self
 	peer := c.asPeer(NotAffected)
 	peer.WaitsForCanary = c.stage() == requeststatus.WaitingForCanary
 	switch attempt := c.attemptOf(change); {
@@ -59,6 +60,10 @@ func (c *Consumer) peer(change freshness.Changes, self bool, input Input) Peer {
 		peer.State = c.outcomeOf(attempt, input)
 		peer.RestartedAt = attempt.at
 		peer.Crashing = c.Request.Status.Ready().Reason == v1alpha1.ReasonPodsCrashing
+		verified := attempt.served || input.hasProceed(c.Request)
+		if peer.State == Passed && !verified && c.servesUnsoaked() {
+			peer = p.withStateOfPods(peer, soakEnd(p.Pods[c.ID], c.Policy.CanarySoak()), input.Now)
+		}
 	case c.Rollout.Replicas == 0, !self && c.isReferenced():
 	case !self && c.restartingWithoutRecord(change, input):
 		peer.State = Restarting
@@ -72,6 +77,16 @@ func (c *Consumer) peer(change freshness.Changes, self bool, input Input) Peer {
 		peer.State = Blocked
 	}
 	return peer
+}
+
+// servesUnsoaked reports whether the consumer is available, and its history does not show that its Pods have stayed ready. For example, a
+// failed canary is scaled to zero, which ends its request, and is then scaled up again.
+func (c *Consumer) servesUnsoaked() bool {
+	if c.Request == nil || !c.Rollout.Available || c.Policy.CanarySoak() == 0 {
+		return false
+	}
+	history := c.Request.Status.History
+	return len(history) > 0 && !history[0].Served
 }
 
 // restartingWithoutRecord reports whether only the template shows that the consumer is trying a change for a cluster policy. The editors

@@ -12,6 +12,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
+// ofFollower are the peers of a workload that is none of the consumers in these tests.
+var ofFollower = &Peers{Self: ID{Name: "follower"}}
+
 // A workload whose Pods started after the change counts as fresh. That must not send the next bad change to another workload.
 func TestACanaryThatStillCrashesTriesTheNextChangeToo(t *testing.T) {
 	at := func(second int64) []v1alpha1.SourceChange {
@@ -24,7 +27,7 @@ func TestACanaryThatStillCrashesTriesTheNextChangeToo(t *testing.T) {
 	change := freshness.Changes{{Kind: v1alpha1.Secret, Name: "ca"}: time.Unix(2, 0)}
 	for recovered, want := range map[bool]State{false: Failed, true: NotAffected} {
 		peer.Rollout = rollout.State{Replicas: 1, Complete: recovered, Available: recovered}
-		if got := peer.peer(change, false, Input{}).State; got != want {
+		if got := ofFollower.peerOf(peer, change, Input{}).State; got != want {
 			t.Errorf("recovered: %v, state %d, want %d", recovered, got, want)
 		}
 	}
@@ -42,7 +45,7 @@ func TestACanaryThatWaitsForHelmIsBlockedOnlyWhileHelmRuns(t *testing.T) {
 		peer := &Consumer{HelmInProgress: tc.helmInProgress, Rollout: rollout.State{Replicas: 1, Available: true}, Request: &v1alpha1.KickRequest{}}
 		peer.Request.Status.Phase = v1alpha1.PhaseWaitingForGate
 		peer.Request.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonHelmInProgress}}
-		if got := peer.peer(change, false, Input{Available: true}).State; got != tc.want {
+		if got := ofFollower.peerOf(peer, change, Input{Available: true}).State; got != tc.want {
 			t.Errorf("%s: state %d, want %d", name, got, tc.want)
 		}
 	}
@@ -79,7 +82,7 @@ func TestACanaryThatIsScaledToZeroDuringItsRestartIsReplaced(t *testing.T) {
 		peer := &Consumer{HasCanaryLabel: true, Rollout: tc.rollout, Request: &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
 			Phase: v1alpha1.PhaseSucceeded, CurrentRollout: &v1alpha1.Rollout{Stamp: "then", Issued: true, Covers: named}, History: tc.history,
 		}}}
-		if got := peer.peer(requeststatus.Changes(named), false, Input{Available: true}).State; got != tc.want {
+		if got := ofFollower.peerOf(peer, requeststatus.Changes(named), Input{Available: true}).State; got != tc.want {
 			t.Errorf("%s: state %d, want %d", name, got, tc.want)
 		}
 	}
@@ -103,7 +106,7 @@ func TestARestartFromBeforeAChangeIsAnAttemptOnlyFromItsEnd(t *testing.T) {
 			Phase: v1alpha1.PhaseFailed, CurrentRollout: &v1alpha1.Rollout{Stamp: "then", Issued: true, Covers: covers},
 			History: []v1alpha1.RestartRecord{tc.record},
 		}}}
-		if got := consumer.peer(requeststatus.Changes(covers), false, Input{}).RestartedAt.Unix(); got != tc.want {
+		if got := ofFollower.peerOf(consumer, requeststatus.Changes(covers), Input{}).RestartedAt.Unix(); got != tc.want {
 			t.Errorf("%s: the attempt counts from second %d, want %d", name, got, tc.want)
 		}
 	}
@@ -118,7 +121,7 @@ func TestAWorkloadThatStillCrashesIsAnAttemptOnlyFromTheEndOfItsRequest(t *testi
 		Phase: v1alpha1.PhaseNoLongerRequired, CompletedAt: new(second(90)), CurrentRollout: &v1alpha1.Rollout{Stamp: "then", Covers: at(50)},
 		History: []v1alpha1.RestartRecord{{Sources: at(1), StartedAt: second(2), EndedAt: new(second(30)), Result: v1alpha1.ReasonRolloutFailed}},
 	}}}
-	if got := consumer.peer(requeststatus.Changes(at(50)), false, Input{}).RestartedAt.Unix(); got != 90 {
+	if got := ofFollower.peerOf(consumer, requeststatus.Changes(at(50)), Input{}).RestartedAt.Unix(); got != 90 {
 		t.Errorf("the attempt counts from second %d, want 90", got)
 	}
 }

@@ -45,7 +45,7 @@ func (p *Peers) sharedGroup(c Copies, source sourceref.Source, at time.Time, inp
 		return group
 	}
 	candidates := c.candidates(at)
-	group.Peers = peersOf(candidates, p.Self, source, input)
+	group.Peers = p.peersOf(candidates, source, input)
 	earlier, reverted := c.Own.Record.LastPeriodWith(c.Own.Record.Fingerprint)
 	if !reverted { // After a revert, the content gets a new attempt.
 		group.Peers = append(group.Peers, c.earlierAttempts(source, input)...)

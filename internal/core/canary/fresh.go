@@ -19,18 +19,40 @@ func (p *Peers) freshPeers(
 		if !isPeer || c.Rollout.Replicas == 0 || c.isReferenced() {
 			continue
 		}
-		peer := c.asPeer(Restarting)
-		pods, listed := p.Pods[c.ID]
-		peer.NeedsPodList = !listed
-		peer.SoakEndsAt = soakEnd(c.withContent(pods, source), soak)
-		peer.Crashing = slices.ContainsFunc(pods, func(pod freshness.Pod) bool { return pod.Crashing })
-		soaked := !peer.SoakEndsAt.IsZero() && !now.Before(peer.SoakEndsAt)
-		if soaked && !peer.Crashing {
-			peer.State = Passed
-		}
-		fresh = append(fresh, peer)
+		end := soakEnd(c.withContent(p.Pods[c.ID], source), soak)
+		fresh = append(fresh, p.withStateOfPods(c.asPeer(Restarting), end, now))
 	}
 	return fresh
+}
+
+// withStateOfPods returns a peer that has passed if the soak of its Pods is over, and none of them crashes.
+func (p *Peers) withStateOfPods(peer Peer, soakEndsAt, now time.Time) Peer {
+	pods, listed := p.Pods[peer.ID]
+	peer.State = Restarting
+	peer.NeedsPodList = !listed
+	peer.SoakEndsAt = soakEndsAt
+	peer.Crashing = slices.ContainsFunc(pods, func(pod freshness.Pod) bool { return pod.Crashing })
+	soaked := !soakEndsAt.IsZero() && !now.Before(soakEndsAt)
+	if soaked && !peer.Crashing {
+		peer.State = Passed
+	}
+	return peer
+}
+
+// Unsoaked lists the consumers within the namespace whose state may depend on their Pods. The peers may be nil.
+func (p *Peers) Unsoaked() (peers []Peer) {
+	if p == nil {
+		return nil
+	}
+	for _, shared := range p.BySource {
+		for _, c := range shared.Consumers {
+			listed := slices.ContainsFunc(peers, func(peer Peer) bool { return peer.ID == c.ID })
+			if c.participates() && c.servesUnsoaked() && !listed {
+				peers = append(peers, Peer{ID: c.ID, NeedsPodList: true})
+			}
+		}
+	}
+	return peers
 }
 
 // withContent leaves out the Pods that prove nothing because they are older than the content, such as those below a partition.

@@ -70,7 +70,7 @@ func (p *Peers) Assign(input Input) Assignment {
 			}
 			for _, consumers := range shared.consumerSets(local) {
 				groups = append(groups, Group{
-					Source: source, Peers: peersOf(consumers.candidates(at), p.Self, source, local),
+					Source: source, Peers: p.peersOf(consumers.candidates(at), source, local),
 					Required: local.Policy.CanariesToPass(), MaxConcurrent: local.Policy.Canaries(),
 				})
 			}
@@ -142,11 +142,11 @@ func (s SourceConsumers) candidates(change time.Time) (found []candidate) {
 
 // peersOf says how far the candidates have come. A candidate that reads none of the changed keys cannot verify the change, so it counts
 // only if it has the canary label, or if no candidate reads those keys.
-func peersOf(candidates []candidate, self ID, source sourceref.Source, input Input) (peers []Peer) {
+func (p *Peers) peersOf(candidates []candidate, source sourceref.Source, input Input) (peers []Peer) {
 	anyReader := slices.ContainsFunc(candidates, func(c candidate) bool { return c.readsChangedKey && !c.HasCanaryLabel })
 	for _, c := range candidates {
 		if c.readsChangedKey || c.HasCanaryLabel || !anyReader {
-			peers = append(peers, c.peer(freshness.Changes{source: c.changedAt}, c.ID == self, input))
+			peers = append(peers, p.peerOf(c.Consumer, freshness.Changes{source: c.changedAt}, input))
 		}
 	}
 	return peers
