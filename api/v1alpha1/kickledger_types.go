@@ -103,7 +103,7 @@ type SourceRecord struct {
 	Witnessed bool `json:"witnessed,omitempty"`
 
 	// unreadUntil is the last time at which the source may have had content that KICK never read, because the API server no longer had
-	// that version or there were too many versions. It is absent if there was no such time.
+	// that version, there were too many versions, or the source was deleted. It is absent if there was no such time.
 	//
 	// +optional
 	UnreadUntil metav1.Time `json:"unreadUntil,omitzero"`

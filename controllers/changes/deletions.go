@@ -25,7 +25,8 @@ func newDeletions(clock clock.Clock) deletions {
 
 func (d deletions) record(key source.Key, deleted client.Object, now time.Time) {
 	deletion := sourcerecord.Deletion{
-		At: now, ResourceVersion: deleted.GetResourceVersion(), CreatedAt: deleted.GetCreationTimestamp().Time,
+		At: now, ResourceVersion: deleted.GetResourceVersion(),
+		CreatedAt: deleted.GetCreationTimestamp().Time, LastWrite: source.LastWrite(deleted),
 	}
 	d.last.Set(key, deletion, keepDeletionFor)
 }

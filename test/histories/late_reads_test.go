@@ -143,12 +143,6 @@ func TestAStrictWaitFailsIfKICKCouldNotReadTheOldValue(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 1)
-			waitSince := func(since time.Time) error {
-				query := scan.Query{In: connection.SingleNamespace(s.w.key.namespace()), Source: db}
-				giveUp := func(context.Context, time.Duration) bool { return false }
-				options := wait.Options{StartedAt: s.c.now, Since: since, Strict: true, Sleep: giveUp}
-				return wait.ForSource(quietCtx, s.c.pluginSession(io.Discard), query, options)
-			}
 			s.stopLeaderAfterFirstRead()
 			s.rotate("old")
 			s.c.advance(10 * time.Second)
@@ -160,17 +154,77 @@ func TestAStrictWaitFailsIfKICKCouldNotReadTheOldValue(t *testing.T) {
 			s.stopLeaderAfterFirstRead()
 			s.startLeader() // This leader has only the ledger.
 			s.c.advance(time.Hour)
-			if err := waitSince(since); (err == nil) != (tc.want == "") || !strings.Contains(fmt.Sprint(err), tc.want) {
-				t.Errorf("got %v, want %q", err, tc.want)
-			}
+			s.expectStrictWait(since, tc.want)
 
 			since = s.c.now
 			s.rotate("next")
 			s.c.advance(time.Hour)
-			if err := waitSince(since); err != nil {
-				t.Errorf("the next rotation: %v", err)
-			}
+			s.expectStrictWait(since, "")
 		})
+	}
+}
+
+// expectStrictWait runs one check of a strict wait for the Secret db. want is a part of the error, empty for a success.
+func (s *scenario) expectStrictWait(since time.Time, want string) {
+	s.Helper()
+	query := scan.Query{In: connection.SingleNamespace(s.w.key.namespace()), Source: db}
+	giveUp := func(context.Context, time.Duration) bool { return false }
+	options := wait.Options{StartedAt: s.c.now, Since: since, Strict: true, Sleep: giveUp}
+	err := wait.ForSource(quietCtx, s.c.pluginSession(io.Discard), query, options)
+	if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
+		s.Errorf("got %v, want %q", err, want)
+	}
+}
+
+// The Secret gets the value that is to be revoked, and is then deleted and created again. KICK cannot read back beyond a deletion.
+func TestAStrictWaitFailsIfTheOldValueWasDeletedUnread(t *testing.T) {
+	for name, tc := range map[string]struct {
+		latency     time.Duration
+		down        bool
+		value, want string
+	}{
+		"a rotation that KICK sees": {value: "new"},
+		"KICK is down":              {down: true, value: "old", want: "could not read every version"},
+		"KICK's watch is behind":    {latency: time.Minute, value: "old", want: "could not read every version"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 1)
+			leader := s.c.startManager(tc.latency, 0)
+			s.c.advance(time.Hour)
+			if tc.down {
+				leader.stop()
+			}
+			s.rotate("old")
+			s.c.advance(10 * time.Second)
+			since := s.c.now
+			s.c.remove(db)
+			s.rotate(tc.value)
+			if tc.down {
+				s.startLeader()
+			}
+			s.c.advance(time.Hour)
+			s.expectStrictWait(since, tc.want)
+		})
+	}
+}
+
+// Only the first write of a second updates a timestamp, and KICK stops after it has read that write.
+func TestAStrictWaitSeesARollbackThatLeftNoTimestamp(t *testing.T) {
+	for downtime, want := range map[time.Duration]string{time.Minute: "went back to an earlier value", time.Hour: "could not read"} {
+		s := newScenario(t, v1alpha1.Deployment, 1)
+		leader := s.startLeader()
+		s.c.advance(time.Hour + s.c.second().Sub(s.c.now))
+		since := s.c.now
+		s.c.write(db, map[string]string{"a": contentMark + "-2"})
+		s.c.advance(500 * time.Millisecond)
+		leader.stop()
+		for _, value := range []string{"old", "new", "old"} {
+			s.c.write(db, map[string]string{"a": contentMark + "-" + value})
+		}
+		s.c.advance(downtime)
+		s.startLeader()
+		s.c.advance(time.Hour)
+		s.expectStrictWait(since, want)
 	}
 }
 

@@ -56,7 +56,7 @@ type cluster struct {
 	stateAt        map[string]snapshot
 	// removedAt is when each source was last deleted.
 	removedAt map[sourceref.Source]time.Time
-	// unreadUntil is the timestamp of the last write of each source whose previous version had expired when a manager asked for it.
+	// unreadUntil is the latest time of the last write of each source whose previous version had expired when a manager asked for it.
 	unreadUntil map[sourceref.Source]time.Time
 	// deletionsShown holds the periods from each deletion until a watch showed it.
 	deletionsShown map[address][]period

@@ -39,6 +39,9 @@ func (c *cluster) listAtVersion(m *manager, list client.ObjectList, options *cli
 	}
 	if c.now.Sub(next.at) > compactAfter {
 		c.unreadUntil[next.name] = latest(c.unreadUntil[next.name], next.written)
+		if c.history[next.name][next.content].noTimestamp {
+			c.unreadUntil[next.name] = c.now
+		}
 		return apierrors.NewResourceExpired("too old resource version")
 	}
 	previous, existed := c.sourceVersions[next.previous]

@@ -21,9 +21,9 @@ const maxWatchDelay = 2 * time.Second
 // Deletion is the deletion of a source, as the watch has shown it.
 type Deletion struct {
 	At time.Time
-	// ResourceVersion and CreatedAt belong to the deleted object.
-	ResourceVersion string
-	CreatedAt       time.Time
+	// ResourceVersion, CreatedAt and LastWrite belong to the deleted object.
+	ResourceVersion      string
+	CreatedAt, LastWrite time.Time
 }
 
 // deletionBefore returns when the recorded object was deleted, zero if the watch has shown no such deletion before the state.
@@ -39,6 +39,13 @@ func (r Record) deletionBefore(state SourceState) time.Time {
 // wasRecreated reports whether the source was deleted and created again since the record. Within one second, only the watch shows that.
 func (r Record) wasRecreated(state SourceState) bool {
 	return state.CreatedAt.After(r.LastWrite) || !r.deletionBefore(state).IsZero()
+}
+
+// deletedUnread reports whether the recorded object was deleted, and may have been written since the record. KICK cannot read back to the
+// versions of a deleted object, so only the watch can rule that out.
+func (r Record) deletedUnread(state SourceState) bool {
+	unchanged := !r.deletionBefore(state).IsZero() && !state.LastDeletion.LastWrite.After(r.LastWrite)
+	return r.wasRecreated(state) && !unchanged
 }
 
 // withAbsence returns the absences after a recreation at the given time. The API server keeps no timestamp of a deletion. If the watch

@@ -93,6 +93,13 @@ type SourceState struct {
 // follows reports whether it is certain that no version lies between a record and this state.
 func (s SourceState) follows(record *Record) bool { return s.PreviousVersion == record.ResourceVersion }
 
+// Differs reports whether the state shows a write of content since the record: it has a later timestamp, or other content.
+func (s SourceState) Differs(record *Record) bool {
+	sameHash := record.KeyID == s.KeyID && record.Encoding == fingerprint.Encoding
+	otherContent := sameHash && !bytes.Equal(record.Fingerprint, s.Fingerprint)
+	return otherContent || s.LastWrite.After(record.LastWrite)
+}
+
 // Result says how a source differs from its record.
 type Result string
 
@@ -131,12 +138,13 @@ func Observe(record *Record, state SourceState, now time.Time) (Record, Result) 
 		next.recordCertificate(state.CertificateExpiresAt)
 	}
 	next.Immutable = state.Immutable
-	if record != nil {
-		next.ImmutableRecreated = record.ImmutableRecreated || record.replacedImmutable(state, next, result)
-		next.UnreadUntil = record.UnreadUntil
+	if record == nil {
+		return next, result
 	}
-	if state.MayFollowUnread {
-		next.UnreadUntil = state.LastWrite
+	next.ImmutableRecreated = record.ImmutableRecreated || record.replacedImmutable(state, next, result)
+	next.UnreadUntil = record.UnreadUntil
+	if state.MayFollowUnread || record.deletedUnread(state) {
+		next.UnreadUntil = timeutil.Latest(state.LastWrite, next.ChangedAt.Truncate(time.Second)) // A change may have no timestamp.
 	}
 	return next, result
 }

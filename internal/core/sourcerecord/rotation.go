@@ -30,6 +30,8 @@ const (
 	RevertedEarlier
 	// HistoryIncomplete: the record does not have every value since Since.
 	HistoryIncomplete
+	// VersionsUnread: the source may have had values since Since that KICK could not read.
+	VersionsUnread
 	// NotReplaced: the source still has the old values.
 	NotReplaced
 	// RolledBack: an old value has returned.
@@ -137,7 +139,7 @@ func (r Record) stateOf(key KeyRecord, since time.Time) RotationState {
 	case since.IsZero():
 		return Replaced
 	case !r.UnreadUntil.Before(since):
-		return HistoryIncomplete
+		return VersionsUnread
 	case key.knownAt(since):
 		return Replaced
 	case r.FirstReadAt.Before(since):

@@ -118,7 +118,7 @@ func TestWhatUnreadVersionsLeaveUnknown(t *testing.T) {
 		want         RotationState
 	}{
 		"before the revert":          {"A B A", 1, 0, 15, Replaced},
-		"at the revert":              {"A B A", 2, 0, 15, HistoryIncomplete},
+		"at the revert":              {"A B A", 2, 0, 15, VersionsUnread},
 		"after the revert":           {"A B A A", 3, 1, 35, NotReplaced},
 		"before the earlier content": {"X A B A", 1, 1, 25, Replaced},
 	} {
