@@ -24,6 +24,7 @@ func TestRandomHistoriesOfWorkloadsThatRestartTogether(t *testing.T) {
 		a := newActorWithSharedSecret(t)
 		actions := []action{
 			a.rotate, a.rotate, a.emptyTemporarily, a.wait, a.wait, a.wait, a.changeTiming, a.breakReadiness, a.deletePod, a.crash, a.kill,
+			a.stopFailedTemporarily,
 		}
 		for range 24 {
 			oneOf(t, "action", actions...)(t)()
@@ -94,6 +95,22 @@ func (a *actor) emptyTemporarily(t *rapid.T) func() {
 		a.c.after(4*time.Minute, func() { a.c.write(db, content) })
 		a.c.advance(2 * time.Minute)
 		meanwhile()
+	}
+}
+
+// stopFailedTemporarily scales the workloads whose restart has failed to zero, and back.
+func (a *actor) stopFailedTemporarily(t *rapid.T) func() {
+	pause := millis(t, "stopped", 1300, 45000, 200000)
+	return func() {
+		for _, w := range a.c.sortedWorkloads() {
+			if r := a.c.objects.request(w.key); r == nil || r.Status.Phase != v1alpha1.PhaseFailed {
+				continue
+			}
+			replicas := w.spec.replicas
+			w.updateSpec(func(s *workloadSpec) { s.replicas = 0 })
+			a.c.advance(pause)
+			w.updateSpec(func(s *workloadSpec) { s.replicas = replicas })
+		}
 	}
 }
 

@@ -62,7 +62,7 @@ func (p *Peers) peerOf(c *Consumer, change freshness.Changes, input Input) Peer 
 		peer.Crashing = c.Request.Status.Ready().Reason == v1alpha1.ReasonPodsCrashing
 		verified := attempt.served || input.hasProceed(c.Request)
 		if peer.State == Passed && !verified && c.servesUnsoaked() {
-			peer = p.withStateOfPods(peer, soakEnd(p.Pods[c.ID], c.Policy.CanarySoak()), input.Now)
+			peer = p.withStateOfPods(peer, c.soakEnd(p.Pods[c.ID], input.Now), input.Now)
 		}
 	case c.Rollout.Replicas == 0, !self && c.isReferenced():
 	case !self && c.restartingWithoutRecord(change, input):
@@ -77,16 +77,6 @@ func (p *Peers) peerOf(c *Consumer, change freshness.Changes, input Input) Peer 
 		peer.State = Blocked
 	}
 	return peer
-}
-
-// servesUnsoaked reports whether the consumer is available, and its history does not show that its Pods have stayed ready. For example, a
-// failed canary is scaled to zero, which ends its request, and is then scaled up again.
-func (c *Consumer) servesUnsoaked() bool {
-	if c.Request == nil || !c.Rollout.Available || c.Policy.CanarySoak() == 0 {
-		return false
-	}
-	history := c.Request.Status.History
-	return len(history) > 0 && !history[0].Served
 }
 
 // restartingWithoutRecord reports whether only the template shows that the consumer is trying a change for a cluster policy. The editors
@@ -225,9 +215,7 @@ func (c *Consumer) restarts() []v1alpha1.RestartRecord {
 // failure. A canary that has passed stays passed.
 func (c *Consumer) outcomeOf(attempt *restartAttempt, input Input) State {
 	switch stage := c.stage(); {
-	case input.hasProceed(c.Request), attempt.served:
-		return Passed
-	case c.Rollout.Available && attempt.succeeded, c.Rollout.Available && c.recovered():
+	case input.hasProceed(c.Request), attempt.served, c.Rollout.Available && c.recovered():
 		return Passed
 	case stage.Executing():
 		return Restarting

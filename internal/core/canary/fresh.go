@@ -1,10 +1,13 @@
 package canary
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/progress"
+	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
@@ -71,4 +74,21 @@ func soakEnd(pods []freshness.Pod, soak time.Duration) (end time.Time) {
 		}
 	}
 	return end
+}
+
+// servesUnsoaked reports whether the consumer has rolled out, and its history does not show that its Pods have stayed ready. For example, a
+// failed canary is scaled to zero, which ends its request, and is then scaled up again.
+func (c *Consumer) servesUnsoaked() bool {
+	if c.Request == nil || !c.Rollout.Complete || c.Policy.CanarySoak() == 0 {
+		return false
+	}
+	history := c.Request.Status.History
+	return len(history) > 0 && !history[0].Served
+}
+
+// soakEnd returns when the Pods of such a consumer will have completed the soak of a restart. It is now if they have.
+func (c *Consumer) soakEnd(pods []freshness.Pod, now time.Time) time.Time {
+	current := progress.Rollout{State: rollout.State{Replicas: c.Rollout.Replicas}, Snapshot: freshness.Snapshot{Pods: pods}, Now: now}
+	soak := current.Soak(c.Policy.CanarySoak(), c.Request.Status.CurrentRollout.Before, false)
+	return cmp.Or(soak.EndsAt, now)
 }
