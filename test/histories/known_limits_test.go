@@ -31,6 +31,7 @@ const (
 	limitDuringRollback    knownLimit = "early: into a rollback, whose revision is old"
 	limitUntimedRelease    knownLimit = "early or late: a change without a timestamp was read late, around a release"
 	limitUnseenHookEnd     knownLimit = "late: Helm's last hook has ended, and its upgrade has changed nothing since"
+	limitUnseenRecovery    knownLimit = "late: a Pod of a Rollout has recovered, and the status of the Rollout has not changed"
 	limitApparentLoop      knownLimit = "late: a source changed by chance with the same delay after three restarts"
 	limitLateStampRemoval  knownLimit = "failure: a stamp that a tool removed was missed for half a minute"
 )
@@ -52,6 +53,7 @@ var maxCasesPerThousand = map[knownLimit]int{
 	limitDuringRollback:    6,
 	limitUntimedRelease:    1,
 	limitUnseenHookEnd:     2,
+	limitUnseenRecovery:    1,
 	limitApparentLoop:      1,
 	limitLateStampRemoval:  2,
 }

@@ -98,17 +98,14 @@ func (w *workload) stoppedByApparentLoop() bool {
 	if r == nil || reasonOf(&r.Status) != v1alpha1.ReasonRestartLoop || len(w.restartTimes) < restarts {
 		return false
 	}
-	return slices.ContainsFunc(w.uses(), func(u use) bool {
-		history := w.c.history[u.source]
-		return slices.ContainsFunc(history, func(next change) bool {
-			delay := next.at.Sub(w.lastRestart.writtenAt)
-			lacksSuchChange := func(restartedAt time.Time) bool {
-				return !slices.ContainsFunc(history, func(c change) bool { return (c.at.Sub(restartedAt) - delay).Abs() <= jitter })
-			}
-			// A change that KICK reads late gets the end of its second, which may lie after a restart.
-			mayLookLater := !next.at.Before(w.lastRestart.writtenAt.Truncate(time.Second))
-			return mayLookLater && !slices.ContainsFunc(w.restartTimes[len(w.restartTimes)-restarts:], lacksSuchChange)
-		})
+	return slices.ContainsFunc(w.c.targets(w.c.actualView(w)), func(last target) bool {
+		delay := last.at.Sub(w.lastRestart.writtenAt)
+		lacksSuchChange := func(restartedAt time.Time) bool {
+			return !slices.ContainsFunc(w.c.history[last.source], func(c change) bool { return (c.at.Sub(restartedAt) - delay).Abs() <= jitter })
+		}
+		// A change that KICK reads late gets the end of its second, which may lie after a restart.
+		mayLookLater := !last.at.Before(w.lastRestart.writtenAt.Truncate(time.Second))
+		return mayLookLater && !slices.ContainsFunc(w.restartTimes[len(w.restartTimes)-restarts:], lacksSuchChange)
 	})
 }
 

@@ -44,7 +44,7 @@ func (o *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSinc
 	default:
 		since = w.stuckAt(quietSince, v.policies)
 	}
-	since = latest(since, w.soakEnd(v.policies), w.evictionRecheckAt())
+	since = latest(since, w.soakEnd(v.policies))
 	if len(binding) > 0 {
 		since = latest(since, binding.openSince(c.now, since))
 	}
@@ -54,6 +54,11 @@ func (o *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSinc
 	}
 	if w.lastRestart.removed() {
 		since = latest(since, quietSince.Add(stampRetryDelays[min(w.lastRestart.removals, len(stampRetryDelays)-1)]))
+	}
+	overdue := c.now.Sub(since) > c.managers[0].stepTimeout()
+	if recheckAt := w.evictionRecheckAt(); overdue && recheckAt.After(since) {
+		o.noteLimit(limitUnseenRecovery, w, recheckAt)
+		return recheckAt, true
 	}
 	return since, true
 }
