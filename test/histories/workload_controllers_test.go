@@ -197,6 +197,9 @@ func (w *workload) syncStatefulSet(update *revision) {
 		p := byOrdinal[ordinal]
 		if p == nil {
 			w.createPod(w.statefulRevision(ordinal, update), ordinal)
+			if w.parallel { // The controller does not wait for the Pod, even if the status stays the same.
+				w.resync()
+			}
 			return
 		}
 		if !p.ready {
