@@ -34,9 +34,12 @@ type restartState struct {
 	lastFreshCheck freshness.Changes
 }
 
-// trackRequest notes when the request of a workload opens.
+// trackRequest notes when the request of a workload opens, and when it stops following the last restart.
 func (w *workload) trackRequest(r *v1alpha1.KickRequest) {
 	w.crashed = w.crashed || reasonOf(&r.Status) == v1alpha1.ReasonPodsCrashing
+	if r.Status.Phase != v1alpha1.PhaseExecuting && w.lastRestart.followedUntil.IsZero() {
+		w.lastRestart.followedUntil = w.c.now
+	}
 	switch {
 	case r.Status.Phase.Terminal():
 		w.openedAt = time.Time{}
@@ -54,6 +57,8 @@ type restartRecord struct {
 	by                   *manager
 	request              types.UID
 	changeTimes          map[sourceref.Source]time.Time
+	// followedUntil is when the request stopped following the rollout, zero before. That is long after its end if KICK was down.
+	followedUntil time.Time
 	// manual is the manual restart that this restart carried out, or nil.
 	manual *v1alpha1.ManualRestart
 	// removedAt is when somebody first removed the restartedAt annotation, even if it is back. removals counts the consecutive restarts

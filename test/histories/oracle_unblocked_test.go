@@ -93,7 +93,7 @@ func (w *workload) mayLoop(changedAt time.Time, policies policySet) bool {
 	const jitter = 5*time.Second + 2*tolerance
 	lag := changedAt.Sub(w.lastRestart.writtenAt)
 	interval := policies.longest(func(restart v1alpha1.Restart) *v1alpha1.Duration { return restart.MinInterval })
-	tooSoon := lag < interval || changedAt.Before(latest(w.storedAt, w.soakEnd(policies)).Add(jitter))
+	tooSoon := lag < interval || changedAt.Before(latest(w.storedAt, w.soakEnd(policies), w.lastRestart.followedUntil).Add(jitter))
 	sameDelay := func(before time.Duration) bool { return (lag - before).Abs() <= jitter+lag/16 }
 	return tooSoon && slices.ContainsFunc(w.lastRestart.changeDelays, sameDelay)
 }
