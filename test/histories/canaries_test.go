@@ -206,3 +206,18 @@ func TestACanaryThatRecoversAfterItWasScaledToZeroPassesAfterItsSoak(t *testing.
 	s.c.advance(2 * time.Minute)
 	s.expectRestarts(2)
 }
+
+func TestACanaryThatIsScaledToZeroAndBackWhileItsPodsTerminateHasToSoak(t *testing.T) {
+	s, small := withCanary(t)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.CanarySoak = &v1alpha1.Duration{Duration: 5 * time.Minute} })
+	small.timing.stop = 25 * time.Second
+	s.rotate("2")
+	for _, replicas := range []int32{0, 1} {
+		s.c.advance(10 * time.Second)
+		small.updateSpec(func(spec *workloadSpec) { spec.replicas = replicas })
+	}
+	s.c.advance(4 * time.Minute)
+	s.expectRestarts(1)
+	s.c.advance(2 * time.Minute)
+	s.expectRestarts(2)
+}

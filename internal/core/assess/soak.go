@@ -16,7 +16,8 @@ func (in input) withSoak() *input {
 	}
 	ignoreNotReady := len(in.UnrelatedNotReady)+len(in.NotReadyNodes) > 0
 	in.Soak = in.rollout().Soak(in.facts.Policy.CanarySoak(), in.Restart.Before, ignoreNotReady)
-	if !in.Soak.Pending() {
+	hasPods := in.facts.Rollout.Replicas > 0 // Otherwise the workload may be scaled up again while its old Pods terminate.
+	if hasPods && !in.Soak.Pending() {
 		soaked := *in.Restart
 		soaked.Soaking = false
 		in.Restart = &soaked
