@@ -199,6 +199,8 @@ func (o *oracle) limitOfRead(comp comparison, s sourceRead) knownLimit {
 		return limitRecreatedUnread
 	case s.first() && gone, s.first() && o.onlyLacksUntimedChanges(comp), s.first() && comp.noTimestamp && writtenBefore:
 		return limitKeyRemoval
+	case comp.noTimestamp && comp.adoption.trustsTimestamp(s):
+		return limitKeyRemoval
 	default:
 		return ""
 	}

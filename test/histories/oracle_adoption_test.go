@@ -99,6 +99,15 @@ func (a *adoption) assumedVersions(name sourceref.Source, history []change, read
 	return versions
 }
 
+// trustsTimestamp reports whether a first read shows no write since the adoption, which may be nil.
+func (a *adoption) trustsTimestamp(s sourceRead) bool {
+	if a == nil || !s.first() || s.seesCreation {
+		return false
+	}
+	_, awaited := a.pending[s.name]
+	return !awaited && !s.written.After(a.at.Add(tolerance))
+}
+
 // assumedFresh reports whether adoption: Trust lets KICK assume that a container has content that it actually lacks.
 func (comp comparison) assumedFresh() bool {
 	history := comp.p.w.c.history[comp.source]
