@@ -212,12 +212,15 @@ const clockDifference = time.Minute
 func (o *oracle) checkDelays(d *decision) {
 	open := requeststatus.Uncovered(&d.Request.Status, d.Facts.Changes)
 	policyChangedAt := timeutil.Latest(o.c.policyChangedAt, d.w.scopeChangedAt, d.m.lastEventAt["KickPolicy"], d.m.lastEventAt["ClusterKickPolicy"])
-	if record := d.Request.Status.CurrentRollout; record != nil && len(open) == 0 {
+	// A decided restart has waited for the delays of the policies that applied then.
+	decidedUnderOtherPolicies := false
+	if record := d.Request.Status.CurrentRollout; record != nil {
 		previous := d.m.decisions[d.w.key]
 		selectedByOthers := previous != nil && len(previous.policies) != len(d.policies) // The watch may show a label late.
-		if selectedByOthers || !policyChangedAt.Before(record.StartedAt.Add(-tolerance)) {
-			return // The restart was decided after the delays of the policies that applied then.
-		}
+		decidedUnderOtherPolicies = selectedByOthers || !policyChangedAt.Before(record.StartedAt.Add(-tolerance))
+	}
+	if decidedUnderOtherPolicies && len(open) == 0 {
+		return
 	}
 	still := d.w.spec.id.stamp == d.w.lastRestart.stamp && d.w.lastRestart.by == d.m
 	interval := d.policies.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
@@ -243,7 +246,8 @@ func (o *oracle) checkDelays(d *decision) {
 	opened := d.Step.Status.OpenSince()
 	for name, at := range d.Facts.Changes {
 		needsNoRestart := !at.After(d.w.lastFreshCheck[name]) && open[name].IsZero()
-		covered := !at.After(d.w.lastRestart.changeTimes[name]) || needsNoRestart
+		decidedBefore := decidedUnderOtherPolicies && open[name].IsZero()
+		covered := !at.After(d.w.lastRestart.changeTimes[name]) || needsNoRestart || decidedBefore
 		decidedAt := decidedAt
 		// The same applies if the ledger was lost with the leader, and the successor decides again.
 		if record := d.Request.Status.CurrentRollout; record != nil && open[name].IsZero() && record.StartedAt.After(decidedAt) {
