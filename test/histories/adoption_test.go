@@ -76,3 +76,31 @@ func TestTrustKeepsAPendingRestart(t *testing.T) {
 		}
 	}
 }
+
+// The Pods lack the content that KICK has trusted, and a revert brings that content back.
+func TestARevertToTrustedContentIsCheckedAgainWithoutTrust(t *testing.T) {
+	for name, withoutPolicy := range map[string]time.Duration{"edited": 0, "recreated": time.Minute, "recreated after the TTL": 24 * time.Hour} {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 1)
+			s.rotate("2")
+			s.c.advance(time.Minute)
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+				p.Adoption = v1alpha1.AdoptionTrust
+				p.Suspend = true
+			})
+			s.startLeader()
+			for _, value := range []string{"3", "2"} {
+				s.c.advance(time.Minute)
+				s.rotate(value)
+			}
+			s.c.advance(time.Minute)
+			s.expectPhase(v1alpha1.PhaseNoLongerRequired)
+			if withoutPolicy > 0 {
+				s.c.deletePolicy("all")
+				s.c.advance(withoutPolicy)
+			}
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { *p = v1alpha1.KickPolicySpec{} })
+			s.expectOneRestartFixes()
+		})
+	}
+}

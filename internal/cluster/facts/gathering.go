@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -109,6 +110,9 @@ func (g *Gathering) readWorkload(ctx context.Context) (err error) {
 		return err
 	}
 	g.ReconcileCache.forgetNarrowerChecks(g.Facts.Scopes)
+	if requeststatus.TrustEnded(g.Request, g.Facts.Policy.TrustsExistingPods()) {
+		g.ReconcileCache.checked = nil
+	}
 	g.Facts.Checked = freshness.Coverage{Changes: g.checkedByRequest(g.Request).Merge(g.ReconcileCache.checked)}
 	g.Facts.CheckedInRollout = g.ReconcileCache.rolloutCheck.coverageOf(g.Workload.Generation())
 	return cmp.Or(g.observeSynced(ctx), g.observeMounts(ctx), g.readTemplateUser(ctx))

@@ -29,6 +29,9 @@ var noRequest = &v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseNoLongerRequire
 
 func newInput(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) *input {
 	status = requeststatus.InScopes(cmp.Or(status, noRequest), facts.Scopes)
+	if requeststatus.TrustEnded(status, facts.Policy.TrustsExistingPods()) {
+		status = requeststatus.WithoutTrust(status)
+	}
 	in := &input{status: status, facts: facts, now: now}
 	in.Stage = requeststatus.StageOf(status)
 	in.OpenSince = status.OpenSince()

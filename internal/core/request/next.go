@@ -173,6 +173,9 @@ func (d decision) retain() Step {
 	status := *d.before.DeepCopy()
 	status.ObservedGeneration = d.facts.RequestGeneration
 	status.AdoptedAt = d.adoptedAt()
+	if requeststatus.TrustEnded(d.before, d.facts.Policy.TrustsExistingPods()) { // The record has lost the checks that relied on the adoption.
+		status.CurrentRollout = d.Restart.DeepCopy()
+	}
 	for i := range status.Conditions {
 		status.Conditions[i].ObservedGeneration = d.facts.RequestGeneration
 		if d.TemplateUsedElsewhere { // The advice depends on the policies of the other workload.

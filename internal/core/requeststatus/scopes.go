@@ -1,6 +1,7 @@
 package requeststatus
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -30,19 +31,32 @@ func SetScopes(restart *v1alpha1.Rollout, scopes freshness.Scopes) {
 	}
 }
 
-// InScopes returns the status without the covered changes that were checked only in a narrower scope. A failed restart keeps them,
-// or KICK would repeat it.
+// InScopes returns the status without the covered changes that were checked only in a narrower scope.
 func InScopes(status *v1alpha1.KickRequestStatus, current freshness.Scopes) *v1alpha1.KickRequestStatus {
-	recorded := Scopes(status.CurrentRollout)
-	widened := current.WidenedSince(recorded)
-	if len(widened) == 0 || StageOf(status) == Failed {
+	return withoutChecks(status, current.WidenedSince(Scopes(status.CurrentRollout)))
+}
+
+// TrustEnded reports whether a request, which may be nil, records an adoption that its policies no longer trust.
+func TrustEnded(status *v1alpha1.KickRequestStatus, policiesTrust bool) bool {
+	return status != nil && status.AdoptedAt != nil && !policiesTrust
+}
+
+// WithoutTrust returns the status without the covered changes for which KICK has accepted an older Pod. That may have been only because a
+// revert brought back the content that adoption: Trust assumed the Pod to have.
+func WithoutTrust(status *v1alpha1.KickRequestStatus) *v1alpha1.KickRequestStatus {
+	return withoutChecks(status, slices.Collect(maps.Keys(Scopes(status.CurrentRollout))))
+}
+
+// withoutChecks returns the status without the covered changes of some sources. A failed restart keeps them, or KICK would repeat it.
+func withoutChecks(status *v1alpha1.KickRequestStatus, sources []sourceref.Source) *v1alpha1.KickRequestStatus {
+	if len(sources) == 0 || StageOf(status) == Failed {
 		return status
 	}
 	status = status.DeepCopy()
 	restart := status.CurrentRollout
 	restart.Covers = slices.DeleteFunc(restart.Covers, func(change v1alpha1.SourceChange) bool {
-		return slices.Contains(widened, sourceref.Source{Kind: change.Kind, Name: change.Name})
+		return slices.Contains(sources, sourceref.Source{Kind: change.Kind, Name: change.Name})
 	})
-	SetScopes(restart, recorded)
+	SetScopes(restart, Scopes(restart))
 	return status
 }
