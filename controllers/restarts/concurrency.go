@@ -94,8 +94,24 @@ func (l *concurrencyLimiter) acquire(key workload.Key, claim gate.ConcurrencyCla
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if held := l.slots[key]; held.started && !held.claim.Equal(claim) {
-		return l.changeClaim(key, held, claim)
+		return l.renew(key, held, claim)
 	}
+	return l.grant(key, claim)
+}
+
+// acquireAfterRollout is acquire for a workload whose rollout is complete. A slot that it still holds does not entitle it to the next
+// restart: a failed rollout that recovers gets its slot back even if the limit is reached.
+func (l *concurrencyLimiter) acquireAfterRollout(key workload.Key, claim gate.ConcurrencyClaim) string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if held := l.slots[key]; held.started {
+		return l.renew(key, held, claim)
+	}
+	return l.grant(key, claim)
+}
+
+// grant asks for a slot, and returns the limit that is reached if the workload gets none. The caller holds the lock.
+func (l *concurrencyLimiter) grant(key workload.Key, claim gate.ConcurrencyClaim) string {
 	l.request(key, claim)
 	held, granted := l.slots[key]
 	if !granted {
@@ -106,9 +122,9 @@ func (l *concurrencyLimiter) acquire(key workload.Key, claim gate.ConcurrencyCla
 	return ""
 }
 
-// changeClaim is acquire for the next restart of a workload whose rollout may still be running. The workload keeps its slot in any case, or
-// a waiting workload would start beside that rollout. The caller holds the lock.
-func (l *concurrencyLimiter) changeClaim(key workload.Key, held slot, claim gate.ConcurrencyClaim) string {
+// renew checks the limits for the next restart of a workload that holds a slot. The workload keeps its slot in any case, or a waiting
+// workload could start beside its running rollout. The caller holds the lock.
+func (l *concurrencyLimiter) renew(key workload.Key, held slot, claim gate.ConcurrencyClaim) string {
 	l.usage.Remove(key.ID())
 	limitReached := l.usage.LimitMessage(claim, false)
 	if limitReached == "" {
@@ -163,7 +179,7 @@ func (l *concurrencyLimiter) update(
 		l.setSlot(key, slot{claim: claim, started: true, progressedAt: timeutil.Latest(held.progressedAt, progressedAt)})
 	case stage == requeststatus.InQuietPeriod && claim.Urgent:
 		l.request(key, claim)
-	case stage == requeststatus.Queued && held.started: // Its rollout has ended, and its next restart has other limits.
+	case stage == requeststatus.Queued && held.started: // Its rollout has ended, and its next restart has to wait.
 		l.removeSlot(key)
 		l.waiting.add(key, claim, true)
 	case stage == requeststatus.Queued:

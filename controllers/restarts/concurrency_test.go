@@ -279,3 +279,25 @@ func TestARunningRestartKeepsItsSlotWhileItAsksForTheNext(t *testing.T) {
 		t.Errorf("after the rollout, %v got a slot, want %v", enqueued, want)
 	}
 }
+
+func TestARolloutThatRecoversBeyondTheLimitWaitsWithItsNextRestart(t *testing.T) {
+	recovered := deploymentKey("shop", 0)
+	running := deploymentKey("shop", 1)
+	rolling := statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut)
+	var enqueued []workload.Key
+	limiter := loadedLimiter(0, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
+	limiter.update(running, claimWithLimit(1), rolling, time.Time{})
+	limiter.update(recovered, claimWithLimit(1), rolling, time.Time{})
+
+	if reached := limiter.acquire(running, claimWithLimit(1)); reached != "" {
+		t.Errorf("a fix for the running rollout waits: %s", reached)
+	}
+	if limiter.acquireAfterRollout(recovered, claimWithLimit(1)) == "" {
+		t.Error("the next restart begins beside the running rollout")
+	}
+	limiter.update(recovered, claimWithLimit(1), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit), time.Time{})
+	limiter.release(running)
+	if want := []workload.Key{recovered}; !slices.Equal(enqueued, want) {
+		t.Errorf("%v got a slot, want %v", enqueued, want)
+	}
+}

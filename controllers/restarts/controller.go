@@ -263,7 +263,12 @@ func (r *reconciliation) gather(ctx context.Context, kickRequest *v1alpha1.KickR
 func (r *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickRequest) (step request.Step, now time.Time, err error) {
 	g := r.gathering
 	g.Requests = r.latestRequest
-	g.CheckConcurrency = func(context.Context) (string, error) { return r.limiter.acquire(g.Workload.Key, step.Claim), nil }
+	g.CheckConcurrency = func(context.Context) (string, error) {
+		if g.Facts.Rollout.Complete {
+			return r.limiter.acquireAfterRollout(g.Workload.Key, step.Claim), nil
+		}
+		return r.limiter.acquire(g.Workload.Key, step.Claim), nil
+	}
 	for err == nil {
 		now = r.Clock.Now()
 		switch step = request.Next(kickRequest.Status, g.Facts, r.Settings, now); step.Need {
