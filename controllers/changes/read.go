@@ -48,7 +48,7 @@ func (c *Controller) policyExistedAtCreation(ctx context.Context, key source.Key
 // versionsSince returns the versions of a source that followed its record, oldest first, as far as the API server still has them. A Pod
 // may have started with content that was replaced before KICK could read it, and that matters if the old content returns.
 //
-// The search ends at a version that has the content and the timestamp of the record, so a heartbeat in an annotation costs no further reads.
+// The search ends at a version that has the content and the timestamp of the record, so a heartbeat in an annotation costs no more reads.
 func (c *Controller) versionsSince(
 	ctx context.Context, key source.Key, record *sourcerecord.Record, latest sourcerecord.SourceState,
 ) ([]sourcerecord.SourceState, error) {

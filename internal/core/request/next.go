@@ -173,8 +173,8 @@ func (d decision) retain() Step {
 	status := *d.before.DeepCopy()
 	status.ObservedGeneration = d.facts.RequestGeneration
 	status.AdoptedAt = d.adoptedAt()
-	if requeststatus.TrustEnded(d.before, d.facts.Policy.TrustsExistingPods()) { // The record has lost the checks that relied on the adoption.
-		status.CurrentRollout = d.Restart.DeepCopy()
+	if requeststatus.TrustEnded(d.before, d.facts.Policy.TrustsExistingPods()) {
+		status.CurrentRollout = d.Restart.DeepCopy() // It lacks the checks that relied on the adoption.
 	}
 	for i := range status.Conditions {
 		status.Conditions[i].ObservedGeneration = d.facts.RequestGeneration
