@@ -2,6 +2,7 @@ package histories
 
 import (
 	"maps"
+	"strings"
 	"testing"
 	"time"
 
@@ -199,6 +200,9 @@ func TestACanaryThatRecoversAfterItWasScaledToZeroPassesAfterItsSoak(t *testing.
 	s.changeKey("a")
 	small.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
 	s.c.advance(time.Minute)
+	if request := s.c.describeRequest(small); !strings.Contains(request, "may fail again when you scale it up") {
+		t.Errorf("the request of the canary is %s", request)
+	}
 	small.timing.stuck = false
 	small.updateSpec(func(spec *workloadSpec) { spec.replicas = 1 })
 	s.c.advance(4 * time.Minute)

@@ -65,6 +65,7 @@ func (o *oracle) checkWaitCommand(d *decision, facts assess.Facts) {
 // claimIn drops the remarks that claim nothing about content. They depend on the stage of the request, which the decision has changed.
 func claimIn(message string) string {
 	message, _, _ = strings.Cut(message, "; these Pods were already down before the restart")
+	message, _, _ = strings.Cut(message, "; the workload has no replicas now")
 	return strings.Replace(message, "recovered from a failure and is complete,", "is complete", 1)
 }
 

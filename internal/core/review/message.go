@@ -36,6 +36,9 @@ func Message(a *assess.Assessment, facts *assess.Facts) string {
 		message += "; these Pods were already down before the restart or were added after it, and are not ready: " +
 			textutil.JoinShort(pods)
 	}
+	if a.Completion == assess.CompleteAfterFailure && facts.Rollout.Replicas == 0 {
+		message += "; the workload has no replicas now, so its Pods may fail again when you scale it up"
+	}
 	return message
 }
 
