@@ -184,8 +184,8 @@ func TestAStrictWaitFailsIfTheOldValueWasDeletedUnread(t *testing.T) {
 		value, want string
 	}{
 		"a rotation that KICK sees": {value: "new"},
-		"KICK is down":              {down: true, value: "old", want: "could not read every version"},
-		"KICK's watch is behind":    {latency: time.Minute, value: "old", want: "could not read every version"},
+		"KICK is down":              {down: true, value: "old", want: "has not seen every write"},
+		"KICK's watch is behind":    {latency: time.Minute, value: "old", want: "has not seen every write"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 1)
@@ -210,7 +210,7 @@ func TestAStrictWaitFailsIfTheOldValueWasDeletedUnread(t *testing.T) {
 
 // Only the first write of a second updates a timestamp, and KICK stops after it has read that write.
 func TestAStrictWaitSeesARollbackThatLeftNoTimestamp(t *testing.T) {
-	for downtime, want := range map[time.Duration]string{time.Minute: "went back to an earlier value", time.Hour: "could not read"} {
+	for downtime, want := range map[time.Duration]string{time.Minute: "went back to an earlier value", time.Hour: "has not seen"} {
 		s := newScenario(t, v1alpha1.Deployment, 1)
 		leader := s.startLeader()
 		s.c.advance(time.Hour + s.c.second().Sub(s.c.now))
@@ -247,4 +247,18 @@ func TestAPodThatStartedDuringALongDowntimeIsRestartedAfterARevert(t *testing.T)
 			s.expectOneRestartFixes()
 		})
 	}
+}
+
+// The second write of a second has no timestamp, so KICK records the time at which it starts again.
+func TestAStrictWaitDoesNotTakeAnEarlierWriteForTheRotation(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.stopLeaderAfterFirstRead()
+	s.writeTwiceInOneSecond()
+	s.c.advance(10 * time.Second)
+	since := s.c.now
+	s.c.advance(10 * time.Second)
+	s.startLeader()
+	s.c.advance(time.Hour)
+	s.expectStrictWait(since, "has not seen every write")
+	s.expectStrictWait(time.Time{}, "")
 }

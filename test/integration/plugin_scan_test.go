@@ -138,7 +138,7 @@ var _ = Describe("kubectl kick scan", func() {
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
 		Expect(pluginOutput(ctx, "scan", "-n", namespace)).To(And(
 			MatchRegexp(`secret/db +changed \S+ ago +deployment/web +1/1 +old +KICK \(OutsideSchedule\)`),
-			ContainSubstring(`"changed" time is exact`), ContainSubstring("Next: kubectl kick wait secret/db")))
+			ContainSubstring(`"changed" time is that of a real change`), ContainSubstring("Next: kubectl kick wait secret/db")))
 	}, NodeTimeout(pollTimeout))
 
 	It("names every running Pod with its owner, and tells a viewer what RBAC forbids", func(ctx SpecContext) {

@@ -15,6 +15,8 @@ type Rotation struct {
 	Since time.Time
 	// WaitStartedAt is when the user began to wait.
 	WaitStartedAt time.Time
+	// Interrupted is true if KICK has started after Since, and so may have read earlier writes late.
+	Interrupted bool
 }
 
 // RotationState says whether the old values are gone from a source.
@@ -30,7 +32,7 @@ const (
 	RevertedEarlier
 	// HistoryIncomplete: the record does not have every value since Since.
 	HistoryIncomplete
-	// VersionsUnread: the source may have had values since Since that KICK could not read.
+	// VersionsUnread: KICK could not read every version since Since, or cannot tell whether a change came later.
 	VersionsUnread
 	// NotReplaced: the source still has the old values.
 	NotReplaced
@@ -80,7 +82,7 @@ func (r Record) checkNamedKeys(rotation Rotation) (result RotationResult) {
 		state := NoSuchKey
 		key, known := r.Keys.Get(name)
 		if known {
-			state = r.stateOf(key, rotation.Since)
+			state = r.stateOf(key, rotation)
 		}
 		result.add(state, name, key.ChangedAt)
 	}
@@ -90,7 +92,7 @@ func (r Record) checkNamedKeys(rotation Rotation) (result RotationResult) {
 // checkAllKeys requires a change of some key, and that no key has returned to an old value.
 func (r Record) checkAllKeys(rotation Rotation) (result RotationResult) {
 	for _, key := range r.Keys {
-		state := r.stateOf(key, rotation.Since)
+		state := r.stateOf(key, rotation)
 		beforeLastChange := key.ChangedAt.Before(r.ChangedAt) && key.ChangedAt.Before(rotation.WaitStartedAt)
 		if state == RolledBack && rotation.Since.IsZero() && beforeLastChange {
 			state = RevertedEarlier
@@ -107,7 +109,7 @@ func (r Record) checkAllKeys(rotation Rotation) (result RotationResult) {
 	case result.State == RolledBack:
 		return result
 	case r.Keys == nil:
-		return RotationResult{State: r.stateWithoutKeys(content, rotation.Since), At: r.ChangedAt}
+		return RotationResult{State: r.stateWithoutKeys(content, rotation), At: r.ChangedAt}
 	case duringRotation && content.hasOldValue(rotation.Since):
 		return RotationResult{State: RolledBack, At: r.ChangedAt}
 	case len(result.Keys) == 0 && !rotation.Since.IsZero(): // Only the type of the source has changed, or its immutability.
@@ -118,15 +120,18 @@ func (r Record) checkAllKeys(rotation Rotation) (result RotationResult) {
 }
 
 // stateWithoutKeys is for a source with too many keys to record. After a second change, a single key may have returned unnoticed.
-func (r Record) stateWithoutKeys(content KeyRecord, since time.Time) RotationState {
-	state := r.stateOf(content, since)
-	if state == Replaced && len(content.valuesFrom(since)) > 1 {
+func (r Record) stateWithoutKeys(content KeyRecord, rotation Rotation) RotationState {
+	state := r.stateOf(content, rotation)
+	if state == Replaced && len(content.valuesFrom(rotation.Since)) > 1 {
 		return HistoryIncomplete
 	}
 	return state
 }
 
-func (r Record) stateOf(key KeyRecord, since time.Time) RotationState {
+func (r Record) stateOf(key KeyRecord, rotation Rotation) RotationState {
+	since := rotation.Since
+	// A change without a timestamp has the time at which KICK read it, and may have happened before the rotation began.
+	mayBeOlder := rotation.Interrupted && key.ChangedAt.After(r.LastWrite.Add(time.Second))
 	switch {
 	case key.ChangedAt.Before(since):
 		return NotReplaced
@@ -138,7 +143,7 @@ func (r Record) stateOf(key KeyRecord, since time.Time) RotationState {
 		return FirstReadTooLate
 	case since.IsZero():
 		return Replaced
-	case !r.UnreadUntil.Before(since):
+	case !r.UnreadUntil.Before(since), mayBeOlder:
 		return VersionsUnread
 	case key.knownAt(since):
 		return Replaced

@@ -137,3 +137,62 @@ func TestWhatUnreadVersionsLeaveUnknown(t *testing.T) {
 		}
 	}
 }
+
+func TestAChangeWithoutATimestampMayBeOlderThanTheRotationIfKICKWasDown(t *testing.T) {
+	for name, tc := range map[string]struct {
+		writtenAt   int
+		interrupted bool
+		want        RotationState
+	}{
+		"KICK was down":              {0, true, VersionsUnread},
+		"KICK was running":           {0, false, Replaced},
+		"the change has a timestamp": {10, true, Replaced},
+	} {
+		first := recordAfter("A", false)
+		state := SourceState{ResourceVersion: "1", LastWrite: rotationSecond(tc.writtenAt), Fingerprint: []byte("B")}
+		record, _ := Observe(&first, state, rotationSecond(20))
+		if got := record.CheckRotation(Rotation{Since: rotationSecond(5), Interrupted: tc.interrupted}).State; got != tc.want {
+			t.Errorf("%s: state %d, want %d", name, got, tc.want)
+		}
+	}
+}
+
+func TestARotationThatRecreatesTheSourceNeedsTheLastVersionOfTheDeletedObject(t *testing.T) {
+	deleted := func(lastWrite int) Deletion {
+		return Deletion{At: rotationSecond(10), ResourceVersion: "5", LastWrite: rotationSecond(lastWrite)}
+	}
+	for name, tc := range map[string]struct {
+		deletion Deletion
+		want     RotationState
+	}{
+		"it is the recorded one":     {deleted(0), Replaced},
+		"it was written since":       {deleted(3), VersionsUnread},
+		"the watch has not shown it": {Deletion{}, VersionsUnread},
+	} {
+		first, _ := Observe(nil, SourceState{ResourceVersion: "1", LastWrite: rotationSecond(0), Fingerprint: []byte("A")}, rotationSecond(0))
+		recreated := SourceState{
+			ResourceVersion: "6", CreatedAt: rotationSecond(10), LastWrite: rotationSecond(10), Fingerprint: []byte("B"), LastDeletion: tc.deletion,
+		}
+		record, _ := Observe(&first, recreated, rotationSecond(11))
+		if got := record.CheckRotation(Rotation{Since: rotationSecond(5)}).State; got != tc.want {
+			t.Errorf("%s: state %d, want %d", name, got, tc.want)
+		}
+	}
+}
+
+func TestWhichStatesDifferFromTheirRecord(t *testing.T) {
+	record := recordAfter("A", false)
+	for name, tc := range map[string]struct {
+		state SourceState
+		want  bool
+	}{
+		"a heartbeat":       {SourceState{LastWrite: rotationSecond(0), Fingerprint: []byte("A")}, false},
+		"a later timestamp": {SourceState{LastWrite: rotationSecond(1), Fingerprint: []byte("A")}, true},
+		"other content":     {SourceState{LastWrite: rotationSecond(0), Fingerprint: []byte("B")}, true},
+		"another hash key":  {SourceState{LastWrite: rotationSecond(0), Fingerprint: []byte("B"), KeyID: "new"}, false},
+	} {
+		if got := tc.state.Differs(&record); got != tc.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}

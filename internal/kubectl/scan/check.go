@@ -62,9 +62,10 @@ func (i *inventory) check() *Report {
 	}
 	for _, h := range c.histories {
 		if i.query.Source.Name != "" {
-			h.checkRotation(i.query.Rotation)
-			since := i.query.Rotation.Since
-			h.Rotation.Interrupted = !since.IsZero() && i.kick.ReadySince().After(since)
+			rotation := i.query.Rotation
+			rotation.Interrupted = !rotation.Since.IsZero() && i.kick.ReadySince().After(rotation.Since)
+			h.checkRotation(rotation)
+			h.Rotation.Interrupted = rotation.Interrupted
 		}
 		h.ChangedAt = h.ChangedAt.UTC()
 		h.WrittenAt = h.WrittenAt.UTC()

@@ -236,10 +236,10 @@ func (r *Report) advice() string {
 	return cmp.Or(forChange, "only if the write to "+written+" changed a value: "+r.Next)
 }
 
-// Legend says which of the times in the report are exact.
+// Legend says what the times in the report prove.
 func (r *Report) Legend() (lines []string) {
 	if slices.ContainsFunc(r.Sources, func(s Source) bool { return !s.ChangedAt.IsZero() }) {
-		lines = append(lines, `A "changed" time is exact: KICK saw the data change`)
+		lines = append(lines, `A "changed" time is that of a real change: KICK has compared the data`)
 	}
 	if slices.ContainsFunc(r.Sources, func(s Source) bool { return !s.WrittenAt.IsZero() }) {
 		lines = append(lines, `A "written" time is the last write in managedFields: that write may not have changed a value, `+

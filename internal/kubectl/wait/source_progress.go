@@ -113,8 +113,8 @@ func (p *sourceProgress) addRotation(source *scan.Source, query scan.Query) {
 		p.unverified = append(p.unverified, fmt.Sprintf("%s went back to an earlier value at %s: do not revoke that value; "+
 			"if you are rotating other keys, name them with --key, or set --changed-since", subject, text.UTC(rotation.At)))
 	case rotation.State == sourcerecord.VersionsUnread:
-		p.unverified = append(p.unverified, "KICK could not read every version of "+name+" since --changed-since, for example because "+
-			"KICK was down, so a rollback cannot be ruled out: check the value yourself, or rotate it again with a new --changed-since")
+		p.unverified = append(p.unverified, "KICK has not seen every write to "+name+", for example because KICK was down, so a rollback "+
+			"cannot be ruled out: make sure that it does not contain the value to revoke, and then run this wait without --changed-since")
 	case rotation.State == sourcerecord.HistoryIncomplete:
 		line := "KICK's record of " + subject + " lacks some of its values, so a rollback cannot be ruled out: check the value"
 		if len(rotation.Keys) > 0 && len(query.Rotation.Keys) == 0 {
