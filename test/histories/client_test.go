@@ -171,7 +171,7 @@ func (w writer) Patch(_ context.Context, object client.Object, patch client.Patc
 		stamped, _ := workloads.Of(patched)
 		target := c.workloads[keyOf(stamped.Key)]
 		c.oracle.checkStamp(w.m, target, stamped.Stamp())
-		c.oracle.checkPDB(target)
+		c.oracle.checkPDB(w.m.decisions[target.key])
 		c.oracle.checkCanaryFirst(target)
 		target.updateSpec(func(s *workloadSpec) { s.id.stamp = stamped.Stamp() })
 		copyInto(object, c.objects[addressOf(object)])

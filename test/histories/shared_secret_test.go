@@ -143,7 +143,8 @@ func (c *cluster) countPods() (expected, ready int) {
 
 // checkPDB checks a restart against the PodDisruptionBudget. A workload that serves nothing, or is stuck halfway, has nothing more to lose.
 // A Deployment of the model surges, and a DaemonSet with a Pod down waits for that Pod, so neither removes a ready Pod.
-func (o *oracle) checkPDB(w *workload) {
+func (o *oracle) checkPDB(d *decision) {
+	w := d.w
 	if !o.c.hasPDB {
 		return
 	}
@@ -154,6 +155,9 @@ func (o *oracle) checkPDB(w *workload) {
 	keepsReadyPods := surges || waitsForPod
 	if expected, ready := o.c.countPods(); ready < expected && w.status.ready > 0 && !halfway && !keepsReadyPods {
 		o.fail("%s is restarted with %d of %d Pods of its budget ready", w.key, ready, expected)
+	}
+	if d.duringOwnRollout() && rollingOut(&d.Request.Status) {
+		return // Another rollout can run beside this one only if one of them has failed and continued. That must not block a fix.
 	}
 	for key := range o.c.workloads {
 		if r := o.c.objects.request(key); key != w.key && r != nil && requeststatus.Restarting(&r.Status) {
