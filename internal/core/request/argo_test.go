@@ -108,6 +108,20 @@ func TestARemovedRestartAtIsNoRollback(t *testing.T) {
 	}
 }
 
+// The request no longer records the first value, for example because it has ended in between.
+func TestARestartAtThatKICKHasWrittenIsNotUsedAgain(t *testing.T) {
+	first := newFixture(t)
+	first.asArgoRollout("", 1, 1)
+	written := first.decide().Stamp
+
+	f := newFixture(t)
+	f.asArgoRollout("", 1, 1)
+	f.facts.IssuedStamp = written
+	if stamp := f.decide().Stamp; stamp <= written {
+		t.Errorf("restartAt is %q after %q", stamp, written)
+	}
+}
+
 func TestDowntimeNeedsAPolicyThatAcceptsIt(t *testing.T) {
 	f := newFixture(t)
 	f.asArgoRollout("", 1)

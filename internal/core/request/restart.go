@@ -195,7 +195,8 @@ func (r restart) retry() Step {
 // start no rollout. It has fractional seconds, which distinguishes it from the stamps of kubectl.
 func (r restart) newStamp() string {
 	if r.facts.Rollout.RestartsByEviction {
-		return argo.NextStamp(r.RequiredChanges.Latest(), r.now, r.facts.Stamp, ptr.Deref(r.Restart, v1alpha1.Rollout{}).Stamp)
+		recorded := ptr.Deref(r.Restart, v1alpha1.Rollout{}).Stamp
+		return argo.NextStamp(r.RequiredChanges.Latest(), r.now, r.facts.Stamp, recorded, r.facts.IssuedStamp)
 	}
 	at := r.now.UTC()
 	for at.Nanosecond() == 0 || at.Format(time.RFC3339Nano) == r.facts.Stamp {
