@@ -28,6 +28,11 @@ func (o *oracle) checkRestartDecision(d *decision) {
 		o.checkDelays(d)
 	}
 	o.checkRestartNeeded(d)
+	for name, at := range d.Facts.Changes {
+		if last := &d.w.lastRestart; at.After(last.changeTimes[name]) {
+			last.superseded = true
+		}
+	}
 }
 
 // violate records a violation, unless the decision already has one.
@@ -266,12 +271,9 @@ func (o *oracle) checkNoRepeat(d *decision) {
 	if d.isManual() || last.stamp == "" || last.stamp != d.w.spec.id.stamp || last.request != d.Request.UID {
 		return
 	}
-	for name, at := range d.Facts.Changes {
-		if at.After(last.changeTimes[name]) {
-			return
-		}
+	if !last.superseded {
+		o.fail("I6: %s is restarted again for changes that its restart at %s covers", d.w.key, last.stamp)
 	}
-	o.fail("I6: %s is restarted again for changes that its restart at %s covers", d.w.key, last.stamp)
 }
 
 // checkCauses checks that every named cause has changed since the last restart.

@@ -65,6 +65,9 @@ type restartRecord struct {
 	// before this one whose annotation was removed.
 	removedAt time.Time
 	removals  int
+	// superseded is true once KICK has decided on a restart for a later change. The request then no longer records this restart, even if
+	// that change stops counting before the next annotation is set.
+	superseded bool
 	// count is the number of restarts so far.
 	count int
 	// changeDelays holds, for each source that changed again, how long after the previous restart it changed.
