@@ -55,3 +55,22 @@ func TestAnAutoscalerDoesNotClearAStall(t *testing.T) {
 		})
 	}
 }
+
+// The old Pod takes long to terminate, and the new Pod is lost meanwhile.
+func TestTheDeadlineCountsFromTheEndOfARolloutThatLosesItsPod(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.runSinglePod(0)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: 3 * time.Minute} })
+	s.w.timing.startup = 170 * time.Second
+	s.w.timing.stop = 10 * time.Minute
+	s.rotate("2")
+	s.c.advance(100 * time.Second)
+	s.w.deletePod(s.w.live()[0])
+	s.w.resync()
+	s.c.advance(80 * time.Second)
+	s.w.timing.startup = 150 * time.Second
+	s.replacePod(140 * time.Second)
+	s.expectPhase(v1alpha1.PhaseExecuting)
+	s.c.advance(time.Hour)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+}

@@ -27,10 +27,7 @@ func assessOwnRollout(in *input) Assessment {
 	case in.Soak.Pending():
 		return assessSoak(in)
 	case in.RolloutDone:
-		if a := assessCompleteRollout(in, ownCompletion(in)); a.Situation != Stale || !in.facts.Rollout.ReleaseInProgress {
-			return a
-		}
-		return in.is(OtherRollout) // The next restart of an Argo Rollout waits for its release.
+		return assessOwnDone(in)
 	case in.RolloutFailed:
 		return assessOwnStuck(in)
 	case in.facts.Rollout.Paused:
@@ -49,6 +46,18 @@ func assessOwnRollout(in *input) Assessment {
 		return a
 	}
 	a.RecheckAt = timeutil.Earliest(a.RecheckAt, recheckAt)
+	return a
+}
+
+// assessOwnDone assesses KICK's own rollout once it has no Pod left to replace.
+func assessOwnDone(in *input) Assessment {
+	a := assessCompleteRollout(in, ownCompletion(in))
+	switch {
+	case a.Situation == Draining:
+		a.Progress = in.rollout().LastStep(in.Progress.Record)
+	case a.Situation == Stale && in.facts.Rollout.ReleaseInProgress:
+		return in.is(OtherRollout) // The next restart of an Argo Rollout waits for its release.
+	}
 	return a
 }
 

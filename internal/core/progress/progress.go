@@ -70,7 +70,7 @@ func (r *Rollout) CheckOther(stored *v1alpha1.Progress, justResumed bool) Result
 }
 
 // LastStep adds the step that completed a rollout to the stored record, if there is one. The rollout is incomplete again if a Pod crashes
-// during the soak time, and its deadline then counts from that step.
+// during the soak time or while old Pods terminate, and its deadline then counts from that step.
 func (r *Rollout) LastStep(stored *v1alpha1.Progress) Update {
 	counts := rollout.Progress{Updated: r.State.Replicas, Available: r.State.Replicas}
 	if stored == nil || !counts.AdvancedSince(countsOf(stored)) {
