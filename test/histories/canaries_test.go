@@ -193,6 +193,21 @@ func TestAFailedCanaryStillOwesItsSoakAfterItWasScaledToZero(t *testing.T) {
 	}
 }
 
+// The status of a Deployment is complete for a moment, while it still counts the last Pod.
+func TestAFailedCanaryDoesNotPassIfItIsScaledToZeroWhileItsPodsAreReady(t *testing.T) {
+	s, small := withCanary(t)
+	small.updateSpec(func(spec *workloadSpec) { spec.replicas = 2 })
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.CanarySoak = &v1alpha1.Duration{Duration: time.Minute} })
+	s.rotate("2" + string(exits))
+	s.c.advance(time.Hour)
+	for countReady(small.live()) < 2 {
+		s.c.advance(time.Second)
+	}
+	small.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
+	s.c.advance(time.Hour)
+	s.expectCanaryFailed(s.w)
+}
+
 func TestACanaryThatRecoversAfterItWasScaledToZeroPassesAfterItsSoak(t *testing.T) {
 	s, small := withCanary(t)
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.CanarySoak = &v1alpha1.Duration{Duration: 5 * time.Minute} })

@@ -154,7 +154,7 @@ func (c *Consumer) attemptOf(change freshness.Changes) *restartAttempt {
 		if draft := status.CurrentRollout.Draft; draft != nil { // The restartAt of an Argo Rollout may lie long before its restart.
 			at = draft.StartedAt.Time
 		}
-		return &restartAttempt{at: at, succeeded: succeeded, served: succeeded && c.Rollout.Available}
+		return &restartAttempt{at: at, succeeded: succeeded, served: succeeded && c.Rollout.Serves()}
 	case c.stillCrashes(change):
 		return &restartAttempt{at: attemptStart(status, change), failed: true}
 	default:
@@ -215,7 +215,7 @@ func (c *Consumer) restarts() []v1alpha1.RestartRecord {
 // failure. A canary that has passed stays passed.
 func (c *Consumer) outcomeOf(attempt *restartAttempt, input Input) State {
 	switch stage := c.stage(); {
-	case input.hasProceed(c.Request), attempt.served, c.Rollout.Available && c.recovered():
+	case input.hasProceed(c.Request), attempt.served, c.Rollout.Serves() && c.recovered():
 		return Passed
 	case stage.Executing():
 		return Restarting

@@ -171,7 +171,7 @@ func (t Transition) recordResult(last *v1alpha1.RestartRecord, after *v1alpha1.K
 	case result == v1alpha1.ReasonSucceeded, result != "" && last.Result == "":
 		last.Result = result
 		last.EndedAt = new(metav1.NewMicroTime(t.Now))
-		last.Served = result == v1alpha1.ReasonSucceeded && t.Rollout.Available
+		last.Served = result == v1alpha1.ReasonSucceeded && t.Rollout.Serves()
 	}
 }
 

@@ -71,6 +71,9 @@ func (s State) FailedOn(current *Revision) bool {
 	return !otherRevision && !beforeRevision
 }
 
+// Serves reports whether a Pod is available and is going to stay. A workload that was just scaled to zero may still report a Pod.
+func (s State) Serves() bool { return s.Available && s.Replicas > 0 }
+
 // Degraded reports whether Pods are missing although none is left to replace.
 func (s State) Degraded() bool {
 	return s.Missing > 0 && s.Progress.Remaining == 0 && s.Progress.Updated > 0
