@@ -60,7 +60,9 @@ func TestAnAutoscalerDoesNotClearAStall(t *testing.T) {
 func TestTheDeadlineCountsFromTheEndOfARolloutThatLosesItsPod(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.runSinglePod(0)
-	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: 3 * time.Minute} })
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+		p.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: 3 * time.Minute}
+	})
 	s.w.timing.startup = 170 * time.Second
 	s.w.timing.stop = 10 * time.Minute
 	s.rotate("2")
