@@ -260,5 +260,23 @@ func TestAStrictWaitDoesNotTakeAnEarlierWriteForTheRotation(t *testing.T) {
 	s.startLeader()
 	s.c.advance(time.Hour)
 	s.expectStrictWait(since, "has not seen every write")
-	s.expectStrictWait(time.Time{}, "")
+}
+
+// KICK misses the value that a Pod has started with. The message recommends another rotation, which has to replace that Pod.
+func TestAnotherRotationRemovesAValueThatKICKHasNotSeen(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.stopLeaderAfterFirstRead()
+	s.rotate("old")
+	s.c.advance(time.Minute)
+	s.replacePod(time.Minute)
+	s.rotate("1")
+	s.c.advance(time.Hour)
+	s.startLeader()
+	s.c.advance(time.Hour)
+
+	since := s.c.now
+	s.rotate("new")
+	s.c.advance(time.Hour)
+	s.expectStrictWait(since, "")
+	s.expectFresh()
 }

@@ -114,7 +114,7 @@ func (p *sourceProgress) addRotation(source *scan.Source, query scan.Query) {
 			"if you are rotating other keys, name them with --key, or set --changed-since", subject, text.UTC(rotation.At)))
 	case rotation.State == sourcerecord.VersionsUnread:
 		p.unverified = append(p.unverified, "KICK has not seen every write to "+name+", for example because KICK was down, so a rollback "+
-			"cannot be ruled out: make sure that it does not contain the value to revoke, and then run this wait without --changed-since")
+			"cannot be ruled out: write a value that it has never had, and wait with a new --changed-since before you revoke anything")
 	case rotation.State == sourcerecord.HistoryIncomplete:
 		line := "KICK's record of " + subject + " lacks some of its values, so a rollback cannot be ruled out: check the value"
 		if len(rotation.Keys) > 0 && len(query.Rotation.Keys) == 0 {
