@@ -121,12 +121,13 @@ func (o *oracle) checkConcurrency(d *decision) {
 func (m *manager) countsAgainst(w *workload, p *v1alpha1.KickPolicy) bool {
 	r := m.c.objects.request(w.key)
 	last := m.decisions[w.key]
+	storedByOtherLeader := w.storedBy != m && !w.storedAt.Before(m.startedAt)
 	switch {
 	case r == nil || r.Spec.TargetRef.UID != w.uid || !usesSlot(&r.Status):
 		return false
 	case w.lastRestart.by != m && w.lastRestart.decidedAt.Add(tolerance).After(m.startedAt):
 		return false
-	case last != nil && len(m.c.managers) > 1 && last.Request.ResourceVersion != r.ResourceVersion:
+	case last != nil && storedByOtherLeader && last.Request.ResourceVersion != r.ResourceVersion:
 		return false // The other leader may have made the manager's last write fail.
 	case last == nil:
 		return m.startedAt.Equal(m.c.now) && r.Status.CurrentRollout.StartedAt.Add(tolerance).Before(m.startedAt) &&

@@ -125,7 +125,7 @@ func (o *oracle) checkStored(m *manager, object client.Object) {
 			o.fail("I8: %s came after all its sources were observed, and has a request", key)
 		}
 		if w := o.c.workloads[key]; w != nil {
-			w.trackRequest(object)
+			w.trackRequest(m, object)
 			o.canaryRuns.noteSuccess(w, &object.Status)
 			w.noteAdoption(object, m.decisions[key])
 			w.noteExplainedWait() // An autoscaler may replace this status before the next check.
