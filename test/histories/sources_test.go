@@ -115,6 +115,7 @@ func (c *cluster) annotate(name sourceref.Source, byOwner bool) {
 	current := c.sources[name]
 	if byOwner {
 		current.written = c.second()
+		c.oracle.logf("the owner of %s writes an annotation", name)
 	}
 	c.storeSource(name, current)
 }

@@ -126,6 +126,15 @@ func TestAWriteWithoutATimestampIsLikelyOfTheSecondOfTheWriteThatIsReadWithIt(t 
 	if likely := apart.LikelyTimeOf(now); !apart.ChangedAt.Equal(now) || !likely.Equal(now) {
 		t.Errorf("read apart: changed at %s and likely at %s", apart.ChangedAt, likely)
 	}
+
+	labelled := timed
+	labelled.ResourceVersion = "15"
+	untimed.ResourceVersion = "16"
+	known, _ := sourcerecord.Observe(&first, timed, at(time.Minute))
+	afterLabel, _ := sourcerecord.ObserveAll(&known, []sourcerecord.SourceState{labelled, untimed}, now)
+	if likely := afterLabel.LikelyTimeOf(now); !afterLabel.ChangedAt.Equal(now) || !likely.Equal(now) {
+		t.Errorf("read with a label: changed at %s and likely at %s", afterLabel.ChangedAt, likely)
+	}
 }
 
 func TestAMissingKeyCountsAsRemovedNowUnlessTheVersionBeforeIsKnown(t *testing.T) {

@@ -86,7 +86,7 @@ type SourceState struct {
 	// CertificateExpiresAt is the expiry time of the certificate in tls.crt, zero for none.
 	CertificateExpiresAt time.Time
 
-	// readWithPrevious is true if KICK has read the version before only together with this one.
+	// readWithPrevious is true if KICK has read an earlier write of content only together with this one.
 	readWithPrevious bool
 }
 
@@ -152,12 +152,16 @@ func Observe(record *Record, state SourceState, now time.Time) (Record, Result) 
 // ObserveAll is Observe for several versions, oldest first. The result is that of the last version that changed something.
 func ObserveAll(record *Record, states []SourceState, now time.Time) (next Record, result Result) {
 	lastWrite := states[len(states)-1].LastWrite
-	for i, state := range states {
+	contentWritten := false
+	for _, state := range states {
 		writtenBy := now
 		if lastWrite.After(state.LastWrite) {
 			writtenBy = timeutil.Earliest(now, lastWrite.Add(time.Second-time.Millisecond))
 		}
-		state.readWithPrevious = i > 0
+		state.readWithPrevious = contentWritten
+		if record == nil || state.Differs(record) {
+			contentWritten = true
+		}
 		observed, step := Observe(record, state, writtenBy)
 		if result == "" || step.ContentIsNew() {
 			result = step
