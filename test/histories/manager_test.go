@@ -251,6 +251,10 @@ func (m *manager) work() {
 	for len(m.due) > 0 && !m.stopped {
 		m.c.reconciles++
 		if m.c.reconciles > maxReconciles {
+			if lag := m.c.lagOfLeaders(); lag > 0 { // Real API calls would have taken that time.
+				m.stall(lag)
+				continue
+			}
 			m.c.oracle.fail("%s reconciles without a pause", m)
 			break
 		}
@@ -261,6 +265,21 @@ func (m *manager) work() {
 	}
 	m.working = false
 	m.yield <- struct{}{}
+}
+
+// lagOfLeaders is how long the watches of two leaders need to show the same cluster, zero for one leader. Until then, each leader may
+// correct the status that the other has written.
+func (c *cluster) lagOfLeaders() time.Duration {
+	if len(c.managers) < 2 {
+		return 0
+	}
+	caughtUpAt := c.now
+	for _, m := range c.managers {
+		for _, at := range m.lastEventAt {
+			caughtUpAt = latest(caughtUpAt, at)
+		}
+	}
+	return caughtUpAt.Sub(c.now)
 }
 
 // stall delays the manager's current API call. The rest of the cluster continues, and so do the manager's watches.
