@@ -82,7 +82,7 @@ func (o *oracle) checkEviction(d *decision) {
 	if !w.isArgoRollout() || d.Workload.ResourceVersion() != o.c.objects[address{string(w.key.kind), w.key.name}].GetResourceVersion() {
 		return
 	}
-	if blocker := w.evictionBlocker(d.policies); blocker != "" {
+	if blocker := w.evictionBlocker(d.policies.resumedFor(d.openManual())); blocker != "" {
 		d.violate("I5: %s is restarted, and %s", w.key, blocker)
 	}
 	if w.argo.phase.inProgress() && w.status.ready >= w.desired() && w.progress().Remaining == 0 && !d.isManual() {

@@ -99,7 +99,7 @@ func (o *oracle) checkGate(d *decision) {
 
 // checkConcurrency checks I5 for maxConcurrent. A manager need not count restarts that a second leader started concurrently.
 func (o *oracle) checkConcurrency(d *decision) {
-	for _, p := range d.policies {
+	for _, p := range d.policies.resumedFor(d.openManual()) {
 		others := 0
 		for _, w := range o.c.workloads {
 			if w != d.w && d.m.countsAgainst(w, p) {

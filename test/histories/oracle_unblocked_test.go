@@ -18,7 +18,7 @@ func (o *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSinc
 		binding = resumed.afterOverride(&need.manual.ManualRestart)
 	}
 	switch {
-	case !resumed.active(), c.deniesRestarts, w.spec.paused, c.hasMissingSource(w), w.evictionBlocker(v.policies) != "":
+	case !resumed.active(), c.deniesRestarts, w.spec.paused, c.hasMissingSource(w), w.evictionBlocker(resumed) != "":
 		return since, false
 	case c.chart.owns(w) && c.chart.busy, c.chart.owns(w) && w.lacksChangeOfFailedRelease():
 		return since, false // I10 says when the wait for Helm has to end.
