@@ -59,8 +59,11 @@ func (o *oracle) latestTimestamp(t target) time.Time {
 		if s.caughtUp() {
 			timestamp = latest(timestamp, s.written.Add(time.Second)) // Several changes in one second may push the last one beyond it.
 		}
-		if !s.first() && mayBeUntimed { // A clock that was ahead may have timed the change before, and change times never go back.
-			timestamp = latest(timestamp, latest(s.clock, s.old.LastChange().Add(sourcerecord.Precision)))
+		if !s.first() && mayBeUntimed {
+			timestamp = latest(timestamp, s.clock)
+		}
+		if !s.first() { // A clock that was ahead may have timed the change before, and change times never go back.
+			timestamp = latest(timestamp, s.old.LastChange().Add(sourcerecord.Precision))
 		}
 		if s.first() && s.version > t.version { // After a loss of the ledger, a waiting request keeps the time of a change of other keys.
 			later := t
