@@ -29,11 +29,15 @@ func (w *workload) evictionBlocker(policies policySet) string {
 	}
 }
 
-// evictionRecheckAt is when KICK notices that evictions are possible again, if the Rollout's status has not shown the recovery of a Pod.
-// KICK does not watch Pods, and lists them once a minute. The time is zero in every other case.
-func (w *workload) evictionRecheckAt() time.Time {
+// recoveryNoticedAt is when KICK notices the recovery of a Pod that a request waits for, if the Rollout's status has not shown it. KICK
+// does not watch Pods, and lists them once a minute. The time is zero in every other case.
+func (w *workload) recoveryNoticedAt() time.Time {
 	r := w.c.objects.request(w.key)
-	if r == nil || reasonOf(&r.Status) != v1alpha1.ReasonEvictionBlocked || !w.podChangedAt.After(w.storedAt) {
+	if r == nil || !w.isArgoRollout() || !w.podChangedAt.After(w.storedAt) {
+		return time.Time{}
+	}
+	followsRollout := r.Status.Phase == v1alpha1.PhaseWaitingForRollout || rollingOut(&r.Status)
+	if !followsRollout && reasonOf(&r.Status) != v1alpha1.ReasonEvictionBlocked {
 		return time.Time{}
 	}
 	return w.podChangedAt.Add(time.Minute)

@@ -42,7 +42,12 @@ func (o *oracle) audit() {
 		if step, since := o.dueStep(w, quietSince, comparison.stale); step == "" || !since.Before(limit) {
 			continue // A known limit is counted only where KICK would otherwise be late.
 		}
-		if step, since := o.dueStep(w, quietSince, o.missed); step != "" && since.Before(limit) {
+		step, since := o.dueStep(w, quietSince, o.missed)
+		switch noticedAt := w.recoveryNoticedAt(); {
+		case step == "" || !since.Before(limit):
+		case !noticedAt.Before(limit):
+			o.noteLimit(limitUnseenRecovery, w, noticedAt)
+		default:
 			o.fail("I2: %s has been due for %s since %s; its request is %s", w.key, step, since.Format(clockFormat), c.describeRequest(w))
 		}
 	}

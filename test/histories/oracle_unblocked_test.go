@@ -55,11 +55,6 @@ func (o *oracle) unblockedSince(w *workload, v view, need restartNeed, quietSinc
 	if w.lastRestart.removed() {
 		since = latest(since, quietSince.Add(stampRetryDelays[min(w.lastRestart.removals, len(stampRetryDelays)-1)]))
 	}
-	overdue := c.now.Sub(since) > c.managers[0].stepTimeout()
-	if recheckAt := w.evictionRecheckAt(); overdue && recheckAt.After(since) {
-		o.noteLimit(limitUnseenRecovery, w, recheckAt)
-		return recheckAt, true
-	}
 	return since, true
 }
 
