@@ -3,6 +3,7 @@ package history
 import (
 	"time"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
@@ -36,6 +37,8 @@ func (t Transition) Retain(ttl, historyTTL time.Duration) (Retention, time.Time)
 		return Keep, ended.Add(ttl)
 	case t.Assessment.Situation == assess.Failed:
 		return Keep, t.Now.Add(ttl)
+	case t.failedUntilScaledToZero():
+		return Keep, time.Time{} // Otherwise KICK would choose another canary for the content that has failed.
 	case !t.Assessment.Adoption.At.IsZero() && requeststatus.StageOf(t.Before) != requeststatus.Failed:
 		return Keep, time.Time{} // Otherwise KICK would adopt the workload again, and trust sources that were created meanwhile.
 	case !t.Assessment.Adoption.At.IsZero():
@@ -47,4 +50,13 @@ func (t Transition) Retain(ttl, historyTTL time.Duration) (Retention, time.Time)
 	default:
 		return Keep, ended.Add(historyTTL)
 	}
+}
+
+// failedUntilScaledToZero reports whether the last restart has failed, and has then completed without a Pod that serves.
+func (t Transition) failedUntilScaledToZero() bool {
+	if len(t.Before.History) == 0 || requeststatus.StageOf(t.Before) == requeststatus.Failed {
+		return false
+	}
+	last := &t.Before.History[0]
+	return requeststatus.HasFailed(last) && last.Result == v1alpha1.ReasonSucceeded && !last.Served
 }

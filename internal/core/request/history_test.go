@@ -219,5 +219,9 @@ func TestScalingToZeroKeepsWhatWasWrongWithARestart(t *testing.T) {
 		if last := f.status.History[0]; last.Result != v1alpha1.ReasonSucceeded || (last.Failure != "") != tc.failed {
 			t.Errorf("%s: %+v", name, last)
 		}
+		f.now = f.now.Add(2 * history.DefaultTTL)
+		if deleted := f.decide().Delete; deleted == tc.failed {
+			t.Errorf("%s: after the time for its history, the request is deleted: %t", name, deleted)
+		}
 	}
 }
