@@ -57,12 +57,14 @@ func matches(selector *metav1.LabelSelector, labels map[string]string) bool {
 	return true
 }
 
-// policiesFor returns the policies that manage a workload, and the cluster policies that suspend or restrict it.
+// policiesFor returns the policies that manage a workload, and the cluster policies that suspend or restrict it. A dry run
+// restricts only a workload that no active policy manages.
 func policiesFor(objects store, key workloadKey, labels map[string]string) policySet {
 	managers := managingPolicies(objects, key, labels)
 	all := managers
 	for _, p := range clusterPoliciesFor(objects, labels) {
-		restricts := restrictOnly(p) && !p.Spec.DryRun
+		outranked := p.Spec.DryRun && managers.active()
+		restricts := restrictOnly(p) && !outranked
 		binds := p.Spec.Suspend || restricts
 		if len(managers) > 0 && binds && !all.has(p) {
 			all = append(all, p)
