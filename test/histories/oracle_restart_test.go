@@ -121,7 +121,7 @@ func (o *oracle) checkConcurrency(d *decision) {
 func (m *manager) countsAgainst(w *workload, p *v1alpha1.KickPolicy) bool {
 	r := m.c.objects.request(w.key)
 	last := m.decisions[w.key]
-	storedByOtherLeader := w.storedBy != m && !w.storedAt.Before(m.startedAt)
+	storedByOtherLeader := w.requestWriter != m && !w.requestWrittenAt.Before(m.startedAt)
 	switch {
 	case r == nil || r.Spec.TargetRef.UID != w.uid || !usesSlot(&r.Status):
 		return false

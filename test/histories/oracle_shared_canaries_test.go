@@ -156,7 +156,8 @@ func (o *oracle) hasPassed(d *decision) bool {
 	// A restart that was decided for the previous content tries this one too, and may be the first canary.
 	triesUnknowingly := func(w *workload, version int) bool {
 		isAttempt := slices.ContainsFunc(attempts, func(t *attempt) bool { return t.w == w })
-		if isAttempt || w.completed || o.knownValue(d, w) != value {
+		knownToBeComplete := w.completed && w.storedAt.Add(d.m.latency).Before(o.c.now)
+		if isAttempt || knownToBeComplete || o.knownValue(d, w) != value {
 			return false
 		}
 		return w.lastRestart.writtenAt.After(o.c.history[w.localSource(db)][version].at)

@@ -29,9 +29,9 @@ type restartState struct {
 	// openedAt is when the request last opened. It is zero while the request has ended.
 	openedAt time.Time
 	request  types.UID
-	// storedBy is the manager that last wrote the request, and storedAt is when.
-	storedBy *manager
-	storedAt time.Time
+	// requestWriter is the manager that last wrote the request, and requestWrittenAt is when.
+	requestWriter    *manager
+	requestWrittenAt time.Time
 	// scopeChangedAt is when the request was last deleted, or somebody may have brought the workload or one of its sources under a policy.
 	scopeChangedAt time.Time
 	lastFreshCheck freshness.Changes
@@ -39,8 +39,8 @@ type restartState struct {
 
 // trackRequest notes when the request of a workload opens, and when it stops following the last restart.
 func (w *workload) trackRequest(by *manager, r *v1alpha1.KickRequest) {
-	w.storedBy = by
-	w.storedAt = w.c.now
+	w.requestWriter = by
+	w.requestWrittenAt = w.c.now
 	w.crashed = w.crashed || reasonOf(&r.Status) == v1alpha1.ReasonPodsCrashing
 	if r.Status.Phase != v1alpha1.PhaseExecuting && w.lastRestart.followedUntil.IsZero() {
 		w.lastRestart.followedUntil = w.c.now
