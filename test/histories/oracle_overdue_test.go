@@ -171,7 +171,8 @@ func (o *oracle) neededRestart(w *workload, v view, lacks func(comparison) bool)
 	r := o.c.objects.request(w.key)
 	pods := slices.DeleteFunc(w.live(), func(p *pod) bool { return int32(p.ordinal) < w.spec.partition })
 	reportedFailed := r != nil && r.Status.Phase == v1alpha1.PhaseFailed && w.failure != nil
-	notRecovered := w.lastRestart.removed() || !v.fullyAvailable
+	leftToUser := w.spec.onDelete && w.spec.id.stamp == w.lastRestart.stamp // The strategy has changed since the failure.
+	notRecovered := w.lastRestart.removed() || !v.fullyAvailable || leftToUser
 	failed := reportedFailed && notRecovered
 	for _, comp := range o.c.compare(pods, v) {
 		if failed && w.failure.covers(o.lastDetectable(comp)) {
