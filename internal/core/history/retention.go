@@ -52,11 +52,20 @@ func (t Transition) Retain(ttl, historyTTL time.Duration) (Retention, time.Time)
 	}
 }
 
-// failedUntilScaledToZero reports whether the last restart has failed, and has then completed without a Pod that serves.
+// failedUntilScaledToZero reports whether the last restart has completed without a Pod that serves, and no restart has served since one
+// failed.
 func (t Transition) failedUntilScaledToZero() bool {
-	if len(t.Before.History) == 0 || requeststatus.StageOf(t.Before) == requeststatus.Failed {
+	records := t.Before.History
+	if len(records) == 0 || records[0].Result != v1alpha1.ReasonSucceeded || requeststatus.StageOf(t.Before) == requeststatus.Failed {
 		return false
 	}
-	last := &t.Before.History[0]
-	return requeststatus.HasFailed(last) && last.Result == v1alpha1.ReasonSucceeded && !last.Served
+	for i := range records {
+		if records[i].Served {
+			return false
+		}
+		if requeststatus.HasFailed(&records[i]) {
+			return true
+		}
+	}
+	return false
 }
