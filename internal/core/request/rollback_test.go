@@ -64,6 +64,8 @@ func TestAFailureIsKeptUntilItRecovers(t *testing.T) {
 		t.Error("deleted while new Pods still fail")
 	}
 	f.complete() // Somebody has fixed the workload.
+	f.facts.Rollout.Replicas = 1
+	f.facts.Rollout.Available = true
 	f.decide()
 	f.expectLast("Succeeded/Succeeded")
 	f.advance(settings.TTL.Seconds())
