@@ -167,6 +167,7 @@ func (c *Controller) saveStatus(
 	ctx context.Context, old *v1alpha1.KickRequest, status v1alpha1.KickRequestStatus,
 ) (*v1alpha1.KickRequest, error) {
 	changed := &v1alpha1.KickRequest{ObjectMeta: *old.ObjectMeta.DeepCopy(), Spec: *old.Spec.DeepCopy(), Status: *status.DeepCopy()}
+	c.beginStatusWrite(keyOf(old))
 	// An update is cheaper for the API server than a patch, which it applies to the text of the whole object.
 	err := c.Client.Status().Update(ctx, changed, client.FieldOwner(v1alpha1.FieldManager))
 	if isOutcomeUnknown(err) {
@@ -177,9 +178,11 @@ func (c *Controller) saveStatus(
 	}
 	if err != nil {
 		c.forgetWrite(old)
+		c.failStatusWrite(keyOf(old))
 		return nil, fmt.Errorf("store the status of request %s: %w", client.ObjectKeyFromObject(old), err)
 	}
 	c.rememberWrite(ctx, changed)
+	c.endStatusWrite(ctx, changed)
 	return changed, nil
 }
 

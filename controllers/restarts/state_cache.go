@@ -27,6 +27,7 @@ type workloadState struct {
 	watchState facts.WatchState
 	// written is the request as KICK last wrote it, until the cache shows that version.
 	written       *v1alpha1.KickRequest
+	statusWrite   statusWrite
 	lastReconcile reconcileState
 	// warningChecksum is the checksum of the last warning about annotations, zero for none.
 	warningChecksum uint32

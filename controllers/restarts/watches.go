@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
@@ -32,7 +31,7 @@ func (c *Controller) Loop() queue.Loop[workload.Key] {
 		c.workloadRule().On(workload.Objects()...),
 		rule{Keys: c.waitingForReleaseOf, UpdateFilter: appliedByHelm, SkipInitial: true}.On(workload.Objects()...),
 		rule{
-			Keys: targetOf, UpdateFilter: requestUpdateRelevant, OnEvent: c.observeRequest, CreatePriority: c.priorityOf,
+			Keys: targetOf, UpdateFilter: c.requestUpdateRelevant, OnEvent: c.observeRequest, CreatePriority: c.priorityOf,
 			UpdateOptions: requestUpdateOptions,
 		}.On(&v1alpha1.KickRequest{}),
 		queue.ForPolicies(c.keysForPolicy).On(c.Gatherer.Resolver.PolicyObjects()...),
@@ -203,37 +202,27 @@ func (c *Controller) observeWorkload(object client.Object, _ bool) {
 	c.state.update(w.Key, func(state *workloadState) { state.watchState = state.watchState.Next(w, c.Gatherer.LocalClock.Now()) })
 }
 
-// requestUpdateRelevant ignores most status writes, which are KICK's own. The start of a wait for a GitOps owner or a Helm release counts:
-// an event of the owner or release enqueues only the requests that the cache shows as waiting, so an earlier event would be missed.
-func requestUpdateRelevant(before, after client.Object) bool {
+// requestUpdateRelevant ignores most of this replica's own status writes.
+func (c *Controller) requestUpdateRelevant(before, after client.Object) bool {
+	otherWrite := queue.ResourceVersionChanged(before, after) && c.writtenByOther(after.(*v1alpha1.KickRequest))
+	return otherWrite || needsCheckAtOnce(before, after)
+}
+
+// needsCheckAtOnce reports whether an update of a request counts whoever has written it. That includes the start of a wait for a GitOps
+// owner or a Helm release: an event of the owner or release enqueues only the requests that the cache shows as waiting, so an earlier event
+// would be missed.
+func needsCheckAtOnce(before, after client.Object) bool {
 	orphaned := len(before.GetOwnerReferences()) != len(after.GetOwnerReferences())
 	startsOwnerWait := !awaitsOwner(before) && awaitsOwner(after)
 	startsHelmWait := !awaitsHelm(before) && awaitsHelm(after)
-	statusRelevant := startsOwnerWait || startsHelmWait || endsWithoutRestart(before, after) || decidesRestart(before, after)
-	return queue.SpecOrLabelsChanged(before, after) || orphaned || statusRelevant
+	return queue.SpecOrLabelsChanged(before, after) || orphaned || startsOwnerWait || startsHelmWait
 }
 
-// decidesRestart reports whether an update records a new restart. A former leader may have written it, and stopped before the restart.
-func decidesRestart(before, after client.Object) bool {
-	recorded := after.(*v1alpha1.KickRequest).Status.CurrentRollout
-	if recorded == nil || recorded.Stamp == "" || recorded.Issued {
-		return false
-	}
-	return recorded.Stamp != ptr.Deref(before.(*v1alpha1.KickRequest).Status.CurrentRollout, v1alpha1.Rollout{}).Stamp
-}
-
-// requestUpdateOptions checks a new restart together with the first progress of its rollout, because this leader has usually made it.
 func requestUpdateOptions(before, after client.Object) priorityqueue.AddOpts {
-	if decidesRestart(before, after) && !queue.SpecOrLabelsChanged(before, after) {
-		return priorityqueue.AddOpts{Priority: new(queue.Low), After: progressBatchDelay}
+	if needsCheckAtOnce(before, after) {
+		return priorityqueue.AddOpts{}
 	}
-	return priorityqueue.AddOpts{}
-}
-
-// endsWithoutRestart reports whether a waiting request is no longer required. A former leader may have decided that on an old ledger.
-func endsWithoutRestart(before, after client.Object) bool {
-	waited := requeststatus.StageOf(&before.(*v1alpha1.KickRequest).Status).Waiting()
-	return waited && after.(*v1alpha1.KickRequest).Status.Phase == v1alpha1.PhaseNoLongerRequired
+	return priorityqueue.AddOpts{After: otherWriterDelay}
 }
 
 func awaitsHelm(object client.Object) bool {
