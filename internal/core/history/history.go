@@ -52,7 +52,7 @@ type Transition struct {
 func (t Transition) Apply(after *v1alpha1.KickRequestStatus) {
 	recordWait(after, t.Before, t.Before.OpenSince()) // An older version of KICK may have begun the wait.
 	if restart := t.unrecordedRestart(); restart != nil {
-		after.History = slices.Insert(after.History[:min(len(after.History), maxRecords-1)], 0, *restart)
+		after.History = withNewest(after.History, restart)
 		after.Waited = nil
 		after.Wishes = slices.DeleteFunc(after.Wishes, coveredBy(restart))
 		if after.CurrentRollout != nil {
@@ -80,6 +80,26 @@ func (t Transition) Apply(after *v1alpha1.KickRequestStatus) {
 		t.keepFailure(&after.History[0], &earlier)
 		t.recordProceed(&after.History[0], after)
 	}
+}
+
+// PastRestarts returns the history that a further restart would follow. It includes what only this transition records: the last restart
+// may have been made, or may have completed, since the status was stored.
+func (t Transition) PastRestarts() []v1alpha1.RestartRecord {
+	past := slices.Clone(t.Before.History)
+	if restart := t.unrecordedRestart(); restart != nil {
+		past = withNewest(past, restart)
+	}
+	rolledOut := t.Assessment.Stamp == assess.OnTemplate && t.Assessment.RolloutDone
+	if rolledOut && len(past) > 0 && past[0].Result != v1alpha1.ReasonSucceeded {
+		past[0].Result = v1alpha1.ReasonSucceeded
+		past[0].EndedAt = new(metav1.NewMicroTime(t.Now))
+	}
+	return past
+}
+
+// withNewest adds a record, and drops the oldest one if the history is full.
+func withNewest(records []v1alpha1.RestartRecord, newest *v1alpha1.RestartRecord) []v1alpha1.RestartRecord {
+	return slices.Insert(records[:min(len(records), maxRecords-1)], 0, *newest)
 }
 
 // recordWait adds the reason for which state blocks the restart, if any, to the waits of status.

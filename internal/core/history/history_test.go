@@ -2,6 +2,7 @@ package history
 
 import (
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -24,5 +25,32 @@ func TestARepeatedTransitionLeavesTheRecordOfAWorkloadWithoutReplicasAlone(t *te
 	}
 	if diff := cmp.Diff(first.History, apply(first).History); diff != "" {
 		t.Error(diff)
+	}
+}
+
+// The gate tests for a restart loop on PastRestarts. A repeated step would test on the stored history, and has to find the same.
+func TestPastRestartsAreWhatAFurtherRestartRecords(t *testing.T) {
+	now := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+	for name, before := range map[string]v1alpha1.KickRequestStatus{
+		"a restart that was running": {CurrentRollout: &v1alpha1.Rollout{}, History: []v1alpha1.RestartRecord{{}}},
+		"a restart that had failed": {
+			CurrentRollout: &v1alpha1.Rollout{}, History: []v1alpha1.RestartRecord{{Result: v1alpha1.ReasonRolloutDeadlineExceeded}},
+		},
+		"a restart that is only drafted": {CurrentRollout: &v1alpha1.Rollout{Draft: &v1alpha1.RestartRecord{}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			before.Phase = v1alpha1.PhaseWaitingForGate
+			rolledOut := &assess.Assessment{State: assess.State{Stamp: assess.OnTemplate, RolloutDone: true}}
+			transition := Transition{Before: &before, Assessment: rolledOut, Restarts: true, Now: now}
+			past := transition.PastRestarts()
+			after := before.DeepCopy()
+			transition.Apply(after)
+			if len(past) != 1 || past[0].Result != v1alpha1.ReasonSucceeded {
+				t.Fatalf("the past restarts are %+v", past)
+			}
+			if diff := cmp.Diff(after.History, past); diff != "" {
+				t.Error(diff)
+			}
+		})
 	}
 }

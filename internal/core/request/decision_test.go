@@ -43,6 +43,7 @@ func following(d *decision) {
 	d.Stage = requeststatus.RollingOut
 	d.Stamp = assess.OnTemplate
 	d.Restart = &v1alpha1.Rollout{Stamp: "2026-08-06T11:00:00.5Z"}
+	d.before.CurrentRollout = d.Restart
 }
 
 func suspended(d *decision) { d.facts.Policy.Policies[0].Suspended = true }

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/canary"
@@ -39,7 +37,7 @@ func (r restart) gateInput() gate.Input {
 	}
 	input.ChangesToDeliver = r.ChangesToDeliver
 	input.ReleaseChanges = r.releaseChanges(r.ChangesToDeliver)
-	input.History = r.pastRestarts()
+	input.History = r.transition(false).PastRestarts()
 	input.Urgent = r.Urgent
 	input.Reverts = r.reverts()
 	if len(r.flappingSources()) < len(r.ChangesToDeliver) { // The longer interval is not for the changes of other sources.
@@ -60,20 +58,6 @@ func (r restart) gateInput() gate.Input {
 		input.CertificateExpiresAt = r.Certificate.EndsAt.Time
 	}
 	return input
-}
-
-// pastRestarts is the history after this decision. The last restart may have ended only now, with its new Pods stale already.
-func (r restart) pastRestarts() []v1alpha1.RestartRecord {
-	past := r.before.History
-	running := len(past) > 0 && past[0].Result == ""
-	rolledOut := r.Stamp == assess.OnTemplate && r.RolloutDone
-	if !running || !rolledOut {
-		return past
-	}
-	past = slices.Clone(past)
-	past[0].Result = v1alpha1.ReasonSucceeded
-	past[0].EndedAt = new(metav1.NewMicroTime(r.now))
-	return past
 }
 
 // canaryInput describes the restart for the choice of its canaries.
