@@ -312,7 +312,7 @@ type KickRequestStatus struct {
 
 	// completedAt is when the request finished. KICK deletes a finished request after the time in the Helm chart value requestTTL, or in
 	// historyTTL if the request has a history. A failed request is kept until the workload has been rolled out with the change.
-	// If a failed restart finishes because you scale the workload to zero, the request is kept until a later restart succeeds.
+	// If a failed restart finishes because you scale the workload to zero, the request is kept until a restart leaves a ready Pod.
 	//
 	// +optional
 	CompletedAt *metav1.MicroTime `json:"completedAt,omitempty"`

@@ -339,7 +339,7 @@ spec:
                 description: |-
                   completedAt is when the request finished. KICK deletes a finished request after the time in the Helm chart value requestTTL, or in
                   historyTTL if the request has a history. A failed request is kept until the workload has been rolled out with the change.
-                  If a failed restart finishes because you scale the workload to zero, the request is kept until a later restart succeeds.
+                  If a failed restart finishes because you scale the workload to zero, the request is kept until a restart leaves a ready Pod.
                 format: date-time
                 type: string
               conditions:
