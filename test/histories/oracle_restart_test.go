@@ -75,9 +75,7 @@ func (o *oracle) checkStamp(m *manager, w *workload, value string) {
 	if d.limit != "" {
 		o.noteLimit(d.limit, w, o.c.now)
 	}
-	o.canaryRuns.noteAttempt(d)
-	w.lastRestart = w.lastRestart.next(d)
-	w.restartTimes = append(w.restartTimes, o.c.now)
+	w.noteRestart(d)
 }
 
 // checkGate checks I5: every check of the gate allows the restart, as far as the manager knows.

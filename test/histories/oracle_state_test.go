@@ -15,6 +15,8 @@ import (
 // restartState is what the oracle remembers of KICK's work on a workload.
 type restartState struct {
 	lastRestart restartRecord
+	// decidedRestart is the restart that the request has stored and that is not made yet, nil for none.
+	decidedRestart *decision
 	// restartTimes is when each restart was written.
 	restartTimes []time.Time
 	// manual is the last manual restart that a user requested, or nil.
@@ -51,6 +53,24 @@ func (w *workload) trackRequest(by *manager, r *v1alpha1.KickRequest) {
 	case w.openedAt.IsZero() || w.request != r.UID:
 		w.openedAt = w.c.now
 		w.request = r.UID
+	}
+}
+
+// noteRestart records that a decided restart is made.
+func (w *workload) noteRestart(d *decision) {
+	w.c.oracle.canaryRuns.noteAttempt(d)
+	w.lastRestart = w.lastRestart.next(d)
+	w.restartTimes = append(w.restartTimes, w.c.now)
+	w.decidedRestart = nil
+}
+
+// noteIdenticalStamp counts a user's restart as KICK's if it has the value that KICK has decided on. The restartAt of an Argo Rollout has
+// whole seconds, so both may choose the same one, and it replaces the same Pods whoever writes it.
+func (w *workload) noteIdenticalStamp() {
+	if d := w.decidedRestart; d != nil && d.Step.Stamp == w.spec.id.stamp {
+		w.noteRestart(d)
+		w.lastRestart.writtenAt = w.templateChangedAt
+		w.store() // The manager's view of the workload comes from the last stored version.
 	}
 }
 

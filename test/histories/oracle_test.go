@@ -129,6 +129,10 @@ func (o *oracle) checkStored(m *manager, object client.Object) {
 			o.canaryRuns.noteSuccess(w, &object.Status)
 			w.noteAdoption(object, m.decisions[key])
 			w.noteExplainedWait() // An autoscaler may replace this status before the next check.
+			if d := m.decisions[key]; d != nil && d.w == w && d.Step.Stamp != "" && d.Step.Stamp != w.lastRestart.stamp {
+				w.decidedRestart = d
+				w.noteIdenticalStamp()
+			}
 		}
 		if current := object.Status.CurrentRollout; current != nil {
 			o.storedStamps[current.Stamp] = true

@@ -229,6 +229,7 @@ func (w *workload) updateSpec(change func(*workloadSpec)) {
 		}
 	}
 	w.store()
+	w.noteIdenticalStamp()
 	w.resync()
 }
 
