@@ -98,6 +98,9 @@ func (runs *canaryRuns) noteAttempt(d *decision) {
 	if runs == nil || !d.causedBySecret() || d.known(name) < 0 {
 		return
 	}
+	if d.w.spec.replicas == 0 {
+		return // Its last Pods are about to be deleted, and none will try the change. The other workloads get another canary.
+	}
 	down := d.w.spec.replicas - int32(countReady(d.w.live()))
 	t := &attempt{w: d.w, version: d.known(name), value: c.valueOf(name, d.known(name)), downBefore: down}
 	if t.version == c.content(name).version {
