@@ -124,6 +124,20 @@ func Idle(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) bool 
 // Idle. A failure older than ttl ends once the Pods have its changes.
 func Of(status *v1alpha1.KickRequestStatus, facts *Facts, ttl time.Duration, now time.Time) Assessment {
 	in := newInput(status, facts, now)
+	a := assessRequest(in, ttl)
+	staysFailed := a.Situation == Failed || a.Situation == NothingToDo
+	if in.Stage != requeststatus.Failed || staysFailed {
+		return a
+	}
+	// A failed request keeps its obsolete checks only for as long as it stays failed.
+	if current := withoutObsoleteChecks(status, facts); current != status {
+		return assessRequest(newInput(current, facts, now), ttl)
+	}
+	return a
+}
+
+func assessRequest(in *input, ttl time.Duration) Assessment {
+	facts := in.facts
 	manual := requeststatus.ManualAsChange(in.PendingManual)
 	in.Results = freshness.Check(in.evidence(), in.RequiredChanges, in.changesWithCovered(), in.Adoption.Trusted, manual)
 	in.CheckedScopes = in.RequiredResults().CheckedScopes(facts.Scopes, requeststatus.Scopes(in.Restart))

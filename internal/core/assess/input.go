@@ -28,9 +28,9 @@ type input struct {
 var noRequest = &v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseNoLongerRequired}
 
 func newInput(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) *input {
-	status = requeststatus.InScopes(cmp.Or(status, noRequest), facts.Scopes)
-	if requeststatus.TrustEnded(status, facts.Policy.TrustsExistingPods()) {
-		status = requeststatus.WithoutTrust(status)
+	status = cmp.Or(status, noRequest)
+	if requeststatus.StageOf(status) != requeststatus.Failed { // Otherwise KICK would repeat the failed restart.
+		status = withoutObsoleteChecks(status, facts)
 	}
 	in := &input{status: status, facts: facts, now: now}
 	in.Stage = requeststatus.StageOf(status)
@@ -52,6 +52,10 @@ func newInput(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) *
 	}
 	in.RolloutDone = facts.Rollout.Complete || len(in.NotReadyNodes) > 0 || len(in.UnrelatedNotReady) > 0
 	return in.withSoak()
+}
+
+func withoutObsoleteChecks(status *v1alpha1.KickRequestStatus, facts *Facts) *v1alpha1.KickRequestStatus {
+	return requeststatus.WithoutObsoleteChecks(status, facts.Scopes, facts.Policy.TrustsExistingPods())
 }
 
 // rollout returns the facts about the rollout, for the questions of package progress.

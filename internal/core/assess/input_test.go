@@ -156,3 +156,25 @@ func TestAnAdoptionComesBeforeTheSecondOfAChangeThatTheRequestWaitsFor(t *testin
 		t.Errorf("adopted at %s", at)
 	}
 }
+
+func TestAFailedRequestKeepsAnObsoleteCheckOnlyWhileItStaysFailed(t *testing.T) {
+	mail := sourceref.Source{Kind: v1alpha1.Secret, Name: "mail"}
+	for name, tc := range map[string]struct {
+		event func(*Facts)
+		kept  bool
+	}{
+		"nothing happens":        {func(*Facts) {}, true},
+		"another source changes": {func(f *Facts) { f.Changes[mail] = changedAt.Add(time.Minute) }, false},
+		"the rollout completes":  {func(f *Facts) { f.Rollout.Complete = true }, false},
+	} {
+		r := newRestarted(v1alpha1.PhaseFailed, v1alpha1.KickPolicySpec{})
+		r.status.CurrentRollout.CheckedScopes = []v1alpha1.CheckedScope{{Kind: db.Kind, Name: db.Name, Scope: v1alpha1.ScopeKeys}}
+		r.facts.Scopes = freshness.Scopes{db: v1alpha1.ScopeTemplate}
+		r.facts.Diagnosis.Checked = true
+		tc.event(&r.facts)
+		a := Of(&r.status, &r.facts, time.Hour, changedAt.Add(time.Hour))
+		if kept := a.UncoveredChanges[db].IsZero(); kept != tc.kept {
+			t.Errorf("%s: the check still counts: %t", name, kept)
+		}
+	}
+}

@@ -31,8 +31,12 @@ func SetScopes(restart *v1alpha1.Rollout, scopes freshness.Scopes) {
 	}
 }
 
-// InScopes returns the status without the covered changes that were checked only in a narrower scope.
+// InScopes returns the status without the covered changes that were checked only in a narrower scope. A failed restart keeps them, or KICK
+// would repeat it.
 func InScopes(status *v1alpha1.KickRequestStatus, current freshness.Scopes) *v1alpha1.KickRequestStatus {
+	if StageOf(status) == Failed {
+		return status
+	}
 	return withoutChecks(status, current.WidenedSince(Scopes(status.CurrentRollout)))
 }
 
@@ -41,15 +45,19 @@ func TrustEnded(status *v1alpha1.KickRequestStatus, policiesTrust bool) bool {
 	return status != nil && status.AdoptedAt != nil && !policiesTrust
 }
 
-// WithoutTrust returns the status without the covered changes for which KICK has accepted an older Pod. That may have been only because a
-// revert brought back the content that adoption: Trust assumed the Pod to have.
-func WithoutTrust(status *v1alpha1.KickRequestStatus) *v1alpha1.KickRequestStatus {
-	return withoutChecks(status, slices.Collect(maps.Keys(Scopes(status.CurrentRollout))))
+// WithoutObsoleteChecks returns the status without the covered changes that were checked in a narrower scope, or under a trust that has
+// ended. KICK may have accepted an older Pod only because a revert brought back the content that adoption: Trust assumed the Pod to have.
+func WithoutObsoleteChecks(status *v1alpha1.KickRequestStatus, current freshness.Scopes, policiesTrust bool) *v1alpha1.KickRequestStatus {
+	checked := Scopes(status.CurrentRollout)
+	if TrustEnded(status, policiesTrust) {
+		return withoutChecks(status, slices.Collect(maps.Keys(checked)))
+	}
+	return withoutChecks(status, current.WidenedSince(checked))
 }
 
-// withoutChecks returns the status without the covered changes of some sources. A failed restart keeps them, or KICK would repeat it.
+// withoutChecks returns the status without the covered changes of some sources.
 func withoutChecks(status *v1alpha1.KickRequestStatus, sources []sourceref.Source) *v1alpha1.KickRequestStatus {
-	if len(sources) == 0 || StageOf(status) == Failed {
+	if len(sources) == 0 {
 		return status
 	}
 	status = status.DeepCopy()
