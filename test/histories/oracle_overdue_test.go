@@ -74,6 +74,9 @@ func (o *oracle) dueStep(w *workload, quietSince time.Time, lacks func(compariso
 		if w.spec.onDelete && reasonOf(&r.Status) == v1alpha1.ReasonRolloutBlocked {
 			return "", quietSince // Only a user can replace the Pods, and the request says so.
 		}
+		if w.spec.onDelete && reasonOf(&r.Status) == v1alpha1.ReasonSoaking {
+			return "the reason RolloutBlocked", w.stuckAt(quietSince, v.policies).Add(v.policies.soak())
+		}
 		return "a failure, since its rollout is stuck,", w.stuckAt(quietSince, v.policies)
 	case v.adoption != nil && !w.adopted():
 		return "a request that records its adoption", quietSince

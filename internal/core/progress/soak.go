@@ -19,6 +19,8 @@ type Soak struct {
 	RestartedPod string
 	// OverduePod names the Pod that keeps the soak from ending, once the newest Pod has had a whole deadline to become ready.
 	OverduePod string
+	// OverdueAt is when that is going to be the case with the strategy OnDelete, zero if it is already. No other deadline applies then.
+	OverdueAt time.Time
 }
 
 // Pending reports whether the soak is still running.
@@ -43,9 +45,15 @@ func (r *Rollout) Soak(length time.Duration, before *v1alpha1.Health, ignoreNotR
 	if i := slices.IndexFunc(pods, restartedLately); i >= 0 {
 		soak.RestartedPod = pods[i].Name
 	}
-	hasTimeLeft := func(pod freshness.Pod) bool { return r.Now.Before(soakEnd(pod.CreatedAt.Add(r.Deadline), length)) }
-	if len(pods) > 0 && !slices.ContainsFunc(pods, hasTimeLeft) {
+	var overdueAt time.Time
+	for _, pod := range pods {
+		overdueAt = timeutil.Latest(overdueAt, soakEnd(pod.CreatedAt.Add(r.Deadline), length))
+	}
+	switch {
+	case len(pods) > 0 && !r.Now.Before(overdueAt):
 		soak.OverduePod = pods[len(pods)-1].Name
+	case r.State.OnDelete:
+		soak.OverdueAt = overdueAt
 	}
 	return soak
 }

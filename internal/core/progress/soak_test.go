@@ -45,3 +45,11 @@ func TestAPodThatHasLastedSinceItsContainerRestartedIsNotNamed(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestWithOnDeleteTheSoakSaysWhenItIsOverdue(t *testing.T) {
+	r := newRollout(freshness.Pod{CreatedAt: ago(deadline), NotReady: true}, freshness.Pod{CreatedAt: ago(time.Hour)})
+	r.State.OnDelete = true
+	if got := r.Soak(59*time.Second, nil, false); !got.OverdueAt.Equal(noon.Add(time.Minute)) || got.OverduePod != "" {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -89,7 +89,7 @@ func (d decision) step() Step {
 	if !step.Status.Phase.Terminal() {
 		step.Claim = restartOf(d).concurrencyClaim(step.RecheckAt)
 	}
-	step.RecheckAt = timeutil.Earliest(step.RecheckAt, d.Soak.EndsAt)
+	step.RecheckAt = timeutil.Earliest(step.RecheckAt, timeutil.Earliest(d.Soak.EndsAt, d.Soak.OverdueAt))
 	changed := step.Status
 	if d.Progress.Minor {
 		changed.Progress = d.before.Progress
