@@ -82,7 +82,7 @@ func (o *oracle) dueStep(w *workload, quietSince time.Time, lacks func(compariso
 		return "a request that records its adoption", quietSince
 	case need.description == "":
 		return "", quietSince
-	case !open && !v.fullyAvailable && !o.asRead(need).newerThan(w):
+	case !open && !v.fullyAvailable && !o.asFirstRead(o.asRead(need)).newerThan(w):
 		return "", quietSince // The rollout is going to deliver the change.
 	case !open:
 		return "a request, since " + need.description + ",", quietSince
@@ -130,6 +130,16 @@ func (o *oracle) asRead(need restartNeed) restartNeed {
 	for _, s := range o.readsOfChange(need.target.source, need.target.version) {
 		if !s.first() && !s.caughtUp() && maps.Equal(selectKeys(history[s.previous].data, need.target.keys), selectKeys(need.target.data, need.target.keys)) {
 			need.at = history[s.previous].at
+		}
+	}
+	return need
+}
+
+// asFirstRead backdates a change without a timestamp to the write before it, if that change came before a first read.
+func (o *oracle) asFirstRead(need restartNeed) restartNeed {
+	for _, s := range o.readsOfChange(need.target.source, need.target.version) {
+		if need.target.noTimestamp && s.first() && s.written.Before(need.at) {
+			need.at = s.written
 		}
 	}
 	return need
