@@ -8,6 +8,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 func TestARepeatedTransitionLeavesTheRecordOfAWorkloadWithoutReplicasAlone(t *testing.T) {
@@ -41,7 +42,7 @@ func TestPastRestartsAreWhatAFurtherRestartRecords(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			before.Phase = v1alpha1.PhaseWaitingForGate
 			rolledOut := &assess.Assessment{State: assess.State{Stamp: assess.OnTemplate, RolloutDone: true}}
-			transition := Transition{Before: &before, Assessment: rolledOut, Restarts: true, Now: now}
+			transition := Transition{Before: &before, Assessment: rolledOut, Rollout: rollout.State{Replicas: 1}, Restarts: true, Now: now}
 			past := transition.PastRestarts()
 			after := before.DeepCopy()
 			transition.Apply(after)
