@@ -19,7 +19,9 @@ type Soak struct {
 	RestartedPod string
 	// OverduePod names the Pod that keeps the soak from ending, once the newest Pod has had a whole deadline to become ready.
 	OverduePod string
-	// OverdueAt is when that is going to be the case with the strategy OnDelete, zero if it is already. No other deadline applies then.
+	// OverduePodTerminating is true if that is an old Pod, whose replacement cannot start before it is gone.
+	OverduePodTerminating bool
+	// OverdueAt is when a Pod is going to be overdue, zero if one is already. It is set only for OnDelete, which has no other deadline.
 	OverdueAt time.Time
 }
 
@@ -45,17 +47,34 @@ func (r *Rollout) Soak(length time.Duration, before *v1alpha1.Health, ignoreNotR
 	if i := slices.IndexFunc(pods, restartedLately); i >= 0 {
 		soak.RestartedPod = pods[i].Name
 	}
-	var overdueAt time.Time
-	for _, pod := range pods {
-		overdueAt = timeutil.Latest(overdueAt, soakEnd(pod.CreatedAt.Add(r.Deadline), length))
-	}
-	switch {
-	case len(pods) > 0 && !r.Now.Before(overdueAt):
-		soak.OverduePod = pods[len(pods)-1].Name
+	awaited, awaitedSince := r.awaitedPod(pods)
+	switch overdueAt := soakEnd(awaitedSince.Add(r.Deadline), length); {
+	case awaited == nil:
+	case !r.Now.Before(overdueAt):
+		soak.OverduePod = awaited.Name
+		soak.OverduePodTerminating = awaited.Terminating()
 	case r.State.OnDelete:
 		soak.OverdueAt = overdueAt
 	}
 	return soak
+}
+
+// awaitedPod returns the Pod that keeps the soak from ending, nil for none, and the time from which its deadline counts. If no Pod is
+// soaking, it is an old Pod that is still terminating.
+func (r *Rollout) awaitedPod(soaking []freshness.Pod) (awaited *freshness.Pod, since time.Time) {
+	for _, pod := range soaking {
+		since = timeutil.Latest(since, pod.CreatedAt)
+	}
+	if len(soaking) > 0 {
+		return &soaking[len(soaking)-1], since
+	}
+	for i := range r.Pods {
+		if pod := &r.Pods[i]; pod.GracePeriodEnd.After(since) {
+			awaited = pod
+			since = pod.GracePeriodEnd
+		}
+	}
+	return awaited, since
 }
 
 // soakEnd adds a second, because the timestamps of Pods have whole seconds.

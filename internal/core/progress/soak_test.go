@@ -53,3 +53,16 @@ func TestWithOnDeleteTheSoakSaysWhenItIsOverdue(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestAnOldPodThatDoesNotTerminateMakesTheSoakOverdue(t *testing.T) {
+	for sinceGracePeriod, want := range map[time.Duration]Soak{
+		deadline:               {EndsAt: noon.Add(time.Minute), OverdueAt: noon.Add(time.Minute)},
+		deadline + time.Minute: {EndsAt: noon.Add(time.Minute), OverduePod: "web-a", OverduePodTerminating: true},
+	} {
+		r := newRollout(freshness.Pod{Name: "web-a", CreatedAt: ago(time.Hour), GracePeriodEnd: ago(sinceGracePeriod)})
+		r.State.OnDelete = true
+		if got := r.Soak(59*time.Second, nil, false); got != want {
+			t.Errorf("%s after the grace period: got %+v, want %+v", sinceGracePeriod, got, want)
+		}
+	}
+}

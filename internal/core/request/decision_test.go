@@ -60,10 +60,15 @@ func TestWhatAStepAboutARunningRestartSays(t *testing.T) {
 	lacksSource := func(d *decision) { d.facts.Missing = []string{"secret/tls"} }
 	failed := func(d *decision) { d.RolloutFailed = true }
 	evicts := func(d *decision) { d.facts.Rollout.RestartsByEviction = true }
+	oldPodStays := func(d *decision) {
+		d.facts.Rollout.OnDelete = true
+		d.Soak = progress.Soak{OverduePod: "db-0", OverduePodTerminating: true}
+	}
 	for want, step := range map[string]Step{
 		"Executing/RollingOut: the Pods":                 decisionWith(following, suspended, func(d *decision) { d.MayFixPods = true }).interrupt(),
 		"Executing/RollingOut: the Pods are being":       decisionWith(following, lacksSource).interrupt(),
 		"a container of Pod web-1 has restarted":         decisionWith(following, restartedPod).soak(),
+		"Executing/RolloutBlocked: the old Pod db-0":     decisionWith(following, oldPodStays).soak(),
 		"Executing/Soaking":                              decisionWith(following, crashed).soak(),
 		"Executing/PodsCrashing":                         decisionWith(following, crashed, restartedPod).soak(),
 		"WaitingForRollout/RolloutInProgress":            decisionWith(following, func(d *decision) { d.Stamp = assess.Replaced }).soak(),

@@ -59,6 +59,10 @@ func (d decision) blockerMessage() string {
 const soakOverdueFormat = "Pod %s of this canary does not stay ready for %s (the soak time), so the workloads that wait for it " +
 	"do not restart; fix the cause, and delete the Pod, because the update strategy is OnDelete"
 
+// soakCannotStartFormat takes a Pod.
+const soakCannotStartFormat = "the old Pod %s of this canary is still terminating, so no new Pod has started and the workloads that " +
+	"wait for the canary do not restart; check the Pod's node and finalizers"
+
 // deployToolAdvice is for a tool whose manifest shows no cause. Ignoring the annotation does not help against a tool that replaces the
 // workload.
 const deployToolAdvice = "if a deployment tool removed the restartedAt annotation, stop the tool from replacing the workload " +

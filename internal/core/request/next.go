@@ -258,6 +258,8 @@ func (d decision) soak() Step {
 		phase = v1alpha1.PhaseWaitingForRollout
 	}
 	switch {
+	case d.facts.Rollout.OnDelete && d.Soak.OverduePodTerminating:
+		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(soakCannotStartFormat, d.Soak.OverduePod))
 	case d.facts.Rollout.OnDelete && d.Soak.OverduePod != "": // No deadline ends such a restart.
 		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(soakOverdueFormat, d.Soak.OverduePod, d.facts.Policy.CanarySoak()))
 	case phase == v1alpha1.PhaseWaitingForRollout:
