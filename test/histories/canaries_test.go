@@ -240,3 +240,35 @@ func TestACanaryThatIsScaledToZeroAndBackWhileItsPodsTerminateHasToSoak(t *testi
 	s.c.advance(2 * time.Minute)
 	s.expectRestarts(2)
 }
+
+// With OnDelete, the rollout counts as complete while the old Pods run. That they stay ready says nothing about the change.
+func TestTheSoakOfACanaryWithOnDeleteBeginsWithItsNewPods(t *testing.T) {
+	for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.StatefulSet, v1alpha1.DaemonSet} {
+		t.Run(string(kind), func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 1)
+			canary := s.c.create(workloadKey{kind, "canary"}, workloadSpec{replicas: 1, onDelete: true}, fastTiming)
+			canary.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
+			canary.store()
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+				p.Restart.Canary = 1
+				p.Restart.CanarySoak = &v1alpha1.Duration{Duration: 15 * time.Second}
+			})
+			s.startLeader()
+			s.c.advance(time.Minute)
+			s.changeKey("a")
+			replacePod := func(stuck bool) {
+				canary.timing.stuck = stuck
+				canary.deletePod(canary.live()[0])
+				canary.resync()
+				s.c.advance(time.Hour)
+			}
+
+			replacePod(true)
+			if reason := reasonOf(&s.c.objects.request(canary.key).Status); reason != v1alpha1.ReasonRolloutBlocked || s.w.spec.id.stamp != "" {
+				s.Fatalf("%s\nthe canary is %s, and %s has restartedAt %q", s.oracle.recentLog(), reason, s.w.key, s.w.spec.id.stamp)
+			}
+			replacePod(false)
+			s.expectPhase(v1alpha1.PhaseSucceeded)
+		})
+	}
+}

@@ -17,7 +17,9 @@ func (in input) withSoak() *input {
 	ignoreNotReady := len(in.UnrelatedNotReady)+len(in.NotReadyNodes) > 0
 	in.Soak = in.rollout().Soak(in.facts.Policy.CanarySoak(), in.Restart.Before, ignoreNotReady)
 	hasPods := in.facts.Rollout.Replicas > 0 // Otherwise the workload may be scaled up again while its old Pods terminate.
-	if hasPods && !in.Soak.Pending() {
+	// With OnDelete, the rollout is done while old Pods run. They have not tried the change, however long they stay ready.
+	keepsOldPods := in.facts.Rollout.OnDelete && in.rollout().HasOldPods()
+	if hasPods && !keepsOldPods && !in.Soak.Pending() {
 		soaked := *in.Restart
 		soaked.Soaking = false
 		in.Restart = &soaked
