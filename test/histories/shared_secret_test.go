@@ -195,12 +195,17 @@ func (o *oracle) checkCanaryFirst(w *workload) {
 	}
 }
 
-// proceed lets all workloads proceed that wait for a failed canary.
+// proceed lets all workloads proceed that wait for a failed canary. A canary without replicas stays failed although its request has ended.
 func (a *actor) proceed() {
 	for _, object := range a.c.objects.all("KickRequest") {
-		if r := object.(*v1alpha1.KickRequest).DeepCopy(); a.oracle.canaries == nil && r.Status.Phase == v1alpha1.PhaseFailed {
+		r := object.(*v1alpha1.KickRequest).DeepCopy()
+		w := a.c.workloads[workloadKey{r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name}]
+		hasFailed := slices.ContainsFunc(r.Status.History, func(record v1alpha1.RestartRecord) bool { return record.Failure != "" })
+		stopped := hasFailed && r.Status.CurrentRollout != nil && w != nil && w.spec.replicas == 0
+		failed := stopped || r.Status.Phase == v1alpha1.PhaseFailed
+		if a.oracle.canaries == nil && failed {
 			r.Generation++
-			r.Spec.Proceed = &v1alpha1.Proceed{Stamp: r.Status.CurrentRollout.Stamp, RequestedBy: "alice", Override: true, ClusterOverride: true}
+			r.Spec.Proceed = &v1alpha1.Proceed{Stamp: r.Status.CurrentRollout.ID(), RequestedBy: "alice", Override: true, ClusterOverride: true}
 			a.c.noteEvent(0)
 			a.c.put(r)
 		}
