@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -26,12 +25,6 @@ type recordingQueue struct {
 func (q *recordingQueue) AddAfter(workload.Key, time.Duration) { q.added++ }
 
 func TestOnlyTheStatusWritesOfOthersAreChecked(t *testing.T) {
-	at := func(version string) *v1alpha1.KickRequest {
-		return &v1alpha1.KickRequest{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", ResourceVersion: version},
-			Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}},
-		}
-	}
 	scheme := runtime.NewScheme()
 	if err := v1alpha1.AddToScheme(scheme); err != nil {
 		t.Fatal(err)
@@ -56,11 +49,11 @@ func TestOnlyTheStatusWritesOfOthersAreChecked(t *testing.T) {
 			if err := c.Start(t.Context(), queued); err != nil {
 				t.Fatal(err)
 			}
-			cached := at("8")
+			cached := requestAt("8")
 			accepted := false
 			show := func() {
-				accepted = c.requestUpdateRelevant(cached, at(tc.shown))
-				cached = at(tc.shown)
+				accepted = c.requestUpdateRelevant(cached, requestAt(tc.shown))
+				cached = requestAt(tc.shown)
 			}
 			c.Client = fake.NewClientBuilder().WithScheme(scheme).WithInterceptorFuncs(interceptor.Funcs{
 				Get: func(_ context.Context, _ client.WithWatch, _ client.ObjectKey, into client.Object, _ ...client.GetOption) error {
@@ -76,7 +69,7 @@ func TestOnlyTheStatusWritesOfOthersAreChecked(t *testing.T) {
 				},
 			}).Build()
 			c.workloads = &workload.Client{Live: c.Client}
-			if _, err := c.saveStatus(t.Context(), at("9"), v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}); !errors.Is(err, tc.writeErr) {
+			if _, err := c.saveStatus(t.Context(), requestAt("9"), v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}); !errors.Is(err, tc.writeErr) {
 				t.Fatal(err)
 			}
 			if !tc.beforeResponse {

@@ -16,19 +16,21 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-func TestAWrittenRequestIsRememberedUntilTheCacheShowsIt(t *testing.T) {
-	at := func(version string) *v1alpha1.KickRequest {
-		return &v1alpha1.KickRequest{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", ResourceVersion: version},
-			Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}},
-		}
+// requestAt returns a request with a resourceVersion.
+func requestAt(version string) *v1alpha1.KickRequest {
+	return &v1alpha1.KickRequest{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", ResourceVersion: version},
+		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}},
 	}
+}
+
+func TestAWrittenRequestIsRememberedUntilTheCacheShowsIt(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := v1alpha1.AddToScheme(scheme); err != nil {
 		t.Fatal(err)
 	}
 	showing := func(version string) *Controller {
-		return &Controller{Config: Config{Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(at(version)).Build()}}
+		return &Controller{Config: Config{Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(requestAt(version)).Build()}}
 	}
 	for name, tc := range map[string]struct {
 		shown string
@@ -40,13 +42,13 @@ func TestAWrittenRequestIsRememberedUntilTheCacheShowsIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			responseFirst := showing("6")
-			responseFirst.rememberWrite(t.Context(), at("7"))
-			responseFirst.observeRequest(at(tc.shown), false)
+			responseFirst.rememberWrite(t.Context(), requestAt("7"))
+			responseFirst.observeRequest(requestAt(tc.shown), false)
 			watchFirst := showing(tc.shown)
-			watchFirst.observeRequest(at(tc.shown), false)
-			watchFirst.rememberWrite(t.Context(), at("7"))
+			watchFirst.observeRequest(requestAt(tc.shown), false)
+			watchFirst.rememberWrite(t.Context(), requestAt("7"))
 			for first, c := range map[string]*Controller{"response": responseFirst, "watch": watchFirst} {
-				if got := c.state.get(keyOf(at("7"))).written != nil; got != tc.want {
+				if got := c.state.get(keyOf(requestAt("7"))).written != nil; got != tc.want {
 					t.Errorf("the %s comes first: remembered: %t, want %t", first, got, tc.want)
 				}
 			}
