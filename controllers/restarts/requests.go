@@ -6,11 +6,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -112,7 +112,7 @@ func (c *Controller) requestOf(ctx context.Context, target *workload.Workload) (
 
 // latestRequest returns the newer of the cached request and KICK's last write, nil for none. The result must not be modified.
 func (c *Controller) latestRequest(ctx context.Context, key workload.Key) (*v1alpha1.KickRequest, error) {
-	written := c.state.get(key).written
+	written := c.state.get(key).writes.uncached
 	cached := &v1alpha1.KickRequest{}
 	switch err := c.Client.Get(ctx, nameOf(key), cached); {
 	case client.IgnoreNotFound(err) != nil:
@@ -127,39 +127,22 @@ func (c *Controller) latestRequest(ctx context.Context, key workload.Key) (*v1al
 
 // rememberWrite remembers a request until the cache shows it. No decision is then based on a status that KICK itself has replaced.
 func (c *Controller) rememberWrite(ctx context.Context, object *v1alpha1.KickRequest) {
-	c.state.update(keyOf(object), func(state *workloadState) {
-		if state.written == nil || !newer(state.written, object) {
-			state.written = object
-		}
-	})
+	c.state.update(keyOf(object), func(state *workloadState) { state.writes.remember(object) })
 	_, _ = c.latestRequest(ctx, keyOf(object)) // This drops the copy if the watch was faster. No later event would.
 }
 
-// observeRequest drops KICK's last write once the cache has caught up or the request is deleted.
 func (c *Controller) observeRequest(object client.Object, deleted bool) {
 	seen := object.(*v1alpha1.KickRequest)
-	c.state.update(keyOf(seen), func(state *workloadState) {
-		if state.written == nil {
-			return
-		}
-		requestDeleted := deleted && state.written.UID == seen.UID
-		cacheCaughtUp := !deleted && !newer(state.written, seen)
-		if requestDeleted || cacheCaughtUp {
-			state.written = nil
-		}
-	})
+	c.state.update(keyOf(seen), func(state *workloadState) { state.writes.observe(seen, deleted) })
 }
 
 // forgetWrite drops KICK's last write of a request, which may be gone or overwritten.
 func (c *Controller) forgetWrite(object *v1alpha1.KickRequest) {
-	c.state.update(keyOf(object), func(state *workloadState) { state.written = nil })
+	c.state.update(keyOf(object), func(state *workloadState) { state.writes.uncached = nil })
 }
 
-// newer reports whether a is known to be written after b.
-func newer(a, b *v1alpha1.KickRequest) bool {
-	order, err := resourceversion.CompareResourceVersion(a.ResourceVersion, b.ResourceVersion)
-	return err == nil && order > 0
-}
+// otherWriterDelay keeps two replicas that both act as the leader, and disagree, from overwriting each other without a pause.
+const otherWriterDelay = 5 * time.Second
 
 // saveStatus stores a status, unless the request changed since the decision. This protects against two replicas that both
 // believe they are the leader.
@@ -167,7 +150,8 @@ func (c *Controller) saveStatus(
 	ctx context.Context, old *v1alpha1.KickRequest, status v1alpha1.KickRequestStatus,
 ) (*v1alpha1.KickRequest, error) {
 	changed := &v1alpha1.KickRequest{ObjectMeta: *old.ObjectMeta.DeepCopy(), Spec: *old.Spec.DeepCopy(), Status: *status.DeepCopy()}
-	c.beginStatusWrite(keyOf(old))
+	key := keyOf(old)
+	c.state.update(key, func(state *workloadState) { state.writes.beginStatusWrite() })
 	// An update is cheaper for the API server than a patch, which it applies to the text of the whole object.
 	err := c.Client.Status().Update(ctx, changed, client.FieldOwner(v1alpha1.FieldManager))
 	if isOutcomeUnknown(err) {
@@ -177,12 +161,14 @@ func (c *Controller) saveStatus(
 		}
 	}
 	if err != nil {
-		c.forgetWrite(old)
-		c.failStatusWrite(keyOf(old))
+		c.state.update(key, func(state *workloadState) { state.writes = ownWrites{} }) // The retry reads what others have written.
 		return nil, fmt.Errorf("store the status of request %s: %w", client.ObjectKeyFromObject(old), err)
 	}
 	c.rememberWrite(ctx, changed)
-	c.endStatusWrite(ctx, changed)
+	c.state.update(key, func(state *workloadState) { state.writes.endStatusWrite(changed.ResourceVersion) })
+	if latest, _ := c.latestRequest(ctx, key); latest != nil && newer(latest, changed) {
+		c.EnqueueWith(queue.Normal, otherWriterDelay, key)
+	}
 	return changed, nil
 }
 

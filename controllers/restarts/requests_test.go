@@ -48,7 +48,7 @@ func TestAWrittenRequestIsRememberedUntilTheCacheShowsIt(t *testing.T) {
 			watchFirst.observeRequest(requestAt(tc.shown), false)
 			watchFirst.rememberWrite(t.Context(), requestAt("7"))
 			for first, c := range map[string]*Controller{"response": responseFirst, "watch": watchFirst} {
-				if got := c.state.get(keyOf(requestAt("7"))).written != nil; got != tc.want {
+				if got := c.state.get(keyOf(requestAt("7"))).writes.uncached != nil; got != tc.want {
 					t.Errorf("the %s comes first: remembered: %t, want %t", first, got, tc.want)
 				}
 			}

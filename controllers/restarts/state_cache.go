@@ -24,10 +24,8 @@ type stateCache struct {
 // workloadState is the in-memory state of one workload.
 type workloadState struct {
 	// watchState comes from the watch of workloads.
-	watchState facts.WatchState
-	// written is the request as KICK last wrote it, until the cache shows that version.
-	written       *v1alpha1.KickRequest
-	statusWrite   statusWrite
+	watchState    facts.WatchState
+	writes        ownWrites
 	lastReconcile reconcileState
 	// warningChecksum is the checksum of the last warning about annotations, zero for none.
 	warningChecksum uint32

@@ -202,9 +202,12 @@ func (c *Controller) observeWorkload(object client.Object, _ bool) {
 	c.state.update(w.Key, func(state *workloadState) { state.watchState = state.watchState.Next(w, c.Gatherer.LocalClock.Now()) })
 }
 
-// requestUpdateRelevant ignores most of this replica's own status writes.
+// requestUpdateRelevant ignores most of this replica's own status writes. Every other version counts, because a former leader can still
+// write a status that it has decided on old facts, and then stop.
 func (c *Controller) requestUpdateRelevant(before, after client.Object) bool {
-	otherWrite := queue.ResourceVersionChanged(before, after) && c.writtenByOther(after.(*v1alpha1.KickRequest))
+	seen := after.(*v1alpha1.KickRequest)
+	writes := c.state.get(keyOf(seen)).writes
+	otherWrite := queue.ResourceVersionChanged(before, after) && writes.writtenByOther(seen)
 	return otherWrite || needsCheckAtOnce(before, after)
 }
 
