@@ -156,11 +156,20 @@ func waitingRequests(ctx SpecContext, namespace string, count int) (waiting, man
 	Eventually(func() string { return ledgerVersionOrEmpty(ctx, namespace) }).WithContext(ctx).ShouldNot(BeEmpty())
 	change(ctx, paused, func(d *appsv1.Deployment) { d.Spec.Paused = true })
 
+	var lastChange time.Time
 	for _, value := range []string{"2", "3", "4"} {
 		nextSecond()
+		lastChange = time.Now().Truncate(time.Second)
 		rewrite(ctx, source, value)
 		waitForPhase(ctx, v1alpha1.PhaseExecuting, manual...)
 	}
+	Eventually(func(g Gomega) { // The phases are the same as after the first change.
+		for _, w := range workloads {
+			found, err := requestOf(ctx, w)
+			g.Expect(err).NotTo(HaveOccurred())
+			g.Expect(found.Status.LatestObservedDependencyChange).To(HaveField("Time", BeTemporally(">=", lastChange)))
+		}
+	}).WithContext(ctx).Should(Succeed())
 	waitForPhase(ctx, v1alpha1.PhaseWaitingForGate, waiting...)
 	waitForPhase(ctx, v1alpha1.PhaseWaitingForRollout, paused)
 	reasonOf(ctx, v1alpha1.ReasonAwaitingManualReplacement, manual...)
