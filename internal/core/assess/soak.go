@@ -18,7 +18,7 @@ func (in input) withSoak() *input {
 	in.Soak = in.rollout().Soak(in.facts.Policy.CanarySoak(), in.Restart.Before, ignoreNotReady)
 	hasPods := in.facts.Rollout.Replicas > 0 // Otherwise the workload may be scaled up again while its old Pods terminate.
 	// With OnDelete, the rollout is done while old Pods run. They have not tried the change, however long they stay ready.
-	keepsOldPods := in.facts.Rollout.OnDelete && in.rollout().HasOldPods()
+	keepsOldPods := in.facts.Rollout.OnDelete && !in.rollout().AllPodsNew()
 	if hasPods && !keepsOldPods && !in.Soak.Pending() {
 		soaked := *in.Restart
 		soaked.Soaking = false

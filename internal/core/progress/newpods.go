@@ -28,9 +28,9 @@ func (r *Rollout) anyNew(matches func(*freshness.Pod) bool) bool {
 	return slices.ContainsFunc(r.Pods, func(pod freshness.Pod) bool { return r.isNew(&pod) && matches(&pod) })
 }
 
-// HasOldPods reports whether a Pod of another revision exists, even if it is terminating.
-func (r *Rollout) HasOldPods() bool {
-	return slices.ContainsFunc(r.Pods, func(pod freshness.Pod) bool { return !r.Revision.Has(pod.Origin) })
+// AllPodsNew reports whether no Pod of another revision is left, not even a terminating one.
+func (r *Rollout) AllPodsNew() bool {
+	return !slices.ContainsFunc(r.Pods, func(pod freshness.Pod) bool { return !r.Revision.Has(pod.Origin) })
 }
 
 // NewPodCrashing reports whether a new Pod is crashing.
