@@ -199,7 +199,7 @@ func (o *oracle) checkSoak(d *decision) {
 	last := d.Request.Status.CurrentRollout
 	soak := d.policies.soak()
 	withoutPods := d.spec.replicas == 0 || d.desired == 0 // Only its status shows how many Pods a DaemonSet should have.
-	if last == nil || !last.Soaking || soak == 0 || !d.policies.active() || withoutPods || d.spec.partition > 0 || d.spec.onDelete {
+	if last == nil || !last.Soaking || soak == 0 || !d.policies.active() || withoutPods || d.spec.partition > 0 {
 		return
 	}
 	if !slices.ContainsFunc(d.w.pods, func(p *pod) bool { return p.readyFor(soak) }) {

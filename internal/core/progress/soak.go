@@ -38,7 +38,8 @@ func (r *Rollout) Soak(length time.Duration, before *v1alpha1.Health, ignoreNotR
 	}
 	endsAt := soakEnd(since, length)
 	allBelowPartition := len(pods) == 0 && r.State.Partitioned
-	nothingToSoak := length == 0 || r.State.Replicas == 0 || allBelowPartition
+	knownReady := length == 0 && !r.State.OnDelete // With OnDelete, a rollout is done before its Pods are ready.
+	nothingToSoak := knownReady || r.State.Replicas == 0 || allBelowPartition
 	if nothingToSoak || !r.Now.Before(endsAt) {
 		return Soak{}
 	}

@@ -55,8 +55,8 @@ func (d decision) blockerMessage() string {
 	return fmt.Sprintf(rolloutBlockedFormat, rolloutMessage(d.facts))
 }
 
-// soakOverdueFormat takes a Pod and the soak time.
-const soakOverdueFormat = "Pod %s of this canary does not stay ready for %s (the soak time), so the workloads that wait for it " +
+// soakOverdueFormat takes a Pod and what it fails to do.
+const soakOverdueFormat = "Pod %s of this canary does not %s, so the workloads that wait for it " +
 	"do not restart; fix the cause, and delete the Pod, because the update strategy is OnDelete"
 
 // soakCannotStartFormat takes a Pod.

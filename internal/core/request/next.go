@@ -244,11 +244,14 @@ func (d decision) followRollout() Step {
 // soak waits while the new Pods of a canary have to stay ready. Pods in a crash loop are ready for moments, which does not clear the reason
 // PodsCrashing.
 func (d decision) soak() Step {
-	message := fmt.Sprintf("this workload is a canary, so its new Pods have to stay ready for %s (the soak time) before other "+
-		"workloads restart", d.facts.Policy.CanarySoak())
+	goal := "become ready"
+	if length := d.facts.Policy.CanarySoak(); length > 0 {
+		goal = fmt.Sprintf("stay ready for %s (the soak time)", length)
+	}
+	message := "this workload is a canary, so its new Pods have to " + goal + " before other workloads restart"
 	if d.facts.Policy.Canaries() == 0 && d.facts.HasCanaryLabel {
-		message = fmt.Sprintf("this workload has the label %s, so its new Pods have to stay ready for %s (the soak time); other workloads "+
-			"wait for it only if their policy sets restart.canary", v1alpha1.CanaryLabel, d.facts.Policy.CanarySoak())
+		message = fmt.Sprintf("this workload has the label %s, so its new Pods have to %s; other workloads wait for it only if their "+
+			"policy sets restart.canary", v1alpha1.CanaryLabel, goal)
 	}
 	if pod := d.Soak.RestartedPod; pod != "" {
 		message += "; a container of Pod " + pod + " has restarted, so the soak time starts again"
@@ -261,7 +264,7 @@ func (d decision) soak() Step {
 	case d.facts.Rollout.OnDelete && d.Soak.OverduePodTerminating:
 		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(soakCannotStartFormat, d.Soak.OverduePod))
 	case d.facts.Rollout.OnDelete && d.Soak.OverduePod != "": // No deadline ends such a restart.
-		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(soakOverdueFormat, d.Soak.OverduePod, d.facts.Policy.CanarySoak()))
+		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(soakOverdueFormat, d.Soak.OverduePod, goal))
 	case phase == v1alpha1.PhaseWaitingForRollout:
 		return d.wait(phase, v1alpha1.ReasonRolloutInProgress, message)
 	case d.Soak.RestartedPod != "" && d.before.Ready().Reason == v1alpha1.ReasonPodsCrashing:

@@ -109,9 +109,10 @@ func (r restart) checkGate(input gate.Input) Step {
 
 // stamp records the restart in the status.
 func (r restart) stamp(assignment canary.Assignment) Step {
+	needsSoak := r.facts.Policy.CanarySoak() > 0 || r.facts.Rollout.OnDelete // Only the soak shows that such Pods become ready.
 	restartRecord := &v1alpha1.Rollout{
 		Stamp: r.newStamp(), StartedAt: metav1.NewMicroTime(r.now), Manual: r.Manual != nil, Before: r.Health,
-		Canary: assignment.DescribeRole(), Soaking: r.mayBeCanary(assignment) && r.facts.Policy.CanarySoak() > 0,
+		Canary: assignment.DescribeRole(), Soaking: needsSoak && r.mayBeCanary(assignment),
 	}
 	restartRecord.Streak, restartRecord.StreakWriters = r.backoffLevel()
 	setCovers(restartRecord, r.RequiredChanges)
