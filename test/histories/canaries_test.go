@@ -29,6 +29,11 @@ func (s *scenario) changeKey(key string) {
 	s.c.advance(time.Hour)
 }
 
+// restartByUser does what kubectl rollout restart does.
+func (s *scenario) restartByUser(w *workload) {
+	w.updateSpec(func(spec *workloadSpec) { spec.id.stamp = s.c.now.UTC().Format(time.RFC3339) })
+}
+
 func (s *scenario) expectCanaryFailed(w *workload) {
 	s.Helper()
 	if reason := reasonOf(&s.c.objects.request(w.key).Status); reason != v1alpha1.ReasonCanaryFailed || w.spec.id.stamp != "" {
@@ -119,10 +124,20 @@ func TestAnotherWorkloadReplacesACanaryThatLosesItsPodsMidway(t *testing.T) {
 			}
 		}
 	}
+	restartedAndScaled := func(pause time.Duration, replicas ...int32) func(*scenario, *workload) {
+		return func(s *scenario, canary *workload) {
+			s.restartByUser(canary)
+			s.c.advance(pause)
+			scaled(replicas...)(s, canary)
+		}
+	}
 	for name, then := range map[string]func(*scenario, *workload){
-		"it is scaled to zero":          scaled(0),
-		"it is scaled to zero and back": scaled(0, 1),
-		"it is deleted":                 func(s *scenario, canary *workload) { s.c.deleteWorkload(canary) },
+		"it is scaled to zero":                           scaled(0),
+		"it is scaled to zero and back":                  scaled(0, 1),
+		"a user restarts it and scales it to zero":       restartedAndScaled(0, 0),
+		"a user restarts it and later scales it to zero": restartedAndScaled(5*time.Second, 0),
+		"a user restarts it, scales it to zero and back": restartedAndScaled(5*time.Second, 0, 1),
+		"it is deleted":                                  func(s *scenario, canary *workload) { s.c.deleteWorkload(canary) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, all := withClusterPolicy(t, 1, v1alpha1.Restart{})
@@ -132,6 +147,34 @@ func TestAnotherWorkloadReplacesACanaryThatLosesItsPodsMidway(t *testing.T) {
 			s.c.advance(time.Hour)
 			s.expectRestarts(2) // The second canary fails, and the recovery of the first does not clear that failure.
 			s.expectCanaryFailed(s.w)
+		})
+	}
+}
+
+func TestACanaryWhoseRestartAUserHasTakenOverKeepsItsResultAtZeroReplicas(t *testing.T) {
+	for name, stuck := range map[string]bool{"it has passed": false, "it has failed": true} {
+		t.Run(name, func(t *testing.T) {
+			s, small := withCanary(t)
+			s.w.updateSpec(func(spec *workloadSpec) { spec.paused = true })
+			small.timing.stuck = true
+			s.rotate("2")
+			s.c.advance(20 * time.Second)
+			s.expectRestarts(1)
+			small.timing.stuck = stuck
+			s.restartByUser(small)
+			s.c.advance(time.Hour)
+			small.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
+			s.c.advance(time.Minute)
+			s.w.updateSpec(func(spec *workloadSpec) { spec.paused = false })
+			s.c.advance(time.Hour)
+			if stuck {
+				s.expectCanaryFailed(s.w)
+				return
+			}
+			s.expectPhase(v1alpha1.PhaseSucceeded)
+			if role := s.c.objects.request(s.w.key).Status.CurrentRollout.Canary; role != "" {
+				t.Errorf("%s is another canary: %s", s.w.key, role)
+			}
 		})
 	}
 }
@@ -243,15 +286,23 @@ func TestACanaryThatIsScaledToZeroAndBackWhileItsPodsTerminateHasToSoak(t *testi
 
 // With OnDelete, the rollout counts as complete while the old Pods run. That they stay ready says nothing about the change.
 func TestTheSoakOfACanaryWithOnDeleteBeginsWithItsNewPods(t *testing.T) {
-	for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.StatefulSet, v1alpha1.DaemonSet} {
-		t.Run(string(kind), func(t *testing.T) {
+	for name, tc := range map[string]struct {
+		kind v1alpha1.WorkloadKind
+		soak time.Duration
+	}{
+		"StatefulSet":                   {v1alpha1.StatefulSet, 15 * time.Second},
+		"DaemonSet":                     {v1alpha1.DaemonSet, 15 * time.Second},
+		"StatefulSet without soak time": {v1alpha1.StatefulSet, 0},
+		"DaemonSet without soak time":   {v1alpha1.DaemonSet, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 1)
-			canary := s.c.create(workloadKey{kind, "canary"}, workloadSpec{replicas: 1, onDelete: true}, fastTiming)
+			canary := s.c.create(workloadKey{tc.kind, "canary"}, workloadSpec{replicas: 1, onDelete: true}, fastTiming)
 			canary.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
 			canary.store()
 			s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
 				p.Restart.Canary = 1
-				p.Restart.CanarySoak = &v1alpha1.Duration{Duration: 15 * time.Second}
+				p.Restart.CanarySoak = &v1alpha1.Duration{Duration: tc.soak}
 			})
 			s.startLeader()
 			s.c.advance(time.Minute)

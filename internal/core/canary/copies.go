@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
@@ -173,7 +174,7 @@ func (c *Consumer) outcomeWithin(span sourcerecord.Span, source sourceref.Source
 		peer.State = Failed
 		peer.RestartedAt = cmp.Or(peer.RestartedAt, began)
 		peer.CopyChangedAgain = true
-		passed := record.Served && record.EndedAt.Time.Before(span.Until)
+		passed := record.Result == v1alpha1.ReasonSucceeded && record.Served && record.EndedAt.Time.Before(span.Until)
 		if passed || input.hasProceed(c.Request) {
 			peer.State = Passed
 			break
