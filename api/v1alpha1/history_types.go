@@ -79,7 +79,8 @@ type RestartRecord struct {
 	// +optional
 	Served bool `json:"served,omitempty"`
 
-	// failure is the beginning of the failure message. It is kept even if the restart succeeds later.
+	// failure is the beginning of the failure message. It is kept even if the restart succeeds later. For a superseded restart, it can
+	// describe the rollout that took over.
 	//
 	// +optional
 	Failure string `json:"failure,omitempty"`

@@ -183,8 +183,8 @@ const (
 	//
 	// ReasonRolloutBlocked (Executing): KICK's restart cannot continue. Possible causes: the new Pods cannot start, a quota refuses them, a
 	// StatefulSet or Argo Rollout does not replace a Pod that is down, or a new Pod does not become ready and a check blocks the restart
-	// with the corrected content. With `OnDelete`, the new Pods of a canary have not passed the soak time, although they had
-	// `restart.rolloutDeadline` to become ready first.
+	// with the corrected content. With `OnDelete`, a new Pod of a canary has had `restart.rolloutDeadline` to become ready, and is not
+	// ready or has not passed the soak time.
 	// Ends: When the cause is fixed. Kubernetes can take minutes to create a refused Pod again.
 	// Except with `OnDelete`, the request fails after `restart.rolloutDeadline` without progress.
 	// Do: Follow the message. For example, delete the Pod that it names.

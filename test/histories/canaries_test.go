@@ -151,31 +151,49 @@ func TestAnotherWorkloadReplacesACanaryThatLosesItsPodsMidway(t *testing.T) {
 	}
 }
 
-func TestACanaryWhoseRestartAUserHasTakenOverKeepsItsResultAtZeroReplicas(t *testing.T) {
-	for name, stuck := range map[string]bool{"it has passed": false, "it has failed": true} {
-		t.Run(name, func(t *testing.T) {
-			s, small := withCanary(t)
-			s.w.updateSpec(func(spec *workloadSpec) { spec.paused = true })
-			small.timing.stuck = true
-			s.rotate("2")
-			s.c.advance(20 * time.Second)
-			s.expectRestarts(1)
-			small.timing.stuck = stuck
-			s.restartByUser(small)
-			s.c.advance(time.Hour)
-			small.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
-			s.c.advance(time.Minute)
-			s.w.updateSpec(func(spec *workloadSpec) { spec.paused = false })
-			s.c.advance(time.Hour)
-			if stuck {
+func TestACanaryThatPassesAfterAUsersRestartMayBeScaledToZero(t *testing.T) {
+	s, small := withCanary(t)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.paused = true })
+	small.timing.stuck = true
+	s.rotate("2")
+	s.c.advance(20 * time.Second)
+	s.expectRestarts(1)
+	small.timing.stuck = false
+	s.restartByUser(small)
+	s.c.advance(time.Hour)
+	small.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
+	s.c.advance(time.Minute)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.paused = false })
+	s.c.advance(time.Hour)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+	if role := s.c.objects.request(s.w.key).Status.CurrentRollout.Canary; role != "" {
+		t.Errorf("%s is another canary: %s", s.w.key, role)
+	}
+}
+
+func TestACanaryThatFailsAroundAUsersRestartStaysFailedAtZeroReplicas(t *testing.T) {
+	for name, tc := range map[string]struct {
+		value         string
+		before, after time.Duration
+	}{
+		"it crashes before the user's restart": {"2" + string(crashes), 2 * time.Minute, time.Second},
+		"it crashes afterwards":                {"2" + string(crashes), 10 * time.Second, 2 * time.Minute},
+		"it hangs beyond the deadline":         {"2" + string(staysNotReady), 10 * time.Second, time.Hour},
+	} {
+		for _, soak := range []time.Duration{0, time.Minute} {
+			t.Run(name+"/"+soak.String(), func(t *testing.T) {
+				s, small := withCanary(t)
+				s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.CanarySoak = &v1alpha1.Duration{Duration: soak} })
+				s.rotate(tc.value)
+				s.c.advance(tc.before)
+				s.expectRestarts(1)
+				s.restartByUser(small)
+				s.c.advance(tc.after)
+				small.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
+				s.c.advance(10 * 24 * time.Hour) // Longer than a request keeps its history.
 				s.expectCanaryFailed(s.w)
-				return
-			}
-			s.expectPhase(v1alpha1.PhaseSucceeded)
-			if role := s.c.objects.request(s.w.key).Status.CurrentRollout.Canary; role != "" {
-				t.Errorf("%s is another canary: %s", s.w.key, role)
-			}
-		})
+			})
+		}
 	}
 }
 
@@ -282,44 +300,4 @@ func TestACanaryThatIsScaledToZeroAndBackWhileItsPodsTerminateHasToSoak(t *testi
 	s.expectRestarts(1)
 	s.c.advance(2 * time.Minute)
 	s.expectRestarts(2)
-}
-
-// With OnDelete, the rollout counts as complete while the old Pods run. That they stay ready says nothing about the change.
-func TestTheSoakOfACanaryWithOnDeleteBeginsWithItsNewPods(t *testing.T) {
-	for name, tc := range map[string]struct {
-		kind v1alpha1.WorkloadKind
-		soak time.Duration
-	}{
-		"StatefulSet":                   {v1alpha1.StatefulSet, 15 * time.Second},
-		"DaemonSet":                     {v1alpha1.DaemonSet, 15 * time.Second},
-		"StatefulSet without soak time": {v1alpha1.StatefulSet, 0},
-		"DaemonSet without soak time":   {v1alpha1.DaemonSet, 0},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := newScenario(t, v1alpha1.Deployment, 1)
-			canary := s.c.create(workloadKey{tc.kind, "canary"}, workloadSpec{replicas: 1, onDelete: true}, fastTiming)
-			canary.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
-			canary.store()
-			s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
-				p.Restart.Canary = 1
-				p.Restart.CanarySoak = &v1alpha1.Duration{Duration: tc.soak}
-			})
-			s.startLeader()
-			s.c.advance(time.Minute)
-			s.changeKey("a")
-			replacePod := func(stuck bool) {
-				canary.timing.stuck = stuck
-				canary.deletePod(canary.live()[0])
-				canary.resync()
-				s.c.advance(time.Hour)
-			}
-
-			replacePod(true)
-			if reason := reasonOf(&s.c.objects.request(canary.key).Status); reason != v1alpha1.ReasonRolloutBlocked || s.w.spec.id.stamp != "" {
-				s.Fatalf("%s\nthe canary is %s, and %s has restartedAt %q", s.oracle.recentLog(), reason, s.w.key, s.w.spec.id.stamp)
-			}
-			replacePod(false)
-			s.expectPhase(v1alpha1.PhaseSucceeded)
-		})
-	}
 }

@@ -24,8 +24,8 @@ type restartState struct {
 	// success is the last report that all Pods have the changes, and failure the last report that a restart has failed. Both may be nil.
 	success *successReport
 	failure *failure
-	// crashed is true once KICK has reported that the Pods of a restart crash.
-	crashed bool
+	// reportedDown is true once KICK has reported that the Pods of a restart crash or, with OnDelete, that they block it.
+	reportedDown bool
 	// adoption is nil unless the last status was written under adoption: Trust.
 	adoption *adoption
 	// openedAt is when the request last opened. It is zero while the request has ended.
@@ -43,7 +43,8 @@ type restartState struct {
 func (w *workload) trackRequest(by *manager, r *v1alpha1.KickRequest) {
 	w.requestWriter = by
 	w.requestWrittenAt = w.c.now
-	w.crashed = w.crashed || reasonOf(&r.Status) == v1alpha1.ReasonPodsCrashing
+	blocked := w.spec.onDelete && reasonOf(&r.Status) == v1alpha1.ReasonRolloutBlocked
+	w.reportedDown = w.reportedDown || blocked || reasonOf(&r.Status) == v1alpha1.ReasonPodsCrashing
 	if r.Status.Phase != v1alpha1.PhaseExecuting && w.lastRestart.followedUntil.IsZero() {
 		w.lastRestart.followedUntil = w.c.now
 	}

@@ -124,7 +124,7 @@ func (o *oracle) notBlockedByOthers(w *workload, v view) bool {
 		if other == w {
 			return false
 		}
-		failed := other.failure != nil || other.crashed || other.lastRestart.removed()
+		failed := other.failure != nil || other.reportedDown || other.lastRestart.removed()
 		unproven := other.lastRestart.stamp != "" && failed // It may be a canary that has failed.
 		return unproven || !other.fullyAvailable() || o.anyOlder(other, o.c.actualView(other))
 	})

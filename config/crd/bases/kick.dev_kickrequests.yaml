@@ -641,8 +641,9 @@ spec:
                         - policies
                         type: object
                       failure:
-                        description: failure is the beginning of the failure message.
-                          It is kept even if the restart succeeds later.
+                        description: |-
+                          failure is the beginning of the failure message. It is kept even if the restart succeeds later. For a superseded restart, it can
+                          describe the rollout that took over.
                         type: string
                       manual:
                         description: |-
@@ -1047,8 +1048,9 @@ spec:
                       - policies
                       type: object
                     failure:
-                      description: failure is the beginning of the failure message.
-                        It is kept even if the restart succeeds later.
+                      description: |-
+                        failure is the beginning of the failure message. It is kept even if the restart succeeds later. For a superseded restart, it can
+                        describe the rollout that took over.
                       type: string
                     manual:
                       description: |-

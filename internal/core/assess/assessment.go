@@ -78,9 +78,11 @@ type Assessment struct {
 	RecheckAt time.Time
 	State
 
-	// Crashing is true if Pods of KICK's own restart crash.
+	// Crashing is true if Pods of KICK's own restart crash, or those of a rollout that has taken over the restart of a canary.
 	Crashing bool
 	Blocker  progress.Blocker
+	// OverduePod names a new Pod of an OnDelete canary that has not become ready in time, while other Pods have yet to be replaced.
+	OverduePod string
 	// Manual is the manual restart that the next restart performs, nil for none. It is PendingManual, unless the Pods are newer.
 	Manual *v1alpha1.ManualRestart
 	// Due describes the restart that is needed, in the situations Stale and RestartDuringRollout.
@@ -187,7 +189,7 @@ func assessWithoutOwnRollout(in *input) Assessment {
 	case in.facts.Rollout.Paused:
 		return unlessFresh(in, Paused)
 	default:
-		return unlessBlocked(in, assessOtherRollout(in))
+		return withCrashesOfCanary(in, unlessBlocked(in, assessOtherRollout(in)))
 	}
 }
 

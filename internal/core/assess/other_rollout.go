@@ -117,3 +117,15 @@ func unlessBlocked(in *input, a Assessment) Assessment {
 	}
 	return a
 }
+
+// withCrashesOfCanary keeps checking the Pods of a canary whose restart another rollout has taken over.
+func withCrashesOfCanary(in *input, a Assessment) Assessment {
+	if !in.CanaryTakenOver() {
+		return a
+	}
+	a.Crashing = in.rollout().NewPodCrashing()
+	if in.rollout().NewPodNotReady() {
+		a.RecheckAt = timeutil.Earliest(a.RecheckAt, in.now.Add(crashRecheckInterval))
+	}
+	return a
+}

@@ -88,7 +88,7 @@ func assessInProgress(in *input) Assessment {
 func assessOnDelete(in *input) Assessment {
 	changes := in.changesWithCovered()
 	if !in.RolloutDone || len(in.undelivered(changes)) > 0 {
-		return in.is(AwaitingReplacement)
+		return withOverduePod(in, in.is(AwaitingReplacement))
 	}
 	return upToDate(in, changes, ownCompletion(in))
 }

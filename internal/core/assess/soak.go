@@ -70,3 +70,13 @@ func progressBeforeSoak(in *input) *v1alpha1.Progress {
 	}
 	return in.Progress.Record
 }
+
+// withOverduePod names a new Pod of an OnDelete canary that does not become ready before the soak can begin. Such a Pod keeps a
+// StatefulSet from creating the others, and users must not be told to delete the healthy ones.
+func withOverduePod(in *input, a Assessment) Assessment {
+	if current := in.rollout(); in.Restart.Soaking && current.NewPodNotReady() {
+		a.OverduePod = current.OverdueNewPod()
+		a.RecheckAt = in.now.Add(crashRecheckInterval)
+	}
+	return a
+}

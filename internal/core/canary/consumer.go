@@ -105,14 +105,14 @@ func (c *Consumer) stage() requeststatus.Stage {
 type restartAttempt struct {
 	// at is the start of the first restart.
 	at time.Time
-	// succeeded is true if the last restart completed, and served is true if a Pod was available then.
-	succeeded, served bool
+	// completed is true if the last restart, or the rollout that took over, has completed. served is true if a Pod was available then.
+	completed, served bool
 	// failed is true if one of the restarts has failed, even if it completed later.
 	failed bool
 }
 
 // inconclusive reports whether the restart has neither passed nor failed, because the workload was scaled to zero before its end.
-func (a *restartAttempt) inconclusive() bool { return a.succeeded && !a.served && !a.failed }
+func (a *restartAttempt) inconclusive() bool { return a.completed && !a.served && !a.failed }
 
 // attemptIn sums up some restarts, newest first. The first restart that leaves a serving Pod decides the attempt.
 func attemptIn(records []v1alpha1.RestartRecord) (found *restartAttempt) {
@@ -120,7 +120,7 @@ func attemptIn(records []v1alpha1.RestartRecord) (found *restartAttempt) {
 		if found == nil || found.inconclusive() {
 			found = &restartAttempt{at: record.StartedAt.Time}
 		}
-		found.succeeded = record.Result == v1alpha1.ReasonSucceeded
+		found.completed = record.Result == v1alpha1.ReasonSucceeded
 		found.served = record.Served
 		found.failed = found.failed || requeststatus.HasFailed(&record)
 		if found.served {
@@ -138,7 +138,9 @@ func (c *Consumer) attemptOf(change freshness.Changes) *restartAttempt {
 	status := &c.Request.Status
 	for i, record := range slices.Backward(status.History) {
 		if len(change.Without(freshness.Coverage{Changes: requeststatus.Changes(record.Sources)})) == 0 {
-			return attemptIn(status.History[:i+1])
+			attempt := attemptIn(status.History[:i+1])
+			attempt.completed = attempt.completed || c.endedSuperseded()
+			return attempt
 		}
 	}
 	switch inHistory := len(status.History) > 0 && status.CurrentRollout.Draft == nil; {
@@ -154,12 +156,18 @@ func (c *Consumer) attemptOf(change freshness.Changes) *restartAttempt {
 		if draft := status.CurrentRollout.Draft; draft != nil { // The restartAt of an Argo Rollout may lie long before its restart.
 			at = draft.StartedAt.Time
 		}
-		return &restartAttempt{at: at, succeeded: succeeded, served: succeeded && c.Rollout.Serves()}
+		return &restartAttempt{at: at, completed: succeeded, served: succeeded && c.Rollout.Serves()}
 	case c.stillCrashes(change):
 		return &restartAttempt{at: attemptStart(status, change), failed: true}
 	default:
 		return nil
 	}
+}
+
+// endedSuperseded reports whether the request has ended since another rollout took over its last restart. It then drops the annotation.
+func (c *Consumer) endedSuperseded() bool {
+	status := &c.Request.Status
+	return status.History[0].Result == v1alpha1.ResultSuperseded && status.CurrentRollout.Stamp == ""
 }
 
 // attemptStart returns since when the last restart counts as an attempt for a change that its record does not list. A restart from before
@@ -183,10 +191,12 @@ func (c *Consumer) servedWithoutSoak(record *v1alpha1.RestartRecord) bool {
 // because its Pods started after the change.
 func (c *Consumer) stillCrashes(change freshness.Changes) bool {
 	history := c.Request.Status.History
-	if c.stage() != requeststatus.NoLongerRequired || c.Rollout.Complete || len(history) == 0 {
+	down := !c.Rollout.Complete && c.Rollout.Replicas > 0
+	if c.stage() != requeststatus.NoLongerRequired || !down || len(history) == 0 {
 		return false
 	}
-	return history[0].Result != v1alpha1.ReasonSucceeded && slices.ContainsFunc(history[0].Sources, func(s v1alpha1.SourceChange) bool {
+	neverRecovered := requeststatus.HasFailed(&history[0]) && history[0].Result != v1alpha1.ReasonSucceeded && !history[0].Served
+	return neverRecovered && slices.ContainsFunc(history[0].Sources, func(s v1alpha1.SourceChange) bool {
 		return !change[sourceref.Source{Kind: s.Kind, Name: s.Name}].IsZero()
 	})
 }

@@ -77,8 +77,7 @@ func (t Transition) Apply(after *v1alpha1.KickRequestStatus) {
 	if len(after.History) > 0 {
 		earlier := after.History[0]
 		t.recordResult(&after.History[0], after)
-		t.concludeSuperseded(&after.History[0], after)
-		t.keepFailure(&after.History[0], &earlier)
+		t.keepOutcome(&after.History[0], &earlier, after)
 		t.recordProceed(&after.History[0], after)
 	}
 }
@@ -166,20 +165,6 @@ func executingNewest(status *v1alpha1.KickRequestStatus) bool {
 	return requeststatus.StageOf(status).Executing() && status.CurrentRollout != nil && status.CurrentRollout.Draft == nil
 }
 
-// keepFailure records what was wrong with the newest restart when its workload is scaled to zero. Scaling to zero completes the restart,
-// but must not clear a canary that had failed or whose Pods crashed. earlier is the record before this transition.
-func (t Transition) keepFailure(last, earlier *v1alpha1.RestartRecord) {
-	ready := t.Before.Ready()
-	successorBlocked := earlier.Result == v1alpha1.ResultSuperseded && ready.Reason == v1alpha1.ReasonRolloutBlocked
-	switch {
-	case t.Rollout.Replicas > 0, last.Failure != "":
-	case ready.Reason == v1alpha1.ReasonPodsCrashing, successorBlocked:
-		last.Failure = textutil.Truncate(ready.Message, maxFailure)
-	case requeststatus.HasFailed(earlier) && last.Result != earlier.Result && t.Assessment.RolloutDone:
-		last.Failure = earlier.Result
-	}
-}
-
 // recordResult gives the newest restart its result. Only a success replaces an earlier result.
 func (t Transition) recordResult(last *v1alpha1.RestartRecord, after *v1alpha1.KickRequestStatus) {
 	switch result := t.result(requeststatus.StageOf(after)); {
@@ -195,21 +180,6 @@ func (t Transition) recordResult(last *v1alpha1.RestartRecord, after *v1alpha1.K
 		last.Result = result
 		last.EndedAt = new(metav1.NewMicroTime(t.Now))
 		last.Served = result == v1alpha1.ReasonSucceeded && t.Rollout.Serves()
-	}
-}
-
-// concludeSuperseded records the outcome of the rollout that took over from the newest restart, when the request ends with that rollout.
-// Canaries need it, because the workload no longer shows that outcome once it is scaled to zero.
-func (t Transition) concludeSuperseded(last *v1alpha1.RestartRecord, after *v1alpha1.KickRequestStatus) {
-	a := t.Assessment
-	endsUpToDate := a.Situation == assess.Fresh && requeststatus.StageOf(after).Ended()
-	switch {
-	case last.Result != v1alpha1.ResultSuperseded, !endsUpToDate, a.Stamp == assess.NoStamp:
-	case t.Rollout.Replicas == 0: // Scaling to zero completes every restart.
-		last.Result = v1alpha1.ReasonSucceeded
-		last.EndedAt = new(metav1.NewMicroTime(t.Now))
-	default:
-		last.Served = a.Stamp.Gone() && a.RolloutDone && t.Rollout.Serves()
 	}
 }
 

@@ -56,7 +56,11 @@ func (t Transition) Retain(ttl, historyTTL time.Duration) (Retention, time.Time)
 // failed.
 func (t Transition) failedUntilScaledToZero() bool {
 	records := t.Before.History
-	if len(records) == 0 || records[0].Result != v1alpha1.ReasonSucceeded || requeststatus.StageOf(t.Before) == requeststatus.Failed {
+	if len(records) == 0 || requeststatus.StageOf(t.Before) == requeststatus.Failed {
+		return false
+	}
+	supersededAtZero := records[0].Result == v1alpha1.ResultSuperseded && t.Rollout.Replicas == 0
+	if records[0].Result != v1alpha1.ReasonSucceeded && !supersededAtZero {
 		return false
 	}
 	for i := range records {

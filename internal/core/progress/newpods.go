@@ -43,6 +43,16 @@ func (r *Rollout) NewPodNotReady() bool {
 	return r.anyNew(func(pod *freshness.Pod) bool { return pod.NotReady })
 }
 
+// OverdueNewPod names a new Pod that is not ready although it has had a whole deadline, empty for none.
+func (r *Rollout) OverdueNewPod() string {
+	for i := range r.Pods {
+		if pod := &r.Pods[i]; r.isNew(pod) && pod.NotReady && !r.Now.Before(pod.CreatedAt.Add(r.Deadline)) {
+			return pod.Name
+		}
+	}
+	return ""
+}
+
 // NewPodHasReadSources reports whether a new Pod has come as far as reading its sources.
 func (r *Rollout) NewPodHasReadSources() bool {
 	return r.anyNew(func(pod *freshness.Pod) bool { return !pod.StartedAt.IsZero() || pod.Failing })

@@ -46,11 +46,6 @@ func freezes(f *fixture)   { f.manageBy(frozen()) }
 func unfreezes(f *fixture) { f.manage(false) }
 func getsStuck(f *fixture) { f.facts.Rollout.Failed = true }
 
-func serves(f *fixture) {
-	f.facts.Rollout.Replicas = 1
-	f.facts.Rollout.Available = true
-}
-
 func overrides(f *fixture) {
 	f.requestManualRestart("alice", true)
 	f.facts.Manual.Reason = "leak"
@@ -93,8 +88,7 @@ func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 		"a stamp written again":       {scenario{kicks, resets, reconcilesUntilDone}, []string{good}},
 		"a stamp removed in a freeze": {scenario{kicks, freezes, resets, decides}, []string{"StampRemoved: a change to secret/db"}},
 		"written again after that":    {scenario{kicks, freezes, resets, decides, unfreezes, reconcilesUntilDone}, []string{good}},
-		"restarted over":              {scenario{kicks, decides, (*fixture).restartWithKubectl, completes, serves, reconcilesUntilDone}, []string{"Superseded: a change to secret/db"}},
-		"restarted over at zero":      {scenario{kicks, decides, (*fixture).restartWithKubectl, completes, reconcilesUntilDone}, []string{good}},
+		"restarted over":              {scenario{kicks, decides, (*fixture).restartWithKubectl, completes, reconcilesUntilDone}, []string{"Superseded: a change to secret/db"}},
 		"two waits, and none for the next restart": {
 			scenario{freezes, decides, unfreezes, func(f *fixture) { f.limitReached = "full"; f.decide(); f.limitReached = "" }, reconcilesUntilDone, rotates, reconcilesUntilDone},
 			[]string{good, good + "; waited 15s (OutsideSchedule, ConcurrencyLimit)"},

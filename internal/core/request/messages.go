@@ -57,7 +57,7 @@ func (d decision) blockerMessage() string {
 
 // soakOverdueFormat takes a Pod and what it fails to do.
 const soakOverdueFormat = "Pod %s of this canary does not %s, so the workloads that wait for it " +
-	"do not restart; fix the cause, and delete the Pod, because the update strategy is OnDelete"
+	"do not restart; fix the cause, and delete the Pod unless it recovers, because the update strategy is OnDelete"
 
 // soakCannotStartFormat takes a Pod.
 const soakCannotStartFormat = "the old Pod %s of this canary is still terminating, so no new Pod has started and the workloads that " +

@@ -301,6 +301,9 @@ func (d decision) awaitResume() Step {
 }
 
 func (d decision) awaitReplacement() Step {
+	if d.OverduePod != "" {
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(soakOverdueFormat, d.OverduePod, "become ready"))
+	}
 	message := "KICK has set the restartedAt annotation, but the update strategy is OnDelete: delete the old Pods to finish the restart"
 	if !d.RolloutDone {
 		message = "the update strategy is OnDelete, so the restart finishes when you have deleted all old Pods: " + d.facts.Rollout.Message

@@ -646,8 +646,9 @@ spec:
                         - policies
                         type: object
                       failure:
-                        description: failure is the beginning of the failure message.
-                          It is kept even if the restart succeeds later.
+                        description: |-
+                          failure is the beginning of the failure message. It is kept even if the restart succeeds later. For a superseded restart, it can
+                          describe the rollout that took over.
                         type: string
                       manual:
                         description: |-
@@ -1052,8 +1053,9 @@ spec:
                       - policies
                       type: object
                     failure:
-                      description: failure is the beginning of the failure message.
-                        It is kept even if the restart succeeds later.
+                      description: |-
+                        failure is the beginning of the failure message. It is kept even if the restart succeeds later. For a superseded restart, it can
+                        describe the rollout that took over.
                       type: string
                     manual:
                       description: |-

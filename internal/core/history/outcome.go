@@ -1,0 +1,58 @@
+package history
+
+import (
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
+)
+
+// The result of a restart does not say whether the new content works if the workload is scaled to zero, or if another rollout takes over.
+// Canaries need to know that, so the record keeps what the Pods have shown.
+
+// keepOutcome records whether the Pods of the newest restart have failed or served. earlier is the record before this transition.
+func (t Transition) keepOutcome(last, earlier *v1alpha1.RestartRecord, after *v1alpha1.KickRequestStatus) {
+	a := t.Assessment
+	endsUpToDate := a.Situation == assess.Fresh && requeststatus.StageOf(after).Ended()
+	endsSuperseded := endsUpToDate && last.Result == v1alpha1.ResultSuperseded && a.Stamp != assess.NoStamp
+	if endsSuperseded {
+		last.Served = a.Stamp.Gone() && a.RolloutDone && t.Rollout.Serves()
+	}
+	switch {
+	case last.Failure != "":
+	case t.Rollout.Replicas == 0:
+		last.Failure = t.failureBeforeScaling(last, earlier)
+	case endsSuperseded && !a.RolloutDone && t.Rollout.Missing > 0:
+		last.Failure = "the rollout that took over has left Pods down"
+	case a.CanaryTakenOver() && last.Result != v1alpha1.ReasonSucceeded:
+		last.Failure = t.failureOfTakenOver(after)
+	}
+	last.Failure = textutil.Truncate(last.Failure, maxFailure)
+}
+
+// failureBeforeScaling says what was wrong with a restart that scaling to zero completes, empty for nothing.
+func (t Transition) failureBeforeScaling(last, earlier *v1alpha1.RestartRecord) string {
+	ready := t.Before.Ready()
+	failedWithOnDelete := t.Rollout.OnDelete && earlier.Result == "" && ready.Reason == v1alpha1.ReasonRolloutBlocked
+	switch {
+	case ready.Reason == v1alpha1.ReasonPodsCrashing, failedWithOnDelete:
+		return ready.Message
+	case requeststatus.HasFailed(earlier) && last.Result != earlier.Result && t.Assessment.RolloutDone:
+		return earlier.Result
+	default:
+		return ""
+	}
+}
+
+// failureOfTakenOver says what is wrong with a canary whose restart another rollout has taken over, empty for nothing.
+func (t Transition) failureOfTakenOver(after *v1alpha1.KickRequestStatus) string {
+	for _, status := range []*v1alpha1.KickRequestStatus{t.Before, after} {
+		if ready := status.Ready(); ready.Reason == v1alpha1.ReasonPodsCrashing || ready.Reason == v1alpha1.ReasonRolloutBlocked {
+			return ready.Message
+		}
+	}
+	if t.Assessment.Crashing {
+		return "the Pods of the rollout that took over are crashing"
+	}
+	return ""
+}
