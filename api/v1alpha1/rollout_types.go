@@ -56,6 +56,12 @@ type Rollout struct {
 	// +optional
 	Soaking bool `json:"soaking,omitempty"`
 
+	// blockedOnDelete is true while the request shows RolloutBlocked and the update strategy is OnDelete. No deadline ends such a restart,
+	// so it does not count toward the concurrency limits.
+	//
+	// +optional
+	BlockedOnDelete bool `json:"blockedOnDelete,omitempty"`
+
 	// covers lists the changes that KICK knew of when it decided on this rollout, up to the newest 256. The Pods of this rollout have that
 	// content or newer content.
 	//

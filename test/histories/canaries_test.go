@@ -197,6 +197,20 @@ func TestACanaryThatFailsAroundAUsersRestartStaysFailedAtZeroReplicas(t *testing
 	}
 }
 
+func TestACrashingCanaryThatGetsANewImageStaysFailedAtZeroReplicas(t *testing.T) {
+	s, small := withCanary(t)
+	s.rotate("2" + string(crashes))
+	s.c.advance(2 * time.Minute)
+	small.updateSpec(func(spec *workloadSpec) {
+		spec.id.image++
+		spec.id.imageMissing = true
+	})
+	s.c.advance(time.Minute)
+	small.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
+	s.c.advance(time.Hour)
+	s.expectCanaryFailed(s.w)
+}
+
 // A change of the ConfigMap reopens the canary's failed request, and the next Pod has that change without a restart. That Pod is ready for
 // some seconds after each start.
 func TestAFailedCanaryStillOwesItsSoakWhenItNeedsNoOtherRestart(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // withOnDeleteCanary returns a scenario an hour after a change, whose canary waits for somebody to delete its Pods.
@@ -69,6 +70,9 @@ func TestACanaryWithOnDeleteWhoseFirstNewPodIsBrokenBlocksTheOthersLoudly(t *tes
 			canary.resync()
 			s.c.advance(time.Hour)
 			s.expectBlockedBy(canary)
+			if requeststatus.Restarting(&s.c.objects.request(canary.key).Status) {
+				t.Error("the canary counts toward the concurrency limits, and no deadline ends that")
+			}
 
 			canary.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
 			s.c.advance(time.Hour)

@@ -286,6 +286,8 @@ func (in *input) lastFailed() bool {
 		return false
 	case history[0].Result == v1alpha1.ReasonSucceeded:
 		return false
+	case history[0].Result == "", history[0].Result == v1alpha1.ResultSuperseded: // Its failure is one of the Pods, not of the request.
+		return in.Restart.Attempts >= MaxAttempts
 	default:
 		return history[0].Failure != "" || in.Restart.Attempts >= MaxAttempts
 	}

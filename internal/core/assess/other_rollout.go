@@ -120,7 +120,7 @@ func unlessBlocked(in *input, a Assessment) Assessment {
 
 // withCrashesOfCanary keeps checking the Pods of a canary whose restart another rollout has taken over.
 func withCrashesOfCanary(in *input, a Assessment) Assessment {
-	if !in.CanaryTakenOver() {
+	if !in.IsCanary() || !in.Stamp.Gone() {
 		return a
 	}
 	a.Crashing = in.rollout().NewPodCrashing()

@@ -51,12 +51,13 @@ type State struct {
 	CheckedScopes freshness.Scopes
 }
 
-// CanaryTakenOver reports whether another rollout has replaced the restart of a canary.
-func (s *State) CanaryTakenOver() bool {
-	return s.Stamp.Gone() && s.isCanaryRestart()
+// IsCanary reports whether other workloads may depend on the last restart.
+func (s *State) IsCanary() bool {
+	if s.Restart == nil || !s.Stamp.Written() {
+		return false
+	}
+	return s.Restart.Canary != "" || s.Restart.Soaking
 }
-
-func (s *State) isCanaryRestart() bool { return s.Restart.Canary != "" || s.Restart.Soaking }
 
 // RequiredResults returns the check of the Pods for each required change, newest first.
 func (s *State) RequiredResults() freshness.ChangeResults { return s.Results.Of(s.RequiredChanges) }

@@ -24,18 +24,16 @@ func (t Transition) keepOutcome(last, earlier *v1alpha1.RestartRecord, after *v1
 		last.Failure = t.failureBeforeScaling(last, earlier)
 	case endsSuperseded && !a.RolloutDone && t.Rollout.Missing > 0:
 		last.Failure = "the rollout that took over has left Pods down"
-	case a.CanaryTakenOver() && last.Result != v1alpha1.ReasonSucceeded:
-		last.Failure = t.failureOfTakenOver(after)
+	case a.IsCanary() && last.Result != v1alpha1.ReasonSucceeded:
+		last.Failure = t.failureOfCanary(after)
 	}
 	last.Failure = textutil.Truncate(last.Failure, maxFailure)
 }
 
 // failureBeforeScaling says what was wrong with a restart that scaling to zero completes, empty for nothing.
 func (t Transition) failureBeforeScaling(last, earlier *v1alpha1.RestartRecord) string {
-	ready := t.Before.Ready()
-	failedWithOnDelete := t.Rollout.OnDelete && earlier.Result == "" && ready.Reason == v1alpha1.ReasonRolloutBlocked
-	switch {
-	case ready.Reason == v1alpha1.ReasonPodsCrashing, failedWithOnDelete:
+	switch ready := t.Before.Ready(); {
+	case ready.Reason == v1alpha1.ReasonPodsCrashing, blockedOnDelete(t.Before):
 		return ready.Message
 	case requeststatus.HasFailed(earlier) && last.Result != earlier.Result && t.Assessment.RolloutDone:
 		return earlier.Result
@@ -44,15 +42,24 @@ func (t Transition) failureBeforeScaling(last, earlier *v1alpha1.RestartRecord) 
 	}
 }
 
-// failureOfTakenOver says what is wrong with a canary whose restart another rollout has taken over, empty for nothing.
-func (t Transition) failureOfTakenOver(after *v1alpha1.KickRequestStatus) string {
-	for _, status := range []*v1alpha1.KickRequestStatus{t.Before, after} {
-		if ready := status.Ready(); ready.Reason == v1alpha1.ReasonPodsCrashing || ready.Reason == v1alpha1.ReasonRolloutBlocked {
-			return ready.Message
-		}
-	}
-	if t.Assessment.Crashing {
+// failureOfCanary says what is wrong with the Pods of a canary if no result of its restart may ever show that, and is empty otherwise.
+func (t Transition) failureOfCanary(after *v1alpha1.KickRequestStatus) string {
+	before := t.Before.Ready()
+	wasDown := before.Reason == v1alpha1.ReasonPodsCrashing || blockedOnDelete(t.Before)
+	switch ready := after.Ready(); {
+	case wasDown && ready.Reason != before.Reason: // Somebody may only have replaced the broken Pods.
+		return before.Message
+	case !t.Assessment.Stamp.Gone():
+		return ""
+	case ready.Reason == v1alpha1.ReasonRolloutBlocked:
+		return ready.Message
+	case t.Assessment.Crashing:
 		return "the Pods of the rollout that took over are crashing"
+	default:
+		return ""
 	}
-	return ""
+}
+
+func blockedOnDelete(status *v1alpha1.KickRequestStatus) bool {
+	return status.CurrentRollout != nil && status.CurrentRollout.BlockedOnDelete
 }

@@ -51,7 +51,7 @@ func (d decision) end(phase v1alpha1.Phase, reason, message string) Step {
 // finalRestart records which changes the Pods have at the end. A failed restart covers all changes, since a newer change would have
 // led to another restart.
 func (d decision) finalRestart(phase v1alpha1.Phase, reason string) *v1alpha1.Rollout {
-	restart := d.Restart.DeepCopy()
+	restart := d.restartRecord(reason)
 	failed := phase == v1alpha1.PhaseFailed
 	if restart != nil && !failed {
 		restart.Soaking = false
@@ -80,7 +80,7 @@ func (d decision) finalRestart(phase v1alpha1.Phase, reason string) *v1alpha1.Ro
 // status returns the stored status updated from the assessment, with a new phase and reason.
 func (d decision) status(phase v1alpha1.Phase, reason, message string) v1alpha1.KickRequestStatus {
 	status := *d.before.DeepCopy()
-	status.CurrentRollout = d.Restart.DeepCopy()
+	status.CurrentRollout = d.restartRecord(reason)
 	status.Progress = d.Progress.Record.DeepCopy()
 	status.Gate = nil
 	status.CompletedAt = nil
@@ -105,6 +105,15 @@ func (d decision) status(phase v1alpha1.Phase, reason, message string) v1alpha1.
 	}
 	d.setState(&status, phase, reason, message)
 	return status
+}
+
+// restartRecord returns the record of the last restart for a status with the given reason, nil for none.
+func (d decision) restartRecord(reason string) *v1alpha1.Rollout {
+	restart := d.Restart.DeepCopy()
+	if restart != nil {
+		restart.BlockedOnDelete = d.facts.Rollout.OnDelete && reason == v1alpha1.ReasonRolloutBlocked
+	}
+	return restart
 }
 
 func (d decision) adoptedAt() *metav1.MicroTime {

@@ -91,7 +91,12 @@ func executingStage(reason string, restart *v1alpha1.Rollout) Stage {
 		return PausedDuringRollout
 	case v1alpha1.ReasonAwaitingManualReplacement:
 		return AwaitingReplacement
-	case v1alpha1.ReasonPodsCrashing, v1alpha1.ReasonRolloutBlocked, v1alpha1.ReasonSoaking:
+	case v1alpha1.ReasonRolloutBlocked:
+		if restart != nil && restart.BlockedOnDelete {
+			return AwaitingReplacement
+		}
+		return RollingOut
+	case v1alpha1.ReasonPodsCrashing, v1alpha1.ReasonSoaking:
 		return RollingOut
 	case v1alpha1.ReasonRollingOut:
 		if restart != nil && restart.ReplacedAt != nil {

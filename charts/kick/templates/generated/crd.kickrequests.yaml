@@ -435,6 +435,11 @@ spec:
                     required:
                     - replicas
                     type: object
+                  blockedOnDelete:
+                    description: |-
+                      blockedOnDelete is true while the request shows RolloutBlocked and the update strategy is OnDelete. No deadline ends such a restart,
+                      so it does not count toward the concurrency limits.
+                    type: boolean
                   canary:
                     description: |-
                       canary describes the change for which this workload restarts first, and why it was chosen as the canary. It is empty if no other
