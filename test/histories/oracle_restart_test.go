@@ -173,7 +173,9 @@ func (w *workload) anyNewStarted() bool {
 func (o *oracle) checkRolloutNotInterrupted(d *decision) {
 	w := d.w
 	revision := d.w.revisionOf(d.w.spec.id)
-	shrinks := w.status.updated == w.status.replicas && w.status.replicas > w.spec.replicas // Only surplus Pods are left.
+	// The status of a StatefulSet does not count a terminating Pod as updated, even if it has the current template.
+	noOldPods := w.status.updated == w.status.replicas || !slices.ContainsFunc(w.pods, (*pod).outdated)
+	shrinks := noOldPods && w.status.replicas > w.spec.replicas // Only surplus Pods are left.
 	// Progress shows only when the workload controller writes the status. A clock may be late then, and ahead now.
 	recent := o.c.now.Add(2*tolerance + w.timing.controller - d.policies.deadline())
 	rollback := !w.isArgoRollout() && revision != nil && !revision.createdAt.After(w.templateChangedAt)
