@@ -62,6 +62,31 @@ func TestTwoLeadersInAnyOrderRestartOnce(t *testing.T) {
 	}
 }
 
+// I2: the successor has found a change reverted, and then made again. The former leader knows only the first change, which the request
+// records as checked.
+func TestAFormerLeaderDoesNotEndARequestForAChangeThatItHasNotRead(t *testing.T) {
+	for seed := range uint64(20) {
+		s := newScenario(t, v1alpha1.Deployment, seed)
+		former := s.startLeader()
+		s.rotate("restarted")
+		s.c.advance(time.Hour)
+		s.suspend(true)
+		s.rotate("2")
+		s.c.advance(time.Minute)
+		former.queue("other work", func() { former.stall(3 * time.Minute) })
+		s.startLeader()
+		for _, value := range []string{"restarted", "2"} {
+			s.rotate(value)
+			s.c.advance(time.Minute)
+		}
+		s.c.advance(2 * time.Hour)
+		s.suspend(false)
+		s.c.advance(time.Hour)
+		s.expectRestarts(2)
+		s.expectFresh()
+	}
+}
+
 // I6: a write of a former leader arrives after its successor has restarted the workload for this change and the next.
 func TestALateWriteOfAFormerLeaderRestartsNothing(t *testing.T) {
 	for write := 1; write <= writesPerRestart; write++ {

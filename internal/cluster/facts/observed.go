@@ -87,6 +87,10 @@ func (g *Gathering) observe(reference sourceref.Reference, metadata *metav1.Part
 	key := source.Key{Namespace: g.Workload.Key.Namespace, Source: name}
 	if g.ReconcileCache.awaitsRead(key, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
 		observed.NewerVersionUnread = append(observed.NewerVersionUnread, name.DisplayName())
+		if g.awaitedChange(name).After(record.ChangedAt) { // Another leader has read more, so the record must not end the request.
+			g.keepCause(name)
+			return
+		}
 	}
 	if record.Emptied && reference.Required {
 		observed.Missing = append(observed.Missing, "the data of the emptied "+name.DisplayName())
