@@ -137,7 +137,8 @@ func (m *manager) countsAgainst(w *workload, p *v1alpha1.KickPolicy) bool {
 
 func usesSlot(s *v1alpha1.KickRequestStatus) bool {
 	stamping := s.Phase == v1alpha1.PhaseExecuting && reasonOf(s) == v1alpha1.ReasonStamping
-	return stamping || rollingOut(s)
+	hasDeadline := rollingOut(s) && !s.CurrentRollout.BlockedOnDelete
+	return stamping || hasDeadline
 }
 
 func rollingOut(s *v1alpha1.KickRequestStatus) bool {
