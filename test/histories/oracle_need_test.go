@@ -21,8 +21,9 @@ func (o *oracle) checkRestartNeeded(d *decision) {
 			}
 		}
 	}
+	manualCounts := d.isManual() || d.manualProofReplaced()
 	wanted := func(pods []*pod, older func(target) func(*pod) bool) bool {
-		if d.isManual() && slices.ContainsFunc(pods, createdBy(d.Facts.Manual.RequestedAt.Time)) {
+		if manualCounts && slices.ContainsFunc(pods, createdBy(d.Facts.Manual.RequestedAt.Time)) {
 			return true
 		}
 		return slices.ContainsFunc(targets, func(t target) bool { return slices.ContainsFunc(pods, older(t)) })
@@ -34,6 +35,13 @@ func (o *oracle) checkRestartNeeded(d *decision) {
 	default:
 		d.violate("I1, I6: %s is restarted, and no Pod needs a restart", w.key)
 	}
+}
+
+// manualProofReplaced reports whether a restart that KICK has decided on, and could not make, has replaced the record of the one that
+// carried out a manual restart. As for any change, a Pod from the same second then counts as stale.
+func (d *decision) manualProofReplaced() bool {
+	recorded := d.Request.Status.CurrentRollout
+	return d.Facts.Manual != nil && recorded != nil && recorded.Stamp != "" && recorded.Stamp != d.w.lastRestart.stamp
 }
 
 // older matches the Pods that need a restart for a change.
