@@ -137,8 +137,7 @@ func (d decision) act() Step {
 	case assess.Paused:
 		return d.awaitResume()
 	case assess.OtherRollout:
-		return d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress,
-			"waiting for the workload's current rollout to finish: "+rolloutMessage(d.facts))
+		return d.awaitOtherRollout()
 	case assess.OtherRolloutBlocked:
 		return d.wait(requeststatus.RolloutBlocked.Phase, requeststatus.RolloutBlocked.Reason, d.blockerMessage())
 	case assess.OwnRollout:
@@ -290,6 +289,14 @@ func (d decision) drain() (step Step) {
 	}
 	step.WatchPod = d.Terminating.Slowest
 	return step
+}
+
+func (d decision) awaitOtherRollout() Step {
+	message := "waiting for the workload's current rollout to finish: "
+	if d.Crashing {
+		message = "waiting for the workload's current rollout to finish, but its new Pods are crashing: "
+	}
+	return d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, message+rolloutMessage(d.facts))
 }
 
 // awaitResume waits for somebody to resume a paused Deployment. KICK never restarts a paused Deployment.

@@ -1,0 +1,67 @@
+package request_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+// replacingPods is a workload with one new Pod that is not ready, two seconds after its restart.
+func replacingPods(t *testing.T, canary, onDelete bool) *fixture {
+	t.Helper()
+	f := newFixture(t)
+	f.manage(false, v1alpha1.Restart{CanarySoak: &v1alpha1.Duration{Duration: 15 * time.Second}})
+	f.facts.HasCanaryLabel = canary
+	f.facts.Rollout.Replicas = 2
+	f.kick()
+	f.decide()
+	f.advance(2)
+	f.complete()
+	f.facts.Rollout = rollout.State{Replicas: 2, Missing: 2, OnDelete: onDelete}
+	f.pods[0].Name = "web-a"
+	f.pods[0].NotReady = true
+	return f
+}
+
+func TestOnlyACanaryRecordsTheCrashesOfARolloutThatTookOver(t *testing.T) {
+	for _, canary := range []bool{true, false} {
+		f := replacingPods(t, canary, false)
+		state := f.facts.Rollout
+		f.advance(10)
+		f.restartWithKubectl()
+		f.complete()
+		f.facts.Rollout = state
+		f.pods[0].NotReady = true
+		step := f.decide()
+		if rechecksSoon := !step.RecheckAt.After(f.now.Add(30 * time.Second)); canary && !rechecksSoon {
+			t.Errorf("the Pods of the canary are checked again at %s", step.RecheckAt)
+		}
+		if record := f.status.History[0]; record.Result != v1alpha1.ResultSuperseded || record.Failure != "" {
+			t.Errorf("canary %t: before the crash, the record is %+v", canary, record)
+		}
+		f.pods[0].Crashing = true
+		f.expectAfter(1, v1alpha1.ReasonRolloutInProgress)
+		if failure := f.status.History[0].Failure; (failure != "") != canary {
+			t.Errorf("canary %t: the failure is %q", canary, failure)
+		}
+	}
+}
+
+func TestOnlyACanaryWithOnDeleteIsBlockedByANewPod(t *testing.T) {
+	for canary, want := range map[bool]string{true: v1alpha1.ReasonRolloutBlocked, false: v1alpha1.ReasonAwaitingManualReplacement} {
+		f := replacingPods(t, canary, true)
+		f.expectAfter(f.facts.Policy.RolloutDeadline().Seconds()-1, v1alpha1.ReasonAwaitingManualReplacement)
+		f.expectAfter(1, want)
+		if requeststatus.Restarting(&f.status) {
+			t.Errorf("canary %t: the restart counts toward the concurrency limits", canary)
+		}
+		f.pods[0].NotReady = false
+		f.expectAfter(1, v1alpha1.ReasonAwaitingManualReplacement)
+		if f.status.CurrentRollout.BlockedOnDelete {
+			t.Errorf("canary %t: the restart stays blocked", canary)
+		}
+	}
+}
