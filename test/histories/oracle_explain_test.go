@@ -83,6 +83,9 @@ func (d *decision) completeFacts() (assess.Facts, bool) {
 		facts.Pods = freshness.WithDeclaredSources(freshness.PodsOf(inspection.Pods), facts.References)
 		if d.w.isArgoRollout() {
 			evicted := must(inspection.EvictionProgress(quietCtx, d.Now))
+			if evicted.State.Complete && facts.Rollout.Missing > 0 {
+				return facts, false // The Pods are newer than the status. The manager checks them once that status is complete too.
+			}
 			facts.Rollout = evicted.State
 			facts.Revision = evicted.Revision
 			facts.Eviction = &evicted.Eviction
