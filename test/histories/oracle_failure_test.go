@@ -105,7 +105,9 @@ func (d *decision) progressUnseen() bool {
 // rolledBackBetweenChecks reports whether the only progress is a return to the template, so soon that no check saw another revision.
 func (d *decision) rolledBackBetweenChecks() bool {
 	away := d.progressedAt.Sub(d.w.leftAt[d.spec.id])
-	return d.progressedAt.Equal(d.w.templateChangedAt) && away < d.w.timing.controller+rolloutCheckInterval+d.m.latency
+	// The controller needs two syncs to replace the Pod of the other revision.
+	onReturn := !d.progressedAt.Before(d.w.templateChangedAt) && d.progressedAt.Sub(d.w.templateChangedAt) <= 2*d.w.timing.controller
+	return onReturn && away < d.w.timing.controller+rolloutCheckInterval+d.m.latency
 }
 
 // templateReturnedUnseen reports whether KICK's annotation was removed and set again before the watch could show the removal.
