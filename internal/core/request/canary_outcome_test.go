@@ -12,14 +12,7 @@ import (
 // replacingPods is a workload with one new Pod that is not ready, two seconds after its restart.
 func replacingPods(t *testing.T, canary, onDelete bool) *fixture {
 	t.Helper()
-	f := newFixture(t)
-	f.manage(false, v1alpha1.Restart{CanarySoak: &v1alpha1.Duration{Duration: 15 * time.Second}})
-	f.facts.HasCanaryLabel = canary
-	f.facts.Rollout.Replicas = 2
-	f.kick()
-	f.decide()
-	f.advance(2)
-	f.complete()
+	f := restartedWithSoakTime(t, canary, 2)
 	f.facts.Rollout = rollout.State{Replicas: 2, Missing: 2, OnDelete: onDelete}
 	f.pods[0].Name = "web-a"
 	f.pods[0].NotReady = true

@@ -13,17 +13,24 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// soaking is a labelled canary with a soak of 15 s, whose restart has just rolled out.
-func soaking(t *testing.T) *fixture {
+// restartedWithSoakTime is a workload under a policy with a soak time of 15 s. Its restart has just started a new Pod.
+func restartedWithSoakTime(t *testing.T, canary bool, replicas int32) *fixture {
 	t.Helper()
 	f := newFixture(t)
 	f.manage(false, v1alpha1.Restart{CanarySoak: &v1alpha1.Duration{Duration: 15 * time.Second}})
-	f.facts.HasCanaryLabel = true
-	f.facts.Rollout.Replicas = 1
+	f.facts.HasCanaryLabel = canary
+	f.facts.Rollout.Replicas = replicas
 	f.kick()
 	f.decide()
 	f.advance(2)
 	f.complete()
+	return f
+}
+
+// soaking is a labelled canary with a soak of 15 s, whose restart has just rolled out.
+func soaking(t *testing.T) *fixture {
+	t.Helper()
+	f := restartedWithSoakTime(t, true, 1)
 	f.facts.Rollout = rollout.State{Complete: true, Available: true, Replicas: 1}
 	f.pods[0].Name = "web-a"
 	f.pods[0].StableSince = f.now
