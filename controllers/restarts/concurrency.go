@@ -112,6 +112,7 @@ func (l *concurrencyLimiter) acquireAfterRollout(key workload.Key, claim gate.Co
 
 // grant asks for a slot, and returns the limit that is reached if the workload gets none. The caller holds the lock.
 func (l *concurrencyLimiter) grant(key workload.Key, claim gate.ConcurrencyClaim) string {
+	l.revokeIfOverLimit(key)
 	l.request(key, claim)
 	held, granted := l.slots[key]
 	if !granted {
@@ -120,6 +121,22 @@ func (l *concurrencyLimiter) grant(key workload.Key, claim gate.ConcurrencyClaim
 	held.progressedAt = l.now()
 	l.setSlot(key, held)
 	return ""
+}
+
+// revokeIfOverLimit takes back an unused slot for which the limits have no room any more, and puts the workload at the front of the
+// waiting list. A running restart can join a pool after the slot was handed out, for example under a new policy. The caller holds the lock.
+func (l *concurrencyLimiter) revokeIfOverLimit(key workload.Key) {
+	held, granted := l.slots[key]
+	if !granted || held.started {
+		return
+	}
+	l.removeSlot(key)
+	if l.usage.Allows(held.claim) {
+		l.setSlot(key, held)
+		return
+	}
+	l.waiting.add(key, held.claim, true)
+	l.dispatch(key)
 }
 
 // renew checks the limits for the next restart of a workload that holds a slot. The workload keeps its slot in any case, or a waiting

@@ -301,3 +301,26 @@ func TestARolloutThatRecoversBeyondTheLimitWaitsWithItsNextRestart(t *testing.T)
 		t.Errorf("%v got a slot, want %v", enqueued, want)
 	}
 }
+
+// A policy is created while a restart runs, and another workload gets its slot before that restart counts against the policy.
+func TestASlotIsCheckedAgainBeforeTheRestartBegins(t *testing.T) {
+	running := deploymentKey("shop", 0)
+	next := deploymentKey("shop", 1)
+	rolling := statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut)
+	urgent := claimWithLimit(1)
+	urgent.Urgent = true
+	var enqueued []workload.Key
+	limiter := loadedLimiter(0, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
+	limiter.update(running, gate.ConcurrencyClaim{Namespace: "shop"}, rolling, time.Time{})
+	limiter.update(next, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod), time.Time{})
+	limiter.update(running, claimWithLimit(1), rolling, time.Time{})
+
+	if reached := limiter.acquire(next, urgent); !strings.HasSuffix(reached, "held by deployment/0") {
+		t.Errorf("beside the running restart, the next one is told %q", reached)
+	}
+	limiter.update(next, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit), time.Time{})
+	limiter.release(running)
+	if want := []workload.Key{next}; !slices.Equal(enqueued, want) {
+		t.Errorf("after the running restart, %v got a slot, want %v", enqueued, want)
+	}
+}
