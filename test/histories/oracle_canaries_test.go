@@ -189,9 +189,30 @@ func (o *oracle) checkCanaryOrFollower(d *decision, attempts []*attempt, canarie
 }
 
 func (o *oracle) checkFollower(d *decision, attempts []*attempt, canaries int, pool func(*workload) bool) {
-	if t := o.canaryRuns.pendingCanary(o.c, attempts, canaries, pool); t != nil {
-		d.violate("%s is restarted, and the Pods of its canary %s have not stayed ready with %s for %s", d.w.key, t.w.key, t.value, o.canaryRuns.soak)
+	t := o.canaryRuns.pendingCanary(o.c, attempts, canaries, pool)
+	if t == nil {
+		return
 	}
+	misled := o.misledCanaries(t.value, pool)
+	if o.canaryRuns.pendingCanary(o.c, attempts, canaries-len(misled), pool) == nil {
+		o.noteLimit(misled[0].limit, d.w, misled[0].at)
+		return
+	}
+	d.violate("%s is restarted, and the Pods of its canary %s have not stayed ready with %s for %s", d.w.key, t.w.key, t.value, o.canaryRuns.soak)
+}
+
+// misledCanaries lists the restarted workloads that count as canaries for a value which their Pods never had, because the timestamp of a
+// first sight puts the change before those Pods.
+func (o *oracle) misledCanaries(value string, pool func(*workload) bool) (misled []limitCase) {
+	for _, t := range o.canaryRuns.firstAttempts(func(t *attempt) bool { return pool(t.w) && !t.succeededAt.IsZero() }) {
+		name := t.w.localSource(db)
+		current := o.c.history[name][o.c.content(name).version]
+		hidden := limitCase{limitWholeSeconds, t.w, current.at}
+		if current.data["a"] == value && o.limitCases[hidden] && !o.canaryRuns.soaked[soakKey{t.w, value}] {
+			misled = append(misled, hidden)
+		}
+	}
+	return misled
 }
 
 // checkSoak checks the success of a canary under any active policies: a Pod has stayed ready for the soak time.
