@@ -27,7 +27,7 @@ const (
 
 	limitLateTimestamp     knownLimit = "extra: dated later than it happened"
 	limitMissedTermination knownLimit = "early: an old Pod left before KICK saw it shut down"
-	limitUnseenProgress    knownLimit = "early: a Pod was ready for a while, and the leader could not see it"
+	limitUnseenProgress    knownLimit = "early: a Pod existed or was ready for a while, and the leader could not see it"
 	limitDuringRollback    knownLimit = "early: into a rollback, whose revision is old"
 	limitUntimedRelease    knownLimit = "early or late: a change without a timestamp was read late, around a release"
 	limitUnseenHookEnd     knownLimit = "late: Helm's last hook has ended, and its upgrade has changed nothing since"

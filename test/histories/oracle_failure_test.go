@@ -75,7 +75,7 @@ func (o *oracle) deadlineViolation(d *decision) string {
 		return "no rollout is under way"
 	case d.lastRestart.writtenAt.After(recent):
 		return "it was restarted only " + o.c.now.Sub(d.lastRestart.writtenAt).String() + " ago"
-	case d.progressedAt.After(recent) && d.progressUnseen() && countReady(d.w.live()) < len(d.w.live()):
+	case d.progressedAt.After(recent) && d.progressUnseen():
 		o.noteLimit(limitUnseenProgress, d.w, d.progressedAt)
 		return ""
 	case d.templateReturnedUnseen() && !d.w.templateChangedAt.After(recent):
@@ -92,14 +92,21 @@ func (o *oracle) deadlineViolation(d *decision) string {
 	}
 }
 
-// progressUnseen reports whether the last progress came before the manager started, a Pod was deleted before the manager could list it, or
-// a Pod was ready only between two checks.
+// progressUnseen reports whether no check had to see the last progress. It was a Pod that came and went between two checks. Or a Pod is
+// down now, and the progress came before the manager started, a Pod was deleted before the manager could list it, or a Pod was ready only
+// between two checks.
 func (d *decision) progressUnseen() bool {
+	betweenChecks := func(lasted time.Duration) bool { return lasted > 0 && lasted < rolloutCheckInterval+d.m.latency }
 	deleted := d.w.deletedSince(d.progressedAt)
+	cameAndWent := func(p *pod) bool { return p.created.Equal(d.progressedAt) && betweenChecks(p.deletedAt.Sub(p.created)) }
+	if slices.ContainsFunc(deleted, cameAndWent) {
+		return true
+	}
+	if countReady(d.w.live()) == len(d.w.live()) {
+		return false
+	}
 	deletedAtOnce := len(deleted) > 0 && deleted[0].deletedAt.Sub(d.progressedAt) < d.m.latency
-	readyFor := d.w.setbackAt.Sub(d.progressedAt)
-	betweenChecks := readyFor > 0 && readyFor < rolloutCheckInterval+d.m.latency
-	return d.progressedAt.Before(d.m.startedAt) || deletedAtOnce || betweenChecks
+	return d.progressedAt.Before(d.m.startedAt) || deletedAtOnce || betweenChecks(d.w.setbackAt.Sub(d.progressedAt))
 }
 
 // rolledBackBetweenChecks reports whether the only progress is a return to the template, so soon that no check saw another revision.

@@ -197,7 +197,7 @@ func (o *oracle) checkRolloutNotInterrupted(d *decision) {
 		d.violate("%s is restarted while an old Pod is terminating", w.key)
 	case w.progressedAt.After(recent) && rollback:
 		d.limit = limitDuringRollback
-	case w.progressedAt.After(recent) && d.progressUnseen() && countReady(w.live()) < len(w.live()):
+	case w.progressedAt.After(recent) && d.progressUnseen():
 		d.limit = limitUnseenProgress
 	case w.progressedAt.After(recent), w.oldPodRemovedAt.After(recent) && watched && !oldPodsAdded:
 		d.violate("%s is restarted %s after the last new Pod and %s after the last old Pod",
