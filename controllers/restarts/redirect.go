@@ -66,7 +66,7 @@ func (c *Controller) recordRedirectedRestart(
 		err = c.Client.Patch(ctx, changed, client.MergeFromWithOptions(kickRequest, client.MergeFromWithOptimisticLock{}))
 	}
 	if err != nil {
-		c.forgetWrite(changed)
+		c.forgetWriteIfGone(ctx, target.Key)
 		return fmt.Errorf("record the redirected restart of workload %s: %w", target.Key, err)
 	}
 	c.rememberWrite(ctx, changed)

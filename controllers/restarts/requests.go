@@ -136,9 +136,24 @@ func (c *Controller) observeRequest(object client.Object, deleted bool) {
 	c.state.update(keyOf(seen), func(state *workloadState) { state.writes.observe(seen, deleted) })
 }
 
-// forgetWrite drops KICK's last write of a request, which may be gone or overwritten.
+// forgetWrite drops KICK's last write of a request.
 func (c *Controller) forgetWrite(object *v1alpha1.KickRequest) {
 	c.state.update(keyOf(object), func(state *workloadState) { state.writes.uncached = nil })
+}
+
+// forgetWriteIfGone follows a failed write. The watch may never report the deletion of a request that it has not shown. If the request
+// still exists, the last write stays: the cache is even older, and may not show that a restart is running.
+func (c *Controller) forgetWriteIfGone(ctx context.Context, key workload.Key) {
+	written := c.state.get(key).writes.uncached
+	if written == nil {
+		return
+	}
+	live := &v1alpha1.KickRequest{}
+	err := c.workloads.Live.Get(ctx, nameOf(key), live)
+	recreated := err == nil && live.UID != written.UID
+	if apierrors.IsNotFound(err) || recreated {
+		c.forgetWrite(written)
+	}
 }
 
 // otherWriterDelay keeps two replicas that both act as the leader, and disagree, from overwriting each other without a pause.
@@ -161,7 +176,8 @@ func (c *Controller) saveStatus(
 		}
 	}
 	if err != nil {
-		c.state.update(key, func(state *workloadState) { state.writes = ownWrites{} }) // The retry reads what others have written.
+		c.state.update(key, func(state *workloadState) { state.writes.endStatusWrite("") })
+		c.forgetWriteIfGone(ctx, key)
 		return nil, fmt.Errorf("store the status of request %s: %w", client.ObjectKeyFromObject(old), err)
 	}
 	c.rememberWrite(ctx, changed)

@@ -96,3 +96,39 @@ func TestOnlyTheRequestOfAWorkloadThatIsGoneIsDiscarded(t *testing.T) {
 		})
 	}
 }
+
+func TestAFailedWriteKeepsTheLastWriteWhileItsRequestExists(t *testing.T) {
+	scheme := runtime.NewScheme()
+	if err := v1alpha1.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	for name, tc := range map[string]struct {
+		live types.UID
+		kept bool
+	}{
+		"the request was edited":    {"mine", true},
+		"the request was recreated": {"another", false},
+		"the request was deleted":   {"", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			server := fake.NewClientBuilder().WithScheme(scheme).WithStatusSubresource(&v1alpha1.KickRequest{})
+			if tc.live != "" {
+				live := requestAt("8")
+				live.UID = tc.live
+				server.WithObjects(live)
+			}
+			live := server.Build()
+			c := &Controller{Config: Config{Client: live}, workloads: &workload.Client{Live: live}}
+			written := requestAt("7")
+			written.UID = "mine"
+			c.state.update(keyOf(written), func(state *workloadState) { state.writes.remember(written) })
+
+			if _, err := c.saveStatus(t.Context(), written, v1alpha1.KickRequestStatus{}); err == nil {
+				t.Fatal("the write succeeds")
+			}
+			if kept := c.state.get(keyOf(written)).writes.uncached != nil; kept != tc.kept {
+				t.Errorf("kept: %t, want %t", kept, tc.kept)
+			}
+		})
+	}
+}
