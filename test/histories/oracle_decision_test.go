@@ -56,6 +56,7 @@ func (o *oracle) checkDecision(m *manager, made restarts.Decision) {
 	if after == v1alpha1.PhaseNoLongerRequired && !reflect.DeepEqual(d.Step.Status.CurrentRollout, d.Request.Status.CurrentRollout) {
 		d.w.lastFreshCheck = d.Facts.Changes
 	}
+	o.noteStuck(d)
 	o.checkCanaryWait(d)
 	if !reflect.DeepEqual(d.Step.Status, d.Request.Status) { // Most decisions leave the stored status as it is.
 		o.checkIdempotent(d)

@@ -53,7 +53,7 @@ func (o *oracle) checkFailure(d *decision, reason string) {
 			violation = "its restartedAt annotation was not removed often enough"
 		}
 	case v1alpha1.ReasonWithdrawn:
-		if w.failure == nil && w.lastRestart.removals < stampRetries {
+		if w.failure == nil && !w.lastRestart.stuck && w.lastRestart.removals < stampRetries {
 			violation = "no restart has failed before"
 		}
 	default:
@@ -63,6 +63,15 @@ func (o *oracle) checkFailure(d *decision, reason string) {
 		o.fail("%s fails with %s, and %s", w.key, reason, violation)
 	}
 	w.failure = &failure{o.c.targets(d.view), w.manualRestartIn(d.Request), w.lastRestart.writtenAt}
+}
+
+// noteStuck records a restart that has failed although its request stays open, because it waits with the next restart.
+func (o *oracle) noteStuck(d *decision) {
+	after := &d.Step.Status
+	givesUp := d.duringOwnRollout() && after.Phase != v1alpha1.PhaseExecuting
+	if givesUp && len(after.History) > 0 && after.History[0].Result == v1alpha1.ReasonRolloutDeadlineExceeded {
+		d.w.lastRestart.stuck = o.deadlineViolation(d) == ""
+	}
 }
 
 // deadlineViolation says why a rollout must not count as stuck. It returns "" if the rollout may count as stuck.

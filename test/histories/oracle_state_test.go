@@ -94,6 +94,8 @@ type restartRecord struct {
 	// superseded is true once KICK has decided on a restart for a later change. The request then no longer records this restart, even if
 	// that change stops counting before the next annotation is set.
 	superseded bool
+	// stuck is true if the rollout has passed its deadline while a newer change or a manual restart kept the request open.
+	stuck bool
 	// count is the number of restarts so far.
 	count int
 	// changeDelays holds, for each source that changed again, how long after the previous restart it changed.

@@ -200,7 +200,7 @@ func (a *actor) proceed() {
 	for _, object := range a.c.objects.all("KickRequest") {
 		r := object.(*v1alpha1.KickRequest).DeepCopy()
 		w := a.c.workloads[workloadKey{r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name}]
-		hasFailed := slices.ContainsFunc(r.Status.History, func(record v1alpha1.RestartRecord) bool { return record.Failure != "" })
+		hasFailed := slices.ContainsFunc(r.Status.History, func(record v1alpha1.RestartRecord) bool { return requeststatus.HasFailed(&record) })
 		stopped := hasFailed && r.Status.CurrentRollout != nil && w != nil && w.spec.replicas == 0
 		failed := stopped || r.Status.Phase == v1alpha1.PhaseFailed
 		if a.oracle.canaries == nil && failed {
