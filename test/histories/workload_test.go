@@ -189,6 +189,7 @@ func (w *workload) adoptPods(previous *workload) {
 	w.lastFreshCheck = previous.lastFreshCheck // KICK finds the same in the same Pods, and needs no request for that.
 	w.pods = previous.pods
 	w.revisions = previous.revisions
+	w.argo.starts = previous.argo.starts // The ReplicaSets still show when their releases began.
 	for _, p := range w.pods {
 		p.w = w
 	}
