@@ -107,6 +107,28 @@ func TestRecreatedImmutableSourceIsReportedAsUnverified(t *testing.T) {
 	}
 }
 
+func TestRecreatedImmutableSourceStaysUnverifiedWhileItIsMissing(t *testing.T) {
+	for name, suspended := range map[string]bool{"the restart waits": true, "the restart is running": false} {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 1)
+			s.c.immutable[db] = true
+			s.c.annotate(db, false)
+			s.runSinglePod(0)
+			s.suspend(suspended)
+			s.w.timing.stuck = true
+			s.rotate("2")
+			s.c.advance(30 * time.Second)
+			s.c.remove(db)
+			s.w.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
+			s.c.advance(5 * time.Minute)
+			s.expectPhase(v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired)
+			if message := readyOf(&s.c.objects.request(s.w.key).Status).Message; !strings.Contains(message, "immutable") {
+				s.Errorf("the request ends with %q", message)
+			}
+		})
+	}
+}
+
 func TestAPodWithoutANodeNeedsNoRestart(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.runSinglePod(0)

@@ -55,10 +55,15 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 }
 
 // keepCause lets a waiting request keep the change of a source that is missing, or recreated and not read yet. For example, Helm deletes
-// the Secret of a hook and creates it again, and the Pods are stale all the while.
+// the Secret of a hook and creates it again, and the Pods are stale all the while. If kubelets may have cached an immutable predecessor of
+// the source, that stays true too.
 func (g *Gathering) keepCause(name sourceref.Source) {
 	if at := g.awaitedChange(name); !at.IsZero() {
 		g.Facts.Changes[name] = at
+	}
+	record := g.Resolver.Records.Get(source.Key{Namespace: g.Workload.Key.Namespace, Source: name})
+	if record != nil && record.ImmutableRecreated {
+		g.Facts.ImmutableRecreated = append(g.Facts.ImmutableRecreated, name)
 	}
 }
 
