@@ -61,6 +61,7 @@
 //	partition         Pods below a partition
 //	scaling           a change while an autoscaler adds Pods
 //	leaders           two leaders whose API calls interleave
+//	lagging_cache     a leader whose cache is behind its own writes
 //
 // Random histories:
 //

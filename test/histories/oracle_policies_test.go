@@ -181,3 +181,7 @@ func (c *cluster) lastRelevantChange(name sourceref.Source, keys []string, upTo 
 	}
 	return min(upTo, 0)
 }
+
+func (policies policySet) sameVersions(others policySet) bool {
+	return slices.EqualFunc(policies, others, func(a, b *v1alpha1.KickPolicy) bool { return a.ResourceVersion == b.ResourceVersion })
+}
