@@ -54,6 +54,18 @@ func (o *oracle) maxWait(since time.Time) time.Duration {
 	return deliveryTime + min(defaultInterval<<min(len(o.edits)-old, 4), maxInterval)
 }
 
+// slowStartAllowance is how much more than a minute a new Pod may take to become ready, because a ready Pod has taken long too. That Pod
+// may have waited for its server.
+func (w *workload) slowStartAllowance() (extra time.Duration) {
+	for _, p := range w.live() {
+		restarted := slices.ContainsFunc(p.containers, func(k *container) bool { return k.restarts > 0 })
+		if p.ready && !restarted {
+			extra = max(extra, p.readyAt.Sub(p.startedAt)*3/2-time.Minute)
+		}
+	}
+	return extra
+}
+
 // watchWaits checks I10 from now on, for as long as the condition is true.
 func (o *oracle) watchWaits(while func() bool) {
 	if !while() {
@@ -77,7 +89,8 @@ func (o *oracle) checkWaitEnds(w *workload) {
 	}
 	problem, since := w.oldestProblem()
 	since = latest(since, o.lastActivityAt, c.managers[0].startedAt)
-	overdue := problem != "" && c.now.Sub(since) > o.maxWait(since) && c.now.Sub(w.waitExplainedAt) > scalingTolerance
+	allowed := o.maxWait(since) + w.slowStartAllowance()
+	overdue := problem != "" && c.now.Sub(since) > allowed && c.now.Sub(w.waitExplainedAt) > scalingTolerance
 	switch {
 	case !overdue:
 	case c.chart.appliedNothingSinceHook(w):
