@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // A step that KICK omits causes no event, so the oracle audits the cluster as time passes. It works out since when a step has been due,
@@ -223,6 +224,12 @@ func (o *oracle) anyOlder(w *workload, v view) bool {
 	}
 	if w.spec.onDelete && slices.ContainsFunc(w.pods, createdBy(w.lastRestart.writtenAt.Add(tolerance))) {
 		return true // The changes of that restart count even if no policy covers them any more.
+	}
+	if w.spec.onDelete && r != nil && r.Status.CurrentRollout != nil { // So do the changes that have joined it during its wait.
+		joinedAt := requeststatus.Changes(r.Status.CurrentRollout.Covers).Latest()
+		if slices.ContainsFunc(w.pods, func(p *pod) bool { return p.scheduledBy(joinedAt) }) {
+			return true
+		}
 	}
 	return slices.ContainsFunc(o.c.targets(v), func(t target) bool { return slices.ContainsFunc(w.pods, o.mayLookOlder(t)) })
 }

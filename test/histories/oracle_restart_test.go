@@ -226,7 +226,7 @@ func (o *oracle) checkDelays(d *decision) {
 	if record := d.Request.Status.CurrentRollout; record != nil {
 		previous := d.m.decisions[d.w.key]
 		selectedByOthers := previous != nil && len(previous.policies) != len(d.policies) // The watch may show a label late.
-		stored := d.w.decidedRestart // A previous leader may have had an outdated policy in its cache.
+		stored := d.w.decidedRestart                                                     // A previous leader may have had an outdated policy in its cache.
 		storedUnderOthers := stored != nil && stored.Step.Stamp == record.Stamp && !stored.policies.sameVersions(d.policies)
 		decidedUnderOtherPolicies = selectedByOthers || storedUnderOthers || !policyChangedAt.Before(record.StartedAt.Add(-tolerance))
 	}
