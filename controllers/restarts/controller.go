@@ -194,6 +194,10 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 	if step.Delete {
 		return ctrl.Result{}, r.remove(ctx, kickRequest)
 	}
+	keepsRestarting := step.Stamp == "" && requeststatus.Restarting(&kickRequest.Status) && requeststatus.Restarting(&step.Status)
+	if keepsRestarting { // The restart counts against its current limits, even if the write below fails.
+		r.limiter.update(key, step.Claim, &step.Status, r.gathering.Facts.ProgressedAt)
+	}
 	saved, err := r.store(ctx, kickRequest, step, now)
 	switch {
 	case err != nil:

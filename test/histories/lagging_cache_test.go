@@ -35,3 +35,30 @@ func TestAWriteConflictDoesNotFreeTheSlotOfARunningRestart(t *testing.T) {
 	s.c.advance(time.Minute)
 	s.expectRestarts(1)
 }
+
+// I5: a policy with a limit is created while a restart runs, and edits of its request make the status writes of that restart fail.
+func TestARunningRestartCountsAgainstANewLimitDespiteAWriteConflict(t *testing.T) {
+	s := newScenario(t, v1alpha1.StatefulSet, 1)
+	s.c.startManager(4*time.Second, 0)
+	s.c.advance(time.Hour)
+	editRequest := func() {
+		edited := s.c.objects.request(s.w.key).DeepCopy()
+		edited.Generation++
+		s.c.put(edited)
+	}
+	s.w.timing.stuck = true
+	s.rotate("2")
+	s.c.advance(20 * time.Second)
+	other := s.c.create(workloadKey{v1alpha1.StatefulSet, "other"}, workloadSpec{replicas: 3}, fastTiming)
+	s.c.advance(time.Minute)
+
+	editRequest()
+	s.c.advance(time.Second)
+	s.c.editPolicy("limit", func(p *v1alpha1.KickPolicySpec) { p.Restart.MaxConcurrent = new(int32(1)) })
+	s.c.advance(time.Second)
+	other.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "alice"})
+	s.c.advance(time.Second)
+	editRequest()
+	s.c.advance(time.Minute)
+	s.expectRestarts(1)
+}
