@@ -121,8 +121,9 @@ func (d *decision) progressUnseen() bool {
 // rolledBackBetweenChecks reports whether the only progress is a return to the template, so soon that no check saw another revision.
 func (d *decision) rolledBackBetweenChecks() bool {
 	away := d.progressedAt.Sub(d.w.leftAt[d.spec.id])
-	// The controller needs two syncs to replace the Pod of the other revision.
-	onReturn := !d.progressedAt.Before(d.w.templateChangedAt) && d.progressedAt.Sub(d.w.templateChangedAt) <= 2*d.w.timing.controller
+	// The controller needs two syncs to replace the Pod of the other revision, and may wait until that Pod is gone.
+	replacing := 2*d.w.timing.controller + d.w.timing.stop
+	onReturn := !d.progressedAt.Before(d.w.templateChangedAt) && d.progressedAt.Sub(d.w.templateChangedAt) <= replacing
 	return onReturn && away < d.w.timing.controller+rolloutCheckInterval+d.m.latency
 }
 

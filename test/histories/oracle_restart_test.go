@@ -28,6 +28,9 @@ func (o *oracle) checkRestartDecision(d *decision) {
 		o.checkDelays(d)
 	}
 	o.checkRestartNeeded(d)
+	if d.w.lastRestart.removed() && d.spec.id.stamp != d.w.lastRestart.stamp {
+		d.w.lastRestart.superseded = true
+	}
 	for name, at := range d.Facts.Changes {
 		if last := &d.w.lastRestart; at.After(last.changeTimes[name]) {
 			last.superseded = true

@@ -91,8 +91,8 @@ type restartRecord struct {
 	// before this one whose annotation was removed.
 	removedAt time.Time
 	removals  int
-	// superseded is true once KICK has decided on a restart for a later change. The request then no longer records this restart, even if
-	// that change stops counting before the next annotation is set.
+	// superseded is true once KICK has decided on another restart, for a later change or because the annotation was gone. The request then
+	// no longer records this restart, even if that change stops counting or the annotation returns before the next one is set.
 	superseded bool
 	// stuck is true if the rollout has passed its deadline while a newer change or a manual restart kept the request open.
 	stuck bool
