@@ -47,7 +47,9 @@ func (w *workload) recoveryNoticedAt() time.Time {
 // release began, and Pods from before that release still run. A manual restart is left to a release only if it was redirected, or a change
 // may have a later timestamp.
 func (w *workload) leftToRelease(v view, need restartNeed) bool {
-	follows := func(t target) bool { return w.c.oracle.latestTimestamp(t).Add(tolerance).After(need.manual.RequestedAt.Time) }
+	follows := func(t target) bool {
+		return w.c.oracle.latestTimestamp(t).Add(tolerance).After(need.manual.RequestedAt.Time)
+	}
 	if need.manual != nil && need.manual.Redirected() {
 		need.at = need.target.at
 	} else if need.manual != nil && !slices.ContainsFunc(w.c.targets(v), follows) {
