@@ -16,6 +16,18 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
+func newScheme(t *testing.T) *runtime.Scheme {
+	t.Helper()
+	scheme := runtime.NewScheme()
+	if err := appsv1.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	if err := v1alpha1.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	return scheme
+}
+
 // requestAt returns a request with a resourceVersion.
 func requestAt(version string) *v1alpha1.KickRequest {
 	return &v1alpha1.KickRequest{
@@ -25,10 +37,7 @@ func requestAt(version string) *v1alpha1.KickRequest {
 }
 
 func TestAWrittenRequestIsRememberedUntilTheCacheShowsIt(t *testing.T) {
-	scheme := runtime.NewScheme()
-	if err := v1alpha1.AddToScheme(scheme); err != nil {
-		t.Fatal(err)
-	}
+	scheme := newScheme(t)
 	showing := func(version string) *Controller {
 		return &Controller{Config: Config{Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(requestAt(version)).Build()}}
 	}
@@ -58,13 +67,7 @@ func TestAWrittenRequestIsRememberedUntilTheCacheShowsIt(t *testing.T) {
 
 // While the cache still shows a deleted workload, the request of the recreated workload seems to belong to another workload.
 func TestOnlyTheRequestOfAWorkloadThatIsGoneIsDiscarded(t *testing.T) {
-	scheme := runtime.NewScheme()
-	if err := appsv1.AddToScheme(scheme); err != nil {
-		t.Fatal(err)
-	}
-	if err := v1alpha1.AddToScheme(scheme); err != nil {
-		t.Fatal(err)
-	}
+	scheme := newScheme(t)
 	for name, tc := range map[string]struct {
 		live types.UID
 		kept bool
@@ -98,10 +101,7 @@ func TestOnlyTheRequestOfAWorkloadThatIsGoneIsDiscarded(t *testing.T) {
 }
 
 func TestAFailedWriteKeepsTheLastWriteWhileItsRequestExists(t *testing.T) {
-	scheme := runtime.NewScheme()
-	if err := v1alpha1.AddToScheme(scheme); err != nil {
-		t.Fatal(err)
-	}
+	scheme := newScheme(t)
 	for name, tc := range map[string]struct {
 		live types.UID
 		kept bool
