@@ -108,13 +108,24 @@ func TestRecreatedImmutableSourceIsReportedAsUnverified(t *testing.T) {
 }
 
 func TestRecreatedImmutableSourceStaysUnverifiedWhileItIsMissing(t *testing.T) {
-	for name, suspended := range map[string]bool{"the restart waits": true, "the restart is running": false} {
+	const requiresDB, optionalDB = 0, 4
+	for name, test := range map[string]struct {
+		layout    int
+		suspended bool
+	}{
+		"required, and the restart waits":      {layout: requiresDB, suspended: true},
+		"required, and the restart is running": {layout: requiresDB},
+		"optional, and the restart waits":      {layout: optionalDB, suspended: true},
+		"optional, and the restart is running": {layout: optionalDB},
+	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 1)
 			s.c.immutable[db] = true
 			s.c.annotate(db, false)
-			s.runSinglePod(0)
-			s.suspend(suspended)
+			s.c.write(mail, map[string]string{"a": contentMark})
+			s.c.advance(time.Minute)
+			s.runSinglePod(test.layout)
+			s.suspend(test.suspended)
 			s.w.timing.stuck = true
 			s.rotate("2")
 			s.c.advance(30 * time.Second)

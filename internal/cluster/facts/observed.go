@@ -47,7 +47,9 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 		case metadata == nil && reference.Required:
 			g.Facts.Missing = append(g.Facts.Missing, key.DisplayName())
 			g.keepCause(key.Source)
-		case metadata != nil && g.Facts.Policy.IncludesSource(source.ForPolicy(reference, metadata)):
+		case metadata == nil:
+			g.keepImmutableWarning(key.Source)
+		case g.Facts.Policy.IncludesSource(source.ForPolicy(reference, metadata)):
 			g.observe(reference, metadata, g.Resolver.Records.Get(key))
 		}
 	}
@@ -55,12 +57,16 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 }
 
 // keepCause lets a waiting request keep the change of a source that is missing, or recreated and not read yet. For example, Helm deletes
-// the Secret of a hook and creates it again, and the Pods are stale all the while. If kubelets may have cached an immutable predecessor of
-// the source, that stays true too.
+// the Secret of a hook and creates it again, and the Pods are stale all the while.
 func (g *Gathering) keepCause(name sourceref.Source) {
 	if at := g.awaitedChange(name); !at.IsZero() {
 		g.Facts.Changes[name] = at
 	}
+	g.keepImmutableWarning(name)
+}
+
+// keepImmutableWarning notes that kubelets may have cached an immutable predecessor of a source, whatever has become of the source since.
+func (g *Gathering) keepImmutableWarning(name sourceref.Source) {
 	record := g.Resolver.Records.Get(source.Key{Namespace: g.Workload.Key.Namespace, Source: name})
 	if record != nil && record.ImmutableRecreated {
 		g.Facts.ImmutableRecreated = append(g.Facts.ImmutableRecreated, name)
