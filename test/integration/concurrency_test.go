@@ -87,12 +87,8 @@ var _ = Describe("The limit on concurrent restarts", func() {
 
 	It("of the cluster holds across namespaces and policies, also when the leader dies over it", func(ctx SpecContext) {
 		const limit, workloads = 3, 7
-		DeferCleanup(func(ctx SpecContext) {
-			output, err := upgradeKick(ctx, "maxConcurrentRestarts=50")
-			Expect(err).NotTo(HaveOccurred(), output)
-		})
-		output, err := upgradeKick(ctx, fmt.Sprintf("maxConcurrentRestarts=%d", limit))
-		Expect(err).NotTo(HaveOccurred(), output)
+		DeferCleanup(configureKick, "maxConcurrentRestarts=50")
+		configureKick(ctx, fmt.Sprintf("maxConcurrentRestarts=%d", limit))
 		var namespaces []string
 		var sources, all []client.Object
 		for range 2 {
@@ -112,12 +108,8 @@ var _ = Describe("The limit on concurrent restarts", func() {
 
 	It("of the cluster is not held for good by a namespace whose Pod quota is full", func(ctx SpecContext) {
 		const limit = 2
-		DeferCleanup(func(ctx SpecContext) {
-			output, err := upgradeKick(ctx, "maxConcurrentRestarts=50")
-			Expect(err).NotTo(HaveOccurred(), output)
-		})
-		output, err := upgradeKick(ctx, fmt.Sprintf("maxConcurrentRestarts=%d", limit))
-		Expect(err).NotTo(HaveOccurred(), output)
+		DeferCleanup(configureKick, "maxConcurrentRestarts=50")
+		configureKick(ctx, fmt.Sprintf("maxConcurrentRestarts=%d", limit))
 		_, otherSource, other := adoptedWeb(ctx)
 		source := secret(newNamespace(ctx), "shared", "1")
 		stuck := consumersOfOneSource(ctx, source, limit+1)

@@ -3,9 +3,11 @@
 package integration
 
 import (
+	"bytes"
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -44,7 +46,24 @@ func kickPods(home string) []testbed.PodProcess {
 	return running
 }
 
-// configureKick sets values of KICK's release and waits until the old replicas are gone.
+// awaitWatchingLeader returns when a replica of the shared installation leads and has started its watches. Helm only waits until the
+// replicas are ready, and the new ones take over the Lease after that.
+func awaitWatchingLeader(ctx context.Context) {
+	GinkgoHelper()
+	Eventually(func() bool { return slices.ContainsFunc(kickPods(kickNamespace), watchesRequests) }).WithContext(ctx).Should(
+		BeTrue(), "no replica has started the controller of the requests")
+}
+
+// watchesRequests reads the log of a replica, because no metric tells when the watches of a controller have started.
+func watchesRequests(replica testbed.PodProcess) bool {
+	GinkgoHelper()
+	log, err := os.ReadFile(replica.Log)
+	Expect(err).NotTo(HaveOccurred())
+	processStarted := bytes.LastIndex(log, []byte(`"msg":"starting",`))
+	return bytes.LastIndex(log, []byte(`"msg":"Starting workers","controller":"kickrequest"`)) > processStarted
+}
+
+// configureKick sets values of KICK's release and waits until the old replicas are gone and a new one leads.
 func configureKick(ctx context.Context, values string, flags ...string) {
 	GinkgoHelper()
 	output, err := upgradeKick(ctx, values, flags...)
@@ -52,6 +71,7 @@ func configureKick(ctx context.Context, values string, flags ...string) {
 	manager := &appsv1.Deployment{ObjectMeta: metadata(kickNamespace, release)}
 	refresh(ctx, manager)
 	Eventually(func() int { return len(kickPods(kickNamespace)) }).WithContext(ctx).Should(BeEquivalentTo(*manager.Spec.Replicas))
+	awaitWatchingLeader(ctx)
 }
 
 // upgradeKick sets values of KICK's release.

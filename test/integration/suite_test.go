@@ -74,6 +74,10 @@ var _ = BeforeSuite(func(ctx context.Context) {
 		"--set", integrations, "--wait", "--timeout", "3m")
 }, NodeTimeout(15*time.Minute))
 
+// The spec before may have replaced the manager. A leader that did not watch a deploy cannot tell the order of its writes within a second,
+// and may restart the workload once more.
+var _ = BeforeEach(awaitWatchingLeader, OncePerOrdered, NodeTimeout(pollTimeout))
+
 // startTestbed starts a control plane and points bed and k8s at it.
 func startTestbed(ctx context.Context) {
 	GinkgoHelper()
