@@ -7,6 +7,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/progress"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/timeutil"
@@ -60,10 +61,24 @@ func (p *Peers) Unsoaked() (peers []Peer) {
 
 // withContent leaves out the Pods that prove nothing because they are older than the content, such as those below a partition.
 func (c candidate) withContent(pods []freshness.Pod, source sourceref.Source) []freshness.Pod {
+	if c.TrustedByAdoption || c.allPodsConfirmed(source) {
+		return pods
+	}
+	sameContentSince := c.earlier.Since.Truncate(time.Second) // The timestamps of Pods have whole seconds.
 	return slices.DeleteFunc(slices.Clone(pods), func(pod freshness.Pod) bool {
-		hasSameContent := !pod.ScheduledAt.Before(c.earlier.Since) && pod.ScheduledAt.Before(c.earlier.Until)
-		return freshness.ReadBefore(source, c.changedAt, []freshness.Pod{pod}) && !hasSameContent && !c.TrustedByAdoption
+		hasSameContent := !pod.ScheduledAt.Before(sameContentSince) && pod.ScheduledAt.Before(c.earlier.Until)
+		return freshness.ReadBefore(source, c.changedAt, []freshness.Pod{pod}) && !hasSameContent
 	})
+}
+
+// allPodsConfirmed reports whether the candidate's request has found all its Pods up to date with the change. The request has more evidence
+// than the timestamps of the Pods, and KICK does not replace such Pods, so a wait for newer ones would not end.
+func (c candidate) allPodsConfirmed(source sourceref.Source) bool {
+	stage := c.stage()
+	if !stage.Ended() || stage == requeststatus.Failed || c.Rollout.Partitioned {
+		return false
+	}
+	return len(requeststatus.Uncovered(&c.Request.Status, freshness.Changes{source: c.changedAt})) == 0
 }
 
 // soakEnd returns when the first of the Pods will have stayed ready for the soak, zero if none is ready.

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -36,6 +38,48 @@ func TestOnlyPodsWithTheContentSoakForADeployedCanary(t *testing.T) {
 		candidates := Copies{Own: staging, All: []Copy{staging}}.candidates(staging.Record.ChangedAt)
 		peers := &Peers{Pods: map[ID][]freshness.Pod{web.ID: tc.pods}}
 		if got := peers.freshPeers(candidates, []Peer{{ID: web.ID}}, bundle, 5*time.Minute, minute(200)); got[0].State != tc.want {
+			t.Errorf("%s: the state is %d, want %d", name, got[0].State, tc.want)
+		}
+	}
+}
+
+// The timestamps of a Pod do not always show that it has content that is back. Its request then ends without a restart, so the other
+// namespaces would wait forever for a newer Pod.
+func TestACanaryThatNeedsNoRestartAfterARevertPasses(t *testing.T) {
+	const secondContent, lastContent = 67, 307 // The minutes at which the copy first had the content b, and got it back.
+	ended := func(phase v1alpha1.Phase, covers int) *v1alpha1.KickRequest {
+		change := v1alpha1.SourceChange{Kind: bundle.Kind, Name: bundle.Name, ChangedAt: metav1.NewMicroTime(minute(covers))}
+		restart := &v1alpha1.Rollout{Covers: []v1alpha1.SourceChange{change}}
+		return &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: phase, CurrentRollout: restart}}
+	}
+	for name, tc := range map[string]struct {
+		contents    string
+		request     *v1alpha1.KickRequest
+		partitioned bool
+		want        State
+	}{
+		"the Pod is from the second of the change": {contents: "abcb", want: Passed},
+		"the content came back twice":              {contents: "abcbcb", request: ended(v1alpha1.PhaseNoLongerRequired, lastContent), want: Passed},
+		"no request has checked the Pod":           {contents: "abcbcb", want: Restarting},
+		"the request checked an earlier change":    {contents: "abcbcb", request: ended(v1alpha1.PhaseSucceeded, secondContent), want: Restarting},
+		"the request has failed":                   {contents: "abcbcb", request: ended(v1alpha1.PhaseFailed, lastContent), want: Restarting},
+		"the request is open":                      {contents: "abcbcb", request: ended(v1alpha1.PhaseExecuting, lastContent), want: Restarting},
+		"the Pod may be below a partition": {
+			contents: "abcbcb", request: ended(v1alpha1.PhaseSucceeded, lastContent), partitioned: true, want: Restarting,
+		},
+	} {
+		staging := tenant{name: "staging", contents: tc.contents}.copy(policy.Policy{})
+		staging.Record.Previous[1].Since = minute(secondContent).Add(430 * time.Millisecond)
+		web := &staging.Consumers[0]
+		web.Request = tc.request
+		web.Rollout.Partitioned = tc.partitioned
+		pod := freshness.Pod{
+			ScheduledAt: minute(secondContent), SourceRefs: []sourceref.Reference{{Source: bundle}},
+			Health: freshness.Health{StableSince: minute(secondContent)},
+		}
+		candidates := Copies{Own: staging, All: []Copy{staging}}.candidates(staging.Record.ChangedAt)
+		peers := &Peers{Pods: map[ID][]freshness.Pod{web.ID: {pod}}}
+		if got := peers.freshPeers(candidates, []Peer{{ID: web.ID}}, bundle, 5*time.Minute, minute(400)); got[0].State != tc.want {
 			t.Errorf("%s: the state is %d, want %d", name, got[0].State, tc.want)
 		}
 	}
