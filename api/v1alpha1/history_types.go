@@ -73,8 +73,8 @@ type RestartRecord struct {
 	// +optional
 	Result string `json:"result,omitempty"`
 
-	// served is true if at least one Pod was available when the restart succeeded, or when the rollout that superseded it completed. A
-	// restart without Pods does not show that the new content works.
+	// served is true if at least one new Pod was available when the restart succeeded, or when the rollout that superseded it completed. A
+	// restart without new Pods does not show that the new content works.
 	//
 	// +optional
 	Served bool `json:"served,omitempty"`

@@ -114,6 +114,22 @@ func TestACanaryThatHasPassedMayBeScaledToZero(t *testing.T) {
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
 
+func TestACanaryWithAllItsPodsBelowThePartitionVerifiesNothing(t *testing.T) {
+	for _, partition := range []int32{2, 5} {
+		s, small := withCanary(t)
+		held := s.c.create(workloadKey{v1alpha1.StatefulSet, "held"}, workloadSpec{replicas: 2, partition: partition}, fastTiming)
+		held.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
+		held.store()
+		s.c.advance(time.Hour)
+		s.rotate("2" + string(crashes))
+		s.c.advance(time.Hour)
+		if held.spec.id.stamp == "" || small.spec.id.stamp == "" {
+			t.Fatalf("%s\nwith partition %d, %s is not the next canary after %s", s.oracle.recentLog(), partition, small.key, held.key)
+		}
+		s.expectCanaryFailed(s.w)
+	}
+}
+
 func TestAnotherWorkloadReplacesACanaryThatLosesItsPodsMidway(t *testing.T) {
 	scaled := func(replicas ...int32) func(*scenario, *workload) {
 		return func(s *scenario, canary *workload) {

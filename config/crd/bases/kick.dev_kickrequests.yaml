@@ -746,8 +746,8 @@ spec:
                         type: string
                       served:
                         description: |-
-                          served is true if at least one Pod was available when the restart succeeded, or when the rollout that superseded it completed. A
-                          restart without Pods does not show that the new content works.
+                          served is true if at least one new Pod was available when the restart succeeded, or when the rollout that superseded it completed. A
+                          restart without new Pods does not show that the new content works.
                         type: boolean
                       sources:
                         description: |-
@@ -1153,8 +1153,8 @@ spec:
                       type: string
                     served:
                       description: |-
-                        served is true if at least one Pod was available when the restart succeeded, or when the rollout that superseded it completed. A
-                        restart without Pods does not show that the new content works.
+                        served is true if at least one new Pod was available when the restart succeeded, or when the rollout that superseded it completed. A
+                        restart without new Pods does not show that the new content works.
                       type: boolean
                     sources:
                       description: |-

@@ -30,6 +30,8 @@ type State struct {
 	ReleaseInProgress bool
 	// Partitioned: a complete rollout still leaves Pods of an older template running (a StatefulSet's partition).
 	Partitioned bool
+	// AllBelowPartition: the partition is so high that a rollout replaces no Pod.
+	AllBelowPartition bool
 	// Progress counts the work of an incomplete rollout. Missing counts the Pods that are not yet updated and available.
 	Progress Progress
 	Missing  int32
@@ -71,8 +73,9 @@ func (s State) FailedOn(current *Revision) bool {
 	return !otherRevision && !beforeRevision
 }
 
-// Serves reports whether a Pod is available and is going to stay. A workload that was just scaled to zero may still report a Pod.
-func (s State) Serves() bool { return s.Available && s.Replicas > 0 }
+// Serves reports whether a complete rollout has left a new Pod that is available and is going to stay. A workload that was just scaled to
+// zero may still report a Pod.
+func (s State) Serves() bool { return s.Available && s.Replicas > 0 && !s.AllBelowPartition }
 
 // Degraded reports whether Pods are missing although none is left to replace.
 func (s State) Degraded() bool {

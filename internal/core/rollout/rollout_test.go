@@ -226,7 +226,7 @@ func TestOfStatefulSet(t *testing.T) {
 				s.Status.CurrentRevision = "db-1"
 			},
 			rollout.State{
-				Available: true, Partitioned: true, Progress: rollout.Progress{Remaining: 3},
+				Available: true, Partitioned: true, AllBelowPartition: true, Progress: rollout.Progress{Remaining: 3},
 				Message: "2 surplus replicas are still running",
 			},
 		},

@@ -21,6 +21,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	status := &set.Status
 	desired := state.Replicas
 	toUpdate := max(0, desired-partition(set))
+	state.AllBelowPartition = state.Partitioned && toUpdate == 0
 	if state.OnDelete || toUpdate == 0 {
 		state.MinAvailable = desired
 	}
