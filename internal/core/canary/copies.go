@@ -129,7 +129,7 @@ func (c Copies) candidates(at time.Time) (found []candidate) {
 			}
 		}
 		for _, inCopy := range (SourceConsumers{other.Record.Keys, other.Consumers}).candidates(cmp.Or(changedAt, other.Record.ChangedAt)) {
-			inCopy.earlier, _ = other.Record.LastPeriodWith(other.Record.Fingerprint)
+			inCopy.sameContentPeriods = other.Record.SameContentPeriods(inCopy.Reference)
 			found = append(found, inCopy)
 		}
 	}

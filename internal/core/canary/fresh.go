@@ -9,6 +9,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/progress"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
@@ -64,9 +65,11 @@ func (c candidate) withContent(pods []freshness.Pod, source sourceref.Source) []
 	if c.TrustedByAdoption || c.allPodsConfirmed(source) {
 		return pods
 	}
-	sameContentSince := c.earlier.Since.Truncate(time.Second) // The timestamps of Pods have whole seconds.
 	return slices.DeleteFunc(slices.Clone(pods), func(pod freshness.Pod) bool {
-		hasSameContent := !pod.ScheduledAt.Before(sameContentSince) && pod.ScheduledAt.Before(c.earlier.Until)
+		hasSameContent := slices.ContainsFunc(c.sameContentPeriods, func(period sourcerecord.Span) bool {
+			since := period.Since.Truncate(time.Second) // The timestamps of Pods have whole seconds.
+			return !pod.ScheduledAt.Before(since) && pod.ScheduledAt.Before(period.Until)
+		})
 		return freshness.ReadBefore(source, c.changedAt, []freshness.Pod{pod}) && !hasSameContent
 	})
 }

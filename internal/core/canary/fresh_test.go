@@ -53,23 +53,27 @@ func TestACanaryThatNeedsNoRestartAfterARevertPasses(t *testing.T) {
 		return &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: phase, CurrentRollout: restart}}
 	}
 	for name, tc := range map[string]struct {
-		contents    string
+		// forgotten is true if the ledger no longer has the period in which the Pod was scheduled.
+		forgotten   bool
 		request     *v1alpha1.KickRequest
 		partitioned bool
 		want        State
 	}{
-		"the Pod is from the second of the change": {contents: "abcb", want: Passed},
-		"the content came back twice":              {contents: "abcbcb", request: ended(v1alpha1.PhaseNoLongerRequired, lastContent), want: Passed},
-		"no request has checked the Pod":           {contents: "abcbcb", want: Restarting},
-		"the request checked an earlier change":    {contents: "abcbcb", request: ended(v1alpha1.PhaseSucceeded, secondContent), want: Restarting},
-		"the request has failed":                   {contents: "abcbcb", request: ended(v1alpha1.PhaseFailed, lastContent), want: Restarting},
-		"the request is open":                      {contents: "abcbcb", request: ended(v1alpha1.PhaseExecuting, lastContent), want: Restarting},
+		"the Pod is from the second of an earlier change": {want: Passed},
+		"no request has checked the Pod":                  {forgotten: true, want: Restarting},
+		"the request has checked the Pod":                 {forgotten: true, request: ended(v1alpha1.PhaseNoLongerRequired, lastContent), want: Passed},
+		"the request checked an earlier change":           {forgotten: true, request: ended(v1alpha1.PhaseSucceeded, secondContent), want: Restarting},
+		"the request has failed":                          {forgotten: true, request: ended(v1alpha1.PhaseFailed, lastContent), want: Restarting},
+		"the request is open":                             {forgotten: true, request: ended(v1alpha1.PhaseExecuting, lastContent), want: Restarting},
 		"the Pod may be below a partition": {
-			contents: "abcbcb", request: ended(v1alpha1.PhaseSucceeded, lastContent), partitioned: true, want: Restarting,
+			forgotten: true, request: ended(v1alpha1.PhaseSucceeded, lastContent), partitioned: true, want: Restarting,
 		},
 	} {
-		staging := tenant{name: "staging", contents: tc.contents}.copy(policy.Policy{})
+		staging := tenant{name: "staging", contents: "abcbcb"}.copy(policy.Policy{})
 		staging.Record.Previous[1].Since = minute(secondContent).Add(430 * time.Millisecond)
+		if tc.forgotten {
+			staging.Record.Previous = staging.Record.Previous[2:]
+		}
 		web := &staging.Consumers[0]
 		web.Request = tc.request
 		web.Rollout.Partitioned = tc.partitioned

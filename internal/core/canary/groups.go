@@ -121,8 +121,8 @@ type candidate struct {
 	changedAt time.Time
 	// readsChangedKey is true if the consumer reads one of the changed keys.
 	readsChangedKey bool
-	// earlier is the last period in which the consumer's copy of a shared source had this content before, zero for never.
-	earlier sourcerecord.Span
+	// sameContentPeriods are the earlier periods in which the consumer's copy of a shared source had what the consumer reads of it now.
+	sameContentPeriods []sourcerecord.Span
 }
 
 func (s SourceConsumers) candidates(change time.Time) (found []candidate) {
