@@ -78,6 +78,9 @@ func (h *sourceStateHandler) readStates(ctx context.Context, key workload.Key, n
 	if err != nil {
 		return nil, err
 	}
+	if named != "" { // Such a query takes a state that has a version as proof that the source exists.
+		states = slices.DeleteFunc(states, func(state facts.SourceReadState) bool { return state.Deleted })
+	}
 	for i, state := range states {
 		if state.Source.AnnotationEntry() == named && state.ReadVersion != "" {
 			states[i].Record = records.Export(source.Key{Namespace: key.Namespace, Source: state.Source})

@@ -109,6 +109,20 @@ var _ = Describe("An immutable source that is recreated", func() {
 		}).WithContext(ctx).Should(ContainElement(And(HaveField("Reason", "ImmutableSourceRecreated"), HaveField("Type", "Warning"))))
 		expectRestarts(ctx, 1, w)
 	}, NodeTimeout(pollTimeout*2))
+
+	It("stays unverified for wait after it is deleted, if it is optional", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "db", "1")
+		source.Immutable = new(true)
+		w := deployment(namespace, "web", optionalSecret("db"), envFromConfigMap("flags"))
+		adopted(ctx, namespace, source, configMap(namespace, "flags", "1"), w)
+		Expect(k8s.Delete(ctx, source)).To(Succeed())
+		create(ctx, secret(namespace, "db", "2"))
+		const advice = "create it under a new name"
+		waitForMessage(ctx, w, v1alpha1.PhaseSucceeded, advice)
+		Expect(k8s.Delete(ctx, secret(namespace, "db", "2"))).To(Succeed())
+		Expect(pluginOutput(ctx, "wait", "deploy/web", "-n", namespace)).To(And(ContainSubstring(advice), Not(ContainSubstring("have every"))))
+	}, NodeTimeout(pollTimeout*2))
 })
 
 var _ = Describe("The end of an old Pod", func() {

@@ -23,6 +23,9 @@ type SourceReadState struct {
 	Missing bool `json:"missing,omitempty"`
 	// Forbidden is true if KICK has no permission on sources of this kind. The other fields are empty then.
 	Forbidden bool `json:"unreadable,omitempty"`
+	// Deleted is true if an optional source does not exist, and kubelets may still serve an immutable predecessor of it. Both versions are
+	// those of its last read then, so that older plugins do not wait for a read.
+	Deleted bool `json:"deleted,omitempty"`
 	// CurrentVersion is the resourceVersion of the source. ReadVersion is the version in the ledger, empty without a record.
 	CurrentVersion string `json:"written"`
 	ReadVersion    string `json:"read,omitempty"`
@@ -50,7 +53,8 @@ type SourceReadState struct {
 	Record *v1alpha1.SourceRecord `json:"record,omitempty"`
 }
 
-// ReadStates returns the read states of the sources that count for a workload, and of those that are forbidden, or required and missing.
+// ReadStates returns the read states of the sources that count for a workload, and of those that are forbidden, or missing with
+// consequences.
 func (r *Resolver) ReadStates(ctx context.Context, w *workload.Workload) ([]SourceReadState, error) {
 	effective, err := r.EffectivePolicy(ctx, w)
 	if err != nil || !effective.Managed() {
@@ -73,20 +77,22 @@ func (r *Resolver) ReadStates(ctx context.Context, w *workload.Workload) ([]Sour
 		if err != nil {
 			return nil, err
 		}
-		if metadata == nil && reference.Required {
+		switch record := r.Records.Get(key); {
+		case metadata == nil && reference.Required:
 			readStates = append(readStates, SourceReadState{Source: key.Source, Missing: true})
-		}
-		if metadata == nil || !effective.IncludesSource(source.ForPolicy(reference, metadata)) {
-			continue
-		}
-		readState := SourceReadState{Source: key.Source, CurrentVersion: metadata.ResourceVersion}
-		if record := r.Records.Get(key); record != nil {
-			readState, _ = ReadStateOf(effective, reference, metadata, record)
+		case metadata == nil && record != nil && record.ImmutableRecreated:
+			version := record.ResourceVersion
+			readStates = append(readStates, SourceReadState{Source: key.Source, Deleted: true, CurrentVersion: version, ReadVersion: version})
+		case metadata == nil, !effective.IncludesSource(source.ForPolicy(reference, metadata)):
+		case record == nil:
+			readStates = append(readStates, SourceReadState{Source: key.Source, CurrentVersion: metadata.ResourceVersion})
+		default:
+			readState, _ := ReadStateOf(effective, reference, metadata, record)
 			readState.WrittenAt = source.LastWrite(metadata)
 			readState.ReadAt = record.LastWrite
 			readState.LastChange = record.ChangedAt
+			readStates = append(readStates, readState)
 		}
-		readStates = append(readStates, readState)
 	}
 	return readStates, nil
 }
@@ -119,6 +125,9 @@ func ReadStateOf(
 func (r SourceReadState) addTo(observed *assess.Observed) {
 	if r.Forbidden {
 		observed.ForbiddenSecrets = append(observed.ForbiddenSecrets, r.Source.DisplayName())
+	}
+	if r.Deleted {
+		observed.ImmutableRecreated = append(observed.ImmutableRecreated, r.Source)
 	}
 	if r.ChangedAt.IsZero() {
 		return

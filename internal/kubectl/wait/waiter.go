@@ -263,7 +263,7 @@ func (w *waiter) resetForMissingSource(missing string) (line string) {
 // versionRead reports whether KICK has read a source at its version in writtenVersions, or at a later version.
 func (w *waiter) versionRead(readState facts.SourceReadState) bool {
 	version, required := w.writtenVersions[readState.Source]
-	if !required || readState.Forbidden {
+	if !required || readState.Forbidden || readState.Deleted {
 		return true
 	}
 	return sourcerecord.CheckRead(sourcerecord.ReadInput{
