@@ -7,7 +7,6 @@ import (
 
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/progress"
-	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
@@ -62,7 +61,7 @@ func (p *Peers) Unsoaked() (peers []Peer) {
 
 // withContent leaves out the Pods that prove nothing because they are older than the content, such as those below a partition.
 func (c candidate) withContent(pods []freshness.Pod, source sourceref.Source) []freshness.Pod {
-	if c.TrustedByAdoption || c.allPodsConfirmed(source) {
+	if c.TrustedByAdoption {
 		return pods
 	}
 	return slices.DeleteFunc(slices.Clone(pods), func(pod freshness.Pod) bool {
@@ -72,16 +71,6 @@ func (c candidate) withContent(pods []freshness.Pod, source sourceref.Source) []
 		})
 		return freshness.ReadBefore(source, c.changedAt, []freshness.Pod{pod}) && !hasSameContent
 	})
-}
-
-// allPodsConfirmed reports whether the candidate's request has found all its Pods up to date with the change. The request has more evidence
-// than the timestamps of the Pods, and KICK does not replace such Pods, so a wait for newer ones would not end.
-func (c candidate) allPodsConfirmed(source sourceref.Source) bool {
-	stage := c.stage()
-	if !stage.Ended() || stage == requeststatus.Failed || c.Rollout.Partitioned {
-		return false
-	}
-	return len(requeststatus.Uncovered(&c.Request.Status, freshness.Changes{source: c.changedAt})) == 0
 }
 
 // soakEnd returns when the first of the Pods will have stayed ready for the soak, zero if none is ready.

@@ -43,43 +43,27 @@ func TestOnlyPodsWithTheContentSoakForADeployedCanary(t *testing.T) {
 	}
 }
 
-// The timestamps of a Pod do not always show that it has content that is back. Its request then ends without a restart, so the other
-// namespaces would wait forever for a newer Pod.
-func TestACanaryThatNeedsNoRestartAfterARevertPasses(t *testing.T) {
-	const secondContent, lastContent = 67, 307 // The minutes at which the copy first had the content b, and got it back.
-	ended := func(phase v1alpha1.Phase, covers int) *v1alpha1.KickRequest {
-		change := v1alpha1.SourceChange{Kind: bundle.Kind, Name: bundle.Name, ChangedAt: metav1.NewMicroTime(minute(covers))}
-		restart := &v1alpha1.Rollout{Covers: []v1alpha1.SourceChange{change}}
-		return &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: phase, CurrentRollout: restart}}
-	}
+// KICK does not replace a Pod whose content is back, so the other namespaces would wait forever for a newer one.
+func TestAPodWhoseContentIsBackSoaksForACanary(t *testing.T) {
+	const firstB, firstC, secondB, lastB = 67, 127, 187, 307 // The minutes at which the copy got these contents.
 	for name, tc := range map[string]struct {
-		// forgotten is true if the ledger no longer has the period in which the Pod was scheduled.
-		forgotten   bool
-		request     *v1alpha1.KickRequest
-		partitioned bool
-		want        State
+		scheduled int
+		want      State
 	}{
-		"the Pod is from the second of an earlier change": {want: Passed},
-		"no request has checked the Pod":                  {forgotten: true, want: Restarting},
-		"the request has checked the Pod":                 {forgotten: true, request: ended(v1alpha1.PhaseNoLongerRequired, lastContent), want: Passed},
-		"the request checked an earlier change":           {forgotten: true, request: ended(v1alpha1.PhaseSucceeded, secondContent), want: Restarting},
-		"the request has failed":                          {forgotten: true, request: ended(v1alpha1.PhaseFailed, lastContent), want: Restarting},
-		"the request is open":                             {forgotten: true, request: ended(v1alpha1.PhaseExecuting, lastContent), want: Restarting},
-		"the Pod may be below a partition": {
-			forgotten: true, request: ended(v1alpha1.PhaseSucceeded, lastContent), partitioned: true, want: Restarting,
-		},
+		"it is from the second in which the content first came": {firstB, Passed},
+		"it is from the content's second period":                {secondB + 1, Passed},
+		"it is older than the content":                          {firstB - 1, Restarting},
+		"it has other content":                                  {firstC + 1, Restarting},
 	} {
 		staging := tenant{name: "staging", contents: "abcbcb"}.copy(policy.Policy{})
-		staging.Record.Previous[1].Since = minute(secondContent).Add(430 * time.Millisecond)
-		if tc.forgotten {
-			staging.Record.Previous = staging.Record.Previous[2:]
-		}
+		staging.Record.Previous[1].Since = minute(firstB).Add(430 * time.Millisecond)
 		web := &staging.Consumers[0]
-		web.Request = tc.request
-		web.Rollout.Partitioned = tc.partitioned
+		// A request says nothing about Pods that were below a partition when it ended.
+		covers := []v1alpha1.SourceChange{{Kind: bundle.Kind, Name: bundle.Name, ChangedAt: metav1.NewMicroTime(minute(lastB))}}
+		web.Request.Status = v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseSucceeded, CurrentRollout: &v1alpha1.Rollout{Covers: covers}}
 		pod := freshness.Pod{
-			ScheduledAt: minute(secondContent), SourceRefs: []sourceref.Reference{{Source: bundle}},
-			Health: freshness.Health{StableSince: minute(secondContent)},
+			ScheduledAt: minute(tc.scheduled), SourceRefs: []sourceref.Reference{{Source: bundle}},
+			Health: freshness.Health{StableSince: minute(tc.scheduled)},
 		}
 		candidates := Copies{Own: staging, All: []Copy{staging}}.candidates(staging.Record.ChangedAt)
 		peers := &Peers{Pods: map[ID][]freshness.Pod{web.ID: {pod}}}
