@@ -115,7 +115,7 @@ func TestTheStampIsTheSecondAfterTheChange(t *testing.T) {
 		"a change within a second":     {change: -5500 * time.Millisecond, want: "11:59:55"},
 		"a change on the second":       {change: -6 * time.Second, want: "11:59:55"},
 		"a change of this moment":      {want: "12:00:01"},
-		"a requester's clock is ahead": {change: time.Minute, want: "12:00:01"},
+		"a requester's clock is ahead": {change: time.Minute, want: "12:00:03"}, // So may the API server's clock be.
 		"the value was handled":        {change: -time.Minute, previous: "2026-08-06T11:59:30Z", want: "11:59:31"},
 		"another restart is scheduled": {change: -time.Minute, previous: "2026-08-06T13:00:00Z", want: "11:59:01"},
 	} {

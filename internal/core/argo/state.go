@@ -11,6 +11,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // maxClockSkew is how far in the future restartAt may be and still count as started. KICK's own value can be a little ahead of any clock.
@@ -108,10 +109,8 @@ func IsFutureRestart(restartAt string, now time.Time) bool {
 // that same second, so the current time would not be enough. The controller also ignores a value that it has already handled, so the result
 // is later than the previous stamps.
 func NextStamp(change, now time.Time, previous ...string) string {
-	limit := now.Add(maxClockSkew / 2)
-	if change.After(limit) {
-		change = now // The clock of the user who requested the restart is ahead.
-	}
+	// The clock of a user who requests a restart may be minutes ahead. The API server's clock, which dates the Pods, may be a little ahead.
+	change = timeutil.Earliest(change, now.Add(maxClockSkew/2))
 	for _, stamp := range previous {
 		if at := parseSeconds(stamp); at.After(change) && !at.After(now.Add(maxClockSkew)) {
 			change = at
