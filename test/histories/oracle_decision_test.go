@@ -84,6 +84,13 @@ func (o *oracle) checkRoundTrip(d *decision) {
 	}
 }
 
+// recordsFailure reports whether the step adds a failure to the record of the last restart.
+func (d *decision) recordsFailure() bool {
+	before := d.Request.Status.History
+	after := d.Step.Status.History
+	return len(before) > 0 && len(after) > 0 && before[0].Failure == "" && after[0].Failure != ""
+}
+
 // checkIdempotent checks that the same facts lead to the same step once its status is stored.
 func (o *oracle) checkIdempotent(d *decision) {
 	again := request.Next(d.Step.Status, d.Facts, d.Settings, d.Now)
@@ -101,6 +108,9 @@ func (o *oracle) checkIdempotent(d *decision) {
 	}
 	if reopens := d.Request.Status.Phase.Terminal() && !d.Step.Status.Phase.Terminal(); reopens && d.dropsProof() {
 		return // That the request had ended was the only proof for some change.
+	}
+	if d.recordsFailure() && reasonOf(&again.Status) == v1alpha1.ReasonWithdrawn && d.Step.Stamp == "" {
+		return // A withdrawal ends the request as failed only once the history shows the failure of the restart before.
 	}
 	if reasonOf(&d.Step.Status) != reasonOf(&d.Request.Status) {
 		again.Status.Progress = d.Step.Status.Progress // A new message hides the progress, so the next step may record it.
