@@ -81,8 +81,9 @@ func (r *Resolver) ReadStates(ctx context.Context, w *workload.Workload) ([]Sour
 		case metadata == nil && reference.Required:
 			readStates = append(readStates, SourceReadState{Source: key.Source, Missing: true})
 		case metadata == nil && record != nil && record.ImmutableRecreated:
-			version := record.ResourceVersion
-			readStates = append(readStates, SourceReadState{Source: key.Source, Deleted: true, CurrentVersion: version, ReadVersion: version})
+			readStates = append(readStates, SourceReadState{
+				Source: key.Source, Deleted: true, CurrentVersion: record.ResourceVersion, ReadVersion: record.ResourceVersion,
+			})
 		case metadata == nil, !effective.IncludesSource(source.ForPolicy(reference, metadata)):
 		case record == nil:
 			readStates = append(readStates, SourceReadState{Source: key.Source, CurrentVersion: metadata.ResourceVersion})
