@@ -234,3 +234,11 @@ func TestOnlyARunningPodFromAnEarlierSecondHasReadASourceBefore(t *testing.T) {
 		}
 	}
 }
+
+func TestAReadyPodHasNoTimeSinceWhichItIsNotReady(t *testing.T) {
+	pod := &corev1.Pod{}
+	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(at(5))}}
+	if evidence, _ := freshness.PodOf(pod); !evidence.NotReadySince.IsZero() {
+		t.Errorf("the Pod is not ready since %s", evidence.NotReadySince)
+	}
+}
