@@ -112,3 +112,15 @@ func TestOnlyTheRecordedVersionProvesThatKICKHasReadAWrite(t *testing.T) {
 		}
 	}
 }
+
+// KICK never reads the last version of a source that was deleted right after a write.
+func TestWaitDoesNotAwaitTheReadOfADeletedSource(t *testing.T) {
+	db := sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
+	w := &waiter{writtenVersions: map[sourceref.Source]string{db: "9"}}
+	for _, deleted := range []bool{false, true} {
+		state := facts.SourceReadState{Source: db, Deleted: deleted, CurrentVersion: "7", ReadVersion: "7"}
+		if read := w.versionRead(state); read != deleted {
+			t.Errorf("with Deleted %t, the version counts as read: %t", deleted, read)
+		}
+	}
+}
