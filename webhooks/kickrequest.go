@@ -8,6 +8,7 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -94,13 +95,18 @@ func (w *requestWrite) result(errs field.ErrorList) error {
 	return invalidError("KickRequest", w.updated.Name, errs)
 }
 
-// validateRestart checks the target and the manual restart.
+// validateRestart checks the target and the manual restart. A backup may hold a request for a workload that is gone, with the manual
+// restart of any user. Such a request needs no further check, because no workload can ever get its UID.
 func (w *requestWrite) validateRestart(ctx context.Context) field.ErrorList {
-	errs := w.validateTarget(ctx)
-	requested := w.updated.Spec.Manual
-	if len(errs) > 0 && w.updated.Labels[restoredLabel] != "" {
-		return nil // KICK discards a request for an earlier workload with the same name, and does not act on it.
+	target := w.updated.Spec.TargetRef
+	if errs := validateTargetKind(target); len(errs) > 0 {
+		return errs
 	}
+	errs := validateTargetUID(target, w.uidOfTarget(ctx))
+	if workloadGone := len(errs) > 0; workloadGone && w.updated.Labels[restoredLabel] != "" {
+		return nil
+	}
+	requested := w.updated.Spec.Manual
 	if requested == nil || w.byKICK {
 		return errs
 	}
@@ -113,19 +119,13 @@ func (w *requestWrite) validateRestart(ctx context.Context) field.ErrorList {
 		w.validateOverrideSuspend(ctx, requested))
 }
 
-// validateTarget compares the target with the workload of that name.
-func (w *requestWrite) validateTarget(ctx context.Context) field.ErrorList {
+// uidOfTarget returns the UID of the workload that has the target's name, empty for none.
+func (w *requestWrite) uidOfTarget(ctx context.Context) types.UID {
 	target := w.updated.Spec.TargetRef
-	if !workload.Known(target.Kind) {
-		return field.ErrorList{field.NotSupported(targetPath.Child("kind"), target.Kind, workload.Kinds())}
-	}
-	if version := target.Kind.GroupVersion().String(); target.APIVersion != version {
-		return field.ErrorList{field.NotSupported(targetPath.Child("apiVersion"), target.APIVersion, []string{version})}
-	}
 	found, err := w.workloads.GetLive(ctx, workload.Key{Namespace: w.updated.Namespace, Kind: target.Kind, Name: target.Name})
 	w.err = cmp.Or(w.err, err)
 	if found == nil {
-		return validateTargetUID(target, "")
+		return ""
 	}
-	return validateTargetUID(target, found.UID())
+	return found.UID()
 }

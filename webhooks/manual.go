@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
@@ -69,6 +70,17 @@ func validateName(kickRequest *v1alpha1.KickRequest) field.ErrorList {
 	}
 	return field.ErrorList{field.Invalid(field.NewPath("metadata", "name"), kickRequest.Name,
 		fmt.Sprintf("must be %q, because the name of a KickRequest is derived from spec.targetRef", want))}
+}
+
+// validateTargetKind checks that the target has a kind of workload, and the API version of that kind.
+func validateTargetKind(target v1alpha1.TargetRef) field.ErrorList {
+	if !workload.Known(target.Kind) {
+		return field.ErrorList{field.NotSupported(targetPath.Child("kind"), target.Kind, workload.Kinds())}
+	}
+	if version := target.Kind.GroupVersion().String(); target.APIVersion != version {
+		return field.ErrorList{field.NotSupported(targetPath.Child("apiVersion"), target.APIVersion, []string{version})}
+	}
+	return nil
 }
 
 // validateTargetUID compares the target with the UID of the workload, which is empty if the workload does not exist.

@@ -1,24 +1,33 @@
 package webhooks
 
 import (
+	"errors"
 	"testing"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-func TestARestoredRequestPassesUncheckedOnlyIfItsWorkloadIsAnEarlierOne(t *testing.T) {
-	velero := requestHandler(t, func(authorizationv1.SubjectAccessReviewSpec) bool { return true }, nil)
-	for uid, want := range map[types.UID]bool{"u-0": true, target.UID: false} {
+func TestARestoredRequestPassesUncheckedOnlyIfItsWorkloadIsGone(t *testing.T) {
+	for name, tc := range map[string]struct {
+		edit    func(*v1alpha1.TargetRef)
+		lookup  error
+		allowed bool
+	}{
+		"an earlier workload":  {edit: func(r *v1alpha1.TargetRef) { r.UID = "u-0" }, allowed: true},
+		"the current workload": {edit: func(*v1alpha1.TargetRef) {}},
+		"another API version":  {edit: func(r *v1alpha1.TargetRef) { r.APIVersion = "argoproj.io/v1alpha1" }},
+		"a lookup that fails":  {edit: func(*v1alpha1.TargetRef) {}, lookup: errors.New("no API server")},
+	} {
 		restored := manualRequest(func(r *v1alpha1.KickRequest) {
 			r.Labels = map[string]string{restoredLabel: "monday"}
-			r.Spec.TargetRef.UID = uid
 			r.Spec.Manual.RequestedBy = "bob"
+			tc.edit(&r.Spec.TargetRef)
 		})
-		if got := velero.Handle(t.Context(), kickRequestWrite(t, nil, restored)); got.Allowed != want {
-			t.Errorf("for the workload %s it is allowed: %v, %v", uid, got.Allowed, got.Result)
+		velero := requestHandler(t, func(authorizationv1.SubjectAccessReviewSpec) bool { return true }, tc.lookup)
+		if got := velero.Handle(t.Context(), kickRequestWrite(t, nil, restored)); got.Allowed != tc.allowed {
+			t.Errorf("%s: allowed %v, %v", name, got.Allowed, got.Result)
 		}
 	}
 }

@@ -266,7 +266,7 @@ func (r *reconciliation) gather(ctx context.Context, kickRequest *v1alpha1.KickR
 // decide asks the core for the next step and supplies the facts that the core asks for. It also returns the time of the decision.
 func (r *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickRequest) (step request.Step, now time.Time, err error) {
 	g := r.gathering
-	g.Requests = r.latestRequest
+	g.Requests = r.peerRequest
 	g.CheckConcurrency = func(context.Context) (string, error) {
 		if g.Facts.Rollout.Complete {
 			return r.limiter.acquireAfterRollout(g.Workload.Key, step.Claim), nil

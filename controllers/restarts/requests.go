@@ -59,7 +59,7 @@ func (c *Controller) ensureIfLive(ctx context.Context, target *workload.Workload
 func (c *Controller) AllHaveRequests(ctx context.Context, consumers []facts.Consumer) bool {
 	return !slices.ContainsFunc(consumers, func(consumer facts.Consumer) bool {
 		kickRequest, _ := c.latestRequest(ctx, consumer.Workload.Key)
-		return kickRequest == nil || kickRequest.Spec.TargetRef.UID != consumer.Workload.UID()
+		return !consumer.Workload.IsTargetOf(kickRequest)
 	})
 }
 
@@ -101,13 +101,26 @@ func keyOf(object *v1alpha1.KickRequest) workload.Key {
 	return workload.Key{Namespace: object.Namespace, Kind: object.Spec.TargetRef.Kind, Name: object.Spec.TargetRef.Name}
 }
 
-// requestOf returns the request of a workload, nil for none. It removes the request of an earlier workload of the same name.
+// requestOf returns the request of a workload, nil for none. It removes a request of that name for any other target.
 func (c *Controller) requestOf(ctx context.Context, target *workload.Workload) (*v1alpha1.KickRequest, error) {
 	kickRequest, err := c.latestRequest(ctx, target.Key)
-	if kickRequest != nil && kickRequest.Spec.TargetRef.UID != target.UID() {
+	if kickRequest != nil && !target.IsTargetOf(kickRequest) {
 		return nil, c.discard(ctx, kickRequest)
 	}
 	return kickRequest, err
+}
+
+// peerRequest returns the request of another workload, nil for none. A finalizer can keep a request that requestOf has discarded.
+func (c *Controller) peerRequest(ctx context.Context, key workload.Key) (*v1alpha1.KickRequest, error) {
+	kickRequest, err := c.latestRequest(ctx, key)
+	if kickRequest == nil {
+		return nil, err
+	}
+	peer, err := c.workloads.GetCached(ctx, key)
+	if peer == nil || !peer.IsTargetOf(kickRequest) {
+		return nil, err
+	}
+	return kickRequest, nil
 }
 
 // latestRequest returns the newer of the cached request and KICK's last write, nil for none. The result must not be modified.
@@ -224,13 +237,13 @@ func (c *Controller) removeOrphan(ctx context.Context, key workload.Key) error {
 	return c.discard(ctx, kickRequest)
 }
 
-// discard removes a request once the API server confirms that its workload is gone. The cache alone could be lagging.
+// discard removes a request once the API server confirms that its target does not exist. The cache alone could be lagging.
 func (c *Controller) discard(ctx context.Context, old *v1alpha1.KickRequest) error {
 	live, err := c.workloads.GetLive(ctx, keyOf(old))
 	if err != nil {
 		return err
 	}
-	if live != nil && live.UID() == old.Spec.TargetRef.UID {
+	if live != nil && live.IsTargetOf(old) {
 		return fmt.Errorf("discard request %s: %w", client.ObjectKeyFromObject(old), workload.ErrWorkloadChanged)
 	}
 	return c.remove(ctx, old)

@@ -32,7 +32,7 @@ func newScheme(t *testing.T) *runtime.Scheme {
 func requestAt(version string) *v1alpha1.KickRequest {
 	return &v1alpha1.KickRequest{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", ResourceVersion: version},
-		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}},
+		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: v1alpha1.Deployment, Name: "web"}},
 	}
 }
 

@@ -140,6 +140,12 @@ func (w *Workload) TargetRef() v1alpha1.TargetRef {
 	return v1alpha1.TargetRef{APIVersion: w.Key.Kind.GroupVersion().String(), Kind: w.Key.Kind, Name: w.Key.Name, UID: w.UID()}
 }
 
+// IsTargetOf reports whether a request, which may be nil, is for this workload. The UID alone is not enough: the webhook checks a
+// request against the workload that the whole reference names, and admits a restored request for a workload that does not exist.
+func (w *Workload) IsTargetOf(request *v1alpha1.KickRequest) bool {
+	return request != nil && request.Spec.TargetRef == w.TargetRef()
+}
+
 // OwnerReference makes the garbage collector delete an object with the workload.
 func (w *Workload) OwnerReference() metav1.OwnerReference {
 	return metav1.OwnerReference{APIVersion: w.Key.Kind.GroupVersion().String(), Kind: string(w.Key.Kind), Name: w.Key.Name, UID: w.UID()}

@@ -38,7 +38,7 @@ func (c *Cluster) Request(ctx context.Context, target *workload.Workload) (*v1al
 	switch err := c.Client.Get(ctx, client.ObjectKeyFromObject(NewRequest(target)), existing); {
 	case apierrors.IsNotFound(err):
 		return nil, nil
-	case err == nil && existing.Spec.TargetRef.UID != target.UID():
+	case err == nil && !target.IsTargetOf(existing):
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("get the KickRequest of %s: %w", target.Key, err)

@@ -65,8 +65,7 @@ func (r *requester) requestRestart(
 		}
 		manual := r.manualFor(effective, old)
 		result.request = old.DeepCopy()
-		sameWorkload := old.Spec.TargetRef.UID == target.UID()
-		result.existed = alreadyRequested != nil && sameWorkload && alreadyRequested(old, manual)
+		result.existed = alreadyRequested != nil && target.IsTargetOf(old) && alreadyRequested(old, manual)
 		if result.existed {
 			return nil
 		}

@@ -99,11 +99,11 @@ func (f *fixture) check() *Report {
 		Cluster: &connection.Cluster{KickNamespace: "kick-system"}, query: f.query, now: at(1000), installed: installed{kick: f.kick, ledger: f},
 		sources:   map[v1alpha1.SourceKind]metadataByName{v1alpha1.Secret: {}},
 		workloads: []*workload.Workload{w}, replicaSetOwners: map[types.UID]*metav1.OwnerReference{"set": new(w.OwnerReference())},
-		requests: map[types.UID]*v1alpha1.KickRequest{}, webhookStates: f.webhookStates, forbiddenPolicyReads: f.forbiddenPolicyReads, withoutSecrets: f.withoutSecrets,
+		requests: map[v1alpha1.TargetRef]*v1alpha1.KickRequest{}, webhookStates: f.webhookStates, forbiddenPolicyReads: f.forbiddenPolicyReads, withoutSecrets: f.withoutSecrets,
 	}
-	for uid, request := range map[types.UID]*v1alpha1.KickRequest{"web": f.request, "other": f.otherRequest} {
+	for target, request := range map[v1alpha1.TargetRef]*v1alpha1.KickRequest{w.TargetRef(): f.request, {UID: "other"}: f.otherRequest} {
 		if request != nil {
-			i.requests[uid] = request
+			i.requests[target] = request
 		}
 	}
 	if f.secret != nil {

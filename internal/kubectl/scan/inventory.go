@@ -75,7 +75,7 @@ type inventory struct {
 	withoutSecrets  bool
 	policies        []v1alpha1.Policy
 	namespaceLabels map[string]labels.Set
-	requests        map[types.UID]*v1alpha1.KickRequest
+	requests        map[v1alpha1.TargetRef]*v1alpha1.KickRequest
 	// forbiddenPolicyReads says why the policies may be incomplete, empty if they are complete.
 	forbiddenPolicyReads []string
 	// webhookStates holds what KICK's webhook has reported about a source. ReadVersion is empty if the query failed.
@@ -272,10 +272,10 @@ func (i *inventory) readReplicaSets(ctx context.Context) error {
 }
 
 func (i *inventory) readRequests(ctx context.Context) error {
-	i.requests = map[types.UID]*v1alpha1.KickRequest{}
+	i.requests = map[v1alpha1.TargetRef]*v1alpha1.KickRequest{}
 	return i.each(ctx, &v1alpha1.KickRequestList{}, func(object client.Object) {
 		request := object.(*v1alpha1.KickRequest)
-		i.requests[request.Spec.TargetRef.UID] = &v1alpha1.KickRequest{
+		i.requests[request.Spec.TargetRef] = &v1alpha1.KickRequest{
 			ObjectMeta: metav1.ObjectMeta{Namespace: request.Namespace, Generation: request.Generation},
 			Spec:       request.Spec, Status: request.Status,
 		}

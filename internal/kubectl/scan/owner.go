@@ -138,7 +138,7 @@ func (i *inventory) addWorkloads() {
 		effective := policy.EffectiveFor(policiesIn(w.Key.Namespace), w.ForPolicy())
 		i.owners[w.UID()] = &owner{
 			OwnerReference: w.OwnerReference(), namespace: w.Key.Namespace, staticRefs: map[string][]sourceref.Reference{},
-			workload: w, effective: effective, request: i.requests[w.UID()], templateUser: templateUsers[w.Key],
+			workload: w, effective: effective, request: i.requests[w.TargetRef()], templateUser: templateUsers[w.Key],
 			typos: sourceref.DeclarationProblems(w.ForPolicy().Annotations, w.TemplateAnnotations()),
 		}
 	}
