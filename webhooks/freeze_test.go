@@ -3,6 +3,7 @@ package webhooks
 import (
 	"testing"
 
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -36,5 +37,32 @@ func TestNoKickPolicyLetsADirectRestartBypassAFreeze(t *testing.T) {
 				t.Errorf("a plain freeze that is over changes the guard of %+v", spec)
 			}
 		}
+	}
+}
+
+func TestAFreezeWithOverrideRightClusterHoldsAgainstWhatAnEditorControls(t *testing.T) {
+	for name, edit := range map[string]func(*workloadUpdate){
+		"an exempt service account of the namespace": func(w *workloadUpdate) {
+			w.exempt = true
+			w.byLocalAccount = true
+		},
+		"an unmanaged Rollout that references the Deployment": func(w *workloadUpdate) { w.templateUser = &templateUser{} },
+	} {
+		for _, frozen := range []bool{false, true} {
+			update := directRestart(edit)
+			update.frozenForNamespace = frozen
+			if got := checkUpdate(update); (got.action == deny) != frozen {
+				t.Errorf("%s, frozen %t: %+v", name, frozen, got)
+			}
+		}
+	}
+}
+
+func TestARestartThatWasNotRedirectedIsDeniedDuringAFreeze(t *testing.T) {
+	frozen := managingPolicy()
+	frozen.Spec.Guard = v1alpha1.GuardRedirect
+	frozen.Spec.Suspend = true
+	if response := newGuard(t, interceptor.Funcs{}, frozen).Handle(t.Context(), restart(t)); response.Allowed {
+		t.Errorf("allowed, with the warnings %q", response.Warnings)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	admissionv1 "k8s.io/api/admission/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -122,6 +123,7 @@ func (g *guard) collectFacts(ctx context.Context, request admission.Request, old
 		byKICK: g.account != "" && request.UserInfo.Username == g.account,
 		exempt: g.exempt.includes(request.UserInfo),
 
+		byLocalAccount:   strings.HasPrefix(request.UserInfo.Username, "system:serviceaccount:"+request.Namespace+":"),
 		flaggerPromotion: isFlaggerPromotion(old, updated),
 		stampIsNow:       isCurrentSecond(updated.stamp(field), g.clock.Now()),
 	}
@@ -141,6 +143,7 @@ func (g *guard) collectFacts(ctx context.Context, request admission.Request, old
 		}
 	}
 	update.guards = policy.GuardPolicies(policies, old.policyWorkload(), updated.policyWorkload(), g.clock.Now())
+	update.frozenForNamespace = policy.EffectiveFor(policies, old.policyWorkload()).FrozenForNamespaceAt(g.clock.Now())
 	return update, err
 }
 

@@ -21,6 +21,10 @@ type workloadUpdate struct {
 	old, updated *string
 	// byKICK is true if KICK makes the update. exempt is true if the user may restart any workload.
 	byKICK, exempt bool
+	// byLocalAccount is true for a service account of the workload's namespace. The editors of that namespace can act as that account.
+	byLocalAccount bool
+	// frozenForNamespace is true while a policy with overrideRight: Cluster blocks restarts.
+	frozenForNamespace bool
 	// stampIsNow is true if the new stamp is the current time, as kubectl writes it. No revision can have such a value yet.
 	stampIsNow bool
 	// templateChanged is true if the Pod template changes in more than the stamp. fromManifest is true if the stamp comes from an applied
@@ -106,6 +110,7 @@ type guardResult struct {
 func checkUpdate(u workloadUpdate) guardResult {
 	strictest, guarded := policy.StrictestGuard(u.guards)
 	onlyReapplies := u.reappliesManifest && !u.templateChanged && u.restoresOverwritten()
+	exemptionVoid := u.byLocalAccount && u.frozenForNamespace
 	switch {
 	case ptr.Equal(u.old, u.updated):
 		return guardResult{rule: ruleUnchanged}
@@ -113,7 +118,7 @@ func checkUpdate(u workloadUpdate) guardResult {
 		return guardResult{rule: ruleRemoved}
 	case u.byKICK:
 		return guardResult{rule: ruleOwnAccount}
-	case u.exempt:
+	case u.exempt && !exemptionVoid:
 		return guardResult{rule: ruleExempt}
 	case !guarded || strictest.Guard == v1alpha1.GuardOff:
 		return guardResult{rule: ruleNotGuarded, policy: strictest}

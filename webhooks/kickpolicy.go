@@ -86,7 +86,8 @@ func (v *policyValidator[P]) ValidateUpdate(ctx context.Context, old, updated P)
 	before, _ := policy.Parse(old)
 	alreadyWarned := policywarning.SystemWorkloads(old.Terms(), before) // It may be intended, so one warning is enough.
 	warnings := policywarning.InCluster(ctx, v.resolver, updated, v.clock.Now(), requesterCanRead(ctx, v.reviews))
-	return slices.DeleteFunc(warnings, func(warning string) bool { return warning == alreadyWarned }), nil
+	warnings = slices.DeleteFunc(warnings, func(warning string) bool { return warning == alreadyWarned })
+	return append(policywarning.MayBeReverted(old, updated), warnings...), nil
 }
 
 // ValidateDelete implements admission.Validator. It allows every deletion.

@@ -73,8 +73,11 @@ func (r *redirector) redirect(ctx context.Context, req admission.Request, change
 	}
 	var warnings []string
 	annotation := change.old.GetAnnotations()[restartannotation.RedirectKey]
+	writer, _ := change.writer()
+	declared := restartannotation.DeclaredFrom(change.old.GetAnnotations())
+	declaredAnnotation := change.old.GetAnnotations()[restartannotation.DeclaredKey]
 	switch redirected := restartannotation.NewRedirect(req.UserInfo.Username, change.stamp, r.guard.clock.Now()); {
-	case current.Spec.TargetRef.UID == uid && redirected.RepeatsLast(current):
+	case current.Spec.TargetRef.UID == uid && redirected.RepeatsLast(current), declared.Repeats(writer.Manager, change.stamp):
 		warnings = append(warnings, "this value of "+string(change.field)+" has already requested a restart, so KICK does not restart "+
 			"the workload again")
 	case !ptr.Deref(req.DryRun, false): // A tool that compares by a dry run would report the annotation as drift.
@@ -85,6 +88,9 @@ func (r *redirector) redirect(ctx context.Context, req admission.Request, change
 		if annotation, err = redirected.Sign(key.Secret, uid); err != nil {
 			return admission.Response{}, fmt.Errorf("sign the restart: %w", err)
 		}
+		if change.mayRecur(r.guard.clock.Now()) {
+			declaredAnnotation = declared.With(writer.Manager, change.stamp)
+		}
 	}
 	if current.Spec.TargetRef.UID == uid && requeststatus.AwaitsUnfinishedRelease(&current.Status) {
 		warnings = append(warnings, "KICK does not restart this yet: "+current.Status.Ready().Message)
@@ -93,8 +99,10 @@ func (r *redirector) redirect(ctx context.Context, req admission.Request, change
 	if err != nil {
 		return admission.Response{}, err
 	}
-	if annotation != "" {
-		annotate(changed, restartannotation.RedirectKey, annotation)
+	for key, value := range map[string]string{restartannotation.RedirectKey: annotation, restartannotation.DeclaredKey: declaredAnnotation} {
+		if value != "" {
+			annotate(changed, key, value)
+		}
 	}
 	return patchResponse(req, changed).WithWarnings(warnings...), nil
 }

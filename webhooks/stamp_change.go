@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -84,15 +85,31 @@ var (
 // reappliesManifest reports whether the field manager only applies a manifest again, and does not need its stamp. While a rollout is
 // incomplete, an unknown field manager may want the old Pods back.
 func (c *stampChange) reappliesManifest(rolloutComplete bool) bool {
+	writer, known := c.writer()
+	rollsBack := writer.Operation == metav1.ManagedFieldsOperationUpdate && rollbackManagers.MatchString(writer.Manager)
+	deploys := rolloutComplete || c.fromManifest() || isDeployTool(writer.Manager)
+	return known && deploys && !rollsBack && !driftDetectingManagers.MatchString(writer.Manager)
+}
+
+// writer returns the field manager of the new stamp.
+func (c *stampChange) writer() (metav1.ManagedFieldsEntry, bool) {
 	for _, entry := range c.updated.GetManagedFields() {
 		if fieldsOf(entry).Has(workload.ManagedPath(c.field.Path())) {
-			rollsBack := entry.Operation == metav1.ManagedFieldsOperationUpdate && rollbackManagers.MatchString(entry.Manager)
-			isDeployTool := strings.HasPrefix(entry.Manager, "helm") || entry.Manager == "kubectl-replace"
-			deploys := rolloutComplete || c.fromManifest() || isDeployTool
-			return deploys && !rollsBack && !driftDetectingManagers.MatchString(entry.Manager)
+			return entry, true
 		}
 	}
-	return false
+	return metav1.ManagedFieldsEntry{}, false
+}
+
+func isDeployTool(manager string) bool {
+	return strings.HasPrefix(manager, "helm") || manager == "kubectl-replace"
+}
+
+// mayRecur reports whether the writer may write the same value again. A command or a button writes the current time instead.
+func (c *stampChange) mayRecur(now time.Time) bool {
+	writer, known := c.writer()
+	isCommand := !known || writer.Manager == "kubectl-rollout" || isCurrentSecond(&c.stamp, now)
+	return !isCommand || isDeployTool(writer.Manager)
 }
 
 // withoutStamp returns the updated object with the old stamp, and with the old field managers of the stamp.

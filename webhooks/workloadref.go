@@ -44,6 +44,9 @@ func checkReferencedDeployment(u workloadUpdate) guardResult {
 	result := guardResult{action: warn, rule: ruleTemplateOnly}
 	if guarded && strictest.Guard != v1alpha1.GuardOff {
 		result = checkDirectRestart(u, strictest)
+	} else if u.frozenForNamespace { // An editor can create the other workload.
+		own, _ := policy.StrictestGuard(u.guards)
+		result = checkDirectRestart(u, own)
 	}
 	if result.action == redirect {
 		result.action = deny

@@ -32,6 +32,10 @@ var foreignKeys = []foreignKey{
 		"Finds the Kustomization or HelmRelease that owns the workload.",
 	},
 	{
+		[]string{"kustomize.toolkit.fluxcd.io/ssa"}, annotation, "KickPolicy, ClusterKickPolicy", "You",
+		"With `Merge`, Flux keeps the fields that kubectl sets, so KICK does not warn about a suspension.",
+	},
+	{
 		[]string{"reconcile.fluxcd.io/requestedAt"}, annotation, "Kustomization, HelmRelease", "You or Flux",
 		"Waits until Flux has handled the reconcile request.",
 	},

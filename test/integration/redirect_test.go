@@ -140,6 +140,24 @@ spec: {policyName: not-bert, validationActions: [Deny]}
 		expectRestarts(ctx, 0, w)
 	}, NodeTimeout(pollTimeout*2))
 
+	It("restarts once for the value in a chart, whatever is redirected in between", func(ctx SpecContext) {
+		w := deployment(newNamespace(ctx), "web")
+		applyRedirectPolicy(ctx, v1alpha1.Schedule{}, w)
+		upgrade := func(value string) {
+			Expect(k8s.Patch(ctx, copyOf(w), restartPatch(value), client.FieldOwner("helm"))).To(Succeed())
+			waitSucceeds(ctx, w)
+			nextSecond()
+		}
+		upgrade("monday")
+		rolloutRestart(ctx, w)
+		waitSucceeds(ctx, w)
+		nextSecond()
+		upgrade("monday")
+		expectRestarts(ctx, 2, w)
+		upgrade("tuesday")
+		expectRestarts(ctx, 3, w)
+	}, NodeTimeout(pollTimeout*2))
+
 	It("admits deploys and rollbacks, and refuses a restart that it cannot redirect", func(ctx SpecContext) {
 		w := deployment(newNamespace(ctx), "web")
 		declared := w.DeepCopy()

@@ -9,6 +9,15 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
+// warnEscapableSelection warns about a policy that is meant to bind the editors of a namespace, and selects by what they can change.
+func warnEscapableSelection(in warningInput) []string {
+	if !in.parsed.NeedsClusterOverride || in.parsed.RestrictOnly || selectsAllWorkloads(in.spec, in.parsed) {
+		return nil
+	}
+	return []string{"spec.discovery: selects workloads by their labels or annotations, so a team can avoid this policy despite " +
+		"overrideRight: Cluster by editing a workload; to prevent that, select by spec.namespaceSelector only"}
+}
+
 // warnRestrictOnly warns which workloads a cluster policy without discovery applies to, and what it restricts outside its windows.
 func warnRestrictOnly(in warningInput) []string {
 	p := in.parsed

@@ -76,6 +76,7 @@ func FromSpec(spec *v1alpha1.KickPolicySpec, parsed policy.Policy, now time.Time
 		parsed.Schedule.EndedWindowWarnings(now), // a freeze of last year
 		warnUnquotedDates(in),                    // a freeze that ends a day early
 		warnRestrictOnly(in),                     // a freeze that covers fewer workloads, or restricts more, than its author expects
+		warnEscapableSelection(in),               // a restriction that a team can leave
 		warnKindNotFollowed(in),                  // a setting for a kind of source that is not followed
 		warnMaxQuiet(in),                         // a quiet period that is never waited for
 	)

@@ -24,7 +24,22 @@ func GuardPolicies(policies []Policy, old, updated Workload, now time.Time) []Po
 			managing = append(managing, p)
 		}
 	}
-	return addStricterGuards(managing, restricting, now)
+	guards := addStricterGuards(managing, restricting, now)
+	if !EffectiveFor(policies, old).allowsRestartsAt(now) {
+		for i := range guards {
+			guards[i].DenyUnlessRedirected = true
+		}
+	}
+	return guards
+}
+
+func (e Effective) allowsRestartsAt(at time.Time) bool {
+	return !e.any(func(p Policy) bool { return p.blocksRestartsAt(at) })
+}
+
+// FrozenForNamespaceAt reports whether a policy with overrideRight: Cluster blocks restarts. No user of the namespace may bypass it.
+func (e Effective) FrozenForNamespaceAt(at time.Time) bool {
+	return !e.AfterOverride(true, false).allowsRestartsAt(at)
 }
 
 // addStricterGuards adds the restrict-only policies whose guard mode is stricter than the mode of the managing policies.

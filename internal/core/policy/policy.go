@@ -32,8 +32,8 @@ type Policy struct {
 	ScheduleOnly bool
 	// NeedsClusterOverride is true if a manual restart bypasses the policy only with clusterOverride.
 	NeedsClusterOverride bool
-	// DenyUnlessRedirected is set by GuardPolicies on a policy with guard: Redirect that takes the place of a cluster policy's Enforce.
-	// The webhook then denies a restart that was not redirected.
+	// DenyUnlessRedirected is set by GuardPolicies while restarts are blocked, and on a policy with guard: Redirect that takes the place of
+	// a cluster policy's Enforce. The webhook then denies a restart that should have been redirected and was not.
 	DenyUnlessRedirected bool
 
 	Suspended bool

@@ -1,5 +1,5 @@
-// Package restartannotation reads, writes and signs the two annotations that KICK keeps on a workload: a restart that the webhook has
-// redirected, and the values of restartedAt that KICK has overwritten.
+// Package restartannotation reads, writes and signs the annotations that KICK keeps on a workload: a restart that the webhook has
+// redirected, and the values of restartedAt that KICK has overwritten or redirected.
 package restartannotation
 
 import (

@@ -1,12 +1,12 @@
 package migrate
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -151,7 +151,7 @@ func (m *Migration) labelIgnoredSources(namespace string, all []Workload) {
 				"Reloader ignores these objects and Wave does not, so KICK restarts every workload that uses them. "+
 					"Use --honor.")
 		default:
-			m.setupCommands = append(m.setupCommands, fmt.Sprintf("kubectl label %s -n %s %s=true", name, namespace, policy.IgnoreLabel))
+			m.setupCommands = append(m.setupCommands, gitops.LabelCommand(name, namespace, source.Labels, policy.IgnoreLabel+"=true"))
 		}
 	}
 }

@@ -1,11 +1,12 @@
 package migrate
 
 import (
-	"fmt"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/kick-dev/kick/internal/core/gitops"
 )
 
 // ManagedLabel (Label): lets a policy from a [migration](migration.md) select workloads that no existing label distinguishes. The label has
@@ -100,7 +101,7 @@ func (s *selectorBuilder) planLabels(labelValue string, workloads []Workload) []
 	for _, w := range workloads {
 		if !has(s.plannedLabels, w.String()) {
 			s.plannedLabels[w.String()] = labelValue
-			command := fmt.Sprintf("kubectl label %s -n %s %s=%s", w, s.namespace, ManagedLabel, labelValue)
+			command := gitops.LabelCommand(w.String(), s.namespace, w.Labels, ManagedLabel+"="+labelValue)
 			if old, labelled := w.Labels[ManagedLabel]; labelled && old != labelValue {
 				command += " --overwrite"
 			}

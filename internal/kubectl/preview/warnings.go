@@ -11,6 +11,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/registration"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
@@ -60,8 +61,8 @@ func ReloadSidecarWarnings(w *workload.Workload, sources []explain.Source) (warn
 		inEnvironment := slices.ContainsFunc(reference.Readers, func(r sourceref.Reader) bool { return r.Channel == sourceref.Environment })
 		if sidecar >= 0 && followed && !inEnvironment {
 			warnings = append(warnings, fmt.Sprintf("the sidecar %s seems to reload %s, so restarts for its changes may be unnecessary%s; "+
-				"if no other workload needs these restarts, run: kubectl label %s -n %s %s=true", running[sidecar].Name,
-				reference.DisplayName(), downtimeNote, reference.DisplayName(), w.Key.Namespace, policy.IgnoreLabel))
+				"if no other workload needs these restarts, run: %s", running[sidecar].Name, reference.DisplayName(), downtimeNote,
+				gitops.LabelCommand(reference.DisplayName(), w.Key.Namespace, w.Labels(), policy.IgnoreLabel+"=true")))
 		}
 	}
 	return warnings
