@@ -298,7 +298,7 @@ faults: bin/manager-faults bin/testbed ## Inject faults around the manager and c
 	go test $(WITH_CLUSTER) -count=1 -timeout $(if $(KICK_TEST_FULL),5h,90m) -v ./test/faults
 
 # One story of each sort, in a few minutes.
-BRIEF_FAULTS := ^(TestCrashMatrixOfAChange|TestTheSearchForHashesFindsThem|TestNoSecretValueIsExposed|TestALeaderThatFails|TestTheOnlyReplicaAwaitsTheAPIServer|TestARestartOnRecordIsNotWrittenOnceTheRequestHasMovedOn|TestStateIsCorruptedWhileTheManagerIsDown)$$
+BRIEF_FAULTS := ^(TestCrashMatrixOfAChange|TestTheSearchForHashesFindsThem|TestNoSecretValueIsExposed|TestALeaderThatFails|TestAFormerLeaderLeavesTheLeaseOfItsSuccessorAlone|TestASuspensionStopsARestartThatTheAPIServerDelays|TestTheOnlyReplicaAwaitsTheAPIServer|TestARestartOnRecordIsNotWrittenOnceTheRequestHasMovedOn|TestStateIsCorruptedWhileTheManagerIsDown)$$
 
 .PHONY: test-faults
 test-faults: bin/manager-faults bin/testbed ## Run a small sample of the fault tests

@@ -129,9 +129,12 @@ func objectFailures(unfinished *queue.Unfinished[types.NamespacedName], work str
 func (c *Controllers) backgroundFailures(options Options) func(context.Context) []health.Failure {
 	unfinished := queue.NewUnfinished[string](options.Clock.Now)
 	c.Flusher.OnFlush = func(err error) { unfinished.Record("write its ledger", err) }
-	return func(context.Context) (failures []health.Failure) {
+	return func(ctx context.Context) (failures []health.Failure) {
 		if options.CheckWatches != nil {
 			unfinished.Record("see changes", options.CheckWatches())
+		}
+		if options.CheckWebhooks != nil {
+			unfinished.Record("check kubectl rollout restart, which therefore passes every freeze", options.CheckWebhooks(ctx))
 		}
 		for work, overdue := range unfinished.Overdue() {
 			failures = append(failures, health.NewFailure(workload.Key{}, overdue.Since, work, overdue.Err))

@@ -89,6 +89,10 @@ type Options struct {
 	Clock *servertime.Clock
 	// CheckWatches returns an error while a watch that fills a cache is missing. It may be nil.
 	CheckWatches func() error
+	// CheckPolicyWatches returns an error from the moment at which a watch of policies is missing. It may be nil.
+	CheckPolicyWatches func() error
+	// CheckWebhooks returns an error if the API server cannot call KICK's webhooks. It is nil without webhooks.
+	CheckWebhooks func(context.Context) error
 }
 
 // Cluster holds the external dependencies of the controllers.
@@ -108,7 +112,7 @@ type Cluster struct {
 	Recorder   events.EventRecorder
 	Registry   prometheus.Registerer
 	// Clock is the local clock. It measures durations, and is never used for timestamps.
-	Clock clock.Clock
+	Clock clock.WithDelayedExecution
 	// OnDecision, if set, is called with every decision about a request. The tests in test/histories check each decision.
 	OnDecision func(restarts.Decision)
 }
@@ -201,6 +205,7 @@ func New(cluster Cluster, options Options) *Controllers {
 			TTL: options.RequestTTL, HistoryTTL: options.HistoryTTL, OverrideUnchecked: options.OverrideUnchecked,
 		},
 		Events: recorder, Metrics: counters, Traces: options.Traces, OnDecision: cluster.OnDecision, PodWatcher: cluster.PodWatcher,
+		Timers: cluster.Clock, CheckPolicyWatches: options.CheckPolicyWatches,
 	})
 	changeController := changes.New(changes.Config{
 		Resolver: resolver, Ledger: store, Flusher: c.Flusher, Restarts: c.restarts, Metrics: counters,

@@ -16,8 +16,8 @@ watchNamespaces: []
 # stored in Secrets. Flag: --follow-secrets.
 followSecrets: true
 
-# How many workloads in the cluster may restart at the same time; 0 means no limit. Flag:
-# --max-concurrent-restarts.
+# How many workloads in the cluster may restart at the same time; 0 means no limit. One namespace gets about
+# four fifths of the limit. Flag: --max-concurrent-restarts.
 maxConcurrentRestarts: 50
 
 # ------------------------------------------------------------------------------------------------------------

@@ -30,6 +30,9 @@ const cacheSyncTimeout = 10 * 365 * 24 * time.Hour
 // leaseDuration is how long a standby replica waits for the leader to renew the Lease.
 const leaseDuration = 15 * time.Second
 
+// renewDeadline is how long the leader tries to renew the Lease before it gives up.
+const renewDeadline = 10 * time.Second
+
 func (o *options) leaderLease() client.ObjectKey {
 	return client.ObjectKey{Namespace: o.namespace, Name: v1alpha1.LeaderLease}
 }
@@ -48,6 +51,7 @@ func managerOptions(o options, sources *source.Cache) ctrl.Options {
 		LeaderElectionNamespace:       o.namespace,
 		LeaderElectionReleaseOnCancel: true,
 		LeaseDuration:                 new(leaseDuration),
+		RenewDeadline:                 new(renewDeadline),
 		HealthProbeBindAddress:        "0", // readiness.Probes answers them, even before the manager exists.
 		PprofBindAddress:              o.pprofAddress,
 		Metrics:                       metricsOptions(o),

@@ -20,6 +20,7 @@ import (
 	"github.com/kick-dev/kick/controllers"
 	"github.com/kick-dev/kick/internal/cluster/apiserver"
 	"github.com/kick-dev/kick/internal/cluster/certificate"
+	"github.com/kick-dev/kick/internal/cluster/health"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/watchhealth"
@@ -64,7 +65,7 @@ func newReplica(o options, traces *report.Traces) (*replica, error) {
 	config.UserAgent = "kick/" + version
 	config.Wrap(r.clock.Wrap)
 	config.Wrap(r.watches.Wrap)
-	config.Wrap(apiserver.NewFence(o.leaderLease(), leaseDuration, clock.RealClock{}).Wrap)
+	config.Wrap(apiserver.NewFence(o.leaderLease(), leaseDuration, renewDeadline, clock.RealClock{}).Wrap)
 	httpClient, err := rest.HTTPClientFor(config)
 	if err != nil {
 		return nil, fmt.Errorf("set up the connection to the API server: %w", err)
@@ -148,7 +149,29 @@ func (r *replica) addControllers() error {
 		Traces:                r.traces,
 		Clock:                 r.clock,
 		CheckWatches:          func() error { return r.watches.Check(nil) },
+		CheckPolicyWatches:    r.watches.CheckPolicies,
+		CheckWebhooks:         r.webhookCheck(),
 	})
+}
+
+// webhookCheck returns the check that the API server can call the webhooks, nil without webhooks.
+func (r *replica) webhookCheck() func(context.Context) error {
+	o := r.options
+	if !o.webhook {
+		return nil
+	}
+	return func(ctx context.Context) error {
+		if o.webhookConfiguration != "" {
+			if err := r.webhookTrust().Verify(ctx); err != nil {
+				return err
+			}
+		}
+		return health.CallWebhook(ctx, r.mgr.GetClient(), append(slices.Clip(o.watchNamespaces), o.namespace)[0])
+	}
+}
+
+func (r *replica) webhookTrust() *readiness.WebhookTrust {
+	return &readiness.WebhookTrust{Live: r.mgr.GetAPIReader(), Configuration: r.options.webhookConfiguration, Port: r.options.webhookPort}
 }
 
 // addWebhooks adds the admission webhooks and their readiness checks.
@@ -175,8 +198,7 @@ func (r *replica) addWebhooks() error {
 	report.RegisterCertificate(metrics.Registry, expiry)
 	r.ready.Add("webhook", readiness.WebhookServing{Port: o.webhookPort, CertDir: o.webhookCertDir, Clock: clock.RealClock{}}.Check)
 	if o.webhookConfiguration != "" {
-		trust := &readiness.WebhookTrust{Live: r.mgr.GetAPIReader(), Configuration: o.webhookConfiguration, Port: o.webhookPort}
-		r.ready.Add("trust", trust.Check)
+		r.ready.Add("trust", r.webhookTrust().Check)
 	}
 	return nil
 }

@@ -2,28 +2,18 @@ package restarts
 
 import (
 	"context"
-	"fmt"
 	"sync"
-	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
-	"github.com/kick-dev/kick/internal/core/timeutil"
 )
-
-// idleCheckInterval is how often the limiter looks for restarts that make no progress, while other restarts wait.
-const idleCheckInterval = 5 * time.Second
 
 // concurrencyLimiter hands out slots, which count against the concurrency limits of the cluster, the policies and the
 // PodDisruptionBudgets. When it gives a slot to a waiting workload, it enqueues that workload.
 type concurrencyLimiter struct {
-	now              func() time.Time
 	enqueueWorkloads func(...workload.Key)
-	// scheduleIdleCheck has checkIdle called after a delay.
-	scheduleIdleCheck func(time.Duration)
 
 	mu      sync.Mutex
 	loaded  bool
@@ -36,46 +26,25 @@ type concurrencyLimiter struct {
 type slot struct {
 	claim gate.ConcurrencyClaim
 	// started is false until the request shows the restart.
-	started      bool
-	progressedAt time.Time
+	started bool
 }
 
-func newConcurrencyLimiter(
-	limit int, now func() time.Time, enqueue func(...workload.Key), scheduleIdleCheck func(time.Duration),
-) *concurrencyLimiter {
-	return &concurrencyLimiter{
-		now: now, enqueueWorkloads: enqueue, scheduleIdleCheck: scheduleIdleCheck,
-		slots: map[workload.Key]slot{}, usage: gate.Usage{ClusterLimit: limit},
-	}
+func newConcurrencyLimiter(limit int, enqueue func(...workload.Key)) *concurrencyLimiter {
+	return &concurrencyLimiter{enqueueWorkloads: enqueue, slots: map[workload.Key]slot{}, usage: gate.Usage{ClusterLimit: limit}}
 }
 
 // load counts, once, the restarts that were in progress when this replica became the leader.
-func (l *concurrencyLimiter) load(ctx context.Context, resolver *facts.Resolver) error {
+func (l *concurrencyLimiter) load(ctx context.Context, listRunning func(context.Context) (claims, error)) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.loaded {
 		return nil
 	}
-	var list v1alpha1.KickRequestList
-	if err := resolver.Cache.List(ctx, &list); err != nil {
-		return fmt.Errorf("list the requests: %w", err)
+	running, err := listRunning(ctx)
+	if err != nil {
+		return err
 	}
-	for i := range list.Items {
-		if !requeststatus.Restarting(&list.Items[i].Status) {
-			continue
-		}
-		key := keyOf(&list.Items[i])
-		target, err := resolver.Workloads.GetCached(ctx, key)
-		if err != nil {
-			return err
-		}
-		if target == nil {
-			continue
-		}
-		claim, err := resolver.ConcurrencyClaimOf(ctx, target)
-		if err != nil {
-			return err
-		}
+	for key, claim := range running {
 		l.resume(key, claim)
 	}
 	l.loaded = true
@@ -83,10 +52,10 @@ func (l *concurrencyLimiter) load(ctx context.Context, resolver *facts.Resolver)
 	return nil
 }
 
-// resume counts a restart of the previous leader. It replaces a reservation, which knows of no budget. The caller holds the lock.
+// resume counts a running restart. It replaces a reservation, which knows of no budget. The caller holds the lock.
 func (l *concurrencyLimiter) resume(key workload.Key, claim gate.ConcurrencyClaim) {
 	l.waiting.remove(key)
-	l.setSlot(key, slot{claim: claim, started: true, progressedAt: l.now()})
+	l.setSlot(key, slot{claim: claim, started: true})
 }
 
 // acquire returns the empty string if a workload has a slot. Otherwise it says which limit is reached, and the workload waits.
@@ -114,12 +83,9 @@ func (l *concurrencyLimiter) acquireAfterRollout(key workload.Key, claim gate.Co
 func (l *concurrencyLimiter) grant(key workload.Key, claim gate.ConcurrencyClaim) string {
 	l.revokeIfOverLimit(key)
 	l.request(key, claim)
-	held, granted := l.slots[key]
-	if !granted {
+	if _, granted := l.slots[key]; !granted {
 		return l.usage.LimitMessage(claim, false)
 	}
-	held.progressedAt = l.now()
-	l.setSlot(key, held)
 	return ""
 }
 
@@ -143,10 +109,10 @@ func (l *concurrencyLimiter) revokeIfOverLimit(key workload.Key) {
 // workload could start beside its running rollout. The caller holds the lock.
 func (l *concurrencyLimiter) renew(key workload.Key, held slot, claim gate.ConcurrencyClaim) string {
 	l.usage.Remove(key.ID())
+	claim.KeepsPlace = true
 	limitReached := l.usage.LimitMessage(claim, false)
 	if limitReached == "" {
 		held.claim = claim
-		held.progressedAt = l.now()
 	}
 	l.setSlot(key, held)
 	return limitReached
@@ -178,22 +144,15 @@ func (l *concurrencyLimiter) request(key workload.Key, claim gate.ConcurrencyCla
 	l.dispatch(key)
 }
 
-// update applies a stored status, and the time at which the rollout last made progress. A workload keeps its slot while it restarts, and
-// its position while it waits for a slot. An urgent restart asks for a slot during its quiet period, because that period ends for all
-// consumers of a source at the same time.
-func (l *concurrencyLimiter) update(
-	key workload.Key, claim gate.ConcurrencyClaim, status *v1alpha1.KickRequestStatus, progressedAt time.Time,
-) {
+// update applies a stored status. A workload keeps its slot while it restarts, and its position while it waits for a slot. An urgent
+// restart asks for a slot during its quiet period, because that period ends for all consumers of a source at the same time.
+func (l *concurrencyLimiter) update(key workload.Key, claim gate.ConcurrencyClaim, status *v1alpha1.KickRequestStatus) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	held, granted := l.slots[key]
-	if !granted {
-		held.progressedAt = l.now()
-	}
 	switch stage := requeststatus.StageOf(status); {
 	case requeststatus.Restarting(status):
-		l.waiting.remove(key)
-		l.setSlot(key, slot{claim: claim, started: true, progressedAt: timeutil.Latest(held.progressedAt, progressedAt)})
+		l.resume(key, claim)
 	case stage == requeststatus.InQuietPeriod && claim.Urgent:
 		l.request(key, claim)
 	case stage == requeststatus.Queued && held.started: // Its rollout has ended, and its next restart has to wait.
@@ -211,17 +170,22 @@ func (l *concurrencyLimiter) update(
 
 // release frees a workload's slot and removes the workload from the waiting list.
 func (l *concurrencyLimiter) release(key workload.Key) {
-	l.update(key, gate.ConcurrencyClaim{}, &v1alpha1.KickRequestStatus{}, time.Time{})
+	l.update(key, gate.ConcurrencyClaim{}, &v1alpha1.KickRequestStatus{})
 }
 
-// checkIdle lets the restarts that make no progress yield to other namespaces.
-func (l *concurrencyLimiter) checkIdle() {
+// hold counts a restart that no request shows.
+func (l *concurrencyLimiter) hold(key workload.Key, claim gate.ConcurrencyClaim) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for key, held := range l.slots {
-		l.setSlot(key, held)
-	}
+	l.resume(key, claim)
 	l.dispatch(workload.Key{})
+}
+
+// isRunning reports whether a workload has a slot for a restart that has begun.
+func (l *concurrencyLimiter) isRunning(key workload.Key) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.slots[key].started
 }
 
 // dispatch hands out the free slots. It does not enqueue the workload that is asking. The caller holds the lock.
@@ -234,19 +198,16 @@ func (l *concurrencyLimiter) dispatch(asking workload.Key) {
 		if !found {
 			break
 		}
-		l.setSlot(key, slot{claim: claim, progressedAt: l.now()})
+		l.setSlot(key, slot{claim: claim})
 		if key != asking {
 			l.enqueueWorkloads(key)
 		}
-	}
-	if l.waiting.dependsOnTime(&l.usage) {
-		l.scheduleIdleCheck(idleCheckInterval)
 	}
 }
 
 func (l *concurrencyLimiter) setSlot(key workload.Key, held slot) {
 	l.slots[key] = held
-	l.usage.Set(key.ID(), held.claim, l.now().Sub(held.progressedAt))
+	l.usage.Set(key.ID(), held.claim)
 }
 
 func (l *concurrencyLimiter) removeSlot(key workload.Key) {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -32,7 +31,7 @@ func statusWith(phase v1alpha1.Phase, reason string) *v1alpha1.KickRequestStatus
 }
 
 func loadedLimiter(limit int, enqueue func(...workload.Key)) *concurrencyLimiter {
-	limiter := newConcurrencyLimiter(limit, func() time.Time { return time.Time{} }, enqueue, func(time.Duration) {})
+	limiter := newConcurrencyLimiter(limit, enqueue)
 	limiter.loaded = true
 	return limiter
 }
@@ -46,7 +45,7 @@ func TestSlotsAreHandedOutFairlyAcrossNamespaces(t *testing.T) {
 	take := func(key workload.Key) {
 		if limiter.acquire(key, gate.ConcurrencyClaim{Namespace: key.Namespace}) == "" {
 			order = append(order, key)
-			limiter.update(key, gate.ConcurrencyClaim{Namespace: key.Namespace}, rolling, time.Time{})
+			limiter.update(key, gate.ConcurrencyClaim{Namespace: key.Namespace}, rolling)
 		}
 	}
 	// A namespace asks for ten restarts before another asks for two.
@@ -58,7 +57,7 @@ func TestSlotsAreHandedOutFairlyAcrossNamespaces(t *testing.T) {
 	}
 	for i := 0; i < len(order); i++ {
 		enqueued = nil
-		limiter.update(order[i], claimWithLimit(0), done, time.Time{})
+		limiter.update(order[i], claimWithLimit(0), done)
 		for _, key := range slices.Clone(enqueued) {
 			take(key)
 		}
@@ -114,7 +113,7 @@ func TestAWorkloadKeepsItsSlotWhileItRestarts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			limiter := loadedLimiter(1, func(...workload.Key) {})
 			limiter.acquire(active, claimWithLimit(0))
-			limiter.update(active, claimWithLimit(0), tc.status, time.Time{})
+			limiter.update(active, claimWithLimit(0), tc.status)
 			if free := limiter.acquire(other, claimWithLimit(0)) == ""; free != tc.free {
 				t.Errorf("free: %v, want %v", free, tc.free)
 			}
@@ -137,7 +136,7 @@ func TestARemovedWaiterFreesItsSlot(t *testing.T) {
 		t.Error("the slot is given to a later waiter")
 	}
 	enqueued = nil
-	limiter.update(deploymentKey("shop", 1), claimWithLimit(0), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule), time.Time{})
+	limiter.update(deploymentKey("shop", 1), claimWithLimit(0), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule))
 	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 2)}, enqueued); diff != "" {
 		t.Errorf("enqueued (-want +got):\n%s", diff)
 	}
@@ -152,7 +151,7 @@ func TestAWaiterThatLeavesAPolicyFreesItsSlot(t *testing.T) {
 		limiter.acquire(deploymentKey("shop", n), claimWithLimit(1))
 	}
 	other := gate.ConcurrencyClaim{Namespace: "shop"}
-	limiter.update(deploymentKey("shop", 0), other, statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut), time.Time{})
+	limiter.update(deploymentKey("shop", 0), other, statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut))
 	enqueued = nil
 	if full := limiter.acquire(deploymentKey("shop", 1), other); full != "" {
 		t.Fatal(full)
@@ -168,7 +167,7 @@ func TestAnUrgentRestartKeepsASlotThroughItsQuietPeriod(t *testing.T) {
 	failing := deploymentKey("shop", 1)
 	urgent := claimWithLimit(1)
 	urgent.Urgent = true
-	limiter.update(failing, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod), time.Time{})
+	limiter.update(failing, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod))
 	if limiter.acquire(healthy, claimWithLimit(1)) == "" || limiter.acquire(failing, urgent) != "" {
 		t.Error("the slot went to the healthy workload")
 	}
@@ -181,41 +180,6 @@ func TestTheLimitOfAClusterPolicySpansNamespaces(t *testing.T) {
 		limiter.acquire(deploymentKey("shop", 0), gate.NewConcurrencyClaim("shop", effective, nil, false))
 		if full := limiter.acquire(deploymentKey("bank", 0), gate.NewConcurrencyClaim("bank", effective, nil, false)); (full != "") != cluster {
 			t.Errorf("cluster policy: %v, and the second namespace gets %q", cluster, full)
-		}
-	}
-}
-
-func TestRestartsThatMakeNoProgressYieldToAnotherNamespace(t *testing.T) {
-	rolling := statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut)
-	stuck := gate.ConcurrencyClaim{Namespace: "stuck"}
-	other := gate.ConcurrencyClaim{Namespace: "other"}
-	for _, moving := range []bool{false, true} {
-		var enqueued []workload.Key
-		now := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-		checkScheduled := false
-		limiter := loadedLimiter(4, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
-		limiter.now = func() time.Time { return now }
-		limiter.scheduleIdleCheck = func(time.Duration) { checkScheduled = true }
-		for n := range 10 {
-			if limiter.acquire(deploymentKey("stuck", n), stuck) == "" {
-				limiter.update(deploymentKey("stuck", n), stuck, rolling, now)
-			}
-		}
-		if message := limiter.acquire(deploymentKey("other", 0), other); !strings.HasSuffix(message, "4 restarts in other namespaces") {
-			t.Fatalf("the other namespace is told %q", message)
-		}
-		now = now.Add(30 * time.Second)
-		var want []workload.Key
-		if moving {
-			for n := range 4 {
-				limiter.update(deploymentKey("stuck", n), stuck, rolling, now)
-			}
-		} else {
-			want = []workload.Key{deploymentKey("other", 0)}
-		}
-		limiter.checkIdle()
-		if diff := cmp.Diff(want, enqueued); diff != "" || !checkScheduled {
-			t.Errorf("moving %t: check scheduled %t, enqueued (-want +got):\n%s", moving, checkScheduled, diff)
 		}
 	}
 }
@@ -261,7 +225,7 @@ func TestARunningRestartKeepsItsSlotWhileItAsksForTheNext(t *testing.T) {
 	urgentClaim.Urgent = true
 	var enqueued []workload.Key
 	limiter := loadedLimiter(0, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
-	limiter.update(running, claimWithLimit(1), rolling, time.Time{})
+	limiter.update(running, claimWithLimit(1), rolling)
 	limiter.acquire(urgent, urgentClaim)
 
 	limiter.acquire(otherCanary, gate.ConcurrencyClaim{Namespace: "shop"}.WithCanaryLimits(roles))
@@ -273,7 +237,7 @@ func TestARunningRestartKeepsItsSlotWhileItAsksForTheNext(t *testing.T) {
 		t.Errorf("as the only canary: %q, and %v got a slot", reached, enqueued)
 	}
 
-	limiter.update(running, claimWithLimit(1), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit), time.Time{})
+	limiter.update(running, claimWithLimit(1), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit))
 	limiter.release(urgent)
 	if want := []workload.Key{urgent, running}; !slices.Equal(enqueued, want) {
 		t.Errorf("after the rollout, %v got a slot, want %v", enqueued, want)
@@ -286,8 +250,8 @@ func TestARolloutThatRecoversBeyondTheLimitWaitsWithItsNextRestart(t *testing.T)
 	rolling := statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut)
 	var enqueued []workload.Key
 	limiter := loadedLimiter(0, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
-	limiter.update(running, claimWithLimit(1), rolling, time.Time{})
-	limiter.update(recovered, claimWithLimit(1), rolling, time.Time{})
+	limiter.update(running, claimWithLimit(1), rolling)
+	limiter.update(recovered, claimWithLimit(1), rolling)
 
 	if reached := limiter.acquire(running, claimWithLimit(1)); reached != "" {
 		t.Errorf("a fix for the running rollout waits: %s", reached)
@@ -295,7 +259,7 @@ func TestARolloutThatRecoversBeyondTheLimitWaitsWithItsNextRestart(t *testing.T)
 	if limiter.acquireAfterRollout(recovered, claimWithLimit(1)) == "" {
 		t.Error("the next restart begins beside the running rollout")
 	}
-	limiter.update(recovered, claimWithLimit(1), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit), time.Time{})
+	limiter.update(recovered, claimWithLimit(1), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit))
 	limiter.release(running)
 	if want := []workload.Key{recovered}; !slices.Equal(enqueued, want) {
 		t.Errorf("%v got a slot, want %v", enqueued, want)
@@ -311,14 +275,14 @@ func TestASlotIsCheckedAgainBeforeTheRestartBegins(t *testing.T) {
 	urgent.Urgent = true
 	var enqueued []workload.Key
 	limiter := loadedLimiter(0, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
-	limiter.update(running, gate.ConcurrencyClaim{Namespace: "shop"}, rolling, time.Time{})
-	limiter.update(next, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod), time.Time{})
-	limiter.update(running, claimWithLimit(1), rolling, time.Time{})
+	limiter.update(running, gate.ConcurrencyClaim{Namespace: "shop"}, rolling)
+	limiter.update(next, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod))
+	limiter.update(running, claimWithLimit(1), rolling)
 
 	if reached := limiter.acquire(next, urgent); !strings.HasSuffix(reached, "held by deployment/0") {
 		t.Errorf("beside the running restart, the next one is told %q", reached)
 	}
-	limiter.update(next, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit), time.Time{})
+	limiter.update(next, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit))
 	limiter.release(running)
 	if want := []workload.Key{next}; !slices.Equal(enqueued, want) {
 		t.Errorf("after the running restart, %v got a slot, want %v", enqueued, want)

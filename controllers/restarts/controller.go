@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/clock"
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -36,9 +37,6 @@ import (
 // denialRetryInterval is the time between two attempts at a restart that the API server denies.
 const denialRetryInterval = time.Minute
 
-// idleCheckKey names no workload. It is the timer of the concurrency limiter.
-var idleCheckKey = workload.Key{}
-
 // PodWatcher reports when terminating Pods are gone.
 type PodWatcher interface {
 	// Watch returns at once, and calls gone when the Pod has terminated or may have. The version is the resourceVersion of a list that
@@ -54,6 +52,10 @@ type Config struct {
 	Clock      *servertime.Clock
 	Settings   request.Settings
 	PodWatcher PodWatcher
+	// Timers is the local clock.
+	Timers clock.WithDelayedExecution
+	// CheckPolicyWatches returns an error while the cache may lack a change of a policy. It may be nil.
+	CheckPolicyWatches func() error
 	// PrioritizeSources raises the priority of sources that are queued for a background check.
 	PrioritizeSources func(...source.Key)
 	// MaxConcurrent is how many workloads of the cluster may restart at the same time, zero for any number.
@@ -96,8 +98,7 @@ func New(config Config) *Controller {
 	c := &Controller{
 		Config: config, workloads: config.Gatherer.Resolver.Workloads, unfinished: queue.NewUnfinished[workload.Key](config.Gatherer.Now),
 	}
-	scheduleIdleCheck := func(delay time.Duration) { c.EnqueueWith(queue.Normal, delay, idleCheckKey) }
-	c.limiter = newConcurrencyLimiter(config.MaxConcurrent, config.Gatherer.Now, c.Enqueue, scheduleIdleCheck)
+	c.limiter = newConcurrencyLimiter(config.MaxConcurrent, c.Enqueue)
 	return c
 }
 
@@ -106,18 +107,18 @@ type reconciliation struct {
 	*Controller
 	gathering *facts.Gathering
 	attempts  attempts
+	// beganAt is the local time before the first fact was read.
+	beganAt time.Time
+	// unrecordedUntil is how long the workload keeps its slot for a restart whose request was deleted, zero for no such restart.
+	unrecordedUntil time.Time
 }
 
 func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Result, error) {
 	if err := c.Ledger.Load(ctx); err != nil {
 		return ctrl.Result{}, err
 	}
-	if err := c.limiter.load(ctx, c.Gatherer.Resolver); err != nil {
+	if err := c.limiter.load(ctx, c.listRunning); err != nil {
 		return ctrl.Result{}, err
-	}
-	if key == idleCheckKey {
-		c.limiter.checkIdle()
-		return ctrl.Result{}, nil
 	}
 	awaited := c.canaryWaiters.remove(key)
 	defer func() {
@@ -153,10 +154,14 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 		state.lastReconcile = newReconcileState(r.gathering.ReconcileCache, r.attempts)
 	})
 	defer r.warnAboutAnnotations(known.warningChecksum)
-	if kickRequest == nil {
-		result, err := c.releaseSlotWithoutRequest(ctx, target)
-		return result, errors.Join(err, r.requestIfStale(ctx))
+	if r.unrecordedUntil, err = c.holdUnrecorded(ctx, target, kickRequest); err != nil {
+		return ctrl.Result{}, err
 	}
+	if kickRequest == nil {
+		r.updateSlot(request.Step{})
+		return r.requeueAt(r.unrecordedUntil), r.requestIfStale(ctx)
+	}
+	r.beganAt = c.Timers.Now()
 	r.attempts = r.attempts.of(kickRequest)
 	if err := r.gather(ctx, kickRequest); err != nil {
 		return r.fail(kickRequest, err)
@@ -196,7 +201,7 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 	}
 	keepsRestarting := step.Stamp == "" && requeststatus.Restarting(&kickRequest.Status) && requeststatus.Restarting(&step.Status)
 	if keepsRestarting { // The restart counts against its current limits, even if the write below fails.
-		r.limiter.update(key, step.Claim, &step.Status, r.gathering.Facts.ProgressedAt)
+		r.updateSlot(step)
 	}
 	saved, err := r.store(ctx, kickRequest, step, now)
 	switch {
@@ -209,7 +214,7 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 		return ctrl.Result{}, r.workloads.CancelRestart(ctx, r.gathering.Workload)
 	}
 	// The slot is released only after the end of the restart is stored, so the requests never show more restarts than the limit allows.
-	r.limiter.update(key, step.Claim, &step.Status, r.gathering.Facts.ProgressedAt)
+	r.updateSlot(step)
 	r.prioritizeDependencies(step)
 	if len(step.AwaitedCanaries) > 0 {
 		r.canaryWaiters.set(key, step.AwaitedCanaries)
@@ -219,15 +224,27 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 		pod := types.NamespacedName{Namespace: key.Namespace, Name: step.WatchPod}
 		r.PodWatcher.Watch(ctx, pod, r.gathering.PodsVersion(), func() { r.Enqueue(key) })
 	}
-	step.RecheckAt = timeutil.Earliest(step.RecheckAt, step.ReportAt)
-	// The time is read again, because storing the step may have been slow.
-	switch requeueAfter := max(step.RecheckAt.Sub(r.Clock.Now()), time.Millisecond); {
-	case step.RecheckAt.IsZero():
-		return ctrl.Result{}, nil
-	case requeststatus.Restarting(&step.Status):
-		return followRollout(requeueAfter), nil
-	default:
-		return ctrl.Result{RequeueAfter: requeueAfter}, nil
+	result := r.requeueAt(timeutil.Earliest(timeutil.Earliest(step.RecheckAt, step.ReportAt), r.unrecordedUntil))
+	if result.RequeueAfter > 0 && requeststatus.Restarting(&step.Status) {
+		// A running restart goes behind all restarts that are due. The queue keeps the higher of two priorities, so a timer of normal
+		// priority would promote the updates of the rollout too.
+		result.Priority = new(queue.Low)
+	}
+	return result, nil
+}
+
+// requeueAt asks for a reconcile at a time, zero for none. It reads the clock again, because storing a step may have been slow.
+func (r *reconciliation) requeueAt(at time.Time) ctrl.Result {
+	if at.IsZero() {
+		return ctrl.Result{}
+	}
+	return ctrl.Result{RequeueAfter: max(at.Sub(r.Clock.Now()), time.Millisecond)}
+}
+
+// updateSlot tells the limiter the status of a step.
+func (r *reconciliation) updateSlot(step request.Step) {
+	if r.unrecordedUntil.IsZero() {
+		r.limiter.update(r.gathering.Workload.Key, step.Claim, &step.Status)
 	}
 }
 
@@ -247,7 +264,7 @@ func (r *reconciliation) prioritizeDependencies(step request.Step) {
 // fail ends a reconcile with an error. An error such as a missing permission can persist, and must not block other workloads.
 func (r *reconciliation) fail(kickRequest *v1alpha1.KickRequest, err error) (ctrl.Result, error) {
 	if !queue.IsWriteConflict(err) && !requeststatus.Restarting(&kickRequest.Status) {
-		r.limiter.release(r.gathering.Workload.Key)
+		r.updateSlot(request.Step{})
 	}
 	return ctrl.Result{}, err
 }
@@ -317,7 +334,7 @@ func (r *reconciliation) store(
 func (r *reconciliation) stamp(ctx context.Context, saved *v1alpha1.KickRequest, step request.Step) (ctrl.Result, error) {
 	target := r.gathering.Workload
 	r.attempts.decided = step.Stamp
-	switch err := r.workloads.Stamp(ctx, target, step.Stamp); {
+	switch err := r.stampWhileAllowed(ctx, saved, step.Stamp); {
 	case err == nil:
 		now := r.Clock.Now()
 		r.attempts.issued = step.Stamp
@@ -337,12 +354,6 @@ func (r *reconciliation) stamp(ctx context.Context, saved *v1alpha1.KickRequest,
 	default:
 		return ctrl.Result{}, err
 	}
-}
-
-// followRollout requeues a running restart, behind all restarts that are due. The queue keeps the higher of two priorities, so a timer of
-// normal priority would promote the updates of the rollout too.
-func followRollout(after time.Duration) ctrl.Result {
-	return ctrl.Result{RequeueAfter: after, Priority: new(queue.Low)}
 }
 
 // isDenied reports whether an immediate retry of a write would fail too: a permission is missing, or admission denies the write.

@@ -78,7 +78,7 @@ func TestOnlyTheRequestOfAWorkloadThatIsGoneIsDiscarded(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			request := &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web"}}
-			request.Spec.TargetRef = v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web", UID: "mine"}
+			request.Spec.TargetRef = v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: v1alpha1.Deployment, Name: "web", UID: "mine"}
 			objects := []client.Object{request}
 			if tc.live != "" {
 				objects = append(objects, &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: tc.live}})

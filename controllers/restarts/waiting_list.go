@@ -145,16 +145,6 @@ func (w *waitingList) namespacesInTurn(usage *gate.Usage) (namespaces []string) 
 	return slices.Compact(namespaces)
 }
 
-// dependsOnTime reports whether a waiter may get its turn although no restart ends.
-func (w *waitingList) dependsOnTime(usage *gate.Usage) bool {
-	for _, rotation := range w.rotations {
-		if usage.DependsOnTime(rotation.Front().Value.(*line).claim) {
-			return true
-		}
-	}
-	return false
-}
-
 func byUrgencyAndArrival(a, b *line) int {
 	return cmp.Or(trueFirst(a.claim.Urgent, b.claim.Urgent), cmp.Compare(a.first().arrival, b.first().arrival))
 }

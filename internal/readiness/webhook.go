@@ -67,8 +67,8 @@ type WebhookTrust struct {
 	Live          client.Reader
 	Configuration string
 	Port          int
-	// succeeded is set once the check has passed. After that the issuer maintains the certificate, and taking a working replica out of
-	// service would not help.
+	// succeeded is set once the check has passed. Taking a working replica out of service would not help, so the leader reports a
+	// later fault as a failure instead.
 	succeeded atomic.Bool
 }
 
@@ -77,16 +77,22 @@ func (t *WebhookTrust) Check(r *http.Request) error {
 	if t.succeeded.Load() {
 		return nil
 	}
+	err := t.Verify(r.Context())
+	t.succeeded.Store(err == nil)
+	return err
+}
+
+// Verify is Check without the memory of an earlier success.
+func (t *WebhookTrust) Verify(ctx context.Context) error {
 	registered := &admissionv1.ValidatingWebhookConfiguration{}
-	if err := t.Live.Get(r.Context(), types.NamespacedName{Name: t.Configuration}, registered); err != nil {
+	if err := t.Live.Get(ctx, types.NamespacedName{Name: t.Configuration}, registered); err != nil {
 		return fmt.Errorf("read the ValidatingWebhookConfiguration: %w", err)
 	}
 	for i := range registered.Webhooks {
-		if err := t.handshake(r.Context(), &registered.Webhooks[i]); err != nil {
+		if err := t.handshake(ctx, &registered.Webhooks[i]); err != nil {
 			return fmt.Errorf("the caBundle of webhook %s does not trust the webhook's certificate: %w", registered.Webhooks[i].Name, err)
 		}
 	}
-	t.succeeded.Store(true)
 	return nil
 }
 

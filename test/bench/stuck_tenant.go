@@ -17,7 +17,9 @@ import (
 const (
 	stuckNamespace = "bench-stuck"
 	// stuckOfS is how many restarts cannot move on shape S. besideStuckSeconds is the target for a change in another namespace.
-	stuckOfS, besideStuckSeconds = 1000, 60
+	stuckOfS, besideStuckSeconds = 1000, 15
+	// shareOfOneNamespace is how much of the default concurrency limit a single namespace gets.
+	shareOfOneNamespace = 40
 )
 
 // stuckTenant measures a change in one namespace, while the restarts of another fill the cluster's concurrency limit and cannot move. The
@@ -38,7 +40,7 @@ func stuckTenant(ctx context.Context, b *bench) error {
 		return err
 	}
 	err = poll(ctx, intervalFor(stuck), "the stuck restarts to fill the limit", func() (bool, error) {
-		return b.watcher.in(stuck, v1alpha1.PhaseExecuting) >= min(len(stuck), defaultConcurrency), nil
+		return b.watcher.in(stuck, v1alpha1.PhaseExecuting) >= min(len(stuck), shareOfOneNamespace), nil
 	})
 	if err != nil {
 		return err

@@ -182,6 +182,25 @@ func TestALeaderThatFails(t *testing.T) {
 	}
 }
 
+// The leader gives up after its renewals have failed. If it stalls before it has released the Lease, that Lease is no longer its own.
+func TestAFormerLeaderLeavesTheLeaseOfItsSuccessorAlone(t *testing.T) {
+	q := newReplicaGroup(t, 2)
+	old := q.leader(t, nil)
+	q.fail(old, true)
+	renewal := Call{Verb: "update", Resource: "leases"}
+	refusal := old.Proxy.Arm(&Injection{At: Nth{Call: renewal, N: 1}, Fault: Fail500, Always: true})
+	awaitFired(t, refusal)
+	must(t, old.Signal(syscall.SIGSTOP))
+	q.leader(t, old)
+	old.Proxy.Disarm(refusal)
+	old.Proxy.Record()
+	must(t, old.Signal(syscall.SIGCONT))
+	q.waitForStandby(t, old)
+	if slices.ContainsFunc(old.Proxy.Recorded(), func(e Exchange) bool { return e.Is(renewal) && e.Code == http.StatusOK }) {
+		t.Error("the former leader has written the Lease")
+	}
+}
+
 // The only replica must not exit: no other replica takes over, and the kubelet's back-off would keep it down.
 func TestTheOnlyReplicaAwaitsTheAPIServer(t *testing.T) {
 	m := prepare(t, token, "manager")
@@ -237,12 +256,7 @@ func TestAWriteOfAFormerLeaderArrivesLate(t *testing.T) {
 			call.AboutNamespace = f.namespace
 			injection := old.Proxy.Arm(&Injection{At: Nth{Call: call, N: 1}, Fault: Hold, Release: make(chan struct{})})
 			f.change(t, f.names...)
-			eventually(t, func() error {
-				if !injection.Fired() {
-					return errors.New("the write has not come")
-				}
-				return nil
-			})
+			awaitFired(t, injection)
 			q.fail(old, true)
 			must(t, old.Signal(syscall.SIGSTOP))
 			q.leader(t, old)
@@ -275,12 +289,8 @@ func TestARestartOnRecordIsNotWrittenOnceTheRequestHasMovedOn(t *testing.T) {
 	record := Call{Verb: "update", Resource: "kickrequests/status", AboutNamespace: f.namespace}
 	fails := m.Proxy.Arm(&Injection{At: Nth{Call: stamp, N: 1}, Fault: Fail500, Always: true})
 	f.change(t, f.names...)
-	eventually(t, func() error {
-		if !fails.Fired() {
-			return errors.New("no restart was tried")
-		}
-		return nil
-	})
+	awaitFired(t, fails)
+
 	m.Proxy.Mute("kickrequests")
 	present, err := requestOf(t.Context(), f.namespace, f.names[0])
 	must(t, err)

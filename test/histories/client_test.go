@@ -153,11 +153,13 @@ func (w writer) Delete(_ context.Context, object client.Object, options ...clien
 }
 
 // Patch applies a patch. Only the preconditions in the patch protect an object that has changed.
-func (w writer) Patch(_ context.Context, object client.Object, patch client.Patch, _ ...client.PatchOption) error {
+func (w writer) Patch(ctx context.Context, object client.Object, patch client.Patch, _ ...client.PatchOption) error {
 	c := w.m.c
 	return w.change(object, func(current client.Object) error {
 		patched, err := apply(patch, must(patch.Data(object)), current)
 		switch {
+		case errors.Is(ctx.Err(), context.Canceled): // A deadline would be one of real time.
+			return ctx.Err()
 		case err != nil:
 			return apierrors.NewInvalid(schema.GroupKind{}, object.GetName(), nil)
 		case patched.GetResourceVersion() != current.GetResourceVersion():

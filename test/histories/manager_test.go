@@ -90,7 +90,7 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	m.syncClock()
 	kick := controllers.New(controllers.Cluster{
 		Client: writer{m: m}, Live: reader{m}, Recorder: c.oracle, Registry: prometheus.NewRegistry(), Owners: flux{m}, Budgets: c, PodWatcher: m,
-		Clock:        virtualClock{now: func() time.Time { return c.now }}, // A monotonic clock has no skew.
+		Clock:        virtualClock{now: func() time.Time { return c.now }, after: m.after}, // A monotonic clock has no skew.
 		ArgoRollouts: argoRolloutCache{m.cache},
 		OnDecision:   func(d restarts.Decision) { c.oracle.checkDecision(m, d) },
 	}, controllers.Options{
@@ -124,10 +124,31 @@ func (m *manager) flush() {
 	}
 }
 
-// virtualClock shows the time of the model. Its timers panic: the controllers wait in their queues only.
+// virtualClock shows the time of the model. Its timers panic, except AfterFunc: the controllers wait in their queues only.
 type virtualClock struct {
 	clock.Clock
-	now func() time.Time
+	now   func() time.Time
+	after func(time.Duration, func())
+}
+
+func (v virtualClock) AfterFunc(d time.Duration, do func()) clock.Timer {
+	timer := &virtualTimer{}
+	v.after(d, func() {
+		if !timer.stopped {
+			do()
+		}
+	})
+	return timer
+}
+
+type virtualTimer struct {
+	clock.Timer
+	stopped bool
+}
+
+func (t *virtualTimer) Stop() bool {
+	t.stopped = true
+	return true
 }
 
 // Now has nanoseconds, as a real clock does. They stay below the microsecond, which is the step of the model.

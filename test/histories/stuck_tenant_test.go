@@ -15,8 +15,7 @@ import (
 // stuckTenant is the namespace whose new Pods are never scheduled.
 const stuckTenant = "tenant"
 
-// deliveryBesideTenant is how long the other namespaces may take for all their restarts: half a minute until the tenant's rollouts count as
-// stuck, and a few seconds for each restart.
+// deliveryBesideTenant is how long the other namespaces may take for all their restarts, one at a time in the reserve.
 const deliveryBesideTenant = 90 * time.Second
 
 // One namespace has more stuck rollouts than the cluster's concurrency limit allows, and a rolloutDeadline of a day. The restarts of the
@@ -51,9 +50,9 @@ type sharedCluster struct {
 func newSharedCluster(t *rapid.T) *sharedCluster {
 	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
 	a := &sharedCluster{actor: &actor{oracle: c.oracle, c: c}, teams: []string{"team1", "team2"}}
-	c.restartLimit = oneOf(t, "limit", 1, 2, 3)
+	c.restartLimit = oneOf(t, "limit", 5, 6, 10)
 	c.advance(500 * time.Microsecond) // Timestamps cannot order a start and a change that both fall on a full second.
-	stuck := a.addNamespace(t, stuckTenant, c.restartLimit+oneOf(t, "waiting", 0, 2))
+	stuck := a.addNamespace(t, stuckTenant, c.restartLimit)
 	for _, team := range a.teams {
 		a.addNamespace(t, team, oneOf(t, "workloads", 1, 2))
 	}

@@ -128,6 +128,54 @@ var _ = Describe("The limit on concurrent restarts", func() {
 		Eventually(func() string { return pluginOutput(ctx, "status", "-n", source.Namespace, "-o", "wide") }).WithContext(ctx).
 			Should(And(ContainSubstring(v1alpha1.ReasonRolloutBlocked), ContainSubstring("raise the quota")))
 		Expect(pluginOutput(ctx, "status", "-n", source.Namespace)).To(ContainSubstring(v1alpha1.ReasonConcurrencyLimit),
-			"a blocked rollout keeps its place")
+			"a blocked rollout keeps its place in its own namespace")
 	}, NodeTimeout(pollTimeout*4))
+
+	It("of the cluster bounds the Pods that are starting, however long they take and whoever deletes a request", func(ctx SpecContext) {
+		const limit, namespaces = 2, 6
+		DeferCleanup(configureKick, "maxConcurrentRestarts=50")
+		configureKick(ctx, fmt.Sprintf("maxConcurrentRestarts=%d", limit))
+		var sources, all []client.Object
+		for range namespaces {
+			source := secret(newNamespace(ctx), "db", "1")
+			w := deployment(source.Namespace, "slow", envFromSecret("db"), podLabel(testbed.LabelHold, "true"))
+			adoptConsumers(ctx, asIs, source, w)
+			sources = append(sources, source)
+			all = append(all, w)
+		}
+		starting := func() (pending []client.Object) {
+			var pods corev1.PodList
+			Expect(k8s.List(ctx, &pods, client.MatchingLabels{"app": "slow", testbed.LabelHold: "true"})).To(Succeed())
+			Expect(len(pods.Items)).To(BeNumerically("<=", limit), "Pods that are starting")
+			for _, pod := range pods.Items {
+				pending = append(pending, deployment(pod.Namespace, "slow"))
+			}
+			return pending
+		}
+		for _, source := range sources {
+			rewrite(ctx, source, "2")
+		}
+		Eventually(starting).WithContext(ctx).Should(HaveLen(limit))
+		first := starting()
+		waitForPhase(ctx, v1alpha1.PhaseExecuting, first...)
+		Expect(k8s.Delete(ctx, existingRequest(ctx, first[0]))).To(Succeed())
+		leader(ctx).Kill()
+
+		By("waiting until KICK looks for the cause, after a minute without progress")
+		Eventually(func() string {
+			starting()
+			return existingRequest(ctx, first[1]).Status.Ready().Message
+		}).WithContext(ctx).WithTimeout(2 * pollTimeout).Should(ContainSubstring("waiting for its containers"))
+
+		Eventually(func(g Gomega) {
+			for _, w := range starting() {
+				removePodLabel(ctx, testbed.LabelHold, w)
+			}
+			for _, w := range all {
+				g.Expect(stampOf(ctx, w)).NotTo(BeEmpty())
+			}
+		}).WithContext(ctx).Should(Succeed())
+		finishRollouts(ctx, all...)
+		expectRestarts(ctx, 1, all...)
+	}, NodeTimeout(pollTimeout*5))
 })

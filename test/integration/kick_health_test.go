@@ -4,6 +4,8 @@ package integration
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -108,6 +110,36 @@ var _ = Describe("When KICK cannot do its work", func() {
 		}, NodeTimeout(3*pollTimeout)),
 	)
 
+	DescribeTable("the metrics and the plugin show that the API server cannot call the webhooks",
+		func(ctx SpecContext, configuration, field, value, cause string) {
+			path := "/webhooks/1/clientConfig/" + field
+			set := func(ctx context.Context, value string) {
+				kubectl(ctx, "patch", configuration, release, "--type=json", "-p", fmt.Sprintf(`[{"op": "add", "path": %q, "value": %q}]`, path, value))
+			}
+			const injection = "cert-manager.io/inject-ca-from"
+			get := func(path string) string {
+				return kubectl(ctx, "get", configuration, release, "-o", "jsonpath={"+path+"}")
+			}
+			injectFrom := get(".metadata.annotations." + strings.ReplaceAll(injection, ".", `\.`))
+			before := get(".webhooks[1].clientConfig." + strings.ReplaceAll(field, "/", "."))
+			kubectl(ctx, "annotate", configuration, release, injection+"-")
+			repair := func(ctx context.Context) {
+				set(ctx, before)
+				kubectl(ctx, "annotate", "--overwrite", configuration, release, injection+"="+injectFrom)
+			}
+			DeferCleanup(repair)
+			set(ctx, value)
+
+			Eventually(stderrOf).WithContext(ctx).WithArguments("status", "-A").
+				Should(And(ContainSubstring("passes every freeze"), ContainSubstring(cause)))
+			Expect(scrape(ctx, leader(ctx))).To(MatchRegexp(`kick_oldest_unprocessed_seconds [1-9]`))
+			repair(ctx)
+			Eventually(stderrOf).WithContext(ctx).WithArguments("status", "-A").ShouldNot(ContainSubstring("passes every freeze"))
+		},
+		Entry("a caBundle is wrong", "validatingwebhookconfiguration", "caBundle", "d3Jvbmc=", "caBundle", NodeTimeout(2*pollTimeout)),
+		Entry("the Service is gone", "mutatingwebhookconfiguration", "service/name", "gone", "gone", longSpec, NodeTimeout(2*pollTimeout)),
+	)
+
 	It("the plugin notices if KICK cannot even publish its failures", longSpec, func(ctx SpecContext) {
 		const silent = "cannot write the Lease kick-failures"
 		quota := quotaOf(ctx, kickNamespace, "count/leases.coordination.k8s.io", 0)
@@ -165,6 +197,18 @@ var _ = Describe("A deleted ledger", func() {
 })
 
 var _ = Describe("A suspension", func() {
+	It("warns if Flux is going to remove it", func(ctx SpecContext) {
+		policy := selectAllPolicy(newNamespace(ctx))
+		kubectl(ctx, "apply", "--server-side", "--field-manager=kustomize-controller", "-f", manifest(policy))
+		suspend := func(flags ...string) error {
+			_, err := bed.Kubectl(ctx, append([]string{"patch", "kickpolicy", policy.Name, "-n", policy.Namespace, "--type=merge",
+				"-p", `{"spec": {"suspend": true}}`, "--dry-run=server", "--warnings-as-errors"}, flags...)...)
+			return err
+		}
+		Eventually(suspend).WithContext(ctx).Should(MatchError(ContainSubstring("--field-manager=flux-client-side-apply")))
+		Expect(suspend("--field-manager=flux-client-side-apply")).To(Or(Succeed(), Not(MatchError(ContainSubstring("Flux")))))
+	}, NodeTimeout(pollTimeout))
+
 	It("says which restarts it does not stop", func(ctx SpecContext) {
 		namespace, _, _ := adoptedWeb(ctx)
 		suspended := selectAllPolicy(namespace)

@@ -36,7 +36,7 @@ groups:
       severity: warning
     annotations:
       summary: "KICK has not been able to process a change, or to finish other work, for {{ $value | humanizeDuration }}."
-      description: Workloads are not restarted meanwhile. kubectl kick doctor shows the workloads and the error.
+      description: Workloads are not restarted meanwhile, or restarts are not checked. kubectl kick doctor shows the error.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickcannotprocesschanges
   - alert: KickMemoryNearLimit
     expr: process_resident_memory_bytes > 0.9 * go_gc_gomemlimit_bytes and on (job, instance) kick_build_info

@@ -39,7 +39,7 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     severity: warning
   annotations:
     summary: "KICK has not been able to process a change, or to finish other work, for {{ `{{ $value | humanizeDuration }}` }}."
-    description: Workloads are not restarted meanwhile. kubectl kick doctor shows the workloads and the error.
+    description: Workloads are not restarted meanwhile, or restarts are not checked. kubectl kick doctor shows the error.
     runbook_url: {{ $runbook }}kickcannotprocesschanges
 - alert: KickMemoryNearLimit
   expr: process_resident_memory_bytes > 0.9 * go_gc_gomemlimit_bytes and on (job, instance) kick_build_info

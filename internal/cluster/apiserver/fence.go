@@ -2,31 +2,39 @@ package apiserver
 
 import (
 	"errors"
+	"io"
 	"net/http"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/utils/clock"
+	"k8s.io/utils/ptr"
 )
 
 // ErrLeaseExpired means that a write was not sent, because another replica may be the leader by now.
-var ErrLeaseExpired = errors.New("this replica has not renewed its leader election Lease in time, so it does not write")
+var ErrLeaseExpired = errors.New("this replica no longer holds the leader election Lease, so it does not write")
 
-// Fence stops the writes of a leader whose Lease has expired. A leader that was paused needs ten more seconds to give up the election, and
-// the API server cannot refuse all of its writes: a create has no resourceVersion that could conflict.
+// Fence stops the writes of a former leader for the rest of its process. A leader that was paused needs ten more seconds to give up the
+// election, and the API server cannot refuse all of its writes: a create has no resourceVersion that could conflict.
 type Fence struct {
-	leasePath string
-	duration  time.Duration
-	clock     clock.PassiveClock
+	leasePath               string
+	duration, renewDeadline time.Duration
+	clock                   clock.PassiveClock
 	// renewedAt is when the last successful renewal was sent. It is nil for a replica that has never been the leader.
 	renewedAt atomic.Pointer[time.Time]
+	released  atomic.Bool
 }
 
-// NewFence returns a fence for a Lease that lasts for the given duration after each renewal.
-func NewFence(lease types.NamespacedName, duration time.Duration, clock clock.PassiveClock) *Fence {
-	return &Fence{leasePath: "/namespaces/" + lease.Namespace + "/leases/" + lease.Name, duration: duration, clock: clock}
+// NewFence returns a fence for a Lease that lasts for the given duration after each renewal. The leader gives up after failing to renew the
+// Lease for renewDeadline.
+func NewFence(lease types.NamespacedName, duration, renewDeadline time.Duration, clock clock.PassiveClock) *Fence {
+	return &Fence{
+		leasePath: "/namespaces/" + lease.Namespace + "/leases/" + lease.Name, duration: duration, renewDeadline: renewDeadline, clock: clock,
+	}
 }
 
 // Wrap is a transport.WrapperFunc. It has to wrap the client of the leader election too.
@@ -34,9 +42,10 @@ func (f *Fence) Wrap(next http.RoundTripper) http.RoundTripper {
 	return &fencedTransport{fence: f, next: next}
 }
 
-func (f *Fence) expired() bool {
+// unrenewedFor reports whether the replica has been the leader, and its last renewal is at least so long ago.
+func (f *Fence) unrenewedFor(duration time.Duration) bool {
 	renewedAt := f.renewedAt.Load()
-	return renewedAt != nil && f.clock.Since(*renewedAt) >= f.duration
+	return renewedAt != nil && f.clock.Since(*renewedAt) >= duration
 }
 
 type fencedTransport struct {
@@ -46,16 +55,44 @@ type fencedTransport struct {
 
 // RoundTrip implements http.RoundTripper.
 func (t *fencedTransport) RoundTrip(request *http.Request) (*http.Response, error) {
-	switch {
-	case request.Method == http.MethodPut && strings.HasSuffix(request.URL.Path, t.fence.leasePath):
+	switch fence := t.fence; {
+	case !isWrite(request):
+		return t.next.RoundTrip(request)
+	case fence.released.Load(), fence.unrenewedFor(fence.duration):
+		return refuse(request)
+	case request.Method != http.MethodPut || !strings.HasSuffix(request.URL.Path, fence.leasePath):
+		return t.next.RoundTrip(request)
+	case !isRelease(request):
 		return t.renew(request)
-	case isWrite(request) && t.fence.expired():
-		if request.Body != nil {
-			_ = request.Body.Close()
+	default:
+		fence.released.Store(true)
+		if fence.unrenewedFor(fence.renewDeadline) { // After a lost election, client-go releases the Lease whoever holds it.
+			return refuse(request)
 		}
-		return nil, ErrLeaseExpired
+		return t.next.RoundTrip(request)
 	}
-	return t.next.RoundTrip(request)
+}
+
+func refuse(request *http.Request) (*http.Response, error) {
+	if request.Body != nil {
+		_ = request.Body.Close()
+	}
+	return nil, ErrLeaseExpired
+}
+
+// isRelease reports whether a write of the Lease leaves it without a holder.
+func isRelease(request *http.Request) bool {
+	if request.GetBody == nil {
+		return false
+	}
+	body, err := request.GetBody()
+	if err != nil {
+		return false
+	}
+	encoded, _ := io.ReadAll(body) // The body is in memory.
+	lease := &coordinationv1.Lease{}
+	_, _, err = scheme.Codecs.UniversalDeserializer().Decode(encoded, nil, lease)
+	return err == nil && ptr.Deref(lease.Spec.HolderIdentity, "") == ""
 }
 
 // WrappedRoundTripper implements net.RoundTripperWrapper.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 
 const (
 	leaseDuration = 15 * time.Second
+	renewDeadline = 10 * time.Second
 	leases        = "/apis/coordination.k8s.io/v1/namespaces/kick-system/leases/"
 	ledgers       = "/apis/kick.dev/v1alpha1/namespaces/kick-system/kickledgers"
 )
@@ -27,7 +29,7 @@ type fencedServer struct {
 
 func newFencedServer() *fencedServer {
 	s := &fencedServer{clock: clocktesting.NewFakeClock(time.Now()), status: http.StatusOK}
-	s.transport = NewFence(types.NamespacedName{Namespace: "kick-system", Name: "kick"}, leaseDuration, s.clock).Wrap(s)
+	s.transport = NewFence(types.NamespacedName{Namespace: "kick-system", Name: "kick"}, leaseDuration, renewDeadline, s.clock).Wrap(s)
 	return s
 }
 
@@ -61,7 +63,7 @@ func TestALeaderWritesOnlyWhileItsLeaseLasts(t *testing.T) {
 			s.clock.Step(leaseDuration - time.Millisecond)
 		}},
 		"the Lease has expired": {before: expire, want: ErrLeaseExpired},
-		"it is renewed after all": {before: func(s *fencedServer) {
+		"it is renewed too late": {want: ErrLeaseExpired, before: func(s *fencedServer) {
 			expire(s)
 			s.renew("kick")
 		}},
@@ -96,5 +98,33 @@ func TestALeaderWritesOnlyWhileItsLeaseLasts(t *testing.T) {
 				t.Errorf("an access review fails: %v", err)
 			}
 		})
+	}
+}
+
+// release writes the Lease without a holder, as client-go does.
+func (s *fencedServer) release(t *testing.T) error {
+	const lease = `{"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "spec": {"holderIdentity": ""}}`
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPut, leases+"kick", strings.NewReader(lease))
+	if err != nil {
+		t.Fatal(err)
+	}
+	response, err := s.transport.RoundTrip(request)
+	if err != nil {
+		return err
+	}
+	return response.Body.Close()
+}
+
+func TestALeaderReleasesOnlyALeaseThatItHasJustRenewed(t *testing.T) {
+	for sinceRenewal, want := range map[time.Duration]error{2 * time.Second: nil, renewDeadline: ErrLeaseExpired, time.Minute: ErrLeaseExpired} {
+		s := newFencedServer()
+		s.renew("kick")
+		s.clock.Step(sinceRenewal)
+		if err := s.release(t); !errors.Is(err, want) {
+			t.Errorf("%s after the renewal, the release gives %v, want %v", sinceRenewal, err, want)
+		}
+		if err := s.send(http.MethodPost, ledgers); !errors.Is(err, ErrLeaseExpired) {
+			t.Errorf("%s after the renewal, a write after the release gives %v", sinceRenewal, err)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package facts
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -117,6 +118,23 @@ func (g *Gathering) gatherAgain(ctx context.Context) error {
 		}
 	}
 	return g.gather(ctx)
+}
+
+// RefreshedFacts returns the facts with the current state of the caches. It keeps what the API server has answered, and does not change
+// the gathering.
+func (g *Gathering) RefreshedFacts(ctx context.Context, kickRequest *v1alpha1.KickRequest) (assess.Facts, error) {
+	again := *g
+	again.setRequest(kickRequest)
+	err := errors.Join(again.readWorkload(ctx), again.readOwners(ctx))
+	if !g.Facts.Release.RecordsLoaded {
+		err = errors.Join(err, again.readRelease(ctx))
+	}
+	if !g.Facts.Budgets.PodsListed {
+		err = errors.Join(err, again.readBudgets(ctx))
+	}
+	again.Facts.UncheckedKeys = nil
+	again.checkMounts()
+	return again.Facts, err
 }
 
 // GatherAll makes every read, so that a decision lacks no fact. The workload has to come from the API server. Each read goes through

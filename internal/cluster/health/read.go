@@ -80,33 +80,3 @@ func readLease(ctx context.Context, reader client.Reader, namespace, name string
 func renewedAt(lease *coordinationv1.Lease) time.Time {
 	return ptr.Deref(lease.Spec.RenewTime, metav1.MicroTime{}).Time
 }
-
-// Question is the value of the annotation registration.SourcesAnnotation by which a user without access to KICK's namespace asks the
-// webhook for an Answer. No source has this name.
-const Question = "health"
-
-// answerPrefix precedes the Answer in the message with which the webhook refuses the dry run. An admitted dry run would not reach the user
-// if a quota or another webhook refuses KickRequests, which is just when the user needs the answer.
-const answerPrefix = "this dry run only asked for KICK's health: "
-
-// Answer is the health of KICK for the users of one namespace.
-type Answer struct {
-	// NoLeader is true if KICK has elected no leader, or its leader is gone.
-	NoLeader bool `json:"noLeader,omitempty"`
-	Summary
-}
-
-// Message is the text of the webhook's refusal.
-func (a Answer) Message() (string, error) {
-	text, err := json.Marshal(a)
-	return answerPrefix + string(text), err
-}
-
-// AnswerIn finds the answer in the error of a dry run, and returns false if the error has another cause.
-func AnswerIn(refusal error) (answer Answer, found bool) {
-	if refusal == nil {
-		return answer, false
-	}
-	_, text, found := strings.Cut(refusal.Error(), answerPrefix)
-	return answer, found && json.Unmarshal([]byte(text), &answer) == nil
-}

@@ -68,6 +68,18 @@ func (t *Tracker) Check(*http.Request) error {
 	return fmt.Errorf("no watch of %s", strings.Join(missing, ", "))
 }
 
+// CheckPolicies returns an error while a watch of policies is missing. It has no grace period, because a freeze may have begun since.
+func (t *Tracker) CheckPolicies() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for path, s := range t.byPath {
+		if strings.HasSuffix(path, "kickpolicies") && s.open == 0 {
+			return fmt.Errorf("no watch of %s (%s), so KICK might miss a freeze", path, s.lastError)
+		}
+	}
+	return nil
+}
+
 // Wrap returns a transport that reports the watches passing through. It fits rest.Config.Wrap.
 func (t *Tracker) Wrap(next http.RoundTripper) http.RoundTripper {
 	return &trackingTransport{tracker: t, next: next}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -94,5 +95,19 @@ func TestAMissingWatchIsNamedOnceItIsMissingForAWhile(t *testing.T) {
 				t.Errorf("error %v, want %q", err, tc.want)
 			}
 		})
+	}
+}
+
+func TestAMissingWatchOfPoliciesIsNamedAtOnce(t *testing.T) {
+	for path, blocks := range map[string]bool{"/apis/kick.dev/v1alpha1/clusterkickpolicies": true, secretsPath: false} {
+		watches := watchhealth.New(testclock.NewFakePassiveClock(time.Unix(1e9, 0)))
+		response, err := watches.Wrap(&statusCodes{http.StatusOK}).RoundTrip(httptest.NewRequest(http.MethodGet, path+"?watch=true", http.NoBody))
+		if err := errors.Join(err, watches.CheckPolicies()); err != nil {
+			t.Fatalf("%s is watched: %v", path, err)
+		}
+		_ = response.Body.Close()
+		if err := watches.CheckPolicies(); (err != nil) != blocks {
+			t.Errorf("the watch of %s has ended: %v", path, err)
+		}
 	}
 }

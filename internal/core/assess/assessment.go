@@ -81,6 +81,8 @@ type Assessment struct {
 	// Crashing is true if Pods of KICK's own restart crash, or those of a rollout that has taken over the restart of a canary.
 	Crashing bool
 	Blocker  progress.Blocker
+	// Standstill is true if the rollout has a Blocker, and no new Pod is starting.
+	Standstill bool
 	// OverduePod names a new Pod of an OnDelete canary that has not become ready in time, while other Pods have yet to be replaced.
 	OverduePod string
 	// Manual is the manual restart that the next restart performs, nil for none. It is PendingManual, unless the Pods are newer.

@@ -101,6 +101,7 @@ func withBlocker(in *input, a Assessment) Assessment {
 	a.Blocker = blocker
 	// Under a tight quota, even a rollout that moves has Pods refused until an old Pod is gone.
 	a.Blocker.PodsRefused = in.facts.Diagnosis.PodsRefused && in.rollout().Stalled(a.Progress.Record)
+	a.Standstill = a.Blocker != progress.Blocker{} && !in.rollout().NewPodNotReady()
 	a.RecheckAt = timeutil.Earliest(a.RecheckAt, recheckAt)
 	return a
 }

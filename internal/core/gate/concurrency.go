@@ -2,7 +2,6 @@ package gate
 
 import (
 	"slices"
-	"time"
 
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/disruption"
@@ -25,8 +24,6 @@ type PoolLimit struct {
 	Pool
 	// Limit is the most restarts that may run in the pool at once, including this restart. Zero means no limit.
 	Limit int
-	// Patience is how long a restart may make no progress before it yields to other namespaces. Zero means that it never yields.
-	Patience time.Duration
 }
 
 // ConcurrencyClaim lists the concurrency limits that a restart counts against.
@@ -35,6 +32,11 @@ type ConcurrencyClaim struct {
 	Limits    []PoolLimit
 	// Urgent puts the restart ahead of the other waiting restarts of its namespace.
 	Urgent bool
+	// Standstill is true if the restart needs a user to act, and none of its Pods is starting. Other namespaces do not wait for it. Its own
+	// namespace does, because one fix, such as a larger quota, may let all such restarts continue at once.
+	Standstill bool
+	// KeepsPlace is true for the next restart of a workload that holds a place, which takes nothing from the reserve.
+	KeepsPlace bool
 }
 
 // NewConcurrencyClaim counts a restart against its policies and its PodDisruptionBudgets. The workloads of one budget restart one at a
@@ -43,9 +45,8 @@ func NewConcurrencyClaim(namespace string, effective policy.Effective, budgets [
 	claim := ConcurrencyClaim{Namespace: namespace}
 	for _, p := range effective.Policies {
 		limit := PoolLimit{Pool: Pool{Namespace: namespace, Name: "maxConcurrent of policy " + p.Name}, Limit: p.MaxConcurrent}
-		if p.Cluster { // The limit may be there to stop a bad value, so it lasts until the policy's own deadline, and no longer.
+		if p.Cluster {
 			limit.Namespace = ""
-			limit.Patience = policy.Effective{Policies: []policy.Policy{p}}.RolloutDeadline()
 		}
 		claim.Limits = append(claim.Limits, limit)
 	}
@@ -74,5 +75,5 @@ func (c ConcurrencyClaim) WithCanaryLimits(roles []canary.Role) ConcurrencyClaim
 
 // Equal reports whether two claims of a workload are the same.
 func (c ConcurrencyClaim) Equal(other ConcurrencyClaim) bool {
-	return c.Urgent == other.Urgent && slices.Equal(c.Limits, other.Limits)
+	return c.Urgent == other.Urgent && c.Standstill == other.Standstill && slices.Equal(c.Limits, other.Limits)
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
@@ -49,7 +48,7 @@ func TestWhichConcurrencyLimitIsReached(t *testing.T) {
 	} {
 		usage := gate.Usage{ClusterLimit: tc.cluster}
 		for n := range tc.count {
-			usage.Set(deployment(tc.running.Namespace, n), tc.running, 0)
+			usage.Set(deployment(tc.running.Namespace, n), tc.running)
 		}
 		if got := usage.LimitMessage(tc.next, false); !strings.Contains(got, tc.wantInWords) || (got == "") != (tc.wantInWords == "") {
 			t.Errorf("%s: %q, want %q", name, got, tc.wantInWords)
@@ -70,42 +69,61 @@ func TestClaimsDifferByTheirLimitsAndTheirUrgency(t *testing.T) {
 	}
 }
 
-func TestHowManyRestartsStartNextToIdleOnes(t *testing.T) {
-	underClusterPolicy := policy.Policy{Name: "all", Cluster: true, MaxConcurrent: 10} // with the default deadline
+// fill starts restarts until a limit is reached, and returns how many.
+func fill(usage *gate.Usage, claim gate.ConcurrencyClaim) (started int) {
+	for ; started < 100 && usage.Allows(claim); started++ {
+		usage.Set(deployment(claim.Namespace, usage.InNamespace(claim.Namespace)), claim)
+	}
+	return started
+}
+
+func TestTheClusterLimitKeepsAReserveForOtherNamespaces(t *testing.T) {
 	for name, tc := range map[string]struct {
-		limit, idleNamespaces int
-		policy                policy.Policy
-		idleFor               time.Duration
-		namespace             string
-		want                  int
+		limit  int
+		policy policy.Policy
+		want   []int
 	}{
-		"before the patience is over":      {limit: 10, idleNamespaces: 1, idleFor: 29 * time.Second, namespace: "shop"},
-		"an equal share":                   {limit: 10, idleNamespaces: 1, idleFor: 30 * time.Second, namespace: "shop", want: 5},
-		"none for the idle namespace":      {limit: 10, idleNamespaces: 1, idleFor: time.Hour, namespace: "idle0"},
-		"a limit of one":                   {limit: 1, idleNamespaces: 1, idleFor: time.Hour, namespace: "shop", want: 1},
-		"as many idle namespaces as slots": {limit: 10, idleNamespaces: 10, idleFor: time.Hour, namespace: "shop", want: 1},
-		"a cluster policy":                 {idleNamespaces: 1, policy: underClusterPolicy, idleFor: 14 * time.Minute, namespace: "shop"},
-		"after that policy's deadline":     {idleNamespaces: 1, policy: underClusterPolicy, idleFor: time.Hour, namespace: "shop", want: 5},
+		"a large limit":        {limit: 50, want: []int{40, 8, 2, 0}},
+		"a small limit":        {limit: 4, want: []int{4, 0}},
+		"the smallest reserve": {limit: 5, want: []int{4, 1, 0}},
+		"maxConcurrent":        {policy: policy.Policy{Cluster: true, MaxConcurrent: 10}, want: []int{10, 0}},
 	} {
 		usage := gate.Usage{ClusterLimit: tc.limit}
-		for n := range max(tc.limit, tc.policy.MaxConcurrent) {
-			namespace := fmt.Sprint("idle", n%tc.idleNamespaces)
-			usage.Set(deployment(namespace, n), claimUnder(namespace, tc.policy, false), tc.idleFor)
+		for n, want := range tc.want {
+			if got := fill(&usage, claimUnder(fmt.Sprint("team", n), tc.policy, false)); got != want {
+				t.Errorf("%s: namespace %d starts %d restarts, want %d", name, n, got, want)
+			}
 		}
-		started := 0
-		for claim := claimUnder(tc.namespace, tc.policy, false); started < 100 && usage.Allows(claim); started++ {
-			usage.Set(deployment(tc.namespace, 100+started), claim, 0)
-		}
-		if started != tc.want {
-			t.Errorf("%s: %d restarts start, want %d", name, started, tc.want)
-		}
+	}
+}
+
+func TestTheReserveIsExplainedAndDoesNotBlockAFixForARunningRestart(t *testing.T) {
+	usage := gate.Usage{ClusterLimit: 50}
+	claim := gate.ConcurrencyClaim{Namespace: "shop"}
+	fill(&usage, claim)
+	if got := usage.LimitMessage(claim, false); !strings.Contains(got, "limit of 50, which keeps 10 for other namespaces") {
+		t.Error(got)
+	}
+	claim.KeepsPlace = true
+	if !usage.Allows(claim) {
+		t.Error("the next restart of a workload that holds a place has to wait")
+	}
+}
+
+func TestARestartAtAStandstillCountsOnlyForItsOwnNamespace(t *testing.T) {
+	usage := gate.Usage{ClusterLimit: 2}
+	if own := fill(&usage, gate.ConcurrencyClaim{Namespace: "stuck", Standstill: true}); own != 2 {
+		t.Errorf("its own namespace starts %d", own)
+	}
+	if other := fill(&usage, gate.ConcurrencyClaim{Namespace: "shop"}); other != 2 {
+		t.Errorf("another namespace starts %d", other)
 	}
 }
 
 func TestTheHoldersOfALimitAreNamedAsFarAsTheReaderMayKnowThem(t *testing.T) {
 	usage := gate.Usage{ClusterLimit: 2}
 	for _, namespace := range []string{"shop", "bank"} {
-		usage.Set(deployment(namespace, 0), gate.ConcurrencyClaim{Namespace: namespace}, 0)
+		usage.Set(deployment(namespace, 0), gate.ConcurrencyClaim{Namespace: namespace})
 	}
 	for mayKnow, want := range map[bool]string{false: "deployment/web0, and by 1 restart in another namespace", true: "bank"} {
 		got := usage.LimitMessage(gate.ConcurrencyClaim{Namespace: "shop"}, mayKnow)
@@ -118,28 +136,10 @@ func TestTheHoldersOfALimitAreNamedAsFarAsTheReaderMayKnowThem(t *testing.T) {
 func TestARestartThatEndsMakesRoom(t *testing.T) {
 	usage := gate.Usage{ClusterLimit: 1}
 	claim := gate.ConcurrencyClaim{Namespace: "shop"}
-	usage.Set(deployment("shop", 0), claim, 0)
+	usage.Set(deployment("shop", 0), claim)
 	usage.Remove(deployment("shop", 0))
 	if !usage.Allows(claim) || usage.InNamespace("shop") != 0 {
 		t.Errorf("the restart is still counted: %+v", usage)
-	}
-}
-
-func TestOnlyALimitThatNamespacesShareDependsOnTime(t *testing.T) {
-	for name, tc := range map[string]struct {
-		cluster int
-		policy  policy.Policy
-		want    bool
-	}{
-		"no limit":                  {},
-		"the limit of a KickPolicy": {policy: policy.Policy{MaxConcurrent: 1}},
-		"that of a cluster policy":  {policy: policy.Policy{Cluster: true, MaxConcurrent: 1}, want: true},
-		"that of the cluster":       {cluster: 1, want: true},
-	} {
-		usage := gate.Usage{ClusterLimit: tc.cluster}
-		if got := usage.DependsOnTime(claimUnder("shop", tc.policy, false)); got != tc.want {
-			t.Errorf("%s: %t", name, got)
-		}
 	}
 }
 
@@ -149,8 +149,8 @@ func TestOnlyTheHoldersOfTheReachedLimitAreNamed(t *testing.T) {
 	}
 	for holder, want := range map[string]string{"shop": "held by deployment/web0", "bank": "held by 1 restart in another namespace"} {
 		var usage gate.Usage
-		usage.Set(deployment(holder, 0), limited(holder), 0)
-		usage.Set(deployment("shop", 1), gate.ConcurrencyClaim{Namespace: "shop"}, 0)
+		usage.Set(deployment(holder, 0), limited(holder))
+		usage.Set(deployment("shop", 1), gate.ConcurrencyClaim{Namespace: "shop"})
 		if got := usage.LimitMessage(limited("shop"), false); !strings.HasSuffix(got, want) {
 			t.Errorf("%q, want the end %q", got, want)
 		}

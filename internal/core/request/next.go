@@ -88,6 +88,7 @@ func (d decision) step() Step {
 	}
 	if !step.Status.Phase.Terminal() {
 		step.Claim = restartOf(d).concurrencyClaim(step.RecheckAt)
+		step.Claim.Standstill = d.Standstill && requeststatus.StageOf(&step.Status) == requeststatus.RollingOut
 	}
 	step.RecheckAt = timeutil.Earliest(step.RecheckAt, timeutil.Earliest(d.Soak.EndsAt, d.Soak.OverdueAt))
 	changed := step.Status

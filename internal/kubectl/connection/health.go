@@ -4,15 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/health"
-	"github.com/kick-dev/kick/internal/cluster/registration"
 )
 
 // Health says whether KICK is working, as far as the user may find that out. The zero value knows of no problem.
@@ -75,16 +70,12 @@ func (c *Cluster) whyNotRunning(ctx context.Context) string {
 
 // AskForHealth asks KICK's webhook about a namespace, in a dry run of a request. It returns false if the user may not ask.
 func (c *Cluster) AskForHealth(ctx context.Context, namespace string) (Health, bool) {
-	question := &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{
-		Namespace: namespace, Name: health.Question, Annotations: map[string]string{registration.SourcesAnnotation: health.Question},
-	}}
-	err := c.Client.Create(ctx, question, client.DryRunAll)
-	switch answer, answered := health.AnswerIn(err); {
-	case answered && answer.NoLeader:
+	switch answer, err := health.Ask(ctx, c.Client, namespace); {
+	case err == nil && answer.NoLeader:
 		return Health{NotRunning: noLeader}, true
-	case answered:
+	case err == nil:
 		return Health{Failures: answer.Summary}, true
-	case apierrors.IsInternalError(err) && strings.Contains(err.Error(), fmt.Sprintf("failed calling webhook %q", registration.Sources)):
+	case health.Unreachable(err):
 		return Health{NotRunning: "its webhook does not respond"}, true
 	default:
 		return Health{}, false

@@ -25,7 +25,7 @@ func (r *factReader) checkConcurrency(ctx context.Context, g *facts.Gathering) (
 	usage := &gate.Usage{ClusterLimit: r.installed.MaxConcurrent()}
 	for key, other := range r.others {
 		if key != r.target.Key && requeststatus.Restarting(&other.Status) {
-			usage.Set(key.ID(), claimOf(ctx, g, key), 0)
+			usage.Set(key.ID(), claimOf(ctx, g, key))
 		}
 	}
 	manualPending := r.request != nil && requeststatus.ManualRestartPending(r.request)
