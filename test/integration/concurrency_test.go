@@ -5,6 +5,7 @@ package integration
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -176,6 +177,7 @@ var _ = Describe("The limit on concurrent restarts", func() {
 			}
 		}).WithContext(ctx).Should(Succeed())
 		finishRollouts(ctx, all...)
-		expectRestarts(ctx, 1, all...)
+		// Only the deleted request knew that its Pods, from the second of the change, came after it.
+		expectRestarts(ctx, 1, slices.DeleteFunc(all, func(w client.Object) bool { return w.GetNamespace() == first[0].GetNamespace() })...)
 	}, NodeTimeout(pollTimeout*5))
 })
