@@ -75,6 +75,7 @@ linters:
           - fmt$
           - hash$
           - hash/fnv$
+          - html$
           - io$
           - iter$
           - maps$
@@ -92,6 +93,7 @@ linters:
           - sync$
           - time$
           - unicode$
+          - unicode/utf16$
           - unicode/utf8$
           - github.com/agnivade/levenshtein
           - github.com/dlclark/regexp2

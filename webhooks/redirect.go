@@ -99,7 +99,8 @@ func (r *redirector) redirect(ctx context.Context, req admission.Request, change
 	if err != nil {
 		return admission.Response{}, err
 	}
-	for key, value := range map[string]string{restartannotation.RedirectKey: annotation, restartannotation.DeclaredKey: declaredAnnotation} {
+	annotations := map[string]string{restartannotation.RedirectKey: annotation, restartannotation.DeclaredKey: declaredAnnotation}
+	for key, value := range annotations {
 		if value != "" {
 			annotate(changed, key, value)
 		}

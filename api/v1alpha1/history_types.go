@@ -74,7 +74,7 @@ type RestartRecord struct {
 	Result string `json:"result,omitempty"`
 
 	// served is true if at least one new Pod was available when the restart succeeded, or when the rollout that superseded it completed. A
-	// restart without new Pods does not show that the new content works.
+	// restart without new Pods does not show that the new content works. Neither does a restart whose override bypassed the soak time.
 	//
 	// +optional
 	Served bool `json:"served,omitempty"`

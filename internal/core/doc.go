@@ -8,6 +8,7 @@
 //	policy             Which workloads and sources do the policies select, and why does a selector miss?
 //	fingerprint        What is the keyed hash of some content?
 //	sourcerecord       Has the content changed, and when? Has KICK read a write?
+//	credential         Does a source have the value in a user's file, and where else does that value occur?
 //
 // Which changes the Pods have:
 //

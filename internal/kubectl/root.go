@@ -1,6 +1,7 @@
 // Package kubectl is the plugin `kubectl kick`. It shows what KICK waits for and why, and requests restarts. It gathers
 // facts and decides with the same code as the controllers. It writes only KickRequests and the annotation that requests a
-// test message. It never reads the content of a Secret or ConfigMap, except for the options that Reloader publishes.
+// test message. It reads the values of Secrets and ConfigMaps only for --expect and --old-value-file, and for the options that Reloader
+// publishes.
 package kubectl
 
 import (
@@ -115,7 +116,7 @@ func newVersion(p *plugin) *cobra.Command {
 const rootExamples = `  kubectl kick scan -A                              # Which Pods have old values? Works without KICK.
   kubectl kick status -A                            # Which restarts are waiting, running or failed?
   kubectl kick explain deployment/web -n shop       # Why does this workload restart, or not?
-  kubectl kick wait secret/db -n shop --strict      # Wait until no Pod has the old value.
+  kubectl kick wait secret/db --expect key=FILE     # Wait until every Pod has the new value.
   kubectl kick restart deployment/web -n shop       # Restart a workload when its policies allow it.
   kubectl kick preview -f policy.yaml               # What would this policy do?`
 

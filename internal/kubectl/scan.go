@@ -18,19 +18,29 @@ func newScan(p *plugin) *cobra.Command {
 	var format, selector string
 	var exitCode bool
 	var namespaces namespaceFlags
+	var values valueFiles
 	cmd := &cobra.Command{
 		Use:   "scan [KIND/NAME | secret/NAME | configmap/NAME | pod/NAME]",
 		Short: "Find Pods with old values of Secrets and ConfigMaps, with or without KICK",
 		Long: "Lists the Pods that were scheduled before the last change of a Secret or ConfigMap that they use, and shows what would\n" +
 			"restart them. It checks the Pods of every owner, works without KICK in the cluster, and changes nothing. It only fetches\n" +
-			"the metadata of Secrets and ConfigMaps, but that needs the permission to list them.\n\n" + scan.NotCheckedHelp,
+			"the metadata of Secrets and ConfigMaps, but that needs the permission to list them.\n\n" +
+			"With --old-value-file, it reads their values too, and lists every place that has the value in the file: under any name\n" +
+			"and key, inside a URI or a file, encoded, or written out in a Pod spec. The values stay on your machine.\n\n" +
+			scan.NotCheckedHelp,
 		Example: "  kubectl kick scan -A\n  kubectl kick scan -n shop -l team=payments -o wide --exit-code\n" +
-			"  kubectl kick scan secret/db -A",
+			"  kubectl kick scan secret/db -A\n  kubectl kick scan -A --old-value-file leaked.txt",
 		Args: cobra.MaximumNArgs(2),
 		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
 			query, err := scanQuery(ctx, s, arguments, selector, namespaces)
 			if err != nil {
 				return err
+			}
+			if _, query.OldValue, err = values.read(s.IOStreams.In); err != nil {
+				return err
+			}
+			if narrowed := query.Pod != "" || !query.Labels.Empty(); narrowed && query.OldValue != nil {
+				return errors.New("--old-value-file searches whole namespaces: remove -l, or the name of the workload or Pod")
 			}
 			report, err := scan.RunAfterRead(ctx, s, query)
 			if err != nil {
@@ -46,6 +56,9 @@ func newScan(p *plugin) *cobra.Command {
 			if err := write(s.Out, format, report, writeTable); err != nil {
 				return err
 			}
+			if query.OldValue != nil && len(report.ForbiddenReads) > 0 {
+				return errors.New("the old value may be in an object that you do not have permission to read")
+			}
 			if passed := report.Verified() && report.Pods > 0; exitCode && !passed {
 				return errSilentExit
 			}
@@ -56,6 +69,7 @@ func newScan(p *plugin) *cobra.Command {
 	namespaces.addTo(cmd, "Check all namespaces")
 	flags.StringVarP(&selector, "selector", "l", "", "Check the Pods with these labels")
 	flags.BoolVar(&exitCode, "exit-code", false, "Exit with 1 if a Pod may be stale, a check is incomplete, or there are no Pods")
+	values.addOldValueTo(cmd, "Also list the places that have the value in this `FILE` (- is standard input)")
 	formatFlag(cmd, &format, formatText, formatWide, formatJSON, formatYAML)
 	return cmd
 }

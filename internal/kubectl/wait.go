@@ -22,6 +22,7 @@ type waitOptions struct {
 	strict           bool
 	timeout          time.Duration
 	changedSince     pastTime
+	values           valueFiles
 }
 
 const waitHelp = `Waits until the Pods of each workload have every change of its Secrets and ConfigMaps that was made before you ran the
@@ -32,14 +33,19 @@ A value from an external store reaches the cluster with a delay, through a synce
 --changed-since to the time of your change in the store. The command then also waits until at least one Secret or ConfigMap of
 each workload has changed since that time, and until every Pod has mounted its CSI volumes since then. It prints what changed.
 
-With secret/NAME, the command succeeds only when the old value is gone from the Secret and from every Pod, including the Pods of
-Jobs and of workloads that KICK does not manage. If the old value returns, the command fails at once: do not revoke that value.
-Set --changed-since to a time just before your change, and name the keys that you rotate with --key. If the Secret has copies,
-choose their namespaces with --namespaces or --namespace-selector; -A also includes unrelated Secrets of the same name.
-configmap/NAME works in the same way, but a ConfigMap may return to earlier content unless you set --changed-since.
+Before you revoke a credential, wait for secret/NAME with --expect KEY=FILE. The command then succeeds only when every copy of the
+Secret has exactly that value, and no Pod that uses the Secret is older than its last change. That includes the Pods of Jobs and
+of workloads that KICK does not manage, and needs neither a policy nor a running KICK. If a copy loses the value, the command
+fails at once. Choose the copies with --namespaces or --namespace-selector; -A also includes unrelated Secrets of the same name.
+With --old-value-file, the command also waits until that value is gone from every Secret, ConfigMap and Pod spec in these
+namespaces, and until no Pod there is older than a Secret or ConfigMap that it uses. Only these two flags read values. They use
+your own permissions, and the values stay on your machine. configmap/NAME works in the same way.
 
-With -o json or -o yaml, the messages go to standard error. A successful wait then prints the KickRequests of the workloads, or
-for a Secret or ConfigMap the same report as scan.`
+If you do not have the value, use --strict, set --changed-since to a time just before the change, and name the rotated keys with
+--key. The command then relies on KICK's record, and fails if that cannot rule out a rollback.
+
+With -o json or -o yaml, the messages go to standard error. A successful wait for workloads then prints their KickRequests. A wait
+for a Secret, a ConfigMap or an old value always prints the report of scan, with the fields result, reasons and caveats.`
 
 func newWait(p *plugin) *cobra.Command {
 	var options waitOptions
@@ -47,12 +53,12 @@ func newWait(p *plugin) *cobra.Command {
 		Use:   "wait (KIND/NAME... | secret/NAME | configmap/NAME | [KIND[,KIND]] -l SELECTOR)",
 		Short: "Wait until workloads, or all Pods that use a Secret or ConfigMap, are up to date",
 		Long:  waitHelp + "\n\n" + scan.NotCheckedHelp,
-		Example: "  kubectl kick wait secret/db --namespaces shop,billing --key password --changed-since \"$since\" --strict\n" +
+		Example: "  kubectl kick wait secret/db --namespaces shop,billing --expect password=new.txt --old-value-file old.txt\n" +
 			"  kubectl kick wait deployment/web statefulset/orders --timeout 10m\n" +
 			"  kubectl kick wait -A -l team=shop --strict --changed-since 2026-11-30T04:12:00Z",
 		Args: func(cmd *cobra.Command, arguments []string) error {
 			_, err := options.workloads("", arguments)
-			if selection.NamesSourceOrPod(arguments) {
+			if options.forSource(arguments) {
 				_, err = options.source(arguments)
 			}
 			if err != nil {
@@ -63,7 +69,7 @@ func newWait(p *plugin) *cobra.Command {
 		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
 			ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(options.timeout, 0))
 			defer cancel()
-			if selection.NamesSourceOrPod(arguments) {
+			if options.forSource(arguments) {
 				return waitForSource(ctx, s, options, arguments)
 			}
 			return waitForWorkloads(ctx, s, options, arguments)
@@ -72,7 +78,9 @@ func newWait(p *plugin) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVarP(&options.selector, "selector", "l", "", "Wait for the workloads with these labels")
 	options.namespaces.addTo(cmd, "With -l, secret/NAME or configmap/NAME, check all namespaces")
-	keysFlag(cmd, &options.keys, "With secret/NAME or configmap/NAME, the `keys` that are being rotated; other keys do not count")
+	keysFlag(cmd, &options.keys, "With secret/NAME or configmap/NAME, the rotated `keys`; keys that changed with them count too")
+	options.values.addExpectTo(cmd)
+	options.values.addOldValueTo(cmd, "Also wait until the value in this `FILE` is gone from the namespaces (- is standard input)")
 	flags.BoolVar(&options.strict, "strict", false, "Fail if a Pod cannot be verified, for example below a StatefulSet partition")
 	flags.Var(&options.changedSince, "changed-since", "Also wait for a change since this time, such as 2026-11-30T04:12:00Z or 10m (ago)")
 	durationFlag(cmd, &options.timeout, "timeout", 0, "How long to wait; 0 means no limit")
@@ -94,6 +102,8 @@ func (o waitOptions) workloads(namespace string, arguments []string) (selection.
 		return selected, errors.New("names cannot be combined with -l: remove the names or the flag")
 	case len(o.keys) > 0:
 		return selected, errors.New("--key needs a Secret or ConfigMap: write secret/NAME in place of the workloads, or remove the flag")
+	case len(o.values.expect)+len(o.values.oldValue) > 0:
+		return selected, errors.New("--expect and --old-value-file check every Pod: write secret/NAME in place of the workloads")
 	case named:
 		return selected.InNamespaces(o.namespaces.selected(namespace))
 	}
@@ -104,8 +114,20 @@ func (o waitOptions) workloads(namespace string, arguments []string) (selection.
 	return selected, err
 }
 
-// source reads the arguments of a wait for a Secret or ConfigMap.
+// forSource reports whether the wait is for a Secret or ConfigMap, or only for an old value.
+func (o waitOptions) forSource(arguments []string) bool {
+	onlyOldValue := len(arguments) == 0 && o.selector == "" && len(o.values.oldValue) > 0
+	return onlyOldValue || selection.NamesSourceOrPod(arguments)
+}
+
+// source reads the arguments of such a wait.
 func (o waitOptions) source(arguments []string) (scan.Query, error) {
+	if len(arguments) == 0 {
+		if len(o.values.expect)+len(o.keys) > 0 || o.changedSince != (pastTime{}) {
+			return scan.Query{}, errors.New("--expect, --key and --changed-since need a Secret or ConfigMap: add secret/NAME")
+		}
+		return scan.Query{}, nil
+	}
 	query, err := selection.ParseQuery("wait", arguments)
 	switch {
 	case query.Pod != "":
@@ -152,8 +174,11 @@ func waitForSource(ctx context.Context, s *session.Session, options waitOptions,
 	if err != nil {
 		return err
 	}
+	if resolved.Expected, resolved.OldValue, err = options.values.read(s.IOStreams.In); err != nil {
+		return err
+	}
 	if isEncoded(options.format) {
-		resolved.OnSourceDone = func(report *scan.Report) error { return write(s.Out, options.format, report, nil) }
+		resolved.OnOutcome = func(outcome wait.Outcome) error { return write(s.Out, options.format, outcome, nil) }
 	}
 	return wait.ForSource(ctx, progressSession(s, options.format), query, resolved)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/session"
@@ -28,7 +29,7 @@ func TestRandomHistoriesOfRevocations(t *testing.T) {
 	counts := newLimitCounts()
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRevoker(t, outcomes)
-		commands := []func(*rapid.T){r.waitForSecret, r.waitForSecret, r.waitForWorkload, r.scan}
+		commands := []func(*rapid.T){r.waitForSecret, r.waitForSecret, r.waitForSecret, r.waitForWorkload, r.scan}
 		for range 3 {
 			r.rotate(t)
 			for range 3 {
@@ -47,7 +48,7 @@ func TestRandomHistoriesOfRevocations(t *testing.T) {
 	if !usesDefaults() {
 		return
 	}
-	for _, outcome := range []string{"revoked", "rollback refused", "lagging copy awaited", "workload up to date", "old Pod found"} {
+	for _, outcome := range []string{"revoked by time", "revoked by value", "rollback refused", "lagging copy awaited", "workload up to date", "old Pod found"} {
 		if outcomes[outcome] == 0 {
 			t.Errorf("no command ended with: %s", outcome)
 		}
@@ -61,6 +62,8 @@ type revoker struct {
 	// since is the time of --changed-since, and old holds the value that the key a had then, by namespace.
 	since time.Time
 	old   map[string]string
+	// value is the value that the tool is writing.
+	value string
 	// outcomes counts how the commands ended.
 	outcomes map[string]int
 }
@@ -105,6 +108,7 @@ func (r *revoker) rotate(t *rapid.T) {
 	r.since = r.c.now
 	r.old = map[string]string{}
 	value := r.newContent("a")["a"]
+	r.value = value
 	for _, in := range r.namespaces {
 		old := r.c.content(copyIn(in, db)).data["a"]
 		r.old[in] = old
@@ -170,12 +174,17 @@ func (r *revoker) runWait(t *rapid.T, run func(context.Context, *session.Session
 	return out.String(), err == nil
 }
 
-// waitForSecret runs the command that the manual recommends before a revocation.
+// waitForSecret runs one of the two commands that the manual gives for a revocation. Whatever it prints, a success is followed by one.
 func (r *revoker) waitForSecret(t *rapid.T) {
-	r.oracle.logf("a user waits for secret/db, changed since %s", r.since.Format(clockFormat))
+	form := oneOf(t, "form", "by time", "by value")
+	r.oracle.logf("a user waits for secret/db %s, changed since %s", form, r.since.Format(clockFormat))
 	output, succeeded := r.runWait(t, func(ctx context.Context, s *session.Session, options wait.Options) error {
-		options.Since = r.since
-		options.Keys = []string{"a"}
+		if form == "by value" {
+			options.Expected = scan.Expected{"a": credential.Value(r.value)}
+		} else {
+			options.Since = r.since
+			options.Keys = []string{"a"}
+		}
 		return wait.ForSource(ctx, s, scan.Query{In: connection.Namespaces{Names: r.namespaces}, Source: db}, options)
 	})
 	if strings.Contains(output, "not changed since") {
@@ -187,14 +196,7 @@ func (r *revoker) waitForSecret(t *rapid.T) {
 	if !succeeded {
 		return
 	}
-	if strings.Contains(output, "check that it has the new value before you revoke") {
-		r.outcomes["warned"]++
-		hasOldValue := func(in string) bool { return r.c.content(copyIn(in, db)).data["a"] == r.old[in] }
-		if slices.ContainsFunc(r.namespaces, hasOldValue) {
-			return // The user follows the warning, and finds the old value.
-		}
-	}
-	r.outcomes["revoked"]++
+	r.outcomes["revoked "+form]++
 	for _, in := range r.namespaces {
 		if r.c.content(copyIn(in, db)).data["a"] == r.old[in] {
 			r.oracle.fail("the old value is revoked, and the copy in %s has it", in)

@@ -71,7 +71,7 @@ func (e *randomEditor) writeRequest(ctx context.Context, w client.Object) error 
 	r.Spec.Manual = anyOf(e, e.manual(), e.manual(), nil)
 	r.Spec.Proceed = anyOf(e, nil, nil, nil, &v1alpha1.Proceed{Stamp: "x", RequestedBy: e.user(), Override: e.maybe()})
 	if r.ResourceVersion != "" {
-		return anyOf(e, e.Update, e.Update, e.updateStatus)(ctx, r)
+		return anyOf(e, e.Update, e.updateStatus)(ctx, r)
 	}
 	target := &r.Spec.TargetRef
 	target.APIVersion = anyOf(e, target.APIVersion, "argoproj.io/v1alpha1")
@@ -140,7 +140,7 @@ var _ = Describe("A user with the role edit under a suspended ClusterKickPolicy"
 
 		admitted := 0
 		for range editorWrites {
-			write := anyOf(e, e.writeRequest, e.writeRequest, e.writeRequest, e.writeRequest, e.writeWorkload, e.writePolicy, e.writeSecret)
+			write := anyOf(e, e.writeRequest, anyOf(e, e.writeWorkload, e.writePolicy, e.writeSecret))
 			if write(ctx, anyOf(e, all...)) == nil {
 				admitted++
 			}

@@ -149,11 +149,11 @@ var _ = Describe("A rotation that goes wrong", func() {
 		byKey.prints(ctx, "(waiting for the key key)")
 		setKey(ctx, source, "user", new("first"))
 		rewrite(ctx, source, "new")
-		Expect(byKey.exits(ctx, 0)).To(ContainSubstring("has an old value (2 Pods checked)"))
+		Expect(byKey.exits(ctx, 0)).To(ContainSubstring("has an old value (1 Pod checked)"))
 		Expect(pluginFails(ctx, wait...)).To(ContainSubstring("the key user of secret/db"))
 	}, NodeTimeout(pollTimeout*2))
 
-	It("fails at a further write if no policy lets KICK compare the contents, and qualifies a success", func(ctx SpecContext) {
+	It("fails at a further write if no policy lets KICK compare the contents, and gives no strict success", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "old")
 		web := deployment(namespace, "web", envFromSecret("db"))
@@ -168,7 +168,8 @@ var _ = Describe("A rotation that goes wrong", func() {
 		Expect(wait.exits(ctx, 1)).To(And(ContainSubstring("was written again during the wait"), ContainSubstring(doNotRevoke)))
 		nextSecond()
 		deletePods(ctx, web)
-		Expect(pluginOutput(ctx, arguments...)).To(ContainSubstring("an earlier rollback cannot be ruled out"))
+		Expect(pluginFails(ctx, arguments...)).To(And(ContainSubstring("a rollback cannot be ruled out"), ContainSubstring("--expect")))
+		Expect(pluginOutput(ctx, append(arguments, "--strict=false")...)).To(ContainSubstring("a rollback cannot be ruled out"))
 	}, NodeTimeout(pollTimeout*2))
 
 	It("is not verified if KICK has seen the new value, and not the write after it", func(ctx SpecContext) {
@@ -197,7 +198,7 @@ var _ = Describe("A rotation that goes wrong", func() {
 		DeferCleanup(func(ctx SpecContext) { kubectl(ctx, "delete", "clusterrolebinding", name) })
 		wait := []string{"wait", "secret/" + name, "-A", "--strict", "--as", name, rotationBegins()}
 		rewrite(ctx, source, "new")
-		Expect(pluginOutput(ctx, wait...)).To(ContainSubstring("the copies that no workload uses are not checked"))
+		Expect(pluginFails(ctx, wait...)).To(ContainSubstring("the copies that no workload uses are not checked"))
 		create(ctx, secret(second, name, "old"), cronJob(second, "nightly", secretVolume(name)))
 		Expect(pluginFails(ctx, wait...)).To(ContainSubstring("The copy that cronjob/nightly uses in namespace " + second))
 	}, NodeTimeout(pollTimeout*2))
@@ -262,7 +263,7 @@ var _ = Describe("A rotation that goes wrong", func() {
 		since := rotationBegins()
 		rewrite(ctx, source, "typo")
 		wait := startPlugin(ctx, "wait", "secret/db", "-n", namespace, "--strict", since)
-		wait.prints(ctx, "statefulset/store has the new value, but its restart is not complete")
+		wait.prints(ctx, "statefulset/store has no Pod from before the last change, but its restart is not complete")
 		rewrite(ctx, source, "old")
 		Expect(wait.exits(ctx, 1)).To(ContainSubstring(doNotRevoke))
 	}, NodeTimeout(pollTimeout*2))

@@ -3,6 +3,7 @@
 package node
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,6 +14,8 @@ import (
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/test/node/internal/truth"
@@ -42,33 +45,39 @@ type pipelineFixture struct {
 	folder    string
 }
 
-func passwordKeyRef(pod *corev1.PodSpec) {
-	secretKeyRef(pod)
-	app(pod).Env[len(app(pod).Env)-1].ValueFrom.SecretKeyRef.Key = "password"
+const oldPassword, newPassword = "old-password", "new-password"
+
+func readsKey(key string) podOption {
+	return func(pod *corev1.PodSpec) {
+		secretKeyRef(pod)
+		app(pod).Env[len(app(pod).Env)-1].ValueFrom.SecretKeyRef.Key = key
+	}
 }
 
+// newPipelineFixture has the password in two keys. The second namespace reads only the key that the pipeline does not name.
 func newPipelineFixture(ctx SpecContext) *pipelineFixture {
 	GinkgoHelper()
 	c := &pipelineFixture{folder: GinkgoT().TempDir()}
-	for range 2 {
+	for _, key := range []string{"password", "uri"} {
 		s := newScenario(ctx)
 		source := secret("")
-		web := s.deployment(passwordKeyRef)
-		source.Data = map[string][]byte{"password": []byte("old"), "user": []byte("shop")}
+		web := s.deployment(readsKey(key))
+		source.Data = map[string][]byte{"password": []byte(oldPassword), "uri": []byte(oldPassword), "user": []byte("shop")}
 		s.deploy(source, web)
 		c.scenarios = append(c.scenarios, s)
 		c.webs = append(c.webs, web)
 	}
 	for i, s := range c.scenarios {
-		s.awaitRunning("old", c.webs[i])
+		s.awaitRunning(oldPassword, c.webs[i])
 	}
 	plugin, err := filepath.Abs(released("kubectl-kick_linux_*[0-9]"))
 	Expect(err).NotTo(HaveOccurred())
 	Expect(os.Symlink(plugin, filepath.Join(c.folder, "kubectl-kick"))).To(Succeed())
 	Expect(os.Symlink(node.Binaries().Kubectl, filepath.Join(c.folder, "kubectl"))).To(Succeed())
 	c.script("store-new-password.sh", `for namespace in `+c.scenarios[0].namespace+` `+c.scenarios[1].namespace+`; do
-  kubectl patch secret db -n "$namespace" --type merge -p '{"stringData":{"password":"'"$password"'"}}' || exit 1
+  kubectl patch secret db -n "$namespace" --type merge -p '{"stringData":{"password":"'"$password"'","uri":"'"$password"'"}}' || exit 1
 done`)
+	Expect(os.WriteFile(filepath.Join(c.folder, "old.txt"), []byte(oldPassword), 0o600)).To(Succeed())
 	c.script("revoke-old-password.sh", "touch revoked")
 	nextSecond()
 	return c
@@ -85,7 +94,8 @@ func (f *pipelineFixture) start(commands, password string) <-chan error {
 		s.verifier.expect(password)
 	}
 	commands = strings.ReplaceAll(commands, "shop,billing", f.scenarios[0].namespace+","+f.scenarios[1].namespace)
-	script := fmt.Sprintf("cd %q; export PATH=$PWD:$PATH password=%q; exec >>output 2>&1\n%s", f.folder, password, commands)
+	script := fmt.Sprintf("cd %q; export PATH=$PWD:$PATH password=%q; exec >>output 2>&1\n", f.folder, password) +
+		`printf %s "$password" >new.txt` + "\n" + commands
 	ended := make(chan error, 1)
 	go func() {
 		_, err := node.Client(f.scenarios[0].ctx, "/bin/sh", "-c", script)
@@ -128,24 +138,73 @@ func (f *pipelineFixture) inUse() (values []string) {
 	return values
 }
 
+// expectRevocationAfterManualRestart restarts the workloads of some namespaces, which KICK does not, while the pipeline waits for them.
+func (f *pipelineFixture) expectRevocationAfterManualRestart(rotation <-chan error, namespaces ...int) {
+	GinkgoHelper()
+	f.prints("nothing will restart it")
+	nextSecond()
+	for _, i := range namespaces {
+		Expect(f.revocation()).NotTo(BeAnExistingFile())
+		Expect(f.ends(f.start("kubectl rollout restart deployment/web -n "+f.scenarios[i].namespace, newPassword))).To(Succeed(), f.output)
+	}
+	Expect(f.ends(rotation)).To(Succeed(), f.output)
+	Expect(f.inUse()).NotTo(ContainElement(oldPassword))
+	Expect(f.revocation()).To(BeAnExistingFile())
+}
+
 var _ = Describe("The pipeline of the manual", func() {
 	pipeline := func() string { return printed("rotation.md", "revoke-old-password.sh") }
 
 	It("revokes the old password after a good rotation", func(ctx SpecContext) {
 		c := newPipelineFixture(ctx)
-		Expect(c.ends(c.start(pipeline(), "new"))).To(Succeed(), c.output)
-		Expect(c.inUse()).NotTo(ContainElement("old"))
+		Expect(c.ends(c.start(pipeline(), newPassword))).To(Succeed(), c.output)
+		Expect(c.inUse()).NotTo(ContainElement(oldPassword))
 		Expect(c.revocation()).To(BeAnExistingFile())
 	})
 
-	It("does not revoke the old password after a rollback", startsFirst, func(ctx SpecContext) {
+	It("revokes it when a copy without a policy has been restarted too", func(ctx SpecContext) {
+		c := newPipelineFixture(ctx)
+		c.scenarios[1].remove(c.scenarios[1].policy)
+		c.scenarios[1].awaitRequest(c.webs[1], haveReason(v1alpha1.ReasonNotManaged))
+		c.expectRevocationAfterManualRestart(c.start(pipeline(), newPassword), 1)
+	})
+
+	It("revokes it while KICK is off, when the workloads have been restarted", Serial, func(ctx SpecContext) {
+		c := newPipelineFixture(ctx)
+		kick := &appsv1.Deployment{}
+		Expect(k8s.Get(ctx, client.ObjectKey{Namespace: "kick-system", Name: "kick"}, kick)).To(Succeed())
+		scale := func(ctx context.Context, replicas int32) {
+			patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, replicas))
+			Expect(k8s.Patch(ctx, kick, patch)).To(Succeed())
+			Eventually(func(g Gomega) {
+				var pods corev1.PodList
+				g.Expect(k8s.List(ctx, &pods, client.InNamespace(kick.Namespace), client.MatchingLabels(kick.Spec.Selector.MatchLabels))).To(Succeed())
+				g.Expect(pods.Items).To(HaveLen(int(replicas)))
+				for i := range pods.Items {
+					g.Expect(&pods.Items[i]).To(beReady())
+				}
+			}).WithContext(ctx).Should(Succeed())
+		}
+		DeferCleanup(scale, *kick.Spec.Replicas)
+		for i, s := range c.scenarios {
+			s.awaitRequest(c.webs[i], haveEnded())
+		}
+		scale(ctx, 0)
+		c.expectRevocationAfterManualRestart(c.start(pipeline(), newPassword), 0, 1)
+	})
+
+	It("does not revoke the old password after a retry and a rollback", startsFirst, func(ctx SpecContext) {
 		c := newPipelineFixture(ctx)
 		rotation := c.start(pipeline(), truth.Typo)
 		c.prints(" is crashing")
-		Expect(c.ends(c.start("./store-new-password.sh", "old"))).To(Succeed(), c.output)
+		Expect(os.Remove(filepath.Join(c.folder, "output"))).To(Succeed())
+		retry := c.start(pipeline(), truth.Typo)
+		c.prints(" is crashing")
+		Expect(c.ends(c.start("./store-new-password.sh", oldPassword))).To(Succeed(), c.output)
 		Expect(c.ends(rotation)).NotTo(Succeed(), c.output)
+		Expect(c.ends(retry)).NotTo(Succeed(), c.output)
 		Expect(c.output()).To(ContainSubstring("do not revoke"))
-		Eventually(c.inUse).WithContext(ctx).Should(ContainElement("old")) // Every container may still be in its back-off.
+		Eventually(c.inUse).WithContext(ctx).Should(ContainElement(oldPassword)) // Every container may still be in its back-off.
 		Expect(c.revocation()).NotTo(BeAnExistingFile())
 	})
 
@@ -154,20 +213,20 @@ var _ = Describe("The pipeline of the manual", func() {
 		for _, s := range c.scenarios {
 			s.closeWindow()
 		}
-		rotation := c.start(pipeline(), "new")
+		rotation := c.start(pipeline(), newPassword)
 		for i, s := range c.scenarios {
 			s.awaitRequest(c.webs[i], haveReason(v1alpha1.ReasonNeverOpens))
 		}
-		c.prints("--key password --override")
-		Expect(c.inUse()).To(ConsistOf("old", "old"))
+		c.prints(" --override")
+		Expect(c.inUse()).To(ConsistOf(oldPassword, oldPassword))
 		Expect(c.revocation()).NotTo(BeAnExistingFile())
 
-		Expect(c.ends(c.start(printed("leak.md", "kick restart"), "new"))).To(Succeed(), c.output)
+		Expect(c.ends(c.start(printed("leak.md", "kick restart"), newPassword))).To(Succeed(), c.output)
 		Expect(c.ends(rotation)).To(Succeed(), c.output)
-		Expect(c.inUse()).NotTo(ContainElement("old"))
+		Expect(c.inUse()).NotTo(ContainElement(oldPassword))
 		Expect(c.revocation()).To(BeAnExistingFile())
 		for i, s := range c.scenarios {
-			s.awaitOneRestart(c.webs[i], "old", "new")
+			s.awaitOneRestart(c.webs[i], oldPassword, newPassword)
 		}
 	})
 })

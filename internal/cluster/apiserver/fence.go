@@ -33,7 +33,8 @@ type Fence struct {
 // Lease for renewDeadline.
 func NewFence(lease types.NamespacedName, duration, renewDeadline time.Duration, clock clock.PassiveClock) *Fence {
 	return &Fence{
-		leasePath: "/namespaces/" + lease.Namespace + "/leases/" + lease.Name, duration: duration, renewDeadline: renewDeadline, clock: clock,
+		leasePath: "/namespaces/" + lease.Namespace + "/leases/" + lease.Name,
+		duration:  duration, renewDeadline: renewDeadline, clock: clock,
 	}
 }
 

@@ -45,6 +45,16 @@ func Objects() []client.Object {
 	return objects
 }
 
+// Whole returns an empty object and an empty list of a kind, for reads that include the values.
+func Whole(kind v1alpha1.SourceKind) (client.Object, client.ObjectList) {
+	return kinds[kind].object(), kinds[kind].list()
+}
+
+// ContentOf returns the content of an object from Whole.
+func ContentOf(kind v1alpha1.SourceKind, object client.Object) fingerprint.Content {
+	return kinds[kind].content(object)
+}
+
 func secretContent(object client.Object) fingerprint.Content {
 	secret := object.(*corev1.Secret)
 	return fingerprint.Content{

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
@@ -37,6 +38,21 @@ func MayHaveLostKey(metadata *metav1.PartialObjectMetadata, had sourcerecord.Key
 	return slices.ContainsFunc(had, func(key sourcerecord.KeyRecord) bool {
 		return key.Digest != nil && len(possibleOwners(metadata, key.Name)) == 0
 	})
+}
+
+// WriterWithOldTimestamp names an owner of content whose timestamp may be older than its values, and is empty if there is none. Flux, Argo
+// CD and kubectl apply --server-side merge the entries of kubectl into their own. If their apply then changes no value, the later time is
+// lost. kubectl does so only for an object that it has applied client-side before.
+func WriterWithOldTimestamp(metadata *metav1.PartialObjectMetadata) string {
+	_, appliedClientSide := metadata.Annotations[corev1.LastAppliedConfigAnnotation]
+	for _, entry := range metadata.ManagedFields {
+		migrated := entry.Manager == "kubectl" && appliedClientSide
+		merges := migrated || entry.Manager == "kustomize-controller" || entry.Manager == "argocd-controller"
+		if merges && entry.Operation == metav1.ManagedFieldsOperationApply && ownsContent(entry.FieldsV1) {
+			return entry.Manager
+		}
+	}
+	return ""
 }
 
 // possibleOwners returns the field managers that may own a field or key of some name.

@@ -111,8 +111,8 @@ type restartAttempt struct {
 	failed bool
 }
 
-// inconclusive reports whether the restart has neither passed nor failed, because it left no new Pod: the workload was scaled to zero
-// before its end, or all its Pods are below a partition.
+// inconclusive reports whether the restart has neither passed nor failed: the workload was scaled to zero before its end, all its Pods are
+// below a partition, or an override bypassed the soak.
 func (a *restartAttempt) inconclusive() bool { return a.completed && !a.served && !a.failed }
 
 // attemptIn sums up some restarts, newest first. The first restart that leaves a serving Pod decides the attempt.

@@ -9,6 +9,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"hash"
+	"iter"
 	"maps"
 	"slices"
 
@@ -47,6 +48,19 @@ type Content struct {
 	Data map[string][]byte
 	// BinaryData holds a ConfigMap's binaryData.
 	BinaryData map[string][]byte
+}
+
+// Values yields each key with its value, from both maps.
+func (c Content) Values() iter.Seq2[string, []byte] {
+	return func(yield func(string, []byte) bool) {
+		for _, values := range []map[string][]byte{c.Data, c.BinaryData} {
+			for key, value := range values {
+				if !yield(key, value) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // Tags of the two maps in the encoding. A key that moves from one to the other is a change.

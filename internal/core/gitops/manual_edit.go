@@ -22,7 +22,7 @@ type ManualEdit struct {
 	Manager, Field string
 }
 
-// RevertWarning says which tool may undo the edit, and what to do. It is empty if no tool applies the object, or if the tool makes the edit.
+// RevertWarning says which tool may undo the edit, and what to do. It is empty if no tool applies the object, or the tool makes the edit.
 func (e ManualEdit) RevertWarning() string {
 	labels := e.Object.GetLabels()
 	annotations := e.Object.GetAnnotations()
@@ -37,7 +37,7 @@ func (e ManualEdit) RevertWarning() string {
 		return "Flux applies this object, and will remove a field that kubectl has set; set it in Git, or undo your change and repeat it " +
 			"with " + KeepUnderFlux
 	case labels[HelmReleaseLabel] != "", e.appliedBy(releaseManager, "spec"):
-		return "a HelmRelease of Flux applies this object, and may undo your change; change it in Git, or run flux suspend helmrelease first"
+		return "a HelmRelease of Flux applies this object and may undo your change; change it in Git, or run flux suspend helmrelease first"
 	case annotations[TrackingAnnotation] != "", e.appliedBy(argoManager, "spec"):
 		return "Argo CD applies this object, and a sync may undo your change; change it in Git, or turn off the automated sync first"
 	default:

@@ -39,6 +39,8 @@ type Transition struct {
 	Restarts bool
 	// Manual is the manual restart in the spec. Its override is set only if KICK honors it.
 	Manual *v1alpha1.ManualRestart
+	// SoakBypassed is true if the newest restart of the history has an override that bypasses the soak of a canary.
+	SoakBypassed bool
 	// Bypasses are the closed checks of the gate that the restart bypasses.
 	Bypasses GateBypasses
 	// ReplacedRestartAt is the scheduled restartAt of an Argo Rollout that the restart overwrites, empty for none.
@@ -179,7 +181,7 @@ func (t Transition) recordResult(last *v1alpha1.RestartRecord, after *v1alpha1.K
 	case result == v1alpha1.ReasonSucceeded, result != "" && last.Result == "":
 		last.Result = result
 		last.EndedAt = new(metav1.NewMicroTime(t.Now))
-		last.Served = result == v1alpha1.ReasonSucceeded && t.Rollout.Serves()
+		last.Served = result == v1alpha1.ReasonSucceeded && t.Rollout.Serves() && !t.SoakBypassed
 	}
 }
 

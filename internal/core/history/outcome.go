@@ -16,7 +16,7 @@ func (t Transition) keepOutcome(last, earlier *v1alpha1.RestartRecord, after *v1
 	endsUpToDate := a.Situation == assess.Fresh && requeststatus.StageOf(after).Ended()
 	endsSuperseded := endsUpToDate && last.Result == v1alpha1.ResultSuperseded && a.Stamp != assess.NoStamp
 	if endsSuperseded {
-		last.Served = a.Stamp.Gone() && a.RolloutDone && t.Rollout.Serves()
+		last.Served = a.Stamp.Gone() && a.RolloutDone && t.Rollout.Serves() && !t.SoakBypassed
 	}
 	switch {
 	case last.Failure != "":

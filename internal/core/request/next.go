@@ -354,6 +354,7 @@ func (d decision) transition(restarts bool) history.Transition {
 	transition := history.Transition{
 		Before: d.before, Assessment: d.Assessment, Rollout: d.facts.Rollout, Restarts: restarts, Manual: manual, Now: d.now,
 	}
+	transition.SoakBypassed = len(d.before.History) > 0 && d.bypassesSoak(d.before.History[0].Manual)
 	proceed := d.facts.Proceed
 	current := d.before.CurrentRollout
 	if proceed != nil && current != nil && proceed.Stamp == current.ID() {

@@ -109,10 +109,14 @@ func (r restart) checkGate(input gate.Input) Step {
 
 // stamp records the restart in the status.
 func (r restart) stamp(assignment canary.Assignment) Step {
-	needsSoak := r.facts.Policy.CanarySoak() > 0 || r.facts.Rollout.OnDelete // Only the soak shows that such Pods become ready.
+	hasSoak := r.facts.Policy.CanarySoak() > 0 && !r.bypassesSoak(r.Manual)
+	needsSoak := hasSoak || r.facts.Rollout.OnDelete // Only the soak shows that such Pods become ready.
 	restartRecord := &v1alpha1.Rollout{
 		Stamp: r.newStamp(), StartedAt: metav1.NewMicroTime(r.now), Manual: r.Manual != nil, Before: r.Health,
 		Canary: assignment.DescribeRole(), Soaking: needsSoak && r.mayBeCanary(assignment),
+	}
+	if r.override && r.afterOverride.Canaries() == 0 {
+		restartRecord.Canary = ""
 	}
 	restartRecord.Streak, restartRecord.StreakWriters = r.backoffLevel()
 	setCovers(restartRecord, r.RequiredChanges)
@@ -142,8 +146,17 @@ func (r restart) stamp(assignment canary.Assignment) Step {
 	return Step{Status: status, Stamp: restartRecord.Stamp}
 }
 
+// bypassesSoak reports whether the override of a manual restart, which may be nil, bypasses all policies with a soak. Such a restart is no
+// canary: the workloads without an override choose their own.
+func (d decision) bypassesSoak(manual *v1alpha1.ManualRestart) bool {
+	if manual == nil || !manual.Override || d.settings.OverrideUnchecked || d.facts.Rollout.OnDelete {
+		return false
+	}
+	return d.facts.Policy.CanarySoak() > 0 && d.facts.Policy.AfterOverride(true, manual.ClusterOverride).Canaries() == 0
+}
+
 // mayBeCanary reports whether other workloads may use this restart as their canary. That includes a restart that waited for no canary
-// because of an override or a label, and a restart that replaces a canary's restart before the end of its soak.
+// because of a label, and a restart that replaces a canary's restart before the end of its soak.
 func (r restart) mayBeCanary(assignment canary.Assignment) bool {
 	if r.Restart != nil && r.Restart.Soaking {
 		return true

@@ -50,11 +50,12 @@ func (k Keys) Get(name string) (KeyRecord, bool) {
 // AffectedByChange reports whether a reference reads a key that changed at the given time. If the keys are not recorded, every reference
 // counts as affected.
 func (k Keys) AffectedByChange(reference sourceref.Reference, change time.Time) bool {
-	return k == nil || slices.ContainsFunc(k, func(key KeyRecord) bool {
-		beganThen := func(version PreviousVersion) bool { return version.Since.Equal(change) }
-		changedThen := key.ChangedAt.Equal(change) || slices.ContainsFunc(key.Previous, beganThen)
-		return changedThen && reference.Reads(key.Name)
-	})
+	return k == nil || slices.ContainsFunc(k, func(key KeyRecord) bool { return key.changedThen(change) && reference.Reads(key.Name) })
+}
+
+// changedThen reports whether one of the key's values on record was written at the given time.
+func (r KeyRecord) changedThen(change time.Time) bool {
+	return r.ChangedAt.Equal(change) || slices.ContainsFunc(r.Previous, func(v PreviousVersion) bool { return v.Since.Equal(change) })
 }
 
 // unlistedKeys stands for all keys that may have been removed while the source had too many to record. No real key has this name.

@@ -26,9 +26,9 @@ type RotationState int
 const (
 	// Replaced: the old values are gone.
 	Replaced RotationState = iota
-	// FirstReadTooLate: the record begins after Since, or shows no change at all, so the old values are not known.
+	// FirstReadTooLate: the record begins too late to show which values are the old ones.
 	FirstReadTooLate
-	// RevertedEarlier: a key returned to an earlier value before the last change, and nothing says whether the rotation includes that key.
+	// RevertedEarlier: a key has had a newer value than its current one, and nothing says whether that is a value to revoke.
 	RevertedEarlier
 	// HistoryIncomplete: the record does not have every value since Since.
 	HistoryIncomplete
@@ -86,7 +86,35 @@ func (r Record) checkNamedKeys(rotation Rotation) (result RotationResult) {
 		}
 		result.add(state, name, key.ChangedAt)
 	}
+	for _, name := range r.KeysChangedWith(rotation) {
+		if key, _ := r.Keys.Get(name); key.ChangedAt.After(result.At) && key.revertedAfterNewer(time.Time{}) {
+			result.add(RevertedEarlier, name, key.ChangedAt)
+		}
+	}
 	return result
+}
+
+// KeysChangedWith returns the other keys that changed in the same write as a key of the rotation. They may hold the same value, as a URI
+// does. The writes are the last one of each key, and any others since the rotation began, except for the first value on record.
+func (r Record) KeysChangedWith(rotation Rotation) (names []string) {
+	var writes []time.Time
+	for _, name := range rotation.Keys {
+		key, known := r.Keys.Get(name)
+		if known {
+			writes = append(writes, key.ChangedAt)
+		}
+		for i, version := range key.Previous {
+			if i > 0 && !version.Since.Before(rotation.Since) {
+				writes = append(writes, version.Since)
+			}
+		}
+	}
+	for _, key := range r.Keys {
+		if key.Name != unlistedKeys && !slices.Contains(rotation.Keys, key.Name) && slices.ContainsFunc(writes, key.changedThen) {
+			names = append(names, key.Name)
+		}
+	}
+	return names
 }
 
 // checkAllKeys requires a change of some key, and that no key has returned to an old value.
@@ -128,6 +156,7 @@ func (r Record) stateWithoutKeys(content KeyRecord, rotation Rotation) RotationS
 	return state
 }
 
+// stateOf accepts only the value that was the last to appear for the first time. Any other may be the one that a retry has restored.
 func (r Record) stateOf(key KeyRecord, rotation Rotation) RotationState {
 	since := rotation.Since
 	// A change without a timestamp has the time at which KICK read it, and may have happened before the rotation began.
@@ -139,10 +168,10 @@ func (r Record) stateOf(key KeyRecord, rotation Rotation) RotationState {
 		return Replaced
 	case key.hasOldValue(since), key.revertedAfterNewer(since):
 		return RolledBack
-	case since.IsZero() && len(r.Previous) == 0 && !r.CreationObserved:
-		return FirstReadTooLate
 	case since.IsZero():
-		return Replaced
+		return r.stateWithoutSince(key, len(rotation.Keys) > 0)
+	case key.revertedAfterNewer(time.Time{}):
+		return RevertedEarlier
 	case !r.UnreadUntil.Before(since), mayBeOlder:
 		return VersionsUnread
 	case key.knownAt(since):
@@ -153,6 +182,29 @@ func (r Record) stateOf(key KeyRecord, rotation Rotation) RotationState {
 		return Replaced // The source was created after the rotation began.
 	default:
 		return FirstReadTooLate
+	}
+}
+
+// stateWithoutSince is for a key that has not returned to a value on record. If the record begins with a write after the creation, that
+// write may have been a failed rotation, and the last change its rollback.
+func (r Record) stateWithoutSince(key KeyRecord, named bool) RotationState {
+	lastChange := r.ChangedAt
+	oldest := key.ChangedAt
+	if named {
+		lastChange = key.ChangedAt
+	}
+	if len(key.Previous) > 0 {
+		oldest = key.Previous[0].Since
+	}
+	beginsLate := r.FirstReadAt.After(r.CreatedAt) && oldest.Equal(r.FirstReadAt)
+	rotated := named || len(key.Previous) > 0
+	switch {
+	case len(r.Previous) == 0 && !r.CreationObserved, beginsLate && rotated:
+		return FirstReadTooLate
+	case !r.UnreadUntil.IsZero() && !r.UnreadUntil.Before(lastChange.Truncate(time.Second)):
+		return VersionsUnread
+	default:
+		return Replaced
 	}
 }
 

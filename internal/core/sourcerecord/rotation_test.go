@@ -17,6 +17,7 @@ func recordAfter(contents string, withKeys bool) Record {
 	var record *Record
 	for i, content := range strings.Fields(contents) {
 		state := SourceState{ResourceVersion: strconv.Itoa(i), LastWrite: rotationSecond(10 * i), Fingerprint: []byte(content)}
+		state.CreatedAt = rotationSecond(0)
 		if withKeys {
 			state.Keys = map[string][]byte{}
 		}
@@ -52,7 +53,11 @@ func TestWhetherTheOldValuesAreGone(t *testing.T) {
 		"a rollback, and too early a time":        {"Zx Ax Bx Ax", 5, nil, RolledBack, password},
 		"a rollback before the rotation":          {"Ax Bx Ax Cx", 25, nil, Replaced, password},
 		"a second attempt with the same value":    {"Ax Bx Ax Bx", 5, nil, Replaced, password},
-		"two users that take turns":               {"Ax By Cx", 15, nil, Replaced, both},
+		"two users that take turns":               {"Ax By Cx", 15, nil, RevertedEarlier, []string{"user"}},
+		"those users, and a named key":            {"Ax By Cx", 15, password, Replaced, password},
+		"a rollback after a retry":                {"Ax Bx Ax", 15, password, RevertedEarlier, password},
+		"a second attempt after a rollback":       {"Ax Bx Ax Bx", 25, password, Replaced, password},
+		"a key of the same write has returned":    {"Ax By Bx", 5, password, RevertedEarlier, []string{"user"}},
 		"a key that is removed and restored":      {"Ax -x Ax", 5, nil, RolledBack, password},
 		"a new value that is briefly missing":     {"Ax Bx -x Bx", 5, nil, Replaced, password},
 		"a key that is removed":                   {"Ax -x", 5, password, Replaced, password},
@@ -65,7 +70,7 @@ func TestWhetherTheOldValuesAreGone(t *testing.T) {
 		"a rollback after such a first read":      {"Ax Bx Ax", -5, nil, RolledBack, password},
 		"only another key has changed":            {"Ax Ay", 5, password, NotReplaced, password},
 		"one of two named keys has changed":       {"Ax Ay", 5, both, NotReplaced, password},
-		"another key has returned":                {"Ax By Bx", 5, password, Replaced, password},
+		"another key has returned":                {"Ax Ay By Bx", 5, password, Replaced, password},
 		"a misspelt key":                          {"Ax Bx", 5, []string{"pasword"}, NoSuchKey, []string{"pasword"}},
 		"no time, and a rotation":                 {"Ax Bx", noSince, nil, Replaced, both},
 		"no time, and a key that came and went":   {"A- Ay A-", noSince, nil, Replaced, both},
@@ -117,10 +122,12 @@ func TestWhatUnreadVersionsLeaveUnknown(t *testing.T) {
 		rotatedSince int
 		want         RotationState
 	}{
-		"before the revert":          {"A B A", 1, 0, 15, Replaced},
-		"at the revert":              {"A B A", 2, 0, 15, VersionsUnread},
+		"before the revert":          {"A B A", 1, 0, 15, RevertedEarlier},
+		"at the revert":              {"A B A", 2, 0, 15, RevertedEarlier},
+		"before a change":            {"A B C", 1, 0, 15, Replaced},
+		"at a change":                {"A B C", 2, 0, 15, VersionsUnread},
 		"after the revert":           {"A B A A", 3, 1, 35, NotReplaced},
-		"before the earlier content": {"X A B A", 1, 1, 25, Replaced},
+		"before the earlier content": {"X A B A", 1, 1, 25, RevertedEarlier},
 	} {
 		var record *Record
 		for i, content := range strings.Fields(tc.contents) {
@@ -193,6 +200,26 @@ func TestWhichStatesDifferFromTheirRecord(t *testing.T) {
 	} {
 		if got := tc.state.Differs(&record); got != tc.want {
 			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+func TestARecordThatBeginsWithAWriteMayBeginWithTheWrongValue(t *testing.T) {
+	record := recordAfter("By Ay", true)
+	record.CreatedAt = rotationSecond(-60)
+	for _, keys := range [][]string{nil, {"password"}} {
+		if got := record.CheckRotation(Rotation{Keys: keys}); got.State != FirstReadTooLate {
+			t.Errorf("keys %v: got %+v", keys, got)
+		}
+	}
+}
+
+func TestWhichKeysCountTogether(t *testing.T) {
+	for contents, want := range map[string][]string{
+		"Ax By": {"user"}, "Ax By Cy": {"user"}, "Ax": {"user"}, "Ax Bx": nil, "Ax Ay By": nil, "Ax Bx By": nil,
+	} {
+		if got := recordAfter(contents, true).KeysChangedWith(Rotation{Keys: []string{"password"}}); !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", contents, got, want)
 		}
 	}
 }

@@ -212,7 +212,10 @@ func (r *consumerRestart) blockedMessage(c consumer, restart requestedRestart, f
 	case c.Target.Workload.RolloutState().Paused:
 		return fmt.Sprintf("%s: the restart waits, because the Deployment is paused; to fix: kubectl rollout resume %s -n %s",
 			c.key(), c.Owner, c.namespace)
-	case forecast.needsAction && r.options.Override:
+	case c.Target.BlockingPod != "":
+		return fmt.Sprintf("%s: its controller replaces no Pod while Pod %s is not ready; to fix: kubectl delete pod %[2]s -n %s",
+			c.key(), c.Target.BlockingPod, c.namespace)
+	case forecast.stalled, forecast.needsAction && r.options.Override:
 		return c.key() + ": " + forecast.text
 	default:
 		return ""
@@ -251,6 +254,9 @@ func (r *consumerRestart) printSummary(report *scan.Report, targets, restarts in
 	for _, key := range slices.Sorted(maps.Keys(r.notRestarted)) {
 		remaining = append(remaining, r.notRestarted[key])
 	}
+	if report.UnusedCopiesUnseen {
+		r.PrintLine("%s", scan.UnusedCopiesNote(r.query.Source))
+	}
 	remaining = slices.Concat(remaining, report.ForbiddenReads, report.Warnings)
 	workloads := textutil.Plural(restarts, "workload", "workloads")
 	switch {
@@ -266,7 +272,8 @@ func (r *consumerRestart) printSummary(report *scan.Report, targets, restarts in
 	case r.options.Wait && len(remaining) == 0:
 		r.PrintLine("%s: %s restarted", name, workloads)
 	case !r.options.Wait:
-		r.PrintLine("%s: %s will restart; to follow, run: kubectl kick wait %[1]s %[3]s --strict", name, workloads, report.In.Flags())
+		r.PrintLine("%s: %s will restart; before you revoke the old value, run: kubectl kick wait %[1]s %[3]s --expect KEY=FILE",
+			name, workloads, report.In.Flags())
 	}
 	if len(remaining) == 0 {
 		return nil

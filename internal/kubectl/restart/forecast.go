@@ -65,6 +65,8 @@ type restartForecast struct {
 	dryRun bool
 	// overridable is true if an override would shorten the wait. needsAction is true if the wait does not soon end by itself.
 	overridable, needsAction bool
+	// stalled is true if a rollout has stopped, which no policy and no override changes.
+	stalled bool
 }
 
 // waitForForecast waits until the deadline for KICK's first decision. In a dry run, the forecast comes from the policies alone.
@@ -112,6 +114,8 @@ func (r requestedRestart) forecastFromStatus(request *v1alpha1.KickRequest, now 
 			overridable: !overrides && status.Gate.Overridable,
 			needsAction: !requeststatus.WaitFor(status.Gate.Reason).EndsSoon(),
 		}
+	case ready.Reason == v1alpha1.ReasonRolloutBlocked:
+		return restartForecast{text: "blocked: " + ready.Message, needsAction: true, stalled: true}
 	case status.Phase == v1alpha1.PhaseExecuting && manualRestartCovered(request, manual) && requeststatus.Restarting(status):
 		return restartForecast{text: "restarting now"}
 	case status.Phase == v1alpha1.PhaseExecuting && manualRestartCovered(request, manual), ready.Reason == v1alpha1.ReasonPaused:

@@ -3,6 +3,8 @@ package scan
 import (
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
@@ -31,6 +33,8 @@ func (i *inventory) check() *Report {
 	report := &Report{
 		Now: i.now.UTC(), Namespace: i.namespace, In: i.query.In, Pods: i.pods, Sources: []Source{}, ForbiddenReads: i.forbiddenReads,
 		source: i.query.Source, withoutKick: i.kickAbsent() && len(i.policies)+len(i.requests) == 0,
+		searched: i.query.OldValue != nil, OldValue: i.search.places, FormerReaders: i.formerReaders(),
+		UnusedCopiesUnseen: i.fromWebhookOnly && i.namespace == metav1.NamespaceAll,
 	}
 	report.Notes = i.allNotes()
 	c.requested = map[string]freshness.Changes{}
@@ -65,7 +69,6 @@ func (i *inventory) check() *Report {
 			rotation := i.query.Rotation
 			rotation.Interrupted = !rotation.Since.IsZero() && i.kick.ReadySince().After(rotation.Since)
 			h.checkRotation(rotation)
-			h.Rotation.Interrupted = rotation.Interrupted
 		}
 		h.ChangedAt = h.ChangedAt.UTC()
 		h.WrittenAt = h.WrittenAt.UTC()
@@ -125,7 +128,7 @@ func (c *checker) checkOwner(o *owner) {
 			continue
 		}
 		u := sourceUse{owner: o, reference: reference, history: c.history(o.namespace, reference.Source), named: c.query.Source.Name != ""}
-		u.keys = c.query.Rotation.Keys
+		u.keys = u.history.keysThatCount(c.query.Rotation)
 		ofSource := func(result *freshness.ChangeResult) bool { return result.Source == reference.Source }
 		if n := slices.IndexFunc(reviewed.ChangeResults, ofSource); n >= 0 {
 			u.changeResult = reviewed.ChangeResults[n]
@@ -138,7 +141,7 @@ func (c *checker) checkOwner(o *owner) {
 			consumer.Target = c.targetOf(&u, consumer.Pods)
 			consumer.Restart = c.restartOf(&u, &consumer)
 		} else if u.named {
-			u.history.noteUnfinished(o, &reviewed)
+			u.history.noteUnfinished(o, &reviewed, consumer.Crashing())
 		}
 		h := u.history
 		h.Consumers = append(h.Consumers, consumer)
@@ -158,11 +161,14 @@ func (c *checker) checkWithoutPods() {
 			continue
 		}
 		if c.metadata(source.Key{Namespace: o.namespace, Source: name}) != nil {
-			c.history(o.namespace, name).noteUnfinished(o, new(c.review(o)))
+			c.history(o.namespace, name).noteUnfinished(o, new(c.review(o)), nil)
 		}
 		if c.query.WithoutPods {
 			add(o.namespace, o.String(), "no running Pod uses it; a new Pod will read the current value")
 		}
+	}
+	if !c.query.WithoutPods {
+		return
 	}
 	for _, cronJob := range c.cronJobs {
 		add(cronJob.Namespace, "cronjob/"+cronJob.Name, "its next Job will read the current value")

@@ -26,7 +26,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
@@ -83,7 +82,10 @@ type inventory struct {
 	// fromWebhookOnly is true if the user may not read the source of the query, so that the webhook's responses replace its metadata.
 	fromWebhookOnly bool
 	// sources holds the metadata by kind and namespace. It lacks the kinds that the user may not list.
-	sources   map[v1alpha1.SourceKind]metadataByName
+	sources map[v1alpha1.SourceKind]metadataByName
+	// contents and search hold the results for Query.Expected and Query.OldValue.
+	contents  map[source.Key]*Contents
+	search    oldValueSearch
 	workloads []*workload.Workload
 	// replicaSetOwners holds the controller of each ReplicaSet.
 	replicaSetOwners map[types.UID]*metav1.OwnerReference
@@ -120,12 +122,12 @@ func (i *inventory) read(ctx context.Context) error {
 			&i.forbiddenPolicyReads},
 		{i.readRequests, "The state of KICK's restarts is unknown: you do not have permission to list kickrequests", &i.notes},
 	}
-	if i.query.WithoutPods {
+	if i.query.WithoutPods || i.query.OldValue != nil {
 		tasks = append(tasks, readTask{i.readCronJobs, cronJobsForbidden, &i.forbiddenReads})
 	}
 	for _, kind := range source.Kinds() {
 		wanted := i.query.Source.Kind == "" || i.query.Source.Kind == kind
-		if wanted && !i.query.BeforeRevocation {
+		if wanted && !i.query.BeforeRevocation && !i.query.readsValues() {
 			readKind := func(ctx context.Context) error { return i.readSources(ctx, kind) }
 			tasks = append(tasks, readTask{readKind, sourcesForbidden(kind), &i.forbiddenReads})
 		}
@@ -136,22 +138,20 @@ func (i *inventory) read(ctx context.Context) error {
 	if err := cmp.Or(i.readPods(ctx), i.readJobs(ctx)); err != nil {
 		return err
 	}
-	if i.query.BeforeRevocation {
-		if err := i.readLastWrite(ctx); err != nil {
-			return err
-		}
+	var err error
+	switch {
+	case i.query.readsValues():
+		err = i.readSourcesWithValues(ctx)
+	case i.query.BeforeRevocation:
+		err = i.readLastWrite(ctx)
 	}
-	if i.pods == 0 {
+	if err == nil && i.pods == 0 {
 		return i.CheckNamespace(ctx, i.namespace)
 	}
-	return nil
+	return err
 }
 
 const cronJobsForbidden = "CronJobs: you do not have permission to list them"
-
-func sourcesForbidden(kind v1alpha1.SourceKind) string {
-	return string(kind) + "s: you do not have permission to list them, which the check needs to read their metadata"
-}
 
 func readConcurrently(ctx context.Context, tasks []readTask) error {
 	failures := make([]error, len(tasks))
@@ -173,7 +173,7 @@ func readConcurrently(ctx context.Context, tasks []readTask) error {
 
 // each visits the objects of a list page by page. An object that is kept has to be copied, or its whole page stays in memory.
 func (i *inventory) each(ctx context.Context, empty client.ObjectList, visit func(client.Object), options ...client.ListOption) error {
-	options = append(options, client.InNamespace(i.namespace), client.Limit(pageSize))
+	options = append([]client.ListOption{client.InNamespace(i.namespace), client.Limit(pageSize)}, options...)
 	next := ""
 	for {
 		page := empty.DeepCopyObject().(client.ObjectList)
@@ -208,34 +208,6 @@ func metadataList(version schema.GroupVersion, kind string) *metav1.PartialObjec
 	return &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: version.String(), Kind: kind + "List"}}
 }
 
-func (i *inventory) readSources(ctx context.Context, kind v1alpha1.SourceKind) (err error) {
-	found := metadataByName{}
-	keep := func(object client.Object) {
-		kept := *object.(*metav1.PartialObjectMetadata)
-		maps.DeleteFunc(kept.Annotations, func(_, value string) bool { return !compat.CanBeMark(value) }) // Others may hold the content.
-		found[client.ObjectKeyFromObject(object)] = &kept
-	}
-	list := metadataList(corev1.SchemeGroupVersion, string(kind))
-	named := source.Metadata(kind)
-	switch name := i.query.Source.Name; {
-	case name == "":
-		err = i.each(ctx, list, keep)
-	case i.namespace == metav1.NamespaceAll:
-		err = i.each(ctx, list, keep, client.MatchingFields{metav1.ObjectNameField: name})
-	default: // More users may get a source than list it.
-		if err = i.Client.Get(ctx, client.ObjectKey{Namespace: i.namespace, Name: name}, named); err == nil {
-			keep(named)
-		}
-	}
-	if client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("read the metadata of %ss: %w", kind, err)
-	}
-	i.mutex.Lock()
-	defer i.mutex.Unlock()
-	i.sources[kind] = found
-	return nil
-}
-
 // store serves the listed workloads to a workload.Client, which adds Argo Rollouts and joins Flagger's primaries with their targets.
 type store map[workload.Key]*workload.Workload
 
@@ -253,6 +225,10 @@ func (i *inventory) readWorkloads(ctx context.Context) (err error) {
 	listed := store{}
 	for _, list := range workload.Lists() {
 		if err := i.each(ctx, list, func(object client.Object) {
+			if i.query.OldValue != nil {
+				whole, _ := workload.Of(object)
+				i.searchTemplate(whole)
+			}
 			slim, _ := workload.Slim(object)
 			w, _ := workload.Of(slim.(client.Object))
 			listed[w.Key] = w
@@ -261,6 +237,11 @@ func (i *inventory) readWorkloads(ctx context.Context) (err error) {
 		}
 	}
 	i.workloads, err = (&workload.Client{Cache: listed, Live: i.Client}).InNamespace(ctx, i.namespace)
+	for _, w := range i.workloads {
+		if !workload.BuiltIn(w.Key.Kind) {
+			i.searchTemplate(w)
+		}
+	}
 	return err
 }
 

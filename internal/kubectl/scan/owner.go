@@ -80,7 +80,9 @@ func (i *inventory) readCronJobs(ctx context.Context) error {
 	return i.each(ctx, &batchv1.CronJobList{}, func(object client.Object) {
 		job := &object.(*batchv1.CronJob).Spec.JobTemplate
 		declared := slices.Concat(sourceref.DeclaredSources(job.Annotations), sourceref.DeclaredSources(job.Spec.Template.Annotations))
-		if usesSource(sourceref.Extract(&job.Spec.Template.Spec), i.query.Source) || slices.Contains(declared, i.query.Source) {
+		references := sourceref.WithAnnotated(sourceref.Extract(&job.Spec.Template.Spec), sourceref.Declared, declared...)
+		i.searchCronJob(object, &job.Spec.Template.Spec, references)
+		if usesSource(references, i.query.Source) {
 			i.cronJobs = append(i.cronJobs, client.ObjectKeyFromObject(object))
 		}
 	})
@@ -118,6 +120,7 @@ func (i *inventory) addPod(pod *corev1.Pod) {
 	}
 	o := i.ownerOf(pod)
 	o.declare(pod)
+	i.searchSpec(pod.Namespace, o.String(), &pod.Spec)
 	o.pods = append(o.pods, evidence)
 	o.staticRefs[pod.Name] = staticReferences(pod.Spec)
 	if o.workload != nil && o.workload.RolloutState().ProgressFromPods {

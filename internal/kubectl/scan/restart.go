@@ -27,6 +27,8 @@ type Restart struct {
 	Summary   string `json:"summary"`
 	// Unknown is true if the user may not read what decides on a restart.
 	Unknown bool `json:"unknown,omitempty"`
+	// Stalled is true if KICK's restart needs a person, or a further change.
+	Stalled bool `json:"-"`
 	// Remedy is what the user can do: a command, where there is one.
 	Remedy string `json:"remedy,omitempty"`
 	// Freeze names the suspension or the Deny window that blocks the restart. EmergencyAdvice then names the command that bypasses it.
@@ -42,6 +44,11 @@ var restartAnnotations = map[string]string{
 
 func (i *inventory) restartOf(u *sourceUse, consumer *Consumer) Restart {
 	o := u.owner
+	staleForKick := func(pod Pod) bool { return pod.State.Stale() && !pod.onlyOlderThanContents }
+	running := func(pod Pod) bool { return pod.onlyOlderThanContents && !pod.Terminating }
+	if !slices.ContainsFunc(consumer.Pods, staleForKick) && slices.ContainsFunc(consumer.Pods, running) {
+		return u.restartForContents()
+	}
 	if consumer.Target == nil {
 		return i.defaultRestart(u, consumer.Pods)
 	}
@@ -63,8 +70,8 @@ func (i *inventory) restartOf(u *sourceUse, consumer *Consumer) Restart {
 			in = connection.SingleNamespace(o.namespace)
 		}
 		target := u.reference.DisplayName() + " " + in.Flags()
-		if len(u.keys) > 0 {
-			target += " --key " + strings.Join(u.keys, ",")
+		if keys := i.query.Rotation.Keys; len(keys) > 0 {
+			target += " --key " + strings.Join(keys, ",")
 		}
 		restart.Freeze = freeze.Cause
 		restart.EmergencyAdvice = freeze.EmergencyHint(target)
@@ -168,7 +175,7 @@ func (u *sourceUse) restartByKick(target string) Restart {
 	case fixWaiting:
 		return Restart{Automatic: true, Summary: "KICK (PodsCrashing; a newer change may fix the Pods)"}
 	case stalled:
-		return Restart{Summary: "KICK's restart is stalled (" + o.request.Status.Ready().Reason + ")", Remedy: explain}
+		return Restart{Stalled: true, Summary: "KICK's restart is stalled (" + o.request.Status.Ready().Reason + ")", Remedy: explain}
 	case len(u.review.StaleChanges()) == 0 && u.reference.ReadsMoreThan(sourceref.Find(o.references, u.reference.Source)):
 		return Restart{Summary: "KICK only tracks the keys that the current Pod template reads",
 			Remedy: "finish the rollout of " + o.String()}
@@ -212,6 +219,9 @@ func (o *owner) otherRestart() Restart {
 
 // nextStep prefers a step that the user has to take to waiting for KICK.
 func (r *Report) nextStep() (step string) {
+	if len(r.OldValue) > 0 {
+		return "replace the old value in each of these places, and then run kubectl kick wait with --old-value-file"
+	}
 	for _, source := range r.Sources {
 		for _, consumer := range source.Consumers {
 			if restart := consumer.Restart; restart.Freeze != "" {
@@ -241,7 +251,7 @@ func (r *Report) nextStep() (step string) {
 	case !r.In.All():
 		return "check all namespaces with kubectl kick scan -A"
 	default:
-		return "after a rotation, and before you revoke the old value, run kubectl kick wait secret/NAME --strict --changed-since TIME"
+		return "after a rotation, and before you revoke the old value, run kubectl kick wait secret/NAME --expect KEY=FILE"
 	}
 }
 

@@ -18,8 +18,6 @@ type Rotation struct {
 	sourcerecord.RotationResult
 	// Compared is true if the result is based on KICK's record of the contents. Otherwise it is based on the timestamps of writes.
 	Compared bool
-	// Interrupted is true if KICK has started since the rotation began, and so may have missed some of its writes.
-	Interrupted bool
 	// Unread says why there is no result yet, and is empty if there is one.
 	Unread string
 	// LastWrite is the last write by a field manager that owns content.
@@ -49,27 +47,34 @@ func (h *sourceHistory) checkRotation(rotation sourcerecord.Rotation) {
 	}
 }
 
+// keysThatCount returns the keys of a rotation, with those that changed together with them. It is empty if all keys count: only a record
+// can show that another key was left alone.
+func (h *sourceHistory) keysThatCount(rotation sourcerecord.Rotation) []string {
+	if !h.recorded() || h.Contents != nil {
+		return nil
+	}
+	return slices.Concat(rotation.Keys, h.record.KeysChangedWith(rotation))
+}
+
 // noteUnfinished notes a restart for the source whose rollout is not complete. If its new Pods fail, the user needs the old value to roll
-// back.
-func (h *sourceHistory) noteUnfinished(o *owner, reviewed *review.Review) {
+// back. Where KICK tracks no restart, only crashing Pods can show that.
+func (h *sourceHistory) noteUnfinished(o *owner, reviewed *review.Review, crashing []string) {
+	prefix := o.String() + " has no Pod from before the last change"
+	tracked := o.effective.Managed() && h.recorded()
+	if !tracked && len(crashing) > 0 {
+		h.Rotation.Unfinished = append(h.Rotation.Unfinished, prefix+CrashingSuffix(crashing))
+		return
+	}
 	if o.request == nil || reviewed.RolloutDone || !o.effective.Managed() {
 		return
 	}
 	status := &o.request.Status
-	name := sourceref.Source{Kind: h.Kind, Name: h.Name}
-	_, covers := requeststatus.Coverage(status.CurrentRollout).Changes[name]
+	_, covers := requeststatus.Coverage(status.CurrentRollout).Changes[h.Key().Source]
 	unfinished := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
-	if !covers || !unfinished {
-		return
+	if covers && unfinished {
+		h.Rotation.Unfinished = append(h.Rotation.Unfinished,
+			prefix+", but its restart is not complete ("+status.Ready().Reason+")"+CrashingSuffix(crashing))
 	}
-	var crashing []string
-	for _, pod := range o.pods {
-		if pod.Crashing {
-			crashing = append(crashing, pod.Name)
-		}
-	}
-	h.Rotation.Unfinished = append(h.Rotation.Unfinished,
-		o.String()+" has the new value, but its restart is not complete ("+status.Ready().Reason+")"+CrashingSuffix(crashing))
 }
 
 // CrashingSuffix continues a sentence with the Pods that crash. It is empty if there are none.

@@ -1,5 +1,6 @@
 // Package scan finds the Pods that run on old Secrets and ConfigMaps, whoever owns the Pods and whether or not KICK is installed. It lists
-// each kind once, fetches only the metadata of sources, and writes nothing. freshness.Check and assess decide whether a Pod has a change.
+// each kind once and writes nothing. It fetches only the metadata of sources, unless the query has values to compare. freshness.Check and
+// assess decide whether a Pod has a change.
 package scan
 
 import (
@@ -13,6 +14,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
@@ -34,6 +36,12 @@ type Query struct {
 	// BeforeRevocation is true if the user is going to rely on the result for that source. The scan then reads the source after the Pods,
 	// and asks KICK's webhook in a dry run if the user may not read the ledger or the source.
 	BeforeRevocation bool
+	// Expected are the values that each copy of that source has to have. Every key then counts for the Pods.
+	Expected Expected
+	// OldValue is searched for in all sources, Pods and Pod templates. It is nil for no search.
+	OldValue *credential.Search
+	// Previous is the result of the last scan with the same values, nil for none.
+	Previous *Report
 	// Awaited are the versions that KICK has to have read. For any other source, that is the current version.
 	Awaited Versions
 	// ReadDeadline is when RunAfterRead stops waiting at the latest, zero for its usual time.
@@ -64,6 +72,9 @@ type Report struct {
 	Pods int `json:"pods"`
 	// Sources has the worst first.
 	Sources []Source `json:"sources"`
+	// OldValue lists where the search has found the old value. FormerReaders have read it from a place of an earlier scan, and still run.
+	OldValue      []Place  `json:"oldValue,omitempty"`
+	FormerReaders []Reader `json:"-"`
 	// ForbiddenReads lists what the user may not read, and Warnings the misspelt declarations of sources. Either may hide old Pods.
 	ForbiddenReads []string `json:"notSeen,omitempty"`
 	Warnings       []string `json:"warnings,omitempty"`
@@ -73,6 +84,10 @@ type Report struct {
 	// source is the only source that was checked, if the query names one. withoutKick is true if the cluster has no sign of KICK.
 	source      sourceref.Source
 	withoutKick bool
+	// searched is true if the query has an old value.
+	searched bool
+	// UnusedCopiesUnseen is true if the user may not list the copies of the source, and KICK has reported only those that are in use.
+	UnusedCopiesUnseen bool `json:"-"`
 }
 
 // Source is a Secret or ConfigMap with its consumers, the worst first.
@@ -89,6 +104,10 @@ type Source struct {
 	Consumers []Consumer `json:"consumers"`
 	// Rotation is set if the query names the source.
 	Rotation Rotation `json:"-"`
+	// Contents is set if the query has expected values, and the source exists.
+	Contents *Contents `json:"-"`
+	// TimestampDoubt says why the last change may be later than WrittenAt, and is empty if it may not.
+	TimestampDoubt string `json:"-"`
 	// Version is the resourceVersion, empty if the source is missing or forbidden.
 	Version string `json:"-"`
 	// unread is true while KICK has yet to read the awaited version.
@@ -117,6 +136,8 @@ type Pod struct {
 	Crashing    bool      `json:"crashing,omitempty"`
 	// Unaffected is true if the Pod reads none of the keys that the query names.
 	Unaffected bool `json:"-"`
+	// onlyOlderThanContents is true if the Pod is stale only by the stricter rule for expected values.
+	onlyOlderThanContents bool
 	Result
 }
 
@@ -153,6 +174,7 @@ func Run(ctx context.Context, cluster *connection.Cluster, query Query) (*Report
 	merged := &Report{Now: cluster.Now().UTC(), In: query.In, Namespaces: namespaces, Sources: []Source{}}
 	merged.source = query.Source
 	merged.withoutKick = true
+	merged.searched = query.OldValue != nil
 	for n, part := range parts {
 		switch {
 		case apierrors.IsForbidden(failures[n]):
@@ -174,6 +196,8 @@ func (r *Report) add(part *Report, namespace string) {
 	r.Pods += part.Pods
 	r.withoutKick = r.withoutKick && part.withoutKick
 	r.Sources = append(r.Sources, part.Sources...)
+	r.OldValue = append(r.OldValue, part.OldValue...)
+	r.FormerReaders = append(r.FormerReaders, part.FormerReaders...)
 	r.Warnings = append(r.Warnings, part.Warnings...)
 	for _, forbiddenRead := range part.ForbiddenReads {
 		r.ForbiddenReads = append(r.ForbiddenReads, "Namespace "+namespace+": "+forbiddenRead)
@@ -187,6 +211,7 @@ func (r *Report) add(part *Report, namespace string) {
 
 // sort puts the worst first, then sorts by rank, and then puts first the source that has been old for longest.
 func (r *Report) sort() {
+	r.OldValue = sortedPlaces(r.OldValue)
 	for _, source := range r.Sources {
 		slices.SortFunc(source.Consumers, func(a, b Consumer) int {
 			return cmp.Or(a.State.Compare(b.State), cmp.Compare(a.Owner, b.Owner))
@@ -246,7 +271,8 @@ func (r *Report) DropUpToDate() {
 	}
 }
 
-// Verified reports whether everything could be checked, and every Pod is up to date.
+// Verified reports whether everything could be checked, every Pod is up to date, and the old value was not found.
 func (r *Report) Verified() bool {
-	return len(r.ForbiddenReads)+len(r.Warnings) == 0 && !slices.ContainsFunc(r.Sources, func(s Source) bool { return s.State != UpToDate })
+	findings := len(r.ForbiddenReads) + len(r.Warnings) + len(r.OldValue)
+	return findings == 0 && !slices.ContainsFunc(r.Sources, func(s Source) bool { return s.State != UpToDate })
 }

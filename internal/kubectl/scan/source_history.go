@@ -32,6 +32,8 @@ type sourceHistory struct {
 	// written is the last write by an owner of content. untimedChange is a later change that KICK has reported, such as the removal of a
 	// key.
 	written, untimedChange time.Time
+	// notBefore is the earliest time at which a Pod that has the expected values provably was scheduled, zero if KICK's record decides.
+	notBefore time.Time
 }
 
 func (i *inventory) metadata(key source.Key) *metav1.PartialObjectMetadata {
@@ -59,6 +61,7 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 		return h
 	}
 	h.Version = h.metadata.ResourceVersion
+	h.Contents = i.contents[key]
 	if i.fromWebhookOnly && last.ReadVersion == "" {
 		h.unknownReason = "you may not read the " + string(key.Kind) + ", and KICK does not answer or has not read it yet"
 		h.unread = true
@@ -75,7 +78,7 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	read := sourcerecord.ReadInput{
 		Current:  sourcerecord.SourceVersion{ResourceVersion: h.metadata.ResourceVersion, LastWrite: h.written},
 		Recorded: sourcerecord.SourceVersion{ResourceVersion: last.ReadVersion, LastWrite: last.ReadAt},
-		Watched:  followed && managerRuns,
+		Watched:  followed && managerRuns && h.Contents == nil, // With the values at hand, nothing waits for KICK.
 	}
 	if read.Watched { // Otherwise nobody is going to read the later writes, and the record is outdated.
 		read.Awaited = i.query.Awaited[key]
@@ -107,6 +110,12 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	}
 	h.unread = h.unknownReason != ""
 	h.setTime(timeutil.Latest(requested, last.LastChange))
+	if i.query.Source.Name != "" {
+		h.TimestampDoubt = h.timestampDoubt()
+	}
+	if h.Contents != nil {
+		h.relyOnContents()
+	}
 	return h
 }
 

@@ -74,6 +74,10 @@ func (u *sourceUse) consumer() Consumer {
 		} else {
 			result.Result = u.checkPod(pod, refs, stale[pod.Name])
 		}
+		if !result.State.Stale() && !pod.ScheduledAt.IsZero() && pod.ScheduledAt.Before(u.history.notBefore) {
+			result.Result = u.history.olderThanContents()
+			result.onlyOlderThanContents = true
+		}
 		consumer.Pods = append(consumer.Pods, result)
 	}
 	slices.SortFunc(consumer.Pods, func(a, b Pod) int { return cmp.Or(a.State.Compare(b.State), cmp.Compare(a.Name, b.Name)) })

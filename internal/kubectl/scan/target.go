@@ -18,6 +18,8 @@ type Target struct {
 	Policy   policy.Effective
 	// PoliciesForbidden is true if further policies may apply, which the user may not read.
 	PoliciesForbidden bool
+	// BlockingPod names an unready Pod that keeps the workload's controller from replacing any Pod, empty for none.
+	BlockingPod string
 
 	source    sourceref.Source
 	changedAt time.Time
@@ -53,8 +55,20 @@ func (i *inventory) targetOf(u *sourceUse, pods []Pod) *Target {
 	}
 	return &Target{
 		Workload: o.workload, Policy: o.effective, PoliciesForbidden: len(i.forbiddenPolicyReads) > 0,
-		source: u.reference.Source, changedAt: u.changedAt(),
+		source: u.reference.Source, changedAt: u.changedAt(), BlockingPod: o.blockingPod(pods),
 	}
+}
+
+// blockingPod passes over a Pod that is up to date and does not crash, because it is probably starting.
+func (o *owner) blockingPod(results []Pod) string {
+	for _, pod := range o.pods {
+		stale := slices.ContainsFunc(results, func(result Pod) bool { return result.Name == pod.Name && result.State.Stale() })
+		staysUnready := stale || pod.Crashing
+		if o.workload.RolloutState().OrderedReady && pod.NotReady && staysUnready {
+			return pod.Name
+		}
+	}
+	return ""
 }
 
 // changedAt is the last change that counts for the owner.

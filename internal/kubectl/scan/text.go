@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -21,8 +22,8 @@ const NotCheckedHelp = `Not checked:
   - image pull secrets, the nodePublishSecretRef of CSI volumes, and files written by Vault Agent
   - consumers outside the cluster`
 
-// NotChecked names the consumers that are most likely to be missing from the report, and the command whose help lists all.
-func (r *Report) NotChecked(command string) string {
+// notChecked names the consumers that are most likely to be missing from the report, and the command whose help lists all.
+func (r *Report) notChecked(command string) string {
 	what := "reads through the Kubernetes API"
 	if r.source.Kind == v1alpha1.Secret {
 		what = "API reads, image pulls, and use outside the cluster"
@@ -42,6 +43,7 @@ const maxRows, maxRowsPerSource, maxPods, maxListItems = 50, 10, 20, 10
 // WriteTable writes a row for each source and consumer with stale Pods. A wide table has more columns, and no limit of rows.
 func (r *Report) WriteTable(out io.Writer, wide bool) error {
 	w := text.NewWriter(out)
+	r.writePlaces(w)
 	rows := [][]string{{"NAMESPACE", "SOURCE", "LAST", "WORKLOAD", "PODS", "STATE", "RESTARTED BY", "TIME", "WHY", "POD NAMES", "REMEDY"}}
 	unverifiedByReason := map[string][]string{}
 	omitted := map[string]int{}
@@ -82,7 +84,29 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 	if len(rows) > 1 { // The table does not claim to be complete.
 		return r.writeEnd(w)
 	}
-	return r.writeEnd(w, r.NotChecked("scan"))
+	return r.writeEnd(w, r.notChecked("scan"))
+}
+
+// writePlaces writes the result of the search for an old value, if there was one.
+func (r *Report) writePlaces(w *text.Writer) {
+	switch {
+	case !r.searched:
+		return
+	case len(r.OldValue) > 0:
+		w.Table(func(row func(...string)) {
+			row("NAMESPACE", "OLD VALUE IN", "WHERE", "USED BY")
+			for _, place := range r.OldValue {
+				row(place.Namespace, place.Object, place.Part, cmp.Or(strings.Join(place.Consumers, ", "), "-"))
+			}
+		})
+		w.Line("")
+		w.Line("Found the old value in %s in %s.", textutil.Plural(len(r.OldValue), "place", "places"), r.In)
+	case len(r.ForbiddenReads) > 0:
+		w.Line("The search for the old value is incomplete.")
+	default:
+		w.Line("No Secret, ConfigMap or Pod spec in %s has the old value.", r.In.Any())
+	}
+	w.Line("")
 }
 
 // writeRows writes the heading and the rows, without the columns that say nothing.
@@ -155,6 +179,8 @@ func (r *Report) summary() string {
 		return fmt.Sprintf("Checked %s: %d may have an old value.", pods, changed)
 	case written > 0:
 		return "Checked " + pods + ": " + textutil.Plural(written, "is", "are") + olderThanWrite
+	case len(r.OldValue) > 0 && len(r.Sources) == 0:
+		return "Checked " + pods + ": none is older than the last change of a Secret or ConfigMap that it uses."
 	case !r.Verified():
 		return "Checked " + pods + ", but the result is incomplete."
 	case r.source.Name != "":
@@ -196,13 +222,13 @@ func (r *Report) WriteDetails(out io.Writer) error {
 	if len(r.Sources) > 0 && r.Next == r.explainCommand() { // The user has just run that command.
 		details.Next = ""
 	}
-	return details.writeEnd(w, r.NotChecked("explain"))
+	return details.writeEnd(w, r.notChecked("explain"))
 }
 
 func (r *Report) writeEnd(w *text.Writer, limits ...string) error {
 	w.List("Not seen:", r.ForbiddenReads)
 	w.List("Warnings:", TruncateList(r.Warnings))
-	w.List("Notes:", slices.Concat(r.Notes, r.Legend()))
+	w.List("Notes:", slices.Concat(r.Notes, r.legend()))
 	w.Line("")
 	for _, limit := range limits {
 		w.Line("%s", limit)
@@ -236,8 +262,8 @@ func (r *Report) advice() string {
 	return cmp.Or(forChange, "only if the write to "+written+" changed a value: "+r.Next)
 }
 
-// Legend says what the times in the report prove.
-func (r *Report) Legend() (lines []string) {
+// legend says what the times in the report prove.
+func (r *Report) legend() (lines []string) {
 	if slices.ContainsFunc(r.Sources, func(s Source) bool { return !s.ChangedAt.IsZero() }) {
 		lines = append(lines, `A "changed" time is that of a real change: KICK has compared the data`)
 	}
@@ -295,6 +321,8 @@ func (c *Consumer) Message() string {
 		return message + "; waiting for " + restart.Summary
 	case restart.Unknown:
 		return message + "; " + restart.Summary
+	case restart.Stalled:
+		return message + "; " + restart.Summary + "; for the cause and the fix, run: " + restart.Remedy
 	case restart.Freeze != "":
 		return message + "; nothing will restart it, because " + restart.Summary + " (" + restart.Freeze + ")"
 	default:

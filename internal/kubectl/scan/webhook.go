@@ -47,7 +47,6 @@ func (i *inventory) checkOtherCopies(ctx context.Context) error {
 		return nil
 	}
 	name := i.query.Source
-	i.notes = append(i.notes, "You may not list "+string(name.Kind)+"s, so the copies that no workload uses are not checked")
 	switch err := i.readCronJobs(ctx); {
 	case apierrors.IsForbidden(err):
 		i.forbiddenReads = append(i.forbiddenReads, cronJobsForbidden)
@@ -60,7 +59,6 @@ func (i *inventory) checkOtherCopies(ctx context.Context) error {
 				": you may not read it, and KICK does not follow it")
 		}
 	}
-	i.cronJobs = nil
 	return nil
 }
 
@@ -130,4 +128,9 @@ func (i *inventory) sourcesFromWebhook() {
 	}
 	i.sources[i.query.Source.Kind] = found
 	i.fromWebhookOnly = true
+}
+
+// UnusedCopiesNote says what Report.UnusedCopiesUnseen means.
+func UnusedCopiesNote(name sourceref.Source) string {
+	return "you may not list " + string(name.Kind) + "s, so the copies that no workload uses are not checked"
 }

@@ -1,6 +1,7 @@
 package wait
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -32,16 +33,17 @@ func TestWhatEndsAWaitForASource(t *testing.T) {
 		"a typo":               {scan.UpToDate, written, []string{"a typo"}, qualified, fails},
 	} {
 		result := scan.Result{State: tc.state}
+		query := scan.Query{Source: sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "db"}}
 		report := &scan.Report{Namespace: "shop", Warnings: tc.warnings, Sources: []scan.Source{{
 			Kind: v1alpha1.Secret, Name: "db", WrittenAt: tc.written, Consumers: []scan.Consumer{{Result: result, Pods: []scan.Pod{{Result: result}}}},
 		}}}
 		for strict, want := range map[bool]string{false: tc.lenient, true: tc.strict} {
 			streams, _, out, _ := genericiooptions.NewTestIOStreams()
-			progress := progressOf(report, scan.Query{}, strict)
+			progress := progressOf(report, query, strict)
 			got := waits
 			if progress.done() {
 				got = fails
-				if progress.printSummary(session.Console{IOStreams: streams}, report, scan.Query{}, strict) == nil {
+				if progress.printSummary(session.Console{IOStreams: streams}, report, query, strict) == nil {
 					got = out.String()
 				}
 			}
@@ -87,6 +89,39 @@ func TestAFurtherWriteFailsAWaitUnlessKickComparesTheContents(t *testing.T) {
 		}
 		if fails := len(failures) > 0; fails != tc.fails {
 			t.Errorf("%s: failures %q", name, failures)
+		}
+	}
+}
+
+func TestAStrictWaitFailsForEveryDoubtAboutTheValue(t *testing.T) {
+	at := time.Date(2026, 11, 30, 4, 0, 0, 0, time.UTC)
+	recorded := func(state sourcerecord.RotationState) scan.Source {
+		return scan.Source{ChangedAt: at, Rotation: scan.Rotation{Compared: true, RotationResult: sourcerecord.RotationResult{State: state}}}
+	}
+	for name, tc := range map[string]struct {
+		source scan.Source
+		want   Result
+	}{
+		"a change that KICK saw": {recorded(sourcerecord.Replaced), Verified},
+		"a retry's rollback":     {recorded(sourcerecord.RevertedEarlier), RolledBack},
+		"unread versions":        {recorded(sourcerecord.VersionsUnread), CannotVerify},
+		"a short record":         {recorded(sourcerecord.HistoryIncomplete), CannotVerify},
+		"a late record":          {recorded(sourcerecord.FirstReadTooLate), CannotVerify},
+		"an outdated record":     {scan.Source{ChangedAt: at}, CannotVerify},
+		"no record":              {scan.Source{WrittenAt: at}, CannotVerify},
+		"no timestamp":           {scan.Source{}, CannotVerify},
+	} {
+		query := scan.Query{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}
+		progress := progressOf(reportOf(tc.source), query, true)
+		err := progress.checkCaveats(query, true)
+		if got := outcomeOf(err, progress.allCaveats(), nil).Result; got != tc.want {
+			t.Errorf("%s: got %s, want %s", name, got, tc.want)
+		}
+		if tc.want != Verified && !strings.Contains(fmt.Sprint(err), "--expect") {
+			t.Errorf("%s: the error names no way out: %v", name, err)
+		}
+		if err := progress.checkCaveats(query, false); err != nil {
+			t.Errorf("%s: fails without --strict: %v", name, err)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/text"
@@ -16,8 +17,11 @@ import (
 
 // Options are the settings of a wait.
 type Options struct {
-	// OnSourceDone gets the last scan of a successful wait for a source. It may be nil.
-	OnSourceDone func(*scan.Report) error
+	// OnOutcome gets the end of a wait for a source or for an old value, also of a failed one. It may be nil.
+	OnOutcome func(Outcome) error
+	// Expected are the values that a source has to have, and OldValue is the value that has to be gone, nil for none.
+	Expected scan.Expected
+	OldValue *credential.Search
 	// StartedAt is when the user ran the command, on the API server's clock. The wait is for the changes made before then.
 	StartedAt time.Time
 	// Since is the time of --changed-since, zero without that flag.

@@ -752,7 +752,7 @@ spec:
                       served:
                         description: |-
                           served is true if at least one new Pod was available when the restart succeeded, or when the rollout that superseded it completed. A
-                          restart without new Pods does not show that the new content works.
+                          restart without new Pods does not show that the new content works. Neither does a restart whose override bypassed the soak time.
                         type: boolean
                       sources:
                         description: |-
@@ -1159,7 +1159,7 @@ spec:
                     served:
                       description: |-
                         served is true if at least one new Pod was available when the restart succeeded, or when the rollout that superseded it completed. A
-                        restart without new Pods does not show that the new content works.
+                        restart without new Pods does not show that the new content works. Neither does a restart whose override bypassed the soak time.
                       type: boolean
                     sources:
                       description: |-
