@@ -1,6 +1,7 @@
 package restarts
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -22,6 +23,7 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 		return nil, err
 	}
 	running := claims{}
+	unrecorded := map[string]*gate.Usage{}
 	for _, target := range workloads {
 		kickRequest, err := c.peerRequest(ctx, target.Key)
 		if err != nil {
@@ -31,11 +33,23 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 		if err != nil {
 			return nil, err
 		}
-		if recorded := kickRequest != nil && requeststatus.Restarting(&kickRequest.Status); recorded || !until.IsZero() {
-			if running[target.Key], err = c.Gatherer.Resolver.ConcurrencyClaimOf(ctx, target); err != nil {
-				return nil, err
-			}
+		recorded := kickRequest != nil && requeststatus.Restarting(&kickRequest.Status)
+		if !recorded && until.IsZero() {
+			continue
 		}
+		claim, err := c.Gatherer.Resolver.ConcurrencyClaimOf(ctx, target)
+		if err != nil {
+			return nil, err
+		}
+		if !recorded { // An editor can imitate KICK's stamp, so stamps alone get no more than the share of their namespace.
+			usage := cmp.Or(unrecorded[claim.Namespace], &gate.Usage{ClusterLimit: c.limiter.usage.ClusterLimit})
+			unrecorded[claim.Namespace] = usage
+			if !usage.Allows(claim) {
+				continue
+			}
+			usage.Set(target.Key.ID(), claim)
+		}
+		running[target.Key] = claim
 	}
 	return running, nil
 }
@@ -43,7 +57,7 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 // holdUnrecorded keeps the slot of a running restart whose request was deleted, which the editors of a namespace may do. It returns until
 // when, and zero if there is no such restart. The request is nil, or a newer request.
 func (c *Controller) holdUnrecorded(ctx context.Context, target *workload.Workload, kickRequest *v1alpha1.KickRequest) (time.Time, error) {
-	until, err := c.unrecordedUntil(ctx, target, kickRequest, target.HasOwnStamp() || c.limiter.isRunning(target.Key))
+	until, err := c.unrecordedUntil(ctx, target, kickRequest, c.limiter.isRunning(target.Key))
 	if until.IsZero() {
 		return until, err
 	}
@@ -65,7 +79,7 @@ func (c *Controller) unrecordedUntil(
 	}
 	effective, err := c.Gatherer.Resolver.EffectivePolicy(ctx, target)
 	restartedAt := requeststatus.StampTime(target.Stamp())
-	if err != nil || c.Clock.Now().Sub(restartedAt).Abs() >= effective.RolloutDeadline() {
+	if err != nil || !effective.Managed() || c.Clock.Now().Sub(restartedAt).Abs() >= effective.RolloutDeadline() {
 		return time.Time{}, err
 	}
 	return restartedAt.Add(effective.RolloutDeadline()), nil

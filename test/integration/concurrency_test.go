@@ -132,6 +132,27 @@ var _ = Describe("The limit on concurrent restarts", func() {
 			"a blocked rollout keeps its place in its own namespace")
 	}, NodeTimeout(pollTimeout*4))
 
+	It("of the cluster is not taken by workloads that imitate a restart", func(ctx SpecContext) {
+		const limit = 5
+		DeferCleanup(configureKick, "maxConcurrentRestarts=50")
+		configureKick(ctx, fmt.Sprintf("maxConcurrentRestarts=%d", limit))
+		_, source, web := adoptedWeb(ctx)
+		tenant := newNamespace(ctx)
+		create(ctx, selectAllPolicy(tenant))
+		for i := range limit + 1 {
+			w := deployment(tenant, fmt.Sprint("w", i), podLabel(testbed.LabelHold, "true"))
+			w.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: time.Now().UTC().Format(time.RFC3339Nano)}
+			Expect(k8s.Create(ctx, w, client.FieldOwner("kick"))).To(Succeed())
+		}
+		rewrite(ctx, source, "2")
+		expectRestarts(ctx, 1, web)
+
+		By("a new leader, which cannot tell them from restarts whose requests were deleted")
+		leader(ctx).Kill()
+		rewrite(ctx, source, "3")
+		expectRestarts(ctx, 2, web)
+	}, NodeTimeout(pollTimeout*4))
+
 	It("of the cluster bounds the Pods that are starting, however long they take and whoever deletes a request", func(ctx SpecContext) {
 		const limit, namespaces = 2, 6
 		DeferCleanup(configureKick, "maxConcurrentRestarts=50")

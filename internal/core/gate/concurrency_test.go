@@ -101,7 +101,7 @@ func TestTheReserveIsExplainedAndDoesNotBlockAFixForARunningRestart(t *testing.T
 	usage := gate.Usage{ClusterLimit: 50}
 	claim := gate.ConcurrencyClaim{Namespace: "shop"}
 	fill(&usage, claim)
-	if got := usage.LimitMessage(claim, false); !strings.Contains(got, "limit of 50, which keeps 10 for other namespaces") {
+	if got := usage.LimitMessage(claim, false); !strings.Contains(got, "share of the cluster-wide concurrency limit of 50") {
 		t.Error(got)
 	}
 	claim.KeepsPlace = true

@@ -85,22 +85,22 @@ func (u *Usage) Allows(claim ConcurrencyClaim) bool {
 	return !reached
 }
 
-// reachedLimit returns the limit that blocks a claim, and how many of its places are reserved for other namespaces.
-func (u *Usage) reachedLimit(claim ConcurrencyClaim) (limit PoolLimit, reserved int, reached bool) {
+// reachedLimit returns the limit that blocks a claim, and whether its free places are reserved for other namespaces.
+func (u *Usage) reachedLimit(claim ConcurrencyClaim) (limit PoolLimit, byReserve, reached bool) {
 	for _, limit := range u.limitsOf(claim) {
 		free := limit.Limit - u.inPool[limit.Pool] - u.standing[namespaceInPool{claim.Namespace, limit.Pool}]
 		onlyReserveLeft := limit.Pool == clusterPool && !claim.KeepsPlace && u.InNamespace(claim.Namespace) >= reserveFactor*free
 		if full := free <= 0 || onlyReserveLeft; full && limit.Limit > 0 {
-			return limit, max(0, free), true
+			return limit, free > 0, true
 		}
 	}
-	return PoolLimit{}, 0, false
+	return PoolLimit{}, false, false
 }
 
 // LimitMessage describes the limit that blocks a restart, and is empty for none. It names the restarts that hold the limit. Those in other
 // namespaces are only counted, unless the reader may know them.
 func (u *Usage) LimitMessage(claim ConcurrencyClaim, nameOtherNamespaces bool) string {
-	limit, reserved, reached := u.reachedLimit(claim)
+	limit, byReserve, reached := u.reachedLimit(claim)
 	if !reached {
 		return ""
 	}
@@ -108,8 +108,8 @@ func (u *Usage) LimitMessage(claim ConcurrencyClaim, nameOtherNamespaces bool) s
 	if limit.Pool == clusterPool {
 		name = fmt.Sprint("cluster-wide concurrency limit of ", limit.Limit)
 	}
-	if reserved > 0 {
-		name = fmt.Sprintf("namespace's share of the %s, which keeps %d for other namespaces,", name, reserved)
+	if byReserve {
+		name = "namespace's share of the " + name
 	}
 	var named []string
 	unnamed := 0
