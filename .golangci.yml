@@ -49,6 +49,13 @@ linters:
     # Who may import whom: the rooms of the architecture.
     depguard:
       rules:
+        judge:
+          files:
+          - "**/test/histories/judge/*.go"
+          # The judge must not ask KICK whether KICK is right.
+          list-mode: strict
+          allow:
+          - $gostd
         core:
           files:
           - "**/internal/core/**/*.go"

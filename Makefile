@@ -163,8 +163,14 @@ TEST_MODULES := $(patsubst %/go.mod,%,$(wildcard test/*/go.mod))
 C_COMPILER = $(filter 1,$(shell env -u CGO_ENABLED go env CGO_ENABLED))
 
 .PHONY: test
-test: ## Run the tests that every change must pass
-	@for target in test-unit test-chart test-integration test-side-by-side; do \
+test: ## Run the quick tests, before a commit
+	$(call each_timed,test-unit test-chart test-core)
+
+.PHONY: test-more
+test-more: ## Run the other tests that every change must pass before a merge
+	$(call each_timed,test-race test-other-specs test-side-by-side)
+
+each_timed = @for target in $(1); do \
 	  printf '\n--- make %s\n' "$$target"; \
 	  began=$$SECONDS; \
 	  $(MAKE) "$$target"; \
@@ -173,23 +179,26 @@ test: ## Run the tests that every change must pass
 
 # Each of these targets has its own control plane and mostly waits.
 .PHONY: test-side-by-side
-test-side-by-side:
+test-side-by-side: bin/testbed
+	KUBERNETES=$$(bin/testbed versions | awk 'NR == 1 { print $$1 }') bin/testbed build # A compilation would starve the other tests.
 	@echo "Running test-testbed, test-versions and test-faults at the same time, so their output is mixed."
 	@$(MAKE) SIDE_BY_SIDE=1 --jobs=3 test-testbed test-versions test-faults
 
 .PHONY: test-all
-test-all: test test-long faults test-bench pictures newcomer fuzz soak-model soak test-node test-rollouts ## Run every test, which takes hours
+test-all: test test-more test-long faults test-bench pictures newcomer fuzz soak-model soak test-node test-rollouts ## Run every test, which takes hours
 
 # The packages that start goroutines. The pure ones would only be several times slower with the race detector.
 CONCURRENT := cmd|controllers|internal/cluster|internal/outbound|internal/report|webhooks
 
 .PHONY: test-unit
-test-unit: ## Run the tests that need no cluster (with the race detector if there is a C compiler)
-	packages=$$(go list ./... | grep -vE '/kick/($(CONCURRENT))(/|$$)') && go test -timeout 30m $$packages
-	packages=$$(go list ./... | grep -E '/kick/($(CONCURRENT))(/|$$)') && \
-	  $(if $(C_COMPILER),CGO_ENABLED=1 go test -race,go test) $$packages
+test-unit: ## Run the tests that need no cluster, with the random histories
+	go test -timeout 30m ./...
 
-# -count=1 here and below: these tests depend on files and binaries that go test does not watch.
+.PHONY: test-race
+test-race: ## Run the unit tests of the concurrent packages with the race detector, if there is a C compiler
+	$(if $(C_COMPILER),packages=$$(go list ./... | grep -E '/kick/($(CONCURRENT))(/|$$)') && CGO_ENABLED=1 go test -race $$packages,\
+	  @echo "The race detector needs a C compiler, so it has not run.")
+
 .PHONY: test-chart
 test-chart: ## Render the chart in many ways and check the output
 	cd test/chart && go test -count=1 ./...
@@ -214,6 +223,16 @@ GINKGO = go tool ginkgo run $(WITH_CLUSTER) --no-color --procs=$(PROCS) --timeou
 test-integration: build bin/testbed ## Test the manager on a real control plane (FOCUS=…, PROCS=4; writes bin/integration.json)
 	bin/testbed build
 	$(GINKGO) --label-filter='!long' --json-report=integration.json ./test/integration
+
+# These two divide the specs of test-integration between `make test` and `make test-more`.
+.PHONY: test-core test-other-specs
+test-core: build bin/testbed ## Test the main job and the webhooks on a real control plane
+	bin/testbed build
+	$(GINKGO) --label-filter='core || every-version' ./test/integration
+
+test-other-specs: build bin/testbed
+	bin/testbed build
+	$(GINKGO) --label-filter='!long && !core && !every-version' --json-report=integration.json ./test/integration
 
 .PHONY: test-long
 test-long: build bin/testbed ## Run the long specs that test-integration leaves out (KICK_TEST_FULL=1: at full length)
@@ -279,7 +298,7 @@ SOAK_STEPS ?= 300
 
 .PHONY: soak-model
 soak-model: ## Run many more random histories of a model cluster than `go test` does (SOAK_CHECKS=…, SOAK_STEPS=…)
-	go test -count=1 -timeout 6h -v -run TestRandomHistories ./test/histories \
+	go test -count=1 -timeout 6h -v -run 'TestRandomHistories|TestPromises' ./test/histories \
 	  -rapid.checks=$(SOAK_CHECKS) -rapid.steps=$(SOAK_STEPS) -rapid.seed=0
 
 # How long things happen at random on the testbed, and the seed of a run that is to be repeated.

@@ -1,19 +1,17 @@
 #!/usr/bin/env bash
 # Runs the specs labelled every-version, one for each way into KICK, on several versions of Kubernetes. VERSIONS lists the
-# versions. The default is the oldest, a middle and the newest version that need no compiling.
+# versions. The default is the oldest and a middle one of the packaged versions, and the newest version, which is compiled once.
 set -euo pipefail
 cd "$(dirname "$0")/integration"
 
-# spread prints the last, a middle and the first of some lines.
+# spread prints the last and a middle one of some lines.
 spread() {
-  awk '{ line[NR] = $0 } END { if (NR) print line[NR]; if (NR > 2) print line[int((NR + 1) / 2)]; if (NR > 1) print line[1] }'
+  awk '{ line[NR] = $0 } END { if (NR) print line[NR]; if (NR > 2) print line[int((NR + 1) / 2)] }'
 }
 
-versions=${VERSIONS:-$(../../bin/testbed versions | awk '$2 != "sources" { print $1 }' | spread)}
-if [ -z "$versions" ]; then
-  echo "Nothing was tested on other versions of Kubernetes: there is none here that needs no compiling. VERSIONS=… names some."
-  exit
-fi
+known=$(../../bin/testbed versions)
+packaged=$(awk 'NR > 1 && $2 != "sources" { print $1 }' <<<"$known" | spread)
+versions=${VERSIONS:-$packaged $(awk 'NR == 1 { print $1 }' <<<"$known")}
 go test -tags=cluster,grpcnotrace -c -o ../../bin/integration.test .
 
 failed=""

@@ -109,8 +109,8 @@ type reconciliation struct {
 	attempts  attempts
 	// beganAt is the local time before the first fact was read.
 	beganAt time.Time
-	// unrecordedUntil is how long the workload keeps its slot for a restart whose request was deleted, zero for no such restart.
-	unrecordedUntil time.Time
+	// runningUntil is the deadline of KICK's incomplete rollout, zero for none.
+	runningUntil time.Time
 }
 
 func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Result, error) {
@@ -154,12 +154,12 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 		state.lastReconcile = newReconcileState(r.gathering.ReconcileCache, r.attempts)
 	})
 	defer r.warnAboutAnnotations(known.warningChecksum)
-	if r.unrecordedUntil, err = c.holdUnrecorded(ctx, target, kickRequest); err != nil {
+	if r.runningUntil, err = c.holdUnrecorded(ctx, target, kickRequest); err != nil {
 		return ctrl.Result{}, err
 	}
 	if kickRequest == nil {
 		r.updateSlot(request.Step{})
-		return r.requeueAt(r.unrecordedUntil), r.requestIfStale(ctx)
+		return r.requeueAt(r.runningUntil), r.requestIfStale(ctx)
 	}
 	r.beganAt = c.Timers.Now()
 	r.attempts = r.attempts.of(kickRequest)
@@ -224,7 +224,7 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 		pod := types.NamespacedName{Namespace: key.Namespace, Name: step.WatchPod}
 		r.PodWatcher.Watch(ctx, pod, r.gathering.PodsVersion(), func() { r.Enqueue(key) })
 	}
-	result := r.requeueAt(timeutil.Earliest(timeutil.Earliest(step.RecheckAt, step.ReportAt), r.unrecordedUntil))
+	result := r.requeueAt(timeutil.Earliest(timeutil.Earliest(step.RecheckAt, step.ReportAt), r.unrecordedUntil(&step.Status)))
 	if result.RequeueAfter > 0 && requeststatus.Restarting(&step.Status) {
 		// A running restart goes behind all restarts that are due. The queue keeps the higher of two priorities, so a timer of normal
 		// priority would promote the updates of the rollout too.
@@ -241,9 +241,17 @@ func (r *reconciliation) requeueAt(at time.Time) ctrl.Result {
 	return ctrl.Result{RequeueAfter: max(at.Sub(r.Clock.Now()), time.Millisecond)}
 }
 
+// unrecordedUntil is how long the workload keeps its slot for a restart that a status does not follow, zero for no such restart.
+func (r *reconciliation) unrecordedUntil(status *v1alpha1.KickRequestStatus) time.Time {
+	if follows(status, r.gathering.Workload) || requeststatus.Restarting(status) {
+		return time.Time{}
+	}
+	return r.runningUntil
+}
+
 // updateSlot tells the limiter the status of a step.
 func (r *reconciliation) updateSlot(step request.Step) {
-	if r.unrecordedUntil.IsZero() {
+	if r.unrecordedUntil(&step.Status).IsZero() {
 		r.limiter.update(r.gathering.Workload.Key, step.Claim, &step.Status)
 	}
 }

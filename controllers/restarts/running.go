@@ -29,12 +29,13 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 		if err != nil {
 			return nil, err
 		}
-		until, err := c.unrecordedUntil(ctx, target, kickRequest, target.HasOwnStamp())
+		until, err := c.ownRolloutDeadline(ctx, target, target.HasOwnStamp())
 		if err != nil {
 			return nil, err
 		}
-		recorded := kickRequest != nil && requeststatus.Restarting(&kickRequest.Status)
-		if !recorded && until.IsZero() {
+		status := statusOf(kickRequest)
+		recorded := requeststatus.Restarting(status)
+		if unfollowed := !until.IsZero() && !follows(status, target); !recorded && !unfollowed {
 			continue
 		}
 		claim, err := c.Gatherer.Resolver.ConcurrencyClaimOf(ctx, target)
@@ -54,11 +55,11 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 	return running, nil
 }
 
-// holdUnrecorded keeps the slot of a running restart whose request was deleted, which the editors of a namespace may do. It returns until
-// when, and zero if there is no such restart. The request is nil, or a newer request.
+// holdUnrecorded keeps the slot of a running restart that its request does not follow. It returns the deadline of the running restart,
+// whether or not the request follows it, and zero if there is none. The request may be nil.
 func (c *Controller) holdUnrecorded(ctx context.Context, target *workload.Workload, kickRequest *v1alpha1.KickRequest) (time.Time, error) {
-	until, err := c.unrecordedUntil(ctx, target, kickRequest, c.limiter.isRunning(target.Key))
-	if until.IsZero() {
+	until, err := c.ownRolloutDeadline(ctx, target, c.limiter.isRunning(target.Key))
+	if until.IsZero() || follows(statusOf(kickRequest), target) {
 		return until, err
 	}
 	claim, err := c.Gatherer.Resolver.ConcurrencyClaimOf(ctx, target)
@@ -68,13 +69,24 @@ func (c *Controller) holdUnrecorded(ctx context.Context, target *workload.Worklo
 	return until, err
 }
 
-// unrecordedUntil returns the deadline of KICK's incomplete rollout if no request records that restart, and zero otherwise.
-func (c *Controller) unrecordedUntil(
-	ctx context.Context, target *workload.Workload, kickRequest *v1alpha1.KickRequest, restartedByKICK bool,
-) (time.Time, error) {
-	state := target.RolloutState()
-	recorded := kickRequest != nil && len(kickRequest.Status.History) > 0
-	if recorded || !restartedByKICK || state.Complete || state.Paused || state.OnDelete {
+func statusOf(kickRequest *v1alpha1.KickRequest) *v1alpha1.KickRequestStatus {
+	if kickRequest == nil {
+		return &v1alpha1.KickRequestStatus{}
+	}
+	return &kickRequest.Status
+}
+
+// follows reports whether a status shows how the restart on the template goes. It does not if an editor has deleted the request that made
+// that restart, or if a later restart is decided and cannot be written.
+func follows(status *v1alpha1.KickRequestStatus, target *workload.Workload) bool {
+	next := status.CurrentRollout
+	displaced := next != nil && next.Stamp != "" && !next.Issued && next.Stamp != target.Stamp()
+	return len(status.History) > 0 && !displaced
+}
+
+// ownRolloutDeadline returns the deadline of KICK's incomplete rollout, zero for none.
+func (c *Controller) ownRolloutDeadline(ctx context.Context, target *workload.Workload, restartedByKICK bool) (time.Time, error) {
+	if state := target.RolloutState(); !restartedByKICK || state.Complete || state.Paused || state.OnDelete {
 		return time.Time{}, nil
 	}
 	effective, err := c.Gatherer.Resolver.EffectivePolicy(ctx, target)

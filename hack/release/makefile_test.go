@@ -19,7 +19,7 @@ func TestAFailureFailsTheTargetWithoutShellFlags(t *testing.T) {
 		"a pipe in a list":       {"go", `[ "$1" != build ]`, []string{"bin/helm"}},
 		"the first of a loop":    {"submake", `[ "$1" != test-unit ]`, []string{"test", "MAKE=submake"}},
 		"the first in a branch":  {"gh", `[ "$2" != upload ]`, []string{"attach", "REPOSITORY=a/b", "VERSION=v1", "DIST=" + dist}},
-		"a command substitution": {"go", `[ "$1" != list ]`, []string{"test-unit"}},
+		"a command substitution": {"go", `[ "$1" != list ]`, []string{"test-race", "C_COMPILER=1"}},
 	} {
 		t.Run(title, func(t *testing.T) {
 			fake(t, c.program, c.script)

@@ -39,7 +39,7 @@ func (f *valueFiles) addOldValueTo(cmd *cobra.Command, usage string) {
 func (f *valueFiles) read(stdin io.Reader) (expected scan.Expected, search *credential.Search, err error) {
 	reader := valueReader{stdin: stdin}
 	expected = scan.Expected{}
-	for _, argument := range f.expect {
+	for n, argument := range f.expect {
 		key, path, _ := strings.Cut(argument, "=")
 		if path == "" || len(validation.IsConfigMapKey(key)) > 0 {
 			return nil, nil, errors.New("--expect needs a key and a file: write --expect password=FILE, or password=- for standard input")
@@ -48,7 +48,7 @@ func (f *valueFiles) read(stdin io.Reader) (expected scan.Expected, search *cred
 			return nil, nil, fmt.Errorf("--expect names the key %s twice: remove one", key)
 		}
 		if expected[key], err = reader.read(path); err != nil {
-			return nil, nil, fmt.Errorf("--expect %s: %w", key, err)
+			return nil, nil, fmt.Errorf("--expect (%d of %d): %w", n+1, len(f.expect), err)
 		}
 	}
 	if len(f.oldValue) == 0 {

@@ -20,6 +20,7 @@ func TestValueFilesThatCannotWork(t *testing.T) {
 	for want, files := range map[string]valueFiles{
 		"needs a key and a file": {expect: []string{value}},
 		"never the value itself": {expect: []string{"password=" + value}},
+		"(1 of 1): cannot read":  {expect: []string{value + "=="}},
 		"is a directory":         {oldValue: []string{t.TempDir()}},
 		"no such file":           {oldValue: []string{""}},
 		"the file is empty":      {expect: []string{"password=" + file("")}},

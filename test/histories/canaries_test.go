@@ -206,7 +206,7 @@ func TestACanaryThatFailsAroundAUsersRestartStaysFailedAtZeroReplicas(t *testing
 				s.restartByUser(small)
 				s.c.advance(tc.after)
 				small.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
-				s.c.advance(10 * 24 * time.Hour) // Longer than a request keeps its history.
+				s.c.advance(4 * s.c.ttl) // Longer than a request keeps its history.
 				s.expectCanaryFailed(s.w)
 			})
 		}

@@ -36,7 +36,7 @@ func (m *manager) send(hook func(), serve func() error) error {
 		return errStopped
 	}
 	m.syncClock()
-	return serve()
+	return m.c.overNetwork(serve)
 }
 
 // reader reads from the API server for a manager.
@@ -44,7 +44,9 @@ type reader struct{ m *manager }
 
 func (r reader) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
 	return r.m.send(r.m.beforeRead, func() error {
-		r.m.c.oracle.noteRead(r.m, addressIn(kindOf(target), key))
+		if r.m.c.trace == nil {
+			r.m.c.oracle.noteRead(r.m, addressIn(kindOf(target), key))
+		}
 		return r.m.c.Get(ctx, key, target)
 	})
 }
@@ -128,9 +130,13 @@ func (w writer) Update(_ context.Context, object client.Object, _ ...client.Upda
 func (w writer) save(object client.Object) {
 	c := w.m.c
 	stored := decode(encode(object), object)
-	if !reflect.DeepEqual(stored, c.objects[addressOf(object)]) {
+	if before := c.objects[addressOf(object)]; !reflect.DeepEqual(stored, before) {
 		c.put(stored)
-		c.oracle.checkStored(w.m, stored)
+		if c.trace != nil {
+			c.trace.stored(before, stored)
+		} else {
+			c.oracle.checkStored(w.m, stored)
+		}
 	}
 	copyInto(object, stored)
 }
@@ -172,9 +178,13 @@ func (w writer) Patch(ctx context.Context, object client.Object, patch client.Pa
 		}
 		stamped, _ := workloads.Of(patched)
 		target := c.workloads[keyOf(stamped.Key)]
-		c.oracle.checkStamp(w.m, target, stamped.Stamp())
-		c.oracle.checkPDB(w.m.decisions[target.key])
-		c.oracle.checkCanaryFirst(target)
+		if c.trace != nil {
+			c.trace.patched(w.m, target)
+		} else {
+			c.oracle.checkStamp(w.m, target, stamped.Stamp())
+			c.oracle.checkPDB(w.m.decisions[target.key])
+			c.oracle.checkCanaryFirst(target)
+		}
 		target.updateSpec(func(s *workloadSpec) { s.id.stamp = stamped.Stamp() })
 		copyInto(object, c.objects[addressOf(object)])
 		if rest := withoutStamp(patched); !bytes.Equal(rest, withoutStamp(current)) {

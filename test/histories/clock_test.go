@@ -40,7 +40,7 @@ func (c *cluster) setTime(later time.Time) {
 	if !later.After(c.now) {
 		return
 	}
-	for next := c.oracle.nextAudit(); !next.After(later); next = c.oracle.nextAudit() {
+	for next := c.oracle.nextAudit(); c.trace == nil && !next.After(later); next = c.oracle.nextAudit() {
 		c.now = latest(c.now, next)
 		c.oracle.audit()
 		c.oracle.report()

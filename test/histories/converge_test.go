@@ -56,7 +56,9 @@ func (a *actor) checkConverged() {
 		}
 	}
 	a.oracle.report()
-	a.checkIdle(c.managers[0])
+	if n := a.writesAtRest(c.managers[0]); n > 0 {
+		a.oracle.fail("%d writes, and nothing has happened", n)
+	}
 	a.oracle.report()
 }
 
@@ -143,8 +145,8 @@ func (a *actor) deleteOldPods(lastChange time.Time) {
 	}
 }
 
-// checkIdle checks that KICK writes nothing while nothing happens, however often it reconciles.
-func (a *actor) checkIdle(leader *manager) {
+// writesAtRest counts KICK's writes while nothing happens, and it reconciles everything repeatedly.
+func (a *actor) writesAtRest(leader *manager) int {
 	reconcileAll := func(then time.Duration) {
 		for _, name := range slices.SortedFunc(maps.Keys(a.c.history), byName) {
 			leader.changes.Add(sourceKey(name))
@@ -159,7 +161,5 @@ func (a *actor) checkIdle(leader *manager) {
 	for range 5 {
 		reconcileAll(time.Minute)
 	}
-	if n := a.oracle.writes - before; n > 0 {
-		a.oracle.fail("%d writes, and nothing has happened", n)
-	}
+	return a.oracle.writes - before
 }

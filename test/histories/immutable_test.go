@@ -1,13 +1,17 @@
 package histories
 
-import "github.com/kick-dev/kick/internal/core/sourceref"
+import (
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/sourceref"
+)
 
 // fetch reads a source for the Pod. The kubelet reads an immutable source once, and serves that copy while a Pod of its node uses the name.
 func (p *pod) fetch(name sourceref.Source) content {
 	c := p.w.c
 	found := c.content(name)
 	if !c.immutable[name] {
-		return found
+		return p.servedByKubelet(name, found)
 	}
 	for _, w := range c.sortedWorkloads() {
 		for _, other := range w.pods {
@@ -27,4 +31,17 @@ func (comp comparison) fromKubeletCache() bool {
 	history := comp.p.w.c.history[comp.source]
 	next := comp.r.version + 1
 	return comp.r.version >= 0 && next < len(history) && !history[next].at.After(comp.p.scheduledAt)
+}
+
+// servedByKubelet returns what the cache of a kubelet has of a source, which lags behind the API server.
+func (p *pod) servedByKubelet(name sourceref.Source, current content) content {
+	c := p.w.c
+	for current.version > 0 && c.now.Sub(c.history[name][current.version].at) < c.kubeletLag {
+		if !p.scheduledAt.Before(c.history[name][current.version].at.Truncate(time.Second)) {
+			c.trace.hazard(name) // The Pod looks newer than a change that it does not get.
+		}
+		current.version--
+		current.data = c.history[name][current.version].data
+	}
+	return current
 }

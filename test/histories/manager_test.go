@@ -44,6 +44,8 @@ type manager struct {
 	// latency is the delay of the manager's watches. lastEventAt is when each watch delivers its last event.
 	latency     time.Duration
 	lastEventAt map[string]time.Time
+	// missed holds the objects that were written while the watches are broken. It is nil while they work.
+	missed map[address]bool
 	// skew is the error of the manager's wall clock. clock corrects it from the responses of the API server.
 	skew  time.Duration
 	clock *servertime.Clock
@@ -92,7 +94,11 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 		Client: writer{m: m}, Live: reader{m}, Recorder: c.oracle, Registry: prometheus.NewRegistry(), Owners: flux{m}, Budgets: c, PodWatcher: m,
 		Clock:        virtualClock{now: func() time.Time { return c.now }, after: m.after}, // A monotonic clock has no skew.
 		ArgoRollouts: argoRolloutCache{m.cache},
-		OnDecision:   func(d restarts.Decision) { c.oracle.checkDecision(m, d) },
+		OnDecision: func(d restarts.Decision) {
+			if c.trace == nil {
+				c.oracle.checkDecision(m, d)
+			}
+		},
 	}, controllers.Options{
 		Namespace: kickNamespace, Sources: m.cache, RequestTTL: c.ttl, HistoryTTL: 3 * c.ttl / 2, Workers: 1, Clock: m.clock,
 		Workloads: workloadCache{m.cache}, WithoutSecrets: c.withoutSecrets, MaxConcurrentRestarts: c.restartLimit,
@@ -186,12 +192,19 @@ func (m *manager) deliverEvent(watch string, deliver func()) {
 
 // watch delivers a write to the cache and to the handlers. The object is nil if it was deleted.
 func (m *manager) watch(at address, object client.Object) {
+	if m.missed != nil {
+		m.missed[at] = true
+		return
+	}
 	writtenAt := m.c.now
 	m.deliverEvent(at.kind, func() {
 		if object == nil {
 			m.c.deletionsShown[at] = append(m.c.deletionsShown[at], period{writtenAt, m.c.now})
 		}
 		before := m.cache[at]
+		if before == nil && object == nil {
+			return
+		}
 		delete(m.cache, at)
 		if object != nil {
 			m.cache[at] = slim(object)

@@ -39,7 +39,7 @@ func (w *workload) requestManualRestart(manual v1alpha1.ManualRestart) {
 	if current := c.objects.request(w.key); current != nil {
 		r = current.DeepCopy()
 	} else {
-		r.Namespace = namespace
+		r.Namespace = w.key.namespace()
 		r.Name = requestAddress(w.key).name
 		r.Spec.TargetRef = v1alpha1.TargetRef{APIVersion: w.key.kind.GroupVersion().String(), Kind: w.key.kind, Name: w.key.name, UID: w.uid}
 	}

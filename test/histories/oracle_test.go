@@ -155,7 +155,9 @@ func (o *oracle) checkDelete(m *manager, w *workload) {
 func (o *oracle) Eventf(about, _ runtime.Object, _, reason, _, note string, args ...any) {
 	o.events = append(o.events, reason)
 	text := fmt.Sprintf(note, args...)
-	if strings.Contains(text, contentMark) {
+	if o.c.trace != nil {
+		o.c.trace.printed(text)
+	} else if strings.Contains(text, contentMark) {
 		o.fail("I7: an event shows content of a source: %s", text)
 	}
 	if o.sharesCopies() {

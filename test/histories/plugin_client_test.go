@@ -36,6 +36,8 @@ func (c *cluster) pluginSession(out io.Writer) *session.Session {
 type pluginClient struct {
 	client.WithWatch
 	c *cluster
+	// afterPodList lets the cluster go on in the middle of a scan. It may be nil.
+	afterPodList func()
 }
 
 func (p pluginClient) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
@@ -64,6 +66,9 @@ func (p pluginClient) List(ctx context.Context, list client.ObjectList, options 
 	case kind == "Pod" && wanted.LabelSelector == nil:
 		for _, object := range p.c.allIn(kind, wanted.Namespace) {
 			items = append(items, object)
+		}
+		if p.afterPodList != nil {
+			p.afterPodList()
 		}
 	default:
 		return p.c.List(ctx, list, options...)

@@ -119,6 +119,7 @@ func (w *workload) deletePod(p *pod) {
 	p.deleted = true
 	p.deletedAt = w.c.now
 	p.ready = false
+	w.c.trace.readinessChanged(p)
 	p.noteChange()
 	w.c.oracle.logf("%s: Pod %s is deleted", w.key, p.name)
 	w.deletedPods = append(w.deletedPods, p)
@@ -164,6 +165,7 @@ func (p *pod) setReady(ready bool) {
 		p.w.c.oracle.canaryRuns.noteSoaked(p.w)
 		p.ready = ready
 		p.readyAt = p.w.c.now
+		p.w.c.trace.readinessChanged(p)
 		p.noteChange()
 		p.w.resync()
 	}

@@ -78,6 +78,13 @@ type cluster struct {
 	ttl      time.Duration
 	managers []*manager
 	oracle   *oracle
+	// trace is set if the judge checks the history. The oracle then only keeps the log.
+	trace *tracer
+	// failOneIn is how seldom a call of a manager fails, zero for never. kubeletLag is how far the caches of the kubelets are behind.
+	failOneIn  int
+	kubeletLag time.Duration
+	// binaryKey is the key that ConfigMaps have in binaryData, empty for none.
+	binaryKey string
 }
 
 func newCluster(t reporter, seed uint64) *cluster {

@@ -82,6 +82,7 @@ func (c *cluster) write(name sourceref.Source, data map[string]string) {
 		c.history[name] = append(c.history[name], creation)
 		current.data = data
 		c.oracle.logf("%s is created with %v", name, data)
+		c.trace.sourceWritten(name)
 		c.storeSource(name, current)
 		c.oracle.sourceChanged(name)
 		return
@@ -97,6 +98,7 @@ func (c *cluster) write(name sourceref.Source, data map[string]string) {
 	c.history[name] = append(c.history[name], change{at: c.now, data: data, noTimestamp: undated})
 	current.data = data
 	c.oracle.logf("%s changes to %v, undated %v", name, data, undated)
+	c.trace.sourceWritten(name)
 	c.storeSource(name, current)
 	c.oracle.sourceChanged(name)
 }
@@ -131,6 +133,7 @@ func (c *cluster) remove(name sourceref.Source) {
 	delete(c.sources, name)
 	c.removedAt[name] = c.now
 	c.oracle.logf("%s is deleted", name)
+	c.trace.sourceWritten(name)
 	c.deleteObject(sourceAddress(name))
 	c.oracle.sourceChanged(name)
 	c.scheduleRefresh()
@@ -144,7 +147,12 @@ func (c *cluster) storeSource(name sourceref.Source, s *source) {
 		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "editor", Time: new(inSeconds(s.written))}},
 	}
 	c.chart.describeSource(name, s, &meta)
-	var object client.Object = &corev1.ConfigMap{ObjectMeta: meta, Data: s.data, Immutable: new(c.immutable[name])}
+	configMap := &corev1.ConfigMap{ObjectMeta: meta, Data: maps.Clone(s.data), Immutable: new(c.immutable[name])}
+	if value, binary := s.data[c.binaryKey]; binary {
+		delete(configMap.Data, c.binaryKey)
+		configMap.BinaryData = map[string][]byte{c.binaryKey: []byte(value)}
+	}
+	var object client.Object = configMap
 	if name.Kind == v1alpha1.Secret {
 		data := map[string][]byte{}
 		for key, value := range s.data {

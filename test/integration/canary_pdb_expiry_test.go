@@ -54,7 +54,7 @@ func makeOnePodUnready(ctx context.Context, w client.Object) *corev1.Pod {
 	return pod
 }
 
-var _ = Describe("A canary", func() {
+var _ = Describe("A canary", coreSpec, func() {
 	It("keeps a bad change from the other workloads until it is corrected, the canary recovers or a user overrides", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		ca := secret(namespace, "cluster-ca", "good")

@@ -118,7 +118,7 @@ var _ = Describe("A gate that was closed for hours", func() {
 	)
 })
 
-var _ = Describe("A freeze", func() {
+var _ = Describe("A freeze", coreSpec, func() {
 	It("blocks only stale workloads", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")

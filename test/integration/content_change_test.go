@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-var _ = Describe("A change of content", func() {
+var _ = Describe("A change of content", coreSpec, func() {
 	It("restarts its consumer once, by whatever way it is consumed", onEveryVersion, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		consumers := map[client.Object]client.Object{ // workload → its only source
@@ -123,7 +123,7 @@ func longName(length int) string {
 	return string(name)
 }
 
-var _ = Describe("A write that changes no content", func() {
+var _ = Describe("A write that changes no content", coreSpec, func() {
 	It("leaves everything alone: metadata, equal values, owner references", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "same")

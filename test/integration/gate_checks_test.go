@@ -75,7 +75,7 @@ func warningsOn(ctx context.Context, w client.Object, reason string) (notes []st
 	return notes
 }
 
-var _ = Describe("A required source that is missing", func() {
+var _ = Describe("A required source that is missing", coreSpec, func() {
 	It("blocks the restart until it is complete", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")

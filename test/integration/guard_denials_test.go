@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-var _ = Describe("A refused restart", func() {
+var _ = Describe("A refused restart", coreSpec, func() {
 	It("is predicted by preview, and leaves an event for each user", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")

@@ -69,7 +69,7 @@ func replacePods(ctx context.Context, w client.Object) {
 	kubectl(ctx, "rollout", "status", "deployment/"+w.GetName(), "-n", w.GetNamespace())
 }
 
-var _ = Describe("A wait before a revocation", func() {
+var _ = Describe("A wait before a revocation", coreSpec, func() {
 	const soon = "--timeout=3s"
 
 	It("counts the keys that changed together with a named key, as does restart", func(ctx SpecContext) {
@@ -176,6 +176,18 @@ var _ = Describe("A wait before a revocation", func() {
 		Expect(resultOf(ctx, namespace, append(pipeline, "--old-value-file", valueFile(newPassword))...)).To(Equal("CannotVerify"))
 		Expect(pluginFails(ctx, append(pipeline, "scan", "-n", namespace, "--old-value-file", valueFile(newPassword))...)).
 			To(ContainSubstring("permission"))
+	}, NodeTimeout(pollTimeout))
+
+	It("notices without a record that a Pod has started with a key that is gone", func(ctx SpecContext) {
+		source := secret(newNamespace(ctx), "db", newPassword)
+		source.Data["uri"] = uriWith(oldPassword)
+		create(ctx, source)
+		nextSecond()
+		create(ctx, barePod(source.Namespace, "client", envOfKey("db", "uri")))
+		podsStarted(ctx, source.Namespace, 1)
+		Expect(resultOf(ctx, source.Namespace, expecting(newPassword))).To(Equal("Verified"))
+		setKey(ctx, source, "uri", nil)
+		Expect(resultOf(ctx, source.Namespace, expecting(newPassword), soon)).To(Equal("TimedOut"))
 	}, NodeTimeout(pollTimeout))
 
 	It("waits for a ConfigMap by value", func(ctx SpecContext) {

@@ -53,7 +53,7 @@ func grantRequestVerbs(ctx context.Context, namespace, user string, verbs ...str
 	return c
 }
 
-var _ = Describe("A request for a manual restart", func() {
+var _ = Describe("A request for a manual restart", coreSpec, func() {
 	It("needs the writer's own name and the current time", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")

@@ -39,6 +39,9 @@ const (
 // onEveryVersion is for one spec of each way into KICK: `make test-versions` runs these on several versions of Kubernetes.
 var onEveryVersion = Label("every-version")
 
+// coreSpec is for the main job and the webhooks. `make test` runs these specs, and those of onEveryVersion.
+var coreSpec = Label("core")
+
 // longSpec marks specs that mostly wait for real timers, or that repeat another spec at scale. `make test-long` runs them.
 var longSpec = Label("long")
 

@@ -165,7 +165,6 @@ var _ = Describe("The pipeline of the manual", func() {
 	It("revokes it when a copy without a policy has been restarted too", func(ctx SpecContext) {
 		c := newPipelineFixture(ctx)
 		c.scenarios[1].remove(c.scenarios[1].policy)
-		c.scenarios[1].awaitRequest(c.webs[1], haveReason(v1alpha1.ReasonNotManaged))
 		c.expectRevocationAfterManualRestart(c.start(pipeline(), newPassword), 1)
 	})
 

@@ -42,7 +42,9 @@ func (b *builder) kubernetes(ctx context.Context, wanted string) (controlPlane, 
 	if err != nil {
 		return controlPlane{}, err
 	}
-	for _, r := range releases {
+	// Packaged versions come first, so that the default stays the same after one run has compiled the newest.
+	packaged := slices.DeleteFunc(slices.Clone(releases), release.compiled)
+	for _, r := range slices.Concat(packaged, releases) {
 		if r.entry.use() {
 			b.reportKubernetes("%s from the cache", r.version)
 			return r.controlPlane(), nil

@@ -2,12 +2,14 @@ package credential
 
 import (
 	"encoding/base64"
+	"encoding/binary"
 	"encoding/json"
 	"html"
 	"net/url"
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf16"
 
 	corev1 "k8s.io/api/core/v1"
 	"pgregory.net/rapid"
@@ -51,18 +53,22 @@ func inJSON(text string) string {
 func inBase64(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
 
 var wrappings = map[string]func(string) string{
-	"alone":           func(v string) string { return v },
-	"in a URI":        func(v string) string { return "postgres://" + url.UserPassword("app", v).String() + "@db/shop" },
-	"in a query":      func(v string) string { return "jdbc:postgresql://db/shop?password=" + url.QueryEscape(v) + "&ssl=true" },
-	"in JSON":         func(v string) string { return `{"password":` + inJSON(v) + "}" },
-	"in PHP's JSON":   func(v string) string { return strings.ReplaceAll(inJSON(v), "/", `\/`) },
-	"in YAML":         func(v string) string { return "password: '" + strings.ReplaceAll(v, "'", "''") + "'\n" },
-	"in XML":          func(v string) string { return "<password>" + html.EscapeString(v) + "</password>" },
-	"in .pgpass":      func(v string) string { return "db:5432:*:app:" + strings.NewReplacer(`\`, `\\`, ":", `\:`).Replace(v) },
-	"in Docker auth":  func(v string) string { return `{"auths":{"r":{"auth":"` + inBase64("robot:"+v) + `"}}}` },
-	"in nested auth":  func(v string) string { return inBase64(`{"auth":"` + inBase64("ci:"+v) + `"}`) },
-	"in a header":     func(v string) string { return "Authorization: Basic " + inBase64("a:"+v) + "\nAccept: */*" },
-	"in a URL token":  func(v string) string { return "/hooks/x" + base64.RawURLEncoding.EncodeToString([]byte(v)) },
+	"alone":          func(v string) string { return v },
+	"in a URI":       func(v string) string { return "postgres://" + url.UserPassword("app", v).String() + "@db/shop" },
+	"in a query":     func(v string) string { return "jdbc:postgresql://db/shop?password=" + url.QueryEscape(v) + "&ssl=true" },
+	"in JSON":        func(v string) string { return `{"password":` + inJSON(v) + "}" },
+	"in PHP's JSON":  func(v string) string { return strings.ReplaceAll(inJSON(v), "/", `\/`) },
+	"in YAML":        func(v string) string { return "password: '" + strings.ReplaceAll(v, "'", "''") + "'\n" },
+	"in XML":         func(v string) string { return "<password>" + html.EscapeString(v) + "</password>" },
+	"in .pgpass":     func(v string) string { return "db:5432:*:app:" + strings.NewReplacer(`\`, `\\`, ":", `\:`).Replace(v) },
+	"in Docker auth": func(v string) string { return `{"auths":{"r":{"auth":"` + inBase64("robot:"+v) + `"}}}` },
+	"in nested auth": func(v string) string { return inBase64(`{"auth":"` + inBase64("ci:"+v) + `"}`) },
+	"in a header":    func(v string) string { return "Authorization: Basic " + inBase64("a:"+v) + "\nAccept: */*" },
+	"in a URL token": func(v string) string { return "/hooks/x" + base64.RawURLEncoding.EncodeToString([]byte(v)) },
+	"in UTF-16": func(v string) string {
+		encoded, _ := binary.Append(nil, binary.LittleEndian, utf16.Encode([]rune("\ufeffpw="+v+"\r\n"))) // The type has a fixed size.
+		return string(encoded)
+	},
 	"a URI in base64": func(v string) string { return inBase64("amqp://" + url.UserPassword("app", v).String() + "@mq") },
 }
 

@@ -44,8 +44,14 @@ func NewSearch(value Value) (*Search, error) {
 	return s, nil
 }
 
-// FoundIn reports whether a text holds the value: as it is, percent-encoded, escaped, or in base64.
-func (s *Search) FoundIn(text []byte) bool { return s.foundIn(text, maxLayers) }
+// FoundIn reports whether a text holds the value: as it is, percent-encoded, escaped, in base64, or in UTF-16.
+func (s *Search) FoundIn(text []byte) bool {
+	mayBeUTF16 := len(text) > 0 && text[0] >= 0xfe
+	if mayBeUTF16 && s.foundIn(plainText(text), maxLayers) {
+		return true
+	}
+	return s.foundIn(text, maxLayers)
+}
 
 func (s *Search) foundIn(text []byte, layers int) bool {
 	if len(text) < MinLength {

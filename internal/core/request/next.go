@@ -134,7 +134,7 @@ func (d decision) act() Step {
 	case assess.Soaking:
 		return d.soak()
 	case assess.Fresh:
-		return d.endUnlessSecretAlternates()
+		return d.endOnceRead()
 	case assess.Paused:
 		return d.awaitResume()
 	case assess.OtherRollout:
@@ -190,6 +190,15 @@ func (d decision) message() string { return review.Message(d.Assessment, d.facts
 
 func (d decision) endUnmanaged() Step {
 	return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged, "no policy selects the workload, so KICK will not restart it")
+}
+
+// endOnceRead ends a request whose Pods are fresh by the ledger. It keeps the request as it is while the watch shows a later write, as
+// after a change of leader, because the Pods may lack that write.
+func (d decision) endOnceRead() Step {
+	if len(d.facts.NewerVersionUnread) > 0 {
+		return Step{Status: *d.before.DeepCopy(), RecheckAt: d.now.Add(readRecheckInterval)}
+	}
+	return d.endUnlessSecretAlternates()
 }
 
 func (d decision) endUpToDate() Step {

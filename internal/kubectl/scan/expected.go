@@ -8,6 +8,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Expected holds, by key, the values that every copy of a source has to have.
@@ -101,6 +103,20 @@ func (h *sourceHistory) relyOnContents() {
 		h.assumedReason = "the " + string(h.Kind) + " is immutable, and only KICK can tell whether it has replaced one of the same name, " +
 			"which a kubelet may still serve"
 	}
+}
+
+// removedKey names a key that the source lacks, and without which a container of the Pod could not have started. It is empty for none.
+// Nothing else shows such a removal without KICK's record.
+func (h *sourceHistory) removedKey(pod *freshness.Pod, refs []sourceref.Reference) string {
+	started := func(reader sourceref.Reader) bool { return !pod.Starts[reader.Container].First.IsZero() }
+	for _, ref := range refs {
+		for _, key := range ref.RequiredKeys {
+			if h.keys != nil && !slices.Contains(h.keys, key) && slices.ContainsFunc(ref.Readers, started) {
+				return key
+			}
+		}
+	}
+	return ""
 }
 
 // olderThanContents returns the result for a Pod that only notBefore shows to be stale.

@@ -84,8 +84,10 @@ type inventory struct {
 	// sources holds the metadata by kind and namespace. It lacks the kinds that the user may not list.
 	sources map[v1alpha1.SourceKind]metadataByName
 	// contents and search hold the results for Query.Expected and Query.OldValue.
-	contents  map[source.Key]*Contents
-	search    oldValueSearch
+	contents map[source.Key]*Contents
+	search   oldValueSearch
+	// keys holds the names of the keys of each source whose values were read.
+	keys      map[source.Key][]string
 	workloads []*workload.Workload
 	// replicaSetOwners holds the controller of each ReplicaSet.
 	replicaSetOwners map[types.UID]*metav1.OwnerReference

@@ -73,6 +73,19 @@ func (i *inventory) searchSpec(namespace, object string, spec *corev1.PodSpec) {
 	}
 }
 
+// searchPod also searches the annotations, which a container can read through the downward API.
+func (i *inventory) searchPod(o *owner, pod *corev1.Pod) {
+	if i.query.OldValue == nil {
+		return
+	}
+	i.searchSpec(pod.Namespace, o.String(), &pod.Spec)
+	for name, value := range pod.Annotations {
+		if name != corev1.LastAppliedConfigAnnotation && i.query.OldValue.FoundIn([]byte(value)) {
+			i.search.places = append(i.search.places, Place{Namespace: pod.Namespace, Object: o.String(), Part: "the Pod annotation " + name})
+		}
+	}
+}
+
 func (i *inventory) searchTemplate(w *workload.Workload) {
 	if spec := w.PodSpec(); spec != nil {
 		i.searchSpec(w.Key.Namespace, w.Key.ID().String(), spec)

@@ -120,7 +120,7 @@ func (i *inventory) addPod(pod *corev1.Pod) {
 	}
 	o := i.ownerOf(pod)
 	o.declare(pod)
-	i.searchSpec(pod.Namespace, o.String(), &pod.Spec)
+	i.searchPod(o, pod)
 	o.pods = append(o.pods, evidence)
 	o.staticRefs[pod.Name] = staticReferences(pod.Spec)
 	if o.workload != nil && o.workload.RolloutState().ProgressFromPods {

@@ -121,6 +121,8 @@ func (i *inventory) defaultRestart(u *sourceUse, pods []Pod) Restart {
 			Remedy: fmt.Sprintf("restore %s, or remove it from %s", u.reference.DisplayName(), o)}
 	case o.workload == nil:
 		return o.otherRestart()
+	case pods[0].State == Deleted:
+		return Restart{Summary: "a key that it needs is missing", Remedy: fmt.Sprintf("restore the key, or remove it from %s", o)}
 	case o.templateUser != "":
 		return Restart{Summary: "a restart would start a release of " + o.templateUser, Remedy: "delete the Pods of " + o.String()}
 	case o.workload.RolloutState().OnDelete:

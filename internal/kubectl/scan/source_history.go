@@ -32,6 +32,8 @@ type sourceHistory struct {
 	// written is the last write by an owner of content. untimedChange is a later change that KICK has reported, such as the removal of a
 	// key.
 	written, untimedChange time.Time
+	// keys are the names of the source's keys, nil unless the scan has read its values.
+	keys []string
 	// notBefore is the earliest time at which a Pod that has the expected values provably was scheduled, zero if KICK's record decides.
 	notBefore time.Time
 }
@@ -62,6 +64,7 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	}
 	h.Version = h.metadata.ResourceVersion
 	h.Contents = i.contents[key]
+	h.keys = i.keys[key]
 	if i.fromWebhookOnly && last.ReadVersion == "" {
 		h.unknownReason = "you may not read the " + string(key.Kind) + ", and KICK does not answer or has not read it yet"
 		h.unread = true

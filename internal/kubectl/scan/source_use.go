@@ -74,6 +74,9 @@ func (u *sourceUse) consumer() Consumer {
 		} else {
 			result.Result = u.checkPod(pod, refs, stale[pod.Name])
 		}
+		if key := u.history.removedKey(pod, refs); key != "" && !result.State.Stale() {
+			result.Result = Result{State: Deleted, Why: "the Pod started with the key " + key + ", which no longer exists"}
+		}
 		if !result.State.Stale() && !pod.ScheduledAt.IsZero() && pod.ScheduledAt.Before(u.history.notBefore) {
 			result.Result = u.history.olderThanContents()
 			result.onlyOlderThanContents = true

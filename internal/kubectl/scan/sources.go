@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -74,6 +75,7 @@ func dropValues(annotations map[string]string) {
 // readValues compares and searches the values of a source, and keeps none of them.
 func (i *inventory) readValues(key source.Key, object client.Object) {
 	content := source.ContentOf(key.Kind, object)
+	i.keys[key] = slices.AppendSeq(slices.AppendSeq([]string{}, maps.Keys(content.Data)), maps.Keys(content.BinaryData))
 	if len(i.query.Expected) > 0 && key.Source == i.query.Source {
 		i.contents[key] = i.compare(key, object.GetResourceVersion(), content)
 	}
@@ -86,6 +88,7 @@ func (i *inventory) readValues(key source.Key, object client.Object) {
 // KICK's webhook is not asked, because it compares no values.
 func (i *inventory) readSourcesWithValues(ctx context.Context) error {
 	i.contents = map[source.Key]*Contents{}
+	i.keys = map[source.Key][]string{}
 	for _, kind := range source.Kinds() {
 		if i.query.OldValue == nil && kind != i.query.Source.Kind {
 			continue

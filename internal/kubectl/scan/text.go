@@ -33,7 +33,7 @@ func (r *Report) notChecked(command string) string {
 
 // statePhrases say in a sentence what a state means.
 var statePhrases = map[State]string{
-	Old: "has the old value", PossiblyOld: "may have the old value", Deleted: "uses a deleted Secret or ConfigMap",
+	Old: "has the old value", PossiblyOld: "may have the old value", Deleted: "uses a deleted Secret, ConfigMap or key",
 	Unknown: "cannot be verified", Assumed: "is only assumed to be up to date",
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kick-dev/kick/internal/core/credential"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/selection"
 )
@@ -14,6 +15,9 @@ func (p *sourceProgress) addContents(source *scan.Source, expected scan.Expected
 	if source.Contents == nil {
 		p.pending = append(p.pending, name+" does not exist")
 		return false
+	}
+	if source.Rotation.State == sourcerecord.NoSuchKey {
+		p.fail(Mismatch, selection.InvalidKeyMessage(source))
 	}
 	complete = true
 	for _, key := range expected.Keys() {

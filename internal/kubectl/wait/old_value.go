@@ -52,11 +52,7 @@ func (p *sourceProgress) addOldValue(search *scan.Report, named sourceref.Source
 		}
 		prefix := source.Entry() + " in namespace " + source.Namespace + " may have had the old value earlier: "
 		for _, consumer := range source.Consumers {
-			switch {
-			case consumer.State == scan.UpToDate:
-			case consumer.State == scan.Assumed:
-				p.caveats = append(p.caveats, prefix+consumer.Message())
-			default:
+			if consumer.State != scan.UpToDate {
 				lines = append(lines, prefix+consumer.Message())
 			}
 		}

@@ -1,0 +1,53 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// rules are the checks of the gate. Each reports whether it was open at some moment of a period.
+var rules = []struct {
+	closed string
+	open   func(*Trace, Workload, span) bool
+}{
+	{"its policy is suspended", anyPolicy(func(p Policy, _ span) bool { return !p.Suspended })},
+	{"its policy is a dry run", anyPolicy(func(p Policy, _ span) bool { return !p.DryRun })},
+	{"its window is closed", anyPolicy(windowOpen)},
+	{"it is paused", func(t *Trace, w Workload, during span) bool {
+		before := span{until: during.until}
+		return t.count(w.Name, before, Paused) == t.count(w.Name, before, Resumed) || t.count(w.Name, during, Paused) > 0
+	}},
+	{"new Pods would lack a source or a key", func(t *Trace, w Workload, during span) bool {
+		return !slices.ContainsFunc(w.Uses, func(use Use) bool { return !slices.ContainsFunc(t.contents(use.Source, during), use.allows) })
+	}},
+}
+
+// gate: at each restart, every rule was open at some moment within the lag.
+func (t *Trace) gate() (broken []string) {
+	for _, patch := range t.Patches {
+		for _, rule := range rules {
+			if !rule.open(t, patch.Workload, t.recently(patch.At)) {
+				broken = append(broken, fmt.Sprintf("Gate: %s restarts at %s, and %s", patch.Name, clock(patch.At), rule.closed))
+			}
+		}
+	}
+	return broken
+}
+
+func anyPolicy(allows func(Policy, span) bool) func(*Trace, Workload, span) bool {
+	return func(t *Trace, _ Workload, during span) bool {
+		return slices.ContainsFunc(t.policies(during), func(p Policy) bool { return allows(p, during) })
+	}
+}
+
+// windowOpen also looks as far ahead as back, because a clock can be wrong either way.
+func windowOpen(p Policy, during span) bool {
+	end := during.until.Add(during.until.Sub(during.from))
+	for at := during.from; p.Zone != nil && at.In(p.Zone).Minute() >= p.OpenMinutes; at = at.Add(time.Second) {
+		if at.After(end) {
+			return false
+		}
+	}
+	return true
+}

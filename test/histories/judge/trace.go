@@ -1,0 +1,239 @@
+// Package judge checks seven promises about the outcome of a history. It reads only the trace that the model has written, and imports
+// nothing of KICK. It predicts none of KICK's steps, and no message of KICK excuses anything.
+//
+//	Promise       File        In short
+//	No loss       content.go  At the end, every container has the current content.
+//	True success  content.go  A reported success and an exit code of 0 are true.
+//	Gate          gate.go     Every rule was open at each restart.
+//	Limits        limits.go   No more rollouts run than a limit allows.
+//	Canary        canary.go   A second workload gets content only after a Pod has stayed ready with it.
+//	Economy       economy.go  Every restart has a cause of its own.
+//	Quiet         quiet.go    KICK writes nothing at rest, and never shows a value.
+//
+// The only excuse is a Hazard, which the model notes when it injects a case of docs/limits.md. The clean profile injects none.
+package judge
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// Trace is what has happened in one history. All lists are in the order of time, and all times are true times.
+type Trace struct {
+	// Lag bounds how far KICK may be behind: the injected delays of watches and calls, and the error of its clock.
+	Lag time.Duration
+	// ClusterLimit is how many rollouts may run in the cluster, zero for any number.
+	ClusterLimit int
+	// ValueMark is a part of every value of every source.
+	ValueMark string
+
+	// What users and tools have done.
+	Writes   []Write
+	Policies []Policy
+	Acts     []Act
+	Hazards  []Hazard
+
+	// What KICK has done.
+	Patches     []Patch
+	Successes   []Success
+	Revocations []Revocation
+	Output      []string
+
+	// What the Pods have done.
+	Serving []*Serving
+
+	End End
+}
+
+// Content is the keys and values of a source, nil while the source does not exist.
+type Content map[string]string
+
+// Write gives a source new content.
+type Write struct {
+	At      time.Time
+	Source  string
+	Content Content
+}
+
+// Policy applies to all workloads, from At until the next one.
+type Policy struct {
+	At                time.Time
+	Suspended, DryRun bool
+	// Zone is nil without a window. The window is open in the first OpenMinutes of each hour in that zone.
+	Zone        *time.Location
+	OpenMinutes int
+	// MaxConcurrent is zero for any number.
+	MaxConcurrent int
+	// Canary is true if one workload of a namespace has to stay ready for Soak before the others restart.
+	Canary bool
+	Soak   time.Duration
+}
+
+// ActKind is something that a user does to a workload.
+type ActKind int
+
+// The acts.
+const (
+	AskedForRestart ActKind = iota
+	RemovedStamp
+	DeletedRequest
+	Paused
+	Resumed
+	Deployed
+)
+
+// Act is an act of a user.
+type Act struct {
+	At       time.Time
+	Workload string
+	Kind     ActKind
+}
+
+// Hazard is a case that KICK is known to miss. It excuses one source, until the next write without a hazard.
+type Hazard struct {
+	At     time.Time
+	Source string
+}
+
+// Workload is the true state of a workload at some moment.
+type Workload struct {
+	Name string
+	Uses []Use
+	Pods []Pod
+	// RolledOutAt is when a rollout was last complete.
+	RolledOutAt time.Time
+	// Failed is true if its request shows a failure.
+	Failed bool
+}
+
+// Use is a reference to a source. Key is empty for the whole source. A Pod does not start without a source or key that it needs.
+type Use struct {
+	Source, Key           string
+	NeedsSource, NeedsKey bool
+}
+
+// Pod is a Pod, also a terminating one. Reads are those of its running containers and finished init containers.
+type Pod struct {
+	Name        string
+	ScheduledAt time.Time
+	Reads       []Read
+}
+
+// Read is the content that a container got through one use.
+type Read struct {
+	Use
+	Content Content
+}
+
+// Patch is a restart by KICK that the API server has accepted. All holds every workload just before it.
+type Patch struct {
+	At time.Time
+	Workload
+	All []Workload
+}
+
+// Success is KICK's report that all Pods of a workload are up to date.
+type Success struct {
+	At time.Time
+	Workload
+}
+
+// Revocation follows a strict wait that has exited with 0. The user revokes every value of the key but New.
+type Revocation struct {
+	At               time.Time
+	Source, Key, New string
+	All              []Workload
+}
+
+// Serving is a period in which a Pod was ready. Until is zero while it lasts.
+type Serving struct {
+	From, Until time.Time
+	Reads       []Read
+}
+
+// End is the state hours after the faults have stopped and the gates have opened.
+type End struct {
+	At  time.Time
+	All []Workload
+	// WritesAtRest counts KICK's writes after that, while it reconciled everything repeatedly.
+	WritesAtRest int
+}
+
+// Broken describes each broken promise.
+func (t *Trace) Broken() []string {
+	return slices.Concat(t.noLoss(), t.trueSuccess(), t.trueRevocation(), t.gate(), t.limits(), t.canary(), t.economy(), t.quiet())
+}
+
+// span is a period with both of its ends.
+type span struct{ from, until time.Time }
+
+func (s span) has(at time.Time) bool { return !at.Before(s.from) && !at.After(s.until) }
+
+// recently is the period that KICK may take for the present.
+func (t *Trace) recently(at time.Time) span { return span{at.Add(-t.Lag), at} }
+
+// contents returns each content that a source has had in a period, the latest last.
+func (t *Trace) contents(source string, during span) []Content {
+	found := []Content{nil}
+	for _, write := range t.Writes {
+		switch {
+		case write.Source != source, write.At.After(during.until):
+		case write.At.Before(during.from):
+			found[0] = write.Content
+		default:
+			found = append(found, write.Content)
+		}
+	}
+	return found
+}
+
+// lastWrite returns the last write of a source up to some time.
+func (t *Trace) lastWrite(source string, until time.Time) (last Write) {
+	for _, write := range t.Writes {
+		if write.Source == source && !write.At.After(until) {
+			last = write
+		}
+	}
+	return last
+}
+
+// policies returns each policy that has applied in a period, the latest last.
+func (t *Trace) policies(during span) (found []Policy) {
+	for _, policy := range t.Policies {
+		if policy.At.Before(during.from) {
+			found = nil
+		}
+		if !policy.At.After(during.until) {
+			found = append(found, policy)
+		}
+	}
+	return found
+}
+
+// count counts some kinds of acts on a workload in a period.
+func (t *Trace) count(workload string, during span, kinds ...ActKind) (n int) {
+	for _, act := range t.Acts {
+		if act.Workload == workload && during.has(act.At) && slices.Contains(kinds, act.Kind) {
+			n++
+		}
+	}
+	return n
+}
+
+// is reports whether a container has read what some content has for it.
+func (r Read) is(content Content) bool {
+	if r.Key != "" {
+		return r.Content[r.Key] == content[r.Key]
+	}
+	return maps.Equal(r.Content, content)
+}
+
+// allows reports whether a Pod with this use can start with some content.
+func (u Use) allows(content Content) bool {
+	lacksSource := u.NeedsSource && content == nil
+	lacksKey := u.NeedsKey && content[u.Key] == ""
+	return !lacksSource && !lacksKey
+}
+
+func clock(at time.Time) string { return at.Format("15:04:05.000") }

@@ -1,0 +1,42 @@
+package histories
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+)
+
+// This file simulates the network between a manager and the API server.
+
+var errNetwork = errors.New("the connection was reset")
+
+// overNetwork serves a call. One in failOneIn calls is lost, either on its way or with its answer.
+func (c *cluster) overNetwork(serve func() error) error {
+	if c.failOneIn == 0 || c.random.IntN(c.failOneIn) > 0 {
+		return serve()
+	}
+	if c.random.IntN(2) == 0 {
+		c.oracle.logf("a call loses its answer: %v", serve())
+	}
+	return errNetwork
+}
+
+// breakWatches drops the events of the manager's watches for a while. Then they list again, which shows only the last state of each object.
+func (m *manager) breakWatches(length time.Duration) {
+	if m.missed != nil {
+		return
+	}
+	m.c.oracle.logf("the watches of %s break for %s", m, length)
+	m.missed = map[address]bool{}
+	m.after(length, func() {
+		missed := slices.SortedFunc(maps.Keys(m.missed), func(a, b address) int {
+			return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.name, b.name))
+		})
+		m.missed = nil
+		for _, at := range missed {
+			m.watch(at, m.c.objects[at])
+		}
+	})
+}
