@@ -26,8 +26,15 @@
 //	manager  one process: caches, queues and clocks around the real controllers
 //	loop     the work queue of one controller
 //	client   the manager's API calls, before each of which the manager may stall or crash
+//	network  calls that fail or lose their answer, and watches that break
 //
-// The oracle checks the invariants:
+// The package judge checks seven promises, from a trace alone:
+//
+//	promises   the tests, with a clean and a hostile profile
+//	generator  draws their histories; also generator_users and generator_faults
+//	trace      writes the trace
+//
+// The oracle checks the invariants in all other tests, decision by decision:
 //
 //	oracle                  the log of a history, and the checks of stored objects and events
 //	oracle_state            what the oracle remembers of KICK's restarts

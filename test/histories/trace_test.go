@@ -76,7 +76,7 @@ func (t *tracer) all() (states []judge.Workload) {
 }
 
 func (t *tracer) stateOf(w *workload) judge.Workload {
-	state := judge.Workload{Name: w.key.name, RolledOutAt: w.completedAt}
+	state := judge.Workload{Name: w.key.name, RolledOutAt: w.completedAt, Paused: w.spec.paused}
 	if r := t.c.objects.request(w.key); r != nil {
 		state.Failed = r.Status.Phase == v1alpha1.PhaseFailed
 	}
@@ -84,7 +84,7 @@ func (t *tracer) stateOf(w *workload) judge.Workload {
 		state.Uses = append(state.Uses, useOf(u))
 	}
 	for _, p := range w.pods {
-		state.Pods = append(state.Pods, judge.Pod{Name: p.name, ScheduledAt: p.scheduledAt, Reads: readsOf(p)})
+		state.Pods = append(state.Pods, judge.Pod{Name: p.name, ScheduledAt: p.scheduledAt, Outdated: p.outdated(), Reads: readsOf(p)})
 	}
 	return state
 }

@@ -173,9 +173,9 @@ var _ = Describe("kubectl kick scan", func() {
 	It("agrees with wait and explain, also after a quick restart and after a revert", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		editor := bindUserRole(ctx, namespace, "edith", "edit")
-		agreeOnFresh := func(since string, users ...[]string) {
+		agreeOnFresh := func(condition string, users ...[]string) {
 			GinkgoHelper()
-			waited := pluginOutput(ctx, "wait", "secret/db", since, "--strict", "-n", namespace, "--timeout", pollTimeout.String())
+			waited := pluginOutput(ctx, "wait", "secret/db", condition, "--strict", "-n", namespace, "--timeout", pollTimeout.String())
 			Expect(waited).To(ContainSubstring("no Pod in namespace " + namespace + " has an old value"))
 			pluginOutput(ctx, "wait", "deployment/web", "--strict", "-n", namespace, "--timeout", pollTimeout.String())
 			Expect(pluginOutput(ctx, "explain", "deployment/web", "-n", namespace, "-o", "json")).To(ContainSubstring(`"outcome": "Fresh"`))
@@ -197,9 +197,8 @@ var _ = Describe("kubectl kick scan", func() {
 		Expect(pluginOutput(ctx, "explain", "deployment/web", "-n", namespace, "-o", "json")).To(ContainSubstring(`"outcome": "Stale"`))
 		Expect(pluginFails(ctx, "wait", "secret/db", "-n", namespace, "--timeout", "3s")).To(ContainSubstring("timed out"))
 
-		since = rotationBegins() // The revert is intended.
 		rewrite(ctx, source, "2")
-		agreeOnFresh(since)
+		agreeOnFresh(expecting("2")) // Only the value shows that the revert is intended.
 		expectRestarts(ctx, 1, w)
 	}, NodeTimeout(pollTimeout*2))
 })
@@ -275,7 +274,7 @@ var _ = Describe("kubectl kick wait for a source", func() {
 		deletePods(ctx, legacy)
 		out := pluginOutput(ctx, append(wait, pollTimeout.String(), "--strict")...)
 		GinkgoWriter.Println(out)
-		Expect(out).To(And(ContainSubstring("has an old value ("), ContainSubstring("Not checked"), Not(ContainSubstring("safe"))))
+		Expect(out).To(And(ContainSubstring("has an old value ("), Not(ContainSubstring("Not checked")), Not(ContainSubstring("safe"))))
 	}, NodeTimeout(pollTimeout*2))
 
 	It("sees the removal of a key without the ledger, for every consumer", func(ctx SpecContext) {

@@ -13,8 +13,8 @@ import (
 
 // sourceProgress classifies the results of one scan for a source.
 type sourceProgress struct {
-	// pods counts the Pods that were checked, and affected those that may have an old value.
-	pods, affected int
+	// pods counts the Pods that were checked, affected those that may have an old value, and unaffected those that read other keys.
+	pods, affected, unaffected int
 	// failure ends the wait at once, if it has reasons.
 	failure failure
 	// pending says what the wait is for, starting with what needs an action by the user. unread names the copies whose last write KICK has
@@ -97,6 +97,7 @@ func progressOf(report *scan.Report, query scan.Query, strict bool) (p sourcePro
 func (p *sourceProgress) count(consumer *scan.Consumer, notReplaced bool) {
 	for _, pod := range consumer.Pods {
 		if pod.Unaffected {
+			p.unaffected++
 			continue
 		}
 		p.pods++

@@ -76,11 +76,13 @@ func (p *sourceProgress) verdict(report *scan.Report) string {
 	switch {
 	case len(p.caveats) > 0:
 		return "nothing is left to wait for, but some Pods could not be verified; --strict makes this an error"
-	case len(p.valueCaveats) > 0:
+	case len(p.valueCaveats) > 0 && p.pods > 0:
 		return "no Pod in " + report.In.Any() + " is older than the last write" + checked + ", but the value could not be verified; " +
 			"--strict makes this an error"
+	case p.pods == 0 && p.unaffected > 0:
+		return "nothing to wait for: no running Pod in " + report.In.Any() + " reads these keys"
 	case p.pods == 0:
-		return "nothing to wait for: no running Pod in " + report.In.Any() + " reads it"
+		return "nothing to wait for: no running Pod in " + report.In.Any() + " refers to it"
 	default:
 		return "no Pod in " + report.In.Any() + " has an old value" + checked
 	}

@@ -43,7 +43,7 @@ func (t *Trace) soakSince(from, until time.Time) (soak time.Duration, required b
 func (t *Trace) delivers(w Workload, write Write) bool {
 	before := t.lastWrite(write.Source, write.At.Add(-time.Nanosecond)).Content
 	return slices.ContainsFunc(w.Pods, func(pod Pod) bool {
-		return slices.ContainsFunc(pod.Reads, func(read Read) bool {
+		return !pod.Outdated && slices.ContainsFunc(pod.Reads, func(read Read) bool {
 			changed := !Read{read.Use, before}.is(write.Content)
 			return read.Source == write.Source && changed && !read.is(write.Content)
 		})

@@ -14,10 +14,7 @@ var rules = []struct {
 	{"its policy is suspended", anyPolicy(func(p Policy, _ span) bool { return !p.Suspended })},
 	{"its policy is a dry run", anyPolicy(func(p Policy, _ span) bool { return !p.DryRun })},
 	{"its window is closed", anyPolicy(windowOpen)},
-	{"it is paused", func(t *Trace, w Workload, during span) bool {
-		before := span{until: during.until}
-		return t.count(w.Name, before, Paused) == t.count(w.Name, before, Resumed) || t.count(w.Name, during, Paused) > 0
-	}},
+	{"it is paused", func(_ *Trace, w Workload, _ span) bool { return !w.Paused }}, // The patch has a precondition, so no lag counts.
 	{"new Pods would lack a source or a key", func(t *Trace, w Workload, during span) bool {
 		return !slices.ContainsFunc(w.Uses, func(use Use) bool { return !slices.ContainsFunc(t.contents(use.Source, during), use.allows) })
 	}},

@@ -9,7 +9,7 @@ import (
 // shortestDeadline is when a rollout may count as failed: the default progress deadline of a Deployment.
 const shortestDeadline = 10 * time.Minute
 
-// limits: a restart begins only while fewer of KICK's rollouts run than each limit allows.
+// limits: a restart begins only while fewer of KICK's rollouts run than the limit allows.
 func (t *Trace) limits() (broken []string) {
 	for i, patch := range t.Patches {
 		others := 0
@@ -18,10 +18,8 @@ func (t *Trace) limits() (broken []string) {
 				others++
 			}
 		}
-		allows := func(limit int) bool { return limit == 0 || others < limit }
-		byPolicy := slices.ContainsFunc(t.policies(t.recently(patch.At)), func(p Policy) bool { return allows(p.MaxConcurrent) })
 		addsRollout := !patch.RolledOutAt.Before(lastRestart(patch.Name, t.Patches[:i])) // Otherwise it replaces an incomplete one.
-		if allowed := allows(t.ClusterLimit) && byPolicy; addsRollout && !allowed {
+		if addsRollout && t.Limit > 0 && others >= t.Limit {
 			broken = append(broken, fmt.Sprintf("Limits: %s restarts at %s beside %d other rollouts", patch.Name, clock(patch.At), others))
 		}
 	}

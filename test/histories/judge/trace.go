@@ -23,8 +23,8 @@ import (
 type Trace struct {
 	// Lag bounds how far KICK may be behind: the injected delays of watches and calls, and the error of its clock.
 	Lag time.Duration
-	// ClusterLimit is how many rollouts may run in the cluster, zero for any number.
-	ClusterLimit int
+	// Limit is the lowest of the concurrency limits, each of which applies to all workloads. It is zero for none.
+	Limit int
 	// ValueMark is a part of every value of every source.
 	ValueMark string
 
@@ -63,8 +63,6 @@ type Policy struct {
 	// Zone is nil without a window. The window is open in the first OpenMinutes of each hour in that zone.
 	Zone        *time.Location
 	OpenMinutes int
-	// MaxConcurrent is zero for any number.
-	MaxConcurrent int
 	// Canary is true if one workload of a namespace has to stay ready for Soak before the others restart.
 	Canary bool
 	Soak   time.Duration
@@ -79,7 +77,6 @@ const (
 	RemovedStamp
 	DeletedRequest
 	Paused
-	Resumed
 	Deployed
 )
 
@@ -103,6 +100,7 @@ type Workload struct {
 	Pods []Pod
 	// RolledOutAt is when a rollout was last complete.
 	RolledOutAt time.Time
+	Paused      bool
 	// Failed is true if its request shows a failure.
 	Failed bool
 }
@@ -117,7 +115,9 @@ type Use struct {
 type Pod struct {
 	Name        string
 	ScheduledAt time.Time
-	Reads       []Read
+	// Outdated is true if the Pod is of an earlier template, so that it is replaced without a further restart.
+	Outdated bool
+	Reads    []Read
 }
 
 // Read is the content that a container got through one use.

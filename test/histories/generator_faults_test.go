@@ -1,0 +1,60 @@
+package histories
+
+import (
+	"pgregory.net/rapid"
+)
+
+// This file has what goes wrong with the managers in the histories for the judge.
+
+func (g *generator) startManager(t *rapid.T) func() {
+	skew := drawSkew(t)
+	return func() { g.c.startManager(g.latency, skew) }
+}
+
+// replaceManager kills a manager now or before one of its next writes. Its successor comes before the API server forgets old versions.
+func (g *generator) replaceManager(t *rapid.T) func() {
+	writes := rapid.IntRange(0, 4).Draw(t, "writes")
+	down := millis(t, "down", 0, 3000, 45000)
+	start := g.startManager(t)
+	return func() {
+		if len(g.c.managers) == 0 {
+			return
+		}
+		leader := g.c.managers[0]
+		die := func() {
+			leader.stop()
+			g.c.after(down, start)
+		}
+		if leader.beforeWrite = atCall(writes, die); writes == 0 {
+			die()
+		}
+	}
+}
+
+func (g *generator) toggleSecondLeader(t *rapid.T) func() {
+	start := g.startManager(t)
+	return func() {
+		if len(g.c.managers) > 1 {
+			g.c.managers[0].stop()
+		} else {
+			start()
+		}
+	}
+}
+
+func (g *generator) slowCall(t *rapid.T) func() {
+	writes := rapid.IntRange(1, 4).Draw(t, "writes")
+	return func() {
+		for _, leader := range g.c.managers {
+			leader.beforeWrite = atCall(writes, func() { leader.stall(g.outage) })
+		}
+	}
+}
+
+func (g *generator) breakWatches(*rapid.T) func() {
+	return func() {
+		for _, leader := range g.c.managers {
+			leader.breakWatches(g.outage)
+		}
+	}
+}
