@@ -3,6 +3,7 @@ package restarts
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -27,6 +28,8 @@ type slot struct {
 	claim gate.ConcurrencyClaim
 	// started is false until the request shows the restart.
 	started bool
+	// patchedAt is when this leader has written the stamp, zero if it has not. After denials that is long after the time in the stamp.
+	patchedAt time.Time
 }
 
 func newConcurrencyLimiter(limit int, enqueue func(...workload.Key)) *concurrencyLimiter {
@@ -55,7 +58,7 @@ func (l *concurrencyLimiter) load(ctx context.Context, listRunning func(context.
 // resume counts a running restart. It replaces a reservation, which knows of no budget. The caller holds the lock.
 func (l *concurrencyLimiter) resume(key workload.Key, claim gate.ConcurrencyClaim) {
 	l.waiting.remove(key)
-	l.setSlot(key, slot{claim: claim, started: true})
+	l.setSlot(key, slot{claim: claim, started: true, patchedAt: l.slots[key].patchedAt})
 }
 
 // acquire returns the empty string if a workload has a slot. Otherwise it says which limit is reached, and the workload waits.
@@ -181,11 +184,21 @@ func (l *concurrencyLimiter) hold(key workload.Key, claim gate.ConcurrencyClaim)
 	l.dispatch(workload.Key{})
 }
 
-// isRunning reports whether a workload has a slot for a restart that has begun.
-func (l *concurrencyLimiter) isRunning(key workload.Key) bool {
+// notePatch notes that the stamp of a restart was written.
+func (l *concurrencyLimiter) notePatch(key workload.Key, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.slots[key].started
+	if held, granted := l.slots[key]; granted {
+		held.patchedAt = now
+		l.slots[key] = held
+	}
+}
+
+// slotOf returns the zero slot for a workload that has none.
+func (l *concurrencyLimiter) slotOf(key workload.Key) slot {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.slots[key]
 }
 
 // dispatch hands out the free slots. It does not enqueue the workload that is asking. The caller holds the lock.

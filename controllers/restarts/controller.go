@@ -347,6 +347,7 @@ func (r *reconciliation) stamp(ctx context.Context, saved *v1alpha1.KickRequest,
 		now := r.Clock.Now()
 		r.attempts.issued = step.Stamp
 		r.attempts.issuedAt = now
+		r.limiter.notePatch(target.Key, now)
 		r.attempts.denied = assess.Denial{}
 		if latest := step.Status.LatestObservedDependencyChange; latest != nil {
 			r.Metrics.RecordRestartDelay(now.Sub(latest.Time))

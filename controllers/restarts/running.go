@@ -29,7 +29,7 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 		if err != nil {
 			return nil, err
 		}
-		until, err := c.ownRolloutDeadline(ctx, target, target.HasOwnStamp())
+		until, err := c.ownRolloutDeadline(ctx, target, slot{started: target.HasOwnStamp()})
 		if err != nil {
 			return nil, err
 		}
@@ -58,7 +58,7 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 // holdUnrecorded keeps the slot of a running restart that its request does not follow. It returns the deadline of the running restart,
 // whether or not the request follows it, and zero if there is none. The request may be nil.
 func (c *Controller) holdUnrecorded(ctx context.Context, target *workload.Workload, kickRequest *v1alpha1.KickRequest) (time.Time, error) {
-	until, err := c.ownRolloutDeadline(ctx, target, c.limiter.isRunning(target.Key))
+	until, err := c.ownRolloutDeadline(ctx, target, c.limiter.slotOf(target.Key))
 	if until.IsZero() || follows(statusOf(kickRequest), target) {
 		return until, err
 	}
@@ -85,12 +85,12 @@ func follows(status *v1alpha1.KickRequestStatus, target *workload.Workload) bool
 }
 
 // ownRolloutDeadline returns the deadline of KICK's incomplete rollout, zero for none.
-func (c *Controller) ownRolloutDeadline(ctx context.Context, target *workload.Workload, restartedByKICK bool) (time.Time, error) {
-	if state := target.RolloutState(); !restartedByKICK || state.Complete || state.Paused || state.OnDelete {
+func (c *Controller) ownRolloutDeadline(ctx context.Context, target *workload.Workload, held slot) (time.Time, error) {
+	if state := target.RolloutState(); !held.started || state.Complete || state.Paused || state.OnDelete {
 		return time.Time{}, nil
 	}
 	effective, err := c.Gatherer.Resolver.EffectivePolicy(ctx, target)
-	restartedAt := requeststatus.StampTime(target.Stamp())
+	restartedAt := cmp.Or(held.patchedAt, requeststatus.StampTime(target.Stamp()))
 	if err != nil || !effective.Managed() || c.Clock.Now().Sub(restartedAt).Abs() >= effective.RolloutDeadline() {
 		return time.Time{}, err
 	}
