@@ -282,6 +282,7 @@ func decisionOf(in Input, explanation request.Explanation) Decision {
 	}
 	ready := step.Status.Ready()
 	decision := Decision{Action: ActionWait, Phase: string(step.Status.Phase), Reason: ready.Reason, Message: ready.Message}
+	endsOnceRead := explanation.Situation == assess.Fresh && len(in.Facts.NewerVersionUnread) > 0
 	switch {
 	case step.Stamp != "" && in.SourceForbidden:
 		return Decision{Action: ActionUnknown, Message: "you cannot check whether all required Secrets and ConfigMaps exist"}
@@ -289,7 +290,7 @@ func decisionOf(in Input, explanation request.Explanation) Decision {
 		return Decision{Action: ActionUnknown, Message: "a policy that you cannot read may block the restart"}
 	case step.Stamp != "":
 		decision.Action = ActionRestart
-	case in.Facts.UnreadMessage() != "" && provisional(step.Status.Phase, decision.Reason):
+	case endsOnceRead, in.Facts.UnreadMessage() != "" && provisional(step.Status.Phase, decision.Reason):
 		return Decision{Action: ActionWait, Message: in.Facts.UnreadMessage()}
 	case step.Status.Phase.Terminal():
 		decision.Action = ActionNothing
