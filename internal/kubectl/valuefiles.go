@@ -93,7 +93,7 @@ func (r *valueReader) read(path string) (credential.Value, error) {
 		if err != nil {
 			return nil, unreadable(err)
 		}
-		defer file.Close()
+		defer file.Close() //nolint:errcheck // The file is only read.
 		from = file
 	}
 	switch value, err := io.ReadAll(io.LimitReader(from, maxValueSize+1)); {

@@ -86,7 +86,7 @@ func (g *generator) actions() []action {
 		actions = append(actions, g.toggleSecondLeader)
 	}
 	if g.hostile {
-		actions = append(actions, g.injectHazard, g.injectHazard)
+		actions = slices.Concat(actions, []action{g.injectHazard, g.injectHazard})
 	}
 	return actions
 }

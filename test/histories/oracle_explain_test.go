@@ -42,6 +42,9 @@ func (o *oracle) checkWaitCommand(d *decision, facts assess.Facts) {
 	if !facts.Policy.Managed() || reasonOf(status) == v1alpha1.ReasonNotManaged || len(facts.NeverRead) > 0 {
 		return // The command refuses, or waits for the first read.
 	}
+	if len(facts.NewerVersionUnread) > 0 && !status.Phase.Terminal() {
+		return // The command and the request both wait until KICK has read the last write.
+	}
 	reviewed := review.Of(status, &facts, d.Settings.TTL, d.Now)
 	delivery := reviewed.Delivery()
 	endsNow := !status.CompletedAt.Equal(d.Request.Status.CompletedAt)

@@ -192,13 +192,18 @@ func (d decision) endUnmanaged() Step {
 	return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged, "no policy selects the workload, so KICK will not restart it")
 }
 
-// endOnceRead ends a request whose Pods are fresh by the ledger. It keeps the request as it is while the watch shows a later write, as
-// after a change of leader, because the Pods may lack that write.
+// endOnceRead ends a request whose Pods are fresh by the ledger. It waits while the watch shows a later write, as after a change of leader,
+// because the Pods may lack that write.
 func (d decision) endOnceRead() Step {
-	if len(d.facts.NewerVersionUnread) > 0 {
-		return Step{Status: *d.before.DeepCopy(), RecheckAt: d.now.Add(readRecheckInterval)}
+	step := Step{Status: *d.before.DeepCopy()}
+	switch {
+	case len(d.facts.NewerVersionUnread) == 0:
+		return d.endUnlessSecretAlternates()
+	case d.before.Gate != nil: // The gate blocks nothing any more.
+		step = d.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, d.facts.UnreadMessage())
 	}
-	return d.endUnlessSecretAlternates()
+	step.RecheckAt = d.now.Add(readRecheckInterval)
+	return step
 }
 
 func (d decision) endUpToDate() Step {

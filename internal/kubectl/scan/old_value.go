@@ -81,7 +81,8 @@ func (i *inventory) searchPod(o *owner, pod *corev1.Pod) {
 	i.searchSpec(pod.Namespace, o.String(), &pod.Spec)
 	for name, value := range pod.Annotations {
 		if name != corev1.LastAppliedConfigAnnotation && i.query.OldValue.FoundIn([]byte(value)) {
-			i.search.places = append(i.search.places, Place{Namespace: pod.Namespace, Object: o.String(), Part: "the Pod annotation " + name})
+			place := Place{Namespace: pod.Namespace, Object: o.String(), Part: "the Pod annotation " + name}
+			i.search.places = append(i.search.places, place)
 		}
 	}
 }

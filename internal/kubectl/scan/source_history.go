@@ -113,13 +113,18 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	}
 	h.unread = h.unknownReason != ""
 	h.setTime(timeutil.Latest(requested, last.LastChange))
-	if i.query.Source.Name != "" {
+	h.checkTimestamps(i.query.Source.Name != "")
+	return h
+}
+
+// checkTimestamps applies the stricter rules for a source that the query names.
+func (h *sourceHistory) checkTimestamps(named bool) {
+	if named {
 		h.TimestampDoubt = h.timestampDoubt()
 	}
 	if h.Contents != nil {
 		h.relyOnContents()
 	}
-	return h
 }
 
 // setTime sets the time of the last change or write. reported is the last change that a request or KICK's webhook has named.

@@ -43,7 +43,8 @@ func ForSource(ctx context.Context, s *session.Session, query scan.Query, option
 	query.Expected = options.Expected
 	query.Rotation = sourcerecord.Rotation{Keys: options.Keys, Since: options.Since.Truncate(time.Second), WaitStartedAt: options.StartedAt}
 	w := &sourceWait{
-		Session: s, query: query, strict: options.Strict || len(options.Expected) > 0, sleep: options.sleep, rotated: map[string]scan.Source{},
+		Session: s, query: query, strict: options.Strict || len(options.Expected) > 0, sleep: options.sleep,
+		rotated: map[string]scan.Source{},
 	}
 	if options.OldValue != nil {
 		w.oldValue = &oldValueCheck{scan.Query{In: query.In, OldValue: options.OldValue}}

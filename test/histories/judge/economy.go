@@ -21,7 +21,8 @@ func (t *Trace) economy() (broken []string) {
 		hasOldPod := slices.ContainsFunc(patch.Pods, func(pod Pod) bool { return pod.ScheduledAt.Before(last.Add(t.Lag)) })
 		excused := slices.ContainsFunc(patch.Uses, func(use Use) bool { return t.excused(use.Source, t.recently(patch.At)) })
 		if !hasOldPod && !excused && !t.asked(patch) {
-			broken = append(broken, fmt.Sprintf("Economy: %s restarts at %s, and no Pod is older than %s", patch.Name, clock(patch.At), clock(last)))
+			broken = append(broken, fmt.Sprintf("Economy: %s restarts at %s, and no Pod is older than %s",
+				patch.Name, clock(patch.At), clock(last)))
 		}
 	}
 	return broken
