@@ -271,7 +271,9 @@ func (r *reconciliation) prioritizeDependencies(step request.Step) {
 
 // fail ends a reconcile with an error. An error such as a missing permission can persist, and must not block other workloads.
 func (r *reconciliation) fail(kickRequest *v1alpha1.KickRequest, err error) (ctrl.Result, error) {
-	if !queue.IsWriteConflict(err) && !requeststatus.Restarting(&kickRequest.Status) {
+	// The retry of a denied patch is not stored before it is sent, so that restart may have begun.
+	mayRun := requeststatus.Restarting(&kickRequest.Status) || requeststatus.StageOf(&kickRequest.Status) == requeststatus.RestartDenied
+	if !queue.IsWriteConflict(err) && !mayRun {
 		r.updateSlot(request.Step{})
 	}
 	return ctrl.Result{}, err
