@@ -298,7 +298,7 @@ SOAK_STEPS ?= 300
 
 .PHONY: soak-model
 soak-model: ## Run many more random histories of a model cluster than `go test` does (SOAK_CHECKS=…, SOAK_STEPS=…)
-	go test -count=1 -timeout 6h -v -run 'TestRandomHistories|TestPromises' ./test/histories \
+	go test -count=1 -timeout 6h -v -run TestPromises ./test/histories \
 	  -rapid.checks=$(SOAK_CHECKS) -rapid.steps=$(SOAK_STEPS) -rapid.seed=0
 
 # How long things happen at random on the testbed, and the seed of a run that is to be repeated.

@@ -113,8 +113,6 @@ type Cluster struct {
 	Registry   prometheus.Registerer
 	// Clock is the local clock. It measures durations, and is never used for timestamps.
 	Clock clock.WithDelayedExecution
-	// OnDecision, if set, is called with every decision about a request. The tests in test/histories check each decision.
-	OnDecision func(restarts.Decision)
 }
 
 // Controllers are the controllers of one replica, connected to each other and not yet running.
@@ -204,7 +202,7 @@ func New(cluster Cluster, options Options) *Controllers {
 		Settings: request.Settings{
 			TTL: options.RequestTTL, HistoryTTL: options.HistoryTTL, OverrideUnchecked: options.OverrideUnchecked,
 		},
-		Events: recorder, Metrics: counters, Traces: options.Traces, OnDecision: cluster.OnDecision, PodWatcher: cluster.PodWatcher,
+		Events: recorder, Metrics: counters, Traces: options.Traces, PodWatcher: cluster.PodWatcher,
 		Timers: cluster.Clock, CheckPolicyWatches: options.CheckPolicyWatches,
 	})
 	changeController := changes.New(changes.Config{

@@ -65,18 +65,6 @@ type Config struct {
 	Events  *report.Events
 	Metrics *report.Metrics
 	Traces  *report.Traces
-	// OnDecision, if set, is called with every decision before it is carried out.
-	OnDecision func(Decision)
-}
-
-// Decision is a step of a request, with everything that led to it. It is read-only.
-type Decision struct {
-	Request  *v1alpha1.KickRequest
-	Workload *workload.Workload
-	Facts    assess.Facts
-	Settings request.Settings
-	Now      time.Time
-	Step     request.Step
 }
 
 // Controller restarts workloads. Its keys are workloads, with or without a request.
@@ -309,9 +297,6 @@ func (r *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickR
 				continue
 			}
 			g.Remember(step)
-			if r.OnDecision != nil {
-				r.OnDecision(Decision{kickRequest, g.Workload, g.Facts, r.Settings, now, step})
-			}
 			return step, now, nil
 		case assess.NeedPeers:
 			r.canaryWaiters.expect(g.Workload.Key, g.Facts.Policy.SharesSources())

@@ -33,7 +33,7 @@ func TestTrustKeepsAPendingRestart(t *testing.T) {
 		})
 		s.c.advance(time.Minute)
 	}
-	deleteRequest := func(s *scenario) { s.c.deleteObject(requestAddress(s.w.key)) }
+	deleteRequest := func(s *scenario) { s.w.deleteRequest() }
 	rotation := func(s *scenario) { s.rotate("2") }
 	creation := func(s *scenario) { s.c.write(mail, map[string]string{"a": contentMark}) }
 	recreate := func(s *scenario) {
@@ -95,6 +95,7 @@ func TestARevertToTrustedContentIsCheckedAgainWithoutTrust(t *testing.T) {
 			}
 			s.c.advance(time.Minute)
 			s.expectPhase(v1alpha1.PhaseNoLongerRequired)
+			s.c.trace.Successes = nil // They rest on the assumption that the user has chosen.
 			if withoutPolicy > 0 {
 				s.c.deletePolicy("all")
 				s.c.advance(withoutPolicy)

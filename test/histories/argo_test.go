@@ -4,8 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"pgregory.net/rapid"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
@@ -41,7 +39,6 @@ func (w *workload) syncArgoRollout(current *revision) {
 	if s.current != current {
 		s.current = current
 		s.phase = startingCanary
-		s.starts = append(s.starts, releaseStart{current, w.c.now})
 	}
 	if current == s.stable {
 		s.phase = released
@@ -177,21 +174,13 @@ func (w *workload) stepRelease() bool {
 	return true
 }
 
-// changeRelease promotes or aborts a release, or retries an aborted one.
-func (a *actor) changeRelease(t *rapid.T) func() {
-	w := a.workload(t)
-	next := oneOf(t, "release", promoted, promoted, aborted, startingCanary)
-	return func() { w.setReleasePhase(next) }
-}
-
 func (w *workload) setReleasePhase(next releasePhase) {
 	if w.argo.phase == released || w.argo.phase == next {
 		return
 	}
 	w.argo.phase = next
 	w.completed = false
-	w.expectNoRequest = false
-	w.c.oracle.logf("%s: a user sets the release to %s", w.key, next)
+	w.c.logf("%s: a user sets the release to %s", w.key, next)
 	w.store()
 	w.resync()
 }
@@ -205,12 +194,6 @@ type argoStatus struct {
 	stable, current *revision
 	phase           releasePhase
 	restartedAt     string
-	starts          []releaseStart
-}
-
-type releaseStart struct {
-	revision *revision
-	at       time.Time
 }
 
 // activeRevisions returns the revisions from which an evicted Pod of a Rollout could be recreated.

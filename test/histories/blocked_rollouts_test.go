@@ -14,13 +14,12 @@ func (s *scenario) expectStalled(reason, text string) {
 	s.Helper()
 	status := &s.c.objects.request(s.w.key).Status
 	stalled := meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)
-	if !stalled || reasonOf(status) != reason || !strings.Contains(readyOf(status).Message, text) {
-		s.Fatalf("%s\nthe request is %s, want it stalled with %s and %q", s.oracle.recentLog(), s.c.describeRequest(s.w), reason, text)
+	if !stalled || reasonOf(status) != reason || !strings.Contains(status.Ready().Message, text) {
+		s.Fatalf("%s\nthe request is %s, want it stalled with %s and %q", s.c.recentLog(), s.c.describeRequest(s.w), reason, text)
 	}
 }
 
 func (s *scenario) deployImage(missing bool) {
-	s.w.expectNoRequest = false
 	s.w.updateSpec(func(spec *workloadSpec) {
 		spec.id.image += 2
 		spec.id.imageMissing = missing

@@ -37,7 +37,7 @@ func (s *scenario) restartByUser(w *workload) {
 func (s *scenario) expectCanaryFailed(w *workload) {
 	s.Helper()
 	if reason := reasonOf(&s.c.objects.request(w.key).Status); reason != v1alpha1.ReasonCanaryFailed || w.spec.id.stamp != "" {
-		s.Fatalf("%s\n%s is %s, with restartedAt %q", s.oracle.recentLog(), w.key, reason, w.spec.id.stamp)
+		s.Fatalf("%s\n%s is %s, with restartedAt %q", s.c.recentLog(), w.key, reason, w.spec.id.stamp)
 	}
 }
 
@@ -99,7 +99,7 @@ func TestTheCanariesOfTwoChangesDoNotWaitForEachOther(t *testing.T) {
 	s.changeKey("b")
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 	if small.spec.id.stamp == "" {
-		s.Fatalf("%s\n%s is not restarted", s.oracle.recentLog(), small.key)
+		s.Fatalf("%s\n%s is not restarted", s.c.recentLog(), small.key)
 	}
 }
 
@@ -124,7 +124,7 @@ func TestACanaryWithAllItsPodsBelowThePartitionVerifiesNothing(t *testing.T) {
 		s.rotate("2" + string(crashes))
 		s.c.advance(time.Hour)
 		if held.spec.id.stamp == "" || small.spec.id.stamp == "" {
-			t.Fatalf("%s\nwith partition %d, %s is not the next canary after %s", s.oracle.recentLog(), partition, small.key, held.key)
+			t.Fatalf("%s\nwith partition %d, %s is not the next canary after %s", s.c.recentLog(), partition, small.key, held.key)
 		}
 		s.expectCanaryFailed(s.w)
 	}

@@ -13,10 +13,9 @@ import (
 // withCopies creates two namespaces that share one canary for the Secret db, each with a Deployment. The scenario's workload is in the
 // second namespace.
 func withCopies(t *testing.T, seed uint64, quiet time.Duration) (s *scenario, first *workload) {
-	c := newCluster(t, seed)
-	s = &scenario{T: t, c: c, oracle: c.oracle}
-	shared := &sharedSource{namespaces: []string{"team1", "team2"}, canaryNamespaces: []string{"team1", "team2"}}
-	for _, in := range shared.namespaces {
+	s = newEmptyScenario(t, seed)
+	c := s.c
+	for _, in := range []string{"team1", "team2"} {
 		c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in}})
 		c.write(copyIn(in, db), map[string]string{"a": "1", "b": "1"})
 		c.advance(time.Minute)
@@ -28,8 +27,6 @@ func withCopies(t *testing.T, seed uint64, quiet time.Duration) (s *scenario, fi
 		QuietPeriod: &v1alpha1.Duration{Duration: quiet}, MaxQuiet: &v1alpha1.Duration{Duration: time.Minute},
 	}
 	c.setClusterPolicy("copies", v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}, Restart: restart})
-	s.oracle.canaryRuns = newCanaryRuns(restart)
-	s.oracle.canaryRuns.shared = shared
 	c.advance(time.Minute)
 	s.startLeader()
 	c.advance(time.Minute)

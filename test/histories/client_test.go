@@ -43,19 +43,14 @@ func (m *manager) send(hook func(), serve func() error) error {
 type reader struct{ m *manager }
 
 func (r reader) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
-	return r.m.send(r.m.beforeRead, func() error {
-		if r.m.c.trace == nil {
-			r.m.c.oracle.noteRead(r.m, addressIn(kindOf(target), key))
-		}
-		return r.m.c.Get(ctx, key, target)
-	})
+	return r.m.send(r.m.beforeRead, func() error { return r.m.c.Get(ctx, key, target) })
 }
 
 func (r reader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	return r.m.send(r.m.beforeRead, func() error {
 		wanted := (&client.ListOptions{}).ApplyOptions(options)
 		if wanted.Raw != nil && wanted.Raw.ResourceVersionMatch == metav1.ResourceVersionMatchExact {
-			return r.m.c.listAtVersion(r.m, list, wanted)
+			return r.m.c.listAtVersion(list, wanted)
 		}
 		return r.m.c.List(ctx, list, options...)
 	})
@@ -91,15 +86,12 @@ func (w writer) List(ctx context.Context, list client.ObjectList, options ...cli
 func (w writer) Create(_ context.Context, object client.Object, _ ...client.CreateOption) error {
 	c := w.m.c
 	return w.m.send(w.m.beforeWrite, func() error {
-		c.oracle.writes++
+		c.writes++
 		if c.objects[addressOf(object)] != nil {
 			return apierrors.NewAlreadyExists(schema.GroupResource{}, object.GetName())
 		}
 		object.SetGeneration(1)
 		w.save(object)
-		if object.GetAnnotations()[restartannotation.RedirectKey] != "" {
-			c.noteRedirectAccepted(object.(*v1alpha1.KickRequest), nil)
-		}
 		c.after(300*time.Millisecond, c.collectGarbage) // The owner may be gone already.
 		return nil
 	})
@@ -108,7 +100,7 @@ func (w writer) Create(_ context.Context, object client.Object, _ ...client.Crea
 // change writes to an object, and fails if the object does not exist.
 func (w writer) change(object client.Object, serve func(current client.Object) error) error {
 	return w.m.send(w.m.beforeWrite, func() error {
-		w.m.c.oracle.writes++
+		w.m.c.writes++
 		if current := w.m.c.objects[addressOf(object)]; current != nil {
 			return serve(current)
 		}
@@ -132,11 +124,7 @@ func (w writer) save(object client.Object) {
 	stored := decode(encode(object), object)
 	if before := c.objects[addressOf(object)]; !reflect.DeepEqual(stored, before) {
 		c.put(stored)
-		if c.trace != nil {
-			c.trace.stored(before, stored)
-		} else {
-			c.oracle.checkStored(w.m, stored)
-		}
+		c.trace.stored(before, stored)
 	}
 	copyInto(object, stored)
 }
@@ -147,12 +135,7 @@ func (w writer) Delete(_ context.Context, object client.Object, options ...clien
 			*only.ResourceVersion != current.GetResourceVersion() {
 			return errConflict
 		}
-		w.m.c.oracle.logf("%s deletes %v", w.m, addressOf(object))
-		for key, target := range w.m.c.workloads {
-			if requestAddress(key) == addressOf(object) {
-				w.m.c.oracle.checkDelete(w.m, target)
-			}
-		}
+		w.m.c.logf("%s deletes %v", w.m, addressOf(object))
 		w.m.c.deleteObject(addressOf(object))
 		return nil
 	})
@@ -178,17 +161,11 @@ func (w writer) Patch(ctx context.Context, object client.Object, patch client.Pa
 		}
 		stamped, _ := workloads.Of(patched)
 		target := c.workloads[keyOf(stamped.Key)]
-		if c.trace != nil {
-			c.trace.patched(w.m, target)
-		} else {
-			c.oracle.checkStamp(w.m, target, stamped.Stamp())
-			c.oracle.checkPDB(w.m.decisions[target.key])
-			c.oracle.checkCanaryFirst(target)
-		}
-		target.updateSpec(func(s *workloadSpec) { s.id.stamp = stamped.Stamp() })
+		c.trace.patched(w.m, target)
+		target.writeSpec(func(s *workloadSpec) { s.id.stamp = stamped.Stamp() })
 		copyInto(object, c.objects[addressOf(object)])
 		if rest := withoutStamp(patched); !bytes.Equal(rest, withoutStamp(current)) {
-			c.oracle.fail("I7: the patch changes more than restartedAt: %s", rest)
+			c.fail("the patch changes more than restartedAt: %s", rest)
 		}
 		return nil
 	})
@@ -242,4 +219,14 @@ func must[T any](value T, err error) T {
 		panic(err)
 	}
 	return value
+}
+
+// atCall returns a hook that acts at its nth call.
+func atCall(n int, do func()) func() {
+	return func() {
+		n--
+		if n == 0 {
+			do()
+		}
+	}
 }

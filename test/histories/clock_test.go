@@ -30,20 +30,15 @@ func (c *cluster) advance(d time.Duration) {
 		c.eventQueue = slices.Delete(c.eventQueue, 0, 1)
 		c.setTime(next.at)
 		next.do()
-		c.oracle.report()
+		c.report()
 	}
 	c.setTime(end)
 }
 
-// setTime moves the clock forward. On the way, the oracle checks for overdue steps.
+// setTime moves the clock forward.
 func (c *cluster) setTime(later time.Time) {
 	if !later.After(c.now) {
 		return
-	}
-	for next := c.oracle.nextAudit(); c.trace == nil && !next.After(later); next = c.oracle.nextAudit() {
-		c.now = latest(c.now, next)
-		c.oracle.audit()
-		c.oracle.report()
 	}
 	c.now = later
 	c.reconciles = 0

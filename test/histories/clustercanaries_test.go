@@ -48,7 +48,7 @@ func TestDeletingARequestDoesNotBypassAClusterPolicy(t *testing.T) {
 		s, all := withClusterPolicy(t, 0, restart)
 		s.rotate("2")
 		s.c.advance(time.Minute)
-		s.c.deleteObject(requestAddress(all[slices.IndexFunc(all, func(w *workload) bool { return w.spec.id.stamp != "" })].key))
+		all[slices.IndexFunc(all, func(w *workload) bool { return w.spec.id.stamp != "" })].deleteRequest()
 		s.c.advance(5 * time.Minute)
 		s.expectRestarts(1)
 	}

@@ -5,8 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
@@ -20,10 +18,11 @@ func fromAPI(container string, name sourceref.Source) use {
 }
 
 // readFromAPI returns what a container that starts now reads from the API server.
-func (c *cluster) readFromAPI(k *container) []containerRead {
+func (w *workload) readFromAPI(k *container) []containerRead {
 	reads := make([]containerRead, len(allSources))
 	for i, name := range allSources {
-		reads[i] = containerRead{use: fromAPI(k.name, name), content: c.content(name)}
+		local := w.localSource(name)
+		reads[i] = containerRead{use: fromAPI(k.name, local), content: w.c.content(local)}
 	}
 	return reads
 }
@@ -40,22 +39,7 @@ func (w *workload) uses() uses {
 	if w.spec.extraSource == (sourceref.Source{}) {
 		return all
 	}
-	return append(slices.Clone(all), fromAPI("", w.spec.extraSource))
-}
-
-// drawExtraSource draws the source for the annotation kick.dev/extra-sources. It mostly returns the zero value.
-func drawExtraSource(t *rapid.T) sourceref.Source {
-	if oneIn(t, "declares", 3) {
-		return oneOf(t, "declared", allSources...)
-	}
-	return sourceref.Source{}
-}
-
-// setExtraSource sets or removes the annotation of a workload. This replaces no Pod.
-func (a *actor) setExtraSource(t *rapid.T) func() {
-	w := a.workload(t)
-	name := drawExtraSource(t)
-	return func() { w.declare(name) }
+	return append(slices.Clone(all), fromAPI("", w.localSource(w.spec.extraSource)))
 }
 
 // declare makes a source the only entry of the annotation. The zero value removes the annotation.
@@ -63,15 +47,12 @@ func (w *workload) declare(name sourceref.Source) {
 	if w.spec.extraSource == name {
 		return
 	}
-	w.c.oracle.logf("%s declares %v", w.key, name)
+	w.c.logf("%s declares %v", w.key, name)
 	w.spec.extraSource = name
-	w.expectNoRequest = false
-	w.scopeChangedAt = w.c.now
 	if w.key.kind == v1alpha1.Deployment { // Only for a Deployment do annotations raise the generation.
 		w.generation++
 		w.resync()
 	}
-	w.c.noteEvent(0)
 	w.store()
 }
 

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
@@ -25,7 +24,7 @@ var inSync = fluxState{ready: "True"}
 
 // fluxFacts returns the GitOps facts of a workload whose Kustomization is in the given state.
 func fluxFacts(key workloadKey, state fluxState) gitops.Facts {
-	target := gitops.Workload{Kind: key.kind, Namespace: namespace, Name: key.name}
+	target := gitops.Workload{Kind: key.kind, Namespace: key.namespace(), Name: key.name}
 	facts := gitops.Facts{Workload: target, Flux: gitops.Flux{Availability: gitops.Availability{Presence: gitops.Available}}}
 	facts.ArgoCD.Presence = gitops.Absent
 	if !state.absent {
@@ -41,8 +40,8 @@ func fluxFacts(key workloadKey, state fluxState) gitops.Facts {
 // setFluxState changes the state of the Kustomization of a workload.
 func (c *cluster) setFluxState(key workloadKey, state fluxState) {
 	c.owners[key] = state
-	c.noteEvent(0)
-	c.oracle.logf("the Kustomization of %s is %+v", key, state)
+	c.trace.block(key, "its Kustomization is not in sync", state != inSync)
+	c.logf("the Kustomization of %s is %+v", key, state)
 	for _, m := range c.managers {
 		m.deliverEvent("owners", func() {
 			m.owners[key] = state
@@ -65,39 +64,6 @@ func (f flux) ReadLive(_ context.Context, cached gitops.Facts) (gitops.Facts, er
 
 func (flux) Presence(context.Context, v1alpha1.GitOpsProvider) gitops.Presence {
 	return gitops.Available
-}
-
-// changeFluxState puts the Kustomization into a random state for a while: reconciling, failed, suspended, absent or remote.
-func (a *actor) changeFluxState(t *rapid.T) func() {
-	w := a.workload(t)
-	state := rapid.SampledFrom([]fluxState{
-		inSync, inSync, {ready: "Unknown"}, {ready: "False"}, {ready: "True", suspended: true},
-		{absent: true}, {ready: "True", remote: true},
-	}).Draw(t, "state")
-	duration := time.Duration(oneOf(t, "lasts", 1, 40, 4000)) * time.Second
-	return func() {
-		a.c.setFluxState(w.key, state)
-		a.c.after(duration, func() {
-			if a.c.owners[w.key] == state {
-				a.c.setFluxState(w.key, inSync)
-			}
-		})
-	}
-}
-
-// reconciled reports whether the state of the Kustomization allows a restart under all policies.
-func (policies policySet) reconciled(state fluxState) bool {
-	for _, p := range policies {
-		if p.Spec.GitOps.Provider != v1alpha1.ProviderFlux {
-			continue
-		}
-		windowsOnly := p.Spec.GitOps.RequireReconciled != nil && !*p.Spec.GitOps.RequireReconciled
-		synced := windowsOnly || state == inSync
-		if state.absent || state.remote || !synced {
-			return false
-		}
-	}
-	return true
 }
 
 func TestARestartThatStaysOutOfSyncBecomesStalled(t *testing.T) {

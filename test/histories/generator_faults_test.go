@@ -4,10 +4,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// This file has what goes wrong with the managers in the histories for the judge.
+// This file has what goes wrong with the managers.
 
 func (g *generator) startManager(t *rapid.T) func() {
-	skew := drawSkew(t)
+	skew := millis(t, "skew", 0, 0, 0, 0, 301, -301, 1703, -1703, 2707, -2707, 3600123, -3600123, 86400123)
 	return func() { g.c.startManager(g.latency, skew) }
 }
 
@@ -57,4 +57,9 @@ func (g *generator) breakWatches(*rapid.T) func() {
 			leader.breakWatches(g.outage)
 		}
 	}
+}
+
+func (g *generator) denyRestarts(t *rapid.T) func() {
+	denies := oneIn(t, "deny", 4)
+	return func() { g.c.deniesRestarts = denies }
 }

@@ -2,62 +2,70 @@ package histories
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
-	"github.com/kick-dev/kick/test/histories/judge"
 )
 
-// generator draws the histories for the judge.
+// action draws an event. The event runs at once, or between two writes of a manager.
+type action func(*rapid.T) func()
+
+// generator draws a history. Each history has the common actions, and some of the features.
 type generator struct {
-	*actor
+	c       *cluster
 	trace   *tracer
 	hostile bool
+	// actions lists what may happen. An action that is listed twice happens twice as often.
+	actions []action
 	// latency delays all watches. outage is the longest time that a watch is broken, or a call is on its way.
 	latency, outage time.Duration
-	// ordered is true if the history may have limits and canaries. The others may have two leaders, who count separately.
-	ordered       bool
-	maxConcurrent *int32
-	policy        v1alpha1.ClusterKickPolicySpec
+	// twoLeaders is true if two managers may lead at once. They count separately, so limits and canaries are not promised.
+	twoLeaders bool
+	namespaces []string
+	kinds      []v1alpha1.WorkloadKind
+	// fixed has the settings of the cluster policy that stay as they are during the history, and policy the last version of it.
+	fixed, policy v1alpha1.ClusterKickPolicySpec
+	// tenants is true if the namespaces have policies of their own.
+	tenants bool
+	// valueCount numbers the values and images.
+	valueCount int
 }
+
+var allKinds = append(slices.Clone(builtinKinds), v1alpha1.ArgoRollout)
 
 func newGenerator(t *rapid.T, hostile bool) *generator {
 	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
-	c.trace = &tracer{c: c, serving: map[*pod]*judge.Serving{}}
 	g := &generator{
-		actor: &actor{c: c, oracle: c.oracle}, trace: c.trace, hostile: hostile, ordered: !oneIn(t, "two leaders", 4),
+		c: c, trace: c.trace, hostile: hostile, twoLeaders: oneIn(t, "two leaders", 5),
 		latency: millis(t, "latency", 0, 1, 40, 900, 4000), outage: millis(t, "outage", 0, 0, 1500, 20000),
+		namespaces: []string{namespace, "team1"}[:oneOf(t, "namespaces", 1, 2)], kinds: oneOf(t, "kinds", builtinKinds, builtinKinds, allKinds),
 	}
+	g.actions = g.commonActions()
+	g.trace.delayed(g.latency + 2*g.outage) // A broken watch may be followed by a slow call.
 	c.failOneIn = oneOf(t, "failing calls", 0, 0, 40, 8)
+	c.countsTerminating = rapid.Bool().Draw(t, "terminating Pods are counted")
 	c.binaryKey = "c"
 	if hostile {
 		c.kubeletLag = millis(t, "lag of the kubelets", 0, 300, 2000)
 	}
-	if g.ordered {
-		c.restartLimit = oneOf(t, "limit of the cluster", 50, 1, 2)
-		g.maxConcurrent = oneOf(t, "limit of the policy", nil, nil, nil, new(int32(1)))
+	g.drawFixedSettings(t)
+	g.createWorkloads(t)
+	for _, add := range g.features() {
+		if oneIn(t, "feature", 4) {
+			add(t)
+		}
 	}
-	g.trace.Limit = int(ptr.Deref(g.maxConcurrent, int32(c.restartLimit)))
-	g.trace.ValueMark = contentMark
-	g.trace.Lag = g.latency + 2*g.outage + tolerance // A broken watch may be followed by a slow call.
-	for _, in := range []string{namespace, "team1"}[:oneOf(t, "namespaces", 1, 2)] {
-		c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in}})
-		for _, name := range allSources {
-			c.write(copyIn(in, name), g.newContent("a", "b", "c"))
-		}
-		c.advance(time.Minute)
-		for i := range oneOf(t, "workloads", 1, 2, 3) {
-			spec := workloadSpec{replicas: oneOf[int32](t, "replicas", 1, 2, 3), id: templateID{layout: oneOf(t, "shape", 0, 1, 2, 3, 4, 5, 7)}}
-			c.create(workloadKey{oneOf(t, "kind", builtinKinds...), qualified(fmt.Sprint("web", i), in)}, spec, drawModerateTiming(t)).parallel = true
-		}
+	if g.twoLeaders {
+		g.actions = append(g.actions, g.toggleSecondLeader)
+	}
+	if g.twoLeaders || slices.ContainsFunc(c.sortedWorkloads(), (*workload).mayStandStill) {
+		g.trace.Limit = 0
 	}
 	c.advance(time.Hour + millis(t, "start", 1, 500, 990))
 	g.writePolicy(t)()
@@ -65,6 +73,32 @@ func newGenerator(t *rapid.T, hostile bool) *generator {
 	c.advance(time.Minute)
 	return g
 }
+
+func (g *generator) createWorkloads(t *rapid.T) {
+	c := g.c
+	for _, in := range g.namespaces {
+		c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in}})
+		for _, name := range allSources {
+			c.write(copyIn(in, name), g.newContent("a", "b", "c"))
+		}
+	}
+	c.advance(time.Minute)
+	for _, in := range g.namespaces {
+		for i := range oneOf(t, "workloads", 1, 2, 3) {
+			spec := workloadSpec{replicas: oneOf[int32](t, "replicas", 1, 2, 3), id: templateID{layout: oneOf(t, "shape", 0, 1, 2, 3, 4, 5, 7)}}
+			if oneIn(t, "declares a source", 6) {
+				spec.extraSource = oneOf(t, "declared", allSources...)
+			}
+			w := c.create(workloadKey{oneOf(t, "kind", g.kinds...), qualified(fmt.Sprint("web", i), in)}, spec, drawModerateTiming(t))
+			w.parallel = true
+		}
+	}
+	c.advance(time.Hour)
+}
+
+// mayStandStill reports whether one Pod that is down blocks the rollout. KICK lets other namespaces use its place then, so a history with
+// such a workload has limits, but they are not promised.
+func (w *workload) mayStandStill() bool { return w.isArgoRollout() || !w.parallel }
 
 // drawModerateTiming lets every rollout finish within its deadline.
 func drawModerateTiming(t *rapid.T) timing {
@@ -76,47 +110,40 @@ func drawModerateTiming(t *rapid.T) timing {
 	}
 }
 
-func (g *generator) actions() []action {
+func (g *generator) commonActions() []action {
 	actions := []action{
 		g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.annotateSource, g.wait, g.wait, g.revoke,
-		g.deploy, g.deletePod, g.crash, g.hang, g.togglePause, g.askForRestart, g.undoRestart, g.dropRequest,
+		g.deploy, g.scale, g.deletePod, g.crash, g.hang, g.togglePause, g.askForRestart, g.undoRestart, g.dropRequest,
 		g.writePolicy, g.denyRestarts, g.replaceManager, g.slowCall, g.breakWatches, g.deployBetweenWrites,
 	}
-	if !g.ordered {
-		actions = append(actions, g.toggleSecondLeader)
-	}
 	if g.hostile {
-		actions = slices.Concat(actions, []action{g.injectHazard, g.injectHazard})
+		actions = append(actions, g.injectHazard, g.injectHazard)
+	}
+	if slices.Contains(g.kinds, v1alpha1.ArgoRollout) {
+		actions = append(actions, g.promoteOrAbort, g.followAdvice)
 	}
 	return actions
 }
 
 func (g *generator) source(t *rapid.T) sourceref.Source {
-	return oneOf(t, "source", slices.SortedFunc(maps.Keys(g.c.history), byName)...)
+	return oneOf(t, "source", g.c.sortedSources()...)
 }
 
-// end stops the faults and opens the gates. It writes no source that has good content, because a further change would hide a loss. Neither
-// does it touch an open policy, because that would hide a missing requeue.
-func (g *generator) end() {
-	c := g.c
-	c.failOneIn = 0
-	g.leaveOneManager()
-	c.setDenyRestarts(false)
-	if noted := g.trace.Policies[len(g.trace.Policies)-1]; noted.Suspended || noted.DryRun {
-		spec := g.policy
-		noted.Suspended = false
-		noted.DryRun = false
-		spec.Suspend = false
-		spec.DryRun = false
-		g.applyPolicy(spec, noted)
+func (g *generator) workload(t *rapid.T) *workload {
+	return oneOf(t, "workload", g.c.sortedWorkloads()...)
+}
+
+func (g *generator) wait(t *rapid.T) func() {
+	seconds := oneOf(t, "seconds", 1, 10, 65, 130, 900, 4000)
+	return func() { g.c.advance(time.Duration(seconds) * time.Second) }
+}
+
+// newContent returns content that no source has had before.
+func (g *generator) newContent(keys ...string) map[string]string {
+	data := map[string]string{}
+	for _, key := range keys {
+		g.valueCount++
+		data[key] = fmt.Sprintf("%s-%d", contentMark, g.valueCount)
 	}
-	for _, name := range slices.SortedFunc(maps.Keys(c.history), byName) {
-		g.writeCleanly(name, g.repair)
-	}
-	for _, w := range c.sortedWorkloads() {
-		g.setPaused(w, false)
-	}
-	c.advance(8 * time.Hour)
-	g.trace.End = judge.End{At: c.now, All: g.trace.all()}
-	g.trace.End.WritesAtRest = g.writesAtRest(c.managers[0])
+	return data
 }

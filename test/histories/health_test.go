@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// This file simulates what keeps a Pod from becoming ready: bad content, an image that does not exist, or a server with another password.
+// This file simulates what keeps a Pod from becoming ready: bad content, or an image that does not exist.
 
 // defect is the suffix of a value that containers cannot work with.
 type defect string
@@ -28,8 +28,6 @@ const (
 	exitDelay = 8 * time.Second
 	// maxBackOff is the kubelet's longest back-off for a crashing container.
 	maxBackOff = 5 * time.Minute
-	// reconnectInterval is how often a client tries to connect to its server.
-	reconnectInterval = 5 * time.Second
 )
 
 func (d defect) in(data map[string]string) bool {
@@ -48,7 +46,7 @@ func hasDefect(data map[string]string) bool {
 
 // hasRead reports whether the container has started with a value that has the defect.
 func (k *container) hasRead(d defect) bool {
-	return slices.ContainsFunc(k.reads, func(r containerRead) bool { return r.use.mode != byAPI && d.in(selectKeys(r.data, r.use.keys())) })
+	return slices.ContainsFunc(k.reads, func(r containerRead) bool { return r.use.mode != byAPI && d.in(r.use.partOf(r.data)) })
 }
 
 // crashOnBadContent lets a container that has just started crash on bad content. Each further run reads the sources again.
@@ -89,25 +87,6 @@ func (p *pod) misconfigured() bool {
 	return slices.ContainsFunc(p.containers, func(k *container) bool { return k.hasRead(staysNotReady) })
 }
 
-// password is the key "a" of the Secret db, as the Pod has read it.
-func (p *pod) password() string {
-	for _, k := range p.containers {
-		for _, r := range k.reads {
-			if r.use.source == p.w.localSource(db) && r.use.mode != byAPI {
-				return r.data["a"]
-			}
-		}
-	}
-	return ""
-}
-
-// rejectedByServer reports whether the Pod needs a server, and no ready Pod of that server has the same password. This matters only before
-// the Pod is ready, because an open connection stays open.
-func (p *pod) rejectedByServer() bool {
-	accepts := func(other *pod) bool { return other.ready && other.password() == p.password() }
-	return p.w.server != nil && !slices.ContainsFunc(p.w.server.pods, accepts)
-}
-
 // blocksStatefulSet reports whether a broken Pod stops all updates of its StatefulSet, including the update of that Pod. Kubernetes does
 // that under the default podManagementPolicy, until the Pod becomes ready or somebody deletes it.
 func (p *pod) blocksStatefulSet() bool {
@@ -115,7 +94,7 @@ func (p *pod) blocksStatefulSet() bool {
 		return false
 	}
 	crashed := slices.ContainsFunc(p.containers, func(k *container) bool { return k.hasRead(crashes) })
-	return crashed || p.revision.id.imageMissing || p.misconfigured() || p.rejectedByServer()
+	return crashed || p.revision.id.imageMissing || p.misconfigured()
 }
 
 // probeAfter tries a failed readiness probe again.

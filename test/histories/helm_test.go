@@ -32,17 +32,8 @@ type chart struct {
 	appliedAt map[*workload]time.Time
 	// writtenAt is when Helm last wrote each source.
 	writtenAt map[sourceref.Source]time.Time
-	// changedVersions is the last version of each source whose content Helm has changed.
-	changedVersions map[sourceref.Source]int
-	// editedVersions is the last version of each source that somebody wrote while Helm ran, or in the second in which it ended. Such an
-	// edit builds on the revision's content.
-	editedVersions map[sourceref.Source]int
-	// endedAt is when the last revision ended.
-	endedAt time.Time
-	// busy is true while the command runs. applied is true once the command has applied the manifest.
-	busy, applied bool
-	// upgradeFailed is true if the last upgrade has failed.
-	upgradeFailed bool
+	// busy is true while the command runs.
+	busy bool
 }
 
 var chartSources = []sourceref.Source{db, cfg}
@@ -102,10 +93,8 @@ func (c *cluster) installChart(hookSources map[sourceref.Source]bool, workloads 
 	ch.written = ch.currentValues().content
 	ch.writtenAt = map[sourceref.Source]time.Time{}
 	for _, name := range chartSources {
-		ch.writtenAt[name] = c.sources[name].written
+		ch.writtenAt[name] = c.sources[name].written()
 	}
-	ch.changedVersions = map[sourceref.Source]int{}
-	ch.editedVersions = map[sourceref.Source]int{}
 	r := ch.begin(&chartRevision{values: ch.currentValues(), status: "deployed", hooks: ch.hooksOf(upgrade{})})
 	for i := range r.hooks {
 		r.hooks[i].phase = "Succeeded"
@@ -163,7 +152,6 @@ func (ch *chart) begin(r *chartRevision) *chartRevision {
 	r.startedAt = ch.c.now
 	ch.revisions = append(ch.revisions, r)
 	ch.busy = true
-	ch.applied = false
 	ch.store(r)
 	return r
 }
@@ -176,13 +164,7 @@ func (ch *chart) end(r *chartRevision, status, description string) {
 	r.status = status
 	r.description = description
 	ch.busy = false
-	ch.endedAt = ch.c.now
 	ch.store(r)
-}
-
-// runsInThisSecond reports whether Helm is running by the timestamps of its records, which have whole seconds.
-func (ch *chart) runsInThisSecond() bool {
-	return ch.busy || !ch.c.now.After(ch.endedAt.Truncate(time.Second).Add(time.Second))
 }
 
 // deployed is the last revision that has succeeded.
@@ -196,9 +178,10 @@ func (ch *chart) upgrade(u upgrade) {
 		return
 	}
 	r := ch.begin(&chartRevision{values: u.values, status: "pending-upgrade", description: "Preparing upgrade", hooks: ch.hooksOf(u)})
+	ch.blockRestarts(r, true)
 	fail := func() {
+		ch.blockRestarts(r, false)
 		ch.end(r, "failed", `Upgrade "shop" failed`)
-		ch.upgradeFailed = true
 		if u.rollBack {
 			ch.busy = true
 			ch.c.after(5*roundTrip, func() { ch.rollBack(r, u) })
@@ -206,7 +189,6 @@ func (ch *chart) upgrade(u upgrade) {
 	}
 	succeed := func() {
 		ch.end(r, "deployed", "Upgrade complete")
-		ch.upgradeFailed = false
 	}
 	ch.runHooks(r, preUpgrade, fail, func() {
 		ch.apply(r, u, fail, func() { ch.runHooks(r, postUpgrade, fail, succeed) })
@@ -222,12 +204,7 @@ func (ch *chart) rollBack(failed *chartRevision, u upgrade) {
 		values: good.values, status: "pending-rollback", description: description, hooks: good.hooks, rollbackTo: good.number,
 	})
 	for _, name := range chartSources {
-		content := ch.c.content(name).data
-		bringsNewSettings := maps.Equal(content, failed.content[name]) && !maps.Equal(content, good.content[name])
-		changedByHelm := ch.c.lastRelevantChange(name, nil, ch.c.content(name).version) == ch.changedVersions[name]
-		if ch.hookSources[name] && bringsNewSettings && changedByHelm {
-			ch.markRolledBack(name, r, u.rollbackFails)
-		}
+		ch.c.after(roundTrip, func() { ch.c.trace.hazard(name) })
 	}
 	if u.rollbackFails {
 		ch.c.after(roundTrip, func() {
@@ -244,7 +221,6 @@ func (ch *chart) rollBack(failed *chartRevision, u upgrade) {
 func (ch *chart) runHooks(r *chartRevision, event string, fail, then func()) {
 	i := slices.IndexFunc(r.hooks, func(h hook) bool { return h.event == event && h.phase == "" })
 	if i < 0 {
-		ch.markUnchangedReleased(r)
 		ch.c.after(roundTrip, then)
 		return
 	}
@@ -265,11 +241,6 @@ func (ch *chart) runHooks(r *chartRevision, event string, fail, then func()) {
 	h.phase = "Running"
 	h.started = ch.c.now
 	ch.store(r)
-	isLast := !slices.ContainsFunc(r.hooks, func(h hook) bool { return h.event == event && h.phase == "" })
-	if isLast && h.source != (sourceref.Source{}) {
-		// No Job is left that has to precede new Pods, and Helm records nothing more before it waits for the workloads.
-		ch.markUnchangedReleased(r)
-	}
 	ch.c.after(roundTrip+h.duration, func() {
 		switch {
 		case h.source != (sourceref.Source{}):
@@ -293,20 +264,16 @@ func (ch *chart) apply(r *chartRevision, u upgrade, fail, then func()) {
 			ch.write(name, r.content[name])
 		}
 	}
-	ch.markUnchangedReleased(r)
 	c.after(roundTrip+u.applyDelay, func() {
 		for _, w := range ch.workloads {
 			if id := r.templates[w]; id != w.spec.id.unstamped() {
 				id.stamp = w.spec.id.stamp
 				ch.appliedAt[w] = c.second()
-				w.expectNoRequest = false
 				w.updateSpec(func(s *workloadSpec) { s.id = id })
 			}
-			ch.markReleased(w, r)
 		}
-		c.oracle.logf("Helm has applied revision %d", r.number)
-		c.oracle.noteActivity()
-		ch.applied = true
+		ch.blockRestarts(r, false)
+		c.logf("Helm has applied revision %d", r.number)
 		ch.await(func(w *workload) bool { return !u.wait || w.fullyAvailable() }, fail, then)
 	})
 }
@@ -318,11 +285,6 @@ func (ch *chart) write(name sourceref.Source, data map[string]string) {
 		ch.written[name] = data
 		ch.writtenAt[name] = ch.c.second()
 		ch.c.write(name, data)
-	}
-	if changes {
-		ch.changedVersions[name] = ch.c.content(name).version
-		ch.c.oracle.noteEdit()
-		ch.markUnreleased(name)
 	}
 }
 
@@ -345,6 +307,13 @@ func (ch *chart) await(holds func(*workload) bool, fail, then func()) {
 
 // delivered reports whether all Pods are ready, and have the current content of the chart's sources.
 func (w *workload) delivered() bool {
-	ofChart := func(comp comparison) bool { return slices.Contains(chartSources, comp.source) }
-	return w.fullyAvailable() && !slices.ContainsFunc(w.staleReads(), ofChart)
+	ofChart := func(name sourceref.Source) bool { return slices.Contains(chartSources, name) }
+	return w.fullyAvailable() && !slices.ContainsFunc(w.lackingSources(), ofChart)
+}
+
+// blockRestarts tells the judge whether Helm is about to change the templates that differ in a revision.
+func (ch *chart) blockRestarts(r *chartRevision, blocks bool) {
+	for _, w := range ch.workloads {
+		ch.c.trace.block(w.key, "Helm has yet to apply its template", blocks && r.templates[w] != w.spec.id.unstamped())
+	}
 }

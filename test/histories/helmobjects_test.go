@@ -43,14 +43,9 @@ func (ch *chart) store(r *chartRevision) {
 	for _, h := range r.hooks {
 		phases = append(phases, h.event+" "+h.name()+": "+h.phase)
 	}
-	c.oracle.logf("Helm stores revision %d as %s %q", r.number, r.status, phases)
-	c.oracle.noteActivity()
-	c.noteEvent(rollbackPause)
+	c.logf("Helm stores revision %d as %s %q", r.number, r.status, phases)
 	c.put(record)
 }
-
-// rollbackPause is how long KICK may expect a rollback after a failure.
-const rollbackPause = 10 * time.Second
 
 // gzipWriter is shared, because a new writer allocates a megabyte.
 var gzipWriter = must(gzip.NewWriterLevel(nil, gzip.BestSpeed))
@@ -189,8 +184,8 @@ func (ch *chart) describeSource(name sourceref.Source, s *source, meta *metav1.O
 	default:
 		ch.setOwnership(meta)
 	}
-	if ch.wrote(name) && !s.written.After(ch.writtenAt[name]) { // A user who restores Helm's content becomes its field manager.
-		meta.ManagedFields = helmManagedFields(metav1.ManagedFieldsOperationApply, s.written, `{"f:data":{"f:a":{},"f:b":{}}}`)
+	if ch.wrote(name) && !s.written().After(ch.writtenAt[name]) { // A user who restores Helm's content becomes its field manager.
+		meta.ManagedFields = helmManagedFields(metav1.ManagedFieldsOperationApply, s.written(), `{"f:data":{"f:a":{},"f:b":{},"f:c":{}}}`)
 	}
 }
 

@@ -20,17 +20,13 @@ func (p *pod) fetch(name sourceref.Source) content {
 			}
 		}
 	}
+	if found.version != c.content(name).version {
+		c.trace.hazard(name)
+	}
 	if found.version >= 0 {
 		p.cached[name] = found
 	}
 	return found
-}
-
-// fromKubeletCache reports whether a container got content that was already outdated when its Pod was scheduled. No restart fixes that.
-func (comp comparison) fromKubeletCache() bool {
-	history := comp.p.w.c.history[comp.source]
-	next := comp.r.version + 1
-	return comp.r.version >= 0 && next < len(history) && !history[next].at.After(comp.p.scheduledAt)
 }
 
 // servedByKubelet returns what the cache of a kubelet has of a source, which lags behind the API server.

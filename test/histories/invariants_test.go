@@ -2,81 +2,11 @@ package histories
 
 import (
 	"bytes"
-	"slices"
 	"testing"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
-
-// fastTiming lets every step of a Pod happen within two seconds.
-var fastTiming = timing{
-	controller: 20 * time.Millisecond, pull: 50 * time.Millisecond, initContainer: 400 * time.Millisecond, startup: time.Second,
-	schedule: 110 * time.Millisecond, refresh: time.Minute, stop: 700 * time.Millisecond,
-}
-
-var builtinKinds = []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet}
-
-// scenario is a test with a fixed sequence of events. It starts with a workload of three replicas that reads the Secret db, under a policy
-// without restrictions.
-type scenario struct {
-	*testing.T
-	c      *cluster
-	oracle *oracle
-	w      *workload
-}
-
-func newScenario(t *testing.T, kind v1alpha1.WorkloadKind, seed uint64) *scenario {
-	c := newCluster(t, seed)
-	s := &scenario{T: t, c: c, oracle: c.oracle}
-	s.c.write(db, map[string]string{"a": contentMark + "-1"})
-	s.c.advance(time.Minute)
-	s.w = s.c.create(workloadKey{kind, "web"}, workloadSpec{replicas: 3}, fastTiming)
-	s.c.advance(time.Minute)
-	s.c.editPolicy("all", func(*v1alpha1.KickPolicySpec) {})
-	return s
-}
-
-// forEachKind runs a scenario once for each kind of workload.
-func forEachKind(t *testing.T, run func(*scenario)) {
-	for _, kind := range builtinKinds {
-		t.Run(string(kind), func(t *testing.T) { run(newScenario(t, kind, 1)) })
-	}
-}
-
-func (s *scenario) startLeader() *manager { return s.c.startManager(0, 0) }
-
-// rotate gives the Secret another value, half way through a second.
-func (s *scenario) rotate(value string) {
-	s.c.advance(1500 * time.Millisecond)
-	s.c.write(db, map[string]string{"a": contentMark + "-" + value})
-}
-
-func (s *scenario) expectRestarts(want int) {
-	s.Helper()
-	if s.oracle.restarts != want {
-		s.Errorf("%d restarts, want %d\n%s", s.oracle.restarts, want, s.oracle.recentLog())
-	}
-}
-
-func (s *scenario) expectPhase(want ...v1alpha1.Phase) {
-	s.Helper()
-	if r := s.c.objects.request(s.w.key); r == nil || !slices.Contains(want, r.Status.Phase) {
-		s.Fatalf("%s\nthe request is %+v, want phase %s", s.oracle.recentLog(), r, want)
-	}
-}
-
-// expectFresh checks that every Pod has the current content of its sources.
-func (s *scenario) expectFresh() {
-	s.Helper()
-	for _, comp := range s.c.compare(s.w.live(), s.c.actualView(s.w)) {
-		if comp.stale() {
-			s.Errorf("container %s of Pod %s reads change %d of %s", comp.k.name, comp.p.name, comp.r.version, comp.r.use.source)
-		}
-	}
-}
-
-func (s *scenario) editPolicy(edit func(*v1alpha1.KickPolicySpec)) { s.c.editPolicy("all", edit) }
 
 // I1: the first read of content that is older than the Pods restarts nothing, however late that read is.
 func TestFirstReadDoesNotRestartFreshPods(t *testing.T) {
@@ -173,7 +103,7 @@ func TestEveryChangeIsEventuallyDelivered(t *testing.T) {
 				s.c.advance(time.Minute)
 				change(s, m)
 				s.c.advance(2 * time.Hour)
-				if s.oracle.restarts == 0 {
+				if s.restarts() == 0 {
 					s.Error("nothing was restarted")
 				}
 				s.expectPhase(v1alpha1.PhaseSucceeded)
@@ -239,6 +169,12 @@ func TestTwoLeadersMakeOneRequest(t *testing.T) {
 	})
 }
 
+var (
+	denyWindow    = v1alpha1.Window{Kind: v1alpha1.WindowDeny, Cron: "*/15 * * * *", Duration: "5m"}
+	nightlyWindow = v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "0 3 * * *", Duration: "1h"}
+	invalidWindow = v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "always", Duration: "1h"}
+)
+
 // I5: no restart happens while any check of the gate blocks.
 func TestNoRestartWhileTheGateBlocks(t *testing.T) {
 	policy := func(change func(*v1alpha1.KickPolicySpec)) func(*scenario) {
@@ -289,7 +225,7 @@ func TestOneChangeIsOneRestart(t *testing.T) {
 		"annotations":            func(s *scenario) { s.c.annotate(db, true) },
 		"the same content again": func(s *scenario) { s.c.remove(db); s.c.write(db, map[string]string{"a": contentMark + "-2"}) },
 		"another leader":         func(s *scenario) { s.c.managers[0].stop(); s.startLeader() },
-		"the request is deleted": func(s *scenario) { s.c.deleteObject(requestAddress(s.w.key)) },
+		"the request is deleted": func(s *scenario) { s.w.deleteRequest() },
 		"the ledger is lost": func(s *scenario) {
 			s.c.managers[0].stop()
 			s.c.loseLedger()
@@ -316,7 +252,7 @@ func TestOneChangeIsOneRestart(t *testing.T) {
 	}
 }
 
-// I7: the request shows no digest of a value. The oracle also checks each patch, and searches each status and event for values.
+// I7: the request shows no digest of a value. The model checks each patch, and the judge searches all output for values.
 func TestOnlyTheAnnotationIsWrittenAndNoValueLeaks(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		m := s.startLeader()

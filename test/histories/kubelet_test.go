@@ -67,7 +67,6 @@ func (p *pod) publishStatus() {
 		for _, k := range p.containers {
 			p.published = append(p.published, k.containerState)
 		}
-		p.noteChange()
 	}
 	p.probe()
 }
@@ -181,7 +180,7 @@ func (p *pod) create(k *container, then func()) {
 		if p.gone {
 			return
 		}
-		p.start(k, slices.Concat(environment, p.files(k), p.w.c.readFromAPI(k)))
+		p.start(k, slices.Concat(environment, p.files(k), p.w.readFromAPI(k)))
 		if k.isInit {
 			then()
 			return
@@ -232,18 +231,7 @@ func (p *pod) start(k *container, reads []containerRead) {
 	k.running = true
 	k.waitingReason = ""
 	k.reads = reads
-	for i := range reads {
-		if !reads[i].firstStart.IsZero() {
-			continue
-		}
-		reads[i].firstStart = c.now
-		if report := p.w.success; report != nil {
-			reads[i].successBefore = report.at
-		}
-	}
-	p.noteChange()
-	c.oracle.logf("%s: container %s of %s starts, revision %s", p.w.key, k.name, p.name, p.revision.name)
-	c.oracle.checkContainerStart(p, k)
+	c.logf("%s: container %s of %s starts, revision %s", p.w.key, k.name, p.name, p.revision.name)
 	p.after(statusDelay, p.sync)
 	p.crashOnBadContent(k)
 	if k.isInit {
@@ -275,8 +263,6 @@ func (p *pod) probe() {
 	case p.w.timing.stuck:
 		p.probeAfter(time.Minute)
 	case p.misconfigured():
-	case p.rejectedByServer():
-		p.probeAfter(reconnectInterval)
 	default:
 		p.setReady(true)
 	}

@@ -27,6 +27,7 @@ func (s *scenario) stopLeaderAfterFirstRead() {
 func (s *scenario) writeTwiceInOneSecond() {
 	s.c.write(db, map[string]string{"a": contentMark + "-2"})
 	s.c.write(db, map[string]string{"a": contentMark + "-3"})
+	s.c.trace.hazard(db)
 }
 
 func TestALaterDeployDoesNotCoverAWriteWithoutATimestamp(t *testing.T) {
@@ -59,12 +60,11 @@ func TestAChangeThatIsReadLateStaysWithTheReleaseOfItsRollout(t *testing.T) {
 			s.c.write(db, map[string]string{"a": contentMark, "b": contentMark})
 			s.c.advance(time.Minute)
 			s.stopLeaderAfterFirstRead()
-			restarts := s.c.oracle.restarts
+			restarts := s.restarts()
 			s.c.advance(time.Hour)
 
 			tc.write(s)
 			s.deployImage(false)
-			s.w.markUnreleased(db)
 			s.c.advance(tc.down)
 			s.startLeader()
 			s.c.advance(time.Hour)
@@ -106,7 +106,7 @@ func TestAWaitForARemovedKeyOutlastsACrashOfKICK(t *testing.T) {
 			s.startLeader()
 		}
 		s.c.advance(10 * time.Second)
-		return polls < maxPolls
+		return polls < 25
 	}
 	query := scan.Query{In: connection.SingleNamespace(s.w.key.namespace()), Source: db}
 	if err := wait.ForSource(quietCtx, s.c.pluginSession(io.Discard), query, wait.Options{StartedAt: s.c.now, Sleep: sleep}); err != nil {
@@ -168,9 +168,11 @@ func TestAStrictWaitFailsIfKICKCouldNotReadTheOldValue(t *testing.T) {
 func (s *scenario) expectStrictWait(since time.Time, want string) {
 	s.Helper()
 	query := scan.Query{In: connection.SingleNamespace(s.w.key.namespace()), Source: db}
-	giveUp := func(context.Context, time.Duration) bool { return false }
+	ctx, cancel := context.WithCancel(quietCtx)
+	defer cancel()
+	giveUp := func(context.Context, time.Duration) bool { cancel(); return false }
 	options := wait.Options{StartedAt: s.c.now, Since: since, Strict: true, Sleep: giveUp}
-	err := wait.ForSource(quietCtx, s.c.pluginSession(io.Discard), query, options)
+	err := wait.ForSource(ctx, s.c.pluginSession(io.Discard), query, options)
 	if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
 		s.Errorf("got %v, want %q", err, want)
 	}
@@ -279,4 +281,22 @@ func TestAnotherRotationRemovesAValueThatKICKHasNotSeen(t *testing.T) {
 	s.c.advance(time.Hour)
 	s.expectStrictWait(since, "")
 	s.expectFresh()
+}
+
+// The judge checks that the success comes after the restart for the second change, whichever controller of the new leader runs first.
+func TestANewLeaderReportsNoSuccessBeforeItHasReadTheLastWrite(t *testing.T) {
+	for seed := range uint64(8) {
+		s := newScenario(t, v1alpha1.Deployment, seed)
+		leader := s.startLeader()
+		s.c.advance(time.Minute)
+		s.rotate("2")
+		s.c.advance(time.Second)
+		leader.stop()
+		s.c.advance(time.Minute)
+		s.rotate("3")
+		s.c.advance(time.Minute)
+		s.startLeader()
+		s.c.advance(time.Hour)
+		s.expectRestarts(2)
+	}
 }

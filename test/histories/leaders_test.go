@@ -43,19 +43,19 @@ func TestTwoLeadersInAnyOrderRestartOnce(t *testing.T) {
 					}
 					m.beforeRead = m.beforeWrite
 				}
-				before := s.oracle.restarts
+				before := s.restarts()
 				for i := range tc.changes {
 					s.rotate(fmt.Sprint("next", i))
 					s.c.advance(delay())
 				}
 				s.c.advance(time.Hour)
-				if n := s.oracle.restarts - before; n < 1 || n > tc.changes {
-					s.Fatalf("%s\nseed %d: %d restarts", s.oracle.recentLog(), seed, n)
+				if n := s.restarts() - before; n < 1 || n > tc.changes {
+					s.Fatalf("%s\nseed %d: %d restarts", s.c.recentLog(), seed, n)
 				}
 				s.expectPhase(v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired)
 				s.expectFresh()
 				if s.c.records().Get(sourceKey(db)).Pending {
-					s.Fatalf("%s\nseed %d: the change is still pending", s.oracle.recentLog(), seed)
+					s.Fatalf("%s\nseed %d: the change is still pending", s.c.recentLog(), seed)
 				}
 			}
 		})
@@ -138,7 +138,7 @@ func TestLongWaitHasOneEventAcrossLeaders(t *testing.T) {
 		s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = false })
 		s.c.advance(time.Hour)
 		s.expectRestarts(1)
-		if got := slices.DeleteFunc(s.oracle.events, func(reason string) bool { return reason != "KickDelayed" }); len(got) != want {
+		if got := slices.DeleteFunc(s.c.events, func(reason string) bool { return reason != "KickDelayed" }); len(got) != want {
 			t.Errorf("%d events for a wait of %s, want %d", len(got), wait, want)
 		}
 	}

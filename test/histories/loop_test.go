@@ -73,12 +73,12 @@ func (l *loop[K]) reconcile(key K) {
 	defer l.done()
 	defer func() {
 		if cause := recover(); cause != nil { // A panic on this goroutine would end the run without its seed and log.
-			l.m.c.oracle.fail("%s panics over %v: %v\n%s", l.m, key, cause, debug.Stack())
+			l.m.c.fail("%s panics over %v: %v\n%s", l.m, key, cause, debug.Stack())
 		}
 	}()
 	result, err := l.Reconciler.Reconcile(quietCtx, key)
 	if err != nil {
-		l.m.c.oracle.logf("%s: %v", l.m, err)
+		l.m.c.logf("%s: %v", l.m, err)
 		l.AddAfter(key, l.retries.When(key))
 		return
 	}

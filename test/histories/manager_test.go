@@ -22,7 +22,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	sources "github.com/kick-dev/kick/internal/cluster/source"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 const (
@@ -66,10 +65,6 @@ type manager struct {
 	// sendMutex serializes the reads that one reconcile makes concurrently.
 	sendMutex               sync.Mutex
 	beforeRead, beforeWrite func()
-
-	// decisions holds the last decision for each workload, and sourceReads the reads that are not checked yet. The oracle writes both.
-	decisions   map[workloadKey]*decision
-	sourceReads map[sourceref.Source]sourceRead
 }
 
 func (m *manager) String() string { return "manager " + m.name }
@@ -79,26 +74,17 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	m := &manager{
 		c: c, name: c.id(), startedAt: c.now, latency: latency, skew: skew, lastEventAt: map[string]time.Time{},
 		cache: store{}, owners: maps.Clone(c.owners), due: map[string]func(){}, timers: map[string]time.Time{}, yield: make(chan struct{}),
-		decisions: map[workloadKey]*decision{}, sourceReads: map[sourceref.Source]sourceRead{},
 	}
-	c.oracle.logf("%s starts, latency %s, skew %s", m, latency, skew)
-	if len(c.managers) > 0 {
-		c.oracle.scopeChanged()
-	}
+	c.logf("%s starts, latency %s, skew %s", m, latency, skew)
+	c.trace.delayed(latency)
 	c.managers = append(c.managers, m)
-	c.noteEvent(0)
 	m.clock = servertime.New(virtualClock{now: func() time.Time { return c.now.Add(m.skew) }})
 	m.clock.SetProbe(func(context.Context) error { return m.send(nil, func() error { return nil }) })
 	m.syncClock()
 	kick := controllers.New(controllers.Cluster{
-		Client: writer{m: m}, Live: reader{m}, Recorder: c.oracle, Registry: prometheus.NewRegistry(), Owners: flux{m}, Budgets: c, PodWatcher: m,
+		Client: writer{m: m}, Live: reader{m}, Recorder: c, Registry: prometheus.NewRegistry(), Owners: flux{m}, Budgets: c, PodWatcher: m,
 		Clock:        virtualClock{now: func() time.Time { return c.now }, after: m.after}, // A monotonic clock has no skew.
 		ArgoRollouts: argoRolloutCache{m.cache},
-		OnDecision: func(d restarts.Decision) {
-			if c.trace == nil {
-				c.oracle.checkDecision(m, d)
-			}
-		},
 	}, controllers.Options{
 		Namespace: kickNamespace, Sources: m.cache, RequestTTL: c.ttl, HistoryTTL: 3 * c.ttl / 2, Workers: 1, Clock: m.clock,
 		Workloads: workloadCache{m.cache}, WithoutSecrets: c.withoutSecrets, MaxConcurrentRestarts: c.restartLimit,
@@ -109,18 +95,14 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	m.ledger = kick.Ledger
 	m.changes = startLoop(m, kick.Changes)
 	m.restarts = startLoop(m, kick.Restarts)
-	m.changes.done = func() {
-		c.oracle.checkRecords(m, m.ledger)
-		m.queueAfter(flushDelay, "flush", m.flush)
-	}
+	m.changes.done = func() { m.queueAfter(flushDelay, "flush", m.flush) }
 	return m
 }
 
 // stop kills a manager. Its further requests fail.
 func (m *manager) stop() {
 	m.stopped = true
-	m.c.noteEvent(0)
-	m.c.oracle.logf("%s stops", m)
+	m.c.logf("%s stops", m)
 	m.c.managers = slices.DeleteFunc(m.c.managers, func(other *manager) bool { return other == m })
 }
 
@@ -196,11 +178,7 @@ func (m *manager) watch(at address, object client.Object) {
 		m.missed[at] = true
 		return
 	}
-	writtenAt := m.c.now
 	m.deliverEvent(at.kind, func() {
-		if object == nil {
-			m.c.deletionsShown[at] = append(m.c.deletionsShown[at], period{writtenAt, m.c.now})
-		}
 		before := m.cache[at]
 		if before == nil && object == nil {
 			return
@@ -289,7 +267,7 @@ func (m *manager) work() {
 				m.stall(lag)
 				continue
 			}
-			m.c.oracle.fail("%s reconciles without a pause", m)
+			m.c.fail("%s reconciles without a pause", m)
 			break
 		}
 		name := slices.Sorted(maps.Keys(m.due))[m.c.random.IntN(len(m.due))]
@@ -319,7 +297,7 @@ func (c *cluster) lagOfLeaders() time.Duration {
 // stall delays the manager's current API call. The rest of the cluster continues, and so do the manager's watches.
 func (m *manager) stall(d time.Duration) {
 	resume := make(chan struct{})
-	m.c.noteEvent(d)
+	m.c.trace.delayed(m.latency + d)
 	m.c.after(d, func() {
 		close(resume)
 		<-m.yield

@@ -3,36 +3,15 @@ package histories
 import (
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"pgregory.net/rapid"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/requeststatus"
+	workloads "github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/restartannotation"
+	"github.com/kick-dev/kick/test/histories/judge"
 )
 
-// deleteRequest deletes the KickRequest of a workload.
-func (a *actor) deleteRequest(t *rapid.T) func() {
-	key := a.workload(t).key
-	return func() {
-		a.oracle.logf("the request of %s is deleted", key)
-		a.c.noteEvent(0)
-		a.c.deleteObject(requestAddress(key))
-		a.c.workloads[key].scopeChangedAt = a.c.now
-	}
-}
-
-// manualRestart requests a manual restart, sometimes from a client whose clock is wrong.
-func (a *actor) manualRestart(t *rapid.T) func() {
-	w := a.workload(t)
-	override := rapid.Bool().Draw(t, "override")
-	by := oneOf(t, "by", "alice", "alice", "bob")
-	ahead := millis(t, "ahead", 0, 0, 0, 1300, -1300, 1900)
-	return func() {
-		w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(a.c.now.Add(ahead)), RequestedBy: by, Override: override})
-	}
-}
-
-// requestManualRestart writes a manual restart into the request of the workload. Its timestamp comes from the user's clock.
+// requestManualRestart writes a manual restart into the request of the workload, as kubectl kick restart does.
 func (w *workload) requestManualRestart(manual v1alpha1.ManualRestart) {
 	c := w.c
 	r := &v1alpha1.KickRequest{}
@@ -43,34 +22,44 @@ func (w *workload) requestManualRestart(manual v1alpha1.ManualRestart) {
 		r.Name = requestAddress(w.key).name
 		r.Spec.TargetRef = v1alpha1.TargetRef{APIVersion: w.key.kind.GroupVersion().String(), Kind: w.key.kind, Name: w.key.name, UID: w.uid}
 	}
-	if last := r.Spec.Manual; last != nil && manual.RequestedAt.Before(&last.RequestedAt) {
-		return // The webhook refuses that.
-	}
-	if done := w.lastRestart.manual; done != nil && done.RequestedAt.Equal(&manual.RequestedAt) && c.now.After(w.lastRestart.decidedAt) {
-		// The model's few delays can add up to the time of an earlier request. Real clocks do not meet to the microsecond.
-		manual.RequestedAt.Time = manual.RequestedAt.Add(time.Microsecond)
-	}
-	c.oracle.logf("%s requests a restart of %s, as of %s, override %v",
-		manual.RequestedBy, w.key, manual.RequestedAt.Format(clockFormat), manual.Override)
+	c.logf("%s requests a restart of %s, override %v", manual.RequestedBy, w.key, manual.Override)
+	c.trace.act(w, judge.AskedForRestart)
 	r.Generation++
 	r.Spec.Manual = &manual
-	c.noteEvent(0)
 	c.put(r)
-	w.expectNoRequest = false
-	w.manual = &manualRestart{manual, c.now, r.UID}
 }
 
-// withdrawManualRestarts withdraws every manual restart that has not started.
-func (a *actor) withdrawManualRestarts(*rapid.T) func() {
-	return func() {
-		for _, w := range a.c.sortedWorkloads() {
-			if r := a.c.objects.request(w.key).DeepCopy(); r != nil && requeststatus.ManualRestartPending(r) {
-				a.oracle.logf("the restart of %s is withdrawn", w.key)
-				r.Generation++
-				r.Spec.Manual = nil
-				a.c.noteEvent(0)
-				a.c.put(r)
-			}
-		}
+// deleteRequest deletes the request of the workload, as a user does.
+func (w *workload) deleteRequest() {
+	w.c.logf("the request of %s is deleted", w.key)
+	w.c.trace.act(w, judge.DeletedRequest)
+	w.c.deleteObject(requestAddress(w.key))
+}
+
+// redirect is kubectl rollout restart under guard: Redirect. The webhook refuses it until a manager has the key.
+func (w *workload) redirect() {
+	c := w.c
+	if len(c.managers) == 0 || len(c.managers[0].ledger.Key().Secret) == 0 {
+		return
 	}
+	c.logf("a restart of %s is redirected", w.key)
+	c.trace.act(w, judge.AskedForRestart)
+	manual := restartannotation.NewRedirect("bob", c.second().Format(time.RFC3339), c.now)
+	w.redirected = must(manual.Sign(c.managers[0].ledger.Key().Secret, w.uid))
+	w.store()
+}
+
+// moveRedirect stores one of the two patches by which a manager moves a redirected restart from a workload to its request.
+func (w writer) moveRedirect(object, patched client.Object) {
+	c := w.m.c
+	if r, is := patched.(*v1alpha1.KickRequest); is {
+		r.Generation++
+		w.save(r)
+	} else {
+		annotated, _ := workloads.Of(patched)
+		target := c.workloads[keyOf(annotated.Key)]
+		target.redirected = ""
+		target.store()
+	}
+	copyInto(object, c.objects[addressOf(object)])
 }

@@ -20,7 +20,7 @@ func TestAnEmptiedSecretOutlastsTheLossOfTheLedger(t *testing.T) {
 		s.startLeader()
 		s.c.advance(time.Hour)
 		if reason := reasonOf(&s.c.objects.request(s.w.key).Status); reason != v1alpha1.ReasonMissingSource {
-			s.Errorf("the request is %s\n%s", reason, s.oracle.recentLog())
+			s.Errorf("the request is %s\n%s", reason, s.c.recentLog())
 		}
 		s.expectRestarts(0)
 
@@ -112,7 +112,7 @@ func TestAPodThatStartedWithoutAnOptionalSourceIsRestartedWhenTheSourceReturns(t
 			s.c.advance(time.Minute)
 			s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 2 })
 			s.startLeader()
-			for range 2 * previousVersionsKept { // A Helm hook does this at each upgrade.
+			for range 6 { // A Helm hook does this at each upgrade.
 				s.c.advance(time.Hour)
 				s.c.remove(cfg)
 				s.c.write(cfg, s.c.previousContent(cfg, 0))
@@ -179,7 +179,7 @@ func TestAStaleWorkloadWhoseRolloutNeverEndsGetsARequest(t *testing.T) {
 	s.c.advance(time.Minute)
 	s.rotate("2")
 	s.c.advance(time.Minute)
-	s.c.deleteObject(requestAddress(s.w.key))
+	s.w.deleteRequest()
 	s.c.advance(time.Hour)
 	s.expectStalled(v1alpha1.ReasonRolloutBlocked, "")
 }
@@ -209,7 +209,7 @@ func TestAPodFromTheSecondOfAChangeIsRestartedAfterItsRequestAndLeaderAreGone(t 
 	for name, loseRequest := range map[string]func(*scenario){
 		"the request is deleted": func(s *scenario) {
 			s.c.managers[0].stop()
-			s.c.deleteObject(requestAddress(s.w.key))
+			s.w.deleteRequest()
 		},
 		"the policy is deleted": func(s *scenario) {
 			s.c.deletePolicy("all")
@@ -251,4 +251,29 @@ func TestAnOnDeleteRestartKeepsWaitingWhenItsPolicyIsDeleted(t *testing.T) {
 	s.expectPhase(v1alpha1.PhaseExecuting)
 	s.replacePod(time.Minute)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
+}
+
+func TestRevertRestartsOnlyPodsThatStartedInBetween(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.startLeader()
+		content := s.c.sources[db].data
+		gap := func(meanwhile func()) {
+			s.c.advance(time.Minute)
+			s.c.write(db, map[string]string{})
+			s.c.advance(time.Minute)
+			s.expectPhase(v1alpha1.PhaseWaitingForGate)
+			meanwhile()
+			s.c.advance(time.Minute)
+			s.c.write(db, content)
+			s.c.advance(time.Minute)
+		}
+		for range 6 {
+			gap(func() {})
+		}
+		s.expectRestarts(0)
+		s.expectPhase(v1alpha1.PhaseNoLongerRequired)
+		gap(func() { s.w.deletePod(s.w.live()[0]); s.w.resync() })
+		s.expectRestarts(1)
+		s.expectFresh()
+	})
 }

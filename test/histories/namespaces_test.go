@@ -4,11 +4,13 @@ import (
 	"slices"
 	"strings"
 
+	sources "github.com/kick-dev/kick/internal/cluster/source"
+
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // Most histories have only the namespace shop. An object in another namespace has that namespace in its name, as in web.team1, so the model
-// and the oracle need no second key. Only the API server shows a source as "db" in each namespace.
+// needs no second key. Only the API server shows a source as "db" in each namespace.
 
 // qualified returns the model's name for an object of a namespace.
 func qualified(name, in string) string {
@@ -53,4 +55,10 @@ func (w *workload) layoutOf(id templateID) podLayout {
 		}
 	}
 	return s
+}
+
+// sourceKey returns KICK's name for a source of the model.
+func sourceKey(name sourceref.Source) sources.Key {
+	local, in := split(name.Name)
+	return sources.Key{Namespace: in, Source: sourceref.Source{Kind: name.Kind, Name: local}}
 }

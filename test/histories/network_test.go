@@ -18,7 +18,7 @@ func (c *cluster) overNetwork(serve func() error) error {
 		return serve()
 	}
 	if c.random.IntN(2) == 0 {
-		c.oracle.logf("a call loses its answer: %v", serve())
+		c.logf("a call loses its answer: %v", serve())
 	}
 	return errNetwork
 }
@@ -28,7 +28,7 @@ func (m *manager) breakWatches(length time.Duration) {
 	if m.missed != nil {
 		return
 	}
-	m.c.oracle.logf("the watches of %s break for %s", m, length)
+	m.c.logf("the watches of %s break for %s", m, length)
 	m.missed = map[address]bool{}
 	m.after(length, func() {
 		missed := slices.SortedFunc(maps.Keys(m.missed), func(a, b address) int {

@@ -10,7 +10,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// These scenarios were seen on a real node. The oracle checks each reported success against what the containers have read.
+// These scenarios were seen on a real node. The judge checks each reported success against what the containers have read.
 
 // runSinglePod scales the scenario's workload to one Pod with the given layout, and starts a leader.
 func (s *scenario) runSinglePod(layout int) {
@@ -102,7 +102,7 @@ func TestRecreatedImmutableSourceIsReportedAsUnverified(t *testing.T) {
 	s.rotate("2")
 	s.c.advance(time.Hour)
 	s.expectRestarts(1)
-	if message := readyOf(&s.c.objects.request(s.w.key).Status).Message; !strings.Contains(message, "immutable") {
+	if message := s.c.objects.request(s.w.key).Status.Ready().Message; !strings.Contains(message, "immutable") {
 		s.Errorf("the request ends with %q", message)
 	}
 }
@@ -133,7 +133,7 @@ func TestRecreatedImmutableSourceStaysUnverifiedWhileItIsMissing(t *testing.T) {
 			s.w.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
 			s.c.advance(5 * time.Minute)
 			s.expectPhase(v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired)
-			if message := readyOf(&s.c.objects.request(s.w.key).Status).Message; !strings.Contains(message, "immutable") {
+			if message := s.c.objects.request(s.w.key).Status.Ready().Message; !strings.Contains(message, "immutable") {
 				s.Errorf("the request ends with %q", message)
 			}
 		})
@@ -197,7 +197,7 @@ func TestManualRestartReplacesAPodThatDoesNotRun(t *testing.T) {
 				s.replacePod(time.Minute)
 				s.w.timing = fastTiming
 				s.w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "alice"})
-				s.c.advance(stepTime)
+				s.c.advance(15 * time.Second)
 				s.expectRestarts(1)
 				s.expectOneRestartFixes()
 			})

@@ -27,7 +27,7 @@ func withOnDeleteCanary(t *testing.T, kind v1alpha1.WorkloadKind, replicas int32
 func (s *scenario) expectBlockedBy(canary *workload) {
 	s.Helper()
 	if reason := reasonOf(&s.c.objects.request(canary.key).Status); reason != v1alpha1.ReasonRolloutBlocked || s.w.spec.id.stamp != "" {
-		s.Fatalf("%s\nthe canary is %s, and %s has restartedAt %q", s.oracle.recentLog(), reason, s.w.key, s.w.spec.id.stamp)
+		s.Fatalf("%s\nthe canary is %s, and %s has restartedAt %q", s.c.recentLog(), reason, s.w.key, s.w.spec.id.stamp)
 	}
 }
 

@@ -7,8 +7,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// The Pod below the partition is scheduled just before the change, in the same second. The oracle compares kubectl kick wait with the
-// request, which leaves that Pod out of its report.
+// The Pod below the partition is scheduled just before the change, in the same second.
 func TestTheEndOfARequestProvesNothingBelowAPartition(t *testing.T) {
 	s := newScenario(t, v1alpha1.StatefulSet, 1)
 	s.startLeader()
@@ -19,6 +18,7 @@ func TestTheEndOfARequestProvesNothingBelowAPartition(t *testing.T) {
 	s.c.write(db, map[string]string{"a": contentMark + "-2"})
 	s.c.advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
+	s.expectStrictWait(time.Time{}, "partition")
 }
 
 // restartedAbovePartition returns a StatefulSet whose restart has finished, and has left the first Pod stale.

@@ -83,6 +83,11 @@ func (c *cluster) allIn(kind, in string) (found []client.Object) {
 			found = append(found, object)
 		}
 	}
+	for _, p := range c.jobs {
+		if kind == "Pod" && p.namespace == in {
+			found = append(found, p.object())
+		}
+	}
 	for _, w := range c.sortedWorkloads() {
 		switch {
 		case w.key.namespace() != in:

@@ -51,12 +51,12 @@ func (u use) environment() bool { return u.mode == envFrom || u.mode == envKey }
 // files reports whether the container reads the source from files that the kubelet has written.
 func (u use) files() bool { return !u.environment() && u.mode != unmounted && u.mode != byAPI }
 
-// keys returns the keys that the container reads, nil for all.
-func (u use) keys() []string {
+// partOf returns the part of some content that the container reads.
+func (u use) partOf(data map[string]string) map[string]string {
 	if u.key == "" {
-		return nil
+		return data
 	}
-	return []string{u.key}
+	return map[string]string{u.key: data[u.key]}
 }
 
 // required reports whether the container does not start without the source. The kubelet leaves a volume out that no container mounts.
@@ -102,17 +102,6 @@ var podLayouts = []podLayout{
 
 func (s podLayout) containers() []string { return slices.Concat(s.inits, s.sidecars, s.apps) }
 
-// usesOf lists what the containers read of a source.
-func (s uses) usesOf(source sourceref.Source) []use {
-	var found []use
-	for _, u := range s {
-		if u.source == source {
-			found = append(found, u)
-		}
-	}
-	return found
-}
-
 // sources returns the sources that the containers read, sorted by name.
 func (s uses) sources() []sourceref.Source {
 	var found []sourceref.Source
@@ -125,18 +114,6 @@ func (s uses) sources() []sourceref.Source {
 
 func byName(a, b sourceref.Source) int {
 	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(b.Kind, a.Kind))
-}
-
-// mergedKeys are the keys of a source that any container reads, nil for all.
-func (s uses) mergedKeys(source sourceref.Source) []string {
-	var keys []string
-	for _, u := range s.usesOf(source) {
-		if u.keys() == nil {
-			return nil
-		}
-		keys = append(keys, u.key)
-	}
-	return keys
 }
 
 // templateID names a template: a layout, an image and a restartedAt value.

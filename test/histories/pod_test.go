@@ -64,21 +64,28 @@ type container struct {
 	// backOffUntil is when the container may be started again.
 	backOffUntil time.Time
 	reads        []containerRead
-	// unreportedAtSuccess is the last state that the Pod's status did not show when KICK reported that all Pods are up to date.
-	unreportedAtSuccess containerState
 }
 
 // containerRead is what a container has read through one use.
 type containerRead struct {
 	use use
 	content
-	// firstStart is the first start of the container with this read. A subPath that was missing keeps its read over restarts.
-	firstStart time.Time
-	// successBefore is when KICK had last reported the workload as up to date at that start, zero for never.
-	successBefore time.Time
 }
 
 func (p *pod) layout() podLayout { return p.w.layoutOf(p.revision.id) }
+
+// reads returns what the running containers and the finished init containers have read, of the sources that the workload names.
+func (p *pod) reads() (reads []containerRead) {
+	for _, k := range p.containers {
+		for _, r := range k.reads {
+			named := r.use.mode != byAPI || r.use.source == p.w.localSource(p.w.spec.extraSource)
+			if started := k.running || k.completed; started && named {
+				reads = append(reads, r)
+			}
+		}
+	}
+	return reads
+}
 
 // after runs an event later, unless the Pod is deleted by then.
 func (p *pod) after(d time.Duration, do func()) {
@@ -89,24 +96,19 @@ func (p *pod) after(d time.Duration, do func()) {
 	})
 }
 
-// noteChange notes that something has happened to the Pod.
-func (p *pod) noteChange() { p.w.podChangedAt = p.w.c.now }
-
 func (w *workload) createPod(r *revision, ordinal int) {
 	p := &pod{
 		w: w, name: w.key.name + "-" + w.c.id(), revision: r, ordinal: ordinal, created: w.c.now,
 		cached: map[sourceref.Source]content{}, watches: map[*manager]func(){},
 	}
 	w.pods = append(w.pods, p)
-	p.noteChange()
 	p.after(w.timing.schedule, p.bind)
 }
 
 // bind schedules the Pod to its node.
 func (p *pod) bind() {
 	p.scheduledAt = p.w.c.now
-	p.noteChange()
-	p.w.c.oracle.logf("%s: Pod %s is scheduled", p.w.key, p.name)
+	p.w.c.logf("%s: Pod %s is scheduled", p.w.key, p.name)
 	p.after(kubeletDelay, p.admit)
 }
 
@@ -115,17 +117,19 @@ func (w *workload) deletePod(p *pod) {
 	if p.deleted {
 		return
 	}
-	w.c.oracle.canaryRuns.noteSoaked(w)
 	p.deleted = true
 	p.deletedAt = w.c.now
 	p.ready = false
 	w.c.trace.readinessChanged(p)
-	p.noteChange()
-	w.c.oracle.logf("%s: Pod %s is deleted", w.key, p.name)
-	w.deletedPods = append(w.deletedPods, p)
+	w.c.logf("%s: Pod %s is deleted", w.key, p.name)
 	if p.scheduledAt.IsZero() {
 		w.c.after(0, p.remove)
 		return
+	}
+	if w.timing.stop > gracePeriod+time.Minute { // KICK assumes that the node is down.
+		for _, name := range p.layout().sources() {
+			w.c.trace.hazard(name)
+		}
 	}
 	w.c.after(w.timing.stop, p.remove)
 }
@@ -134,7 +138,6 @@ func (p *pod) remove() {
 	w := p.w
 	p.gone = true
 	w.pods = slices.DeleteFunc(w.pods, func(other *pod) bool { return other == p })
-	p.noteChange()
 	w.resync()
 	for _, m := range w.c.managers {
 		if gone := p.watches[m]; gone != nil {
@@ -151,22 +154,12 @@ func (p *pod) outdated() bool {
 	return p.revision.id != p.w.spec.id
 }
 
-// scheduledBy reports whether the Pod was scheduled before the given time or in the same second.
-func (p *pod) scheduledBy(at time.Time) bool {
-	return !p.scheduledAt.IsZero() && !p.scheduledAt.Truncate(time.Second).After(at)
-}
-
-// consumes reports whether the Pod's spec names the source of a change, or its workload declares the source.
-func (p *pod) consumes(t target) bool { return t.isExtraSource || len(p.layout().usesOf(t.source)) > 0 }
-
 // setReady changes the readiness, which reaches the API server also during a sync.
 func (p *pod) setReady(ready bool) {
 	if p.ready != ready {
-		p.w.c.oracle.canaryRuns.noteSoaked(p.w)
 		p.ready = ready
 		p.readyAt = p.w.c.now
 		p.w.c.trace.readinessChanged(p)
-		p.noteChange()
 		p.w.resync()
 	}
 }
@@ -190,19 +183,18 @@ func (p *pod) hang(k *container) {
 	if !k.running || k.isInit || p.deleted {
 		return
 	}
-	p.w.c.oracle.logf("%s: container %s of %s hangs", p.w.key, k.name, p.name)
+	p.w.c.logf("%s: container %s of %s hangs", p.w.key, k.name, p.name)
 	k.hung = true
 	p.setReady(false)
 	p.sync()
 }
 
 func (p *pod) terminate(k *container) {
-	p.w.c.oracle.logf("%s: container %s of %s dies", p.w.key, k.name, p.name)
+	p.w.c.logf("%s: container %s of %s dies", p.w.key, k.name, p.name)
 	k.running = false
 	k.serving = false
 	k.hung = false
 	k.lastRun = [2]time.Time{k.started, p.w.c.now}
 	k.restarts++
-	p.noteChange()
 	p.setReady(false)
 }

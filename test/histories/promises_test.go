@@ -1,7 +1,6 @@
 package histories
 
 import (
-	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -16,15 +15,12 @@ func checkPromises(t *testing.T, hostile bool) {
 	var histories, restarts, revocations, hazards int
 	rapid.Check(t, func(t *rapid.T) {
 		g := newGenerator(t, hostile)
-		actions := g.actions()
 		t.Repeat(map[string]func(*rapid.T){"step": func(t *rapid.T) {
-			oneOf(t, "action", actions...)(t)()
+			oneOf(t, "action", g.actions...)(t)()
 			g.c.advance(millis(t, "pause", 1, 7, 90, 450, 1300, 2500, 7000, 20000, 45000))
 		}})
 		g.end()
-		if broken := g.trace.Broken(); len(broken) > 0 {
-			t.Fatalf("%s\n%s", g.oracle.recentLog(), strings.Join(broken, "\n"))
-		}
+		g.c.askJudge()
 		histories++
 		restarts += len(g.trace.Patches)
 		revocations += len(g.trace.Revocations)

@@ -51,21 +51,14 @@ type cluster struct {
 	withoutSecrets bool
 	// chart is the release of Helm, nil for none.
 	chart *chart
-	// sourceVersions and stateAt give the write of a source and the state of a workload for each resourceVersion.
+	// jobs holds the Pods of Jobs that are running.
+	jobs []*jobPod
+	// sourceVersions holds the write of a source for each resourceVersion.
 	sourceVersions map[string]sourceVersion
-	stateAt        map[string]snapshot
-	// removedAt is when each source was last deleted.
-	removedAt map[sourceref.Source]time.Time
-	// unreadUntil is the latest time of the last write of each source whose previous version had expired when a manager asked for it.
-	unreadUntil map[sourceref.Source]time.Time
-	// deletionsShown holds the periods from each deletion until a watch showed it.
-	deletionsShown map[address][]period
+	// fieldManager is the field manager of the next write of a source.
+	fieldManager string
 	// immutable holds the sources that are immutable.
 	immutable map[sourceref.Source]bool
-	// policyChangedAt is when a policy was last written. From quietSince on, nothing has given the managers new work or kept them from
-	// working.
-	policyChangedAt, quietSince time.Time
-
 	// deniesRestarts makes the API server deny the patch of a restart.
 	deniesRestarts bool
 	// restartLimit is how many workloads of the cluster may restart at the same time, zero for any number.
@@ -77,8 +70,7 @@ type cluster struct {
 	// ttl is how long managers keep a request that has ended.
 	ttl      time.Duration
 	managers []*manager
-	oracle   *oracle
-	// trace is set if the judge checks the history. The oracle then only keeps the log.
+	journal
 	trace *tracer
 	// failOneIn is how seldom a call of a manager fails, zero for never. kubeletLag is how far the caches of the kubelets are behind.
 	failOneIn  int
@@ -89,19 +81,13 @@ type cluster struct {
 
 func newCluster(t reporter, seed uint64) *cluster {
 	c := &cluster{
-		now: startTime, random: rand.New(rand.NewPCG(seed, 0)), ttl: 3 * time.Hour, objects: store{},
-		sources: map[sourceref.Source]*source{}, history: map[sourceref.Source][]change{}, removedAt: map[sourceref.Source]time.Time{},
-		workloads: map[workloadKey]*workload{}, owners: map[workloadKey]fluxState{}, deletionsShown: map[address][]period{},
-		sourceVersions: map[string]sourceVersion{}, stateAt: map[string]snapshot{}, immutable: map[sourceref.Source]bool{},
-		unreadUntil: map[sourceref.Source]time.Time{},
+		now: startTime, random: rand.New(rand.NewPCG(seed, 0)), ttl: 3 * time.Hour, journal: journal{t: t}, objects: store{},
+		sources: map[sourceref.Source]*source{}, history: map[sourceref.Source][]change{}, immutable: map[sourceref.Source]bool{},
+		workloads: map[workloadKey]*workload{}, owners: map[workloadKey]fluxState{},
+		sourceVersions: map[string]sourceVersion{}, fieldManager: firstManager,
 	}
-	c.oracle = newOracle(t, c)
+	c.trace = newTracer(c)
 	return c
-}
-
-// noteEvent notes an event that a manager may take the given time to learn of, apart from the latency of its watches.
-func (c *cluster) noteEvent(duration time.Duration) {
-	c.quietSince = latest(c.quietSince, c.now.Add(duration))
 }
 
 // id returns the next number for a resourceVersion, a UID or a name.
@@ -284,18 +270,9 @@ func (c *cluster) collectGarbage() {
 	}
 }
 
-// setDenyRestarts makes the API server deny the patch of a restart, or accept it again.
-func (c *cluster) setDenyRestarts(denies bool) {
-	if c.deniesRestarts && !denies {
-		c.noteEvent(time.Minute) // KICK retries a denied patch once a minute.
-	}
-	c.deniesRestarts = denies
-}
-
 func (c *cluster) loseLedger() {
-	c.oracle.logf("the ledger is lost")
+	c.logf("the ledger is lost")
 	c.deleteObject(address{"KickLedger", namespace})
-	c.oracle.scopeChanged()
 }
 
 // editPolicy changes a policy, or creates it.
@@ -306,18 +283,24 @@ func (c *cluster) editPolicy(name string, edit func(*v1alpha1.KickPolicySpec)) {
 	}
 	edit(&p.Spec)
 	p.Generation++
-	c.policyChangedAt = c.now
-	c.noteEvent(0)
-	c.oracle.logf("policy %s is %s", name, encode(p.Spec))
-	c.oracle.scopeChanged()
+	c.logf("policy %s is %s", name, encode(p.Spec))
+	c.put(p)
+}
+
+// setClusterPolicy changes a cluster policy, or creates it.
+func (c *cluster) setClusterPolicy(name string, spec v1alpha1.ClusterKickPolicySpec) {
+	p := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	if current := c.objects[addressOf(p)]; current != nil {
+		copyInto(p, current)
+	}
+	p.Spec = spec
+	p.Generation++
+	c.logf("cluster policy %s is %s", name, encode(spec))
 	c.put(p)
 }
 
 func (c *cluster) deletePolicy(name string) {
-	c.policyChangedAt = c.now
-	c.noteEvent(0)
-	c.oracle.logf("policy %s is deleted", name)
-	c.oracle.scopeChanged()
+	c.logf("policy %s is deleted", name)
 	c.deleteObject(address{"KickPolicy", name})
 }
 

@@ -21,15 +21,12 @@ type sourceVersion struct {
 	name   sourceref.Source
 	object client.Object
 	at     time.Time
-	// content counts the changes of the source, and written is its timestamp in managedFields.
-	content int
-	written time.Time
 	// previous is the resourceVersion before the write, empty for a creation.
 	previous string
 }
 
 // listAtVersion answers a list of one source at an exact resourceVersion.
-func (c *cluster) listAtVersion(m *manager, list client.ObjectList, options *client.ListOptions) error {
+func (c *cluster) listAtVersion(list client.ObjectList, options *client.ListOptions) error {
 	name, _ := options.FieldSelector.RequiresExactMatch(metav1.ObjectNameField)
 	at := addressIn(kindOf(list), client.ObjectKey{Namespace: options.Namespace, Name: name})
 	revision := must(strconv.Atoi(options.Raw.ResourceVersion))
@@ -38,21 +35,11 @@ func (c *cluster) listAtVersion(m *manager, list client.ObjectList, options *cli
 		panic("the model cannot list " + name + " at the version " + options.Raw.ResourceVersion)
 	}
 	if c.now.Sub(next.at) > compactAfter {
-		c.unreadUntil[next.name] = latest(c.unreadUntil[next.name], next.written)
-		if c.history[next.name][next.content].noTimestamp {
-			c.unreadUntil[next.name] = c.now
-		}
 		return apierrors.NewResourceExpired("too old resource version")
 	}
 	previous, existed := c.sourceVersions[next.previous]
 	if !existed {
 		return nil
 	}
-	if s, found := m.sourceReads[next.name]; found && previous.content > s.previous {
-		*s.oldest = previous.content
-	}
 	return meta.SetList(list, []runtime.Object{previous.object.DeepCopyObject()})
 }
-
-// period is a period of time.
-type period struct{ from, until time.Time }

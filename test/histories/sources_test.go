@@ -2,6 +2,7 @@ package histories
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -13,24 +14,22 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
+// contentMark is in every value of every source.
+const contentMark = "hidden"
+
 // source is a Secret or ConfigMap that exists.
 type source struct {
 	uid     types.UID
 	labels  map[string]string
 	created time.Time
-	// written is the timestamp that the API server keeps for the field managers that own content.
-	written time.Time
 	data    map[string]string
+	fieldManagers
 }
 
 // change is a creation of a source, or a change of its content.
 type change struct {
 	at   time.Time
 	data map[string]string
-	// noTimestamp is true if the change left no trace in managedFields.
-	noTimestamp bool
-	// deletedAt is when the source was deleted, if this change created it again. The content may be the same as before.
-	deletedAt time.Time
 }
 
 // content is what can be read of a source at some time.
@@ -38,16 +37,15 @@ type content struct {
 	// version counts the changes of the source. It is -1 if the source does not exist.
 	version int
 	data    map[string]string
-	readAt  time.Time
 }
 
 // content reads a source.
 func (c *cluster) content(name sourceref.Source) content {
 	current := c.sources[name]
 	if current == nil {
-		return content{version: -1, readAt: c.now}
+		return content{version: -1}
 	}
-	return content{version: len(c.history[name]) - 1, data: current.data, readAt: c.now}
+	return content{version: len(c.history[name]) - 1, data: current.data}
 }
 
 // previousContent returns a copy of the content that a source had some changes ago, or of its first content.
@@ -75,67 +73,43 @@ func (c *cluster) write(name sourceref.Source, data map[string]string) {
 	}
 	current := c.sources[name]
 	if current == nil {
-		current = &source{uid: types.UID(c.id()), created: c.second(), written: c.second(), labels: map[string]string{"tier": "db"}}
+		current = &source{uid: types.UID(c.id()), created: c.second(), labels: map[string]string{"tier": "db"}}
+		current.fieldManagers = newFieldManagers(c.second())
 		c.sources[name] = current
-		// A source that was deleted in the same second may have had the same timestamp.
-		creation := change{at: c.now, data: data, noTimestamp: c.removedAt[name].After(c.second()), deletedAt: c.removedAt[name]}
-		c.history[name] = append(c.history[name], creation)
-		current.data = data
-		c.oracle.logf("%s is created with %v", name, data)
-		c.trace.sourceWritten(name)
-		c.storeSource(name, current)
-		c.oracle.sourceChanged(name)
+	} else if maps.Equal(current.data, data) {
 		return
 	}
-	if maps.Equal(current.data, data) {
-		return
-	}
-	// The API server updates no timestamp for a write that only removes keys, or for a second write within one second.
-	undated := onlyRemoves(current.data, data) || !c.second().After(current.written)
-	if !onlyRemoves(current.data, data) {
-		current.written = c.second()
-	}
-	c.history[name] = append(c.history[name], change{at: c.now, data: data, noTimestamp: undated})
+	current.noteWrite(c.fieldManager, current.data, data, c.second())
 	current.data = data
-	c.oracle.logf("%s changes to %v, undated %v", name, data, undated)
+	c.history[name] = append(c.history[name], change{at: c.now, data: data})
+	c.logf("%s writes %s: %v", c.fieldManager, name, data)
 	c.trace.sourceWritten(name)
 	c.storeSource(name, current)
-	c.oracle.sourceChanged(name)
-}
-
-func onlyRemoves(before, after map[string]string) bool {
-	for key, value := range after {
-		if old, found := before[key]; !found || old != value {
-			return false
-		}
-	}
-	return true
 }
 
 // annotate writes only metadata. The writer may own content too.
 func (c *cluster) annotate(name sourceref.Source, byOwner bool) {
 	current := c.sources[name]
+	manager := labeler
 	if byOwner {
-		current.written = c.second()
-		c.oracle.logf("the owner of %s writes an annotation", name)
+		manager = firstManager
 	}
+	current.wroteAt[manager] = c.second()
+	c.logf("%s annotates %s", manager, name)
 	c.storeSource(name, current)
 }
 
 func (c *cluster) relabel(name sourceref.Source, labels map[string]string) {
 	c.sources[name].labels = labels
-	c.oracle.logf("%s has the labels %v", name, labels)
+	c.logf("%s has the labels %v", name, labels)
 	c.storeSource(name, c.sources[name])
-	c.oracle.sourceChanged(name)
 }
 
 func (c *cluster) remove(name sourceref.Source) {
 	delete(c.sources, name)
-	c.removedAt[name] = c.now
-	c.oracle.logf("%s is deleted", name)
+	c.logf("%s is deleted", name)
 	c.trace.sourceWritten(name)
 	c.deleteObject(sourceAddress(name))
-	c.oracle.sourceChanged(name)
 	c.scheduleRefresh()
 }
 
@@ -144,7 +118,7 @@ func (c *cluster) storeSource(name sourceref.Source, s *source) {
 	local, in := split(name.Name)
 	meta := metav1.ObjectMeta{
 		Namespace: in, Name: local, UID: s.uid, Labels: s.labels, CreationTimestamp: inSeconds(s.created),
-		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "editor", Time: new(inSeconds(s.written))}},
+		ManagedFields: s.entries(func(key string) bool { return name.Kind == v1alpha1.ConfigMap && key == c.binaryKey }),
 	}
 	c.chart.describeSource(name, s, &meta)
 	configMap := &corev1.ConfigMap{ObjectMeta: meta, Data: maps.Clone(s.data), Immutable: new(c.immutable[name])}
@@ -160,7 +134,7 @@ func (c *cluster) storeSource(name sourceref.Source, s *source) {
 		}
 		object = &corev1.Secret{ObjectMeta: meta, Data: data, Immutable: new(c.immutable[name])}
 	}
-	version := sourceVersion{name: name, object: object, at: c.now, content: c.content(name).version, written: s.written}
+	version := sourceVersion{name: name, object: object, at: c.now}
 	if before := c.objects[sourceAddress(name)]; before != nil {
 		version.previous = before.GetResourceVersion()
 	}
@@ -168,11 +142,14 @@ func (c *cluster) storeSource(name sourceref.Source, s *source) {
 	c.scheduleRefresh()
 }
 
+func (c *cluster) sortedSources() []sourceref.Source {
+	return slices.SortedFunc(maps.Keys(c.history), byName)
+}
+
 func sourceAddress(name sourceref.Source) address { return address{string(name.Kind), name.Name} }
 
 // scheduleRefresh schedules the periodic sync of each Pod. The model skips these syncs while no source changes.
 func (c *cluster) scheduleRefresh() {
-	c.noteEvent(0)
 	for _, w := range c.sortedWorkloads() {
 		for _, p := range w.pods {
 			if p.volumes != nil {

@@ -1,6 +1,9 @@
 package histories
 
 import (
+	"slices"
+	"time"
+
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -8,21 +11,54 @@ import (
 	"github.com/kick-dev/kick/test/histories/judge"
 )
 
-// tracer writes what happens in the model into a trace for the judge. It is nil in the histories that the oracle checks.
+// tolerance is how far a manager's corrected clock can be wrong: two seconds, and one more for rounding.
+const tolerance = 3 * time.Second
+
+// tracer writes what happens in the model into a trace for the judge.
 type tracer struct {
 	judge.Trace
 	c       *cluster
 	serving map[*pod]*judge.Serving
 }
 
+func newTracer(c *cluster) *tracer {
+	return &tracer{Trace: judge.Trace{ValueMark: contentMark}, c: c, serving: map[*pod]*judge.Serving{}}
+}
+
+// delayed notes that the model keeps a manager behind by some time.
+func (t *tracer) delayed(by time.Duration) { t.Lag = max(t.Lag, by+tolerance) }
+
 func (t *tracer) sourceWritten(name sourceref.Source) {
-	if t != nil {
-		t.Writes = append(t.Writes, judge.Write{At: t.c.now, Source: name.String(), Content: t.c.content(name).data})
+	write := judge.Write{At: t.c.now, Source: name.String(), Content: t.c.content(name).data, BeforePods: len(t.c.workloads) == 0}
+	t.Writes = append(t.Writes, write)
+}
+
+// block notes whether a cause outside the policies forbids the restart of a workload from now on.
+func (t *tracer) block(key workloadKey, cause string, blocks bool) {
+	i := slices.IndexFunc(t.Blocks, func(b judge.Block) bool { return b.Workload == key.name && b.Cause == cause && b.Until.IsZero() })
+	switch {
+	case blocks && i < 0:
+		t.Blocks = append(t.Blocks, judge.Block{Workload: key.name, Cause: cause, From: t.c.now})
+	case !blocks && i >= 0:
+		t.Blocks[i].Until = t.c.now
+	}
+}
+
+// specChanged notes what a user or a tool has done to a workload.
+func (t *tracer) specChanged(w *workload, before workloadSpec) {
+	if w.spec.paused && !before.paused {
+		t.act(w, judge.Paused)
+	}
+	if before.id.stamp != "" && w.spec.id.stamp != before.id.stamp {
+		t.act(w, judge.RemovedStamp)
+	}
+	if w.spec.id != before.id {
+		t.act(w, judge.Deployed)
 	}
 }
 
 func (t *tracer) hazard(name sourceref.Source) {
-	t.c.oracle.logf("%s meets a hazard", name)
+	t.c.logf("%s meets a hazard", name)
 	t.Hazards = append(t.Hazards, judge.Hazard{At: t.c.now, Source: name.String()})
 }
 
@@ -31,7 +67,7 @@ func (t *tracer) act(w *workload, kind judge.ActKind) {
 }
 
 func (t *tracer) patched(m *manager, w *workload) {
-	t.c.oracle.logf("%s restarts %s", m, w.key)
+	t.c.logf("%s restarts %s", m, w.key)
 	t.Patches = append(t.Patches, judge.Patch{At: t.c.now, Workload: t.stateOf(w), All: t.all()})
 }
 
@@ -43,7 +79,7 @@ func (t *tracer) stored(before, object client.Object) {
 		return
 	}
 	w := t.c.workloads[workloadKey{r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name}]
-	t.c.oracle.logf("%s is %s/%s: %s", w.key, r.Status.Phase, reasonOf(&r.Status), readyOf(&r.Status).Message)
+	t.c.logf("%s is %s/%s: %s", w.key, r.Status.Phase, reasonOf(&r.Status), r.Status.Ready().Message)
 	claims := reasonOf(&r.Status) == v1alpha1.ReasonSucceeded || reasonOf(&r.Status) == v1alpha1.ReasonAlreadyFresh
 	earlier, existed := before.(*v1alpha1.KickRequest)
 	if repeated := existed && earlier.Status.CompletedAt.Equal(r.Status.CompletedAt); claims && !repeated {
@@ -55,9 +91,6 @@ func (t *tracer) printed(text string) { t.Output = append(t.Output, text) }
 
 // readinessChanged notes that a Pod has become ready, or has stopped being ready.
 func (t *tracer) readinessChanged(p *pod) {
-	if t == nil {
-		return
-	}
 	if period := t.serving[p]; period != nil {
 		period.Until = t.c.now
 		delete(t.serving, p)
@@ -76,15 +109,17 @@ func (t *tracer) all() (states []judge.Workload) {
 }
 
 func (t *tracer) stateOf(w *workload) judge.Workload {
-	state := judge.Workload{Name: w.key.name, RolledOutAt: w.completedAt, Paused: w.spec.paused}
+	state := judge.Workload{Name: w.key.name, RolledOutAt: latest(w.completedAt, w.replacedAt), Paused: w.spec.paused}
 	if r := t.c.objects.request(w.key); r != nil {
 		state.Failed = r.Status.Phase == v1alpha1.PhaseFailed
 	}
-	for _, u := range w.layoutOf(w.spec.id).uses {
+	for _, u := range w.uses() {
 		state.Uses = append(state.Uses, useOf(u))
 	}
 	for _, p := range w.pods {
-		state.Pods = append(state.Pods, judge.Pod{Name: p.name, ScheduledAt: p.scheduledAt, Outdated: p.outdated(), Reads: readsOf(p)})
+		state.Pods = append(state.Pods, judge.Pod{
+			Name: p.name, ScheduledAt: p.scheduledAt, Outdated: p.outdated(), Held: p.ordinal < int(w.spec.partition), Reads: readsOf(p),
+		})
 	}
 	return state
 }
@@ -94,12 +129,8 @@ func useOf(u use) judge.Use {
 }
 
 func readsOf(p *pod) (reads []judge.Read) {
-	for _, k := range p.containers {
-		for _, r := range k.reads {
-			if started := k.running || k.completed; started && r.use.mode != byAPI { // No workload declares what it reads from the API.
-				reads = append(reads, judge.Read{Use: useOf(r.use), Content: r.data})
-			}
-		}
+	for _, r := range p.reads() {
+		reads = append(reads, judge.Read{Use: useOf(r.use), Content: r.data})
 	}
 	return reads
 }

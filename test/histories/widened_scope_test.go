@@ -36,7 +36,7 @@ func forEachRecordOfACheck(t *testing.T, run func(s *scenario, begin, age func()
 			forEachKind(t, func(s *scenario) {
 				begin := func() {
 					tc.begin(s)
-					s.oracle.restarts = 0
+					s.uncounted = len(s.c.trace.Patches)
 				}
 				run(s, begin, func() { tc.age(s) })
 			})
@@ -131,8 +131,8 @@ func TestTheLabeledCanaryRestartsFirstWhenTheScopeWidens(t *testing.T) {
 		s.followWholeSources()
 		s.c.advance(time.Hour)
 		s.expectRestarts(2)
-		if !canary.lastRestart.writtenAt.Before(s.w.lastRestart.writtenAt) {
-			t.Errorf("seed %d: the follower restarted first\n%s", seed, s.oracle.recentLog())
+		if s.c.trace.Patches[0].Name != canary.key.name {
+			t.Errorf("seed %d: the follower restarted first\n%s", seed, s.c.recentLog())
 		}
 	}
 }

@@ -121,12 +121,6 @@ func (w *workload) watchProgress(r *revision) {
 	})
 }
 
-// deadlineExceeded reports whether the rollout of the current template has exceeded its progress deadline.
-func (w *workload) deadlineExceeded() bool {
-	current := w.revisionOf(w.spec.id)
-	return !w.status.failedAt.IsZero() && current != nil && current.name == w.status.failedRevision
-}
-
 func (w *workload) syncDeployment(current *revision) {
 	live := w.live()
 	fresh := podsOf(live, current)

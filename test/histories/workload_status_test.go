@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // writeStatus counts the Pods, and tells the watchers if something has changed.
@@ -41,8 +40,10 @@ func (w *workload) writeStatus(current *revision) {
 	if status.updated > w.status.updated || status.ready > w.status.ready {
 		status.failedAt = time.Time{}
 	}
-	w.syncedAt = w.c.now
-	w.noteProgress()
+	asReadyAsBefore := len(fresh) == len(live) && status.ready >= max(1, min(w.readyBefore, w.spec.replicas))
+	if asReadyAsBefore && !w.completed {
+		w.replacedAt = w.c.now
+	}
 	if current != nil && w.rolledOut(live, fresh) {
 		if !w.completed {
 			w.completedAt = w.c.now
@@ -52,47 +53,10 @@ func (w *workload) writeStatus(current *revision) {
 	}
 	if status != w.status {
 		w.status = status
-		w.c.oracle.logf("%s: %d of %d, %d updated, %d ready, complete %v%s",
+		w.c.logf("%s: %d of %d, %d updated, %d ready, complete %v%s",
 			w.key, status.replicas, status.desired, status.updated, status.ready, w.completed, status.replicaSets)
 		w.store()
 	}
-}
-
-func (w *workload) progress() rollout.Progress {
-	live := w.live()
-	fresh := slices.DeleteFunc(slices.Clone(live), (*pod).outdated)
-	return rollout.Progress{Updated: int32(len(fresh)), Available: int32(countReady(fresh)), Remaining: int32(len(live) - len(fresh))}
-}
-
-// noteProgress notes the progress of the rollout.
-func (w *workload) noteProgress() {
-	now := w.progress()
-	// Pods that are added beside a new Pod that is not ready need not count. The earlier Pod is down, or may be when KICK lists it.
-	earlierPodNotReady := slices.ContainsFunc(w.live(), func(p *pod) bool { return !p.outdated() && !p.ready && p.created.Before(w.c.now) })
-	added := now.Updated > w.bestProgress.Updated && !earlierPodNotReady
-	if added || now.Available > w.bestProgress.Available {
-		w.progressedAt = w.c.now
-	}
-	if now.Available < w.bestProgress.Available && w.setbackAt.Before(w.mostAvailableAt) {
-		w.setbackAt = w.c.now
-	}
-	if now.Available > w.bestProgress.Available {
-		w.mostAvailableAt = w.c.now
-	}
-	if now.Remaining < w.bestProgress.Remaining {
-		w.oldPodRemovedAt = w.c.now
-	}
-	if w.terminatingAfter(w.c.now) {
-		w.terminatingAt = w.c.now
-	}
-	w.bestProgress = w.bestProgress.Max(now)
-}
-
-// terminatingAfter reports whether an old Pod is terminating, with a grace period that ends after the given time.
-func (w *workload) terminatingAfter(at time.Time) bool {
-	return slices.ContainsFunc(w.pods, func(p *pod) bool {
-		return p.deleted && p.outdated() && p.deletedAt.Add(gracePeriod).After(at)
-	})
 }
 
 // rolledOut reports whether the rollout of the current template is actually complete.

@@ -1,7 +1,7 @@
 package histories
 
 import (
-	"slices"
+	"maps"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -9,7 +9,6 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -48,51 +47,15 @@ type workload struct {
 	redirected string
 	// scaledReplicas are the replicas that the controller of a Deployment has scaled its ReplicaSets for.
 	scaledReplicas int32
-	// server is the workload that has to accept the password of a new Pod, nil for none.
-	server *workload
 	// parallel is the podManagementPolicy of a StatefulSet.
 	parallel bool
 
-	// The actual state, which the API does not show.
-	templateChangedAt time.Time // when the template last changed
-	specChangedAt     time.Time
-	storedAt          time.Time
-	completed         bool // the current template was rolled out once
-	completedAt       time.Time
-	podChangedAt      time.Time // when something last happened to a Pod
-	syncedAt          time.Time // when the controller last counted the Pods
-	deletedPods       []*pod    // all Pods that were deleted
-	// bestProgress holds the best counts of the current rollout. At progressedAt a new Pod last improved them, and at oldPodRemovedAt an old
-	// Pod. terminatingAt is when an old Pod was last terminating within its grace period.
-	bestProgress                                 rollout.Progress
-	progressedAt, oldPodRemovedAt, terminatingAt time.Time
-	expectNoRequest                              bool // created after KICK read all its sources, and nothing has happened since
-	// mostAvailableAt is when the number of available new Pods last reached a new high, and setbackAt when it then fell.
-	mostAvailableAt, setbackAt time.Time
-	// leftAt is when the workload last left each of its templates.
-	leftAt map[templateID]time.Time
-	// deployedAt is when a team last gave the workload a new image.
-	deployedAt time.Time
-	// waitExplainedAt is when the request last named a true cause for a long wait.
-	waitExplainedAt time.Time
-	unreleased      map[sourceref.Source]unreleasedChange
-	restartState
-}
-
-// snapshot is the actual state of a workload at one of its versions. A manager that has read the version can know no more.
-type snapshot struct {
-	spec        workloadSpec
-	uses        uses
-	lastRestart restartRecord
-	// syncedAt is when the controller had last counted the Pods, and progressedAt when a new Pod had last advanced the rollout.
-	syncedAt, progressedAt           time.Time
-	fullyAvailable, deadlineExceeded bool
-	// desired is the number of replicas that the controller has last worked with.
-	desired int32
-}
-
-func (w *workload) snapshot() snapshot {
-	return snapshot{w.spec, w.uses(), w.lastRestart, w.syncedAt, w.progressedAt, w.fullyAvailable(), w.deadlineExceeded(), w.status.desired}
+	// completed is true if the current template was rolled out once, at completedAt.
+	completed   bool
+	completedAt time.Time
+	// readyBefore is how many Pods were ready when the template changed. At replacedAt, a rollout last had as many again and no old Pod.
+	readyBefore int32
+	replacedAt  time.Time
 }
 
 type workloadSpec struct {
@@ -153,14 +116,13 @@ type revision struct {
 func (c *cluster) create(key workloadKey, spec workloadSpec, timing timing) *workload {
 	w := &workload{
 		c: c, key: key, uid: types.UID(c.id()), generation: 1, created: c.second(), labels: map[string]string{"app": "web"},
-		spec: spec, timing: timing, templateChangedAt: c.now, specChangedAt: c.now,
+		spec: spec, timing: timing,
 	}
 	c.workloads[key] = w
-	c.oracle.logf("%s is created as %+v", key, spec)
+	c.logf("%s is created as %+v", key, spec)
 	if _, owned := c.owners[key]; !owned {
 		c.setFluxState(key, inSync)
 	}
-	w.expectNoRequest = c.oracle.sourcesRecordedBefore(w)
 	w.store()
 	w.resync()
 	return w
@@ -178,18 +140,15 @@ func (c *cluster) deleteWorkload(w *workload) {
 // orphan deletes a workload and leaves its Pods.
 func (c *cluster) orphan(w *workload) {
 	delete(c.workloads, w.key)
-	c.oracle.logf("%s is deleted", w.key)
-	c.noteEvent(0) // Other workloads may have waited for this one.
+	c.logf("%s is deleted", w.key)
 	c.deleteObject(address{string(w.key.kind), w.key.name})
 	c.collectGarbage()
 }
 
 // adoptPods adopts the Pods and revisions of a deleted workload.
 func (w *workload) adoptPods(previous *workload) {
-	w.lastFreshCheck = previous.lastFreshCheck // KICK finds the same in the same Pods, and needs no request for that.
 	w.pods = previous.pods
 	w.revisions = previous.revisions
-	w.argo.starts = previous.argo.starts // The ReplicaSets still show when their releases began.
 	for _, p := range w.pods {
 		p.w = w
 	}
@@ -197,47 +156,48 @@ func (w *workload) adoptPods(previous *workload) {
 	w.resync()
 }
 
-// hasAdoptedPods reports whether the workload has adopted older Pods.
-func (w *workload) hasAdoptedPods() bool {
-	return w != nil && slices.ContainsFunc(w.pods, func(p *pod) bool { return p.created.Before(w.created) })
+// updateSpec changes the spec as a user or a tool does.
+func (w *workload) updateSpec(change func(*workloadSpec)) {
+	before := w.spec
+	w.writeSpec(change)
+	w.c.trace.specChanged(w, before)
 }
 
-// updateSpec changes the spec as an API request does.
-func (w *workload) updateSpec(change func(*workloadSpec)) {
+// writeSpec changes the spec as an API request does.
+func (w *workload) writeSpec(change func(*workloadSpec)) {
 	before := w.spec
 	change(&w.spec)
 	if w.spec == before {
 		return
 	}
-	w.c.oracle.logf("%s is %+v", w.key, w.spec)
-	w.specChangedAt = w.c.now
+	w.c.logf("%s is %+v", w.key, w.spec)
 	if w.key.kind != v1alpha1.DaemonSet || before.id != w.spec.id || before.onDelete != w.spec.onDelete {
 		w.generation++
 	}
 	if before.id != w.spec.id {
-		if w.leftAt == nil {
-			w.leftAt = map[templateID]time.Time{}
-		}
-		w.leftAt[before.id] = w.c.now
-		w.templateChangedAt = w.c.now
 		w.completed = false
-		if !w.isArgoRollout() || before.id.stamp != w.spec.id.stamp { // A release is not progress of a restart by eviction.
-			w.progressedAt = w.c.now
-			w.bestProgress = w.progress()
-		}
-		if w.lastRestart.stamp != "" && !w.lastRestart.removed() && w.spec.id.stamp != w.lastRestart.stamp {
-			w.lastRestart.removedAt = w.c.now
-		}
+		w.readyBefore = int32(countReady(w.live()))
 	}
 	w.store()
-	w.noteIdenticalStamp()
 	w.resync()
 }
 
 // store writes the current state of the workload to the API server, unless the workload was deleted.
 func (w *workload) store() {
 	if w.c.workloads[w.key] == w {
-		w.c.stateAt[w.c.put(w.object())] = w.snapshot()
-		w.storedAt = w.c.now
+		w.c.put(w.object())
 	}
+}
+
+// lackingSources lists the sources of which a Pod that is not terminating has other content than the API server.
+func (w *workload) lackingSources() (lacking []sourceref.Source) {
+	for _, p := range w.live() {
+		for _, read := range p.reads() {
+			current := w.c.content(read.use.source).data
+			if current != nil && !maps.Equal(read.use.partOf(read.data), read.use.partOf(current)) {
+				lacking = append(lacking, read.use.source)
+			}
+		}
+	}
+	return lacking
 }

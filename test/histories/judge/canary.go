@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 )
@@ -13,12 +14,15 @@ func (t *Trace) canary() (broken []string) {
 		for _, use := range patch.Uses {
 			write := t.lastWrite(use.Source, patch.At)
 			soak, required := t.soakSince(write.At, patch.At)
-			deliversIt := func(p Patch) bool { return p.At.Sub(write.At) > t.Lag && t.delivers(p.Workload, write) }
-			first := slices.IndexFunc(t.Patches[:i], deliversIt)
-			follows := first >= 0 && deliversIt(patch) && !slices.ContainsFunc(t.Patches[:i], func(p Patch) bool {
+			copies := t.copiesOf(write, patch.At)
+			first := slices.IndexFunc(t.Patches[:i], func(p Patch) bool {
+				return slices.ContainsFunc(copies, func(c Write) bool { return t.delivers(p, c) })
+			})
+			served := slices.ContainsFunc(copies, func(c Write) bool { return t.served(c, soak, patch.At) })
+			follows := first >= 0 && t.delivers(patch, write) && !slices.ContainsFunc(t.Patches[:i], func(p Patch) bool {
 				return p.Name == patch.Name && p.At.After(write.At)
 			})
-			if required && follows && !t.served(write, soak, patch.At) && !t.excused(use.Source, t.recently(patch.At)) {
+			if required && follows && !served && !t.excused(use.Source, t.recently(patch.At)) {
 				broken = append(broken, fmt.Sprintf("Canary: %s follows %s at %s, and no Pod has stayed ready with the write to %s at %s",
 					patch.Name, t.Patches[first].Name, clock(patch.At), write.Source, clock(write.At)))
 			}
@@ -39,10 +43,23 @@ func (t *Trace) soakSince(from, until time.Time) (soak time.Duration, required b
 	return soak, true
 }
 
-// delivers reports whether a restart of a workload would give a container something that a write has changed.
-func (t *Trace) delivers(w Workload, write Write) bool {
+// copiesOf returns a write, and under a shared canary all writes of the same content to other sources.
+func (t *Trace) copiesOf(write Write, now time.Time) []Write {
+	return slices.DeleteFunc(slices.Clone(t.Writes), func(other Write) bool {
+		isCopy := t.Policies[0].Shared && other.Source != write.Source && !other.At.After(now)
+		isIt := other.Source == write.Source && other.At.Equal(write.At)
+		counts := isIt || isCopy
+		return !counts || !maps.Equal(other.Content, write.Content)
+	})
+}
+
+// delivers reports whether a restart knowingly gives a container something that a write has changed.
+func (t *Trace) delivers(patch Patch, write Write) bool {
+	if patch.At.Sub(write.At) <= t.Lag || !t.lastWrite(write.Source, patch.At).At.Equal(write.At) {
+		return false
+	}
 	before := t.lastWrite(write.Source, write.At.Add(-time.Nanosecond)).Content
-	return slices.ContainsFunc(w.Pods, func(pod Pod) bool {
+	return slices.ContainsFunc(patch.Pods, func(pod Pod) bool {
 		return !pod.Outdated && slices.ContainsFunc(pod.Reads, func(read Read) bool {
 			changed := !Read{read.Use, before}.is(write.Content)
 			return read.Source == write.Source && changed && !read.is(write.Content)

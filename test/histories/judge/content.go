@@ -56,7 +56,7 @@ func (t *Trace) lacking(w Workload, during span) string {
 	for _, pod := range w.Pods {
 		for _, read := range pod.Reads {
 			acceptable := func(content Content) bool { return content == nil || read.is(content) }
-			if !slices.ContainsFunc(t.contents(read.Source, during), acceptable) && !t.excused(read.Source, during) {
+			if !pod.Held && !slices.ContainsFunc(t.contents(read.Source, during), acceptable) && !t.excused(read.Source, during) {
 				return fmt.Sprintf("Pod %s, scheduled at %s, lacks the write to %s at %s",
 					pod.Name, clock(pod.ScheduledAt), read.Source, clock(t.lastWrite(read.Source, during.from).At))
 			}

@@ -28,15 +28,13 @@ func (t *Trace) economy() (broken []string) {
 	return broken
 }
 
-// causes returns the times of everything that may have caused a restart so far. The first write of a source comes before all Pods.
+// causes returns the times of everything that may have caused a restart so far.
 func (t *Trace) causes(patch Patch) (times []time.Time) {
-	created := map[string]bool{}
 	for _, write := range t.Writes {
 		uses := slices.ContainsFunc(patch.Uses, func(use Use) bool { return use.Source == write.Source })
-		if uses && created[write.Source] && !write.At.After(patch.At) {
+		if uses && !write.BeforePods && !write.At.After(patch.At) {
 			times = append(times, write.At)
 		}
-		created[write.Source] = true
 	}
 	for _, act := range t.Acts {
 		causes := slices.Contains([]ActKind{AskedForRestart, RemovedStamp, DeletedRequest}, act.Kind)

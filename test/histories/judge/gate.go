@@ -18,6 +18,12 @@ var rules = []struct {
 	{"new Pods would lack a source or a key", func(t *Trace, w Workload, during span) bool {
 		return !slices.ContainsFunc(w.Uses, func(use Use) bool { return !slices.ContainsFunc(t.contents(use.Source, during), use.allows) })
 	}},
+	{"Flux or Helm forbids it", func(t *Trace, w Workload, during span) bool {
+		return !slices.ContainsFunc(t.Blocks, func(b Block) bool {
+			lasts := b.Until.IsZero() || b.Until.After(during.until)
+			return b.Workload == w.Name && b.From.Before(during.from) && lasts
+		})
+	}},
 }
 
 // gate: at each restart, every rule was open at some moment within the lag.

@@ -31,6 +31,7 @@ type Trace struct {
 	// What users and tools have done.
 	Writes   []Write
 	Policies []Policy
+	Blocks   []Block
 	Acts     []Act
 	Hazards  []Hazard
 
@@ -54,6 +55,8 @@ type Write struct {
 	At      time.Time
 	Source  string
 	Content Content
+	// BeforePods is true if no workload exists yet.
+	BeforePods bool
 }
 
 // Policy applies to all workloads, from At until the next one.
@@ -66,6 +69,14 @@ type Policy struct {
 	// Canary is true if one workload of a namespace has to stay ready for Soak before the others restart.
 	Canary bool
 	Soak   time.Duration
+	// Shared is true if one canary counts for all sources that are given the same content.
+	Shared bool
+}
+
+// Block is a period in which a GitOps tool or Helm forbids the restart of a workload. Until is zero while it lasts.
+type Block struct {
+	Workload, Cause string
+	From, Until     time.Time
 }
 
 // ActKind is something that a user does to a workload.
@@ -98,7 +109,7 @@ type Workload struct {
 	Name string
 	Uses []Use
 	Pods []Pod
-	// RolledOutAt is when a rollout was last complete.
+	// RolledOutAt is when a rollout was last complete, apart from Pods that were down before it or that scaling has added.
 	RolledOutAt time.Time
 	Paused      bool
 	// Failed is true if its request shows a failure.
@@ -117,7 +128,9 @@ type Pod struct {
 	ScheduledAt time.Time
 	// Outdated is true if the Pod is of an earlier template, so that it is replaced without a further restart.
 	Outdated bool
-	Reads    []Read
+	// Held is true below a partition, where no restart replaces a Pod.
+	Held  bool
+	Reads []Read
 }
 
 // Read is the content that a container got through one use.

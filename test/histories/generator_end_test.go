@@ -1,0 +1,98 @@
+package histories
+
+import (
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/judge"
+)
+
+// end stops the faults and opens the gates. It writes no source that has good content, because a further change would hide a loss. Neither
+// does it touch an open policy, because that would hide a missing requeue.
+func (g *generator) end() {
+	c := g.c
+	c.failOneIn = 0
+	c.deniesRestarts = false
+	g.leaveOneManager()
+	if noted := g.trace.Policies[len(g.trace.Policies)-1]; noted.Suspended || noted.DryRun {
+		spec := g.policy
+		noted.Suspended = false
+		noted.DryRun = false
+		spec.Suspend = false
+		spec.DryRun = false
+		g.applyPolicy(spec, noted)
+	}
+	for _, name := range c.sortedSources() {
+		g.writeCleanly(name, g.repair)
+	}
+	for _, w := range c.sortedWorkloads() {
+		w.updateSpec(func(s *workloadSpec) {
+			s.paused = false
+			s.partition = 0
+			s.id.imageMissing = false
+		})
+	}
+	if c.chart != nil {
+		c.chart.upgrade(upgrade{values: c.chart.currentValues()})
+	}
+	for range 24 {
+		c.advance(20 * time.Minute)
+		for _, w := range c.sortedWorkloads() {
+			w.setReleasePhase(promoted)
+			w.followAdvice()
+		}
+	}
+	c.advance(time.Hour)
+	g.trace.End = judge.End{At: c.now, All: g.trace.all()}
+	g.trace.End.WritesAtRest = g.writesAtRest(c.managers[0])
+}
+
+// leaveOneManager leaves one healthy manager. It takes longer than any Job, any command of Helm and any failure of Flux.
+func (g *generator) leaveOneManager() {
+	c := g.c
+	for range 2 { // Killed managers are replaced, and a manager may be killed at a write in that time.
+		c.advance(time.Hour)
+		for _, m := range c.managers {
+			m.beforeWrite = nil
+		}
+	}
+	for len(c.managers) > 1 {
+		c.managers[1].stop()
+	}
+}
+
+// followAdvice deletes the Pods that the request asks a user to delete: all Pods under OnDelete, and a Pod that blocks the rollout.
+func (w *workload) followAdvice() {
+	r := w.c.objects.request(w.key)
+	if r == nil || r.Status.Phase == v1alpha1.PhaseSucceeded {
+		return
+	}
+	for _, p := range w.live() {
+		awaited := reasonOf(&r.Status) == v1alpha1.ReasonAwaitingManualReplacement
+		blocks := !p.ready && strings.Contains(r.Status.Ready().Message, p.name)
+		if awaited || blocks {
+			w.deletePod(p)
+			w.resync()
+		}
+	}
+}
+
+// writesAtRest counts KICK's writes while nothing happens, and it reconciles everything repeatedly.
+func (g *generator) writesAtRest(leader *manager) int {
+	reconcileAll := func(then time.Duration) {
+		for _, name := range g.c.sortedSources() {
+			leader.changes.Add(sourceKey(name))
+		}
+		for _, w := range g.c.sortedWorkloads() {
+			leader.restarts.Add(w.key.queueKey())
+		}
+		g.c.advance(then)
+	}
+	reconcileAll(9 * time.Hour) // Every request that expires is gone by then.
+	before := g.c.writes
+	for range 5 {
+		reconcileAll(time.Minute)
+	}
+	return g.c.writes - before
+}

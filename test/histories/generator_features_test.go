@@ -1,0 +1,123 @@
+package histories
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+)
+
+// features lists what only some histories have. Each function prepares the cluster, and adds its actions.
+func (g *generator) features() []func(*rapid.T) {
+	return []func(*rapid.T){g.addTenants, g.addFlux, g.addHelm, g.addBudget, g.addStrategies, g.addJobs, g.addCopies}
+}
+
+// addTenants gives the namespaces policies of their own, and their users overrides that the cluster policy does not accept.
+func (g *generator) addTenants(*rapid.T) {
+	g.tenants = true
+	g.fixed.OverrideRight = v1alpha1.OverrideInCluster
+	g.actions = append(g.actions, g.writeTenantPolicy)
+}
+
+func (g *generator) addFlux(*rapid.T) {
+	g.fixed.GitOps.Provider = v1alpha1.ProviderFlux
+	g.actions = append(g.actions, func(t *rapid.T) func() {
+		w := g.workload(t)
+		state := oneOf(t, "state", fluxState{ready: "Unknown"}, fluxState{ready: "False"}, fluxState{ready: "True", suspended: true},
+			fluxState{absent: true}, fluxState{ready: "True", remote: true})
+		length := millis(t, "lasts", 1000, 40000, 2000000)
+		return func() {
+			g.c.setFluxState(w.key, state)
+			g.c.after(length, func() { g.c.setFluxState(w.key, inSync) })
+		}
+	})
+}
+
+// addHelm installs the first namespace as a chart.
+func (g *generator) addHelm(t *rapid.T) {
+	owned := slices.DeleteFunc(g.c.sortedWorkloads(), func(w *workload) bool { return w.key.namespace() != namespace || w.isArgoRollout() })
+	g.c.installChart(map[sourceref.Source]bool{db: oneIn(t, "Secret is a hook", 4), cfg: oneIn(t, "ConfigMap is a hook", 4)}, owned...)
+	g.actions = append(g.actions, g.upgrade, g.upgrade)
+}
+
+// upgrade runs helm upgrade with new content, new images or both. A rollback is a revert, and so a hazard.
+func (g *generator) upgrade(t *rapid.T) func() {
+	ch := g.c.chart
+	length := millis(t, "hook", 2000, 20000, 100000)
+	u := upgrade{
+		applyDelay: millis(t, "between", 0, 0, 1500, 8000), rollBack: g.hostile && rapid.Bool().Draw(t, "rollback on failure"),
+		pre:  oneOf(t, "pre-hook", job{}, job{}, job{duration: length}, job{duration: length}, job{duration: length, fails: true}),
+		post: oneOf(t, "post-hook", job{}, job{}, job{}, job{duration: length}, job{duration: length, fails: true}, job{awaitsKICK: true}),
+	}
+	u.wait = u.rollBack || rapid.Bool().Draw(t, "wait")
+	u.rollbackFails = u.rollBack && oneIn(t, "rollback fails", 3)
+	changes := oneOf(t, "sources", nil, chartSources[:1], chartSources)
+	images := oneOf(t, "images", 0, 1, len(ch.workloads))
+	return func() {
+		g.c.advance(time.Second) // Each write of Helm gets a timestamp of its own.
+		u.values = ch.currentValues()
+		for _, name := range changes {
+			u.content[name] = g.newContent("a", "b", "c")
+		}
+		for _, w := range ch.workloads[:min(images, len(ch.workloads))] {
+			u.templates[w] = templateID{layout: w.spec.id.layout, image: w.spec.id.image + 1}
+		}
+		for ch.upgrade(u); ch.busy; { // An edit in the meantime would be reverted by Helm.
+			g.c.advance(5 * time.Second)
+		}
+	}
+}
+
+// addBudget lets one PodDisruptionBudget select all Pods, which limits the restarts to one.
+func (g *generator) addBudget(*rapid.T) {
+	if len(g.namespaces) == 1 {
+		g.c.hasPDB = true
+		g.trace.Limit = 1
+	}
+}
+
+// addStrategies gives some workloads the strategy OnDelete or a partition, and some StatefulSets their order.
+func (g *generator) addStrategies(t *rapid.T) {
+	for _, w := range g.c.sortedWorkloads() {
+		w.parallel = w.key.kind != v1alpha1.StatefulSet || oneIn(t, "parallel", 2)
+		onDelete := oneIn(t, "on delete", 2)
+		w.updateSpec(func(s *workloadSpec) {
+			s.onDelete = onDelete && slices.Contains([]v1alpha1.WorkloadKind{v1alpha1.StatefulSet, v1alpha1.DaemonSet}, w.key.kind)
+			if !onDelete && w.key.kind == v1alpha1.StatefulSet {
+				s.partition = min(1, s.replicas-1)
+			}
+		})
+		w.store()
+	}
+	g.actions = append(g.actions, g.followAdvice, g.followAdvice)
+}
+
+func (g *generator) addJobs(*rapid.T) {
+	g.actions = append(g.actions, func(t *rapid.T) func() {
+		in := oneOf(t, "namespace", g.namespaces...)
+		length := millis(t, "runs", 20000, 200000, 2000000)
+		return func() { g.c.runJob(in, length) }
+	})
+}
+
+// addCopies has a tool copy new content to the Secret db of each namespace, with one canary for all copies.
+func (g *generator) addCopies(*rapid.T) {
+	g.fixed.Restart.SharedSources = []string{"secret/db"}
+	replicate := func(t *rapid.T) func() {
+		order := rapid.Permutation(g.namespaces).Draw(t, "order")
+		apart := millis(t, "apart", 0, 1200, 20000, 100000)
+		content := g.newContent("a", "b", "c")
+		content["a"] += string(oneOf(t, "flaw", noDefect, noDefect, noDefect, crashes, staysNotReady, exits))
+		return func() {
+			for _, in := range order {
+				g.writeCleanly(copyIn(in, db), func(data map[string]string) { maps.Copy(data, content) })
+				g.c.advance(apart)
+			}
+		}
+	}
+	g.actions = append(g.actions, replicate, replicate, replicate)
+}

@@ -1,0 +1,80 @@
+package histories
+
+import (
+	"fmt"
+	"time"
+
+	"k8s.io/utils/ptr"
+	"pgregory.net/rapid"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/judge"
+)
+
+// drawFixedSettings draws the limits, and what the cluster policy follows.
+func (g *generator) drawFixedSettings(t *rapid.T) {
+	g.c.restartLimit = oneOf(t, "limit of the cluster", 50, 50, 1, 2)
+	g.fixed = v1alpha1.ClusterKickPolicySpec{
+		Discovery: &v1alpha1.Discovery{Kinds: g.kinds, Granularity: oneOf(t, "granularity", "", "", v1alpha1.GranularityKey)},
+		Adoption:  oneOf(t, "adoption", "", "", v1alpha1.AdoptionTrust),
+		Restart: v1alpha1.Restart{
+			Downtime: v1alpha1.DowntimeAccept, MaxConcurrent: oneOf(t, "limit of the policy", nil, nil, nil, new(int32(1))),
+		},
+	}
+	g.trace.Limit = int(ptr.Deref(g.fixed.Restart.MaxConcurrent, int32(g.c.restartLimit)))
+}
+
+// halfHourZone shifts an hourly window to where it is closed in UTC.
+const halfHourZone, openMinutes = "Asia/Kolkata", 20
+
+// writePolicy writes the cluster policy. Its delays are often the defaults.
+func (g *generator) writePolicy(t *rapid.T) func() {
+	spec := g.fixed
+	noted := judge.Policy{Suspended: oneIn(t, "suspend", 6), Soak: 15 * time.Second}
+	noted.DryRun = !g.tenants && oneIn(t, "dry run", 12) // An active KickPolicy outranks a dry run.
+	spec.Suspend = noted.Suspended
+	spec.DryRun = noted.DryRun
+	spec.Restart.CanarySoak = &v1alpha1.Duration{Duration: noted.Soak}
+	if oneIn(t, "default delays", 2) { // The model's API server applies no defaults.
+		spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: 5 * time.Second}
+		spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}
+		spec.Restart.MinInterval = &v1alpha1.Duration{Duration: 30 * time.Second}
+	}
+	if oneIn(t, "window", 5) {
+		spec.Schedule.Windows = []v1alpha1.Window{
+			{Kind: v1alpha1.WindowAllow, Cron: "0 * * * *", Duration: fmt.Sprint(openMinutes, "m"), TimeZone: halfHourZone},
+		}
+		noted.Zone = must(time.LoadLocation(halfHourZone))
+		noted.OpenMinutes = openMinutes
+	}
+	noted.Shared = len(spec.Restart.SharedSources) > 0
+	if oneIn(t, "canary", 2) || noted.Shared {
+		noted.Canary = !g.twoLeaders
+		spec.Restart.Canary = 1
+	}
+	return func() { g.applyPolicy(spec, noted) }
+}
+
+func (g *generator) applyPolicy(spec v1alpha1.ClusterKickPolicySpec, noted judge.Policy) {
+	noted.At = g.c.now
+	g.policy = spec
+	g.trace.Policies = append(g.trace.Policies, noted)
+	g.c.setClusterPolicy("all", spec)
+}
+
+// writeTenantPolicy writes or deletes the KickPolicy of a namespace. The judge is not told, because it cannot loosen the cluster policy.
+func (g *generator) writeTenantPolicy(t *rapid.T) func() {
+	name := qualified("own", oneOf(t, "namespace", g.namespaces...))
+	deletes := oneIn(t, "deletes", 4)
+	spec := v1alpha1.KickPolicySpec{Suspend: oneIn(t, "suspend", 4), DryRun: oneIn(t, "dry run", 4)}
+	spec.Discovery.Kinds = g.kinds
+	spec.Restart = v1alpha1.Restart{Downtime: v1alpha1.DowntimeAccept, MaxConcurrent: oneOf(t, "limit", nil, new(int32(9)))}
+	spec.Schedule.Windows = oneOf(t, "windows", nil, nil, []v1alpha1.Window{denyWindow})
+	return func() {
+		if deletes {
+			g.c.deletePolicy(name)
+			return
+		}
+		g.c.editPolicy(name, func(p *v1alpha1.KickPolicySpec) { *p = spec })
+	}
+}

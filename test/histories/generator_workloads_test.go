@@ -1,0 +1,114 @@
+package histories
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"pgregory.net/rapid"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// This file has what users and their tools do to workloads, Pods and requests.
+
+// deploy applies a new image, which may not exist.
+func (g *generator) deploy(t *rapid.T) func() {
+	w := g.workload(t)
+	missing := oneIn(t, "image is missing", 10)
+	return func() {
+		w.updateSpec(func(s *workloadSpec) {
+			s.id.image++
+			s.id.imageMissing = missing
+		})
+	}
+}
+
+func (g *generator) deployBetweenWrites(t *rapid.T) func() {
+	writes := rapid.IntRange(1, 3).Draw(t, "writes")
+	event := oneOf(t, "event", g.deploy, g.togglePause, g.scale)(t)
+	return func() {
+		for _, leader := range g.c.managers {
+			leader.beforeWrite = atCall(writes, event)
+		}
+	}
+}
+
+func (g *generator) promoteOrAbort(t *rapid.T) func() {
+	w := g.workload(t)
+	next := oneOf(t, "release", promoted, promoted, aborted)
+	return func() { w.setReleasePhase(next) }
+}
+
+func (g *generator) scale(t *rapid.T) func() {
+	w := g.workload(t)
+	replicas := oneOf[int32](t, "replicas", 1, 2, 3)
+	return func() { w.updateSpec(func(s *workloadSpec) { s.replicas = max(replicas, s.partition+1) }) }
+}
+
+func (g *generator) togglePause(t *rapid.T) func() {
+	w := g.workload(t)
+	return func() {
+		w.updateSpec(func(s *workloadSpec) { s.paused = !s.paused && w.key.kind == v1alpha1.Deployment })
+	}
+}
+
+func (g *generator) undoRestart(t *rapid.T) func() {
+	w := g.workload(t)
+	rarely := oneIn(t, "undo", 3)
+	return func() {
+		if rarely {
+			w.updateSpec(func(s *workloadSpec) { s.id.stamp = "" })
+		}
+	}
+}
+
+func (g *generator) deletePod(t *rapid.T) func() {
+	return g.onContainer(t, func(p *pod, _ *container) {
+		p.w.deletePod(p)
+		p.w.resync()
+	})
+}
+
+func (g *generator) crash(t *rapid.T) func() { return g.onContainer(t, (*pod).crash) }
+
+func (g *generator) hang(t *rapid.T) func() { return g.onContainer(t, (*pod).hang) }
+
+// onContainer applies a fault to one container.
+func (g *generator) onContainer(t *rapid.T, fault func(*pod, *container)) func() {
+	w := g.workload(t)
+	i := rapid.IntRange(0, 2).Draw(t, "Pod")
+	j := rapid.IntRange(0, 1).Draw(t, "container")
+	return func() {
+		if live := w.live(); i < len(live) && j < len(live[i].containers) {
+			fault(live[i], live[i].containers[j])
+		}
+	}
+}
+
+func (g *generator) followAdvice(t *rapid.T) func() { return g.workload(t).followAdvice }
+
+// askForRestart asks for a manual restart. It has an override only where the cluster policy does not yield to one.
+func (g *generator) askForRestart(t *rapid.T) func() {
+	w := g.workload(t)
+	if oneIn(t, "redirected", 4) {
+		return w.redirect
+	}
+	override := g.fixed.OverrideRight == v1alpha1.OverrideInCluster && g.c.chart == nil && rapid.Bool().Draw(t, "override")
+	return func() {
+		w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(g.c.now), RequestedBy: "alice", Override: override})
+	}
+}
+
+// dropRequest deletes a request. Under a policy with canaries that is a hazard, because the request has the result of the canary.
+func (g *generator) dropRequest(t *rapid.T) func() {
+	w := g.workload(t)
+	return func() {
+		if g.policy.Restart.Canary > 0 {
+			if !g.hostile {
+				return
+			}
+			for _, name := range g.c.sortedSources() {
+				g.trace.hazard(name)
+			}
+		}
+		w.deleteRequest()
+	}
+}

@@ -1,0 +1,52 @@
+package histories
+
+import (
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/test/histories/judge"
+)
+
+// jobPod is the Pod of a Job. It reads the Secret db at its start, and nothing restarts it.
+type jobPod struct {
+	name, namespace string
+	startedAt       time.Time
+	read            containerRead
+}
+
+func (c *cluster) runJob(in string, length time.Duration) {
+	name := copyIn(in, db)
+	p := &jobPod{"export-" + c.id(), in, c.now, containerRead{use{"job", name, envFrom, "", false}, c.content(name)}}
+	c.logf("Job %s starts in %s, for %s", p.name, in, length)
+	c.jobs = append(c.jobs, p)
+	c.after(length, func() { c.jobs = slices.DeleteFunc(c.jobs, func(other *jobPod) bool { return other == p }) })
+}
+
+func (p *jobPod) object() *corev1.Pod {
+	container := corev1.Container{Name: "job"}
+	use{"job", db, envFrom, "", false}.applyTo(&container, "")
+	owner := metav1.OwnerReference{APIVersion: "batch/v1", Kind: "Job", Name: p.name, UID: types.UID(p.name), Controller: new(true)}
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: p.namespace, Name: p.name, CreationTimestamp: inSeconds(p.startedAt), OwnerReferences: []metav1.OwnerReference{owner},
+		},
+		Spec: corev1.PodSpec{NodeName: "node-0", RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{container}},
+		Status: corev1.PodStatus{
+			Phase: corev1.PodRunning, Conditions: []corev1.PodCondition{condition(corev1.PodScheduled, true, p.startedAt)},
+			ContainerStatuses: []corev1.ContainerStatus{containerState{name: "job", running: true, started: p.startedAt}.status()},
+		},
+	}
+}
+
+// jobStates returns the running Jobs as the judge knows workloads.
+func (c *cluster) jobStates() (states []judge.Workload) {
+	for _, p := range c.jobs {
+		read := judge.Read{Use: useOf(p.read.use), Content: p.read.data}
+		states = append(states, judge.Workload{Name: p.name, Pods: []judge.Pod{{Name: p.name, Reads: []judge.Read{read}}}})
+	}
+	return states
+}
