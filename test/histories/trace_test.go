@@ -110,6 +110,9 @@ func (t *tracer) all() (states []judge.Workload) {
 
 func (t *tracer) stateOf(w *workload) judge.Workload {
 	state := judge.Workload{Name: w.key.name, RolledOutAt: latest(w.completedAt, w.replacedAt), Paused: w.spec.paused}
+	if w.spec.onDelete { // A restart replaces no Pod.
+		state.RolledOutAt = t.c.now
+	}
 	if r := t.c.objects.request(w.key); r != nil {
 		state.Failed = r.Status.Phase == v1alpha1.PhaseFailed
 	}
