@@ -233,7 +233,71 @@ type KickLedger struct {
 	// +optional
 	// +listType=atomic
 	Records []SourceRecord `json:"records,omitempty"`
+
+	// trials holds the results of the namespace's canaries. They have a ledger of their own, whose name ends in .canaries.
+	//
+	// +optional
+	// +listType=atomic
+	Trials []Trial `json:"trials,omitempty"`
 }
+
+// Trial records how one canary has done with one change.
+type Trial struct {
+	// kind is the kind of the canary.
+	//
+	// +required
+	Kind WorkloadKind `json:"kind"`
+
+	// name is the name of the canary.
+	//
+	// +required
+	Name string `json:"name"`
+
+	// change is the change that the canary tries.
+	//
+	// +required
+	Change SourceChange `json:"change"`
+
+	// result is Trying, Passed or Failed.
+	//
+	// +required
+	Result TrialResult `json:"result"`
+
+	// troubled is true once a Pod has crashed with the change, or the rollout was blocked. Losing its Pods then fails the canary.
+	//
+	// +optional
+	Troubled bool `json:"troubled,omitempty"`
+
+	// stamp identifies the restart that began the trial. It is empty if the Pods got the change in another way.
+	//
+	// +optional
+	Stamp string `json:"stamp,omitempty"`
+
+	// startedAt is when the trial began.
+	//
+	// +required
+	StartedAt metav1.MicroTime `json:"startedAt"`
+
+	// passedAt is when the canary passed.
+	//
+	// +optional
+	PassedAt metav1.MicroTime `json:"passedAt,omitzero"`
+
+	// proceed is a user's decision to go on without a success.
+	//
+	// +optional
+	Proceed *Proceed `json:"proceed,omitempty"`
+}
+
+// TrialResult is the state of a trial.
+type TrialResult string
+
+// The states of a trial.
+const (
+	TrialTrying TrialResult = "Trying"
+	TrialPassed TrialResult = "Passed"
+	TrialFailed TrialResult = "Failed"
+)
 
 // KickLedgerList is a list of KickLedgers.
 //

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kick-dev/kick/internal/core/trial"
+
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
@@ -105,7 +107,7 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	if err := c.Ledger.Load(ctx); err != nil {
 		return ctrl.Result{}, err
 	}
-	if err := c.limiter.load(ctx, c.listRunning); err != nil {
+	if err := c.limiter.load(ctx, c.takeOver); err != nil {
 		return ctrl.Result{}, err
 	}
 	awaited := c.canaryWaiters.remove(key)
@@ -147,7 +149,8 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	}
 	if kickRequest == nil {
 		r.updateSlot(request.Step{})
-		return r.requeueAt(r.runningUntil), r.requestIfStale(ctx)
+		recheckAt, err := r.requestIfStale(ctx)
+		return r.requeueAt(timeutil.Earliest(recheckAt, r.runningUntil)), err
 	}
 	r.beganAt = c.Timers.Now()
 	r.attempts = r.attempts.of(kickRequest)
@@ -157,18 +160,28 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	return r.advance(ctx, kickRequest)
 }
 
+// takeOver learns what earlier leaders have begun. The limiter calls it once, and blocks every reconcile meanwhile.
+func (c *Controller) takeOver(ctx context.Context) (claims, error) {
+	if err := c.migrateTrials(ctx); err != nil {
+		return nil, err
+	}
+	return c.listRunning(ctx)
+}
+
 // requestIfStale creates the request of a workload if its Pods are stale. A policy may have selected the workload only after a change.
-func (r *reconciliation) requestIfStale(ctx context.Context) error {
+// It returns when the trials of the workload may change.
+func (r *reconciliation) requestIfStale(ctx context.Context) (recheckAt time.Time, err error) {
 	g := r.gathering
 	if err := g.Gather(ctx, nil); err != nil {
-		return err
+		return recheckAt, err
 	}
 	assessment := assess.Of(nil, &g.Facts, r.Settings.TTL, r.Clock.Now())
 	if !assessment.Stage.Ended() || rotatedDuringRollout(&g.Facts) {
-		return r.ensureIfLive(ctx, g.Workload)
+		return recheckAt, r.ensureIfLive(ctx, g.Workload)
 	}
 	g.RememberCheck(&assessment)
-	return nil
+	trials, recheckAt := trial.Decision{Facts: &g.Facts, Assessment: &assessment, Now: r.Clock.Now()}.Trials()
+	return recheckAt, r.storeTrials(ctx, trials)
 }
 
 // rotatedDuringRollout reports whether the Secrets Store CSI driver has made Pods stale during a rollout. Nothing else creates the
@@ -192,9 +205,12 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 		r.updateSlot(step)
 	}
 	saved, err := r.store(ctx, kickRequest, step, now)
-	switch {
-	case err != nil:
+	if err != nil {
 		return r.fail(kickRequest, err)
+	}
+	switch err := r.storeTrials(ctx, step.Trials); {
+	case err != nil:
+		return r.fail(saved, err)
 	case step.Stamp != "":
 		return r.stamp(ctx, saved, step)
 	case step.CancelRestart:
@@ -300,9 +316,9 @@ func (r *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickR
 			return step, now, nil
 		case assess.NeedPeers:
 			r.canaryWaiters.expect(g.Workload.Key, g.Facts.Policy.SharesSources())
-			err = g.Supply(ctx, step)
+			err = g.Supply(ctx, step.Need)
 		default:
-			err = g.Supply(ctx, step)
+			err = g.Supply(ctx, step.Need)
 		}
 	}
 	return step, now, err

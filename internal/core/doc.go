@@ -32,6 +32,7 @@
 //	requeststatus      In which stage has the last decision left the request, and what does its restart cover?
 //	assess             Which situation is the workload in? It checks the Pods once, for the manager and the plugin alike.
 //	request            Which step follows from the situation?
+//	trial              What has a canary shown with a change?
 //	review             What does KICK tell the user about the Pods?
 //	history            What is recorded of past restarts, and how long does an ended request stay?
 //	notify             Which notification is due?

@@ -331,3 +331,53 @@ func TestACanaryThatIsScaledToZeroAndBackWhileItsPodsTerminateHasToSoak(t *testi
 	s.c.advance(2 * time.Minute)
 	s.expectRestarts(2)
 }
+
+func TestNothingThatAnEditorDoesToAFailedCanaryLetsTheOthersFollow(t *testing.T) {
+	scaleToZero := func(_ *scenario, small *workload) { small.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 }) }
+	for name, then := range map[string]func(*scenario, *workload){
+		"nothing else":         func(*scenario, *workload) {},
+		"it is scaled to zero": scaleToZero,
+		"it is deleted":        func(s *scenario, small *workload) { s.c.deleteWorkload(small) },
+		"it drops the Secret":  func(_ *scenario, small *workload) { small.updateSpec(func(spec *workloadSpec) { spec.id.layout = 8 }) },
+		"it is rolled back":    func(_ *scenario, small *workload) { small.updateSpec(func(spec *workloadSpec) { spec.id.stamp = "" }) },
+		"it is replaced": func(s *scenario, small *workload) {
+			s.c.deleteWorkload(small)
+			s.c.create(small.key, workloadSpec{replicas: 1}, fastTiming)
+		},
+	} {
+		for _, flaw := range []defect{crashes, staysNotReady, exits} {
+			t.Run(name+string(flaw), func(t *testing.T) {
+				s, small := withCanary(t)
+				s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.CanarySoak = &v1alpha1.Duration{Duration: time.Minute} })
+				s.rotate("2" + string(flaw))
+				s.c.advance(time.Hour)
+				s.c.managers[0].stop()
+				then(s, small)
+				small.deleteRequest()
+				s.w.deleteRequest()
+				s.startLeader()
+				s.c.advance(4 * s.c.ttl)
+				s.expectCanaryFailed(s.w)
+				s.rotate("3")
+				s.c.advance(time.Hour)
+				s.expectPhase(v1alpha1.PhaseSucceeded)
+			})
+		}
+	}
+}
+
+func TestACanaryWhoseRequestIsDeletedDuringItsRestartStillGetsAResult(t *testing.T) {
+	for value, want := range map[string]string{"2": v1alpha1.ReasonSucceeded, "2" + string(staysNotReady): v1alpha1.ReasonCanaryFailed} {
+		s, small := withCanary(t)
+		s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.CanarySoak = &v1alpha1.Duration{Duration: time.Minute} })
+		s.rotate(value)
+		s.c.advance(10 * time.Second)
+		small.deleteRequest()
+		s.c.advance(45 * time.Second)
+		s.expectRestarts(1)
+		s.c.advance(time.Hour)
+		if got := reasonOf(&s.c.objects.request(s.w.key).Status); got != want {
+			t.Errorf("%s\nwith %s the follower is %s, want %s", s.c.recentLog(), value, got, want)
+		}
+	}
+}

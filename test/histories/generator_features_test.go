@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -105,10 +106,17 @@ func (g *generator) addJobs(*rapid.T) {
 }
 
 // addCopies has a tool copy new content to the Secret db of each namespace, with one canary for all copies.
-func (g *generator) addCopies(*rapid.T) {
+func (g *generator) addCopies(t *rapid.T) {
+	staged := oneIn(t, "canary namespace", 2)
+	if staged {
+		g.fixed.Restart.CanaryNamespaces = &metav1.LabelSelector{MatchLabels: map[string]string{"name": namespace}}
+	}
 	g.fixed.Restart.SharedSources = []string{"secret/db"}
 	replicate := func(t *rapid.T) func() {
 		order := rapid.Permutation(g.namespaces).Draw(t, "order")
+		if staged { // The very first copy would get a canary of its own.
+			order = g.namespaces
+		}
 		apart := millis(t, "apart", 0, 1200, 20000, 100000)
 		content := g.newContent("a", "b", "c")
 		content["a"] += string(oneOf(t, "flaw", noDefect, noDefect, noDefect, crashes, staysNotReady, exits))

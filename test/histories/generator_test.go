@@ -77,7 +77,7 @@ func newGenerator(t *rapid.T, hostile bool) *generator {
 func (g *generator) createWorkloads(t *rapid.T) {
 	c := g.c
 	for _, in := range g.namespaces {
-		c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in}})
+		c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in, Labels: map[string]string{"name": in}}})
 		for _, name := range allSources {
 			c.write(copyIn(in, name), g.newContent("a", "b", "c"))
 		}
@@ -113,7 +113,7 @@ func drawModerateTiming(t *rapid.T) timing {
 func (g *generator) commonActions() []action {
 	actions := []action{
 		g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.annotateSource, g.wait, g.wait, g.revoke,
-		g.deploy, g.scale, g.deletePod, g.crash, g.hang, g.togglePause, g.askForRestart, g.undoRestart, g.dropRequest,
+		g.deploy, g.scale, g.deletePod, g.crash, g.hang, g.togglePause, g.askForRestart, g.undoRestart, g.dropRequest, g.stopFailed,
 		g.writePolicy, g.denyRestarts, g.replaceManager, g.slowCall, g.breakWatches, g.deployBetweenWrites,
 	}
 	if g.hostile {

@@ -1,6 +1,8 @@
 package histories
 
 import (
+	"time"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
 
@@ -97,18 +99,16 @@ func (g *generator) askForRestart(t *rapid.T) func() {
 	}
 }
 
-// dropRequest deletes a request. Under a policy with canaries that is a hazard, because the request has the result of the canary.
-func (g *generator) dropRequest(t *rapid.T) func() {
+func (g *generator) dropRequest(t *rapid.T) func() { return g.workload(t).deleteRequest }
+
+// stopFailed scales a workload whose restart has failed to zero, and deletes its request. A later action may scale it up again.
+func (g *generator) stopFailed(t *rapid.T) func() {
 	w := g.workload(t)
 	return func() {
-		if g.policy.Restart.Canary > 0 {
-			if !g.hostile {
-				return
-			}
-			for _, name := range g.c.sortedSources() {
-				g.trace.hazard(name)
-			}
+		if r := g.c.objects.request(w.key); r != nil && r.Status.Phase == v1alpha1.PhaseFailed {
+			g.c.advance(time.Minute)
+			w.updateSpec(func(s *workloadSpec) { s.replicas = 0 })
+			w.deleteRequest()
 		}
-		w.deleteRequest()
 	}
 }

@@ -133,7 +133,7 @@ var _ = Describe("The limit on concurrent restarts", func() {
 	}, NodeTimeout(pollTimeout*4))
 
 	It("of the cluster is not taken by workloads that imitate a restart", func(ctx SpecContext) {
-		const limit = 5
+		const limit = 20 // The reserve is four places. The rollouts that earlier specs have left may hold some.
 		DeferCleanup(configureKick, "maxConcurrentRestarts=50")
 		configureKick(ctx, fmt.Sprintf("maxConcurrentRestarts=%d", limit))
 		_, source, web := adoptedWeb(ctx)

@@ -57,6 +57,117 @@ spec:
               and ConfigMaps.
             minLength: 1
             type: string
+          trials:
+            description: trials holds the results of the namespace's canaries. They
+              have a ledger of their own, whose name ends in .canaries.
+            items:
+              description: Trial records how one canary has done with one change.
+              properties:
+                change:
+                  description: change is the change that the canary tries.
+                  properties:
+                    changedAt:
+                      description: changedAt is when the content changed, according
+                        to the API server's clock, with microsecond precision.
+                      format: date-time
+                      type: string
+                    keys:
+                      description: 'keys lists up to 16 changed keys that the workload
+                        uses. It is set only with discovery.granularity: Key.'
+                      items:
+                        type: string
+                      maxItems: 16
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    kind:
+                      description: kind is the kind of the object that changed, or
+                        Manual for a manual restart.
+                      enum:
+                      - Secret
+                      - ConfigMap
+                      - SecretProviderClass
+                      - Manual
+                      type: string
+                    name:
+                      description: name is the name of the object that changed, in
+                        the namespace of the request. For a manual restart, it is
+                        the name of the user.
+                      type: string
+                  required:
+                  - changedAt
+                  - kind
+                  - name
+                  type: object
+                kind:
+                  description: kind is the kind of the canary.
+                  enum:
+                  - Deployment
+                  - StatefulSet
+                  - DaemonSet
+                  - Rollout
+                  type: string
+                name:
+                  description: name is the name of the canary.
+                  type: string
+                passedAt:
+                  description: passedAt is when the canary passed.
+                  format: date-time
+                  type: string
+                proceed:
+                  description: proceed is a user's decision to go on without a success.
+                  properties:
+                    clusterOverride:
+                      description: |-
+                        clusterOverride works like manual.clusterOverride. "kubectl kick proceed --override" sets it if a policy requires it and you have the
+                        permission.
+                      type: boolean
+                    override:
+                      description: override must be true if a ClusterKickPolicy requires
+                        the canary. To set it, you need the RBAC verb "override" on
+                        kickrequests.
+                      type: boolean
+                    requestedBy:
+                      description: requestedBy is the Kubernetes user name of the
+                        user who made the decision. The webhook rejects any name other
+                        than your own.
+                      maxLength: 512
+                      minLength: 1
+                      type: string
+                    stamp:
+                      description: |-
+                        stamp identifies the canary's restart. Use the value of status.currentRollout.stamp, or of status.currentRollout.startedAt if stamp
+                        is empty. The decision does not apply to later restarts of the canary.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
+                  required:
+                  - requestedBy
+                  - stamp
+                  type: object
+                result:
+                  description: result is Trying, Passed or Failed.
+                  type: string
+                stamp:
+                  description: stamp identifies the restart that began the trial.
+                    It is empty if the Pods got the change in another way.
+                  type: string
+                startedAt:
+                  description: startedAt is when the trial began.
+                  format: date-time
+                  type: string
+                troubled:
+                  description: troubled is true once a Pod has crashed with the change,
+                    or the rollout was blocked. Losing its Pods then fails the canary.
+                  type: boolean
+              required:
+              - change
+              - kind
+              - name
+              - result
+              - startedAt
+              type: object
+            type: array
+            x-kubernetes-list-type: atomic
         required:
         - sourceNamespace
         type: object

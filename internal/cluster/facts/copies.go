@@ -1,8 +1,6 @@
 package facts
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,7 +13,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
-	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
@@ -56,9 +53,9 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name s
 		}
 		if found.InCanaryNamespace {
 			var err error
-			found.Consumers, err = g.consumersOfCopy(ctx, key, copies.Policy, requests)
-			if err == nil && len(found.Consumers) > 0 { // KICK does not read a source without consumers.
-				err = g.awaitReadOfCopy(ctx, key, found.Record, followsOthers)
+			found.SourceConsumers, err = g.consumersOfCopy(ctx, key, copies.Policy, requests)
+			if err == nil && followsOthers && len(found.Consumers) > 0 { // KICK does not read a source without consumers.
+				err = g.awaitReadOfCopy(ctx, key, found.Record)
 			}
 			if err != nil {
 				return err
@@ -75,17 +72,9 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name s
 	return nil
 }
 
-// awaitReadOfCopy returns ErrWorkloadChanged if a copy in a canary namespace was written after KICK read it, and that write could matter:
-//   - The copy had the workload's content. A crashing canary reads a correction by itself, and would seem to have passed.
-//   - The workload is outside the canary namespaces (followsOthers). Its new content would look like its own change, and skip the wait.
-func (g *Gathering) awaitReadOfCopy(ctx context.Context, key source.Key, record *sourcerecord.Record, followsOthers bool) error {
-	own := g.Resolver.Records.Get(source.Key{Namespace: g.Facts.Namespace, Source: key.Source})
-	if key.Namespace == g.Facts.Namespace || own == nil {
-		return nil
-	}
-	if !followsOthers && !bytes.Equal(own.Fingerprint, record.Fingerprint) {
-		return nil
-	}
+// awaitReadOfCopy returns ErrWorkloadChanged if a copy in a canary namespace was written after KICK read it. Until then, the new content
+// of another namespace would look like its own change, and skip the wait.
+func (g *Gathering) awaitReadOfCopy(ctx context.Context, key source.Key, record *sourcerecord.Record) error {
 	metadata, err := g.Resolver.Sources.Metadata(ctx, key)
 	if metadata != nil && g.ReconcileCache.awaitsRead(key, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
 		return workload.ErrWorkloadChanged
@@ -94,38 +83,17 @@ func (g *Gathering) awaitReadOfCopy(ctx context.Context, key source.Key, record 
 }
 
 // consumersOfCopy returns the consumers that the policy p selects. A workload that only another policy selects cannot be a canary for p.
-func (g *Gathering) consumersOfCopy(ctx context.Context, key source.Key, p policy.Policy, requests Requests) ([]canary.Consumer, error) {
+func (g *Gathering) consumersOfCopy(
+	ctx context.Context, key source.Key, p policy.Policy, requests Requests,
+) (shared canary.SourceConsumers, err error) {
 	policies, err := g.Resolver.Policies(ctx, key.Namespace)
 	if err != nil {
-		return nil, err
+		return shared, err
 	}
-	shared, err := g.sharedSource(ctx, key, &peerLookup{policies, requests, map[workload.Key][]sourceref.Reference{}})
+	shared, err = g.sharedSource(ctx, key, &peerLookup{policies, requests, map[workload.Key][]sourceref.Reference{}})
+	shared.Consumers = slices.DeleteFunc(shared.Consumers, func(c canary.Consumer) bool { return !slices.Contains(c.Policy.Names(), p.Name) })
 	if errors.Is(err, workload.ErrWorkloadChanged) {
-		return nil, nil // The record of a deleted source stays for a while.
+		return shared, nil // The record of a deleted source stays for a while.
 	}
-	return slices.DeleteFunc(shared.Consumers, func(c canary.Consumer) bool { return !slices.Contains(c.Policy.Names(), p.Name) }), err
-}
-
-// readCanaryPods lists the Pods of the canaries that the last step waits for. The plugin takes no step, so it lists those of every
-// canary that may need it.
-func (g *Gathering) readCanaryPods(ctx context.Context) error {
-	canaries := g.awaitedCanaries
-	if canaries == nil {
-		canaries = g.Facts.Peers.Unsoaked()
-	}
-	for _, peer := range canaries {
-		if !peer.NeedsPodList {
-			continue
-		}
-		w, err := g.Resolver.Workloads.GetCached(ctx, workload.Key{Namespace: peer.Namespace, Kind: peer.Kind, Name: peer.Name})
-		if w == nil {
-			return cmp.Or(err, workload.ErrWorkloadChanged)
-		}
-		inspection := g.Resolver.Workloads.Inspect(w)
-		if err := inspection.ListPods(ctx); err != nil {
-			return err
-		}
-		g.Facts.Peers.Pods[peer.ID] = freshness.WithDeclaredSources(freshness.PodsOf(inspection.Pods), w.References())
-	}
-	return nil
+	return shared, err
 }

@@ -113,6 +113,7 @@ func (g *Gathering) sharedClass(ctx context.Context, own csi.Result, lookup *pee
 	if err != nil {
 		return shared, err
 	}
+	shared = canary.SourceConsumers{Namespace: g.Facts.Namespace, Trials: g.Resolver.trialsIn(g.Facts.Namespace).Of(own.Class.Source)}
 	for _, w := range workloads {
 		consumer := Consumer{Workload: w, Policy: policy.EffectiveFor(lookup.policies, w.ForPolicy())}
 		mounts := csi.ContainsClass(followedClasses(w, consumer.Policy), own.Class.Name)

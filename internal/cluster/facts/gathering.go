@@ -12,7 +12,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
@@ -69,10 +68,8 @@ type Gathering struct {
 
 	// workloadIsLive is true if the facts are those of a workload that came from the API server and not from a cache.
 	workloadIsLive bool
-	// awaitedCanaries are the canaries that the last step waits for.
-	awaitedCanaries []canary.Peer
-	inspection      *workload.Inspection
-	csiState        csiState
+	inspection     *workload.Inspection
+	csiState       csiState
 	// reused is true if the list of Pods comes from an earlier gathering.
 	reused bool
 }
@@ -98,6 +95,7 @@ func (g *Gathering) readWorkload(ctx context.Context) (err error) {
 		return err
 	}
 	SetWorkload(&g.Facts, g.Workload)
+	g.Facts.Trials = g.Resolver.trialsIn(g.Facts.Namespace).By(g.Workload.Key.ID())
 	g.Facts.WrittenBeforeTemplate = freshness.Changes{}
 	g.Facts.LeaderSince = g.StartedAt
 	g.Facts.HadOpenRequest = g.ReconcileCache.requestOpen

@@ -8,6 +8,7 @@ import (
 
 // SetWorkload sets the facts that the object of a workload holds. A scan, which lists each kind once, calls it without a Gathering.
 func SetWorkload(facts *assess.Facts, w *workload.Workload) {
+	facts.Kind = w.Key.Kind
 	facts.Namespace = w.Key.Namespace
 	facts.Name = w.Key.Name
 	facts.Target = w.Key.ID().String()

@@ -26,7 +26,7 @@ func (g *Gathering) readPeers(ctx context.Context) (err error) {
 	self := g.Workload.Key
 	peers := &canary.Peers{
 		Self: self.ID(), BySource: map[sourceref.Source]canary.SourceConsumers{}, Copies: map[sourceref.Source][]canary.Copies{},
-		Pods: map[canary.ID][]freshness.Pod{},
+		TrialsUnknown: g.Resolver.Trials == nil,
 	}
 	lookup := &peerLookup{requests: requests, references: map[workload.Key][]sourceref.Reference{}}
 	if lookup.policies, err = g.Resolver.Policies(ctx, self.Namespace); err != nil {
@@ -70,6 +70,7 @@ func (l *peerLookup) reference(w *workload.Workload, name sourceref.Source) sour
 }
 
 func (g *Gathering) sharedSource(ctx context.Context, key source.Key, lookup *peerLookup) (shared canary.SourceConsumers, err error) {
+	shared = canary.SourceConsumers{Namespace: key.Namespace, Trials: g.Resolver.trialsIn(key.Namespace).Of(key.Source)}
 	record := g.Resolver.Records.Get(key)
 	metadata, err := g.Resolver.Sources.Metadata(ctx, key)
 	if apierrors.IsForbidden(err) && g.Resolver.OnForbidden != nil {
@@ -129,7 +130,5 @@ func inScopes(stored *v1alpha1.KickRequest, current freshness.Scopes) *v1alpha1.
 // Peer describes the workload to the rules of canaries, without its request and its use of a source.
 func (c Consumer) Peer() canary.Consumer {
 	w := c.Workload
-	return canary.Consumer{
-		ID: w.Key.ID(), UID: w.UID(), HasCanaryLabel: w.HasCanaryLabel(), Policy: c.Policy, Rollout: w.RolloutState(), Stamp: w.Stamp(),
-	}
+	return canary.Consumer{ID: w.Key.ID(), UID: w.UID(), HasCanaryLabel: w.HasCanaryLabel(), Policy: c.Policy, Rollout: w.RolloutState()}
 }

@@ -55,6 +55,7 @@ func (r *Resolver) Policies(ctx context.Context, namespace string) ([]policy.Pol
 	for _, object := range stored {
 		if parsed := Parsed(object); !parsed.Cluster || parsed.SelectsNamespace(own) {
 			parsed.WithoutSecrets = withoutSecrets
+			parsed.InCanaryNamespace = parsed.HasCanaryNamespaces() && parsed.IsCanaryNamespace(own)
 			policies = append(policies, parsed)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -28,7 +27,6 @@ const (
 	ReadDiagnosis   Read = "why the rollout is not complete"
 	ReadConcurrency Read = "the restarts of other workloads"
 	ReadPeers       Read = "the other workloads that use the sources, including the canaries"
-	ReadCanaryPods  Read = "the Pods of the canaries"
 )
 
 // read is a row in the list of reads.
@@ -76,7 +74,6 @@ func reads() []read {
 			applies: func(g *Gathering) bool { return g.Facts.Policy.Canaries() > 0 },
 			forget:  func(facts *assess.Facts) { facts.Peers = nil },
 		},
-		{name: ReadCanaryPods, fetch: (*Gathering).readCanaryPods, need: assess.NeedCanaryPods},
 	}
 }
 
@@ -99,15 +96,14 @@ func (g *Gathering) gather(ctx context.Context) error {
 	return nil
 }
 
-// Supply makes the read that a step asks for.
-func (g *Gathering) Supply(ctx context.Context, step request.Step) error {
-	g.awaitedCanaries = step.AwaitedCanaries
+// Supply makes the read that a decision asks for.
+func (g *Gathering) Supply(ctx context.Context, need assess.Need) error {
 	for _, r := range reads() {
-		if r.need != assess.NeedNothing && r.need == step.Need {
+		if r.need != assess.NeedNothing && r.need == need {
 			return r.fetch(g, ctx)
 		}
 	}
-	return fmt.Errorf("no read supplies the need %d", step.Need)
+	return fmt.Errorf("no read supplies the need %d", need)
 }
 
 // gatherAgain repeats the reads for a version of the workload that was just read from the API server.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kick-dev/kick/internal/core/canary"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -29,6 +31,8 @@ type Resolver struct {
 	Sources   *source.Reader
 	Records   Records
 	Budgets   Budgets
+	// Trials serves the results of the canaries in a namespace. It is nil for a caller that cannot read the ledger.
+	Trials func(namespace string) canary.Trials
 	// OwnNamespace is KICK's own namespace, which no policy manages.
 	OwnNamespace string
 	// WatchedNamespaces are the namespaces that KICK works in; nil stands for all.
@@ -63,4 +67,11 @@ func ChangeFor(
 ) (time.Time, map[string]time.Time) {
 	reference.AllKeys = reference.AllKeys || !effective.ByKey(source.ForPolicy(reference, metadata))
 	return record.ChangeTimesFor(reference)
+}
+
+func (r *Resolver) trialsIn(namespace string) canary.Trials {
+	if r.Trials == nil {
+		return nil
+	}
+	return r.Trials(namespace)
 }

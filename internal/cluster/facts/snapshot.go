@@ -5,6 +5,8 @@ import (
 	"maps"
 	"time"
 
+	"github.com/kick-dev/kick/internal/core/trial"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -30,7 +32,7 @@ func (l *cachedPodList) validFor(version string, changes freshness.Changes) bool
 func (g *Gathering) readPods(ctx context.Context) error {
 	cached := g.ReconcileCache.podList
 	switch {
-	case g.workloadIsLive, g.rotationsNeedPods():
+	case g.workloadIsLive, g.rotationsNeedPods(), trial.NeedsPods(&g.Facts):
 		return g.ReadSnapshot(ctx)
 	case assess.Idle(g.Request, &g.Facts, g.Now()):
 		return nil

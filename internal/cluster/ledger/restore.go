@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,6 +18,10 @@ func Metadata() *metav1.PartialObjectMetadata {
 // Restore writes a ledger object again after its deletion. It does nothing for an object without records, which KICK has deleted itself.
 func (s *Store) Restore(ctx context.Context, name string) error {
 	namespace, _, _ := strings.Cut(name, ".")
+	if trials := s.Trials(namespace); name == namespace+trialsSuffix && len(trials) > 0 {
+		s.UpdateTrialsInMemory(namespace, slices.Clone)
+		return s.UpdateTrials(ctx, namespace, slices.Clone)
+	}
 	nsLedger := s.ledgerFor(namespace, false)
 	if nsLedger == nil {
 		return nil

@@ -89,11 +89,11 @@ func (s *shard) applyWrite(resourceVersion string, written *shardContent, change
 	}
 }
 
-// save writes a ledger object and returns its new version. It recreates a deleted ledger from memory.
+// save writes a shard and returns its new version.
 func (s *Store) save(
 	ctx context.Context, namespace string, shard *shard, records map[sourceref.Source]sourcerecord.Record,
 ) (string, error) {
-	object := &v1alpha1.KickLedger{
+	return s.write(ctx, &v1alpha1.KickLedger{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace:       s.namespace,
 			Name:            shard.name,
@@ -101,13 +101,17 @@ func (s *Store) save(
 		},
 		SourceNamespace: namespace,
 		Records:         encodeAll(records),
-	}
+	})
+}
+
+// write stores a ledger object and returns its new version. It deletes an empty ledger, and creates a deleted one again.
+func (s *Store) write(ctx context.Context, object *v1alpha1.KickLedger) (string, error) {
 	s.OnWrite()
-	if len(records) == 0 && shard.resourceVersion != "" {
-		precondition := client.Preconditions{ResourceVersion: &shard.resourceVersion}
+	if len(object.Records)+len(object.Trials) == 0 && object.ResourceVersion != "" {
+		precondition := client.Preconditions{ResourceVersion: &object.ResourceVersion}
 		return "", client.IgnoreNotFound(s.writer.Delete(ctx, object, precondition))
 	}
-	if shard.resourceVersion != "" {
+	if object.ResourceVersion != "" {
 		err := s.writer.Update(ctx, object)
 		if !apierrors.IsNotFound(err) {
 			return object.ResourceVersion, err

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/kick-dev/kick/internal/core/canary"
+
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -14,6 +16,7 @@ import (
 // Snapshot is a read-only copy of the ledger. It holds change times and key names but no digests, so its readers cannot leak any.
 type Snapshot struct {
 	records map[source.Key]sourcerecord.Record
+	trials  canary.Trials
 	ledgers int
 	pending int
 }
@@ -35,6 +38,7 @@ func Read(ctx context.Context, reader client.Reader, kickNamespace, sourceNamesp
 
 func (s *Snapshot) add(object *v1alpha1.KickLedger) {
 	s.ledgers++
+	s.trials = append(s.trials, object.Trials...)
 	for i := range object.Records {
 		name, record, readable := decode(&object.Records[i])
 		if !readable {
@@ -92,6 +96,9 @@ func Import(exported *v1alpha1.SourceRecord) *sourcerecord.Record {
 	}
 	return nil
 }
+
+// Trials returns the trials in a snapshot of one namespace.
+func (s *Snapshot) Trials(string) canary.Trials { return s.trials }
 
 // Ledgers is the number of ledger objects.
 func (s *Snapshot) Ledgers() int { return s.ledgers }

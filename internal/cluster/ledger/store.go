@@ -10,6 +10,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/keylock"
+
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -44,12 +47,15 @@ type Store struct {
 	loaded  bool
 	key     fingerprint.Key
 	ledgers map[string]*namespaceLedger
+	trials  map[string]storedTrials
+	// trialLocks let one write of a namespace's trials run at a time.
+	trialLocks keylock.Locks[string]
 }
 
 // NewStore returns a store that keeps its objects in the given namespace. The reader must not be a cache.
 func NewStore(reader client.Reader, writer client.Writer, namespace string) *Store {
 	return &Store{
-		reader: reader, writer: writer, namespace: namespace, ledgers: map[string]*namespaceLedger{},
+		reader: reader, writer: writer, namespace: namespace, ledgers: map[string]*namespaceLedger{}, trials: map[string]storedTrials{},
 		OnWrite: func() {}, OnWriteError: func() {}, OnConflict: func(...source.Key) {},
 	}
 }
@@ -68,6 +74,10 @@ func (s *Store) Load(ctx context.Context) error {
 	ledgers := map[string]*namespaceLedger{}
 	err = eachLedger(ctx, s.reader, s.namespace, func(object *v1alpha1.KickLedger) {
 		name := object.SourceNamespace
+		if object.Name == name+trialsSuffix {
+			s.trials[name] = storedTrials{trials: object.Trials, version: object.ResourceVersion}
+			return
+		}
 		if ledgers[name] == nil {
 			ledgers[name] = &namespaceLedger{store: s, namespace: name}
 		}
@@ -133,11 +143,17 @@ func (s *Store) PutAll(ctx context.Context, namespace string, records map[source
 	return s.ledgerFor(namespace, true).commit(ctx, changes)
 }
 
-// Delete removes the record of a source and returns when that is durable.
+// Delete removes the record and the trials of a source, and returns when that is durable.
 func (s *Store) Delete(ctx context.Context, key source.Key) error {
 	current := s.Get(key)
 	if current == nil {
 		return nil
+	}
+	err := s.UpdateTrials(ctx, key.Namespace, func(trials canary.Trials) canary.Trials {
+		return trials.Where(func(trial v1alpha1.Trial) bool { return canary.SourceOf(trial) != key.Source })
+	})
+	if err != nil {
+		return err
 	}
 	return s.ledgerFor(key.Namespace, true).commit(ctx, map[sourceref.Source]change{key.Source: {before: current}})
 }

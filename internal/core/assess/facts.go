@@ -23,7 +23,8 @@ type Facts struct {
 	// Generation of the request's spec.
 	RequestGeneration int64
 
-	// Namespace and Name are those of the workload.
+	// Kind, Namespace and Name are those of the workload.
+	Kind            v1alpha1.WorkloadKind
 	Namespace, Name string
 	// Policy is what the policies say about the workload.
 	Policy policy.Effective
@@ -69,6 +70,8 @@ type Facts struct {
 	Budgets     Budgets
 	// HasCanaryLabel is true if the workload has the label of a canary.
 	HasCanaryLabel bool
+	// Trials are the workload's own results as a canary.
+	Trials canary.Trials
 	// Peers are supplied for NeedPeers.
 	Peers *canary.Peers
 	// Diagnosis is supplied for NeedDiagnosis.
@@ -221,8 +224,6 @@ const (
 	NeedBudgetPods
 	// NeedPeers: the workloads that share a change have to be looked up.
 	NeedPeers
-	// NeedCanaryPods: the Pods of the awaited canaries have to be listed.
-	NeedCanaryPods
 	// NeedHelmRecords: the records of the Helm release have to be read.
 	NeedHelmRecords
 	// NeedKeys: the sources of UncheckedKeys have to be read.

@@ -1,5 +1,5 @@
-// Package canary decides which workloads try a change first, and whether the others may follow. The result depends only on the workloads
-// and their requests, so a new leader comes to the same result.
+// Package canary decides which workloads try a change first, and whether the others may follow. What a canary has shown is read from its
+// stored trials alone, so a new leader comes to the same result.
 package canary
 
 import (
@@ -62,11 +62,10 @@ type Peer struct {
 	InCanaryNamespace bool
 	// WaitsForCanary is true if the workload waits for the canary of some change.
 	WaitsForCanary bool
-	// Crashing is true if its new Pods crash. CopyChangedAgain is true if its copy of the source has changed again since its restart.
+	// Crashing is true if its trial is troubled. CopyChangedAgain is true if its copy of the source has changed again since its restart.
 	Crashing, CopyChangedAgain bool
-	// NeedsPodList is true if its state depends on its Pods, which have yet to be listed. SoakEndsAt is when the soak of those Pods ends.
-	NeedsPodList bool
-	SoakEndsAt   time.Time
+	// NoRequest is true if the workload has no request on which a user could run kubectl kick proceed.
+	NoRequest bool
 	// Surges is true if old Pods keep serving until new Pods are ready.
 	Surges   bool
 	Replicas int32
@@ -92,6 +91,8 @@ func Choose(peers []Peer, n int) []Peer {
 }
 
 func (p Peer) restarted() bool { return p.State >= Restarting }
+
+func (p Peer) passed() bool { return p.State == Passed }
 
 func trueFirst(a, b bool) int {
 	switch {
@@ -161,8 +162,8 @@ type Assignment struct {
 	// WaitsFor are the canaries that have not passed, failed ones first. The first is the canary for the change of Source.
 	WaitsFor []Peer
 	Source   sourceref.Source
-	// CopiesForbidden is true if the groups of shared sources are left out, because the copies cannot be compared.
-	CopiesForbidden bool
+	// Incomplete is true if groups are left out, because the caller cannot compare copies or read the trials.
+	Incomplete bool
 }
 
 // Assign returns the assignment of a workload that is ready to restart. All groups rank workloads in the same way, so their peers never

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
@@ -30,9 +29,10 @@ type Copies struct {
 // Copy is the source in one namespace.
 type Copy struct {
 	Record *sourcerecord.Record
-	// InCanaryNamespace is true if canaries may come from the namespace. Only then does Consumers hold the consumers under the policy.
+	// InCanaryNamespace is true if canaries may come from the namespace. Only then is SourceConsumers set, with the consumers under
+	// the policy.
 	InCanaryNamespace bool
-	Consumers         []Consumer
+	SourceConsumers
 }
 
 // sharedGroup returns the group, across all namespaces, for a change of the own copy. The group has no canary if the namespace may choose
@@ -47,20 +47,21 @@ func (p *Peers) sharedGroup(c Copies, source sourceref.Source, at time.Time, inp
 	}
 	candidates := c.candidates(at)
 	group.Peers = p.peersOf(candidates, source, input)
-	earlier, reverted := c.Own.Record.LastPeriodWith(c.Own.Record.Fingerprint)
-	if !reverted { // After a revert, the content gets a new attempt.
-		group.Peers = append(group.Peers, c.earlierAttempts(source, input)...)
+	for _, other := range c.withOwnContent() {
+		group.Peers = append(group.Peers, other.lostCanaries(c.timeIn(other, at), input)...)
 	}
-	// KICK loses the evidence of a failure if the canary, its request or its copy is deleted. So copied content needs evidence that a
-	// canary has passed, unless the workload has run with that content before, or is down and has nothing to lose.
-	noAttempts := group.OutsideCanaryNamespaces && !slices.ContainsFunc(group.Peers, func(p Peer) bool { return p.State != NotAffected })
-	isRollback := reverted && p.ranWithContent(earlier, c.Own.Record, source, input)
-	needsEvidence := input.Available && !isRollback
-	if noAttempts && needsEvidence && c.isCopied() {
-		group.Peers = p.freshPeers(candidates, group.Peers, source, c.Policy.CanarySoak, input.Now)
-		if len(group.Peers) == 0 {
-			group.Peers = c.outdatedPeers()
-		}
+	earlier, reverted := c.Own.Record.LastPeriodWith(c.Own.Record.Fingerprint)
+	earlierCanaries := c.earlierCanaries(input)
+	if !reverted { // After a revert, the content gets a new attempt.
+		group.Peers = append(group.Peers, earlierCanaries...)
+	}
+	// Outside the canary namespaces, copied content needs a canary that has passed. The exceptions are a rollback to good content, and a
+	// workload that is down and has nothing to lose.
+	noCanary := group.OutsideCanaryNamespaces && !slices.ContainsFunc(group.Peers, func(p Peer) bool { return p.State != NotAffected })
+	wasGood := earlier.Since.Equal(c.Own.Record.FirstReadAt) || slices.ContainsFunc(earlierCanaries, Peer.passed)
+	isRollback := reverted && wasGood
+	if noCanary && input.Available && !isRollback && c.isCopied() {
+		group.Peers = c.expectedCanaries(group.Peers)
 	}
 	waiting := c.blockedByConsumer()
 	for i := range group.Peers {
@@ -76,14 +77,6 @@ func (c Copies) isCopied() bool {
 	return len(c.withOwnContent()) > 1 || slices.ContainsFunc(c.All, func(other Copy) bool {
 		_, had := other.Record.LastPeriodWith(c.Own.Record.Fingerprint)
 		return had && other.Record != c.Own.Record
-	})
-}
-
-// ranWithContent reports whether the workload being checked ran with the content of an earlier period: the source had that content at its
-// first read, or KICK restarted the workload successfully with it.
-func (p *Peers) ranWithContent(earlier sourcerecord.Span, record *sourcerecord.Record, source sourceref.Source, input Input) bool {
-	return earlier.Since.Equal(record.FirstReadAt) || slices.ContainsFunc(p.BySource[source].Consumers, func(c Consumer) bool {
-		return c.ID == p.Self && c.outcomeWithin(earlier, source, input).State == Passed
 	})
 }
 
@@ -118,83 +111,67 @@ func (c Copies) withOwnContent() []Copy {
 	})
 }
 
-// candidates lists the consumers of the copies that have the own copy's content. Each copy has its own timestamp for the keys of a
-// change.
+// timeIn returns when another copy with the same content got the keys that the own copy got at the given time.
+func (c Copies) timeIn(other Copy, at time.Time) (changedAt time.Time) {
+	for _, key := range c.Own.Record.Keys {
+		if inCopy, known := other.Record.Keys.Get(key.Name); known && key.ChangedAt.Equal(at) {
+			changedAt = timeutil.Latest(changedAt, inCopy.ChangedAt)
+		}
+	}
+	return cmp.Or(changedAt, other.Record.ChangedAt)
+}
+
+// candidates lists the consumers of the copies that have the own copy's content.
 func (c Copies) candidates(at time.Time) (found []candidate) {
 	for _, other := range c.withOwnContent() {
-		var changedAt time.Time
-		for _, key := range c.Own.Record.Keys {
-			if inCopy, known := other.Record.Keys.Get(key.Name); known && key.ChangedAt.Equal(at) {
-				changedAt = timeutil.Latest(changedAt, inCopy.ChangedAt)
-			}
-		}
-		for _, inCopy := range (SourceConsumers{other.Record.Keys, other.Consumers}).candidates(cmp.Or(changedAt, other.Record.ChangedAt)) {
-			inCopy.sameContentPeriods = other.Record.SameContentPeriods(inCopy.Reference)
-			found = append(found, inCopy)
-		}
+		found = append(found, other.candidates(c.timeIn(other, at))...)
 	}
 	return found
 }
 
-// earlierAttempts lists the workloads that tried the content before their copy changed again. A fix may reach the canary's copy an hour
-// before the other copies, and must not unblock the bad content that those copies still have.
-func (c Copies) earlierAttempts(source sourceref.Source, input Input) (peers []Peer) {
+// earlierCanaries lists the workloads that tried the content before their copy changed again. A fix may reach the canary's copy an hour
+// before the other copies, and must not unblock the bad content that those copies still have. A success after the fix does not count.
+func (c Copies) earlierCanaries(input Input) (peers []Peer) {
 	for _, other := range c.All {
 		span, had := other.Record.LastPeriodWith(c.Own.Record.Fingerprint)
 		if !had || bytes.Equal(other.Record.Fingerprint, c.Own.Record.Fingerprint) {
 			continue
 		}
-		for i := range other.Consumers {
-			consumer := &other.Consumers[i]
-			if consumer.HasCanaryLabel || other.Record.Keys.AffectedByChange(consumer.Reference, span.Since) {
-				peers = append(peers, consumer.outcomeWithin(span, source, input))
+		peers = append(peers, other.lostCanaries(span.Since, input)...)
+		for _, consumer := range other.Consumers {
+			trials := other.Trials.By(consumer.ID).Since(span.Since)
+			verifies := consumer.HasCanaryLabel || other.Record.Keys.AffectedByChange(consumer.Reference, span.Since)
+			if len(trials) == 0 || !trials[0].Change.ChangedAt.Time.Before(span.Until) || !verifies {
+				continue
 			}
+			peer := consumer.asPeer(Failed)
+			peer.RestartedAt = trials[0].StartedAt.Time
+			peer.CopyChangedAgain = true
+			if inTime := input.accepts(trials[0]) && trials[0].PassedAt.Time.Before(span.Until); inTime || input.hasProceed(trials[0]) {
+				peer.State = Passed
+			}
+			peers = append(peers, peer)
 		}
 	}
 	return peers
 }
 
-// outcomeWithin returns the result of the consumer's restarts during a period. A restart that ended after the period does not pass,
-// because the next content may have fixed it.
-func (c *Consumer) outcomeWithin(span sourcerecord.Span, source sourceref.Source, input Input) Peer {
-	peer := c.asPeer(NotAffected)
-	if c.Request == nil {
-		return peer
-	}
-	for _, record := range slices.Backward(c.restarts()) {
-		// The ends of the span come from the API server's clock, in whole seconds, so a quick restart may seem to lie outside.
-		began := record.StartedAt.Time
-		within := !began.Before(span.Since) && began.Before(span.Until)
-		named := requeststatus.Changes(record.Sources)[source].Equal(span.Since)
-		withoutSoak := peer.State == NotAffected && c.servedWithoutSoak(&record)
-		counts := within && !withoutSoak
-		if !named && !counts {
-			continue
-		}
-		peer.State = Failed
-		peer.RestartedAt = cmp.Or(peer.RestartedAt, began)
-		peer.CopyChangedAgain = true
-		passed := record.Result == v1alpha1.ReasonSucceeded && record.Served && record.EndedAt.Time.Before(span.Until)
-		if passed || input.hasProceed(c.Request) {
-			peer.State = Passed
-			break
-		}
-	}
-	return peer
-}
-
-// outdatedPeers lists the workloads that could try the content once their copy has it. If there is none, a peer without a name is the
-// placeholder.
-func (c Copies) outdatedPeers() (peers []Peer) {
+// expectedCanaries lists the workloads whose result is missing. A peer has the content without a restart by KICK, and records its success
+// after the soak. Any other consumer has to get the content first. If there is none, a peer without a name is the placeholder.
+func (c Copies) expectedCanaries(peers []Peer) (expected []Peer) {
 	for _, other := range c.All {
-		for i := range other.Consumers {
-			if consumer := &other.Consumers[i]; consumer.Rollout.Replicas > 0 && !consumer.isReferenced() {
-				peers = append(peers, consumer.asPeer(CopyOutdated))
+		for _, consumer := range other.Consumers {
+			switch {
+			case consumer.Rollout.Replicas == 0, consumer.Rollout.AllBelowPartition, consumer.isReferenced():
+			case slices.ContainsFunc(peers, func(peer Peer) bool { return peer.ID == consumer.ID }):
+				expected = append(expected, consumer.asPeer(Restarting))
+			default:
+				expected = append(expected, consumer.asPeer(CopyOutdated))
 			}
 		}
 	}
-	if len(peers) == 0 {
+	if len(expected) == 0 {
 		return []Peer{{State: CopyOutdated}}
 	}
-	return peers
+	return expected
 }

@@ -26,16 +26,14 @@ type tenant struct {
 	name, contents string
 	restartedWith  byte
 	passes, paused bool
-	// onlyDrafted is true if the leader stopped right after it had set the annotation.
-	onlyDrafted bool
-	// stableSince is the minute since which a Pod that has the last content without a restart is ready, zero for none.
-	stableSince int
+	// deployed is true if its Pods have the last content without a restart by KICK, and deleted if the consumer is gone.
+	deployed, deleted bool
 }
 
 func (n tenant) copy(p policy.Policy) Copy {
 	record := &sourcerecord.Record{}
 	request := &v1alpha1.KickRequest{}
-	stamp := ""
+	var trials Trials
 	for i := range len(n.contents) {
 		since := minute(60*i + len(n.name)) // Each copy has its own timestamps.
 		if i > 0 {
@@ -48,33 +46,26 @@ func (n tenant) copy(p policy.Policy) Copy {
 			continue
 		}
 		began := metav1.NewMicroTime(since.Add(time.Minute))
-		sources := []v1alpha1.SourceChange{{Kind: bundle.Kind, Name: bundle.Name, ChangedAt: metav1.NewMicroTime(since)}}
-		restart := v1alpha1.RestartRecord{StartedAt: began, EndedAt: &began, Sources: sources, Result: v1alpha1.ReasonRolloutFailed}
-		request.Status.Phase = v1alpha1.PhaseFailed
-		if n.passes {
-			request.Status.Phase = v1alpha1.PhaseSucceeded
-			restart.Result = v1alpha1.ReasonSucceeded
-			restart.Served = true
+		change := v1alpha1.SourceChange{Kind: bundle.Kind, Name: bundle.Name, ChangedAt: metav1.NewMicroTime(since)}
+		trial := v1alpha1.Trial{Kind: v1alpha1.Deployment, Name: "web", Change: change, StartedAt: began, Result: v1alpha1.TrialPassed, PassedAt: began}
+		if !n.passes {
+			trial.Result = v1alpha1.TrialFailed
+			trial.Troubled = true
 		}
-		request.Status.History = []v1alpha1.RestartRecord{restart}
-		request.Status.CurrentRollout = &v1alpha1.Rollout{Stamp: began.Format(time.RFC3339), Issued: true, Covers: sources}
-		stamp = request.Status.CurrentRollout.Stamp
-		if n.onlyDrafted {
-			draft := &v1alpha1.RestartRecord{StartedAt: began, Sources: sources}
-			request.Status = v1alpha1.KickRequestStatus{
-				Phase: v1alpha1.PhaseExecuting, CurrentRollout: &v1alpha1.Rollout{Stamp: stamp, Covers: sources, Draft: draft},
-			}
-		}
+		trials = append(trials, trial)
 	}
 	record.FirstReadAt = minute(len(n.name))
-	if len(n.contents) == 1 || n.stableSince > 0 {
+	if len(n.contents) == 1 || n.deployed {
 		request = nil
 	}
 	found := Copy{Record: record, InCanaryNamespace: !p.HasCanaryNamespaces() || n.name == "staging"}
-	if found.InCanaryNamespace || n.name == "prod" {
+	if found.InCanaryNamespace {
+		found.SourceConsumers = SourceConsumers{Namespace: n.name, Trials: trials}
+	}
+	if listed := found.InCanaryNamespace || n.name == "prod"; listed && !n.deleted {
 		found.Consumers = []Consumer{{
 			ID: ID{Namespace: n.name, Kind: v1alpha1.Deployment, Name: "web"}, Policy: policy.Effective{Policies: []policy.Policy{p}},
-			Rollout: rollout.State{Replicas: 1, Available: true, Paused: n.paused}, Request: request, ChangedAt: record.ChangedAt, Stamp: stamp,
+			Rollout: rollout.State{Replicas: 1, Available: true, Paused: n.paused}, Request: request, ChangedAt: record.ChangedAt,
 		}}
 	}
 	return found
@@ -92,7 +83,8 @@ func TestWhichCanariesACopyWaitsFor(t *testing.T) {
 		"the content has passed":                                {false, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b', passes: true}}, goes},
 		"the content has failed":                                {false, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b'}}, "dev has failed"},
 		"the failed copy was corrected":                         {false, "ab", []tenant{{name: "dev", contents: "abc", restartedWith: 'b'}}, "dev has failed"},
-		"the copy was corrected while no leader ran":            {false, "ab", []tenant{{name: "dev", contents: "abc", restartedWith: 'b', onlyDrafted: true}}, "dev has failed"},
+		"the failed canary is deleted":                          {false, "ab", []tenant{{name: "dev", contents: "ab", restartedWith: 'b', deleted: true}}, "dev has failed"},
+		"its copy is corrected too":                             {false, "ab", []tenant{{name: "dev", contents: "abc", restartedWith: 'b', deleted: true}}, "dev has failed"},
 		"the passed copy has moved on":                          {false, "ab", []tenant{{name: "dev", contents: "abc", restartedWith: 'b', passes: true}}, goes},
 		"other content has failed":                              {false, "ax", []tenant{{name: "dev", contents: "ab", restartedWith: 'b'}}, ownCanary},
 		"reverted content gets a new attempt":                   {false, "abab", []tenant{{name: "dev", contents: "aba", restartedWith: 'b'}}, ownCanary},
@@ -104,8 +96,8 @@ func TestWhichCanariesACopyWaitsFor(t *testing.T) {
 		"staging has got other content":                         {true, "ab", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "ax"}}, "staging is outdated"},
 		"the last of the bad copies waits":                      {true, "ab", []tenant{{name: "dev", contents: "abc"}, {name: "staging", contents: "ax"}}, "staging is outdated"},
 		"failed content returns":                                {true, "abab", []tenant{{name: "staging", contents: "aba", restartedWith: 'b'}}, "staging is outdated"},
-		"staging was deployed, and soaks":                       {true, "ab", []tenant{{name: "staging", contents: "ab", stableSince: 599}}, "staging is restarting"},
-		"staging was deployed, and has lasted":                  {true, "ab", []tenant{{name: "staging", contents: "ab", stableSince: 500}}, goes},
+		"staging was deployed, and soaks":                       {true, "ab", []tenant{{name: "staging", contents: "ab", deployed: true}}, "staging is restarting"},
+		"staging was deployed, and has lasted":                  {true, "ab", []tenant{{name: "staging", contents: "ab", deployed: true, restartedWith: 'b', passes: true}}, goes},
 		"a rollback waits for no copy":                          {true, "aba", []tenant{{name: "dev", contents: "aba"}, {name: "staging", contents: "ab"}}, ownCanary},
 		"no canary namespace has the source":                    {true, "ab", []tenant{{name: "dev", contents: "ab"}}, " is outdated"},
 	} {
@@ -120,13 +112,11 @@ func TestWhichCanariesACopyWaitsFor(t *testing.T) {
 			own.Consumers = nil
 		}
 		copies := Copies{Policy: p, Own: own, All: []Copy{own}}
-		pods := map[ID][]freshness.Pod{}
 		for _, other := range tc.others {
-			pods[ID{Namespace: other.name, Kind: v1alpha1.Deployment, Name: "web"}] = []freshness.Pod{{Health: freshness.Health{StableSince: minute(other.stableSince)}}}
 			copies.All = append(copies.All, other.copy(p))
 		}
 		self := local.Consumers[0]
-		peers := &Peers{Self: self.ID, BySource: map[sourceref.Source]SourceConsumers{bundle: local}, Copies: map[sourceref.Source][]Copies{bundle: {copies}}, Pods: pods}
+		peers := &Peers{Self: self.ID, BySource: map[sourceref.Source]SourceConsumers{bundle: local}, Copies: map[sourceref.Source][]Copies{bundle: {copies}}}
 		assignment := peers.Assign(Input{Policy: self.Policy, ChangesToDeliver: freshness.Changes{bundle: self.ChangedAt}, Available: true, Now: minute(600)})
 		got := goes
 		if len(assignment.WaitsFor) > 0 {
@@ -149,7 +139,9 @@ func TestALabelIsIgnoredWhileItsWorkloadWaitsForAFailedCanaryOfTheCopies(t *test
 			Phase: v1alpha1.PhaseWaitingForGate, Gate: &v1alpha1.Gate{Reason: v1alpha1.ReasonCanaryFailed, CanaryUID: canary},
 			Conditions: []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonCanaryFailed}},
 		}
-		copies := Copies{All: []Copy{{Consumers: []Consumer{labelled}}, {Consumers: []Consumer{{UID: "dev-web"}}}}}
+		copies := Copies{All: []Copy{
+			{SourceConsumers: SourceConsumers{Consumers: []Consumer{labelled}}}, {SourceConsumers: SourceConsumers{Consumers: []Consumer{{UID: "dev-web"}}}},
+		}}
 		if got := copies.blockedByConsumer(); len(got) != want {
 			t.Errorf("with the canary %s, the labels of %v are ignored", canary, got)
 		}

@@ -21,12 +21,14 @@ type Peers struct {
 	BySource map[sourceref.Source]SourceConsumers
 	// Copies holds the sources that cluster policies share between namespaces, once for each such policy.
 	Copies map[sourceref.Source][]Copies
-	// Pods holds the Pods of the canaries that had NeedsPodList set.
-	Pods map[ID][]freshness.Pod
+	// TrialsUnknown is true if the caller cannot read the ledger.
+	TrialsUnknown bool
 }
 
-// SourceConsumers is a source with its managed consumers.
+// SourceConsumers is a source with its managed consumers, and its trials.
 type SourceConsumers struct {
+	Namespace string
+	Trials    Trials
 	Keys      sourcerecord.Keys
 	Consumers []Consumer
 }
@@ -45,8 +47,8 @@ type Input struct {
 
 // Assign returns the assignment of the workload for the changes that its restart delivers. Without peers the assignment is empty.
 func (p *Peers) Assign(input Input) Assignment {
-	if p == nil {
-		return Assignment{}
+	if p == nil || p.TrialsUnknown {
+		return Assignment{Incomplete: p != nil}
 	}
 	var groups []Group
 	forbidden := false
@@ -70,14 +72,14 @@ func (p *Peers) Assign(input Input) Assignment {
 			}
 			for _, consumers := range shared.consumerSets(local) {
 				groups = append(groups, Group{
-					Source: source, Peers: p.peersOf(consumers.candidates(at), source, local),
+					Source: source, Peers: append(p.peersOf(consumers.candidates(at), source, local), consumers.lostCanaries(at, local)...),
 					Required: local.Policy.CanariesToPass(), MaxConcurrent: local.Policy.Canaries(),
 				})
 			}
 		}
 	}
 	assignment := Assign(p.Self, groups)
-	assignment.CopiesForbidden = forbidden
+	assignment.Incomplete = forbidden
 	return assignment
 }
 
@@ -88,7 +90,9 @@ func (s SourceConsumers) consumerSets(input Input) []SourceConsumers {
 	if !input.Policy.ClusterRequiresCanaries() || !slices.ContainsFunc(s.Consumers, outside) {
 		return []SourceConsumers{s}
 	}
-	return []SourceConsumers{s, {Keys: s.Keys, Consumers: slices.DeleteFunc(slices.Clone(s.Consumers), outside)}}
+	inside := s
+	inside.Consumers = slices.DeleteFunc(slices.Clone(s.Consumers), outside)
+	return []SourceConsumers{s, inside}
 }
 
 // undeliveredChanges returns the timestamps of the last change of the source for a workload, and of earlier changes of other keys that
@@ -121,8 +125,8 @@ type candidate struct {
 	changedAt time.Time
 	// readsChangedKey is true if the consumer reads one of the changed keys.
 	readsChangedKey bool
-	// sameContentPeriods are the earlier periods in which the consumer's copy of a shared source had what the consumer reads of it now.
-	sameContentPeriods []sourcerecord.Span
+	// trials are its trials of that change, and of later ones.
+	trials Trials
 }
 
 func (s SourceConsumers) candidates(change time.Time) (found []candidate) {
@@ -131,10 +135,8 @@ func (s SourceConsumers) candidates(change time.Time) (found []candidate) {
 		reads := func(key sourcerecord.KeyRecord) bool {
 			return key.ChangedAt.Equal(change) && c.Reference.Reads(key.Name)
 		}
-		if !c.ChangedAt.Before(change) {
-			found = append(found, candidate{
-				Consumer: c, changedAt: cmp.Or(c.OwnChangedAt, change), readsChangedKey: slices.ContainsFunc(s.Keys, reads),
-			})
+		if at := cmp.Or(c.OwnChangedAt, change); !c.ChangedAt.Before(change) {
+			found = append(found, candidate{c, at, slices.ContainsFunc(s.Keys, reads), s.Trials.By(c.ID).Since(at)})
 		}
 	}
 	return found
@@ -146,21 +148,10 @@ func (p *Peers) peersOf(candidates []candidate, source sourceref.Source, input I
 	anyReader := slices.ContainsFunc(candidates, func(c candidate) bool { return c.readsChangedKey && !c.HasCanaryLabel })
 	for _, c := range candidates {
 		if c.readsChangedKey || c.HasCanaryLabel || !anyReader {
-			peers = append(peers, p.peerOf(c.Consumer, freshness.Changes{source: c.changedAt}, input))
+			peers = append(peers, p.peerOf(c, source, input))
 		}
 	}
 	return peers
-}
-
-// hasProceed reports whether a user has run kubectl kick proceed for the current restart of the request. Under a cluster policy with
-// canaries, that needs an override.
-func (i Input) hasProceed(request *v1alpha1.KickRequest) bool {
-	proceed := request.Spec.Proceed
-	if proceed == nil || proceed.Stamp != request.Status.CurrentRollout.ID() {
-		return false
-	}
-	override := proceed.Override && !i.OverrideUnchecked
-	return !i.Policy.AfterOverride(override, proceed.ClusterOverride).ClusterRequiresCanaries()
 }
 
 // Bypasses lists the canaries of a restart's changes that a user has bypassed with kubectl kick proceed.
@@ -174,10 +165,11 @@ func (p *Peers) Bypasses(input Input) (bypasses []v1alpha1.CanaryPassage) {
 			candidates = append(candidates, copies.candidates(input.ChangesToDeliver[source])...)
 		}
 		for _, c := range candidates {
-			if c.ID == p.Self || c.attemptOf(freshness.Changes{source: c.changedAt}) == nil || !input.hasProceed(c.Request) {
+			i := slices.IndexFunc(c.trials, input.hasProceed)
+			if c.ID == p.Self || i < 0 {
 				continue
 			}
-			proceed := c.Request.Spec.Proceed
+			proceed := c.trials[i].Proceed
 			override := proceed.Override && !input.OverrideUnchecked
 			bypass := v1alpha1.CanaryPassage{Canary: c.String(), RequestedBy: proceed.RequestedBy, Override: override}
 			if c.Namespace != p.Self.Namespace {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
-	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // checkCanaries blocks a workload until the canaries of its changes have passed.
@@ -35,9 +34,6 @@ func checkCanaries(input Input) *Block {
 		why = ", which is copied between namespaces"
 		proceed = assignment.Self.String()
 	}
-	if first.SoakEndsAt.After(input.Now) {
-		block.RecheckAt = timeutil.Earliest(block.RecheckAt, first.SoakEndsAt)
-	}
 	switch {
 	case first.State == canary.CopyOutdated:
 		block.Wait = requeststatus.AwaitingCopy
@@ -47,6 +43,10 @@ func checkCanaries(input Input) *Block {
 		block.Wait = requeststatus.CanaryFailed
 		block.Message = fmt.Sprintf("%s in this namespace still has content that %s did not restart successfully with; the canary's own "+
 			"copy has changed since then, so update this copy too", source, name)
+	case assignment.Failed() && first.NoRequest:
+		block.Wait = requeststatus.CanaryFailed
+		block.Message = fmt.Sprintf("%[1]s failed after the change to %[2]s, and its KickRequest is gone; fix %[2]s, fix the canary, or "+
+			"restart this workload anyway: kubectl kick restart -n %[3]s %[4]s --override", name, source, input.Namespace, assignment.Self)
 	case assignment.Failed():
 		block.Wait = requeststatus.CanaryFailed
 		block.Message = fmt.Sprintf("%[1]s failed after the change to %[2]s, so this restart is blocked; fix %[2]s, fix the canary, or "+
@@ -56,7 +56,7 @@ func checkCanaries(input Input) *Block {
 			block.Message += " --override"
 		}
 	case first.Crashing:
-		block.Message = fmt.Sprintf("waiting for %s, whose new Pods are crashing after the change to %s; fix %[2]s if it is the cause",
+		block.Message = fmt.Sprintf("waiting for %s, whose new Pods have crashed or are blocked after the change to %s; fix %[2]s if it is the cause",
 			name, source)
 	default:
 		block.Message = fmt.Sprintf("waiting for %s to restart successfully with the change to %s%s", name, source, why)
@@ -68,8 +68,8 @@ func whyCanariesAllow(input Input) string {
 	switch {
 	case input.Policy.Canaries() == 0:
 		return notApplicable
-	case input.Canaries.CopiesForbidden:
-		return "the KickRequest is not waiting for a canary; only the KICK controller can compare copies across namespaces"
+	case input.Canaries.Incomplete:
+		return "the KickRequest is not waiting for a canary; only KICK itself can compare copies, and read every result"
 	default:
 		return cmp.Or(input.Canaries.DescribeRole(), "the workload is not waiting for a canary")
 	}

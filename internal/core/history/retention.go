@@ -3,7 +3,6 @@ package history
 import (
 	"time"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
@@ -37,8 +36,6 @@ func (t Transition) Retain(ttl, historyTTL time.Duration) (Retention, time.Time)
 		return Keep, ended.Add(ttl)
 	case t.Assessment.Situation == assess.Failed:
 		return Keep, t.Now.Add(ttl)
-	case t.failedUntilScaledToZero():
-		return Keep, time.Time{} // Otherwise KICK would choose another canary for the content that has failed.
 	case !t.Assessment.Adoption.At.IsZero() && requeststatus.StageOf(t.Before) != requeststatus.Failed:
 		return Keep, time.Time{} // Otherwise KICK would adopt the workload again, and trust sources that were created meanwhile.
 	case !t.Assessment.Adoption.At.IsZero():
@@ -50,26 +47,4 @@ func (t Transition) Retain(ttl, historyTTL time.Duration) (Retention, time.Time)
 	default:
 		return Keep, ended.Add(historyTTL)
 	}
-}
-
-// failedUntilScaledToZero reports whether the last restart has completed without a Pod that serves, and no restart has served since one
-// failed.
-func (t Transition) failedUntilScaledToZero() bool {
-	records := t.Before.History
-	if len(records) == 0 || requeststatus.StageOf(t.Before) == requeststatus.Failed {
-		return false
-	}
-	supersededAtZero := records[0].Result == v1alpha1.ResultSuperseded && t.Rollout.Replicas == 0
-	if records[0].Result != v1alpha1.ReasonSucceeded && !supersededAtZero {
-		return false
-	}
-	for i := range records {
-		if records[i].Served {
-			return false
-		}
-		if requeststatus.HasFailed(&records[i]) {
-			return true
-		}
-	}
-	return false
 }

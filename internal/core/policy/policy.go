@@ -67,6 +67,8 @@ type Policy struct {
 	AcceptsDowntime bool
 	// FollowsCSI is true if rotations by the Secrets Store CSI driver count.
 	FollowsCSI bool
+	// InCanaryNamespace is true if canaryNamespaces selects the namespace for which the policy was read. Parse leaves it false.
+	InCanaryNamespace bool
 	// WithoutSecrets is true if KICK may not read Secrets. It is a setting of the installation, so Parse leaves it false.
 	WithoutSecrets bool
 	// Expiry lets a restart for a renewed certificate bypass the schedule if the Pods' certificate expires within this time. Zero disables

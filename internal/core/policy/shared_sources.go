@@ -78,3 +78,8 @@ func (p Policy) IsCanaryNamespace(namespace labels.Labels) bool {
 func (e Effective) SharesSources() bool {
 	return e.any(func(p Policy) bool { return len(p.SharedSources) > 0 })
 }
+
+// SuppliesCanaries reports whether other namespaces wait for a result from this one, when a source changes.
+func (e Effective) SuppliesCanaries(source sourceref.Source) bool {
+	return e.any(func(p Policy) bool { return p.InCanaryNamespace && p.SharesSource(source) })
+}

@@ -122,7 +122,7 @@ func (f *fixture) decide() request.Step {
 	for range 7 {
 		step := request.Next(f.status, facts, f.settings, f.now)
 		switch step.Need {
-		case assess.NeedBudgetPods, assess.NeedPeers, assess.NeedCanaryPods, assess.NeedHelmRecords, assess.NeedKeys:
+		case assess.NeedBudgetPods, assess.NeedPeers, assess.NeedHelmRecords, assess.NeedKeys:
 			panic("these tests have no budgets, canaries, releases or large sources")
 		case assess.NeedLive:
 			facts.Live = true

@@ -48,7 +48,7 @@ func (r restart) gateInput() gate.Input {
 	input.HasBudget = len(facts.Budgets.Matching) > 0
 	input.ArgoRelease = r.argoRelease()
 	input.Canaries = facts.Peers.Assign(r.canaryInput())
-	if input.Canaries.CopiesForbidden {
+	if input.Canaries.Incomplete {
 		input.ReportedGate = r.before.Gate
 	}
 	if facts.Budgets.PodsListed {

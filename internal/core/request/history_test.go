@@ -219,33 +219,5 @@ func TestScalingToZeroKeepsWhatWasWrongWithARestart(t *testing.T) {
 		if last := f.status.History[0]; last.Result != v1alpha1.ReasonSucceeded || (last.Failure != "") != tc.failed {
 			t.Errorf("%s: %+v", name, last)
 		}
-		f.now = f.now.Add(2 * history.DefaultTTL)
-		if deleted := f.decide().Delete; deleted == tc.failed {
-			t.Errorf("%s: after the time for its history, the request is deleted: %t", name, deleted)
-		}
-	}
-}
-
-func TestAFailureKeepsTheRequestUntilARestartHasServed(t *testing.T) {
-	failed := v1alpha1.RestartRecord{Result: v1alpha1.ReasonSucceeded, Failure: "the new Pods crash"}
-	served := v1alpha1.RestartRecord{Result: v1alpha1.ReasonSucceeded, Served: true}
-	for name, tc := range map[string]struct {
-		earlier []v1alpha1.RestartRecord
-		stays   bool
-	}{
-		"none has served since": {[]v1alpha1.RestartRecord{failed, served}, true},
-		"one has served since":  {[]v1alpha1.RestartRecord{served, failed}, false},
-	} {
-		f := newFixture(t)
-		f.kick()
-		f.decide()
-		f.complete()
-		f.pods = nil
-		f.decide()
-		f.status.History = append(f.status.History, tc.earlier...)
-		f.now = f.now.Add(2 * history.DefaultTTL)
-		if deleted := f.decide().Delete; deleted == tc.stays {
-			t.Errorf("%s: the request is deleted: %t", name, deleted)
-		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kick-dev/kick/internal/core/trial"
+
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -55,12 +57,16 @@ type Step struct {
 	CheckedScopes freshness.Scopes
 	// Claim lists the concurrency limits that the restart counts against. It is valid for NeedConcurrency too.
 	Claim gate.ConcurrencyClaim
-	// AwaitedCanaries are the canaries that the request waits for. It is valid for NeedCanaryPods too.
+	// AwaitedCanaries are the canaries that the request waits for.
 	AwaitedCanaries []canary.Peer
 	// WatchPod names the terminating Pod whose termination triggers the next decision, empty for none.
 	WatchPod string
 	// ImmutableWarning is set when the request ends with a recreated immutable source, which kubelets may still have cached.
 	ImmutableWarning string
+	// Trials are the workload's results as a canary. They are to be stored after Status, and before Stamp is written.
+	Trials canary.Trials
+	// tries are the changes for which Stamp makes the workload a canary.
+	tries freshness.Changes
 }
 
 // decision holds the input of one step. It is never modified: each action returns a status of its own.
@@ -100,7 +106,20 @@ func (d decision) step() Step {
 	} else {
 		d.transition(step.Stamp != "").Apply(&step.Status)
 	}
-	return d.markLongWait(step)
+	return d.withTrials(d.markLongWait(step))
+}
+
+// withTrials adds the results of a canary. A patch that KICK had given up may have arrived after all, and then needs its trials again.
+func (d decision) withTrials(step Step) Step {
+	if d.IsCanary() && d.before.CurrentRollout.Draft != nil && step.Stamp == "" {
+		step.tries = requeststatus.Changes(d.before.CurrentRollout.Draft.Sources)
+	}
+	trials, recheckAt := trial.Decision{
+		Facts: d.facts, Assessment: d.Assessment, Status: step.Status, Stamp: step.Stamp, Tries: step.tries, Now: d.now,
+	}.Trials()
+	step.Trials = trials
+	step.RecheckAt = timeutil.Earliest(step.RecheckAt, recheckAt)
+	return step
 }
 
 // act maps each situation to its action.

@@ -59,15 +59,13 @@ func (r restart) try() Step {
 
 // nextNeed names the next fact that the gate needs, given its result so far. Facts that cost API calls or concern other workloads are
 // gathered only for a restart that nothing else blocks.
-func (r restart) nextNeed(block *gate.Block, assignment canary.Assignment) assess.Need {
+func (r restart) nextNeed(block *gate.Block) assess.Need {
 	facts := r.facts
 	mayBlock := func(budget disruption.Budget) bool { return budget.NeedsPodList(r.facts.Rollout) }
 	recordsUnread := !facts.Release.RecordsLoaded && !facts.Release.FromRequestStatus
 	switch {
 	case block != nil && block.Reason == v1alpha1.ReasonHelmInProgress && recordsUnread:
 		return assess.NeedHelmRecords
-	case slices.ContainsFunc(assignment.WaitsFor, func(peer canary.Peer) bool { return peer.NeedsPodList }):
-		return assess.NeedCanaryPods
 	case block != nil:
 		return assess.NeedNothing
 	case len(facts.UncheckedKeys) > 0:
@@ -85,9 +83,9 @@ func (r restart) nextNeed(block *gate.Block, assignment canary.Assignment) asses
 func (r restart) checkGate(input gate.Input) Step {
 	facts := r.facts
 	block := gate.Evaluate(input)
-	switch need := r.nextNeed(block, input.Canaries); {
+	switch need := r.nextNeed(block); {
 	case need != assess.NeedNothing:
-		return Step{Need: need, AwaitedCanaries: input.Canaries.WaitsFor}
+		return Step{Need: need}
 	case block != nil:
 		return r.waitAtGate(block, input)
 	case r.facts.Rollout.Paused:
@@ -103,7 +101,11 @@ func (r restart) checkGate(input gate.Input) Step {
 	case !facts.Concurrency.Checked: // A canary needs its slot only until its request shows that the restart has started.
 		return Step{Need: assess.NeedConcurrency, Claim: r.concurrencyClaim(time.Time{}).WithCanaryLimits(input.Canaries.Roles)}
 	default:
-		return r.stamp(input.Canaries)
+		step := r.stamp(input.Canaries)
+		if step.Stamp != "" && r.mayBeCanary(input.Canaries) && !r.bypassesSoak(r.Manual) {
+			step.tries = r.ChangesToDeliver
+		}
+		return step
 	}
 }
 

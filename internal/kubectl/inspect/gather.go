@@ -32,6 +32,9 @@ func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (expl
 	sources := &sourceStates{records: known, bySource: map[sourceref.Source]explain.SourceState{}}
 	resolver := i.Resolver()
 	resolver.Records = known
+	if i.HasLedger() {
+		resolver.Trials = i.ledger.Trials
+	}
 	resolver.OnForbidden = sources.onForbidden
 	resolver.Sources = i.sources.Of(ctx, target.Key.Namespace, target.References())
 	if err := sources.read(ctx, resolver, target); err != nil {

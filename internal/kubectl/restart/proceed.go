@@ -120,6 +120,8 @@ func checkProceedWithoutFollowers(status *v1alpha1.KickRequestStatus, name strin
 	switch {
 	case gate.Reason == v1alpha1.ReasonAwaitingCopy:
 		return fmt.Errorf("%s waits until the canary's copy of the source changes; update that copy, or %s", name, restartHint)
+	case gate.Reason == v1alpha1.ReasonCanaryFailed && gate.CanaryUID == "":
+		return fmt.Errorf("the canary of %s has no KickRequest any more; fix the change, or %s", name, restartHint)
 	case gate.CanaryUID != "":
 		return fmt.Errorf("%s waits for a canary in a namespace whose KickRequests you cannot read; ask someone who has KICK's "+
 			"override role there, or %s", name, restartHint)

@@ -1,0 +1,42 @@
+package restarts
+
+import (
+	"cmp"
+	"context"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/trial"
+)
+
+// storeTrials makes the workload's results as a canary durable.
+func (r *reconciliation) storeTrials(ctx context.Context, own canary.Trials) error {
+	gathered := &r.gathering.Facts
+	if len(own)+len(gathered.Trials) == 0 {
+		return nil
+	}
+	gathered.Trials = own
+	return r.Ledger.UpdateTrials(ctx, gathered.Namespace, func(all canary.Trials) canary.Trials {
+		return trial.Replace(all, r.gathering.Workload.Key.ID(), own)
+	})
+}
+
+// migrateTrials runs before a leader decides anything, so that the canaries of an older release keep blocking their followers.
+func (c *Controller) migrateTrials(ctx context.Context) error {
+	workloads, err := c.workloads.InNamespace(ctx, metav1.NamespaceAll)
+	requests := map[string][]*v1alpha1.KickRequest{}
+	for _, w := range workloads {
+		kickRequest, readErr := c.peerRequest(ctx, w.Key)
+		effective, policyErr := c.Gatherer.Resolver.EffectivePolicy(ctx, w)
+		err = cmp.Or(err, readErr, policyErr)
+		if takesPart := effective.Canaries() > 0 || w.HasCanaryLabel(); takesPart && kickRequest != nil {
+			requests[w.Key.Namespace] = append(requests[w.Key.Namespace], kickRequest)
+		}
+	}
+	for namespace, own := range requests {
+		c.Ledger.UpdateTrialsInMemory(namespace, func(stored canary.Trials) canary.Trials { return trial.Migrate(stored, own) })
+	}
+	return err
+}

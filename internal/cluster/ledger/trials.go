@@ -1,0 +1,75 @@
+package ledger
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/canary"
+)
+
+// trialsSuffix ends the name of the ledger that holds the trials of a namespace. Only KICK can write there, so no editor can erase a failure.
+const trialsSuffix = ".canaries"
+
+// storedTrials is the ledger of a namespace's trials.
+type storedTrials struct {
+	trials  canary.Trials
+	version string
+	// dirty is true if the API server lacks some of the trials.
+	dirty bool
+}
+
+// Trials returns the trials of a namespace. The result must not be modified.
+func (s *Store) Trials(namespace string) canary.Trials { return s.storedTrials(namespace).trials }
+
+func (s *Store) storedTrials(namespace string) storedTrials {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.trials[namespace]
+}
+
+func (s *Store) setTrials(namespace string, stored storedTrials) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.trials[namespace] = stored
+}
+
+// UpdateTrialsInMemory changes the trials of a namespace. The next UpdateTrials makes them durable.
+func (s *Store) UpdateTrialsInMemory(namespace string, edit func(canary.Trials) canary.Trials) {
+	defer s.trialLocks.Lock(namespace)()
+	stored := s.storedTrials(namespace)
+	trials := edit(stored.trials)
+	s.setTrials(namespace, storedTrials{trials, stored.version, len(trials) > 0})
+}
+
+// UpdateTrials changes the trials of a namespace, and waits until they are durable. After a conflict it takes over what the other writer
+// has stored, and returns the error.
+func (s *Store) UpdateTrials(ctx context.Context, namespace string, edit func(canary.Trials) canary.Trials) error {
+	defer s.trialLocks.Lock(namespace)()
+	stored := s.storedTrials(namespace)
+	object := &v1alpha1.KickLedger{
+		ObjectMeta:      metav1.ObjectMeta{Namespace: s.namespace, Name: namespace + trialsSuffix, ResourceVersion: stored.version},
+		SourceNamespace: namespace, Trials: edit(stored.trials),
+	}
+	trials := canary.Trials(slices.Clone(object.Trials))
+	if !stored.dirty && equality.Semantic.DeepEqual(trials, stored.trials) {
+		return nil
+	}
+	version, err := s.write(ctx, object)
+	switch current := (&v1alpha1.KickLedger{}); {
+	case err == nil:
+		s.setTrials(namespace, storedTrials{trials: trials, version: version})
+		return nil
+	case !apierrors.IsConflict(err) && !apierrors.IsAlreadyExists(err):
+		s.OnWriteError()
+	case s.reader.Get(ctx, client.ObjectKeyFromObject(object), current) == nil:
+		s.setTrials(namespace, storedTrials{trials: current.Trials, version: current.ResourceVersion})
+	}
+	return fmt.Errorf("write the ledger %s: %w", object.Name, err)
+}

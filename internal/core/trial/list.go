@@ -1,0 +1,91 @@
+package trial
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+)
+
+const (
+	// maxChanges is how many changes of a source keep their trials. The ledger remembers as many contents.
+	maxChanges = 6
+	// maxPassed bounds the successes of a namespace. Dropping one only costs another canary.
+	maxPassed = 1000
+)
+
+// Replace returns the trials of a namespace with new ones for one workload. It drops the oldest.
+func Replace(all canary.Trials, id canary.ID, own canary.Trials) canary.Trials {
+	others := all.Where(func(trial v1alpha1.Trial) bool { return trial.Kind != id.Kind || trial.Name != id.Name })
+	return pruned(append(others, own...))
+}
+
+func pruned(all canary.Trials) (kept canary.Trials) {
+	slices.SortStableFunc(all, func(a, b v1alpha1.Trial) int { return a.StartedAt.Compare(b.StartedAt.Time) })
+	changes := map[sourceref.Source][]time.Time{}
+	passed := 0
+	for _, trial := range slices.Backward(all) {
+		source := canary.SourceOf(trial)
+		if at := trial.Change.ChangedAt.Time; !slices.ContainsFunc(changes[source], at.Equal) {
+			if len(changes[source]) == maxChanges {
+				continue
+			}
+			changes[source] = append(changes[source], at)
+		}
+		if !isOpen(trial) {
+			if passed++; passed > maxPassed {
+				continue
+			}
+		}
+		kept = append(kept, trial)
+	}
+	slices.Reverse(kept)
+	return kept
+}
+
+// Migrate adds the results that only the histories of some requests have, because an older release made the restarts. It leaves a change
+// alone that has a trial already.
+func Migrate(stored canary.Trials, requests []*v1alpha1.KickRequest) canary.Trials {
+	all := slices.Clone(stored)
+	for _, r := range requests {
+		all = append(all, fromHistory(r).Where(func(trial v1alpha1.Trial) bool {
+			return len(stored.Of(canary.SourceOf(trial)).Since(trial.Change.ChangedAt.Time)) == 0
+		})...)
+	}
+	return pruned(all)
+}
+
+func fromHistory(r *v1alpha1.KickRequest) (trials canary.Trials) {
+	records := r.Status.History
+	last := cmp.Or(r.Status.CurrentRollout, &v1alpha1.Rollout{})
+	if last.Draft != nil {
+		records = slices.Concat([]v1alpha1.RestartRecord{*last.Draft}, records)
+	}
+	for i, record := range records {
+		trial := v1alpha1.Trial{Kind: r.Spec.TargetRef.Kind, Name: r.Spec.TargetRef.Name, StartedAt: record.StartedAt}
+		switch {
+		case record.Served && record.EndedAt != nil:
+			trial.Result = v1alpha1.TrialPassed
+			trial.PassedAt = *record.EndedAt
+		case requeststatus.HasFailed(&record):
+			trial.Result = v1alpha1.TrialFailed
+			trial.Troubled = true
+		case i == 0 && !r.Status.Phase.Terminal():
+			trial.Result = v1alpha1.TrialTrying
+			trial.Stamp = last.Stamp
+		default:
+			continue
+		}
+		if i == 0 && record.SourcesOmitted > 0 {
+			record.Sources = last.Covers
+		}
+		for _, trial.Change = range record.Sources {
+			trials = append(trials, trial)
+		}
+	}
+	return trials
+}

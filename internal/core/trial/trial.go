@@ -1,0 +1,180 @@
+// Package trial decides what a canary has shown with a change. Only the canary's own reconcile asks, and stores the answer in the ledger.
+// docs/model.md lists the states, and what ends each.
+package trial
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/progress"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/timeutil"
+)
+
+// crashRecheckInterval applies while a trial is open. The workload's status does not show that a Pod crashes.
+const crashRecheckInterval = 30 * time.Second
+
+// Decision is one decision about a workload.
+type Decision struct {
+	Facts      *assess.Facts
+	Assessment *assess.Assessment
+	// Status is the status that the decision stores, empty without a request.
+	Status v1alpha1.KickRequestStatus
+	// Stamp is the restart that KICK is about to write, empty for none.
+	Stamp string
+	// Tries are the changes for which the last restart makes the workload a canary, if they may lack their trials.
+	Tries freshness.Changes
+	Now   time.Time
+}
+
+// NeedsPods reports whether a decision has to look at the Pods, even if the workload is idle.
+func NeedsPods(facts *assess.Facts) bool {
+	return len(awaitedElsewhere(facts)) > 0 || slices.ContainsFunc(facts.Trials, isOpen)
+}
+
+func isOpen(trial v1alpha1.Trial) bool { return trial.Result != v1alpha1.TrialPassed }
+
+// awaitedElsewhere returns the changes without a trial, for which other namespaces may wait.
+func awaitedElsewhere(facts *assess.Facts) freshness.Changes {
+	awaited := maps.Clone(facts.Changes)
+	maps.DeleteFunc(awaited, func(source sourceref.Source, at time.Time) bool {
+		return !facts.Policy.SuppliesCanaries(source) || len(facts.Trials.Of(source).Since(at)) > 0
+	})
+	return awaited
+}
+
+// Trials returns the trials of the workload after the decision, and when they may change although nothing happens.
+func (d Decision) Trials() (next canary.Trials, recheckAt time.Time) {
+	for _, trial := range d.Facts.Trials {
+		if isOpen(trial) {
+			if trial = d.advance(trial); d.isVoid(trial) {
+				continue
+			}
+		}
+		next = append(next, trial)
+	}
+	next = d.withNewTrials(next)
+	if len(awaitedElsewhere(d.Facts)) > 0 || slices.ContainsFunc(next, isOpen) {
+		recheckAt = d.soak().EndsAt
+	}
+	if slices.ContainsFunc(next, func(trial v1alpha1.Trial) bool { return trial.Result == v1alpha1.TrialTrying }) {
+		recheckAt = timeutil.Earliest(recheckAt, d.Now.Add(crashRecheckInterval))
+	}
+	return next, recheckAt
+}
+
+// withNewTrials adds the trials that begin with the decision.
+func (d Decision) withNewTrials(trials canary.Trials) canary.Trials {
+	awaited := awaitedElsewhere(d.Facts)
+	for _, source := range d.Facts.Changes.NewestFirst() {
+		at := cmp.Or(d.Tries[source], d.Facts.Changes[source])
+		change := v1alpha1.SourceChange{Kind: source.Kind, Name: source.Name, ChangedAt: metav1.NewMicroTime(at)}
+		trial := v1alpha1.Trial{Kind: d.Facts.Kind, Name: d.Facts.Name, Change: change, Result: v1alpha1.TrialTrying, StartedAt: d.now()}
+		switch earlier := trials.Of(source); {
+		case len(earlier.Since(at)) > 0:
+		case !d.Tries[source].IsZero():
+			trial.Stamp = d.Status.CurrentRollout.Stamp
+			trials = append(trials, trial)
+		case slices.ContainsFunc(earlier, isOpen) && d.Facts.Rollout.Replicas > 0 && d.podsHaveLastChange(source):
+			trials = append(trials, d.advance(trial)) // The Pods of an open trial try the next change too.
+		case !awaited[source].IsZero() && d.hasPassed(trial):
+			trials = append(trials, d.advance(trial))
+		}
+	}
+	return trials
+}
+
+// advance returns the next state of an open trial.
+func (d Decision) advance(trial v1alpha1.Trial) v1alpha1.Trial {
+	if d.hasPassed(trial) {
+		trial.Result = v1alpha1.TrialPassed
+		trial.PassedAt = d.now()
+		return trial
+	}
+	if proceed, last := d.Facts.Proceed, d.Status.CurrentRollout; proceed != nil && last != nil && proceed.Stamp == last.ID() {
+		trial.Proceed = proceed.DeepCopy()
+	}
+	restarting := requeststatus.StageOf(&d.Status).Executing()
+	deadline := trial.StartedAt.Add(d.Facts.Policy.RolloutDeadline() + d.Facts.Policy.CanarySoak())
+	overdue := !restarting && d.Now.After(deadline) && !d.hasNoPodToTry()
+	trial.Troubled = trial.Troubled || overdue || d.showsTrouble(trial)
+	trial.Result = v1alpha1.TrialTrying
+	if trial.Troubled && !restarting {
+		trial.Result = v1alpha1.TrialFailed
+	}
+	return trial
+}
+
+func (d Decision) showsTrouble(trial v1alpha1.Trial) bool {
+	crashes := slices.ContainsFunc(d.Facts.Pods, func(pod freshness.Pod) bool {
+		return pod.Crashing && !pod.Terminating() && !pod.ScheduledAt.Before(trial.Change.ChangedAt.Truncate(time.Second))
+	})
+	return crashes || d.Status.Phase == v1alpha1.PhaseFailed || d.Status.Ready().Reason == v1alpha1.ReasonRolloutBlocked
+}
+
+// isVoid reports whether a trial has ended without showing anything: its restart was never made, or has left no Pod to try the change.
+func (d Decision) isVoid(trial v1alpha1.Trial) bool {
+	if !isOpen(trial) || trial.Troubled || trial.Proceed != nil {
+		return false
+	}
+	abandoned := d.Assessment.Stamp.Unwritten() && trial.Stamp == d.Assessment.Restart.Stamp && trial.Stamp != d.Stamp
+	ended := d.Status.Phase == "" || d.Status.Phase.Terminal()
+	inconclusive := ended && d.hasNoPodToTry()
+	return abandoned || inconclusive
+}
+
+func (d Decision) hasNoPodToTry() bool {
+	return d.Facts.Rollout.Replicas == 0 || d.Facts.Rollout.AllBelowPartition
+}
+
+// hasPassed reports whether the Pods have stayed ready with the change. An unread write may be a fix that a crashing container has read.
+func (d Decision) hasPassed(trial v1alpha1.Trial) bool {
+	a := d.Assessment
+	if !a.RolloutDone || !d.Facts.Rollout.Serves() || a.Situation == assess.Draining || len(d.Facts.NewerVersionUnread) > 0 {
+		return false
+	}
+	source := canary.SourceOf(trial)
+	changedAt := trial.Change.ChangedAt.Time
+	byRestart := a.Stamp == assess.OnTemplate && !requeststatus.Coverage(a.Restart).Changes[source].Before(changedAt)
+	byRevision := d.Facts.Revision != nil && !d.Facts.Revision.CreatedAt.Before(changedAt)
+	inTemplate := byRestart || byRevision
+	rolledOut := inTemplate && !d.Facts.Rollout.OnDelete
+	haveChange := rolledOut || d.podsHaveLastChange(source)
+	return haveChange && !d.Facts.Changes[source].IsZero() && !d.soak().Pending()
+}
+
+func (d Decision) podsHaveLastChange(source sourceref.Source) bool {
+	at, counts := d.Facts.Changes[source]
+	if !counts {
+		return false
+	}
+	results := d.Assessment.Results.Of(freshness.Changes{source: at})
+	return !d.Assessment.Adoption.Trusted[source].IsZero() || len(results.Unproven()) == 0
+}
+
+// soak returns the rest of the soak. Without a restart by KICK, nothing tells how many Pods scaling has added, and one Pod is enough.
+func (d Decision) soak() progress.Soak {
+	a := d.Assessment
+	if !a.RolloutDone {
+		return progress.Soak{}
+	}
+	before := &v1alpha1.Health{Replicas: 1}
+	if a.Stamp.Written() {
+		before = a.Restart.Before
+	}
+	current := progress.Rollout{State: d.Facts.Rollout, Snapshot: d.Facts.Snapshot, Now: d.Now}
+	return current.Soak(d.Facts.Policy.CanarySoak(), before, len(a.UnrelatedNotReady)+len(a.NotReadyNodes) > 0)
+}
+
+func (d Decision) now() metav1.MicroTime {
+	return metav1.NewMicroTime(d.Now.Truncate(time.Microsecond))
+}
