@@ -179,7 +179,7 @@ func (r *reconciliation) requestIfStale(ctx context.Context) (recheckAt time.Tim
 	if !assessment.Stage.Ended() || rotatedDuringRollout(&g.Facts) {
 		return recheckAt, r.ensureIfLive(ctx, g.Workload)
 	}
-	g.RememberCheck(&assessment)
+	g.Remember(request.Step{Checked: assessment.Checked, CheckedScopes: assessment.CheckedScopes})
 	trials, recheckAt := trial.Decision{Facts: &g.Facts, Assessment: &assessment, Now: r.Clock.Now()}.Trials()
 	return recheckAt, r.storeTrials(ctx, trials)
 }

@@ -126,8 +126,8 @@ func (w *waitingList) pop(usage *gate.Usage) (key workload.Key, claim gate.Concu
 	return key, chosen.claim, true
 }
 
-// namespacesInTurn returns the namespaces among which the next one is. No namespace can be ahead of the first one that has no running
-// restart, and a limit that blocks that namespace blocks the rest of its rotation too.
+// namespacesInTurn returns the namespaces that pop has to compare. Each rotation is read only up to its first namespace without a running
+// restart. Those behind it cannot win: they have no fewer restarts, a later turn, and the same shared limits.
 func (w *waitingList) namespacesInTurn(usage *gate.Usage) (namespaces []string) {
 	if !usage.Allows(gate.ConcurrencyClaim{}) {
 		return nil

@@ -41,6 +41,7 @@ func (g *generator) end() {
 		for _, w := range c.sortedWorkloads() {
 			w.setReleasePhase(promoted)
 			w.followAdvice()
+			g.updateAwaitedCopy(w)
 		}
 	}
 	c.advance(time.Hour)
@@ -75,6 +76,17 @@ func (w *workload) followAdvice() {
 			w.deletePod(p)
 			w.resync()
 		}
+	}
+}
+
+// updateAwaitedCopy gives a copy new content if a request says that no canary is going to try the content that it has.
+func (g *generator) updateAwaitedCopy(w *workload) {
+	r := g.c.objects.request(w.key)
+	if r == nil {
+		return
+	}
+	if ready := r.Status.Ready(); ready.Reason == v1alpha1.ReasonAwaitingCopy || strings.Contains(ready.Message, "update this copy") {
+		g.c.write(w.localSource(db), g.newContent("a", "b", "c"))
 	}
 }
 

@@ -60,6 +60,6 @@ func (g *generator) breakWatches(*rapid.T) func() {
 }
 
 func (g *generator) denyRestarts(t *rapid.T) func() {
-	denies := oneIn(t, "deny", 4)
+	denies := oneIn(t, "deny", 6)
 	return func() { g.c.deniesRestarts = denies }
 }

@@ -40,7 +40,7 @@ func (g *generator) writePolicy(t *rapid.T) func() {
 		spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}
 		spec.Restart.MinInterval = &v1alpha1.Duration{Duration: 30 * time.Second}
 	}
-	if oneIn(t, "window", 5) {
+	if oneIn(t, "window", 7) {
 		spec.Schedule.Windows = []v1alpha1.Window{
 			{Kind: v1alpha1.WindowAllow, Cron: "0 * * * *", Duration: fmt.Sprint(openMinutes, "m"), TimeZone: halfHourZone},
 		}

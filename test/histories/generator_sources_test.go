@@ -35,8 +35,11 @@ func (g *generator) writeCleanly(name sourceref.Source, edit func(map[string]str
 func (g *generator) rotate(t *rapid.T) func() {
 	name := g.source(t)
 	key := oneOf(t, "key", "a", "b", "c")
-	flaw := oneOf(t, "flaw", noDefect, noDefect, noDefect, noDefect, noDefect, noDefect, noDefect, crashes, exits)
-	dropsKey := oneIn(t, "drops a key", 12) && key != "a"
+	flaw := noDefect
+	if oneIn(t, "bad value", 12) {
+		flaw = oneOf(t, "flaw", crashes, exits, staysNotReady)
+	}
+	dropsKey := oneIn(t, "drops a key", 16) && key != "a"
 	manager := oneOf(t, "field manager", firstManager, firstManager, "operator", "kubectl")
 	return func() {
 		g.c.fieldManager = manager
@@ -108,7 +111,7 @@ func (g *generator) revoke(t *rapid.T) func() {
 		defer giveUp()
 		options.StartedAt = g.c.now
 		options.Sleep = func(context.Context, time.Duration) bool {
-			if g.c.advance(time.Second + g.c.now.Sub(options.StartedAt)/2); g.c.now.Sub(options.StartedAt) > 5*time.Minute {
+			if g.c.advance(time.Second + g.c.now.Sub(options.StartedAt)/2); g.c.now.Sub(options.StartedAt) > 3*time.Minute {
 				giveUp()
 			}
 			return true

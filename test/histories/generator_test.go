@@ -112,7 +112,7 @@ func drawModerateTiming(t *rapid.T) timing {
 
 func (g *generator) commonActions() []action {
 	actions := []action{
-		g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.annotateSource, g.wait, g.wait, g.revoke,
+		g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.annotateSource, g.wait, g.wait, g.revoke,
 		g.deploy, g.scale, g.deletePod, g.crash, g.hang, g.togglePause, g.askForRestart, g.undoRestart, g.dropRequest, g.stopFailed,
 		g.writePolicy, g.denyRestarts, g.replaceManager, g.slowCall, g.breakWatches, g.deployBetweenWrites,
 	}
@@ -134,7 +134,7 @@ func (g *generator) workload(t *rapid.T) *workload {
 }
 
 func (g *generator) wait(t *rapid.T) func() {
-	seconds := oneOf(t, "seconds", 1, 10, 65, 130, 900, 4000)
+	seconds := oneOf(t, "seconds", 1, 10, 10, 35, 35, 65, 65, 130, 130, 1000)
 	return func() { g.c.advance(time.Duration(seconds) * time.Second) }
 }
 

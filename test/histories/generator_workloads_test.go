@@ -14,7 +14,7 @@ import (
 // deploy applies a new image, which may not exist.
 func (g *generator) deploy(t *rapid.T) func() {
 	w := g.workload(t)
-	missing := oneIn(t, "image is missing", 10)
+	missing := oneIn(t, "image is missing", 15)
 	return func() {
 		w.updateSpec(func(s *workloadSpec) {
 			s.id.image++
@@ -47,9 +47,8 @@ func (g *generator) scale(t *rapid.T) func() {
 
 func (g *generator) togglePause(t *rapid.T) func() {
 	w := g.workload(t)
-	return func() {
-		w.updateSpec(func(s *workloadSpec) { s.paused = !s.paused && w.key.kind == v1alpha1.Deployment })
-	}
+	pauses := oneIn(t, "pauses", 3) && w.key.kind == v1alpha1.Deployment
+	return func() { w.updateSpec(func(s *workloadSpec) { s.paused = pauses }) }
 }
 
 func (g *generator) undoRestart(t *rapid.T) func() {

@@ -111,8 +111,7 @@ func (g *Gathering) readWorkload(ctx context.Context) (err error) {
 	if requeststatus.TrustEnded(g.Request, g.Facts.Policy.TrustsExistingPods()) {
 		g.ReconcileCache.checked = nil
 	}
-	g.Facts.Checked = freshness.Coverage{Changes: g.checkedByRequest(g.Request).Merge(g.ReconcileCache.checked)}
-	g.Facts.CheckedInRollout = g.ReconcileCache.rolloutCheck.coverageOf(g.Workload.Generation())
+	g.Facts.Checked = freshness.Coverage{Changes: g.ReconcileCache.checked}
 	return cmp.Or(g.observeSynced(ctx), g.observeMounts(ctx), g.readTemplateUser(ctx))
 }
 

@@ -23,28 +23,13 @@ type ReconcileCache struct {
 	generation int64
 	revision   *rollout.Revision
 	podList    *cachedPodList
-	// checked are the changes that the Pods were found to have, except those that a new leader treats as checked anyway.
+	// checked are the changes that the Pods were found to have.
 	checked freshness.Changes
-	// rolloutCheck is the last check of a workload without a request, if that was during a rollout.
-	rolloutCheck *rolloutCheck
-	// checkedScopes are the scopes that checked and rolloutCheck rely on.
+	// checkedScopes are the scopes that checked relies on.
 	checkedScopes freshness.Scopes
 	unread        map[source.Key]unreadVersion
 	// requestOpen is true if the last step has left a request open.
 	requestOpen bool
-}
-
-// rolloutCheck holds the changes that the rollout of one generation leaves no Pod without.
-type rolloutCheck struct {
-	generation int64
-	changes    freshness.Changes
-}
-
-func (c *rolloutCheck) coverageOf(generation int64) freshness.Coverage {
-	if c == nil || c.generation != generation {
-		return freshness.Coverage{}
-	}
-	return freshness.Coverage{Changes: c.changes}
 }
 
 // forgetNarrowerChecks drops the checks of the sources whose scope has widened since.
@@ -52,7 +37,6 @@ func (c *ReconcileCache) forgetNarrowerChecks(current freshness.Scopes) {
 	for _, name := range current.WidenedSince(c.checkedScopes) {
 		c.checked = maps.Clone(c.checked) // The cache is copied by value.
 		delete(c.checked, name)
-		c.rolloutCheck = nil
 	}
 }
 

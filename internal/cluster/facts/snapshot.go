@@ -7,12 +7,9 @@ import (
 
 	"github.com/kick-dev/kick/internal/core/trial"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/request"
-	"github.com/kick-dev/kick/internal/core/requeststatus"
-	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // cachedPodList is the list of Pods of a request that waits at the gate.
@@ -82,24 +79,6 @@ func (g *Gathering) PodListTooOldFor(step request.Step) bool {
 	return g.reused && step.Status.Gate == nil
 }
 
-// checkedByRequest returns the sources that a new leader need not check again: KICK has never seen them change, they are older than the
-// workload, and a request has compared them with its Pods. The age alone is no proof, because a workload can adopt older Pods (kubectl
-// delete --cascade=orphan). The status is nil without a request.
-func (g *Gathering) checkedByRequest(status *v1alpha1.KickRequestStatus) freshness.Changes {
-	if status == nil || !g.Facts.CreatedAt.Before(g.StartedAt) {
-		return nil
-	}
-	changes := g.Facts.Changes.Until(g.Facts.CreatedAt)
-	uncovered := requeststatus.Uncovered(status, changes)
-	maps.DeleteFunc(changes, func(name sourceref.Source, _ time.Time) bool {
-		creation := g.Facts.Creations[name]
-		created := creation != nil && creation.Source
-		seenChanging := g.Facts.FirstReadChanges[name].IsZero() && !created
-		return seenChanging || !uncovered[name].IsZero()
-	})
-	return changes
-}
-
 // Remember keeps what later gatherings need of a step. The Pods of an incomplete rollout and of an Argo Rollout are not kept, because
 // the gate checks details of these Pods that do not change the version of the workload.
 func (g *Gathering) Remember(step request.Step) {
@@ -109,20 +88,8 @@ func (g *Gathering) Remember(step request.Step) {
 		g.ReconcileCache.podList = &cachedPodList{pods: g.Facts.Pods, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes}
 	}
 	if len(step.Checked) > 0 {
-		g.ReconcileCache.checked = step.Checked.Without(freshness.Coverage{Changes: g.checkedByRequest(&step.Status)})
+		g.ReconcileCache.checked = step.Checked
 		g.ReconcileCache.checkedScopes = step.CheckedScopes
-	}
-}
-
-// RememberCheck is Remember for a workload that needs no request.
-func (g *Gathering) RememberCheck(assessment *assess.Assessment) {
-	g.Remember(request.Step{Checked: assessment.Checked, CheckedScopes: assessment.CheckedScopes})
-	switch {
-	case len(assessment.CheckedInRollout) > 0:
-		g.ReconcileCache.rolloutCheck = &rolloutCheck{generation: g.Workload.Generation(), changes: assessment.CheckedInRollout}
-		g.ReconcileCache.checkedScopes = assessment.CheckedScopes
-	case assessment.RolloutDone:
-		g.ReconcileCache.rolloutCheck = nil
 	}
 }
 

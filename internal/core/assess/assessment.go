@@ -97,8 +97,6 @@ type Assessment struct {
 	OwnPods OwnPods
 	// Checked are the changes that no later Pod can lack, for Facts.Checked of later assessments.
 	Checked freshness.Changes
-	// CheckedInRollout are the changes that the Pods have, or that the current rollout delivers. It is set only without a request.
-	CheckedInRollout freshness.Changes
 }
 
 // Due is a restart that is needed.

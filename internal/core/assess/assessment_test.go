@@ -243,8 +243,9 @@ func TestARolloutWithAScheduledRestartIsCheckedUnlessPodsAreMissing(t *testing.T
 		r := rollingOut(waiting)
 		r.facts.Rollout.SchedulesRestarts = true
 		r.facts.Rollout.Missing = missing
-		r.facts.CheckedInRollout.Changes = r.facts.Changes
-		if got := Idle(nil, &r.facts, assessedAt); got != want {
+		covers := []v1alpha1.SourceChange{{Kind: db.Kind, Name: db.Name, ChangedAt: metav1.NewMicroTime(changedAt)}}
+		ended := v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseNoLongerRequired, CurrentRollout: &v1alpha1.Rollout{Covers: covers}}
+		if got := Idle(&ended, &r.facts, assessedAt); got != want {
 			t.Errorf("%d Pods missing: idle %t", missing, got)
 		}
 	}

@@ -89,8 +89,6 @@ type Facts struct {
 	WrittenBeforeTemplate freshness.Changes
 	// Checked are the changes that need no further check while no request is open.
 	Checked freshness.Coverage
-	// CheckedInRollout are the changes that need no further check until the rollout of the current spec is complete.
-	CheckedInRollout freshness.Coverage
 	// HadOpenRequest is true if this leader's last decision left a request open. Without a request, somebody has deleted it since.
 	HadOpenRequest bool
 	// LeaderSince is since when Checked has been kept. It is zero in the plugin.

@@ -126,7 +126,7 @@ func (in *input) evidence() freshness.Evidence {
 	evidence := freshness.Evidence{
 		Snapshot: facts.Snapshot, CreatedAt: facts.CreatedAt, Creations: in.creations(), SameContentPeriods: facts.SameContentPeriods,
 		RolloutDone: in.RolloutDone, Partitioned: facts.Rollout.Partitioned, OnDelete: facts.Rollout.OnDelete,
-		Trusted: in.facts.FirstReadAt.Until(in.Adoption.At), AlreadyChecked: in.alreadyChecked(),
+		Trusted: in.facts.FirstReadAt.Until(in.Adoption.At), AcceptsSameSecond: in.acceptsSameSecond(),
 	}
 	if !in.facts.Rollout.HasReleases {
 		// The order concerns a write of the template, and an Argo Rollout may run Pods of other templates.
@@ -137,7 +137,7 @@ func (in *input) evidence() freshness.Evidence {
 		evidence.CoveredByRestart = requeststatus.Coverage(in.Restart)
 	}
 	if in.Stamp == NoStamp || endedWithoutFailure {
-		evidence.Confirmed = requeststatus.Coverage(in.Restart)
+		evidence.CoveredByEnd = requeststatus.Coverage(in.Restart)
 	}
 	return evidence
 }
@@ -155,9 +155,10 @@ func (in *input) creations() map[sourceref.Source]*sourcerecord.Creation {
 	return creations
 }
 
-// alreadyChecked reports whether KICK compared the Pods with each change when it came. A workload without a request may have been left out:
-// the watch did not yet show it as a consumer. A leader knows which of the changes of its own time it has checked.
-func (in *input) alreadyChecked() bool {
+// acceptsSameSecond reports whether a Pod from the second of a change may count as newer. That is so if KICK compared the two when the
+// change came, because it knew their order then. An ended request shows such a comparison. Without a request, only this leader's own time
+// is in doubt: it may not have checked a change yet, or somebody may have deleted the open request.
+func (in *input) acceptsSameSecond() bool {
 	if in.status != noRequest {
 		return in.Stage.Ended() && len(in.reopeningChanges()) == 0
 	}

@@ -56,7 +56,7 @@ func TestOnlyAnEndedRequestWithoutANewChangeIsAboutItsRestart(t *testing.T) {
 		}
 		in := r.input()
 		evidence := in.evidence()
-		got := []bool{evidence.AlreadyChecked, in.concernsOwnRestart(), len(evidence.Confirmed.Changes) > 0}
+		got := []bool{evidence.AcceptsSameSecond, in.concernsOwnRestart(), len(evidence.CoveredByEnd.Changes) > 0}
 		if want := []bool{tc.checked, tc.concerns, tc.confirms}; !slices.Equal(got, want) {
 			t.Errorf("%s: checked, about its restart, confirmed: %v, want %v", name, got, want)
 		}
@@ -141,7 +141,7 @@ func TestAChangeFromBeforeTheLeaderIsNotCheckedIfItsOpenRequestWasDeleted(t *tes
 		facts := newRestarted("", v1alpha1.KickPolicySpec{}).facts
 		facts.LeaderSince = changedAt.Add(time.Minute)
 		facts.HadOpenRequest = deleted
-		if checked := newInput(nil, &facts, changedAt.Add(time.Hour)).evidence().AlreadyChecked; checked == deleted {
+		if checked := newInput(nil, &facts, changedAt.Add(time.Hour)).evidence().AcceptsSameSecond; checked == deleted {
 			t.Errorf("request deleted %t: checked %t", deleted, checked)
 		}
 	}

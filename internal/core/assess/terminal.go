@@ -23,8 +23,8 @@ func idle(in *input) bool {
 		return false
 	case in.Stamp != NoStamp && !mayHaveKeptPods:
 		return true // The restart covers all changes. If somebody has rolled it back above a partition, KICK respects that.
-	case midRollout(in):
-		return in.status != noRequest || len(in.RequiredChanges.Without(in.facts.Checked).Without(in.facts.CheckedInRollout)) == 0
+	case midRollout(in) && in.status != noRequest:
+		return true
 	default:
 		return len(in.RequiredChanges.Without(in.facts.Checked)) == 0
 	}
@@ -61,7 +61,6 @@ func assessEnded(in *input, ttl time.Duration) Assessment {
 	stale := in.undelivered(in.RequiredChanges)
 	if midRollout(in) {
 		stale = nextRestartChanges(in) // The rollout may never end, and only a request can tell the user.
-		a.CheckedInRollout = in.RequiredChanges
 	}
 	if len(stale) > 0 {
 		return assessOpen(in.reopened(stale.Changes()))

@@ -76,7 +76,7 @@ func cause(second int) []v1alpha1.SourceChange {
 func stalePods(result csi.Result, objects []corev1.Pod) (names []string) {
 	for i := range objects {
 		evidence, _ := freshness.PodOf(&objects[i])
-		one := freshness.Evidence{Snapshot: freshness.Snapshot{Pods: result.AddAsSource([]freshness.Pod{evidence}, objects)}, AlreadyChecked: true}
+		one := freshness.Evidence{Snapshot: freshness.Snapshot{Pods: result.AddAsSource([]freshness.Pod{evidence}, objects)}, AcceptsSameSecond: true}
 		changes := freshness.Changes{vault: result.ChangedAt}
 		if results := freshness.Check(one, changes).Of(changes); len(results.NotInPods())+len(results.Terminating()) > 0 {
 			names = append(names, evidence.Name)

@@ -2,6 +2,9 @@
 //
 // A Pod has the new value if it was scheduled after that change. No rule depends on how long a kubelet takes. A change with exactly the
 // timestamp of a Pod or revision counts as earlier.
+//
+// Three words say why a change needs no further look. It is covered if a request stores that its restart or its end includes the change.
+// It is checked if only this leader remembers that it found the Pods up to date. It is trusted if adoption: Trust assumes that.
 package freshness
 
 import (
@@ -39,12 +42,11 @@ type Evidence struct {
 	WrittenBeforeTemplate Changes
 	// CoveredByRestart are the changes that KICK's own restart covers, if that restart is on the template. Other restarts prove nothing.
 	CoveredByRestart Coverage
-	// Confirmed are the changes for which a request has finished without a failure. A container that has started since read no other
+	// CoveredByEnd are the changes for which a request has finished without a failure. A container that has started since read no other
 	// content.
-	Confirmed Coverage
-	// AlreadyChecked is true if KICK checked the changes when they happened, and no restart is open for them. The order within a second is
-	// no longer known, so a Pod of a deploy in the second of a change counts as up to date.
-	AlreadyChecked bool
+	CoveredByEnd Coverage
+	// AcceptsSameSecond is true if a Pod of a deploy in the second of a change counts as up to date.
+	AcceptsSameSecond bool
 	// Trusted holds the timestamps of the content that KICK found at the first read of each source, if the policies assume that the Pods
 	// have this content (adoption: Trust).
 	Trusted Changes
@@ -65,18 +67,18 @@ func Check(evidence Evidence, sets ...Changes) Results {
 
 // change is one change of a source, with the evidence about it.
 type change struct {
-	source                    sourceref.Source
-	at                        time.Time
-	alreadyChecked, confirmed bool
-	creation                  *sourcerecord.Creation
-	sameContentPeriods        []sourcerecord.Span
+	source                          sourceref.Source
+	at                              time.Time
+	acceptsSameSecond, coveredByEnd bool
+	creation                        *sourcerecord.Creation
+	sameContentPeriods              []sourcerecord.Span
 }
 
-// latestPossibleTime is the last time at which a change may have happened. If KICK did not observe the creation, that time is the timestamp
-// itself: rounding up would restart the up-to-date Pods of most deploys when KICK first starts.
+// latestPossibleTime is the last time at which a change may have happened. A creation that KICK has observed may lie anywhere in its
+// second. Any other timestamp stands as it is: rounding up would restart the up-to-date Pods of most deploys when KICK first starts.
 func latestPossibleTime(at time.Time, creation *sourcerecord.Creation) time.Time {
-	if creation != nil && creation.Observed && at.Nanosecond() == 0 {
-		return at.Add(time.Second - sourcerecord.Precision)
+	if creation != nil && creation.Observed {
+		return at.Truncate(time.Second).Add(time.Second - sourcerecord.Precision)
 	}
 	return at
 }
@@ -85,8 +87,8 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 	// A finished request and the template say nothing about a terminating Pod.
 	forTerminating := change{source: source, at: at, creation: e.Creations[source], sameContentPeriods: e.SameContentPeriods[source]}
 	forOthers := forTerminating
-	forOthers.confirmed = e.Confirmed.covers(source, at) && !e.Partitioned
-	forOthers.sameContentPeriods = e.sameContentPeriods(source, forOthers.confirmed)
+	forOthers.coveredByEnd = e.CoveredByEnd.covers(source, at) && !e.Partitioned
+	forOthers.sameContentPeriods = e.sameContentPeriods(source, forOthers.coveredByEnd)
 
 	coveredByRestart := e.CoveredByRestart.covers(source, at)
 	newerRevision := e.revisionCreatedAfter(source, at)
@@ -103,7 +105,7 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 			result.HasOlderPods = true
 		}
 		forPod := forOthers
-		forPod.alreadyChecked = e.AlreadyChecked && e.mayHaveComeWithDeploy(pod)
+		forPod.acceptsSameSecond = e.AcceptsSameSecond && e.mayHaveComeWithDeploy(pod)
 		reason := pod.reasonFor(forPod)
 		if reason != NotAConsumer {
 			result.Pods = append(result.Pods, PodResult{Pod: pod, Reason: reason})
@@ -174,22 +176,22 @@ func (e *Evidence) revisionRecreated() bool {
 	})
 }
 
-// sameContentPeriods lists the earlier periods in which a source had its current content. A period includes the whole second of its start
-// if the Pods of that second are known to have had the content: by KICK's restart, by their revision, or by a finished request. The period
-// of the last change on record reaches back to all older Pods, so content can be reverted any number of times although the ledger keeps few
-// versions. So do all periods once a request has confirmed the current change.
-func (e *Evidence) sameContentPeriods(source sourceref.Source, confirmed bool) []sourcerecord.Span {
+// sameContentPeriods lists the earlier periods in which a source had its current content. It moves the start of a period back if older
+// Pods are known to have had that content:
+//   - to the beginning of time, if that is known of all Pods. So content can be reverted more often than the ledger keeps versions.
+//   - to the beginning of its second, if that is known of the Pods of that second.
+func (e *Evidence) sameContentPeriods(source sourceref.Source, coveredByEnd bool) []sourcerecord.Span {
 	spans := slices.Clone(e.SameContentPeriods[source])
 	found, hasTrusted := e.Trusted[source]
 	for i, span := range spans {
 		inTemplate := e.CoveredByRestart.covers(source, span.Since) || e.revisionCreatedAfter(source, span.Since)
 		lastCoveredByRestart := span.Since.Equal(e.CoveredByRestart.Changes[source]) && e.allPodsOfCurrentRevision()
-		confirmedLast := span.Since.Equal(e.Confirmed.Changes[source]) && !e.Partitioned
+		lastCoveredByEnd := span.Since.Equal(e.CoveredByEnd.Changes[source]) && !e.Partitioned
 		trusted := hasTrusted && !span.Since.After(found)
 		switch {
-		case trusted, lastCoveredByRestart, confirmedLast, confirmed:
+		case trusted, lastCoveredByRestart, lastCoveredByEnd, coveredByEnd:
 			spans[i].Since = time.Time{}
-		case inTemplate && e.allPodsOfCurrentRevision(), e.Confirmed.covers(source, span.Since) && !e.Partitioned:
+		case inTemplate && e.allPodsOfCurrentRevision(), e.CoveredByEnd.covers(source, span.Since) && !e.Partitioned:
 			spans[i].Since = span.Since.Truncate(time.Second)
 		}
 	}

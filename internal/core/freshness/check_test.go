@@ -63,7 +63,7 @@ func TestTheProofOfAChange(t *testing.T) {
 	partition := func(e *freshness.Evidence) { e.Partitioned = true }
 	onDelete := func(e *freshness.Evidence) { e.OnDelete = true }
 	rolling := func(e *freshness.Evidence) { e.RolloutDone = false }
-	alreadyChecked := func(e *freshness.Evidence) { e.AlreadyChecked = true }
+	acceptsSameSecond := func(e *freshness.Evidence) { e.AcceptsSameSecond = true }
 	for name, tc := range map[string]struct {
 		changedAt  float64
 		evidence   freshness.Evidence
@@ -86,11 +86,11 @@ func TestTheProofOfAChange(t *testing.T) {
 		"every Pod was scheduled after it":                              {20, evidence(pods(pod(20), pod(30))), freshness.ByPods, false},
 		"one Pod was scheduled before it":                               {25, evidence(pods(pod(20), pod(30))), freshness.Unproven, false},
 		"a Pod was scheduled in its second":                             {20.7, evidence(pods(pod(20))), freshness.Unproven, false},
-		"it is in the second of the revision, and KICK checked it then": {10.9, evidence(pods(pod(10)), alreadyChecked), freshness.ByPods, false},
-		"it is a second after the revision, and KICK checked it then":   {11, evidence(pods(pod(10)), alreadyChecked), freshness.Unproven, false},
-		"no check has accepted a later Pod from its second":             {20.9, evidence(pods(pod(20)), alreadyChecked), freshness.Unproven, false},
-		"no check has accepted a Pod from its second with OnDelete":     {10.9, evidence(pods(pod(10)), alreadyChecked, onDelete), freshness.Unproven, false},
-		"no check has accepted a Pod from before the revision":          {5.9, evidence(pods(pod(5)), alreadyChecked, rolling), freshness.Unproven, true},
+		"it is in the second of the revision, and KICK checked it then": {10.9, evidence(pods(pod(10)), acceptsSameSecond), freshness.ByPods, false},
+		"it is a second after the revision, and KICK checked it then":   {11, evidence(pods(pod(10)), acceptsSameSecond), freshness.Unproven, false},
+		"no check has accepted a later Pod from its second":             {20.9, evidence(pods(pod(20)), acceptsSameSecond), freshness.Unproven, false},
+		"no check has accepted a Pod from its second with OnDelete":     {10.9, evidence(pods(pod(10)), acceptsSameSecond, onDelete), freshness.Unproven, false},
+		"no check has accepted a Pod from before the revision":          {5.9, evidence(pods(pod(5)), acceptsSameSecond, rolling), freshness.Unproven, true},
 		"the older Pod does not read the source":                        {25, evidence(pods(pod(30), freshness.Pod{CreatedAt: at(20), ScheduledAt: at(20)})), freshness.ByPods, false},
 		"no Pod runs":                                                   {500, evidence(), freshness.ByPods, false},
 	} {
@@ -112,8 +112,8 @@ func TestTheEndOfARequestConfirmsNoRevertBelowAPartition(t *testing.T) {
 		e := evidence(pods(restarted))
 		e.Partitioned = partitioned
 		e.SameContentPeriods = map[sourceref.Source][]sourcerecord.Span{db: {{Since: at(1), Until: at(30)}}}
-		e.Confirmed.Changes = freshness.Changes{db: at(50)}
-		if got := check(e.Confirmed.Changes, e)[0].Proof; got != want {
+		e.CoveredByEnd.Changes = freshness.Changes{db: at(50)}
+		if got := check(e.CoveredByEnd.Changes, e)[0].Proof; got != want {
 			t.Errorf("partitioned %t: proof %s, want %s", partitioned, got, want)
 		}
 	}
@@ -147,7 +147,7 @@ func TestAConfirmedRevertStaysConfirmedForPodsFromBeforeAllPeriods(t *testing.T)
 	for confirmedAt, want := range map[float64]freshness.Proof{50: freshness.ByPods, 40: freshness.Unproven} {
 		e := evidence(pods(pod(20)))
 		e.SameContentPeriods = map[sourceref.Source][]sourcerecord.Span{db: {{Since: at(30), Until: at(40)}}}
-		e.Confirmed.Changes = freshness.Changes{db: at(confirmedAt)}
+		e.CoveredByEnd.Changes = freshness.Changes{db: at(confirmedAt)}
 		if got := check(freshness.Changes{db: at(50)}, e)[0].Proof; got != want {
 			t.Errorf("confirmed at %v s: proof %s, want %s", confirmedAt, got, want)
 		}
@@ -157,7 +157,7 @@ func TestAConfirmedRevertStaysConfirmedForPodsFromBeforeAllPeriods(t *testing.T)
 // The content was first written at 20.5 s and replaced at 30 s, and has returned at 50 s.
 func TestWhatShowsThatAPodFromTheSecondOfEarlierContentHadIt(t *testing.T) {
 	byRestart := func(e *freshness.Evidence) { e.CoveredByRestart.Changes = freshness.Changes{db: at(25)} }
-	byRequest := func(e *freshness.Evidence) { e.Confirmed.Changes = freshness.Changes{db: at(25)} }
+	byRequest := func(e *freshness.Evidence) { e.CoveredByEnd.Changes = freshness.Changes{db: at(25)} }
 	partitioned := func(e *freshness.Evidence) { e.Partitioned = true }
 	for name, tc := range map[string]struct {
 		edits []func(*freshness.Evidence)

@@ -104,7 +104,7 @@ func (p *Pod) reasonFor(change change) PodReason {
 	case since.IsZero():
 		return Unscheduled
 	}
-	if change.alreadyChecked {
+	if change.acceptsSameSecond {
 		since = since.Add(time.Second - time.Microsecond)
 	}
 	switch {
@@ -163,7 +163,7 @@ func (p *Pod) unaffectedByRevert(change change, scheduled time.Time, refs []sour
 			return !running || last.Add(time.Second).After(span.Until)
 		}
 		keptRunning := !mayBeRestarting && !slices.ContainsFunc(refs, startedLater)
-		if change.confirmed || keptRunning {
+		if change.coveredByEnd || keptRunning {
 			return true
 		}
 	}

@@ -42,7 +42,7 @@ func TestAnAdoptedPodFromTheSecondOfAChangeIsStale(t *testing.T) {
 	for created, want := range map[float64]freshness.Proof{10: freshness.ByPods, 11: freshness.Unproven} {
 		e := evidence(pods(pod(10)))
 		e.CreatedAt = at(created)
-		e.AlreadyChecked = true
+		e.AcceptsSameSecond = true
 		if got := check(freshness.Changes{db: at(10.8)}, e)[0].Proof; got != want {
 			t.Errorf("workload created at %v s: proof %s, want %s", created, got, want)
 		}

@@ -277,12 +277,7 @@ func TestAWorkloadWithoutARequestGetsOneOnlyForStalePods(t *testing.T) {
 			f.facts.Rollout.Complete = false
 			f.revision.CreatedAt = at(62)
 		}, false},
-		"a rollout that was checked": {func(f *fixture) {
-			f.facts.Rollout.Complete = false
-			f.facts.CheckedInRollout.Changes = f.facts.Changes
-		}, false},
-		"the end of a rollout that was checked": {func(f *fixture) { f.facts.CheckedInRollout.Changes = f.facts.Changes }, true},
-		"suspended policy":                      {func(f *fixture) { f.manage(true) }, true},
+		"suspended policy": {func(f *fixture) { f.manage(true) }, true},
 		"stale Pods below a partition, with a template older than the change": {
 			func(f *fixture) { f.facts.Rollout.Partitioned = true }, true,
 		},

@@ -25,7 +25,9 @@ func Replace(all canary.Trials, id canary.ID, own canary.Trials) canary.Trials {
 }
 
 func pruned(all canary.Trials) (kept canary.Trials) {
-	slices.SortStableFunc(all, func(a, b v1alpha1.Trial) int { return a.StartedAt.Compare(b.StartedAt.Time) })
+	slices.SortStableFunc(all, func(a, b v1alpha1.Trial) int {
+		return cmp.Or(a.StartedAt.Compare(b.StartedAt.Time), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
+	})
 	changes := map[sourceref.Source][]time.Time{}
 	passed := 0
 	for _, trial := range slices.Backward(all) {
