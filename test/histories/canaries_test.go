@@ -381,3 +381,34 @@ func TestACanaryWhoseRequestIsDeletedDuringItsRestartStillGetsAResult(t *testing
 		}
 	}
 }
+
+// An older release has left the same requests, and no trials.
+func TestANewLeaderRecoversTheTrialsFromTheRequests(t *testing.T) {
+	for name, tc := range map[string]struct {
+		value    string
+		after    time.Duration
+		replicas int32
+	}{
+		"during the soak":            {"2", 30 * time.Second, 1},
+		"after a failure":            {"2" + string(crashes), time.Hour, 1},
+		"after a failure, at zero":   {"2" + string(crashes), time.Hour, 0},
+		"while its Pod is not ready": {"2" + string(staysNotReady), time.Minute, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, small := withCanary(t)
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.CanarySoak = &v1alpha1.Duration{Duration: time.Hour} })
+			s.rotate(tc.value)
+			s.c.advance(tc.after)
+			small.updateSpec(func(spec *workloadSpec) { spec.replicas = tc.replicas })
+			s.c.advance(time.Minute)
+			s.c.managers[0].stop()
+			s.c.deleteObject(address{"KickLedger", namespace + ".canaries"})
+			s.startLeader()
+			s.c.advance(30 * time.Minute)
+			s.expectRestarts(1)
+			if s.c.objects[address{"KickLedger", namespace + ".canaries"}] == nil {
+				t.Error("the trials are not stored")
+			}
+		})
+	}
+}

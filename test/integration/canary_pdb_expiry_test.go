@@ -102,6 +102,33 @@ var _ = Describe("A canary", coreSpec, func() {
 		expectRestarts(ctx, 3, a, b)
 	}, NodeTimeout(pollTimeout*3))
 
+	It("that has failed keeps blocking if an editor deletes its request, scales it to zero or deletes it", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		ca := secret(namespace, "ca", "1")
+		a := deployment(namespace, "a", unready, envFromSecret("ca"))
+		b := deployment(namespace, "b", envFromSecret("ca"))
+		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 }, ca, a, b)
+		change(ctx, a, func(d *appsv1.Deployment) { d.Spec.ProgressDeadlineSeconds = new(int32(2)) })
+		rewrite(ctx, ca, "bad")
+		blocked(ctx, v1alpha1.ReasonCanaryFailed, b)
+		for _, erase := range []func(){
+			func() { Expect(k8s.Delete(ctx, existingRequest(ctx, a))).To(Succeed()) },
+			func() { scaleTo(ctx, a, 0) },
+			func() { Expect(k8s.Delete(ctx, a)).To(Succeed()) },
+		} {
+			erase()
+			Expect(k8s.Delete(ctx, existingRequest(ctx, b))).To(Succeed()) // So the follower has to decide again.
+			blocked(ctx, v1alpha1.ReasonCanaryFailed, b)
+		}
+		expectRestarts(ctx, 0, b)
+
+		By("the advice of the message works")
+		_, refusal, _ := kick(ctx, "proceed", "-n", namespace, "deployment/b")
+		Expect(refusal).To(ContainSubstring("kubectl kick restart deployment/b --override"))
+		pluginOutput(ctx, "restart", "-n", namespace, "deployment/b", "--override")
+		expectRestarts(ctx, 1, b)
+	}, NodeTimeout(pollTimeout*2))
+
 	It("gives way to another if it is scaled to zero during its restart", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		ca := secret(namespace, "ca", "1")

@@ -204,7 +204,8 @@ var _ = Describe("A canary for copies", func() {
 		}
 		allWait(v1alpha1.ReasonCanaryFailed)
 		Expect(k8s.Delete(ctx, staging.web)).To(Succeed())
-		allWait(v1alpha1.ReasonAwaitingCopy)
+		Eventually(func() string { return existingRequest(ctx, followers[0].web).Status.Ready().Message }).WithContext(ctx).
+			Should(ContainSubstring("its KickRequest is gone"))
 
 		By("a new workload starts with that content, and needs no restart")
 		deployed := deployment(staging.namespace, "deployed", envFromConfigMap("ca-bundle"))
@@ -214,7 +215,8 @@ var _ = Describe("A canary for copies", func() {
 			change(ctx, clusterPolicy("evidence", sharingBundle), func(p *v1alpha1.ClusterKickPolicy) { p.Spec.Restart.CanarySoak = lasts(soak) })
 		}
 		soakFor(2 * time.Hour)
-		allWait(v1alpha1.ReasonAwaitingCanary)
+		barrier(ctx, staging.namespace)
+		allWait(v1alpha1.ReasonCanaryFailed)
 		expectRestarts(ctx, 0, followers[0].web, followers[1].web)
 		soakFor(time.Second)
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, followers[0].web, followers[1].web)

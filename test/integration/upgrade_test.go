@@ -8,6 +8,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -15,11 +18,11 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// previousCommit is a version that users have installed, and previousImage the name under which its manager runs here.
-const previousCommit, previousImage = "b716cea", "former.test/kick"
+// previousImage is the name under which the manager of an earlier commit runs here.
+const previousImage = "former.test/kick"
 
-// buildPrevious returns the chart and the manager of previousCommit. It skips the spec if the clone lacks that commit.
-func buildPrevious(ctx context.Context) (chart, manager string) {
+// buildPrevious returns the chart and the manager of a commit that users have installed. It skips the spec if the clone lacks that commit.
+func buildPrevious(ctx context.Context, previousCommit string) (chart, manager string) {
 	GinkgoHelper()
 	tree := GinkgoT().TempDir()
 	archive := filepath.Join(tree, "sources.tar")
@@ -39,21 +42,84 @@ func buildPrevious(ctx context.Context) (chart, manager string) {
 	return chart, filepath.Join(tree, "manager")
 }
 
+// installPrevious starts a testbed for the spec, and installs an earlier commit there. It returns KICK's namespace.
+func installPrevious(ctx context.Context, commit string) (home string) {
+	GinkgoHelper()
+	formerChart, formerManager := buildPrevious(ctx, commit)
+	shared := bed
+	sharedClient := k8s
+	startTestbedWith(ctx, map[string]string{previousImage: formerManager})
+	DeferCleanup(func(ctx context.Context) {
+		stopTestbed(ctx)
+		bed = shared
+		k8s = sharedClient
+	})
+	home = newNamespace(ctx)
+	install(ctx, home, formerChart, "workers: 7")
+	return home
+}
+
+// managerContainers describes the containers of all of KICK's Pods.
+func managerContainers(ctx context.Context, home string) string {
+	return kubectl(ctx, "get", "pods", "--namespace", home, "--output", "jsonpath={.items[*].spec.containers[*]}")
+}
+
 var _ = Describe("An upgrade from an earlier commit", longSpec, func() {
+	It("lets no follower pass a canary that soaks or has failed, and neither does the way back", func(ctx SpecContext) {
+		home := installPrevious(ctx, "ef24040e")
+		type pair struct{ canary, follower *appsv1.Deployment }
+		var pairs []pair
+		tryChange := func(fails bool) (p pair) {
+			namespace := newNamespace(ctx)
+			source := secret(namespace, "db", "1")
+			p = pair{deployment(namespace, "a", envFromSecret("db")), deployment(namespace, "b", envFromSecret("db"))}
+			if fails {
+				p.canary = deployment(namespace, "a", unready, envFromSecret("db"))
+			}
+			adoptConsumers(ctx, func(spec *v1alpha1.KickPolicySpec) {
+				spec.Restart.Canary = 1
+				spec.Restart.CanarySoak = lasts(time.Hour)
+			}, source, p.canary, p.follower)
+			change(ctx, p.canary, func(d *appsv1.Deployment) {
+				d.Spec.ProgressDeadlineSeconds = new(int32(map[bool]int{true: 2, false: 600}[fails]))
+			})
+			rewrite(ctx, source, "2")
+			stampedAgain(ctx, p.canary, "")
+			blocked(ctx, map[bool]string{true: v1alpha1.ReasonCanaryFailed, false: v1alpha1.ReasonAwaitingCanary}[fails], p.follower)
+			pairs = append(pairs, p)
+			return p
+		}
+		tryThreeChanges := func() {
+			tryChange(false)
+			tryChange(true)
+			stopped := tryChange(true).canary
+			scaleTo(ctx, stopped, 0)
+			waitForPhase(ctx, v1alpha1.PhaseSucceeded, stopped)
+		}
+		expectAllToWait := func() {
+			for _, p := range pairs {
+				reason := existingRequest(ctx, p.follower).Status.Ready().Reason
+				Expect(k8s.Delete(ctx, existingRequest(ctx, p.follower))).To(Succeed()) // So the new leader has to decide.
+				blocked(ctx, reason, p.follower)
+				expectRestarts(ctx, 0, p.follower)
+			}
+		}
+
+		tryThreeChanges()
+		helm(ctx, "upgrade", release, chart, "--namespace", home, "--server-side=true", "--force-conflicts", "--reset-then-reuse-values")
+		Eventually(managerContainers).WithContext(ctx).WithArguments(home).ShouldNot(ContainSubstring(previousImage))
+		expectAllToWait()
+
+		tryThreeChanges()
+		helm(ctx, "rollback", release, "1", "--namespace", home, "--force-conflicts")
+		Eventually(managerContainers).WithContext(ctx).WithArguments(home).ShouldNot(ContainSubstring(`"image":"` + image))
+		expectAllToWait()
+	}, NodeTimeout(pollTimeout*15))
+
 	It("keeps the values, restarts nothing, and finishes a waiting restart", func(ctx SpecContext) {
-		formerChart, formerManager := buildPrevious(ctx)
-		shared := bed
-		sharedClient := k8s
-		startTestbedWith(ctx, map[string]string{previousImage: formerManager})
-		DeferCleanup(func(ctx context.Context) {
-			stopTestbed(ctx)
-			bed = shared
-			k8s = sharedClient
-		})
-		home := newNamespace(ctx)
+		home := installPrevious(ctx, "b716cea")
 		quiet := newNamespace(ctx)
 		waiting := newNamespace(ctx)
-		install(ctx, home, formerChart, "workers: 7")
 		fresh := deployment(quiet, "web", envFromSecret("db"))
 		stale := deployment(waiting, "web", envFromSecret("db"))
 		adopted(ctx, quiet, secret(quiet, "db", "1"), fresh)
@@ -65,9 +131,7 @@ var _ = Describe("An upgrade from an earlier commit", longSpec, func() {
 		upgrade := []string{"upgrade", release, chart, "--namespace", home, "--server-side=true", "--force-conflicts"}
 		Expect(helm(ctx, append(upgrade, "--reuse-values", "--dry-run=server")...)).To(ContainSubstring("runAsUser: 65532"))
 		helm(ctx, append(upgrade, "--reset-then-reuse-values")...)
-		Eventually(func() string {
-			return kubectl(ctx, "get", "pods", "--namespace", home, "--output", "jsonpath={.items[*].spec.containers[*]}")
-		}).WithContext(ctx).Should(And(ContainSubstring("--workers=7"), Not(ContainSubstring(previousImage))))
+		Eventually(managerContainers).WithContext(ctx).WithArguments(home).Should(And(ContainSubstring("--workers=7"), Not(ContainSubstring(previousImage))))
 
 		barrier(ctx, quiet)
 		expectRestarts(ctx, 0, fresh, stale)

@@ -53,16 +53,18 @@ func (p Peer) withResult(trials Trials, input Input) Peer {
 }
 
 // lostCanaries lists the workloads that have done badly with a change, and are no longer among its consumers. Deleting such a canary, or
-// taking it out of a policy, does not clear its failure.
+// taking it out of a policy, does not clear its failure. A consumer that was deployed with the change and has passed does.
 func (s SourceConsumers) lostCanaries(change time.Time, input Input) (peers []Peer) {
 	for _, trial := range s.Trials {
 		id := ID{Namespace: s.Namespace, Kind: trial.Kind, Name: trial.Name}
-		present := slices.ContainsFunc(s.Consumers, func(c Consumer) bool { return c.ID == id })
-		peer := Peer{ID: id, State: Failed, RestartedAt: trial.StartedAt.Time, NoRequest: true}
-		if trial.Change.ChangedAt.Time.Equal(change) && trial.Troubled && !present {
-			if !slices.ContainsFunc(s.Trials.By(id).Since(change), input.accepts) {
-				peers = append(peers, peer)
-			}
+		if !trial.Change.ChangedAt.Time.Equal(change) || !trial.Troubled || slices.ContainsFunc(s.Trials.By(id).Since(change), input.accepts) {
+			continue
+		}
+		provesChange := func(other v1alpha1.Trial) bool {
+			return other.Result == v1alpha1.TrialPassed && other.Stamp == "" && other.Change.ChangedAt.Time.Equal(change)
+		}
+		if !slices.ContainsFunc(s.Consumers, func(c Consumer) bool { return c.ID == id || slices.ContainsFunc(s.Trials.By(c.ID), provesChange) }) {
+			peers = append(peers, Peer{ID: id, State: Failed, RestartedAt: trial.StartedAt.Time, NoRequest: true})
 		}
 	}
 	return peers

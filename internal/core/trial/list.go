@@ -68,7 +68,7 @@ func fromHistory(r *v1alpha1.KickRequest) (trials canary.Trials) {
 		records = slices.Concat([]v1alpha1.RestartRecord{*last.Draft}, records)
 	}
 	for i, record := range records {
-		trial := v1alpha1.Trial{Kind: r.Spec.TargetRef.Kind, Name: r.Spec.TargetRef.Name, StartedAt: record.StartedAt}
+		trial := v1alpha1.Trial{Kind: r.Spec.TargetRef.Kind, Name: r.Spec.TargetRef.Name, Stamp: last.Stamp, StartedAt: record.StartedAt}
 		switch {
 		case record.Served && record.EndedAt != nil:
 			trial.Result = v1alpha1.TrialPassed
@@ -78,7 +78,6 @@ func fromHistory(r *v1alpha1.KickRequest) (trials canary.Trials) {
 			trial.Troubled = true
 		case i == 0 && !r.Status.Phase.Terminal():
 			trial.Result = v1alpha1.TrialTrying
-			trial.Stamp = last.Stamp
 		default:
 			continue
 		}

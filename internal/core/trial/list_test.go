@@ -1,0 +1,40 @@
+package trial_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/trial"
+)
+
+func of(workload, source string, second int, result v1alpha1.TrialResult) v1alpha1.Trial {
+	at := metav1.NewMicroTime(time.Unix(int64(second), 0))
+	return v1alpha1.Trial{Name: workload, Change: v1alpha1.SourceChange{Name: source, ChangedAt: at}, StartedAt: at, Result: result}
+}
+
+func TestTheTrialsOfANamespaceAreBoundedAndKeepAFailure(t *testing.T) {
+	failure := of("a", "ca", 1, v1alpha1.TrialFailed)
+	var own canary.Trials
+	for i := range 1500 {
+		own = append(own, of("b", fmt.Sprint("source", i), 2+i, v1alpha1.TrialPassed), of("b", "db", 2+i, v1alpha1.TrialFailed))
+	}
+	kept := trial.Replace(canary.Trials{failure}, canary.ID{Name: "b"}, own)
+	if len(kept) != 1+1000+6 || kept[0].Name != "a" {
+		t.Errorf("%d trials are kept, and the first is %+v", len(kept), kept[0])
+	}
+}
+
+// Otherwise two canaries of one moment would write the ledger in turns for ever.
+func TestReplacingTrialsByTheSameOnesKeepsTheOrder(t *testing.T) {
+	all := canary.Trials{of("a", "db", 1, v1alpha1.TrialPassed), of("b", "db", 1, v1alpha1.TrialPassed)}
+	sameName := func(x, y v1alpha1.Trial) bool { return x.Name == y.Name }
+	if got := trial.Replace(all, canary.ID{Name: "a"}, all[:1]); !slices.EqualFunc(got, all, sameName) {
+		t.Errorf("got %+v", got)
+	}
+}
