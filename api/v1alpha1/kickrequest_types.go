@@ -289,6 +289,11 @@ type KickRequestStatus struct {
 	// +optional
 	WaitReported bool `json:"waitReported,omitempty"`
 
+	// readingSince is when the request began to wait for KICK to read a Secret or ConfigMap. The request is Stalled 30 minutes later.
+	//
+	// +optional
+	ReadingSince *metav1.Time `json:"readingSince,omitempty"`
+
 	// wishes lists up to ten of the most recent requests for a manual restart that the next restart will fulfill, oldest first. spec.manual
 	// holds only the newest.
 	//

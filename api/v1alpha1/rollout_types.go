@@ -115,6 +115,12 @@ type Rollout struct {
 	// +optional
 	Before *Health `json:"before,omitempty"`
 
+	// scaledTo is the number of replicas that the workload last had during the restart, if that differs from before.replicas. It shows
+	// whether a write that removes the restart annotation has changed the replicas too.
+	//
+	// +optional
+	ScaledTo *int32 `json:"scaledTo,omitempty"`
+
 	// draft is the history entry for this restart. KICK moves it to status.history once the value in stamp is set on the workload.
 	//
 	// +optional
@@ -194,7 +200,7 @@ type ArgoRelease struct {
 
 // Progress records how far a rollout has advanced.
 type Progress struct {
-	// revision identifies the ReplicaSet or ControllerRevision that is being rolled out.
+	// revision identifies the ReplicaSet or ControllerRevision that is being rolled out. It is empty until there is one.
 	//
 	// +required
 	Revision string `json:"revision"`

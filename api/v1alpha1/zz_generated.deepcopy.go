@@ -5,7 +5,7 @@
 package v1alpha1
 
 import (
-	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
@@ -741,6 +741,10 @@ func (in *KickRequestStatus) DeepCopyInto(out *KickRequestStatus) {
 		*out = new(Wait)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.ReadingSince != nil {
+		in, out := &in.ReadingSince, &out.ReadingSince
+		*out = (*in).DeepCopy()
+	}
 	if in.Wishes != nil {
 		in, out := &in.Wishes, &out.Wishes
 		*out = make([]ManualRestart, len(*in))
@@ -1100,6 +1104,11 @@ func (in *Rollout) DeepCopyInto(out *Rollout) {
 		in, out := &in.Before, &out.Before
 		*out = new(Health)
 		(*in).DeepCopyInto(*out)
+	}
+	if in.ScaledTo != nil {
+		in, out := &in.ScaledTo, &out.ScaledTo
+		*out = new(int32)
+		**out = **in
 	}
 	if in.Draft != nil {
 		in, out := &in.Draft, &out.Draft

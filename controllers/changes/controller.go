@@ -89,7 +89,7 @@ func (c *Controller) reconcile(ctx context.Context, key source.Key) (ctrl.Result
 		c.deletions.forget(key)
 		return ctrl.Result{}, nil
 	case metadata == nil:
-		return ctrl.Result{}, c.deleteRecordIfUnused(ctx, key)
+		return c.deleteRecordIfUnused(ctx, key)
 	}
 	if requeueAfter, skip := c.canSkipRead(key, metadata); skip {
 		return ctrl.Result{RequeueAfter: requeueAfter}, nil
@@ -156,28 +156,6 @@ func (c *Controller) reconcileKey(ctx context.Context, metadata *metav1.PartialO
 		c.enqueueRecorded(ctx)
 	}
 	return nil
-}
-
-// deleteRecordIfUnused keeps the record of a deleted source while any workload refers to it. The source may be recreated, and so may a
-// deleted policy.
-func (c *Controller) deleteRecordIfUnused(ctx context.Context, key source.Key) error {
-	consumed, err := c.Resolver.Workloads.HasConsumers(ctx, key.Namespace, key.Source)
-	if err != nil || consumed {
-		return err
-	}
-	// A pattern keeps no record, because it may match a new name with every release.
-	if literal, err := c.Resolver.Workloads.NamedInAnnotation(ctx, key.Namespace, key.Source); err != nil || literal {
-		return err
-	}
-	consumers, err := c.Resolver.AnnotationConsumers(ctx, key) // Only the policies know renamed annotations.
-	namesSource := func(consumer facts.Consumer) bool {
-		literal, _ := consumer.Policy.NamedSources()
-		return slices.Contains(literal, key.Source)
-	}
-	if err != nil || slices.ContainsFunc(consumers, namesSource) {
-		return err
-	}
-	return c.Ledger.Delete(ctx, key)
 }
 
 // canSkipRead reports whether a source has nothing to deliver and needs no read now. requeueAfter is the delay of a postponed read. Each

@@ -175,7 +175,7 @@ func (r *reconciliation) requestIfStale(ctx context.Context) (recheckAt time.Tim
 	if err := g.Gather(ctx, nil); err != nil {
 		return recheckAt, err
 	}
-	assessment := assess.Of(nil, &g.Facts, r.Settings.TTL, r.Clock.Now())
+	assessment := assess.Of(nil, &g.Facts, r.Clock.Now())
 	if !assessment.Stage.Ended() || rotatedDuringRollout(&g.Facts) {
 		return recheckAt, r.ensureIfLive(ctx, g.Workload)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	jsonpatch "github.com/evanphx/json-patch/v5"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -43,6 +44,9 @@ func (m *manager) send(hook func(), serve func() error) error {
 type reader struct{ m *manager }
 
 func (r reader) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
+	if _, isSecret := target.(*corev1.Secret); isSecret && r.m.c.losesSourceReads {
+		return errNetwork
+	}
 	return r.m.send(r.m.beforeRead, func() error { return r.m.c.Get(ctx, key, target) })
 }
 
@@ -156,6 +160,8 @@ func (w writer) Patch(ctx context.Context, object client.Object, patch client.Pa
 		case patched.GetAnnotations()[restartannotation.RedirectKey] != current.GetAnnotations()[restartannotation.RedirectKey]:
 			w.moveRedirect(object, patched)
 			return nil
+		case c.losesRestarts:
+			return errNetwork
 		case c.deniesRestarts:
 			return apierrors.NewForbidden(schema.GroupResource{}, object.GetName(), errors.New("no restarts today"))
 		}

@@ -114,7 +114,7 @@ func (g *generator) commonActions() []action {
 	actions := []action{
 		g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.annotateSource, g.wait, g.wait, g.revoke,
 		g.deploy, g.scale, g.deletePod, g.crash, g.hang, g.togglePause, g.askForRestart, g.undoRestart, g.dropRequest, g.stopFailed,
-		g.writePolicy, g.denyRestarts, g.replaceManager, g.slowCall, g.breakWatches, g.deployBetweenWrites,
+		g.writePolicy, g.denyRestarts, g.replaceManager, g.slowCall, g.breakWatches, g.deployBetweenWrites, g.applyOldPlan, g.exhaustNodes,
 	}
 	if g.hostile {
 		actions = append(actions, g.injectHazard, g.injectHazard)

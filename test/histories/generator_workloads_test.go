@@ -61,6 +61,32 @@ func (g *generator) undoRestart(t *rapid.T) func() {
 	}
 }
 
+// applyOldPlan is Terraform, which plans now and applies later. It scales the workload, and writes back the stamp that it saw.
+func (g *generator) applyOldPlan(t *rapid.T) func() {
+	w := g.workload(t)
+	delay := millis(t, "apply after", 3000, 20000, 50000, 100000)
+	return func() {
+		stamp := w.spec.id.stamp
+		g.c.after(delay, func() {
+			if w.key.kind == v1alpha1.Deployment {
+				w.writeBack("terraform", stamp, w.spec.replicas%3+1)
+			}
+		})
+	}
+}
+
+// exhaustNodes lets the new Pods of a workload wait for an autoscaler, for the next minute.
+func (g *generator) exhaustNodes(t *rapid.T) func() {
+	w := g.workload(t)
+	wait := millis(t, "wait for a node", 70000, 150000)
+	return func() {
+		if usual := w.timing.schedule; usual < time.Minute {
+			w.timing.schedule = wait
+			g.c.after(time.Minute, func() { w.timing.schedule = usual })
+		}
+	}
+}
+
 func (g *generator) deletePod(t *rapid.T) func() {
 	return g.onContainer(t, func(p *pod, _ *container) {
 		p.w.deletePod(p)

@@ -39,6 +39,12 @@ func (w *workload) object() client.Object {
 		metav1.SetMetaDataAnnotation(&meta, "kick.dev/extra-sources", strings.ToLower(string(name.Kind))+"/"+name.Name)
 	}
 	w.c.chart.describeWorkload(w, &meta)
+	if w.scaledBy != "" {
+		meta.ManagedFields = append(meta.ManagedFields, metav1.ManagedFieldsEntry{
+			Manager: w.scaledBy, Operation: metav1.ManagedFieldsOperationUpdate, Time: new(inSeconds(w.scaledAt)),
+			FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:replicas":{},"f:template":{"f:spec":{}}}}`),
+		})
+	}
 	switch w.key.kind {
 	case v1alpha1.Deployment:
 		return w.deployment(meta)

@@ -67,6 +67,9 @@ func (p *pod) managedFields() []metav1.ManagedFieldsEntry {
 
 func (p *pod) status() corev1.PodStatus {
 	scheduled := condition(corev1.PodScheduled, !p.scheduledAt.IsZero(), latest(p.created, p.scheduledAt))
+	if p.scheduledAt.IsZero() && p.w.c.now.Sub(p.created) > 5*time.Second {
+		scheduled.Reason = corev1.PodReasonUnschedulable
+	}
 	status := corev1.PodStatus{Conditions: []corev1.PodCondition{scheduled}}
 	if p.startedAt.IsZero() {
 		return status

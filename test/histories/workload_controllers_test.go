@@ -15,7 +15,7 @@ func (w *workload) resync() {
 	w.syncing = true
 	w.c.after(w.timing.controller, func() {
 		w.syncing = false
-		if w.c.workloads[w.key] == w {
+		if w.c.workloads[w.key] == w && !w.controllerDown {
 			w.sync()
 		}
 	})

@@ -49,6 +49,11 @@ type workload struct {
 	scaledReplicas int32
 	// parallel is the podManagementPolicy of a StatefulSet.
 	parallel bool
+	// scaledBy is the field manager that last wrote the replicas together with the template, at scaledAt. It is empty for none.
+	scaledBy string
+	scaledAt time.Time
+	// controllerDown is true while the workload's controller does nothing.
+	controllerDown bool
 
 	// completed is true if the current template was rolled out once, at completedAt.
 	completed   bool
@@ -161,6 +166,18 @@ func (w *workload) updateSpec(change func(*workloadSpec)) {
 	before := w.spec
 	w.writeSpec(change)
 	w.c.trace.specChanged(w, before)
+}
+
+// writeBack is a tool that writes a whole spec from an old plan, with other replicas and an earlier stamp.
+func (w *workload) writeBack(manager, stamp string, replicas int32) {
+	if replicas != w.spec.replicas {
+		w.scaledBy = manager
+		w.scaledAt = w.c.now
+	}
+	w.updateSpec(func(s *workloadSpec) {
+		s.id.stamp = stamp
+		s.replicas = replicas
+	})
 }
 
 // writeSpec changes the spec as an API request does.

@@ -215,7 +215,7 @@ var _ = Describe("A canary for copies", func() {
 			change(ctx, clusterPolicy("evidence", sharingBundle), func(p *v1alpha1.ClusterKickPolicy) { p.Spec.Restart.CanarySoak = lasts(soak) })
 		}
 		soakFor(2 * time.Hour)
-		barrier(ctx, staging.namespace)
+		Consistently(func() string { return stampOf(ctx, followers[0].web) }).WithContext(ctx).WithTimeout(3 * time.Second).Should(BeEmpty())
 		allWait(v1alpha1.ReasonCanaryFailed)
 		expectRestarts(ctx, 0, followers[0].web, followers[1].web)
 		soakFor(time.Second)

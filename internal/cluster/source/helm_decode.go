@@ -111,11 +111,15 @@ func decode(encoded []byte) (*storedRelease, error) {
 	}
 }
 
-// rollbackDescription matches what Helm says of a rollback that has ended. Only newer versions have a field for it.
-var rollbackDescription = regexp.MustCompile(`^(Rollback to \d+$|Rollback "|Release ")`)
+// unlockedDescription begins what Flux's helm-controller says of a revision that was pending when the controller was killed.
+const unlockedDescription = `Release unlocked from stale '`
 
-// failureDescription matches what Helm says of a revision that has failed, or that was interrupted.
-var failureDescription = regexp.MustCompile(`^((Upgrade|Rollback|Release) "[^"]*" failed|Preparing upgrade$|Initial install underway$)`)
+// rollbackDescription matches what Helm or Flux says of a rollback that has ended. Only newer versions have a field for it.
+var rollbackDescription = regexp.MustCompile(`^(Rollback to \d+$|Rollback "|Release "|` + unlockedDescription + `pending-rollback')`)
+
+// failureDescription matches what Helm or Flux says of a revision that has failed, or that was interrupted.
+var failureDescription = regexp.MustCompile(
+	`^((Upgrade|Rollback|Release) "[^"]*" failed|Preparing upgrade$|Initial install underway$|` + unlockedDescription + `)`)
 
 func (r *storedRelease) operation() helm.Operation {
 	switch status := r.Info.Status; {

@@ -114,7 +114,10 @@ func TestRevisionsOfAWorkloadDifferOnlyByThePodTemplate(t *testing.T) {
 }
 
 func TestARollbackHasNotRunTheHooksThatItCopied(t *testing.T) {
-	for _, info := range []fields{{"status": "pending-rollback"}, {"description": "Rollback to 1"}, {"rollback_revision": 1}} {
+	for _, info := range []fields{
+		{"status": "pending-rollback"}, {"description": "Rollback to 1"}, {"rollback_revision": 1},
+		{"status": "failed", "description": "Release unlocked from stale 'pending-rollback' state"},
+	} {
 		info["last_deployed"] = "2030-01-01T11:00:00Z"
 		got := recordOf(t, v1alpha1.Secret, fields{"version": 3, "info": info, "hooks": []fields{
 			hookOf("post-upgrade,post-rollback", "Succeeded", "{kind: ConfigMap, metadata: {name: settings}}"),
@@ -214,6 +217,7 @@ func TestTheRecordsOfOneNamespaceDoNotDelayAnother(t *testing.T) {
 func TestTheDescriptionShowsThatASupersededRevisionHadFailed(t *testing.T) {
 	for description, failed := range map[string]bool{
 		`Upgrade "shop" failed: pre-upgrade hooks failed`: true, `Rollback "shop" failed: no such object`: true, "Preparing upgrade": true,
+		"Release unlocked from stale 'pending-upgrade' state": true, "Release unlocked from stale 'pending-rollback' state": true,
 		"Upgrade complete": false, "Rollback to 1": false, "Fixes the upgrade that failed": false,
 	} {
 		got := recordOf(t, v1alpha1.Secret, fields{"version": 2, "info": fields{"status": "superseded", "description": description}})

@@ -111,7 +111,8 @@ func (w *Workload) Writes() []rollout.ManagerWrite {
 			continue
 		}
 		writes = append(writes, rollout.ManagerWrite{
-			Manager: entry.Manager, At: entry.Time.Time, OwnsTemplate: ownsField(entry, `"f:template"`),
+			Manager: entry.Manager, At: entry.Time.Time,
+			OwnsTemplate: ownsField(entry, `"f:template"`), OwnsReplicas: ownsField(entry, `"f:replicas"`),
 		})
 	}
 	return writes

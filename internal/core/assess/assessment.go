@@ -23,8 +23,6 @@ const (
 	NothingToDo
 	// Failed: the request has failed, and no newer change needs another restart.
 	Failed
-	// FailureObsolete: the failure is older than the TTL, and the Pods have the change by now.
-	FailureObsolete
 	// Unmanaged: no policy selects the workload.
 	Unmanaged
 	// TemplateOnly: another workload runs the template, and the request has to end for that reason.
@@ -123,22 +121,22 @@ func Idle(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) bool 
 }
 
 // Of assesses a workload. The status is nil if the workload has no request. The facts must have the snapshot unless the workload is
-// Idle. A failure older than ttl ends once the Pods have its changes.
-func Of(status *v1alpha1.KickRequestStatus, facts *Facts, ttl time.Duration, now time.Time) Assessment {
+// Idle.
+func Of(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) Assessment {
 	in := newInput(status, facts, now)
-	a := assessRequest(in, ttl)
+	a := assessRequest(in)
 	staysFailed := a.Situation == Failed || a.Situation == NothingToDo
 	if in.Stage != requeststatus.Failed || staysFailed {
 		return a
 	}
 	// A failed request keeps its obsolete checks only for as long as it stays failed.
 	if current := withoutObsoleteChecks(status, facts); current != status {
-		return assessRequest(newInput(current, facts, now), ttl)
+		return assessRequest(newInput(current, facts, now))
 	}
 	return a
 }
 
-func assessRequest(in *input, ttl time.Duration) Assessment {
+func assessRequest(in *input) Assessment {
 	facts := in.facts
 	manual := requeststatus.ManualAsChange(in.PendingManual)
 	in.Results = freshness.Check(in.evidence(), in.RequiredChanges, in.changesWithCovered(), in.Adoption.Trusted, manual)
@@ -147,7 +145,7 @@ func assessRequest(in *input, ttl time.Duration) Assessment {
 	case in.TemplateUsedElsewhere:
 		return assessTemplateOnly(in)
 	case in.Stage.Ended():
-		return assessEnded(in, ttl)
+		return assessEnded(in)
 	default:
 		return assessOpen(in)
 	}
@@ -161,7 +159,7 @@ func assessOpen(in *input) Assessment {
 	case evicting && in.facts.Eviction.OverlappingBudgetsMessage() != "":
 		return in.withStampIssued().is(EvictionsFailing)
 	case in.followsOwnStamp():
-		return assessOwnRollout(in.withRestartStarted())
+		return assessOwnRollout(in.withRestartStarted().withReplicasSeen())
 	case onlyWithdrawn && in.lastFailed():
 		return in.is(WithdrawnAfterFailure)
 	case !in.Stage.Executing():

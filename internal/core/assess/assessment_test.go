@@ -39,7 +39,7 @@ func rollingOut(edits ...func(*restarted)) *restarted {
 	return r
 }
 
-func (r *restarted) assess() Assessment { return Of(&r.status, &r.facts, time.Hour, assessedAt) }
+func (r *restarted) assess() Assessment { return Of(&r.status, &r.facts, assessedAt) }
 
 func complete(r *restarted) { r.facts.Rollout.Complete = true }
 
@@ -86,15 +86,14 @@ func TestSituations(t *testing.T) {
 		*restarted
 		want Situation
 	}{
-		"evictions under two budgets":         {rollingOut(overlappingBudgets, oldPodsLeft), EvictionsFailing},
-		"two budgets, and nothing to evict":   {rollingOut(overlappingBudgets, complete), Fresh},
-		"a restart ends during a release":     {rollingOut(complete, releasing), Fresh},
-		"a change during a release":           {rollingOut(complete, releasing, stalePod, changedAgain), OtherRollout},
-		"scaling up with a stale Pod":         {rollingOut(waiting, scalingUp, stalePod), Stale},
-		"scaling up without a stale Pod":      {rollingOut(waiting, scalingUp), OtherRollout},
-		"a manual restart, and no revision":   {rollingOut(waiting, stalePod, manual, unobserved), OtherRollout},
-		"a recent failure, and fresh Pods":    {rollingOut(failedAgo(time.Minute), complete), Failed},
-		"a failure as old as the TTL, healed": {rollingOut(failedAgo(time.Hour), complete), FailureObsolete},
+		"evictions under two budgets":       {rollingOut(overlappingBudgets, oldPodsLeft), EvictionsFailing},
+		"two budgets, and nothing to evict": {rollingOut(overlappingBudgets, complete), Fresh},
+		"a restart ends during a release":   {rollingOut(complete, releasing), Fresh},
+		"a change during a release":         {rollingOut(complete, releasing, stalePod, changedAgain), OtherRollout},
+		"scaling up with a stale Pod":       {rollingOut(waiting, scalingUp, stalePod), Stale},
+		"scaling up without a stale Pod":    {rollingOut(waiting, scalingUp), OtherRollout},
+		"a manual restart, and no revision": {rollingOut(waiting, stalePod, manual, unobserved), OtherRollout},
+		"a recent failure, and fresh Pods":  {rollingOut(failedAgo(time.Minute), complete), Fresh},
 	} {
 		if got := tc.assess().Situation; got != tc.want {
 			t.Errorf("%s: situation %d, want %d", name, got, tc.want)

@@ -39,7 +39,7 @@ func TestStalePodUsesCertificateFromBeforeRenewal(t *testing.T) {
 		}
 		facts.Changes = freshness.Changes{tls.Source: tc.changed}
 		facts.Renewals = map[sourceref.Source][]sourcerecord.Certificate{tls.Source: certificates}
-		got := Of(&v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}, &facts, time.Hour, noon.Add(time.Hour))
+		got := Of(&v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}, &facts, noon.Add(time.Hour))
 		want := certificates[tc.uses].ExpiresAt
 		renews := tc.uses < len(certificates)-1
 		if got.Certificate == nil || !got.Certificate.EndsAt.Time.Equal(want) || got.RenewsCertificate != renews {

@@ -116,7 +116,9 @@ func (f Facts) AfterRestart(stamp string, now time.Time) Facts {
 	f.IssuedStamp = stamp
 	f.IssuedAt = now
 	f.Denial = Denial{}
-	f.Rollout = rollout.State{Traits: f.Rollout.Traits, OnDelete: f.Rollout.OnDelete, Message: "the restart has just begun"}
+	f.Rollout = rollout.State{
+		Traits: f.Rollout.Traits, OnDelete: f.Rollout.OnDelete, Replicas: f.Rollout.Replicas, Message: "the restart has just begun",
+	}
 	f.Revision = nil
 	f.PodSummary = rollout.PodSummary{}
 	return f

@@ -172,7 +172,7 @@ func TestAFailedRequestKeepsAnObsoleteCheckOnlyWhileItStaysFailed(t *testing.T) 
 		r.facts.Scopes = freshness.Scopes{db: v1alpha1.ScopeTemplate}
 		r.facts.Diagnosis.Checked = true
 		tc.event(&r.facts)
-		a := Of(&r.status, &r.facts, time.Hour, changedAt.Add(time.Hour))
+		a := Of(&r.status, &r.facts, changedAt.Add(time.Hour))
 		if kept := a.UncoveredChanges[db].IsZero(); kept != tc.kept {
 			t.Errorf("%s: the check still counts: %t", name, kept)
 		}

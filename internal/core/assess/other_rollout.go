@@ -97,11 +97,18 @@ func manualRestartInterrupts(in *input) bool {
 // withBlocker adds what blocks an incomplete rollout.
 func withBlocker(in *input, a Assessment) Assessment {
 	evictionsBlocked := in.facts.Eviction.BlockedMessage() != ""
-	blocker, recheckAt := in.rollout().Blocker(in.RequiredResults(), evictionsBlocked)
+	current := in.rollout()
+	blocker, recheckAt := current.Blocker(in.RequiredResults(), evictionsBlocked)
+	stalled := current.Stalled(a.Progress.Record)
 	a.Blocker = blocker
 	// Under a tight quota, even a rollout that moves has Pods refused until an old Pod is gone.
-	a.Blocker.PodsRefused = in.facts.Diagnosis.PodsRefused && in.rollout().Stalled(a.Progress.Record)
-	a.Standstill = a.Blocker != progress.Blocker{} && !in.rollout().NewPodNotReady()
+	a.Blocker.PodsRefused = in.facts.Diagnosis.PodsRefused && stalled
+	if stalled && in.followsOwnStamp() {
+		a.Blocker.StillDown = current.StillDownPod(in.Restart.Before)
+	}
+	a.Standstill = a.Blocker != progress.Blocker{} && !current.NewPodNotReady()
+	// Such a rollout keeps its place in the concurrency limits. If the controller is down, all rollouts begin together when it is back.
+	a.Blocker.NotBegun = !a.Blocker.CannotStart && current.NotBegun(a.Progress.Record)
 	a.RecheckAt = timeutil.Earliest(a.RecheckAt, recheckAt)
 	return a
 }

@@ -3,7 +3,6 @@ package assess
 import (
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
@@ -13,10 +12,6 @@ const (
 	trackProgressAfter = 30 * time.Second
 	// crashRecheckInterval applies while a new Pod is not ready. The workload's status does not show that a Pod crashes.
 	crashRecheckInterval = 30 * time.Second
-	// MaxAttempts is how often a stamp that somebody removes is issued again.
-	MaxAttempts = 3
-	// removalBackoff is the delay before a removed stamp is issued again. It triples with each attempt.
-	removalBackoff = 10 * time.Second
 )
 
 // assessOwnRollout assesses the rollout of KICK's own stamp.
@@ -112,40 +107,4 @@ func stuckWithDiagnosis(in *input) Assessment {
 		return in.needs(NeedDiagnosis)
 	}
 	return in.is(Stuck)
-}
-
-// assessRemovedStamp assesses a restart whose stamp somebody has removed. Only time distinguishes a user from a tool: tools act within
-// moments, and users act after they have seen new Pods fail. The backoff for a tool grows with each attempt, and there is none after the
-// last attempt.
-func assessRemovedStamp(in *input) Assessment {
-	late := !in.now.Before(in.Restart.StartedAt.Add(trackProgressAfter))
-	duringRollout := in.Stage == requeststatus.RollingOut || in.Stage == requeststatus.PausedDuringRollout
-	removedByUser := in.Stamp == Removed && late && duringRollout
-	restoresOldPods := !in.facts.Rollout.RestartsByEviction
-	if removedByUser && restoresOldPods && len(in.UncoveredChanges) == 0 {
-		return assessRollback(in)
-	}
-	backoff := removalBackoff
-	for range in.Restart.Attempts {
-		backoff *= 3
-	}
-	if next := in.Restart.StartedAt.Add(backoff); in.Restart.Attempts < MaxAttempts && in.now.Before(next) {
-		return in.withStampIssued().until(StampRemoved, next)
-	}
-	return assessWithoutOwnRollout(in.withStampIssued())
-}
-
-// assessRollback assesses a restart whose stamp a user has removed. That was a rollback unless the new template delivers the change.
-func assessRollback(in *input) Assessment {
-	missed := in.RequiredResults().NotInPods()
-	switch {
-	case in.facts.Revision == nil && in.facts.Rollout.Paused:
-		return assessWithoutOwnRollout(in) // A new template has no revision before the Deployment is resumed.
-	case in.facts.Revision == nil:
-		return assessInProgress(in) // The workload's controller has not observed the template yet, which may be new.
-	case len(missed.NotInTemplate()) > 0:
-		return in.is(RolledBack)
-	default:
-		return assessWithoutOwnRollout(in)
-	}
 }

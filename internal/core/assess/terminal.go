@@ -1,8 +1,6 @@
 package assess
 
 import (
-	"time"
-
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
@@ -38,7 +36,7 @@ func midRollout(in *input) bool {
 }
 
 // assessEnded assesses a workload whose request has ended, or that has none.
-func assessEnded(in *input, ttl time.Duration) Assessment {
+func assessEnded(in *input) Assessment {
 	justRequested := in.PendingManual != nil && in.status.ObservedGeneration < in.facts.RequestGeneration
 	switch reopenedBy := in.reopeningChanges(); {
 	case !in.facts.Policy.Managed() && justRequested:
@@ -48,7 +46,7 @@ func assessEnded(in *input, ttl time.Duration) Assessment {
 	case len(reopenedBy) > 0, in.startsAdoption():
 		return assessOpen(in.reopened(reopenedBy))
 	case in.Stage == requeststatus.Failed:
-		return assessFailed(in, ttl)
+		return assessFailed(in)
 	}
 	completion := NoRestartNeeded
 	if in.Stage == requeststatus.Succeeded {
@@ -69,24 +67,17 @@ func assessEnded(in *input, ttl time.Duration) Assessment {
 	return a
 }
 
-// assessFailed assesses a failed request. The request recovers once the restart completes after all, or another rollout delivers the
-// change.
-func assessFailed(in *input, ttl time.Duration) Assessment {
+// assessFailed assesses a failed request. The failure ends when a rollout is complete and has left no stale Pod.
+func assessFailed(in *input) Assessment {
 	changes := in.changesWithCovered()
-	failure := withRemainingPods(in, in.is(Failed), changes, NoRestartNeeded)
-	if !in.RolloutDone || in.Soak.Pending() {
-		return failure
-	}
-	if !in.facts.Rollout.OnDelete && len(in.Results.Of(changes).NotInTemplate()) == 0 {
-		if in.Stamp == OnTemplate {
-			return upToDate(in, in.RequiredChanges, ownCompletion(in))
-		}
+	inTemplate := !in.facts.Rollout.OnDelete && len(in.Results.Of(changes).NotInTemplate()) == 0
+	delivered := inTemplate || len(in.undelivered(changes)) == 0
+	switch {
+	case !in.RolloutDone, in.Soak.Pending(), !delivered:
+		return withRemainingPods(in, in.is(Failed), changes, NoRestartNeeded)
+	case in.Stamp == OnTemplate:
+		return upToDate(in, in.RequiredChanges, ownCompletion(in))
+	default:
 		return upToDate(in, in.RequiredChanges, NoRestartNeeded)
 	}
-	expired := in.status.CompletedAt != nil && !in.now.Before(in.status.CompletedAt.Add(ttl))
-	oldPodsGone := len(in.undelivered(changes)) == 0 && len(failure.Terminating.Pods) == 0
-	if expired && oldPodsGone {
-		failure.Situation = FailureObsolete
-	}
-	return failure
 }

@@ -24,8 +24,10 @@ type Health struct {
 	Crashing bool
 	// Failing is true for a Pod that is down, other than for starting: it crashes, cannot be configured, or has lost its readiness.
 	Failing bool
-	// CannotStart is true if no node fits the Pod or one of its images cannot be pulled. No content of a source changes that.
+	// CannotStart is true if one of the Pod's images cannot be pulled. No content of a source changes that.
 	CannotStart bool
+	// WaitsForNode is true if the scheduler has found no node that fits the Pod.
+	WaitsForNode bool
 }
 
 var imageErrors = []string{"ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"}
@@ -50,7 +52,7 @@ func healthOf(pod *corev1.Pod, starts ContainerStarts, lag time.Duration) Health
 	for _, condition := range pod.Status.Conditions {
 		switch since := condition.LastTransitionTime.Time; {
 		case condition.Type == corev1.PodScheduled && condition.Reason == corev1.PodReasonUnschedulable:
-			health.CannotStart = true
+			health.WaitsForNode = true
 		case condition.Type != corev1.PodReady, lastStart.IsZero():
 		case condition.Status == corev1.ConditionTrue:
 			health.ReadyAfter = max(time.Second, since.Sub(health.StartedAt))

@@ -40,7 +40,7 @@ func TestTheHealthOfAPod(t *testing.T) {
 		"a key is missing":            {containers{{State: waiting("CreateContainerConfigError")}}, starting, freshness.Health{Failing: true}},
 		"its image is missing":        {containers{{State: waiting("ImagePullBackOff")}}, starting, freshness.Health{CannotStart: true}},
 		"its sidecar crashes without the missing image": {containers{{State: waiting("ErrImagePull")}, {Name: "side", State: exited(1)}}, starting, freshness.Health{CannotStart: true}},
-		"no node fits": {nil, corev1.PodCondition{Type: corev1.PodScheduled, Reason: corev1.PodReasonUnschedulable}, freshness.Health{CannotStart: true}},
+		"no node fits": {nil, corev1.PodCondition{Type: corev1.PodScheduled, Reason: corev1.PodReasonUnschedulable}, freshness.Health{WaitsForNode: true}},
 	} {
 		pod, _ := freshness.PodOf(&corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: tc.containers, Conditions: []corev1.PodCondition{tc.condition}}})
 		if pod.Health != tc.want {

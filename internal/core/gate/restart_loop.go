@@ -19,6 +19,9 @@ const (
 	startJitter = 5 * time.Second
 	// maxLoopTestDelay bounds how much of an earlier wait KICK repeats to test for a loop.
 	maxLoopTestDelay = 5 * time.Minute
+	// On a busy cluster, Pods start with uneven delays. KICK then needs unevenLoopCycles restarts to suspect a loop, and unevenLoopPauses
+	// waits in which the source stays unchanged to stop it.
+	unevenLoopCycles, unevenLoopPauses = 4, 2
 )
 
 // restartCycle is a successful restart for a source, after which that source changed again.
@@ -111,9 +114,14 @@ func checkWriteLoop(source sourceref.Source, cycles []restartCycle, input Input)
 	}
 	last := cycles[0]
 	jitter = max(jitter, time.Second, last.restartToChange/16)
-	cycles = takeWhile(cycles, func(c restartCycle) bool { return (c.restartToChange - last.restartToChange).Abs() <= jitter })
+	requiredPauses := unevenLoopPauses
+	even := takeWhile(cycles, func(c restartCycle) bool { return (c.restartToChange - last.restartToChange).Abs() <= jitter })
+	if len(even) > 2 || len(cycles) < unevenLoopCycles || keepsSchedule(cycles, jitter) {
+		cycles = even
+		requiredPauses = 1
+	}
 	shortestGap, _ := minMax(cycles, restartCycle.changeInterval)
-	_, longestDelay := minMax(cycles, func(c restartCycle) time.Duration { return c.changeToRestart })
+	pauses := slices.DeleteFunc(slices.Clone(cycles), func(c restartCycle) bool { return c.changeToRestart <= shortestGap+jitter })
 	writers := DescribeWriters(input.Writers, []sourceref.Source{source})
 	delayAsTest := func(delay time.Duration) *Block {
 		until := input.ChangesToDeliver[source].Add(delay + 2*jitter)
@@ -127,7 +135,7 @@ func checkWriteLoop(source sourceref.Source, cycles []restartCycle, input Input)
 		return nil
 	case len(cycles) == 2:
 		return delayAsTest(min(last.changeToRestart, maxLoopTestDelay))
-	case longestDelay <= shortestGap+jitter:
+	case len(pauses) < requiredPauses:
 		return delayAsTest(min(shortestGap, maxBackoffInterval))
 	}
 	return &Block{Wait: requeststatus.RestartLoop, Message: fmt.Sprintf("%s changed right after each of the last %d restarts "+
@@ -143,6 +151,14 @@ func changesIndependently(cycles []restartCycle) bool {
 	shortestGap, longestGap := minMax(cycles, restartCycle.changeInterval)
 	shortestLag, longestLag := minMax(cycles, func(c restartCycle) time.Duration { return c.restartToChange })
 	return 2*(longestGap-shortestGap) < longestLag-shortestLag
+}
+
+// keepsSchedule reports whether the changes fit a regular rotation, of which a slow rollout skips some.
+func keepsSchedule(cycles []restartCycle, jitter time.Duration) bool {
+	period, _ := minMax(cycles, restartCycle.changeInterval)
+	return !slices.ContainsFunc(cycles, func(c restartCycle) bool {
+		return (c.changeInterval() - c.changeInterval().Round(period)).Abs() > jitter
+	})
 }
 
 func minMax(cycles []restartCycle, of func(restartCycle) time.Duration) (least, most time.Duration) {

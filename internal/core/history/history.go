@@ -167,7 +167,7 @@ func executingNewest(status *v1alpha1.KickRequestStatus) bool {
 	return requeststatus.StageOf(status).Executing() && status.CurrentRollout != nil && status.CurrentRollout.Draft == nil
 }
 
-// recordResult gives the newest restart its result. Only a success replaces an earlier result.
+// recordResult gives the newest restart its result. Only the end of the request replaces an earlier result, and nothing a success.
 func (t Transition) recordResult(last *v1alpha1.RestartRecord, after *v1alpha1.KickRequestStatus) {
 	switch result := t.result(requeststatus.StageOf(after)); {
 	case last.Result == v1alpha1.ReasonSucceeded:
@@ -175,7 +175,8 @@ func (t Transition) recordResult(last *v1alpha1.RestartRecord, after *v1alpha1.K
 		last.Result = ""
 		last.EndedAt = nil
 	case requeststatus.StageOf(after) == requeststatus.Failed:
-		if last.Result == "" {
+		failsNow := requeststatus.StageOf(t.Before) != requeststatus.Failed && after.Ready().Reason != v1alpha1.ReasonWithdrawn
+		if last.Result == "" || failsNow {
 			copyResult(last, after)
 		}
 	case result == v1alpha1.ReasonSucceeded, result != "" && last.Result == "":

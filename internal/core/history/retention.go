@@ -20,7 +20,8 @@ type Retention int
 const (
 	Keep Retention = iota
 	Delete
-	// ClearFailure means that a failed request stays only for its history. It leaves the phase Failed, so that its alert ends.
+	// ClearFailure means that the failed request of a workload without a policy stays only for its history. It leaves the phase Failed,
+	// so that its alert ends.
 	ClearFailure
 )
 
@@ -36,10 +37,8 @@ func (t Transition) Retain(ttl, historyTTL time.Duration) (Retention, time.Time)
 		return Keep, ended.Add(ttl)
 	case t.Assessment.Situation == assess.Failed:
 		return Keep, t.Now.Add(ttl)
-	case !t.Assessment.Adoption.At.IsZero() && requeststatus.StageOf(t.Before) != requeststatus.Failed:
-		return Keep, time.Time{} // Otherwise KICK would adopt the workload again, and trust sources that were created meanwhile.
 	case !t.Assessment.Adoption.At.IsZero():
-		return ClearFailure, time.Time{}
+		return Keep, time.Time{} // Otherwise KICK would adopt the workload again, and trust sources that were created meanwhile.
 	case len(t.Before.History) == 0 && t.unrecordedRestart() == nil, !t.Now.Before(ended.Add(historyTTL)):
 		return Delete, time.Time{}
 	case requeststatus.StageOf(t.Before) == requeststatus.Failed:

@@ -4,17 +4,25 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
+// nodeStartupTime is how long a Pod may wait for a node before somebody has to look at it. An autoscaler needs minutes to add one.
+const nodeStartupTime = 5 * time.Minute
+
 // Blocker says why a stalled rollout needs the user to act. The zero value stands for a rollout that may continue by itself.
 type Blocker struct {
+	// NotBegun is true if the workload's controller has made no revision of the template.
+	NotBegun bool
 	// CannotStart is true if the new Pods cannot start, whatever the sources contain.
 	CannotStart bool
 	// PodsRefused is true if the API server refuses the Pods that the rollout needs.
 	PodsRefused bool
 	// Pod names an outdated Pod that is down. The workload's controller replaces no Pod until somebody deletes it.
 	Pod string
+	// StillDown names a Pod that was down before the restart. The workload's controller replaces no ready Pod until it is ready.
+	StillDown string
 }
 
 // Blocker finds what blocks an incomplete rollout. The changes are those that the Pods must have. The workload's status does not show
@@ -29,15 +37,41 @@ func (r *Rollout) Blocker(changes freshness.ChangeResults, evictionsBlocked bool
 	}
 	// The Pods of all releases count as new, so the stable Pods of an Argo Rollout say nothing about its canary.
 	othersStarted := r.NewPodHasReadSources() && !r.State.HasReleases
-	blocker.CannotStart = !othersStarted && r.anyNew(func(pod *freshness.Pod) bool { return pod.CannotStart })
+	blocker.CannotStart = !othersStarted && r.anyNew(r.cannotStart)
+	if r.anyNew(func(pod *freshness.Pod) bool { return pod.WaitsForNode }) {
+		recheckAt = r.Now.Add(MaxDiagnoseAfter)
+	}
 	if !r.State.OrderedReady && !evictionsBlocked {
-		return blocker, time.Time{}
+		return blocker, recheckAt
 	}
 	blocks := func(pod freshness.Pod) bool { return r.isDown(&pod) && r.isOutdated(&pod, changes) }
 	if i := slices.IndexFunc(r.Pods, blocks); i >= 0 {
 		blocker.Pod = r.Pods[i].Name
 	}
 	return blocker, r.Now.Add(MaxDiagnoseAfter)
+}
+
+// StillDownPod names a Pod that keeps the rollout of a StatefulSet with the Parallel policy from replacing the remaining Pods. It is empty
+// unless every Pod that is not ready was down before the restart too, because any other Pod may just be slow.
+func (r *Rollout) StillDownPod(before *v1alpha1.Health) (name string) {
+	if before == nil || !r.State.ParallelPods || r.State.Progress.Remaining == 0 {
+		return ""
+	}
+	for i := range r.Pods {
+		switch pod := &r.Pods[i]; {
+		case r.isDown(pod) && slices.Contains(before.Unready, pod.StableIdentity):
+			name = pod.Name
+		case pod.NotReady, pod.Terminating():
+			return ""
+		}
+	}
+	return name
+}
+
+// cannotStart reports whether a Pod does not start, whatever the sources contain.
+func (r *Rollout) cannotStart(pod *freshness.Pod) bool {
+	noNodeComes := pod.WaitsForNode && !r.Now.Before(pod.CreatedAt.Add(nodeStartupTime))
+	return pod.CannotStart || noNodeComes
 }
 
 // DownStalePods names the Pods that are down, and lack one of the changes.
@@ -56,7 +90,7 @@ func (r *Rollout) isDown(pod *freshness.Pod) bool {
 		return false
 	}
 	overdue := !pod.StartedAt.IsZero() && !r.Now.Before(pod.StartedAt.Add(r.startupTime()))
-	return pod.Failing || pod.CannotStart || overdue
+	return pod.Failing || r.cannotStart(pod) || overdue
 }
 
 // isOutdated reports whether the replacement of a Pod would have another template or newer content.

@@ -1,6 +1,7 @@
 package progress
 
 import (
+	"cmp"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,12 +15,8 @@ import (
 // A long rollout is not a failed rollout: a DaemonSet takes longer in a larger cluster. A rollout is stuck only after a whole rollout
 // deadline without progress.
 
-const (
-	// minObservationTime is how long KICK watches an unknown rollout before calling it stuck. The rollout may have just begun.
-	minObservationTime = 10 * time.Second
-	// notObservedRecheckInterval applies while the workload's controller has not observed the template.
-	notObservedRecheckInterval = time.Minute
-)
+// minObservationTime is how long KICK watches an unknown rollout before calling it stuck. The rollout may have just begun.
+const minObservationTime = 10 * time.Second
 
 // Update is the progress that a request is to store.
 type Update struct {
@@ -44,7 +41,8 @@ type Result struct {
 
 // CheckOwn checks the rollout of KICK's own restart, which began at startedAt. The stored record is nil if there is none.
 func (r *Rollout) CheckOwn(stored *v1alpha1.Progress, startedAt time.Time) Result {
-	return r.check(stored, func() time.Time {
+	dueAt := timeutil.Latest(startedAt, r.Now.Add(-r.diagnoseAfter()/2)) // The template may have changed again just now.
+	return r.check(stored, dueAt, func() time.Time {
 		if stored != nil && !stored.MadeAt.Time.Before(startedAt) {
 			// Somebody has changed the template since the last check. After a rollback, the age of the revision does not show that.
 			return r.Now
@@ -59,7 +57,7 @@ func (r *Rollout) CheckOwn(stored *v1alpha1.Progress, startedAt time.Time) Resul
 
 // CheckOther checks somebody else's rollout, which may have been stuck for days when KICK first sees it.
 func (r *Rollout) CheckOther(stored *v1alpha1.Progress, justResumed bool) Result {
-	return r.check(stored, func() time.Time {
+	return r.check(stored, r.Now, func() time.Time {
 		if justResumed {
 			return r.Now
 		}
@@ -84,16 +82,20 @@ func (r *Rollout) Stalled(record *v1alpha1.Progress) bool {
 	return record != nil && !r.Now.Before(record.MadeAt.Add(r.diagnoseAfter()))
 }
 
-// check compares the rollout with the stored record. It calls estimateLastProgress if that record is not of the current revision.
-func (r *Rollout) check(stored *v1alpha1.Progress, estimateLastProgress func() time.Time) Result {
+// NotBegun reports whether a rollout has stalled before the workload's controller has made a revision. The record may be nil.
+func (r *Rollout) NotBegun(record *v1alpha1.Progress) bool {
+	return r.Revision == nil && r.Stalled(record) && record.Revision == ""
+}
+
+// check compares the rollout with the stored record. It calls estimateLastProgress if that record is not of the current revision. A rollout
+// without a revision makes no progress, and without a record it has made none since dueAt.
+func (r *Rollout) check(stored *v1alpha1.Progress, dueAt time.Time, estimateLastProgress func() time.Time) Result {
 	result := Result{Update: Update{Record: stored, Tracked: true}}
-	if r.Revision == nil {
-		result.RecheckAt = r.Now.Add(notObservedRecheckInterval)
-		return result
-	}
 	counts := r.State.Progress
-	sameRevision := stored != nil && stored.Revision == r.Revision.Name
+	sameRevision := stored != nil && r.Revision != nil && stored.Revision == r.Revision.Name
 	switch {
+	case r.Revision == nil:
+		result.Record = cmp.Or(stored, newRecord("", rollout.Progress{}, dueAt))
 	case !sameRevision:
 		result.Record = newRecord(r.Revision.Name, counts, estimateLastProgress())
 	case r.advancedSince(stored):
@@ -145,6 +147,9 @@ func (r *Rollout) checkStalled(result Result) Result {
 		record.MadeAt = metav1.NewMicroTime(pods.GracePeriodEnd)
 	}
 	deadline := timeutil.LatestNotInFuture(r.Now, record.MadeAt.Time).Add(r.Deadline)
+	if r.Revision == nil && record.Revision != "" { // Somebody has changed the workload since, perhaps just now and to fix it.
+		deadline = deadline.Add(r.Deadline)
+	}
 	result.Stuck = !r.Now.Before(deadline)
 	result.RecheckAt = r.Now.Add(r.Deadline / 3) // The diagnosis may change.
 	if deadline.Before(result.RecheckAt) {

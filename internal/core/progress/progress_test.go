@@ -160,12 +160,14 @@ func TestTheLastStepIsEstimatedWithoutARecordOfTheRevision(t *testing.T) {
 	}
 }
 
-func TestARolloutWithoutARevisionIsNeverStuck(t *testing.T) {
+func TestATemplateThatItsControllerHasNotSeenGetsOneMoreDeadline(t *testing.T) {
 	r := newRollout()
 	r.Revision = nil
-	want := outcome{LastStep: time.Hour, RecheckIn: notObservedRecheckInterval}
-	if diff := cmp.Diff(want, outcomeOf(r.CheckOther(stored(time.Hour), false))); diff != "" {
-		t.Error(diff)
+	r.Diagnosed = true
+	for age, stuck := range map[time.Duration]bool{deadline: false, 2 * deadline: true} {
+		if got := r.CheckOther(stored(age), false); got.Stuck != stuck {
+			t.Errorf("%s after the last step: got %+v", age, got)
+		}
 	}
 }
 

@@ -195,7 +195,7 @@ func TestADeploymentWithoutPodsIsUnverifiedIfArgoRolloutsAreForbidden(t *testing
 	f.facts.TemplateUser.Forbidden = true
 	for replicas, unverified := range map[int32]bool{0: true, 2: false} {
 		f.facts.Rollout.Replicas = replicas
-		reviewed := review.Of(nil, &f.facts, settings.TTL, f.now)
+		reviewed := review.Of(nil, &f.facts, f.now)
 		if reviewed.Unverified.Any() != unverified || strings.Contains(reviewed.Message(), "rollouts.argoproj.io") != unverified {
 			t.Errorf("%d replicas: got %q", replicas, reviewed.Message())
 		}

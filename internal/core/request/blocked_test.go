@@ -240,7 +240,9 @@ func TestARolloutThatHasNotBegunIsNotOverdue(t *testing.T) {
 	}
 	f.revision = started
 	f.decide()
-	f.expect("Executing/Stamping", "Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
+	f.advance(60)
+	f.decide()
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
 }
 
 func TestAnotherStuckRolloutBlocksAChangeUntilTheRolloutDeadline(t *testing.T) {

@@ -25,7 +25,7 @@ type Explanation struct {
 // Explain decides as Next does, and says why. The status is nil for a workload without a request. The facts have to be complete: live
 // workload, snapshot and concurrency, whether or not the decision asks for them.
 func Explain(status *v1alpha1.KickRequestStatus, facts assess.Facts, settings Settings, now time.Time) Explanation {
-	a := assess.Of(status, &facts, settings.TTL, now)
+	a := assess.Of(status, &facts, now)
 	d := decision{&a, cmp.Or(status, &v1alpha1.KickRequestStatus{}), &facts, settings, now}
 	explanation := Explanation{Review: review.From(a, status, &facts, now), Step: d.step()}
 	d.Assessment = &explanation.Assessment

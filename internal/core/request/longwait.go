@@ -20,11 +20,11 @@ func (d decision) markLongWait(step Step) Step {
 	if stage >= requeststatus.RollingOut {
 		status.WaitReported = false
 	}
+	if stallsAt := requeststatus.StallsAt(status); stallsAt.After(d.now) && step.Stamp == "" {
+		step.RecheckAt = timeutil.Earliest(step.RecheckAt, stallsAt)
+	}
 	if waits := stage.Waiting() || stage == requeststatus.RestartDenied; !waits {
 		return step
-	}
-	if stallsAt := requeststatus.StallsAt(status); stallsAt.After(d.now) {
-		step.RecheckAt = timeutil.Earliest(step.RecheckAt, stallsAt)
 	}
 	if status.WaitReported || status.Ready().Reason == v1alpha1.ReasonDryRun {
 		return step

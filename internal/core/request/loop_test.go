@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
@@ -104,5 +105,17 @@ func TestThreeEditsThatEachFollowARestartAreAllDelivered(t *testing.T) {
 	})
 	if len(s.restarts) != 3 || s.status.Phase != v1alpha1.PhaseSucceeded {
 		t.Errorf("restarts at %v, and then %s", s.restarts, s.reason())
+	}
+}
+
+func TestALoopStopsOnABusyCluster(t *testing.T) {
+	for _, lags := range [][]int{{2, 6, 3, 8, 4, 7}, {9, 2, 6, 3}, {3, 7}} {
+		s := newSimulation(t, 9)
+		s.manage(false, v1alpha1.Restart{MinInterval: durationOf(10 * time.Second), QuietPeriod: durationOf(time.Second)})
+		s.write(db)
+		s.play(600, func() { s.podsWrite(lags[len(s.restarts)%len(lags)])() })
+		if s.reason() != v1alpha1.ReasonRestartLoop || len(s.restarts) > 7 {
+			t.Errorf("writes after %v seconds: restarts at %v, and then %s", lags, s.restarts, s.reason())
+		}
 	}
 }

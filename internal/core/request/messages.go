@@ -23,6 +23,11 @@ const (
 
 // Messages about the Pods of an incomplete rollout. Each has a placeholder for the state of that rollout.
 const (
+	notBegunFormat = "the rollout has not begun, because the workload's controller has made no revision of the Pod template; " +
+		"check that the controller runs and that no quota refuses the revision, and the rollout then begins: %s"
+	cannotStartFormat = "the new Pods of the restart cannot start; fix the cause, and the restart continues: %s"
+	stillDownFormat   = "Pod %s was down before the restart and is not ready, so the StatefulSet's controller replaces no ready Pod; " +
+		"fix that Pod, and the restart continues: %s"
 	rolloutBlockedFormat = "no Pod of the current rollout has started, and a restart cannot fix that; " +
 		"fix the workload or run kubectl rollout undo, and KICK then restarts the Pods that are still stale: %s"
 	rolloutStuckFormat = "the current rollout is stuck, and a restart cannot fix that because its Pods already have the change; " +
@@ -41,18 +46,24 @@ const (
 	fixBlockedFormat = "a new Pod is not becoming ready; a newer change may fix it, but its restart is blocked: %s"
 )
 
-// blockerMessage says why the rollout cannot continue, and what to do.
+// blockerMessage says why the rollout cannot continue, and what to do. It advises no undo of KICK's own restart, which would end it.
 func (d decision) blockerMessage() string {
-	if pod := d.Blocker.Pod; pod != "" {
-		return fmt.Sprintf(blockedByPodFormat, pod, rolloutMessage(d.facts))
+	switch blocker, state := d.Blocker, rolloutMessage(d.facts); {
+	case blocker.Pod != "":
+		return fmt.Sprintf(blockedByPodFormat, blocker.Pod, state)
+	case blocker.StillDown != "":
+		return fmt.Sprintf(stillDownFormat, blocker.StillDown, state)
+	case blocker.PodsRefused:
+		return fmt.Sprintf(podsRefusedFormat, state)
+	case blocker.NotBegun:
+		return fmt.Sprintf(notBegunFormat, state)
+	case d.Situation != assess.OtherRolloutBlocked:
+		return fmt.Sprintf(cannotStartFormat, state)
+	case !blocker.CannotStart && len(d.RequiredResults().NotInTemplate().NotInPods()) == 0:
+		return fmt.Sprintf(rolloutStuckFormat, state)
+	default:
+		return fmt.Sprintf(rolloutBlockedFormat, state)
 	}
-	if d.Blocker.PodsRefused {
-		return fmt.Sprintf(podsRefusedFormat, rolloutMessage(d.facts))
-	}
-	if !d.Blocker.CannotStart && len(d.RequiredResults().NotInTemplate().NotInPods()) == 0 {
-		return fmt.Sprintf(rolloutStuckFormat, rolloutMessage(d.facts))
-	}
-	return fmt.Sprintf(rolloutBlockedFormat, rolloutMessage(d.facts))
 }
 
 // soakOverdueFormat takes a Pod and what it fails to do.

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/trial"
-
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,6 +21,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/core/timeutil"
+	"github.com/kick-dev/kick/internal/core/trial"
 )
 
 // Settings apply to all requests.
@@ -81,7 +80,7 @@ type decision struct {
 // Next decides the next step of a request. The resulting status and the same facts give the same status again, so a step may be
 // repeated after any failure.
 func Next(status v1alpha1.KickRequestStatus, facts assess.Facts, settings Settings, now time.Time) Step {
-	a := assess.Of(&status, &facts, settings.TTL, now)
+	a := assess.Of(&status, &facts, now)
 	return decision{&a, &status, &facts, settings, now}.step()
 }
 
@@ -127,7 +126,7 @@ func (d decision) act() Step {
 	switch d.Situation {
 	case assess.FactMissing:
 		return Step{Need: d.Need}
-	case assess.NothingToDo, assess.Failed, assess.FailureObsolete:
+	case assess.NothingToDo, assess.Failed:
 		return d.retain()
 	case assess.TemplateOnly:
 		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly, d.message())
@@ -183,10 +182,7 @@ func (d decision) act() Step {
 // retain keeps an ended request until its TTL expires. It keeps observedGeneration current, because tools wait for that field.
 func (d decision) retain() Step {
 	retention, recheckAt := d.transition(false).Retain(d.settings.TTL, d.settings.HistoryTTL)
-	switch {
-	case retention == history.ClearFailure && d.facts.Policy.Managed():
-		return d.endUpToDate()
-	case retention == history.ClearFailure:
+	if retention == history.ClearFailure {
 		return d.endUnmanaged()
 	}
 	status := *d.before.DeepCopy()
@@ -218,7 +214,7 @@ func (d decision) endOnceRead() Step {
 	switch {
 	case len(d.facts.NewerVersionUnread) == 0:
 		return d.endUnlessSecretAlternates()
-	case d.before.Gate != nil: // The gate blocks nothing any more.
+	case d.before.Gate != nil, d.before.ReadingSince != nil: // The gate blocks nothing any more.
 		step = d.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, d.facts.UnreadMessage())
 	}
 	step.RecheckAt = d.now.Add(readRecheckInterval)
@@ -263,7 +259,7 @@ func (d decision) followRollout() Step {
 	switch {
 	case d.Soak.Pending():
 		return d.soak()
-	case d.Crashing:
+	case d.Crashing && d.Blocker.StillDown == "":
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, fmt.Sprintf(podsCrashingFormat, rolloutMessage(d.facts)))
 	case d.Blocker != progress.Blocker{}:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, d.blockerMessage())

@@ -292,7 +292,7 @@ func TestAWorkloadWithoutARequestGetsOneOnlyForStalePods(t *testing.T) {
 			f := newFixture(t)
 			tc.change(f)
 			f.facts = f.gathered()
-			if got := assess.Of(nil, &f.facts, time.Hour, f.now); (len(got.ReopenedBy) > 0) != tc.want || got.Stage.Ended() == tc.want {
+			if got := assess.Of(nil, &f.facts, f.now); (len(got.ReopenedBy) > 0) != tc.want || got.Stage.Ended() == tc.want {
 				t.Errorf("it opens for %v (need %v)", got.ReopenedBy, got.Need)
 			}
 		})
@@ -415,7 +415,7 @@ func TestALeaderChecksTheSecondOfAChangeThatItHasNotCheckedYet(t *testing.T) {
 		f.revision.CreatedAt = at(60)
 		f.startPods(60)
 		f.facts = f.gathered()
-		if got := assess.Of(nil, &f.facts, time.Hour, at(70)); (len(got.ReopenedBy) > 0) != tc.stale {
+		if got := assess.Of(nil, &f.facts, at(70)); (len(got.ReopenedBy) > 0) != tc.stale {
 			t.Errorf("%s: opens a request for %v", name, got.ReopenedBy)
 		}
 	}

@@ -204,6 +204,10 @@ func (r restart) retry() Step {
 	status := *r.before.DeepCopy()
 	status.Progress = r.Progress.Record.DeepCopy()
 	status.Certificate = r.Certificate.DeepCopy()
+	if stallsAt := requeststatus.StallsAt(&status); !stallsAt.IsZero() && !r.now.Before(stallsAt) {
+		r.setState(&status, v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping,
+			"KICK cannot set "+r.stampLocation()+"; check KICK's log for the error, and KICK keeps trying")
+	}
 	return Step{Status: status, Stamp: r.Restart.Stamp}
 }
 

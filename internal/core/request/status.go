@@ -1,6 +1,7 @@
 package request
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -103,6 +104,10 @@ func (d decision) status(phase v1alpha1.Phase, reason, message string) v1alpha1.
 	if showsOpenChanges && len(d.UncoveredChanges) > 0 {
 		d.setCauses(&status, d.UncoveredChanges)
 	}
+	status.ReadingSince = nil
+	if reason == v1alpha1.ReasonProgressing {
+		status.ReadingSince = cmp.Or(d.before.ReadingSince.DeepCopy(), new(metav1.NewTime(d.now.Truncate(time.Second))))
+	}
 	d.setState(&status, phase, reason, message)
 	return status
 }
@@ -125,7 +130,7 @@ func (d decision) adoptedAt() *metav1.MicroTime {
 
 func (d decision) setState(status *v1alpha1.KickRequestStatus, phase v1alpha1.Phase, reason, message string) {
 	status.Phase = phase
-	for _, condition := range requeststatus.Conditions(phase, reason, requeststatus.WaitedFor(d.before, d.now)) {
+	for _, condition := range requeststatus.Conditions(phase, reason, requeststatus.WaitedFor(d.before, reason, d.now)) {
 		condition.Message = textutil.Truncate(message, maxMessage)
 		condition.ObservedGeneration = d.facts.RequestGeneration
 		condition.LastTransitionTime = metav1.NewTime(d.now.Truncate(time.Second))

@@ -117,7 +117,7 @@ func TestARecreatedImmutableSourceIsUnverified(t *testing.T) {
 	}
 }
 
-func TestAnExpiredFailureEndsOnlyWhenTheOldPodIsGone(t *testing.T) {
+func TestARolledBackRestartEndsOnlyWhenTheOldPodIsGone(t *testing.T) {
 	f := newFixture(t)
 	f.kick()
 	f.decide()
@@ -138,5 +138,5 @@ func TestAnExpiredFailureEndsOnlyWhenTheOldPodIsGone(t *testing.T) {
 		t.Errorf("the request stays %s after the old Pod is gone", f.reason())
 	}
 	f.steps = f.steps[:4]
-	f.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolledBack", "Failed/RolledBack")
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolledBack", "WaitingForRollout/RolloutInProgress")
 }

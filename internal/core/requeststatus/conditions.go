@@ -1,9 +1,11 @@
 package requeststatus
 
 import (
+	"cmp"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
@@ -11,20 +13,37 @@ import (
 // StalledAfter is how long a restart may wait for something that usually passes, such as a sync, before somebody has to look at it.
 const StalledAfter = 30 * time.Minute
 
-// WaitedFor returns how long the restart of a request has been waiting, for whichever reasons.
-func WaitedFor(status *v1alpha1.KickRequestStatus, now time.Time) time.Duration {
-	if status.Waited == nil {
-		return 0
+// stallsLater reports whether a request with this reason becomes Stalled once its state has lasted for StalledAfter.
+func stallsLater(reason string) bool {
+	return reason == v1alpha1.ReasonProgressing || reason == v1alpha1.ReasonStamping || waits[reason].kind == stallsIfItLasts
+}
+
+// waitBegan returns since when a request has been waiting, if it has the given reason now. It is zero if the wait only begins.
+func waitBegan(status *v1alpha1.KickRequestStatus, reason string) time.Time {
+	switch {
+	case reason == v1alpha1.ReasonProgressing:
+		return ptr.Deref(status.ReadingSince, metav1.Time{}).Time
+	case reason == v1alpha1.ReasonStamping && status.Ready().Reason == reason && status.CurrentRollout != nil:
+		return status.CurrentRollout.StartedAt.Time
+	case reason != v1alpha1.ReasonStamping && status.Waited != nil:
+		return status.Waited.Since.Time
+	default:
+		return time.Time{}
 	}
-	return now.Sub(status.Waited.Since.Time)
+}
+
+// WaitedFor returns how long a request has been waiting, if it has the given reason now. All waits at the gate count together.
+func WaitedFor(status *v1alpha1.KickRequestStatus, reason string, now time.Time) time.Duration {
+	return now.Sub(cmp.Or(waitBegan(status, reason), now))
 }
 
 // StallsAt returns when a request becomes Stalled only because its wait lasts, and zero for never.
 func StallsAt(status *v1alpha1.KickRequestStatus) time.Time {
-	if status.Waited == nil || waits[status.Ready().Reason].kind != stallsIfItLasts {
-		return time.Time{}
+	reason := status.Ready().Reason
+	if began := waitBegan(status, reason); stallsLater(reason) && !began.IsZero() {
+		return began.Add(StalledAfter)
 	}
-	return status.Waited.Since.Add(StalledAfter)
+	return time.Time{}
 }
 
 // Conditions returns the conditions of a request with this phase and reason, whose restart has waited for the given time. They have no
@@ -32,7 +51,7 @@ func StallsAt(status *v1alpha1.KickRequestStatus) time.Time {
 func Conditions(phase v1alpha1.Phase, reason string, waited time.Duration) []metav1.Condition {
 	statusOf := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}
 	needsUser := reason == v1alpha1.ReasonRestartDenied || reason == v1alpha1.ReasonPodsCrashing || waits[reason].kind == needsUserAction
-	lasts := waits[reason].kind == stallsIfItLasts && waited >= StalledAfter
+	lasts := stallsLater(reason) && waited >= StalledAfter
 	stalled := needsUser || lasts || phase == v1alpha1.PhaseFailed
 	restarted := metav1.ConditionUnknown
 	if phase.Terminal() {

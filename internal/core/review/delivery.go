@@ -30,7 +30,7 @@ func (r Review) Delivery() Delivery {
 		if reached && drained {
 			return Delivered
 		}
-	case assess.Failed, assess.FailureObsolete:
+	case assess.Failed:
 		if len(r.StaleChanges()) == 0 && drained && r.RolloutDone {
 			return Delivered
 		}

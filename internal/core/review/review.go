@@ -31,8 +31,8 @@ type Review struct {
 }
 
 // Of assesses and reviews a workload. The arguments are those of assess.Of, but the facts need the snapshot even of an idle workload.
-func Of(status *v1alpha1.KickRequestStatus, facts *assess.Facts, ttl time.Duration, now time.Time) Review {
-	return From(assess.Of(status, facts, ttl, now), status, facts, now)
+func Of(status *v1alpha1.KickRequestStatus, facts *assess.Facts, now time.Time) Review {
+	return From(assess.Of(status, facts, now), status, facts, now)
 }
 
 // From reviews an assessment that was made from the other arguments.

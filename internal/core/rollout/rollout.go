@@ -42,7 +42,7 @@ type State struct {
 	MinAvailable int32
 	// OnlyMissingPods is true if an incomplete workload has available Pods and no Pod to replace. It only lacks Pods, as after scaling up.
 	OnlyMissingPods bool
-	// ParallelPods is true for a StatefulSet with the Parallel policy. Its rollout replaces the last Pod even while others are not ready.
+	// ParallelPods is true for a StatefulSet with the Parallel policy. Its rollout can replace a Pod while others are not ready.
 	ParallelPods bool
 	// OrderedReady is true for any other StatefulSet. While one Pod is not ready, its rollout replaces no Pod, not even that Pod.
 	OrderedReady bool
@@ -77,6 +77,11 @@ func (s State) FailedOn(current *Revision) bool {
 // zero may still report a Pod.
 func (s State) Serves() bool { return s.Available && s.Replicas > 0 && !s.AllBelowPartition }
 
+// MayHaveOldPods reports whether Pods of an older template may be running.
+func (s State) MayHaveOldPods() bool {
+	return !s.Complete || s.OnDelete || s.Partitioned || s.HasReleases
+}
+
 // Degraded reports whether Pods are missing although none is left to replace.
 func (s State) Degraded() bool {
 	return s.Missing > 0 && s.Progress.Remaining == 0 && s.Progress.Updated > 0
@@ -93,6 +98,6 @@ type ManagerWrite struct {
 	Manager string
 	// At is in whole seconds. The API server does not update it for a write that only removes fields.
 	At time.Time
-	// OwnsTemplate is true if the manager owns fields of the Pod template.
-	OwnsTemplate bool
+	// OwnsTemplate is true if the manager owns fields of the Pod template, and OwnsReplicas if it owns the number of replicas.
+	OwnsTemplate, OwnsReplicas bool
 }

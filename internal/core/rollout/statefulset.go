@@ -5,6 +5,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -22,8 +23,12 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	desired := state.Replicas
 	toUpdate := max(0, desired-partition(set))
 	state.AllBelowPartition = state.Partitioned && toUpdate == 0
-	if state.OnDelete || toUpdate == 0 {
+	switch rolling := set.Spec.UpdateStrategy.RollingUpdate; {
+	case state.OnDelete, toUpdate == 0:
 		state.MinAvailable = desired
+	case state.ParallelPods && rolling != nil && rolling.MaxUnavailable != nil:
+		// The API server stores this field only if its controller obeys it. Otherwise a ready Pod is replaced even while others are down.
+		state.MinAvailable = max(0, desired-max(1, scaledValue(rolling.MaxUnavailable, intstr.FromInt32(1), desired, false)))
 	}
 	switch {
 	case status.ObservedGeneration < set.Generation:

@@ -94,7 +94,7 @@ func answerOf(in Input, r Report) Answer {
 func isStalled(in Input, d Decision) bool {
 	var waited time.Duration
 	if in.Request != nil {
-		waited = requeststatus.WaitedFor(&in.Request.Status, in.Now)
+		waited = requeststatus.WaitedFor(&in.Request.Status, d.Reason, in.Now)
 	}
 	return meta.IsStatusConditionTrue(requeststatus.Conditions(v1alpha1.Phase(d.Phase), d.Reason, waited), v1alpha1.ConditionStalled)
 }

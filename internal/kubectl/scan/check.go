@@ -16,7 +16,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
-	"github.com/kick-dev/kick/internal/kubectl/inspect"
 )
 
 // checker checks the Pods of an inventory.
@@ -199,5 +198,5 @@ func (c *checker) review(o *owner) review.Review {
 	if o.request != nil {
 		status = &o.request.Status
 	}
-	return review.Of(status, &known, inspect.Settings(c.kick).TTL, c.now)
+	return review.Of(status, &known, c.now)
 }

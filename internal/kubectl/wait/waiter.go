@@ -118,7 +118,7 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 	if !gathered.Policy.Managed() {
 		return checkResult{}, fmt.Errorf("%s, so KICK will not restart it", selection.NotManagedMessage(w.key))
 	}
-	if found := assess.Of(input.Status(), &gathered, input.Settings.TTL, w.cluster.Now()); found.TemplateUsedElsewhere {
+	if found := assess.Of(input.Status(), &gathered, w.cluster.Now()); found.TemplateUsedElsewhere {
 		return checkResult{}, fmt.Errorf("cannot wait for %s: %s", w.key.ID(), review.Message(&found, &gathered))
 	}
 	if input.PodsForbidden {
@@ -281,7 +281,7 @@ func (w *waiter) evaluate(input explain.Input) (checkResult, error) {
 		manual = cmp.Or(requeststatus.CoveringManualRestart(status, manual), manual)
 	}
 	required := input.Facts.WithChanges(*w.requiredChanges, manual)
-	reviewed := review.Of(status, &required, input.Settings.TTL, w.cluster.Now())
+	reviewed := review.Of(status, &required, w.cluster.Now())
 	switch delivery := reviewed.Delivery(); {
 	case delivery == review.Delivered:
 		return deliveredResult(input, reviewed, w.readStates), nil

@@ -853,6 +853,12 @@ spec:
                     description: revision identifies the ReplicaSet or ControllerRevision
                       of this rollout. It is set once the rollout is complete.
                     type: string
+                  scaledTo:
+                    description: |-
+                      scaledTo is the number of replicas that the workload last had during the restart, if that differs from before.replicas. It shows
+                      whether a write that removes the restart annotation has changed the replicas too.
+                    format: int32
+                    type: integer
                   silentNodes:
                     description: silentNodes lists up to 256 nodes that were not ready
                       when the request finished. An old Pod may still be running on
@@ -1329,12 +1335,18 @@ spec:
                     type: integer
                   revision:
                     description: revision identifies the ReplicaSet or ControllerRevision
-                      that is being rolled out.
+                      that is being rolled out. It is empty until there is one.
                     type: string
                 required:
                 - madeAt
                 - revision
                 type: object
+              readingSince:
+                description: readingSince is when the request began to wait for KICK
+                  to read a Secret or ConfigMap. The request is Stalled 30 minutes
+                  later.
+                format: date-time
+                type: string
               waitReported:
                 description: |-
                   waitReported is true once KICK has emitted the event KickDelayed on the workload, which reports that the next restart waits for more

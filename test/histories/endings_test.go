@@ -1,0 +1,167 @@
+package histories
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// ending is a row of the table of endings in docs/model.md: a state of a request whose cause does not go away by itself.
+type ending struct {
+	kind v1alpha1.WorkloadKind
+	// cause leads to the state, with a change of the Secret.
+	cause func(*scenario)
+	// reason is that of the state, two minutes later.
+	reason string
+	// named is true if the reason names a user whom the request waits for. Any other state has to become Stalled.
+	named bool
+	// advice is part of the message after an hour, and follow does what it says.
+	advice string
+	follow func(*scenario)
+}
+
+func (s *scenario) askForRestart() {
+	s.w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "alice"})
+}
+
+func (s *scenario) setPaused(paused bool) {
+	s.w.updateSpec(func(spec *workloadSpec) { spec.paused = paused })
+}
+
+func (s *scenario) restartController() {
+	s.w.controllerDown = false
+	s.w.resync()
+}
+
+// rotateAfter returns a cause that prepares the cluster, and then changes the Secret.
+func rotateAfter(prepare func(*scenario)) func(*scenario) {
+	return func(s *scenario) {
+		prepare(s)
+		s.c.advance(2 * time.Second)
+		s.rotate("2")
+	}
+}
+
+// duringRestart returns a cause that acts 45 seconds into a slow restart.
+func duringRestart(act func(*scenario)) func(*scenario) {
+	return func(s *scenario) {
+		s.w.timing.startup = time.Minute
+		s.rotate("2")
+		s.c.advance(45 * time.Second)
+		act(s)
+	}
+}
+
+var endingsBeforeTheRestart = map[string]ending{
+	"the Deployment is paused": {
+		cause: rotateAfter(func(s *scenario) { s.setPaused(true) }), reason: v1alpha1.ReasonPaused, named: true,
+		advice: "kubectl rollout resume", follow: func(s *scenario) { s.setPaused(false) },
+	},
+	"a deploy has no image": {
+		cause: rotateAfter(func(s *scenario) { s.deployImage(true) }), reason: v1alpha1.ReasonRolloutBlocked,
+		advice: "kubectl rollout undo", follow: func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.id = templateID{} }) },
+	},
+	"a deploy never begins": {
+		cause: rotateAfter(func(s *scenario) {
+			s.w.controllerDown = true
+			s.deployImage(false)
+		}),
+		reason: v1alpha1.ReasonRolloutBlocked, advice: "check that the controller runs", follow: (*scenario).restartController,
+	},
+	"a deploy with the change never ends": {
+		cause: func(s *scenario) {
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: defaultQuiet} })
+			s.rotate("2")
+			s.c.advance(2 * time.Second)
+			s.w.timing.startup = 1000 * time.Hour
+			s.deployImage(false)
+		},
+		reason: v1alpha1.ReasonRolloutInProgress, advice: "kubectl rollout undo",
+		follow: func(s *scenario) {
+			s.w.timing.startup = time.Second
+			s.w.updateSpec(func(spec *workloadSpec) { spec.id = templateID{} })
+		},
+	},
+	"a source cannot be read": {
+		cause: func(s *scenario) {
+			s.c.losesSourceReads = true
+			s.rotate("2")
+			s.askForRestart()
+		},
+		reason: v1alpha1.ReasonProgressing, advice: "secret/db", follow: func(s *scenario) { s.c.losesSourceReads = false },
+	},
+}
+
+var endingsOfTheRestart = map[string]ending{
+	"the patch never arrives": {
+		cause: rotateAfter(func(s *scenario) { s.c.losesRestarts = true }), reason: v1alpha1.ReasonStamping,
+		advice: "check KICK's log", follow: func(s *scenario) { s.c.losesRestarts = false },
+	},
+	"the patch is denied": {
+		cause: rotateAfter(func(s *scenario) { s.c.deniesRestarts = true }), reason: v1alpha1.ReasonRestartDenied,
+		advice: "no restarts today", follow: func(s *scenario) { s.c.deniesRestarts = false },
+	},
+	"the rollout never begins": {
+		kind: v1alpha1.StatefulSet, cause: rotateAfter(func(s *scenario) { s.w.controllerDown = true }),
+		reason: v1alpha1.ReasonRolloutBlocked, advice: "has not observed", follow: (*scenario).restartController,
+	},
+	"the new Pods are never ready": {
+		cause: func(s *scenario) { s.rotate("2" + string(staysNotReady)) }, reason: v1alpha1.ReasonRollingOut,
+		advice: "progress deadline", follow: func(s *scenario) { s.rotate("3") },
+	},
+	"the new Pods crash": {
+		cause: func(s *scenario) { s.rotate("2" + string(crashes)) }, reason: v1alpha1.ReasonPodsCrashing,
+		advice: "progress deadline", follow: func(s *scenario) { s.rotate("3") },
+	},
+	"the Deployment is paused during the restart": {
+		cause: duringRestart(func(s *scenario) { s.setPaused(true) }), reason: v1alpha1.ReasonPaused, named: true,
+		advice: "kubectl rollout resume", follow: func(s *scenario) { s.setPaused(false) },
+	},
+	"the strategy is OnDelete": {
+		kind:   v1alpha1.StatefulSet,
+		cause:  rotateAfter(func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.onDelete = true }) }),
+		reason: v1alpha1.ReasonAwaitingManualReplacement, named: true,
+		advice: "delete the old Pods", follow: func(s *scenario) { s.w.followAdvice() },
+	},
+	"the restart is undone": {
+		cause: duringRestart((*scenario).undo), reason: v1alpha1.ReasonRolledBack,
+		advice: "kubectl kick restart", follow: (*scenario).askForRestart,
+	},
+	"the restart is undone, and the value corrected": {
+		cause: duringRestart((*scenario).undo), reason: v1alpha1.ReasonRolledBack,
+		advice: "at the next change", follow: func(s *scenario) { s.rotate("3") },
+	},
+}
+
+// The waits at the gate name their check, and the random histories end each of them.
+func TestNoStateLastsUnnoticedAndItsAdviceEndsIt(t *testing.T) {
+	for _, table := range []map[string]ending{endingsBeforeTheRestart, endingsOfTheRestart} {
+		for name, row := range table {
+			t.Run(name, row.walk)
+		}
+	}
+}
+
+func (e ending) walk(t *testing.T) {
+	s := newScenario(t, cmp.Or(e.kind, v1alpha1.Deployment), 1)
+	s.startLeader()
+	s.c.advance(time.Minute)
+	e.cause(s)
+	s.c.advance(2 * time.Minute)
+	if reasonOf(s.status()) != e.reason {
+		t.Fatalf("the request is %s, want %s", s.c.describeRequest(s.w), e.reason)
+	}
+	s.c.advance(time.Hour)
+	if s.stalled() == e.named || !strings.Contains(s.status().Ready().Message, e.advice) {
+		t.Fatalf("after an hour the request is %s, and Stalled is %t", s.c.describeRequest(s.w), s.stalled())
+	}
+	e.follow(s)
+	s.c.advance(time.Hour)
+	s.expectPhase(v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired)
+	s.expectFresh()
+}

@@ -1,0 +1,154 @@
+package histories
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// This file has what happens around a restart, and how KICK reads it.
+
+func (s *scenario) status() *v1alpha1.KickRequestStatus { return &s.c.objects.request(s.w.key).Status }
+
+func (s *scenario) stalled() bool {
+	return meta.IsStatusConditionTrue(s.status().Conditions, v1alpha1.ConditionStalled)
+}
+
+// slowRestart returns a Deployment 45 seconds into a restart that takes three minutes.
+func slowRestart(t *testing.T) *scenario {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.startLeader()
+	s.w.timing.startup = time.Minute
+	s.rotate("2")
+	s.c.advance(45 * time.Second)
+	s.expectRestarts(1)
+	return s
+}
+
+func (s *scenario) undo() { s.w.updateSpec(func(spec *workloadSpec) { spec.id.stamp = "" }) }
+
+func TestAPodMayWaitFiveMinutesForANode(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.startLeader()
+	s.w.timing.schedule = 8 * time.Minute
+	s.rotate("2")
+	for range 28 {
+		if s.c.advance(10 * time.Second); s.stalled() {
+			t.Fatal(s.c.describeRequest(s.w))
+		}
+	}
+	s.w.timing.schedule = time.Second
+	s.c.advance(90 * time.Second)
+	s.expectStalled(v1alpha1.ReasonRolloutBlocked, "fix the cause")
+	if message := s.status().Ready().Message; strings.Contains(message, "undo") {
+		t.Errorf("an undo would end the restart: %s", message)
+	}
+	s.c.advance(5 * time.Minute)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+	s.expectRestarts(1)
+}
+
+func TestARevertedCommitThatRestoresAPrunedSourceRestartsNothing(t *testing.T) {
+	const usesOthers = 7
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.startLeader()
+	s.c.advance(time.Minute)
+	s.w.timing.startup = 24 * time.Hour
+	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = usesOthers })
+	s.c.advance(time.Second)
+	restore := func() { s.c.write(db, map[string]string{"a": contentMark + "-1"}) }
+	s.c.remove(db)
+	s.c.advance(95 * time.Second)
+	restore()
+	s.w.timing.startup = time.Second
+	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 0 })
+	s.c.advance(time.Hour)
+	s.expectRestarts(0)
+
+	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = usesOthers })
+	s.c.remove(db)
+	s.c.advance(2 * time.Hour)
+	if record := s.c.records().Get(sourceKey(db)); record != nil {
+		t.Errorf("no Pod uses the source any more, and its record stays: %+v", record)
+	}
+}
+
+func TestOnlyAWriteThatMayBeAnUndoEndsARestart(t *testing.T) {
+	for name, tc := range map[string]struct {
+		write func(*scenario)
+		undo  bool
+	}{
+		"Terraform scales up":           {func(s *scenario) { s.w.writeBack("terraform", "", 4) }, false},
+		"Terraform scales down":         {func(s *scenario) { s.w.writeBack("terraform", "", 2) }, false},
+		"kubectl rollout undo":          {(*scenario).undo, true},
+		"helm rollback, to fewer Pods":  {func(s *scenario) { s.w.writeBack("helm", "", 2) }, true},
+		"kubectl replace with a backup": {func(s *scenario) { s.w.writeBack("kubectl-replace", "", 2) }, true},
+		"an undo after Terraform has scaled": {func(s *scenario) {
+			s.w.writeBack("terraform", s.w.spec.id.stamp, 4)
+			s.c.advance(time.Second)
+			s.undo()
+		}, true},
+		"an undo while an autoscaler scales": {func(s *scenario) {
+			s.w.updateSpec(func(spec *workloadSpec) { spec.replicas = 4 })
+			s.undo()
+		}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := slowRestart(t)
+			tc.write(s)
+			s.c.advance(20 * time.Minute)
+			if tc.undo {
+				s.expectStalled(v1alpha1.ReasonRolledBack, "kubectl kick restart")
+				s.expectRestarts(1)
+			} else {
+				s.expectPhase(v1alpha1.PhaseSucceeded)
+				s.expectFresh()
+			}
+		})
+	}
+}
+
+func TestAFailureEndsWhenNoStalePodIsLeft(t *testing.T) {
+	s := slowRestart(t)
+	s.undo()
+	for _, p := range s.w.live() {
+		if p.revision.id.stamp != "" {
+			continue
+		}
+		s.c.advance(5 * time.Minute)
+		s.expectPhase(v1alpha1.PhaseFailed)
+		s.w.deletePod(p)
+		s.w.resync()
+	}
+	s.c.advance(5 * time.Minute)
+	s.expectPhase(v1alpha1.PhaseNoLongerRequired)
+	s.expectRestarts(1)
+}
+
+// revertAtOnce is an operator that resets the template, for an hour.
+func (s *scenario) revertAtOnce() {
+	for range 3600 {
+		s.c.advance(time.Second)
+		s.undo()
+	}
+}
+
+func TestTheHistoryHasTheFailureOfTheRequest(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.startLeader()
+	s.w.timing.startup = time.Minute
+	s.w.timing.controller = 900 * time.Millisecond
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+		p.Restart.MinInterval = &v1alpha1.Duration{Duration: 30 * time.Second}
+	})
+	s.rotate("2")
+	s.revertAtOnce()
+	s.expectStalled(v1alpha1.ReasonStampRemoved, "4 times")
+	if last := s.status().History[0]; last.Result != v1alpha1.ReasonStampRemoved || last.Failure == "" {
+		t.Errorf("the history says %+v", last)
+	}
+}
