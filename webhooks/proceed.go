@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/util/validation/field"
-	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
@@ -14,7 +14,7 @@ import (
 func (w *requestWrite) validateProceed(ctx context.Context) field.ErrorList {
 	proceed := w.updated.Spec.Proceed
 	path := field.NewPath("spec", "proceed")
-	if proceed == nil || ptr.Equal(w.old.Spec.Proceed, proceed) {
+	if proceed == nil || equality.Semantic.DeepEqual(w.old.Spec.Proceed, proceed) {
 		return nil
 	}
 	errs := w.validateClusterOverride(ctx, path, proceed.Override, proceed.ClusterOverride)

@@ -72,6 +72,11 @@ type Proceed struct {
 	// +kubebuilder:validation:MaxLength=512
 	RequestedBy string `json:"requestedBy"`
 
+	// requestedAt is when the user made the decision. KICK applies each decision once, so a new time applies it to a later change.
+	//
+	// +optional
+	RequestedAt *metav1.MicroTime `json:"requestedAt,omitempty"`
+
 	// override must be true if a ClusterKickPolicy requires the canary. To set it, you need the RBAC verb "override" on kickrequests.
 	//
 	// +optional

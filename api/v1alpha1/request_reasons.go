@@ -119,7 +119,7 @@ const (
 	ReasonAwaitingCopy = "AwaitingCopy"
 	// ReasonCanaryFailed (WaitingForGate): the canary, which restarted with the change first, has failed. This workload keeps its old Pods.
 	// Ends: When the canary recovers, or a canary succeeds with corrected content.
-	// Do: Fix the Secret or ConfigMap, or fix the canary. To continue without the canary, run `kubectl kick proceed`.
+	// Do: Fix the Secret or ConfigMap, or fix the canary. To continue without the canary, run the command in the message.
 	ReasonCanaryFailed = "CanaryFailed"
 	// ReasonConcurrencyLimit (WaitingForGate): a concurrency limit is reached, or another workload with the same PodDisruptionBudget is
 	// restarting. The message says which.
@@ -181,9 +181,10 @@ const (
 	// Ends: When you fix the workload or roll it back. KICK then restarts it if any Pods are stale.
 	// Do: Fix what the message names, or run `kubectl rollout undo`. `kubectl kick restart` skips this wait.
 	//
-	// ReasonRolloutBlocked (Executing): KICK's restart cannot continue. Possible causes: the new Pods cannot start, a quota refuses them, a
-	// StatefulSet or Argo Rollout does not replace a Pod that is down, or a new Pod does not become ready and a check blocks the restart
-	// with the corrected content. With `OnDelete`, a new Pod of a canary has had `restart.rolloutDeadline` to become ready, and is not
+	// ReasonRolloutBlocked (Executing): KICK's restart cannot continue. Possible causes: the rollout has not begun, the new Pods cannot
+	// start or have had no node for five minutes, a quota refuses them, a Pod that is down blocks a StatefulSet or Argo Rollout, or a new
+	// Pod does not become ready and a check blocks the restart with the corrected content.
+	// With `OnDelete`, a new Pod of a canary has had `restart.rolloutDeadline` to become ready, and is not
 	// ready or has not passed the soak time.
 	// Ends: When the cause is fixed. Kubernetes can take minutes to create a refused Pod again.
 	// Except with `OnDelete`, the request fails after `restart.rolloutDeadline` without progress.
@@ -207,7 +208,7 @@ const (
 	// ReasonStamping (Executing): the restart is starting. KICK is about to set the `restartedAt` annotation, or `spec.restartAt` of an
 	// Argo Rollout. The reason also appears before KICK restores an annotation that was removed.
 	// Ends: Automatically.
-	// Do: Nothing.
+	// Do: Nothing. If the reason persists, check KICK's logs.
 	ReasonStamping = "Stamping"
 	// ReasonRollingOut (Executing): KICK has triggered the restart, and the workload's controller is replacing the Pods.
 	// Ends: Automatically, when the old Pods are gone. The request fails after `restart.rolloutDeadline` without progress.

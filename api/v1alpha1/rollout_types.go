@@ -115,16 +115,28 @@ type Rollout struct {
 	// +optional
 	Before *Health `json:"before,omitempty"`
 
-	// scaledTo is the number of replicas that the workload last had during the restart, if that differs from before.replicas. It shows
-	// whether a write that removes the restart annotation has changed the replicas too.
+	// lastSeen is the last spec of the workload in which KICK has seen stamp. It shows what else a write that removes the stamp has changed.
 	//
 	// +optional
-	ScaledTo *int32 `json:"scaledTo,omitempty"`
+	LastSeen *SpecVersion `json:"lastSeen,omitempty"`
 
 	// draft is the history entry for this restart. KICK moves it to status.history once the value in stamp is set on the workload.
 	//
 	// +optional
 	Draft *RestartRecord `json:"draft,omitempty"`
+}
+
+// SpecVersion describes one version of the spec of a workload.
+type SpecVersion struct {
+	// generation is the workload's metadata.generation.
+	//
+	// +required
+	Generation int64 `json:"generation"`
+
+	// replicas is the number of Pods that the workload should run.
+	//
+	// +optional
+	Replicas int32 `json:"replicas,omitempty"`
 }
 
 // CheckedScope records which keys of a source, and which containers, KICK has checked.

@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -69,4 +70,68 @@ func TestCanaryThatRecoversWithAFixDoesNotPassTheBadContent(t *testing.T) {
 		s.c.advance(2 * time.Minute)
 		s.expectCanaryFailed(s.w)
 	}
+}
+
+func (w *workload) proceed() {
+	r := w.c.objects.request(w.key).DeepCopy()
+	r.Generation++
+	r.Spec.Proceed = &v1alpha1.Proceed{Stamp: r.Status.CurrentRollout.ID(), RequestedBy: "alice"}
+	r.Spec.Proceed.RequestedAt = new(metav1.NewMicroTime(w.c.now))
+	w.c.put(r)
+}
+
+func TestEachChangeNeedsItsOwnProceed(t *testing.T) {
+	s, small := withCanary(t)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+		p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: time.Minute}
+		p.Restart.MaxQuiet = p.Restart.QuietPeriod
+	})
+	small.timing.stuck = true
+	s.rotate("2")
+	s.c.advance(time.Hour)
+	small.proceed()
+	s.c.advance(time.Hour)
+	s.expectFresh()
+
+	s.rotate("3")
+	s.c.advance(2 * time.Second)
+	for _, p := range small.live() { // The canary gets the change without a restart.
+		small.deletePod(p)
+	}
+	small.resync()
+	s.c.advance(time.Hour)
+	s.expectStalled(v1alpha1.ReasonCanaryFailed, "kubectl kick proceed")
+	small.proceed()
+	s.c.advance(time.Hour)
+	s.expectFresh()
+}
+
+func TestAFailureOutlivesTheChangesOfOtherKeys(t *testing.T) {
+	const readsKeyB = 10
+	s, _ := withCanary(t)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Discovery.Granularity = v1alpha1.GranularityKey })
+	s.c.create(workloadKey{v1alpha1.Deployment, "other"}, workloadSpec{replicas: 1, id: templateID{layout: readsKeyB}}, fastTiming)
+	s.c.advance(time.Minute)
+	s.rotate("2" + string(crashes))
+	for i := range 8 {
+		s.c.advance(time.Hour)
+		s.c.write(db, map[string]string{"a": s.c.content(db).data["a"], "b": fmt.Sprint(contentMark, i)})
+	}
+	s.c.advance(time.Hour)
+	s.expectCanaryFailed(s.w)
+}
+
+func TestOneOfSeveralOnDeleteWorkloadsIsTheCanary(t *testing.T) {
+	s := newScenario(t, v1alpha1.StatefulSet, 1)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.onDelete = true })
+	small := s.c.create(workloadKey{v1alpha1.DaemonSet, "small"}, workloadSpec{replicas: 1, onDelete: true}, fastTiming)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
+	s.startLeader()
+	s.c.advance(time.Minute)
+	s.rotate("2")
+	s.c.advance(time.Hour)
+	s.expectRestarts(1)
+	small.followAdvice()
+	s.c.advance(time.Hour)
+	s.expectRestarts(2)
 }

@@ -75,7 +75,10 @@ var endingsBeforeTheRestart = map[string]ending{
 	},
 	"a deploy with the change never ends": {
 		cause: func(s *scenario) {
-			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: defaultQuiet} })
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+				p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: defaultQuiet}
+				p.Restart.MaxQuiet = p.Restart.QuietPeriod
+			})
 			s.rotate("2")
 			s.c.advance(2 * time.Second)
 			s.w.timing.startup = 1000 * time.Hour

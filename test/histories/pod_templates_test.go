@@ -98,6 +98,7 @@ var podLayouts = []podLayout{
 	}},
 	{apps: []string{"app"}},
 	{apps: []string{"app"}, uses: []use{{"app", mail, subPath, "a", true}}},
+	{apps: []string{"app"}, uses: []use{{"app", db, envKey, "b", true}}},
 }
 
 func (s podLayout) containers() []string { return slices.Concat(s.inits, s.sidecars, s.apps) }

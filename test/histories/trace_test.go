@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -30,6 +31,9 @@ func (t *tracer) delayed(by time.Duration) { t.Lag = max(t.Lag, by+tolerance) }
 
 func (t *tracer) sourceWritten(name sourceref.Source) {
 	write := judge.Write{At: t.c.now, Source: name.String(), Content: t.c.content(name).data, BeforePods: len(t.c.workloads) == 0}
+	if t.restoresContentOfHazard(write) {
+		t.hazard(name)
+	}
 	t.Writes = append(t.Writes, write)
 }
 
@@ -55,6 +59,18 @@ func (t *tracer) specChanged(w *workload, before workloadSpec) {
 	if w.spec.id != before.id {
 		t.act(w, judge.Deployed)
 	}
+}
+
+// restoresContentOfHazard reports whether a write only creates a source again with content that has met a hazard, as a Helm hook does.
+func (t *tracer) restoresContentOfHazard(write judge.Write) bool {
+	for _, earlier := range slices.Backward(t.Writes) {
+		if earlier.Source == write.Source && earlier.Content != nil {
+			return maps.Equal(earlier.Content, write.Content) && slices.ContainsFunc(t.Hazards, func(hazard judge.Hazard) bool {
+				return hazard.Source == write.Source && !hazard.At.Before(earlier.At)
+			})
+		}
+	}
+	return false
 }
 
 func (t *tracer) hazard(name sourceref.Source) {

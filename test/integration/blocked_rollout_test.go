@@ -3,6 +3,8 @@
 package integration
 
 import (
+	"time"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
@@ -89,4 +91,21 @@ var _ = Describe("A volume for one node", func() {
 		Expect(pluginOutput(ctx, "preview", "-f", manifest(selectAllPolicy(namespace)))).To(
 			ContainSubstring("the PersistentVolumeClaim data is ReadWriteOnce"))
 	}, NodeTimeout(pollTimeout))
+})
+
+var _ = Describe("A restart whose ControllerRevision is refused", func() {
+	It("is stalled, fails at its deadline, and succeeds once the quota is gone", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "db", "1")
+		w := statefulSet(namespace, "db", envFromSecret("db"))
+		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Restart.RolloutDeadline = lasts(12 * time.Second) }, source, w)
+		quota := quotaOf(ctx, namespace, "count/controllerrevisions.apps", 1)
+		rewrite(ctx, source, "2")
+		Eventually(requestMessage).WithArguments(ctx, w).Should(ContainSubstring("the rollout has not begun"))
+		waitForPhase(ctx, v1alpha1.PhaseFailed, w)
+
+		Expect(k8s.Delete(ctx, quota)).To(Succeed())
+		change(ctx, w, func(s *appsv1.StatefulSet) { s.Labels = map[string]string{"ends": "the-backoff"} })
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
+	}, NodeTimeout(pollTimeout*2))
 })

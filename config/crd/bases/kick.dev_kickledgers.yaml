@@ -126,6 +126,12 @@ spec:
                         the canary. To set it, you need the RBAC verb "override" on
                         kickrequests.
                       type: boolean
+                    requestedAt:
+                      description: requestedAt is when the user made the decision.
+                        KICK applies each decision once, so a new time applies it
+                        to a later change.
+                      format: date-time
+                      type: string
                     requestedBy:
                       description: requestedBy is the Kubernetes user name of the
                         user who made the decision. The webhook rejects any name other

@@ -162,6 +162,12 @@ spec:
                       the canary. To set it, you need the RBAC verb "override" on
                       kickrequests.
                     type: boolean
+                  requestedAt:
+                    description: requestedAt is when the user made the decision. KICK
+                      applies each decision once, so a new time applies it to a later
+                      change.
+                    format: date-time
+                    type: string
                   requestedBy:
                     description: requestedBy is the Kubernetes user name of the user
                       who made the decision. The webhook rejects any name other than
@@ -834,6 +840,23 @@ spec:
                       on the workload. If the value is missing later, a user or tool
                       removed it.
                     type: boolean
+                  lastSeen:
+                    description: lastSeen is the last spec of the workload in which
+                      KICK has seen stamp. It shows what else a write that removes
+                      the stamp has changed.
+                    properties:
+                      generation:
+                        description: generation is the workload's metadata.generation.
+                        format: int64
+                        type: integer
+                      replicas:
+                        description: replicas is the number of Pods that the workload
+                          should run.
+                        format: int32
+                        type: integer
+                    required:
+                    - generation
+                    type: object
                   manual:
                     description: manual is true if this restart was requested through
                       spec.manual.
@@ -848,12 +871,6 @@ spec:
                     description: revision identifies the ReplicaSet or ControllerRevision
                       of this rollout. It is set once the rollout is complete.
                     type: string
-                  scaledTo:
-                    description: |-
-                      scaledTo is the number of replicas that the workload last had during the restart, if that differs from before.replicas. It shows
-                      whether a write that removes the restart annotation has changed the replicas too.
-                    format: int32
-                    type: integer
                   silentNodes:
                     description: silentNodes lists up to 256 nodes that were not ready
                       when the request finished. An old Pod may still be running on

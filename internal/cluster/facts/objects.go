@@ -13,6 +13,7 @@ func SetWorkload(facts *assess.Facts, w *workload.Workload) {
 	facts.Name = w.Key.Name
 	facts.Target = w.Key.ID().String()
 	facts.Stamp = w.Stamp()
+	facts.Generation = w.Generation()
 	facts.Owner = w.Owner()
 	facts.CreatedAt = w.Object().GetCreationTimestamp().Time
 	facts.Rollout = w.RolloutState()

@@ -159,7 +159,7 @@ func assessOpen(in *input) Assessment {
 	case evicting && in.facts.Eviction.OverlappingBudgetsMessage() != "":
 		return in.withStampIssued().is(EvictionsFailing)
 	case in.followsOwnStamp():
-		return assessOwnRollout(in.withRestartStarted().withReplicasSeen())
+		return assessOwnRollout(in.withRestartStarted().withSpecSeen())
 	case onlyWithdrawn && in.lastFailed():
 		return in.is(WithdrawnAfterFailure)
 	case !in.Stage.Executing():

@@ -55,6 +55,8 @@ type Facts struct {
 
 	// Stamp is the restartedAt annotation on the Pod template or the restartAt of an Argo Rollout, whoever wrote it.
 	Stamp string
+	// Generation is that of the workload's spec.
+	Generation int64
 	// Live is true if the workload was read from the API server, or if the stamp will be bound to the cached version.
 	Live bool
 	// Writes are the last writes of others to the workload, where they are known.
@@ -113,6 +115,7 @@ func (f Facts) WithChanges(observed Observed, manual *v1alpha1.ManualRestart) Fa
 // same.
 func (f Facts) AfterRestart(stamp string, now time.Time) Facts {
 	f.Stamp = stamp
+	f.Generation++
 	f.IssuedStamp = stamp
 	f.IssuedAt = now
 	f.Denial = Denial{}

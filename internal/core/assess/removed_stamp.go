@@ -5,8 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/utils/ptr"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
@@ -61,10 +59,11 @@ func mayBeUndo(in *input) bool {
 	return in.Stamp == Removed && duringRollout && hadTimeToReact && !scaledByRemover(in)
 }
 
-// scaledByRemover reports whether a deployment tool has written the replicas together with a template that lacks the stamp. An undo changes
+// scaledByRemover reports whether a deployment tool has changed the replicas in the write that removed the stamp. An undo changes
 // only the template. A person can restore the replicas too with helm or kubectl, so their writes prove nothing.
 func scaledByRemover(in *input) bool {
-	if in.facts.Rollout.Replicas == ptr.Deref(in.Restart.ScaledTo, replicasBefore(in.Restart)) {
+	seen := in.Restart.LastSeen
+	if seen == nil || in.facts.Generation != seen.Generation+1 || in.facts.Rollout.Replicas == seen.Replicas {
 		return false
 	}
 	return slices.ContainsFunc(in.facts.Writes, func(write rollout.ManagerWrite) bool {
@@ -73,17 +72,10 @@ func scaledByRemover(in *input) bool {
 	})
 }
 
-// withReplicasSeen records how many replicas the workload has while the stamp is on its template.
-func (in input) withReplicasSeen() *input {
+// withSpecSeen records the spec of a workload that has the stamp on its template.
+func (in input) withSpecSeen() *input {
 	restart := *in.Restart
-	restart.ScaledTo = nil
-	if replicas := in.facts.Rollout.Replicas; replicas != replicasBefore(&restart) {
-		restart.ScaledTo = &replicas
-	}
+	restart.LastSeen = &v1alpha1.SpecVersion{Generation: in.facts.Generation, Replicas: in.facts.Rollout.Replicas}
 	in.Restart = &restart
 	return &in
-}
-
-func replicasBefore(restart *v1alpha1.Rollout) int32 {
-	return ptr.Deref(restart.Before, v1alpha1.Health{}).Replicas
 }

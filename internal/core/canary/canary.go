@@ -66,6 +66,8 @@ type Peer struct {
 	Crashing, CopyChangedAgain bool
 	// NoRequest is true if the workload has no request on which a user could run kubectl kick proceed.
 	NoRequest bool
+	// OnDelete is true if somebody has to delete its Pods. LastResort is true if it is the canary although it is Blocked.
+	OnDelete, LastResort bool
 	// Surges is true if old Pods keep serving until new Pods are ready.
 	Surges   bool
 	Replicas int32
@@ -75,7 +77,7 @@ type Peer struct {
 // if its label or its namespace asks for that.
 func Choose(peers []Peer, n int) []Peer {
 	eligible := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool {
-		requested := p.HasCanaryLabel || p.InCanaryNamespace
+		requested := p.HasCanaryLabel || p.InCanaryNamespace || p.LastResort
 		ineligible := p.State == Blocked && !requested
 		return p.State == NotAffected || ineligible
 	})
@@ -84,7 +86,7 @@ func Choose(peers []Peer, n int) []Peer {
 			trueFirst(a.restarted(), b.restarted()), a.RestartedAt.Compare(b.RestartedAt), // A restarted canary stays the canary.
 			trueFirst(a.HasCanaryLabel, b.HasCanaryLabel),
 			trueFirst(a.State != Blocked, b.State != Blocked),
-			trueFirst(a.Surges, b.Surges), cmp.Compare(a.Replicas, b.Replicas),
+			trueFirst(!a.OnDelete, !b.OnDelete), trueFirst(a.Surges, b.Surges), cmp.Compare(a.Replicas, b.Replicas),
 			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Namespace, b.Namespace))
 	})
 	return eligible[:min(n, len(eligible))]

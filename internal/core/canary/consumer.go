@@ -40,7 +40,8 @@ func (c *Consumer) participates() bool { return c.Policy.Canaries() > 0 || c.Has
 func (c *Consumer) asPeer(state State) Peer {
 	return Peer{
 		ID: c.ID, UID: c.UID, State: state, HasCanaryLabel: c.HasCanaryLabel,
-		NoRequest: c.Request == nil || c.Request.Status.CurrentRollout == nil, Surges: c.Rollout.Surges, Replicas: c.Rollout.Replicas,
+		NoRequest: c.Request == nil || c.Request.Status.CurrentRollout == nil,
+		OnDelete:  c.Rollout.OnDelete, Surges: c.Rollout.Surges, Replicas: c.Rollout.Replicas,
 	}
 }
 

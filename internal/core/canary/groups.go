@@ -151,6 +151,16 @@ func (p *Peers) peersOf(candidates []candidate, source sourceref.Source, input I
 			peers = append(peers, p.peerOf(c, source, input))
 		}
 	}
+	isSelfOnDelete := func(peer Peer) bool { return peer.ID == p.Self && peer.OnDelete }
+	if !slices.ContainsFunc(peers, isSelfOnDelete) || len(Choose(peers, 1)) > 0 {
+		return peers
+	}
+	// No workload can try the change soon. KICK must not ask users to delete the Pods of all of them, so a blocked one is the canary.
+	for i, peer := range peers {
+		peers[i].LastResort = slices.ContainsFunc(candidates, func(c candidate) bool {
+			return c.ID == peer.ID && c.needsRestart(freshness.Changes{source: c.changedAt})
+		})
+	}
 	return peers
 }
 
@@ -165,7 +175,9 @@ func (p *Peers) Bypasses(input Input) (bypasses []v1alpha1.CanaryPassage) {
 			candidates = append(candidates, copies.candidates(input.ChangesToDeliver[source])...)
 		}
 		for _, c := range candidates {
-			i := slices.IndexFunc(c.trials, input.hasProceed)
+			i := slices.IndexFunc(c.trials, func(trial v1alpha1.Trial) bool {
+				return trial.Result != v1alpha1.TrialPassed && input.hasProceed(trial)
+			})
 			if c.ID == p.Self || i < 0 {
 				continue
 			}

@@ -45,8 +45,9 @@ func checkCanaries(input Input) *Block {
 			"copy has changed since then, so update this copy too", source, name)
 	case assignment.Failed() && first.NoRequest:
 		block.Wait = requeststatus.CanaryFailed
-		block.Message = fmt.Sprintf("%[1]s failed after the change to %[2]s, and its KickRequest is gone; fix %[2]s, fix the canary, or "+
-			"restart this workload anyway: kubectl kick restart -n %[3]s %[4]s --override", name, source, input.Namespace, assignment.Self)
+		block.Message = fmt.Sprintf("%[1]s failed after the change to %[2]s, and has no KickRequest for it any more; fix %[2]s, fix "+
+			"the canary, or restart this workload anyway: kubectl kick restart -n %[3]s %[4]s --override",
+			name, source, input.Namespace, assignment.Self)
 	case assignment.Failed():
 		block.Wait = requeststatus.CanaryFailed
 		block.Message = fmt.Sprintf("%[1]s failed after the change to %[2]s, so this restart is blocked; fix %[2]s, fix the canary, or "+

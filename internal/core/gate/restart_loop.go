@@ -157,7 +157,7 @@ func changesIndependently(cycles []restartCycle) bool {
 func keepsSchedule(cycles []restartCycle, jitter time.Duration) bool {
 	period, _ := minMax(cycles, restartCycle.changeInterval)
 	return !slices.ContainsFunc(cycles, func(c restartCycle) bool {
-		return (c.changeInterval() - c.changeInterval().Round(period)).Abs() > jitter
+		return (c.changeInterval() - c.changeInterval().Round(period)).Abs() > min(jitter, period/8)
 	})
 }
 

@@ -202,6 +202,7 @@ func (r restart) retry() Step {
 		return r.withCertificateWarning(Step{Status: status, RecheckAt: denial.Until})
 	}
 	status := *r.before.DeepCopy()
+	status.CurrentRollout.Before = r.Health.DeepCopy() // Pods may have recovered during a long denial.
 	status.Progress = r.Progress.Record.DeepCopy()
 	status.Certificate = r.Certificate.DeepCopy()
 	if stallsAt := requeststatus.StallsAt(&status); !stallsAt.IsZero() && !r.now.Before(stallsAt) {

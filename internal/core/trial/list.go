@@ -12,8 +12,10 @@ import (
 )
 
 const (
-	// maxChanges is how many changes of a source keep their trials. The ledger remembers as many contents.
+	// maxChanges is how many changes of a source keep their successes. The ledger remembers as many contents.
 	maxChanges = 6
+	// maxOpenChanges is how many keep their other trials. A failure stays while other keys change, because its key may still be bad.
+	maxOpenChanges = 32
 	// maxPassed bounds the successes of a namespace. Dropping one only costs another canary.
 	maxPassed = 1000
 )
@@ -28,12 +30,19 @@ func pruned(all canary.Trials) (kept canary.Trials) {
 	slices.SortStableFunc(all, func(a, b v1alpha1.Trial) int {
 		return cmp.Or(a.StartedAt.Compare(b.StartedAt.Time), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
 	})
-	changes := map[sourceref.Source][]time.Time{}
+	passedChanges := map[sourceref.Source][]time.Time{}
+	openChanges := map[sourceref.Source][]time.Time{}
 	passed := 0
 	for _, trial := range slices.Backward(all) {
+		changes := passedChanges
+		limit := maxChanges
+		if isOpen(trial) {
+			changes = openChanges
+			limit = maxOpenChanges
+		}
 		source := canary.SourceOf(trial)
 		if at := trial.Change.ChangedAt.Time; !slices.ContainsFunc(changes[source], at.Equal) {
-			if len(changes[source]) == maxChanges {
+			if len(changes[source]) == limit {
 				continue
 			}
 			changes[source] = append(changes[source], at)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -54,7 +55,9 @@ func awaitedElsewhere(facts *assess.Facts) freshness.Changes {
 
 // Trials returns the trials of the workload after the decision, and when they may change although nothing happens.
 func (d Decision) Trials() (next canary.Trials, recheckAt time.Time) {
+	proceed := d.newProceed()
 	for _, trial := range d.Facts.Trials {
+		trial.Proceed = cmp.Or(proceed.DeepCopy(), trial.Proceed)
 		if isOpen(trial) {
 			if trial = d.advance(trial); d.isVoid(trial) {
 				continue
@@ -70,6 +73,17 @@ func (d Decision) Trials() (next canary.Trials, recheckAt time.Time) {
 		recheckAt = timeutil.Earliest(recheckAt, d.Now.Add(crashRecheckInterval))
 	}
 	return next, recheckAt
+}
+
+// newProceed returns a kubectl kick proceed that no trial has yet, nil for none. It does not apply to the trials of later changes.
+func (d Decision) newProceed() *v1alpha1.Proceed {
+	proceed := d.Facts.Proceed
+	last := d.Status.CurrentRollout
+	hasIt := func(trial v1alpha1.Trial) bool { return equality.Semantic.DeepEqual(trial.Proceed, proceed) }
+	if proceed == nil || last == nil || proceed.Stamp != last.ID() || slices.ContainsFunc(d.Facts.Trials, hasIt) {
+		return nil
+	}
+	return proceed
 }
 
 // withNewTrials adds the trials that begin with the decision.
@@ -99,9 +113,6 @@ func (d Decision) advance(trial v1alpha1.Trial) v1alpha1.Trial {
 		trial.Result = v1alpha1.TrialPassed
 		trial.PassedAt = d.now()
 		return trial
-	}
-	if proceed, last := d.Facts.Proceed, d.Status.CurrentRollout; proceed != nil && last != nil && proceed.Stamp == last.ID() {
-		trial.Proceed = proceed.DeepCopy()
 	}
 	restarting := requeststatus.StageOf(&d.Status).Executing()
 	deadline := trial.StartedAt.Add(d.Facts.Policy.RolloutDeadline() + d.Facts.Policy.CanarySoak())

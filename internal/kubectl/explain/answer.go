@@ -30,7 +30,7 @@ var adviceByReason = map[string]string{
 	v1alpha1.ReasonOutOfSync:                 "sync or fix the Argo CD or Flux object that deploys the workload",
 	v1alpha1.ReasonDisruptionBudget:          "wait, and fix the missing Pods of the PodDisruptionBudget if they do not come back",
 	v1alpha1.ReasonAwaitingCopy:              "wait for the canary's copy of the Secret or ConfigMap to change, or update that copy",
-	v1alpha1.ReasonCanaryFailed:              "fix the change or the canary, or continue anyway with: kubectl kick proceed WORKLOAD",
+	v1alpha1.ReasonCanaryFailed:              "fix the change or the canary",
 	v1alpha1.ReasonPodsCrashing:              "read the logs of the new Pods; if the change is the cause, fix the Secret or ConfigMap",
 }
 
@@ -44,6 +44,9 @@ func answerOf(in Input, r Report) Answer {
 	}
 	withReason := func(state, toDo string) Answer {
 		toDo = cmp.Or(adviceByReason[d.Reason], toDo)
+		if d.Reason == v1alpha1.ReasonCanaryFailed && strings.Contains(why, "kubectl kick proceed") {
+			toDo += ", or continue anyway with: kubectl kick proceed WORKLOAD"
+		}
 		if r.emergencyAdvice != "" && strings.Contains(why, r.emergencyAdvice) {
 			why = strings.Replace(why, "; "+r.emergencyAdvice, "", 1)
 			if d.Reason == v1alpha1.ReasonOutsideSchedule {

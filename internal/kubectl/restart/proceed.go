@@ -9,6 +9,8 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -37,6 +39,7 @@ func Proceed(ctx context.Context, s *session.Session, key workload.Key, override
 	written := canary.DeepCopy()
 	written.Spec.Proceed = &v1alpha1.Proceed{
 		Stamp: canary.Status.CurrentRollout.ID(), RequestedBy: user, Override: override, ClusterOverride: clusterOverride,
+		RequestedAt: new(metav1.NowMicro()),
 	}
 	err = s.Client.Patch(ctx, written, client.MergeFrom(canary))
 	refused := apierrors.IsForbidden(err) || apierrors.IsInvalid(err)
