@@ -25,7 +25,7 @@ func TestTheTrialsOfANamespaceAreBoundedAndKeepAFailure(t *testing.T) {
 		own = append(own, of("b", fmt.Sprint("source", i), 2+i, v1alpha1.TrialPassed), of("b", "db", 2+i, v1alpha1.TrialFailed))
 	}
 	kept := trial.Replace(canary.Trials{failure}, canary.ID{Name: "b"}, own)
-	if len(kept) != 1+1000+6 || kept[0].Name != "a" {
+	if len(kept) != 1+1000+32 || kept[0].Name != "a" {
 		t.Errorf("%d trials are kept, and the first is %+v", len(kept), kept[0])
 	}
 }
