@@ -75,6 +75,10 @@ type Proceed struct {
 	// requestedAt is when the user made the decision. KICK applies each decision once, so a new time applies it to a later change.
 	//
 	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:Format=date-time
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:Pattern=`^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$`
 	RequestedAt *metav1.MicroTime `json:"requestedAt,omitempty"`
 
 	// override must be true if a ClusterKickPolicy requires the canary. To set it, you need the RBAC verb "override" on kickrequests.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -24,6 +25,9 @@ import (
 // Ensure creates the request of a workload. If the request exists, Ensure enqueues the workload. That needs no write: the ledger holds the
 // change, and every new leader reconciles all workloads. A new request is enqueued by its own watch event, with the same priority.
 func (c *Controller) Ensure(ctx context.Context, target *workload.Workload, priority int) error {
+	if target.Object().GetDeletionTimestamp() != nil {
+		return nil
+	}
 	defer c.creating.Lock(target.Key)()
 	kickRequest, err := c.requestOf(ctx, target)
 	if err != nil {
@@ -35,7 +39,10 @@ func (c *Controller) Ensure(ctx context.Context, target *workload.Workload, prio
 	}
 	c.state.update(target.Key, func(state *workloadState) { state.createPriority = int16(priority) })
 	created := newRequest(target)
-	if err := c.Client.Create(ctx, created); err != nil {
+	switch err := c.Client.Create(ctx, created); {
+	case apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
+		return nil // The workload goes with its namespace.
+	case err != nil:
 		return fmt.Errorf("create the request of workload %s: %w", target.Key, err)
 	}
 	c.rememberWrite(ctx, created)

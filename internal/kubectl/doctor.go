@@ -37,7 +37,7 @@ func newDoctor(p *plugin) *cobra.Command {
 			in.Impersonate = s.Impersonate
 			in.AskForFailures = func() (string, health.Summary, bool) {
 				answer, answered := s.AskForHealth(cmd.Context(), s.Namespace)
-				return s.Namespace, answer.Failures, answered && answer.NotRunning == ""
+				return s.Namespace, answer.Failures, answered && answer.NotRunning+answer.Unknown == ""
 			}
 			if cmd.Flags().Changed("namespace") && !allNamespaces && s.Namespace != s.KickNamespace {
 				if err := s.CheckNamespace(cmd.Context(), s.Namespace); err != nil {

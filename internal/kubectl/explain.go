@@ -130,6 +130,9 @@ func withHealth(report explain.Report, key workload.Key, current connection.Heal
 	if report.Decision.Action == explain.ActionRestart && current.Failures.MayConcern(key.Namespace) {
 		return report.WithProblem("the restart is due, but KICK reports failures that may include it", "run: kubectl kick doctor")
 	}
+	if current.Unknown != "" && report.Decision.Action == explain.ActionNothing {
+		return report.WithProblem("KICK could not be asked about its failures: "+current.Unknown, "run: kubectl kick doctor")
+	}
 	return report
 }
 

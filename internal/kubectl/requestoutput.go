@@ -23,16 +23,22 @@ func forOutput(r v1alpha1.KickRequest) v1alpha1.KickRequest {
 	return r
 }
 
+// requestList is a KickRequestList with what the requests do not show.
+type requestList struct {
+	v1alpha1.KickRequestList `json:",inline"`
+	// Warnings say why a restart may be missing from the list: KICK is not running, or cannot do some work.
+	Warnings []string `json:"warnings,omitempty"`
+}
+
 // writeRequests prints a KickRequestList as JSON or YAML.
-func writeRequests(out io.Writer, format string, requests []v1alpha1.KickRequest) error {
-	list := &v1alpha1.KickRequestList{
-		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequestList"},
-		Items:    make([]v1alpha1.KickRequest, len(requests)),
-	}
+func writeRequests(s *session.Session, format string, requests []v1alpha1.KickRequest) error {
+	list := requestList{Warnings: session.HealthWarnings(s.HealthAtStart)}
+	list.TypeMeta = metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequestList"}
+	list.Items = make([]v1alpha1.KickRequest, len(requests))
 	for i := range requests {
 		list.Items[i] = forOutput(requests[i])
 	}
-	return write(out, format, list, nil)
+	return write(s.Out, format, list, nil)
 }
 
 // writeRequestDocument prints one request in a stream of JSON or YAML documents.
@@ -61,7 +67,7 @@ func writeRequestsOf(ctx context.Context, s *session.Session, format string, key
 			requests = append(requests, r)
 		}
 	}
-	return writeRequests(s.Out, format, requests)
+	return writeRequests(s, format, requests)
 }
 
 // progressSession returns the session for the messages of a command. They go to standard error if standard output is for JSON or YAML.

@@ -172,7 +172,7 @@ func requestRestarts(ctx context.Context, s *session.Session, options restartOpt
 	}
 	err := run(ctx, progressSession(s, options.format), options, arguments)
 	if options.DryRun && isEncoded(options.format) {
-		return errors.Join(err, writeRequests(s.Out, options.format, requests))
+		return errors.Join(err, writeRequests(s, options.format, requests))
 	}
 	return errors.Join(err, writeRequestsOf(ctx, s, options.format, keys))
 }

@@ -75,6 +75,7 @@ func (p *plugin) withSession(run func(context.Context, *session.Session, []strin
 		if err != nil {
 			return err
 		}
+		s.ShowServerWarnings()
 		defer s.ReportHealth(cmd.Context(), namespacesOfInterest(cmd, s.Namespace)...)()
 		return run(cmd.Context(), s, arguments)
 	}
@@ -166,6 +167,6 @@ func errorWithHint(err error) string {
 	case apierrors.IsForbidden(err) && strings.Contains(message, `" cannot `): // A quota or a webhook forbids in other words.
 		return message + "\nhttps://github.com/kick-dev/kick/blob/main/docs/kubectl-kick.md lists the permissions that each command needs."
 	default:
-		return message
+		return session.WithCRDHint(message)
 	}
 }

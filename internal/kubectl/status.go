@@ -133,7 +133,7 @@ func showStatus(ctx context.Context, s *session.Session, options statusOptions, 
 // kubectl get does.
 func encodeStatus(s *session.Session, options statusOptions, found []v1alpha1.KickRequest) error {
 	if !options.watch {
-		return writeRequests(s.Out, options.format, found)
+		return writeRequests(s, options.format, found)
 	}
 	for _, r := range found {
 		if err := writeRequestDocument(s.Out, options.format, r); err != nil {
@@ -278,7 +278,8 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, now time.Time) {
 		untilColumn(status, now), changed, requestview.Causes(status),
 	}
 	if t.wide {
-		cells = append(cells, cmp.Or(strings.Join(strings.Fields(ready.Message), " "), "-"))
+		state, _, _ := strings.Cut(ready.Message, "; ") // explain shows the rest.
+		cells = append(cells, cmp.Or(strings.Join(strings.Fields(state), " "), "-"))
 	}
 	t.row(r.Namespace, cells...)
 }

@@ -57,6 +57,17 @@ func duringRestart(act func(*scenario)) func(*scenario) {
 	}
 }
 
+func deployWithChangeNeverEnds(s *scenario) {
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+		p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: defaultQuiet}
+		p.Restart.MaxQuiet = p.Restart.QuietPeriod
+	})
+	s.rotate("2")
+	s.c.advance(2 * time.Second)
+	s.w.timing.startup = 1000 * time.Hour
+	s.deployImage(false)
+}
+
 var endingsBeforeTheRestart = map[string]ending{
 	"the Deployment is paused": {
 		cause: rotateAfter(func(s *scenario) { s.setPaused(true) }), reason: v1alpha1.ReasonPaused, named: true,
@@ -71,23 +82,26 @@ var endingsBeforeTheRestart = map[string]ending{
 			s.w.controllerDown = true
 			s.deployImage(false)
 		}),
-		reason: v1alpha1.ReasonRolloutBlocked, advice: "check that the controller runs", follow: (*scenario).restartController,
+		reason: v1alpha1.ReasonRolloutBlocked, advice: "controller runs", follow: (*scenario).restartController,
 	},
 	"a deploy with the change never ends": {
-		cause: func(s *scenario) {
-			s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
-				p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: defaultQuiet}
-				p.Restart.MaxQuiet = p.Restart.QuietPeriod
-			})
-			s.rotate("2")
-			s.c.advance(2 * time.Second)
-			s.w.timing.startup = 1000 * time.Hour
-			s.deployImage(false)
-		},
+		cause:  deployWithChangeNeverEnds,
 		reason: v1alpha1.ReasonRolloutInProgress, advice: "kubectl rollout undo",
 		follow: func(s *scenario) {
 			s.w.timing.startup = time.Second
 			s.w.updateSpec(func(spec *workloadSpec) { spec.id = templateID{} })
+		},
+	},
+	"the same, after an earlier restart": {
+		cause: func(s *scenario) {
+			s.rotate("earlier")
+			s.c.advance(time.Minute)
+			deployWithChangeNeverEnds(s)
+		},
+		reason: v1alpha1.ReasonRolloutInProgress, advice: "fix the workload",
+		follow: func(s *scenario) {
+			s.w.timing.startup = time.Second
+			s.deployImage(false)
 		},
 	},
 	"a source cannot be read": {

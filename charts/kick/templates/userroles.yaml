@@ -12,6 +12,18 @@
 - apiGroups: [kick.dev]
   resources: [kickrequests]
   verbs: [{{ if .Values.webhook.enabled }}create, {{ end }}delete, deletecollection{{ if .Values.webhook.enabled }}, patch, update{{ end }}]
+{{- /* The admin of a namespace may bind the restart role only with all its permissions. Kubernetes grants the others. */}}
+{{ include "kick.otherToolsRules" . }}
+{{- end }}
+{{- define "kick.otherToolsRules" -}}
+- apiGroups: [argoproj.io]
+  resources: [rollouts]
+  verbs: [get, list, watch]
+{{- if (.Values.secretsStoreCSI).enabled }}
+- apiGroups: [secrets-store.csi.x-k8s.io]
+  resources: [secretproviderclasspodstatuses]
+  verbs: [list]
+{{- end }}
 {{- end }}
 {{- define "kick.restartRules" -}}
 - apiGroups: [kick.dev]
@@ -24,14 +36,7 @@
   resources: [daemonsets, deployments, statefulsets]
   verbs: [get, list, watch]
 {{- /* Even without argoRollouts.enabled, a Rollout may run the template of a Deployment. */}}
-- apiGroups: [argoproj.io]
-  resources: [rollouts]
-  verbs: [get, list, watch]
-{{- if (.Values.secretsStoreCSI).enabled }}
-- apiGroups: [secrets-store.csi.x-k8s.io]
-  resources: [secretproviderclasspodstatuses]
-  verbs: [list]
-{{- end }}
+{{ include "kick.otherToolsRules" . }}
 {{- /* kubectl kick wait judges revisions and Pods. */}}
 - apiGroups: [apps]
   resources: [controllerrevisions, replicasets]

@@ -34,9 +34,11 @@ func InCluster(ctx context.Context, resolver *facts.Resolver, checked v1alpha1.P
 	withArgoRollouts := *resolver
 	withArgoRollouts.Workloads = withArgoRolloutsFor(ctx, resolver.Workloads, checked)
 	var unmanaged []string
+	var nearby []*workload.Workload
 	for i := 0; i < len(namespaces) && err == nil; i++ {
 		var workloads []*workload.Workload
 		workloads, err = state.add(ctx, &withArgoRollouts, namespaces[i], parsed)
+		nearby = append(nearby, workloads...)
 		unmanaged = append(unmanaged, unmanagedTemplateUsers(ctx, resolver, parsed, workloads)...)
 	}
 	state.workloadsListed = err == nil
@@ -45,6 +47,7 @@ func InCluster(ctx context.Context, resolver *facts.Resolver, checked v1alpha1.P
 	}
 	warnings := collectWarnings(checked, parsed, state)
 	warnings = append(warnings, warnCanariesWithoutProbe(ctx, &withArgoRollouts, parsed, namespaces, canRead)...)
+	warnings = append(warnings, warnOptedOut(parsed, nearby, canRead)...)
 	if len(unmanaged) > 0 {
 		warnings = append(warnings, "spec.discovery.workloadSelector: KICK never restarts a Deployment that only provides the Pod "+
 			"template for another workload, and no policy manages that other workload; select "+textutil.JoinShort(unmanaged))

@@ -63,10 +63,8 @@ func assessOtherStuck(in *input) Assessment {
 	switch stale := newer.NotInPods(); {
 	case len(stale) > 0:
 		return restartOverStuckRollout(in, stale)
-	case !ownFailed:
+	case !ownFailed, len(newer) == 0 && len(in.RequiredResults().NotInPods()) > 0:
 		return assessStuckDelivery(in)
-	case len(newer) == 0:
-		return in.is(OtherRollout)
 	case in.now.Before(deadline): // The Pods were replaced, or have waited for the change. They get one deadline to become ready.
 		return in.until(OtherRollout, deadline)
 	default:

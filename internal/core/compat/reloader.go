@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strconv"
@@ -106,6 +107,14 @@ func (n *ReloaderAnnotations) Triggers(w WorkloadAnnotations, all bool) (found T
 		}
 	}
 	return found
+}
+
+// OptsOut reports whether a workload or its Pod template switches Reloader off, for all sources or for one kind.
+func (n *ReloaderAnnotations) OptsOut(w WorkloadAnnotations) bool {
+	return slices.ContainsFunc([]string{n.Auto, n.SecretAuto, n.ConfigMapAuto}, func(name string) bool {
+		value := cmp.Or(w.Workload[name], w.PodTemplate[name])
+		return value != "" && !isTrue(value)
+	})
 }
 
 // trigger reads the annotations of the workload. If none of them switches Reloader on or off, it reads the Pod template instead.

@@ -21,24 +21,27 @@ const (
 		"KICK tries again at the next change, or when you run kubectl kick restart; %s"
 )
 
-// Messages about the Pods of an incomplete rollout. Each has a placeholder for the state of that rollout.
+// Messages about the Pods of an incomplete rollout. Each says what is the case, has a placeholder for the state of that rollout, and ends
+// with what to do.
 const (
-	notBegunFormat = "the rollout has not begun, because the workload's controller has made no revision of the Pod template; " +
-		"check that the controller runs and that no quota refuses the revision, and the rollout then begins: %s"
-	cannotStartFormat = "the new Pods of the restart cannot start; fix the cause, and the restart continues: %s"
-	stillDownFormat   = "Pod %s was down before the restart and is not ready, so the StatefulSet's controller replaces no ready Pod; " +
-		"fix that Pod, and the restart continues: %s"
-	rolloutBlockedFormat = "no Pod of the current rollout has started, and a restart cannot fix that; " +
-		"fix the workload or run kubectl rollout undo, and KICK then restarts the Pods that are still stale: %s"
-	rolloutStuckFormat = "the current rollout is stuck, and a restart cannot fix that because its Pods already have the change; " +
-		"fix the workload or run kubectl rollout undo, and KICK then restarts the Pods that are still stale: %s"
-	podsRefusedFormat = "the API server refuses the new Pods; raise the quota or remove the other cause, and the rollout continues " +
-		"when the workload's controller tries again: %s"
-	podsCrashingFormat = "the new Pods are crashing after the restart; if the new value is the cause, " +
-		"fix the Secret or ConfigMap and KICK restarts the workload again: %s"
-	blockedByPodFormat = "the workload's controller does not replace any Pod while Pod %s is not ready; " +
-		"delete that Pod to let the rollout continue: %s"
+	notBegunFormat = "the rollout has not begun; %s; " +
+		"check that the workload's controller runs, and that no quota refuses the new revision"
+	cannotStartFormat = "the new Pods of the restart cannot start; %s; fix the cause, and the restart continues"
+	stillDownFormat   = "Pod %s was down before the restart, and blocks it; %s; fix that Pod, and the restart continues"
+	// undoAdvice is only for somebody else's rollout.
+	undoAdvice           = "fix the workload or run kubectl rollout undo, and KICK then restarts the Pods that are still stale"
+	rolloutBlockedFormat = "no Pod of the current rollout has started, and a restart cannot fix that; %s; " + undoAdvice
+	rolloutStuckFormat   = "the current rollout is stuck, and its Pods already have the change; %s; " + undoAdvice
+	podsRefusedFormat    = "the API server refuses the new Pods; %s; " +
+		"raise the quota or remove the other cause, and the rollout continues when the workload's controller tries again"
+	podsCrashingFormat = "the new Pods are crashing after the restart; %s; " +
+		"if the new value is the cause, fix the Secret or ConfigMap and KICK restarts the workload again"
+	blockedByPodFormat = "the workload's controller does not replace any Pod while Pod %s is not ready; %s; " +
+		"delete that Pod to let the rollout continue"
 )
+
+// maxRolloutMessage leaves room for the advice in a message.
+const maxRolloutMessage = 700
 
 // Messages about a change that may fix the new Pods. Each has a placeholder for the message of the gate.
 const (
@@ -121,7 +124,7 @@ func rolloutMessage(facts *assess.Facts) string {
 	if facts.Diagnosis.Text != "" {
 		parts = append(parts, facts.Diagnosis.Text)
 	}
-	return strings.Join(parts, "; ")
+	return textutil.Truncate(strings.Join(parts, "; "), maxRolloutMessage)
 }
 
 func withdrawnMessage(user string) string {

@@ -136,7 +136,7 @@ func (d decision) act() Step {
 		return d.endUnmanaged()
 	case assess.NoSources:
 		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged,
-			"the workload does not use any Secret or ConfigMap that its policies watch, so there is nothing to restart it for")
+			"the workload uses no Secret or ConfigMap that exists and that its policies watch, so there is nothing to restart it for")
 	case assess.AwaitingFirstRead:
 		return d.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing,
 			"KICK is reading the workload's Secrets and ConfigMaps for the first time")

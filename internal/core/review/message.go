@@ -53,6 +53,9 @@ func upToDateMessage(a *assess.Assessment, facts *assess.Facts) string {
 	if caveats := slices.Concat(a.Unverified.Mounts, workloadRefCaveats(a.Unverified, facts)); len(caveats) > 0 {
 		return wording.done + ", but " + strings.Join(caveats, "; ")
 	}
+	if facts.Rollout.Replicas == 0 && len(facts.Pods) == 0 && facts.Revision != nil {
+		return "the workload has no Pods, and its next Pods will read the current content"
+	}
 	var which, overdue string
 	if a.Unverified.Partition {
 		which = " above the partition"

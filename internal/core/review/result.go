@@ -61,7 +61,7 @@ func (r Review) resultWithoutStalePods(excluded []sourceref.Source) Result {
 		return Result{OutcomeUndecided, r.Message()}
 	case unreadMessage != "":
 		return Result{OutcomeUndecided, "the Pods have every change that KICK has read so far, but " + unreadMessage}
-	case len(r.Unverified.NotReadyPods) > 0:
+	case len(r.Unverified.NotReadyPods) > 0, r.facts.Rollout.Replicas == 0 && len(r.facts.Pods) == 0:
 		return Result{OutcomeFresh, r.Message()}
 	case len(r.Assumed) > 0:
 		return Result{OutcomeFresh, "KICK assumes that the Pods have the values it found on first read (adoption: Trust), and every " +

@@ -9,6 +9,7 @@ import (
 
 	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
@@ -35,6 +36,8 @@ type Cluster struct {
 	Namespace string
 	// KickNamespace is where KICK is installed. Open leaves it empty, because the search costs requests.
 	KickNamespace string
+	// OnWarning gets the warnings of the API server. It is nil to discard them.
+	OnWarning func(string)
 	// canaryNames holds the names that ResolveCanaryName has searched for.
 	canaryNames map[types.UID]string
 }
@@ -62,12 +65,24 @@ func Open(flags *genericclioptions.ConfigFlags, version string) (*Cluster, error
 	c := &Cluster{Config: config, Namespace: namespace, Clock: servertime.New(clock.RealClock{})}
 	config.UserAgent = "kubectl-kick/" + version
 	config.QPS = -1 // Few requests are in flight at once, and the API server has its own limits.
-	config.WarningHandler = rest.NoWarnings{}
+	config.WarningHandler = c
+	if config.ExecProvider != nil {
+		if config.ExecProvider.PluginPolicy, err = credentialPluginPolicy(); err != nil {
+			return nil, err
+		}
+	}
 	config.Wrap(c.Clock.Wrap)
 	if c.Client, err = client.NewWithWatch(config, client.Options{Scheme: Scheme()}); err != nil {
 		return nil, fmt.Errorf("connect to the API server: %w", err)
 	}
 	return c, nil
+}
+
+// HandleWarningHeader implements rest.WarningHandler.
+func (c *Cluster) HandleWarningHeader(_ int, _, warning string) {
+	if c.OnWarning != nil {
+		c.OnWarning(warning)
+	}
 }
 
 // Impersonate returns a client that acts as another user.
@@ -114,8 +129,12 @@ func (c *Cluster) Manager(ctx context.Context) (*installation.Manager, error) {
 // User asks the API server for the caller's user name.
 func (c *Cluster) User(ctx context.Context) (string, error) {
 	review := &authenticationv1.SelfSubjectReview{}
-	if err := c.Client.Create(ctx, review); err != nil {
+	switch err := c.Client.Create(ctx, review); {
+	case err == nil:
+		return review.Status.UserInfo.Username, nil
+	case apierrors.IsForbidden(err) && c.Config.Impersonate.UserName != "": // Constrained impersonation may not permit the question.
+		return c.Config.Impersonate.UserName, nil
+	default:
 		return "", fmt.Errorf("ask the API server who you are: %w", err)
 	}
-	return review.Status.UserInfo.Username, nil
 }

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/internal/cluster/health"
 )
@@ -16,6 +18,8 @@ type Health struct {
 	NotRunning string
 	// Failures is the work that the running KICK cannot finish.
 	Failures health.Summary
+	// Unknown says why Failures may be incomplete, empty if the answer is complete or the user may not ask at all.
+	Unknown string
 }
 
 const noLeader = "it has no leader"
@@ -29,17 +33,25 @@ func (c *Cluster) Health(ctx context.Context, namespaces ...string) Health {
 		return Health{NotRunning: cause}
 	}
 	failures, err := health.ReadFailures(ctx, c.Client, c.KickNamespace, c.Now())
-	if !apierrors.IsForbidden(err) {
+	switch {
+	case err == nil:
 		return Health{Failures: failures.In(namespaces...)}
+	case !apierrors.IsForbidden(err):
+		return Health{Unknown: err.Error()}
 	}
+	var found Health
 	for _, namespace := range namespaces {
 		answer, _ := c.AskForHealth(ctx, cmp.Or(namespace, c.Namespace))
 		if answer.NotRunning != "" {
 			return answer
 		}
-		failures = failures.Union(answer.Failures)
+		found.Failures = found.Failures.Union(answer.Failures)
+		found.Unknown = cmp.Or(found.Unknown, answer.Unknown)
 	}
-	return Health{Failures: failures}
+	if slices.Contains(namespaces, metav1.NamespaceAll) {
+		found.Unknown = cmp.Or(found.Unknown, "you may ask only about namespaces that you name; use -n NAMESPACE")
+	}
+	return found
 }
 
 // whyNotRunning is empty if KICK runs, or if the user may not read what would show otherwise.
@@ -76,7 +88,7 @@ func (c *Cluster) AskForHealth(ctx context.Context, namespace string) (Health, b
 	case err == nil:
 		return Health{Failures: answer.Summary}, true
 	case health.Unreachable(err):
-		return Health{NotRunning: "its webhook does not respond"}, true
+		return Health{Unknown: "its webhook does not answer"}, true
 	default:
 		return Health{}, false
 	}

@@ -57,6 +57,10 @@ func checkFailures(ctx context.Context, c *checker) {
 	if c.reportError(err, "whether KICK can do its work") {
 		return
 	}
+	if scope != c.Scope {
+		c.report(Skipped, "run kubectl kick doctor -n NAMESPACE",
+			"cannot check whether KICK can do its work outside namespace %s: you may ask only about namespaces that you name", scope)
+	}
 	summary = summary.In(scope)
 	shown := summary.Failures[:min(len(summary.Failures), maxReportedWorkloads)]
 	for _, failure := range shown {

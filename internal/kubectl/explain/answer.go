@@ -39,6 +39,9 @@ func answerOf(in Input, r Report) Answer {
 	d := r.Decision
 	cause := r.cause()
 	why := strings.TrimPrefix(cause+"; "+d.Message, "; ")
+	if d.Reason == v1alpha1.ReasonPodsCrashing || d.Reason == v1alpha1.ReasonRolloutBlocked {
+		why = d.Message // That old Pods are left goes without saying, and would bury the cause.
+	}
 	if i := slices.IndexFunc(r.Gate, func(check GateCheck) bool { return check.Reason == d.Reason }); i >= 0 {
 		why = r.Gate[i].until(why)
 	}
@@ -120,16 +123,21 @@ func answerWithoutRestart(in Input, r Report) Answer {
 	const scan = "to check each Pod, run: kubectl kick scan -o wide -n "
 	forbidden := slices.ContainsFunc(r.Sources, func(s Source) bool { return s.Status == Forbidden })
 	excluded := slices.ContainsFunc(r.Sources, func(s Source) bool { return !s.OfServiceAccount && followedColumn[s.Status] == "no" })
+	ignored := slices.IndexFunc(r.Sources, func(s Source) bool { return s.Status == Ignored })
 	switch why := r.Result.Text; {
 	case r.Result.Outcome == Stale:
 		return Answer{"is stale, and KICK plans no restart now", why, scan + r.Namespace}
 	case len(r.Evidence)+len(in.Facts.References) == 0 && !excluded:
 		return Answer{"needs no restart", "its Pod template uses no Secret and no ConfigMap", "nothing"}
-	case r.Result.Outcome != Fresh:
-		return Answer{"cannot be verified", why, scan + r.Namespace}
 	case len(in.Facts.Missing) > 0:
 		missing := textutil.JoinShort(in.Facts.Missing)
 		return Answer{"cannot be verified", "new Pods cannot start without " + missing, "restore what is missing"}
+	case len(r.Evidence) == 0 && ignored >= 0:
+		source := r.Sources[ignored]
+		return Answer{"is not restarted for " + source.DisplayName() + ", which " + source.Detail,
+			"KICK follows none of the workload's Secrets and ConfigMaps", "undo that if KICK should restart it; " + scan + r.Namespace}
+	case r.Result.Outcome != Fresh:
+		return Answer{"cannot be verified", why, scan + r.Namespace}
 	case forbidden:
 		return Answer{"cannot be verified", `the sources with "?" below could not be checked`, "read their notes in the table of sources"}
 	case r.assumed:

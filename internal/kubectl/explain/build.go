@@ -129,7 +129,7 @@ func detailsOf(in Input) Report {
 		r.Decision = unknownDecision(in)
 		return r
 	}
-	r.Evidence = evidenceOf(explanation.ChangeResults)
+	r.Evidence = evidenceOf(explanation.ChangeResults, in.Facts.ImmutableRecreated)
 	r.Result = explanation.Result(in.ExcludedSources())
 	r.OnlyFirstReadChanges = explanation.OnlyFirstReadChanges()
 	for _, source := range slices.Concat(explanation.PodOnlySources, explanation.ServiceAccountSources) {

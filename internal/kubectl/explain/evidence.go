@@ -2,18 +2,25 @@ package explain
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-func evidenceOf(results freshness.ChangeResults) []Evidence {
+// evidenceOf describes the results. No timestamp proves that a Pod has the content of a recreated immutable source.
+func evidenceOf(results freshness.ChangeResults, immutableRecreated []sourceref.Source) []Evidence {
 	var evidence []Evidence
 	for _, result := range results {
 		evidence = append(evidence, Evidence{
 			Source: result.String(), ChangedAt: result.ChangedAt, Proof: result.Proof, Text: proofText(result), Lines: podLines(result),
 		})
+		if last := &evidence[len(evidence)-1]; result.Proof != freshness.Unproven && slices.Contains(immutableRecreated, result.Source) {
+			last.Text = "not verified: the Pods are newer than the change, but their nodes may have cached the immutable object"
+			last.Lines = nil
+		}
 	}
 	return evidence
 }

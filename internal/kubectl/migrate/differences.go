@@ -194,4 +194,4 @@ const notificationExample = `# To replace Reloader's alerts (ALERT_ON_RELOAD), s
 #   apiVersion: kick.dev/v1alpha1
 #   kind: KickNotification
 #   metadata: {name: team-chat}
-#   spec: {events: [Succeeded, Failed], format: Slack, secretRef: {name: team-chat}}   # or format: JSON`
+#   spec: {events: [Succeeded, Failed], format: Slack, secretRef: {name: team-chat}}   # or Teams, or JSON`

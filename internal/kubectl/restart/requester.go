@@ -48,7 +48,7 @@ type alreadyRequestedFunc func(existing *v1alpha1.KickRequest, wanted *v1alpha1.
 func (r *requester) requestRestart(
 	ctx context.Context, target *workload.Workload, effective policy.Effective, alreadyRequested alreadyRequestedFunc,
 ) (requestedRestart, error) {
-	writer := client.Client(r.Client)
+	writer := client.WithFieldValidation(r.Client, metav1.FieldValidationStrict) // An old CRD would drop an override.
 	if r.options.DryRun {
 		writer = client.NewDryRunClient(writer)
 	}

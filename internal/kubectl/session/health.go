@@ -19,13 +19,13 @@ const maxShownFailures = 3
 func (s *Session) ReportHealth(ctx context.Context, namespaces ...string) (stop func()) {
 	s.Console = s.Synchronized()
 	s.HealthAtStart = s.Health(ctx, namespaces...)
-	shown := s.printNew(nil, healthWarnings(s.HealthAtStart))
+	shown := s.printNew(nil, HealthWarnings(s.HealthAtStart))
 	ctx, cancel := context.WithCancel(ctx)
 	var polling sync.WaitGroup
 	polling.Go(func() {
 		for Sleep(ctx, health.PublishInterval/2) {
 			if current := s.Health(ctx, namespaces...); ctx.Err() == nil {
-				shown = s.printNew(shown, healthWarnings(current))
+				shown = s.printNew(shown, HealthWarnings(current))
 			}
 		}
 	})
@@ -45,7 +45,8 @@ func (c Console) printNew(shown, warnings []string) []string {
 	return warnings
 }
 
-func healthWarnings(current connection.Health) (warnings []string) {
+// HealthWarnings says what keeps KICK from working, and what the user could not find out.
+func HealthWarnings(current connection.Health) (warnings []string) {
 	if current.NotRunning != "" {
 		return []string{fmt.Sprintf("KICK is not running: %s. It restarts nothing, and KickRequests show their last stored state. "+
 			"For details, run: kubectl kick doctor", current.NotRunning)}
@@ -57,6 +58,9 @@ func healthWarnings(current connection.Health) (warnings []string) {
 	if more := current.Failures.Count() - len(warnings); more > 0 {
 		warnings = append(warnings, fmt.Sprintf("KICK has %s; to see them, run: kubectl get events -A --field-selector reason=KickError",
 			textutil.Plural(more, "more failure", "more failures")))
+	}
+	if current.Unknown != "" {
+		warnings = append(warnings, "this command cannot tell whether KICK does all its work: "+current.Unknown)
 	}
 	return warnings
 }

@@ -4,6 +4,8 @@ package session
 
 import (
 	"context"
+	"strings"
+	"sync"
 
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -35,4 +37,24 @@ func (s *Session) ReadablePolicies(ctx context.Context) (policies []policy.Polic
 		s.PrintErrLine("Not seen: %s.", note)
 	}
 	return policies, len(inspect.ForbiddenPolicyReads(resolver)) > 0, err
+}
+
+// ShowServerWarnings prints each warning of the API server once, as kubectl does.
+func (s *Session) ShowServerWarnings() {
+	s.Console = s.Synchronized()
+	console := s.Console
+	var shown sync.Map
+	s.OnWarning = func(warning string) {
+		if _, repeated := shown.LoadOrStore(warning, true); !repeated {
+			console.PrintErrLine("Warning: %s", WithCRDHint(warning))
+		}
+	}
+}
+
+// WithCRDHint adds the likely cause to a message of the API server about a field that it does not know.
+func WithCRDHint(message string) string {
+	if !strings.Contains(message, `unknown field "spec.`) {
+		return message
+	}
+	return message + "; the CRD kickrequests.kick.dev is older than this plugin, so upgrade KICK together with its CRDs"
 }

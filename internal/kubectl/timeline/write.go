@@ -27,7 +27,7 @@ func (t Timeline) WriteText(out io.Writer) error {
 		w.Line("%s in namespace %s", lane.Workload, lane.Namespace)
 		w.Table(func(row func(cells ...string)) {
 			for _, item := range lane.Items {
-				row("  "+item.From.UTC().Format(timeFormat), string(item.Kind), item.length(), item.Text)
+				row("  "+item.From.UTC().Format(timeFormat), item.Kind.label(), item.length(), item.Text)
 			}
 		})
 	}
@@ -181,7 +181,7 @@ func drawLegend(d *picture.Drawing, a axis, y float64) {
 		d.Text(x+18, y, "muted", label)
 		x += 36 + 6.2*float64(len(label))
 	}
-	next("change", func() { d.Diamond(x+6, y-4, 6, "change", "") })
+	next(Change.label(), func() { d.Diamond(x+6, y-4, 6, "change", "") })
 	next("wait", func() { d.Bar(picture.Box{X: x, Y: y - 9, Width: 14, Height: 10}, "wait", "") })
 	next("restart", func() { d.Flag(x+6, y+1, 11, "stamp", "") })
 	next("rollout", func() { d.Bar(picture.Box{X: x, Y: y - 9, Width: 14, Height: 10}, "roll", "") })
@@ -214,4 +214,12 @@ func (t Timeline) WriteHTML(out io.Writer) error {
 		}
 	}
 	return page.WriteHTML(out)
+}
+
+// label names a kind for people. KICK's record of a source begins with its creation, which is no change.
+func (k Kind) label() string {
+	if k == Change {
+		return "write"
+	}
+	return string(k)
 }

@@ -1,0 +1,65 @@
+//go:build cluster
+
+package integration
+
+import (
+	"os"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+var _ = Describe("A team that is new to KICK", func() {
+	It("is warned that a policy restarts a workload that has opted out of Reloader", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		w := deployment(namespace, "web", envFromSecret("db"))
+		w.Annotations = map[string]string{"reloader.stakater.com/auto": "false"}
+		create(ctx, secret(namespace, "db", "1"), w, deployment(namespace, "other", envFromSecret("db")))
+		warning := ContainSubstring(`1 workload with an annotation such as reloader.stakater.com/auto: "false" (deployment/web in`)
+		policy := selectAllPolicy(namespace)
+		Expect(pluginOutput(ctx, "preview", "-f", manifest(policy))).To(warning)
+		Eventually(func() error {
+			_, err := bed.Kubectl(ctx, "apply", "--dry-run=server", "--warnings-as-errors", "-f", manifest(policy))
+			return err
+		}).WithContext(ctx).Should(MatchError(warning))
+
+		policy.Spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader}
+		Expect(pluginOutput(ctx, "preview", "-f", manifest(policy))).NotTo(warning)
+	}, NodeTimeout(pollTimeout))
+
+	It("has an admin who may bind the restart role", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		kubectl(ctx, "create", "rolebinding", "admin", "-n", namespace, "--clusterrole=admin", "--user=ada")
+		Eventually(func() error {
+			_, err := bed.Kubectl(ctx, "create", "rolebinding", "pipeline", "-n", namespace, "--clusterrole="+release+"-restart",
+				"--user=pipeline", "--as=ada")
+			return err
+		}).WithContext(ctx).Should(Succeed())
+	}, NodeTimeout(pollTimeout))
+
+	It("hears of no problem when a Secret changes in a namespace that is stuck in Terminating", func(ctx SpecContext) {
+		namespace, source, w := adoptedWeb(ctx)
+		const hold = "example.com/hold"
+		change(ctx, source, func(s *corev1.Secret) { s.Finalizers = []string{hold} })
+		change(ctx, w, func(d *appsv1.Deployment) { d.Finalizers = []string{hold} })
+		policy := selectAllPolicy(namespace)
+		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Finalizers = []string{hold} })
+		Expect(k8s.Delete(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})).To(Succeed())
+		Eventually(func() error { _, err := requestOf(ctx, w); return err }).WithContext(ctx).Should(HaveOccurred())
+		version := ledgerVersion(ctx, namespace)
+		rewrite(ctx, source, "2")
+		Eventually(ledgerVersion).WithArguments(ctx, namespace).ShouldNot(Equal(version))
+		Consistently(func() string { return scrape(ctx, leader(ctx)) }).WithContext(ctx).WithTimeout(3 * time.Second).
+			ShouldNot(ContainSubstring(`oldest_unprocessed_seconds{workload_namespace="` + namespace))
+		Expect(os.ReadFile(leader(ctx).Log)).NotTo(ContainSubstring("namespace " + namespace + " because it is being terminated"))
+		change(ctx, source, func(s *corev1.Secret) { s.Finalizers = nil })
+		change(ctx, w, func(d *appsv1.Deployment) { d.Finalizers = nil })
+		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Finalizers = nil })
+	}, NodeTimeout(pollTimeout))
+})
