@@ -10,13 +10,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	appsv1 "k8s.io/api/apps/v1"
-	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
@@ -75,14 +72,6 @@ func newFixture(t *testing.T, limit int, names ...string) *fixture {
 	f := &fixture{t: t, clock: testingclock.NewFakeClock(startTime.Add(time.Hour)), calls: map[string]int{}}
 	f.failBefore = noError
 	f.failAfter = noError
-	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{
-		corev1.AddToScheme, appsv1.AddToScheme, coordinationv1.AddToScheme, policyv1.AddToScheme, v1alpha1.AddToScheme,
-	} {
-		if err := add(scheme); err != nil {
-			t.Fatal(err)
-		}
-	}
 	objects := []client.Object{
 		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db", CreationTimestamp: metav1.NewTime(startTime)}},
 		&v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}},
@@ -90,8 +79,8 @@ func newFixture(t *testing.T, limit int, names ...string) *fixture {
 	for _, name := range names {
 		objects = append(objects, consumerWithPod(name)...)
 	}
-	builder := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1alpha1.KickRequest{}, &v1alpha1.KickPolicy{}).
-		WithReturnManagedFields()
+	builder := fake.NewClientBuilder().WithScheme(NewScheme()).WithObjects(objects...).
+		WithStatusSubresource(&v1alpha1.KickRequest{}, &v1alpha1.KickPolicy{}).WithReturnManagedFields()
 	f.client = builder.Build()
 	f.becomeLeader(limit)
 	return f

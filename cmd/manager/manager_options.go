@@ -4,9 +4,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
-	"k8s.io/apimachinery/pkg/runtime"
-	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
-	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -15,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers"
 	"github.com/kick-dev/kick/controllers/restarts"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
@@ -39,7 +37,7 @@ func (o *options) leaderLease() client.ObjectKey {
 
 func managerOptions(o options, sources *source.Cache) ctrl.Options {
 	return ctrl.Options{
-		Scheme:     newScheme(),
+		Scheme:     controllers.NewScheme(),
 		Cache:      cacheOptions(o, sources),
 		Controller: ctrlconfig.Controller{CacheSyncTimeout: cacheSyncTimeout},
 		Client: client.Options{Cache: &client.CacheOptions{
@@ -57,14 +55,6 @@ func managerOptions(o options, sources *source.Cache) ctrl.Options {
 		Metrics:                       metricsOptions(o),
 		WebhookServer:                 webhook.NewServer(webhook.Options{Port: o.webhookPort, CertDir: o.webhookCertDir}),
 	}
-}
-
-func newScheme() *runtime.Scheme {
-	scheme := runtime.NewScheme()
-	utilruntime.Must(clientgoscheme.AddToScheme(scheme))
-	utilruntime.Must(v1alpha1.AddToScheme(scheme))
-	utilruntime.Must(workload.AddToScheme(scheme))
-	return scheme
 }
 
 // cacheOptions keep memory proportional to the number of objects and not to their size. Nothing outside of the cached

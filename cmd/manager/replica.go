@@ -89,7 +89,7 @@ func (r *replica) discover(ctx context.Context) error {
 		return err
 	}
 	for object := range cacheOptions(r.options, r.sources).ByObject {
-		if _, err := apiutil.IsObjectNamespaced(object, newScheme(), r.restMapper); err != nil {
+		if _, err := apiutil.IsObjectNamespaced(object, controllers.NewScheme(), r.restMapper); err != nil {
 			return fmt.Errorf("ask the API server for its kinds: %w", err)
 		}
 	}
