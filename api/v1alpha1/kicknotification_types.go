@@ -46,7 +46,7 @@ const (
 
 // NotificationFormat is the format of a message body.
 //
-// +kubebuilder:validation:Enum=JSON;CloudEvents;Slack
+// +kubebuilder:validation:Enum=JSON;CloudEvents;Slack;Teams
 type NotificationFormat string
 
 // The formats of a KickNotification.
@@ -57,6 +57,8 @@ const (
 	FormatCloudEvents NotificationFormat = "CloudEvents"
 	// FormatSlack is a JSON object with the single field "text", for incoming webhooks of Slack and compatible tools.
 	FormatSlack NotificationFormat = "Slack"
+	// FormatTeams is a message with an Adaptive Card, for the webhook workflows of Microsoft Teams.
+	FormatTeams NotificationFormat = "Teams"
 )
 
 // KickNotificationSpec defines which events to report and where to send them.
@@ -81,7 +83,7 @@ type KickNotificationSpec struct {
 	WaitingThreshold *Duration `json:"waitingThreshold,omitempty"`
 
 	// format is the format of the message body. CloudEvents uses version 1.0 in structured mode. Slack also works with compatible tools.
-	// Defaults to JSON.
+	// Teams is an Adaptive Card for a workflow of Microsoft Teams. Defaults to JSON.
 	//
 	// +optional
 	// +kubebuilder:default=JSON

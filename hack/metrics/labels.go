@@ -26,7 +26,7 @@ var enumerations = []enumeration{
 
 // otherLabels describes the values of all other labels.
 var otherLabels = [][2]string{
-	{"format", "The format of the KickNotification: `JSON`, `CloudEvents` or `Slack`."},
+	{"format", "The format of the KickNotification: `JSON`, `CloudEvents`, `Slack` or `Teams`."},
 	{"go_version", "The Go version that KICK was built with."},
 	{"kind", "The kind of the workload: `Deployment`, `StatefulSet`, `DaemonSet` or `Rollout`."},
 	{"phase", "The [phase](status.md) of the KickRequest, such as `WaitingForGate`."},

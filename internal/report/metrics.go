@@ -87,7 +87,9 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		ofKind := m.restarts.MustCurryWith(prometheus.Labels{"kind": string(kind)})
 		startAtZero(ofKind, OutcomeStamped, OutcomeSucceeded, OutcomeFailed, OutcomeDenied)
 	}
-	for _, format := range []v1alpha1.NotificationFormat{v1alpha1.FormatJSON, v1alpha1.FormatCloudEvents, v1alpha1.FormatSlack} {
+	for _, format := range []v1alpha1.NotificationFormat{
+		v1alpha1.FormatJSON, v1alpha1.FormatCloudEvents, v1alpha1.FormatSlack, v1alpha1.FormatTeams,
+	} {
 		ofFormat := m.notifications.MustCurryWith(prometheus.Labels{"format": string(format)})
 		startAtZero(ofFormat, MessageDelivered, MessageFailed, MessageDropped)
 	}

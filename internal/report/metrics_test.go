@@ -48,7 +48,7 @@ func TestEverySeriesOfACounterStartsAtZero(t *testing.T) {
 			}
 		}
 	}
-	want := map[string]int{"kick_restarts_total": 4 * 4, "kick_notifications_total": 3 * 3, "kick_observations_total": 6, "kick_admission_total": 4}
+	want := map[string]int{"kick_restarts_total": 4 * 4, "kick_notifications_total": 4 * 3, "kick_observations_total": 6, "kick_admission_total": 4}
 	if !maps.Equal(zeros, want) {
 		t.Errorf("the series at zero are %v, want %v", zeros, want)
 	}

@@ -87,6 +87,7 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		plain := newReceiver()
 		cloudEvents := newReceiver()
 		slack := newReceiver()
+		teams := newReceiver()
 		good := secret(namespace, "good", "1")
 		bad := secret(namespace, "bad", "1")
 		w := deployment(namespace, "web", envFromSecret("good"))
@@ -98,13 +99,14 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, w, stuck)
 		create(ctx, notification(namespace, "plain"), notification(namespace, "clouds", inFormat(v1alpha1.FormatCloudEvents)),
 			notification(namespace, "slack", inFormat(v1alpha1.FormatSlack)))
+		create(ctx, teams.hook(namespace, "teams"), notification(namespace, "teams", inFormat(v1alpha1.FormatTeams)))
 		waitForNotificationReason(ctx, notification(namespace, "plain"), v1alpha1.ReasonSucceeded)
 
 		rewrite(ctx, good, "2")
 		rewrite(ctx, bad, "2")
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
 		waitForPhase(ctx, v1alpha1.PhaseFailed, stuck)
-		for _, r := range []*receiver{plain, cloudEvents, slack} {
+		for _, r := range []*receiver{plain, cloudEvents, slack, teams} {
 			Eventually(r.got).WithContext(ctx).Should(HaveLen(2))
 		}
 		Expect(plain.about("web")).To(Equal([]string{"Succeeded"}))
@@ -119,6 +121,7 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		Expect(cloudEvents.got()[0].header.Get("Content-Type")).To(Equal("application/cloudevents+json"))
 		Expect(cloudEvents.got()[0].body).To(HaveKeyWithValue("type", "dev.kick.request.succeeded"))
 		Expect(slack.got()[0].body["text"]).To(HavePrefix("Deployment web in namespace " + namespace + " was restarted"))
+		Expect(teams.got()[0].body["attachments"]).To(ConsistOf(HaveKeyWithValue("contentType", "application/vnd.microsoft.card.adaptive")))
 		Expect(ids(cloudEvents.got())).To(Equal(ids(plain.got())))
 		Expect(ids(slack.got())).To(Equal(ids(plain.got())))
 

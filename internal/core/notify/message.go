@@ -30,7 +30,7 @@ type cloudEvent struct {
 	Data            Event  `json:"data"`
 }
 
-// eventTypes maps each event to its CloudEvent type, and to the phrase that eventText uses.
+// eventTypes maps each event to its CloudEvent type, and to the phrase that eventSummary uses.
 var eventTypes = map[v1alpha1.NotificationEvent]struct{ cloudEvent, phrase string }{
 	v1alpha1.NotifyWaitingTooLong: {"dev.kick.request.waiting", "is still waiting for its restart"},
 	v1alpha1.NotifySucceeded:      {"dev.kick.request.succeeded", "was restarted"},
@@ -57,11 +57,9 @@ func Encode(event Event, format v1alpha1.NotificationFormat) (Message, error) {
 			Data:            event,
 		}
 	case v1alpha1.FormatSlack:
-		text := eventText(event)
-		if event.Cluster != "" {
-			text = "Cluster " + escape.Replace(event.Cluster) + ": " + text
-		}
-		content = map[string]string{"text": text}
+		content = map[string]string{"text": eventText(event)}
+	case v1alpha1.FormatTeams:
+		content = newTeamsMessage(event)
 	default:
 	}
 	body, err := json.Marshal(content)
@@ -80,14 +78,31 @@ func eventSource(event Event) (object, subject string) {
 	return "kickrequests/" + event.Request, fmt.Sprintf("%s/%s", event.Workload.Kind, event.Workload.Name)
 }
 
-// maxListedCauses is how many causes eventText names.
+// maxListedCauses is how many causes a chat message names.
 const maxListedCauses = 4
 
 // escape keeps Slack from interpreting names and messages as links and mentions.
 var escape = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
-// eventText describes an event in a sentence.
+// eventText describes an event for Slack.
 func eventText(event Event) string {
+	return escape.Replace(strings.Join(eventParagraphs(event), "\n"))
+}
+
+// eventParagraphs describes an event for a chat: what happened, and then its causes, if it has any. The text is not escaped.
+func eventParagraphs(event Event) []string {
+	summary := eventSummary(event)
+	if event.Cluster != "" {
+		summary = "Cluster " + event.Cluster + ": " + summary
+	}
+	if causes := causeNames(event); causes != "" {
+		return []string{summary, "Triggered by " + causes}
+	}
+	return []string{summary}
+}
+
+// eventSummary describes an event in a sentence.
+func eventSummary(event Event) string {
 	if event.Type == typeTest {
 		return event.Message
 	}
@@ -96,10 +111,7 @@ func eventText(event Event) string {
 	if event.Type != v1alpha1.NotifySucceeded {
 		text += fmt.Sprintf(" (%s): %s", event.Reason, event.Message)
 	}
-	if causes := causeNames(event); causes != "" {
-		text += "\nTriggered by " + causes
-	}
-	return escape.Replace(text)
+	return text
 }
 
 func causeNames(event Event) string {

@@ -56,17 +56,25 @@ func TestEveryFormatNamesTheClusterAsText(t *testing.T) {
 		event.Cluster = "<!here>"
 		for format, want := range map[v1alpha1.NotificationFormat]string{
 			v1alpha1.FormatJSON: "<!here>", v1alpha1.FormatCloudEvents: "<!here>", v1alpha1.FormatSlack: "Cluster &lt;!here&gt;: ",
+			v1alpha1.FormatTeams: "Cluster <!here>: ",
 		} {
 			var body struct {
 				Cluster, Text string
 				Data          Event
+				Attachments   []teamsAttachment
 			}
 			message, err := Encode(event, format)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := json.Unmarshal(message.Body, &body); err != nil || !strings.HasPrefix(body.Cluster+body.Text+body.Data.Cluster, want) {
-				t.Errorf("%s in %s: %s lacks %q (%v)", event.Type, format, message.Body, want, err)
+			if err := json.Unmarshal(message.Body, &body); err != nil {
+				t.Fatal(err)
+			}
+			for _, attachment := range body.Attachments {
+				body.Text += attachment.Content.Body[0].Inlines[0].Text
+			}
+			if !strings.HasPrefix(body.Cluster+body.Text+body.Data.Cluster, want) {
+				t.Errorf("%s in %s: %s lacks %q", event.Type, format, message.Body, want)
 			}
 		}
 	}

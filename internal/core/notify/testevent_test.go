@@ -18,7 +18,9 @@ func TestATestMessageSaysWhatItIsInEachFormat(t *testing.T) {
 		Namespace: "shop", Name: "chat", UID: "uid", Annotations: map[string]string{v1alpha1.NotificationTestAnnotation: "two\nlines"},
 	}}, time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC))
 	var bodies strings.Builder
-	for _, format := range []v1alpha1.NotificationFormat{v1alpha1.FormatJSON, v1alpha1.FormatCloudEvents, v1alpha1.FormatSlack} {
+	for _, format := range []v1alpha1.NotificationFormat{
+		v1alpha1.FormatJSON, v1alpha1.FormatCloudEvents, v1alpha1.FormatSlack, v1alpha1.FormatTeams,
+	} {
 		message, err := notify.Encode(event, format)
 		if err != nil {
 			t.Fatal(err)

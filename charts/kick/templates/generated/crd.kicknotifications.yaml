@@ -88,11 +88,12 @@ spec:
                 default: JSON
                 description: |-
                   format is the format of the message body. CloudEvents uses version 1.0 in structured mode. Slack also works with compatible tools.
-                  Defaults to JSON.
+                  Teams is an Adaptive Card for a workflow of Microsoft Teams. Defaults to JSON.
                 enum:
                 - JSON
                 - CloudEvents
                 - Slack
+                - Teams
                 type: string
               secretRef:
                 description: |-
