@@ -16,6 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
 )
 
+// Known limit: /readyz does not say why a replica is not ready. The replica's log does.
+
 // Probes serves /healthz and /readyz. controller-runtime's probe server needs a manager, and the manager needs the API server. This
 // server starts earlier, so a replica that waits for the API server is alive but not ready.
 type Probes struct {

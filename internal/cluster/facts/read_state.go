@@ -16,6 +16,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
+// Known limit: if a source was rotated before the replica became the leader and KICK has never read it, the restart waits for the
+// background check of that source. The first checks of Argo Rollouts, and of workloads that mount a SecretProviderClass, do not run in the
+// background.
+
 // SourceReadState says how far KICK has read a source. It holds nothing that is derived from content.
 type SourceReadState struct {
 	Source sourceref.Source `json:"source"`

@@ -13,6 +13,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
+// Known extra restart: the API server's clock was far ahead and is set back. A change with a timestamp in the future can then cause a
+// restart each time the KickRequest expires.
+
 // tolerance is the difference below which the local clock is taken as it is. The Date header has whole seconds and
 // the response takes time to arrive, so a smaller difference means nothing.
 const tolerance = 2 * time.Second

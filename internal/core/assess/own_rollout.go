@@ -6,6 +6,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
+// Known limit: if you correct a source after a failed restart and the correction does not help, KICK reports the new failure up to
+// rolloutDeadline later.
+
 const (
 	// trackProgressAfter is how long KICK waits before it tracks the progress of a rollout. Most rollouts end sooner, and each step would
 	// cost a status write.

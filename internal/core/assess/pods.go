@@ -10,6 +10,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
+// Known limit: a KickRequest can keep waiting because of a Pod that is already deleted, until the workload's status shows that the Pod is
+// gone. If a Pod of an Argo Rollout recovers and that status stays the same, KICK notices up to a minute late.
+
 // assessCompleteRollout assesses a complete rollout.
 func assessCompleteRollout(in *input, completion Completion) Assessment {
 	if stale := in.undelivered(in.RequiredChanges); len(stale) > 0 {

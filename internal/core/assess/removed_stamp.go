@@ -10,6 +10,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
+// Known limit: if KICK crashes after setting the annotation and before updating the KickRequest, and you roll the workload back, the next
+// leader sets the same annotation again.
+
 const (
 	// MaxAttempts is how often a stamp that somebody removes is issued again.
 	MaxAttempts = 3

@@ -15,6 +15,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
+// Known limit: a workload stays the canary while it waits for its minimum interval or for another canary, and the other workloads wait with
+// it.
+
 // ID names a workload.
 type ID struct {
 	Namespace string

@@ -10,6 +10,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
+// The kubelet refreshes mounted files some time after a revert, and does not report when. A container that crashes before then can start
+// again with the reverted content. KICK does not check for that, because it could only treat every later restart of a container as a
+// missed change.
+
 // ContainerStarts holds what the kubelet reports of each container, by name. A late start never proves that a container has new content:
 // the kubelet may have fetched the content long before.
 type ContainerStarts map[string]ContainerStart

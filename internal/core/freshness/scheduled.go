@@ -11,6 +11,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
+// Known extra restart: a change or a manual restart comes just before a Pod is scheduled, within the same second. If one deploy wrote both
+// the source and the workload in that second, the extra restart happens only when KICK's leader changes too, or when the Pod template
+// changes twice.
+
 // scheduledAt returns when a Pod was scheduled, zero if it has no node. The API server records a binding in the condition PodScheduled.
 // A Pod that was created with its node has no binding, so its creation counts.
 func scheduledAt(pod *corev1.Pod) time.Time {

@@ -11,6 +11,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
+// Known limit: a new leader may count the minimum interval from the moment when it first sees the last restart, and so wait longer.
+
+// Known extra restart: two sources change at the end of a rollout that took longer than maxQuiet.
+
 // LastRestart is the previous restart of a workload.
 type LastRestart struct {
 	// At is the time of the restart, zero if there was none.

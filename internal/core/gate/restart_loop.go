@@ -11,6 +11,11 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
+// Known limit: if a regular rotation always falls at the end of a rollout, one restart in ten is delayed by about ten seconds.
+
+// Known limit: three unrelated changes that each come equally long after a restart, within five seconds, can look like a loop. The request
+// is then Stalled with the reason RestartLoop.
+
 const (
 	// versionsStablePeriod is how long the versions of a SecretProviderClass have to stay the same to count as a rotation, once restarts
 	// have not helped.

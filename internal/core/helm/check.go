@@ -12,6 +12,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
+// Known limit: KICK does not know which sources a hook's Job writes. KICK cannot tell that a change belongs to a release of Helm or of an
+// Argo Rollout, if the change was made while KICK was down and left no timestamp: it only removed a key, or was the second write within a
+// second. If KICK reads the write of a release only together with a later removal of a key, both changes wait for the release.
+
 const (
 	// readErrorTimeout is how long a record that cannot be read blocks a restart.
 	readErrorTimeout = 30 * time.Second

@@ -10,6 +10,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
+// Known limit: KICK sends a message again if a user removes its notification.kick.dev/ annotation from the KickRequest.
+
 // maxPending limits the undelivered events of one request. Beyond the limit, KICK drops the oldest event.
 const maxPending = 4
 

@@ -12,6 +12,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
+// Known limit: rolloutDeadline can expire early, because a deleted Pod leaves no timestamp behind. If KICK did not see an old Pod shut
+// down, the deadline counts from that Pod's deletion, or from the last new Pod if KICK was not yet counting old Pods. The deadline can also
+// expire early if a new Pod existed or was ready only for a while, and the leader did not see that.
+
 // A long rollout is not a failed rollout: a DaemonSet takes longer in a larger cluster. A rollout is stuck only after a whole rollout
 // deadline without progress.
 

@@ -22,6 +22,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
+// Known limit: if a restart is blocked again after KICK has decided on it and before KICK sets the annotation, status.causes names only the
+// newest change during that wait.
+
 // readRecheckInterval is the time between two checks while a restart waits for a source to be read.
 const readRecheckInterval = time.Second
 

@@ -17,6 +17,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
+// Known limit: a server-side apply to a part of a KickRequest's status takes ownership of the whole status. By default only KICK may write
+// the status.
+
 // Bounds of a request's status. The CRD has the same bounds for the lists.
 const (
 	maxCovers        = 256

@@ -9,6 +9,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
+// Known limit: KICK updates a policy's status each time the policy's schedule opens, even if that happens every few minutes.
+
 // Horizon is how far ahead an opening is looked for.
 const Horizon = 366 * 24 * time.Hour
 

@@ -10,6 +10,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
+// Known limit: a key that has moved from data to binaryData counts as present, although a configMapKeyRef cannot read it.
+
 // maxRemovedKeys is how many removed keys are remembered.
 const maxRemovedKeys = 256
 

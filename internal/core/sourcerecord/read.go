@@ -7,6 +7,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 )
 
+// Known limit: after the fingerprint key is replaced, KICK cannot compare the content of a source until it has read the source again. If
+// the tool that writes the values changes a label before that read, the write counts as a change.
+
 // ReadStatus says whether KICK has read a write.
 type ReadStatus int
 

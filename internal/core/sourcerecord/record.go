@@ -10,6 +10,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
+// Known extra restart: KICK records too late a time for a change: by up to three seconds because of clock skew, or by the length of its
+// downtime if the API server recorded no timestamp for the write.
+
 // Precision is the resolution of change times. The ledger and the status of requests both store this resolution, so copying a change time
 // between them never rounds it.
 const Precision = time.Microsecond

@@ -8,6 +8,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
+// Known limit: when the API server merges the oldest field managers into ancient-changes, that entry gets their latest timestamp. At the
+// first read, the content then looks newer than it is.
+
 // Writes are the timestamps in the managedFields of a source, in whole seconds. They stand in for a record if there is no current one.
 // Nothing can compare contents then, so each write counts as a change.
 type Writes struct {
